@@ -126,6 +126,7 @@ static const struct {
 	{"site set", "address bridge quota storage"},
 	{"site remove", "force"},
 	{"replica add", "after-outage bandwidth bridge interval skip-disk storage timeout wait, tag, max-loss"},
+	{"replica move", "timeout wait"},
 	{"replica set", "after-outage bandwidth bridge interval skip-disk storage, max-loss"},
 	{"replica remove", "timeout wait, tag, force"},
 	{"replica test", "end folder force timeout wait"},

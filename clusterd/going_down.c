@@ -124,7 +124,8 @@ void going_down_advanced(struct going_down *g, const struct cluster *c, hv_op_id
 /* Has no VM of a going host left, or come closer to that, for longer than the slowest guest may take? */
 static bool is_stalled(struct going_down *g, const struct cluster *c, uint64_t now_us)
 {
-	uint64_t patience_us = GOING_DOWN_STALL_US;
+	uint64_t round_us = cluster_last_round_us(c) + GOING_DOWN_MARGIN_US;
+	uint64_t patience_us = round_us > GOING_DOWN_STALL_US ? round_us : GOING_DOWN_STALL_US;
 	size_t left = 0, hosts = 0;
 
 	for (size_t i = 0; i < cluster_node_count(c); i++) {

@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/ticker.h"
 
+#include "resource/placement/proof_time.h"
+
 #include <string.h>
 
 #define PATIENCE_US (200 * HV_US_PER_MS)
+
+static uint32_t detect_ms(const struct nodelist *list)
+{
+	return list->token_ms + list->consensus_ms;
+}
 
 static bool same_nodes(const struct cluster *c, const struct nodelist *list)
 {
 	size_t configured = 0;
 
+	if (proof_time_is_news(c, detect_ms(list)))
+		return false;
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		configured += cluster_node_at(c, i)->configured;
 	if (configured != list->n_nodes)
@@ -38,6 +47,7 @@ static uint64_t propose_nodes(const struct nodelist *list, const struct ticker_o
 		pointers[i] = &nodes[i];
 	}
 	body.nodes = pointers;
+	body.detect_ms = detect_ms(list);
 	body.n_nodes = list->n_nodes;
 	ev.body_case = HV__EVENT__BODY_NODES_CONFIGURED;
 	ev.nodes_configured = &body;

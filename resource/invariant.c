@@ -478,6 +478,8 @@ static const char *check_host_copy(const struct cluster *c, const struct vm *vm)
 	const struct operation *op = cluster_op(c, k->rounds.op);
 
 	MUST(!vm->replica && k->host != k->source, "a VM has two replicas, or one on its own host");
+	MUST(k->host ? k->former.host != k->host : !k->former.host && !k->new_copy,
+	     "a former copy has no successor");
 	MUST(k->host || k->phase != COPY_CLOSING, "a VM fails over to no copy");
 	MUST(!k->rounds.op || (op && op->kind == OP_REPLICA && op->state == OP_RUNNING),
 	     "a host copy's operation is not one");

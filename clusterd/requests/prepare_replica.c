@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/host_copy.h"
+#include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/prepare_tags.h"
 #include "clusterd/requests/rbd_use.h"
@@ -7,6 +8,7 @@
 #include "hypervisor/definition/disk_volume.h"
 #include "proto/network_name.h"
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/placement/copy_host.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
 
@@ -131,7 +133,7 @@ static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlD
 static bool has_disk_left(xmlDocPtr doc, char *const *skipped, size_t n_skipped)
 {
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (disk_is_written(disk) && !texts_have(skipped, n_skipped, device_key(disk)))
+		if (disk_is_copied(disk, skipped, n_skipped))
 			return true;
 	return false;
 }
@@ -202,6 +204,37 @@ enum hv_rc prepare_replica_add(const struct cluster *c, const Hv__ReplicaAdd *ad
 	return check_settings(c, vm, add->settings ? add->settings : &none, true, plan);
 }
 
+enum hv_rc prepare_rescue(const struct cluster *c, const Hv__VmStart *start,
+			  struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(c, start->name);
+
+	if (vm_copy_host(vm) && start_is_rescue(c, vm, cluster_node_by_name(c, start->node)))
+		plan->warning = hv_xasprintf(
+		    "the start pauses the replica, so that damaged disks do not overwrite the "
+		    "copy. Check the guest, then run 'hvcluster replica resume %s'",
+		    vm->name);
+	return HV_OK;
+}
+
+static enum hv_rc prepare_move(const struct cluster *c, const struct vm *vm, const struct node *n,
+			       struct command_plan *plan)
+{
+	if (!gate_open(c, GATE_NEW_COPY)) {
+		plan->text = hv_xasprintf("%s needs level %u", gate_what(GATE_NEW_COPY),
+					  gate_level(GATE_NEW_COPY));
+		plan->hint = "hvcluster upgrade";
+		return HV_REFUSED;
+	}
+	if (n && vm_copy_host(vm) && n->id != vm->copy->host && n->id != vm->copy->former.host)
+		plan->warning = hv_xasprintf(
+		    "the VM is unprotected until the new copy is whole%s",
+		    copy_host_suits(c, vm, n)
+			? ""
+			: ", and that host is out of service, nearly full, or forbidden by a rule");
+	return HV_OK;
+}
+
 enum hv_rc prepare_replica_set(const struct cluster *c, const Hv__ReplicaSet *set,
 			       struct command_plan *plan)
 {
@@ -210,6 +243,8 @@ enum hv_rc prepare_replica_set(const struct cluster *c, const Hv__ReplicaSet *se
 	const Hv__ReplicaSettings *s = set->settings;
 	bool disks;
 
+	if (*set->to_host)
+		return prepare_move(c, vm, cluster_node_by_name(c, set->to_host), plan);
 	if (s && vm_copy_host(vm))
 		plan->warning = copy_settings_warning(c, vm, s);
 	if (s && r && s->max_loss_s)
@@ -256,18 +291,20 @@ enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *re
 	return HV_OK;
 }
 
-static char *lacks_data(const struct vm *vm, bool planned)
+static char *lacks_data(const struct cluster *c, const struct vm *vm, bool planned)
 {
+	_cleanup_free_ char *disks = NULL;
 	const struct vm_replica *r = vm->replica;
 
 	if (r->role != (planned ? ROLE(SOURCE) : ROLE(COPY)))
 		return NULL;
 	if (!r->whole)
 		return hv_xasprintf("VM %s is left out: its first copy is not whole", vm->name);
-	if (!r->settings.n_skipped_disks)
-		return NULL;
-	return hv_xasprintf("disk %s of VM %s is not replicated, so its data does not change sites",
-			    r->settings.skipped_disks[0], vm->name);
+	disks = copy_lacking_disks(c, vm);
+	return disks
+		   ? hv_xasprintf("the copy of VM %s lacks %s, so that data does not change sites",
+				  vm->name, disks)
+		   : NULL;
 }
 
 enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
@@ -285,37 +322,45 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 		const struct vm *vm = vms->items[i];
 
 		if (s ? vm_replica_at(vm, s) != NULL : texts_have(cmd->vms, cmd->n_vms, vm->name))
-			plan->warning = lacks_data(vm, planned);
+			plan->warning = lacks_data(c, vm, planned);
 	}
 	return HV_OK;
 }
 
-/* Disks are left out by name, and the name of one that only the other site has is free here. */
-static char *new_disk_is_skipped(const struct vm *vm, const char *before, xmlDocPtr doc)
+/* The name of a skipped disk that only the other site has is free here, so a new disk may get it. */
+static char *newly_left_out(const struct replica_settings *s, const char *before, xmlDocPtr doc)
 {
-	const struct replica_settings *s = &vm->replica->settings;
 	_cleanup_doc_ xmlDocPtr old = tree_read(before);
 
-	for (size_t i = 0; i < s->n_skipped_disks; i++)
-		if (device_find(doc, s->skipped_disks[i]) && !device_find(old, s->skipped_disks[i]))
-			return hv_xasprintf(
-			    "THE NEW DISK %s IS NOT REPLICATED, because that name is "
-			    "left out: see 'hvcluster help replica set'",
-			    s->skipped_disks[i]);
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		xmlNodePtr former = device_find(old, device_key(disk));
+
+		if (!disk_is_left_out(disk, s->skipped_disks, s->n_skipped_disks) ||
+		    (former && disk_is_left_out(former, s->skipped_disks, s->n_skipped_disks)))
+			continue;
+		return hv_xasprintf("THE %sDISK %s IS NOT REPLICATED, because %s",
+				    former ? "" : "NEW ", device_key(disk),
+				    disk_is_own(disk)
+					? "that name is left out: see 'hvcluster help replica set'"
+					: "it is shared or read-only");
+	}
 	return NULL;
 }
 
 char *replica_disk_warning(const struct cluster *c, const struct vm *vm, const char *before,
 			   const char *xml)
 {
-	const struct vm_replica *r = vm_replica(vm);
-	_cleanup_doc_ xmlDocPtr doc = r ? tree_read(xml) : NULL;
-	xmlNodePtr disk =
-	    r ? first_faulty(c, doc, r->settings.skipped_disks, r->settings.n_skipped_disks) : NULL;
+	const struct replica_settings *s = vm_replica(vm) ? &vm->replica->settings : NULL;
+	_cleanup_doc_ xmlDocPtr doc = s ? tree_read(xml) : NULL;
 
-	if (!disk)
-		return r ? new_disk_is_skipped(vm, before, doc) : NULL;
-	return hv_xasprintf("disk %s %s: THE VM IS NOT REPLICATED until you leave it out with "
+	if (!s)
+		return NULL;
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (disk_is_copied(disk, s->skipped_disks, s->n_skipped_disks) &&
+		    disk_fault(c, disk))
+			return hv_xasprintf(
+			    "disk %s %s: THE VM IS NOT REPLICATED until you leave it out with "
 			    "'hvcluster replica set %s --skip-disk %s'",
 			    device_key(disk), disk_fault(c, disk), vm->name, device_key(disk));
+	return newly_left_out(s, before, doc);
 }

@@ -121,7 +121,8 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%s'",
 				 req->vm);
 	if (req->kind == HV_QUERY_LOCAL_DISKS &&
-	    !(vm->copy && (vm->copy->rounds.whole || vm->copy->rounds.whole_s)))
+	    !(vm->copy &&
+	      (vm->copy->rounds.whole || vm->copy->rounds.whole_s || vm->copy->former.host)))
 		return view_fail(r, HV_NOT_FOUND, NULL, "the VM has no whole copy on a host");
 	plan->query->vm = hv_xstrdup(vm->name);
 	plan->query->uuid = hv_xstrdup(vm->uuid);

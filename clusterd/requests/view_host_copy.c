@@ -4,7 +4,9 @@
 
 #include "proto/message.h"
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/placement/copy_host.h"
 #include "resource/placement/local_disks.h"
+#include "resource/placement/replica_host.h"
 #include "resource/placement/storage.h"
 #include "resource/state/copy_doubt.h"
 
@@ -30,11 +32,24 @@ bool view_copy_is_way_out(const struct cluster *c, const struct vm *vm)
 		     (vm->reason.text && strstr(vm->reason.text, "Cannot access storage file")));
 }
 
+static char *absence(const struct view *v, const struct vm *vm, const char *why)
+{
+	const struct host_copy *k = vm->copy;
+	uint64_t due_us = k->away_us + v->c->tuning.copy_replace_us;
+
+	if (!copy_host_pick(v->c, vm))
+		return hv_xasprintf("%s, and no other host can take a new copy", why);
+	if (!k->away_us || due_us <= v->now_us)
+		return hv_xasprintf("%s; 'hvcluster replica move' makes a new copy", why);
+	return hv_xasprintf("%s; a new copy is begun within %llu min", why,
+			    (unsigned long long)((due_us - v->now_us) / (60 * HV_US_PER_S) + 1));
+}
+
 /* Why no round is made; NULL: no cause is known. */
 static char *hindrance(const struct view *v, const struct vm *vm)
 {
 	const struct host_copy *k = vm->copy;
-	const char *why = copy_sender(v->c, vm, &(hv_node_id){0});
+	const char *why = replica_sender(v->c, vm, &(hv_node_id){0});
 
 	for (size_t i = 0; i < k->n_holders; i++)
 		if (k->holders[i].problem)
@@ -46,6 +61,8 @@ static char *hindrance(const struct view *v, const struct vm *vm)
 		return hv_xasprintf("%s: %s", view_node_name(v, k->host), k->rounds.refusal);
 	if (k->rounds.settings.paused)
 		return hv_xstrdup("paused by an administrator");
+	if (why && !node_is_member(cluster_node(v->c, k->host)))
+		return absence(v, vm, why);
 	why = why ? why : k->rounds.problem;
 	return why ? hv_xstrdup(why) : NULL;
 }
@@ -55,6 +72,10 @@ static char *remedy(const struct view *v, const struct vm *vm, bool automatic)
 	const struct host_copy *k = vm->copy;
 	uint32_t least_s = copy_least_loss_s(v->c, k->source, replica_interval_s(&k->rounds));
 
+	if (k->waits && k->former.host && k->former.host != k->source)
+		return hv_xasprintf("bring %s back, or %s, which has the former copy",
+				    view_node_name(v, k->source),
+				    view_node_name(v, k->former.host));
 	if (k->waits && !copy_has_round(&k->rounds))
 		return hv_xasprintf("bring %s back, or restore the VM from a backup",
 				    view_node_name(v, k->source));
@@ -84,6 +105,7 @@ void view_host_copy(const struct view *v, const struct vm *vm, Hv__ReplicaInfo *
 
 	message_set(&i->site, "");
 	i->copy_host = view_str(view_node_name(v, k->host));
+	i->former_host = view_str(view_node_name(v, k->former.host));
 	i->automatic = k->host && !waiting;
 	i->loss_ms = copy_has_round(&k->rounds) ? copy_loss_ms(v->c, k, v->now_us) : 0;
 	i->lacked_snapshots = k->host ? (uint32_t)vm->snapshots.n_items : 0;

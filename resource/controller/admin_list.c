@@ -473,8 +473,11 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
 
-		if (vm_copy_host(vm) == n->id && node_is_member(n))
-			return answer_no(HV_REFUSED, "hvcluster replica remove VM --wait",
+		if (vm->copy && (vm->copy->host == n->id || vm->copy->former.host == n->id) &&
+		    node_is_member(n))
+			return answer_no(HV_REFUSED,
+					 "hvcluster replica move VM NODE --wait, or hvcluster "
+					 "replica remove VM --wait",
 					 "%s keeps the replica of VM '%s'", n->name, vm->name);
 		if (local_host(c, vm) == n)
 			return answer_no(HV_REFUSED,

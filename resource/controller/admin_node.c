@@ -241,6 +241,7 @@ static struct fence_device *device_take(struct cluster *c, struct node *n, size_
 	struct fence_device *d = n->devices[at];
 
 	n->n_devices--;
+	n->fence_took_us = 0;
 	memmove(n->devices + at, n->devices + at + 1, (n->n_devices - at) * sizeof(*n->devices));
 	n->fence_delayed = false;
 	n->fence_level = n->fence_device = 0; /* places have moved: the plan begins again */

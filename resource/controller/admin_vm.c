@@ -4,6 +4,7 @@
 #include "resource/controller/admin_check.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/guest_health.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/moves.h"
 #include "resource/controller/stop_note.h"
 #include "resource/controller/task/task.h"
@@ -116,12 +117,7 @@ struct answer admin_vm_start_check(const struct cluster *c, const Hv__VmStart *c
 	const struct vm *vm = cluster_vm_by_name(c, cmd->name);
 	const struct node *n = cluster_node_by_name(c, cmd->node);
 
-	/* A forced start would make the files on that host count. */
-	if (vm && n && vm->copy && !vm->node && fitness_lacks_disk(c, vm, n))
-		return answer_no(
-		    HV_REFUSED, "hvcluster replica failover VM, to start it on its copy",
-		    "the disks of VM '%s' are on %s", vm->name, node_name(c, vm->copy->source));
-	return answer_ok(0);
+	return start_is_rescue(c, vm, n) ? rescue_check(c, vm, n, cmd->force) : answer_ok(0);
 }
 
 /* May it be started on this node, if one is named? NULL rc: yes. */
@@ -178,6 +174,8 @@ struct answer admin_vm_start(struct cluster *c, const char *actor, const Hv__VmS
 	whereabouts_wish(c, vm, cmd->force ? SOUGHT_FORCED : SOUGHT_AS_ADDED);
 	guest_forget_resets(c, vm);
 	vm->prefer = vm->node ? 0 : node;
+	if (start_is_rescue(c, vm, cluster_node(c, node)))
+		vm->copy->rescuer = node;
 	if (node && node != vm->reserved)
 		vm_set_reserved(c, vm, 0);
 	if (vm->state != VM_RUNNING)

@@ -327,8 +327,3 @@ bool fence_trust_is_own(const struct cluster *c, const struct node *n, const str
 {
 	return d->took_host || (d->same_uuid && !fence_machine_has_twin(c, n));
 }
-
-bool cluster_must_see(const struct cluster *c, const struct node *n, uint32_t level)
-{
-	return c->tuning.fence_seen || (n->seen_levels & 1U << level);
-}

@@ -136,6 +136,8 @@ static void fence_begin(struct cluster *c, struct node *n, const char *device, b
 	}
 	if (!by_time)
 		stop_tests(c, n, device_of(n, device));
+	if (!n->fence_attempt && gate_open(c, GATE_PROOF_TIME))
+		n->fence_began_us = c->now_us;
 	n->fence_attempt++;
 	n->fence_op = op->id;
 	n->fence_delayed = false;
@@ -452,6 +454,8 @@ static void level_done(struct cluster *c, struct node *n, const struct operation
 	n->found_off = before == HV__POWER__POWER_OFF && gate_open(c, GATE_BRAKE_AWAY);
 	if (d)
 		node_expect_boot(c, n, true);
+	if (d && n->fence_began_us)
+		n->fence_took_us = c->now_us - n->fence_began_us;
 	nfs_release_begin(c, n, level);
 	node_proven_off(c, n, WHY(FENCED, .subject = n->name, .text = how), how);
 	/* The drill's device may have switched without a proof, which another level has now given. */

@@ -16,6 +16,7 @@
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/watchdog.h"
 #include "resource/controller/whereabouts.h"
+#include "resource/placement/proof_time.h"
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -360,6 +361,8 @@ void nodes_configured(struct cluster *c, const Hv__NodesConfigured *ev)
 {
 	bool had_list = list_is_known(c);
 
+	if (proof_time_is_news(c, ev->detect_ms))
+		c->detect_ms = ev->detect_ms;
 	for (size_t i = c->n_nodes; i-- > 0;) {
 		struct node *n = c->nodes[i];
 

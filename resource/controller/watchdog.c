@@ -116,12 +116,6 @@ uint64_t cluster_watchdog_proof_us(const struct cluster *c, const struct node *n
 	return watchdog_counts(n) ? n->away_us + watchdog_wait_us(c, n) : 0;
 }
 
-bool cluster_watchdog_proves(const struct cluster *c, const struct node *n)
-{
-	return n->watch.watchdog_ms && !n->both_go_on &&
-	       !cluster_must_see(c, n, FENCE_PLAN_WATCHDOG_LEVEL);
-}
-
 /* "5", "13.7" */
 static char *seconds(uint64_t ms)
 {

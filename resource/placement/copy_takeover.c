@@ -4,10 +4,10 @@
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
+#include "resource/placement/proof_time.h"
 #include "resource/state/copy_doubt.h"
 
 #define ROUND_S 10 /* for a round and its report */
-#define PROOF_S 20 /* to notice a host's loss, and for its fence device */
 
 struct copy_holder *copy_holder(const struct vm *vm, hv_node_id node)
 {
@@ -43,27 +43,10 @@ unsigned long long copy_loss_s(const struct cluster *c, const struct host_copy *
 	return (copy_loss_ms(c, k, c->now_us) + 999) / 1000;
 }
 
-/* A host that is only cut off writes on until the proof. A power cut also silences its BMC. */
-static uint32_t proof_s(const struct cluster *c, hv_node_id source, uint32_t outage_ms)
-{
-	const struct node *n = cluster_node(c, source);
-	struct timing t = n ? n->watch : (struct timing){0};
-	uint32_t s = PROOF_S;
-
-	for (size_t i = 0; n && i < n->n_devices; i++)
-		s += n->devices[i]->delay_s + n->devices[i]->delay_random_s;
-	if (!t.watchdog_ms)
-		return s + (uint32_t)(TIMING_WORST_MS(timing_patience_ms(outage_ms)) / 1000);
-	/* A member follows the setting at once; an absent host keeps its figures. */
-	if (!n->away_index || t.outage_ms < outage_ms)
-		t.outage_ms = outage_ms;
-	return s + (uint32_t)(timing_deadline_us(&t, false) / HV_US_PER_S);
-}
-
 uint32_t copy_least_loss_with_s(const struct cluster *c, hv_node_id source, uint32_t interval_s,
 				uint32_t outage_ms)
 {
-	return interval_s + ROUND_S + proof_s(c, source, outage_ms);
+	return interval_s + ROUND_S + proof_time_s(c, source, outage_ms);
 }
 
 uint32_t copy_least_loss_s(const struct cluster *c, hv_node_id source, uint32_t interval_s)
@@ -79,7 +62,7 @@ static bool fits_vm(const struct host_copy *k)
 uint64_t copy_covered_until_us(const struct cluster *c, const struct host_copy *k)
 {
 	uint64_t loss_ms = replica_age_ms(c, &k->rounds, c->now_us) +
-			   proof_s(c, k->source, c->tuning.network_outage_ms) * 1000ULL;
+			   proof_time_s(c, k->source, c->tuning.network_outage_ms) * 1000ULL;
 	uint64_t max_ms = k->max_loss_s * 1000ULL;
 
 	if (!k->rounds.whole || !fits_vm(k) || loss_ms >= max_ms ||
@@ -105,6 +88,8 @@ const char *copy_why_unsent(const struct cluster *c, const struct vm *vm)
 		return "the VM is not sent";
 	if (!node_is_member(cluster_node(c, k->host)))
 		return "the copy's host is away";
+	if (k->new_copy == NEW_COPY_QUEUED)
+		return "the new copy waits for others (setting migrate_parallel), or for its host";
 	if (copy_chores(vm, k->host) || copy_chores(vm, k->source))
 		return "the hosts are preparing the copy's files";
 	if (cluster_barrier(c))
@@ -202,12 +187,16 @@ char *copy_why_waiting(const struct cluster *c, const struct vm *vm)
 	return NULL;
 }
 
+bool copy_source_is_off(const struct cluster *c, const struct host_copy *k)
+{
+	const struct node *source = cluster_node(c, k->source);
+
+	return !source || source->state == NODE_OFFLINE;
+}
+
 bool copy_is_needed(const struct cluster *c, const struct vm *vm)
 {
-	const struct node *source;
-
 	if (!vm_copy_host(vm) || vm->node || vm->intent != INTENT_STARTED || vm->state == VM_FROZEN)
 		return false;
-	source = cluster_node(c, vm->copy->source);
-	return !source || source->state == NODE_OFFLINE;
+	return !vm->copy->rescuer && copy_source_is_off(c, vm->copy);
 }

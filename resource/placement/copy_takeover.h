@@ -42,6 +42,7 @@ char *copy_why_unusable(const struct cluster *c, const struct vm *vm);
 char *copy_why_unaccepted(const struct cluster *c, const struct vm *vm);
 /* Either of these, or why the VM could not start there: */
 char *copy_why_waiting(const struct cluster *c, const struct vm *vm);
+bool copy_source_is_off(const struct cluster *c, const struct host_copy *k); /* or removed */
 /* Does the VM run nowhere, with its disks on a host that is off? */
 bool copy_is_needed(const struct cluster *c, const struct vm *vm);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/placement/replica_host.h"
 #include "resource/placement/backup_host.h"
+#include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
 #include "resource/state/level.h"
@@ -13,17 +14,57 @@ bool replica_finds_overlays(const struct cluster *c, const struct vm *vm)
 	       !vm->restored && vm->reason.code != REASON_OVERLAY_HELD;
 }
 
-const char *replica_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+static bool lacks_last_writes(const struct vm *vm)
 {
-	const struct vm_replica *r = vm->replica;
+	if (vm->copy)
+		return vm->copy->rounds.whole && !copy_has_all_writes(vm->copy);
+	return vm->replica->role == ROLE(SOURCE) && vm->replica->whole &&
+	       !vm->replica->has_all_writes;
+}
 
+hv_node_id replica_last_sender(const struct cluster *c, const struct vm *vm)
+{
+	hv_node_id found = 0;
+
+	if (vm->node || !gate_open(c, GATE_LAST_ROUND) || !lacks_last_writes(vm) ||
+	    !backup_readable_in_shutdown(c, vm))
+		return 0;
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if ((!found || n->id == fitness_disk_host(vm)) && node_reachable(n) &&
+		    backup_host_has_disks(c, vm, n))
+			found = n->id;
+	}
+	return found;
+}
+
+static const char *reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+{
+	const char *why = backup_disk_reader(c, vm, replica_finds_overlays(c, vm), ret_node);
+	hv_node_id last = why ? replica_last_sender(c, vm) : 0;
+
+	if (last)
+		*ret_node = last;
+	return last ? NULL : why;
+}
+
+static const char *why_unsent_to_site(const struct cluster *c, const struct vm_replica *r)
+{
 	if (!role_sends(r->role) || replica_has_ended(c, r) || r->settings.paused)
 		return "the VM is not sent";
 	if (r->their_role != ROLE(COPY) || r->their_term != r->term)
 		return "the other site does not receive yet";
 	if (cluster_barrier(c))
 		return "lost hosts are not proven off yet";
-	return backup_disk_reader(c, vm, replica_finds_overlays(c, vm), ret_node);
+	return NULL;
+}
+
+const char *replica_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+{
+	const char *why = vm->copy ? copy_why_unsent(c, vm) : why_unsent_to_site(c, vm->replica);
+
+	return why ? why : reader(c, vm, ret_node);
 }
 
 static bool takes_copies(const struct node *n)

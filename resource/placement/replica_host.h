@@ -18,4 +18,7 @@ const char *replica_start_obstacle(const struct cluster *c, const struct vm *vm)
 /* The site's copies that are meant to run and find no host, by first fit and without rules. */
 uint32_t replica_count_without_room(const struct cluster *c, const struct peer_site *s);
 
+/* The host that can send a stopped VM's last writes, also if it is out of service; 0: none, or the copy has them. */
+hv_node_id replica_last_sender(const struct cluster *c, const struct vm *vm);
+
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The state's life cycle and what everyone may ask of it. */
 #include "resource/state/cluster_priv.h"
+#include "fence/fence_plan.h"
 #include "resource/state/network.h"
 #include "resource/state/snapshot_vms.h"
 #include "resource/state/state_fields.h"
@@ -312,4 +313,15 @@ struct fence_device *node_next_unfence(const struct node *n)
 bool node_unfenced(const struct node *n)
 {
 	return !node_next_unfence(n);
+}
+
+bool cluster_must_see(const struct cluster *c, const struct node *n, uint32_t level)
+{
+	return c->tuning.fence_seen || (n->seen_levels & 1U << level);
+}
+
+bool cluster_watchdog_proves(const struct cluster *c, const struct node *n)
+{
+	return n->watch.watchdog_ms && !n->both_go_on &&
+	       !cluster_must_see(c, n, FENCE_PLAN_WATCHDOG_LEVEL);
 }

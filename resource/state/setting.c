@@ -38,6 +38,10 @@ static const struct setting table[] = {
     SWITCH(after_fence, "off", "leave a fenced host off, or power it on again"),
     {{"backup_parallel", "2", "how many backups a host works on at a time: 1 to 64"},
      {.min = 1, .max = BACKUP_PARALLEL_MAX, .level = 9}},
+    {{"copy_replace_s", "1800",
+      "a VM gets a new copy on another host when its copy's host has been away this long, and is "
+      "not in maintenance, 0: never: 0 to 604800"},
+     {.max = 604800, .level = 18}},
     WORDS(disk_lock, "none", "none, lockd, sanlock",
 	  "the lock manager with which every host's libvirt must lock VM disks"),
     NUMBER(drain_tries, "3", 1, 20,
@@ -65,6 +69,9 @@ static const struct setting table[] = {
     GROUP(guest_admins, 4, "users who may run programs in guests and type on their consoles"),
     NUMBER(join_timeout_ms, "60000", 1000, 3600000,
 	   "how long a host that joined may take to report what it runs, before it is fenced"),
+    {{"last_round_timeout_s", "180",
+      "how long a shutdown waits for the last writes of a stopped VM to reach its copy: 0 to 900"},
+     {.max = 900, .level = 18}},
     {{"load_window_s", "300",
       "with placement=load, how long a change of a VM's load must last to count: 10 to 3600"},
      {.min = 10, .max = 3600, .level = 7}},
@@ -287,6 +294,8 @@ void settings_load(struct cluster *c)
 	    .quorum_loss = (unsigned)number(c, "quorum_loss"),
 	    .quorum_loss_grace_us = number(c, "quorum_loss_grace_ms") * HV_US_PER_MS,
 	    .network_outage_ms = (uint32_t)number(c, "network_outage_s") * 1000,
+	    .copy_replace_us = number(c, "copy_replace_s") * HV_US_PER_S,
+	    .last_round_us = number(c, "last_round_timeout_s") * HV_US_PER_S,
 	    .start_parallel = (uint32_t)number(c, "start_parallel"),
 	    .migration_mib_per_s = (uint32_t)number(c, "migration_bandwidth"),
 	    .migrate_parallel = (uint32_t)number(c, "migrate_parallel"),
@@ -327,6 +336,11 @@ unsigned cluster_quorum_loss(const struct cluster *c, uint64_t *ret_grace_us)
 uint32_t cluster_network_outage_ms(const struct cluster *c)
 {
 	return c->tuning.network_outage_ms;
+}
+
+uint64_t cluster_last_round_us(const struct cluster *c)
+{
+	return c->tuning.last_round_us;
 }
 
 bool cluster_migration_tls(const struct cluster *c)

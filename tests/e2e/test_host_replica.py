@@ -162,7 +162,7 @@ def test_a_stale_copy_waits_for_the_host_or_a_decision(lab, cluster):
     db.write()
     cut(cluster, "host1")
     wait_replica(cluster, state="decide")
-    refused(cluster, "replica failover", "vm", "start", "db", "host2", "--force")
+    refused(cluster, "replica failover", "vm", "start", "db", "host2")
     refused(cluster, "all that is left", "replica", "remove", "db")
     bring_back(cluster, "host1")
     assert db.check() == "host1"

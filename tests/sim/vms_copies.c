@@ -68,6 +68,9 @@ static void do_chores(struct sim *s, struct host *h, int k, const Hv__ReplicaDut
 		own->round_serial = 0;
 		own->term = duty->term;
 	}
+	if ((chores & CHORE_DROP) && vm_on(h, s, k)->copy->former.host == h->id)
+		sim_fail(s, "I9: %s loses its former copy before the new one is whole",
+			 vms_of(s)->name[k]);
 	if ((chores & CHORE_DROP) || ((chores & CHORE_PRUNE) && own->term != duty->term))
 		own->round_us = 0;
 	own->has_old_disks &= !(chores & CHORE_DISCARD);
@@ -111,7 +114,14 @@ static void report(struct sim *s, struct host *h, const struct local_copy *own,
 	mind_wake(h->proc.mind);
 }
 
-/* In a third of the seeds rounds are rare, so that copies are stale. */
+/* A new copy takes long, so that faults hit it. In a third of the seeds rounds are rare, so that copies are stale. */
+static bool round_ends(struct sim *s, struct host *h, int k, struct prng *r)
+{
+	if (vm_on(h, s, k)->copy->new_copy)
+		return prng_chance(r, 150);
+	return s->seed % 3 || !local_copy_on(s, h->id, k)->round_serial || prng_chance(r, 20);
+}
+
 static void work(struct sim *s, struct host *h, int k, struct prng *r)
 {
 	_cleanup_message_ Hv__ReplicaDuty *duty = duty_on(h, s, k);
@@ -121,7 +131,7 @@ static void work(struct sim *s, struct host *h, int k, struct prng *r)
 		return;
 	if (duty->keep->chores)
 		do_chores(s, h, k, duty);
-	else if (!duty->keep->close && (s->seed % 3 || !own->round_serial || prng_chance(r, 20)))
+	else if (!duty->keep->close && round_ends(s, h, k, r))
 		take_round(s, own, k, duty);
 	report(s, h, own, duty);
 }
@@ -142,6 +152,31 @@ static void ask_add(struct sim *s, struct host *h, int k, struct prng *r)
 	add.settings = &settings;
 	cmd.body_case = HV__COMMAND__BODY_REPLICA_ADD;
 	cmd.replica_add = &add;
+	admin_command_at(s, h, &cmd);
+}
+
+static void ask_move(struct sim *s, struct host *h, int k, struct prng *r)
+{
+	const struct cluster *c = h->proc.mind->c;
+	Hv__ReplicaSet body = HV__REPLICA_SET__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	body.vm = vms_of(s)->name[k];
+	body.to_host = cluster_node_at(c, prng_range(r, 0, cluster_node_count(c) - 1))->name;
+	cmd.body_case = HV__COMMAND__BODY_REPLICA_SET;
+	cmd.replica_set = &body;
+	admin_command_at(s, h, &cmd);
+}
+
+static void ask_early_replacement(struct sim *s, struct host *h)
+{
+	Hv__SettingSet body = HV__SETTING_SET__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	body.key = "copy_replace_s";
+	body.value = "2";
+	cmd.body_case = HV__COMMAND__BODY_SETTING_SET;
+	cmd.setting_set = &body;
 	admin_command_at(s, h, &cmd);
 }
 
@@ -176,6 +211,7 @@ static void administer(struct sim *s, struct host *h, int k, struct prng *r)
 {
 	const struct vm *vm = vm_on(h, s, k);
 	bool copied = vm && vm->copy && vm->copy->host;
+	bool moves = s->seed % 5 < 3;
 
 	if (!vm || !prng_chance(r, 300))
 		return;
@@ -189,6 +225,10 @@ static void administer(struct sim *s, struct host *h, int k, struct prng *r)
 	else if (copied && k % 2 && !vm->node && prng_chance(r, 200) &&
 		 sim_inject(s, "replica failover"))
 		ask_switch(s, h, k, HV__REPLICA_SWITCH__HOW__UNPLANNED);
+	else if (copied && moves && !cluster_setting_is_set(h->proc.mind->c, "copy_replace_s"))
+		ask_early_replacement(s, h);
+	else if (copied && moves && prng_chance(r, 60) && sim_inject(s, "replica move"))
+		ask_move(s, h, k, r);
 }
 
 static void note_writes(struct sim *s, hv_node_id host, int k)

@@ -1,124 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Replicas on other hosts: when a VM fails over, what it is said to lose, and who keeps which files. */
 #include "clusterd/requests/prepare_setting.h"
-#include "proto/message.h"
 #include "proto/snapshot.pb-c.h"
-#include "resource/controller/replica/query.h"
-#include "resource/forecast/protection.h"
-#include "resource/placement/copy_takeover.h"
-#include "tests/unit/site_world.h"
-#include "tests/unit/local_world.h"
+#include "tests/unit/host_copy_world.h"
 
-#define DB vm(w, "db")
-
-TestSuite(host_copy, .init = setup, .fini = teardown);
-
-static uint64_t round_us, round_serial;
-static char *damage = ""; /* has ended the keeper */
-static bool redated;
-
-/* The host does its chores, or tells of the latest round. */
-static void answers(const char *name, hv_node_id host)
-{
-	_cleanup_message_ Hv__ReplicaDuty *duty = replica_duty(w->c, vm(w, name), host);
-	Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
-	Hv__ReplicaReport body = HV__REPLICA_REPORT__INIT;
-	Hv__Event ev = HV__EVENT__INIT;
-
-	cr_assert(duty && duty->keep);
-	ev.body_case = HV__EVENT__BODY_REPLICA_REPORT;
-	ev.replica_report = &body;
-	body.n_vms = 1;
-	body.vms = (Hv__ReplicaSeen *[]){&seen};
-	seen.serial = duty->serial;
-	seen.uuid = duty->uuid;
-	seen.chores_done = duty->keep->chores != 0;
-	seen.whole = !seen.chores_done && !*damage;
-	seen.problem = seen.damage = damage;
-	seen.has_old_disks = (duty->keep->chores & CHORE_SET_ASIDE) != 0;
-	seen.closed = duty->keep->close && !*damage;
-	seen.round_id = round_us;
-	seen.round_serial = round_serial;
-	seen.age_ms = *damage ? 0 : (w->now_us - round_us) / 1000;
-	if (redated && seen.whole) {
-		seen.whole = false;
-		seen.in_doubt = true;
-		seen.damage = "vda.qcow2 has another date";
-	}
-	step(w, &ev, host);
-}
-
-static void round_of(const char *name)
-{
-	round_us = w->now_us;
-	round_serial = vm(w, name)->copy->rounds.serial;
-	answers(name, vm(w, name)->copy->host);
-}
-
-static void replicate(char *name, uint32_t max_loss_s)
-{
-	Hv__Command cmd = HV__COMMAND__INIT;
-	Hv__ReplicaAdd add = HV__REPLICA_ADD__INIT;
-	Hv__ReplicaSettings settings = HV__REPLICA_SETTINGS__INIT;
-
-	cmd.body_case = HV__COMMAND__BODY_REPLICA_ADD;
-	cmd.replica_add = &add;
-	add.vm = name;
-	add.site = "host3";
-	add.link = "0123456789abcdef0123456789abcdef";
-	add.settings = &settings;
-	settings.max_loss_s = max_loss_s;
-	command(w, &cmd);
-	if (w->rc != HV_OK)
-		return;
-	answers(name, 3);
-	round_of(name);
-}
-
-static void fail_over_with(bool force)
-{
-	Hv__Command cmd = HV__COMMAND__INIT;
-	Hv__ReplicaSwitch body = HV__REPLICA_SWITCH__INIT;
-
-	cmd.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
-	cmd.replica_switch = &body;
-	body.how = HV__REPLICA_SWITCH__HOW__UNPLANNED;
-	body.vms = (char *[]){"db"};
-	body.n_vms = 1;
-	body.force = force;
-	command(w, &cmd);
-}
-
-static void fail_over(void)
-{
-	fail_over_with(false);
-}
-
-static void lose_host1(uint64_t proof_ms)
-{
-	view(w, "23", "", false);
-	tick(w, proof_ms);
-	all_succeed(w);
-}
-
-static void host1_returns(void)
-{
-	rebooted(w, 1);
-	view(w, "123", "", false);
-	report(w, 1, "");
-	shows(1, 101);
-}
-
-static bool is_protected(void)
-{
-	struct image *image = brain_encode(w->c);
-	struct protection *p = protection_of(image, NULL, NULL);
-	bool all = !p->n_vms;
-
-	protection_free(p);
-	image_unref(image);
-	return all;
-}
+TestSuite(host_copy, .init = with_quick_fencing, .fini = teardown);
 
 Test(host_copy, an_outage_that_is_ridden_out_counts_against_the_accepted_loss)
 {
@@ -338,6 +224,7 @@ Test(host_copy, the_sites_shutdown_waits_for_a_round_from_after_the_stop)
 
 Test(host_copy, without_that_round_the_hosts_go_and_the_vm_waits)
 {
+	set(w, "last_round_timeout_s", "60");
 	site_stops_db();
 	cr_assert_leq(brain_next_deadline_us(w->c), w->now_us + 60 * HV_US_PER_S);
 	tick(w, 60000);

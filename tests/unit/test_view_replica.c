@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/restore_plan.h"
 #include "clusterd/protection_keeper.h"
+#include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/views.h"
 #include "resource/forecast/protection.h"
@@ -195,6 +196,26 @@ Test(view_replica, a_disk_without_a_bitmap_is_refused_unless_it_is_left_out)
 	    HV_OK);
 	cr_assert_eq(prepare(DOMAIN(QCOW2), without), HV_NOT_FOUND);
 	cr_assert(strstr(warning, "--skip-disk vdb"));
+}
+
+Test(view_replica, both_sites_name_the_disks_that_the_copy_lacks)
+{
+	char *xml = DOMAIN(QCOW2 DISK("file", "raw", "file='/s'", "vdb", "<readonly/>")
+			       DISK("file", "qcow2", "file='/n'", "vdc", ""));
+	_cleanup_free_ char *warning =
+	    replica_disk_warning(east->c, vm(east, "web1"), DOMAIN(QCOW2), xml);
+	_cleanup_free_ char *here = NULL, *there = NULL;
+
+	cr_assert(strstr(warning, "vdb IS NOT REPLICATED"));
+	prepare(xml, (Hv__ReplicaSettings){0});
+	replica_add("vb", NULL);
+	sites_talk();
+	SAYS(east, "vb", .whole = true, .copied_disks = "vda", .lacking_disks = "vdb");
+	sites_talk();
+	here = copy_lacking_disks(east->c, vm(east, "vb"));
+	there = copy_lacking_disks(west->c, vm(west, "vb"));
+	cr_assert_str_eq(here, "vdb, vdc");
+	cr_assert_str_eq(there, "vdb");
 }
 
 Test(view_replica, a_failover_of_a_site_says_which_vm_it_leaves_out)

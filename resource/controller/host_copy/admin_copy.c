@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The commands `replica add`, `set`, `remove`, `failover` and `discard` for a host copy. */
+/* The commands `replica add`, `set`, `move`, `remove`, `failover` and `discard` for a host copy. */
 #include "resource/controller/admin_check.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/stranger.h"
+#include "resource/placement/copy_host.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/copy_doubt.h"
@@ -60,18 +61,6 @@ const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd
 	return *cmd->tag || (s && !s->forget_us) ? NULL : cluster_node_by_name(c, cmd->site);
 }
 
-static size_t copies_with(const struct cluster *c, hv_node_id node)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < c->sites.copied.count; i++) {
-		const struct host_copy *k = ((const struct vm *)c->sites.copied.items[i])->copy;
-
-		count += k->host && (k->host == node || k->source == node);
-	}
-	return count;
-}
-
 struct answer admin_copy_add_check(const struct cluster *c, const Hv__ReplicaAdd *cmd)
 {
 	const struct vm *vm = cluster_vm_by_name(c, cmd->vm);
@@ -111,7 +100,8 @@ static struct answer check_host(const struct cluster *c, const struct vm *vm, co
 	if (local_shares_folder(c, vm, source, n->id))
 		return answer_no(HV_REFUSED, "add the storage again without --local",
 				 "the local storage of VM '%s' is in fact shared", vm->name);
-	if (copies_with(c, source) >= HOST_COPIES_MAX || copies_with(c, n->id) >= HOST_COPIES_MAX)
+	if ((!vm_copy_host(vm) && copy_host_count(c, source) >= HOST_COPIES_MAX) ||
+	    copy_host_count(c, n->id) >= HOST_COPIES_MAX)
 		return answer_no(HV_LIMIT, LIST, "a host sends or keeps at most %d copies",
 				 HOST_COPIES_MAX);
 	return answer_ok(0);
@@ -165,6 +155,33 @@ struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__Rep
 	return a;
 }
 
+struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd)
+{
+	_cleanup_free_ char *cause = hv_xasprintf("requested by %s", actor);
+	const struct node *n = cluster_node_by_name(c, cmd->to_host);
+	struct vm *vm = vm_find_name(c, cmd->vm);
+	const struct host_copy *k = vm->copy;
+	struct answer a;
+
+	if (!vm_copy_host(vm))
+		return answer_no(HV_REFUSED, LIST, "VM '%s' has no copy on a host", vm->name);
+	if (!n)
+		return answer_no_node(cmd->to_host);
+	if (n->id == k->host)
+		return answer_ok(0);
+	if (copy_host_is_fixed(vm) || vm->state == VM_STARTING)
+		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
+	if (n->id != k->former.host &&
+	    (k->rounds.settings.paused || !node_is_member(cluster_node(c, k->source))))
+		return answer_no(
+		    HV_REFUSED, LIST,
+		    "VM '%s' cannot be sent: its replica is paused, or its host is away", vm->name);
+	a = check_host(c, vm, n);
+	if (a.rc == HV_OK)
+		new_copy_begin(c, vm, n->id, NEW_COPY_SENT, cause);
+	return a;
+}
+
 struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause)
 {
 	const struct op_spec spec = {.kind = OP_REPLICA, .vm = vm, .flags = REPLICA_OP_OTHER};
@@ -177,7 +194,7 @@ struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *ca
 		return answer_no(HV_BUSY,
 				 "wait for the migration, or end it with 'hvcluster op cancel'",
 				 "VM '%s' is migrating to its copy", vm->name);
-	if ((copy_has_round(&k->rounds) || k->rounds.whole_s) &&
+	if ((copy_has_round(&k->rounds) || k->rounds.whole_s || k->former.host) &&
 	    !node_is_member(cluster_node(c, k->source)))
 		return answer_no(HV_REFUSED, "hvcluster replica failover VM first",
 				 "the host of VM '%s' is away, so its copy may be all that is left",

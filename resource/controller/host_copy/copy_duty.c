@@ -4,7 +4,6 @@
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/controller/task/task_kind.h"
-#include "resource/placement/backup_host.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -12,20 +11,6 @@
 #include "resource/state/record.h"
 
 #define CLOCK_SLACK_MS 1000 /* hosts' estimates of cluster time differ */
-
-const char *copy_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
-{
-	const struct host_copy *k = vm->copy;
-	const char *why = copy_why_unsent(c, vm);
-
-	if (why)
-		return why;
-	if (last_round_is_due(c, vm)) {
-		*ret_node = k->source;
-		return NULL;
-	}
-	return backup_disk_reader(c, vm, replica_finds_overlays(c, vm), ret_node);
-}
 
 static uint64_t situation_of(const struct cluster *c, const struct vm *vm)
 {
@@ -43,9 +28,12 @@ static uint64_t situation_of(const struct cluster *c, const struct vm *vm)
 void copy_duty_settle(struct cluster *c, struct vm *vm)
 {
 	struct vm_replica *r = &vm->copy->rounds;
+	bool was_sent = r->sender != 0;
 
-	if (copy_sender(c, vm, &r->sender))
+	if (replica_sender(c, vm, &r->sender))
 		r->sender = 0;
+	if (vm->copy->new_copy && r->sender && !was_sent) /* a wait is no lack of progress */
+		r->progress_us = c->now_us;
 	rounds_renew_serial(c, vm, r, situation_of(c, vm));
 	if (vm->copy->rests_us && !vm->copy->rests_serial && gate_open(c, GATE_LAST_ROUND)) {
 		vm->copy->rests_serial = r->serial;
@@ -79,8 +67,6 @@ static Hv__SendDuty *send_duty(const struct cluster *c, const struct vm *vm)
 	Hv__SendDuty *send = rounds_send_duty(c, vm, &vm->copy->rounds);
 	char *address = migration_address(c, vm->copy->source, vm->copy->host);
 
-	if (last_round_is_due(c, vm)) /* the hosts do not wait for long */
-		send->bytes_per_s = 0;
 	send->peer = MESSAGE_NEW(replica_peer);
 	message_set(&send->peer->name, node_name(c, vm->copy->host));
 	if (address)

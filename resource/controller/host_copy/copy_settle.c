@@ -2,6 +2,7 @@
 /* Looks at each host copy after an entry: the loss, a failover, the client's operation, alarms. */
 #include "base/deadline.h"
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/controller/replica/last_round.h"
 #include "resource/state/state_fields.h"
 
 /*
@@ -17,7 +18,7 @@ static void watch_disks(struct cluster *c, struct vm *vm)
 	uint64_t definition = changing ? 0 : vm_definition(vm);
 	bool rests = !vm->node && !changing;
 
-	last_round_watch(c, vm);
+	last_round_note_shutdown(c, vm);
 	if (c->sites.still) {
 		k->rests_us = rests ? k->rests_us : 0;
 		return;
@@ -70,6 +71,7 @@ void copies_settle(struct cluster *c)
 		struct vm *vm = c->sites.copied.items[i];
 
 		copy_follow(c, vm);
+		new_copy_settle(c, vm);
 		copy_failover_settle(c, vm);
 		if (vm->copy->rounds.op)
 			settle_op(c, vm);
@@ -93,6 +95,7 @@ static void forget(struct cluster *c, struct vm *vm)
 
 void copies_close(struct cluster *c)
 {
+	new_copies_admit(c);
 	for (size_t i = c->sites.copied.count; i-- > 0;) {
 		struct vm *vm = c->sites.copied.items[i];
 		struct host_copy *k = vm->copy;
@@ -103,6 +106,7 @@ void copies_close(struct cluster *c)
 		}
 		watch_disks(c, vm);
 		copy_duty_settle(c, vm);
+		last_round_settle(c, vm);
 		if (is_watched(c, k))
 			rounds_tell_late(c, vm, &k->rounds);
 		if (k->covered != (copy_covered_until_us(c, k) != 0)) {
@@ -121,6 +125,7 @@ uint64_t copies_deadline_us(const struct cluster *c)
 
 		first = deadline_sooner(first, copy_covered_until_us(c, k));
 		first = deadline_sooner(first, last_round_deadline_us(c, c->sites.copied.items[i]));
+		first = deadline_sooner(first, new_copy_deadline_us(c, k));
 		if (k->host && !cluster_node(c, k->host))
 			return c->now_us;
 		if (k->rounds.op)

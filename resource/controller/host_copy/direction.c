@@ -37,7 +37,7 @@ void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t
 	if (!h)
 		h = record_list_insert(&k->holders, &k->n_holders, sizeof(*h), k->n_holders);
 	if (!(h->chores & CHORE_INSTALL))
-		h->term = k->rounds.term;
+		h->term = node == k->former.host ? k->former.term : k->rounds.term;
 	h->node = node;
 	h->chores |= chores;
 	h->serial = c->index;
@@ -45,7 +45,7 @@ void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t
 	vm_touch(c, vm);
 }
 
-static void cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores)
+void copy_cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores)
 {
 	struct copy_holder *h = copy_holder(vm, node);
 
@@ -55,10 +55,10 @@ static void cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uin
 	h->serial = c->index;
 }
 
-static void set_source(struct cluster *c, struct vm *vm, hv_node_id node)
+void copy_set_source(struct cluster *c, struct vm *vm, hv_node_id node)
 {
 	vm->copy->source = node;
-	cancel_chores(c, vm, node, CHORES_OF_LEAVING | CHORE_INHERIT);
+	copy_cancel_chores(c, vm, node, CHORES_OF_LEAVING | CHORE_INHERIT);
 	vm_touch(c, vm);
 }
 
@@ -68,13 +68,14 @@ void copy_begin_term(struct cluster *c, struct vm *vm, hv_node_id host)
 	struct vm_replica *r = &k->rounds;
 
 	k->host = host;
-	k->round_serial = k->round_id = 0;
+	k->round_serial = k->round_id = k->away_us = 0;
 	r->term = c->index;
 	r->whole = r->closed = r->comparing = false;
 	r->whole_s = r->permille = 0;
 	r->progress_us = c->now_us;
 	text_set_optional(&r->problem, NULL);
 	text_set_optional(&r->refusal, NULL);
+	text_set_optional(&r->copied_disks, NULL);
 	rounds_forget_damage(r);
 	copy_add_chores(c, vm, host, CHORE_PRUNE);
 	vm_touch(c, vm);
@@ -85,13 +86,14 @@ void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores)
 	struct host_copy *k = vm->copy;
 	hv_node_id former = k->source;
 
-	set_source(c, vm, k->host);
+	copy_set_source(c, vm, k->host);
 	if (c->sites.still) { /* a forecast looks beyond the first round */
 		k->host = former;
 		return;
 	}
+	new_copy_end(c, vm);
 	copy_add_chores(c, vm, k->source, CHORE_DROP);
-	cancel_chores(c, vm, former, CHORE_INSTALL | CHORE_DROP | CHORE_DISCARD);
+	copy_cancel_chores(c, vm, former, CHORE_INSTALL | CHORE_DROP | CHORE_DISCARD);
 	copy_begin_term(c, vm, former);
 	copy_add_chores(c, vm, former, chores);
 	copy_note_left_files(c, vm, former);
@@ -112,12 +114,18 @@ bool copy_migrated(struct cluster *c, struct vm *vm)
 	return true;
 }
 
+void copy_drop(struct cluster *c, struct vm *vm, hv_node_id node)
+{
+	copy_cancel_chores(c, vm, node, CHORE_INHERIT);
+	copy_add_chores(c, vm, node, CHORE_DROP);
+}
+
 void copy_end(struct cluster *c, struct vm *vm, enum severity severity, const char *cause)
 {
 	struct host_copy *k = vm->copy;
 
-	cancel_chores(c, vm, k->host, CHORE_INHERIT);
-	copy_add_chores(c, vm, k->host, CHORE_DROP);
+	new_copy_end(c, vm);
+	copy_drop(c, vm, k->host);
 	copy_begin_term(c, vm, 0);
 	k->rounds.late = false;
 	journal(c, severity, "vm", vm->name, "replica", "ended", cause);
@@ -129,7 +137,8 @@ void copy_follow(struct cluster *c, struct vm *vm)
 	hv_node_id now = fitness_disk_host(vm);
 
 	forget_holders(c, vm);
-	if (k->host && !cluster_node(c, k->host))
+	rescue_settle(c, vm);
+	if (k->host && !cluster_node(c, k->host) && !new_copy_for_removed_host(c, vm))
 		copy_end(c, vm, SEV_WARNING, "the copy's host has left the cluster");
 	else if (k->host && !local_place(c, vm))
 		copy_end(c, vm, SEV_WARNING, "the VM has no disk on local storage any more");
@@ -138,5 +147,5 @@ void copy_follow(struct cluster *c, struct vm *vm)
 	if (now == k->host)
 		copy_turn(c, vm, CHORE_SET_ASIDE);
 	else
-		set_source(c, vm, now);
+		copy_set_source(c, vm, now);
 }

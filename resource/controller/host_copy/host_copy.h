@@ -13,6 +13,10 @@
 
 /* ---- direction.c: which host has what */
 void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores);
+void copy_cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores);
+/* That host is to delete its copy. */
+void copy_drop(struct cluster *c, struct vm *vm, hv_node_id node);
+void copy_set_source(struct cluster *c, struct vm *vm, hv_node_id node);
 /* Begins a term with an empty copy on that host. */
 void copy_begin_term(struct cluster *c, struct vm *vm, hv_node_id host);
 /* The two hosts change parts. `chores` are for the former source. */
@@ -37,14 +41,27 @@ void copy_lose_snapshots(struct cluster *c, struct vm *vm, hv_node_id former);
 /* Does the VM's task change only the layers of its disks, and nothing that the guest sees? */
 bool copy_task_is_unseen(const struct cluster *c, const struct vm *vm);
 
-/* ---- last_round.c */
-/* Notes whether the VM's host goes down on purpose. The note stays while that host is away. */
-void last_round_watch(struct cluster *c, struct vm *vm);
-bool last_round_is_due(const struct cluster *c, const struct vm *vm);
-/* Until when the two hosts wait for it; 0: they do not. */
-uint64_t last_round_deadline_us(const struct cluster *c, const struct vm *vm);
-/* Does the host's shutdown wait for one? */
-bool last_rounds_hold(const struct cluster *c, const struct node *n);
+/* ---- new_copy.c */
+/* Moves the copy to `host`. If that has the former copy, the move is called off. */
+void new_copy_begin(struct cluster *c, struct vm *vm, hv_node_id host, enum new_copy how,
+		    const char *why);
+/* Gives the former copy up. */
+void new_copy_end(struct cluster *c, struct vm *vm);
+/* False: no other host takes the copy. */
+bool new_copy_for_removed_host(struct cluster *c, struct vm *vm);
+void new_copy_settle(struct cluster *c, struct vm *vm);
+void new_copies_admit(struct cluster *c);
+uint64_t new_copy_deadline_us(const struct cluster *c, const struct host_copy *k);
+/* The former copy, or else the present one if it has been a state of the VM. */
+struct former_copy copy_worth_keeping(const struct host_copy *k);
+bool copy_host_is_fixed(const struct vm *vm);
+
+/* ---- rescue.c */
+/* Would a start on that host, which may be NULL, make other files the VM's disks? */
+bool start_is_rescue(const struct cluster *c, const struct vm *vm, const struct node *n);
+struct answer rescue_check(const struct cluster *c, const struct vm *vm, const struct node *n,
+			   bool force);
+void rescue_settle(struct cluster *c, struct vm *vm);
 
 /* ---- copy_settle.c: as the functions of replica_settle.c */
 void copies_settle(struct cluster *c);
@@ -52,8 +69,6 @@ void copies_close(struct cluster *c);
 uint64_t copies_deadline_us(const struct cluster *c);
 
 /* ---- copy_duty.c */
-/* The host that is to send the VM now. Returns why none is (static), or NULL. */
-const char *copy_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node);
 void copy_duty_settle(struct cluster *c, struct vm *vm);
 Hv__ReplicaDuty *copy_duty(const struct cluster *c, const struct vm *vm, hv_node_id node);
 void copy_reported(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
@@ -65,6 +80,7 @@ bool copy_seen_is_awaited(const struct vm *vm, hv_node_id node, const Hv__Replic
 const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd *cmd);
 struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd);
 struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
+struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
 struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause);
 struct answer admin_copy_switch(struct cluster *c, const Hv__ReplicaSwitch *cmd, const char *cause);
 /* False: the operation has no failover that can be called off. */

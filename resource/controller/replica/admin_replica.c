@@ -134,6 +134,8 @@ struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__
 	struct vm_replica *r;
 	bool was_paused;
 
+	if (a.rc == HV_OK && *cmd->to_host && gate_open(c, GATE_NEW_COPY))
+		return admin_copy_move(c, actor, cmd);
 	if (vm_copy_host(vm))
 		return admin_copy_set(c, actor, cmd);
 	if (a.rc != HV_OK)

@@ -184,7 +184,8 @@ Hv__SendDuty *rounds_send_duty(const struct cluster *c, const struct vm *vm,
 	send->live = vm->node != 0;
 	send->confirmed = r->confirmed;
 	send->interval_s = replica_interval_s(r);
-	send->bytes_per_s = s->bytes_per_s;
+	/* A shutdown does not wait for long. */
+	send->bytes_per_s = r->awaited_us ? 0 : s->bytes_per_s;
 	texts_set(&send->skipped_disks, &send->n_skipped_disks, s->skipped_disks,
 		  s->n_skipped_disks);
 	replica_add_places(c, r, &send->places, &send->n_places);

@@ -5,8 +5,6 @@
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
-#define SITE_PATIENCE_US (30 * HV_US_PER_S) /* before a site that does not answer is an alarm */
-
 static void settle_site(struct cluster *c, struct peer_site *s)
 {
 	s->used_bytes = 0;

@@ -15,6 +15,7 @@
 #include "resource/controller/replica/query.h"
 #include "resource/state/cluster_priv.h"
 
+#define SITE_PATIENCE_US (30 * HV_US_PER_S)	/* before a site that does not answer is an alarm */
 #define REPLICA_PATIENCE_US (600 * HV_US_PER_S) /* for a step that makes no progress */
 #define WORD_RULES_BYTES 24576
 #define REPLICA_AGE_MAX_MS (BACKUP_LATEST_S * 1000)

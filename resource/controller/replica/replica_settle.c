@@ -2,6 +2,7 @@
 /* Carries handovers and failovers on, step by step, and ends their operations. */
 #include "base/deadline.h"
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/controller/replica/last_round.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
@@ -221,6 +222,7 @@ void replicas_close(struct cluster *c)
 			replica_forget(c, vm);
 			continue;
 		}
+		last_round_settle(c, vm);
 		replica_duty_settle(c, vm);
 		replica_alarm_settle(c, vm);
 	}
@@ -254,6 +256,7 @@ uint64_t replicas_deadline_us(const struct cluster *c)
 		return 0;
 	EACH_REPLICA (vm, c) {
 		first = deadline_sooner(first, step_deadline_us(c, vm));
+		first = deadline_sooner(first, last_round_deadline_us(c, vm));
 		first = deadline_sooner(first, replica_wait_deadline_us(c, vm));
 		first = deadline_sooner(first, replica_alarm_deadline_us(c, vm->replica));
 	}

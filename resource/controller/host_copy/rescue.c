@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A *rescue* is a forced start on disks that an administrator has brought from the VM's dead host.
+ * Nothing changes unless the guest may have run on them. They may be damaged, so the copy then stays as it
+ * is until the administrator resumes the replication.
+ */
+#include "resource/controller/host_copy/host_copy.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
+
+bool start_is_rescue(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	return vm && n && vm->copy && !vm->node && fitness_lacks_disk(c, vm, n);
+}
+
+struct answer rescue_check(const struct cluster *c, const struct vm *vm, const struct node *n,
+			   bool force)
+{
+	bool possible = gate_open(c, GATE_RESCUE) && copy_source_is_off(c, vm->copy);
+
+	if (!possible || !force)
+		return answer_no(
+		    HV_REFUSED,
+		    possible ? "hvcluster replica failover VM, to start it on its copy; or "
+			       "--force, if you have brought its disks there"
+			     : "hvcluster replica failover VM, to start it on its copy",
+		    "the disks of VM '%s' are on %s", vm->name, node_name(c, vm->copy->source));
+	if (local_host_is_busy(c, vm, n))
+		return answer_no(HV_BUSY, "hvcluster replica list",
+				 "%s has yet to clear outdated disks of VM '%s' away", n->name,
+				 vm->name);
+	return answer_ok(0);
+}
+
+/* The dead host becomes the copy's host, as after a failover, but no copy is deleted. */
+static void to_copy_host(struct cluster *c, struct vm *vm)
+{
+	struct former_copy kept = copy_worth_keeping(vm->copy);
+
+	copy_turn(c, vm, CHORE_SET_ASIDE | CHORE_INHERIT);
+	copy_cancel_chores(c, vm, kept.host, CHORE_DROP);
+	vm->copy->former = kept;
+}
+
+static void to_third_host(struct cluster *c, struct vm *vm)
+{
+	hv_node_id dead = vm->copy->source;
+
+	copy_set_source(c, vm, vm->copy->rescuer);
+	copy_cancel_chores(c, vm, dead, CHORE_DISCARD);
+	copy_add_chores(c, vm, dead, CHORE_SET_ASIDE);
+	copy_note_left_files(c, vm, dead);
+	/* The term goes on, and may have a folder of old disks already. */
+	if (copy_holder(vm, dead))
+		copy_holder(vm, dead)->term = c->index;
+}
+
+static void take_disks(struct cluster *c, struct vm *vm)
+{
+	struct host_copy *k = vm->copy;
+	_cleanup_free_ char *cause =
+	    hv_xasprintf("the disks that were brought to %s count now%s", node_name(c, k->rescuer),
+			 k->host ? "; check the guest, then run 'hvcluster replica resume'" : "");
+
+	journal(c, SEV_WARNING, "vm", vm->name, "replica", "rescued", cause);
+	if (k->former.host == k->source)
+		new_copy_end(c, vm);
+	(k->rescuer == k->host ? to_copy_host : to_third_host)(c, vm);
+	k->rounds.settings.paused = true;
+	k->rounds.resyncs++; /* the bitmaps in those files may be of any age */
+	k->changed_index = c->index;
+}
+
+void rescue_settle(struct cluster *c, struct vm *vm)
+{
+	struct host_copy *k = vm->copy;
+
+	if (!k->rescuer || vm->state == VM_STARTING)
+		return;
+	if (!vm_takes_copy(vm) && fitness_disk_host(vm) == k->rescuer)
+		take_disks(c, vm);
+	else if (vm->request && vm->prefer == k->rescuer)
+		return;
+	k->rescuer = 0;
+	vm_touch(c, vm);
+}

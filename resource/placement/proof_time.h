@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* proof_time.h - how long a lost host may go on writing before it is proven off. PURE. */
+#ifndef HV_RESOURCE_PLACEMENT_PROOF_TIME_H
+#define HV_RESOURCE_PLACEMENT_PROOF_TIME_H
+
+#include "resource/state/cluster_priv.h"
+
+/* From the host's failure to the proof, with this network_outage_s. The host may have been removed. */
+uint32_t proof_time_s(const struct cluster *c, hv_node_id host, uint32_t outage_ms);
+/* Is the state to learn this sum of corosync's token and consensus? */
+bool proof_time_is_news(const struct cluster *c, uint32_t detect_ms);
+
+#endif

@@ -1,0 +1,77 @@
+"""A copy moves to another host, a VM starts on rescued disks, and a stop is followed by a last round (doc/guide/replicas.md)."""
+
+import subprocess
+
+from backups import write
+from labkit import PATIENCE, wait_until
+from local_disks import OWN, files, on_host, refused
+from test_host_replica import bring_back, cut, old_disks, replica, replicated, wait_protection, wait_replica
+from test_replica_kills import content
+
+
+def test_protection_comes_back_when_the_copys_host_stays_away(lab, cluster):
+    db = replicated(cluster, "--max-loss", "10m")
+    cut(cluster, "host2")
+    db.write()
+    assert "a new copy is begun within" in replica(cluster)["text"]
+    cluster.run("set", "copy_replace_s", "1")
+    wait_replica(cluster, copy_host="host3", automatic=True, former_host="")
+    assert files(lab, "host2")
+    bring_back(cluster, "host2")
+    wait_until(lambda: not files(lab, "host2"), PATIENCE, "the stale copy is deleted")
+    assert "copy on host3" in wait_protection(cluster, "protected")
+
+    cluster.run("set", "copy_replace_s", "0")
+    refused(cluster, "itself", "replica", "move", "db", "host1")
+    assert "unprotected until" in cluster.run("replica", "move", "db", "host2", "--wait").stderr
+    wait_until(lambda: not files(lab, "host3"), PATIENCE, "the former copy is deleted")
+
+    # The VM's host dies during a move to a full storage.
+    lab.exec("host3", "mount", "-n", "-t", "tmpfs", "-o", "size=64k", "tmpfs", OWN)
+    cluster.run("replica", "move", "db", "host3")
+    wait_until(lambda: "free some space" in replica(cluster)["text"], 2 * PATIENCE, "the full storage is named")
+    assert replica(cluster)["former_host"] == "host2"
+    cut(cluster, "host1")
+    assert db.check() == "host2"
+
+
+def test_a_vm_starts_on_a_rescued_disk_and_its_stop_is_sent_at_once(lab, cluster):
+    db = replicated(cluster, "--interval", "1h")
+    db.write()
+    cut(cluster, "host1")
+    start = "vm", "start", "db", "host2", "--force", "--wait"
+    assert cluster.run(*start, check=False).returncode
+    wait_replica(cluster, copy_host="host2", whole=True, state="decide")
+    subprocess.run(["cp", "-a", *(on_host(lab, host, db.disks[0]) for host in ("host1", "host2"))], check=True)
+    assert "replica resume" in cluster.run(*start).stderr
+    assert db.check() == "host2"
+    wait_replica(cluster, state="paused", former_host="host2")
+    bring_back(cluster, "host1")
+    cluster.run("replica", "resume", "db")
+    wait_replica(cluster, state="ok", copy_host="host1")
+    assert old_disks(lab, "host1")
+
+    db.write()
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    wait_replica(cluster, loss_ms=0)
+    cluster.run("replica", "failover", "db", "--yes", "--wait")
+    cluster.run("vm", "start", "db", "--wait")
+    assert db.check() == "host1"
+
+
+def test_the_other_site_has_the_last_writes_after_a_shutdown(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    (east.lab.shared / "tools.raw").write_bytes(bytes(4096))
+    disk = east.add_tiny("db", "<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='/srv/vms/tools.raw'/>"
+                               "<target dev='vdb' bus='virtio'/><readonly/></disk>")
+    east.run("replica", "add", "db", "west", "--interval", "1h", "--wait")
+    west.wait_replica("db", whole=True, lacking_disks=["vdb"])
+    write(east.lab, "db", 7, 68, 0)
+    east.run("set", "stop_timeout_s", "1")
+    east.run("shutdown", "--yes", check=False)
+    wait_until(lambda: all(east.lab.run("power", host).strip() == "off" for host in east.lab.hosts), 3 * PATIENCE, "all hosts are off")
+    assert "not replicated: vdb" in west.run("replica", "failover", "db", "--yes", "--wait").stderr
+    [copy] = west.lab.shared.glob("*/vda.qcow2")
+    same = content(copy) == content(disk) and 7 in content(copy)
+    assert same, "the copy lacks the last write"

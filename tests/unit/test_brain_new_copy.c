@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* How a VM with a copy on a host stays protected: new copies, rescues, room, fencing time, last rounds. */
+#include "resource/placement/proof_time.h"
+#include "tests/unit/node_list_world.h"
+#undef assert_refused /* local_world.h has its own */
+#include "tests/unit/host_copy_world.h"
+
+#define REPLACE_MS 1800000
+
+TestSuite(new_copy, .init = with_quick_fencing, .fini = teardown);
+
+static void begin_with(unsigned hosts, uint32_t level)
+{
+	teardown();
+	w = world_of_level(hosts, level);
+	add_storage("local");
+	for (hv_node_id id = 1; id <= hosts; id++)
+		shows(id, 100 + id);
+	run_on_host1("db");
+}
+
+static void remain(const char *members)
+{
+	view(w, members, "", false);
+	all_succeed(w);
+}
+
+static void returns(hv_node_id id, const char *members)
+{
+	rebooted(w, id);
+	view(w, members, "", false);
+	report(w, id, "");
+	shows(id, 100 + id);
+}
+
+static void configure(unsigned hosts, uint32_t detect_ms)
+{
+	static char *const names[] = {"host1", "host2", "host3"};
+	Hv__ConfiguredNode nodes[3];
+	Hv__NodesConfigured body = HV__NODES_CONFIGURED__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	for (unsigned i = 0; i < hosts; i++) {
+		hv__configured_node__init(&nodes[i]);
+		nodes[i].id = i + 1;
+		nodes[i].name = names[i];
+		nodes[i].votes = 1;
+	}
+	body.nodes = (Hv__ConfiguredNode *[]){nodes, nodes + 1, nodes + 2};
+	body.n_nodes = hosts;
+	body.detect_ms = detect_ms;
+	ev.body_case = HV__EVENT__BODY_NODES_CONFIGURED;
+	ev.nodes_configured = &body;
+	step(w, &ev, 1);
+}
+
+static void move_to(char *host)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__ReplicaSet body = HV__REPLICA_SET__INIT;
+
+	body.vm = "db";
+	body.to_host = host;
+	cmd.body_case = HV__COMMAND__BODY_REPLICA_SET;
+	cmd.replica_set = &body;
+	command(w, &cmd);
+}
+
+static void host3_stays_away(void)
+{
+	replicate("db", 600);
+	remain("12");
+	tick(w, REPLACE_MS);
+}
+
+static void becomes_whole(const char *name)
+{
+	answers(name, vm(w, name)->copy->host);
+	round_of(name);
+}
+
+Test(new_copy, it_begins_after_the_time_and_the_stale_copy_is_deleted)
+{
+	replicate("db", 600);
+	remain("12");
+	tick(w, REPLACE_MS - 5000);
+	cr_assert_eq(DB->copy->host, 3);
+	cr_assert_leq(brain_next_deadline_us(w->c), w->now_us + 5 * HV_US_PER_S);
+	tick(w, 5000);
+	cr_assert(DB->copy->host == 2 && !DB->copy->rounds.whole && !copy_chores(DB, 3));
+	becomes_whole("db");
+	returns(3, "123");
+	cr_assert(is_protected() && copy_chores(DB, 3) == CHORE_DROP);
+	answers("db", 3);
+	cr_assert(DB->copy->host == 2 && !DB->copy->n_holders && !DB->copy->former.host);
+}
+
+Test(new_copy, level_17_waits_for_the_host)
+{
+	begin_with(3, 17);
+	host3_stays_away();
+	move_to("host2");
+	cr_assert_eq(DB->copy->host, 3);
+}
+
+Test(new_copy, none_is_made_for_maintenance_or_with_the_setting_off)
+{
+	node_drain(w, "host3");
+	host3_stays_away();
+	cr_assert_eq(DB->copy->host, 3);
+	set(w, "copy_replace_s", "0");
+	node_resume(w, "host3");
+	tick(w, REPLACE_MS);
+	cr_assert_eq(DB->copy->host, 3);
+}
+
+Test(new_copy, it_waits_for_a_host_that_the_rules_allow)
+{
+	rule_add(w, "not2", HV__RULE_KIND__RULE_BAN, "db", "host2", true);
+	host3_stays_away();
+	cr_assert_eq(DB->copy->host, 3);
+	rule_remove(w, "not2");
+	cr_assert_eq(DB->copy->host, 2);
+}
+
+Test(new_copy, the_former_copy_counts_with_its_true_age_if_the_source_dies)
+{
+	uint64_t term;
+
+	host3_stays_away();
+	term = DB->copy->former.term;
+	answers("db", 2);
+	returns(3, "123");
+	cr_assert(DB->copy->host == 2 && !replica_duty(w->c, DB, 3));
+	lose_host1(1000);
+	cr_assert(DB->copy->host == 3 && DB->copy->rounds.term == term && DB->copy->waits);
+	cr_assert(copy_loss_s(w->c, DB->copy) > 1800 && copy_chores(DB, 2) == CHORE_DROP);
+	fail_over();
+	answers("db", 3);
+	answers("db", 3);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+}
+
+Test(new_copy, one_without_progress_gives_way_to_the_former)
+{
+	host3_stays_away();
+	answers("db", 2);
+	returns(3, "123");
+	tick(w, 600000);
+	cr_assert(DB->copy->host == 3 && DB->copy->rounds.sender == 1);
+}
+
+Test(new_copy, the_former_copy_outlasts_a_second_loss)
+{
+	begin_with(5, 18);
+	replicate("db", 600);
+	remain("1245");
+	tick(w, REPLACE_MS);
+	remain("145");
+	tick(w, REPLACE_MS);
+	cr_assert(DB->copy->host == 4 && DB->copy->former.host == 3 && !copy_chores(DB, 3));
+	cr_assert(copy_chores(DB, 2) & CHORE_DROP);
+}
+
+Test(new_copy, after_a_failover_the_dead_host_still_sets_its_disks_aside)
+{
+	replicate("db", 600);
+	lose_host1(1000);
+	answers("db", 3);
+	answers("db", 3);
+	all_succeed(w);
+	tick(w, REPLACE_MS);
+	becomes_whole("db");
+	cr_assert(DB->copy->host == 2 && DB->copy->covered);
+	cr_assert_eq(copy_chores(DB, 1), CHORE_SET_ASIDE | CHORE_PRUNE | CHORE_DROP);
+}
+
+Test(new_copy, many_take_turns_by_priority_and_those_that_wait_go_back)
+{
+	for (char name[] = "a"; *name < 'e'; ++*name) {
+		run_on_host1(name);
+		replicate(name, 600);
+	}
+	vm_set(w, "db", "priority", "5");
+	host3_stays_away();
+	answers("b", 2);
+	cr_assert(DB->copy->new_copy == NEW_COPY_SENT && !vm(w, "b")->copy->rounds.sender);
+	becomes_whole("db");
+	cr_assert_eq(vm(w, "b")->copy->rounds.sender, 1);
+	returns(3, "123");
+	cr_assert(vm(w, "b")->copy->host == 2 && vm(w, "c")->copy->host == 3);
+}
+
+Test(new_copy, a_removed_host_is_replaced_at_once)
+{
+	replicate("db", 600);
+	remain("12");
+	node_remove(w, "host3");
+	list_spreads(w, 2);
+	tick(w, 1);
+	cr_assert(vm_copy_host(DB) == 2 && !DB->copy->former.host);
+}
+
+Test(new_copy, an_administrator_moves_a_copy_and_calls_that_off)
+{
+	replicate("db", 600);
+	move_to("host1");
+	assert_refused("itself");
+	move_to("host2");
+	cr_assert(DB->copy->host == 2 && !is_protected());
+	move_to("host3");
+	cr_assert(is_protected() && (copy_chores(DB, 2) & CHORE_DROP));
+}
+
+/* ---- rescued disks */
+
+static void rescue_on(char *host)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmStart body = HV__VM_START__INIT;
+
+	body.name = "db";
+	body.node = host;
+	body.force = true;
+	cmd.body_case = HV__COMMAND__BODY_VM_START;
+	cmd.vm_start = &body;
+	command(w, &cmd);
+}
+
+Test(new_copy, a_rescue_needs_a_dead_host_and_comes_before_a_failover)
+{
+	replicate("db", 600);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	rescue_on("host2");
+	assert_refused("are on host1");
+	lose_host1(1000);
+	vm_start(w, "db", "host2");
+	assert_refused("are on host1");
+	rescue_on("host2");
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 2);
+	cr_assert(DB->copy->rounds.whole && !DB->copy->rounds.sender && !DB->copy->covered);
+	cr_assert_eq(copy_chores(DB, 1), CHORE_SET_ASIDE);
+}
+
+Test(new_copy, a_rescue_on_the_copys_host_keeps_the_copy)
+{
+	replicate("db", 0);
+	lose_host1(1000);
+	rescue_on("host3");
+	all_succeed(w);
+	tick(w, REPLACE_MS);
+	assert_vm(w, "db", VM_RUNNING, 3);
+	cr_assert(DB->copy->host == 1 && DB->copy->former.host == 3 && !copy_chores(DB, 3));
+}
+
+Test(new_copy, a_rescue_that_fails_changes_nothing)
+{
+	replicate("db", 0);
+	lose_host1(1000);
+	rescue_on("host3");
+	result(w, "db", HV_NOT_FOUND, ABSENT);
+	cr_assert(DB->copy->source == 1 && !DB->copy->n_holders && !DB->copy->rescuer);
+	fail_over();
+	answers("db", 3);
+	answers("db", 3);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+}
+
+Test(new_copy, level_17_has_no_rescue)
+{
+	begin_with(3, 17);
+	replicate("db", 0);
+	lose_host1(1000);
+	rescue_on("host2");
+	assert_refused("are on host1");
+}
+
+/* ---- room in a failover */
+
+/* host3 has room for one of app and db, and is the better host for app. */
+static bool db_gets_room(uint32_t level, int32_t priority_of_app)
+{
+	begin_with(3, level);
+	replicate("db", 600);
+	vm_add(w, "filler", node(w, 3)->mem_mib - 100, 0, false);
+	vm_start(w, "filler", "host3");
+	vm_add(w, "app", 100, priority_of_app, false);
+	vm_start(w, "app", "host1");
+	all_succeed(w);
+	running_vm(w, "x", 2);
+	running_vm(w, "y", 2);
+	lose_host1(1000);
+	cr_assert_eq(vm(w, "app")->state, VM_RUNNING);
+	return DB->reserved == 3;
+}
+
+Test(new_copy, a_vm_with_one_host_is_placed_first_within_its_priority)
+{
+	cr_assert(db_gets_room(18, 0));
+	cr_assert_not(db_gets_room(18, 1));
+	cr_assert_not(db_gets_room(17, 0));
+}
+
+/* ---- the time of fencing */
+
+Test(new_copy, protection_counts_the_token_and_each_device)
+{
+	replicate("db", 60);
+	cr_assert_eq(proof_time_s(w->c, 1, 0), 10 + 8 + 2);
+	fence_add(w, "host1", "pdu", 2);
+	cr_assert(proof_time_s(w->c, 1, 0) == 28 && is_protected());
+	configure(3, 44000);
+	cr_assert(proof_time_s(w->c, 1, 0) == 62 && !is_protected());
+}
+
+Test(new_copy, a_watchdog_overtakes_a_slow_device)
+{
+	set(w, "fence_timeout_s", "600");
+	watchdog(w, 1, true);
+	cr_assert_lt(proof_time_s(w->c, 1, 0), 60);
+	set(w, "fence_proof", "seen");
+	cr_assert_gt(proof_time_s(w->c, 1, 0), 600);
+}
+
+Test(new_copy, the_retries_of_the_latest_fencing_count)
+{
+	view(w, "23", "", false);
+	tick(w, 8000);
+	fence_result(w, 1, HV_TIMEOUT);
+	lose_host1(12000);
+	cr_assert(proof_time_s(w->c, 1, 0) >= 32 && proof_time_s(w->c, 1, 0) < 35);
+}
+
+Test(new_copy, level_17_assumes_20_s)
+{
+	begin_with(3, 17);
+	configure(3, 44000);
+	lose_host1(30000);
+	cr_assert(proof_time_s(w->c, 1, 0) == 20 && !w->c->detect_ms && !node(w, 1)->fence_took_us);
+}
+
+/* ---- last rounds */
+
+static hv_node_id sender_after_stop_in_drain(uint32_t level)
+{
+	begin_with(3, level);
+	replicate("db", 600);
+	vm_stop(w, "db", false);
+	node_drain(w, "host1");
+	result(w, "db", HV_OK, ABSENT);
+	return DB->copy->rounds.sender;
+}
+
+Test(new_copy, a_drained_host_sends_the_last_round)
+{
+	cr_assert_eq(sender_after_stop_in_drain(17), 0);
+	cr_assert_eq(sender_after_stop_in_drain(18), 1);
+	round_of("db");
+	cr_assert(copy_has_all_writes(DB->copy) && !DB->copy->rounds.sender);
+}
+
+Test(new_copy, the_copys_host_waits_for_it_as_long_as_is_set)
+{
+	replicate("db", 600);
+	vm_stop(w, "db", false);
+	all_succeed(w);
+	node_shutdown(w, "host3", false);
+	tick(w, 170000);
+	cr_assert(node(w, 3)->leaving_op);
+	tick(w, 10000);
+	cr_assert_not(node(w, 3)->leaving_op);
+}
+
+Test(new_copy, a_short_return_of_the_host_does_not_excuse_a_missed_round)
+{
+	replicate("db", 600);
+	vm_stop(w, "db", false);
+	all_succeed(w);
+	node_shutdown(w, "host1", false);
+	remain("23");
+	host1_returns();
+	lose_host1(1000);
+	vm_start(w, "db", "");
+	cr_assert(DB->copy->waits);
+}
