@@ -7,7 +7,7 @@ import { checkField, textField } from "../lib/form.js";
 import { may, query, status } from "../lib/store.js";
 import { loaded, prose } from "../lib/widgets.js";
 import { AGE_MS } from "./parts.js";
-import { editReplica } from "./settings.js";
+import { editReplica, moveHostCopy } from "./settings.js";
 
 /** @typedef {import("./types.js").Replica} Replica */
 /** @typedef {import("../lib/cli.js").Command} Command */
@@ -157,6 +157,7 @@ export function replicaItems(replica) {
         may("replica set") && { label: "Edit", run: () => editReplica(replica), reason: notSending },
         item(settings?.paused ? "Resume" : "Pause", commandOf(settings?.paused ? "resume" : "pause", subject), notSending),
         item("Compare the disks", commandOf("resync", subject), notSending, `The disks of ${name} will be compared with the copy`),
+        Boolean(replica.copy_host) && may("replica move") && { label: "Move the copy", run: () => moveHostCopy(replica) },
         testVm
             ? item("End the test", commandOf("test", subject, { end: true }), false)
             : Boolean(replica.site) && item("Test failover", commandOf("test", subject), untestable),

@@ -16,7 +16,7 @@ const COLUMNS = [
     { title: "VM", cell: ({ name }) => name },
     {
         title: "Loses",
-        cell: ({ lost, reason, behind_ms: ms, skipped_disks: disks }) => (lost ? iconText("error", `everything: ${reason}`)
+        cell: ({ lost, reason, behind_ms: ms, lacking_disks: disks }) => (lost ? iconText("error", `everything: ${reason}`)
             : iconText(disks.length ? "warning" : "ok", `the last ${copyAge(ms)}`, disks.length > 0 && `, and ${disks.join(", ")}`)),
     },
     { title: "Copy at", cell: ({ site }) => site },

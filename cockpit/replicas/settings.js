@@ -72,6 +72,19 @@ export function addHostCopy({ name, node }) {
     });
 }
 
+/** @param {import("./types.js").Replica} replica */
+export function moveHostCopy({ name, node, copy_host: present }) {
+    const title = `Move the copy of ${name}`;
+    const hosts = status().nodes.map((host) => host.name).filter((host) => host !== node && host !== present);
+    openDialog({
+        title,
+        label: "Move",
+        body: () => [h("p", {}, "The VM is unprotected until the new copy is whole."), selectField("host", "To host", hosts)],
+        ready: (values) => Boolean(values.host),
+        submit: (values) => submit(title, { verb: "replica move", args: [name, values.host] }),
+    });
+}
+
 function vmField() {
     return loaded(vmList(), ({ vms }) =>
         selectField("vm", "VM", [["", "Choose…"], ...vms.filter((vm) => !vm.replica_role).map(({ name }) => name)]));

@@ -23,11 +23,11 @@
  *   behind_ms: number, permille: number, comparing: boolean, node: string, settings: Settings | null, disk_bytes: number,
  *   in_doubt: boolean, lacked_snapshots: number,
  *   sent_bytes: number, tested_wall_ms: number, test_vm: string, copy_host: string, automatic: boolean, loss_ms: number,
- *   old_disks: string[]
+ *   old_disks: string[], lacking_disks: string[], former_host: string
  * }} Replica
  */
 
 /** @typedef {{sites: number, unreachable_sites: number, sources: number, copies: number, ok: number, most_behind_ms: number}} Summary */
-/** @typedef {{name: string, lost: boolean, reason: string, site: string, behind_ms: number, skipped_disks: string[]}} SiteLoss */
+/** @typedef {{name: string, lost: boolean, reason: string, site: string, behind_ms: number, lacking_disks: string[]}} SiteLoss */
 
 export {};

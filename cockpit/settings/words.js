@@ -18,6 +18,8 @@ export const SETTINGS = {
         disk_lock: ["Lock manager for disks"],
         snapshot_warn_count: ["Warn of this many snapshots", { 0: "never" }],
         snapshot_warn_days: ["Warn of a snapshot this old (days)", { 0: "never" }],
+        copy_replace_s: ["Make a new copy when its host is away for", { 0: "never" }],
+        last_round_timeout_s: ["A shutdown waits for a copy's last round"],
         backup_parallel: ["Backups at a time on a host"],
     },
     "Placement": {

@@ -28,6 +28,7 @@ export function replicaTab({ vm, replica }) {
         ["Role here", [replica.role, replica.node && [", on ", hostLink(replica.node)]]],
         ["Other site", replica.site && pageLink(replica.site)],
         ["Copy on", replica.copy_host && hostLink(replica.copy_host)],
+        ["Former copy on", replica.former_host && hostLink(replica.former_host)],
         ["Failover", replica.copy_host && (replica.automatic ? "automatic" : "on request")],
         ["Snapshots that a failover loses", replica.lacked_snapshots > 0 && String(replica.lacked_snapshots)],
         ["Accepted loss", replica.copy_host && (settings?.max_loss_s ? duration(settings.max_loss_s * 1000) : "none")],
@@ -35,7 +36,7 @@ export function replicaTab({ vm, replica }) {
         ["Behind", replica.whole && `${copyAge(replica.behind_ms)} (${moment(replica.point_wall_ms)})`],
         ["Interval", settings && duration(settings.interval_s * 1000)],
         ["Latest round", replica.whole && bytes(replica.sent_bytes)],
-        ["Disks left out", settings?.skipped_disks.join(", ")],
+        ["Disks left out", replica.lacking_disks.join(", ")],
         ["Last test", replica.site && lastTest(replica)],
     ]), menu(`Actions for replica ${vm.name}`, replicaItems(replica), "Actions"));
 }
