@@ -14,6 +14,7 @@ from labkit import PATIENCE, wait_until
 from local_disks import OWN, Writer, add_storage, base_copies, files, on_host, refused, wait_swept
 from support import allow_slow_restarts
 from test_host_replica import bring_back, cut
+from test_roll import write_program
 
 
 def tops(cluster, name):
@@ -171,6 +172,31 @@ def test_a_base_of_the_same_name_counts_only_with_the_same_bytes(lab, cluster):
         move(cluster, "a", host)
     refused(cluster, "exists there already", "vm", "migrate", "model", "--wait")
     assert files(lab, "host2") == before and not base_copies(lab, "host2")
+
+
+def test_a_roll_takes_chains_with_shared_and_relative_bases_along(lab, cluster):
+    add_storage(cluster)
+    db = Writer(cluster, "db")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    (lab.shared / "low.raw").write_bytes(os.urandom(8 << 20))
+    cluster.run("storage", "add", "site", "/srv/vms")
+    lab.exec("host1", "sh", "-ec", f"""cd {OWN}
+        qemu-img create -f qcow2 -F raw -b /srv/vms/low.raw middle.qcow2
+        qemu-io -c 'write -P 9 1M 2M' middle.qcow2
+        qemu-img create -f qcow2 -o extended_l2=on -F qcow2 -b middle.qcow2 db.qcow2
+        qemu-io -c 'write -z 0 1536k' -c 'write -z 2052k 4k' -c 'discard 4M 1M' db.qcow2""")
+    cluster.run("vm", "start", "db", "--wait")
+    move(cluster, "db", "host2")
+    assert base_copies(lab, "host2") == {f"{OWN}/middle.qcow2"}
+    cluster.run("vm", "snapshot-create", "db", "forgotten", "--wait")
+    db.write()
+    before = seen(cluster, "db"), at_rest(cluster, "db")
+    write_program(lab, "host2", "true")
+    cluster.run("roll", "host2", "--wait")
+    cluster.wait_settled()
+    assert (db.host(), seen(cluster, "db"), at_rest(cluster, "db")) == ("host2", *before)
+    wait_empty(lab, "host3")
+    assert files(lab, "host1") == ["middle.qcow2"]
 
 
 class SlowMove:
