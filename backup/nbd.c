@@ -79,6 +79,16 @@ void nbd_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset
 	activity.beats++;
 }
 
+bool nbd_try_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset)
+{
+	bool read = nbd_pread(n->links[link], ret, len, offset, 0) == 0;
+
+	if (!read && nbd_get_errno() != EIO)
+		fail_nbd(n->links[link], "read", n->name);
+	activity.beats++;
+	return read;
+}
+
 void nbd_write(struct nbd *n, size_t link, const void *data, size_t len, uint64_t offset)
 {
 	if (nbd_pwrite(n->links[link], data, len, offset, 0) != 0)

@@ -29,6 +29,8 @@ void nbd_end(struct nbd *n, bool written);
 /* Zeroed, and aligned so that `raw` can be read into it. The caller frees. */
 void *nbd_buffer(size_t len);
 void nbd_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset);
+/* False: the disk has an I/O error there. */
+bool nbd_try_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset);
 void nbd_write(struct nbd *n, size_t link, const void *data, size_t len, uint64_t offset);
 void nbd_write_zeros(struct nbd *n, size_t link, uint64_t len, uint64_t offset);
 

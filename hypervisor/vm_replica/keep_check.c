@@ -122,7 +122,8 @@ char *check_frame(const struct session *s, const Hv__SenderFrame *f)
 	if (f->body_case == HV__SENDER_FRAME__BODY_BLOCKS)
 		return check_blocks(s, f->blocks);
 	if (f->body_case == HV__SENDER_FRAME__BODY_HASHES)
-		return check_range(s, f->hashes, RANGE_BLOCKS);
+		return check_range(s, f->hashes,
+				   f->hashes && f->hashes->pages ? PAGED_BLOCKS : RANGE_BLOCKS);
 	if (f->body_case == HV__SENDER_FRAME__BODY_MARK)
 		return check_mark(s, f->mark);
 	return hv_xstrdup("the sender's frame is not understood");

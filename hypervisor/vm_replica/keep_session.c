@@ -2,10 +2,10 @@
 /* Carries out one sender's frames (proto/replicawire.proto). */
 #include "hypervisor/vm_replica/keep.h"
 
-#include "backup/repo/crypto.h"
 #include "base/clock.h"
 #include "base/frame_io.h"
 #include "base/size.h"
+#include "hypervisor/vm_replica/hashes.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -131,46 +131,12 @@ static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
 	return true;
 }
 
-/* Reads the blocks in a row from `i` on that may have data, and returns their number. */
-static uint32_t hash_some(struct nbd *n, const Hv__RoundRange *r, uint32_t i, Hv__RoundHashes *ret)
-{
-	uint64_t offset = (r->first + i) * BLOCK_BYTES, len;
-	uint32_t count = 1;
-
-	while (count < FRAME_BLOCKS && i + count < r->count &&
-	       bit_get(ret->present.data, i + count))
-		count++;
-	len = count * BLOCK_BYTES < n->bytes - offset ? count * BLOCK_BYTES : n->bytes - offset;
-	nbd_read(n, 0, buffer, len, offset);
-	for (uint64_t at = 0; at < len; at += BLOCK_BYTES) {
-		size_t size = len - at < BLOCK_BYTES ? len - at : BLOCK_BYTES;
-		const uint8_t *block = buffer + at;
-
-		if (is_zeros(block, size)) {
-			bit_put(ret->present.data, i + at / BLOCK_BYTES, false);
-			continue;
-		}
-		memcpy(ret->hashes.data + ret->hashes.len, id_of(block, size).bytes,
-		       SHA256_DIGEST_SIZE);
-		ret->hashes.len += SHA256_DIGEST_SIZE;
-	}
-	return count;
-}
-
 static bool take_hashes(struct keeper *k, const Hv__RoundRange *r)
 {
-	static uint8_t sums[RANGE_BLOCKS * SHA256_DIGEST_SIZE];
-	uint8_t present[RANGE_BLOCKS / 8] = {0};
 	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
-	Hv__RoundHashes hashes = HV__ROUND_HASHES__INIT;
-	struct nbd *n = open_disk(k, r->disk);
+	Hv__RoundHashes hashes;
 
-	hashes.present = (ProtobufCBinaryData){(r->count + 7) / 8, present};
-	hashes.hashes.data = sums;
-	nbd_find_data(n, 0, r->first * BLOCK_BYTES, range_bytes(&k->session, r), BLOCK_BYTES,
-		      present);
-	for (uint32_t i = 0; i < r->count;)
-		i += bit_get(present, i) ? hash_some(n, r, i, &hashes) : 1;
+	hashes_read(open_disk(k, r->disk), r, &hashes);
 	frame.body_case = HV__KEEPER_FRAME__BODY_HASHES;
 	frame.hashes = &hashes;
 	return answer(&k->session, &frame);
@@ -191,6 +157,7 @@ static bool take_begin(struct keeper *k, const Hv__RoundBegin *begin)
 	k->session.begun_ms = boot_us() / HV_US_PER_MS;
 	k->session.begun_date_ms = wall_ms();
 	begun.want_frozen = k->duty->keep->hold && k->duty->keep->want_frozen && !k->copy->held;
+	begun.hashes_pages = true;
 	k->session.asked_frozen = begun.want_frozen;
 	frame.body_case = HV__KEEPER_FRAME__BODY_BEGUN;
 	frame.begun = &begun;

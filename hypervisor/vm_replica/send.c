@@ -36,6 +36,7 @@ bool round_begin(struct sender *s)
 
 	put_begin(s);
 	answer = line_await(s);
+	s->keeper_hashes_pages = answer->begun->hashes_pages;
 	return answer->begun->want_frozen;
 }
 

@@ -14,7 +14,7 @@
 #include "hypervisor/vm_replica/vm_replica.h"
 #include "proto/wire.h"
 
-#define LINE_QUESTIONS_MAX 80
+#define LINE_QUESTIONS_MAX 528
 
 struct send_disk {
 	xmlNodePtr node; /* in the cluster's definition */
@@ -64,7 +64,7 @@ struct sender {
 	unsigned passes; /* of this round */
 	uint64_t round_bytes;
 	struct advances advances;
-	bool keeper_has_data;
+	bool keeper_has_data, keeper_hashes_pages;
 	struct id files_sum; /* of the NVRAM, TPM state and seed that the keeper has */
 
 	Hv__ReplicaSeen seen;

@@ -9,7 +9,7 @@
 #define ANSWER_MAX (256U << 10) /* but for the basis; many answers may be waiting */
 #define BITMAP_DIGITS 16
 
-static bool hashes_valid(const Hv__RoundHashes *h, uint32_t blocks)
+static bool hashes_valid(const Hv__RoundHashes *h, uint32_t blocks, bool pages)
 {
 	size_t present = 0;
 
@@ -18,7 +18,7 @@ static bool hashes_valid(const Hv__RoundHashes *h, uint32_t blocks)
 		return false;
 	for (size_t i = 0; i < h->present.len; i++)
 		present += (size_t)__builtin_popcount(h->present.data[i]);
-	return h->hashes.len == present * HASH_BYTES;
+	return h->hashes.len == present * HASH_BYTES * (pages ? BLOCK_PAGES : 1);
 }
 
 static bool answers(const Hv__KeeperFrame *f, const struct question *q)
@@ -28,7 +28,7 @@ static bool answers(const Hv__KeeperFrame *f, const struct question *q)
 	if (f->body_case == HV__KEEPER_FRAME__BODY_BASIS)
 		return f->basis && f->basis->n_disks <= FILES_MAX;
 	if (f->body_case == HV__KEEPER_FRAME__BODY_HASHES)
-		return f->hashes && hashes_valid(f->hashes, q->blocks);
+		return f->hashes && hashes_valid(f->hashes, q->blocks, q->pages);
 	return f->body_case != HV__KEEPER_FRAME__BODY_BEGUN || f->begun;
 }
 

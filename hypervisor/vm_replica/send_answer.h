@@ -3,14 +3,12 @@
 #ifndef HV_HYPERVISOR_VM_REPLICA_SEND_ANSWER_H
 #define HV_HYPERVISOR_VM_REPLICA_SEND_ANSWER_H
 
-#include "base/base.h"
-#include "proto/replicawire.pb-c.h"
-
-#define HASH_BYTES 32
+#include "hypervisor/vm_replica/vm_replica.h"
 
 struct question {
 	Hv__KeeperFrame__BodyCase answer;
 	uint32_t blocks; /* of `hashes` */
+	bool pages;
 };
 
 /*

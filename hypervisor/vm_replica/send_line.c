@@ -16,10 +16,11 @@
 #define PATIENCE_MIN 30 /* site-tunnel notices a dead line much sooner */
 #define GUEST_PATIENCE_S 60
 
-static void expect(struct line *l, Hv__KeeperFrame__BodyCase answer, uint32_t blocks)
+static void expect(struct line *l, Hv__KeeperFrame__BodyCase answer, const Hv__RoundRange *range)
 {
 	hv_assert(l->asked - l->taken < LINE_QUESTIONS_MAX);
-	l->questions[l->asked++ % LINE_QUESTIONS_MAX] = (struct question){answer, blocks};
+	l->questions[l->asked++ % LINE_QUESTIONS_MAX] =
+	    (struct question){answer, range ? range->count : 0, range && range->pages};
 }
 
 static void queue(struct sender *s, const ProtobufCMessage *message)
@@ -35,13 +36,13 @@ static void queue(struct sender *s, const ProtobufCMessage *message)
 void line_put(struct sender *s, const Hv__SenderFrame *frame)
 {
 	if (frame->body_case == HV__SENDER_FRAME__BODY_HELLO)
-		expect(&s->line, HV__KEEPER_FRAME__BODY_BASIS, 0);
+		expect(&s->line, HV__KEEPER_FRAME__BODY_BASIS, NULL);
 	else if (frame->body_case == HV__SENDER_FRAME__BODY_BEGIN)
-		expect(&s->line, HV__KEEPER_FRAME__BODY_BEGUN, 0);
+		expect(&s->line, HV__KEEPER_FRAME__BODY_BEGUN, NULL);
 	else if (frame->body_case == HV__SENDER_FRAME__BODY_HASHES)
-		expect(&s->line, HV__KEEPER_FRAME__BODY_HASHES, frame->hashes->count);
+		expect(&s->line, HV__KEEPER_FRAME__BODY_HASHES, frame->hashes);
 	else if (frame->body_case != HV__SENDER_FRAME__BODY_BLOCKS)
-		expect(&s->line, HV__KEEPER_FRAME__BODY_DONE, 0);
+		expect(&s->line, HV__KEEPER_FRAME__BODY_DONE, NULL);
 	queue(s, &frame->base);
 }
 
@@ -213,7 +214,7 @@ void line_open(struct sender *s)
 		fail(HV_IO, "%s cannot be started: %s", path, strerror(err));
 	close(ends[1]);
 	s->line.channel.fd = ends[0];
-	expect(&s->line, HV__KEEPER_FRAME__BODY__NOT_SET, 0);
+	expect(&s->line, HV__KEEPER_FRAME__BODY__NOT_SET, NULL);
 	queue(s, &s->send.peer->base);
 	connected = line_await(s);
 }

@@ -13,6 +13,10 @@
 #define BLOCK_BYTES ((size_t)65536)
 #define FRAME_BLOCKS 16	  /* with data, in one frame */
 #define RANGE_BLOCKS 4096 /* of zeros or hashes, in one frame */
+#define BLOCK_PAGES 16
+#define PAGE_BYTES (BLOCK_BYTES / BLOCK_PAGES)
+#define PAGED_BLOCKS 64 /* with the hashes of their pages, in one frame */
+#define HASH_BYTES 32
 
 static inline bool is_zeros(const uint8_t *block, size_t len)
 {
