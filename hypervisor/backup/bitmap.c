@@ -72,6 +72,12 @@ static void remove_bitmap(virDomainPtr d, const json_t *node, const json_t *bitm
 				       name_of(bitmap, "name"))));
 }
 
+/* An export's copy goes, since its bits would add to those of the next export. */
+static bool is_kept(const json_t *bitmap, const char *keep)
+{
+	return *keep && has_prefix(bitmap, keep) && !strstr(name_of(bitmap, "name"), BITMAP_COPY);
+}
+
 static void remove_of_nodes(virDomainPtr d, const json_t *nodes, const char *prefix,
 			    const char *keep, bool only_broken)
 {
@@ -84,8 +90,7 @@ static void remove_of_nodes(virDomainPtr d, const json_t *nodes, const char *pre
 		for (size_t k = 0; k < json_array_size(bitmaps); k++) {
 			const json_t *bitmap = json_array_get(bitmaps, k);
 
-			if (has_prefix(bitmap, prefix) &&
-			    strcmp(name_of(bitmap, "name"), keep) != 0 &&
+			if (has_prefix(bitmap, prefix) && !is_kept(bitmap, keep) &&
 			    !(only_broken && bitmap_is_sound(bitmap)))
 				remove_bitmap(d, node, bitmap);
 		}
@@ -159,11 +164,29 @@ static bool bitmap_was_closed(const json_t *bitmap)
 	return json_array_size(flags) == 1 && first && strcmp(first, "auto") == 0;
 }
 
-bool bitmap_of_image_is_sound(const char *path, const char *name)
+static json_t *names_of(const json_t *bitmaps, const char *prefix, bool (*is_sound)(const json_t *))
+{
+	json_t *names = json_array();
+
+	for (size_t i = 0; i < json_array_size(bitmaps); i++) {
+		const json_t *bitmap = json_array_get(bitmaps, i);
+
+		if (has_prefix(bitmap, prefix) && is_sound(bitmap))
+			json_array_append(names, json_object_get(bitmap, "name"));
+	}
+	return names;
+}
+
+json_t *bitmaps_sound_in_image(const char *path, const char *prefix)
 {
 	json_auto_t *bitmaps = bitmaps_of_image(path);
 
-	return *name && bitmap_was_closed(find_named(bitmaps, "name", name));
+	return names_of(bitmaps, prefix, bitmap_was_closed);
+}
+
+json_t *bitmaps_sound_in_node(const json_t *node, const char *prefix)
+{
+	return names_of(json_object_get(node, "dirty-bitmaps"), prefix, bitmap_is_sound);
 }
 
 enum { CLOSED = 1, OPEN = 2 };

@@ -23,7 +23,7 @@ const json_t *bitmap_node(const json_t *nodes, const char *index);
 const json_t *bitmap_find(const json_t *node, const char *name);
 /* Has it noted each write since it was made? `bitmap` may be NULL. */
 bool bitmap_is_sound(const json_t *bitmap);
-/* Removes the bitmaps whose names begin with `prefix`, but for `keep`, from the writable nodes. */
+/* Removes the bitmaps whose names begin with `prefix`, but not with `keep`, from the writable nodes. */
 void bitmaps_remove_others(virDomainPtr d, const json_t *nodes, const char *prefix,
 			   const char *keep);
 
@@ -36,8 +36,12 @@ bool bitmap_add_transient(virDomainPtr d, const json_t *node, const char *name);
 bool bitmaps_export(virDomainPtr d, const json_t *node, const char *export,
 		    const char *const *names);
 
-/* Has QEMU closed this bitmap in the qcow2 image, so that it has noted each write? */
-bool bitmap_of_image_is_sound(const char *path, const char *name);
+/* The names of the bitmaps with this prefix that have noted each write. The caller frees the array. */
+json_t *bitmaps_sound_in_image(const char *path, const char *prefix);
+json_t *bitmaps_sound_in_node(const json_t *node, const char *prefix);
+#define BITMAPS_EACH(name, names)                                                                  \
+	for (size_t name##_at = 0; ((name) = json_string_value(json_array_get(names, name##_at))); \
+	     name##_at++)
 /* Removes the bitmaps whose names begin with `prefix` from a qcow2 image that no VM has open. */
 void bitmaps_remove_of_image(const char *path, const char *prefix);
 /* The same for an image that a VM on another host may have open: QEMU marks its bitmaps as in use. */

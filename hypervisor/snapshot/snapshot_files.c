@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshot steps that work on files only: prepare, branch, switch, rebase, remove. */
 #include "base/text.h"
+#include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/disk_driver.h"
@@ -120,6 +121,9 @@ enum job_step snapshot_prepare_step(struct step *s)
 	    !step_firmware(s, "snapshot", s->xml, d->definition_file, NULL) ||
 	    !create_overlays(s, d) || (xml && !step_firmware_follow(s, xml)))
 		return JOB_DONE;
+	for (size_t i = 0; !s->domain && i < d->n_disks; i++) /* else libvirt does it */
+		if (*d->disks[i]->image == '/' && strcmp(d->disks[i]->format, "qcow2") == 0)
+			bitmaps_hand_on(d->disks[i]->image, d->disks[i]->overlay);
 	message_set(&d->definition_hash, hash);
 	snapshot_done_with(s, steal_ptr(xml));
 	return s->job->rc == HV_OK ? step_firmware_copied(s, s->xml, "") : JOB_DONE;

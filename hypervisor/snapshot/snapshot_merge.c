@@ -4,6 +4,7 @@
  *
  * A commit only copies data that the overlay hides, so it may be interrupted and repeated.
  */
+#include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/snapshot/merge_apparmor.h"
 #include "hypervisor/snapshot/merge_flush.h"
@@ -144,6 +145,8 @@ static enum job_step commit_offline(struct step *s, const struct merge *m)
 	}
 	if (!program_poll(state->program, s->job, "merging"))
 		return JOB_WAIT;
+	if (s->job->rc == HV_OK && strcmp(m->disk->format, "qcow2") == 0)
+		bitmaps_hand_on(m->disk->overlay, m->disk->image);
 	return s->job->rc == HV_OK ? snapshot_done(s) : JOB_DONE;
 }
 
@@ -215,6 +218,8 @@ enum job_step snapshot_commit_step(struct step *s)
 		bool merged = m.base.top ? snapshot_confirm_use(s, m.disk->overlay, false)
 					 : merge_confirm_flush(s, m.disk, m.base.target);
 
+		if (merged)
+			bitmaps_note_merge(s->domain, m.disk->overlay, m.disk->image);
 		return merged ? snapshot_done(s) : JOB_DONE;
 	}
 	if (step_cancelled(s))
@@ -259,6 +264,8 @@ enum job_step snapshot_pivot_step(struct step *s)
 
 	if (!look(s, &m))
 		return JOB_DONE;
+	if (m.base.top)
+		bitmaps_note_merge(s->domain, m.disk->overlay, m.disk->image);
 	if (s->domain ? m.base.top : !snapshot_data(s)->running)
 		return snapshot_done_with(s, snapshot_xml_on_base(s->xml, m.disk));
 	if (!m.committing && !confirm_no_pivot(s, &m))

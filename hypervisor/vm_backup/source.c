@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_backup/source.h"
 
-#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/backup/bitmap_layers.h"
 
 #include <string.h>
 
@@ -27,11 +27,18 @@ const char *source_obstacle(xmlNodePtr disk, bool live)
 	return NULL;
 }
 
-/* qemu-nbd exports the bitmap of one layer, so the top layer must have had it from its beginning. */
+/* qemu-nbd exports the bitmap of one layer, so the top layer must have all its bits. */
 bool source_has_bitmap(xmlNodePtr disk, const char *bitmap, const char *origin)
 {
-	return tree_is(disk, "driver", "type", "qcow2") && *origin &&
-	       strcmp(origin, device_source(disk)) == 0 && bitmap_of_image_is_sound(origin, bitmap);
+	json_auto_t *names = tree_is(disk, "driver", "type", "qcow2") && *origin
+				 ? bitmaps_sound_in_image(device_source(disk), bitmap)
+				 : NULL;
+	const char *name;
+
+	BITMAPS_EACH (name, names)
+		if (strcmp(name, bitmap) == 0)
+			return bitmap_reaches(names, bitmap, origin, device_source(disk));
+	return false;
 }
 
 const char *source_image(xmlNodePtr disk)

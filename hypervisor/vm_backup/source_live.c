@@ -4,7 +4,7 @@
 #include "backup/nbd.h"
 #include "backup/repo/store.h"
 #include "base/clock.h"
-#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/running/job_lock.h"
 
@@ -34,9 +34,7 @@ static _noreturn_ void fail_in_folder(const struct live *l)
 
 static const json_t *node_of(const struct live *l, xmlNodePtr layer)
 {
-	const char *index = tree_get(layer, NULL, "index");
-
-	return bitmap_node(l->nodes, *index ? index : tree_get(layer, "source", "index"));
+	return bitmap_node_of_layer(l->nodes, layer);
 }
 
 static xmlNodePtr layer_below(xmlNodePtr layer)
@@ -57,10 +55,11 @@ static bool can_have_bitmap(const json_t *node)
 /*
  * A snapshot continues the bitmap in its new layer. The layers that have it must reach down to the
  * one in which it was made. Once that layer is merged, a bitmap of the same name may be incomplete:
- * qemu-img drops the merged layer's part, and libvirt later carries the rest down.
+ * qemu-img drops the merged layer's part, and libvirt later carries the rest down. So it takes a receipt.
  */
 void live_find_bitmap(const struct live *l, struct live_disk *d, const char *origin)
 {
+	json_auto_t *names = json_array();
 	bool ended = false;
 
 	d->incremental = false;
@@ -71,14 +70,17 @@ void live_find_bitmap(const struct live *l, struct live_disk *d, const char *ori
 	}
 	for (xmlNodePtr layer = d->top; layer; layer = layer_below(layer)) {
 		const json_t *bitmap = bitmap_find(node_of(l, layer), l->bitmap);
+		json_auto_t *its = bitmaps_sound_in_node(node_of(l, layer), l->bitmap);
 
 		if (bitmap && (ended || !bitmap_is_sound(bitmap))) {
 			d->incremental = false;
 			return;
 		}
 		ended |= !bitmap;
+		json_array_extend(names, its);
 		if (bitmap)
-			d->incremental = *origin && strcmp(origin, device_source(layer)) == 0;
+			d->incremental |=
+			    bitmap_reaches(names, l->bitmap, origin, device_source(layer));
 		d->changed_bytes += member_number(bitmap, "count");
 	}
 }

@@ -80,6 +80,9 @@ static void open_disk(struct sender *s, struct send_disk *d, struct server *serv
 	d->searched |= begun;
 	if (trusted)
 		disk_take_changes(d, server->socket, bitmap);
+	/* After a revert the bitmap of a lower layer lacks the blocks that are sent now. */
+	if (trusted && *d->layer)
+		message_set(&d->layer, device_source(d->node));
 	disk_search_cut(s, d);
 }
 
