@@ -83,16 +83,31 @@ void copy_open(struct keeper *k);
 void copy_follow(struct keeper *k);
 /* The same for a new duty, whose definition may be new too. */
 void copy_take_duty(struct keeper *k);
-/* Gives each disk of the session its file and its size. */
-void copy_prepare(struct keeper *k);
 /* Stores the state, with what the files are like now. */
 void copy_store(struct keeper *k);
-/* The sender has to compare that disk. */
-void copy_drop_basis(Hv__KeptCopy *copy, const char *name);
+/* That of the round, which may be NULL; else the duty's. */
+const char *copy_definition(const struct keeper *k, const Hv__KeptRound *r);
 /* Stores that the round is whole. */
 void copy_seal(struct keeper *k, Hv__RoundPoint *point);
 /* Finishes the steps that the state names. */
 void copy_merge(struct keeper *k);
+
+/* ---- keep_disks.c: the list of disks */
+/* Gives each disk of the session its file and its size. */
+void copy_prepare(struct keeper *k);
+/* The sender has to compare that disk. */
+void copy_drop_basis(Hv__KeptCopy *copy, const char *name);
+Hv__KeptDisk *disks_add(Hv__KeptCopy *copy, const char *name, const char *path);
+bool disks_is_announced(const struct keeper *k, const Hv__KeptDisk *d);
+/* Those that were made for a round which was given up; those that the VM has lost. */
+void disks_remove_fresh(struct keeper *k);
+void disks_remove_gone(struct keeper *k);
+/* The path of a disk that only this VM writes to, malloc'ed; NULL: it is no such disk. */
+char *disks_own_file(xmlNodePtr disk);
+/* An unused path on the disk's storage. */
+char *disks_new_path(const struct keeper *k, const Hv__RoundDisk *disk);
+/* Deletes an empty folder of the VM. */
+void disks_tidy_folder(const struct keeper *k, const char *folder);
 
 /* ---- keep_damage.c: are the files as the keeper has left them? */
 /* Both note in the state what the files are like now. */

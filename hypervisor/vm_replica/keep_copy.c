@@ -29,7 +29,7 @@ static Hv__KeptRound *round_copy(const Hv__KeptRound *from)
 	return r;
 }
 
-static const char *definition_of(const struct keeper *k, const Hv__KeptRound *r)
+const char *copy_definition(const struct keeper *k, const Hv__KeptRound *r)
 {
 	return r && *r->xml ? r->xml : k->duty->xml;
 }
@@ -45,160 +45,6 @@ void copy_store(struct keeper *k)
 	state_store(k);
 }
 
-/* ---- the list of disks */
-
-void copy_drop_basis(Hv__KeptCopy *copy, const char *name)
-{
-	Hv__RoundBasis *basis = copy->basis;
-
-	for (size_t i = basis ? basis->n_disks : 0; i--;) {
-		if (strcmp(basis->disks[i]->name, name) != 0)
-			continue;
-		message_freep(&basis->disks[i]);
-		basis->disks[i] = basis->disks[--basis->n_disks];
-	}
-}
-
-static Hv__KeptDisk *add_kept(Hv__KeptCopy *copy, const char *name, const char *path)
-{
-	Hv__KeptDisk *d = MESSAGE_NEW(kept_disk);
-
-	if (copy->n_disks == KEEP_DISKS_MAX)
-		fail(HV_LIMIT, "too many disks were exchanged while the copy is held");
-	message_set(&d->name, name);
-	message_set(&d->path, path);
-	MESSAGE_APPEND(copy, disks, d);
-	return d;
-}
-
-/* The folder stays while it has the state. */
-static void tidy_folder(const struct keeper *k, const char *folder)
-{
-	if (folder_belongs_to(folder, k->duty->uuid) && folder_is_empty(folder))
-		folder_discard(folder, k->duty->uuid);
-}
-
-static void remove_kept(struct keeper *k, size_t index)
-{
-	Hv__KeptCopy *copy = k->copy;
-	_cleanup_message_ Hv__KeptDisk *d = copy->disks[index];
-	_cleanup_free_ char *folder = path_folder(d->path);
-
-	level_delete(k, d, LEVEL_ROUND);
-	level_delete(k, d, LEVEL_LAYER);
-	if (d->made || k->duty->keep->of_host) {
-		level_delete(k, d, LEVEL_DISK);
-		tidy_folder(k, folder);
-	}
-	copy_drop_basis(copy, d->name);
-	copy->disks[index] = copy->disks[--copy->n_disks];
-}
-
-static bool is_announced(const struct keeper *k, const Hv__KeptDisk *d)
-{
-	return k->session.disks && round_disk(k->session.disks, d->name);
-}
-
-/* Removes the disks that were made for a round which was given up. */
-static void remove_fresh(struct keeper *k)
-{
-	for (size_t i = k->copy->n_disks; i--;)
-		if (k->copy->disks[i]->fresh && !is_announced(k, k->copy->disks[i]))
-			remove_kept(k, i);
-}
-
-static bool is_in_basis(const Hv__KeptCopy *copy, const Hv__KeptDisk *d)
-{
-	for (size_t i = 0; copy->basis && i < copy->basis->n_disks; i++)
-		if (strcmp(copy->basis->disks[i]->name, d->name) == 0)
-			return true;
-	return false;
-}
-
-/* A disk that the open round has again keeps its files: the sender counts on their blocks. */
-static void remove_gone(struct keeper *k)
-{
-	for (size_t i = k->copy->n_disks; i--;) {
-		const Hv__KeptDisk *d = k->copy->disks[i];
-
-		if (!d->bytes && !is_announced(k, d) && !is_in_basis(k->copy, d))
-			remove_kept(k, i);
-	}
-}
-
-/* The path of a disk that only this VM writes to, malloc'ed; NULL: it is no such disk. */
-static char *own_file(xmlNodePtr disk)
-{
-	return disk && tree_is_element(disk, "disk") && disk_is_own(disk) &&
-		       (source_image(disk) ||
-			(*device_source(disk) == '/' && tree_is(disk, "driver", "type", "qcow2")))
-		   ? disk_path(disk)
-		   : NULL;
-}
-
-static char *new_path(const struct keeper *k, const Hv__RoundDisk *disk)
-{
-	_cleanup_free_ char *folder = place_new_folder(k, disk->place);
-	char *path = place_disk_path(folder, disk->name);
-
-	for (unsigned i = 2; disk_exists(path); i++) {
-		_cleanup_free_ char *name = hv_xasprintf("%s-%u", disk->name, i);
-
-		free(path);
-		path = place_disk_path(folder, name);
-	}
-	return path;
-}
-
-/* A file that exists and is not in the copy's list was left out, so only this site has its data. */
-static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *disk)
-{
-	xmlNodePtr mine = device_find(own, disk->name);
-	_cleanup_free_ char *planned = own_file(mine);
-	_cleanup_free_ char *path = planned && (k->duty->keep->of_host || !disk_exists(planned))
-					? hv_xstrdup(planned)
-					: new_path(k, disk);
-	Hv__KeptDisk *d;
-
-	if (!planned && k->duty->keep->of_host)
-		fail(HV_REFUSED, "disk %s is not on local storage", disk->name);
-	if (mine && disk_is_own(mine) && is_skipped(k->duty->keep, disk->name))
-		fail(HV_REFUSED, "disk %s is left out at the copy's site, which has its own",
-		     disk->name);
-	place_prepare(k, path);
-	d = add_kept(k->copy, disk->name, path);
-	d->made = d->fresh = true;
-	level_delete(k, d, LEVEL_ROUND);
-	level_delete(k, d, LEVEL_LAYER);
-}
-
-void copy_prepare(struct keeper *k)
-{
-	const Hv__RoundDisks *disks = k->session.disks;
-	_cleanup_doc_ xmlDocPtr own = xml_read(definition_of(k, k->copy->latest));
-
-	remove_fresh(k);
-	for (size_t i = 0; i < disks->n_disks; i++) {
-		const Hv__RoundDisk *disk = disks->disks[i];
-		Hv__KeptDisk *d = copy_disk_named(k->copy, disk->name);
-
-		if (d)
-			damage_clear(k, d);
-		else
-			add_announced(k, own, disk);
-		if (!d || disk->bytes < level_bytes(k, d, LEVEL_ROUND))
-			copy_drop_basis(k->copy, disk->name);
-	}
-	copy_store(k);
-	for (size_t i = 0; i < disks->n_disks; i++) {
-		const Hv__KeptDisk *d = copy_disk_named(k->copy, disks->disks[i]->name);
-
-		if (level_bytes(k, d, LEVEL_ROUND) != disks->disks[i]->bytes)
-			level_make(k, d, level_for_blocks(k, d), disks->disks[i]->bytes);
-	}
-	copy_store(k);
-}
-
 /* ---- a whole round */
 
 static char *adopt(const struct keeper *k, const Hv__RoundFiles *files)
@@ -206,7 +52,7 @@ static char *adopt(const struct keeper *k, const Hv__RoundFiles *files)
 	_cleanup_free_ char *folder = place_new_folder(k, NULL);
 
 	return definition_adopt(&(struct arrival){
-	    files->xml, definition_of(k, k->copy->latest), k->duty->uuid, k->duty->name,
+	    files->xml, copy_definition(k, k->copy->latest), k->duty->uuid, k->duty->name,
 	    k->duty->keep, files->bridges, files->n_bridges, k->copy, files->seed.len, folder,
 	    k->duty->term > FIRST_TERM, files->remapped, files->n_remapped});
 }
@@ -231,7 +77,7 @@ static void take_files(struct keeper *k, Hv__RoundPoint *point, Hv__KeptRound *r
 	KEPT_EACH (d, copy) {
 		if (level_for_blocks(k, d) == LEVEL_DISK) /* its date goes into the stamp */
 			level_sync(k, d, LEVEL_DISK);
-		d->bytes = is_announced(k, d) ? round_disk(s->disks, d->name)->bytes : 0;
+		d->bytes = disks_is_announced(k, d) ? round_disk(s->disks, d->name)->bytes : 0;
 		d->fresh = false;
 	}
 	xml = k->duty->keep->of_host ? NULL : adopt(k, s->files);
@@ -281,10 +127,10 @@ static void lower(struct keeper *k)
 	KEPT_EACH (d, copy)
 		if (d->bytes)
 			level_merge(k, d, LEVEL_LAYER);
-	place_small_files(k, definition_of(k, copy->latest));
-	place_drop_nvram(k, definition_of(k, copy->applied), definition_of(k, copy->latest));
-	damage_note_small_files(k, definition_of(k, copy->latest));
-	remove_gone(k);
+	place_small_files(k, copy_definition(k, copy->latest));
+	place_drop_nvram(k, copy_definition(k, copy->applied), copy_definition(k, copy->latest));
+	damage_note_small_files(k, copy_definition(k, copy->latest));
+	disks_remove_gone(k);
 	message_freep(&copy->applied);
 	copy->applied = round_copy(copy->latest);
 	message_freep(&copy->firmware);
@@ -323,7 +169,7 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 	message_freep(&k->copy);
 	k->copy = copy;
 	TREE_NAMED (disk, tree_section(own, "devices"), "disk") {
-		_cleanup_free_ char *path = own_file(disk);
+		_cleanup_free_ char *path = disks_own_file(disk);
 		Hv__KeptDisk *d;
 
 		if (!path || is_skipped(k->duty->keep, device_key(disk)))
@@ -333,7 +179,7 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 			whole = false;
 			continue;
 		}
-		d = add_kept(copy, device_key(disk), path);
+		d = disks_add(copy, device_key(disk), path);
 		if (storage_at_has(path, CAN_TRACK)) /* it was the source until now */
 			image_tidy(path, REPLICA_BITMAP_PREFIX, NULL, 0);
 		level_delete(k, d, LEVEL_ROUND);
@@ -354,10 +200,10 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 /* Has somebody given a disk another file at this site? */
 static bool has_moved(const struct keeper *k)
 {
-	_cleanup_doc_ xmlDocPtr own = xml_read(definition_of(k, k->copy->latest));
+	_cleanup_doc_ xmlDocPtr own = xml_read(copy_definition(k, k->copy->latest));
 
 	KEPT_EACH (d, k->copy) {
-		_cleanup_free_ char *path = own_file(device_find(own, d->name));
+		_cleanup_free_ char *path = disks_own_file(device_find(own, d->name));
 
 		if (d->bytes && path && strcmp(path, d->path) != 0)
 			return true;
@@ -391,7 +237,7 @@ static void drop_open_round(struct keeper *k)
 	KEPT_EACH (d, k->copy)
 		level_delete(k, d, LEVEL_ROUND);
 	if (k->copy->latest)
-		remove_fresh(k);
+		disks_remove_fresh(k);
 	message_freep(&k->copy->basis);
 	k->copy->basis = NULL;
 }
@@ -479,7 +325,7 @@ static void move_home(struct keeper *k, char *home)
 	copy_store(k);
 	state_mark_torn(k, is_torn(k->copy));
 	state_leave(k, former);
-	tidy_folder(k, former);
+	disks_tidy_folder(k, former);
 }
 
 static void follow_definition(struct keeper *k)
@@ -524,7 +370,7 @@ static void release(struct keeper *k)
 static void next_generation(struct keeper *k)
 {
 	Hv__KeptCopy *copy = k->copy;
-	_cleanup_doc_ xmlDocPtr doc = xml_read(definition_of(k, copy->latest));
+	_cleanup_doc_ xmlDocPtr doc = xml_read(copy_definition(k, copy->latest));
 	_cleanup_free_ char *xml = NULL;
 
 	if (copy->latest->last_round || !hardware_next_generation(doc))
@@ -544,8 +390,8 @@ static void close_copy(struct keeper *k)
 	drop_open_round(k);
 	release(k);
 	if (k->copy->latest) {
-		remove_gone(k);
-		place_renew_firmware(definition_of(k, k->copy->latest));
+		disks_remove_gone(k);
+		place_renew_firmware(copy_definition(k, k->copy->latest));
 		next_generation(k);
 	}
 	k->copy->closed = true;
