@@ -70,6 +70,7 @@ struct live {
 	const struct source *source;
 	enum pull_user user;
 	char *prefix, *bitmap; /* of the caller's bitmaps; the latest */
+	char digits[8];	       /* with which the random part of their names begins */
 	bool tracks_images;
 	char **others; /* prefixes of other targets, whose snapshots stay */
 	size_t n_others;

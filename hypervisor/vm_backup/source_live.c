@@ -243,7 +243,7 @@ static char *new_bitmap(const struct live *l)
 {
 	_cleanup_free_ char *suffix = random_hex(16);
 
-	return hv_xasprintf("%s%s", l->prefix, suffix);
+	return hv_xasprintf("%s%s%s", l->prefix, l->digits, suffix + strlen(l->digits));
 }
 
 void live_connect(struct live *l, const char *uri, const char *uuid)

@@ -257,8 +257,11 @@ static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const char 
 		return;
 	}
 	HOST_FILES_EACH (f, &files)
-		if ((chores & CHORE_TURN) && can_be_inherited(f, f->own))
+		if ((chores & CHORE_TURN) && can_be_inherited(f, f->own)) {
+			if (f->is_disk)
+				turn_note(f->own, f->own);
 			host_move(f->own, f->copy, duty->uuid);
+		}
 	sweep(duty, HOST_COPY_FOLDER, SWEEP_OTHER_TERMS);
 	if (chores & CHORE_TURN)
 		host_turn_layers(duty, &files, state_dir);
@@ -267,7 +270,7 @@ static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const char 
 	HOST_FILES_EACH (f, &files) {
 		if (chores & CHORE_INHERIT)
 			inherit(duty, f, takes_old);
-		if (f->is_disk && file_exists(f->copy))
+		if ((chores & CHORE_SET_ASIDE) && f->is_disk && file_exists(f->copy))
 			bitmaps_remove_of_image(f->copy, BITMAP_PREFIX);
 	}
 }

@@ -68,10 +68,13 @@ void host_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f, const 
 		return;
 	host_make_folder(partial, duty->uuid);
 	file_delete(partial);
-	if (attempt(convert, top, partial))
-		host_move(partial, f->copy, duty->uuid);
-	else
+	if (!attempt(convert, top, partial)) {
 		file_delete(partial);
+		return;
+	}
+	if (strcmp(top, f->own) == 0)
+		turn_note(partial, top);
+	host_move(partial, f->copy, duty->uuid);
 }
 
 static int drop_sent(void *state_dir_and_uuid)

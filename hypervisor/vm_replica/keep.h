@@ -132,6 +132,15 @@ void arrival_free_disk(const struct keeper *k, const Hv__KeptDisk *d);
 /* Fails unless the VM can run on the copy's disks now. */
 void arrival_check(const struct keeper *k);
 
+/* ---- keep_turn.c: the basis after a migration to the copy's host */
+/* After arrival_check(): the disks get the basis's bitmap. It is removed if rounds go on. */
+void turn_add_bitmap(struct keeper *k);
+void turn_remove_bitmaps(struct keeper *k);
+/* For the chore: `file` becomes the copy, and is or reads like the disk `own` that the VM has left. */
+void turn_note(const char *file, const char *own);
+/* For a new state of a host copy, which has no basis yet. */
+void turn_take_basis(struct keeper *k);
+
 /* ---- keep_state.c */
 /* NULL: it is missing or damaged. Fails on one of a later release. */
 Hv__KeptCopy *state_read(const char *path);

@@ -127,6 +127,8 @@ static void lower(struct keeper *k)
 	KEPT_EACH (d, copy)
 		if (d->bytes)
 			level_merge(k, d, LEVEL_LAYER);
+	if (copy->has_bitmap)
+		turn_remove_bitmaps(k);
 	place_small_files(k, copy_definition(k, copy->latest));
 	place_drop_nvram(k, copy_definition(k, copy->applied), copy_definition(k, copy->latest));
 	damage_note_small_files(k, copy_definition(k, copy->latest));
@@ -308,6 +310,8 @@ void copy_open(struct keeper *k)
 		state_mark_torn(k, is_torn(k->copy));
 	if (k->copy->term != k->duty->term || k->duty->keep->close)
 		drop_open_round(k);
+	if (k->duty->keep->of_host && !*k->copy->link)
+		turn_take_basis(k);
 	message_set(&k->copy->link, k->duty->link);
 	k->copy->term = k->duty->term;
 	copy_store(k);

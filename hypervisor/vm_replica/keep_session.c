@@ -150,8 +150,10 @@ static bool take_begin(struct keeper *k, const Hv__RoundBegin *begin)
 	Hv__RoundBegun begun = HV__ROUND_BEGUN__INIT;
 
 	copy_need_untouched(k);
-	if (begin->arrives)
+	if (begin->arrives) {
 		arrival_check(k);
+		turn_add_bitmap(k);
+	}
 	k->session.is_last = begin->is_last;
 	k->session.credit = 0;
 	k->session.begun_ms = boot_us() / HV_US_PER_MS;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_replica/send_answer.h"
 
+#include "hypervisor/backup/bitmap.h"
 #include "hypervisor/vm_files/util.h"
 
 #include <string.h>
@@ -8,6 +9,7 @@
 
 #define ANSWER_MAX (256U << 10) /* but for the basis; many answers may be waiting */
 #define BITMAP_DIGITS 16
+#define TERM_DIGITS 20
 
 static bool hashes_valid(const Hv__RoundHashes *h, uint32_t blocks, bool pages)
 {
@@ -41,13 +43,23 @@ Hv__KeeperFrame *answer_read(const uint8_t *payload, size_t len, const struct qu
 	return f && (f->rc || f->merging || answers(f, q)) ? steal_ptr(f) : NULL;
 }
 
-bool answer_names_bitmap(const Hv__RoundBasis *basis, const char *prefix)
+bool answer_names_bitmap(const char *name, const char *link)
 {
-	size_t len = strlen(prefix);
+	_cleanup_free_ char *prefix = hv_xasprintf(REPLICA_BITMAP_PREFIX "%.8s-", link);
+	size_t len = strlen(prefix), term;
 
-	return strncmp(basis->bitmap, prefix, len) == 0 &&
-	       strspn(basis->bitmap + len, "0123456789abcdef") == BITMAP_DIGITS &&
-	       !basis->bitmap[len + BITMAP_DIGITS];
+	if (strncmp(name, prefix, len) != 0)
+		return false;
+	term = strspn(name + len, "0123456789");
+	name += len + term;
+	return term && term <= TERM_DIGITS && *name == '-' &&
+	       strspn(name + 1, "0123456789abcdef") == BITMAP_DIGITS && !name[1 + BITMAP_DIGITS];
+}
+
+uint32_t answer_bitmap_resyncs(const char *name)
+{
+	return (uint32_t)(strtoull(name + strlen(name) - BITMAP_DIGITS, NULL, 16) >>
+			  4 * (BITMAP_DIGITS - RESYNCS_DIGITS));
 }
 
 bool answer_unsent(const Hv__RoundDisk *disk, uint64_t blocks, uint8_t *ret_bits)

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <zstd.h>
 
-#define UNSENT_MAX (4U << 20) /* compressed, of all disks; a frame has twice that */
 #define SEARCH_BLOCKS 16384
 
 static size_t bits_len(uint64_t blocks)
@@ -45,7 +44,7 @@ static const Hv__RoundDisk *stored_entry(const struct sender *s, const char *nam
 const char *basis_take(struct sender *s, Hv__KeeperFrame *answer)
 {
 	bool usable = answer->basis->resyncs == s->send.resyncs &&
-		      answer_names_bitmap(answer->basis, s->prefix);
+		      answer_names_bitmap(answer->basis->bitmap, s->duty->link);
 
 	s->basis = answer;
 	SEND_EACH (d, s) {

@@ -214,6 +214,8 @@ void send_live(struct sender *s, const char *bitmap)
 			 .tracks_images = true,
 			 .bitmap = hv_xstrdup(bitmap)};
 
+	snprintf(l.digits, sizeof(l.digits), "%0*x", RESYNCS_DIGITS,
+		 s->send.resyncs % (1U << 4 * RESYNCS_DIGITS));
 	live_connect(&l, s->run->uri, s->duty->uuid);
 	need_active_disks(l.domain);
 	live_look(&l);

@@ -17,6 +17,7 @@
 #define PAGE_BYTES (BLOCK_BYTES / BLOCK_PAGES)
 #define PAGED_BLOCKS 64 /* with the hashes of their pages, in one frame */
 #define HASH_BYTES 32
+#define UNSENT_MAX (4U << 20) /* compressed, of all disks; a frame has twice that */
 
 static inline bool is_zeros(const uint8_t *block, size_t len)
 {

@@ -7,14 +7,12 @@
 
 #include <string.h>
 
-#define PREFIX "hvcluster-replica-0-1-"
-
 static void use_basis(const Hv__RoundBasis *basis, uint32_t blocks)
 {
 	_cleanup_free_ uint8_t *bits = hv_xcalloc((blocks + 7) / 8, 1);
 
-	if (answer_names_bitmap(basis, PREFIX))
-		hv_assert(strlen(basis->bitmap) == strlen(PREFIX) + 16 &&
+	if (answer_names_bitmap(basis->bitmap, "0"))
+		hv_assert(answer_bitmap_resyncs(basis->bitmap) < 1U << 4 * RESYNCS_DIGITS &&
 			  !strchr(basis->bitmap, '/'));
 	for (size_t i = 0; i < basis->n_disks; i++)
 		if (answer_unsent(basis->disks[i], blocks, bits))
