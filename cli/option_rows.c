@@ -504,7 +504,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_COPY_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"delete the copy on a host also if the VM's own disks are missing"},
 	[OPT_DOUBT_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
-		"also take a copy whose files have other dates, as after cp -r"},
+		"also take a copy in doubt, as after cp -r of its files"},
 	[OPT_SITE_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"also if VMs are replicated with it: that ends, and no disk is deleted"},
 	[OPT_STAY_STOPPED] = {"stopped", 0, FLAG, FIELD(stopped), 0, 0, NULL,

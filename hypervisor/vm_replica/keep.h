@@ -117,6 +117,8 @@ void damage_note_small_files(const struct keeper *k, const char *xml);
 void copy_need_untouched(const struct keeper *k);
 /* For a state that was just read or begun: takes from it all that the files do not bear out. */
 void damage_examine(struct keeper *k);
+/* The sender has verified the disk, and compares it now. */
+void damage_take_difference(const struct keeper *k, Hv__KeptDisk *d);
 /* Is the disk's overlay of that level gone or cut short? */
 bool damage_took_overlay(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* When a sender is there: deletes a suspect disk that a comparison cannot repair. */

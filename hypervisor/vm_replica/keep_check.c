@@ -108,6 +108,9 @@ static char *check_mark(const struct session *s, const Hv__RoundMark *mark)
 		return hv_xstrdup("the sender's mark has no disks before it, or no usable basis");
 	if (mark->point && (!s->begun_ms || (!files && !s->files)))
 		return hv_xstrdup("the sender ends a round without a beginning or a definition");
+	if (*mark->differs && (mark->point || !round_disk(s->disks, mark->differs)))
+		return hv_xstrdup(
+		    "the sender finds a difference in a whole round, or in an unknown disk");
 	if (files && names_files(firmware_part(files->firmware, HV__FIRMWARE_PART__KIND__NVRAM)))
 		return hv_xstrdup("the VM's NVRAM is an image that refers to other files");
 	return NULL;

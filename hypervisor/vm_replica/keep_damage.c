@@ -22,6 +22,7 @@ enum { CHECK_INCOMPLETE = 1, CHECK_FOUND_ERRORS, CHECK_FOUND_LEAKS };
 static const char missing[] = "is missing";
 static const char changed[] = "was changed or replaced by another program";
 static const char redated[] = "has another date, so another program may have changed it";
+static const char differs[] = "has other data than the VM's disk";
 static const char unreadable[] = "cannot be read"; /* may pass, and so is never stored */
 
 /* ---- stamps */
@@ -260,7 +261,7 @@ static const char *found(const struct keeper *k, const char *path, const char *w
 
 	if (text && (!*k->copy->damage || (k->copy->in_doubt && what != redated))) {
 		message_set(&k->copy->damage, text);
-		k->copy->in_doubt = what == redated;
+		k->copy->in_doubt = what == redated || what == differs;
 	}
 	if (what == unreadable)
 		fail(HV_IO, "%s %s: repair its storage", path, what);
@@ -272,6 +273,13 @@ static const char *found(const struct keeper *k, const char *path, const char *w
 static bool is_in_whole_round(const struct keeper *k, const Hv__KeptDisk *d)
 {
 	return k->copy->latest && d->bytes;
+}
+
+/* The rounds are kept: the repair may take hours, and the fault may lie with the VM's own storage. */
+void damage_take_difference(const struct keeper *k, Hv__KeptDisk *d)
+{
+	if (is_in_whole_round(k, d))
+		found(k, d->path, differs);
 }
 
 static const char *find_in_disk(const struct keeper *k, const Hv__KeptDisk *d)

@@ -205,6 +205,8 @@ static bool take_mark(struct keeper *k, Hv__RoundMark *mark)
 	copy_need_untouched(k);
 	message_freep(&k->copy->basis);
 	k->copy->basis = steal_ptr(mark->basis);
+	if (*mark->differs)
+		damage_take_difference(k, copy_disk_named(k->copy, mark->differs));
 	if (!mark->point) {
 		copy_store(k);
 		answered = answer_done(s);

@@ -17,6 +17,11 @@
 
 /* ---- rounds */
 
+uint32_t round_interval_s(const struct sender *s)
+{
+	return s->send.interval_s ? s->send.interval_s : DEFAULT_INTERVAL_S;
+}
+
 static void put_begin(struct sender *s)
 {
 	Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
@@ -154,6 +159,12 @@ void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point)
 	_cleanup_message_ Hv__KeeperFrame *done = NULL;
 
 	frame->mark->point = point;
+	if (s->differs) {
+		message_set(&frame->mark->differs, s->differs);
+		s->differs = NULL;
+		s->seen.whole = false;
+		s->keeper_has_data = true;
+	}
 	if (point && point->files) {
 		struct id sum = sum_of_files(point->files);
 
@@ -179,8 +190,8 @@ void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point)
 bool round_await_next(struct sender *s, uint64_t deadline_us)
 {
 	for (;;) {
-		uint32_t interval_s = s->send.interval_s ? s->send.interval_s : DEFAULT_INTERVAL_S;
-		uint64_t next_us = s->whole_us + interval_s * HV_US_PER_S, now_us = mono_us();
+		uint64_t next_us = s->whole_us + round_interval_s(s) * HV_US_PER_S,
+			 now_us = mono_us();
 
 		if (now_us >= next_us || now_us >= deadline_us)
 			return now_us >= next_us;

@@ -65,7 +65,9 @@ struct sender {
 	uint64_t round_bytes;
 	struct advances advances;
 	bool keeper_has_data, keeper_hashes_pages;
-	struct id files_sum; /* of the NVRAM, TPM state and seed that the keeper has */
+	uint64_t verify_at, verified_s; /* as in RoundBasis */
+	const char *differs;		/* for the next RoundMark; NULL: no disk does */
+	struct id files_sum;		/* of the NVRAM, TPM state and seed that the keeper has */
 
 	Hv__ReplicaSeen seen;
 	uint64_t begun_us, whole_us, reported_us;
@@ -114,13 +116,22 @@ void disk_take_changes(struct send_disk *d, const char *socket, const char *bitm
 void disk_take_image(struct send_disk *d, const uint8_t *changes);
 /* Once after the changes, as the image may have been shrunk and grown while the VM was stopped. */
 void disk_search_cut(struct sender *s, struct send_disk *d);
+void disk_compare_from(struct sender *s, struct send_disk *d, uint64_t first);
 uint64_t unsent_bytes(const struct sender *s);
 
 /* ---- send_blocks.c */
 /* Until the deadline (0: until a backup waits), or until the line stalls. True: nothing is unsent. */
 bool blocks_send(struct sender *s, uint64_t deadline_us);
 
+/* ---- send_verify.c */
+void verify_resume(struct sender *s, const Hv__RoundBasis *basis);
+/* The size of the slice for this round; 0: it has none. */
+uint64_t verify_due_blocks(const struct sender *s);
+/* While nothing is unsent, and all disks can be read. False: one differs, and all of it is unsent now. */
+bool verify_slice(struct sender *s, uint64_t blocks);
+
 /* ---- send.c: the steps of a round */
+uint32_t round_interval_s(const struct sender *s);
 /* True: the keeper wants a frozen point. */
 bool round_begin(struct sender *s);
 /* False: the keeper has not answered in time, so this view cannot become a point. */

@@ -47,6 +47,7 @@ const char *basis_take(struct sender *s, Hv__KeeperFrame *answer)
 		      answer_names_bitmap(answer->basis->bitmap, s->duty->link);
 
 	s->basis = answer;
+	verify_resume(s, answer->basis);
 	SEND_EACH (d, s) {
 		const Hv__RoundDisk *stored = usable ? stored_entry(s, d->name) : NULL;
 
@@ -95,6 +96,8 @@ Hv__RoundBasis *basis_make(const struct sender *s, const char *bitmap)
 
 	message_set(&basis->bitmap, bitmap);
 	basis->resyncs = s->send.resyncs;
+	basis->verify_at = s->verify_at;
+	basis->verified_s = s->verified_s;
 	for (size_t i = 0; i < s->count; i++)
 		MESSAGE_APPEND(basis, disks, entry_make(&s->disks[i], UNSENT_MAX / s->count));
 	return basis;
@@ -115,7 +118,7 @@ static void resize(struct send_disk *d, uint64_t bytes)
 	d->blocks = blocks;
 }
 
-static void compare_from(struct sender *s, struct send_disk *d, uint64_t first)
+void disk_compare_from(struct sender *s, struct send_disk *d, uint64_t first)
 {
 	for (uint64_t i = first; i < d->blocks; i++)
 		bit_put(d->unsent, i, true);
@@ -156,7 +159,7 @@ void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool truste
 		d->searched = true;
 	}
 	resize(d, bytes);
-	compare_from(s, d, trusted ? former_bytes / BLOCK_BYTES : 0);
+	disk_compare_from(s, d, trusted ? former_bytes / BLOCK_BYTES : 0);
 }
 
 void disk_take_changes(struct send_disk *d, const char *socket, const char *bitmap)
@@ -201,5 +204,5 @@ void disk_search_cut(struct sender *s, struct send_disk *d)
 		if (bit_get(data, at - first) && !bit_get(d->unsent, at))
 			break;
 	}
-	compare_from(s, d, at);
+	disk_compare_from(s, d, at);
 }

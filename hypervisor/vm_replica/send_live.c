@@ -20,7 +20,7 @@ struct view {
 	bool freeze;	 /* the keeper wants it, and may have it */
 	bool same_basis; /* each disk has the basis's bitmap, in the same layer */
 	bool has_images; /* Ceph's differences lack a write that was discarded again */
-	uint64_t changed_bytes;
+	uint64_t changed_bytes, verify_blocks;
 };
 
 /* ---- the freeze. The date of the latest one is a file's, so that no restart forgets it. */
@@ -90,6 +90,7 @@ static struct view look(struct sender *s, struct live *l)
 		v.changed_bytes += now->incremental ? now->changed_bytes : 0;
 	}
 	round_announce(s);
+	v.verify_blocks = v.freeze ? 0 : verify_due_blocks(s);
 	return v;
 }
 
@@ -99,7 +100,8 @@ static bool is_idle(const struct sender *s, const struct view *v)
 	for (size_t i = 0; i < s->count; i++)
 		if (!s->disks[i].searched)
 			return false;
-	return !s->count || (v->same_basis && !v->changed_bytes && !unsent_bytes(s) && !v->freeze);
+	return !s->count || (v->same_basis && !v->changed_bytes && !unsent_bytes(s) && !v->freeze &&
+			     !v->verify_blocks);
 }
 
 /* True: it has had to wait. */
@@ -115,7 +117,7 @@ static bool await_turn(struct sender *s, struct live *l)
 	return true;
 }
 
-static void open_disk(struct sender *s, struct send_disk *d, const struct live *l)
+static void open_disk(struct sender *s, struct send_disk *d, const struct live *l, bool verifies)
 {
 	const struct live_disk *now = &l->disks[d - s->disks];
 
@@ -125,7 +127,7 @@ static void open_disk(struct sender *s, struct send_disk *d, const struct live *
 	else if (now->incremental)
 		disk_take_changes(d, l->socket, LIVE_CHANGES);
 	message_set(&d->layer, now->layer);
-	if (d->searched && !d->unsent_count)
+	if (d->searched && !d->unsent_count && !verifies)
 		return;
 	d->from = hv_xcalloc(1, sizeof(*d->from));
 	nbd_open(d->from, l->socket, d->name);
@@ -149,10 +151,11 @@ static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct vi
 	point = point_make(s);
 	point->frozen = job.frozen;
 	SEND_EACH (d, s)
-		open_disk(s, d, l);
+		open_disk(s, d, l, v->verify_blocks);
 	if (!v->same_basis || v->has_images)
 		round_mark_ahead(s, l->bitmap);
 	whole = blocks_send(s, last || job.frozen ? 0 : mono_us() + LIVE_JOB_MS * HV_US_PER_MS);
+	whole = whole && verify_slice(s, v->verify_blocks);
 	SEND_EACH (d, s) {
 		if (d->from)
 			nbd_end(d->from, false);

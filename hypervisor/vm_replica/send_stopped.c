@@ -62,16 +62,23 @@ static void open_image(struct sender *s, struct send_disk *d, const char *bitmap
 		d->window = hv_xmemdup(d->unsent, VOLUME_CHANGE_LEN(d->bytes));
 }
 
-static void open_disk(struct sender *s, struct send_disk *d, struct server *server,
-		      const char *bitmap)
+static void start_server(struct sender *s, struct send_disk *d, struct server *server,
+			 const char *bitmap)
 {
 	_cleanup_free_ char *folder = path_join(s->run->run_dir, "replica");
 	_cleanup_free_ char *name = hv_xasprintf("%s-%zu", s->duty->uuid, (size_t)(d - s->disks));
+
+	server_start_reading(server, folder, name, d->node, bitmap);
+	d->from = &server->nbd;
+}
+
+static void open_disk(struct sender *s, struct send_disk *d, struct server *server,
+		      const char *bitmap)
+{
 	bool begun = disk_was_begun(s, d);
 	bool trusted = !begun && source_has_bitmap(d->node, bitmap, d->layer);
 
-	server_start_reading(server, folder, name, d->node, trusted ? bitmap : NULL);
-	d->from = &server->nbd;
+	start_server(s, d, server, trusted ? bitmap : NULL);
 	if (source_image(d->node)) {
 		open_image(s, d, bitmap, begun);
 		return;
@@ -86,6 +93,14 @@ static void open_disk(struct sender *s, struct send_disk *d, struct server *serv
 	disk_search_cut(s, d);
 }
 
+static void stop_servers(struct sender *s, struct server *servers)
+{
+	for (size_t i = 0; i < s->count; i++) {
+		s->disks[i].from = NULL;
+		server_stop(&servers[i], false);
+	}
+}
+
 static void read_disks(struct sender *s, const char *bitmap)
 {
 	struct server servers[FILES_MAX];
@@ -98,16 +113,33 @@ static void read_disks(struct sender *s, const char *bitmap)
 	for (uint64_t ms = FIRST_SLICE_MS; !blocks_send(s, mono_us() + ms * HV_US_PER_MS);
 	     ms = 2 * ms < LIVE_JOB_MS ? 2 * ms : LIVE_JOB_MS)
 		round_mark(s, bitmap, NULL);
-	for (size_t i = 0; i < s->count; i++) {
-		s->disks[i].from = NULL;
-		server_stop(&servers[i], false);
-	}
+	stop_servers(s, servers);
 	round_mark(s, bitmap, NULL);
 	/* A confirmation of what a former sender has read is withdrawn after that report. */
 	while (s->send.confirmed)
 		line_wait(s, UINT64_MAX);
 	s->seen.read = true;
 	duty_report(s);
+}
+
+static void verify_disks(struct sender *s, const char *bitmap)
+{
+	uint64_t blocks = verify_due_blocks(s);
+	struct server servers[FILES_MAX];
+
+	if (!blocks)
+		return;
+	for (size_t i = 0; i < s->count; i++)
+		start_server(s, &s->disks[i], &servers[i], NULL);
+	if (verify_slice(s, blocks)) {
+		stop_servers(s, servers);
+		return;
+	}
+	SEND_EACH (d, s)
+		need_unchanged(s, d);
+	round_mark(s, bitmap, NULL);
+	/* What is read for the repair needs a new confirmation. */
+	fail(HV_TRY_AGAIN, "the copy differs from the VM's disks, and is compared with them");
 }
 
 void send_stopped(struct sender *s, const char *bitmap)
@@ -124,6 +156,7 @@ void send_stopped(struct sender *s, const char *bitmap)
 
 		while (!s->send.confirmed)
 			line_wait(s, UINT64_MAX);
+		verify_disks(s, bitmap);
 		round_begin(s);
 		point = point_make(s);
 		point->stopped = true;

@@ -95,7 +95,8 @@ struct answer answer_copy_in_doubt(const struct vm *vm)
 {
 	return answer_no(
 	    HV_REFUSED, "the same command with --force, if the files were only copied or touched",
-	    "the copy of VM '%s' is in doubt, because its files have other dates", vm->name);
+	    "the copy of VM '%s' is in doubt, because its files have other dates or data",
+	    vm->name);
 }
 
 struct answer answer_disks_in_doubt(const struct vm *vm)

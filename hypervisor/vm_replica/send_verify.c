@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Verifies the copy's contents, in slices at the end of rounds (doc/internals/replica.md, "Verification").
+ * The keeper then has the disks as the sender sees them, so any difference is damage.
+ */
+#include "hypervisor/vm_replica/send.h"
+
+#include "hypervisor/vm_replica/hashes.h"
+
+#include <sys/param.h>
+
+#define PASS_S (30 * 86400ULL) /* 7 MB/s for 16 TiB */
+/* A slice costs an idle VM a job, so it waits for one of these two. */
+#define SLICE_EVERY_S 600
+#define SLICE_BLOCKS 1024
+#define LEAST_BLOCKS 256
+#define STEP_BLOCKS 128
+#define SHARE_OF_INTERVAL 5 /* a slice delays its round by a fifth of that at most */
+#define ANSWER_US (5 * HV_US_PER_S)
+
+enum outcome { SAME, DIFFERENT, UNANSWERED };
+
+static uint64_t all_blocks(const struct sender *s)
+{
+	uint64_t blocks = 0;
+
+	for (size_t i = 0; i < s->count; i++)
+		blocks += s->disks[i].blocks;
+	return blocks;
+}
+
+/* A migration makes a new basis. From a fixed start, a VM that often moves would never get to its end. */
+void verify_resume(struct sender *s, const Hv__RoundBasis *basis)
+{
+	_cleanup_free_ char *anywhere = random_hex(12);
+
+	s->verify_at = basis->verified_s ? basis->verify_at : strtoull(anywhere, NULL, 16);
+	s->verified_s = wall_ms() / 1000;
+	if (basis->verified_s)
+		s->verified_s = MIN(s->verified_s, basis->verified_s);
+}
+
+/* A shutdown or a failover may be waiting for a sender's first round. */
+uint64_t verify_due_blocks(const struct sender *s)
+{
+	uint64_t now_s = wall_ms() / 1000, all = all_blocks(s);
+	uint64_t since_s = now_s > s->verified_s ? MIN(now_s - s->verified_s, PASS_S) : 0;
+	uint64_t blocks = MAX(all * since_s / PASS_S, LEAST_BLOCKS);
+
+	if (s->migrates || !s->seen.whole || (blocks < SLICE_BLOCKS && since_s < SLICE_EVERY_S))
+		return 0;
+	return MIN(blocks, all);
+}
+
+/* Blocks that this host cannot read are passed over: the copy may be all that is left of them. */
+static enum outcome compare(struct sender *s, Hv__RoundRange *range)
+{
+	_cleanup_message_ Hv__KeeperFrame *answer = NULL;
+	Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
+	Hv__RoundHashes own;
+	bool read;
+
+	frame.body_case = HV__SENDER_FRAME__BODY_HASHES;
+	frame.hashes = range;
+	line_put(s, &frame);
+	line_flush(s, 0);
+	read = hashes_read(s->disks[range->disk].from, range, &own);
+	answer = line_answer(s, mono_us() + ANSWER_US);
+	line_forget(s);
+	if (!answer)
+		return UNANSWERED;
+	return !read || (firmware_same(own.present, answer->hashes->present) &&
+			 firmware_same(own.hashes, answer->hashes->hashes))
+		   ? SAME
+		   : DIFFERENT;
+}
+
+static Hv__RoundRange next_range(const struct sender *s, uint64_t most)
+{
+	Hv__RoundRange r = HV__ROUND_RANGE__INIT;
+
+	for (r.first = s->verify_at; r.first >= s->disks[r.disk].blocks; r.disk++)
+		r.first -= s->disks[r.disk].blocks;
+	r.count = (uint32_t)MIN(most, s->disks[r.disk].blocks - r.first);
+	return r;
+}
+
+bool verify_slice(struct sender *s, uint64_t blocks)
+{
+	uint64_t ms = MIN(round_interval_s(s) * 1000ULL / SHARE_OF_INTERVAL, LIVE_JOB_MS);
+	uint64_t until_us = mono_us() + ms * HV_US_PER_MS, all = all_blocks(s);
+
+	while (all && blocks && mono_us() < until_us) {
+		Hv__RoundRange range;
+		enum outcome outcome;
+
+		s->verified_s = wall_ms() / 1000;
+		s->verify_at %= all;
+		range = next_range(s, MIN(blocks, STEP_BLOCKS));
+		outcome = compare(s, &range);
+		if (outcome == DIFFERENT) {
+			s->differs = s->disks[range.disk].name;
+			disk_compare_from(s, &s->disks[range.disk], 0);
+		}
+		if (outcome != SAME)
+			break;
+		s->verify_at += range.count;
+		blocks -= range.count;
+	}
+	return !s->differs;
+}
