@@ -72,7 +72,11 @@ struct live {
 	char *prefix, *bitmap; /* of the caller's bitmaps; the latest */
 	char digits[8];	       /* with which the random part of their names begins */
 	bool tracks_images;
-	char **others; /* prefixes of other targets, whose snapshots stay */
+	char *
+	    snapshot; /* the former bitmap after which the images' snapshots are named; NULL: `bitmap` */
+	bool
+	    keeps_snapshot; /* the next job takes none, and adds to the window. Not for the first job */
+	char **others;	    /* prefixes of other targets, whose snapshots stay */
 	size_t n_others;
 
 	virDomainPtr domain;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Tracks the changes of a running VM's images of Ceph (doc/internals/backup.md, "Images of Ceph").
- * Before each job an image gets a bitmap in QEMU's memory, and then a snapshot.
+ * Before each job an image gets a bitmap in QEMU's memory, and then a snapshot, unless the former is kept.
  */
 #include "hypervisor/vm_backup/source.h"
 
@@ -10,6 +10,11 @@
 #include "hypervisor/backup/bitmap.h"
 #include "storage/volume.h"
 
+static char *snapshot_of(const struct live *l)
+{
+	return l->snapshot ? l->snapshot : l->bitmap;
+}
+
 /* Returns NULL, or why the image has got no snapshot. */
 static const char *prepare(const struct live *l, const struct live_disk *d)
 {
@@ -17,7 +22,7 @@ static const char *prepare(const struct live *l, const struct live_disk *d)
 		return NULL;
 	if (!bitmap_add_transient(l->domain, d->node, l->next))
 		return "QEMU makes no bitmap for it";
-	d->image->prepared = image_snapshot(disk_image(d->top), l->next);
+	d->image->prepared = l->keeps_snapshot || image_snapshot(disk_image(d->top), l->next);
 	return d->image->prepared ? NULL : volume_error(disk_image(d->top));
 }
 
@@ -35,7 +40,7 @@ static const char *begin_tracking(const struct live *l, const struct live_disk *
 		return "its image lacks the feature exclusive-lock ('rbd feature enable')";
 	why = prepare(l, d);
 	if (!why && strcmp(origin, im->facts.identity) == 0 && im->facts.bytes >= d->bytes)
-		im->changes = image_changes(name, d->bytes, l->bitmap, l->next);
+		im->changes = image_changes(name, d->bytes, snapshot_of(l), l->next);
 	return why;
 }
 
@@ -99,9 +104,13 @@ static void take_bitmaps(const struct live *l, const struct live_disk *d)
 	} else if (!im->changes) {
 		im->changes = hv_xcalloc(VOLUME_CHANGE_LEN(d->bytes), 1);
 	}
-	free(im->window);
-	im->window = exported(l, &export, l->next);
-	changes_mark(im->window, d->bytes, VOLUME_CHANGE_BYTES, im->changes);
+	if (l->keeps_snapshot) { /* the former bitmap was recording until now */
+		changes_mark(im->changes, d->bytes, VOLUME_CHANGE_BYTES, im->window);
+	} else {
+		free(im->window);
+		im->window = exported(l, &export, l->next);
+		changes_mark(im->window, d->bytes, VOLUME_CHANGE_BYTES, im->changes);
+	}
 	im->prepared = false;
 }
 
@@ -110,6 +119,10 @@ void live_images_take(struct live *l)
 	LIVE_EACH (d, l)
 		if (d->image && d->tracked)
 			take_bitmaps(l, d);
+	if (!l->keeps_snapshot)
+		free(steal_ptr(l->snapshot));
+	else if (!l->snapshot)
+		l->snapshot = hv_xstrdup(l->bitmap);
 }
 
 /* A disk that is left out now may have a snapshot from before. */
@@ -117,9 +130,11 @@ void live_images_tidy(const struct live *l)
 {
 	_cleanup_free_ char **kept = hv_xcalloc(l->n_others + 1, sizeof(*kept));
 
+	if (l->keeps_snapshot)
+		return;
 	for (size_t i = 0; i < l->n_others; i++)
 		kept[i] = l->others[i];
-	kept[l->n_others] = l->bitmap;
+	kept[l->n_others] = snapshot_of(l);
 	TREE_NAMED (disk, tree_section(l->source->doc, "devices"), "disk") {
 		bool read = source_has(l->source, disk);
 

@@ -53,8 +53,10 @@ struct sender {
 	bool guest_waits;      /* for the keeper, which therefore gets little time */
 	bool arrives;	       /* as in RoundBegin */
 
-	char *prefix;		/* of this replication's bitmaps */
-	Hv__KeeperFrame *basis; /* as the keeper has stored it */
+	char *prefix;			    /* of this replication's bitmaps */
+	Hv__KeeperFrame *basis;		    /* as the keeper has stored it */
+	const char *snapshot;		    /* as in struct live */
+	uint64_t snapshot_us, window_bytes; /* when it was taken, and what was written since */
 	struct send_disk disks[FILES_MAX];
 	size_t count;
 	bool announced; /* the keeper knows the disks and their sizes */

@@ -47,6 +47,8 @@ const char *basis_take(struct sender *s, Hv__KeeperFrame *answer)
 		      answer_names_bitmap(answer->basis->bitmap, s->duty->link);
 
 	s->basis = answer;
+	if (usable && answer_names_bitmap(answer->basis->snapshot, s->duty->link))
+		s->snapshot = answer->basis->snapshot;
 	verify_resume(s, answer->basis);
 	SEND_EACH (d, s) {
 		const Hv__RoundDisk *stored = usable ? stored_entry(s, d->name) : NULL;
@@ -95,6 +97,7 @@ Hv__RoundBasis *basis_make(const struct sender *s, const char *bitmap)
 	Hv__RoundBasis *basis = MESSAGE_NEW(round_basis);
 
 	message_set(&basis->bitmap, bitmap);
+	message_set(&basis->snapshot, s->snapshot ? s->snapshot : "");
 	basis->resyncs = s->send.resyncs;
 	basis->verify_at = s->verify_at;
 	basis->verified_s = s->verified_s;

@@ -15,6 +15,8 @@
 #define FREEZE_EVERY_S 3600
 #define ASK_US (30 * HV_US_PER_S) /* less than the keeper waits for a frozen round to begin */
 #define BEGIN_AGAIN_US (5 * HV_US_PER_S)
+#define SNAPSHOT_US (3600 * HV_US_PER_S)
+#define WINDOW_BYTES (1ULL << 30)
 
 struct view {
 	bool freeze;	 /* the keeper wants it, and may have it */
@@ -136,6 +138,21 @@ static void open_disk(struct sender *s, struct send_disk *d, const struct live *
 	disk_search_cut(s, d);
 }
 
+/*
+ * QEMU's bitmaps tell the changes of Ceph's images. Only the next sender needs a snapshot, and compares all
+ * that was written since, so a new one is taken when that has become much.
+ */
+static void choose_snapshot(struct sender *s, struct live *l, const struct view *v)
+{
+	s->window_bytes += v->changed_bytes;
+	l->keeps_snapshot = v->has_images && l->had_job && s->window_bytes < WINDOW_BYTES &&
+			    (!s->window_bytes || mono_us() - s->snapshot_us < SNAPSHOT_US);
+	if (l->keeps_snapshot)
+		return;
+	s->window_bytes = 0;
+	s->snapshot_us = mono_us();
+}
+
 /* Returns the point if the job has left nothing unsent, unless a frozen one can follow now. */
 static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct view *v)
 {
@@ -146,7 +163,9 @@ static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct vi
 			       .freeze_timeout_s = s->send.freeze_timeout_s};
 	_cleanup_message_ Hv__RoundPoint *point = NULL;
 
+	choose_snapshot(s, l, v);
 	live_begin(l, &job);
+	s->snapshot = l->snapshot;
 	s->open_job = l;
 	point = point_make(s);
 	point->frozen = job.frozen;
@@ -215,6 +234,7 @@ void send_live(struct sender *s, const char *bitmap)
 			 .user = PULL_REPLICA,
 			 .prefix = s->prefix,
 			 .tracks_images = true,
+			 .snapshot = s->snapshot ? hv_xstrdup(s->snapshot) : NULL,
 			 .bitmap = hv_xstrdup(bitmap)};
 
 	snprintf(l.digits, sizeof(l.digits), "%0*x", RESYNCS_DIGITS,

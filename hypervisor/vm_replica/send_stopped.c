@@ -53,8 +53,8 @@ static void need_unchanged(const struct sender *s, const struct send_disk *d)
 /* The basis keeps its snapshot, to which a rollback may return. So all that is sent stays in the window. */
 static void open_image(struct sender *s, struct send_disk *d, const char *bitmap, bool begun)
 {
-	_cleanup_free_ uint8_t *changes =
-	    source_image_changes(d->node, d->from->bytes, bitmap, d->layer);
+	_cleanup_free_ uint8_t *changes = source_image_changes(
+	    d->node, d->from->bytes, s->snapshot ? s->snapshot : bitmap, d->layer);
 
 	disk_fit(s, d, d->from->bytes, changes || (begun && !*d->layer));
 	disk_take_image(d, changes);
