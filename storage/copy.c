@@ -9,6 +9,7 @@
 #include "storage/qemu_img.h"
 #include "storage/verbs.h"
 
+#include <jansson.h>
 #include <sys/param.h>
 
 #define SECTOR 512
@@ -203,4 +204,43 @@ void volume_copy(struct volume from, struct volume to, struct copy_options o)
 	volume_close(&target);
 	if (o.verify)
 		verify(&source, to);
+}
+
+static char *address_of_part(struct volume v, uint64_t offset, uint64_t bytes)
+{
+	json_auto_t *part =
+	    json_pack("{ss sI sI so}", "driver", "raw", "offset", (json_int_t)offset, "size",
+		      (json_int_t)bytes, "file", volume_node(v));
+	_cleanup_free_ char *text = json_dumps(part, JSON_COMPACT);
+
+	if (!text)
+		fail(HV_BAD_INPUT, "the path %s is not UTF-8", v.name);
+	return hv_xasprintf("json:%s", text);
+}
+
+bool volume_copy_part(struct volume from, struct volume to, uint64_t offset, uint64_t bytes)
+{
+	_cleanup_free_ char *a = address_of_part(from, offset, bytes),
+			    *b = address_of_part(to, offset, bytes);
+	struct open_volume target = volume_open(to, true);
+	_cleanup_program_ struct program *comparison = NULL;
+	_cleanup_program_ struct program *p =
+	    qemu_img_convert(&(struct conversion){.from = a,
+						  .from_format = "raw",
+						  .to = b,
+						  .to_format = "raw",
+						  .cache = target.cache,
+						  .parallel = target.is_remote});
+
+	do
+		room_keep(&target);
+	while (!program_wait(p, ROOM_LOOK_MS));
+	if (program_error(p))
+		fail_to_copy(&target, NULL, program_error(p));
+	volume_close(&target);
+	comparison = qemu_img_compare(a, "raw", b, "raw");
+	await_program(comparison);
+	if (program_error(comparison) && program_status(comparison) != QEMU_IMG_DIFFERENT)
+		fail(HV_IO, "cannot read %s back: %s", to.name, program_error(comparison));
+	return !program_error(comparison);
 }

@@ -21,7 +21,12 @@ struct copy_options {
  * returns when the data is durable.
  */
 void volume_copy(struct volume from, struct volume to, struct copy_options o);
-/* The same byte for byte, into a new file. */
+/*
+ * Copies a part into a volume that has zeros or the same data there, and reads it back. For work that goes
+ * on where it stopped. False: the two differ even so.
+ */
+bool volume_copy_part(struct volume from, struct volume to, uint64_t offset, uint64_t bytes);
+/* As volume_copy(), byte for byte, into a new file. */
 void volume_fetch(const char *name, const char *path);
 /*
  * The same for a disk's file, with its holes and bitmaps; a reflink takes no room. Calls progress_beat().

@@ -32,7 +32,7 @@ struct conversion {
 	uint64_t bytes_per_s; /* 0: no limit */
 	uint64_t file_max;    /* a longer file fails with EFBIG; 0: no limit */
 };
-/* Copies a disk with its whole backing chain. The caller makes that durable, as volume_copy() does. */
+/* Copies a disk with its whole backing chain. Only for storage/copy.h, which makes that durable. */
 struct program *qemu_img_convert(const struct conversion *c);
 /* Prints JSON with the bytes that such a copy takes, as "required". A VM may use the disk. */
 struct program *qemu_img_measure(const char *path, const char *format);

@@ -148,7 +148,12 @@ enum hv_rc cmd_replica_set(struct cli *cli)
 	rc = ask_settings(cli, &s);
 	if (rc == HV_OK)
 		rc = replica_read_settings(cli, s);
-	return rc == HV_OK ? send_set(cli, s, "changed") : rc;
+	if (rc == HV_OK)
+		rc = send_set(cli, s, "changed");
+	if (rc == HV_OK && o->storage_map.count && s->n_storages)
+		cli_note(cli, "the copy moves in the background. Disks that it had before a "
+			      "failover or a new 'replica add' stay where they are");
+	return rc;
 }
 
 static enum hv_rc set_paused(struct cli *cli, bool paused, const char *done)

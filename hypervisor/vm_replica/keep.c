@@ -19,6 +19,7 @@
 #define HELLO_MS 30000
 #define REPORT_MS 30000
 #define HOLD_POLL_MS 1000
+#define QUIET_MS 1000 /* after a frame, until a move goes on */
 
 /* A connection that has not said hello yet. */
 struct caller {
@@ -32,7 +33,7 @@ static struct keeper keeper = {.session.fd = -1};
 static struct caller callers[CALLERS_MAX];
 static struct wire_reader from_sender;
 static struct sockaddr_un address = {.sun_family = AF_UNIX};
-static uint64_t reported_ms;
+static uint64_t reported_ms, heard_ms;
 
 void keep_report(struct keeper *k)
 {
@@ -42,6 +43,8 @@ void keep_report(struct keeper *k)
 	state_age(k);
 	seen.uuid = k->duty->uuid;
 	seen.serial = k->duty->serial;
+	if (k->move_problem && copy->applied && !*copy->applied->xml && !k->duty->keep->close)
+		seen.problem = k->move_problem;
 	seen.problem = k->problem ? k->problem : seen.problem;
 	seen.closed = copy->closed;
 	seen.advances = copy->latest ? 0 : k->advances.count;
@@ -192,6 +195,7 @@ static void hear_sender(struct keeper *k)
 	_cleanup_message_ Hv__SenderFrame *frame = NULL;
 	enum hv_rc rc = receive(k->session.fd, &from_sender, &hv__sender_frame__descriptor, &frame);
 
+	heard_ms = mono_ms();
 	if (rc == HV_OK)
 		session_take(k, frame);
 	else if (rc == HV_PROTOCOL)
@@ -238,9 +242,14 @@ static bool serve_once(struct keeper *k, int listener)
 
 	for (size_t i = 0; i < CALLERS_MAX; i++)
 		fds[3 + i] = (struct pollfd){callers[i].fd, POLLIN, 0};
-	if (poll(fds, ARRAY_SIZE(fds), awaits_hold ? HOLD_POLL_MS : REPORT_MS / 2) == 0 &&
-	    !awaits_hold)
+	if (awaits_hold) {
+		poll(fds, ARRAY_SIZE(fds), HOLD_POLL_MS);
+	} else if (move_has_slice(k)) {
+		if (poll(fds, ARRAY_SIZE(fds), mono_ms() - heard_ms < QUIET_MS ? QUIET_MS : 0) == 0)
+			move_slice(k);
+	} else if (poll(fds, ARRAY_SIZE(fds), REPORT_MS / 2) == 0) {
 		copy_need_untouched(k); /* the next round may be a day away */
+	}
 	if (fds[0].revents)
 		return hear_duty(k);
 	if (fds[2].revents)

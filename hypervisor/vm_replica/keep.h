@@ -19,6 +19,9 @@
 
 enum level { LEVEL_DISK, LEVEL_LAYER, LEVEL_ROUND };
 
+/* Exit statuses of `qemu-img check`. Leaks only waste space. */
+enum { CHECK_INCOMPLETE = 1, CHECK_FOUND_ERRORS, CHECK_FOUND_LEAKS };
+
 /* One sender's connection. */
 struct session {
 	int fd; /* -1: there is none */
@@ -45,6 +48,8 @@ struct keeper {
 	bool freeze_tried;	  /* in a whole round since then */
 	char *problem;		  /* with the latest sender; NULL: none */
 	struct advances advances; /* reported during the first copy */
+	char *move_problem;	  /* NULL: none */
+	uint64_t move_retry_ms;
 	struct session session;
 };
 #define KEPT_EACH(d, copy)                                                                         \
@@ -89,6 +94,8 @@ void copy_store(struct keeper *k);
 const char *copy_definition(const struct keeper *k, const Hv__KeptRound *r);
 /* Stores that the round is whole. */
 void copy_seal(struct keeper *k, Hv__RoundPoint *point);
+/* Between rounds: makes the definition for disks with new paths. The small files go to `home`, unless that is NULL. */
+void copy_take_paths(struct keeper *k, const char *home);
 /* Finishes the steps that the state names. */
 void copy_merge(struct keeper *k);
 
@@ -143,6 +150,16 @@ void turn_note(const char *file, const char *own);
 /* For a new state of a host copy, which has no basis yet. */
 void turn_take_basis(struct keeper *k);
 
+/* ---- keep_move.c: disks that change their storage */
+/* When a whole round is merged: begins, advances or ends the moves. */
+void move_after_round(struct keeper *k);
+bool move_has_slice(const struct keeper *k);
+void move_slice(struct keeper *k);
+/* The overlay of that level has gone into the disk. */
+void move_merge(struct keeper *k, Hv__KeptDisk *d, enum level level);
+void move_abandon(struct keeper *k, Hv__KeptDisk *d);
+void move_delete_leftovers(struct keeper *k);
+
 /* ---- keep_state.c */
 /* NULL: it is missing or damaged. Fails on one of a later release. */
 Hv__KeptCopy *state_read(const char *path);
@@ -170,11 +187,12 @@ uint64_t level_bytes(const struct keeper *k, const Hv__KeptDisk *d, enum level l
 /* Makes the file if it is missing, and gives it this size. */
 void level_make(const struct keeper *k, const Hv__KeptDisk *d, enum level level, uint64_t bytes);
 /* Moves the file's contents, if it exists, one level down. */
-void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level);
+void level_merge(struct keeper *k, Hv__KeptDisk *d, enum level level);
 /* Where the disk's blocks are written. */
 enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d);
 /* For QEMU: the file with all below it. */
 char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+uint64_t level_allocated(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* Fails if `bytes` of the disk's blocks would take from the reserve. Returns room_credit(). */
 uint64_t level_take_room(const struct keeper *k, const Hv__KeptDisk *d, uint64_t bytes);
 /* Fails unless the storages have room to merge all overlays. */
@@ -226,6 +244,7 @@ struct arrival {
 	bool changed_sites;    /* the VM has had a failover, so it may be on its way back */
 	char *const *remapped; /* as in RoundFiles */
 	size_t n_remapped;
+	bool moves; /* NVRAM and seed go to `folder`, even if `own` has them */
 };
 /* This site's definition for the other site's. NULL: it is `own`. Fails on one that is not safe. */
 char *definition_adopt(const struct arrival *a);

@@ -41,20 +41,34 @@ static bool is_torn(const Hv__KeptCopy *copy)
 
 void copy_store(struct keeper *k)
 {
+	/* Blocks go straight to the disks of a copy that is not whole. */
+	KEPT_EACH (d, k->copy)
+		if (!k->copy->latest)
+			d->moved_bytes = 0;
+	k->copy->moved_round = k->copy->applied ? k->copy->applied->date_ms : 0;
 	damage_note_disks(k);
 	state_store(k);
 }
 
 /* ---- a whole round */
 
-static char *adopt(const struct keeper *k, const Hv__RoundFiles *files)
+static char *adopt(const struct keeper *k, const Hv__RoundFiles *files, const char *home)
 {
-	_cleanup_free_ char *folder = place_new_folder(k, NULL);
+	_cleanup_free_ char *folder = home ? hv_xstrdup(home) : place_new_folder(k, NULL);
 
 	return definition_adopt(&(struct arrival){
 	    files->xml, copy_definition(k, k->copy->latest), k->duty->uuid, k->duty->name,
 	    k->duty->keep, files->bridges, files->n_bridges, k->copy, files->seed.len, folder,
-	    k->duty->term > FIRST_TERM, files->remapped, files->n_remapped});
+	    k->duty->term > FIRST_TERM, files->remapped, files->n_remapped, home != NULL});
+}
+
+static void take_small_files(Hv__KeptCopy *copy, const Hv__RoundFiles *files)
+{
+	message_freep(&copy->firmware);
+	copy->firmware = files->firmware ? message_copy(&files->firmware->base) : NULL;
+	free(copy->seed.data);
+	copy->seed = files->seed;
+	copy->seed.data = copy->seed.len ? hv_xmemdup(copy->seed.data, copy->seed.len) : NULL;
 }
 
 /* Only in memory: a refusal ends the program, and the stored state is as before. */
@@ -67,12 +81,7 @@ static void take_files(struct keeper *k, Hv__RoundPoint *point, Hv__KeptRound *r
 	if (point->files) {
 		message_freep(&s->files);
 		s->files = steal_ptr(point->files);
-		message_freep(&copy->firmware);
-		copy->firmware = steal_ptr(s->files->firmware);
-		free(copy->seed.data);
-		copy->seed = s->files->seed;
-		copy->seed.data =
-		    copy->seed.len ? hv_xmemdup(copy->seed.data, copy->seed.len) : NULL;
+		take_small_files(copy, s->files);
 	}
 	KEPT_EACH (d, copy) {
 		if (level_for_blocks(k, d) == LEVEL_DISK) /* its date goes into the stamp */
@@ -80,7 +89,7 @@ static void take_files(struct keeper *k, Hv__RoundPoint *point, Hv__KeptRound *r
 		d->bytes = disks_is_announced(k, d) ? round_disk(s->disks, d->name)->bytes : 0;
 		d->fresh = false;
 	}
-	xml = k->duty->keep->of_host ? NULL : adopt(k, s->files);
+	xml = k->duty->keep->of_host ? NULL : adopt(k, s->files, NULL);
 	if (xml)
 		message_set(&round->xml, xml);
 	levels_check_room(k);
@@ -158,6 +167,18 @@ void copy_merge(struct keeper *k)
 	state_mark_torn(k, is_torn(copy));
 }
 
+void copy_take_paths(struct keeper *k, const char *home)
+{
+	_cleanup_free_ char *xml = adopt(k, k->session.files, home);
+
+	hv_assert(xml);
+	message_set(&k->copy->latest->xml, xml);
+	take_small_files(k->copy, k->session.files);
+	k->copy->ahead = k->copy->lowering = true;
+	copy_store(k);
+	copy_merge(k);
+}
+
 /* ---- opening */
 
 /* The disks of the duty's definition are all there is. `round` is the one in them; NULL: none is known. */
@@ -168,6 +189,8 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 	Hv__KeptCopy *copy = MESSAGE_NEW(kept_copy);
 	bool whole = known != NULL;
 
+	for (size_t i = 0; k->copy && i < k->copy->n_disks; i++)
+		move_abandon(k, k->copy->disks[i]);
 	message_freep(&k->copy);
 	k->copy = copy;
 	TREE_NAMED (disk, tree_section(own, "devices"), "disk") {
@@ -278,6 +301,10 @@ static void load(struct keeper *k)
 	} else if (has_moved(k)) {
 		begin_anew(k, NULL);
 	} else {
+		/* A keeper of 0.17.0 merges rounds into the disks alone. */
+		KEPT_EACH (d, k->copy)
+			if (!k->copy->applied || k->copy->applied->date_ms != k->copy->moved_round)
+				d->moved_bytes = 0;
 		damage_examine(k);
 		if (has_lost_a_layer(k))
 			fall_back_to_disks(k);
@@ -391,6 +418,8 @@ static void close_copy(struct keeper *k)
 			      "the copy is being taken over, and takes no more rounds");
 	session_end(k, HV_OK, NULL);
 	free(steal_ptr(k->problem));
+	KEPT_EACH (d, k->copy)
+		move_abandon(k, d);
 	drop_open_round(k);
 	release(k);
 	if (k->copy->latest) {
@@ -427,5 +456,6 @@ void copy_take_duty(struct keeper *k)
 {
 	copy_need_untouched(k);
 	follow_definition(k);
+	move_delete_leftovers(k);
 	copy_follow(k);
 }

@@ -16,9 +16,6 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-/* Exit statuses of `qemu-img check`. Leaks only waste space. */
-enum { CHECK_INCOMPLETE = 1, CHECK_FOUND_ERRORS, CHECK_FOUND_LEAKS };
-
 static const char missing[] = "is missing";
 static const char changed[] = "was changed or replaced by another program";
 static const char redated[] = "has another date, so another program may have changed it";
@@ -278,6 +275,7 @@ static bool is_in_whole_round(const struct keeper *k, const Hv__KeptDisk *d)
 /* The rounds are kept: the repair may take hours, and the fault may lie with the VM's own storage. */
 void damage_take_difference(const struct keeper *k, Hv__KeptDisk *d)
 {
+	d->moved_bytes = 0;
 	if (is_in_whole_round(k, d))
 		found(k, d->path, differs);
 }
@@ -410,6 +408,7 @@ void damage_examine(struct keeper *k)
 		any |= damaged;
 		if (!what && !damaged && (is_merging(k->copy) || !was_touched(k, d)))
 			continue;
+		d->moved_bytes = 0;
 		d->suspect |= damaged || level_for_blocks(k, d) == LEVEL_DISK;
 		copy_drop_basis(k->copy, d->name);
 		if (!is_merging(k->copy) && damage_took_overlay(k, d, LEVEL_ROUND))

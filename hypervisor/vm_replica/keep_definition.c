@@ -284,7 +284,8 @@ static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
 	} else if (tree_child(disk, "source")) {
 		_cleanup_free_ char *path = disk_path(own);
 
-		put_at(disk, seed_belongs_to(device_source(own), a->uuid) ? path : seed);
+		put_at(disk,
+		       !a->moves && seed_belongs_to(device_source(own), a->uuid) ? path : seed);
 	} else if (own && device_is_drive(own) && tree_child(own, "source")) {
 		xmlFreeNode(xmlReplaceNode(disk, xmlDocCopyNode(own, disk->doc, 1)));
 	}
@@ -322,7 +323,7 @@ static void place_files(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 			add_own_disk(doc, mine);
 	if (*xml_nvram(doc))
 		tree_set_content(tree_child(tree_section(doc, "os"), "nvram"),
-				 files && *files->nvram ? files->nvram : nvram);
+				 files && *files->nvram && !a->moves ? files->nvram : nvram);
 }
 
 char *definition_adopt(const struct arrival *a)
@@ -425,5 +426,5 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 	    &(struct arrival){offer->xml, "", word->uuid, word->name, grant,
 			      offer->n_bridges ? offer->bridges : settings->bridges,
 			      offer->n_bridges ? offer->n_bridges : settings->n_bridges, copy,
-			      has_seed, folder, false, NULL, 0});
+			      has_seed, folder, false, NULL, 0, false});
 }

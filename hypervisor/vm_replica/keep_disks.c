@@ -40,6 +40,7 @@ static void remove_kept(struct keeper *k, size_t index)
 	_cleanup_message_ Hv__KeptDisk *d = copy->disks[index];
 	_cleanup_free_ char *folder = path_folder(d->path);
 
+	move_abandon(k, d);
 	level_delete(k, d, LEVEL_ROUND);
 	level_delete(k, d, LEVEL_LAYER);
 	if (d->made || k->duty->keep->of_host) {

@@ -162,7 +162,7 @@ void level_make(const struct keeper *k, const Hv__KeptDisk *d, enum level level,
 	move_file(partial, path);
 }
 
-void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
+void level_merge(struct keeper *k, Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level), *below = level_path(k, d, level - 1);
 	_cleanup_free_ char *image = NULL;
@@ -202,12 +202,14 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 	finish(p, "merge a round into", d);
 	level_sync(k, d, into); /* QEMU does not sync the file's date, which is in the stamp */
 	pooled_forget(d->path);
+	if (into == LEVEL_DISK)
+		move_merge(k, d, level);
 	level_delete(k, d, level);
 }
 
 /* ---- room */
 
-static uint64_t allocated(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+uint64_t level_allocated(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level);
 	struct stat st;
@@ -220,8 +222,9 @@ static uint64_t allocated(const struct keeper *k, const Hv__KeptDisk *d, enum le
 /* A disk that is fully allocated is overwritten in place. */
 static uint64_t room_to_merge(const struct keeper *k, const Hv__KeptDisk *d)
 {
-	uint64_t overlays = allocated(k, d, LEVEL_ROUND) + allocated(k, d, LEVEL_LAYER);
-	uint64_t has = allocated(k, d, LEVEL_DISK), lacks = d->bytes > has ? d->bytes - has : 0;
+	uint64_t overlays = level_allocated(k, d, LEVEL_ROUND) + level_allocated(k, d, LEVEL_LAYER);
+	uint64_t has = level_allocated(k, d, LEVEL_DISK),
+		 lacks = d->bytes > has ? d->bytes - has : 0;
 
 	return overlays < lacks || level_exists(k, d, LEVEL_LAYER) ? overlays : lacks;
 }
@@ -288,7 +291,8 @@ void levels_check_room(const struct keeper *k)
 
 		check_device(k, d);
 		if (storage_at_has(d->path, NEEDS_OPEN)) {
-			pooled += allocated(k, d, LEVEL_ROUND) + allocated(k, d, LEVEL_LAYER);
+			pooled +=
+			    level_allocated(k, d, LEVEL_ROUND) + level_allocated(k, d, LEVEL_LAYER);
 			need_room(k, d->path, space_at(d->path, pooled), pooled, "merge");
 		}
 		if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode))

@@ -216,6 +216,7 @@ static bool take_mark(struct keeper *k, Hv__RoundMark *mark)
 		copy_merge(k);
 		k->freeze_tried |= s->asked_frozen;
 		copy_follow(k);
+		move_after_round(k);
 	}
 	free(steal_ptr(k->problem));
 	keep_report(k);

@@ -16,7 +16,7 @@
 #define ASK_US (30 * HV_US_PER_S) /* less than the keeper waits for a frozen round to begin */
 #define BEGIN_AGAIN_US (5 * HV_US_PER_S)
 #define SNAPSHOT_US (3600 * HV_US_PER_S)
-#define WINDOW_BYTES (1ULL << 30)
+#define WINDOW_BYTES (256ULL << 20)
 
 struct view {
 	bool freeze;	 /* the keeper wants it, and may have it */

@@ -14,7 +14,8 @@
 /* To one image, or to all of a storage. */
 struct way {
 	const Hv__RbdImage *to;
-	int config; /* 0: none yet */
+	int config;
+	pid_t owner; /* of that descriptor, which a forked child has closed; 0: there is none yet */
 };
 
 static struct {
@@ -111,13 +112,14 @@ json_t *rbd_node(struct volume v)
 	const char *slash = strchr(r->name, '/');
 	_cleanup_free_ char *space = slash ? hv_xstrndup(r->name, (size_t)(slash - r->name)) : NULL;
 	_cleanup_free_ char *image = path_join(r->pool, r->name), *path = NULL;
-	int *config = &way_to(image)->config;
+	struct way *way = way_to(image);
 
-	if (!*config)
-		*config = rbd_config_file(r, RBD_CALL_S);
-	if (*config < 0)
+	if (way->owner != getpid())
+		way->config = rbd_config_file(r, RBD_CALL_S);
+	way->owner = getpid();
+	if (way->config < 0)
 		fail_errno("write", "a ceph.conf in memory");
-	path = hv_xasprintf("/proc/%d/fd/%d", (int)getpid(), *config);
+	path = hv_xasprintf("/proc/%d/fd/%d", (int)way->owner, way->config);
 	return json_pack("{ss s{ss ss ss* ss ss* ss* ss}}", "driver", v.format, "file", "driver",
 			 "rbd", "pool", r->pool, "namespace", space, "image",
 			 slash ? slash + 1 : r->name, "snapshot", *r->snapshot ? r->snapshot : NULL,
