@@ -10,10 +10,12 @@ from backups import Backups, write
 from ceph_lab import Ceph
 from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
+from new_vms import KEY
 from recorder import Recorder, records_in
 from test_backup import FILE, lose_all_hosts
 from test_ceph_only import UEFI, Ovmf, assert_nothing_left, emulated_guests, prepare  # noqa: F401
 from test_kept import run
+from test_replica_kills import content
 
 pytestmark = pytest.mark.skipif(not shutil.which("ceph-osd"), reason="Ceph is not installed: tests/packages/install ceph")
 
@@ -68,6 +70,7 @@ def test_a_copy_in_a_pool_follows_each_change(sites):
     east.run("disk", "resize", "db", "vda", "20M")
     assert settled_copy(west, there) == here.disks("db")
     idle = here.snapshots(image)
+    write(east.lab, "db", 5, 6000)
     west.wait_copies("db")
     assert here.snapshots(image) == idle and len(idle) == 2
 
@@ -97,6 +100,46 @@ def test_a_copy_in_a_pool_follows_each_change(sites):
     east.wait_replica("db", role="superseded")
     run(east, "replica discard db --yes")
     assert settled_copy(east, here) == there.disks("db") and here.snapshots(image) == ["mine"]
+
+
+def test_rounds_share_a_snapshot_and_a_rollback_to_it_is_followed(sites):
+    east, west = sites.east, sites.west
+    ceph = pool_of(east)
+    sites.pair()
+    run(east, "vm create db --storage ceph --memory 64M --vcpus 1 --disk 8M")
+    run(east, "replica add db west --interval 10")
+    [image], [copy] = ceph.sources("db"), west.lab.shared.glob("db-*/vda.qcow2")
+    [snapshot] = ceph.snapshots(image)
+    for byte in 1, 2:
+        write(east.lab, "db", byte, 1000 * byte)
+        west.wait_copies("db")
+    wait_until(lambda: [content(copy)] == ceph.disks("db"), PATIENCE, "the writes", step=1)
+    assert ceph.snapshots(image) == [snapshot]
+    east.run("replica", "pause", "db")
+    run(east, "vm stop db --force")
+    ceph.rbd("snap", "rollback", f"{image}@{snapshot}")
+    run(east, "vm start db")
+    east.run("replica", "resume", "db")
+    wait_until(lambda: content(copy) == bytes(8 << 20) and snapshot not in ceph.snapshots(image), PATIENCE, "the rollback", step=1)
+
+
+def test_a_copy_moves_into_a_pool_and_out_of_it(sites):
+    east, west = sites.east, sites.west
+    ceph = pool_of(west)
+    sites.pair()
+    west.run("site", "set", "east", "--storage", "vms", "--storage", "ceph")
+    (east.lab.shared / "key.pub").write_text(KEY)
+    (east.lab.shared / "data").write_bytes(os.urandom(2 << 20))
+    run(east, "vm create db --storage vms --memory 64M --image /srv/vms/data --ssh-key /srv/vms/key.pub --uefi --stopped")
+    run(east, "replica add db west --interval 10")
+    east.run("replica", "set", "db", "--storage", "vms=ceph")
+    wait_until(lambda: not any(west.lab.shared.glob("db-*")), 3 * PATIENCE, "the folder is gone", step=1)
+    assert len(ceph.images()) == 2
+    east.run("replica", "set", "db", "--storage", "vms=vms")
+    wait_until(lambda: not ceph.images() and not ceph.small_files(), 3 * PATIENCE, "the pool is empty", step=2)
+    run(east, "replica handover db")
+    [disk] = west.lab.shared.glob("db-*/vda.qcow2")
+    assert content(disk).startswith((east.lab.shared / "data").read_bytes()) and disk.with_name("seed.iso").exists()
 
 
 def test_a_killed_keeper_leaves_no_half_removed_overlay(sites):

@@ -14,6 +14,7 @@ from backups import TARGET, bitmaps, write
 from duties import CA, Hypervisord, install
 from labkit import PATIENCE, wait_until
 from vm_backup import Vm, answer_of, pack
+from vm_replica import edited_state, rot
 
 VM = "web"
 MIB, BLOCK = 1 << 20, 1 << 16
@@ -119,7 +120,7 @@ def test_only_differences_are_sent_whatever_happens_to_the_disk(lab, replica):
             subprocess.run(["qemu-img", "resize", "-q", *change], check=True)
     stop, start = (lambda: (replica.withdraw(), replica.job("destroy"))), (lambda: (replica.job("start"), replica.send()))
 
-    assert sent_for(writes(0, 1000, 5000)) == 2
+    assert sent_for(writes(0, 1000, 5000)) == 0
     idle = bitmaps(lab, VM)
     assert sent_for() == 0 and bitmaps(lab, VM) == idle and len(idle) == 1
     assert sent_for(virsh("blockresize", VM, "vda", "32M"), writes(30000)) == 0
@@ -141,6 +142,22 @@ def test_only_differences_are_sent_whatever_happens_to_the_disk(lab, replica):
 
     replica.withdraw(ended=True)
     wait_until(lambda: b"hvcluster" not in subprocess.check_output(["qemu-img", "info", "-U", replica.disk]), PATIENCE, "no bitmap")
+
+
+def test_an_idle_vms_copy_is_verified_and_repaired(replica):
+    replica.caught_up(replica.send())
+    replica.withdraw()
+    since = time.monotonic()
+    replica.keeper.ask(replica=replica.duty)
+    replica.keeper.report(lambda r: r["released"], since)
+    rot(replica.copy, MIB)
+    with edited_state(replica.copy.with_name(f"{replica.uuid}.replica")) as kept:
+        kept["basis"].update(verified_s=1, verify_at=0)
+    replica.keep()
+    found = replica.keeper.report(lambda r: r["damage"], replica.send())
+    assert "has other data" in found["damage"] and not found["whole"]
+    replica.keeper.report(lambda r: r["whole"], found["at"])
+    assert replica.caught_up(since) < 2 * BLOCK
 
 
 def test_no_job_of_libvirt_stays_open(lab, replica):
@@ -237,7 +254,7 @@ def test_a_backup_does_not_wait_for_a_job_that_runs_to_its_end(lab, replica):
     job, since, began = None, 0.0, time.monotonic()
     while not job or time.monotonic() - since < 11:
         assert time.monotonic() - began < 150, "no job runs to its end"
-        write(lab, VM, 2, 0, length="16M")
+        write(lab, VM, 2 + int(time.monotonic() - began), 0, length="16M")
         now = lab.exec("host1", "virsh", "checkpoint-list", VM, "--name", check=False).stdout.strip()
         if now != job:
             job, since = now, time.monotonic()
@@ -258,7 +275,7 @@ def test_snapshots_and_new_disks_are_followed(lab, replica):
     write(lab, VM, 2, 1000)
     replica.redefine(base.name, overlay.name)
     replica.disk = overlay
-    assert BLOCK < replica.caught_up(replica.send()) < 2.1 * BLOCK
+    assert replica.caught_up(replica.send()) < BLOCK
 
     # A revert. The former bitmap is in the base, and knows nothing of the second write.
     replica.withdraw()

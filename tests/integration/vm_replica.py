@@ -3,6 +3,7 @@
 
 A disk's contents are bytes with one byte for each block, which is filled with it.
 """
+import contextlib
 import hashlib
 import os
 import resource
@@ -12,6 +13,7 @@ import socket
 import struct
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -77,6 +79,26 @@ def contents(image: Path) -> bytes:
     return data[::BLOCK]
 
 
+def read_state(path: Path) -> Message:
+    return unpack("KeptCopy", path.read_bytes().split(b"\n", 1)[1])
+
+
+@contextlib.contextmanager
+def edited_state(path: Path) -> Iterator[Message]:
+    """While no keeper runs."""
+    yield (kept := read_state(path))
+    packed = pack("KeptCopy", kept)
+    path.write_bytes(b"hvcluster-replica 1 " + hashlib.sha256(packed).hexdigest().encode() + b"\n" + packed)
+
+
+def rot(image: Path, offset: int) -> None:
+    """Changes data without a trace in the file's length or date."""
+    before = image.stat()
+    run("qemu-io", "-c", f"write -P 99 {offset} 512", image)
+    os.utime(image, ns=(before.st_atime_ns, before.st_mtime_ns))
+    assert image.stat().st_size == before.st_size
+
+
 def disk(name: str, path: Any = None, more: str = "") -> str:
     return (f"<disk type='file' device='disk'><driver name='qemu' type='qcow2'/><source file='{path or f'/there/{name}.qcow2'}'/>"
             f"<target dev='{name}' bus='virtio'/>{more}</disk>")
@@ -118,8 +140,8 @@ class Sender:
         self.tell(**body)
         return self.answer()
 
-    def announce(self, disks: Disks, place: str = "") -> None:
-        sizes = [{"name": name, "bytes": len(data) * BLOCK, "place": place} for name, data in disks.items()]
+    def announce(self, disks: Disks, place: Message | None = None) -> None:
+        sizes = [{"name": name, "bytes": len(data) * BLOCK, "place": (place or {}).get(name, "")} for name, data in disks.items()]
         if sizes != self.sizes:
             self.ask(disks={"disks": sizes})
         self.sizes = sizes
@@ -127,7 +149,7 @@ class Sender:
     def write(self, index: int, block: int, value: int) -> None:
         self.tell(blocks={"range": {"disk": index, "first": block, "count": 1}, "data": compressed(value) if value else b""})
 
-    def send(self, disks: Disks, place: str = "") -> int:
+    def send(self, disks: Disks, place: Message | None = None) -> int:
         """Sends the blocks whose hashes differ, and returns their number."""
         self.ask(begin=self.beginning)
         self.announce(disks, place)
@@ -145,7 +167,7 @@ class Sender:
     def mark(self, point: Message | None = None, bitmap: str = "b") -> None:
         self.ask(mark={"basis": {"bitmap": bitmap, "disks": self.sizes}, "point": point})
 
-    def round(self, disks: Disks, files: Message | None = None, place: str = "", **point: Any) -> int:
+    def round(self, disks: Disks, files: Message | None = None, place: Message | None = None, **point: Any) -> int:
         """Returns when the keeper has merged it."""
         count = self.send(disks, place)
         self.mark({"files": {"xml": domain("".join(map(disk, disks)))} | (files or {})} | point)
@@ -268,6 +290,8 @@ socket.send_fds(test, [b"."], [0])
         self.site, self.folder = site, site.root / "source"
         self.folder.mkdir()
         self.disk = self.folder / "vda.qcow2"
+        self.carried = 0                # bytes, in both directions
+        self.keeper_is_old = False      # it offers no hashes of pages
         self.duty: Message = site.duty | {"keep": None, "xml": domain(disk("vda", self.disk))}
         self.process: subprocess.Popen[str] | None = None
         self.sockets: list[socket.socket] = []
@@ -318,8 +342,12 @@ socket.send_fds(test, [b"."], [0])
             said = unpack("SenderFrame", data[12:])
             if span := said["blocks"]["range"] if said["blocks"] else said["hashes"]:
                 blocks.update(range(span["first"], span["first"] + span["count"]))
+            self.carried += len(data)
             if not said["blocks"]:
-                self.line.sendall(receive_frame(self.keeper))
+                data = frame("KeeperFrame", {"begun": {}}) if said["begin"] and self.keeper_is_old else b""
+                answer = receive_frame(self.keeper)
+                self.line.sendall(data or answer)
+                self.carried += len(answer)
             marks -= said["mark"] is not None
         return blocks
 
