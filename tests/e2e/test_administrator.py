@@ -9,7 +9,7 @@ import pytest
 
 from administrator import (backup_actions, firmware_actions, foreign_actions, host_copies, image_actions, move_actions,
                            replica_actions, template_actions, tuning_actions)
-from administrator import all_kinds, local
+from administrator import all_kinds, layers, local
 from administrator.administrator import Administrator
 from administrator.two_sites import TwoSites
 from test_tls import allow_clear_text
@@ -110,6 +110,14 @@ def test_a_copy_on_a_host_has_what_the_disks_hold(cluster, seed):
         admin.step(host_copies.replica_remove)
     print(sorted(outcomes.items()))
     assert outcomes["failover", "done"] > 1
+
+
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("seed", seeds(1, 2))
+def test_layers_travel_and_copies_follow_them(cluster, seed):
+    outcomes = layers.WithLayers(cluster, seed).work(STEPS // 2, layers.FIRST_ACTIONS, layers.ACTIONS)
+    print(sorted(outcomes.items()))
+    assert sum(count for (_, outcome), count in outcomes.items() if outcome == "done") > STEPS / 3
 
 
 @pytest.mark.hosts(2)

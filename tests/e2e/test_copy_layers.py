@@ -2,11 +2,11 @@
 
 import re
 import time
+import xml.etree.ElementTree as ElementTree
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from administrator.look import files_of
 from labkit import PATIENCE, wait_until
 from local_disks import OWN, add_storage, files
 from recorder import Recorder, records_in
@@ -21,7 +21,8 @@ def read(lab, host, file):
 
 
 def disk_of(cluster, name="db"):
-    return read(cluster.lab, cluster.vms()[name]["disk_host"], files_of(cluster.run("vm", "show", name, "--xml").stdout)["vda"])
+    source = ElementTree.fromstring(cluster.run("vm", "show", name, "--xml").stdout).find("devices/disk/source")
+    return read(cluster.lab, cluster.vms()[name]["disk_host"], source.get("file"))
 
 
 def snapshots_of(cluster):

@@ -3,6 +3,7 @@
 from labkit import PATIENCE, wait_until
 
 from . import actions, local
+from .model import Disk
 
 
 class WithCopies(local.LocalAdministrator):
@@ -43,6 +44,9 @@ def failover(admin):
     admin.attempt("replica", "failover", vm.name, "--yes", "--wait")
     admin.attempt("vm", "start", vm.name, "--wait")
     vm.state = "running"
+    if vm.snapshots or any(disk.base for disk in vm.disks.values()):
+        vm.snapshots = {}
+        vm.disks |= {target: Disk(disk.cells) for target, disk in vm.real_disks()}
     admin.wait_replica(vm, whole=True)
 
 

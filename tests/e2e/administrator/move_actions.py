@@ -27,7 +27,7 @@ def finish_move(admin, vm, word, away):
 
 
 def disk_move(admin):
-    """The model cannot follow the files of snapshots: test_disk_move_layers.py has those."""
+    """layers.py moves disks with snapshots."""
     model, vm, folder = admin.model, some_vm(admin, having=lambda vm: not vm.snapshots), admin.pick(TARGETS)
     away = [target for target in vm.disks if not admin.sight.file(vm, target).startswith(folder)]
     word = admin.pick(target for target in away if target != NVRAM)
