@@ -147,6 +147,7 @@ bool via_copy_is_ready(struct via_copy *v, struct job *j, virDomainPtr d)
 	if (v->owes && !v->sender && has_layers(d)) {
 		snprintf(v->note, sizeof(v->note), "with their layers, which the copy lacks");
 		settle(v, j);
+		return false; /* the job sends them first */
 	}
 	if (!v->owes)
 		return true;
