@@ -2,13 +2,13 @@
 /* A host's chores for a VM's copy (proto/host_copy.h). Each can be repeated after a crash at any point. */
 #include "hypervisor/vm_replica/host_layers.h"
 
-#include "base/child.h"
 #include "base/file.h"
 #include "base/frame_io.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/image.h"
+#include "hypervisor/vm_files/base_copies.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
 #include "storage/progress.h"
@@ -60,7 +60,7 @@ static void need_sound_copy(const Hv__ReplicaDuty *duty, const struct host_files
 		if (what)
 			fail(HV_CORRUPT,
 			     "the copy's %s %s. When the VM's former host is back, 'hvcluster "
-			     "replica failover %s' returns to its disks",
+			     "replica failover %s' returns to its disks, without snapshots",
 			     basename(f->copy), what, duty->name);
 	}
 }
@@ -111,6 +111,14 @@ static void beat(void *user _unused_)
 	report();
 }
 
+static _noreturn_ void fail_beside_old(const Hv__ReplicaDuty *duty, enum hv_rc rc, const char *why)
+{
+	fail(rc,
+	     "no new copy can be made beside the old disks: %s, or run 'hvcluster replica discard "
+	     "%s'",
+	     why, duty->name);
+}
+
 static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
 {
 	_cleanup_free_ char *partial = hv_xasprintf("%s.partial", f->copy), *why = NULL;
@@ -119,17 +127,27 @@ static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
 	host_make_folder(partial, duty->uuid);
 	rc = volume_duplicate(f->old, partial, &why);
 	if (rc != HV_OK)
-		fail(rc,
-		     "no new copy can be made beside the old disks: %s, or run 'hvcluster replica "
-		     "discard %s'",
-		     why, duty->name);
+		fail_beside_old(duty, rc, why);
 	host_move(partial, f->copy, duty->uuid);
+}
+
+/* The other host may be unable to send a first copy, so a lack of room is worth waiting for. */
+static void need_room_to_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f)
+{
+	_cleanup_free_ char *lack =
+	    path_lacks_room(f->copy, host_chain_bytes(f->old), ROOM_ORDINARY);
+
+	if (lack)
+		fail_beside_old(duty, HV_NO_CAPACITY, lack);
 }
 
 static void inherit(const Hv__ReplicaDuty *duty, const struct host_file *f, bool takes_old)
 {
-	if (host_is_overlay(f, f->old))
+	if (host_is_overlay(f, f->old)) {
 		host_flatten(duty, f, f->old);
+		if (!takes_old && !file_exists(f->copy))
+			need_room_to_flatten(duty, f);
+	}
 	if (file_exists(f->copy) || !can_be_inherited(f, f->old))
 		return;
 	if (takes_old)
@@ -212,27 +230,21 @@ static void add_to_question(const Hv__ReplicaDuty *duty, const char *folder)
 
 /*
  * Folders that a VM or an image needs are kept, and the report says why. The chore is done even so,
- * or it would hold up the replication. vm-files searches, because another storage may hang.
+ * or it would hold up the replication.
  */
 static bool may_delete(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep what)
 {
-	_cleanup_free_ char *program = child_program("vm-files"), *why = NULL;
+	_cleanup_free_ char *why = NULL;
 	Hv__NeedQuestion *q = duty->keep->need;
 	bool is_copy = strcmp(prefix, HOST_COPY_FOLDER) == 0;
-	ProtobufCBinaryData packed;
 
 	each_folder(duty, prefix, what, add_to_question);
 	if (!q->n_files)
 		return true;
 	message_set(&q->way_out, is_copy ? "delete its folder when nothing needs it"
 					 : "repeat the command when nothing needs them");
-	packed = message_pack(&q->base);
+	why = host_ask_need(q);
 	forget_files(q, 0);
-	report();
-	program_run(
-	    program_start((const char *const[]){program, "need", NULL}, packed.data, packed.len),
-	    REPORT_MS, &why);
-	free(packed.data);
 	if (why)
 		snprintf(kept_because, sizeof(kept_because), "%s kept: %s",
 			 is_copy ? "a former copy is" : "the old disks are", why);
@@ -243,6 +255,17 @@ static bool may_delete(const Hv__ReplicaDuty *duty, const char *prefix, enum swe
 static bool sweep(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep what)
 {
 	return !may_delete(duty, prefix, what) || each_folder(duty, prefix, what, discard);
+}
+
+static void set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files,
+		      const char *state_dir)
+{
+	_cleanup_free_ char *problem = NULL;
+
+	base_copies_hold(state_dir); /* a sweep would miss an overlay that is being moved */
+	problem = host_set_aside(duty, files);
+	if (problem)
+		snprintf(kept_because, sizeof(kept_because), "%s", problem);
 }
 
 static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const char *state_dir)
@@ -265,7 +288,7 @@ static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const char 
 	sweep(duty, HOST_COPY_FOLDER, SWEEP_OTHER_TERMS);
 	if (chores & CHORE_TURN)
 		host_turn_layers(duty, &files, state_dir);
-	host_set_aside(duty, &files);
+	set_aside(duty, &files, state_dir);
 	takes_old = (chores & CHORE_DISCARD) && may_delete(duty, OLD_DISKS_FOLDER, SWEEP_ALL);
 	HOST_FILES_EACH (f, &files) {
 		if (chores & CHORE_INHERIT)

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_replica/host_files.h"
 
+#include "base/child.h"
 #include "base/file.h"
 #include "proto/storage_kind.h"
+#include "storage/progress.h"
 
 #include <inttypes.h>
 #include <sys/stat.h>
+
+#define NEED_MS 30000
 
 char *host_folder(const Hv__ReplicaDuty *duty, const char *storage, const char *prefix)
 {
@@ -37,6 +41,20 @@ void host_move(const char *from, const char *to, const char *uuid)
 		path_sync(former);
 	if (folder_belongs_to(former, uuid) && folder_is_empty(former))
 		folder_discard(former, uuid);
+}
+
+char *host_ask_need(const Hv__NeedQuestion *q)
+{
+	_cleanup_free_ char *program = child_program("vm-files");
+	ProtobufCBinaryData packed = message_pack(&q->base);
+	char *why = NULL;
+
+	progress_beat();
+	program_run(
+	    program_start((const char *const[]){program, "need", NULL}, packed.data, packed.len),
+	    NEED_MS, &why);
+	free(packed.data);
+	return why;
 }
 
 const char *host_storage_of(const Hv__KeepDuty *keep, const char *path)
@@ -97,9 +115,12 @@ struct host_files host_files_of(const Hv__ReplicaDuty *duty)
 		check_place(storage, k->path);
 		copy = host_folder(duty, storage, HOST_COPY_FOLDER);
 		old = host_folder(duty, storage, OLD_DISKS_FOLDER);
-		files.at[files.count++] = (struct host_file){
-		    hv_xstrdup(k->path), path_join(copy, name), path_join(old, name),
-		    k->kind == KEPT_DISK && !k->seed, k->raw};
+		files.at[files.count++] = (struct host_file){hv_xstrdup(k->path),
+							     path_join(copy, name),
+							     path_join(old, name),
+							     k->kind == KEPT_DISK && !k->seed,
+							     k->raw,
+							     false};
 	}
 	return files;
 }

@@ -16,6 +16,7 @@ struct host_file {
 	char *own, *copy, *old; /* its path as the VM's, in the copy, and among the old disks */
 	bool is_disk;
 	bool is_raw; /* what looks like a header is the guest's data */
+	bool stays;  /* at `own`, because another image needs it */
 };
 struct host_files {
 	struct host_file *at;
@@ -31,6 +32,8 @@ void host_files_done(struct host_files *files);
 void host_make_folder(const char *path, const char *uuid);
 /* Renames durably. A missing file has been moved already, or the VM has never had it. */
 void host_move(const char *from, const char *to, const char *uuid);
+/* Who needs the question's files (malloc'ed); NULL: nobody. vm-files searches, because a storage may hang. */
+char *host_ask_need(const Hv__NeedQuestion *q);
 /* The innermost one; NULL: the file is on no local storage. */
 const char *host_storage_of(const Hv__KeepDuty *keep, const char *path);
 /* `prefix`: HOST_COPY_FOLDER or OLD_DISKS_FOLDER. */

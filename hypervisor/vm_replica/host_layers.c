@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/storage/image.h"
+#include "hypervisor/vm_files/walk.h"
 #include "storage/copy.h"
 #include "storage/progress.h"
 #include "storage/qemu_img.h"
@@ -33,6 +34,21 @@ bool host_is_overlay(const struct host_file *f, const char *path)
 	_cleanup_free_ char *base = f->is_disk && !f->is_raw ? header_of(path).base : NULL;
 
 	return base;
+}
+
+static void ignore(struct walk *w _unused_, const char *path _unused_)
+{
+}
+
+uint64_t host_chain_bytes(const char *top)
+{
+	_cleanup_(walk_done) struct walk walk = {.unreadable = ignore};
+	_cleanup_chain_ struct chain c = {.path = top};
+	uint64_t bytes = 0;
+
+	for (bool more = walk_find(&walk, top, &c.st); more; more = chain_next(&walk, &c))
+		bytes += (uint64_t)c.st.st_blocks * S_BLKSIZE;
+	return bytes;
 }
 
 /* ---- a chain becomes the copy */
@@ -116,14 +132,14 @@ static const char *present_path(const struct host_file *f)
 	return file_exists(f->own) ? f->own : f->old;
 }
 
-/* The VM's files, and then the others of its snapshots. A number keeps their names apart. */
+/* The VM's files, and then those of its snapshots: overlays before their bases, with a number each. */
 static struct host_files with_snapshot_files(const Hv__ReplicaDuty *duty)
 {
 	struct host_files all = host_files_of(duty);
 	const Hv__KeepDuty *keep = duty->keep;
 
 	all.at = hv_xrealloc(all.at, all.count + keep->n_snapshot_files + 1, sizeof(*all.at));
-	for (size_t i = 0; i < keep->n_snapshot_files; i++) {
+	for (size_t i = keep->n_snapshot_files; i-- > 0;) {
 		const char *path = keep->snapshot_files[i], *storage = host_storage_of(keep, path);
 		_cleanup_free_ char *folder = NULL;
 		struct host_file *f = &all.at[all.count];
@@ -156,47 +172,83 @@ static const struct host_file *root_of(const struct host_files *all, const struc
 	return f;
 }
 
-/* A detached disk is not the VM's to discard, so its layers stay where they are. */
-static bool is_of_attached_disk(const struct host_files *all, size_t n_own,
-				const struct host_file *layer)
+/* The VM's own definition may still name these paths, but means the files on its new host. */
+static char *why_needed(const Hv__ReplicaDuty *duty, const struct host_files *all,
+			const struct host_file *root)
 {
-	const struct host_file *root = root_of(all, layer);
+	const Hv__NeedQuestion *asked = duty->keep->need;
+	_cleanup_free_ Hv__KeptFile **others = hv_xcalloc(asked->n_others + 1, sizeof(void *));
+	_cleanup_free_ char **paths = hv_xcalloc(all->count, sizeof(*paths));
+	Hv__NeedQuestion q = *asked;
 
-	for (const struct host_file *f = all->at; f < all->at + n_own; f++)
+	q.files = paths;
+	q.others = others;
+	q.n_files = q.n_others = 0;
+	q.way_out = (char *)"delete them when nothing needs them";
+	HOST_FILES_EACH (f, all)
 		if (f->is_disk && root_of(all, f) == root)
-			return true;
-	return false;
+			paths[q.n_files++] = (char *)present_path(f);
+	for (size_t i = 0; i < asked->n_others; i++)
+		if (strcmp(asked->others[i]->vm, duty->name) != 0)
+			others[q.n_others++] = asked->others[i];
+	return host_ask_need(&q);
 }
 
-/* An image that is too damaged for this is set aside as it is. */
-static void follow_base(const struct host_files *all, const struct host_file *f)
+/* Gives each overlay the absolute path that its base has now. */
+static void follow_bases(const struct host_files *all, char **problem)
 {
-	struct header h = header_of(f->own);
-	_cleanup_free_ char *base = h.base, *why = NULL;
-	const struct host_file *below = find(all, base);
+	HOST_FILES_EACH (f, all) {
+		bool follows = !f->stays && host_is_overlay(f, present_path(f));
+		struct header h = follows ? header_of(present_path(f)) : (struct header){0};
+		_cleanup_free_ char *base = h.base, *why = NULL;
+		const struct host_file *below = find(all, base);
 
-	if (base)
-		program_run(qemu_img_rebase(f->own, below ? below->old : base, h.base_format, true),
+		if (!base)
+			continue;
+		program_run(qemu_img_rebase(present_path(f), below ? present_path(below) : base,
+					    h.base_format, true),
 			    QEMU_IMG_QUICK_MS, &why);
+		if (why && !*problem)
+			*problem = hv_xasprintf("the old disk %s has lost track of its base: %s",
+						f->old, why);
+		progress_beat();
+	}
 }
 
-void host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files)
+/* A detached disk or a linked clone may lie on a snapshot's layer. */
+static void find_needed(const Hv__ReplicaDuty *duty, struct host_files *all, size_t n_own,
+			char **problem)
+{
+	for (const struct host_file *root = all->at + n_own; root < all->at + all->count; root++) {
+		_cleanup_free_ char *why = root->is_disk && root_of(all, root) == root
+					       ? why_needed(duty, all, root)
+					       : NULL;
+
+		for (struct host_file *f = all->at + n_own; why && f < all->at + all->count; f++)
+			f->stays |= root_of(all, f) == root && file_exists(f->own);
+		if (why && !*problem)
+			*problem = hv_xasprintf("layers of snapshots stay at their paths: %s", why);
+	}
+}
+
+char *host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files)
 {
 	_cleanup_(host_files_done) struct host_files all = with_snapshot_files(duty);
+	char *problem = NULL;
 
+	find_needed(duty, &all, files->count, &problem);
+	follow_bases(&all, &problem);
 	HOST_FILES_EACH (f, &all) {
 		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, f->own);
 		_cleanup_free_ char *old_firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, f->old);
 
-		if (f->is_disk && !is_of_attached_disk(&all, files->count, f))
-			continue;
-		if (host_is_overlay(f, f->own))
-			follow_base(&all, f);
 		if (!f->is_disk && f >= all.at + files->count)
 			host_move(firmware, old_firmware, duty->uuid);
-		host_move(f->own, f->old, duty->uuid);
-		progress_beat();
+		if (!f->stays)
+			host_move(f->own, f->old, duty->uuid);
 	}
+	follow_bases(&all, &problem);
+	return problem;
 }
 
 /* ---- the definition after a failover */

@@ -11,16 +11,21 @@
 
 /* `path` is one of the file's. */
 bool host_is_overlay(const struct host_file *f, const char *path);
+/* The room that the chain's files take, as far as they are there. */
+uint64_t host_chain_bytes(const char *top);
 /*
  * Makes the copy's disk from the chain below `top`, and calls progress_beat() meanwhile. Without room,
- * or with a damaged layer, it makes nothing: the sender then makes a first copy.
+ * or with a damaged layer, it makes nothing.
  */
 void host_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f, const char *top);
 /* After a migration, which has taken the chains along: flattens them, and deletes what was sent. */
 void host_turn_layers(const Hv__ReplicaDuty *duty, const struct host_files *files,
 		      const char *state_dir);
-/* Moves the VM's files and those of its snapshots among the old disks, where the chains stay readable. */
-void host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files);
+/*
+ * Moves the VM's files and those of its snapshots among the old disks, where the chains stay readable.
+ * Returns what the administrator should know (malloc'ed), or NULL.
+ */
+char *host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files);
 /* Takes the bases of the installed disks out of the definition. Returns whether it named any. */
 bool host_forget_bases(xmlDocPtr doc, const struct host_files *files);
 

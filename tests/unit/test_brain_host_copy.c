@@ -500,7 +500,7 @@ Test(host_copy, a_failover_loses_snapshots_and_the_former_host_learns_their_file
 	cr_assert(journal_has(w, "vm db", "snapshot", "lost"));
 	host1_returns();
 	duty = replica_duty(w->c, DB, 1);
-	cr_assert(duty->keep->n_snapshot_files == 3 && copy_holder(DB, 1)->xml);
+	cr_assert(duty->keep->n_snapshot_files == 2 && copy_holder(DB, 1)->xml);
 	answers("db", 1);
 	cr_assert_null(copy_holder(DB, 1)->xml);
 }

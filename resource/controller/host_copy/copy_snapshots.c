@@ -23,8 +23,10 @@ void copy_note_left_files(const struct cluster *c, const struct vm *vm, hv_node_
 	copy_forget_left_files(h);
 	h->xml = content_ref(vm->xml);
 	h->changes = vm->changes ? content_ref(vm->changes) : NULL;
+	/* A top that the definition does not name is a detached disk, which stays where it is. */
 	for (size_t i = 0; i < vm->snapshots.n_files; i++)
-		MESSAGE_APPEND(h, snapshot_files, hv_xstrdup(vm->snapshots.files[i].path));
+		if (!vm->snapshots.files[i].top)
+			MESSAGE_APPEND(h, snapshot_files, hv_xstrdup(vm->snapshots.files[i].path));
 }
 
 void copy_lose_snapshots(struct cluster *c, struct vm *vm, hv_node_id former)
