@@ -127,11 +127,10 @@ static bool is_under_way(const struct cluster *c, const struct host_copy *k)
 	return k->new_copy == NEW_COPY_SENT && rounds_late_us(c, &k->rounds) > c->now_us;
 }
 
-/* A migration or a failover relies on the copy's host. */
+/* A migration, a move of disks or a failover relies on the copy's host. */
 bool copy_host_is_fixed(const struct vm *vm)
 {
-	return vm_takes_copy(vm) || vm->target || (vm->task && vm->task->target) ||
-	       vm->copy->rescuer;
+	return vm_takes_copy(vm) || vm->target || vm->task || vm->copy->rescuer;
 }
 
 static bool can_be_sent(const struct cluster *c, const struct vm *vm)
