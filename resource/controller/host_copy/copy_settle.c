@@ -1,9 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Looks at each host copy after an entry: the loss, a failover, the client's operation, alarms. */
 #include "base/deadline.h"
+#include "proto/snapshot.pb-c.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/last_round.h"
+#include "resource/controller/task/task_kind.h"
+#include "resource/state/level.h"
 #include "resource/state/state_fields.h"
+
+/* Does the VM's task change only the layers of its disks, and nothing that the guest sees? */
+static bool task_is_unseen(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+	_cleanup_task_data_ Hv__SnapshotTask *d = NULL;
+
+	if (!t || strcmp(t->kind, task_snapshot.name) != 0 || !gate_open(c, GATE_COPY_LAYERS) ||
+	    (t->data && t->data->missing) || task_at(vm, "snapshot-repoint"))
+		return false;
+	d = task_data(vm, &hv__snapshot_task__descriptor);
+	return d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT;
+}
 
 /*
  * A clone, an export or a migration only reads the disks, and a snapshot changes only their layers.
@@ -12,7 +28,7 @@
 static void watch_disks(struct cluster *c, struct vm *vm)
 {
 	struct host_copy *k = vm->copy;
-	bool unseen = copy_task_is_unseen(c, vm);
+	bool unseen = task_is_unseen(c, vm);
 	bool changing =
 	    vm->task && !unseen && strcmp(vm->task->kind, "export") != 0 && !vm->task->target;
 	uint64_t definition = changing ? 0 : vm_definition(vm);

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshots of a VM with a host copy. The copy has one file for each disk, and no snapshot. */
 #include "proto/message.h"
-#include "proto/snapshot.pb-c.h"
 #include "resource/controller/host_copy/host_copy.h"
-#include "resource/controller/task/task_kind.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 
@@ -42,16 +40,4 @@ void copy_lose_snapshots(struct cluster *c, struct vm *vm, hv_node_id former)
 	}
 	snapshot_tree_done(&vm->snapshots);
 	vm->compare_snapshots = false;
-}
-
-bool copy_task_is_unseen(const struct cluster *c, const struct vm *vm)
-{
-	const struct vm_task *t = vm->task;
-	_cleanup_task_data_ Hv__SnapshotTask *d = NULL;
-
-	if (!t || strcmp(t->kind, task_snapshot.name) != 0 || !gate_open(c, GATE_COPY_LAYERS) ||
-	    (t->data && t->data->missing) || task_at(vm, "snapshot-repoint"))
-		return false;
-	d = task_data(vm, &hv__snapshot_task__descriptor);
-	return d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT;
 }

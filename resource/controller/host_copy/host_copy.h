@@ -38,8 +38,6 @@ void copy_note_left_files(const struct cluster *c, const struct vm *vm, hv_node_
 void copy_forget_left_files(struct copy_holder *h);
 /* A copy has only what the guest sees, so a failover ends the VM's snapshots. */
 void copy_lose_snapshots(struct cluster *c, struct vm *vm, hv_node_id former);
-/* Does the VM's task change only the layers of its disks, and nothing that the guest sees? */
-bool copy_task_is_unseen(const struct cluster *c, const struct vm *vm);
 
 /* ---- new_copy.c */
 /* Moves the copy to `host`. If that has the former copy, the move is called off. */
