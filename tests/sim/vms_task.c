@@ -243,7 +243,8 @@ static enum hv_rc run(struct sim_step *step)
 		  vms_of(step->s)->name[step->k]);
 	if (sim_step_is(step, "carry-send"))
 		return local_send_stopped(step, fails);
-	if (step->s->options->clones && !strstr(step->name, sim_task_snapshot.prefix))
+	if (step->s->options->clones && !strstr(step->name, sim_task_snapshot.prefix) &&
+	    !strstr(step->name, sim_task_move.prefix))
 		return sim_task_clone.step(step, fails);
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
 		if (strncmp(step->name, kinds[i]->prefix, strlen(kinds[i]->prefix)) == 0)

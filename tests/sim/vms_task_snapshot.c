@@ -241,6 +241,9 @@ static enum hv_rc commit(struct work *w)
 	w->d->running = live;
 	if (live && images_use(w->v, disks, w->base) && !images_use(w->v, disks, w->overlay))
 		return HV_OK;
+	/* An unfinished merge has taken the base out of the chain, which a host refuses. */
+	if (w->overlay->backing != w->base)
+		return HV_CORRUPT;
 	image_commit(w->overlay, stops ? IMAGE_BLOCKS / 2 : IMAGE_BLOCKS);
 	if (stops)
 		return w->fails ? HV_IO : HV_CANCELLED;
