@@ -75,8 +75,9 @@ static ProtobufCBinaryData own_changes(const struct keeper *k, const Hv__KeptDis
 	nbd_find_changes(&server.nbd, server.socket, bitmap, BLOCK_BYTES, bits);
 	server_stop(&server, false);
 	len = ZSTD_compress(packed, room, bits, len, 1);
-	return ZSTD_isError(len) ? (ProtobufCBinaryData){0}
-				 : (ProtobufCBinaryData){len, steal_ptr(packed)};
+	if (ZSTD_isError(len))
+		return (ProtobufCBinaryData){0};
+	return (ProtobufCBinaryData){len, steal_ptr(packed)};
 }
 
 static void add_entry(const struct keeper *k, const Hv__KeptDisk *d, Hv__RoundBasis *basis)
