@@ -213,6 +213,16 @@ Test(new_copy, an_administrator_moves_a_copy_and_calls_that_off)
 	cr_assert(is_protected() && (copy_chores(DB, 2) & CHORE_DROP));
 }
 
+Test(new_copy, a_move_to_a_host_that_dies_is_called_off)
+{
+	replicate("db", 600);
+	set(w, "copy_replace_s", "0");
+	move_to("host2");
+	remain("13");
+	tick(w, REPLACE_MS / 2);
+	cr_assert_eq(DB->copy->host, 3);
+}
+
 /* ---- rescued disks */
 
 static void rescue_on(char *host)
@@ -254,6 +264,13 @@ Test(new_copy, a_rescue_on_the_copys_host_keeps_the_copy)
 	tick(w, REPLACE_MS);
 	assert_vm(w, "db", VM_RUNNING, 3);
 	cr_assert(DB->copy->host == 1 && DB->copy->former.host == 3 && !copy_chores(DB, 3));
+	node_remove(w, "host1");
+	assert_refused("would lose its copy");
+	returns(1, "123");
+	round_serial = 0; /* host1 has only the disks that were rescued */
+	answers("db", 1);
+	answers("db", 1);
+	cr_assert(DB->copy->rounds.whole && DB->copy->former.host == 3 && !copy_chores(DB, 3));
 }
 
 Test(new_copy, a_rescue_that_fails_changes_nothing)

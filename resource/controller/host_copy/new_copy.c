@@ -133,6 +133,13 @@ bool copy_host_is_fixed(const struct vm *vm)
 	return vm_takes_copy(vm) || vm->target || vm->task || vm->copy->rescuer;
 }
 
+/* A copy that waits for its VM, as during a task, is not stuck. */
+static bool is_stuck(const struct cluster *c, const struct host_copy *k)
+{
+	return k->new_copy == NEW_COPY_SENT && !is_under_way(c, k) &&
+	       (k->rounds.sender || !node_is_member(cluster_node(c, k->host)));
+}
+
 static bool can_be_sent(const struct cluster *c, const struct vm *vm)
 {
 	return is_armed(c) && !vm->copy->rounds.settings.paused &&
@@ -150,7 +157,7 @@ static const char *why_go_back(const struct cluster *c, const struct vm *vm)
 		return "its host is back";
 	if (copy_source_is_off(c, k) && vm->state != VM_FROZEN)
 		return "the VM's host is off, and the new copy is not whole";
-	if (is_overdue(c, k) || (k->rounds.sender && k->new_copy && !is_under_way(c, k)))
+	if (is_overdue(c, k) || is_stuck(c, k))
 		return "the new copy makes no progress";
 	return NULL;
 }
@@ -185,7 +192,8 @@ void new_copy_settle(struct cluster *c, struct vm *vm)
 		k->former = (struct former_copy){0};
 		vm_touch(c, vm);
 	}
-	if ((k->new_copy || k->former.host) && copy_has_round(&k->rounds))
+	/* Disks that a host has inherited are whole without any round. */
+	if ((k->new_copy || k->former.host) && copy_has_round(&k->rounds) && k->round_serial)
 		finish(c, vm);
 	watch_absence(c, vm);
 	if (copy_host_is_fixed(vm))
@@ -194,7 +202,8 @@ void new_copy_settle(struct cluster *c, struct vm *vm)
 		go_back(c, vm, why_go_back(c, vm));
 	else if (is_overdue(c, k))
 		replace(c, vm, "stays away");
-	else if (k->new_copy == NEW_COPY_QUEUED &&
+	else if ((k->new_copy == NEW_COPY_QUEUED ||
+		  (replaces(c) && k->rounds.sender && is_stuck(c, k))) &&
 		 !copy_host_suits(c, vm, cluster_node(c, k->host)))
 		replace(c, vm, "cannot take it any more");
 }
