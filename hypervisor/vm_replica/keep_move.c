@@ -18,6 +18,9 @@
 
 #define SLICE_BYTES (256ULL << 20)
 #define RETRY_MS 60000
+#define HUNG_RETRY_MS 1800000 /* each attempt on a storage that hangs holds up the rounds */
+#define HANG_MS 60000
+#define SLOWEST_BYTES_PER_MS 2048
 
 /* ---- in a child */
 
@@ -127,17 +130,27 @@ static void note_problem(struct keeper *k, const Hv__KeptDisk *d, const char *wh
 				       (int)strcspn(why, "\n"), why);
 }
 
+static uint32_t limit_ms(const struct work *w)
+{
+	uint64_t bytes =
+	    w->run == merge_overlay ? level_allocated(w->k, w->d, w->level) : SLICE_BYTES;
+
+	return (uint32_t)MIN(HANG_MS + bytes / SLOWEST_BYTES_PER_MS, UINT32_MAX);
+}
+
 /* A storage that hangs must not hold up a new duty, which may be a failover's. */
 static bool attempt(struct keeper *k, Hv__KeptDisk *d, void (*run)(const struct work *w),
 		    enum level level)
 {
 	struct work w = {run, k, d, level};
-	_cleanup_child_ struct child *c = child_start(&(struct child_spec){.function = in_child,
-									   .user = &w,
-									   .in = CHILD_NOTHING,
-									   .out = CHILD_NOTHING,
-									   .err = CHILD_KEEP,
-									   .flags = CHILD_TIED});
+	_cleanup_child_ struct child *c =
+	    child_start(&(struct child_spec){.function = in_child,
+					     .user = &w,
+					     .in = CHILD_NOTHING,
+					     .out = CHILD_NOTHING,
+					     .err = CHILD_KEEP,
+					     .timeout_ms = limit_ms(&w),
+					     .flags = CHILD_TIED});
 	const struct child_result *r;
 
 	while (!(r = child_wait(c, KEEP_BEAT_MS)) && !k->duty->keep->close &&
@@ -148,6 +161,11 @@ static bool attempt(struct keeper *k, Hv__KeptDisk *d, void (*run)(const struct 
 		return true;
 	if (r && r->status == HV_CORRUPT)
 		d->moved_bytes = 0;
+	if (r && r->end == CHILD_TIMED_OUT) {
+		note_problem(k, d, "a storage does not answer, and is tried again later");
+		k->move_retry_ms = mono_ms() + HUNG_RETRY_MS;
+		return false;
+	}
 	note_problem(k, d,
 		     r && *r->errors ? r->errors : "the work was interrupted, and is repeated");
 	k->move_retry_ms = mono_ms() + RETRY_MS;
@@ -312,6 +330,7 @@ void move_after_round(struct keeper *k)
 		return;
 	if (mono_ms() >= k->move_retry_ms)
 		free(steal_ptr(k->move_problem));
+	move_delete_leftovers(k);
 	KEPT_EACH (d, k->copy)
 		plan_disk(k, d, round_disk(k->session.disks, d->name));
 	if (move_has_slice(k))
@@ -347,15 +366,17 @@ void move_delete_leftovers(struct keeper *k)
 	_cleanup_kept_ struct kept_list kept = {0};
 	Hv__KeptCopy *copy = k->copy;
 
-	if (!copy->n_leftovers || !copy->applied || *copy->applied->xml)
+	if (!copy->n_leftovers || !copy->applied || *copy->applied->xml ||
+	    mono_ms() < k->move_retry_ms)
 		return;
 	kept_read(k->duty->xml, strlen(k->duty->xml), &kept);
 	while (copy->n_leftovers) {
-		_cleanup_free_ char *path = copy->leftovers[--copy->n_leftovers];
+		char *path = copy->leftovers[copy->n_leftovers - 1];
 		Hv__KeptDisk former = {.name = path, .next_path = path};
 
-		if (!is_in_use(k, &kept, path))
-			attempt(k, &former, delete_leftover, LEVEL_DISK);
+		if (!is_in_use(k, &kept, path) && !attempt(k, &former, delete_leftover, LEVEL_DISK))
+			break;
+		free(copy->leftovers[--copy->n_leftovers]);
 	}
 	copy_store(k);
 }

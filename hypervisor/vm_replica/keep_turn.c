@@ -98,6 +98,8 @@ static void add_entry(const struct keeper *k, const Hv__KeptDisk *d, Hv__RoundBa
 	message_set(&entry->name, d->name);
 	entry->bytes = d->bytes;
 	entry->compare = true;
+	bitmaps_remove_of_image(d->path,
+				TURNED); /* after a failure the next keeper takes no basis */
 	entry->unsent = own_changes(k, d, bitmap);
 	if (!entry->unsent.len)
 		return;
@@ -110,7 +112,7 @@ void turn_take_basis(struct keeper *k)
 {
 	k->copy->basis = MESSAGE_NEW(round_basis);
 	KEPT_EACH (d, k->copy)
-		if (k->copy->latest)
+		if (k->copy->latest && !k->duty->keep->close)
 			add_entry(k, d, k->copy->basis);
 	turn_remove_bitmaps(k);
 }

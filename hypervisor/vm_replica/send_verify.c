@@ -15,8 +15,8 @@
 #define SLICE_BLOCKS 1024
 #define LEAST_BLOCKS 256
 #define STEP_BLOCKS 128
-#define SHARE_OF_INTERVAL 5 /* a slice delays its round by a fifth of that at most */
-#define ANSWER_US (5 * HV_US_PER_S)
+#define SHARE_OF_INTERVAL 5	     /* a slice delays its round by a fifth of that at most */
+#define ANSWER_US (20 * HV_US_PER_S) /* the question queues behind the round's blocks */
 
 enum outcome { SAME, DIFFERENT, UNANSWERED };
 
@@ -94,10 +94,11 @@ bool verify_slice(struct sender *s, uint64_t blocks)
 		Hv__RoundRange range;
 		enum outcome outcome;
 
-		s->verified_s = wall_ms() / 1000;
 		s->verify_at %= all;
 		range = next_range(s, MIN(blocks, STEP_BLOCKS));
 		outcome = compare(s, &range);
+		if (outcome != UNANSWERED)
+			s->verified_s = wall_ms() / 1000;
 		if (outcome == DIFFERENT) {
 			s->differs = s->disks[range.disk].name;
 			disk_compare_from(s, &s->disks[range.disk], 0);
