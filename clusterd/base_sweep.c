@@ -60,7 +60,7 @@ static void add_kept(Hv__BaseSweep *sweep, const struct kept_list *kept, bool st
 	}
 }
 
-/* NULL: the host cannot read the disks of one of its VMs now. */
+/* NULL: the host cannot read a local storage, or the disks of one of its VMs. */
 static Hv__BaseSweep *request_of(const struct kept_cache *cache, const struct cluster *c,
 				 const struct node *self)
 {
@@ -78,9 +78,12 @@ static Hv__BaseSweep *request_of(const struct kept_cache *cache, const struct cl
 	for (size_t i = 0; i < cluster_storage_count(c); i++) {
 		const struct storage *s = cluster_storage_at(c, i);
 
-		if (!storage_kind_has(s->kind, CAN_SHARE) &&
-		    storage_standing(s, self) != STANDING_EXCLUDED)
-			MESSAGE_APPEND(sweep, places, hv_xstrdup(s->place));
+		if (storage_kind_has(s->kind, CAN_SHARE) ||
+		    storage_standing(s, self) == STANDING_EXCLUDED)
+			continue;
+		if (!storage_standing_usable(storage_standing(s, self)))
+			return NULL;
+		MESSAGE_APPEND(sweep, places, hv_xstrdup(s->place));
 	}
 	/* Without its storages the walk would miss the disks that a removed VM has left. */
 	return sweep->n_places && hv__base_sweep__get_packed_size(sweep) < HV_HV_FRAME_MAX / 2

@@ -576,8 +576,10 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 		warn(plan,
 		     hv_xstrdup("its replica gets no rounds during the move, and falls behind"));
 	if (vm_copy_host(vm))
-		warn(plan, hv_xstrdup("its replica is sent again after the move, and the VM is not "
-				      "protected until that has ended"));
+		warn(plan,
+		     hv_xstrdup(
+			 "its copy is deleted and sent again after the move, and the VM is not "
+			 "protected until that has ended"));
 	for (size_t i = 0; i < move->n_volumes; i++) {
 		claim(task, move->volumes[i]->to);
 		if (move->volumes[i]->kind != KIND(SNAPSHOTS)) /* the tree holds that file */

@@ -97,6 +97,10 @@ enum hv_rc prepare_copy_add(const struct cluster *c, const struct vm *vm,
 	if (!vm_xml(vm, &xml, &len, &plan->text))
 		return HV_BAD_XML;
 	plan->warning = copy_settings_warning(c, vm, s);
+	if (vm->nvram_move.from)
+		command_plan_warn(plan,
+				  hv_xstrdup("its NVRAM no longer follows its disks by itself: "
+					     "repeat 'hvcluster disk move' while it is stopped"));
 	rc = prepare_copy_definition(c, xml, plan);
 	return rc == HV_OK ? check_snapshots(c, vm, plan) : rc;
 }

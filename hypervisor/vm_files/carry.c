@@ -110,6 +110,8 @@ void carry_check_need(const Hv__Carry *carry)
 		MESSAGE_APPEND(q, files, hv_xstrdup(file->path));
 		MESSAGE_APPEND(q, places, carried_place(file));
 	}
+	for (size_t i = 0; carry->scope && carry->scope->n_images && i < carry->scope->n_local; i++)
+		MESSAGE_APPEND(q, places, hv_xstrdup(carry->scope->local[i]));
 	message_set(&q->way_out, "a migration deletes it on this host, so delete or convert that "
 				 "image first");
 	need_check(q);

@@ -199,9 +199,9 @@ void carry_files_offer(Hv__Carry *carry)
 			fail(HV_TOO_LARGE, "%s is too large to move with the VM", file->path);
 	}
 	carry->n_files = kept;
+	carry_check_need(carry);
 	message_freep(&carry->scope);
 	carry->scope = NULL;
-	carry_check_need(carry);
 	if (record)
 		carry_record_write(record, carry);
 }
