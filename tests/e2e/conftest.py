@@ -250,4 +250,6 @@ def describe(made):
         add(f"{host}: clusterd", lambda host=host: tail(made.run("logs", host, "clusterd"), 40))
         add(f"{host}: supervise",
             lambda host=host: tail(made.run("logs", host, "supervise", check=False), 5))
+        add(f"{host}: QEMU's errors",
+            lambda host=host: tail(made.exec(host, "grep", "-r", "qemu-system-[^ ]*: ", "/var/log/libvirt/qemu", check=False).stdout, 10))
     return "\n".join(parts)
