@@ -107,13 +107,28 @@ def test_a_detached_disk_moves_and_ends_as_a_file_of_its_own(lab, cluster):
         assert "failed" not in sh(lab, "host1", f"qemu-io -r -U -c 'read -P {byte} 0 4k' -c 'read -P 1 4k 1020k' {file}")
 
 
-def test_the_nvram_follows_at_the_next_start_and_snapshots_find_it(lab, cluster):
+def twin_with_nvram(lab, cluster):
+    """A clone has its NVRAM beside its disk."""
     sh(lab, "host1", "qemu-img create -f qcow2 /srv/vms/keeper.qcow2 8M; echo '#cloud-config' >/root/user-data")
     run(cluster, f"vm add {with_nvram(lab, 'keeper', TPM + disk_xml('/srv/vms/keeper.qcow2'))}")
     Firmware(cluster, "keeper").write("one")
     run(cluster, "vm stop keeper --force")
     run(cluster, f"vm clone keeper twin --folder {OLD} --cloud-init /root/user-data --start")
-    vm = Firmware(cluster, "twin")
+    return Firmware(cluster, "twin")
+
+
+def test_the_nvram_follows_into_a_pool(lab, cluster, ceph):
+    ceph.add_storage()
+    vm = twin_with_nvram(lab, cluster)
+    certificate = vm.certificate()
+    run(cluster, "disk move twin all ceph")
+    vm.write("two")
+    vm.restart("host2")
+    assert (vm.word(), vm.certificate()) == ("two", certificate) and not contents(lab)
+
+
+def test_the_nvram_follows_at_the_next_start_and_snapshots_find_it(lab, cluster):
+    vm = twin_with_nvram(lab, cluster)
     certificate = vm.certificate()
     run(cluster, "vm snapshot-create twin warm --with-memory")
     assert "next start" in run(cluster, "disk move twin all new")

@@ -11,7 +11,7 @@ import pytest
 
 from ceph_lab import Ceph
 from labkit import Cluster, wait_until
-from moved_disks import STORAGES, Layered, add_storages, contents, volumes
+from moved_disks import STORAGES, Layered, add_storages, contents, sources, volumes
 from snapshots import NAME, SLOW
 
 from .ring import one
@@ -127,6 +127,28 @@ def test_kills_while_snapshots_move(lab, db, victim):
     db.revert("warm")
     db.do("snapshot-delete", "--all")
     db.sums.clear()
+
+
+@pytest.mark.parametrize("victim, moment", [("host", "during"), ("hypervisord", "during"), ("hypervisord", "after")])
+def test_a_kill_while_a_detached_branch_becomes_independent(lab, db, victim, moment):
+    data = "/srv/vms/old/data.qcow2"
+    db.do("stop", "--force")
+    db.cluster.run("disk", "add", NAME, "32M", f"file={data}")
+    lab.exec("host1", "qemu-io", "-c", "write -P 1 0 32M", data)
+    db.do("snapshot-create", "one")
+    branch = sources(db.cluster, NAME)["vdb"]
+    lab.exec("host1", "qemu-io", "-c", "write -P 2 0 1M", branch)
+    db.cluster.run("disk", "remove", NAME, "vdb")
+    db.do("snapshot-revert", "one")
+    (lab.shared / "hold").write_text(f"snapshot-separate {moment}")
+    db.cluster.run("vm", "snapshot-delete", NAME, "--all")
+    [held] = wait_until(lambda: list(lab.shared.glob("held-*")), SLOW, "the task reaches the step", step=0.01)
+    kill_and_release(db, held, held.name.split("-")[1], victim)
+    wait_idle(db, "stopped")
+    assert contents(lab) == {db.disk, data, branch}
+    db.cluster.run("disk", "remove", NAME, "vdb", "--delete", "--yes")
+    assert "failed" not in lab.exec("host1", "qemu-io", "-c", "read -P 2 0 1M", "-c", "read -P 1 1M 31M", branch).stdout
+    lab.exec("host1", "rm", branch)
 
 
 @pytest.fixture(name="pool", scope="module")
