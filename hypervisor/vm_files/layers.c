@@ -146,24 +146,6 @@ char *layer_sum(int fd, const char *path, uint64_t offset)
 	}
 }
 
-bool layer_is_same(const char *a, const char *b)
-{
-	const struct layer_mark a_mark = layer_mark(a), b_mark = layer_mark(b);
-	enum layer_match match = layer_match(&a_mark, &b_mark);
-	int a_fd = file_open(a), b_fd = file_open(b);
-
-	for (uint64_t at = 0; match == LAYER_UNSURE && at < a_mark.length; at += LAYER_SUM_BYTES) {
-		_cleanup_free_ char *x = layer_sum(a_fd, a, at), *y = layer_sum(b_fd, b, at);
-
-		if (strcmp(x, y) != 0)
-			match = LAYER_OTHER;
-		progress_advance();
-	}
-	close(a_fd);
-	close(b_fd);
-	return match != LAYER_OTHER;
-}
-
 void layer_set_time(const char *path, uint64_t written_ns)
 {
 	const struct timespec times[] = {

@@ -44,8 +44,6 @@ enum layer_match layer_match(const struct layer_mark *a, const struct layer_mark
 /* The checksum of LAYER_SUM_BYTES from `offset` on; malloc'ed. Holes are not read, and count as zeros. */
 #define LAYER_SUM_BYTES (UINT64_C(64) << 20)
 char *layer_sum(int fd, const char *path, uint64_t offset);
-/* Both checks, for two files of this host. */
-bool layer_is_same(const char *a, const char *b);
 /* Gives a complete copy its original's modification time. */
 void layer_set_time(const char *path, uint64_t written_ns);
 
