@@ -23,7 +23,7 @@ def tops(cluster, name):
 
 def seen(cluster, name):
     """The checksums of what the guest reads."""
-    host = cluster.vms()[name]["disk_host"]
+    host = cluster.vms()[name]["disk_host"] or "host2"
     return [cluster.lab.exec(host, "sh", "-ec", f"qemu-img convert -U {top} /srv/vms/read.raw; sha256sum </srv/vms/read.raw").stdout
             for top in tops(cluster, name)]
 
@@ -172,6 +172,21 @@ def test_a_base_of_the_same_name_counts_only_with_the_same_bytes(lab, cluster):
         move(cluster, "a", host)
     refused(cluster, "exists there already", "vm", "migrate", "model", "--wait")
     assert files(lab, "host2") == before and not base_copies(lab, "host2")
+
+
+@pytest.mark.hosts(2)
+def test_the_copy_of_a_base_goes_when_a_disk_move_ends_the_need(lab, cluster):
+    base = make_template(cluster)
+    cluster.run("storage", "add", "site", "/srv/vms")
+    cluster.run("vm", "clone", "model", "a", "--start", "--wait")
+    write(lab, "a", 1, 0)
+    cluster.run("vm", "snapshot-create", "a", "before", "--wait")
+    move(cluster, "a", "host2")
+    data = seen(cluster, "a")
+    cluster.run("disk", "move", "a", "all", "site", "--wait")
+    wait_empty(lab, "host2")
+    cluster.run("vm", "snapshot-revert", "a", "before", "--yes", "--wait")
+    assert seen(cluster, "a") == data and on_host(lab, "host1", base).exists()
 
 
 def test_a_roll_takes_chains_with_shared_and_relative_bases_along(lab, cluster):
