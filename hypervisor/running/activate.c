@@ -6,6 +6,7 @@
 #include <jansson.h>
 #include <libvirt/libvirt-qemu.h>
 #include <pthread.h>
+#include <qb/qblog.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -73,6 +74,19 @@ bool activate_is_needed(virDomainPtr d)
 	return has_text(status, "status", "postmigrate") || has_inactive_disk(d);
 }
 
+/* QEMU closes such a disk for good. A second resume would succeed, and run the guest without it. */
+int activate_resume(virDomainPtr d)
+{
+	if (virDomainResume(d) == 0)
+		return 0;
+	if (strstr(conn_error(), "Could not reopen")) {
+		qb_log(LOG_ERR, "VM %s is switched off: a disk cannot be activated",
+		       virDomainGetName(d));
+		virDomainDestroy(d);
+	}
+	return -1;
+}
+
 /* ---- the events of the short run */
 
 struct waiter {
@@ -115,7 +129,7 @@ static bool run_briefly(virDomainPtr d, const char *uuid)
 	w->next = waiters;
 	waiters = w;
 	pthread_mutex_unlock(&lock);
-	ok = virDomainResume(d) == 0 && virDomainSuspend(d) == 0;
+	ok = activate_resume(d) == 0 && virDomainSuspend(d) == 0;
 	for (unsigned ms = 0; ok && ms < EVENT_WAIT_MS && !atomic_load(&w->saw_pause); ms++)
 		usleep(1000);
 	pthread_mutex_lock(&lock);

@@ -20,6 +20,8 @@
  * False: the job has failed.
  */
 bool activate_disks(struct job *j, virDomainPtr d, bool stays_paused);
+/* virDomainResume(). A VM whose disks cannot be activated is switched off, so that it starts again. */
+int activate_resume(virDomainPtr d);
 /* For a paused VM. Blocks. */
 bool activate_is_needed(virDomainPtr d);
 /* Whether libvirt's event of a resume comes from activate_disks(). Any thread. */

@@ -9,6 +9,7 @@
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/network/networks.h"
+#include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/firmware_watch.h"
@@ -550,7 +551,7 @@ static enum job_step switch_vcpus(struct job *j, virConnectPtr v, const struct s
 
 static enum job_step resume_step(struct job *j, virConnectPtr v, struct sight *s)
 {
-	enum job_step step = switch_vcpus(j, v, s, HV__OBSERVED__OBSERVED_PAUSED, virDomainResume,
+	enum job_step step = switch_vcpus(j, v, s, HV__OBSERVED__OBSERVED_PAUSED, activate_resume,
 					  "virDomainResume");
 	_cleanup_domain_ virDomainPtr d = NULL;
 
