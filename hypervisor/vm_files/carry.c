@@ -189,10 +189,28 @@ void carry_files_drop(Hv__Carry *carry)
 	carry_record_write(path, carry);
 }
 
-void carry_files_drop_latest(const char *state_dir, const char *uuid)
+static Hv__Carry *latest_record(const char *state_dir, const char *uuid)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s/" RECORDS "/%s", state_dir, uuid);
-	_cleanup_message_ Hv__Carry *record = carry_record_read(path, ANY_MIGRATION);
+
+	return carry_record_read(path, ANY_MIGRATION);
+}
+
+/* FUSE may cache a length for each name of a file, and QEMU reads zeros beyond the one that it gets. */
+void carry_files_refresh_links(const char *state_dir, const char *uuid)
+{
+	_cleanup_message_ Hv__Carry *record = latest_record(state_dir, uuid);
+	struct statx st;
+
+	for (size_t i = 0; record && record->via_copy && i < record->n_files; i++)
+		if (*record->files[i]->disk && statx(AT_FDCWD, record->files[i]->path,
+						     AT_STATX_FORCE_SYNC, STATX_SIZE, &st) != 0)
+			fail_errno("read", record->files[i]->path);
+}
+
+void carry_files_drop_latest(const char *state_dir, const char *uuid)
+{
+	_cleanup_message_ Hv__Carry *record = latest_record(state_dir, uuid);
 	Hv__Carry dropped = HV__CARRY__INIT;
 
 	if (!record)

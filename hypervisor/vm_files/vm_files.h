@@ -108,6 +108,8 @@ void carry_files_offer(Hv__Carry *carry);
 void carry_files_receive(Hv__Carry *carry);
 void carry_files_drop(Hv__Carry *carry);
 void carry_files_drop_latest(const char *state_dir, const char *uuid);
+/* After the last write to a copy whose disks an arriving VM has under a second name. */
+void carry_files_refresh_links(const char *state_dir, const char *uuid);
 /* Before a failover gives the copy's disks the VM's paths, where a late drop would delete them. */
 void carry_files_unlink_copy(const char *state_dir, const char *uuid);
 

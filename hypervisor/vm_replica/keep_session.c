@@ -153,6 +153,7 @@ static bool take_begin(struct keeper *k, const Hv__RoundBegin *begin)
 	if (begin->arrives) {
 		arrival_check(k);
 		turn_add_bitmap(k);
+		carry_files_refresh_links(k->run->state_dir, k->duty->uuid);
 	}
 	k->session.is_last = begin->is_last;
 	k->session.credit = 0;

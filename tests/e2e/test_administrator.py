@@ -113,7 +113,7 @@ def test_a_copy_on_a_host_has_what_the_disks_hold(cluster, seed):
 
 
 @pytest.mark.hosts(2)
-@pytest.mark.parametrize("seed", seeds(1, 2))
+@pytest.mark.parametrize("seed", seeds(4, 5))
 def test_layers_travel_and_copies_follow_them(cluster, seed):
     outcomes = layers.WithLayers(cluster, seed).work(STEPS // 2, layers.FIRST_ACTIONS, layers.ACTIONS)
     print(sorted(outcomes.items()))
