@@ -5,6 +5,7 @@
 #include "proto/host_copy.h"
 #include "proto/message.h"
 #include "resource/controller/replica/query.h"
+#include "tests/sim/vms_images.h"
 
 #define TICK_US (SEC / 2)
 
@@ -49,6 +50,8 @@ static void install(struct sim *s, struct host *h, int k)
 			 (unsigned long long)lost_ms, (unsigned long long)told->loss_ms);
 	sim_trace(s, "host %u installs its copy of %s", h->id, vms_of(s)->name[k]);
 	vms_of(s)->host_died[k] = false; /* an overlay that was not reported is part of the loss */
+	for (size_t i = 0; s->options->snapshots && i < images_of(s, k)->n_files; i++)
+		images_of(s, k)->files[i].before_failover = true;
 	own->whole = true;
 	local_runs(s, h->id, k);
 	own->round_us = 0;

@@ -29,6 +29,7 @@ struct sim_image {
 	char path[64];
 	char copy[64]; /* its second name, from a move's copy until the drop or undo */
 	bool exists;
+	bool before_failover; /* the copy that took over has ended the snapshots of that time */
 	struct sim_image *backing;
 	struct blocks data;
 	const struct blocks *reverts_to; /* once the VM's definition names this image */

@@ -351,7 +351,8 @@ static const char *wrong(struct sim *s, const struct vm *vm, int k)
 				return "S2: a snapshot has changed";
 		}
 	for (size_t i = IMAGE_DISKS; i < v->n_files; i++)
-		if (v->files[i].exists && !snapshot_file_find(t, v->files[i].path))
+		if (v->files[i].exists && !v->files[i].before_failover &&
+		    !snapshot_file_find(t, v->files[i].path))
 			return "S3: a file is left that the cluster does not know";
 	return NULL;
 }
