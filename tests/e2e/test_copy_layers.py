@@ -1,12 +1,14 @@
 """A VM with a copy on another host has snapshots, is a thin clone, and is cloned while it runs."""
 
 import re
+import signal
 import time
 import xml.etree.ElementTree as ElementTree
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
 from local_disks import OWN, add_storage, files
 from recorder import Recorder, records_in
@@ -65,6 +67,42 @@ def test_the_copy_follows_a_revert_and_a_failover_says_that_it_loses_the_snapsho
     cluster.run("vm", "snapshot-delete", "db", "c", "--wait")
     cluster.run("replica", "remove", "db", "--wait")
     assert not files(lab, "host1") and len(files(lab, "host2")) == 1 and disk_of(cluster) == db.data
+
+
+# A conversion stops before it has ended, while the file is there. The mount ends with the host's power.
+HOLD_CONVERSIONS = """cp /usr/bin/qemu-img /run/qemu-img.real
+cat >/run/qemu-img <<'END'
+#!/bin/sh
+/run/qemu-img.real "$@" || exit
+[ "$1" = convert ] && mv /srv/vms/hold /srv/vms/held 2>/dev/null || exit 0
+while [ -e /srv/vms/held ]; do sleep 0.1; done
+END
+chmod +x /run/qemu-img
+mount -n --bind /run/qemu-img /usr/bin/qemu-img
+"""
+
+
+def test_no_death_while_layers_become_the_copy_loses_a_write(lab, cluster):
+    db = replicated(cluster, "--max-loss", "10m")
+    cluster.run("vm", "snapshot-create", "db", "a", "--wait")
+    for host in "host1", "host2":
+        lab.exec(host, "sh", "-ec", HOLD_CONVERSIONS)
+    for victim in "vm-replica", "hypervisord", "clusterd", "power":
+        former = db.host()
+        db.write()
+        (lab.shared / "hold").touch()
+        cluster.run("vm", "migrate", "db", replica(cluster)["copy_host"], "--wait")
+        wait_until((lab.shared / "held").exists, PATIENCE, "the former host converts the chain")
+        if victim == "power":
+            cut(cluster, former)
+            bring_back(cluster, former)
+        else:
+            send(processes(lab, former, victim), signal.SIGKILL)
+        (lab.shared / "held").unlink()
+        wait_replica(cluster, automatic=True, copy_host=former, old_disks=[])
+        assert all(file.startswith("replica-") and "partial" not in file for file in files(lab, former))
+    cut(cluster, db.host())
+    assert db.host() == former and disk_of(cluster) == db.data
 
 
 def thin_recorder(lab, cluster):

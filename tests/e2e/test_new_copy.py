@@ -1,11 +1,14 @@
 """A copy moves to another host, a VM starts on rescued disks, and a stop is followed by a last round (doc/guide/replicas.md)."""
 
+import os
+import signal
 import subprocess
 
 from backups import write
+from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
 from local_disks import OWN, files, on_host, refused
-from test_host_replica import bring_back, cut, old_disks, replica, replicated, wait_protection, wait_replica
+from test_host_replica import bring_back, cut, old_disks, replica, replicated, wait_protection, wait_replica, wait_round
 from test_replica_kills import content
 
 
@@ -33,6 +36,30 @@ def test_protection_comes_back_when_the_copys_host_stays_away(lab, cluster):
     assert replica(cluster)["former_host"] == "host2"
     cut(cluster, "host1")
     assert db.check() == "host2"
+
+
+def test_no_death_while_a_new_copy_is_sent_loses_a_write(lab, cluster):
+    db = replicated(cluster, "--max-loss", "1h")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    db.data[:] = os.urandom(len(db.data))       # so that the bandwidth holds the copy up
+    (lab.shared / "data").write_bytes(db.data)
+    lab.exec("host1", "qemu-img", "convert", "-n", "-f", "raw", "-O", "qcow2", "/srv/vms/data", db.disks[0])
+    cluster.run("vm", "start", "db", "--wait")
+    cluster.host = "host2"
+    cluster.run("replica", "set", "db", "--bandwidth", "32K")
+    cluster.run("replica", "move", "db", "host3")
+    for host in "host1", "host3":
+        for program in "vm-replica", "hypervisord", "clusterd":
+            wait_until(lambda: processes(lab, "host1", "vm-replica") and processes(lab, "host3", "vm-replica"), PATIENCE, "both at work")
+            send(processes(lab, host, program), signal.SIGKILL)
+            db.write()
+            cluster.wait_settled()
+            assert replica(cluster)["former_host"] == "host2" and files(lab, "host2")
+    cluster.run("replica", "set", "db", "--bandwidth", "1G")
+    wait_replica(cluster, copy_host="host3", automatic=True, former_host="")
+    wait_round(cluster)
+    cut(cluster, "host1")
+    assert db.check() == "host3"
 
 
 def test_a_vm_starts_on_a_rescued_disk_and_its_stop_is_sent_at_once(lab, cluster):
