@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/file.h"
 #include "cli/path_word.h"
+#include "cli/query.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/libvirt_check.h"
 #include "cli/vm/write_check.h"
@@ -12,10 +13,26 @@
 
 #include <string.h>
 
+/* This host's name, if it has the VM's disks on local storage: other hosts may have other files there. */
+static char *host_of_local_disks(struct cli *cli, char *xml)
+{
+	Hv__LocalDisksQuery asked = HV__LOCAL_DISKS_QUERY__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_LOCAL_DISKS, .request = &asked.base, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+	const Hv__LocalDisks *has;
+
+	asked.xml = xml;
+	has = strstr(xml, "<disk") && cli_query_one(cli, &query, &replies) == HV_OK
+		  ? replies.at[0].body
+		  : NULL;
+	return hv_xstrdup(has && *has->found && !*has->missing ? replies.at[0].node : "");
+}
+
 enum hv_rc cmd_vm_add(struct cli *cli)
 {
 	const char *path = cli->args[0], *name = cli->options.name;
-	_cleanup_free_ char *xml = NULL, *why = NULL;
+	_cleanup_free_ char *xml = NULL, *why = NULL, *host = NULL;
 	struct request_words words = {name ? name : path, "added", "hvcluster vm list", NULL, NULL};
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
@@ -49,6 +66,8 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 		rc = write_check_add(cli, &add, false);
 	if (rc == HV_OK)
 		rc = libvirt_check_add(cli, xml);
+	if (rc == HV_OK)
+		add.disk_host = host = host_of_local_disks(cli, xml);
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
 }
 

@@ -9,11 +9,11 @@ Hv__CarryScope *carry_scope_of(const struct cluster *c, const struct vm *vm)
 {
 	Hv__CarryScope *scope;
 
-	if (!local_place(c, vm) || !gate_open(c, GATE_CARRY_LAYERS))
+	if ((vm ? !local_place(c, vm) : !c->local_storages) || !gate_open(c, GATE_CARRY_LAYERS))
 		return NULL;
 	scope = MESSAGE_NEW(carry_scope);
-	scope->is_template = vm->is_template;
-	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
+	scope->is_template = vm && vm->is_template;
+	for (size_t i = 0; vm && i < vm->snapshots.n_files; i++) {
 		const struct snapshot_file *f = &vm->snapshots.files[i];
 
 		if (f->format && strcmp(f->format, "qcow2") == 0)

@@ -6,7 +6,10 @@
 #include "proto/vmfiles.pb-c.h"
 #include "resource/state/cluster.h"
 
-/* NULL: the VM has no local disks, or their layers cannot move yet. The caller frees. */
+/*
+ * Without a VM it has only the storages. NULL: there are no local disks, or their layers cannot move yet.
+ * The caller frees.
+ */
 Hv__CarryScope *carry_scope_of(const struct cluster *c, const struct vm *vm);
 
 #endif

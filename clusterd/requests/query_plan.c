@@ -235,6 +235,18 @@ static bool request_valid(const struct query_kind *kind, const Hv__QueryRequest 
 	return (!*req->vm || hv_name_valid(req->vm)) && (!*req->node || hv_name_valid(req->node));
 }
 
+/* `vm add` names no storages, and means the cluster's. False: none is local, so no host need be asked. */
+static bool add_storages(const struct view *v, Hv__Query *query)
+{
+	_cleanup_message_ Hv__LocalDisksQuery *asked =
+	    message_unpack(&hv__local_disks_query__descriptor, query->body);
+
+	if (!asked || asked->n_places)
+		return true;
+	query->scope = carry_scope_of(v->c, NULL);
+	return query->scope;
+}
+
 enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
 			   Hv__ControlResponse *r)
 {
@@ -264,6 +276,8 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 		return add_images(v, req->vm, plan, r);
 	if (req->kind == HV_QUERY_USAGE && !*req->vm)
 		return add_usage(v, NULL, plan, r);
+	if (req->kind == HV_QUERY_LOCAL_DISKS && !*req->vm && !add_storages(v, plan->query))
+		return view_fail(r, HV_NOT_FOUND, NULL, "the cluster has no local storage");
 	return *req->vm ? add_vm(v, req, plan, r) : add_targets(v, req, plan, r);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* For `restore` and `replica remove`: has this host the local disks of a VM? */
+/* For `vm add`, `restore` and `replica remove`: has this host the local disks of a VM? */
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/qemu_proc.h"
@@ -40,7 +40,7 @@ static enum hv_rc look(struct query *q, const Hv__LocalDisksQuery *request, Hv__
 {
 	_cleanup_kept_ struct kept_list kept = {0};
 
-	if (!hv_uuid_valid(request->uuid))
+	if (*request->uuid ? !hv_uuid_valid(request->uuid) : !*request->xml)
 		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no VM");
 	kept_read(request->xml, strlen(request->xml), &kept);
 	if (*request->changes)
@@ -62,7 +62,7 @@ static enum hv_rc look(struct query *q, const Hv__LocalDisksQuery *request, Hv__
 			message_set(&reply->missing, k->path);
 		reply->lacks_place |= *reply->missing && !file_call(FILE_MODE, place, NULL);
 	}
-	reply->runs = *reply->found && qemu_proc_find(request->uuid) > 0;
+	reply->runs = *reply->found && *request->uuid && qemu_proc_find(request->uuid) > 0;
 	return HV_OK;
 }
 
@@ -70,7 +70,16 @@ enum hv_rc query_local_disks(struct query *q, const Hv__LocalDisksQuery *request
 			     Hv__LocalDisks *reply)
 {
 	Hv__LocalDisksQuery named = HV__LOCAL_DISKS_QUERY__INIT;
+	const Hv__CarryScope *storages = q->head->scope;
 
+	if (!*q->head->uuid && storages) {
+		named.xml = request->xml;
+		named.places = storages->local;
+		named.n_places = storages->n_local;
+		named.shared = storages->shared;
+		named.n_shared = storages->n_shared;
+		return look(q, &named, reply);
+	}
 	named.uuid = q->head->uuid;
 	named.xml = q->head->xml;
 	named.places = q->head->local_places;

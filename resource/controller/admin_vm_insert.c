@@ -12,13 +12,18 @@
 #include "resource/state/operation.h"
 #include "resource/state/overlay_list.h"
 
-static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
+/* Since bases travel, a file at a disk's path no longer tells which host has the disk itself. */
+static void tie_to_disks(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd, bool restored)
 {
 	const struct node *disk_host = node_find_name(c, cmd->disk_host);
 
-	vm->restored = true;
-	if (disk_host && gate_open(c, GATE_RESTORE_DISK_HOST))
+	if (disk_host && gate_open(c, restored ? GATE_RESTORE_DISK_HOST : GATE_CARRY_LAYERS))
 		vm->fitness.disk_host = disk_host->id;
+}
+
+static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
+{
+	vm->restored = true;
 	if (gate_open(c, GATE_VM_TASK) &&
 	    !snapshot_tree_decode(cmd->snapshots.data, cmd->snapshots.len, &vm->snapshots))
 		journal(c, SEV_NOTICE, "vm", vm->name, "snapshots", "not restored",
@@ -109,6 +114,7 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 		whereabouts_seek(c, vm);
 	hv_assert(vm_index(c, vm));
 	set_labels(c, vm, cmd);
+	tie_to_disks(c, vm, cmd, restored);
 	if (restored)
 		restore(c, vm, cmd);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "new", vm_state_name(VM_STOPPED),

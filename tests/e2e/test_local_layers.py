@@ -261,6 +261,20 @@ def test_a_cancel_or_a_full_target_leaves_nothing(lab, cluster):
     assert lab.guests() == {"a": ["host1"]} and seen(cluster, "a") == data
 
 
+@pytest.mark.hosts(2)
+def test_an_added_vm_has_the_files_of_the_host_that_added_it(lab, cluster):
+    add_storage(cluster)
+    [path] = lab.mkguest("db", tiny=True)
+    xml = lab.shared / "db.xml"
+    disk = f"<disk type='file'><source file='{OWN}/db.raw'/><target dev='vda'/></disk>"
+    xml.write_text(xml.read_text().replace("</devices>", f"{disk}</devices>"))
+    for host in lab.hosts:
+        lab.exec(host, "truncate", "-s", "1M", f"{OWN}/db.raw")
+    cluster.run("vm", "add", path, "--stopped", "--wait", host="host2")
+    cluster.run("vm", "remove", "db", "--delete-disks", "--yes", "--wait", host="host1")
+    assert (files(lab, "host1"), files(lab, "host2")) == (["db.raw"], [])
+
+
 @pytest.mark.parametrize("victim", ["host1", "host2"], ids=["source", "target"])
 def test_no_death_while_layers_are_sent_loses_a_write(lab, cluster, victim):
     slow = SlowMove(cluster)
