@@ -209,6 +209,17 @@ enum hv_rc prepare_rescue(const struct cluster *c, const Hv__VmStart *start,
 {
 	const struct vm *vm = cluster_vm_by_name(c, start->name);
 
+	if (vm_copy_host(vm) && !*start->node && vm->snapshots.n_items &&
+	    vm->intent == INTENT_STOPPED && !vm_takes_copy(vm) &&
+	    !node_is_member(cluster_node(c, vm->copy->source))) {
+		plan->text = hv_xasprintf(
+		    "the host of VM '%s' is away, and a start on its copy loses its snapshots",
+		    vm->name);
+		command_plan_hint(
+		    plan, "bring that host back, or first run 'hvcluster replica failover %s'",
+		    vm->name);
+		return HV_REFUSED;
+	}
 	if (vm_copy_host(vm) && start_is_rescue(c, vm, cluster_node_by_name(c, start->node)))
 		plan->warning = hv_xasprintf(
 		    "the start pauses the replica, so that damaged disks do not overwrite the "

@@ -7,6 +7,7 @@
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
+#include "resource/state/operation.h"
 
 #define OTHERS_US (2 * HV_US_PER_S)
 #define TOO_BUSY_US (3600 * HV_US_PER_S)
@@ -42,6 +43,8 @@ void vm_start_failed(struct cluster *c, struct vm *vm, const char *text)
 	bool here = vm->local_tries < vm->start_retries;
 	bool elsewhere = vm->relocations < vm->max_relocate;
 
+	if (vm->copy && vm->copy->rescuer == node) /* else the answer names only the dead host */
+		request_end(c, vm, HV_FAILED, text);
 	if (here)
 		vm->local_tries++;
 	else if (!vm_avoids(vm, node) && vm->n_avoid < HV_MAX_NODES)

@@ -10,7 +10,7 @@ import pytest
 
 from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
-from local_disks import OWN, add_storage, files
+from local_disks import OWN, add_storage, files, refused
 from recorder import Recorder, records_in
 from test_host_replica import bring_back, cut, replica, replicated, wait_protection, wait_replica, wait_round
 from test_roll import write_program
@@ -101,7 +101,11 @@ def test_no_death_while_layers_become_the_copy_loses_a_write(lab, cluster):
         (lab.shared / "held").unlink()
         wait_replica(cluster, automatic=True, copy_host=former, old_disks=[])
         assert all(file.startswith("replica-") and "partial" not in file for file in files(lab, former))
-    cut(cluster, db.host())
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    cut(cluster, cluster.vms()["db"]["disk_host"])
+    refused(cluster, "loses its snapshots", "vm", "start", "db")
+    cluster.run("replica", "failover", "db", "--yes", "--wait")
+    cluster.run("vm", "start", "db", "--wait")
     assert db.host() == former and disk_of(cluster) == db.data
 
 

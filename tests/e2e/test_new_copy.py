@@ -67,7 +67,7 @@ def test_a_vm_starts_on_a_rescued_disk_and_its_stop_is_sent_at_once(lab, cluster
     db.write()
     cut(cluster, "host1")
     start = "vm", "start", "db", "host2", "--force", "--wait"
-    assert cluster.run(*start, check=False).returncode
+    refused(cluster, db.disks[0], *start)
     wait_replica(cluster, copy_host="host2", whole=True, state="decide")
     subprocess.run(["cp", "-a", *(on_host(lab, host, db.disks[0]) for host in ("host1", "host2"))], check=True)
     assert "replica resume" in cluster.run(*start).stderr
