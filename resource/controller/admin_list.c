@@ -479,8 +479,8 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 					 "hvcluster replica move VM NODE --wait, or hvcluster "
 					 "replica remove VM --wait",
 					 "%s keeps the replica of VM '%s'", n->name, vm->name);
-		if (vm_copy_host(vm) == n->id && vm->copy->former.host == vm->copy->source &&
-		    vm->copy->rounds.settings.paused)
+		if (vm->copy && vm->copy->host == n->id &&
+		    vm->copy->former.host == vm->copy->source && vm->copy->rounds.settings.paused)
 			return answer_no(
 			    HV_REFUSED, "check the guest, then hvcluster replica resume VM",
 			    "VM '%s' runs on disks rescued from %s, and would lose its copy",
