@@ -17,7 +17,7 @@ static void tie_to_disks(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd,
 {
 	const struct node *disk_host = node_find_name(c, cmd->disk_host);
 
-	if (disk_host && gate_open(c, restored ? GATE_RESTORE_DISK_HOST : GATE_CARRY_LAYERS))
+	if (disk_host && gate_open(c, restored ? GATE_RESTORE_DISK_HOST : GATE_ADD_DISK_HOST))
 		vm->fitness.disk_host = disk_host->id;
 }
 

@@ -106,6 +106,7 @@
 	X(ONE_FILE, 18, "a detached branch of a disk becomes a file of its own")                   \
 	X(DISK_MOVE, 15, "moving disks to another storage")                                        \
 	X(LOCAL_STORAGE, 15, "local storages")                                                     \
+	X(ADD_DISK_HOST, 18, "an added VM belongs to the host of its local disks")                 \
 	X(CARRY_LAYERS, 18, "migrating local disks with snapshots or backing files")               \
 	X(CARRY_STOPPED, 17, "migrating a stopped VM with its local disks")                        \
 	X(RESTORE_DISK_HOST, 17, "a restored VM is tied to the host of its local disks")           \
