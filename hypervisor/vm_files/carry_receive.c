@@ -297,7 +297,7 @@ static void make_missing(const Hv__Carry *carry, bool layers, const char *record
 		give_name(carry, made[i]);
 }
 
-/* What was a copy for the clones on this host is the template's own disk from now on. */
+/* The copy of a base that this host's clones use becomes the template's own disk. */
 static void claim_template(const Hv__Carry *carry)
 {
 	for (size_t i = 0; i < carry->n_files; i++) {

@@ -7,7 +7,7 @@
 
 _Static_assert(PAGED_BLOCKS <= RANGE_BLOCKS / BLOCK_PAGES, "the hashes of pages fit, too");
 
-/* What lies beyond `len` gets zeros for a hash. */
+/* Units beyond `len` get zeros for a hash. */
 static void add_block(Hv__RoundHashes *h, const uint8_t *block, size_t len, size_t unit)
 {
 	for (size_t at = 0; at < BLOCK_BYTES; at += unit) {

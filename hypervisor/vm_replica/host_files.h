@@ -32,9 +32,9 @@ void host_files_done(struct host_files *files);
 void host_make_folder(const char *path, const char *uuid);
 /* Renames durably. A missing file has been moved already, or the VM has never had it. */
 void host_move(const char *from, const char *to, const char *uuid);
-/* Who needs the question's files (malloc'ed); NULL: nobody. vm-files searches, because a storage may hang. */
+/* The user of the question's files, malloc'ed, or NULL. vm-files searches, because a storage may hang. */
 char *host_ask_need(const Hv__NeedQuestion *q);
-/* The innermost one; NULL: the file is on no local storage. */
+/* The innermost local storage that holds the file, or NULL. */
 const char *host_storage_of(const Hv__KeepDuty *keep, const char *path);
 /* `prefix`: HOST_COPY_FOLDER or OLD_DISKS_FOLDER. */
 char *host_folder(const Hv__ReplicaDuty *duty, const char *storage, const char *prefix);

@@ -90,7 +90,7 @@ void copy_follow(struct keeper *k);
 void copy_take_duty(struct keeper *k);
 /* Stores the state, with what the files are like now. */
 void copy_store(struct keeper *k);
-/* That of the round, which may be NULL; else the duty's. */
+/* The round's definition, or else the duty's. `r` may be NULL. */
 const char *copy_definition(const struct keeper *k, const Hv__KeptRound *r);
 /* Stores that the round is whole. */
 void copy_seal(struct keeper *k, Hv__RoundPoint *point);
@@ -106,7 +106,7 @@ void copy_prepare(struct keeper *k);
 void copy_drop_basis(Hv__KeptCopy *copy, const char *name);
 Hv__KeptDisk *disks_add(Hv__KeptCopy *copy, const char *name, const char *path);
 bool disks_is_announced(const struct keeper *k, const Hv__KeptDisk *d);
-/* Those that were made for a round which was given up; those that the VM has lost. */
+/* Delete the disks that were made for an abandoned round, and the disks that the VM has lost. */
 void disks_remove_fresh(struct keeper *k);
 void disks_remove_gone(struct keeper *k);
 /* The path of a disk that only this VM writes to, malloc'ed; NULL: it is no such disk. */

@@ -138,7 +138,7 @@ static void verify_disks(struct sender *s, const char *bitmap)
 	SEND_EACH (d, s)
 		need_unchanged(s, d);
 	round_mark(s, bitmap, NULL);
-	/* What is read for the repair needs a new confirmation. */
+	/* The blocks that the repair reads need a new confirmation. */
 	fail(HV_TRY_AGAIN, "the copy differs from the VM's disks, and is compared with them");
 }
 

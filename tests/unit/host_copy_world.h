@@ -119,7 +119,7 @@ static inline bool is_protected(void)
 	return all;
 }
 
-/* So that an accepted loss of a minute protects. */
+/* Quick fencing lets an accepted loss of a minute protect the VM. */
 static inline void with_quick_fencing(void)
 {
 	setup();

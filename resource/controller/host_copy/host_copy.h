@@ -14,7 +14,7 @@
 /* ---- direction.c: which host has what */
 void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores);
 void copy_cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores);
-/* That host is to delete its copy. */
+/* Gives the host the chore to delete its copy. */
 void copy_drop(struct cluster *c, struct vm *vm, hv_node_id node);
 void copy_set_source(struct cluster *c, struct vm *vm, hv_node_id node);
 /* Begins a term with an empty copy on that host. */
