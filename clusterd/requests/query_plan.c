@@ -11,6 +11,7 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
+#include "resource/placement/copy_takeover.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
@@ -120,9 +121,7 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 	if (!vm)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%s'",
 				 req->vm);
-	if (req->kind == HV_QUERY_LOCAL_DISKS &&
-	    !(vm->copy &&
-	      (vm->copy->rounds.whole || vm->copy->rounds.whole_s || vm->copy->former.host)))
+	if (req->kind == HV_QUERY_LOCAL_DISKS && !(vm->copy && copy_may_be_whole(vm->copy)))
 		return view_fail(r, HV_NOT_FOUND, NULL, "the VM has no whole copy on a host");
 	plan->query->vm = hv_xstrdup(vm->name);
 	plan->query->uuid = hv_xstrdup(vm->uuid);

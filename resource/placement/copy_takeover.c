@@ -104,7 +104,10 @@ char *copy_why_unusable(const struct cluster *c, const struct vm *vm)
 
 	if (!node_reachable(n))
 		return hv_xstrdup("the copy's host does not answer");
-	if (!copy_has_round(&k->rounds))
+	/* A real failover may begin and reserve room, because the keeper checks the copy that it closes. */
+	if (copy_is_unchecked(k) && (c->sites.still || !copy_source_is_off(c, k)))
+		return hv_xstrdup("the copy's host has yet to check it");
+	if (!copy_has_round(&k->rounds) && !copy_is_unchecked(k))
 		return hv_xstrdup(k->rounds.damage ? "the copy is damaged"
 						   : "the copy is not whole yet");
 	if (vm_held(vm))

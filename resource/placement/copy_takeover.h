@@ -17,6 +17,18 @@ static inline bool copy_has_old_disks(const struct copy_holder *h)
 	return h->has_old_disks || (h->chores & CHORE_SET_ASIDE);
 }
 
+/* Has the cluster gone back to a former copy that was whole, and its keeper not reported since? */
+static inline bool copy_is_unchecked(const struct host_copy *k)
+{
+	return !k->former.host && k->former.whole && k->former.term == k->rounds.term;
+}
+
+/* Does a host have a whole copy, or may its keeper yet find one? */
+static inline bool copy_may_be_whole(const struct host_copy *k)
+{
+	return k->rounds.whole || k->rounds.whole_s || k->former.host || copy_is_unchecked(k);
+}
+
 /* Was the copy's round read after the VM had stopped? */
 bool copy_has_all_writes(const struct host_copy *k);
 /* From the copy's round to the last moment at which the VM can have written. */

@@ -210,7 +210,35 @@ Test(new_copy, an_administrator_moves_a_copy_and_calls_that_off)
 	move_to("host2");
 	cr_assert(DB->copy->host == 2 && !is_protected());
 	move_to("host3");
-	cr_assert(is_protected() && (copy_chores(DB, 2) & CHORE_DROP));
+	cr_assert(!is_protected() && !DB->copy->rounds.whole && (copy_chores(DB, 2) & CHORE_DROP));
+	answers("db", 3);
+	cr_assert(is_protected());
+}
+
+Test(new_copy, an_unchecked_copy_outlasts_the_next_move_and_takes_over)
+{
+	replicate("db", 600);
+	move_to("host2");
+	move_to("host3");
+	move_to("host2");
+	cr_assert(DB->copy->former.host == 3 && !copy_chores(DB, 3));
+	lose_host1(1000);
+	cr_assert(DB->copy->phase == COPY_CLOSING && !DB->copy->waits && DB->reserved == 3);
+	answers("db", 3);
+	answers("db", 3);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+}
+
+Test(new_copy, a_former_copy_that_was_damaged_meanwhile_starts_no_vm)
+{
+	replicate("db", 600);
+	move_to("host2");
+	lose_host1(1000);
+	damage = "vda.qcow2 is missing";
+	answers("db", 3);
+	cr_assert(DB->copy->phase == COPY_KEPT && DB->copy->source == 1);
+	cr_assert_not(copy_may_be_whole(DB->copy));
 }
 
 Test(new_copy, a_move_to_a_host_that_dies_is_called_off)

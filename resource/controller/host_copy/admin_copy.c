@@ -194,7 +194,7 @@ struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *ca
 		return answer_no(HV_BUSY,
 				 "wait for the migration, or end it with 'hvcluster op cancel'",
 				 "VM '%s' is migrating to its copy", vm->name);
-	if ((copy_has_round(&k->rounds) || k->rounds.whole_s || k->former.host) &&
+	if ((copy_may_be_whole(k) || k->rounds.in_doubt) &&
 	    !node_is_member(cluster_node(c, k->source)))
 		return answer_no(HV_REFUSED, "hvcluster replica failover VM first",
 				 "the host of VM '%s' is away, so its copy may be all that is left",

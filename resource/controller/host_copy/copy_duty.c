@@ -194,6 +194,8 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	struct host_copy *k = vm->copy;
 	struct vm_replica *r = &k->rounds;
 
+	if (copy_is_unchecked(k) && seen->serial != r->serial)
+		return; /* it may be from before the move, which had this term too */
 	text_set_optional(&r->refusal, problem);
 	if (!rounds_take_damage(c, vm, r, seen) && *problem && !seen->whole && !seen->closed)
 		return; /* the program has failed, and hypervisord knows no more */
@@ -203,6 +205,8 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	/* The failover was begun for a whole copy. */
 	if (r->in_doubt && !r->forced && k->phase == COPY_CLOSING)
 		copy_call_off(c, vm, HV_FAILED, r->damage);
+	if (copy_is_unchecked(k))
+		k->former = (struct former_copy){0};
 	r->whole = seen->whole;
 	r->whole_s = 0;
 	r->closed = k->phase == COPY_CLOSING && seen->closed && seen->serial == r->serial;

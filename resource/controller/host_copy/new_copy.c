@@ -17,13 +17,13 @@ struct former_copy copy_worth_keeping(const struct host_copy *k)
 {
 	const struct vm_replica *r = &k->rounds;
 
-	if (k->former.host || !(r->whole || r->whole_s || r->damage))
+	if (k->former.host || !(copy_may_be_whole(k) || r->damage))
 		return k->former;
 	return (struct former_copy){.host = k->host,
 				    .term = r->term,
 				    .round_serial = k->round_serial,
 				    .whole_s = r->whole_s,
-				    .whole = r->whole};
+				    .whole = r->whole || copy_is_unchecked(k)};
 }
 
 void new_copy_end(struct cluster *c, struct vm *vm)
@@ -41,18 +41,19 @@ void new_copy_end(struct cluster *c, struct vm *vm)
 static void go_back(struct cluster *c, struct vm *vm, const char *why)
 {
 	struct host_copy *k = vm->copy;
+	const struct former_copy unchecked = {.term = k->former.term, .whole = k->former.whole};
 	_cleanup_free_ char *cause =
-	    hv_xasprintf("the copy on %s counts again: %s", node_name(c, k->former.host), why);
+	    hv_xasprintf("the copy on %s is used again: %s", node_name(c, k->former.host), why);
 
 	copy_drop(c, vm, k->host);
 	copy_begin_term(c, vm, 0);
 	k->host = k->former.host;
 	k->round_serial = k->former.round_serial;
 	k->rounds.term = k->former.term;
-	k->rounds.whole = k->former.whole;
 	k->rounds.whole_s = k->former.whole_s;
 	k->former.host = 0;
 	new_copy_end(c, vm);
+	k->former = unchecked;
 	c->freed = true;
 	journal(c, SEV_NOTICE, "vm", vm->name, "replica", "move called off", cause);
 }
