@@ -2,6 +2,7 @@
 #include "storage/room.h"
 
 #include "base/size.h"
+#include "proto/host_copy.h"
 
 #include <sys/param.h>
 #include <sys/statvfs.h>
@@ -47,7 +48,7 @@ char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use
 		return NULL;
 	return hv_xasprintf(
 	    "there is no room for %s more in %s, which has %s free, and whose last %s "
-	    "are left to running VMs: free some space there",
+	    "are left to running VMs: " NO_ROOM_ADVICE " there",
 	    bytes ? HV_SIZE_TEXT(bytes) : "any", place, HV_SIZE_TEXT(s.free_bytes),
 	    HV_SIZE_TEXT(room_reserve(s, bytes, use)));
 }

@@ -54,6 +54,7 @@ bool copy_host_suits(const struct cluster *c, const struct vm *vm, const struct 
 
 /* In the order of their weight. */
 struct merit {
+	bool may_fit;	  /* its keeper has reported no lack of room */
 	bool has_partner; /* the copy of a VM that must run on the same host */
 	bool has_room;	  /* for all VMs that the loss of the VM's host would bring */
 	struct standing standing;
@@ -62,7 +63,8 @@ struct merit {
 
 static struct merit merit_of(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	struct merit m = {.standing = rules_standing(c, vm, n->id)};
+	struct merit m = {.may_fit = !copy_found_no_room(vm, n->id),
+			  .standing = rules_standing(c, vm, n->id)};
 	struct load load = {0};
 
 	load_add(&load, vm, +1);
@@ -85,6 +87,8 @@ static bool is_better(const struct merit *a, const struct merit *b)
 {
 	int by = standing_cmp(&a->standing, &b->standing);
 
+	if (a->may_fit != b->may_fit)
+		return a->may_fit;
 	if (a->has_partner != b->has_partner)
 		return a->has_partner;
 	if (a->has_room != b->has_room)

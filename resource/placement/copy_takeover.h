@@ -8,10 +8,13 @@
 
 /* These take the files at the VM's own paths away. */
 #define CHORES_OF_LEAVING (CHORE_TURN | CHORE_SET_ASIDE)
+/* A mark among a holder's chores, which asks for no work: the new copy has not fitted on that host. */
+#define MARK_NO_ROOM (1U << 31)
 
 /* NULL, and no chores, also for a VM without a copy. */
 struct copy_holder *copy_holder(const struct vm *vm, hv_node_id node);
 uint32_t copy_chores(const struct vm *vm, hv_node_id node);
+bool copy_found_no_room(const struct vm *vm, hv_node_id node);
 static inline bool copy_has_old_disks(const struct copy_holder *h)
 {
 	return h->has_old_disks || (h->chores & CHORE_SET_ASIDE);

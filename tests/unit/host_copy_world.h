@@ -14,6 +14,7 @@
 
 static uint64_t round_us, round_serial;
 static char *damage = ""; /* has ended the keeper */
+static char *failure;	  /* has ended the keeper before a whole round */
 static bool redated;
 
 /* The host does its chores, or tells of the latest round. */
@@ -39,6 +40,10 @@ static inline void answers(const char *name, hv_node_id host)
 	seen.round_id = round_us;
 	seen.round_serial = round_serial;
 	seen.age_ms = *damage ? 0 : (w->now_us - round_us) / 1000;
+	if (failure) {
+		seen.whole = false;
+		seen.problem = failure;
+	}
 	if (redated && seen.whole) {
 		seen.whole = false;
 		seen.in_doubt = true;

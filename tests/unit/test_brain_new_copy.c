@@ -251,6 +251,51 @@ Test(new_copy, a_move_to_a_host_that_dies_is_called_off)
 	cr_assert_eq(DB->copy->host, 3);
 }
 
+static void runs_out_of_room(hv_node_id host)
+{
+	cr_assert_eq(DB->copy->host, host);
+	answers("db", host);
+	failure = "the storage is too full to take a round: free some space there";
+	answers("db", host);
+	failure = NULL;
+}
+
+Test(new_copy, each_host_without_room_is_tried_once)
+{
+	begin_with(5, 18);
+	rule_add(w, "not5", HV__RULE_KIND__RULE_BAN, "db", "host5", true);
+	replicate("db", 600);
+	remain("1245");
+	tick(w, REPLACE_MS);
+	runs_out_of_room(2);
+	cr_assert_eq(copy_chores(DB, 2), CHORE_DROP);
+	answers("db", 2);
+	runs_out_of_room(4);
+	tick(w, REPLACE_MS);
+	cr_assert(DB->copy->host == 4 && DB->copy->rounds.sender && !replica_duty(w->c, DB, 2));
+	rule_remove(w, "not5");
+	cr_assert(DB->copy->host == 5 && DB->copy->former.host == 3);
+	becomes_whole("db");
+	answers("db", 4);
+	cr_assert(DB->copy->covered && !copy_holder(DB, 2) && !copy_holder(DB, 4));
+}
+
+Test(new_copy, the_only_host_goes_on_when_it_has_room_again)
+{
+	host3_stays_away();
+	runs_out_of_room(2);
+	round_of("db");
+	cr_assert(DB->copy->host == 2 && DB->copy->covered && !copy_holder(DB, 2));
+}
+
+Test(new_copy, a_move_to_a_host_without_room_is_called_off)
+{
+	replicate("db", 600);
+	move_to("host2");
+	runs_out_of_room(2);
+	cr_assert(DB->copy->host == 3 && copy_chores(DB, 2) == CHORE_DROP);
+}
+
 /* ---- rescued disks */
 
 static void rescue_on(char *host)

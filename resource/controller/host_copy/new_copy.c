@@ -34,6 +34,8 @@ void new_copy_end(struct cluster *c, struct vm *vm)
 		copy_drop(c, vm, k->former.host);
 	k->former = (struct former_copy){0};
 	k->new_copy = NEW_COPY_NONE;
+	for (size_t i = 0; i < k->n_holders; i++)
+		k->holders[i].chores &= ~MARK_NO_ROOM;
 	vm_touch(c, vm);
 }
 
@@ -74,6 +76,7 @@ void new_copy_begin(struct cluster *c, struct vm *vm, hv_node_id host, enum new_
 	if (k->former.host != k->host)
 		copy_drop(c, vm, k->host);
 	copy_begin_term(c, vm, host);
+	copy_cancel_chores(c, vm, host, MARK_NO_ROOM);
 	k->new_copy = how;
 	journal(c, SEV_NOTICE, "vm", vm->name, "replica", "moving", cause);
 }
@@ -102,6 +105,15 @@ bool new_copy_for_removed_host(struct cluster *c, struct vm *vm)
 		new_copy_begin(c, vm, host, NEW_COPY_QUEUED,
 			       "the copy's host has left the cluster");
 	return host != 0;
+}
+
+/* The state has neither the hosts' free space nor the size of the data, so only an attempt tells. */
+void new_copy_note_room(struct cluster *c, struct vm *vm, const char *problem)
+{
+	if (vm->copy->new_copy && strstr(problem, NO_ROOM_ADVICE))
+		copy_add_chores(c, vm, vm->copy->host, MARK_NO_ROOM);
+	else
+		copy_cancel_chores(c, vm, vm->copy->host, MARK_NO_ROOM);
 }
 
 /* A host in maintenance is expected back, and its VMs return to it by way of their copies. */
@@ -158,6 +170,8 @@ static const char *why_go_back(const struct cluster *c, const struct vm *vm)
 		return "its host is back";
 	if (copy_source_is_off(c, k) && vm->state != VM_FROZEN)
 		return "the VM's host is off, and the new copy is not whole";
+	if (copy_found_no_room(vm, k->host))
+		return "there is no room for the new copy";
 	if (is_overdue(c, k) || is_stuck(c, k))
 		return "the new copy makes no progress";
 	return NULL;
@@ -169,6 +183,9 @@ static void replace(struct cluster *c, struct vm *vm, const char *fault)
 	_cleanup_free_ char *why = NULL;
 
 	if (!host)
+		return;
+	/* A copy that fits nowhere would fill one host after the other for ever. */
+	if (copy_found_no_room(vm, host) && !is_overdue(c, vm->copy))
 		return;
 	why = hv_xasprintf("%s %s", node_name(c, vm->copy->host), fault);
 	new_copy_begin(c, vm, host, NEW_COPY_QUEUED, why);
@@ -203,6 +220,8 @@ void new_copy_settle(struct cluster *c, struct vm *vm)
 		go_back(c, vm, why_go_back(c, vm));
 	else if (is_overdue(c, k))
 		replace(c, vm, "stays away");
+	else if (replaces(c) && copy_found_no_room(vm, k->host))
+		replace(c, vm, "has no room for it");
 	else if ((k->new_copy == NEW_COPY_QUEUED ||
 		  (replaces(c) && k->rounds.sender && is_stuck(c, k))) &&
 		 !copy_host_suits(c, vm, cluster_node(c, k->host)))
