@@ -6,6 +6,7 @@
 #include "resource/placement/placement.h"
 #include "resource/placement/proof_time.h"
 #include "resource/state/copy_doubt.h"
+#include "resource/state/level.h"
 
 #define ROUND_S 10 /* for a round and its report */
 
@@ -119,8 +120,10 @@ char *copy_why_unusable(const struct cluster *c, const struct vm *vm)
 						   : "the copy is not whole yet");
 	if (vm_held(vm))
 		return hv_xstrdup("the VM is locked, or a task works on it");
-	if (vm->stale_ops || vm->n_sought || local_host_is_busy(c, vm, n))
+	if (vm->stale_ops || vm->n_sought || local_host_has_remains(c, vm, n))
 		return hv_xstrdup("the remains of a migration are being removed");
+	if (!gate_open(c, GATE_NEW_COPY) && local_host_is_busy(c, vm, n))
+		return hv_xstrdup("the copy's host is receiving another VM's disks");
 	return NULL;
 }
 

@@ -125,10 +125,15 @@ bool local_host_receives(const struct cluster *c, const struct node *n)
 	return false;
 }
 
+bool local_host_has_remains(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	return (drop_on(c, vm, n) || (copy_chores(vm, n->id) & CHORES_OF_LEAVING)) &&
+	       local_place(c, vm);
+}
+
 bool local_host_is_busy(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	if (vm->node && !vm->carry && local_place(c, vm) && local_host_receives(c, n))
 		return true;
-	return (drop_on(c, vm, n) || (copy_chores(vm, n->id) & CHORES_OF_LEAVING)) &&
-	       local_place(c, vm);
+	return local_host_has_remains(c, vm, n);
 }

@@ -30,6 +30,8 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 bool local_move_is_wanted(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* A host receives one VM's disks at a time, or each VM would count on the same free space. */
 bool local_host_receives(const struct cluster *c, const struct node *n);
+/* Has the host yet to delete the VM's former files, or to move them away? */
+bool local_host_has_remains(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* Must the VM wait until the host has deleted its former copy, or has received another VM's disks? */
 bool local_host_is_busy(const struct cluster *c, const struct vm *vm, const struct node *n);
 

@@ -376,6 +376,15 @@ Test(host_copy, the_copy_stays_when_the_vm_moves_to_a_third_host)
 	cr_assert(DB->copy->rounds.sender == 2 && DB->copy->host == 3 && is_protected());
 }
 
+Test(host_copy, another_vms_arrival_leaves_the_copy_usable)
+{
+	replicate("db", 600);
+	run_on_host1("web");
+	vm_migrate(w, "web", "host3");
+	cr_assert(vm(w, "web")->carry);
+	cr_assert_null(copy_why_waiting(w->c, DB));
+}
+
 Test(host_copy, a_group_fails_over_only_as_a_whole)
 {
 	run_on_host1("web");
