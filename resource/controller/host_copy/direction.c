@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which host has a VM's disks and which its copy, and the chores that follow from a change. */
+#include "proto/message.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
@@ -99,6 +100,38 @@ void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores)
 	copy_note_left_files(c, vm, former);
 	if (chores & (CHORE_TURN | CHORE_INHERIT))
 		k->rounds.whole_s = replica_date_s(&k->rounds);
+}
+
+void copy_to_third_host(struct cluster *c, struct vm *vm, hv_node_id node)
+{
+	hv_node_id dead = vm->copy->source;
+
+	copy_set_source(c, vm, node);
+	copy_cancel_chores(c, vm, dead, CHORE_DISCARD);
+	copy_add_chores(c, vm, dead, CHORE_SET_ASIDE);
+	copy_note_left_files(c, vm, dead);
+	/* The term goes on, and may have a folder of old disks already. */
+	if (copy_holder(vm, dead))
+		copy_holder(vm, dead)->term = c->index;
+}
+
+/* The definition no longer names the replaced files, so their host learns of them as of snapshots' files. */
+bool copy_restored(struct cluster *c, struct vm *vm, char **files, size_t count)
+{
+	const struct node *dead = vm_copy_host(vm) ? cluster_node(c, vm->copy->source) : NULL;
+	hv_node_id now = fitness_disk_host(vm);
+	struct copy_holder *h;
+
+	if (!dead || node_reachable(dead) || !now || now == dead->id || c->sites.still ||
+	    count > SNAPSHOT_FILES_MAX)
+		return false;
+	if (now == vm->copy->host)
+		copy_turn(c, vm, CHORE_SET_ASIDE);
+	else
+		copy_to_third_host(c, vm, now);
+	h = copy_holder(vm, dead->id);
+	texts_set(&h->snapshot_files, &h->n_snapshot_files, files, count);
+	return true;
 }
 
 /* The former disks are at least as new as the migration's beginning, and as any round. */

@@ -21,6 +21,10 @@ void copy_set_source(struct cluster *c, struct vm *vm, hv_node_id node);
 void copy_begin_term(struct cluster *c, struct vm *vm, hv_node_id host);
 /* The two hosts change parts. `chores` are for the former source. */
 void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores);
+/* The VM goes on with other disks on `node`, which has no copy. Its dead host is to set its files aside. */
+void copy_to_third_host(struct cluster *c, struct vm *vm, hv_node_id node);
+/* A restore has replaced these files. True: their host is away, and makes them old disks when it is back. */
+bool copy_restored(struct cluster *c, struct vm *vm, char **files, size_t count);
 /* The VM's migration has arrived. False: not at the copy's host, so the former disks are of no use. */
 bool copy_migrated(struct cluster *c, struct vm *vm);
 void copy_end(struct cluster *c, struct vm *vm, enum severity severity, const char *cause);

@@ -44,19 +44,6 @@ static void to_copy_host(struct cluster *c, struct vm *vm)
 	vm->copy->former = kept;
 }
 
-static void to_third_host(struct cluster *c, struct vm *vm)
-{
-	hv_node_id dead = vm->copy->source;
-
-	copy_set_source(c, vm, vm->copy->rescuer);
-	copy_cancel_chores(c, vm, dead, CHORE_DISCARD);
-	copy_add_chores(c, vm, dead, CHORE_SET_ASIDE);
-	copy_note_left_files(c, vm, dead);
-	/* The term goes on, and may have a folder of old disks already. */
-	if (copy_holder(vm, dead))
-		copy_holder(vm, dead)->term = c->index;
-}
-
 static void take_disks(struct cluster *c, struct vm *vm)
 {
 	struct host_copy *k = vm->copy;
@@ -67,7 +54,10 @@ static void take_disks(struct cluster *c, struct vm *vm)
 	journal(c, SEV_WARNING, "vm", vm->name, "replica", "rescued", cause);
 	if (k->former.host == k->source)
 		new_copy_end(c, vm);
-	(k->rescuer == k->host ? to_copy_host : to_third_host)(c, vm);
+	if (k->rescuer == k->host)
+		to_copy_host(c, vm);
+	else
+		copy_to_third_host(c, vm, k->rescuer);
 	k->rounds.settings.paused = true;
 	k->rounds.resyncs++; /* the bitmaps in those files may be of any age */
 	k->changed_index = c->index;

@@ -10,9 +10,11 @@
  */
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -22,6 +24,7 @@
 #define DROP "files-drop"
 #define START "start"
 #define UNDO "files-undo"
+#define MORE "; and more: see 'hvcluster events'"
 #define PREPARES (STEP_CANCELLABLE | STEP_YIELDS)
 
 /* clang-format off */
@@ -159,6 +162,39 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 		task_set_intent(c, vm, INTENT_STOPPED);
 }
 
+/* Gives up the files on the local storage of a host that is away, with one remark for all. */
+static void leave_local_files(struct cluster *c, struct vm *vm, Hv__VmFiles *files)
+{
+	const struct node *n = cluster_node(c, vm->task->named);
+	Hv__Replacement *r = files->replacement;
+	_cleanup_free_ char *all = NULL;
+	size_t others = 0;
+	bool set_aside;
+
+	if (!n || node_reachable(n) || !gate_open(c, GATE_RESTORE_PLACES))
+		return;
+	set_aside = copy_restored(c, vm, r->old_files, r->n_old_files);
+	for (size_t i = 0; i < r->n_old_files; i++) {
+		_cleanup_free_ char *file = r->old_files[i];
+		_cleanup_free_ char *cause = hv_xasprintf("on %s: %s", n->name, file);
+
+		if (local_path(c, file))
+			journal(c, SEV_NOTICE, "vm", vm->name, "replaced file", "kept", cause);
+		else
+			r->old_files[others++] = steal_ptr(file);
+	}
+	if (others == r->n_old_files)
+		return;
+	r->n_old_files = others;
+	all = hv_xasprintf(
+	    "%s does not answer, and keeps the replaced files. When it is back, %s%s%s", n->name,
+	    set_aside ? "'hvcluster replica discard' deletes them"
+		      : "delete them there: 'hvcluster events' names them",
+	    *r->remarks ? "; " : "", r->remarks);
+	message_set(&r->remarks, all);
+	task_set_data(vm, &files->base);
+}
+
 static void dropped(struct cluster *c, struct vm *vm, Hv__Replacement *r, enum hv_rc rc)
 {
 	_cleanup_free_ char *file = r->n_old_files ? r->old_files[--r->n_old_files] : NULL;
@@ -172,6 +208,18 @@ static void dropped(struct cluster *c, struct vm *vm, Hv__Replacement *r, enum h
 					    : "it could not be checked or deleted");
 	if (strlen(r->remarks) < HV_TEXT_MAX)
 		message_set(&r->remarks, all);
+}
+
+/* Cuts between two remarks, because a part of a path may name another file. */
+static char *shortened(const char *text)
+{
+	size_t len = HV_TEXT_MAX - sizeof(MORE);
+
+	if (strlen(text) < HV_TEXT_MAX)
+		return hv_xstrdup(text);
+	while (len && strncmp(text + len, "; ", 2) != 0)
+		len--;
+	return len ? hv_xasprintf("%.*s" MORE, (int)len, text) : hv_xstrndup(text, HV_TEXT_MAX);
 }
 
 /* Returns the next step after the switch. */
@@ -190,7 +238,7 @@ static const char *go_on(struct vm *vm, const Hv__VmFiles *files)
 		text = hv_xasprintf("the VM is restored, but does not run: %.300s%s%s", why,
 				    *r->remarks ? "; " : "", r->remarks);
 	if (text || *r->remarks)
-		t->text = hv_xstrndup(text ? text : r->remarks, HV_TEXT_MAX);
+		t->text = shortened(text ? text : r->remarks);
 	return TASK_END;
 }
 
@@ -208,8 +256,10 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 		task_fail(vm, HV_INTERNAL, "the host has not given the new definition");
 		return UNDO;
 	}
-	if (task_at(vm, SWITCH))
+	if (task_at(vm, SWITCH)) {
 		switched(c, vm, files);
+		leave_local_files(c, vm, files);
+	}
 	if (task_at(vm, SWITCH) && files->instant)
 		return fill_begin(c, vm, files);
 	if (task_at(vm, DROP)) {
