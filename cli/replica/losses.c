@@ -264,6 +264,43 @@ static bool has_diverged(const Hv__ReplicaInfo *r)
 	return replica_has_role(r, "taken-over") || replica_has_role(r, "superseded");
 }
 
+static bool is_member(const Hv__StatusResponse *s, const char *host)
+{
+	for (size_t i = 0; i < s->n_nodes; i++)
+		if (strcmp(s->nodes[i]->name, host) == 0)
+			return strcmp(s->nodes[i]->state, "online") == 0 ||
+			       strcmp(s->nodes[i]->state, "joining") == 0;
+	return false;
+}
+
+/* A host that is away keeps its old disks. It is named even so, because it may return before the answer. */
+static enum hv_rc loss_of_old_disks(struct cli *cli, struct loss *loss, const struct chosen *c)
+{
+	_cleanup_response_ Hv__ControlResponse *status = NULL;
+	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
+	enum hv_rc rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STATUS, &query.base, &status);
+
+	if (rc != HV_OK)
+		return rc;
+	loss_add(loss, "The old disks are deleted, with the writes that a failover has lost:");
+	for (size_t i = 0; i < c->count; i++) {
+		const Hv__ReplicaInfo *r = c->vms[i];
+		bool any = false;
+
+		for (size_t k = 0; k < r->n_old_disks; k++) {
+			bool there = is_member(status->status, r->old_disks[k]);
+
+			loss_add(loss, "  %s on %s%s", r->name, r->old_disks[k],
+				 there ? "" : ", only if that host is back");
+			any |= there;
+		}
+		if (!any)
+			return cli_fail(cli, HV_REFUSED, "hvcluster replica list",
+					"no host that is online has old disks of VM '%s'", r->name);
+	}
+	return HV_OK;
+}
+
 enum hv_rc loss_of_discard(struct cli *cli, struct loss *loss)
 {
 	static const struct wanted diverged = {has_diverged,
@@ -275,15 +312,8 @@ enum hv_rc loss_of_discard(struct cli *cli, struct loss *loss)
 	if (rc != HV_OK)
 		return rc;
 	loss->word = "discard";
-	if (replica_is_on_host(c.vms[0])) {
-		loss_add(loss,
-			 "The old disks are deleted, with the writes that a failover has lost:");
-		for (size_t i = 0; i < c.count; i++)
-			for (size_t k = 0; k < c.vms[i]->n_old_disks; k++)
-				loss_add(loss, "  %s on %s", c.vms[i]->name,
-					 c.vms[i]->old_disks[k]);
-		return HV_OK;
-	}
+	if (replica_is_on_host(c.vms[0]))
+		return loss_of_old_disks(cli, loss, &c);
 	loss_add(loss, "This site's disks are overwritten with the other site's. Lost for good:");
 	for (size_t i = 0; i < c.count; i++)
 		loss_add(loss,

@@ -56,8 +56,8 @@ COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or vi
 	"forgets these snapshots.",
 	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY, LABELS), SENDS_COMMAND(VM_ADD), cmd_vm_adopt)
 COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it running",
-	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks must lie on storage that\n"
-	"every host sees. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
+	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks lie on shared storage, or on\n"
+	"one host's local storage. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
 	"If the VM runs on one of the hosts already, it goes on running: do not stop it. A new VM is\n"
 	"started only when every host has reported that it does not run it, or is proven off.\n\n"
 	"Two VMs may have the same disk only if both XMLs mark it <shareable/> or <readonly/>. Another VM's MAC\n"

@@ -204,23 +204,29 @@ enum hv_rc prepare_replica_add(const struct cluster *c, const Hv__ReplicaAdd *ad
 	return check_settings(c, vm, add->settings ? add->settings : &none, true, plan);
 }
 
+static enum hv_rc check_start_keeps_snapshots(const struct cluster *c, const struct vm *vm,
+					      struct command_plan *plan)
+{
+	if (!vm->snapshots.n_items || vm->intent != INTENT_STOPPED || vm_takes_copy(vm) ||
+	    node_is_member(cluster_node(c, vm->copy->source)))
+		return HV_OK;
+	plan->text = hv_xasprintf(
+	    "the host of VM '%s' is away, and a start on its copy loses its snapshots", vm->name);
+	command_plan_hint(
+	    plan, "bring that host back, or first run 'hvcluster replica failover %s'", vm->name);
+	return HV_REFUSED;
+}
+
 enum hv_rc prepare_rescue(const struct cluster *c, const Hv__VmStart *start,
 			  struct command_plan *plan)
 {
 	const struct vm *vm = cluster_vm_by_name(c, start->name);
 
-	if (vm_copy_host(vm) && !*start->node && vm->snapshots.n_items &&
-	    vm->intent == INTENT_STOPPED && !vm_takes_copy(vm) &&
-	    !node_is_member(cluster_node(c, vm->copy->source))) {
-		plan->text = hv_xasprintf(
-		    "the host of VM '%s' is away, and a start on its copy loses its snapshots",
-		    vm->name);
-		command_plan_hint(
-		    plan, "bring that host back, or first run 'hvcluster replica failover %s'",
-		    vm->name);
-		return HV_REFUSED;
-	}
-	if (vm_copy_host(vm) && start_is_rescue(c, vm, cluster_node_by_name(c, start->node)))
+	if (!vm_copy_host(vm))
+		return HV_OK;
+	if (!*start->node)
+		return check_start_keeps_snapshots(c, vm, plan);
+	if (start_is_rescue(c, vm, cluster_node_by_name(c, start->node)))
 		plan->warning = hv_xasprintf(
 		    "the start pauses the replica, so that damaged disks do not overwrite the "
 		    "copy. Check the guest, then run 'hvcluster replica resume %s'",

@@ -132,7 +132,9 @@ static void check_format(const Hv__Carry *carry, const Hv__CarriedFile *file)
 		     file->path);
 	if ((snapshots && !carried_is_streamed(carry, file)) || data_file)
 		fail(HV_REFUSED, "%s cannot move, because it has %s", file->path,
-		     data_file ? "an external data file" : "internal snapshots");
+		     data_file ? "an external data file"
+			       : "internal snapshots: stop the VM, and then migrate it or delete "
+				 "them with 'qemu-img snapshot -d'");
 }
 
 static void describe_sharing(const Hv__Carry *carry, Hv__CarriedFile *file)

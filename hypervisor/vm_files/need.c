@@ -16,6 +16,7 @@
 #include "hypervisor/vm_files/need_hosts.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
+#include "proto/host_copy.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
@@ -190,6 +191,13 @@ static void check_unspoiled(const char *base, const struct stat *base_st, const 
 	close(fd);
 }
 
+static const char *way_out_for_overlay(const struct search *s, const char *path, const char *vm)
+{
+	if (!vm && strstr(path, "/" OLD_DISKS_FOLDER))
+		return "delete that old disk first, with 'hvcluster replica discard'";
+	return s->question->way_out;
+}
+
 /* `disk` is NULL for an image that was found in a folder. */
 static void check_chain(struct search *s, const char *path, struct stat st,
 			const Hv__KeptFile *disk)
@@ -204,7 +212,8 @@ static void check_chain(struct search *s, const char *path, struct stat st,
 			check_unspoiled(t->path, &c.st, path, &st);
 		else if (t && !t->joined)
 			fail(HV_REFUSED, "%s is a backing file of %s%s%s: %s", t->path, path,
-			     vm ? ", a disk of VM " : "", vm ? vm : "", s->question->way_out);
+			     vm ? ", a disk of VM " : "", vm ? vm : "",
+			     way_out_for_overlay(s, path, vm));
 	}
 	if (vm && c.path)
 		check_elsewhere(s, disk, "", c.path, true);

@@ -358,6 +358,18 @@ Test(cli_replica, discard_names_the_data_that_goes)
 	cr_assert_str_eq(sent[0]->replica_switch->site, BERLIN);
 }
 
+Test(cli_replica, discard_announces_no_loss_on_a_host_that_is_away)
+{
+	Hv__ReplicaInfo *r = add_replica("db1", "source", 5000);
+
+	message_set(&r->site, "");
+	MESSAGE_APPEND(r, old_disks, hv_xstrdup("host9"));
+	refuses("replica discard db1 --yes", HV_REFUSED, "no host that is online");
+	cr_assert_null(strstr(says("replica discard db1", HV_REFUSED)->err, "are deleted"));
+	MESSAGE_APPEND(r, old_disks, hv_xstrdup("host1"));
+	must_have(says("replica discard db1 --yes", HV_OK)->err, "db1 on host1\n");
+}
+
 Test(cli_replica, a_test_is_an_isolated_clone_beside_the_copy)
 {
 	Hv__ReplicaInfo *r = add_replica("web1", "copy", 5000);

@@ -130,6 +130,13 @@ Test(images, an_image_stays_for_a_vm_that_has_it_under_another_name)
 	expect_removal("a.iso", HV_REFUSED, "VM web uses");
 }
 
+Test(images, an_old_disk_that_needs_an_image_has_its_own_remedy)
+{
+	shell("mkdir vms/before-failover-1.hvm && cd vms/before-failover-1.hvm && "
+	      "qemu-img create -q -f qcow2 -F qcow2 -b ../base.qcow2 vda.qcow2");
+	expect_removal("base.qcow2", HV_REFUSED, "replica discard");
+}
+
 Test(images, an_image_stays_for_its_overlay)
 {
 	shell("qemu-img create -q -f qcow2 -F qcow2 -b base.qcow2 vms/clone.qcow2");

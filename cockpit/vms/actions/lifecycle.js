@@ -58,7 +58,7 @@ export const adopt = {
 export const add = {
     command: "vm add", label: "Add from XML", submit: "Add",
     fields: [
-        { arg: "FILE", label: "Domain XML", type: "textarea", stdin: true, required: true, help: "Disks must be on shared storage." },
+        { arg: "FILE", label: "Domain XML", type: "textarea", stdin: true, required: true, help: "Disks: on shared or local storage." },
         { arg: "--name", label: "Name", placeholder: "As in the XML" },
         STOPPED,
         PRIORITY,
