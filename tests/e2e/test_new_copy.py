@@ -4,7 +4,7 @@ import os
 import signal
 import subprocess
 
-from backups import write
+from backups import Backups, write
 from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
 from local_disks import OWN, files, on_host, refused
@@ -29,13 +29,29 @@ def test_protection_comes_back_when_the_copys_host_stays_away(lab, cluster):
     assert "unprotected until" in cluster.run("replica", "move", "db", "host2", "--wait").stderr
     wait_until(lambda: not files(lab, "host3"), PATIENCE, "the former copy is deleted")
 
-    # The VM's host dies during a move to a full storage.
+    # A move to a full storage is called off, and the former copy takes over.
     lab.exec("host3", "mount", "-n", "-t", "tmpfs", "-o", "size=64k", "tmpfs", OWN)
     cluster.run("replica", "move", "db", "host3")
-    wait_until(lambda: "free some space" in replica(cluster)["text"], 2 * PATIENCE, "the full storage is named")
-    assert replica(cluster)["former_host"] == "host2"
+    wait_until(lambda: "no room for the new copy" in str(cluster.json("events")), 2 * PATIENCE, "the full storage is named")
+    wait_replica(cluster, copy_host="host2", automatic=True)
     cut(cluster, "host1")
     assert db.check() == "host2"
+
+
+def test_a_restore_leaves_old_disks_on_the_dead_host(lab, cluster):
+    db = replicated(cluster)
+    Backups(cluster).take("db")
+    cut(cluster, "host1")
+    said = cluster.run("vm", "restore", "db", "--replace", "--yes", "--start", "--wait").stdout
+    assert "host1 does not answer" in said
+    discard = "replica", "discard", "db", "--yes", "--wait"
+    refused(cluster, "no host that is online", *discard)
+    bring_back(cluster, "host1")
+    wait_until(lambda: not on_host(lab, "host1", db.disks[0]).exists(), 2 * PATIENCE, "the replaced disk is set aside")
+    wait_replica(cluster, state="ok", old_disks=["host1"])
+    assert [file for file in files(lab, "host1") if file.endswith("db.qcow2")]
+    cluster.run(*discard)
+    assert not [file for file in files(lab, "host1") if file.endswith("db.qcow2")]
 
 
 def test_no_death_while_a_new_copy_is_sent_loses_a_write(lab, cluster):

@@ -369,6 +369,78 @@ Test(new_copy, level_17_has_no_rescue)
 	assert_refused("are on host1");
 }
 
+/* ---- a restore in place */
+
+static hv_op_id ask_restore(void)
+{
+	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
+	Hv__BackupSource source = HV__BACKUP_SOURCE__INIT;
+	Hv__Replacement r = HV__REPLACEMENT__INIT;
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	target.name = "nas";
+	target.location = "/srv/backup";
+	target.password = "the-target's-password";
+	target.writer = "1";
+	add.target = &target;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	cmd.backup_target_add = &add;
+	command(w, &cmd);
+	source.uuid = (char *)uuid_of("db");
+	source.point = "0123abcd";
+	r.xml = "<domain/>"; /* so that the switch needs no answer of its own */
+	r.old_files = (char *[]){OWN "/vda", OWN "/vdb"};
+	r.n_old_files = 2;
+	files.folder = OWN "/new.hvm";
+	files.backup = &source;
+	files.replacement = &r;
+	task.name = "db";
+	task.kind = "replace";
+	task.data = message_pack(&files.base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(w, &cmd);
+	free(task.data.data);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	return w->op;
+}
+
+static void restore_without_host1(const char *remedy)
+{
+	hv_op_id id;
+
+	lose_host1(1000);
+	id = ask_restore();
+	for (int i = 0; i < 10 && running(w, OP_TASK_STEP, 0); i++)
+		result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, ABSENT, "");
+	cr_assert(!DB->task && op(w, id)->text);
+	cr_assert(strstr(op(w, id)->text, "host1") && strstr(op(w, id)->text, remedy), "%s",
+		  op(w, id)->text);
+}
+
+Test(new_copy, a_restore_makes_old_disks_of_a_dead_hosts_files)
+{
+	for (hv_node_id host = 2; host <= 3; host++) {
+		begin_with(3, 18);
+		replicate("db", 0);
+		if (host == 2) {
+			move_to("host2");
+			becomes_whole("db");
+		}
+		restore_without_host1("replica discard");
+		cr_assert(copy_chores(DB, 1) & CHORE_SET_ASIDE);
+		cr_assert_eq(copy_holder(DB, 1)->n_snapshot_files, 2);
+	}
+}
+
+Test(new_copy, a_restore_without_a_copy_names_the_dead_host)
+{
+	restore_without_host1("delete them there");
+}
+
 /* ---- room in a failover */
 
 /* host3 has room for one of app and db, and is the better host for app. */
