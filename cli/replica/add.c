@@ -87,6 +87,10 @@ static enum hv_rc poll_until_whole(struct first_copy *f, Hv__ControlResponse **r
 		if (rc != HV_OK)
 			return rc;
 		r = response->replica_list->vms[0];
+		if (*r->copy_host && f->cli->n_args > 1 &&
+		    strcmp(r->copy_host, f->cli->args[1]) != 0)
+			return fail_copy(f, HV_FAILED, "was given up on that host",
+					 "'hvcluster events' says why");
 		if (r->whole) {
 			*ret = steal_ptr(response);
 			return HV_OK;

@@ -370,6 +370,13 @@ Test(cli_replica, discard_announces_no_loss_on_a_host_that_is_away)
 	must_have(says("replica discard db1 --yes", HV_OK)->err, "db1 on host1\n");
 }
 
+Test(cli_replica, a_move_that_is_called_off_fails)
+{
+	message_set(&add_replica("db1", "source", 5000)->copy_host, "host2");
+	must_have(says("replica move db1 host3 --wait", HV_FAILED)->err, "given up");
+	says("replica move db1 host2 --wait", HV_OK);
+}
+
 Test(cli_replica, a_test_is_an_isolated_clone_beside_the_copy)
 {
 	Hv__ReplicaInfo *r = add_replica("web1", "copy", 5000);
