@@ -218,7 +218,10 @@ static void administer(struct sim *s, struct host *h, int k, struct prng *r)
 
 	if (!vm || !prng_chance(r, 300))
 		return;
-	if (copied && (s->healing || (prng_chance(r, 5) && sim_inject(s, "replica remove"))))
+	/* A copy is not removed while it is all that is left of its VM. */
+	if (copied && s->healing && sim_is_gone(s, vm->copy->source) && vm->copy->rounds.whole)
+		ask_switch(s, h, k, HV__REPLICA_SWITCH__HOW__UNPLANNED);
+	else if (copied && (s->healing || (prng_chance(r, 5) && sim_inject(s, "replica remove"))))
 		ask_remove(s, h, k);
 	else if (vm->copy &&
 		 (s->healing || (prng_chance(r, 20) && sim_inject(s, "replica discard"))))

@@ -35,14 +35,12 @@ struct local_copy *local_copy_on(struct sim *s, hv_node_id host, int k)
 	return &vms_of(s)->local_copies[host - 1][k];
 }
 
-static unsigned copies(struct sim *s, int k, bool only_whole)
+static bool is_whole_somewhere(struct sim *s, int k)
 {
-	unsigned count = 0;
-
 	for (hv_node_id id = 1; id <= s->n; id++)
-		count +=
-		    only_whole ? local_copy_on(s, id, k)->whole : local_copy_on(s, id, k)->exists;
-	return count;
+		if (local_copy_on(s, id, k)->whole)
+			return true;
+	return false;
 }
 
 bool local_lacks_disk(struct sim *s, hv_node_id host, int k)
@@ -171,7 +169,7 @@ void local_drop(struct sim *s, struct host *h, size_t n)
 	}
 	if (own->migration == call->parent)
 		own->exists = own->whole = false;
-	if (!own->exists && own->migration == call->parent && !copies(s, call->vm, true) &&
+	if (!own->exists && own->migration == call->parent && !is_whole_somewhere(s, call->vm) &&
 	    !is_being_installed(s, h, call->vm))
 		sim_fail(s, "I9: host %u has deleted the disks of %s", h->id,
 			 vms_of(s)->name[call->vm]);
@@ -180,20 +178,28 @@ void local_drop(struct sim *s, struct host *h, size_t n)
 	call_done_seen(s, h, n, HV_OK);
 }
 
-static bool has_replica(struct sim *s, int k)
+/* Nobody can delete the files of a host that has left the cluster. */
+static bool has_leftover(struct sim *s, int k)
 {
 	const struct vm *vm = cluster_vm(s->hosts[0].proc.mind->c, vms_of(s)->uuid[k]);
+	unsigned disks = 0;
 
-	for (hv_node_id id = 1; id <= s->n; id++)
-		if (local_copy_on(s, id, k)->round_us || local_copy_on(s, id, k)->has_old_disks)
+	for (hv_node_id id = 1; id <= s->n; id++) {
+		const struct local_copy *own = local_copy_on(s, id, k);
+
+		if (sim_is_gone(s, id))
+			continue;
+		if (own->round_us || own->has_old_disks)
 			return true;
-	return vm && vm->copy;
+		disks += own->exists;
+	}
+	return disks > 1 || (vm && vm->copy);
 }
 
 bool local_wrong(struct sim *s, char *buf, size_t size)
 {
 	for (int k = 0; s->options->local && k < VMS; k++)
-		if (copies(s, k, false) > 1 || has_replica(s, k)) {
+		if (has_leftover(s, k)) {
 			snprintf(buf, size, "a copy of the disks of %s is left over",
 				 vms_of(s)->name[k]);
 			return true;

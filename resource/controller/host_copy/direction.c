@@ -6,7 +6,16 @@
 #include "resource/placement/local_disks.h"
 #include "resource/state/copy_doubt.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/state_fields.h"
+
+/* The state keeps a replaced host until its successor has joined, which may never happen. */
+bool copy_node_has_left(const struct cluster *c, hv_node_id node)
+{
+	const struct node *n = cluster_node(c, node);
+
+	return !n || (n->replaces && !n->listed && !n->configured && gate_open(c, GATE_NEW_COPY));
+}
 
 static void forget_holders(struct cluster *c, struct vm *vm)
 {
@@ -19,7 +28,8 @@ static void forget_holders(struct cluster *c, struct vm *vm)
 			copy_forget_left_files(h);
 			vm_touch(c, vm);
 		}
-		if (cluster_node(c, h->node) && (h->chores || h->has_old_disks) && !c->sites.still)
+		if (!copy_node_has_left(c, h->node) && (h->chores || h->has_old_disks) &&
+		    !c->sites.still)
 			continue;
 		record_list_remove(k->holders, &k->n_holders, &record_copy_holder, h);
 		vm_touch(c, vm);
@@ -32,7 +42,7 @@ void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t
 	struct copy_holder *h;
 
 	forget_holders(c, vm);
-	if (!cluster_node(c, node) || c->sites.still)
+	if (copy_node_has_left(c, node) || c->sites.still)
 		return;
 	h = copy_holder(vm, node);
 	if (!h)
@@ -122,8 +132,8 @@ bool copy_restored(struct cluster *c, struct vm *vm, char **files, size_t count)
 	hv_node_id now = fitness_disk_host(vm);
 	struct copy_holder *h;
 
-	if (!dead || node_reachable(dead) || !now || now == dead->id || c->sites.still ||
-	    count > SNAPSHOT_FILES_MAX)
+	if (!dead || node_reachable(dead) || copy_node_has_left(c, dead->id) || !now ||
+	    now == dead->id || c->sites.still || count > SNAPSHOT_FILES_MAX)
 		return false;
 	if (now == vm->copy->host)
 		copy_turn(c, vm, CHORE_SET_ASIDE);
@@ -171,7 +181,7 @@ void copy_follow(struct cluster *c, struct vm *vm)
 
 	forget_holders(c, vm);
 	rescue_settle(c, vm);
-	if (k->host && !cluster_node(c, k->host) && !new_copy_for_removed_host(c, vm))
+	if (k->host && copy_node_has_left(c, k->host) && !new_copy_for_removed_host(c, vm))
 		copy_end(c, vm, SEV_WARNING, "the copy's host has left the cluster");
 	else if (k->host && !local_place(c, vm))
 		copy_end(c, vm, SEV_WARNING, "the VM has no disk on local storage any more");

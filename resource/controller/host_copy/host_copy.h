@@ -12,6 +12,7 @@
 #include "resource/placement/copy_takeover.h"
 
 /* ---- direction.c: which host has what */
+bool copy_node_has_left(const struct cluster *c, hv_node_id node);
 void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores);
 void copy_cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores);
 /* Gives the host the chore to delete its copy. */

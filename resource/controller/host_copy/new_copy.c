@@ -71,7 +71,7 @@ void new_copy_begin(struct cluster *c, struct vm *vm, hv_node_id host, enum new_
 		go_back(c, vm, why);
 		return;
 	}
-	if (cluster_node(c, k->host))
+	if (!copy_node_has_left(c, k->host))
 		k->former = copy_worth_keeping(k);
 	if (k->former.host != k->host)
 		copy_drop(c, vm, k->host);
@@ -91,7 +91,9 @@ static bool replaces(const struct cluster *c)
 /* NULL also if the VM has come to that host. */
 static const struct node *former_host(const struct cluster *c, const struct host_copy *k)
 {
-	return k->former.host == k->source ? NULL : cluster_node(c, k->former.host);
+	return k->former.host == k->source || copy_node_has_left(c, k->former.host)
+		   ? NULL
+		   : cluster_node(c, k->former.host);
 }
 
 bool new_copy_for_removed_host(struct cluster *c, struct vm *vm)
@@ -206,7 +208,7 @@ void new_copy_settle(struct cluster *c, struct vm *vm)
 
 	if (c->sites.still || !k->host)
 		return;
-	if (k->former.host && !cluster_node(c, k->former.host)) {
+	if (k->former.host && copy_node_has_left(c, k->former.host)) {
 		k->former = (struct former_copy){0};
 		vm_touch(c, vm);
 	}
