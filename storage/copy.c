@@ -171,6 +171,14 @@ static void verify(const struct open_volume *from, struct volume to)
 		fail(HV_IO, "cannot read %s back: %s", to.name, program_error(p));
 }
 
+static void await_writer(struct program *p, struct open_volume *target)
+{
+	while (!program_wait(p, ROOM_LOOK_MS)) {
+		progress_pass_on(p);
+		room_keep(target);
+	}
+}
+
 void volume_copy(struct volume from, struct volume to, struct copy_options o)
 {
 	const uint64_t bytes = volume_bytes(from);
@@ -193,10 +201,7 @@ void volume_copy(struct volume from, struct volume to, struct copy_options o)
 	if (o.bytes_per_s && (!c.bytes_per_s || o.bytes_per_s < c.bytes_per_s))
 		c.bytes_per_s = o.bytes_per_s;
 	p = qemu_img_convert(&c);
-	while (!program_wait(p, ROOM_LOOK_MS)) {
-		progress_pass_on(p);
-		room_keep(&target);
-	}
+	await_writer(p, &target);
 	if (program_error(p) && c.file_max && strstr(program_error(p), strerror(EFBIG)))
 		room_need(to.name, space, volume_data(from).bytes, ROOM_ORDINARY);
 	if (program_error(p))
@@ -204,6 +209,30 @@ void volume_copy(struct volume from, struct volume to, struct copy_options o)
 	volume_close(&target);
 	if (o.verify)
 		verify(&source, to);
+}
+
+/* Frees `p`, and closes the target. */
+static void finish_writer(struct program *p, struct open_volume *target)
+{
+	await_writer(p, target);
+	if (program_error(p))
+		fail_to_copy(target, NULL, program_error(p));
+	program_free(p);
+	volume_close(target);
+}
+
+void volume_merge(const char *overlay, const char *base)
+{
+	struct open_volume target = volume_open((struct volume){base, "qcow2"}, true);
+
+	finish_writer(qemu_img_commit_into(overlay, base), &target);
+}
+
+void volume_fill(const char *overlay)
+{
+	struct open_volume target = volume_open((struct volume){overlay, "qcow2"}, true);
+
+	finish_writer(qemu_img_fill(overlay, target.cache), &target);
 }
 
 static char *address_of_part(struct volume v, uint64_t offset, uint64_t bytes)

@@ -26,6 +26,9 @@ void volume_copy(struct volume from, struct volume to, struct copy_options o);
  * on where it stopped. False: the two differ even so.
  */
 bool volume_copy_part(struct volume from, struct volume to, uint64_t offset, uint64_t bytes);
+/* qemu_img_commit_into() and qemu_img_fill() of qcow2 files. Both watch the room, and end as volume_copy(). */
+void volume_merge(const char *overlay, const char *base);
+void volume_fill(const char *overlay);
 /* As volume_copy(), byte for byte, into a new file. */
 void volume_fetch(const char *name, const char *path);
 /*

@@ -40,6 +40,11 @@ void progress_mute(void)
 	shown = UINT_MAX;
 }
 
+void progress_unmute(void)
+{
+	shown = 0;
+}
+
 void progress_advance(void)
 {
 	if (shown != UINT_MAX)

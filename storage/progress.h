@@ -17,6 +17,8 @@ void progress(uint64_t done, uint64_t total);
 void progress_pass_on(struct program *p);
 /* For a program whose output is a stream of frames. */
 void progress_mute(void);
+/* For its forked child, which has an output of its own. */
+void progress_unmute(void);
 /* Tells of progress that has no percentage. */
 void progress_advance(void);
 /* `beat` is called every few seconds while this program waits for a storage that has its own time limit. */

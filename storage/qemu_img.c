@@ -123,6 +123,12 @@ struct program *qemu_img_commit(const char *overlay)
 	return QEMU_IMG("commit", "-p", "-d", "-t", "writeback", "-f", "qcow2", overlay);
 }
 
+struct program *qemu_img_commit_into(const char *overlay, const char *base)
+{
+	return QEMU_IMG("commit", "-p", "-d", "-t", "writeback", "-f", "qcow2", "-b", base,
+			overlay);
+}
+
 struct program *qemu_img_rebase(const char *overlay, const char *base, const char *base_format,
 				bool header_only)
 {

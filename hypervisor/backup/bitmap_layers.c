@@ -104,6 +104,14 @@ void bitmaps_hand_on(const char *from, const char *to)
 
 /* ---- a running VM */
 
+bool bitmap_add_to_node(virDomainPtr d, const json_t *node, const char *name, uint32_t grain)
+{
+	return qemu_tell(d, "block-dirty-bitmap-add",
+			 json_pack("{sO ss sI sb}", "node", json_object_get(node, "node-name"),
+				   "name", name, "granularity", (json_int_t)grain, "persistent",
+				   true));
+}
+
 /* Only the top layer can be written to. */
 static void note_merge(virDomainPtr d, const json_t *top, const json_t *base, const char *from,
 		       const char *to)
@@ -118,11 +126,7 @@ static void note_merge(virDomainPtr d, const json_t *top, const json_t *base, co
 		_cleanup_free_ char *receipt = next_receipt(name, bitmap, from, to);
 
 		if (receipt && bitmap_is_sound(bitmap_find(base, bitmap)))
-			qemu_tell(d, "block-dirty-bitmap-add",
-				  json_pack("{sO ss sI sb}", "node",
-					    json_object_get(top, "node-name"), "name", receipt,
-					    "granularity", (json_int_t)BITMAP_NOTE_GRAIN,
-					    "persistent", true));
+			bitmap_add_to_node(d, top, receipt, BITMAP_NOTE_GRAIN);
 	}
 }
 

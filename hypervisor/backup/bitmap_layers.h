@@ -15,11 +15,15 @@
 
 #define BITMAP_GRAIN 65536
 #define BITMAP_NOTE_GRAIN (1U << 30) /* of one that is only a name */
+/* The last part of a replica's bitmap name begins with the duty's `resyncs`, for a basis that is made of it. */
+#define RESYNCS_DIGITS 3
 
 /* bitmap_node() for a <disk> or <backingStore> of the live XML. */
 const json_t *bitmap_node_of_layer(const json_t *nodes, xmlNodePtr layer);
 /* To a qcow2 image that no VM has open. False: it exists, or cannot be made. */
 bool bitmap_add_to_image(const char *path, const char *name, uint32_t grain);
+/* The same to a running VM's top layer. */
+bool bitmap_add_to_node(virDomainPtr d, const json_t *node, const char *name, uint32_t grain);
 /* `to` reads like `from`, and takes its place. No VM has them open. */
 void bitmaps_hand_on(const char *from, const char *to);
 /* libvirt has merged the layer `from` into `to`, with its bitmaps. */

@@ -9,6 +9,7 @@
 #include "hypervisor/migration/migrate_call.h"
 #include "hypervisor/migration/migrate_hint.h"
 #include "hypervisor/migration/stuck.h"
+#include "hypervisor/migration/turn_bitmap.h"
 #include "hypervisor/migration/via_copy.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/domain_log.h"
@@ -394,8 +395,10 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	if (!target_prepares(j, virDomainGetConnect(d), m->copy.owes, &carry) ||
 	    !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
-	if (carry && !carry->via_copy)
+	if (carry && !carry->via_copy) {
 		carry_room_begin(&m->room, j, xml);
+		turn_bitmap_add(j, d);
+	}
 	check_path(j, m);
 	stuck_arm(m->watch, silence_limit_ms(j, m, carry && !carry->via_copy));
 	m->call = migrate_call_start(

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/migration/turn_bitmap.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
@@ -23,6 +24,7 @@
 #define LOOK_MS 250
 #define DELIVER_MS 60000 /* the guest stands still; after that it is better started again */
 #define CANCELLED_MS 10000
+#define DELIVERED "only what the copy lacked"
 
 static const char *libvirt_uri, *run_folder;
 
@@ -120,7 +122,7 @@ void via_copy_stop(struct via_copy *v, virDomainPtr d)
 }
 
 /* The copy has no layers, so the target's QEMU could not open it as the top of a chain. */
-static bool has_layers(virDomainPtr d)
+static bool has_layers(const struct job *j, virDomainPtr d)
 {
 	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = xml ? tree_read(xml) : NULL;
@@ -128,7 +130,7 @@ static bool has_layers(virDomainPtr d)
 	TREE_NAMED (disk, doc ? tree_section(doc, "devices") : NULL, "disk")
 		if (disk_is_own(disk) && tree_child(tree_child(disk, "backingStore"), "source"))
 			return true;
-	return false;
+	return j->scope && (j->scope->n_images || j->scope->n_files);
 }
 
 bool via_copy_is_ready(struct via_copy *v, struct job *j, virDomainPtr d)
@@ -144,7 +146,7 @@ bool via_copy_is_ready(struct via_copy *v, struct job *j, virDomainPtr d)
 			 v->why);
 		settle(v, j);
 	}
-	if (v->owes && !v->sender && has_layers(d)) {
+	if (v->owes && !v->sender && has_layers(j, d)) {
 		snprintf(v->note, sizeof(v->note), "with their layers, which the copy lacks");
 		settle(v, j);
 		return false; /* the job sends them first */
@@ -197,10 +199,12 @@ enum job_step via_copy_deliver(struct via_copy *v, struct job *j)
 	if (v->sender && !cancelled)
 		job_advanced(j, program_progress_us(v->sender));
 	if (v->sender && program_wait(v->sender, LOOK_MS) && !program_error(v->sender)) {
-		snprintf(v->note, sizeof(v->note), "only what the copy lacked");
+		snprintf(v->note, sizeof(v->note), DELIVERED);
 		settle(v, j);
 	}
 	if (!v->owes) {
+		if (strcmp(v->note, DELIVERED) != 0)
+			turn_bitmap_mark(j, run_folder);
 		date_handover(j);
 		return job_finish(j, HV_OK, "%s", v->note);
 	}

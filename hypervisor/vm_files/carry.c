@@ -189,7 +189,7 @@ void carry_files_drop(Hv__Carry *carry)
 	carry_record_write(path, carry);
 }
 
-static Hv__Carry *latest_record(const char *state_dir, const char *uuid)
+Hv__Carry *carry_record_latest(const char *state_dir, const char *uuid)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s/" RECORDS "/%s", state_dir, uuid);
 
@@ -199,7 +199,7 @@ static Hv__Carry *latest_record(const char *state_dir, const char *uuid)
 /* FUSE may cache a length for each name of a file, and QEMU reads zeros beyond the one that it gets. */
 void carry_files_refresh_links(const char *state_dir, const char *uuid)
 {
-	_cleanup_message_ Hv__Carry *record = latest_record(state_dir, uuid);
+	_cleanup_message_ Hv__Carry *record = carry_record_latest(state_dir, uuid);
 	struct statx st;
 
 	for (size_t i = 0; record && record->via_copy && i < record->n_files; i++)
@@ -210,7 +210,7 @@ void carry_files_refresh_links(const char *state_dir, const char *uuid)
 
 void carry_files_drop_latest(const char *state_dir, const char *uuid)
 {
-	_cleanup_message_ Hv__Carry *record = latest_record(state_dir, uuid);
+	_cleanup_message_ Hv__Carry *record = carry_record_latest(state_dir, uuid);
 	Hv__Carry dropped = HV__CARRY__INIT;
 
 	if (!record)

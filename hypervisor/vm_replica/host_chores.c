@@ -6,9 +6,11 @@
 #include "base/frame_io.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/definition/hardware.h"
+#include "hypervisor/migration/turn_bitmap.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/base_copies.h"
+#include "hypervisor/vm_replica/host_merge.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
 #include "storage/progress.h"
@@ -268,7 +270,23 @@ static void set_aside(const Hv__ReplicaDuty *duty, const struct host_files *file
 		snprintf(kept_because, sizeof(kept_because), "%s", problem);
 }
 
-static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const char *state_dir)
+/* Chains get their bitmaps here, too, because a reboot during their merge loses the marks. */
+static void turn_plain_files(const Hv__ReplicaDuty *duty, const struct host_files *files,
+			     const Hv__ReplicaRun *run)
+{
+	host_merge_recover(duty, run->state_dir);
+	HOST_FILES_EACH (f, files) {
+		if (f->is_disk && !f->is_raw)
+			turn_bitmap_restore(f->own, run->run_dir);
+		if (!can_be_inherited(f, f->own))
+			continue;
+		if (f->is_disk)
+			turn_note(f->own, f->own);
+		host_move(f->own, f->copy, duty->uuid);
+	}
+}
+
+static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const Hv__ReplicaRun *run)
 {
 	_cleanup_(host_files_done) struct host_files files = host_files_of(duty);
 	bool takes_old;
@@ -279,16 +297,12 @@ static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const char 
 		install(duty, &files);
 		return;
 	}
-	HOST_FILES_EACH (f, &files)
-		if ((chores & CHORE_TURN) && can_be_inherited(f, f->own)) {
-			if (f->is_disk)
-				turn_note(f->own, f->own);
-			host_move(f->own, f->copy, duty->uuid);
-		}
+	if (chores & CHORE_TURN)
+		turn_plain_files(duty, &files, run);
 	sweep(duty, HOST_COPY_FOLDER, SWEEP_OTHER_TERMS);
 	if (chores & CHORE_TURN)
-		host_turn_layers(duty, &files, state_dir);
-	set_aside(duty, &files, state_dir);
+		host_turn_layers(duty, &files, run->state_dir);
+	set_aside(duty, &files, run->state_dir);
 	takes_old = (chores & CHORE_DISCARD) && may_delete(duty, OLD_DISKS_FOLDER, SWEEP_ALL);
 	HOST_FILES_EACH (f, &files) {
 		if (chores & CHORE_INHERIT)
@@ -308,8 +322,9 @@ static bool await_input(void)
 		   HV_OK;
 }
 
-int host_do_chores(const Hv__ReplicaDuty *duty, const char *state_dir)
+int host_do_chores(const Hv__ReplicaRun *run)
 {
+	const Hv__ReplicaDuty *duty = run->duty;
 	uint32_t chores = duty->keep->chores;
 
 	if (!duty->keep->need) /* an older clusterd may still run after an upgrade */
@@ -318,9 +333,9 @@ int host_do_chores(const Hv__ReplicaDuty *duty, const char *state_dir)
 	seen.serial = duty->serial;
 	progress_on_beat(beat, NULL);
 	if (chores & CHORE_INSTALL)
-		carry_files_unlink_copy(state_dir, duty->uuid);
+		carry_files_unlink_copy(run->state_dir, duty->uuid);
 	if (chores & (CHORE_INSTALL | CHORE_TURN | CHORE_SET_ASIDE))
-		move_files(duty, chores, state_dir);
+		move_files(duty, chores, run);
 	if (chores & (CHORE_PRUNE | CHORE_DROP))
 		sweep(duty, HOST_COPY_FOLDER, chores & CHORE_DROP ? SWEEP_ALL : SWEEP_OTHER_TERMS);
 	seen.has_old_disks =

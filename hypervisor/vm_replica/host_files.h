@@ -45,6 +45,6 @@ void host_redirect(Hv__ReplicaDuty *duty);
 char *host_home(const Hv__ReplicaDuty *duty);
 
 /* host_chores.c. Returns the exit status. */
-int host_do_chores(const Hv__ReplicaDuty *duty, const char *state_dir);
+int host_do_chores(const Hv__ReplicaRun *run);
 
 #endif

@@ -2,15 +2,20 @@
 #include "hypervisor/vm_replica/host_layers.h"
 
 #include "base/child.h"
+#include "base/clock.h"
 #include "base/file.h"
+#include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/walk.h"
+#include "hypervisor/vm_replica/host_merge.h"
 #include "storage/copy.h"
 #include "storage/progress.h"
 #include "storage/qemu_img.h"
 
 #include <unistd.h>
+
+#define STALL_MINUTES 10
 
 struct header {
 	bool is_image;
@@ -53,27 +58,61 @@ uint64_t host_chain_bytes(const char *top)
 
 /* ---- a chain becomes the copy */
 
-/* In a child, because an error would end this program, and so hold up the replication. */
-static bool attempt(int (*work)(void *words), const char *first, const char *second)
+struct work {
+	void (*run)(const struct work *w);
+	const Hv__ReplicaDuty *duty;
+	const struct host_file *file;
+	const char *state_dir, *from, *to;
+	uint64_t progress_us;
+};
+
+static int run_in_child(void *work)
 {
-	const char *words[] = {first, second};
-	_cleanup_child_ struct child *c = child_start(&(struct child_spec){
-	    .function = work, .user = words, .out = CHILD_NOTHING, .flags = CHILD_TIED});
+	const struct work *w = work;
+
+	progress_on_beat(NULL, NULL);
+	progress_unmute();
+	w->run(w);
+	return 0;
+}
+
+/* The child prints nothing else. */
+static void note_progress(const char *bytes _unused_, size_t len _unused_, void *work)
+{
+	((struct work *)work)->progress_us = mono_us();
+}
+
+/*
+ * In a child, because an error would end this program, and so hold up the replication. A stall does end it:
+ * the storage may recover, and the chain is still there when the chore is repeated.
+ */
+static bool attempt(struct work w)
+{
+	_cleanup_child_ struct child *c =
+	    child_start(&(struct child_spec){.function = run_in_child,
+					     .take_output = note_progress,
+					     .user = &w,
+					     .out = CHILD_KEEP,
+					     .flags = CHILD_TIED});
 	const struct child_result *r;
 
-	while (!(r = child_wait(c, PROGRESS_BEAT_MS)))
+	w.progress_us = mono_us();
+	while (!(r = child_wait(c, PROGRESS_BEAT_MS))) {
+		if (mono_us() - w.progress_us > HV_US_PER_S * 60 * STALL_MINUTES)
+			fail(HV_TIMEOUT,
+			     "making the copy from the VM's former disks has stalled for %d "
+			     "minutes: check their storage",
+			     STALL_MINUTES);
 		progress_beat();
+	}
+	progress_beat();
 	return r->status == 0;
 }
 
-static int convert(void *from_and_to)
+static void convert(const struct work *w)
 {
-	const char **paths = from_and_to;
-
-	progress_on_beat(NULL, NULL);
-	volume_copy((struct volume){paths[0], "qcow2"}, (struct volume){paths[1], "qcow2"},
+	volume_copy((struct volume){w->from, "qcow2"}, (struct volume){w->to, "qcow2"},
 		    (struct copy_options){0});
-	return 0;
 }
 
 void host_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f, const char *top)
@@ -84,21 +123,25 @@ void host_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f, const 
 		return;
 	host_make_folder(partial, duty->uuid);
 	file_delete(partial);
-	if (!attempt(convert, top, partial)) {
+	if (!attempt((struct work){.run = convert, .from = top, .to = partial})) {
 		file_delete(partial);
 		return;
 	}
-	if (strcmp(top, f->own) == 0)
+	if (strcmp(top, f->own) == 0) {
+		bitmaps_hand_on(top, partial);
 		turn_note(partial, top);
+	}
 	host_move(partial, f->copy, duty->uuid);
 }
 
-static int drop_sent(void *state_dir_and_uuid)
+static void merge(const struct work *w)
 {
-	const char **words = state_dir_and_uuid;
+	host_merge(w->duty, w->file, w->state_dir);
+}
 
-	carry_files_drop_latest(words[0], words[1]);
-	return 0;
+static void drop_sent(const struct work *w)
+{
+	carry_files_drop_latest(w->state_dir, w->duty->uuid);
 }
 
 /* Files that cannot be deleted are left for host_set_aside(). */
@@ -110,11 +153,15 @@ void host_turn_layers(const Hv__ReplicaDuty *duty, const struct host_files *file
 	HOST_FILES_EACH (f, files) {
 		if (!host_is_overlay(f, f->own))
 			continue;
+		if (!file_exists(f->copy) &&
+		    !attempt((struct work){
+			.run = merge, .duty = duty, .file = f, .state_dir = state_dir}))
+			host_merge_recover(duty, state_dir);
 		host_flatten(duty, f, f->own);
 		has_layers = true;
 	}
 	if (has_layers)
-		attempt(drop_sent, state_dir, duty->uuid);
+		attempt((struct work){.run = drop_sent, .duty = duty, .state_dir = state_dir});
 }
 
 /* ---- old disks */

@@ -15,10 +15,10 @@ bool host_is_overlay(const struct host_file *f, const char *path);
 uint64_t host_chain_bytes(const char *top);
 /*
  * Makes the copy's disk from the chain below `top`, and calls progress_beat() meanwhile. Without room,
- * or with a damaged layer, it makes nothing.
+ * or with a damaged layer, it makes nothing. Fails if the work stalls.
  */
 void host_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f, const char *top);
-/* After a migration, which has taken the chains along: flattens them, and deletes what was sent. */
+/* After a migration, which has taken the chains along: merges or flattens them, and deletes the rest. */
 void host_turn_layers(const Hv__ReplicaDuty *duty, const struct host_files *files,
 		      const char *state_dir);
 /*

@@ -275,7 +275,7 @@ int replica_keep(const Hv__ReplicaRun *run)
 		fail(HV_PROTOCOL, "the duty is incomplete");
 	umask(022); /* QEMU's user must be able to enter the folders */
 	if (run->duty->keep->chores)
-		return host_do_chores(run->duty, run->state_dir);
+		return host_do_chores(run);
 	host_redirect(run->duty);
 	k->run = run;
 	k->duty = run->duty;

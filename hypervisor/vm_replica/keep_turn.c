@@ -55,8 +55,6 @@ void turn_note(const char *file, const char *own)
 {
 	_cleanup_free_ char *note = hv_xasprintf(TURNED "%s", own);
 
-	if (strcmp(file, own) != 0)
-		bitmaps_hand_on(own, file);
 	bitmap_add_to_image(file, note, BITMAP_NOTE_GRAIN);
 }
 

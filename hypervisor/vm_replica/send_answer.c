@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_replica/send_answer.h"
 
-#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/vm_files/util.h"
 
 #include <string.h>

@@ -18,8 +18,7 @@ struct question {
 Hv__KeeperFrame *answer_read(const uint8_t *payload, size_t len, const struct question *q);
 /* Has a sender of this link made the name, in any term? */
 bool answer_names_bitmap(const char *name, const char *link);
-/* Such a name's last part begins with the `resyncs` of its sender's duty, for a basis that is made of it. */
-#define RESYNCS_DIGITS 3
+/* See RESYNCS_DIGITS. */
 uint32_t answer_bitmap_resyncs(const char *name);
 /* Unpacks a disk's bits. False: they are damaged, or not one for each block. */
 bool answer_unsent(const Hv__RoundDisk *disk, uint64_t blocks, uint8_t *ret_bits);

@@ -3,7 +3,7 @@
 #include "hypervisor/vm_replica/send.h"
 
 #include "base/clock.h"
-#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/vm_replica/send_writes.h"
 

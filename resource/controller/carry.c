@@ -17,8 +17,7 @@ uint32_t carry_timeout_s(const struct cluster *c, const struct vm *vm)
 void carry_begin(const struct cluster *c, struct vm *vm)
 {
 	vm->carry = local_place(c, vm) ? vm->op : 0;
-	vm->via_copy = vm->carry && vm_copy_host(vm) == vm->target && gate_open(c, GATE_VIA_COPY) &&
-		       !vm->snapshots.n_files;
+	vm->via_copy = vm->carry && vm_copy_host(vm) == vm->target && gate_open(c, GATE_VIA_COPY);
 }
 
 void carry_report(struct cluster *c, struct vm *vm, const Hv__OpResult *res)

@@ -69,12 +69,14 @@ def test_the_copy_follows_a_revert_and_a_failover_says_that_it_loses_the_snapsho
     assert not files(lab, "host1") and len(files(lab, "host2")) == 1 and disk_of(cluster) == db.data
 
 
-# A conversion stops before it has ended, while the file is there. The mount ends with the host's power.
-HOLD_CONVERSIONS = """cp /usr/bin/qemu-img /run/qemu-img.real
+# qemu-img with the two words in the file `hold` stops before it has ended. The mount ends with the host's power.
+HOLD_QEMU_IMG = """cp /usr/bin/qemu-img /run/qemu-img.real
 cat >/run/qemu-img <<'END'
 #!/bin/sh
+[ "$1 $2" = "$(cat /srv/vms/hold 2>/dev/null)" ] || exec /run/qemu-img.real "$@"
+if [ "$1" = rebase ]; then shift; set -- rebase -u "$@"; fi     # the base is dropped, but its data was not flushed
 /run/qemu-img.real "$@" || exit
-[ "$1" = convert ] && mv /srv/vms/hold /srv/vms/held 2>/dev/null || exit 0
+mv /srv/vms/hold /srv/vms/held
 while [ -e /srv/vms/held ]; do sleep 0.1; done
 END
 chmod +x /run/qemu-img
@@ -85,14 +87,17 @@ mount -n --bind /run/qemu-img /usr/bin/qemu-img
 def test_no_death_while_layers_become_the_copy_loses_a_write(lab, cluster):
     db = replicated(cluster, "--max-loss", "10m")
     cluster.run("vm", "snapshot-create", "db", "a", "--wait")
+    for _ in range(20):     # the middle layer is the largest
+        db.write()
+    cluster.run("vm", "snapshot-create", "db", "b", "--wait")
     for host in "host1", "host2":
-        lab.exec(host, "sh", "-ec", HOLD_CONVERSIONS)
-    for victim in "vm-replica", "hypervisord", "clusterd", "power":
+        lab.exec(host, "sh", "-ec", HOLD_QEMU_IMG)
+    for victim, verb in ("vm-replica", "rebase -p"), ("hypervisord", "commit -p"), ("clusterd", "commit -p"), ("power", "rebase -p"):
         former = db.host()
         db.write()
-        (lab.shared / "hold").touch()
+        (lab.shared / "hold").write_text(verb)
         cluster.run("vm", "migrate", "db", replica(cluster)["copy_host"], "--wait")
-        wait_until((lab.shared / "held").exists, PATIENCE, "the former host converts the chain")
+        wait_until((lab.shared / "held").exists, PATIENCE, "the former host merges the chain")
         if victim == "power":
             cut(cluster, former)
             bring_back(cluster, former)
@@ -101,12 +106,33 @@ def test_no_death_while_layers_become_the_copy_loses_a_write(lab, cluster):
         (lab.shared / "held").unlink()
         wait_replica(cluster, automatic=True, copy_host=former, old_disks=[])
         assert all(file.startswith("replica-") and "partial" not in file for file in files(lab, former))
+        same = read(lab, former, f"{OWN}/replica-*/vda.qcow2") == db.data
+        assert same, f"the copy has other data after the death of {victim}"
     cluster.run("vm", "stop", "db", "--force", "--wait")
     cut(cluster, cluster.vms()["db"]["disk_host"])
     refused(cluster, "loses its snapshots", "vm", "start", "db")
     cluster.run("replica", "failover", "db", "--yes", "--wait")
     cluster.run("vm", "start", "db", "--wait")
     assert db.host() == former and disk_of(cluster) == db.data
+
+
+@pytest.mark.hosts(2)
+def test_layers_on_which_another_image_lies_are_not_merged(lab, cluster):
+    db = replicated(cluster)
+    for _ in range(10):
+        db.write()
+    cluster.run("vm", "snapshot-create", "db", "a", "--wait")
+    first = bytes(db.data)
+    db.write()
+    lab.exec("host1", "sh", "-ec", HOLD_QEMU_IMG)
+    (lab.shared / "hold").write_text("bitmap --add")        # the migration itself would refuse the image
+    cluster.run("vm", "migrate", "db", "host2", "--wait")
+    wait_until((lab.shared / "held").exists, PATIENCE, "the former host's chore")
+    lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", f"{OWN}/db.qcow2", f"{OWN}/linked.qcow2")
+    (lab.shared / "held").unlink()
+    wait_replica(cluster, whole=True, copy_host="host1")
+    same = [read(lab, "host1", f"{OWN}/{name}.qcow2") for name in ("linked", "replica-*/vda")] == [first, db.data]
+    assert same
 
 
 def thin_recorder(lab, cluster):
