@@ -11,6 +11,7 @@
 #include "proto/message.h"
 #include "proto/query_kind.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 #include "storage/room.h"
 
 #include <poll.h>
@@ -58,15 +59,13 @@ static void hang_up(struct carry_room *r)
 	child_free(steal_ptr(r->relay));
 }
 
-/* The places ascend, so the innermost storage is the last that fits. */
 static char *lack_at(const Hv__HostSpace *host, const char *place)
 {
+	const Hv__StorageSpace *s = INNERMOST_ITEM(place, host->storages, host->n_storages, place);
 	struct space space = {0};
 
-	for (size_t i = 0; i < host->n_storages; i++)
-		if (storage_lies_in(place, host->storages[i]->place))
-			space = (struct space){.bytes = host->storages[i]->size_bytes,
-					       .free_bytes = host->storages[i]->free_bytes};
+	if (s)
+		space = (struct space){.bytes = s->size_bytes, .free_bytes = s->free_bytes};
 	return room_lack(place, space, 0, ROOM_ORDINARY);
 }
 

@@ -7,25 +7,18 @@
 #include "hypervisor/task/files.h"
 #include "proto/base_copies.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
-/* The innermost storage decides, since a shared one may be mounted within a local one. NULL: it is not local. */
+/* NULL: the path is not on local storage. */
 static const char *local_place_of(const Hv__LocalDisksQuery *request, const char *path)
 {
-	const char *found = "";
+	const char *local = innermost_place(path, request->places, request->n_places, NULL);
 
-	for (size_t i = 0; i < request->n_places; i++)
-		if (storage_lies_in(path, request->places[i]) &&
-		    strlen(request->places[i]) > strlen(found))
-			found = request->places[i];
-	for (size_t i = 0; i < request->n_shared; i++)
-		if (storage_lies_in(path, request->shared[i]) &&
-		    strlen(request->shared[i]) > strlen(found))
-			return NULL;
-	return *found ? found : NULL;
+	return innermost_place(path, request->shared, request->n_shared, local) ? NULL : local;
 }
 
 /* The hosts of a template's clones have its disks, too. */

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/volume_name.h"
+#include "storage/innermost.h"
 #include "storage/volume.h"
 
 struct placed {
@@ -51,16 +52,7 @@ static void check_pool(const char *place)
 
 static const Hv__RestoreStorage *storage_around(const Hv__RestorePlaces *places, const char *folder)
 {
-	const Hv__RestoreStorage *inner = NULL;
-
-	for (size_t i = 0; i < places->n_storages; i++) {
-		const Hv__RestoreStorage *s = places->storages[i];
-
-		if (storage_lies_in(folder, s->place) &&
-		    (!inner || storage_lies_in(s->place, inner->place)))
-			inner = s;
-	}
-	return inner;
+	return INNERMOST_ITEM(folder, places->storages, places->n_storages, place);
 }
 
 /* A present disk needs no storage of the cluster: the folder of a pool of libvirt is in none. */

@@ -4,6 +4,7 @@
 
 #include "hypervisor/vm_files/layers.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 
 #include <sys/param.h>
 #include <unistd.h>
@@ -13,26 +14,17 @@
 
 /* ---- layers */
 
-/* The length of the innermost place that has the path; 0: none has. */
-static size_t depth_in(const char *path, char *const *places, size_t count)
-{
-	size_t most = 0;
-
-	for (size_t i = 0; i < count; i++)
-		if (storage_lies_in(path, places[i]))
-			most = MAX(most, strlen(places[i]));
-	return most;
-}
-
 /* A path outside of all storages is neither local nor shared. */
 static bool is_local(const Hv__CarryScope *s, const char *path)
 {
-	return depth_in(path, s->local, s->n_local) > depth_in(path, s->shared, s->n_shared);
+	return innermost_place(path, s->local, s->n_local,
+			       innermost_place(path, s->shared, s->n_shared, NULL));
 }
 
 static bool is_shared(const Hv__CarryScope *s, const char *path)
 {
-	return depth_in(path, s->shared, s->n_shared) > depth_in(path, s->local, s->n_local);
+	return innermost_place(path, s->shared, s->n_shared,
+			       innermost_place(path, s->local, s->n_local, NULL));
 }
 
 /* A header may spell a path in another way than the definition. */

@@ -18,6 +18,7 @@
 #include "hypervisor/vm_files/walk.h"
 #include "proto/host_copy.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -82,17 +83,9 @@ static const struct target *target_of(const struct search *s, const struct stat 
 /* NULL: the innermost storage of the path is none of them. */
 static const Hv__LackedStorage *lacked_at(const Hv__NeedQuestion *q, const char *path)
 {
-	const Hv__LackedStorage *found = NULL;
+	const Hv__LackedStorage *found = INNERMOST_ITEM(path, q->lacked, q->n_lacked, place);
 
-	for (size_t i = 0; i < q->n_lacked; i++)
-		if (storage_lies_in(path, q->lacked[i]->place) &&
-		    (!found || strlen(q->lacked[i]->place) > strlen(found->place)))
-			found = q->lacked[i];
-	for (size_t i = 0; found && i < q->n_places; i++)
-		if (storage_lies_in(path, q->places[i]) &&
-		    strlen(q->places[i]) > strlen(found->place))
-			return NULL;
-	return found;
+	return found && !innermost_place(path, q->places, q->n_places, found->place) ? found : NULL;
 }
 
 /* Any file can be a raw base, so only the names that the cluster and libvirt give rule that out. */

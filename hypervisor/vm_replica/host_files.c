@@ -4,6 +4,7 @@
 #include "base/child.h"
 #include "base/file.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 #include "storage/progress.h"
 
 #include <inttypes.h>
@@ -59,13 +60,9 @@ char *host_ask_need(const Hv__NeedQuestion *q)
 
 const char *host_storage_of(const Hv__KeepDuty *keep, const char *path)
 {
-	const char *found = NULL;
+	const Hv__ReplicaMap *found = INNERMOST_ITEM(path, keep->storages, keep->n_storages, to);
 
-	for (size_t i = 0; i < keep->n_storages; i++)
-		if (storage_lies_in(path, keep->storages[i]->to) &&
-		    (!found || strlen(keep->storages[i]->to) > strlen(found)))
-			found = keep->storages[i]->to;
-	return found;
+	return found ? found->to : NULL;
 }
 
 /* NULL: the copy has no such file. */

@@ -10,6 +10,7 @@
 #include "base/child.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
+#include "storage/innermost.h"
 #include "storage/qemu_img.h"
 
 #include <poll.h>
@@ -185,12 +186,8 @@ void move_abandon(struct keeper *k, Hv__KeptDisk *d)
 /* The name of the innermost granted storage that has the path; "": none has. */
 static const char *storage_of(const Hv__KeepDuty *grant, const char *path)
 {
-	const Hv__ReplicaMap *found = NULL;
+	const Hv__ReplicaMap *found = INNERMOST_ITEM(path, grant->storages, grant->n_storages, to);
 
-	for (size_t i = 0; i < grant->n_storages; i++)
-		if (storage_lies_in(path, grant->storages[i]->to) &&
-		    (!found || strlen(grant->storages[i]->to) > strlen(found->to)))
-			found = grant->storages[i];
 	return found ? found->from : "";
 }
 
