@@ -261,9 +261,10 @@ bool volume_copy_part(struct volume from, struct volume to, uint64_t offset, uin
 						  .cache = target.cache,
 						  .parallel = target.is_remote});
 
-	do
+	do {
+		progress_pass_on(p);
 		room_keep(&target);
-	while (!program_wait(p, ROOM_LOOK_MS));
+	} while (!program_wait(p, ROOM_LOOK_MS));
 	if (program_error(p))
 		fail_to_copy(&target, NULL, program_error(p));
 	volume_close(&target);

@@ -158,6 +158,8 @@ void move_slice(struct keeper *k);
 /* The overlay of that level has gone into the disk. */
 void move_merge(struct keeper *k, Hv__KeptDisk *d, enum level level);
 void move_abandon(struct keeper *k, Hv__KeptDisk *d);
+/* For a new state: takes over the files that `former` (may be NULL) had yet to delete. */
+void move_inherit_leftovers(struct keeper *k, const Hv__KeptCopy *former);
 void move_delete_leftovers(struct keeper *k);
 
 /* ---- keep_state.c */

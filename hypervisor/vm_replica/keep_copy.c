@@ -186,13 +186,14 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 {
 	_cleanup_message_ Hv__KeptRound *known = round ? round_copy(round) : NULL;
 	_cleanup_doc_ xmlDocPtr own = xml_read(k->duty->xml);
+	_cleanup_message_ Hv__KeptCopy *former = k->copy;
 	Hv__KeptCopy *copy = MESSAGE_NEW(kept_copy);
 	bool whole = known != NULL;
 
 	for (size_t i = 0; k->copy && i < k->copy->n_disks; i++)
 		move_abandon(k, k->copy->disks[i]);
-	message_freep(&k->copy);
 	k->copy = copy;
+	move_inherit_leftovers(k, former);
 	TREE_NAMED (disk, tree_section(own, "devices"), "disk") {
 		_cleanup_free_ char *path = disks_own_file(disk);
 		Hv__KeptDisk *d;

@@ -11,6 +11,7 @@
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
 #include "storage/innermost.h"
+#include "storage/progress.h"
 #include "storage/qemu_img.h"
 
 #include <poll.h>
@@ -21,6 +22,7 @@
 #define RETRY_MS 60000
 #define HUNG_RETRY_MS 1800000 /* each attempt on a storage that hangs holds up the rounds */
 #define HANG_MS 60000
+#define UNFLUSHED_MAX (4ULL << 30)
 #define SLOWEST_BYTES_PER_MS 2048
 
 /* ---- in a child */
@@ -29,7 +31,8 @@ struct work {
 	void (*run)(const struct work *w);
 	const struct keeper *k;
 	const Hv__KeptDisk *d;
-	enum level level; /* of the overlay that is merged */
+	enum level level;     /* of the overlay that is merged */
+	uint64_t progress_ms; /* when the keeper last heard of the child's progress */
 };
 
 static void delete_volume(const struct keeper *k, const char *path)
@@ -118,6 +121,7 @@ static int in_child(void *user)
 	const struct work *w = user;
 
 	replica_last_words = NULL;
+	progress_unmute();
 	w->run(w);
 	return HV_OK;
 }
@@ -131,32 +135,46 @@ static void note_problem(struct keeper *k, const Hv__KeptDisk *d, const char *wh
 				       (int)strcspn(why, "\n"), why);
 }
 
-static uint32_t limit_ms(const struct work *w)
+/* The time allowed without progress. The last flush shows none, so it must fit in. */
+static uint64_t stall_limit_ms(const struct work *w)
 {
 	uint64_t bytes =
 	    w->run == merge_overlay ? level_allocated(w->k, w->d, w->level) : SLICE_BYTES;
 
-	return (uint32_t)MIN(HANG_MS + bytes / SLOWEST_BYTES_PER_MS, UINT32_MAX);
+	return HANG_MS + MIN(bytes, UNFLUSHED_MAX) / SLOWEST_BYTES_PER_MS;
+}
+
+/* The child prints nothing but its progress. */
+static void note_progress(const char *bytes, size_t len, void *user)
+{
+	struct work *w = user;
+
+	w->progress_ms = mono_ms();
 }
 
 /* A storage that hangs must not hold up a new duty, which may be a failover's. */
 static bool attempt(struct keeper *k, Hv__KeptDisk *d, void (*run)(const struct work *w),
 		    enum level level)
 {
-	struct work w = {run, k, d, level};
+	struct work w = {run, k, d, level, mono_ms()};
+	const uint64_t limit_ms = stall_limit_ms(&w);
 	_cleanup_child_ struct child *c =
 	    child_start(&(struct child_spec){.function = in_child,
+					     .take_output = note_progress,
 					     .user = &w,
 					     .in = CHILD_NOTHING,
-					     .out = CHILD_NOTHING,
+					     .out = CHILD_KEEP,
 					     .err = CHILD_KEEP,
-					     .timeout_ms = limit_ms(&w),
+					     .timeout_ms = CHILD_FOREVER, /* for child_expire() */
 					     .flags = CHILD_TIED});
 	const struct child_result *r;
 
 	while (!(r = child_wait(c, KEEP_BEAT_MS)) && !k->duty->keep->close &&
-	       poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, 0) == 0)
+	       poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, 0) == 0) {
+		if (mono_ms() - w.progress_ms > limit_ms)
+			child_expire(c);
 		keep_report(k);
+	}
 	pooled_forget(d->next_path);
 	if (r && r->status == HV_OK)
 		return true;
@@ -340,10 +358,27 @@ static bool is_in_use(const struct keeper *k, const struct kept_list *kept, cons
 {
 	_cleanup_free_ char *state = state_path(k, k->home, "");
 
+	KEPT_EACH (d, k->copy)
+		if (strcmp(d->path, path) == 0)
+			return true;
 	for (size_t i = 0; i < kept->count; i++)
 		if (kept->at[i].volume && volume_is_same(kept->at[i].volume, path))
 			return true;
 	return kept_find(kept, path) || strncmp(path, state, strlen(state)) == 0;
+}
+
+/* A copy that was closed before the log had the new definition may have run on the former files. */
+void move_inherit_leftovers(struct keeper *k, const Hv__KeptCopy *former)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	if (!former || strcmp(former->link, k->duty->link) != 0 ||
+	    (former->closed && (!former->applied || *former->applied->xml)))
+		return;
+	kept_read(k->duty->xml, strlen(k->duty->xml), &kept);
+	for (size_t i = 0; i < former->n_leftovers; i++)
+		if (!is_in_use(k, &kept, former->leftovers[i]))
+			MESSAGE_APPEND(k->copy, leftovers, hv_xstrdup(former->leftovers[i]));
 }
 
 /* In a pool the small files are objects whose names begin with the UUID. */
