@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/disk_move_plan.h"
 
+#include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/definition/places.h"
@@ -24,6 +26,9 @@
 #define KIND(name) HV__MOVED_VOLUME__KIND__##name
 #define NAMES_MAX 40 /* bytes of a new path beside the place and the VM's name */
 #define PLAN_BYTES_MAX (TASK_DATA_MAX - 8192) /* the steps add their results */
+#define LEAVES_TEMPLATE                                                                            \
+	"a moved disk of thin clone '%s' becomes independent of its template, and needs room "     \
+	"for the template's data, too"
 
 struct planner {
 	const struct cluster *c;
@@ -37,6 +42,7 @@ struct planner {
 	char *prefix;		      /* of the new names */
 	uint32_t token;		      /* makes them unique */
 	bool has_level;		      /* GATE_MOVE_LAYERS */
+	bool leaves_template;	      /* a thin clone's disk takes in its base */
 	char suffix[sizeof("-01234567")];
 };
 
@@ -45,14 +51,6 @@ static enum hv_rc refuse(struct command_plan *plan, enum hv_rc rc, const char *h
 	plan->text = text;
 	plan->hint = hint;
 	return rc;
-}
-
-/* Takes `text`. */
-static void warn(struct command_plan *plan, char *text)
-{
-	_cleanup_free_ char *taken = text, *before = plan->warning;
-
-	plan->warning = hv_xasprintf("%s%s%s", before ? before : "", before ? "; " : "", taken);
 }
 
 /* ---- the target */
@@ -125,8 +123,9 @@ static enum hv_rc check_hosts(const struct planner *p, struct command_plan *plan
 	move->shared = target && target->marker;
 	move->asks_hosts = !target && !move->force;
 	if (!target && move->force)
-		warn(plan, hv_xasprintf("unless %s is shared, the VM cannot fail over from there",
-					move->place));
+		command_plan_warn(
+		    plan, hv_xasprintf("unless %s is shared, the VM cannot fail over from there",
+				       move->place));
 	if (!lost)
 		return HV_OK;
 	loss = move->shared
@@ -138,7 +137,7 @@ static enum hv_rc check_hosts(const struct planner *p, struct command_plan *plan
 				  target->name, p->vm->name);
 	if (!move->force)
 		return refuse(plan, HV_REFUSED, "another storage, or --force to accept that", loss);
-	warn(plan, loss);
+	command_plan_warn(plan, loss);
 	return HV_OK;
 }
 
@@ -428,6 +427,8 @@ static const char *add_volume(struct planner *p, const struct kept *k)
 		v->former_firmware = steal_ptr(from);
 		v->new_firmware = steal_ptr(to);
 	}
+	if (v->kind == KIND(DISK) && !v->keeps_base)
+		p->leaves_template |= bases_next(device_find(p->doc, v->device), NULL) != NULL;
 	move_xml_switch(p->doc, v);
 	p->move->replans_nvram |= p->has_level && (k == p->first || k->kind == KEPT_NVRAM);
 	MESSAGE_APPEND(p->move, volumes, steal_ptr(v));
@@ -529,11 +530,14 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 					   "replicated before the upgrade is finished",
 					   vm->name));
 	if (p.pool && !gate_open(c, GATE_RBD_BACKUP))
-		warn(plan,
-		     hv_xstrdup("a VM on Ceph has no snapshots, and backups only while it runs"));
+		command_plan_warn(
+		    plan,
+		    hv_xstrdup("a VM on Ceph has no snapshots, and backups only while it runs"));
 	p.disks_only = p.pool && !rbd_keeps_files(c, move->place);
 	p.has_level = gate_open(c, GATE_MOVE_LAYERS);
 	add_volumes(&p, words);
+	if (p.leaves_template)
+		command_plan_warn(plan, hv_xasprintf(LEAVES_TEMPLATE, vm->name));
 	return move->n_volumes ? check_hosts(&p, plan) : HV_OK;
 }
 
@@ -550,6 +554,7 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 	    message_unpack(&hv__disk_move__descriptor, task->data);
 	_cleanup_message_ Hv__DrainedVm *words = MESSAGE_NEW(drained_vm);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	bool resends = false;
 	enum hv_rc rc;
 
 	if (!move || move->n_volumes)
@@ -571,20 +576,22 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 					   *move->device ? move->device : "each disk", vm->name,
 					   move->place));
 	for (size_t i = 0; !*move->from && i < words->n_stays; i++)
-		warn(plan, hv_xstrdup(words->stays[i]));
+		command_plan_warn(plan, hv_xstrdup(words->stays[i]));
 	if (vm_replica(vm))
-		warn(plan,
-		     hv_xstrdup("its replica gets no rounds during the move, and falls behind"));
-	if (vm_copy_host(vm))
-		warn(plan,
-		     hv_xstrdup(
-			 "its copy is deleted and sent again after the move, and the VM is not "
-			 "protected until that has ended"));
+		command_plan_warn(
+		    plan,
+		    hv_xstrdup("its replica gets no rounds during the move, and falls behind"));
 	for (size_t i = 0; i < move->n_volumes; i++) {
+		resends |= move_outdates_copy(c, move->volumes[i]);
 		claim(task, move->volumes[i]->to);
 		if (move->volumes[i]->kind != KIND(SNAPSHOTS)) /* the tree holds that file */
 			claim(task, move->volumes[i]->from);
 	}
+	if (vm_copy_host(vm))
+		command_plan_warn(plan, hv_xasprintf("its copy is %s after the move, and the VM is "
+						     "not protected until that has ended",
+						     resends ? "deleted and sent again"
+							     : "compared with the disks"));
 	free(task->data.data);
 	task->data = message_pack(&move->base);
 	return HV_OK;

@@ -78,7 +78,7 @@ def test_a_thin_clone_keeps_a_template_that_the_target_has(lab, cluster):
     vm.do("start")
     for storage, base in ("new", template), ("old", None):
         vm.write(vm.host)
-        vm.move(storage)
+        assert ("independent of its template" in vm.move(storage).stderr) == (not base)
         vm.verify()
         assert image(lab, vm.snapshot_files()["one"]).get("backing-filename") == base
         if not base:
@@ -224,7 +224,16 @@ def test_a_replica_follows_to_another_local_storage(lab, cluster):
     wait_round(cluster)
     wait_protection(cluster, "protected")
     assert not any(contents(lab, host, "/var/one") for host in lab.hosts)
+
+    [copy] = (file for file in contents(lab, "host2", "/var/two") if file.endswith("/vda.qcow2"))
+    vm.write("host1")
+    assert "compared with the disks" in vm.move("two", "--force").stderr
+    vm.write("host1")
+    wait_round(cluster)
+    wait_protection(cluster, "protected")
+    assert copy in contents(lab, "host2", "/var/two")
     cluster.host = "host3"
     cut(cluster, "host1")
     assert cluster.wait_running(["db"], 3 * PATIENCE)["db"]["node"] == "host2"
-    assert "failed" not in sh(lab, "host2", f"qemu-io -r -U -c 'read {vm.record(1)}' -c 'read -P 255 16M 16M' {vm.disk}")
+    reads = " ".join(f"-c 'read {vm.record(number)}'" for number in (1, 2, 3))
+    assert "failed" not in sh(lab, "host2", f"qemu-io -r -U {reads} -c 'read -P 255 16M 16M' {vm.disk}")

@@ -244,8 +244,7 @@ static void switched(struct cluster *c, struct vm *vm, Hv__DiskMove *d)
 	/* A pivot that was reported as failed has happened after all. */
 	vm->task->rc = HV_OK;
 	free(steal_ptr(vm->task->text));
-	/* A failover only renames the copy's files, which are on the former storage. */
-	if (vm_copy_host(vm) && v->kind != HV__MOVED_VOLUME__KIND__SNAPSHOTS)
+	if (vm_copy_host(vm) && move_outdates_copy(c, v))
 		copy_begin_term(c, vm, vm_copy_host(vm));
 	if (d->replans_nvram)
 		move_nvram_forget(vm);

@@ -5,6 +5,7 @@
 #include "proto/message.h"
 #include "proto/moved_volume.h"
 #include "proto/volume_name.h"
+#include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 
@@ -166,4 +167,12 @@ bool move_layers_record(struct cluster *c, struct vm *vm, const Hv__MovedVolume 
 			journal(c, SEV_NOTICE, "vm", vm->name, "detached disk", "moved", f->path);
 	}
 	return true;
+}
+
+/* A failover only renames the copy's files, so each must be in the storage of its original. */
+bool move_outdates_copy(const struct cluster *c, const Hv__MovedVolume *v)
+{
+	return v->kind != HV__MOVED_VOLUME__KIND__SNAPSHOTS &&
+	       (*v->from != '/' || *v->to != '/' ||
+		storage_of_path(c, v->from) != storage_of_path(c, v->to));
 }

@@ -22,5 +22,7 @@ struct answer move_layers_check(const struct cluster *c, const struct vm *vm,
 				const Hv__DiskMove *d);
 /* Gives the tree the new names. False: the list does not fit it, and nothing is changed. */
 bool move_layers_record(struct cluster *c, struct vm *vm, const Hv__MovedVolume *v);
+/* Must the VM's copy on a host be made again? It has no layers, and its names depend only on the storage. */
+bool move_outdates_copy(const struct cluster *c, const Hv__MovedVolume *v);
 
 #endif
