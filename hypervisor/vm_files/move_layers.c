@@ -148,6 +148,9 @@ void move_layers_copy(const Hv__MovedVolume *v, bool mirrored, struct copy_optio
 		if (is_top ? !mirrored : !file_exists(layer->to))
 			copy_layer(v, layer, options);
 	}
+	/* An earlier call may have ended right after its last rename. */
+	if (v->n_layers && !sync_folder_of(v->to))
+		fail_errno("write", v->to);
 }
 
 void move_layers_undo(const Hv__MovedVolume *v)

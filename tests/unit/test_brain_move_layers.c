@@ -118,7 +118,7 @@ static void restart(void)
 	vm_stop(w, "db", true);
 	all_succeed(w);
 	vm_start(w, "db", "");
-	cr_assert(db()->task && !db()->node && !db()->nvram_move.from);
+	cr_assert(db()->task && !db()->node);
 }
 
 Test(brain_move_layers, the_nvram_moves_before_the_next_start)
@@ -127,16 +127,22 @@ Test(brain_move_layers, the_nvram_moves_before_the_next_start)
 	restart();
 	switch_at("move-copy");
 	finish();
-	cr_assert_eq(db()->state, VM_RUNNING);
+	cr_assert(db()->state == VM_RUNNING && !db()->nvram_move.from);
 }
 
-Test(brain_move_layers, the_vm_starts_although_its_nvram_cannot_move)
+Test(brain_move_layers, a_failed_nvram_move_is_tried_once_at_each_start_until_it_is_outdated)
 {
+	static const enum hv_rc results[] = {HV_IO, HV_NO_CAPACITY, HV_TRY_AGAIN};
+
 	defer_nvram();
-	restart();
-	result_of(w, running(w, OP_TASK_STEP, 0), HV_IO, ABSENT, "no room");
-	all_succeed(w);
-	cr_assert(db()->state == VM_RUNNING && !db()->task);
+	for (size_t i = 0; i < ARRAY_SIZE(results); i++) {
+		restart();
+		result_of(w, running(w, OP_TASK_STEP, 0), results[i], ABSENT, "no");
+		cr_assert(!db()->task);
+		all_succeed(w);
+		cr_assert_eq(db()->state, VM_RUNNING);
+	}
+	cr_assert(!db()->nvram_move.from);
 }
 
 Test(brain_move_layers, a_failover_does_not_wait_for_the_nvram)

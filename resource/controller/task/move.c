@@ -20,7 +20,6 @@
 #include "resource/controller/conflicts.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/task/move_layers.h"
-#include "resource/controller/task/move_nvram.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
@@ -176,12 +175,17 @@ static void defer_nvram(struct vm *vm, const Hv__DiskMove *d, const Hv__MovedVol
 	m->keep_old = d->keep_old;
 }
 
-void move_nvram_forget(struct vm *vm)
+static void forget_nvram(struct vm *vm)
 {
 	const Hv__DiskMove no_move = HV__DISK_MOVE__INIT;
 	const Hv__MovedVolume no_volume = HV__MOVED_VOLUME__INIT;
 
 	defer_nvram(vm, &no_move, &no_volume);
+}
+
+static bool is_deferred(const struct vm *vm, const Hv__MovedVolume *v)
+{
+	return vm->nvram_move.to && strcmp(vm->nvram_move.to, v->to) == 0;
 }
 
 /* ---- the outcome in words */
@@ -206,7 +210,11 @@ static const char *finish(struct vm *vm, const Hv__DiskMove *d)
 			continue;
 		}
 		if (!v->switched) {
-			add_words(vm->task, hv_xasprintf("%s stays where it was", v->device));
+			if (is_deferred(vm, v)) /* a success would begin the move again at once */
+				task_fail(vm, HV_FAILED, "the NVRAM was not copied");
+			add_words(vm->task,
+				  hv_xasprintf("%s stays where it was%s", v->device,
+					       is_deferred(vm, v) ? " until the next start" : ""));
 			continue;
 		}
 		add_words(vm->task, hv_xasprintf("%s is now %s", v->device, v->to));
@@ -247,7 +255,7 @@ static void switched(struct cluster *c, struct vm *vm, Hv__DiskMove *d)
 	if (vm_copy_host(vm) && move_outdates_copy(c, v))
 		copy_begin_term(c, vm, vm_copy_host(vm));
 	if (d->replans_nvram)
-		move_nvram_forget(vm);
+		forget_nvram(vm);
 	if (gate_open(c, GATE_MOVE_LAYERS) && !move_layers_record(c, vm, v)) {
 		task_fail(vm, HV_PROTOCOL, "a host has sent a malformed result");
 		d->keep_old = true;
@@ -293,6 +301,10 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 
 	if (!v)
 		return TASK_END;
+	/* The check gives HV_TRY_AGAIN if the VM has another NVRAM file by now. */
+	if (is_deferred(vm, v) &&
+	    (rc == HV_CANCELLED || (rc == HV_TRY_AGAIN && task_at(vm, CHECK))))
+		forget_nvram(vm);
 	if (task_at(vm, HOSTS) && rc == HV_OK)
 		d->shared = true;
 	if (v->switched && (task_at(vm, COPY) || task_at(vm, SWITCH))) {

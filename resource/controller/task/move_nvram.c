@@ -24,7 +24,20 @@ static ProtobufCBinaryData data_of(const struct nvram_move *m)
 	d->shared = m->shared;
 	d->asks_hosts = m->asks_hosts;
 	d->keep_old = m->keep_old;
+	d->replans_nvram = true;
 	return message_pack(&d->base);
+}
+
+/* Has the VM's latest task failed, with no attempt to start since? A failed move must not hold up that start. */
+static bool has_just_failed(const struct cluster *c, const struct vm *vm)
+{
+	for (size_t i = c->ops.count; vm->defined_epoch == vm->epoch && i-- > 0;) {
+		const struct operation *op = c->ops.items[i];
+
+		if (op->kind == OP_VM_TASK && strcmp(op->vm, vm->uuid) == 0)
+			return op->rc != HV_OK;
+	}
+	return false;
 }
 
 /* A failover, or a start from saved memory, refuses any move. The NVRAM then waits for a later start. */
@@ -38,6 +51,8 @@ void move_nvram_if_due(struct cluster *c, struct vm *vm)
 		return;
 	if (vm_copy_host(vm)) /* a move makes the copy anew, which needs a command */
 		return;
+	if (has_just_failed(c, vm))
+		return;
 	cmd = (Hv__VmTask)HV__VM_TASK__INIT;
 	cmd.name = vm->name;
 	cmd.kind = (char *)task_move.name;
@@ -45,7 +60,6 @@ void move_nvram_if_due(struct cluster *c, struct vm *vm)
 	cmd.claims = claims;
 	cmd.n_claims = ARRAY_SIZE(claims);
 	cmd.data = data_of(m);
-	if (task_begin_unasked(c, vm, &cmd))
-		move_nvram_forget(vm);
+	task_begin_unasked(c, vm, &cmd);
 	free(cmd.data.data);
 }

@@ -9,8 +9,7 @@
 #include "proto/diskmove.pb-c.h"
 #include "resource/controller/task/task_kind.h"
 
-void move_nvram_forget(struct vm *vm); /* move.c */
-/* Begins that move if the VM is about to start. It is tried once, and the VM starts in any case. */
+/* Begins that move if the VM is about to start. After a failure the VM starts, and its next start tries again. */
 void move_nvram_if_due(struct cluster *c, struct vm *vm);
 
 #endif

@@ -4,6 +4,7 @@
 All cases share one lab and one guest. Choose with -k, for example -k "libvirtd and switch".
 """
 
+import itertools
 import shutil
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from ceph_lab import Ceph
 from labkit import Cluster, wait_until
 from moved_disks import STORAGES, Layered, add_storages, contents, sources, volumes
 from snapshots import NAME, SLOW
+from test_disk_move_layers import twin_with_nvram
 
 from .ring import one
 from .test_snapshot_steps import VICTIMS, kill, lab_with_relay  # noqa: F401
@@ -21,6 +23,9 @@ from .test_snapshot_steps import VICTIMS, kill, lab_with_relay  # noqa: F401
 EARLY = "check:after", "begin:after", "copy:during", "copy:after", "switch:during", "switch:after"
 LATE = "resume:before", "resume:after", "drop:before", "drop:after"
 CANCELLED = "abort:before", "undo:before"
+# No QEMU runs in the move of a stopped VM. The copy and the switch are one step there.
+STOPPED_VICTIMS = [victim for victim in VICTIMS if victim != "qemu"]
+STOPPED = "copy:during", "copy:after", "drop:after"
 
 
 @pytest.fixture(name="db", scope="module")
@@ -33,26 +38,34 @@ def guest(lab):
     return Layered(cluster, NAME)
 
 
-def wait_idle(db, state="running"):
+def wait_idle(db, state="running", name=NAME):
     """Returns the VM's host."""
     def idle():
-        shown = db.cluster.json("vm", "show", NAME)
+        shown = db.cluster.json("vm", "show", name)
         return not shown.get("task") and shown["vm"]["state"] == state and shown["vm"]
     wait_until(lambda: one(db.cluster), SLOW, "all hosts online", step=0.3)
-    return wait_until(idle, SLOW, f"{NAME} is {state} without a task", step=0.3)["node"]
+    return wait_until(idle, SLOW, f"{name} is {state} without a task", step=0.3)["node"]
+
+
+def hold_at(lab, point):
+    (lab.shared / "hold").write_text(f"move-{point.replace(':', ' ')}")
+
+
+def wait_held(lab, point):
+    """Returns the file that holds the step, and the step's host."""
+    [held] = wait_until(lambda: list(lab.shared.glob("held-*")), SLOW, f"the task reaches {point}", step=0.01)
+    return held, held.name.split("-")[1]
 
 
 def move_until(db, point, *options, target=None):
-    """Returns the file that holds the step, and the step's host."""
-    (db.lab.shared / "hold").write_text(f"move-{point.replace(':', ' ')}")
+    hold_at(db.lab, point)
     target = target or next(name for name in STORAGES if f"/{name}/" not in db.disk)
     op = db.cluster.json("disk", "move", NAME, "vda", target, *options)["op"]
     if options:
         wait_until(lambda: db.cluster.json("op", "show", op)["permille"], SLOW, "the copy is under way")
     if point in CANCELLED:
         db.cluster.run("op", "cancel", op)
-    [held] = wait_until(lambda: list(db.lab.shared.glob("held-*")), SLOW, f"the task reaches {point}", step=0.01)
-    return held, held.name.split("-")[1]
+    return wait_held(db.lab, point)
 
 
 def kill_and_release(db, held, host, victim):
@@ -127,6 +140,45 @@ def test_kills_while_snapshots_move(lab, db, victim):
     db.revert("warm")
     db.do("snapshot-delete", "--all")
     db.sums.clear()
+
+
+@pytest.mark.parametrize("victim", STOPPED_VICTIMS)
+def test_kills_while_the_snapshots_of_a_stopped_vm_move(lab, db, victim):
+    db.branch_out()
+    db.do("stop", "--force")
+    files = len(contents(lab))
+    for point in STOPPED:
+        former = db.disk
+        kill_and_release(db, *move_until(db, point, *["--bandwidth", "4M"] * (point == "copy:during")), victim)
+        wait_idle(db, "stopped")
+        db.verify()
+        assert [Path(file).parent for file in contents(lab)] == [Path(db.disk).parent] * files
+        assert (db.disk != former) == (victim != "host" or point in LATE)
+    db.revert("warm")
+    db.do("snapshot-delete", "--all")
+    db.sums.clear()
+
+
+def test_kills_while_the_nvram_follows(lab, db):
+    def files():
+        return {file for file in contents(lab) if "/twin-" in file}
+
+    cluster, vm = db.cluster, twin_with_nvram(lab, db.cluster)
+    certificate, count = vm.certificate(), len(files())
+    for number, (victim, point) in enumerate(itertools.product(STOPPED_VICTIMS, STOPPED), 100):
+        former = vm.nvram()
+        if len({Path(file).parent for file in files()}) == 1:       # else the former start has failed to move it
+            cluster.run("disk", "move", "twin", "all", "new" if "/old/" in former else "old", "--wait")
+        vm.write(str(number))
+        cluster.run("vm", "stop", "twin", "--force", "--wait")
+        hold_at(lab, point)
+        cluster.run("vm", "start", "twin")
+        kill_and_release(db, *wait_held(lab, point), victim)
+        wait_idle(db, name="twin")
+        assert (vm.word(), vm.certificate(), len(files())) == (str(number), certificate, count), (victim, point)
+        assert (vm.nvram() != former) == (victim != "host" or point in LATE), (victim, point)
+    cluster.run("vm", "stop", "twin", "--force", "--wait")
+    cluster.run("vm", "remove", "twin", "--delete-disks", "--yes", "--wait")
 
 
 @pytest.mark.parametrize("victim, moment", [("host", "during"), ("hypervisord", "during"), ("hypervisord", "after")])
