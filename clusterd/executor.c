@@ -163,11 +163,21 @@ static bool leaves_storage(const struct executor *e, const struct cluster *c, co
 	return self && storage_lacking(c, vm, self, NULL);
 }
 
-/* False: the job is not to be sent now. */
+/* A job that moves or drops local disks gets a task that has only the question. False: do not send it now. */
 static bool add_question(struct executor *e, struct job *j, const struct cluster *c,
-			 const struct vm *vm, Hv__HvTask *task)
+			 const struct operation *op, Hv__HvJob *job, Hv__HvTask **owned)
 {
-	if (e->ops.question && !e->ops.question(e->user, c, vm, &task->question)) {
+	bool carries = job->n_places || op->kind == OP_DROP_COPY;
+	Hv__HvTask *task;
+
+	if (!*owned && carries && e->ops.question) {
+		*owned = MESSAGE_NEW(hv_task);
+		(*owned)->other_xml = hv_xstrdup(""); /* vm_job_task_freep() frees it */
+	}
+	job->task = task = *owned;
+	if (!task || (!carries && (op->kind != OP_TASK_STEP || task->backup_target)))
+		return true;
+	if (e->ops.question && !e->ops.question(e->user, c, op, &task->question)) {
 		e->question_waits = true;
 		return false;
 	}
@@ -260,10 +270,6 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 		return;
 	}
 	job.xml.data = (uint8_t *)xml;
-	job.task = task;
-	if (task && op->kind == OP_TASK_STEP && !task->backup_target &&
-	    !add_question(e, j, c, vm, task))
-		return;
 	if (vm && op->kind == OP_VM_START) {
 		places = overlay_wishes(c, vm, &job);
 		vm_job_last_host(c, vm, &job);
@@ -281,7 +287,8 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 		job.reset_if = (Hv__HvResetIf)op_reset_if(op);
 	job.clear_text = !tls;
 	job.unsafe = vm && leaves_storage(e, c, vm);
-	hand_over(e, j, &job);
+	if (!vm || add_question(e, j, c, op, &job, &task))
+		hand_over(e, j, &job);
 }
 
 static void cancel_vm_job(struct executor *e, hv_op_id id)

@@ -45,7 +45,7 @@ struct executor_ops {
 	/* The XML that a VM is to be started with. False: none can be made, and why. */
 	bool (*xml)(const struct vm *vm, char **ret, size_t *ret_len, char **ret_why);
 	/* As need_question(). NULL: the hosts have no files. */
-	bool (*question)(void *user, const struct cluster *c, const struct vm *vm,
+	bool (*question)(void *user, const struct cluster *c, const struct operation *op,
 			 Hv__NeedQuestion **ret);
 };
 struct executor *executor_new(qb_loop_t *loop, hv_node_id self, const struct executor_ops *ops,

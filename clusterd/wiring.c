@@ -7,6 +7,7 @@
 #include "clusterd/event_log.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/proposer.h"
+#include "clusterd/requests/carry_scope.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
@@ -109,12 +110,16 @@ static void wake(void *user)
 		driver_wake(d->driver);
 }
 
-static bool ask_need(void *user, const struct cluster *c, const struct vm *vm,
+static bool ask_need(void *user, const struct cluster *c, const struct operation *op,
 		     Hv__NeedQuestion **ret)
 {
+	const struct vm *vm = cluster_vm(c, op->vm);
 	struct clusterd *d = user;
-	bool ready = need_question(kept_cache_main(), c, vm, ret);
+	bool ready;
 
+	if (op->kind != OP_TASK_STEP)
+		return carry_scope_question(kept_cache_main(), c, vm, op->node, ret);
+	ready = need_question(kept_cache_main(), c, vm, ret);
 	if (*ret)
 		need_storages_add_for(c, vm, *ret, cluster_node(c, driver_self(d->driver)));
 	return ready;

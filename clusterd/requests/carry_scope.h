@@ -3,6 +3,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_CARRY_SCOPE_H
 #define HV_CLUSTERD_REQUESTS_CARRY_SCOPE_H
 
+#include "clusterd/requests/kept_cache.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/state/cluster.h"
 
@@ -11,5 +12,11 @@
  * The caller frees.
  */
 Hv__CarryScope *carry_scope_of(const struct cluster *c, const struct vm *vm);
+/*
+ * As need_question(): does another VM on `host` use a file of this VM's snapshots, which a live migration
+ * deletes there? The host itself finds only overlays, not a VM that has such a file as a read-only disk.
+ */
+bool carry_scope_question(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
+			  hv_node_id host, Hv__NeedQuestion **ret);
 
 #endif

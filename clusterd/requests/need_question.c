@@ -403,7 +403,7 @@ static void add_current(Hv__NeedQuestion *q, const struct vm *vm, const struct k
 	(written ? add_written_other : add_other)(q, vm, k);
 }
 
-static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *kept)
+void need_question_add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *kept)
 {
 	_cleanup_kept_ struct kept_list more = {0};
 
@@ -426,7 +426,8 @@ static void add_vms_but(const struct kept_cache *cache, const struct cluster *c,
 {
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (cluster_vm_at(c, i) != vm)
-			add_vm(q, cluster_vm_at(c, i), kept_cache_of(cache, cluster_vm_at(c, i)));
+			need_question_add_vm(q, cluster_vm_at(c, i),
+					     kept_cache_of(cache, cluster_vm_at(c, i)));
 }
 
 void need_question_add_vms(const struct kept_cache *cache, const struct cluster *c,
@@ -527,7 +528,7 @@ ProtobufCBinaryData need_question_record(const char *uuid, const struct vm *vm,
 	if (vm) {
 		r->started = MESSAGE_NEW(need_question);
 		r->stopped = MESSAGE_NEW(need_question);
-		add_vm(r->started, vm, kept);
+		need_question_add_vm(r->started, vm, kept);
 		add_vm_without_bases(r->stopped, vm, kept);
 	}
 	return message_pack(&one->base);

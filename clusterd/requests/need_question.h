@@ -35,5 +35,6 @@ ProtobufCBinaryData need_question_record(const char *uuid, const struct vm *vm,
 /* Adds what each VM keeps to `others`, after kept_cache_fill(). */
 void need_question_add_vms(const struct kept_cache *cache, const struct cluster *c,
 			   Hv__NeedQuestion *q);
+void need_question_add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *kept);
 
 #endif

@@ -12,6 +12,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
 #include "resource/placement/copy_takeover.h"
+#include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
@@ -107,6 +108,9 @@ static void add_local_places(const struct view *v, const struct vm *vm, Hv__Quer
 	for (size_t i = 0; i < count; i++)
 		MESSAGE_APPEND(query, local_places, hv_xstrdup(places[i]));
 	query->scope = carry_scope_of(v->c, vm);
+	/* The migration asks again, so a check need not wait for the definitions to be read. */
+	if (v->kept && query->kind != HV_QUERY_LOCAL_DISKS)
+		carry_scope_question(v->kept, v->c, vm, fitness_disk_host(vm), &query->need);
 }
 
 static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,

@@ -174,9 +174,10 @@ Hv__CanRunQuery *target_needs(const struct job *j, virDomainPtr d, uint64_t migr
 	_cleanup_free_ char *definition = hv_xstrndup(j->xml_len ? (char *)j->xml : "", j->xml_len);
 	Hv__CanRunQuery *needs = needs_of(j->restarts ? NULL : d, definition, *j->memory_file);
 
-	*ret_why = carry_offer(&(struct carry_request){d, definition, j->places, j->n_places,
-						       migration, NULL, j->scope},
-			       needs);
+	*ret_why =
+	    carry_offer(&(struct carry_request){d, definition, j->places, j->n_places, migration,
+						NULL, j->scope, j->task ? j->task->question : NULL},
+			needs);
 	return needs;
 }
 
@@ -301,7 +302,8 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 			 strcmp(request->method, "save") == 0);
 	why = carry_offer(&(struct carry_request){q->domain, q->head->xml, q->head->local_places,
 						  q->head->n_local_places, 0,
-						  q->domain ? NULL : q->head->uuid, q->head->scope},
+						  q->domain ? NULL : q->head->uuid, q->head->scope,
+						  q->head->need},
 			  needs);
 	if (why)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);

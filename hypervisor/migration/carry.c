@@ -30,6 +30,18 @@ static char *error_of(struct program *p)
 	return program_error(p) ? hv_xstrdup(program_error(p)) : NULL;
 }
 
+/* NULL: no other VM needs the files. */
+static char *why_needed(const Hv__NeedQuestion *question)
+{
+	_cleanup_program_ struct program *p =
+	    question ? vm_files_start("need", &question->base) : NULL;
+
+	if (p && !program_wait(p, FILES_MS))
+		return hv_xstrdup("a storage does not answer, so it is not known whether another "
+				  "VM needs the files of the snapshots: see 'hvcluster storage'");
+	return p ? error_of(p) : NULL;
+}
+
 /* ---- the source */
 
 static bool is_local(const struct carry_request *r, const struct kept *k)
@@ -139,6 +151,8 @@ char *carry_offer(const struct carry_request *r, Hv__CanRunQuery *needs)
 	list->stopped = r->stopped_uuid != NULL;
 	list->migration = r->migration;
 	why = list_files(r, live ? live : r->definition, list);
+	if (!why)
+		why = why_needed(r->need);
 	if (why)
 		return why;
 	p = start("carry-offer", *list);
@@ -186,11 +200,15 @@ void carry_sweep_bases(const Hv__BaseSweep *request)
 static enum job_step drop_if_absent(struct job *j, virConnectPtr v _unused_, struct sight *s)
 {
 	Hv__Carry carry = HV__CARRY__INIT;
+	_cleanup_free_ char *why = NULL;
 
 	if (atomic_load(&j->cancel))
 		return lifecycle_cancelled(j);
 	if (s->observed != HV__OBSERVED__OBSERVED_ABSENT)
 		return lifecycle_again(j, LOOK_MS, "a QEMU of the VM is still there");
+	why = why_needed(j->task ? j->task->question : NULL); /* a VM may have got one meanwhile */
+	if (why)
+		return job_finish(j, HV_REFUSED, "%s", why);
 	carry.uuid = j->uuid;
 	carry.migration = j->migration;
 	j->state = start("carry-drop", carry);

@@ -18,9 +18,10 @@ struct carry_request {
 	const char *definition; /* of its next start */
 	char *const *places;	/* those on local storage */
 	size_t n_places;
-	uint64_t migration;	     /* 0: only a check */
-	const char *stopped_uuid;    /* NULL: the VM must run */
-	const Hv__CarryScope *scope; /* NULL: layers are refused */
+	uint64_t migration;	      /* 0: only a check */
+	const char *stopped_uuid;     /* NULL: the VM must run */
+	const Hv__CarryScope *scope;  /* NULL: layers are refused */
+	const Hv__NeedQuestion *need; /* about other users of its layers, or NULL */
 };
 
 /* Both return an obstacle (malloc'ed), or NULL. This one sets needs->carry, if there are places. */

@@ -214,6 +214,24 @@ def test_a_roll_takes_chains_with_shared_and_relative_bases_along(lab, cluster):
     assert files(lab, "host1") == ["middle.qcow2"]
 
 
+@pytest.mark.hosts(2)
+def test_a_layer_that_another_vm_reads_keeps_its_vm_on_the_host(lab, cluster):
+    add_storage(cluster)
+    Writer(cluster, "db", f"{OWN}/db.qcow2")
+    cluster.run("vm", "snapshot-create", "db", "one", "--wait")
+    [middle] = tops(cluster, "db")
+    cluster.run("vm", "snapshot-create", "db", "two", "--wait")
+    lab.exec("host1", "ln", "-s", middle, f"{OWN}/link")
+    disk = f"<disk type='file'><driver type='qcow2'/><source file='{OWN}/link'/><target dev='vdb' bus='virtio'/><readonly/></disk>"
+    Writer(cluster, "reader", f"{OWN}/reader.qcow2", edit=lambda xml: xml.replace("</devices>", f"{disk}</devices>"))
+    for option in "--dry-run", "--wait":
+        refused(cluster, f"VM reader uses {middle}", "vm", "migrate", "db", "host2", option)
+    cluster.run("vm", "stop", "reader", "--force", "--wait")
+    cluster.run("disk", "remove", "reader", "vdb", "--wait")
+    move(cluster, "db", "host2")
+    assert not on_host(lab, "host1", middle).exists()
+
+
 class SlowMove:
     """A running thin clone with a snapshot, whose layers take 20 s to host2."""
 
