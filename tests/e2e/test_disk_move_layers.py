@@ -109,11 +109,11 @@ def test_a_detached_disk_moves_and_ends_as_a_file_of_its_own(lab, cluster):
 
 def twin_with_nvram(lab, cluster):
     """A clone has its NVRAM beside its disk."""
-    sh(lab, "host1", "qemu-img create -f qcow2 /srv/vms/keeper.qcow2 8M; echo '#cloud-config' >/root/user-data")
+    sh(lab, "host1", "qemu-img create -f qcow2 /srv/vms/keeper.qcow2 8M; echo '#cloud-config' >/srv/vms/user-data")
     run(cluster, f"vm add {with_nvram(lab, 'keeper', TPM + disk_xml('/srv/vms/keeper.qcow2'))}")
     Firmware(cluster, "keeper").write("one")
     run(cluster, "vm stop keeper --force")
-    run(cluster, f"vm clone keeper twin --folder {OLD} --cloud-init /root/user-data --start")
+    run(cluster, f"vm clone keeper twin --folder {OLD} --cloud-init /srv/vms/user-data --start")
     return Firmware(cluster, "twin")
 
 
