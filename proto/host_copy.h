@@ -9,9 +9,6 @@
 #define HOST_COPY_FOLDER "replica-"
 #define OLD_DISKS_FOLDER "before-failover-"
 
-/* The brain knows a keeper's lack of room by these words in its problem, so they must not change. */
-#define NO_ROOM_ADVICE "free some space"
-
 /* A *chore* is work on a VM's files that one host owes. They are done in this order. */
 enum chore {
 	CHORE_INSTALL = 1 << 0,	  /* the copy becomes the VM's files */

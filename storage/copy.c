@@ -114,7 +114,7 @@ enum hv_rc volume_duplicate(const char *from, const char *to, char **ret_why)
 	}
 	if (rc == HV_OK && fsync(fd) != 0) {
 		*ret_why =
-		    hv_xasprintf("the storage has not kept the data (%s): free some space there",
+		    hv_xasprintf("the storage has not kept the data (%s): " NO_ROOM_ADVICE " there",
 				 strerror(errno));
 		rc = HV_IO;
 	}

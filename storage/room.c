@@ -2,7 +2,6 @@
 #include "storage/room.h"
 
 #include "base/size.h"
-#include "proto/host_copy.h"
 
 #include <sys/param.h>
 #include <sys/statvfs.h>

@@ -10,6 +10,9 @@
 
 #include "base/base.h"
 
+/* These words mark a keeper's problem as a full storage (clusterd/replica/reports.c). */
+#define NO_ROOM_ADVICE "free some space"
+
 enum room_use {
 	ROOM_ORDINARY,
 	ROOM_SCRATCH, /* short-lived files, backups and instant restores, which give way last */

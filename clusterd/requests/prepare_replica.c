@@ -217,8 +217,8 @@ static enum hv_rc check_start_keeps_snapshots(const struct cluster *c, const str
 	return HV_REFUSED;
 }
 
-enum hv_rc prepare_rescue(const struct cluster *c, const Hv__VmStart *start,
-			  struct command_plan *plan)
+enum hv_rc prepare_vm_start(const struct cluster *c, const Hv__VmStart *start,
+			    struct command_plan *plan)
 {
 	const struct vm *vm = cluster_vm_by_name(c, start->name);
 

@@ -15,8 +15,8 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 				  struct command_plan *plan);
 enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *remove,
 			       struct command_plan *plan);
-enum hv_rc prepare_rescue(const struct cluster *c, const Hv__VmStart *start,
-			  struct command_plan *plan);
+enum hv_rc prepare_vm_start(const struct cluster *c, const Hv__VmStart *start,
+			    struct command_plan *plan);
 /* For a change of a VM: a disk in the new XML that is not replicated. Malloc'ed, or NULL. */
 char *replica_disk_warning(const struct cluster *c, const struct vm *vm, const char *before,
 			   const char *xml);

@@ -16,6 +16,7 @@
 #include "base/frame_io.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/ids.h"
+#include "storage/room.h"
 
 #include <errno.h>
 #include <libvirt/virterror.h>
@@ -23,15 +24,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FREE_SPACE "free some space"
-
 void (*replica_last_words)(enum hv_rc rc, const char *text);
 
 /* QEMU's tools and the C library name a full storage, but no next step. */
 static bool lacks_advice(const char *text)
 {
 	return (strstr(text, strerror(ENOSPC)) || strstr(text, strerror(EDQUOT))) &&
-	       !strstr(text, FREE_SPACE);
+	       !strstr(text, NO_ROOM_ADVICE);
 }
 
 void fail_exit(enum hv_rc rc, const char *text)
@@ -39,7 +38,8 @@ void fail_exit(enum hv_rc rc, const char *text)
 	char advised[HV_TEXT_MAX];
 
 	if (lacks_advice(text)) {
-		snprintf(advised, sizeof(advised), "%.400s: " FREE_SPACE " on that storage", text);
+		snprintf(advised, sizeof(advised), "%.400s: " NO_ROOM_ADVICE " on that storage",
+			 text);
 		text = advised;
 	}
 	fprintf(stderr, "%s\n", text);

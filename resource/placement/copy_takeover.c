@@ -22,14 +22,14 @@ uint32_t copy_chores(const struct vm *vm, hv_node_id node)
 {
 	const struct copy_holder *h = copy_holder(vm, node);
 
-	return h ? h->chores & ~MARK_NO_ROOM : 0;
+	return h ? h->chores : 0;
 }
 
 bool copy_found_no_room(const struct vm *vm, hv_node_id node)
 {
 	const struct copy_holder *h = copy_holder(vm, node);
 
-	return h && (h->chores & MARK_NO_ROOM);
+	return h && h->no_room;
 }
 
 /* ---- the loss */

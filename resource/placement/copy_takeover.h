@@ -8,8 +8,6 @@
 
 /* These take the files at the VM's own paths away. */
 #define CHORES_OF_LEAVING (CHORE_TURN | CHORE_SET_ASIDE)
-/* A mark among a holder's chores, which asks for no work: the new copy has not fitted on that host. */
-#define MARK_NO_ROOM (1U << 31)
 
 /* NULL, and no chores, also for a VM without a copy. */
 struct copy_holder *copy_holder(const struct vm *vm, hv_node_id node);

@@ -24,7 +24,7 @@
 	/*BODY            member          Type           valid               prepare                gate                 acts   helps  effects */ \
 	X(VM_ADD,         vm_add,         VmAdd,         vm_add_valid,       prepare_vm_add,        GATE_NONE,           false, false, NO_VM) \
 	X(VM_REMOVE,      vm_remove,      VmRemove,      any_valid,          prepare_nothing,       GATE_NONE,           cmd->vm_remove->stop_first, false, ON(name, REMOVE)) \
-	X(VM_START,       vm_start,       VmStart,       any_valid,          prepare_rescue,        GATE_NONE,           false, false, BY(name, of_start)) \
+	X(VM_START,       vm_start,       VmStart,       any_valid,          prepare_vm_start,      GATE_NONE,           false, false, BY(name, of_start)) \
 	X(VM_STOP,        vm_stop,        VmStop,        vm_stop_valid,      prepare_vm_stop,       GATE_NONE,           false, false, ON(name, STOP)) \
 	X(VM_MIGRATE,     vm_migrate,     VmMigrate,     any_valid,          prepare_vm_migrate,    GATE_NONE,           true,  false, ON(name, MIGRATE)) \
 	X(VM_PAUSE,       vm_pause,       VmPause,       any_valid,          prepare_nothing,       GATE_NONE,           true,  false, ON(name, CONTROL)) \

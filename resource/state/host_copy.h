@@ -22,6 +22,7 @@ struct copy_holder {
 	uint64_t serial; /* of their duty */
 	uint64_t term;	 /* of the copy that they concern */
 	bool has_old_disks;
+	bool no_room; /* the new copy has not fitted on that host */
 	char *problem;
 	/* The VM as it left that host, whose files may have other names by now. NULL: as it is now. */
 	struct content *xml, *changes;

@@ -207,6 +207,7 @@ static const struct field copy_holder_fields[] = {
 	SIZED(7, xml, CONTENT, .flags = FIELD_XML),
 	SIZED(8, changes, CONTENT, .flags = FIELD_XML),
 	TEXTS(9, snapshot_files, SNAPSHOT_FILES_MAX),
+	NUMBER(10, no_room),
 };
 TABLE(copy_holder, "a host's part in a replica is damaged");
 #undef OF

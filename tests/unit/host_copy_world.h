@@ -43,6 +43,7 @@ static inline void answers(const char *name, hv_node_id host)
 	if (failure) {
 		seen.whole = false;
 		seen.problem = failure;
+		seen.no_room = strstr(failure, "too full") != NULL;
 	}
 	if (redated && seen.whole) {
 		seen.whole = false;

@@ -150,7 +150,7 @@ static void holder_says(struct cluster *c, struct vm *vm, struct copy_holder *h,
 		replica_set_definition(c, vm, definition);
 	if (*problem && gate_open(c, GATE_COPY_KEPT))
 		tell_kept(c, vm, h->node, problem);
-	h->chores &= MARK_NO_ROOM;
+	h->chores = 0;
 	h->has_old_disks = seen->has_old_disks;
 	text_set_optional(&h->problem, NULL);
 	c->freed = true;
@@ -197,7 +197,7 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	if (copy_is_unchecked(k) && seen->serial != r->serial)
 		return; /* it may be from before the move, which had this term too */
 	text_set_optional(&r->refusal, problem);
-	new_copy_note_room(c, vm, seen->problem);
+	new_copy_note_room(c, vm, seen->no_room);
 	if (!rounds_take_damage(c, vm, r, seen) && *problem && !seen->whole && !seen->closed)
 		return; /* the program has failed, and hypervisord knows no more */
 	if ((seen->whole || (seen->in_doubt && r->in_doubt)) &&
@@ -221,7 +221,7 @@ void copy_reported(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen
 	struct vm_replica *r = &vm->copy->rounds;
 
 	vm_touch(c, vm);
-	if (h && copy_chores(vm, h->node)) {
+	if (h && h->chores) {
 		if (seen->serial == h->serial)
 			holder_says(c, vm, h, seen, ev->replica_report->definition);
 		return;

@@ -58,8 +58,7 @@ static void watch_disks(struct cluster *c, struct vm *vm)
 static const struct copy_holder *busy_holder(const struct cluster *c, const struct host_copy *k)
 {
 	for (size_t i = 0; i < k->n_holders; i++)
-		if ((k->holders[i].chores & ~MARK_NO_ROOM) &&
-		    node_is_member(cluster_node(c, k->holders[i].node)))
+		if (k->holders[i].chores && node_is_member(cluster_node(c, k->holders[i].node)))
 			return &k->holders[i];
 	return NULL;
 }

@@ -28,8 +28,8 @@ static void forget_holders(struct cluster *c, struct vm *vm)
 			copy_forget_left_files(h);
 			vm_touch(c, vm);
 		}
-		if (!copy_node_has_left(c, h->node) && (h->chores || h->has_old_disks) &&
-		    !c->sites.still)
+		if (!copy_node_has_left(c, h->node) &&
+		    (h->chores || h->has_old_disks || h->no_room) && !c->sites.still)
 			continue;
 		record_list_remove(k->holders, &k->n_holders, &record_copy_holder, h);
 		vm_touch(c, vm);

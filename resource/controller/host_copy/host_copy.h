@@ -52,8 +52,7 @@ void new_copy_begin(struct cluster *c, struct vm *vm, hv_node_id host, enum new_
 void new_copy_end(struct cluster *c, struct vm *vm);
 /* False: no other host takes the copy. */
 bool new_copy_for_removed_host(struct cluster *c, struct vm *vm);
-/* Takes the problem of a keeper's report, which may be empty. */
-void new_copy_note_room(struct cluster *c, struct vm *vm, const char *problem);
+void new_copy_note_room(struct cluster *c, struct vm *vm, bool no_room);
 void new_copy_settle(struct cluster *c, struct vm *vm);
 void new_copies_admit(struct cluster *c);
 uint64_t new_copy_deadline_us(const struct cluster *c, const struct host_copy *k);

@@ -35,7 +35,7 @@ void new_copy_end(struct cluster *c, struct vm *vm)
 	k->former = (struct former_copy){0};
 	k->new_copy = NEW_COPY_NONE;
 	for (size_t i = 0; i < k->n_holders; i++)
-		k->holders[i].chores &= ~MARK_NO_ROOM;
+		k->holders[i].no_room = false;
 	vm_touch(c, vm);
 }
 
@@ -76,7 +76,7 @@ void new_copy_begin(struct cluster *c, struct vm *vm, hv_node_id host, enum new_
 	if (k->former.host != k->host)
 		copy_drop(c, vm, k->host);
 	copy_begin_term(c, vm, host);
-	copy_cancel_chores(c, vm, host, MARK_NO_ROOM);
+	new_copy_note_room(c, vm, false);
 	k->new_copy = how;
 	journal(c, SEV_NOTICE, "vm", vm->name, "replica", "moving", cause);
 }
@@ -110,12 +110,16 @@ bool new_copy_for_removed_host(struct cluster *c, struct vm *vm)
 }
 
 /* The state has neither the hosts' free space nor the size of the data, so only an attempt tells. */
-void new_copy_note_room(struct cluster *c, struct vm *vm, const char *problem)
+void new_copy_note_room(struct cluster *c, struct vm *vm, bool no_room)
 {
-	if (vm->copy->new_copy && strstr(problem, NO_ROOM_ADVICE))
-		copy_add_chores(c, vm, vm->copy->host, MARK_NO_ROOM);
-	else
-		copy_cancel_chores(c, vm, vm->copy->host, MARK_NO_ROOM);
+	bool counts = no_room && vm->copy->new_copy;
+	struct copy_holder *h;
+
+	if (counts)
+		copy_add_chores(c, vm, vm->copy->host, 0); /* makes the holder */
+	h = copy_holder(vm, vm->copy->host);
+	if (h)
+		h->no_room = counts;
 }
 
 /* A host in maintenance is expected back, and its VMs return to it by way of their copies. */
