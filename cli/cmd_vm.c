@@ -4,6 +4,7 @@
 #include "cli/file.h"
 #include "cli/path_word.h"
 #include "cli/query.h"
+#include "cli/vm/disk_host.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/libvirt_check.h"
 #include "cli/vm/write_check.h"
@@ -12,22 +13,6 @@
 #include "resource/state/overlay_list.h"
 
 #include <string.h>
-
-/* This host's name, if it has the VM's disks on local storage: other hosts may have other files there. */
-static char *host_of_local_disks(struct cli *cli, char *xml)
-{
-	Hv__LocalDisksQuery asked = HV__LOCAL_DISKS_QUERY__INIT;
-	const struct host_query query = {
-	    .kind = HV_QUERY_LOCAL_DISKS, .request = &asked.base, .quiet = true};
-	_cleanup_replies_ struct host_replies replies = {0};
-	const Hv__LocalDisks *has;
-
-	asked.xml = xml;
-	has = strstr(xml, "<disk") && cli_query_one(cli, &query, &replies) == HV_OK
-		  ? replies.at[0].body
-		  : NULL;
-	return hv_xstrdup(has && *has->found && !*has->missing ? replies.at[0].node : "");
-}
 
 enum hv_rc cmd_vm_add(struct cli *cli)
 {
@@ -67,7 +52,7 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	if (rc == HV_OK)
 		rc = libvirt_check_add(cli, xml);
 	if (rc == HV_OK)
-		add.disk_host = host = host_of_local_disks(cli, xml);
+		add.disk_host = host = host_of_local_disks(cli, NULL, xml);
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
 }
 

@@ -51,7 +51,7 @@ COMMAND("vm", "import", "FILE [NAME]", "add a VM from an OVA, an OVF, a .conf of
 		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL, OPT_NEW_STORAGE),
 	SENDS_COMMAND(VM_TASK), cmd_vm_import)
 COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or virt-manager made on a host",
-	"A running VM keeps running. Its disks must be on shared storage.\n"
+	"A running VM keeps running. Its disks lie on shared storage, or with --force on its host's local storage.\n"
 	"--force also adopts a VM whose disks cannot be checked, or that has snapshots of libvirt. libvirt then\n"
 	"forgets these snapshots.",
 	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY, LABELS), SENDS_COMMAND(VM_ADD), cmd_vm_adopt)

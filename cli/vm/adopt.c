@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm adopt: `vm add` with the definition that libvirt has on one of the hosts. */
 #include "cli/query.h"
+#include "cli/vm/disk_host.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/write_check.h"
@@ -57,12 +58,14 @@ static enum hv_rc add(struct cli *cli, const struct host_reply *host)
 {
 	_cleanup_free_ char *done = hv_xasprintf("adopted from %s", host->node);
 	const Hv__DomainFound *found = host->body;
+	_cleanup_free_ char *disk_host = host_of_local_disks(cli, host->node, found->xml);
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmAdd vm = HV__VM_ADD__INIT;
 	_cleanup_labels_ struct labels labels = {0};
 	enum hv_rc rc;
 
 	vm.xml = found->xml;
+	vm.disk_host = disk_host;
 	vm.started = found->running;
 	vm.priority = cli->options.priority;
 	command.body_case = HV__COMMAND__BODY_VM_ADD;

@@ -280,7 +280,8 @@ def test_a_cancel_or_a_full_target_leaves_nothing(lab, cluster):
 
 
 @pytest.mark.hosts(2)
-def test_an_added_vm_has_the_files_of_the_host_that_added_it(lab, cluster):
+@pytest.mark.parametrize("verb", ["add", "adopt"])
+def test_an_added_vm_has_the_files_of_the_host_that_added_it(lab, cluster, verb):
     add_storage(cluster)
     [path] = lab.mkguest("db", tiny=True)
     xml = lab.shared / "db.xml"
@@ -288,7 +289,11 @@ def test_an_added_vm_has_the_files_of_the_host_that_added_it(lab, cluster):
     xml.write_text(xml.read_text().replace("</devices>", f"{disk}</devices>"))
     for host in lab.hosts:
         lab.exec(host, "truncate", "-s", "1M", f"{OWN}/db.raw")
-    cluster.run("vm", "add", path, "--stopped", "--wait", host="host2")
+    if verb == "add":
+        cluster.run("vm", "add", path, "--stopped", "--wait", host="host2")
+    else:
+        lab.exec("host2", "virsh", "define", path)
+        cluster.run("vm", "adopt", "db", "--wait", host="host1")
     cluster.run("vm", "remove", "db", "--delete-disks", "--yes", "--wait", host="host1")
     assert (files(lab, "host1"), files(lab, "host2")) == (["db.raw"], [])
 
