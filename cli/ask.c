@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/commands.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/protection_lost.h"
 #include "setup/host.h"
 
@@ -246,7 +247,7 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 			named.look = look;
 	}
 	if (*r->warning)
-		cli_note(cli, "%s: warning: %s", named.subject, r->warning);
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", named.subject, r->warning);
 	if (warns_first)
 		lost = protection_lost_warn(cli, response);
 	if (cli->options.wait && r->op)

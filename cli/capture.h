@@ -8,13 +8,14 @@
 struct capture {
 	struct out out;
 	bool json;
+	struct json_t *notices; /* from before */
 	char *text;
 	size_t len;
 };
 
-/* Errors and warnings still reach the error stream. */
+/* Errors and notices still reach the error stream. */
 void capture_begin(struct cli *cli, struct capture *c);
-/* Adds the document's keys to the object `into`. */
+/* Adds the document's keys to the object `into`, and the notices to those that it has. */
 void capture_end(struct cli *cli, struct capture *c, struct json_t *into);
 
 #endif

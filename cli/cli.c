@@ -3,7 +3,9 @@
 
 #include "cli/commands.h"
 #include "cli/confirm.h"
+#include "cli/document.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/vm/bulk.h"
 
 #include <errno.h>
@@ -27,9 +29,7 @@ static void error_as_json(struct cli *cli, enum hv_rc rc, const char *text, cons
 	hv_assert(object);
 	if (cli->json_extra)
 		json_object_update(object, cli->json_extra);
-	json_dumpf(object, cli->out.file, JSON_COMPACT | JSON_ENSURE_ASCII);
-	fputc('\n', cli->out.file);
-	json_decref(object);
+	document_put_as(cli, object, JSON_COMPACT | JSON_ENSURE_ASCII);
 }
 
 enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char *fmt, ...)
@@ -50,19 +50,6 @@ enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char
 	if (cli->options.json)
 		error_as_json(cli, rc, text, clean_hint);
 	return rc;
-}
-
-void cli_note(struct cli *cli, const char *fmt, ...)
-{
-	_cleanup_free_ char *text = NULL;
-	va_list ap;
-
-	va_start(ap, fmt);
-	text = hv_xvasprintf(fmt, ap);
-	va_end(ap);
-	out_text(&cli->err, YELLOW, "note: ");
-	out_text(&cli->err, PLAIN, text);
-	fputc('\n', cli->err.file);
 }
 
 enum hv_rc cli_check_name(struct cli *cli, const char *what, const char *name)
@@ -180,8 +167,8 @@ static enum hv_rc read_timeout(struct cli *cli, const struct command *c, const c
 		o->timeout_s = 0;
 		o->given[OPT_GRACE] = true;
 		if (o->wait && !o->force)
-			cli_note(
-			    cli,
+			cli_notice(
+			    cli, NOTICE_UNDERSTOOD,
 			    "--timeout alone means --grace here: a guest that has not shut down "
 			    "after %u s is switched off",
 			    o->grace_s);
@@ -215,8 +202,9 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 	if (cli->options.json && !options_have(c->options, OPT_JSON))
 		cli->options.json = false;
 	if (cli->options.overridden)
-		cli_note(cli, "--%s is given more than once, and only its last value counts",
-			 cli->options.overridden);
+		cli_notice(cli, NOTICE_UNDERSTOOD,
+			   "--%s is given more than once, and only its last value counts",
+			   cli->options.overridden);
 	cli->command = c;
 	rc = read_timeout(cli, c, hint);
 	if (rc == HV_OK && bulk_is_wanted(cli))
@@ -308,9 +296,12 @@ int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FI
 	out_init(&cli.err, err, COLOUR_AUTO);
 	rc = run(&cli, argc, argv);
 	client_done(&cli.client);
+	document_flush(&cli);
 	if (fflush(out) != 0 || ferror(out))
 		rc = cli_fail(&cli, HV_IO, NULL, "the output could not be written: %s",
 			      strerror(errno));
+	json_decref(cli.document);
+	json_decref(cli.notices);
 	if (cli.exit_status)
 		return cli.exit_status;
 	/* As ssh does, so that a failure of ours is not taken for the program's status. */

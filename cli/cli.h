@@ -3,7 +3,7 @@
  * cli.h - what every command of the hvcluster program works with.
  *
  * A command is a row in command_rows.h and a function that returns a result code, whose exit status
- * the program ends with. Results go to cli->out, all else (errors, notes, progress when
+ * the program ends with. Results go to cli->out, all else (errors, notices, progress when
  * --json took the output) to cli->err. An error is said once, by cli_fail(), where it can be
  * explained:
  *
@@ -68,6 +68,8 @@ struct cli {
 	struct json_t *json_extra;
 	/* An array that takes the documents of json_show() in place of the output; may be NULL. */
 	struct json_t *json_held;
+	struct json_t *document, *notices; /* not printed yet (document.h); may be NULL */
+	size_t document_flags;
 	int exit_status; /* not 0: replaces that of the command's result */
 };
 
@@ -83,8 +85,6 @@ int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FI
  */
 enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char *fmt, ...)
     _printf_(4, 5);
-/* Prints a remark on the error stream. */
-void cli_note(struct cli *cli, const char *fmt, ...) _printf_(2, 3);
 /*
  * Checks a name that was typed. HV_BAD_INPUT: no object can have it, and that was reported. `what`:
  * "node", "VM", "device".

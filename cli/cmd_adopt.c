@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster init --adopt: this host of an existing corosync cluster becomes a member. */
 #include "cli/check.h"
+#include "cli/document.h"
+#include "cli/notice.h"
 #include "cli/setting_up.h"
 #include "fence/timing.h"
 #include "setup/adoption.h"
@@ -138,7 +140,8 @@ static enum hv_rc choose_watchdog(struct adopting *a)
 
 	if (!obstacle)
 		return setup_choose_watchdog(a->cli, &a->m);
-	cli_note(a->cli, "no watchdog is used: %s (doc/reference/by-hand.md)", obstacle);
+	cli_notice(a->cli, NOTICE_NO_FENCING, "no watchdog is used: %s (doc/reference/by-hand.md)",
+		   obstacle);
 	return HV_OK;
 }
 
@@ -201,9 +204,7 @@ static void print_json(const struct adopting *a)
 		json_array_append_new(pending, json_text(a->pending[i]));
 	o = json_pack("{s:s, s:s, s:s, s:o}", "cluster", a->m.cluster, "node", a->m.name, "address",
 		      a->m.address[0], "pending", pending);
-	json_dumpf(o, a->cli->out.file, JSON_INDENT(2));
-	fputc('\n', a->cli->out.file);
-	json_decref(o);
+	document_put(a->cli, o);
 }
 
 static void say_done(const struct adopting *a)

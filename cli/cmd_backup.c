@@ -3,7 +3,9 @@
 #include "cli/cmd_backup.h"
 
 #include "cli/commands.h"
+#include "cli/document.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/output_file.h"
 #include "cli/snapshot.h"
 
@@ -50,9 +52,7 @@ void backup_show(struct cli *cli, const Hv__Backup *b, bool stale)
 		    settings, "fence_devices", devices, "backup_targets", targets, "backup_jobs",
 		    jobs, "omitted_sites", sites, "omitted_replicas", replicas, "stale", stale);
 
-		json_dumpf(object, cli->out.file, JSON_INDENT(2));
-		fputc('\n', cli->out.file);
-		json_decref(object);
+		document_put(cli, object);
 		return;
 	}
 	out_printf(
@@ -80,14 +80,15 @@ static void name_other_command(struct cli *cli, const struct cluster *c)
 	size_t used;
 
 	if (cluster_vm_by_name(c, words[1]))
-		cli_note(
-		    cli,
-		    "warning: VM %s is NOT backed up by this command, which writes the cluster's "
+		cli_notice(
+		    cli, NOTICE_NOT_BACKED_UP,
+		    "VM %s is NOT backed up by this command, which writes the cluster's "
 		    "configuration to a file of that name; for its disks: hvcluster vm backup %s",
 		    words[1], words[1]);
 	else if (command_find(words, 2, &used))
-		cli_note(cli, "'%s' is a file here; for the backups of VMs: hvcluster backups %s",
-			 words[1], words[1]);
+		cli_notice(cli, NOTICE_UNDERSTOOD,
+			   "'%s' is a file here; for the backups of VMs: hvcluster backups %s",
+			   words[1], words[1]);
 }
 
 enum hv_rc cmd_backup(struct cli *cli)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/plural.h"
 #include "cli/backups/safety.h"
+#include "cli/notice.h"
 #include "cli/output_file.h"
 #include "cli/path_word.h"
 #include "pki/nodes.h"
@@ -268,7 +269,8 @@ void check_before_join(struct cli *cli, const char *name, const struct join_memb
 	request.body_case = HV__JOIN_REQUEST__BODY_PREVIEW;
 	request.preview = &preview;
 	if (join_ask(members, &request, PREVIEW_MS, &r, &who, &why) != HV_OK) {
-		cli_note(cli, "CPU and storage were not compared with the cluster's: %s", why);
+		cli_notice(cli, NOTICE_NOT_CHECKED,
+			   "CPU and storage were not compared with the cluster's: %s", why);
 		return;
 	}
 	own = r->facts ? gather_like(r->facts) : NULL;

@@ -5,6 +5,7 @@
 #include "cli/bundle.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -191,9 +192,9 @@ enum hv_rc cmd_debug_bundle(struct cli *cli)
 		if (rc == HV_OK)
 			show(cli, &b, path, found);
 		if (rc == HV_OK && !b.history)
-			cli_note(cli,
-				 "the history could not be read, so no secret was known and none "
-				 "was looked for: read the files before you give them away");
+			cli_notice(cli, NOTICE_SECRET_EXPOSED,
+				   "the history could not be read, so no secret was known and none "
+				   "was looked for: read the files before you give them away");
 	}
 	bundle_close(&b);
 	return rc == HV_OK ? rc : cli_fail(cli, rc, "hvcluster help debug bundle", "%s", why);

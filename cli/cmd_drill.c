@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "cli/cmd_roll.h"
 #include "cli/confirm.h"
+#include "cli/notice.h"
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
@@ -26,7 +27,7 @@ _printf_(2, 3) static void add_warning(struct cli *cli, const char *fmt, ...)
 	va_start(ap, fmt);
 	text = hv_xvasprintf(fmt, ap);
 	va_end(ap);
-	cli_note(cli, HV_WARNING "%s", text);
+	cli_notice(cli, NOTICE_DRILL_RISK, "%s", text);
 	json_object_set_new(cli->json_extra, "warning",
 			    json_sprintf("%s%s%s", so_far, *so_far ? "; " : "", utf8_clean(text)));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/steady.h"
 
 #include <jansson.h>
@@ -90,7 +91,8 @@ static enum hv_rc follow(struct cli *cli, const struct filter *f, uint64_t next)
 					*response->text ? response->text
 							: hv_rc_text(response->rc));
 		if (response->events->gap)
-			cli_note(cli, "some events are missing here: more happened than is kept");
+			cli_notice(cli, NOTICE_INCOMPLETE,
+				   "some events are missing here: more happened than is kept");
 		apply(f, response->events);
 		show_lines(cli, response);
 		if (ferror(cli->out.file))
@@ -153,7 +155,7 @@ static enum hv_rc find_matches(struct cli *cli, const struct filter *f, uint64_t
 	}
 	*ret_since = n && lines ? ids[n > lines ? n - lines : 0] : events.since;
 	if (!n && !cli->options.json && !cli->options.follow)
-		cli_note(cli, "none of the events that are kept matches");
+		cli_notice(cli, NOTICE_NOTHING_FOUND, "none of the events that are kept matches");
 	return HV_OK;
 }
 

@@ -2,6 +2,7 @@
 #include "cli/cli.h"
 #include "cli/file.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "proto/redact.h"
 
 #include <jansson.h>
@@ -107,7 +108,7 @@ static enum hv_rc add_secret_file(struct cli *cli, struct device *d, const char 
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "ls -l, or --secret-stdin KEY to type it", "%s", why);
 	if (warning)
-		cli_note(cli, "%s", warning);
+		cli_notice(cli, NOTICE_SECRET_EXPOSED, "%s", warning);
 	add_pair(d->secrets, &d->add.n_secrets, given, len, secret);
 	return HV_OK;
 }
@@ -476,7 +477,7 @@ static enum hv_rc test_devices(struct cli *cli, const Hv__FenceListResponse *r)
 		out_printf(&cli->out, good == r->n_devices ? GREEN : RED,
 			   "%zu of %zu fence devices answer\n", good, r->n_devices);
 	for (size_t i = 0; i < r->n_unprotected; i++)
-		cli_note(cli, "%s has no fence device", r->unprotected[i]);
+		cli_notice(cli, NOTICE_NO_FENCING, "%s has no fence device", r->unprotected[i]);
 	return worst;
 }
 

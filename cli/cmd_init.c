@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster init: this host becomes the first one of a new cluster. */
 #include "cli/check.h"
+#include "cli/document.h"
 #include "cli/setting_up.h"
 #include "setup/host.h"
 
@@ -99,9 +100,7 @@ static enum hv_rc say_done(struct cli *cli, const struct member *m)
 	}
 	o = json_pack("{s:s, s:s, s:s, s:s}", "cluster", m->cluster, "node", m->name, "address",
 		      address, "token", token);
-	json_dumpf(o, cli->out.file, JSON_INDENT(2));
-	fputc('\n', cli->out.file);
-	json_decref(o);
+	document_put(cli, o);
 	return HV_OK;
 }
 

@@ -2,6 +2,7 @@
 /* hvcluster join, node replace: this host becomes a member of a cluster that exists. */
 #include "base/clock.h"
 #include "cli/check.h"
+#include "cli/document.h"
 #include "cli/replace_offer.h"
 #include "cli/setting_up.h"
 #include "resource/state/level.h"
@@ -307,9 +308,7 @@ static void say_done(struct joining *j)
 		json_t *o = json_pack("{s:s, s:s, s:s}", "cluster", j->m.cluster, "node", j->m.name,
 				      "address", j->m.address[0]);
 
-		json_dumpf(o, cli->out.file, JSON_INDENT(2));
-		fputc('\n', cli->out.file);
-		json_decref(o);
+		document_put(cli, o);
 		return;
 	}
 	out_printf(&cli->out, GREEN, "\n%s is a host of the cluster '%s'.\n", j->m.name,

@@ -3,6 +3,7 @@
 #include "cli/networks.h"
 
 #include "base/text.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
@@ -131,16 +132,17 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 
 		meant += strcmp(h->state, "excluded") != 0;
 		if (strcmp(h->state, "lacking") == 0)
-			cli_note(cli, "warning: %s lacks network %s: %s", h->node, name, h->text);
+			cli_notice(cli, NOTICE_NETWORK_FAULT, "%s lacks network %s: %s", h->node,
+				   name, h->text);
 		else if (strcmp(h->state, "unknown") == 0)
-			cli_note(cli, "warning: %s has not said whether it has network %s", h->node,
-				 name);
+			cli_notice(cli, NOTICE_NOT_CHECKED,
+				   "%s has not said whether it has network %s", h->node, name);
 	}
 	if (*net->warning)
-		cli_note(cli, "warning: %s", net->warning);
+		cli_notice(cli, NOTICE_NETWORK_FAULT, "%s", net->warning);
 	if (meant == 1 && net->n_hosts > 1)
-		cli_note(cli,
-			 "warning: only one host has this network, so its VMs cannot fail over");
+		cli_notice(cli, NOTICE_NO_FAILOVER,
+			   "only one host has this network, so its VMs cannot fail over");
 }
 
 static enum hv_rc network_send(struct cli *cli, Hv__Command *command, const char *done)

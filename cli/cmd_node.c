@@ -3,6 +3,7 @@
 #include "base/plural.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/stats/section.h"
 #include "cli/steady.h"
 #include "cli/vm/move_plan.h"
@@ -106,8 +107,9 @@ enum hv_rc cli_ask_node(struct cli *cli, Hv__ControlResponse **ret)
 static void show_returned(struct cli *cli, const Hv__NodeShowResponse *r, bool waited)
 {
 	if (r->away)
-		cli_note(cli, "%u VM%s cannot return to %s now, and will when that is possible",
-			 r->away, plural(r->away), cli->args[0]);
+		cli_notice(cli, NOTICE_VMS_AWAY,
+			   "%u VM%s cannot return to %s now, and will when that is possible",
+			   r->away, plural(r->away), cli->args[0]);
 	else if (waited && !cli->options.json)
 		out_printf(&cli->out, PLAIN, "node %s: no more VMs are on their way back\n",
 			   cli->args[0]);

@@ -2,6 +2,7 @@
 /* Votes and what each loss would mean; and the override when a majority is gone for good. */
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -164,7 +165,7 @@ static enum hv_rc send_force(struct cli *cli, char **off, size_t n)
 	force.n_off = n;
 	request.body_case = HV__CONTROL_REQUEST__BODY_QUORUM_FORCE;
 	request.quorum_force = &force;
-	cli_note(cli, "waiting for the cluster to go on");
+	cli_notice(cli, NOTICE_WAITING, "waiting for the cluster to go on");
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_COMMAND, &response);
 	if (rc != HV_OK)
 		return rc;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster restore: shows the plan (restore_plan.h), asks, and sends its commands. */
 #include "cli/backup_file.h"
+#include "cli/document.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/restore_local.h"
 #include "cli/restore_replica.h"
 #include "cli/setting_up.h"
@@ -170,9 +172,7 @@ static void show_json(struct cli *cli, const Hv__Backup *b, const struct restore
 						       action_names[step->action], "object",
 						       step->object, "remark", remark));
 	}
-	json_dumpf(object, cli->out.file, JSON_INDENT(2));
-	fputc('\n', cli->out.file);
-	json_decref(object);
+	document_put(cli, object);
 }
 
 /* ---- restoring */
@@ -197,10 +197,11 @@ static enum hv_rc send_step(struct cli *cli, const struct restore_step *step, bo
 		rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_COMMAND, &response);
 	cli->options.json = json;
 	if (rc != HV_OK)
-		cli_note(cli, "the step '%s %s' has failed", action_names[step->action],
-			 step->object);
+		cli_notice(cli, NOTICE_PARTLY_DONE, "the step '%s %s' has failed",
+			   action_names[step->action], step->object);
 	else if (*response->command->warning)
-		cli_note(cli, "%s: warning: %s", step->object, response->command->warning);
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", step->object,
+			   response->command->warning);
 	return rc;
 }
 
@@ -292,8 +293,8 @@ enum hv_rc cmd_restore(struct cli *cli)
 	if (!options.n_vms || brings_vms(&plan))
 		restore_name_sites(cli, b, now.c);
 	if (brings_vms(&plan))
-		cli_note(
-		    cli,
+		cli_notice(
+		    cli, NOTICE_RESTORE_PLAN,
 		    "disks that were moved, merged or attached after the backup are not detected: "
 		    "if in doubt, read 'hvcluster vm show VM --xml' before a VM starts");
 	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster set: changes the cluster's settings. */
 #include "cli/cli.h"
+#include "cli/notice.h"
 #include "resource/state/setting.h"
 
 #include <grp.h>
@@ -13,7 +14,8 @@ static void note_unknown_group(struct cli *cli, const char *key, const char *val
 	if ((strcmp(key, "viewers") == 0 || strcmp(key, "operators") == 0 ||
 	     strcmp(key, "guest_admins") == 0) &&
 	    *value && !getgrnam(value))
-		cli_note(cli, "there is no group '%s' on this host yet: groupadd makes it", value);
+		cli_notice(cli, NOTICE_UNKNOWN_GROUP,
+			   "there is no group '%s' on this host yet: groupadd makes it", value);
 }
 
 static char *key_of(const char *word)
@@ -73,8 +75,9 @@ enum hv_rc cmd_set(struct cli *cli)
 	for (size_t i = 0; rc == HV_OK && i < cli->n_args; i++) {
 		rc = set_one(cli, cli->args[i], strchr(cli->args[i], '=') + 1);
 		if (rc != HV_OK && i > 0)
-			cli_note(cli, "the settings before '%s' are changed, the others are not",
-				 cli->args[i]);
+			cli_notice(cli, NOTICE_PARTLY_DONE,
+				   "the settings before '%s' are changed, the others are not",
+				   cli->args[i]);
 	}
 	return json_release(cli, rc);
 }

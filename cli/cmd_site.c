@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/confirm.h"
+#include "cli/notice.h"
 #include "cli/steady.h"
 
 #include <jansson.h>
@@ -103,7 +104,8 @@ static enum hv_rc start_and_wait(struct cli *cli, Hv__Command *command,
 	if (!accepted)
 		return rc;
 	if (*accepted->command->warning)
-		cli_note(cli, "%s: warning: %s", words->subject, accepted->command->warning);
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", words->subject,
+			   accepted->command->warning);
 	rc = wait_for_starts(cli, &last);
 	if (rc != HV_OK)
 		return rc;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/path_word.h"
 #include "cli/storage_rbd.h"
 #include "cli/usage.h"
@@ -77,11 +78,12 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	command.storage_add = add;
 	rc = storage_command(cli, &command, "added");
 	if (rc == HV_OK && cli->options.local)
-		cli_note(cli, "warning: VMs on a local storage cannot fail over without a copy: "
-			      "'hvcluster help replica add'");
+		cli_notice(cli, NOTICE_NO_FAILOVER,
+			   "VMs on a local storage cannot fail over without a copy: "
+			   "'hvcluster help replica add'");
 	else if (rc == HV_OK && add->n_hosts == 1)
-		cli_note(cli, "warning: only %s has this storage, so its VMs cannot fail over",
-			 add->hosts[0]);
+		cli_notice(cli, NOTICE_NO_FAILOVER,
+			   "only %s has this storage, so its VMs cannot fail over", add->hosts[0]);
 	if (rc == HV_OK && !cli->options.json)
 		out_printf(&cli->out, PLAIN,
 			   "The hosts are looking at it now: hvcluster storage show %s\n",

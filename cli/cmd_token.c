@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster token: makes the token with which one more host may join. */
+#include "cli/document.h"
+#include "cli/notice.h"
 #include "cli/setting_up.h"
 #include "pki/files.h"
 #include "pki/nodes.h"
@@ -95,10 +97,10 @@ enum hv_rc setup_make_token(struct cli *cli, char **ret_address, char **ret_toke
 		return rc;
 	/* The join server starts with the first token, so it may need a moment. */
 	if (!join_listens(t.address[0], LISTENS_MS))
-		cli_note(cli,
-			 "this host does not answer at %s, TCP port %d (clusterd's option "
-			 "--no-join-server, or a firewall?): the new host will ask the others",
-			 t.address[0], JOIN_PORT);
+		cli_notice(cli, NOTICE_NOT_LISTENING,
+			   "this host does not answer at %s, TCP port %d (clusterd's option "
+			   "--no-join-server, or a firewall?): the new host will ask the others",
+			   t.address[0], JOIN_PORT);
 	*ret_address = hv_xstrdup(t.address[0]);
 	*ret_token = token_write(&t);
 	return HV_OK;
@@ -130,8 +132,6 @@ enum hv_rc cmd_token(struct cli *cli)
 	}
 	o = json_pack("{s:s, s:s, s:i}", "address", address, "token", token, "valid_s",
 		      (int)valid_s(cli));
-	json_dumpf(o, cli->out.file, JSON_INDENT(2));
-	fputc('\n', cli->out.file);
-	json_decref(o);
+	document_put(cli, o);
 	return HV_OK;
 }

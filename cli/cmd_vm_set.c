@@ -2,6 +2,7 @@
 /* Attributes and locks of VMs. clusterd knows which keys there are. */
 #include "cli/cli.h"
 #include "cli/confirm.h"
+#include "cli/notice.h"
 #include "cli/vm/change.h"
 #include "resource/controller/vm_attribute.h"
 
@@ -110,7 +111,8 @@ static enum hv_rc set_both(struct cli *cli)
 	choose_words(cli, words, n, false);
 	rc = set_attributes(cli, "attributes set");
 	if (rc != HV_OK)
-		cli_note(cli, "the resources are changed, the attributes are not");
+		cli_notice(cli, NOTICE_PARTLY_DONE,
+			   "the resources are changed, the attributes are not");
 	return json_release(cli, rc);
 }
 

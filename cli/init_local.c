@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* init --local: a first cluster that keeps its VMs on the hosts' own disks. */
+#include "cli/notice.h"
 #include "cli/setting_up.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
@@ -57,7 +58,8 @@ enum hv_rc init_add_local_storage(struct cli *cli)
 	if (rc == HV_OK)
 		rc = send_quietly(cli, &command);
 	if (rc != HV_OK)
-		cli_note(cli, "the cluster works; go on with %s", init_local_steps);
+		cli_notice(cli, NOTICE_PARTLY_DONE, "the cluster works; go on with %s",
+			   init_local_steps);
 	return rc;
 }
 

@@ -4,8 +4,8 @@
  * Fields of that file keep their names for ever, so the keys do too. Every key is always there:
  * what is absent is null, "", 0, false or []. A moment that has not come (all ones) is null.
  */
-#include "base/utf8.h"
 #include "cli/cli.h"
+#include "cli/document.h"
 #include "cli/format.h"
 
 #include <jansson.h>
@@ -133,58 +133,31 @@ json_t *json_of(const ProtobufCMessage *message)
 	return object;
 }
 
-/* Marks of direction are escaped: a program gets them, and a terminal does not obey them. */
-static char *dump(const json_t *object, size_t flags)
+static void add_origin(json_t *object, const Hv__ControlResponse *response)
 {
-	_cleanup_free_ char *raw = json_dumps(object, flags);
-	char *text, *to;
-
-	hv_assert(raw);
-	to = text = hv_xcalloc(3, strlen(raw) + 1);
-	for (const char *at = raw; *at;) {
-		uint32_t c = 0;
-		size_t n = utf8_decode((const uint8_t *)at, &c);
-
-		hv_assert(n);
-		if (unicode_rearranges(c))
-			to += snprintf(to, sizeof("\\u0000"), "\\u%04x", (uint16_t)c);
-		else
-			to = mempcpy(to, at, n);
-		at += n;
-	}
-	return text;
-}
-
-/* Frees the object. The caller frees the text. */
-static char *answer_text(const Hv__ControlResponse *response, json_t *object, size_t flags)
-{
-	char *text;
-
 	json_object_set_new(object, "answered_by", json_text(response->node));
 	json_object_set_new(object, "stale", json_boolean(response->stale));
-	text = dump(object, flags);
-	json_decref(object);
-	return text;
 }
 
 void json_show(struct cli *cli, const Hv__ControlResponse *response, json_t *object, bool lines)
 {
-	_cleanup_free_ char *text = NULL;
-
 	if (cli->json_extra)
 		json_object_update(object, cli->json_extra);
-	if (cli->json_held)
-		json_array_append(cli->json_held, object);
-	text = answer_text(response, object, lines ? JSON_COMPACT : JSON_INDENT(2));
-	if (!cli->json_held)
-		fprintf(cli->out.file, "%s\n", text);
+	add_origin(object, response);
+	if (cli->json_held) {
+		json_array_append_new(cli->json_held, object);
+	} else if (lines) {
+		document_put_as(cli, object, JSON_COMPACT);
+		document_flush(cli);
+	} else {
+		document_put(cli, object);
+	}
 }
 
 enum hv_rc json_release(struct cli *cli, enum hv_rc rc)
 {
 	json_auto_t *held = steal_ptr(cli->json_held);
 	json_t *last = json_array_get(held, json_array_size(held) - 1);
-	_cleanup_free_ char *text = NULL;
 
 	if (rc != HV_OK || !last)
 		return rc;
@@ -193,28 +166,29 @@ enum hv_rc json_release(struct cli *cli, enum hv_rc rc)
 			json_object_set_new(last, "changed", json_true());
 	if (cli->json_extra)
 		json_object_update(last, cli->json_extra);
-	text = dump(last, JSON_INDENT(2));
-	fprintf(cli->out.file, "%s\n", text);
+	document_put(cli, json_incref(last));
 	return rc;
 }
 
 void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response, const json_t *more)
 {
 	const Hv__VmListResponse *list = response->vm_list;
-	_cleanup_free_ char *rest = answer_text(response, json_pack("{sb}", "more", list->more),
-						JSON_INDENT(2) | JSON_EMBED);
-	_cleanup_free_ char *text = NULL;
+	json_auto_t *others = json_pack("{sb}", "more", list->more);
+	_cleanup_free_ char *text = NULL, *rest = NULL;
 	size_t len;
 	FILE *f = open_memstream(&text, &len);
 
 	hv_assert(f);
+	add_origin(others, response);
+	document_take_notices(cli, others);
+	rest = document_text(others, JSON_INDENT(2) | JSON_EMBED);
 	fputs("{\n  \"vms\": [", f);
 	for (size_t i = 0; i < list->n_vms; i++) {
 		json_auto_t *vm = json_of(&list->vms[i]->base);
 		_cleanup_free_ char *line = NULL;
 
 		json_object_update(vm, json_array_get(more, i));
-		line = dump(vm, 0);
+		line = document_text(vm, 0);
 		fprintf(f, "%s\n    %s", i ? "," : "", line);
 	}
 	fprintf(f, "%s],%s}\n", list->n_vms ? "\n  " : "", rest);

@@ -2,6 +2,7 @@
 /* man-page <hvcluster.8.in - the manual page, with the reference that `hvcluster help` also prints. */
 #include "base/text.h"
 #include "cli/commands.h"
+#include "cli/notice_list.h"
 #include "cli/option_rows.h"
 #include "proto/resource_keys.h"
 #include "resource/state/cluster.h"
@@ -140,6 +141,13 @@ static void put_attributes(void)
 #undef X
 }
 
+static void put_notices(void)
+{
+#define X(name, code, level, meaning) put_entry(code, NULL, #level ": " meaning);
+	NOTICE_LIST(X)
+#undef X
+}
+
 int main(void)
 {
 	_cleanup_free_ char *line = NULL;
@@ -152,6 +160,8 @@ int main(void)
 			put_settings();
 		else if (strcmp(line, "@ATTRIBUTES@\n") == 0)
 			put_attributes();
+		else if (strcmp(line, "@NOTICES@\n") == 0)
+			put_notices();
 		else
 			fputs(line, stdout);
 	}

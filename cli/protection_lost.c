@@ -2,6 +2,7 @@
 #include "cli/protection_lost.h"
 
 #include "cli/format.h"
+#include "cli/notice.h"
 
 #include <jansson.h>
 
@@ -25,7 +26,8 @@ Hv__ControlResponse *protection_lost_warn(struct cli *cli, const Hv__ControlResp
 	    response->body_case != HV__CONTROL_RESPONSE__BODY_PROTECTION_LOST)
 		return NULL;
 	for (size_t i = 0; i < response->protection_lost->n_warnings; i++)
-		cli_note(cli, "warning: %s", response->protection_lost->warnings[i]);
+		cli_notice(cli, NOTICE_PROTECTION_LOST, "%s",
+			   response->protection_lost->warnings[i]);
 	return steal_ptr(response);
 }
 

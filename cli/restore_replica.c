@@ -2,6 +2,7 @@
 #include "cli/restore_replica.h"
 
 #include "base/child.h"
+#include "cli/notice.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
@@ -138,9 +139,9 @@ void restore_name_sites(struct cli *cli, const Hv__Backup *b, const struct clust
 {
 	for (size_t i = 0; i < b->n_sites; i++)
 		if (!site_is_paired(cluster_peer_site(c, b->sites[i])))
-			cli_note(
-			    cli,
-			    "warning: the pairing with site %s is not restored, and NOTHING is "
+			cli_notice(
+			    cli, NOTICE_RUNS_TWICE,
+			    "the pairing with site %s is not restored, and NOTHING is "
 			    "replicated with it. Start no VM that its 'hvcluster vm list' shows "
 			    "as running. To pair again: there 'hvcluster site remove NAME --force' "
 			    "and 'hvcluster site token', here 'hvcluster site pair TOKEN --as %s'",

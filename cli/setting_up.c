@@ -2,6 +2,7 @@
 #include "cli/setting_up.h"
 
 #include "base/clock.h"
+#include "cli/notice.h"
 #include "cli/show_protection.h"
 #include "cli/steady.h"
 #include "pki/files.h"
@@ -265,7 +266,7 @@ static bool takes_part(const Hv__ControlResponse *r)
 static void say_what_is_left(struct cli *cli, const Hv__NodeInfo *self)
 {
 	for (size_t i = 0; i < self->n_setup; i++)
-		cli_note(cli, "%s", self->setup[i]);
+		cli_notice(cli, NOTICE_HOST_SETUP, "%s", self->setup[i]);
 }
 
 /* Ask clusterd for its status once. No message if it does not answer: it may still start. */

@@ -3,6 +3,7 @@
 #include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/replica/status.h"
 #include "cli/show_protection.h"
 #include "cli/stats/figures.h"
@@ -16,8 +17,9 @@
 void show_stale(struct cli *cli, const Hv__ControlResponse *response)
 {
 	if (response->stale)
-		cli_note(cli, "%s is not part of an active cluster now: this may be old",
-			 *response->node ? response->node : "this host");
+		cli_notice(cli, NOTICE_STALE,
+			   "%s is not part of an active cluster now: this may be old",
+			   *response->node ? response->node : "this host");
 }
 
 static void node_load(struct table *t, const Hv__NodeInfo *n)

@@ -2,6 +2,7 @@
 #include "cli/steady.h"
 
 #include "base/clock.h"
+#include "cli/notice.h"
 
 #include <string.h>
 #include <time.h>
@@ -11,7 +12,7 @@
 
 static void note_away(struct cli *cli, void *data _unused_)
 {
-	cli_note(cli, "clusterd does not answer; waiting for it to come back");
+	cli_notice(cli, NOTICE_WAITING, "clusterd does not answer; waiting for it to come back");
 }
 
 void steady_begin(struct steady *s, void (*on_away)(struct cli *cli, void *data), void *data)
@@ -75,7 +76,7 @@ static bool stale_for_good(struct steady *s, struct cli *cli, uint64_t now)
 	if (!s->stale_since_ms)
 		s->stale_since_ms = now;
 	if (!s->away_since_ms && now - s->stale_since_ms >= SLACK_MS)
-		cli_note(cli, "%s; waiting for it to come back", s->why);
+		cli_notice(cli, NOTICE_WAITING, "%s; waiting for it to come back", s->why);
 	if (s->away_since_ms || now - s->stale_since_ms >= SLACK_MS)
 		s->away_since_ms = now;
 	return now - s->stale_since_ms >= STEADY_STALE_MS;

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cli/file.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 #include "cli/storages.h"
 #include "proto/message.h"
@@ -68,7 +69,8 @@ static enum hv_rc check_hosts(struct cli *cli, const Hv__StorageAdd *add)
 		if (h->body || (add->n_hosts && !texts_have(add->hosts, add->n_hosts, h->node)))
 			continue;
 		if (h->rc != HV_OBSTACLE) {
-			cli_note(cli, "warning: %s was not checked: %s", h->node, h->text);
+			cli_notice(cli, NOTICE_NOT_CHECKED, "%s was not checked: %s", h->node,
+				   h->text);
 		} else if (!obstacle || strcmp(obstacle, h->text) == 0) {
 			obstacle = h->text;
 			before = names;
@@ -94,9 +96,9 @@ static void warn_of_unchecked_monitors(struct cli *cli, const Hv__StorageAdd *ad
 
 		if (s->vms && strcmp(s->place, add->place) == 0 && rbd_source_valid(s->source) &&
 		    strcmp(rbd_source_monitors(s->source), rbd_source_monitors(add->source)) != 0)
-			cli_note(cli,
-				 "warning: if the new monitors are another Ceph's, VMs get its "
-				 "disks from now on: compare 'ceph fsid'");
+			cli_notice(cli, NOTICE_OTHER_CEPH,
+				   "if the new monitors are another Ceph's, VMs get its "
+				   "disks from now on: compare 'ceph fsid'");
 	}
 }
 

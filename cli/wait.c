@@ -7,8 +7,10 @@
  * says how to wait again.
  */
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/progress.h"
 #include "cli/steady.h"
 
@@ -123,7 +125,7 @@ static void on_away(struct cli *cli, void *data)
 	struct wait *w = data;
 
 	progress_clear(&w->progress);
-	cli_note(cli, "clusterd does not answer; waiting for it to come back");
+	cli_notice(cli, NOTICE_WAITING, "clusterd does not answer; waiting for it to come back");
 }
 
 /* Asks for the operation, which may take `wait_ms`. */
@@ -213,6 +215,9 @@ enum hv_rc cli_wait_op(struct cli *cli, uint64_t op, const struct request_words 
 		rc = fail_ended(&w, response->op);
 	else if (!cli->options.json)
 		show_done(&w, response->op);
+	else if (text_starts(response->op->text, HV_WARNING))
+		cli_notice(cli, NOTICE_OPERATION_WARNING, "%s: %s", words->subject,
+			   response->op->text + strlen(HV_WARNING));
 	if (rc == HV_OK)
 		*ret = response;
 	else

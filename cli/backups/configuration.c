@@ -4,6 +4,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/cmd_backup.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "proto/configuration_id.h"
 
 #include <errno.h>
@@ -20,7 +21,7 @@ static void tell_unreadable(struct cli *cli, const struct lookup *l)
 	for (size_t i = 0; i < l->n_unreadable; i++) {
 		_cleanup_free_ char *clean = format_clean(l->unreadable[i], false);
 
-		cli_note(cli, "warning: not all configurations can be read: %s", clean);
+		cli_notice(cli, NOTICE_INCOMPLETE, "not all configurations can be read: %s", clean);
 	}
 }
 
@@ -140,9 +141,9 @@ static enum hv_rc save(struct cli *cli, const struct found_point *f)
 		return cli_fail(cli, rc, "another folder", "%s", why);
 	backup_show(cli, b, false);
 	fflush(cli->out.file);
-	cli_note(cli, "this configuration was stored on %s %s; next: hvcluster restore %s",
-		 f->target, format_ago(moment, point_wall_ms(f->point), format_now_ms()),
-		 cli->args[0]);
+	cli_notice(cli, NOTICE_POINT,
+		   "this configuration was stored on %s %s; next: hvcluster restore %s", f->target,
+		   format_ago(moment, point_wall_ms(f->point), format_now_ms()), cli->args[0]);
 	return HV_OK;
 }
 

@@ -6,6 +6,7 @@
 #include "base/frame_io.h"
 #include "base/size.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "proto/message.h"
 
 #include <jansson.h>
@@ -73,13 +74,15 @@ enum hv_rc files_open(struct cli *cli, const char *path, struct files *f)
 	if (rc != HV_OK)
 		return rc;
 	if (!cli->options.point && f->lookup.n_unreadable)
-		cli_note(cli, "there may be newer points: %s", f->lookup.unreadable[0]);
+		cli_notice(cli, NOTICE_INCOMPLETE, "there may be newer points: %s",
+			   f->lookup.unreadable[0]);
 	request.target = (char *)f->point->target;
 	request.vm = f->point->point->uuid;
 	request.point = f->point->point->id;
 	request.by_filesystem = cli->options.by_filesystem;
 	if (f->point->point->damaged)
-		cli_note(cli, "point %s is damaged, so some files cannot be read", request.point);
+		cli_notice(cli, NOTICE_POINT_DAMAGED,
+			   "point %s is damaged, so some files cannot be read", request.point);
 	progress_begin(&f->progress, &cli->err,
 		       cli->options.json || (cli->options.to && strcmp(cli->options.to, "-") == 0),
 		       mono_ms());
@@ -88,7 +91,7 @@ enum hv_rc files_open(struct cli *cli, const char *path, struct files *f)
 	if (rc == HV_OK)
 		rc = receive(f, &f->opened);
 	for (size_t i = 0; rc == HV_OK && i < f->opened->n_notes; i++)
-		cli_note(cli, "%s", f->opened->notes[i]);
+		cli_notice(cli, NOTICE_POINT, "%s", f->opened->notes[i]);
 	return rc;
 }
 

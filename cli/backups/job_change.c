@@ -8,6 +8,7 @@
 #include "cli/backups/job_words.h"
 #include "cli/backups/jobs.h"
 #include "cli/backups/lookup.h"
+#include "cli/notice.h"
 #include "proto/message.h"
 
 #include <jansson.h>
@@ -205,7 +206,8 @@ static void tell(struct cli *cli, const json_t *outcome)
 		out_printf(&cli->out, PLAIN, "  next runs: %s\n", next);
 	fflush(cli->out.file);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
-		cli_note(cli, "warning: %s", json_string_value(json_array_get(warnings, i)));
+		cli_notice(cli, NOTICE_JOB_WARNING, "%s",
+			   json_string_value(json_array_get(warnings, i)));
 }
 
 static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Command *command,
@@ -224,7 +226,8 @@ static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Com
 		return rc;
 	}
 	if (look(cli, cli_ask_list_quietly, &after) != HV_OK) {
-		cli_note(cli, "warning: the job cannot be shown: see 'hvcluster backups status'");
+		cli_notice(cli, NOTICE_INCOMPLETE,
+			   "the job cannot be shown: see 'hvcluster backups status'");
 		outcome = outcome_of(before, before);
 	} else {
 		outcome = outcome_of(before, &after);
@@ -257,8 +260,8 @@ enum hv_rc cmd_backups_job_add(struct cli *cli)
 			    add->keep->time_zone);
 	rc = change_job(cli, &before, &command, done);
 	if (rc == HV_OK && keeps_every_point(add->keep))
-		cli_note(cli,
-			 "without a --keep option every point stays, until the target is full");
+		cli_notice(cli, NOTICE_RETENTION,
+			   "without a --keep option every point stays, until the target is full");
 	return rc;
 }
 

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "cli/backups/lookup.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/steady.h"
 
 #include <jansson.h>
@@ -16,7 +17,7 @@
 
 static void on_away(struct cli *cli, void *data)
 {
-	cli_note(cli, "clusterd does not answer; waiting for it to come back");
+	cli_notice(cli, NOTICE_WAITING, "clusterd does not answer; waiting for it to come back");
 }
 
 static enum hv_rc fail_late(struct cli *cli)
@@ -98,7 +99,8 @@ static void tell_unreadable(struct cli *cli, const Hv__BackupJobInfo *job, json_
 		if (!*vm->unreadable || !covers(job, vm) ||
 		    (before && strcmp(before, vm->unreadable) == 0))
 			continue;
-		cli_note(cli, "the backup of %s waits: %s", vm->name, vm->unreadable);
+		cli_notice(cli, NOTICE_WAITING, "the backup of %s waits: %s", vm->name,
+			   vm->unreadable);
 		json_object_set_new(told, vm->name, json_string_nocheck(vm->unreadable));
 	}
 }
@@ -151,7 +153,7 @@ static const char *failure_of(struct cli *cli, const Hv__VmBackupStatus *vm,
 	if (!r || !*r->last_result)
 		return "it has no backup";
 	if (strcmp(r->last_result, "warning") == 0)
-		cli_note(cli, "%s: %s", vm->name, r->last_text);
+		cli_notice(cli, NOTICE_BACKUP_TROUBLE, "%s: %s", vm->name, r->last_text);
 	else if (strcmp(r->last_result, "ok") != 0)
 		return *r->last_text ? r->last_text : r->last_result;
 	return NULL;
@@ -220,7 +222,8 @@ static enum hv_rc check_results(struct cli *cli, const Hv__BackupJobInfo *job)
 
 		if (job->test_days && vm->test && vm->test->failed &&
 		    vm->test->wall_ms + 1000 > job->last_wall_ms)
-			cli_note(cli, "%s: test boot failed: %s", vm->name, vm->test->text);
+			cli_notice(cli, NOTICE_BACKUP_TROUBLE, "%s: test boot failed: %s", vm->name,
+				   vm->test->text);
 		if (!why || ++failed > FAILURES_SHOWN)
 			continue;
 		before = list;
@@ -250,7 +253,7 @@ static enum hv_rc follow(struct cli *cli, const Hv__ControlResponse *accepted)
 	if (rc != HV_OK || !job)
 		return rc;
 	if (!job->vm_count)
-		cli_note(cli, "warning: backup job %s covers no VM", job->name);
+		cli_notice(cli, NOTICE_NOT_BACKED_UP, "backup job %s covers no VM", job->name);
 	rc = check_results(cli, job);
 	if (rc != HV_OK)
 		return rc;
@@ -282,6 +285,7 @@ enum hv_rc cmd_backups_job_run(struct cli *cli)
 		return cli_command(cli, &command, &words);
 	rc = cli_send(cli, &command, &words, &accepted);
 	if (rc == HV_OK && *accepted->command->warning)
-		cli_note(cli, "%s: warning: %s", subject, accepted->command->warning);
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", subject,
+			   accepted->command->warning);
 	return rc == HV_OK ? follow(cli, accepted) : rc;
 }

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/query_pending.h"
 #include "proto/configuration_id.h"
 #include "proto/message.h"
@@ -128,9 +129,10 @@ static void name_views(struct cli *cli, const struct lookup *l)
 
 	for (size_t i = 0; !cli->options.target && i < list->n_targets; i++)
 		if (!lookup_is_chosen(cli, l, list->targets[i]))
-			cli_note(cli, "the backups as of %s are read only with --target %s",
-				 format_date(date, list->targets[i]->as_of_wall_ms),
-				 list->targets[i]->name);
+			cli_notice(cli, NOTICE_UNDERSTOOD,
+				   "the backups as of %s are read only with --target %s",
+				   format_date(date, list->targets[i]->as_of_wall_ms),
+				   list->targets[i]->name);
 }
 
 /* Afterwards the cluster has a target, and the one of --target. */
@@ -494,7 +496,7 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 	if (*ret && l->n_unreadable) {
 		_cleanup_free_ char *clean = format_clean(l->unreadable[0], false);
 
-		cli_note(cli, "warning: not all points can be read: %s", clean);
+		cli_notice(cli, NOTICE_INCOMPLETE, "not all points can be read: %s", clean);
 	}
 	if (*ret)
 		return HV_OK;

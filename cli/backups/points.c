@@ -5,6 +5,7 @@
 #include "base/size.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -142,11 +143,11 @@ enum hv_rc cmd_backups_list(struct cli *cli)
 	for (size_t i = 0; i < l.n_unreadable; i++) {
 		_cleanup_free_ char *clean = format_clean(l.unreadable[i], false);
 
-		cli_note(cli, "the list is incomplete: %s", clean);
+		cli_notice(cli, NOTICE_INCOMPLETE, "the list is incomplete: %s", clean);
 	}
 	if (l.more)
-		cli_note(cli, "older points are left out%s",
-			 cli->args[0] ? "" : "; 'hvcluster backups list VM' has more of them");
+		cli_notice(cli, NOTICE_TRUNCATED, "older points are left out%s",
+			   cli->args[0] ? "" : "; 'hvcluster backups list VM' has more of them");
 	return l.n_unreadable ? HV_FAILED : HV_OK;
 }
 

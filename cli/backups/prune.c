@@ -5,6 +5,7 @@
 #include "cli/backups/location.h"
 #include "cli/backups/usage.h"
 #include "cli/confirm.h"
+#include "cli/notice.h"
 #include "cli/query_pending.h"
 #include "cli/steady.h"
 #include "proto/message.h"
@@ -64,12 +65,13 @@ static void tell_spared(struct cli *cli, const struct pruning *p)
 		if (is_long_gone(p, &p->chosen[i]) && !expiry_of(p, &p->chosen[i]) && !count++)
 			first = &p->chosen[i];
 	if (first)
-		cli_note(cli,
-			 "the points of %zu VM%s stay: the cluster does not remember removing %s. "
-			 "Name each that is not to be restored, as in 'hvcluster backups prune %s "
-			 "--removed %u --target %s'",
-			 count, count == 1 ? "" : "s", count == 1 ? "it" : "them", first->name,
-			 cli->options.removed_days, p->target->name);
+		cli_notice(
+		    cli, NOTICE_RETENTION,
+		    "the points of %zu VM%s stay: the cluster does not remember removing %s. "
+		    "Name each that is not to be restored, as in 'hvcluster backups prune %s "
+		    "--removed %u --target %s'",
+		    count, count == 1 ? "" : "s", count == 1 ? "it" : "them", first->name,
+		    cli->options.removed_days, p->target->name);
 }
 
 /* Another cluster's repository is its own business, and an exclusive lock would fail its backup. */
@@ -417,8 +419,9 @@ enum hv_rc cmd_backups_prune(struct cli *cli)
 	tell_spared(cli, &p);
 	/* Not every key may ask the bucket about that. */
 	if (p.count && location_is_s3(p.target->location))
-		cli_note(cli, "if the bucket has versioning, a prune frees room there only when "
-			      "versions expire");
+		cli_notice(cli, NOTICE_RETENTION,
+			   "if the bucket has versioning, a prune frees room there only when "
+			   "versions expire");
 	if (cli->options.dry_run)
 		return preview(cli, &p);
 	return cli->args[0] ? prune_one(cli, &p) : prune_all(cli, &p);

@@ -8,6 +8,7 @@
 #include "cli/backups/restore_outcome.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 
@@ -46,15 +47,16 @@ static void tell_point(struct cli *cli, const Hv__BackupPlan *answer)
 	    hv_xasprintf("point %s of VM %s", answer->point->id, answer->point->vm);
 	_cleanup_free_ char *point = format_clean(raw, false);
 
-	cli_note(cli, "%s was made %s (%s)", point, format_moment(moment, then, now),
-		 format_ago(ago, then, now));
+	cli_notice(cli, NOTICE_POINT, "%s was made %s (%s)", point,
+		   format_moment(moment, then, now), format_ago(ago, then, now));
 	if (cli->options.instant && !cli->options.dry_run)
-		cli_note(cli, "with --instant the VM needs the target until its disks are whole");
+		cli_notice(cli, NOTICE_RESTORE_PLAN,
+			   "with --instant the VM needs the target until its disks are whole");
 	if (*clean)
-		cli_note(cli, "warning: these disks are not in the point, and %s: %s",
-			 cli->options.name ? "the copy lacks them"
-					   : "the VM uses them as they are now",
-			 clean);
+		cli_notice(
+		    cli, NOTICE_RESTORE_WARNING, "these disks are not in the point, and %s: %s",
+		    cli->options.name ? "the copy lacks them" : "the VM uses them as they are now",
+		    clean);
 }
 
 /* The question is about the very plan that is sent: a backup may make a newer point meanwhile. */

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "proto/message.h"
 
 #include <jansson.h>
@@ -13,7 +14,6 @@
 #include <string.h>
 
 #define HELP "hvcluster help backups restore"
-#define NOTE "note: "
 
 static void many_done(struct many *m)
 {
@@ -56,14 +56,19 @@ void many_turn_begin(struct many *m, struct many_vm *vm, struct many_turn *t)
 	hv_assert(cli->err.file);
 }
 
-/* The notes of hosts' checks and of clusterd. The plan has told about the jobs. */
-static void keep_warnings(struct many_vm *vm, char *said)
+/* The warnings of hosts' checks and of clusterd. The plan has told about the jobs. */
+static void keep_warnings(struct many_vm *vm)
 {
-	for (char *line; (line = strsep(&said, "\n"));) {
-		const char *warning = text_starts(line, NOTE) ? strstr(line, "warning: ") : NULL;
+	const json_t *notices = json_object_get(vm->json, "notices");
 
-		if (warning && !strstr(warning, "no backup job covers"))
-			many_warn(vm, warning + strlen("warning: "));
+	for (size_t i = 0; i < json_array_size(notices); i++) {
+		const char *level = "", *code = "", *text = "";
+
+		json_unpack(json_array_get(notices, i), "{ss ss ss}", "level", &level, "code",
+			    &code, "text", &text);
+		if (strcmp(level, "warning") == 0 &&
+		    strcmp(code, notice_code(NOTICE_NO_BACKUP_JOB)) != 0)
+			many_warn(vm, text);
 	}
 }
 
@@ -82,7 +87,7 @@ void many_turn_end(struct many *m, struct many_vm *vm, struct many_turn *t, enum
 	cli->err = t->err;
 	capture_end(cli, &t->capture, vm->json);
 	cli->options = m->typed;
-	keep_warnings(vm, t->said);
+	keep_warnings(vm);
 	free(t->said);
 	json_unpack(vm->json, "{s:{s:s}}", "error", "text", &text);
 	if (rc != HV_OK)
@@ -157,7 +162,8 @@ static void tell_warnings(const struct many *m)
 {
 	for (size_t i = 0; i < m->n_vms; i++)
 		for (struct many_vm *vm = m->vms[i]; vm->n_told < vm->n_warnings; vm->n_told++)
-			cli_note(m->cli, "vm %s: warning: %s", vm->name, vm->warnings[vm->n_told]);
+			cli_notice(m->cli, NOTICE_RESTORE_WARNING, "vm %s: %s", vm->name,
+				   vm->warnings[vm->n_told]);
 }
 
 static json_t *json_of_vm(const struct many_vm *vm)
@@ -233,11 +239,12 @@ static enum hv_rc report(const struct many *m)
 			       : "the cluster lacks no such VM; --replace puts its own "
 				 "VMs back");
 	if (n_earlier && m->typed.replace)
-		cli_note(cli,
-			 "%zu VM%s not restored now, because the same command, begun %s, has done "
-			 "that; --again restores all once more",
-			 n_earlier, n_earlier == 1 ? " is" : "s are",
-			 format_moment(began, m->run_wall_ms, format_now_ms()));
+		cli_notice(
+		    cli, NOTICE_RESTORE_PLAN,
+		    "%zu VM%s not restored now, because the same command, begun %s, has done "
+		    "that; --again restores all once more",
+		    n_earlier, n_earlier == 1 ? " is" : "s are",
+		    format_moment(began, m->run_wall_ms, format_now_ms()));
 	if (n_failed)
 		out_printf(&cli->err, RED, "hvcluster: %zu of %zu VM%s not restored%s: %s\n",
 			   n_failed, m->n_vms, plural(m->n_vms),

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/backups/restore_outcome.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/progress.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
@@ -170,10 +171,11 @@ static enum hv_rc add_lost(struct many *m)
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < l.n_unreadable; i++)
-		cli_note(m->cli, "warning: a VM may be left out: %s", l.unreadable[i]);
+		cli_notice(m->cli, NOTICE_INCOMPLETE, "a VM may be left out: %s", l.unreadable[i]);
 	if (l.more)
-		cli_note(m->cli, "warning: only the newest points fit in the list, so name the VMs "
-				 "that have only older ones");
+		cli_notice(m->cli, NOTICE_INCOMPLETE,
+			   "only the newest points fit in the list, so name the VMs "
+			   "that have only older ones");
 	if (l.n_points)
 		qsort(l.points, l.n_points, sizeof(*l.points), newest_first);
 	for (size_t i = 0; i < l.n_points; i++) {

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/notice.h"
 #include "cli/progress.h"
 #include "cli/steady.h"
 #include "cli/vm/order.h"
@@ -56,7 +57,7 @@ static bool waits_while_busy(struct running *r, struct many_vm *vm)
 		return false;
 	if (!vm->busy_since_ms) {
 		vm->busy_since_ms = mono_ms();
-		cli_note(r->m->cli, "vm %s waits: %s", vm->name, vm->remark);
+		cli_notice(r->m->cli, NOTICE_WAITING, "vm %s waits: %s", vm->name, vm->remark);
 	}
 	vm->retry_ms = mono_ms() + RETRY_MS;
 	return mono_ms() < vm->busy_since_ms + BUSY_MS;

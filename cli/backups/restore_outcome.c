@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/vm/labels.h"
 #include "proto/tags.h"
 #include "resource/state/backup.h"
@@ -98,15 +99,17 @@ void restore_outcome_tell_plan(struct cli *cli, const Hv__BackupPlan *answer)
 		const Hv__PlannedDisk *d = answer->disks[i];
 
 		if (!d->restored)
-			cli_note(cli, "%s is not restored, and is used as it is: %s", d->name,
-				 d->source);
+			cli_notice(cli, NOTICE_RESTORE_PLAN,
+				   "%s is not restored, and is used as it is: %s", d->name,
+				   d->source);
 		else if (*d->storage)
-			cli_note(cli, "%s goes to storage %s: %s", d->name, d->storage, d->source);
+			cli_notice(cli, NOTICE_RESTORE_PLAN, "%s goes to storage %s: %s", d->name,
+				   d->storage, d->source);
 		else
-			cli_note(cli, "%s goes to %s", d->name, d->source);
+			cli_notice(cli, NOTICE_RESTORE_PLAN, "%s goes to %s", d->name, d->source);
 	}
 	for (size_t i = 0; i < answer->n_warnings; i++)
-		cli_note(cli, "warning: %s", answer->warnings[i]);
+		cli_notice(cli, NOTICE_RESTORE_WARNING, "%s", answer->warnings[i]);
 }
 
 static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
@@ -116,11 +119,11 @@ static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
 	for (size_t i = 0; i < json_array_size(jobs); i++)
 		buffer_join(&names, ", ", "%s", json_string_value(json_array_get(jobs, i)));
 	if (names.len)
-		cli_note(cli, "VM %s is backed up by job%s %s", vm,
-			 json_array_size(jobs) > 1 ? "s" : "", names.data);
+		cli_notice(cli, NOTICE_BACKUP_JOB, "VM %s is backed up by job%s %s", vm,
+			   json_array_size(jobs) > 1 ? "s" : "", names.data);
 	else if (json_is_array(jobs))
-		cli_note(cli, "warning: no backup job covers VM %s: see 'hvcluster backups jobs'",
-			 vm);
+		cli_notice(cli, NOTICE_NO_BACKUP_JOB,
+			   "no backup job covers VM %s: see 'hvcluster backups jobs'", vm);
 }
 
 void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t *answer)
@@ -131,14 +134,16 @@ void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t 
 	_cleanup_free_ char *remarks = format_clean(pending ? pending->remarks : "", false);
 
 	if (*remarks)
-		cli_note(cli, "%s", remarks);
+		cli_notice(cli, NOTICE_RESTORE_PLAN, "%s", remarks);
 	if (!json_is_true(json_object_get(answer, "starts")))
-		cli_note(cli, "VM %s is left stopped: 'hvcluster vm start %s' starts it",
-			 plan->name, plan->name);
+		cli_notice(cli, NOTICE_VM_STATE,
+			   "VM %s is left stopped: 'hvcluster vm start %s' starts it", plan->name,
+			   plan->name);
 	else if (!cli->options.wait)
-		cli_note(cli, "VM %s starts when its disks are ready", plan->name);
+		cli_notice(cli, NOTICE_VM_STATE, "VM %s starts when its disks are ready",
+			   plan->name);
 	else if (vm && vm->vm)
-		cli_note(cli, "VM %s is %s%s%s", plan->name, vm->vm->state,
-			 *vm->vm->node ? " on " : "", vm->vm->node);
+		cli_notice(cli, NOTICE_VM_STATE, "VM %s is %s%s%s", plan->name, vm->vm->state,
+			   *vm->vm->node ? " on " : "", vm->vm->node);
 	tell_jobs(cli, plan->name, json_object_get(answer, "jobs"));
 }

@@ -3,6 +3,7 @@
 
 #include "cli/backups/location.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/query_pending.h"
 #include "proto/message.h"
 
@@ -100,7 +101,7 @@ Hv__CheckBackupTarget *safety_of_new_target(struct cli *cli, Hv__BackupTarget *t
 		safety = describe(target->name, target->location, here.count ? here.at : NULL);
 	warning = format_clean(state ? state->warning : "", false);
 	if (*warning)
-		cli_note(cli, "warning: %s", warning);
+		cli_notice(cli, NOTICE_TARGET_WARNING, "%s", warning);
 	json_object_set_new(cli->json_extra, "safety",
 			    safety ? json_of(&safety->base) : json_null());
 	json_object_set_new(cli->json_extra, "as_of_wall_ms",

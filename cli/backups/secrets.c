@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/utf8.h"
 #include "cli/file.h"
+#include "cli/notice.h"
 
 #include <ctype.h>
 #include <fcntl.h>
@@ -96,7 +97,7 @@ static enum hv_rc read_one(struct cli *cli, const char *what, const char *path, 
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, HINT, "%s", why);
 	if (warning)
-		cli_note(cli, "%s", warning);
+		cli_notice(cli, NOTICE_SECRET_EXPOSED, "%s", warning);
 	return trim(cli, what, *ret);
 }
 

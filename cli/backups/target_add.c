@@ -10,6 +10,7 @@
 #include "cli/backups/secrets.h"
 #include "cli/backups/usage.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "resource/state/level.h"
@@ -320,7 +321,7 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 	if (rc == HV_OK && (a->secrets.unfit || a->target.password == a->secrets.untrimmed)) {
 		json_object_set_new(cli->json_extra, "password_warning",
 				    json_string(NOT_FOR_RESTIC));
-		cli_note(cli, "warning: " NOT_FOR_RESTIC);
+		cli_notice(cli, NOTICE_TARGET_WARNING, NOT_FOR_RESTIC);
 	}
 	if (a->password_is_new && may_have_password(cli, a, &here))
 		shown = show_password(cli, a, rc == HV_OK);
@@ -332,8 +333,8 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 		    json_boolean(((Hv__BackupTargetState *)here.at[0].body)->created));
 	else if (!a->former && !a->target.as_of_s &&
 		 !((Hv__BackupTargetState *)here.at[0].body)->created)
-		cli_note(
-		    cli,
+		cli_notice(
+		    cli, NOTICE_TARGET_NOTE,
 		    "%s is a target already; 'hvcluster backups list' shows what it has. To "
 		    "recover a lost cluster, begin with 'hvcluster backups configuration FILE'",
 		    a->location);
@@ -371,7 +372,8 @@ static enum hv_rc ask_hosts(struct cli *cli, struct adding *a, char **ret_failur
 		if (r->rc == HV_OK)
 			continue;
 		if (!is_online(a, r->node)) {
-			cli_note(cli, "warning: %s was not checked: %s", r->node, text);
+			cli_notice(cli, NOTICE_NOT_CHECKED, "%s was not checked: %s", r->node,
+				   text);
 			continue;
 		}
 		before = *ret_failures;
@@ -395,7 +397,8 @@ static enum hv_rc check_hosts(struct cli *cli, struct adding *a)
 		return cli_fail(cli, HV_REFUSED, hint,
 				"target %s was not %s, because not every host can use it:%s",
 				a->target.name, a->former ? "changed" : "added", failures);
-	cli_note(cli, "warning: backups of VMs on these hosts will fail:%s", failures);
+	cli_notice(cli, NOTICE_NOT_BACKED_UP, "backups of VMs on these hosts will fail:%s",
+		   failures);
 	return HV_OK;
 }
 
@@ -471,6 +474,6 @@ enum hv_rc cmd_backups_target_add(struct cli *cli)
 	fflush(cli->out.file);
 	hold_signals(SIG_UNBLOCK);
 	if (rc == HV_OK && *warning)
-		cli_note(cli, "warning: %s", warning);
+		cli_notice(cli, NOTICE_TARGET_WARNING, "%s", warning);
 	return rc;
 }

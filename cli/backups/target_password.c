@@ -6,6 +6,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/backups/secrets.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -109,7 +110,7 @@ static enum hv_rc begin(struct cli *cli, struct change *c)
 	body.password = c->secrets.password;
 	rc = send_step(cli, c, &body, false);
 	if (is_new && (rc == HV_BUSY || rc == HV_REFUSED || rc == HV_NOT_FOUND))
-		cli_note(cli, "the password that was shown is not in use");
+		cli_notice(cli, NOTICE_TARGET_NOTE, "the password that was shown is not in use");
 	return rc;
 }
 
@@ -165,7 +166,7 @@ static enum hv_rc finish(struct cli *cli, struct change *c, bool tells)
 		_cleanup_free_ char *clean = format_clean(done->warnings[i], false);
 
 		json_array_append_new(warnings, json_text(clean));
-		cli_note(cli, "warning: %s", clean);
+		cli_notice(cli, NOTICE_TARGET_WARNING, "%s", clean);
 	}
 	json_object_set_new(cli->json_extra, "warnings", warnings);
 	json_object_set_new(cli->json_extra, "repositories", json_integer(done->repositories));
@@ -184,8 +185,8 @@ static enum hv_rc change_password(struct cli *cli, struct change *c)
 	enum hv_rc rc = HV_OK;
 
 	if (c->target->password_changing && !c->secrets.password) {
-		cli_note(
-		    cli,
+		cli_notice(
+		    cli, NOTICE_UNDERSTOOD,
 		    "finishing the open change: the new password is the one with which it began");
 		return finish(cli, c, true);
 	}

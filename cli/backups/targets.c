@@ -7,6 +7,7 @@
 #include "cli/backups/usage.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/storages.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
@@ -93,11 +94,11 @@ static void sweep_pool(struct cli *cli, const Hv__StorageItem *s, char *writer)
 		if (s->hosts[i]->usable)
 			query.node = s->hosts[i]->node;
 	if (cli_query_one(cli, &query, &replies) != HV_OK)
-		cli_note(cli,
-			 "warning: images in pool %s may keep a snapshot " RBD_SNAPSHOT_OF_BACKUP
-			 "%.8s-* until their next backup, or 'rbd snap rm': %s",
-			 request.pool, writer,
-			 replies.count ? replies.at[0].text : "no host answers");
+		cli_notice(cli, NOTICE_LEFT_OVER,
+			   "images in pool %s may keep a snapshot " RBD_SNAPSHOT_OF_BACKUP
+			   "%.8s-* until their next backup, or 'rbd snap rm': %s",
+			   request.pool, writer,
+			   replies.count ? replies.at[0].text : "no host answers");
 }
 
 static void sweep_pools(struct cli *cli, char *writer)

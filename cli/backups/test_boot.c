@@ -2,6 +2,7 @@
 /* `backups test` and `backups screenshot`. */
 #include "cli/backups/points.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/vm/screenshot.h"
 
 #include <string.h>
@@ -55,7 +56,7 @@ static enum hv_rc test_with_screenshot(struct cli *cli, const struct found_point
 	rc = cli_command(cli, command, words);
 	test = ask_test(cli, f->target, f->point->uuid, &after);
 	if (!test || !test->image.len || (former && former->time_s == test->time_s)) {
-		cli_note(cli, "there is no screenshot to save");
+		cli_notice(cli, NOTICE_NOTHING_FOUND, "there is no screenshot to save");
 		return rc;
 	}
 	saved = screenshot_save(cli, path, test->image);

@@ -2,6 +2,7 @@
 #include "cli/backups/usage.h"
 
 #include "base/size.h"
+#include "cli/notice.h"
 #include "proto/configuration_id.h"
 #include "resource/state/backup.h"
 
@@ -151,7 +152,8 @@ static void show_usage(struct cli *cli, const struct lookup *l, const Hv__Backup
 	if (table_rows(&t))
 		table_print(&t, &cli->out);
 	if (u->more)
-		cli_note(cli, "the smallest repositories of %s are left out", target->name);
+		cli_notice(cli, NOTICE_TRUNCATED, "the smallest repositories of %s are left out",
+			   target->name);
 }
 
 static json_t *usage_json(const struct lookup *l, const Hv__BackupTargetInfo *target,
@@ -193,7 +195,7 @@ static enum hv_rc read_target(struct cli *cli, const struct lookup *l,
 		why = hv_xasprintf("target %s: %s", target->name, replies.at[0].text);
 		clean = format_clean(why, false);
 		json_array_append_new(unreadable, json_text(why));
-		cli_note(cli, "%s", clean);
+		cli_notice(cli, NOTICE_INCOMPLETE, "%s", clean);
 		return HV_OK;
 	}
 	u = with_capacity(target, *(Hv__BackupUsage *)replies.at[0].body);
@@ -262,10 +264,11 @@ void usage_tell_expiry(struct cli *cli, const char *target)
 		return;
 	t = lookup_target_named(&l, target);
 	for (size_t i = 0; t && i < MIN(t->n_removed, EXPIRIES_SHOWN); i++)
-		cli_note(cli,
-			 "the points of the removed VM %s expire on %s, unless they are pinned",
-			 t->removed[i]->name, usage_day(day, t->removed[i]->expires_wall_ms));
+		cli_notice(cli, NOTICE_RETENTION,
+			   "the points of the removed VM %s expire on %s, unless they are pinned",
+			   t->removed[i]->name, usage_day(day, t->removed[i]->expires_wall_ms));
 	if (t && t->n_removed > EXPIRIES_SHOWN)
-		cli_note(cli, "'hvcluster backups usage' has the dates of %zu more",
-			 t->n_removed - EXPIRIES_SHOWN);
+		cli_notice(cli, NOTICE_TRUNCATED,
+			   "'hvcluster backups usage' has the dates of %zu more",
+			   t->n_removed - EXPIRIES_SHOWN);
 }

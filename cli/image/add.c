@@ -4,6 +4,7 @@
 #include "cli/format.h"
 #include "cli/image/lookup.h"
 #include "cli/image/store.h"
+#include "cli/notice.h"
 #include "cli/storages.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
@@ -160,7 +161,7 @@ static void show_added(struct cli *cli, const struct host_replies *place,
 	if (!storage_at_has(added->path, NEEDS_OPEN))
 		warning = warning_of_unshared(cli, s->folder, added->path);
 	if (warning)
-		cli_note(cli, "warning: %s", warning);
+		cli_notice(cli, NOTICE_IMAGE_DOUBT, "%s", warning);
 	if (cli->options.json)
 		json_show(cli, place->response,
 			  json_pack("{so ss so}", "image", json_of(&added->base), "sha256", sha256,

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/backups/secrets.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/progress.h"
 #include "cli/replica/replicas.h"
 #include "cli/replica/settings.h"
@@ -26,7 +27,7 @@ struct first_copy {
 static void on_away(struct cli *cli, void *data)
 {
 	progress_clear(data);
-	cli_note(cli, "clusterd does not answer; waiting for it to come back");
+	cli_notice(cli, NOTICE_WAITING, "clusterd does not answer; waiting for it to come back");
 }
 
 static enum hv_rc fail_copy(struct first_copy *f, enum hv_rc rc, const char *how, const char *why)
@@ -70,7 +71,7 @@ static void tell_cause(struct first_copy *f, const Hv__ReplicaInfo *r, char **to
 	if (!*r->text || (*told && strcmp(*told, r->text) == 0))
 		return;
 	progress_clear(&f->progress);
-	cli_note(f->cli, "%s", r->text);
+	cli_notice(f->cli, NOTICE_WAITING, "%s", r->text);
 	free(*told);
 	*told = hv_xstrdup(r->text);
 }
@@ -141,7 +142,7 @@ static enum hv_rc send_and_follow(struct cli *cli, Hv__Command *command, const c
 	if (rc != HV_OK || !sent)
 		return rc;
 	if (*sent->command->warning)
-		cli_note(cli, "%s: warning: %s", subject, sent->command->warning);
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", subject, sent->command->warning);
 	if (sent->command->op)
 		rc = cli_wait_op(cli, sent->command->op, &words, &ended);
 	if (rc == HV_OK && cli->options.wait)

@@ -4,6 +4,7 @@
 
 #include "base/duration.h"
 #include "base/size.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 #include "cli/replica/replicas.h"
 #include "cli/vm/labels.h"
@@ -90,8 +91,9 @@ enum hv_rc replica_read_settings(struct cli *cli, Hv__ReplicaSettings *s)
 					"--after-outage takes wait or start, not '%.80s'",
 					o->after_outage);
 		if (s->starts_unasked)
-			cli_note(cli, "warning: if the other site takes the VM over during an "
-				      "outage of this one, it runs at both until the sites talk");
+			cli_notice(cli, NOTICE_RUNS_TWICE,
+				   "if the other site takes the VM over during an "
+				   "outage of this one, it runs at both until the sites talk");
 	}
 	read_skipped_disks(&o->disks, s);
 	rc = read_map(cli, "--storage", &o->storage_map, &s->storages, &s->n_storages);
@@ -151,8 +153,9 @@ enum hv_rc cmd_replica_set(struct cli *cli)
 	if (rc == HV_OK)
 		rc = send_set(cli, s, "changed");
 	if (rc == HV_OK && o->storage_map.count && s->n_storages)
-		cli_note(cli, "the copy moves in the background. Disks that it had before a "
-			      "failover or a new 'replica add' stay where they are");
+		cli_notice(cli, NOTICE_COPY_MOVES,
+			   "the copy moves in the background. Disks that it had before a "
+			   "failover or a new 'replica add' stay where they are");
 	return rc;
 }
 

@@ -3,6 +3,7 @@
 #include "cli/replica/site.h"
 
 #include "base/clock.h"
+#include "cli/notice.h"
 #include "cli/replica/replicas.h"
 #include "pki/nodes.h"
 #include "setup/address.h"
@@ -116,8 +117,8 @@ static void await_server(struct cli *cli)
 			return;
 		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
 	} while (mono_ms() < end_ms);
-	cli_note(cli, "this host does not listen on TCP port %d: clusterd's log says why",
-		 SITE_PORT);
+	cli_notice(cli, NOTICE_NOT_LISTENING,
+		   "this host does not listen on TCP port %d: clusterd's log says why", SITE_PORT);
 }
 
 static void show_token(struct cli *cli, const Hv__ControlResponse *r, const struct token *t,
@@ -302,8 +303,9 @@ static enum hv_rc add_other(struct cli *cli, struct token *t, const Hv__SiteWord
 	command.site_add = &add;
 	rc = send_command(cli, &command, subject, "paired", &r);
 	if (rc != HV_OK && !cli->options.json)
-		cli_note(cli, "the other site has paired already, and the same token works again%s",
-			 rc == HV_EXISTS ? ", with --as NAME" : "");
+		cli_notice(cli, NOTICE_PARTLY_DONE,
+			   "the other site has paired already, and the same token works again%s",
+			   rc == HV_EXISTS ? ", with --as NAME" : "");
 	if (rc != HV_OK)
 		return rc;
 	await_server(cli);

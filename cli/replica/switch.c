@@ -2,6 +2,7 @@
 /* replica handover, failover, discard and release. */
 #include "cli/backups/lookup.h"
 #include "cli/confirm.h"
+#include "cli/notice.h"
 #include "cli/replica/replicas.h"
 #include "cli/replica/switch.h"
 #include "cli/vm/write_check.h"
@@ -139,8 +140,8 @@ static enum hv_rc restore_point(struct cli *cli, const char *site)
 	rc = cmd_vm_restore(cli);
 	cli->options.off = NULL;
 	if (rc != HV_OK)
-		cli_note(
-		    cli,
+		cli_notice(
+		    cli, NOTICE_PARTLY_DONE,
 		    "VM %s is taken over. If 'hvcluster vm show %s' has no restore in "
 		    "progress, repeat it: hvcluster vm restore %s %s --replace --start --off %s",
 		    cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
@@ -201,7 +202,8 @@ enum hv_rc cmd_replica_release(struct cli *cli)
 	enum hv_rc rc = send_switch(cli, HV__REPLICA_SWITCH__HOW__RELEASE, "released");
 
 	if (rc == HV_OK)
-		cli_note(cli, "warning: a VM that the other site has taken over meanwhile runs at "
-			      "both sites, until they talk");
+		cli_notice(cli, NOTICE_RUNS_TWICE,
+			   "a VM that the other site has taken over meanwhile runs at "
+			   "both sites, until they talk");
 	return rc;
 }

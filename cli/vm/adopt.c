@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm adopt: `vm add` with the definition that libvirt has on one of the hosts. */
+#include "cli/notice.h"
 #include "cli/query.h"
 #include "cli/vm/disk_host.h"
 #include "cli/vm/labels.h"
@@ -34,7 +35,7 @@ static enum hv_rc check_host(struct cli *cli, const struct host_reply *host,
 	const char *name = cli->args[0];
 
 	if (host->rc != HV_OK)
-		cli_note(cli, "warning: %s was not asked: %s", host->node, host->text);
+		cli_notice(cli, NOTICE_NOT_CHECKED, "%s was not asked: %s", host->node, host->text);
 	if (!found)
 		return HV_OK;
 	if (found->managed_save)

@@ -6,6 +6,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/capture.h"
 #include "cli/confirm.h"
+#include "cli/notice.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/order.h"
 #include "proto/tags.h"
@@ -442,7 +443,8 @@ enum hv_rc bulk_run_switch(struct cli *cli)
 		const Hv__VmInfo *vm = r->vm_list->vms[i];
 
 		if (!*vm->replica_role)
-			cli_note(cli, "warning: VM %s is left out: it is not replicated", vm->name);
+			cli_notice(cli, NOTICE_VM_LEFT_OUT,
+				   "VM %s is left out: it is not replicated", vm->name);
 		else if (cli->n_args == CLI_EXEC_ARGS_MAX)
 			rc = cli_fail(cli, HV_LIMIT, "--site SITE, or one more --tag",
 				      "--tag selects more than %u VMs", CLI_EXEC_ARGS_MAX);

@@ -4,6 +4,7 @@
 #include "base/size.h"
 #include "cli/commands.h"
 #include "cli/image/lookup.h"
+#include "cli/notice.h"
 #include "cli/path_word.h"
 #include "cli/query.h"
 #include "cli/storages.h"
@@ -91,14 +92,16 @@ static void warn_of_unshared_disk(struct cli *cli, const char *word)
 	_cleanup_replies_ struct host_replies hosts = {0};
 
 	if (!cli_file_ask(cli, path, &hosts))
-		cli_note(cli, "warning: it is not known whether the other hosts see %s", path);
+		cli_notice(cli, NOTICE_NOT_CHECKED,
+			   "it is not known whether the other hosts see %s", path);
 	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
 		if (!h->body)
-			cli_note(cli, "warning: %s was not checked: %s", h->node, h->text);
+			cli_notice(cli, NOTICE_NOT_CHECKED, "%s was not checked: %s", h->node,
+				   h->text);
 		else if (cli_file_is_missing(h->body))
-			cli_note(cli,
-				 "warning: %s does not see %s, so VM %s cannot fail over to it",
-				 h->node, path, cli->args[0]);
+			cli_notice(cli, NOTICE_NO_FAILOVER,
+				   "%s does not see %s, so VM %s cannot fail over to it", h->node,
+				   path, cli->args[0]);
 }
 
 /* NULL: clusterd has not told. */
@@ -142,10 +145,11 @@ static void warn_of_skipped_disk(struct cli *cli, const Hv__DiskListResponse *be
 			skip = hv_xstrdup(shown->vm_show->attributes[i]->value);
 	for (char *rest = skip, *disk; (disk = strsep(&rest, ","));)
 		if (has_disk(after, disk) && !has_disk(before, disk))
-			cli_note(cli,
-				 "warning: backups leave out the new disk %s, because backup_skip "
-				 "names it; change that with 'hvcluster vm set %s backup_skip=...'",
-				 disk, cli->args[0]);
+			cli_notice(
+			    cli, NOTICE_NOT_BACKED_UP,
+			    "backups leave out the new disk %s, because backup_skip "
+			    "names it; change that with 'hvcluster vm set %s backup_skip=...'",
+			    disk, cli->args[0]);
 }
 
 /* The item of `disk list` or `nic list` that is new; null unless there is exactly one. */

@@ -2,6 +2,7 @@
 /* The user data for cloud-init in a new VM. */
 #include "base/text_decode.h"
 #include "cli/file.h"
+#include "cli/notice.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/ssh_key.h"
 #include "cli/vm/user_data.h"
@@ -14,7 +15,7 @@
 
 #define KEY_HINT "--ssh-key ~/.ssh/id_ed25519.pub"
 #define PASSWORD_HINT "--password-file FILE, or --password-file - to type it"
-#define NO_LOGIN "warning: nobody may be able to log in: "
+#define NO_LOGIN "nobody may be able to log in: "
 /* SHA-512, because older and musl-based guests lack yescrypt. */
 #define HASH_METHOD "$6$"
 #define HASH_ROUNDS 100000
@@ -41,10 +42,11 @@ static enum hv_rc add_keys(struct cli *cli, const char *given, json_t *keys)
 		return cli_fail(cli, HV_BAD_INPUT, KEY_HINT, "%s: %s",
 				is_file ? given : "--ssh-key", wrong);
 	if (json_array_size(keys) == before)
-		cli_note(cli, "warning: %s has no key", is_file ? given : "an --ssh-key");
+		cli_notice(cli, NOTICE_NO_LOGIN, "%s has no key", is_file ? given : "an --ssh-key");
 	for (size_t i = before; i < json_array_size(keys); i++)
 		if (strncmp(json_string_value(json_array_get(keys, i)), "ssh-dss ", 8) == 0)
-			cli_note(cli, "warning: OpenSSH refuses DSA keys since its release 7.0");
+			cli_notice(cli, NOTICE_NO_LOGIN,
+				   "OpenSSH refuses DSA keys since its release 7.0");
 	return HV_OK;
 }
 
@@ -76,7 +78,7 @@ static enum hv_rc read_password(struct cli *cli, char **ret)
 	if (again && strcmp(again, *ret) != 0)
 		return cli_fail(cli, HV_BAD_INPUT, NULL, "the two passwords differ");
 	if (warning)
-		cli_note(cli, "%s", warning);
+		cli_notice(cli, NOTICE_SECRET_EXPOSED, "%s", warning);
 	return HV_OK;
 }
 
@@ -150,9 +152,11 @@ static enum hv_rc make_user_data(struct cli *cli, Hv__VmSpec *spec)
 		return cli_fail(cli, HV_USAGE, KEY_HINT ", or --password-file -",
 				"the user needs an SSH key or a password to log in");
 	if (!json_array_size(keys) && !o->password_file)
-		cli_note(cli, NO_LOGIN "neither --ssh-key nor --password-file is given");
+		cli_notice(cli, NOTICE_NO_LOGIN,
+			   NO_LOGIN "neither --ssh-key nor --password-file is given");
 	else if (!o->nets.count && !o->password_file)
-		cli_note(cli, NO_LOGIN "the SSH key needs --net, and the console --password-file");
+		cli_notice(cli, NOTICE_NO_LOGIN,
+			   NO_LOGIN "the SSH key needs --net, and the console --password-file");
 	add_user(o, config);
 	text = json_dumps(config, JSON_INDENT(2));
 	spec->user_data = hv_xasprintf("#cloud-config\n%s\n", text);
@@ -172,9 +176,10 @@ static enum hv_rc read_judged(struct cli *cli, const char *path,
 		return cli_fail(cli, HV_BAD_INPUT, "correct that line",
 				"cloud-init would ignore %s: %s", path, v.fault);
 	if (v.warning)
-		cli_note(cli, "warning: %s: %s", path, v.warning);
+		cli_notice(cli, NOTICE_CLOUD_INIT, "%s: %s", path, v.warning);
 	if (v.no_login && judge == user_data_judge)
-		cli_note(cli, NO_LOGIN "%s has no SSH key and no password", path);
+		cli_notice(cli, NOTICE_NO_LOGIN, NO_LOGIN "%s has no SSH key and no password",
+			   path);
 	return HV_OK;
 }
 
@@ -215,15 +220,16 @@ enum hv_rc cloud_init_read(struct cli *cli, Hv__VmSpec *spec)
 	if (rc != HV_OK)
 		return rc;
 	if (wanted && !o->image && !*spec->source_xml)
-		cli_note(cli,
-			 "warning: users, keys and addresses are for cloud-init in an --image; "
-			 "most installers ignore them");
+		cli_notice(cli, NOTICE_CLOUD_INIT,
+			   "users, keys and addresses are for cloud-init in an --image; "
+			   "most installers ignore them");
 	if (o->cloud_init)
 		return read_judged(cli, o->cloud_init, user_data_judge, &spec->user_data);
 	if (wanted)
 		return make_user_data(cli, spec);
 	if (o->image && os == guest_os_at(0))
-		cli_note(cli, NO_LOGIN
-			 "if this is a cloud image, it needs --ssh-key or --password-file");
+		cli_notice(cli, NOTICE_NO_LOGIN,
+			   NO_LOGIN
+			   "if this is a cloud image, it needs --ssh-key or --password-file");
 	return HV_OK;
 }

@@ -3,6 +3,7 @@
 #include "cli/vm/new_vm.h"
 
 #include "base/subnet.h"
+#include "cli/notice.h"
 
 #include <arpa/inet.h>
 #include <jansson.h>
@@ -235,9 +236,10 @@ enum hv_rc cloud_network_read(struct cli *cli, Hv__VmSpec *spec)
 	text = json_dumps(config, JSON_INDENT(2));
 	message_set(&spec->network_config, text);
 	if (o->gateways.count && !o->dns.count && !strstr(text, "\"dhcp\""))
-		cli_note(cli, "warning: without --dns the guest has no name server");
+		cli_notice(cli, NOTICE_CLOUD_INIT, "without --dns the guest has no name server");
 	if (!n.n_own && (o->dns.count || o->dns_search.count))
-		cli_note(cli, "warning: without a fixed address a guest with netplan may ignore "
-			      "--dns and --dns-search; --network-config can set them");
+		cli_notice(cli, NOTICE_CLOUD_INIT,
+			   "without a fixed address a guest with netplan may ignore "
+			   "--dns and --dns-search; --network-config can set them");
 	return HV_OK;
 }

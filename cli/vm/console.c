@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm console`. When the stream ends, the cluster is asked again where the VM is. */
 #include "base/frame_io.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 #include "cli/vm/raw_terminal.h"
 #include "cli/vm/retry.h"
@@ -163,7 +164,7 @@ static enum hv_rc connect_first(struct session *s)
 	why = hv_xstrdup(s->link.response->text);
 	rc = attach(s, false, false);
 	if (rc == HV_OK)
-		cli_note(s->cli, "no typing: %s", why);
+		cli_notice(s->cli, NOTICE_GUEST_REFUSES, "no typing: %s", why);
 	return rc;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm create. */
 #include "base/size.h"
+#include "cli/notice.h"
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
@@ -165,8 +166,9 @@ enum hv_rc new_vm_cluster_cpu(struct cli *cli, Hv__VmSpec *spec)
 		return rc;
 	message_set(&spec->cpu_xml, response->cpu->xml);
 	if (!*spec->cpu_xml)
-		cli_note(cli, "warning: the cluster has no common CPU model ('hvcluster cpu'): the "
-			      "VM gets QEMU's default");
+		cli_notice(cli, NOTICE_VM_OBSTACLE,
+			   "the cluster has no common CPU model ('hvcluster cpu'): the "
+			   "VM gets QEMU's default");
 	return HV_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `disk move`, and `storage drain`, which is one such move for each VM. */
 #include "base/size.h"
+#include "cli/notice.h"
 #include "cli/path_word.h"
 #include "cli/usage.h"
 #include "cli/vm/task.h"
@@ -139,8 +140,9 @@ static bool is_still_used(struct cli *cli, const char *storage)
 	usage_ask(cli, NULL, storage, &u);
 	figures = usage_of_storage(u.figures, storage);
 	if (!figures)
-		cli_note(cli, "warning: it is not known whether disks elsewhere have backing files "
-			      "in that storage: see LAYERS in 'hvcluster disk list'");
+		cli_notice(cli, NOTICE_NOT_CHECKED,
+			   "it is not known whether disks elsewhere have backing files "
+			   "in that storage: see LAYERS in 'hvcluster disk list'");
 	return figures && figures->used_bytes;
 }
 

@@ -2,6 +2,7 @@
 /* `vm edit`. The editor's file is deleted only when the cluster has taken its text. */
 #include "base/child.h"
 #include "cli/file.h"
+#include "cli/notice.h"
 #include "cli/vm/change.h"
 #include "proto/text_digest.h"
 
@@ -123,8 +124,9 @@ static enum hv_rc edit(struct cli *cli, const Hv__ControlResponse *shown)
 	if (rc == HV_OK || rc == HV_USAGE)
 		unlink(path);
 	else
-		cli_note(cli, "your text is kept in %s; 'hvcluster vm edit %s FILE' sends it again",
-			 path, cli->args[0]);
+		cli_notice(cli, NOTICE_DEFINITION_KEPT,
+			   "your text is kept in %s; 'hvcluster vm edit %s FILE' sends it again",
+			   path, cli->args[0]);
 	return rc;
 }
 

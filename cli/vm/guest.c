@@ -2,6 +2,7 @@
 /* `vm info`, `vm time` and `vm exec`. The VM's host has cleaned the guest's text. */
 #include "cli/file.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 
 #include <jansson.h>
@@ -105,11 +106,12 @@ enum hv_rc cmd_vm_info(struct cli *cli)
 	show_interfaces(o, info);
 	show_filesystems(o, info);
 	if (info->truncated)
-		cli_note(cli, "the guest's lists are too long to be shown whole");
+		cli_notice(cli, NOTICE_TRUNCATED,
+			   "the guest's lists are too long to be shown whole");
 	for (size_t i = 0; i < info->n_refused; i++)
-		cli_note(cli,
-			 "the agent refuses %s: it is old or restricted, or the guest is frozen",
-			 info->refused[i]);
+		cli_notice(cli, NOTICE_GUEST_REFUSES,
+			   "the agent refuses %s: it is old or restricted, or the guest is frozen",
+			   info->refused[i]);
 	return HV_OK;
 }
 
@@ -152,7 +154,7 @@ static enum hv_rc show_result(struct cli *cli, const struct host_replies *r)
 	fflush(cli->out.file);
 	out_text(&cli->err, PLAIN, result->error_output);
 	if (result->truncated)
-		cli_note(cli, "the output is truncated");
+		cli_notice(cli, NOTICE_TRUNCATED, "the output is truncated");
 	if (!result->exit_status || cli->options.exit_status)
 		return HV_OK;
 	return cli_fail(cli, HV_FAILED, NULL, "vm %s: %s ended with %s %u", cli->args[0],

@@ -3,6 +3,7 @@
 #include "cli/vm/import.h"
 
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "proto/guest_os.h"
 
 #include <ctype.h>
@@ -289,7 +290,7 @@ static enum hv_rc import_foreign(struct cli *cli, const struct new_vm *how, Hv__
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < im.vm->n_dropped; i++)
-		cli_note(cli, "dropped: %s", im.vm->dropped[i]);
+		cli_notice(cli, NOTICE_DROPPED, "dropped: %s", im.vm->dropped[i]);
 	return new_vm_carry_out(cli, how, spec->archive, planned.at[0].body, &planned);
 }
 

@@ -7,6 +7,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/file.h"
 #include "cli/format.h"
+#include "cli/notice.h"
 #include "proto/tags.h"
 
 #include <jansson.h>
@@ -117,10 +118,10 @@ static char *usable_tags(struct cli *cli, const char *tags)
 		char *longer = tags_parse(text);
 
 		if (!longer) {
-			cli_note(cli,
-				 "warning: the tag '%.80s' is left out: " TAG_FORM
-				 ", and all have at most %u characters",
-				 word, TAGS_MAX);
+			cli_notice(cli, NOTICE_DROPPED,
+				   "the tag '%.80s' is left out: " TAG_FORM
+				   ", and all have at most %u characters",
+				   word, TAGS_MAX);
 			continue;
 		}
 		free(list);
@@ -140,7 +141,7 @@ static char *usable_notes(struct cli *cli, const char *notes)
 	while (!utf8_announced((uint8_t)clean[len]))
 		len--;
 	clean[len] = '\0';
-	cli_note(cli, "warning: the VM's notes are cut after %u bytes", NOTES_MAX);
+	cli_notice(cli, NOTICE_DROPPED, "the VM's notes are cut after %u bytes", NOTES_MAX);
 	return clean;
 }
 
@@ -171,7 +172,8 @@ static enum hv_rc drop_before_upgrade(struct cli *cli, struct labels *l)
 
 	if (rc != HV_OK || !r->status->active || r->status->feature >= gate_level(GATE_TAGS))
 		return rc;
-	cli_note(cli, "warning: the VM's tags and notes are left out: see 'hvcluster upgrade'");
+	cli_notice(cli, NOTICE_DROPPED,
+		   "the VM's tags and notes are left out: see 'hvcluster upgrade'");
 	labels_done(l);
 	return HV_OK;
 }
@@ -194,8 +196,9 @@ enum hv_rc labels_for_new_vm(struct cli *cli, const char *tags, const char *note
 		rc = o->tags.count || o->notes ? lookup_gate(cli, GATE_TAGS)
 					       : drop_before_upgrade(cli, l);
 	if (rc == HV_OK && l->count && !list && !o->tags.count)
-		cli_note(cli, "the VM keeps the tags %s, and with them their jobs and rules",
-			 l->pairs[0].value);
+		cli_notice(cli, NOTICE_TAGS_KEPT,
+			   "the VM keeps the tags %s, and with them their jobs and rules",
+			   l->pairs[0].value);
 	add->attributes = l->list;
 	add->n_attributes = l->count;
 	return rc;

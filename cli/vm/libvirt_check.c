@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/libvirt_check.h"
 
+#include "cli/notice.h"
 #include "cli/query.h"
 
 #include <string.h>
@@ -49,6 +50,6 @@ enum hv_rc libvirt_check_add(struct cli *cli, const char *xml)
 		return cli_fail(cli, HV_BAD_XML,
 				"correct the XML; or --force, to add a VM that cannot start now",
 				"not added: %s", objection);
-	cli_note(cli, "warning: %s", objection);
+	cli_notice(cli, NOTICE_VM_OBSTACLE, "%s", objection);
 	return HV_OK;
 }

@@ -4,6 +4,7 @@
 #include "base/text_decode.h"
 #include "cli/file.h"
 #include "cli/image/lookup.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 #include "cli/storages.h"
 #include "cli/vm/labels.h"
@@ -125,16 +126,17 @@ static size_t list_obstacles(struct cli *cli, const struct host_reply *host, boo
 	size_t count = 0;
 
 	if (!answer) {
-		cli_note(cli, "warning: %s was not checked: %s", host->node, host->text);
+		cli_notice(cli, NOTICE_NOT_CHECKED, "%s was not checked: %s", host->node,
+			   host->text);
 		return 0;
 	}
 	for (size_t i = 0; i < answer->n_obstacles; i++) {
 		const Hv__Obstacle *obstacle = answer->obstacles[i];
 
 		if (copy && strcmp(obstacle->kind, "medium") == 0) {
-			cli_note(cli,
-				 "warning: on %s %s, so the VM starts with an empty drive there",
-				 host->node, obstacle->text);
+			cli_notice(cli, NOTICE_VM_OBSTACLE,
+				   "on %s %s, so the VM starts with an empty drive there",
+				   host->node, obstacle->text);
 			continue;
 		}
 		fprintf(out, "%son %s %s", ftell(out) ? "; " : "", host->node, obstacle->text);
@@ -215,7 +217,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 				"%s host can run the VM: %s",
 				unable + excluded >= hosts.count ? "no" : "not every", text);
 	if (unable)
-		cli_note(cli, "warning: %s", text);
+		cli_notice(cli, NOTICE_VM_OBSTACLE, "%s", text);
 	return HV_OK;
 }
 

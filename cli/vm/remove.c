@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm remove. The definition is put beside the disks first, because the cluster has the only one. */
 #include "cli/confirm.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 
 #include <string.h>
@@ -44,10 +45,10 @@ static enum hv_rc remove_and_print(struct cli *cli, const char *cause)
 	rc = send_removal(cli);
 	if (is_refusal(rc))
 		return rc;
-	cli_note(cli,
-		 "warning: the definition could not be stored (%s). Keep this XML, for "
-		 "'hvcluster vm add':",
-		 cause);
+	cli_notice(cli, NOTICE_DEFINITION_LOST,
+		   "the definition could not be stored (%s). Keep this XML, for "
+		   "'hvcluster vm add':",
+		   cause);
 	fprintf(cli->err.file, "%s\n", shown->vm_show->xml);
 	return rc;
 }
@@ -106,14 +107,16 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	if (is_refusal(rc) && !left->existed)
 		ask_host(cli, &request, &undone);
 	if (!is_refusal(rc) && *left->trouble)
-		cli_note(cli,
-			 "the definition is kept on %s (%s): 'hvcluster vm add %s' there adds the "
-			 "VM again",
-			 stored.at[0].node, left->trouble, path);
+		cli_notice(
+		    cli, NOTICE_DEFINITION_KEPT,
+		    "the definition is kept on %s (%s): 'hvcluster vm add %s' there adds the "
+		    "VM again",
+		    stored.at[0].node, left->trouble, path);
 	else if (!is_refusal(rc))
-		cli_note(cli,
-			 "the definition is kept beside the disks: 'hvcluster vm add %s' adds the "
-			 "VM again",
-			 path);
+		cli_notice(
+		    cli, NOTICE_DEFINITION_KEPT,
+		    "the definition is kept beside the disks: 'hvcluster vm add %s' adds the "
+		    "VM again",
+		    path);
 	return rc;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm systems`: the table of proto/guest_os.h. */
 #include "cli/cli.h"
+#include "cli/document.h"
 #include "proto/guest_os.h"
 
 #include <jansson.h>
@@ -17,12 +18,11 @@ static json_t *system_json(const struct guest_os *os)
 static void print_json(struct cli *cli)
 {
 	json_t *systems = json_array();
-	json_auto_t *document = json_pack("{so}", "systems", systems);
+	json_t *document = json_pack("{so}", "systems", systems);
 
 	for (size_t i = 0; guest_os_at(i); i++)
 		json_array_append_new(systems, system_json(guest_os_at(i)));
-	json_dumpf(document, cli->out.file, JSON_INDENT(2));
-	fputc('\n', cli->out.file);
+	document_put(cli, document);
 }
 
 enum hv_rc cmd_vm_systems(struct cli *cli)

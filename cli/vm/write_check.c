@@ -2,6 +2,7 @@
 #include "cli/vm/write_check.h"
 
 #include "base/clock.h"
+#include "cli/notice.h"
 #include "cli/query.h"
 
 #include <time.h>
@@ -31,7 +32,8 @@ static enum hv_rc ask(struct cli *cli, const struct host_query *query, struct ho
 
 static enum hv_rc warn(struct cli *cli, const char *why)
 {
-	cli_note(cli, "warning: it is not known whether another VM needs this VM's disks: %s", why);
+	cli_notice(cli, NOTICE_NOT_CHECKED,
+		   "it is not known whether another VM needs this VM's disks: %s", why);
 	return HV_OK;
 }
 
@@ -137,10 +139,9 @@ enum hv_rc write_check_template(struct cli *cli, const char *vm)
 			return cli_fail(cli, h->rc, NULL, "on %s: %s", h->node, h->text);
 	for (const struct host_reply *h = replies.at; h < replies.at + replies.count; h++)
 		if (h->rc != HV_OK)
-			cli_note(
-			    cli,
-			    "warning: %s was not searched for the disks of removed thin clones: %s",
-			    h->node, h->text);
+			cli_notice(cli, NOTICE_NOT_CHECKED,
+				   "%s was not searched for the disks of removed thin clones: %s",
+				   h->node, h->text);
 	return HV_OK;
 }
 

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/document.h"
+
+#include "base/utf8.h"
+#include "cli/format.h"
+
+#include <jansson.h>
+
+char *document_text(const json_t *object, size_t flags)
+{
+	_cleanup_free_ char *raw = json_dumps(object, flags);
+	char *text, *to;
+
+	hv_assert(raw);
+	to = text = hv_xcalloc(3, strlen(raw) + 1);
+	for (const char *at = raw; *at;) {
+		uint32_t c = 0;
+		size_t n = utf8_decode((const uint8_t *)at, &c);
+
+		hv_assert(n);
+		if (unicode_rearranges(c))
+			to += snprintf(to, sizeof("\\u0000"), "\\u%04x", (uint16_t)c);
+		else
+			to = mempcpy(to, at, n);
+		at += n;
+	}
+	return text;
+}
+
+void document_take_notices(struct cli *cli, json_t *object)
+{
+	json_object_set_new(object, "notices",
+			    cli->notices ? steal_ptr(cli->notices) : json_array());
+}
+
+void document_flush(struct cli *cli)
+{
+	json_auto_t *document = steal_ptr(cli->document);
+	_cleanup_free_ char *text = NULL;
+
+	if (!document)
+		return;
+	document_take_notices(cli, document);
+	text = document_text(document, cli->document_flags);
+	fprintf(cli->out.file, "%s\n", text);
+}
+
+void document_put_as(struct cli *cli, json_t *object, size_t flags)
+{
+	document_flush(cli);
+	cli->document = object;
+	cli->document_flags = flags;
+}
+
+void document_put(struct cli *cli, json_t *object)
+{
+	document_put_as(cli, object, JSON_INDENT(2));
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * notice.h - a command's warnings and notes. Each goes to the error stream at once, and with --json
+ * also into the key `notices` of the document (document.h).
+ */
+#ifndef HV_CLI_NOTICE_H
+#define HV_CLI_NOTICE_H
+
+#include "cli/cli.h"
+#include "cli/notice_list.h"
+
+enum notice {
+#define X(name, code, level, meaning) NOTICE_##name,
+	NOTICE_LIST(X)
+#undef X
+};
+
+void cli_notice(struct cli *cli, enum notice notice, const char *fmt, ...) _printf_(3, 4);
+const char *notice_code(enum notice notice);
+
+#endif
