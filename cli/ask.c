@@ -294,12 +294,12 @@ enum hv_rc cli_command(struct cli *cli, Hv__Command *command, const struct reque
 
 static bool is_about_vm(const struct cli *cli)
 {
-	return strcmp(cli->command->group, "vm") == 0;
+	return strcmp(cli->command->group, "host") != 0;
 }
 
 enum hv_rc cli_change(struct cli *cli, Hv__Command *command, const char *view, const char *done)
 {
-	const char *kind = cli->command->group, *name = cli->args[0];
+	const char *kind = is_about_vm(cli) ? "vm" : "host", *name = cli->args[0];
 	_cleanup_free_ char *subject = hv_xasprintf("%s %s", kind, name);
 	_cleanup_free_ char *look = hv_xasprintf("hvcluster %s %s %s", kind, view, name);
 	const struct request_words words = {subject, done, look, NULL, NULL};

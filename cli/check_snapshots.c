@@ -57,7 +57,7 @@ static bool survey_vm(struct cli *cli, const struct vm *vm, const char *node,
 		    report_add(report, CHECK_INCOMPLETE, node,
 			       "the snapshots of VM %s were not compared with their files: %s",
 			       vm->name, hv_rc_text(rc)),
-		    "hvcluster storage; hvcluster node show %s", node);
+		    "hvcluster storage; hvcluster host show %s", node);
 	return rc == HV_OK || rc == HV_NOT_FOUND;
 }
 

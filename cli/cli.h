@@ -41,7 +41,7 @@ struct ask {
 struct command {
 	const char *group;   /* "vm", or "" */
 	const char *name;    /* "start", or two words: "job add" */
-	const char *words;   /* of the synopsis, without the options: "NODE DEVICE" */
+	const char *words;   /* of the synopsis, without the options: "HOST DEVICE" */
 	const char *summary; /* one line */
 	const char *details; /* for help; may be NULL */
 	unsigned min_args, max_args;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* hvcluster backup */
+/* hvcluster config save */
 #include "cli/cmd_backup.h"
 
 #include "cli/commands.h"

@@ -19,7 +19,7 @@ static void show_hosts(struct cli *cli, const Hv__BalancePlan *plan)
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, 0, "NODE|VMS|CPU|MEMORY|REMARK");
+	table_init(&t, 0, "HOST|VMS|CPU|MEMORY|REMARK");
 	for (size_t i = 0; i < plan->n_hosts; i++) {
 		const Hv__BalanceHost *host = plan->hosts[i];
 
@@ -82,10 +82,10 @@ static void show_plan(struct cli *cli, const Hv__BalancePlan *plan)
 		out_printf(o, PLAIN,
 			   "Nothing was changed. To move them: hvcluster balance apply\n");
 	if (strcmp(plan->placement, "load") != 0)
-		out_printf(
-		    o, DIM,
-		    "placement is '%s'. To go by measured load: hvcluster set placement load\n",
-		    plan->placement);
+		out_printf(o, DIM,
+			   "placement is '%s'. To go by measured load: hvcluster settings set "
+			   "placement load\n",
+			   plan->placement);
 }
 
 enum hv_rc cmd_balance(struct cli *cli)

@@ -45,7 +45,7 @@ static void show_hosts(const struct out *o, const Hv__CpuResponse *cpu)
 {
 	struct table t;
 
-	table_init(&t, 0, "NODE|BEST MODEL|FEATURES THAT ANOTHER HOST LACKS");
+	table_init(&t, 0, "HOST|BEST MODEL|FEATURES THAT ANOTHER HOST LACKS");
 	for (size_t i = 0; i < cpu->n_hosts; i++) {
 		const Hv__HostCpu *host = cpu->hosts[i];
 		char unused[HV_TEXT_MAX] = "";
@@ -81,7 +81,7 @@ enum hv_rc cmd_cpu(struct cli *cli)
 		return HV_OK;
 	}
 	if (!*r->cpu->model)
-		return cli_fail(cli, HV_TRY_AGAIN, "hvcluster node list",
+		return cli_fail(cli, HV_TRY_AGAIN, "hvcluster host list",
 				"no host's libvirt has reported an x86-64 CPU yet");
 	if (cli->options.xml) {
 		fprintf(cli->out.file, "%s\n", r->cpu->xml);

@@ -17,7 +17,7 @@ static const struct {
 	const char *argv[6];
 } questions[] = {
     {"status.json", {"status", "--json"}},
-    {"nodes.json", {"node", "list", "--json"}},
+    {"nodes.json", {"host", "list", "--json"}},
     {"vms.json", {"vm", "list", "--json"}},
     {"fence.json", {"fence", "list", "--json"}},
     {"rules.json", {"rule", "list", "--json"}},

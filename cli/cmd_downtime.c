@@ -49,7 +49,7 @@ static void show_history(const struct out *out, const Hv__VmHistoryResponse *h)
 		   h->n_outages == 1 ? "" : "s", format_date(buf, h->since_wall_ms));
 	if (!h->n_outages)
 		return;
-	table_init(&t, 0, "BEGAN|>DURATION|>UNOBSERVED|KIND|NODE|PHASES|CAUSE");
+	table_init(&t, 0, "BEGAN|>DURATION|>UNOBSERVED|KIND|HOST|PHASES|CAUSE");
 	for (size_t i = 0; i < h->n_outages; i++) {
 		const Hv__OutageInfo *o = h->outages[i];
 		_cleanup_free_ char *phases = phases_text(o);

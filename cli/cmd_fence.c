@@ -198,7 +198,7 @@ static enum hv_rc read_map(struct cli *cli, struct device *d)
 
 		if (!plug || !plug[1])
 			return cli_fail(cli, HV_BAD_INPUT, "--map host1=3,host2=4",
-					"--map takes NODE=PLUG,NODE=PLUG, not '%.80s'", word);
+					"--map takes HOST=PLUG,HOST=PLUG, not '%.80s'", word);
 		if (d->add.n_map == HV_MAX_NODES)
 			return cli_fail(cli, HV_TOO_LARGE, NULL, "more than %d hosts in --map",
 					HV_MAX_NODES);
@@ -253,11 +253,11 @@ static enum hv_rc read_attributes(struct cli *cli, struct device *d)
 	const struct options *o = &cli->options;
 
 	if (cli->n_args == 2 && o->map)
-		return cli_fail(cli, HV_USAGE, "hvcluster fence add DEVICE --map NODE=PLUG,...",
-				"--map names the hosts already: leave NODE out");
+		return cli_fail(cli, HV_USAGE, "hvcluster fence add DEVICE --map HOST=PLUG,...",
+				"--map names the hosts already: leave HOST out");
 	if (cli->n_args == 1 && !o->map)
-		return cli_fail(cli, HV_USAGE, "hvcluster fence add NODE DEVICE --agent AGENT",
-				"the host is missing: NODE, or --map for several hosts");
+		return cli_fail(cli, HV_USAGE, "hvcluster fence add HOST DEVICE --agent AGENT",
+				"the host is missing: HOST, or --map for several hosts");
 	if (!o->agent)
 		return cli_fail(cli, HV_USAGE, "ls /usr/sbin/fence_*, and --agent with one of them",
 				"--agent is missing: name a fence agent");
@@ -490,10 +490,10 @@ enum hv_rc cmd_fence_test(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.all != (cli->n_args == 0))
-		return cli_fail(cli, HV_USAGE, "hvcluster fence test NODE, or --all",
+		return cli_fail(cli, HV_USAGE, "hvcluster fence test HOST, or --all",
 				cli->options.all
-				    ? "--all tests the devices of every host: leave NODE out"
-				    : "NODE is missing, or --all");
+				    ? "--all tests the devices of every host: leave HOST out"
+				    : "HOST is missing, or --all");
 	if (cli->n_args > 1)
 		return test_device(cli, cli->args[0], cli->args[1]);
 	rc = ask_devices(cli, &response);
@@ -536,8 +536,8 @@ static enum hv_rc ask_for_name(struct cli *cli, const char *node)
 
 enum hv_rc cmd_fence_confirm(struct cli *cli)
 {
-	_cleanup_free_ char *subject = hv_xasprintf("node %s", cli->args[0]);
-	_cleanup_free_ char *look = hv_xasprintf("hvcluster node show %s", cli->args[0]);
+	_cleanup_free_ char *subject = hv_xasprintf("host %s", cli->args[0]);
+	_cleanup_free_ char *look = hv_xasprintf("hvcluster host show %s", cli->args[0]);
 	const struct request_words words = {subject, "confirmed to be off", look, NULL, NULL};
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__FenceConfirm confirm = HV__FENCE_CONFIRM__INIT;

@@ -15,7 +15,7 @@ static enum hv_rc check_local(struct cli *cli)
 
 	if (rc != HV_OK || response->node_show->node->self)
 		return rc;
-	hint = hv_xasprintf("ssh %s hvcluster node %s %s --execute", cli->args[0],
+	hint = hv_xasprintf("ssh %s hvcluster host %s %s --execute", cli->args[0],
 			    cli->command->name, cli->args[0]);
 	return cli_fail(cli, HV_REFUSED, hint, "--execute works on the host itself");
 }
@@ -62,9 +62,9 @@ enum hv_rc cmd_node_reboot(struct cli *cli)
 
 enum hv_rc cmd_fence_node(struct cli *cli)
 {
-	_cleanup_free_ char *subject = hv_xasprintf("node %s", cli->args[0]);
-	_cleanup_free_ char *look = hv_xasprintf("hvcluster node show %s", cli->args[0]);
-	_cleanup_free_ char *hint = hv_xasprintf("hvcluster fence node %s --yes", cli->args[0]);
+	_cleanup_free_ char *subject = hv_xasprintf("host %s", cli->args[0]);
+	_cleanup_free_ char *look = hv_xasprintf("hvcluster host show %s", cli->args[0]);
+	_cleanup_free_ char *hint = hv_xasprintf("hvcluster fence host %s --yes", cli->args[0]);
 	const struct request_words words = {subject, "fenced", look, NULL, NULL};
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__NodeFence fence = HV__NODE_FENCE__INIT;

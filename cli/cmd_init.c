@@ -89,7 +89,7 @@ static enum hv_rc say_done(struct cli *cli, const struct member *m)
 		out_printf(&cli->out, PLAIN,
 			   "\nA network that fails for a few seconds gets hosts reset or fenced. "
 			   "To ride out a switch's reboot, at the price of failovers that begin so "
-			   "much later:\n  hvcluster set network_outage_s 90\n");
+			   "much later:\n  hvcluster settings set network_outage_s 90\n");
 	}
 	rc = setup_make_token(cli, &address, &token);
 	if (rc != HV_OK)

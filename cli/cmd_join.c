@@ -79,7 +79,7 @@ static enum hv_rc check_host(struct joining *j)
 		rc = cli_fail(
 		    j->cli, HV_REFUSED,
 		    "if no cluster needs it: mv " COROSYNC_CONF " /root/, and this command again",
-		    COROSYNC_CONF " has a cluster already: '%s'%s%s; 'node remove' leaves "
+		    COROSYNC_CONF " has a cluster already: '%s'%s%s; 'host remove' leaves "
 				  "this file behind, too; nothing was changed",
 		    f.cluster ? f.cluster : "", f.members ? ", with " : "",
 		    f.members ? f.members : "");
@@ -242,7 +242,7 @@ static enum hv_rc be_taken(struct joining *j)
 	if (rc != HV_OK)
 		return cli_fail(j->cli, rc, AGAIN, "%s", why);
 	if (!j->cli->options.json)
-		out_printf(&j->cli->out, PLAIN, "  the cluster's node list ... ");
+		out_printf(&j->cli->out, PLAIN, "  the cluster's host list ... ");
 	fflush(j->cli->out.file);
 	rc = send_host(j, csr, false, &r);
 	if (rc == HV_OK && r->rc == HV_OK)

@@ -36,7 +36,7 @@ static enum hv_rc read_request(struct cli *cli, Hv__NetworkAdd *add)
 
 		if (!equals && *add->uplink)
 			return cli_fail(cli, HV_USAGE,
-					"--uplink NODE=INTERFACE for a host that differs",
+					"--uplink HOST=INTERFACE for a host that differs",
 					"a host has one uplink; for redundancy give a bond");
 		if (!equals) {
 			message_set(&add->uplink, word);
@@ -62,7 +62,7 @@ static enum hv_rc check_node_names(struct cli *cli, const Hv__NetworkAdd *add,
 		while (k < replies->count && strcmp(replies->at[k].node, name) != 0)
 			k++;
 		if (k == replies->count)
-			return cli_fail(cli, HV_NOT_FOUND, "hvcluster node list",
+			return cli_fail(cli, HV_NOT_FOUND, "hvcluster host list",
 					"there is no host '%s'", name);
 	}
 	return HV_OK;
@@ -98,7 +98,7 @@ static enum hv_rc check_hosts(struct cli *cli, Hv__NetworkAdd *add)
 	if (lacks.len && !cli->options.skip_host_check)
 		return cli_fail(cli, HV_REFUSED,
 				add->vlan
-				    ? "--uplink NODE=INTERFACE for a host that differs, --hosts "
+				    ? "--uplink HOST=INTERFACE for a host that differs, --hosts "
 				      "for only some hosts, or --skip-host-check"
 				    : "--hosts for only some hosts, or --skip-host-check",
 				"%s", lacks.data);

@@ -111,7 +111,7 @@ static void show_returned(struct cli *cli, const Hv__NodeShowResponse *r, bool w
 			   "%u VM%s cannot return to %s now, and will when that is possible",
 			   r->away, plural(r->away), cli->args[0]);
 	else if (waited && !cli->options.json)
-		out_printf(&cli->out, PLAIN, "node %s: no more VMs are on their way back\n",
+		out_printf(&cli->out, PLAIN, "host %s: no more VMs are on their way back\n",
 			   cli->args[0]);
 }
 
@@ -142,11 +142,11 @@ static enum hv_rc wait_for_return(struct cli *cli)
 		if (limit_ms && mono_ms() - began_ms >= limit_ms)
 			return cli_fail(
 			    cli, HV_TIMEOUT, "hvcluster op list",
-			    "node %s: resumed, but after %u s %u of its VMs are still on "
+			    "host %s: resumed, but after %u s %u of its VMs are still on "
 			    "their way back",
 			    cli->args[0], cli->options.timeout_s, left);
 		if (left != told && !cli->options.json)
-			out_printf(&cli->out, PLAIN, "node %s: %u VM%s on the way back\n",
+			out_printf(&cli->out, PLAIN, "host %s: %u VM%s on the way back\n",
 				   cli->args[0], left, plural(left));
 		fflush(cli->out.file);
 		told = left;

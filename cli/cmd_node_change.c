@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* hvcluster node remove, node set: changes of corosync's node list that a member asks for. */
+/* hvcluster host remove, node set: changes of corosync's node list that a member asks for. */
 #include "cli/cli.h"
 
 #include <arpa/inet.h>
@@ -46,8 +46,8 @@ enum hv_rc cmd_node_set(struct cli *cli)
 
 	if ((!second && strncmp(pair, "address=", strlen("address=")) != 0) ||
 	    !read_address(strchr(pair, '=') + 1, address))
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster node set NODE address=10.0.0.12",
-				"'node set' takes address=IP or link2=IP, not '%.80s'", pair);
+		return cli_fail(cli, HV_BAD_INPUT, "hvcluster host set HOST address=10.0.0.12",
+				"'host set' takes address=IP or link2=IP, not '%.80s'", pair);
 	change.node = (char *)cli->args[0];
 	change.link = second ? 1 : 0;
 	change.address = address;

@@ -39,7 +39,7 @@ static void show_voters(const struct out *o, const Hv__QuorumResponse *q)
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, 0, "NODE|>VOTES|SEEN|IF IT WERE LOST");
+	table_init(&t, 0, "HOST|>VOTES|SEEN|IF IT WERE LOST");
 	for (size_t i = 0; i < q->n_nodes; i++) {
 		const Hv__QuorumNode *n = q->nodes[i];
 		const Hv__QuorumLoss *loss = NULL;
@@ -120,7 +120,7 @@ static enum hv_rc ask_for_each(struct cli *cli, const Hv__QuorumResponse *q)
 
 	if (!isatty(fileno(cli->in)))
 		return cli_fail(cli, HV_USAGE,
-				"hvcluster quorum force --off NODE,... --yes, when you have seen "
+				"hvcluster quorum force --off HOST,... --yes, when you have seen "
 				"that each of them is off",
 				"there is no terminal to ask on");
 	say_risk(cli, q);

@@ -67,7 +67,7 @@ static const char *node_title(const struct replay *r, hv_node_id id)
 {
 	const struct node *n = cluster_node(r->c, id);
 
-	return n ? n->name : id ? "an unknown node" : "the cluster";
+	return n ? n->name : id ? "an unknown host" : "the cluster";
 }
 
 /* "vm-migrate of web1 from host1 to host2, attempt 2" */
@@ -202,7 +202,7 @@ static bool begin(struct replay *r, const struct history_item *item)
 		r->differs_at = s->index ? s->index : 1;
 	if (s->reason != HV__HISTORY_REASON__HISTORY_BOOT || s->index > r->shown)
 		r->shown = s->index;
-	text = hv_xasprintf("%s, state as of entry %" PRIu64 ": %zu nodes, %zu VMs",
+	text = hv_xasprintf("%s, state as of entry %" PRIu64 ": %zu hosts, %zu VMs",
 			    s->reason == HV__HISTORY_REASON__HISTORY_BOOT      ? "clusterd started"
 			    : s->reason == HV__HISTORY_REASON__HISTORY_INSTALL ? "state replaced"
 									       : "history goes on",

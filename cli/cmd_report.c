@@ -111,7 +111,7 @@ static void show_failover_vms(const struct out *o, const Hv__FailoverReport *r)
 	if (!r->n_vms)
 		return;
 	fputc('\n', o->file);
-	table_init(&t, 2, "VM|NODE|>DECIDED|>START BEGAN|>CREATED|>RUNNING|RESULT");
+	table_init(&t, 2, "VM|HOST|>DECIDED|>START BEGAN|>CREATED|>RUNNING|RESULT");
 	for (size_t i = 0; i < r->n_vms; i++) {
 		const Hv__FailoverVm *vm = r->vms[i];
 		bool running = vm->running_us != FORMAT_NEVER;

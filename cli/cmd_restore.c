@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* hvcluster restore: shows the plan (restore_plan.h), asks, and sends its commands. */
+/* hvcluster config restore: shows the plan (restore_plan.h), asks, and sends its commands. */
 #include "cli/backup_file.h"
 #include "cli/document.h"
 #include "cli/format.h"
@@ -45,12 +45,13 @@ static enum hv_rc read_backup(struct cli *cli, Hv__Backup **ret)
 		return cli_fail(cli, rc,
 				rc == HV_REFUSED
 				    ? "install that release"
-				    : "a file that 'hvcluster backup' has written; for "
+				    : "a file that 'hvcluster config save' has written; for "
 				      "a VM with its disks: hvcluster vm restore VM",
 				"%s", why);
 	for (size_t i = 1; i < cli->n_args; i++)
 		if (!has_vm(*ret, cli->args[i]))
-			return cli_fail(cli, HV_NOT_FOUND, "hvcluster restore FILE --dry-run",
+			return cli_fail(cli, HV_NOT_FOUND,
+					"hvcluster config restore FILE --dry-run",
 					"there is no VM '%s' in %s", cli->args[i], cli->args[0]);
 	return HV_OK;
 }

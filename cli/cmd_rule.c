@@ -92,7 +92,7 @@ static enum hv_rc take_nodes(struct cli *cli, struct request *r, const char *lis
 	r->add.nodes = r->nodes;
 	if (!cut(r->node_text, words, HV_MAX_NODES, &r->add.n_nodes))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help rule add",
-				"hosts are given as NODE=PRIORITY,NODE,... without spaces");
+				"hosts are given as HOST=PRIORITY,HOST,... without spaces");
 	for (size_t i = 0; rc == HV_OK && i < r->add.n_nodes; i++) {
 		r->nodes[i] = &r->node[i];
 		rc = take_node(cli, &r->node[i], words[i]);
@@ -260,7 +260,7 @@ void show_rules(struct cli *cli, Hv__RuleInfo *const *rules, size_t n, unsigned 
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, indent, "RULE|KIND|STRENGTH|TAGS|VMS|NODES|BROKEN BY|WAITS FOR");
+	table_init(&t, indent, "RULE|KIND|STRENGTH|TAGS|VMS|HOSTS|BROKEN BY|WAITS FOR");
 	for (size_t i = 0; i < n; i++) {
 		_cleanup_free_ char *vms = names_text(rules[i]->vms, rules[i]->n_vms);
 		_cleanup_free_ char *nodes = nodes_text(rules[i]);

@@ -122,7 +122,7 @@ static void show_attention(struct cli *cli, const Hv__StatusResponse *s)
 	if (!s->n_attention)
 		return;
 	out_printf(&cli->out, BOLD, "\nNeeds attention\n");
-	table_init(&t, 2, "VM|STATE|NODE|SINCE|WHY");
+	table_init(&t, 2, "VM|STATE|HOST|SINCE|WHY");
 	for (size_t i = 0; i < s->n_attention; i++) {
 		const Hv__VmInfo *vm = s->attention[i];
 

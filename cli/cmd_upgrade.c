@@ -114,7 +114,7 @@ static enum hv_rc check_former(struct cli *cli, const Hv__StatusResponse *s)
 	loss = quorum_loss(response->settings);
 	if (strcmp(loss, "stop") == 0 || strcmp(loss, "self-fence") == 0)
 		return cli_fail(
-		    cli, HV_REFUSED, "hvcluster set quorum_loss freeze",
+		    cli, HV_REFUSED, "hvcluster settings set quorum_loss freeze",
 		    "with quorum_loss=%s hosts that wait for their upgrade would stop their "
 		    "VMs",
 		    loss);

@@ -263,7 +263,7 @@ static void show_placement(const struct out *o, const Hv__VmShowResponse *r)
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, 2, "NODE|FITS|>SCORE|WHY");
+	table_init(&t, 2, "HOST|FITS|>SCORE|WHY");
 	for (size_t i = 0; i < r->n_placement; i++) {
 		const Hv__PlacementLine *p = r->placement[i];
 

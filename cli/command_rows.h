@@ -7,7 +7,7 @@
  *   DESTROYS(the same, function that names what is lost): a person is asked first (confirm.h)
  *   LIST(group, name, words, summary, details, least and most words, options, request, columns, empty)
  *   VM_ASK(name, summary, details, request, what the VM is then): "vm NAME VM...", without options of its own
- *   NODE_ASK(name, summary, details, options, request, what the node is then): "node NAME NODE"
+ *   NODE_ASK(name, summary, details, options, request, what the host is then): "host NAME HOST"
  *
  * Help, completion, did-you-mean and the check of the manual follow from a row. LIST and ASK rows
  * need no function: they have list.c and ask.c. A command that changes nothing is also listed in
@@ -18,7 +18,7 @@
  * The roles themselves are in proto/request_list.h and proto/query_kind.h.
  *
  * `words` says what stands after the command. What the shell offers for a word goes by its name
- * (complete.c): NODE, VM, FILE.
+ * (complete.c): HOST, VM, FILE.
  */
 /* clang-format off */
 #include "cli/rows/hosts.h"

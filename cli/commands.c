@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/commands.h"
 
+#include "base/text.h"
+
 #include <string.h>
 
 #define SHOWS OPT_JSON
@@ -24,7 +26,7 @@
 	{"vm", name, "VM...", summary, details, 1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, MANY_VMS), {SENDS_COMMAND(request)}, cmd_ask, \
 	 {0}, {HV__COMMAND__BODY_##request, done}, NULL},
 #define NODE_ASK(name, summary, details, options, request, done) \
-	{"node", name, "NODE", summary, details, 1, 1, options, {SENDS_COMMAND(request)}, cmd_ask, \
+	{"host", name, "HOST", summary, details, 1, 1, options, {SENDS_COMMAND(request)}, cmd_ask, \
 	 {0}, {HV__COMMAND__BODY_##request, done}, NULL},
 /* clang-format on */
 static const struct command commands[] = {
@@ -47,11 +49,51 @@ static const struct {
 	const char *word, *group;
 	bool list;
 } group_names[] = {
-    {"nodes", "node", true},	   {"host", "node", false}, {"hosts", "node", true},
+    {"nodes", "host", true},	   {"node", "host", false}, {"hosts", "host", true},
     {"vms", "vm", true},	   {"rules", "rule", true}, {"ops", "op", true},
     {"storages", "storage", true}, {"sites", "site", true}, {"replicas", "replica", true},
-    {"networks", "network", true}, {"tags", "tag", true},
+    {"networks", "network", true}, {"tags", "tag", true},   {"alerts", "alert", true},
+    {"images", "image", true},
 };
+
+/* The titles of earlier releases. Scripts use them, so a line is never removed. */
+static const struct {
+	const char *former, *group, *name;
+} former_titles[] = {
+    {"node list", "host", "list"},
+    {"node show", "host", "show"},
+    {"node drain", "host", "drain"},
+    {"node resume", "host", "resume"},
+    {"node release", "host", "release"},
+    {"node shutdown", "host", "shutdown"},
+    {"node reboot", "host", "reboot"},
+    {"node remove", "host", "remove"},
+    {"node replace", "host", "replace"},
+    {"node set", "host", "set"},
+    {"vm snapshot-create", "vm", "snapshot create"},
+    {"vm snapshot-list", "vm", "snapshot list"},
+    {"vm snapshot-revert", "vm", "snapshot revert"},
+    {"vm snapshot-delete", "vm", "snapshot remove"},
+    {"vm snapshot-merge", "vm", "snapshot merge"},
+    {"vm tag", "tag", "add"},
+    {"vm untag", "tag", "remove"},
+    {"backups jobs", "backups", "job list"},
+    {"backups targets", "backups", "target list"},
+    {"fence node", "fence", "host"},
+    {"set", "settings", "set"},
+    {"settings", "settings", "list"},
+    {"backup", "config", "save"},
+    {"restore", "config", "restore"},
+};
+
+const char *command_former_title(const struct command *command)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(former_titles); i++)
+		if (strcmp(former_titles[i].group, command->group) == 0 &&
+		    strcmp(former_titles[i].name, command->name) == 0)
+			return former_titles[i].former;
+	return NULL;
+}
 
 const char *command_group(const char *word)
 {
@@ -90,14 +132,17 @@ bool command_is_subgroup(const char *group, const char *word)
 	return false;
 }
 
-/* The number of words that spell the command's name; 0: they do not. */
-static size_t name_length(const struct command *c, const char *const *words, size_t n)
+/* The number of words that spell the title; 0: they do not. `first` stands for words[0]. */
+static size_t title_length(const char *title, const char *first, const char *const *words, size_t n)
 {
-	const char *second = n > 1 ? command_name_after(c, words[0]) : NULL;
+	for (size_t i = 0; title && i < n; i++) {
+		const char *rest = text_after(title, i ? words[i] : first);
 
-	if (second)
-		return strcmp(second, words[1]) == 0 ? 2 : 0;
-	return n && strcmp(c->name, words[0]) == 0;
+		if (rest && !*rest)
+			return i + 1;
+		title = rest && *rest == ' ' ? rest + 1 : NULL;
+	}
+	return 0;
 }
 
 const struct command *command_find(const char *const *words, size_t n, size_t *ret_used)
@@ -114,17 +159,17 @@ const struct command *command_find(const char *const *words, size_t n, size_t *r
 	}
 
 	/* "quorum force" is a longer match than "quorum" with a word. */
-	for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+	for (size_t i = 0, longest = 0; n && i < ARRAY_SIZE(commands); i++) {
 		const struct command *c = &commands[i];
-		bool grouped = *c->group;
-		size_t len;
+		const char *first = group && *c->group ? group : words[0];
+		_cleanup_free_ char *title = command_title(c);
+		size_t len = title_length(title, first, words, n);
 
-		if (grouped ? !group || strcmp(c->group, group) != 0 : found != NULL)
-			continue;
-		len = name_length(c, words + grouped, n - grouped);
 		if (!len)
+			len = title_length(command_former_title(c), first, words, n);
+		if (len <= longest)
 			continue;
-		*ret_used = len + grouped;
+		*ret_used = longest = len;
 		found = c;
 	}
 	return found;

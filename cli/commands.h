@@ -24,8 +24,10 @@ const struct command *command_at(size_t i);
 const struct command *command_find(const char *const *words, size_t n, size_t *ret_used);
 /* "vm add": the command's words. The caller frees. */
 char *command_title(const struct command *command);
+/* The command's title in earlier releases, which command_find() takes too; NULL: it had no other. */
+const char *command_former_title(const struct command *command);
 /*
- * The i-th word after the command as its synopsis has it ("NODE", "VM[,VM...]"); the last one
+ * The i-th word after the command as its synopsis has it ("HOST", "VM[,VM...]"); the last one
  * repeats if it ends with "...". NULL: there is none. The caller frees.
  */
 char *command_word(const struct command *command, size_t i);
@@ -56,7 +58,7 @@ void help_overview(const struct out *o);
 void help_program(const struct out *o);
 void help_group(const struct out *o, const char *group);
 void help_command(const struct out *o, const struct command *command);
-/* "hvcluster vm start NAME [--on NODE] ...": the caller frees. */
+/* "hvcluster vm start NAME [--on HOST] ...": the caller frees. */
 char *help_synopsis(const struct command *command);
 
 #endif

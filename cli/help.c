@@ -26,8 +26,8 @@ void help_overview(const struct out *o)
 	static const char *const daily[][2] = {
 	    {"status"},		{"top"},	   {"events"},	      {"check"},
 	    {"vm", "list"},	{"vm", "show"},	   {"vm", "create"},  {"vm", "start"},
-	    {"vm", "stop"},	{"vm", "migrate"}, {"vm", "console"}, {"node", "drain"},
-	    {"node", "resume"}, {"init"},	   {"join"},
+	    {"vm", "stop"},	{"vm", "migrate"}, {"vm", "console"}, {"host", "drain"},
+	    {"host", "resume"}, {"init"},	   {"join"},
 	};
 	char *groups = hv_xstrdup("Groups of commands:");
 	const char *last = "";

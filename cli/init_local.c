@@ -9,7 +9,7 @@
 #define NAME "local"
 #define FOLDER "/var/lib/libvirt/images" /* libvirt's package makes it on each host */
 #define ADD "hvcluster storage add " NAME " " FOLDER " --local"
-#define SET "hvcluster set vm_folder " FOLDER
+#define SET "hvcluster settings set vm_folder " FOLDER
 
 const char init_local_steps[] = "'" ADD "', '" SET "' and 'hvcluster token'";
 

@@ -5,7 +5,7 @@
  *
  * A request of a list may have the field `after`, the answer then has `more`: the next page begins
  * after the last item of this one, which is known by its first field. A command's words and options
- * fill the fields of the same name: "[NODE]" and --node fill `node`.
+ * fill the fields of the same name: "[HOST]" and --node fill `node`.
  */
 #include "cli/commands.h"
 #include "cli/format.h"
@@ -151,7 +151,7 @@ static const char *typed(const struct cli *cli, const char *field)
 		_cleanup_free_ char *word = command_word(cli->command, i);
 		_cleanup_free_ char *name = word ? command_word_name(word) : NULL;
 
-		if (name && strcasecmp(name, field) == 0)
+		if (name && strcasecmp(strcmp(name, "HOST") == 0 ? "node" : name, field) == 0)
 			return cli->args[i];
 	}
 	return options_text(&cli->options, field);

@@ -110,12 +110,12 @@ static char *hint_for(struct cli *cli, const char *typed, bool vm, const struct 
 	if (is_in(own, typed))
 		return NULL;
 	if (is_in(others, typed))
-		return hv_xasprintf("hvcluster %s show %s", vm ? "node" : "vm", typed);
+		return hv_xasprintf("hvcluster %s show %s", vm ? "host" : "vm", typed);
 	if (!name)
 		return NULL;
 	if (cli->n_args == 1 && command_is_harmless(cli->command))
 		return hv_xasprintf("hvcluster %s %s", title, name);
-	return hv_xasprintf("hvcluster %s show %s", vm ? "vm" : "node", name);
+	return hv_xasprintf("hvcluster %s show %s", vm ? "vm" : "host", name);
 }
 
 char *near_hint(struct cli *cli)
@@ -131,7 +131,7 @@ char *near_hint(struct cli *cli)
 		_cleanup_free_ char *name = word ? command_word_name(word) : NULL;
 		bool vm = name && strcmp(name, "VM") == 0;
 
-		if (vm || (name && strcmp(name, "NODE") == 0))
+		if (vm || (name && strcmp(name, "HOST") == 0))
 			hint = hint_for(cli, cli->args[i], vm, &vms, &nodes);
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(options) && !hint; i++)

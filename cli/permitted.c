@@ -41,9 +41,13 @@ json_t *permitted_commands(const Hv__StatusResponse *s)
 
 	for (size_t i = 0; i < command_count(); i++) {
 		_cleanup_free_ char *title = command_title(command_at(i));
+		const char *former = command_former_title(command_at(i));
 
-		if (may_send(s, &command_at(i)->sends))
-			json_array_append_new(list, json_string(title));
+		if (!may_send(s, &command_at(i)->sends))
+			continue;
+		json_array_append_new(list, json_string(title));
+		if (former)
+			json_array_append_new(list, json_string(former));
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(variants); i++)
 		if (may_send(s, &variants[i].sends))

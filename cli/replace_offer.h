@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* replace_offer.h - what `node replace` says and asks beyond `join`. */
+/* replace_offer.h - what `host replace` says and asks beyond `join`. */
 #ifndef HV_CLI_REPLACE_OFFER_H
 #define HV_CLI_REPLACE_OFFER_H
 

@@ -75,7 +75,7 @@ static bool any_drilled(Hv__NodeInfo *const *nodes, size_t n)
 	return false;
 }
 
-#define NODE_COLUMNS "NODE|STATE|>VMS|>MEMORY|>VCPUS|FENCING|SINCE|"
+#define NODE_COLUMNS "HOST|STATE|>VMS|>MEMORY|>VCPUS|FENCING|SINCE|"
 
 void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned indent)
 {
@@ -172,7 +172,7 @@ void show_vms_with(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned i
 	char buf[FORMAT_LEN];
 
 	table_init(&t, indent,
-		   "VM|STATE|NODE|>MEMORY|>VCPUS|>CPU|ADDRESS|>PRIORITY|SINCE|PROTECTED|BACKUP|"
+		   "VM|STATE|HOST|>MEMORY|>VCPUS|>CPU|ADDRESS|>PRIORITY|SINCE|PROTECTED|BACKUP|"
 		   "REPLICA|TAGS|WHY");
 	for (size_t i = 0; i < n; i++) {
 		const Hv__VmInfo *vm = vms[i];
@@ -342,7 +342,7 @@ void show_devices(struct cli *cli, Hv__FenceDeviceInfo *const *devices, size_t n
 	uint64_t now = format_now_ms();
 	char buf[FORMAT_LEN];
 
-	table_init(&t, indent, "NODE|DEVICE|>LEVEL|AGENT|TESTED|NOTE|OPTIONS");
+	table_init(&t, indent, "HOST|DEVICE|>LEVEL|AGENT|TESTED|NOTE|OPTIONS");
 	for (size_t i = 0; i < n; i++) {
 		const Hv__FenceDeviceInfo *d = devices[i];
 		_cleanup_free_ char *options = hv_xstrdup("");

@@ -43,7 +43,7 @@ void show_unprotected(const struct out *o, Hv__Unprotected *const *vms, size_t n
 	size_t shown = n < UNPROTECTED_SHOWN ? n : UNPROTECTED_SHOWN;
 	struct remedies remedies = {0};
 
-	table_init(&t, 2, "VM|NODE|WHY");
+	table_init(&t, 2, "VM|HOST|WHY");
 	for (size_t i = 0; i < shown; i++) {
 		table_cell(&t, PLAIN, "%s", vms[i]->vm);
 		table_cell(&t, PLAIN, "%s", vms[i]->node);

@@ -29,12 +29,12 @@ static const struct {
     {"vm", "define", "add"},
     {"vm", "dumpxml", "show"},
     {"vm", "config", "show"},
-    {"vm", "snapshot", "snapshot-create"},
-    {"vm", "snapshots", "snapshot-list"},
-    {"vm", "listsnapshot", "snapshot-list"},
-    {"vm", "delsnapshot", "snapshot-delete"},
-    {"vm", "rollback", "snapshot-revert"},
-    {"vm", "revert", "snapshot-revert"},
+    {"vm", "snapshot", "snapshot create"},
+    {"vm", "snapshots", "snapshot list"},
+    {"vm", "listsnapshot", "snapshot list"},
+    {"vm", "delsnapshot", "snapshot remove"},
+    {"vm", "rollback", "snapshot revert"},
+    {"vm", "revert", "snapshot revert"},
     {"vm", "why", "explain"},
     {"vm", "move", "migrate"},
     {"vm", "relocate", "migrate"},
@@ -42,13 +42,13 @@ static const struct {
     {"vm", "restart", "reboot"},
     {"vm", "suspend", "pause"},
     {"vm", "unpause", "resume"},
-    {"node", "evacuate", "drain"},
-    {"node", "maintenance", "drain"},
-    {"node", "standby", "drain"},
-    {"node", "cordon", "drain"},
-    {"node", "undrain", "resume"},
-    {"node", "uncordon", "resume"},
-    {"node", "unstandby", "resume"},
+    {"host", "evacuate", "drain"},
+    {"host", "maintenance", "drain"},
+    {"host", "standby", "drain"},
+    {"host", "cordon", "drain"},
+    {"host", "undrain", "resume"},
+    {"host", "uncordon", "resume"},
+    {"host", "unstandby", "resume"},
     {"image", "upload", "add"},
     {"image", "download", "add"},
     {"image", "fetch", "add"},
@@ -83,8 +83,8 @@ static const struct {
 /* Commands that change nothing. One that is not here counts as one that does. */
 static const char *const harmless[] = {
     "status",
-    "node list",
-    "node show",
+    "host list",
+    "host show",
     "vm list",
     "vm show",
     "vm explain",
@@ -123,8 +123,8 @@ static const char *const harmless[] = {
     "balance",
     "backups status",
     "backups list",
-    "backups jobs",
-    "backups targets",
+    "backups job list",
+    "backups target list",
     "backups configurations",
 };
 
@@ -206,7 +206,7 @@ static const struct command *means_in(const char *group, const char *typed)
 /* "migrate web1": the command's group was left out, and only one has it. */
 static const struct command *guess_group_of(const char *typed)
 {
-	const struct command *vm = means_in("vm", typed), *node = means_in("node", typed);
+	const struct command *vm = means_in("vm", typed), *node = means_in("host", typed);
 
 	return vm && node ? NULL : vm ? vm : node;
 }
@@ -272,8 +272,8 @@ static const struct command *guess_snapshot(const char *const *words, size_t n, 
 	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++)
 		if (!synonyms[i].group && strcmp(synonyms[i].typed, verb) == 0)
 			verb = synonyms[i].meant;
-	name = hv_xasprintf("snapshot-%s", strcmp(verb, "add") == 0	   ? "create"
-					   : strcmp(verb, "remove") == 0   ? "delete"
+	name = hv_xasprintf("snapshot %s", strcmp(verb, "add") == 0	   ? "create"
+					   : strcmp(verb, "remove") == 0   ? "remove"
 					   : strcmp(verb, "rollback") == 0 ? "revert"
 									   : verb);
 	*ret_used = at + 2;

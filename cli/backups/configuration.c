@@ -142,8 +142,9 @@ static enum hv_rc save(struct cli *cli, const struct found_point *f)
 	backup_show(cli, b, false);
 	fflush(cli->out.file);
 	cli_notice(cli, NOTICE_POINT,
-		   "this configuration was stored on %s %s; next: hvcluster restore %s", f->target,
-		   format_ago(moment, point_wall_ms(f->point), format_now_ms()), cli->args[0]);
+		   "this configuration was stored on %s %s; next: hvcluster config restore %s",
+		   f->target, format_ago(moment, point_wall_ms(f->point), format_now_ms()),
+		   cli->args[0]);
 	return HV_OK;
 }
 

@@ -214,7 +214,8 @@ static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Com
 			     const char *done)
 {
 	_cleanup_free_ char *subject = hv_xasprintf("backup job %s", cli->args[0]);
-	const struct request_words words = {subject, done, "hvcluster backups jobs", NULL, NULL};
+	const struct request_words words = {subject, done, "hvcluster backups job list", NULL,
+					    NULL};
 	_cleanup_(look_done) struct look after = {0};
 	json_auto_t *outcome = NULL;
 	enum hv_rc rc;

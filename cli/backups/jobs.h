@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* jobs.h - a backup job's settings in words, as `backups jobs` shows them. */
+/* jobs.h - a backup job's settings in words, as `backups job list` shows them. */
 #ifndef HV_CLI_BACKUPS_JOBS_H
 #define HV_CLI_BACKUPS_JOBS_H
 

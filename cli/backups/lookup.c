@@ -149,7 +149,7 @@ static enum hv_rc need_targets(struct cli *cli, struct lookup *l)
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster help backups target add",
 				"the cluster has no backup target");
 	if (name && !lookup_target_named(l, name))
-		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups targets",
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups target list",
 				"there is no backup target '%s'", name);
 	return HV_OK;
 }
@@ -161,7 +161,7 @@ enum hv_rc lookup_target(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 	if (rc != HV_OK)
 		return rc;
 	if (count_chosen(cli, l, "", ret) > 1)
-		return cli_fail(cli, HV_USAGE, "hvcluster backups targets, then --target NAME",
+		return cli_fail(cli, HV_USAGE, "hvcluster backups target list, then --target NAME",
 				"the cluster has %zu backup targets, and none is named",
 				l->targets->backup_targets->n_targets);
 	return HV_OK;
@@ -178,7 +178,7 @@ enum hv_rc lookup_source(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 	if (rc != HV_OK)
 		return rc;
 	if (to && !lookup_target_named(l, to))
-		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups targets",
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups target list",
 				"there is no backup target '%s'", to);
 	list = l->targets->backup_targets;
 	if (to && count_chosen(cli, l, to, ret) == 2)

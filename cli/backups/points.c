@@ -230,7 +230,7 @@ enum hv_rc cmd_backups_copy(struct cli *cli)
 	enum hv_rc rc;
 
 	if (!cli->options.to)
-		return cli_fail(cli, HV_USAGE, "hvcluster backups targets, then --to NAME",
+		return cli_fail(cli, HV_USAGE, "hvcluster backups target list, then --to NAME",
 				"--to is missing: name the target that gets the copy");
 	rc = lookup_source(cli, &l, &source);
 	if (rc != HV_OK)

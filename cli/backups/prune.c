@@ -16,7 +16,7 @@
 #include <sys/param.h>
 #include <time.h>
 
-#define LOOK "hvcluster backups targets"
+#define LOOK "hvcluster backups target list"
 #define LOOK_NS 500000000L
 #define BATCH (BACKUP_WAITING_MAX / 2) /* repositories in one command */
 #define PREVIEWS 4		       /* at a time; each has a whole index in memory */

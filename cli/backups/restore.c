@@ -25,7 +25,7 @@ static enum hv_rc check_words(struct cli *cli)
 				o->name ? "--replace does not go with --as"
 					: "--disk changes no network: leave out --net");
 	if (rc == HV_OK && o->replace && (o->tags.count || o->notes))
-		return cli_fail(cli, HV_USAGE, "hvcluster vm tag, or hvcluster vm notes",
+		return cli_fail(cli, HV_USAGE, "hvcluster tag add, or hvcluster vm notes",
 				"with --replace the VM keeps its present tags and notes");
 	if (rc == HV_OK && !o->replace && (o->disks.count || o->stop_first || o->delete_snapshots))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",

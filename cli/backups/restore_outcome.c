@@ -123,7 +123,7 @@ static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
 			   json_array_size(jobs) > 1 ? "s" : "", names.data);
 	else if (json_is_array(jobs))
 		cli_notice(cli, NOTICE_NO_BACKUP_JOB,
-			   "no backup job covers VM %s: see 'hvcluster backups jobs'", vm);
+			   "no backup job covers VM %s: see 'hvcluster backups job list'", vm);
 }
 
 void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t *answer)

@@ -20,7 +20,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
-#define LOOK "hvcluster backups targets"
+#define LOOK "hvcluster backups target list"
 #define NOT_FOR_RESTIC                                                                             \
 	"restic reads another password from such a file: give it the password in "                 \
 	"RESTIC_PASSWORD, with any no-break spaces around it"

@@ -13,7 +13,7 @@
 #include <sys/prctl.h>
 #include <sys/random.h>
 
-#define LOOK "hvcluster backups targets"
+#define LOOK "hvcluster backups target list"
 
 struct change {
 	struct lookup cluster;
@@ -116,18 +116,19 @@ static enum hv_rc begin(struct cli *cli, struct change *c)
 
 static json_t *not_undone(const Hv__BackupRekeyed *done)
 {
-	json_t *list = json_pack("[ssss]",
-				 "The data keeps its master keys. Whoever has the former password "
-				 "and a copy of a former key file can read all "
-				 "backups there, also future ones. Only a new target ends that.",
-				 "Stored configurations have the passwords of the other targets "
-				 "and of the fence devices, and the keys of buckets. "
-				 "If the former password was stolen, change those too.",
-				 "Files of 'hvcluster backup', and older stored configurations, "
-				 "have the former password. "
-				 "After their restore, give the new one to 'backups target add'.",
-				 "Other clusters that use this target need the new password, by "
-				 "'backups target add --password-file'.");
+	json_t *list =
+	    json_pack("[ssss]",
+		      "The data keeps its master keys. Whoever has the former password "
+		      "and a copy of a former key file can read all "
+		      "backups there, also future ones. Only a new target ends that.",
+		      "Stored configurations have the passwords of the other targets "
+		      "and of the fence devices, and the keys of buckets. "
+		      "If the former password was stolen, change those too.",
+		      "Files of 'hvcluster config save', and older stored configurations, "
+		      "have the former password. "
+		      "After their restore, give the new one to 'backups target add'.",
+		      "Other clusters that use this target need the new password, by "
+		      "'backups target add --password-file'.");
 
 	if (done->versioned)
 		json_array_append_new(

@@ -117,7 +117,7 @@ enum hv_rc cmd_backups_target_remove(struct cli *cli)
 	_cleanup_lookup_ struct lookup l = {0};
 	_cleanup_free_ char *subject = hv_xasprintf("backup target %s", cli->args[0]);
 	const struct request_words words = {subject, "removed; its backups stay where they are",
-					    "hvcluster backups targets", NULL, NULL};
+					    "hvcluster backups target list", NULL, NULL};
 	Hv__BackupTargetRemove body = HV__BACKUP_TARGET_REMOVE__INIT;
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "backup target", cli->args[0]);

@@ -64,9 +64,10 @@ static void show_images(const struct out *o, const Hv__ImageList *list)
 	}
 	table_print(&t, o);
 	if (!list->n_storages)
-		out_printf(o, PLAIN,
-			   "No storage for images. Name a shared folder: hvcluster set vm_folder "
-			   "/srv/vms\n");
+		out_printf(
+		    o, PLAIN,
+		    "No storage for images. Name a shared folder: hvcluster settings set vm_folder "
+		    "/srv/vms\n");
 	else if (!list->n_images)
 		out_printf(o, PLAIN, "No images. Add one: hvcluster help image add\n");
 	for (size_t i = 0; i < list->n_storages; i++)

@@ -241,7 +241,7 @@ enum hv_rc cmd_replica_move(struct cli *cli)
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
 
 	if (rc == HV_OK)
-		rc = cli_check_name(cli, "node", cli->args[1]);
+		rc = cli_check_name(cli, "host", cli->args[1]);
 	set.vm = (char *)cli->args[0];
 	set.to_host = (char *)cli->args[1];
 	command.body_case = HV__COMMAND__BODY_REPLICA_SET;

@@ -35,19 +35,19 @@ COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
 COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stays",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel)
 
-COMMAND("", "set", "KEY VALUE", "change a setting of the cluster",
+COMMAND("settings", "set", "KEY VALUE", "change a setting of the cluster",
 	"All values are checked first, and then set in their order.\n"
-	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings'\n"
+	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings list'\n"
 	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set)
-LIST("", "settings", "[KEY]", "the settings, and what they mean",
+LIST("settings", "list", "[KEY]", "the settings, and what they mean",
 	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
-COMMAND("", "backup", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
+COMMAND("config", "save", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.\n\n"
 	"The keys of --json are vms, rules, settings, fence_devices, backup_targets, backup_jobs, stale,\n"
 	"omitted_sites and omitted_replicas. The last two count what a restore does not bring back.",
 	1, 1, OPTIONS(SHOWS, OPT_OVERWRITE, OPT_STALE), SENDS_REQUEST(SNAPSHOT), cmd_backup)
-COMMAND("", "restore", "FILE [VM...]", "add from a backup what the cluster lacks, or only these VMs",
+COMMAND("config", "restore", "FILE [VM...]", "add from a backup what the cluster lacks, or only these VMs",
 	"Shows what it is going to do, and asks once. Nothing is removed or replaced, so the command can be\n"
 	"repeated. VMs come back stopped, unless a host runs them already or --start is given. After the loss\n"
 	"of all hosts, first make the cluster again with 'init' and 'join'.\n\n"
@@ -61,9 +61,9 @@ COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the host
 	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.\n"
 	"That key is needed only for new certificates. The pki commands need no clusterd.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_init)
-COMMAND("pki", "issue", "HOST [NAME,...]", "make or renew a host's certificate",
-	"HOST is the host's name; NAMEs are further host names and addresses that it is reached by. Those\n"
-	"in /etc/corosync/corosync.conf are added. Then copy the folder HOST, beside the CA, to that host\n"
+COMMAND("pki", "issue", "NAME [ADDRESS,...]", "make or renew a host's certificate",
+	"NAME is the host's name, and each ADDRESS a further name or address that it is reached by. Addresses\n"
+	"in /etc/corosync/corosync.conf are added. Then copy the folder NAME, beside the CA, to that host\n"
 	"over a safe connection, and run 'hvcluster pki install' there.",
 	1, 2, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_issue)
 COMMAND("pki", "install", "[FOLDER]", "install this host's certificate for libvirt and QEMU",

@@ -77,11 +77,11 @@ COMMAND("backups", "copy", "VM [POINT]", "copy a VM's points to a second target"
 COMMAND("backups", "configurations", "", "the cluster's configurations that jobs have stored on the targets",
 	"The keys of --json are those of 'backups list'.",
 	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_configurations)
-COMMAND("backups", "configuration", "FILE [POINT]", "write a stored configuration to a file, for 'hvcluster restore'",
-	"Without POINT the newest is taken. The file is that of 'hvcluster backup', and holds passwords.\n"
-	"POINT is needed if several clusters have stored theirs. The keys of --json are those of 'backup'.",
+COMMAND("backups", "configuration", "FILE [POINT]", "write a stored configuration to a file, for 'hvcluster config restore'",
+	"Without POINT the newest is taken. The file is that of 'hvcluster config save', and holds passwords.\n"
+	"POINT is needed if several clusters have stored theirs. The keys of --json are those of 'config save'.",
 	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration)
-COMMAND("backups", "jobs", "", "the backup jobs, and when they run next",
+COMMAND("backups", "job list", "", "the backup jobs, and when they run next",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
 #define JOB_OPTIONS OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_ANY_TAGS, OPT_EXCLUDE, OPT_EXCLUDE_TAGS, OPT_KEEP_LAST, OPT_KEEP_HOURLY, \
 	OPT_KEEP_DAILY, OPT_KEEP_WEEKLY, OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO, \
@@ -111,7 +111,7 @@ COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
 	1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run)
 COMMAND("backups", "job remove", "JOB", "remove a job; its points stay",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove)
-COMMAND("backups", "targets", "", "the places where backups are kept",
+COMMAND("backups", "target list", "", "the places where backups are kept",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets)
 COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of S3 for backups",
 	"LOCATION is a folder that all hosts share, a storage by its name (its folder 'backups' is used), or a bucket.\n"

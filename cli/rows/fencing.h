@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Rows of command_rows.h: fence devices and quorum. */
 /* clang-format off */
-COMMAND("fence", "add", "[NODE] DEVICE", "add a device that powers a host off",
+COMMAND("fence", "add", "[HOST] DEVICE", "add a device that powers a host off",
 	"AGENT is a fence agent (see 'ls /usr/sbin/fence_*' and its man page); its options are given\n"
 	"with -o. Passwords are read from a file or from standard input, because every user can see a\n"
 	"command line. All devices of a level are used, one after the other; the next level when one fails.\n"
@@ -10,41 +10,41 @@ COMMAND("fence", "add", "[NODE] DEVICE", "add a device that powers a host off",
 	"  hvcluster fence add host1 ipmi --agent fence_ipmilan -o ip=10.0.9.1 -o username=admin \\\n"
 	"      -o lanplus=1 --secret-file password=/root/bmc1\n"
 	"  hvcluster fence test host1\n\n"
-	"One device for several hosts, each on an outlet of its own: with --map, and without NODE.\n\n"
+	"One device for several hosts, each on an outlet of its own: with --map, and without HOST.\n\n"
 	"  hvcluster fence add pdu --map host1=3,host2=4 --level 2 --agent fence_apc -o ip=10.0.9.9 \\\n"
 	"      --secret-file password=/root/pdu",
 	1, 2, OPTIONS(OPT_JSON, OPT_AGENT, OPT_LEVEL, OPT_AGENT_TIMEOUT, OPT_OPTION, OPT_SECRET_FILE, OPT_SECRET_STDIN,
 		OPT_MAP, OPT_DELAY, OPT_DELAY_RANDOM, OPT_PROOF, OPT_REQUIRE, OPT_UNFENCE),
 	SENDS_COMMAND(FENCE_ADD), cmd_fence_add)
-COMMAND("fence", "set", "NODE DEVICE", "change a fence device's options, password, level or delays",
+COMMAND("fence", "set", "HOST DEVICE", "change a fence device's options, password, level or delays",
 	"What no option names stays; -o KEY= removes an option or a secret. The changed device is tested like a new one.\n\n"
 	"  hvcluster fence set host1 ipmi -o ip=10.0.9.21 --secret-file password=/root/bmc1",
 	2, 2, OPTIONS(OPT_JSON, OPT_AGENT, OPT_LEVEL, OPT_AGENT_TIMEOUT, OPT_OPTION, OPT_SECRET_FILE, OPT_SECRET_STDIN,
 		OPT_DELAY, OPT_DELAY_RANDOM, OPT_PROOF),
 	SENDS_COMMAND(FENCE_ADD), cmd_fence_set)
-COMMAND("fence", "level", "NODE LEVEL", "whether a level of devices must see the host off, or may wait",
+COMMAND("fence", "level", "HOST LEVEL", "whether a level of devices must see the host off, or may wait",
 	"Some devices only wait until the host must be off: fence_sbd, and the host's own watchdog (LEVEL\n"
 	"watchdog). With --require seen this is no proof: the next level is tried, and if none can see the\n"
 	"host off, its VMs wait for 'hvcluster fence confirm'. The setting fence_proof is for all hosts.\n\n"
 	"  hvcluster fence level host1 1 --require seen\n"
 	"  hvcluster fence level host1 watchdog --require any",
 	2, 2, OPTIONS(SHOWS, OPT_REQUIRE), SENDS_COMMAND(FENCE_LEVEL), cmd_fence_level)
-COMMAND("fence", "remove", "NODE DEVICE", "remove a fence device",
+COMMAND("fence", "remove", "HOST DEVICE", "remove a fence device",
 	NULL, 2, 2, OPTIONS(SHOWS), SENDS_COMMAND(FENCE_REMOVE), cmd_fence_remove)
-COMMAND("fence", "list", "[NODE]", "the fence devices, and the hosts that have none",
+COMMAND("fence", "list", "[HOST]", "the fence devices, and the hosts that have none",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(FENCE_LIST), cmd_fence_list)
-COMMAND("fence", "test", "[NODE [DEVICE]]", "ask a fence device for the host's power state; nothing is switched off",
+COMMAND("fence", "test", "[HOST [DEVICE]]", "ask a fence device for the host's power state; nothing is switched off",
 	"Without DEVICE all of the host's devices, with --all those of every host. Each test of a device is run\n"
 	"by the next host, so that every host's connection to it is tried. The cluster also tests by itself:\n"
 	"setting fence_test_interval_s.",
 	0, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_ALL), SENDS_COMMAND(FENCE_TEST), cmd_fence_test)
-COMMAND("fence", "confirm", "NODE", "confirm that a lost host is off, when no device can prove it",
+COMMAND("fence", "confirm", "HOST", "confirm that a lost host is off, when no device can prove it",
 	"The cluster then starts the host's VMs elsewhere at once. If the host is not off, they run\n"
 	"twice and destroy their disks. Look at the machine itself: its power LED, its cable.\n"
 	"The host's name must be typed on a terminal, unless --yes is given.",
 	1, 1, OPTIONS(OPT_JSON, OPT_YES), SENDS_COMMAND(FENCE_CONFIRM), cmd_fence_confirm)
 
-COMMAND("fence", "node", "NODE", "switch a host off now, whether it works or not",
+COMMAND("fence", "host", "HOST", "switch a host off now, whether it works or not",
 	"Its VMs are started elsewhere when it is proven off.\n"
 	"The command needs --yes, a fence device, and another host to run it. The limit of fence_window_s does not\n"
 	"hold it back.",
@@ -52,9 +52,9 @@ COMMAND("fence", "node", "NODE", "switch a host off now, whether it works or not
 
 COMMAND("", "quorum", "", "the votes, how many more hosts may be lost, and what each loss would mean",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(QUORUM), cmd_quorum)
-COMMAND("quorum", "device", "add|remove [HOST]", "add or remove a witness, which breaks ties between two hosts",
-	"HOST is a machine outside of the cluster with the package corosync-qnetd; the cluster's hosts need\n"
-	"corosync-qdevice. 'add' logs in there once by ssh to get a certificate: as root, or as USER@HOST with\n"
+COMMAND("quorum", "device", "add|remove [ADDRESS]", "add or remove a witness, which breaks ties between two hosts",
+	"ADDRESS is a machine outside of the cluster with the package corosync-qnetd; the cluster's hosts need\n"
+	"corosync-qdevice. 'add' logs in there once by ssh to get a certificate: as root, or as USER@ADDRESS with\n"
 	"sudo. All hosts must be online. VMs keep running, and a change that fails is undone.\n"
 	"'add' needs an even number of hosts. 'remove' also works while the witness is down.",
 	1, 2, OPTIONS(ACTS, OPT_CERTIFICATE), SENDS_COMMAND(QUORUM_DEVICE), cmd_quorum_device)

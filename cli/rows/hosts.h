@@ -5,9 +5,9 @@ COMMAND("", "status", "", "the cluster on one screen: who is there, what needs a
 	"A host can be fenced if its watchdog is a proof, or if all devices of one level have answered the latest\n"
 	"test from some host that is online.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status)
-COMMAND("", "top", "[NODE]", "CPU, memory, disk and network of each host and VM",
+COMMAND("", "top", "[HOST]", "CPU, memory, disk and network of each host and VM",
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is all processors of the host or VM;\n"
-	"rates are bytes a second. 'vm show' and 'node show' have the last hour of every figure.\n"
+	"rates are bytes a second. 'vm show' and 'host show' have the last hour of every figure.\n"
 	"The screen is renewed every 2 s. The keys c, m, d, n and v order the VMs as --sort does.",
 	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_SORT, OPT_ONCE, OPT_HOSTS), SENDS_QUERY(STATS), cmd_top)
 COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
@@ -29,7 +29,7 @@ COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster"
 	"The command writes /etc/corosync/corosync.conf, makes keys and certificates, installs libvirt's hook, opens\n"
 	"libvirt's port for migrations, and starts corosync and clusterd. VMs on the host keep running.\n\n"
 	"--local uses /var/lib/libvirt/images. If it is interrupted once the cluster runs, finish with 'storage add\n"
-	"--local' and 'set vm_folder'.\n\n"
+	"--local' and 'settings set vm_folder'.\n\n"
 	"The keys of --json are cluster, node, address and token. With --adopt, pending lists the hosts that are not\n"
 	"adopted yet.",
 	0, 1, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_ADOPT, OPT_INIT_LOCAL), LOCAL_ROOT, cmd_init)
@@ -46,18 +46,18 @@ COMMAND("", "join", "[ADDRESS] TOKEN", "make this host a member of a cluster tha
 	"never leaves it. The keys of --json are cluster, node and address.",
 	1, 2, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG), LOCAL_ROOT, cmd_join)
 
-COMMAND("node", "list", "", "the hosts",
+COMMAND("host", "list", "", "the hosts",
 	"The coordinator has a star. A host that was taken out of corosync.conf is listed until it is off, has no VM\n"
 	"and no fence device, and no rule needs it.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_node_list)
-COMMAND("node", "show", "NODE", "one host: its VMs, its fence devices, and its latest events",
+COMMAND("host", "show", "HOST", "one host: its VMs, its fence devices, and its latest events",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show)
-COMMAND("node", "drain", "NODE", "move every VM off a host by live migration, and keep the host empty",
+COMMAND("host", "drain", "HOST", "move every VM off a host by live migration, and keep the host empty",
 	"The host stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.\n"
 	"The exit status is then 1 if a guest has died meanwhile. With --dry-run it is 4 if a VM could not leave.",
 	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain)
-COMMAND("node", "resume", "NODE", "let a drained host hold VMs again",
+COMMAND("host", "resume", "HOST", "let a drained host hold VMs again",
 	"VMs that the drain has moved go back, live, unless they were moved by hand meanwhile or the\n"
 	"setting maintenance_return is off; --wait waits for them. This command also takes back an announced\n"
 	"shutdown.",
@@ -66,26 +66,26 @@ NODE_ASK("release", "let a host out of quarantine: it may hold VMs again",
 	"A host that is fenced quarantine_fences times within an hour may be a member and gets no VMs until\n"
 	"it is released, or quarantine_s has passed. Find out first why it was fenced.",
 	OPTIONS(SHOWS), NODE_RELEASE, "released: it may hold VMs again")
-COMMAND("node", "shutdown", "NODE", "announce that a host will be powered off, and wait until that is safe",
+COMMAND("host", "shutdown", "HOST", "announce that a host will be powered off, and wait until that is safe",
 	"Its VMs are shut down and started elsewhere, leave live, or wait for the host: see the setting\n"
 	"node_shutdown. The host is not fenced for going down. Without --execute, power it off yourself\n"
 	"when the command has ended.\n"
-	"--execute works only on NODE itself.",
+	"--execute works only on HOST itself.",
 	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_shutdown)
-COMMAND("node", "reboot", "NODE", "announce that a host will be rebooted, and wait until that is safe",
-	"As 'node shutdown'; with node_shutdown=conditional its VMs are shut down and wait for it, up to\n"
+COMMAND("host", "reboot", "HOST", "announce that a host will be rebooted, and wait until that is safe",
+	"As 'host shutdown'; with node_shutdown=conditional its VMs are shut down and wait for it, up to\n"
 	"frozen_timeout_s.",
 	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_reboot)
-COMMAND("node", "remove", "NODE", "take a host out of the cluster for good",
+COMMAND("host", "remove", "HOST", "take a host out of the cluster for good",
 	"Its VMs leave by live migration. Then it loses its vote, clusterd and corosync stop there, and every\n"
 	"other host gets a corosync.conf without it. A host that is lost must be proven off before. Run this\n"
-	"command on another host. 'hvcluster node list' shows how far it is, and 'hvcluster node resume' calls\n"
+	"command on another host. 'hvcluster host list' shows how far it is, and 'hvcluster host resume' calls\n"
 	"it off while VMs leave.\n"
 	"A VM that cannot leave ends the removal, too. The new corosync.conf is made from that of the host where you\n"
 	"run the command. The removed host's fence devices are forgotten. A host that is no longer in corosync.conf\n"
 	"is only forgotten.",
 	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove)
-COMMAND("node", "replace", "OLD [ADDRESS] TOKEN", "make this new machine a member in the place of a host that is off",
+COMMAND("host", "replace", "OLD [ADDRESS] TOKEN", "make this new machine a member in the place of a host that is off",
 	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. OLD must be proven off. The new\n"
 	"machine may have OLD's name and addresses, and takes its place in rules. OLD's BMC is dropped; its other\n"
 	"fence devices are offered. After a failure or a crash the same command goes on.\n"
@@ -93,7 +93,7 @@ COMMAND("node", "replace", "OLD [ADDRESS] TOKEN", "make this new machine a membe
 	"return to the new host.",
 	2, 3, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_FENCE_DEVICES),
 	LOCAL_ROOT, cmd_node_replace)
-COMMAND("node", "set", "NODE address=IP|link2=IP", "change a host's address while its VMs run",
+COMMAND("host", "set", "HOST address=IP|link2=IP", "change a host's address while its VMs run",
 	"Give the host the new address first, and keep the old one until the command has ended. All hosts must be\n"
 	"online. corosync's link and the host's certificate are changed. If the other hosts do not reach the new\n"
 	"address, the change is undone.",

@@ -19,7 +19,7 @@ COMMAND("", "startup", "", "start the VMs that ran before 'hvcluster shutdown --
 	"Also calls off a shutdown whose hosts are still on.",
 	0, 0, OPTIONS(ACTS), SENDS_COMMAND(SITE_STARTUP), cmd_startup)
 
-DESTROYS("", "roll", "[NODE...]", "update the hosts one after the other, while the VMs run",
+DESTROYS("", "roll", "[HOST...]", "update the hosts one after the other, while the VMs run",
 	"Each host is drained, runs /etc/hvcluster/update (without that file: apt), reboots if that asks for it,\n"
 	"and is resumed when it is healthy. All hosts are checked first. The first failure stops the roll. It goes\n"
 	"on without this command, also when this host reboots.\n\n"
@@ -28,7 +28,7 @@ DESTROYS("", "roll", "[NODE...]", "update the hosts one after the other, while t
 	"--restart-vms a reboot may also shut down VMs that are not the cluster's.",
 	0, HV_MAX_NODES, OPTIONS(ACTS, OPT_YES, OPT_DRY_RUN, OPT_REBOOT, OPT_RESTART_VMS, OPT_STOP_TIED_VMS, OPT_UPDATE_TIMEOUT, OPT_HOST_TIMEOUT),
 	SENDS_COMMAND(ROLL), cmd_roll, roll_loses)
-COMMAND("roll", "status", "[NODE]", "the latest roll host by host, and the last output of an update program",
+COMMAND("roll", "status", "[HOST]", "the latest roll host by host, and the last output of an update program",
 	"Only root sees the output. --wait follows the roll, and ends with its result.",
 	0, 1, OPTIONS(ACTS), SENDS_REQUEST(ROLL), cmd_roll_status)
 COMMAND("roll", "continue", "", "go on with a roll that has stopped; hosts that are done are left alone",
@@ -38,7 +38,7 @@ COMMAND("roll", "cancel", "", "end a roll, or give up one that has stopped",
 	"An update or reboot that has begun is waited for, and its host is resumed. A second 'roll cancel' ends\n"
 	"the roll at once, and leaves that host in maintenance. An update program is never killed.",
 	0, 0, OPTIONS(ACTS), SENDS_COMMAND(ROLL_CANCEL), cmd_roll_cancel)
-DESTROYS("", "drill", "NODE", "test a failover: drain a host, and really take it away",
+DESTROYS("", "drill", "HOST", "test a failover: drain a host, and really take it away",
 	"The drained host gets a small VM on each shared storage, and is then switched off by its fence device or\n"
 	"reset by its watchdog. Each phase is reported beside its forecast. The cluster brings the host back and\n"
 	"deletes those VMs. A drill is a roll: see 'roll status' and 'roll cancel'. A script needs --yes.\n"

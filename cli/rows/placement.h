@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Rows of command_rows.h: rules, forecasts and balancing. */
 /* clang-format off */
-COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
+COMMAND("rule", "add", "NAME KIND VM[,VM...] [HOST[=PRIORITY],...|VM]",
 	"say where VMs may run, and with which others",
 	"A rule of that name is replaced. KIND is one of:\n"
 	"  nodes     only on these hosts; of those that can take it, the highest priority wins\n"
@@ -24,7 +24,7 @@ COMMAND("rule", "remove", "RULE", "remove a rule; running VMs stay where they ar
 COMMAND("rule", "list", "", "the rules, and the VMs that are where they should not be",
 	NULL, 0, 0, OPTIONS(SHOWS, OPT_VM), SENDS_REQUEST(RULE_LIST), cmd_rule_list)
 
-COMMAND("what-if", "lose", "NODE...", "forecast the loss of hosts: what is fenced, where VMs start, and which stay down",
+COMMAND("what-if", "lose", "HOST...", "forecast the loss of hosts: what is fenced, where VMs start, and which stay down",
 	"Each what-if runs the cluster's own decisions on a copy of its state, and changes nothing.\n"
 	"It assumes that every operation succeeds, and needs a quorum. The exit status is 0 whatever the outcome. In\n"
 	"a large cluster, VMs that would lose their protection are not named.",
@@ -33,21 +33,21 @@ COMMAND("what-if", "lose-site", "", "forecast the loss of this whole site: what 
 	"The keys of --json are vms (name, lost, reason, site, behind_ms, skipped_disks, lacking_disks), vms_lost,\n"
 	"and sites as in 'site list'.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_what_if_lose_site)
-COMMAND("what-if", "drain", "NODE", "forecast a drain: where each VM goes, and which cannot leave",
+COMMAND("what-if", "drain", "HOST", "forecast a drain: where each VM goes, and which cannot leave",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_drain)
-COMMAND("what-if", "start", "VM [NODE]", "forecast a VM's start: where it runs, and which VMs lose their protection",
+COMMAND("what-if", "start", "VM [HOST]", "forecast a VM's start: where it runs, and which VMs lose their protection",
 	NULL, 1, 2, OPTIONS(SHOWS, OPT_ON), SENDS_REQUEST(WHAT_IF), cmd_what_if_start)
-COMMAND("what-if", "rule", "add|remove NAME [KIND] [VM[,VM...]] [NODE[=PRIORITY],...|VM]",
+COMMAND("what-if", "rule", "add|remove NAME [KIND] [VM[,VM...]] [HOST[=PRIORITY],...|VM]",
 	"forecast a change of the rules: which VMs move, stop or lose their protection",
 	"The words are those of 'hvcluster rule add' and 'hvcluster rule remove':\n\n"
 	"  hvcluster what-if rule add spread apart web1,web2,web3",
 	2, 5, OPTIONS(SHOWS, OPT_SOFT, OPT_READY_AGENT, OPT_READY_DELAY, OPT_READY_LIMIT, OPT_ANY_TAGS),
 	SENDS_REQUEST(WHAT_IF), cmd_what_if_rule)
-COMMAND("what-if", "storage-loss", "STORAGE [NODE]", "forecast the failure of a storage, on all hosts or on one",
+COMMAND("what-if", "storage-loss", "STORAGE [HOST]", "forecast the failure of a storage, on all hosts or on one",
 	NULL, 1, 2, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_storage_loss)
 COMMAND("", "balance", "", "the hosts' measured load, and the moves that would even it out",
-	"Changes nothing. With 'hvcluster set placement load' it goes by the CPU and memory that guests have used over\n"
-	"the last minutes. With 'hvcluster set stickiness off' the cluster makes these moves by itself.",
+	"Changes nothing. With 'hvcluster settings set placement load' it goes by the CPU and memory that guests have used over\n"
+	"the last minutes. With 'hvcluster settings set stickiness off' the cluster makes these moves by itself.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BALANCE), cmd_balance)
 COMMAND("balance", "apply", "", "move VMs live until no further move is worth its cost",
 	"The cluster plans again after each move. It stops when a migration fails, or a host fails or is drained.",

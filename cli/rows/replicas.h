@@ -49,7 +49,7 @@ COMMAND("replica", "resume", "VM", "go on with a paused replication",
 COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send what differs",
 	"Replication does this by itself when it has lost track of the changes. Use it if you doubt the copy's storage.",
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync)
-COMMAND("replica", "move", "VM NODE", "keep a VM's copy on another host of this cluster",
+COMMAND("replica", "move", "VM HOST", "keep a VM's copy on another host of this cluster",
 	"The whole disks are sent, and the VM is unprotected meanwhile. The former copy gets no more rounds, and is\n"
 	"deleted when the new one is whole. Until then, naming its host calls the move off.\n"
 	"The cluster does the same by itself when a copy's host has been away for the setting copy_replace_s.\n"

@@ -50,7 +50,7 @@ COMMAND("vm", "import", "FILE [NAME]", "add a VM from an OVA, an OVF, a .conf of
 	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY, OPT_IMPORT_DISKS, OPT_IMPORT_VM, OPT_PROFILE,
 		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL, OPT_NEW_STORAGE),
 	SENDS_COMMAND(VM_TASK), cmd_vm_import)
-COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or virt-manager made on a host",
+COMMAND("vm", "adopt", "NAME [HOST]", "add a VM that libvirt, virt-install or virt-manager made on a host",
 	"A running VM keeps running. Its disks lie on shared storage, or with --force on its host's local storage.\n"
 	"--force also adopts a VM whose disks cannot be checked, or that has snapshots of libvirt. libvirt then\n"
 	"forgets these snapshots.",
@@ -68,12 +68,12 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
 	"--delete-disks and --abandon ask for the VM's name, so a script needs --yes.",
 	1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)
-COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
+COMMAND("vm", "start", "VM [HOST]", "start a VM, and keep it running",
 	"Several VMs may be named, or be selected with --all or --tag. Of two words the second is a host, if a\n"
 	"host has that name.\n\n"
 	"All commands for several VMs go in the order of rules and priorities. A refusal does not stop the others,\n"
 	"and the exit status is that of the first failure. A name that no VM has changes nothing.\n\n"
-	"--force takes your word that no silent host runs the VM, or that the file on NODE is a current copy of its\n"
+	"--force takes your word that no silent host runs the VM, or that the file on HOST is a current copy of its\n"
 	"local disk. If the VM has a replica, its own host must be off, and the replica is paused.",
 	1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_START), cmd_vm_start)
 DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
@@ -90,7 +90,7 @@ COMMAND("vm", "stop", "VM...", "shut a VM down, and keep it stopped",
 	"line of up to 200 bytes, and is shown until the next start.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_GRACE_TIMEOUT, OPT_REASON, MANY_VMS),
 	SENDS_COMMAND(VM_STOP), cmd_vm_stop)
-COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another host; the guest does not notice",
+COMMAND("vm", "migrate", "VM [HOST]", "move a running VM to another host; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
 	"would stop the move, for each host. Several VMs are given as VM,VM or with --all or --tag.\n"
 	"A stopped VM with local disks is migrated by copying them.\n"
@@ -152,16 +152,6 @@ DESTROYS("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, firmware, limits
 	"attributes are then refused. A script needs --yes to delete the UEFI settings or take the TPM away.\n"
 	"'hvcluster vm show' shows what they are. KEY is one of:",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_SET), cmd_vm_set, loss_of_firmware)
-COMMAND("vm", "tag", "VM[,VM...] TAG...", "give VMs tags",
-	"A tag has up to 63 letters, digits, '.', '_', '-', '+' and ':', and is kept in lower case. Backup jobs, rules\n"
-	"and replications that select by the tag apply to the VM at once. With --all or --tag all words are tags.\n"
-	"--tag also takes a list with commas. 'vm set' replaces all tags with tags=, and also takes tags+= and\n"
-	"tags-=.",
-	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_tag)
-COMMAND("vm", "untag", "VM[,VM...] TAG...", "take tags away from VMs",
-	"The VM leaves the backup jobs and rules of these tags, and the command says which. Its backups stay, and its\n"
-	"replication goes on. With --all or --tag all words are tags.",
-	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_untag)
 COMMAND("vm", "notes", "VM [TEXT]", "print a VM's notes, or replace them",
 	"Notes are plain text of up to 8192 bytes. An empty TEXT deletes them. Viewers can read them, so they are no\n"
 	"place for passwords.",
@@ -171,19 +161,19 @@ COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor o
 	"refused is kept in a file. An edit that drops the UEFI settings or the TPM needs a stopped VM and --yes.\n"
 	"FILE.xml may be '-' for standard input.",
 	1, 2, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_edit)
-COMMAND("vm", "snapshot-create", "VM NAME", "take a snapshot of a VM's disks and definition",
+COMMAND("vm", "snapshot create", "VM NAME", "take a snapshot of a VM's disks and definition",
 	"The VM may run or be stopped. If the guest's agent answers, the file systems are frozen for the snapshot.",
 	2, 2, OPTIONS(ACTS, OPT_WITH_MEMORY, OPT_DESCRIPTION), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_create)
-COMMAND("vm", "snapshot-list", "VM", "a VM's snapshots as a tree",
+COMMAND("vm", "snapshot list", "VM", "a VM's snapshots as a tree",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SNAPSHOTS), cmd_vm_snapshot_list)
-DESTROYS("vm", "snapshot-revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
+DESTROYS("vm", "snapshot revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
 	"The VM is switched off, and starts again if it ran or the snapshot has memory. All snapshots stay. To keep\n"
 	"the present state, take a snapshot first.",
 	2, 2, OPTIONS(ACTS, OPT_WITHOUT_MEMORY, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_revert, loss_of_present)
-DESTROYS("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
+DESTROYS("vm", "snapshot remove", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
 	"The VM's present state and its other snapshots stay as they are.",
 	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete, loss_of_snapshots)
-COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was cancelled",
+COMMAND("vm", "snapshot merge", "VM", "finish a merge that has failed or was cancelled",
 	"Snapshots whose files are missing are taken off the list.", 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge)
 COMMAND("vm", "backup", "VM...", "back up a VM's disks and definition now; it may run",
 	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
@@ -213,7 +203,7 @@ COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a V
 	2, 2, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock)
 COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_unlock)
-COMMAND("vm", "list", "[NODE]", "the VMs, or those of a host",
+COMMAND("vm", "list", "[HOST]", "the VMs, or those of a host",
 	"With --wide, a CPU figure of 100% is all vCPUs of the VM. Addresses come from the guest's agent, or else\n"
 	"from the host's ARP table, and may be a minute old.",
 	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
@@ -230,5 +220,15 @@ COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in whic
 LIST("tag", "list", "", "the tags: their VMs, and the jobs, rules and replications that select by them",
 	NULL, 0, 0, OPTIONS(SHOWS), TAG_LIST,
 	"TAG=*name|>VMS=vms|NAMES=names|BACKUP JOBS=jobs|RULES=rules|REPLICATED TO=site|LEFT OUT=!left_out",
-	"No tags. Add one: hvcluster vm tag VM TAG")
+	"No tags. Add one: hvcluster tag add VM TAG")
+COMMAND("tag", "add", "VM[,VM...] TAG...", "give VMs tags",
+	"A tag has up to 63 letters, digits, '.', '_', '-', '+' and ':', and is kept in lower case. Backup jobs, rules\n"
+	"and replications that select by the tag apply to the VM at once. With --all or --tag all words are tags.\n"
+	"--tag also takes a list with commas. 'vm set' replaces all tags with tags=, and also takes tags+= and\n"
+	"tags-=.",
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_tag)
+COMMAND("tag", "remove", "VM[,VM...] TAG...", "take tags away from VMs",
+	"The VM leaves the backup jobs and rules of these tags, and the command says which. Its backups stay, and its\n"
+	"replication goes on. With --all or --tag all words are tags.",
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_untag)
 /* clang-format on */

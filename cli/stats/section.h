@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * section.h - the statistics in `vm show` and `node show`. A host that does not answer costs
+ * section.h - the statistics in `vm show` and `host show`. A host that does not answer costs
  * STATS_SECTION_WAIT_MS at most, and never makes the command fail.
  */
 #ifndef HV_CLI_STATS_SECTION_H

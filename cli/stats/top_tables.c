@@ -58,7 +58,7 @@ static void show_hosts(const struct out *o, const struct host_replies *hosts)
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, 0, "NODE|>VMS|" FIGURE_HEADINGS);
+	table_init(&t, 0, "HOST|>VMS|" FIGURE_HEADINGS);
 	for (size_t i = 0; i < hosts->count; i++) {
 		const Hv__HostStats *host = hosts->at[i].body;
 
@@ -134,7 +134,7 @@ void top_tables(const struct out *o, const struct host_replies *hosts, enum top_
 	if (!n)
 		return;
 	qsort(rows, n, sizeof(*rows), by_load);
-	table_init(&t, 0, "VM|NODE|" FIGURE_HEADINGS);
+	table_init(&t, 0, "VM|HOST|" FIGURE_HEADINGS);
 	for (size_t i = 0; i < n; i++) {
 		table_cell(&t, BOLD, "%s", rows[i].vm->name);
 		table_cell(&t, PLAIN, "%s", rows[i].node);

@@ -49,7 +49,7 @@ static enum hv_rc check_host(struct cli *cli, const struct host_reply *host,
 		    host->node);
 	if (found->running == found_on(best)->running &&
 	    strcmp(found->xml, found_on(best)->xml) != 0)
-		return cli_fail(cli, HV_REFUSED, "hvcluster vm adopt NAME NODE",
+		return cli_fail(cli, HV_REFUSED, "hvcluster vm adopt NAME HOST",
 				"%s and %s have different definitions of %s", best->node,
 				host->node, name);
 	return HV_OK;

@@ -33,8 +33,8 @@ static const struct verb {
     {"reboot", "rebooted", " running ", ONLY_VMS, 1},
     {"reset", "reset", " running ", ONLY_VMS, 1},
     {"backup", "backed up", "!", ONLY_VMS, 0},
-    {"tag", "tagged", "! copy ", THEN_TAGS, 0},
-    {"untag", "untagged", "! copy ", THEN_TAGS, 0},
+    {"add", "tagged", "! copy ", THEN_TAGS, 0},
+    {"remove", "untagged", "! copy ", THEN_TAGS, 0},
 };
 
 struct item {
@@ -159,13 +159,13 @@ static bool applies(const struct bulk *b, const Hv__VmInfo *vm)
 	return (strstr(b->verb->states, word) != NULL) != (*b->verb->states == '!');
 }
 
-/* `vm untag --all TAG` is about the VMs that have TAG. A malformed tag is refused later. */
+/* `tag remove --all TAG` is about the VMs that have TAG. A malformed tag is refused later. */
 static bool lacks_the_tags(const struct bulk *b, const Hv__VmInfo *vm)
 {
 	_cleanup_free_ char *typed = labels_tags_of((char *const *)b->cli->args, b->cli->n_args);
 	_cleanup_free_ char *own = labels_tags_of(vm->tags, vm->n_tags), *tags = tags_parse(typed);
 
-	return strcmp(b->verb->name, "untag") == 0 && tags && *tags && !tags_have_any(own, tags);
+	return strcmp(b->verb->name, "remove") == 0 && tags && *tags && !tags_have_any(own, tags);
 }
 
 /* An old list may lack VMs, and "nothing to do" must be true. */
@@ -201,7 +201,7 @@ static enum hv_rc choose(struct bulk *b)
 	if (cli->options.tags.count && !list->n_vms)
 		return fail_no_vm(cli, "VM");
 	if (b->node && !is_node(cli, b->node))
-		return cli_fail(cli, HV_NOT_FOUND, "hvcluster node list",
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster host list",
 				"there is no host '%.80s'; nothing was changed", b->node);
 	b->items = hv_xcalloc(list->n_vms + 1, sizeof(*b->items));
 	for (size_t i = 0; rc == HV_OK && i < named; i++)

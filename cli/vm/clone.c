@@ -27,7 +27,7 @@ static Hv__ClonedSnapshot *snapshot_of(const Hv__VmSnapshotInfo *info)
 
 static enum hv_rc read_snapshot(struct cli *cli, Hv__VmSpec *spec)
 {
-	_cleanup_free_ char *list = hv_xasprintf("hvcluster vm snapshot-list %s", cli->args[0]);
+	_cleanup_free_ char *list = hv_xasprintf("hvcluster vm snapshot list %s", cli->args[0]);
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__VmSnapshotsRequest query = HV__VM_SNAPSHOTS_REQUEST__INIT;
 	enum hv_rc rc;

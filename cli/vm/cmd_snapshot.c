@@ -46,7 +46,7 @@ enum hv_rc cmd_vm_snapshot_revert(struct cli *cli)
 enum hv_rc cmd_vm_snapshot_delete(struct cli *cli)
 {
 	if (cli->options.all == (cli->args[1] != NULL))
-		return cli_fail(cli, HV_USAGE, "hvcluster help vm snapshot-delete",
+		return cli_fail(cli, HV_USAGE, "hvcluster help vm snapshot remove",
 				"give either a snapshot's name or --all");
 	return begin(cli,
 		     cli->options.all ? HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE_ALL
@@ -114,7 +114,7 @@ static void show_tree(const struct out *o, const char *vm, const Hv__VmSnapshots
 	else
 		out_printf(o, PLAIN, "VM %s has no snapshots.\n", vm);
 	if (list->merge_due)
-		out_printf(o, YELLOW, "A merge is not finished: hvcluster vm snapshot-merge %s\n",
+		out_printf(o, YELLOW, "A merge is not finished: hvcluster vm snapshot merge %s\n",
 			   vm);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm tag, vm untag and vm notes; the labels of new VMs. */
+/* tag add, tag remove and vm notes; the labels of new VMs. */
 #include "cli/vm/labels.h"
 
 #include "base/text_decode.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* move_plan.h - `vm migrate --dry-run` and `node drain --dry-run`. */
+/* move_plan.h - `vm migrate --dry-run` and `host drain --dry-run`. */
 #ifndef HV_CLI_VM_MOVE_PLAN_H
 #define HV_CLI_VM_MOVE_PLAN_H
 

@@ -106,8 +106,8 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 	if (!folder || !*folder)
 		return cli_fail(
 		    cli, HV_USAGE,
-		    "hvcluster set vm_folder /srv/vms, or --folder /srv/vms; for Ceph or "
-		    "local disks: --storage NAME, or hvcluster set vm_storage NAME",
+		    "hvcluster settings set vm_folder /srv/vms, or --folder /srv/vms; for Ceph or "
+		    "local disks: --storage NAME, or hvcluster settings set vm_storage NAME",
 		    "no folder or storage is named for the VM's disks");
 	return new_vm_path(cli, folder, &spec->parent_folder);
 }

@@ -145,7 +145,7 @@ Test(cli, status_shows_the_cluster_on_one_screen)
 	    "Cluster lab: quorate (2 of 3 votes, 2 needed), coordinator host1\n"
 	    "Asked host1: up to date\n"
 	    "\n"
-	    "NODE     STATE             VMS        MEMORY  VCPUS  FENCING  SINCE      REMARK\n"
+	    "HOST     STATE             VMS        MEMORY  VCPUS  FENCING  SINCE      REMARK\n"
 	    "host1 *  online              2  2.0/32.0 GiB   4/16  ready    4 min ago\n"
 	    "host2    online, draining    2  2.0/32.0 GiB   4/16  ready    4 min ago\n"
 	    "host3    lost                -  2.0/32.0 GiB   4/16  none     4 min ago  node host3 "
@@ -155,7 +155,7 @@ Test(cli, status_shows_the_cluster_on_one_screen)
 	    "fencing: 2 of 3 hosts can be fenced, checked 4 min ago\n"
 	    "\n"
 	    "Needs attention\n"
-	    "  VM   STATE       NODE   SINCE    WHY\n"
+	    "  VM   STATE       HOST   SINCE    WHY\n"
 	    "  db1  recovering  host3  4 s ago  waits for proof that node host3 is off\n"
 	    "  and 2 more: hvcluster vm list\n"
 	    "\n"
@@ -229,7 +229,7 @@ Test(cli, a_node_without_quorum_says_so_and_shows_what_it_knew)
 	must_have(r->out, "NOT QUORATE");
 	must_have(r->out, "not active: this node sees 1 of 3 votes");
 	must_have(r->out, "it may be old");
-	r = runs(give_stale_status, "hvcluster node list", 0);
+	r = runs(give_stale_status, "hvcluster host list", 0);
 	must_have(r->err, "this may be old");
 }
 
@@ -245,7 +245,7 @@ static enum server_act knows_nothing_yet(const Hv__ControlRequest *request, unsi
 Test(cli, a_node_that_has_not_caught_up_says_so_when_it_misses_a_vm)
 {
 	static const char *const lines[] = {"hvcluster vm show web", "hvcluster vm info web",
-					    "hvcluster vm snapshot-list web",
+					    "hvcluster vm snapshot list web",
 					    "hvcluster disk list web"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
@@ -295,7 +295,7 @@ Test(cli, vm_list_reads_page_after_page)
 	json_t *s;
 
 	cr_assert_str_eq(runs(give_vms, "hvcluster vm list", 0)->out,
-			 "VM    STATE       NODE    MEMORY  VCPUS  PRIORITY  SINCE    WHY\n"
+			 "VM    STATE       HOST    MEMORY  VCPUS  PRIORITY  SINCE    WHY\n"
 			 "db1   recovering  host3  1.0 GiB      2        10  4 s ago  waits for "
 			 "proof that node host3 is off\n"
 			 "web1  running     host1  1.0 GiB      2            4 s ago\n");
@@ -343,7 +343,7 @@ Test(cli, vm_explain_gives_sentences_and_the_nodes_that_could_hold_it)
 			 "  check that it is off, then run 'hvcluster fence confirm host3'\n"
 			 "\n"
 			 "Where it could be started now  (the lowest score wins: *)\n"
-			 "  NODE     FITS  SCORE  WHY\n"
+			 "  HOST     FITS  SCORE  WHY\n"
 			 "  host1 *  yes     120  most room\n"
 			 "  host2    no           is being drained\n");
 }

@@ -117,7 +117,7 @@ Test(cli_backup_copy, of_two_targets_the_other_is_the_source)
 	cr_assert_str_eq(last_command->backup_upkeep->target, "nas");
 	cr_assert_str_eq(last_command->backup_upkeep->point, "1a000001");
 	types("backups job add nightly --all --schedule daily --copy-to far", HV_OK);
-	must_have(types("backups jobs", HV_OK)->out, "nas, copy to far");
+	must_have(types("backups job list", HV_OK)->out, "nas, copy to far");
 	must_have(types("backups status web1", HV_OK)->out, "second copy: never");
 }
 
@@ -248,7 +248,7 @@ Test(cli_backup_copy, the_newest_configuration_is_fetched_in_pieces_and_checked)
 	cut_short = true;
 	must_have(fetches("", HV_BAD_INPUT)->err, "truncated");
 	cut_short = false;
-	must_have(fetches("", HV_OK)->err, "hvcluster restore");
+	must_have(fetches("", HV_OK)->err, "hvcluster config restore");
 	cr_assert_eq(backup_file_read(fetched, &b, &why), HV_OK);
 	cr_assert_eq(backup_count(b, HV__COMMAND__BODY_BACKUP_TARGET_ADD), 2);
 	fetches("", HV_EXISTS);

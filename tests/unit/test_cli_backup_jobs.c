@@ -83,12 +83,12 @@ Test(cli_backup_jobs, what_a_change_loses_is_said)
 
 Test(cli_backup_jobs, all_vms_but_some)
 {
-	types("vm tag web2 scratch", HV_OK);
+	types("tag add web2 scratch", HV_OK);
 	types("backups job add j --all --exclude db1 --exclude-tag Scratch --schedule daily",
 	      HV_OK);
 	running_vm(served, "new", 1);
 	assert_covers("new web1");
-	must_have(types("backups jobs", HV_OK)->out, "all but db1, tag scratch (2)");
+	must_have(types("backups job list", HV_OK)->out, "all but db1, tag scratch (2)");
 	must_have(types("backups job set j --add web2", HV_REFUSED)->err, "tag that the job excl");
 	types("backups job set j --add db1 --exclude-tag none --exclude new", HV_OK);
 	assert_covers("db1 web1 web2");
@@ -103,7 +103,7 @@ Test(cli_backup_jobs, copies_have_a_retention_of_their_own)
 	types("backups target add usb /srv/usb", HV_OK);
 	types("backups job add j --all --schedule daily --keep-daily 7 --copy-to usb", HV_OK);
 	cr_assert_str_empty(types("backups job set j --copy-keep-monthly 12", HV_OK)->err);
-	must_have(types("backups jobs", HV_OK)->out, "daily 7; copies: daily 7, monthly 12");
+	must_have(types("backups job list", HV_OK)->out, "daily 7; copies: daily 7, monthly 12");
 	must_have(types("backups job set j --copy-keep-same", HV_OK)->err, "the points on usb");
 	cr_assert_not(job()->copy_keep.own);
 	types("backups job add j --all --schedule daily --copy-to usb --copy-keep-last 3", HV_OK);
@@ -141,7 +141,7 @@ Test(cli_backup_jobs, a_pause_shows_until_it_ends)
 	must_have(r->err, "by any job: web1, web2\n");
 	must_lack(r->out, "next runs");
 	must_have(ask("status")->out, "2 VMs are not backed up, because of a paused job");
-	must_have(types("backups jobs", HV_OK)->out, "paused");
+	must_have(types("backups job list", HV_OK)->out, "paused");
 	must_have(types("metrics", HV_OK)->out, "backup_jobs_paused{cluster=\"lab\"} 1\n");
 	must_have(types("backups job add j --all --schedule 01:00", HV_OK)->err, "is paused until");
 	must_have(types("backups job remove k", HV_OK)->err, "by any job: db1\n");

@@ -70,7 +70,7 @@ Test(cli_backup_room, a_target_keeps_the_settings_that_are_not_given)
 	types("backups target add nas /srv/backup --parallel 3", HV_OK);
 	t = cluster_backup_target(served->c, "nas");
 	cr_assert(t->capacity_bytes == 100 * HV_GIB && t->keep_removed_days == 30);
-	must_have(types("backups targets", HV_OK)->out, "100 GiB");
+	must_have(types("backups target list", HV_OK)->out, "100 GiB");
 	must_have(types("backups target add nas /srv/backup --capacity 5", HV_BAD_INPUT)->err,
 		  "--capacity");
 	types("backups target add nas /srv/backup --capacity 0 --keep-removed 0", HV_OK);

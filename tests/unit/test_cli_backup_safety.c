@@ -91,7 +91,7 @@ Test(cli_backup_safety, a_date_is_checked_and_said_back)
 	    "needs the password");
 	must_have(types(VIEW "2020-11-05T14:30", HV_OK)->out, "as of 2020-11-05 14:30:00");
 	types("backups target add before" BUCKET " --parallel 3", HV_OK);
-	must_have(types("backups targets", HV_OK)->out,
+	must_have(types("backups target list", HV_OK)->out,
 		  "before is read-only, and shows its bucket as of 2020-11-05 14:30:00");
 }
 
@@ -123,7 +123,7 @@ Test(cli_backup_safety, an_interrupted_change_is_finished_with_the_password_that
 	shown = hv_xstrdup(target("cloud")->password);
 	must_have(r->out, shown);
 	must_have(r->err, "keep both passwords");
-	must_have(types("backups targets", HV_OK)->out,
+	must_have(types("backups target list", HV_OK)->out,
 		  "To finish: hvcluster backups target password cloud");
 	must_have(types("backups target add cloud" BUCKET, HV_BUSY)->err, "is being changed");
 	rekey_fails = false;

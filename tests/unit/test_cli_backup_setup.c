@@ -73,11 +73,11 @@ Test(cli_backup_setup, a_new_password_is_shown_once_and_never_again)
 	cr_assert_str_eq(target("nas")->location, "/srv/backup");
 	cr_assert_str_eq(target("nas")->cluster, "lab");
 	cr_assert_eq(strspn(target("nas")->writer, "0123456789abcdef"), 32);
-	must_lack(types("backups targets --json", HV_OK)->out, password);
+	must_lack(types("backups target list --json", HV_OK)->out, password);
 	must_lack(types("backups target add nas /srv/backup --bandwidth 5M", HV_OK)->out, password);
 	types("backups target add nas /srv/backup --parallel 3", HV_OK);
 	cr_assert_str_eq(target("nas")->password, password);
-	must_have(types("backups targets", HV_OK)->out,
+	must_have(types("backups target list", HV_OK)->out,
 		  "/srv/backup    5 MiB/s         3        0");
 }
 
@@ -316,7 +316,7 @@ Test(cli_backup_setup, a_job_has_its_vms_retention_and_time_zone)
 	cr_assert(job->last == 2 && job->weekly == 4 && !job->daily && job->verify_days == 9);
 	cr_assert(*last_command->backup_job_add->keep->time_zone);
 	must_have(types("backups job add every --all --schedule daily", HV_OK)->err, "every point");
-	r = types("backups jobs", HV_OK);
+	r = types("backups job list", HV_OK);
 	must_have(r->out, "last 2, weekly 4");
 	must_have(r->out, "web1, web2\n");
 	must_have(r->out, "all (2)\n");
@@ -333,7 +333,7 @@ Test(cli_backup_setup, a_replaced_job_names_the_vms_that_lose_their_backup)
 	struct run *r;
 
 	types("backups target add nas /srv/backup", HV_OK);
-	types("vm tag web2 prod", HV_OK);
+	types("tag add web2 prod", HV_OK);
 	must_have(types("backups job add j --all --schedule daily", HV_OK)->out, "added");
 	r = types("backups job add j --tag prod --schedule daily", HV_OK);
 	must_have(r->out, "replaced");
@@ -402,7 +402,7 @@ Test(cli_backup_setup, words_near_a_command_of_three)
 	must_have(types("backups job", HV_USAGE)->err, "backups job add NAME");
 	must_have(types("backups target --help", HV_OK)->out, "backups target add NAME");
 	must_have(types("help backups job add", HV_OK)->out, "--keep-daily N");
-	refused("backups job list", HV_USAGE, "try: hvcluster backups jobs\n");
+	refused("backups job list", HV_USAGE, "try: hvcluster backups job list\n");
 	refused("backups target rm nas", HV_USAGE, "try: hvcluster backups target remove nas\n");
 	refused("backups job fly", HV_USAGE, "there is no command 'backups job fly'");
 	cr_assert_str_eq(types("__complete backups job x", HV_OK)->out,

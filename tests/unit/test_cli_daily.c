@@ -119,7 +119,7 @@ Test(cli_daily, a_repeated_option_of_a_fence_agent_is_named)
 Test(cli_daily, several_settings_give_one_document)
 {
 	json_auto_t *o =
-	    json(runs(accept_all, "hvcluster set placement=count survive=1 --json", 0));
+	    json(runs(accept_all, "hvcluster settings set placement=count survive=1 --json", 0));
 
 	cr_assert_eq(commands, 2);
 	cr_assert(json_is_true(json_object_get(o, "changed")), "the first one was a change");
@@ -155,7 +155,7 @@ static enum server_act two_return(const Hv__ControlRequest *request, unsigned n,
 
 Test(cli_daily, a_resume_waits_for_the_vms_that_return)
 {
-	struct run *r = runs(two_return, "hvcluster node resume host2 --wait", 0);
+	struct run *r = runs(two_return, "hvcluster host resume host2 --wait", 0);
 
 	cr_assert_eq(looks, 3);
 	must_have(r->out, "1 VM on the way back");

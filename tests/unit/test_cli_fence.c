@@ -83,7 +83,7 @@ Test(cli_fence, fence_add_takes_a_map_of_nodes_delays_and_what_it_proves)
 	must_have(runs(NULL, "hvcluster fence add host1 pdu --map host1=3 -a fence_apc", 2)->err,
 		  "--map names the hosts");
 	must_have(runs(NULL, "hvcluster fence add pdu --map host1 -a fence_apc", 7)->err,
-		  "NODE=PLUG");
+		  "HOST=PLUG");
 	must_have(runs(NULL, "hvcluster fence add host1 pdu --proof hoped -a fence_apc", 7)->err,
 		  "--proof is seen or waited");
 }
@@ -224,7 +224,7 @@ Test(cli_fence, fence_list_shows_devices_and_hides_secrets)
 {
 	cr_assert_str_eq(
 	    runs(tests_devices, "hvcluster fence list", 0)->out,
-	    "NODE   DEVICE  LEVEL  AGENT          TESTED          OPTIONS\n"
+	    "HOST   DEVICE  LEVEL  AGENT          TESTED          OPTIONS\n"
 	    "host1  ipmi        1  fence_ipmilan  good 1 min ago  ip=10.0.9.1 password=(secret)\n"
 	    "host1  pdu         2  fence_apc      never           ip=10.0.9.1\n"
 	    "host3 has no fence device: if it is lost, its VMs wait for 'hvcluster fence confirm "
@@ -248,8 +248,8 @@ Test(cli_fence, fence_test_all_says_how_far_it_is_and_how_it_ended)
 	must_have(r->out, "2 of 2: fence device pdu of host1: tested, in ");
 	must_have(r->out, "1 of 2 fence devices answer\n");
 	must_have(r->err, "host3 has no fence device");
-	must_have(runs(NULL, "hvcluster fence test", 2)->err, "NODE is missing, or --all");
-	must_have(runs(NULL, "hvcluster fence test host1 --all", 2)->err, "leave NODE out");
+	must_have(runs(NULL, "hvcluster fence test", 2)->err, "HOST is missing, or --all");
+	must_have(runs(NULL, "hvcluster fence test host1 --all", 2)->err, "leave HOST out");
 }
 
 static enum server_act releases(const Hv__ControlRequest *request, unsigned n,
@@ -262,7 +262,7 @@ static enum server_act releases(const Hv__ControlRequest *request, unsigned n,
 
 Test(cli_fence, node_release_ends_a_quarantine)
 {
-	must_have(runs(releases, "hvcluster node release host3", 0)->out,
+	must_have(runs(releases, "hvcluster host release host3", 0)->out,
 		  "node host3: released: it may hold VMs again\n");
 }
 
@@ -403,7 +403,7 @@ Test(cli_fence, report_failover_is_a_timeline)
 			  "  0.351 s  +1.5 ms  first start: db1 on host1\n"
 			  "  0.566 s  +215 ms  first VM running: db1 on host1\n"
 			  "\n"
-			  "  VM    NODE   DECIDED  START BEGAN  CREATED  RUNNING  RESULT\n"
+			  "  VM    HOST   DECIDED  START BEGAN  CREATED  RUNNING  RESULT\n"
 			  "  db1   host1  0.350 s      0.351 s  0.560 s  0.566 s\n"
 			  "  web1  host1  0.350 s      0.352 s        -  not yet  waiting\n"
 			  "\n"

@@ -186,7 +186,7 @@ static void put_long_row(unsigned width, const char *expected)
 	struct out o = memory(width);
 	struct table t;
 
-	table_init(&t, 0, "NODE|STATE|>VMS|REMARK");
+	table_init(&t, 0, "HOST|STATE|>VMS|REMARK");
 	table_cell(&t, PLAIN, "host1");
 	table_cell(&t, PLAIN, "online");
 	table_cell(&t, PLAIN, "3");
@@ -202,12 +202,12 @@ static void put_long_row(unsigned width, const char *expected)
 
 Test(cli_output, no_line_of_a_table_is_longer_than_the_terminal)
 {
-	put_long_row(52, "NODE   STATE               VMS  REMARK\n"
+	put_long_row(52, "HOST   STATE               VMS  REMARK\n"
 			 "host1  online                3\n"
 			 "host2  online,              12  its hypervisor layer\n"
 			 "       maintenance,             does not answer\n"
 			 "       quarantined\n");
-	put_long_row(40, "NODE   STATE             VMS  REMARK\n"
+	put_long_row(40, "HOST   STATE             VMS  REMARK\n"
 			 "host1  online              3\n"
 			 "host2  online,            12\n"
 			 "       maintenance,\n"

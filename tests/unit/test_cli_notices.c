@@ -50,13 +50,15 @@ Test(cli_notices, a_warning_is_in_text_and_json)
 
 Test(cli_notices, a_note_after_the_result_is_in_its_document)
 {
-	has_one_notice(runs(refuses_the_second, "hvcluster set viewers no-such-group --json", 0),
-		       "note", "unknown-group");
+	has_one_notice(
+	    runs(refuses_the_second, "hvcluster settings set viewers no-such-group --json", 0),
+	    "note", "unknown-group");
 }
 
 Test(cli_notices, an_error_has_notices_too)
 {
-	has_one_notice(runs(refuses_the_second, "hvcluster set drain_tries=3 survive=1 --json",
+	has_one_notice(runs(refuses_the_second,
+			    "hvcluster settings set drain_tries=3 survive=1 --json",
 			    hv_rc_exit_status(HV_REFUSED)),
 		       "warning", "partly-done");
 }

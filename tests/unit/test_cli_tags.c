@@ -131,9 +131,9 @@ Test(cli_tags, a_host_without_quorum_selects_nothing)
 
 Test(cli_tags, a_vm_that_is_taken_for_a_tag_is_named)
 {
-	must_have(hv("vm tag app web prod", 0)->err, "'web' is taken as a tag");
-	must_lack(hv("vm tag db web", 0)->err, "is taken as a tag");
-	must_have(hv("vm untag db prdo", 0)->err, "it has no tag prdo");
+	must_have(hv("tag add app web prod", 0)->err, "'web' is taken as a tag");
+	must_lack(hv("tag add db web", 0)->err, "is taken as a tag");
+	must_have(hv("tag remove db prdo", 0)->err, "it has no tag prdo");
 }
 
 Test(cli_tags, a_slip_changes_nothing)
@@ -164,11 +164,11 @@ Test(cli_tags, a_refusal_does_not_stop_the_others)
 
 Test(cli_tags, a_tag_is_renamed)
 {
-	hv("vm tag --tag prod live", 0);
-	hv("vm untag --all prod", 0);
+	hv("tag add --tag prod live", 0);
+	hv("tag remove --all prod", 0);
 	cr_assert_str_eq(sent, "app db ");
-	must_have(hv("vm untag --all prod", 0)->out, "Nothing to do");
-	hv("vm tag web,db x y", 0);
+	must_have(hv("tag remove --all prod", 0)->out, "Nothing to do");
+	hv("tag add web,db x y", 0);
 	cr_assert_str_eq(vm(w, "db")->tags, "live,x,y");
 	cr_assert_str_eq(vm(w, "web")->tags, "x,y");
 }
@@ -180,9 +180,9 @@ Test(cli_tags, untag_says_what_the_vm_loses)
 	must_have(hv("backups job add nightly web --tag prod,dbs --schedule daily", 0)->err,
 		  "no VM has the tag dbs");
 	hv("rule add spread apart --tag prod", 0);
-	must_have(hv("backups jobs", 0)->out, "tag dbs, prod; web (3)");
+	must_have(hv("backups job list", 0)->out, "tag dbs, prod; web (3)");
 	must_have(hv("tags", 0)->out, "app, db  nightly      spread");
-	r = hv("vm untag db prod", 0);
+	r = hv("tag remove db prod", 0);
 	must_have(r->err, "job nightly no longer backs it up");
 	must_have(r->err, "NO JOB COVERS IT NOW; rule spread no longer applies");
 	must_have(hv("backups status db --json", 0)->out, "\"state\": \"none\"");

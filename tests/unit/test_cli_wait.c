@@ -27,7 +27,7 @@ static enum server_act drains(const Hv__ControlRequest *request, unsigned n,
 
 Test(cli_wait, a_command_without_wait_says_how_to_follow_it)
 {
-	struct run *r = runs(drains, "hvcluster node drain host2", 0);
+	struct run *r = runs(drains, "hvcluster host drain host2", 0);
 
 	cr_assert_str_eq(r->out, "node host2: will be drained (operation 4096)\n"
 				 "  follow it: hvcluster op show 4096 --wait\n");
@@ -35,7 +35,7 @@ Test(cli_wait, a_command_without_wait_says_how_to_follow_it)
 
 Test(cli_wait, wait_shows_each_step_and_what_holds_it)
 {
-	struct run *r = runs(drains, "hvcluster node drain host2 --wait", 0);
+	struct run *r = runs(drains, "hvcluster host drain host2 --wait", 0);
 
 	must_have(r->out, "node host2: 0 of 10, held by vm db1: no node can hold it\n"
 			  "node host2: 4 of 10, held by vm db1: no node can hold it\n"
@@ -46,14 +46,14 @@ Test(cli_wait, wait_shows_each_step_and_what_holds_it)
 
 Test(cli_wait, wait_as_json_is_one_document)
 {
-	json_t *s = json(runs(drains, "hvcluster node drain host2 --wait --json", 0));
+	json_t *s = json(runs(drains, "hvcluster host drain host2 --wait --json", 0));
 
 	cr_assert_eq(json_integer_value(json_object_get(s, "op")), 4096);
 	cr_assert_eq(json_integer_value(json_object_get(s, "index")), 17);
 	cr_assert_eq(json_integer_value(json_object_get(json_object_get(s, "operation"), "done")),
 		     10);
 	json_decref(s);
-	s = json(runs(drains, "hvcluster node drain host2 --json", 0));
+	s = json(runs(drains, "hvcluster host drain host2 --json", 0));
 	cr_assert_eq(json_integer_value(json_object_get(s, "index")), 17);
 	cr_assert(json_is_null(json_object_get(s, "operation")));
 	json_decref(s);
@@ -67,7 +67,7 @@ static enum server_act drains_never(const Hv__ControlRequest *request, unsigned 
 
 Test(cli_wait, wait_ends_at_its_timeout_and_says_what_holds_the_operation)
 {
-	struct run *r = runs(drains_never, "hvcluster node drain host2 --wait --timeout 1", 6);
+	struct run *r = runs(drains_never, "hvcluster host drain host2 --wait --timeout 1", 6);
 
 	must_have(r->err,
 		  "hvcluster: node host2: not drained after 1 s (1 of 10); the operation goes on\n"
@@ -113,7 +113,7 @@ static enum server_act dies_twice(const Hv__ControlRequest *request, unsigned n,
 
 Test(cli_wait, wait_goes_on_when_clusterd_comes_back)
 {
-	struct run *r = runs(dies_twice, "hvcluster node drain host2 --wait", 0);
+	struct run *r = runs(dies_twice, "hvcluster host drain host2 --wait", 0);
 
 	must_have(r->err, "note: clusterd does not answer; waiting for it to come back");
 	must_have(r->out, "node host2: drained, 10 of 10");

@@ -44,7 +44,7 @@ Test(cli_words, an_unknown_command_says_which_was_probably_meant)
 		"try: hvcluster help\n");
 	refused("hvcluster vm frobnicate", 2, "there is no command 'vm frobnicate'",
 		"try: hvcluster help vm\n");
-	refused("hvcluster nod list", 2, "there is no command 'nod'", "try: hvcluster node list\n");
+	refused("hvcluster nod list", 2, "there is no command 'nod'", "try: hvcluster host list\n");
 	refused("hvcluster migrate web1 host2", 2, "there is no command 'migrate'",
 		"try: hvcluster vm migrate web1 host2\n");
 }
@@ -57,7 +57,7 @@ Test(cli_words, words_of_other_tools_are_known)
 		"try: hvcluster vm remove web1\n");
 	refused("hvcluster vm shutdown web1", 2, "'vm shutdown'", "try: hvcluster vm stop web1\n");
 	refused("hvcluster host standby host1", 2, "'host standby'",
-		"try: hvcluster node drain host1\n");
+		"try: hvcluster host drain host1\n");
 	refused("hvcluster vm status web1", 2, "'vm status'", "try: hvcluster vm show web1\n");
 	refused("hvcluster vm status", 2, "'vm status'", "try: hvcluster vm list\n");
 }
@@ -65,10 +65,10 @@ Test(cli_words, words_of_other_tools_are_known)
 Test(cli_words, an_obvious_counterpart_is_offered)
 {
 	static const char *const pairs[][2] = {
-	    {"vm snapshot web1 good", "vm snapshot-create web1 good"},
-	    {"vm snapshots web1", "vm snapshot-list web1"},
-	    {"snapshot list web1", "vm snapshot-list web1"},
-	    {"vm snapshot rm web1 old", "vm snapshot-delete web1 old"},
+	    {"vm snapshot web1 good", "vm snapshot create web1 good"},
+	    {"vm snapshots web1", "vm snapshot list web1"},
+	    {"snapshot list web1", "vm snapshot list web1"},
+	    {"vm snapshot rm web1 old", "vm snapshot remove web1 old"},
 	    {"vm config web1", "vm show web1"},
 	    {"version", "--version"},
 	    {"tasks", "op list"},
@@ -94,8 +94,10 @@ Test(cli_words, an_unknown_option_is_told_from_an_ambiguous_one)
 
 Test(cli_words, a_mistake_in_any_of_several_changes_is_found_before_the_first)
 {
-	refused("hvcluster set placement=count frob=1", 3, "no setting 'frob'", "settings");
-	refused("hvcluster set placement=count survive=many", 7, "nothing was changed", "settings");
+	refused("hvcluster settings set placement=count frob=1", 3, "no setting 'frob'",
+		"settings");
+	refused("hvcluster settings set placement=count survive=many", 7, "nothing was changed",
+		"settings");
 	refused("hvcluster vm set web1 memory=1G priority=high", 7, "priority: 'high'", "vm set");
 }
 
@@ -119,17 +121,20 @@ Test(cli_words, missing_and_superfluous_words_are_named)
 {
 	refused("hvcluster vm start", 2, "'vm start' needs VM", "hvcluster help vm start");
 	refused("hvcluster vm migrate web1 host2 --to host3", 2, "host2 or host3?", "one of them");
-	refused("hvcluster node reboot", 2, "'node reboot' needs NODE",
-		"hvcluster help node reboot");
+	refused("hvcluster host reboot", 2, "'host reboot' needs HOST",
+		"hvcluster help host reboot");
 	refused("hvcluster disarm now", 2, "'disarm' does not take 'now'", "hvcluster help disarm");
-	refused("hvcluster fence node host1", 2, "host1 is switched off at once",
-		"hvcluster fence node host1 --yes");
+	refused("hvcluster fence host host1", 2, "host1 is switched off at once",
+		"hvcluster fence host host1 --yes");
 	refused("hvcluster fence add host1", 2, "the host is missing",
-		"hvcluster fence add NODE DEVICE --agent AGENT");
+		"hvcluster fence add HOST DEVICE --agent AGENT");
 	refused("hvcluster status now", 2, "'status' does not take 'now'", "hvcluster help status");
-	refused("hvcluster set a b c", 2, "'set' needs KEY VALUE", "hvcluster help set");
-	refused("hvcluster set a", 2, "'set' needs KEY VALUE", "hvcluster help set");
-	refused("hvcluster set a=b c", 2, "or KEY=VALUE for each", "hvcluster help set");
+	refused("hvcluster settings set a b c", 2, "'set' needs KEY VALUE",
+		"hvcluster help settings set");
+	refused("hvcluster settings set a", 2, "'set' needs KEY VALUE",
+		"hvcluster help settings set");
+	refused("hvcluster settings set a=b c", 2, "or KEY=VALUE for each",
+		"hvcluster help settings set");
 	refused("hvcluster check 1 2 3 4 5 6 7 8 9", 2, "'check' takes at most 8", "for the rest");
 	refused("hvcluster fence set host1 ipmi", 2, "what to change", "hvcluster help fence set");
 	refused("hvcluster vm set web1", 2, "'vm set' needs VM KEY=VALUE...",
@@ -152,25 +157,25 @@ Test(cli_words, options_that_a_command_does_not_have_are_refused)
 	refused("hvcluster status -x", 2, "there is no option '-x' here", "hvcluster help status");
 	refused("hvcluster vm start web1 --on", 2, "'--on' needs a value",
 		"hvcluster help vm start");
-	refused("hvcluster node drain host1 --wait=now", 2, "'--wait=now' takes no value",
-		"hvcluster help node drain");
+	refused("hvcluster host drain host1 --wait=now", 2, "'--wait=now' takes no value",
+		"hvcluster help host drain");
 	refused("hvcluster --frob status", 2, "there is no option '--frob'", "hvcluster help");
 	refused("hvcluster status --color blue", 2, "there is no --color 'blue'", "--color auto");
-	refused("hvcluster node drain host1 --timeout 5", 2, "--timeout says how long to --wait",
-		"hvcluster help node drain");
+	refused("hvcluster host drain host1 --timeout 5", 2, "--timeout says how long to --wait",
+		"hvcluster help host drain");
 	refused("hvcluster vm stop web1 --force --timeout 5", 2, "--force does not wait",
 		"hvcluster help vm stop");
 }
 
 Test(cli_words, numbers_must_be_whole_and_in_their_range)
 {
-	refused("hvcluster node drain host1 --wait --timeout 0", 7,
-		"--timeout takes a whole number from 1", "help node drain");
-	refused("hvcluster node drain host1 --wait --timeout ten", 7, "not 'ten'",
-		"help node drain");
-	refused("hvcluster node drain host1 --wait --timeout 5s", 7, "not '5s'", "help node drain");
-	refused("hvcluster node drain host1 --timeout 99999999999999999999", 7, "--timeout",
-		"help node drain");
+	refused("hvcluster host drain host1 --wait --timeout 0", 7,
+		"--timeout takes a whole number from 1", "help host drain");
+	refused("hvcluster host drain host1 --wait --timeout ten", 7, "not 'ten'",
+		"help host drain");
+	refused("hvcluster host drain host1 --wait --timeout 5s", 7, "not '5s'", "help host drain");
+	refused("hvcluster host drain host1 --timeout 99999999999999999999", 7, "--timeout",
+		"help host drain");
 	refused("hvcluster fence add h d --agent fence_x --level 9", 7,
 		"--level takes a whole number from 1 to 8", "help");
 	refused("hvcluster events -n -1", 7, "--lines takes a whole number", "help events");
@@ -183,7 +188,7 @@ Test(cli_words, names_that_cannot_be_are_not_asked_for)
 {
 	refused("hvcluster vm start büro", 7, "is not the name of a VM", "a-z and A-Z");
 	refused("hvcluster vm start a/b", 7, "'a/b' is not the name of a VM", "letters");
-	refused("hvcluster node drain -- -host", 7, "'-host' is not the name of a host", "letters");
+	refused("hvcluster host drain -- -host", 7, "'-host' is not the name of a host", "letters");
 	refused("hvcluster vm start web1 --on ho:st", 7, "'ho:st' is not the name of a host",
 		"letters");
 	refused("hvcluster fence remove host1 i@pmi", 7,
@@ -305,7 +310,7 @@ Test(cli_words, without_a_command_there_is_help_and_a_failure)
 {
 	must_have(told("hvcluster", 2)->err, "usage: hvcluster");
 	must_have(told("hvcluster vm", 2)->err, "vm explain VM");
-	must_have(told("hvcluster host", 2)->err, "node drain NODE");
+	must_have(told("hvcluster host", 2)->err, "host drain HOST");
 	must_have(told("hvcluster --version", 0)->out, "hvcluster ");
 }
 
