@@ -32,10 +32,19 @@ static void error_as_json(struct cli *cli, enum hv_rc rc, const char *text, cons
 	document_put_as(cli, object, JSON_COMPACT | JSON_ENSURE_ASCII);
 }
 
+/* "storage status" is the command "storage" with a bad path, and was meant as another. */
+static const char *best_hint(const struct cli *cli, enum hv_rc rc, const char *hint)
+{
+	if (cli->other_meaning &&
+	    (rc == HV_USAGE || rc == HV_BAD_INPUT || rc == HV_NOT_FOUND || rc == HV_IO))
+		return cli->other_meaning;
+	return hint ? hint : "";
+}
+
 enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char *fmt, ...)
 {
 	_cleanup_free_ char *raw = NULL, *text = NULL,
-			    *clean_hint = format_clean(hint ? hint : "", false);
+			    *clean_hint = format_clean(best_hint(cli, rc, hint), false);
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -93,22 +102,14 @@ static enum hv_rc set_colours(struct cli *cli)
 		     : HV_OK;
 }
 
-/* The number of words that name a group, and no command yet: "vm", "backups job". */
-static size_t group_length(const char *const *words, size_t n)
-{
-	const char *group = command_group(words[0]);
-
-	return !group ? 0 : n > 1 && command_is_subgroup(group, words[1]) ? 2 : 1;
-}
-
 static enum hv_rc unknown_command(struct cli *cli, const char *const *words, size_t n)
 {
 	const char *group = command_group(words[0]);
-	size_t known = group_length(words, n);
+	size_t known = command_group_length(words, n);
 	_cleanup_free_ char *hint = NULL;
 
 	if (n == known) {
-		help_group(&cli->err, group);
+		help_group(&cli->err, words, known);
 		return HV_USAGE;
 	}
 	hint = command_suggest(words, n);
@@ -248,20 +249,19 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 	if (rc != HV_OK)
 		return rc;
 	if (n == 0) {
-		if (cli->options.help)
-			help_program(&cli->out);
-		else
-			help_overview(&cli->err);
+		help_overview(cli->options.help ? &cli->out : &cli->err);
 		return cli->options.help ? HV_OK : HV_USAGE;
 	}
 	c = command_find(words, n, &used);
+	cli->first_word = words[0];
+	cli->other_meaning = c && c->run != cmd_help ? command_suggest(words, n) : NULL;
 	if (c) /* getopt skips the first word: here the last one of the command's own */
 		return run_command(cli, c, (int)(n - used) + 1,
 				   argv + (argc - (int)(n - used) - 1));
-	used = group_length(words, n);
+	used = command_group_length(words, n);
 	if (used && (cli->options.help || (n == used + 1 && (strcmp(words[used], "--help") == 0 ||
 							     strcmp(words[used], "-h") == 0)))) {
-		help_group(&cli->out, command_group(words[0]));
+		help_group(&cli->out, words, used);
 		return HV_OK;
 	}
 	return unknown_command(cli, words, n);
@@ -269,20 +269,19 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 
 enum hv_rc cmd_help(struct cli *cli)
 {
-	size_t used;
-	const struct command *c;
+	size_t used = 0, n = cli->n_args;
+	const struct command *c = command_find(cli->args, n, &used);
 
-	if (cli->n_args == 0) {
-		help_program(&cli->out);
+	if (n == 1 && help_topic(&cli->out, cli->args[0]))
 		return HV_OK;
-	}
-	c = command_find(cli->args, cli->n_args, &used);
-	if (c && used == cli->n_args)
+	if (n == 0)
+		help_overview(&cli->out);
+	else if (n == command_group_length(cli->args, n) && (!c || *c->group))
+		help_group(&cli->out, cli->args, n);
+	else if (c && used == n)
 		help_command(&cli->out, c);
-	else if (cli->n_args == group_length(cli->args, cli->n_args))
-		help_group(&cli->out, command_group(cli->args[0]));
 	else
-		return unknown_command(cli, cli->args, cli->n_args);
+		return unknown_command(cli, cli->args, n);
 	return HV_OK;
 }
 
@@ -302,6 +301,7 @@ int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FI
 			      strerror(errno));
 	json_decref(cli.document);
 	json_decref(cli.notices);
+	free(cli.other_meaning);
 	if (cli.exit_status)
 		return cli.exit_status;
 	/* As ssh does, so that a failure of ours is not taken for the program's status. */

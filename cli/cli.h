@@ -56,6 +56,8 @@ struct command {
 struct cli {
 	const char *service; /* HV_IPC_NAME, or a test's */
 	const struct command *command;
+	const char *first_word; /* of the command, as it was typed; may be NULL */
+	char *other_meaning; /* the hint if the words are refused: command_suggest(); may be NULL */
 	struct options options;
 	const char *args[CLI_EXEC_ARGS_MAX + 1]; /* those that were not given are NULL */
 	size_t n_args;
@@ -196,6 +198,10 @@ enum hv_rc cli_ask_list_quietly(struct cli *cli, int body, ProtobufCMessage *que
  * same name.
  */
 enum hv_rc cli_ask_typed(struct cli *cli, int body, Hv__ControlResponse **ret);
+/* For a `show`, drops from the answer's list all but the item that was typed; else does nothing. */
+enum hv_rc cli_keep_shown(struct cli *cli, Hv__ControlResponse *response);
+/* Reports that the command's noun has no object of the name that was typed. */
+enum hv_rc cli_fail_unlisted(struct cli *cli);
 /* The body of an answer. */
 const ProtobufCMessage *response_body(const Hv__ControlResponse *response);
 /* The list that the command's row describes: asked for with the command's words and options, shown

@@ -2,12 +2,12 @@
 /* hvcluster config save */
 #include "cli/cmd_backup.h"
 
-#include "cli/commands.h"
 #include "cli/document.h"
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/output_file.h"
 #include "cli/snapshot.h"
+#include "cli/confirm.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -73,22 +73,44 @@ void backup_show(struct cli *cli, const Hv__Backup *b, bool stale)
 		   "The file holds passwords, and no VM disks. Keep a copy outside the cluster.\n");
 }
 
+/* "backup list" and "backup web1" have the former title, and a word that looks like no file. */
+static bool may_be_slip(const struct cli *cli, const struct cluster *c)
+{
+	return cli->first_word && strcmp(cli->first_word, "backup") == 0 &&
+	       (!strpbrk(cli->args[0], "./") || cluster_vm_by_name(c, cli->args[0]));
+}
+
+static enum hv_rc ask_about_slip(struct cli *cli, const struct cluster *c)
+{
+	const char *word = cli->args[0];
+	struct loss doubt = {0};
+
+	loss_add(&doubt,
+		 "This writes the cluster's configuration, with its passwords, to the file '%s'.",
+		 word);
+	if (cluster_vm_by_name(c, word))
+		loss_add(&doubt, "To back up that VM: hvcluster vm backup %s", word);
+	else
+		loss_add(&doubt, "For the backups of VMs: %s",
+			 cli->other_meaning ? cli->other_meaning : "hvcluster help backups");
+	return confirm_ask(cli, &doubt);
+}
+
 /* Scripts may write to a file of any name, so this is no refusal. */
 static void name_other_command(struct cli *cli, const struct cluster *c)
 {
-	const char *const words[] = {"backups", cli->args[0]};
-	size_t used;
+	const char *word = cli->args[0];
 
-	if (cluster_vm_by_name(c, words[1]))
+	if (cluster_vm_by_name(c, word))
 		cli_notice(
 		    cli, NOTICE_NOT_BACKED_UP,
 		    "VM %s is NOT backed up by this command, which writes the cluster's "
 		    "configuration to a file of that name; for its disks: hvcluster vm backup %s",
-		    words[1], words[1]);
-	else if (command_find(words, 2, &used))
+		    word, word);
+	else if (cli->other_meaning)
 		cli_notice(cli, NOTICE_UNDERSTOOD,
-			   "'%s' is a file here; for the backups of VMs: hvcluster backups %s",
-			   words[1], words[1]);
+			   "'%s' is a file here; for the backups of VMs: %s", word,
+			   cli->other_meaning);
 }
 
 enum hv_rc cmd_backup(struct cli *cli)
@@ -100,6 +122,8 @@ enum hv_rc cmd_backup(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = snapshot_fetch(cli, &now);
+	if (rc == HV_OK && may_be_slip(cli, now.c))
+		rc = ask_about_slip(cli, now.c);
 	if (rc != HV_OK)
 		return rc;
 	if (now.stale && !cli->options.stale)
@@ -113,6 +137,7 @@ enum hv_rc cmd_backup(struct cli *cli)
 		return cli_fail(cli, rc, "another folder", "%s", why);
 	backup_show(cli, b, now.stale);
 	fflush(cli->out.file);
-	name_other_command(cli, now.c);
+	if (may_be_slip(cli, now.c))
+		name_other_command(cli, now.c);
 	return HV_OK;
 }

@@ -3,6 +3,7 @@
 #include "cli/file.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/stored.h"
 #include "proto/redact.h"
 
 #include <jansson.h>
@@ -394,14 +395,6 @@ enum hv_rc cmd_fence_list(struct cli *cli)
 
 /* ---------------------------------------------------------------- fence set */
 
-static bool names_a_change(const struct cli *cli)
-{
-	for (const enum option_id *id = cli->command->options; *id != N_OPTIONS; id++)
-		if (*id != OPT_JSON && cli->options.given[*id])
-			return true;
-	return false;
-}
-
 static enum hv_rc change_device(struct cli *cli, const Hv__FenceDeviceInfo *old)
 {
 	_cleanup_(device_done) struct device d = {.add = HV__FENCE_ADD__INIT};
@@ -426,9 +419,8 @@ enum hv_rc cmd_fence_set(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	enum hv_rc rc = check_names(cli);
 
-	if (rc == HV_OK && !names_a_change(cli))
-		return cli_fail(cli, HV_USAGE, "hvcluster help fence set",
-				"'fence set' needs an option that says what to change");
+	if (rc == HV_OK)
+		rc = stored_check_options(cli);
 	if (rc == HV_OK)
 		rc = ask_devices(cli, &response);
 	if (rc != HV_OK)

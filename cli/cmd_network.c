@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/notice.h"
 #include "cli/query.h"
+#include "cli/stored.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
 #include "resource/state/network.h"
@@ -19,36 +20,61 @@
 
 /* ---- network add */
 
+static void drop_uplink(Hv__NetworkAdd *add, const char *node)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < add->n_host_uplinks; i++)
+		if (strcmp(add->host_uplinks[i]->node, node) == 0)
+			message_freep(&add->host_uplinks[i]);
+		else
+			add->host_uplinks[kept++] = add->host_uplinks[i];
+	add->n_host_uplinks = kept;
+}
+
+/* Reads --uplink, and checks the whole request. With `replaces` it has uplinks already. */
+static enum hv_rc read_uplinks(struct cli *cli, Hv__NetworkAdd *add, bool replaces)
+{
+	const struct options *o = &cli->options;
+	bool has_common = false;
+	const char *fault;
+
+	for (size_t i = 0; i < o->uplinks.count; i++) {
+		const char *word = o->uplinks.items[i], *equals = strchr(word, '=');
+		_cleanup_message_ Hv__HostUplink *own = NULL;
+
+		if (!equals && has_common)
+			return cli_fail(cli, HV_USAGE,
+					"--uplink HOST=INTERFACE for a host that differs",
+					"a host has one uplink; for redundancy give a bond");
+		if (!equals) {
+			message_set(&add->uplink, word);
+			has_common = *word;
+			continue;
+		}
+		own = MESSAGE_NEW(host_uplink);
+		own->node = hv_xstrndup(word, (size_t)(equals - word));
+		own->uplink = hv_xstrdup(equals + 1);
+		if (replaces)
+			drop_uplink(add, own->node);
+		if (!replaces || *own->uplink)
+			MESSAGE_APPEND(add, host_uplinks, steal_ptr(own));
+	}
+	fault = network_add_fault(add);
+	return fault ? cli_fail(cli, HV_BAD_INPUT, HELP, "%s", fault) : HV_OK;
+}
+
 static enum hv_rc read_request(struct cli *cli, Hv__NetworkAdd *add)
 {
 	const struct options *o = &cli->options;
 	_cleanup_free_ char *hosts = o->only_hosts ? hv_xstrdup(o->only_hosts) : NULL;
-	const char *fault;
 
 	add->name = hv_xstrdup(cli->args[0]);
 	add->bridge = hv_xstrdup(o->bridge ? o->bridge : "");
 	add->vlan = o->vlan;
 	for (char *rest = hosts; rest;)
 		MESSAGE_APPEND(add, hosts, hv_xstrdup(strsep(&rest, ",")));
-	for (size_t i = 0; i < o->uplinks.count; i++) {
-		const char *word = o->uplinks.items[i], *equals = strchr(word, '=');
-		Hv__HostUplink *own;
-
-		if (!equals && *add->uplink)
-			return cli_fail(cli, HV_USAGE,
-					"--uplink HOST=INTERFACE for a host that differs",
-					"a host has one uplink; for redundancy give a bond");
-		if (!equals) {
-			message_set(&add->uplink, word);
-			continue;
-		}
-		own = MESSAGE_NEW(host_uplink);
-		own->node = hv_xstrndup(word, (size_t)(equals - word));
-		own->uplink = hv_xstrdup(equals + 1);
-		MESSAGE_APPEND(add, host_uplinks, own);
-	}
-	fault = network_add_fault(add);
-	return fault ? cli_fail(cli, HV_BAD_INPUT, HELP, "%s", fault) : HV_OK;
+	return read_uplinks(cli, add, false);
 }
 
 static enum hv_rc check_node_names(struct cli *cli, const Hv__NetworkAdd *add,
@@ -168,6 +194,27 @@ enum hv_rc cmd_network_add(struct cli *cli)
 	command.body_case = HV__COMMAND__BODY_NETWORK_ADD;
 	command.network_add = add;
 	rc = network_send(cli, &command, "added");
+	if (rc == HV_OK)
+		warn_of_hosts(cli, add->name);
+	return rc;
+}
+
+enum hv_rc cmd_network_set(struct cli *cli)
+{
+	_cleanup_message_ Hv__Command *command = NULL;
+	enum hv_rc rc = stored_fetch(cli, &command);
+	Hv__NetworkAdd *add;
+
+	if (rc != HV_OK)
+		return rc;
+	add = command->network_add;
+	rc = stored_set_hosts(cli, &add->hosts, &add->n_hosts);
+	if (rc == HV_OK)
+		rc = read_uplinks(cli, add, true);
+	if (rc == HV_OK)
+		rc = check_hosts(cli, add);
+	if (rc == HV_OK)
+		rc = network_send(cli, command, "changed");
 	if (rc == HV_OK)
 		warn_of_hosts(cli, add->name);
 	return rc;

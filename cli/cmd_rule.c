@@ -5,6 +5,9 @@
 #include "cli/format.h"
 #include "cli/vm/labels.h"
 #include "cli/what_if.h"
+#include "cli/stored.h"
+#include "resource/placement/readiness.h"
+#include "proto/message.h"
 
 #include <string.h>
 
@@ -13,9 +16,10 @@ static const struct {
 	Hv__RuleKind kind;
 	const char *fourth; /* the word after the VMs: "host", "VM" or none */
 } kinds[] = {
-    {"nodes", HV__RULE_KIND__RULE_NODES, "host"},     {"ban", HV__RULE_KIND__RULE_BAN, "host"},
+    {"hosts", HV__RULE_KIND__RULE_NODES, "host"},     {"ban", HV__RULE_KIND__RULE_BAN, "host"},
     {"together", HV__RULE_KIND__RULE_TOGETHER, NULL}, {"apart", HV__RULE_KIND__RULE_APART, NULL},
     {"follow", HV__RULE_KIND__RULE_FOLLOW, "VM"},     {"after", HV__RULE_KIND__RULE_AFTER, "VM"},
+    {"nodes", HV__RULE_KIND__RULE_NODES, "host"}, /* as in JSON */
 };
 
 /* The request; all that it points to belongs to it. */
@@ -190,6 +194,64 @@ enum hv_rc cmd_rule_add(struct cli *cli)
 	return rule_command(cli, &command, "added");
 }
 
+static void change_terms(const struct options *o, Hv__RuleAdd *add)
+{
+	if (o->soft || o->hard)
+		add->hard = add->mandatory = o->hard;
+	if (o->ready_agent || o->no_agent)
+		add->agent = o->ready_agent;
+	/* The default limit follows the delay. */
+	if (o->given[OPT_READY_LIMIT] || add->limit_s == add->delay_s + READINESS_LIMIT_S)
+		add->limit_s = o->limit_s;
+	if (o->given[OPT_READY_DELAY])
+		add->delay_s = o->delay_s;
+}
+
+static enum hv_rc change_members(struct cli *cli, struct request *r)
+{
+	const struct options *o = &cli->options;
+	enum hv_rc rc = HV_OK;
+
+	if (o->only_hosts && r->add.kind != HV__RULE_KIND__RULE_NODES &&
+	    r->add.kind != HV__RULE_KIND__RULE_BAN)
+		return cli_fail(cli, HV_USAGE, "hvcluster help rule add",
+				"rule %s is of a kind that names no hosts", r->add.name);
+	if (o->vm || o->tags.count) {
+		r->add.n_vms = 0;
+		rc = o->vm ? take_vms(cli, r, o->vm) : labels_selecting_tags(cli, &r->tags);
+		r->add.tags = r->tags ? r->tags : (char *)"";
+	}
+	if (rc != HV_OK || !o->only_hosts)
+		return rc;
+	r->add.n_nodes = 0;
+	return take_nodes(cli, r, o->only_hosts);
+}
+
+enum hv_rc cmd_rule_set(struct cli *cli)
+{
+	_cleanup_(request_done) struct request r = {.add = HV__RULE_ADD__INIT};
+	_cleanup_message_ Hv__Command *stored = NULL;
+	const struct options *o = &cli->options;
+	Hv__Command command = HV__COMMAND__INIT;
+	const char *both = o->soft && o->hard		   ? "--soft and --hard"
+			   : o->ready_agent && o->no_agent ? "--agent and --no-agent"
+			   : o->vm && o->tags.count	   ? "--vms and --tag"
+							   : NULL;
+	enum hv_rc rc;
+
+	if (both)
+		return cli_fail(cli, HV_USAGE, "one of them", "%s exclude each other", both);
+	rc = stored_fetch(cli, &stored);
+	if (rc != HV_OK)
+		return rc;
+	r.add = *stored->rule_add; /* borrowed */
+	change_terms(o, &r.add);
+	rc = change_members(cli, &r);
+	command.body_case = HV__COMMAND__BODY_RULE_ADD;
+	command.rule_add = &r.add;
+	return rc == HV_OK ? rule_command(cli, &command, "changed") : rc;
+}
+
 enum hv_rc cmd_rule_remove(struct cli *cli)
 {
 	Hv__Command command = HV__COMMAND__INIT;
@@ -269,7 +331,8 @@ void show_rules(struct cli *cli, Hv__RuleInfo *const *rules, size_t n, unsigned 
 		    names_text(rules[i]->broken_by, rules[i]->n_broken_by);
 
 		table_cell(&t, PLAIN, "%s", rules[i]->name);
-		table_cell(&t, PLAIN, "%s", rules[i]->kind);
+		table_cell(&t, PLAIN, "%s",
+			   strcmp(rules[i]->kind, "nodes") == 0 ? "hosts" : rules[i]->kind);
 		table_cell(&t, PLAIN, "%s", strength(rules[i]));
 		table_cell(&t, CYAN, "%s", tags);
 		table_cell(&t, PLAIN, "%s", vms);
@@ -289,6 +352,8 @@ enum hv_rc cmd_rule_list(struct cli *cli)
 	query.vm = (char *)(cli->options.vm ? cli->options.vm : "");
 	if (rc == HV_OK)
 		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_RULE_LIST, &query.base, &response);
+	if (rc == HV_OK)
+		rc = cli_keep_shown(cli, response);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {

@@ -8,6 +8,7 @@
 #include "cli/path_word.h"
 #include "cli/storage_rbd.h"
 #include "cli/usage.h"
+#include "cli/stored.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
@@ -88,6 +89,41 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 		out_printf(&cli->out, PLAIN,
 			   "The hosts are looking at it now: hvcluster storage show %s\n",
 			   add->name);
+	return rc;
+}
+
+static enum hv_rc change_source(struct cli *cli, Hv__StorageAdd *add)
+{
+	const struct options *o = &cli->options;
+	enum storage_kind kind = storage_kind_find(add->kind);
+	bool for_ceph = o->monitors || o->user || o->key_file || o->blocklist || o->no_blocklist;
+
+	if ((o->nfs && kind != STORAGE_KIND_NFS) || (for_ceph && kind != STORAGE_KIND_RBD))
+		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
+				"storage %s is of kind %s, and an option is for another kind",
+				add->name, add->kind);
+	if (o->nfs)
+		message_set(&add->source, o->nfs);
+	return kind == STORAGE_KIND_RBD ? storage_rbd_change(cli, add) : HV_OK;
+}
+
+enum hv_rc cmd_storage_set(struct cli *cli)
+{
+	_cleanup_message_ Hv__Command *command = NULL;
+	enum hv_rc rc = stored_fetch(cli, &command);
+	Hv__StorageAdd *add;
+
+	if (rc != HV_OK)
+		return rc;
+	add = command->storage_add;
+	rc = stored_set_hosts(cli, &add->hosts, &add->n_hosts);
+	if (rc == HV_OK)
+		rc = change_source(cli, add);
+	if (rc == HV_OK)
+		rc = storage_command(cli, command, "changed");
+	if (rc == HV_OK && add->n_hosts == 1)
+		cli_notice(cli, NOTICE_NO_FAILOVER,
+			   "only %s has this storage, so its VMs cannot fail over", add->hosts[0]);
 	return rc;
 }
 

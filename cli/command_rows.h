@@ -10,8 +10,10 @@
  *   NODE_ASK(name, summary, details, options, request, what the host is then): "host NAME HOST"
  *
  * Help, completion, did-you-mean and the check of the manual follow from a row. LIST and ASK rows
- * need no function: they have list.c and ask.c. A command that changes nothing is also listed in
- * suggest.c: it may be proposed for words that are only near to it.
+ * need no function: they have list.c and ask.c.
+ *
+ * A title is NOUN list|show|add|set|remove, or the noun with a verb of its own. A new noun gets its
+ * place in topics.c, and a renamed row a line among the former titles in commands.c.
  *
  * `sends` is the request that decides who may run the command: of several, the one that needs the
  * highest role. LOCAL_ROOT: the command works on this host's files and services, which needs root.

@@ -49,11 +49,11 @@ static const struct {
 	const char *word, *group;
 	bool list;
 } group_names[] = {
-    {"nodes", "host", true},	   {"node", "host", false}, {"hosts", "host", true},
-    {"vms", "vm", true},	   {"rules", "rule", true}, {"ops", "op", true},
-    {"storages", "storage", true}, {"sites", "site", true}, {"replicas", "replica", true},
-    {"networks", "network", true}, {"tags", "tag", true},   {"alerts", "alert", true},
-    {"images", "image", true},
+    {"nodes", "host", true},	   {"node", "host", false},	    {"hosts", "host", true},
+    {"vms", "vm", true},	   {"rules", "rule", true},	    {"ops", "op", true},
+    {"storages", "storage", true}, {"sites", "site", true},	    {"replicas", "replica", true},
+    {"networks", "network", true}, {"tags", "tag", true},	    {"alerts", "alert", true},
+    {"images", "image", true},	   {"templates", "template", true},
 };
 
 /* The titles of earlier releases. Scripts use them, so a line is never removed. */
@@ -130,6 +130,13 @@ bool command_is_subgroup(const char *group, const char *word)
 		if (strcmp(commands[i].group, group) == 0 && command_name_after(&commands[i], word))
 			return true;
 	return false;
+}
+
+size_t command_group_length(const char *const *words, size_t n)
+{
+	const char *group = n ? command_group(words[0]) : NULL;
+
+	return !group ? 0 : n > 1 && command_is_subgroup(group, words[1]) ? 2 : 1;
 }
 
 /* The number of words that spell the title; 0: they do not. `first` stands for words[0]. */

@@ -37,15 +37,17 @@ char *command_word_name(const char *word);
 const char *command_group(const char *word);
 /* Do names of the group (may be NULL) have this word and a second one, as "job" in "backups"? */
 bool command_is_subgroup(const char *group, const char *word);
+/* The number of words that name a group, and no command yet: "vm", "backups job". */
+size_t command_group_length(const char *const *words, size_t n);
 /* The second word of the command's name, if `word` is the first; else NULL. */
 const char *command_name_after(const struct command *command, const char *word);
 
 /* ---- suggest.c */
-/* Does the command only show something? */
+/* Does the command only show something? True if a viewer may run it. */
 bool command_is_harmless(const struct command *command);
 /*
  * The command line that was probably meant by words that name no command, NULL if that is not
- * clear. The caller frees.
+ * clear. For words that do name one: another command that they may mean. The caller frees.
  */
 char *command_suggest(const char *const *words, size_t n);
 /* ---- near.c */
@@ -53,10 +55,13 @@ char *command_suggest(const char *const *words, size_t n);
  * or the node of that name; NULL if there is none. The caller frees. */
 char *near_hint(struct cli *cli);
 
-/* Help: on one screen, of the whole program, of a group, of a command. */
+/* ---- help.c */
+/* One screen: the commands of every day, and the topics. */
 void help_overview(const struct out *o);
-void help_program(const struct out *o);
-void help_group(const struct out *o, const char *group);
+/* The commands of a topic, or of "all". False: there is no such topic. */
+bool help_topic(const struct out *o, const char *name);
+/* `n` is the words' command_group_length(). */
+void help_group(const struct out *o, const char *const *words, size_t n);
 void help_command(const struct out *o, const struct command *command);
 /* "hvcluster vm start NAME [--on HOST] ...": the caller frees. */
 char *help_synopsis(const struct command *command);

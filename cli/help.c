@@ -1,89 +1,82 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/commands.h"
+#include "cli/topics.h"
 #include "proto/resource_keys.h"
 #include "resource/state/cluster.h"
 
 #include <string.h>
 
 #define USAGE "usage: hvcluster [--json] [--color WHEN] COMMAND ...\n\n"
-#define SUMMARY_COLUMN 31 /* the same as in options_describe() */
+#define SUMMARY_COLUMN 36
 
 /* Lists show a synopsis without options, because most are rare. */
 static void put_line(const struct out *o, const struct command *c)
 {
 	_cleanup_free_ char *title = command_title(c);
 	const char *space = *c->words ? " " : "";
+	size_t at = 2 + strlen(title) + strlen(space) + strlen(c->words);
 
 	fprintf(o->file, "  ");
 	out_text(o, BOLD, title);
 	fprintf(o->file, "%s%s", space, c->words);
-	out_beside(o, (unsigned)(2 + strlen(title) + strlen(space) + strlen(c->words)),
-		   SUMMARY_COLUMN, c->summary);
+	if (at + 2 > SUMMARY_COLUMN) {
+		fputc('\n', o->file);
+		at = 0;
+	}
+	out_beside(o, (unsigned)at, SUMMARY_COLUMN, c->summary);
 }
 
 void help_overview(const struct out *o)
 {
-	static const char *const daily[][2] = {
-	    {"status"},		{"top"},	   {"events"},	      {"check"},
-	    {"vm", "list"},	{"vm", "show"},	   {"vm", "create"},  {"vm", "start"},
-	    {"vm", "stop"},	{"vm", "migrate"}, {"vm", "console"}, {"host", "drain"},
-	    {"host", "resume"}, {"init"},	   {"join"},
-	};
-	char *groups = hv_xstrdup("Groups of commands:");
-	const char *last = "";
-
-	fputs(USAGE, o->file);
-	for (size_t i = 0, used; i < ARRAY_SIZE(daily); i++)
-		put_line(o, command_find(daily[i], daily[i][1] ? 2 : 1, &used));
-	for (size_t i = 0; i < command_count(); i++) {
-		const char *group = command_at(i)->group;
-		_cleanup_free_ char *before = NULL;
-
-		if (!*group || strcmp(group, last) == 0)
-			continue;
-		before = groups;
-		groups = hv_xasprintf("%s%s %s", before, *last ? "," : "", group);
-		last = group;
+	fputs(USAGE
+	      "Most commands are NOUN list|show|add|set|remove, or a verb of the noun's own:\n"
+	      "  hvcluster status                hvcluster vm create NAME ...\n"
+	      "  hvcluster vm list               hvcluster vm start|stop|migrate|console VM\n"
+	      "  hvcluster vm show VM            hvcluster host drain|resume HOST\n\n"
+	      "Topics, and their commands:\n",
+	      o->file);
+	for (const struct topic *t = command_topics; t->name; t++) {
+		out_printf(o, BOLD, "  %-14s", t->name);
+		out_wrapped(o, 16, t->words);
 	}
-	fputc('\n', o->file);
-	out_paragraphs(o, groups);
-	out_paragraphs(
-	    o, "'hvcluster help' lists all commands, 'hvcluster help GROUP' a group's. A node is a "
-	       "host of the cluster.");
-	free(groups);
+	fputs("\n'hvcluster help TOPIC' and 'help NOUN' list commands, and 'help all' lists all.\n"
+	      "'hvcluster help COMMAND' explains one. See also hvcluster(8).\n",
+	      o->file);
 }
 
-void help_program(const struct out *o)
+bool help_topic(const struct out *o, const char *name)
 {
-	const char *group = "";
+	bool found = false;
 
-	out_paragraphs(
-	    o, USAGE
-	    "Highly available virtual machines: a host dies, its VMs run elsewhere; a host is "
-	    "drained and no\nguest notices.");
+	for (const struct topic *t = command_topics; t->name; t++) {
+		if (strcmp(name, t->name) != 0 && strcmp(name, "all") != 0)
+			continue;
+		found = true;
+		out_printf(o, BOLD, "%s:\n", t->name);
+		for (size_t i = 0; i < command_count(); i++)
+			if (topic_of_command(command_at(i)) == t)
+				put_line(o, command_at(i));
+		fputc('\n', o->file);
+	}
+	if (found)
+		fputs("'hvcluster help COMMAND' explains one.\n", o->file);
+	return found;
+}
+
+void help_group(const struct out *o, const char *const *words, size_t n)
+{
+	const char *group = command_group(words[0]);
+	_cleanup_free_ char *title =
+	    n == 2 ? hv_xasprintf("%s %s", group, words[1]) : hv_xstrdup(group);
+
+	fprintf(o->file, "usage: hvcluster %s COMMAND ...\n\n", title);
 	for (size_t i = 0; i < command_count(); i++) {
 		const struct command *c = command_at(i);
 
-		if (i == 0 || strcmp(c->group, group) != 0)
-			fprintf(o->file, "\n");
-		group = c->group;
-		put_line(o, c);
+		if (strcmp(c->group, group) == 0 && (n == 1 || command_name_after(c, words[1])))
+			put_line(o, c);
 	}
-	out_paragraphs(o,
-		       "\n'hvcluster help COMMAND' explains a command; 'hvcluster vm', "
-		       "'hvcluster node' and so on list a group.\n"
-		       "All that shows something takes --json; what takes time takes --wait. See "
-		       "hvcluster(8).");
-}
-
-void help_group(const struct out *o, const char *group)
-{
-	fprintf(o->file, "usage: hvcluster %s COMMAND ...\n\n", group);
-	for (size_t i = 0; i < command_count(); i++) {
-		if (strcmp(command_at(i)->group, group) == 0)
-			put_line(o, command_at(i));
-	}
-	fprintf(o->file, "\n'hvcluster help %s COMMAND' explains one.\n", group);
+	fprintf(o->file, "\n'hvcluster help %s COMMAND' explains one.\n", title);
 }
 
 char *help_synopsis(const struct command *command)
@@ -132,5 +125,9 @@ void help_command(const struct out *o, const struct command *command)
 	if (command->options) {
 		fprintf(o->file, "\n");
 		options_describe(command->options, o);
+	}
+	if (!*command->group && command_group(command->name)) { /* "storage" is both */
+		fputc('\n', o->file);
+		help_group(o, &command->name, 1);
 	}
 }

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Answers that are lists, by the descriptors of their messages: nothing here knows which list it
- * is.
+ * Answers that are lists, by the descriptors of their messages.
  *
  * A request of a list may have the field `after`, the answer then has `more`: the next page begins
  * after the last item of this one, which is known by its first field. A command's words and options
  * fill the fields of the same name: "[HOST]" and --node fill `node`.
  */
+#include "base/text.h"
 #include "cli/commands.h"
 #include "cli/format.h"
 #include "cli/path_word.h"
+#include "cli/topics.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -183,6 +184,43 @@ enum hv_rc cli_ask_typed(struct cli *cli, int body, Hv__ControlResponse **ret)
 	return cli_ask_list(cli, body, query, ret);
 }
 
+/* ---------------------------------------------------------------- one item */
+
+enum hv_rc cli_fail_unlisted(struct cli *cli)
+{
+	_cleanup_free_ char *noun = command_title(cli->command), *hint = NULL;
+	char *space = strrchr(noun, ' ');
+
+	hv_assert(space);
+	*space = '\0';
+	hint = hv_xasprintf("hvcluster %s list", noun);
+	space = strchr(noun, ' ');
+	return cli_fail(cli, HV_NOT_FOUND, hint, "there is no %s '%.80s'", space ? space + 1 : noun,
+			cli->args[0]);
+}
+
+enum hv_rc cli_keep_shown(struct cli *cli, Hv__ControlResponse *response)
+{
+	ProtobufCMessage *body = body_of(response), **items;
+	const ProtobufCFieldDescriptor *f = &body->descriptor->fields[0];
+	size_t kept = 0;
+
+	if (!text_ends(cli->command->name, "show"))
+		return HV_OK;
+	hv_assert(is_list(f));
+	items = *items_of(body, f);
+	for (size_t i = 0; i < *count_of(body, f); i++) {
+		char *const *name = field_at(items[i], "name");
+
+		if (!name || strcmp(*name, cli->args[0]) == 0) /* clusterd selects a setting */
+			items[kept++] = items[i];
+		else
+			protobuf_c_message_free_unpacked(items[i], NULL);
+	}
+	*count_of(body, f) = kept;
+	return kept ? HV_OK : cli_fail_unlisted(cli);
+}
+
 /* ---------------------------------------------------------------- the table */
 
 static char *text_of(const char *key, const json_t *value);
@@ -298,6 +336,25 @@ static void show_table(struct cli *cli, ProtobufCMessage *const *items, size_t n
 	table_print(&t, &cli->out);
 }
 
+static void show_settings(struct cli *cli, const Hv__SettingsResponse *all)
+{
+	_cleanup_free_ ProtobufCMessage **items = hv_xcalloc(all->n_settings + 1, sizeof(void *));
+	const char *between = "";
+
+	for (const struct topic *t = setting_topics; t->name; t++) {
+		size_t n = 0;
+
+		for (size_t i = 0; i < all->n_settings; i++)
+			if (topic_of_setting(all->settings[i]->key) == t)
+				items[n++] = &all->settings[i]->base;
+		if (!n)
+			continue;
+		out_printf(&cli->out, BOLD, "%s%s\n", between, t->name);
+		show_table(cli, items, n);
+		between = "\n";
+	}
+}
+
 /* The first list is the command's subject; VMs may follow. */
 static void show_lists(struct cli *cli, ProtobufCMessage *answer)
 {
@@ -326,6 +383,8 @@ enum hv_rc cmd_list(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	enum hv_rc rc = cli_ask_typed(cli, cli->command->list.request, &response);
 
+	if (rc == HV_OK)
+		rc = cli_keep_shown(cli, response);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
@@ -333,6 +392,10 @@ enum hv_rc cmd_list(struct cli *cli)
 		return HV_OK;
 	}
 	show_stale(cli, response);
-	show_lists(cli, body_of(response));
+	if (response->body_case == HV__CONTROL_RESPONSE__BODY_SETTINGS &&
+	    response->settings->n_settings > 1)
+		show_settings(cli, response->settings);
+	else
+		show_lists(cli, body_of(response));
 	return HV_OK;
 }

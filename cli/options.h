@@ -122,6 +122,7 @@ enum option_id {
 	OPT_RBD_USER,
 	OPT_RBD_KEY_FILE,
 	OPT_RBD_BLOCKLIST,
+	OPT_RBD_NO_BLOCKLIST,
 	OPT_RBD_SKIP_HOSTS,
 	OPT_NEW_STORAGE,    /* vm create --storage */
 	OPT_STORAGE_FORCE,  /* storage remove --force */
@@ -135,6 +136,9 @@ enum option_id {
 	OPT_IMAGE_SIZE,
 	OPT_CHECKSUM,
 	OPT_PROGRESS,
+	OPT_RULE_VMS,
+	OPT_RULE_HOSTS,
+	OPT_HARD,
 	OPT_SOFT,
 	OPT_NEW_TAGS,
 	OPT_WITH_TAGS, /* vm list --tag, vm stop --tag */
@@ -147,6 +151,7 @@ enum option_id {
 	OPT_NOTES,
 	OPT_NOTES_FILE,
 	OPT_READY_AGENT, /* rule add --agent */
+	OPT_READY_NO_AGENT,
 	OPT_READY_DELAY,
 	OPT_READY_LIMIT,
 	OPT_VM,
@@ -311,6 +316,7 @@ struct options {
 	const char *drill_by;
 	bool trust_wiring;
 	bool delete_file, keep_old, skip_host_check, ignore_images, blocklist;
+	bool hard, no_agent, no_blocklist;
 	const char *description, *reason;
 	bool with_memory, without_memory;
 	const char *snapshot;

@@ -48,7 +48,8 @@ static enum hv_rc read_key(struct cli *cli, const char *user, Hv__StorageAdd *ad
 		return cli_fail(cli, HV_BAD_INPUT, KEY_HINT,
 				"%s is neither a key of Ceph nor a keyring with client.%s",
 				is_input ? "the input" : path, user);
-	add->key = key;
+	message_set(&add->key, key);
+	secret_free(key);
 	return HV_OK;
 }
 
@@ -102,34 +103,62 @@ static void warn_of_unchecked_monitors(struct cli *cli, const Hv__StorageAdd *ad
 	}
 }
 
-enum hv_rc storage_rbd_read(struct cli *cli, Hv__StorageAdd *add)
+static enum hv_rc read_access(struct cli *cli, const char *user, const char *monitors,
+			      Hv__StorageAdd *add)
 {
 	const struct options *o = &cli->options;
-	const char *user = o->user;
+	_cleanup_free_ char *source = NULL;
 	enum hv_rc rc;
 
-	if (strcmp(cli->args[1], "rbd") != 0 || !o->monitors || !o->pool || !user || !o->key_file ||
-	    o->nfs || o->local)
-		return cli_fail(cli, HV_USAGE, HELP, "a Ceph pool is added so: " RBD_ADD_COMMAND,
-				"POOL");
-	if (strncmp(user, "client.", strlen("client.")) == 0)
+	if (text_starts(user, "client."))
 		user += strlen("client.");
-	rc = cli_check_name(cli, "pool", o->pool);
-	if (rc == HV_OK)
-		rc = cli_check_name(cli, "user", user);
+	rc = cli_check_name(cli, "user", user);
 	if (rc != HV_OK)
 		return rc;
-	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_RBD));
-	add->blocklist = o->blocklist;
-	add->place = hv_xasprintf(HV_RBD "%.*s", (int)strcspn(o->pool, "/"), o->pool);
-	add->source = hv_xasprintf("%s@%s", user, o->monitors);
+	source = hv_xasprintf("%s@%s", user, monitors);
+	message_set(&add->source, source);
 	if (!rbd_source_valid(add->source))
 		return cli_fail(cli, HV_BAD_INPUT, "--monitors mon1,192.0.2.7:3300,[2001:db8::7]",
 				"--monitors takes names or addresses with commas between them, in "
 				"at most %zu bytes",
 				HV_PATH_MAX - strlen(user) - 1);
-	rc = read_key(cli, user, add);
+	if (o->key_file)
+		rc = read_key(cli, user, add);
 	if (rc == HV_OK && o->skip_host_check)
 		warn_of_unchecked_monitors(cli, add);
 	return rc == HV_OK && !o->skip_host_check ? check_hosts(cli, add) : rc;
+}
+
+enum hv_rc storage_rbd_read(struct cli *cli, Hv__StorageAdd *add)
+{
+	const struct options *o = &cli->options;
+	enum hv_rc rc;
+
+	if (strcmp(cli->args[1], "rbd") != 0 || !o->monitors || !o->pool || !o->user ||
+	    !o->key_file || o->nfs || o->local)
+		return cli_fail(cli, HV_USAGE, HELP, "a Ceph pool is added so: " RBD_ADD_COMMAND,
+				"POOL");
+	rc = cli_check_name(cli, "pool", o->pool);
+	if (rc != HV_OK)
+		return rc;
+	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_RBD));
+	add->blocklist = o->blocklist;
+	add->place = hv_xasprintf(HV_RBD "%.*s", (int)strcspn(o->pool, "/"), o->pool);
+	return read_access(cli, o->user, o->monitors, add);
+}
+
+enum hv_rc storage_rbd_change(struct cli *cli, Hv__StorageAdd *add)
+{
+	const struct options *o = &cli->options;
+	_cleanup_free_ char *user = rbd_source_user(add->source);
+
+	if (o->blocklist && o->no_blocklist)
+		return cli_fail(cli, HV_USAGE, "one of them",
+				"--blocklist and --no-blocklist exclude each other");
+	if (o->user && !o->key_file)
+		return cli_fail(cli, HV_USAGE, KEY_HINT, "--user needs that user's --key-file");
+	if (o->blocklist || o->no_blocklist)
+		add->blocklist = o->blocklist;
+	return read_access(cli, o->user ? o->user : user,
+			   o->monitors ? o->monitors : rbd_source_monitors(add->source), add);
 }

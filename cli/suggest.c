@@ -3,183 +3,158 @@
  * Suggestions for words that name no command. A suggestion is typed without much thought, so one
  * that changes something needs more than a vague likeness: another word for it, or a single slip of
  * the fingers.
+ *
+ * The line is rewritten until it names a command: "Get-VMSnapshot web1", "get vmsnapshot web1",
+ * "vmsnapshot get web1", "vm snapshot get web1", "vm snapshot list web1". All results are on the
+ * heap, and NULL means that a step has found nothing.
  */
+#include "base/text.h"
 #include "cli/commands.h"
+#include "cli/foreign_words.h"
 #include "cli/format.h"
 
-#include <string.h>
+#include <ctype.h>
+#include <unistd.h>
 
-/* Words of other tools, and their meaning here. A group of NULL: any group that has the command. */
-static const struct {
-	const char *group, *typed, *meant;
-} synonyms[] = {
-    {NULL, "delete", "remove"},
-    {NULL, "del", "remove"},
-    {NULL, "rm", "remove"},
-    {NULL, "create", "add"},
-    {NULL, "new", "add"},
-    {NULL, "ls", "list"},
-    {NULL, "info", "show"},
-    {NULL, "status", "show"},
-    {NULL, "state", "show"},
-    {NULL, "stat", "show"},
-    {NULL, "get", "show"},
-    {NULL, "describe", "show"},
-    {"vm", "undefine", "remove"},
-    {"vm", "define", "add"},
-    {"vm", "dumpxml", "show"},
-    {"vm", "config", "show"},
-    {"vm", "snapshot", "snapshot create"},
-    {"vm", "snapshots", "snapshot list"},
-    {"vm", "listsnapshot", "snapshot list"},
-    {"vm", "delsnapshot", "snapshot remove"},
-    {"vm", "rollback", "snapshot revert"},
-    {"vm", "revert", "snapshot revert"},
-    {"vm", "why", "explain"},
-    {"vm", "move", "migrate"},
-    {"vm", "relocate", "migrate"},
-    {"vm", "shutdown", "stop"},
-    {"vm", "restart", "reboot"},
-    {"vm", "suspend", "pause"},
-    {"vm", "unpause", "resume"},
-    {"host", "evacuate", "drain"},
-    {"host", "maintenance", "drain"},
-    {"host", "standby", "drain"},
-    {"host", "cordon", "drain"},
-    {"host", "undrain", "resume"},
-    {"host", "uncordon", "resume"},
-    {"host", "unstandby", "resume"},
-    {"image", "upload", "add"},
-    {"image", "download", "add"},
-    {"image", "fetch", "add"},
-    {"backups", "target list", "targets"},
-    {"backups", "target delete", "target remove"},
-    {"backups", "target rm", "target remove"},
-    {"backups", "target create", "target add"},
-    {"backups", "job list", "jobs"},
-    {"backups", "job delete", "job remove"},
-    {"backups", "job rm", "job remove"},
-    {"backups", "job create", "job add"},
-    {"backups", "job start", "job run"},
-    {"backups", "points", "list"},
-    {"backups", "check", "verify"},
-    {"", "log", "events"},
-    {"", "logs", "events"},
-    {"", "history", "events"},
-    {"", "votes", "quorum"},
-    {"", "disks", "storage"},
-    {"", "config", "settings"},
+#define WORDS_MAX 16
+#define REWRITES_MAX 6
+#define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define PLAIN_IN_A_SHELL "abcdefghijklmnopqrstuvwxyz" CAPITALS "0123456789._-+=/,:"
+
+struct line {
+	char *text; /* owns the words */
+	const char *words[WORDS_MAX];
+	size_t n;
+	const struct command *command; /* that the first `used` words name; may be NULL */
+	size_t used;
+	size_t group; /* the number of words that name a group */
+	unsigned rewrites;
 };
 
-/* Words whose counterpart is in another group, or is no command. */
-static const struct {
-	const char *typed, *meant;
-} phrases[] = {
-    {"version", "--version"},	  {"tasks", "op list"},	   {"task list", "op list"},
-    {"vm disks", "disk list"},	  {"vm nics", "nic list"}, {"vm backups", "backups list"},
-    {"vm events", "events --vm"},
-};
+static void line_done(struct line *l)
+{
+	free(l->text);
+}
 
-/* Commands that change nothing. One that is not here counts as one that does. */
-static const char *const harmless[] = {
-    "status",
-    "host list",
-    "host show",
-    "vm list",
-    "vm show",
-    "vm explain",
-    "vm systems",
-    "storage",
-    "rule list",
-    "tag list",
-    "quorum",
-    "fence list",
-    "upgrade",
-    "events",
-    "op list",
-    "op show",
-    "settings",
-    "pki show",
-    "report failover",
-    "replay",
-    "help",
-    "check",
-    "top",
-    "vm info",
-    "metrics",
-    "storage list",
-    "storage show",
-    "network list",
-    "image list",
-    "what-if lose",
-    "what-if lose-site",
-    "replica list",
-    "site list",
-    "what-if drain",
-    "what-if start",
-    "what-if rule",
-    "what-if storage-loss",
-    "roll status",
-    "balance",
-    "backups status",
-    "backups list",
-    "backups job list",
-    "backups target list",
-    "backups configurations",
-};
+/* Takes the text. */
+static void line_init(struct line *l, char *text)
+{
+	l->text = text;
+	for (const char *word; l->n < WORDS_MAX && (word = strsep(&text, " "));)
+		if (*word)
+			l->words[l->n++] = word;
+	l->command = command_find(l->words, l->n, &l->used);
+	l->group = command_group_length(l->words, l->n);
+}
+
+static char *with_rest(const char *start, const struct line *l, size_t from)
+{
+	struct buffer b = {0};
+
+	buffer_printf(&b, "%s", start);
+	for (size_t i = from; i < l->n; i++)
+		buffer_join(&b, " ", "%s", l->words[i]);
+	return buffer_take(&b);
+}
 
 bool command_is_harmless(const struct command *command)
 {
-	_cleanup_free_ char *title = command_title(command);
-
-	for (size_t i = 0; i < ARRAY_SIZE(harmless); i++)
-		if (strcmp(harmless[i], title) == 0)
-			return true;
-	return false;
+	return role_needed(&command->sends) == VIEWER;
 }
 
-static const struct command *in_group(const char *group, const char *name)
+/* ---- the tables */
+
+static bool is_among(const char *word, const char *choices)
+{
+	for (size_t len;; choices += len + 1) {
+		len = strcspn(choices, "| ");
+		if (*choices == '*' ? *word != '-'
+				    : len == strlen(word) && strncasecmp(choices, word, len) == 0)
+			return true;
+		if (choices[len] != '|')
+			return false;
+	}
+}
+
+/* Returns the number of words of the longest match, or 0. */
+static size_t look_up(const struct counterpart *table, const char *const *words, size_t n,
+		      const char **ret_meant)
+{
+	size_t longest = 0;
+
+	for (; table->typed; table++) {
+		const char *rest = table->typed;
+		size_t len = 0;
+
+		for (; rest && len < n && is_among(words[len], rest); len++)
+			rest = strchr(rest, ' ') ? strchr(rest, ' ') + 1 : NULL;
+		if (!rest && len > longest) {
+			longest = len;
+			*ret_meant = table->meant;
+		}
+	}
+	return longest;
+}
+
+static bool is_noun(const char *word)
+{
+	const char *meant;
+
+	return command_group(word) || look_up(foreign_nouns, &word, 1, &meant);
+}
+
+/* ---- the verbs of a group */
+
+/* The command's last word, if the others are the line's group; else NULL. */
+static const char *verb_in(const struct line *l, const struct command *c)
+{
+	const char *group = l->group ? command_group(l->words[0]) : NULL;
+
+	if (strcmp(c->group, group ? group : "") != 0)
+		return NULL;
+	return l->group == 2 ? command_name_after(c, l->words[1]) : c->name;
+}
+
+static const struct command *by_verb(const struct line *l, const char *typed)
 {
 	for (size_t i = 0; i < command_count(); i++) {
-		const struct command *c = command_at(i);
+		const char *verb = verb_in(l, command_at(i));
 
-		if (strcmp(c->group, group) == 0 && strcmp(c->name, name) == 0)
-			return c;
+		if (verb && strcasecmp(verb, typed) == 0)
+			return command_at(i);
 	}
 	return NULL;
 }
 
-static const struct command *by_synonym(const char *group, const char *typed)
+static const struct command *by_synonym(const struct line *l, const char *typed)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++) {
-		const char *of = synonyms[i].group;
-		bool here = of ? strcmp(of, group) == 0 : *group != '\0';
+	const struct command *c = by_verb(l, typed);
 
-		if (here && strcmp(synonyms[i].typed, typed) == 0 &&
-		    in_group(group, synonyms[i].meant))
-			return in_group(group, synonyms[i].meant);
-	}
-	return NULL;
+	for (const struct counterpart *v = foreign_verbs; !c && v->typed; v++)
+		if (is_among(typed, v->typed))
+			c = by_verb(l, v->meant);
+	return c;
 }
 
-static bool is_slip(const char *typed, const struct command *c, unsigned distance)
+static bool is_slip(const char *typed, const char *verb, bool harmless, unsigned distance)
 {
-	if (command_is_harmless(c))
-		return distance <= 2 && 3 * distance <= strlen(c->name);
-	return distance == 1 && *typed == *c->name && strlen(c->name) >= 4;
+	if (harmless)
+		return distance <= 2 && 3 * (size_t)distance <= strlen(verb);
+	return distance == 1 && *typed == *verb && strlen(verb) >= 4;
 }
 
 /* The nearest command of the group, if there is one that is nearest. */
-static const struct command *by_slip(const char *group, const char *typed)
+static const struct command *by_slip(const struct line *l, const char *typed)
 {
 	const struct command *found = NULL;
 	unsigned least = UINT32_MAX;
 
 	for (size_t i = 0; i < command_count(); i++) {
 		const struct command *c = command_at(i);
-		unsigned d = format_distance(typed, c->name);
+		const char *verb = verb_in(l, c);
+		unsigned d = verb ? format_distance(typed, verb) : 0;
 
-		if (strcmp(c->group, group) != 0 || !is_slip(typed, c, d) || d > least)
+		if (!verb || !is_slip(typed, verb, command_is_harmless(c), d) || d > least)
 			continue;
 		found = d < least ? c : NULL;
 		least = d;
@@ -187,142 +162,213 @@ static const struct command *by_slip(const char *group, const char *typed)
 	return found;
 }
 
-/* The command of the group ("": of those without one) that the word means. */
-static const struct command *guess_in(const char *group, const char *typed)
-{
-	const struct command *c = by_synonym(group, typed);
+/* ---- rewriting */
 
-	return c ? c : by_slip(group, typed);
+static size_t words_before_options(const struct line *l, size_t from)
+{
+	size_t n = 0;
+
+	while (from + n < l->n && *l->words[from + n] != '-')
+		n++;
+	return n;
 }
 
-/* The word itself, or another one for the same. */
-static const struct command *means_in(const char *group, const char *typed)
+/* The command with the line's further words, or with its synopsis if they are too many. */
+static char *hint_of(const struct command *c, const struct line *l, size_t from)
 {
-	const struct command *c = in_group(group, typed);
+	size_t n = words_before_options(l, from);
+	_cleanup_free_ char *title = NULL;
 
-	return c ? c : by_synonym(group, typed);
-}
-
-/* "migrate web1": the command's group was left out, and only one has it. */
-static const struct command *guess_group_of(const char *typed)
-{
-	const struct command *vm = means_in("vm", typed), *node = means_in("host", typed);
-
-	return vm && node ? NULL : vm ? vm : node;
-}
-
-/* "nod list": the group is misspelt, its command is not. */
-static const struct command *guess_group(const char *typed, const char *name)
-{
-	const struct command *found = NULL;
-
-	for (size_t i = 0; i < command_count(); i++) {
-		const struct command *c = command_at(i);
-
-		if (strlen(c->group) < 4 || strcmp(c->name, name) != 0 ||
-		    format_distance(typed, c->group) > 1)
-			continue;
-		if (found)
-			return NULL;
-		found = c;
-	}
-	return found;
-}
-
-/* The words after the command, if a shell takes them as they are. */
-static char *with_rest(const char *title, const char *const *rest, size_t n)
-{
-	char *line = hv_xasprintf("hvcluster %s", title);
-
-	for (size_t i = 0; i < n; i++) {
-		_cleanup_free_ char *shorter = line;
-
-		if (rest[i][strspn(rest[i], "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-					    "0123456789._-=/,:")] ||
-		    !*rest[i])
-			return hv_xasprintf("hvcluster %s", title);
-		line = hv_xasprintf("%s %s", shorter, rest[i]);
-	}
-	return line;
-}
-
-static char *by_phrase(const char *const *words, size_t n)
-{
-	_cleanup_free_ char *two = hv_xasprintf("%s %s", words[0], n > 1 ? words[1] : "");
-
-	for (size_t i = 0; i < ARRAY_SIZE(phrases); i++) {
-		size_t used = strchr(phrases[i].typed, ' ') ? 2 : 1;
-
-		if (strcmp(phrases[i].typed, used == 2 ? two : words[0]) == 0)
-			return with_rest(phrases[i].meant, words + used, n - used);
-	}
-	return NULL;
-}
-
-/* "snapshot list web1", "vm snapshot rm web1 old": a space in place of the hyphen. */
-static const struct command *guess_snapshot(const char *const *words, size_t n, size_t *ret_used)
-{
-	size_t at = strcmp(words[0], "vm") == 0;
-	_cleanup_free_ char *name = NULL;
-	const char *verb;
-
-	if (n < at + 2 || strncmp(words[at], "snapshot", strlen("snapshot")) != 0)
+	if (!c)
 		return NULL;
-	verb = words[at + 1];
-	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++)
-		if (!synonyms[i].group && strcmp(synonyms[i].typed, verb) == 0)
-			verb = synonyms[i].meant;
-	name = hv_xasprintf("snapshot %s", strcmp(verb, "add") == 0	   ? "create"
-					   : strcmp(verb, "remove") == 0   ? "remove"
-					   : strcmp(verb, "rollback") == 0 ? "revert"
-									   : verb);
-	*ret_used = at + 2;
-	return in_group("vm", name);
+	if (!n && c == by_verb(l, "show") && by_verb(l, "list"))
+		c = by_verb(l, "list"); /* "vm status", of no VM */
+	title = command_title(c);
+	if (n > c->max_args || (from == l->n && c->min_args))
+		return hv_xasprintf("%s%s%s", title, *c->words ? " " : "", c->words);
+	return with_rest(title, l, from);
 }
 
-static const struct command *guess(const char *const *words, size_t n, size_t *ret_used)
+static char *resolve(const struct line *l);
+
+/* Goes on with `start` in place of the first `count` words. */
+static char *rewrite(const struct line *l, size_t count, const char *start)
 {
-	const char *group = n ? command_group(words[0]) : NULL;
-	const struct command *c = NULL;
-	size_t used = 1;
+	_cleanup_(line_done) struct line next = {.rewrites = l->rewrites + 1};
 
-	if (n > 2 && command_is_subgroup(group, words[1])) {
-		_cleanup_free_ char *typed = hv_xasprintf("%s %s", words[1], words[2]);
+	line_init(&next, with_rest(start, l, count));
+	return next.n && next.rewrites <= REWRITES_MAX ? resolve(&next) : NULL;
+}
 
-		c = guess_in(group, typed);
-		used = 3;
-	} else if (group && n > 1) {
-		c = guess_in(group, words[1]);
-		used = 2;
-		if (c && n == 2 && c->min_args && command_is_harmless(c))
-			c = in_group(group, "list"); /* "vm status", of no VM */
-	} else if (!group && n) {
-		c = by_synonym("", words[0]);
-		if (!c) /* before a slip, or "stop" would be taken for "top" */
-			c = guess_group_of(words[0]);
-		if (!c)
-			c = by_slip("", words[0]);
-		if (!c && n > 1) {
-			c = guess_group(words[0], words[1]);
-			used = c ? 2 : 1;
-		}
+static char *by_phrase(const struct line *l, size_t more_than)
+{
+	const char *meant = "";
+	size_t len = look_up(foreign_phrases, l->words, l->n, &meant);
+
+	if (len <= more_than)
+		return NULL;
+	if (strpbrk(meant, CAPITALS) || text_starts(meant, "help "))
+		return hv_xstrdup(meant);
+	return with_rest(meant, l, len);
+}
+
+static char *by_noun(const struct line *l)
+{
+	const char *meant = "";
+	size_t len = look_up(foreign_nouns, l->words, l->n, &meant);
+
+	return len && len >= l->used ? rewrite(l, len, meant) : NULL;
+}
+
+/* "pool-list", "Start-VM", and with `at` 1 "vm add-disk" */
+static char *by_halves(const struct line *l, size_t at)
+{
+	const char *word = l->words[at], *hyphen = strchr(word, '-');
+	_cleanup_free_ char *start = NULL;
+
+	if (!hyphen || hyphen == word)
+		return NULL;
+	start = hv_xasprintf("%.*s %s", (int)(hyphen - word), word, hyphen + 1);
+	for (char *p = start; *p; p++)
+		*p = (char)tolower((unsigned char)*p);
+	return rewrite(l, at + 1, start);
+}
+
+/* "vm snapshot web1 good", "disks web1": the verb is left out. */
+static char *without_verb(const struct line *l)
+{
+	size_t n = words_before_options(l, l->group);
+	const struct command *list = by_verb(l, "list");
+
+	if (list && (!n || (n == 1 && l->group == 1 && list->min_args == 1)))
+		return hint_of(list, l, l->group);
+	if (!list || list->run != cmd_vm_snapshot_list)
+		return NULL;
+	if (n == 1)
+		return hv_xasprintf("vm snapshot list %s, or hvcluster vm snapshot create %s NAME",
+				    l->words[l->group], l->words[l->group]);
+	return n == 2 ? hint_of(by_verb(l, "create"), l, l->group) : NULL;
+}
+
+static char *in_group(const struct line *l)
+{
+	const char *typed = l->n > l->group ? l->words[l->group] : "";
+	char *hint = hint_of(by_synonym(l, typed), l, l->group + 1);
+
+	if (!hint && !l->command && l->group == 1 && *typed) /* "vm disk list" */
+		hint = is_noun(typed) ? rewrite(l, 1, "") : by_halves(l, 1);
+	if (!hint)
+		hint = hint_of(by_slip(l, typed), l, l->group + 1);
+	return hint || (l->command && !l->rewrites) ? hint : without_verb(l);
+}
+
+/* "migrate web1": the group is left out. Slips do not count here. */
+static char *with_group(const struct line *l, const char *group)
+{
+	_cleanup_(line_done) struct line whole = {0};
+	char *hint;
+
+	line_init(&whole, with_rest(group, l, 0));
+	hint = by_phrase(&whole, whole.used);
+	return hint ? hint : hint_of(by_synonym(&whole, l->words[0]), &whole, 2);
+}
+
+/* "stroage list" */
+static char *by_group_slip(const struct line *l)
+{
+	for (size_t i = 0; i < command_count(); i++) {
+		const char *group = command_at(i)->group;
+
+		if (strlen(group) >= 4 && format_distance(l->words[0], group) == 1)
+			return rewrite(l, 1, group);
 	}
-	*ret_used = used;
-	return c;
+	return format_distance(l->words[0], "node") == 1 ? rewrite(l, 1, "host") : NULL;
+}
+
+static char *without_group(const struct line *l)
+{
+	char *hint = hint_of(by_verb(l, l->words[0]), l, 1);
+
+	if (!hint) /* before a slip, or "stop" would be taken for "top" */
+		hint = with_group(l, "vm");
+	if (!hint)
+		hint = with_group(l, "host");
+	if (!hint)
+		hint = by_halves(l, 0);
+	if (!hint)
+		hint = hint_of(by_slip(l, l->words[0]), l, 1);
+	return hint ? hint : by_group_slip(l);
+}
+
+/* "list hosts", "create vm web1" */
+static char *by_swap(const struct line *l)
+{
+	_cleanup_free_ char *start = NULL;
+
+	if (l->n < 2 || is_noun(l->words[0]) || !is_noun(l->words[1]))
+		return NULL;
+	if (l->command && !*l->command->group && l->command->max_args)
+		return NULL; /* "init cluster" has a name */
+	start = hv_xasprintf("%s %s", l->words[1], l->words[0]);
+	return rewrite(l, 2, start);
+}
+
+static char *resolve(const struct line *l)
+{
+	char *hint = by_phrase(l, l->used ? l->used : 1);
+
+	if (!hint)
+		hint = by_noun(l);
+	if (!hint)
+		hint = by_swap(l);
+	if (!hint)
+		hint = by_phrase(l, l->used);
+	if (!hint && l->group && l->used <= l->group && !(l->command && l->used == 2))
+		hint = in_group(l);
+	if (hint || (l->command && !l->rewrites))
+		return hint;
+	if (l->command)
+		return hint_of(l->command, l, l->used);
+	return l->group ? NULL : without_group(l);
+}
+
+/* A word of another tool may at least name the group. */
+static char *help_of_noun(const struct line *l)
+{
+	const char *meant = "";
+
+	if (l->command || !look_up(foreign_nouns, l->words, l->n, &meant) || !command_group(meant))
+		return NULL;
+	return hv_xasprintf("help %s", meant);
+}
+
+/* A command alone, with an option or with a path has no second meaning. */
+static bool is_unambiguous(const struct line *l)
+{
+	const char *word = l->used < l->n ? l->words[l->used] : "-";
+
+	return l->command && (*word == '-' || strpbrk(word, "./:") ||
+			      (text_starts(l->command->words, "FILE") && access(word, F_OK) == 0));
 }
 
 char *command_suggest(const char *const *words, size_t n)
 {
-	char *line = n ? by_phrase(words, n) : NULL;
-	_cleanup_free_ char *title = NULL;
-	const struct command *c;
-	size_t used = 0;
+	_cleanup_(line_done) struct line l = {0}, meant = {0};
+	_cleanup_free_ char *hint = NULL;
+	struct buffer text = {0};
 
-	if (line || !n)
-		return line;
-	c = guess_snapshot(words, n, &used);
-	if (!c)
-		c = guess(words, n, &used);
-	title = c ? command_title(c) : NULL;
-	return c ? with_rest(title, words + used, n - used) : NULL;
+	for (size_t i = 0; i < n && *words[i] && !words[i][strspn(words[i], PLAIN_IN_A_SHELL)]; i++)
+		buffer_join(&text, " ", "%s", words[i]);
+	line_init(&l, buffer_take(&text));
+	if (!l.n || is_unambiguous(&l))
+		return NULL;
+	hint = resolve(&l);
+	if (!hint)
+		hint = help_of_noun(&l);
+	if (!hint)
+		return NULL;
+	line_init(&meant, hv_xstrdup(hint));
+	if (l.command && meant.command == l.command && meant.n - meant.used >= l.n - l.used)
+		return NULL;
+	return hv_xasprintf("hvcluster %s", hint);
 }

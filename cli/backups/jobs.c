@@ -140,6 +140,8 @@ enum hv_rc cmd_backups_jobs(struct cli *cli)
 	_cleanup_(table_done) struct table t = {0};
 	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, &r);
 
+	if (rc == HV_OK)
+		rc = cli_keep_shown(cli, r);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {

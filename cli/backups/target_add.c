@@ -11,6 +11,7 @@
 #include "cli/backups/usage.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/stored.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "resource/state/level.h"
@@ -443,7 +444,7 @@ static enum hv_rc add_target(struct cli *cli, struct adding *a)
 	return rc;
 }
 
-enum hv_rc cmd_backups_target_add(struct cli *cli)
+static enum hv_rc put_target(struct cli *cli, const char *location)
 {
 	_cleanup_(adding_done) struct adding a = {.target = HV__BACKUP_TARGET__INIT,
 						  .body = HV__BACKUP_TARGET_ADD__INIT};
@@ -453,7 +454,7 @@ enum hv_rc cmd_backups_target_add(struct cli *cli)
 	_cleanup_free_ char *warning = NULL;
 
 	if (rc == HV_OK)
-		rc = location_read(cli, cli->args[1], &a.location);
+		rc = location_read(cli, location, &a.location);
 	if (rc == HV_OK)
 		rc = ask_cluster(cli, &a);
 	if (rc == HV_OK)
@@ -476,4 +477,23 @@ enum hv_rc cmd_backups_target_add(struct cli *cli)
 	if (rc == HV_OK && *warning)
 		cli_notice(cli, NOTICE_TARGET_WARNING, "%s", warning);
 	return rc;
+}
+
+enum hv_rc cmd_backups_target_add(struct cli *cli)
+{
+	return put_target(cli, cli->args[1]);
+}
+
+enum hv_rc cmd_backups_target_set(struct cli *cli)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = stored_check_options(cli);
+	const Hv__BackupTargetInfo *target;
+
+	if (rc == HV_OK)
+		rc = lookup_targets(cli, &l);
+	if (rc != HV_OK)
+		return rc;
+	target = lookup_target_named(&l, cli->args[0]);
+	return target ? put_target(cli, target->location) : cli_fail_unlisted(cli);
 }

@@ -66,6 +66,8 @@ enum hv_rc cmd_backups_targets(struct cli *cli)
 	_cleanup_lookup_ struct lookup l = {0};
 	enum hv_rc rc = lookup_targets(cli, &l);
 
+	if (rc == HV_OK)
+		rc = cli_keep_shown(cli, l.targets);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {

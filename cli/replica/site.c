@@ -115,6 +115,8 @@ enum hv_rc cmd_site_list(struct cli *cli)
 	enum hv_rc rc = replicas_ask_sites(cli, &r);
 	struct table t;
 
+	if (rc == HV_OK)
+		rc = cli_keep_shown(cli, r);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {

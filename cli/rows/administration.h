@@ -39,8 +39,11 @@ COMMAND("settings", "set", "KEY VALUE", "change a setting of the cluster",
 	"All values are checked first, and then set in their order.\n"
 	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings list'\n"
 	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set)
+#define SETTING_COLUMNS "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help"
 LIST("settings", "list", "[KEY]", "the settings, and what they mean",
-	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
+	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "No settings.")
+LIST("settings", "show", "KEY", "one setting", NULL, 1, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "")
+#undef SETTING_COLUMNS
 COMMAND("config", "save", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.\n\n"
@@ -90,6 +93,6 @@ COMMAND("debug", "bundle", "[FILE]", "collect what a bug report needs, without s
 	"then each is looked for in every file.\n"
 	"The README in the archive says what was found, and what is missing.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle)
-COMMAND("", "help", "[COMMAND]", "explain a command",
+COMMAND("", "help", "[COMMAND]", "explain a command, or list those of a group, of a topic, or all",
 	NULL, 0, 3, NULL, ANY_USER, cmd_help)
 /* clang-format on */

@@ -83,6 +83,8 @@ COMMAND("backups", "configuration", "FILE [POINT]", "write a stored configuratio
 	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration)
 COMMAND("backups", "job list", "", "the backup jobs, and when they run next",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
+COMMAND("backups", "job show", "JOB", "one backup job",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
 #define JOB_OPTIONS OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_ANY_TAGS, OPT_EXCLUDE, OPT_EXCLUDE_TAGS, OPT_KEEP_LAST, OPT_KEEP_HOURLY, \
 	OPT_KEEP_DAILY, OPT_KEEP_WEEKLY, OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO, \
 	OPT_COPY_KEEP_LAST, OPT_COPY_KEEP_HOURLY, OPT_COPY_KEEP_DAILY, OPT_COPY_KEEP_WEEKLY, OPT_COPY_KEEP_MONTHLY, OPT_COPY_KEEP_YEARLY, \
@@ -113,10 +115,12 @@ COMMAND("backups", "job remove", "JOB", "remove a job; its points stay",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove)
 COMMAND("backups", "target list", "", "the places where backups are kept",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets)
+COMMAND("backups", "target show", "TARGET", "one target: its room, its jobs and its problems",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets)
 COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of S3 for backups",
 	"LOCATION is a folder that all hosts share, a storage by its name (its folder 'backups' is used), or a bucket.\n"
 	"A new target gets a random password, which is shown once: keep it outside the cluster. A location that has\n"
-	"backups needs its password. Adding the same NAME and LOCATION again changes the options that are given.\n\n"
+	"backups needs its password. The same NAME and LOCATION again have the effect of 'target set'.\n\n"
 	"A folder's parent must exist. A bucket is s3:https://HOST/BUCKET[/PREFIX]. If both files are '-', the\n"
 	"password is the first line of standard input. --parallel counts backups and copies separately.\n\n"
 	"The answer says whether the backups are safe from a host that was broken into. After such an attack, --as-of\n"
@@ -129,6 +133,12 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE,
 		OPT_AS_OF, OPT_CAPACITY, OPT_KEEP_REMOVED),
 	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add)
+COMMAND("backups", "target set", "TARGET", "change some settings of a target, and keep the others",
+	"The location and the password stay. The keys of --json are those of 'target add'.\n\n"
+	"  hvcluster backups target set nas --bandwidth 50M --capacity 8T",
+	1, 1, OPTIONS(SHOWS, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE, OPT_CAPACITY,
+		OPT_KEEP_REMOVED),
+	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_set)
 COMMAND("backups", "target password", "TARGET", "change a target's password",
 	"The new password is random and shown once, unless --password-file gives it. No backup may be running there.\n"
 	"Only key files are written again, so whoever has the former password and a copy of a key file can still read\n"

@@ -33,6 +33,8 @@ COMMAND("fence", "remove", "HOST DEVICE", "remove a fence device",
 	NULL, 2, 2, OPTIONS(SHOWS), SENDS_COMMAND(FENCE_REMOVE), cmd_fence_remove)
 COMMAND("fence", "list", "[HOST]", "the fence devices, and the hosts that have none",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(FENCE_LIST), cmd_fence_list)
+COMMAND("fence", "show", "HOST", "one host's fence devices",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(FENCE_LIST), cmd_fence_list)
 COMMAND("fence", "test", "[HOST [DEVICE]]", "ask a fence device for the host's power state; nothing is switched off",
 	"Without DEVICE all of the host's devices, with --all those of every host. Each test of a device is run\n"
 	"by the next host, so that every host's connection to it is tried. The cluster also tests by itself:\n"

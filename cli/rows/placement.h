@@ -4,7 +4,7 @@
 COMMAND("rule", "add", "NAME KIND VM[,VM...] [HOST[=PRIORITY],...|VM]",
 	"say where VMs may run, and with which others",
 	"A rule of that name is replaced. KIND is one of:\n"
-	"  nodes     only on these hosts; of those that can take it, the highest priority wins\n"
+	"  hosts     only on these hosts; of those that can take it, the highest priority wins\n"
 	"  ban       never on these hosts\n"
 	"  together  all on one host\n"
 	"  apart     never two on one host\n"
@@ -13,16 +13,24 @@ COMMAND("rule", "add", "NAME KIND VM[,VM...] [HOST[=PRIORITY],...|VM]",
 	"With --soft a rule is a preference; 'after' then only orders starts. The first four kinds take --tag\n"
 	"in place of the VMs.\n"
 	"A host's PRIORITY is 0 by default.\n\n"
-	"  hvcluster rule add home nodes db1,db2 host1=2,host2=1 --soft\n"
+	"  hvcluster rule add home hosts db1,db2 host1=2,host2=1 --soft\n"
 	"  hvcluster rule add spread apart web1,web2,web3\n"
-	"  hvcluster rule add licensed nodes --tag oracle host1,host2\n"
+	"  hvcluster rule add licensed hosts --tag oracle host1,host2\n"
 	"  hvcluster rule add app-needs-db after app1 db1 --agent --delay 20",
 	2, 4, OPTIONS(SHOWS, OPT_SOFT, OPT_READY_AGENT, OPT_READY_DELAY, OPT_READY_LIMIT, OPT_ANY_TAGS),
 	SENDS_COMMAND(RULE_ADD), cmd_rule_add)
+COMMAND("rule", "set", "RULE", "change some parts of a rule, and keep the others",
+	"--vms, --tag and --hosts replace their whole list. For 'follow' and 'after', --vms names both VMs.\n\n"
+	"  hvcluster rule set home --hosts host1=2,host3=1 --hard",
+	1, 1, OPTIONS(SHOWS, OPT_RULE_VMS, OPT_ANY_TAGS, OPT_RULE_HOSTS, OPT_SOFT, OPT_HARD, OPT_READY_AGENT, OPT_READY_NO_AGENT,
+		OPT_READY_DELAY, OPT_READY_LIMIT),
+	SENDS_COMMAND(RULE_ADD), cmd_rule_set)
 COMMAND("rule", "remove", "RULE", "remove a rule; running VMs stay where they are",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(RULE_REMOVE), cmd_rule_remove)
 COMMAND("rule", "list", "", "the rules, and the VMs that are where they should not be",
 	NULL, 0, 0, OPTIONS(SHOWS, OPT_VM), SENDS_REQUEST(RULE_LIST), cmd_rule_list)
+COMMAND("rule", "show", "RULE", "one rule, and the VMs that break it",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(RULE_LIST), cmd_rule_list)
 
 COMMAND("what-if", "lose", "HOST...", "forecast the loss of hosts: what is fenced, where VMs start, and which stay down",
 	"Each what-if runs the cluster's own decisions on a copy of its state, and changes nothing.\n"

@@ -4,6 +4,8 @@
 COMMAND("site", "list", "", "the other sites, and whether they answer",
 	"A silent site is shown as unreachable after about 20 s.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(SITE_LIST), cmd_site_list)
+COMMAND("site", "show", "SITE", "one other site, and what it may use here",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(SITE_LIST), cmd_site_list)
 COMMAND("site", "token", "[NAME]", "print the command with which another cluster pairs with this one",
 	"The token is for one site and for an hour. NAME is that site's name here (default: the name of its cluster).\n"
 	"The site can deliver replicas into the storages that are named, and nothing else.\n\n"
@@ -39,6 +41,8 @@ COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site or on 
 	1, 2, OPTIONS(ACTS, REPLICATES, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_ADD), cmd_replica_add)
 COMMAND("replica", "list", "[VM]", "the replicated VMs: their role here, and how far behind their copies are",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_replica_list)
+COMMAND("replica", "show", "VM", "one VM's replication: its state and its settings",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_replica_list)
 COMMAND("replica", "set", "VM", "change how a VM is replicated",
 	"What no option names stays. --storage, --bridge and --skip-disk replace their whole list; 'none' empties it.",
 	1, 1, OPTIONS(SHOWS, REPLICATES), SENDS_COMMAND(REPLICA_SET), cmd_replica_set)

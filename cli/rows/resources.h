@@ -7,8 +7,7 @@ COMMAND("", "cpu", "", "the CPU model that every host can give its guests",
 	0, 0, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(CPU), cmd_cpu)
 LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and where it cannot be used",
 	"With PATH only that folder or device and what is below it, and the VMs that need it: for example\n"
-	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.\n"
-	"See also 'storage list', 'storage show', 'storage add' and 'storage remove'.",
+	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.",
 	0, 1, OPTIONS(SHOWS, OPT_NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
 	"No VM of the cluster has a disk in such a folder or device.")
 COMMAND("storage", "list", "", "the storages: size, free space, and the hosts that have shown that they have them",
@@ -30,6 +29,13 @@ COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, 
 	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_LOCAL_STORAGE, OPT_ONLY_HOSTS,
 		OPT_RBD_MONITORS, OPT_RBD_POOL, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST, OPT_RBD_SKIP_HOSTS),
 	SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
+COMMAND("storage", "set", "STORAGE", "change a storage's hosts, export or access to Ceph, and keep the rest",
+	"'--hosts all' ends a limit to some hosts. Ceph's key stays unless --key-file is given. The kind, the path and\n"
+	"the pool cannot change.\n\n"
+	"  hvcluster storage set ceph --monitors mon2,mon3,mon4",
+	1, 1, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS, OPT_RBD_MONITORS, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST,
+		OPT_RBD_NO_BLOCKLIST, OPT_RBD_SKIP_HOSTS),
+	SENDS_COMMAND(STORAGE_ADD), cmd_storage_set)
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove)
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",
@@ -39,6 +45,8 @@ COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a stora
 
 COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list)
+COMMAND("network", "show", "NETWORK", "one network: its hosts and its VMs",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list)
 COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make one for a VLAN",
 	"VMs join the network with '--net NAME' or 'nic add'. The hosts' own addresses are never changed, and the hosts\n"
 	"get none on a VLAN. Adding the same NAME with the same bridge or VLAN again replaces its uplinks and hosts.\n\n"
@@ -47,6 +55,11 @@ COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make 
 	"  hvcluster network add lab --vlan 30 --uplink bond0 --uplink host3=enp5s0",
 	1, 1, OPTIONS(SHOWS, OPT_NETWORK_BRIDGE, OPT_VLAN, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS),
 	SENDS_COMMAND(NETWORK_ADD), cmd_network_add)
+COMMAND("network", "set", "NETWORK", "change a network's uplinks or hosts, and keep the rest",
+	"'--uplink HOST=' gives that host the common uplink again, and '--hosts all' ends a limit to some hosts.\n"
+	"The bridge and the VLAN cannot change, because VMs' definitions have them.\n\n"
+	"  hvcluster network set dmz --uplink host3=enp5s0",
+	1, 1, OPTIONS(SHOWS, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS), SENDS_COMMAND(NETWORK_ADD), cmd_network_set)
 COMMAND("network", "remove", "NETWORK", "forget a network that no VM uses; the hosts remove the interfaces that they made for it",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove)
 

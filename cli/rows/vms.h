@@ -217,10 +217,16 @@ COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other hosts c
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_HISTORY), cmd_vm_history)
 
+COMMAND("template", "list", "", "the templates, which 'vm template' makes and 'vm clone' uses",
+	"The keys of --json are those of 'vm list'.",
+	0, 0, OPTIONS(SHOWS, OPT_WITH_TAGS), SENDS_REQUEST(VM_LIST), cmd_template_list)
+
+#define TAG_COLUMNS "TAG=*name|>VMS=vms|NAMES=names|BACKUP JOBS=jobs|RULES=rules|REPLICATED TO=site|LEFT OUT=!left_out"
 LIST("tag", "list", "", "the tags: their VMs, and the jobs, rules and replications that select by them",
-	NULL, 0, 0, OPTIONS(SHOWS), TAG_LIST,
-	"TAG=*name|>VMS=vms|NAMES=names|BACKUP JOBS=jobs|RULES=rules|REPLICATED TO=site|LEFT OUT=!left_out",
+	NULL, 0, 0, OPTIONS(SHOWS), TAG_LIST, TAG_COLUMNS,
 	"No tags. Add one: hvcluster tag add VM TAG")
+LIST("tag", "show", "TAG", "one tag", NULL, 1, 1, OPTIONS(SHOWS), TAG_LIST, TAG_COLUMNS, "")
+#undef TAG_COLUMNS
 COMMAND("tag", "add", "VM[,VM...] TAG...", "give VMs tags",
 	"A tag has up to 63 letters, digits, '.', '_', '-', '+' and ':', and is kept in lower case. Backup jobs, rules\n"
 	"and replications that select by the tag apply to the VM at once. With --all or --tag all words are tags.\n"

@@ -154,7 +154,10 @@ enum hv_rc cmd_vm_list(struct cli *cli)
 	}
 	show_stale(cli, response);
 	show_vms_with(cli, response->vm_list->vms, response->vm_list->n_vms, 0, more);
-	if (!response->vm_list->n_vms && filters)
+	if (!response->vm_list->n_vms && cli->command->run == cmd_template_list &&
+	    !cli->options.tags.count)
+		out_printf(&cli->out, PLAIN, "No templates. Make one: hvcluster vm template VM\n");
+	else if (!response->vm_list->n_vms && filters)
 		out_printf(&cli->out, PLAIN, "No VM matches.\n");
 	else if (!response->vm_list->n_vms && response->stale)
 		out_printf(&cli->out, PLAIN, "This host knows of no VMs yet.\n");
@@ -162,4 +165,10 @@ enum hv_rc cmd_vm_list(struct cli *cli)
 		out_printf(&cli->out, PLAIN, "No VMs%s%s. Add one: hvcluster vm add FILE.xml\n",
 			   node ? " on " : "", node ? node : "");
 	return HV_OK;
+}
+
+enum hv_rc cmd_template_list(struct cli *cli)
+{
+	cli->options.states.items[cli->options.states.count++] = "template";
+	return cmd_vm_list(cli);
 }

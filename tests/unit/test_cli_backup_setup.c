@@ -402,11 +402,11 @@ Test(cli_backup_setup, words_near_a_command_of_three)
 	must_have(types("backups job", HV_USAGE)->err, "backups job add NAME");
 	must_have(types("backups target --help", HV_OK)->out, "backups target add NAME");
 	must_have(types("help backups job add", HV_OK)->out, "--keep-daily N");
-	refused("backups job list", HV_USAGE, "try: hvcluster backups job list\n");
+	refused("backups job ls", HV_USAGE, "try: hvcluster backups job list\n");
 	refused("backups target rm nas", HV_USAGE, "try: hvcluster backups target remove nas\n");
 	refused("backups job fly", HV_USAGE, "there is no command 'backups job fly'");
 	cr_assert_str_eq(types("__complete backups job x", HV_OK)->out,
-			 "add\nset\npause\nresume\nrun\nremove\n");
+			 "list\nshow\nadd\nset\npause\nresume\nrun\nremove\n");
 }
 
 static enum server_act give_snapshot(const Hv__ControlRequest *request, unsigned n,

@@ -313,11 +313,14 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 	"what-if lose,what-if drain,what-if start,what-if rule,what-if storage-loss,roll status,"  \
 	"upgrade,events,report failover,report availability,alert list,op list,op "                \
 	"show,settings,help,balance,backups status,backups list,backups configurations,backups "   \
-	"jobs,vm systems,backups targets,backups usage,site list,replica list,what-if lose-site,"
+	"jobs,vm systems,backups targets,backups usage,site list,replica list,what-if lose-site,"  \
+	"host list,host show,vm snapshot list,settings list,settings show,backups job "            \
+	"list,backups job show,backups target list,backups target show,site show,replica "         \
+	"show,fence show,network show,rule show,tag show,template list,"
 #define OF_OPERATORS                                                                               \
 	"vm start,vm stop,vm migrate,vm save,vm pause,vm resume,vm reboot,vm reset,vm lock,"       \
 	"vm unlock,vm time --sync,node drain,node resume,node release,fence test,op cancel,"       \
-	"balance apply,vm backup,backups screenshot,"
+	"balance apply,vm backup,backups screenshot,host drain,host resume,host release,"
 #define OF_WATCHERS "vm screenshot,vm console --read-only,"
 #define OF_GUEST_ADMINS "vm console,vm display,vm send-keys,vm exec,"
 
@@ -333,8 +336,10 @@ Test(cli_rows, each_role_is_told_its_commands)
 	assert_permitted("of a later release", false, OF_VIEWERS);
 	for (size_t i = 0; i < command_count(); i++) {
 		_cleanup_free_ char *title = command_title(command_at(i)), *before = all;
+		const char *former = command_former_title(command_at(i));
 
-		all = hv_xasprintf("%s%s,", before, title);
+		all = hv_xasprintf("%s%s,%s%s", before, title, former ? former : "",
+				   former ? "," : "");
 	}
 	assert_permitted("administrator", true, all);
 	assert_permitted("", false, all);

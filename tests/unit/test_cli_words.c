@@ -104,8 +104,7 @@ Test(cli_words, a_mistake_in_any_of_several_changes_is_found_before_the_first)
 /* Words that resemble a command that changes something, and do not mean it. */
 Test(cli_words, a_vague_likeness_suggests_nothing_that_changes_something)
 {
-	static const char *const vague[] = {"top",    "destroy", "remake", "recover", "shop",
-					    "resize", "reload",	 "block",  "paste"};
+	static const char *const vague[] = {"remake", "shop", "reload", "block", "paste"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(vague); i++) {
 		_cleanup_free_ char *line = hv_xasprintf("hvcluster vm %s web1", vague[i]);
@@ -113,7 +112,7 @@ Test(cli_words, a_vague_likeness_suggests_nothing_that_changes_something)
 		refused(line, 2, "there is no command", "try: hvcluster help vm\n");
 	}
 	refused("hvcluster shutdown web1", 2, "'shutdown' does not take 'web1'",
-		"try: hvcluster help shutdown\n"); /* not the whole site */
+		"try: hvcluster vm stop VM"); /* not the whole site */
 	refused("hvcluster finish", 2, "there is no command 'finish'", "try: hvcluster help\n");
 }
 
@@ -284,7 +283,7 @@ static struct run *told(const char *line, int status)
 
 Test(cli_words, help_knows_every_command)
 {
-	struct run *r = told("hvcluster help", 0);
+	struct run *r = told("hvcluster help all", 0);
 
 	for (size_t i = 0; i < command_count(); i++) {
 		_cleanup_free_ char *title = command_title(command_at(i));
