@@ -49,7 +49,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Host {{ $labels.node }} of cluster {{ $labels.cluster }} was lost"
-          description: "Run 'hvcluster node show {{ $labels.node }}' and 'hvcluster report failover'."
+          description: "Run 'hvcluster host show {{ $labels.node }}' and 'hvcluster report failover'."
 
       - alert: HvclusterFencingStuck
         expr: max by (cluster, node) (hvcluster_node_state{state=~"lost|fencing"} and ignoring (state) hvcluster_node_failed == 1) == 1
@@ -73,7 +73,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Host {{ $labels.node }} reports {{ $labels.code }}"
-          description: "'hvcluster node show {{ $labels.node }}' has the cause and the remedy."
+          description: "'hvcluster host show {{ $labels.node }}' has the cause and the remedy."
 
       - alert: HvclusterConditionWarning
         expr: group by (cluster, node, code) (hvcluster_node_condition{severity="warning"})
@@ -81,7 +81,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Host {{ $labels.node }} reports {{ $labels.code }}"
-          description: "'hvcluster node show {{ $labels.node }}' has the cause and the remedy."
+          description: "'hvcluster host show {{ $labels.node }}' has the cause and the remedy."
 
       - alert: HvclusterLogUnwritable
         expr: max by (cluster, node) (hvcluster_node_log_failed) > 0
@@ -179,7 +179,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Host {{ $labels.node }} was fenced too often and gets no VMs"
-          description: "Find the cause, then run 'hvcluster node release {{ $labels.node }}'."
+          description: "Find the cause, then run 'hvcluster host release {{ $labels.node }}'."
 
       - alert: HvclusterDisarmed
         expr: min by (cluster) (hvcluster_armed) == 0
@@ -267,7 +267,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The configuration of cluster {{ $labels.cluster }} could not be stored on a backup target"
-          description: "'hvcluster backups targets' says why."
+          description: "'hvcluster backups target list' says why."
 
       - alert: HvclusterBackupTargetNearlyFull
         expr: max by (cluster, target) (hvcluster_backup_target_nearly_full) > 0
@@ -283,7 +283,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.cluster }} has backup jobs that never run again ({{ $value }})"
-          description: "'hvcluster backups jobs' says why they have no next date."
+          description: "'hvcluster backups job list' says why they have no next date."
 
       - alert: HvclusterBackupJobPaused
         expr: max by (cluster) (hvcluster_backup_jobs_paused) > 0
@@ -291,7 +291,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.cluster }} has backup jobs that are paused ({{ $value }})"
-          description: "'hvcluster backups jobs' names them, and 'hvcluster backups job resume' ends the pause."
+          description: "'hvcluster backups job list' names them, and 'hvcluster backups job resume' ends the pause."
 
       - alert: HvclusterVMsWithoutBackupJob
         expr: max by (cluster) (hvcluster_backup_vms_uncovered) > 0

@@ -397,6 +397,16 @@ Test(cli_backup_setup, bad_jobs_are_refused)
 	cr_assert_eq(cluster_backup_job_count(served->c), 0);
 }
 
+Test(cli_backup_setup, a_target_is_set_and_shown_by_its_name)
+{
+	types("backups target add nas /srv/backup --parallel 3", HV_OK);
+	types("backups target set nas --bandwidth 1M", HV_OK);
+	cr_assert_str_eq(target("nas")->password, password);
+	cr_assert_eq(last_command->backup_target_add->parallel, 3);
+	must_have(types("backups target show nas", HV_OK)->out, "MiB/s");
+	refused("backups target set x --parallel 1", HV_NOT_FOUND, "no target 'x'");
+}
+
 Test(cli_backup_setup, words_near_a_command_of_three)
 {
 	must_have(types("backups job", HV_USAGE)->err, "backups job add NAME");

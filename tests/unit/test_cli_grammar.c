@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* NOUN VERB: former titles, hints for other tools' words, the help's topics, `show` and `set`. */
+#include "base/text.h"
+#include "cli/commands.h"
+#include "cli/foreign_words.h"
+#include "cli/topics.h"
+#include "clusterd/requests/backup_readers.h"
+#include "tests/unit/cli_backup_hosts.h"
+
+#define KEY "AQAAAAAAAAAAABAAaaaaaaaaaaaaaaaaaaaaaa=="
+
+TestSuite(cli_grammar, .timeout = 60);
+
+static size_t split(char *text, const char *words[16])
+{
+	size_t n = 0;
+
+	while (text && n < 16)
+		words[n++] = strsep(&text, " ");
+	return n;
+}
+
+static void assert_still_there(char *line)
+{
+	const char *former = strsep(&line, "|"), *words[16];
+	_cleanup_free_ char *copy = hv_xstrdup(former), *title = NULL;
+	size_t n = split(copy, words), used = 0;
+	const struct command *c = command_find(words, n, &used);
+
+	cr_assert(c && used == n, "%s", former);
+	title = command_title(c);
+	cr_expect_str_eq(command_former_title(c) ? command_former_title(c) : title, former);
+	cr_expect(c->min_args <= strtoul(strsep(&line, "|"), NULL, 10), "%s", former);
+	cr_expect(c->max_args >= strtoul(strsep(&line, "|"), NULL, 10), "%s", former);
+	for (char *option; (option = strsep(&line, " \n")) && *option;) {
+		_cleanup_free_ char *why = NULL;
+		struct options o = {0};
+		enum hv_rc rc = options_parse(&o, title, c->options, 2,
+					      (char *[]){title, option, NULL}, words, &n, &why);
+
+		cr_expect(rc == HV_OK && n == 0, "%s %s: %s", former, option, why);
+	}
+}
+
+Test(cli_grammar, each_command_of_0_17_is_found_and_takes_its_words_and_options)
+{
+	_cleanup_free_ char *path = path_join(getenv("srcdir"), "tests/compat/commands-0.17.0");
+	FILE *f = fopen(path, "r");
+	unsigned lines = 0;
+
+	cr_assert(f, "%s", path);
+	for (char line[1024]; fgets(line, sizeof(line), f); lines++)
+		if (*line != '#')
+			assert_still_there(line);
+	fclose(f);
+	cr_assert_gt(lines, 150);
+}
+
+/* A command that is valid as it stands has the hint "". */
+static const char *const guesses[][2] = {
+    {"vm poweroff a", "vm stop a"},
+    {"vm vnc a", "vm display a"},
+    {"vm checkpoint a b", "vm snapshot create a b"},
+    {"vm disk list a", "disk list a"},
+    {"vm add-disk a 1G", "disk add a 1G"},
+    {"vm template list", "template list"},
+    {"vm tag add a b", "tag add a b"},
+    {"node add", "token, and on the new host: hvcluster join ADDRESS TOKEN"},
+    {"cluster status", "status"},
+    {"iso list", "image list"},
+    {"net list", "network list"},
+    {"update", "roll"},
+    {"replication list", "replica list"},
+    {"storage create x /srv/x", "storage add x /srv/x"},
+    {"backup status", "backups status"},
+    {"backups job disable j", "backups job pause j"},
+    {"settings get survive", "settings show survive"},
+    {"list hosts", "host list"},
+    {"qm list", "vm list"},
+    {"qm rollback a b", "vm snapshot revert a b"},
+    {"qm guest exec a ls", "vm exec a ls"},
+    {"qm move-disk a vda s", "disk move a vda s"},
+    {"pvesm status", "storage list"},
+    {"pvecm nodes", "host list"},
+    {"ha-manager migrate a h", "vm migrate a h"},
+    {"vzdump a", "vm backup a"},
+    {"virsh dominfo a", "vm show a"},
+    {"pool-list", "storage list"},
+    {"snapshot-create-as a b", "vm snapshot create a b"},
+    {"attach-disk a /x", "disk attach a /x"},
+    {"pcs node standby h", "host drain h"},
+    {"resource move a h", "vm migrate a h"},
+    {"stonith status", "fence list"},
+    {"property set a=b", "settings set a=b"},
+    {"incus cluster evacuate h", "host drain h"},
+    {"Get-VM", "vm list"},
+    {"Move-VM a h", "vm migrate a h"},
+    {"Checkpoint-VM a b", "vm snapshot create a b"},
+    {"Get-VMSnapshot a", "vm snapshot list a"},
+    {"Suspend-ClusterNode h", "host drain h"},
+    {"stroage list", "storage list"},
+    {"init cluster", ""},
+    {"node drain h", ""},
+    {"vm start a", ""},
+    {"vm snapshot-create a b", ""},
+    {"settings survive", ""},
+    {"set placement load", ""},
+    {"storage /srv", ""},
+    {"restore a.backup", ""},
+    {"roll host1", ""},
+};
+
+Test(cli_grammar, a_guess_gets_its_counterpart)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(guesses); i++) {
+		_cleanup_free_ char *copy = hv_xstrdup(guesses[i][0]);
+		const char *words[16];
+		_cleanup_free_ char *hint = command_suggest(words, split(copy, words));
+
+		cr_expect(strcmp(hint ? hint + strlen("hvcluster ") : "", guesses[i][1]) == 0,
+			  "%s: %s", guesses[i][0], hint);
+	}
+}
+
+Test(cli_grammar, each_phrase_names_a_command)
+{
+	for (const struct counterpart *p = foreign_phrases; p->typed; p++) {
+		_cleanup_free_ char *copy = hv_xstrndup(p->meant, strcspn(p->meant, ",;"));
+		const char *words[16];
+		size_t used;
+
+		cr_expect(*copy == '-' || command_find(words, split(copy, words), &used), "%s",
+			  p->meant);
+	}
+}
+
+Test(cli_grammar, the_help_is_one_screen_and_its_topics_have_everything)
+{
+	const struct run *r = runs(NULL, "hvcluster --help", 0);
+	unsigned lines = 0;
+
+	for (const char *p = r->out; *p; p += strcspn(p, "\n") + 1, lines++)
+		cr_expect_leq(strcspn(p, "\n"), 80);
+	cr_expect_lt(lines, 24);
+	for (size_t i = 0; i < command_count(); i++) {
+		const struct command *c = command_at(i);
+
+		must_have(topic_of_command(c)->words, *c->group ? c->group : c->name);
+	}
+	for (size_t i = 0; i < setting_count(); i++)
+		cr_expect(*topic_of_setting(setting_at(i)->key)->words, "cli/topics.c lacks %s",
+			  setting_at(i)->key);
+	must_have(runs(NULL, "hvcluster help devices", 0)->out, "nic add");
+	must_have(runs(NULL, "hvcluster help storage", 0)->out, "storage set");
+	must_lack(runs(NULL, "hvcluster help vm snapshot", 0)->out, "vm start");
+	must_lack(runs(NULL, "hvcluster help all", 0)->out, "node");
+	r = runs(NULL, "hvcluster help vm set", 0);
+	cr_expect(strstr(r->out, "\n  memory ") < strstr(r->out, "\n  failback "));
+}
+
+/* ---- show and set, against the real brain */
+
+static enum server_act answer_all(const Hv__ControlRequest *request, unsigned n,
+				  Hv__ControlResponse *ret)
+{
+	static Hv__QueryResponse silent_hosts = HV__QUERY_RESPONSE__INIT;
+	static struct backup_readers readers;
+	static Hv__ControlResponse *response;
+	struct view v = served_view();
+
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_QUERY) {
+		static char *nodes[] = {S("host1"), S("host2"), S("host3")};
+		int ends[2];
+
+		cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
+		close(ends[1]);
+		server_attach(ends[0]);
+		silent_hosts.nodes = nodes;
+		silent_hosts.n_nodes = ARRAY_SIZE(nodes);
+		ret->body_case = HV__CONTROL_RESPONSE__BODY_QUERY;
+		ret->query = &silent_hosts;
+		return SERVER_ANSWER;
+	}
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_SNAPSHOT)
+		return answer_with_hosts(request, n, ret);
+	message_freep(&response);
+	response = MESSAGE_NEW(control_response);
+	response->rc = backup_readers_read(&readers, 1, &v, request->snapshot, response);
+	*ret = *response;
+	return SERVER_ANSWER;
+}
+
+static struct run *enters(const char *words, enum hv_rc rc)
+{
+	_cleanup_free_ char *line = hv_xasprintf("hvcluster %s", words);
+
+	return runs(answer_all, line, hv_rc_exit_status(rc));
+}
+
+static void begin(void)
+{
+	serve(world_with_web1(3, 2));
+	running_vm(served, "web2", 3);
+}
+
+TestSuite(cli_verbs, .init = begin, .fini = end_served, .timeout = 60);
+
+Test(cli_verbs, a_refused_word_names_the_command_that_it_may_mean)
+{
+	must_have(enters("storage status", HV_BAD_INPUT)->err, "try: hvcluster storage list\n");
+	must_have(enters("backup job list", HV_USAGE)->err, "try: hvcluster backups job list\n");
+	must_have(enters("settings survive", HV_OK)->out, "survive");
+	must_have(enters("settings", HV_OK)->out, "\nFencing\n");
+	must_have(enters("template list", HV_OK)->out, "No templates");
+}
+
+Test(cli_verbs, a_rule_keeps_what_is_not_named)
+{
+	const struct rule *r;
+
+	enters("rule add home hosts web1 host2=2,host3 --soft", HV_OK);
+	enters("rule set home --vms web1,web2", HV_OK);
+	r = cluster_rule_by_name(served->c, "home");
+	cr_assert(!r->hard && r->n_vms == 2 && r->n_nodes == 2 && r->nodes[0].priority == 2);
+	enters("rule set home --hard --tag db --hosts host1", HV_OK);
+	r = cluster_rule_by_name(served->c, "home");
+	cr_assert(r->hard && r->tags && r->n_nodes == 1);
+
+	enters("rule add order after web2 web1 --agent", HV_OK);
+	enters("rule set order --delay 600", HV_OK);
+	r = cluster_rule_by_name(served->c, "order");
+	cr_assert(r->agent && r->mandatory && r->limit_s == 900);
+	cr_assert_str_eq(r->members[0]->name, "web2");
+	enters("rule set order --vms web1", HV_BAD_INPUT);
+	enters("rule set order --tag db", HV_BAD_INPUT);
+	enters("rule set order --hosts host1", HV_USAGE);
+	enters("rule set order", HV_USAGE);
+	must_have(enters("rule set x --soft", HV_NOT_FOUND)->err, "no rule 'x'");
+	must_lack(enters("rule show order --json", HV_OK)->out, "home");
+	must_have(enters("backups job show x", HV_NOT_FOUND)->err, "hvcluster backups job list");
+	enters("site show x", HV_NOT_FOUND);
+	enters("tag show db", HV_OK);
+}
+
+Test(cli_verbs, a_storage_keeps_its_key)
+{
+	const struct storage *s;
+
+	typed_input = KEY;
+	types("storage add ceph rbd --pool vms --monitors m1 --user hv --key-file - --blocklist "
+	      "--skip-host-check",
+	      HV_OK);
+	enters("storage set ceph --monitors m1,m2 --hosts host1,host2 --skip-host-check", HV_OK);
+	s = cluster_storage_by_name(served->c, "ceph");
+	cr_assert(s->blocklist && s->n_hosts == 2);
+	enters("storage set ceph --hosts all --no-blocklist --skip-host-check", HV_OK);
+	s = cluster_storage_by_name(served->c, "ceph");
+	cr_assert(!s->blocklist && !s->n_hosts);
+	cr_assert_str_eq(s->key, KEY);
+	cr_assert_str_eq(s->source, "hv@m1,m2");
+	enters("storage set ceph --nfs nas:/x", HV_USAGE);
+	enters("storage set ceph --user other", HV_USAGE);
+}
+
+Test(cli_verbs, a_network_keeps_its_other_uplinks)
+{
+	const Hv__NetworkAdd *add;
+
+	enters("network add dmz --vlan 20 --uplink e0 --uplink host1=e1 --uplink host2=e2", HV_OK);
+	enters("network set dmz --uplink host1= --uplink host3=e3", HV_OK);
+	add = last_command->network_add;
+	cr_assert(add->vlan == 20 && add->n_host_uplinks == 2);
+	cr_assert_str_eq(add->uplink, "e0");
+	cr_assert_str_eq(add->host_uplinks[0]->uplink, "e2");
+}
