@@ -307,7 +307,7 @@ static void end_armed(struct clusterd *d, const char *why)
 	if (feeder_is_open(d->feeder))
 		log_warning(
 		    "the watchdog stays armed (%s): this host is reset in %u s unless clusterd is "
-		    "started again before. To stop clusterd for longer: 'hvcluster node drain' "
+		    "started again before. To stop clusterd for longer: 'hvcluster host drain' "
 		    "this host first, or 'hvcluster disarm'",
 		    why, feeder_figures(d->feeder).watchdog_ms / 1000);
 	clusterd_end(d, HV_OK);

@@ -147,7 +147,8 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 			 Hv__ControlResponse *r)
 {
 	const struct group_id *group = needed == VIEWER ? &names->viewers : &names->operators;
-	_cleanup_free_ char *set = hv_xasprintf("sudo hvcluster set %ss=GROUP", role_name(needed));
+	_cleanup_free_ char *set =
+	    hv_xasprintf("sudo hvcluster settings set %ss=GROUP", role_name(needed));
 
 	if (needed == ADMIN && !names->guest_access)
 		return view_fail(r, HV_NOT_PERMITTED, "the same command as root",
@@ -157,7 +158,8 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 				 "the name service does not answer, so the role of %s is not known",
 				 v->actor);
 	if (needed == ADMIN)
-		return view_fail(r, HV_NOT_PERMITTED, "sudo hvcluster set guest_admins=GROUP",
+		return view_fail(r, HV_NOT_PERMITTED,
+				 "sudo hvcluster settings set guest_admins=GROUP",
 				 "only root and the group in the setting guest_admins may do this");
 	if (!*group->name)
 		return view_fail(r, HV_NOT_PERMITTED, set,

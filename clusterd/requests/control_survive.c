@@ -61,7 +61,8 @@ static void refuse_unchecked(struct control *ctl, uint64_t client, const struct 
 	    failure);
 
 	control_refuse(ctl, client, v, HV_INTERNAL,
-		       FORECAST_FAILED_HINT "; to go on without the check: hvcluster set survive=0",
+		       FORECAST_FAILED_HINT
+		       "; to go on without the check: hvcluster settings set survive=0",
 		       why);
 }
 
@@ -163,7 +164,7 @@ static bool has_votes(struct control *ctl, uint64_t client, const struct view *v
 			 "and keep its quorum",
 			 wanted, n ? "would have" : "has", v->list->n_nodes - !!n,
 			 v->list->n_nodes - !!n == 1 ? "" : "s", most);
-	hint = hv_xasprintf("hvcluster set survive=%u, or add hosts", most);
+	hint = hv_xasprintf("hvcluster settings set survive=%u, or add hosts", most);
 	control_refuse(ctl, client, v, HV_REFUSED, hint, why);
 	return false;
 }

@@ -106,7 +106,7 @@ static enum hv_rc fail_no_storage(const struct cluster *c, const char *name, Hv_
 
 	if (!*name)
 		return view_fail(r, HV_USAGE,
-				 "name a storage, or: hvcluster set vm_folder /srv/vms",
+				 "name a storage, or: hvcluster settings set vm_folder /srv/vms",
 				 "there is no default storage for images");
 	if (s && storage_kind_has(s->kind, NEEDS_OPEN | CAN_SMALL_FILES))
 		return view_fail(r, HV_REFUSED,

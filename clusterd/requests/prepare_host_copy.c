@@ -71,7 +71,7 @@ static enum hv_rc check_snapshots(const struct cluster *c, const struct vm *vm,
 		plan->text = hv_xasprintf("VM '%s' cannot have a replica on a host: its snapshots "
 					  "have %.200s, which is no qcow2 file on local storage",
 					  vm->name, f->path);
-		command_plan_hint(plan, "hvcluster vm snapshot-delete %s --all --wait", vm->name);
+		command_plan_hint(plan, "hvcluster vm snapshot remove %s --all --wait", vm->name);
 		return HV_REFUSED;
 	}
 	if (vm->snapshots.n_items)

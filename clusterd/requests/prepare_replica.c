@@ -181,7 +181,7 @@ static enum hv_rc refuse_max_loss(struct command_plan *plan)
 {
 	plan->text =
 	    hv_xstrdup("--max-loss is for a copy on a host: no site takes a VM over by itself");
-	plan->hint = "the same command without it; 'hvcluster node list' has the hosts";
+	plan->hint = "the same command without it; 'hvcluster host list' has the hosts";
 	return HV_BAD_INPUT;
 }
 

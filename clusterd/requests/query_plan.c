@@ -219,7 +219,7 @@ static enum hv_rc add_backup_target(const struct view *v, Hv__Query *query, Hv__
 		return HV_OK;
 	}
 	if (!t)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster backups targets", "%s", none);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster backups target list", "%s", none);
 	query->backup_target = backup_target_message(t);
 	return HV_OK;
 }

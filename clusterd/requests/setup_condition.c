@@ -30,7 +30,7 @@ static char *lock_differs(const struct node *n, const char *wanted)
 	if (strcmp(wanted, "none") == 0)
 		return hv_xasprintf(
 		    "its libvirt locks the VMs' disks with %s, and disk_lock is none: "
-		    "'hvcluster set disk_lock %s', or take lock_manager out of "
+		    "'hvcluster settings set disk_lock %s', or take lock_manager out of "
 		    "/etc/libvirt/qemu.conf and restart libvirtd",
 		    has, has);
 	return hv_xasprintf("disk_lock is %s, and its libvirt uses %s: lock_manager = \"%s\" in "

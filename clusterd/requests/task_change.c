@@ -145,7 +145,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (strcmp(change->verb, "disk set") == 0 && change_setting(change, "bus") &&
 	    vm->snapshots.n_files) {
 		plan->text = hv_xstrdup("a disk cannot change its bus while the VM has snapshots");
-		command_plan_hint(plan, "hvcluster vm snapshot-delete %s --all", vm->name);
+		command_plan_hint(plan, "hvcluster vm snapshot remove %s --all", vm->name);
 		return HV_REFUSED;
 	}
 	change->dynamic_memory = vm->memory_floor_mib != 0;

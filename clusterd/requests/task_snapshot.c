@@ -69,7 +69,7 @@ enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct co
 		return HV_OK;
 	plan->text = hv_xasprintf(
 	    "VM '%s' has an unfinished merge. Until the cluster's upgrade is finished, a snapshot "
-	    "that fails beside it would lose data: run 'hvcluster vm snapshot-merge %s --wait' "
+	    "that fails beside it would lose data: run 'hvcluster vm snapshot merge %s --wait' "
 	    "first",
 	    vm->name, vm->name);
 	plan->hint = "that command, or take the snapshot while the VM is stopped";

@@ -113,7 +113,7 @@ void view_copies_summary(const struct cluster *c, Hv__StatusResponse *s)
 	if (sum->configurations_failed)
 		MESSAGE_APPEND(s, warnings,
 			       hv_xasprintf("the configuration could not be stored on %u backup "
-					    "target%s: see 'hvcluster backups targets'",
+					    "target%s: see 'hvcluster backups target list'",
 					    sum->configurations_failed,
 					    sum->configurations_failed == 1 ? "" : "s"));
 }

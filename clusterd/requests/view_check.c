@@ -209,7 +209,7 @@ static void add_node(struct findings *all, const struct view *v, const struct no
 
 	if (state)
 		add(all, CHECK_HOST_NOT_READY, n->name, state,
-		    hv_xasprintf("hvcluster node show %s; on %s: systemctl status corosync "
+		    hv_xasprintf("hvcluster host show %s; on %s: systemctl status corosync "
 				 "clusterd libvirtd",
 				 n->name, n->name));
 	if (capacity)
@@ -236,7 +236,7 @@ static void add_cluster(struct findings *all, const struct view *v)
 		    hv_xstrdup("hvcluster arm"));
 	if (!cluster_migration_tls(v->c))
 		add(all, CHECK_TLS_OFF, "", hv_xstrdup("live migrations are not encrypted"),
-		    hv_xstrdup("hvcluster set migration_tls required"));
+		    hv_xstrdup("hvcluster settings set migration_tls required"));
 	if (!all->response->join_servers && all->response->plan->n_nodes > 1)
 		add(all, CHECK_INCOMPLETE, "",
 		    hv_xstrdup("only this host has measured: a cluster that was made by hand does "

@@ -153,7 +153,7 @@ static void warn_quarantine(const struct view *v, const struct node *n, char ***
 
 	warn(list, count,
 	     hv_xasprintf("NODE %s IS IN QUARANTINE and gets no VMs %s: it was fenced too "
-			  "often; find out why, then run 'hvcluster node release %s'",
+			  "often; find out why, then run 'hvcluster host release %s'",
 			  n->name, left, n->name));
 }
 

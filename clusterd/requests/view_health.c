@@ -250,7 +250,12 @@ Hv__Health *view_health(const struct view *v, const Hv__StatusResponse *s)
 	health->text = w.text;
 	health->verb = view_str(problems[w.problem].command);
 	health->object = view_str(w.object);
-	if (*health->verb)
+	/* Programs compare `verb`, so it keeps the group's former name. */
+	if (strncmp(health->verb, "node ", strlen("node ")) == 0)
+		health->command =
+		    hv_xasprintf("hvcluster host %s%s%s", health->verb + strlen("node "),
+				 *w.object ? " " : "", w.object);
+	else if (*health->verb)
 		health->command =
 		    hv_xasprintf("hvcluster %s%s%s", health->verb, *w.object ? " " : "", w.object);
 	return health;

@@ -46,7 +46,7 @@ const char *view_node_name(const struct view *v, hv_node_id id)
 
 enum hv_rc view_no_node(Hv__ControlResponse *r, const char *name)
 {
-	return view_fail(r, HV_NOT_FOUND, "hvcluster node list", "there is no host '%.64s'", name);
+	return view_fail(r, HV_NOT_FOUND, "hvcluster host list", "there is no host '%.64s'", name);
 }
 
 /*

@@ -45,7 +45,7 @@ enum hv_rc view_settings(const struct view *v, const Hv__SettingsRequest *req,
 	const char *help;
 
 	if (*req->key && setting_check(req->key, "", &help) != HV_OK)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster settings",
+		return view_fail(r, HV_NOT_FOUND, "hvcluster settings list",
 				 "there is no setting '%.64s'", req->key);
 	s = hv_xcalloc(1, sizeof(*s));
 	hv__settings_response__init(s);

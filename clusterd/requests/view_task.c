@@ -101,7 +101,7 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 		return fill_warning(v->c, vm, n);
 	return hv_xasprintf("VM %s is %s, and its task '%s' is stuck at step %s on %s: %s. The "
 			    "step is repeated until that is repaired; "
-			    "as a last resort, 'hvcluster fence node %s' powers that host off",
+			    "as a last resort, 'hvcluster fence host %s' powers that host off",
 			    vm->name, vm_state_name(vm->state), t->summary, t->step, n->name,
 			    silent ? "the host or its libvirt does not answer" : t->last_error,
 			    n->name);

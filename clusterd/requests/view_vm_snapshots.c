@@ -84,14 +84,14 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 	}
 	if (merge_is_due(vm))
 		return hv_xasprintf("VM %s: the merge of a deleted snapshot is not finished: "
-				    "hvcluster vm snapshot-merge %s",
+				    "hvcluster vm snapshot merge %s",
 				    vm->name, vm->name);
 	if (!reaches(v, days, "snapshot_warn_days") &&
 	    !reaches(v, t->n_items, "snapshot_warn_count"))
 		return NULL;
 	return hv_xasprintf("VM %s has %zu snapshot%s, up to %" PRIu64
 			    " day%s old; the overlays grow until the snapshots are deleted: "
-			    "hvcluster vm snapshot-list %s",
+			    "hvcluster vm snapshot list %s",
 			    vm->name, t->n_items, t->n_items == 1 ? "" : "s", days,
 			    days == 1 ? "" : "s", vm->name);
 }

@@ -60,7 +60,7 @@ static enum hv_rc take_lost(const struct view *v, const Hv__WhatIfRequest *req,
 		if (!n)
 			return view_no_node(r, req->lose[i]);
 		if (n->state == NODE_OFFLINE)
-			return view_fail(r, HV_REFUSED, "hvcluster node list",
+			return view_fail(r, HV_REFUSED, "hvcluster host list",
 					 "%s is offline already", n->name);
 		if (is_lost(q, n->id))
 			return view_fail(r, HV_BAD_INPUT, NULL, "%s is named twice", n->name);

@@ -20,8 +20,8 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 	struct answer a;
 
 	if (!setting_known(cmd->key))
-		return answer_no(HV_NOT_FOUND, "hvcluster settings", "there is no setting '%s'",
-				 cmd->key);
+		return answer_no(HV_NOT_FOUND, "hvcluster settings list",
+				 "there is no setting '%s'", cmd->key);
 	if (c->feature < setting_level(cmd->key))
 		return answer_closed(setting_level(cmd->key), cmd->key);
 	a = admission_check_setting(c, cmd);
@@ -32,7 +32,7 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 		return answer_closed(gate_level(GATE_LOAD), gate_what(GATE_LOAD));
 	old = hv_xstrdup(cluster_setting(c, cmd->key));
 	if (setting_set(c, cmd->key, cmd->value, &why) != HV_OK)
-		return answer_no(HV_BAD_INPUT, "hvcluster settings",
+		return answer_no(HV_BAD_INPUT, "hvcluster settings list",
 				 "%s: '%s' is not a valid value: %s", cmd->key, cmd->value, why);
 	journal(c, SEV_NOTICE, "setting", cmd->key, old, cluster_setting(c, cmd->key), cause);
 	c->freed = true;

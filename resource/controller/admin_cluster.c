@@ -28,7 +28,7 @@ struct answer admin_node_shutdown(struct cluster *c, const char *actor, const Hv
 		return answer_ok(0);
 	}
 	if (!node_is_member(n))
-		return answer_no(HV_REFUSED, "hvcluster node list", "host '%s' is %s already",
+		return answer_no(HV_REFUSED, "hvcluster host list", "host '%s' is %s already",
 				 n->name, node_state_name(n->state));
 	if (cmd->now && gate_open(c, GATE_SITE))
 		op = node_shutdown_now(c, n, cmd->reboot, actor);
@@ -50,7 +50,7 @@ struct answer admin_node_fence(struct cluster *c, const char *actor, const Hv__N
 	if (!n)
 		return answer_no_node(cmd->node);
 	if (n->state == NODE_OFFLINE)
-		return answer_no(HV_REFUSED, "hvcluster node list", "host '%s' is off already",
+		return answer_no(HV_REFUSED, "hvcluster host list", "host '%s' is off already",
 				 n->name);
 	if (!is_armed(c))
 		return answer_disarmed(c);
@@ -66,7 +66,7 @@ struct answer admin_node_fence(struct cluster *c, const char *actor, const Hv__N
 				 n->name);
 	}
 	if (!node_want_fence(c, n, WHY(FENCE_ASKED, .subject = n->name, .text = actor)))
-		return answer_no(HV_REFUSED, "hvcluster node list",
+		return answer_no(HV_REFUSED, "hvcluster host list",
 				 "no other member could fence host '%s'", n->name);
 	n->fence_forced = true;
 	if (node_is_awaited(n))
@@ -82,7 +82,7 @@ struct answer admin_node_release(struct cluster *c, const char *actor, const Hv_
 	if (!n)
 		return answer_no_node(cmd->node);
 	if (!n->quarantined)
-		return answer_no(HV_REFUSED, "hvcluster node list",
+		return answer_no(HV_REFUSED, "hvcluster host list",
 				 "host '%s' is not in quarantine", n->name);
 	fence_window_release(c, n, WHY(ADMIN, .subject = actor));
 	return answer_ok(0);

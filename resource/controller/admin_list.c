@@ -92,7 +92,7 @@ static struct answer refuse_busy(const struct cluster *c)
 {
 	_cleanup_free_ char *text = list_text(c);
 
-	return answer_no(HV_BUSY, "hvcluster node list",
+	return answer_no(HV_BUSY, "hvcluster host list",
 			 "the node list is being changed already: %s", text ? text : "");
 }
 
@@ -108,7 +108,7 @@ static struct answer refuse_out_of_reach(const struct node *n)
 		    "the new node list",
 		    n->name);
 	}
-	snprintf(hint, sizeof(hint), "hvcluster node show %s", n->name);
+	snprintf(hint, sizeof(hint), "hvcluster host show %s", n->name);
 	return answer_no(
 	    HV_TRY_AGAIN, hint,
 	    "host '%s' is %s: the node list is changed when it is online or proven off", n->name,
@@ -244,7 +244,7 @@ static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd
 		const struct node *n = c->nodes[i];
 
 		if (!n->listed && strcmp(n->name, cmd->name) == 0 && n->state != NODE_OFFLINE)
-			return answer_no(HV_REFUSED, "hvcluster node list",
+			return answer_no(HV_REFUSED, "hvcluster host list",
 					 "the former host '%s' is %s: it must be proven off first",
 					 n->name, node_state_name(n->state));
 		if (!n->listed || n == old)
@@ -252,13 +252,13 @@ static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd
 		listed++;
 		if (strcmp(n->name, cmd->name) == 0)
 			return answer_no(
-			    HV_EXISTS, "hvcluster node list",
+			    HV_EXISTS, "hvcluster host list",
 			    "the cluster has a host '%s' already: give this one another "
-			    "name, or use 'hvcluster node replace'",
+			    "name, or use 'hvcluster host replace'",
 			    n->name);
 		for (size_t k = 0; k < cmd->n_addresses; k++)
 			if (is_used(n, cmd->addresses[k]))
-				return answer_no(HV_EXISTS, "hvcluster node list",
+				return answer_no(HV_EXISTS, "hvcluster host list",
 						 "address %s belongs to host '%s'",
 						 cmd->addresses[k], n->name);
 		if (n->n_addresses != cmd->n_addresses)
@@ -269,7 +269,7 @@ static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd
 			    n->n_addresses, cmd->n_addresses);
 	}
 	if (listed >= HV_MAX_NODES)
-		return answer_no(HV_LIMIT, "hvcluster node list", "a cluster has at most %u hosts",
+		return answer_no(HV_LIMIT, "hvcluster host list", "a cluster has at most %u hosts",
 				 HV_MAX_NODES);
 	return answer_ok(0);
 }
@@ -327,13 +327,13 @@ static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
 		return refuse_no_quorum(old);
 	if (off && off != old)
 		return answer_no(
-		    HV_REFUSED, "start that host; if it is gone for good: hvcluster node replace",
+		    HV_REFUSED, "start that host; if it is gone for good: hvcluster host replace",
 		    "host '%s' is off: a cluster of two needs both hosts to admit a third",
 		    off->name);
 	if (c->n_nodes == HV_MAX_NODES)
 		return answer_no(
-		    HV_LIMIT, "hvcluster node list",
-		    "the cluster remembers %u hosts: 'hvcluster node remove' forgets one",
+		    HV_LIMIT, "hvcluster host list",
+		    "the cluster remembers %u hosts: 'hvcluster host remove' forgets one",
 		    HV_MAX_NODES);
 	return a;
 }
@@ -384,7 +384,7 @@ static struct answer may_readdress(const struct cluster *c, const struct node *n
 	const struct node *absent = n->listed ? list_address_absent(c) : n;
 
 	if (absent)
-		return answer_no(HV_REFUSED, "hvcluster node list",
+		return answer_no(HV_REFUSED, "hvcluster host list",
 				 "host '%s' is %s: all hosts must be online for an address change",
 				 absent->name, node_state_name(absent->state));
 	if (n->n_addresses == LIST_LINKS)

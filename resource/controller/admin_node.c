@@ -62,7 +62,7 @@ struct answer admin_node_resume(struct cluster *c, const char *actor, const Hv__
 	if (!n)
 		return answer_no_node(cmd->node);
 	if (n->in_transit && n->admin != NODE_ACTIVE)
-		return answer_no(HV_REFUSED, "hvcluster node list",
+		return answer_no(HV_REFUSED, "hvcluster host list",
 				 "host '%s' is leaving the cluster, and has no vote any more",
 				 n->name);
 	if (n->going && node_is_member(n))
@@ -380,7 +380,7 @@ struct answer admin_fence_test(struct cluster *c, const char *actor, const Hv__F
 
 struct answer admin_fence_confirm(struct cluster *c, const char *actor, const Hv__FenceConfirm *cmd)
 {
-	_cleanup_free_ char *drain = hv_xasprintf("hvcluster node drain %s", cmd->node);
+	_cleanup_free_ char *drain = hv_xasprintf("hvcluster host drain %s", cmd->node);
 	struct node *n = node_find_name(c, cmd->node);
 
 	if (!n)
@@ -389,10 +389,10 @@ struct answer admin_fence_confirm(struct cluster *c, const char *actor, const Hv
 		return answer_no(HV_REFUSED, drain,
 				 "host '%s' is a member of the cluster: it is not off", n->name);
 	if (n->state == NODE_MANAGER_DOWN)
-		return answer_no(HV_REFUSED, "hvcluster node list",
+		return answer_no(HV_REFUSED, "hvcluster host list",
 				 "corosync still sees node '%s': it is not off", n->name);
 	if (cmd->member || (cmd->incarnation && cmd->incarnation != n->incarnation))
-		return answer_no(HV_REFUSED, "hvcluster node list",
+		return answer_no(HV_REFUSED, "hvcluster host list",
 				 "host '%s' was a member when this command was given: look again",
 				 n->name);
 	if (n->state != NODE_OFFLINE || n->barrier || n->frozen ||

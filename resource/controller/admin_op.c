@@ -83,7 +83,7 @@ static struct answer refuse_cancel_list(struct cluster *c, const char *actor, st
 	(void)c;
 	(void)actor;
 	(void)op;
-	return answer_no(HV_REFUSED, "hvcluster node list",
+	return answer_no(HV_REFUSED, "hvcluster host list",
 			 "every host must have the same corosync.conf: this is not cancelled");
 }
 

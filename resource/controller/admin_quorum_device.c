@@ -44,7 +44,7 @@ struct answer admin_quorum_device(struct cluster *c, const char *actor, const Hv
 	absent = quorum_device_absent_node(c);
 	if (absent)
 		return answer_no(
-		    HV_TRY_AGAIN, "start that host; if it is gone for good: hvcluster node remove",
+		    HV_TRY_AGAIN, "start that host; if it is gone for good: hvcluster host remove",
 		    "host '%s' is %s: the quorum device is changed only while all hosts are online",
 		    absent->name, node_state_name(absent->state));
 	return answer_ok(quorum_device_begin(c, cmd->rest, source ? source->id : 0, actor));

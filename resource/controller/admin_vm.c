@@ -232,7 +232,7 @@ struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm)
 		return answer_no(HV_REFUSED, hint,
 				 "VM '%s' is paused, and live migration is off for it", vm->name);
 	if (!node_reachable(cluster_node(c, vm->node)))
-		return answer_no(HV_HYPERVISOR_DOWN, "hvcluster node list",
+		return answer_no(HV_HYPERVISOR_DOWN, "hvcluster host list",
 				 "%s, where it runs, cannot migrate it now: %s",
 				 node_name(c, vm->node),
 				 node_state_name(cluster_node(c, vm->node)->state));
@@ -245,7 +245,7 @@ static struct answer refuse_target(const struct cluster *c, const struct vm *vm,
 	char text[160], hint[128];
 
 	if (fit == FIT_HERE)
-		return answer_no(HV_REFUSED, "hvcluster node list", "VM '%s' is on %s already",
+		return answer_no(HV_REFUSED, "hvcluster host list", "VM '%s' is on %s already",
 				 vm->name, n->name);
 	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	placement_describe(c, vm, n, fit, text, sizeof(text));
@@ -324,7 +324,7 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 	if (fit != FIT_OK && fit != FIT_BUSY) {
 		_cleanup_free_ char *text = placement_why_none(c, vm, true);
 
-		return answer_no(HV_NO_CAPACITY, "hvcluster node list",
+		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
 				 "no other host can take '%s': %s", vm->name, text);
 	}
 	prepare_to_migrate(c, vm, asked(actor));

@@ -85,7 +85,7 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 		return answer_no(HV_EXISTS, "hvcluster vm list", "VM '%s' has the uuid %s already",
 				 vm->name, cmd->uuid);
 	if (largest && cmd->mem_mib > largest)
-		return answer_no(HV_NO_CAPACITY, "hvcluster node list",
+		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
 				 "'%s' needs %llu MiB, the largest host has %llu MiB", cmd->name,
 				 (unsigned long long)cmd->mem_mib, (unsigned long long)largest);
 	if (c->vms.count >= HV_MAX_VMS || !op_room(c))

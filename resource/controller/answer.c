@@ -33,9 +33,9 @@ struct answer answer_no_vm(const char *name)
 struct answer answer_no_node(const char *name)
 {
 	if (!hv_name_valid(name))
-		return answer_no(HV_NOT_FOUND, "hvcluster node list",
+		return answer_no(HV_NOT_FOUND, "hvcluster host list",
 				 "there is no host of that name");
-	return answer_no(HV_NOT_FOUND, "hvcluster node list", "there is no host '%s'", name);
+	return answer_no(HV_NOT_FOUND, "hvcluster host list", "there is no host '%s'", name);
 }
 
 struct answer answer_going(const struct node *n)

@@ -187,7 +187,7 @@ struct answer admin_balance(struct cluster *c, const char *actor, const Hv__Bala
 	if (c->balance_op)
 		return answer_ok(c->balance_op);
 	if (c->tuning.placement == PLACE_PACK)
-		return answer_no(HV_REFUSED, "hvcluster set placement load",
+		return answer_no(HV_REFUSED, "hvcluster settings set placement load",
 				 "with 'placement pack' VMs are not spread over the hosts");
 	if (hindrance)
 		return answer_no(HV_BUSY, "hvcluster status", "nothing moves for balance now: %s",

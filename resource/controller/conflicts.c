@@ -102,7 +102,7 @@ static struct answer refuse_leftovers(const struct conflict *k)
 	    HV_REFUSED,
 	    copy_has_old_disks(h) && node_is_member(cluster_node(k->c, h->node))
 		? "hvcluster replica discard VM --wait"
-		: "wait for that host, or 'hvcluster node remove' if it is gone for good",
+		: "wait for that host, or 'hvcluster host remove' if it is gone for good",
 	    "%s still has old disks or a copy of VM '%s', so %s", node_name(k->c, h->node),
 	    k->vm->name, consequence_of_copy(k->effects));
 }
@@ -203,7 +203,7 @@ static struct answer refuse_half_reverted(const struct conflict *k)
 static struct answer refuse_snapshots(const struct conflict *k)
 {
 	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster vm snapshot-delete %s --all --wait", k->vm->name);
+	    hv_xasprintf("hvcluster vm snapshot remove %s --all --wait", k->vm->name);
 
 	return answer_no(HV_REFUSED, hint, "VM '%s' has snapshots%s", k->vm->name,
 			 k->effects & DOES(COPY) ? ", which a copy on a host would lack" : "");

@@ -21,7 +21,7 @@ struct answer node_replace_check(const struct node *old)
 
 	if (node_is_member(old) || old->in_ring) {
 		hint = hv_xasprintf(
-		    "on a host of the cluster: hvcluster node drain %s --wait; then power %s off",
+		    "on a host of the cluster: hvcluster host drain %s --wait; then power %s off",
 		    old->name, old->name);
 		return answer_no(HV_REFUSED, hint,
 				 "host '%s' is running: only a host that is off can be replaced",

@@ -58,11 +58,11 @@ static const struct node *missed(const struct cluster *c, const struct vm *vm)
 static char *for_a_return(const struct node *n)
 {
 	if (n->leaving == NODE_STAYS)
-		return hv_xasprintf("end the maintenance of %s: 'hvcluster node resume %s'",
+		return hv_xasprintf("end the maintenance of %s: 'hvcluster host resume %s'",
 				    n->name, n->name);
 	if (node_is_member(n) && !n->going)
 		return hv_xasprintf("bring %s back after its shutdown, or call that off: "
-				    "'hvcluster node resume %s'",
+				    "'hvcluster host resume %s'",
 				    n->name, n->name);
 	return hv_xasprintf("bring %s back after its shutdown", n->name);
 }

@@ -127,7 +127,7 @@ static char *why_not_resumed(const struct image *state, const struct node *n)
 	what_if_free(w);
 	return active ? NULL
 		      : hv_xasprintf("its tied VMs would stay down, because a host that you drain "
-				     "stays in maintenance: 'hvcluster node resume %s'",
+				     "stays in maintenance: 'hvcluster host resume %s'",
 				     n->name);
 }
 

@@ -146,7 +146,7 @@ static struct survive_verdict refuse(struct trial *t, const struct cluster *c,
 	    HV_NO_CAPACITY,
 	    hv_xasprintf("survive=%u refuses this, because of VM %s: %s%s%s", t->losses, x->name,
 			 x->why, fits ? ". " : "", fits ? fits : ""),
-	    hv_xasprintf("%s; or 'hvcluster set survive=%u'", x->remedy, t->losses - 1)};
+	    hv_xasprintf("%s; or 'hvcluster settings set survive=%u'", x->remedy, t->losses - 1)};
 }
 
 struct survive_verdict survive_judge(const struct image *state, const Hv__Event *ev,

@@ -118,7 +118,7 @@ static const struct setting table[] = {
 	   "a host that is fenced this many times within an hour gets no VMs for quarantine_s, 0: "
 	   "no such limit"),
     NUMBER(quarantine_s, "14400", 0, 604800,
-	   "how long the quarantine lasts, 0: until 'hvcluster node release'"),
+	   "how long the quarantine lasts, 0: until 'hvcluster host release'"),
     WORDS(quorum_loss, "auto", "freeze, stop, self-fence, ignore, auto",
 	  "a host without quorum leaves its VMs running (freeze), shuts them down (stop), resets "
 	  "itself (self-fence), or goes on as if it had quorum (ignore); auto is self-fence if the "

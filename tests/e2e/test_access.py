@@ -16,10 +16,10 @@ def assert_permitted_is_true(run, user):
     everything = json.loads(run("root", PROGRAM, "status", "--json").stdout)["permitted"]
     assert set(permitted) < set(everything)
     arguments = {"vm lock": ["9", "why"], "vm exec": ["9", "true"], "vm screenshot": ["9", "-"], "fence test": ["9", "9"],
-                 "op list": [], "node list": []}
+                 "op list": [], "node list": [], "host list": []}
     script = ""
     for title in {*permitted, "vm start", "vm start --force", "vm show --xml", "vm exec", "vm remove", "node drain"}:
-        rest = arguments.get(title, ["9"] if title.startswith(("vm ", "node ", "disk ", "nic ", "op ")) else [])
+        rest = arguments.get(title, ["9"] if title.startswith(("vm ", "node ", "host ", "disk ", "nic ", "op ")) else [])
         script += f"{PROGRAM} {title} {' '.join(rest)} >&2; [ $? = {NOT_PERMITTED} ] || echo {title}\n"
     assert set(run(user, "sh", "-c", script).stdout.splitlines()) == set(permitted)
 

@@ -220,7 +220,7 @@ def test_disks_that_change_their_bus_keep_their_data_and_their_place_in_the_boot
     for pattern, file in (1, "sda.qcow2"), (2, "two-vda-*"):
         subprocess.run(["qemu-io", "-c", f"write -P {pattern} 0 1M", file_of(lab, "two", file)], check=True)
     run(cluster, "vm snapshot-create two before")
-    assert "snapshot-delete" in cluster.run("disk", "set", "two", "sda", "bus=virtio", check=False).stderr
+    assert "snapshot remove" in cluster.run("disk", "set", "two", "sda", "bus=virtio", check=False).stderr
     run(cluster, "vm snapshot-delete two before")
     run(cluster, "vm start two")
     backups.take("two")     # leaves a bitmap of the same name in both disks

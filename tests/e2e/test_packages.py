@@ -117,7 +117,7 @@ def test_upgrade_then_removal(lab):
     bring(cluster, guests[0], "host1")
     cluster.host = "host2"
     refused = lab.exec("host1", "apt-get", "-q", "-y", "remove", "hvcluster", check=False)
-    assert refused.returncode != 0 and "hvcluster node drain host1 --wait" in refused.stdout + refused.stderr, refused
+    assert refused.returncode != 0 and "hvcluster host drain host1 --wait" in refused.stdout + refused.stderr, refused
     assert daemon(lab, "host1") != "0"
     cluster.run("node", "drain", "host1", "--wait")
     lab.exec("host1", "apt-get", "-q", "-y", "purge", "hvcluster")

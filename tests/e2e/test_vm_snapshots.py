@@ -101,7 +101,7 @@ def test_a_disk_grows_and_the_storage_fills_up(lab, cluster):
 
     lab.exec(db.host, "chmod", "a-w", "/run/small/disk")
     assert "Permission denied" in db.snapshot("delete", "a", check=False).stderr
-    assert "snapshot-merge db" in " ".join(cluster.status()["warnings"])
+    assert "snapshot merge db" in " ".join(cluster.status()["warnings"])
     assert db.run("md5sum </dev/vdb") == written
     lab.exec(db.host, "chmod", "u+w", "/run/small/disk")
     db.snapshot("merge")

@@ -505,5 +505,5 @@ tests:
           - exp_labels: {cluster: lab, node: host3, severity: critical}
             exp_annotations:
               summary: Host host3 of cluster lab was lost
-              description: Run 'hvcluster node show host3' and 'hvcluster report failover'.
+              description: Run 'hvcluster host show host3' and 'hvcluster report failover'.
       - {alertname: HvclusterNodeLost, eval_time: 20m, exp_alerts: []}

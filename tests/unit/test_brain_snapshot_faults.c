@@ -58,7 +58,7 @@ static enum hv_rc prepare_create(void)
 	message_set(&task->name, "db");
 	message_set(&task->kind, "snapshot");
 	rc = task_prepare(w->c, task, &plan);
-	cr_assert(rc == HV_OK || strstr(plan.text, "'hvcluster vm snapshot-merge db --wait'"));
+	cr_assert(rc == HV_OK || strstr(plan.text, "'hvcluster vm snapshot merge db --wait'"));
 	command_plan_done(&plan);
 	return rc;
 }

@@ -263,7 +263,7 @@ static enum server_act releases(const Hv__ControlRequest *request, unsigned n,
 Test(cli_fence, node_release_ends_a_quarantine)
 {
 	must_have(runs(releases, "hvcluster host release host3", 0)->out,
-		  "node host3: released: it may hold VMs again\n");
+		  "host host3: released: it may hold VMs again\n");
 }
 
 static enum server_act confirms(const Hv__ControlRequest *request, unsigned n,
@@ -276,7 +276,7 @@ static enum server_act confirms(const Hv__ControlRequest *request, unsigned n,
 Test(cli_fence, fence_confirm_takes_yes_for_an_answer)
 {
 	cr_assert_str_eq(runs(confirms, "hvcluster fence confirm host3 --yes", 0)->out,
-			 "node host3: confirmed to be off\n");
+			 "host host3: confirmed to be off\n");
 }
 
 /* ---------------------------------------------------------------- events, report */

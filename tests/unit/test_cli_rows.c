@@ -273,10 +273,10 @@ Test(cli_rows, a_name_that_does_not_exist_yields_the_nearest_to_look_at)
 {
 	not_found("hvcluster vm explain bd1", "try: hvcluster vm explain db1\n");
 	not_found("hvcluster vm remove dbl", "try: hvcluster vm show db1\n");
-	not_found("hvcluster vm show host2", "try: hvcluster node show host2\n");
+	not_found("hvcluster vm show host2", "try: hvcluster host show host2\n");
 	not_found("hvcluster node drain db1", "try: hvcluster vm show db1\n");
-	not_found("hvcluster vm migrate db1 hots2", "try: hvcluster node show host2\n");
-	not_found("hvcluster node show HOST2", "try: hvcluster node show host2\n");
+	not_found("hvcluster vm migrate db1 hots2", "try: hvcluster host show host2\n");
+	not_found("hvcluster node show HOST2", "try: hvcluster host show host2\n");
 	not_found("hvcluster vm stop mail", "try: hvcluster vm list\n");
 }
 

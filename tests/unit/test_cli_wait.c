@@ -29,7 +29,7 @@ Test(cli_wait, a_command_without_wait_says_how_to_follow_it)
 {
 	struct run *r = runs(drains, "hvcluster host drain host2", 0);
 
-	cr_assert_str_eq(r->out, "node host2: will be drained (operation 4096)\n"
+	cr_assert_str_eq(r->out, "host host2: will be drained (operation 4096)\n"
 				 "  follow it: hvcluster op show 4096 --wait\n");
 }
 
@@ -37,10 +37,10 @@ Test(cli_wait, wait_shows_each_step_and_what_holds_it)
 {
 	struct run *r = runs(drains, "hvcluster host drain host2 --wait", 0);
 
-	must_have(r->out, "node host2: 0 of 10, held by vm db1: no node can hold it\n"
-			  "node host2: 4 of 10, held by vm db1: no node can hold it\n"
-			  "node host2: 8 of 10, held by vm db1: no node can hold it\n"
-			  "node host2: drained, 10 of 10, in ");
+	must_have(r->out, "host host2: 0 of 10, held by vm db1: no node can hold it\n"
+			  "host host2: 4 of 10, held by vm db1: no node can hold it\n"
+			  "host host2: 8 of 10, held by vm db1: no node can hold it\n"
+			  "host host2: drained, 10 of 10, in ");
 	cr_assert_eq(r->connections, 1);
 }
 
@@ -70,7 +70,7 @@ Test(cli_wait, wait_ends_at_its_timeout_and_says_what_holds_the_operation)
 	struct run *r = runs(drains_never, "hvcluster host drain host2 --wait --timeout 1", 6);
 
 	must_have(r->err,
-		  "hvcluster: node host2: not drained after 1 s (1 of 10); the operation goes on\n"
+		  "hvcluster: host host2: not drained after 1 s (1 of 10); the operation goes on\n"
 		  "  held by vm db1: no node can hold it\n"
 		  "  try: hvcluster op show 4096 --wait\n");
 }
@@ -116,7 +116,7 @@ Test(cli_wait, wait_goes_on_when_clusterd_comes_back)
 	struct run *r = runs(dies_twice, "hvcluster host drain host2 --wait", 0);
 
 	must_have(r->err, "note: clusterd does not answer; waiting for it to come back");
-	must_have(r->out, "node host2: drained, 10 of 10");
+	must_have(r->out, "host host2: drained, 10 of 10");
 	cr_assert_eq(r->connections, 3);
 }
 

@@ -218,7 +218,7 @@ Test(control, a_crashed_forecast_admits_no_command_under_survive, .timeout = 60)
 	small_names(&d.s);
 	forecasts_meet("segv");
 	ask(&d, 1, &request);
-	expect_failed_forecast(&d, "hvcluster set survive=0");
+	expect_failed_forecast(&d, "hvcluster settings set survive=0");
 	desk_close(&d);
 }
 

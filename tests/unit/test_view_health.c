@@ -18,14 +18,14 @@ Test(view_health, follows_a_failover)
 
 	expect_health("ok", "");
 	view(w, "12", "", false);
-	expect_health("node-lost", "hvcluster node show host3");
+	expect_health("node-lost", "hvcluster host show host3");
 	must_have(ask("op list --json")->out, "\"title\": \"fencing of host3\"");
 	fence_result(w, 3, HV_FAILED);
 	expect_health("fencing-failed", "hvcluster fence confirm host3");
 	fence_confirm(w, "host3");
 	expect_health("vm-down", "hvcluster vm explain web1");
 	all_succeed(w);
-	expect_health("node-offline", "hvcluster node show host3");
+	expect_health("node-offline", "hvcluster host show host3");
 	must_lack(ask("report failover")->out, "fence agent: it is off");
 	served_log.quorate = false;
 	expect_health("no-quorum", "hvcluster quorum");
@@ -165,7 +165,7 @@ Test(view_health, names_the_worst_problem)
 	set(w, "migration_tls", "off");
 	expect_health("warnings", "");
 	node_drain(w, "host2");
-	expect_health("drained", "hvcluster node resume host2");
+	expect_health("drained", "hvcluster host resume host2");
 	must_lack(ask("quorum --json")->out, "cannot be fenced");
 	fence_remove(w, "host3", "bmc");
 	expect_health("unprotected", "hvcluster check");
@@ -173,7 +173,7 @@ Test(view_health, names_the_worst_problem)
 	disarm(w, false);
 	expect_health("disarmed", "hvcluster arm");
 	health(w, 1, false);
-	expect_health("node-fault", "hvcluster node show host1");
+	expect_health("node-fault", "hvcluster host show host1");
 	view(w, "12", "", false);
 	expect_health("lost-disarmed", "hvcluster arm");
 	world_free(w);

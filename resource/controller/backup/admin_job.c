@@ -12,8 +12,8 @@
 
 struct answer answer_no_backup_job(const char *name)
 {
-	return answer_no(HV_NOT_FOUND, "hvcluster backups jobs", "there is no backup job '%.63s'",
-			 name);
+	return answer_no(HV_NOT_FOUND, "hvcluster backups job list",
+			 "there is no backup job '%.63s'", name);
 }
 
 static bool copies(const struct cluster *c, const Hv__BackupJobAdd *cmd)
@@ -80,7 +80,7 @@ static struct answer check_job(const struct cluster *c, const Hv__BackupJobAdd *
 		if (!cluster_vm_by_name(c, cmd->vms[i]))
 			return answer_no_vm(cmd->vms[i]);
 	if (c->backups.n_jobs == BACKUP_JOBS_MAX && !cluster_backup_job(c, cmd->name))
-		return answer_no(HV_LIMIT, "hvcluster backups jobs",
+		return answer_no(HV_LIMIT, "hvcluster backups job list",
 				 "the cluster has the maximum of %u backup jobs", BACKUP_JOBS_MAX);
 	return copies(c, cmd)
 		   ? backup_copy_check(c, cluster_backup_target(c, cmd->target), cmd->copy_to)

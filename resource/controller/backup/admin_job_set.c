@@ -121,7 +121,8 @@ static struct answer take_vms(const struct cluster *c, const Hv__BackupJobAdd *f
 			return answer_no(HV_BAD_INPUT, NULL, "VM '%s' is both added and excluded",
 					 vm->name);
 		if (add->all && tags_have_any(vm->tags, add->excluded_tags))
-			return answer_no(HV_REFUSED, "hvcluster vm untag, or another --exclude-tag",
+			return answer_no(HV_REFUSED,
+					 "hvcluster tag remove, or another --exclude-tag",
 					 "VM '%s' has a tag that the job excludes", vm->name);
 		if (!add->all)
 			MESSAGE_APPEND(add, vms, hv_xstrdup(vm->name));

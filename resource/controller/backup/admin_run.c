@@ -25,7 +25,7 @@ struct answer answer_no_backup_target(const struct cluster *c, const char *name)
 	_cleanup_free_ char *text = backup_no_target_text(c, name);
 
 	return answer_no(HV_NOT_FOUND,
-			 c->backups.n_targets ? "hvcluster backups targets"
+			 c->backups.n_targets ? "hvcluster backups target list"
 					      : "hvcluster backups target add NAME LOCATION",
 			 "%s", text);
 }

@@ -49,7 +49,7 @@ struct answer backup_check_writable(const struct backup_target *t)
 {
 	if (!t->as_of_s)
 		return answer_ok(0);
-	return answer_no(HV_REFUSED, "hvcluster backups targets, then another target",
+	return answer_no(HV_REFUSED, "hvcluster backups target list, then another target",
 			 "target '%s' is read-only: it shows its bucket as it was at a date",
 			 t->name);
 }
@@ -94,7 +94,7 @@ static struct answer check_place(const struct cluster *c, const struct backup_ta
 	for (size_t i = 0; !same && !date_s && i < c->backups.n_targets; i++)
 		if (!c->backups.targets[i].as_of_s &&
 		    strcmp(c->backups.targets[i].location, m->location) == 0)
-			return answer_no(HV_EXISTS, "hvcluster backups targets",
+			return answer_no(HV_EXISTS, "hvcluster backups target list",
 					 "target '%s' has this location already",
 					 c->backups.targets[i].name);
 	if (t && !same && t->password_change)
@@ -196,11 +196,11 @@ struct answer admin_backup_target_add(struct cluster *c, const char *actor,
 	if (a.rc != HV_OK)
 		return a;
 	if (!t && c->backups.n_targets == BACKUP_TARGETS_MAX)
-		return answer_no(HV_LIMIT, "hvcluster backups targets",
+		return answer_no(HV_LIMIT, "hvcluster backups target list",
 				 "the cluster has the maximum of %u backup targets",
 				 BACKUP_TARGETS_MAX);
 	if (t && takes_writer && backup_target_written(c, t))
-		return answer_no(HV_REFUSED, "hvcluster backups targets",
+		return answer_no(HV_REFUSED, "hvcluster backups target list",
 				 "target '%s' has backups under its present id, and keeps it",
 				 t->name);
 	if (t && !same) {
@@ -226,7 +226,8 @@ struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
 	struct answer a;
 
 	if (!*cmd->name)
-		return answer_no(HV_BAD_INPUT, "hvcluster backups targets", "no target is named");
+		return answer_no(HV_BAD_INPUT, "hvcluster backups target list",
+				 "no target is named");
 	if (!t)
 		return answer_no_backup_target(c, cmd->name);
 	for (size_t i = 0; i < b->n_jobs; i++)

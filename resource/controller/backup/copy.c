@@ -12,12 +12,12 @@ struct answer backup_copy_check(const struct cluster *c, const struct backup_tar
 				const char *to)
 {
 	if (!*to)
-		return answer_no(HV_BAD_INPUT, "hvcluster backups targets",
+		return answer_no(HV_BAD_INPUT, "hvcluster backups target list",
 				 "no target is named for the copy");
 	if (!cluster_backup_target(c, to))
 		return answer_no_backup_target(c, to);
 	if (strcmp(from->name, to) == 0)
-		return answer_no(HV_BAD_INPUT, "hvcluster backups targets",
+		return answer_no(HV_BAD_INPUT, "hvcluster backups target list",
 				 "a copy needs another target than '%s', which has the points", to);
 	return backup_check_writable(cluster_backup_target(c, to));
 }

@@ -18,7 +18,7 @@
 static struct answer check_disks(const struct cluster *c, const struct vm *vm)
 {
 	_cleanup_free_ char *merge =
-	    hv_xasprintf("hvcluster vm snapshot-merge %s --wait", vm->name);
+	    hv_xasprintf("hvcluster vm snapshot merge %s --wait", vm->name);
 	struct answer a = conflicts_check_vm(c, vm, DOES(BECOME_COPY), CONFLICTS_ALL);
 
 	if (a.rc != HV_OK)

@@ -12,7 +12,7 @@ struct answer task_need_memory(const struct cluster *c, const struct vm *vm, uin
 	uint64_t largest = largest_node_mib(c);
 
 	if (largest && mem_mib > largest && mem_mib > vm->mem_mib)
-		return answer_no(HV_NO_CAPACITY, "hvcluster node list",
+		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
 				 "'%s' would need %llu MiB, the largest host has %llu MiB",
 				 vm->name, (unsigned long long)mem_mib,
 				 (unsigned long long)largest);

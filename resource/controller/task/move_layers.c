@@ -118,9 +118,9 @@ static bool has_waste(const struct snapshot_tree *t)
 struct answer move_layers_check(const struct cluster *c, const struct vm *vm, const Hv__DiskMove *d)
 {
 	_cleanup_free_ char *delete =
-	    hv_xasprintf("hvcluster vm snapshot-delete %s --all --wait", vm->name);
+	    hv_xasprintf("hvcluster vm snapshot remove %s --all --wait", vm->name);
 	_cleanup_free_ char *merge =
-	    hv_xasprintf("hvcluster vm snapshot-merge %s --wait", vm->name);
+	    hv_xasprintf("hvcluster vm snapshot merge %s --wait", vm->name);
 	const struct snapshot_tree *t = &vm->snapshots;
 	bool open = gate_open(c, GATE_MOVE_LAYERS);
 

@@ -104,7 +104,7 @@ static struct answer admit(const struct cluster *c _unused_, const struct vm *vm
 	const struct vm_snapshot *s = snapshot_find(&vm->snapshots, d->name);
 	char list[128];
 
-	snprintf(list, sizeof(list), "hvcluster vm snapshot-list %s", vm->name);
+	snprintf(list, sizeof(list), "hvcluster vm snapshot list %s", vm->name);
 	if (d->action == ACTION(DELETE_ALL) || d->action == ACTION(MERGE))
 		return answer_ok(0);
 	if ((unsigned)d->action > ACTION(MERGE) || !hv_name_valid(d->name))
