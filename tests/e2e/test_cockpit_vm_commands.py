@@ -53,7 +53,10 @@ def helps(build):
     """{command: its help}"""
     def cli(*words):
         return subprocess.check_output([build / "cli/hvcluster", *words], text=True, env={"ASAN_OPTIONS": "detect_leaks=0"})
-    return {f"{group} {name}": cli("help", group, name) for group in GROUPS for name in cli("__complete", group, "").split()}
+    titles = {f"{group} {name}" for group in GROUPS for name in cli("__complete", group, "").split()} - {"vm snapshot"}
+    # The page sends the former titles of these.
+    titles |= {"vm snapshot-" + name.replace("remove", "delete") for name in cli("__complete", "vm", "snapshot", "").split()}
+    return {title: cli("help", *title.split()) for title in titles | {"vm tag", "vm untag"}}
 
 
 @pytest.mark.telling

@@ -204,7 +204,7 @@ def test_ceph_takes_the_data_of_a_lun_and_no_snapshots(lab, cluster, lun, ceph):
     Mover(cluster, "web")
     for name, storage in ("web", "ceph"), ("running", "new"):
         run(cluster, f"vm snapshot-create {name} one")
-        refused(cluster, f"disk move {name} all {storage}", "snapshot-delete")
+        refused(cluster, f"disk move {name} all {storage}", "snapshot remove")
     assert len(ceph.images()) == 2 and not contents(lab, folders=NEW)
 
 

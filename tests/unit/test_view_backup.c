@@ -155,7 +155,7 @@ Test(view_backup, a_configuration_that_was_not_stored_is_a_warning)
 	v = viewer();
 	view_status(v, &(Hv__StatusRequest)HV__STATUS_REQUEST__INIT, r);
 	cr_assert(r->status->backups->configurations_failed == 1 && !r->status->backups->failed);
-	cr_assert(strstr(r->status->warnings[r->status->n_warnings - 1], "backups targets"));
+	cr_assert(strstr(r->status->warnings[r->status->n_warnings - 1], "backups target list"));
 }
 
 static void verify_ends(enum hv_rc rc)

@@ -61,7 +61,7 @@ def test_loss_of_the_witness_stops_nothing(pair, drill):
     drill.cut(lab.witness)
     wait_until(lambda: votes(cluster, "host1").get("device_state") == "silent", 90, "the device silent")
     assert cluster.status()["quorate"] and cluster.status()["may_lose"] == 0
-    assert "MAY LOSE NO MORE NODE" in cluster.run("status").stdout
+    assert "MAY LOSE NO MORE HOST" in cluster.run("status").stdout
     drill.speak(pair.pair)
     drill.untouched(pair.pair)
     lab.on(lab.witness)
