@@ -28,16 +28,15 @@ static void put_line(const struct out *o, const struct command *c)
 
 void help_overview(const struct out *o)
 {
-	fputs(USAGE
-	      "Most commands are NOUN list|show|add|set|remove, or a verb of the noun's own:\n"
-	      "  hvcluster status                hvcluster vm create NAME ...\n"
-	      "  hvcluster vm list               hvcluster vm start|stop|migrate|console VM\n"
-	      "  hvcluster vm show VM            hvcluster host drain|resume HOST\n\n"
-	      "Topics, and their commands:\n",
+	fputs(USAGE "Commands are NOUN list|show|add|set|remove, or a verb of the noun's own:\n"
+		    "  hvcluster status        hvcluster vm create NAME ...\n"
+		    "  hvcluster vm list       hvcluster vm start|stop|migrate|console VM\n"
+		    "  hvcluster vm show VM    hvcluster host drain|resume HOST\n\n"
+		    "Topics, and their commands:\n",
 	      o->file);
 	for (const struct topic *t = command_topics; t->name; t++) {
-		out_printf(o, BOLD, "  %-14s", t->name);
-		out_wrapped(o, 16, t->words);
+		out_printf(o, BOLD, "  %-13s", t->name);
+		out_beside(o, 15, 16, t->words);
 	}
 	fputs("\n'hvcluster help TOPIC' and 'help NOUN' list commands, and 'help all' lists all.\n"
 	      "'hvcluster help COMMAND' explains one. See also hvcluster(8).\n",

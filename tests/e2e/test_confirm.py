@@ -55,6 +55,9 @@ def test_only_a_person_is_asked(cluster):
     done("vm discard asked", "y\n")
     assert cluster.vms()["asked"]["state"] == "stopped"
 
+    declined("backup list", "n\n", "hvcluster backups list")
+    declined("backup asked", "n\n", "hvcluster vm backup asked")
+
     first, _, third = disks()[:3]
     declined("disk remove asked VDC --delete", "\n", third)
     done("disk remove asked vdc --delete", "yes\n")

@@ -127,7 +127,7 @@ Test(cli_words, missing_and_superfluous_words_are_named)
 		"hvcluster fence host host1 --yes");
 	refused("hvcluster fence add host1", 2, "the host is missing",
 		"hvcluster fence add HOST DEVICE --agent AGENT");
-	refused("hvcluster status now", 2, "'status' does not take 'now'", "hvcluster help status");
+	refused("hvcluster status now", 2, "'status' does not take 'now'", "hvcluster vm show VM");
 	refused("hvcluster settings set a b c", 2, "'set' needs KEY VALUE",
 		"hvcluster help settings set");
 	refused("hvcluster settings set a", 2, "'set' needs KEY VALUE",
