@@ -21,7 +21,7 @@ static inline const char *innermost_place(const char *path, char *const *places,
 /* The same for a list of messages whose `member` is the place. Gives the message, or NULL. */
 #define INNERMOST_ITEM(path, items, count, member)                                                 \
 	({                                                                                         \
-		__typeof__((items)[0]) found_ = NULL;                                              \
+		__typeof__(*(items)[0]) *found_ = NULL;                                            \
 		for (size_t i_ = 0; i_ < (count); i_++)                                            \
 			if (innermost_place(path, &(items)[i_]->member, 1,                         \
 					    found_ ? found_->member : NULL))                       \

@@ -4,6 +4,7 @@
 #include "cli/path_word.h"
 
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 
 #include <string.h>
 
@@ -86,13 +87,8 @@ char *location_warning(struct cli *cli, const char *location)
 	    cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
 		HV_OK)
 		return hv_xstrdup("");
-	for (size_t i = 0; i < r->storage_list->n_storages; i++) {
-		const Hv__StorageItem *s = r->storage_list->storages[i];
-
-		if (storage_lies_in(location, s->place) &&
-		    (!inner || storage_lies_in(s->place, inner->place)))
-			inner = s;
-	}
+	inner =
+	    INNERMOST_ITEM(location, r->storage_list->storages, r->storage_list->n_storages, place);
 	if (!inner || !inner->vms)
 		return hv_xstrdup("");
 	return hv_xasprintf(

@@ -6,6 +6,7 @@
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 
 #define BANDWIDTH_MIN (64 << 10)
 #define PLACE_HINT "--place vdb=STORAGE, or --place vdb=/srv/big"
@@ -133,15 +134,10 @@ void restore_offer_storages(struct cli *cli, const struct restore_shared *s)
 void restore_name_storages(const struct restore_shared *s, Hv__BackupPlan *answer)
 {
 	for (size_t i = 0; i < answer->n_disks; i++) {
-		const Hv__StorageItem *inner = NULL;
+		const Hv__StorageListResponse *list = s->storages->storage_list;
+		const Hv__StorageItem *inner = INNERMOST_ITEM(
+		    answer->disks[i]->source, list->storages, list->n_storages, place);
 
-		for (size_t k = 0; k < s->storages->storage_list->n_storages; k++) {
-			const Hv__StorageItem *item = s->storages->storage_list->storages[k];
-
-			if (storage_lies_in(answer->disks[i]->source, item->place) &&
-			    (!inner || storage_lies_in(item->place, inner->place)))
-				inner = item;
-		}
 		message_set(&answer->disks[i]->storage, inner ? inner->name : "");
 	}
 }

@@ -4,6 +4,7 @@
 
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -32,12 +33,8 @@ char *place_seed_path(const char *folder, const char *uuid)
 
 const char *place_of(Hv__ReplicaMap *const *places, size_t count, const char *path)
 {
-	const Hv__ReplicaMap *found = NULL;
+	const Hv__ReplicaMap *found = INNERMOST_ITEM(path, places, count, from);
 
-	for (size_t i = 0; i < count; i++)
-		if (storage_lies_in(path, places[i]->from) &&
-		    (!found || strlen(places[i]->from) > strlen(found->from)))
-			found = places[i];
 	return found ? found->to : "";
 }
 
