@@ -56,6 +56,25 @@ uint64_t host_chain_bytes(const char *top)
 	return bytes;
 }
 
+/* The VM's own definition may still name these paths, but means the files on its new host. */
+static char *ask_others(const Hv__ReplicaDuty *duty, char **paths, size_t count, bool vms_only)
+{
+	const Hv__NeedQuestion *asked = duty->keep->need;
+	_cleanup_free_ Hv__KeptFile **others = hv_xcalloc(asked->n_others + 1, sizeof(void *));
+	Hv__NeedQuestion q = *asked;
+
+	q.files = paths;
+	q.n_files = count;
+	q.others = others;
+	q.n_others = 0;
+	q.vms_only = vms_only;
+	q.way_out = (char *)"delete them when nothing needs them";
+	for (size_t i = 0; i < asked->n_others; i++)
+		if (strcmp(asked->others[i]->vm, duty->name) != 0)
+			others[q.n_others++] = asked->others[i];
+	return count ? host_ask_need(&q) : NULL;
+}
+
 /* ---- a chain becomes the copy */
 
 struct work {
@@ -148,19 +167,22 @@ static void drop_sent(const struct work *w)
 void host_turn_layers(const Hv__ReplicaDuty *duty, const struct host_files *files,
 		      const char *state_dir)
 {
+	/* Another VM may have got a layer as a read-only disk since the migration began. */
+	_cleanup_free_ char *reader =
+	    ask_others(duty, duty->keep->snapshot_files, duty->keep->n_snapshot_files, true);
 	bool has_layers = duty->keep->n_snapshot_files;
 
 	HOST_FILES_EACH (f, files) {
 		if (!host_is_overlay(f, f->own))
 			continue;
-		if (!file_exists(f->copy) &&
+		if (!reader && !file_exists(f->copy) &&
 		    !attempt((struct work){
 			.run = merge, .duty = duty, .file = f, .state_dir = state_dir}))
 			host_merge_recover(duty, state_dir);
 		host_flatten(duty, f, f->own);
 		has_layers = true;
 	}
-	if (has_layers)
+	if (has_layers && !reader)
 		attempt((struct work){.run = drop_sent, .duty = duty, .state_dir = state_dir});
 }
 
@@ -219,26 +241,16 @@ static const struct host_file *root_of(const struct host_files *all, const struc
 	return f;
 }
 
-/* The VM's own definition may still name these paths, but means the files on its new host. */
 static char *why_needed(const Hv__ReplicaDuty *duty, const struct host_files *all,
 			const struct host_file *root)
 {
-	const Hv__NeedQuestion *asked = duty->keep->need;
-	_cleanup_free_ Hv__KeptFile **others = hv_xcalloc(asked->n_others + 1, sizeof(void *));
 	_cleanup_free_ char **paths = hv_xcalloc(all->count, sizeof(*paths));
-	Hv__NeedQuestion q = *asked;
+	size_t count = 0;
 
-	q.files = paths;
-	q.others = others;
-	q.n_files = q.n_others = 0;
-	q.way_out = (char *)"delete them when nothing needs them";
 	HOST_FILES_EACH (f, all)
 		if (f->is_disk && root_of(all, f) == root)
-			paths[q.n_files++] = (char *)present_path(f);
-	for (size_t i = 0; i < asked->n_others; i++)
-		if (strcmp(asked->others[i]->vm, duty->name) != 0)
-			others[q.n_others++] = asked->others[i];
-	return host_ask_need(&q);
+			paths[count++] = (char *)present_path(f);
+	return ask_others(duty, paths, count, false);
 }
 
 /* Gives each overlay the absolute path that its base has now. */

@@ -10,7 +10,7 @@ import pytest
 
 from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
-from local_disks import OWN, add_storage, files, refused
+from local_disks import OWN, Writer, add_storage, files, refused
 from recorder import Recorder, records_in
 from test_host_replica import bring_back, cut, replica, replicated, wait_protection, wait_replica, wait_round
 from test_roll import write_program
@@ -117,8 +117,12 @@ def test_no_death_while_layers_become_the_copy_loses_a_write(lab, cluster):
 
 
 @pytest.mark.hosts(2)
-def test_layers_on_which_another_image_lies_are_not_merged(lab, cluster):
+@pytest.mark.parametrize("user", ["image", "vm"])
+def test_layers_that_another_image_or_vm_needs_are_not_merged(lab, cluster, user):
     db = replicated(cluster)
+    if user == "vm":
+        Writer(cluster, "reader", f"{OWN}/linked.qcow2", edit=lambda xml: xml.replace("</disk>", "<readonly/></disk>"))
+        cluster.run("vm", "stop", "reader", "--force", "--wait")
     for _ in range(10):
         db.write()
     cluster.run("vm", "snapshot-create", "db", "a", "--wait")
@@ -128,7 +132,8 @@ def test_layers_on_which_another_image_lies_are_not_merged(lab, cluster):
     (lab.shared / "hold").write_text("bitmap --add")        # the migration itself would refuse the image
     cluster.run("vm", "migrate", "db", "host2", "--wait")
     wait_until((lab.shared / "held").exists, PATIENCE, "the former host's chore")
-    lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", f"{OWN}/db.qcow2", f"{OWN}/linked.qcow2")
+    link = ("ln", "-sf") if user == "vm" else ("qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b")
+    lab.exec("host1", *link, f"{OWN}/db.qcow2", f"{OWN}/linked.qcow2")
     (lab.shared / "held").unlink()
     wait_replica(cluster, whole=True, copy_host="host1")
     same = [read(lab, "host1", f"{OWN}/{name}.qcow2") for name in ("linked", "replica-*/vda")] == [first, db.data]
