@@ -2,6 +2,7 @@
 #include "cli/storage_rbd.h"
 
 #include "base/text.h"
+#include "cli/ceph_monitors.h"
 #include "cli/file.h"
 #include "cli/notice.h"
 #include "cli/query.h"
@@ -107,7 +108,7 @@ static enum hv_rc read_access(struct cli *cli, const char *user, const char *mon
 			      Hv__StorageAdd *add)
 {
 	const struct options *o = &cli->options;
-	_cleanup_free_ char *source = NULL;
+	_cleanup_free_ char *source = NULL, *list = ceph_monitors_normalize(monitors);
 	enum hv_rc rc;
 
 	if (text_starts(user, "client."))
@@ -115,7 +116,7 @@ static enum hv_rc read_access(struct cli *cli, const char *user, const char *mon
 	rc = cli_check_name(cli, "user", user);
 	if (rc != HV_OK)
 		return rc;
-	source = hv_xasprintf("%s@%s", user, monitors);
+	source = hv_xasprintf("%s@%s", user, list);
 	message_set(&add->source, source);
 	if (!rbd_source_valid(add->source))
 		return cli_fail(cli, HV_BAD_INPUT, "--monitors mon1,192.0.2.7:3300,[2001:db8::7]",

@@ -66,7 +66,7 @@ def test_adding_a_pool_names_each_fault_and_hides_the_key(lab, cluster, ceph):
     fails("lacks the right to break", key=reader + weak, user="client.weak")
     fails("nor a keyring with client.hv", key=reader)
     fails("no monitor", monitors=f"{MONITOR}:3301")
-    fails("--monitors takes", monitors="a b")
+    fails("--monitors takes", monitors="a/b")
     fails("has no pool other", pool="other")
     refused(cluster, "--key-file", "storage", "add", "ceph", "rbd")
     assert not cluster.json("storage", "list").get("storages")

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sources, keys and definitions of disks on Ceph. */
+#include "cli/ceph_monitors.h"
 #include "hypervisor/definition/rbd_disk.h"
 
 #include "hypervisor/storage/host.h"
@@ -169,4 +170,22 @@ Test(rbd, a_disk_keeps_its_further_monitors_until_the_storage_drops_one)
 	pool.n_former_sources = 2;
 	cr_assert(rbd_follow(disk, &pool));
 	cr_assert_str_eq(disk->monitors, "a");
+}
+
+Test(rbd, monitors_are_taken_as_ceph_spells_them)
+{
+	static const char *const cases[][2] = {
+	    {"a b;c, d", "a,b,c,d"},
+	    {"v1:6789,[::1]:3300,[::2]", "v1:6789,[::1]:3300,[::2]"},
+	    {"[v2:a:3300/0,v1:a:6789/0] [v2:b:3301,v1:b:6789]", "a,b:3301,b:6789"},
+	    {"[v2:[::1]:3300/0,v1:[::1]:6789/0]", "[::1]"},
+	    {"v2:a:3300/0,b:6789/0", "a:3300,b:6789"},
+	    {"[v2:a:3300", "[v2:a:3300"},
+	    {"192.0.2.0/24", "192.0.2.0/24"}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_free_ char *list = ceph_monitors_normalize(cases[i][0]);
+
+		cr_expect_str_eq(list, cases[i][1], "%s: %s", cases[i][0], list);
+	}
 }
