@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/image/checks.h"
 
+#include "base/text_decode.h"
 #include "proto/image_name.h"
 
 #include <ctype.h>
@@ -55,8 +56,9 @@ static const struct algorithm *named_algorithm(const char *text)
 	return NULL;
 }
 
-static char *parse_line(const char *text, struct checksum *ret)
+static char *parse_line(const char *line, struct checksum *ret)
 {
+	const char *text = line + text_mark_len(line);
 	const struct algorithm *a = named_algorithm(text);
 	size_t len;
 	const char *digits = find_digits(text, &len);

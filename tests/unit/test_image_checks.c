@@ -47,6 +47,7 @@ Test(image_checks, a_publishers_list_gives_the_line_of_the_file)
 {
 	static const char *const lists[] = {
 	    MD5 MD5 "  extra.iso\n" SHA256 "  a.iso\n" MD5 MD5 "  a.iso.torrent\n",
+	    "\xef\xbb\xbf" SHA256 "  a.iso\n" MD5 MD5 "  b.iso\n",
 	    MD5 MD5 " *b.iso\r\n" SHA256 " *./a.iso\r\n",
 	    "# a.iso: 1 bytes\nMD5 (a.iso) = " MD5 "\nSHA256 (a.iso) = " SHA256 "\n"};
 	struct checksum sum;
