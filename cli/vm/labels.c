@@ -21,12 +21,20 @@ enum hv_rc labels_read_tags(struct cli *cli, const char *const *words, size_t n,
 	_cleanup_free_ char *all = hv_xstrdup("");
 
 	for (size_t i = 0; i < n; i++) {
-		_cleanup_free_ char *more = tags_parse(words[i]), *before = steal_ptr(all);
+		_cleanup_free_ char *list = hv_xstrdup(words[i]);
+		bool is_empty = !list[strspn(list, TAG_SEPARATORS)];
 
-		if (!more || !words[i][strspn(words[i], TAG_SEPARATORS)])
-			return cli_fail(cli, HV_BAD_INPUT, "a word such as web, env:prod or team-a",
-					"'%.80s' is not a tag: " TAG_FORM, words[i]);
-		all = tags_union(before, more);
+		/* One at a time, because tags_parse() also refuses a list that is too long. */
+		for (char *rest = list, *tag;
+		     strlen(all) <= TAGS_MAX && (tag = strsep(&rest, TAG_SEPARATORS));) {
+			_cleanup_free_ char *more = tags_parse(tag), *before = steal_ptr(all);
+
+			if (!more || is_empty)
+				return cli_fail(
+				    cli, HV_BAD_INPUT, "a word such as web, env:prod or team-a",
+				    "'%.80s' is not a tag: " TAG_FORM, is_empty ? words[i] : tag);
+			all = tags_union(before, more);
+		}
 	}
 	if (strlen(all) > TAGS_MAX)
 		return cli_fail(cli, HV_LIMIT, "fewer or shorter tags",

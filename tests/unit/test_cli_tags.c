@@ -79,6 +79,7 @@ Test(cli_tags, the_list_is_filtered)
 	must_have(hv("vm list --tag other", 0)->out, "No VM matches");
 	must_have(hv("vm list --state runing", 7)->err, "running");
 	must_have(hv("vm list --tag a/b", 7)->err, "is not a tag");
+	must_have(hv("vm list --tag web,a/b", 7)->err, "'a/b' is not a tag");
 }
 
 Test(cli_tags, several_vms_go_in_the_order_of_their_rules)
