@@ -16,9 +16,36 @@
 	"the UEFI settings, with boot entries and own keys: the disk needs Windows' loader or "    \
 	"EFI/BOOT/BOOTX64.EFI"
 
+/* A boot order has the keys of disks, and these. NICs count from 1. */
+#define FOREIGN_BOOT_CDROM "cdrom"
+#define FOREIGN_BOOT_NIC "nic%zu"
+
 static inline bool foreign_is_nvram(const Hv__ForeignDisk *disk)
 {
 	return strcmp(disk->bus, FOREIGN_NVRAM) == 0;
+}
+
+/* The index of the disk with that key; n_disks: there is none. */
+static inline size_t foreign_disk_index(const Hv__ForeignVm *vm, const char *key)
+{
+	size_t i = 0;
+
+	while (i < vm->n_disks &&
+	       (strcasecmp(vm->disks[i]->key, key) != 0 || foreign_is_nvram(vm->disks[i])))
+		i++;
+	return i;
+}
+
+/* The same for a NIC in the boot order. */
+static inline size_t foreign_nic_index(const Hv__ForeignVm *vm, const char *key)
+{
+	int64_t number;
+
+	return strncmp(key, "nic", 3) == 0 &&
+		       hv_parse_number(key + 3, 1, FOREIGN_DEVICES_MAX, &number) &&
+		       (size_t)number <= vm->n_nics
+		   ? (size_t)number - 1
+		   : vm->n_nics;
 }
 
 #endif

@@ -45,8 +45,8 @@ COMMAND("vm", "import", "FILE [NAME]", "add a VM from an OVA, an OVF, a .conf of
 	"An interface of another product without --net joins the named network with its VLAN tag. Without a tag it\n"
 	"joins the one with the name of its former network, or else the bridge that it had in Proxmox VE.\n\n"
 	"The exit status of --dry-run is 7 if options are still needed. Further keys of --json are definition\n"
-	"(origin, vms, name, uuid, os, memory_mib, vcpus, firmware, secure_boot, tpm, disks, nics), dropped, needs\n"
-	"(option, text) and warnings.",
+	"(origin, vms, name, uuid, os, memory_mib, vcpus, firmware, secure_boot, tpm, disks, nics, sockets, cores,\n"
+	"threads, boot_order, clock, smbios), dropped, needs (option, text) and warnings.",
 	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY, OPT_IMPORT_DISKS, OPT_IMPORT_VM, OPT_PROFILE,
 		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL, OPT_NEW_STORAGE),
 	SENDS_COMMAND(VM_TASK), cmd_vm_import)

@@ -134,11 +134,42 @@ static enum hv_rc choose_machine(struct import *im)
 			    "the definition has %u vCPUs, and a VM may have 1 to %d", vm->vcpus,
 			    NEW_VM_VCPUS_MAX);
 	message_set(&im->spec->os, os->name);
+	if (!*vm->clock)
+		message_set(&im->vm->clock, os->hyperv ? "localtime" : "utc");
 	im->spec->uefi = vm->uefi;
 	im->spec->secure_boot = vm->secure_boot;
 	im->spec->tpm = vm->tpm;
 	return new_vm_resources(im->cli, has_memory ? memory : os->memory,
 				has_vcpus ? vm->vcpus : os->vcpus, im->spec);
+}
+
+/* With another number of vCPUs the sockets stay if they can, as with `vm set`. */
+static enum hv_rc choose_topology(struct import *im)
+{
+	Hv__ForeignVm *vm = im->vm;
+	Hv__VmSpec *spec = im->spec;
+	uint64_t all = (uint64_t)vm->sockets * vm->cores * vm->threads;
+
+	if (!all)
+		return HV_OK;
+	if (all != spec->vcpus &&
+	    (spec->vcpus != vm->vcpus || all < spec->vcpus || all > NEW_VM_VCPUS_MAX)) {
+		uint32_t sockets = vm->sockets, threads = vm->threads;
+
+		if (spec->vcpus % (sockets * threads))
+			vm->sockets = vm->threads = 1;
+		vm->cores = spec->vcpus / (vm->sockets * vm->threads);
+		all = spec->vcpus;
+		if (sockets != vm->sockets || threads != vm->threads)
+			import_drop(im,
+				    "the topology (sockets=%u, threads=%u), which does not fit %u "
+				    "vCPUs: the VM gets one socket",
+				    sockets, threads, spec->vcpus);
+	}
+	if (spec->max_vcpus < all)
+		spec->max_vcpus = (uint32_t)all;
+	spec->max_vcpus -= spec->max_vcpus % (vm->threads * (vm->sockets > 1 ? vm->cores : 1));
+	return HV_OK;
 }
 
 /* ---- a second copy */
@@ -267,8 +298,8 @@ static enum hv_rc import_foreign(struct cli *cli, const struct new_vm *how, Hv__
 				 const struct host_replies *surveyed)
 {
 	static enum hv_rc (*const choosers[])(struct import *) = {
-	    choose_vm,		 choose_identity,    choose_machine,
-	    import_choose_disks, import_choose_nics, compare_identity};
+	    choose_vm,		 choose_identity,    choose_machine,	       choose_topology,
+	    import_choose_disks, import_choose_nics, import_choose_boot_order, compare_identity};
 	_cleanup_(import_done) struct import im = {.cli = cli,
 						   .survey = surveyed->at[0].body,
 						   .spec = spec,

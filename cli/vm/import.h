@@ -25,6 +25,7 @@ void import_drop(struct import *im, const char *fmt, ...) _printf_(2, 3);
 /* ---- import_devices.c: choose from the definition and the options. Failures are reported. */
 enum hv_rc import_choose_disks(struct import *im);
 enum hv_rc import_choose_nics(struct import *im);
+enum hv_rc import_choose_boot_order(struct import *im);
 const char *import_nic_model(const struct import *im, const Hv__ForeignNic *nic);
 /* Gives the spec the devices that stay. */
 void import_give_devices(struct import *im);

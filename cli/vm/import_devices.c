@@ -46,6 +46,11 @@ static enum hv_rc read_disk_option(struct import *im, const char *word, bool *gi
 	return refuse_disk(im, word);
 }
 
+static const char *nearest_bus(const char *bus)
+{
+	return strcmp(bus, "virtio") == 0 ? "virtio" : strcasestr(bus, "virtio") ? "scsi" : "sata";
+}
+
 /* The guest can boot from virtio only if it did so before. All disks go on the boot disk's bus. */
 static const char *choose_bus(const struct import *im)
 {
@@ -55,7 +60,24 @@ static const char *choose_bus(const struct import *im)
 		bus = im->left_out[i] ? "" : im->vm->disks[i]->bus;
 	if (im->cli->options.disk_bus)
 		return im->cli->options.disk_bus;
-	return strcmp(bus, "virtio") == 0 ? "virtio" : strcasestr(bus, "virtio") ? "scsi" : "sata";
+	return nearest_bus(bus);
+}
+
+static void drop_buses(struct import *im)
+{
+	_cleanup_buffer_ struct buffer moved = {0};
+	const char *bus = im->spec->disk_bus;
+
+	for (size_t i = 0; i < im->vm->n_disks; i++) {
+		const Hv__ForeignDisk *disk = im->vm->disks[i];
+		const char *former =
+		    strcasestr(disk->bus, "virtio") ? nearest_bus(disk->bus) : disk->bus;
+
+		if (!im->left_out[i] && !foreign_is_nvram(disk) && strcmp(former, bus) != 0)
+			buffer_join(&moved, ", ", "%s (%s)", disk->key, disk->bus);
+	}
+	if (moved.len)
+		import_drop(im, "the bus of %s: the VM gets %s (see --disk-bus)", moved.data, bus);
 }
 
 enum hv_rc import_choose_disks(struct import *im)
@@ -84,6 +106,8 @@ enum hv_rc import_choose_disks(struct import *im)
 		}
 	}
 	message_set(&im->spec->disk_bus, choose_bus(im));
+	if (!im->cli->options.disk_bus)
+		drop_buses(im);
 	return rc;
 }
 
@@ -166,6 +190,10 @@ static void choose_network(struct import *im, const Hv__NetworkListResponse *lis
 		    "the VLAN tag %.20s of NIC %zu: it joins %.80s, which is not known to be "
 		    "that VLAN",
 		    nic->vlan, i + 1, network);
+	if (!im->cli->options.nic_model && !(network && strcasecmp(network, NONE) == 0) &&
+	    !strcasestr(nic->model, import_nic_model(im, nic)))
+		import_drop(im, "the model of NIC %zu (%.40s): it gets %s (see --nic-model)", i + 1,
+			    *nic->model ? nic->model : "unknown", import_nic_model(im, nic));
 	if (network)
 		im->networks[i] = hv_xstrdup(strcasecmp(network, NONE) == 0 ? NONE : network);
 }
@@ -188,7 +216,64 @@ enum hv_rc import_choose_nics(struct import *im)
 	return rc;
 }
 
+/* ---- the boot order */
+
+static bool keeps_nic(const struct import *im, size_t i)
+{
+	return !im->networks[i] || strcmp(im->networks[i], NONE) != 0;
+}
+
+/* The CD drives are empty, so an order needs a disk or a NIC. */
+enum hv_rc import_choose_boot_order(struct import *im)
+{
+	Hv__ForeignVm *vm = im->vm;
+	bool has_disk = false, has_nic = false, lost_disk = false;
+	size_t count = vm->n_boot_order;
+
+	vm->n_boot_order = 0;
+	for (size_t i = 0; i < count; i++) {
+		char *key = vm->boot_order[i];
+		size_t disk = foreign_disk_index(vm, key), nic = foreign_nic_index(vm, key);
+		bool is_disk = disk < vm->n_disks, is_nic = nic < vm->n_nics;
+
+		if ((is_disk && im->left_out[disk]) || (is_nic && !keeps_nic(im, nic))) {
+			lost_disk |= is_disk;
+			free(key);
+			continue;
+		}
+		has_disk |= is_disk;
+		has_nic |= is_nic;
+		vm->boot_order[vm->n_boot_order++] = key;
+	}
+	if (count && !has_disk && (lost_disk || !has_nic)) {
+		import_drop(im, "the boot order, whose devices are left out or empty: the VM gets "
+				"disk, cdrom, network");
+		texts_set(&vm->boot_order, &vm->n_boot_order, NULL, 0);
+	}
+	return HV_OK;
+}
+
 /* ---- the spec */
+
+static void give_settings(const struct import *im, Hv__ForeignVm *to)
+{
+	const Hv__ForeignVm *vm = im->vm;
+
+	to->sockets = vm->sockets;
+	to->cores = vm->cores;
+	to->threads = vm->threads;
+	message_set(&to->clock, vm->clock);
+	texts_set(&to->smbios, &to->n_smbios, vm->smbios, vm->n_smbios);
+	for (size_t i = 0; i < vm->n_boot_order; i++) {
+		size_t nic = foreign_nic_index(vm, vm->boot_order[i]), number = 1;
+
+		for (size_t k = 0; k < nic; k++)
+			number += keeps_nic(im, k);
+		MESSAGE_APPEND(to, boot_order,
+			       nic < vm->n_nics ? hv_xasprintf(FOREIGN_BOOT_NIC, number)
+						: hv_xstrdup(vm->boot_order[i]));
+	}
+}
 
 static void give_disks(const struct import *im, Hv__VmSpec *spec)
 {
@@ -221,6 +306,7 @@ void import_give_devices(struct import *im)
 	message_set(&spec->foreign->sum, im->vm->sum);
 	message_set(&spec->foreign->tags, im->vm->tags);
 	message_set(&spec->foreign->notes, im->vm->notes);
+	give_settings(im, spec->foreign);
 	give_disks(im, spec);
 	for (size_t i = 1; i < im->vm->cdroms && i < GUEST_DRIVES_MAX; i++)
 		MESSAGE_APPEND(spec, more_cdroms, hv_xstrdup(""));

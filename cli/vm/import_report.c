@@ -3,6 +3,7 @@
 #include "cli/vm/import.h"
 
 #include "base/size.h"
+#include "base/text.h"
 #include "cli/format.h"
 
 static json_t *disk_report(const struct import *im, size_t i)
@@ -26,6 +27,27 @@ static json_t *nic_report(const struct import *im, size_t i)
 			 json_text(import_nic_model(im, nic)), "mac", json_text(nic->mac));
 }
 
+static void add_settings(json_t *definition, const Hv__ForeignVm *vm)
+{
+	json_t *order = json_array(), *smbios = json_object();
+
+	for (size_t i = 0; i < vm->n_boot_order; i++)
+		json_array_append_new(order, json_text(vm->boot_order[i]));
+	for (size_t i = 0; i < vm->n_smbios; i++) {
+		_cleanup_free_ char *key = hv_xstrdup(vm->smbios[i]);
+		char *value = key;
+
+		strsep(&value, "=");
+		json_object_set_new(smbios, key, json_text(value ? value : ""));
+	}
+	json_object_set_new(definition, "sockets", json_integer(vm->sockets));
+	json_object_set_new(definition, "cores", json_integer(vm->cores));
+	json_object_set_new(definition, "threads", json_integer(vm->threads));
+	json_object_set_new(definition, "boot_order", order);
+	json_object_set_new(definition, "clock", json_text(vm->clock));
+	json_object_set_new(definition, "smbios", smbios);
+}
+
 json_t *import_report(const struct import *im)
 {
 	json_t *vms = json_array(), *disks = json_array(), *nics = json_array();
@@ -46,6 +68,7 @@ json_t *import_report(const struct import *im)
 		      json_text(im->vm->uuid), "os", s->os, "memory_mib", (json_int_t)s->memory_mib,
 		      "vcpus", (json_int_t)s->vcpus, "firmware", s->uefi ? "uefi" : "bios",
 		      "secure_boot", s->secure_boot, "tpm", s->tpm, "disks", disks, "nics", nics);
+	add_settings(definition, im->vm);
 	return json_pack("{so so sO sO}", "definition", definition, "dropped", dropped, "needs",
 			 im->needs, "warnings", im->warnings);
 }
@@ -116,6 +139,30 @@ static void show_nics(const struct out *o, const json_t *nics)
 	show_table(o, &t);
 }
 
+static void show_settings(const struct out *o, const json_t *vm)
+{
+	_cleanup_buffer_ struct buffer order = {0};
+	const json_t *item;
+	const char *key;
+	size_t i;
+
+	if (number_of(vm, "sockets"))
+		out_printf(o, PLAIN, "  topology: sockets=%u, cores=%u, threads=%u\n",
+			   (unsigned)number_of(vm, "sockets"), (unsigned)number_of(vm, "cores"),
+			   (unsigned)number_of(vm, "threads"));
+	json_array_foreach(json_object_get(vm, "boot_order"), i, item)
+	{
+		buffer_join(&order, ", ", "%s", json_string_value(item));
+	}
+	out_printf(o, PLAIN, "  boot order: %s\n", order.len ? order.data : "disk, cdrom, network");
+	out_printf(o, PLAIN, "  clock: %s\n",
+		   strcmp(text_of(vm, "clock", ""), "utc") == 0 ? "UTC" : "local time");
+	json_object_foreach(json_object_get(vm, "smbios"), key, item)
+	{
+		out_printf(o, PLAIN, "  SMBIOS %s: %s\n", key, json_string_value(item));
+	}
+}
+
 void import_show(const struct out *o, const json_t *report)
 {
 	const json_t *vm = json_object_get(report, "definition"), *item;
@@ -131,6 +178,7 @@ void import_show(const struct out *o, const json_t *report)
 		strcmp(text_of(vm, "firmware", ""), "uefi") == 0 ? "UEFI" : "BIOS",
 		json_is_true(json_object_get(vm, "secure_boot")) ? ", Secure Boot" : "",
 		json_is_true(json_object_get(vm, "tpm")) ? ", TPM" : "");
+	show_settings(o, vm);
 	show_disks(o, json_object_get(vm, "disks"));
 	show_nics(o, json_object_get(vm, "nics"));
 	table_init(&t, 0, "DROPPED");

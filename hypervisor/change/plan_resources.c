@@ -69,6 +69,15 @@ static bool fit_cores(struct plan *p, xmlNodePtr topology, uint64_t old_vcpus, u
 	return true;
 }
 
+/* The next number of vCPUs that gives each socket the same number of whole cores. */
+static uint64_t round_to_cores(xmlNodePtr topology, uint64_t old_vcpus, uint64_t vcpus)
+{
+	uint64_t cores = strtoull(tree_get(topology, NULL, "cores"), NULL, 10);
+	uint64_t step = cores ? old_vcpus / cores : 0;
+
+	return step ? (vcpus + step - 1) / step * step : vcpus;
+}
+
 static void write_mib(xmlNodePtr n, uint64_t mib)
 {
 	tree_set(n, NULL, "unit", "MiB");
@@ -122,6 +131,10 @@ bool plan_resources(struct plan *p)
 		    p, HV_REFUSED,
 		    "the NUMA cells of VM %s fix its size: change them with 'hvcluster vm edit'",
 		    p->vm);
+	if (topology && r.max_vcpus > old.max_vcpus && old.vcpus < old.max_vcpus &&
+	    !change_setting(p->change, "max_vcpus"))
+		r.max_vcpus =
+		    round_to_cores(tree_child(cpu, "topology"), old.max_vcpus, r.max_vcpus);
 	if (topology && r.max_vcpus != old.max_vcpus &&
 	    !fit_cores(p, tree_child(cpu, "topology"), old.max_vcpus, r.max_vcpus))
 		return false;

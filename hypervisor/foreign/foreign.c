@@ -9,6 +9,7 @@
 
 #define VMS_MAX 64
 #define DROPPED_MAX 100
+#define GROUP_LINE_MAX 200
 #define MAC_DIGITS 12
 
 Hv__ForeignVm *foreign_add_vm(Hv__VmPlan *plan)
@@ -92,17 +93,120 @@ void foreign_drop(Hv__ForeignVm *vm, const char *fmt, ...)
 		    vm->n_dropped > DROPPED_MAX ? "more than is listed here" : text);
 }
 
-void foreign_boot_from(Hv__ForeignVm *vm, size_t disk)
+void foreign_drop_in(Hv__ForeignVm *vm, const char *group, const char *name)
 {
-	Hv__ForeignDisk *first = vm->disks[disk];
+	_cleanup_free_ char *head = hv_xasprintf("%s:", group), *longer = NULL;
+	_cleanup_free_ char *word = hv_xasprintf(" %.*s", (int)utf8_fit(name, 90), name);
+	char **last = NULL;
 
-	memmove((void *)(vm->disks + 1), (void *)vm->disks, disk * sizeof(void *));
-	vm->disks[0] = first;
-	first->boot = true;
+	for (size_t i = 0; i < vm->n_dropped; i++) {
+		const char *names = text_after(vm->dropped[i], head);
+
+		if (names && foreign_has_word(names, ",", word))
+			return;
+		if (names)
+			last = &vm->dropped[i];
+	}
+	if (!last || strlen(*last) + strlen(word) >= GROUP_LINE_MAX) {
+		foreign_drop(vm, "%s%s", head, word);
+		return;
+	}
+	longer = hv_xasprintf("%s,%s", *last, word);
+	foreign_set(last, longer);
+}
+
+void foreign_drop_unknown(Hv__ForeignVm *vm, const char *setting, const char *value,
+			  const char *instead)
+{
+	foreign_drop(vm, "%.80s '%.60s', which is not understood: the VM gets %s", setting, value,
+		     instead);
+}
+
+void foreign_set_smbios(Hv__ForeignVm *vm, const char *key, const char *value)
+{
+	_cleanup_free_ char *entry = hv_xasprintf("%s=%s", key, value);
+	_cleanup_free_ char *clean = utf8_line(entry, HV_TEXT_MAX - 1);
+
+	if (!*value || texts_have(vm->smbios, vm->n_smbios, entry))
+		return;
+	for (size_t i = 0; i < vm->n_smbios; i++)
+		if (strncmp(vm->smbios[i], entry, strlen(key) + 1) == 0) {
+			foreign_drop(vm, "a second SMBIOS %s: the VM gets the first", key);
+			return;
+		}
+	if (strcmp(entry, clean) == 0)
+		MESSAGE_APPEND(vm, smbios, steal_ptr(entry));
+	else
+		foreign_drop(
+		    vm, "the SMBIOS %s, which is no short line of text: the VM gets QEMU's", key);
+}
+
+void foreign_set_topology(Hv__ForeignVm *vm, const char *cores, const char *threads)
+{
+	int64_t c, t;
+
+	if (!hv_parse_number(cores, 1, INT16_MAX, &c) ||
+	    !hv_parse_number(threads, 1, INT16_MAX, &t) || !vm->vcpus || vm->vcpus % (c * t)) {
+		foreign_drop(vm,
+			     "the topology of '%.20s' cores a socket and '%.20s' threads a core, "
+			     "which does not fit %u vCPUs: the VM gets that of 'vm create'",
+			     cores, threads, vm->vcpus);
+		return;
+	}
+	vm->cores = (uint32_t)c;
+	vm->threads = (uint32_t)t;
+	vm->sockets = (uint32_t)(vm->vcpus / (c * t));
+}
+
+void foreign_boot_add(Hv__ForeignVm *vm, const char *key)
+{
+	if (!texts_have(vm->boot_order, vm->n_boot_order, key))
+		MESSAGE_APPEND(vm, boot_order, hv_xstrdup(key));
+}
+
+void foreign_boot_add_nic(Hv__ForeignVm *vm, size_t index)
+{
+	_cleanup_free_ char *key = hv_xasprintf(FOREIGN_BOOT_NIC, index + 1);
+
+	foreign_boot_add(vm, key);
+}
+
+void foreign_boot_add_kinds(Hv__ForeignVm *vm, const char *letters, const char *disk)
+{
+	size_t only = foreign_disk_index(vm, disk);
+
+	for (const char *c = letters; *c; c++) {
+		for (size_t i = 0; *c == 'c' && i < vm->n_disks; i++)
+			if (i == only || (only == vm->n_disks && !foreign_is_nvram(vm->disks[i])))
+				foreign_boot_add(vm, vm->disks[i]->key);
+		for (size_t i = 0; *c == 'n' && i < vm->n_nics; i++)
+			foreign_boot_add_nic(vm, i);
+		if (*c == 'd' && vm->cdroms)
+			foreign_boot_add(vm, FOREIGN_BOOT_CDROM);
+	}
+}
+
+static void put_boot_disk_first(Hv__ForeignVm *vm)
+{
+	for (size_t i = 0; i < vm->n_boot_order; i++) {
+		size_t at = foreign_disk_index(vm, vm->boot_order[i]);
+		Hv__ForeignDisk *first;
+
+		if (at == vm->n_disks)
+			continue;
+		first = vm->disks[at];
+		memmove((void *)(vm->disks + 1), (void *)vm->disks, at * sizeof(void *));
+		vm->disks[0] = first;
+		first->boot = true;
+		return;
+	}
 }
 
 void foreign_finish(Hv__ForeignVm *vm)
 {
+	put_boot_disk_first(vm);
+	if (vm->secure_boot && !vm->uefi)
+		foreign_drop(vm, "Secure Boot: the VM has a BIOS");
 	vm->secure_boot &= vm->uefi;
 	if (vm->uefi && !(vm->n_disks && foreign_is_nvram(vm->disks[vm->n_disks - 1])))
 		foreign_drop(vm, FOREIGN_NVRAM_LOST);

@@ -4,6 +4,8 @@
  *
  * The readers get UTF-8 text with LF line ends, and open no file. Errors end the program
  * (base/fail.h); `name` is the file's name in their messages.
+ *
+ * A reader marks each setting that it has understood, and at its end lists all others as dropped.
  */
 #ifndef HV_HYPERVISOR_FOREIGN_FOREIGN_H
 #define HV_HYPERVISOR_FOREIGN_FOREIGN_H
@@ -13,6 +15,7 @@
 #include "proto/message.h"
 
 #define FOREIGN_TEXT_MAX (4 << 20) /* descriptors hold licences in many languages */
+#define FOREIGN_USUAL_CLOCK "a clock in local time for Windows, and otherwise in UTC"
 
 /* Both append to ret->foreign. An empty `profile` is the descriptor's default. */
 void ovf_read(const char *text, const char *name, const char *profile, Hv__VmPlan *ret);
@@ -30,8 +33,19 @@ void foreign_set_notes(Hv__ForeignVm *vm, const char *text);
 /* Takes any usual spelling. An address that no NIC may have is dropped. */
 void foreign_set_mac(Hv__ForeignVm *vm, Hv__ForeignNic *nic, const char *text);
 void foreign_drop(Hv__ForeignVm *vm, const char *fmt, ...) _printf_(2, 3);
-void foreign_boot_from(Hv__ForeignVm *vm, size_t disk);
-/* Adds the losses that all products have in common. */
+/* Adds the name to the line "GROUP: NAME, NAME". */
+void foreign_drop_in(Hv__ForeignVm *vm, const char *group, const char *name);
+void foreign_drop_unknown(Hv__ForeignVm *vm, const char *setting, const char *value,
+			  const char *instead);
+void foreign_set_smbios(Hv__ForeignVm *vm, const char *key, const char *value);
+/* Of vm->vcpus. `cores` of a socket and `threads` of a core are as the definition spells them. */
+void foreign_set_topology(Hv__ForeignVm *vm, const char *cores, const char *threads);
+/* These append to the boot order, unless the device is in it. */
+void foreign_boot_add(Hv__ForeignVm *vm, const char *key);
+void foreign_boot_add_nic(Hv__ForeignVm *vm, size_t index);
+/* QEMU's letters: c is `disk`, or else all disks; d is the CD drive, and n all NICs. */
+void foreign_boot_add_kinds(Hv__ForeignVm *vm, const char *letters, const char *disk);
+/* Puts the boot disk first, and adds the losses that all products have in common. */
 void foreign_finish(Hv__ForeignVm *vm);
 /* Is `word` in the list, in which `separators` stand between the words? Case does not count. */
 bool foreign_has_word(const char *list, const char *separators, const char *word);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The VMs of an OVF descriptor, with the extensions of VMware and VirtualBox. */
+/* The VMs of an OVF descriptor. */
 #include "hypervisor/foreign/ovf_xml.h"
 
 #include <string.h>
@@ -26,57 +26,18 @@ static void read_os(const struct ovf *ovf, xmlNodePtr system, Hv__ForeignVm *vm)
 
 	if (strncasecmp(type, "arm", 3) == 0 || strcasestr(type, "_arm"))
 		fail(HV_BAD_INPUT, "%s defines a VM for ARM, not for x86-64", ovf->name);
+	if (strcasestr(type, "ppc64") || strcasestr(type, "s390x") || strcasestr(type, "aarch64"))
+		fail(HV_BAD_INPUT, "%s defines a VM for another processor than x86-64", ovf->name);
 	if (strncasecmp(type, "win", 3) == 0 || strcasestr(type, "windows"))
 		message_set(&vm->os, "windows");
 	else
 		message_set(&vm->os,
 			    mentions(type, linuxes, ARRAY_SIZE(linuxes)) ? "linux" : "other");
-}
-
-static void read_vmware(xmlNodePtr system, Hv__ForeignVm *vm)
-{
-	xmlNodePtr section = ovf_child(system, "VirtualHardwareSection");
-
-	TREE_EACH (n, section) {
-		const char *key = ovf_attribute(n, "key"), *value = ovf_attribute(n, "value");
-
-		if (strcasecmp(key, "firmware") == 0)
-			vm->uefi = strcasestr(value, "efi") != NULL;
-		else if (foreign_has_word(
-			     "bootOptions.efiSecureBootEnabled uefi.secureBoot.enabled", " ", key))
-			vm->secure_boot = ovf_is_true(value);
-		else if (foreign_has_word("nestedHVEnabled flags.vbsEnabled flags.vvtdEnabled", " ",
-					  key)
-			     ? ovf_is_true(value)
-			     : ovf_is(n, "ExtraConfig") && strcmp(key, "nvram") != 0)
-			foreign_drop(vm, "VMware's setting %.80s", key);
-	}
-}
-
-/* The items have one NIC for each adapter that is enabled, but not its address. */
-static void read_virtualbox(xmlNodePtr system, Hv__ForeignVm *vm)
-{
-	xmlNodePtr hardware = ovf_child(ovf_child(system, "Machine"), "Hardware");
-	const char *firmware = ovf_attribute(ovf_child(hardware, "Firmware"), "type");
-	const char *tpm = ovf_attribute(ovf_child(hardware, "TrustedPlatformModule"), "type");
-	size_t n = 0;
-
-	vm->uefi |= strncasecmp(firmware, "EFI", 3) == 0;
-	vm->tpm |= *tpm && strcasecmp(tpm, "None") != 0;
-	if (strcasecmp(firmware, "EFI32") == 0)
-		foreign_drop(vm, "the 32-bit UEFI: the VM gets one of 64 bits");
-	OVF_EACH(adapter, ovf_child(hardware, "Network"), "Adapter")
-	{
-		if (!ovf_is_true(ovf_attribute(adapter, "enabled")) || n == vm->n_nics)
-			continue;
-		if (strcasecmp(ovf_attribute(adapter, "type"), "virtio") == 0)
-			message_set(&vm->nics[n]->model, "virtio");
-		if (ovf_child(ovf_child(adapter, "NAT"), "Forwarding"))
-			foreign_drop(vm, "the port forwardings of VirtualBox's NAT");
-		foreign_set_mac(vm, vm->nics[n++], ovf_attribute(adapter, "MACAddress"));
-	}
-	if (ovf_child(ovf_child(hardware, "SharedFolders"), "SharedFolder"))
-		foreign_drop(vm, "the shared folders");
+	hv_text_flatten(type);
+	if (section && strcmp(vm->os, "other") == 0 && strncasecmp(type, "other", 5) != 0)
+		foreign_drop_unknown(vm, "the guest system",
+				     *type ? type : ovf_attribute(section, "id"),
+				     "the settings of '--os other'");
 }
 
 /* The sections of a collection apply to its VMs too. */
@@ -90,14 +51,17 @@ static void drop_sections(const struct ovf *ovf, xmlNodePtr system, Hv__ForeignV
 				     ovf_attribute(n, "id"), ovf->profile);
 	}
 	for (xmlNodePtr n = system; n != ovf->envelope; n = n->parent) {
-		if (ovf_child(n, "EulaSection"))
+		OVF_EACH(licence, n, "EulaSection")
+		{
+			ovf_mark(licence, OVF_ALL_USED);
 			foreign_drop(vm, "a licence agreement: read it in the descriptor");
-		if (ovf_child(n, "StartupSection"))
+		}
+		if (ovf_mark(ovf_child(n, "StartupSection"), OVF_ALL_USED))
 			foreign_drop(vm,
 				     "the order in which the VMs start: see 'hvcluster rule add'");
 		OVF_EACH(product, n, "ProductSection")
 		{
-			if (ovf_child(product, "Property"))
+			if (ovf_child(ovf_mark(product, OVF_ALL_USED), "Property"))
 				foreign_drop(vm,
 					     "the appliance's properties, such as addresses and "
 					     "passwords: set them in the guest");
@@ -114,11 +78,10 @@ static void read_system(const struct ovf *ovf, xmlNodePtr system, Hv__ForeignVm 
 	foreign_set(&vm->name, *name ? name : ovf_attribute(system, "id"));
 	read_os(ovf, system, vm);
 	ovf_read_hardware(ovf, system, vm);
-	read_vmware(system, vm);
-	read_virtualbox(system, vm);
+	ovf_read_vendors(system, vm);
 	drop_sections(ovf, system, vm);
-	notes = annotation ? (char *)xmlNodeGetContent(annotation) : NULL;
-	foreign_set_notes(vm, notes ? notes : "");
+	notes = annotation ? (char *)xmlNodeGetContent(ovf_mark(annotation, OVF_ALL_USED)) : NULL;
+	foreign_set_notes(vm, notes ? notes : ovf_text(system, "Description"));
 	doc_xml_freep(&notes);
 	foreign_finish(vm);
 }
@@ -134,9 +97,19 @@ static void read_systems(const struct ovf *ovf, xmlNodePtr parent, Hv__VmPlan *r
 	}
 }
 
+static void drop_rests(const struct ovf *ovf, xmlNodePtr parent, Hv__VmPlan *plan, size_t *next)
+{
+	TREE_EACH (n, parent) {
+		if (ovf_is(n, "VirtualSystem"))
+			ovf_drop_rest(ovf, n, plan->foreign[(*next)++]);
+		else if (ovf_is(n, "VirtualSystemCollection"))
+			drop_rests(ovf, n, plan, next);
+	}
+}
+
 static bool uses_disk(xmlNodePtr parent, const char *id)
 {
-	if (strcmp(basename(ovf_text(parent, "HostResource")), basename(id)) == 0)
+	if (strcmp(basename(ovf_peek_text(ovf_child(parent, "HostResource"))), basename(id)) == 0)
 		return true;
 	TREE_EACH (n, parent) {
 		if (uses_disk(n, id))
@@ -157,6 +130,7 @@ static void drop_unused_disks(const struct ovf *ovf, Hv__VmPlan *plan)
 			return;
 		if (uses_disk(ovf->envelope, id))
 			continue;
+		ovf_mark(n, OVF_ALL_USED);
 		for (size_t i = 0; i < plan->n_foreign; i++)
 			foreign_drop(plan->foreign[i],
 				     "the disk '%.60s', which is attached to no VM", id);
@@ -166,7 +140,8 @@ static void drop_unused_disks(const struct ovf *ovf, Hv__VmPlan *plan)
 /* Without a default, the first one counts. */
 static const char *choose_profile(const struct ovf *ovf, const char *wanted)
 {
-	xmlNodePtr section = ovf_child(ovf->envelope, "DeploymentOptionSection");
+	xmlNodePtr section =
+	    ovf_mark(ovf_child(ovf->envelope, "DeploymentOptionSection"), OVF_ALL_USED);
 	char known[HV_TEXT_MAX] = "";
 
 	OVF_EACH(n, section, "Configuration")
@@ -189,6 +164,7 @@ void ovf_read(const char *text, const char *name, const char *profile, Hv__VmPla
 {
 	_cleanup_doc_ xmlDocPtr doc = ovf_parse(text, name);
 	struct ovf ovf = {.name = name, .envelope = xmlDocGetRootElement(doc)};
+	size_t first = ret->n_foreign;
 
 	if (ovf_is(ovf.envelope, "domain"))
 		fail(HV_BAD_INPUT, "%s is a definition of libvirt: use 'hvcluster vm add'", name);
@@ -204,4 +180,5 @@ void ovf_read(const char *text, const char *name, const char *profile, Hv__VmPla
 	if (!ret->n_foreign)
 		fail(HV_BAD_INPUT, "%s defines no VM: it has no <VirtualSystem>", name);
 	drop_unused_disks(&ovf, ret);
+	drop_rests(&ovf, ovf.envelope, ret, &first);
 }

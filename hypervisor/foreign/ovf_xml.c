@@ -46,20 +46,27 @@ xmlDocPtr ovf_parse(const char *text, const char *name)
 	return doc;
 }
 
-static const char *local_name(const void *name)
+const char *ovf_local_name(const void *name)
 {
 	const char *colon = strrchr(name, ':');
 
 	return colon ? colon + 1 : name;
 }
 
+const char *ovf_name(xmlNodePtr n)
+{
+	const char *own = ovf_local_name(n->name), *type = ovf_peek_attribute(n, "type");
+
+	return *type && strcmp(own, "Section") == 0 ? ovf_local_name(type) : own;
+}
+
 bool ovf_is(xmlNodePtr n, const char *name)
 {
-	const char *own = n && n->type == XML_ELEMENT_NODE ? local_name(n->name) : "", *type;
+	const char *own = n && n->type == XML_ELEMENT_NODE ? ovf_local_name(n->name) : "", *type;
 
 	if (strcmp(own, "Section") != 0 && strcmp(own, "Content") != 0)
 		return strcasecmp(own, name) == 0;
-	type = local_name(ovf_attribute(n, "type"));
+	type = ovf_local_name(ovf_peek_attribute(n, "type"));
 	return strncasecmp(type, name, strlen(name)) == 0 &&
 	       strcasecmp(type + strlen(name), "_Type") == 0;
 }
@@ -80,25 +87,66 @@ xmlNodePtr ovf_find(xmlNodePtr parent, const char *name, const char *attribute, 
 {
 	OVF_EACH(n, parent, name)
 	{
-		if (strcmp(ovf_attribute(n, attribute), value) == 0)
+		if (strcmp(ovf_peek_attribute(n, attribute), value) == 0)
 			return n;
 	}
 	return NULL;
 }
 
-const char *ovf_attribute(xmlNodePtr n, const char *name)
+/* A node's _private points to one of these. */
+static const enum ovf_mark marks[] = {OVF_UNUSED, OVF_ENTERED, OVF_TEXT_USED, OVF_ALL_USED};
+
+enum ovf_mark ovf_mark_of(const xmlNode *n)
+{
+	return n && n->_private ? *(const enum ovf_mark *)n->_private : OVF_UNUSED;
+}
+
+xmlNodePtr ovf_mark(xmlNodePtr n, enum ovf_mark mark)
+{
+	if (n && n->type == XML_ELEMENT_NODE && ovf_mark_of(n) < mark) {
+		n->_private = (void *)&marks[mark];
+		ovf_mark(n->parent, OVF_ENTERED);
+	}
+	return n;
+}
+
+bool ovf_attribute_is_used(const xmlAttr *a)
+{
+	return a->_private != NULL;
+}
+
+static xmlAttrPtr find_attribute(xmlNodePtr n, const char *name)
 {
 	for (xmlAttrPtr a = n ? n->properties : NULL; a; a = a->next)
-		if (strcasecmp(local_name(a->name), name) == 0 && a->children &&
+		if (strcasecmp(ovf_local_name(a->name), name) == 0 && a->children &&
 		    a->children->content)
-			return (const char *)a->children->content;
-	return "";
+			return a;
+	return NULL;
+}
+
+const char *ovf_peek_attribute(xmlNodePtr n, const char *name)
+{
+	const xmlAttr *a = find_attribute(n, name);
+
+	return a ? (const char *)a->children->content : "";
+}
+
+const char *ovf_attribute(xmlNodePtr n, const char *name)
+{
+	xmlAttrPtr a = find_attribute(ovf_mark(n, OVF_ENTERED), name);
+
+	if (a)
+		a->_private = (void *)&marks[OVF_ALL_USED];
+	return ovf_peek_attribute(n, name);
 }
 
 const char *ovf_text(xmlNodePtr parent, const char *name)
 {
-	xmlNodePtr element = ovf_child(parent, name);
+	return ovf_peek_text(ovf_mark(ovf_child(parent, name), OVF_TEXT_USED));
+}
 
+const char *ovf_peek_text(xmlNodePtr element)
+{
 	for (xmlNodePtr n = element ? element->children : NULL; n; n = n->next)
 		if (n->type == XML_TEXT_NODE && !xmlIsBlankNode(n)) {
 			hv_text_flatten((char *)n->content);

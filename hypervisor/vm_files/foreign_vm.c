@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A VM of another product: reads its definition, finds its disks, and puts both into a plan. */
 #include "base/size.h"
-#include "hypervisor/definition/hardware.h"
 #include "hypervisor/foreign/foreign.h"
 #include "hypervisor/vm_files/bundle.h"
+#include "hypervisor/vm_files/foreign_settings.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "storage/copy.h"
 
@@ -24,6 +24,7 @@ static _noreturn_ void refuse(const struct bundle *b)
 {
 	const struct foreign_image image = {.path = b->path, .name = b->path};
 	const char *kind = b->folder ? foreign_image_describe(&image) : NULL;
+	struct stat st;
 
 	if (!b->folder && b->name)
 		fail(HV_BAD_INPUT, "%.100s in %s is no text of at most %s", b->name, b->path,
@@ -33,6 +34,10 @@ static _noreturn_ void refuse(const struct bundle *b)
 		     "%s holds neither an OVF descriptor nor the " EXPORT_MANIFEST
 		     " of an export; it begins with %.100s. Unpack it, and give the definition",
 		     b->path, b->files[0].name);
+	if ((path_has_suffix(b->path, ".ovf") || path_has_suffix(b->path, ".conf")) &&
+	    stat(b->path, &st) == 0 && st.st_size > FOREIGN_TEXT_MAX)
+		fail(HV_BAD_INPUT, "%s is too large: a definition may have at most %s", b->path,
+		     HV_SIZE_TEXT(FOREIGN_TEXT_MAX));
 	if (path_has_suffix(b->path, ".vmx"))
 		fail(HV_BAD_INPUT, "%s holds VMware's own settings: make an OVA of it with ovftool",
 		     b->path);
@@ -238,25 +243,6 @@ static void give_nvram(const Hv__ForeignDisk *disk, Hv__NewFile *file)
 	message_set(&file->source, disk->file);
 }
 
-/* Firmware sees only the disks in the boot order, and a guest's loader may lie on any, or span them. */
-static void boot_from_all_disks(xmlDocPtr doc)
-{
-	char order[HV_TEXT_MAX] = "";
-	struct verdict v = {.rc = HV_OK};
-	size_t count = 0, len = 0;
-
-	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
-		if (strcmp(tree_get(disk, NULL, "device"), "disk") != 0)
-			continue;
-		len += (size_t)snprintf(order + len, sizeof(order) - len, "%s,",
-					tree_get(disk, "target", "dev"));
-		count++;
-	}
-	snprintf(order + len, sizeof(order) - len, "cdrom,network");
-	if (count > 1 && !hardware_set_boot(doc, order, &v))
-		fail(v.rc, "%s", v.why);
-}
-
 xmlDocPtr foreign_definition(const Hv__VmSpec *spec, Hv__VmPlan *plan)
 {
 	Hv__VmFiles *files = plan->files;
@@ -282,7 +268,7 @@ xmlDocPtr foreign_definition(const Hv__VmSpec *spec, Hv__VmPlan *plan)
 			tree_set(interface, "model", "type", vm->nics[nics]->model);
 		nics++;
 	}
-	boot_from_all_disks(doc);
+	foreign_settings_apply(doc, spec);
 	return doc;
 }
 

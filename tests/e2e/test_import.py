@@ -6,6 +6,7 @@ import json
 import shutil
 import subprocess
 from pathlib import Path
+from xml.etree import ElementTree
 
 import pytest
 
@@ -69,6 +70,36 @@ def test_a_vm_of_proxmox_boots_with_its_disks(lab, cluster):
     cluster.run("vm", "set", "shop", "boot=disk", "--wait")     # the image boots from the UEFI shell, which comes after the network
     cluster.run("vm", "start", "shop", "--wait")
     assert "UEFI" in login_screen(lab, "shop", hostname="unnamed")
+
+
+def settings_of(xml: str) -> tuple:
+    root = ElementTree.fromstring(xml)
+    order = sorted((device.find("boot").get("order"), device.tag) for device in root.findall("devices/*[boot]"))
+    return ([int(root.find("cpu/topology").get(key)) for key in ("sockets", "cores")], [tag for _, tag in order],
+            root.find("clock").get("offset"), root.findtext("sysinfo/system/entry[@name='serial']"))
+
+
+def test_topology_boot_order_clock_and_smbios_are_kept(lab, cluster):
+    prepare(lab, cluster)
+    shutil.copy(SAMPLES / "settings.conf", lab.shared)
+    for number in 0, 1:
+        blank(lab.shared / f"vm-101-disk-{number}.raw", 2)
+    words = "/srv/vms/settings.conf", "--net", "none", "--net", "br0"
+    shown = cluster.run("vm", "import", *words, "--dry-run").stdout
+    assert all(part in shown for part in ("sockets=2, cores=2", "virtio1, nic2", "local time", "serial: A&B, <7>"))
+    report = dry_run(cluster, *words, "--vcpus", "3", "--disk", "virtio1=none")[1]
+    assert [report["definition"][key] for key in ("sockets", "cores", "boot_order")] == [1, 3, []]
+    assert all(part in str(report["dropped"]) for part in ("the topology", "the boot order"))
+    cluster.run("vm", "import", *words, "--wait")
+    cluster.run("vm", "clone", "till", "twin", "--wait")
+    cluster.run("vm", "export", "till", "/srv/vms/till.tar", "--wait")
+    cluster.run("vm", "import", "/srv/vms/till.tar", "third", "--wait")
+    for name in "till", "twin", "third":    # two of the sockets are spare
+        assert settings_of(cluster.run("vm", "show", name, "--xml").stdout) == ([4, 2], ["disk", "interface"], "localtime", "A&B, <7>")
+    cluster.run("vm", "set", "twin", "vcpus=9", "boot=cdrom,disk", "--wait")
+    assert settings_of(cluster.run("vm", "show", "twin", "--xml").stdout)[:2] == ([4, 3], [])
+    for name in "till", "twin":
+        cluster.run("vm", "start", name, "--wait")
 
 
 def check_ova(lab, cluster):

@@ -36,6 +36,13 @@ static void check_vm(const Hv__ForeignVm *vm)
 	hv_assert(!*vm->uuid || hv_uuid_valid(vm->uuid));
 	hv_assert(strlen(vm->notes) <= NOTES_MAX && (vm->uefi || !vm->secure_boot));
 	check_line(vm->name);
+	hv_assert(!vm->sockets == !vm->cores && !vm->sockets == !vm->threads);
+	for (size_t i = 0; i < vm->n_smbios; i++)
+		check_line(vm->smbios[i]);
+	for (size_t i = 0; i < vm->n_boot_order; i++)
+		hv_assert(strcmp(vm->boot_order[i], FOREIGN_BOOT_CDROM) == 0 ||
+			  foreign_disk_index(vm, vm->boot_order[i]) < vm->n_disks ||
+			  foreign_nic_index(vm, vm->boot_order[i]) < vm->n_nics);
 	for (size_t i = 0; i < vm->n_dropped; i++)
 		check_line(vm->dropped[i]);
 	for (size_t i = 0; i < vm->n_disks; i++) {

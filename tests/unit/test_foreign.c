@@ -2,6 +2,7 @@
 /* The program vm-files with VMs of VMware, VirtualBox and Proxmox VE. */
 #include "tests/unit/vm_files_box.h"
 
+#include "base/text.h"
 #include "proto/foreign_vm.h"
 
 #include <jansson.h>
@@ -284,6 +285,10 @@ Test(foreign, a_bad_ovf_is_refused_and_leaves_nothing)
 	    {"tar cf shop.ova shop-disk1.vmdk", "shop.ova", "neither an OVF descriptor"},
 	    {":", "shop-disk1.vmdk", "vm create --image"},
 	    {"echo 'config.version = \"8\"' >shop.vmx", "shop.vmx", "ovftool"},
+	    {"printf %5000000s >>shop.ovf", "shop.ovf", "at most 4 MiB"},
+	    {EDIT("<vmw:Config.*", "<Other><Value>firmware=uefi</Value></Other>"), "shop.ovf",
+	     "ask for UEFI"},
+	    {EDIT("</Name>", "&<BiosType>9</BiosType>"), "shop.ovf", "<BiosType> '9'"},
 	    {": >shop.ova", "shop.ova", "no definition of a VM"},
 	    {NAMES("$PWD/private/secret.raw"), "shop.ovf", "a file elsewhere"},
 	    {NAMES("file://$PWD/private/secret.raw"), "shop.ovf", "a file elsewhere"},
@@ -409,7 +414,8 @@ Test(foreign, the_disks_of_proxmox_are_in_the_order_of_bus_and_number)
 		plan = survey_of("1.conf", "");
 		for (size_t k = 0; k < plan->foreign[0]->n_disks; k++)
 			fprintf(out, "%s ", plan->foreign[0]->disks[k]->key);
-		fputs(drops(plan->foreign[0], "boot from the network") ? "network" : "", out);
+		fputs(i && strcmp(plan->foreign[0]->boot_order[0], "nic1") == 0 ? "network" : "",
+		      out);
 		fclose(out);
 		cr_expect_str_eq(found, cases[i][1], "%s: %s", cases[i][0], found);
 	}
@@ -424,4 +430,76 @@ Test(foreign, every_disk_is_in_the_boot_order)
 	second = strstr(planned_xml, "vdb.qcow2");
 	cr_assert(strstr(second, "<boot order=\"2\"/>"), "%s", planned_xml);
 	cr_assert_lt(strstr(second, "<boot order=\"2\"/>"), strstr(second, "</disk>"));
+}
+
+/* ---- settings */
+
+static char *summary_of(const Hv__ForeignVm *vm)
+{
+	struct buffer b = {0};
+
+	buffer_printf(&b, "%s %ux%ux%u %s",
+		      vm->secure_boot ? "secure"
+		      : vm->uefi      ? "uefi"
+				      : "bios",
+		      vm->sockets, vm->cores, vm->threads, vm->clock);
+	for (size_t i = 0; i < vm->n_boot_order; i++)
+		buffer_printf(&b, " >%s", vm->boot_order[i]);
+	for (size_t i = 0; i < vm->n_smbios; i++)
+		buffer_printf(&b, " %s", vm->smbios[i]);
+	for (size_t i = 0; i < vm->n_disks; i++)
+		buffer_printf(&b, " %s/%u", vm->disks[i]->bus,
+			      (unsigned)(vm->disks[i]->bytes >> 20));
+	for (size_t i = 0; i < vm->n_nics; i++)
+		buffer_printf(&b, " %s=%s", vm->nics[i]->model, vm->nics[i]->mac);
+	for (size_t i = 0; i < vm->n_dropped; i++)
+		buffer_printf(&b, " | %s", vm->dropped[i]);
+	return buffer_take(&b);
+}
+
+/* A seed, a command of sed, and a part of the summary. */
+static const char *const settings[][3] = {
+    {"settings.conf", "", "2x2x1 localtime >virtio1 >nic2 serial=A&B, <7> family=Tills"},
+    {"settings.conf", "", "virtio/2 virtio/2"},
+    {"settings.conf", "", "0c:03 | the PCI addresses"},
+    {"settings.conf", "$alocaltime: 0", " utc "},
+    {"settings.conf", "$alocaltime: maybe", "localtime 'maybe'"},
+    {"settings.conf", "$aboot: order=net1;usb0", "lacks: usb0"},
+    {"settings.conf", "$aboot: nc", ">nic1 >nic2 >virtio0 >virtio1"},
+    {"settings.conf", "$abios: coreboot", "gets a BIOS"},
+    {"settings.conf", "$akvm: 0", "other settings: kvm"},
+    {"settings.conf", "$amemory: 64,max=128", "memory: max=128"},
+    {"settings.conf", "$aide2: l:1/vm-1-cloudinit.qcow2", "the cloud-init drive"},
+    {"settings.conf", "s/size=2M/&,ro=1,odd/", "virtio0: ro=1, odd"},
+    {"settings.conf", "s/QSZC/!/", "serial, which is no text"},
+    {"ovirt.ovf", "", "uefi 2x3x2 utc >nic1 >nic2 >disk2 serial=M-1"},
+    {"ovirt.ovf", "", "virtio-scsi/4 virtio/5 virtio=56:6f:0a:0b:0c:0d e1000="},
+    {"ovirt.ovf", "s/BiosType>2/BiosType>3/", "secure"},
+    {"ovirt.ovf", "s/BootOrder>0/BootOrder>1/", "utc >disk1 serial"},
+    {"ovirt.ovf", "s/socket>3/socket>5/", "does not fit 12 vCPUs"},
+    {"ovirt.ovf", "s/ovf:boot/ovf:shareable/", "Disk@shareable"},
+    {"virtualbox.ovf", "", "uefi 1x2x1 utc >nic1 serial=42"},
+    {"virtualbox.ovf", "s/<RTC/<Odd/", "VirtualBox's settings: Odd"},
+    {"vmware.ovf", "s|</Name>|&<OddSection/>|", "other settings: OddSection"},
+    {"vmware.ovf", "s|</r:Connection>|&<r:Limit>5</r:Limit>|", "hardware: Limit"},
+    {"vmware.ovf", "s/firmware/odd/", "VMware's settings: odd"},
+    {"vmware.ovf", "s/debian12/plan9/", "the guest system 'plan9_64Guest'"},
+    {"vmware.ovf", "s/bios/odd/", "the firmware 'odd'"},
+    {"vmware.ovf", "s|</Name>|&<BootOrderSection type=\"net\"/>|", ">nic2 >disk1 >disk2"},
+};
+
+Test(foreign, a_setting_is_kept_or_listed)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {
+		_cleanup_free_ char *script = hv_xasprintf("sed '%s' " SEEDS "/foreign/%s >variant",
+							   settings[i][1], settings[i][0]);
+		_cleanup_message_ Hv__VmPlan *plan = NULL;
+		_cleanup_free_ char *summary = NULL;
+
+		shell(script);
+		plan = survey_of("variant", "");
+		cr_assert(plan, "%s: %s", script, said);
+		summary = summary_of(plan->foreign[0]);
+		cr_expect(strstr(summary, settings[i][2]), "%s: %s", settings[i][2], summary);
+	}
 }
