@@ -5,7 +5,9 @@
 #include "cli/confirm.h"
 #include "cli/document.h"
 #include "cli/format.h"
+#include "cli/keys.h"
 #include "cli/notice.h"
+#include "cli/permitted.h"
 #include "cli/vm/bulk.h"
 
 #include <errno.h>
@@ -158,26 +160,90 @@ const char *cli_state_dir(void)
 	return given && *given ? given : HV_STATE_DIR;
 }
 
+/* Scripts inherit the variable, so it counts only while a person reads the output. */
+static bool waits_by_default(const struct cli *cli)
+{
+	const char *wish = getenv("HVCLUSTER_WAIT");
+	const struct options *o = &cli->options;
+
+	return wish && strcmp(wish, "1") == 0 && cli->out.terminal && !o->json && !o->dry_run &&
+	       !o->no_wait && cli->command->sends.command &&
+	       options_have(cli->command->options, OPT_WAIT);
+}
+
 /* `vm stop --timeout` is older than --grace, and means the same where it stands alone. */
-static enum hv_rc read_timeout(struct cli *cli, const struct command *c, const char *hint)
+static enum hv_rc take_timeout_as_grace(struct cli *cli)
 {
 	struct options *o = &cli->options;
+	struct loss loss = {0};
 
-	if (o->given[OPT_GRACE_TIMEOUT] && !o->given[OPT_GRACE]) {
-		o->grace_s = o->timeout_s;
-		o->timeout_s = 0;
-		o->given[OPT_GRACE] = true;
-		if (o->wait && !o->force)
-			cli_notice(
-			    cli, NOTICE_UNDERSTOOD,
-			    "--timeout alone means --grace here: a guest that has not shut down "
-			    "after %u s is switched off",
-			    o->grace_s);
-	} else if ((o->given[OPT_TIMEOUT] || o->given[OPT_GRACE_TIMEOUT]) &&
-		   options_have(c->options, OPT_WAIT) && !o->wait) {
+	o->grace_s = o->timeout_s;
+	o->timeout_s = 0;
+	o->given[OPT_GRACE] = true;
+	if (!o->wait || o->force)
+		return HV_OK;
+	cli_notice(cli, NOTICE_UNDERSTOOD,
+		   "--timeout alone means --grace here: a guest that has not shut down "
+		   "after %u s is switched off",
+		   o->grace_s);
+	loss_add(
+	    &loss,
+	    "The guest may lose data. With --grace beside it, --timeout only ends the waiting.");
+	return confirm_ask(cli, &loss);
+}
+
+static enum hv_rc read_waiting(struct cli *cli, const char *hint)
+{
+	const struct command *c = cli->command;
+	struct options *o = &cli->options;
+
+	if (o->no_wait && (o->wait || c->waits))
+		return cli_fail(cli, HV_USAGE, hint, "--no-wait does not go with %s",
+				c->waits ? "this command, which always waits" : "--wait");
+	o->wait = o->wait || c->waits || waits_by_default(cli);
+	if (o->given[OPT_GRACE_TIMEOUT] && !o->given[OPT_GRACE])
+		return take_timeout_as_grace(cli);
+	if ((o->given[OPT_TIMEOUT] || o->given[OPT_GRACE_TIMEOUT]) &&
+	    options_have(c->options, OPT_WAIT) && !o->wait)
 		return cli_fail(cli, HV_USAGE, hint, "--timeout says how long to --wait");
-	}
 	return HV_OK;
+}
+
+/* `vm set --memory 1G` means the key. */
+static enum hv_rc refuse_options(struct cli *cli, const struct command *c, enum hv_rc rc,
+				 const char *hint, const char *why)
+{
+	const char *word = cli->options.unknown;
+	_cleanup_free_ char *typed = word ? hv_xstrndup(word, strcspn(word, "=")) : NULL;
+	struct key key;
+
+	if (typed && key_near(c->keys, typed + strspn(typed, "-"), &key))
+		return cli_fail(cli, rc, hint,
+				"there is no option '%.80s' here, but there is %s=%s", typed,
+				key.name, key.form);
+	return cli_fail(cli, rc, hint, "%s", why);
+}
+
+static enum hv_rc check_and_run(struct cli *cli, const char *hint)
+{
+	_cleanup_(key_words_done) struct key_words words = {0};
+	bool several = bulk_is_wanted(cli);
+	enum hv_rc rc = several ? HV_OK : check_args(cli, cli->command);
+
+	if (rc == HV_OK)
+		rc = permitted_check(cli);
+	if (rc == HV_OK)
+		rc = read_waiting(cli, hint);
+	if (rc == HV_OK)
+		rc = keys_read(cli, &words);
+	if (rc != HV_OK)
+		return rc;
+	if (several)
+		return bulk_run(cli);
+	if (cli->options.given[OPT_SWITCH_TAGS])
+		return bulk_run_switch(cli);
+	rc = confirm_loss(cli);
+	return rc == HV_OK ? cli->command->run(cli) : rc;
 }
 
 static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc, char **argv)
@@ -192,7 +258,7 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 		cli->args[i] = words[i];
 	free(words);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, hint, "%s", why);
+		return refuse_options(cli, c, rc, hint, why);
 	rc = set_colours(cli);
 	if (rc != HV_OK)
 		return rc;
@@ -207,17 +273,7 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 			   "--%s is given more than once, and only its last value counts",
 			   cli->options.overridden);
 	cli->command = c;
-	rc = read_timeout(cli, c, hint);
-	if (rc == HV_OK && bulk_is_wanted(cli))
-		return bulk_run(cli);
-	if (rc == HV_OK)
-		rc = check_args(cli, c);
-	if (rc == HV_OK && cli->options.given[OPT_SWITCH_TAGS])
-		return bulk_run_switch(cli);
-	if (rc == HV_OK)
-		rc = confirm_loss(cli);
-	if (rc == HV_OK)
-		rc = c->run(cli);
+	rc = check_and_run(cli, hint);
 	for (size_t i = 0; i < ARRAY_SIZE(cli->paths); i++)
 		free(steal_ptr(cli->paths[i]));
 	return rc;
@@ -272,6 +328,8 @@ enum hv_rc cmd_help(struct cli *cli)
 	size_t used = 0, n = cli->n_args;
 	const struct command *c = command_find(cli->args, n, &used);
 
+	if (cli->options.json)
+		return help_json(cli);
 	if (n == 1 && help_topic(&cli->out, cli->args[0]))
 		return HV_OK;
 	if (n == 0)

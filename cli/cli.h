@@ -38,6 +38,23 @@ struct ask {
 	const char *done; /* "reset": what the object is afterwards */
 };
 
+/* How a command runs for several VMs (vm/bulk.h). */
+struct bulk_verb {
+	const char *done;   /* "started"; NULL: the command is not run so */
+	const char *states; /* to which --all and --tag apply; after '!': to which they do not */
+	int order;	    /* 1: VMs go before those that depend on them; -1: after them */
+	bool asks;	    /* also if no data is lost */
+};
+
+/* With this option a command sends another request than its row says. */
+struct variant {
+	enum option_id option;
+	struct request_kind sends;
+};
+
+#define VM_KEYS ":vm"
+#define CLUSTER_KEYS ":cluster"
+
 struct command {
 	const char *group;   /* "vm", or "" */
 	const char *name;    /* "start", or two words: "job add" */
@@ -51,6 +68,14 @@ struct command {
 	struct list_view list;					 /* for cmd_list() */
 	struct ask ask;						 /* for cmd_ask() */
 	enum hv_rc (*loses)(struct cli *cli, struct loss *loss); /* confirm.h; may be NULL */
+
+	/* A row may end with these members, by name. */
+	const char *keys; /* VM_KEYS, CLUSTER_KEYS, or a device's between commas (keys.h) */
+	struct bulk_verb many;
+	struct variant variant;
+	struct request_kind bare; /* is enough without optional words and options */
+	bool own_files; /* LOCAL_ROOT, but any user may run it on files that they can open */
+	bool waits;	/* with or without --wait */
 };
 
 struct cli {
@@ -212,9 +237,10 @@ enum hv_rc cmd_list(struct cli *cli);
 enum hv_rc complete(struct cli *cli, int argc, char **argv);
 
 /* ---- the commands */
-#define COMMAND(group, name, words, summary, details, least, most, options, sends, run)            \
+#define COMMAND(group, name, words, summary, details, least, most, options, sends, run, ...)       \
 	enum hv_rc run(struct cli *cli);
-#define DESTROYS(group, name, words, summary, details, least, most, options, sends, run, loses)    \
+#define DESTROYS(group, name, words, summary, details, least, most, options, sends, run, loses,    \
+		 ...)                                                                              \
 	enum hv_rc run(struct cli *cli);                                                           \
 	enum hv_rc loses(struct cli *cli, struct loss *loss);
 #define LIST(...)

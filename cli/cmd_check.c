@@ -151,9 +151,6 @@ enum hv_rc cmd_check(struct cli *cli)
 			    cli, HV_BAD_INPUT, "hvcluster check /srv/vms",
 			    "'%.80s' is neither an absolute path of at most %d bytes nor pool:NAME",
 			    cli->args[i], HV_PATH_MAX);
-	if (geteuid() != 0)
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
-				"the check needs this host's private key to ask the other hosts");
 	rc = ask_plan(cli, cli->n_args > 0, &c);
 	if (rc != HV_OK)
 		return rc;

@@ -179,9 +179,6 @@ enum hv_rc cmd_debug_bundle(struct cli *cli)
 	size_t found;
 	enum hv_rc rc;
 
-	if (geteuid() != 0)
-		return cli_fail(cli, HV_NOT_PERMITTED, "sudo hvcluster debug bundle",
-				"only root can read clusterd's state and logs");
 	rc = bundle_open(&b, &why);
 	if (rc == HV_OK) {
 		path = cli->n_args ? hv_xstrdup(cli->args[0]) : default_path(&b);

@@ -12,7 +12,7 @@
 /* Length of a request that waits for events; meanwhile libqb notices a dead server. */
 #define FOLLOW_MS 10000
 
-/* The events that are wanted, by --vm, --node and --since. */
+/* The events that are wanted, by --vm, --host and --since. */
 struct filter {
 	const char *vm, *node;
 	uint64_t since_ms;

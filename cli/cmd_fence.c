@@ -478,7 +478,6 @@ enum hv_rc cmd_fence_test(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	enum hv_rc rc = check_names(cli);
 
-	cli->options.wait = true;
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.all != (cli->n_args == 0))

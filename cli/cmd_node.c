@@ -62,7 +62,7 @@ static void show_node(struct cli *cli, const Hv__NodeShowResponse *r)
 		show_vms(cli, r->vms, r->n_vms, 2);
 	}
 	if (r->more)
-		out_printf(o, DIM, "  and more: hvcluster vm list --node %s\n", n->name);
+		out_printf(o, DIM, "  and more: hvcluster vm list --host %s\n", n->name);
 	if (r->n_events) {
 		out_printf(o, BOLD, "\nWhat happened\n");
 		show_events(cli, r->events, r->n_events, 2);

@@ -55,6 +55,5 @@ enum hv_rc cmd_node_set(struct cli *cli)
 	command.node_address = &change;
 	done = hv_xasprintf("moved to address %s", address);
 	/* The command always waits, because its end says that the old address may go. */
-	cli->options.wait = true;
 	return cli_change(cli, &command, "show", done);
 }

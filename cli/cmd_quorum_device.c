@@ -24,7 +24,6 @@ static enum hv_rc change(struct cli *cli, const char *witness)
 		device.source = self;
 	command.body_case = HV__COMMAND__BODY_QUORUM_DEVICE;
 	command.quorum_device = &device;
-	cli->options.wait = true;
 	rc = cli_command(cli, &command, &words);
 	if (rc == HV_OK && !cli->options.json)
 		setup_say_protection(cli, *witness);
@@ -97,9 +96,6 @@ static enum hv_rc add(struct cli *cli)
 	if (!hv_address_valid(witness))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help quorum device",
 				"'%.80s' is no IP address or host name", witness);
-	if (geteuid() != 0)
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
-				"only root can add a quorum device");
 	rc = host_read_conf("", &conf, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hvcluster status", COROSYNC_CONF ": %s", why);

@@ -63,8 +63,6 @@ enum hv_rc cmd_set(struct cli *cli)
 {
 	enum hv_rc rc = HV_OK;
 
-	if (cli->n_args == 2 && !strchr(cli->args[0], '='))
-		return set_one(cli, cli->args[0], cli->args[1]);
 	for (size_t i = 0; i < cli->n_args; i++)
 		if (!strchr(cli->args[i], '='))
 			return cli_fail(cli, HV_USAGE, "hvcluster help set",

@@ -5,6 +5,7 @@
 #include "cli/confirm.h"
 #include "cli/notice.h"
 #include "cli/steady.h"
+#include "cli/vm/bulk.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -20,6 +21,41 @@ enum hv_rc loss_of_site(struct cli *cli, struct loss *loss)
 	return HV_OK;
 }
 
+static void put_names(struct cli *cli, const char *heading, const json_t *names)
+{
+	out_printf(&cli->out, PLAIN, "%s:%s", heading, json_array_size(names) ? "" : " none");
+	for (size_t i = 0; i < json_array_size(names); i++)
+		out_printf(&cli->out, PLAIN, "%s %s", i ? "," : "",
+			   json_string_value(json_array_get(names, i)));
+	out_printf(&cli->out, PLAIN, "\n");
+}
+
+static enum hv_rc shutdown_dry_run(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *status = NULL, *list = NULL;
+	json_auto_t *vms = json_array(), *nodes = json_array();
+	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_STATUS, &status);
+
+	if (rc == HV_OK)
+		rc = vm_list_selected(cli, NULL, &list);
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < list->vm_list->n_vms; i++)
+		if (*list->vm_list->vms[i]->node)
+			json_array_append_new(vms, json_text(list->vm_list->vms[i]->name));
+	for (size_t i = 0; i < status->status->n_nodes; i++)
+		json_array_append_new(nodes, json_text(status->status->nodes[i]->name));
+	if (cli->options.json) {
+		json_show(cli, list, json_pack("{sO sO}", "vms", vms, "nodes", nodes), false);
+		return HV_OK;
+	}
+	show_stale(cli, list);
+	put_names(cli, "VMs that would be shut down", vms);
+	put_names(cli, "Hosts that would then power off, if they are online", nodes);
+	out_printf(&cli->out, PLAIN, "Nothing was changed.\n");
+	return HV_OK;
+}
+
 enum hv_rc cmd_shutdown(struct cli *cli)
 {
 	const struct request_words words = {
@@ -32,6 +68,8 @@ enum hv_rc cmd_shutdown(struct cli *cli)
 	Hv__SiteShutdown down = HV__SITE_SHUTDOWN__INIT;
 	enum hv_rc rc;
 
+	if (cli->options.dry_run)
+		return shutdown_dry_run(cli);
 	if (!cli->options.yes && !confirm_is_possible(cli))
 		return cli_fail(cli, HV_USAGE, "the same command with --yes",
 				"there is no terminal to ask on; nothing was shut down");

@@ -86,10 +86,6 @@ enum hv_rc setup_make_token(struct cli *cli, char **ret_address, char **ret_toke
 	struct token t;
 	enum hv_rc rc;
 
-	/* Others may not read the CA's folder, and would be told that its key is missing. */
-	if (geteuid() != 0)
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
-				"only root may make a token");
 	rc = fill(cli, &t);
 	if (rc == HV_OK)
 		rc = send_token(cli, &t);

@@ -235,9 +235,6 @@ enum hv_rc cmd_upgrade_restart(struct cli *cli)
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_STATUS, &response);
 	if (rc != HV_OK)
 		return rc;
-	if (geteuid() != 0)
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
-				"only root can restart clusterd");
 	pid = client_daemon(&cli->client);
 	rc = check(cli, response->status, pid);
 	if (rc == HV_OK)

@@ -6,7 +6,7 @@
  *   COMMAND(group, name, words, summary, details, least and most words, options, sends, function)
  *   DESTROYS(the same, function that names what is lost): a person is asked first (confirm.h)
  *   LIST(group, name, words, summary, details, least and most words, options, request, columns, empty)
- *   VM_ASK(name, summary, details, request, what the VM is then): "vm NAME VM...", without options of its own
+ *   VM_ASK(name, summary, details, request, what the VM is then, states, order): "vm NAME VM...", without options
  *   NODE_ASK(name, summary, details, options, request, what the host is then): "host NAME HOST"
  *
  * Help, completion, did-you-mean and the check of the manual follow from a row. LIST and ASK rows
@@ -19,8 +19,8 @@
  * highest role. LOCAL_ROOT: the command works on this host's files and services, which needs root.
  * The roles themselves are in proto/request_list.h and proto/query_kind.h.
  *
- * `words` says what stands after the command. What the shell offers for a word goes by its name
- * (complete.c): HOST, VM, FILE.
+ * `words` says what stands after the command. Each name in capitals is a type (types.c): HOST, VM, FILE.
+ * COMMAND and DESTROYS rows may end with further members of struct command: `.keys`, `.waits`, MANY().
  */
 /* clang-format off */
 #include "cli/rows/hosts.h"

@@ -63,6 +63,8 @@ bool help_topic(const struct out *o, const char *name);
 /* `n` is the words' command_group_length(). */
 void help_group(const struct out *o, const char *const *words, size_t n);
 void help_command(const struct out *o, const struct command *command);
+/* help_json.c: the commands that the words name, or all. */
+enum hv_rc help_json(struct cli *cli);
 /* "hvcluster vm start NAME [--on HOST] ...": the caller frees. */
 char *help_synopsis(const struct command *command);
 

@@ -2,55 +2,19 @@
 /*
  * What the shell may offer for the word that is being typed, one a line: for the completion script,
  * which runs `hvcluster __complete WORD...`, the last word being the unfinished one. All of it
- * comes from the rows of commands and options; a word or an option's value is known by its name
- * (VM, NODE).
+ * comes from the rows of commands and options, and from the types of their values.
  * ":files" and ":folders" leave it to the shell.
  */
 #include "cli/backups/lookup.h"
 #include "cli/commands.h"
-#include "proto/resource_keys.h"
-#include "resource/state/cluster.h"
+#include "cli/keys.h"
+#include "cli/types.h"
 
 #include <glob.h>
 #include <jansson.h>
 #include <string.h>
 
-/* ---------------------------------------------------------------- by the name of a word */
-
-/* Words of the state: the field `key` of each item of `list` in the answer to `request`. */
-static const struct {
-	const char *word;
-	int request;
-	const char *list, *key;
-} names[] = {
-    {"NODE", HV__CONTROL_REQUEST__BODY_STATUS, "nodes", "name"},
-    {"HOST", HV__CONTROL_REQUEST__BODY_STATUS, "nodes", "name"},
-    {"ID", HV__CONTROL_REQUEST__BODY_STATUS, "ops", "id"},
-    {"VM", HV__CONTROL_REQUEST__BODY_VM_LIST, "vms", "name"},
-    {"RULE", HV__CONTROL_REQUEST__BODY_RULE_LIST, "rules", "name"},
-    {"TAG", HV__CONTROL_REQUEST__BODY_TAG_LIST, "tags", "name"},
-    {"STORAGE", HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "name"},
-    {"NETWORK", HV__CONTROL_REQUEST__BODY_NETWORK_LIST, "networks", "name"},
-    {"SNAPSHOT", HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, "snapshots", "name"},
-    {"DEVICE", HV__CONTROL_REQUEST__BODY_FENCE_LIST, "devices", "device"},
-    {"TARGET", HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS, "targets", "name"},
-    {"SITE", HV__CONTROL_REQUEST__BODY_SITE_LIST, "sites", "name"},
-    {"JOB", HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, "jobs", "name"},
-    {"LOCATION", HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "name"},
-};
-
-static const struct {
-	const char *word, *lines;
-} words[] = {
-    {"FILE", ":files"},
-    {"FOLDER", ":folders"},
-    {"WHEN", "auto\nalways\nnever"},
-    {"KIND", "nodes\nban\ntogether\napart\nfollow\nafter"},
-    {"STATE", "running\nstopped\npaused\nsaved\nfailed\nblocked\ncopy"},
-    {"LEVEL", "watchdog"},
-    {"REASON", "backup"},
-    {"CALENDAR", "hourly\ndaily\nweekly\nmonthly"},
-};
+/* ---------------------------------------------------------------- by the type of a word */
 
 static void offer(struct cli *cli, const char *word)
 {
@@ -77,19 +41,12 @@ static void offer_names(struct cli *cli, int request, const char *list, const ch
 	json_decref(answer);
 }
 
-static void offer_keys(struct cli *cli, const char *name)
+static void offer_keys(struct cli *cli, bool with_equals)
 {
-	if (strcmp(name, "KEY") == 0)
-		for (size_t i = 0; i < setting_count(); i++)
-			offer(cli, setting_at(i)->key);
-	/* The keys of -o KEY=VALUE are the fence agent's, so none are offered. */
-	if (strcmp(name, "KEY=VALUE") == 0 && strstr(cli->command->words, name)) {
-		for (size_t i = 0; i < vm_attribute_count(); i++)
-			out_printf(&cli->out, PLAIN, "%s=\n", vm_attribute_at(i)->key);
-#define X(key, help) #key "=\n"
-		fputs(RESOURCE_KEYS(X), cli->out.file);
-#undef X
-	}
+	struct key key;
+
+	for (size_t i = 0; key_at(cli->command->keys, i, &key); i++)
+		out_printf(&cli->out, PLAIN, "%s%s\n", key.name, with_equals ? "=" : "");
 }
 
 /* The first word of a command that takes a point is its VM. */
@@ -119,22 +76,40 @@ static void offer_for(struct cli *cli, const char *text)
 	_cleanup_free_ char *copy = hv_xstrdup(text);
 
 	for (char *rest = copy, *one; (one = strsep(&rest, "|"));) {
-		_cleanup_free_ char *name = command_word_name(one);
+		const struct type *type = *one >= 'a' && *one <= 'z' ? NULL : form_type(one);
 
-		if (!*name)
-			offer(cli, one); /* the word itself */
-		for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-			if (strcmp(names[i].word, name) == 0)
-				offer_names(cli, names[i].request, names[i].list, names[i].key);
-		for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-			if (strcmp(words[i].word, name) == 0)
-				offer(cli, words[i].lines);
-		if (strcmp(name, "AGENT") == 0)
+		if (!type) { /* the word itself, or "address=" of "address=IP" */
+			out_printf(&cli->out, PLAIN, "%.*s\n",
+				   (int)strcspn(one, "=]") + (strchr(one, '=') != NULL), one);
+		} else if (type->request) {
+			offer_names(cli, type->request, type->list, type->key);
+		} else if (type->offers) {
+			offer_for(cli, type->offers);
+		} else if (type->kind == TYPE_KEY) {
+			offer_keys(cli, strchr(one, '=') != NULL);
+		} else if (type == form_type("AGENT")) {
 			offer_agents(cli);
-		if (strcmp(name, "POINT") == 0)
+		} else if (type == form_type("POINT")) {
 			offer_points(cli);
-		offer_keys(cli, name);
+		}
 	}
+}
+
+/* A shell cuts "failback=o" into three words. False: the line does not end in a key's value. */
+static bool offer_key_value(struct cli *cli, int argc, char **argv)
+{
+	int equals = argc > 1 && strcmp(argv[argc - 1], "=") == 0 ? argc - 1 : argc - 2;
+	struct key key;
+
+	if (!cli->command || equals < 1 || strcmp(argv[equals], "=") != 0)
+		return false;
+	for (size_t i = 0; key_at(cli->command->keys, i, &key); i++) {
+		if (strcmp(key.name, argv[equals - 1]) == 0) {
+			offer_for(cli, key.form);
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---------------------------------------------------------------- the words typed so far */
@@ -251,7 +226,8 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv)
 		offer_subgroup(cli, command_group(cli->args[0]), cli->args[1]);
 	else if (cli->command && !help) {
 		drop_words(cli, used);
-		offer_argument(cli);
+		if (!offer_key_value(cli, argc, argv))
+			offer_argument(cli);
 	}
 	return HV_OK;
 }

@@ -58,6 +58,18 @@ enum hv_rc confirm_ask(struct cli *cli, struct loss *loss)
 		   : cli_fail(cli, HV_CANCELLED, NULL, "nothing was changed");
 }
 
+enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (!loss->text || cli->options.yes || confirm_is_possible(cli))
+		return confirm_ask(cli, loss);
+	text = steal_ptr(loss->text);
+	hv_text_flatten(text);
+	return cli_fail(cli, HV_USAGE, "the same command with --yes",
+			"there is no terminal to ask on; nothing was changed. %s", text);
+}
+
 enum hv_rc confirm_loss(struct cli *cli)
 {
 	struct loss loss = {0};
@@ -80,11 +92,8 @@ enum hv_rc confirm_script(struct cli *cli)
 	if (!cli->command->loses || cli->options.yes || confirm_is_possible(cli))
 		return HV_OK;
 	rc = cli->command->loses(cli, &loss);
-	if (rc == HV_OK && loss.text) {
-		hv_text_flatten(loss.text);
-		rc = cli_fail(cli, HV_USAGE, "the same command with --yes",
-			      "there is no terminal to ask on; nothing was changed. %s", loss.text);
-	}
+	if (rc == HV_OK)
+		rc = confirm_or_refuse(cli, &loss);
 	free(loss.text);
 	return rc;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/commands.h"
+#include "cli/keys.h"
+#include "cli/option_rows.h"
 #include "cli/topics.h"
-#include "proto/resource_keys.h"
-#include "resource/state/cluster.h"
+#include "cli/types.h"
 
 #include <string.h>
 
@@ -86,28 +87,42 @@ char *help_synopsis(const struct command *command)
 			    command->options ? " [OPTION]..." : "");
 }
 
-/* Prints the values of KEY, from the tables that are also used to read it. */
 static void put_keys(const struct out *o, const struct command *c)
 {
-	bool settings = strncmp(c->words, "KEY ", 4) == 0;
 	_cleanup_(table_done) struct table t = {0};
+	struct key key;
 
-	if (!settings && !strstr(c->words, "KEY=VALUE"))
+	if (!c->keys)
 		return;
 	table_init(&t, 2, "|");
-	for (size_t i = 0; i < (settings ? setting_count() : vm_attribute_count()); i++) {
-		table_cell(&t, BOLD, "%s", settings ? setting_at(i)->key : vm_attribute_at(i)->key);
-		table_cell(&t, PLAIN, "%s",
-			   settings ? setting_at(i)->help : vm_attribute_at(i)->help);
+	for (size_t i = 0; key_at(c->keys, i, &key); i++) {
+		table_cell(&t, BOLD, "%s", key.name);
+		table_cell(&t, PLAIN, "%s", key.help);
 	}
-#define X(key, help)                                                                               \
-	table_cell(&t, BOLD, #key);                                                                \
-	table_cell(&t, PLAIN, help);
-	if (!settings) {
-		RESOURCE_KEYS(X)
-	}
-#undef X
 	table_print(&t, o);
+}
+
+/* Explains the types with a unit that the command's words and options have. */
+static void put_units(const struct out *o, const struct command *c)
+{
+	const char *gap = "\n";
+	const struct type *type;
+
+	for (size_t i = 0; (type = type_at(i)); i++) {
+		bool used = form_has(c->words, type);
+
+		if (type->kind != TYPE_DURATION && type->kind != TYPE_SIZE &&
+		    type->kind != TYPE_RATE)
+			continue;
+		for (int id = 0; id < N_OPTIONS; id++)
+			used |=
+			    options_show(c->options, id) && form_has(option_rows[id].form, type);
+		if (!used)
+			continue;
+		fprintf(o->file, "%s  %s", gap, type->name);
+		out_beside(o, (unsigned)(2 + strlen(type->name)), 8, type->help);
+		gap = "";
+	}
 }
 
 void help_command(const struct out *o, const struct command *command)
@@ -125,6 +140,7 @@ void help_command(const struct out *o, const struct command *command)
 		fprintf(o->file, "\n");
 		options_describe(command->options, o);
 	}
+	put_units(o, command);
 	if (!*command->group && command_group(command->name)) { /* "storage" is both */
 		fputc('\n', o->file);
 		help_group(o, &command->name, 1);

@@ -4,7 +4,7 @@
  *
  * A request of a list may have the field `after`, the answer then has `more`: the next page begins
  * after the last item of this one, which is known by its first field. A command's words and options
- * fill the fields of the same name: "[HOST]" and --node fill `node`.
+ * fill the fields of the same name: "[HOST]" and --host fill `node`.
  */
 #include "base/text.h"
 #include "cli/commands.h"

@@ -2,9 +2,10 @@
 /* man-page <hvcluster.8.in - the manual page, with the reference that `hvcluster help` also prints. */
 #include "base/text.h"
 #include "cli/commands.h"
+#include "cli/keys.h"
 #include "cli/notice_list.h"
 #include "cli/option_rows.h"
-#include "proto/resource_keys.h"
+#include "cli/types.h"
 #include "resource/state/cluster.h"
 
 /* A dot or an apostrophe at the start of a line would be a request to roff. */
@@ -69,20 +70,28 @@ static void put_options(const enum option_id *list)
 		const struct option_row *row = &option_rows[id];
 		_cleanup_buffer_ struct buffer name = {0};
 
-		if (!options_have(list, id))
+		if (!options_show(list, id))
 			continue;
-		if (id == OPT_JSON || id == OPT_WAIT || id == OPT_TIMEOUT) {
+		if (id == OPT_JSON || id == OPT_WAIT || id == OPT_NO_WAIT || id == OPT_TIMEOUT) {
 			buffer_join(&common, ", ", "--%s", row->name);
 			continue;
 		}
 		if (row->letter)
 			buffer_printf(&name, "-%c", row->letter);
 		buffer_join(&name, ", ", "--%s", row->name);
-		put_entry(name.data, row->metavar, row->help);
+		put_entry(name.data, row->form, row->help);
 	}
 	if (common.len)
 		put_entry(common.data, NULL, "see COMMON OPTIONS");
 	puts(".RE");
+}
+
+static void put_keys(const char *keys)
+{
+	struct key key;
+
+	for (size_t i = 0; key_at(keys, i, &key); i++)
+		put_entry(key.name, key.form, key.help);
 }
 
 static void put_command(const struct command *c)
@@ -93,8 +102,15 @@ static void put_command(const struct command *c)
 	put_entry(title, c->words, c->summary);
 	if (role != ADMIN)
 		printf("(role: %s)\n", role_name(role));
+	if (c->waits)
+		puts("(always waits)");
 	if (c->details)
 		put_details(c->details);
+	if (form_has(c->words, form_type("SETTING"))) { /* other keys have their own sections */
+		puts(".RS");
+		put_keys(c->keys);
+		puts(".RE");
+	}
 	if (c->options)
 		put_options(c->options);
 }
@@ -123,22 +139,23 @@ static void put_commands(void)
 
 static void put_settings(void)
 {
-	for (size_t i = 0; i < setting_count(); i++) {
+	struct key key;
+
+	for (size_t i = 0; key_at(CLUSTER_KEYS, i, &key); i++) {
 		const struct setting_info *s = setting_at(i);
 		_cleanup_free_ char *text =
 		    hv_xasprintf("%s (default: %s)", s->help, *s->preset ? s->preset : "empty");
 
-		put_entry(s->key, NULL, text);
+		put_entry(key.name, key.form, text);
 	}
 }
 
-static void put_attributes(void)
+static void put_types(void)
 {
-	for (size_t i = 0; i < vm_attribute_count(); i++)
-		put_entry(vm_attribute_at(i)->key, NULL, vm_attribute_at(i)->help);
-#define X(key, help) put_entry(#key, NULL, help);
-	RESOURCE_KEYS(X)
-#undef X
+	const struct type *type;
+
+	for (size_t i = 0; (type = type_at(i)); i++)
+		put_entry(type->name, NULL, type->help);
 }
 
 static void put_notices(void)
@@ -159,7 +176,9 @@ int main(void)
 		else if (strcmp(line, "@SETTINGS@\n") == 0)
 			put_settings();
 		else if (strcmp(line, "@ATTRIBUTES@\n") == 0)
-			put_attributes();
+			put_keys(VM_KEYS);
+		else if (strcmp(line, "@TYPES@\n") == 0)
+			put_types();
 		else if (strcmp(line, "@NOTICES@\n") == 0)
 			put_notices();
 		else

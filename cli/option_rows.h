@@ -15,9 +15,9 @@ struct option_row {
 	char letter; /* 0: none */
 	enum option_kind kind;
 	size_t field;	  /* the member's offset */
-	int64_t min, max; /* of a number */
-	const char *metavar;
-	const char *help;
+	int64_t min, max; /* of a number; of a duration, in the unit of its type */
+	const char *form; /* of its value (types.h); NULL for a FLAG */
+	const char *help; /* NULL: a former name, which works and is not shown */
 };
 
 extern const struct option_row option_rows[N_OPTIONS];

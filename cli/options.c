@@ -1,18 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/options.h"
 
+#include "base/text.h"
 #include "cli/abbreviation.h"
 #include "cli/format.h"
+#include "cli/keys.h"
 #include "cli/option_rows.h"
+#include "cli/types.h"
 
 #include <getopt.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
-static char *number_refused(const struct option_row *row, const char *value)
+static bool read_number(const struct option_row *row, const char *value, int64_t *ret,
+			char **ret_why)
 {
-	return hv_xasprintf("--%s takes a whole number from %" PRId64 " to %" PRId64 ", not '%s'",
-			    row->name, row->min, row->max, value);
+	const struct type *type = form_type(row->form);
+	bool is_duration = type && type->kind == TYPE_DURATION;
+	const char *unit = !is_duration ? "" : type->unit_ms == 1000 ? "s" : "d";
+	_cleanup_free_ char *why = NULL;
+
+	if (is_duration && !type_read_duration(value, type->unit_ms, ret, &why)) {
+		*ret_why = hv_xasprintf("--%s: %s", row->name, why);
+		return false;
+	}
+	if (is_duration ? *ret >= row->min && *ret <= row->max
+			: hv_parse_number(value, row->min, row->max, ret))
+		return true;
+	*ret_why = hv_xasprintf("--%s takes a %s from %" PRId64 "%s to %" PRId64 "%s, not '%s'",
+				row->name, is_duration ? "duration" : "whole number", row->min,
+				unit, row->max, unit, value);
+	return false;
 }
 
 static enum hv_rc store(struct options *o, const struct option_row *row, const char *value,
@@ -20,7 +39,7 @@ static enum hv_rc store(struct options *o, const struct option_row *row, const c
 {
 	void *field = (char *)o + row->field;
 	struct option_list *list = field;
-	int64_t n;
+	int64_t n = 0;
 
 	switch (row->kind) {
 	case FLAG:
@@ -31,10 +50,8 @@ static enum hv_rc store(struct options *o, const struct option_row *row, const c
 		return HV_OK;
 	case U32:
 	case I32:
-		if (!hv_parse_number(value, row->min, row->max, &n)) {
-			*ret_why = number_refused(row, value);
+		if (!read_number(row, value, &n, ret_why))
 			return HV_BAD_INPUT;
-		}
 		if (row->kind == U32)
 			*(uint32_t *)field = (uint32_t)n;
 		else
@@ -55,9 +72,14 @@ static enum hv_rc store(struct options *o, const struct option_row *row, const c
 bool options_have(const enum option_id *list, enum option_id id)
 {
 	for (; list && *list != N_OPTIONS; list++)
-		if (*list == id)
+		if (*list == id || (id == OPT_NO_WAIT && *list == OPT_WAIT))
 			return true;
 	return false;
+}
+
+bool options_show(const enum option_id *list, enum option_id id)
+{
+	return options_have(list, id) && option_rows[id].help;
 }
 
 static bool is_accepted(const enum option_id *list, enum option_id id)
@@ -116,7 +138,8 @@ static char *option_unknown(const struct getopt_tables *t, const char *word)
 	for (const struct option *l = t->longs; l->name; l++) {
 		_cleanup_free_ char *before = NULL;
 
-		if (strlen(name) > 3 && format_distance(name, l->name) == 1)
+		if (key_is_synonym(name, l->name) ||
+		    (!near && strlen(name) > 3 && format_distance(name, l->name) == 1))
 			near = l->name;
 		if (strncmp(l->name, name, strlen(name)) != 0)
 			continue;
@@ -148,6 +171,18 @@ static int next_option(const struct getopt_tables *t, const char *command, int a
 	return c;
 }
 
+/* --network is short for --network-config in older scripts, whose value then names a file. */
+static bool means_net(char *const *argv)
+{
+	const char *word = argv[optind - (optarg == argv[optind - 1] ? 2 : 1)];
+	struct stat st;
+
+	if (strcmp(word, "--network") != 0 && !text_starts(word, "--network="))
+		return false;
+	return strcmp(optarg, "-") != 0 && !strchr(optarg, '/') &&
+	       (stat(optarg, &st) != 0 || S_ISDIR(st.st_mode));
+}
+
 enum hv_rc options_parse(struct options *o, const char *command, const enum option_id *allowed,
 			 int argc, char **argv, const char **args, size_t *ret_n, char **ret_why)
 {
@@ -173,8 +208,11 @@ enum hv_rc options_parse(struct options *o, const char *command, const enum opti
 				*ret_why = hv_xasprintf("the option '%s' takes no value", word);
 			else
 				*ret_why = option_unknown(&tables, word);
+			o->unknown = optopt ? NULL : word;
 			return HV_USAGE;
 		}
+		if (id == OPT_NETWORK_CONFIG && means_net(argv))
+			id = OPT_NETS;
 		if (option_rows[id].kind != LIST && values[id] && strcmp(values[id], optarg) != 0)
 			o->overridden = option_rows[id].name;
 		values[id] = option_rows[id].kind == FLAG ? NULL : optarg;
@@ -207,7 +245,7 @@ const char *options_value(const enum option_id *list, const char *word)
 		if (row->kind != FLAG && (strncmp(word, "--", 2) == 0
 					      ? strcmp(word + 2, row->name) == 0
 					      : row->letter && word[1] == row->letter && !word[2]))
-			return row->metavar;
+			return row->form;
 	}
 	return NULL;
 }
@@ -215,7 +253,7 @@ const char *options_value(const enum option_id *list, const char *word)
 void options_names(const enum option_id *list, const struct out *o)
 {
 	for (int id = 0; id < N_OPTIONS; id++)
-		if (is_accepted(list, id))
+		if (is_accepted(list, id) && option_rows[id].help)
 			fprintf(o->file, "--%s\n", option_rows[id].name);
 	if (!list)
 		fprintf(o->file, "--version\n");
@@ -227,12 +265,12 @@ void options_describe(const enum option_id *list, const struct out *o)
 		const struct option_row *row = &option_rows[id];
 		char letter[8] = "    ", name[64];
 
-		if (!options_have(list, id))
+		if (!options_show(list, id))
 			continue;
 		if (row->letter)
 			snprintf(letter, sizeof(letter), "-%c, ", row->letter);
-		snprintf(name, sizeof(name), "--%s%s%s", row->name, row->metavar ? " " : "",
-			 row->metavar ? row->metavar : "");
+		snprintf(name, sizeof(name), "--%s%s%s", row->name, row->form ? " " : "",
+			 row->form ? row->form : "");
 		fprintf(o->file, "  %s%s", letter, name);
 		out_beside(o, (unsigned)(6 + strlen(name)), 31, row->help);
 	}

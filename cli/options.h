@@ -64,6 +64,7 @@ enum option_id {
 	OPT_NEW_IDENTITY,
 	OPT_DELETE_DISKS,
 	OPT_WAIT,
+	OPT_NO_WAIT, /* comes with OPT_WAIT, and is in no list */
 	OPT_TIMEOUT, /* of --wait */
 	OPT_NAME,
 	OPT_PRIORITY,
@@ -89,7 +90,10 @@ enum option_id {
 	OPT_SKIP_HOST_CHECK,
 	OPT_HTML,
 	OPT_OUTPUT,
+	OPT_HOST,
 	OPT_NODE,
+	OPT_NEW_HOST, /* vm create --host */
+	OPT_NEW_NODE,
 	OPT_AGENT,
 	OPT_LEVEL,
 	OPT_AGENT_TIMEOUT, /* fence add --timeout */
@@ -109,7 +113,7 @@ enum option_id {
 	OPT_SYNC,
 	OPT_LINES,
 	OPT_EVENTS_VM,
-	OPT_EVENTS_NODE,
+	OPT_EVENTS_HOST,
 	OPT_EVENTS_SINCE,
 	OPT_SORT,
 	OPT_ONCE,
@@ -284,6 +288,8 @@ enum option_id {
 /* A list of options ends with N_OPTIONS, and NULL is the empty one. Its order has no meaning. */
 #define OPTIONS(...) ((const enum option_id[]){__VA_ARGS__, N_OPTIONS})
 bool options_have(const enum option_id *list, enum option_id id);
+/* The same for help and completion, which leave out former names. */
+bool options_show(const enum option_id *list, enum option_id id);
 
 /* Values given more than once. */
 struct option_list {
@@ -293,6 +299,7 @@ struct option_list {
 
 struct options {
 	bool given[N_OPTIONS];
+	const char *unknown; /* the word that options_parse() has refused as no option */
 	const char
 	    *overridden; /* the name of an option that was given twice, with different values */
 	const char *memory_size, *max_memory, *image, *cloud_init, *user, *network_config, *folder;
@@ -305,7 +312,7 @@ struct options {
 	struct option_list places;
 	const char *restore_at;
 	bool restore_again;
-	bool json, help, wait, stopped, force, stop_first, xml, yes, soft, follow;
+	bool json, help, wait, no_wait, stopped, force, stop_first, xml, yes, soft, follow;
 	bool execute, cancel, ignore, hold, local, unfence, all;
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,
 	    *live_migration, *address, *link2, *watchdog;
@@ -386,13 +393,13 @@ enum hv_rc options_parse(struct options *o, const char *command, const enum opti
 const char *options_text(const struct options *o, const char *name);
 
 /*
- * The name of the value that the option "--on" or "-o" takes ("NODE"); NULL: it takes none, has it
+ * The form of the value that the option "--on" or "-o" takes ("HOST"); NULL: it takes none, has it
  * already ("--on=host1") or is not in the list.
  */
 const char *options_value(const enum option_id *list, const char *word);
 /* Writes the options of the list, and those that all commands take, one a line: "--on". */
 void options_names(const enum option_id *list, const struct out *o);
-/* Writes one line for each option of the list: "  --timeout S    ...". */
+/* Writes one line for each option of the list: "  --timeout TIME    ...". */
 void options_describe(const enum option_id *list, const struct out *o);
 
 #endif

@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The commands that a user may run, for user interfaces that hide what would be refused. A command's
- * row says which request it sends, and proto/role.h which role clusterd demands for that.
+ * A command's row says which request it sends, and proto/role.h which role clusterd demands for that.
+ * The types of the given words and options may demand more.
  */
+#include "cli/permitted.h"
+
+#include "base/text.h"
 #include "cli/commands.h"
+#include "cli/keys.h"
+#include "cli/option_rows.h"
+#include "cli/types.h"
 
 #include <jansson.h>
 #include <string.h>
-
-/* With these options a command sends another request than its row says. */
-static const struct {
-	const char *title;
-	struct request_kind sends;
-} variants[] = {
-    {"vm time --sync", {SENDS_QUERY(GUEST_TIME_SYNC)}},
-    {"vm console --read-only", {SENDS_QUERY(CONSOLE_WATCH)}},
-    {"vm start --force", {SENDS_COMMAND(VM_START), .force = true}},
-    {"vm show --xml", {SENDS_REQUEST(VM_SHOW), .xml = true}},
-};
+#include <unistd.h>
 
 static enum role role_of(const Hv__StatusResponse *s)
 {
@@ -49,8 +45,110 @@ json_t *permitted_commands(const Hv__StatusResponse *s)
 		if (former)
 			json_array_append_new(list, json_string(former));
 	}
-	for (size_t i = 0; i < ARRAY_SIZE(variants); i++)
-		if (may_send(s, &variants[i].sends))
-			json_array_append_new(list, json_string(variants[i].title));
+	for (size_t i = 0; i < command_count(); i++) {
+		const struct variant *v = &command_at(i)->variant;
+		_cleanup_free_ char *title = command_title(command_at(i));
+
+		if (v->sends.request && may_send(s, &v->sends))
+			json_array_append_new(
+			    list, json_sprintf("%s --%s", title, option_rows[v->option].name));
+	}
 	return list;
+}
+
+/* A view only looks its words up in the state, so their types demand nothing. */
+static enum role with_form(enum role role, const struct command *c, const char *form)
+{
+	return c->sends.command && form_role(form) > role ? form_role(form) : role;
+}
+
+enum role permitted_form_role(const struct command *c, const char *form)
+{
+	return with_form(role_needed(&c->sends), c, form);
+}
+
+enum role permitted_option_role(const struct command *c, enum option_id id)
+{
+	if (c->variant.sends.request && c->variant.option == id)
+		return role_needed(&c->variant.sends);
+	return permitted_form_role(c, option_rows[id].form);
+}
+
+static const struct request_kind *request_of_line(const struct cli *cli)
+{
+	const struct command *c = cli->command;
+	bool bare = c->bare.request && cli->n_args == c->min_args;
+
+	if (c->variant.sends.request && cli->options.given[c->variant.option])
+		return &c->variant.sends;
+	for (int id = 0; id < N_OPTIONS; id++)
+		if (cli->options.given[id] && id != OPT_JSON && id != OPT_COLOR)
+			bare = false;
+	return bare ? &c->bare : &c->sends;
+}
+
+enum role permitted_line_role(const struct cli *cli)
+{
+	const struct command *c = cli->command;
+	enum role role = role_needed(request_of_line(cli));
+	struct key key;
+
+	if (c->own_files)
+		return NO_ROLE;
+	if (cli->options.dry_run) /* many need only views, and clusterd refuses the others */
+		return VIEWER;
+	for (size_t i = 0; i < cli->n_args; i++) {
+		_cleanup_free_ char *word = command_word(c, i);
+
+		role = with_form(role, c, word);
+		for (size_t k = 0; key_at(c->keys, k, &key); k++)
+			if (text_starts(cli->args[i], key.name) &&
+			    cli->args[i][strlen(key.name)] == '=')
+				role = with_form(role, c, key.form);
+	}
+	for (int id = 0; id < N_OPTIONS; id++)
+		if (cli->options.given[id])
+			role = with_form(role, c, option_rows[id].form);
+	return role;
+}
+
+static enum hv_rc refuse_viewer(struct cli *cli)
+{
+	Hv__SettingsRequest query = HV__SETTINGS_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	query.key = (char *)"operators";
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_SETTINGS, &query.base, &r) !=
+		HV_OK ||
+	    !r->settings->n_settings || !*r->settings->settings[0]->value)
+		return cli_fail(cli, HV_NOT_PERMITTED,
+				"sudo hvcluster settings set operators=GROUP",
+				"this needs root or the role operator");
+	return cli_fail(cli, HV_NOT_PERMITTED, "sudo adduser USER GROUP",
+			"this needs the role operator, and you are not in the group '%s'; a new "
+			"member has to log in again",
+			r->settings->settings[0]->value);
+}
+
+enum hv_rc permitted_check(struct cli *cli)
+{
+	const struct request_kind *sends = request_of_line(cli);
+	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum role needed = permitted_line_role(cli);
+
+	/* A view begins with its request. Only clusterd has roles: another service is the user's own. */
+	if (geteuid() == 0 || needed <= VIEWER || strcmp(cli->service, HV_IPC_NAME) != 0)
+		return HV_OK;
+	if (needed == ADMIN && !query_kind_has(sends->query, QUERY_GUEST_ADMINS))
+		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
+				"only root may do this");
+	/* A guest administrator may have no role, and so no status. Then the request itself tells. */
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STATUS, &query.base, &r) != HV_OK ||
+	    may_send(r->status, sends))
+		return HV_OK;
+	if (needed == OPERATOR)
+		return refuse_viewer(cli);
+	return cli_fail(cli, HV_NOT_PERMITTED, "sudo hvcluster settings set guest_admins=GROUP",
+			"only root and the group in the setting guest_admins may do this");
 }

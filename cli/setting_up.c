@@ -26,9 +26,6 @@ enum hv_rc setup_allowed(struct cli *cli)
 	_cleanup_free_ char *hint = NULL;
 	const char *name, *unit;
 
-	if (geteuid() != 0)
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
-				"only root can set up a host");
 	if (access("/run/systemd/system", F_OK) != 0)
 		return cli_fail(
 		    cli, HV_REFUSED, "doc/reference/by-hand.md says how to do it by hand",

@@ -187,9 +187,6 @@ enum hv_rc cmd_image_add(struct cli *cli)
 		rc = read_name(cli, &name);
 	if (rc == HV_OK && cli->options.checksum)
 		rc = read_checksum(cli, name, &image.checksum);
-	if (rc == HV_OK && geteuid() != 0)
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command with sudo",
-				"only root may add an image");
 	if (rc == HV_OK)
 		rc = image_look(cli, NULL, cli->options.image_storage, name, &place);
 	if (rc == HV_OK)

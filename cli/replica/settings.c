@@ -2,11 +2,11 @@
 /* replica set, pause, resume, resync and remove. */
 #include "cli/replica/settings.h"
 
-#include "base/duration.h"
 #include "base/size.h"
 #include "cli/notice.h"
 #include "cli/query.h"
 #include "cli/replica/replicas.h"
+#include "cli/types.h"
 #include "cli/vm/labels.h"
 #include "proto/message.h"
 #include "resource/state/replica.h"
@@ -16,9 +16,10 @@
 static enum hv_rc read_time(struct cli *cli, const char *option, const char *text, uint32_t *ret)
 {
 	_cleanup_free_ char *hint = hv_xasprintf("%s 30s, or %s 5m", option, option);
-	uint64_t s;
+	_cleanup_free_ char *why = NULL;
+	int64_t s = 0;
 
-	if (duration_parse(text, 1, &s) && s >= REPLICA_INTERVAL_MIN_S &&
+	if (type_read_duration(text, 1000, &s, &why) && s >= REPLICA_INTERVAL_MIN_S &&
 	    s <= REPLICA_INTERVAL_MAX_S) {
 		*ret = (uint32_t)s;
 		return HV_OK;

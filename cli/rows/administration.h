@@ -2,8 +2,8 @@
 /* Rows of command_rows.h: events, alerts, operations, settings, certificates and debugging. */
 /* clang-format off */
 COMMAND("", "events", "", "the latest events, oldest first",
-	"The cluster keeps the latest 1024 events. --vm and --node also work for a VM or host that was removed.",
-	0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events)
+	"The cluster keeps the latest 1024 events. --vm and --host also work for a VM or host that was removed.",
+	0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_HOST, OPT_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events)
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
 	"Times are seconds after corosync has reported the loss. The own share of hvcluster is the time until the\n"
 	"first or last VM ran, without the fencing and libvirt's work. The latest 16 failovers are kept.",
@@ -38,13 +38,14 @@ COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stay
 COMMAND("settings", "set", "KEY VALUE", "change a setting of the cluster",
 	"All values are checked first, and then set in their order.\n"
 	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings list'\n"
-	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set)
+	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set,
+	.keys = CLUSTER_KEYS)
 #define SETTING_COLUMNS "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help"
 LIST("settings", "list", "[KEY]", "the settings, and what they mean",
 	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "No settings.")
 LIST("settings", "show", "KEY", "one setting", NULL, 1, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "")
 #undef SETTING_COLUMNS
-COMMAND("config", "save", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
+COMMAND("config", "save", "OUTPUT", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.\n\n"
 	"The keys of --json are vms, rules, settings, fence_devices, backup_targets, backup_jobs, stale,\n"
@@ -63,20 +64,20 @@ COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the host
 	"In /etc/hvcluster/pki, or the folder in HVCLUSTER_PKI_DIR. Do this once, on one host or on another\n"
 	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.\n"
 	"That key is needed only for new certificates. The pki commands need no clusterd.",
-	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_init)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_init, .own_files = true)
 COMMAND("pki", "issue", "NAME [ADDRESS,...]", "make or renew a host's certificate",
 	"NAME is the host's name, and each ADDRESS a further name or address that it is reached by. Addresses\n"
 	"in /etc/corosync/corosync.conf are added. Then copy the folder NAME, beside the CA, to that host\n"
 	"over a safe connection, and run 'hvcluster pki install' there.",
-	1, 2, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_issue)
+	1, 2, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_issue, .own_files = true)
 COMMAND("pki", "install", "[FOLDER]", "install this host's certificate for libvirt and QEMU",
 	"FOLDER is what 'pki issue' made (default: the one of this host beside the CA).\n"
 	"The files go to /etc/pki/CA, /etc/pki/libvirt and /etc/pki/qemu, or where libvirtd.conf and qemu.conf say. A\n"
 	"certificate that other hosts would refuse is not installed.",
-	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install, .own_files = true)
 COMMAND("pki", "show", "", "this host's certificates, and whether other hosts would accept them",
 	"The exit status is 4 if other hosts would not accept them.",
-	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show)
+	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show, .own_files = true)
 COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and why",
 	"FILE is a history that clusterd kept (DIR/history of its state directory, or one file of it),\n"
 	"or the one of a debug bundle. It runs through the same code that decided then, on any machine.\n"
@@ -85,14 +86,14 @@ COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and w
 	"Its keys are index, wall_ms, what, object and text. The last line has end (index, entries, digest, recorded,\n"
 	"equal, differs_at), where equal is null if secrets were removed. The exit status is not 0 if the digests\n"
 	"differ.",
-	0, 1, OPTIONS(SHOWS, OPT_LOCAL, OPT_UNTIL), LOCAL_ROOT, cmd_replay)
-COMMAND("debug", "bundle", "[FILE]", "collect what a bug report needs, without secrets",
-	"FILE ends with .tar.zst or .tar.gz; without it, one is named after the host and the time. It holds\n"
+	0, 1, OPTIONS(SHOWS, OPT_LOCAL, OPT_UNTIL), LOCAL_ROOT, cmd_replay, .own_files = true)
+COMMAND("debug", "bundle", "[OUTPUT]", "collect what a bug report needs, without secrets",
+	"OUTPUT ends with .tar.zst or .tar.gz; without it, one is named after the host and the time. It holds\n"
 	"clusterd's history for 'hvcluster replay', its logs and blackbox, what it says of the cluster,\n"
 	"corosync's configuration without keys, and versions. Passwords are taken out of the history, and\n"
 	"then each is looked for in every file.\n"
 	"The README in the archive says what was found, and what is missing.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle)
 COMMAND("", "help", "[COMMAND]", "explain a command, or list those of a group, of a topic, or all",
-	NULL, 0, 3, NULL, ANY_USER, cmd_help)
+	NULL, 0, 3, OPTIONS(SHOWS), ANY_USER, cmd_help)
 /* clang-format on */

@@ -9,12 +9,12 @@ COMMAND("backups", "list", "[VM]", "the points to which VMs can be restored",
 	"Other commands take a point's id, or its beginning. The exit status is 1 if a target or a repository cannot\n"
 	"be read; the others are still listed.",
 	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list)
-COMMAND("backups", "files", "VM [PATH]", "list a folder of a guest as it was at a point",
+COMMAND("backups", "files", "VM [GUEST_PATH]", "list a folder of a guest as it was at a point",
 	"Needs the package guestfish. Without an operating system, or with several, each file system is a folder, such\n"
-	"as /sda1. Bytes of a name that cannot be printed are shown as \\xNN, and may be typed so in PATH.",
+	"as /sda1. Bytes of a name that cannot be printed are shown as \\xNN, and may be typed so in GUEST_PATH.",
 	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM, OPT_MORE_PATHS), SENDS_QUERY(BACKUP_FILES), cmd_backups_files)
-COMMAND("backups", "extract", "VM PATH", "fetch a guest's file from a point, or a folder as a tar archive",
-	"PATH is as in 'hvcluster backups files'. The new file can be read only by its owner.\n\n"
+COMMAND("backups", "extract", "VM GUEST_PATH", "fetch a guest's file from a point, or a folder as a tar archive",
+	"GUEST_PATH is as in 'hvcluster backups files'. The new file can be read only by its owner.\n\n"
 	"  hvcluster backups extract web1 /etc/fstab --to .\n"
 	"  hvcluster backups extract web1 /var/www --point 3fa81c07 --to www.tar",
 	2, 2, OPTIONS(SHOWS, OPT_DESTINATION, OPT_OVERWRITE, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM), SENDS_QUERY(BACKUP_FILES),
@@ -40,15 +40,15 @@ COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of thei
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
 	"Points that need damaged data are marked. The VM's next backup stores that data again.\n"
 	"Every ten minutes the verification lets waiting backups go first.",
-	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify)
+	1, 1, OPTIONS(ACTS, OPT_TARGET, MANY_VMS), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify, MANY("verified", "!", 0))
 COMMAND("backups", "test", "VM [POINT]", "boot a point without network, until its agent answers",
 	"Without POINT the newest undamaged one is booted. The VM itself is not touched, and may run meanwhile.\n"
 	"The result is shown by 'hvcluster backups status VM'.\n"
 	"All that the guest writes is thrown away.",
 	1, 2, OPTIONS(OPT_JSON, OPT_WAIT, OPT_BOOT_TIMEOUT, OPT_TARGET, OPT_SCREENSHOT, OPT_OVERWRITE),
 	SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_test)
-COMMAND("backups", "screenshot", "VM [FILE]", "save the screen of a VM's latest test boot",
-	"FILE is VM.png by default; '-' is standard output.",
+COMMAND("backups", "screenshot", "VM [OUTPUT]", "save the screen of a VM's latest test boot",
+	"OUTPUT is VM.png by default; '-' is standard output.",
 	1, 2, OPTIONS(OPT_JSON, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_TEST), cmd_backups_screenshot)
 COMMAND("backups", "pin", "VM POINT NOTE", "keep a point, whatever its job's retention says",
 	"'backups forget' does not delete a pinned point either.",
@@ -77,7 +77,7 @@ COMMAND("backups", "copy", "VM [POINT]", "copy a VM's points to a second target"
 COMMAND("backups", "configurations", "", "the cluster's configurations that jobs have stored on the targets",
 	"The keys of --json are those of 'backups list'.",
 	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_configurations)
-COMMAND("backups", "configuration", "FILE [POINT]", "write a stored configuration to a file, for 'hvcluster config restore'",
+COMMAND("backups", "configuration", "OUTPUT [POINT]", "write a stored configuration to a file, for 'hvcluster config restore'",
 	"Without POINT the newest is taken. The file is that of 'hvcluster config save', and holds passwords.\n"
 	"POINT is needed if several clusters have stored theirs. The keys of --json are those of 'config save'.",
 	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration)

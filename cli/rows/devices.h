@@ -9,19 +9,21 @@ COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and 
 	"SIZE has a unit: 40G. The qcow2 file lies beside the VM's first disk, or at file=PATH. The other\n"
 	"settings are those of 'disk set'. With storage=NAME it is in that storage; on Ceph it is an image.\n"
 	"A VM whose first disk is on Ceph gets an image there by default. PATH is not checked on the other hosts.",
-	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
-COMMAND("disk", "attach", "VM FILE [SETTING=VALUE]...", "attach an existing image or block device",
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add,
+	.keys = "storage,file,bus,iops,throughput", .waits = true)
+COMMAND("disk", "attach", "VM IMAGE|PATH [SETTING=VALUE]...", "attach an existing image or block device",
 	"Settings: format=qcow2 or raw, where the name does not tell it; readonly=on; those of 'disk set'.\n"
-	"With storage=NAME, FILE is the name of an image in that Ceph storage.",
-	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
+	"With storage=NAME, IMAGE is the name of an image in that Ceph storage.",
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add,
+	.keys = "storage,format,readonly,bus,iops,throughput", .waits = true)
 COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk, or change its bus",
 	"iops=500 limits requests a second, throughput=100M bytes a second. 'unlimited' removes a limit.\n"
 	"bus=virtio, sata or scsi moves the disk of a stopped VM, and may give it another name.\n"
 	"That VM must have no snapshots.",
-	3, CLI_ARGS_MAX, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
+	3, CLI_ARGS_MAX, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change, .keys = "bus,iops,throughput", .waits = true)
 COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
-	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)
-COMMAND("disk", "move", "VM DISK STORAGE", "move a disk to another storage or folder, also while the VM runs",
+	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize, .waits = true)
+COMMAND("disk", "move", "VM DISK STORAGE|FOLDER", "move a disk to another storage or folder, also while the VM runs",
 	"DISK may be 'all'. The copy is a sparse qcow2 file, or a raw image on Ceph. The old one is deleted unless something\n"
 	"else needs it. Snapshots go along, except into or out of Ceph. A LUN is copied only if it is named, and is kept.\n"
 	"The seed for cloud-init and the NVRAM file follow the first disk; a running VM's NVRAM does so at its next start.\n\n"
@@ -30,25 +32,28 @@ COMMAND("disk", "move", "VM DISK STORAGE", "move a disk to another storage or fo
 	3, 3, OPTIONS(ACTS, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_disk_move)
 DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
 	"Unmount the disk in the guest first.",
-	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk)
+	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk, .waits = true)
 
 LIST("nic", "list", "VM", "a VM's network interfaces",
 	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|NETWORK=network|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",
 	"The VM has no network interface.")
-COMMAND("nic", "add", "VM BRIDGE [SETTING=VALUE]...", "add a network interface",
-	"BRIDGE is a named network ('network list'), a bridge of the hosts, or libvirt's network:NAME. Settings: mac=ADDRESS;\n"
+COMMAND("nic", "add", "VM NETWORK|BRIDGE [SETTING=VALUE]...", "add a network interface",
+	"It is on a named network ('network list'), a bridge of the hosts, or libvirt's network:NAME. Settings: mac=ADDRESS;\n"
 	"model=virtio, e1000e, e1000, rtl8139 or vmxnet3 (default: by the VM's os); the others as in 'nic set'.",
-	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add,
+	.keys = "mac,model,link,inbound,outbound", .waits = true)
 COMMAND("nic", "set", "VM NIC SETTING=VALUE...", "change an interface's bridge, link or limits",
 	"NIC is a MAC address, or a number of 'nic list'. Settings: network=NETWORK, or a bridge; link=up or down;\n"
 	"inbound=10M and outbound=10M in bytes a second, or unlimited; model=MODEL, of a stopped VM.",
-	3, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_change)
+	3, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_change,
+	.keys = "network,bridge,model,link,inbound,outbound", .waits = true)
 COMMAND("nic", "remove", "VM NIC", "remove a network interface",
-	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
+	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change, .waits = true)
 
-COMMAND("media", "insert", "VM FILE [DRIVE]", "put an ISO image into a VM's CD drive",
+COMMAND("media", "insert", "VM IMAGE|PATH [DRIVE]", "put an ISO image into a VM's CD drive",
 	"A VM without a drive gets one.",
-	2, 3, OPTIONS(ACTS, OPT_EJECT_FORCE, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_media_insert)
+	2, 3, OPTIONS(ACTS, OPT_EJECT_FORCE, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_media_insert, .waits = true)
 COMMAND("media", "eject", "VM [DRIVE]", "empty a VM's CD drive",
-	NULL, 1, 2, OPTIONS(ACTS, OPT_EJECT_FORCE), SENDS_COMMAND(VM_TASK), cmd_device_change)
+	NULL, 1, 2, OPTIONS(ACTS, OPT_EJECT_FORCE, OPT_WITH_TAGS), SENDS_COMMAND(VM_TASK), cmd_device_change,
+	MANY("changed", "! template copy superseded ", 0), .waits = true)
 /* clang-format on */

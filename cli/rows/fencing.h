@@ -39,7 +39,7 @@ COMMAND("fence", "test", "[HOST [DEVICE]]", "ask a fence device for the host's p
 	"Without DEVICE all of the host's devices, with --all those of every host. Each test of a device is run\n"
 	"by the next host, so that every host's connection to it is tried. The cluster also tests by itself:\n"
 	"setting fence_test_interval_s.",
-	0, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_ALL), SENDS_COMMAND(FENCE_TEST), cmd_fence_test)
+	0, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_ALL), SENDS_COMMAND(FENCE_TEST), cmd_fence_test, .waits = true)
 COMMAND("fence", "confirm", "HOST", "confirm that a lost host is off, when no device can prove it",
 	"The cluster then starts the host's VMs elsewhere at once. If the host is not off, they run\n"
 	"twice and destroy their disks. Look at the machine itself: its power LED, its cable.\n"
@@ -59,7 +59,7 @@ COMMAND("quorum", "device", "add|remove [ADDRESS]", "add or remove a witness, wh
 	"corosync-qdevice. 'add' logs in there once by ssh to get a certificate: as root, or as USER@ADDRESS with\n"
 	"sudo. All hosts must be online. VMs keep running, and a change that fails is undone.\n"
 	"'add' needs an even number of hosts. 'remove' also works while the witness is down.",
-	1, 2, OPTIONS(ACTS, OPT_CERTIFICATE), SENDS_COMMAND(QUORUM_DEVICE), cmd_quorum_device)
+	1, 2, OPTIONS(ACTS, OPT_CERTIFICATE), SENDS_COMMAND(QUORUM_DEVICE), cmd_quorum_device, .waits = true)
 COMMAND("quorum", "force", "", "go on without a quorum, when the missing hosts are gone for good",
 	"For when most of the hosts are destroyed, or one of two that were both down. Run it on a host\n"
 	"that is left. It asks for the name of each missing host: you confirm that it is off and stays\n"

@@ -85,11 +85,11 @@ COMMAND("host", "remove", "HOST", "take a host out of the cluster for good",
 	"run the command. The removed host's fence devices are forgotten. A host that is no longer in corosync.conf\n"
 	"is only forgotten.",
 	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove)
-COMMAND("host", "replace", "OLD [ADDRESS] TOKEN", "make this new machine a member in the place of a host that is off",
-	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. OLD must be proven off. The new\n"
-	"machine may have OLD's name and addresses, and takes its place in rules. OLD's BMC is dropped; its other\n"
+COMMAND("host", "replace", "HOST [ADDRESS] TOKEN", "make this new machine a member in the place of a host that is off",
+	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. HOST must be proven off. The new\n"
+	"machine may have HOST's name and addresses, and takes its place in rules. HOST's BMC is dropped; its other\n"
 	"fence devices are offered. After a failure or a crash the same command goes on.\n"
-	"A device that is kept counts once it has reported the new host as on. VMs that a drain has moved off OLD\n"
+	"A device that is kept counts once it has reported the new host as on. VMs that a drain has moved off HOST\n"
 	"return to the new host.",
 	2, 3, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_FENCE_DEVICES),
 	LOCAL_ROOT, cmd_node_replace)
@@ -97,5 +97,5 @@ COMMAND("host", "set", "HOST address=IP|link2=IP", "change a host's address whil
 	"Give the host the new address first, and keep the old one until the command has ended. All hosts must be\n"
 	"online. corosync's link and the host's certificate are changed. If the other hosts do not reach the new\n"
 	"address, the change is undone.",
-	2, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(NODE_ADDRESS), cmd_node_set)
+	2, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(NODE_ADDRESS), cmd_node_set, .waits = true)
 /* clang-format on */

@@ -14,7 +14,7 @@ DESTROYS("", "shutdown", "", "shut down all VMs, and power off all hosts",
 	"Guests stop in the reverse order of their rules, and nothing is fenced. When the hosts are back, the\n"
 	"VMs that ran start again. The shutdown goes on if this host fails, and the command may be repeated\n"
 	"on every host. A script needs --yes. For a UPS: hvcluster shutdown --yes || systemctl poweroff",
-	0, 0, OPTIONS(ACTS, OPT_HOLD, OPT_YES), SENDS_COMMAND(SITE_SHUTDOWN), cmd_shutdown, loss_of_site)
+	0, 0, OPTIONS(ACTS, OPT_HOLD, OPT_YES, OPT_DRY_RUN), SENDS_COMMAND(SITE_SHUTDOWN), cmd_shutdown, loss_of_site)
 COMMAND("", "startup", "", "start the VMs that ran before 'hvcluster shutdown --hold'",
 	"Also calls off a shutdown whose hosts are still on.",
 	0, 0, OPTIONS(ACTS), SENDS_COMMAND(SITE_STARTUP), cmd_startup)

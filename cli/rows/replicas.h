@@ -27,7 +27,7 @@ COMMAND("site", "set", "SITE", "change what another site may use here, or its ad
 COMMAND("site", "remove", "SITE", "end the pairing with another site",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_SITE_FORCE), SENDS_COMMAND(SITE_REMOVE), cmd_site_remove)
 
-COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site or on another host, seconds behind",
+COMMAND("replica", "add", "VM SITE|HOST", "keep a copy of a VM at another site or on another host, seconds behind",
 	"Pair the sites first: 'hvcluster site token' there. The command waits until SITE has accepted or refused the\n"
 	"VM, and with --wait also for the first copy. The VM may run meanwhile.\n"
 	"For a VM on local storage, SITE may be a host of this cluster, to which the VM can then fail over.\n"
@@ -45,14 +45,17 @@ COMMAND("replica", "show", "VM", "one VM's replication: its state and its settin
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_replica_list)
 COMMAND("replica", "set", "VM", "change how a VM is replicated",
 	"What no option names stays. --storage, --bridge and --skip-disk replace their whole list; 'none' empties it.",
-	1, 1, OPTIONS(SHOWS, REPLICATES), SENDS_COMMAND(REPLICA_SET), cmd_replica_set)
+	1, 1, OPTIONS(SHOWS, REPLICATES, MANY_VMS), SENDS_COMMAND(REPLICA_SET), cmd_replica_set,
+	MANY("changed", "! copy superseded ", 0))
 COMMAND("replica", "pause", "VM", "send nothing until 'replica resume'; the copy stays usable",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_pause)
+	NULL, 1, 1, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(REPLICA_SET), cmd_replica_pause, MANY("paused", "! copy superseded ", 0))
 COMMAND("replica", "resume", "VM", "go on with a paused replication",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resume)
+	NULL, 1, 1, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resume,
+	MANY("resumed", "! copy superseded ", 0))
 COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send what differs",
 	"Replication does this by itself when it has lost track of the changes. Use it if you doubt the copy's storage.",
-	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync)
+	1, 1, OPTIONS(SHOWS, OPT_WITH_TAGS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync,
+	MANY("set to resync", "! copy superseded ", 0))
 COMMAND("replica", "move", "VM HOST", "keep a VM's copy on another host of this cluster",
 	"The whole disks are sent, and the VM is unprotected meanwhile. The former copy gets no more rounds, and is\n"
 	"deleted when the new one is whole. Until then, naming its host calls the move off.\n"

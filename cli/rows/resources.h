@@ -8,7 +8,7 @@ COMMAND("", "cpu", "", "the CPU model that every host can give its guests",
 LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and where it cannot be used",
 	"With PATH only that folder or device and what is below it, and the VMs that need it: for example\n"
 	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.",
-	0, 1, OPTIONS(SHOWS, OPT_NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
+	0, 1, OPTIONS(SHOWS, OPT_HOST, OPT_NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
 	"No VM of the cluster has a disk in such a folder or device.")
 COMMAND("storage", "list", "", "the storages: size, free space, and the hosts that have shown that they have them",
 	"A host has a folder if it reads the same marker file there as the others. A device and a read-only folder\n"
@@ -41,7 +41,8 @@ COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the 
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",
 	"Moves one VM after the other, as 'disk move' does, and always waits. After an interruption, repeat it.\n\n"
 	"  hvcluster storage drain old --to new --dry-run",
-	1, 1, OPTIONS(ACTS, OPT_TO_STORAGE, OPT_DRY_RUN, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_storage_drain)
+	1, 1, OPTIONS(ACTS, OPT_TO_STORAGE, OPT_DRY_RUN, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_storage_drain,
+	.waits = true)
 
 COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list)

@@ -5,8 +5,10 @@
 #include "base/plural.h"
 #include "cli/backups/lookup.h"
 #include "cli/capture.h"
+#include "cli/commands.h"
 #include "cli/confirm.h"
 #include "cli/notice.h"
+#include "cli/types.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/order.h"
 #include "proto/tags.h"
@@ -16,26 +18,8 @@
 
 #define TASKS_THAT_START "clone,create,import,replace,restore" /* their VM, when they end */
 
-enum words { ONLY_VMS, THEN_NODE, THEN_TAGS };
-
-static const struct verb {
-	const char *name, *done;
-	const char *states; /* to which --all and --tag apply; after '!': to which they do not */
-	enum words words;
-	int order; /* 1: VMs go before those that depend on them; -1: after them */
-} verbs[] = {
-    {"start", "started", "! running paused migrating template copy superseded ", THEN_NODE, 1},
-    {"stop", "stopped", "! stopped saved template copy superseded ", ONLY_VMS, -1},
-    {"migrate", "migrated", " running paused ", THEN_NODE, 0},
-    {"save", "saved", " running paused ", ONLY_VMS, -1},
-    {"pause", "paused", " running ", ONLY_VMS, -1},
-    {"resume", "resumed", " paused ", ONLY_VMS, 1},
-    {"reboot", "rebooted", " running ", ONLY_VMS, 1},
-    {"reset", "reset", " running ", ONLY_VMS, 1},
-    {"backup", "backed up", "!", ONLY_VMS, 0},
-    {"add", "tagged", "! copy ", THEN_TAGS, 0},
-    {"remove", "untagged", "! copy ", THEN_TAGS, 0},
-};
+/* After the VMs come no words, perhaps a host, or words that hold for each VM. */
+enum words { ONLY_VMS, THEN_NODE, THEN_MORE };
 
 struct item {
 	const Hv__VmInfo *vm;
@@ -46,7 +30,10 @@ struct item {
 
 struct bulk {
 	struct cli *cli;
-	const struct verb *verb;
+	const struct bulk_verb *many;
+	enum words words;
+	const char *more[CLI_EXEC_ARGS_MAX];
+	size_t n_more;
 	const char *node; /* to start on or to migrate to; NULL: the cluster chooses */
 	Hv__ControlResponse *list;
 	struct item *items;
@@ -63,17 +50,26 @@ static void bulk_done(struct bulk *b)
 	response_freep(&b->list);
 }
 
-static const struct verb *verb_of(const struct command *c)
+static enum words words_of(const struct command *c)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-		if (options_have(c->options, OPT_EVERY_VM) && strcmp(verbs[i].name, c->name) == 0)
-			return &verbs[i];
-	return NULL;
+	const struct type *second = form_type(strchr(c->words, ' '));
+
+	return !second ? ONLY_VMS : second == form_type("HOST") ? THEN_NODE : THEN_MORE;
+}
+
+static bool sends(const struct cli *cli, Hv__Command__BodyCase command)
+{
+	return cli->command->sends.command == command;
+}
+
+static bool is_about_replica(const struct cli *cli)
+{
+	return sends(cli, HV__COMMAND__BODY_REPLICA_SET);
 }
 
 static bool selects(const struct cli *cli)
 {
-	return cli->options.all || cli->options.tags.count;
+	return cli->options.given[OPT_EVERY_VM] || cli->options.tags.count;
 }
 
 static bool is_node(struct cli *cli, const char *name)
@@ -101,16 +97,16 @@ static bool is_vm(struct cli *cli, const char *name)
 
 bool bulk_is_wanted(struct cli *cli)
 {
-	const struct verb *verb = verb_of(cli->command);
+	enum words words = words_of(cli->command);
 
-	if (!verb || cli->n_args > CLI_EXEC_ARGS_MAX)
+	if (!cli->command->many.done || cli->n_args > CLI_EXEC_ARGS_MAX)
 		return false;
 	if (selects(cli) || (cli->n_args && strchr(cli->args[0], ',')))
 		return true;
-	if (verb->words == THEN_NODE && cli->n_args == 2)
-		return strcmp(verb->name, "start") == 0 && !is_node(cli, cli->args[1]) &&
+	if (words == THEN_NODE && cli->n_args == 2)
+		return sends(cli, HV__COMMAND__BODY_VM_START) && !is_node(cli, cli->args[1]) &&
 		       is_vm(cli, cli->args[1]);
-	return verb->words != THEN_TAGS && cli->n_args > 1;
+	return words != THEN_MORE && cli->n_args > 1 && cli->command->max_args > 1;
 }
 
 /* ---- choosing the VMs */
@@ -148,15 +144,18 @@ static bool applies(const struct bulk *b, const Hv__VmInfo *vm)
 	_cleanup_free_ char *word = hv_xasprintf(" %s ", vm->state);
 	bool stopped = strcmp(vm->state, "stopped") == 0;
 
+	if (is_about_replica(b->cli) && !*vm->replica_role)
+		return false;
 	/* A VM that is about to start, or about to stop, must get the opposite command. */
-	if (strcmp(b->verb->name, "stop") == 0 && stopped)
+	if (sends(b->cli, HV__COMMAND__BODY_VM_STOP) && stopped)
 		return strcmp(vm->intent, "started") == 0 ||
 		       tags_have(TASKS_THAT_START, vm->task_kind);
-	if (strcmp(b->verb->name, "start") == 0 && strcmp(vm->state, "running") == 0)
+	if (sends(b->cli, HV__COMMAND__BODY_VM_START) && strcmp(vm->state, "running") == 0)
 		return strcmp(vm->intent, "stopped") == 0;
-	if (strcmp(b->verb->name, "migrate") == 0 && b->node && strcmp(b->node, vm->node) == 0)
+	if (sends(b->cli, HV__COMMAND__BODY_VM_MIGRATE) && b->node &&
+	    strcmp(b->node, vm->node) == 0)
 		return false;
-	return (strstr(b->verb->states, word) != NULL) != (*b->verb->states == '!');
+	return (strstr(b->many->states, word) != NULL) != (*b->many->states == '!');
 }
 
 /* `tag remove --all TAG` is about the VMs that have TAG. A malformed tag is refused later. */
@@ -165,7 +164,7 @@ static bool lacks_the_tags(const struct bulk *b, const Hv__VmInfo *vm)
 	_cleanup_free_ char *typed = labels_tags_of((char *const *)b->cli->args, b->cli->n_args);
 	_cleanup_free_ char *own = labels_tags_of(vm->tags, vm->n_tags), *tags = tags_parse(typed);
 
-	return strcmp(b->verb->name, "remove") == 0 && tags && *tags && !tags_have_any(own, tags);
+	return b->cli->command->run == cmd_vm_untag && tags && *tags && !tags_have_any(own, tags);
 }
 
 /* An old list may lack VMs, and "nothing to do" must be true. */
@@ -192,7 +191,7 @@ static enum hv_rc fail_no_vm(struct cli *cli, const char *what)
 static enum hv_rc choose(struct bulk *b)
 {
 	struct cli *cli = b->cli;
-	size_t named = selects(cli) ? 0 : b->verb->words == THEN_TAGS ? 1 : cli->n_args;
+	size_t named = selects(cli) ? 0 : b->words == THEN_MORE ? 1 : cli->n_args;
 	enum hv_rc rc = list_current(cli, &b->list);
 	const Hv__VmListResponse *list = rc == HV_OK ? b->list->vm_list : NULL;
 
@@ -239,14 +238,57 @@ static void put_in_order(struct bulk *b)
 		order[i] = (struct ordered_vm){b->items[i].vm->name, b->items[i].vm->priority, 0};
 	order_rank(has_rules ? r->rule_list : NULL, order, b->count);
 	for (size_t i = 0; i < b->count; i++)
-		b->items[i].rank = b->verb->order * order[i].rank;
+		b->items[i].rank = b->many->order * order[i].rank;
 	qsort(b->items, b->count, sizeof(*b->items), by_rank);
 }
 
 /* ---- running the command */
 
+/* A command's function may have changed the words. */
+static void give_words(const struct bulk *b, const struct item *item)
+{
+	struct cli *cli = b->cli;
+
+	memset(cli->args, 0, sizeof(cli->args));
+	cli->args[0] = item->vm->name;
+	memcpy(cli->args + 1, b->more, b->n_more * sizeof(*b->more));
+	cli->n_args = 1 + b->n_more;
+}
+
+/* One question for all VMs. A tag may select more than a script's author knew, so a script needs --yes. */
+static enum hv_rc confirm_all(const struct bulk *b)
+{
+	struct cli *cli = b->cli;
+	struct loss all = {0};
+	enum hv_rc rc = HV_OK;
+
+	if (!cli->command->loses || cli->options.yes)
+		return HV_OK;
+	for (size_t i = 0; rc == HV_OK && i < b->count; i++) {
+		struct loss one = {0};
+
+		give_words(b, &b->items[i]);
+		rc = cli->command->loses(cli, &one);
+		if (!one.text && b->many->asks)
+			loss_add(&all, "VM %s is %s.", cli->args[0], b->many->done);
+		for (char *rest = one.text; rest && *rest;)
+			loss_add(&all, "%s", strsep(&rest, "\n"));
+		if (one.word)
+			all.word = "all of them";
+		free(one.text);
+	}
+	if (rc == HV_OK)
+		rc = confirm_or_refuse(cli, &all);
+	free(all.text);
+	cli->options.yes = true;
+	return rc;
+}
+
+/* The operation that is still to be waited for, or 0. */
 static uint64_t op_of(const struct item *item)
 {
+	if (json_is_object(json_object_get(item->result, "operation")))
+		return 0;
 	return (uint64_t)json_integer_value(json_object_get(item->result, "op"));
 }
 
@@ -255,7 +297,8 @@ static void send_one(struct bulk *b, struct item *item, bool waits)
 	struct cli *cli = b->cli;
 	struct capture capture;
 
-	cli->args[0] = item->vm->name;
+	give_words(b, item);
+	cli->options.wait = cli->command->waits;
 	item->result = json_pack("{so}", "name", json_text(item->vm->name));
 	capture_begin(cli, &capture);
 	item->rc = cli->command->run(cli);
@@ -263,10 +306,11 @@ static void send_one(struct bulk *b, struct item *item, bool waits)
 	if (item->rc != HV_OK || cli->options.json)
 		return;
 	if (!op_of(item))
-		out_printf(&cli->out, PLAIN, "vm %s: %s\n", item->vm->name, b->verb->done);
+		out_printf(&cli->out, PLAIN, "vm %s: %s%s\n", item->vm->name,
+			   is_about_replica(cli) ? "replication " : "", b->many->done);
 	else if (!waits)
 		out_printf(&cli->out, PLAIN, "vm %s: will be %s (operation %llu)\n", item->vm->name,
-			   b->verb->done, (unsigned long long)op_of(item));
+			   b->many->done, (unsigned long long)op_of(item));
 }
 
 /* The cluster keeps only so many ended operations. Then the VM's state has to tell. */
@@ -278,11 +322,12 @@ static bool is_over_and_forgotten(struct bulk *b, const struct item *item)
 	op.id = op_of(item);
 	b->cli->args[0] = item->vm->name;
 	return b->count > HV_MAX_ENDED_OPS / 8 &&
-	       (!strcmp(b->verb->name, "start") || !strcmp(b->verb->name, "stop")) &&
+	       (sends(b->cli, HV__COMMAND__BODY_VM_START) ||
+		sends(b->cli, HV__COMMAND__BODY_VM_STOP)) &&
 	       cli_ask_list_quietly(b->cli, HV__CONTROL_REQUEST__BODY_OP, &op.base, &kept) !=
 		   HV_OK &&
 	       cli_ask_vm(b->cli, false, false, &shown) == HV_OK &&
-	       strcmp(shown->vm_show->vm->state, b->verb->order > 0 ? "running" : "stopped") == 0;
+	       strcmp(shown->vm_show->vm->state, b->many->order > 0 ? "running" : "stopped") == 0;
 }
 
 static void wait_for_one(struct bulk *b, struct item *item)
@@ -290,7 +335,7 @@ static void wait_for_one(struct bulk *b, struct item *item)
 	struct cli *cli = b->cli;
 	_cleanup_free_ char *subject = hv_xasprintf("vm %s", item->vm->name);
 	_cleanup_free_ char *look = hv_xasprintf("hvcluster vm explain %s", item->vm->name);
-	const struct request_words words = {subject, b->verb->done, look, NULL, NULL};
+	const struct request_words words = {subject, b->many->done, look, NULL, NULL};
 	_cleanup_response_ Hv__ControlResponse *ended = NULL;
 	bool json = cli->options.json;
 	struct capture capture;
@@ -300,7 +345,7 @@ static void wait_for_one(struct bulk *b, struct item *item)
 	if (!is_over_and_forgotten(b, item))
 		item->rc = cli_wait_op(cli, op_of(item), &words, &ended);
 	else if (!json)
-		out_printf(&cli->out, PLAIN, "%s: %s\n", subject, b->verb->done);
+		out_printf(&cli->out, PLAIN, "%s: %s\n", subject, b->many->done);
 	if (json)
 		capture_end(cli, &capture, item->result);
 	if (ended)
@@ -311,7 +356,8 @@ static void wait_for_one(struct bulk *b, struct item *item)
 static bool ends_all(const struct bulk *b, enum hv_rc rc)
 {
 	return rc == HV_USAGE || rc == HV_NOT_PERMITTED || rc == HV_NO_DAEMON ||
-	       rc == HV_NO_QUORUM || (rc == HV_BAD_INPUT && b->verb->words == THEN_TAGS);
+	       rc == HV_NO_QUORUM ||
+	       (rc == HV_BAD_INPUT && form_has(b->cli->command->words, form_type("TAG")));
 }
 
 static void run_all(struct bulk *b)
@@ -320,7 +366,6 @@ static void run_all(struct bulk *b)
 	uint64_t end_ms = o->timeout_s ? mono_ms() + o->timeout_s * 1000ULL : 0;
 	bool waits = o->wait;
 
-	o->wait = false;
 	for (size_t i = 0; i < b->count; i++) {
 		if (i && ends_all(b, b->items[i - 1].rc)) {
 			b->items[i].rc = b->items[i - 1].rc;
@@ -373,18 +418,25 @@ static enum hv_rc report(struct bulk *b)
 	fflush(cli->out.file);
 	if (n_failed)
 		out_printf(&cli->err, RED, "hvcluster: %zu of %zu VM%s not %s: %s\n", n_failed,
-			   b->count, plural(b->count), b->verb->done, names);
+			   b->count, plural(b->count), b->many->done, names);
 	return rc;
 }
 
-static const char *usage_fault(const struct cli *cli, const struct verb *verb)
+static const char *usage_fault(const struct cli *cli, enum words words)
 {
-	if (cli->options.all && cli->options.tags.count)
+	if (cli->options.given[OPT_EVERY_VM] && cli->options.tags.count)
 		return "--all means every VM, so it does not go with --tag";
 	if (cli->options.dry_run)
 		return "--dry-run is for one VM";
-	if (verb->words == THEN_TAGS)
-		return cli->n_args + selects(cli) < 2 ? "the tags are missing" : NULL;
+	if (words == THEN_MORE && cli->n_args + selects(cli) < cli->command->min_args)
+		return form_has(cli->command->words, form_type("TAG")) ? "the tags are missing"
+								       : "a word is missing";
+	if (words == THEN_MORE && selects(cli) && cli->command->keys && !strchr(cli->args[0], '='))
+		return "VMs are either named, or selected with --all or --tag";
+	if (words == THEN_MORE)
+		return cli->n_args + selects(cli) > cli->command->max_args
+			   ? "there are too many words"
+			   : NULL;
 	return selects(cli) && cli->n_args ? "VMs are either named, or selected with --all or --tag"
 					   : NULL;
 }
@@ -393,11 +445,12 @@ static const char *usage_fault(const struct cli *cli, const struct verb *verb)
 static enum hv_rc take_node(struct bulk *b)
 {
 	struct cli *cli = b->cli;
-	const char **option = b->verb->order ? &cli->options.on : &cli->options.to;
+	const char **option =
+	    options_have(cli->command->options, OPT_ON) ? &cli->options.on : &cli->options.to;
 	size_t at = cli->n_args;
 	enum hv_rc rc;
 
-	if (b->verb->words != THEN_NODE)
+	if (b->words != THEN_NODE)
 		return HV_OK;
 	if (cli->n_args > (selects(cli) ? 0 : 1) && is_node(cli, cli->args[at - 1]))
 		at--;
@@ -409,23 +462,24 @@ static enum hv_rc take_node(struct bulk *b)
 
 enum hv_rc bulk_run(struct cli *cli)
 {
-	_cleanup_(bulk_done) struct bulk b = {cli, verb_of(cli->command), .skipped = json_array()};
-	_cleanup_free_ char *hint = hv_xasprintf("hvcluster help vm %s", b.verb->name);
+	_cleanup_(bulk_done) struct bulk b = {cli, &cli->command->many, words_of(cli->command),
+					      .skipped = json_array()};
+	_cleanup_free_ char *title = command_title(cli->command),
+			    *hint = hv_xasprintf("hvcluster help %s", title);
 	enum hv_rc rc = take_node(&b);
-	const char *fault = usage_fault(cli, b.verb);
+	const char *fault = usage_fault(cli, b.words);
 
 	if (rc == HV_OK)
 		rc = fault ? cli_fail(cli, HV_USAGE, hint, "%s", fault) : choose(&b);
 	if (rc != HV_OK || !b.items)
 		return rc;
-	if (b.verb->order)
+	if (b.many->order)
 		put_in_order(&b);
-	if (b.verb->words != THEN_TAGS) {
-		memset(cli->args, 0, sizeof(cli->args));
-		cli->n_args = 1;
-	} else if (selects(cli)) {
-		memmove(cli->args + 1, cli->args, cli->n_args++ * sizeof(*cli->args));
-	}
+	for (size_t i = selects(cli) ? 0 : 1; b.words == THEN_MORE && i < cli->n_args; i++)
+		b.more[b.n_more++] = cli->args[i];
+	rc = confirm_all(&b);
+	if (rc != HV_OK)
+		return rc;
 	run_all(&b);
 	return report(&b);
 }

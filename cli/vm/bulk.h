@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bulk.h - a command for several VMs: named ones, --all or --tag.
+ * bulk.h - a command for several VMs: named ones, --all or --tag. Its row has MANY().
  *
  * The command's own function runs once for each VM, and a refusal does not stop the others. With --wait
  * the waiting begins when all requests are sent, so that the cluster works on them side by side.

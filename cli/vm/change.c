@@ -41,7 +41,6 @@ static enum hv_rc run_task(struct cli *cli, const char *kind, const ProtobufCMes
 	task.name = (char *)cli->args[0];
 	task.kind = (char *)kind;
 	task.summary = summary;
-	cli->options.wait = true;
 	return cli_task(cli, &task, data, done);
 }
 

@@ -7,6 +7,8 @@
 #include "proto/guest_os.h"
 #include "proto/storage_kind.h"
 
+#include <jansson.h>
+
 enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, unsigned least,
 		      uint64_t *ret)
 {
@@ -178,6 +180,27 @@ enum hv_rc new_vm_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
 	return cli_check_name(cli, "VM", name);
 }
 
+/* The task would start the VM where the cluster likes, so the start is a command of its own. */
+static enum hv_rc create_and_start_on_host(struct cli *cli, Hv__VmSpec *spec)
+{
+	const struct new_vm vm = {"create", "created", .start = false};
+	bool waits = cli->options.wait;
+	enum hv_rc rc;
+
+	cli->json_held = json_array();
+	cli->options.wait = true;
+	rc = new_vm_begin(cli, &vm, spec);
+	if (rc != HV_OK)
+		return json_release(cli, rc);
+	cli->options.wait = waits;
+	cli->options.force = false; /* a forced start is something else */
+	rc = cmd_vm_start(cli);
+	if (rc != HV_OK)
+		cli_notice(cli, NOTICE_PARTLY_DONE, "VM %s is created, but has not started on %s",
+			   cli->args[0], cli->options.on);
+	return json_release(cli, rc);
+}
+
 enum hv_rc cmd_vm_create(struct cli *cli)
 {
 	static enum hv_rc (*const readers[])(struct cli *, Hv__VmSpec *) = {
@@ -189,5 +212,7 @@ enum hv_rc cmd_vm_create(struct cli *cli)
 
 	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(readers); i++)
 		rc = readers[i](cli, spec);
+	if (rc == HV_OK && cli->options.on && vm.start && !cli->options.dry_run)
+		return create_and_start_on_host(cli, spec);
 	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
 }

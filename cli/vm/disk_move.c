@@ -108,7 +108,6 @@ static enum hv_rc drain_vm(struct cli *cli, const Hv__DiskMove *move, Hv__Draine
 static enum hv_rc drain_all(struct cli *cli, const Hv__DiskMove *move,
 			    const Hv__StorageDrainResponse *plan)
 {
-	cli->options.wait = true;
 	for (size_t i = 0; i < plan->n_vms; i++) {
 		Hv__DrainedVm *vm = plan->vms[i];
 		enum hv_rc rc = vm->n_moves && !*vm->refusal ? drain_vm(cli, move, vm) : HV_OK;

@@ -69,7 +69,6 @@ enum hv_rc cmd_vm_rename(struct cli *cli)
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[1]);
 
 	data.name = (char *)cli->args[1];
-	cli->options.wait = true; /* the task ends in the entry that begins it */
 	return rc == HV_OK ? cli_task(cli, &task, &data.base, done) : rc;
 }
 
@@ -84,7 +83,6 @@ enum hv_rc cmd_vm_template(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	data.undo = undo;
-	cli->options.wait = true; /* a refusal because of thin clones is the task's result */
 	return cli_task(cli, &task, &data.base, undo ? "made a VM again" : "made a template");
 }
 

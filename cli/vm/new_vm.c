@@ -306,6 +306,7 @@ static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec
 	return cli_query_one(cli,
 			     &(struct host_query){.kind = HV_QUERY_VM_PLAN,
 						  .vm = original ? cli->args[0] : NULL,
+						  .node = cli->options.on,
 						  .request = &spec->base},
 			     ret);
 }

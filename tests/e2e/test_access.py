@@ -53,6 +53,8 @@ def test_roles_of_real_users(lab, cluster):
     refused("sam", "sudo adduser sam hv-look", "status")
     assert json.loads(allowed("vera", "status", "--json"))["role"] == "viewer"
     assert "web" in allowed("vera", "vm", "explain", "web")
+    allowed("vera", "vm", "notes", "web")
+    allowed("vera", "vm", "migrate", "web", "--dry-run")
     refused("vera", "not in the group 'hv-ops'", "vm", "stop", "web")
     for words in (["fence", "list", "--json"], ["node", "show", "host2", "--json"]):
         address = f'"{lab.bmc("host2")["ip"]}"'
@@ -61,7 +63,7 @@ def test_roles_of_real_users(lab, cluster):
     allowed("otto", "node", "drain", cluster.vms()["web"]["node"], "--wait")
     assert_once(lab, cluster, ["web"])
     for words in (["vm", "show", "web", "--xml"], ["vm", "add", "/srv/vms/web.xml"], ["set", "operators=sam"],
-                  ["fence", "confirm", "host2", "--yes"], ["upgrade", "restart"]):
+                  ["fence", "confirm", "host2", "--yes"], ["upgrade", "restart"], ["site", "token"], ["vm", "notes", "web", "x"]):
         refused("otto", "only root", *words)
 
     cluster.run("set", "guest_admins=hv-look")

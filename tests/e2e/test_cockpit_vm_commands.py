@@ -12,13 +12,13 @@ import pytest
 from labkit import TOP
 
 GROUPS = ("vm", "disk", "nic", "media")
-COMMON_OPTIONS = {"--json", "--color", "--help", "--wait", "--exit-status"}  # the page reads the last from the JSON
+COMMON_OPTIONS = {"--json", "--color", "--help", "--wait", "--no-wait", "--exit-status"}  # the page reads the last from the JSON
 # The page selects VMs in its list, and sends a command for each.
 SELECTORS = ("the VMs with this tag", "all VMs to which")
 # Commands whose output the page shows, with the options that need no form.
 VIEWS = {
     "vm display": set(),
-    "vm list": {"--node", "--state", "--wide"}, "vm notes": {"--file"},
+    "vm list": {"--host", "--state", "--wide"}, "vm notes": {"--file"},
     "vm show": {"--xml"}, "vm explain": set(), "vm history": set(), "vm snapshot-list": set(),
     "vm info": set(), "vm console": {"--read-only", "--force"}, "vm screenshot": {"--overwrite"}, "disk list": set(), "nic list": set(),
     "vm systems": set(),
@@ -70,8 +70,9 @@ def test_commands(offered, helps):
 def test_options(offered, helps):
     for command, args in (offered | VIEWS).items():
         lines = re.findall(r"^  (?:-\w,|   ) (--[\w-]+)(.*)", helps[command], re.MULTILINE)
-        options = {option for option, meaning in lines if "with --wait" not in meaning} - COMMON_OPTIONS
+        options = {option for option, meaning in lines if not re.search("with --wait|the operation goes on", meaning)} - COMMON_OPTIONS
         options -= {option for option, meaning in lines if meaning.strip().removeprefix("TAG").strip().startswith(SELECTORS)}
+        options -= {"--host"} if "host" in args else set()  # the page starts the new VM there itself
         assert {arg for arg in args if arg.startswith("--")} == options, command
 
 

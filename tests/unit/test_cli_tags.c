@@ -244,3 +244,37 @@ Test(cli_tags, the_configuration_keeps_labels_and_what_selects_by_them)
 	restore_plan_done(&plan);
 	backup_freep(&saved);
 }
+
+Test(cli_tags, the_words_after_the_vms_hold_for_each)
+{
+	must_have(hv("vm set --tag prod stop_timeout=2m failback=off", 0)->out, "vm db: set");
+	cr_assert_str_eq(sent, "app db ");
+	must_have(hv("vm show db --json", 0)->out, "\"120\"");
+	hv("vm set web --tag prod failback=off", 2);
+	hv("vm lock --tag prod", 2);
+	hv("vm lock web backup --tag prod", 2);
+	hv("vm lock app,web backup", 0);
+	cr_assert_str_eq(sent, "app web ");
+	hv("vm unlock --all", 0);
+	cr_assert_str_eq(sent, "app db web ");
+	must_have(hv("replica pause --all", 0)->out, "Nothing to do");
+}
+
+Test(cli_tags, a_script_needs_yes_to_remove_several_vms)
+{
+	must_have(hv("vm remove --tag prod --stop", 2)->err, "VM db is removed");
+	cr_assert_str_empty(sent);
+	hv("vm remove --tag= --stop --yes", 7);
+	hv("vm remove --all --yes", 2);
+	hv("vm remove app db --yes", 2);
+	hv("vm snapshot remove --all --yes", 2);
+}
+
+Test(cli_tags, a_dry_run_of_the_shutdown_names_vms_and_hosts)
+{
+	struct run *r = hv("shutdown --dry-run", 0);
+
+	must_have(r->out, "app, db, web");
+	must_have(r->out, "host1, host2, host3");
+	cr_assert_str_empty(sent);
+}

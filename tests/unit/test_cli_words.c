@@ -169,8 +169,8 @@ Test(cli_words, options_that_a_command_does_not_have_are_refused)
 Test(cli_words, numbers_must_be_whole_and_in_their_range)
 {
 	refused("hvcluster host drain host1 --wait --timeout 0", 7,
-		"--timeout takes a whole number from 1", "help host drain");
-	refused("hvcluster host drain host1 --wait --timeout ten", 7, "not 'ten'",
+		"--timeout takes a duration from 1s", "help host drain");
+	refused("hvcluster host drain host1 --wait --timeout ten", 7, "'ten' is not a duration",
 		"help host drain");
 	refused("hvcluster host drain host1 --wait --timeout 5s", 7, "not '5s'", "help host drain");
 	refused("hvcluster host drain host1 --timeout 99999999999999999999", 7, "--timeout",
@@ -298,7 +298,7 @@ Test(cli_words, help_of_a_command_names_its_options)
 	struct run *r = told("hvcluster help vm stop", 0);
 
 	must_have(r->out, "usage: hvcluster vm stop VM");
-	must_have(r->out, "--timeout S");
+	must_have(r->out, "--timeout TIME");
 	must_have(r->out, "--force");
 	must_lack(r->out, "--on");
 	must_have(told("hvcluster vm stop --help", 0)->out, "usage: hvcluster vm stop VM");

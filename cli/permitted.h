@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* permitted.h - the role that a command line needs, and its check before any work. */
+#ifndef HV_CLI_PERMITTED_H
+#define HV_CLI_PERMITTED_H
+
+#include "cli/cli.h"
+
+/* The least role for the command with a value of this form (types.h), or with this option. */
+enum role permitted_form_role(const struct command *c, const char *form);
+enum role permitted_option_role(const struct command *c, enum option_id id);
+/* The least role for the command line as it was typed. */
+enum role permitted_line_role(const struct cli *cli);
+/* A refusal was reported. clusterd checks each request again. */
+enum hv_rc permitted_check(struct cli *cli);
+
+#endif

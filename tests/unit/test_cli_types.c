@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The types of words, options and keys, and all that follows from them. */
+#include "cli/commands.h"
+#include "cli/keys.h"
+#include "cli/option_rows.h"
+#include "cli/permitted.h"
+#include "cli/types.h"
+#include "tests/unit/cli_check.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+TestSuite(cli_types, .timeout = 60);
+
+static void expect_types(const char *owner, const char *form)
+{
+	const char *rest = form;
+
+	for (const struct type *type = NULL; form_next(&rest, &type);)
+		cr_expect(type, "%s: a name in '%s' is not in cli/types.c", owner, form);
+}
+
+Test(cli_types, each_word_option_and_key_has_one)
+{
+	struct key key;
+
+	for (int id = 0; id < N_OPTIONS; id++) {
+		cr_expect_eq(!option_rows[id].form, option_rows[id].kind == FLAG, "--%s",
+			     option_rows[id].name);
+		expect_types(option_rows[id].name, option_rows[id].form);
+	}
+	for (size_t i = 0; i < command_count(); i++) {
+		const struct command *c = command_at(i);
+
+		expect_types(c->name, c->words);
+		cr_expect(c->keys || !strstr(c->words, "VALUE"), "%s %s names no keys", c->group,
+			  c->name);
+		cr_expect(c->many.done || !options_have(c->options, OPT_EVERY_VM),
+			  "%s lacks MANY()", c->name);
+		for (size_t k = 0; key_at(c->keys, k, &key); k++) {
+			cr_expect(*key.form, "%s has no type in cli/keys.c", key.name);
+			expect_types(key.name, key.form);
+		}
+	}
+}
+
+static const struct cli *parsed(const char *line)
+{
+	static char copy[200];
+	static struct cli cli;
+	_cleanup_free_ char *why = NULL, *title = NULL;
+	char *argv[16] = {0};
+	size_t n = 0, used = 0;
+
+	snprintf(copy, sizeof(copy), "%s", line);
+	for (char *rest = copy; rest;)
+		argv[n++] = strsep(&rest, " ");
+	cli = (struct cli){.command = command_find((const char *const *)argv, n, &used)};
+	title = command_title(cli.command);
+	cr_assert_eq(options_parse(&cli.options, title, cli.command->options, (int)(n - used + 1),
+				   argv + used - 1, cli.args, &cli.n_args, &why),
+		     HV_OK, "%s: %s", line, why);
+	return &cli;
+}
+
+static char setting[100];
+
+static enum server_act accepts(const Hv__ControlRequest *request, unsigned n,
+			       Hv__ControlResponse *ret)
+{
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_COMMAND)
+		return give_op(ret, 1, 1, HV_OK, "");
+	if (request->command->body_case == HV__COMMAND__BODY_SETTING_SET)
+		snprintf(setting, sizeof(setting), "%s=%s", request->command->setting_set->key,
+			 request->command->setting_set->value);
+	return accept_op(ret, 4096);
+}
+
+Test(cli_types, durations_are_sent_in_the_unit_of_their_option_or_key)
+{
+	static const char *const cases[][2] = {
+	    {"hvcluster set startup_grace_ms=2m", "startup_grace_ms=120000"},
+	    {"hvcluster set start_retry 500ms", "start_retry_ms=500"},
+	    {"hvcluster set stop_timeout_s 60", "stop_timeout_s=60"},
+	    {"hvcluster set stop_timeout=", "stop_timeout_s="},
+	    {"hvcluster set snapshot_warn=48h", "snapshot_warn_days=2"},
+	    {"hvcluster set operators=5m", "operators=5m"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		runs(accepts, cases[i][0], 0);
+		cr_expect_str_eq(setting, cases[i][1]);
+	}
+	cr_assert_eq(parsed("vm stop a --grace 2h")->options.grace_s, 7200);
+	cr_assert_eq(parsed("backups prune --removed 3")->options.removed_days, 3);
+	cr_assert_eq(parsed("backups prune --removed 3d")->options.removed_days, 3);
+}
+
+Test(cli_types, a_wrong_unit_key_or_option_names_the_right_one)
+{
+	static const struct {
+		const char *line;
+		enum hv_rc rc;
+		const char *text;
+	} cases[] = {
+	    {"vm stop a --grace 1500ms", HV_BAD_INPUT, "whole number of seconds"},
+	    {"vm stop a --grace 2d", HV_BAD_INPUT, "from 1s to 86400s"},
+	    {"set stop_timeout_s=2w", HV_BAD_INPUT, "ms, s, m, h or d"},
+	    {"vm set a stop_timeout=60", HV_BAD_INPUT, "stop_timeout_s=60"},
+	    {"vm set a cpus=1", HV_NOT_FOUND, "vcpus=N"},
+	    {"vm set a cores=1", HV_NOT_FOUND, "vcpus=N"},
+	    {"vm set a description=x", HV_NOT_FOUND, "notes=TEXT"},
+	    {"vm set a --memory 1G", HV_USAGE, "memory=SIZE"},
+	    {"nic add a br0 macaddr=x", HV_BAD_INPUT, "mac=MAC"},
+	    {"vm create a --cores 2", HV_USAGE, "--vcpus"},
+	    {"vm create a --ram 2G", HV_USAGE, "--memory"},
+	    {"vm create a --iso x", HV_USAGE, "--cdrom"},
+	    {"vm start a --host x", HV_USAGE, "--on"},
+	    {"disk remove a vdb --no-wait", HV_USAGE, "always waits"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_free_ char *line = hv_xasprintf("hvcluster %s", cases[i].line);
+
+		must_have(runs(NULL, line, hv_rc_exit_status(cases[i].rc))->err, cases[i].text);
+	}
+}
+
+Test(cli_types, new_option_names_leave_the_old_ones_their_meaning)
+{
+	char file[] = "network-XXXXXX", line[100];
+
+	cr_assert_str_eq(parsed("vm list --host h")->options.node, "h");
+	cr_assert_str_eq(parsed("events --n h")->options.node, "h");
+	cr_assert(parsed("vm list --h")->options.help);
+	cr_assert(parsed("top --host")->options.hosts);
+	cr_assert_str_eq(parsed("vm add f --no x")->options.notes, "x");
+	must_lack(runs(NULL, "hvcluster help vm list", 0)->out, "--node");
+	cr_assert_eq(parsed("vm create a --network br0 --network=br1")->options.nets.count, 2);
+	cr_assert(parsed("vm create a --network -")->options.network_config);
+	cr_assert(parsed("vm create a --network-config br0")->options.network_config);
+	close(mkstemp(file));
+	snprintf(line, sizeof(line), "vm create a --network %s", file);
+	cr_expect(parsed(line)->options.network_config);
+	unlink(file);
+}
+
+Test(cli_types, the_role_follows_from_the_whole_line)
+{
+	static const struct {
+		const char *line;
+		enum role role;
+	} cases[] = {
+	    {"site token", ADMIN},
+	    {"vm start a h", OPERATOR},
+	    {"vm start a --force", ADMIN},
+	    {"vm notes a --json", VIEWER},
+	    {"vm notes a x", ADMIN},
+	    {"vm notes a --file f", ADMIN},
+	    {"vm console a", OPERATOR},
+	    {"vm console a --force", ADMIN},
+	    {"vm show a --xml", ADMIN},
+	    {"storage /srv", VIEWER},
+	    {"host drain h --dry-run", VIEWER},
+	    {"replay f", NO_ROLE},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		cr_expect_eq(permitted_line_role(parsed(cases[i].line)), cases[i].role, "%s",
+			     cases[i].line);
+}
+
+static char **typed;
+
+/* The user answers a question with no. */
+static int on_terminal(const char *service, FILE *out)
+{
+	int master = posix_openpt(O_RDWR | O_NOCTTY), argc = 0;
+	FILE *in, *screen;
+
+	if (master < 0 || unlockpt(master) != 0)
+		return 99;
+	in = fdopen(open(ptsname(master), O_RDONLY | O_NOCTTY), "r");
+	screen = fdopen(open(ptsname(master), O_WRONLY | O_NOCTTY), "w");
+	dprintf(master, "n\n");
+	while (typed[argc])
+		argc++;
+	setenv("HVCLUSTER_WAIT", "1", 1);
+	return cli_main(argc, typed, service, in, screen, screen);
+}
+
+static unsigned requests_of_stop(const char *option)
+{
+	static char *argv[] = {S("hvcluster"), S("vm"), S("stop"), S("a"), NULL, NULL};
+
+	argv[4] = S(option);
+	typed = argv;
+	return run_in_child(&(struct server){.answer = accepts}, on_terminal)->requests;
+}
+
+Test(cli_types, waiting_by_default_is_for_terminals)
+{
+	cr_assert_eq(requests_of_stop(NULL), 2);
+	cr_assert_eq(requests_of_stop("--no-wait"), 1);
+	cr_assert_eq(requests_of_stop("--timeout=3"), 0, "the power is not cut unasked");
+	setenv("HVCLUSTER_WAIT", "1", 1);
+	cr_assert_eq(runs(accepts, "hvcluster vm stop a", 0)->requests, 1);
+	cr_assert_eq(runs(accepts, "hvcluster disk remove a vdb --timeout 3m", 0)->requests, 2);
+}
+
+Test(cli_types, help_and_completion_have_the_choices_of_a_key)
+{
+	json_auto_t *help = json(runs(NULL, "hvcluster help --json disk set", 0));
+	const char *role, *type, *choice;
+
+	cr_assert_eq(json_unpack(help, "{s[{ss s[{s[s]}] s[{s[s]}]}!]}", "commands", "role", &role,
+				 "words", "types", &type, "keys", "choices", &choice),
+		     0);
+	cr_assert_str_eq(role, "administrator");
+	cr_assert_str_eq(type, "VM");
+	cr_assert_str_eq(choice, "virtio");
+	cr_assert_str_eq(runs(NULL, "hvcluster __complete nic set a 1 link = u", 0)->out,
+			 "up\ndown\n");
+}
