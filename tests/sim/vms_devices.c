@@ -2,7 +2,7 @@
 /*
  * Disks that change while their VM runs: snapshots, moves, other media. Each set of disks has a
  * number, which rises; 0 is that of the VM's XML. hypervisord sees it every LOOK_US, and right
- * before it ends a VM.
+ * after it starts a VM or before it ends one.
  *
  * D1: a VM starts with the disks that it had last. After the death of a host also with those that
  * were not reported yet: an overlay tells. What changes in the last seconds of a VM that ends by

@@ -49,6 +49,7 @@ static void create(struct sim *s, struct host *h, int k, enum dom to)
 	vms_check_takeover(s, h->id, k);
 	vms_set(s, h, k, to, HV__CAUSE__CAUSE_ADMIN);
 	vms_devices_started(s, h->id, k);
+	vms_devices_tell(s, h, k);
 	vms_check_room(s, h->id, k);
 }
 
