@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/foreign/proxmox_conf.h"
 
+#include "base/text.h"
+
 #include <ctype.h>
 #include <stdio.h>
 
+#define NO_BREAK_SPACE "\xc2\xa0" /* of a definition that was copied from a web page */
 #define KEY_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 
 /* ---- lines */
@@ -12,7 +15,9 @@ static char *trim(char *text)
 {
 	for (size_t len = strlen(text); len && strchr(" \t", text[len - 1]); len--)
 		text[len - 1] = '\0';
-	return text + strspn(text, " \t");
+	while (text_starts(text += strspn(text, " \t"), NO_BREAK_SPACE))
+		text += strlen(NO_BREAK_SPACE);
+	return text;
 }
 
 /* "scsi" of "scsi12". */
@@ -159,6 +164,7 @@ void conf_drop_rest(struct conf *c)
 	    {"args", "arguments for QEMU"},
 	    {"vmstate", "the memory of the hibernated guest; its disks are as after a power cut"},
 	    {"ipconfig", "addresses for cloud-init"},
+	    {"boot", "the VM gets disk, cdrom, network"},
 	    {"acpi", "the VM gets ACPI"},
 	    {"onboot", "the cluster keeps a started VM running"},
 	    {"startup", "see 'hvcluster rule add'"},

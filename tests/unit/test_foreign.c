@@ -467,6 +467,7 @@ static const char *const settings[][3] = {
     {"settings.conf", "$aboot: order=net1;usb0", "lacks: usb0"},
     {"settings.conf", "$aboot: nc", ">nic1 >nic2 >virtio0 >virtio1"},
     {"settings.conf", "$abios: coreboot", "gets a BIOS"},
+    {"settings.conf", "s/: /:\u00a0/", ">virtio1 >nic2"},
     {"settings.conf", "$akvm: 0", "other settings: kvm"},
     {"settings.conf", "$amemory: 64,max=128", "memory: max=128"},
     {"settings.conf", "$aide2: l:1/vm-1-cloudinit.qcow2", "the cloud-init drive"},
