@@ -122,7 +122,9 @@ static void show_failover_vms(const struct out *o, const Hv__FailoverReport *r)
 		table_cell(&t, PLAIN, "%s", format_us(b, vm->began_us));
 		table_cell(&t, PLAIN, "%s", format_us(c, vm->ended_us));
 		table_cell(&t, running ? GREEN : YELLOW, "%s",
-			   running ? format_us(d, vm->running_us) : "not yet");
+			   running   ? format_us(d, vm->running_us)
+			   : r->done ? "-"
+				     : "not yet");
 		table_cell(&t, RED, "%s", running ? "" : vm->result);
 	}
 	table_print(&t, o);

@@ -206,8 +206,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 		   vm->priority);
 	if (r->stop_timeout_s)
 		out_printf(o, PLAIN, ", has %u s to shut down", r->stop_timeout_s);
-	out_printf(o, PLAIN, "\n  uuid %s, had %" PRIu64 " owner%s so far\n", vm->uuid, vm->epoch,
-		   vm->epoch == 1 ? "" : "s");
+	out_printf(o, PLAIN, "\n  uuid %s\n", vm->uuid);
 	show_vm_labels(o, r);
 	show_names(o, "thin clone of", r->templates, r->n_templates, false);
 	show_names(o, "thin clones:", r->thin_clones, r->n_thin_clones, r->more_thin_clones);

@@ -379,6 +379,12 @@ void setup_say_protection(struct cli *cli, bool wait)
 	steady_end(&s);
 	if (now)
 		show_protection(&cli->out, now);
+	if (now && now->vms_protected && !now->vms)
+		out_printf(&cli->out, PLAIN,
+			   "Before the first VM, set up:\n"
+			   "  shared storage: hvcluster help storage add\n"
+			   "  backups:        hvcluster help backups target add\n"
+			   "  alerts:         hvcluster help alert\n");
 }
 
 void setup_offer_bmc(struct cli *cli, const struct member *m)

@@ -235,7 +235,7 @@ void show_ops(struct cli *cli, Hv__OpInfo *const *ops, size_t n, unsigned indent
 	_cleanup_(table_done) struct table t = {0};
 	char buf[FORMAT_LEN];
 
-	table_init(&t, indent, ">OPERATION|WHAT|BY|>ATTEMPT|>PROGRESS|>FOR|REMARK");
+	table_init(&t, indent, ">OPERATION|WHAT|HOST|>ATTEMPT|>PROGRESS|>FOR|ENDED|REMARK");
 	for (size_t i = 0; i < n; i++) {
 		const Hv__OpInfo *op = ops[i];
 		_cleanup_free_ char *title = op_title(op);
@@ -249,6 +249,8 @@ void show_ops(struct cli *cli, Hv__OpInfo *const *ops, size_t n, unsigned indent
 			table_cell(&t, PLAIN, "%s", "");
 		op_progress(&t, op);
 		table_cell(&t, DIM, "%s", format_duration(buf, op->age_ms));
+		table_cell(&t, DIM, "%s",
+			   op->ended ? format_date(buf, format_now_ms() - op->ended_ago_ms) : "");
 		table_cell(&t, PLAIN, "%s%s%s", op->n_held_by ? "held by " : "",
 			   op->n_held_by ? op->held_by[0] : "", op->n_held_by ? "" : op->text);
 	}

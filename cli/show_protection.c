@@ -63,10 +63,11 @@ void show_protection(const struct out *o, const Hv__StatusResponse *s)
 			   "VMs are protected: when a host fails, they start on another one.\n");
 	} else if (s->protection_pending) {
 		out_printf(o, YELLOW, "Protection is not known yet: %s\n", s->unprotected_reason);
-	} else if (s->n_unprotected > 1 && s->fence_able == s->fence_hosts) {
-		out_printf(o, RED, "%u of %u running VMs are NOT PROTECTED:\n",
-			   s->unprotected_total,
-			   s->unprotected_total + s->protected_total + s->protection_unknown_total);
+	} else if (s->n_unprotected && s->n_unprotected + s->protected_total > 1 &&
+		   s->fence_able == s->fence_hosts) {
+		out_printf(o, RED, "%u of %u running VMs %s NOT PROTECTED:\n", s->unprotected_total,
+			   s->unprotected_total + s->protected_total + s->protection_unknown_total,
+			   s->unprotected_total == 1 ? "is" : "are");
 		show_unprotected(o, s->unprotected, s->n_unprotected, s->unprotected_total);
 	} else if (*s->unprotected_reason) {
 		out_printf(o, RED, "VMs are NOT PROTECTED:\n");

@@ -134,17 +134,23 @@ static json_t *disks_json(const Hv__DiskListResponse *list, const struct usage *
 	return usage_add_json(u, false, object);
 }
 
+/* hvcluster gives cloud-init's data this name, which no user has chosen. */
+static bool is_seed(const Hv__DiskInfo *disk)
+{
+	return disk->readonly && strcmp(disk->target, "vdz") == 0;
+}
+
 static void show_disks(const struct out *o, const Hv__DiskListResponse *list, const struct usage *u)
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, 0, "DISK|KIND|BUS|ADDRESS|FORMAT|>SIZE|>USED|LIMITS|SOURCE");
+	table_init(&t, 0, "DISK|KIND|BUS|SLOT|FORMAT|>SIZE|>USED|LIMITS|SOURCE");
 	for (size_t i = 0; i < list->n_disks; i++) {
 		const Hv__DiskInfo *disk = list->disks[i];
 		const Hv__DiskUsage *d = usage_of(u, disk);
 
 		table_cell(&t, BOLD, "%s", disk->target);
-		table_cell(&t, PLAIN, "%s", disk->device);
+		table_cell(&t, PLAIN, "%s", is_seed(disk) ? "cloud-init" : disk->device);
 		table_cell(&t, PLAIN, "%s", disk->bus);
 		table_cell(&t, DIM, "%s", disk->address);
 		table_cell(&t, PLAIN, "%s", disk->format);

@@ -94,7 +94,8 @@ static void show_points(struct cli *cli, const struct lookup *l)
 		table_cell(&t, DIM, "%s", format_ago(buf, point_wall_ms(p), format_now_ms()));
 		table_cell(&t, PLAIN, "%s", HV_SIZE_TEXT(p->bytes));
 		table_cell(&t, PLAIN, "%s", HV_SIZE_TEXT(p->stored_bytes));
-		table_cell(&t, PLAIN, "%s", p->consistency);
+		table_cell(&t, PLAIN, "%s%s", p->consistency,
+			   strcmp(p->consistency, "crash") == 0 ? "-consistent" : "");
 		table_cell(&t, PLAIN, "%s", *p->job ? p->job : "-");
 		table_cell(&t, PLAIN, "%s", p->pin);
 		table_cell(&t, p->damaged ? RED : PLAIN, "%s%s%s%s", p->damaged ? "damaged" : "",

@@ -35,7 +35,7 @@ DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept"
 	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk, .waits = true)
 
 LIST("nic", "list", "VM", "a VM's network interfaces",
-	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|NETWORK=network|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",
+	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|NETWORK=network|MODEL=model|SLOT=-address|LINK=link|LIMITS=limits",
 	"The VM has no network interface.")
 COMMAND("nic", "add", "VM NETWORK|BRIDGE [SETTING=VALUE]...", "add a network interface",
 	"It is on a named network ('network list'), a bridge of the hosts, or libvirt's network:NAME. Settings: mac=ADDRESS;\n"

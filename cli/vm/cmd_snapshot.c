@@ -67,7 +67,8 @@ static void add_details(struct table *t, const Hv__VmSnapshotInfo *s)
 
 	table_cell(t, PLAIN, "%s", s ? format_moment(buf, s->wall_ms, format_now_ms()) : "");
 	table_cell(t, DIM, "%s", s ? format_ago(buf, s->wall_ms, format_now_ms()) : "");
-	table_cell(t, PLAIN, "%s", s ? s->consistency : "");
+	table_cell(t, PLAIN, "%s%s", s ? s->consistency : "",
+		   s && strcmp(s->consistency, "crash") == 0 ? "-consistent" : "");
 	table_cell(t, PLAIN, "%s", s ? s->description : "");
 }
 

@@ -85,5 +85,5 @@ char *site_warning_startup(const struct cluster *c)
 {
 	if (cluster_arm(c) != ARMED)
 		return hv_xstrdup("the cluster is disarmed: no VM starts before 'hvcluster arm'");
-	return site_text(c) ? NULL : hv_xstrdup("the site was not shut down, so nothing changes");
+	return site_text(c) ? NULL : hv_xstrdup("it is up already, so nothing changes");
 }

@@ -64,6 +64,9 @@ static enum standing standing_of_record(const struct cluster *c, const struct vm
 		return DAMAGED;
 	if (!r->good_s)
 		return NEVER;
+	/* The administrator has followed the warning's advice. */
+	if (vm->never_frozen && r->text && strstr(r->text, " freeze=off'"))
+		return GOOD;
 	return r->outcome == BACKUP_WARNING && failure_counts(c, vm, r) ? WARNING : GOOD;
 }
 

@@ -30,8 +30,10 @@ bool view_vm_is_down(const struct vm *vm)
 bool view_vm_needs_attention(const struct vm *vm)
 {
 	bool up = vm->state == VM_RUNNING || (vm->state == VM_PAUSED && vm->want_paused);
+	bool first_try = vm->state == VM_STARTING && !vm->attempts && !vm->recover_from &&
+			 vm->reason.code != REASON_UNKNOWN && !view_vm_is_down(vm);
 
-	return vm->intent == INTENT_STARTED ? !up : vm->state != VM_STOPPED;
+	return vm->intent == INTENT_STARTED ? !up && !first_try : vm->state != VM_STOPPED;
 }
 
 /* Worst first. The problem's object, if it has one, is the command's argument. */
@@ -50,6 +52,7 @@ bool view_vm_needs_attention(const struct vm *vm)
 	X(CONDITION,       "condition",       "error",   "node show") \
 	X(DISARMED,        "disarmed",        "warning", "arm") \
 	X(NODE_OFFLINE,    "node-offline",    "warning", "node show") \
+	X(REBOOTS,         "node-offline",    "warning", "roll status") \
 	X(QUARANTINED,     "quarantined",     "warning", "node release") \
 	X(UNPROTECTED,     "unprotected",     "warning", "check") \
 	X(DRAINING,        "draining",        "warning", "node show") \
@@ -130,6 +133,12 @@ static bool fails_on_others(const struct cluster *c, const struct node *n, const
 	return false;
 }
 
+static bool has_its_turn(const struct roll *r, const struct node *n)
+{
+	return n->admin == NODE_MAINTENANCE && r->state == ROLL_RUNNING && r->at < r->n_hosts &&
+	       r->hosts[r->at].node == n->id;
+}
+
 static void check_online_node(const struct cluster *c, const struct node *n, struct worst *w)
 {
 	const struct roll *r = cluster_roll(c);
@@ -158,8 +167,7 @@ static void check_online_node(const struct cluster *c, const struct node *n, str
 		      name);
 	if (n->admin == NODE_DRAINING)
 		found(w, PROBLEM_DRAINING, name, "Host %s is being drained.", name);
-	if (n->admin == NODE_MAINTENANCE && r->state == ROLL_RUNNING && r->at < r->n_hosts &&
-	    r->hosts[r->at].node == n->id)
+	if (has_its_turn(r, n))
 		found(w, PROBLEM_ROLLED, "", "Host %s is drained for a %s.", name,
 		      r->drill.order ? "drill" : "roll");
 	else if (n->admin == NODE_MAINTENANCE)
@@ -168,12 +176,17 @@ static void check_online_node(const struct cluster *c, const struct node *n, str
 
 static void check_node(const struct view *v, const struct node *n, struct worst *w)
 {
+	const struct roll *r = cluster_roll(v->c);
+
 	if (n->state == NODE_ONLINE)
 		check_online_node(v->c, n, w);
 	else if (n->state == NODE_MANAGER_DOWN)
 		found(w, PROBLEM_NODE_FAULT, n->name, "clusterd on %s does not answer.", n->name);
 	else if (n->state != NODE_OFFLINE && view_node_failed(n))
 		check_lost_node(v, n, w);
+	else if (has_its_turn(r, n) && !r->drill.order)
+		found(w, PROBLEM_REBOOTS, "", "Host %s is away for the roll (%u of %zu).", n->name,
+		      r->at + 1, r->n_hosts);
 	else if (n->configured)
 		found(w, PROBLEM_NODE_OFFLINE, n->name, "Host %s is %s.", n->name,
 		      n->state == NODE_JOINING ? "joining" : "offline");

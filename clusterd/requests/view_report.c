@@ -135,7 +135,7 @@ static Hv__FailoverVm *failover_vm(const struct view *v, const struct failover *
 	else if (vm->ended_us)
 		i->result = view_str(hv_rc_text(vm->result));
 	else
-		i->result = view_str("waiting");
+		i->result = view_str(f->done && !f->fenced_us ? "not moved" : "waiting");
 	return i;
 }
 

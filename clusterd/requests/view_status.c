@@ -198,6 +198,9 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 
 		add_clock(v, n, s);
 		add_storage(v, n, s);
+		/* A host that has left in order has stopped its watchdog, and has no VM to lose. */
+		if (n->state != NODE_ONLINE && n->admin == NODE_MAINTENANCE && !n->owned.count)
+			continue;
 		if (n->configured && !n->n_devices && !cluster_watchdog_proves(v->c, n))
 			add_string(
 			    &s->warnings, &s->n_warnings,

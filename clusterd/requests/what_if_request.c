@@ -15,6 +15,8 @@
 #include "resource/forecast/what_if.h"
 #include "resource/placement/local_disks.h"
 
+#define ALL_DOWN "No host is left: all VMs are down."
+
 #define PROTECTION_WORK_MAX                                                                        \
 	16000 /* VMs times hosts: above it protection takes too long to wait for */
 
@@ -331,10 +333,13 @@ Hv__ControlResponse *what_if_request_run(const Hv__ForecastWhatIf *q, const stru
 	answer->quorum_lost = w->quorum_lost;
 	answer->duration_ms = w->duration_us / HV_US_PER_MS;
 	if (q->loses_all)
-		answer->note = view_str("No host is left: all VMs are down.");
+		answer->note = view_str(ALL_DOWN);
 	answer->measured = w->measured;
 	add_fences(w, answer);
 	add_vms(w, &budget, answer);
+	if (*q->storage && answer->vms_stuck)
+		answer->note = view_str("VMs that cannot leave lose access to their disks: they "
+					"hang, pause or get I/O errors until the storage is back.");
 	if (q->with_protection && w->rc == HV_OK)
 		add_protection(state, w, &budget, answer);
 	what_if_free(w);
@@ -343,26 +348,36 @@ Hv__ControlResponse *what_if_request_run(const Hv__ForecastWhatIf *q, const stru
 
 /* ---- the answer, in clusterd */
 
-static void add_note(const struct view *v, Hv__WhatIfResponse *answer)
+/* NULL: the cluster acts as usual. */
+static char *standstill_text(const struct view *v, const Hv__WhatIfResponse *answer)
 {
-	if (*answer->note)
-		return;
+	if (strcmp(answer->note, ALL_DOWN) == 0)
+		return NULL;
 	if (answer->quorum_lost)
-		answer->note = view_quorum_loss_text(v);
-	else if (site_text(v->c))
-		answer->note = view_str("The site is shut down: nothing is fenced or started.");
-	else if (cluster_arm(v->c) != ARMED)
-		answer->note = view_str("The cluster is disarmed: nothing is fenced, started or "
-					"moved before 'hvcluster arm'.");
+		return view_quorum_loss_text(v);
+	if (site_text(v->c))
+		return view_str("The site is shut down: nothing is fenced or started.");
+	if (cluster_arm(v->c) != ARMED)
+		return view_str("The cluster is disarmed: nothing is fenced, started or "
+				"moved before 'hvcluster arm'.");
+	return NULL;
+}
+
+static void prepend_note(Hv__WhatIfResponse *answer, const char *text)
+{
+	_cleanup_free_ char *both = NULL;
+
+	if (!text)
+		return;
+	both = hv_xasprintf("%s%s%s", text, *answer->note ? " " : "", answer->note);
+	message_set(&answer->note, both);
 }
 
 void what_if_request_finish(const struct view *v, Hv__WhatIfResponse *answer)
 {
-	_cleanup_free_ char *doubt = view_forecast_doubt(v), *both = NULL;
+	_cleanup_free_ char *doubt = view_forecast_doubt(v),
+			    *standstill = standstill_text(v, answer);
 
-	add_note(v, answer);
-	if (!doubt)
-		return;
-	both = hv_xasprintf("%s%s%s", doubt, *answer->note ? " " : "", answer->note);
-	message_set(&answer->note, both);
+	prepend_note(answer, standstill);
+	prepend_note(answer, doubt);
 }

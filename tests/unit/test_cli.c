@@ -160,7 +160,7 @@ Test(cli, status_shows_the_cluster_on_one_screen)
 	    "  and 2 more: hvcluster vm list\n"
 	    "\n"
 	    "In progress\n"
-	    "  OPERATION  WHAT              BY               ATTEMPT  PROGRESS        FOR\n"
+	    "  OPERATION  WHAT              HOST             ATTEMPT  PROGRESS        FOR\n"
 	    "    4096001  fencing of host3  host1 with ipmi        2                  3 s\n"
 	    "    4096000  drain of host4                               3 of 10  1 min 1 s\n"
 	    "\n"

@@ -121,7 +121,7 @@ Test(site_command, an_update_that_is_waited_for_is_named)
 
 Test(site_command, startup_says_when_it_starts_nothing)
 {
-	warns("startup", "the site was not shut down");
+	warns("startup", "is up already");
 	site_shutdown(w, true);
 	all_succeed(w);
 	disarm(w, false);

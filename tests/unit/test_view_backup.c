@@ -103,6 +103,9 @@ Test(view_backup, a_failed_freeze_is_a_warning_until_the_next_backup)
 	cr_assert_str_eq(web1()->state, "warning");
 	cr_assert_str_eq(web1()->targets[0]->last_result, "warning");
 	cr_assert(web1()->good_wall_ms && strstr(web1()->text, "vm set web1 freeze=off"));
+	vm_set(w, "web1", "freeze", "off");
+	cr_assert_str_empty(web1()->text);
+	vm_set(w, "web1", "freeze", "on");
 	freeze_fails = false;
 	backup_succeeds();
 	cr_assert_str_eq(web1()->state, "ok");

@@ -121,6 +121,7 @@ Test(view_health, what_if_the_storage_fails)
 	must_have(ask("what-if storage-loss " VMS " host1")->out, "migrated");
 	must_have(ask("what-if storage-loss " VMS " host2")->out, "No VM would");
 	must_have(ask("what-if storage-loss " VMS)->out, "1 VM could not leave");
+	must_have(ask("what-if storage-loss " VMS)->out, "lose access to their disks");
 	world_free(w);
 }
 

@@ -86,7 +86,7 @@ Test(view_protection, each_vm_has_its_own_reason)
 	vm_set(w, "a", "managed", "off");
 	vm_pause(w, "c");
 	all_succeed(w);
-	must_have(ask("status")->out, "VM a is not managed");
+	must_have(ask("status")->out, "1 of 3 running VMs is NOT PROTECTED");
 	must_have(ask("status")->out, "1 VM is not protected");
 	fence_remove(w, "host2", "bmc");
 	expect_verdict("b", "unprotected", "cannot be fenced");
