@@ -6,6 +6,9 @@
 #include "cli/notice.h"
 #include "cli/protection_lost.h"
 #include "setup/host.h"
+#include "cli/outcome.h"
+#include "cli/document.h"
+#include "proto/op_text.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -203,7 +206,7 @@ static char *object_name(const struct cli *cli, const char *subject)
 /* `ended` is the answer about the operation, if it was waited for. */
 static void show_accepted_json(struct cli *cli, const Hv__ControlResponse *response,
 			       const char *subject, const Hv__ControlResponse *ended,
-			       const Hv__ControlResponse *lost)
+			       const Hv__ControlResponse *lost, const struct outcome *outcome)
 {
 	json_t *object = json_of(&response->command->base);
 	_cleanup_free_ char *name = object_name(cli, subject);
@@ -211,6 +214,9 @@ static void show_accepted_json(struct cli *cli, const Hv__ControlResponse *respo
 	if (!*response->command->object)
 		json_object_set_new(object, "object", json_text(name));
 	json_object_set_new(object, "operation", ended ? json_of(&ended->op->base) : json_null());
+	if (ended && strcmp(ended->op->text, HV_UNCHANGED) == 0)
+		json_object_set_new(object, "changed", json_false());
+	outcome_json(outcome, object);
 	protection_lost_json(lost, object);
 	json_show(cli, ended ? ended : response, object, false);
 }
@@ -230,7 +236,8 @@ static void show_accepted(struct cli *cli, uint64_t op, const struct request_wor
 
 /* Waits for the operation of an accepted command, if wanted, and reports the result. */
 static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
-			 const Hv__ControlResponse *response, const struct request_words *words)
+			 const Hv__ControlResponse *response, const struct request_words *words,
+			 struct outcome *outcome)
 {
 	_cleanup_response_ Hv__ControlResponse *ended = NULL, *lost = NULL;
 	/* A drain may take an hour, and its warning is known at once. */
@@ -246,6 +253,7 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 		if (strcmp(subject, words->subject) != 0) /* else the caller's hint fits */
 			named.look = look;
 	}
+	named.done = outcome_judge(cli, outcome, r, words->done);
 	if (*r->warning)
 		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", named.subject, r->warning);
 	if (warns_first)
@@ -254,10 +262,11 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 		rc = cli_wait_op(cli, r->op, &named, &ended);
 	else if (!cli->options.json)
 		show_accepted(cli, r->op, &named);
+	outcome_tell(cli, outcome, named.subject);
 	if (rc == HV_OK && !warns_first)
 		lost = protection_lost_warn(cli, response);
 	if (rc == HV_OK && cli->options.json)
-		show_accepted_json(cli, response, words->subject, ended, lost);
+		show_accepted_json(cli, response, words->subject, ended, lost, outcome);
 	return rc;
 }
 
@@ -287,9 +296,14 @@ enum hv_rc cli_send(struct cli *cli, Hv__Command *command, const struct request_
 enum hv_rc cli_command(struct cli *cli, Hv__Command *command, const struct request_words *words)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	enum hv_rc rc = cli_send(cli, command, words, &response);
+	_cleanup_(outcome_done) struct outcome outcome = {0};
+	enum hv_rc rc;
 
-	return response ? finish(cli, command, response, words) : rc;
+	document_flush(
+	    cli); /* an earlier answer neither waits for this one nor takes its notices */
+	outcome_begin(cli, command, &outcome);
+	rc = cli_send(cli, command, words, &response);
+	return response ? finish(cli, command, response, words, &outcome) : rc;
 }
 
 static bool is_about_vm(const struct cli *cli)

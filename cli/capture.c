@@ -16,6 +16,21 @@ void capture_begin(struct cli *cli, struct capture *c)
 	cli->options.json = true;
 }
 
+/* A reader of the whole document finds every warning in one place. */
+static void pass_warnings_on(struct cli *cli, const json_t *notices, json_t *vm)
+{
+	for (size_t i = 0; i < json_array_size(notices); i++) {
+		json_auto_t *copy = json_copy(json_array_get(notices, i));
+
+		if (strcmp(json_string_value(json_object_get(copy, "level")), "warning") != 0)
+			continue;
+		if (!cli->notices)
+			cli->notices = json_array();
+		json_object_set(copy, "vm", vm);
+		json_array_append(cli->notices, copy);
+	}
+}
+
 void capture_end(struct cli *cli, struct capture *c, json_t *into)
 {
 	json_auto_t *printed = NULL, *given = steal_ptr(cli->notices);
@@ -33,5 +48,7 @@ void capture_end(struct cli *cli, struct capture *c, json_t *into)
 	if (!json_object_get(into, "notices"))
 		json_object_set_new(into, "notices", json_array());
 	json_array_extend(json_object_get(into, "notices"), given);
+	if (c->json)
+		pass_warnings_on(cli, given, json_object_get(into, "name"));
 	free(c->text);
 }

@@ -9,6 +9,7 @@
 #include "cli/notice.h"
 #include "cli/permitted.h"
 #include "cli/vm/bulk.h"
+#include "cli/advice.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -25,8 +26,9 @@ void response_freep(Hv__ControlResponse **response)
 
 static void error_as_json(struct cli *cli, enum hv_rc rc, const char *text, const char *hint)
 {
-	json_t *object = json_pack("{s:{s:s,s:i,s:s,s:s}}", "error", "code", hv_rc_name(rc),
-				   "status", hv_rc_exit_status(rc), "text", text, "hint", hint);
+	json_t *object =
+	    json_pack("{s:{s:s,s:i,s:s,s:s,s:o}}", "error", "code", hv_rc_name(rc), "status",
+		      hv_rc_exit_status(rc), "text", text, "hint", hint, "advice", advice_of(hint));
 
 	hv_assert(object);
 	if (cli->json_extra)

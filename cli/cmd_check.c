@@ -171,9 +171,15 @@ enum hv_rc cmd_check(struct cli *cli)
 
 /* ---- for init and join */
 
-static const struct out *remarks(const struct cli *cli)
+/* With --json the document is that of the command that has set the host up. */
+static void warn_of_findings(struct cli *cli, const Hv__CheckReport *r)
 {
-	return cli->options.json ? &cli->err : &cli->out;
+	for (size_t i = 0; i < r->n_findings; i++) {
+		const Hv__CheckFinding *f = r->findings[i];
+
+		cli_notice(cli, NOTICE_FINDING, "%s: %s (%s %s); fix: %s",
+			   *f->node ? f->node : "cluster", f->text, f->severity, f->code, f->fix);
+	}
 }
 
 /* A host that has just joined starts its join server a moment later. */
@@ -220,19 +226,21 @@ void check_after_setup(struct cli *cli)
 		await_join_server();
 	run(cli, &c);
 	if (c.report->n_nodes == 2 && drop_fence_missing(c.report)) {
-		fputc('\n', remarks(cli)->file);
-		out_paragraphs(
-		    remarks(cli),
-		    "Neither of the two hosts can prove yet that the other is off. Join a "
-		    "third host, or add a witness ('hvcluster quorum device add') or fence "
-		    "devices ('hvcluster fence add').");
+		if (json) /* people have read it in the verdict on protection */
+			cli_notice(
+			    cli, NOTICE_NO_FENCING,
+			    "neither of the two hosts can prove yet that the other is off. Join a "
+			    "third host, or add a witness ('hvcluster quorum device add') or fence "
+			    "devices ('hvcluster fence add')");
 		if (!c.report->n_findings)
 			return;
 	}
-	if (json && !c.report->n_findings)
+	if (json) {
+		warn_of_findings(cli, c.report);
 		return;
-	fputc('\n', remarks(cli)->file);
-	show_report(remarks(cli), c.report);
+	}
+	fputc('\n', cli->out.file);
+	show_report(&cli->out, c.report);
 }
 
 /* This host's facts about the storage that the member has described. NULL: the description is malformed. */
@@ -274,9 +282,13 @@ void check_before_join(struct cli *cli, const char *name, const struct join_memb
 	if (!own) /* the join itself says what is wrong with the token */
 		return;
 	judge_newcomer(name, own, who.address, r->facts, report);
+	if (cli->options.json) {
+		warn_of_findings(cli, report);
+		return;
+	}
 	if (report->n_findings)
 		out_printf(
-		    remarks(cli), YELLOW,
+		    &cli->out, YELLOW,
 		    "\nThis host differs from the cluster; nothing has been changed yet:\n\n");
-	show_findings(remarks(cli), report);
+	show_findings(&cli->out, report);
 }

@@ -144,7 +144,7 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	const Hv__NetworkItem *net;
-	size_t meant = 0;
+	size_t meant = 0, lacking = 0;
 
 	if (networks_fetch(cli, name, &response) != HV_OK || !response->network_list->n_networks)
 		return;
@@ -157,6 +157,7 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 		const Hv__NetworkHost *h = net->hosts[i];
 
 		meant += strcmp(h->state, "excluded") != 0;
+		lacking += strcmp(h->state, "lacking") == 0;
 		if (strcmp(h->state, "lacking") == 0)
 			cli_notice(cli, NOTICE_NETWORK_FAULT, "%s lacks network %s: %s", h->node,
 				   name, h->text);
@@ -166,9 +167,16 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 	}
 	if (*net->warning)
 		cli_notice(cli, NOTICE_NETWORK_FAULT, "%s", net->warning);
-	if (meant == 1 && net->n_hosts > 1)
+	if (lacking && lacking == meant) {
+		cli_notice(cli, NOTICE_NETWORK_FAULT,
+			   "no host has network %s, so no VM can start on it: fix the hosts, or "
+			   "run 'hvcluster network remove %s'",
+			   name, name);
+		cli_advise(cli, "hvcluster network remove %s", name);
+	} else if (meant == 1 && net->n_hosts > 1) {
 		cli_notice(cli, NOTICE_NO_FAILOVER,
 			   "only one host has this network, so its VMs cannot fail over");
+	}
 }
 
 static enum hv_rc network_send(struct cli *cli, Hv__Command *command, const char *done)

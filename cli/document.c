@@ -43,6 +43,7 @@ void document_flush(struct cli *cli)
 	document_take_notices(cli, document);
 	text = document_text(document, cli->document_flags);
 	fprintf(cli->out.file, "%s\n", text);
+	fflush(cli->out.file);
 }
 
 void document_put_as(struct cli *cli, json_t *object, size_t flags)

@@ -2,7 +2,7 @@
 /*
  * document.h - prints the document of --json.
  *
- * A document waits until the command ends, or makes another one. So it gets all notices (notice.h),
+ * A document waits until the command ends, or begins another one. So it gets all notices (notice.h),
  * also those that a command gives after its result.
  */
 #ifndef HV_CLI_DOCUMENT_H

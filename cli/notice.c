@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/notice.h"
 
+#include "cli/advice.h"
+
+#include <string.h>
 #include <jansson.h>
 #include <stdarg.h>
 
@@ -17,15 +20,29 @@ const char *notice_code(enum notice notice)
 	return rows[notice].code;
 }
 
-static void record(struct cli *cli, enum notice notice, const char *text)
+static json_t *advice_in(const char *fmt)
 {
-	json_auto_t *item = json_pack("{ss ss so}", "level", rows[notice].level, "code",
-				      rows[notice].code, "text", json_text(text));
+	const char *see = strstr(fmt, "see '"), *begin = see ? see + strlen("see '") : "";
+	_cleanup_free_ char *line = hv_xstrndup(begin, strcspn(begin, "'"));
+
+	return advice_of(line);
+}
+
+static json_t *latest(const struct cli *cli)
+{
+	return json_array_get(cli->notices, json_array_size(cli->notices) - 1);
+}
+
+static void record(struct cli *cli, enum notice notice, const char *fmt, const char *text)
+{
+	json_auto_t *item =
+	    json_pack("{ss ss so so}", "level", rows[notice].level, "code", rows[notice].code,
+		      "text", json_text(text), "advice", advice_in(fmt));
 
 	if (!cli->notices)
 		cli->notices = json_array();
 	/* A command that waits for days may say the same many times. */
-	if (!json_equal(item, json_array_get(cli->notices, json_array_size(cli->notices) - 1)))
+	if (!json_equal(item, latest(cli)))
 		json_array_append(cli->notices, item);
 }
 
@@ -37,9 +54,23 @@ void cli_notice(struct cli *cli, enum notice notice, const char *fmt, ...)
 	va_start(ap, fmt);
 	text = hv_xvasprintf(fmt, ap);
 	va_end(ap);
+	fflush(cli->out.file); /* the notice stands behind the output so far */
 	out_printf(&cli->err, YELLOW, "%s: ", rows[notice].level);
 	out_text(&cli->err, PLAIN, text);
 	fputc('\n', cli->err.file);
 	if (cli->options.json)
-		record(cli, notice, text);
+		record(cli, notice, fmt, text);
+}
+
+void cli_advise(struct cli *cli, const char *fmt, ...)
+{
+	_cleanup_free_ char *line = NULL;
+	va_list ap;
+
+	if (!cli->options.json)
+		return;
+	va_start(ap, fmt);
+	line = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	json_object_set_new(latest(cli), "advice", advice_of(line));
 }

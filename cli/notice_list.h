@@ -11,6 +11,7 @@
 	X(COMMAND_WARNING, "command-warning", warning, "the cluster has accepted the command, which may not be what was meant") \
 	X(OPERATION_WARNING, "operation-warning", warning, "an operation has succeeded with a loss, such as a guest that was switched off") \
 	X(PROTECTION_LOST, "protection-lost", warning, "VMs would no longer survive the loss of a host") \
+	X(REPLACED, "replaced", warning, "a replaced object has lost VMs, hosts or tags") \
 	X(NO_FAILOVER, "no-failover", warning, "only one host has a storage, network or file") \
 	X(NOT_CHECKED, "not-checked", warning, "a host did not answer, or a check could not be made") \
 	X(STALE, "stale", warning, "the answering host is in no active cluster") \
@@ -23,6 +24,7 @@
 	X(SECRET_EXPOSED, "secret-exposed", warning, "others may be able to read a secret") \
 	X(UNKNOWN_GROUP, "unknown-group", note, "this host lacks a group of users") \
 	X(HOST_SETUP, "host-setup", note, "a finding about this host's set-up") \
+	X(FINDING, "finding", warning, "the check of a new host has found a fault") \
 	X(NOT_LISTENING, "not-listening", warning, "this host does not answer on one of its ports") \
 	X(NO_FENCING, "no-fencing", warning, "a host has no fence device or watchdog") \
 	X(DRILL_RISK, "drill-risk", warning, "a drill has a risk") \

@@ -13,6 +13,7 @@
 #include "cli/notice.h"
 #include "cli/progress.h"
 #include "cli/steady.h"
+#include "proto/op_text.h"
 
 #include <signal.h>
 #include <string.h>
@@ -112,12 +113,26 @@ static void show_done(struct wait *w, const Hv__OpInfo *op)
 {
 	char took[FORMAT_LEN], amount[48] = "";
 
+	if (strcmp(op->text, HV_UNCHANGED) == 0) {
+		out_printf(&w->cli->out, PLAIN, "%s: unchanged\n", w->words->subject);
+		return;
+	}
 	if (op->total > 1)
 		snprintf(amount, sizeof(amount), ", %u of %u", op->done, op->total);
 	out_printf(&w->cli->out, PLAIN, "%s: %s%s, in %s%s%s\n", w->words->subject,
 		   op->taken_over ? "found running, and taken over" : w->words->done, amount,
 		   format_duration(took, mono_ms() - w->progress.began_ms), *op->text ? ": " : "",
 		   op->text);
+}
+
+/* For --json; people read the text in the line of the result. */
+static void warn_of_result(struct wait *w, const Hv__OpInfo *op)
+{
+	size_t skip = text_starts(op->text, HV_WARNING) ? strlen(HV_WARNING) : 0;
+
+	if (op->switched_off || strstr(op->text, HV_WARNING))
+		cli_notice(w->cli, NOTICE_OPERATION_WARNING, "%s: %s", w->words->subject,
+			   op->text + skip);
 }
 
 static void on_away(struct cli *cli, void *data)
@@ -215,9 +230,8 @@ enum hv_rc cli_wait_op(struct cli *cli, uint64_t op, const struct request_words 
 		rc = fail_ended(&w, response->op);
 	else if (!cli->options.json)
 		show_done(&w, response->op);
-	else if (text_starts(response->op->text, HV_WARNING))
-		cli_notice(cli, NOTICE_OPERATION_WARNING, "%s: %s", words->subject,
-			   response->op->text + strlen(HV_WARNING));
+	else
+		warn_of_result(&w, response->op);
 	if (rc == HV_OK)
 		*ret = response;
 	else

@@ -78,19 +78,6 @@ static json_t *uncovered_vms(const struct look *before, const struct look *after
 	return names;
 }
 
-static json_t *changes_of(const Hv__BackupJobInfo *before, const Hv__BackupJobInfo *after)
-{
-	json_auto_t *old = before && after ? job_settings(before) : NULL;
-	json_auto_t *new = old ? job_settings(after) : NULL;
-	json_t *changes = json_array(), *was;
-	const char *name;
-
-	json_object_foreach(old, name, was) if (!json_equal(was, json_object_get(new, name)))
-	    json_array_append_new(changes, json_pack("{ss sO sO}", "setting", name, "from", was,
-						     "to", json_object_get(new, name)));
-	return changes;
-}
-
 static const Hv__BackupKeep *keep_on(const Hv__BackupJobInfo *job, const char *target)
 {
 	return job->copy_keep && strcmp(job->copy_to, target) == 0 ? job->copy_keep : job->keep;
@@ -181,27 +168,18 @@ static json_t *outcome_of(const struct look *before, const struct look *after)
 		warn_of_return(warnings, before->job, after, job->target);
 		warn_of_return(warnings, before->job, after, job->copy_to);
 	}
-	return json_pack("{so so so so}", "next_runs",
+	return json_pack("{so so so}", "next_runs",
 			 job && job->keep && !job->paused
 			     ? calendar_next_dates(job->schedule, job->keep->time_zone)
 			     : json_array(),
-			 "changes", changes_of(before->job, job), "warnings", warnings,
-			 "uncovered_vms", uncovered);
+			 "warnings", warnings, "uncovered_vms", uncovered);
 }
 
 static void tell(struct cli *cli, const json_t *outcome)
 {
-	const json_t *changes = json_object_get(outcome, "changes");
 	const json_t *warnings = json_object_get(outcome, "warnings");
 	_cleanup_free_ char *next = joined(json_object_get(outcome, "next_runs"));
 
-	for (size_t i = 0; !cli->options.json && i < json_array_size(changes); i++) {
-		const char *setting, *from, *to;
-
-		if (json_unpack(json_array_get(changes, i), "{ss ss ss}", "setting", &setting,
-				"from", &from, "to", &to) == 0)
-			out_printf(&cli->out, PLAIN, "  %s: %s -> %s\n", setting, from, to);
-	}
 	if (*next && !cli->options.json)
 		out_printf(&cli->out, PLAIN, "  next runs: %s\n", next);
 	fflush(cli->out.file);
@@ -233,8 +211,6 @@ static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Com
 	} else {
 		outcome = outcome_of(before, &after);
 	}
-	if (command->body_case == HV__COMMAND__BODY_BACKUP_JOB_ADD)
-		json_object_set_new(outcome, "replaced", json_boolean(before->job));
 	tell(cli, outcome);
 	cli->json_extra = outcome;
 	rc = json_release(cli, rc);
@@ -257,8 +233,7 @@ enum hv_rc cmd_backups_job_add(struct cli *cli)
 		return rc;
 	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
 	command.backup_job_add = add;
-	done = hv_xasprintf("%s, in time zone %s", before.job ? "replaced" : "added",
-			    add->keep->time_zone);
+	done = hv_xasprintf("added, in time zone %s", add->keep->time_zone);
 	rc = change_job(cli, &before, &command, done);
 	if (rc == HV_OK && keeps_every_point(add->keep))
 		cli_notice(cli, NOTICE_RETENTION,

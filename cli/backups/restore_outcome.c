@@ -135,15 +135,18 @@ void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t 
 
 	if (*remarks)
 		cli_notice(cli, NOTICE_RESTORE_PLAN, "%s", remarks);
-	if (!json_is_true(json_object_get(answer, "starts")))
+	if (!json_is_true(json_object_get(answer, "starts"))) {
 		cli_notice(cli, NOTICE_VM_STATE,
 			   "VM %s is left stopped: 'hvcluster vm start %s' starts it", plan->name,
 			   plan->name);
-	else if (!cli->options.wait)
+		if (cli->options.wait)
+			cli_advise(cli, "hvcluster vm start %s", plan->name);
+	} else if (!cli->options.wait) {
 		cli_notice(cli, NOTICE_VM_STATE, "VM %s starts when its disks are ready",
 			   plan->name);
-	else if (vm && vm->vm)
+	} else if (vm && vm->vm) {
 		cli_notice(cli, NOTICE_VM_STATE, "VM %s is %s%s%s", plan->name, vm->vm->state,
 			   *vm->vm->node ? " on " : "", vm->vm->node);
+	}
 	tell_jobs(cli, plan->name, json_object_get(answer, "jobs"));
 }

@@ -15,6 +15,7 @@
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "resource/state/level.h"
+#include "cli/document.h"
 
 #include <jansson.h>
 #include <signal.h>
@@ -332,8 +333,8 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 		json_object_set_new(
 		    cli->json_extra, "created",
 		    json_boolean(((Hv__BackupTargetState *)here.at[0].body)->created));
-	else if (!a->former && !a->target.as_of_s &&
-		 !((Hv__BackupTargetState *)here.at[0].body)->created)
+	if (!a->former && !a->target.as_of_s &&
+	    !((Hv__BackupTargetState *)here.at[0].body)->created)
 		cli_notice(
 		    cli, NOTICE_TARGET_NOTE,
 		    "%s is a target already; 'hvcluster backups list' shows what it has. To "
@@ -416,9 +417,10 @@ static enum hv_rc send_target(struct cli *cli, struct adding *a)
 	    a->former && !cli->options.parallel ? a->former->parallel : cli->options.parallel;
 	command.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
 	command.backup_target_add = &body;
-	return cli_command(
-	    cli, &command,
-	    &(struct request_words){subject, a->former ? "changed" : "added", LOOK, NULL, NULL});
+	return cli_command(cli, &command,
+			   &(struct request_words){
+			       subject, strstr(cli->command->name, "set") ? "changed" : "added",
+			       LOOK, NULL, NULL});
 }
 
 static enum hv_rc add_target(struct cli *cli, struct adding *a)
@@ -472,10 +474,10 @@ static enum hv_rc put_target(struct cli *cli, const char *location)
 	cli->json_extra = extra;
 	rc = add_target(cli, &a);
 	cli->json_extra = NULL;
-	fflush(cli->out.file);
-	hold_signals(SIG_UNBLOCK);
 	if (rc == HV_OK && *warning)
 		cli_notice(cli, NOTICE_TARGET_WARNING, "%s", warning);
+	document_flush(cli); /* it has the new password, and a held signal ends the program */
+	hold_signals(SIG_UNBLOCK);
 	return rc;
 }
 

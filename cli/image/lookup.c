@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/image/lookup.h"
 
+#include "cli/notice.h"
+#include "proto/image_name.h"
+
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,6 +23,11 @@ bool image_is_named(const char *word)
 	_cleanup_free_ char *storage = storage_in(word);
 
 	return storage && access(word, F_OK) != 0;
+}
+
+bool image_is_bare_name(const char *word)
+{
+	return image_kind_of(word) && !strpbrk(word, "/:") && access(word, F_OK) != 0;
 }
 
 bool image_is_url(const char *word)
@@ -85,10 +94,26 @@ enum hv_rc image_find(struct cli *cli, const char *vm, const char *word, struct 
 	return rc;
 }
 
+static enum hv_rc find_bare_name(struct cli *cli, const char *vm, const char *name,
+				 struct host_replies *ret)
+{
+	const struct host_query query = {.kind = HV_QUERY_IMAGE_LIST, .vm = vm, .quiet = true};
+	const Hv__ImageList *list =
+	    image_ask(cli, query, NULL, name, ret) == HV_OK ? ret->at[0].body : NULL;
+
+	if (!list || !list->n_images)
+		return cli_fail(cli, HV_NOT_FOUND,
+				"its path, or STORAGE:NAME from 'hvcluster image list'", "%s: %s",
+				name, strerror(ENOENT));
+	cli_notice(cli, NOTICE_UNDERSTOOD, "%s is the image %s", name, list->images[0]->id);
+	return HV_OK;
+}
+
 enum hv_rc image_path(struct cli *cli, const char *vm, const char *word, char **ret)
 {
 	_cleanup_replies_ struct host_replies found = {0};
-	enum hv_rc rc = image_find(cli, vm, word, &found);
+	enum hv_rc rc =
+	    (image_is_bare_name(word) ? find_bare_name : image_find)(cli, vm, word, &found);
 	const Hv__ImageList *list = found.at[0].body;
 
 	if (rc != HV_OK)

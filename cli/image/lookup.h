@@ -5,10 +5,10 @@
 
 #include "cli/query.h"
 
-#define IMAGE_NAME_HINT "its path, or STORAGE:NAME from 'hvcluster image list'"
-
 /* Is the word STORAGE:NAME or a URL, and not the relative path of a file? */
 bool image_is_named(const char *word);
+/* Is the word an image's name without a storage, and no file in the working folder? */
+bool image_is_bare_name(const char *word);
 bool image_is_url(const char *word);
 /*
  * The path of an existing image, or "rbd:POOL/IMAGE"; malloc'ed. This host may lack its storage.

@@ -302,7 +302,7 @@ static enum hv_rc add_other(struct cli *cli, struct token *t, const Hv__SiteWord
 	command.body_case = HV__COMMAND__BODY_SITE_ADD;
 	command.site_add = &add;
 	rc = send_command(cli, &command, subject, "paired", &r);
-	if (rc != HV_OK && !cli->options.json)
+	if (rc != HV_OK)
 		cli_notice(cli, NOTICE_PARTLY_DONE,
 			   "the other site has paired already, and the same token works again%s",
 			   rc == HV_EXISTS ? ", with --as NAME" : "");

@@ -13,10 +13,8 @@
 #include "proto/message.h"
 #include "proto/resource_keys.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <string.h>
-#include <unistd.h>
 
 bool change_is_resource(const char *word)
 {
@@ -136,19 +134,24 @@ static void warn_of_skipped_disk(struct cli *cli, const Hv__DiskListResponse *be
 	_cleanup_response_ Hv__ControlResponse *shown = NULL;
 	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
 	_cleanup_free_ char *skip = NULL;
+	bool alone;
 
 	query.name = (char *)cli->args[0];
 	shown = ask_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base);
 	for (size_t i = 0; shown && !skip && i < shown->vm_show->n_attributes; i++)
 		if (strcmp(shown->vm_show->attributes[i]->key, "backup_skip") == 0)
 			skip = hv_xstrdup(shown->vm_show->attributes[i]->value);
-	for (char *rest = skip, *disk; (disk = strsep(&rest, ","));)
-		if (has_disk(after, disk) && !has_disk(before, disk))
-			cli_notice(
-			    cli, NOTICE_NOT_BACKED_UP,
-			    "backups leave out the new disk %s, because backup_skip "
-			    "names it; change that with 'hvcluster vm set %s backup_skip=...'",
-			    disk, cli->args[0]);
+	alone = skip && !strchr(skip, ',');
+	for (char *rest = skip, *disk; (disk = strsep(&rest, ","));) {
+		if (!has_disk(after, disk) || has_disk(before, disk))
+			continue;
+		cli_notice(cli, NOTICE_NOT_BACKED_UP,
+			   "backups leave out the new disk %s, because backup_skip "
+			   "names it; change that with 'hvcluster vm set %s backup_skip=...'",
+			   disk, cli->args[0]);
+		if (alone)
+			cli_advise(cli, "hvcluster vm set %s backup_skip=none", cli->args[0]);
+	}
 }
 
 /* The item of `disk list` or `nic list` that is new; null unless there is exactly one. */
@@ -181,11 +184,8 @@ static enum hv_rc read_file_word(struct cli *cli, const char *word, char **ret)
 		return cli_fail(cli, HV_BAD_INPUT,
 				"unpack it first; 'vm create --image' does so itself",
 				"%s is compressed, and a VM cannot use it as it is", word);
-	if (image_is_named(word))
+	if (image_is_named(word) || image_is_bare_name(word))
 		return image_path(cli, cli->args[0], word, ret);
-	if (image_kind_of(word) && !strchr(word, '/') && access(word, F_OK) != 0)
-		return cli_fail(cli, HV_NOT_FOUND, IMAGE_NAME_HINT, "%s: %s", word,
-				strerror(errno));
 	*ret = path_word_absolute(word);
 	return HV_OK;
 }

@@ -4,6 +4,7 @@
 #include "proto/guest_os.h"
 #include "proto/storage_kind.h"
 #include "proto/volume_name.h"
+#include "cli/notice.h"
 
 #include <string.h>
 
@@ -146,11 +147,17 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 		if (storage_at_has(s->place, NEEDS_OPEN)) {
 			message_set(&spec->rbd_place, s->place);
 			message_set(&spec->rbd_source, s->source);
-		} else if (!named && !s->automatic &&
+		} else if (!named && storage_at_has(s->place, CAN_FOLDERS) &&
 			   strlen(s->place) > strlen(spec->parent_folder)) {
 			message_set(&spec->parent_folder, s->place);
 		}
 	}
+	if (named || !*spec->parent_folder)
+		return rc;
+	if (storage_is_vm_folder(spec->parent_folder)) /* it goes with its VM */
+		*strrchr(spec->parent_folder, '/') = '\0';
+	cli_notice(cli, NOTICE_UNDERSTOOD, "the clone goes to %s, as its original",
+		   spec->parent_folder);
 	return rc;
 }
 

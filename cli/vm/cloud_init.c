@@ -154,7 +154,7 @@ static enum hv_rc make_user_data(struct cli *cli, Hv__VmSpec *spec)
 	if (!json_array_size(keys) && !o->password_file)
 		cli_notice(cli, NOTICE_NO_LOGIN,
 			   NO_LOGIN "neither --ssh-key nor --password-file is given");
-	else if (!o->nets.count && !o->password_file)
+	else if (!o->nets.count && !strstr(spec->source_xml, "<interface") && !o->password_file)
 		cli_notice(cli, NOTICE_NO_LOGIN,
 			   NO_LOGIN "the SSH key needs --net, and the console --password-file");
 	add_user(o, config);

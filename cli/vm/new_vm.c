@@ -9,8 +9,8 @@
 #include "cli/storages.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/task.h"
-#include "proto/image_name.h"
 #include "proto/new_files.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -26,7 +26,7 @@ enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field)
 
 	if (!path)
 		return HV_OK;
-	if (image_is_named(path)) {
+	if (image_is_named(path) || image_is_bare_name(path)) {
 		enum hv_rc rc = image_path(cli, NULL, path, &real);
 
 		if (rc == HV_OK)
@@ -36,10 +36,8 @@ enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field)
 	real = realpath(path, NULL);
 	if (!real)
 		return cli_fail(cli, HV_NOT_FOUND,
-				image_kind_of(path) && !strchr(path, '/')
-				    ? IMAGE_NAME_HINT
-				    : "check the path, and that its storage is mounted",
-				"%s: %s", path, strerror(errno));
+				"check the path, and that its storage is mounted", "%s: %s", path,
+				strerror(errno));
 	message_set(field, *path == '/' ? path : real);
 	for (size_t len = strlen(*field); len && (*field)[len - 1] == '/'; len--)
 		(*field)[len - 1] = '\0';
@@ -93,6 +91,38 @@ enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret)
 	return rc;
 }
 
+/* False: the administrator has added no storage that takes new VMs, or several. */
+static bool take_only_storage(struct cli *cli, Hv__VmSpec *spec)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__StorageItem *only = NULL;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
+	    HV_OK)
+		return false;
+	for (size_t i = 0; i < r->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = r->storage_list->storages[i];
+		bool pool = storage_at_has(s->place, NEEDS_OPEN | CAN_MAKE) && !spec->thin;
+
+		if (s->automatic || !(pool || storage_at_has(s->place, CAN_FOLDERS)))
+			continue;
+		if (only)
+			return false;
+		only = s;
+	}
+	if (!only)
+		return false;
+	if (storage_at_has(only->place, CAN_FOLDERS)) {
+		message_set(&spec->parent_folder, only->place);
+	} else {
+		message_set(&spec->rbd_place, only->place);
+		message_set(&spec->rbd_source, only->source);
+	}
+	cli_notice(cli, NOTICE_UNDERSTOOD, "the VM goes to %s, the only storage", only->name);
+	return true;
+}
+
 static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 {
 	_cleanup_free_ char *usual = NULL;
@@ -103,6 +133,8 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 		return rc;
 	if ((!folder || !*folder) && (*spec->rbd_place || spec->keeps_pools))
 		return HV_OK; /* the host that plans the VM knows whether it needs one */
+	if (!folder && take_only_storage(cli, spec))
+		return HV_OK;
 	if (!folder || !*folder)
 		return cli_fail(
 		    cli, HV_USAGE,
@@ -174,6 +206,10 @@ static const char *remedy(const struct host_replies *hosts, bool is_new)
 		if (has_obstacle(hosts->at[i].body, "network"))
 			return "--net with a network of 'hvcluster network list'; or fix that, or "
 			       "add --force to go on without those hosts";
+	for (size_t i = 0; is_new && i < hosts->count; i++)
+		if (has_obstacle(hosts->at[i].body, "medium"))
+			return "copy the ISO into a storage with 'hvcluster image add FILE', and "
+			       "give its STORAGE:NAME; or add --force to go on without those hosts";
 	return "fix that, or add --force to go on without those hosts";
 }
 

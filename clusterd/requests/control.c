@@ -8,6 +8,7 @@
 #include "proto/message.h"
 #include "proto/redact.h"
 #include "resource/controller/calendar.h"
+#include "resource/controller/no_change.h"
 
 #include <string.h>
 
@@ -26,6 +27,7 @@ struct wait {
 	uint64_t fingerprint;
 	/* EVENTS */
 	Hv__EventsRequest events;
+	bool object_exists; /* the command adds an object that the cluster had when it was asked */
 };
 
 /* ---- answers */
@@ -238,6 +240,7 @@ bool control_propose(struct control *ctl, uint64_t client, const struct view *v,
 	w = wait_add(ctl, client, WAIT_COMMAND, CONTROL_COMMAND_MS);
 	w->request = cmd->request;
 	w->mark = mark;
+	w->object_exists = command_object_hash(v->c, cmd) != 0;
 	w->object = steal_ptr(plan.object);
 	w->warning = warning ? hv_xstrdup(warning) : steal_ptr(plan.warning);
 	ctl->ops.wake(ctl->user);
@@ -278,6 +281,7 @@ static Hv__ControlResponse *command_answer(const struct action *a, uint64_t inde
 	r->command->op = a->op;
 	r->command->index = index;
 	r->command->changed = !a->no_change;
+	r->command->replaced = w->object_exists && !a->no_change;
 	if (w->object && a->rc == HV_OK)
 		r->command->object = steal_ptr(w->object);
 	if (w->warning && a->rc == HV_OK)

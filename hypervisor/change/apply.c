@@ -3,6 +3,7 @@
 
 #include "hypervisor/definition/firmware_files.h"
 #include "proto/message.h"
+#include "proto/op_text.h"
 
 #include <string.h>
 
@@ -124,9 +125,25 @@ static enum job_step apply(struct step *s, const Hv__VmChange *change)
 	return finish(a);
 }
 
+/* The job's text names each change of the running VM. */
+static bool has_changed_nothing(const struct step *s, const Hv__VmChange *change)
+{
+	_cleanup_doc_ xmlDocPtr old = tree_read(s->xml), new = tree_read(change->xml);
+	_cleanup_free_ char *before = NULL, *after = NULL;
+
+	if (s->job->rc != HV_OK || *s->job->text || !strstr(change->verb, " set") || !old || !new)
+		return false;
+	before = tree_text(xmlDocGetRootElement(old));
+	after = tree_text(xmlDocGetRootElement(new));
+	return strcmp(before, after) == 0;
+}
+
 enum job_step change_apply(struct step *s)
 {
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
 
-	return apply(s, change) == JOB_WAIT ? JOB_WAIT : done_with_caveat(s, change);
+	if (apply(s, change) == JOB_WAIT)
+		return JOB_WAIT;
+	return has_changed_nothing(s, change) ? job_finish(s->job, HV_OK, HV_UNCHANGED)
+					      : done_with_caveat(s, change);
 }

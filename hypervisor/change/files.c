@@ -10,6 +10,7 @@
 #include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/storage/volume_step.h"
 #include "storage/qemu_img.h"
+#include "proto/op_text.h"
 
 #include <errno.h>
 #include <string.h>
@@ -160,6 +161,11 @@ enum job_step resize_measure(struct step *s)
 		    s->job, HV_REFUSED,
 		    "%s has %s, and shrinking would destroy data: give a larger size, or +SIZE",
 		    resize->device, HV_SIZE_TEXT(bytes));
+	if (resize->bytes ==
+	    bytes) { /* "+0": a repeated resize-grow could not tell who has grown it */
+		resize->bytes = 0;
+		resize->relative = true;
+	}
 	step_set_data(s, &resize->base);
 	return step_done(s);
 }
@@ -172,6 +178,8 @@ enum job_step resize_grow(struct step *s)
 	_cleanup_free_ char *why = NULL;
 	uint64_t bytes;
 
+	if (!resize->bytes)
+		return job_finish(s->job, HV_OK, HV_UNCHANGED);
 	if (is_idle_image(s, disk)) {
 		enum job_step step = volume_step(s, VOLUME_GROW, disk, resize->bytes);
 

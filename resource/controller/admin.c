@@ -136,7 +136,7 @@ void admin_command(struct cluster *c, const Hv__Event *ev)
 {
 	enum gate closed = command_closed(c, (int)ev->command->body_case);
 	bool takes_room = admission_concerns(c, ev->command);
-	uint64_t first_line = c->journal_next;
+	uint64_t first_line = c->journal_next, former_hash = command_object_hash(c, ev->command);
 	struct answer a;
 
 	if (cluster_barrier(c) && !helps(c, ev->command))
@@ -157,5 +157,5 @@ void admin_command(struct cluster *c, const Hv__Event *ev)
 		admission_note(c);
 	action_reply(c->out, ev, a.rc, a.text, a.hint, a.op);
 	c->out->items[c->out->count - 1].no_change =
-	    a.rc != HV_OK || command_made_no_change(c, ev->command, first_line);
+	    a.rc != HV_OK || command_made_no_change(c, ev->command, first_line, former_hash);
 }

@@ -105,8 +105,11 @@ static inline enum server_act answer_command(const Hv__Command *sent, Hv__Contro
 	if (sent->body_case == HV__COMMAND__BODY_VM_TASK)
 		return accept_op(ret, 7);
 	command(served, &copy);
-	if (served->rc == HV_OK)
-		return accept_op(ret, served->op);
+	if (served->rc == HV_OK) {
+		accept_op(ret, served->op);
+		ret->command->changed = !served->no_change;
+		return SERVER_ANSWER;
+	}
 	ret->rc = served->rc;
 	ret->text = served->text;
 	ret->hint = served->hint;

@@ -47,6 +47,7 @@ static inline enum server_act accept_op(Hv__ControlResponse *ret, uint64_t op)
 	hv__command_response__init(&command_body);
 	command_body.op = op;
 	command_body.index = 17;
+	command_body.changed = true;
 	ret->body_case = HV__CONTROL_RESPONSE__BODY_COMMAND;
 	ret->command = &command_body;
 	return SERVER_ANSWER;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Warnings and notes are part of the answer, in text and JSON alike. */
 #include "tests/unit/cli_check.h"
+#include "base/base.h"
+#include "cli/advice.h"
+#include "proto/op_text.h"
 
 TestSuite(cli_notices, .timeout = 30);
 
@@ -67,4 +70,73 @@ Test(cli_notices, the_warning_of_an_operation_is_a_notice)
 {
 	has_one_notice(runs(switches_off, "hvcluster vm stop web1 --wait --json", 0), "warning",
 		       "operation-warning");
+}
+
+static enum server_act finds_it_so(const Hv__ControlRequest *request, unsigned n,
+				   Hv__ControlResponse *ret)
+{
+	return n == 1 ? accept_op(ret, 4096) : give_op(ret, 1, 1, HV_OK, HV_UNCHANGED);
+}
+
+Test(cli_notices, a_task_may_find_nothing_to_change)
+{
+	must_have(runs(finds_it_so, "hvcluster disk resize web1 vda 1G", 0)->out,
+		  "vm web1: unchanged\n");
+	must_have(runs(finds_it_so, "hvcluster vm set web1 vcpus=1 --json", 0)->out,
+		  "\"changed\": false");
+}
+
+Test(cli_notices, a_complete_command_is_advice)
+{
+	json_auto_t *start = advice_of("hvcluster vm start web1 --on host2 --wait");
+	json_auto_t *meant = json_pack("{ss s[s] s{ss sb} ss}", "verb", "vm start", "args", "web1",
+				       "options", "on", "host2", "wait", true, "effect", "changes");
+	json_auto_t *show = advice_of("hvcluster vm explain web1");
+	json_auto_t *confirm = advice_of("hvcluster fence confirm host2");
+
+	cr_assert(json_equal(start, meant));
+	cr_assert_str_eq(text_at(show, "effect"), "shows");
+	cr_assert_str_eq(text_at(confirm, "effect"), "dangerous");
+}
+
+Test(cli_notices, placeholders_and_sentences_are_no_advice)
+{
+	static const char *const hints[] = {"",
+					    "hvcluster ",
+					    "hvcluster vm start VM",
+					    "hvcluster vm start",
+					    "hvcluster vm stop web1 first",
+					    "hvcluster vm set web1 memory=SIZE",
+					    "hvcluster vm start web1 --on",
+					    "hvcluster vm start web1 -",
+					    "hvcluster vm start web1, or wait",
+					    "hvcluster vm edit web1",
+					    "hvcluster help vm",
+					    "see 'hvcluster status'",
+					    "systemctl start corosync"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(hints); i++)
+		cr_assert(json_is_null(advice_of(hints[i])), "%s", hints[i]);
+}
+
+static enum server_act quotes_a_guest(const Hv__ControlRequest *request, unsigned n,
+				      Hv__ControlResponse *ret)
+{
+	if (n > 1)
+		return give_op(ret, 1, 1, HV_FAILED, "hvcluster vm stop db1");
+	accept_op(ret, 4096);
+	ret->command->warning = S("see 'hvcluster vm stop db1'");
+	return SERVER_ANSWER;
+}
+
+Test(cli_notices, a_command_in_a_message_is_no_advice)
+{
+	json_auto_t *said = json(runs(quotes_a_guest, "hvcluster vm reboot web1 --wait --json",
+				      hv_rc_exit_status(HV_FAILED)));
+	const char *verb = "";
+
+	cr_assert_eq(json_unpack(said, "{s[{sn}] s{s{ss}}}", "notices", "advice", "error", "advice",
+				 "verb", &verb),
+		     0);
+	cr_assert_str_eq(verb, "vm explain");
 }

@@ -9,8 +9,11 @@ TestSuite(cli_rule, .timeout = 30);
 static enum server_act adds_nodes(const Hv__ControlRequest *request, unsigned n,
 				  Hv__ControlResponse *ret)
 {
-	const Hv__RuleAdd *add = request->command->rule_add;
+	const Hv__RuleAdd *add;
 
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_COMMAND)
+		return SERVER_ANSWER;
+	add = request->command->rule_add;
 	cr_assert_eq(request->command->body_case, HV__COMMAND__BODY_RULE_ADD);
 	cr_assert_str_eq(add->name, "home");
 	cr_assert_eq(add->kind, HV__RULE_KIND__RULE_NODES);
@@ -35,8 +38,11 @@ Test(cli_rule, nodes_come_with_priorities)
 static enum server_act adds_after(const Hv__ControlRequest *request, unsigned n,
 				  Hv__ControlResponse *ret)
 {
-	const Hv__RuleAdd *add = request->command->rule_add;
+	const Hv__RuleAdd *add;
 
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_COMMAND)
+		return SERVER_ANSWER;
+	add = request->command->rule_add;
 	cr_assert_eq(add->kind, HV__RULE_KIND__RULE_AFTER);
 	cr_assert(add->hard && add->mandatory);
 	cr_assert_eq(add->n_vms, 2);

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* An answer says whether an object was added, replaced or left unchanged. */
+#include "tests/unit/cli_backup_hosts.h"
+
+static void *open_target(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc)
+{
+	return MESSAGE_NEW(backup_target_state);
+}
+
+static void begin(void)
+{
+	hosts_answer = open_target;
+	serve(world_with_web1(3, 2));
+	running_vm(served, "web2", 3);
+}
+
+TestSuite(cli_outcome, .init = begin, .fini = end_served, .timeout = 60);
+
+static void has_outcome(const char *words, const char *outcome)
+{
+	_cleanup_free_ char *line = hv_xasprintf("%s --json", words);
+	json_auto_t *said = json(types(line, HV_OK));
+
+	cr_assert_str_eq(text_at(said, "outcome"), outcome, "%s: not %s", words, outcome);
+	cr_assert_eq(json_is_false(json_object_get(said, "changed")),
+		     strcmp(outcome, "unchanged") == 0);
+	cr_assert_eq(json_is_true(json_object_get(said, "replaced")),
+		     strcmp(outcome, "replaced") == 0);
+}
+
+Test(cli_outcome, each_kind_is_added_unchanged_and_replaced)
+{
+	static const char *const lines[][2] = {
+	    {"rule add r nodes web1 host2", "rule add r nodes web1 host2=5"},
+	    {"storage add s /srv/s", "storage add s /srv/s --hosts host1,host2"},
+	    {"backups target add nas /srv/backup",
+	     "backups target add nas /srv/backup --bandwidth 5M"},
+	    {"backups job add j web1 --schedule daily", "backups job add j web2 --schedule daily"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+		has_outcome(lines[i][0], "added");
+		has_outcome(lines[i][0], "unchanged");
+		has_outcome(lines[i][1], "replaced");
+		must_have(types(lines[i][1], HV_OK)->out, ": unchanged\n");
+	}
+}
+
+Test(cli_outcome, a_replacement_names_its_losses)
+{
+	struct run *r;
+
+	types("rule add r nodes web1,web2 host2=5,host3", HV_OK);
+	r = types("rule add r nodes web1 host2", HV_OK);
+	must_have(
+	    r->out,
+	    "rule r: replaced\n  VMs: web1, web2 -> web1\n  hosts: host2=5, host3 -> host2\n");
+	must_have(r->err, "lost these VMs: web2\n");
+	must_have(r->err, "lost these hosts: host3\n");
+	types("storage add s /srv/s", HV_OK);
+	must_have(types("storage add s /srv/s --hosts host1,host2", HV_OK)->err,
+		  "no longer on all hosts");
+	cr_assert_str_empty(types("storage add s /srv/s", HV_OK)->err);
+}
+
+Test(cli_outcome, a_fence_device_is_changed_only_by_another_value)
+{
+	has_outcome("fence add host1 pdu --agent fence_apc -o ip=a -o plug=1", "added");
+	has_outcome("fence set host1 pdu -o ip=a", "unchanged");
+	must_have(types("fence set host1 pdu -o ip=b", HV_OK)->out, "ip=b");
+}
