@@ -39,11 +39,6 @@ function keepText(keep) {
     return PERIODS.filter((p) => keep[p]).map((p) => `${p} ${keep[p]}`).join(", ") || "every point";
 }
 
-/** @param {string} title @param {{warnings: string[]}} answer */
-function showWarnings(title, { warnings }) {
-    for (const warning of warnings) toast("warning", title, warning);
-}
-
 /** @param {import("../lib/dialog.js").Values} values @returns {import("../lib/cli.js").Command} */
 function commandOf(values) {
     const { name, target, copyTo, schedule, all, vms = "", tags, verifyDays, summary } = values;
@@ -107,8 +102,7 @@ function editJob(taken, job) {
             if (!job && taken.includes(values.name.trim())) throw new Error("There is a job of that name already.");
             const answer = await submit(title, commandOf(values));
             const next = answer.next_runs.length ? `Next runs: ${answer.next_runs.join(", ")}` : "";
-            toast("ok", `Job ${values.name.trim()} ${answer.replaced ? "replaced" : "added"}`, next);
-            showWarnings(title, answer);
+            toast("ok", `Job ${values.name.trim()} ${answer.outcome}`, next);
         },
     });
 }

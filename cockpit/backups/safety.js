@@ -54,9 +54,8 @@ export function safetyCard(targets) {
         h("li", {}, iconText(VERDICTS[target.safety][0], heading(target)), h("p.muted", {}, reason(target))))));
 }
 
-/** @param {string} title @param {{safety: Safety | null, versions_warning: string}} added the answer of `target add` */
-export function tellSafety(title, { safety, versions_warning: warning }) {
-    if (warning) toast("warning", title, prose(warning));
+/** @param {{safety: Safety | null}} added the answer of `target add` */
+export function tellSafety({ safety }) {
     if (safety) toast(VERDICTS[safety.safety][0], heading(safety), reason(safety));
 }
 
@@ -71,8 +70,8 @@ export function targetBadges({ as_of_wall_ms: date, password_changing: changing 
 /** @param {string} title @param {string} name @param {string} [password] none: the open change is finished */
 async function sendPassword(title, name, password) {
     const given = password === undefined ? {} : { options: { "password-file": "-" }, input: `${password}\n` };
-    const { warnings, not_undone: rest } = await submit(title, { verb: "backups target password", args: [name], ...given });
-    toast("warning", `Target ${name} has its new password`, [...warnings, ...rest].map((text) => h("p", {}, prose(text))));
+    const { not_undone: rest } = await submit(title, { verb: "backups target password", args: [name], ...given });
+    toast("warning", `Target ${name} has its new password`, rest.map((/** @type {string} */ text) => h("p", {}, prose(text))));
 }
 
 /** @param {Target} target */
@@ -125,7 +124,7 @@ function addView() {
         ready: ({ name = "" }) => !targetNames().includes(name.trim()),
         async submit({ name, location, date, keyId, secretKey, region, password }) {
             const key = { region: region.trim(), "key-id": keyId.trim(), "secret-key-file": "-" };
-            tellSafety(title, await submit(title, {
+            tellSafety(await submit(title, {
                 verb: "backups target add",
                 args: [name.trim(), location.trim()],
                 options: { "as-of": date.trim(), ...key, "password-file": "-" },

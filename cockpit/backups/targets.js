@@ -9,8 +9,7 @@ import { menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { may } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { toast } from "../lib/toasts.js";
-import { ago, button, card, iconText, loaded, prose } from "../lib/widgets.js";
+import { ago, button, card, iconText, loaded } from "../lib/widgets.js";
 import { targetList, targetNames } from "./parts.js";
 import { newPassword, passwordFields, passwordItems, SECRET, targetBadges, tellSafety, viewButton } from "./safety.js";
 import { pruneTarget } from "./usage.js";
@@ -65,9 +64,7 @@ function addTarget() {
         ],
         ready: (values) => !isTaken(values) && (values.source === "own" || Boolean(values.stored)),
         async submit(values) {
-            const added = await submit(title, commandOf(values, made));
-            for (const warning of [added.storage_warning, added.password_warning].filter(Boolean)) toast("warning", title, prose(warning));
-            tellSafety(title, added);
+            tellSafety(await submit(title, commandOf(values, made)));
         },
     });
 }

@@ -16,6 +16,16 @@ function runningTimes({ vms }) {
     return vms.flatMap((vm) => vm.running_us ?? []);
 }
 
+/** The host has come back, or nothing depended on it any more. @param {Failover} report */
+function endedUnfenced({ done, fenced_us: fencedUs }) {
+    return done && fencedUs === null;
+}
+
+/** @param {Failover} report */
+function vmsBack(report) {
+    return endedUnfenced(report) ? "none had to move" : `${runningTimes(report).length} of ${report.vms.length}`;
+}
+
 /** @param {Failover} report */
 function lastRunning(report) {
     const times = runningTimes(report);
@@ -32,7 +42,7 @@ const REPORT_COLUMNS = [
     { title: "Report", cell: ({ id }) => h("a", { href: href(["failovers", String(id)]) }, `Failover ${id}`) },
     { title: "Lost host", cell: (report) => hostLink(report.victim) },
     { title: "Time", cell: (report) => dateTime(report.wall_ms) },
-    { title: "VMs back", cell: (report) => `${runningTimes(report).length} of ${report.vms.length}` },
+    { title: "VMs back", cell: vmsBack },
     { title: "Last VM after", cell: lastRunning },
     { title: "State", cell: progressBadge },
 ];
@@ -43,7 +53,7 @@ function reportView(report) {
     return [
         card(`Failover ${report.id}: ${report.victim} was lost`, [
             tiles([
-                ["VMs running again", `${runningTimes(report).length} of ${report.vms.length}`],
+                ["VMs running again", vmsBack(report)],
                 ["Host proven off after", elapsed(report.fenced_us)],
                 ["Last VM running after", lastRunning(report)],
                 ["hvcluster's own share", elapsed(report.vms.length ? report.own_last_us : null)],
@@ -52,7 +62,7 @@ function reportView(report) {
         ], [h("span.muted", {}, dateTime(report.wall_ms)), progressBadge(report)]),
         card("Phases", [
             h("ol.phases", {}, phases.map((phase) => h("li", {}, h("strong", {}, elapsed(phase.at_us)), h("span", {}, phase.text)))),
-            report.proof && h("p.muted", {}, `Proof that it was off: ${report.proof}`),
+            report.proof && h("p.muted", {}, `${endedUnfenced(report) ? "Not fenced" : "Proof that it was off"}: ${report.proof}`),
         ]),
     ];
 }

@@ -3,6 +3,7 @@
 import { submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { unprotectedLine } from "../lib/forecast.js";
 import { count, mib } from "../lib/format.js";
 import { query } from "../lib/store.js";
 import { table } from "../lib/table.js";
@@ -13,6 +14,7 @@ import { alertBox, iconText, loaded, prose } from "../lib/widgets.js";
 /** @type {Record<string, string>} */
 const METHODS = { live: "live migration", save: "save and restore", restart: "shut down and start" };
 const NAMED_HOSTS = 4;
+const NAMED_VMS = 3;
 
 /** Each obstacle once, with the hosts that have it. @param {MovePlan} plan */
 function obstacleLines({ refusal, targets }) {
@@ -53,6 +55,12 @@ function planView({ vms }) {
     ];
 }
 
+/** @param {import("../lib/types.js").Forecast & {unprotected_total: number}} forecast */
+function protectionView({ unprotected, unprotected_total: total }) {
+    return total > 0 && alertBox("warning", `${count(total, "VM")} would no longer be protected`,
+        h("ul.list", {}, unprotected.slice(0, NAMED_VMS).map((vm) => h("li", {}, unprotectedLine(vm)))));
+}
+
 /** @param {string} name */
 export function drain(name) {
     const title = `Drain ${name}`;
@@ -63,6 +71,7 @@ export function drain(name) {
         wide: true,
         body: () => [
             h("p", {}, `All VMs leave ${name}. The host stays in the cluster, and gets no VMs until it is resumed.`),
+            loaded(query({ verb: "what-if drain", args: [name] }, { everyMs: Infinity, onEvents: false }), protectionView),
             // A dry run asks every host about every VM, so it is not repeated.
             loaded(query({ ...command, options: { "dry-run": true } }, { everyMs: Infinity, onEvents: false }), planView),
         ],

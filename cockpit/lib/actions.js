@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Commands that change the cluster, and how their results reach the user.
-import { outcome, run } from "./cli.js";
+import { adviceView } from "./advice.js";
+import { CliError, outcome, run } from "./cli.js";
 import { openDialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { textField } from "./form.js";
@@ -9,6 +10,7 @@ import { toast } from "./toasts.js";
 import { errorText, prose } from "./widgets.js";
 
 /** @typedef {import("./cli.js").Command} Command */
+/** @typedef {{level: string, code: string, text: string, advice: import("./advice.js").Advice | null, vm?: string}} Notice */
 
 const POLL_MS = 1000;
 /** The numbers of proto/rc.h are part of the JSON, and never change. */
@@ -26,7 +28,7 @@ async function pollOperations() {
             if (!operation.ended) continue;
             watched.delete(id);
             if (operation.rc && operation.rc !== RC_CANCELLED) toast("error", `${title}: failed`, prose(operation.text));
-            else if (operation.switched_off) toast("warning", title, prose(operation.text));
+            else if (operation.switched_off || operation.text.includes("warning: ")) toast("warning", title, prose(operation.text));
         } catch (error) {
             if (/** @type {import("./cli.js").CliError} */ (error).code !== "NOT_FOUND") break;
             watched.delete(id);
@@ -36,16 +38,36 @@ async function pollOperations() {
 }
 pollOperations();
 
+/** One toast with an answer's warnings, and its notes that name a default or a next step. @param {string} title @param {Notice[]} all */
+export function showNotices(title, all) {
+    const notices = all.filter(({ level, code, advice }) => level === "warning" || code === "understood" || advice);
+    if (!notices.length) return;
+    const warns = notices.some(({ level }) => level === "warning");
+    const views = notices.map(({ vm, text, advice }) =>
+        h("div", {}, h("p.lines", {}, vm && !text.includes(vm) && `${vm}: `, prose(text)), adviceView(advice, submit)));
+    toast(warns ? "warning" : "info", title, h("div.notices", { tabindex: 0 }, views), notices.some(({ advice }) => advice));
+}
+
 /**
- * Runs a command, and rejects if it is refused. A later failure of its operation is shown as a toast.
+ * Runs a command, and rejects if it is refused. Its notices, and a later failure of its operation, are shown as toasts.
  * @param {string} title as "Drain host1"
  * @param {Command} command
+ * @param {(title: string, notices: Notice[]) => void} [onNotices] for a caller that collects those of many commands
+ * @returns {Promise<any>}
  */
-export async function submit(title, command) {
-    const result = await run(command).finally(refresh);
-    if (result.warning) toast("warning", title, prose(result.warning));
-    if (result.op && !result.operation) watched.set(result.op, title);
-    return result;
+export async function submit(title, command, onNotices = showNotices) {
+    try {
+        const result = await run(command).finally(refresh);
+        onNotices(title, result.notices ?? []);
+        if (result.op && !result.operation) watched.set(result.op, title);
+        return result;
+    } catch (error) {
+        if (error instanceof CliError && error.answer) {
+            onNotices(title, error.answer.notices ?? []);
+            error.adviceView = () => adviceView(error.answer.error.advice, submit);
+        }
+        throw error;
+    }
 }
 
 /**

@@ -21,6 +21,8 @@ export const connection = { lost: false };
 export class CliError extends Error {
     /** The whole JSON, which may have more keys than `error`. @type {any} */
     answer = null;
+    /** The button or link for the hint; set by submit(). @type {() => import("./dom.js").Child} */
+    adviceView = () => null;
 
     /** @param {string} code a name of proto/rc.h, NOT_INSTALLED, NOT_SENT or DISCONNECTED @param {string} text @param {string} [hint] */
     constructor(code, text, hint = "") {
@@ -56,7 +58,9 @@ export function spawn(command, channelOptions = {}) {
 function parse(output) {
     try {
         const documents = output.split(/\n(?=\{)/).map((text) => JSON.parse(text));
-        return documents.find((item) => item.error) ?? documents[documents.length - 1];
+        if (documents.length === 1) return documents[0];
+        const notices = documents.flatMap((item) => item.notices ?? []);
+        return { ...documents.find((item) => item.error) ?? documents[documents.length - 1], notices };
     } catch {
         return null;
     }

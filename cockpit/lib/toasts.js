@@ -11,7 +11,7 @@ const shown = new Set();
 let lastKey = 0;
 
 /** @param {import("./widgets.js").Tone} tone @param {string} title @param {import("./dom.js").Child} [text] */
-export function toast(tone, title, text) {
+export function toast(tone, title, text, stays = false) {
     const close = button(icon("close"), dismiss, "plain", { "aria-label": "Dismiss" });
     const view = h("div", { key: ++lastKey }, alertBox(tone, title, text, close));
     function dismiss() {
@@ -19,7 +19,7 @@ export function toast(tone, title, text) {
         redraw();
     }
     shown.add(view);
-    if (tone !== "error" && tone !== "warning") setTimeout(dismiss, SHOWN_MS);
+    if (!stays && tone !== "error" && tone !== "warning") setTimeout(dismiss, SHOWN_MS);
     redraw();
 }
 

@@ -103,6 +103,7 @@ export function errorText(error) {
     return [
         h("p.lines", {}, prose(error instanceof Error ? error.message : String(error))),
         error instanceof CliError && error.hint && h("p", {}, "Try: ", hintView(error.hint)),
+        error instanceof CliError && error.adviceView(),
     ];
 }
 

@@ -61,7 +61,7 @@ function hostBox(host, chips) {
     const operation = status().ops.find(({ kind, victim, target }) =>
         (kind === "fence" && victim === host.name) || (kind.startsWith("node-") && target === host.name));
     return h(`div.card.host-box.tone-${hostTone(host)}`, { key: host.name, role: "group", "aria-label": host.name },
-        h("div.host-title", {}, h("div.row", {}, icon("host"), h("h3", {}, hostLink(host.name)), hostBadges(host)), hostMenu(host)),
+        h("div.host-title", {}, h("div.row", {}, icon("host"), h("h2", {}, hostLink(host.name)), hostBadges(host)), hostMenu(host)),
         h("div.host-meters", {}, memoryMeter(host), cpuMeter(host)),
         h("div.chips", {}, chips.length ? chips : h("span.muted", {}, host.vms ? count(host.vms, "VM") : "No VMs")),
         (host.remark || operation) && h("div.host-remark", {}, h("p", {}, prose(host.remark)), operation && progressView(operation)));

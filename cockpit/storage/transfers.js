@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Uploads and downloads of images: `image add`, which lasts only while the page is open.
+import { showNotices } from "../lib/actions.js";
 import { progressView } from "../frame/tasks.js";
 import { CliError, connection, errorOf, spawn } from "../lib/cli.js";
 import { h, redraw } from "../lib/dom.js";
@@ -74,8 +75,9 @@ export class Transfer {
         redraw();
         if (failure && this.cancelled) return null;
         if (failure) throw this.unreadable ?? errorOf(failure, this.answer);
-        const { image, warning } = JSON.parse(this.answer);
-        toast(warning ? "warning" : "ok", `${image.id} was added`, warning);
+        const { image, notices } = JSON.parse(this.answer);
+        toast("ok", `${image.id} was added`);
+        showNotices(image.id, notices);
         return image;
     }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions on several VMs. A refusal for one VM does not stop the others.
-import { submit } from "../lib/actions.js";
+import { showNotices, submit } from "../lib/actions.js";
 import { outcome } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, redraw } from "../lib/dom.js";
@@ -36,11 +36,15 @@ async function submitAll(action, queue, values) {
     const total = count(queue.length, "VM");
     /** @type {[string, import("../lib/dom.js").Child][]} */
     const failures = [];
+    /** @type {import("../lib/actions.js").Notice[]} */
+    const notices = [];
     let accepted = 0;
     async function work() {
         for (let vm = queue.shift(); vm; vm = queue.shift()) {
+            const { name } = vm;
             try {
-                await submit(`${action.label}: ${vm.name}`, commandOf(action, vm, values));
+                await submit(`${action.label}: ${name}`, commandOf(action, vm, values),
+                    (_, own) => notices.push(...own.map((notice) => ({ ...notice, vm: name }))));
                 accepted++;
             } catch (error) {
                 failures.push([`${vm.name}: ${outcome(error)}`, errorText(error)]);
@@ -50,6 +54,7 @@ async function submitAll(action, queue, values) {
     }
     await Promise.all(Array.from({ length: PARALLEL }, work));
     const title = `${action.label}: accepted for ${accepted} of ${total}`;
+    showNotices(action.label, notices);
     if (failures.length) toast("error", title, h("div.vm-failures", { tabindex: 0 }, facts(failures)));
     else toast("ok", title);
 }

@@ -5,6 +5,7 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { go } from "../lib/router.js";
 import { setting } from "../lib/settings.js";
+import { query } from "../lib/store.js";
 import { iconText } from "../lib/widgets.js";
 import { uploadField } from "../storage/images.js";
 import { transfers } from "../storage/transfers.js";
@@ -22,11 +23,18 @@ function loginWarning(values) {
     return values["--image"] && !credentials && iconText("warning", "Nobody can log in to a cloud image without a password or a key.");
 }
 
+/** The CLI then takes that one. */
+function hasOneStorage() {
+    /** @type {import("../storage/types.js").Storage[]} */
+    const storages = query({ verb: "storage list" }).data?.storages ?? [];
+    return storages.filter(({ automatic }) => !automatic).length === 1;
+}
+
 /** @param {Values} values @param {Values} uploaded by the name of their field */
 function formOf(values, uploaded) {
     const system = systems().find(({ name }) => name === values["--os"]) ?? systems()[0];
     const initial = { ...system && { "--memory": system.memory, "--vcpus": String(system.vcpus), "--disk": system.disk }, ...uploaded };
-    const lacksPlace = setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"];
+    const lacksPlace = setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"] && !hasOneStorage();
     const folder = lacksPlace ? { required: true } : { placeholder: "Default" };
     const part = (/** @type {import("./actions/action.js").Field[]} */ fields) =>
         fieldsView(fields.map((field) => (field.list === "folders" ? { ...field, ...folder } : field)), initial, values);

@@ -39,10 +39,8 @@ async function runAndReport(title, command) {
     const result = await submit(title, command);
     const [name, newName] = command.args ?? [];
     if (command.verb === "vm exec") showOutput(`Output from ${name}`, result);
-    if (result.operation?.text) toast(result.operation.switched_off ? "warning" : "ok", title, prose(result.operation.text));
-    if (result.skipped_disks?.length) toast("warning", title, `These disks are not in the point: ${result.skipped_disks.join(", ")}`);
-    if (command.verb === "vm restore" && result.jobs?.length === 0) toast("warning", title, "No backup job covers the restored VM.");
-    if (command.verb === "vm restore") for (const warning of result.warnings ?? []) toast("warning", title, prose(warning));
+    const warned = result.notices?.some((/** @type {{code: string}} */ { code }) => code === "operation-warning");
+    if (result.operation?.text && !warned) toast("ok", title, prose(result.operation.text));
     if (command.verb === "backups restore") openDialog({ title, wide: true, body: () => restoredVmsView(result.vms) });
     if (route().path[1] !== name) return;
     if (command.verb === "vm rename") go(["vms", newName]);

@@ -123,6 +123,31 @@ def test_table_bulk_actions_and_roles(lab, cluster, page):
         assert not page.all("button", within=page.find("main")) and not page.all("link", "Console")
 
 
+def test_answers_tell_all(cluster, page):
+    """Warnings and advice reach the page, and hosts say when a command has changed nothing."""
+    create(cluster, "db", "--vcpus", "1")
+    cluster.run("vm", "set", "db", "backup_skip=vdb")
+    page.go("/vms/db/hardware")
+    page.do("Add disk", {"Size": "8M"})
+    page.wait_text("backups leave out the new disk vdb", "alert")
+    page.click("button", "Run vm set…")
+    page.wait_text("hvcluster vm set db backup_skip=none", "dialog")
+    page.click("button", "Run", page.find("dialog"))
+    page.wait(lambda: "backup_skip" not in str(cluster.json("vm", "show", "db")["changed_attributes"]), "the advice is followed")
+
+    lines = "disk resize db vda 16M", "vm set db cpu_weight=200", "vm stop db --force --wait", "vm set db vcpus=2", "storage add s /srv/vms"
+    changed = {line: [cluster.json(*line.split())["changed"] for _ in range(2)] for line in lines}
+    assert changed == dict.fromkeys(lines, [True, False])
+    cluster.run("vm", "start", "db", "--wait")
+    assert not cluster.json("vm", "set", "db", "vcpus=2")["changed"]
+    page.go("/hosts")
+    page.press("Drain " + cluster.vms()["db"]["node"])
+    page.wait_text("1 of 1 VM can move", "dialog")
+    page.wait_no_text("Loading", "dialog")
+    cluster.run("set", "vm_folder=")
+    assert "the only storage" in cluster.run("vm", "create", "new", "--memory", "32M", "--disk", "8M", "--stopped", "--wait").stderr
+
+
 def test_template(cluster, page):
     cluster.run("vm", "create", "gold", "--memory", "32M", "--disk", "8M", "--stopped", "--wait")
     page.do("Convert to template", {}, "Actions for gold")

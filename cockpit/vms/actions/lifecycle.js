@@ -27,7 +27,7 @@ export const NETWORKS = {
     arg: "--net", label: "Networks", separator: LIST, help: "A network or bridge for each interface: lan, br1",
 };
 /** @type {Field} */
-export const FOLDER = { arg: "--folder", label: "Folder", placeholder: "The setting vm_folder", help: "On shared storage." };
+export const FOLDER = { arg: "--folder", label: "Folder", placeholder: "The place for new VMs", help: "On shared storage." };
 /** @type {Field} */
 export const NETWORK_CONFIG = {
     arg: "--network-config", label: "cloud-init network file", placeholder: "DHCP", help: ON_THIS_HOST, advanced: true,

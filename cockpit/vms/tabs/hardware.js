@@ -32,8 +32,10 @@ async function editXml(vm) {
     if (shown) perform(actions.editXml, vm, { FILE: shown.xml + shown.edit_mark });
 }
 
-/** @param {Vm} vm @param {import("../types.js").Resources} resources */
-function resourcesCard(vm, resources) {
+/** @param {Vm} vm @param {import("../types.js").Resources} resources @param {number} nextMib 0: no size waits for a start */
+function resourcesCard(vm, resources, nextMib) {
+    const memoryNow = nextMib && nextMib !== vm.mem_mib ? `${mib(vm.mem_mib)}, then ` : "";
+    const vcpusNow = nextMib && resources.vcpus !== vm.vcpus ? `${vm.vcpus}, then ` : "";
     const values = {
         "memory=": sizeWord(resources.memory_mib * 2 ** 20),
         "max_memory=": sizeWord(resources.max_memory_mib * 2 ** 20),
@@ -44,8 +46,8 @@ function resourcesCard(vm, resources) {
         "io_weight=": String(resources.io_weight || "default"),
     };
     return card("Resources", tiles([
-        ["Memory", mib(resources.memory_mib), { note: `at most ${mib(resources.max_memory_mib)}` }],
-        ["vCPUs", values["vcpus="], { note: `at most ${resources.max_vcpus}` }],
+        ["Memory", memoryNow + mib(resources.memory_mib), { note: `at most ${mib(resources.max_memory_mib)}` }],
+        ["vCPUs", vcpusNow + values["vcpus="], { note: `at most ${resources.max_vcpus}` }],
         ["CPU limit", resources.cpu_limit ? `${resources.cpu_limit}%` : "none"],
         ["CPU weight", values["cpu_weight="]],
         ["I/O weight", values["io_weight="]],
@@ -140,7 +142,7 @@ export function hardwareTab(details) {
     return [
         nextMib > 0 && alertBox("info", `From the next start: ${count(nextVcpus, "vCPU")}, ${mib(nextMib)}`),
         changed.length > 0 && alertBox("info", "Changed while the VM ran", changed.map((sentence) => h("p", {}, sentence))),
-        resources && resourcesCard(vm, resources),
+        resources && resourcesCard(vm, resources, nextMib),
         details.firmware && firmwareCard(details),
         card("Disks", loaded(query({ verb: "disk list", args: [vm.name] }), ({ disks, usage_error: error }) =>
             [error && iconText("warning", `Sizes are not known: ${error}`), diskTable(vm, disks)]),
