@@ -62,16 +62,24 @@ static bool read_words(const struct command *c, const char *const *words, size_t
 	return json_array_size(args) >= c->min_args && json_array_size(args) <= c->max_args;
 }
 
+/* A network is the exception: its removal is refused while a VM uses it. */
+static bool ends_protection(const struct command *c)
+{
+	return strcmp(c->name, "disarm") == 0 ||
+	       (strstr(c->name, "remove") && c->run != cmd_network_remove);
+}
+
 static const char *effect_of(const struct command *c, const json_t *options)
 {
 	if (command_is_harmless(c) || role_needed(&c->sends) <= VIEWER ||
 	    json_object_get(options, "dry-run"))
 		return "shows";
-	if (c->loses || option_named(c, "--yes") || json_object_get(options, "force") ||
-	    c->sends.request != HV__CONTROL_REQUEST__BODY_COMMAND ||
-	    c->sends.command == HV__COMMAND__BODY_FENCE_CONFIRM ||
-	    c->sends.command == HV__COMMAND__BODY_FENCE_REMOVE ||
-	    c->sends.command == HV__COMMAND__BODY_NODE_FENCE)
+	if (json_object_get(options, "force") || json_object_get(options, "yes"))
+		return "dangerous";
+	if (c->run == cmd_vm_set) /* it refuses each loss without --yes */
+		return "changes";
+	if (option_named(c, "--yes") || c->sends.request != HV__CONTROL_REQUEST__BODY_COMMAND ||
+	    ends_protection(c))
 		return "dangerous";
 	return "changes";
 }

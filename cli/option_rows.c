@@ -68,7 +68,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_DNS_SEARCH] = {"dns-search", 0, LIST, FIELD(dns_search), 0, 0, "DOMAIN",
 		"with --ip: a domain for short names; may be repeated"},
 	[OPT_FOLDER] = {"folder", 0, TEXT, FIELD(folder), 0, 0, "FOLDER",
-		"make the VM's folder in FOLDER (default: the setting vm_folder)"},
+		"make the VM's folder in FOLDER (default: vm_storage, vm_folder, or the only storage)"},
 	[OPT_NEW_STOPPED] = {"stopped", 0, FLAG, FIELD(stopped), 0, 0, NULL,
 		"do not start the new VM"},
 	[OPT_NEW_START] = {"start", 0, FLAG, FIELD(start), 0, 0, NULL,

@@ -204,7 +204,7 @@ def test_init_and_join_check(lab):
     assert "Checked 1 host and 0 storage paths: no findings." in said, said
     said = join(lab, "host2", new_token(said)).stdout
     assert "differs" not in said and not re.findall(r"(?m)^(?:error|warning) (\S+):", said), said
-    assert "Join a third host" in said, said
+    assert " ".join(said.split()).count("a third host") == 1, said
 
     lab.exec("host3", "sh", "-ec", "sed 's/ sse2 / /' /proc/cpuinfo >/run/cpu; mount --bind /run/cpu /proc/cpuinfo; "
              "mount -t tmpfs none /srv/vms")

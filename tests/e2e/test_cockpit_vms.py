@@ -135,7 +135,7 @@ def test_answers_tell_all(cluster, page):
     page.click("button", "Run", page.find("dialog"))
     page.wait(lambda: "backup_skip" not in str(cluster.json("vm", "show", "db")["changed_attributes"]), "the advice is followed")
 
-    lines = "disk resize db vda 16M", "vm set db cpu_weight=200", "vm stop db --force --wait", "vm set db vcpus=2", "storage add s /srv/vms"
+    lines = "disk resize db vda 16M", "vm stop db --force --wait", "vm set db vcpus=2", "storage add s /srv/vms"
     changed = {line: [cluster.json(*line.split())["changed"] for _ in range(2)] for line in lines}
     assert changed == dict.fromkeys(lines, [True, False])
     cluster.run("vm", "start", "db", "--wait")

@@ -93,10 +93,12 @@ Test(cli_notices, a_complete_command_is_advice)
 				       "options", "on", "host2", "wait", true, "effect", "changes");
 	json_auto_t *show = advice_of("hvcluster vm explain web1");
 	json_auto_t *confirm = advice_of("hvcluster fence confirm host2");
+	json_auto_t *set = advice_of("hvcluster vm set web1 backup_skip=none");
 
 	cr_assert(json_equal(start, meant));
 	cr_assert_str_eq(text_at(show, "effect"), "shows");
 	cr_assert_str_eq(text_at(confirm, "effect"), "dangerous");
+	cr_assert_str_eq(text_at(set, "effect"), "changes");
 }
 
 Test(cli_notices, placeholders_and_sentences_are_no_advice)
