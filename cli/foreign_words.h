@@ -4,7 +4,7 @@
  * give hints (suggest.c), and never run a command.
  *
  * `typed` is a row of words, in any case. Each word has its alternatives between '|', and '*' is
- * any word that is no option. The longest match counts, and of equal ones the first.
+ * any word but an option or a noun. The longest match counts, and of equal ones the first.
  */
 #ifndef HV_CLI_FOREIGN_WORDS_H
 #define HV_CLI_FOREIGN_WORDS_H

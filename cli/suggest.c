@@ -64,11 +64,13 @@ bool command_is_harmless(const struct command *command)
 
 /* ---- the tables */
 
+static bool is_noun(const char *word);
+
 static bool is_among(const char *word, const char *choices)
 {
 	for (size_t len;; choices += len + 1) {
 		len = strcspn(choices, "| ");
-		if (*choices == '*' ? *word != '-'
+		if (*choices == '*' ? *word != '-' && !is_noun(word)
 				    : len == strlen(word) && strncasecmp(choices, word, len) == 0)
 			return true;
 		if (choices[len] != '|')
@@ -202,6 +204,7 @@ static char *rewrite(const struct line *l, size_t count, const char *start)
 
 static char *by_phrase(const struct line *l, size_t more_than)
 {
+	_cleanup_(line_done) struct line hint = {0};
 	const char *meant = "";
 	size_t len = look_up(foreign_phrases, l->words, l->n, &meant);
 
@@ -209,6 +212,9 @@ static char *by_phrase(const struct line *l, size_t more_than)
 		return NULL;
 	if (strpbrk(meant, CAPITALS) || text_starts(meant, "help "))
 		return hv_xstrdup(meant);
+	line_init(&hint, with_rest(meant, l, len));
+	if (hint.command && words_before_options(&hint, hint.used) > hint.command->max_args)
+		return hint_of(hint.command, &hint, hint.used);
 	return with_rest(meant, l, len);
 }
 
@@ -217,6 +223,8 @@ static char *by_noun(const struct line *l)
 	const char *meant = "";
 	size_t len = look_up(foreign_nouns, l->words, l->n, &meant);
 
+	if (len == 1 && strcmp(meant, l->words[0]) == 0)
+		return NULL; /* the table has "vm" for "VM" */
 	return len && len >= l->used ? rewrite(l, len, meant) : NULL;
 }
 
@@ -225,10 +233,11 @@ static char *by_halves(const struct line *l, size_t at)
 {
 	const char *word = l->words[at], *hyphen = strchr(word, '-');
 	_cleanup_free_ char *start = NULL;
+	_cleanup_free_ char *first = hv_xstrndup(word, strcspn(word, "-"));
 
-	if (!hyphen || hyphen == word)
+	if (!hyphen || (!is_noun(first) && !is_noun(hyphen + 1)))
 		return NULL;
-	start = hv_xasprintf("%.*s %s", (int)(hyphen - word), word, hyphen + 1);
+	start = hv_xasprintf("%s %s", first, hyphen + 1);
 	for (char *p = start; *p; p++)
 		*p = (char)tolower((unsigned char)*p);
 	return rewrite(l, at + 1, start);
@@ -242,7 +251,7 @@ static char *without_verb(const struct line *l)
 
 	if (list && (!n || (n == 1 && l->group == 1 && list->min_args == 1)))
 		return hint_of(list, l, l->group);
-	if (!list || list->run != cmd_vm_snapshot_list)
+	if (!list || list->sends.request != HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS)
 		return NULL;
 	if (n == 1)
 		return hv_xasprintf("vm snapshot list %s, or hvcluster vm snapshot create %s NAME",
@@ -268,6 +277,8 @@ static char *with_group(const struct line *l, const char *group)
 	_cleanup_(line_done) struct line whole = {0};
 	char *hint;
 
+	if (l->n > 1 && is_noun(l->words[1]))
+		return NULL; /* "remove alert" is about no VM */
 	line_init(&whole, with_rest(group, l, 0));
 	hint = by_phrase(&whole, whole.used);
 	return hint ? hint : hint_of(by_synonym(&whole, l->words[0]), &whole, 2);
@@ -337,9 +348,11 @@ static char *help_of_noun(const struct line *l)
 {
 	const char *meant = "";
 
-	if (l->command || !look_up(foreign_nouns, l->words, l->n, &meant) || !command_group(meant))
+	if (l->command || !look_up(foreign_nouns, l->words, l->n, &meant))
 		return NULL;
-	return hv_xasprintf("help %s", meant);
+	if (*meant && strcmp(meant, "ha") != 0)
+		return hv_xasprintf("help %s", meant);
+	return is_among(l->words[0], "cluster|ha|ha-manager") ? hv_xstrdup("help cluster") : NULL;
 }
 
 /* A command alone, with an option or with a path has no second meaning. */

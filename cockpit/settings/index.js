@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The page Settings: `hvcluster settings` and `hvcluster set`.
+// The page Settings: `hvcluster settings list` and `settings set`.
 import { h } from "../lib/dom.js";
 import { searchBox } from "../lib/form.js";
 import { optionCards } from "../lib/options.js";

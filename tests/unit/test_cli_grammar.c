@@ -56,7 +56,7 @@ Test(cli_grammar, each_command_of_0_17_is_found_and_takes_its_words_and_options)
 	cr_assert_gt(lines, 150);
 }
 
-/* A command that is valid as it stands has the hint "". */
+/* "": there is no hint. */
 static const char *const guesses[][2] = {
     {"vm poweroff a", "vm stop a"},
     {"vm vnc a", "vm display a"},
@@ -98,6 +98,8 @@ static const char *const guesses[][2] = {
     {"Checkpoint-VM a b", "vm snapshot create a b"},
     {"Get-VMSnapshot a", "vm snapshot list a"},
     {"Suspend-ClusterNode h", "host drain h"},
+    {"Restore-VMSnapshot a b", "vm snapshot revert a b"},
+    {"remove alert a", ""},
     {"stroage list", "storage list"},
     {"init cluster", ""},
     {"node drain h", ""},
