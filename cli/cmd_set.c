@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* hvcluster set: changes the cluster's settings. */
+/* hvcluster settings set: changes the cluster's settings. */
 #include "cli/cli.h"
 #include "cli/notice.h"
 #include "resource/state/setting.h"
@@ -35,8 +35,9 @@ static enum hv_rc set_one(struct cli *cli, const char *word, const char *value)
 	set.value = (char *)value;
 	command.body_case = HV__COMMAND__BODY_SETTING_SET;
 	command.setting_set = &set;
-	rc = cli_command(cli, &command,
-			 &(struct request_words){subject, done, "hvcluster settings", NULL, NULL});
+	rc = cli_command(
+	    cli, &command,
+	    &(struct request_words){subject, done, "hvcluster settings list", NULL, NULL});
 	if (rc == HV_OK)
 		note_unknown_group(cli, key, value);
 	return rc;
@@ -50,10 +51,10 @@ static enum hv_rc check_pair(struct cli *cli, const char *word)
 	enum hv_rc rc = setting_check(key, value, &help);
 
 	if (rc == HV_NOT_FOUND)
-		return cli_fail(cli, rc, "hvcluster settings",
+		return cli_fail(cli, rc, "hvcluster settings list",
 				"there is no setting '%.64s'; nothing was changed", key);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, "hvcluster settings",
+		return cli_fail(cli, rc, "hvcluster settings list",
 				"%s: '%.80s' is not a valid value: %s; nothing was changed", key,
 				value, help);
 	return HV_OK;
@@ -65,8 +66,9 @@ enum hv_rc cmd_set(struct cli *cli)
 
 	for (size_t i = 0; i < cli->n_args; i++)
 		if (!strchr(cli->args[i], '='))
-			return cli_fail(cli, HV_USAGE, "hvcluster help set",
-					"'set' needs KEY VALUE, or KEY=VALUE for each setting");
+			return cli_fail(
+			    cli, HV_USAGE, "hvcluster help settings set",
+			    "'settings set' needs KEY VALUE, or KEY=VALUE for each setting");
 	for (size_t i = 0; rc == HV_OK && cli->n_args > 1 && i < cli->n_args; i++)
 		rc = check_pair(cli, cli->args[i]);
 	cli->json_held = json_array();

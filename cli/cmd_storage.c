@@ -98,13 +98,14 @@ static enum hv_rc change_source(struct cli *cli, Hv__StorageAdd *add)
 	enum storage_kind kind = storage_kind_find(add->kind);
 	bool for_ceph = o->monitors || o->user || o->key_file || o->blocklist || o->no_blocklist;
 
-	if ((o->nfs && kind != STORAGE_KIND_NFS) || (for_ceph && kind != STORAGE_KIND_RBD))
+	if ((o->nfs && kind != STORAGE_KIND_NFS) ||
+	    (for_ceph && !storage_kind_has(kind, NEEDS_KEY)))
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
 				"storage %s is of kind %s, and an option is for another kind",
 				add->name, add->kind);
 	if (o->nfs)
 		message_set(&add->source, o->nfs);
-	return kind == STORAGE_KIND_RBD ? storage_rbd_change(cli, add) : HV_OK;
+	return storage_kind_has(kind, NEEDS_KEY) ? storage_rbd_change(cli, add) : HV_OK;
 }
 
 enum hv_rc cmd_storage_set(struct cli *cli)

@@ -118,7 +118,7 @@ Test(cli_rule, the_list_is_read_page_after_page)
 	json_t *object;
 
 	cr_assert_eq(r->requests, 2);
-	must_have(r->out, "home    nodes  soft      web1 web2  host2=7");
+	must_have(r->out, "home    hosts  soft      web1 web2  host2=7");
 	must_have(r->out, "spread  apart  hard      web1 web2");
 	object = json(runs(gives_rules, "hvcluster rule list --json", 0));
 	cr_assert_eq(json_array_size(json_object_get(object, "rules")), 2);

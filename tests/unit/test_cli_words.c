@@ -128,9 +128,9 @@ Test(cli_words, missing_and_superfluous_words_are_named)
 	refused("hvcluster fence add host1", 2, "the host is missing",
 		"hvcluster fence add HOST DEVICE --agent AGENT");
 	refused("hvcluster status now", 2, "'status' does not take 'now'", "hvcluster vm show VM");
-	refused("hvcluster settings set a b c", 2, "'set' needs KEY VALUE",
+	refused("hvcluster settings set a b c", 2, "'settings set' needs KEY VALUE",
 		"hvcluster help settings set");
-	refused("hvcluster settings set a", 2, "'set' needs KEY VALUE",
+	refused("hvcluster settings set a", 2, "'settings set' needs KEY VALUE",
 		"hvcluster help settings set");
 	refused("hvcluster settings set a=b c", 2, "or KEY=VALUE for each",
 		"hvcluster help settings set");
