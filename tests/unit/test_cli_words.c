@@ -172,7 +172,8 @@ Test(cli_words, numbers_must_be_whole_and_in_their_range)
 		"--timeout takes a duration from 1s", "help host drain");
 	refused("hvcluster host drain host1 --wait --timeout ten", 7, "'ten' is not a duration",
 		"help host drain");
-	refused("hvcluster host drain host1 --wait --timeout 5x", 7, "not '5x'", "help host drain");
+	refused("hvcluster host drain host1 --wait --timeout 5x", 7, "'5x' is not a duration",
+		"help host drain");
 	refused("hvcluster host drain host1 --timeout 99999999999999999999", 7, "--timeout",
 		"help host drain");
 	refused("hvcluster fence add h d --agent fence_x --level 9", 7,
