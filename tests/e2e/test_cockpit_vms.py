@@ -130,7 +130,7 @@ def test_answers_tell_all(cluster, page):
     page.go("/vms/db/hardware")
     page.do("Add disk", {"Size": "8M"})
     page.wait_text("backups leave out the new disk vdb", "alert")
-    page.click("button", "Run vm set…")
+    page.click("button", "Run vm set")
     page.wait_text("hvcluster vm set db backup_skip=none", "dialog")
     page.click("button", "Run", page.find("dialog"))
     page.wait(lambda: "backup_skip" not in str(cluster.json("vm", "show", "db")["changed_attributes"]), "the advice is followed")
