@@ -97,6 +97,7 @@ struct cli {
 	struct json_t *json_held;
 	struct json_t *document, *notices; /* not printed yet (document.h); may be NULL */
 	size_t document_flags;
+	bool agreed;	 /* a person has answered the question of confirm.h with yes */
 	int exit_status; /* not 0: replaces that of the command's result */
 };
 

@@ -110,6 +110,10 @@ static enum hv_rc set_both(struct cli *cli)
 		return json_release(cli, rc);
 	choose_words(cli, words, n, false);
 	rc = set_attributes(cli, "attributes set");
+	/* The last document is printed, and only the resources have an operation. */
+	if (json_array_size(cli->json_held) == 2)
+		json_object_set(json_array_get(cli->json_held, 1), "operation",
+				json_object_get(json_array_get(cli->json_held, 0), "operation"));
 	if (rc != HV_OK)
 		cli_notice(cli, NOTICE_PARTLY_DONE,
 			   "the resources are changed, the attributes are not");

@@ -53,9 +53,8 @@ enum hv_rc confirm_ask(struct cli *cli, struct loss *loss)
 	if (!text || !confirm_is_possible(cli))
 		return HV_OK;
 	out_text(&cli->err, RED, text);
-	return is_agreed(cli, loss->word)
-		   ? HV_OK
-		   : cli_fail(cli, HV_CANCELLED, NULL, "nothing was changed");
+	cli->agreed = is_agreed(cli, loss->word);
+	return cli->agreed ? HV_OK : cli_fail(cli, HV_CANCELLED, NULL, "nothing was changed");
 }
 
 enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss)
@@ -89,7 +88,7 @@ enum hv_rc confirm_script(struct cli *cli)
 	struct loss loss = {0};
 	enum hv_rc rc;
 
-	if (!cli->command->loses || cli->options.yes || confirm_is_possible(cli))
+	if (!cli->command->loses || cli->options.yes || cli->agreed || confirm_is_possible(cli))
 		return HV_OK;
 	rc = cli->command->loses(cli, &loss);
 	if (rc == HV_OK)

@@ -95,7 +95,7 @@ enum role permitted_line_role(const struct cli *cli)
 
 	if (c->own_files)
 		return NO_ROLE;
-	if (cli->options.dry_run) /* many need only views, and clusterd refuses the others */
+	if (cli->options.dry_run) /* some need only views, and clusterd refuses the others */
 		return VIEWER;
 	for (size_t i = 0; i < cli->n_args; i++) {
 		_cleanup_free_ char *word = command_word(c, i);
@@ -132,13 +132,20 @@ static enum hv_rc refuse_viewer(struct cli *cli)
 
 enum hv_rc permitted_check(struct cli *cli)
 {
+	/* Only clusterd has roles: another service is the user's own. */
+	if (geteuid() == 0 || strcmp(cli->service, HV_IPC_NAME) != 0)
+		return HV_OK;
+	return permitted_check_user(cli);
+}
+
+enum hv_rc permitted_check_user(struct cli *cli)
+{
 	const struct request_kind *sends = request_of_line(cli);
 	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	enum role needed = permitted_line_role(cli);
 
-	/* A view begins with its request. Only clusterd has roles: another service is the user's own. */
-	if (geteuid() == 0 || needed <= VIEWER || strcmp(cli->service, HV_IPC_NAME) != 0)
+	if (needed <= VIEWER) /* a view begins with its request */
 		return HV_OK;
 	if (needed == ADMIN && !query_kind_has(sends->query, QUERY_GUEST_ADMINS))
 		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",

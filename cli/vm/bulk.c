@@ -280,7 +280,6 @@ static enum hv_rc confirm_all(const struct bulk *b)
 	if (rc == HV_OK)
 		rc = confirm_or_refuse(cli, &all);
 	free(all.text);
-	cli->options.yes = true;
 	return rc;
 }
 
@@ -290,6 +289,17 @@ static uint64_t op_of(const struct item *item)
 	if (json_is_object(json_object_get(item->result, "operation")))
 		return 0;
 	return (uint64_t)json_integer_value(json_object_get(item->result, "op"));
+}
+
+/* The operation's text may say that a change waits for the VM's next start. */
+static void show_done(const struct bulk *b, const struct item *item)
+{
+	const char *text =
+	    json_string_value(json_object_get(json_object_get(item->result, "operation"), "text"));
+
+	out_printf(&b->cli->out, PLAIN, "vm %s: %s%s%s%s\n", item->vm->name,
+		   is_about_replica(b->cli) ? "replication " : "", b->many->done,
+		   text && *text ? ": " : "", text ? text : "");
 }
 
 static void send_one(struct bulk *b, struct item *item, bool waits)
@@ -306,8 +316,7 @@ static void send_one(struct bulk *b, struct item *item, bool waits)
 	if (item->rc != HV_OK || cli->options.json)
 		return;
 	if (!op_of(item))
-		out_printf(&cli->out, PLAIN, "vm %s: %s%s\n", item->vm->name,
-			   is_about_replica(cli) ? "replication " : "", b->many->done);
+		show_done(b, item);
 	else if (!waits)
 		out_printf(&cli->out, PLAIN, "vm %s: will be %s (operation %llu)\n", item->vm->name,
 			   b->many->done, (unsigned long long)op_of(item));

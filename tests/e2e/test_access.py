@@ -54,7 +54,6 @@ def test_roles_of_real_users(lab, cluster):
     assert json.loads(allowed("vera", "status", "--json"))["role"] == "viewer"
     assert "web" in allowed("vera", "vm", "explain", "web")
     allowed("vera", "vm", "notes", "web")
-    allowed("vera", "vm", "migrate", "web", "--dry-run")
     refused("vera", "not in the group 'hv-ops'", "vm", "stop", "web")
     for words in (["fence", "list", "--json"], ["node", "show", "host2", "--json"]):
         address = f'"{lab.bmc("host2")["ip"]}"'

@@ -58,9 +58,8 @@ static const struct cli *parsed(const char *line)
 		argv[n++] = strsep(&rest, " ");
 	cli = (struct cli){.command = command_find((const char *const *)argv, n, &used)};
 	title = command_title(cli.command);
-	cr_assert_eq(options_parse(&cli.options, title, cli.command->options, (int)(n - used + 1),
-				   argv + used - 1, cli.args, &cli.n_args, &why),
-		     HV_OK, "%s: %s", line, why);
+	hv_assert(options_parse(&cli.options, title, cli.command->options, (int)(n - used + 1),
+				argv + used - 1, cli.args, &cli.n_args, &why) == HV_OK);
 	return &cli;
 }
 
@@ -70,7 +69,7 @@ static enum server_act accepts(const Hv__ControlRequest *request, unsigned n,
 			       Hv__ControlResponse *ret)
 {
 	if (request->body_case != HV__CONTROL_REQUEST__BODY_COMMAND)
-		return give_op(ret, 1, 1, HV_OK, "");
+		return give_op(ret, 1, 1, HV_OK, "at its next start");
 	if (request->command->body_case == HV__COMMAND__BODY_SETTING_SET)
 		snprintf(setting, sizeof(setting), "%s=%s", request->command->setting_set->key,
 			 request->command->setting_set->value);
@@ -162,13 +161,83 @@ Test(cli_types, the_role_follows_from_the_whole_line)
 	    {"vm console a --force", ADMIN},
 	    {"vm show a --xml", ADMIN},
 	    {"storage /srv", VIEWER},
-	    {"host drain h --dry-run", VIEWER},
+	    {"storage drain s --dry-run", VIEWER},
 	    {"replay f", NO_ROLE},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		cr_expect_eq(permitted_line_role(parsed(cases[i].line)), cases[i].role, "%s",
 			     cases[i].line);
+}
+
+static const char *user_role, *user_line;
+
+static enum server_act has_role_and_vm(const Hv__ControlRequest *request, unsigned n,
+				       Hv__ControlResponse *ret)
+{
+	static Hv__StatusResponse status = HV__STATUS_RESPONSE__INIT;
+	static Hv__SettingInfo group = HV__SETTING_INFO__INIT, *groups[] = {&group};
+	static Hv__SettingsResponse settings = HV__SETTINGS_RESPONSE__INIT;
+	static Hv__VmInfo vm = HV__VM_INFO__INIT, *vms[] = {&vm};
+	static Hv__VmListResponse list = HV__VM_LIST_RESPONSE__INIT;
+
+	status.role = S(user_role);
+	group.value = S("hv-ops");
+	vm.name = S("a");
+	settings.settings = groups;
+	list.vms = vms;
+	settings.n_settings = list.n_vms = 1;
+	ret->body_case = (Hv__ControlResponse__BodyCase)request->body_case;
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_STATUS)
+		ret->status = &status;
+	else if (request->body_case == HV__CONTROL_REQUEST__BODY_SETTINGS)
+		ret->settings = &settings;
+	else if (request->body_case == HV__CONTROL_REQUEST__BODY_VM_LIST)
+		ret->vm_list = &list;
+	else
+		return accepts(request, n, ret);
+	return SERVER_ANSWER;
+}
+
+static int checks_user(const char *service, FILE *out)
+{
+	struct cli cli = *parsed(user_line);
+	enum hv_rc rc;
+
+	cli.service = service;
+	cli.out.file = cli.err.file = out;
+	client_init(&cli.client);
+	rc = permitted_check_user(&cli);
+	client_done(&cli.client);
+	fflush(out);
+	return hv_rc_exit_status(rc);
+}
+
+static const struct run *as_user(const char *role, const char *line, int status)
+{
+	const struct run *r;
+
+	user_role = role;
+	user_line = line;
+	r = run_in_child(&(struct server){.answer = has_role_and_vm}, checks_user);
+	cr_assert_eq(r->status, status, "%s: %s", line, r->out);
+	return r;
+}
+
+Test(cli_types, a_user_without_the_role_is_refused_before_any_work)
+{
+	cr_assert_eq(as_user("operator", "site token", 8)->requests, 0);
+	cr_assert_eq(as_user("viewer", "vm list", 0)->requests, 0);
+	as_user("operator", "vm stop a", 0);
+	as_user("operator", "vm console a", 0);
+	must_have(as_user("viewer", "vm stop a", 8)->out, "not in the group 'hv-ops'");
+	must_have(as_user("operator", "vm exec a true", 8)->out, "guest_admins");
+}
+
+Test(cli_types, a_change_of_several_vms_says_when_it_takes_effect)
+{
+	must_have(runs(has_role_and_vm, "hvcluster vm set --all memory=1G failback=on", 0)->out,
+		  "vm a: set: at its next start\n");
 }
 
 static char **typed;
