@@ -77,7 +77,7 @@ static char *as_typed(const char *path)
 static enum hv_rc remove_with_loss(struct cli *cli)
 {
 	/* A whole VM is too much to lose by a slip in a script. */
-	if (!cli->options.yes && !confirm_is_possible(cli))
+	if (!cli->options.yes && !cli->agreed && !confirm_is_possible(cli))
 		return cli_fail(cli, HV_USAGE, "the same command with --yes",
 				"there is no terminal to ask on; nothing was deleted");
 	return cli_delete_vm(cli);
