@@ -36,7 +36,7 @@ static inline size_t foreign_disk_index(const Hv__ForeignVm *vm, const char *key
 	return i;
 }
 
-/* The same for a NIC in the boot order. */
+/* The index of the NIC with that key in the boot order; n_nics: there is none. */
 static inline size_t foreign_nic_index(const Hv__ForeignVm *vm, const char *key)
 {
 	int64_t number;

@@ -87,6 +87,8 @@ enum hv_rc import_choose_disks(struct import *im)
 	enum hv_rc rc = HV_OK;
 
 	hv_assert(im->vm->n_disks <= FOREIGN_DEVICES_MAX);
+	if (im->vm->cdroms > GUEST_DRIVES_MAX)
+		import_drop(im, "the CD drives after the first %d", GUEST_DRIVES_MAX);
 	for (size_t i = 0; rc == HV_OK && i < words->count; i++)
 		rc = read_disk_option(im, words->items[i], given);
 	for (size_t i = 0; i < im->vm->n_disks; i++) {

@@ -74,8 +74,9 @@ static uint64_t round_to_cores(xmlNodePtr topology, uint64_t old_vcpus, uint64_t
 {
 	uint64_t cores = strtoull(tree_get(topology, NULL, "cores"), NULL, 10);
 	uint64_t step = cores ? old_vcpus / cores : 0;
+	uint64_t rounded = step ? (vcpus + step - 1) / step * step : vcpus;
 
-	return step ? (vcpus + step - 1) / step * step : vcpus;
+	return vcpus <= UINT8_MAX && rounded > UINT8_MAX ? vcpus : rounded; /* more need an IOMMU */
 }
 
 static void write_mib(xmlNodePtr n, uint64_t mib)
@@ -131,8 +132,7 @@ bool plan_resources(struct plan *p)
 		    p, HV_REFUSED,
 		    "the NUMA cells of VM %s fix its size: change them with 'hvcluster vm edit'",
 		    p->vm);
-	if (topology && r.max_vcpus > old.max_vcpus && old.vcpus < old.max_vcpus &&
-	    !change_setting(p->change, "max_vcpus"))
+	if (topology && r.max_vcpus != old.max_vcpus && !change_setting(p->change, "max_vcpus"))
 		r.max_vcpus =
 		    round_to_cores(tree_child(cpu, "topology"), old.max_vcpus, r.max_vcpus);
 	if (topology && r.max_vcpus != old.max_vcpus &&

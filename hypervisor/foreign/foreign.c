@@ -134,7 +134,9 @@ void foreign_set_smbios(Hv__ForeignVm *vm, const char *key, const char *value)
 			foreign_drop(vm, "a second SMBIOS %s: the VM gets the first", key);
 			return;
 		}
-	if (strcmp(entry, clean) == 0)
+	/* XML cannot hold U+FFFE and U+FFFF. */
+	if (strcmp(entry, clean) == 0 && !strstr(entry, "\xef\xbf\xbe") &&
+	    !strstr(entry, "\xef\xbf\xbf"))
 		MESSAGE_APPEND(vm, smbios, steal_ptr(entry));
 	else
 		foreign_drop(
@@ -222,7 +224,7 @@ bool foreign_has_word(const char *list, const char *separators, const char *word
 {
 	for (size_t len; *(list += strspn(list, separators)); list += len) {
 		len = strcspn(list, separators);
-		if (len == strlen(word) && strncasecmp(list, word, len) == 0)
+		if (strncasecmp(list, word, len) == 0 && !word[len])
 			return true;
 	}
 	return false;

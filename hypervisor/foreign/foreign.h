@@ -38,9 +38,9 @@ void foreign_drop_in(Hv__ForeignVm *vm, const char *group, const char *name);
 void foreign_drop_unknown(Hv__ForeignVm *vm, const char *setting, const char *value,
 			  const char *instead);
 void foreign_set_smbios(Hv__ForeignVm *vm, const char *key, const char *value);
-/* Of vm->vcpus. `cores` of a socket and `threads` of a core are as the definition spells them. */
+/* Divides vm->vcpus. `cores` of a socket and `threads` of a core are the definition's words. */
 void foreign_set_topology(Hv__ForeignVm *vm, const char *cores, const char *threads);
-/* These append to the boot order, unless the device is in it. */
+/* A device is appended to the boot order, unless it is there already. */
 void foreign_boot_add(Hv__ForeignVm *vm, const char *key);
 void foreign_boot_add_nic(Hv__ForeignVm *vm, size_t index);
 /* QEMU's letters: c is `disk`, or else all disks; d is the CD drive, and n all NICs. */

@@ -82,6 +82,8 @@ static void read_system(const struct ovf *ovf, xmlNodePtr system, Hv__ForeignVm 
 	drop_sections(ovf, system, vm);
 	notes = annotation ? (char *)xmlNodeGetContent(ovf_mark(annotation, OVF_ALL_USED)) : NULL;
 	foreign_set_notes(vm, notes ? notes : ovf_text(system, "Description"));
+	if (notes && *ovf_text(system, "Description"))
+		foreign_drop(vm, "the description: the annotation becomes the VM's notes");
 	doc_xml_freep(&notes);
 	foreign_finish(vm);
 }

@@ -343,6 +343,7 @@ static void read_nics(struct hardware *h)
 {
 	bool wanted[ITEMS_MAX] = {0};
 	size_t count = 0, placed = 0;
+	bool reordered = false;
 	int64_t place;
 
 	for (size_t i = 0; i < h->n_items; i++) {
@@ -354,9 +355,15 @@ static void read_nics(struct hardware *h)
 	if (placed && placed < count)
 		foreign_drop(h->vm, "the order of the NICs, of which only some have an "
 				    "AddressOnParent: they are in the descriptor's order");
-	for (struct item *item;
-	     placed == count && (item = take_lowest(h, wanted, "AddressOnParent"));)
+	for (struct item *item, *last = h->items;
+	     placed == count && (item = take_lowest(h, wanted, "AddressOnParent")); last = item) {
+		reordered |= item < last;
 		read_nic(h, item);
+	}
+	if (reordered)
+		foreign_drop(
+		    h->vm,
+		    "the descriptor's order of the NICs: they, and --net, go by AddressOnParent");
 	for (size_t i = 0; i < h->n_items; i++)
 		if (wanted[i])
 			read_nic(h, &h->items[i]);
@@ -371,7 +378,7 @@ static void read_drive(struct hardware *h, struct item *item)
 	if (*field(item, "HostResource"))
 		foreign_drop(h->vm, "the medium %s",
 			     medium ? file_name(h->ovf, medium) : field(item, "HostResource"));
-	/* Both are about the medium. */
+	/* The subtype and the allocation are about the medium. */
 	field(item, "ResourceSubType");
 	field(item, "AutomaticAllocation");
 }
@@ -453,15 +460,16 @@ static void read_boot_order(struct hardware *h)
 						"ndc", "cd", "d", "cn",	 "dn",	"nc",  "nd"};
 	const char *sequence = ovf_text(h->system, "default_boot_sequence");
 	bool wanted[ITEMS_MAX] = {0};
+	size_t sections = 0;
 	int64_t index;
 
 	OVF_EACH(section, h->system, "BootOrderSection")
 	{
+		if (++sections > ITEMS_MAX)
+			fail(HV_LIMIT, "%s has more than %d entries in a VM's boot order",
+			     h->ovf->name, ITEMS_MAX);
 		read_boot_section(h, section);
 	}
-	/* VMware's firmware sees all disks, and ours only those in the order. */
-	if (h->vm->n_boot_order)
-		foreign_boot_add_kinds(h->vm, "c", "");
 	for (size_t i = 0; i < h->n_items; i++)
 		wanted[i] = *h->items[i].boot_key && number(&h->items[i], "BootOrder");
 	for (const struct item *item; (item = take_lowest(h, wanted, "BootOrder"));)

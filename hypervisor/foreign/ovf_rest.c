@@ -116,7 +116,8 @@ static void refuse_uefi(const struct rest *r, xmlNodePtr n)
 {
 	bool found = means_uefi(name_of(n), value_of(n));
 
-	if (r->knows_firmware || is_settled(n))
+	/* VMware has a key for the firmware, and BIOS without it. */
+	if (r->knows_firmware || is_settled(n) || ovf_is(n, "Config") || ovf_is(n, "ExtraConfig"))
 		return;
 	for (const xmlAttr *a = n->properties; a; a = a->next)
 		found |= means_uefi((const char *)a->name, attribute_value(a));
@@ -156,21 +157,21 @@ static const char *group_of(xmlNodePtr n, const char *outer)
 }
 
 /* Exports are full of empty elements. Only a section or an extension may say something by being there. */
-static bool counts_if_empty(xmlNodePtr n)
+static bool counts_if_empty(xmlNodePtr n, bool in_item)
 {
 	return strstr(ovf_name(n), "Section") || *ovf_peek_attribute(n, "required") ||
-	       (n->ns && n->ns != n->parent->ns && !ovf_child(n->parent, "ResourceType") &&
-		!ovf_is(n->parent, "Machine"));
+	       (n->ns && n->ns != n->parent->ns && !in_item && !ovf_is(n->parent, "Machine"));
 }
 
-static void drop_element(const struct rest *r, xmlNodePtr n, const char *outer)
+static void drop_element(const struct rest *r, xmlNodePtr n, const char *outer, bool in_item)
 {
 	const char *group = group_of(n, outer);
+	bool is_item;
 
 	if (is_settled(n) || (ovf_is(n, "VirtualSystem") && n != r->system))
 		return;
 	if (ovf_mark_of(n) == OVF_UNUSED) {
-		if (has_content(n) || counts_if_empty(n)) {
+		if (has_content(n) || counts_if_empty(n, in_item)) {
 			refuse_uefi(r, n);
 			foreign_drop_in(r->vm, group, family_of(name_of(n)));
 		}
@@ -184,8 +185,9 @@ static void drop_element(const struct rest *r, xmlNodePtr n, const char *outer)
 		if (name)
 			foreign_drop_in(r->vm, group, name);
 	}
+	is_item = ovf_child(n, "ResourceType") != NULL;
 	TREE_EACH (child, n) {
-		drop_element(r, child, group);
+		drop_element(r, child, group, is_item);
 	}
 }
 
@@ -196,5 +198,5 @@ void ovf_drop_rest(const struct ovf *ovf, xmlNodePtr system, Hv__ForeignVm *vm)
 
 	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
 		ovf_mark(ovf_child(ovf->envelope, lists[i]), OVF_ENTERED);
-	drop_element(&r, ovf->envelope, "other settings");
+	drop_element(&r, ovf->envelope, "other settings", false);
 }

@@ -25,7 +25,7 @@ xmlNodePtr ovf_find(xmlNodePtr parent, const char *name, const char *attribute, 
 const char *ovf_attribute(xmlNodePtr n, const char *name);
 /* The text of a child, as one line. */
 const char *ovf_text(xmlNodePtr parent, const char *name);
-/* These leave no mark. The name of OVF 0.9's <Section> is its type. */
+/* Peeking leaves no mark. The name of OVF 0.9's <Section> is its type. */
 const char *ovf_name(xmlNodePtr n);
 const char *ovf_local_name(const void *name);
 const char *ovf_peek_attribute(xmlNodePtr n, const char *name);

@@ -125,9 +125,9 @@ const char *conf_option(struct line *line, const char *key, bool use, char ret[O
 static const char usual_options[] = "media=disk discard=on backup=1 replicate=1 ro=0 ssd=0 "
 				    "shared=0 snapshot=0 iothread=0 firewall=0 link_down=0";
 static const char usual_lines[] =
-    "acpi=1 kvm=1 tablet=1 reboot=1 agent=0 agent=1 agent=enabled=1 serial0=socket "
-    "rng0=source=/dev/urandom numa=0 balloon=0 onboot=0 autostart=0 template=0 protection=0 "
-    "freeze=0 cpulimit=0 vmgenid=0";
+    "acpi=1 kvm=1 tablet=1 reboot=1 agent=1 agent=enabled=1 serial0=socket "
+    "rng0=source=/dev/urandom numa=0 onboot=0 autostart=0 template=0 protection=0 "
+    "freeze=0 cpulimit=0";
 
 static void drop_options(struct conf *c, const struct line *line)
 {

@@ -21,7 +21,8 @@ static void set_topology(xmlNodePtr root, const Hv__ForeignVm *vm, size_t max_vc
 	xmlNodePtr cpu;
 
 	/* libvirt's default is a socket for each vCPU, and fits any later number of them. */
-	if (vm->cores == 1 && vm->threads == 1 && !tree_child(tree_child(root, "cpu"), "topology"))
+	if (vm->sockets > 1 && vm->cores == 1 && vm->threads == 1 &&
+	    !tree_child(tree_child(root, "cpu"), "topology"))
 		return;
 	if (!cores || max_vcpus % (cores * vm->threads))
 		fail(HV_BAD_INPUT, "%zu vCPUs do not fit the VM's topology", max_vcpus);
@@ -91,10 +92,17 @@ static void set_boot_order(xmlDocPtr doc, const Hv__ForeignVm *vm)
 		if (device)
 			set_number(device, "boot", "order", ++count);
 	}
-	if (count)
-		tree_drop_all(tree_section(doc, "os"), "boot");
-	else
+	if (!count) {
 		boot_from_all_disks(doc);
+		return;
+	}
+	tree_drop_all(tree_section(doc, "os"), "boot");
+	/* The other disks come last, because the firmware would not see them otherwise. */
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		if (strcmp(tree_get(disk, NULL, "device"), "disk") == 0 &&
+		    !tree_child(disk, "boot"))
+			set_number(disk, "boot", "order", ++count);
+	}
 }
 
 void foreign_settings_apply(xmlDocPtr doc, const Hv__VmSpec *spec)

@@ -51,6 +51,8 @@ Test(change_plan, resources)
 	CHECK(OK, "current=\"2\">8<", "vm set", NULL, "max_vcpus", "8");
 	CHECK(OK, "cores=\"3\"", "vm set", NULL, "vcpus", "6",
 	      .xml = DOMAIN("<cpu><topology sockets='2' cores='1' threads='1'/></cpu>", ""));
+	CHECK(OK, "current=\"5\">6<", "vm set", NULL, "vcpus", "5",
+	      .xml = DOMAIN("<cpu><topology sockets='2' cores='1' threads='1'/></cpu>", ""));
 	CHECK(OK, "<global_quota>150000<", "vm set", NULL, "cpu_limit", "150");
 	CHECK(BAD_INPUT, "unit", "vm set", NULL, "memory", "4096");
 	CHECK(BAD_INPUT, "set both", "vm set", NULL, "max_memory", "1G");

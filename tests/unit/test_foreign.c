@@ -486,7 +486,7 @@ static const char *const settings[][3] = {
     {"vmware.ovf", "s/firmware/odd/", "VMware's settings: odd"},
     {"vmware.ovf", "s/debian12/plan9/", "the guest system 'plan9_64Guest'"},
     {"vmware.ovf", "s/bios/odd/", "the firmware 'odd'"},
-    {"vmware.ovf", "s|</Name>|&<BootOrderSection type=\"net\"/>|", ">nic2 >disk1 >disk2"},
+    {"vmware.ovf", "s|</Name>|&<BootOrderSection type=\"net\"/>|", ">nic2 scsi"},
 };
 
 Test(foreign, a_setting_is_kept_or_listed)
