@@ -104,7 +104,8 @@ json_t *advice_of(const char *line)
 	}
 	c = command_find(words, n, &used);
 	/* `vm edit` needs an editor, and its hint is cut from an operation's text (wait.c). */
-	if (!c || c->run == cmd_vm_edit || !options_have(c->options, OPT_JSON) ||
+	if (!c || c->run == cmd_vm_edit || c->run == cmd_help ||
+	    !options_have(c->options, OPT_JSON) ||
 	    !read_words(c, words + used, n - used, args, options))
 		return json_null();
 	verb = command_title(c);
