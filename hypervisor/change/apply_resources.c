@@ -60,7 +60,7 @@ enum apply_result apply_weights(struct apply *a)
 /* ---- vCPUs */
 
 /* Guests without a udev rule leave new vCPUs offline. */
-static enum apply_result bring_online(struct apply *a, unsigned count)
+static enum apply_result bring_online(struct apply *a, unsigned count, bool had_them)
 {
 	virDomainPtr d = a->step->domain;
 	bool again;
@@ -75,6 +75,8 @@ static enum apply_result bring_online(struct apply *a, unsigned count)
 	virDomainAgentSetResponseTimeout(d, VIR_DOMAIN_AGENT_RESPONSE_TIMEOUT_BLOCK, 0);
 	if (again)
 		return APPLY_WAIT;
+	if (had_them)
+		return APPLY_DONE;
 	if (online < 0)
 		apply_say(a->now, "vcpus %u (no guest agent tells whether all are online)", count);
 	else
@@ -88,6 +90,7 @@ enum apply_result apply_vcpus(struct apply *a)
 	struct resources old = resources_of(a->old), r = resources_of(a->new),
 			 live = resources_of(a->live);
 	bool wanted = r.vcpus != old.vcpus || change_setting(a->change, "vcpus");
+	bool had_them = !a->asked_us && r.vcpus == old.vcpus && r.vcpus == live.vcpus;
 
 	if (r.max_vcpus != old.max_vcpus && r.max_vcpus != live.max_vcpus)
 		apply_say(a->later, "max_vcpus %" PRIu64, r.max_vcpus);
@@ -104,7 +107,7 @@ enum apply_result apply_vcpus(struct apply *a)
 	}
 	if (!a->asked_us)
 		a->asked_us = mono_us();
-	return bring_online(a, (unsigned)r.vcpus);
+	return bring_online(a, (unsigned)r.vcpus, had_them);
 }
 
 /* ---- memory */
@@ -156,6 +159,7 @@ static bool balloon_advances(struct apply *a, uint64_t kib, uint64_t actual_kib)
 enum apply_result apply_memory(struct apply *a)
 {
 	struct resources old = resources_of(a->old), r = resources_of(a->new);
+	bool same = !a->asked_us && r.memory == old.memory;
 	const char *obstacle;
 	uint64_t actual_kib;
 
@@ -169,6 +173,8 @@ enum apply_result apply_memory(struct apply *a)
 		apply_say(a->later, "memory %s (%s)", MIB_TEXT(r.memory), obstacle);
 		return APPLY_DONE;
 	}
+	if (same && actual_kib == r.memory * 1024)
+		return APPLY_DONE;
 	if (actual_kib == r.memory * 1024)
 		apply_say(a->now, "memory %s", MIB_TEXT(r.memory));
 	else if (balloon_advances(a, r.memory * 1024, actual_kib))
