@@ -62,26 +62,32 @@ static bool read_words(const struct command *c, const char *const *words, size_t
 	return json_array_size(args) >= c->min_args && json_array_size(args) <= c->max_args;
 }
 
-/* A network is the exception: its removal is refused while a VM uses it. */
-static bool ends_protection(const struct command *c)
+/* Every other change counts as dangerous, so a new command or hint gets no button by mistake. */
+static bool is_gentle(const struct command *c)
 {
-	return strcmp(c->name, "disarm") == 0 ||
-	       (strstr(c->name, "remove") && c->run != cmd_network_remove);
+	/* `vm set` refuses each loss without --yes, and `network remove` a network in use. */
+	static const char *const titles[] = {"arm",	    "backups test",   "fence test",
+					     "host drain",  "host resume",    "network remove",
+					     "replica add", "replica resume", "settings set",
+					     "startup",	    "vm backup",      "vm migrate",
+					     "vm resume",   "vm set",	      "vm snapshot merge",
+					     "vm start",    "vm stop"};
+	_cleanup_free_ char *title = command_title(c);
+
+	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+		if (strcmp(titles[i], title) == 0)
+			return true;
+	return false;
 }
 
 static const char *effect_of(const struct command *c, const json_t *options)
 {
-	if (command_is_harmless(c) || role_needed(&c->sends) <= VIEWER ||
-	    json_object_get(options, "dry-run"))
+	if (role_needed(&c->sends) <= VIEWER || json_object_get(options, "dry-run"))
 		return "shows";
-	if (json_object_get(options, "force") || json_object_get(options, "yes"))
+	if (json_object_get(options, "force") || json_object_get(options, "yes") ||
+	    json_object_get(options, "ignore-images"))
 		return "dangerous";
-	if (c->run == cmd_vm_set) /* it refuses each loss without --yes */
-		return "changes";
-	if (option_named(c, "--yes") || c->sends.request != HV__CONTROL_REQUEST__BODY_COMMAND ||
-	    ends_protection(c))
-		return "dangerous";
-	return "changes";
+	return is_gentle(c) ? "changes" : "dangerous";
 }
 
 json_t *advice_of(const char *line)

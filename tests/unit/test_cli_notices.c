@@ -101,6 +101,22 @@ Test(cli_notices, a_complete_command_is_advice)
 	cr_assert_str_eq(text_at(set, "effect"), "changes");
 }
 
+Test(cli_notices, advice_that_ends_a_protection_is_dangerous)
+{
+	static const char *const lines[] = {"hvcluster backups unpin web1 1a2b3c4d --wait",
+					    "hvcluster quorum device remove",
+					    "hvcluster replica test web1 --end",
+					    "hvcluster replica release web1",
+					    "hvcluster vm unlock web1",
+					    "hvcluster vm start web1 --ignore-images"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+		json_auto_t *advice = advice_of(lines[i]);
+
+		cr_assert_str_eq(text_at(advice, "effect"), "dangerous", "%s", lines[i]);
+	}
+}
+
 Test(cli_notices, placeholders_and_sentences_are_no_advice)
 {
 	static const char *const hints[] = {"",
