@@ -91,7 +91,7 @@ enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret)
 	return rc;
 }
 
-/* False: the administrator has added no storage that takes new VMs, or several. */
+/* False: the administrator has added no shared storage that takes new VMs, or several storages. */
 static bool take_only_storage(struct cli *cli, Hv__VmSpec *spec)
 {
 	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
@@ -111,7 +111,9 @@ static bool take_only_storage(struct cli *cli, Hv__VmSpec *spec)
 			return false;
 		only = s;
 	}
-	if (!only)
+	/* A VM that cannot fail over must be asked for. */
+	if (!only || !storage_kind_has(storage_kind_find(only->kind), CAN_SHARE) ||
+	    only->n_only_hosts == 1)
 		return false;
 	if (storage_at_has(only->place, CAN_FOLDERS)) {
 		message_set(&spec->parent_folder, only->place);

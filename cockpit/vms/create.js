@@ -23,11 +23,12 @@ function loginWarning(values) {
     return values["--image"] && !credentials && iconText("warning", "Nobody can log in to a cloud image without a password or a key.");
 }
 
-/** The CLI then takes that one. */
+/** The CLI's default, as in take_only_storage(). */
 function hasOneStorage() {
     /** @type {import("../storage/types.js").Storage[]} */
     const storages = query({ verb: "storage list" }).data?.storages ?? [];
-    return storages.filter(({ automatic }) => !automatic).length === 1;
+    const added = storages.filter(({ automatic, kind }) => !automatic && kind !== "device" && kind !== "pool");
+    return added.length === 1 && added[0].kind !== "local" && added[0].only_hosts.length !== 1;
 }
 
 /** @param {Values} values @param {Values} uploaded by the name of their field */
