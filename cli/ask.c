@@ -299,8 +299,8 @@ enum hv_rc cli_command(struct cli *cli, Hv__Command *command, const struct reque
 	_cleanup_(outcome_done) struct outcome outcome = {0};
 	enum hv_rc rc;
 
-	document_flush(
-	    cli); /* an earlier answer neither waits for this one nor takes its notices */
+	/* An earlier answer neither waits for this one nor takes its notices. */
+	document_flush(cli);
 	outcome_begin(cli, command, &outcome);
 	rc = cli_send(cli, command, words, &response);
 	return response ? finish(cli, command, response, words, &outcome) : rc;

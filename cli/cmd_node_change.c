@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* hvcluster host remove, node set: changes of corosync's node list that a member asks for. */
+/* hvcluster host remove, host set: changes of corosync's node list that a member asks for. */
 #include "cli/cli.h"
 
 #include <arpa/inet.h>
@@ -54,6 +54,5 @@ enum hv_rc cmd_node_set(struct cli *cli)
 	command.body_case = HV__COMMAND__BODY_NODE_ADDRESS;
 	command.node_address = &change;
 	done = hv_xasprintf("moved to address %s", address);
-	/* The command always waits, because its end says that the old address may go. */
 	return cli_change(cli, &command, "show", done);
 }

@@ -26,7 +26,7 @@ enum hv_rc confirm_loss(struct cli *cli);
 enum hv_rc confirm_script(struct cli *cli);
 /* The question itself, for a command that asks about its own plan. Frees the text. */
 enum hv_rc confirm_ask(struct cli *cli, struct loss *loss);
-/* The same, but where nobody can be asked it needs --yes. */
+/* Asks as confirm_ask() does. Where nobody can be asked, it needs --yes. */
 enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss);
 
 #endif

@@ -288,7 +288,7 @@ enum option_id {
 /* A list of options ends with N_OPTIONS, and NULL is the empty one. Its order has no meaning. */
 #define OPTIONS(...) ((const enum option_id[]){__VA_ARGS__, N_OPTIONS})
 bool options_have(const enum option_id *list, enum option_id id);
-/* The same for help and completion, which leave out former names. */
+/* Do help and completion show the option? They leave out former names. */
 bool options_show(const enum option_id *list, enum option_id id);
 
 /* Values given more than once. */

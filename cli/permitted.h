@@ -12,7 +12,7 @@ enum role permitted_option_role(const struct command *c, enum option_id id);
 enum role permitted_line_role(const struct cli *cli);
 /* A refusal was reported. clusterd checks each request again. */
 enum hv_rc permitted_check(struct cli *cli);
-/* The same for a user who is not root. */
+/* The check for a user who is not root. */
 enum hv_rc permitted_check_user(struct cli *cli);
 
 #endif

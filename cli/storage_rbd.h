@@ -8,7 +8,7 @@
 bool storage_rbd_is_meant(const struct cli *cli);
 /* Completes `add`, which has its hosts, and lets them try the pool. A failure is reported. */
 enum hv_rc storage_rbd_read(struct cli *cli, Hv__StorageAdd *add);
-/* The same for a storage that exists: whatever no option names stays. */
+/* Changes the fields of a stored `add` that options name, and lets the hosts try the pool. */
 enum hv_rc storage_rbd_change(struct cli *cli, Hv__StorageAdd *add);
 
 #endif

@@ -13,7 +13,7 @@
 
 /* Refuses a `set` without an option that changes something. Failures are reported, also below. */
 enum hv_rc stored_check_options(struct cli *cli);
-/* That check, and the command of the row's kind for the object that was typed. The caller frees. */
+/* Checks the options, and fetches the command that would add the named object. The caller frees. */
 enum hv_rc stored_fetch(struct cli *cli, Hv__Command **ret);
 /* Replaces a list on the heap by that of --hosts, if it is given; "all" empties the list. */
 enum hv_rc stored_set_hosts(struct cli *cli, char ***hosts, size_t *count);

@@ -17,7 +17,7 @@ const struct topic command_topics[] = {
     {0},
 };
 
-/* The same as in cockpit/settings/words.js. */
+/* cockpit/settings/words.js has these topics, too. */
 const struct topic setting_topics[] = {
     {"Access", "viewers, operators, guest_admins"},
     {"Storage and backups",

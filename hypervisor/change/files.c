@@ -161,8 +161,8 @@ enum job_step resize_measure(struct step *s)
 		    s->job, HV_REFUSED,
 		    "%s has %s, and shrinking would destroy data: give a larger size, or +SIZE",
 		    resize->device, HV_SIZE_TEXT(bytes));
-	if (resize->bytes ==
-	    bytes) { /* "+0": a repeated resize-grow could not tell who has grown it */
+	/* An unchanged size becomes "+0": a repeated resize-grow could not tell who has grown the disk. */
+	if (resize->bytes == bytes) {
 		resize->bytes = 0;
 		resize->relative = true;
 	}
