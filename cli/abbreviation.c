@@ -174,6 +174,7 @@ static const struct {
 	{"config save", "overwrite stale"},
 	{"config restore", "dry-run from-cluster off same-fencing start yes"},
 	{"replay", "local until"},
+	{"help", "schemas"},
     /* clang-format on */
 };
 

@@ -330,7 +330,7 @@ enum hv_rc cmd_help(struct cli *cli)
 	size_t used = 0, n = cli->n_args;
 	const struct command *c = command_find(cli->args, n, &used);
 
-	if (cli->options.json)
+	if (cli->options.json || cli->options.schemas)
 		return help_json(cli);
 	if (n == 1 && help_topic(&cli->out, cli->args[0]))
 		return HV_OK;

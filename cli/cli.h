@@ -70,6 +70,7 @@ struct command {
 	enum hv_rc (*loses)(struct cli *cli, struct loss *loss); /* confirm.h; may be NULL */
 
 	/* A row may end with these members, by name. */
+	const ProtobufCMessageDescriptor *answer; /* of --json (schema.h) */
 	const char *keys; /* VM_KEYS, CLUSTER_KEYS, or a device's between commas (keys.h) */
 	struct bulk_verb many;
 	struct variant variant;

@@ -5,7 +5,7 @@
  *
  *   COMMAND(group, name, words, summary, details, least and most words, options, sends, function)
  *   DESTROYS(the same, function that names what is lost): a person is asked first (confirm.h)
- *   LIST(group, name, words, summary, details, least and most words, options, request, columns, empty)
+ *   LIST(group, name, words, summary, details, least and most words, options, request, columns, empty, answer)
  *   VM_ASK(name, summary, details, request, what the VM is then, states, order): "vm NAME VM...", without options
  *   NODE_ASK(name, summary, details, options, request, what the host is then): "host NAME HOST"
  *
@@ -21,6 +21,7 @@
  *
  * `words` says what stands after the command. Each name in capitals is a type (types.c): HOST, VM, FILE.
  * COMMAND and DESTROYS rows may end with further members of struct command: `.keys`, `.waits`, MANY().
+ * ANSWER() names the message that --json prints: one of the daemons, or of proto/answers.proto.
  */
 /* clang-format off */
 #include "cli/rows/hosts.h"

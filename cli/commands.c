@@ -2,6 +2,7 @@
 #include "cli/commands.h"
 
 #include "base/text.h"
+#include "proto/answers.pb-c.h"
 
 #include <string.h>
 
@@ -15,20 +16,21 @@
 #define MAKES_VM ACTS, LABELS, OPT_FOLDER, OPT_NETS, OPT_NETWORK_CONFIG, OPT_NEW_FORCE, OPT_DRY_RUN
 
 /* clang-format off */
+#define ANSWER(message) .answer = &hv__##message##__descriptor
 #define MANY(done, states, order) .many = {done, states, order, false}
 #define COMMAND(group, name, words, summary, details, least, most, options, sends, run, ...) \
 	{group, name, words, summary, details, least, most, options, {sends}, run, .loses = NULL, __VA_ARGS__},
 #define DESTROYS(group, name, words, summary, details, least, most, options, sends, run, loss, ...) \
 	{group, name, words, summary, details, least, most, options, {sends}, run, .loses = (loss), __VA_ARGS__},
-#define LIST(group, name, words, summary, details, least, most, options, request, columns, empty) \
+#define LIST(group, name, words, summary, details, least, most, options, request, columns, empty, answer) \
 	{group, name, words, summary, details, least, most, options, {SENDS_REQUEST(request)}, cmd_list, \
-	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, .loses = NULL},
+	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, answer},
 #define VM_ASK(name, summary, details, request, done, states, order) \
 	{"vm", name, "VM...", summary, details, 1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, MANY_VMS), {SENDS_COMMAND(request)}, cmd_ask, \
-	 {0}, {HV__COMMAND__BODY_##request, done}, MANY(done, states, order)},
+	 {0}, {HV__COMMAND__BODY_##request, done}, MANY(done, states, order), ANSWER(json_accepted)},
 #define NODE_ASK(name, summary, details, options, request, done) \
 	{"host", name, "HOST", summary, details, 1, 1, options, {SENDS_COMMAND(request)}, cmd_ask, \
-	 {0}, {HV__COMMAND__BODY_##request, done}, .loses = NULL},
+	 {0}, {HV__COMMAND__BODY_##request, done}, ANSWER(json_accepted)},
 /* clang-format on */
 static const struct command commands[] = {
 #include "cli/command_rows.h"

@@ -6,6 +6,7 @@
 #include "cli/keys.h"
 #include "cli/option_rows.h"
 #include "cli/permitted.h"
+#include "cli/schema.h"
 #include "cli/types.h"
 
 #include <jansson.h>
@@ -85,6 +86,17 @@ static json_t *command_json(const struct command *c, const char *title)
 			 words_of(c), "options", options_of(c), "keys", keys_of(c));
 }
 
+/* `schemas` is NULL without --schemas. */
+static json_t *with_answer(json_t *object, const struct command *c, json_t *schemas)
+{
+	if (schemas) {
+		json_object_set_new(object, "former_name", json_text(command_former_title(c)));
+		json_object_set_new(object, "answer",
+				    c->answer ? schema_of_command(c, schemas) : json_null());
+	}
+	return object;
+}
+
 static json_t *all_types(void)
 {
 	json_t *list = json_array();
@@ -104,7 +116,7 @@ enum hv_rc help_json(struct cli *cli)
 	size_t used = 0;
 	const struct command *named = command_find(cli->args, cli->n_args, &used);
 	_cleanup_buffer_ struct buffer group = {0};
-	json_auto_t *list = json_array();
+	json_auto_t *list = json_array(), *schemas = cli->options.schemas ? json_object() : NULL;
 
 	for (size_t i = 0; i < cli->n_args; i++)
 		buffer_printf(&group, "%s ",
@@ -116,11 +128,14 @@ enum hv_rc help_json(struct cli *cli)
 
 		if (!group.len || (c == named && used == cli->n_args) ||
 		    text_starts(title, group.data))
-			json_array_append_new(list, command_json(c, title));
+			json_array_append_new(list,
+					      with_answer(command_json(c, title), c, schemas));
 	}
 	if (!json_array_size(list))
 		return cli_fail(cli, HV_USAGE, "hvcluster help --json",
 				"there is no such command or group");
-	document_put(cli, json_pack("{sO so}", "commands", list, "types", all_types()));
+	document_put(cli,
+		     json_pack("{sO so so*}", "commands", list, "types", all_types(), "components",
+			       schemas ? json_pack("{sO}", "schemas", schemas) : NULL));
 	return HV_OK;
 }

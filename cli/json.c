@@ -101,7 +101,7 @@ static json_t *json_list(const ProtobufCFieldDescriptor *field, const char *base
 	return list;
 }
 
-/* Adds the words that the tables make from a message. */
+/* Adds the words that the tables make from a message. add_keys() in schema.c knows them too. */
 static void add_words(json_t *object, const ProtobufCMessage *message)
 {
 	_cleanup_free_ char *text = NULL;

@@ -209,6 +209,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"order the VMs by cpu (the default), memory, disk, network or vm"},
 	[OPT_HOSTS] = {"hosts", 0, FLAG, FIELD(hosts), 0, 0, NULL,
 		"only the hosts, without their VMs"},
+	[OPT_SCHEMAS] = {"schemas", 0, FLAG, FIELD(schemas), 0, 0, NULL,
+		"as --json, with the JSON Schema of each answer"},
 	[OPT_ONCE] = {"once", 0, FLAG, FIELD(once), 0, 0, NULL,
 		"print the figures once, also on a terminal"},
 	[OPT_RULE_VMS] = {"vms", 0, TEXT, FIELD(vm), 0, 0, "VM,...",

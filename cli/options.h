@@ -116,6 +116,7 @@ enum option_id {
 	OPT_EVENTS_HOST,
 	OPT_EVENTS_SINCE,
 	OPT_SORT,
+	OPT_SCHEMAS,
 	OPT_ONCE,
 	OPT_HOSTS,
 	OPT_LOCAL_STORAGE,
@@ -346,7 +347,7 @@ struct options {
 	struct option_list tags, states;
 	const char *notes, *notes_file;
 	bool wide;
-	bool once, hosts;
+	bool once, hosts, schemas;
 	bool read_only, sync, exit_status;
 	const char *input;
 	const char *profile;

@@ -3,15 +3,17 @@
 /* clang-format off */
 COMMAND("", "events", "", "the latest events, oldest first",
 	"The cluster keeps the latest 1024 events. --vm and --host also work for a VM or host that was removed.",
-	0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_HOST, OPT_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events)
+	0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_HOST, OPT_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events,
+	ANSWER(json_events))
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
 	"Times are seconds after corosync has reported the loss. The own share of hvcluster is the time until the\n"
 	"first or last VM ran, without the fencing and libvirt's work. The latest 16 failovers are kept.",
-	0, 1, OPTIONS(SHOWS, OPT_ALL_FAILOVERS), SENDS_REQUEST(REPORT_FAILOVER), cmd_report_failover)
+	0, 1, OPTIONS(SHOWS, OPT_ALL_FAILOVERS), SENDS_REQUEST(REPORT_FAILOVER), cmd_report_failover, ANSWER(json_reports))
 COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of each VM in a period",
 	"Dates are in local time. November alone:\n\n"
 	"  hvcluster report availability --since 2026-11 --until 2026-12",
-	0, 1, OPTIONS(SHOWS, OPT_SINCE, OPT_UNTIL_DATE), SENDS_REQUEST(AVAILABILITY), cmd_report_availability)
+	0, 1, OPTIONS(SHOWS, OPT_SINCE, OPT_UNTIL_DATE), SENDS_REQUEST(AVAILABILITY), cmd_report_availability,
+	ANSWER(availability_response))
 
 LIST("alert", "list", "", "the alert programs, and what each has delivered",
 	"One host calls each program in " HV_ALERT_DIR " for each alert. Programs for mail\n"
@@ -21,36 +23,36 @@ LIST("alert", "list", "", "the alert programs, and what each has delivered",
 	"  ln -s " HV_LIBEXEC_DIR "/alerts/mail .",
 	0, 0, OPTIONS(SHOWS), ALERT_LIST,
 	"PROGRAM=name|ON=nodes|SENDER=sender|>WAITING=waiting|>DELIVERED=delivered|>DROPPED=dropped|PROBLEM=!problem",
-	"No host has an alert program; see 'hvcluster alert list --help'.")
+	"No host has an alert program; see 'hvcluster alert list --help'.", ANSWER(alert_list_response))
 COMMAND("alert", "test", "", "send a test alert, and wait for each program's result",
 	"The command waits up to 70 s, and fails if a program fails.",
-	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test)
+	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test, ANSWER(alert_list_response))
 
 COMMAND("op", "list", "", "the operations in progress",
 	"--all adds the latest 20 that have ended, without their steps and without fence tests that have passed.",
-	0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list)
+	0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list, ANSWER(json_ops))
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
 	"The cluster keeps the results of at most 256 operations that have ended.",
-	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show)
+	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show, ANSWER(op_info))
 COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stays",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel, ANSWER(json_accepted))
 
 COMMAND("settings", "set", "KEY VALUE", "change a setting of the cluster",
 	"All values are checked first, and then set in their order.\n"
 	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings list'\n"
 	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set,
-	.keys = CLUSTER_KEYS)
+	.keys = CLUSTER_KEYS, ANSWER(json_accepted))
 #define SETTING_COLUMNS "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help"
 LIST("settings", "list", "[KEY]", "the settings, and what they mean",
-	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "No settings.")
-LIST("settings", "show", "KEY", "one setting", NULL, 1, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "")
+	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "No settings.", ANSWER(settings_response))
+LIST("settings", "show", "KEY", "one setting", NULL, 1, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "", ANSWER(settings_response))
 #undef SETTING_COLUMNS
 COMMAND("config", "save", "OUTPUT", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.\n\n"
 	"The keys of --json are vms, rules, settings, fence_devices, backup_targets, backup_jobs, stale,\n"
 	"omitted_sites and omitted_replicas. The last two count what a restore does not bring back.",
-	1, 1, OPTIONS(SHOWS, OPT_OVERWRITE, OPT_STALE), SENDS_REQUEST(SNAPSHOT), cmd_backup)
+	1, 1, OPTIONS(SHOWS, OPT_OVERWRITE, OPT_STALE), SENDS_REQUEST(SNAPSHOT), cmd_backup, ANSWER(json_config_saved))
 COMMAND("config", "restore", "FILE [VM...]", "add from a backup what the cluster lacks, or only these VMs",
 	"Shows what it is going to do, and asks once. Nothing is removed or replaced, so the command can be\n"
 	"repeated. VMs come back stopped, unless a host runs them already or --start is given. After the loss\n"
@@ -59,25 +61,25 @@ COMMAND("config", "restore", "FILE [VM...]", "add from a backup what the cluster
 	"skipped. The keys of --json are wall_ms and steps (action, object, remark).",
 	1, CLI_ARGS_MAX - 1, OPTIONS(SHOWS, OPT_YES, OPT_DRY_RUN, OPT_START, OPT_OLD_HOSTS_OFF, OPT_SAME_FENCING,
 		OPT_FROM_CLUSTER),
-	SENDS_COMMAND(VM_ADD), cmd_restore)
+	SENDS_COMMAND(VM_ADD), cmd_restore, ANSWER(json_config_restored))
 COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the hosts' certificates",
 	"In /etc/hvcluster/pki, or the folder in HVCLUSTER_PKI_DIR. Do this once, on one host or on another\n"
 	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.\n"
 	"That key is needed only for new certificates. The pki commands need no clusterd.",
-	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_init, .own_files = true)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_init, .own_files = true, ANSWER(json_bare))
 COMMAND("pki", "issue", "NAME [ADDRESS,...]", "make or renew a host's certificate",
 	"NAME is the host's name, and each ADDRESS a further name or address that it is reached by. Addresses\n"
 	"in /etc/corosync/corosync.conf are added. Then copy the folder NAME, beside the CA, to that host\n"
 	"over a safe connection, and run 'hvcluster pki install' there.",
-	1, 2, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_issue, .own_files = true)
+	1, 2, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_issue, .own_files = true, ANSWER(json_bare))
 COMMAND("pki", "install", "[FOLDER]", "install this host's certificate for libvirt and QEMU",
 	"FOLDER is what 'pki issue' made (default: the one of this host beside the CA).\n"
 	"The files go to /etc/pki/CA, /etc/pki/libvirt and /etc/pki/qemu, or where libvirtd.conf and qemu.conf say. A\n"
 	"certificate that other hosts would refuse is not installed.",
-	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install, .own_files = true)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install, .own_files = true, ANSWER(json_bare))
 COMMAND("pki", "show", "", "this host's certificates, and whether other hosts would accept them",
 	"The exit status is 4 if other hosts would not accept them.",
-	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show, .own_files = true)
+	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show, .own_files = true, ANSWER(json_certificates))
 COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and why",
 	"FILE is a history that clusterd kept (DIR/history of its state directory, or one file of it),\n"
 	"or the one of a debug bundle. It runs through the same code that decided then, on any machine.\n"
@@ -86,14 +88,14 @@ COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and w
 	"Its keys are index, wall_ms, what, object and text. The last line has end (index, entries, digest, recorded,\n"
 	"equal, differs_at), where equal is null if secrets were removed. The exit status is not 0 if the digests\n"
 	"differ.",
-	0, 1, OPTIONS(SHOWS, OPT_LOCAL, OPT_UNTIL), LOCAL_ROOT, cmd_replay, .own_files = true)
+	0, 1, OPTIONS(SHOWS, OPT_LOCAL, OPT_UNTIL), LOCAL_ROOT, cmd_replay, .own_files = true, ANSWER(json_replay))
 COMMAND("debug", "bundle", "[OUTPUT]", "collect what a bug report needs, without secrets",
 	"OUTPUT ends with .tar.zst or .tar.gz; without it, one is named after the host and the time. It holds\n"
 	"clusterd's history for 'hvcluster replay', its logs and blackbox, what it says of the cluster,\n"
 	"corosync's configuration without keys, and versions. Passwords are taken out of the history, and\n"
 	"then each is looked for in every file.\n"
 	"The README in the archive says what was found, and what is missing.",
-	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle, ANSWER(json_bundle))
 COMMAND("", "help", "[COMMAND]", "explain a command, or list those of a group, of a topic, or all",
-	NULL, 0, 3, OPTIONS(SHOWS), ANY_USER, cmd_help)
+	NULL, 0, 3, OPTIONS(SHOWS, OPT_SCHEMAS), ANY_USER, cmd_help, ANSWER(json_help))
 /* clang-format on */

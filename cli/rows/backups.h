@@ -2,23 +2,24 @@
 /* Rows of command_rows.h: backups of VMs: points, jobs and targets. */
 /* clang-format off */
 COMMAND("backups", "status", "[VM]", "each VM's last good backup, its jobs, and what runs now",
-	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status)
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status, ANSWER(backup_status_response))
 COMMAND("backups", "list", "[VM]", "the points to which VMs can be restored",
 	"The list is read from the targets, so it also has VMs that the cluster does not have. VM is a name or a UUID.\n"
 	"SIZE is that of the disks, and STORED what the point has added to the target.\n"
 	"Other commands take a point's id, or its beginning. The exit status is 1 if a target or a repository cannot\n"
 	"be read; the others are still listed.",
-	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list)
+	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list, ANSWER(json_points))
 COMMAND("backups", "files", "VM [GUEST_PATH]", "list a folder of a guest as it was at a point",
 	"Needs the package guestfish. Without an operating system, or with several, each file system is a folder, such\n"
 	"as /sda1. Bytes of a name that cannot be printed are shown as \\xNN, and may be typed so in GUEST_PATH.",
-	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM, OPT_MORE_PATHS), SENDS_QUERY(BACKUP_FILES), cmd_backups_files)
+	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM, OPT_MORE_PATHS), SENDS_QUERY(BACKUP_FILES), cmd_backups_files,
+	ANSWER(json_files))
 COMMAND("backups", "extract", "VM GUEST_PATH", "fetch a guest's file from a point, or a folder as a tar archive",
 	"GUEST_PATH is as in 'hvcluster backups files'. The new file can be read only by its owner.\n\n"
 	"  hvcluster backups extract web1 /etc/fstab --to .\n"
 	"  hvcluster backups extract web1 /var/www --point 3fa81c07 --to www.tar",
 	2, 2, OPTIONS(SHOWS, OPT_DESTINATION, OPT_OVERWRITE, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM), SENDS_QUERY(BACKUP_FILES),
-	cmd_backups_extract)
+	cmd_backups_extract, ANSWER(json_extracted))
 COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of their rules",
 	"Each VM is restored as by 'hvcluster vm restore'. Without --replace the command adds VMs that the cluster\n"
 	"lacks. With it the cluster's VMs go back, and a script needs --yes. A DATE without a time is that day's\n"
@@ -36,31 +37,33 @@ COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of thei
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_RESTORE_ALL, OPT_WITH_TAGS, OPT_TARGET, OPT_RESTORE_AT, OPT_REPLACE, OPT_STOP_FIRST,
 		OPT_DELETE_SNAPSHOTS, OPT_RESTORE_AGAIN, OPT_RESTORE_START, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NEW_STORAGE, OPT_NEW_FORCE,
 		OPT_RESTORE_PARALLEL, OPT_RESTORE_BANDWIDTH, OPT_DRY_RUN, OPT_YES),
-	SENDS_COMMAND(VM_TASK), cmd_backups_restore)
+	SENDS_COMMAND(VM_TASK), cmd_backups_restore, ANSWER(json_restored_vms))
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
 	"Points that need damaged data are marked. The VM's next backup stores that data again.\n"
 	"Every ten minutes the verification lets waiting backups go first.",
-	1, 1, OPTIONS(ACTS, OPT_TARGET, MANY_VMS), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify, MANY("verified", "!", 0))
+	1, 1, OPTIONS(ACTS, OPT_TARGET, MANY_VMS), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify, MANY("verified", "!", 0),
+	ANSWER(json_accepted))
 COMMAND("backups", "test", "VM [POINT]", "boot a point without network, until its agent answers",
 	"Without POINT the newest undamaged one is booted. The VM itself is not touched, and may run meanwhile.\n"
 	"The result is shown by 'hvcluster backups status VM'.\n"
 	"All that the guest writes is thrown away.",
 	1, 2, OPTIONS(OPT_JSON, OPT_WAIT, OPT_BOOT_TIMEOUT, OPT_TARGET, OPT_SCREENSHOT, OPT_OVERWRITE),
-	SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_test)
+	SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_test, ANSWER(json_accepted))
 COMMAND("backups", "screenshot", "VM [OUTPUT]", "save the screen of a VM's latest test boot",
 	"OUTPUT is VM.png by default; '-' is standard output.",
-	1, 2, OPTIONS(OPT_JSON, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_TEST), cmd_backups_screenshot)
+	1, 2, OPTIONS(OPT_JSON, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_TEST), cmd_backups_screenshot, ANSWER(json_screenshot))
 COMMAND("backups", "pin", "VM POINT NOTE", "keep a point, whatever its job's retention says",
 	"'backups forget' does not delete a pinned point either.",
-	3, 3, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_pin)
+	3, 3, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_pin, ANSWER(json_accepted))
 COMMAND("backups", "unpin", "VM POINT", "let retention delete a point again",
-	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_unpin)
+	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_unpin, ANSWER(json_accepted))
 DESTROYS("backups", "forget", "VM POINT", "delete a point, and the data that no other point needs",
-	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_forget, loss_of_point)
+	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_forget, loss_of_point,
+	ANSWER(json_accepted))
 COMMAND("backups", "usage", "", "the room that each VM's backups take on the targets",
 	"The targets are read, so the list also has removed VMs, other clusters' VMs, and what unfinished backups\n"
 	"have left. The exit status is 1 if a target cannot be read.",
-	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_USAGE), cmd_backups_usage)
+	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_USAGE), cmd_backups_usage, ANSWER(json_backup_usage))
 DESTROYS("backups", "prune", "[VM]", "free the room that no point needs, also on a full target",
 	"It frees what failed backups have left, and deletes no point without --removed. Pinned points and those of\n"
 	"other clusters always stay. Without VM all repositories are pruned, but for those of other clusters.\n"
@@ -68,23 +71,24 @@ DESTROYS("backups", "prune", "[VM]", "free the room that no point needs, also on
 	"  hvcluster backups prune --dry-run\n"
 	"  hvcluster backups prune --removed 90 --wait",
 	0, 1, OPTIONS(ACTS, OPT_TARGET, OPT_DRY_RUN, OPT_REMOVED, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_prune,
-	loss_of_prune)
+	loss_of_prune, ANSWER(json_prune))
 COMMAND("backups", "copy", "VM [POINT]", "copy a VM's points to a second target",
 	"Only what that target lacks is sent, and all of it is checked on the way. A point that is damaged there is\n"
 	"healed. Nothing is deleted. --target names the source, if the cluster has more than two targets.\n\n"
 	"  hvcluster backups copy web1 --to cloud --wait",
-	1, 2, OPTIONS(ACTS, OPT_TO_TARGET, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_copy)
+	1, 2, OPTIONS(ACTS, OPT_TO_TARGET, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_copy, ANSWER(json_accepted))
 COMMAND("backups", "configurations", "", "the cluster's configurations that jobs have stored on the targets",
 	"The keys of --json are those of 'backups list'.",
-	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_configurations)
+	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_configurations, ANSWER(json_points))
 COMMAND("backups", "configuration", "OUTPUT [POINT]", "write a stored configuration to a file, for 'hvcluster config restore'",
 	"Without POINT the newest is taken. The file is that of 'hvcluster config save', and holds passwords.\n"
 	"POINT is needed if several clusters have stored theirs. The keys of --json are those of 'config save'.",
-	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration)
+	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration,
+	ANSWER(json_config_saved))
 COMMAND("backups", "job list", "", "the backup jobs, and when they run next",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs, ANSWER(backup_jobs_response))
 COMMAND("backups", "job show", "JOB", "one backup job",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs, ANSWER(backup_jobs_response))
 #define JOB_OPTIONS OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_ANY_TAGS, OPT_EXCLUDE, OPT_EXCLUDE_TAGS, OPT_KEEP_LAST, OPT_KEEP_HOURLY, \
 	OPT_KEEP_DAILY, OPT_KEEP_WEEKLY, OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO, \
 	OPT_COPY_KEEP_LAST, OPT_COPY_KEEP_HOURLY, OPT_COPY_KEEP_DAILY, OPT_COPY_KEEP_WEEKLY, OPT_COPY_KEEP_MONTHLY, OPT_COPY_KEEP_YEARLY, \
@@ -95,28 +99,29 @@ COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and de
 	"All points also stay if each --keep option is 0. With a --copy-keep option, only these hold for the copies.\n\n"
 	"  hvcluster backups job add nightly --all --exclude scratch --schedule 02:30 --keep-daily 7 --summary always\n"
 	"  hvcluster backups job add hourly --tag db --schedule hourly --keep-hourly 24 --keep-daily 7",
-	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, JOB_OPTIONS), SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, JOB_OPTIONS), SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add, ANSWER(json_job_changed))
 COMMAND("backups", "job set", "JOB", "change some settings of a job, and keep the others",
 	"--add and --exclude change single VMs. --tag and --exclude-tag replace the job's tags; they and --copy-to\n"
 	"take 'none'. The first --copy-keep option changes one number of the retention that the copies have had.\n\n"
 	"  hvcluster backups job set nightly --schedule 01:00 --add db2 --keep-monthly 6",
-	1, 1, OPTIONS(SHOWS, JOB_OPTIONS, OPT_JOIN_JOB, OPT_COPY_KEEP_SAME), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_set)
+	1, 1, OPTIONS(SHOWS, JOB_OPTIONS, OPT_JOIN_JOB, OPT_COPY_KEEP_SAME), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_set,
+	ANSWER(json_job_changed))
 #undef JOB_OPTIONS
 COMMAND("backups", "job pause", "JOB", "skip a job's dates until it is resumed",
 	"Backups and copies that have begun go on, and 'backups job run' still works.",
-	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_pause)
+	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_pause, ANSWER(json_job_changed))
 COMMAND("backups", "job resume", "JOB", "let a paused job run again, from its next date",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_resume)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_resume, ANSWER(json_job_changed))
 COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
 	"With --wait the exit status is 1 if a VM was not backed up or copied, or the configuration was not stored. A\n"
 	"point with a warning counts as made, and the warning goes to standard error.",
-	1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run)
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run, ANSWER(json_accepted_or_brief))
 COMMAND("backups", "job remove", "JOB", "remove a job; its points stay",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove, ANSWER(json_job_changed))
 COMMAND("backups", "target list", "", "the places where backups are kept",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets, ANSWER(backup_targets_response))
 COMMAND("backups", "target show", "TARGET", "one target: its room, its jobs and its problems",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets, ANSWER(backup_targets_response))
 COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of S3 for backups",
 	"LOCATION is a folder that all hosts share, a storage by its name (its folder 'backups' is used), or a bucket.\n"
 	"A new target gets a random password, which is shown once: keep it outside the cluster. A location that has\n"
@@ -132,20 +137,21 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 	"  hvcluster backups target add cloud s3:https://s3.example.org/lab --key-id ID --secret-key-file /root/key",
 	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE,
 		OPT_AS_OF, OPT_CAPACITY, OPT_KEEP_REMOVED),
-	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add)
+	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add, ANSWER(json_target))
 COMMAND("backups", "target set", "TARGET", "change some settings of a target, and keep the others",
 	"The location and the password stay. The keys of --json are those of 'target add'.\n\n"
 	"  hvcluster backups target set nas --bandwidth 50M --capacity 8T",
 	1, 1, OPTIONS(SHOWS, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE, OPT_CAPACITY,
 		OPT_KEEP_REMOVED),
-	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_set)
+	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_set, ANSWER(json_target))
 COMMAND("backups", "target password", "TARGET", "change a target's password",
 	"The new password is random and shown once, unless --password-file gives it. No backup may be running there.\n"
 	"Only key files are written again, so whoever has the former password and a copy of a key file can still read\n"
 	"the backups. If the change is interrupted, both passwords count until this command is repeated.\n\n"
 	"Further keys of --json are password (as in 'target add'), repositories, warnings and not_undone.",
-	1, 1, OPTIONS(SHOWS, OPT_PASSWORD_FILE), SENDS_COMMAND(BACKUP_PASSWORD), cmd_backups_target_password)
+	1, 1, OPTIONS(SHOWS, OPT_PASSWORD_FILE), SENDS_COMMAND(BACKUP_PASSWORD), cmd_backups_target_password, ANSWER(json_rekey))
 DESTROYS("backups", "target remove", "TARGET", "forget a target and its password; no backup is deleted",
 	"If the target is added again, its points count as another cluster's, and retention leaves them alone.",
-	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target)
+	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target,
+	ANSWER(json_accepted))
 /* clang-format on */

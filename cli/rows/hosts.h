@@ -4,12 +4,12 @@
 COMMAND("", "status", "", "the cluster on one screen: who is there, what needs attention",
 	"A host can be fenced if its watchdog is a proof, or if all devices of one level have answered the latest\n"
 	"test from some host that is online.",
-	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status)
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status, ANSWER(json_status))
 COMMAND("", "top", "[HOST]", "CPU, memory, disk and network of each host and VM",
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is all processors of the host or VM;\n"
 	"rates are bytes a second. 'vm show' and 'host show' have the last hour of every figure.\n"
 	"The screen is renewed every 2 s. The keys c, m, d, n and v order the VMs as --sort does.",
-	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_SORT, OPT_ONCE, OPT_HOSTS), SENDS_QUERY(STATS), cmd_top)
+	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_SORT, OPT_ONCE, OPT_HOSTS), SENDS_QUERY(STATS), cmd_top, ANSWER(json_top))
 COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
 	"Prints 'hvcluster_up 0' if clusterd does not answer. On hosts with prometheus-node-exporter,\n"
 	"hvcluster-metrics.timer writes the metrics for its textfile collector every 15 s.\n"
@@ -20,7 +20,7 @@ COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, fro
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
 	"is tested, or each PATH instead. The exit status is 1 if there are errors.\n"
 	"Warnings alone give 0. A PATH is a folder, a block device, or libvirt's pool:NAME.",
-	0, CLI_ARGS_MAX, OPTIONS(OPT_JSON, OPT_HTML), SENDS_REQUEST(CHECK), cmd_check)
+	0, CLI_ARGS_MAX, OPTIONS(OPT_JSON, OPT_HTML), SENDS_REQUEST(CHECK), cmd_check, ANSWER(check_report))
 
 COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster",
 	"Says what it is going to do, and asks once. A cluster of one host works; the others join it. After a\n"
@@ -32,36 +32,37 @@ COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster"
 	"--local' and 'settings set vm_folder'.\n\n"
 	"The keys of --json are cluster, node, address and token. With --adopt, pending lists the hosts that are not\n"
 	"adopted yet.",
-	0, 1, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_ADOPT, OPT_INIT_LOCAL), LOCAL_ROOT, cmd_init)
+	0, 1, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_ADOPT, OPT_INIT_LOCAL), LOCAL_ROOT, cmd_init,
+	ANSWER(json_init))
 COMMAND("", "token", "", "print the command with which one more host joins the cluster",
 	"The token in it is for one host and for an hour. Any host of the cluster can make one, and any can answer\n"
 	"the host that joins.\n"
 	"--valid allows up to 7 days. The keys of --json are address, token and valid_s.",
-	0, 0, OPTIONS(SHOWS, OPT_VALID), SENDS_COMMAND(TOKEN_ADD), cmd_token)
+	0, 0, OPTIONS(SHOWS, OPT_VALID), SENDS_COMMAND(TOKEN_ADD), cmd_token, ANSWER(json_token))
 COMMAND("", "join", "[ADDRESS] TOKEN", "make this host a member of a cluster that exists",
 	"'hvcluster token', on a host of the cluster, prints the whole command. With '-' for TOKEN it is read from\n"
 	"standard input. Says what it is going to do, and asks once. After a failure or a crash the same command\n"
 	"goes on; what the cluster refuses is undone.\n"
 	"Nothing changes before the token, name, addresses, release and clock are checked. The host's private key\n"
 	"never leaves it. The keys of --json are cluster, node and address.",
-	1, 2, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG), LOCAL_ROOT, cmd_join)
+	1, 2, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG), LOCAL_ROOT, cmd_join, ANSWER(json_joined))
 
 COMMAND("host", "list", "", "the hosts",
 	"The coordinator has a star. A host that was taken out of corosync.conf is listed until it is off, has no VM\n"
 	"and no fence device, and no rule needs it.",
-	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_node_list)
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_node_list, ANSWER(json_hosts))
 COMMAND("host", "show", "HOST", "one host: its VMs, its fence devices, and its latest events",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show, ANSWER(json_host))
 COMMAND("host", "drain", "HOST", "move every VM off a host by live migration, and keep the host empty",
 	"The host stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.\n"
 	"The exit status is then 1 if a guest has died meanwhile. With --dry-run it is 4 if a VM could not leave.",
-	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain)
+	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain, ANSWER(json_host_drain))
 COMMAND("host", "resume", "HOST", "let a drained host hold VMs again",
 	"VMs that the drain has moved go back, live, unless they were moved by hand meanwhile or the\n"
 	"setting maintenance_return is off; --wait waits for them. This command also takes back an announced\n"
 	"shutdown.",
-	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_RESUME), cmd_node_resume)
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_RESUME), cmd_node_resume, ANSWER(json_accepted))
 NODE_ASK("release", "let a host out of quarantine: it may hold VMs again",
 	"A host that is fenced quarantine_fences times within an hour may be a member and gets no VMs until\n"
 	"it is released, or quarantine_s has passed. Find out first why it was fenced.",
@@ -71,11 +72,13 @@ COMMAND("host", "shutdown", "HOST", "announce that a host will be powered off, a
 	"node_shutdown. The host is not fenced for going down. Without --execute, power it off yourself\n"
 	"when the command has ended.\n"
 	"--execute works only on HOST itself.",
-	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_shutdown)
+	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_shutdown,
+	ANSWER(json_accepted))
 COMMAND("host", "reboot", "HOST", "announce that a host will be rebooted, and wait until that is safe",
 	"As 'host shutdown'; with node_shutdown=conditional its VMs are shut down and wait for it, up to\n"
 	"frozen_timeout_s.",
-	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_reboot)
+	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_reboot,
+	ANSWER(json_accepted))
 COMMAND("host", "remove", "HOST", "take a host out of the cluster for good",
 	"Its VMs leave by live migration. Then it loses its vote, clusterd and corosync stop there, and every\n"
 	"other host gets a corosync.conf without it. A host that is lost must be proven off before. Run this\n"
@@ -84,7 +87,7 @@ COMMAND("host", "remove", "HOST", "take a host out of the cluster for good",
 	"A VM that cannot leave ends the removal, too. The new corosync.conf is made from that of the host where you\n"
 	"run the command. The removed host's fence devices are forgotten. A host that is no longer in corosync.conf\n"
 	"is only forgotten.",
-	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove)
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove, ANSWER(json_accepted))
 COMMAND("host", "replace", "HOST [ADDRESS] TOKEN", "make this new machine a member in the place of a host that is off",
 	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. HOST must be proven off. The new\n"
 	"machine may have HOST's name and addresses, and takes its place in rules. HOST's BMC is dropped; its other\n"
@@ -92,10 +95,10 @@ COMMAND("host", "replace", "HOST [ADDRESS] TOKEN", "make this new machine a memb
 	"A device that is kept counts once it has reported the new host as on. VMs that a drain has moved off HOST\n"
 	"return to the new host.",
 	2, 3, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_FENCE_DEVICES),
-	LOCAL_ROOT, cmd_node_replace)
+	LOCAL_ROOT, cmd_node_replace, ANSWER(json_joined))
 COMMAND("host", "set", "HOST address=IP|link2=IP", "change a host's address while its VMs run",
 	"Give the host the new address first, and keep the old one until the command has ended. All hosts must be\n"
 	"online. corosync's link and the host's certificate are changed. If the other hosts do not reach the new\n"
 	"address, the change is undone.",
-	2, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(NODE_ADDRESS), cmd_node_set, .waits = true)
+	2, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(NODE_ADDRESS), cmd_node_set, .waits = true, ANSWER(json_accepted))
 /* clang-format on */

@@ -7,17 +7,18 @@ COMMAND("", "disarm", "", "fence, start, stop and move nothing until 'hvcluster 
 	"and move VMs by hand; when the cluster is armed, it takes them over where they are.\n"
 	"Work in progress is finished. 'vm start' and 'vm stop' are kept until the cluster is armed, and other\n"
 	"requests about VMs are refused.",
-	0, 0, OPTIONS(SHOWS, OPT_IGNORE), SENDS_COMMAND(ARM), cmd_disarm)
+	0, 0, OPTIONS(SHOWS, OPT_IGNORE), SENDS_COMMAND(ARM), cmd_disarm, ANSWER(json_accepted))
 COMMAND("", "arm", "", "let the cluster act again",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ARM), cmd_arm)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ARM), cmd_arm, ANSWER(json_accepted))
 DESTROYS("", "shutdown", "", "shut down all VMs, and power off all hosts",
 	"Guests stop in the reverse order of their rules, and nothing is fenced. When the hosts are back, the\n"
 	"VMs that ran start again. The shutdown goes on if this host fails, and the command may be repeated\n"
 	"on every host. A script needs --yes. For a UPS: hvcluster shutdown --yes || systemctl poweroff",
-	0, 0, OPTIONS(ACTS, OPT_HOLD, OPT_YES, OPT_DRY_RUN), SENDS_COMMAND(SITE_SHUTDOWN), cmd_shutdown, loss_of_site)
+	0, 0, OPTIONS(ACTS, OPT_HOLD, OPT_YES, OPT_DRY_RUN), SENDS_COMMAND(SITE_SHUTDOWN), cmd_shutdown, loss_of_site,
+	ANSWER(json_shutdown))
 COMMAND("", "startup", "", "start the VMs that ran before 'hvcluster shutdown --hold'",
 	"Also calls off a shutdown whose hosts are still on.",
-	0, 0, OPTIONS(ACTS), SENDS_COMMAND(SITE_STARTUP), cmd_startup)
+	0, 0, OPTIONS(ACTS), SENDS_COMMAND(SITE_STARTUP), cmd_startup, ANSWER(json_accepted_or_brief))
 
 DESTROYS("", "roll", "[HOST...]", "update the hosts one after the other, while the VMs run",
 	"Each host is drained, runs /etc/hvcluster/update (without that file: apt), reboots if that asks for it,\n"
@@ -27,29 +28,29 @@ DESTROYS("", "roll", "[HOST...]", "update the hosts one after the other, while t
 	"The checks cover each host's update program, the quorum without it, and a place for its VMs. With\n"
 	"--restart-vms a reboot may also shut down VMs that are not the cluster's.",
 	0, HV_MAX_NODES, OPTIONS(ACTS, OPT_YES, OPT_DRY_RUN, OPT_REBOOT, OPT_RESTART_VMS, OPT_STOP_TIED_VMS, OPT_UPDATE_TIMEOUT, OPT_HOST_TIMEOUT),
-	SENDS_COMMAND(ROLL), cmd_roll, roll_loses)
+	SENDS_COMMAND(ROLL), cmd_roll, roll_loses, ANSWER(roll_response))
 COMMAND("roll", "status", "[HOST]", "the latest roll host by host, and the last output of an update program",
 	"Only root sees the output. --wait follows the roll, and ends with its result.",
-	0, 1, OPTIONS(ACTS), SENDS_REQUEST(ROLL), cmd_roll_status)
+	0, 1, OPTIONS(ACTS), SENDS_REQUEST(ROLL), cmd_roll_status, ANSWER(roll_response))
 COMMAND("roll", "continue", "", "go on with a roll that has stopped; hosts that are done are left alone",
 	NULL, 0, 0, OPTIONS(ACTS, OPT_SKIP, OPT_RESTART_VMS, OPT_STOP_TIED_VMS, OPT_UPDATE_TIMEOUT, OPT_HOST_TIMEOUT),
-	SENDS_COMMAND(ROLL_CONTINUE), cmd_roll_continue)
+	SENDS_COMMAND(ROLL_CONTINUE), cmd_roll_continue, ANSWER(roll_response))
 COMMAND("roll", "cancel", "", "end a roll, or give up one that has stopped",
 	"An update or reboot that has begun is waited for, and its host is resumed. A second 'roll cancel' ends\n"
 	"the roll at once, and leaves that host in maintenance. An update program is never killed.",
-	0, 0, OPTIONS(ACTS), SENDS_COMMAND(ROLL_CANCEL), cmd_roll_cancel)
+	0, 0, OPTIONS(ACTS), SENDS_COMMAND(ROLL_CANCEL), cmd_roll_cancel, ANSWER(roll_response))
 DESTROYS("", "drill", "HOST", "test a failover: drain a host, and really take it away",
 	"The drained host gets a small VM on each shared storage, and is then switched off by its fence device or\n"
 	"reset by its watchdog. Each phase is reported beside its forecast. The cluster brings the host back and\n"
 	"deletes those VMs. A drill is a roll: see 'roll status' and 'roll cancel'. A script needs --yes.\n"
 	"With --json the warnings are in the key warning.",
 	1, 1, OPTIONS(ACTS, OPT_YES, OPT_DRY_RUN, OPT_DRILL_BY, OPT_TRUST_WIRING, OPT_HOST_TIMEOUT),
-	SENDS_COMMAND(DRILL), cmd_drill, drill_loses)
+	SENDS_COMMAND(DRILL), cmd_drill, drill_loses, ANSWER(json_drill))
 
 COMMAND("", "upgrade", "", "which host runs which release, and what the upgrade waits for",
 	"Host by host: install the new release. The Debian package restarts clusterd; after 'make install' run\n"
 	"'hvcluster upgrade restart'.",
-	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(UPGRADE), cmd_upgrade)
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(UPGRADE), cmd_upgrade, ANSWER(upgrade_response))
 COMMAND("upgrade", "restart", "", "restart this host's clusterd with the installed release; VMs go on running",
 	"From release 0.1.0 on: 'hvcluster disarm' before the first host, 'hvcluster arm' after the last, because\n"
 	"0.1.0 does not work together with later releases. Later releases are upgraded host by host.",
@@ -57,5 +58,5 @@ COMMAND("upgrade", "restart", "", "restart this host's clusterd with the install
 COMMAND("upgrade", "finish", "", "end an upgrade: what is new is used from now on, and no host can go back",
 	"Without this command the upgrade ends a day after every host runs the new release.\n"
 	"That day begins anew if a host goes back meanwhile.",
-	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(UPGRADE_FINISH), cmd_upgrade_finish)
+	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(UPGRADE_FINISH), cmd_upgrade_finish, ANSWER(json_accepted))
 /* clang-format on */

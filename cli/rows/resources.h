@@ -4,19 +4,19 @@
 COMMAND("", "cpu", "", "the CPU model that every host can give its guests",
 	"New VMs get this CPU, so that they can move to any host. It is computed again when a host joins, leaves\n"
 	"or changes; VMs that exist keep theirs. --xml prints it as an element for a domain XML.",
-	0, 0, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(CPU), cmd_cpu)
+	0, 0, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(CPU), cmd_cpu, ANSWER(cpu_response))
 LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and where it cannot be used",
 	"With PATH only that folder or device and what is below it, and the VMs that need it: for example\n"
 	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.",
 	0, 1, OPTIONS(SHOWS, OPT_HOST, OPT_NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
-	"No VM of the cluster has a disk in such a folder or device.")
+	"No VM of the cluster has a disk in such a folder or device.", ANSWER(storage_response))
 COMMAND("storage", "list", "", "the storages: size, free space, and the hosts that have shown that they have them",
 	"A host has a folder if it reads the same marker file there as the others. A device and a read-only folder\n"
 	"need no marker.",
-	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list, ANSWER(json_storages))
 COMMAND("storage", "show", "STORAGE", "one storage: what each host sees of it, its disks, and files that no VM needs",
 	"The cluster never deletes the files that no VM needs.",
-	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
+	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list, ANSWER(json_storage))
 COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, or let the hosts mount an NFS export",
 	"PATH is the same on all hosts, and includes the folders below it. Folders of VMs that are in no storage\n"
 	"become storages by themselves. Adding the same NAME and PATH again replaces the storage.\n"
@@ -28,26 +28,26 @@ COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, 
 	"  hvcluster storage add fast /srv/fast --hosts host1,host2",
 	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_LOCAL_STORAGE, OPT_ONLY_HOSTS,
 		OPT_RBD_MONITORS, OPT_RBD_POOL, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST, OPT_RBD_SKIP_HOSTS),
-	SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
+	SENDS_COMMAND(STORAGE_ADD), cmd_storage_add, ANSWER(json_accepted))
 COMMAND("storage", "set", "STORAGE", "change a storage's hosts, export or access to Ceph, and keep the rest",
 	"'--hosts all' ends a limit to some hosts. Ceph's key stays unless --key-file is given. The kind, the path and\n"
 	"the pool cannot change.\n\n"
 	"  hvcluster storage set ceph --monitors mon2,mon3,mon4",
 	1, 1, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS, OPT_RBD_MONITORS, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST,
 		OPT_RBD_NO_BLOCKLIST, OPT_RBD_SKIP_HOSTS),
-	SENDS_COMMAND(STORAGE_ADD), cmd_storage_set)
+	SENDS_COMMAND(STORAGE_ADD), cmd_storage_set, ANSWER(json_accepted))
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
-	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove)
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove, ANSWER(json_accepted))
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",
 	"Moves one VM after the other, as 'disk move' does, and always waits. After an interruption, repeat it.\n\n"
 	"  hvcluster storage drain old --to new --dry-run",
 	1, 1, OPTIONS(ACTS, OPT_TO_STORAGE, OPT_DRY_RUN, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_storage_drain,
-	.waits = true)
+	.waits = true, ANSWER(json_storage_drain))
 
 COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
-	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list)
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks))
 COMMAND("network", "show", "NETWORK", "one network: its hosts and its VMs",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks))
 COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make one for a VLAN",
 	"VMs join the network with '--net NAME' or 'nic add'. The hosts' own addresses are never changed, and the hosts\n"
 	"get none on a VLAN. Adding the same NAME with the same bridge or VLAN again replaces its uplinks and hosts.\n\n"
@@ -55,14 +55,15 @@ COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make 
 	"  hvcluster network add dmz --vlan 20 --uplink eno1\n"
 	"  hvcluster network add lab --vlan 30 --uplink bond0 --uplink host3=enp5s0",
 	1, 1, OPTIONS(SHOWS, OPT_NETWORK_BRIDGE, OPT_VLAN, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS),
-	SENDS_COMMAND(NETWORK_ADD), cmd_network_add)
+	SENDS_COMMAND(NETWORK_ADD), cmd_network_add, ANSWER(json_accepted))
 COMMAND("network", "set", "NETWORK", "change a network's uplinks or hosts, and keep the rest",
 	"'--uplink HOST=' gives that host the common uplink again, and '--hosts all' ends a limit to some hosts.\n"
 	"The bridge and the VLAN cannot change, because VMs' definitions have them.\n\n"
 	"  hvcluster network set dmz --uplink host3=enp5s0",
-	1, 1, OPTIONS(SHOWS, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS), SENDS_COMMAND(NETWORK_ADD), cmd_network_set)
+	1, 1, OPTIONS(SHOWS, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS), SENDS_COMMAND(NETWORK_ADD), cmd_network_set,
+	ANSWER(json_accepted))
 COMMAND("network", "remove", "NETWORK", "forget a network that no VM uses; the hosts remove the interfaces that they made for it",
-	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove)
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove, ANSWER(json_accepted))
 
 COMMAND("image", "list", "[STORAGE]", "the ISOs and disk images in the storages, and the VMs that use them",
 	"Each is named STORAGE:NAME, which 'vm create', 'vm import', 'media insert' and 'disk attach' take in place of a file.\n\n"
@@ -70,7 +71,7 @@ COMMAND("image", "list", "[STORAGE]", "the ISOs and disk images in the storages,
 	"be compressed, with .gz, .xz, .zst or .bz2 added. Disks that VMs write to are left out.\n\n"
 	"The keys of --json are images (id, storage, name, kind, path, size_bytes, modified_wall_ms, used_by) and\n"
 	"storages (name, folder, is_default, writable, elsewhere, local, free_bytes, error).",
-	0, 1, OPTIONS(SHOWS), SENDS_QUERY(IMAGE_LIST), cmd_image_list)
+	0, 1, OPTIONS(SHOWS), SENDS_QUERY(IMAGE_LIST), cmd_image_list, ANSWER(image_list))
 COMMAND("image", "add", "FILE|URL", "copy an ISO or disk image into a storage, or fetch it from a URL",
 	"FILE '-' is the standard input. The image appears when it is whole, and never replaces another.\n"
 	"A URL is http or https. A checksum is its digits, alone or after a prefix such as sha256:, or the output of\n"
@@ -80,9 +81,10 @@ COMMAND("image", "add", "FILE|URL", "copy an ISO or disk image into a storage, o
 	"  hvcluster image add debian-13.iso\n"
 	"  hvcluster image add https://example.org/cloud.qcow2 --checksum sha512:9f3c...\n"
 	"  xzcat router.img.xz | hvcluster image add - --name router.img --storage nas",
-	1, 1, OPTIONS(SHOWS, OPT_IMAGE_STORAGE, OPT_IMAGE_NAME, OPT_CHECKSUM, OPT_IMAGE_SIZE, OPT_PROGRESS), LOCAL_ROOT, cmd_image_add)
+	1, 1, OPTIONS(SHOWS, OPT_IMAGE_STORAGE, OPT_IMAGE_NAME, OPT_CHECKSUM, OPT_IMAGE_SIZE, OPT_PROGRESS), LOCAL_ROOT, cmd_image_add,
+	ANSWER(json_image_add))
 DESTROYS("image", "remove", "IMAGE", "delete an image that no VM and no snapshot uses",
 	"IMAGE is STORAGE:NAME, as in 'hvcluster image list'.\n"
 	"The command asks first only on a terminal.",
-	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_QUERY(IMAGE_REMOVE), cmd_image_remove, loss_of_image)
+	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_QUERY(IMAGE_REMOVE), cmd_image_remove, loss_of_image, ANSWER(json_image))
 /* clang-format on */

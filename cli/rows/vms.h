@@ -13,9 +13,9 @@ COMMAND("vm", "create", "NAME", "make a new VM with its disks, and start it",
 		OPT_IMAGE, OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_UEFI, OPT_NEW_STOPPED, OPT_PRIORITY,
 		OPT_OS, OPT_BIOS, OPT_SECURE_BOOT, OPT_NO_SECURE_BOOT, OPT_TPM, OPT_NO_TPM, OPT_DISK_BUS, OPT_NIC_MODEL,
 		OPT_BOOT, OPT_NEW_STORAGE, OPT_USER_PASSWORD, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_NEW_HOST, OPT_NEW_NODE),
-	SENDS_COMMAND(VM_TASK), cmd_vm_create)
+	SENDS_COMMAND(VM_TASK), cmd_vm_create, ANSWER(json_new_vm))
 COMMAND("vm", "systems", "", "the hardware that 'vm create --os' gives each system",
-	NULL, 0, 0, OPTIONS(SHOWS), ANY_USER, cmd_vm_systems)
+	NULL, 0, 0, OPTIONS(SHOWS), ANY_USER, cmd_vm_systems, ANSWER(json_systems))
 COMMAND("vm", "clone", "VM NAME", "make a new VM from a template, a VM or a snapshot",
 	"hvcluster vm clone debian web1 --disk 40G --memory 4G --ssh-key ~/.ssh/id_ed25519.pub --start --wait\n\n"
 	"A template's clone is thin: it stores only its own changes. Other clones are full copies. "
@@ -25,19 +25,19 @@ COMMAND("vm", "clone", "VM NAME", "make a new VM from a template, a VM or a snap
 	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_CLONE_FULL, OPT_CLONE_LIVE,
 		OPT_CLONE_SNAPSHOT, OPT_CLONE_DISKS, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_CLONE_MAX_MEMORY, OPT_CLONE_MAX_VCPUS,
 		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD, OPT_NEW_STORAGE),
-	SENDS_COMMAND(VM_TASK), cmd_vm_clone)
+	SENDS_COMMAND(VM_TASK), cmd_vm_clone, ANSWER(json_new_vm))
 COMMAND("vm", "template", "VM", "make a stopped VM a template for thin clones",
 	"A template cannot be started, and its disks cannot be changed. 'hvcluster vm clone' makes VMs of it.\n"
 	"The VM must have neither snapshots nor a replica.",
-	1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template, .waits = true)
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template, .waits = true, ANSWER(json_accepted))
 COMMAND("vm", "untemplate", "VM", "make a template without thin clones a VM again",
-	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template, .waits = true)
+	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template, .waits = true, ANSWER(json_accepted))
 COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
 	"The VM keeps its UUID, rules and files.",
-	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename, .waits = true)
+	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename, .waits = true, ANSWER(json_accepted))
 COMMAND("vm", "export", "VM PATH", "write a stopped VM with its disks into one file",
 	"PATH is a new tar archive on this host.",
-	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_export)
+	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_export, ANSWER(json_accepted))
 COMMAND("vm", "import", "PATH [NAME]", "add a VM from an OVA, an OVF, a .conf of Proxmox VE, or a file of 'vm export'",
 	"A VM of another product keeps its firmware and MAC addresses, also with NAME. --dry-run shows what it becomes, "
 	"what is dropped, and which options are still needed. Give --net for each of its interfaces; 'none' leaves one out.\n\n"
@@ -49,12 +49,12 @@ COMMAND("vm", "import", "PATH [NAME]", "add a VM from an OVA, an OVF, a .conf of
 	"threads, boot_order, clock, smbios), dropped, needs (option, text) and warnings.",
 	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY, OPT_IMPORT_DISKS, OPT_IMPORT_VM, OPT_PROFILE,
 		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL, OPT_NEW_STORAGE),
-	SENDS_COMMAND(VM_TASK), cmd_vm_import)
+	SENDS_COMMAND(VM_TASK), cmd_vm_import, ANSWER(json_import))
 COMMAND("vm", "adopt", "NAME [HOST]", "add a VM that libvirt, virt-install or virt-manager made on a host",
 	"A running VM keeps running. Its disks lie on shared storage, or with --force on its host's local storage.\n"
 	"--force also adopts a VM whose disks cannot be checked, or that has snapshots of libvirt. libvirt then\n"
 	"forgets these snapshots.",
-	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY, LABELS), SENDS_COMMAND(VM_ADD), cmd_vm_adopt)
+	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY, LABELS), SENDS_COMMAND(VM_ADD), cmd_vm_adopt, ANSWER(json_accepted))
 COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it running",
 	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks lie on shared storage, or on\n"
 	"one host's local storage. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
@@ -64,11 +64,11 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 	"address is only a warning. A VM with a device or folder of the host, or with shared memory, gets\n"
 	"live_migration=off.",
 	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION, OPT_ADD_FORCE, LABELS),
-	SENDS_COMMAND(VM_ADD), cmd_vm_add)
+	SENDS_COMMAND(VM_ADD), cmd_vm_add, ANSWER(json_accepted))
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
 	"--delete-disks and --abandon ask for the VM's name, so a script needs --yes.",
 	1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm,
-	.many = {"removed", "! template copy superseded ", -1, .asks = true})
+	.many = {"removed", "! template copy superseded ", -1, .asks = true}, ANSWER(json_accepted))
 COMMAND("vm", "start", "VM [HOST]", "start a VM, and keep it running",
 	"Several VMs may be named, or be selected with --all or --tag. Of two words the second is a host, if a\n"
 	"host has that name.\n\n"
@@ -78,7 +78,7 @@ COMMAND("vm", "start", "VM [HOST]", "start a VM, and keep it running",
 	"local disk. If the VM has a replica, its own host must be off, and the replica is paused.",
 	1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_START), cmd_vm_start,
 	MANY("started", "! running paused migrating template copy superseded ", 1),
-	.variant = {OPT_START_FORCE, {SENDS_COMMAND(VM_START), .force = true}})
+	.variant = {OPT_START_FORCE, {SENDS_COMMAND(VM_START), .force = true}}, ANSWER(json_accepted))
 DESTROYS("vm", "overlay", "VM PATH...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
@@ -86,20 +86,21 @@ DESTROYS("vm", "overlay", "VM PATH...|none", "decide with which disks a VM start
 	"'none' with the disks that the cluster knows. 'latest' in place of the files takes, among the\n"
 	"branches of its snapshots, the one of each disk that was written last.\n"
 	"A single overlay that was written after its base is used without this command.",
-	2, 1 + HV_MAX_OVERLAYS, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay)
+	2, 1 + HV_MAX_OVERLAYS, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay,
+	ANSWER(json_accepted))
 COMMAND("vm", "stop", "VM...", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.\n"
 	"A VM that is being created, cloned, imported or restored is finished, but not started. The reason is one\n"
 	"line of up to 200 bytes, and is shown until the next start.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_GRACE_TIMEOUT, OPT_REASON, MANY_VMS),
-	SENDS_COMMAND(VM_STOP), cmd_vm_stop, MANY("stopped", "! stopped saved template copy superseded ", -1))
+	SENDS_COMMAND(VM_STOP), cmd_vm_stop, MANY("stopped", "! stopped saved template copy superseded ", -1), ANSWER(json_accepted))
 COMMAND("vm", "migrate", "VM [HOST]", "move a running VM to another host; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
 	"would stop the move, for each host. Several VMs are given as VM,VM or with --all or --tag.\n"
 	"A stopped VM with local disks is migrated by copying them.\n"
 	"It must be the only VM that is named. The exit status of --dry-run is 4 if the VM could not move.",
 	1, 2, OPTIONS(ACTS, OPT_TO, OPT_SAVE, OPT_DRY_RUN, MANY_VMS), SENDS_COMMAND(VM_MIGRATE), cmd_vm_migrate,
-	MANY("migrated", " running paused ", 0))
+	MANY("migrated", " running paused ", 0), ANSWER(json_migrate))
 VM_ASK("save", "write a VM's memory to a file, and stop it",
 	"'hvcluster vm start' lets the guest go on where it was, on any host. The file is beside the VM's first\n"
 	"disk. Until then the VM's hardware and disks cannot be changed.\n"
@@ -107,19 +108,19 @@ VM_ASK("save", "write a VM's memory to a file, and stop it",
 	VM_SAVE, "saved", " running paused ", -1)
 DESTROYS("vm", "discard", "VM", "delete a saved VM's memory: it boots as after a power cut",
 	NULL, 1, 1, OPTIONS(ACTS, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_TASK), cmd_vm_discard, loss_of_memory,
-	MANY("stopped", " saved ", 0))
+	MANY("stopped", " saved ", 0), ANSWER(json_accepted))
 VM_ASK("pause", "pause a VM: its processors stop", NULL, VM_PAUSE, "paused", " running ", -1)
 VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed", " paused ", 1)
 COMMAND("vm", "console", "VM", "connect to a VM's serial console; Ctrl-] leaves",
 	"Several users may watch, and the first has the keyboard. The console follows the VM to another host.",
 	1, 1, OPTIONS(OPT_JSON, OPT_READ_ONLY, OPT_CONSOLE_FORCE), SENDS_QUERY(CONSOLE_WRITE), cmd_vm_console,
-	.variant = {OPT_READ_ONLY, {SENDS_QUERY(CONSOLE_WATCH)}}, .bare = {SENDS_QUERY(CONSOLE_WATCH)})
+	.variant = {OPT_READ_ONLY, {SENDS_QUERY(CONSOLE_WATCH)}}, .bare = {SENDS_QUERY(CONSOLE_WATCH)}, ANSWER(json_console))
 COMMAND("vm", "display", "VM", "a VM's screen, keyboard and mouse, as VNC on standard input and output",
 	"No port is opened on a host. For a viewer on your own computer, run there:\n"
 	"  socat TCP-LISTEN:5901,bind=127.0.0.1,reuseaddr,fork EXEC:'ssh HOST hvcluster vm display --wait VM'\n"
 	"  remote-viewer vnc://127.0.0.1:5901\n"
 	"The stream ends when the VM stops or changes hosts: connect again. The Cockpit page does so by itself.",
-	1, 1, OPTIONS(OPT_JSON, OPT_DISPLAY_WAIT), SENDS_QUERY(DISPLAY), cmd_vm_display)
+	1, 1, OPTIONS(OPT_JSON, OPT_DISPLAY_WAIT), SENDS_QUERY(DISPLAY), cmd_vm_display, ANSWER(json_guest))
 COMMAND("vm", "send-keys", "VM [KEYS...]", "press keys on a VM's keyboard, or type a text",
 	"Each of the KEYS is a key or a combination: enter, f12, y, ctrl-alt-del, win-r. The guest gets keys and\n"
 	"not characters, so name its layout with --layout unless that is us. The keys are not recorded.\n"
@@ -128,15 +129,16 @@ COMMAND("vm", "send-keys", "VM [KEYS...]", "press keys on a VM's keyboard, or ty
 	"space, backspace, del, ins, home, end, pageup, pagedown, up, down, left, right, capslock, numlock,\n"
 	"scrolllock, sysrq, pause, f1 to f12, kp0 to kp9, kpenter, kpdot, kpplus, kpminus, kpasterisk and kpslash.\n\n"
 	"A command has at most 800 presses, each of up to 6 keys. If the layout lacks a character, no key is pressed.",
-	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_TYPED_TEXT, OPT_LAYOUT), SENDS_QUERY(SEND_KEYS), cmd_vm_send_keys)
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_TYPED_TEXT, OPT_LAYOUT), SENDS_QUERY(SEND_KEYS), cmd_vm_send_keys,
+	ANSWER(json_keys_sent))
 COMMAND("vm", "screenshot", "VM [OUTPUT]", "save a picture of a VM's screen",
 	"OUTPUT is VM.png by default; '-' is standard output.",
-	1, 2, OPTIONS(OPT_JSON, OPT_OVERWRITE), SENDS_QUERY(SCREENSHOT), cmd_vm_screenshot)
+	1, 2, OPTIONS(OPT_JSON, OPT_OVERWRITE), SENDS_QUERY(SCREENSHOT), cmd_vm_screenshot, ANSWER(json_screenshot))
 COMMAND("vm", "info", "VM", "a guest's system, addresses and file systems, from its agent",
-	NULL, 1, 1, OPTIONS(OPT_JSON), SENDS_QUERY(GUEST_INFO), cmd_vm_info)
+	NULL, 1, 1, OPTIONS(OPT_JSON), SENDS_QUERY(GUEST_INFO), cmd_vm_info, ANSWER(json_guest_info))
 COMMAND("vm", "time", "VM", "compare a guest's clock with its host's, or set it",
 	NULL, 1, 1, OPTIONS(OPT_JSON, OPT_SYNC), SENDS_QUERY(GUEST_TIME), cmd_vm_time,
-	.variant = {OPT_SYNC, {SENDS_QUERY(GUEST_TIME_SYNC)}})
+	.variant = {OPT_SYNC, {SENDS_QUERY(GUEST_TIME_SYNC)}}, ANSWER(json_guest_time))
 COMMAND("vm", "exec", "VM PROGRAM...", "run a program in a guest, through its agent",
 	"Write '--' before a program with options: hvcluster vm exec web1 -- df -h. The exit status is 1 if the\n"
 	"program fails, or with --exit-status its own. The command line appears in 'hvcluster events', so pass\n"
@@ -145,7 +147,8 @@ COMMAND("vm", "exec", "VM PROGRAM...", "run a program in a guest, through its ag
 	"gives 255, and so does a status above 255.\n\n"
 	"The program runs without a shell. The timeout is at most 3600 s. Each output stream is cut at 1 MiB, and the\n"
 	"result is lost beyond about 3 MB.",
-	2, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_EXEC_TIMEOUT, OPT_INPUT, OPT_EXIT_STATUS), SENDS_QUERY(GUEST_EXEC), cmd_vm_exec)
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_EXEC_TIMEOUT, OPT_INPUT, OPT_EXIT_STATUS), SENDS_QUERY(GUEST_EXEC), cmd_vm_exec,
+	ANSWER(json_guest_exec))
 VM_ASK("reboot", "ask a VM's guest to restart",
 	"Its agent is asked if it answers, else the power button is pressed. With --wait the command returns\n"
 	"when the guest has restarted, or says why not. A guest that does not restart within its\n"
@@ -159,39 +162,40 @@ DESTROYS("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, firmware, limits
 	"attributes are then refused. A script needs --yes to delete the UEFI settings or take the TPM away.\n"
 	"'hvcluster vm show' shows what they are. KEY is one of:",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_set, loss_of_firmware,
-	MANY("set", "! copy superseded ", 0), .keys = VM_KEYS, .waits = true)
+	MANY("set", "! copy superseded ", 0), .keys = VM_KEYS, .waits = true, ANSWER(json_accepted))
 COMMAND("vm", "notes", "VM [TEXT]", "print a VM's notes, or replace them",
 	"Notes are plain text of up to 8192 bytes. An empty TEXT deletes them. Viewers can read them, so they are no\n"
 	"place for passwords.",
-	1, 2, OPTIONS(SHOWS, OPT_NOTES_FILE), SENDS_COMMAND(VM_SET), cmd_vm_notes, .bare = {SENDS_REQUEST(VM_SHOW)})
+	1, 2, OPTIONS(SHOWS, OPT_NOTES_FILE), SENDS_COMMAND(VM_SET), cmd_vm_notes, .bare = {SENDS_REQUEST(VM_SHOW)}, ANSWER(json_notes))
 COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor or from a file",
 	"Says what applies now and what at the next start. The editor is $VISUAL or $EDITOR. A text that is\n"
 	"refused is kept in a file. An edit that drops the UEFI settings or the TPM needs a stopped VM and --yes.\n"
 	"FILE.xml may be '-' for standard input.",
-	1, 2, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_edit, .waits = true)
+	1, 2, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_edit, .waits = true,
+	ANSWER(json_accepted_or_brief))
 COMMAND("vm", "snapshot create", "VM NAME", "take a snapshot of a VM's disks and definition",
 	"The VM may run or be stopped. If the guest's agent answers, the file systems are frozen for the snapshot.",
 	2, 2, OPTIONS(ACTS, OPT_WITH_MEMORY, OPT_DESCRIPTION, MANY_VMS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_create,
-	MANY("snapshotted", "! template copy superseded ", 0))
+	MANY("snapshotted", "! template copy superseded ", 0), ANSWER(json_accepted))
 COMMAND("vm", "snapshot list", "VM", "a VM's snapshots as a tree",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SNAPSHOTS), cmd_vm_snapshot_list)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SNAPSHOTS), cmd_vm_snapshot_list, ANSWER(vm_snapshots_response))
 DESTROYS("vm", "snapshot revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
 	"The VM is switched off, and starts again if it ran or the snapshot has memory. All snapshots stay. To keep\n"
 	"the present state, take a snapshot first.",
 	2, 2, OPTIONS(ACTS, OPT_WITHOUT_MEMORY, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_revert, loss_of_present,
-	MANY("reverted", "! template copy superseded ", 0))
+	MANY("reverted", "! template copy superseded ", 0), ANSWER(json_accepted))
 DESTROYS("vm", "snapshot remove", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
 	"The VM's present state and its other snapshots stay as they are.",
 	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete, loss_of_snapshots,
-	MANY("merged", "! template copy superseded ", 0))
+	MANY("merged", "! template copy superseded ", 0), ANSWER(json_accepted))
 COMMAND("vm", "snapshot merge", "VM", "finish a merge that has failed or was cancelled",
 	"Snapshots whose files are missing are taken off the list.", 1, 1, OPTIONS(ACTS, MANY_VMS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge,
-	MANY("merged", "! template copy superseded ", 0))
+	MANY("merged", "! template copy superseded ", 0), ANSWER(json_accepted))
 COMMAND("vm", "backup", "VM...", "back up a VM's disks and definition now; it may run",
 	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
 	"goes on afterwards. No job deletes a point that is made by hand. See also 'hvcluster backups'.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_TARGET, OPT_FULL, MANY_VMS), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup,
-	MANY("backed up", "!", 0))
+	MANY("backed up", "!", 0), ANSWER(json_accepted))
 COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
 	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. With\n"
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"
@@ -209,46 +213,51 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
 		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_PLACES, OPT_RESTORE_BANDWIDTH,
 		OPT_DRY_RUN, OPT_YES, LABELS),
-	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
+	SENDS_COMMAND(VM_TASK), cmd_vm_restore, ANSWER(json_restore))
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's host is lost.\n"
 	"A boot of that host ends it, too.",
-	2, 2, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock, MANY("locked", "! copy superseded ", 0))
+	2, 2, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock, MANY("locked", "! copy superseded ", 0),
+	ANSWER(json_accepted))
 COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
-	NULL, 1, 1, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_LOCK), cmd_vm_unlock, MANY("unlocked", "! copy superseded ", 0))
+	NULL, 1, 1, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_LOCK), cmd_vm_unlock, MANY("unlocked", "! copy superseded ", 0),
+	ANSWER(json_accepted))
 COMMAND("vm", "list", "[HOST]", "the VMs, or those of a host",
 	"With --wide, a CPU figure of 100% is all vCPUs of the VM. Addresses come from the guest's agent, or else\n"
 	"from the host's ARP table, and may be a minute old.",
-	0, 1, OPTIONS(SHOWS, OPT_HOST, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
+	0, 1, OPTIONS(SHOWS, OPT_HOST, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list,
+	ANSWER(json_vms))
 COMMAND("vm", "show", "VM", "one VM: its state, addresses, hardware and disks",
 	"The system and the addresses appear if the guest's agent answers within 1.5 s. Attributes appear if they\n"
 	"differ from their defaults. --xml prints the definition for the next start, with the disks, media and\n"
 	"interfaces that were changed while the VM ran.",
 	1, 1, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(VM_SHOW), cmd_vm_show,
-	.variant = {OPT_XML, {SENDS_REQUEST(VM_SHOW), .xml = true}})
+	.variant = {OPT_XML, {SENDS_REQUEST(VM_SHOW), .xml = true}}, ANSWER(json_vm))
 COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other hosts could run it",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_vm_explain)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_vm_explain, ANSWER(json_vm_explained))
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_HISTORY), cmd_vm_history)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_HISTORY), cmd_vm_history, ANSWER(vm_history_response))
 
 COMMAND("template", "list", "", "the templates, which 'vm template' makes and 'vm clone' uses",
 	"The keys of --json are those of 'vm list'.",
-	0, 0, OPTIONS(SHOWS, OPT_WITH_TAGS), SENDS_REQUEST(VM_LIST), cmd_template_list)
+	0, 0, OPTIONS(SHOWS, OPT_WITH_TAGS), SENDS_REQUEST(VM_LIST), cmd_template_list, ANSWER(json_vms))
 
 #define TAG_COLUMNS "TAG=*name|>VMS=vms|NAMES=names|BACKUP JOBS=jobs|RULES=rules|REPLICATED TO=site|LEFT OUT=!left_out"
 LIST("tag", "list", "", "the tags: their VMs, and the jobs, rules and replications that select by them",
 	NULL, 0, 0, OPTIONS(SHOWS), TAG_LIST, TAG_COLUMNS,
-	"No tags. Add one: hvcluster tag add VM TAG")
-LIST("tag", "show", "TAG", "one tag", NULL, 1, 1, OPTIONS(SHOWS), TAG_LIST, TAG_COLUMNS, "")
+	"No tags. Add one: hvcluster tag add VM TAG", ANSWER(tag_list_response))
+LIST("tag", "show", "TAG", "one tag", NULL, 1, 1, OPTIONS(SHOWS), TAG_LIST, TAG_COLUMNS, "", ANSWER(tag_list_response))
 #undef TAG_COLUMNS
 COMMAND("tag", "add", "VM[,VM...] TAG...", "give VMs tags",
 	"A tag has up to 63 letters, digits, '.', '_', '-', '+' and ':', and is kept in lower case. Backup jobs, rules\n"
 	"and replications that select by the tag apply to the VM at once. With --all or --tag all words are tags.\n"
 	"--tag also takes a list with commas. 'vm set' replaces all tags with tags=, and also takes tags+= and\n"
 	"tags-=.",
-	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_tag, MANY("tagged", "! copy ", 0))
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_tag, MANY("tagged", "! copy ", 0),
+	ANSWER(json_accepted))
 COMMAND("tag", "remove", "VM[,VM...] TAG...", "take tags away from VMs",
 	"The VM leaves the backup jobs and rules of these tags, and the command says which. Its backups stay, and its\n"
 	"replication goes on. With --all or --tag all words are tags.",
-	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_untag, MANY("untagged", "! copy ", 0))
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_untag, MANY("untagged", "! copy ", 0),
+	ANSWER(json_accepted))
 /* clang-format on */

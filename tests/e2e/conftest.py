@@ -16,6 +16,7 @@ TOP = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TOP / "tests" / "lab"), str(TOP / "tests" / "browser")]
 
 # pylint: disable=wrong-import-position
+from answers import Answers  # noqa: E402
 from ceph_lab import Ceph  # noqa: E402
 from labkit import Cluster, Lab, LabError, wait_until  # noqa: E402
 from machines import debian, emulated_image  # noqa: E402
@@ -40,6 +41,8 @@ def bindir():
 
 
 def pytest_configure(config):
+    if bindir():
+        Cluster.check_answer = Answers(bindir()).check
     config.addinivalue_line("markers", "hosts(n): how many hosts the lab has (default 3)")
     config.addinivalue_line("markers", "site_hosts(east, west): how many hosts the labs of `sites` have (default 1, 1)")
     config.addinivalue_line("markers", "witness: the last host is no node, but a witness with a quorum device")

@@ -15,7 +15,7 @@ import shutil
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -56,6 +56,7 @@ class Lab:
                  sbd=False, luns=0, locks="", stock=False, root="", site=""):
         self.name = name
         self.hosts = []
+        self._installed = {}
         self._env = dict(os.environ, LAB_NAME=name, LAB_ENV=env)
         if bindir:
             self._env["LAB_BINDIR"] = str(bindir)
@@ -155,7 +156,13 @@ class Lab:
 
     def install(self, host, *what, **kwargs):
         """Puts another build on a host, or packages on a machine; what runs there goes on."""
+        self._installed[host] = what[0] if what else None
         return self.run("install", host, *what, **kwargs)
+
+    def build_on(self, host: str) -> Path | None:
+        """The build whose programs a host has. None for a machine, whose packages may be of any release."""
+        build = self._installed.get(host, self._env.get("LAB_BINDIR"))
+        return Path(build).resolve() if build and not self._env["LAB_ROOT"] else None
 
     def install_from_debian(self, root: Path, names: list[str], *hosts: str) -> None:
         """Packages that the machines' Debian in `root` lacks. Machines reach no package server, so this one downloads them."""
@@ -307,12 +314,18 @@ def in_progress(status: dict) -> list[str]:
 class Cluster:
     """The hvcluster program, asked on `host` (which a test may change)."""
 
+    check_answer: Callable[..., None] | None = None  # the tests set it to Answers.check (answers.py)
+
     def __init__(self, lab, host="host1"):
         self.lab = lab
         self.host = host
 
     def run(self, *words, host=None, check=True, timeout=2 * PATIENCE):
-        return self.lab.exec(host or self.host, "hvcluster", *words, check=check, timeout=timeout)
+        host = host or self.host
+        done = self.lab.exec(host, "hvcluster", *words, check=check, timeout=timeout)
+        if Cluster.check_answer:
+            Cluster.check_answer(self.lab.build_on(host), list(map(str, words)), done)
+        return done
 
     def json(self, *words, host=None, timeout=PATIENCE):
         """The answer to a command with --json."""
