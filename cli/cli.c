@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "base/text.h"
 #include "cli/commands.h"
 #include "cli/confirm.h"
 #include "cli/document.h"
@@ -8,6 +9,7 @@
 #include "cli/keys.h"
 #include "cli/notice.h"
 #include "cli/permitted.h"
+#include "cli/translate.h"
 #include "cli/vm/bulk.h"
 #include "cli/advice.h"
 
@@ -211,19 +213,31 @@ static enum hv_rc read_waiting(struct cli *cli, const char *hint)
 	return HV_OK;
 }
 
-/* `vm set --memory 1G` means the key. */
-static enum hv_rc refuse_options(struct cli *cli, const struct command *c, enum hv_rc rc,
-				 const char *hint, const char *why)
+static enum hv_rc refuse_as_other(struct cli *cli, enum hv_rc rc, const struct command *c)
 {
+	_cleanup_free_ char *title = command_title(c);
+
+	return cli_fail(cli, rc, NULL,
+			"these words read as '%s%s%s', but seem to mean another command", title,
+			*c->words ? " " : "", c->words);
+}
+
+/* `words` follow the command's title. `vm set --memory 1G` means the key. */
+static enum hv_rc refuse_option(struct cli *cli, const struct command *c, const char *const *words,
+				size_t n, const char *why)
+{
+	_cleanup_free_ char *hint = command_suggest_options(c, words, n);
 	const char *word = cli->options.unknown;
 	_cleanup_free_ char *typed = word ? hv_xstrndup(word, strcspn(word, "=")) : NULL;
 	struct key key;
 
+	if (cli->other_meaning)
+		return refuse_as_other(cli, HV_USAGE, c);
 	if (typed && key_near(c->keys, typed + strspn(typed, "-"), &key))
-		return cli_fail(cli, rc, hint,
+		return cli_fail(cli, HV_USAGE, hint,
 				"there is no option '%.80s' here, but there is %s=%s", typed,
 				key.name, key.form);
-	return cli_fail(cli, rc, hint, "%s", why);
+	return cli_fail(cli, HV_USAGE, hint, "%s", why);
 }
 
 static enum hv_rc check_and_run(struct cli *cli, const char *hint)
@@ -232,6 +246,10 @@ static enum hv_rc check_and_run(struct cli *cli, const char *hint)
 	bool several = bulk_is_wanted(cli);
 	enum hv_rc rc = several ? HV_OK : check_args(cli, cli->command);
 
+	/* "storage status": a path never has another meaning. */
+	if (rc == HV_OK && cli->other_meaning &&
+	    cli->command->list.request == HV__CONTROL_REQUEST__BODY_STORAGE)
+		return refuse_as_other(cli, HV_BAD_INPUT, cli->command);
 	if (rc == HV_OK)
 		rc = permitted_check(cli);
 	if (rc == HV_OK)
@@ -253,14 +271,19 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 	const char **words = hv_xcalloc((size_t)argc + 1, sizeof(*words));
 	_cleanup_free_ char *why = NULL, *title = command_title(c),
 			    *hint = hv_xasprintf("hvcluster help %s", title);
+	_cleanup_free_ const char **typed = hv_xcalloc((size_t)argc, sizeof(*typed));
 	enum hv_rc rc;
 
+	for (int i = 1; i < argc; i++) /* getopt reorders argv */
+		typed[i - 1] = argv[i];
 	rc = options_parse(&cli->options, title, c->options, argc, argv, words, &cli->n_args, &why);
 	for (size_t i = 0; i < cli->n_args && i < ARRAY_SIZE(cli->args); i++)
 		cli->args[i] = words[i];
 	free(words);
+	if (rc != HV_OK && text_starts(why, "there is no option"))
+		return refuse_option(cli, c, typed, (size_t)argc - 1, why);
 	if (rc != HV_OK)
-		return refuse_options(cli, c, rc, hint, why);
+		return cli_fail(cli, rc, hint, "%s", why);
 	rc = set_colours(cli);
 	if (rc != HV_OK)
 		return rc;

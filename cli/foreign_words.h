@@ -20,4 +20,24 @@ extern const struct counterpart foreign_verbs[];
 /* `meant` is the hint. The further words are appended, unless it has a PLACEHOLDER or is a help. */
 extern const struct counterpart foreign_phrases[];
 
+enum option_counterpart {
+	AS_OPTION, /* `meant` is its name, and counts in the commands that have it */
+	AS_WORD,   /* the value is a word with one of the types in `meant`, likewise */
+	AS_KEY,
+	AS_COMMAND, /* `meant` takes the other words */
+	AS_HINT,
+	NEEDLESS,
+	NEEDLESS_WORD, /* no option, but a word too many */
+	OTHER_WORD,    /* no option, but another word for a choice */
+};
+
+/* A command's own option goes first, and then the first entry that applies (translate.c). */
+struct foreign_option {
+	const char *commands; /* titles between '|'; "": all */
+	const char *typed;    /* without hyphens; "format=json" needs that value */
+	enum option_counterpart how;
+	const char *meant;
+};
+extern const struct foreign_option foreign_options[];
+
 #endif

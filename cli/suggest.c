@@ -12,18 +12,19 @@
 #include "cli/commands.h"
 #include "cli/foreign_words.h"
 #include "cli/format.h"
+#include "cli/translate.h"
 
 #include <ctype.h>
 #include <unistd.h>
 
-#define WORDS_MAX 16
 #define REWRITES_MAX 6
+#define QUOTED_SPACE '\x1f' /* a space inside a word, while lines are split at spaces */
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define PLAIN_IN_A_SHELL "abcdefghijklmnopqrstuvwxyz" CAPITALS "0123456789._-+=/,:"
 
 struct line {
 	char *text; /* owns the words */
-	const char *words[WORDS_MAX];
+	const char *words[TRANSLATE_WORDS_MAX];
 	size_t n;
 	const struct command *command; /* that the first `used` words name; may be NULL */
 	size_t used;
@@ -40,7 +41,7 @@ static void line_done(struct line *l)
 static void line_init(struct line *l, char *text)
 {
 	l->text = text;
-	for (const char *word; l->n < WORDS_MAX && (word = strsep(&text, " "));)
+	for (const char *word; l->n < ARRAY_SIZE(l->words) && (word = strsep(&text, " "));)
 		if (*word)
 			l->words[l->n++] = word;
 	l->command = command_find(l->words, l->n, &l->used);
@@ -175,20 +176,21 @@ static size_t words_before_options(const struct line *l, size_t from)
 	return n;
 }
 
-/* The command with the line's further words, or with its synopsis if they are too many. */
+/* "Get-VM -Name web1" names one too. */
+static bool names_an_object(const struct line *l, size_t from)
+{
+	return from < l->n && (*l->words[from] != '-' ||
+			       is_among(l->words[from], "-name|-vmname|--name|--domain"));
+}
+
+/* The command with the line's further words, or with its synopsis if they do not fit. */
 static char *hint_of(const struct command *c, const struct line *l, size_t from)
 {
-	size_t n = words_before_options(l, from);
-	_cleanup_free_ char *title = NULL;
-
 	if (!c)
 		return NULL;
-	if (!n && c == by_verb(l, "show") && by_verb(l, "list"))
+	if (!names_an_object(l, from) && c == by_verb(l, "show") && by_verb(l, "list"))
 		c = by_verb(l, "list"); /* "vm status", of no VM */
-	title = command_title(c);
-	if (n > c->max_args || (from == l->n && c->min_args))
-		return hv_xasprintf("%s%s%s", title, *c->words ? " " : "", c->words);
-	return with_rest(title, l, from);
+	return translate(c, l->words + from, from < l->n ? l->n - from : 0);
 }
 
 static char *resolve(const struct line *l);
@@ -213,9 +215,9 @@ static char *by_phrase(const struct line *l, size_t more_than)
 	if (strpbrk(meant, CAPITALS) || text_starts(meant, "help "))
 		return hv_xstrdup(meant);
 	line_init(&hint, with_rest(meant, l, len));
-	if (hint.command && words_before_options(&hint, hint.used) > hint.command->max_args)
-		return hint_of(hint.command, &hint, hint.used);
-	return with_rest(meant, l, len);
+	if (!hint.command)
+		return hv_xstrdup(meant);
+	return translate(hint.command, hint.words + hint.used, hint.n - hint.used);
 }
 
 static char *by_noun(const struct line *l)
@@ -360,19 +362,62 @@ static bool is_unambiguous(const struct line *l)
 {
 	const char *word = l->used < l->n ? l->words[l->used] : "-";
 
-	return l->command && (*word == '-' || strpbrk(word, "./:") ||
+	return l->command && (*word == '-' || strpbrk(word, "./:'") ||
 			      (text_starts(l->command->words, "FILE") && access(word, F_OK) == 0));
+}
+
+/* The name before a '=' stays outside the quotes, where the tables find it. */
+static void put_quoted(struct buffer *b, const char *word)
+{
+	size_t plain = strspn(word, PLAIN_IN_A_SHELL), name = strcspn(word, "=");
+	int bare = name < plain ? (int)name + 1 : 0;
+
+	if (*word && !word[plain]) {
+		buffer_printf(b, " %s", word);
+		return;
+	}
+	buffer_printf(b, " %.*s'", bare, word);
+	for (word += bare; *word; word++)
+		buffer_printf(b, "%s%c", *word == '\'' ? "'\\'" : "",
+			      *word == ' ' ? QUOTED_SPACE : *word);
+	buffer_printf(b, "'");
+}
+
+/* A line stays empty if rewriting it could run out of room. */
+static void line_init_typed(struct line *l, const char *const *words, size_t n)
+{
+	struct buffer text = {0};
+
+	for (size_t i = 0; n <= CLI_EXEC_ARGS_MAX && i < n; i++)
+		put_quoted(&text, words[i]);
+	line_init(l, buffer_take(&text));
+}
+
+static char *whole_hint(char *hint)
+{
+	for (char *space; (space = strchr(hint, QUOTED_SPACE));)
+		*space = ' ';
+	return hv_xasprintf("hvcluster %s", hint);
+}
+
+char *command_suggest_options(const struct command *c, const char *const *words, size_t n)
+{
+	_cleanup_(line_done) struct line l = {0};
+	_cleanup_free_ char *hint = NULL;
+
+	line_init_typed(&l, words, n);
+	if (!l.n)
+		return NULL;
+	hint = translate(c, l.words, l.n);
+	return whole_hint(hint);
 }
 
 char *command_suggest(const char *const *words, size_t n)
 {
 	_cleanup_(line_done) struct line l = {0}, meant = {0};
 	_cleanup_free_ char *hint = NULL;
-	struct buffer text = {0};
 
-	for (size_t i = 0; i < n && *words[i] && !words[i][strspn(words[i], PLAIN_IN_A_SHELL)]; i++)
-		buffer_join(&text, " ", "%s", words[i]);
-	line_init(&l, buffer_take(&text));
+	line_init_typed(&l, words, n);
 	if (!l.n || is_unambiguous(&l))
 		return NULL;
 	hint = resolve(&l);
@@ -383,5 +428,5 @@ char *command_suggest(const char *const *words, size_t n)
 	line_init(&meant, hv_xstrdup(hint));
 	if (l.command && meant.command == l.command && meant.n - meant.used >= l.n - l.used)
 		return NULL;
-	return hv_xasprintf("hvcluster %s", hint);
+	return whole_hint(hint);
 }

@@ -3,7 +3,10 @@
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/foreign_words.h"
+#include "cli/keys.h"
+#include "cli/option_rows.h"
 #include "cli/topics.h"
+#include "cli/types.h"
 #include "clusterd/requests/backup_readers.h"
 #include "tests/unit/cli_backup_hosts.h"
 
@@ -91,7 +94,7 @@ static const char *const guesses[][2] = {
     {"pcs node standby h", "host drain h"},
     {"resource move a h", "vm migrate a h"},
     {"stonith status", "fence list"},
-    {"property set a=b", "settings set a=b"},
+    {"property set survive=1", "settings set survive=1"},
     {"incus cluster evacuate h", "host drain h"},
     {"Get-VM", "vm list"},
     {"Move-VM a h", "vm migrate a h"},
@@ -124,15 +127,64 @@ Test(cli_grammar, a_guess_gets_its_counterpart)
 	}
 }
 
-Test(cli_grammar, each_phrase_names_a_command)
+static const struct command *command_of(const char *line)
 {
-	for (const struct counterpart *p = foreign_phrases; p->typed; p++) {
-		_cleanup_free_ char *copy = hv_xstrndup(p->meant, strcspn(p->meant, ",;"));
-		const char *words[16];
-		size_t used;
+	_cleanup_free_ char *copy = hv_xstrdup(line);
+	const char *words[16];
+	size_t used;
+	const struct command *c = command_find(words, split(copy, words), &used);
 
-		cr_expect(*copy == '-' || command_find(words, split(copy, words), &used), "%s",
-			  p->meant);
+	cr_assert(c, "%s", line);
+	return c;
+}
+
+/* Without `c`, of any command. */
+static bool is_option_of(const struct command *c, const char *name)
+{
+	_cleanup_free_ char *word = hv_xstrndup(name, strcspn(name, " ,;"));
+
+	for (int id = 0; id < N_OPTIONS; id++)
+		if ((!c || options_have(c->options, id)) && strcmp(option_rows[id].name, word) == 0)
+			return true;
+	return false;
+}
+
+static void expect_hint_exists(const char *hint)
+{
+	const struct command *c = NULL;
+
+	for (const char *p = hint; *p; p++) {
+		const char *line = p == hint ? p : text_after(p, "hvcluster ");
+		_cleanup_free_ char *first = line ? hv_xstrndup(line, strcspn(line, ",;")) : NULL;
+
+		if (first)
+			c = command_of(first);
+		if (text_starts(p, " --"))
+			cr_expect(is_option_of(c, p + 3), "%s", hint);
+	}
+}
+
+Test(cli_grammar, each_counterpart_exists)
+{
+	for (const struct counterpart *p = foreign_phrases; p->typed; p++)
+		if (*p->meant != '-')
+			expect_hint_exists(p->meant);
+	for (const struct foreign_option *f = foreign_options; f->typed; f++) {
+		_cleanup_free_ char *titles = hv_xstrdup(f->commands);
+		const char *form = f->how == AS_WORD ? f->meant : NULL;
+		struct key key;
+
+		for (const struct type *type = NULL; form_next(&form, &type);)
+			cr_expect(type, "%s", f->meant);
+		if (f->how == AS_COMMAND || f->how == AS_HINT)
+			expect_hint_exists(f->meant);
+		for (char *rest = titles, *title; (title = strsep(&rest, "|"));) {
+			const struct command *c = *title ? command_of(title) : NULL;
+
+			cr_expect(f->how != AS_OPTION || is_option_of(c, f->meant), "%s", f->meant);
+			cr_expect(f->how != AS_KEY || (c && key_near(c->keys, f->meant, &key)),
+				  "%s", f->meant);
+		}
 	}
 }
 

@@ -84,6 +84,43 @@ Test(cli_words, an_obvious_counterpart_is_offered)
 	}
 }
 
+Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
+{
+	static const char *const pairs[][2] = {
+	    {"node list --format json", "host list --json\n"},
+	    {"vm list --all", "vm list  # not needed here: --all\n"},
+	    {"vm migrate a --target h --online 1", "vm migrate a h  # not needed here: --online\n"},
+	    {"vm migrate a h --online 0", "vm migrate VM [HOST] [--json]"},
+	    {"vm set a --memory 4096 --cores 2", "vm set a memory=4096M vcpus=2\n"},
+	    {"vm set a --sockets 2 --cores 2", "vm set VM KEY=VALUE..."},
+	    {"vm set a --onboot 1", "vm start VM;"},
+	    {"Stop-VM -Name a -TurnOff", "vm stop a --force\n"},
+	    {"storage add dir s --path /s", "storage add s /s  #"},
+	    {"rule add r --type anti-affinity --vms a,b", "rule add r apart a,b\n"},
+	    {"attach-interface a bridge b --model virtio", "nic add a b model=virtio  #"},
+	    {"replication failover a --test", "replica test a\n"},
+	    {"backup prune a --keep-last 3", "backups job set JOB --keep-last N\n"},
+	    {"backup restore a latest --storage s", "vm restore a --storage s  #"},
+	    {"snapshot create a b --description x*", "vm snapshot create a b --description 'x*'\n"},
+	    {"snapshot delete a/b", "vm snapshot remove VM [SNAPSHOT]\n"},
+	    {"storage volume delete vms x", "storage show STORAGE"},
+	    {"vm importdisk a f s", "disk move VM DISK STORAGE --keep-old"},
+	    {"vm change-media a sda --eject", "media eject VM"},
+	    {"constraint location a prefers h", "rule add NAME hosts VM HOST --soft\n"},
+	    {"property set maintenance-mode=true", "disarm\n"},
+	    {"expected 1", "quorum force"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(pairs); i++) {
+		_cleanup_free_ char *line = hv_xasprintf("hvcluster %s", pairs[i][0]);
+		_cleanup_free_ char *next = hv_xasprintf("try: hvcluster %s", pairs[i][1]);
+
+		refused(line, 2, "", next);
+	}
+	refused("hvcluster backup create a --full", 2, "another command", "vm backup a --full\n");
+	refused("hvcluster storage status", 7, "", "try: hvcluster storage list\n");
+}
+
 Test(cli_words, an_unknown_option_is_told_from_an_ambiguous_one)
 {
 	refused("hvcluster vm create x --max=2", 2,
