@@ -345,6 +345,16 @@ static char *resolve(const struct line *l)
 	return l->group ? NULL : without_group(l);
 }
 
+/* "backup web1 --full", "backup --all": `config save` has no such options. */
+static char *as_vm_backup(const struct line *l)
+{
+	for (size_t i = 1; i < l->n && strcmp(l->words[0], "backup") == 0; i++)
+		if (is_among(l->words[i],
+			     "--wait|--target|--full|--storage|--mode|--all|--compress"))
+			return rewrite(l, 1, "vm backup");
+	return NULL;
+}
+
 /* A word of another tool may at least name the group. */
 static char *help_of_noun(const struct line *l)
 {
@@ -418,9 +428,11 @@ char *command_suggest(const char *const *words, size_t n)
 	_cleanup_free_ char *hint = NULL;
 
 	line_init_typed(&l, words, n);
-	if (!l.n || is_unambiguous(&l))
+	if (!l.n)
 		return NULL;
-	hint = resolve(&l);
+	hint = is_unambiguous(&l) ? NULL : resolve(&l);
+	if (!hint && words_before_options(&l, 1) <= 1)
+		hint = as_vm_backup(&l);
 	if (!hint)
 		hint = help_of_noun(&l);
 	if (!hint)

@@ -321,6 +321,9 @@ static char *as_other_command(const struct translation *t)
 	const struct command *c;
 	size_t n = 0, used = 0;
 
+	if (t->other->how == AS_HINT && (t->options.len || t->keys.len || t->unfit.len))
+		return hv_xasprintf("%s  # for %s alone, without the other options", meant,
+				    t->typed[t->other_at]);
 	if (t->other->how == AS_HINT)
 		return steal_ptr(meant);
 	for (char *rest = meant; rest;)

@@ -108,6 +108,9 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 	    {"vm change-media a sda --eject", "media eject VM"},
 	    {"constraint location a prefers h", "rule add NAME hosts VM HOST --soft\n"},
 	    {"property set maintenance-mode=true", "disarm\n"},
+	    {"backup list --storage s", "backups list --target s\n"},
+	    {"backup a --storage s", "vm backup a --target s\n"},
+	    {"backup prune --keep 3 --dry-run", "backups job set JOB --keep-last N  # for --keep"},
 	    {"expected 1", "quorum force"},
 	};
 
