@@ -234,7 +234,7 @@ const struct counterpart foreign_phrases[] = {
 	{"rule location|colocation|order list|show|config", "rule list"},
 	{"rule location|colocation|order remove|delete", "rule remove RULE"},
 	{"rule colocation|colocate", "rule add NAME together|apart VM,VM"},
-	{"rule order", "rule add NAME after VM VM"},
+	{"rule order", "rule add NAME after LATER_VM FIRST_VM"},
 	{"alert add|create|set|mail|email|webhook", "help alert list"},
 	{"events|log|logs *", "events --vm VM, or --host HOST"},
 	{"cpu list|show|info|models", "cpu"},
