@@ -12,7 +12,7 @@
 
 /* Takes the object. `flags` are those of json_dumps(). */
 void document_put_as(struct cli *cli, struct json_t *object, size_t flags);
-/* The same, indented. An answer of clusterd goes through json_show() instead. */
+/* Puts an indented document. An answer of clusterd goes through json_show() instead. */
 void document_put(struct cli *cli, struct json_t *object);
 /* Prints the waiting document, if there is one. */
 void document_flush(struct cli *cli);

@@ -22,7 +22,7 @@
 const json_t *bitmap_node_of_layer(const json_t *nodes, xmlNodePtr layer);
 /* To a qcow2 image that no VM has open. False: it exists, or cannot be made. */
 bool bitmap_add_to_image(const char *path, const char *name, uint32_t grain);
-/* The same to a running VM's top layer. */
+/* Adds a bitmap to a running VM's top layer. */
 bool bitmap_add_to_node(virDomainPtr d, const json_t *node, const char *name, uint32_t grain);
 /* `to` reads like `from`, and takes its place. No VM has them open. */
 void bitmaps_hand_on(const char *from, const char *to);

@@ -15,7 +15,7 @@
 char *carry_record_lock(const Hv__Carry *carry);
 /* NULL: there is none of this migration. */
 Hv__Carry *carry_record_read(const char *path, uint64_t migration);
-/* Of any migration, without the lock; or NULL. */
+/* The record of the latest migration, read without the lock; or NULL. */
 Hv__Carry *carry_record_latest(const char *state_dir, const char *uuid);
 void carry_record_write(const char *path, const Hv__Carry *carry);
 /* Fails if another image lies on a file that a drop deletes. */
