@@ -17,6 +17,8 @@ static const struct {
 } ages[] = {
     /* clang-format off */
 	{"top", "hosts node once sort"},
+	{"alert add", "ca-file from headers-file min-severity name password-file server tls url-file user"},
+	{"alert set", "ca-file from headers-file min-severity password-file server tls to url-file user"},
 	{"metrics", "output"},
 	{"check", "html"},
 	{"init", "address link2 watchdog yes, adopt, local"},

@@ -6,6 +6,7 @@
 #include "proto/message.h"
 #include "resource/placement/backup_host.h"
 #include "resource/placement/local_disks.h"
+#include "resource/state/alert.h"
 #include "resource/state/network.h"
 #include "resource/state/state_fields.h"
 
@@ -113,6 +114,19 @@ Hv__Command *backup_storage(const struct storage *s)
 		  s->n_former_sources);
 	for (size_t i = 0; i < s->n_hosts; i++)
 		APPEND(add, hosts, hv_xstrdup(s->hosts[i]));
+	return cmd;
+}
+
+Hv__Command *backup_receiver(const struct cluster *c, const char *name)
+{
+	const struct alert_receiver *r = cluster_alert_receiver(c, name);
+	Hv__Command *cmd;
+
+	if (!r)
+		return NULL;
+	cmd = message_of_type(&hv__command__descriptor);
+	cmd->body_case = HV__COMMAND__BODY_ALERT_ADD;
+	cmd->alert_add = alert_receiver_command(name, r);
 	return cmd;
 }
 
@@ -355,6 +369,10 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 			APPEND(b, commands, backup_storage(cluster_storage_at(c, i)));
 	for (size_t i = 0; i < cluster_network_count(c); i++)
 		APPEND(b, commands, backup_network(cluster_network_at(c, i)));
+	for (size_t i = 0; i < cluster_alerts(c)->n_programs; i++)
+		if (cluster_alerts(c)->programs[i].receiver.kind)
+			APPEND(b, commands,
+			       backup_receiver(c, cluster_alerts(c)->programs[i].name));
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (is_complete(cluster_vm_at(c, i)))
 			add_vm(b, c, cluster_vm_at(c, i));

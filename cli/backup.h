@@ -21,6 +21,8 @@ Hv__Command *backup_vm(const struct vm *vm);
 Hv__VmFiles *backup_fill_data(const Hv__Command *cmd);
 Hv__Command *backup_rule(const struct cluster *c, const struct rule *r);
 Hv__Command *backup_storage(const struct storage *s);
+/* NULL: no receiver of alerts has the name. */
+Hv__Command *backup_receiver(const struct cluster *c, const char *name);
 struct network;
 Hv__Command *backup_network(const struct network *net);
 Hv__Command *backup_device(const struct node *n, const struct fence_device *d);

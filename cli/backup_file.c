@@ -5,6 +5,7 @@
 #include "base/summed.h"
 #include "proto/message.h"
 #include "proto/tags.h"
+#include "resource/state/alert.h"
 #include "resource/state/network.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/state/level.h"
@@ -89,6 +90,7 @@ static bool is_restorable(Hv__Command *cmd)
 		return false;
 	return fill || kind == HV__COMMAND__BODY_SETTING_SET ||
 	       kind == HV__COMMAND__BODY_RULE_ADD || kind == HV__COMMAND__BODY_STORAGE_ADD ||
+	       (kind == HV__COMMAND__BODY_ALERT_ADD && !alert_add_fault(cmd->alert_add)) ||
 	       (kind == HV__COMMAND__BODY_NETWORK_ADD && !network_add_fault(cmd->network_add)) ||
 	       (kind == HV__COMMAND__BODY_BACKUP_TARGET_ADD && cmd->backup_target_add->target &&
 		hv_name_valid(cmd->backup_target_add->target->name)) ||

@@ -76,6 +76,19 @@ static void show_report(const struct out *o, const Hv__CheckReport *r)
 		out_printf(o, GREEN, "no findings.\n");
 }
 
+/* No finding, because a cluster may be watched from outside. */
+static void warn_of_silence(struct cli *cli, const Hv__CheckResponse *known)
+{
+	if (known->no_receivers)
+		cli_notice(
+		    cli, NOTICE_NOBODY_ALERTED,
+		    "nobody would be told of a failure: add a receiver with 'hvcluster alert add'");
+	else if (known->receivers_fail)
+		cli_notice(cli, NOTICE_NOBODY_ALERTED,
+			   "nobody would be told of a failure, because no receiver works; see "
+			   "'hvcluster alert list'");
+}
+
 static enum hv_rc save_html(struct cli *cli, const struct check *c)
 {
 	FILE *file = fopen(cli->options.html, "we");
@@ -166,6 +179,7 @@ enum hv_rc cmd_check(struct cli *cli)
 		json_show(cli, c.response, json_of(&c.report->base), false);
 	else
 		show_report(&cli->out, c.report);
+	warn_of_silence(cli, c.response->check);
 	return c.report->errors ? HV_FAILED : HV_OK;
 }
 
@@ -241,6 +255,9 @@ void check_after_setup(struct cli *cli)
 	}
 	fputc('\n', cli->out.file);
 	show_report(&cli->out, c.report);
+	if (c.response->check->no_receivers)
+		out_printf(&cli->out, PLAIN,
+			   "Nobody gets alerts yet; see 'hvcluster help alert add'.\n");
 }
 
 /* This host's facts about the storage that the member has described. NULL: the description is malformed. */

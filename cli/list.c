@@ -194,6 +194,8 @@ enum hv_rc cli_fail_unlisted(struct cli *cli)
 	hv_assert(space);
 	*space = '\0';
 	hint = hv_xasprintf("hvcluster %s list", noun);
+	if (strcmp(noun, "alert") == 0)
+		text_set(&noun, "receiver");
 	space = strchr(noun, ' ');
 	return cli_fail(cli, HV_NOT_FOUND, hint, "there is no %s '%.80s'", space ? space + 1 : noun,
 			cli->args[0]);

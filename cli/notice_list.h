@@ -21,6 +21,8 @@
 	X(PARTLY_DONE, "partly-done", warning, "some of the command's steps are done, and others are not") \
 	X(WAITING, "waiting", note, "the command has waited for something") \
 	X(UNDERSTOOD, "understood", note, "the meaning that a word or option was given") \
+	X(NOBODY_ALERTED, "nobody-alerted", warning, "no receiver or program would get an alert") \
+	X(NOT_DELIVERED, "not-delivered", warning, "a further receiver or program has failed the test") \
 	X(SECRET_EXPOSED, "secret-exposed", warning, "others may be able to read a secret") \
 	X(UNKNOWN_GROUP, "unknown-group", note, "this host lacks a group of users") \
 	X(HOST_SETUP, "host-setup", note, "a finding about this host's set-up") \

@@ -283,6 +283,17 @@ enum option_id {
 	OPT_TEST_TIMEOUT,
 	OPT_BOOT_TIMEOUT, /* backups test --timeout */
 	OPT_SCREENSHOT,
+	OPT_RECEIVER_NAME,
+	OPT_MIN_SEVERITY,
+	OPT_MAIL_TO,
+	OPT_MAIL_FROM,
+	OPT_MAIL_SERVER,
+	OPT_MAIL_TLS,
+	OPT_MAIL_USER,
+	OPT_MAIL_PASSWORD,
+	OPT_CA_FILE,
+	OPT_URL_FILE,
+	OPT_HEADERS_FILE,
 	N_OPTIONS,
 };
 
@@ -373,6 +384,7 @@ struct options {
 	bool copy_keep_same;
 	struct option_list joining, excluded, excluded_tags;
 	const char *summary;
+	const char *min_severity, *from, *server, *tls, *ca_file, *url_file, *headers_file;
 	const char *capacity;
 	uint32_t keep_removed_days, removed_days;
 	const char *screenshot, *quota;

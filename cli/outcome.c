@@ -33,6 +33,9 @@ static const struct object_kind devices = {HV__CONTROL_REQUEST__BODY_FENCE_LIST,
 					   "device",
 					   "agent|level|options|secrets=secret_names|timeout_s|"
 					   "delay_s|delay_random_s|proof|unfence|require"};
+static const struct object_kind receivers = {
+    HV__CONTROL_REQUEST__BODY_ALERT_LIST, "programs", "name",
+    "kind|min_severity|server|tls|own_ca|recipients=to|from|user|has_headers"};
 static const struct object_kind jobs = {HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, "jobs", "name",
 					NULL};
 
@@ -43,6 +46,8 @@ static struct outcome object_of(const Hv__Command *c)
 		return (struct outcome){.kind = &rules, .name = c->rule_add->name};
 	case HV__COMMAND__BODY_STORAGE_ADD:
 		return (struct outcome){.kind = &storages, .name = c->storage_add->place};
+	case HV__COMMAND__BODY_ALERT_ADD:
+		return (struct outcome){.kind = &receivers, .name = c->alert_add->name};
 	case HV__COMMAND__BODY_NETWORK_ADD:
 		return (struct outcome){.kind = &networks, .name = c->network_add->name};
 	case HV__COMMAND__BODY_BACKUP_TARGET_ADD:

@@ -3,6 +3,7 @@
 
 #include "cli/restore_planner.h"
 #include "proto/message.h"
+#include "resource/state/alert.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
 #include "resource/state/migration_link.h"
@@ -120,6 +121,22 @@ static void plan_network(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_ADD, "VLAN %u", add->vlan);
 	else
 		decide(step, RESTORE_ADD, "bridge %s", add->bridge);
+}
+
+/* ---- receivers of alerts */
+
+static void plan_receiver(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__AlertAdd *add = cmd->alert_add;
+	Hv__Command *present = backup_receiver(p->c, add->name);
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("alert receiver %s", add->name));
+
+	if (present)
+		compare(step, present);
+	else if (cluster_alert_program(p->c, add->name))
+		decide(step, RESTORE_SKIP, "an alert program has this name now");
+	else
+		decide(step, RESTORE_ADD, "%s through %s", add->kind, add->server);
 }
 
 /* ---- targets and jobs for the backups of VMs */
@@ -279,6 +296,8 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_storage(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_NETWORK_ADD && all)
 			plan_network(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_ALERT_ADD && all)
+			plan_receiver(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_VM_ADD && is_selected(&p, cmd->vm_add->name))
 			restore_plan_vm(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_RULE_ADD)

@@ -25,6 +25,8 @@ static Hv__Command *command_of(const struct cluster *c, int kind, const char *na
 	const struct network *network = cluster_network(c, name);
 	const struct storage *storage = cluster_storage_by_name(c, name);
 
+	if (kind == HV__COMMAND__BODY_ALERT_ADD)
+		return backup_receiver(c, name);
 	if (kind == HV__COMMAND__BODY_RULE_ADD)
 		return rule ? backup_rule(c, rule) : NULL;
 	if (kind == HV__COMMAND__BODY_NETWORK_ADD)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * stored.h - the start of `rule set`, `network set` and `storage set`.
+ * stored.h - the start of `rule set`, `network set`, `alert set` and `storage set`.
  *
  * The log has only commands that replace such an object. So `set` takes the command that would add
  * the object as it is, secrets included, changes what is named, and sends that. Of two changes of

@@ -2,6 +2,7 @@
 #include "clusterd/alert_call.h"
 
 #include "base/child_watch.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "resource/state/journal.h"
 
@@ -19,6 +20,7 @@ struct alert_call {
 	void (*done)(void *user, const char *problem);
 	void *user;
 	uint32_t timeout_ms;
+	bool ours; /* alert-send, whose output says it all */
 };
 
 /* ---- the program's input */
@@ -81,6 +83,22 @@ static char **environment_of(json_t *fields)
 	return env;
 }
 
+/* Secrets travel only here. The caller wipes and frees. */
+static char *input_of(const json_t *fields, const struct alert_receiver *r)
+{
+	_cleanup_free_ char *alert = json_dumps(fields, JSON_COMPACT);
+	_cleanup_buffer_ struct buffer to = {0};
+
+	if (!r)
+		return hv_xasprintf("%s\n", alert ? alert : "{}");
+	for (size_t i = 0; i < r->n_to; i++)
+		buffer_join(&to, ",", "%s", r->to[i]);
+	/* The order is that of read_job() in alert_send_main.c. No setting has a form feed but the last. */
+	return hv_xasprintf("%s\n\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s", alert ? alert : "{}",
+			    r->kind, r->server, r->tls, to.len ? to.data : "", r->from, r->user,
+			    r->password, r->url, r->headers, r->ca);
+}
+
 /* ---- watching the program */
 
 static void on_end(const struct child_result *r, void *user)
@@ -96,7 +114,9 @@ static void on_end(const struct child_result *r, void *user)
 		snprintf(failure, sizeof(failure), "%s %d",
 			 r->end == CHILD_EXITED ? "exit status" : "ended by signal", r->code);
 	hv_text_flatten(utf8_clean(r->output));
-	if (r->status)
+	if (call->ours && r->status == 1 && *r->output)
+		snprintf(problem, sizeof(problem), "%s", r->output);
+	else if (r->status)
 		snprintf(problem, sizeof(problem), "%s%s%s", failure, *r->output ? ": " : "",
 			 r->output);
 	call->done(call->user, problem);
@@ -108,8 +128,7 @@ struct alert_call *alert_call_start(qb_loop_t *loop, const struct alert_call_spe
 	/* posix_spawn() waits for the exec, and the program may lie on storage that hangs. */
 	const char *const argv[] = {"/usr/bin/env", spec->path, NULL};
 	json_auto_t *fields = fields_of(spec);
-	_cleanup_free_ char *json = json_dumps(fields, JSON_COMPACT);
-	_cleanup_free_ char *line = hv_xasprintf("%s\n", json ? json : "{}");
+	_cleanup_free_ char *line = input_of(fields, spec->receiver);
 	_cleanup_free_ char **env = environment_of(fields);
 	const struct child_spec program = {.argv = argv,
 					   .env = (const char *const *)env,
@@ -123,9 +142,12 @@ struct alert_call *alert_call_start(qb_loop_t *loop, const struct alert_call_spe
 					   .grace_ms = KILL_WAIT_MS,
 					   .flags = CHILD_GROUP};
 
-	*call = (struct alert_call){
-	    .done = spec->done, .user = spec->user, .timeout_ms = spec->timeout_ms};
+	*call = (struct alert_call){.done = spec->done,
+				    .user = spec->user,
+				    .timeout_ms = spec->timeout_ms,
+				    .ours = spec->receiver != NULL};
 	child_watch_start(&call->program, loop, QB_LOOP_LOW, &program, on_end, call);
+	explicit_bzero(line, program.input_len);
 	for (size_t i = 0; env[i]; i++)
 		free(env[i]);
 	return call;

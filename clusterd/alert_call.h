@@ -14,6 +14,7 @@
 
 struct alert_call_spec {
 	const char *path;
+	const struct alert_receiver *receiver; /* for alert-send, after the JSON; else NULL */
 	const struct alert *alert;
 	const char *cluster, *sender; /* names */
 	uint32_t timeout_ms;	      /* then the program's process group is killed */

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/condition.h"
+#include "base/text.h"
 #include "clusterd/alert_call.h"
 #include "clusterd/alert_sender.h"
 #include "clusterd/process/logging.h"
@@ -29,7 +30,8 @@ struct alert_service {
 	void *user;
 	struct alert_sender sender;
 	struct delivery queued[HV_MAX_ALERT_PROGRAMS]; /* by the sender's slots */
-	struct delivery local[HV_MAX_ALERT_PROGRAMS];  /* of the alert with id 0 */
+	struct delivery local[HV_MAX_ALERT_PROGRAMS];  /* of the alert with id 0, to programs */
+	struct delivery direct[HV_MAX_ALERT_PROGRAMS]; /* and to receivers */
 	qb_loop_timer_handle timer;
 	uint64_t active_us; /* CLOCK_MONOTONIC when this node could last act; 0: alerted since */
 };
@@ -107,11 +109,22 @@ static void on_done(void *user, const char *problem)
 	s->ops->wake(s->user);
 }
 
+static const struct alert_receiver *find_receiver(const struct alert_service *s, const char *name)
+{
+	const struct cluster *c = s->ops->cluster(s->user);
+
+	return c ? cluster_alert_receiver(c, name) : NULL;
+}
+
 static void deliver(struct alert_service *s, struct delivery *d, const char *program,
 		    const struct alert *a)
 {
-	_cleanup_free_ char *path = hv_xasprintf("%s/%s", s->config.folder, program);
+	const struct alert_receiver *receiver = find_receiver(s, program);
+	_cleanup_free_ char *ours = path_parent(s->config.hypervisord);
+	_cleanup_free_ char *path =
+	    receiver ? path_join(ours, "alert-send") : path_join(s->config.folder, program);
 	const struct alert_call_spec spec = {.path = path,
+					     .receiver = receiver,
 					     .alert = a,
 					     .cluster = s->config.list->cluster,
 					     .sender = own_name(s->config.list),
@@ -126,6 +139,7 @@ static void deliver(struct alert_service *s, struct delivery *d, const char *pro
 
 static void alert_inactive(struct alert_service *s, const char *why)
 {
+	const struct cluster *c = s->ops->cluster(s->user);
 	const char *name = own_name(s->config.list);
 	_cleanup_free_ char *object = hv_xasprintf("node %s", name);
 	const struct alert a = {.wall_ms = wall_ms(),
@@ -137,8 +151,11 @@ static void alert_inactive(struct alert_service *s, const char *why)
 				.cause = (char *)why};
 
 	for (size_t i = 0; i < s->sender.installed.count; i++)
-		if (!s->local[i].call)
+		if (!s->local[i].call && !find_receiver(s, s->sender.installed.items[i]))
 			deliver(s, &s->local[i], s->sender.installed.items[i], &a);
+	for (size_t i = 0; c && i < cluster_alerts(c)->n_programs; i++)
+		if (cluster_alerts(c)->programs[i].receiver.kind && !s->direct[i].call)
+			deliver(s, &s->direct[i], cluster_alerts(c)->programs[i].name, &a);
 }
 
 static void on_timer(void *user)
@@ -214,6 +231,7 @@ void alert_service_free(struct alert_service *s)
 	for (size_t i = 0; i < HV_MAX_ALERT_PROGRAMS; i++) {
 		alert_call_free(s->queued[i].call);
 		alert_call_free(s->local[i].call);
+		alert_call_free(s->direct[i].call);
 	}
 	free(s);
 }

@@ -4,7 +4,7 @@
  * alert_sender.h with alert_call.h.
  *
  * A host that cannot act (no quorum, no corosync) cannot agree on a sender. After `inactive_ms` it
- * calls its own programs once, with an alert of id 0.
+ * calls its own programs and the receivers that it knows once, with an alert of id 0.
  */
 #ifndef HV_CLUSTERD_ALERT_SERVICE_H
 #define HV_CLUSTERD_ALERT_SERVICE_H
@@ -20,14 +20,16 @@
 struct alert_service_ops {
 	uint64_t (*propose)(void *user, const Hv__Event *ev, bool fence); /* mark, or 0 */
 	bool (*pending)(void *user, uint64_t mark);
-	void (*wake)(void *user);	     /* asks for alert_service_reconcile() */
-	const char *(*inactive)(void *user); /* why this node cannot act; NULL: it can */
+	void (*wake)(void *user);		      /* asks for alert_service_reconcile() */
+	const char *(*inactive)(void *user);	      /* why this node cannot act; NULL: it can */
+	const struct cluster *(*cluster)(void *user); /* the latest known state; NULL: none */
 };
 /* The pointers are kept. */
 struct alert_service_config {
 	const char *folder;
 	const struct nodelist *list;
 	uint32_t timeout_ms, inactive_ms;
+	const char *hypervisord; /* alert-send lies beside it */
 };
 
 struct alert_service;

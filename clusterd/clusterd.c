@@ -94,13 +94,14 @@ static void join(struct clusterd *d)
 	d->waiting_for = NULL;
 	corosync_hold_token(d->hold, d->list.token_ms);
 	d->executor = executor_new(d->loop, d->list.self, &clusterd_executor_ops, d);
-	d->alerts =
-	    alert_service_new(d->loop,
-			      &(struct alert_service_config){.folder = HV_ALERT_DIR,
-							     .list = &d->list,
-							     .timeout_ms = ALERT_TIMEOUT_MS,
-							     .inactive_ms = ALERT_INACTIVE_MS},
-			      &clusterd_alert_ops, d);
+	d->alerts = alert_service_new(
+	    d->loop,
+	    &(struct alert_service_config){.folder = HV_ALERT_DIR,
+					   .list = &d->list,
+					   .timeout_ms = ALERT_TIMEOUT_MS,
+					   .inactive_ms = ALERT_INACTIVE_MS,
+					   .hypervisord = d->options->hypervisord},
+	    &clusterd_alert_ops, d);
 	d->list_keeper = list_keeper_new(d->loop, d->list.self, d->options->corosync_control,
 					 &clusterd_list_keeper_ops, d);
 	d->roll_step = roll_step_new(d->loop, d->list.self, d->boot_id,

@@ -55,6 +55,13 @@ static const char *why_inactive(void *user)
 	return clusterd_local_reason(user);
 }
 
+static const struct cluster *known_state(void *user)
+{
+	const struct clusterd *d = user;
+
+	return d->driver ? driver_cluster(d->driver) : NULL;
+}
+
 static uint64_t propose_command(void *user, const Hv__Event *ev, enum rl_entry_type type,
 				hv_node_id fenced)
 {
@@ -510,8 +517,11 @@ const struct executor_ops clusterd_executor_ops = {
     .xml = vm_xml,
     .question = ask_need,
 };
-const struct alert_service_ops clusterd_alert_ops = {
-    .propose = propose_tick, .pending = pending, .wake = wake, .inactive = why_inactive};
+const struct alert_service_ops clusterd_alert_ops = {.propose = propose_tick,
+						     .pending = pending,
+						     .wake = wake,
+						     .inactive = why_inactive,
+						     .cluster = known_state};
 const struct list_keeper_ops clusterd_list_keeper_ops = {
     .propose = propose_plain, .pending = pending, .wake = wake};
 const struct fitness_mirror_ops clusterd_fitness_ops = {to_hypervisord, propose_plain, pending};

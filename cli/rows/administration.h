@@ -15,18 +15,31 @@ COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of eac
 	0, 1, OPTIONS(SHOWS, OPT_SINCE, OPT_UNTIL_DATE), SENDS_REQUEST(AVAILABILITY), cmd_report_availability,
 	ANSWER(availability_response))
 
-LIST("alert", "list", "", "the alert programs, and what each has delivered",
-	"One host calls each program in " HV_ALERT_DIR " for each alert. Programs for mail\n"
-	"and for a webhook are included. On every host:\n\n"
-	"  mkdir -p " HV_ALERT_DIR " && cd " HV_ALERT_DIR "\n"
-	"  echo MAIL_TO=ops@example.org >mail.conf\n"
-	"  ln -s " HV_LIBEXEC_DIR "/alerts/mail .",
+LIST("alert", "list", "", "the receivers of alerts, and what each has got",
+	"The list also has the hosts' programs in " HV_ALERT_DIR ". One host calls each for each alert.",
 	0, 0, OPTIONS(SHOWS), ALERT_LIST,
-	"PROGRAM=name|ON=nodes|SENDER=sender|>WAITING=waiting|>DELIVERED=delivered|>DROPPED=dropped|PROBLEM=!problem",
-	"No host has an alert program; see 'hvcluster alert list --help'.", ANSWER(alert_list_response))
-COMMAND("alert", "test", "", "send a test alert, and wait for each program's result",
-	"The command waits up to 70 s, and fails if a program fails.",
-	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test, ANSWER(alert_list_response))
+	"NAME=name|KIND=kind|ON=nodes|SENDER=sender|>WAITING=waiting|>DELIVERED=delivered|>DROPPED=dropped|PROBLEM=!problem",
+	"Nobody gets alerts; see 'hvcluster help alert add'.", ANSWER(alert_list_response))
+COMMAND("alert", "show", "RECEIVER", "one receiver's settings, without its secrets",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(ALERT_LIST), cmd_alert_show, ANSWER(alert_list_response))
+COMMAND("alert", "add", "mail|webhook [EMAIL...]", "send alerts by mail, or post them to a webhook",
+	"The server's certificate is verified. A password and a webhook's URL are asked for, unless a file is named.\n"
+	"If several files are '-', standard input has the password or URL, then the headers, then the certificates.\n"
+	"Adding the same name again replaces the receiver.\n\n"
+	"  hvcluster alert add mail ops@example.org --server mail.example.org\n"
+	"  hvcluster alert add webhook --name chat --min-severity warning",
+	1, CLI_ARGS_MAX, OPTIONS(SHOWS, OPT_RECEIVER_NAME, OPT_MIN_SEVERITY, OPT_MAIL_SERVER, OPT_MAIL_TLS, OPT_MAIL_FROM, OPT_MAIL_USER,
+		OPT_MAIL_PASSWORD, OPT_CA_FILE, OPT_URL_FILE, OPT_HEADERS_FILE), SENDS_COMMAND(ALERT_ADD), cmd_alert_add, ANSWER(json_accepted))
+COMMAND("alert", "set", "RECEIVER", "change a receiver, and keep the rest",
+	"The value 'none' removes a sender, a login, a CA or the headers.\n\n"
+	"  hvcluster alert set mail --user cluster@example.org --password-file -",
+	1, 1, OPTIONS(SHOWS, OPT_MAIL_TO, OPT_MIN_SEVERITY, OPT_MAIL_SERVER, OPT_MAIL_TLS, OPT_MAIL_FROM, OPT_MAIL_USER,
+		OPT_MAIL_PASSWORD, OPT_CA_FILE, OPT_URL_FILE, OPT_HEADERS_FILE), SENDS_COMMAND(ALERT_ADD), cmd_alert_set, ANSWER(json_accepted))
+COMMAND("alert", "remove", "RECEIVER", "forget a receiver, and the alerts that wait for it",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_REMOVE), cmd_alert_remove, ANSWER(json_accepted))
+COMMAND("alert", "test", "[RECEIVER]", "send a test alert, and wait for each result",
+	"The command waits up to 70 s, and fails if a receiver or program fails.",
+	0, 1, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test, ANSWER(alert_list_response))
 
 COMMAND("op", "list", "", "the operations in progress",
 	"--all adds the latest 20 that have ended, without their steps and without fence tests that have passed.",

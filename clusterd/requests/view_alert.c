@@ -2,7 +2,23 @@
 /* `alert list`, and what `status` says about alert programs. */
 #include "clusterd/requests/view_items.h"
 
+#include "base/text.h"
 #include "resource/state/alert.h"
+
+static void add_settings(Hv__AlertProgramInfo *info, const struct alert_receiver *r)
+{
+	info->kind = view_str(r->kind ? r->kind : "program");
+	if (!r->kind)
+		return;
+	info->min_severity = view_str(severity_name(r->min_severity));
+	info->server = view_str(r->server);
+	info->tls = view_str(r->tls);
+	info->own_ca = *r->ca != '\0';
+	texts_set(&info->to, &info->n_to, r->to, r->n_to);
+	info->from = view_str(r->from);
+	info->user = view_str(r->user);
+	info->has_headers = *r->headers != '\0';
+}
 
 static Hv__AlertProgramInfo *program_info(const struct view *v, const struct alert_program *p)
 {
@@ -16,9 +32,10 @@ static Hv__AlertProgramInfo *program_info(const struct view *v, const struct ale
 	info->errors = p->errors;
 	info->dropped = p->dropped;
 	info->problem = view_str(p->problem);
+	add_settings(info, &p->receiver);
 	info->nodes = hv_xcalloc(HV_MAX_NODES, sizeof(char *));
 	for (size_t i = 0; i < cluster_node_count(v->c); i++)
-		if (node_has_alert_program(cluster_node_at(v->c, i), p->name))
+		if (node_can_call(cluster_node_at(v->c, i), p))
 			info->nodes[info->n_nodes++] = view_str(cluster_node_at(v->c, i)->name);
 	return info;
 }
@@ -45,12 +62,16 @@ static char *program_warning(const struct view *v, const struct alert_program *p
 {
 	if (p->problem)
 		return hv_xasprintf(
-		    "alert program %s failed %s; after the repair run 'hvcluster alert test'",
-		    p->name, p->problem);
+		    "alert %s %s failed %s; after the repair run 'hvcluster alert test'",
+		    p->receiver.kind ? "receiver" : "program", p->name, p->problem);
 	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
 		const struct node *n = cluster_node_at(v->c, i);
 
-		if (n->state == NODE_ONLINE && !node_has_alert_program(n, p->name))
+		if (p->receiver.kind && node_has_alert_program(n, p->name))
+			return hv_xasprintf("alert program %s on %s is not called, because a "
+					    "receiver has its name: rename it",
+					    p->name, n->name);
+		if (n->state == NODE_ONLINE && !node_can_call(n, p))
 			return hv_xasprintf(
 			    "alert program %s is missing on %s: put it into " HV_ALERT_DIR
 			    " on every host",

@@ -14,6 +14,7 @@
 #include "resource/placement/local_disks.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
+#include "resource/state/alert.h"
 #include "resource/state/migration_link.h"
 
 #include <nettle/base16.h>
@@ -444,6 +445,15 @@ static bool token_valid(const struct view *v, const ProtobufCBinaryData *hash)
 	return false;
 }
 
+static void judge_receivers(const struct alerts *all, Hv__CheckResponse *check)
+{
+	check->no_receivers = !all->n_programs;
+	check->receivers_fail = all->n_programs > 0;
+	for (size_t i = 0; i < all->n_programs; i++)
+		if (all->programs[i].sender && !all->programs[i].problem)
+			check->receivers_fail = false;
+}
+
 enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__ControlResponse *r)
 {
 	Hv__CheckResponse *check = MESSAGE_NEW(check_response);
@@ -461,6 +471,7 @@ enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__Con
 	for (size_t i = 0; i < cluster_vm_count(v->c) && !(req && req->without_storage); i++)
 		check->snapshot_files |= cluster_vm_at(v->c, i)->snapshots.n_files > 0;
 	all_storage = (req && req->without_storage) || plan_storage(v, check->plan);
+	judge_receivers(cluster_alerts(v->c), check);
 	list_lock_releases(v, check);
 	check->backup_targets = cluster_backup_target_count(v->c) && !(req && req->without_storage);
 	all.budget.left = VIEW_BYTES - RESERVE_BYTES - hv__check_response__get_packed_size(check);

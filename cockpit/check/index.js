@@ -4,7 +4,7 @@ import { safetyCard } from "../backups/safety.js";
 import { run } from "../lib/cli.js";
 import { h, redraw } from "../lib/dom.js";
 import { count } from "../lib/format.js";
-import { go } from "../lib/router.js";
+import { go, href } from "../lib/router.js";
 import { may } from "../lib/store.js";
 import { ago, alertBox, button, card, commaList, empty, errorBox, hostLink, iconText, prose, spinner } from "../lib/widgets.js";
 
@@ -15,7 +15,8 @@ import { ago, alertBox, button, card, commaList, empty, errorBox, hostLink, icon
  */
 /**
  * @typedef {{wall_ms: number, nodes: string[], storage: string[], errors: number, warnings: number, findings: Finding[],
- *     nfs_lock_release?: string[], backup_targets?: import("../backups/safety.js").Safety[]}} Report
+ *     nfs_lock_release?: string[], backup_targets?: import("../backups/safety.js").Safety[],
+ *     notices?: import("../lib/actions.js").Notice[]}} Report
  */
 
 /** @type {{running?: boolean, report?: Report, error?: unknown}} */
@@ -60,6 +61,8 @@ export function checkPage() {
             running && empty(spinner(), " Checking…"),
             Boolean(error) && errorBox("The check has failed", error),
             report && summary(report),
+            report?.notices?.some(({ code }) => code === "nobody-alerted") &&
+                iconText("warning", "Nobody would be told of a failure. ", h("a", { href: href(["settings"]) }, "Set up alerts")),
             !running && !report && !error &&
                 empty(may("check") ? "No check has run on this page yet." : "The check needs administrative access, and quorum.")),
         may("check") && button(report ? "Check again" : "Run the check", checkCluster, "primary", { disabled: Boolean(running) })),

@@ -25,7 +25,7 @@ void alert_programs_announced(struct cluster *c, hv_node_id node, const Hv__Aler
 
 static bool can_send(const struct node *n, const struct alert_program *p)
 {
-	return node_is_member(n) && node_has_alert_program(n, p->name);
+	return node_is_member(n) && node_can_call(n, p);
 }
 
 /* Round robin; 0: no member has the program. */
@@ -90,7 +90,7 @@ static void remove_uninstalled(struct cluster *c)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < all->n_programs; i++) {
-		if (is_installed(c, all->programs[i].name))
+		if (all->programs[i].receiver.kind || is_installed(c, all->programs[i].name))
 			all->programs[kept++] = all->programs[i];
 		else
 			record_clear(&record_alert_program, &all->programs[i]);
@@ -109,6 +109,13 @@ static void add_programs_of(struct cluster *c, const struct node *n)
 			    .name = hv_xstrdup(n->alert_programs[i]), .done_id = all->last_id};
 }
 
+static bool is_unwanted(const struct alert_program *p, const struct alert *a)
+{
+	if (a->only)
+		return strcmp(a->only, p->name) != 0;
+	return a->severity < p->receiver.min_severity && strcmp(a->object, "test") != 0;
+}
+
 void alert_settle(struct cluster *c)
 {
 	remove_uninstalled(c);
@@ -117,27 +124,11 @@ void alert_settle(struct cluster *c)
 	for (size_t i = 0; i < c->alerts.n_programs; i++) {
 		struct alert_program *p = &c->alerts.programs[i];
 
+		for (const struct alert *a;
+		     (a = cluster_alert(c, p->done_id + 1)) && is_unwanted(p, a);)
+			alert_advance(p);
 		if (!can_send(node_get(c, p->sender), p))
 			p->sender = next_sender(c, p);
 	}
 	alert_trim(c);
-}
-
-struct answer admin_alert_test(struct cluster *c, const char *actor, const Hv__AlertTest *cmd)
-{
-	_cleanup_free_ char *cause = hv_xasprintf("requested by %s", actor);
-	const struct journal_line line = {.severity = SEV_NOTICE,
-					  .object = (char *)"test",
-					  .from = (char *)"",
-					  .to = (char *)"sent",
-					  .cause = cause};
-
-	if (!c->alerts.n_programs)
-		return answer_no(HV_NOT_FOUND, "hvcluster alert list --help",
-				 "no host has an alert program in " HV_ALERT_DIR);
-	/* The administrator has probably just repaired a program. */
-	for (size_t i = 0; i < c->alerts.n_programs; i++)
-		c->alerts.programs[i].retry_us = 0;
-	alert_raise(c, &line, 0);
-	return answer_ok(0);
 }

@@ -90,6 +90,9 @@ uint64_t command_object_hash(const struct cluster *c, const Hv__Command *cmd)
 		return rule_settings(cluster_rule_by_name(c, cmd->rule_add->name));
 	case HV__COMMAND__BODY_STORAGE_ADD:
 		return storage_settings(cluster_storage_by_place(c, cmd->storage_add->place));
+	case HV__COMMAND__BODY_ALERT_ADD:
+		return hash_of(&record_alert_receiver,
+			       cluster_alert_receiver(c, cmd->alert_add->name));
 	case HV__COMMAND__BODY_NETWORK_ADD:
 		return hash_of(&record_network, cluster_network(c, cmd->network_add->name));
 	case HV__COMMAND__BODY_BACKUP_JOB_ADD:

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/alert.h"
 
+#include "base/text.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/state_fields.h"
 
 #define REPEAT_ALERTS 64 /* the latest alerts, among which a repetition is recognized */
 #define REPEAT_MS 3600000
+#define WATCHED_US (60 * HV_US_PER_S) /* so long a user is taken to wait for an answer */
 
 const struct alerts *cluster_alerts(const struct cluster *c)
 {
@@ -31,6 +34,18 @@ bool node_has_alert_program(const struct node *n, const char *name)
 		if (strcmp(n->alert_programs[i], name) == 0)
 			return true;
 	return false;
+}
+
+const struct alert_receiver *cluster_alert_receiver(const struct cluster *c, const char *name)
+{
+	const struct alert_program *p = cluster_alert_program(c, name);
+
+	return p && p->receiver.kind ? &p->receiver : NULL;
+}
+
+bool node_can_call(const struct node *n, const struct alert_program *p)
+{
+	return p->receiver.kind || node_has_alert_program(n, p->name);
 }
 
 int alert_cmp(const void *a, const void *b)
@@ -82,7 +97,7 @@ void alert_trim(struct cluster *c)
 		drop_oldest(c);
 }
 
-void alert_raise(struct cluster *c, const struct journal_line *line, hv_node_id node)
+struct alert *alert_raise(struct cluster *c, const struct journal_line *line, hv_node_id node)
 {
 	struct alert *a = hv_xcalloc(1, sizeof(*a));
 
@@ -99,6 +114,7 @@ void alert_raise(struct cluster *c, const struct journal_line *line, hv_node_id 
 			    .to = hv_xstrndup(line->to, HV_TEXT_MAX),
 			    .cause = hv_xstrndup(line->cause, HV_TEXT_MAX)};
 	set_add(&c->alert_queue, a);
+	return a;
 }
 
 void alert_vm(struct cluster *c, const struct vm *vm, enum severity severity, const char *from,
@@ -155,10 +171,41 @@ static const struct {
     {"cluster", "protected", ALWAYS},
 };
 
-static enum policy policy_of(const struct journal_line *line)
+/* The roll stops with a warning if the host does not return. A loss is never expected. */
+static bool roll_expects(const struct roll *r, const struct journal_line *line, hv_node_id node)
+{
+	static char *const steps[] = {"manager-down", "offline", "online", "hypervisor down",
+				      "hypervisor up"};
+	const struct roll_host *host = r->state == ROLL_RUNNING ? roll_current(r) : NULL;
+
+	return host && host->node == node && r->phase >= ROLL_UPDATING &&
+	       r->phase <= ROLL_VERIFYING && texts_have(steps, ARRAY_SIZE(steps), line->to) &&
+	       strcmp(line->from, "lost") != 0 && strcmp(line->from, "fencing") != 0;
+}
+
+/* The commands that change a VM's hardware wait for their task, and print its failure. */
+static bool user_has_read(const struct cluster *c, const struct journal_line *line)
+{
+	const struct vm *vm = cluster_vm_by_name(c, journal_subject(line->object).vm);
+	const struct operation *op = vm && vm->task ? cluster_op(c, vm->task->op) : NULL;
+
+	return op && c->now_us < op->began_us + WATCHED_US &&
+	       (strcmp(line->from, "change") == 0 || strcmp(line->from, "resize") == 0);
+}
+
+static enum policy policy_of(const struct cluster *c, const struct journal_line *line,
+			     hv_node_id node)
 {
 	const char *kind = journal_subject(line->object).kind;
 
+	if (gate_open(c, GATE_FEWER_ALERTS)) {
+		if ((strcmp(kind, "node") == 0 && roll_expects(&c->roll, line, node)) ||
+		    (strcmp(line->to, "not done") == 0 && user_has_read(c, line)))
+			return NEVER;
+		if (strcmp(kind, "roll") == 0 && !c->roll.dry_run && !c->roll.drill.order &&
+		    (strcmp(line->to, "done") == 0 || strcmp(line->to, "cancelled") == 0))
+			return ALWAYS;
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(exceptions); i++)
 		if (strcmp(exceptions[i].to, line->to) == 0 &&
 		    strcmp(exceptions[i].kind, kind) == 0)
@@ -188,8 +235,9 @@ static bool is_repetition(const struct cluster *c, const struct journal_line *li
 
 void alert_from_journal(struct cluster *c, const struct journal_line *line, hv_node_id node)
 {
-	enum policy policy =
-	    c->alerts.n_programs && !backup_summary_takes(c, line) ? policy_of(line) : NEVER;
+	enum policy policy = c->alerts.n_programs && !backup_summary_takes(c, line)
+				 ? policy_of(c, line, node)
+				 : NEVER;
 
 	if (policy == ALWAYS || (policy == HOURLY && !is_repetition(c, line)))
 		alert_raise(c, line, node);

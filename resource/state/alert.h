@@ -2,8 +2,9 @@
 /*
  * alert.h - the queue of alerts, and how far each alert program has got in it.
  *
- * PURE. The queue is empty while no host has an alert program. Each program has a position of its
- * own, so a slow one delays no other. resource/controller/alert_delivery.h moves the positions.
+ * PURE. A program is a file on hosts, or a receiver (alert_receiver.h); the queue is empty while there
+ * is none. Each has a position of its own, so a slow one delays no other.
+ * resource/controller/alert_delivery.h moves the positions.
  *
  * The number of alerts is in the digest, their texts are not. A new journal line that raises an
  * alert therefore needs a gate (level.h).
@@ -11,7 +12,7 @@
 #ifndef HV_RESOURCE_STATE_ALERT_H
 #define HV_RESOURCE_STATE_ALERT_H
 
-#include "resource/state/cluster.h"
+#include "resource/state/alert_receiver.h"
 
 struct alert {
 	uint64_t id;	/* 1, 2, 3 ... */
@@ -20,6 +21,7 @@ struct alert {
 	enum severity severity;
 	char *node;			  /* the host concerned; "": none */
 	char *object, *from, *to, *cause; /* as in a journal line */
+	char *only;			  /* the one program that a test is for; NULL: all */
 };
 
 struct alert_program {
@@ -30,6 +32,7 @@ struct alert_program {
 	uint64_t retry_us; /* no call before */
 	uint64_t delivered, errors, dropped;
 	char *problem; /* of the latest call; NULL: success */
+	struct alert_receiver receiver;
 };
 
 struct alerts {
@@ -42,9 +45,12 @@ const struct alerts *cluster_alerts(const struct cluster *c);
 const struct alert *cluster_alert(const struct cluster *c, uint64_t id); /* NULL: not kept */
 const struct alert_program *cluster_alert_program(const struct cluster *c, const char *name);
 bool node_has_alert_program(const struct node *n, const char *name);
+/* NULL also for a program on hosts. */
+const struct alert_receiver *cluster_alert_receiver(const struct cluster *c, const char *name);
+bool node_can_call(const struct node *n, const struct alert_program *p);
 
 /* Queues an alert with the severity and texts of `line`. */
-void alert_raise(struct cluster *c, const struct journal_line *line, hv_node_id node);
+struct alert *alert_raise(struct cluster *c, const struct journal_line *line, hv_node_id node);
 void alert_vm(struct cluster *c, const struct vm *vm, enum severity severity, const char *from,
 	      const char *to, const char *cause);
 /* Queues an alert if this line of the journal deserves one. */

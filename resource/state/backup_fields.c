@@ -34,8 +34,6 @@ const char *boot_test_outcome_name(uint32_t outcome)
 	return outcome < ARRAY_SIZE(words) ? words[outcome] : "?";
 }
 
-#define SECRET(n, m) SIZED(n, m, TEXT, .flags = FIELD_FILLED | FIELD_SECRET)
-
 /* clang-format off */
 #define OF struct backup_room
 static const struct field backup_room_fields[] = {

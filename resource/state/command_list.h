@@ -76,6 +76,8 @@
 	X(FENCE_CONFIRM,  fence_confirm,  FenceConfirm,  any_valid,          prepare_fence_confirm, GATE_NONE,           false, true, NO_VM) \
 	X(OP_CANCEL,      op_cancel,      OpCancel,      any_valid,          prepare_nothing,       GATE_NONE,           false, false, PER_VM) \
 	X(ALERT_TEST,     alert_test,     AlertTest,     any_valid,          prepare_nothing,       GATE_ALERTS,         false, false, NO_VM) \
+	X(ALERT_ADD,      alert_add,      AlertAdd,      any_valid,          prepare_nothing,       GATE_ALERT_RECEIVERS, false, false, NO_VM) \
+	X(ALERT_REMOVE,   alert_remove,   AlertRemove,   any_valid,          prepare_nothing,       GATE_ALERT_RECEIVERS, false, false, NO_VM) \
 	X(SETTING_SET,    setting_set,    SettingSet,    setting_set_valid,  prepare_setting_set,   GATE_NONE,           false, false, NO_VM) \
 	X(ROLL,           roll,           Roll,          roll_valid,         prepare_nothing,       GATE_ROLL,           true,  false, PER_VM) \
 	X(ROLL_CONTINUE,  roll_continue,  RollContinue,  roll_continue_valid, prepare_nothing,      GATE_ROLL,           true,  false, PER_VM) \

@@ -30,6 +30,7 @@
 #define TEXT(n, m) SIZED(n, m, TEXT, )
 #define NAME(n, m) SIZED(n, m, TEXT, .flags = FIELD_FILLED)
 #define SENTENCE(n, m) SIZED(n, m, TEXT, .flags = FIELD_SENTENCE)
+#define SECRET(n, m) SIZED(n, m, TEXT, .flags = FIELD_FILLED | FIELD_SECRET)
 #define RECORD(n, m, r) SIZED(n, m, RECORD, .record = &record_##r)
 #define COUNT(m) .count_at = offsetof(OF, n_##m)
 #define HERE(n, m, r)                                                                              \

@@ -154,6 +154,8 @@
 	X(POOL_FILES, 16, "firmware state, seeds and images in a Ceph pool")                       \
 	X(BLOCKLIST, 16, "fenced hosts on Ceph's blocklist")                                       \
 	X(NFS_RELEASE, 18, "NFS servers drop the locks of fenced hosts at once")                   \
+	X(ALERT_RECEIVERS, 18, "mail and webhooks as settings of the cluster")                     \
+	X(FEWER_ALERTS, 18, "one alert for a roll, and none for a refused change")                 \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \

@@ -219,8 +219,26 @@ static const struct field alert_fields[] = {
 	NAME(7, from),
 	NAME(8, to),
 	NAME(9, cause),
+	TEXT(10, only),
 };
 TABLE(alert, "an alert is damaged");
+#undef OF
+
+#define OF struct alert_receiver
+static const struct field alert_receiver_fields[] = {
+	TEXT(1, kind),
+	WORD(2, min_severity, severity_name),
+	NAME(3, server),
+	NAME(4, tls),
+	SIZED(5, ca, TEXT, .flags = FIELD_FILLED | FIELD_UNDUMPED),
+	TEXTS(6, to, ALERT_RECIPIENTS_MAX),
+	NAME(7, from),
+	NAME(8, user),
+	SECRET(9, password),
+	SECRET(10, url),
+	SECRET(11, headers),
+};
+TABLE(alert_receiver, "a receiver of alerts is damaged");
 #undef OF
 
 #define OF struct alert_program
@@ -234,6 +252,7 @@ static const struct field alert_program_fields[] = {
 	NUMBER(7, errors),
 	NUMBER(8, dropped),
 	SENTENCE(9, problem),
+	SIZED(10, receiver, RECORD, .record = &record_alert_receiver, .flags = FIELD_OPTIONAL),
 };
 static bool alert_program_valid(const void *item)
 {

@@ -26,6 +26,7 @@
 	X(downtime)                                                                                \
 	X(downtime_page)                                                                           \
 	X(alert)                                                                                   \
+	X(alert_receiver)                                                                          \
 	X(alert_program)                                                                           \
 	X(alerts)                                                                                  \
 	X(rule)                                                                                    \

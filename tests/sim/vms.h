@@ -279,6 +279,7 @@ void vms_storage_setup(struct sim *s);
 void vms_storage_bad(struct sim *s, struct host *h, int k, uint64_t ms);
 void vms_storage_bare(struct sim *s, struct host *h, int k, uint64_t ms);
 void vms_storage_wish(struct sim *s, struct host *h, struct prng *r);
+void vms_alert_wish(struct sim *s, struct host *h);
 void vms_network_wish(struct sim *s, struct host *h, struct prng *r);
 void vms_storage_good(struct sim *s, struct host *h); /* all of it */
 void vms_storage_tell(struct mind *m);

@@ -9,6 +9,8 @@
 
 #include <string.h>
 
+#define RECEIVER "chat"
+
 static const char *const programs[SIM_ALERT_PROGRAMS] = {"mail", "webhook"};
 
 /* `arg`: the mind's alert_run, the slot, and whether the call fails. */
@@ -42,12 +44,15 @@ static void call(void *user, size_t slot, const char *program, const struct aler
 {
 	struct mind *m = user;
 	struct prng *r = sim_stream(m->s, STREAM_ALERTS);
+	const struct alert_receiver *receiver = cluster_alert_receiver(m->c, program);
 	bool fails = prng_chance(r, 100) && !m->s->healing && m->alerts.slots[slot].tries < 2;
 
 	sim_trace(m->s, "node %u: alert %llu to %s%s: %s %s: %s", m->h->id,
 		  (unsigned long long)a->id, program, fails ? " fails" : "", a->object, a->to,
 		  a->cause);
-	if (!fails)
+	if (receiver && a->severity < receiver->min_severity)
+		sim_fail(m->s, "receiver %s gets an alert below its severity", program);
+	if (!fails && !receiver)
 		receive(m, strcmp(program, programs[0]) != 0, a);
 	sim_at(m->s, prng_range(r, MS, m->s->healing ? 20 * MS : 500 * MS), call_ends, m->h,
 	       m->alert_run << 16 | slot << 8 | fails);
@@ -87,12 +92,39 @@ void mind_alerts_look(struct mind *m)
 		m->due_us = due_us;
 }
 
+void vms_alert_wish(struct sim *s, struct host *h)
+{
+	static char *const severities[] = {"notice", "warning", "error", "invalid"};
+	struct prng *r = sim_stream(s, STREAM_ALERTS);
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__AlertAdd add = HV__ALERT_ADD__INIT;
+	Hv__AlertRemove gone = HV__ALERT_REMOVE__INIT;
+	bool adds = prng_chance(r, 750);
+
+	add.name = gone.name = RECEIVER;
+	add.kind = "webhook";
+	add.min_severity = severities[prng_range(r, 0, ARRAY_SIZE(severities) - 1)];
+	add.server = "chat.invalid";
+	add.tls = "implicit";
+	add.url = "https://chat.invalid/hook";
+	cmd.body_case = adds ? HV__COMMAND__BODY_ALERT_ADD : HV__COMMAND__BODY_ALERT_REMOVE;
+	if (adds)
+		cmd.alert_add = &add;
+	else
+		cmd.alert_remove = &gone;
+	if (sim_inject(s, adds ? "alert add" : "alert remove"))
+		admin_ask(s, h, &cmd, 0);
+}
+
 const char *alerts_wrong(struct sim *s, const struct cluster *c, char *buf, size_t size)
 {
 	uint64_t last = cluster_alerts(c)->last_id;
+	const struct alert_program *receiver = cluster_alert_program(c, RECEIVER);
 
 	if (!vms_of(s)->alert_runs || !gate_open(c, GATE_ALERTS))
 		return NULL;
+	if (receiver && (receiver->done_id != last || receiver->dropped))
+		return "the receiver has not got every alert";
 	for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {
 		const struct alert_program *p = cluster_alert_program(c, programs[i]);
 

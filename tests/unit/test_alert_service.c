@@ -43,6 +43,11 @@ static const char *inactive(void *user)
 	return why_inactive;
 }
 
+static const struct cluster *state(void *user)
+{
+	return w->c;
+}
+
 static void stop_loop(void *user)
 {
 	qb_loop_stop(loop);
@@ -59,10 +64,12 @@ static void turn(void)
 
 static void start(uint32_t timeout_ms)
 {
-	static const struct alert_service_ops ops = {propose, pending, wake, inactive};
+	static const struct alert_service_ops ops = {propose, pending, wake, inactive, state};
 
 	service = alert_service_new(
-	    loop, &(struct alert_service_config){folder, &list, timeout_ms, 1}, &ops, NULL);
+	    loop,
+	    &(struct alert_service_config){folder, &list, timeout_ms, 1, "hypervisor/hypervisord"},
+	    &ops, NULL);
 	turn();
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which events raise alerts, which host sends them, and what follows from a call's result. */
-#include "tests/unit/brain_world.h"
+#include "tests/unit/roll_world.h"
 
 #include "resource/controller/alert_delivery.h"
+#include "proto/change.pb-c.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -182,4 +183,127 @@ Test(alerts, nothing_is_queued_without_programs_or_before_the_upgrade)
 	cr_assert(old->rc != HV_OK && !mail(old));
 	world_free(w);
 	world_free(old);
+}
+
+/* ---- receivers */
+
+static enum hv_rc add_receiver(struct world *w, char *name, char *severity)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__AlertAdd add = HV__ALERT_ADD__INIT;
+
+	add.name = name;
+	add.kind = "webhook";
+	add.min_severity = severity;
+	add.server = "chat.invalid";
+	add.tls = "implicit";
+	add.url = "https://chat.invalid/sesame";
+	cmd.body_case = HV__COMMAND__BODY_ALERT_ADD;
+	cmd.alert_add = &add;
+	command(w, &cmd);
+	return w->rc;
+}
+
+static void test_only(struct world *w, char *name)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__AlertTest test = HV__ALERT_TEST__INIT;
+
+	test.name = name;
+	cmd.body_case = HV__COMMAND__BODY_ALERT_TEST;
+	cmd.alert_test = &test;
+	command(w, &cmd);
+}
+
+Test(alerts, a_receiver_gets_its_severity_and_its_tests_from_any_host)
+{
+	struct world *w = world_with_web1(3, 1);
+
+	cr_assert_eq(add_receiver(w, "mail", "error"), HV_OK);
+	cr_assert_eq(add_receiver(w, "chat", "notice"), HV_OK);
+	test_only(w, "chat");
+	test_only(w, "mail");
+	view(w, "23", "", false);
+	fence_result(w, 1, HV_OK);
+	all_succeed(w);
+	cr_assert_eq(add_receiver(w, "mail", "warning"), HV_OK, "a change keeps the position");
+	cr_assert_eq(mail(w)->sender, 2);
+	assert_mails(w, "test sent (); node host1 lost (host1); vm web1 down (host1); ");
+	cr_assert(mail(w)->delivered == 3 && !mail(w)->dropped);
+	world_free(w);
+}
+
+Test(alerts, a_receiver_needs_its_gate_a_free_name_and_room)
+{
+	struct world *w = world_with_programs(1), *old = world_of_level(1, 17);
+
+	cr_assert_neq(add_receiver(old, "mail", "notice"), HV_OK);
+	install(old, 1, 2);
+	test_only(old, "webhook");
+	assert_mails(old, "test sent (); ");
+	cr_assert_eq(add_receiver(w, "mail", "notice"), HV_EXISTS);
+	cr_assert_eq(add_receiver(w, "chat", "info"), HV_BAD_INPUT);
+	for (char name[] = "a"; *name < 'a' + HV_MAX_ALERT_PROGRAMS - 2; name[0]++)
+		cr_assert_eq(add_receiver(w, name, "notice"), HV_OK);
+	cr_assert_eq(add_receiver(w, "chat", "notice"), HV_LIMIT);
+	world_free(w);
+	world_free(old);
+}
+
+/* ---- fewer alerts */
+
+static void roll_raises(uint32_t level, const char *expected)
+{
+	struct world *w = world_of_level(3, level);
+
+	install(w, 2, 1);
+	begin_with(w, (Hv__Roll){0});
+	up_to_update(w, 1);
+	host_says(w, OP_ROLL_UPDATE, HV_OK, "", true);
+	host_says(w, OP_ROLL_REBOOT, HV_OK, "", false);
+	view(w, "23", "", false);
+	tick(w, 600000);
+	comes_back(w, 1);
+	end_of_turn(w, 1);
+	whole_turn(w, 2);
+	whole_turn(w, 3);
+	assert_mails(w, expected);
+	world_free(w);
+}
+
+Test(alerts, a_roll_raises_one)
+{
+	roll_raises(17, "node host1 offline (host1); node host1 online (host1); ");
+	roll_raises(18, "roll done (); ");
+}
+
+static void refusal_raises(uint32_t level, uint32_t after_ms, const char *expected)
+{
+	struct world *w = world_of_level(1, level);
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmChange change = HV__VM_CHANGE__INIT;
+	uint8_t data[64];
+
+	running_vm(w, "web1", 1);
+	install(w, 1, 1);
+	change.new_file = "/srv/new";
+	task.name = "web1";
+	task.kind = "change";
+	task.data = (ProtobufCBinaryData){hv__vm_change__pack(&change, data), data};
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(w, &cmd);
+	tick(w, after_ms);
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_EXISTS, RUNNING, "the file exists");
+	cr_assert(journal_has(w, "vm web1", "change", "not done"));
+	assert_mails(w, expected);
+	world_free(w);
+}
+
+Test(alerts, a_change_that_is_refused_at_once_raises_none)
+{
+	refusal_raises(17, 1000, "vm web1 not done (host1); ");
+	refusal_raises(18, 1000, "");
+	refusal_raises(18, 61000, "vm web1 not done (host1); ");
 }

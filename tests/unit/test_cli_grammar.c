@@ -102,7 +102,7 @@ static const char *const guesses[][2] = {
     {"Get-VMSnapshot a", "vm snapshot list a"},
     {"Suspend-ClusterNode h", "host drain h"},
     {"Restore-VMSnapshot a b", "vm snapshot revert a b"},
-    {"remove alert a", ""},
+    {"remove alert a", "alert remove a"},
     {"stroage list", "storage list"},
     {"init cluster", ""},
     {"node drain h", ""},
@@ -326,4 +326,16 @@ Test(cli_verbs, a_network_keeps_its_other_uplinks)
 	cr_assert(add->vlan == 20 && add->n_host_uplinks == 2);
 	cr_assert_str_eq(add->uplink, "e0");
 	cr_assert_str_eq(add->host_uplinks[0]->uplink, "e2");
+}
+
+Test(cli_verbs, a_receiver_keeps_its_other_settings)
+{
+	const Hv__AlertAdd *add;
+
+	enters("alert add mail a@x.invalid b@x.invalid --server x.invalid:465", HV_OK);
+	enters("alert set mail --min-severity error", HV_OK);
+	add = last_command->alert_add;
+	cr_assert_eq(add->n_to, 2);
+	cr_assert_str_eq(add->tls, "implicit");
+	cr_assert_str_eq(add->min_severity, "error");
 }

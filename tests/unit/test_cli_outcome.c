@@ -69,3 +69,39 @@ Test(cli_outcome, a_fence_device_is_changed_only_by_another_value)
 	has_outcome("fence set host1 pdu -o ip=a", "unchanged");
 	must_have(types("fence set host1 pdu -o ip=b", HV_OK)->out, "ip=b");
 }
+
+Test(cli_outcome, a_receiver_is_added_replaced_and_removed)
+{
+	const char *add = "alert add mail a@x.invalid b@x.invalid --server x.invalid:465";
+
+	has_outcome(add, "added");
+	has_outcome(add, "unchanged");
+	must_have(types("alert show mail", HV_OK)->out, "b@x.invalid");
+	must_have(types("alert show mail", HV_OK)->out, "implicit");
+	must_have(types("alert add mail a@x.invalid --server x.invalid", HV_OK)->err,
+		  "has lost these recipients: b@x.invalid");
+	types("alert remove mail", HV_OK);
+	must_have(types("alert show mail", HV_NOT_FOUND)->err, "there is no receiver 'mail'");
+}
+
+Test(cli_outcome, a_bad_receiver_is_refused_and_no_secret_is_quoted)
+{
+	static const struct {
+		const char *line;
+		enum hv_rc rc;
+	} cases[] = {
+	    {"alert add mail a@x.invalid", HV_USAGE},
+	    {"alert add https://x.invalid/sesame", HV_USAGE},
+	    {"alert add webhook https://x.invalid/sesame", HV_USAGE},
+	    {"alert add webhook --url-file https://x.invalid/sesame", HV_IO},
+	    {"alert add mail --server x.invalid", HV_BAD_INPUT},
+	    {"alert add mail a@x.invalid\r\nBcc:b --server x.invalid", HV_BAD_INPUT},
+	    {"alert add mail a@x.invalid --server me:sesame@x.invalid", HV_BAD_INPUT},
+	    {"alert add mail a@x.invalid --server x.invalid --user me --password-file sesame",
+	     HV_IO},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		cr_assert_null(strstr(types(cases[i].line, cases[i].rc)->err, "sesame"), "%s",
+			       cases[i].line);
+}

@@ -311,7 +311,7 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 	"list,rule "                                                                               \
 	"list,tag list,network list,fence list,quorum,"                                            \
 	"what-if lose,what-if drain,what-if start,what-if rule,what-if storage-loss,roll status,"  \
-	"upgrade,events,report failover,report availability,alert list,op list,op "                \
+	"upgrade,events,report failover,report availability,alert list,alert show,op list,op "     \
 	"show,settings,help,balance,backups status,backups list,backups configurations,backups "   \
 	"jobs,vm systems,backups targets,backups usage,site list,replica list,what-if lose-site,"  \
 	"host list,host show,vm snapshot list,settings list,settings show,backups job "            \

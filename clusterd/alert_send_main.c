@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * alert-send - delivers one alert to one receiver, by SMTP or HTTP. clusterd gives it both on standard
+ * input (alert_call.c). A failure is exit status 1 and one line, which viewers can read.
+ */
+#include "base/file.h"
+#include "base/text.h"
+#include "clusterd/alert_mail.h"
+
+#include <curl/curl.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define INPUT_MAX 65536
+#define TIMEOUT_S 25L /* below ALERT_TIMEOUT_MS, so that the cause is told */
+#define SECRET_PART 8 /* a reply that has so many bytes of a secret is withheld */
+
+struct job {
+	char *alert, *kind, *server, *tls, *to, *from, *user, *password, *url, *headers, *ca;
+	CURL *curl;
+	struct curl_slist *list; /* recipients or headers */
+	char error[CURL_ERROR_SIZE];
+	char refusal[200];    /* of the mail server */
+	bool refusal_goes_on; /* in its next line */
+	bool logging_in;
+	struct buffer login; /* the encoded words that were sent for it */
+};
+
+static bool read_job(struct job *j)
+{
+	static char input[INPUT_MAX + 1];
+	char **const parts[] = {&j->alert, &j->kind, &j->server,   &j->tls, &j->to,
+				&j->from,  &j->user, &j->password, &j->url, &j->headers};
+
+	if (fd_read_all(STDIN_FILENO, input, INPUT_MAX) <= 0)
+		return false;
+	j->ca = input;
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		*parts[i] = strsep(&j->ca, "\f");
+	return j->ca != NULL;
+}
+
+/* ---- the mail server's refusal */
+
+static int on_traffic(CURL *curl, curl_infotype type, char *data, size_t len, void *user)
+{
+	struct job *j = user;
+	_cleanup_free_ char *line = hv_xstrndup(data, len);
+
+	line[strcspn(line, "\r\n")] = '\0';
+	if (type == CURLINFO_HEADER_OUT && j->logging_in)
+		buffer_printf(&j->login, "%s\n", line);
+	if (type != CURLINFO_HEADER_IN || strlen(line) < 3)
+		return 0;
+	j->logging_in = text_starts(line, "334");
+	if ((*line == '4' || *line == '5') && !j->refusal_goes_on)
+		snprintf(j->refusal, sizeof(j->refusal), "%s", line);
+	j->refusal_goes_on = line[3] == '-';
+	return 0;
+}
+
+/* `secrets` has one on each line. */
+static bool quotes(const char *reply, const char *secrets)
+{
+	for (size_t len; secrets && *secrets; secrets += len + (secrets[len] != '\0')) {
+		size_t part;
+
+		len = strcspn(secrets, "\n");
+		part = len < SECRET_PART ? len : SECRET_PART;
+		for (size_t i = 0; part && i + part <= len; i++)
+			if (memmem(reply, strlen(reply), secrets + i, part))
+				return true;
+	}
+	return false;
+}
+
+/* ---- delivery. Each function returns true for success, or prints why not. */
+
+static bool perform(struct job *j)
+{
+	/* libcurl 7.88 with GnuTLS takes a CA only from a file. */
+	_cleanup_close_ int ca = memfd_create("ca", MFD_CLOEXEC);
+	_cleanup_free_ char *ca_path = hv_xasprintf("/proc/self/fd/%d", ca);
+	CURLcode rc;
+
+	if (*j->ca) {
+		dprintf(ca, "%s", j->ca); /* after a failure no certificate is trusted */
+		curl_easy_setopt(j->curl, CURLOPT_CAINFO, ca_path);
+		curl_easy_setopt(j->curl, CURLOPT_CAPATH, NULL);
+	}
+	curl_easy_setopt(j->curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	curl_easy_setopt(j->curl, CURLOPT_TIMEOUT, TIMEOUT_S);
+	curl_easy_setopt(j->curl, CURLOPT_ERRORBUFFER, j->error);
+	rc = curl_easy_perform(j->curl);
+	if (rc == CURLE_OK)
+		return true;
+	if (quotes(j->refusal, j->password) || quotes(j->refusal, j->login.data))
+		j->refusal[3] = '\0';
+	if (rc == CURLE_PEER_FAILED_VERIFICATION)
+		printf("the certificate of %s is not trusted, has expired or has another name; an "
+		       "own CA needs --ca-file",
+		       j->server);
+	else if (rc == CURLE_USE_SSL_FAILED)
+		printf("%s does not offer STARTTLS; see --tls", j->server);
+	else if (*j->refusal)
+		printf("%s has refused the %s: %s", j->server,
+		       rc == CURLE_LOGIN_DENIED ? "login" : "mail", j->refusal);
+	else /* the detailed text may quote the URL */
+		printf("%s: %s", j->server,
+		       *j->error && !*j->url ? j->error : curl_easy_strerror(rc));
+	return false;
+}
+
+static void set_server(const struct job *j)
+{
+	bool starttls = strcmp(j->tls, "starttls") == 0, plain = strcmp(j->tls, "none") == 0;
+	bool has_port = strchr(j->server, ':') && !text_ends(j->server, "]");
+	_cleanup_free_ char *url = hv_xasprintf("%s://%s%s", starttls || plain ? "smtp" : "smtps",
+						j->server, starttls && !has_port ? ":587" : "");
+
+	curl_easy_setopt(j->curl, CURLOPT_URL, url);
+	curl_easy_setopt(j->curl, CURLOPT_USE_SSL,
+			 (long)(plain ? CURLUSESSL_NONE : CURLUSESSL_ALL));
+	if (*j->user) {
+		curl_easy_setopt(j->curl, CURLOPT_USERNAME, j->user);
+		curl_easy_setopt(j->curl, CURLOPT_PASSWORD, j->password);
+	}
+}
+
+static bool send_mail(struct job *j)
+{
+	json_auto_t *alert = json_loads(j->alert, 0, NULL);
+	const char *senders = *j->from ? j->from : strchr(j->user, '@') ? j->user : j->to;
+	_cleanup_free_ char *from = hv_xstrndup(senders, strcspn(senders, ",")), *mail = NULL;
+	struct timespec now;
+	FILE *text;
+	bool sent;
+
+	timespec_get(&now, TIME_UTC);
+	mail = alert_mail(alert, from, j->to, now);
+	text = fmemopen(mail, strlen(mail), "r");
+	hv_assert(text);
+	set_server(j);
+	while (j->to)
+		j->list = curl_slist_append(j->list, strsep(&j->to, ","));
+	curl_easy_setopt(j->curl, CURLOPT_MAIL_FROM, from);
+	curl_easy_setopt(j->curl, CURLOPT_MAIL_RCPT, j->list);
+	/* One closed mailbox must not silence the others; only a test fails for it. */
+	curl_easy_setopt(j->curl, CURLOPT_MAIL_RCPT_ALLLOWFAILS,
+			 (long)(strcmp(alert_text(alert, "kind"), "test") != 0));
+	curl_easy_setopt(j->curl, CURLOPT_UPLOAD, 1L);
+	curl_easy_setopt(j->curl, CURLOPT_READDATA, text);
+	curl_easy_setopt(j->curl, CURLOPT_DEBUGFUNCTION, on_traffic);
+	curl_easy_setopt(j->curl, CURLOPT_DEBUGDATA, j);
+	curl_easy_setopt(j->curl, CURLOPT_VERBOSE, 1L);
+	sent = perform(j);
+	fclose(text);
+	return sent;
+}
+
+/* An error page often quotes the path. */
+static size_t drop_body(char *data, size_t size, size_t count, void *user)
+{
+	return size * count;
+}
+
+static bool post(struct job *j)
+{
+	long status = 0;
+
+	if (!strcasestr(j->headers, "Content-Type:"))
+		j->list = curl_slist_append(j->list, "Content-Type: application/json");
+	for (const char *line; (line = strsep(&j->headers, "\r\n"));)
+		if (*line)
+			j->list = curl_slist_append(j->list, line);
+	curl_easy_setopt(j->curl, CURLOPT_URL, j->url);
+	curl_easy_setopt(j->curl, CURLOPT_PROTOCOLS_STR, "http,https");
+	curl_easy_setopt(j->curl, CURLOPT_USERAGENT, "hvcluster");
+	curl_easy_setopt(j->curl, CURLOPT_HTTPHEADER, j->list);
+	curl_easy_setopt(j->curl, CURLOPT_POSTFIELDS, j->alert);
+	curl_easy_setopt(j->curl, CURLOPT_WRITEFUNCTION, drop_body);
+	if (!perform(j))
+		return false;
+	curl_easy_getinfo(j->curl, CURLINFO_RESPONSE_CODE, &status);
+	if (status / 100 == 2)
+		return true;
+	printf("%s has answered with HTTP status %ld", j->server, status);
+	return false;
+}
+
+int main(int argc, char **argv)
+{
+	struct job j = {0};
+	bool sent;
+
+	setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+	if (argc > 1 || !read_job(&j)) {
+		fputs("alert-send is started by clusterd; use 'hvcluster alert test'\n", stderr);
+		return 2;
+	}
+	j.curl = curl_easy_init();
+	hv_assert(j.curl);
+	sent = strcmp(j.kind, "mail") == 0 ? send_mail(&j) : post(&j);
+	curl_easy_cleanup(j.curl);
+	curl_slist_free_all(j.list);
+	buffer_done(&j.login);
+	return !sent;
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The card Alerts: `hvcluster alert list`, `add`, `set`, `remove` and `test`.
+import { act, confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h, redraw } from "../lib/dom.js";
+import { checkField, selectField, textArea, textField } from "../lib/form.js";
+import { menu } from "../lib/menu.js";
+import { may, query } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { button, card, iconText, loaded, spinner } from "../lib/widgets.js";
+
+/**
+ * @typedef {{name: string, kind: string, nodes: string[], waiting: number, delivered: number, dropped: number, problem: string,
+ *     min_severity: string, server: string, tls: string, own_ca: boolean, to: string[], from: string, user: string,
+ *     has_headers: boolean}} Receiver
+ */
+/** @typedef {import("../lib/dialog.js").Values} Values */
+
+const SECRET = { type: "password", autocomplete: "new-password" };
+const KEPT = "Unchanged";
+/** @type {Set<string>} */
+const testing = new Set();
+
+/** @returns {import("../lib/store.js").Answer<{programs: Receiver[]}>} */
+function receiverList() {
+    return query({ verb: "alert list" });
+}
+
+/** @param {Values} values */
+function nameOf({ name = "", kind = "mail" }) {
+    return name.trim() || kind;
+}
+
+/** Secrets and certificates go through standard input. @param {Values} values @param {Receiver} [old] */
+function commandOf(values, old) {
+    const { to = "", server = "", tls, from = "", user = "", password, url = "", headers = "", ca = "" } = values;
+    const mail = (old?.kind ?? values.kind) === "mail";
+    const parts = [mail ? password : url.trim(), headers.trim(), ca.trim()];
+    const options = {
+        ...(mail && { server: server.trim(), tls, from: from.trim() || "none", user: user.trim() || "none" }),
+        "min-severity": values.severity,
+        [mail ? "password-file" : "url-file"]: parts[0] && "-",
+        "headers-file": parts[1] ? "-" : values.noHeaders && "none",
+        "ca-file": parts[2] ? "-" : values.noCa && "none",
+    };
+    const input = `${parts.filter(Boolean).join("\n")}\n`;
+    if (old) return { verb: "alert set", args: [old.name], options: { ...options, to }, input };
+    return { verb: "alert add", args: mail ? ["mail", to] : ["webhook"], options: { ...options, name: nameOf(values) }, input };
+}
+
+/** @param {Values} values @param {Receiver} [old] */
+function mailFields(values, old) {
+    return h("div.fields", { key: "mail" },
+        textField("to", "Recipients", { required: true, value: old?.to.join(", "), placeholder: "ops@example.org" }),
+        textField("server", "SMTP server", { required: true, value: old?.server, placeholder: "mail.example.org" }),
+        selectField("tls", "Encryption", [["starttls", "STARTTLS (port 587)"], ["implicit", "TLS (port 465)"], ["none", "None (port 25)"]],
+            { value: old?.tls }),
+        textField("from", "Sender", { value: old?.from, placeholder: "The user, or the first recipient" }),
+        textField("user", "User", { value: old?.user, placeholder: "No login" }),
+        (values.user ?? old?.user) &&
+            textField("password", "Password", { ...SECRET, required: !old?.user, placeholder: old?.user && KEPT }));
+}
+
+/** @param {Receiver} [old] */
+function webhookFields(old) {
+    return h("div.fields", { key: "webhook" },
+        textField("url", "URL", { ...SECRET, required: !old, placeholder: old ? KEPT : "https://" }),
+        textArea("headers", "Headers", { placeholder: old?.has_headers ? KEPT : "Authorization: Bearer …" }),
+        old?.has_headers && checkField("noHeaders", "Remove the headers"));
+}
+
+/** @param {Receiver} [old] */
+function edit(old) {
+    const title = old ? `Change receiver ${old.name}` : "Add receiver";
+    const isTaken = (/** @type {Values} */ values) => !old && receiverList().data?.programs.some(({ name }) => name === nameOf(values));
+    openDialog({
+        title,
+        label: old ? "Save" : "Add",
+        body: (values) => [
+            !old && selectField("kind", "Kind", [["mail", "Mail"], ["webhook", "Webhook"]]),
+            !old && textField("name", "Name", { placeholder: nameOf(values), help: isTaken(values) ? "This name is taken." : undefined }),
+            (old?.kind ?? values.kind) === "webhook" ? webhookFields(old) : mailFields(values, old),
+            selectField("severity", "Least severity", ["notice", "warning", "error"], { value: old?.min_severity }),
+            textArea("ca", "Own CA", { placeholder: old?.own_ca ? KEPT : "PEM, if the hosts do not trust the server's certificate" }),
+            old?.own_ca && checkField("noCa", "Trust the hosts' CAs again"),
+        ],
+        ready: (values) => !isTaken(values),
+        submit: (values) => submit(title, commandOf(values, old)),
+    });
+}
+
+/** @param {Receiver} receiver */
+async function test({ name }) {
+    testing.add(name);
+    redraw();
+    await act(`Test of ${name}`, { verb: "alert test", args: [name] }, `The test alert was delivered to ${name}.`);
+    testing.delete(name);
+    redraw();
+}
+
+/** @param {Receiver} receiver */
+function remove({ name }) {
+    confirmAction({
+        title: `Remove receiver ${name}`,
+        text: "It gets no more alerts, and the cluster forgets its settings.",
+        label: "Remove",
+        command: { verb: "alert remove", args: [name] },
+    });
+}
+
+/** @type {import("../lib/table.js").Column<Receiver>[]} */
+const COLUMNS = [
+    { title: "Receiver", cell: ({ name }) => [h("strong", {}, name), testing.has(name) && [" ", spinner()]] },
+    {
+        title: "Sends to",
+        cell: ({ to, server, nodes, problem }) => [
+            to.join(", ") || server || `a program on ${nodes.join(", ")}`,
+            problem && h("div", {}, iconText("error", problem)),
+        ],
+    },
+    { title: "Least severity", class: "wide-only", cell: (receiver) => receiver.min_severity },
+    { title: "Delivered", class: "number", cell: ({ delivered }) => String(delivered) },
+    { title: "Waiting", class: "number wide-only", cell: ({ waiting }) => String(waiting) },
+    { title: "Dropped", class: "number wide-only", cell: ({ dropped }) => String(dropped) },
+    {
+        title: "Actions",
+        class: "actions",
+        cell: (receiver) => menu(`Actions for receiver ${receiver.name}`, [
+            may("alert test") && { label: "Send a test", run: () => test(receiver) },
+            receiver.kind !== "program" && may("alert set") && { label: "Change", run: () => edit(receiver) },
+            receiver.kind !== "program" && may("alert remove") && { label: "Remove", danger: true, run: () => remove(receiver) },
+        ]),
+    },
+];
+
+export function alertsCard() {
+    const empty = "Nobody would be told of a failure.";
+    return card("Alerts",
+        loaded(receiverList(), ({ programs: rows }) =>
+            table({ label: "Receivers", columns: COLUMNS, rows, key: ({ name }) => name, empty })),
+        may("alert add") && button("Add receiver", () => edit(), "primary"));
+}

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Mail servers and a webhook on a lab host's loopback: mail_server.py FOLDER PASSWORD
+
+Ports: 587 STARTTLS with a login, 465 implicit TLS, 25 plain text, 443 HTTPS. FOLDER has cert.pem and key.pem, and gets a file for
+each mail and post.
+"""
+
+import ssl
+import sys
+import time
+from http.server import BaseHTTPRequestHandler
+from pathlib import Path
+from socketserver import TCPServer
+from typing import Any
+
+from aiosmtpd.controller import Controller
+from aiosmtpd.smtp import AuthResult
+
+FOLDER, PASSWORD = Path(sys.argv[1]), sys.argv[2]
+
+
+def record(kind: str, data: bytes) -> None:
+    path = FOLDER / str(time.time_ns())
+    path.write_bytes(data)
+    path.rename(path.with_suffix(f".{kind}"))
+
+
+class Mailbox:
+    async def handle_DATA(self, _server: Any, _session: Any, envelope: Any) -> str:
+        record("mail", envelope.content)
+        return "250 OK"
+
+
+class Webhook(BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        known = self.path == f"/{PASSWORD}" and self.headers["X-Token"] == PASSWORD
+        if known:
+            record("post", body)
+        self.send_response(204 if known else 403)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+
+def login(_server: Any, _session: Any, _envelope: Any, _mechanism: str, data: Any) -> AuthResult:
+    if data.login == b"echo":
+        return AuthResult(success=False, handled=False, message=f"535 {data.password.decode()} is wrong")
+    return AuthResult(success=data.password.decode() == PASSWORD, handled=False)
+
+
+def serve(port: int, **options: Any) -> None:
+    Controller(Mailbox(), hostname="127.0.0.1", port=port, server_hostname="lab", ready_timeout=60, **options).start()
+
+
+tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+tls.load_cert_chain(FOLDER / "cert.pem", FOLDER / "key.pem")
+serve(587, tls_context=tls, require_starttls=True, auth_required=True, authenticator=login)
+serve(465, ssl_context=tls)
+serve(25)
+web = TCPServer(("127.0.0.1", 443), Webhook)
+web.socket = tls.wrap_socket(web.socket, server_side=True)
+(FOLDER / "ready").touch()
+web.serve_forever()
