@@ -18,7 +18,7 @@ static inline const char *innermost_place(const char *path, char *const *places,
 	return found;
 }
 
-/* The same for a list of messages whose `member` is the place. Gives the message, or NULL. */
+/* The message of a list whose `member` is the innermost place of the path, or NULL. */
 #define INNERMOST_ITEM(path, items, count, member)                                                 \
 	({                                                                                         \
 		__typeof__(*(items)[0]) *found_ = NULL;                                            \

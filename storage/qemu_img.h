@@ -40,7 +40,7 @@ struct program *qemu_img_measure(const char *path, const char *format);
 struct program *qemu_img_resize(const char *path, const char *format, uint64_t bytes);
 /* Merges an overlay into its base. The overlay keeps its data, so the call can be repeated. */
 struct program *qemu_img_commit(const char *overlay);
-/* The same with all layers above `base`. */
+/* Commits the overlay and all other layers above `base` into that base. */
 struct program *qemu_img_commit_into(const char *overlay, const char *base);
 /*
  * Gives an overlay another base (NULL: none), and copies the differences between the two bases into

@@ -10,7 +10,7 @@
 
 #include "base/base.h"
 
-/* These words mark a keeper's problem as a full storage (clusterd/replica/reports.c). */
+/* This advice marks a keeper's problem as a full storage (clusterd/replica/reports.c). */
 #define NO_ROOM_ADVICE "free some space"
 
 enum room_use {
