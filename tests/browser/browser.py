@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from selenium import webdriver
-from selenium.common.exceptions import WebDriverException
+from selenium.common.exceptions import ElementClickInterceptedException, WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.remote.webelement import WebElement
@@ -40,6 +40,12 @@ CANDIDATES = """
 const [selector, name, root] = arguments;
 const texts = e => [e, ...e.labels ?? [], ...e.ariaLabelledByElements ?? []].flatMap(x => [x.textContent, x.ariaLabel, x.title, x.alt]);
 return [...(root ?? document).querySelectorAll(selector)].filter(e => e.checkVisibility() && texts(e).join().includes(name));
+"""
+# A warning's toast stays until it is dismissed. An error's toast is left, so the test fails with its text.
+UNCOVER = """
+const box = arguments[0].getBoundingClientRect();
+const toasts = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)?.closest(".toasts");
+toasts?.querySelector(".alert:not(.tone-error) [aria-label=Dismiss]")?.click();
 """
 
 
@@ -124,7 +130,11 @@ class Browser:
             for element in self.all(role, name, within):
                 if element.is_enabled():
                     self.script("arguments[0].scrollIntoViewIfNeeded()", element)
-                    action(element)
+                    try:
+                        action(element)
+                    except ElementClickInterceptedException:
+                        self.script(UNCOVER, element)
+                        return False
                     return True
             return False
         self.wait(attempt, f"a usable {role} '{name}'")

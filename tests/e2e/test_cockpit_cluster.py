@@ -262,7 +262,7 @@ def test_backups(cluster: Cluster, page: Browser) -> None:
     submit(page, "Restore")
     page.wait(lambda: cluster.vms().get("copy", {"task": "none yet"})["task"] == "", "the copy")
     assert cluster.vms()["copy"]["state"] == "stopped"
-    page.wait_text("No backup job covers the restored VM")
+    page.wait_text("no backup job covers VM copy", "alert")
     page.wait(lambda: not [dismiss.click() for dismiss in page.all("button", "Dismiss")], "the toasts are dismissed")
     page.click("button", "Verify")
     submit(page, "Verify")

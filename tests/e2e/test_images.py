@@ -49,7 +49,7 @@ def test_an_image_is_added_used_by_its_name_and_removed_when_nothing_needs_it(la
     assert disk.st_size == 64 << 20 and disk.st_blocks < 2048 and disk.st_mode & 0o777 == 0o600
 
     refused(cluster, "has no image 'b.iso'", "vm", "create", "web", "--cdrom", f"{STORAGE}:b.iso")
-    refused(cluster, "STORAGE:NAME", "vm", "create", "web", "--cdrom", "a b.iso")
+    refused(cluster, "STORAGE:NAME", "vm", "create", "web", "--cdrom", "b.iso")
     refused(cluster, "there is no storage 'nas'", "vm", "create", "web", "--cdrom", "nas:b.iso")
     cluster.run("vm", "create", "web", "--memory", "64M", "--image", f"{STORAGE}:d.raw", "--cdrom", name, "--stopped", "--wait")
     assert images(cluster) == {name: ["web"], f"{STORAGE}:d.raw": []}
@@ -60,7 +60,10 @@ def test_an_image_is_added_used_by_its_name_and_removed_when_nothing_needs_it(la
     cluster.run("image", "remove", "d.raw")
     refused(cluster, "is used by VM web", "image", "remove", name)
     cluster.run("media", "eject", "web")
-    refused(cluster, "STORAGE:NAME", "media", "insert", "web", "a b.iso")
+    refused(cluster, "STORAGE:NAME", "media", "insert", "web", "b.iso")
+    assert f"is the image {name}" in cluster.run("media", "insert", "web", "a b.iso").stderr
+    assert images(cluster) == {name: ["web"]}
+    cluster.run("media", "eject", "web")
     cluster.run("media", "insert", "web", name)
     cluster.run("vm", "snapshot-create", "web", "fresh", "--wait")
     cluster.run("media", "eject", "web")
