@@ -2,6 +2,7 @@
 /* Hosts that go down on purpose or by force, and hands off the whole cluster. */
 #include "base/child.h"
 #include "cli/cli.h"
+#include "cli/document.h"
 #include "cli/format.h"
 
 #include <string.h>
@@ -47,6 +48,8 @@ static enum hv_rc announce(struct cli *cli, bool reboot)
 	rc = cli_change(cli, &command, "show", down.cancel ? "stays" : "may go down now");
 	if (rc != HV_OK || !cli->options.execute || down.cancel)
 		return rc;
+	document_flush(cli); /* the shutdown ends this program */
+	fflush(cli->out.file);
 	return systemctl(cli, reboot ? "reboot" : "poweroff");
 }
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/frame_io.h"
 #include "base/size.h"
+#include "cli/document.h"
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "proto/message.h"
@@ -195,6 +196,8 @@ static enum hv_rc list_path(struct files *f, const char *path)
 			table_print(&l.table, &cli->out);
 	}
 	table_done(&l.table);
+	if (cli->options.more_paths) /* the caller waits for an error, too */
+		document_flush(cli);
 	fflush(cli->out.file);
 	return rc;
 }

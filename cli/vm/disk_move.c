@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `disk move`, and `storage drain`, which is one such move for each VM. */
 #include "base/size.h"
+#include "cli/capture.h"
 #include "cli/notice.h"
 #include "cli/path_word.h"
 #include "cli/usage.h"
@@ -80,22 +81,17 @@ enum hv_rc cmd_disk_move(struct cli *cli)
 static enum hv_rc drain_vm(struct cli *cli, const Hv__DiskMove *move, Hv__DrainedVm *vm)
 {
 	const char *text = "its move has not succeeded", *hint = "";
-	_cleanup_free_ char *caught = NULL;
-	json_auto_t *document = NULL;
-	FILE *out = cli->out.file;
+	json_auto_t *document = json_pack("{so}", "name", json_text(vm->name));
+	const bool json = cli->options.json;
+	struct capture capture;
 	enum hv_rc rc;
-	size_t len;
 
-	if (cli->options.json)
-		cli->out.file = open_memstream(&caught, &len);
-	hv_assert(cli->out.file);
+	if (json)
+		capture_begin(cli, &capture);
 	rc = send_move(cli, vm->name, move);
-	if (cli->options.json) {
-		fclose(cli->out.file);
-		document = json_loads(caught, 0, NULL);
-		json_unpack(document, "{s:{s:s,s:s}}", "error", "text", &text, "hint", &hint);
-	}
-	cli->out.file = out;
+	if (json)
+		capture_end(cli, &capture, document);
+	json_unpack(document, "{s:{s:s,s:s}}", "error", "text", &text, "hint", &hint);
 	vm->moved = rc == HV_OK;
 	if (rc != HV_OK) {
 		message_set(&vm->refusal, text);
