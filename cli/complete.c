@@ -184,7 +184,7 @@ static void offer_argument(struct cli *cli)
 {
 	_cleanup_free_ char *word = command_word(cli->command, cli->n_args);
 
-	if (word && cli->command->list.request)
+	if (word && cli->command->list.request && strcmp(word, "VM") != 0)
 		offer_items(cli, cli->command->list.request);
 	else if (word)
 		offer_for(cli, word);
