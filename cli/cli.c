@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "base/text.h"
+#include "cli/advice.h"
 #include "cli/commands.h"
 #include "cli/confirm.h"
 #include "cli/document.h"
@@ -11,7 +12,6 @@
 #include "cli/permitted.h"
 #include "cli/translate.h"
 #include "cli/vm/bulk.h"
-#include "cli/advice.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -149,7 +149,8 @@ static enum hv_rc check_args(struct cli *cli, const struct command *c)
 				c->max_args, cli->n_args);
 	if (cli->n_args > c->max_args)
 		return cli_fail(cli, HV_USAGE, hint, "'%s' does not take '%s'", title,
-				cli->args[c->max_args]);
+				strstr(cli->args[c->max_args], "://") ? "URL"
+								      : cli->args[c->max_args]);
 	return HV_OK;
 }
 

@@ -9,6 +9,7 @@
 #include "cli/keys.h"
 #include "cli/option_rows.h"
 #include "cli/types.h"
+#include "proto/redact.h"
 
 #include <string.h>
 
@@ -81,6 +82,9 @@ static bool fits(const char *form, const char *value)
 
 	if (!type)
 		return !form || is_listed(form, value);
+	/* A hint repeats no secret. A webhook's URL is one. */
+	if (type->kind == TYPE_SECRET || (strcmp(type->name, "EMAIL") == 0 && strstr(value, "://")))
+		return false;
 	if (strpbrk(form, "|,=:"))
 		return true;
 	if (type->kind == TYPE_CHOICE)
@@ -125,10 +129,11 @@ static bool take_flag(struct translation *t)
 static bool put_value(struct translation *t, struct buffer *b, const char *name, const char *form)
 {
 	const char *typed = take_value(t);
-	_cleanup_free_ char *value = NULL;
+	_cleanup_free_ char *value = NULL,
+			    *key = typed ? hv_xstrndup(typed, strcspn(typed, "=")) : NULL;
 	int64_t mib;
 
-	if (!typed)
+	if (!typed || (strchr(typed, '=') && name_suggests_secret(key)))
 		return false;
 	/* qm and virt-install count memory in MiB. */
 	value = hv_xasprintf(
@@ -198,6 +203,8 @@ static bool follow(struct translation *t, const struct foreign_option *f, size_t
 		buffer_join(&t->needless, " ", "%s", t->typed[at]);
 		return take_flag(t);
 	}
+	if (f->how == AS_COMMAND && !take_flag(t))
+		return false;
 	t->other = f;
 	t->other_at = at;
 	return true;
@@ -265,7 +272,9 @@ static void read_all(struct translation *t)
 		if (strcmp(word, "--") == 0)
 			break;
 		if (!(*word == '-' && word[1] ? read_option(t, at) : read_word(t, word)))
-			buffer_join(&t->unfit, " ", "%.*s", (int)strcspn(word, "="), word);
+			buffer_join(&t->unfit, " ", "%.*s",
+				    text_starts(word, "-p") ? 2 : (int)strcspn(word, "="),
+				    word); /* "-pPASSWORD" */
 	}
 	if (t->given[OPT_TIMEOUT] && !t->given[OPT_WAIT] && !t->c->waits &&
 	    options_have(t->c->options, OPT_WAIT))

@@ -124,6 +124,22 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 	refused("hvcluster storage status", 7, "", "try: hvcluster storage list\n");
 }
 
+Test(cli_words, a_hint_repeats_no_secret)
+{
+	static const char *const lines[] = {
+	    "hvcluster alert webhook https://example.org/sesame",
+	    "hvcluster alert set chat https://example.org/sesame",
+	    "hvcluster alert create webhook --url https://example.org/sesame",
+	    "hvcluster alert add mail a@b --server s --username u --password sesame",
+	    "hvcluster fence create host1 bmc -o password=sesame",
+	    "hvcluster fence create host1 bmc -psesame",
+	    "hvcluster site connect sesame",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
+		must_lack(cli_run(&(struct server){.answer = never}, lines[i])->err, "sesame");
+}
+
 Test(cli_words, an_unknown_option_is_told_from_an_ambiguous_one)
 {
 	refused("hvcluster vm create x --max=2", 2,
