@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Any bytes from the keeper of a copy: what the sender accepts answers its question, and can be read whole. */
+#include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/vm_replica/send_answer.h"
 
 #include "proto/message.h"
