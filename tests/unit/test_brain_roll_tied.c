@@ -247,7 +247,7 @@ Test(roll_tied, none_is_stopped_on_a_host_that_the_roll_would_not_resume)
 	node_drain(w, "host1");
 	all_succeed(w);
 	begin(false);
-	assert_ended(w, ROLL_STOPPED, HV_HELD, "hvcluster node resume host1");
+	assert_ended(w, ROLL_STOPPED, HV_HELD, "hvcluster host resume host1");
 	assert_vm(w, "db", VM_RUNNING, 1);
 }
 
