@@ -8,8 +8,8 @@
 void capture_begin(struct cli *cli, struct capture *c)
 {
 	document_flush(cli);
-	*c = (struct capture){
-	    .out = cli->out, .json = cli->options.json, .notices = steal_ptr(cli->notices)};
+	*c = (struct capture){.out = cli->out, .json = cli->options.json};
+	c->notices = steal_ptr(cli->notices);
 	fflush(cli->out.file);
 	cli->out = (struct out){.file = open_memstream(&c->text, &c->len)};
 	hv_assert(cli->out.file);

@@ -168,7 +168,9 @@ static enum hv_rc choose_topology(struct import *im)
 	}
 	if (spec->max_vcpus < all)
 		spec->max_vcpus = (uint32_t)all;
-	spec->max_vcpus -= spec->max_vcpus % (vm->threads * (vm->sockets > 1 ? vm->cores : 1));
+	if (vm->threads && vm->cores)
+		spec->max_vcpus -=
+		    spec->max_vcpus % (vm->threads * (vm->sockets > 1 ? vm->cores : 1));
 	return HV_OK;
 }
 

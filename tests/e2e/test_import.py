@@ -95,7 +95,8 @@ def test_topology_boot_order_clock_and_smbios_are_kept(lab, cluster):
     cluster.run("vm", "export", "till", "/srv/vms/till.tar", "--wait")
     cluster.run("vm", "import", "/srv/vms/till.tar", "third", "--wait")
     for name in "till", "twin", "third":    # two of the sockets are spare
-        assert settings_of(cluster.run("vm", "show", name, "--xml").stdout) == ([4, 2], ["disk", "interface", "disk"], "localtime", "A&B, <7>")
+        xml = cluster.run("vm", "show", name, "--xml").stdout
+        assert settings_of(xml) == ([4, 2], ["disk", "interface", "disk"], "localtime", "A&B, <7>")
     cluster.run("vm", "set", "twin", "vcpus=9", "boot=cdrom,disk", "--wait")
     assert settings_of(cluster.run("vm", "show", "twin", "--xml").stdout)[:2] == ([4, 3], [])
     for name in "till", "twin":
