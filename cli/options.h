@@ -115,6 +115,16 @@ enum option_id {
 	OPT_EVENTS_VM,
 	OPT_EVENTS_HOST,
 	OPT_EVENTS_SINCE,
+	OPT_RANGE,
+	OPT_STATS_HOST, /* storage stats --host */
+	OPT_ACTIONS_LINES,
+	OPT_ACTIONS_VM,
+	OPT_ACTIONS_HOST,
+	OPT_ACTIONS_USER,
+	OPT_ACTIONS_SINCE,
+	OPT_ACTIONS_FAILED,
+	OPT_ACTIONS_SEARCH,
+	OPT_ACTIONS_BEFORE,
 	OPT_SORT,
 	OPT_SCHEMAS,
 	OPT_ONCE,
@@ -355,6 +365,8 @@ struct options {
 	const char *image_storage, *image_size, *checksum;
 	bool progress;
 	const char *sort;
+	const char *range, *search, *before;
+	bool failed;
 	struct option_list tags, states;
 	const char *notes, *notes_file;
 	bool wide;

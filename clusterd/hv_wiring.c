@@ -105,6 +105,7 @@ static void on_hv_message(void *user, const Hv__HvMessage *msg)
 	case HV__HV_MESSAGE__BODY_REPLICA:
 		replica_service_take(d->replicas, msg->replica, mono_us());
 		break;
+	case HV__HV_MESSAGE__BODY_OWN_LOAD:
 	case HV__HV_MESSAGE__BODY_PONG:
 	case HV__HV_MESSAGE__BODY_READY:
 	case HV__HV_MESSAGE__BODY__NOT_SET:

@@ -90,6 +90,9 @@
 	X(CEPH_KEYS, "ceph-keys-unwritten", error, none, \
 	  "the programs for backups, replicas and disks lack Ceph's present keys", \
 	  "make room in /run, then restart clusterd") \
+	X(ARCHIVE, "archive-unwritten", warning, none, \
+	  "the host does not record load and actions, which the other hosts still do", \
+	  "make room in clusterd's state folder; recording then goes on by itself") \
 	X(NO_BALLOON, "balloon-missing", warning, none, \
 	  "memory_floor has no effect on a VM without a usable balloon, so the host may run out of memory", \
 	  "give the VM a virtio balloon, then stop and start it; or remove its memory_floor")
