@@ -170,6 +170,7 @@ static void take(struct hv_client *c, const Hv__HvMessage *msg)
 	case HV__HV_MESSAGE__BODY_HEALTH:
 	case HV__HV_MESSAGE__BODY_STORAGE:
 	case HV__HV_MESSAGE__BODY_LOAD:
+	case HV__HV_MESSAGE__BODY_OWN_LOAD:
 	case HV__HV_MESSAGE__BODY_SETUP:
 	case HV__HV_MESSAGE__BODY_CONDITIONS:
 	case HV__HV_MESSAGE__BODY_FITNESS:
