@@ -190,6 +190,7 @@ static void show(const Hv__HvMessage *m)
 		     m->health->libvirt_ok ? "ok" : "ill", (unsigned long long)m->health->mem_mib,
 		     m->health->cpus, m->health->libvirt_version, m->health->text);
 		break;
+	case HV__HV_MESSAGE__BODY_OWN_LOAD:
 	case HV__HV_MESSAGE__BODY_LOAD: /* comes by the clock, and would disturb `expect` */
 		break;
 	case HV__HV_MESSAGE__BODY_PONG:
