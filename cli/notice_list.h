@@ -34,6 +34,7 @@
 	X(NETWORK_FAULT, "network-fault", warning, "a host lacks a network, or the network is in doubt") \
 	X(OTHER_CEPH, "other-ceph", warning, "the new monitors may belong to another Ceph") \
 	X(IMAGE_DOUBT, "image-doubt", warning, "an added image may not be usable") \
+	X(BESIDE_BACKUPS, "beside-backups", warning, "a VM's disks go to a storage that holds a backup target") \
 	X(VM_STATE, "vm-state", note, "the state in which a VM is left") \
 	X(VM_OBSTACLE, "vm-obstacle", warning, "a host may be unable to run the VM as it is defined") \
 	X(VM_LEFT_OUT, "vm-left-out", warning, "a selected VM is left out") \

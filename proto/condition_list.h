@@ -59,6 +59,9 @@
 	X(ALERT_PROGRAMS, "alert-programs-skipped", warning, none, \
 	  "some alert programs are never called", \
 	  "remove programs from the folder") \
+	X(ALERT_RECIPIENT, "alert-recipient-refused", warning, none, \
+	  "the mail server has refused some recipients of the latest alert", \
+	  "correct them with 'hvcluster alert set NAME --to ADDRESSES', or repair the mailbox") \
 	X(DEVICES_NOT_KEPT, "devices-not-kept", error, vms, \
 	  "the present disks of a VM cannot be kept for its next start, which would use the former ones", \
 	  "undo what was changed with virsh, or bring the definition up to date with 'hvcluster vm edit'") \

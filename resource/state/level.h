@@ -142,6 +142,8 @@
 	X(COPY_KEPT, 17, "a copy or old disks that are still needed are reported")                 \
 	X(NEW_VM_STOP, 13, "'vm stop' calls off the start of a VM that is being made")             \
 	X(AWAITS_START, 18, "'vm reboot' warns of changes that wait for a start")                  \
+	X(RUNS_ON, 18, "a VM that a task pauses for a moment keeps its uptime")                    \
+	X(PLAIN_CAUSES, 18, "sentences that say why no host takes a VM")                           \
 	X(FENCE_SET, 13, "'fence set'")                                                            \
 	X(STALL, 18, "no time limit for work that makes progress")                                 \
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \

@@ -90,7 +90,8 @@ struct vm {
 	struct vm_saved saved;
 	uint64_t retry_us;
 	uint64_t since_us;
-	hv_node_id *avoid; /* where its start failed since it last ran */
+	uint64_t ran_since_us; /* since_us from before a task's pause; 0: there was no such pause */
+	hv_node_id *avoid;     /* where its start failed since it last ran */
 	size_t n_avoid;
 	hv_node_id recover_from; /* the lost node, for the failover's report */
 	hv_node_id reserved;	 /* it waits, and has room kept on this node (reservation.h) */

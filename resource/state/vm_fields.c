@@ -184,6 +184,7 @@ static const struct field vm_fields[] = {
 	NUMBER(2326, nvram_move.shared),
 	NUMBER(2327, nvram_move.asks_hosts),
 	NUMBER(2328, nvram_move.keep_old),
+	NUMBER(2510, ran_since_us),
 };
 static bool vm_valid(const void *item)
 {
