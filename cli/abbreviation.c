@@ -62,6 +62,7 @@ static const struct {
 	{"vm time", "sync"},
 	{"vm exec", "exit-status input timeout"},
 	{"vm reboot", "timeout wait, all tag"},
+	{"vm restart", "all grace tag timeout wait"},
 	{"vm reset", "timeout wait, all tag"},
 	{"vm set", "skip-host-check timeout wait yes, all tag"},
 	{"tag add", "all tag"},

@@ -3,6 +3,7 @@
 #include "base/plural.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/host_facts.h"
 #include "cli/notice.h"
 #include "cli/stats/section.h"
 #include "cli/steady.h"
@@ -25,6 +26,7 @@ static void show_node(struct cli *cli, const Hv__NodeShowResponse *r)
 		   n->votes, n->votes == 1 ? "" : "s",
 		   *n->version ? n->version : "of unknown version", n->feature,
 		   *n->boot_id ? n->boot_id : "unknown");
+	host_facts_show(cli, n);
 	if (*n->health)
 		out_printf(o, PLAIN, "hypervisor: %s\n", n->health);
 	if (*n->disk_lock)
@@ -175,10 +177,10 @@ enum hv_rc cmd_node_show(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
-		json_show(cli, response,
-			  stats_section_json(cli, cli->args[0], NULL,
-					     json_of(&response->node_show->base)),
-			  false);
+		json_t *host = json_of(&response->node_show->base);
+
+		json_object_set_new(host, "facts", host_facts_json(cli, response->node_show->node));
+		json_show(cli, response, stats_section_json(cli, cli->args[0], NULL, host), false);
 		return HV_OK;
 	}
 	show_stale(cli, response);

@@ -295,7 +295,7 @@ const struct foreign_option foreign_options[] = {
 	{"vm restore", "all", AS_COMMAND, "backups restore --all"},
 	{"vm stop", "save|stateful", AS_COMMAND, "vm save"},
 	{"vm pause", "todisk", AS_HINT, "vm save VM"},
-	{"vm reboot", "force|hard", AS_COMMAND, "vm reset"},
+	{"vm reboot|vm restart", "force|hard", AS_COMMAND, "vm reset"},
 	{"vm list", "running|state-running", AS_COMMAND, "vm list --state running"},
 	{"vm list", "inactive|stopped|state-shutoff", AS_COMMAND, "vm list --state stopped"},
 	{"op list", "vm|vmid|limit|since", AS_HINT, "op list --all; for one VM: hvcluster events --vm VM --lines N"},

@@ -16,6 +16,7 @@
 
 #include "base/base.h"
 #include "proto/compat.pb-c.h"
+#include "proto/facts.pb-c.h"
 #include "proto/guest.pb-c.h"
 #include "proto/log.pb-c.h"
 #include "proto/network.pb-c.h"
@@ -70,6 +71,7 @@ enum query_flag {
 	X(567, DISPLAY_CHECK, display_check, NoArguments, no_arguments, NoArguments, no_arguments, ADMIN, 20, QUERY_GUEST | QUERY_GUEST_ADMINS) \
 	X(568, DISPLAY, display, NoArguments, no_arguments, NoArguments, no_arguments, ADMIN, 20, QUERY_GUEST | QUERY_STREAM | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
 	X(569, SEND_KEYS, send_keys, KeyPresses, key_presses, NoArguments, no_arguments, ADMIN, 300, QUERY_GUEST | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
+	X(2510, FACTS, facts, NoArguments, no_arguments, MachineFacts, machine_facts, VIEWER, 5, 0) \
 	X(1420, ADDRESSES, addresses, NoArguments, no_arguments, HostAddresses, host_addresses, VIEWER, 10, 0) \
 	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \

@@ -51,8 +51,10 @@ COMMAND("host", "list", "", "the hosts",
 	"The coordinator has a star. A host that was taken out of corosync.conf is listed until it is off, has no VM\n"
 	"and no fence device, and no rule needs it.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_node_list, ANSWER(json_hosts))
-COMMAND("host", "show", "HOST", "one host: its VMs, its fence devices, and its latest events",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show, ANSWER(json_host))
+COMMAND("host", "show", "HOST", "one host: its software, VMs, fence devices and latest events",
+	"Updates are counted by the package lists of the host's latest 'apt-get update'. The count begins when\n"
+	"the host is first asked, so it appears some seconds later.",
+	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show, ANSWER(json_host))
 COMMAND("host", "drain", "HOST", "move every VM off a host by live migration, and keep the host empty",
 	"The host stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.\n"

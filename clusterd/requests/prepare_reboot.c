@@ -9,7 +9,7 @@ enum hv_rc prepare_vm_reboot(const struct cluster *c, const Hv__VmReboot *reboot
 	if (vm && (vm->awaits_start || vm->next_size.mem_mib))
 		plan->warning = hv_xasprintf(
 		    "a reboot does not apply the changes that wait for the VM's next start: run "
-		    "'hvcluster vm stop %s --wait', then 'hvcluster vm start %s'",
-		    vm->name, vm->name);
+		    "'hvcluster vm restart %s'",
+		    vm->name);
 	return HV_OK;
 }

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm restart: a stop and a start, which apply the changes that wait for a VM's next start. */
+#include "cli/cli.h"
+#include "cli/notice.h"
+
+#include <signal.h>
+#include <string.h>
+
+static enum hv_rc check_running(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_free_ char *hint = NULL;
+	enum hv_rc rc = cli_ask_vm(cli, false, false, &r);
+	const Hv__VmInfo *vm = rc == HV_OK ? r->vm_show->vm : NULL;
+
+	if (!vm || (strcmp(vm->state, "running") == 0 && strcmp(vm->intent, "started") == 0))
+		return rc;
+	hint = hv_xasprintf("hvcluster vm %s %s",
+			    strcmp(vm->state, "stopped") == 0 ? "start" : "explain", vm->name);
+	return cli_fail(cli, HV_REFUSED, hint, "VM '%s' is %s; only a running VM is restarted",
+			vm->name, strcmp(vm->state, "running") == 0 ? "about to stop" : vm->state);
+}
+
+/* Not cli_command(): its document, and its warnings of lost protection, would be about half the work. */
+static enum hv_rc stop(struct cli *cli)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("vm %s", cli->args[0]);
+	_cleanup_free_ char *look = hv_xasprintf("hvcluster vm explain %s", cli->args[0]);
+	_cleanup_response_ Hv__ControlResponse *accepted = NULL, *ended = NULL;
+	const struct request_words words = {subject, "stopped", look, NULL, NULL};
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmStop body = HV__VM_STOP__INIT;
+	enum hv_rc rc;
+
+	body.name = (char *)cli->args[0];
+	body.reason = (char *)"for a restart";
+	body.timeout_s = cli->options.grace_s;
+	command.body_case = HV__COMMAND__BODY_VM_STOP;
+	command.vm_stop = &body;
+	rc = cli_send(cli, &command, &words, &accepted);
+	if (!accepted || !accepted->command->op)
+		return rc;
+	rc = cli_wait_op(cli, accepted->command->op, &words, &ended);
+	if (rc != HV_OK) {
+		cli_notice(cli, NOTICE_PARTLY_DONE, "once %s has stopped, it stays stopped",
+			   body.name);
+		cli_advise(cli, "hvcluster vm start %s", body.name);
+	}
+	return rc;
+}
+
+enum hv_rc cmd_vm_restart(struct cli *cli)
+{
+	enum hv_rc rc = check_running(cli);
+
+	if (rc != HV_OK)
+		return rc;
+	/* A lost terminal must not leave the VM stopped. */
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+	cli->options.wait = true;
+	rc = stop(cli);
+	return rc == HV_OK ? cmd_vm_start(cli) : rc;
+}
