@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * backups target add: this host makes or opens the target, all hosts look at it, and then the
- * cluster takes it. A password that is made here is shown as soon as a target may have it.
+ * backups target add: all hosts look at the location, this host makes or opens the target, all hosts
+ * open it, and then the cluster takes it. A password that is made here is shown as soon as a target
+ * may have it.
  */
+#include "base/file.h"
 #include "base/size.h"
+#include "base/text.h"
 #include "cli/backups/location.h"
 #include "cli/backups/lookup.h"
 #include "cli/backups/safety.h"
@@ -11,6 +14,7 @@
 #include "cli/backups/usage.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/storages.h"
 #include "cli/stored.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
@@ -384,21 +388,82 @@ static enum hv_rc ask_hosts(struct cli *cli, struct adding *a, char **ret_failur
 	return rc;
 }
 
-static enum hv_rc check_hosts(struct cli *cli, struct adding *a)
+static enum hv_rc refuse_hosts(struct cli *cli, const struct adding *a, const char *failures,
+			       bool has_new_password)
 {
-	_cleanup_free_ char *failures = NULL;
 	_cleanup_free_ char *hint = hv_xasprintf(
 	    "give each host the same %s, or add --force to go on without those hosts%s",
 	    location_is_s3(a->location) ? "bucket and a valid key" : "folder",
-	    a->password_is_new ? "; the next try needs the new password, by --password-file" : "");
+	    has_new_password ? "; the next try needs the new password, by --password-file" : "");
+
+	return cli_fail(cli, HV_REFUSED, hint,
+			"target %s was not %s, because not every host can use it:%s",
+			a->target.name, a->former ? "changed" : "added", failures);
+}
+
+/* Each host may have a folder of this name, so only a new file shows whether it is shared. */
+static void find_hosts_without_folder(struct cli *cli, const struct adding *a, struct buffer *found)
+{
+	_cleanup_free_ char *folder =
+	    access(a->location, F_OK) == 0 ? hv_xstrdup(a->location) : path_parent(a->location);
+	_cleanup_free_ char *probe = path_join(folder, ".hvcluster-probe-XXXXXX");
+	_cleanup_replies_ struct host_replies hosts = {0};
+	_cleanup_close_ int fd = mkostemp(probe, O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	cli_file_ask(cli, probe, &hosts);
+	unlink(probe);
+	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
+		if (cli_file_is_missing(h->body) && is_online(a, h->node))
+			buffer_printf(found, "\n  %s: it does not see this host's files in %s",
+				      h->node, folder);
+}
+
+/* A host that reaches an empty bucket answers HV_NOT_FOUND. If none does, open_here() says why. */
+static void find_hosts_without_bucket(struct cli *cli, struct adding *a, struct buffer *found)
+{
+	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_BACKUP_TARGET, .request = &request.base, .all = true, .quiet = true};
+	_cleanup_replies_ struct host_replies hosts = {0};
+	bool reached = false;
+
+	request.new_target = &a->target;
+	cli_query(cli, &query, &hosts);
+	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
+		reached |= h->rc == HV_NOT_FOUND;
+	for (const struct host_reply *h = hosts.at; reached && h < hosts.at + hosts.count; h++) {
+		_cleanup_free_ char *text = format_clean(h->text, false);
+
+		if (h->rc != HV_NOT_FOUND && is_online(a, h->node))
+			buffer_printf(found, "\n  %s: %s", h->node, text);
+	}
+}
+
+/* Comes before a new target is made, so that a refusal leaves no password to keep. */
+static enum hv_rc check_location(struct cli *cli, struct adding *a)
+{
+	_cleanup_buffer_ struct buffer failures = {0};
+
+	if (!a->password_is_new || cli->options.force)
+		return HV_OK;
+	if (location_is_s3(a->location))
+		find_hosts_without_bucket(cli, a, &failures);
+	else
+		find_hosts_without_folder(cli, a, &failures);
+	return failures.len ? refuse_hosts(cli, a, failures.data, false) : HV_OK;
+}
+
+static enum hv_rc check_hosts(struct cli *cli, struct adding *a)
+{
+	_cleanup_free_ char *failures = NULL;
 	enum hv_rc rc = ask_hosts(cli, a, &failures);
 
 	if (rc != HV_OK || !*failures)
 		return rc;
 	if (!cli->options.force)
-		return cli_fail(cli, HV_REFUSED, hint,
-				"target %s was not %s, because not every host can use it:%s",
-				a->target.name, a->former ? "changed" : "added", failures);
+		return refuse_hosts(cli, a, failures, a->password_is_new);
 	cli_notice(cli, NOTICE_NOT_BACKED_UP, "backups of VMs on these hosts will fail:%s",
 		   failures);
 	return HV_OK;
@@ -425,9 +490,11 @@ static enum hv_rc send_target(struct cli *cli, struct adding *a)
 
 static enum hv_rc add_target(struct cli *cli, struct adding *a)
 {
-	enum hv_rc rc = a->secrets.password ? open_here(cli, a) : HV_OK;
 	_cleanup_message_ Hv__CheckBackupTarget *safety = NULL;
+	enum hv_rc rc = check_location(cli, a);
 
+	if (rc == HV_OK && a->secrets.password)
+		rc = open_here(cli, a);
 	if (rc == HV_OK)
 		rc = check_hosts(cli, a);
 	if (rc != HV_OK)

@@ -26,6 +26,18 @@ static bool slow_target;
 static const char *typed_input;
 static unsigned busy_tasks;	 /* so many tasks are refused first */
 static enum hv_rc files_checked; /* the answer to an ADD_CHECK */
+static const char *blind_host;	 /* lacks each file that it is asked for */
+
+static inline void *can_run_on(const char *node)
+{
+	Hv__CanRunAnswer *answer = MESSAGE_NEW(can_run_answer);
+
+	if (blind_host && strcmp(node, blind_host) == 0) {
+		MESSAGE_APPEND(answer, obstacles, MESSAGE_NEW(obstacle));
+		message_set(&answer->obstacles[0]->kind, "file");
+	}
+	return answer;
+}
 
 static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *request)
 {
@@ -36,7 +48,7 @@ static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *
 	enum hv_rc rc = request->kind == HV_QUERY_ADD_CHECK ? files_checked : HV_OK;
 	_cleanup_message_ ProtobufCMessage *body =
 	    query ? hosts_answer((unsigned)(node[4] - '0'), request->kind, query, &rc)
-		  : MESSAGE_NEW(can_run_answer);
+		  : can_run_on(node);
 	_cleanup_message_ Hv__QueryReply *reply = MESSAGE_NEW(query_reply);
 
 	reply->node = hv_xstrdup(node);
