@@ -322,7 +322,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_STORAGE_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"also if VMs have files in it: their folders become storages by themselves"},
 	[OPT_IMAGE_STORAGE] = {"storage", 0, TEXT, FIELD(image_storage), 0, 0, "STORAGE",
-		"put the image into this storage (default: vm_storage, or that of vm_folder)"},
+		"put the image into this storage (default: vm_storage, that of vm_folder, or the only one)"},
 	[OPT_IMAGE_NAME] = {"name", 0, TEXT, FIELD(name), 0, 0, "NAME",
 		"the image's name, such as debian.iso (default: that of the file or URL)"},
 	[OPT_IMAGE_SIZE] = {"size", 0, TEXT, FIELD(image_size), 0, 0, "BYTES",

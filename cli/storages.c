@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/storages.h"
 
+#include "cli/notice.h"
 #include "cli/query.h"
+#include "proto/beside_backups.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
+#include "storage/innermost.h"
 
 #include <string.h>
 
@@ -97,6 +100,20 @@ bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node,
 		if (strcmp(inner->only_hosts[i], node) == 0)
 			return false;
 	return inner && inner->n_only_hosts;
+}
+
+void cli_storage_warn_of_backups(struct cli *cli, const char *folder, bool named)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__StorageItem *s;
+
+	if (!*folder || cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST,
+					     &query.base, &r) != HV_OK)
+		return;
+	s = INNERMOST_ITEM(folder, r->storage_list->storages, r->storage_list->n_storages, place);
+	if (s && *s->backup_target && (named || !s->vms))
+		cli_notice(cli, NOTICE_BESIDE_BACKUPS, BESIDE_BACKUPS, s->name, s->backup_target);
 }
 
 bool cli_file_ask(struct cli *cli, const char *path, struct host_replies *ret)

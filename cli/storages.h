@@ -16,6 +16,11 @@ enum hv_rc cli_storages(struct cli *cli, const char *name, bool quiet, Hv__Contr
  * folder (NULL: not known). False if that cannot be found out.
  */
 bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node, const char *maker);
+/*
+ * Warns if new disks in the folder would lie beside backups. For a default the warning comes only
+ * with the storage's first VM.
+ */
+void cli_storage_warn_of_backups(struct cli *cli, const char *folder, bool named);
 
 /* Asks all hosts whether they see a new file; see cli_file_is_missing(). False: none was asked. */
 struct host_replies;

@@ -156,6 +156,8 @@ static enum hv_rc report(struct cli *cli, const Hv__ControlResponse *response, e
 		left += vm->n_stays || *vm->refusal || (!dry && !vm->moved);
 		if (!cli->options.json)
 			show_vm(cli, vm);
+		if (dry && *vm->warning && !*vm->refusal)
+			cli_notice(cli, NOTICE_COMMAND_WARNING, "vm %s: %s", vm->name, vm->warning);
 	}
 	if (dry && left)
 		cli->exit_status = hv_rc_exit_status(HV_HELD);

@@ -91,7 +91,10 @@ enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret)
 	return rc;
 }
 
-/* False: the administrator has added no shared storage that takes new VMs, or several storages. */
+/*
+ * False: the administrator has added no shared storage that takes new VMs, or several storages.
+ * Those that hold backups do not count.
+ */
 static bool take_only_storage(struct cli *cli, Hv__VmSpec *spec)
 {
 	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
@@ -105,7 +108,8 @@ static bool take_only_storage(struct cli *cli, Hv__VmSpec *spec)
 		const Hv__StorageItem *s = r->storage_list->storages[i];
 		bool pool = storage_at_has(s->place, NEEDS_OPEN | CAN_MAKE) && !spec->thin;
 
-		if (s->automatic || !(pool || storage_at_has(s->place, CAN_FOLDERS)))
+		if (s->automatic || *s->backup_target ||
+		    !(pool || storage_at_has(s->place, CAN_FOLDERS)))
 			continue;
 		if (only)
 			return false;
@@ -326,7 +330,12 @@ enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec)
 
 	for (size_t i = 0; i < cli->options.nets.count; i++)
 		MESSAGE_APPEND(spec, networks, hv_xstrdup(cli->options.nets.items[i]));
-	return rc == HV_OK && !*spec->parent_folder ? choose_folder(cli, spec) : rc;
+	if (rc == HV_OK && !*spec->parent_folder)
+		rc = choose_folder(cli, spec);
+	if (rc == HV_OK)
+		cli_storage_warn_of_backups(cli, spec->parent_folder,
+					    cli->options.folder || cli->options.new_storage);
+	return rc;
 }
 
 static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec *spec,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/disk_move_plan.h"
 
+#include "clusterd/requests/backup_storage.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
@@ -11,6 +12,7 @@
 #include "hypervisor/definition/places.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_xml.h"
+#include "proto/beside_backups.h"
 #include "proto/message.h"
 #include "proto/moved_volume.h"
 #include "proto/volume_name.h"
@@ -126,6 +128,9 @@ static enum hv_rc check_hosts(const struct planner *p, struct command_plan *plan
 		command_plan_warn(
 		    plan, hv_xasprintf("unless %s is shared, the VM cannot fail over from there",
 				       move->place));
+	if (storage_backup_target(p->c, target))
+		command_plan_warn(plan, hv_xasprintf(BESIDE_BACKUPS, target->name,
+						     storage_backup_target(p->c, target)));
 	if (!lost)
 		return HV_OK;
 	loss = move->shared

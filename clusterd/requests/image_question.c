@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/image_question.h"
 
+#include "clusterd/requests/backup_storage.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/rbd_use.h"
@@ -41,12 +42,28 @@ static Hv__ImageStorage *add_storage(Hv__ImageQuestion *q, const char *name, con
 	return item;
 }
 
+/* Among the first `count` storages. NULL: there are several, or all hold backups. */
+static Hv__ImageStorage *only_of(const struct cluster *c, const Hv__ImageQuestion *q, size_t count)
+{
+	Hv__ImageStorage *only = NULL;
+
+	for (size_t i = 0; i < count; i++) {
+		if (storage_backup_target(c, cluster_storage_by_name(c, q->storages[i]->name)))
+			continue;
+		if (only)
+			return NULL;
+		only = q->storages[i];
+	}
+	return only;
+}
+
 /* Before its first VM, vm_folder is no storage. It has the name that it will get then. */
 static void add_storages(const struct cluster *c, Hv__ImageQuestion *q)
 {
 	_cleanup_free_ char *folder = hv_xstrdup(cluster_setting(c, "vm_folder")), *name = NULL;
 	const struct storage *named = cluster_storage_by_name(c, cluster_setting(c, "vm_storage"));
 	const struct storage *of_vms;
+	Hv__ImageStorage *only;
 	size_t folders;
 
 	storage_place_tidy(folder);
@@ -69,8 +86,11 @@ static void add_storages(const struct cluster *c, Hv__ImageQuestion *q)
 		if (rbd_keeps_files(c, s->place))
 			add_storage(q, s->name, s->place)->is_default = s == named;
 	}
-	if (!named && (folders == 1 || q->n_storages == 1))
-		q->storages[0]->is_default = true;
+	only = only_of(c, q, folders);
+	if (!only)
+		only = only_of(c, q, q->n_storages);
+	if (only && !named && !*folder)
+		only->is_default = true;
 }
 
 /* An empty name is the default storage's. */

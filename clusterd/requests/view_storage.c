@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The storages, the places of VMs' files, and the hosts that cannot use them. */
+#include "clusterd/requests/backup_storage.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
@@ -232,6 +233,7 @@ static Hv__StorageItem *list_item(const struct cluster *c, const struct storage 
 	item->automatic = s->automatic;
 	item->blocklist = s->blocklist;
 	item->nearly_full = s->nearly_full;
+	item->backup_target = view_str(storage_backup_target(c, s));
 	item->shared = s->marker != 0;
 	for (size_t i = 0; i < s->n_hosts; i++)
 		MESSAGE_APPEND(item, only_hosts, view_str(s->hosts[i]));

@@ -49,6 +49,8 @@ static Hv__DrainedVm *plan_vm(const struct cluster *c, const struct vm *vm,
 	message_set(&move->place, place);
 	if (disk_move_plan(c, vm, move, item, &plan) != HV_OK)
 		set_refusal(item, plan.text, plan.hint);
+	else if (plan.warning && move->n_volumes)
+		message_set(&item->warning, plan.warning);
 	if (*item->refusal || !move->n_volumes)
 		return item;
 	task.name = vm->name;

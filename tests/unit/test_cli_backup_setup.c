@@ -100,6 +100,47 @@ Test(cli_backup_setup, a_host_without_the_folder_is_named_and_the_password_is_no
 	must_lack(r->out, password);
 }
 
+Test(cli_backup_setup, a_folder_that_is_not_shared_is_refused_before_a_password_is_made)
+{
+	struct run *r;
+
+	blind_host = "host2";
+	r = types("backups target add nas /tmp/no-such-target", HV_REFUSED);
+	must_have(r->err, "\n  host2: it does not see this host's files in /tmp");
+	must_lack(r->err, "password");
+	cr_assert(!*r->out && !*password);
+}
+
+static void add_storage(char *name, char *place)
+{
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	add.name = name;
+	add.place = place;
+	add.kind = "folder";
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	command(served, &cmd);
+	cr_assert_eq(served->rc, HV_OK, "%s", served->text);
+}
+
+Test(cli_backup_setup, a_storage_with_backups_is_no_default_and_naming_it_warns)
+{
+	const struct server hosts = {.answer = answer_with_hosts};
+	const char *create = "hvcluster vm create new --disk 1G --boot network";
+	_cleanup_free_ char *named = hv_xasprintf("%s --storage nas", create);
+
+	add_storage("nas", "/tmp");
+	must_have(cli_run(&hosts, create)->err, "the VM goes to nas, the only storage");
+	must_lack(cli_run(&hosts, named)->err, "backup target");
+	types("backups target add nightly nas", HV_OK);
+	must_have(cli_run(&hosts, create)->err, "no folder or storage is named");
+	must_have(cli_run(&hosts, named)->err, "warning: storage nas holds backup target nightly");
+	add_storage("vms", "/srv/new");
+	must_have(cli_run(&hosts, create)->err, "the VM goes to vms, the only storage");
+}
+
 Test(cli_backup_setup, json_has_the_password_also_beside_an_error)
 {
 	json_auto_t *failure = NULL, *success = NULL;
