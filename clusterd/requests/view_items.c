@@ -232,7 +232,8 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->vcpus = vm->vcpus;
 	i->priority = vm->priority;
 	i->reason = vm_reason_text(v->c, vm);
-	i->since_wall_ms = view_wall_of(v, vm->since_us);
+	i->since_wall_ms = view_wall_of(
+	    v, vm->state == VM_RUNNING && vm->ran_since_us ? vm->ran_since_us : vm->since_us);
 	i->op = vm->op;
 	i->epoch = vm->epoch;
 	i->attempts = vm->attempts;

@@ -76,12 +76,26 @@ static void tie_to_host(const struct cluster *c, struct vm *vm)
 	vm->fitness.disk_host = vm->node;
 }
 
+/* A task's pause, as for the switch to a moved disk, does not end the uptime that people see. */
+static void keep_uptime(const struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
+{
+	bool pauses = vm->state == VM_RUNNING && to == VM_PAUSED && why.code == REASON_TASK;
+	bool resumes = (vm->state == VM_PAUSED || vm->state == VM_RESUMING) &&
+		       (to == VM_RESUMING || to == VM_RUNNING);
+
+	if (!pauses && !resumes)
+		vm->ran_since_us = 0;
+	else if (pauses && !vm->ran_since_us && gate_open(c, GATE_RUNS_ON))
+		vm->ran_since_us = vm->since_us;
+}
+
 void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 {
 	hv_assert(!vm->gone);
 	hv_assert(vm_move_allowed(vm->state, to));
 	route_journal(c, vm, to, vm_severity(to), why);
 	drain_vm_moves(c, vm, to, why);
+	keep_uptime(c, vm, to, why);
 	reason_copy(&vm->reason, why, c->now_us);
 	guest_moves(c, vm, to);
 	readiness_vm_moves(c, vm, to);

@@ -46,6 +46,9 @@ static void owner_runs(struct cluster *c, struct vm *vm)
 		return;
 	if (vm->state == VM_PAUSED)
 		vm->want_paused = false; /* someone let it run, not through us */
+	if (vm->state == VM_PAUSED && vm->reason.code == REASON_TASK && vm->task &&
+	    gate_open(c, GATE_RUNS_ON))
+		why = vm_held_why(vm);
 	if (vm->state == VM_RECOVERING || vm->state == VM_FROZEN)
 		why = WHY(NODE_RETURNED, .subject = node_name(c, vm->node));
 	vm_running(c, vm, why);

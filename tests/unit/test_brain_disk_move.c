@@ -141,6 +141,21 @@ Test(brain_disk_move, each_old_disk_goes_after_its_switch_and_one_that_is_needed
 	assert_vm(w, "web1", VM_RUNNING, 2);
 }
 
+Test(brain_disk_move, the_pauses_for_the_switches_do_not_end_the_uptime)
+{
+	uint64_t started_us;
+
+	moving(2, true, "check begin");
+	started_us = WEB1->since_us;
+	tick(w, 5000);
+	pass("copy switch resume drop copy switch resume drop");
+	assert_vm(w, "web1", VM_RUNNING, 2);
+	cr_assert_eq(WEB1->ran_since_us, started_us);
+	cr_assert_eq(WEB1->reason.code, REASON_TASK_ENDED);
+	fail_over();
+	cr_assert_eq(WEB1->ran_since_us, 0);
+}
+
 Test(brain_disk_move, a_failed_copy_is_undone_and_earlier_disks_stay_moved)
 {
 	moving(2, true, "check begin copy switch resume drop");
