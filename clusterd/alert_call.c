@@ -21,6 +21,7 @@ struct alert_call {
 	void *user;
 	uint32_t timeout_ms;
 	bool ours; /* alert-send, whose output says it all */
+	char refused[OUTPUT_KEPT + 1];
 };
 
 /* ---- the program's input */
@@ -103,9 +104,11 @@ static char *input_of(const json_t *fields, const struct alert_receiver *r)
 
 static void on_end(const struct child_result *r, void *user)
 {
-	const struct alert_call *call = user;
+	struct alert_call *call = user;
 	char failure[128] = "", problem[HV_TEXT_MAX] = "";
 
+	if (call->ours && r->end == CHILD_EXITED && !r->code)
+		snprintf(call->refused, sizeof(call->refused), "%s", r->output);
 	if (r->end == CHILD_NOT_STARTED)
 		snprintf(failure, sizeof(failure), "not started: %s", strerror(r->code));
 	else if (r->end == CHILD_TIMED_OUT)
@@ -151,6 +154,11 @@ struct alert_call *alert_call_start(qb_loop_t *loop, const struct alert_call_spe
 	for (size_t i = 0; env[i]; i++)
 		free(env[i]);
 	return call;
+}
+
+const char *alert_call_refused(const struct alert_call *call)
+{
+	return *call->refused ? call->refused : NULL;
 }
 
 void alert_call_free(struct alert_call *call)

@@ -25,6 +25,8 @@ struct alert_call_spec {
 
 struct alert_call;
 struct alert_call *alert_call_start(qb_loop_t *loop, const struct alert_call_spec *spec);
+/* For `done`: the recipients that alert-send could not reach beside others; else NULL. */
+const char *alert_call_refused(const struct alert_call *call);
 /* Kills a program that still runs, and does not wait for it. */
 void alert_call_free(struct alert_call *call);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * alert-send - delivers one alert to one receiver, by SMTP or HTTP. clusterd gives it both on standard
- * input (alert_call.c). A failure is exit status 1 and one line, which viewers can read.
+ * input (alert_call.c). A failure is exit status 1 and one line, which viewers can read. A line with
+ * exit status 0 names the recipients that were refused while others got the mail.
  */
 #include "base/file.h"
 #include "base/text.h"
@@ -21,8 +22,10 @@ struct job {
 	CURL *curl;
 	struct curl_slist *list; /* recipients or headers */
 	char error[CURL_ERROR_SIZE];
-	char refusal[200];    /* of the mail server */
-	bool refusal_goes_on; /* in its next line */
+	char refusal[200];     /* of the mail server */
+	bool refusal_goes_on;  /* in its next line */
+	char recipient[300];   /* whose RCPT waits for its reply; else empty */
+	struct buffer refused; /* recipients */
 	bool logging_in;
 	struct buffer login; /* the encoded words that were sent for it */
 };
@@ -51,8 +54,13 @@ static int on_traffic(CURL *curl, curl_infotype type, char *data, size_t len, vo
 	line[strcspn(line, "\r\n")] = '\0';
 	if (type == CURLINFO_HEADER_OUT && j->logging_in)
 		buffer_printf(&j->login, "%s\n", line);
+	if (type == CURLINFO_HEADER_OUT && text_starts(line, "RCPT TO:"))
+		snprintf(j->recipient, sizeof(j->recipient), "%s", text_after(line, "RCPT TO:"));
 	if (type != CURLINFO_HEADER_IN || strlen(line) < 3)
 		return 0;
+	if (*j->recipient && *line != '2')
+		buffer_join(&j->refused, ", ", "%s (%.3s)", j->recipient, line);
+	*j->recipient = '\0';
 	j->logging_in = text_starts(line, "334");
 	if ((*line == '4' || *line == '5') && !j->refusal_goes_on)
 		snprintf(j->refusal, sizeof(j->refusal), "%s", line);
@@ -156,6 +164,8 @@ static bool send_mail(struct job *j)
 	curl_easy_setopt(j->curl, CURLOPT_VERBOSE, 1L);
 	sent = perform(j);
 	fclose(text);
+	if (sent && j->refused.len)
+		printf("%s", j->refused.data);
 	return sent;
 }
 
@@ -205,5 +215,6 @@ int main(int argc, char **argv)
 	curl_easy_cleanup(j.curl);
 	curl_slist_free_all(j.list);
 	buffer_done(&j.login);
+	buffer_done(&j.refused);
 	return !sent;
 }

@@ -20,6 +20,7 @@ struct delivery {
 	struct alert_service *service;
 	struct alert_call *call; /* NULL: none runs */
 	uint64_t id;
+	uint64_t recipients; /* stamp_of() */
 	char program[HV_NAME_MAX + 1];
 };
 
@@ -91,11 +92,38 @@ static const char *own_name(const struct nodelist *list)
 	return "";
 }
 
+static const struct alert_receiver *find_receiver(const struct alert_service *s, const char *name)
+{
+	const struct cluster *c = s->ops->cluster(s->user);
+
+	return c ? cluster_alert_receiver(c, name) : NULL;
+}
+
+/* Changes with the recipients. `r` may be NULL. */
+static uint64_t stamp_of(const struct alert_receiver *r)
+{
+	uint64_t stamp = 0;
+
+	for (size_t i = 0; r && i < r->n_to; i++)
+		for (const char *at = r->to[i]; *at; at++)
+			stamp = stamp * 31 + (unsigned char)*at;
+	return stamp;
+}
+
+static bool has_other_recipients(const char *name, uint64_t stamp, const void *service)
+{
+	return stamp_of(find_receiver(service, name)) != stamp;
+}
+
 static void on_done(void *user, const char *problem)
 {
 	struct delivery *d = user;
 	struct alert_service *s = d->service;
 
+	if (!*problem) {
+		condition_set(CONDITION_ALERT_RECIPIENT, d->program, alert_call_refused(d->call));
+		condition_stamp(CONDITION_ALERT_RECIPIENT, d->program, d->recipients);
+	}
 	alert_call_free(steal_ptr(d->call));
 	if (*problem)
 		log_warning("alert %llu: program %s failed: %s", (unsigned long long)d->id,
@@ -107,13 +135,6 @@ static void on_done(void *user, const char *problem)
 		return;
 	alert_sender_finished(&s->sender, (size_t)(d - s->queued), problem);
 	s->ops->wake(s->user);
-}
-
-static const struct alert_receiver *find_receiver(const struct alert_service *s, const char *name)
-{
-	const struct cluster *c = s->ops->cluster(s->user);
-
-	return c ? cluster_alert_receiver(c, name) : NULL;
 }
 
 static void deliver(struct alert_service *s, struct delivery *d, const char *program,
@@ -132,7 +153,7 @@ static void deliver(struct alert_service *s, struct delivery *d, const char *pro
 					     .done = on_done,
 					     .user = d};
 
-	*d = (struct delivery){.service = s, .id = a->id};
+	*d = (struct delivery){.service = s, .id = a->id, .recipients = stamp_of(receiver)};
 	memcpy(d->program, program, strnlen(program, HV_NAME_MAX));
 	d->call = alert_call_start(s->loop, &spec);
 }
@@ -166,6 +187,7 @@ static void on_timer(void *user)
 	qb_loop_timer_add(s->loop, QB_LOOP_LOW, SCAN_US * 1000, s, on_timer, &s->timer);
 	if (alert_service_scan(s))
 		s->ops->wake(s->user);
+	condition_clear_if(CONDITION_ALERT_RECIPIENT, has_other_recipients, s);
 	why = s->ops->inactive(s->user);
 	if (!why) {
 		s->active_us = mono_us();

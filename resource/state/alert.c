@@ -8,7 +8,7 @@
 
 #define REPEAT_ALERTS 64 /* the latest alerts, among which a repetition is recognized */
 #define REPEAT_MS 3600000
-#define WATCHED_US (60 * HV_US_PER_S) /* so long a user is taken to wait for an answer */
+#define WATCHED_US (10 * HV_US_PER_S) /* so long a user is taken to wait for an answer */
 
 const struct alerts *cluster_alerts(const struct cluster *c)
 {

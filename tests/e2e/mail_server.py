@@ -26,6 +26,12 @@ def record(kind: str, data: bytes) -> None:
 
 
 class Mailbox:
+    async def handle_RCPT(self, _server: Any, _session: Any, envelope: Any, address: str, _options: Any) -> str:
+        if address.startswith("gone@"):
+            return "550 no such mailbox"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+
     async def handle_DATA(self, _server: Any, _session: Any, envelope: Any) -> str:
         record("mail", envelope.content)
         return "250 OK"

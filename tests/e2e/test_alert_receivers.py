@@ -75,6 +75,19 @@ def try_odd_text(lab: Lab, inbox: Path) -> None:
     assert got.get_content().splitlines()[:3] == [text, ".", "end"]
 
 
+def try_closed_mailbox(lab: Lab, cluster: Cluster) -> None:
+    def warned() -> bool:
+        return "<gone@lab.invalid> (550)" in cluster.run("status", check=False).stdout
+
+    words = "alert add --name half mail gone@lab.invalid a@lab.invalid --server localhost --tls none"
+    cluster.run(*words.split())
+    cluster.run("disarm")
+    wait_until(warned, PATIENCE, "status names the refused recipient")
+    cluster.run("alert", "remove", "half")
+    cluster.run("arm")
+    wait_until(lambda: not warned(), PATIENCE, "the warning ends with its receiver")
+
+
 def test_mail_and_webhook(lab: Lab, cluster: Cluster) -> None:
     assert "nobody would be told" in cluster.run("check", check=False).stderr
     with servers(lab) as inbox:
@@ -85,6 +98,7 @@ def test_mail_and_webhook(lab: Lab, cluster: Cluster) -> None:
         assert "delivered" in result_after(lab, "webhook --ca-file - --headers-file -", f"{url}\nX-Token: {SECRET}\n{ca}")
         assert [json.loads(path.read_text())["kind"] for path in inbox.glob("*.post")] == ["test"] and len(mails(inbox)) == 3
         try_odd_text(lab, inbox)
+        try_closed_mailbox(lab, cluster)
 
         cluster.run("alert", "set", "mail", "--min-severity", "error")
         cluster.run("config", "save", "/root/saved")

@@ -305,5 +305,5 @@ Test(alerts, a_change_that_is_refused_at_once_raises_none)
 {
 	refusal_raises(17, 1000, "vm web1 not done (host1); ");
 	refusal_raises(18, 1000, "");
-	refusal_raises(18, 61000, "vm web1 not done (host1); ");
+	refusal_raises(18, 11000, "vm web1 not done (host1); ");
 }
