@@ -6,6 +6,7 @@
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
+#include "resource/state/level.h"
 #include "resource/state/vm_memory.h"
 
 #include <stdio.h>
@@ -104,14 +105,61 @@ static void put_nodes(struct text *t, const struct cluster *c, const struct vm *
 	}
 }
 
+/* "host1 is drained", "host1, host2 are not online" */
+static void put_state(struct text *t, const struct cluster *c, const struct fits *fits,
+		      enum fit fit)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		if (fits->fit[i] != fit)
+			continue;
+		put(t, count++ ? ", " : t->len ? "; " : "");
+		put(t, c->nodes[i]->name);
+	}
+	put(t, count == 1 ? " is " : " are ");
+	put(t, fit_cause(fit));
+}
+
+/* The member of a rule `apart` that is on the host or on its way there; NULL: none. */
+static const struct vm *rival_on(const struct rule *r, const struct vm *vm, hv_node_id id)
+{
+	for (size_t i = 0; r && r->kind == HV__RULE_KIND__RULE_APART && i < r->n_vms; i++)
+		if (r->members[i] != vm &&
+		    (r->members[i]->node == id || vm_goes_to(r->members[i]) == id))
+			return r->members[i];
+	return NULL;
+}
+
+/* "host3 has app2 (rule spread)" for each such host, which is taken out of `fits`. */
+static void put_rivals(struct text *t, const struct cluster *c, const struct vm *vm, bool migrate,
+		       struct fits *fits)
+{
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+		const struct rule *r =
+		    fits->fit[i] == FIT_RULE ? placement_rule(c, vm, n, migrate) : NULL;
+		const struct vm *rival = rival_on(r, vm, n->id);
+		_cleanup_free_ char *text = NULL;
+
+		if (!r || !rival)
+			continue;
+		text = hv_xasprintf("%s%s has %s (rule %s)", t->len ? "; " : "", n->name,
+				    rival->name, r->name);
+		put(t, text);
+		fits->fit[i] = FIT_OK;
+	}
+}
+
 /* Each rule that keeps it from some node, with those nodes. */
 static void put_rules(struct text *t, const struct cluster *c, const struct vm *vm, bool migrate,
 		      const struct fits *fits)
 {
-	char cause[HV_NAME_MAX + 8];
+	char cause[HV_NAME_MAX + 24];
 
 	for (size_t i = 0; i < c->n_rules; i++) {
-		snprintf(cause, sizeof(cause), "rule %s", c->rules[i]->name);
+		snprintf(cause, sizeof(cause), "%srule %s",
+			 gate_open(c, GATE_PLAIN_CAUSES) ? "barred by " : "", c->rules[i]->name);
 		put_nodes(t, c, vm, migrate, fits, FIT_RULE, c->rules[i], cause);
 	}
 }
@@ -201,19 +249,25 @@ static void cause_of(const struct vm *vm, enum fit fit, char *buf, size_t len)
 char *placement_why_none(const struct cluster *c, const struct vm *vm, bool migrate)
 {
 	struct text t = {.buf = hv_xcalloc(1, HV_TEXT_MAX + 1)};
+	bool plain = gate_open(c, GATE_PLAIN_CAUSES);
 	struct fits fits;
 	char cause[96];
 
 	fits_of(c, vm, migrate, &fits);
 	put_obstacles(&t, c, vm, &fits);
 	put_unfit(&t, c, vm, migrate, &fits);
+	if (plain)
+		put_rivals(&t, c, vm, migrate, &fits);
 	if (fits.any[FIT_RULE])
 		put_rules(&t, c, vm, migrate, &fits);
 	for (enum fit fit = FIT_BUSY; fit <= FIT_NODE_LAST; fit++) {
 		if (fit == FIT_RULE || !fits.any[fit])
 			continue;
 		cause_of(vm, fit, cause, sizeof(cause));
-		put_nodes(&t, c, vm, migrate, &fits, fit, NULL, cause);
+		if (plain && (fit == FIT_OFFLINE || fit == FIT_DRAINED || fit == FIT_QUARANTINED))
+			put_state(&t, c, &fits, fit);
+		else
+			put_nodes(&t, c, vm, migrate, &fits, fit, NULL, cause);
 	}
 	if (c->n_nodes == 0)
 		put(&t, "there is no node");

@@ -141,7 +141,7 @@ Test(crash, it_is_said_why_one_that_crashes_stays)
 	running_vm(w, "web1", 1);
 	rule_add(w, "home", HV__RULE_KIND__RULE_BAN, "web1", "host2", true);
 	crashes_for_the_last_time(w);
-	says(w, "crashed 4 times in a row on host1, and stays there: rule home: host2");
+	says(w, "crashed 4 times in a row on host1, and stays there: barred by rule home: host2");
 	cr_assert(journal_has(w, "vm web1", "restarted", "started there again"));
 	world_free(w);
 	w = world_new(2);

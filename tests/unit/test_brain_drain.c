@@ -90,7 +90,7 @@ Test(brain_drain, a_drain_without_a_place_ends_at_once_and_goes_on_when_there_is
 	node_drain(w, "host1");
 	cr_assert_eq(op(w, w->op)->rc, HV_HELD);
 	cr_assert(strstr(op(w, w->op)->text,
-			 "vm a: drained: host1; not enough memory for 512 MiB: host2") ||
+			 "vm a: host1 is drained; not enough memory for 512 MiB: host2") ||
 		      strstr(op(w, w->op)->text, "not enough memory for 512 MiB: host2"),
 		  "%s", op(w, w->op)->text);
 
