@@ -377,6 +377,19 @@ static void add_interfaces(const struct host_links *links, Hv__HostNetworks *rep
 	}
 }
 
+static Hv__NetworkSight *judge_planned(const struct host_links *links, const Hv__NetworkAdd *net)
+{
+	Hv__NetworkSight *sight = network_judge_planned(links, net, keeper.wanted->node);
+	_cleanup_free_ char *lack =
+	    net->vlan && !*sight->problem && network_is_for(net, keeper.wanted->node)
+		? vlan_kernel_lack()
+		: NULL;
+
+	if (lack)
+		message_set(&sight->problem, lack);
+	return sight;
+}
+
 static enum hv_rc answer(struct query *q, const Hv__NetworkAdd *planned, Hv__HostNetworks *reply)
 {
 	_cleanup_links_ struct host_links links = {0};
@@ -391,8 +404,7 @@ static enum hv_rc answer(struct query *q, const Hv__NetworkAdd *planned, Hv__Hos
 		return query_fail(q, HV_FAILED, NULL, "%s", failure);
 	add_interfaces(&links, reply);
 	if (planned) {
-		MESSAGE_APPEND(reply, sights,
-			       network_judge_planned(&links, planned, keeper.wanted->node));
+		MESSAGE_APPEND(reply, sights, judge_planned(&links, planned));
 		return HV_OK;
 	}
 	for (size_t i = 0; keeper.seen && i < keeper.seen->n_sights; i++) {

@@ -56,14 +56,30 @@ static char *bring_up(const struct host_link *link, const char *name)
 	return failure ? failure : IP_LINK("set", "dev", name, "up");
 }
 
+static char *lack_of_vlans(const char *failure)
+{
+	return failure && strstr(failure, "Unknown device type")
+		   ? hv_xstrdup("the kernel has no VLANs (module 8021q)")
+		   : NULL;
+}
+
+/* The request lacks its uplink, so it fails on any kernel: but not for its type, if that is known. */
+char *vlan_kernel_lack(void)
+{
+	_cleanup_free_ char *failure = IP_LINK("add", "type", "vlan", "id", "1");
+
+	return lack_of_vlans(failure);
+}
+
 static char *add_port(const char *port, uint32_t vlan, const char *uplink)
 {
 	_cleanup_free_ char *id = hv_xasprintf("%u", vlan);
 	_cleanup_free_ char *failure = IP_LINK("add", "link", uplink, "name", port, "group",
 					       OWN_LINK_GROUP, "type", "vlan", "id", id);
+	char *lack = lack_of_vlans(failure);
 
-	if (failure && strstr(failure, "Unknown device type"))
-		return hv_xstrdup("the kernel has no VLANs (module 8021q)");
+	if (lack)
+		return lack;
 	return failure ? hv_xasprintf("VLAN %u cannot be made on %s: %s", vlan, uplink, failure)
 		       : NULL;
 }

@@ -13,6 +13,8 @@
 
 #include "hypervisor/network/host_links.h"
 
+/* Why this kernel can make no VLAN, or NULL. Makes nothing. The caller frees. */
+char *vlan_kernel_lack(void);
 /* After network_judge() has found no problem. NULL, or the cause of the failure; the caller frees. */
 char *vlan_bridge_make(const struct host_links *links, const char *bridge, uint32_t vlan,
 		       const char *uplink);

@@ -35,6 +35,7 @@ def add_a_vlan(page: Browser) -> None:
     page.fill("Uplink", "eth0 (adapter)")
     page.click("checkbox", "Some hosts have another uplink")
     page.fill("Uplink of host2", "eth1 (adapter)")
+    page.click("checkbox", "Go on if hosts lack the uplink")  # the lab's kernel may have no VLANs
     submit(page, "Add")
     page.wait_text("VLAN 20", "table", "Networks")
 
