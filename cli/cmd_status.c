@@ -241,6 +241,9 @@ enum hv_rc cmd_status(struct cli *cli)
 	show_snapshots(&cli->out, s);
 	backups_show_summary(&cli->out, s->backups);
 	replica_show_summary(&cli->out, s->replicas);
+	if (s->no_receivers)
+		out_printf(&cli->out, PLAIN,
+			   "Alerts: nobody gets them; see 'hvcluster help alert add'\n");
 	show_fencing(&cli->out, s);
 	show_protection(&cli->out, s);
 	show_attention(cli, s);

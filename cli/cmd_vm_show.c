@@ -159,7 +159,8 @@ static void show_task(const struct out *o, const Hv__VmShowResponse *r)
 static void show_changed(const struct out *o, const Hv__VmShowResponse *r)
 {
 	if (r->n_changed)
-		out_printf(o, PLAIN, "  changed while it ran; its next start uses this:\n");
+		out_printf(o, PLAIN,
+			   "  changed since its definition was written; each start uses this:\n");
 	for (size_t i = 0; i < r->n_changed; i++)
 		out_wrapped(o, 4, r->changed[i]);
 }

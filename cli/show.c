@@ -77,6 +77,18 @@ static bool any_drilled(Hv__NodeInfo *const *nodes, size_t n)
 
 #define NODE_COLUMNS "HOST|STATE|>VMS|>MEMORY|>VCPUS|FENCING|SINCE|"
 
+/* A host that has left in order has stopped its watchdog, and has no VM to lose. */
+static void fencing_cell(struct table *t, const Hv__NodeInfo *n)
+{
+	bool able = strcmp(n->fencing, "ready") == 0 || strcmp(n->fencing, "watchdog") == 0;
+
+	if (strcmp(n->fencing, "none") == 0 && strcmp(n->state, "online") != 0 &&
+	    strcmp(n->admin, "maintenance") == 0 && !n->vms)
+		table_cell(t, DIM, "-");
+	else
+		table_cell(t, able ? PLAIN : RED, "%s", n->fencing);
+}
+
 void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned indent)
 {
 	_cleanup_(table_done) struct table t = {0};
@@ -106,12 +118,7 @@ void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned 
 			   : strcmp(node->list_change, "leave") == 0 ? ", is being removed"
 								     : "");
 		node_load(&t, node);
-		table_cell(&t,
-			   strcmp(node->fencing, "ready") == 0 ||
-				   strcmp(node->fencing, "watchdog") == 0
-			       ? PLAIN
-			       : RED,
-			   "%s", node->fencing);
+		fencing_cell(&t, node);
 		table_cell(&t, DIM, "%s", format_ago(buf, node->since_wall_ms, now));
 		if (drilled)
 			table_cell(&t, PLAIN, "%s%s", format_ago(buf, node->drill_wall_ms, now),

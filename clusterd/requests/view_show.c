@@ -127,7 +127,7 @@ static void add_changed(const struct vm *vm, Hv__VmShowResponse *show)
 
 	if (!vm->changes)
 		return;
-	n = definition_words(vm->changes->data, vm->changes->len, &lines);
+	n = definition_words(vm->changes->data, vm->changes->len, false, &lines);
 	view_take_strings(lines, n, &show->changed, &show->n_changed);
 }
 

@@ -351,6 +351,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 		view_add(&budget, &s->nodes, &s->n_nodes,
 			 view_node_info(v, cluster_node_at(v->c, i)));
 	view_fence_summary(v, s);
+	s->no_receivers = !cluster_alerts(v->c)->n_programs;
 	view_conditions(v, NULL, &budget, &s->conditions, &s->n_conditions);
 	view_condition_warnings(&budget, s);
 	add_warnings(v, s);

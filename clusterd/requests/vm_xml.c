@@ -51,7 +51,7 @@ static void fill_storage(Hv__VmDefinition *d, const struct domain_info *info)
 static char *sentence(const char *changes, size_t len)
 {
 	char **lines = NULL, text[HV_TEXT_MAX] = "";
-	size_t n = definition_words(changes, len, &lines), used = 0;
+	size_t n = definition_words(changes, len, true, &lines), used = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		size_t more = strlen(lines[i]) + 2;

@@ -390,7 +390,7 @@ static char *gone_words(xmlNodePtr n)
 		     : hv_xasprintf("interface %s is detached", *nic ? nic : "?");
 }
 
-size_t definition_words(const void *changes, size_t len, char ***ret)
+size_t definition_words(const void *changes, size_t len, bool machine, char ***ret)
 {
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(changes, len, &v);
@@ -400,7 +400,7 @@ size_t definition_words(const void *changes, size_t len, char ***ret)
 
 	free(v.why);
 	for (; n; n = n->next) {
-		if (n->type != XML_ELEMENT_NODE)
+		if (n->type != XML_ELEMENT_NODE || (!machine && tree_is_element(n, "machine")))
 			continue;
 		lines = hv_xrealloc(lines, count + 1, sizeof(char *));
 		lines[count] = tree_is_element(n, "gone") ? gone_words(n) : device_words(n);

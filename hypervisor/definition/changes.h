@@ -50,7 +50,8 @@ enum hv_rc definition_put_on(const void *given, size_t len, const char *disk, co
 			     bool is_device, char **ret, size_t *ret_len, char **ret_why);
 
 /* A line for each change: "disk vda is on /srv/web1.new", "disk vdb is detached". Returns how many;
- * the caller frees the lines and the list. */
-size_t definition_words(const void *changes, size_t len, char ***ret);
+ * the caller frees the lines and the list. `machine`: also the version of the machine type, which the
+ * cluster itself has recorded. */
+size_t definition_words(const void *changes, size_t len, bool machine, char ***ret);
 
 #endif

@@ -147,7 +147,7 @@ Test(definition, it_is_said_in_words)
 					    "interface 52:54:00:00:00:01 is on br1",
 					    "disk vdb is detached", "interface 1 is detached"};
 	char **lines;
-	size_t n = definition_words(changes, strlen(changes), &lines);
+	size_t n = definition_words(changes, strlen(changes), true, &lines);
 
 	cr_assert_eq(n, ARRAY_SIZE(words));
 	for (size_t i = 0; i < n; i++) {
@@ -190,7 +190,14 @@ Test(definition, garbage_is_refused)
 	cr_assert_eq(definition_changes("<a>", 3, "<devices/>", &out, &why), HV_BAD_XML);
 	cr_assert(why && !out);
 	cr_assert_eq(definition_join("<a/>", 4, "<b", 2, &out, &len, NULL), HV_BAD_XML);
-	cr_assert_eq(definition_words("<b", 2, &(char **){NULL}), 0);
+	cr_assert_eq(definition_words("<b", 2, true, &(char **){NULL}), 0);
+}
+
+Test(definition, a_recorded_machine_type_can_be_left_out_of_the_words)
+{
+	static const char changes[] = "<changes><machine type='pc-q35-7.2'/></changes>";
+
+	cr_assert_eq(definition_words(changes, strlen(changes), false, &(char **){NULL}), 0);
 }
 
 #define CACHE "<metadata_cache><max_size unit='bytes'>142606336</max_size></metadata_cache>"
