@@ -75,7 +75,7 @@ static const struct {
 	{"vm snapshot merge", "timeout wait, all tag"},
 	{"vm backup", "full target timeout wait, all tag"},
 	{"vm restore", "as dry-run folder force net off start target timeout wait, disk replace stop yes, "
-		"delete-snapshots instant notes tag, storage, bandwidth place"},
+		"delete-snapshots instant notes tag, storage, bandwidth place, link-down"},
 	{"vm list", "node state tag wide, host"},
 	{"vm show", "xml"},
 	{"vm lock", "all tag"},

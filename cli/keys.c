@@ -32,6 +32,7 @@ static const struct {
 	{"vcpus,max_vcpus,drives", "N"},
 	{"cpu_weight,io_weight", "N|default"},
 	{"os", "linux|windows|other"},
+	{"cpu_model", "cluster|host-model|host-passthrough"},
 	{"firmware", "bios|uefi"},
 	{"secure_boot,tpm", "on|off"},
 	{"boot", "ORDER"},

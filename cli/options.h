@@ -222,6 +222,7 @@ enum option_id {
 	OPT_REPLACE,
 	OPT_FULL,
 	OPT_INSTANT,
+	OPT_LINK_DOWN,
 	OPT_ABANDON,
 	OPT_DELETE_SNAPSHOTS,
 	OPT_REPLACED_DISKS, /* vm restore --disk */
@@ -330,7 +331,8 @@ struct options {
 	struct option_list cdroms, ips, gateways, dns, dns_search;
 	uint32_t vcpus, max_vcpus;
 	struct option_list disks, nets, ssh_keys;
-	bool uefi, trust, delete_disks, delete_snapshots, replace, full, instant, abandon;
+	bool uefi, trust, delete_disks, delete_snapshots, replace, full, instant, link_down,
+	    abandon;
 	struct option_list places;
 	const char *restore_at;
 	bool restore_again;

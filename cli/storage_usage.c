@@ -19,6 +19,38 @@ const Hv__StorageUsage *usage_of_storage(const Hv__Usage *figures, const char *n
 	return NULL;
 }
 
+static void add_bytes(json_t *sums, const char *key, uint64_t bytes)
+{
+	json_t *sum = json_object_get(sums, key);
+
+	if (bytes != FORMAT_NEVER)
+		json_integer_set(sum, json_integer_value(sum) + (json_int_t)bytes);
+}
+
+/* The sums of each VM's disks, without media and without figures that are not known. */
+static json_t *vm_disks_json(const Hv__Usage *figures)
+{
+	json_auto_t *by_vm = json_object();
+	json_t *list = json_array();
+
+	for (size_t i = 0; figures && i < figures->n_disks; i++) {
+		const Hv__DiskUsage *d = figures->disks[i];
+		json_t *sums = json_object_get(by_vm, d->vm);
+
+		if (d->medium || d->size_bytes == FORMAT_NEVER)
+			continue;
+		if (!sums) {
+			sums = json_pack("{so si si}", "vm", json_text(d->vm), "size_bytes", 0,
+					 "used_bytes", 0);
+			json_object_set(by_vm, d->vm, sums);
+			json_array_append_new(list, sums);
+		}
+		add_bytes(sums, "size_bytes", d->size_bytes);
+		add_bytes(sums, "used_bytes", d->used_bytes);
+	}
+	return list;
+}
+
 json_t *usage_storages_json(const Hv__StorageListResponse *list, const struct usage *u, bool disks)
 {
 	json_t *object = json_of(&list->base);
@@ -29,6 +61,7 @@ json_t *usage_storages_json(const Hv__StorageListResponse *list, const struct us
 		json_object_set_new(json_array_get(json_object_get(object, "storages"), i), "usage",
 				    s ? json_of(&s->base) : json_null());
 	}
+	json_object_set_new(object, "vm_disks", vm_disks_json(u->figures));
 	return usage_add_json(u, disks, object);
 }
 

@@ -13,6 +13,7 @@
 	X(cpu_limit, "CPU time of the VM in per cent of one CPU, or unlimited") \
 	X(io_weight, "share of a busy local disk: 100 to 1000, or default (100)") \
 	X(os, "linux, windows or other: the clock and the enlightenments, from the next start on") \
+	X(cpu_model, "cluster (see 'hvcluster cpu'), host-model or host-passthrough, from the next start on") \
 	X(firmware, "bios or uefi, of a stopped VM; its UEFI settings are lost") \
 	X(secure_boot, "on or off, of a stopped VM with UEFI; its UEFI settings are lost") \
 	X(tpm, "on or off, of a stopped VM; without it the guest cannot use its keys") \

@@ -24,6 +24,9 @@ static enum hv_rc check_words(struct cli *cli)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore", "%s",
 				o->name ? "--replace does not go with --as"
 					: "--disk changes no network: leave out --net");
+	if (rc == HV_OK && o->link_down && !o->name)
+		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
+				"--link-down is for a copy, and needs --as");
 	if (rc == HV_OK && o->replace && (o->tags.count || o->notes))
 		return cli_fail(cli, HV_USAGE, "hvcluster tag add, or hvcluster vm notes",
 				"with --replace the VM keeps its present tags and notes");

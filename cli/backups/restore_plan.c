@@ -288,6 +288,7 @@ static enum hv_rc plan_new_vm(struct cli *cli, const struct restore_shared *s, s
 
 	if (copy)
 		message_set(&spec->name, copy);
+	spec->link_down = cli->options.link_down;
 	if (rc == HV_OK)
 		rc = lookup_vms(cli, &l);
 	if (rc == HV_OK)

@@ -218,7 +218,7 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"  hvcluster vm restore web1 --as web1-old --place vdb=big --bandwidth 50M --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
 		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_PLACES, OPT_RESTORE_BANDWIDTH,
-		OPT_DRY_RUN, OPT_YES, LABELS),
+		OPT_LINK_DOWN, OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore, ANSWER(json_restore))
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's host is lost.\n"
@@ -230,7 +230,8 @@ COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
 	ANSWER(json_accepted))
 COMMAND("vm", "list", "[HOST]", "the VMs, or those of a host",
 	"With --wide, a CPU figure of 100% is all vCPUs of the VM. Addresses come from the guest's agent, or else\n"
-	"from the host's ARP table, and may be a minute old.",
+	"from the host's ARP table, and may be a minute old. --wide --json also fills details: macs, notes, and\n"
+	"given_addresses, which are those of 'vm create --ip'.",
 	0, 1, OPTIONS(SHOWS, OPT_HOST, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list,
 	ANSWER(json_vms))
 COMMAND("vm", "show", "VM", "one VM: its state, addresses, hardware and disks",

@@ -8,6 +8,7 @@
 #include "cli/path_word.h"
 #include "cli/query.h"
 #include "cli/storages.h"
+#include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
@@ -48,12 +49,18 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 	_cleanup_message_ Hv__VmChange *owner = MESSAGE_NEW(vm_change);
 	_cleanup_free_ char *verb = command_title(cli->command),
 			    *help = hv_xasprintf("hvcluster help %s", verb);
+	_cleanup_message_ Hv__VmSpec *common = MESSAGE_NEW(vm_spec);
 	Hv__VmChange request = *change;
 
 	for (size_t i = settings; i < cli->n_args && cli->args[i]; i++) {
 		const char *word = cli->args[i], *value = strchr(word, '=');
+		enum hv_rc rc = strcmp(word, "cpu_model=cluster") == 0
+				    ? new_vm_cluster_cpu(cli, common)
+				    : HV_OK;
 		Hv__KeyValue *pair;
 
+		if (rc != HV_OK)
+			return rc;
 		if (!value)
 			return cli_fail(cli, HV_BAD_INPUT, help,
 					"'%s' takes SETTING=VALUE, not '%.80s'", verb, word);
@@ -64,6 +71,7 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 		MESSAGE_APPEND(owner, settings, pair);
 	}
 	request.verb = verb;
+	request.cpu_xml = common->cpu_xml;
 	request.settings = owner->settings;
 	request.n_settings = owner->n_settings;
 	request.delete_file = cli->options.delete_file;

@@ -114,11 +114,24 @@ static enum hv_rc add_subnet(struct network *n, const char *word, json_t *subnet
 	return HV_OK;
 }
 
+/* The addresses from `first` on belong to the latest interface. */
+static void note_addresses(const struct network *n, size_t first, Hv__VmSpec *spec)
+{
+	for (size_t i = first; i < n->n_own; i++) {
+		Hv__GivenAddress *given = MESSAGE_NEW(given_address);
+
+		given->mac = hv_xstrdup(spec->macs[spec->n_macs - 1]);
+		given->ip = hv_xstrdup(n->own[i].text);
+		MESSAGE_APPEND(spec, addresses, given);
+	}
+}
+
 /* cloud-init finds the interface by its MAC address, so that is chosen here. */
 static enum hv_rc add_interface(struct network *n, const char *value, Hv__VmSpec *spec)
 {
 	json_auto_t *words = split(&value, 1), *subnets = json_array();
 	enum hv_rc rc = json_array_size(words) ? HV_OK : refuse(n, "--ip", value, "is empty");
+	size_t first = n->n_own;
 	const char *word;
 	uint8_t r[5]; /* the 24 bits after QEMU's 52:54:00 would collide among thousands of VMs */
 
@@ -127,6 +140,7 @@ static enum hv_rc add_interface(struct network *n, const char *value, Hv__VmSpec
 	hv_assert(getrandom(r, sizeof(r), 0) == sizeof(r));
 	MESSAGE_APPEND(spec, macs,
 		       hv_xasprintf("52:%02x:%02x:%02x:%02x:%02x", r[0], r[1], r[2], r[3], r[4]));
+	note_addresses(n, first, spec);
 	json_array_append_new(n->interfaces,
 			      json_pack("{ss so ss sO}", "type", "physical", "name",
 					json_sprintf("eth%zu", spec->n_macs - 1), "mac_address",

@@ -41,6 +41,7 @@ enum hv_rc vm_list_selected(struct cli *cli, const char *node, Hv__ControlRespon
 	size_t kept = 0;
 
 	query.node = (char *)(node ? node : "");
+	query.details = cli->options.wide && cli->options.json;
 	if (rc == HV_OK)
 		rc = read_states(cli, &states);
 	if (rc == HV_OK)

@@ -5,6 +5,7 @@
 #include "clusterd/requests/kept_records.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/given_addresses.h"
 #include "proto/message.h"
 #include "resource/state/vm_news.h"
 
@@ -18,7 +19,7 @@ struct kept_vm {
 	uint8_t names[2][CONTENT_NAME_LEN]; /* of the XML and of its changes */
 	struct kept_list list, held;
 	size_t n_defined; /* the rest of `held` is of its task and its snapshots */
-	struct xpath_values bridges, macs;
+	struct xpath_values bridges, macs, addresses;
 	struct use **uses;
 	size_t n_uses;
 	ProtobufCBinaryData record;
@@ -167,6 +168,7 @@ static void forget_definition(struct kept_vm *e)
 	kept_list_done(&e->held);
 	xpath_values_done(&e->bridges);
 	xpath_values_done(&e->macs);
+	xpath_values_done(&e->addresses);
 }
 
 static void read_definition(struct kept_vm *e, const struct vm *vm)
@@ -187,6 +189,7 @@ static void read_definition(struct kept_vm *e, const struct vm *vm)
 		kept_read_doc(doc, &e->held);
 	e->n_defined = e->held.count;
 	e->bridges = xpath_all(doc, XPATH_BRIDGES);
+	e->addresses = given_addresses_of(doc);
 	e->macs = xpath_all(doc, "/domain/devices/interface/mac/@address");
 	for (size_t i = 0; i < e->macs.count; i++)
 		for (char *p = e->macs.at[i]; *p; p++)
@@ -321,6 +324,16 @@ const struct kept_list *kept_cache_held(const struct kept_cache *cache, const ch
 const struct xpath_values *kept_cache_bridges(const struct kept_cache *cache, const struct vm *vm)
 {
 	return &entry_of(cache, vm->uuid)->bridges;
+}
+
+const struct xpath_values *kept_cache_macs(const struct kept_cache *cache, const struct vm *vm)
+{
+	return &entry_of(cache, vm->uuid)->macs;
+}
+
+const struct xpath_values *kept_cache_addresses(const struct kept_cache *cache, const struct vm *vm)
+{
+	return &entry_of(cache, vm->uuid)->addresses;
 }
 
 char *kept_cache_records(struct kept_cache *cache, uint64_t *ret_bytes)

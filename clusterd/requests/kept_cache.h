@@ -30,6 +30,9 @@ bool kept_cache_fill(struct kept_cache *cache, const struct cluster *c);
 /* After kept_cache_fill() was true for this state. Borrowed until its next call. */
 const struct kept_list *kept_cache_of(const struct kept_cache *cache, const struct vm *vm);
 const struct xpath_values *kept_cache_bridges(const struct kept_cache *cache, const struct vm *vm);
+const struct xpath_values *kept_cache_macs(const struct kept_cache *cache, const struct vm *vm);
+const struct xpath_values *kept_cache_addresses(const struct kept_cache *cache,
+						const struct vm *vm);
 /* For one VM, at once. Borrowed until the next read or fill. */
 const struct kept_list *kept_cache_read(struct kept_cache *cache, const struct cluster *c,
 					const struct vm *vm);

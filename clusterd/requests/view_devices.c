@@ -5,6 +5,7 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
+#include "hypervisor/definition/given_addresses.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
@@ -196,6 +197,7 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
 	xmlNodePtr os = tree_section(doc, "os"), devices = tree_section(doc, "devices");
 	const struct hardware hardware = hardware_of(doc);
+	_cleanup_values_ struct xpath_values given = given_addresses_of(doc);
 	_cleanup_kept_ struct kept_list kept = {0};
 
 	show->resources = resources_info(doc);
@@ -206,6 +208,8 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 	show->firmware = view_str(hardware.uefi ? "uefi" : "bios");
 	show->secure_boot = hardware.secure_boot;
 	add_boot_order(os, devices, show);
+	for (size_t i = 0; i < given.count; i++)
+		MESSAGE_APPEND(show, given_addresses, view_str(given.at[i]));
 	kept_read_doc(doc, &kept);
 	TREE_NAMED (n, devices, "disk")
 		view_add(b, &show->drives, &show->n_drives, disk_info(v->c, n, &kept));

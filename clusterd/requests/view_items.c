@@ -234,6 +234,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->reason = vm_reason_text(v->c, vm);
 	i->since_wall_ms = view_wall_of(
 	    v, vm->state == VM_RUNNING && vm->ran_since_us ? vm->ran_since_us : vm->since_us);
+	i->booted_wall_ms = vm->node ? view_wall_of(v, vm->guest.booted_us) : 0;
 	i->op = vm->op;
 	i->epoch = vm->epoch;
 	i->attempts = vm->attempts;

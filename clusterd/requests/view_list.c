@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists: page after page, each as long as an answer may be. */
+#include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
@@ -8,10 +9,26 @@
 
 #include <string.h>
 
+static Hv__VmDetails *details_of(const struct kept_cache *cache, const struct vm *vm)
+{
+	const struct xpath_values *macs = kept_cache_macs(cache, vm);
+	const struct xpath_values *addresses = kept_cache_addresses(cache, vm);
+	Hv__VmDetails *details = MESSAGE_NEW(vm_details);
+
+	for (size_t i = 0; i < macs->count; i++)
+		MESSAGE_APPEND(details, macs, view_str(macs->at[i]));
+	for (size_t i = 0; i < addresses->count; i++)
+		MESSAGE_APPEND(details, given_addresses, view_str(addresses->at[i]));
+	details->notes = view_str(vm->notes);
+	return details;
+}
+
 enum hv_rc view_vm_list(const struct view *v, const Hv__VmListRequest *req, Hv__ControlResponse *r)
 {
 	struct view_budget budget = {.left = VIEW_BYTES};
 	const struct protection_basis basis = view_protection_basis(v);
+	/* While clusterd is still reading the definitions, the list comes without details. */
+	bool details = req->details && v->kept && kept_cache_fill(v->kept, v->c);
 	const struct node *only = NULL;
 	uint32_t limit = req->limit && req->limit < VIEW_LIST_LIMIT ? req->limit : VIEW_LIST_LIMIT;
 	size_t n = cluster_vm_count(v->c);
@@ -25,11 +42,14 @@ enum hv_rc view_vm_list(const struct view *v, const Hv__VmListRequest *req, Hv__
 	r->vm_list = list;
 	for (size_t i = req->after[0] ? cluster_vm_lower_bound(v->c, req->after) : 0; i < n; i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
+		Hv__VmInfo *info;
 
 		if (only && vm->node != only->id && vm->target != only->id)
 			continue;
-		if (list->n_vms == limit ||
-		    !view_add(&budget, &list->vms, &list->n_vms, view_judged_vm(&basis, vm))) {
+		info = list->n_vms < limit ? view_judged_vm(&basis, vm) : NULL;
+		if (info && details)
+			info->details = details_of(v->kept, vm);
+		if (!info || !view_add(&budget, &list->vms, &list->n_vms, info)) {
 			list->more = true;
 			break;
 		}

@@ -127,12 +127,44 @@ static bool set_drives(struct plan *p)
 	return true;
 }
 
+/* Topology and NUMA cells stay. All else in <cpu> describes the former model. */
+static bool set_cpu_model(struct plan *p)
+{
+	static const char *const parts[] = {"model", "vendor", "feature", "cache", "maxphysaddr"};
+	_cleanup_doc_ xmlDocPtr common = NULL;
+	const char *model = NULL;
+	xmlNodePtr cpu, from;
+
+	if (!plan_word(p, "cpu_model", "cluster host-model host-passthrough", &model))
+		return false;
+	if (!model)
+		return true;
+	if (strcmp(model, "cluster") == 0 && *p->change->cpu_xml)
+		common = tree_read(p->change->cpu_xml);
+	from = common ? xmlDocGetRootElement(common) : NULL;
+	if (strcmp(model, "cluster") == 0 && !(from && tree_is_element(from, "cpu")))
+		return plan_refuse(p, HV_REFUSED,
+				   "the cluster has no common CPU model: see 'hvcluster cpu'");
+	cpu = tree_ensure(xmlDocGetRootElement(p->doc), "cpu");
+	while (cpu->properties)
+		xmlRemoveProp(cpu->properties);
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		tree_drop_all(cpu, parts[i]);
+	if (from)
+		cpu->properties = xmlCopyPropList(cpu, from->properties);
+	else
+		tree_set(cpu, NULL, "mode", model);
+	TREE_EACH (n, from)
+		xmlAddChild(cpu, xmlDocCopyNode(n, p->doc, 1));
+	return true;
+}
+
 bool plan_hardware(struct plan *p)
 {
 	const char *os = NULL, *boot = change_setting(p->change, "boot");
 
 	if (!plan_word(p, "os", GUEST_OS_NAMES, &os) || !set_firmware(p) || !set_tpm(p) ||
-	    !set_drives(p))
+	    !set_drives(p) || !set_cpu_model(p))
 		return false;
 	if (os && strcmp(os, hardware_of(p->doc).os) != 0)
 		hardware_set_os(p->doc, guest_os_find(os));

@@ -3,6 +3,7 @@
 #include "hypervisor/vm_files/vm_files.h"
 
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/given_addresses.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/volumes.h"
@@ -36,6 +37,8 @@ static void connect_interfaces(xmlDocPtr doc, const Hv__VmSpec *spec)
 	TREE_NAMED (interface, tree_section(doc, "devices"), "interface") {
 		if (n < spec->n_networks)
 			plan_connect(interface, spec->networks[n++]);
+		if (spec->link_down)
+			tree_set(interface, "link", "state", "down");
 	}
 	if (n < spec->n_networks)
 		fail(HV_BAD_INPUT,
@@ -68,6 +71,10 @@ static void give_identity(xmlDocPtr doc, const Hv__VmSpec *spec)
 	if (n < spec->n_macs)
 		fail(HV_BAD_INPUT,
 		     "--ip is given more often than the VM has network interfaces (%zu)", n);
+	if (!spec->isolated)
+		given_addresses_forget(doc);
+	for (size_t i = 0; i < spec->n_addresses; i++)
+		given_addresses_add(doc, spec->addresses[i]->mac, spec->addresses[i]->ip);
 }
 
 /* The link is down, and libvirt's tap device is in no bridge in case somebody brings it up. */

@@ -271,6 +271,17 @@ Test(change_plan, boot_order_and_drives)
 	    .xml = MACHINE("", "", DRIVE("<source file='/i'/>")));
 }
 
+Test(change_plan, cpu_model_keeps_the_topology)
+{
+	SET(OK, "<cpu mode=\"host-model\">\n    <topology", "cpu_model", "host-model",
+	    .xml = MACHINE("",
+			   "<cpu mode='custom' match='exact'><model>EPYC</model><topology "
+			   "sockets='1' cores='1' threads='1'/></cpu>",
+			   ""));
+	SET(REFUSED, "no common CPU model", "cpu_model", "cluster");
+	SET(BAD_INPUT, "host-passthrough", "cpu_model", "best");
+}
+
 #define WINDOWS(devices)                                                                           \
 	MACHINE("", "<metadata><g:guest xmlns:g='urn:hvcluster:guest' os='windows'/></metadata>",  \
 		devices)

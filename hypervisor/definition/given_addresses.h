@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * given_addresses.h - the note in <metadata> with the addresses that `--ip` has given to cloud-init:
+ *
+ *   <address mac='52:0a:1b:2c:3d:4e' ip='192.0.2.10'/>
+ *
+ * It lets a VM without a guest agent be found by its address. An entry counts while the VM has an
+ * interface with that MAC address, so a copy does not inherit it.
+ */
+#ifndef HV_HYPERVISOR_DEFINITION_GIVEN_ADDRESSES_H
+#define HV_HYPERVISOR_DEFINITION_GIVEN_ADDRESSES_H
+
+#include "hypervisor/xml/xpath.h"
+
+/* A NULL document has none. */
+struct xpath_values given_addresses_of(xmlDocPtr doc);
+void given_addresses_add(xmlDocPtr doc, const char *mac, const char *ip);
+void given_addresses_forget(xmlDocPtr doc);
+
+#endif
