@@ -253,6 +253,8 @@ static char *without_verb(const struct line *l)
 
 	if (list && (!n || (n == 1 && l->group == 1 && list->min_args == 1)))
 		return hint_of(list, l, l->group);
+	if (list && list->run == cmd_backups_jobs && n) /* "backup schedule web1" */
+		return hv_xstrdup("help backups job add");
 	if (!list || list->sends.request != HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS)
 		return NULL;
 	if (n == 1)

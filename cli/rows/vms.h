@@ -154,7 +154,7 @@ VM_ASK("reboot", "ask a VM's guest to restart",
 	"when the guest has restarted, or says why not. A guest that does not restart within its\n"
 	"stop_timeout_s is left as it is; then use 'hvcluster vm reset'.", VM_REBOOT, "rebooted", " running ", 1)
 COMMAND("vm", "restart", "VM...", "stop a VM and start it again, which applies changes that wait",
-	"The guest is shut down as by 'hvcluster vm stop', and the VM may start on another host. Several VMs\n"
+	"The guest is shut down as by 'hvcluster vm stop', and the VM keeps its host if it still fits. Several VMs\n"
 	"are restarted one after the other. If the command is interrupted or its --timeout passes while the\n"
 	"guest shuts down, the VM stays stopped.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_GRACE, MANY_VMS), SENDS_COMMAND(VM_STOP), cmd_vm_restart,

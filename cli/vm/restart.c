@@ -6,15 +6,19 @@
 #include <signal.h>
 #include <string.h>
 
-static enum hv_rc check_running(struct cli *cli)
+/* The caller frees *ret_host. */
+static enum hv_rc check_running(struct cli *cli, char **ret_host)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	_cleanup_free_ char *hint = NULL;
 	enum hv_rc rc = cli_ask_vm(cli, false, false, &r);
 	const Hv__VmInfo *vm = rc == HV_OK ? r->vm_show->vm : NULL;
 
-	if (!vm || (strcmp(vm->state, "running") == 0 && strcmp(vm->intent, "started") == 0))
+	if (!vm)
 		return rc;
+	*ret_host = hv_xstrdup(vm->node);
+	if (strcmp(vm->state, "running") == 0 && strcmp(vm->intent, "started") == 0)
+		return HV_OK;
 	hint = hv_xasprintf("hvcluster vm %s %s",
 			    strcmp(vm->state, "stopped") == 0 ? "start" : "explain", vm->name);
 	return cli_fail(cli, HV_REFUSED, hint, "VM '%s' is %s; only a running VM is restarted",
@@ -49,16 +53,38 @@ static enum hv_rc stop(struct cli *cli)
 	return rc;
 }
 
+/* The host may be drained by now, or too small for the changed VM. */
+static bool still_fits(struct cli *cli, const char *host)
+{
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	query.name = (char *)cli->args[0];
+	query.explain = true;
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base, &r) != HV_OK)
+		return false;
+	for (size_t i = 0; i < r->vm_show->n_placement; i++)
+		if (strcmp(r->vm_show->placement[i]->node, host) == 0)
+			return r->vm_show->placement[i]->fits;
+	return false;
+}
+
 enum hv_rc cmd_vm_restart(struct cli *cli)
 {
-	enum hv_rc rc = check_running(cli);
+	_cleanup_free_ char *host = NULL;
+	enum hv_rc rc = check_running(cli, &host);
 
-	if (rc != HV_OK)
+	if (!host || rc != HV_OK)
 		return rc;
 	/* A lost terminal must not leave the VM stopped. */
 	signal(SIGHUP, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);
 	cli->options.wait = true;
 	rc = stop(cli);
-	return rc == HV_OK ? cmd_vm_start(cli) : rc;
+	if (rc != HV_OK)
+		return rc;
+	cli->options.on = still_fits(cli, host) ? host : NULL;
+	rc = cmd_vm_start(cli);
+	cli->options.on = NULL;
+	return rc;
 }

@@ -41,6 +41,27 @@ def test_answers_say_what_has_happened(lab: Lab, cluster: Cluster) -> None:
 
 
 @pytest.mark.hosts(2)
+def test_a_restart_applies_what_waits_and_a_host_tells_its_facts(lab: Lab, cluster: Cluster) -> None:
+    add_guests(lab, cluster, ["web", "db"], on="host2")
+    assert "next start" in cluster.run("vm", "set", "web", "boot=network,disk").stdout
+    assert cluster.json("vm", "restart", "web")["operation"]["ended"]
+    assert "a reboot does not apply" not in cluster.run("vm", "reboot", "web").stderr
+    cluster.run("vm", "stop", "db", "--wait")
+    assert "only a running VM" in cluster.run("vm", "restart", "db", check=False).stderr
+    assert [vm["name"] for vm in cluster.json("vm", "restart", "--all", "--grace", "5")["vms"]] == ["web"]
+    assert (cluster.vms()["web"]["state"], cluster.vms()["web"]["node"]) == ("running", "host2")
+
+    facts = cluster.json("host", "show", "host2")["facts"]
+    assert all(facts[key] for key in ("address", "kernel", "qemu", "libvirt", "system", "uptime_s")), facts
+    assert facts["updates"] is None and not facts["reboot_needed"], "a lab host has no list of packages"
+    lab.exec("host2", "sh", "-ec", "mkdir -p /var/lib/dpkg /var/lib/apt/lists; touch /var/lib/dpkg/status /run/reboot-required")
+    wait_until(lambda: "updates: none" in cluster.run("host", "show", "host2").stdout, PATIENCE, "apt's count")
+    assert cluster.json("host", "show", "host2")["facts"]["reboot_needed"]
+    lab.off("host2")
+    assert cluster.json("host", "show", "host2")["facts"] is None
+
+
+@pytest.mark.hosts(2)
 def test_a_changed_fence_device_keeps_its_password(cluster: Cluster) -> None:
     [before] = cluster.json("fence", "list", "host2")["devices"]
     cluster.run("fence", "set", "host2", before["device"], "--delay", "2", "-o", "login_timeout=9")

@@ -62,6 +62,8 @@ Test(cli_grammar, each_command_of_0_17_is_found_and_takes_its_words_and_options)
 /* "": there is no hint. */
 static const char *const guesses[][2] = {
     {"vm poweroff a", "vm stop a"},
+    {"backup schedule", "backups job list"},
+    {"backup schedule a", "help backups job add"},
     {"vm vnc a", "vm display a"},
     {"vm checkpoint a b", "vm snapshot create a b"},
     {"vm disk list a", "disk list a"},

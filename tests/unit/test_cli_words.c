@@ -99,7 +99,7 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 	    {"rule add r --type anti-affinity --vms a,b", "rule add r apart a,b\n"},
 	    {"attach-interface a bridge b --model virtio", "nic add a b model=virtio  #"},
 	    {"replication failover a --test", "replica test a\n"},
-	    {"backup prune a --keep-last 3", "backups job set JOB --keep-last N\n"},
+	    {"backup prune a --keep-last 3", "backups job set JOB --keep-last N applies from"},
 	    {"backup restore a latest --storage s", "vm restore a --storage s  #"},
 	    {"snapshot create a b --description x*", "vm snapshot create a b --description 'x*'\n"},
 	    {"snapshot delete a/b", "vm snapshot remove VM [SNAPSHOT]\n"},
@@ -110,7 +110,7 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 	    {"property set maintenance-mode=true", "disarm\n"},
 	    {"backup list --storage s", "backups list --target s\n"},
 	    {"backup a --storage s", "vm backup a --target s\n"},
-	    {"backup prune --keep 3 --dry-run", "backups job set JOB --keep-last N  # for --keep"},
+	    {"vm backup --keep 3 --dry-run", "backups job set JOB --keep-last N  # for --keep"},
 	    {"expected 1", "quorum force"},
 	};
 
