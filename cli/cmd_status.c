@@ -184,10 +184,23 @@ static void show_running(struct cli *cli, const Hv__StatusResponse *s)
 	show_ops(cli, ops, n, 2);
 }
 
+/* Is this a host's lack of room, which the lines on protection have told already? */
+static bool repeats_protection(const Hv__StatusResponse *s, const char *warning)
+{
+	for (size_t i = 0; i < s->n_nodes && s->fence_able == s->fence_hosts; i++)
+		for (size_t k = 0; k < s->n_unprotected; k++)
+			if (strcmp(s->nodes[i]->no_room, warning) == 0 &&
+			    strcmp(s->nodes[i]->name, s->unprotected[k]->node) == 0)
+				return true;
+	return false;
+}
+
 static void show_warnings(const struct out *o, const Hv__StatusResponse *s)
 {
-	for (size_t i = 0; i < s->n_warnings; i++) {
-		if (i == 0)
+	for (size_t i = 0, shown = 0; i < s->n_warnings; i++) {
+		if (repeats_protection(s, s->warnings[i]))
+			continue;
+		if (!shown++)
 			out_printf(o, BOLD, "\nWarnings\n");
 		out_wrapped(o, 2, s->warnings[i]);
 	}

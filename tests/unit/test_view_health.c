@@ -39,7 +39,7 @@ Test(view_health, warns_of_vms_that_no_other_host_would_take)
 	node_drain(w, "host1");
 	must_lack(ask("status")->out, "no room");
 	node_drain(w, "host2");
-	must_have(ask("status")->out, "if host3 fails, the other hosts have no room");
+	must_have(ask("status --json")->out, "if host3 fails, the other hosts have no room");
 	must_have(ask("status --json")->out, "\"vms_protected\": false");
 	must_have(ask("quorum --json")->out, "\"harm\": \"if host3 fails");
 	world_free(w);

@@ -70,7 +70,9 @@ Test(view_protection, a_hard_rule_takes_protection_away_everywhere)
 	expect_verdict("a", "unprotected", "spread");
 	must_lack(ask("status")->out, "VMs are protected");
 	must_have(ask("status")->out, "3 of 3 running VMs are NOT PROTECTED");
-	must_have(ask("status")->out, "if host1 fails, the other hosts have no place for 1");
+	must_have(ask("status --json")->out, "if host1 fails, the other hosts have no place for 1");
+	must_lack(ask("status")->out, "the other hosts have no place");
+	must_have(ask("status")->out, "host2 has b (rule spread)");
 	must_have(ask("vm list")->out, "remedy for a and 2 more: loosen or remove rule spread");
 	must_have(ask("vm show a")->out, "remedy: loosen or remove rule spread");
 	must_have(ask("metrics")->out, "hvcluster_vm_unprotected{cluster=\"lab\",vm=\"b\"} 1");
