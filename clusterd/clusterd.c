@@ -113,6 +113,8 @@ static void join(struct clusterd *d)
 		return;
 	}
 	stranger = identity_changed(d->options->state_dir, &d->list);
+	if (stranger)
+		clusterd_archive_put_aside(d);
 	rc = driver_open(d->loop, d->options->state_dir, (uint64_t)d->options->history_mib << 20,
 			 &d->list, stranger, &clusterd_driver_ops, d, &d->driver, &text);
 	if (rc != HV_OK) {
@@ -363,6 +365,7 @@ static void stop(struct clusterd *d)
 	fitness_mirror_free(d->fitness);
 	memory_budget_forget(&d->memory);
 	load_mirror_done(&d->load);
+	archive_feed_done(&d->archive);
 	balancer_done(&d->balancer);
 	backup_dates_done(&d->backup_dates);
 	replica_service_free(d->replicas);

@@ -11,6 +11,7 @@
 #define HV_CLUSTERD_CLUSTERD_PRIV_H
 
 #include "clusterd/alert_service.h"
+#include "clusterd/archive/feed.h"
 #include "clusterd/backup_dates.h"
 #include "clusterd/balancer.h"
 #include "clusterd/base_sweep.h"
@@ -78,6 +79,7 @@ struct clusterd {
 	struct memory_budget memory;
 	struct load_mirror load;
 	struct base_sweep base_sweep;
+	struct archive_feed archive;
 	struct balancer balancer;
 	struct backup_dates backup_dates;
 	struct replica_service *replicas;
@@ -131,6 +133,11 @@ void clusterd_leave(struct clusterd *d);
 void clusterd_conditions_look(void *user);
 void clusterd_conditions_take(struct clusterd *d, const Hv__Conditions *raised); /* hypervisord's */
 void clusterd_conditions_stop(struct clusterd *d);
+
+/* archive_acts.c */
+uint64_t clusterd_archive_look(struct clusterd *d);			   /* when to look again */
+void clusterd_archive_tell(struct clusterd *d, const Hv__LoadMinute *own); /* to the other hosts */
+void clusterd_archive_put_aside(const struct clusterd *d); /* it is another cluster's */
 
 /* protection_acts.c: the keeper of the forecast, and the alarm. */
 void clusterd_protection_start(struct clusterd *d);

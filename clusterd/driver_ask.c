@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "clusterd/process/logging.h"
+#include "proto/message.h"
 
 uint64_t driver_propose(struct driver *d, const Hv__Event *ev, enum rl_entry_type type,
 			hv_node_id fenced)
@@ -37,13 +38,13 @@ size_t driver_proposals(const struct driver *d)
 
 void driver_gossip(struct driver *d, const Hv__Gossip *gossip)
 {
-	uint8_t data[HV_TEXT_MAX + 64];
-	size_t len = hv__gossip__get_packed_size(gossip);
+	ProtobufCBinaryData packed;
 
-	if (len > sizeof(data) || !driver_current(d))
+	if (!driver_current(d))
 		return;
-	hv__gossip__pack(gossip, data);
-	rl_gossip(d->log, data, len);
+	packed = message_pack(&gossip->base);
+	rl_gossip(d->log, packed.data, packed.len);
+	free(packed.data);
 	driver_turn(d);
 }
 

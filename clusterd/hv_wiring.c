@@ -22,6 +22,7 @@ static void on_hv_up(void *user)
 	replica_service_forget(d->replicas);
 	firmware_list_done(&d->firmware);
 	memory_budget_forget(&d->memory);
+	archive_feed_hypervisor_up(&d->archive, d->hv);
 	wake(d);
 }
 
@@ -106,6 +107,8 @@ static void on_hv_message(void *user, const Hv__HvMessage *msg)
 		replica_service_take(d->replicas, msg->replica, mono_us());
 		break;
 	case HV__HV_MESSAGE__BODY_OWN_LOAD:
+		clusterd_archive_tell(d, msg->own_load);
+		return;
 	case HV__HV_MESSAGE__BODY_PONG:
 	case HV__HV_MESSAGE__BODY_READY:
 	case HV__HV_MESSAGE__BODY__NOT_SET:

@@ -179,6 +179,7 @@ static void on_applied(void *user, uint64_t index, const Hv__Event *ev,
 {
 	struct clusterd *d = user;
 
+	archive_feed_applied(&d->archive, d->hv, driver_cluster(d->driver), ev, actions);
 	for (size_t i = 0; i < actions->count; i++)
 		on_action(d, index, &actions->items[i]);
 	intake_state_changed(d->intake, mono_us(), false);
@@ -364,6 +365,7 @@ static void on_settled(void *user)
 		at_us = deadline_sooner(at_us, reconcile_lists(d, c, driver_self(d->driver)));
 	at_us = deadline_sooner(at_us, clusterd_protection_look(d));
 	at_us = deadline_sooner(at_us, clusterd_watch_look(d));
+	at_us = deadline_sooner(at_us, clusterd_archive_look(d));
 	at_us =
 	    deadline_sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, current, mono_us()));
 	if (current && !kept_cache_fill(kept_cache_main(), c))
@@ -380,6 +382,11 @@ static void on_gossip(void *user, hv_node_id node, const Hv__Gossip *g)
 {
 	struct clusterd *d = user;
 
+	if (g->load.len) {
+		if (node != driver_self(d->driver))
+			archive_feed_heard(d->hv, g->load);
+		return;
+	}
 	progress_set(&d->progress, g);
 	if (g->advanced && d->going_down)
 		going_down_advanced(d->going_down, driver_cluster(d->driver), g->op, mono_us());

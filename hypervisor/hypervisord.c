@@ -16,6 +16,7 @@
 #include "base/child.h"
 #include "base/clock.h"
 #include "base/condition.h"
+#include "hypervisor/archive/archive.h"
 #include "hypervisor/backup/backup.h"
 #include "hypervisor/compat/fitness_watch.h"
 #include "hypervisor/compat/target.h"
@@ -435,6 +436,18 @@ static void permit_arrivals(struct hypervisord *h, const Hv__HvIncoming *r)
 		condition_clear(CONDITION_ARRIVALS_REFUSED, NULL);
 }
 
+static void refresh(struct hypervisord *h, const Hv__HvRefresh *r)
+{
+	if (r->look) {
+		refresh_numbered(h->refresh, r->look);
+		return;
+	}
+	refresh_all(h->refresh, true);
+	guest_health_tell_all(h->guest_health);
+	devices_tell_all(h->devices);
+	duties_tell_all(h->duties);
+}
+
 static void on_request(const Hv__HvRequest *r, void *user)
 {
 	struct hypervisord *h = user;
@@ -452,14 +465,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		tell_pong(h->link, r->ping->seq);
 		break;
 	case HV__HV_REQUEST__BODY_REFRESH:
-		if (r->refresh->look) {
-			refresh_numbered(h->refresh, r->refresh->look);
-			break;
-		}
-		refresh_all(h->refresh, true);
-		guest_health_tell_all(h->guest_health);
-		devices_tell_all(h->devices);
-		duties_tell_all(h->duties);
+		refresh(h, r->refresh);
 		break;
 	case HV__HV_REQUEST__BODY_MANAGED:
 		managed_set(h->managed, r->managed->uuids, r->managed->n_uuids);
@@ -499,6 +505,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 	case HV__HV_REQUEST__BODY_LOAD_WANTED:
 	case HV__HV_REQUEST__BODY_OTHER_LOAD:
 	case HV__HV_REQUEST__BODY_ACTIONS:
+		archive_take(r);
+		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");
@@ -595,6 +603,7 @@ static const char *compose(struct hypervisord *h)
 		      h->setup);
 	h->fitness = fitness_watch_new(h->loop, h->mailbox, h->conn, h->link);
 	stats_start(h->loop, h->mailbox, h->conn, h->facts, h->link, h->opt.stats_ms);
+	archive_start(h->loop, h->mailbox, h->link, h->opt.state_dir);
 	refresh_use(h->refresh, h->conn);
 	guest_health_use(h->guest_health, h->conn);
 	devices_use(h->devices, h->conn);

@@ -173,6 +173,14 @@ void tell_load(struct link *l, const struct stats_table *t)
 	send_body(l, &m, HV__HV_MESSAGE__BODY_LOAD);
 }
 
+void tell_own_load(struct link *l, const Hv__LoadMinute *part)
+{
+	Hv__HvMessage m = HV__HV_MESSAGE__INIT;
+
+	m.own_load = (Hv__LoadMinute *)part;
+	send_body(l, &m, HV__HV_MESSAGE__BODY_OWN_LOAD);
+}
+
 void tell_setup(struct link *l, const struct setup_seen *s)
 {
 	Hv__HvMessage m = HV__HV_MESSAGE__INIT;

@@ -28,6 +28,7 @@ void tell_devices(struct link *l, const char *uuid, const char *devices);
 void tell_replica(struct link *l, const Hv__ReplicaSeen *seen);
 void tell_fitness(struct link *l, const Hv__HvFitness *news);
 void tell_load(struct link *l, const struct stats_table *t);
+void tell_own_load(struct link *l, const Hv__LoadMinute *part);
 void tell_setup(struct link *l, const struct setup_seen *s);
 void tell_storage(struct link *l, Hv__HvStorage *report); /* frees it */
 void tell_result(struct link *l, const struct job *j, Hv__Observed observed, const char *text);

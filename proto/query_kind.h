@@ -15,6 +15,7 @@
 #define HV_PROTO_QUERY_KIND_H
 
 #include "base/base.h"
+#include "proto/archive.pb-c.h"
 #include "proto/compat.pb-c.h"
 #include "proto/facts.pb-c.h"
 #include "proto/guest.pb-c.h"
@@ -74,6 +75,8 @@ enum query_flag {
 	X(2510, FACTS, facts, NoArguments, no_arguments, MachineFacts, machine_facts, VIEWER, 5, 0) \
 	X(1420, ADDRESSES, addresses, NoArguments, no_arguments, HostAddresses, host_addresses, VIEWER, 10, 0) \
 	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
+	X(2500, LOAD, load, LoadQuery, load_query, LoadPoints, load_points, VIEWER, 10, 0) \
+	X(2501, ACTIONS, actions, ActionQuery, action_query, ActionLines, action_lines, VIEWER, 20, 0) \
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
 	X(1360, IMAGE_LIST, image_list, ImageQuery, image_query, ImageList, image_list, VIEWER, 20, 0) \
 	X(1361, IMAGE_REMOVE, image_remove, ImageQuery, image_query, StoredImage, stored_image, ADMIN, 70, QUERY_AUDITED) \

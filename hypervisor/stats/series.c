@@ -38,6 +38,18 @@ static void add_to_minute(struct series *s, uint64_t minute, uint64_t weight_ms)
 	s->sum += s->latest * weight_ms;
 	s->weight_ms += weight_ms;
 	s->means[minute % SERIES_MINUTES] = s->sum / s->weight_ms;
+	if (s->untaken_ms >= UINT64_C(2) * MINUTE_MS)
+		s->untaken = s->untaken_ms = 0;
+	s->untaken += s->latest * weight_ms;
+	s->untaken_ms += weight_ms;
+}
+
+uint64_t series_take_mean(struct series *s)
+{
+	uint64_t mean = s->untaken_ms ? s->untaken / s->untaken_ms : FIGURE_UNKNOWN;
+
+	s->untaken = s->untaken_ms = 0;
+	return mean;
 }
 
 static void series_add(struct series *s, uint64_t reading, uint64_t scale, uint64_t at_ms)

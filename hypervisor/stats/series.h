@@ -41,6 +41,7 @@ struct series {
 	uint64_t latest, reading, read_ms;
 	uint64_t minute;		/* of the latest value */
 	uint64_t sum, weight_ms;	/* within that minute */
+	uint64_t untaken, untaken_ms;	/* likewise, since series_take_mean() */
 	uint64_t means[SERIES_MINUTES]; /* by minute % SERIES_MINUTES */
 };
 
@@ -57,6 +58,8 @@ void figures_add(struct figures *f, const struct readings *r);
 void figures_restart(struct figures *f);
 /* FIGURE_UNKNOWN if there has been no reading for `max_age_ms`. */
 uint64_t series_latest(const struct series *s, uint64_t now_ms, uint64_t max_age_ms);
+/* The mean since the last call, of two minutes at most. FIGURE_UNKNOWN: there was no reading. */
+uint64_t series_take_mean(struct series *s);
 /* Writes the minutes from the oldest known one to the present one, and returns their number. */
 size_t series_history(const struct series *s, uint64_t now_ms, uint64_t ret[SERIES_MINUTES]);
 

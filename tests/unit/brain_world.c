@@ -108,6 +108,8 @@ void step(struct world *w, Hv__Event *ev, hv_node_id proposer)
 	cr_assert(!bad, "%s", bad);
 	take_reply(w);
 	replica_step(w, ev);
+	if (w->stepped)
+		w->stepped(w, ev);
 	w->now_us += 1000;
 }
 

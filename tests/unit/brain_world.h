@@ -32,6 +32,7 @@ struct world {
 	bool keep;	     /* the latest events, packed */
 	uint8_t *kept[64];
 	size_t kept_len[64], n_kept;
+	void (*stepped)(const struct world *w, const Hv__Event *ev); /* may be NULL */
 	/* the latest answer to a command */
 	enum hv_rc rc;
 	char text[HV_TEXT_MAX + 1], hint[256];

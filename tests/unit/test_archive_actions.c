@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* From the brain's steps to the archive's lines: one for each action, with its user and result. */
+#include "base/text.h"
+#include "clusterd/archive/action_lines.h"
+#include "tests/unit/archive_box.h"
+#include "tests/unit/brain_world.h"
+
+static struct world *w;
+
+/* Twice, as after a restart of either daemon. */
+static void record(const struct world *world, const Hv__Event *ev)
+{
+	write_lines(action_lines_of(world->c, ev, &world->out));
+	write_lines(action_lines_of(world->c, ev, &world->out));
+}
+
+static void begin(void)
+{
+	open_box();
+	w = world_with_web1(2, 2);
+	w->stepped = record;
+}
+
+static void end(void)
+{
+	world_free(w);
+	close_box();
+}
+
+TestSuite(actions, .init = begin, .fini = end);
+
+/* Oldest first, with " | " between them. */
+static void expect_of(Hv__ActionQuery query, const char *wanted)
+{
+	_cleanup_message_ Hv__ActionLines *lines = read_lines(&query);
+	_cleanup_buffer_ struct buffer b = {0};
+
+	for (size_t i = lines->n_lines; i-- > 0;) {
+		const Hv__ActionLine *l = lines->lines[i];
+
+		buffer_join(&b, " | ", "%.*s: %s%s%s %s%s%s %s", (int)strcspn(l->user, "@"),
+			    l->user, l->action, *l->vm ? " " : "", l->vm, l->node,
+			    *l->target ? ">" : "", l->target, l->result);
+	}
+	cr_assert_str_eq(b.data ? b.data : "", wanted, "%s", b.data ? b.data : "no line");
+}
+
+static void expect(const char *wanted)
+{
+	expect_of(all_lines(), wanted);
+}
+
+static void expect_newest(const char *details, const char *text)
+{
+	Hv__ActionQuery query = all_lines();
+	_cleanup_message_ Hv__ActionLines *lines = read_lines(&query);
+
+	cr_assert(strstr(lines->lines[0]->details, details), "%s", lines->lines[0]->details);
+	cr_assert(strstr(lines->lines[0]->text, text), "%s", lines->lines[0]->text);
+}
+
+Test(actions, a_stop_and_a_start_are_a_line_each)
+{
+	vm_stop(w, "web1", false);
+	expect("root: vm stop web1 host2 running");
+	all_succeed(w);
+	vm_start(w, "web1", "host1");
+	all_succeed(w);
+	expect("root: vm stop web1 host2 done | root: vm start web1 host1 done");
+}
+
+Test(actions, a_migration_names_both_hosts)
+{
+	vm_migrate(w, "web1", "");
+	all_succeed(w);
+	vm_migrate(w, "web1", "host2");
+	result(w, "web1", HV_FAILED, RUNNING);
+	expect(
+	    "root: vm migrate web1 host2>host1 done | root: vm migrate web1 host1>host2 failed | "
+	    "cluster: vm cleanup web1 host2 running");
+}
+
+Test(actions, the_moves_of_a_drain_have_its_user)
+{
+	node_drain(w, "host2");
+	all_succeed(w);
+	expect("root: host drain host2 done | root: vm migrate web1 host2>host1 done");
+}
+
+Test(actions, a_failover_is_the_clusters)
+{
+	view(w, "1", "", false);
+	fence_result(w, 2, HV_OK);
+	all_succeed(w);
+	expect("cluster: fence host host2 done | cluster: vm start web1 host1 done");
+	expect_newest("recovered from lost", "");
+}
+
+Test(actions, the_guest_and_a_crash_are_told_apart)
+{
+	observed(w, 2, "web1", ABSENT, HV__CAUSE__CAUSE_GUEST_SHUTDOWN);
+	all_succeed(w);
+	tick(w, 3600000);
+	observed(w, 2, "web1", ABSENT, HV__CAUSE__CAUSE_CRASHED);
+	all_succeed(w);
+	expect("guest: vm stop web1 host2 done | cluster: vm start web1 host2 done | "
+	       ": vm stop web1 host2 switched-off | cluster: vm start web1 host2 done");
+}
+
+Test(actions, a_change_tells_its_value_and_a_refusal_its_cause)
+{
+	vm_set(w, "web1", "priority", "5");
+	expect_newest("priority=5", "");
+	vm_set(w, "web1", "priority", "5");
+	vm_start(w, "web9", "");
+	expect("root: vm set web1 host2 done | root: vm set web1 host2 unchanged | "
+	       "root: vm start web9  refused");
+	expect_newest("", "web9");
+}
+
+Test(actions, secrets_stay_out)
+{
+	Hv__AlertAdd add = HV__ALERT_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__ActionQuery query = all_lines();
+
+	add.name = (char *)"chat";
+	add.kind = (char *)"webhook";
+	add.url = (char *)"gopher://sesame@example.org/sesame";
+	add.password = add.headers = (char *)"sesame";
+	cmd.body_case = HV__COMMAND__BODY_ALERT_ADD;
+	cmd.alert_add = &add;
+	command(w, &cmd);
+	expect("root: alert add  refused");
+	expect_newest("chat", "");
+	query.search = (char *)"sesame";
+	expect_of(query, "");
+}
+
+Test(actions, filters)
+{
+	Hv__ActionQuery by_vm = all_lines(), by_user = by_vm, failed = by_vm, text = by_vm,
+			host = by_vm;
+
+	vm_start(w, "web9", "");
+	view(w, "1", "", false);
+	fence_result(w, 2, HV_OK);
+	all_succeed(w);
+	by_vm.uuid = (char *)uuid_of("web1");
+	expect_of(by_vm, "cluster: vm start web1 host1 done");
+	host.node = (char *)"host2";
+	expect_of(host, "cluster: fence host host2 done");
+	by_user.user = (char *)"root";
+	failed.failed = true;
+	text.search = (char *)"WEB9";
+	expect_of(by_user, "root: vm start web9  refused");
+	expect_of(failed, "root: vm start web9  refused");
+	expect_of(text, "root: vm start web9  refused");
+	by_user.user = (char *)"roo";
+	text.search = (char *)"%";
+	expect_of(by_user, "");
+	expect_of(text, "");
+}
