@@ -42,8 +42,15 @@ COMMAND("alert", "test", "[RECEIVER]", "send a test alert, and wait for each res
 	0, 1, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test, ANSWER(alert_list_response))
 
 COMMAND("op", "list", "", "the operations in progress",
-	"--all adds the latest 20 that have ended, without their steps and without fence tests that have passed.",
+	"--all adds the latest 20 that have ended, without their steps and without fence tests that have passed.\n"
+	"'op history' has a year, with users and dates.",
 	0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list, ANSWER(json_ops))
+COMMAND("op", "history", "", "who did what, with its result: one line for each action of a year, newest first",
+	"An action is a command, something that the cluster has begun by itself, or a stop that nobody asked for.\n"
+	"Its result is running, done, unchanged, switched-off, cancelled, failed, refused or unknown. Who stopped web1:\n\n"
+	"  hvcluster op history --vm web1 --search stop",
+	0, 0, OPTIONS(SHOWS, OPT_ACTIONS_VM, OPT_ACTIONS_HOST, OPT_ACTIONS_USER, OPT_ACTIONS_SINCE, OPT_UNTIL_DATE, OPT_ACTIONS_FAILED,
+		      OPT_ACTIONS_SEARCH, OPT_ACTIONS_LINES, OPT_ACTIONS_BEFORE), SENDS_QUERY(ACTIONS), cmd_op_history, ANSWER(json_actions))
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
 	"The cluster keeps the results of at most 256 operations that have ended.",
 	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show, ANSWER(op_info))

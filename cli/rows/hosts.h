@@ -7,7 +7,7 @@ COMMAND("", "status", "", "the cluster on one screen: who is there, what needs a
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status, ANSWER(json_status))
 COMMAND("", "top", "[HOST]", "CPU, memory, disk and network of each host and VM",
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is all processors of the host or VM;\n"
-	"rates are bytes a second. 'vm show' and 'host show' have the last hour of every figure.\n"
+	"rates are bytes a second. 'vm stats' and 'host stats' look back for up to a year.\n"
 	"The screen is renewed every 2 s. The keys c, m, d, n and v order the VMs as --sort does.",
 	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_SORT, OPT_ONCE, OPT_HOSTS), SENDS_QUERY(STATS), cmd_top, ANSWER(json_top))
 COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
@@ -55,6 +55,9 @@ COMMAND("host", "show", "HOST", "one host: its software, VMs, fence devices and 
 	"Updates are counted by the package lists of the host's latest 'apt-get update'. The count begins when\n"
 	"the host is first asked, so it appears some seconds later.",
 	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show, ANSWER(json_host))
+COMMAND("host", "stats", "HOST", "a host's CPU, memory, disk and network over an hour, a day, a week, a month or a year",
+	"The keys of --json are those of 'vm stats'.",
+	1, 1, OPTIONS(SHOWS, OPT_RANGE), SENDS_QUERY(LOAD), cmd_host_stats, ANSWER(json_load))
 COMMAND("host", "drain", "HOST", "move every VM off a host by live migration, and keep the host empty",
 	"The host stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.\n"

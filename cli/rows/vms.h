@@ -244,6 +244,10 @@ COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other hosts c
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_vm_explain, ANSWER(json_vm_explained))
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_HISTORY), cmd_vm_history, ANSWER(vm_history_response))
+COMMAND("vm", "stats", "VM", "a VM's CPU, memory, disk and network over an hour, a day, a week, a month or a year",
+	"The figures follow the VM through migrations, failovers and a new name. --json has the mean and the\n"
+	"busiest minute of each step, and null for a step in which the VM did not run.",
+	1, 1, OPTIONS(SHOWS, OPT_RANGE), SENDS_QUERY(LOAD), cmd_vm_stats, ANSWER(json_load))
 
 COMMAND("template", "list", "", "the templates, which 'vm template' makes and 'vm clone' uses",
 	"The keys of --json are those of 'vm list'.",

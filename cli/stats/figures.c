@@ -4,6 +4,20 @@
 #include <stdio.h>
 #include <string.h>
 
+const struct figure_row figure_rows[] = {
+    {"CPU", LOAD_CPU, UNIT_PERMILLE},
+    {"memory", LOAD_MEMORY, UNIT_MIB},
+    {"memory used", LOAD_MEMORY_USED, UNIT_MIB},
+    {"memory resident", LOAD_MEMORY_RESIDENT, UNIT_MIB},
+    {"disk read/s", LOAD_DISK_READ, UNIT_BYTES_PER_S},
+    {"disk write/s", LOAD_DISK_WRITE, UNIT_BYTES_PER_S},
+    {"network in/s", LOAD_NET_IN, UNIT_BYTES_PER_S},
+    {"network out/s", LOAD_NET_OUT, UNIT_BYTES_PER_S},
+    {"size", LOAD_SIZE, UNIT_MIB},
+    {"used", LOAD_USED, UNIT_MIB},
+    {0},
+};
+
 const Hv__Figures *figures_or_none(const Hv__Figures *figures)
 {
 	static const Hv__Figures none = HV__FIGURES__INIT;

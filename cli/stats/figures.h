@@ -4,12 +4,23 @@
 #define HV_CLI_STATS_FIGURES_H
 
 #include "cli/format.h"
+#include "proto/archive.h"
 #include "proto/stats.pb-c.h"
 
 #define SPARKLINE_MINUTES 60
 #define SPARKLINE_LEN (3 * SPARKLINE_MINUTES + 1)
 
 enum figure_unit { UNIT_PERMILLE, UNIT_MIB, UNIT_BYTES_PER_S };
+
+#define FULL_RATE (64 << 10) /* smaller rates are not drawn at full height */
+
+/* The figures in the order of a table. A row without a name ends them. */
+struct figure_row {
+	const char *name;
+	enum load_figure figure;
+	enum figure_unit unit;
+};
+extern const struct figure_row figure_rows[];
 
 /* Never NULL. */
 const Hv__Figures *figures_or_none(const Hv__Figures *figures);

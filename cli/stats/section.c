@@ -6,8 +6,6 @@
 
 #include <jansson.h>
 
-#define FULL_RATE (64 << 10) /* smaller rates are not drawn at full height */
-
 /* NULL: *ret_error says why. */
 static const Hv__HostStats *ask(struct cli *cli, const char *node, const char *vm,
 				struct host_replies *replies, const char **ret_error)
@@ -48,38 +46,35 @@ static void show_figures(const struct out *o, const Hv__Figures *f, uint32_t cpu
 {
 	uint64_t peak_mib = figure_peak(f->memory_mib),
 		 mib = peak_mib == FORMAT_NEVER ? 0 : peak_mib;
-	const struct {
-		const char *name;
-		const Hv__Series *series;
-		enum figure_unit unit;
-		uint64_t full;
-	} rows[] = {
-	    {"CPU", f->cpu_permille, UNIT_PERMILLE, cpus * 1000ULL},
-	    {"memory", f->memory_mib, UNIT_MIB, mib},
-	    {"memory used", f->memory_used_mib, UNIT_MIB, mib},
-	    {"memory resident", f->memory_resident_mib, UNIT_MIB, mib},
-	    {"disk read/s", f->disk_read_bytes_per_s, UNIT_BYTES_PER_S, FULL_RATE},
-	    {"disk write/s", f->disk_write_bytes_per_s, UNIT_BYTES_PER_S, FULL_RATE},
-	    {"network in/s", f->net_in_bytes_per_s, UNIT_BYTES_PER_S, FULL_RATE},
-	    {"network out/s", f->net_out_bytes_per_s, UNIT_BYTES_PER_S, FULL_RATE},
+	const Hv__Series *const series[LOAD_FIGURE_COUNT] = {
+	    [LOAD_CPU] = f->cpu_permille,
+	    [LOAD_MEMORY] = f->memory_mib,
+	    [LOAD_MEMORY_USED] = f->memory_used_mib,
+	    [LOAD_MEMORY_RESIDENT] = f->memory_resident_mib,
+	    [LOAD_DISK_READ] = f->disk_read_bytes_per_s,
+	    [LOAD_DISK_WRITE] = f->disk_write_bytes_per_s,
+	    [LOAD_NET_IN] = f->net_in_bytes_per_s,
+	    [LOAD_NET_OUT] = f->net_out_bytes_per_s,
 	};
+	const uint64_t full[] = {
+	    [UNIT_PERMILLE] = cpus * 1000ULL, [UNIT_MIB] = mib, [UNIT_BYTES_PER_S] = FULL_RATE};
 	_cleanup_(table_done) struct table t = {0};
 	char buf[FORMAT_LEN], line[SPARKLINE_LEN];
 
 	table_init(&t, 2, "FIGURE|>NOW|>BUSIEST MINUTE|LAST HOUR");
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		const Hv__Series *s = rows[i].series;
-		uint32_t among = rows[i].unit == UNIT_PERMILLE ? cpus : 1;
+	for (const struct figure_row *row = figure_rows; row->name; row++) {
+		const Hv__Series *s = series[row->figure];
+		uint32_t among = row->unit == UNIT_PERMILLE ? cpus : 1;
 
 		if (figure_peak(s) == FORMAT_NEVER)
 			continue;
-		table_cell(&t, PLAIN, "%s", rows[i].name);
+		table_cell(&t, PLAIN, "%s", row->name);
 		table_cell(&t, PLAIN, "%s",
-			   figure_text(buf, figure_share(figure_now(s), among), rows[i].unit));
+			   figure_text(buf, figure_share(figure_now(s), among), row->unit));
 		table_cell(&t, PLAIN, "%s",
-			   figure_text(buf, figure_share(figure_peak(s), among), rows[i].unit));
+			   figure_text(buf, figure_share(figure_peak(s), among), row->unit));
 		table_cell(&t, CYAN, "%s",
-			   sparkline(line, s, o->width >= 110 ? 60 : 30, rows[i].full, o->utf8));
+			   sparkline(line, s, o->width >= 110 ? 60 : 30, full[row->unit], o->utf8));
 	}
 	table_print(&t, o);
 	if (!table_rows(&t))

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/stats/archive.h"
+
+#include "cli/notice.h"
+
+enum hv_rc archive_ask(struct cli *cli, enum query_number kind, const ProtobufCMessage *request,
+		       struct host_replies *ret)
+{
+	const struct host_query query = {
+	    .kind = kind, .request = request, .all = true, .timeout_ms = ARCHIVE_WAIT_MS};
+	enum hv_rc rc = cli_query(cli, &query, ret);
+
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < ret->count; i++)
+		if (ret->at[i].body)
+			return HV_OK;
+	return cli_query_report(cli, ret);
+}
+
+void archive_tell_problem(struct cli *cli, const char *node, const char *problem)
+{
+	if (*problem)
+		cli_notice(cli, NOTICE_INCOMPLETE, "the archive of %s may have gaps: %s", node,
+			   problem);
+}
+
+char *archive_find_vm(struct cli *cli, const char *name)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__VmShowRequest show = HV__VM_SHOW_REQUEST__INIT;
+
+	show.name = (char *)name;
+	request.body_case = HV__CONTROL_REQUEST__BODY_VM_SHOW;
+	request.vm_show = &show;
+	if (client_ask(&cli->client, cli->service, &request, ARCHIVE_WAIT_MS, &response) !=
+		CLIENT_ANSWERED ||
+	    response->body_case != HV__CONTROL_RESPONSE__BODY_VM_SHOW || !response->vm_show->vm)
+		return NULL;
+	return hv_xstrdup(response->vm_show->vm->uuid);
+}
