@@ -41,11 +41,11 @@ const PAGES = [
     { path: "backups", title: "Backups", load: lazy(async () => (await import("./backups/index.js")).backupsPage) },
     { path: "replicas", title: "Replicas", load: lazy(async () => (await import("./replicas/index.js")).replicasPage) },
     { path: "rules", title: "Rules", load: lazy(async () => (await import("./rules/index.js")).rulesPage) },
+    { path: "tasks", title: "History", load: lazy(async () => (await import("./tasks/index.js")).tasksPage) },
     { path: "events", title: "Events", load: lazy(async () => (await import("./events/index.js")).eventsPage) },
     { path: "failovers", title: "Failovers", load: lazy(async () => (await import("./failovers/index.js")).failoversPage) },
     { path: "check", title: "Check", load: lazy(async () => (await import("./check/index.js")).checkPage) },
     { path: "settings", title: "Settings", load: lazy(async () => (await import("./settings/index.js")).settingsPage) },
-    { path: "tasks", title: "", load: lazy(async () => (await import("./tasks/index.js")).tasksPage) },
 ];
 const HEALTH_LABELS = { ok: "Healthy", warning: "Warning", error: "Error" };
 

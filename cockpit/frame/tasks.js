@@ -22,7 +22,7 @@ export function progressView({ title, done, total, permille }) {
 }
 
 /** The summary, unless the title has it. @param {Operation} operation */
-export function summaryOf({ kind, vm, summary }) {
+function summaryOf({ kind, vm, summary }) {
     return kind === "vm-task" && vm ? "" : summary;
 }
 
@@ -47,14 +47,14 @@ function taskView(operation) {
 }
 
 /** @param {Operation} operation one that has ended */
-export function resultBadge({ rc, switched_off: switchedOff }) {
+function resultBadge({ rc, switched_off: switchedOff }) {
     if (!rc && switchedOff) return badge("warning", "switched off");
     if (rc === RC_CANCELLED) return badge("neutral", "cancelled");
     return rc ? badge("error", "failed") : badge("ok", "done");
 }
 
 /** @param {Operation} operation */
-export function endedAgo({ ended_ago_ms: ms }) {
+function endedAgo({ ended_ago_ms: ms }) {
     return h("time.muted", {}, `${age(ms)} ago`);
 }
 
@@ -62,7 +62,7 @@ export function endedAgo({ ended_ago_ms: ms }) {
 function latestView(operation) {
     return h("section.row.tasks-latest", { "aria-label": "Latest finished task" },
         h("span", { title: operation.text }, operation.title, summaryOf(operation) && `: ${operation.summary}`),
-        resultBadge(operation), endedAgo(operation), h("a", { href: href(["tasks"]) }, "Finished tasks"));
+        resultBadge(operation), endedAgo(operation), h("a", { href: href(["tasks"]) }, "Earlier actions"));
 }
 
 /** @param {import("../lib/types.js").Status} status */

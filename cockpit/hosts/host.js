@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page of one host.
-import { figureCharts } from "../lib/chart.js";
 import { h } from "../lib/dom.js";
 import { eventList } from "../lib/event-list.js";
 import { events } from "../lib/events.js";
 import { count, duration, mib } from "../lib/format.js";
+import { loadCard } from "../lib/load.js";
 import { href } from "../lib/router.js";
 import { query, status } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, alertBox, card, empty, facts, loaded, pageHeader, prose, stateBadge, vmLink } from "../lib/widgets.js";
+import { actionsCard } from "../tasks/history.js";
 import { hostButton, hostMenu } from "./actions.js";
 import { fencingCard } from "./fencing.js";
 import { SAMPLE_MS, fencingState, hostBadges } from "./parts.js";
@@ -45,11 +46,10 @@ function detailsCard(host) {
 }
 
 /** @param {string} name */
-function loadCard(name) {
+function hostLoadCard(name) {
     /** @type {import("../lib/store.js").Answer<import("../lib/types.js").HostStatistics>} */
     const answer = query({ verb: "node show", args: [name] }, { everyMs: SAMPLE_MS, onEvents: false });
-    return card("Load", loaded(answer, ({ statistics, statistics_error: error }) =>
-        (statistics ? figureCharts(statistics.figures, statistics.cpus) : empty(error))));
+    return loadCard({ kind: "host", name, live: answer.data?.statistics });
 }
 
 /** @param {Host} host */
@@ -72,8 +72,9 @@ export function hostPage(name) {
             alertBox(severity === "warning" ? "warning" : "error", code, text && prose(`${text}; ${remedy}`))),
         host.bad_storage.map((text) => alertBox("error", "Storage cannot be used", text)),
         h("div.columns", { key: "summary" }, detailsCard(host), vmsCard(host)),
-        loadCard(name),
+        hostLoadCard(name),
         fencingCard(name),
+        actionsCard({ host: name }),
         card("Latest events", eventList(events().filter((event) => event.object === object).slice(0, LISTED)),
             h("a", { href: href(["events"], { object }) }, "All events")),
     ];

@@ -1,60 +1,112 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The last hour of a figure, as an area chart.
+// One figure over time: its mean as an area, its busiest minutes as a line, and marks for actions.
 import { h } from "./dom.js";
-import { bytes, mib, percent } from "./format.js";
 
-const MINUTES = 60;
+/** @typedef {{means: (number | null)[], peaks: (number | null)[]}} Course */
+/** @typedef {{firstMs: number, stepMs: number, steps: number, marks: {wallMs: number, text: string}[]}} Axis */
+/** @typedef {{title: string, course?: Course, format: (value: number) => string, full?: number, now?: number | null}} Figure */
+
+const HOUR_MS = 3600000;
+const DAY_MS = 24 * HOUR_MS;
+const CLOCK = new Intl.DateTimeFormat(undefined, { timeStyle: "short", hourCycle: "h23" });
+const DAY = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
+const MONTH = new Intl.DateTimeFormat(undefined, { month: "short" });
+const MOMENT = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric", month: "short", hour: "2-digit", minute: "2-digit",
+    hourCycle: "h23" });
+const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeZone: "UTC" });
+
+/** The share of the width under the pointer, the same in all charts. @type {number | null} */
+let pointed = null;
 
 /**
- * Each minute is a step; unknown minutes leave gaps.
- * @param {(number | null)[]} minutes
+ * Unknown steps leave gaps.
+ * @param {(number | null)[]} values
  * @param {number} top
  */
-function paths(minutes, top) {
+function paths(values, top) {
     let line = "";
     let area = "";
-    minutes.forEach((value, i) => {
+    values.forEach((value, i) => {
         if (value === null) return;
-        const point = `${MINUTES - minutes.length + i} ${(100 - (100 * value) / top).toFixed(1)}`;
-        line += `${typeof minutes[i - 1] === "number" ? "L" : "M"}${point}h1`;
-        area += `M${point}h1V100h-1z`;
+        const y = (100 - (100 * value) / top).toFixed(1);
+        const joins = typeof values[i - 1] === "number";
+        line += `${joins ? "L" : "M"}${i} ${y}h1`;
+        area += `${joins ? "" : `M${i} 100`}V${y}h1${typeof values[i + 1] === "number" ? "" : "V100z"}`;
     });
-    return [h("path.chart-area", { d: area }), h("path.chart-line", { d: line })];
+    return { line, area };
 }
 
 /**
- * @param {string} title
- * @param {import("./types.js").Series | null | undefined} series
- * @param {(value: number) => string} format
- * @param {number} [full] the top of the scale, unless the peak is higher
+ * Round local times, four at most.
+ * @param {Axis} axis
+ * @returns {{share: number, label: string}[]}
  */
-export function chart(title, series, format, full = 1) {
-    const minutes = series?.minutes ?? [];
-    const peak = Math.max(0, ...minutes.map(Number));
+function ticks({ firstMs, stepMs, steps }) {
+    const spanMs = stepMs * steps;
+    const first = new Date(firstMs);
+    const [year, month, day, hour] = [first.getFullYear(), first.getMonth(), first.getDate(), first.getHours()];
+    /** @type {[Intl.DateTimeFormat, (i: number) => Date]} */
+    let kind = [MONTH, (i) => new Date(year, 3 * (Math.floor(month / 3) + i))];
+    if (spanMs <= HOUR_MS) kind = [CLOCK, (i) => new Date(year, month, day, hour, 15 * i)];
+    else if (spanMs <= DAY_MS) kind = [CLOCK, (i) => new Date(year, month, day, 6 * i)];
+    else if (spanMs <= 31 * DAY_MS) kind = [DAY, (i) => new Date(year, month, day + (spanMs <= 7 * DAY_MS ? 2 : 7) * i)];
+    const [format, dateAt] = kind;
+    return Array.from({ length: 9 }, (_, i) => dateAt(i))
+        .map((date) => ({ share: (date.getTime() - firstMs) / spanMs, label: format.format(date) }))
+        .filter(({ share }) => share > 0.04 && share < 0.96);
+}
+
+/** @param {Axis} axis */
+function pointedStep({ steps }) {
+    return pointed === null ? null : Math.max(0, Math.min(steps - 1, Math.floor(pointed * steps)));
+}
+
+/** The time under the pointer, with what was done then; "" if it is elsewhere. @param {Axis} axis */
+export function pointedText(axis) {
+    const step = pointedStep(axis);
+    if (step === null) return "";
+    const wallMs = axis.firstMs + step * axis.stepMs;
+    const nearMs = (axis.stepMs * axis.steps) / 60;
+    const near = axis.marks.filter((mark) => Math.abs(mark.wallMs - wallMs - axis.stepMs / 2) <= nearMs).slice(0, 3);
+    return [(axis.stepMs < DAY_MS ? MOMENT : DATE).format(wallMs), ...near.map((mark) => mark.text)].join(" · ");
+}
+
+/** @param {Figure} figure @param {number | null} step */
+function valueText({ course, format, now }, step) {
+    if (step === null) return typeof now === "number" ? format(now) : "";
+    const [mean, peak] = [course?.means[step], course?.peaks[step]];
+    if (typeof mean !== "number") return "not known";
+    return format(mean) + (format(peak ?? mean) === format(mean) ? "" : `, at most ${format(peak ?? mean)}`);
+}
+
+/** @param {PointerEvent} event */
+function follow(event) {
+    const box = /** @type {Element} */ (event.currentTarget).getBoundingClientRect();
+    pointed = (event.clientX - box.left) / box.width;
+}
+
+/** @param {Figure} figure @param {Axis} axis @param {string} period as "the last day" */
+export function chart(figure, axis, period) {
+    const { title, course, format, full = 1 } = figure;
+    const { steps, firstMs, stepMs, marks } = axis;
+    const peak = Math.max(0, ...(course?.peaks ?? []).map(Number));
     const top = Math.max(full, peak, 1);
-    const label = `${title} in the last hour, at most ${format(peak)}`;
-    return h("figure.chart", {},
-        h("figcaption", {}, title, h("strong", {}, typeof series?.now === "number" ? format(series.now) : "not known")),
+    const means = paths(course?.means ?? [], top);
+    const step = pointedStep(axis);
+    const times = ticks(axis);
+    const columns = (/** @type {number[]} */ places) => places.map((x) => `M${x.toFixed(1)} 0V100`).join("");
+    const label = `${title} in ${period}, ${course ? `at most ${format(peak)}` : "not known"}`;
+    return h("figure.chart", { key: title },
+        h("figcaption", {}, title, h("strong", {}, valueText(figure, step))),
         h("small.chart-top", {}, format(top)),
-        h("svg", { viewBox: `0 0 ${MINUTES} 100`, preserveAspectRatio: "none", role: "img", "aria-label": label },
-            h("path.chart-grid", { d: [0, 50, 100].map((y) => `M0 ${y}H${MINUTES}`).join("") }), paths(minutes, top)),
-        h("small.chart-axis", {}, h("span", {}, "1 h ago"), h("span", {}, "now")));
-}
-
-/**
- * All figures of a host or VM.
- * @param {import("./types.js").Figures} figures
- * @param {number} cpus
- */
-export function figureCharts(figures, cpus) {
-    const rate = (/** @type {number} */ value) => `${bytes(value)}/s`;
-    const { memory_used_mib: used, memory_resident_mib: resident } = figures;
-    const unreported = !used?.now && resident?.now; // a guest without balloon statistics
-    return h("div.charts", {},
-        chart("CPU", figures.cpu_permille, (value) => percent(value / cpus), 1000 * cpus),
-        chart(unreported ? "Memory resident" : "Memory in use", unreported ? resident : used, mib, figures.memory_mib?.now ?? 1),
-        chart("Disk read", figures.disk_read_bytes_per_s, rate, 1024),
-        chart("Disk write", figures.disk_write_bytes_per_s, rate, 1024),
-        chart("Network in", figures.net_in_bytes_per_s, rate, 1024),
-        chart("Network out", figures.net_out_bytes_per_s, rate, 1024));
+        h("svg", { viewBox: `0 0 ${steps} 100`, preserveAspectRatio: "none", role: "img", "aria-label": label,
+            onpointermove: follow, onpointerdown: follow, onpointerleave: () => (pointed = null) },
+        h("path.chart-grid", { d: [0, 50, 100].map((y) => `M0 ${y}H${steps}`).join("") }),
+        h("path.chart-grid", { d: columns(times.map(({ share }) => share * steps)) }),
+        h("path.chart-peak", { d: paths(course?.peaks ?? [], top).line }),
+        h("path.chart-area", { d: means.area }),
+        h("path.chart-line", { d: means.line }),
+        h("path.chart-mark", { d: columns(marks.map(({ wallMs }) => (wallMs - firstMs) / stepMs).filter((x) => x >= 0 && x <= steps)) }),
+        h("path.chart-pointer", { d: step === null ? "" : columns([step + 0.5]) })),
+        h("small.chart-axis", {}, times.map(({ share, label: text }) => h("span", { style: { left: `${100 * share}%` } }, text))));
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page of one storage.
 import { h } from "../lib/dom.js";
+import { filterSelect } from "../lib/form.js";
 import { bytes, count } from "../lib/format.js";
-import { href } from "../lib/router.js";
+import { loadCard } from "../lib/load.js";
+import { href, route } from "../lib/router.js";
 import { query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { tiles } from "../lib/tiles.js";
@@ -68,11 +70,20 @@ function unneededCard({ files, count: total, used_bytes: used, doubt }) {
     ]);
 }
 
+/** Each host has a local storage of its own. @param {import("./types.js").Storages["storages"][number]} storage */
+function useCard({ name, kind, hosts }) {
+    const names = kind === "local" ? hosts.map(({ node }) => node) : [];
+    const host = names.find((node) => node === route().params.host) ?? names[0];
+    const above = host && h("div.toolbar", {}, filterSelect("host", "Host", [["", names[0]], ...names.slice(1)]));
+    return loadCard({ kind: "storage", name, host, above });
+}
+
 /** @param {import("./types.js").Storages} answer */
 function details({ storages: [storage], disks, usage_error: error }) {
     return [
         pageHeader(h("a", { href: href(["storage"]) }, "Storage"), storage.name, storageBadges(storage), storageMenu(storage)),
         spaceCard(storage, error),
+        storage.kind !== "device" && useCard(storage),
         h("div.columns", { key: "summary" },
             card("Details", facts([
                 ["Kind", storage.kind],

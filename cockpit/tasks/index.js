@@ -1,34 +1,68 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The page Tasks: the latest operations that have ended, as `hvcluster op list --all`. The running ones are below every page.
-import { endedAgo, resultBadge, summaryOf } from "../frame/tasks.js";
+// The page History: a line for each action of a year, with filters. The running operations are below every page.
 import { h } from "../lib/dom.js";
-import { duration } from "../lib/format.js";
-import { href } from "../lib/router.js";
-import { status } from "../lib/store.js";
-import { table } from "../lib/table.js";
-import { card, hostLink, prose } from "../lib/widgets.js";
+import { filterProps, filterSelect } from "../lib/form.js";
+import { href, setParams } from "../lib/router.js";
+import { query, status } from "../lib/store.js";
+import { card, loaded } from "../lib/widgets.js";
+import { actionsTable } from "./history.js";
 
-/** @typedef {import("../lib/types.js").Operation} Operation */
+const PAGE_LENGTH = 100;
+const TYPING_MS = 300;
+const RESULTS = [["", "Any result"], ["failed", "Failed, refused or switched off"]];
+const PERIODS = [["", "Any time"], ["1h", "Last hour"], ["1d", "Last 24 hours"], ["7d", "Last week"], ["31d", "Last month"],
+    ["range", "From … until …"]];
 
-/** @param {Operation} operation */
-function detailsCell(operation) {
-    const details = [summaryOf(operation), operation.text].filter(Boolean).join(": ");
-    return details && h("span.muted", {}, prose(details));
+/** What is being typed, by parameter. Each search asks all hosts, so it waits for a pause. @type {Record<string, string>} */
+let typed = {};
+let timer = 0;
+
+/** @param {string} param @param {string} label @param {Record<string, string>} params */
+function textFilter(param, label, params) {
+    const oninput = (/** @type {{target: HTMLInputElement}} */ event) => {
+        typed[param] = event.target.value;
+        clearTimeout(timer);
+        timer = setTimeout(() => {
+            setParams({ ...typed, before: "" });
+            typed = {};
+        }, TYPING_MS);
+    };
+    return h("input", { type: "search", placeholder: label, "aria-label": label, value: typed[param] ?? params[param] ?? "", oninput });
 }
 
-/** @type {import("../lib/table.js").Column<Operation>[]} */
-const COLUMNS = [
-    { title: "Task", cell: ({ title }) => h("strong", {}, title) },
-    { title: "Result", cell: resultBadge },
-    { title: "Ended", cell: endedAgo },
-    { title: "Took", cell: ({ age_ms: ms }) => h("time", {}, duration(ms)) },
-    { title: "Host", class: "wide-only", cell: ({ node }) => hostLink(node) },
-    { title: "Details", width: "40%", cell: detailsCell },
-];
+/** @param {string} param @param {string} label */
+function timeFilter(param, label) {
+    return h("label.row", {}, label, h("input", { type: "datetime-local", ...filterProps(param, label) }));
+}
 
-export function tasksPage() {
-    const rows = status().ended_ops;
-    return card("Finished tasks",
-        table({ label: "Finished tasks", columns: COLUMNS, rows, key: ({ id }) => id, empty: "No task has ended yet." }),
-        h("a", { href: href(["events"]) }, "Older ones are in the events"));
+/** @param {Record<string, string>} params */
+function optionsOf({ vm, host, user, search, result, time, from, until, before }) {
+    const period = time === "range" ? { since: from, until } : { since: time };
+    const texts = { vm: vm?.trim(), user: user?.trim(), search: search?.trim() };
+    return { ...texts, ...period, host, failed: result === "failed", before, lines: PAGE_LENGTH };
+}
+
+/** @param {import("../lib/router.js").Route} route */
+export function tasksPage({ params }) {
+    /** @type {import("../lib/store.js").Answer<import("../lib/types.js").Actions>} */
+    const answer = query({ verb: "op history", options: optionsOf(params) }, { onEvents: !params.before });
+    const filtered = Object.keys(params).length > 0;
+    return card("History", [
+        h("div.toolbar", {},
+            textFilter("search", "Search actions", params),
+            textFilter("vm", "VM", params),
+            textFilter("user", "User", params),
+            filterSelect("host", "Host", [["", "Any host"], ...status().nodes.map(({ name }) => name)]),
+            filterSelect("result", "Result", RESULTS),
+            filterSelect("time", "Time", PERIODS),
+            params.time === "range" && [timeFilter("from", "From"), timeFilter("until", "Until")],
+            filtered && h("a", { href: href(["tasks"]) }, "Clear filters")),
+        loaded(answer, (data) => [
+            actionsTable("History", data, filtered ? "No action matches." : "No action is recorded yet."),
+            h("p.list-end.row", {},
+                params.before && h("a", { href: href(["tasks"], { ...params, before: "" }) }, "Newest actions"),
+                data.next ? h("a", { href: href(["tasks"], { ...params, before: data.next }) }, "Older actions")
+                    : h("span.muted", {}, "Actions are kept for a year.")),
+        ]),
+    ]);
 }

@@ -70,9 +70,9 @@ def test_create_first_card_and_finished_tasks(lab: Lab, cluster: Cluster, page: 
     page.wait(clone.is_enabled, "the open menu follows the VM's state")
     page.wait_text("goal: started → stopped", "region", "Latest events")
 
-    page.click("link", "Finished tasks")
-    for text in ("start of shop", "switching off of shop", "shop: create"):
-        page.wait_text(text, "table", "Finished tasks")
+    page.click("link", "Earlier actions")
+    for text in ("vm create", "vm stop", "force"):
+        page.wait_text(text, "table", "History")
     assert "start of shop" in cluster.run("op", "list", "--all").stdout and not cluster.json("op", "list")["ops"]
 
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A VM at a glance: `vm show` and `vm explain`.
-import { figureCharts } from "../../lib/chart.js";
 import { h } from "../../lib/dom.js";
 import { eventList } from "../../lib/event-list.js";
 import { dateTime, duration, mib } from "../../lib/format.js";
+import { loadCard } from "../../lib/load.js";
 import { href } from "../../lib/router.js";
 import { query } from "../../lib/store.js";
 import { ago, badge, card, commaList, empty, facts, iconText, loaded, prose } from "../../lib/widgets.js";
+import { actionsCard } from "../../tasks/history.js";
 import { labelsCard } from "../labels.js";
 import { overviewCard } from "./overview.js";
 
@@ -44,9 +45,9 @@ function placementView({ placement }, host) {
 }
 
 /** @param {Details} details */
-function loadView({ statistics, statistics_error: error }) {
-    if (!statistics?.figures) return empty(error || "No figures yet.");
-    return [statistics.unresponsive && iconText("error", "QEMU does not answer"), figureCharts(statistics.figures, statistics.vcpus)];
+function vmLoadCard({ vm, statistics }) {
+    const live = statistics?.figures && { figures: statistics.figures, cpus: statistics.vcpus };
+    return loadCard({ kind: "vm", name: vm.name, live, above: statistics?.unresponsive && iconText("error", "QEMU does not answer") });
 }
 
 /** @param {Details} details */
@@ -61,7 +62,8 @@ export function summaryTab(details) {
                 card("Why", loaded(explanation, ({ explain }) => explain.map((sentence) => h("p", {}, prose(sentence))))),
                 card("Where the VM could run", loaded(explanation, (data) => placementView(data, node)))),
             h("div.stack", {}, labelsCard(details), card("Details", factsView(details)))),
-        node && card("Last hour", loadView(details)),
+        vmLoadCard(details),
+        actionsCard({ vm: name }),
         card("Latest events", loaded(explanation, ({ events }) => eventList([...events].reverse())),
             h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),
     ];
