@@ -5,6 +5,7 @@
 #include "cli/history.h"
 #include "resource/brain.h"
 #include "resource/state/format1.h"
+#include "proto/event_object.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -41,6 +42,7 @@ static void put(struct replay *r, const char *what, const char *object, const ch
 {
 	uint64_t wall_ms = cluster_wall_ms(r->c);
 	const struct out *o = &r->cli->out;
+	_cleanup_free_ char *shown = event_object_shown(object);
 	char moment[FORMAT_LEN];
 
 	if (r->cli->options.json) {
@@ -54,7 +56,7 @@ static void put(struct replay *r, const char *what, const char *object, const ch
 	out_printf(o, DIM, "%8" PRIu64 "  %-19s ", cluster_index(r->c),
 		   format_moment(moment, wall_ms, 0));
 	out_printf(o, CYAN, "%-8s ", what);
-	out_printf(o, PLAIN, "%-16s %s\n", object, text);
+	out_printf(o, PLAIN, "%-16s %s\n", shown, text);
 }
 
 /* The empty state has no digest in either format. */

@@ -9,6 +9,7 @@
 #include "cli/stats/figures.h"
 #include "cli/vm/labels.h"
 #include "resource/state/op_kind.h"
+#include "proto/event_object.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -289,7 +290,8 @@ static void widen_column(struct cli *cli, Hv__EventInfo *const *events, size_t n
 
 static void show_event(const struct out *o, const Hv__EventInfo *e, size_t column)
 {
-	_cleanup_free_ char *object = format_clean(e->object, false);
+	_cleanup_free_ char *shown = event_object_shown(e->object);
+	_cleanup_free_ char *object = format_clean(shown, false);
 	_cleanup_free_ char *cause = format_clean(e->cause, false), *moved = NULL;
 	size_t width = format_width(object);
 	char moment[FORMAT_LEN];

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "resource/state/journal.h"
+#include "proto/event_object.h"
 
 #include <ctype.h>
 #include <jansson.h>
@@ -39,8 +40,9 @@ static json_t *fields_of(const struct alert_call_spec *spec)
 {
 	const struct alert *a = spec->alert;
 	struct journal_subject subject = journal_subject(a->object);
+	_cleanup_free_ char *object = event_object_shown(a->object);
 	_cleanup_free_ char *text =
-	    hv_xasprintf("[%s] %s %s: %s", spec->cluster, a->object, a->to, a->cause);
+	    hv_xasprintf("[%s] %s %s: %s", spec->cluster, object, a->to, a->cause);
 	time_t seconds = (time_t)(a->wall_ms / 1000);
 	json_t *fields = json_object();
 	char when[40] = "";

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "proto/event_object.h"
 
 #define WORD_BYTES 18 /* encoded and after "Subject: " they fit the 76 columns of RFC 2047 */
 #define BODY_COLUMNS 72
@@ -22,9 +23,10 @@ static bool is_plain(char c)
 
 static void add_subject(struct buffer *b, const json_t *alert)
 {
-	_cleanup_free_ char *whole = hv_xasprintf(
-	    "[%s] %s: %s %s", alert_text(alert, "cluster"), alert_text(alert, "severity"),
-	    alert_text(alert, "object"), alert_text(alert, "to"));
+	_cleanup_free_ char *object = event_object_shown(alert_text(alert, "object"));
+	_cleanup_free_ char *whole =
+	    hv_xasprintf("[%s] %s: %s %s", alert_text(alert, "cluster"),
+			 alert_text(alert, "severity"), object, alert_text(alert, "to"));
 	_cleanup_free_ char *subject = utf8_line(whole, SUBJECT_MAX);
 	const char *at = subject;
 

@@ -51,7 +51,7 @@ static void on_nodes_changed(void *user, const struct nodelist *list)
 		return;
 	log_notice("corosync: the node list has %zu nodes now", list->n_nodes);
 	if (list->self == 0)
-		log_error("this node is no longer in corosync's node list");
+		log_error("this host is no longer in corosync's node list");
 	if (list->self && list->self != d->list.self) {
 		log_warning("this host is node %u now, no longer node %u: starting again",
 			    list->self, d->list.self);
@@ -156,7 +156,7 @@ static void try_to_join(void *user)
 	if (rc == HV_OK && is_unused_sample(d)) {
 		wait_for_corosync(d, HV_NOT_CONFIGURED,
 				  "corosync runs with the sample configuration of its package: "
-				  "write the cluster's nodes into /etc/corosync/corosync.conf and "
+				  "write the cluster's hosts into /etc/corosync/corosync.conf and "
 				  "restart corosync");
 		return;
 	}

@@ -57,7 +57,7 @@ static void on_confchg(void *user, struct rl_ring ring, const hv_node_id *member
 			      .n_ring_members = n_ring_members,
 			      .stalled_us = d->stalled_us};
 
-	log_info("corosync: ring %u/%llu, %zu of %zu nodes in the group", ring.node,
+	log_info("corosync: ring %u/%llu, %zu of %zu hosts in the group", ring.node,
 		 (unsigned long long)ring.seq, n_members, n_ring_members);
 	if (!d->closing)
 		d->ops.ring(d->user, ring, ring_members, n_ring_members);
@@ -137,7 +137,7 @@ static void on_store_failed(void *user, enum hv_rc rc, const char *text)
 	struct driver *d = user;
 	struct rl_input in = {.kind = RL_IN_WRITE_FAILED};
 
-	log_error("log store: %s (%s): this node no longer counts for a commit", text,
+	log_error("log store: %s (%s): this host no longer counts for a commit", text,
 		  hv_rc_name(rc));
 	free(d->store_warning);
 	d->store_warning =
@@ -207,7 +207,7 @@ static void apply(struct driver *d, const struct rl_entry *entry)
 	if (rl_status(d->log)->too_old)
 		goto out;
 	if (!ev)
-		log_error("entry %llu cannot be read; every node skips it",
+		log_error("entry %llu cannot be read; every host skips it",
 			  (unsigned long long)index);
 	d->applied_epoch = entry->epoch;
 	action_list_clear(&d->actions);
@@ -343,7 +343,7 @@ static void carry_out(struct driver *d, const struct rl_output *out)
 		break;
 	case RL_OUT_DIVERGED:
 		d->divergences++;
-		log_error("state: this node's state differs from the majority's; dropping it and "
+		log_error("state: this host's state differs from the majority's; dropping it and "
 			  "asking the others for theirs");
 		d->unsettled = true;
 		break;
@@ -504,7 +504,7 @@ static enum hv_rc put_aside(struct driver *d, const char *stranger, char **ret_t
 	d->store_warning = hv_xasprintf(
 	    "this host was %s before, and has another place in corosync.conf now: its "
 	    "former state is in %s%s",
-	    stranger, aside, follow ? ", with VMs; it takes that of the other nodes" : "");
+	    stranger, aside, follow ? ", with VMs; it takes that of the other hosts" : "");
 	log_warning("%s", d->store_warning);
 	return HV_OK;
 }
@@ -516,9 +516,9 @@ static void say_damage(struct driver *d)
 	if (!damage)
 		return;
 	d->store_warning = hv_xasprintf("the log store was damaged and put aside (%s): the state "
-					"came from the other nodes",
+					"came from the other hosts",
 					damage);
-	log_error("log store: %s: put aside; this node asks its peers for everything", damage);
+	log_error("log store: %s: put aside; this host asks its peers for everything", damage);
 }
 
 enum hv_rc driver_open(qb_loop_t *loop, const char *state_dir, uint64_t history_bytes,

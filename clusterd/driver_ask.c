@@ -96,7 +96,7 @@ void driver_force_log(struct driver *d)
 	if (!d->forcing)
 		return;
 	d->forcing = false;
-	log_warning("quorum force: this node may lead with the log that it holds");
+	log_warning("quorum force: this host may lead with the log that it holds");
 	rl_force(d->log, mono_us());
 	driver_turn(d);
 }

@@ -4,11 +4,13 @@
 #include "base/journald.h"
 #include "clusterd/process/logging.h"
 #include "resource/state/journal.h"
+#include "proto/event_object.h"
 
 static void log_line(const struct journal_line *l, const struct node *n, uint8_t level)
 {
 	struct journal_subject subject = journal_subject(l->object);
 	_cleanup_free_ char *index = hv_xasprintf("%llu", (unsigned long long)l->index);
+	_cleanup_free_ char *object = event_object_shown(l->object);
 	const struct journald_field fields[] = {
 	    {"HVCLUSTER_KIND", subject.kind}, {"HVCLUSTER_OBJECT", l->object},
 	    {"HVCLUSTER_VM", subject.vm},     {"HVCLUSTER_NODE", n ? n->name : subject.node},
@@ -18,7 +20,7 @@ static void log_line(const struct journal_line *l, const struct node *n, uint8_t
 	};
 
 	journald_set_fields(fields, ARRAY_SIZE(fields));
-	qb_log(level, "%s: %s -> %s: %s", l->object, *l->from ? l->from : "-", *l->to ? l->to : "-",
+	qb_log(level, "%s: %s -> %s: %s", object, *l->from ? l->from : "-", *l->to ? l->to : "-",
 	       l->cause);
 	journald_set_fields(NULL, 0);
 }

@@ -91,7 +91,7 @@ static void stop_fencing(struct executor *e)
 
 		if (!is_fence(j->kind))
 			continue;
-		log_notice("op %llu: %s of node %u is given up: this node is not part of a quorate "
+		log_notice("op %llu: %s of node %u is given up: this host is not part of a quorate "
 			   "cluster",
 			   (unsigned long long)j->id, op_kind_name(j->kind), j->victim);
 		executor_job_remove(e, j);

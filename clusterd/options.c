@@ -47,7 +47,7 @@ enum {
 static const struct argp_option option_table[] = {
     {"foreground", 'f', NULL, 0, "Log to standard error instead of syslog", 0},
     {"state-dir", KEY_STATE_DIR, "DIR", 0,
-     "Where this node keeps its log (default " HV_STATE_DIR ")", 0},
+     "Where this host keeps its log (default " HV_STATE_DIR ")", 0},
     {"hypervisord", KEY_HYPERVISORD, "PATH", 0,
      "The program that talks to libvirt (default " HV_LIBEXEC_DIR "/hypervisord)", 0},
     {"corosync-control", KEY_COROSYNC, "PATH", 0,

@@ -205,7 +205,7 @@ static char *why_needed(const struct roll_step *s, const struct cluster *c)
 		    "the other hosts would have no quorum without it: see 'hvcluster quorum'");
 	return hv_xasprintf(
 	    "the other hosts would have no quorum without it and %s, whose update program may "
-	    "still run: see that it has ended, then 'hvcluster node resume %s'",
+	    "still run: see that it has ended, then 'hvcluster host resume %s'",
 	    doubted, doubted);
 }
 

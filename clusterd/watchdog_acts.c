@@ -325,7 +325,7 @@ void clusterd_leave(struct clusterd *d)
 	} else if (d->leaving) {
 		end_armed(d, "a second signal");
 	} else if (!driver_current(d->driver)) {
-		end_armed(d, "this node is not active");
+		end_armed(d, "this host is not active");
 	} else if (may_hold_vms(d, false)) {
 		end_armed(d, "VMs of the cluster run here");
 	} else {

@@ -70,7 +70,7 @@ const char *clusterd_local_reason(struct clusterd *d)
 		return "this host is joining corosync's group";
 	case RL_NO_QUORUM:
 		if (driver_votes(d->driver)->wait_for_all && s->votes >= s->votes_needed)
-			return "after a start or a loss of quorum corosync waits until all nodes "
+			return "after a start or a loss of quorum corosync waits until all hosts "
 			       "are there (wait_for_all); if one is gone for good: hvcluster "
 			       "help quorum force";
 		snprintf(d->reason, sizeof(d->reason),

@@ -61,7 +61,7 @@ static void finish(struct fence_off_run *run, enum hv_rc rc, int exit_status, co
 static void finish_late(struct fence_off_run *run)
 {
 	_cleanup_free_ char *text =
-	    hv_xasprintf("%s was told to switch the node off, but it was not seen off within "
+	    hv_xasprintf("%s was told to switch the host off, but it was not seen off within "
 			 "%u ms: %s",
 			 run->call->agent, run->call->timeout_ms,
 			 run->status_text ? run->status_text : "no status");

@@ -45,7 +45,7 @@
 	  "the host's state differed from the others' and was replaced", \
 	  "report this as a bug; a restart of clusterd ends the warning") \
 	X(IDENTITY_UNWRITTEN, "identity-unwritten", warning, none, \
-	  "the host cannot record which node it is, and may misjudge its stored state at its next start", \
+	  "the host cannot record who it is, and may misjudge its stored state at its next start", \
 	  "make the folder writable, then restart clusterd") \
 	X(HISTORY_STOPPED, "history-stopped", warning, none, \
 	  "the history for 'hvcluster replay' is no longer recorded", \

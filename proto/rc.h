@@ -24,13 +24,13 @@
 	X(11, BAD_XML, "the domain XML is not usable", 7)                                          \
 	X(12, TOO_LARGE, "the input is larger than the limit", 7)                                  \
 	X(13, NOT_PERMITTED, "only root may do this", 8)                                           \
-	X(14, NO_CAPACITY, "no node can hold this VM", 9)                                          \
+	X(14, NO_CAPACITY, "no host can hold this VM", 9)                                          \
 	X(15, NO_AGENT, "the fence agent is not installed", 7)                                     \
 	X(16, AGENT_FAILED, "the fence agent failed", 1)                                           \
 	X(17, HYPERVISOR, "libvirt refused or failed", 1)                                          \
 	X(18, HYPERVISOR_DOWN, "libvirt does not answer", 5)                                       \
 	X(19, CANCELLED, "the operation was cancelled", 1)                                         \
-	X(20, NODE_LOST, "the node was lost meanwhile", 1)                                         \
+	X(20, NODE_LOST, "the host was lost meanwhile", 1)                                         \
 	X(21, IO, "a file could not be read or written", 1)                                        \
 	X(22, CORRUPT, "stored data is damaged", 1)                                                \
 	X(23, PROTOCOL, "the peer does not follow the protocol", 1)                                \

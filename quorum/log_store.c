@@ -323,7 +323,7 @@ static enum hv_rc open_and_prove(struct log_store *s, char **ret_text)
 	if (rc == HV_OK)
 		rc = store_db_load(s->db, &s->boot, ret_text);
 	if (rc == HV_NOT_FOUND && store_files_known(&s->files)) {
-		*ret_text = hv_xasprintf("the log is empty, although this node has run before");
+		*ret_text = hv_xasprintf("the log is empty, although this host has run before");
 		return HV_CORRUPT;
 	}
 	if (rc != HV_OK)

@@ -228,7 +228,7 @@ static enum hv_rc read_list(cmap_handle_t h, struct nodelist *list, char **ret_t
 	if (!lists(list, list->self)) {
 		list->self = 0;
 		*ret_text = hv_xasprintf(
-		    "this node is not in the nodelist of corosync.conf: add it on all nodes, then "
+		    "this host is not in the nodelist of corosync.conf: add it on all hosts, then "
 		    "run 'corosync-cfgtool -R'");
 		return HV_NOT_CONFIGURED;
 	}

@@ -29,11 +29,11 @@ static bool view_valid(const Hv__View *v, const char **ret_why)
 	for (size_t i = 0; i < v->n_members; i++)
 		TRY(v->members[i]->node && (!i || v->members[i]->node > v->members[i - 1]->node),
 		    "view: members not in ascending order");
-	TRY(ids_ascend(v->lost, v->n_lost), "view: lost nodes not in ascending order");
-	TRY(ids_ascend(v->in_ring, v->n_in_ring), "view: nodes in the ring not in ascending order");
+	TRY(ids_ascend(v->lost, v->n_lost), "view: lost hosts not in ascending order");
+	TRY(ids_ascend(v->in_ring, v->n_in_ring), "view: hosts in the ring not in ascending order");
 	for (size_t i = 0; i < v->n_lost; i++)
 		for (size_t k = 0; k < v->n_members; k++)
-			TRY(v->lost[i] != v->members[k]->node, "view: a node is member and lost");
+			TRY(v->lost[i] != v->members[k]->node, "view: a host is member and lost");
 	return true;
 }
 
@@ -63,7 +63,7 @@ static bool domain_valid(const Hv__DomainSeen *d, const char **ret_why)
 
 static bool report_valid(const Hv__NodeReport *ev, const char **ret_why)
 {
-	TRY(ev->node, "report: no node");
+	TRY(ev->node, "report: no host");
 	TRY(text_clean(ev->boot_id, HV_NAME_MAX), "report: bad boot id");
 	TRY(text_clean(ev->version, HV_NAME_MAX), "report: bad version");
 	TRY(ev->mem_mib <= UINT32_MAX && ev->huge_mib <= UINT32_MAX && ev->cpus <= HV_MAX_CPUS,
@@ -77,7 +77,7 @@ static bool report_valid(const Hv__NodeReport *ev, const char **ret_why)
 
 static bool absent_valid(const Hv__VmsAbsent *ev, const char **ret_why)
 {
-	TRY(ev->node, "absence: no node");
+	TRY(ev->node, "absence: no host");
 	TRY(ev->n_uuids <= HV_MAX_VMS, "absence: too many VMs");
 	for (size_t i = 0; i < ev->n_uuids; i++)
 		TRY(hv_uuid_valid(ev->uuids[i]), "absence: bad uuid");
@@ -101,7 +101,7 @@ static bool step_valid(const Hv__StepResult *r, const char **ret_why)
 
 static bool result_valid(const Hv__OpResult *r, const char **ret_why)
 {
-	TRY(r->op && r->attempt && r->node, "result: no operation, attempt or node");
+	TRY(r->op && r->attempt && r->node, "result: no operation, attempt or host");
 	TRY(in_list(&hv__observed__descriptor, r->observed), "result: unknown state");
 	/* Any rc: what only a later release knows is a failure like others. */
 	TRY(text_clean(r->text, HV_TEXT_MAX), "result: bad text");
@@ -116,7 +116,7 @@ static bool watchdog_valid(const Hv__NodeWatchdog *ev, const char **ret_why)
 {
 	struct timing t = {ev->watchdog_ms, ev->lease_ms, ev->device_ms, ev->outage_ms};
 
-	TRY(ev->node, "watchdog: no node");
+	TRY(ev->node, "watchdog: no host");
 	TRY(!ev->watchdog_ms || (ev->lease_ms && ev->watchdog_ms > ev->lease_ms),
 	    "watchdog: no lease, or one as long as its timeout");
 	TRY(timing_in_range(&t), "watchdog: figures out of range");
@@ -127,7 +127,7 @@ static bool guest_valid(const Hv__GuestHealth *ev, const char **ret_why)
 {
 	const Hv__GuestSeen *g = ev->guest;
 
-	TRY(ev->node && g, "guest: no node, or nothing of a guest");
+	TRY(ev->node && g, "guest: no host, or nothing of a guest");
 	TRY(hv_uuid_valid(g->uuid), "guest: bad uuid");
 	TRY(in_list(&hv__guest_heartbeat__descriptor, g->heartbeat), "guest: unknown heartbeat");
 	TRY(in_list(&hv__guest_trouble__descriptor, g->trouble), "guest: unknown trouble");
@@ -167,7 +167,7 @@ static bool fitness_valid(const Hv__FitnessSeen *f, const char **ret_why)
 
 static bool definition_valid(const Hv__VmDefinition *d, const char **ret_why)
 {
-	TRY(d->node && d->epoch, "definition: no node, or of no run");
+	TRY(d->node && d->epoch, "definition: no host, or of no run");
 	TRY(hv_uuid_valid(d->uuid), "definition: bad uuid");
 	TRY(text_fits(d->changes, HV_XML_MAX), "definition: too large");
 	TRY(storage_paths_valid(d->storage, d->n_storage), "definition: bad list of storage");
@@ -224,7 +224,7 @@ static bool fence_add_valid(const Hv__FenceAdd *f, const char **ret_why)
 	TRY(agent_valid(f->agent),
 	    "fence add: an agent's name is fence_ and lower-case letters, digits, _");
 	TRY(strcmp(f->device, FENCE_PLAN_WATCHDOG) != 0,
-	    "fence add: 'watchdog' is the name of a node's own watchdog");
+	    "fence add: 'watchdog' is the name of a host's own watchdog");
 	TRY(f->level <= HV_MAX_FENCE_LEVELS, "fence add: level out of range");
 	TRY(f->timeout_s <= 3600, "fence add: timeout out of range");
 	return pairs_valid(f->options, f->n_options, ret_why) &&
@@ -241,7 +241,7 @@ static bool roll_options_valid(const Hv__RollOptions *o, const char **ret_why)
 
 static bool roll_valid(const Hv__Roll *r, const char **ret_why)
 {
-	TRY(r->n_nodes <= HV_MAX_NODES, "roll: too many nodes");
+	TRY(r->n_nodes <= HV_MAX_NODES, "roll: too many hosts");
 	TRY(in_list(&hv__roll_reboot__descriptor, r->reboot), "roll: unknown kind of reboot");
 	return roll_options_valid(r->options, ret_why);
 }
@@ -274,7 +274,7 @@ static bool rule_add_valid(const Hv__RuleAdd *r, const char **ret_why)
 	TRY(r->kind != HV__RULE_KIND__RULE_NONE && in_list(&hv__rule_kind__descriptor, r->kind),
 	    "rule add: unknown kind");
 	TRY((r->n_vms || *r->tags) && r->n_vms <= HV_MAX_RULE_VMS, "rule add: no VMs, or too many");
-	TRY(r->n_nodes <= HV_MAX_NODES, "rule add: too many nodes");
+	TRY(r->n_nodes <= HV_MAX_NODES, "rule add: too many hosts");
 	for (size_t i = 0; i < r->n_nodes; i++)
 		TRY(r->nodes[i]->priority >= -1000000 && r->nodes[i]->priority <= 1000000,
 		    "rule add: priority out of range");
@@ -338,7 +338,7 @@ static bool setting_set_valid(const Hv__SettingSet *s, const char **ret_why)
 
 static bool quorum_force_valid(const Hv__QuorumForce *q, const char **ret_why)
 {
-	TRY(q->n_off <= HV_MAX_NODES, "quorum force: too many nodes");
+	TRY(q->n_off <= HV_MAX_NODES, "quorum force: too many hosts");
 	for (size_t i = 0; i < q->n_off; i++)
 		TRY(hv_name_valid(q->off[i]), "quorum force: bad name");
 	return true;
@@ -359,15 +359,15 @@ static bool ring_valid(const Hv__RingText *r, const char **ret_why)
 		return true;
 	TRY(*r->rest && text_fits(r->rest, LIST_BASE_MAX), "corosync.conf: empty or too large");
 	TRY(r->version < INT32_MAX, "corosync.conf: its version is too high");
-	TRY(r->n_nodes && r->n_nodes <= HV_MAX_NODES, "corosync.conf: no nodes, or too many");
+	TRY(r->n_nodes && r->n_nodes <= HV_MAX_NODES, "corosync.conf: no hosts, or too many");
 	for (size_t i = 0; i < r->n_nodes; i++) {
 		const Hv__RingNode *n = r->nodes[i];
 
 		TRY(n->id && (!i || n->id > r->nodes[i - 1]->id),
-		    "corosync.conf: nodes not in order");
+		    "corosync.conf: hosts not in order");
 		TRY(hv_name_valid(n->name) && n->votes <= UINT16_MAX &&
 			addresses_valid(n->addresses, n->n_addresses),
-		    "corosync.conf: a node's name, votes or address cannot be used");
+		    "corosync.conf: a host's name, votes or address cannot be used");
 	}
 	return true;
 }
@@ -396,13 +396,13 @@ static bool node_join_valid(const Hv__NodeJoin *j, const char **ret_why)
 	    "join: a host's name has letters, digits, '.', '_' and '-', at most 63");
 	TRY(j->n_addresses && *j->addresses[0] && addresses_valid(j->addresses, j->n_addresses),
 	    "join: no address, too many, or one that cannot be used");
-	TRY(!*j->replaces || hv_name_valid(j->replaces), "join: bad name of the replaced node");
+	TRY(!*j->replaces || hv_name_valid(j->replaces), "join: bad name of the replaced host");
 	return ring_valid(j->ring, ret_why);
 }
 
 static bool node_address_valid(const Hv__NodeAddress *a, const char **ret_why)
 {
-	TRY(a->link < LIST_LINKS && hv_address_valid(a->address), "node set: bad link or address");
+	TRY(a->link < LIST_LINKS && hv_address_valid(a->address), "host set: bad link or address");
 	return ring_valid(a->ring, ret_why);
 }
 
@@ -449,7 +449,7 @@ static bool alert_programs_valid(const Hv__AlertPrograms *p, const char **ret_wh
 
 static bool health_valid(const Hv__HostHealth *h, const char **ret_why)
 {
-	TRY(h->node, "health: no node");
+	TRY(h->node, "health: no host");
 	TRY(h->mem_mib <= UINT32_MAX && h->huge_mib <= UINT32_MAX && h->cpus <= HV_MAX_CPUS,
 	    "health: size out of range");
 	TRY(text_clean(h->text, HV_TEXT_MAX), "health: bad text");
@@ -484,12 +484,12 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	case HV__EVENT__BODY_NODES_CONFIGURED:
 		return configured_valid(ev->nodes_configured, ret_why);
 	case HV__EVENT__BODY_NODE_GOODBYE:
-		TRY(ev->node_goodbye->node && ev->node_goodbye->incarnation, "goodbye: no node");
+		TRY(ev->node_goodbye->node && ev->node_goodbye->incarnation, "goodbye: no host");
 		return true;
 	case HV__EVENT__BODY_NODE_REPORT:
 		return report_valid(ev->node_report, ret_why);
 	case HV__EVENT__BODY_VM_OBSERVED:
-		TRY(ev->vm_observed->node, "observation: no node");
+		TRY(ev->vm_observed->node, "observation: no host");
 		return domain_valid(ev->vm_observed->domain, ret_why);
 	case HV__EVENT__BODY_VMS_ABSENT:
 		return absent_valid(ev->vms_absent, ret_why);

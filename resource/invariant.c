@@ -62,7 +62,7 @@ static const char *check_vm_op(const struct cluster *c, const struct vm *vm)
 	MUST(op_kind_info(op->kind)->states & 1U << vm->state,
 	     "a VM's operation does not suit its state");
 	MUST(op->node == vm->node,
-	     "a VM's operation is carried out by another node than its owner");
+	     "a VM's operation is carried out by another host than its owner");
 	MUST(op->kind != OP_VM_MIGRATE || op->target == vm->target,
 	     "a migration's target is not the VM's");
 	MUST(op->kind != OP_VM_START || vm->stale_ops == 0 || op->cancel || cluster_barrier(c),
@@ -91,11 +91,11 @@ static const char *check_vm(const struct cluster *c, const struct vm *vm)
 
 	MUST((vm->node != 0) == state_has_owner(vm->state) || vm->state == VM_FROZEN,
 	     "owner and state of a VM contradict each other");
-	MUST(!vm->node || n, "a VM's owner is no node");
+	MUST(!vm->node || n, "a VM's owner is no host");
 	MUST(!vm->reserved || (cluster_node(c, vm->reserved) &&
 			       (vm->state == VM_PENDING || vm->state == VM_BLOCKED)),
-	     "room is kept for a VM that does not wait, or on no node");
-	MUST(!vm->target || t, "a VM's target is no node");
+	     "room is kept for a VM that does not wait, or on no host");
+	MUST(!vm->target || t, "a VM's target is no host");
 	MUST(!vm->target || vm->state == VM_MIGRATING || vm->state == VM_CHECKING,
 	     "a VM that does not migrate has a target");
 	MUST(vm->state != VM_MIGRATING || (vm->target && vm->target != vm->node),
@@ -104,21 +104,21 @@ static const char *check_vm(const struct cluster *c, const struct vm *vm)
 	MUST(!vm->via_copy || vm->carry, "a VM goes via its copy without a migration");
 	MUST(!vm->n_sought || !vm->node, "a VM is looked for, and has an owner");
 	for (size_t i = 0; i < vm->n_sought; i++)
-		MUST(cluster_node(c, vm->sought[i]), "a VM is looked for on a node that is none");
+		MUST(cluster_node(c, vm->sought[i]), "a VM is looked for on a host that is none");
 	MUST(!vm->seen_on || vm->state == VM_CHECKING,
 	     "a copy was seen and its owner is not asked");
 	if (n) {
 		bool lost = n->state == NODE_LOST || n->state == NODE_FENCING;
 
-		MUST(n->state != NODE_OFFLINE, "a node that is proven off owns a VM");
+		MUST(n->state != NODE_OFFLINE, "a host that is proven off owns a VM");
 		MUST(!lost || vm->state == VM_RECOVERING || vm->state == VM_FROZEN,
-		     "a VM of a lost node is not recovering");
+		     "a VM of a lost host is not recovering");
 		MUST(vm->state != VM_RECOVERING || n->state != NODE_ONLINE,
-		     "a VM recovers from a node that has reported");
+		     "a VM recovers from a host that has reported");
 	}
 	MUST(vm->state != VM_FROZEN || (vm->roll_host && !vm->node) ||
 		 (frozen_for(c, vm) && frozen_for(c, vm)->frozen),
-	     "a VM is frozen for a node that is not waited for");
+	     "a VM is frozen for a host that is not waited for");
 	MUST(vm->state != VM_FAILED || vm->retry_us || vm->given_up,
 	     "a failed VM is not tried again");
 	MUST(!vm->given_up || vm->state == VM_FAILED, "a VM is given up and has not failed");
@@ -164,14 +164,14 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 	     "fencing without an operation, or the other way round");
 	MUST(!n->fence_op || (fence && fence->state == OP_RUNNING && fence->kind == OP_FENCE &&
 			      fence->victim == n->id && fence->node != n->id),
-	     "a node's fence operation is not one");
+	     "a host's fence operation is not one");
 	MUST(!n->unfence_op ||
 		 (unfence && unfence->state == OP_RUNNING && unfence->kind == OP_FENCE &&
 		  unfence->victim == n->id && unfence->flags & OP_F_UNFENCE),
-	     "a node's unfencing is not one");
-	MUST(!n->braked || n->state == NODE_LOST, "the brake holds a node that is not lost");
+	     "a host's unfencing is not one");
+	MUST(!n->braked || n->state == NODE_LOST, "the brake holds a host that is not lost");
 	MUST(!n->log_lost_us || node_is_member(n), "who is no member is to keep the log");
-	MUST(!n->quarantined || n->n_fences, "a node is in quarantine that was never fenced");
+	MUST(!n->quarantined || n->n_fences, "a host is in quarantine that was never fenced");
 	MUST(!fence || !(fence->flags & OP_F_WATCHDOG) || (watchdog_counts(n) && fence->wait_us),
 	     "time is waited for, and is no proof");
 	MUST(!n->watch.watchdog_ms || n->away_index || c->watchdog_generation % 2 == 0,
@@ -179,22 +179,22 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 	MUST(!node_is_member(n) || !n->away_index, "a member is away");
 	MUST(!n->drain_op || (drain && drain->state == OP_RUNNING && drain->kind == OP_NODE_DRAIN &&
 			      drain->target == n->id),
-	     "a node's drain operation is not one");
+	     "a host's drain operation is not one");
 	MUST(!n->leaving_op || (leave && leave->state == OP_RUNNING &&
 				leave->kind == OP_NODE_SHUTDOWN && leave->target == n->id),
-	     "a node's announced shutdown is not one");
+	     "a host's announced shutdown is not one");
 	MUST(!n->leaving_op || n->leaving != NODE_STAYS,
 	     "the operation of a shutdown that is not announced");
-	MUST(!n->going || n->leaving != NODE_STAYS, "a node is going down unannounced");
+	MUST(!n->going || n->leaving != NODE_STAYS, "a host is going down unannounced");
 	MUST(!n->off_order || c->site.phase == SITE_GOING_DOWN,
-	     "a node is ordered off, and the site is not going down");
+	     "a host is ordered off, and the site is not going down");
 	MUST(!n->drain_op || n->admin == NODE_DRAINING,
-	     "a drain operation of a node that is not drained");
+	     "a drain operation of a host that is not drained");
 	MUST(!n->barrier || n->state == NODE_LOST || n->state == NODE_FENCING ||
 		 n->state == NODE_MANAGER_DOWN,
-	     "a barrier of a node that is not lost");
+	     "a barrier of a host that is not lost");
 	MUST(n->state != NODE_OFFLINE || (!n->owned.count && !n->stale_ops && !node_has_steps(n)),
-	     "a node that is proven off may run something");
+	     "a host that is proven off may run something");
 	for (size_t i = 0; i < n->owned.count; i++)
 		mem += vm_guaranteed_mib(n->owned.items[i]);
 	for (size_t i = 0; i < n->incoming.count; i++)
@@ -214,7 +214,7 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 		     mem + stale_mem &&
 		 n->by_rank.count == n->owned.count &&
 		 n->owned.count + n->incoming.count + n->reservations == n->vm_count,
-	     "a node's books are wrong");
+	     "a host's books are wrong");
 	return NULL;
 }
 
@@ -300,7 +300,7 @@ static const char *check_rules(const struct cluster *c)
 	for (size_t i = 0; i < c->n_rules; i++) {
 		const struct rule *r = c->rules[i];
 
-		MUST(rule_is_complete(r), "a rule has too few VMs or nodes, or too many");
+		MUST(rule_is_complete(r), "a rule has too few VMs or hosts, or too many");
 		MUST(!i || strcmp(c->rules[i - 1]->name, r->name) < 0,
 		     "the rules are not in order");
 		for (size_t k = 0; k < r->n_vms; k++)
@@ -310,7 +310,7 @@ static const char *check_rules(const struct cluster *c)
 			MUST(tags_have_any(r->members[k]->tags, r->tags),
 			     "a rule's VM lacks its tag");
 		for (size_t k = 0; k < r->n_nodes; k++)
-			MUST(cluster_node(c, r->nodes[k].node), "a rule's node is no node");
+			MUST(cluster_node(c, r->nodes[k].node), "a rule's host is no host");
 	}
 	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
@@ -462,7 +462,7 @@ static const char *check_replica(const struct cluster *c, const struct vm *vm)
 	MUST(!r->op ||
 		 (op && op->kind == OP_REPLICA && op->state == OP_RUNNING && op->done < op->total),
 	     "a replica's operation is not one");
-	MUST(!r->keeper || cluster_node(c, r->keeper), "a copy's keeper is no node");
+	MUST(!r->keeper || cluster_node(c, r->keeper), "a copy's keeper is no host");
 	MUST(!r->keeper || r->releasing || role_receives(r->role) || cluster_barrier(c),
 	     "a VM that is no copy is kept");
 	MUST(!r->sender || !vm_replica(vm) ||

@@ -100,11 +100,11 @@ static const char *get_node(struct cluster *c, struct record_reader *r, struct r
 	const char *why = record_get(r, &record_node, in, n);
 
 	if (!why && (node_find_name(c, n->name) || !storage_faults_ascend(n)))
-		why = "snapshot: a node twice, or its storage is not in order";
+		why = "snapshot: a host twice, or its storage is not in order";
 	if (!why && node_index(c, n))
 		return NULL;
 	node_free(n);
-	return why ? why : "snapshot: a node twice, or too many";
+	return why ? why : "snapshot: a host twice, or too many";
 }
 
 static const char *get_vm(struct cluster *c, struct record_reader *r, struct record_bytes in)
@@ -134,7 +134,7 @@ static const char *get_rule(struct cluster *c, struct record_reader *r, struct r
 	}
 	for (size_t i = 0; !why && i < rule->n_nodes; i++)
 		if (!node_get(c, rule->nodes[i].node))
-			why = "snapshot: a rule speaks of an unknown node";
+			why = "snapshot: a rule speaks of an unknown host";
 	if (!why && rule_index(c, rule))
 		return NULL;
 	rule_free(rule);

@@ -2,7 +2,7 @@
 /*
  * address-prepare OLD NEW - gets this host ready for live migrations at its new address.
  *
- * corosync-control runs it in the first phase of `hvcluster node set`. On failure it prints the
+ * corosync-control runs it in the first phase of `hvcluster host set`. On failure it prints the
  * cause and the remedy, and exits with 1.
  */
 #include "pki/conf.h"

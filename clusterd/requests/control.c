@@ -206,7 +206,7 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 	else if (ret->type == RL_COMMAND && v->status->barrier)
 		control_refuse(
 		    ctl, client, v, HV_REFUSED,
-		    "hvcluster fence confirm NODE, once you have seen that it is off",
+		    "hvcluster fence confirm HOST, once you have seen that it is off",
 		    "without a majority of the hosts nothing begins before the lost hosts "
 		    "are proven off");
 	else if (!event_valid(&ev, &why))

@@ -143,7 +143,7 @@ static enum hv_rc judge_live_migration(const struct cluster *c, Hv__VmAdd *add,
 	if (on)
 		command_plan_warn(
 		    plan, hv_xasprintf("live migration is on, as requested, but %s cannot be "
-				       "migrated: it may hold up 'node drain'",
+				       "migrated: it may hold up 'host drain'",
 				       info->fixed));
 	else if (open)
 		command_plan_warn(

@@ -96,7 +96,7 @@ static enum hv_rc check_names(const struct view *v, const Hv__QuorumForceRequest
 	quorum_force_missing(v, missing);
 	up = one_up(v, missing);
 	if (up)
-		return refuse(ret_text, hv_xasprintf("corosync sees node '%s': it is not off, and "
+		return refuse(ret_text, hv_xasprintf("corosync sees host '%s': it is not off, and "
 						     "waits for its clusterd, or for its upgrade",
 						     up->name));
 	for (size_t i = 0; i < req->n_off; i++) {
@@ -107,7 +107,7 @@ static enum hv_rc check_names(const struct view *v, const Hv__QuorumForceRequest
 				      hv_xasprintf("there is no host '%.64s'",
 						   hv_name_valid(req->off[i]) ? req->off[i] : "?"));
 		if (!node_set_has(missing, n->id))
-			return refuse(ret_text, hv_xasprintf("corosync sees node '%s': it is not "
+			return refuse(ret_text, hv_xasprintf("corosync sees host '%s': it is not "
 							     "off",
 							     n->name));
 		node_set_add(&named, n->id);

@@ -136,7 +136,7 @@ static char *warning_of(const Hv__StatusResponse *s, size_t at)
 		more++;
 	}
 	others = more ? hv_xasprintf(" and %zu more", more) : hv_xstrdup("");
-	return hv_xasprintf("node %s%s: %s; %s", it->node, others, *it->text ? it->text : it->code,
+	return hv_xasprintf("host %s%s: %s; %s", it->node, others, *it->text ? it->text : it->code,
 			    *it->remedy ? it->remedy : "see 'hvcluster check'");
 }
 

@@ -152,7 +152,7 @@ static void warn_quarantine(const struct view *v, const struct node *n, char ***
 			     : hv_xstrdup("until it is released");
 
 	warn(list, count,
-	     hv_xasprintf("NODE %s IS IN QUARANTINE and gets no VMs %s: it was fenced too "
+	     hv_xasprintf("HOST %s IS IN QUARANTINE and gets no VMs %s: it was fenced too "
 			  "often; find out why, then run 'hvcluster host release %s'",
 			  n->name, left, n->name));
 }
@@ -164,13 +164,13 @@ static bool warn_wrong(const struct view *v, const struct node *n, const struct 
 	if (d->other)
 		warn(
 		    list, count,
-		    hv_xasprintf("THE FENCE DEVICE %s OF NODE %s IS THAT OF %s: it says so itself, "
+		    hv_xasprintf("THE FENCE DEVICE %s OF HOST %s IS THAT OF %s: it says so itself, "
 				 "and proves nothing about %s. Check its address, then run "
 				 "'hvcluster fence test %s'",
 				 d->name, n->name, view_node_name(v, d->other), n->name, n->name));
 	else if (d->said == SAID_OFF)
 		warn(list, count,
-		     hv_xasprintf("THE FENCE DEVICE %s OF NODE %s IS NOT ITS OWN: it reported %s "
+		     hv_xasprintf("THE FENCE DEVICE %s OF HOST %s IS NOT ITS OWN: it reported %s "
 				  "as off while that host was running, so it proves nothing. Check "
 				  "its address and plug, then run 'hvcluster fence test %s'",
 				  d->name, n->name, n->name, n->name));
@@ -178,13 +178,13 @@ static bool warn_wrong(const struct view *v, const struct node *n, const struct 
 		warn(
 		    list, count,
 		    hv_xasprintf(
-			"THE FENCE DEVICE %s OF NODE %s MAY BE THAT OF %s, which vanished while "
+			"THE FENCE DEVICE %s OF HOST %s MAY BE THAT OF %s, which vanished while "
 			"the device was used: the device waits until it is known what became of %s",
 			d->name, n->name, view_node_name(v, d->doubt),
 			view_node_name(v, d->doubt)));
 	else if (d->said == SAID_NOTHING && n->state == NODE_ONLINE)
 		warn(list, count,
-		     hv_xasprintf("NODE %s CANNOT BE FENCED with %s: this device has not yet "
+		     hv_xasprintf("HOST %s CANNOT BE FENCED with %s: this device has not yet "
 				  "reported that %s is on%s%s",
 				  n->name, d->name, n->name,
 				  d->test_text && *d->test_text ? ": " : "",
@@ -214,7 +214,7 @@ static void warn_device(const struct view *v, const struct node *n, const struct
 	}
 	if (*by)
 		warn(list, count,
-		     hv_xasprintf("NODE %s CANNOT BE FENCED with %s by %s: %s", n->name, d->name,
+		     hv_xasprintf("HOST %s CANNOT BE FENCED with %s by %s: %s", n->name, d->name,
 				  by,
 				  told && d->test_text && *d->test_text
 				      ? d->test_text
@@ -226,7 +226,7 @@ static void warn_node(const struct view *v, const struct node *n, char ***list, 
 {
 	if (node_drill_failures(n))
 		warn(list, count,
-		     hv_xasprintf("NODE %s HAS FAILED ITS DRILL, so its VMs may not fail over: "
+		     hv_xasprintf("HOST %s HAS FAILED ITS DRILL, so its VMs may not fail over: "
 				  "remove the cause, then 'hvcluster drill %s --by %s'",
 				  n->name, n->name,
 				  node_drill_failures(n) & WAY_DEVICE ? "device" : "watchdog"));
@@ -234,13 +234,13 @@ static void warn_node(const struct view *v, const struct node *n, char ***list, 
 		warn_quarantine(v, n, list, count);
 	if (n->log_lost_us)
 		warn(list, count,
-		     hv_xasprintf("NODE %s CANNOT WRITE THE CLUSTER'S LOG: its disk is full, fails "
+		     hv_xasprintf("HOST %s CANNOT WRITE THE CLUSTER'S LOG: its disk is full, fails "
 				  "or hangs ('journalctl -u clusterd' there says which). Its VMs "
 				  "migrate away; repair the disk, then restart clusterd there",
 				  n->name));
 	if (n->braked)
 		warn(list, count,
-		     hv_xasprintf("NODE %s IS NOT FENCED YET: %s", n->name,
+		     hv_xasprintf("HOST %s IS NOT FENCED YET: %s", n->name,
 				  n->reason.text ? n->reason.text : ""));
 	if (n->state == NODE_ONLINE && n->unfence_tries)
 		warn(list, count,
@@ -252,7 +252,7 @@ static void warn_node(const struct view *v, const struct node *n, char ***list, 
 	if (n->both_go_on && !n->n_devices) {
 		_cleanup_free_ char *text = cluster_watchdog_text(v->c, n);
 
-		warn(list, count, hv_xasprintf("node %s: %s", n->name, text ? text : ""));
+		warn(list, count, hv_xasprintf("host %s: %s", n->name, text ? text : ""));
 	}
 	if (node_ability(v, n) == NO_PROOF && !cluster_watchdog_proves(v->c, n))
 		warn(list, count,

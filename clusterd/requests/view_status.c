@@ -33,7 +33,7 @@ static void add_clock(const struct view *v, const struct node *n, Hv__StatusResp
 
 	if (fault)
 		add_string(&s->warnings, &s->n_warnings,
-			   hv_xasprintf("node %s: %s", n->name, fault));
+			   hv_xasprintf("host %s: %s", n->name, fault));
 }
 
 static void add_storage(const struct view *v, const struct node *n, Hv__StatusResponse *s)
@@ -171,7 +171,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("without a majority of the hosts nothing begins before the "
 				      "lost hosts are proven off; if their fencing fails, check "
-				      "that they are off and run 'hvcluster fence confirm NODE'"));
+				      "that they are off and run 'hvcluster fence confirm HOST'"));
 	if (roll)
 		add_string(&s->warnings, &s->n_warnings, roll);
 	if (list)

@@ -71,7 +71,7 @@ const char *quorum_loss_doing(const struct quorum_loss *g)
 {
 	switch (g->order) {
 	case GUARD_STOP:
-		return "without quorum for too long: this node shuts its VMs down (quorum_loss)";
+		return "without quorum for too long: this host shuts its VMs down (quorum_loss)";
 	case GUARD_RESET:
 		return "without quorum for too long: this host resets itself (quorum_loss)";
 	case GUARD_NONE:

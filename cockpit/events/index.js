@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page Events: the cluster's journal, filtered by text, object, severity and time.
 import { h } from "../lib/dom.js";
-import { eventList } from "../lib/event-list.js";
+import { eventList, objectTitle } from "../lib/event-list.js";
 import { KEPT_EVENTS, events } from "../lib/events.js";
 import { filterProps, filterSelect, searchBox } from "../lib/form.js";
 import { count, matches } from "../lib/format.js";
@@ -23,7 +23,8 @@ let shownLength = PAGE_LENGTH;
 const objectChoices = memo((/** @type {ClusterEvent[]} */ all) => {
     const objects = [...new Set(all.map((event) => event.object))].sort();
     const kinds = new Set(all.map((event) => event.kind).sort());
-    return [["", "Any object"], ...[...kinds].map((kind) => [kind, `Any ${kind}`]), ...objects.filter((object) => !kinds.has(object))];
+    return [["", "Any object"], ...[...kinds].map((kind) => [kind, `Any ${objectTitle(kind)}`]),
+        ...objects.filter((object) => !kinds.has(object)).map((object) => [object, objectTitle(object)])];
 });
 
 /** The minute `until` is included. @param {Record<string, string>} filter */
@@ -39,7 +40,7 @@ function filteredEvents(filter) {
     return events().filter((event) => event.wall_ms >= begin && event.wall_ms < end &&
         (!object || event.object === object || event.kind === object) &&
         (!severity || event.severity === severity || event.severity === "error") &&
-        matches(`${event.object} ${event.from} ${event.to} ${event.cause}`, search));
+        matches(`${objectTitle(event.object)} ${event.from} ${event.to} ${event.cause}`, search));
 }
 
 /** @param {string} param @param {string} label */

@@ -6,10 +6,15 @@ import { empty, hostLink, iconText, prose, vmLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
+/** An event's object or kind as people read it. @param {string} object */
+export function objectTitle(object) {
+    return object.replace(/^node(?=( \S+)?$)/, "host");
+}
+
 /** @param {ClusterEvent} event */
 function objectView({ object, kind, vm, node }) {
     const link = (kind === "vm" && vmLink(vm)) || (kind === "node" && hostLink(node));
-    return link ? [h("span.muted", {}, kind, " "), link] : object;
+    return link ? [h("span.muted", {}, objectTitle(kind), " "), link] : objectTitle(object);
 }
 
 /** @param {ClusterEvent} event */

@@ -476,7 +476,7 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 		if (vm->copy && (vm->copy->host == n->id || vm->copy->former.host == n->id) &&
 		    node_is_member(n))
 			return answer_no(HV_REFUSED,
-					 "hvcluster replica move VM NODE --wait, or hvcluster "
+					 "hvcluster replica move VM HOST --wait, or hvcluster "
 					 "replica remove VM --wait",
 					 "%s keeps the replica of VM '%s'", n->name, vm->name);
 		if (vm->copy && vm->copy->host == n->id &&

@@ -46,7 +46,7 @@ static struct answer refuse_cancel_fence(struct cluster *c, const char *actor, s
 	(void)c;
 	(void)actor;
 	(void)op;
-	return answer_no(HV_REFUSED, "hvcluster fence confirm NODE",
+	return answer_no(HV_REFUSED, "hvcluster fence confirm HOST",
 			 "fencing cannot be cancelled: VMs wait for its proof");
 }
 

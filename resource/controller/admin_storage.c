@@ -82,7 +82,7 @@ static bool same_source(const struct storage *old, const struct storage *s)
 static struct answer refuse_hosts(const struct vm *vm, const struct storage *s, const char *host)
 {
 	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster vm migrate %s %s", vm->name, s->hosts ? s->hosts[0] : "NODE");
+	    hv_xasprintf("hvcluster vm migrate %s %s", vm->name, s->hosts ? s->hosts[0] : "HOST");
 
 	return answer_no(HV_REFUSED, hint,
 			 "VM '%s' is using %s on %s, which is not among the hosts", vm->name,

@@ -207,7 +207,7 @@ struct answer admin_vm_stop(struct cluster *c, const char *actor, const Hv__VmSt
 
 struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm)
 {
-	_cleanup_free_ char *start = hv_xasprintf("hvcluster vm start %s NODE", vm->name);
+	_cleanup_free_ char *start = hv_xasprintf("hvcluster vm start %s HOST", vm->name);
 	struct answer a = vm->removing ? refuse_removing(vm)
 				       : conflicts_check_vm(c, vm, DOES(MIGRATE), CONFLICTS_ALL);
 	char hint[128];

@@ -26,7 +26,7 @@ static enum drain_item stuck(char **ret_why, char *why)
 static enum drain_item rests(const struct cluster *c, const struct vm *vm, char **ret_why)
 {
 	return vm->migrate_attempts >= c->tuning.drain_tries
-		   ? stuck(ret_why, reason_sentence(&vm->reason))
+		   ? stuck(ret_why, why_compared(c, why_same(&vm->reason)))
 		   : ITEM_MOVING;
 }
 
@@ -39,14 +39,15 @@ enum drain_item drain_item(const struct cluster *c, const struct node *n, const 
 	if (vm->op || (vm_in_task(vm) && n->hypervisor_ok))
 		return ITEM_MOVING;
 	if (vm_held(vm))
-		return stuck(ret_why, why_sentence(vm_held_why(vm)));
+		return stuck(ret_why, why_compared(c, vm_held_why(vm)));
 	if (rules_awaited(vm) || rules_leader_comes(vm))
 		return ITEM_MOVING;
 	if (!n->hypervisor_ok)
 		return stuck(ret_why, hv_xasprintf("libvirt on %s does not answer", n->name));
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
-		return vm->tries < DRAIN_STUCK_TRIES ? ITEM_MOVING
-						     : stuck(ret_why, reason_sentence(&vm->reason));
+		return vm->tries < DRAIN_STUCK_TRIES
+			   ? ITEM_MOVING
+			   : stuck(ret_why, why_compared(c, why_same(&vm->reason)));
 	if (vm->intent == INTENT_STOPPED || vm->stale_ops)
 		return ITEM_MOVING;
 	if (!vm->live_migration && vm->state == VM_PAUSED)
@@ -124,7 +125,7 @@ void drain_begin(struct cluster *c, struct node *n, const char *actor)
 void drain_cancel(struct cluster *c, struct node *n, const char *actor)
 {
 	if (n->drain_op)
-		op_end(c, op_get(c, n->drain_op), HV_CANCELLED, "the node was resumed");
+		op_end(c, op_get(c, n->drain_op), HV_CANCELLED, "the host was resumed");
 	n->drain_op = 0;
 	node_reason(c, n, WHY(ADMIN, .subject = actor));
 	node_admin_move(c, n, NODE_ACTIVE, WHY(ADMIN, .subject = actor));

@@ -177,9 +177,10 @@ bool fence_trust_answer(struct cluster *c, struct node *n, struct fence_device *
 	} else {
 		return false;
 	}
-	*ret_text = hv_xasprintf("this device reports %s as off, but that node is a member of the "
-				 "cluster: does the device belong to another host?",
-				 n->name);
+	*ret_text = hv_xasprintf(
+	    WITH_HOST(c, "this device reports %s as off, but that ",
+		      " is a member of the cluster: does the device belong to another host?"),
+	    n->name);
 	return true;
 }
 

@@ -44,12 +44,13 @@ static bool being_fenced(const struct node *n)
 
 static void hold(struct cluster *c, struct node *n, const char *others, uint64_t until_us)
 {
+	const char *host = WITH_HOST(c, "", "");
 	_cleanup_free_ char *text = hv_xasprintf(
-	    "the cluster fences no more than %u of its nodes within %llu s (fence_window_s), and%s "
-	    "came first; 'hvcluster fence node %s' fences this one now, 'hvcluster fence confirm "
+	    "the cluster fences no more than %u of its %ss within %llu s (fence_window_s), and%s "
+	    "came first; 'hvcluster fence %s %s' fences this one now, 'hvcluster fence confirm "
 	    "%s' confirms that it is off",
-	    most_fenced(c), (unsigned long long)(c->tuning.fence_window_us / HV_US_PER_S), others,
-	    n->name, n->name);
+	    most_fenced(c), host, (unsigned long long)(c->tuning.fence_window_us / HV_US_PER_S),
+	    others, host, n->name, n->name);
 	struct why why = WHY(BRAKE, .subject = n->name, .text = text);
 
 	if (!n->braked)

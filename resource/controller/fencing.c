@@ -216,7 +216,9 @@ static bool device_busy(struct cluster *c, struct node *n, const struct fence_de
 
 		if (!op || c->nodes[i] == n || strcmp(op->device, d->name) != 0)
 			continue;
-		node_reason(c, n, WHY(QUEUED, .text = "its fence device is fencing another node"));
+		node_reason(
+		    c, n,
+		    WHY(QUEUED, .text = WITH_HOST(c, "its fence device is fencing another ", "")));
 		return true;
 	}
 	return false;
@@ -280,11 +282,12 @@ static void prove_vacant(struct cluster *c, struct node *n)
 	node_move(c, n, NODE_FENCING, why_same(&n->reason));
 }
 
-#define UNCLEAR                                                                                    \
-	"the node was off already, and so is another host: the node was switched on, to see "      \
-	"whether it comes back"
+#define UNCLEAR_AS(word)                                                                           \
+	"the " word " was off already, and so is another host: the " word " was switched on, "     \
+	"to see whether it comes back"
+#define UNCLEAR(c) (gate_open(c, GATE_HOST_WORD) ? UNCLEAR_AS("host") : UNCLEAR_AS("node"))
 
-static const char *why_no_proof(const struct node *n)
+static const char *why_no_proof(const struct cluster *c, const struct node *n)
 {
 	if (n->drill_disproved & WAY_DEVICE)
 		return "in a drill they reported success while the host ran on";
@@ -292,9 +295,9 @@ static const char *why_no_proof(const struct node *n)
 		if (n->devices[i]->doubt)
 			return "another host vanished while they were used";
 		if (n->devices[i]->unsure)
-			return UNCLEAR;
+			return UNCLEAR(c);
 	}
-	return "they never reported the node as on while it was running";
+	return WITH_HOST(c, "they never reported the ", " as on while it was running");
 }
 
 void fencing_settle(struct cluster *c, struct node *n)
@@ -342,7 +345,8 @@ void fencing_settle(struct cluster *c, struct node *n)
 	else if (n->both_go_on)
 		node_reason(c, n, WHY(TIME_NO_PROOF, .subject = n->name));
 	else if (n->n_devices)
-		node_reason(c, n, WHY(NOT_ITS_DEVICE, .subject = n->name, .text = why_no_proof(n)));
+		node_reason(c, n,
+			    WHY(NOT_ITS_DEVICE, .subject = n->name, .text = why_no_proof(c, n)));
 	else
 		node_reason(c, n, WHY(NO_FENCE_DEVICE, .subject = n->name));
 }
@@ -440,7 +444,7 @@ static void level_done(struct cluster *c, struct node *n, const struct operation
 	}
 	if (d && !fence_trust_proves(c, n, d, before)) {
 		fencing_power_on(c, n, level, op->node);
-		fence_failed(c, n, UNCLEAR);
+		fence_failed(c, n, UNCLEAR(c));
 		return;
 	}
 	/*
@@ -497,7 +501,7 @@ void fencing_executor_lost(struct cluster *c, struct operation *op)
 {
 	struct node *n = node_get(c, op->victim);
 
-	op_end(c, op, HV_NODE_LOST, "the node that ran the agent was lost");
+	op_end(c, op, HV_NODE_LOST, "the host that ran the agent was lost");
 	if (n)
 		unfence_ended(c, n, op);
 	if (n && n->fence_op == op->id) {

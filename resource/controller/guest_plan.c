@@ -67,7 +67,7 @@ static const char *not_free(const struct cluster *c, const struct vm *vm)
 	if (vm->want_paused)
 		return "it was paused on purpose";
 	if (!node_reachable(n) || vm->reason.code == REASON_UNKNOWN)
-		return "its node cannot tell its state";
+		return "its host cannot tell its state";
 	if (vm->op || vm->target || vm->stale_ops || (req && op_request(req) != REQ_RESET) ||
 	    (vm->state != VM_RUNNING && vm->state != VM_PAUSED))
 		return "another operation is in progress for it";

@@ -98,8 +98,8 @@ char *list_text(const struct cluster *c)
 	for (size_t i = 0; i < c->n_nodes && l->change == LIST_STILL && !l->problem; i++)
 		if (c->nodes[i]->replaces)
 			return hv_xasprintf(
-			    "the replacement of %s is not finished: repeat 'hvcluster node "
-			    "replace' on the new machine, or run 'hvcluster node remove %s'",
+			    "the replacement of %s is not finished: repeat 'hvcluster host "
+			    "replace' on the new machine, or run 'hvcluster host remove %s'",
 			    c->nodes[i]->replaces, c->nodes[i]->name);
 	if (l->change == LIST_STILL)
 		return l->problem ? hv_xasprintf("the node list was not changed for %s: %s",

@@ -134,7 +134,8 @@ static void move_alone(struct cluster *c, struct vm *vm, const struct rule *brok
 	}
 	if (broken) {
 		move_to(c, vm, target,
-			WHY(RULE, .subject = broken->name, .text = "it cannot stay on its node"));
+			WHY(RULE, .subject = broken->name,
+			    .text = WITH_HOST(c, "it cannot stay on its ", "")));
 		return;
 	}
 	if (move_for_followers(c, vm) ||

@@ -43,7 +43,7 @@ static void end_its_ops(struct cluster *c, struct node *n)
 		if (op->kind == OP_FENCE)
 			fencing_executor_lost(c, op);
 		else if (op->kind == OP_FENCE_TEST)
-			op_end(c, op, HV_NODE_LOST, "the node that ran the test was lost");
+			op_end(c, op, HV_NODE_LOST, "the host that ran the test was lost");
 		else if (list_is_ours(op))
 			list_executor_lost(c, op);
 	}
@@ -79,12 +79,12 @@ static void node_lose(struct cluster *c, struct node *n, struct why why, uint64_
 		vm_owner_lost(c, owned[i]);
 	if (n->drain_op) {
 		op_end(c, op_get(c, n->drain_op), HV_NODE_LOST,
-		       "the node was lost while it was drained");
+		       "the host was lost while it was drained");
 		n->drain_op = 0;
 	}
 	if (n->leaving_op) {
 		op_end(c, op_get(c, n->leaving_op), HV_NODE_LOST,
-		       "the node was lost before its VMs were shut down");
+		       "the host was lost before its VMs were shut down");
 		n->leaving_op = 0;
 	}
 }

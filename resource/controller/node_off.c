@@ -40,7 +40,7 @@ static void end_its_copies(struct cluster *c, struct node *n)
 
 	for (size_t i = 0; i < count; i++)
 		if (ops[i]->node == n->id)
-			op_end(c, ops[i], HV_OK, "the node is off");
+			op_end(c, ops[i], HV_OK, "the host is off");
 }
 
 static void end_its_steps(struct cluster *c, const struct node *n)
@@ -51,7 +51,7 @@ static void end_its_steps(struct cluster *c, const struct node *n)
 
 		if (!t->step_op || t->node != n->id || (t->flags & STEP_ON_EVERY_HOST))
 			continue;
-		op_end(c, op_get(c, t->step_op), HV_NODE_LOST, "the node is off");
+		op_end(c, op_get(c, t->step_op), HV_NODE_LOST, "the host is off");
 		t->step_op = 0;
 		t->host_lost = true;
 		if (vm_fills(vm))

@@ -9,10 +9,11 @@
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
+#include "resource/state/level.h"
 
 #include <stdio.h>
 
-#define QUEUE_TEXT "the nodes that can run it are busy with other starts"
+#define QUEUE_TEXT(c) WITH_HOST(c, "the ", "s that can run it are busy with other starts")
 
 static bool start_slot_free(const struct cluster *c)
 {
@@ -129,7 +130,8 @@ static void wait_turn(struct cluster *c, struct vm *vm)
 		return;
 	}
 	if (rules_start_order(c, vm, &other) == START_TURN && other == rules_leader(vm))
-		text = hv_xasprintf("it starts on the node that VM %s moves to", other->name);
+		text = hv_xasprintf(WITH_HOST(c, "it starts on the ", " that VM %s moves to"),
+				    other->name);
 	else if (rules_start_order(c, vm, &other) == START_TURN)
 		text = hv_xasprintf(vm_is_up(other) || other->state == VM_STOPPING
 					? "VM %s, which needs it, stops first"
@@ -143,7 +145,7 @@ static const char *why_busy(const struct cluster *c, const struct vm *vm)
 	for (size_t i = 0; i < c->n_nodes; i++)
 		if (node_reachable(c->nodes[i]) && storage_awaited(c, vm, c->nodes[i]))
 			return "the hosts have yet to show that they have its storage";
-	return QUEUE_TEXT;
+	return QUEUE_TEXT(c);
 }
 
 /* One VM that is PENDING and not pausing. False: too many operations, no use to go on. */
@@ -232,7 +234,7 @@ static void say_queued(struct cluster *c)
 		if (made_way(c, vm) && !vm->stale_ops)
 			block(c, vm);
 		else
-			vm_reason(c, vm, WHY(QUEUED, .text = QUEUE_TEXT));
+			vm_reason(c, vm, WHY(QUEUED, .text = QUEUE_TEXT(c)));
 	}
 }
 
@@ -275,7 +277,7 @@ void placement_settle(struct cluster *c)
 			return;
 		}
 		if (vm->stale_ops)
-			vm_reason(c, vm, WHY(STALE_COPY, .subject = "another node"));
+			vm_reason(c, vm, WHY(STALE_COPY, .subject = WITH_HOST(c, "another ", "")));
 		else if (made_way(c, vm))
 			block(c, vm);
 		else if (!place(c, vm))

@@ -293,7 +293,7 @@ char *roll_hint(const struct cluster *c)
 		return hv_xstrdup("remove the cause, then 'hvcluster roll continue'; "
 				  "'hvcluster roll cancel' gives up");
 	if (r->state != ROLL_RUNNING && left)
-		return hv_xasprintf("see that %s is sound, then 'hvcluster node resume %s'",
+		return hv_xasprintf("see that %s is sound, then 'hvcluster host resume %s'",
 				    left->name, left->name);
 	return NULL;
 }

@@ -94,7 +94,7 @@ char *vm_why_it_stays(const struct cluster *c, const struct vm *vm)
 	if (*why)
 		return why;
 	free(why);
-	return hv_xstrdup("no other node can run it");
+	return hv_xstrdup(WITH_HOST(c, "no other ", " can run it"));
 }
 
 static void stays(struct cluster *c, struct vm *vm, hv_node_id node)

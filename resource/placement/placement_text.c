@@ -8,6 +8,7 @@
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
 #include "resource/state/vm_memory.h"
+#include "resource/state/level.h"
 
 #include <stdio.h>
 
@@ -230,7 +231,7 @@ static void describe_avoided(const struct vm *vm, const struct node *n, char *bu
 	if (obstacle)
 		snprintf(buf, len, "%s", obstacle);
 	else
-		snprintf(buf, len, "its %s failed there; other nodes are tried first",
+		snprintf(buf, len, "its %s failed there; other hosts are tried first",
 			 vm->node ? "migration" : "start");
 }
 
@@ -270,7 +271,7 @@ char *placement_why_none(const struct cluster *c, const struct vm *vm, bool migr
 			put_nodes(&t, c, vm, migrate, &fits, fit, NULL, cause);
 	}
 	if (c->n_nodes == 0)
-		put(&t, "there is no node");
+		put(&t, WITH_HOST(c, "there is no ", ""));
 	return t.buf;
 }
 
@@ -337,28 +338,28 @@ void placement_describe(const struct cluster *c, const struct vm *vm, const stru
 		describe_avoided(vm, n, buf, len);
 		return;
 	case FIT_HERE:
-		snprintf(buf, len, "it is on this node");
+		snprintf(buf, len, "it is on this host");
 		return;
 	case FIT_OFFLINE:
-		snprintf(buf, len, "the node is %s", node_state_name(n->state));
+		snprintf(buf, len, "the host is %s", node_state_name(n->state));
 		return;
 	case FIT_DRAINED:
-		snprintf(buf, len, "the node is %s", why_drained(n));
+		snprintf(buf, len, "the host is %s", why_drained(n));
 		return;
 	case FIT_QUARANTINED:
 		snprintf(buf, len,
-			 "the node is in quarantine: fenced too often; 'hvcluster node release %s'",
+			 "the host is in quarantine: fenced too often; 'hvcluster host release %s'",
 			 n->name);
 		return;
 	case FIT_NO_LOG:
 		snprintf(buf, len,
-			 "the node cannot write the cluster's log: see 'hvcluster status'");
+			 "the host cannot write the cluster's log: see 'hvcluster status'");
 		return;
 	case FIT_UNFENCED:
-		snprintf(buf, len, "the node is not unfenced yet: %s", unfence_text(n));
+		snprintf(buf, len, "the host is not unfenced yet: %s", unfence_text(n));
 		return;
 	case FIT_HYPERVISOR:
-		snprintf(buf, len, "libvirt on this node does not answer: %.80s",
+		snprintf(buf, len, "libvirt on this host does not answer: %.80s",
 			 n->health_text ? n->health_text : "no cause given");
 		return;
 	case FIT_STORAGE:

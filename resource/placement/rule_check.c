@@ -48,7 +48,7 @@ static char *apart_and_tied(const struct set *tied)
 			for (size_t m = 0; m < r->n_vms; m++)
 				if (r->members[m] != vm && set_find(tied, r->members[m]))
 					return hv_xasprintf("VMs '%s' and '%s' must be on one "
-							    "node, and apart by rule '%s'",
+							    "host, and apart by rule '%s'",
 							    vm->name, r->members[m]->name, r->name);
 		}
 	}
@@ -79,7 +79,7 @@ static char *no_node_left(const struct cluster *c, const struct rule *self, cons
 		if (r != self)
 			other = r;
 	}
-	return hv_xasprintf("no node would be left for VM '%s'%s%s",
+	return hv_xasprintf("no host would be left for VM '%s'%s%s",
 			    ((const struct vm *)tied->items[0])->name, other ? ": see rule " : "",
 			    other ? other->name : "");
 }

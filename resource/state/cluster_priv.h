@@ -163,6 +163,8 @@ static inline struct why why_same(const struct reason *r)
 	return (struct why){r->code, r->subject, r->text, r->number};
 }
 char *why_sentence(struct why why); /* caller frees */
+/* The same as a part of another reason's text, which hosts compare: see WITH_HOST(). */
+char *why_compared(const struct cluster *c, struct why why);
 
 /* ---- order */
 int vm_cmp_name(const void *a, const void *b);

@@ -30,7 +30,7 @@ enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS, LIST_DEVICE 
 	X(UNVOTING, "unvoting", "it loses its vote")                                               \
 	X(STOPPING, "stopping", "its clusterd and corosync stop")                                  \
 	X(UNLISTING, "unlisting", "every other host gets the node list without it")                \
-	X(UNDOING, "undoing", "the change is undone: every host gets the former nodes back")       \
+	X(UNDOING, "undoing", "the change is undone: every host gets the former list back")        \
 	X(PREPARING, "preparing", "the host checks the address and adds it to its certificate")    \
 	X(ADDING_SPARE, "adding-spare", "every host gets a spare link with the new address")       \
 	X(UNLINKING, "unlinking", "every host drops the link with the old address")                \

@@ -36,7 +36,7 @@
 	X(MIGRATE_ELSEWHERE, 2, "a migration that failed is tried to another host next")           \
 	X(LEADERS_STAY, 2, "no VM leaves for one that follows it through a group")                 \
 	X(LEADER_FIRST, 2, "a VM that has to stop to move does not wait for those that follow it") \
-	X(RIVALS, 2, "of two groups on one node that must be apart one leaves as a whole")         \
+	X(RIVALS, 2, "of two groups on one host that must be apart one leaves as a whole")         \
 	X(CLOSING_FEEDS, 2, "a watchdog that is closed is fed once more: time is a proof later")   \
 	X(FENCE_TRUST, 2, "a fence device has to say that its host is on before it is a proof")    \
 	X(VM_REBOOT, 2, "the command 'vm reboot'")                                                 \
@@ -45,7 +45,7 @@
 	X(VM_DEFINITION, 2,                                                                        \
 	  "disks and network interfaces that a VM has got while it ran are kept")                  \
 	X(VM_OVERLAY, 2, "overlays that a lost host did not report are looked for")                \
-	X(NODE_GONE, 2, "a node that left corosync.conf is forgotten when nothing depends on it")  \
+	X(NODE_GONE, 2, "a host that left corosync.conf is forgotten when nothing depends on it")  \
 	X(VM_FIXED, 2, "'vm add --live-migration'")                                                \
 	X(MANY_STORAGES, 2, "more than 64 storages that fail on a host are told")                  \
 	X(POOLS, 2, "storage pools of libvirt count as storage")                                   \
@@ -66,7 +66,7 @@
 	X(VM_RESTORE, 3, "restoring a VM from a backup")                                           \
 	X(VM_SAVE, 4, "saving a VM's memory to a file")                                            \
 	X(OBSTACLES, 4, "the target of a move is checked before the move begins")                  \
-	X(RELOCATE_ROOM, 3, "room is kept for a VM that stops to be started on another node")      \
+	X(RELOCATE_ROOM, 3, "room is kept for a VM that stops to be started on another host")      \
 	X(SOUGHT_OVERLAY, 3,                                                                       \
 	  "overlays are looked for when a host is lost before it has said whether it runs a new "  \
 	  "VM")                                                                                    \
@@ -158,6 +158,7 @@
 	X(NFS_RELEASE, 18, "NFS servers drop the locks of fenced hosts at once")                   \
 	X(ALERT_RECEIVERS, 18, "mail and webhooks as settings of the cluster")                     \
 	X(FEWER_ALERTS, 18, "one alert for a roll, and none for a refused change")                 \
+	X(HOST_WORD, 18, "the texts of reasons name hosts as the commands do")                     \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \
@@ -181,6 +182,12 @@ struct cluster;
 bool gate_open(const struct cluster *c, enum gate gate);
 uint32_t gate_level(enum gate gate);
 const char *gate_what(enum gate gate);
+/*
+ * A literal with the word "host" that reaches the text or the subject of a WHY(). Hosts compare
+ * those, so it has the word of the earlier releases while one of them may take part.
+ */
+#define WITH_HOST(c, before, after)                                                                \
+	(gate_open(c, GATE_HOST_WORD) ? before "host" after : before "node" after)
 /* The gate that this command (Hv__Command__BodyCase) waits for; GATE_NONE: it may be proposed. */
 enum gate command_closed(const struct cluster *c, int body);
 

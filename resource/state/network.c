@@ -90,7 +90,7 @@ static const char *uplinks_fault(const Hv__NetworkAdd *add)
 		const Hv__HostUplink *own = add->host_uplinks[i];
 
 		if (!hv_name_valid(own->node) || !interface_valid(own->uplink))
-			return "a host's uplink is given as NODE=INTERFACE, such as host3=enp5s0";
+			return "a host's uplink is given as HOST=INTERFACE, such as host3=enp5s0";
 		if (!network_is_for(add, own->node))
 			return "--uplink names a host that --hosts leaves out";
 		for (size_t k = 0; k < i; k++)
@@ -110,7 +110,7 @@ const char *network_add_fault(const Hv__NetworkAdd *add)
 		return "more hosts are named than a cluster can have";
 	for (size_t i = 0; i < add->n_hosts; i++)
 		if (!hv_name_valid(add->hosts[i]) || texts_have(add->hosts, i, add->hosts[i]))
-			return "--hosts takes names of nodes, each once, with commas between them";
+			return "--hosts takes names of hosts, each once, with commas between them";
 	if (*add->bridge ? add->vlan || *add->uplink || add->n_host_uplinks : !add->vlan)
 		return "a network is either --bridge BRIDGE, or --vlan ID with --uplink INTERFACE";
 	if (*add->bridge)

@@ -17,7 +17,7 @@
 	X(JOINING, "joining", "a member that has not yet reported what it runs")                   \
 	X(ONLINE, "online", "a member that may run VMs")                                           \
 	X(MANAGER_DOWN, "manager-down",                                                            \
-	  "corosync sees the node, but its clusterd is gone or silent: its VMs are left alone "    \
+	  "corosync sees the host, but its clusterd is gone or silent: its VMs are left alone "    \
 	  "for a grace period")                                                                    \
 	X(LOST, "lost",                                                                            \
 	  "gone, and not proven off: its VMs start elsewhere only after it is fenced")             \

@@ -221,5 +221,5 @@ static bool node_valid(const void *item)
 	return n->id && hv_name_valid(n->name) &&
 	       timing_in_range(&n->watch);
 }
-TABLE(node, "a node's field is damaged or out of range", .valid = node_valid);
+TABLE(node, "a host's field is damaged or out of range", .valid = node_valid);
 #undef OF

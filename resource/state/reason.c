@@ -2,6 +2,7 @@
 #include "resource/state/reason.h"
 
 #include "resource/state/cluster_priv.h"
+#include "resource/state/level.h"
 
 #include <stdio.h>
 
@@ -56,10 +57,9 @@ const char *reason_name_shown(const char *name)
 	return name && strcmp(name, NO_NODE_NAME) == 0 ? "(removed)" : name;
 }
 
-char *why_sentence(struct why why)
+static char *fill_form(const char *form, struct why why)
 {
 	char buf[2 * HV_TEXT_MAX + 256], number[24];
-	const char *form = reason_form(why.code);
 	size_t n = 0, len = form_len(form, why.text);
 
 	snprintf(number, sizeof(number), "%llu", (unsigned long long)why.number);
@@ -72,6 +72,8 @@ char *why_sentence(struct why why)
 			part = why.text ? why.text : "no cause given";
 		else if (form[i] == '%' && form[i + 1] == 'n')
 			part = number;
+		else if (form[i] == '%' && form[i + 1] == 'h')
+			part = "host";
 		if (!part) {
 			buf[n++] = form[i];
 			continue;
@@ -82,6 +84,21 @@ char *why_sentence(struct why why)
 	}
 	buf[n] = '\0';
 	return hv_xstrdup(buf);
+}
+
+char *why_sentence(struct why why)
+{
+	return fill_form(reason_form(why.code), why);
+}
+
+char *why_compared(const struct cluster *c, struct why why)
+{
+	_cleanup_free_ char *form = hv_xstrdup(reason_form(why.code));
+	const char *word = WITH_HOST(c, "", "");
+
+	for (char *at = form; (at = strstr(at, "host")); at++)
+		memcpy(at, word, strlen("host"));
+	return fill_form(form, why);
 }
 
 char *reason_sentence(const struct reason *r)

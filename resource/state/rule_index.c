@@ -224,7 +224,7 @@ void rules_forget_node(struct cluster *c, struct node *n)
 		if (!names_node(r, n->id, &at))
 			continue;
 		if (r->n_nodes == 1) {
-			drop_rule(c, r, "its last node was removed from the cluster");
+			drop_rule(c, r, "its last host was removed from the cluster");
 			continue;
 		}
 		r->n_nodes--;

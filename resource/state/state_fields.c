@@ -54,7 +54,7 @@ static const struct field rule_node_fields[] = {
 	NUMBER(1, node),
 	SIGNED(2, priority),
 };
-TABLE(rule_node, "a rule's node is damaged");
+TABLE(rule_node, "a rule's host is damaged");
 #undef OF
 
 #define OF struct rule
@@ -79,7 +79,7 @@ static bool rule_valid(const void *item)
 	return hv_name_valid(r->name) && rule_is_complete(r) &&
 	       (r->kind == HV__RULE_KIND__RULE_AFTER || (!r->agent && !r->limit_s));
 }
-TABLE(rule, "a rule has no name, is of unknown kind, or has too few VMs or nodes", .valid = rule_valid);
+TABLE(rule, "a rule has no name, is of unknown kind, or has too few VMs or hosts", .valid = rule_valid);
 #undef OF
 
 /* ---- what was begun, and what happened */

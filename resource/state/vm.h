@@ -20,20 +20,20 @@ struct vm_group;
 
 #define VM_STATE_LIST(X)                                                                           \
 	X(STOPPED, "stopped", "runs nowhere, and is meant to")                                     \
-	X(STARTING, "starting", "its node has been told to start it")                              \
-	X(RUNNING, "running", "runs on its node")                                                  \
-	X(MIGRATING, "migrating", "moves live from its node to the target")                        \
+	X(STARTING, "starting", "its host has been told to start it")                              \
+	X(RUNNING, "running", "runs on its host")                                                  \
+	X(MIGRATING, "migrating", "moves live from its host to the target")                        \
 	X(RESUMING, "resuming",                                                                    \
 	  "its paused copy is told to run, after a migration or as requested")                     \
-	X(STOPPING, "stopping", "its node has been told to stop it")                               \
-	X(RECOVERING, "recovering", "its node is lost; waits for proof that it is off")            \
-	X(PAUSED, "paused", "its vCPUs are stopped on its node")                                   \
+	X(STOPPING, "stopping", "its host has been told to stop it")                               \
+	X(RECOVERING, "recovering", "its host is lost; waits for proof that it is off")            \
+	X(PAUSED, "paused", "its vCPUs are stopped on its host")                                   \
 	X(CHECKING, "checking",                                                                    \
-	  "its node is asked what became of it; nothing is done before the answer")                \
+	  "its host is asked what became of it; nothing is done before the answer")                \
 	X(PENDING, "pending", "proven stopped, meant to run, waits for its turn to be placed")     \
 	X(FAILED, "failed", "could not be started; tried again at retry_us")                       \
-	X(BLOCKED, "blocked", "no node can run it now; tried again when that may have changed")    \
-	X(FROZEN, "frozen", "waits for its node, which went down as announced")
+	X(BLOCKED, "blocked", "no host can run it now; tried again when that may have changed")    \
+	X(FROZEN, "frozen", "waits for its host, which went down as announced")
 enum vm_state {
 #define X(name, text, meaning) VM_##name,
 	VM_STATE_LIST(X)

@@ -76,7 +76,7 @@ def test_one_wrong_clock_dates_nothing(lab, cluster, steps):
 
     def wait_named(*hosts):
         wait_until(lambda: [w.split(":")[0] for w in cluster.status()["warnings"] if "the cluster's date" in w]
-                   == [f"node {host}" for host in hosts], PATIENCE, f"status names the clocks of {hosts}")
+                   == [f"host {host}" for host in hosts], PATIENCE, f"status names the clocks of {hosts}")
     cluster.host = "host1"
     for offset in ("+365d", "-365d"):
         steps("host3", offset)
@@ -108,11 +108,11 @@ def test_certificates_are_told_to_end_30_days_before(lab, cluster, steps):
     cluster.host = "host1"
     assert not warned("hvcluster pki")
     steps("host3", "+1810d")
-    wait_until(lambda: warned("node host3:", "ends on", "hvcluster pki issue host3"), PATIENCE,
+    wait_until(lambda: warned("host host3:", "ends on", "hvcluster pki issue host3"), PATIENCE,
                "the end of host3's certificate is told")
     assert "warning tls-certificate: " in cluster.run("node", "show", "host3").stdout
     steps("host3", "-3650d")
-    wait_until(lambda: warned("node host3:", "is this host's clock right?"), PATIENCE, "its clock is suspected")
+    wait_until(lambda: warned("host host3:", "is this host's clock right?"), PATIENCE, "its clock is suspected")
     assert all(node["state"] == "online" for node in cluster.nodes().values())
     steps("host3", "+0")
-    wait_until(lambda: not warned("node host3:"), PATIENCE, "all is well again")
+    wait_until(lambda: not warned("host host3:"), PATIENCE, "all is well again")

@@ -94,7 +94,7 @@ def watch_failover(lab, cluster, browser):
     wait_quoted(browser, "Phases", lambda: [phase["text"] for phase in cluster.report()["phases"]])
     open_page(browser, "Events")
     browser.fill("Search events", "web1")
-    browser.wait_text("recovered from lost node host3", "main")
+    browser.wait_text("recovered from lost host host3", "main")
 
 
 def find_out_why_a_vm_is_down(lab, cluster, browser):

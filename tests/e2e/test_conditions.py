@@ -43,7 +43,7 @@ def test_a_missing_hook_and_certificate_are_conditions(lab, cluster):
     assert status["health"]["code"] == "condition" and len(status["conditions"]) == 2
     for it in status["conditions"]:
         host, code, line = it["node"], it["code"], f"{it['text']}; {it['remedy']}"
-        assert [text for text in status["warnings"] if it["text"] in text] == [f"node {host}: {line}"]
+        assert [text for text in status["warnings"] if it["text"] in text] == [f"host {host}: {line}"]
         assert cluster.nodes()[host]["setup"] == [line]
         assert [found["node"] for found in findings if found["code"] == code] == [host]
         assert metrics.count(f'node="{host}",code="{code}"') == 1

@@ -80,7 +80,7 @@ def test_self_tests_find_the_way_that_is_broken(lab, cluster):
                "host3's two ways fail")
     status = cluster.status()
     assert status["fence_able"] == 3, "others can still fence host1 and host2"
-    assert any("NODE host1 CANNOT BE FENCED with ipmi by host3" in w for w in status["warnings"])
+    assert any("HOST host1 CANNOT BE FENCED with ipmi by host3" in w for w in status["warnings"])
     assert "ipmi test failed" in cluster.run("events", "-n", "200").stdout
 
     lab.run("join", "host3", "mgmt")
@@ -97,7 +97,7 @@ def test_a_host_fenced_too_often_gets_no_vms_until_it_is_released(lab, cluster):
         assert not cluster.nodes()["host3"]["quarantined"]
         fence_and_return(lab, cluster, "host3")
     assert cluster.nodes()["host3"]["quarantined"]
-    assert "NODE host3 IS IN QUARANTINE" in cluster.run("status").stdout
+    assert "HOST host3 IS IN QUARANTINE" in cluster.run("status").stdout
     cluster.add(path)
     cluster.wait_running(["vm01"])
     cluster.run("rule", "add", "home", "nodes", "vm01", "host3")
@@ -135,7 +135,7 @@ def test_a_bmc_says_in_whose_machine_it_is(lab, cluster):
         cluster.run("fence", "add", host, "swapped", "--agent", "fence_ipmilan", *words(options),
                     "--secret-file", "password=/root/bmc-password")
     for host, owner in (("host1", "host2"), ("host2", "host1")):
-        wait_until(lambda text=f"OF NODE {host} IS THAT OF {owner}": text in cluster.run("status").stdout, PATIENCE, f"status names {host}")
+        wait_until(lambda text=f"OF HOST {host} IS THAT OF {owner}": text in cluster.run("status").stdout, PATIENCE, f"status names {host}")
     tested = cluster.run("fence", "test", "host1", check=False)
     assert tested.returncode and "machine of host2" in tested.stderr, tested.stderr
 
@@ -153,7 +153,7 @@ def test_the_device_of_another_host_is_no_proof(lab, cluster):
     cluster.wait_settled()
     cluster.run("fence", "add", "host3", "inherited", "--agent", "fence_ipmilan", *words(options),
                 "--secret-file", "password=/root/bmc-password")
-    wait_until(lambda: "OF NODE host3 IS THAT OF host4" in cluster.run("status").stdout, PATIENCE, "status says so")
+    wait_until(lambda: "OF HOST host3 IS THAT OF host4" in cluster.run("status").stdout, PATIENCE, "status says so")
     tested = cluster.run("fence", "test", "host3", check=False)
     assert tested.returncode and "another host" in tested.stderr, tested.stderr
 

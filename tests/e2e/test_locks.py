@@ -48,7 +48,7 @@ def test_virtlockd_refuses_a_copy_that_the_hook_does_not(lab, cluster):
 
     lab.exec(other, "rm", HOOK)
     restart_libvirtd(lab, cluster, other)
-    wait_until(lambda: warnings(cluster, f"node {other}:", "hook is not installed"), PATIENCE,
+    wait_until(lambda: warnings(cluster, f"host {other}:", "hook is not installed"), PATIENCE,
                "the missing hook is noticed")
     copy = lab.exec(other, "virsh", "-c", "qemu:///system", "create", path, check=False)
     assert copy.returncode and "is locked" in copy.stderr, copy.stderr
@@ -76,16 +76,16 @@ def test_a_host_that_does_not_lock_as_the_cluster_says_is_named(lab, cluster):
     """With the line that is missing, until it is there and libvirtd has read it."""
     cluster.run("set", "disk_lock", "lockd")
     for host in lab.hosts:
-        wait_until(lambda host=host: warnings(cluster, f"node {host}:", 'lock_manager = "lockd"'), PATIENCE,
+        wait_until(lambda host=host: warnings(cluster, f"host {host}:", 'lock_manager = "lockd"'), PATIENCE,
                    f"{host} is named")
     assert 'lock_manager = "lockd"' in cluster.run("node", "show", "host2").stdout
     lab.exec("host2", "sh", "-c", "echo 'lock_manager = \"lockd\"' >>/etc/libvirt/qemu.conf")
-    wait_until(lambda: warnings(cluster, "node host2:", "restart libvirtd"), PATIENCE, "it is not in force")
+    wait_until(lambda: warnings(cluster, "host host2:", "restart libvirtd"), PATIENCE, "it is not in force")
     lab.exec("host2", "sh", "-c", "mkdir -p /srv/vms/locks; "
              "echo 'file_lockspace_dir = \"/srv/vms/locks\"' >/etc/libvirt/qemu-lockd.conf")
     lab.start("host2", "virtlockd")
     restart_libvirtd(lab, cluster, "host2")
-    wait_until(lambda: not warnings(cluster, "node host2:"), PATIENCE, "host2 is as it should be")
+    wait_until(lambda: not warnings(cluster, "host host2:"), PATIENCE, "host2 is as it should be")
     assert len(warnings(cluster, 'lock_manager = "lockd"')) == 2
 
 

@@ -90,7 +90,7 @@ def test_power_cut_of_the_sending_host(lab, cluster, inbox):
     assert paused["planned"] and (lost["planned"], lost["node"], lost["code"]) == (False, "host1", "NODE_LOST")
     assert cut < lost["began_wall_ms"] / 1000 < (lost["began_wall_ms"] + lost["duration_ms"]) / 1000 < back + 1
     assert {"fencing", "starting"} <= {phase["name"] for phase in lost["phases"]}
-    assert "node host1 was lost" in cluster.run("vm", "history", guests[0]).stdout
+    assert "host host1 was lost" in cluster.run("vm", "history", guests[0]).stdout
     lab.on("host1")
     cluster.wait_node("host1", "online")
     cluster.wait_settled()
@@ -114,7 +114,7 @@ def test_a_failing_webhook_is_reported_and_mail_goes_by_smtp(lab, cluster, inbox
     assert not any("alert" in warning for warning in cluster.status()["warnings"])
 
     lab.off("host1", "host2")
-    wait_until(lambda: "error: node host3 inactive" in (inbox / "smtp").read_text(), PATIENCE, "the loss of quorum is told")
+    wait_until(lambda: "error: host host3 inactive" in (inbox / "smtp").read_text(), PATIENCE, "the loss of quorum is told")
 
 
 def test_the_history_survives_a_snapshot_a_blackout_and_a_lost_disk(lab, cluster):

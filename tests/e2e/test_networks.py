@@ -67,7 +67,7 @@ def test_a_network_that_one_host_lacks(lab: Lab, cluster: Cluster) -> None:
 
     lacks = "network lan: bridge br7 does not exist"
     wait_protection(cluster, "a", "unprotected", lacks)
-    assert any(warning.startswith(f"node host2: it lacks {lacks}; ") for warning in cluster.status()["warnings"])
+    assert any(warning.startswith(f"host host2: it lacks {lacks}; ") for warning in cluster.status()["warnings"])
     refused(cluster, lacks, "vm", "migrate", "a", "host2", "--wait")
     lab.exec("host2", "ip", "link", "add", "br7", "up", "type", "bridge")
     wait_protection(cluster, "a", "protected")
@@ -140,7 +140,7 @@ def test_guests_are_put_back_into_a_bridge(lab: Lab, cluster: Cluster) -> None:
     talkers.expect(a=["b"], b=["a"])
 
     lab.exec("host1", "ip", "link", "delete", "br0")
-    wait_warnings(cluster, "its network", "node host1: .*(VM a is cut off|network: a:).* bridge br0 does not exist")
+    wait_warnings(cluster, "its network", "host host1: .*(VM a is cut off|network: a:).* bridge br0 does not exist")
     lab.signal("host1", "hypervisord")
     lab.exec("host1", "sh", "-ec", MAKE_BRIDGE)
     talkers.expect(a=["b"], b=["a"])
@@ -163,7 +163,7 @@ def test_a_vm_leaves_a_failed_uplink(lab: Lab, cluster: Cluster) -> None:
     Talkers(lab, cluster).start("a", "br0", "host1")
     cluster.run("set", "uplink_loss", "stay")
     lab.exec("host1", "ip", "link", "set", "switch", "down")
-    wait_warnings(cluster, "its network", "node host1: .*(VM a is cut off|network: a:).* port cable of bridge br0 has no link")
+    wait_warnings(cluster, "its network", "host host1: .*(VM a is cut off|network: a:).* port cable of bridge br0 has no link")
     wait_until(lambda: "uplink_loss" in " ".join(cluster.json("vm", "explain", "a")["explain"]), PATIENCE, "why the VM stays")
     wait_until(lambda: "uplink-lost" in cluster.run("metrics").stdout, PATIENCE, "the condition")
     cluster.run("set", "uplink_loss", "evacuate")
@@ -193,7 +193,7 @@ def test_a_network_without_a_link(lab: Lab, cluster: Cluster) -> None:
     talkers.start("b", "lan", "host2")
     lab.exec("host1", "ip", "link", "set", "cable", "down")
     wait_warnings(cluster, "it lacks", *(
-        f"node {host}: (VM {vm} is cut off from its network: {cause}; )?it lacks network lan: {cause}"
+        f"host {host}: (VM {vm} is cut off from its network: {cause}; )?it lacks network lan: {cause}"
         for host, vm, cause in (("host1", "a", "port cable of bridge br0 is down"),
                                 ("host2", "b", "port cable of bridge br0 has no link"))))
     wait_protection(cluster, "a", "unprotected", "has no link")
@@ -258,7 +258,7 @@ def test_beside_a_host_without_named_networks(lab: Lab, cluster: Cluster) -> Non
     assert cluster.json("network", "list")["upgrading"]
     cluster.run("nic", "set", "b", "1", "network=br0", "link=up", "--wait")
     lab.exec("host1", "ip", "link", "delete", "br0")
-    wait_warnings(cluster, "its network", "node host1: .*(VM a is cut off|network: a:).* bridge br0 does not exist")
+    wait_warnings(cluster, "its network", "host host1: .*(VM a is cut off|network: a:).* bridge br0 does not exist")
     cluster.wait_settled()      # both releases have one state
     lab.exec("host1", "sh", "-ec", MAKE_BRIDGE)
     talkers.expect(a=["b"], b=["a"])

@@ -29,7 +29,7 @@ def certify(lab):
 def warning(cluster, host, text):
     """What status says of this host with these words in it; None: nothing."""
     said = [str(line) for line in cluster.status()["warnings"]]
-    return next((line for line in said if line.startswith(f"node {host}: ") and text in line), None)
+    return next((line for line in said if line.startswith(f"host {host}: ") and text in line), None)
 
 
 def wait_said(cluster, host, text):

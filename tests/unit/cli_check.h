@@ -57,7 +57,7 @@ static inline enum server_act accept_op(Hv__ControlResponse *ret, uint64_t op)
 static inline enum server_act give_op(Hv__ControlResponse *ret, uint32_t done, uint32_t total,
 				      enum hv_rc rc, const char *text)
 {
-	static char *held[] = {S("vm db1: no node can hold it")};
+	static char *held[] = {S("vm db1: no host can hold it")};
 	static Hv__OpInfo op_body;
 
 	hv__op_info__init(&op_body);

@@ -174,5 +174,5 @@ Test(alert_service, a_host_without_quorum_alerts_by_itself)
 	start(100000);
 	while (!*file_text("log.env"))
 		turn();
-	cr_assert_str_eq(file_text("log.env"), "0 [lab] node host1 inactive: no quorum ?\n");
+	cr_assert_str_eq(file_text("log.env"), "0 [lab] host host1 inactive: no quorum ?\n");
 }

@@ -97,7 +97,7 @@ Test(brain_admin, explain_has_a_line_for_each_node)
 	vm_add(w, "a", 512, 0, true);
 	n = brain_explain_placement(w->c, vm(w, "a"), lines, HV_MAX_NODES);
 	cr_assert_eq(n, 3);
-	cr_assert_str_eq(lines[0].why, "the node is in maintenance");
+	cr_assert_str_eq(lines[0].why, "the host is in maintenance");
 	cr_assert(strstr(lines[1].why, "does not answer"));
 	cr_assert(!lines[0].fits && !lines[1].fits && lines[2].node == 3);
 	say = brain_explain_vm(w->c, vm(w, "a"), &count);

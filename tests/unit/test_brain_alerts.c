@@ -118,7 +118,7 @@ Test(alerts, fencing_that_keeps_failing_is_told_once_and_behind_a_barrier)
 	}
 	cr_assert(cluster_barrier(w->c));
 	assert_mails(w, "node host2 lost (host2); node host2 lost (host2); ");
-	cr_assert(strstr(cluster_alert(w->c, 2)->cause, "fencing of node host2 failed"));
+	cr_assert(strstr(cluster_alert(w->c, 2)->cause, "fencing of host host2 failed"));
 	world_free(w);
 }
 

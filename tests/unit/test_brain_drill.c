@@ -237,7 +237,7 @@ Test(drill, a_host_that_stays_away_stays_in_maintenance)
 	goes_off();
 	hosts_work();
 	tick(w, 1800000);
-	ends(HV_TIMEOUT, "node resume host3");
+	ends(HV_TIMEOUT, "host resume host3");
 	cr_assert_null(vm(w, "probe"));
 }
 

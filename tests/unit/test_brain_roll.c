@@ -267,7 +267,7 @@ Test(roll, a_second_cancel_leaves_the_host_in_maintenance)
 
 	cancel(w);
 	op_cancel_cmd(w, roll(w)->op);
-	assert_ended(w, ROLL_CANCELLED, HV_CANCELLED, "hvcluster node resume host1");
+	assert_ended(w, ROLL_CANCELLED, HV_CANCELLED, "hvcluster host resume host1");
 	cr_assert_eq(node(w, 1)->admin, NODE_MAINTENANCE);
 	world_free(w);
 }

@@ -301,7 +301,7 @@ Test(brain_rules, contradictions_are_refused_and_leave_the_old_rule)
 	rule_add(w, "t2", TOGETHER, "b c", "", true);
 	rule_add(w, "x", APART, "a c", "", true);
 	cr_assert_eq(w->rc, HV_REFUSED);
-	cr_assert(strstr(w->text, "must be on one node"), "%s", w->text);
+	cr_assert(strstr(w->text, "must be on one host"), "%s", w->text);
 	rule_add(w, "x", APART, "a c", "", false);
 	cr_assert_eq(w->rc, HV_OK, "a wish contradicts nothing");
 	rule_add(w, "x", APART, "a d", "", true);

@@ -187,7 +187,7 @@ Test(tags, a_tag_that_makes_rules_contradict_is_refused)
 	rule_by_tag("never", KIND(BAN), "b", "host1");
 	label("web1", "tags", "a");
 	vm_set(w, "web1", "tags+", "b");
-	assert_refused(HV_REFUSED, "no node would be left");
+	assert_refused(HV_REFUSED, "no host would be left");
 	assert_tags("web1", "a");
 	add_tagged("db1", "a,b", false);
 	cr_assert(w->rc == HV_REFUSED && !vm(w, "db1"));
@@ -201,7 +201,7 @@ Test(tags, a_rule_that_contradicts_for_tagged_vms_is_refused)
 	label("web2", "tags", "a");
 	rule_add(w, "near", KIND(TOGETHER), "web1 web2", "", true);
 	rule_by_tag("spread", KIND(APART), "a", NULL);
-	assert_refused(HV_REFUSED, "must be on one node");
+	assert_refused(HV_REFUSED, "must be on one host");
 	rule_by_tag("order", KIND(AFTER), "a", NULL);
 	assert_refused(HV_BAD_INPUT, "takes no tag");
 }

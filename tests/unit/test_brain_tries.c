@@ -458,7 +458,7 @@ Test(brain_tries, a_request_to_start_ends_and_the_start_goes_on)
 	result(w, "web1", HV_TIMEOUT, UNKNOWN);
 	health(w, 1, false);
 	tick(w, 1200001);
-	overdue_as(w, "it is checking (node host1 cannot tell whether this VM runs)",
+	overdue_as(w, "it is checking (host host1 cannot tell whether this VM runs)",
 		   "it is started");
 	health(w, 1, true);
 	result(w, "web1", HV_OK, RUNNING);

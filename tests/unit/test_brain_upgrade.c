@@ -235,3 +235,46 @@ Test(brain_upgrade, gates_open_with_their_level)
 	}
 	world_free(w);
 }
+
+/* Release 0.17.0 compares these with its own, in the text of a held drain. */
+Test(brain_upgrade, below_level_18_the_sentences_of_reasons_are_those_of_0_17_0)
+{
+	struct cluster *c = cluster_new();
+	uint32_t hash = 0;
+
+	c->feature = 17;
+	for (uint32_t code = 0; code <= REASON_REPLICA_WAITS; code++) {
+		_cleanup_free_ char *text =
+		    reason_known(code) ? why_compared(c, (struct why){code, "S", "T", 7}) : NULL;
+
+		for (const char *at = text; at && *at; at++)
+			hash = hash * 31 + (unsigned char)*at;
+	}
+	cr_assert_eq(hash, 0xea914c8d, "a sentence of reason.h has changed, and needs a gate");
+	cluster_free(c);
+}
+
+static void assert_drain_is_held_by(uint32_t level, const char *text)
+{
+	struct world *w = world_configured(2);
+
+	w->level[1] = w->level[2] = level;
+	view(w, "12", "", false);
+	report(w, 1, "");
+	report(w, 2, "");
+	vm_add(w, "a", 512, 0, true);
+	for (int i = 0; i < 5; i++) {
+		tick(w, 60000);
+		result(w, "a", HV_TIMEOUT, UNKNOWN);
+	}
+	node_drain(w, "host1");
+	cr_assert_eq(node(w, 1)->reason.code, REASON_HELD);
+	cr_assert_str_eq(node(w, 1)->reason.text, text);
+	world_free(w);
+}
+
+Test(brain_upgrade, a_held_drain_says_host_only_from_level_18_on)
+{
+	assert_drain_is_held_by(17, "vm a: node host1 cannot tell whether this VM runs");
+	assert_drain_is_held_by(18, "vm a: host host1 cannot tell whether this VM runs");
+}

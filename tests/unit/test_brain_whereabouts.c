@@ -46,7 +46,7 @@ Test(brain_whereabouts, a_new_vm_starts_when_every_host_has_said_that_it_does_no
 	absent_on(w, 1, "shop");
 	absent_on(w, 3, "shop");
 	assert_vm(w, "shop", VM_PENDING, 0);
-	assert_why(w, "shop", "node host2 has not reported yet");
+	assert_why(w, "shop", "host host2 has not reported yet");
 	absent_on(w, 2, "shop");
 	cr_assert_eq(vm(w, "shop")->state, VM_STARTING);
 	world_free(w);

@@ -27,7 +27,7 @@ static Hv__VmInfo vms[2];
 static Hv__VmInfo *vm_list[2] = {&vms[0], &vms[1]};
 static Hv__OpInfo ops[3];
 static Hv__OpInfo *op_list[3] = {&ops[0], &ops[1], &ops[2]};
-static char *warnings[1] = {S("node host3 has no fence device")};
+static char *warnings[1] = {S("host host3 has no fence device")};
 static Hv__StatusResponse status_body;
 
 static void make_nodes(void)
@@ -49,7 +49,7 @@ static void make_nodes(void)
 		nodes[i].since_wall_ms = wall_ms() - 240500;
 	}
 	nodes[0].coordinator = nodes[0].self = true;
-	nodes[2].reason = S("node host3 was lost");
+	nodes[2].reason = S("host host3 was lost");
 }
 
 static void make_vms(void)
@@ -65,7 +65,7 @@ static void make_vms(void)
 		vms[i].vcpus = 2;
 		vms[i].since_wall_ms = wall_ms() - 4500;
 	}
-	vms[0].reason = S("waits for proof that node host3 is off");
+	vms[0].reason = S("waits for proof that host host3 is off");
 	vms[0].priority = 10;
 }
 
@@ -148,7 +148,7 @@ Test(cli, status_shows_the_cluster_on_one_screen)
 	    "HOST     STATE             VMS        MEMORY  VCPUS  FENCING  SINCE      REMARK\n"
 	    "host1 *  online              2  2.0/32.0 GiB   4/16  ready    4 min ago\n"
 	    "host2    online, draining    2  2.0/32.0 GiB   4/16  ready    4 min ago\n"
-	    "host3    lost                -  2.0/32.0 GiB   4/16  none     4 min ago  node host3 "
+	    "host3    lost                -  2.0/32.0 GiB   4/16  none     4 min ago  host host3 "
 	    "was lost\n"
 	    "\n"
 	    "10 VMs: 1 recovering, 9 running\n"
@@ -156,7 +156,7 @@ Test(cli, status_shows_the_cluster_on_one_screen)
 	    "\n"
 	    "Needs attention\n"
 	    "  VM   STATE       HOST   SINCE    WHY\n"
-	    "  db1  recovering  host3  4 s ago  waits for proof that node host3 is off\n"
+	    "  db1  recovering  host3  4 s ago  waits for proof that host host3 is off\n"
 	    "  and 2 more: hvcluster vm list\n"
 	    "\n"
 	    "In progress\n"
@@ -165,7 +165,7 @@ Test(cli, status_shows_the_cluster_on_one_screen)
 	    "    4096000  drain of host4                               3 of 10  1 min 1 s\n"
 	    "\n"
 	    "Warnings\n"
-	    "  node host3 has no fence device\n");
+	    "  host host3 has no fence device\n");
 	cr_assert_str_empty(r->err);
 	cr_assert_eq(r->requests, 1, "one round trip");
 }
@@ -185,9 +185,9 @@ Test(cli, status_as_json_has_every_field_under_its_name)
 	cr_assert_str_eq(text_at(node, "name"), "host1");
 	cr_assert_eq(json_object_size(node), 45, "every field of NodeInfo, and its remark");
 	vm = json_array_get(json_object_get(s, "attention"), 0);
-	cr_assert_str_eq(text_at(vm, "reason"), "waits for proof that node host3 is off");
+	cr_assert_str_eq(text_at(vm, "reason"), "waits for proof that host host3 is off");
 	cr_assert_str_eq(json_string_value(json_array_get(json_object_get(s, "warnings"), 0)),
-			 "node host3 has no fence device");
+			 "host host3 has no fence device");
 	json_decref(s);
 }
 
@@ -217,7 +217,7 @@ static enum server_act give_stale_status(const Hv__ControlRequest *request, unsi
 {
 	give_status(request, n, ret);
 	status_body.quorate = status_body.active = false;
-	status_body.local_reason = S("this node sees 1 of 3 votes, 2 are needed");
+	status_body.local_reason = S("this host sees 1 of 3 votes, 2 are needed");
 	ret->stale = true;
 	return SERVER_ANSWER;
 }
@@ -227,7 +227,7 @@ Test(cli, a_node_without_quorum_says_so_and_shows_what_it_knew)
 	struct run *r = runs(give_stale_status, "hvcluster status", 0);
 
 	must_have(r->out, "NOT QUORATE");
-	must_have(r->out, "not active: this node sees 1 of 3 votes");
+	must_have(r->out, "not active: this host sees 1 of 3 votes");
 	must_have(r->out, "it may be old");
 	r = runs(give_stale_status, "hvcluster host list", 0);
 	must_have(r->err, "this may be old");
@@ -297,7 +297,7 @@ Test(cli, vm_list_reads_page_after_page)
 	cr_assert_str_eq(runs(give_vms, "hvcluster vm list", 0)->out,
 			 "VM    STATE       HOST    MEMORY  VCPUS  PRIORITY  SINCE    WHY\n"
 			 "db1   recovering  host3  1.0 GiB      2        10  4 s ago  waits for "
-			 "proof that node host3 is off\n"
+			 "proof that host host3 is off\n"
 			 "web1  running     host1  1.0 GiB      2            4 s ago\n");
 	s = json(runs(give_vms, "hvcluster vm list --json", 0));
 	cr_assert_eq(json_array_size(json_object_get(s, "vms")), 2);
@@ -308,7 +308,7 @@ static enum server_act explain_vm(const Hv__ControlRequest *request, unsigned n,
 				  Hv__ControlResponse *ret)
 {
 	static char *sentences[] = {
-	    S("its node host3 was lost"),
+	    S("its host host3 was lost"),
 	    S("check that it is off, then run 'hvcluster fence confirm host3'")};
 	static Hv__PlacementLine lines[2], *list[2] = {&lines[0], &lines[1]};
 	static Hv__VmShowResponse show;
@@ -339,7 +339,7 @@ Test(cli, vm_explain_gives_sentences_and_the_nodes_that_could_hold_it)
 {
 	cr_assert_str_eq(runs(explain_vm, "hvcluster vm explain db1", 0)->out,
 			 "db1 is recovering on host3, since 4 s ago\n"
-			 "  its node host3 was lost\n"
+			 "  its host host3 was lost\n"
 			 "  check that it is off, then run 'hvcluster fence confirm host3'\n"
 			 "\n"
 			 "Where it could be started now  (the lowest score wins: *)\n"

@@ -302,7 +302,7 @@ static enum server_act give_events(const Hv__ControlRequest *request, unsigned n
 		i->object = S("vm web1");
 		i->from = S("running");
 		i->to = S("recovering");
-		i->cause = S("node host3 was lost");
+		i->cause = S("host host3 was lost");
 		i->severity = S("warning");
 	}
 	body.events = event_list;
@@ -334,7 +334,7 @@ Test(cli_fence, events_shows_the_last_ones)
 	cr_assert_eq(lines(r->out), 5);
 	must_have(
 	    r->out,
-	    "2023-11-14 22:13:28  vm web1         running -> recovering     node host3 was lost\n");
+	    "2023-11-14 22:13:28  vm web1         running -> recovering     host host3 was lost\n");
 	must_lack(r->out, "22:13:27");
 	cr_assert_eq(lines(runs(give_events, "hvcluster events -n 0", 0)->out), 0);
 	s = json(runs(give_events, "hvcluster events -n 5 --json", 0));

@@ -173,12 +173,12 @@ Test(cli_output, the_last_column_is_wrapped_on_a_terminal)
 
 	table_init(&t, 0, "VM|WHY");
 	table_cell(&t, PLAIN, "web1");
-	table_cell(&t, PLAIN, "waits for proof that node host3 is off");
+	table_cell(&t, PLAIN, "waits for proof that host host3 is off");
 	table_print(&t, &o);
 	table_done(&t);
 	wrote(&o, "VM    WHY\n"
 		  "web1  waits for proof that\n"
-		  "      node host3 is off\n");
+		  "      host host3 is off\n");
 }
 
 static void put_long_row(unsigned width, const char *expected)
@@ -295,18 +295,18 @@ Test(cli_progress, when_nobody_knows_a_block_wanders)
 
 Test(cli_progress, what_holds_it_is_named)
 {
-	char *held[] = {(char *)"vm db1: no node can hold it", (char *)"vm db2"};
+	char *held[] = {(char *)"vm db1: no host can hold it", (char *)"vm db2"};
 	Hv__OpInfo op = drain(1, 3);
 	_cleanup_free_ char *one = NULL, *two = NULL;
 
 	op.held_by = held;
 	op.n_held_by = 1;
 	one = progress_line("drain of host2", &op);
-	cr_assert_str_eq(one, "drain of host2: 1 of 3, held by vm db1: no node can hold it");
+	cr_assert_str_eq(one, "drain of host2: 1 of 3, held by vm db1: no host can hold it");
 	op.n_held_by = 2;
 	two = progress_line("drain of host2", &op);
 	cr_assert_str_eq(two,
-			 "drain of host2: 1 of 3, held by vm db1: no node can hold it, and 1 more");
+			 "drain of host2: 1 of 3, held by vm db1: no host can hold it, and 1 more");
 }
 
 Test(cli_progress, what_is_done_at_one_stroke_gives_no_lines)

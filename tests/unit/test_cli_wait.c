@@ -37,9 +37,9 @@ Test(cli_wait, wait_shows_each_step_and_what_holds_it)
 {
 	struct run *r = runs(drains, "hvcluster host drain host2 --wait", 0);
 
-	must_have(r->out, "host host2: 0 of 10, held by vm db1: no node can hold it\n"
-			  "host host2: 4 of 10, held by vm db1: no node can hold it\n"
-			  "host host2: 8 of 10, held by vm db1: no node can hold it\n"
+	must_have(r->out, "host host2: 0 of 10, held by vm db1: no host can hold it\n"
+			  "host host2: 4 of 10, held by vm db1: no host can hold it\n"
+			  "host host2: 8 of 10, held by vm db1: no host can hold it\n"
 			  "host host2: drained, 10 of 10, in ");
 	cr_assert_eq(r->connections, 1);
 }
@@ -71,7 +71,7 @@ Test(cli_wait, wait_ends_at_its_timeout_and_says_what_holds_the_operation)
 
 	must_have(r->err,
 		  "hvcluster: host host2: not drained after 1 s (1 of 10); the operation goes on\n"
-		  "  held by vm db1: no node can hold it\n"
+		  "  held by vm db1: no host can hold it\n"
 		  "  try: hvcluster op show 4096 --wait\n");
 }
 
@@ -80,7 +80,7 @@ static enum server_act fails(const Hv__ControlRequest *request, unsigned n,
 {
 	return n == 1 ? accept_op(ret, 4096)
 		      : give_op(ret, 0, 0, HV_NO_CAPACITY,
-				"no node can hold it: it needs 4 TiB of memory");
+				"no host can hold it: it needs 4 TiB of memory");
 }
 
 Test(cli_wait, an_operation_that_fails_gives_its_cause_and_its_exit_status)
@@ -89,7 +89,7 @@ Test(cli_wait, an_operation_that_fails_gives_its_cause_and_its_exit_status)
 	json_t *s;
 
 	must_have(r->err,
-		  "hvcluster: vm huge: not started: no node can hold it: it needs 4 TiB of memory\n"
+		  "hvcluster: vm huge: not started: no host can hold it: it needs 4 TiB of memory\n"
 		  "  try: hvcluster vm explain huge\n");
 	s = json(runs(fails, "hvcluster vm start huge --wait --json", 9));
 	cr_assert_str_eq(text_at(json_object_get(s, "error"), "code"), "NO_CAPACITY");

@@ -90,7 +90,7 @@ Test(conditions, every_view_follows_from_the_row)
 	cr_assert_eq(run_for(w, 100), 1);
 	must_have(ask("status --json")->out, "\"code\": \"condition\"");
 	must_have(ask("status --json")->out, "\"unprotected_total\": 3");
-	must_have(ask("status")->out, "node host2: the watchdog's lease");
+	must_have(ask("status")->out, "host host2: the watchdog's lease");
 	must_have(ask("node show host2")->out, "token 8500 ms; run 'hvcluster disarm'");
 	must_have(ask("what-if lose host3")->out, "DO NOT RELY ON THIS FORECAST: on host2");
 	must_have(ask("metrics")->out,
@@ -236,7 +236,7 @@ Test(conditions, all_rows_on_all_hosts_fit_and_are_in_the_manual)
 	all = conditions_raised();
 	for (hv_node_id id = 1; id <= 9; id++)
 		tell(w, id, all);
-	must_have(ask("status")->out, "node host1 and 8 more: balloon-missing");
+	must_have(ask("status")->out, "host host1 and 8 more: balloon-missing");
 	world_free(w);
 }
 
@@ -280,7 +280,7 @@ static void says_once(const char *command, const char *words)
 
 static void expect_missing_hook(void)
 {
-	says_once("status", "node host2: no hook; link it");
+	says_once("status", "host host2: no hook; link it");
 	says_once("node show host2", "error hook-missing: no hook; link it");
 	must_lack(ask("node show host2")->out, "to be fixed");
 	says_once("metrics", "node=\"host2\",code=\"hook-missing\",severity=\"error\"} 1");
@@ -337,7 +337,7 @@ Test(conditions, no_fault_of_a_configuration_is_told_twice)
 	said.lacking_networks = "VM web1 is cut off from its network: no link";
 	said.uncopied_vms = "web2";
 	host_reports_setup(w, 2, &said);
-	says_once("status", "node host2: VM web1 is cut off");
+	says_once("status", "host host2: VM web1 is cut off");
 	condition_set(CONDITION_UPLINK_LOST, "web1", "no link");
 	cr_assert_eq(run_for(w, 200), 2);
 	cr_assert_eq(node(w, 2)->n_conditions, 2);

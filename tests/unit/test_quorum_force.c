@@ -119,7 +119,7 @@ Test(force, the_list_names_all_who_are_missing_and_nobody_else)
 
 	lost_quorum(&s);
 	cr_assert_eq(ask(&s, NULL, "host2"), HV_REFUSED);
-	cr_assert_eq(ask(&s, "host1", "sees node"), HV_REFUSED);
+	cr_assert_eq(ask(&s, "host1", "sees host"), HV_REFUSED);
 	cr_assert_eq(ask(&s, "nobody", "no host"), HV_REFUSED);
 	cr_assert_eq(begun, 0);
 	cr_assert_eq(ask(&s, "host2", NULL), HV_OK);

@@ -265,7 +265,7 @@ Test(report, names_the_watchdog_and_a_removed_host)
 	f->victim = 9; /* no node has this id, as after a removal */
 	must_have(ask("report failover")->out, "host3 was lost");
 	free(steal_ptr(f->victim_name)); /* as an earlier release has stored it */
-	must_have(ask("report failover")->out, "removed node 9 was lost");
+	must_have(ask("report failover")->out, "removed host 9 was lost");
 	world_free(w);
 }
 

@@ -193,7 +193,7 @@ Test(views, status_says_how_many_can_be_fenced_and_shouts_where_a_test_failed)
 	view_status(&v, NULL, r);
 	cr_assert_eq(r->status->fence_able, 1);
 	cr_assert(
-	    warned(r->status, "NODE host1 CANNOT BE FENCED with bmc by host2: login refused"));
+	    warned(r->status, "HOST host1 CANNOT BE FENCED with bmc by host2: login refused"));
 	cr_assert_str_eq(r->status->nodes[0]->fencing, "test-failed");
 	hv__control_response__free_unpacked(r, NULL);
 }
@@ -267,11 +267,11 @@ Test(views, status_names_the_hosts_that_need_somebody)
 	host_says(&s, 1, &one);
 	host_says(&s, 2, &two);
 	view_status(&v, NULL, r);
-	cr_assert(warned(r->status, "node host2: libvirt's hook is not installed"));
-	cr_assert(warned(r->status, "node host1: cert.pem ends soon"));
+	cr_assert(warned(r->status, "host host2: libvirt's hook is not installed"));
+	cr_assert(warned(r->status, "host host1: cert.pem ends soon"));
 	cr_assert(warned(r->status, "TPM state of VM db: no space"));
-	cr_assert(warned(r->status, "node host1: libvirtd takes no connections by TLS"));
-	cr_assert(warned(r->status, "node host2: its libvirt locks the VMs' disks with lockd"));
+	cr_assert(warned(r->status, "host host1: libvirtd takes no connections by TLS"));
+	cr_assert(warned(r->status, "host host2: its libvirt locks the VMs' disks with lockd"));
 	cr_assert(!warned(r->status, "virtlockd does not run"), "nobody wants it");
 	hv__control_response__free_unpacked(r, NULL);
 
@@ -281,8 +281,8 @@ Test(views, status_names_the_hosts_that_need_somebody)
 	host_says(&s, 1, NULL);
 	view_status(&v, NULL, r);
 	cr_assert(
-	    warned(r->status, "node host1: disk_lock is lockd, and its libvirt uses no lock"));
-	cr_assert(warned(r->status, "node host2: virtlockd does not run"));
+	    warned(r->status, "host host1: disk_lock is lockd, and its libvirt uses no lock"));
+	cr_assert(warned(r->status, "host host2: virtlockd does not run"));
 	cr_assert(!warned(r->status, "cert.pem"), "no migration needs it");
 	cr_assert(!warned(r->status, "by TLS"));
 	hv__control_response__free_unpacked(r, NULL);
@@ -302,10 +302,10 @@ Test(views, status_names_hosts_between_which_no_vm_can_move_live)
 	host_says(&s, 1, &one);
 	host_says(&s, 2, &two);
 	view_status(&v, NULL, r);
-	cr_assert(warned(r->status, "node host1: it does not know the name host2"));
+	cr_assert(warned(r->status, "host host1: it does not know the name host2"));
 	cr_assert(warned(r->status, "'10.77.0.2 host2'"));
-	cr_assert(warned(r->status, "node host2: its libvirt has the same UUID as that of host1"));
-	cr_assert(!warned(r->status, "node host1: its libvirt has the same"), "once is enough");
+	cr_assert(warned(r->status, "host host2: its libvirt has the same UUID as that of host1"));
+	cr_assert(!warned(r->status, "host host1: its libvirt has the same"), "once is enough");
 	hv__control_response__free_unpacked(r, NULL);
 
 	r = response();

@@ -525,7 +525,7 @@ void backups_node_off(struct cluster *c, const struct node *n)
 
 		if (!run->step_op || run->node != n->id)
 			continue;
-		op_end(c, op_get(c, run->step_op), HV_NODE_LOST, "the node is off");
+		op_end(c, op_get(c, run->step_op), HV_NODE_LOST, "the host is off");
 		run->step_op = 0;
 		repeat(c, run, run->verb, "its host was lost");
 	}
