@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/retention.h"
 
+#include "base/duration.h"
+
 #include <string.h>
 #include <time.h>
 
 #define HOUR_S 3600
-#define DAY_S 86400
 /* The end of the year 9999. Later dates count as this one. */
 #define DATE_MAX_S 253402300799ULL
 

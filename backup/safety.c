@@ -8,10 +8,10 @@
 #include "base/fail.h"
 #include "base/plural.h"
 #include "proto/message.h"
+#include "base/duration.h"
 
 #include <stdarg.h>
 
-#define DAY_S 86400
 #define SAFE HV__BACKUP_SAFETY__VERDICT__SAFE
 #define UNSAFE HV__BACKUP_SAFETY__VERDICT__UNSAFE
 #define UNKNOWN HV__BACKUP_SAFETY__VERDICT__UNKNOWN

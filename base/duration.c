@@ -8,7 +8,7 @@ bool duration_parse(const char *text, uint32_t plain_s, uint64_t *ret_s)
 	const struct {
 		const char *word;
 		uint32_t seconds;
-	} units[] = {{"", plain_s}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}, {"d", 86400}};
+	} units[] = {{"", plain_s}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}, {"d", DAY_S}};
 	_cleanup_free_ char *digits = hv_xstrndup(text, strspn(text, "0123456789"));
 	int64_t n;
 

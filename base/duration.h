@@ -5,6 +5,9 @@
 
 #include "base/base.h"
 
+#define DAY_S 86400
+#define DAY_MS (DAY_S * UINT64_C(1000))
+
 /* A number without a unit counts in `plain_s` seconds, and is refused if that is 0. */
 bool duration_parse(const char *text, uint32_t plain_s, uint64_t *ret_s);
 

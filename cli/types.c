@@ -8,7 +8,6 @@
 #include <string.h>
 
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define DAY_MS 86400000
 
 /* clang-format off */
 #define TYPE(name, of, least, help, ...) {name, help, .kind = TYPE_##of, .role = (least), __VA_ARGS__}

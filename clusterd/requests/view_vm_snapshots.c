@@ -4,10 +4,10 @@
 
 #include "proto/message.h"
 #include "resource/controller/task/snapshot_rollback.h"
+#include "base/duration.h"
 
 #include <inttypes.h>
 
-#define DAY_MS (86400 * 1000ULL)
 #define VMS_WARNED_MAX 8
 
 static Hv__VmSnapshotInfo *snapshot_info(const struct snapshot_tree *t, const struct vm_snapshot *s)

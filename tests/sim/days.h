@@ -17,9 +17,9 @@
 #ifndef HV_TESTS_SIM_DAYS_H
 #define HV_TESTS_SIM_DAYS_H
 
+#include "base/duration.h"
 #include "tests/sim/vms.h"
 
-#define DAY_S 86400
 #define DAYS_MAX 180 /* the calendar knows one summer */
 #define DAYS_VMS 4
 #define DAYS_JOBS 2 /* each has a target of its own, with the same number */

@@ -2,8 +2,7 @@
 /* Second copies, and the configuration on the targets: BEFORE / EVENT / AFTER. */
 #include "clusterd/backup_work.h"
 #include "tests/unit/backup_world.h"
-
-#define DAY_S 86400
+#include "base/duration.h"
 
 TestSuite(brain_backup_copy, .fini = free_world);
 

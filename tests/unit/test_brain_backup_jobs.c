@@ -2,10 +2,9 @@
 /* Backup jobs, their dates and their queue: BEFORE / EVENT / AFTER. */
 #include "tests/unit/backup_world.h"
 
-#include <stdio.h>
+#include "base/duration.h"
 
-#define DAY_S 86400
-#define DAY_MS (DAY_S * 1000ULL)
+#include <stdio.h>
 
 TestSuite(brain_backup_jobs, .fini = free_world);
 

@@ -6,8 +6,8 @@
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
 #include "tests/unit/backup_world.h"
+#include "base/duration.h"
 
-#define DAY_MS (86400 * UINT64_C(1000))
 #define NAS "backup target nas"
 
 static Hv__BackupWork *sent;

@@ -2,8 +2,9 @@
 /* Test boots of backups: BEFORE / EVENT / AFTER. web1 has 512 MiB, and runs on host2. */
 #include "tests/unit/backup_world.h"
 
+#include "base/duration.h"
+
 #define OUTCOME(name) HV__BOOT_TEST__OUTCOME__##name
-#define DAY_MS 86400000ULL
 
 TestSuite(brain_boot_test, .init = with_target, .fini = free_world);
 
