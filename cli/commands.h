@@ -56,7 +56,7 @@ char *command_suggest(const char *const *words, size_t n);
 char *near_hint(struct cli *cli);
 
 /* ---- help.c */
-/* One screen: the commands of every day, and the topics. */
+/* The overview fits on one screen: the commands of every day, and the topics. */
 void help_overview(const struct out *o);
 /* The commands of a topic, or of "all". False: there is no such topic. */
 bool help_topic(const struct out *o, const char *name);

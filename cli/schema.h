@@ -2,8 +2,8 @@
 /*
  * schema.h - JSON Schemas (2020-12) of the documents of --json, made from protobuf descriptors.
  *
- * They follow json.c for the daemons' messages, and the rules in proto/answers.proto for the rest.
- * They allow no further keys, so they describe this release only.
+ * The schemas follow json.c for the daemons' messages, and the rules in proto/answers.proto for the rest.
+ * A schema allows no further keys, so it describes this release only.
  */
 #ifndef HV_CLI_SCHEMA_H
 #define HV_CLI_SCHEMA_H

@@ -154,7 +154,7 @@ static bool send_mail(struct job *j)
 		j->list = curl_slist_append(j->list, strsep(&j->to, ","));
 	curl_easy_setopt(j->curl, CURLOPT_MAIL_FROM, from);
 	curl_easy_setopt(j->curl, CURLOPT_MAIL_RCPT, j->list);
-	/* One closed mailbox must not silence the others; only a test fails for it. */
+	/* A mailbox that is closed must not silence the others; only a test fails for it. */
 	curl_easy_setopt(j->curl, CURLOPT_MAIL_RCPT_ALLLOWFAILS,
 			 (long)(strcmp(alert_text(alert, "kind"), "test") != 0));
 	curl_easy_setopt(j->curl, CURLOPT_UPLOAD, 1L);

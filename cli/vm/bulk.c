@@ -255,7 +255,7 @@ static void give_words(const struct bulk *b, const struct item *item)
 	cli->n_args = 1 + b->n_more;
 }
 
-/* One question for all VMs. A tag may select more than a script's author knew, so a script needs --yes. */
+/* The user is asked once for all VMs. A tag may select more than a script's author knew, so a script needs --yes. */
 static enum hv_rc confirm_all(const struct bulk *b)
 {
 	struct cli *cli = b->cli;

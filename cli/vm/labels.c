@@ -24,7 +24,7 @@ enum hv_rc labels_read_tags(struct cli *cli, const char *const *words, size_t n,
 		_cleanup_free_ char *list = hv_xstrdup(words[i]);
 		bool is_empty = !list[strspn(list, TAG_SEPARATORS)];
 
-		/* One at a time, because tags_parse() also refuses a list that is too long. */
+		/* Tags are parsed one at a time, because tags_parse() also refuses a list that is too long. */
 		for (char *rest = list, *tag;
 		     strlen(all) <= TAGS_MAX && (tag = strsep(&rest, TAG_SEPARATORS));) {
 			_cleanup_free_ char *more = tags_parse(tag), *before = steal_ptr(all);

@@ -55,7 +55,7 @@ static void fail_unreadable(struct walk *w _unused_, const char *path)
 	fail_errno("read", path);
 }
 
-/* One disk of a VM may be a linked clone of another one's snapshot. */
+/* A VM's disk may be a linked clone of a snapshot of another disk. */
 static size_t count_disks_on(const Hv__Carry *record, const struct stat *layer)
 {
 	_cleanup_(walk_done) struct walk walk = {.unreadable = fail_unreadable};

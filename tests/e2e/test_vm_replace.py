@@ -119,7 +119,7 @@ def test_a_vm_goes_back_to_a_point(lab, cluster):
     pack.write_bytes(whole)
     assert (web.files(), web.first_bytes(), web.folders(), lab.run("guests")) == (old, [2, 2, 2, 2], set(), processes)
 
-    # One disk, whose old file a linked clone needs.
+    # Only one disk is restored, and a linked clone needs its old file.
     subprocess.run(["qemu-img", "create", "-q", "-u", "-f", "qcow2", "-F", "qcow2", "-b", old["vdb"], lab.shared / "clone.qcow2", "1M"],
                    check=True)
     assert f"{old['vdb']} is kept" in web.restore("--disk", "vdb", "--stop").stdout

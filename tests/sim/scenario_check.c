@@ -40,7 +40,7 @@ static const struct vm *belief(struct scenario_run *r, int k)
 	return c ? cluster_vm_by_name(c, VM_NAME(r, k)) : NULL;
 }
 
-/* Nobody can tell at present whether it runs. */
+/* The cluster cannot tell at present whether the VM runs. */
 static bool is_unknown(struct scenario_run *r, const struct vm *vm)
 {
 	const struct cluster *c = run_cluster(r);

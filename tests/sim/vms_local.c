@@ -178,7 +178,7 @@ void local_drop(struct sim *s, struct host *h, size_t n)
 	call_done_seen(s, h, n, HV_OK);
 }
 
-/* Nobody can delete the files of a host that has left the cluster. */
+/* The files of a host that has left the cluster cannot be deleted. */
 static bool has_leftover(struct sim *s, int k)
 {
 	const struct vm *vm = cluster_vm(s->hosts[0].proc.mind->c, vms_of(s)->uuid[k]);
