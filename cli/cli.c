@@ -281,7 +281,7 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 	for (size_t i = 0; i < cli->n_args && i < ARRAY_SIZE(cli->args); i++)
 		cli->args[i] = words[i];
 	free(words);
-	if (rc != HV_OK && text_starts(why, "there is no option"))
+	if (rc != HV_OK && cli->options.no_such)
 		return refuse_option(cli, c, typed, (size_t)argc - 1, why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, hint, "%s", why);

@@ -130,7 +130,7 @@ static int id_of(int c, const enum option_id *allowed)
 }
 
 /* getopt does not tell an unknown option from a beginning that several have. */
-static char *option_unknown(const struct getopt_tables *t, const char *word)
+static char *option_unknown(const struct getopt_tables *t, const char *word, bool *ret_no_such)
 {
 	_cleanup_free_ char *typed = hv_xstrndup(word, strcspn(word, "=")), *list = NULL;
 	const char *name = typed + strspn(typed, "-"), *near = NULL;
@@ -146,6 +146,7 @@ static char *option_unknown(const struct getopt_tables *t, const char *word)
 		before = list;
 		list = hv_xasprintf("%s%s--%s", before ? before : "", before ? ", " : "", l->name);
 	}
+	*ret_no_such = !list;
 	if (list)
 		return hv_xasprintf("'%s' is short for several options: %s", typed, list);
 	return hv_xasprintf("there is no option '%.80s' here%s%s", typed,
@@ -200,14 +201,15 @@ enum hv_rc options_parse(struct options *o, const char *command, const enum opti
 		enum hv_rc rc;
 
 		if (id < 0) {
+			o->no_such = c != ':' && optopt && optopt < 256;
 			if (c == ':')
 				*ret_why = hv_xasprintf("the option '%s' needs a value", word);
-			else if (optopt && optopt < 256)
+			else if (o->no_such)
 				*ret_why = hv_xasprintf("there is no option '-%c' here", optopt);
 			else if (optopt)
 				*ret_why = hv_xasprintf("the option '%s' takes no value", word);
 			else
-				*ret_why = option_unknown(&tables, word);
+				*ret_why = option_unknown(&tables, word, &o->no_such);
 			o->unknown = optopt ? NULL : word;
 			return HV_USAGE;
 		}

@@ -322,6 +322,7 @@ struct option_list {
 
 struct options {
 	bool given[N_OPTIONS];
+	bool no_such;	     /* options_parse() has refused an option that the command lacks */
 	const char *unknown; /* the word that options_parse() has refused as no option */
 	const char
 	    *overridden; /* the name of an option that was given twice, with different values */
