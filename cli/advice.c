@@ -62,24 +62,7 @@ static bool read_words(const struct command *c, const char *const *words, size_t
 	return json_array_size(args) >= c->min_args && json_array_size(args) <= c->max_args;
 }
 
-/* Every other change counts as dangerous, so a new command or hint gets no button by mistake. */
-static bool is_gentle(const struct command *c)
-{
-	/* `vm set` refuses each loss without --yes, and `network remove` a network in use. */
-	static const char *const titles[] = {"arm",	    "backups test",   "fence test",
-					     "host drain",  "host resume",    "network remove",
-					     "replica add", "replica resume", "settings set",
-					     "startup",	    "vm backup",      "vm migrate",
-					     "vm resume",   "vm set",	      "vm snapshot merge",
-					     "vm start",    "vm stop"};
-	_cleanup_free_ char *title = command_title(c);
-
-	for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
-		if (strcmp(titles[i], title) == 0)
-			return true;
-	return false;
-}
-
+/* A change counts as dangerous unless its row says otherwise, so none gets a button by mistake. */
 static const char *effect_of(const struct command *c, const json_t *options)
 {
 	if (role_needed(&c->sends) <= VIEWER || json_object_get(options, "dry-run"))
@@ -87,7 +70,7 @@ static const char *effect_of(const struct command *c, const json_t *options)
 	if (json_object_get(options, "force") || json_object_get(options, "yes") ||
 	    json_object_get(options, "ignore-images"))
 		return "dangerous";
-	return is_gentle(c) ? "changes" : "dangerous";
+	return c->gentle ? "changes" : "dangerous";
 }
 
 json_t *advice_of(const char *line)

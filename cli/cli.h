@@ -77,6 +77,8 @@ struct command {
 	struct request_kind bare; /* is enough without optional words and options */
 	bool own_files; /* LOCAL_ROOT, but any user may run it on files that they can open */
 	bool waits;	/* with or without --wait */
+	/* It loses nothing without --yes or --force, so advice may offer it as a button (advice.h). */
+	bool gentle;
 };
 
 struct cli {

@@ -20,7 +20,7 @@
  * The roles themselves are in proto/request_list.h and proto/query_kind.h.
  *
  * `words` says what stands after the command. Each name in capitals is a type (types.c): HOST, VM, FILE.
- * COMMAND and DESTROYS rows may end with further members of struct command: `.keys`, `.waits`, MANY().
+ * COMMAND, DESTROYS and VM_ASK rows may end with further members of struct command: `.keys`, `.gentle`, MANY().
  * ANSWER() names the message that --json prints: one of the daemons, or of proto/answers.proto.
  */
 /* clang-format off */

@@ -25,9 +25,9 @@
 #define LIST(group, name, words, summary, details, least, most, options, request, columns, empty, answer) \
 	{group, name, words, summary, details, least, most, options, {SENDS_REQUEST(request)}, cmd_list, \
 	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, answer},
-#define VM_ASK(name, summary, details, request, done, states, order) \
+#define VM_ASK(name, summary, details, request, done, states, order, ...) \
 	{"vm", name, "VM...", summary, details, 1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, MANY_VMS), {SENDS_COMMAND(request)}, cmd_ask, \
-	 {0}, {HV__COMMAND__BODY_##request, done}, MANY(done, states, order), ANSWER(json_accepted)},
+	 {0}, {HV__COMMAND__BODY_##request, done}, MANY(done, states, order), ANSWER(json_accepted), __VA_ARGS__},
 #define NODE_ASK(name, summary, details, options, request, done) \
 	{"host", name, "HOST", summary, details, 1, 1, options, {SENDS_COMMAND(request)}, cmd_ask, \
 	 {0}, {HV__COMMAND__BODY_##request, done}, ANSWER(json_accepted)},

@@ -61,7 +61,7 @@ COMMAND("settings", "set", "KEY VALUE", "change a setting of the cluster",
 	"All values are checked first, and then set in their order.\n"
 	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings list'\n"
 	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set,
-	.keys = CLUSTER_KEYS, ANSWER(json_accepted))
+	.keys = CLUSTER_KEYS, .gentle = true, ANSWER(json_accepted))
 #define SETTING_COLUMNS "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help"
 LIST("settings", "list", "[KEY]", "the settings, and what they mean",
 	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "No settings.", ANSWER(settings_response))

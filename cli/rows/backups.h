@@ -48,7 +48,7 @@ COMMAND("backups", "test", "VM [POINT]", "boot a point without network, until it
 	"The result is shown by 'hvcluster backups status VM'.\n"
 	"All that the guest writes is thrown away.",
 	1, 2, OPTIONS(OPT_JSON, OPT_WAIT, OPT_BOOT_TIMEOUT, OPT_TARGET, OPT_SCREENSHOT, OPT_OVERWRITE),
-	SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_test, ANSWER(json_accepted))
+	SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_test, .gentle = true, ANSWER(json_accepted))
 COMMAND("backups", "screenshot", "VM [OUTPUT]", "save the screen of a VM's latest test boot",
 	"OUTPUT is VM.png by default; '-' is standard output.",
 	1, 2, OPTIONS(OPT_JSON, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_TEST), cmd_backups_screenshot, ANSWER(json_screenshot))

@@ -39,7 +39,8 @@ COMMAND("fence", "test", "[HOST [DEVICE]]", "ask a fence device for the host's p
 	"Without DEVICE all of the host's devices, with --all those of every host. Each test of a device is run\n"
 	"by the next host, so that every host's connection to it is tried. The cluster also tests by itself:\n"
 	"setting fence_test_interval_s.",
-	0, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_ALL), SENDS_COMMAND(FENCE_TEST), cmd_fence_test, .waits = true, ANSWER(json_accepted))
+	0, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_ALL), SENDS_COMMAND(FENCE_TEST), cmd_fence_test, .waits = true,
+	.gentle = true, ANSWER(json_accepted))
 COMMAND("fence", "confirm", "HOST", "confirm that a lost host is off, when no device can prove it",
 	"The cluster then starts the host's VMs elsewhere at once. If the host is not off, they run\n"
 	"twice and destroy their disks. Look at the machine itself: its power LED, its cable.\n"

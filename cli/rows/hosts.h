@@ -62,12 +62,12 @@ COMMAND("host", "drain", "HOST", "move every VM off a host by live migration, an
 	"The host stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.\n"
 	"The exit status is then 1 if a guest has died meanwhile. With --dry-run it is 4 if a VM could not leave.",
-	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain, ANSWER(json_host_drain))
+	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain, .gentle = true, ANSWER(json_host_drain))
 COMMAND("host", "resume", "HOST", "let a drained host hold VMs again",
 	"VMs that the drain has moved go back, live, unless they were moved by hand meanwhile or the\n"
 	"setting maintenance_return is off; --wait waits for them. This command also takes back an announced\n"
 	"shutdown.",
-	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_RESUME), cmd_node_resume, ANSWER(json_accepted))
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_RESUME), cmd_node_resume, .gentle = true, ANSWER(json_accepted))
 NODE_ASK("release", "let a host out of quarantine: it may hold VMs again",
 	"A host that is fenced quarantine_fences times within an hour may be a member and gets no VMs until\n"
 	"it is released, or quarantine_s has passed. Find out first why it was fenced.",

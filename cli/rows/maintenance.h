@@ -9,7 +9,7 @@ COMMAND("", "disarm", "", "fence, start, stop and move nothing until 'hvcluster 
 	"requests about VMs are refused.",
 	0, 0, OPTIONS(SHOWS, OPT_IGNORE), SENDS_COMMAND(ARM), cmd_disarm, ANSWER(json_accepted))
 COMMAND("", "arm", "", "let the cluster act again",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ARM), cmd_arm, ANSWER(json_accepted))
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ARM), cmd_arm, .gentle = true, ANSWER(json_accepted))
 DESTROYS("", "shutdown", "", "shut down all VMs, and power off all hosts",
 	"Guests stop in the reverse order of their rules, and nothing is fenced. When the hosts are back, the\n"
 	"VMs that ran start again. The shutdown goes on if this host fails, and the command may be repeated\n"
@@ -18,7 +18,7 @@ DESTROYS("", "shutdown", "", "shut down all VMs, and power off all hosts",
 	ANSWER(json_shutdown))
 COMMAND("", "startup", "", "start the VMs that ran before 'hvcluster shutdown --hold'",
 	"Also calls off a shutdown whose hosts are still on.",
-	0, 0, OPTIONS(ACTS), SENDS_COMMAND(SITE_STARTUP), cmd_startup, ANSWER(json_accepted_or_brief))
+	0, 0, OPTIONS(ACTS), SENDS_COMMAND(SITE_STARTUP), cmd_startup, .gentle = true, ANSWER(json_accepted_or_brief))
 
 DESTROYS("", "roll", "[HOST...]", "update the hosts one after the other, while the VMs run",
 	"Each host is drained, runs /etc/hvcluster/update (without that file: apt), reboots if that asks for it,\n"

@@ -40,7 +40,8 @@ COMMAND("replica", "add", "VM SITE|HOST", "keep a copy of a VM at another site o
 	"  hvcluster replica add db1 host2 --max-loss 3m --wait\n"
 	"  hvcluster replica add web1 berlin --interval 10s --bridge br0=br-dmz --wait\n"
 	"  hvcluster replica add --tag prod berlin",
-	1, 2, OPTIONS(ACTS, REPLICATES, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_ADD), cmd_replica_add, ANSWER(json_replica_add))
+	1, 2, OPTIONS(ACTS, REPLICATES, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_ADD), cmd_replica_add,
+	.gentle = true, ANSWER(json_replica_add))
 COMMAND("replica", "list", "[VM]", "the replicated VMs: their role here, and how far behind their copies are",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_replica_list, ANSWER(replica_list_response))
 COMMAND("replica", "show", "VM", "one VM's replication: its state and its settings",
@@ -54,7 +55,7 @@ COMMAND("replica", "pause", "VM", "send nothing until 'replica resume'; the copy
 	ANSWER(json_accepted))
 COMMAND("replica", "resume", "VM", "go on with a paused replication",
 	NULL, 1, 1, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resume,
-	MANY("resumed", "! copy superseded ", 0), ANSWER(json_accepted))
+	MANY("resumed", "! copy superseded ", 0), .gentle = true, ANSWER(json_accepted))
 COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send what differs",
 	"Replication does this by itself when it has lost track of the changes. Use it if you doubt the copy's storage.",
 	1, 1, OPTIONS(SHOWS, OPT_WITH_TAGS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync,

@@ -66,7 +66,8 @@ COMMAND("network", "set", "NETWORK", "change a network's uplinks or hosts, and k
 	1, 1, OPTIONS(SHOWS, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS), SENDS_COMMAND(NETWORK_ADD), cmd_network_set,
 	ANSWER(json_accepted))
 COMMAND("network", "remove", "NETWORK", "forget a network that no VM uses; the hosts remove the interfaces that they made for it",
-	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove, ANSWER(json_accepted))
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove,
+	.gentle = true, ANSWER(json_accepted))
 
 COMMAND("image", "list", "[STORAGE]", "the ISOs and disk images in the storages, and the VMs that use them",
 	"Each is named STORAGE:NAME, which 'vm create', 'vm import', 'media insert' and 'disk attach' take in place of a file.\n\n"

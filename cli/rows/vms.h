@@ -78,7 +78,7 @@ COMMAND("vm", "start", "VM [HOST]", "start a VM, and keep it running",
 	"local disk. If the VM has a replica, its own host must be off, and the replica is paused.",
 	1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_START), cmd_vm_start,
 	MANY("started", "! running paused migrating template copy superseded ", 1),
-	.variant = {OPT_START_FORCE, {SENDS_COMMAND(VM_START), .force = true}}, ANSWER(json_accepted))
+	.variant = {OPT_START_FORCE, {SENDS_COMMAND(VM_START), .force = true}}, .gentle = true, ANSWER(json_accepted))
 DESTROYS("vm", "overlay", "VM PATH...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
@@ -93,14 +93,15 @@ COMMAND("vm", "stop", "VM...", "shut a VM down, and keep it stopped",
 	"A VM that is being created, cloned, imported or restored is finished, but not started. The reason is one\n"
 	"line of up to 200 bytes, and is shown until the next start.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_GRACE_TIMEOUT, OPT_REASON, MANY_VMS),
-	SENDS_COMMAND(VM_STOP), cmd_vm_stop, MANY("stopped", "! stopped saved template copy superseded ", -1), ANSWER(json_accepted))
+	SENDS_COMMAND(VM_STOP), cmd_vm_stop, MANY("stopped", "! stopped saved template copy superseded ", -1),
+	.gentle = true, ANSWER(json_accepted))
 COMMAND("vm", "migrate", "VM [HOST]", "move a running VM to another host; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
 	"would stop the move, for each host. Several VMs are given as VM,VM or with --all or --tag.\n"
 	"A stopped VM with local disks is migrated by copying them.\n"
 	"It must be the only VM that is named. The exit status of --dry-run is 4 if the VM could not move.",
 	1, 2, OPTIONS(ACTS, OPT_TO, OPT_SAVE, OPT_DRY_RUN, MANY_VMS), SENDS_COMMAND(VM_MIGRATE), cmd_vm_migrate,
-	MANY("migrated", " running paused ", 0), ANSWER(json_migrate))
+	MANY("migrated", " running paused ", 0), .gentle = true, ANSWER(json_migrate))
 VM_ASK("save", "write a VM's memory to a file, and stop it",
 	"'hvcluster vm start' lets the guest go on where it was, on any host. The file is beside the VM's first\n"
 	"disk. Until then the VM's hardware and disks cannot be changed.\n"
@@ -110,7 +111,7 @@ DESTROYS("vm", "discard", "VM", "delete a saved VM's memory: it boots as after a
 	NULL, 1, 1, OPTIONS(ACTS, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_TASK), cmd_vm_discard, loss_of_memory,
 	MANY("stopped", " saved ", 0), ANSWER(json_accepted))
 VM_ASK("pause", "pause a VM: its processors stop", NULL, VM_PAUSE, "paused", " running ", -1)
-VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed", " paused ", 1)
+VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed", " paused ", 1, .gentle = true)
 COMMAND("vm", "console", "VM", "connect to a VM's serial console; Ctrl-] leaves",
 	"Several users may watch, and the first has the keyboard. The console follows the VM to another host.",
 	1, 1, OPTIONS(OPT_JSON, OPT_READ_ONLY, OPT_CONSOLE_FORCE), SENDS_QUERY(CONSOLE_WRITE), cmd_vm_console,
@@ -168,7 +169,7 @@ DESTROYS("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, firmware, limits
 	"attributes are then refused. A script needs --yes to delete the UEFI settings or take the TPM away.\n"
 	"'hvcluster vm show' shows what they are. KEY is one of:",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_set, loss_of_firmware,
-	MANY("set", "! copy superseded ", 0), .keys = VM_KEYS, .waits = true, ANSWER(json_accepted))
+	MANY("set", "! copy superseded ", 0), .keys = VM_KEYS, .waits = true, .gentle = true, ANSWER(json_accepted))
 COMMAND("vm", "notes", "VM [TEXT]", "print a VM's notes, or replace them",
 	"Notes are plain text of up to 8192 bytes. An empty TEXT deletes them. Viewers can read them, so they are no\n"
 	"place for passwords.",
@@ -196,12 +197,12 @@ DESTROYS("vm", "snapshot remove", "VM [SNAPSHOT]", "delete a snapshot and merge 
 	MANY("merged", "! template copy superseded ", 0), ANSWER(json_accepted))
 COMMAND("vm", "snapshot merge", "VM", "finish a merge that has failed or was cancelled",
 	"Snapshots whose files are missing are taken off the list.", 1, 1, OPTIONS(ACTS, MANY_VMS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge,
-	MANY("merged", "! template copy superseded ", 0), ANSWER(json_accepted))
+	MANY("merged", "! template copy superseded ", 0), .gentle = true, ANSWER(json_accepted))
 COMMAND("vm", "backup", "VM...", "back up a VM's disks and definition now; it may run",
 	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
 	"goes on afterwards. No job deletes a point that is made by hand. See also 'hvcluster backups'.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_TARGET, OPT_FULL, MANY_VMS), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup,
-	MANY("backed up", "!", 0), ANSWER(json_accepted))
+	MANY("backed up", "!", 0), .gentle = true, ANSWER(json_accepted))
 COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
 	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. With\n"
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"
