@@ -54,6 +54,8 @@ static void keep_output(struct child *c, const char *bytes, size_t len)
 {
 	size_t room = c->spec.output_max ? c->spec.output_max - c->output.len : len;
 
+	if ((c->spec.flags & CHILD_STALL) && !c->expired)
+		set_timer(c, c->spec.timeout_ms);
 	c->printed += len;
 	c->result.output_cut |= len > room;
 	if (c->spec.take_output)

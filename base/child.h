@@ -28,6 +28,7 @@ enum child_flags {
 	CHILD_GROUP = 1 << 0, /* leads a process group, which is killed with it */
 	CHILD_SWEEP = 1 << 1, /* its group is killed also when it exits by itself */
 	CHILD_TIED = 1 << 2,  /* dies with the calling thread */
+	CHILD_STALL = 1 << 3, /* `timeout_ms` counts from its latest output, which shows progress */
 };
 
 /* CHILD_TIED, `prepare` and `function` need a fork, which clusterd cannot afford. */

@@ -2,7 +2,6 @@
 #include "hypervisor/vm_replica/host_layers.h"
 
 #include "base/child.h"
-#include "base/clock.h"
 #include "base/file.h"
 #include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/definition/bases.h"
@@ -82,7 +81,6 @@ struct work {
 	const Hv__ReplicaDuty *duty;
 	const struct host_file *file;
 	const char *state_dir, *from, *to;
-	uint64_t progress_us;
 };
 
 static int run_in_child(void *work)
@@ -95,12 +93,6 @@ static int run_in_child(void *work)
 	return 0;
 }
 
-/* The child prints nothing else. */
-static void note_progress(const char *bytes _unused_, size_t len _unused_, void *work)
-{
-	((struct work *)work)->progress_us = mono_us();
-}
-
 /*
  * In a child, because an error would end this program, and so hold up the replication. A stall does end it:
  * the storage may recover, and the chain is still there when the chore is repeated.
@@ -109,22 +101,21 @@ static bool attempt(struct work w)
 {
 	_cleanup_child_ struct child *c =
 	    child_start(&(struct child_spec){.function = run_in_child,
-					     .take_output = note_progress,
+
 					     .user = &w,
 					     .out = CHILD_KEEP,
-					     .flags = CHILD_TIED});
+					     .timeout_ms = STALL_MINUTES * 60000,
+					     .flags = CHILD_TIED | CHILD_STALL});
 	const struct child_result *r;
 
-	w.progress_us = mono_us();
-	while (!(r = child_wait(c, PROGRESS_BEAT_MS))) {
-		if (mono_us() - w.progress_us > HV_US_PER_S * 60 * STALL_MINUTES)
-			fail(HV_TIMEOUT,
-			     "making the copy from the VM's former disks has stalled for %d "
-			     "minutes: check their storage",
-			     STALL_MINUTES);
+	while (!(r = child_wait(c, PROGRESS_BEAT_MS)))
 		progress_beat();
-	}
 	progress_beat();
+	if (r->end == CHILD_TIMED_OUT)
+		fail(HV_TIMEOUT,
+		     "making the copy from the VM's former disks has stalled for %d "
+		     "minutes: check their storage",
+		     STALL_MINUTES);
 	return r->status == 0;
 }
 

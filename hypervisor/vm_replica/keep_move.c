@@ -31,8 +31,7 @@ struct work {
 	void (*run)(const struct work *w);
 	const struct keeper *k;
 	const Hv__KeptDisk *d;
-	enum level level;     /* of the overlay that is merged */
-	uint64_t progress_ms; /* when the keeper last heard of the child's progress */
+	enum level level; /* of the overlay that is merged */
 };
 
 static void delete_volume(const struct keeper *k, const char *path)
@@ -136,45 +135,33 @@ static void note_problem(struct keeper *k, const Hv__KeptDisk *d, const char *wh
 }
 
 /* The time allowed without progress. The last flush shows none, so it must fit in. */
-static uint64_t stall_limit_ms(const struct work *w)
+static uint32_t stall_limit_ms(const struct work *w)
 {
 	uint64_t bytes =
 	    w->run == merge_overlay ? level_allocated(w->k, w->d, w->level) : SLICE_BYTES;
 
-	return HANG_MS + MIN(bytes, UNFLUSHED_MAX) / SLOWEST_BYTES_PER_MS;
-}
-
-/* The child prints nothing but its progress. */
-static void note_progress(const char *bytes, size_t len, void *user)
-{
-	struct work *w = user;
-
-	w->progress_ms = mono_ms();
+	return HANG_MS + (uint32_t)(MIN(bytes, UNFLUSHED_MAX) / SLOWEST_BYTES_PER_MS);
 }
 
 /* A storage that hangs must not hold up a new duty, which may be a failover's. */
 static bool attempt(struct keeper *k, Hv__KeptDisk *d, void (*run)(const struct work *w),
 		    enum level level)
 {
-	struct work w = {run, k, d, level, mono_ms()};
-	const uint64_t limit_ms = stall_limit_ms(&w);
+	struct work w = {run, k, d, level};
 	_cleanup_child_ struct child *c =
 	    child_start(&(struct child_spec){.function = in_child,
-					     .take_output = note_progress,
+
 					     .user = &w,
 					     .in = CHILD_NOTHING,
 					     .out = CHILD_KEEP,
 					     .err = CHILD_KEEP,
-					     .timeout_ms = CHILD_FOREVER, /* for child_expire() */
-					     .flags = CHILD_TIED});
+					     .timeout_ms = stall_limit_ms(&w),
+					     .flags = CHILD_TIED | CHILD_STALL});
 	const struct child_result *r;
 
 	while (!(r = child_wait(c, KEEP_BEAT_MS)) && !k->duty->keep->close &&
-	       poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, 0) == 0) {
-		if (mono_ms() - w.progress_ms > limit_ms)
-			child_expire(c);
+	       poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, 0) == 0)
 		keep_report(k);
-	}
 	pooled_forget(d->next_path);
 	if (r && r->status == HV_OK)
 		return true;

@@ -171,6 +171,16 @@ Test(child, a_flood_meets_the_deadline_or_a_closed_pipe)
 	cr_assert_str_eq(child_wait(closed, 0)->output, "y\ny\n");
 }
 
+Test(child, output_puts_off_the_deadline_of_one_that_may_stall)
+{
+	_cleanup_child_ struct child *c =
+	    START(SH("for i in 1 2 3 4 5 6 7 8; do printf $i; sleep 0.3; done; exec sleep 60"),
+		  .out = CHILD_KEEP, .timeout_ms = 2000, .flags = CHILD_STALL);
+
+	cr_assert_eq(child_wait(c, CHILD_FOREVER)->end, CHILD_TIMED_OUT);
+	cr_assert_str_eq(child_wait(c, 0)->output, "12345678");
+}
+
 static int seven(void *user)
 {
 	return 7;
