@@ -12,6 +12,7 @@
 #include "cli/permitted.h"
 #include "cli/translate.h"
 #include "cli/vm/bulk.h"
+#include "cli/values.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -255,6 +256,8 @@ static enum hv_rc check_and_run(struct cli *cli, const char *hint)
 		rc = permitted_check(cli);
 	if (rc == HV_OK)
 		rc = read_waiting(cli, hint);
+	if (rc == HV_OK)
+		rc = values_check(cli, several);
 	if (rc == HV_OK)
 		rc = keys_read(cli, &words);
 	if (rc != HV_OK)

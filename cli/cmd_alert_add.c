@@ -211,8 +211,6 @@ enum hv_rc cmd_alert_add(struct cli *cli)
 	const char *kind = cli->args[0];
 	enum hv_rc rc;
 
-	if (!is(kind, "mail") && !is(kind, "webhook"))
-		return cli_fail(cli, HV_USAGE, HINT, "the first word must be mail or webhook");
 	if (is(kind, "webhook") && cli->n_args > 1)
 		return cli_fail(
 		    cli, HV_USAGE, "hvcluster alert add webhook",

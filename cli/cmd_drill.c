@@ -9,6 +9,7 @@
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
 #include "resource/controller/drill.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <stdarg.h>
@@ -144,35 +145,24 @@ static enum hv_rc plan_vms(struct cli *cli, Hv__Drill *drill)
 	return rc;
 }
 
-static enum hv_rc read_way(struct cli *cli, Hv__DrillWay *ret)
+static Hv__DrillWay way_of(const char *choice)
 {
-	const char *by = cli->options.drill_by;
-
-	if (!by)
-		*ret = HV__DRILL_WAY__DRILL_AS_FENCED;
-	else if (strcmp(by, "device") == 0)
-		*ret = HV__DRILL_WAY__DRILL_BY_DEVICE;
-	else if (strcmp(by, "watchdog") == 0)
-		*ret = HV__DRILL_WAY__DRILL_BY_WATCHDOG;
-	else
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help drill",
-				"--by takes device or watchdog, not '%s'", by);
-	return HV_OK;
+	if (!choice)
+		return HV__DRILL_WAY__DRILL_AS_FENCED;
+	return value_is(choice, "device") ? HV__DRILL_WAY__DRILL_BY_DEVICE
+					  : HV__DRILL_WAY__DRILL_BY_WATCHDOG;
 }
 
 enum hv_rc drill_loses(struct cli *cli, struct loss *loss)
 {
 	_cleanup_response_ Hv__ControlResponse *host = NULL;
-	Hv__DrillWay way = HV__DRILL_WAY__DRILL_AS_FENCED;
-	enum hv_rc rc = read_way(cli, &way);
+	enum hv_rc rc = cli_ask_node(cli, &host);
 
-	if (rc == HV_OK)
-		rc = cli_ask_node(cli, &host);
 	if (rc != HV_OK || cli->options.dry_run)
 		return rc;
 	loss_add(loss, "Host %s is drained, and then switched off or reset without a shutdown.",
 		 cli->args[0]);
-	if (way != HV__DRILL_WAY__DRILL_BY_WATCHDOG)
+	if (way_of(cli->options.drill_by) != HV__DRILL_WAY__DRILL_BY_WATCHDOG)
 		loss_add(loss,
 			 "If its fence device is wired to another host, that one loses its power.");
 	return HV_OK;
@@ -219,8 +209,7 @@ enum hv_rc cmd_drill(struct cli *cli)
 	message_set(&drill->node, cli->args[0]);
 	drill->dry_run = cli->options.dry_run;
 	drill->host_timeout_s = cli->options.host_timeout_s;
-	if (rc == HV_OK)
-		rc = read_way(cli, &drill->way);
+	drill->way = way_of(cli->options.drill_by);
 	if (rc == HV_OK)
 		rc = confirm_script(cli);
 	if (rc == HV_OK)

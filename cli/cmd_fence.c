@@ -5,6 +5,7 @@
 #include "cli/notice.h"
 #include "cli/stored.h"
 #include "proto/redact.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -223,29 +224,9 @@ static const char *usual_proof(const char *agent)
 	return strcmp(agent, "fence_sbd") == 0 ? "waited" : "seen";
 }
 
-static enum hv_rc read_proof(struct cli *cli, const char *otherwise, Hv__FenceAdd *add)
+static bool only_waits(const struct cli *cli, const char *usual)
 {
-	const char *proof = cli->options.proof ? cli->options.proof : otherwise;
-
-	if (strcmp(proof, "seen") != 0 && strcmp(proof, "waited") != 0)
-		return cli_fail(cli, HV_BAD_INPUT, "--proof seen, or --proof waited",
-				"--proof is seen or waited, not '%.80s'", proof);
-	add->waited = strcmp(proof, "waited") == 0;
-	return HV_OK;
-}
-
-/* --require "seen": true; "any": false. `otherwise` counts if it is not given. */
-static enum hv_rc read_require(struct cli *cli, const char *otherwise, protobuf_c_boolean *ret)
-{
-	const char *require = cli->options.require ? cli->options.require : otherwise;
-
-	if (!require || (strcmp(require, "seen") != 0 && strcmp(require, "any") != 0))
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help fence level",
-				require ? "--require is seen or any, not '%.80s'"
-					: "--require is missing: 'seen' or 'any'",
-				require);
-	*ret = strcmp(require, "seen") == 0;
-	return HV_OK;
+	return value_is(cli->options.proof ? cli->options.proof : usual, "waited");
 }
 
 /* Reads the options that describe the device itself. */
@@ -272,9 +253,9 @@ static enum hv_rc read_attributes(struct cli *cli, struct device *d)
 	d->add.unfence = o->unfence;
 	if (o->map && read_map(cli, d) != HV_OK)
 		return HV_BAD_INPUT;
-	if (read_require(cli, "any", &d->add.require_seen) != HV_OK)
-		return HV_BAD_INPUT;
-	return read_proof(cli, usual_proof(o->agent), &d->add);
+	d->add.require_seen = value_is(o->require, "seen");
+	d->add.waited = only_waits(cli, usual_proof(o->agent));
+	return HV_OK;
 }
 
 static enum hv_rc send_device(struct cli *cli, struct device *d, const char *done)
@@ -319,10 +300,12 @@ enum hv_rc cmd_fence_level(struct cli *cli)
 	int64_t number = HV_MAX_FENCE_LEVELS + 1;
 	enum hv_rc rc = cli_check_name(cli, "host", cli->args[0]);
 
-	if (rc == HV_OK)
-		rc = read_require(cli, NULL, &set.seen);
 	if (rc != HV_OK)
 		return rc;
+	if (!cli->options.require)
+		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help fence level",
+				"--require is missing: 'seen' or 'any'");
+	set.seen = value_is(cli->options.require, "seen");
 	if (strcmp(level, "watchdog") != 0 &&
 	    !hv_parse_number(level, 1, HV_MAX_FENCE_LEVELS, &number))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster fence list",
@@ -400,8 +383,8 @@ static enum hv_rc change_device(struct cli *cli, const Hv__FenceDeviceInfo *old)
 	_cleanup_(device_done) struct device d = {.add = HV__FENCE_ADD__INIT};
 	const struct options *o = &cli->options;
 	bool other_agent = o->agent && strcmp(o->agent, old->agent) != 0;
-	enum hv_rc rc = read_proof(cli, other_agent ? usual_proof(o->agent) : old->proof, &d.add);
 
+	d.add.waited = only_waits(cli, other_agent ? usual_proof(o->agent) : old->proof);
 	d.add.change = true;
 	d.add.node = old->node;
 	d.add.device = old->device;
@@ -411,7 +394,7 @@ static enum hv_rc change_device(struct cli *cli, const Hv__FenceDeviceInfo *old)
 	d.add.delay_s = o->given[OPT_DELAY] ? o->delay_s : old->delay_s;
 	d.add.delay_random_s = o->given[OPT_DELAY_RANDOM] ? o->delay_random_s : old->delay_random_s;
 	d.add.unfence = old->unfence;
-	return rc == HV_OK ? send_device(cli, &d, "changed") : rc;
+	return send_device(cli, &d, "changed");
 }
 
 enum hv_rc cmd_fence_set(struct cli *cli)

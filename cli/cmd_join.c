@@ -343,7 +343,7 @@ enum hv_rc cmd_join(struct cli *cli)
 
 enum hv_rc cmd_node_replace(struct cli *cli)
 {
-	enum hv_rc rc = replace_check_typed(cli);
+	enum hv_rc rc = cli_check_name(cli, "host", cli->args[0]);
 
 	return rc == HV_OK ? run(cli, cli->args[0]) : rc;
 }

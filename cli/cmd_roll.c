@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/confirm.h"
 #include "cli/steady.h"
+#include "cli/values.h"
 
 #include <string.h>
 #include <time.h>
@@ -229,20 +230,12 @@ static Hv__RollOptions options_of(const struct cli *cli)
 	return o;
 }
 
-static enum hv_rc read_reboot(struct cli *cli, Hv__RollReboot *ret)
+static Hv__RollReboot reboot_of(const char *choice)
 {
-	static const char *const words[] = {[HV__ROLL_REBOOT__REBOOT_IF_NEEDED] = "needed",
-					    [HV__ROLL_REBOOT__REBOOT_ALWAYS] = "always",
-					    [HV__ROLL_REBOOT__REBOOT_NEVER] = "never"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
-		if (cli->options.reboot && strcmp(cli->options.reboot, words[i]) != 0)
-			continue;
-		*ret = (Hv__RollReboot)i;
-		return HV_OK;
-	}
-	return cli_fail(cli, HV_BAD_INPUT, "hvcluster help roll",
-			"--reboot takes needed, always or never, not '%s'", cli->options.reboot);
+	if (value_is(choice, "always"))
+		return HV__ROLL_REBOOT__REBOOT_ALWAYS;
+	return value_is(choice, "never") ? HV__ROLL_REBOOT__REBOOT_NEVER
+					 : HV__ROLL_REBOOT__REBOOT_IF_NEEDED;
 }
 
 enum hv_rc roll_loses(struct cli *cli, struct loss *loss)
@@ -261,8 +254,9 @@ enum hv_rc cmd_roll(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__Roll roll = HV__ROLL__INIT;
 	Hv__RollOptions options = options_of(cli);
-	enum hv_rc rc = read_reboot(cli, &roll.reboot);
+	enum hv_rc rc = HV_OK;
 
+	roll.reboot = reboot_of(cli->options.reboot);
 	for (size_t i = 0; i < cli->n_args && rc == HV_OK; i++)
 		rc = cli_check_name(cli, "host", cli->args[i]);
 	if (rc != HV_OK)

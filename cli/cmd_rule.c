@@ -152,9 +152,7 @@ static enum hv_rc take_all(struct cli *cli, struct request *r)
 		return rc;
 	while (k < ARRAY_SIZE(kinds) && strcmp(kinds[k].name, cli->args[1]) != 0)
 		k++;
-	if (k == ARRAY_SIZE(kinds))
-		return cli_fail(cli, HV_USAGE, "hvcluster help rule add",
-				"there is no rule of kind '%.64s'", cli->args[1]);
+	hv_assert(k < ARRAY_SIZE(kinds));
 	r->add.name = (char *)cli->args[0];
 	r->add.kind = kinds[k].kind;
 	r->add.hard = r->add.mandatory = !cli->options.soft;

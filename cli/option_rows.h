@@ -18,6 +18,7 @@ struct option_row {
 	int64_t min, max; /* of a number; of a duration, in the unit of its type */
 	const char *form; /* of its value (types.h); NULL for a FLAG */
 	const char *help; /* NULL: a former name, which works and is not shown */
+	bool loose;	  /* a choice counts in any case, and "" means the default */
 };
 
 extern const struct option_row option_rows[N_OPTIONS];

@@ -2,21 +2,12 @@
 #include "cli/replace_offer.h"
 
 #include "cli/setting_up.h"
+#include "cli/values.h"
 
 #include <string.h>
 #include <unistd.h>
 
 #define CHOOSE "the same command with --fence-devices keep, or --fence-devices drop"
-
-enum hv_rc replace_check_typed(struct cli *cli)
-{
-	const char *choice = cli->options.fence_devices;
-
-	if (choice && strcmp(choice, "keep") != 0 && strcmp(choice, "drop") != 0)
-		return cli_fail(cli, HV_BAD_INPUT, CHOOSE,
-				"--fence-devices is keep or drop, not '%.40s'", choice);
-	return cli_check_name(cli, "host", cli->args[0]);
-}
 
 /* The question has no default: an outlet reports "on" whichever machine is plugged in. */
 static enum hv_rc ask_keep(struct cli *cli, const char *first, bool *ret_keep)
@@ -42,7 +33,7 @@ static enum hv_rc ask_keep(struct cli *cli, const char *first, bool *ret_keep)
 enum hv_rc replace_offer(struct cli *cli, const Hv__JoinResponse *r, bool *ret_keep_devices)
 {
 	const char *choice = cli->options.fence_devices;
-	bool keep = choice && strcmp(choice, "keep") == 0;
+	bool keep = value_is(choice, "keep");
 	const char *fate = !choice ? "offered"
 			   : keep  ? "kept; it counts once it has reported this host as on"
 				   : "dropped";

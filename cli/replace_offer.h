@@ -6,8 +6,6 @@
 #include "cli/cli.h"
 #include "proto/join.pb-c.h"
 
-/* Checks the old node's name and --fence-devices. */
-enum hv_rc replace_check_typed(struct cli *cli);
 /* Says what passes on from the old node, by the answer to a dry run, and offers its fence devices. */
 enum hv_rc replace_offer(struct cli *cli, const Hv__JoinResponse *r, bool *ret_keep_devices);
 

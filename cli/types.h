@@ -38,6 +38,7 @@ struct type {
 	    role; /* the least that may give such a value to a command that changes something */
 	uint32_t unit_ms;   /* of a duration that is a bare number */
 	const char *offers; /* for the shell, between '|': words, ":files" or ":folders" */
+	const char *former; /* a choice of earlier releases, which works and is not offered */
 	/* The objects are the field `key` of each item of `list`, in the answer to `request`. */
 	int request;
 	const char *list, *key;

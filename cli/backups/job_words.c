@@ -7,6 +7,7 @@
 #include "cli/vm/labels.h"
 #include "proto/message.h"
 #include "resource/state/backup.h"
+#include "cli/values.h"
 
 #include <string.h>
 
@@ -77,18 +78,12 @@ static Hv__BackupKeep *read_keep(struct cli *cli, Hv__BackupJobSet *set, const c
 	return keep;
 }
 
-static enum hv_rc read_summary(struct cli *cli, Hv__BackupJobSet *set)
+static void read_summary(struct cli *cli, Hv__BackupJobSet *set)
 {
-	const char *word = cli->options.summary;
-
 	note_field(cli, set, OPT_SUMMARY, "summary");
-	for (uint32_t i = 0; i <= HV__BACKUP_JOB_ADD__SUMMARY__ALWAYS; i++) {
-		set->job->summary = (Hv__BackupJobAdd__Summary)i;
-		if (!word || strcmp(word, backup_summary_name(i)) == 0)
-			return HV_OK;
-	}
-	return cli_fail(cli, HV_BAD_INPUT, "--summary always",
-			"--summary is always, problems or off, and not '%.80s'", word);
+	for (uint32_t i = 0; i <= HV__BACKUP_JOB_ADD__SUMMARY__ALWAYS; i++)
+		if (value_is(cli->options.summary, backup_summary_name(i)))
+			set->job->summary = (Hv__BackupJobAdd__Summary)i;
 }
 
 static enum hv_rc read_settings(struct cli *cli, Hv__BackupJobSet *set)
@@ -112,8 +107,7 @@ static enum hv_rc read_settings(struct cli *cli, Hv__BackupJobSet *set)
 	job->copy_keep = read_keep(cli, set, "copy_keep", OPT_COPY_KEEP_LAST, o->copy_keep);
 	if (rc == HV_OK)
 		rc = read_exclusions(cli, set);
-	if (rc == HV_OK)
-		rc = read_summary(cli, set);
+	read_summary(cli, set);
 	if (rc != HV_OK || !o->schedule)
 		return rc;
 	note_field(cli, set, OPT_SCHEDULE, "schedule");

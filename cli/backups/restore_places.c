@@ -2,11 +2,11 @@
 /* The storages of a restore's disks. The host chooses among them: hypervisor/vm_backup/restore_places.c. */
 #include "cli/backups/restore.h"
 
-#include "base/size.h"
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
 #include "storage/innermost.h"
+#include "cli/values.h"
 
 #define BANDWIDTH_MIN (64 << 10)
 #define PLACE_HINT "--place vdb=STORAGE, or --place vdb=/srv/big"
@@ -20,12 +20,10 @@ void restore_shared_done(struct restore_shared *s)
 
 static enum hv_rc read_bandwidth(struct cli *cli, uint64_t *ret)
 {
-	const char *limit = cli->options.bandwidth;
-	_cleanup_free_ char *why = NULL;
-
-	if (limit && (!hv_parse_size(limit, ret, &why) || (*ret && *ret < BANDWIDTH_MIN)))
+	*ret = value_bytes(cli->options.bandwidth);
+	if (*ret && *ret < BANDWIDTH_MIN)
 		return cli_fail(cli, HV_BAD_INPUT, "--bandwidth 50M, or 0 for no limit",
-				"--bandwidth: %s", why ? why : "the least is 64K");
+				"--bandwidth: the least is 64K");
 	if (*ret && cli->options.instant)
 		return cli_fail(cli, HV_USAGE, "one of them",
 				"--bandwidth does not go with --instant: it would slow the guest's "

@@ -5,7 +5,6 @@
  * may have it.
  */
 #include "base/file.h"
-#include "base/size.h"
 #include "base/text.h"
 #include "cli/backups/location.h"
 #include "cli/backups/lookup.h"
@@ -20,6 +19,7 @@
 #include "proto/storage_kind.h"
 #include "resource/state/level.h"
 #include "cli/document.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <signal.h>
@@ -179,7 +179,6 @@ static enum hv_rc read_settings(struct cli *cli, struct adding *a)
 	const Hv__BackupTargetInfo *former = a->former ? a->former : &none;
 	const struct options *o = &cli->options;
 	bool s3 = location_is_s3(a->location);
-	_cleanup_free_ char *why = NULL;
 	Hv__BackupTarget *t = &a->target;
 
 	t->name = (char *)cli->args[0];
@@ -191,10 +190,7 @@ static enum hv_rc read_settings(struct cli *cli, struct adding *a)
 						 : target_writer_new();
 	t->region = given_or(o->region, s3 ? former->region : "");
 	t->key_id = given_or(o->key_id, s3 ? former->key_id : "");
-	t->bytes_per_s = former->bytes_per_s;
-	if (o->bandwidth && !hv_parse_size(o->bandwidth, &t->bytes_per_s, &why))
-		return cli_fail(cli, HV_BAD_INPUT, "--bandwidth 50M, or 0 for no limit",
-				"--bandwidth: %s", why);
+	t->bytes_per_s = o->bandwidth ? value_bytes(o->bandwidth) : former->bytes_per_s;
 	if (!s3 && (o->region || o->key_id || o->secret_key_file))
 		return cli_fail(cli, HV_USAGE, "s3:https://HOST/BUCKET as the location",
 				"--region, --key-id and --secret-key-file are for S3, and %s is a "

@@ -5,6 +5,7 @@
 #include "cli/notice.h"
 #include "proto/configuration_id.h"
 #include "resource/state/backup.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -237,14 +238,12 @@ enum hv_rc usage_read_settings(struct cli *cli, const Hv__BackupTargetInfo *form
 			       Hv__BackupTargetAdd *body)
 {
 	const struct options *o = &cli->options;
-	_cleanup_free_ char *why = NULL;
 
 	body->capacity_bytes = former ? former->capacity_bytes : 0;
 	body->keep_removed_days = former && !o->given[OPT_KEEP_REMOVED] ? former->keep_removed_days
 									: o->keep_removed_days;
-	if (o->capacity && !hv_parse_size(o->capacity, &body->capacity_bytes, &why))
-		return cli_fail(cli, HV_BAD_INPUT, "--capacity 20T, or 0 for none",
-				"--capacity: %s", why);
+	if (o->capacity)
+		body->capacity_bytes = value_bytes(o->capacity);
 	if (body->capacity_bytes > BACKUP_BYTES_MAX)
 		return cli_fail(cli, HV_BAD_INPUT, NULL, "--capacity is at most %s",
 				HV_SIZE_TEXT(BACKUP_BYTES_MAX));

@@ -2,7 +2,6 @@
 /* replica set, pause, resume, resync and remove. */
 #include "cli/replica/settings.h"
 
-#include "base/size.h"
 #include "cli/notice.h"
 #include "cli/query.h"
 #include "cli/replica/replicas.h"
@@ -10,6 +9,7 @@
 #include "cli/vm/labels.h"
 #include "proto/message.h"
 #include "resource/state/replica.h"
+#include "cli/values.h"
 
 /* ---- the options */
 
@@ -72,7 +72,6 @@ static void read_skipped_disks(const struct option_list *given, Hv__ReplicaSetti
 enum hv_rc replica_read_settings(struct cli *cli, Hv__ReplicaSettings *s)
 {
 	const struct options *o = &cli->options;
-	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc =
 	    o->interval ? read_time(cli, "--interval", o->interval, &s->interval_s) : HV_OK;
 
@@ -82,15 +81,10 @@ enum hv_rc replica_read_settings(struct cli *cli, Hv__ReplicaSettings *s)
 		rc = read_time(cli, "--max-loss", o->max_loss, &s->max_loss_s);
 	if (rc != HV_OK)
 		return rc;
-	if (o->bandwidth && !hv_parse_size(o->bandwidth, &s->bytes_per_s, &why))
-		return cli_fail(cli, HV_BAD_INPUT, "--bandwidth 50M, or 0 for no limit",
-				"--bandwidth: %s", why);
+	if (o->bandwidth)
+		s->bytes_per_s = value_bytes(o->bandwidth);
 	if (o->after_outage) {
 		s->starts_unasked = strcmp(o->after_outage, "start") == 0;
-		if (!s->starts_unasked && strcmp(o->after_outage, "wait") != 0)
-			return cli_fail(cli, HV_BAD_INPUT, "hvcluster help replica set",
-					"--after-outage takes wait or start, not '%.80s'",
-					o->after_outage);
 		if (s->starts_unasked)
 			cli_notice(cli, NOTICE_RUNS_TWICE,
 				   "if the other site takes the VM over during an "

@@ -8,6 +8,7 @@
 #include "setup/address.h"
 #include "setup/site/dial.h"
 #include "setup/token.h"
+#include "cli/values.h"
 
 #define LOOK "hvcluster site list"
 
@@ -37,15 +38,14 @@ static enum hv_rc read_list(struct cli *cli, const struct option_list *given, co
 enum hv_rc site_read_grant(struct cli *cli, Hv__SiteGrant *grant)
 {
 	const struct options *o = &cli->options;
-	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc = read_list(cli, &o->granted_storages, "name of a storage", hv_name_valid,
 				  &grant->storages, &grant->n_storages);
 
 	if (rc == HV_OK)
 		rc = read_list(cli, &o->granted_bridges, "name of a bridge", replica_map_name_valid,
 			       &grant->bridges, &grant->n_bridges);
-	if (rc == HV_OK && o->quota && !hv_parse_size(o->quota, &grant->quota_bytes, &why))
-		return cli_fail(cli, HV_BAD_INPUT, NULL, "--quota: %s", why);
+	if (o->quota)
+		grant->quota_bytes = value_bytes(o->quota);
 	return rc;
 }
 

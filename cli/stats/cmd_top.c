@@ -4,6 +4,7 @@
 #include "cli/format.h"
 #include "cli/stats/screen.h"
 #include "cli/stats/top_tables.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -118,11 +119,9 @@ enum hv_rc cmd_top(struct cli *cli)
 					    .live = cli->out.redraws && !o->json && !o->once};
 	enum hv_rc rc;
 
-	while (o->sort && strcmp(o->sort, orders[t.order]) != 0)
-		if (++t.order == TOP_ORDERS)
-			return cli_fail(
-			    cli, HV_BAD_INPUT, "hvcluster top --sort memory",
-			    "--sort takes cpu, memory, disk, network or vm, not '%.40s'", o->sort);
+	for (size_t i = 0; i < TOP_ORDERS; i++)
+		if (value_is(o->sort, orders[i]))
+			t.order = i;
 	rc = cli_node(cli, 0, o->node, &t.node);
 	if (rc == HV_OK)
 		rc = ask(&t, false);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/change.h"
 
-#include "base/size.h"
 #include "cli/commands.h"
 #include "cli/image/lookup.h"
 #include "cli/notice.h"
@@ -13,6 +12,7 @@
 #include "proto/image_name.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -263,11 +263,9 @@ enum hv_rc cmd_media_insert(struct cli *cli)
 enum hv_rc cmd_disk_resize(struct cli *cli)
 {
 	Hv__DiskResize resize = HV__DISK_RESIZE__INIT;
-	_cleanup_free_ char *why = NULL;
 
 	resize.device = (char *)cli->args[1];
 	resize.relative = cli->args[2][0] == '+';
-	if (!hv_parse_size(cli->args[2] + resize.relative, &resize.bytes, &why))
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help disk resize", "%s", why);
+	resize.bytes = value_bytes(cli->args[2] + resize.relative);
 	return run_task(cli, "resize", &resize.base, "changed");
 }

@@ -6,17 +6,15 @@
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
 #include "proto/storage_kind.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 
 enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, unsigned least,
 		      uint64_t *ret)
 {
-	_cleanup_free_ char *why = NULL;
-	uint64_t bytes;
+	const uint64_t bytes = value_bytes(text);
 
-	if (!hv_parse_size(text, &bytes, &why))
-		return cli_fail(cli, HV_BAD_INPUT, NULL, "%s: %s", option, why);
 	if (bytes < least * HV_MIB)
 		return cli_fail(cli, HV_BAD_INPUT, NULL, "%s must be at least %uM, not %s", option,
 				least, text);
@@ -29,15 +27,13 @@ static enum hv_rc refuse_both(struct cli *cli, const char *one, const char *othe
 	return cli_fail(cli, HV_USAGE, "leave one of them out", "%s excludes %s", one, other);
 }
 
-/* The host that plans the VM checks the bus, the model and the boot order. */
+/* The host that plans the VM checks the boot order. */
 static enum hv_rc read_hardware(struct cli *cli, Hv__VmSpec *spec)
 {
 	const struct options *o = &cli->options;
 	const struct guest_os *os = guest_os_find(o->os);
 
-	if (!os)
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster vm systems",
-				"--os cannot be '%.40s', only: " GUEST_OS_NAMES, o->os);
+	hv_assert(os);
 	if (o->bios && (o->uefi || o->secure_boot))
 		return refuse_both(cli, "--bios", o->uefi ? "--uefi" : "--secure-boot");
 	if (o->secure_boot && o->no_secure_boot)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `disk move`, and `storage drain`, which is one such move for each VM. */
-#include "base/size.h"
 #include "cli/capture.h"
 #include "cli/notice.h"
 #include "cli/path_word.h"
@@ -8,6 +7,7 @@
 #include "cli/vm/task.h"
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -17,16 +17,13 @@
 /* A word without a slash is a storage's name. */
 static enum hv_rc read_request(struct cli *cli, const char *to, Hv__DiskMove *move)
 {
-	const char *limit = cli->options.bandwidth;
-	_cleanup_free_ char *why = NULL;
-
 	move->to = strchr(to, '/') || *to == '.' ? path_word_absolute(to) : hv_xstrdup(to);
 	move->keep_old = cli->options.keep_old;
 	move->force = cli->options.force;
-	if (limit && (!hv_parse_size(limit, &move->bytes_per_s, &why) ||
-		      (move->bytes_per_s && move->bytes_per_s < BANDWIDTH_MIN)))
+	move->bytes_per_s = value_bytes(cli->options.bandwidth);
+	if (move->bytes_per_s && move->bytes_per_s < BANDWIDTH_MIN)
 		return cli_fail(cli, HV_BAD_INPUT, "--bandwidth 50M, or 0 for no limit",
-				"--bandwidth: %s", why ? why : "the least is 64K");
+				"--bandwidth: the least is 64K");
 	return HV_OK;
 }
 

@@ -125,7 +125,7 @@ static enum hv_rc choose_machine(struct import *im)
 
 	if (!os)
 		return cli_fail(im->cli, HV_BAD_INPUT, "hvcluster vm systems",
-				"--os cannot be '%.40s', only: " GUEST_OS_NAMES, o->os);
+				"the definition's system '%.40s' is not known: give --os", vm->os);
 	if (!has_memory && !o->memory_size)
 		import_need(im, "--memory SIZE", "the definition's %" PRIu64 " MiB are too little",
 			    vm->memory_mib);

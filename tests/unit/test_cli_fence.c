@@ -85,7 +85,7 @@ Test(cli_fence, fence_add_takes_a_map_of_nodes_delays_and_what_it_proves)
 	must_have(runs(NULL, "hvcluster fence add pdu --map host1 -a fence_apc", 7)->err,
 		  "HOST=PLUG");
 	must_have(runs(NULL, "hvcluster fence add host1 pdu --proof hoped -a fence_apc", 7)->err,
-		  "--proof is seen or waited");
+		  "--proof takes seen or waited");
 }
 
 static enum server_act sets_level(const Hv__ControlRequest *request, unsigned n,

@@ -65,7 +65,7 @@ static enum server_act never(const Hv__ControlRequest *request, unsigned n,
 
 Test(cli_rule, what_makes_no_sense_is_not_sent)
 {
-	must_have(runs(never, "hvcluster rule add r near a,b", 2)->err, "no rule of kind 'near'");
+	must_have(runs(never, "hvcluster rule add r near a,b", 2)->err, "or after, not 'near'");
 	must_have(runs(never, "hvcluster rule add r apart a,,b", 7)->err, "without spaces");
 	must_have(runs(never, "hvcluster rule add r apart a,b host1", 2)->err, "names VMs only");
 	must_have(runs(never, "hvcluster rule add r nodes a", 2)->err, "needs a host after the VM");

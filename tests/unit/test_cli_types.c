@@ -292,3 +292,51 @@ Test(cli_types, help_and_completion_have_the_choices_of_a_key)
 	cr_assert_str_eq(runs(NULL, "hvcluster __complete nic set a 1 link = u", 0)->out,
 			 "up\ndown\n");
 }
+
+Test(cli_types, a_wrong_size_rate_or_choice_is_refused_before_any_request)
+{
+	static const struct {
+		const char *line, *said;
+		enum hv_rc rc;
+	} rows[] = {
+	    {"vm create a --disk 1G --disk 20", "--disk: the size '20' has no unit", HV_BAD_INPUT},
+	    {"vm clone a b --memory lots", "such as 512M, 4G or 1.5T", HV_BAD_INPUT},
+	    {"disk add a 20", "write 20M for MiB or 20G for GiB", HV_BAD_INPUT},
+	    {"disk resize a vda ++1G", "is not a size", HV_BAD_INPUT},
+	    {"disk move a vda s --bandwidth 1Gbit", "is not a rate: write bytes a second",
+	     HV_BAD_INPUT},
+	    {"replica set a --bandwidth=", "or 0 for no limit", HV_BAD_INPUT},
+	    {"vm create a --disk 1G --disk-bus ide", "takes virtio, sata or scsi, not 'ide'",
+	     HV_BAD_INPUT},
+	    {"vm create a --disk 1G --nic-model ne2k", "rtl8139 or vmxnet3, not 'ne2k'",
+	     HV_BAD_INPUT},
+	    {"roll --reboot Always", "--reboot takes needed, always or never", HV_BAD_INPUT},
+	    {"drill h --by=", "--by takes device or watchdog, not ''", HV_BAD_INPUT},
+	    {"rule add r near a,b", "takes hosts, ban, together, apart, follow or after", HV_USAGE},
+	    {"what-if rule add r near a,b", "not 'near'", HV_USAGE},
+	    {"alert add https://chat/secret", "takes mail or webhook, not 'URL'", HV_USAGE},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		_cleanup_free_ char *line = hv_xasprintf("hvcluster %s", rows[i].line);
+		const struct run *r = runs(accepts, line, hv_rc_exit_status(rows[i].rc));
+
+		cr_expect(strstr(r->err, rows[i].said), "%s: %s", line, r->err);
+		cr_expect_eq(r->requests, 0, "%s", line);
+	}
+}
+
+Test(cli_types, the_choices_that_0_17_took_pass)
+{
+	static const char *const lines[] = {
+	    "hvcluster vm create a --disk 1G --os Windows --disk-bus SATA --nic-model E1000",
+	    "hvcluster vm create a --disk 1G --os= --disk-bus= --nic-model=",
+	    "hvcluster rule add r nodes a host1",
+	    "hvcluster disk resize a vda +1G",
+	    "hvcluster disk move a vda s --bandwidth 0",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
+		cr_expect(cli_run(&(struct server){.answer = accepts}, lines[i])->requests, "%s",
+			  lines[i]);
+}
