@@ -418,7 +418,7 @@ static void add_warnings(const struct cluster *c, Hv__StatusResponse *s)
 		MESSAGE_APPEND(
 		    s, warnings,
 		    hv_xasprintf("backup job %s has no next date: see 'hvcluster backups "
-				 "jobs'",
+				 "job list'",
 				 job->name));
 		return;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `vm snapshot-list`, and what `status` says about the snapshots of VMs. */
+/* `vm snapshot list`, and what `status` says about the snapshots of VMs. */
 #include "clusterd/requests/view_items.h"
 
 #include "proto/message.h"

@@ -70,7 +70,7 @@ function parse(output) {
 export function errorOf(failure, output = "") {
     const answer = parse(output);
     if (answer?.error) return Object.assign(new CliError(answer.error.code, answer.error.text, answer.error.hint), { answer });
-    if (!failure.problem) return new CliError("FAILED", failure.message || `hvcluster ended with exit status ${failure.exit_status}.`);
+    if (!failure.problem) return new CliError("FAILED", failure.message || `The command ended with exit status ${failure.exit_status}.`);
     const [code, text] = PROBLEMS[failure.problem] ?? ["DISCONNECTED", "The connection to the host was lost."];
     return new CliError(code, text);
 }

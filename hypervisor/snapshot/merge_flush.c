@@ -59,7 +59,7 @@ bool merge_confirm_flush(struct step *s, const Hv__SnapshotDisk *merge, const ch
 		job_finish(s->job, HV_IO,
 			   "the storage has not kept the data of the merge, and may be full: stop "
 			   "the VM now, "
-			   "make room, and run 'hvcluster vm snapshot-merge %s'%s. The data is "
+			   "make room, and run 'hvcluster vm snapshot merge %s'%s. The data is "
 			   "still in %s",
 			   s->job->name, found == MERGE_TAKEN_BACK ? "" : " BEFORE the next start",
 			   merge->overlay);

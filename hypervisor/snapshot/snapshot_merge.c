@@ -19,7 +19,7 @@
 #include <string.h>
 
 #define COMMIT_TRIES 2 /* a restart of libvirtd may cost one */
-#define NEXT_STEP "'hvcluster vm snapshot-merge %s' continues the merge"
+#define NEXT_STEP "'hvcluster vm snapshot merge %s' continues the merge"
 
 struct merge_state {
 	struct program *measuring, *program;

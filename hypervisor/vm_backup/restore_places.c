@@ -195,8 +195,9 @@ static char *default_place(const struct placing *p)
 		return hv_xstrdup(*spec->parent_folder ? spec->parent_folder
 						       : first_place(p, false));
 	if (!*spec->source_xml)
-		fail(HV_USAGE, "no folder on shared storage is named for the VM's disks: add "
-			       "--folder or --storage, or use 'hvcluster set vm_folder /srv/vms'");
+		fail(HV_USAGE,
+		     "no folder on shared storage is named for the VM's disks: add "
+		     "--folder or --storage, or use 'hvcluster settings set vm_folder /srv/vms'");
 	return folder_in_place(p->point, p->q);
 }
 

@@ -58,7 +58,7 @@ static void check_snapshot(const Hv__NeedQuestion *need, const Hv__SnapshotDefin
 		       : kept.at[i].image && volume_is_same(kept.at[i].image, image->path))
 			fail(HV_REFUSED,
 			     "snapshot %s of VM %s uses %s: delete that snapshot first "
-			     "('hvcluster vm snapshot-delete %s %s')",
+			     "('hvcluster vm snapshot remove %s %s')",
 			     s->snapshot, s->vm, image->id, s->vm, s->snapshot);
 }
 

@@ -38,7 +38,7 @@ static void check_base(const Hv__MovedLayer *layer, const Hv__MovedLayer *base)
 	const struct stat named = stat_of(chain.at[chain.count > 1].path);
 
 	if (listed.st_dev != named.st_dev || listed.st_ino != named.st_ino)
-		fail(HV_REFUSED, "%s no longer lies on %s: run 'hvcluster vm snapshot-merge' first",
+		fail(HV_REFUSED, "%s no longer lies on %s: run 'hvcluster vm snapshot merge' first",
 		     layer->from, base->from);
 }
 
@@ -52,7 +52,7 @@ uint64_t move_layers_measure(const Hv__MovedVolume *v)
 		if (!file_exists(layer->from))
 			fail(HV_REFUSED,
 			     "%s of the VM's snapshots is missing: put it back, or run 'hvcluster "
-			     "vm snapshot-merge'",
+			     "vm snapshot merge'",
 			     layer->from);
 		if (file_exists(layer->to))
 			fail(HV_EXISTS, "%s is in the way: delete it if nothing needs it",

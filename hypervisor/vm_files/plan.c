@@ -190,7 +190,8 @@ static const char *choose_parent(Hv__VmFiles *files, const Hv__VmSpec *spec)
 		return spec->parent_folder;
 	if (!*files->pool)
 		fail(HV_USAGE,
-		     "%s: name a shared folder with --folder, or with 'hvcluster set vm_folder'",
+		     "%s: name a shared folder with --folder, or with 'hvcluster settings set "
+		     "vm_folder'",
 		     has_disk ? "this host lacks the Ceph storage, or the upgrade of the cluster "
 				"is not finished"
 			      : "a VM without a disk cannot keep its files on Ceph");

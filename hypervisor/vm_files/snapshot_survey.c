@@ -197,7 +197,7 @@ static void follow_chains(const Hv__SnapshotSurvey *s)
 				     "not "
 				     "start with more than %d: delete a snapshot, finish merges "
 				     "with "
-				     "'hvcluster vm snapshot-merge', or shorten the chain with "
+				     "'hvcluster vm snapshot merge', or shorten the chain with "
 				     "'qemu-img rebase' while the VM is stopped",
 				     k->target, layers, SNAPSHOT_LAYERS_MAX);
 	}

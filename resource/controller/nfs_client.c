@@ -10,7 +10,8 @@
 #define SHORTEN "shorten the lease on the server"
 
 static const struct nfs_obstacle
-    switched_off = {"the setting nfs_lock_release is off", "hvcluster set nfs_lock_release on"},
+    switched_off = {"the setting nfs_lock_release is off",
+		    "hvcluster settings set nfs_lock_release on"},
     too_old = {"the host mounts it with NFS 4.0",
 	       "drain the host, and mount it with vers=4.1 or vers=4.2"},
     refuses = {"the server refuses calls in the host's name, as it does with Kerberos", SHORTEN},

@@ -285,7 +285,7 @@ def test_a_half_reverted_vm_does_not_start_and_a_hanging_ceph_pauses_nothing(lab
     db.write(2)
     db.hold("rollback", "after", "snapshot-revert", "db", "one")
     cluster.run("op", "cancel", db.op)
-    assert "snapshot-revert db one" in db.outcome(check=False)
+    assert "snapshot revert db one" in db.outcome(check=False)
     assert db.read() == [1, 2]
     for words in ("start", "db"), ("snapshot-create", "db", "torn"):
         refused(cluster, "only partly reverted", "vm", *words, "--wait")

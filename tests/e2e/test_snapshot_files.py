@@ -253,7 +253,7 @@ def test_a_restored_vm_starts_on_its_latest_data(lab, cluster):
     # A file was deleted by hand.
     site.run("vm snapshot-create db three")
     site.sh(f"rm {folder}/*.xml")
-    assert "snapshot-merge db" in site.findings()[0]["fix"]
+    assert "snapshot merge db" in site.findings()[0]["fix"]
     site.run(hint(site.fails("vm snapshot-create db four")), "vm stop db --force", "vm remove db --delete-disks --yes")
 
 

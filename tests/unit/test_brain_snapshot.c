@@ -98,7 +98,7 @@ Test(brain_snapshot, none_keeps_the_recorded_disk_and_leaves_the_stranger_alone)
 Test(brain_snapshot, a_disk_never_falls_back_to_the_image_of_a_snapshot)
 {
 	started_with("/a.xml /b.xml /0 /1:/0");
-	expect_hold("'hvcluster vm snapshot-revert db b'");
+	expect_hold("'hvcluster vm snapshot revert db b'");
 	ask(ACTION(REVERT), "b");
 }
 

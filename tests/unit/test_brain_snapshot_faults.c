@@ -98,7 +98,7 @@ Test(brain_snapshot_faults, a_failed_step_is_followed_by_a_comparison)
 	cr_assert_eq(op(w, id)->rc, HV_IO);
 	cr_assert_str_eq(op(w, id)->text,
 			 "full; besides, /a.xml of snapshot 'a' is missing: put the files back, "
-			 "or: hvcluster vm snapshot-merge db --wait");
+			 "or: hvcluster vm snapshot merge db --wait");
 	cr_assert(journal_has(w, "vm db", "snapshots", "not as recorded"));
 	cr_assert_eq(db()->snapshots.n_items, 1, "no snapshot is given up unasked");
 }
@@ -147,14 +147,14 @@ Test(brain_snapshot_faults, the_hints_for_a_lost_disk_beside_a_moved_one_lead_to
 	all_succeed(w);
 	id = ask(ACTION(REVERT), "a")->id;
 	inspected(files, "/2");
-	cr_assert(strstr(op(w, id)->text, "snapshot-merge db"), "%s", op(w, id)->text);
+	cr_assert(strstr(op(w, id)->text, "snapshot merge db"), "%s", op(w, id)->text);
 	id = ask(ACTION(MERGE), "")->id;
 	inspected(files, "/2");
 	cr_assert(db()->task, "%s", op(w, id)->text);
 	assert_step("repoint");
 	succeed(NULL);
 	inspected(files, "/1");
-	cr_assert(strstr(op(w, id)->text, "snapshot-revert db a"), "%s", op(w, id)->text);
+	cr_assert(strstr(op(w, id)->text, "snapshot revert db a"), "%s", op(w, id)->text);
 	id = ask(ACTION(REVERT), "a")->id;
 	inspected(files, "/1");
 	finish();
@@ -182,9 +182,9 @@ Test(brain_snapshot_faults, check_names_no_command_that_would_be_refused)
 	all_succeed(w);
 	vm_stop(w, "db", true);
 	all_succeed(w);
-	expect_remedy("/a.xml /b.xml /0 /1:/0", "snapshot-revert db b");
-	expect_remedy("/b.xml /0 /1:/0", "snapshot-merge db");
-	expect_remedy("/a.xml /b.xml /0 /1:/0 /3:/0", "snapshot-merge db");
+	expect_remedy("/a.xml /b.xml /0 /1:/0", "snapshot revert db b");
+	expect_remedy("/b.xml /0 /1:/0", "snapshot merge db");
+	expect_remedy("/a.xml /b.xml /0 /1:/0 /3:/0", "snapshot merge db");
 }
 
 /* ---- pauses and locks */

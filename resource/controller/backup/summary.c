@@ -108,7 +108,7 @@ static void tell(struct cluster *c, const struct backup_job *job, const struct t
 	}
 	if (!all) {
 		journal(c, SEV_WARNING, "backup job", job->name, "run", "warnings",
-			"it has backed up no VM: see 'hvcluster backups jobs'");
+			"it has backed up no VM: see 'hvcluster backups job list'");
 		return;
 	}
 	if (worst == GOOD) {

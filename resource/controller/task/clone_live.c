@@ -56,7 +56,7 @@ static void end_step(struct cluster *c, struct vm *vm, const Hv__VmFiles *files,
 		task_step_ended(c, vm, rc, text, NULL);
 	} else {
 		text = hv_xasprintf(
-		    HV_WARNING "snapshot %s is not merged, see 'hvcluster vm snapshot-list %s': %s",
+		    HV_WARNING "snapshot %s is not merged, see 'hvcluster vm snapshot list %s': %s",
 		    files->snapshot, original->name, why);
 		journal(c, SEV_WARNING, "vm", vm->name, "clone", "not cleaned up",
 			text + strlen(HV_WARNING));

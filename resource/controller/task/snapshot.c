@@ -175,7 +175,7 @@ static const char *inspected(struct cluster *c, struct vm *vm, Hv__SnapshotTask 
 		task_fail(
 		    vm, HV_NOT_FOUND,
 		    "the snapshot's files are gone, so it is off the list now: see 'hvcluster "
-		    "vm snapshot-list'");
+		    "vm snapshot list'");
 		return TASK_END;
 	}
 	snapshot_plan_check(vm, d);

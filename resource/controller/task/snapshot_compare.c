@@ -444,10 +444,10 @@ const char *snapshot_finding(const struct vm *vm, const struct snapshot_verdict 
 	else if (v->lost && !v->question && v->tree.n_items &&
 		 v->tree.n_items == vm->snapshots.n_items)
 		*ret_remedy =
-		    hv_xasprintf("put the file back, or: hvcluster vm snapshot-revert %s %s --wait",
+		    hv_xasprintf("put the file back, or: hvcluster vm snapshot revert %s %s --wait",
 				 vm->name, snapshot_to_return_to(&v->tree));
 	else
 		*ret_remedy = hv_xasprintf(
-		    "put the files back, or: hvcluster vm snapshot-merge %s --wait", vm->name);
+		    "put the files back, or: hvcluster vm snapshot merge %s --wait", vm->name);
 	return v->difference;
 }

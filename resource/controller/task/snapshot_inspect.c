@@ -87,7 +87,7 @@ static bool refuse_lost(struct cluster *c, struct vm *vm, const Hv__SnapshotTask
 {
 	snapshot_fail(
 	    vm, HV_REFUSED,
-	    "its disk %s is missing: put it back, or 'hvcluster vm snapshot-revert %s %s'", v->lost,
+	    "its disk %s is missing: put it back, or 'hvcluster vm snapshot revert %s %s'", v->lost,
 	    vm->name, snapshot_to_return_to(&v->tree));
 	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE && !v->n_moves)
 		accept_tree(c, vm, v);
@@ -129,7 +129,7 @@ bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *
 	if (v.difference && !may_differ(vm, d, &v))
 		return snapshot_fail(vm, HV_REFUSED,
 				     "%s: put the files back, or let the records follow them with "
-				     "'hvcluster vm snapshot-merge %s --wait'",
+				     "'hvcluster vm snapshot merge %s --wait'",
 				     v.difference, vm->name);
 	if (v.question)
 		return ask(vm, v.question);

@@ -8,7 +8,7 @@ char *rollback_remedy(const struct vm *vm)
 {
 	if (!vm->snapshots.n_items)
 		return hv_xstrdup("restore the VM from a backup, or remove it");
-	return hv_xasprintf("hvcluster vm snapshot-revert %s %s --wait", vm->name,
+	return hv_xasprintf("hvcluster vm snapshot revert %s %s --wait", vm->name,
 			    snapshot_to_return_to(&vm->snapshots));
 }
 
