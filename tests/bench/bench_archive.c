@@ -5,6 +5,7 @@
  * all would.
  */
 #include "base/file.h"
+#include "base/size.h"
 #include "hypervisor/archive/action_table.h"
 #include "hypervisor/archive/load_table.h"
 #include "hypervisor/archive/writer.h"
