@@ -227,7 +227,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 	if (vm->op)
 		out_printf(o, PLAIN, "  operation %" PRIu64 " is at work on it\n", vm->op);
 	summary_show(cli, r);
-	usage_show_vm(cli, vm->name);
+	usage_show_vm(cli, r);
 	backups_show_vm(o, r->backup);
 	replica_show_vm(o, r->replica);
 	stats_section_show(cli, vm->node, vm->name);

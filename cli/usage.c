@@ -80,12 +80,31 @@ json_t *usage_add_json(const struct usage *u, bool disks, json_t *object)
 
 /* ---- vm show */
 
-void usage_show_vm(struct cli *cli, const char *vm)
+/* hvcluster gives cloud-init's data this name, which no user has chosen. */
+static bool is_seed(const Hv__DiskInfo *disk)
+{
+	return disk->readonly && strcmp(disk->target, "vdz") == 0;
+}
+
+const char *disk_kind_shown(const Hv__DiskInfo *disk)
+{
+	return is_seed(disk) ? "cloud-init" : disk->device;
+}
+
+static bool names_seed(const Hv__VmShowResponse *r, const char *target)
+{
+	for (size_t i = 0; i < r->n_drives; i++)
+		if (strcmp(r->drives[i]->target, target) == 0)
+			return is_seed(r->drives[i]);
+	return false;
+}
+
+void usage_show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 {
 	_cleanup_(table_done) struct table t = {0};
 	_cleanup_usage_ struct usage u = {0};
 
-	usage_ask(cli, vm, NULL, &u);
+	usage_ask(cli, r->vm->name, NULL, &u);
 	if (u.figures && !u.figures->n_disks)
 		return;
 	out_printf(&cli->out, BOLD, "\nDisks\n");
@@ -93,7 +112,8 @@ void usage_show_vm(struct cli *cli, const char *vm)
 	for (size_t i = 0; u.figures && i < u.figures->n_disks; i++) {
 		const Hv__DiskUsage *d = u.figures->disks[i];
 
-		table_cell(&t, BOLD, "%s", d->target);
+		table_cell(&t, BOLD, "%s%s", d->target,
+			   names_seed(r, d->target) ? " (cloud-init)" : "");
 		usage_cell(&t, PLAIN, d->size_bytes);
 		usage_cell(&t, PLAIN, d->used_bytes);
 		table_cell(&t, PLAIN, "%u", d->layers);
@@ -134,12 +154,6 @@ static json_t *disks_json(const Hv__DiskListResponse *list, const struct usage *
 	return usage_add_json(u, false, object);
 }
 
-/* hvcluster gives cloud-init's data this name, which no user has chosen. */
-static bool is_seed(const Hv__DiskInfo *disk)
-{
-	return disk->readonly && strcmp(disk->target, "vdz") == 0;
-}
-
 static void show_disks(const struct out *o, const Hv__DiskListResponse *list, const struct usage *u)
 {
 	_cleanup_(table_done) struct table t = {0};
@@ -150,7 +164,7 @@ static void show_disks(const struct out *o, const Hv__DiskListResponse *list, co
 		const Hv__DiskUsage *d = usage_of(u, disk);
 
 		table_cell(&t, BOLD, "%s", disk->target);
-		table_cell(&t, PLAIN, "%s", is_seed(disk) ? "cloud-init" : disk->device);
+		table_cell(&t, PLAIN, "%s", disk_kind_shown(disk));
 		table_cell(&t, PLAIN, "%s", disk->bus);
 		table_cell(&t, DIM, "%s", disk->address);
 		table_cell(&t, PLAIN, "%s", disk->format);

@@ -22,8 +22,11 @@ void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usag
 /* Adds a cell with a size, which is empty if that is not known. */
 void usage_cell(struct table *t, enum colour colour, uint64_t bytes);
 
+/* "disk", "cdrom" and so on, or "cloud-init". */
+const char *disk_kind_shown(const Hv__DiskInfo *disk);
+
 /* The section "Disks" of `vm show`, and its keys in the JSON. Returns `object`. */
-void usage_show_vm(struct cli *cli, const char *vm);
+void usage_show_vm(struct cli *cli, const Hv__VmShowResponse *r);
 struct json_t *usage_vm_json(struct cli *cli, const char *vm, struct json_t *object);
 /* Adds `usage_error` and perhaps `disks`. Returns `object`. */
 struct json_t *usage_add_json(const struct usage *u, bool disks, struct json_t *object);

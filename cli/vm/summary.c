@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cli/query.h"
+#include "cli/usage.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -124,7 +125,7 @@ static void show_machine(const struct out *o, const Hv__VmShowResponse *r,
 	for (size_t i = 0; i < r->n_drives; i++) {
 		const Hv__DiskInfo *d = r->drives[i];
 
-		table_cell(&t, DIM, "%s %s", d->device, d->target);
+		table_cell(&t, DIM, "%s %s", disk_kind_shown(d), d->target);
 		table_cell(&t, PLAIN, "%s%s%s", *d->source ? d->source : "empty",
 			   *d->bus ? ", " : "", d->bus);
 	}
