@@ -110,11 +110,12 @@ static Hv__ActionLine *line_of(sqlite3_stmt *s)
 	"  lower(?10)))"                                                                           \
 	" ORDER BY wall_ms DESC, id DESC LIMIT ?1"
 
+/* Without the "+" SQLite replaces uuid in substr() by the value, and so misses the index. */
 void action_table_read(struct archive_db *db, const Hv__ActionQuery *q, Hv__ActionLines *ret)
 {
 	sqlite3_stmt *s = archive_db_bind(
 	    db,
-	    *q->uuid ? SELECT_LINES("substr(uuid, -8) = substr(?5, -8) AND uuid = ?5")
+	    *q->uuid ? SELECT_LINES("substr(uuid, -8) = substr(?5, -8) AND +uuid = ?5")
 		     : SELECT_LINES("?5 = ''"),
 	    "iiiittttit", (uint64_t)MIN(q->limit, ACTIONS_PAGE_MAX), q->since_ms,
 	    q->before_ms ? q->before_ms : (uint64_t)INT64_MAX, q->before_id, q->uuid, q->vm,
