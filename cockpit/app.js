@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The frame of the page: navigation, the present page, and what is shown on all pages.
+import { dockView } from "./frame/dock.js";
 import { watchSession } from "./frame/session.js";
 import { tasksView } from "./frame/tasks.js";
 import { followTheme } from "./frame/theme.js";
@@ -12,6 +13,7 @@ import { href, route } from "./lib/router.js";
 import { statusAnswer, withQueries } from "./lib/store.js";
 import { toastsView } from "./lib/toasts.js";
 import { badge, empty, errorBox, spinner } from "./lib/widgets.js";
+import { searchView } from "./search/index.js";
 
 /** @typedef {(route: import("./lib/router.js").Route) => import("./lib/dom.js").Child} PageView */
 
@@ -46,7 +48,9 @@ const PAGES = [
     { path: "failovers", title: "Failovers", load: lazy(async () => (await import("./failovers/index.js")).failoversPage) },
     { path: "check", title: "Check", load: lazy(async () => (await import("./check/index.js")).checkPage) },
     { path: "settings", title: "Settings", load: lazy(async () => (await import("./settings/index.js")).settingsPage) },
+    { path: "screen", title: "", alone: true, load: lazy(async () => (await import("./vms/tabs/screen.js")).screenWindow) },
 ];
+const TITLED_PAGES = PAGES.filter((page) => page.title);
 const HEALTH_LABELS = { ok: "Healthy", warning: "Warning", error: "Error" };
 
 function presentPage() {
@@ -71,22 +75,23 @@ function masthead(status, outdated) {
         h("div.row", {},
             h("h1", {}, "Cluster ", h("strong", {}, status?.cluster)),
             health && h("a", { href: href([]), title: health.text }, badge(health.severity, HEALTH_LABELS[health.severity])),
-            status && roleView(status)),
+            status && roleView(status),
+            status && searchView(TITLED_PAGES)),
         h("nav.tabs", { "aria-label": "Cluster" },
-            PAGES.filter((page) => page.title).map((page) =>
+            TITLED_PAGES.map((page) =>
                 h("a", { href: href([page.path]), "aria-current": page === presentPage() ? "page" : null }, page.title))));
 }
 
 function appView() {
     const status = statusAnswer().data;
     const trouble = troubleView();
+    const alone = presentPage()?.alone;
     return [
-        masthead(status, Boolean(trouble)),
+        !alone && masthead(status, Boolean(trouble)),
         trouble && h("div.trouble", {}, trouble),
         h("main.stack", { key: presentPage()?.path, class: trouble && "outdated" },
             status ? pageView() : !trouble && empty(spinner(), " Loading…")),
-        status && !trouble && tasksView(status),
-        toastsView(),
+        dockView(toastsView(), status && !trouble && !alone && tasksView(status)),
         menuView(),
         status && dialogView(),
     ];

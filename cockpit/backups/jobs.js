@@ -5,6 +5,7 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { count, moment } from "../lib/format.js";
+import { fixedChoices } from "../lib/help.js";
 import { menu } from "../lib/menu.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
@@ -17,8 +18,7 @@ import { writableTargetNames } from "./parts.js";
 
 /** @type {("last" | "hourly" | "daily" | "weekly" | "monthly" | "yearly")[]} */
 const PERIODS = ["last", "hourly", "daily", "weekly", "monthly", "yearly"];
-/** @type {[string, string][]} */
-const SUMMARIES = [["problems", "One for a run with problems"], ["always", "One for each run"], ["off", "One for each VM with a problem"]];
+const SUMMARIES = { problems: "One for a run with problems", always: "One for each run", off: "One for each VM with a problem" };
 const NAMES_SHOWN = 5;
 /** `backups jobs` has only so many of the VMs that a job names. */
 const NAMES_LISTED = 200;
@@ -96,7 +96,8 @@ function editJob(taken, job) {
                 ("ownKeep" in values ? values.ownKeep : job?.copy_keep) ? h("div.fields", { key: "copy-keep" },
                     PERIODS.map((p) => textField(`copy-${p}`, `Copies: ${p}`, number(copyKeep[p])))) : null,
             ] : null,
-            selectField("summary", "Alerts", SUMMARIES, { value: job?.summary ?? "problems" }),
+            selectField("summary", "Alerts", fixedChoices("backups job add", "--summary", SUMMARIES),
+                { value: job?.summary ?? "problems" }),
         ],
         async submit(values) {
             if (!job && taken.includes(values.name.trim())) throw new Error("There is a job of that name already.");

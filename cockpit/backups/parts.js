@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The state of a VM's backups, for the page Backups and for the VM's own pages.
-import { percent } from "../lib/format.js";
+import { h } from "../lib/dom.js";
+import { bytes, percent } from "../lib/format.js";
 import { query } from "../lib/store.js";
-import { badge } from "../lib/widgets.js";
+import { badge, meter } from "../lib/widgets.js";
 
 /** @type {Record<string, [import("../lib/widgets.js").Tone, string]>} */
 const STATES = { ok: ["ok", "ok"], warning: ["warning", "warning"], never: ["warning", "not made yet"], none: ["warning", "no backup"] };
@@ -19,6 +20,13 @@ export function activity({ run, queued, unreadable }) {
     if (!run) return queued.length ? "waits for its turn" : "";
     const step = `${run.step} ${run.node ? `on ${run.node}` : "waits"}`;
     return [step, run.permille && percent(run.permille), run.text].filter(Boolean).join(", ");
+}
+
+/** A bucket has a size only if its capacity was set. @param {import("./types.js").Target} target @param {string} label */
+export function roomMeter({ size_bytes: size, free_bytes: free, location }, label) {
+    if (size) return meter(label, 1 - free / size, `${bytes(free)} free of ${bytes(size)}`);
+    return h("div.meter", {}, h("span.meter-label", {}, label),
+        h("span.muted", {}, location.startsWith("s3:") ? "no capacity is set" : "not measured yet"));
 }
 
 /** @returns {import("../lib/store.js").Answer<{targets: import("./types.js").Target[]}>} */

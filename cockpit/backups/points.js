@@ -5,7 +5,7 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { selectField, textField } from "../lib/form.js";
 import { bytes, dateTime, matches } from "../lib/format.js";
-import { menu } from "../lib/menu.js";
+import { itemButton, menu } from "../lib/menu.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, alertBox, badge, loaded } from "../lib/widgets.js";
@@ -74,9 +74,9 @@ function mayRunElsewhere(point, points) {
 }
 
 /** @param {Point} point @param {boolean} gone the cluster does not have its VM @param {Point[]} points */
-function pointMenu(point, gone, points) {
+function pointActions(point, gone, points) {
     const { id, uuid, target, damaged } = point;
-    const initial = { VM: uuid, POINT: id, "--target": target };
+    const initial = { VM: uuid, POINT: id, "--target": target, subject: `${point.vm} of ${dateTime(point.time_s * 1000)}` };
     const others = writableTargetNames().filter((name) => name !== target);
     const unpin = () => act(`Unpin point ${id}`, commandOf("backups unpin", point));
     const writable = writableTargetNames().includes(target);
@@ -86,7 +86,7 @@ function pointMenu(point, gone, points) {
         const item = actionItem(action, undefined, initial);
         return item && { ...item, reason: unreadable || reason };
     };
-    return menu(`Actions for point ${id}`, [
+    const actions = menu(`Actions for point ${id}`, [
         gone && reading(mayRunElsewhere(point, points) ? restoreForeign : restoreFormer),
         reading(restoreCopy),
         reading(restoreInPlace, gone && "The cluster does not have the VM"),
@@ -100,6 +100,7 @@ function pointMenu(point, gone, points) {
         writable && may("backups forget") &&
             { label: "Forget", danger: true, run: () => forget(point), reason: point.pin && "The point is pinned" },
     ]);
+    return [itemButton(reading(restoreCopy), "link", { class: "wide-only" }), actions];
 }
 
 /** @param {Point} point */
@@ -133,7 +134,7 @@ export function pointsView({ vm, target, search }, isGone) {
         { title: "Point", cell: ({ id }) => h("strong", {}, id) },
         vm ? { title: "Target", cell: (point) => point.target } : { title: "VM", sort: (point) => point.vm, cell: (point) => point.vm },
         ...COLUMNS,
-        { title: "Actions", class: "actions", cell: (point) => pointMenu(point, isGone(point), answer.data?.points ?? []) },
+        { title: "Actions", class: "actions", cell: (point) => pointActions(point, isGone(point), answer.data?.points ?? []) },
     ];
     return loaded(answer, ({ points, more, unreadable }) => {
         const rows = points.filter((p) => matches(`${p.id} ${p.vm} ${p.uuid} ${p.job} ${p.pin}`, search))

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The table of backup targets; adding and removing one.
+// The table of backup targets; adding, changing and removing one.
 import { confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, textField } from "../lib/form.js";
-import { bytes } from "../lib/format.js";
+import { bytes, sizeWord } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { may } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, button, card, iconText, loaded } from "../lib/widgets.js";
-import { targetList, targetNames } from "./parts.js";
+import { roomMeter, targetList, targetNames } from "./parts.js";
 import { newPassword, passwordFields, passwordItems, SECRET, targetBadges, tellSafety, viewButton } from "./safety.js";
 import { pruneTarget } from "./usage.js";
 
@@ -40,6 +40,16 @@ function commandOf(values, made) {
     };
 }
 
+/** @param {Values} [present] */
+function limitFields({ bandwidth, parallel, capacity, keepRemoved } = {}) {
+    return h("div.fields", { key: "limits" },
+        textField("bandwidth", "Bandwidth", { value: bandwidth, placeholder: "No limit", help: "Bytes a second for each backup: 50M" }),
+        textField("parallel", "Backups at a time", { value: parallel, type: "number", min: 1, placeholder: "2" }),
+        textField("capacity", "Capacity", { value: capacity, placeholder: "Not known", help: "Of a bucket or quota, for the alert: 20T" }),
+        textField("keepRemoved", "Days to keep removed VMs", { value: keepRemoved, type: "number", min: 0, placeholder: "For ever" }),
+        checkField("force", "Go on although some hosts cannot use the target"));
+}
+
 function addTarget() {
     const title = "Add backup target";
     const made = newPassword();
@@ -55,17 +65,44 @@ function addTarget() {
                 textField("secretKey", "Secret key", SECRET),
                 textField("region", "Region", { placeholder: "us-east-1" })),
             passwordFields(values, made, "With my password, or that of existing backups"),
-            h("details", { key: "more" }, h("summary", {}, "More settings"), h("div.fields", {},
-                textField("bandwidth", "Bandwidth", { placeholder: "No limit", help: "Bytes a second for each backup: 50M" }),
-                textField("parallel", "Backups at a time", { type: "number", min: 1, placeholder: "2" }),
-                textField("capacity", "Capacity", { placeholder: "Not known", help: "Of a bucket or a quota, for the alert: 20T" }),
-                textField("keepRemoved", "Days to keep removed VMs", { type: "number", min: 0, placeholder: "For ever" }),
-                checkField("force", "Go on although some hosts cannot use the target"))),
+            h("details", { key: "more" }, h("summary", {}, "More settings"), limitFields()),
         ],
         ready: (values) => !isTaken(values) && (values.source === "own" || Boolean(values.stored)),
         async submit(values) {
             tellSafety(await submit(title, commandOf(values, made)));
         },
+    });
+}
+
+/** An emptied field gives the default again, for which the command needs a value. @param {string} name @param {Values} values */
+function changeOf(name, { bandwidth, parallel, capacity, keepRemoved, force, keyId, secretKey, region }) {
+    const limits = { bandwidth: bandwidth.trim() || "0", parallel: parallel || "2", capacity: capacity.trim() || "0" };
+    const s3 = { region: region?.trim(), "key-id": keyId?.trim(), "secret-key-file": secretKey && "-" };
+    const options = { ...limits, ...s3, "keep-removed": keepRemoved || "0", force: Boolean(force) };
+    return { verb: "backups target set", args: [name], options, input: secretKey && `${secretKey}\n` };
+}
+
+/** @param {Target} target */
+function editTarget(target) {
+    const title = `Edit backup target ${target.name}`;
+    const present = {
+        bandwidth: sizeWord(target.bytes_per_s, ""),
+        parallel: String(target.parallel),
+        capacity: sizeWord(target.capacity_bytes, ""),
+        keepRemoved: String(target.keep_removed_days || ""),
+    };
+    openDialog({
+        title,
+        label: "Save",
+        body: () => [
+            h("p", {}, `The location, ${target.location}, and the password stay.`),
+            isS3({ location: target.location }) && h("div.fields", { key: "s3" },
+                textField("keyId", "Access key", { value: target.key_id, required: true }),
+                textField("secretKey", "Secret key", { ...SECRET, required: false, placeholder: "Unchanged" }),
+                textField("region", "Region", { value: target.region })),
+            limitFields(present),
+        ],
+        submit: (values) => submit(title, changeOf(target.name, values)),
     });
 }
 
@@ -87,11 +124,12 @@ const COLUMNS = [
     { title: "Location", cell: (target) => [target.location, targetBadges(target)] },
     { title: "Used", class: "number", cell: (target) => (target.measured_wall_ms ? bytes(target.used_bytes) : "") },
     {
-        title: "Free",
-        cell: ({ size_bytes: size, free_bytes: free, room_problem: why, pruning }) => [
-            size > 0 && `${bytes(free)} of ${bytes(size)}`,
-            why && h("div", {}, iconText("warning", "nearly full")),
-            pruning > 0 && h("div.muted", {}, `${pruning} to prune`),
+        title: "Space",
+        width: "13rem",
+        cell: (target) => [
+            roomMeter(target, "Space"),
+            target.room_problem && h("div", {}, iconText("warning", "nearly full")),
+            target.pruning > 0 && h("div.muted", {}, `${target.pruning} to prune`),
         ],
     },
     { title: "Bandwidth", class: "number wide-only", cell: ({ bytes_per_s: limit }) => (limit ? `${bytes(limit)}/s` : "no limit") },
@@ -106,6 +144,7 @@ const COLUMNS = [
         title: "Actions",
         class: "actions",
         cell: (target) => menu(`Actions for target ${target.name}`, [
+            !target.as_of_wall_ms && may("backups target set") && { label: "Edit", run: () => editTarget(target) },
             !target.as_of_wall_ms && may("backups prune") && { label: "Prune", run: () => pruneTarget(target.name) },
             ...passwordItems(target),
             may("backups target remove") && { label: "Remove", danger: true, run: () => removeTarget(target) },

@@ -4,7 +4,7 @@
 /**
  * @typedef {{
  *   name: string, location: string, bytes_per_s: number, parallel: number, jobs: string[], running: number,
- *   as_of_wall_ms: number, password_changing: boolean,
+ *   as_of_wall_ms: number, password_changing: boolean, key_id: string, region: string, capacity_bytes: number, keep_removed_days: number,
  *   used_bytes: number, size_bytes: number, free_bytes: number, measured_wall_ms: number, room_problem: string, pruning: number,
  *   configuration_wall_ms: number, configuration_problem: string
  * }} Target

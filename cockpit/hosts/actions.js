@@ -3,13 +3,13 @@
 import { act, confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { checkField, selectField, textField } from "../lib/form.js";
+import { selectField, textField } from "../lib/form.js";
 import { itemButton, menu } from "../lib/menu.js";
-import { may, query } from "../lib/store.js";
+import { may } from "../lib/store.js";
 import { toast } from "../lib/toasts.js";
-import { loaded } from "../lib/widgets.js";
 import { drain } from "./drain.js";
 import { confirmOff, fenceNow, setProof, testFencing } from "./fence-actions.js";
+import { prepareShutdown, reboot } from "./reboot.js";
 import { beginDrill } from "./roll.js";
 
 /** @typedef {import("../lib/types.js").Host} Host */
@@ -22,33 +22,6 @@ export function resume(name) {
 /** @param {string} name */
 export function release(name) {
     return act(`Release ${name}`, { verb: "node release", args: [name] });
-}
-
-/** @param {{settings: {key: string, value: string, help: string}[]}} answer */
-function shutdownPolicy({ settings }) {
-    const setting = settings.find(({ key }) => key === "node_shutdown");
-    return setting && h("p.muted", {}, h("code", {}, `${setting.key}=${setting.value}`), " ", setting.help);
-}
-
-/** @param {Host} host @param {"shutdown" | "reboot"} kind */
-function announce({ name, self }, kind) {
-    const title = `Prepare ${name} for ${kind}`;
-    const verb = kind === "reboot" ? "reboot" : "power off";
-    openDialog({
-        title,
-        label: "Prepare",
-        danger: true,
-        body: () => [
-            h("p", {}, `The VMs of ${name} are shut down or moved, and the host is not fenced for going down. `,
-                `You can ${verb} the host when this task has ended.`),
-            loaded(query({ verb: "settings" }), shutdownPolicy),
-            self && checkField("execute", `Then ${verb} ${name}`, { help: "Keep this page open until then. Its connection will end." }),
-        ],
-        submit: async ({ execute }) => {
-            await submit(title, { verb: `node ${kind}`, args: [name], options: { execute: Boolean(execute) } });
-            toast("ok", `${name} may go down now`);
-        },
-    });
 }
 
 /** @param {string} name */
@@ -94,15 +67,21 @@ export function hostButton(host) {
 }
 
 /** @param {Host} host */
+export function rebootItem(host) {
+    const reason = host.state !== "online" && `The host is ${host.state}`;
+    return may("node reboot") && { label: "Reboot", run: () => reboot(host), reason };
+}
+
+/** @param {Host} host */
 export function hostMenu(host) {
     const { name, state } = host;
     const reason = state !== "online" && `The host is ${state}`;
     const lost = state === "lost" || state === "fencing";
     return menu(`Actions for ${name}`, [
         mainAction(host),
+        rebootItem(host),
         may("fence test") && { label: "Test fencing", run: () => testFencing(name), reason: !host.fence_devices && "No fence device" },
-        may("node reboot") && { label: "Prepare for reboot", run: () => announce(host, "reboot"), reason },
-        may("node shutdown") && { label: "Prepare for shutdown", run: () => announce(host, "shutdown"), reason },
+        may("node shutdown") && { label: "Prepare for shutdown", run: () => prepareShutdown(host), reason },
         may("node set") && { label: "Change address", run: () => changeAddress(name), reason },
         may("fence level") && {
             label: "Set the watchdog's proof", run: () => setProof(name, "watchdog"), reason: !host.watchdog_ms && "No watchdog",

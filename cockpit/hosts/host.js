@@ -5,12 +5,14 @@ import { eventList } from "../lib/event-list.js";
 import { events } from "../lib/events.js";
 import { count, duration, mib } from "../lib/format.js";
 import { loadCard } from "../lib/load.js";
+import { itemButton } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { query, status } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, alertBox, card, empty, facts, loaded, pageHeader, prose, stateBadge, vmLink } from "../lib/widgets.js";
 import { actionsCard } from "../tasks/history.js";
-import { hostButton, hostMenu } from "./actions.js";
+import { hostButton, hostMenu, rebootItem } from "./actions.js";
+import { factsCard } from "./facts.js";
 import { fencingCard } from "./fencing.js";
 import { SAMPLE_MS, fencingState, hostBadges } from "./parts.js";
 
@@ -67,12 +69,14 @@ export function hostPage(name) {
     if (!host) return empty(`The cluster has no host ${name}.`);
     const object = `node ${name}`;
     return [
-        pageHeader(h("a", { href: href(["hosts"]) }, "Hosts"), name, hostBadges(host), [hostButton(host), hostMenu(host)]),
+        pageHeader(h("a", { href: href(["hosts"]) }, "Hosts"), name, hostBadges(host),
+            [hostButton(host), itemButton(rebootItem(host)), hostMenu(host)]),
         status().conditions.filter(({ node }) => node === name).map(({ code, severity, text, remedy }) =>
             alertBox(severity === "warning" ? "warning" : "error", code, text && prose(`${text}; ${remedy}`))),
         host.bad_storage.map((text) => alertBox("error", "Storage cannot be used", text)),
-        h("div.columns", { key: "summary" }, detailsCard(host), vmsCard(host)),
+        h("div.columns", { key: "summary" }, factsCard(name), detailsCard(host)),
         hostLoadCard(name),
+        vmsCard(host),
         fencingCard(name),
         actionsCard({ host: name }),
         card("Latest events", eventList(events().filter((event) => event.object === object).slice(0, LISTED)),

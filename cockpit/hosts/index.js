@@ -10,7 +10,7 @@ import { balanceCard } from "./balance.js";
 import { addHost, clusterMenu } from "./cluster-actions.js";
 import { fencingCard } from "./fencing.js";
 import { hostPage } from "./host.js";
-import { cpuMeter, fencingState, hostBadges, memoryMeter } from "./parts.js";
+import { cpuMeter, fencingState, hostBadges, memoryMeter, usedMemoryMeter } from "./parts.js";
 import { rollCard } from "./roll.js";
 
 /** @type {import("../lib/table.js").Column<import("../lib/types.js").Host>[]} */
@@ -22,8 +22,9 @@ const COLUMNS = [
         cell: (host) => h("div", {}, h("div.row", {}, hostBadges(host)), host.remark && h("small", {}, prose(host.remark))),
     },
     { title: "VMs", sort: (host) => host.vms, cell: (host) => h("a", { href: href(["vms"], { host: host.name }) }, host.vms) },
-    { title: "Memory", width: "18%", sort: (host) => host.mem_used_mib, cell: memoryMeter },
-    { title: "CPU", width: "13%", cell: cpuMeter },
+    { title: "Memory assigned", width: "16%", sort: (host) => host.mem_used_mib, cell: memoryMeter },
+    { title: "Memory used", width: "11%", cell: usedMemoryMeter },
+    { title: "CPU", width: "10%", cell: cpuMeter },
     { title: "Fencing", sort: (host) => host.fencing, cell: fencingState },
     { title: "Since", class: "wide-only", sort: (host) => -host.since_wall_ms, cell: (host) => ago(host.since_wall_ms) },
     { title: "Actions", class: "actions", cell: (host) => [hostButton(host), hostMenu(host)] },

@@ -32,18 +32,31 @@ export function fencingState({ fencing }) {
     return iconText(fencing === "ready" || fencing === "watchdog" ? "ok" : "error", fencing);
 }
 
-/** @param {Host} host */
+/** The memory that the host's VMs may take, which decides placement. @param {Host} host */
 export function memoryMeter({ mem_used_mib: used, mem_mib: total }) {
-    return meter("Memory", used / total, total ? `${mib(used)} of ${mib(total)}` : "–");
+    return meter("Memory assigned", used / total, total ? `${mib(used)} of ${mib(total)}` : "–");
 }
 
 /** @param {Host} host */
-export function cpuMeter({ name, state, cpus }) {
+function statisticsOf({ name, state }) {
     /** @type {(import("../lib/types.js").HostStatistics & {name: string})[]} */
     const hosts = query({ verb: "top", options: { hosts: true } }, { everyMs: SAMPLE_MS, onEvents: false }).data?.nodes ?? [];
-    const statistics = hosts.find((host) => host.name === name)?.statistics;
+    return state === "online" ? hosts.find((host) => host.name === name)?.statistics : null;
+}
+
+/** Measured, with the host's own programs and without caches. @param {Host} host */
+export function usedMemoryMeter(host) {
+    const figures = statisticsOf(host)?.figures;
+    const used = figures?.memory_used_mib?.now;
+    if (typeof used !== "number") return meter("Memory used", 0, "–");
+    return meter("Memory used", used / (figures?.memory_mib?.now || host.mem_mib), mib(used));
+}
+
+/** @param {Host} host */
+export function cpuMeter(host) {
+    const statistics = statisticsOf(host);
     const permille = statistics?.figures.cpu_permille?.now;
-    if (state !== "online" || typeof permille !== "number") return meter("CPU", 0, "–");
-    const load = permille / (statistics?.cpus || cpus);
+    if (typeof permille !== "number") return meter("CPU", 0, "–");
+    const load = permille / (statistics?.cpus || host.cpus);
     return meter("CPU", load / 1000, percent(load));
 }

@@ -5,6 +5,7 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField } from "../lib/form.js";
 import { duration } from "../lib/format.js";
+import { fixedChoices } from "../lib/help.js";
 import { may, query, status } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { alertBox, badge, button, card, hostLink, prose } from "../lib/widgets.js";
@@ -17,9 +18,9 @@ import { alertBox, badge, button, card, hostLink, prose } from "../lib/widgets.j
  */
 
 const POLL_MS = 3000;
-const REBOOTS = [["needed", "if its update needs it"], ["always", "always"], ["never", "never"]];
+const REBOOTS = { needed: "if its update needs it" };
 
-function downtimeFields() {
+export function downtimeFields() {
     return [
         checkField("restart", "Restart VMs that cannot move live", { help: "Otherwise such a VM stops the roll." }),
         checkField("tied", "Shut down VMs that no other host can run", { help: "They start again when their host is back." }),
@@ -27,7 +28,7 @@ function downtimeFields() {
 }
 
 /** @param {import("../lib/dialog.js").Values} values */
-function downtimeOptions({ restart, tied }) {
+export function downtimeOptions({ restart, tied }) {
     return { "restart-vms": Boolean(restart), "stop-tied-vms": Boolean(tied) };
 }
 
@@ -44,7 +45,7 @@ export function beginRoll() {
         body: () => [
             h("p", {}, "One host after the other is drained, updated, rebooted and resumed. The first failure stops the roll."),
             status().nodes.map((host) => checkField(`host-${host.name}`, host.name, { checked: true })),
-            selectField("reboot", "Reboot a host", REBOOTS),
+            selectField("reboot", "Reboot a host", fixedChoices("roll", "--reboot", REBOOTS), { value: "needed" }),
             downtimeFields(),
             checkField("dry", "Only check the hosts"),
         ],

@@ -45,7 +45,7 @@ export function showNotices(title, all) {
     const warns = notices.some(({ level }) => level === "warning");
     const views = notices.map(({ vm, text, advice }) =>
         h("div", {}, h("p.lines", {}, vm && !text.includes(vm) && `${vm}: `, prose(text)), adviceView(advice, submit)));
-    toast(warns ? "warning" : "info", title, h("div.notices", { tabindex: 0 }, views), notices.some(({ advice }) => advice));
+    toast(warns ? "warning" : "info", title, h("div.notices", {}, views), notices.some(({ advice }) => advice));
 }
 
 /**

@@ -64,7 +64,8 @@ function show(dialog, element) {
     dialog.form = element.querySelector("form");
     element.showModal();
     // Without a field the focus goes to Cancel, so that a stray Enter destroys nothing.
-    /** @type {HTMLElement} */ (element.querySelector("input:not([readonly]), select, textarea, footer .link")).focus();
+    const first = element.querySelector("input:not([readonly], [type=radio]), :checked[type=radio], select, textarea, footer .link");
+    /** @type {HTMLElement} */ (first).focus();
     redraw();
     return () => element.close();
 }

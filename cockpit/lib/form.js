@@ -52,6 +52,19 @@ export function checkField(name, label, { checked = false, help } = {}) {
 }
 
 /**
+ * @param {string} name
+ * @param {string} legend
+ * @param {string[][]} choices each a value, its label, and perhaps a help
+ * @param {string} [initial] default: the first
+ */
+export function radioField(name, legend, choices, initial = choices[0][0]) {
+    return h("fieldset.radios", { key: name }, h("legend", {}, legend), choices.map(([value, label, help]) =>
+        h("div.field.check", { key: value },
+            h("label", {}, h("input", { type: "radio", name, value, defaultChecked: value === initial }), label),
+            help && h("small", {}, help))));
+}
+
+/**
  * The props that tie a control to a parameter of the URL.
  * @param {string} param
  * @param {string} label

@@ -22,6 +22,12 @@ export function mib(value) {
     return value ? bytes(value * 2 ** 20) : "0";
 }
 
+/** A size as the CLI takes it, without rounding. @param {number} value in bytes @param {string} [zero] the word for no limit */
+export function sizeWord(value, zero = "unlimited") {
+    const power = [4, 3, 2, 1].find((candidate) => value % 1024 ** candidate === 0) ?? 0;
+    return value ? `${value / 1024 ** power}${"BKMGT"[power]}` : zero;
+}
+
 /** @param {number} permille */
 export function percent(permille) {
     return `${Math.round(permille / 10)}%`;

@@ -4,7 +4,10 @@ import { h, redraw } from "./dom.js";
 import { icon } from "./icons.js";
 import { button } from "./widgets.js";
 
-/** @typedef {{label: string, run: () => unknown, danger?: boolean, reason?: string | false}} MenuItem a reason greys it out */
+/**
+ * A reason greys an item out. A line stands above one that begins a group.
+ * @typedef {{label: string, run: () => unknown, danger?: boolean, reason?: string | false, beginsGroup?: boolean}} MenuItem
+ */
 
 const MARGIN_PX = 8;
 
@@ -36,6 +39,11 @@ export function menu(label, candidates, text) {
     };
     const props = { type: "button", "aria-label": label, "aria-haspopup": "menu", "aria-expanded": expanded, onclick };
     return items.length > 0 && h(`button.button.${text ? "secondary" : "plain"}`, props, text, icon(text ? "down" : "more"));
+}
+
+/** The items of all groups, for one menu. @param {(MenuItem | false)[][]} groups */
+export function parted(groups) {
+    return groups.flatMap((group) => group.flatMap((item) => item || []).map((item, i) => ({ ...item, beginsGroup: i === 0 })));
 }
 
 /**
@@ -76,13 +84,14 @@ function show(element, opener) {
 }
 
 /** @param {MenuItem} item */
-function itemView({ label, run, danger, reason }) {
+function itemView({ label, run, danger, reason, beginsGroup }) {
     const onclick = () => {
         close();
         run();
     };
     const props = { key: label, role: "menuitem", tabindex: -1, "aria-label": label, disabled: Boolean(reason), onclick };
-    return h("button", { ...props, class: danger && "tone-error", "aria-description": reason || null },
+    return h(beginsGroup ? "button.begins-group" : "button",
+        { ...props, class: danger && "tone-error", "aria-description": reason || null },
         label, reason && h("small", {}, reason));
 }
 

@@ -24,5 +24,5 @@ export function toast(tone, title, text, stays = false) {
 }
 
 export function toastsView() {
-    return h("div.toasts", {}, [...shown].reverse());
+    return shown.size > 0 && h("section.toasts", { "aria-label": "Messages" }, [...shown].reverse());
 }

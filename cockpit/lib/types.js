@@ -21,7 +21,7 @@
  *   name: string, uuid: string, state: string, intent: string, node: string, target: string, reason: string, guest: string,
  *   guest_text: string, mem_mib: number, vcpus: number, priority: number, since_wall_ms: number, op: number, attempts: number,
  *   retry_in_ms: number, protection: string, protection_reason: string, protection_remedy: string, backup: string, backup_wall_ms: number,
- *   task_kind: string, disk_host: string,
+ *   task_kind: string, disk_host: string, booted_wall_ms: number,
  *   tags: string[], replica_role: string
  * }} Vm
  */
@@ -49,13 +49,27 @@
  *   cluster: string, answered_by: string, role: string, arm: string, site: string, local_reason: string, may_lose_text: string,
  *   unprotected_reason: string, stale: boolean, quorate: boolean, active: boolean, guest_admin: boolean, vms_protected: boolean,
  *   votes: number, votes_needed: number, votes_total: number, may_lose: number, vms: number, ops_total: number,
- *   backups: {running: number, queued: number} | null, replicas: import("../replicas/types.js").Summary | null,
+ *   backups: BackupSummary | null, replicas: import("../replicas/types.js").Summary | null,
  *   attention_total: number, fence_hosts: number, fence_able: number, fence_checked_wall_ms: number, health: Health | null,
  *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: Count[],
  *   protection_pending: boolean, unprotected_total: number, unprotected: Unprotected[],
  *   conditions: {node: string, code: string, severity: string, text: string, remedy: string}[],
  *   permitted: string[], ended_ops: Operation[]
  * }} Status
+ */
+
+/**
+ * @typedef {{
+ *   jobs: number, ok: number, overdue: number, failed: number, damaged: number, never: number, warning: number, uncovered: number,
+ *   running: number, queued: number, test_failed: number
+ * }} BackupSummary
+ */
+
+/**
+ * @typedef {{
+ *   address: string, cpu_model: string, kernel: string, qemu: string, libvirt: string, system: string, uptime_s: number,
+ *   updates: number | null, reboot_needed: boolean
+ * }} HostFacts
  */
 
 /** @typedef {{vm: string, node: string, reason: string, remedy: string}} Unprotected */

@@ -8,7 +8,7 @@ import { h } from "../lib/dom.js";
 import { mib } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
 import { href } from "../lib/router.js";
-import { may, status } from "../lib/store.js";
+import { may, query, status } from "../lib/store.js";
 import { tiles } from "../lib/tiles.js";
 import { button, prose } from "../lib/widgets.js";
 
@@ -46,6 +46,11 @@ function figure(label, value, total, page) {
     return [label, value.toLocaleString("en"), { total: total.toLocaleString("en"), href: href([page]) }];
 }
 
+/** The status counts templates and replicas' copies as stopped VMs. @returns {number} */
+function neverRunning() {
+    return query({ verb: "vm list", options: { state: ["template", "copy"] } }, { onEvents: false }).data?.vms.length ?? 0;
+}
+
 function figures() {
     const cluster = status();
     const online = cluster.nodes.filter((host) => host.state === "online");
@@ -53,7 +58,7 @@ function figures() {
     const memory = (/** @type {"mem_mib" | "mem_used_mib"} */ key) => mib(online.reduce((sum, host) => sum + host[key], 0));
     return tiles([
         figure("Hosts online", online.length, cluster.nodes.length, "hosts"),
-        figure("VMs running", inState("running") + inState("migrating"), cluster.vms, "vms"),
+        figure("VMs running", inState("running") + inState("migrating"), Math.max(0, cluster.vms - neverRunning()), "vms"),
         figure("Memory assigned", memory("mem_used_mib"), memory("mem_mib"), "hosts"),
         figure(`Votes (${cluster.votes_needed} needed)`, cluster.votes, cluster.votes_total, "hosts"),
         figure("Fencing ready", cluster.fence_able, cluster.fence_hosts, "hosts"),

@@ -2,7 +2,7 @@
 // The picture of the cluster: a box for each host, with its VMs.
 import { progressView } from "../frame/tasks.js";
 import { hostMenu } from "../hosts/actions.js";
-import { cpuMeter, hostBadges, hostTone, memoryMeter } from "../hosts/parts.js";
+import { cpuMeter, hostBadges, hostTone, memoryMeter, usedMemoryMeter } from "../hosts/parts.js";
 import { h } from "../lib/dom.js";
 import { count, mib } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
@@ -62,7 +62,7 @@ function hostBox(host, chips) {
         (kind === "fence" && victim === host.name) || (kind.startsWith("node-") && target === host.name));
     return h(`div.card.host-box.tone-${hostTone(host)}`, { key: host.name, role: "group", "aria-label": host.name },
         h("div.host-title", {}, h("div.row", {}, icon("host"), h("h2", {}, hostLink(host.name)), hostBadges(host)), hostMenu(host)),
-        h("div.host-meters", {}, memoryMeter(host), cpuMeter(host)),
+        h("div.host-meters", {}, memoryMeter(host), usedMemoryMeter(host), cpuMeter(host)),
         h("div.chips", {}, chips.length ? chips : h("span.muted", {}, host.vms ? count(host.vms, "VM") : "No VMs")),
         (host.remark || operation) && h("div.host-remark", {}, h("p", {}, prose(host.remark)), operation && progressView(operation)));
 }

@@ -6,6 +6,7 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { forecastOf } from "../lib/forecast.js";
 import { checkField, selectField, textField } from "../lib/form.js";
+import { fixedChoices } from "../lib/help.js";
 import { status, vmList } from "../lib/store.js";
 import { tagField, tagsOf } from "../vms/labels.js";
 import { KINDS, isHard } from "./kinds.js";
@@ -69,14 +70,20 @@ function readinessFields(rule) {
             })));
 }
 
+/** The help says "hosts" for the kind that the JSON calls "nodes"; the command takes both. */
+function kindChoices() {
+    return fixedChoices("rule add", "KIND").map(([word]) => (word === "hosts" ? "nodes" : word))
+        .map((kind) => [kind, KINDS[kind]?.label ?? kind]);
+}
+
 /** @param {Values} values @param {Rule} [rule] */
 function fields(values, rule) {
     const kind = values.kind ?? rule?.kind ?? "apart";
-    const { takes } = KINDS[kind];
+    const takes = KINDS[kind]?.takes;
     return [
         h("div.fields", {},
             textField("name", "Name", { required: true, value: rule?.name, readonly: Boolean(rule) }),
-            selectField("kind", "Kind", Object.entries(KINDS).map(([value, { label }]) => [value, label]), { value: rule?.kind })),
+            selectField("kind", "Kind", kindChoices(), { required: true, value: rule?.kind ?? "apart" })),
         takes === "vm"
             ? vmField("vms", "VM", values, { value: rule?.vms[0] })
             : memberFields(values, rule),
@@ -103,7 +110,7 @@ function commandOf(values) {
 
 /** @param {Values} values */
 function forecast(values) {
-    const complete = values.name && (values.vms || values.tags);
+    const complete = values.name && values.kind && (values.vms || values.tags);
     const { args = [], options } = values.forecast && complete ? commandOf(values) : { options: {} };
     return [
         checkField("forecast", "Show what would happen"),

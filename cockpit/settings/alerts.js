@@ -4,6 +4,7 @@ import { act, confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, redraw } from "../lib/dom.js";
 import { checkField, selectField, textArea, textField } from "../lib/form.js";
+import { fixedChoices } from "../lib/help.js";
 import { menu } from "../lib/menu.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
@@ -17,6 +18,7 @@ import { button, card, iconText, loaded, spinner } from "../lib/widgets.js";
 /** @typedef {import("../lib/dialog.js").Values} Values */
 
 const SECRET = { type: "password", autocomplete: "new-password" };
+const ENCRYPTIONS = { starttls: "STARTTLS (port 587)", implicit: "TLS (port 465)", none: "None (port 25)" };
 const KEPT = "Unchanged";
 /** @type {Set<string>} */
 const testing = new Set();
@@ -53,8 +55,7 @@ function mailFields(values, old) {
     return h("div.fields", { key: "mail" },
         textField("to", "Recipients", { required: true, value: old?.to.join(", "), placeholder: "ops@example.org" }),
         textField("server", "SMTP server", { required: true, value: old?.server, placeholder: "mail.example.org" }),
-        selectField("tls", "Encryption", [["starttls", "STARTTLS (port 587)"], ["implicit", "TLS (port 465)"], ["none", "None (port 25)"]],
-            { value: old?.tls }),
+        selectField("tls", "Encryption", fixedChoices("alert add", "--tls", ENCRYPTIONS), { value: old?.tls }),
         textField("from", "Sender", { value: old?.from, placeholder: "The user, or the first recipient" }),
         textField("user", "User", { value: old?.user, placeholder: "No login" }),
         (values.user ?? old?.user) &&
@@ -80,7 +81,7 @@ function edit(old) {
             !old && selectField("kind", "Kind", [["mail", "Mail"], ["webhook", "Webhook"]]),
             !old && textField("name", "Name", { placeholder: nameOf(values), help: isTaken(values) ? "This name is taken." : undefined }),
             (old?.kind ?? values.kind) === "webhook" ? webhookFields(old) : mailFields(values, old),
-            selectField("severity", "Least severity", ["notice", "warning", "error"], { value: old?.min_severity }),
+            selectField("severity", "Least severity", fixedChoices("alert add", "--min-severity"), { value: old?.min_severity }),
             textArea("ca", "Own CA", { placeholder: old?.own_ca ? KEPT : "PEM, if the hosts do not trust the server's certificate" }),
             old?.own_ca && checkField("noCa", "Trust the hosts' CAs again"),
         ],

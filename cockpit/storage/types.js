@@ -19,6 +19,7 @@
  * }} Storage
  */
 
+/** @typedef {{vm: string, size_bytes: number, used_bytes: number}} DiskSums */
 /** @typedef {{storages: Storage[], upgrading: boolean, usage_error: string, disks: DiskUsage[]}} Storages only `show` has disks */
 
 /**

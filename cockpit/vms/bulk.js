@@ -9,7 +9,7 @@ import { itemButton, menu } from "../lib/menu.js";
 import { toast } from "../lib/toasts.js";
 import { button, errorText, facts, meter } from "../lib/widgets.js";
 import { appliesTo, commandOf } from "./actions/action.js";
-import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
+import { GROUPS, MAIN_ACTIONS } from "./actions/menu.js";
 import { formView } from "./form.js";
 import { offered } from "./perform.js";
 
@@ -93,6 +93,6 @@ export function bulkButtons(selected) {
         }));
     return [
         items(MAIN_ACTIONS).map((item) => itemButton(item, "secondary", { key: item.label, class: "vm-shortcut" })),
-        menu("Actions for the selection", items([...MAIN_ACTIONS, ...OTHER_ACTIONS]), "Actions"),
+        menu("Actions for the selection", items(GROUPS.flat()), "Actions"),
     ];
 }

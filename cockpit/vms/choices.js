@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Lists of what the cluster has, for the fields of dialogs. A list is empty until its command has answered.
-import { bytes } from "../lib/format.js";
-import { query } from "../lib/store.js";
+import { bytes, count, mib } from "../lib/format.js";
+import { query, vmList } from "../lib/store.js";
 import { networkChoices } from "../networks/choices.js";
 import { imageList } from "../storage/images.js";
 
@@ -41,11 +41,17 @@ const cephPools = () => storagesThat(({ kind, automatic }) => kind === "rbd" && 
 /** The storages that disks can move to. */
 const storages = () => [...storagesThat(({ kind }) => !["device", "pool", "rbd"].includes(kind)), ...cephPools()];
 
+function templates() {
+    return (vmList().data?.vms ?? []).filter(({ state }) => state === "template")
+        .map(({ name, vcpus, mem_mib: memory }) => [name, `${name} (${count(vcpus, "vCPU")}, ${mib(memory)})`]);
+}
+
 /** `other` labels the field for a value that is not in the list. @type {Record<string, {choices: () => string[][], other?: string}>} */
 export const LISTS = {
     systems: { choices: () => systems().map(({ name, title }) => [name, title]) },
     isos: { choices: () => images("iso"), other: "A path on shared storage" },
     images: { choices: () => images("disk"), other: "A path on this host" },
+    templates: { choices: templates },
     archives: { choices: () => images("archive"), other: "A path on this host" },
     folders: { choices: folders, other: "A folder on shared storage" },
     storages: { choices: storages, other: "A folder" },

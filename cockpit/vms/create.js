@@ -1,21 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The dialog "Create VM". Sizes follow the chosen system until the user types others.
+// The dialog "Create VM": from an ISO, a disk image or a template. Sizes follow the chosen system until the user types others.
 import { act, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { radioField } from "../lib/form.js";
 import { go } from "../lib/router.js";
 import { setting } from "../lib/settings.js";
-import { query } from "../lib/store.js";
+import { query, vmList } from "../lib/store.js";
 import { iconText } from "../lib/widgets.js";
 import { uploadField } from "../storage/images.js";
 import { transfers } from "../storage/transfers.js";
 import { commandOf } from "./actions/action.js";
-import { DRIVERS, PARTS, create } from "./actions/create.js";
-import { systems } from "./choices.js";
+import { DRIVERS, NAME, PARTS, SOURCES, create, createFromTemplate, forTemplate } from "./actions/create.js";
+import { LISTS, systems } from "./choices.js";
 import { DefinitionPreview } from "./dry-run.js";
 import { fieldsView } from "./form.js";
 
 /** @typedef {import("./actions/action.js").Values} Values */
+
+const SOURCE_LABELS = [["iso", "Install from an ISO"], ["image", "Copy a disk image"], ["template", "Clone a template"]];
 
 /** @param {Values} values */
 function loginWarning(values) {
@@ -31,51 +34,66 @@ function hasOneStorage() {
     return added.length === 1 && added[0].kind !== "local" && added[0].only_hosts.length !== 1;
 }
 
-/** @param {Values} values @param {Values} uploaded by the name of their field */
-function formOf(values, uploaded) {
-    const system = systems().find(({ name }) => name === values["--os"]) ?? systems()[0];
-    const initial = { ...system && { "--memory": system.memory, "--vcpus": String(system.vcpus), "--disk": system.disk }, ...uploaded };
-    const lacksPlace = setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"] && !hasOneStorage();
+/** @param {string} source @param {Values} values @param {Values} given uploads and the template, by the name of their field */
+function formOf(source, values, given) {
+    const cloned = source === "template";
+    const system = cloned ? undefined : systems().find(({ name }) => name === values["--os"]) ?? systems()[0];
+    const initial = { ...system && { "--memory": system.memory, "--vcpus": String(system.vcpus), "--disk": system.disk }, ...given };
+    const lacksPlace = !cloned && setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"] && !hasOneStorage();
     const folder = lacksPlace ? { required: true } : { placeholder: "Default" };
-    const part = (/** @type {import("./actions/action.js").Field[]} */ fields) =>
-        fieldsView(fields.map((field) => (field.list === "folders" ? { ...field, ...folder } : field)), initial, values);
+    const part = (/** @type {import("./actions/action.js").Field[]} */ fields) => fieldsView(
+        (cloned ? forTemplate(fields) : fields).map((field) => (field.list === "folders" ? { ...field, ...folder } : field)),
+        initial, values);
+    const hasDrivers = (system?.drives ?? 0) > 1;
+    const lacksTemplates = cloned && vmList().data && !LISTS.templates.choices().length;
     return [
-        part(PARTS.system),
-        h("div.vm-form.vm-uploads", {},
-            uploadField("iso", ({ id }) => (uploaded[values["--cdrom"] && system?.drives > 1 ? "drivers" : "--cdrom"] = id)),
-            uploadField("disk", ({ id }) => (uploaded["--image"] = id))),
-        system?.drives > 1 && part([DRIVERS]),
+        part([NAME]),
+        radioField("source", "Source", SOURCE_LABELS, given.VM ? "template" : "iso"),
+        part(SOURCES[source]),
+        lacksTemplates && iconText("info", 'There is no template yet. "Convert to template" in the menu of a stopped VM makes one.'),
+        !cloned && h("div.vm-form.vm-uploads", {}, source === "iso"
+            ? uploadField("iso", ({ id }) => (given[values["--cdrom"] && hasDrivers ? "drivers" : "--cdrom"] = id))
+            : uploadField("disk", ({ id }) => (given["--image"] = id))),
+        hasDrivers && part([DRIVERS]),
         h("div.vm-sizes", {}, part(PARTS.size)),
-        h("details", { open: Boolean(values["--image"]) }, h("summary", {}, "Login and address (cloud-init)"), part(PARTS.login)),
+        h("details", { open: source !== "iso" }, h("summary", {}, "Login and address (cloud-init)"), part(PARTS.login)),
         h("details", {}, h("summary", {}, "More options"), part(PARTS.more)),
         loginWarning(values),
     ];
 }
 
-/** `vm create` leaves the host to the cluster, so a chosen one takes a start of its own. @param {Values} values */
+/** `vm create` starts a VM unless it is told not to, and `vm clone` only if it is told to. @param {Values} values */
+function commandFor(values, starts = !values["--stopped"]) {
+    const cloned = values.source === "template";
+    const command = commandOf(cloned ? createFromTemplate : create, undefined, values);
+    return { ...command, options: { ...command.options, ...cloned ? { start: starts } : { stopped: !starts } } };
+}
+
+/** A chosen host takes a start of its own, because `vm clone` leaves the host to the cluster. @param {Values} values */
 async function send(values) {
-    const command = commandOf(create, undefined, values);
     const name = values.NAME.trim();
     const starts = !values["--stopped"];
     if (starts && values.host) {
-        await submit(create.label, { ...command, options: { ...command.options, stopped: true, wait: true } });
+        const command = commandFor(values, false);
+        await submit(create.label, { ...command, options: { ...command.options, wait: true } });
         await act(`Start ${name}`, { verb: "vm start", args: [name], options: { on: values.host } });
     } else {
-        await submit(create.label, command);
+        await submit(create.label, commandFor(values));
     }
     if (starts && values["--cdrom"]) go(["vms", name, "screen"]);
 }
 
-export function createVm() {
+/** @param {string} [template] chosen at first */
+export function createVm(template) {
     const preview = new DefinitionPreview();
     /** @type {Values} */
-    const uploaded = {};
+    const given = template ? { VM: template } : {};
     const earlierTransfers = new Set(transfers);
     openDialog({
         title: create.label,
         label: "Create",
         wide: true,
-        body: (values) => [formOf(values, uploaded), preview.view(commandOf(create, undefined, values))],
+        body: (values) => [formOf(values.source ?? (template ? "template" : "iso"), values, given), preview.view(commandFor(values))],
         ready: () => [...transfers].every((transfer) => earlierTransfers.has(transfer)),
         submit: send,
     });

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page of one VM: its heading, actions and tabs.
 import { h } from "../lib/dom.js";
-import { menu } from "../lib/menu.js";
+import { itemButton, menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { query } from "../lib/store.js";
 import { alertBox, badge, hostLink, loaded, pageHeader, prose, stateBadge } from "../lib/widgets.js";
-import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
+import { MAIN_ACTIONS } from "./actions/menu.js";
 import { resume, start } from "./actions/power.js";
 import { permitted } from "./form.js";
-import { actionButton, actionItem } from "./perform.js";
+import { moreItems, templateItem } from "./menu.js";
+import { actionButton } from "./perform.js";
 import { backupsTab } from "./tabs/backups.js";
 import { consoleTab } from "./tabs/console.js";
 import { downtimeTab } from "./tabs/downtime.js";
@@ -48,7 +49,8 @@ function heading(name, details) {
     ];
     return pageHeader(h("a", { href: href(["vms"]) }, "All VMs"), name, badges, vm && [
         MAIN_ACTIONS.map((action) => actionButton(action, vm, {}, [start, resume].includes(action) ? "primary" : "secondary")),
-        menu(`More actions for ${name}`, OTHER_ACTIONS.map((action) => actionItem(action, vm)), "More"),
+        itemButton(templateItem(vm), "primary"),
+        menu(`More actions for ${name}`, moreItems(vm), "More"),
     ]);
 }
 

@@ -3,6 +3,7 @@
 import { targetNames } from "../backups/parts.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textArea, textField } from "../lib/form.js";
+import { fixedChoices } from "../lib/help.js";
 import { status } from "../lib/store.js";
 import { NONE, OTHER, nameOf, otherName } from "./actions/action.js";
 import { LISTS } from "./choices.js";
@@ -44,10 +45,14 @@ function fieldView(field, initial, values) {
     const options = { value: initial[name] ?? value, placeholder, help, required };
     const labelled = (/** @type {string | string[]} */ choice) => (choice === "" ? ["", "Automatic"] : choice);
     if (field.list) return listView(field, options, values);
+    if (field.from) {
+        const fixed = fixedChoices(field.from, field.arg, field.labels);
+        return selectField(name, label, placeholder ? [["", placeholder], ...fixed] : fixed, { ...options, placeholder: null });
+    }
     if (choices) return selectField(name, label, choices.map(labelled), options);
     if (type === "host") return selectField(name, label, ["", ...status().nodes.map((host) => host.name)].map(labelled), options);
     if (type === "target") return selectField(name, label, targetNames(), options);
-    if (type === "checkbox") return checkField(name, label, { help });
+    if (type === "checkbox") return checkField(name, label, { help, checked: field.checked });
     if (type === "textarea") return textArea(name, label, { ...options, rows: stdin && required ? 16 : 3 });
     return textField(name, label, { ...options, type, autocapitalize: "off", ...type === "password" && { autocomplete: "new-password" } });
 }

@@ -1,75 +1,51 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The table of all VMs.
+import { backupBadge } from "../backups/parts.js";
 import { h } from "../lib/dom.js";
 import { filterSelect, searchBox } from "../lib/form.js";
-import { count, matches, mib, percent } from "../lib/format.js";
+import { age, bytes, count, dateTime, mib, percent } from "../lib/format.js";
 import { memo } from "../lib/memo.js";
 import { menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { may, query, status, vmList } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { ago, button, hostLink, loaded, stateBadge, stateTone, vmLink } from "../lib/widgets.js";
+import { ago, badge, button, hostLink, loaded, stateBadge, stateTone, vmLink } from "../lib/widgets.js";
+import { vmMatcher } from "../search/match.js";
 import { importVm } from "./actions/import.js";
 import { add, adopt } from "./actions/lifecycle.js";
-import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
 import { bulkButtons } from "./bulk.js";
 import { createVm } from "./create.js";
 import { importDialog } from "./import.js";
 import { tagChips } from "./labels.js";
+import { remark, wideList, withLive } from "./live.js";
+import { rowItems } from "./menu.js";
 import { actionItem } from "./perform.js";
 
-/** @typedef {import("../lib/types.js").Vm & {addresses: string[], cpu: number | null}} Vm with what its host reports */
+/** @typedef {import("./live.js").LiveVm} Vm */
 /** @typedef {import("../lib/table.js").Column<Vm>} Column */
-/** @typedef {{uuid: string, node: string, cpu_permille: number | null, addresses: string[]}} Live */
+/** @typedef {import("../storage/types.js").DiskSums} DiskSums */
 
-const LIVE_MS = 10000;
+/** Each answer looks at all disks. */
+const DISKS_MS = 60000;
 
 /** UUIDs. The set is replaced at each change, for memo(). @type {Set<string>} */
 let selection = new Set();
 
-/** As in `vm list`: a VM that runs as it should needs no reason. @param {Vm} vm */
-function why(vm) {
-    const halted = ["stopped", "saved", "paused"].includes(vm.state);
-    if (halted && vm.stopped_by) return [`by ${vm.stopped_by}`, vm.stop_reason].filter(Boolean).join(": ");
-    return ["running", "template"].includes(vm.state) && !vm.attention ? "" : vm.reason;
-}
-
-/** @param {Vm} vm */
-function remark(vm) {
-    const unprotected = vm.protection === "unprotected" && `not protected: ${vm.protection_reason}`;
-    return [vm.guest_text || why(vm), vm.task, vm.lock && `locked: ${vm.lock}`, unprotected].filter(Boolean).join(" · ");
-}
-
-/** @param {Vm} vm */
-function since(vm) {
-    return vm.stopped_wall_ms || vm.since_wall_ms;
-}
-
-/** @param {Vm} vm @param {string} selector */
-function remarkView(vm, selector) {
+/** A long name or remark is cut off. @param {Vm} vm */
+function nameCell(vm) {
+    const text = remark(vm);
     const tone = vm.state === "running" ? "warning" : stateTone(vm.state);
     const marked = vm.attention || vm.protection === "unprotected";
-    return h(selector, { class: marked && `vm-attention tone-${tone}`, title: remark(vm) }, remark(vm));
+    return [
+        h("span", { title: vm.name }, vmLink(vm.name)), " ", tagChips(vm.tags),
+        text && h("small", { class: marked && `vm-attention tone-${tone}`, title: text }, text),
+    ];
 }
-
-/** A long name is cut off, and a phone has no column for the remark. @param {Vm} vm */
-function nameCell(vm) {
-    return [h("span", { title: vm.name }, vmLink(vm.name)), " ", tagChips(vm.tags), remarkView(vm, "small")];
-}
-
-/** The hosts are asked apart from the list, so that a silent one does not hold it up. */
-const withLive = memo((/** @type {import("../lib/types.js").Vm[]} */ vms, /** @type {Live[] | undefined} */ answers) => {
-    const byUuid = new Map(answers?.map((live) => [live.uuid, live]));
-    return vms.map((vm) => {
-        const live = vm.node ? byUuid.get(vm.uuid) : undefined;
-        const permille = live?.cpu_permille ?? null;
-        return { ...vm, addresses: live?.addresses ?? [], cpu: permille && permille / (vm.vcpus || 1) };
-    });
-});
 
 /** @param {Vm} vm */
-function addressCell({ addresses }) {
-    return h("span", { title: addresses.join(", ") }, addresses[0]);
+function addressCell({ addresses, given_addresses: given }) {
+    if (addresses.length || !given.length) return h("span", { title: addresses.join(", ") }, addresses[0]);
+    return h("span.muted", { title: `Given at its creation: ${given.join(", ")}` }, given[0]);
 }
 
 /** @param {Vm} vm */
@@ -77,38 +53,60 @@ function cpuCell({ cpu }) {
     return cpu !== null && percent(cpu);
 }
 
-/** @type {Column[]} */
-const COLUMNS = [
-    { title: "Name", class: "vm-name", cell: nameCell, sort: (vm) => vm.name },
-    { title: "State", class: "vm-state", cell: (vm) => stateBadge(vm.state), sort: (vm) => vm.state },
-    { title: "Host", class: "vm-host", cell: (vm) => [hostLink(vm.node), vm.target && ` → ${vm.target}`], sort: (vm) => vm.node },
-    { title: "Address", class: "vm-extra", width: "8.5rem", cell: addressCell, sort: (vm) => vm.addresses[0] ?? "" },
-    { title: "CPU", class: "number vm-extra", width: "4.5rem", cell: cpuCell, sort: (vm) => vm.cpu ?? -1 },
-    { title: "Memory", class: "number vm-extra", width: "6.5rem", cell: (vm) => mib(vm.mem_mib), sort: (vm) => vm.mem_mib },
-    { title: "vCPUs", class: "number vm-detail", width: "5.5rem", cell: (vm) => vm.vcpus, sort: (vm) => vm.vcpus },
-    { title: "Priority", class: "number vm-detail", width: "6rem", cell: (vm) => vm.priority || "", sort: (vm) => vm.priority },
-    { title: "Since", class: "vm-detail vm-since", cell: (vm) => ago(since(vm)), sort: (vm) => -since(vm) },
-    { title: "Why", class: "wide-only", cell: (vm) => remarkView(vm, "span"), sort: remark },
-];
-
-/** @type {Column} */
-const MENU_COLUMN = {
-    title: "Actions",
-    class: "actions vm-menu",
-    cell: (vm) => menu(`Actions for ${vm.name}`, [...MAIN_ACTIONS, ...OTHER_ACTIONS].map((action) => actionItem(action, vm))),
-};
+/** @param {Vm} vm */
+function uptimeCell({ node, state, booted_wall_ms: booted, stopped_wall_ms: stopped, since_wall_ms: since }) {
+    const ms = node ? booted : state !== "template" && (stopped || since);
+    return ms ? h(node ? "time" : "time.muted", { title: `Since ${dateTime(ms)}` }, !node && "off ", age(Date.now() - ms)) : "";
+}
 
 /** @param {Vm} vm */
-function searchText(vm) {
-    return [vm.name, vm.state, vm.node, remark(vm), ...vm.tags, ...vm.addresses].join(" ");
+function backupCell({ name, backup, backup_wall_ms: ms }) {
+    const made = ms > 0 && (backup === "ok" ? ago(ms) : backup === "warning" && badge("warning", ago(ms)));
+    return backup && h("a", { href: href(["vms", name, "backups"]) }, made || backupBadge(backup));
 }
+
+const disksByVm = memo((/** @type {DiskSums[] | undefined} */ all) => new Map(all?.map((sums) => [sums.vm, sums])));
+
+/** @returns {Column} */
+function diskColumn() {
+    const disks = disksByVm(query({ verb: "storage list" }, { everyMs: DISKS_MS, onEvents: false }).data?.vm_disks);
+    const cell = (/** @type {Vm} */ { name }) => {
+        const sums = disks.get(name);
+        return sums && h("span", { title: `${bytes(sums.used_bytes)} used on storage` }, bytes(sums.size_bytes));
+    };
+    return { title: "Disks", class: "number vm-extra", width: "5.5rem", cell, sort: (vm) => disks.get(vm.name)?.size_bytes ?? 0 };
+}
+
+/** @type {Column} */
+const BACKUP_COLUMN = { title: "Backup", class: "vm-extra vm-backup", cell: backupCell, sort: (vm) => -vm.backup_wall_ms };
+
+/** @returns {Column[]} */
+function dataColumns() {
+    return [
+        { title: "Name", class: "vm-name", cell: nameCell, sort: (vm) => vm.name },
+        { title: "State", class: "vm-state", cell: (vm) => stateBadge(vm.state), sort: (vm) => vm.state },
+        { title: "Host", class: "vm-host", cell: (vm) => [hostLink(vm.node), vm.target && ` → ${vm.target}`], sort: (vm) => vm.node },
+        { title: "Address", class: "vm-address", cell: addressCell, sort: (vm) => vm.addresses[0] ?? vm.given_addresses[0] ?? "" },
+        { title: "CPU", class: "number vm-extra", width: "4.25rem", cell: cpuCell, sort: (vm) => vm.cpu ?? -1 },
+        { title: "vCPUs", class: "number vm-detail", width: "5.5rem", cell: (vm) => vm.vcpus, sort: (vm) => vm.vcpus },
+        { title: "Memory", class: "number vm-extra", width: "6rem", cell: (vm) => mib(vm.mem_mib), sort: (vm) => vm.mem_mib },
+        diskColumn(),
+        { title: "Priority", class: "number vm-detail", width: "6rem", cell: (vm) => vm.priority || "", sort: (vm) => vm.priority },
+        { title: "Uptime", class: "number vm-extra", width: "6rem", cell: uptimeCell, sort: (vm) => -(vm.booted_wall_ms || 2 ** 53) },
+        ...status().backups ? [BACKUP_COLUMN] : [],
+    ];
+}
+
+/** @type {Column} */
+const MENU_COLUMN = { title: "Actions", class: "actions vm-menu", cell: (vm) => menu(`Actions for ${vm.name}`, rowItems(vm)) };
 
 /** @param {Vm[]} vms @param {string} search @param {string} state @param {string} host @param {string} [tag] */
 function filter(vms, search, state, host, tag) {
+    const matcher = vmMatcher(search ?? "");
     return vms.filter((vm) => (!state || vm.state === state || vm.protection === state || (state === "attention" && vm.attention))
         && (!host || vm.node === host)
         && (!tag || vm.tags.includes(tag))
-        && (!search || vm.uuid === search.trim() || matches(searchText(vm), search)));
+        && matcher(vm));
 }
 
 const filtered = memo(filter);
@@ -166,12 +164,12 @@ function toolbar(vms, rows) {
 
 /** @param {Record<string, string>} params */
 export function vmTable({ search, state, host, tag }) {
-    const live = query({ verb: "vm list", options: { wide: true } }, { everyMs: LIVE_MS, onEvents: false }).data?.vms;
+    wideList(); // starts beside the list
     return loaded(vmList(), (list) => {
-        const vms = withLive(list.vms, live);
+        const vms = withLive(list.vms);
         const rows = filtered(vms, search, state, host, tag);
         const selected = selectedOf(rows, selection);
-        const columns = may("vm start") ? [selectColumn(rows, selected), ...COLUMNS, MENU_COLUMN] : COLUMNS;
+        const columns = may("vm start") ? [selectColumn(rows, selected), ...dataColumns(), MENU_COLUMN] : dataColumns();
         const empty = vms.length ? ["No VM matches. ", h("a", { href: href(["vms"]) }, "Clear filters")] : "The cluster has no VMs yet.";
         return h("section.card.vm-list", { key: "vm-list", onmount: () => clearSelection },
             toolbar(vms, rows),

@@ -55,10 +55,11 @@ async function runAndReport(title, command) {
  */
 function titleOf({ label, fields = [] }, vm, initial) {
     const parts = fields.filter((field) => field.type === "hidden").map((field) => initial[field.arg]).filter(Boolean);
-    return vm ? `${label}: ${[...parts, vm.name].join(" of ")}` : label;
+    const subject = vm ? [...parts, vm.name].join(" of ") : initial.subject;
+    return subject ? `${label}: ${subject}` : label;
 }
 
-/** @param {Action} action @param {Vm} [vm] @param {Values} [initial] present and hidden values */
+/** @param {Action} action @param {Vm} [vm] @param {Values} [initial] present and hidden values; without a VM, `subject` for the title */
 export function perform(action, vm, initial = {}) {
     const { text, fields = [], typeName, dryRun } = action;
     const title = titleOf(action, vm, initial);
@@ -88,9 +89,14 @@ export function perform(action, vm, initial = {}) {
     });
 }
 
-/** An action that the user's role forbids is left out. @param {Action} action @param {Vm} [vm] @param {Values} [initial] */
+/**
+ * An action that the user's role forbids is left out. So is one that does not apply to a template, because that state lasts.
+ * @param {Action} action
+ * @param {Vm} [vm]
+ * @param {Values} [initial]
+ */
 export function actionItem(action, vm, initial) {
-    if (!offered(action, action.rare ? vm : undefined)) return false;
+    if (!offered(action, action.rare || vm?.state === "template" ? vm : undefined)) return false;
     return { label: action.label, danger: action.danger, reason: vm && reasonAgainst(action, vm), run: () => perform(action, vm, initial) };
 }
 

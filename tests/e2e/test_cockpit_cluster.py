@@ -258,12 +258,12 @@ def test_backups(cluster: Cluster, page: Browser) -> None:
     page.wait_no_text(second, "table", "Points")
     choose(page, f"point {first}", "Restore as a copy")
     page.fill("New name", "copy")
+    page.click("button", "More options")
     page.fill("Folder", "/srv/vms")
     submit(page, "Restore")
     page.wait(lambda: cluster.vms().get("copy", {"task": "none yet"})["task"] == "", "the copy")
     assert cluster.vms()["copy"]["state"] == "stopped"
     page.wait_text("no backup job covers VM copy", "alert")
-    page.wait(lambda: not [dismiss.click() for dismiss in page.all("button", "Dismiss")], "the toasts are dismissed")
     page.click("button", "Verify")
     submit(page, "Verify")
     page.wait(lambda: cluster.json("backups", "status", "vm01")["vms"][0]["targets"][0]["verified_wall_ms"], "the verification")
@@ -461,9 +461,11 @@ def test_maintenance(lab: Lab, cluster: Cluster, page: Browser) -> None:
         submit(page, "Cancel task")
     page.wait_text("Nothing is in progress.")
     page.go("/hosts")
-    for kind, leaving in (("reboot", "reboots"), ("shutdown", "shuts-down")):
-        choose(page, "host3", f"Prepare for {kind}")
-        submit(page, "Prepare")
+    for item, label, leaving in (("Reboot", "Begin", "reboots"), ("Prepare for shutdown", "Prepare", "shuts-down")):
+        choose(page, "host3", item)
+        if item == "Reboot":
+            page.click("radio", "Only prepare")
+        submit(page, label)
         page.wait_text(leaving, "table", "Hosts")
         page.click("button", "Resume host3")
         page.find("button", "Drain host3")

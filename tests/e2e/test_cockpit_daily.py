@@ -39,6 +39,7 @@ def create_from_lists(lab: Lab, cluster: Cluster, page: Page) -> None:
     assert value_of(page, "Disks") == "16M", "what the user has typed stays"
     page.wait_text("lan (bridge br1)", "dialog")
     page.answer({"Operating system": "linux", "Memory": "128M"})
+    page.click("radio", "Copy a disk image")
     page.find("field", "Upload a disk image").send_keys(str(lab.shared / "cloud.qcow2"))
     page.wait(lambda: value_of(page, "Disk image").endswith(":cloud.qcow2"), "the uploaded image is chosen")
     page.wait_text("Nobody can log in", "dialog")
@@ -57,7 +58,7 @@ def test_create_first_card_and_finished_tasks(lab: Lab, cluster: Cluster, page: 
     create_from_lists(lab, cluster, page)
     cluster.wait_running(["shop"])
     page.click("link", "shop")
-    for text in ("no guest agent", "Linux", "vda: 16 MiB", "lan", "no backup target"):
+    for text in ("192.0.2.10", "Linux", "vda: 16 MiB", "lan", "no backup target"):
         page.wait_text(text, "region", "Overview")
     page.wait_text("running", "region", "Latest events")
 

@@ -23,14 +23,9 @@ class Page(Browser):
         self.password, self.cluster = server.password, cluster
 
     def press(self, label, menu=None, within=None):
-        self.use("button", menu or label, None if menu else within, self.click_below_toasts)
+        self.click("button", menu or label, None if menu else within)
         if menu:
             self.click("menuitem", label, within)
-
-    def click_below_toasts(self, button):
-        """Toasts cover the buttons below them, and one may come between two tries."""
-        self.wait(lambda: not [dismiss.click() for dismiss in self.all("button", "Dismiss")], "the toasts are dismissed")
-        button.click()
 
     def answer(self, fields):
         """Fills in the dialog; True ticks a box."""
@@ -152,7 +147,7 @@ def test_template(cluster, page):
     cluster.run("vm", "create", "gold", "--memory", "32M", "--disk", "8M", "--stopped", "--wait")
     page.do("Convert to template", {}, "Actions for gold")
     page.expect("gold", state="template")
-    page.do("New VM from template", {"New name": "thin", "Memory": "48M"}, "Actions for gold", submit="Create")
+    page.do("New VM from template", {"Name": "thin", "Memory": "48M", "Do not start the VM": True}, "Actions for gold", submit="Create")
     page.expect("thin", state="stopped", mem_mib=48)
     page.click("link", "thin")
     page.wait_text("Thin clone of")

@@ -12,8 +12,10 @@
  * @property {"text" | "number" | "password" | "checkbox" | "textarea" | "host" | "target" | "hidden" | "flag"} [type]
  *   The caller supplies a hidden value. The choices of a flag are options, such as "--uefi".
  * @property {(string | string[])[]} [choices] Values, or values with their labels.
- * @property {"systems" | "isos" | "images" | "archives" | "folders" | "storages" | "namedStorages" | "pools" | "networks"} [list]
- *   Choices that the cluster has; `placeholder` labels "".
+ * @property {string} [list] Choices that the cluster has, by their name in LISTS of choices.js; `placeholder` labels "".
+ * @property {string} [from] The command whose help has the choices of `arg`; `placeholder` labels "".
+ * @property {Record<string, string>} [labels] For those choices.
+ * @property {boolean} [checked]
  * @property {boolean} [needsChoices] The field is hidden while its list is empty.
  * @property {string} [none] The label of a required list's choice that gives no value.
  * @property {(values: Values) => boolean} [when]
@@ -59,7 +61,7 @@ export const otherName = (field) => nameOf(field) + OTHER;
 /** @param {Field} field @param {Values} values */
 export function valueOf(field, values) {
     const value = values[nameOf(field)];
-    if (!field.list) return value;
+    if (!field.list && !field.choices) return value;
     return value === OTHER ? values[otherName(field)] : value !== NONE && value;
 }
 
@@ -113,6 +115,6 @@ export function stateWords({ state }) {
 
 /** Empty if the action can be used now. @param {Action} action @param {Vm} vm */
 export function reasonAgainst(action, vm) {
-    if (!appliesTo(action, vm)) return (vm.state !== "template" && action.why) || `The VM is ${stateWords(vm)}`;
+    if (!appliesTo(action, vm)) return action.why ?? `The VM is ${stateWords(vm)}`;
     return action.unlocked && vm.lock ? "The VM is locked" : "";
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Backing a VM up, and restoring one or many from their points.
+import { NONE } from "./action.js";
 import { CEPH_POOL } from "./hardware.js";
 import { LABELS } from "./labels.js";
 import { FOLDER, FORCE, NETWORKS, START, STOP_FIRST } from "./lifecycle.js";
@@ -32,9 +33,16 @@ const SITES_OFF = {
 /** @type {Field} */
 const DELETE_SNAPSHOTS = { arg: "--delete-snapshots", label: "Delete the VM's snapshots", type: "checkbox" };
 /** @type {Field[]} */
-const FROM_POINT = [
-    ...POINT, { ...NETWORKS, placeholder: "As they were" }, ALL_TO_FOLDER, POOL, PLACES, BANDWIDTH, ...LABELS, FORCE, START, INSTANT,
+const WHERE = [
+    { arg: "--storage", label: "Storage", list: "namedStorages", placeholder: ALL_TO_FOLDER.placeholder },
+    { arg: "--net", label: "Network", list: "networks", placeholder: "As it was" },
+    { ...NETWORKS, name: "more-nets", label: "Further networks", advanced: true, when: (values) => Boolean(values["--net"]) },
+    { ...ALL_TO_FOLDER, placeholder: "In place of a storage", advanced: true },
+    PLACES,
+    BANDWIDTH,
 ];
+/** @type {Field[]} */
+const FROM_POINT = [...POINT, ...WHERE, ...LABELS, FORCE, START, INSTANT];
 
 /** @type {Action} */
 export const backUp = {
@@ -64,8 +72,24 @@ export const testPoint = { ...testBoot, fields: [...POINT, AGENT_TIMEOUT], text:
 /** @type {Action} */
 export const restoreCopy = {
     command: "vm restore", label: "Restore as a copy", submit: "Restore", dryRun: true,
-    text: "The copy gets disks, a UUID and MAC addresses of its own. No other VM is changed.",
-    fields: [{ arg: "--as", label: "New name", required: true }, ...FROM_POINT],
+    text: "The copy gets disks, a UUID and MAC addresses of its own. Its guest has the original's host name and fixed addresses.",
+    fields: [
+        { arg: "--as", label: "New name", required: true },
+        ...POINT,
+        ...WHERE,
+        {
+            arg: "--link-down", label: "Not connected", type: "checkbox", checked: true,
+            help: "The network's cable is unplugged, until you set the link up in the tab Hardware.",
+        },
+        {
+            arg: "--tag", label: "Tags", choices: [["none", "None"], [NONE, "Those of the original"]],
+            help: "With the original's tags, the copy joins the backup jobs, rules and replications that select by them.",
+        },
+        ...LABELS.filter(({ arg }) => arg !== "--tag"),
+        FORCE,
+        START,
+        INSTANT,
+    ],
 };
 
 /** @type {Action} */

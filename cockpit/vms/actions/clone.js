@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Templates, and clones of templates, VMs and snapshots.
+// Templates, and clones of VMs and snapshots. A template's clones come from "Create VM".
 import { PARTS } from "./create.js";
 import { LIST, NETWORKS, NEW_NAME, NEW_VM, ONLY_STOPPED, START } from "./lifecycle.js";
 
@@ -16,11 +16,11 @@ const OWN_SETTINGS = [
     ...PARTS.login,
 ];
 
-/** @param {boolean} advanced hides size and login at first @returns {Field[]} */
-function fieldsOf(advanced) {
+/** @returns {Field[]} */
+function cloneFields() {
     const more = PARTS.more.filter(({ arg }) => ["--max-memory", "--max-vcpus", "--cloud-init"].includes(arg));
     return [
-        NEW_NAME, { ...NETWORKS, placeholder }, ...OWN_SETTINGS.map((field) => ({ ...field, advanced })),
+        NEW_NAME, { ...NETWORKS, placeholder }, ...OWN_SETTINGS.map((field) => ({ ...field, advanced: true })),
         ...more.map((field) => ({ ...field, placeholder, advanced: true })),
         { arg: "--storage", label: "Storage of all disks", list: "namedStorages", placeholder: "Their pool or folder", advanced: true },
         ...NEW_VM, START,
@@ -29,7 +29,7 @@ function fieldsOf(advanced) {
 
 /** @type {Action} */
 export const clone = {
-    command: "vm clone", label: "Clone", states: ["stopped"], why: ONLY_STOPPED, dryRun: true, fields: fieldsOf(true),
+    command: "vm clone", label: "Clone", states: ["stopped"], why: ONLY_STOPPED, dryRun: true, fields: cloneFields(),
     text: "The copy gets disks, a UUID and MAC addresses of its own. It keeps the tags; snapshots and rules are not copied.",
 };
 
@@ -43,14 +43,7 @@ export const cloneLive = {
 export const cloneSnapshot = {
     command: "vm clone", label: "Clone", dryRun: true,
     text: "The new VM is a full copy of the snapshot's disks and definition.",
-    fields: [{ arg: "--snapshot", label: "Snapshot", type: "hidden" }, ...fieldsOf(true)],
-};
-
-/** @type {Action} */
-export const cloneTemplate = {
-    command: "vm clone", label: "New VM from template", submit: "Create", states: ["template"], rare: true, dryRun: true,
-    text: "The new VM is a thin clone: it stores only its own changes, and needs the template's disks.",
-    fields: [...fieldsOf(false), { arg: "--full", label: "Copy the disks, so that it does not need the template", type: "checkbox" }],
+    fields: [{ arg: "--snapshot", label: "Snapshot", type: "hidden" }, ...cloneFields()],
 };
 
 /** @type {Action} */

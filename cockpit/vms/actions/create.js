@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The fields of "Create VM", by the parts of its dialog.
-import { BUSES, CEPH_POOL, MODELS } from "./hardware.js";
+import { CEPH_POOL } from "./hardware.js";
 import { ADDRESSES, FORCE, LIST, NETWORK_CONFIG, PRIORITY, STOPPED } from "./lifecycle.js";
 
 /** @typedef {import("./action.js").Field} Field */
@@ -10,14 +10,26 @@ const AS_THE_SYSTEM = ["", "As the system needs"];
 /** @param {import("./action.js").Values} values */
 const withoutUserData = (values) => !values["--cloud-init"];
 
+/** @type {Field} */
+export const NAME = { arg: "NAME", label: "Name", required: true };
+/** @type {Field} */
+const SYSTEM = { arg: "--os", label: "Operating system", list: "systems" };
+
+/** What a new VM is made from, by the choice "Source". @type {Record<string, Field[]>} */
+export const SOURCES = {
+    iso: [{ arg: "--cdrom", label: "Installation ISO", list: "isos", placeholder: "None" }, SYSTEM],
+    image: [{ arg: "--image", label: "Disk image", list: "images", required: true }, SYSTEM],
+    template: [
+        { arg: "VM", label: "Template", list: "templates", required: true },
+        {
+            arg: "--full", label: "Copy the disks, so that it does not need the template", type: "checkbox",
+            help: "Otherwise the VM is a thin clone, which stores only its own changes.",
+        },
+    ],
+};
+
 /** @type {Record<string, Field[]>} */
 export const PARTS = {
-    system: [
-        { arg: "NAME", label: "Name", required: true },
-        { arg: "--os", label: "Operating system", list: "systems" },
-        { arg: "--cdrom", label: "Installation ISO", list: "isos", placeholder: "None" },
-        { arg: "--image", label: "Disk image", list: "images", placeholder: "None" },
-    ],
     size: [
         { arg: "--memory", label: "Memory" },
         { arg: "--vcpus", label: "vCPUs", type: "number" },
@@ -46,8 +58,8 @@ export const PARTS = {
         },
         { arg: "tpm", label: "TPM", type: "flag", choices: [AS_THE_SYSTEM, ["--tpm", "On"], ["--no-tpm", "Off"]] },
         { arg: "--boot", label: "Boot order", placeholder: "Automatic", help: "For example: cdrom,disk,network" },
-        { arg: "--disk-bus", label: "Disk bus", choices: [AS_THE_SYSTEM, ...BUSES] },
-        { arg: "--nic-model", label: "Network adapter", choices: [AS_THE_SYSTEM, ...MODELS] },
+        { arg: "--disk-bus", label: "Disk bus", from: "vm create", placeholder: AS_THE_SYSTEM[1] },
+        { arg: "--nic-model", label: "Network adapter", from: "vm create", placeholder: AS_THE_SYSTEM[1] },
         { arg: "--max-memory", label: "Maximum memory", help: "The limit of growth without a restart." },
         { arg: "--max-vcpus", label: "Maximum vCPUs", type: "number", placeholder: "Twice the vCPUs" },
         PRIORITY,
@@ -65,5 +77,25 @@ export const PARTS = {
 /** Shown for a system with a second drive. @type {Field} */
 export const DRIVERS = { arg: "--cdrom", name: "drivers", label: "Drivers ISO", list: "isos", placeholder: "None" };
 
+const AS_THE_TEMPLATE = ["--memory", "--vcpus", "--disk", "--net", "--tag", "--max-memory", "--max-vcpus", "--notes"];
+const NOT_FOR_CLONES = ["firmware", "secure-boot", "tpm", "--boot", "--disk-bus", "--nic-model", "--priority"];
+
+/** The fields that `vm clone` has too. Left empty, most keep the template's value. @param {Field[]} fields @returns {Field[]} */
+export function forTemplate(fields) {
+    return fields.filter(({ arg }) => !NOT_FOR_CLONES.includes(arg)).map((field) => ({
+        ...field,
+        ...AS_THE_TEMPLATE.includes(field.arg) && { placeholder: "As the template", required: false, none: undefined },
+        ...field.name === "second-net" && { when: (/** @type {import("./action.js").Values} */ values) => Boolean(values["--net"]) },
+        ...field === STOPPED && { local: true, name: STOPPED.arg, arg: "stopped" },
+    }));
+}
+
+const COMMON = Object.values(PARTS).flat();
+
 /** @type {import("./action.js").Action} */
-export const create = { command: "vm create", label: "Create VM", dryRun: true, fields: [...Object.values(PARTS).flat(), DRIVERS] };
+export const create = {
+    command: "vm create", label: "Create VM", dryRun: true, fields: [NAME, ...SOURCES.iso, SOURCES.image[0], ...COMMON, DRIVERS],
+};
+
+/** @type {import("./action.js").Action} */
+export const createFromTemplate = { ...create, command: "vm clone", fields: [...SOURCES.template, NAME, ...forTemplate(COMMON)] };

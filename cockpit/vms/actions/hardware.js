@@ -29,17 +29,15 @@ const DISK_LIMITS = [
 
 /** @type {Field[]} */
 const LINK = [
-    { arg: "link=", label: "Link", choices: ["up", "down"] },
+    { arg: "link=", label: "Link", from: "nic set" },
     { arg: "inbound=", label: "Inbound limit", help: RATE },
     { arg: "outbound=", label: "Outbound limit", help: RATE },
 ];
 
 /** @type {Omit<import("./action.js").Field, "arg">} */
 export const CEPH_POOL = { label: "Ceph pool", list: "pools", placeholder: "None", needsChoices: true };
-export const BUSES = ["virtio", "sata", "scsi"];
-export const MODELS = ["virtio", "e1000e", "e1000", "rtl8139", "vmxnet3"];
 /** @type {Field} */
-const NEW_BUS = { arg: "bus=", label: "Bus", choices: ["", ...BUSES], advanced: true };
+const NEW_BUS = { arg: "bus=", label: "Bus", from: "disk add", placeholder: "Automatic", advanced: true };
 
 /** @param {Field[]} fields */
 const advanced = (fields) => fields.map((field) => ({ ...field, advanced: true }));
@@ -61,6 +59,19 @@ export const resources = {
 };
 
 /** @type {Action} */
+export const editCpu = {
+    command: "vm set", label: "Change CPU model", submit: "Apply",
+    text: "Applies at the next start. With a host's own CPU, the running VM can migrate only to hosts that have all of its features.",
+    fields: [{
+        arg: "cpu_model=", label: "CPU model", from: "vm set", placeholder: "Unchanged",
+        labels: {
+            cluster: "The best that all hosts have", "host-model": "The model closest to its host's (host-model)",
+            "host-passthrough": "Exactly its host's (host-passthrough)",
+        },
+    }],
+};
+
+/** @type {Action} */
 export const editBoot = {
     command: "vm set", label: "Edit boot order", submit: "Apply", text: "These changes apply at the next start.",
     fields: [
@@ -69,8 +80,10 @@ export const editBoot = {
             help: "Between commas: disk, cdrom and network for the first of each; or disks such as vdb, and MAC addresses.",
         },
         { arg: "drives=", label: "CD drives", choices: ["0", "1", "2", "3", "4"], help: "Only of a stopped VM." },
-        { arg: "os=", label: "System", choices: [["", "Unchanged"], ["linux", "Linux"], ["windows", "Windows"], ["other", "Other"]],
-            help: "Sets the clock and Hyper-V's enlightenments." },
+        {
+            arg: "os=", label: "System", from: "vm set", placeholder: "Unchanged", help: "Sets the clock and Hyper-V's enlightenments.",
+            labels: { linux: "Linux", windows: "Windows", other: "Other" },
+        },
     ],
 };
 
@@ -81,9 +94,9 @@ export const editFirmware = {
     text: "A change of the firmware or of Secure Boot deletes the UEFI settings, with boot entries and enrolled keys. Without its TPM " +
         "the guest cannot use the keys in it. After either, BitLocker and the like ask for their recovery key.",
     fields: [
-        { arg: "firmware=", label: "Firmware", choices: [["bios", "BIOS"], ["uefi", "UEFI"]] },
-        { arg: "secure_boot=", label: "Secure Boot", choices: ["off", "on"], when: (values) => values["firmware="] !== "bios" },
-        { arg: "tpm=", label: "TPM", choices: ["off", "on"] },
+        { arg: "firmware=", label: "Firmware", from: "vm set", labels: { bios: "BIOS", uefi: "UEFI" } },
+        { arg: "secure_boot=", label: "Secure Boot", from: "vm set", when: (values) => values["firmware="] !== "bios" },
+        { arg: "tpm=", label: "TPM", from: "vm set" },
     ],
 };
 
@@ -117,8 +130,8 @@ export const attachDisk = {
     fields: [
         { arg: "FILE", label: "File", required: true, help: "An image or a block device on shared storage." },
         { arg: "storage=", ...CEPH_POOL, help: "With a pool, the file is the name of an image in it." },
-        { arg: "format=", label: "Format", choices: ["", "qcow2", "raw"] },
-        { arg: "readonly=", label: "Read-only", choices: ["off", "on"] },
+        { arg: "format=", label: "Format", from: "disk attach", placeholder: "Automatic" },
+        { arg: "readonly=", label: "Read-only", from: "disk attach", value: "off" },
         NEW_BUS,
         ...advanced(DISK_LIMITS),
         SKIP_HOST_CHECK,
@@ -132,7 +145,7 @@ export const limitDisk = { command: "disk set", label: "Limit", submit: "Apply",
 export const changeBus = {
     command: "disk set", label: "Change bus", submit: "Apply", when: (vm) => !vm.node, why: ONLY_STOPPED,
     text: "The guest needs a driver for the new bus. The disk may get another name.",
-    fields: [DISK, { arg: "bus=", label: "Bus", choices: [["", "Unchanged"], ...BUSES] }],
+    fields: [DISK, { arg: "bus=", label: "Bus", from: "disk set", placeholder: "Unchanged" }],
 };
 
 /** @type {Action} */
@@ -175,7 +188,7 @@ export const addNic = {
     command: "nic add", label: "Add interface",
     fields: [
         { arg: "BRIDGE", label: "Network", required: true, list: "networks" },
-        { arg: "model=", label: "Model", choices: ["", ...MODELS] },
+        { arg: "model=", label: "Model", from: "nic add", placeholder: "Automatic" },
         { arg: "mac=", label: "MAC address", placeholder: "Random" },
         ...advanced(LINK),
         SKIP_HOST_CHECK,
@@ -189,7 +202,7 @@ export const editNic = {
         NIC,
         { arg: "network=", label: "Network", list: "networks" },
         ...LINK,
-        { arg: "model=", label: "Model", choices: [["", "Unchanged"], ...MODELS], help: "Only of a stopped VM.", advanced: true },
+        { arg: "model=", label: "Model", from: "nic set", placeholder: "Unchanged", help: "Only of a stopped VM.", advanced: true },
         SKIP_HOST_CHECK,
     ],
 };

@@ -7,7 +7,7 @@ import { FOLDER, FORCE, NETWORKS, NETWORK_CONFIG, PRIORITY, START } from "./life
 /** @typedef {import("./action.js").Field} Field */
 
 const AS_DEFINED = "As in the file";
-const AS_THE_GUEST = ["", "One that the guest has a driver for"];
+const AS_THE_GUEST = { from: "vm import", placeholder: "One that the guest has a driver for", advanced: true };
 
 /** @type {Field} */
 export const FILE = {
@@ -39,11 +39,8 @@ export const PARTS = {
         { arg: "--memory", label: "Memory", placeholder: AS_DEFINED, advanced: true },
         { arg: "--vcpus", label: "vCPUs", type: "number", placeholder: AS_DEFINED, advanced: true },
         { arg: "--os", label: "Operating system", list: "systems", placeholder: AS_DEFINED, advanced: true },
-        { arg: "--disk-bus", label: "Disk bus", choices: [AS_THE_GUEST, "virtio", "sata", "scsi"], advanced: true },
-        {
-            arg: "--nic-model", label: "Network adapter", advanced: true,
-            choices: [AS_THE_GUEST, "virtio", "e1000e", "e1000", "rtl8139", "vmxnet3"],
-        },
+        { arg: "--disk-bus", label: "Disk bus", ...AS_THE_GUEST },
+        { arg: "--nic-model", label: "Network adapter", ...AS_THE_GUEST },
         { arg: "--new-identity", label: "New MAC addresses and a new UUID", type: "checkbox", advanced: true },
     ],
     common: [

@@ -64,7 +64,7 @@ export const add = {
         PRIORITY,
         ...LABELS,
         { arg: "--stop-timeout", label: "Seconds to shut down", type: "number", advanced: true },
-        { arg: "--live-migration", label: "Live migration", choices: ["", "on", "off"], advanced: true },
+        { arg: "--live-migration", label: "Live migration", from: "vm add", placeholder: "Automatic", advanced: true },
         { arg: "--force", label: "Go on if it is not known whether another VM needs the disks", type: "checkbox", advanced: true },
     ],
 };

@@ -8,6 +8,8 @@ const UP = ["running", "paused"];
 
 /** @type {import("./action.js").Field} */
 const REASON = { arg: "--reason", label: "Reason", help: "Shown with your name in the list of VMs." };
+/** @type {import("./action.js").Field} */
+const GRACE = { arg: "--grace", label: "Seconds to wait", type: "number", placeholder: "The VM's stop timeout", advanced: true };
 
 /** @type {Action} */
 export const start = { command: "vm start", label: "Start", states: DOWN, bulk: true };
@@ -29,7 +31,7 @@ export const startOn = {
 export const stop = {
     command: "vm stop", label: "Shut down", when: (vm) => vm.intent === "started", bulk: true, danger: true,
     text: "The guest is asked to shut down, and is switched off if it takes too long. The VM stays off until somebody starts it.",
-    fields: [REASON, { arg: "--grace", label: "Seconds to wait", type: "number", placeholder: "The VM's stop timeout", advanced: true }],
+    fields: [REASON, GRACE],
 };
 
 /** @type {Action} */
@@ -61,6 +63,12 @@ export const migrateStopped = {
 export const reboot = {
     command: "vm reboot", label: "Reboot", states: ["running"], bulk: true, danger: true,
     text: "The guest is asked to restart. Its services are down meanwhile.",
+};
+
+/** @type {Action} */
+export const restart = {
+    command: "vm restart", label: "Stop and start", states: ["running"], danger: true, fields: [GRACE],
+    text: "Unlike a reboot, this applies changes that wait for the next start. Keep this page open until the guest has shut down.",
 };
 
 /** @type {Action} */

@@ -23,7 +23,7 @@ export function backupsTab({ vm, backup }) {
             ["Jobs", backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job")],
             ["Now", activity(backup)],
         ]), [actionButton(verify, vm), actionButton(backUp, vm, {}, "primary")]),
-        testCard(vm, backup.test),
         card("Points", pointsView({ vm: vm.uuid }, () => false)),
+        testCard(vm, backup.test),
     ];
 }

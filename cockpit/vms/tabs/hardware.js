@@ -2,24 +2,19 @@
 // A VM's resources, firmware, disks and network interfaces.
 import { act } from "../../lib/actions.js";
 import { h } from "../../lib/dom.js";
-import { bytes, count, mib } from "../../lib/format.js";
+import { bytes, count, mib, sizeWord } from "../../lib/format.js";
 import { menu } from "../../lib/menu.js";
 import { query } from "../../lib/store.js";
 import { table } from "../../lib/table.js";
 import { tiles } from "../../lib/tiles.js";
 import { alertBox, badge, button, card, facts, iconText, loaded } from "../../lib/widgets.js";
 import * as actions from "../actions/hardware.js";
+import { restart } from "../actions/power.js";
 import { actionButton, actionItem, offered, perform } from "../perform.js";
 
 /** @typedef {import("../../lib/types.js").Vm} Vm */
 /** @typedef {import("../types.js").Disk} Disk */
 /** @typedef {import("../types.js").Nic} Nic */
-
-/** A size as the CLI takes it, without rounding. @param {number} bytes 0: no limit */
-function sizeWord(bytes) {
-    const power = [4, 3, 2, 1].find((candidate) => bytes % 1024 ** candidate === 0) ?? 0;
-    return bytes ? `${bytes / 1024 ** power}${"BKMGT"[power]}` : "unlimited";
-}
 
 /** As `vm set boot=` takes it; libvirt calls a disk "hd". @param {string[]} order */
 export function bootWords(order) {
@@ -32,8 +27,8 @@ async function editXml(vm) {
     if (shown) perform(actions.editXml, vm, { FILE: shown.xml + shown.edit_mark });
 }
 
-/** @param {Vm} vm @param {import("../types.js").Resources} resources @param {number} nextMib 0: no size waits for a start */
-function resourcesCard(vm, resources, nextMib) {
+/** @param {import("../types.js").Details} details @param {import("../types.js").Resources} resources */
+function resourcesCard({ vm, cpu, next_mem_mib: nextMib }, resources) {
     const memoryNow = nextMib && nextMib !== vm.mem_mib ? `${mib(vm.mem_mib)}, then ` : "";
     const vcpusNow = nextMib && resources.vcpus !== vm.vcpus ? `${vm.vcpus}, then ` : "";
     const values = {
@@ -48,10 +43,15 @@ function resourcesCard(vm, resources, nextMib) {
     return card("Resources", tiles([
         ["Memory", memoryNow + mib(resources.memory_mib), { note: `at most ${mib(resources.max_memory_mib)}` }],
         ["vCPUs", vcpusNow + values["vcpus="], { note: `at most ${resources.max_vcpus}` }],
+        ["CPU model", cpu || "QEMU's default"],
         ["CPU limit", resources.cpu_limit ? `${resources.cpu_limit}%` : "none"],
         ["CPU weight", values["cpu_weight="]],
         ["I/O weight", values["io_weight="]],
-    ]), [actionButton(actions.resources, vm, values), offered(actions.editXml) && button(actions.editXml.label, () => editXml(vm))]);
+    ]), [
+        actionButton(actions.resources, vm, values),
+        actionButton(actions.editCpu, vm),
+        offered(actions.editXml) && button(actions.editXml.label, () => editXml(vm)),
+    ]);
 }
 
 /** @param {import("../types.js").Details} details */
@@ -140,9 +140,10 @@ function nicTable(vm, nics) {
 export function hardwareTab(details) {
     const { vm, resources, changed, next_mem_mib: nextMib, next_vcpus: nextVcpus } = details;
     return [
-        nextMib > 0 && alertBox("info", `From the next start: ${count(nextVcpus, "vCPU")}, ${mib(nextMib)}`),
+        nextMib > 0 && alertBox("info", `From the next start: ${count(nextVcpus, "vCPU")}, ${mib(nextMib)}`, null,
+            actionButton(restart, vm)),
         changed.length > 0 && alertBox("info", "Changed while the VM ran", changed.map((sentence) => h("p", {}, sentence))),
-        resources && resourcesCard(vm, resources, nextMib),
+        resources && resourcesCard(details, resources),
         details.firmware && firmwareCard(details),
         card("Disks", loaded(query({ verb: "disk list", args: [vm.name] }), ({ disks, usage_error: error }) =>
             [error && iconText("warning", `Sizes are not known: ${error}`), diskTable(vm, disks)]),

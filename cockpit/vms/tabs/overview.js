@@ -25,8 +25,9 @@ function muted(text) {
 }
 
 /** @param {Details} details */
-function addressView({ vm, addresses, nics }) {
-    if (addresses.length) return h("div.row", {}, addresses.map((address) => h("code", {}, address)));
+function addressView({ vm, addresses, given_addresses: given, nics }) {
+    const codes = (addresses.length ? addresses : given).map((address) => h("code", {}, address));
+    if (codes.length) return h("div.row", {}, codes, !addresses.length && muted("given at its creation"));
     if (!nics.length) return muted("None: the VM has no network");
     return muted(vm.node ? "Not known: no guest agent has reported one" : `None while the VM is ${stateWords(vm)}`);
 }
@@ -73,7 +74,7 @@ export function overviewCard(details) {
     return card("Overview", facts([
         ["Address", addressView(details)],
         ["System", systemView(details)],
-        ["Size", `${count(vm.vcpus, "vCPU")}, ${mib(vm.mem_mib)}`],
+        ["Size", [`${count(vm.vcpus, "vCPU")}, ${mib(vm.mem_mib)}`, details.cpu && muted(` · ${details.cpu}`)]],
         ["Firmware", boot && [boot, bootOrder.length > 0 && muted(` · boots from ${bootWords(bootOrder)}`)]],
         ["Disks", drivesView(details)],
         ["Thin clone of", vmLinks(details.templates)],

@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A VM's screen with keyboard and mouse. Where that is not to be had, a screenshot takes its place.
 import { h, redraw } from "../../lib/dom.js";
-import { badge, button, card, empty, errorBox, spinner } from "../../lib/widgets.js";
+import { go, href, route } from "../../lib/router.js";
+import { query } from "../../lib/store.js";
+import { badge, button, card, empty, errorBox, loaded, spinner } from "../../lib/widgets.js";
 import { sendKeys } from "../actions/guest.js";
+import { ejectMedia, insertMedia } from "../actions/hardware.js";
+import { start } from "../actions/power.js";
 import { Display } from "../display.js";
 import { permitted } from "../form.js";
-import { perform } from "../perform.js";
+import { actionButton, perform } from "../perform.js";
 import { screenshotCard } from "../screenshot.js";
 
 /** @typedef {import("../../lib/types.js").Vm} Vm */
+/** @typedef {import("../types.js").Details} Details */
+
+const MARGIN_PX = 8;
+const WINDOW_FEATURES = "popup,width=1100,height=850";
 
 /** @type {Display | null} */
 let display = null;
@@ -26,6 +34,8 @@ document.addEventListener("fullscreenchange", () => {
 function open(name, stage) {
     const opened = new Display(name, stage);
     display = opened;
+    // The stage has the window's height less the VM's heading, so the masthead scrolls out of the way.
+    scrollBy(0, (document.querySelector(".page-header")?.getBoundingClientRect().top ?? 0) - MARGIN_PX);
     redraw();
     return () => {
         opened.close();
@@ -58,8 +68,34 @@ function notice(current, vm) {
     return empty(spinner(), vm.state === "running" ? " Connecting…" : ` ${vm.name} is ${vm.state}…`);
 }
 
+/** With several drives the dialogs ask for one. cloud-init's drive is left alone. @param {Details} details */
+function mediaButtons({ vm, drives }) {
+    const all = drives.filter(({ device, source }) => device === "cdrom" && !source.endsWith("/seed.iso"));
+    const full = all.filter(({ source }) => source);
+    /** @param {import("../actions/action.js").Action} action @param {string} label @param {typeof all} among */
+    const forDrives = (action, label, among) => {
+        const choices = among.map(({ target, source }) => [target, `${target}: ${source.split("/").pop() || "empty"}`]);
+        const fields = action.fields?.map((field) =>
+            (field.arg === "DRIVE" && among.length > 1 ? { ...field, type: undefined, choices } : field));
+        return actionButton({ ...action, label, submit: action.label, fields }, vm, among.length === 1 ? { DRIVE: among[0].target } : {});
+    };
+    return [forDrives(insertMedia, "Change CD", all), full.length > 0 && forDrives(ejectMedia, "Eject CD", full)];
+}
+
+/** The tab gives way, so that the screen is sent only once. @param {string} name */
+function openWindow(name) {
+    if (window.open(location.pathname + href(["screen", name]), `screen of ${name}`, WINDOW_FEATURES)) go(["vms", name]);
+}
+
 /** @param {Vm} vm */
-function liveCard(vm) {
+function windowButton(vm) {
+    if (route().path[0] === "screen") return !vm.node && actionButton(start, vm, {}, "primary");
+    return !document.fullscreenElement && button("New window", () => openWindow(vm.name));
+}
+
+/** @param {Details} details */
+function liveCard(details) {
+    const { vm } = details;
     const current = display?.name === vm.name ? display : null;
     current?.follow(vm);
     const error = vm.state !== "stopping" && current?.error;
@@ -70,15 +106,26 @@ function liveCard(vm) {
             h("div.vm-stage", { role: "application", "aria-label": `Screen of ${vm.name}`, tabindex: 0, onmount }),
             notice(current, vm)),
         current?.node && h("small.vm-display-help", {}, "Keys follow the guest's layout. Ctrl-] takes the keyboard back."),
-    ], current && controls(current, vm));
+    ], [current && controls(current, vm), mediaButtons(details), windowButton(vm)]);
 }
 
-/** @param {import("../types.js").Details} details */
-export function screenTab({ vm }) {
+/** @param {Details} details */
+export function screenTab(details) {
+    const { vm } = details;
     const runs = vm.node && vm.state !== "starting";
-    if (permitted("vm display")) return [liveCard(vm), Boolean(display?.error) && runs && screenshotCard(vm.name)];
+    if (permitted("vm display")) return [liveCard(details), Boolean(display?.error) && runs && screenshotCard(vm.name)];
     return [
         runs ? screenshotCard(vm.name) : card("Screenshot", empty(`${vm.name} is ${vm.state}.`)),
         h("small", {}, "Keyboard and mouse need administrative access, or the group of the setting guest_admins."),
     ];
+}
+
+/** #/screen/NAME has nothing but the screen. @param {import("../../lib/router.js").Route} place */
+export function screenWindow({ path: [, name = ""] }) {
+    const onmount = () => {
+        const former = document.title;
+        document.title = name;
+        return () => (document.title = former);
+    };
+    return h("div.vm-window", { key: name, onmount }, h("h1", {}, name), loaded(query({ verb: "vm show", args: [name] }), screenTab));
 }

@@ -2,13 +2,15 @@
 // A VM at a glance: `vm show` and `vm explain`.
 import { h } from "../../lib/dom.js";
 import { eventList } from "../../lib/event-list.js";
-import { dateTime, duration, mib } from "../../lib/format.js";
+import { age, dateTime, duration, mib } from "../../lib/format.js";
 import { loadCard } from "../../lib/load.js";
 import { href } from "../../lib/router.js";
 import { query } from "../../lib/store.js";
 import { ago, badge, card, commaList, empty, facts, iconText, loaded, prose } from "../../lib/widgets.js";
 import { actionsCard } from "../../tasks/history.js";
+import { permitted } from "../form.js";
 import { labelsCard } from "../labels.js";
+import { thumbnailCard } from "../screenshot.js";
 import { overviewCard } from "./overview.js";
 
 /** @typedef {import("../types.js").Details} Details */
@@ -20,6 +22,7 @@ function factsView({ vm, rules, statistics, reset_wall_ms: resetMs, evidence, ev
     const ruleLinks = rules.map(({ name }) => h("a", { href: href(["rules"], { search: name }) }, name));
     return facts([
         ["Meant to be", vm.intent],
+        ["Uptime", vm.booted_wall_ms > 0 && age(Date.now() - vm.booted_wall_ms)],
         ["Last change", ago(vm.since_wall_ms)],
         ["Stopped by", vm.stopped_by && `${vm.stopped_by}, ${dateTime(vm.stopped_wall_ms)}`],
         ["Reason", vm.stop_reason],
@@ -52,17 +55,17 @@ function vmLoadCard({ vm, statistics }) {
 
 /** @param {Details} details */
 export function summaryTab(details) {
-    const { name, node } = details.vm;
+    const { name, node, state } = details.vm;
     /** @type {import("../../lib/store.js").Answer<Explanation>} */
     const explanation = query({ verb: "vm explain", args: [name] });
     return [
+        h("div.vm-lead", {}, node && state !== "starting" && permitted("vm screenshot") && thumbnailCard(name), vmLoadCard(details)),
         h("div.vm-split", {},
             h("div.stack", {},
                 overviewCard(details),
                 card("Why", loaded(explanation, ({ explain }) => explain.map((sentence) => h("p", {}, prose(sentence))))),
                 card("Where the VM could run", loaded(explanation, (data) => placementView(data, node)))),
             h("div.stack", {}, labelsCard(details), card("Details", factsView(details)))),
-        vmLoadCard(details),
         actionsCard({ vm: name }),
         card("Latest events", loaded(explanation, ({ events }) => eventList([...events].reverse())),
             h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),

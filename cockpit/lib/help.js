@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The fixed choices of a command's words, options and settings, from `hvcluster help --json`.
+import { query } from "./store.js";
+
+/** @typedef {{name?: string, form: string, choices: string[]}} Typed */
+
+/**
+ * Values with their labels. Empty until the help has answered. A value without a label stands for itself.
+ * @param {string} command "nic add"
+ * @param {string} arg as in the help: a word ("KIND"), an option ("--tls") or a setting ("model=")
+ * @param {Record<string, string>} [labels]
+ */
+export function fixedChoices(command, arg, labels = {}) {
+    /** @type {Record<"words" | "options" | "keys", Typed[]> | undefined} */
+    const help = query({ verb: "help", args: command.split(" ") }, { everyMs: Infinity, onEvents: false }).data?.commands[0];
+    const typed = help?.options.find(({ name }) => `--${name}` === arg) ?? help?.keys.find(({ name }) => `${name}=` === arg)
+        ?? help?.words.find(({ form }) => form === arg);
+    return (typed?.choices ?? []).map((value) => [value, labels[value] ?? value]);
+}
