@@ -7,18 +7,19 @@ import json
 import os
 import re
 import shutil
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from selenium import webdriver
-from selenium.common.exceptions import ElementClickInterceptedException, WebDriverException
+from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.remote.webelement import WebElement
 from selenium.webdriver.support.select import Select
 
-from labkit import LabError, wait_until
+from labkit import TOP, LabError, wait_until
 
 PAGE = "/cockpit/@localhost/hvcluster/index.html"
 FRAME = "iframe[name='cockpit1:localhost/hvcluster']"
@@ -41,11 +42,9 @@ const [selector, name, root] = arguments;
 const texts = e => [e, ...e.labels ?? [], ...e.ariaLabelledByElements ?? []].flatMap(x => [x.textContent, x.ariaLabel, x.title, x.alt]);
 return [...(root ?? document).querySelectorAll(selector)].filter(e => e.checkVisibility() && texts(e).join().includes(name));
 """
-# A warning's toast stays until it is dismissed. An error's toast is left, so the test fails with its text.
-UNCOVER = """
-const box = arguments[0].getBoundingClientRect();
-const toasts = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)?.closest(".toasts");
-toasts?.querySelector(".alert:not(.tone-error) [aria-label=Dismiss]")?.click();
+AXE = """
+return axe.run({ preload: false, resultTypes: ["violations"] })
+    .then(({ violations }) => violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html.slice(0, 200)}`)));
 """
 
 
@@ -130,11 +129,7 @@ class Browser:
             for element in self.all(role, name, within):
                 if element.is_enabled():
                     self.script("arguments[0].scrollIntoViewIfNeeded()", element)
-                    try:
-                        action(element)
-                    except ElementClickInterceptedException:
-                        self.script(UNCOVER, element)
-                        return False
+                    action(element)
                     return True
             return False
         self.wait(attempt, f"a usable {role} '{name}'")
@@ -175,6 +170,14 @@ class Browser:
     def screenshot(self, path: Path | str) -> None:
         self.wait_drawn()
         Path(path).write_bytes(self.driver.get_screenshot_as_png())
+
+    def accessibility_findings(self) -> list[str]:
+        """What axe-core finds on the page as it is now. Needs npm."""
+        if not self.script("return !!window.axe"):
+            subprocess.run([TOP / "tests/browser/linters/install"], check=True)
+            self.script((TOP / "build-linters/node_modules/axe-core/axe.min.js").read_text())
+        self.wait_drawn()
+        return list(self.script(AXE))
 
     def errors(self) -> list[str]:
         """Console errors and warnings since the last call, without those of Cockpit's login and frame."""

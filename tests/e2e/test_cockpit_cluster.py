@@ -100,7 +100,7 @@ def check_keyboard(page: Browser, cluster: Cluster) -> None:
     page.find("menuitem", "Drain").send_keys(Keys.ARROW_DOWN)
     cluster.run("node", "drain", "host3")
     page.find("button", "Resume host3")
-    assert page.driver.switch_to.active_element.text == "Test fencing"
+    assert page.driver.switch_to.active_element.text == "Reboot"
     page.driver.switch_to.active_element.send_keys(Keys.ARROW_UP, Keys.ENTER)
     page.wait_text("cannot move", "dialog")
     page.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
