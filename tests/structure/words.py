@@ -12,9 +12,10 @@ NODE = re.compile(r"(?<![\w=|/.-])nodes?(?![\w|-]|\.\w)", re.I)
 COROSYNC = re.compile(r"node (list|id|%(u|zu|$))")
 # Files about corosync.conf, tables of words that users type, and stored formats.
 OTHER_FILES = ("setup/corosync_conf.c", "quorum/nodelist.c", "cli/cmd_adopt.c", "cli/abbreviation.c", "cli/commands.c",
-               "cli/foreign_words.c", "quorum/log_store_db.c", "clusterd/identity.c")
+               "cli/foreign_words.c", "quorum/log_store_db.c", "clusterd/identity.c", "hypervisor/archive/db.c",
+               "hypervisor/archive/action_table.c")
 # Values that programs match, names of JSON keys, and what corosync.conf calls a node.
-OTHER_TEXTS = re.compile(r"node( %s| show| release| resume| )$|.*keys of --json|.*corosync\.conf has no node|.*\bnode list has")
+OTHER_TEXTS = re.compile(r"node( %s| show| release| resume| fence| )$|.*keys of --json|.*corosync\.conf has no node|.*\bnode list has")
 PLANTED_HOSTS = [{"cli/bad.c": 'const char *bad = "the node is off";\n'},
                  {"cli/bad.c": 'const char *bad = "waits for "\n\t"nodes";\n'}]
 COMMAND = re.compile(r"(['`])?(?<![\w/.-])hvcluster((?: [a-z][a-z-]*\b){1,3})")
