@@ -5,6 +5,7 @@
 #include "cli/stats/figures.h"
 #include "proto/archive.h"
 #include "proto/storage_kind.h"
+#include "cli/values.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -197,15 +198,12 @@ static void show_load(struct cli *cli, const struct load *l)
 
 /* ---- the commands */
 
-static enum hv_rc read_range(struct cli *cli, enum load_range *ret)
+static enum load_range range_of(const char *choice)
 {
-	const char *name = cli->options.range ? cli->options.range : "day";
-
-	for (*ret = 0; *ret < RANGE_COUNT; (*ret)++)
-		if (strcmp(range_info(*ret)->name, name) == 0)
-			return HV_OK;
-	return cli_fail(cli, HV_BAD_INPUT, NULL,
-			"--range takes hour, day, week, month or year, not '%.80s'", name);
+	for (enum load_range range = 0; range < RANGE_COUNT; range++)
+		if (value_is(choice, range_info(range)->name))
+			return range;
+	return RANGE_DAY;
 }
 
 /* Takes `subject`. */
@@ -215,14 +213,13 @@ static enum hv_rc show_stats(struct cli *cli, char *subject)
 	_cleanup_free_ const Hv__LoadPoint **points = NULL;
 	_cleanup_replies_ struct host_replies replies = {0};
 	Hv__LoadQuery query = HV__LOAD_QUERY__INIT;
-	struct load l = {0};
-	enum hv_rc rc = read_range(cli, &l.range);
+	struct load l = {.range = range_of(cli->options.range)};
+	enum hv_rc rc;
 
 	query.subject = owned;
 	query.range = l.range;
 	query.now_s = format_now_ms() / 1000;
-	if (rc == HV_OK)
-		rc = archive_ask(cli, HV_QUERY_LOAD, &query.base, &replies);
+	rc = archive_ask(cli, HV_QUERY_LOAD, &query.base, &replies);
 	if (rc != HV_OK)
 		return rc;
 	l.count = range_info(l.range)->steps;

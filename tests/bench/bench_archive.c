@@ -4,6 +4,7 @@
  * somebody acts on it once a week. Only two minutes of each step are written, which fills a point as
  * all would.
  */
+#include "base/duration.h"
 #include "base/file.h"
 #include "base/size.h"
 #include "hypervisor/archive/action_table.h"
@@ -13,7 +14,6 @@
 #include "tests/bench/bench.h"
 
 #define NOW_S UINT64_C(1800000000)
-#define DAY_S 86400
 #define READS 201
 
 static uint64_t random_below(uint64_t limit)

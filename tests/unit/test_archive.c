@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The archive's file: the rings of load, the expiry of actions, and faults of its disk. */
+#include "base/duration.h"
 #include "base/file.h"
 #include "base/put_aside.h"
 #include "hypervisor/archive/load_table.h"
@@ -11,7 +12,6 @@
 
 #define DAY UINT64_C(1440)  /* in minutes */
 #define START (20000 * DAY) /* a midnight */
-#define DAY_MS (DAY * 60000)
 
 TestSuite(archive, .init = open_box, .fini = close_box);
 
