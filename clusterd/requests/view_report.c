@@ -114,7 +114,7 @@ static uint64_t since_detected(const struct failover *f, uint64_t at_us)
 static char *name_or_number(const struct view *v, hv_node_id id)
 {
 	if (id && !cluster_node(v->c, id))
-		return hv_xasprintf("removed node %u", id);
+		return hv_xasprintf("removed host %u", id);
 	return view_str(view_node_name(v, id));
 }
 
