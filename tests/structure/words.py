@@ -23,7 +23,7 @@ OTHER_SOURCES = ("README.md", "doc/**/*.md", "man/*", "cockpit/**/*.js", "monito
                  "clusterd/**/*", "setup/*", "hypervisor/programs/*")
 ROWS = {"cli/rows/hosts.h": 'COMMAND("host", "drain", "HOST")\n', "cli/commands.c": '{"node drain", "host", "drain"},\n'}
 PLANTED_TITLES = [{**ROWS, "cli/bad.c": 'const char *bad = "hvcluster node "\n\t"drain %s";\n'},
-                  {**ROWS, "doc/bad.md": "    hvcluster host empty host2\n"},
+                  {**ROWS, "README.md": "    hvcluster host empty host2\n"},
                   {**ROWS, "cockpit/bad.js": "const bad = \"see 'hvcluster hots drain'\";\n"}]
 
 
