@@ -157,7 +157,7 @@ VM_ASK("reboot", "ask a VM's guest to restart",
 COMMAND("vm", "restart", "VM...", "stop a VM and start it again, which applies changes that wait",
 	"The guest is shut down as by 'hvcluster vm stop', and the VM keeps its host if it still fits. Several VMs\n"
 	"are restarted one after the other. If the command is interrupted or its --timeout passes while the\n"
-	"guest shuts down, the VM stays stopped.",
+	"guest shuts down, a process on this host still starts it again.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_GRACE, MANY_VMS), SENDS_COMMAND(VM_STOP), cmd_vm_restart,
 	MANY("restarted", " running ", 1), .waits = true, ANSWER(json_accepted))
 VM_ASK("reset", "press a VM's reset button; a screenshot is saved first",

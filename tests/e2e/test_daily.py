@@ -68,3 +68,18 @@ def test_a_changed_fence_device_keeps_its_password(cluster: Cluster) -> None:
     [after] = cluster.json("fence", "list", "host2")["devices"]
     assert after["delay_s"] == 2 and after["options"] == before["options"] + [{"key": "login_timeout", "value": "9"}]
     cluster.run("fence", "test", "host2")
+
+
+@pytest.mark.hosts(2)
+def test_a_restart_that_is_interrupted_still_starts_the_vm(lab: Lab, cluster: Cluster) -> None:
+    def wait_run(after: int) -> int:
+        wait_until(lambda: (vm := cluster.vms()["web"])["state"] == "running" and vm["epoch"] > after, PATIENCE, "web's next run")
+        return int(cluster.vms()["web"]["epoch"])
+
+    add_guests(lab, cluster, ["web"], options=["--deaf"])
+    epoch = wait_run(0)
+    assert "starts again once it has stopped" in cluster.run("vm", "restart", "web", "--grace", "6", "--timeout", "1", check=False).stderr
+    epoch = wait_run(epoch)
+    script = "hvcluster vm restart web --grace 6 & until hvcluster vm list | grep -q stopping; do sleep 0.1; done; kill -KILL $!"
+    lab.exec("host1", "sh", "-c", script)
+    wait_run(epoch)
