@@ -231,6 +231,11 @@ enum hv_rc cmd_device_add(struct cli *cli)
 	rc = json_release(cli, rc);
 	if (after && disk)
 		warn_of_skipped_disk(cli, before->disk_list, after->disk_list);
+	for (size_t i = 0; after && disk && i < after->disk_list->n_disks; i++)
+		if (!has_disk(before->disk_list, after->disk_list->disks[i]->target))
+			cli_storage_warn_of_backups(cli, after->disk_list->disks[i]->source,
+						    file || has_setting(cli, "storage=") ||
+							has_setting(cli, "file="));
 	for (size_t i = 2; rc == HV_OK && i < cli->n_args; i++)
 		if (strncmp(cli->args[i], "file=", strlen("file=")) == 0)
 			warn_of_unshared_disk(cli, cli->args[i] + strlen("file="));

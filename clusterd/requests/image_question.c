@@ -89,6 +89,9 @@ static void add_storages(const struct cluster *c, Hv__ImageQuestion *q)
 	only = only_of(c, q, folders);
 	if (!only)
 		only = only_of(c, q, q->n_storages);
+	/* An image can be fetched again, so it may lie beside backups if there is no other place. */
+	if (!only && (folders == 1 || q->n_storages == 1))
+		only = q->storages[0];
 	if (only && !named && !*folder)
 		only->is_default = true;
 }
