@@ -146,7 +146,7 @@ def a_running_vm_is_backed_up_and_tested(site):
     """AppArmor lets QEMU make its socket and scratch files, and lets the test boot's QEMU read the point."""
     site.run("backups", "target", "add", "nas", "/srv/vms/backups")
     site.write()
-    assert "(crash)" in site.run("vm", "backup", VM, "--wait").stdout
+    assert "(crash-consistent)" in site.run("vm", "backup", VM, "--wait").stdout
     site.run("backups", "test", VM, "--timeout", "1", "--wait", check=False)
     assert site.cluster.json("backups", "status", VM)["vms"][0]["test"]["result"] == "no-answer"
 

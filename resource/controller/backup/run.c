@@ -362,8 +362,9 @@ static void take_point(struct cluster *c, struct backup_run *run, const Hv__Back
 	bool damaged = r->found_damage && gate_open(c, GATE_BACKUP_CARE);
 	const char *remark = run->remark ? run->remark : "";
 	_cleanup_free_ char *text =
-	    hv_xasprintf("point %s (%s)%s%s%s%s", r->point->id, run->consistency, *more ? ": " : "",
-			 more, *remark ? "; " : "", remark);
+	    hv_xasprintf("point %s (%s%s)%s%s%s%s", r->point->id, run->consistency,
+			 strcmp(run->consistency, "crash") == 0 ? "-consistent" : "",
+			 *more ? ": " : "", more, *remark ? "; " : "", remark);
 
 	note_point(c, run, vm, text);
 	if (vm) {
