@@ -13,5 +13,5 @@ bool folder_put_aside(const char *folder, const char *suffix)
 		return false;
 	while (earlier && (entry = readdir(earlier)))
 		unlinkat(dirfd(earlier), entry->d_name, 0);
-	return rename(folder, aside) == 0;
+	return file_rename(folder, aside, FILE_VOLATILE);
 }

@@ -4,6 +4,7 @@
  * open it, and then the cluster takes it. A password that is made here is shown as soon as a target
  * may have it.
  */
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "cli/backups/location.h"
@@ -21,6 +22,7 @@
 #include "cli/document.h"
 #include "cli/values.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <signal.h>
 #include <string.h>
@@ -402,11 +404,11 @@ static void find_hosts_without_folder(struct cli *cli, const struct adding *a, s
 {
 	_cleanup_free_ char *folder =
 	    access(a->location, F_OK) == 0 ? hv_xstrdup(a->location) : path_parent(a->location);
-	_cleanup_free_ char *probe = path_join(folder, ".hvcluster-probe-XXXXXX");
+	_cleanup_free_ char *probe =
+	    hv_xasprintf("%s/.hvcluster-probe-%" PRIu64, folder, mono_us());
 	_cleanup_replies_ struct host_replies hosts = {0};
-	_cleanup_close_ int fd = mkostemp(probe, O_CLOEXEC);
 
-	if (fd < 0)
+	if (!file_replace(probe, "", 0, &(struct file_options){.flags = FILE_NEW}))
 		return;
 	cli_file_ask(cli, probe, &hosts);
 	unlink(probe);

@@ -57,7 +57,7 @@ static void ask_for_load(struct hv_client *hv, const struct cluster *c, const st
 	wanted->minute = minute;
 	message_set(&wanted->node, self->name);
 	for (size_t i = 0; i < cluster_storage_count(c); i++)
-		if (cluster_storage_at(c, i)->kind == STORAGE_KIND_LOCAL)
+		if (!storage_kind_has(cluster_storage_at(c, i)->kind, CAN_SHARE))
 			MESSAGE_APPEND(wanted, local_places,
 				       hv_xstrdup(cluster_storage_at(c, i)->place));
 	req.body_case = HV__HV_REQUEST__BODY_LOAD_WANTED;
