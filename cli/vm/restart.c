@@ -89,6 +89,7 @@ static enum hv_rc start(const struct restart *r)
 static int guard_run(void *user)
 {
 	const struct restart *r = user;
+	enum hv_rc rc;
 	char byte;
 
 	signal(SIGHUP, SIG_IGN);
@@ -96,7 +97,9 @@ static int guard_run(void *user)
 	fd_read_all(STDIN_FILENO, &byte, 1);
 	client_init(&r->cli->client);
 	r->cli->options.timeout_s = 0;
-	return await_stop(r) != HV_OK || start(r) != HV_OK;
+	rc = await_stop(r);
+	/* A stop that has run out of time may still succeed. */
+	return (rc != HV_OK && rc != HV_TIMEOUT) || start(r) != HV_OK;
 }
 
 static enum hv_rc finish_guarded(struct restart *r)
