@@ -47,7 +47,7 @@ COMMAND("op", "list", "", "the operations in progress",
 	0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list, ANSWER(json_ops))
 COMMAND("op", "history", "", "who did what, with its result: one line for each action of a year, newest first",
 	"An action is a command, something that the cluster has begun by itself, or a stop that nobody asked for.\n"
-	"Its result is running, done, unchanged, switched-off, cancelled, failed, refused or unknown. Who stopped web1:\n\n"
+	"Its result is running, done, accepted, unchanged, switched-off, cancelled, failed, refused or unknown. Who stopped web1:\n\n"
 	"  hvcluster op history --vm web1 --search stop",
 	0, 0, OPTIONS(SHOWS, OPT_ACTIONS_VM, OPT_ACTIONS_HOST, OPT_ACTIONS_USER, OPT_ACTIONS_SINCE, OPT_UNTIL_DATE, OPT_ACTIONS_FAILED,
 		      OPT_ACTIONS_SEARCH, OPT_ACTIONS_LINES, OPT_ACTIONS_BEFORE), SENDS_QUERY(ACTIONS), cmd_op_history, ANSWER(json_actions))

@@ -4,18 +4,25 @@
 #include "cli/notice.h"
 
 enum hv_rc archive_ask(struct cli *cli, enum query_number kind, const ProtobufCMessage *request,
-		       struct host_replies *ret)
+		       bool tell, struct host_replies *ret)
 {
 	const struct host_query query = {
 	    .kind = kind, .request = request, .all = true, .timeout_ms = ARCHIVE_WAIT_MS};
 	enum hv_rc rc = cli_query(cli, &query, ret);
+	bool answered = false;
 
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < ret->count; i++)
-		if (ret->at[i].body)
-			return HV_OK;
-	return cli_query_report(cli, ret);
+		answered |= ret->at[i].body != NULL;
+	if (!answered)
+		return cli_query_report(cli, ret);
+	/* The status tells of hosts that are down. */
+	for (const struct host_reply *h = ret->at; tell && h < ret->at + ret->count; h++)
+		if (!h->body && h->rc != HV_NODE_LOST)
+			cli_notice(cli, NOTICE_INCOMPLETE, "the archive of %s is left out: %s",
+				   h->node, h->text);
+	return HV_OK;
 }
 
 void archive_tell_problem(struct cli *cli, const char *node, const char *problem)

@@ -70,7 +70,7 @@ static enum hv_rc read_lines(struct cli *cli, Hv__ActionQuery *query, size_t wan
 		enum hv_rc rc;
 
 		query->limit = (uint32_t)MIN(wanted + 1 - all->n_lines, ACTIONS_PAGE_MAX);
-		rc = archive_ask(cli, HV_QUERY_ACTIONS, &query->base, &replies);
+		rc = archive_ask(cli, HV_QUERY_ACTIONS, &query->base, !all->n_lines, &replies);
 		if (rc != HV_OK || merge(cli, &replies, query->limit, all) < query->limit)
 			return rc;
 		query->before_ms = all->lines[all->n_lines - 1]->wall_ms;
@@ -167,7 +167,8 @@ static enum colour colour_of(const Hv__ActionLine *l)
 		return GREEN;
 	if (strcmp(l->result, "failed") == 0 || strcmp(l->result, "refused") == 0)
 		return RED;
-	return strcmp(l->result, "unchanged") == 0 ? PLAIN : YELLOW;
+	return strcmp(l->result, "unchanged") == 0 || strcmp(l->result, "accepted") == 0 ? PLAIN
+											 : YELLOW;
 }
 
 static void show_table(struct cli *cli, Hv__ActionLine *const *lines, size_t count)

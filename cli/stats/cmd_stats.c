@@ -219,7 +219,7 @@ static enum hv_rc show_stats(struct cli *cli, char *subject)
 	query.subject = owned;
 	query.range = l.range;
 	query.now_s = format_now_ms() / 1000;
-	rc = archive_ask(cli, HV_QUERY_LOAD, &query.base, &replies);
+	rc = archive_ask(cli, HV_QUERY_LOAD, &query.base, true, &replies);
 	if (rc != HV_OK)
 		return rc;
 	l.count = range_info(l.range)->steps;

@@ -59,6 +59,29 @@ static void take(char **field, char *text)
 
 /* ---- commands */
 
+static const char *first_result(const Hv__Command *cmd, const struct action *reply, bool has_op)
+{
+	if (reply->rc != HV_OK)
+		return "refused";
+	if (reply->no_change)
+		return "unchanged";
+	/* These entries come before their work, whose result never reaches the log. */
+	if (cmd->body_case == HV__COMMAND__BODY_GUEST_ACCESS ||
+	    cmd->body_case == HV__COMMAND__BODY_IMAGE_CHANGE)
+		return "accepted";
+	return has_op ? "running" : "done";
+}
+
+static void name_cancelled(const struct step *s, hv_op_id id, Hv__ActionLine *l)
+{
+	const struct operation *op = cluster_op(s->c, id);
+
+	if (!op)
+		return;
+	set_vm(s, l, vm_of(s, op));
+	message_set(&l->details, op_kind_info(op->kind)->words);
+}
+
 static void add_command(struct step *s, const Hv__Command *cmd, const struct action *reply)
 {
 	const struct operation *op = reply->op ? cluster_op(s->c, reply->op) : NULL;
@@ -67,17 +90,15 @@ static void add_command(struct step *s, const Hv__Command *cmd, const struct act
 
 	if (!words.action)
 		return;
-	l = add_line(s, cluster_index(s->c) * OPS_A_STEP,
-		     reply->rc != HV_OK ? "refused"
-		     : reply->no_change ? "unchanged"
-		     : op		? "running"
-					: "done");
+	l = add_line(s, cluster_index(s->c) * OPS_A_STEP, first_result(cmd, reply, op));
 	take(&l->action, words.action);
 	take(&l->details, words.details);
 	message_set(&l->user, cmd->actor);
 	message_set(&l->vm, words.vm);
 	message_set(&l->node, words.node);
-	set_vm(s, l, cluster_vm_by_name(s->c, words.vm));
+	set_vm(s, l, *words.vm || !op ? cluster_vm_by_name(s->c, words.vm) : vm_of(s, op));
+	if (cmd->body_case == HV__COMMAND__BODY_OP_CANCEL)
+		name_cancelled(s, cmd->op_cancel->op, l);
 	if (op && op->vm && !*l->uuid)
 		message_set(&l->uuid, op->vm);
 	if (op && op->vm)
@@ -112,12 +133,14 @@ static const char *action_of(const struct step *s, const struct operation *op)
 	    [OP_BALANCE] = "balance",	      [OP_REPLICA] = "replica change",
 	    [OP_SITE_SHUTDOWN] = "shutdown",
 	};
+	static const char *const requests[REQ_COUNT] = {
+	    [REQ_START] = "vm start", [REQ_STOP] = "vm stop", [REQ_MIGRATE] = "vm migrate"};
 	const struct vm *vm = vm_of(s, op);
 
 	if (op->kind == OP_BACKUP)
 		return backup_action(cluster_backup_run_of(s->c, op->id));
 	if (op->kind == OP_VM_REQUEST)
-		return op_request(op) == REQ_MIGRATE ? "vm migrate" : NULL;
+		return requests[op_request(op)];
 	if (op->kind == OP_FENCE && (op->flags & (OP_F_VACANT | OP_F_POWER_ON)))
 		return NULL;
 	/* Only a surplus copy is switched off, and the VM runs on. */
@@ -154,16 +177,38 @@ static void describe_op(const struct step *s, const struct operation *op, Hv__Ac
 	}
 }
 
+/* The state does not link a drain to the work that has begun it, nor a stop to its drain. */
+static hv_op_id parent_of(const struct step *s, const struct operation *op)
+{
+	const struct vm *vm = vm_of(s, op);
+	const struct node *n = vm ? cluster_node(s->c, op->node) : NULL;
+
+	if (op->parent)
+		return op->parent;
+	if (n && vm->relocating)
+		return n->drain_op;
+	for (size_t i = 0; op->kind == OP_NODE_DRAIN && i < cluster_op_count(s->c); i++) {
+		const struct operation *other = cluster_op_at(s->c, i);
+
+		if (other->state == OP_RUNNING &&
+		    (other->kind == OP_ROLL ||
+		     (other->kind == OP_NODE_REMOVE && other->target == op->target)))
+			return other->id;
+	}
+	return 0;
+}
+
 /* Empty with `part_of`: the archive takes the user of that operation. */
 static void name_user(const struct step *s, const struct operation *op, Hv__ActionLine *l)
 {
 	const struct vm *vm = vm_of(s, op);
 	const Hv__ActionLine *command = s->command;
 
-	if (op->parent)
-		l->part_of = op->parent;
-	else if (command && (*l->uuid ? strcmp(l->uuid, command->uuid) == 0
-				      : *l->node && strcmp(l->node, command->node) == 0))
+	l->part_of = parent_of(s, op);
+	if (l->part_of)
+		return;
+	if (command && (*l->uuid ? strcmp(l->uuid, command->uuid) == 0
+				 : *l->node && strcmp(l->node, command->node) == 0))
 		message_set(&l->user, command->user);
 	else if (vm && op->kind != OP_BACKUP && vm->reason.code == REASON_ADMIN &&
 		 vm->reason.subject)
@@ -214,6 +259,16 @@ static void add_end(const struct step *s, const struct operation *op)
 		set_host(s, &l->target, vm->node);
 }
 
+/* The state keeps only the latest operations that have ended, also of one step. */
+static void add_bare_end(const struct step *s, const struct action *a)
+{
+	Hv__ActionLine *l = add_line(s, 0, action_result(a->rc, false));
+
+	l->op = a->op;
+	l->took_ms = INT64_MAX; /* the archive cuts it to the line's age */
+	message_set(&l->text, a->rc == HV_OK ? "" : hv_rc_text(a->rc));
+}
+
 static bool is_state(const char *name, enum vm_state one, enum vm_state other)
 {
 	return strcmp(name, vm_state_name(one)) == 0 || strcmp(name, vm_state_name(other)) == 0;
@@ -257,6 +312,8 @@ Hv__ActionLines *action_lines_of(const struct cluster *c, const Hv__Event *ev,
 		op = a->kind == ACTION_OP_ENDED ? cluster_op(c, a->op) : NULL;
 		if (op && op->kind != OP_TASK_STEP && !op_is_backup_step(op->kind))
 			add_end(&s, op);
+		else if (!op && a->kind == ACTION_OP_ENDED)
+			add_bare_end(&s, a);
 	}
 	return s.out;
 }

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "proto/ids.h"
+#include "proto/redact.h"
 
 #include <string.h>
 
@@ -18,13 +19,14 @@ static const struct {
 	{"guest access", "vm access"}, {"setting set", "settings set"}, {"token add", "token"},
 	{"site token add", "site token"}, {"site shutdown", "shutdown"}, {"site startup", "startup"},
 	{"site add", "site pair"}, {"image change", "image add"},
+	{"vm move", "disk move"}, {"vm resize", "disk resize"}, {"vm delete", "vm remove"}, {"vm replace", "vm restore"},
 };
 
-/* Viewers read the archive, so only these fields are shown, and only texts and switches of them. */
+/* Viewers read the archive, so only these fields are shown, and none that is marked as a secret. */
 static const char *const shown_fields[] = {
 	"name", "node", "device", "site", "storage", "place", "key", "value", "what", "summary", "reason",
 	"target", "point", "job", "vms", "nodes", "attributes", "force", "stop_first", "full", "reboot",
-	"cancel", "dry_run", "skip",
+	"cancel", "dry_run", "skip", "witness",
 };
 /* clang-format on */
 
@@ -43,20 +45,57 @@ static const char *text_field(const ProtobufCMessage *m, const char *name)
 		   : "";
 }
 
+static const char *upkeep_action(const Hv__BackupUpkeep *upkeep)
+{
+	static const char *const actions[] = {
+	    [HV__BACKUP_WORK__VERB__VERIFY] = "backups verify",
+	    [HV__BACKUP_WORK__VERB__FORGET] = "backups forget",
+	    [HV__BACKUP_WORK__VERB__PIN] = "backups pin",
+	    [HV__BACKUP_WORK__VERB__COPY] = "backups copy",
+	    [HV__BACKUP_WORK__VERB__TEST] = "backups test",
+	    [HV__BACKUP_WORK__VERB__PRUNE] = "backups prune",
+	};
+
+	if (upkeep->verb == HV__BACKUP_WORK__VERB__PIN && !*upkeep->note)
+		return "backups unpin";
+	return (size_t)upkeep->verb < ARRAY_SIZE(actions) ? actions[upkeep->verb] : NULL;
+}
+
+/* The action of a body that stands for several commands; NULL: its name says it. */
+static const char *variant_of(const Hv__Command *cmd)
+{
+	static const char *const switches[] = {"replica handover", "replica failover",
+					       "replica discard", "replica release"};
+	const Hv__Command__BodyCase body = cmd->body_case;
+
+	if (body == HV__COMMAND__BODY_BACKUP_UPKEEP)
+		return upkeep_action(cmd->backup_upkeep);
+	if (body == HV__COMMAND__BODY_REPLICA_SWITCH &&
+	    (size_t)cmd->replica_switch->how < ARRAY_SIZE(switches))
+		return switches[cmd->replica_switch->how];
+	if (body == HV__COMMAND__BODY_QUORUM_DEVICE)
+		return *cmd->quorum_device->witness ? "quorum device add" : "quorum device remove";
+	if (body == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->change)
+		return "fence set";
+	if (body == HV__COMMAND__BODY_VM_LOCK && !*cmd->vm_lock->reason)
+		return "vm unlock";
+	if (body == HV__COMMAND__BODY_ARM && cmd->arm->disarm)
+		return "disarm";
+	if (body == HV__COMMAND__BODY_IMAGE_CHANGE && cmd->image_change->remove)
+		return "image remove";
+	return NULL;
+}
+
 static char *action_of(const Hv__Command *cmd)
 {
 	const ProtobufCFieldDescriptor *f =
 	    protobuf_c_message_descriptor_get_field(cmd->base.descriptor, cmd->body_case);
-	_cleanup_free_ char *body = hv_xstrdup(f->name);
+	_cleanup_free_ char *body = cmd->body_case == HV__COMMAND__BODY_VM_TASK
+					? hv_xasprintf("vm %s", cmd->vm_task->kind)
+					: hv_xstrdup(f->name);
 
-	if (cmd->body_case == HV__COMMAND__BODY_VM_TASK)
-		return hv_xasprintf("vm %s", cmd->vm_task->kind);
-	if (cmd->body_case == HV__COMMAND__BODY_VM_LOCK && !*cmd->vm_lock->reason)
-		return hv_xstrdup("vm unlock");
-	if (cmd->body_case == HV__COMMAND__BODY_ARM && cmd->arm->disarm)
-		return hv_xstrdup("disarm");
-	if (cmd->body_case == HV__COMMAND__BODY_IMAGE_CHANGE && cmd->image_change->remove)
-		return hv_xstrdup("image remove");
+	if (variant_of(cmd))
+		return hv_xstrdup(variant_of(cmd));
 	for (char *at = body; (at = strchr(at, '_'));)
 		*at = ' ';
 	for (size_t i = 0; i < ARRAY_SIZE(spellings); i++)
@@ -64,6 +103,14 @@ static char *action_of(const Hv__Command *cmd)
 			return hv_xasprintf("%s%s", spellings[i].words,
 					    text_after(body, spellings[i].body));
 	return steal_ptr(body);
+}
+
+static bool is_marked(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f)
+{
+	for (const struct field_mark *mark = field_marks; mark->message; mark++)
+		if (mark->message == m->descriptor && mark->number == f->id)
+			return true;
+	return false;
 }
 
 static void put(struct buffer *out, const char *key, const char *text)
@@ -107,7 +154,7 @@ static char *details_of(const ProtobufCMessage *body, const struct command_words
 		const ProtobufCFieldDescriptor *f = protobuf_c_message_descriptor_get_field_by_name(
 		    body->descriptor, shown_fields[i]);
 
-		if (f)
+		if (f && !is_marked(body, f))
 			put_field(&out, body, f, w);
 	}
 	len = out.len;
@@ -136,7 +183,8 @@ struct command_words command_words_of(const Hv__Command *cmd)
 	if (!is_by_hand(cmd))
 		return w;
 	w.action = action_of(cmd);
-	if (text_starts(w.action, "vm ") || cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP)
+	if (text_starts(w.action, "vm ") || cmd->body_case == HV__COMMAND__BODY_VM_TASK ||
+	    cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP)
 		w.vm = text_field(body, "name");
 	else
 		w.vm = text_field(body, "vm");

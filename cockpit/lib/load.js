@@ -21,7 +21,8 @@ const RANGES = {
     month: { title: "Month", since: "31d", steps: 372 },
     year: { title: "Year", since: "366d", steps: 366 },
 };
-const MARKED = ["vm start", "vm stop", "vm migrate", "vm reset"];
+const MARKS_MAX = 200;
+const MARKED = ["vm start", "vm stop", "vm migrate"];
 
 /** @param {Course | undefined} course */
 function highest(course) {
@@ -54,9 +55,11 @@ function machineFigures(figures, live) {
 
 /** @param {string} vm @param {string} range */
 function marksOf(vm, range) {
-    /** @type {import("./store.js").Answer<import("./types.js").Actions>} */
-    const { data } = query({ verb: "op history", options: { vm, since: RANGES[range].since, lines: 1000 } }, { everyMs: Infinity });
-    return (data?.actions ?? []).filter(({ action, result }) => MARKED.includes(action) && ["done", "switched-off"].includes(result))
+    /** @type {import("./store.js").Answer<import("./types.js").Actions>[]} */
+    const answers = ["vm st", "vm migrate"].map((search) =>
+        query({ verb: "op history", options: { vm, search, since: RANGES[range].since, lines: MARKS_MAX } }, { everyMs: 60000 }));
+    return answers.flatMap(({ data }) => data?.actions ?? [])
+        .filter(({ action, result }) => MARKED.includes(action) && ["done", "switched-off"].includes(result))
         .map(({ wall_ms: wallMs, action, node, target, user }) => {
             const place = target && target !== node ? `from ${node} to ${target}` : `on ${node}`;
             return { wallMs, text: `${action.replace("vm ", "")} ${place}${user && ` by ${user}`}` };

@@ -44,9 +44,11 @@ function optionsOf({ vm, host, user, search, result, time, from, until, before }
 
 /** @param {import("../lib/router.js").Route} route */
 export function tasksPage({ params }) {
-    /** @type {import("../lib/store.js").Answer<import("../lib/types.js").Actions>} */
-    const answer = query({ verb: "op history", options: optionsOf(params) }, { onEvents: !params.before });
     const filtered = Object.keys(params).length > 0;
+    // A filter may make each host read its whole year, which must not be repeated for each event of a failover.
+    const freshness = filtered ? { onEvents: false, everyMs: 120000 } : {};
+    /** @type {import("../lib/store.js").Answer<import("../lib/types.js").Actions>} */
+    const answer = query({ verb: "op history", options: optionsOf(params) }, freshness);
     return card("History", [
         h("div.toolbar", {},
             textFilter("search", "Search actions", params),

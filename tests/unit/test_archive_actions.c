@@ -2,6 +2,8 @@
 /* From the brain's steps to the archive's lines: one for each action, with its user and result. */
 #include "base/text.h"
 #include "clusterd/archive/action_lines.h"
+#include "clusterd/archive/command_words.h"
+#include "proto/redact.h"
 #include "tests/unit/archive_box.h"
 #include "tests/unit/brain_world.h"
 
@@ -48,6 +50,14 @@ static void expect_of(Hv__ActionQuery query, const char *wanted)
 static void expect(const char *wanted)
 {
 	expect_of(all_lines(), wanted);
+}
+
+static Hv__ActionQuery with_text(const char *text)
+{
+	Hv__ActionQuery query = all_lines();
+
+	query.search = (char *)text;
+	return query;
 }
 
 static void expect_newest(const char *details, const char *text)
@@ -135,6 +145,57 @@ Test(actions, secrets_stay_out)
 	expect_newest("chat", "");
 	query.search = (char *)"sesame";
 	expect_of(query, "");
+}
+
+/* Every text of every command, with a mark in those that are secret, private or XML. */
+Test(actions, no_marked_field_of_any_command_is_shown)
+{
+	const ProtobufCMessageDescriptor *type = &hv__command__descriptor;
+	size_t marked = 0;
+
+	for (const ProtobufCFieldDescriptor *b = type->fields; b < type->fields + type->n_fields;
+	     b++) {
+		_cleanup_message_ Hv__Command *cmd = MESSAGE_NEW(command);
+		struct command_words words;
+
+		if (b->type != PROTOBUF_C_TYPE_MESSAGE)
+			continue;
+		message_set(&cmd->actor, "root@host1");
+		cmd->body_case = (Hv__Command__BodyCase)b->id;
+		cmd->vm_start = message_new(b->descriptor); /* of a union */
+		for (const struct field_mark *m = field_marks; m->message; m++) {
+			const ProtobufCFieldDescriptor *f =
+			    protobuf_c_message_descriptor_get_field(m->message, m->number);
+
+			if (m->message != b->descriptor || f->type != PROTOBUF_C_TYPE_STRING ||
+			    f->label == PROTOBUF_C_LABEL_REPEATED)
+				continue;
+			message_set((char **)((char *)cmd->vm_start + f->offset), "sesame");
+			marked++;
+		}
+		words = command_words_of(cmd);
+		cr_assert(!words.action || !strstr(words.details, "sesame"), "%s", b->name);
+		free(words.action);
+		free(words.details);
+	}
+	cr_assert_gt(marked, 5);
+}
+
+Test(actions, a_cancellation_names_what_it_has_cancelled)
+{
+	vm_migrate(w, "web1", "");
+	op_cancel_cmd(w, w->op);
+	result(w, "web1", HV_CANCELLED, RUNNING);
+	expect_of(with_text("cancel"),
+		  "root: vm migrate web1 host2>host1 cancelled | root: op cancel web1 host2 done");
+}
+
+Test(actions, a_drain_by_stop_and_start_has_its_user)
+{
+	vm_set(w, "web1", "live_migration", "off");
+	node_drain(w, "host2");
+	all_succeed(w);
+	expect_of(with_text("vm stop"), "root: vm stop web1 host2>host1 done");
 }
 
 Test(actions, filters)
