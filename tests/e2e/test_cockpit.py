@@ -58,8 +58,8 @@ def wait_quoted(browser, region, sentences):
 
 
 def controls(browser):
-    """The names of the page's buttons and check boxes, except for those that sort a table."""
-    return browser.script("return [...document.querySelectorAll('main :is(button:not(th *), [type=checkbox])')]"
+    """The names of the page's buttons and check boxes, except for those that sort a table or choose a graph's range."""
+    return browser.script("return [...document.querySelectorAll('main :is(button:not(th *, .ranges *), [type=checkbox])')]"
                           ".map(control => control.ariaLabel ?? control.textContent)")
 
 

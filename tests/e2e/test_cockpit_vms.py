@@ -115,7 +115,8 @@ def test_table_bulk_actions_and_roles(lab, cluster, page):
         page.click("link", tab)
         page.find("region", region)
         page.wait_no_text("Loading")
-        assert not page.all("button", within=page.find("main")) and not page.all("link", "Console")
+        assert page.all("button", within=page.find("main")) == page.script("return [...document.querySelectorAll('.ranges button')]")
+        assert not page.all("link", "Console")
 
 
 def test_answers_tell_all(cluster, page):
