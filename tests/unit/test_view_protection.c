@@ -187,7 +187,7 @@ Test(what_if_command, bad_input_is_refused)
 	must_have(refused("hvcluster what-if drain host9", 3), "host9");
 	must_have(refused("hvcluster what-if start nobody", 3), "nobody");
 	must_have(refused("hvcluster what-if storage-loss nas", 3), "there is no storage 'nas'");
-	must_have(refused("hvcluster what-if rule list all", 2), "'add' or 'remove'");
+	must_have(refused("hvcluster what-if rule list all", 2), "takes add or remove");
 	served_log.quorate = false;
 	must_have(refused("hvcluster what-if lose host1", 5), "present state");
 }
