@@ -54,7 +54,7 @@
  *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: Count[],
  *   protection_pending: boolean, unprotected_total: number, unprotected: Unprotected[],
  *   conditions: {node: string, code: string, severity: string, text: string, remedy: string}[],
- *   permitted: string[], ended_ops: Operation[]
+ *   no_receivers: boolean, permitted: string[], ended_ops: Operation[]
  * }} Status
  */
 

@@ -66,11 +66,12 @@ function figures() {
 }
 
 export function healthView() {
-    const { health } = status();
+    const { health, no_receivers: untold } = status();
     return h("section.card", { "aria-label": "Health" },
         health && h(`div.health.tone-${health.severity}`, {},
             icon(health.severity),
             h("p", { role: "status" }, prose(health.text)),
             health.command && h("div.row", {}, h("code", {}, health.command), remedy(health))),
-        figures());
+        figures(),
+        untold && h("p.card-body.muted", {}, "Nobody gets alerts. ", h("a", { href: href(["settings"]) }, "Set up mail or a webhook")));
 }

@@ -9,12 +9,12 @@ import { table } from "../lib/table.js";
 import { iconText, loaded, prose } from "../lib/widgets.js";
 import { LISTS } from "../vms/choices.js";
 
-/** @typedef {{name: string, moves: string[], stays: string[], refusal: string}} DrainedVm */
+/** @typedef {{name: string, moves: string[], stays: string[], refusal: string, warning: string}} DrainedVm */
 
 /** @param {DrainedVm} vm */
-function files({ moves, stays, refusal }) {
+function files({ moves, stays, refusal, warning }) {
     if (refusal) return iconText("error", prose(refusal));
-    return iconText(stays.length ? "warning" : "ok", [...moves, ...stays].map((line) => h("p", {}, prose(line))));
+    return iconText(stays.length || warning ? "warning" : "ok", [...moves, ...stays, warning].filter(Boolean).map((line) => h("p", {}, prose(line))));
 }
 
 /** @type {import("../lib/table.js").Column<DrainedVm>[]} */
