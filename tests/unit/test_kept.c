@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The files that a VM keeps, by its definition. */
+#include "hypervisor/definition/given_addresses.h"
 #include "hypervisor/storage/save_path.h"
 
 #include <criterion/criterion.h>
@@ -117,6 +118,21 @@ Test(kept, the_stored_note_of_a_thin_clone_names_its_base)
 
 	cr_assert_str_eq(path_of(&clone, KEPT_BASE), "/srv/gold/vda");
 	cr_assert_str_eq(path_of(&moved, KEPT_BASE), "");
+}
+
+Test(kept, the_stored_note_of_addresses_counts_while_the_vm_has_their_interface)
+{
+	_cleanup_doc_ xmlDocPtr doc =
+	    tree_read("<domain><metadata>"
+		      "<hvcluster:addresses xmlns:hvcluster='urn:hvcluster:addresses'>"
+		      "<address mac='52:0a:1b:2c:3d:4e' ip='192.0.2.10'/>"
+		      "<address mac='52:0a:1b:2c:3d:4f' ip='192.0.2.11'/>"
+		      "</hvcluster:addresses></metadata><devices><interface>"
+		      "<mac address='52:0a:1b:2c:3d:4e'/></interface></devices></domain>");
+	_cleanup_values_ struct xpath_values given = given_addresses_of(doc);
+
+	cr_assert_eq(given.count, 1);
+	cr_assert_str_eq(given.at[0], "192.0.2.10");
 }
 
 #define IMAGE(name, more)                                                                          \
