@@ -212,7 +212,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_ACTIONS_LINES] = {"lines", 'n', U32, FIELD(lines), 1, 1000000, "N",
 		"the latest N actions (default 50; with --since all)"},
 	[OPT_ACTIONS_VM] = {"vm", 0, TEXT, FIELD(vm), 0, 0, "VM",
-		"only those of VM, also under a former name; or of removed VMs of that name"},
+		"only those of VM, also under a former name; --search also finds removed VMs of that name"},
 	[OPT_ACTIONS_HOST] = {"host", 0, TEXT, FIELD(node), 0, 0, "HOST",
 		"only those on HOST, and moves to it"},
 	[OPT_ACTIONS_USER] = {"user", 0, TEXT, FIELD(user), 0, 0, "TEXT",

@@ -16,7 +16,7 @@
 	X(MEMORY_RESIDENT, memory_resident_mib) \
 	X(DISK_READ, disk_read_bytes_per_s) X(DISK_WRITE, disk_write_bytes_per_s) \
 	X(NET_IN, net_in_bytes_per_s) X(NET_OUT, net_out_bytes_per_s) \
-	X(CPUS, cpus) X(SIZE, size_mib) X(USED, used_mib)
+	X(CPUS, cpus) X(SIZE, size_mib) X(FREE, free_mib)
 
 /* NAME, name, seconds of a step, steps. Stored likewise. A step is a multiple of the former range's. */
 #define LOAD_RANGES(X) \

@@ -17,7 +17,7 @@ COMMAND("storage", "list", "", "the storages: size, free space, and the hosts th
 COMMAND("storage", "show", "STORAGE", "one storage: what each host sees of it, its disks, and files that no VM needs",
 	"The cluster never deletes the files that no VM needs.",
 	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list, ANSWER(json_storage))
-COMMAND("storage", "stats", "STORAGE", "a storage's size and use over an hour, a day, a week, a month or a year",
+COMMAND("storage", "stats", "STORAGE", "a storage's size and free space over an hour, a day, a week, a month or a year",
 	"The keys of --json are those of 'vm stats'.",
 	1, 1, OPTIONS(SHOWS, OPT_RANGE, OPT_STATS_HOST), SENDS_QUERY(LOAD), cmd_storage_stats, ANSWER(json_load))
 COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, or let the hosts mount an NFS export",

@@ -207,6 +207,7 @@ static void show_lines(struct cli *cli, const Hv__ControlResponse *origin,
 	json_t *array;
 
 	if (!cli->options.json) {
+		show_stale(cli, origin);
 		show_table(cli, all->lines, count);
 		if (!count)
 			cli_notice(cli, NOTICE_NOTHING_FOUND,

@@ -180,7 +180,7 @@ static void show_load(struct cli *cli, const struct load *l)
 	_cleanup_(table_done) struct table t = {0};
 	char from[FORMAT_LEN], step[FORMAT_LEN];
 
-	table_init(&t, 0, "FIGURE|>MEAN|>BUSIEST MINUTE|AROUND|COURSE");
+	table_init(&t, 0, "FIGURE|>MEAN|>HIGHEST MINUTE|AROUND|COURSE");
 	for (const struct figure_row *row = figure_rows; row->name; row++)
 		add_row(&t, &cli->out, l, row);
 	if (!table_rows(&t)) {
@@ -225,10 +225,12 @@ static enum hv_rc show_stats(struct cli *cli, char *subject)
 	l.count = range_info(l.range)->steps;
 	l.points = points = hv_xcalloc(l.count, sizeof(void *));
 	merge(cli, &replies, &l);
-	if (cli->options.json)
+	if (cli->options.json) {
 		json_show(cli, replies.response, json_load(&l), false);
-	else
-		show_load(cli, &l);
+		return HV_OK;
+	}
+	show_stale(cli, replies.response);
+	show_load(cli, &l);
 	return HV_OK;
 }
 
@@ -264,8 +266,12 @@ enum hv_rc cmd_storage_stats(struct cli *cli)
 	if (!response->storage_list->n_storages)
 		return cli_fail_unlisted(cli);
 	s = response->storage_list->storages[0];
-	if (strcmp(s->kind, storage_kind_name(STORAGE_KIND_LOCAL)) != 0)
+	if (strcmp(s->kind, storage_kind_name(STORAGE_KIND_LOCAL)) != 0) {
+		if (host)
+			cli_notice(cli, NOTICE_UNDERSTOOD, "%s has the same figures on all hosts",
+				   s->name);
 		return show_stats(cli, load_subject_of_storage(s->place, NULL));
+	}
 	if (!host)
 		host = s->n_only_hosts == 1 ? s->only_hosts[0] : response->node;
 	if (!cli->options.node && !cli->options.json)

@@ -14,7 +14,7 @@ const struct figure_row figure_rows[] = {
     {"network in/s", LOAD_NET_IN, UNIT_BYTES_PER_S},
     {"network out/s", LOAD_NET_OUT, UNIT_BYTES_PER_S},
     {"size", LOAD_SIZE, UNIT_MIB},
-    {"used", LOAD_USED, UNIT_MIB},
+    {"free", LOAD_FREE, UNIT_MIB},
     {0},
 };
 

@@ -26,7 +26,7 @@ static const struct {
 static const char *const shown_fields[] = {
 	"name", "node", "device", "site", "storage", "place", "key", "value", "what", "summary", "reason",
 	"target", "point", "job", "vms", "nodes", "attributes", "force", "stop_first", "full", "reboot",
-	"cancel", "dry_run", "skip", "witness",
+	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "hosts",
 };
 /* clang-format on */
 
@@ -75,6 +75,11 @@ static const char *variant_of(const Hv__Command *cmd)
 		return switches[cmd->replica_switch->how];
 	if (body == HV__COMMAND__BODY_QUORUM_DEVICE)
 		return *cmd->quorum_device->witness ? "quorum device add" : "quorum device remove";
+	if (body == HV__COMMAND__BODY_BACKUP_JOB_SET && cmd->backup_job_set->job &&
+	    cmd->backup_job_set->n_fields == 1 &&
+	    strcmp(cmd->backup_job_set->fields[0], "paused") == 0)
+		return cmd->backup_job_set->job->paused ? "backups job pause"
+							: "backups job resume";
 	if (body == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->change)
 		return "fence set";
 	if (body == HV__COMMAND__BODY_VM_LOCK && !*cmd->vm_lock->reason)
@@ -121,7 +126,11 @@ static void put(struct buffer *out, const char *key, const char *text)
 
 static void put_message(struct buffer *out, const ProtobufCMessage *m)
 {
-	if (m->descriptor == &hv__key_value__descriptor)
+	/* A password in notes must be gone when the notes are changed. */
+	if (m->descriptor == &hv__key_value__descriptor &&
+	    strcmp(text_field(m, "key"), "notes") == 0)
+		put(out, "", "notes");
+	else if (m->descriptor == &hv__key_value__descriptor)
 		put(out, text_field(m, "key"), text_field(m, "value"));
 	else
 		put(out, "", text_field(m, "name"));
@@ -166,6 +175,15 @@ static char *details_of(const ProtobufCMessage *body, const struct command_words
 	return text;
 }
 
+/* "exec: mysql -pSECRET" becomes "exec: mysql". The events have the rest, but not for a year. */
+static void drop_arguments(char *what)
+{
+	char *program = strstr(what, ": ");
+
+	if (program)
+		program[2 + strcspn(program + 2, " ")] = '\0';
+}
+
 /* A joining host repeats its request, and the coordinator sends the others. */
 static bool is_by_hand(const Hv__Command *cmd)
 {
@@ -190,6 +208,8 @@ struct command_words command_words_of(const Hv__Command *cmd)
 		w.vm = text_field(body, "vm");
 	w.node = text_field(body, "node");
 	w.details = details_of(body, &w);
+	if (cmd->body_case == HV__COMMAND__BODY_GUEST_ACCESS)
+		drop_arguments(w.details);
 	if (!hv_name_valid(w.vm))
 		w.vm = "";
 	if (!hv_name_valid(w.node))

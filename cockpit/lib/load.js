@@ -70,7 +70,7 @@ function marksOf(vm, range) {
 function chartsView({ range, first_wall_ms: firstMs, step_ms: stepMs, figures, notices }, kind, live, marks) {
     const axis = { firstMs, stepMs, marks, steps: Object.values(figures)[0]?.means.length ?? RANGES[range].steps };
     const shown = kind === "storage"
-        ? [{ title: "Used", course: figures.used_mib, format: mib, full: highest(figures.size_mib) }]
+        ? [{ title: "Free", course: figures.free_mib, format: mib, full: highest(figures.size_mib) }]
         : machineFigures(figures, live);
     const legend = Object.keys(figures).length
         ? `The faint line is the busiest minute.${marks.length ? " Dashed lines are starts, stops and migrations." : ""}`
@@ -91,7 +91,7 @@ export function loadCard({ kind, name, live, host, above }) {
     /** @type {import("./store.js").Answer<Load>} */
     const answer = query({ verb: `${kind} stats`, args: [name], options: { range, host } }, { everyMs: RENEW_MS, onEvents: false });
     const marks = kind === "vm" ? marksOf(name, range) : [];
-    return card(kind === "storage" ? "Use over time" : "Load", [above, loaded(answer, (load) => chartsView(load, kind, live, marks))],
+    return card(kind === "storage" ? "Free space over time" : "Load", [above, loaded(answer, (load) => chartsView(load, kind, live, marks))],
         h("div.ranges", { role: "group", "aria-label": "Range" }, Object.entries(RANGES).map(([key, { title }]) =>
             button(title, () => setParams({ range: key }), "secondary", { "aria-pressed": key === range }))));
 }

@@ -71,11 +71,11 @@ static void add_storages(struct report *r, const Hv__LoadWanted *wanted)
 		const char *host = is_local(wanted, s->place) ? wanted->node : NULL;
 		uint64_t *means;
 
-		if (!s->size_bytes || s->free_bytes > s->size_bytes)
+		if (!s->size_bytes)
 			continue;
 		means = add_sample(r, load_subject_of_storage(s->place, host));
 		means[LOAD_SIZE] = (s->size_bytes >> 20) + 1;
-		means[LOAD_USED] = ((s->size_bytes - s->free_bytes) >> 20) + 1;
+		means[LOAD_FREE] = (s->free_bytes >> 20) + 1;
 	}
 }
 

@@ -57,7 +57,7 @@ def test_load_and_actions_follow_a_vm_and_outlast_its_host(lab: Lab, cluster: Cl
     lab.exec("host1", "rm", "-r", ARCHIVE)
     assert {first, second} <= set(known(cluster, "vm", "stats", "shop"))
     assert first in known(cluster, "host", "stats", "host3")
-    assert known(cluster, "storage", "stats", "vms", figure="used_mib")
+    assert known(cluster, "storage", "stats", "vms", figure="free_mib")
     for name in ("day", "week", "month", "year"):
         assert any(cluster.json("vm", "stats", "shop", "--range", name)["figures"]["memory_mib"]["peaks"])
     assert "memory" in cluster.run("vm", "stats", "shop").stdout
