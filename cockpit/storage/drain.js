@@ -14,7 +14,8 @@ import { LISTS } from "../vms/choices.js";
 /** @param {DrainedVm} vm */
 function files({ moves, stays, refusal, warning }) {
     if (refusal) return iconText("error", prose(refusal));
-    return iconText(stays.length || warning ? "warning" : "ok", [...moves, ...stays, warning].filter(Boolean).map((line) => h("p", {}, prose(line))));
+    const lines = [...moves, ...stays, warning].filter(Boolean);
+    return iconText(stays.length || warning ? "warning" : "ok", lines.map((line) => h("p", {}, prose(line))));
 }
 
 /** @type {import("../lib/table.js").Column<DrainedVm>[]} */

@@ -30,7 +30,7 @@ function loginWarning(values) {
 function hasOneStorage() {
     /** @type {import("../storage/types.js").Storage[]} */
     const storages = query({ verb: "storage list" }).data?.storages ?? [];
-    const added = storages.filter(({ automatic, kind, backup_target: target }) => !automatic && !target && !["device", "pool"].includes(kind));
+    const added = storages.filter((one) => !one.automatic && !one.backup_target && !["device", "pool"].includes(one.kind));
     return added.length === 1 && added[0].kind !== "local" && added[0].only_hosts.length !== 1;
 }
 
