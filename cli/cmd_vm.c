@@ -115,6 +115,18 @@ enum hv_rc cmd_vm_stop(struct cli *cli)
 	return cli_change(cli, &command, "explain", "stopped");
 }
 
+enum hv_rc cmd_vm_restart(struct cli *cli)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmRestart restart = HV__VM_RESTART__INIT;
+
+	restart.name = (char *)cli->args[0];
+	restart.timeout_s = cli->options.grace_s;
+	command.body_case = HV__COMMAND__BODY_VM_RESTART;
+	command.vm_restart = &restart;
+	return cli_change(cli, &command, "explain", "restarted");
+}
+
 enum hv_rc cmd_vm_discard(struct cli *cli)
 {
 	Hv__VmTask task = HV__VM_TASK__INIT;

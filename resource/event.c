@@ -302,6 +302,12 @@ static bool vm_stop_valid(const Hv__VmStop *s, const char **ret_why)
 	return true;
 }
 
+static bool vm_restart_valid(const Hv__VmRestart *r, const char **ret_why)
+{
+	TRY(r->timeout_s <= 86400, "vm restart: timeout out of range");
+	return true;
+}
+
 static bool vm_lock_valid(const Hv__VmLock *l, const char **ret_why)
 {
 	TRY(text_clean(l->reason, HV_NAME_MAX), "vm lock: bad reason");

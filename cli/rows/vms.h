@@ -155,11 +155,10 @@ VM_ASK("reboot", "ask a VM's guest to restart",
 	"when the guest has restarted, or says why not. A guest that does not restart within its\n"
 	"stop_timeout_s is left as it is; then use 'hvcluster vm reset'.", VM_REBOOT, "rebooted", " running ", 1)
 COMMAND("vm", "restart", "VM...", "stop a VM and start it again, which applies changes that wait",
-	"The guest is shut down as by 'hvcluster vm stop', and the VM keeps its host if it still fits. Several VMs\n"
-	"are restarted one after the other. If the command is interrupted or its --timeout passes while the\n"
-	"guest shuts down, a process on this host still starts it again.",
-	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_GRACE, MANY_VMS), SENDS_COMMAND(VM_STOP), cmd_vm_restart,
-	MANY("restarted", " running ", 1), .waits = true, ANSWER(json_accepted))
+	"The guest is shut down as by 'hvcluster vm stop', and the VM keeps its host if it still fits. The cluster\n"
+	"starts it again also if this command is interrupted, or the host fails meanwhile.",
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_GRACE, MANY_VMS), SENDS_COMMAND(VM_RESTART), cmd_vm_restart,
+	MANY("restarted", " running ", 1), ANSWER(json_accepted))
 VM_ASK("reset", "press a VM's reset button; a screenshot is saved first",
 	"The guest is not asked. The cluster's count of resets within reset_window_s begins again at 0, so\n"
 	"the cluster also resets a guest again that had reached its limit.",

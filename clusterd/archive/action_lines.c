@@ -65,9 +65,10 @@ static const char *first_result(const Hv__Command *cmd, const struct action *rep
 		return "refused";
 	if (reply->no_change)
 		return "unchanged";
-	/* These entries come before their work, whose result never reaches the log. */
+	/* These entries come before their work, and no operation tells its result. */
 	if (cmd->body_case == HV__COMMAND__BODY_GUEST_ACCESS ||
-	    cmd->body_case == HV__COMMAND__BODY_IMAGE_CHANGE)
+	    cmd->body_case == HV__COMMAND__BODY_IMAGE_CHANGE ||
+	    cmd->body_case == HV__COMMAND__BODY_ALERT_TEST)
 		return "accepted";
 	return has_op ? "running" : "done";
 }
@@ -103,6 +104,8 @@ static void add_command(struct step *s, const Hv__Command *cmd, const struct act
 		message_set(&l->uuid, op->vm);
 	if (op && op->vm)
 		set_host(s, &l->target, op->target);
+	if (op && op_request(op) == REQ_START) /* a VM that is still stopping may start elsewhere */
+		message_set(&l->node, words.node);
 	l->op = op ? op->id : 0;
 	/* Viewers read the archive, and other refusals may quote a location with its password. */
 	if (reply->rc != HV_OK)
@@ -159,8 +162,10 @@ static void describe_op(const struct step *s, const struct operation *op, Hv__Ac
 
 	set_vm(s, l, vm);
 	if (run) {
-		message_set(&l->vm, run->name);
-		message_set(&l->uuid, run->uuid);
+		bool of_vm = run->verb != HV__BACKUP_WORK__VERB__CONFIGURATION;
+
+		message_set(&l->vm, of_vm ? run->name : "");
+		message_set(&l->uuid, of_vm ? run->uuid : "");
 		take(&l->details, backup_run_summary(run));
 	} else if (vm && vm->task && vm->task->op == op->id) {
 		message_set(&l->details, vm->task->summary);
@@ -246,7 +251,8 @@ static void add_end(const struct step *s, const struct operation *op)
 {
 	_cleanup_free_ char *warning = switched_off_warning(op);
 	const struct vm *vm = vm_of(s, op);
-	Hv__ActionLine *l = add_line(s, 0, action_result(op->rc, op->switched_off));
+	Hv__ActionLine *l =
+	    add_line(s, 0, action_result(op->rc, op->switched_off && op_request(op) != REQ_START));
 
 	l->op = op->id;
 	l->took_ms = (op->ended_us - op->began_us) / HV_US_PER_MS;
@@ -255,7 +261,8 @@ static void add_end(const struct step *s, const struct operation *op)
 		message_set(&l->text, hv_rc_text((enum hv_rc)op->rc));
 	if (vm)
 		set_host(s, &l->node, vm->node);
-	if (vm && op->rc == HV_OK && op_request(op) == REQ_MIGRATE)
+	if (vm && op->rc == HV_OK &&
+	    (op_request(op) == REQ_MIGRATE || op_request(op) == REQ_RESTART))
 		set_host(s, &l->target, vm->node);
 }
 

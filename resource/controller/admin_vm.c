@@ -425,11 +425,10 @@ struct answer admin_vm_reset(struct cluster *c, const char *actor, const Hv__VmR
 	return ask(c, vm, REQ_RESET, 0, 0, 0);
 }
 
-/* Nothing waits for it: the operation itself is what the client may follow. */
-struct answer admin_vm_reboot(struct cluster *c, const char *actor, const Hv__VmReboot *cmd)
+static struct answer find_restartable(struct cluster *c, const char *name, struct vm **ret)
 {
-	struct vm *vm = NULL;
-	struct answer a = find_ours(c, cmd->name, &vm);
+	struct answer a = find_ours(c, name, ret);
+	const struct vm *vm = *ret;
 	const struct operation *op;
 	char hint[128];
 
@@ -446,6 +445,38 @@ struct answer admin_vm_reboot(struct cluster *c, const char *actor, const Hv__Vm
 	if (!node_reachable(node_get(c, vm->node)))
 		return answer_no(HV_TRY_AGAIN, hint, "%s, where VM '%s' runs, does not answer now",
 				 node_name(c, vm->node), vm->name);
+	return a;
+}
+
+/* The VM is meant to run all the while, so it comes back whatever becomes of its host. */
+struct answer admin_vm_restart(struct cluster *c, const char *actor, const Hv__VmRestart *cmd)
+{
+	struct vm *vm = NULL;
+	struct answer a = find_restartable(c, cmd->name, &vm);
+
+	if (a.rc != HV_OK)
+		return a;
+	if (vm->intent != INTENT_STARTED || vm->stale_ops || vm_held(vm))
+		return answer_no(HV_BUSY, "hvcluster op list", "VM '%s' is %s", vm->name,
+				 vm->intent == INTENT_STARTED ? "busy" : "about to stop");
+	a = ask(c, vm, REQ_RESTART, 0, cmd->timeout_s, 0);
+	if (a.rc != HV_OK)
+		return a;
+	vm_forget_failures(c, vm);
+	vm_relocate(c, vm, asked(actor));
+	vm_prefer(c, vm, vm->node);
+	return a;
+}
+
+/* Nothing waits for it: the operation itself is what the client may follow. */
+struct answer admin_vm_reboot(struct cluster *c, const char *actor, const Hv__VmReboot *cmd)
+{
+	struct vm *vm = NULL;
+	struct answer a = find_restartable(c, cmd->name, &vm);
+	const struct operation *op;
+
+	if (a.rc != HV_OK)
+		return a;
 	op = op_begin(
 	    c,
 	    &(struct op_spec){
@@ -491,6 +522,7 @@ struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct opera
 	case REQ_RESET:
 		guest_ask_reset(c, vm, false);
 		break;
+	case REQ_RESTART: /* the guest has been asked to shut down, and is started again */
 	case REQ_RESUME:
 	case REQ_NONE:
 		break;

@@ -34,6 +34,9 @@ static uint64_t request_limit_us(const struct cluster *c, const struct vm *vm, e
 	case REQ_START:
 		s += 10ULL * c->tuning.start_timeout_s;
 		break;
+	case REQ_RESTART:
+		s += stop_s + 10ULL * c->tuning.start_timeout_s;
+		break;
 	case REQ_STOP:
 	case REQ_REMOVE:
 		s += stop_s;
@@ -88,6 +91,17 @@ static void settle_start(struct cluster *c, struct vm *vm)
 		end_with_reason(c, vm, HV_NO_CAPACITY);
 	else if (vm->state == VM_STOPPED)
 		end_with_reason(c, vm, HV_CANCELLED);
+}
+
+/* `done` notes that the former run has ended. */
+static void settle_restart(struct cluster *c, struct vm *vm, struct operation *req)
+{
+	if (!vm->node || vm->state == VM_STARTING)
+		op_progress(c, req, 1, 1);
+	if (req->done)
+		settle_start(c, vm);
+	else if (vm->state == VM_RUNNING || vm->state == VM_PAUSED)
+		end_with_reason(c, vm, HV_FAILED);
 }
 
 /* By stop and start: what is on its way to run again is waited for. */
@@ -169,6 +183,9 @@ void request_settle(struct cluster *c, struct vm *vm)
 	case REQ_START:
 		settle_start(c, vm);
 		break;
+	case REQ_RESTART:
+		settle_restart(c, vm, req);
+		break;
 	case REQ_STOP:
 		if (vm->state == VM_STOPPED && !vm->n_sought)
 			request_end(c, vm, HV_OK, NULL);
@@ -212,6 +229,7 @@ static const char *goes_on(const struct vm *vm, enum vm_request r)
 {
 	switch (r) {
 	case REQ_START:
+	case REQ_RESTART:
 		return "it is started as soon as that is possible";
 	case REQ_STOP:
 		return "the cluster goes on trying to stop it";

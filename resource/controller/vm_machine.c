@@ -289,7 +289,8 @@ void vm_absent(struct cluster *c, struct vm *vm, struct why why)
 	vm->migrate_attempts = 0;
 	vm->n_refused = 0;
 	vm_touch(c, vm);
-	if (vm->relocating && !vm->task && !explains_stop(c, why))
+	if (vm->relocating && !vm->task && !explains_stop(c, why) &&
+	    !(vm->request && op_request(request_of(c, vm)) == REQ_RESTART))
 		why = WHY(OFFLINE_MOVE, .subject = node_name(c, was));
 	if (vm->intent == INTENT_STARTED) {
 		vm_waits(c, vm, was, why);

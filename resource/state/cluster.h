@@ -74,7 +74,8 @@ enum op_state { OP_RUNNING, OP_DONE, OP_FAILED };
 	X(PAUSE, "pause")                                                                          \
 	X(RESUME, "resume")                                                                        \
 	X(RESET, "reset")                                                                          \
-	X(SAVE, "save")
+	X(SAVE, "save")                                                                            \
+	X(RESTART, "restart")
 enum vm_request {
 #define X(name, text) REQ_##name,
 	VM_REQUEST_LIST(X)

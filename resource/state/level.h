@@ -141,6 +141,7 @@
 	X(PROOF_TIME, 18, "a copy's protection counts the real time of fencing")                   \
 	X(COPY_KEPT, 17, "a copy or old disks that are still needed are reported")                 \
 	X(NEW_VM_STOP, 13, "'vm stop' calls off the start of a VM that is being made")             \
+	X(VM_RESTART, 18, "the command 'vm restart'")                                              \
 	X(AWAITS_START, 18, "'vm reboot' warns of changes that wait for a start")                  \
 	X(RUNS_ON, 18, "a VM that a task pauses for a moment keeps its uptime")                    \
 	X(PLAIN_CAUSES, 18, "sentences that say why no host takes a VM")                           \

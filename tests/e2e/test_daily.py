@@ -44,11 +44,11 @@ def test_answers_say_what_has_happened(lab: Lab, cluster: Cluster) -> None:
 def test_a_restart_applies_what_waits_and_a_host_tells_its_facts(lab: Lab, cluster: Cluster) -> None:
     add_guests(lab, cluster, ["web", "db"], on="host2")
     assert "next start" in cluster.run("vm", "set", "web", "boot=network,disk").stdout
-    assert cluster.json("vm", "restart", "web")["operation"]["ended"]
+    assert cluster.json("vm", "restart", "web", "--wait")["operation"]["ended"]
     assert "a reboot does not apply" not in cluster.run("vm", "reboot", "web").stderr
     cluster.run("vm", "stop", "db", "--wait")
     assert "only a running VM" in cluster.run("vm", "restart", "db", check=False).stderr
-    assert [vm["name"] for vm in cluster.json("vm", "restart", "--all", "--grace", "5")["vms"]] == ["web"]
+    assert [vm["name"] for vm in cluster.json("vm", "restart", "--all", "--grace", "5", "--wait")["vms"]] == ["web"]
     assert (cluster.vms()["web"]["state"], cluster.vms()["web"]["node"]) == ("running", "host2")
 
     facts = cluster.json("host", "show", "host2")["facts"]
@@ -70,16 +70,10 @@ def test_a_changed_fence_device_keeps_its_password(cluster: Cluster) -> None:
     cluster.run("fence", "test", "host2")
 
 
-@pytest.mark.hosts(2)
-def test_a_restart_that_is_interrupted_still_starts_the_vm(lab: Lab, cluster: Cluster) -> None:
-    def wait_run(after: int) -> int:
-        wait_until(lambda: (vm := cluster.vms()["web"])["state"] == "running" and vm["epoch"] > after, PATIENCE, "web's next run")
-        return int(cluster.vms()["web"]["epoch"])
-
-    add_guests(lab, cluster, ["web"], options=["--deaf"])
-    epoch = wait_run(0)
-    assert "starts again once it has stopped" in cluster.run("vm", "restart", "web", "--grace", "6", "--timeout", "1", check=False).stderr
-    epoch = wait_run(epoch)
-    script = "hvcluster vm restart web --grace 6 & until hvcluster vm list | grep -q stopping; do sleep 0.1; done; kill -KILL $!"
-    lab.exec("host1", "sh", "-c", script)
-    wait_run(epoch)
+def test_a_restart_outlasts_the_loss_of_the_vms_host(lab: Lab, cluster: Cluster) -> None:
+    add_guests(lab, cluster, ["web"], on="host3", options=["--deaf"])
+    cluster.run("vm", "restart", "web", "--grace", "10m", host="host3")
+    lab.off("host3")
+    wait_until(lambda: (vm := cluster.vms()["web"])["state"] == "running" and vm["node"] != "host3", PATIENCE, "web's next run")
+    line = cluster.json("op", "history", "--vm", "web")["actions"][0]
+    assert (line["action"], line["user"], line["result"]) == ("vm restart", "root@host3", "done")

@@ -146,11 +146,17 @@ static void reboot(struct sim *s, struct host *h, int k)
 {
 	Hv__Command cmd = HV__COMMAND__INIT;
 	Hv__VmReboot body = HV__VM_REBOOT__INIT;
+	Hv__VmRestart restart = HV__VM_RESTART__INIT;
 
 	body.name = vms_of(s)->name[k];
 	cmd.body_case = HV__COMMAND__BODY_VM_REBOOT;
 	cmd.vm_reboot = &body;
-	if (sim_inject(s, "vm reboot"))
+	if (k % 2) {
+		restart.name = body.name;
+		cmd.body_case = HV__COMMAND__BODY_VM_RESTART;
+		cmd.vm_restart = &restart;
+	}
+	if (sim_inject(s, k % 2 ? "vm restart" : "vm reboot"))
 		admin_ask(s, h, &cmd, 0);
 }
 

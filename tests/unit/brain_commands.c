@@ -95,6 +95,12 @@ void vm_reboot(struct world *w, const char *name)
 		_m.name = (char *)name);
 }
 
+void vm_restart(struct world *w, const char *name)
+{
+	COMMAND(w, vm_restart, VM_RESTART, Hv__VmRestart _m = HV__VM_RESTART__INIT;
+		_m.name = (char *)name);
+}
+
 void vm_set(struct world *w, const char *name, const char *key, const char *value)
 {
 	Hv__KeyValue kv = HV__KEY_VALUE__INIT, *list[] = {&kv};

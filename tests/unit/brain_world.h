@@ -100,6 +100,7 @@ void vm_pause(struct world *w, const char *name);
 void vm_resume(struct world *w, const char *name);
 void vm_reset(struct world *w, const char *name);
 void vm_reboot(struct world *w, const char *name);
+void vm_restart(struct world *w, const char *name);
 void vm_set(struct world *w, const char *name, const char *key, const char *value);
 void vm_lock(struct world *w, const char *name, const char *reason); /* "": unlock */
 void node_drain(struct world *w, const char *node);

@@ -181,6 +181,29 @@ Test(actions, no_marked_field_of_any_command_is_shown)
 	cr_assert_gt(marked, 5);
 }
 
+Test(actions, notes_and_the_arguments_of_a_program_stay_out)
+{
+	Hv__GuestAccess access = HV__GUEST_ACCESS__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	vm_set(w, "web1", "notes", "sesame");
+	expect_newest("notes", "");
+	access.name = (char *)"web1";
+	access.what = (char *)"exec: mysql -psesame";
+	cmd.body_case = HV__COMMAND__BODY_GUEST_ACCESS;
+	cmd.guest_access = &access;
+	command(w, &cmd);
+	expect_of(with_text("exec: mysql"), "root: vm access web1 host2 accepted");
+	expect_of(with_text("sesame"), "");
+}
+
+Test(actions, a_restart_is_one_line)
+{
+	vm_restart(w, "web1");
+	all_succeed(w);
+	expect("root: vm restart web1 host2>host2 done");
+}
+
 Test(actions, a_cancellation_names_what_it_has_cancelled)
 {
 	vm_migrate(w, "web1", "");

@@ -29,7 +29,7 @@ static const char *const conditions[] = {
 #define RESTORE "replace backup.target=nas backup.uuid=UUID replacement.xml=x stop_first=1"
 static const char *const commands[] = {
 	"vm_start", "vm_start node=host1", "vm_start node=host2 force=1", "vm_stop", "vm_pause",
-	"vm_resume", "vm_reset", "vm_reboot", "vm_save", "vm_migrate node=host3", "vm_overlay",
+	"vm_resume", "vm_reset", "vm_reboot", "vm_restart", "vm_save", "vm_migrate node=host3", "vm_overlay",
 	"vm_lock reason=why", "vm_lock", "vm_remove stop_first=1", "vm_backup target=nas",
 	"guest_access what=console",
 	"vm_set attributes.key=priority attributes.value=1",

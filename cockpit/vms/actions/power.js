@@ -68,7 +68,7 @@ export const reboot = {
 /** @type {Action} */
 export const restart = {
     command: "vm restart", label: "Stop and start", states: ["running"], danger: true, fields: [GRACE],
-    text: "Unlike a reboot, this applies changes that wait for the next start. Keep this page open until the guest has shut down.",
+    text: "Unlike a reboot, this applies changes that wait for the next start.",
 };
 
 /** @type {Action} */
