@@ -124,8 +124,8 @@ def test_hardware_is_chosen_shown_and_changed(lab, cluster):
     for name in "setup.iso", "drivers.iso":
         (lab.shared / name).write_bytes(bytes(1 << 16))
     small = "--memory", "256M", "--disk", "8M"
-    refused(lab, cluster, "only: linux windows other", "create", "win", *small, "--os", "win11")
-    refused(lab, cluster, "only: virtio sata scsi", "create", "win", *small, "--disk-bus", "ide")
+    refused(lab, cluster, "takes linux, windows or other", "create", "win", *small, "--os", "win11")
+    refused(lab, cluster, "takes virtio, sata or scsi", "create", "win", *small, "--disk-bus", "ide")
     refused(lab, cluster, "excludes", "create", "win", *small, "--bios", "--secure-boot")
     run(cluster, "vm create win --os Windows --memory 256M --disk 8M --net br0 --cdrom /srv/vms/setup.iso --cdrom /srv/vms/drivers.iso "
         "--stopped")
