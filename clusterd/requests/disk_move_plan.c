@@ -128,7 +128,7 @@ static enum hv_rc check_hosts(const struct planner *p, struct command_plan *plan
 		command_plan_warn(
 		    plan, hv_xasprintf("unless %s is shared, the VM cannot fail over from there",
 				       move->place));
-	if (storage_backup_target(p->c, target))
+	if (target && storage_backup_target(p->c, target))
 		command_plan_warn(plan, hv_xasprintf(BESIDE_BACKUPS, target->name,
 						     storage_backup_target(p->c, target)));
 	if (!lost)
