@@ -91,7 +91,8 @@ export function loadCard({ kind, name, live, host, above }) {
     /** @type {import("./store.js").Answer<Load>} */
     const answer = query({ verb: `${kind} stats`, args: [name], options: { range, host } }, { everyMs: RENEW_MS, onEvents: false });
     const marks = kind === "vm" ? marksOf(name, range) : [];
-    return card(kind === "storage" ? "Free space over time" : "Load", [above, loaded(answer, (load) => chartsView(load, kind, live, marks))],
+    const heading = kind === "storage" ? "Free space over time" : "Load";
+    return card(heading, [above, loaded(answer, (load) => chartsView(load, kind, live, marks))],
         h("div.ranges", { role: "group", "aria-label": "Range" }, Object.entries(RANGES).map(([key, { title }]) =>
             button(title, () => setParams({ range: key }), "secondary", { "aria-pressed": key === range }))));
 }
