@@ -144,7 +144,7 @@ static uint64_t read_ns(const char *folder, unsigned vm, bool graph)
 	return bench_now_ns() - began_ns;
 }
 
-/* The median. */
+/* The least time, which other work disturbs least; 0: an answer was not whole. */
 static uint64_t measure_reads(const char *bench, const char *folder, unsigned vms, bool graph)
 {
 	uint64_t samples[READS];
@@ -152,7 +152,7 @@ static uint64_t measure_reads(const char *bench, const char *folder, unsigned vm
 	for (size_t i = 0; i < READS; i++)
 		samples[i] = read_ns(folder, (unsigned)random_below(vms), graph);
 	bench_emit_latency(bench, graph ? "graph_of_a_year" : "actions_of_a_vm", samples, READS);
-	return samples[0] ? samples[READS / 2] : 0;
+	return samples[0];
 }
 
 static bool measure_minutes(const char *bench, struct archive_writer *w, unsigned vms)
