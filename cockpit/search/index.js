@@ -33,9 +33,11 @@ function chosenIndex(results) {
     return Math.max(0, results.findIndex((place) => keyOf(place) === chosenKey));
 }
 
+/** The field is emptied at once, because the next keys may come before the next frame. */
 function leave() {
-    text = chosenKey = "";
-    document.getElementById(FIELD_ID)?.blur();
+    const field = /** @type {HTMLInputElement} */ (document.getElementById(FIELD_ID));
+    field.value = text = chosenKey = "";
+    field.blur();
 }
 
 /** @param {Place} place */
