@@ -190,7 +190,8 @@ static void got_copy(void *user, const struct fetched *f)
 
 	own.i = s->places[f->i];
 	if (f->plain.data && id_equal(&f->entry.id, &s->ids[own.i])) {
-		s->found[own.i] = s->has_found = true;
+		s->found[own.i] = true;
+		s->has_found = true;
 		s->got(s->user, &own);
 	} else if (index_reject(s->repo->index, s->copies[f->i])) {
 		s->has_other_copy = true;
