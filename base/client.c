@@ -12,6 +12,13 @@
 #include <string.h>
 #include <unistd.h>
 
+static const char *access_token;
+
+void client_use_token(const char *token)
+{
+	access_token = token;
+}
+
 void client_init(struct client *c)
 {
 	memset(c, 0, sizeof(*c));
@@ -86,7 +93,9 @@ enum client_result client_await_server(struct client *c, int fd)
 
 static enum client_result connect_socket(struct client *c, const char *service)
 {
-	const struct sockaddr_un address = ipc_address(service, geteuid() == 0);
+	const struct sockaddr_un address = ipc_address(service, access_token	 ? IPC_WORKERS
+								: geteuid() == 0 ? IPC_ROOT
+										 : IPC_USERS);
 	enum client_result result;
 	uint8_t greeting;
 
@@ -111,7 +120,7 @@ static enum client_result open_connection(struct client *c, const char *service)
 	result = connect_socket(c, service);
 	if (result != CLIENT_ANSWERED)
 		close(c->fd);
-	if (result == CLIENT_NO_DAEMON)
+	if (result == CLIENT_NO_DAEMON && !access_token) /* an older clusterd would ignore it */
 		result = client_qb_connect(c, service);
 	c->connected = result == CLIENT_ANSWERED;
 	return result;
@@ -122,6 +131,8 @@ static enum client_result send_request(struct client *c, Hv__ControlRequest requ
 	ssize_t sent;
 	size_t n;
 
+	if (access_token)
+		request.access_token = (char *)access_token;
 	n = hv__control_request__get_packed_size(&request);
 	if (WIRE_HEADER_LEN + n > HV_IPC_MAX)
 		return CLIENT_TOO_LARGE;

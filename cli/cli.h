@@ -22,6 +22,7 @@
 #define CLI_EXEC_ARGS_MAX 64 /* of `vm exec` and `backups job add`, which have the most */
 
 struct cli;
+struct caller;
 struct json_t;
 struct loss;
 
@@ -77,14 +78,19 @@ struct command {
 	struct request_kind bare; /* is enough without optional words and options */
 	bool own_files; /* LOCAL_ROOT, but any user may run it on files that they can open */
 	bool waits;	/* with or without --wait */
-	/* It loses nothing without --yes or --force, so advice may offer it as a button (advice.h). */
+	/* Harmless without --yes or --force, so advice may offer it as a button (advice.h). */
 	bool gentle;
+	/* For remote callers (caller.h): */
+	bool remote; /* LOCAL_ROOT, but any host will do, so an administrator's token may run it */
+	bool reads_input; /* also if no word and no option is "-" */
+	bool streams;	  /* its FILE or OUTPUT has any size, and travels as a standard stream */
 };
 
 struct cli {
 	const char *service; /* HV_IPC_NAME, or a test's */
 	const struct command *command;
-	const char *first_word; /* of the command, as it was typed; may be NULL */
+	const struct caller *caller; /* caller.h; NULL: the user of this process has typed it */
+	const char *first_word;	     /* of the command, as it was typed; may be NULL */
 	char *other_meaning; /* the hint if the words are refused: command_suggest(); may be NULL */
 	struct options options;
 	const char *args[CLI_EXEC_ARGS_MAX + 1]; /* those that were not given are NULL */
@@ -109,6 +115,8 @@ struct cli {
  * close its arguments.
  */
 int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FILE *err);
+/* The same for a `cli` that has only its service, caller and streams. *ret_rc may be NULL. */
+int cli_run(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc);
 
 /*
  * Reports the cause and the next step (`hint` may be NULL or ""), with --json as {"error": ...}.

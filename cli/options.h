@@ -305,6 +305,17 @@ enum option_id {
 	OPT_CA_FILE,
 	OPT_URL_FILE,
 	OPT_HEADERS_FILE,
+	OPT_ROLE,
+	OPT_GUEST_ADMIN,
+	OPT_TOKEN_VALID, /* access token add --valid */
+	OPT_API_PORT,
+	OPT_API_ADDRESS,
+	OPT_API_NAMES,
+	OPT_API_CERTIFICATE,
+	OPT_API_KEY,
+	OPT_PRUNE,
+	OPT_PRUNE_DISKS, /* apply --delete-disks */
+	OPT_DISKS_OFF,	 /* apply --off-elsewhere */
 	N_OPTIONS,
 };
 
@@ -404,6 +415,10 @@ struct options {
 	uint32_t keep_removed_days, removed_days;
 	const char *screenshot, *quota;
 	struct option_list granted_storages, granted_bridges, addresses;
+	const char *role, *token_valid, *key;
+	bool guest_admin, prune, off_elsewhere;
+	uint32_t port;
+	struct option_list names;
 	struct option_list option, secret_file, secret_stdin;
 };
 

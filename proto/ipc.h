@@ -2,9 +2,10 @@
 /*
  * ipc.h - the control socket: what clusterd and its clients agree on.
  *
- * clusterd listens on two UNIX sockets of type SOCK_SEQPACKET, one for root and one for all other
- * users, so that root never waits in their queue. On a new connection it sends one byte, enum
- * ipc_greeting. Every later packet is one frame of proto/wire.h with a packed ControlRequest or
+ * clusterd listens on UNIX sockets of type SOCK_SEQPACKET: for root, for the remote API's workers,
+ * and for all other users, so that root never waits in the others' queue. On a new connection it
+ * sends one byte, enum ipc_greeting.
+ * Every later packet is one frame of proto/wire.h with a packed ControlRequest or
  * ControlResponse, of at most HV_IPC_MAX bytes.
  *
  * One request is answered by one response, now or later; a client has one request outstanding. Its
@@ -34,12 +35,14 @@ union ipc_attachment {
 	struct cmsghdr header;
 };
 
-static inline struct sockaddr_un ipc_address(const char *service, bool for_root)
+enum ipc_socket { IPC_USERS, IPC_ROOT, IPC_WORKERS, IPC_SOCKETS };
+
+static inline struct sockaddr_un ipc_address(const char *service, enum ipc_socket which)
 {
+	static const char *const names[IPC_SOCKETS] = {"users", "root", "workers"};
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s-%s.sock", service,
-		 for_root ? "root" : "users");
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s-%s.sock", service, names[which]);
 	return address;
 }
 

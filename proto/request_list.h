@@ -55,6 +55,9 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(BACKUP_STATUS,   backup_status,   BackupStatusRequest, ANY_NODE, VIEWER) \
 	ANSWER(SITE_LIST,       site_list,       SiteListRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(REPLICA_LIST,    replica_list,    ReplicaListRequest, ANY_NODE,  VIEWER) \
+	ANSWER(ACCESS_TOKEN_LIST, access_token_list, AccessTokenListRequest, ANY_NODE, ADMIN) \
+	ANSWER(ACCESS_SELF,     access_self,     AccessSelfRequest, ACTIVE_NODE, VIEWER) \
+	ANSWER(API,             api,             ApiRequest,       ANY_NODE,    VIEWER) \
 	ANSWER(SITE_CALL,       site_call,       SiteCallRequest,  ACTIVE_NODE, ADMIN) \
 	HANDLE(BALANCE,         do_balance,                        ANY_NODE,    VIEWER) \
 	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \

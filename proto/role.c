@@ -4,6 +4,8 @@
 #include "proto/query_kind.h"
 #include "proto/request_list.h"
 
+#include <string.h>
+
 const char *role_name(enum role role)
 {
 	static const char *const names[] = {[NO_ROLE] = "none",
@@ -12,6 +14,15 @@ const char *role_name(enum role role)
 					    [ADMIN] = "administrator"};
 
 	return names[role];
+}
+
+enum role role_named(const char *name)
+{
+	enum role role = ADMIN;
+
+	while (role > NO_ROLE && strcmp(role_name(role), name) != 0)
+		role--;
+	return role;
 }
 
 static enum role command_needs(const struct request_kind *kind)

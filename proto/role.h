@@ -23,6 +23,8 @@ struct request_kind {
 };
 
 const char *role_name(enum role role);
+/* NO_ROLE: no role has that name. */
+enum role role_named(const char *name);
 /* ADMIN for whatever this release does not know. */
 enum role role_needed(const struct request_kind *kind);
 

@@ -185,7 +185,7 @@ static bool listener_open(struct ipc_server *s, const char *name, bool root)
 {
 	struct listener *l = root ? &s->root : &s->users;
 
-	l->address = ipc_address(name, root);
+	l->address = ipc_address(name, root ? IPC_ROOT : IPC_USERS);
 	unlink(l->address.sun_path); /* left by a crash */
 	l->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	return l->fd >= 0 && bind(l->fd, (struct sockaddr *)&l->address, sizeof(l->address)) == 0 &&

@@ -33,6 +33,7 @@ struct view {
 	enum role role;	   /* of the client that asks */
 	bool guest_admin;  /* known for `status`, and for queries that need the right */
 	const char *actor; /* its name for the audit trail (access.h) */
+	const struct access_token *token; /* of a remote caller; else NULL */
 	bool
 	    current; /* this node is part of the active cluster, and its state is the present one */
 	uint64_t now_us;

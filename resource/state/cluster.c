@@ -135,6 +135,7 @@ void cluster_free(struct cluster *c)
 	record_clear(&record_alerts, &c->alerts);
 	record_clear(&record_roll, &c->roll);
 	record_clear(&record_host_list, &c->list);
+	record_clear(&record_api, &c->api);
 	free(c->groups);
 	storages_done(c);
 	networks_done(c);

@@ -14,6 +14,7 @@
 
 #include "resource/state/action.h"
 #include "resource/state/alert.h"
+#include "resource/state/api.h"
 #include "resource/state/cluster.h"
 #include "resource/state/roll.h"
 
@@ -102,6 +103,7 @@ struct cluster {
 	struct site_state site;
 	struct backups backups;
 	struct peer_sites sites;
+	struct api api;
 
 	/* derived */
 	struct tuning tuning;

@@ -183,6 +183,7 @@ uint64_t cluster_forecast_stamp(const struct cluster *c)
 	rest->protection = (struct protection_note){0};
 	rest->backups = (struct backups){0};
 	rest->sites = (struct peer_sites){0};
+	rest->api = (struct api){0};
 	sum += hash_globals(rest);
 	sum -= figures_of(&c->sites.vms) + figures_of(&c->sites.copied);
 	for (size_t i = 0; i < c->ops.count; i++)

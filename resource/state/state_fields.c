@@ -353,6 +353,7 @@ static const struct field cluster_fields[] = {
 	RECORD(1100, sites, peer_sites),
 	OWNED(1300, networks, network, NETWORKS_MAX),
 	NUMBER(1960, detect_ms),
+	RECORD(1990, api, api),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

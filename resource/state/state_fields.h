@@ -75,6 +75,8 @@
 	X(copy_holder)                                                                             \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
+	X(access_token)                                                                            \
+	X(api)                                                                                     \
 	X(option)
 
 #define X(name) extern const struct record record_##name;

@@ -344,7 +344,7 @@ static struct run *run_child(const struct server *server, const char *line,
 	script = server;
 	snprintf(name, sizeof(name), "/tmp/hvcluster-test-%d-%llu", (int)getpid(),
 		 (unsigned long long)began);
-	address = ipc_address(name, geteuid() == 0);
+	address = ipc_address(name, geteuid() == 0 ? IPC_ROOT : IPC_USERS);
 	loop = qb_loop_create();
 	cr_assert(pipe2(in, O_CLOEXEC) == 0 && pipe2(out, O_CLOEXEC) == 0 &&
 		  pipe2(err, O_CLOEXEC) == 0 && pipe2(go, O_CLOEXEC) == 0);

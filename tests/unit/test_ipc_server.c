@@ -96,7 +96,7 @@ static void need_root(void)
 /* -1: refused. */
 static int connect_to(bool root_socket, uid_t uid)
 {
-	struct sockaddr_un address = ipc_address(name, root_socket);
+	struct sockaddr_un address = ipc_address(name, root_socket ? IPC_ROOT : IPC_USERS);
 	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0), rc;
 
 	cr_assert_eq(seteuid(uid), 0);

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * caller.h - command lines that the user of this process has not typed: a remote caller's, and
+ * those that one command runs for its own work.
+ *
+ * Such a line passes the gate (gate.h). The files that it names are the caller's, and never this
+ * host's.
+ */
+#ifndef HV_CLI_CALLER_H
+#define HV_CLI_CALLER_H
+
+#include "cli/cli.h"
+
+/* The gate's verdict on a line that may run. */
+struct passage {
+	bool changes;	  /* it should go on if the caller leaves */
+	bool reads_input; /* it may read its standard input */
+};
+
+struct caller {
+	enum role role;
+	bool guest_admin;
+	/* Writes the caller's file, or the value of its variable, to `fd`. NULL, or malloc'ed: why not. */
+	char *(*read_file)(void *user, const char *name, int fd);
+	char *(*read_variable)(void *user, const char *name, int fd); /* may be NULL */
+	/* These may be NULL, if the caller cannot do that. */
+	/* The file `path` is to become the caller's `name`. "-": the standard output is. */
+	void (*expect_file)(void *user, const char *path, const char *name, bool overwrite);
+	/* Feeds the caller's file to the standard input, and tells its size or 0. Else as read_file. */
+	char *(*stream_file)(void *user, const char *name, uint64_t *ret_size);
+	void (*passed)(void *user, const struct passage *passage);
+	void *user;
+};
+
+/*
+ * A file, or a variable of the environment, that a document of the user names. It is the caller's
+ * if `cli` has one. Both are otherwise as file_read_bytes() (file.h).
+ */
+enum hv_rc caller_read_file(struct cli *cli, const char *name, size_t max, char **ret_data,
+			    size_t *ret_len, char **ret_why);
+enum hv_rc caller_read_variable(struct cli *cli, const char *name, size_t max, char **ret_data,
+				size_t *ret_len, char **ret_why);
+
+/* The content of a file that an inner line names. */
+struct given_file {
+	const char *name, *data;
+	size_t len;
+};
+
+struct inner_line {
+	const char *const *words; /* without "hvcluster"; ends with NULL */
+	const struct given_file *files;
+	size_t n_files;
+	FILE *out, *err; /* NULL: what it prints there is dropped */
+};
+/*
+ * Runs an ordinary command with the role of `outer`, and without a standard input. With
+ * `ret_document` the words must have --json: *ret_document is then the last document, also of an
+ * error, or NULL.
+ */
+enum hv_rc caller_run(struct cli *outer, const struct inner_line *line,
+		      struct json_t **ret_document);
+
+#endif

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * api.h - the remote API's settings, and the access tokens.
+ *
+ * PURE. The state has only a token's hash. Tokens expire by the cluster's date (calendar.h).
+ */
+#ifndef HV_RESOURCE_STATE_API_H
+#define HV_RESOURCE_STATE_API_H
+
+#include "base/base.h"
+#include "proto/ids.h"
+
+#define ACCESS_TOKENS_MAX 256 /* each step hashes them all */
+#define ACCESS_HASH_LEN 64    /* SHA-256 in hexadecimal */
+#define API_NAMES_MAX 8
+
+struct access_token {
+	char *name, *hash;
+	uint32_t role; /* enum role */
+	bool guest_admin;
+	uint64_t created_ms, expires_ms; /* dates; 0: it never expires */
+	char *created_by;
+};
+
+/* The first members are those of ApiSettings (proto/access.proto). */
+struct api {
+	bool enabled;
+	uint32_t port;
+	char *address;
+	char **names;
+	size_t n_names;
+	char *certificate_file, *key_file;
+	char *ca_certificate, *ca_key;
+	hv_node_id holder;	     /* of the address; 0: none */
+	struct access_token *tokens; /* ascending name */
+	size_t n_tokens;
+};
+
+struct cluster;
+const struct api *cluster_api(const struct cluster *c);
+const struct access_token *cluster_access_token(const struct cluster *c, const char *name);
+const struct access_token *cluster_access_token_by_hash(const struct cluster *c, const char *hash);
+bool access_token_expired(const struct access_token *token, uint64_t date_ms);
+
+#endif

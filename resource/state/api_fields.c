@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/state/api.h"
+
+#include "proto/role.h"
+#include "resource/state/cluster_priv.h"
+#include "resource/state/field_rows.h"
+#include "resource/state/state_fields.h"
+
+/* clang-format off */
+#define OF struct access_token
+static const struct field access_token_fields[] = {
+	NAME(1, name),
+	SIZED(2, hash, TEXT, .flags = FIELD_FILLED | FIELD_UNDUMPED),
+	UPTO(3, role, ADMIN),
+	NUMBER(4, guest_admin),
+	NUMBER(5, created_ms),
+	NUMBER(6, expires_ms),
+	NAME(7, created_by),
+};
+TABLE(access_token, "an access token is damaged");
+#undef OF
+
+#define OF struct api
+static const struct field api_fields[] = {
+	NUMBER(1, enabled),
+	UPTO(2, port, UINT16_MAX),
+	TEXT(3, address),
+	TEXTS(4, names, API_NAMES_MAX),
+	TEXT(5, certificate_file),
+	SIZED(6, key_file, TEXT, .flags = FIELD_PUBLIC),
+	SIZED(7, ca_certificate, TEXT, .flags = FIELD_UNDUMPED),
+	SIZED(8, ca_key, TEXT, .flags = FIELD_SECRET),
+	NUMBER(9, holder),
+	OWNED(10, tokens, access_token, ACCESS_TOKENS_MAX),
+};
+TABLE(api, "the API's settings are damaged");
+#undef OF
+/* clang-format on */
+
+const struct api *cluster_api(const struct cluster *c)
+{
+	return &c->api;
+}
+
+const struct access_token *cluster_access_token(const struct cluster *c, const char *name)
+{
+	for (size_t i = 0; i < c->api.n_tokens; i++)
+		if (strcmp(c->api.tokens[i].name, name) == 0)
+			return &c->api.tokens[i];
+	return NULL;
+}
+
+const struct access_token *cluster_access_token_by_hash(const struct cluster *c, const char *hash)
+{
+	for (size_t i = 0; i < c->api.n_tokens; i++)
+		if (strcmp(c->api.tokens[i].hash, hash) == 0)
+			return &c->api.tokens[i];
+	return NULL;
+}
+
+bool access_token_expired(const struct access_token *token, uint64_t date_ms)
+{
+	return token->expires_ms && date_ms >= token->expires_ms;
+}
