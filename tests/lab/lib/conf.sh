@@ -20,14 +20,15 @@ conf_write() {
     conf_libvirt "$1" "$disk/etc/libvirt"
 }
 
-# QEMU's user. Only a package that the lab does without (libvirt-daemon-system) makes it.
+# The accounts of packages that the lab does without: libvirt-daemon-system's for QEMU, and hvcluster's own.
 conf_users() {
-    local file
-    for file in passwd group; do
-        grep -q ^libvirt-qemu: /etc/$file || cp /etc/$file "$1/$file"
+    local account name id
+    cp /etc/passwd /etc/group "$1"
+    for account in libvirt-qemu:64055 hvcluster-api:64056 hvcluster-worker:64057; do
+        name=${account%:*} id=${account#*:}
+        grep -q "^$name:" /etc/passwd || echo "$name:x:$id:$id::/nonexistent:/usr/sbin/nologin" >>"$1/passwd"
+        grep -q "^$name:" /etc/group || echo "$name:x:$id:" >>"$1/group"
     done
-    [ ! -e "$1/passwd" ] || echo "libvirt-qemu:x:64055:64055::/nonexistent:/usr/sbin/nologin" >>"$1/passwd"
-    [ ! -e "$1/group" ] || echo "libvirt-qemu:x:64055:" >>"$1/group"
 }
 
 # libvirt asks each QEMU what it can do, which takes a second at a host's first boot, and writes it
