@@ -19,6 +19,11 @@ void client_use_token(const char *token)
 	access_token = token;
 }
 
+bool client_uses_token(void)
+{
+	return access_token != NULL;
+}
+
 void client_init(struct client *c)
 {
 	memset(c, 0, sizeof(*c));

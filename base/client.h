@@ -45,6 +45,7 @@ struct client {
 void client_init(struct client *c);
 /* From now on all requests of this process have the role of this access token, which is borrowed. */
 void client_use_token(const char *token);
+bool client_uses_token(void);
 void client_done(struct client *c);
 /* The process that answered last; 0: none is connected. */
 pid_t client_daemon(const struct client *c);

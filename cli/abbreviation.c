@@ -19,6 +19,7 @@ static const struct {
 	{"top", "hosts node once sort"},
 	{"alert add", "ca-file from headers-file min-severity name password-file server tls url-file user"},
 	{"alert set", "ca-file from headers-file min-severity password-file server tls to url-file user"},
+	{"access token add", "guest-admin role valid"},
 	{"metrics", "output"},
 	{"check", "html"},
 	{"init", "address link2 watchdog yes, adopt, local"},

@@ -29,6 +29,8 @@ struct caller {
 	/* Feeds the caller's file to the standard input, and tells its size or 0. Else as read_file. */
 	char *(*stream_file)(void *user, const char *name, uint64_t *ret_size);
 	void (*passed)(void *user, const struct passage *passage);
+	/* Each error that the command reports, also without --json. */
+	void (*failed)(void *user, enum hv_rc rc, const char *text, const char *hint);
 	void *user;
 };
 
@@ -60,5 +62,12 @@ struct inner_line {
  */
 enum hv_rc caller_run(struct cli *outer, const struct inner_line *line,
 		      struct json_t **ret_document);
+
+/* For a caller's read_file, from the files of a line. */
+char *given_file_read(const struct inner_line *line, const char *name, int fd);
+/* As cli_run(), for words as in struct inner_line. */
+int caller_run_words(struct cli *cli, const char *const *words, enum hv_rc *ret_rc);
+/* The last of the JSON documents in a text, or NULL. *ret_count may be NULL. */
+struct json_t *last_document(const char *text, size_t len, size_t *ret_count);
 
 #endif

@@ -7,9 +7,11 @@
 #include "cli/confirm.h"
 #include "cli/document.h"
 #include "cli/format.h"
+#include "cli/gate.h"
 #include "cli/keys.h"
 #include "cli/notice.h"
 #include "cli/permitted.h"
+#include "cli/stand_in.h"
 #include "cli/translate.h"
 #include "cli/vm/bulk.h"
 #include "cli/values.h"
@@ -63,6 +65,8 @@ enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char
 	fprintf(cli->err.file, " %s\n", text);
 	if (*clean_hint)
 		fprintf(cli->err.file, "  try: %s\n", clean_hint);
+	if (cli->caller && cli->caller->failed)
+		cli->caller->failed(cli->caller->user, rc, text, clean_hint);
 	if (cli->options.json)
 		error_as_json(cli, rc, text, clean_hint);
 	return rc;
@@ -253,7 +257,7 @@ static enum hv_rc check_and_run(struct cli *cli, const char *hint)
 	    cli->command->list.request == HV__CONTROL_REQUEST__BODY_STORAGE)
 		return refuse_as_other(cli, HV_BAD_INPUT, cli->command);
 	if (rc == HV_OK)
-		rc = permitted_check(cli);
+		rc = cli->caller ? gate_check(cli) : permitted_check(cli);
 	if (rc == HV_OK)
 		rc = read_waiting(cli, hint);
 	if (rc == HV_OK)
@@ -372,25 +376,36 @@ enum hv_rc cmd_help(struct cli *cli)
 	return HV_OK;
 }
 
-int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FILE *err)
+int cli_run(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc)
 {
-	struct cli cli = {.service = service, .in = in};
+	size_t stand_ins = stand_in_count();
+	FILE *out = cli->out.file;
 	enum hv_rc rc;
 
-	client_init(&cli.client);
-	out_init(&cli.out, out, COLOUR_AUTO);
-	out_init(&cli.err, err, COLOUR_AUTO);
-	rc = run(&cli, argc, argv);
-	client_done(&cli.client);
-	document_flush(&cli);
+	client_init(&cli->client);
+	out_init(&cli->out, out, COLOUR_AUTO);
+	out_init(&cli->err, cli->err.file, COLOUR_AUTO);
+	rc = run(cli, argc, argv);
+	client_done(&cli->client);
+	document_flush(cli);
 	if (fflush(out) != 0 || ferror(out))
-		rc = cli_fail(&cli, HV_IO, NULL, "the output could not be written: %s",
+		rc = cli_fail(cli, HV_IO, NULL, "the output could not be written: %s",
 			      strerror(errno));
-	json_decref(cli.document);
-	json_decref(cli.notices);
-	free(cli.other_meaning);
-	if (cli.exit_status)
-		return cli.exit_status;
+	json_decref(cli->document);
+	json_decref(cli->notices);
+	free(cli->other_meaning);
+	stand_in_keep(stand_ins);
+	if (ret_rc)
+		*ret_rc = rc;
+	if (cli->exit_status)
+		return cli->exit_status;
 	/* As ssh does, so that a failure of ours is not taken for the program's status. */
-	return rc != HV_OK && cli.options.exit_status ? 255 : hv_rc_exit_status(rc);
+	return rc != HV_OK && cli->options.exit_status ? 255 : hv_rc_exit_status(rc);
+}
+
+int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FILE *err)
+{
+	struct cli cli = {.service = service, .in = in, .out.file = out, .err.file = err};
+
+	return cli_run(&cli, argc, argv, NULL);
 }

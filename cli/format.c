@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/utf8.h"
+#include "cli/stand_in.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -164,8 +165,9 @@ const char *format_step_us(char buf[FORMAT_LEN], uint64_t from_us, uint64_t to_u
 
 static char *cleaned(const char *text, bool keep_lines, bool keep_marks)
 {
-	const uint8_t *p = (const uint8_t *)text;
-	char *clean = hv_xcalloc(3, strlen(text) + 1), *q = clean;
+	_cleanup_free_ char *named = stand_in_names(text);
+	const uint8_t *p = (const uint8_t *)(named ? named : text);
+	char *clean = hv_xcalloc(3, strlen((const char *)p) + 1), *q = clean;
 
 	while (*p) {
 		uint32_t c = 0;

@@ -74,7 +74,7 @@ enum role permitted_option_role(const struct command *c, enum option_id id)
 	return permitted_form_role(c, option_rows[id].form);
 }
 
-static const struct request_kind *request_of_line(const struct cli *cli)
+const struct request_kind *permitted_line_request(const struct cli *cli)
 {
 	const struct command *c = cli->command;
 	bool bare = c->bare.request && cli->n_args == c->min_args;
@@ -90,7 +90,7 @@ static const struct request_kind *request_of_line(const struct cli *cli)
 enum role permitted_line_role(const struct cli *cli)
 {
 	const struct command *c = cli->command;
-	enum role role = role_needed(request_of_line(cli));
+	enum role role = role_needed(permitted_line_request(cli));
 	struct key key;
 
 	if (c->own_files)
@@ -140,7 +140,7 @@ enum hv_rc permitted_check(struct cli *cli)
 
 enum hv_rc permitted_check_user(struct cli *cli)
 {
-	const struct request_kind *sends = request_of_line(cli);
+	const struct request_kind *sends = permitted_line_request(cli);
 	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	enum role needed = permitted_line_role(cli);

@@ -8,6 +8,8 @@
 /* The least role for the command with a value of this form (types.h), or with this option. */
 enum role permitted_form_role(const struct command *c, const char *form);
 enum role permitted_option_role(const struct command *c, enum option_id id);
+/* The request that decides about the command line as it was typed. */
+const struct request_kind *permitted_line_request(const struct cli *cli);
 /* The least role for the command line as it was typed. */
 enum role permitted_line_role(const struct cli *cli);
 /* A refusal was reported. clusterd checks each request again. */

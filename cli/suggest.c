@@ -375,7 +375,8 @@ static bool is_unambiguous(const struct line *l)
 	const char *word = l->used < l->n ? l->words[l->used] : "-";
 
 	return l->command && (*word == '-' || strpbrk(word, "./:'") ||
-			      (text_starts(l->command->words, "FILE") && access(word, F_OK) == 0));
+			      (text_starts(l->command->words, "FILE") && !client_uses_token() &&
+			       access(word, F_OK) == 0));
 }
 
 /* The name before a '=' stays outside the quotes, where the tables find it. */

@@ -153,6 +153,11 @@ static void attach(void *user, uint64_t client, int fd)
 	ipc_server_attach(((struct clusterd *)user)->ipc, client, fd);
 }
 
+static void hang_up(void *user, uint64_t client)
+{
+	ipc_server_hang_up(((struct clusterd *)user)->ipc, client);
+}
+
 /* ---- from the driver */
 
 static void on_action(struct clusterd *d, uint64_t index, const struct action *a)
@@ -540,7 +545,8 @@ const struct control_ops clusterd_control_ops = {.view = clusterd_view,
 						 .force = on_force,
 						 .protection = clusterd_protection_ask,
 						 .reply = to_client,
-						 .attach = attach};
+						 .attach = attach,
+						 .hang_up = hang_up};
 const struct ipc_server_ops clusterd_ipc_ops = {
     .request = on_request, .malformed = on_malformed, .gone = on_client_gone};
 const struct join_service_ops clusterd_join_ops = {.keeps_list = keeps_list, .quorate = quorate};

@@ -29,12 +29,12 @@ COMMAND("alert", "add", "mail|webhook [EMAIL...]", "send alerts by mail, or post
 	"  hvcluster alert add mail ops@example.org --server mail.example.org\n"
 	"  hvcluster alert add webhook --name chat --min-severity warning",
 	1, CLI_ARGS_MAX, OPTIONS(SHOWS, OPT_RECEIVER_NAME, OPT_MIN_SEVERITY, OPT_MAIL_SERVER, OPT_MAIL_TLS, OPT_MAIL_FROM, OPT_MAIL_USER,
-		OPT_MAIL_PASSWORD, OPT_CA_FILE, OPT_URL_FILE, OPT_HEADERS_FILE), SENDS_COMMAND(ALERT_ADD), cmd_alert_add, ANSWER(json_accepted))
+		OPT_MAIL_PASSWORD, OPT_CA_FILE, OPT_URL_FILE, OPT_HEADERS_FILE), SENDS_COMMAND(ALERT_ADD), cmd_alert_add, .reads_input = true, ANSWER(json_accepted))
 COMMAND("alert", "set", "RECEIVER", "change a receiver, and keep the rest",
 	"The value 'none' removes a sender, a login, a CA or the headers.\n\n"
 	"  hvcluster alert set mail --user cluster@example.org --password-file -",
 	1, 1, OPTIONS(SHOWS, OPT_MAIL_TO, OPT_MIN_SEVERITY, OPT_MAIL_SERVER, OPT_MAIL_TLS, OPT_MAIL_FROM, OPT_MAIL_USER,
-		OPT_MAIL_PASSWORD, OPT_CA_FILE, OPT_URL_FILE, OPT_HEADERS_FILE), SENDS_COMMAND(ALERT_ADD), cmd_alert_set, ANSWER(json_accepted))
+		OPT_MAIL_PASSWORD, OPT_CA_FILE, OPT_URL_FILE, OPT_HEADERS_FILE), SENDS_COMMAND(ALERT_ADD), cmd_alert_set, .reads_input = true, ANSWER(json_accepted))
 COMMAND("alert", "remove", "RECEIVER", "forget a receiver, and the alerts that wait for it",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_REMOVE), cmd_alert_remove, ANSWER(json_accepted))
 COMMAND("alert", "test", "[RECEIVER]", "send a test alert, and wait for each result",
@@ -82,6 +82,17 @@ COMMAND("config", "restore", "FILE [VM...]", "add from a backup what the cluster
 	1, CLI_ARGS_MAX - 1, OPTIONS(SHOWS, OPT_YES, OPT_DRY_RUN, OPT_START, OPT_OLD_HOSTS_OFF, OPT_SAME_FENCING,
 		OPT_FROM_CLUSTER),
 	SENDS_COMMAND(VM_ADD), cmd_restore, ANSWER(json_config_restored))
+COMMAND("access", "token add", "NAME", "make a token for the remote API",
+	"The token is printed once; the cluster keeps only its hash. An administrator's token is worth as much as root\n"
+	"on all hosts. Events and 'op history' name its user as token:NAME.\n\n"
+	"  TOKEN=$(hvcluster access token add ci --role operator --valid 30d)",
+	1, 1, OPTIONS(SHOWS, OPT_ROLE, OPT_GUEST_ADMIN, OPT_TOKEN_VALID), SENDS_COMMAND(ACCESS_TOKEN_ADD), cmd_access_token_add,
+	ANSWER(json_access_token))
+COMMAND("access", "token list", "", "the tokens of the remote API, with their roles and expiry",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(ACCESS_TOKEN_LIST), cmd_access_token_list, ANSWER(access_token_list_response))
+COMMAND("access", "token remove", "ACCESS_TOKEN", "revoke a token, and end its open streams",
+	"Operations that it has begun go on.",
+	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(ACCESS_TOKEN_REMOVE), cmd_access_token_remove, ANSWER(json_accepted))
 COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the hosts' certificates",
 	"In /etc/hvcluster/pki, or the folder in HVCLUSTER_PKI_DIR. Do this once, on one host or on another\n"
 	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.\n"
@@ -99,7 +110,7 @@ COMMAND("pki", "install", "[FOLDER]", "install this host's certificate for libvi
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install, .own_files = true, ANSWER(json_bare))
 COMMAND("pki", "show", "", "this host's certificates, and whether other hosts would accept them",
 	"The exit status is 4 if other hosts would not accept them.",
-	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show, .own_files = true, ANSWER(json_certificates))
+	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show, .own_files = true, .remote = true, ANSWER(json_certificates))
 COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and why",
 	"FILE is a history that clusterd kept (DIR/history of its state directory, or one file of it),\n"
 	"or the one of a debug bundle. It runs through the same code that decided then, on any machine.\n"

@@ -19,7 +19,7 @@ COMMAND("backups", "extract", "VM GUEST_PATH", "fetch a guest's file from a poin
 	"  hvcluster backups extract web1 /etc/fstab --to .\n"
 	"  hvcluster backups extract web1 /var/www --point 3fa81c07 --to www.tar",
 	2, 2, OPTIONS(SHOWS, OPT_DESTINATION, OPT_OVERWRITE, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM), SENDS_QUERY(BACKUP_FILES),
-	cmd_backups_extract, ANSWER(json_extracted))
+	cmd_backups_extract, .streams = true, ANSWER(json_extracted))
 COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of their rules",
 	"Each VM is restored as by 'hvcluster vm restore'. Without --replace the command adds VMs that the cluster\n"
 	"lacks. With it the cluster's VMs go back, and a script needs --yes. A DATE without a time is that day's\n"
@@ -137,19 +137,19 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 	"  hvcluster backups target add cloud s3:https://s3.example.org/lab --key-id ID --secret-key-file /root/key",
 	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE,
 		OPT_AS_OF, OPT_CAPACITY, OPT_KEEP_REMOVED),
-	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add, ANSWER(json_target))
+	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add, .reads_input = true, ANSWER(json_target))
 COMMAND("backups", "target set", "TARGET", "change some settings of a target, and keep the others",
 	"The location and the password stay. The keys of --json are those of 'target add'.\n\n"
 	"  hvcluster backups target set nas --bandwidth 50M --capacity 8T",
 	1, 1, OPTIONS(SHOWS, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE, OPT_CAPACITY,
 		OPT_KEEP_REMOVED),
-	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_set, ANSWER(json_target))
+	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_set, .reads_input = true, ANSWER(json_target))
 COMMAND("backups", "target password", "TARGET", "change a target's password",
 	"The new password is random and shown once, unless --password-file gives it. No backup may be running there.\n"
 	"Only key files are written again, so whoever has the former password and a copy of a key file can still read\n"
 	"the backups. If the change is interrupted, both passwords count until this command is repeated.\n\n"
 	"Further keys of --json are password (as in 'target add'), repositories, warnings and not_undone.",
-	1, 1, OPTIONS(SHOWS, OPT_PASSWORD_FILE), SENDS_COMMAND(BACKUP_PASSWORD), cmd_backups_target_password, ANSWER(json_rekey))
+	1, 1, OPTIONS(SHOWS, OPT_PASSWORD_FILE), SENDS_COMMAND(BACKUP_PASSWORD), cmd_backups_target_password, .reads_input = true, ANSWER(json_rekey))
 DESTROYS("backups", "target remove", "TARGET", "forget a target and its password; no backup is deleted",
 	"If the target is added again, its points count as another cluster's, and retention leaves them alone.",
 	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target,

@@ -20,7 +20,7 @@ COMMAND("site", "pair", "TOKEN", "pair this cluster with the one that has made t
 	"input. The sites must reach each other at TCP port 5421. If it breaks off, repeat it with the same token.\n"
 	"The key of --json is site.",
 	1, 1, OPTIONS(SHOWS, OPT_SITE_AS, OPT_GRANT_STORAGES, OPT_QUOTA, OPT_GRANT_BRIDGES, OPT_OWN_ADDRESSES), LOCAL_ROOT, cmd_site_pair,
-	ANSWER(json_paired))
+	.remote = true, ANSWER(json_paired))
 COMMAND("site", "set", "SITE", "change what another site may use here, or its addresses",
 	"An option that is given replaces its former values; the word 'none' clears them.\n"
 	"The addresses of --address are tried before those of the site's hosts.",

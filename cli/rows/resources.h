@@ -86,7 +86,7 @@ COMMAND("image", "add", "FILE|URL", "copy an ISO or disk image into a storage, o
 	"  hvcluster image add https://example.org/cloud.qcow2 --checksum sha512:9f3c...\n"
 	"  xzcat router.img.xz | hvcluster image add - --name router.img --storage nas",
 	1, 1, OPTIONS(SHOWS, OPT_IMAGE_STORAGE, OPT_IMAGE_NAME, OPT_CHECKSUM, OPT_IMAGE_SIZE, OPT_PROGRESS), LOCAL_ROOT, cmd_image_add,
-	ANSWER(json_image_add))
+	.remote = true, .streams = true, ANSWER(json_image_add))
 DESTROYS("image", "remove", "IMAGE", "delete an image that no VM and no snapshot uses",
 	"IMAGE is STORAGE:NAME, as in 'hvcluster image list'.\n"
 	"The command asks first only on a terminal.",

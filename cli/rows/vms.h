@@ -115,13 +115,13 @@ VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed", " paus
 COMMAND("vm", "console", "VM", "connect to a VM's serial console; Ctrl-] leaves",
 	"Several users may watch, and the first has the keyboard. The console follows the VM to another host.",
 	1, 1, OPTIONS(OPT_JSON, OPT_READ_ONLY, OPT_CONSOLE_FORCE), SENDS_QUERY(CONSOLE_WRITE), cmd_vm_console,
-	.variant = {OPT_READ_ONLY, {SENDS_QUERY(CONSOLE_WATCH)}}, .bare = {SENDS_QUERY(CONSOLE_WATCH)}, ANSWER(json_console))
+	.variant = {OPT_READ_ONLY, {SENDS_QUERY(CONSOLE_WATCH)}}, .bare = {SENDS_QUERY(CONSOLE_WATCH)}, .reads_input = true, ANSWER(json_console))
 COMMAND("vm", "display", "VM", "a VM's screen, keyboard and mouse, as VNC on standard input and output",
 	"No port is opened on a host. For a viewer on your own computer, run there:\n"
 	"  socat TCP-LISTEN:5901,bind=127.0.0.1,reuseaddr,fork EXEC:'ssh HOST hvcluster vm display --wait VM'\n"
 	"  remote-viewer vnc://127.0.0.1:5901\n"
 	"The stream ends when the VM stops or changes hosts: connect again. The Cockpit page does so by itself.",
-	1, 1, OPTIONS(OPT_JSON, OPT_DISPLAY_WAIT), SENDS_QUERY(DISPLAY), cmd_vm_display, ANSWER(json_guest))
+	1, 1, OPTIONS(OPT_JSON, OPT_DISPLAY_WAIT), SENDS_QUERY(DISPLAY), cmd_vm_display, .reads_input = true, ANSWER(json_guest))
 COMMAND("vm", "send-keys", "VM [KEYS...]", "press keys on a VM's keyboard, or type a text",
 	"Each of the KEYS is a key or a combination: enter, f12, y, ctrl-alt-del, win-r. The guest gets keys and\n"
 	"not characters, so name its layout with --layout unless that is us. The keys are not recorded.\n"

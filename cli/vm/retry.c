@@ -22,7 +22,7 @@ static bool refused_for_good(const struct host_replies *replies, enum hv_rc rc)
 {
 	if (rc == HV_REFUSED || rc == HV_NOT_FOUND)
 		return !replies->response->stale;
-	return rc == HV_NOT_PERMITTED || rc == HV_PROTOCOL;
+	return rc == HV_NOT_PERMITTED || rc == HV_BAD_TOKEN || rc == HV_PROTOCOL;
 }
 
 bool retry_after(struct retry *r, const struct host_replies *replies, enum hv_rc rc)

@@ -2,6 +2,7 @@
 #include "clusterd/requests/access.h"
 
 #include "proto/query_kind.h"
+#include "resource/state/api.h"
 #include "resource/state/value.h"
 
 #include <stdio.h>
@@ -56,16 +57,23 @@ static bool is_audited(const Hv__ControlRequest *req)
 	       is_query_with(req, QUERY_AUDITED);
 }
 
+bool access_is_by_token(const struct peer *peer, const Hv__ControlRequest *req)
+{
+	return peer->worker || *req->access_token;
+}
+
 bool access_question(const struct cluster *c, const struct peer *peer,
 		     const Hv__ControlRequest *req, struct names *ret)
 {
 	memset(ret, 0, sizeof(*ret));
 	ret->user.uid = peer->uid;
 	ret->login.uid = peer->login_uid == peer->uid ? PEER_NO_LOGIN : peer->login_uid;
+	ret->guest_access = is_query_with(req, QUERY_GUEST_ADMINS);
+	if (access_is_by_token(peer, req))
+		return false;
 	if (peer->uid != 0) {
 		set_name(ret->viewers.name, cluster_setting(c, "viewers"));
 		set_name(ret->operators.name, cluster_setting(c, "operators"));
-		ret->guest_access = is_query_with(req, QUERY_GUEST_ADMINS);
 		if (ret->guest_access || req->body_case == HV__CONTROL_REQUEST__BODY_STATUS)
 			set_name(ret->guest_admins.name, cluster_setting(c, "guest_admins"));
 		ret->answered =
@@ -98,12 +106,6 @@ bool access_is_guest_admin(const struct cluster *c, const struct peer *peer,
 	       is_member(peer, &names->guest_admins, cluster_setting(c, "guest_admins"));
 }
 
-bool access_as_guest_admin(const struct cluster *c, const struct peer *peer,
-			   const struct names *names)
-{
-	return names->guest_access && access_is_guest_admin(c, peer, names);
-}
-
 static char *user_text(const struct user_name *user)
 {
 	return value_is_account(user->name) ? hv_xstrdup(user->name)
@@ -115,9 +117,11 @@ char *access_actor(const struct view *v, const struct names *names)
 	const struct node *self = cluster_node(v->c, v->self);
 	bool switched = names->login.uid != PEER_NO_LOGIN;
 	_cleanup_free_ char *user = user_text(&names->user), *login = user_text(&names->login);
-	_cleanup_free_ char *actor =
-	    hv_xasprintf("%s%s%s@%s", switched ? login : "", switched ? " as " : "", user,
-			 self ? self->name : "?");
+	const char *host = self ? self->name : "?";
+	/* No account has a ':' in its name. */
+	_cleanup_free_ char *actor = v->token ? hv_xasprintf("token:%s@%s", v->token->name, host)
+					      : hv_xasprintf("%s%s%s@%s", switched ? login : "",
+							     switched ? " as " : "", user, host);
 
 	return hv_xstrndup(actor, 2 * HV_NAME_MAX); /* the limit of event_valid() */
 }
@@ -150,6 +154,11 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 	_cleanup_free_ char *set =
 	    hv_xasprintf("sudo hvcluster settings set %ss=GROUP", role_name(needed));
 
+	if (v->token)
+		return view_fail(r, HV_NOT_PERMITTED, "another token",
+				 "this needs the role %s%s, and the token '%s' has the role %s",
+				 role_name(needed), names->guest_access ? " or --guest-admin" : "",
+				 v->token->name, role_name(v->role));
 	if (needed == ADMIN && !names->guest_access)
 		return view_fail(r, HV_NOT_PERMITTED, "the same command as root",
 				 "only root may do this");

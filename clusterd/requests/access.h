@@ -17,16 +17,16 @@
 
 /* ADMIN for whatever this release does not know. */
 enum role access_needed(const Hv__ControlRequest *req);
+/* Then the token's role counts, and not that of the process (control_token.c). */
+bool access_is_by_token(const struct peer *peer, const Hv__ControlRequest *req);
 /* Fills *ret with the users and groups to look up. False: the request needs no look-up. */
 bool access_question(const struct cluster *c, const struct peer *peer,
 		     const Hv__ControlRequest *req, struct names *ret);
 enum role access_role(const struct cluster *c, const struct peer *peer, const struct names *names);
+/* A right beside the roles, for the requests that have `guest_access` in their names. */
 bool access_is_guest_admin(const struct cluster *c, const struct peer *peer,
 			   const struct names *names);
-/* Is the request allowed by the setting `guest_admins`, which is a right beside the roles? */
-bool access_as_guest_admin(const struct cluster *c, const struct peer *peer,
-			   const struct names *names);
-/* "alice@host1", or "alice as root@host1". The caller frees. */
+/* "alice@host1", "alice as root@host1" or "token:ci@host1". The caller frees. */
 char *access_actor(const struct view *v, const struct names *names);
 /* Says in `r` why v->role is not enough. */
 enum hv_rc access_refuse(const struct view *v, enum role needed, const struct names *names,

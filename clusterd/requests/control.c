@@ -134,6 +134,7 @@ void control_gone(struct control *ctl, uint64_t client)
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++)
 		if (ctl->followers[i] == client)
 			ctl->followers[i] = 0;
+	control_token_drop(ctl, client);
 	for (size_t i = 0; i < ctl->count; i++) {
 		if (ctl->waits[i].client == client) {
 			wait_remove(ctl, &ctl->waits[i]);
@@ -152,7 +153,7 @@ static bool follow(struct control *ctl, uint64_t client, const struct view *v)
 	_cleanup_free_ char *why = NULL;
 	uint64_t *place = NULL;
 
-	if (v->role != ADMIN) /* the places are root's; ipc_server.h limits other users */
+	if (v->role != ADMIN || v->token) /* the places are root's; ipc_server.h limits others */
 		return true;
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++) {
 		if (ctl->followers[i] == client)
@@ -169,6 +170,14 @@ static bool follow(struct control *ctl, uint64_t client, const struct view *v)
 			   CONTROL_FOLLOWERS);
 	control_refuse(ctl, client, v, HV_LIMIT,
 		       "end some of them (pgrep -af hvcluster), or ask another host", why);
+	return false;
+}
+
+bool control_awaits_commit(const struct control *ctl, uint64_t client)
+{
+	for (size_t i = 0; i < ctl->count; i++)
+		if (ctl->waits[i].client == client && ctl->waits[i].kind == WAIT_COMMAND)
+			return true;
 	return false;
 }
 
@@ -443,6 +452,7 @@ void control_settled(struct control *ctl)
 	uint64_t now = mono_us();
 	size_t i = 0;
 
+	control_token_look(ctl);
 	if (!ctl->count || !ctl->ops.view(ctl->user, &v, &rc, &why))
 		return;
 	while (i < ctl->count) {
@@ -559,6 +569,7 @@ void control_free(struct control *ctl)
 	forecaster_free(ctl->forecaster);
 	control_drop_all_held(ctl);
 	control_query_drop_all(ctl);
+	control_token_drop_all(ctl);
 	while (ctl->count)
 		wait_remove(ctl, &ctl->waits[0]);
 	if (ctl->timer)

@@ -16,6 +16,7 @@
 
 #include "clusterd/requests/access.h"
 #include "clusterd/requests/forecaster.h"
+#include "proto/api.h"
 
 #include <qb/qbloop.h>
 
@@ -35,6 +36,10 @@
  * and commands always get through. */
 #define CONTROL_FOLLOWERS 64
 
+#define CONTROL_LOGINS_PER_TOKEN (API_WORKERS_MAX / 2)
+/* A host without quorum misses revocations, so after this time it ends the work of all tokens. */
+#define CONTROL_TOKEN_ALONE_MS 5000
+
 struct control;
 struct control_ops {
 	/* Fills the view of now; false: there is none yet, *ret_rc and *ret_why say why. */
@@ -50,6 +55,8 @@ struct control_ops {
 	void (*reply)(void *user, uint64_t client, const uint8_t *payload, size_t len);
 	/* Takes `fd`, which goes to the client with the next reply. */
 	void (*attach)(void *user, uint64_t client, int fd);
+	/* Ends the connection of a client whose access token no longer counts. */
+	void (*hang_up)(void *user, uint64_t client);
 	/*
 	 * Gives the view its forecast of protection; may be NULL. False: a fresher one is worth a short
 	 * wait. `ticket` is 0 at first, and is kept for the request.

@@ -130,12 +130,16 @@ static bool dispatch(struct held_request *held)
 	control_set_current(ctl, v.current);
 	if (!v.current && mono_us() < ctl->hold_until_us)
 		return false;
-	v.role = access_role(v.c, held->peer, &held->names);
+	if (!access_is_by_token(held->peer, held->req)) {
+		v.role = access_role(v.c, held->peer, &held->names);
+		v.guest_admin = access_is_guest_admin(v.c, held->peer, &held->names);
+	} else if (!control_token_admit(ctl, held->client, held->req, &v)) {
+		return true;
+	}
 	if (awaits_protection(held, &v))
 		return false;
-	v.guest_admin = access_is_guest_admin(v.c, held->peer, &held->names);
 	v.actor = actor = access_actor(&v, &held->names);
-	if (v.role < needed && !access_as_guest_admin(v.c, held->peer, &held->names))
+	if (v.role < needed && !(v.guest_admin && held->names.guest_access))
 		refuse_role(ctl, held->client, &v, needed, &held->names);
 	else
 		control_handle(ctl, held->client, &v, held->req);

@@ -8,6 +8,15 @@
 
 #include <qb/qblist.h>
 
+/* The clients that have used an access token (control_token.c). */
+struct token_clients {
+	struct token_client *at;
+	size_t count;
+	size_t tokens_seen; /* how many the cluster had at the last look */
+	uint64_t alone_us;  /* since when this host is not current; 0: it is */
+	qb_loop_timer_handle timer;
+};
+
 struct control {
 	qb_loop_t *loop;
 	struct control_ops ops;
@@ -26,6 +35,7 @@ struct control {
 	struct turn *turns;	       /* of control_survive.c, oldest first */
 	struct warning_watch *watches; /* of control_warning.c */
 	struct warning_budget *warning_budgets;
+	struct token_clients tokens;
 	uint64_t quiet_until_us; /* no refusal is logged before */
 	qb_loop_timer_handle timer;
 	uint64_t timer_us;
@@ -93,6 +103,17 @@ void control_warning_drop_all(struct control *ctl);
 /* balance_request.c */
 void do_balance(struct control *ctl, uint64_t client, const struct view *v,
 		Hv__ControlRequest *req);
+
+/*
+ * control_token.c. Gives the view the role of the request's token. False: the client was refused.
+ */
+bool control_token_admit(struct control *ctl, uint64_t client, const Hv__ControlRequest *req,
+			 struct view *v);
+/* Hangs up on the clients of tokens that were revoked. */
+void control_token_look(struct control *ctl);
+void control_token_drop(struct control *ctl, uint64_t client);
+void control_token_drop_all(struct control *ctl);
+bool control_awaits_commit(const struct control *ctl, uint64_t client);
 
 /* Forgets requests that wait for the name service or the next epoch. */
 void control_drop_held(struct control *ctl, uint64_t client);

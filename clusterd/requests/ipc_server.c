@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BACKLOG 128
+#define BACKLOG 512
 
 struct connection {
 	uint64_t id;
@@ -34,9 +34,10 @@ struct ipc_server {
 	struct ipc_server_ops ops;
 	void *user;
 	int lock; /* whoever holds it owns the sockets' paths */
-	struct listener root, users;
+	struct listener listeners[IPC_SOCKETS];
 	uint64_t next_id;
-	struct connection *connections[IPC_SERVER_MAX_CLIENTS + IPC_SERVER_MAX_UNPRIVILEGED];
+	struct connection *connections[IPC_SERVER_MAX_CLIENTS + IPC_SERVER_MAX_UNPRIVILEGED +
+				       IPC_SERVER_MAX_WORKERS];
 	size_t count;
 	uint8_t frame[HV_IPC_MAX];
 };
@@ -135,17 +136,29 @@ void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payl
 	s->attached_client = 0;
 }
 
+void ipc_server_hang_up(struct ipc_server *s, uint64_t client)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (s->connections[i]->id == client)
+			shutdown(s->connections[i]->fd, SHUT_RDWR);
+}
+
 /* ---- new connections */
 
-static bool has_room(const struct ipc_server *s, uid_t uid)
+static bool has_room(const struct ipc_server *s, const struct peer *peer)
 {
-	size_t own = 0, unprivileged = 0;
+	size_t own = 0, unprivileged = 0, workers = 0;
 
 	for (size_t i = 0; i < s->count; i++) {
-		own += s->connections[i]->peer.uid == uid;
-		unprivileged += s->connections[i]->peer.uid != 0;
+		const struct peer *other = &s->connections[i]->peer;
+
+		workers += other->worker;
+		own += !other->worker && other->uid == peer->uid;
+		unprivileged += !other->worker && other->uid != 0;
 	}
-	if (uid == 0)
+	if (peer->worker)
+		return workers < (size_t)IPC_SERVER_MAX_WORKERS;
+	if (peer->uid == 0)
 		return own < IPC_SERVER_MAX_CLIENTS;
 	return own < IPC_SERVER_MAX_PER_USER && unprivileged < IPC_SERVER_MAX_UNPRIVILEGED;
 }
@@ -162,9 +175,10 @@ static int32_t on_connect(int32_t listener, int32_t revents, void *user)
 		return 0;
 	c = hv_xcalloc(1, sizeof(*c));
 	*c = (struct connection){.id = ++s->next_id, .server = s, .fd = fd};
-	taken =
-	    peer_init(&c->peer, fd) && has_room(s, c->peer.uid) &&
-	    qb_loop_poll_add(s->loop, priority(c->peer.uid == 0), fd, POLLIN, c, on_readable) == 0;
+	taken = peer_init(&c->peer, fd, listener == s->listeners[IPC_WORKERS].fd) &&
+		has_room(s, &c->peer) &&
+		qb_loop_poll_add(s->loop, priority(c->peer.uid == 0 && !c->peer.worker), fd, POLLIN,
+				 c, on_readable) == 0;
 	greeting = taken ? IPC_READY : IPC_FULL;
 	send(fd, &greeting, 1, MSG_NOSIGNAL);
 	if (taken) {
@@ -180,17 +194,19 @@ static int32_t on_connect(int32_t listener, int32_t revents, void *user)
 
 /* ---- life */
 
-/* False: errno says why. */
-static bool listener_open(struct ipc_server *s, const char *name, bool root)
+/* False: errno says why. api-runner opens the workers' socket to their group. */
+static bool listener_open(struct ipc_server *s, const char *name, enum ipc_socket which)
 {
-	struct listener *l = root ? &s->root : &s->users;
+	struct listener *l = &s->listeners[which];
 
-	l->address = ipc_address(name, root ? IPC_ROOT : IPC_USERS);
+	l->address = ipc_address(name, which);
 	unlink(l->address.sun_path); /* left by a crash */
 	l->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	return l->fd >= 0 && bind(l->fd, (struct sockaddr *)&l->address, sizeof(l->address)) == 0 &&
-	       chmod(l->address.sun_path, root ? 0600 : 0666) == 0 && listen(l->fd, BACKLOG) == 0 &&
-	       qb_loop_poll_add(s->loop, priority(root), l->fd, POLLIN, s, on_connect) == 0;
+	       chmod(l->address.sun_path, which == IPC_USERS ? 0666 : 0600) == 0 &&
+	       listen(l->fd, BACKLOG) == 0 &&
+	       qb_loop_poll_add(s->loop, priority(which == IPC_ROOT), l->fd, POLLIN, s,
+				on_connect) == 0;
 }
 
 static void listener_close(struct ipc_server *s, const struct listener *l)
@@ -216,10 +232,12 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const char *name,
 	s->loop = loop;
 	s->ops = *ops;
 	s->user = user;
-	s->root.fd = s->users.fd = -1;
+	for (size_t i = 0; i < IPC_SOCKETS; i++)
+		s->listeners[i].fd = -1;
 	s->lock = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (s->lock >= 0 && flock(s->lock, LOCK_EX | LOCK_NB) == 0 &&
-	    listener_open(s, name, true) && listener_open(s, name, false))
+	    listener_open(s, name, IPC_ROOT) && listener_open(s, name, IPC_USERS) &&
+	    listener_open(s, name, IPC_WORKERS))
 		return s;
 	*ret_text = hv_xasprintf("the control sockets %s-*.sock cannot be opened: %s", name,
 				 errno == EWOULDBLOCK ? "another clusterd is running on this host"
@@ -232,8 +250,8 @@ void ipc_server_free(struct ipc_server *s)
 {
 	if (!s)
 		return;
-	listener_close(s, &s->root);
-	listener_close(s, &s->users);
+	for (size_t i = 0; i < IPC_SOCKETS; i++)
+		listener_close(s, &s->listeners[i]);
 	for (size_t i = s->count; i > 0; i--)
 		disconnect(s->connections[i - 1]);
 	if (s->lock >= 0)

@@ -2,8 +2,9 @@
 /*
  * ipc_server.h - clusterd's side of the control socket (proto/ipc.h): peers, frames, answers.
  *
- * Any local user may connect; what a user may ask is decided later (access.h). Root's connections
- * are counted apart from the others', and served first. A client has one request outstanding. Nothing
+ * Any local user may connect; what a user may ask is decided later (access.h). The connections of
+ * root, of the API's workers and of other users are counted apart, and root's are served first.
+ * A client has one request outstanding. Nothing
  * blocks: a client that sends a second request, or does not read its answers, is disconnected. A
  * client is known by a number that is never used again.
  *
@@ -14,6 +15,7 @@
 #define HV_CLUSTERD_REQUESTS_IPC_SERVER_H
 
 #include "clusterd/requests/peer.h"
+#include "proto/api.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 
@@ -23,6 +25,7 @@
 #define IPC_SERVER_MAX_CLIENTS 80      /* of root */
 #define IPC_SERVER_MAX_UNPRIVILEGED 96 /* of all other users together */
 #define IPC_SERVER_MAX_PER_USER 16
+#define IPC_SERVER_MAX_WORKERS (3 * API_WORKERS_MAX) /* a login, a command, and one within it */
 #define IPC_SERVER_UNPRIVILEGED_BYTES 4096 /* of one request: such users send only names */
 
 struct ipc_server;
@@ -42,6 +45,8 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const char *name,
 void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payload, size_t len);
 /* Takes `fd`, and sends it with the reply to this client that must follow at once. */
 void ipc_server_attach(struct ipc_server *s, uint64_t client, int fd);
+/* Ends the connection; gone() follows later. An answer that was sent can still be read. */
+void ipc_server_hang_up(struct ipc_server *s, uint64_t client);
 size_t ipc_server_clients(const struct ipc_server *s);
 void ipc_server_free(struct ipc_server *s);
 

@@ -58,7 +58,7 @@ static uid_t login_uid_of(const struct ucred *cred)
 	return cred->uid == 0 ? ancestor_uid_of(cred->pid) : PEER_NO_LOGIN;
 }
 
-bool peer_init(struct peer *ret, int fd)
+bool peer_init(struct peer *ret, int fd, bool worker)
 {
 	_cleanup_free_ gid_t *groups = NULL;
 	struct ucred cred;
@@ -75,7 +75,8 @@ bool peer_init(struct peer *ret, int fd)
 	if (size && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups + 1, &size) < 0)
 		return false;
 	*ret = (struct peer){.uid = cred.uid,
-			     .login_uid = login_uid_of(&cred),
+			     .login_uid = worker ? PEER_NO_LOGIN : login_uid_of(&cred),
+			     .worker = worker,
 			     .groups = steal_ptr(groups),
 			     .n_groups = 1 + size / sizeof(gid_t)};
 	return true;

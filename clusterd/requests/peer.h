@@ -16,10 +16,11 @@ struct peer {
 	uid_t login_uid; /* the user before any su or sudo; or PEER_NO_LOGIN */
 	gid_t *groups;	 /* primary and supplementary */
 	size_t n_groups;
+	bool worker; /* of the remote API: only its requests' tokens count */
 };
 
 /* False: the kernel does not tell. */
-bool peer_init(struct peer *ret, int fd);
+bool peer_init(struct peer *ret, int fd, bool worker);
 void peer_done(struct peer *peer);
 bool peer_in_group(const struct peer *peer, gid_t gid);
 

@@ -9,7 +9,7 @@
 
 #include <qb/qbloop.h>
 
-#define RELAY_MAX 256 /* processes at a time: more than there are clients */
+#define RELAY_MAX 1024 /* processes at a time: more than there are clients */
 
 /* The program is in the folder of `hypervisord`. */
 void relay_set_program(const char *hypervisord);

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* hvcluster access token add|list|remove */
+#include "base/access_token.h"
+#include "cli/cli.h"
+#include "cli/format.h"
+#include "cli/types.h"
+#include "cli/values.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#define VALID_DEFAULT "90d"
+#define LIST_HINT "hvcluster access token list"
+
+static enum hv_rc read_validity(struct cli *cli, uint32_t *ret_s)
+{
+	const char *given = cli->options.token_valid ? cli->options.token_valid : VALID_DEFAULT;
+	_cleanup_free_ char *why = NULL;
+	int64_t seconds = 0;
+
+	if (!value_is(given, "unlimited") && (!type_read_duration(given, 1000, &seconds, &why) ||
+					      seconds < 1 || seconds > UINT32_MAX))
+		return cli_fail(
+		    cli, HV_BAD_INPUT, "hvcluster help access token add",
+		    "--valid takes a duration such as 12h or 90d, or unlimited, not '%.40s'",
+		    given);
+	*ret_s = (uint32_t)seconds;
+	return HV_OK;
+}
+
+static void show_new(struct cli *cli, const Hv__ControlResponse *response,
+		     const Hv__AccessTokenAdd *add, const char *token)
+{
+	uint64_t expires_ms = add->valid_s ? format_now_ms() + (uint64_t)add->valid_s * 1000 : 0;
+	char date[FORMAT_LEN];
+
+	if (cli->options.json) {
+		json_show(cli, response,
+			  json_pack("{ss ss ss sb sI sb}", "name", add->name, "token", token,
+				    "role", add->role, "guest_admin", add->guest_admin,
+				    "expires_wall_ms", (json_int_t)expires_ms, "changed", true),
+			  false);
+		return;
+	}
+	/* Alone on the standard output, for TOKEN=$(...). */
+	fprintf(cli->out.file, "%s\n", token);
+	fflush(cli->out.file);
+	out_printf(&cli->err, PLAIN, "token %s: %s, %s%s. It is shown only this once.\n", add->name,
+		   add->role, expires_ms ? "valid until " : "never expires",
+		   expires_ms ? format_date(date, expires_ms) : "");
+}
+
+enum hv_rc cmd_access_token_add(struct cli *cli)
+{
+	_cleanup_free_ char *token = access_token_new(), *hash = access_token_hash(token);
+	_cleanup_free_ char *subject = hv_xasprintf("token %s", cli->args[0]);
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__AccessTokenAdd add = HV__ACCESS_TOKEN_ADD__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc = cli_check_name(cli, "token", cli->args[0]);
+
+	if (rc == HV_OK)
+		rc = read_validity(cli, &add.valid_s);
+	if (rc != HV_OK)
+		return rc;
+	add.name = (char *)cli->args[0];
+	add.role = (char *)(cli->options.role ? cli->options.role : role_name(VIEWER));
+	add.guest_admin = cli->options.guest_admin;
+	add.hash = hash;
+	command.body_case = HV__COMMAND__BODY_ACCESS_TOKEN_ADD;
+	command.access_token_add = &add;
+	rc = cli_send(cli, &command,
+		      &(struct request_words){subject, "added", LIST_HINT, NULL, NULL}, &response);
+	if (rc == HV_OK)
+		show_new(cli, response, &add, token);
+	return rc;
+}
+
+enum hv_rc cmd_access_token_remove(struct cli *cli)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("token %s", cli->args[0]);
+	Hv__AccessTokenRemove body = HV__ACCESS_TOKEN_REMOVE__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc = cli_check_name(cli, "token", cli->args[0]);
+
+	body.name = (char *)cli->args[0];
+	command.body_case = HV__COMMAND__BODY_ACCESS_TOKEN_REMOVE;
+	command.access_token_remove = &body;
+	if (rc != HV_OK)
+		return rc;
+	return cli_command(cli, &command,
+			   &(struct request_words){subject, "revoked", LIST_HINT, NULL, NULL});
+}
+
+static void show_tokens(struct cli *cli, const Hv__AccessTokenListResponse *list)
+{
+	_cleanup_(table_done) struct table t = {0};
+	char date[FORMAT_LEN];
+
+	table_init(&t, 0, "TOKEN|ROLE|GUESTS|EXPIRES|MADE|BY");
+	for (size_t i = 0; i < list->n_tokens; i++) {
+		const Hv__AccessTokenInfo *token = list->tokens[i];
+
+		table_cell(&t, BOLD, "%s", token->name);
+		table_cell(&t, PLAIN, "%s", token->role);
+		table_cell(&t, PLAIN, "%s",
+			   token->guest_admin || role_named(token->role) == ADMIN ? "yes" : "no");
+		table_cell(&t, token->expired ? RED : PLAIN, "%s",
+			   token->expired	    ? "expired"
+			   : token->expires_wall_ms ? format_date(date, token->expires_wall_ms)
+						    : "never");
+		table_cell(&t, PLAIN, "%s", format_date(date, token->created_wall_ms));
+		table_cell(&t, PLAIN, "%s", token->created_by);
+	}
+	table_print(&t, &cli->out);
+}
+
+enum hv_rc cmd_access_token_list(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_ACCESS_TOKEN_LIST, &response);
+
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json) {
+		json_show(cli, response, json_of(response_body(response)), false);
+		return HV_OK;
+	}
+	show_stale(cli, response);
+	if (response->access_token_list->n_tokens)
+		show_tokens(cli, response->access_token_list);
+	else
+		out_printf(&cli->out, PLAIN,
+			   "No tokens. Add one: hvcluster access token add NAME\n");
+	return HV_OK;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Requests with an access token. Each is checked by itself, against the present state. A client whose
+ * token no longer counts also loses its connection, which ends its waits and its streams.
+ */
+#include "base/access_token.h"
+#include "base/clock.h"
+#include "clusterd/requests/control_priv.h"
+#include "resource/controller/calendar.h"
+#include "resource/state/api.h"
+
+#include <string.h>
+
+#define LOOK_MS 1000
+#define TOKEN_HINT "hvcluster access token list, as root on a host"
+
+struct token_client {
+	uint64_t client;
+	char hash[ACCESS_HASH_LEN + 1];
+	bool login; /* a worker's first connection */
+};
+
+static bool is_valid(const struct view *v, const char *hash)
+{
+	const struct access_token *token = cluster_access_token_by_hash(v->c, hash);
+
+	return token && !access_token_expired(token, calendar_date_ms(v->c, v->now_us));
+}
+
+/* `v` is NULL if there is no view. A token that revokes itself still gets its answer. */
+static void hang_up_invalid(struct control *ctl, const struct view *v)
+{
+	struct token_clients *all = &ctl->tokens;
+	bool alone;
+
+	if (v && v->current)
+		all->alone_us = 0;
+	else if (!all->alone_us)
+		all->alone_us = mono_us();
+	alone = all->alone_us && mono_us() >= all->alone_us + CONTROL_TOKEN_ALONE_MS * HV_US_PER_MS;
+	for (size_t i = 0; i < all->count; i++)
+		if ((alone || (v && !is_valid(v, all->at[i].hash))) &&
+		    !control_awaits_commit(ctl, all->at[i].client))
+			ctl->ops.hang_up(ctl->user, all->at[i].client);
+}
+
+static void on_timer(void *user)
+{
+	struct control *ctl = user;
+	const char *why;
+	enum hv_rc rc;
+	struct view v;
+
+	ctl->tokens.timer = 0;
+	hang_up_invalid(ctl, ctl->ops.view(ctl->user, &v, &rc, &why) ? &v : NULL);
+	if (ctl->tokens.count)
+		qb_loop_timer_add(ctl->loop, QB_LOOP_LOW, LOOK_MS * QB_TIME_NS_IN_MSEC, ctl,
+				  on_timer, &ctl->tokens.timer);
+}
+
+/* Runs after each commit, so it only counts the tokens. The timer finds what that misses. */
+void control_token_look(struct control *ctl)
+{
+	const char *why;
+	enum hv_rc rc;
+	struct view v;
+
+	if (!ctl->tokens.count || !ctl->ops.view(ctl->user, &v, &rc, &why) ||
+	    cluster_api(v.c)->n_tokens == ctl->tokens.tokens_seen)
+		return;
+	ctl->tokens.tokens_seen = cluster_api(v.c)->n_tokens;
+	hang_up_invalid(ctl, &v);
+}
+
+/* False: the token has too many logins. */
+static bool remember(struct control *ctl, uint64_t client, const char *hash, bool login)
+{
+	struct token_clients *all = &ctl->tokens;
+	struct token_client *own = NULL;
+	size_t logins = 0;
+
+	for (size_t i = 0; i < all->count; i++)
+		if (all->at[i].client == client)
+			own = &all->at[i];
+		else if (login && all->at[i].login && strcmp(all->at[i].hash, hash) == 0)
+			logins++;
+	if (logins >= CONTROL_LOGINS_PER_TOKEN)
+		return false;
+	if (!own) {
+		all->at = hv_xrealloc(all->at, all->count + 1, sizeof(*all->at));
+		own = &all->at[all->count++];
+		*own = (struct token_client){.client = client, .login = login};
+	}
+	memcpy(own->hash, hash, sizeof(own->hash));
+	all->alone_us = 0;
+	if (!all->timer)
+		qb_loop_timer_add(ctl->loop, QB_LOOP_LOW, LOOK_MS * QB_TIME_NS_IN_MSEC, ctl,
+				  on_timer, &all->timer);
+	return true;
+}
+
+/* Whoever has no valid token learns nothing of the cluster, not even why it has no quorum. */
+bool control_token_admit(struct control *ctl, uint64_t client, const Hv__ControlRequest *req,
+			 struct view *v)
+{
+	_cleanup_free_ char *hash = access_token_hash(req->access_token);
+	const struct access_token *token = cluster_access_token_by_hash(v->c, hash);
+
+	if (!v->current)
+		control_refuse(ctl, client, NULL, HV_NO_QUORUM, "another host, or later",
+			       "this host is not part of the active cluster");
+	else if (!token)
+		control_refuse(ctl, client, NULL, HV_BAD_TOKEN, TOKEN_HINT,
+			       "the token is unknown, or was revoked");
+	else if (!is_valid(v, hash))
+		control_refuse(ctl, client, NULL, HV_BAD_TOKEN, TOKEN_HINT,
+			       "the token has expired");
+	else if (!remember(ctl, client, hash,
+			   req->body_case == HV__CONTROL_REQUEST__BODY_ACCESS_SELF))
+		control_refuse(ctl, client, NULL, HV_LIMIT, "end some of them, or ask another host",
+			       "the token has as many requests and streams on this host as it may");
+	else
+		v->token = token;
+	if (!v->token)
+		return false;
+	v->role = (enum role)token->role;
+	v->guest_admin = token->guest_admin || v->role == ADMIN;
+	return true;
+}
+
+void control_token_drop(struct control *ctl, uint64_t client)
+{
+	struct token_clients *all = &ctl->tokens;
+
+	for (size_t i = 0; i < all->count; i++)
+		if (all->at[i].client == client)
+			all->at[i] = all->at[--all->count];
+}
+
+void control_token_drop_all(struct control *ctl)
+{
+	if (ctl->tokens.timer)
+		qb_loop_timer_del(ctl->loop, ctl->tokens.timer);
+	free(ctl->tokens.at);
+	ctl->tokens = (struct token_clients){0};
+}
