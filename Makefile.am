@@ -5,7 +5,7 @@ ACLOCAL_AMFLAGS = -I build-aux
 # On Debian 13 libcurl has "-isystem FOLDER", which sorting would tear apart.
 DEPENDENCY_CFLAGS = $(sort $(PROTOBUF_C_CFLAGS) $(NETTLE_CFLAGS) $(QB_CFLAGS) $(COROSYNC_CFLAGS) $(SQLITE_CFLAGS) $(ZLIB_CFLAGS) \
 	$(LIBVIRT_CFLAGS) $(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBARCHIVE_CFLAGS) $(CRITERION_CFLAGS) \
-	$(GCRYPT_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS)) $(CURL_CFLAGS)
+	$(GCRYPT_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) $(WEBSOCKETS_CFLAGS)) $(CURL_CFLAGS)
 # libtirpc's headers do not pass our warnings.
 RPC_CFLAGS = $(TIRPC_CFLAGS:-I%=-isystem%)
 AM_CFLAGS = $(HV_CFLAGS) $(DEPENDENCY_CFLAGS)
@@ -46,6 +46,7 @@ include backup/backup.am
 include hypervisor/hypervisor.am
 include clusterd/clusterd.am
 include cli/cli.am
+include api/api.am
 include monitoring/monitoring.am
 include cockpit/cockpit.am
 include tests/tests.am

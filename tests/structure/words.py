@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-FOLDERS = ("base", "proto", "quorum", "fence", "resource", "pki", "storage", "backup", "setup", "hypervisor", "clusterd", "cli")
+FOLDERS = ("base", "proto", "quorum", "fence", "resource", "pki", "storage", "backup", "setup", "hypervisor", "clusterd", "cli", "api")
 STRING = r'"(?:\\.|[^"\\\n])*"'
 TOKEN = re.compile(rf"/\*.*?\*/|//[^\n]*|'(?:\\.|[^'\\\n])*'|{STRING}(?:[\s\\]*{STRING})*", re.S)
 NODE = re.compile(r"(?<![\w=|/.-])nodes?(?![\w|-]|\.\w)", re.I)
