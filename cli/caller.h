@@ -20,6 +20,7 @@ struct passage {
 struct caller {
 	enum role role;
 	bool guest_admin;
+	bool refuses_streams; /* commands whose output has no end, or any size */
 	/* Writes the caller's file, or the value of its variable, to `fd`. NULL, or malloc'ed: why not. */
 	char *(*read_file)(void *user, const char *name, int fd);
 	char *(*read_variable)(void *user, const char *name, int fd); /* may be NULL */

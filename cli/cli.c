@@ -2,7 +2,6 @@
 #include "config.h"
 
 #include "base/text.h"
-#include "cli/advice.h"
 #include "cli/commands.h"
 #include "cli/confirm.h"
 #include "cli/document.h"
@@ -31,11 +30,8 @@ void response_freep(Hv__ControlResponse **response)
 
 static void error_as_json(struct cli *cli, enum hv_rc rc, const char *text, const char *hint)
 {
-	json_t *object =
-	    json_pack("{s:{s:s,s:i,s:s,s:s,s:o}}", "error", "code", hv_rc_name(rc), "status",
-		      hv_rc_exit_status(rc), "text", text, "hint", hint, "advice", advice_of(hint));
+	json_t *object = document_of_error(rc, text, hint);
 
-	hv_assert(object);
 	if (cli->json_extra)
 		json_object_update(object, cli->json_extra);
 	document_put_as(cli, object, JSON_COMPACT | JSON_ENSURE_ASCII);

@@ -2,6 +2,7 @@
 #include "cli/document.h"
 
 #include "base/utf8.h"
+#include "cli/advice.h"
 #include "cli/format.h"
 
 #include <jansson.h>
@@ -25,6 +26,16 @@ char *document_text(const json_t *object, size_t flags)
 		at += n;
 	}
 	return text;
+}
+
+json_t *document_of_error(enum hv_rc rc, const char *text, const char *hint)
+{
+	json_t *object = json_pack("{s:{s:s,s:i,s:o,s:o,s:o}}", "error", "code", hv_rc_name(rc),
+				   "status", hv_rc_exit_status(rc), "text", json_text(text), "hint",
+				   json_text(hint), "advice", advice_of(hint));
+
+	hv_assert(object);
+	return object;
 }
 
 void document_take_notices(struct cli *cli, json_t *object)

@@ -17,6 +17,8 @@ void document_put(struct cli *cli, struct json_t *object);
 /* Prints the waiting document, if there is one. */
 void document_flush(struct cli *cli);
 
+/* A new document with the key `error`. */
+struct json_t *document_of_error(enum hv_rc rc, const char *text, const char *hint);
 /* Moves the notices so far into the object, for a caller that prints it itself. */
 void document_take_notices(struct cli *cli, struct json_t *object);
 /* As json_dumps(), but marks of direction are escaped, so that no terminal obeys them. */

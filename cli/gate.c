@@ -101,6 +101,11 @@ static enum hv_rc check_command(struct cli *cli)
 				quoted);
 	if (cli->caller->role < role_needed(sends) && !(for_guests && cli->caller->guest_admin))
 		return refuse_role(cli, quoted, role_needed(sends), for_guests);
+	if (cli->caller->refuses_streams &&
+	    (cli->options.follow || cli->command->run == cmd_backups_extract ||
+	     (for_guests && query_kind_has(sends->query, QUERY_STREAM))))
+		return cli_fail(cli, HV_USAGE, "the WebSocket /v1/run", "%s prints a stream",
+				quoted);
 	if (cli->command->run == cmd_vm_edit && cli->n_args < 2)
 		return cli_fail(cli, HV_USAGE,
 				"hvcluster vm show VM --xml, then vm edit VM FILE.xml",

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * objects.h - GET, PUT and PATCH of an item whose noun is a kind of `export` and `apply`.
+ *
+ * The item is its configuration, with `name`, and with the answer of its `show` as `status`. The
+ * first part of its ETag is of the configuration alone, and only that part counts for If-Match.
+ */
+#ifndef HV_CLI_API_OBJECTS_H
+#define HV_CLI_API_OBJECTS_H
+
+#include "cli/api/call.h"
+#include "cli/api/routes.h"
+
+/* Flags of `apply` in the query of PUT and PATCH. */
+#define OBJECT_FLAGS "dry_run", "yes", "off_elsewhere"
+
+void object_answer(struct call *call, const struct route *route, const char *name);
+/* For the other methods of such an item. False: If-Match does not hold, and the call was refused. */
+bool object_is_as_expected(struct call *call, const struct route *route, const char *name);
+
+#endif
