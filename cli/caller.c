@@ -75,7 +75,7 @@ int caller_run_words(struct cli *cli, const char *const *words, enum hv_rc *ret_
 	argv = hv_xcalloc(n + 2, sizeof(*argv)); /* getopt reorders it */
 	argv[0] = (char *)"hvcluster";
 	memcpy((void *)(argv + 1), (const void *)words, n * sizeof(*argv));
-	return cli_run(cli, (int)n + 1, argv, ret_rc);
+	return cli_execute(cli, (int)n + 1, argv, ret_rc);
 }
 
 json_t *last_document(const char *text, size_t len, size_t *ret_count)

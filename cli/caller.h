@@ -66,7 +66,7 @@ enum hv_rc caller_run(struct cli *outer, const struct inner_line *line,
 
 /* For a caller's read_file, from the files of a line. */
 char *given_file_read(const struct inner_line *line, const char *name, int fd);
-/* As cli_run(), for words as in struct inner_line. */
+/* As cli_execute(), for words as in struct inner_line. */
 int caller_run_words(struct cli *cli, const char *const *words, enum hv_rc *ret_rc);
 /* The last of the JSON documents in a text, or NULL. *ret_count may be NULL. */
 struct json_t *last_document(const char *text, size_t len, size_t *ret_count);

@@ -372,7 +372,7 @@ enum hv_rc cmd_help(struct cli *cli)
 	return HV_OK;
 }
 
-int cli_run(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc)
+int cli_execute(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc)
 {
 	size_t stand_ins = stand_in_count();
 	FILE *out = cli->out.file;
@@ -403,5 +403,5 @@ int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FI
 {
 	struct cli cli = {.service = service, .in = in, .out.file = out, .err.file = err};
 
-	return cli_run(&cli, argc, argv, NULL);
+	return cli_execute(&cli, argc, argv, NULL);
 }

@@ -116,7 +116,7 @@ struct cli {
  */
 int cli_main(int argc, char **argv, const char *service, FILE *in, FILE *out, FILE *err);
 /* The same for a `cli` that has only its service, caller and streams. *ret_rc may be NULL. */
-int cli_run(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc);
+int cli_execute(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc);
 
 /*
  * Reports the cause and the next step (`hint` may be NULL or ""), with --json as {"error": ...}.

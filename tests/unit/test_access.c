@@ -17,10 +17,10 @@
 enum { ALICE = 1000, NAMELESS, STAFF = 2000, LOOK, OPS };
 
 static const struct peer peers[] = {
-    [NO_ROLE] = {ALICE, ALICE, (gid_t[]){STAFF, 0}, 2},
-    [VIEWER] = {ALICE, ALICE, (gid_t[]){STAFF, LOOK}, 2},
-    [OPERATOR] = {ALICE, ALICE, (gid_t[]){OPS}, 1},
-    [ADMIN] = {0, PEER_NO_LOGIN, NULL, 0},
+    [NO_ROLE] = {ALICE, ALICE, (gid_t[]){STAFF, 0}, 2, false},
+    [VIEWER] = {ALICE, ALICE, (gid_t[]){STAFF, LOOK}, 2, false},
+    [OPERATOR] = {ALICE, ALICE, (gid_t[]){OPS}, 1, false},
+    [ADMIN] = {0, PEER_NO_LOGIN, NULL, 0, false},
 };
 
 /* ---- the name service */
@@ -309,7 +309,7 @@ Test(access, the_actor_is_the_person_behind_sudo)
 	cr_assert_str_eq(actor, "uid 1001 as root@host1");
 	ask(&peers[OPERATOR], &req);
 	cr_assert_str_eq(actor, "alice@host1");
-	ask(&(struct peer){NAMELESS, ALICE, (gid_t[]){OPS}, 1}, &req);
+	ask(&(struct peer){NAMELESS, ALICE, (gid_t[]){OPS}, 1, false}, &req);
 	cr_assert_str_eq(actor, "alice as uid 1001@host1");
 }
 
