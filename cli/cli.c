@@ -206,7 +206,8 @@ static enum hv_rc read_waiting(struct cli *cli, const char *hint)
 	if (o->no_wait && (o->wait || c->waits))
 		return cli_fail(cli, HV_USAGE, hint, "--no-wait does not go with %s",
 				c->waits ? "this command, which always waits" : "--wait");
-	o->wait = o->wait || c->waits || waits_by_default(cli);
+	o->wait =
+	    o->wait || c->waits || (c->waits_by_default && !o->no_wait) || waits_by_default(cli);
 	if (o->given[OPT_GRACE_TIMEOUT] && !o->given[OPT_GRACE])
 		return take_timeout_as_grace(cli);
 	if ((o->given[OPT_TIMEOUT] || o->given[OPT_GRACE_TIMEOUT]) &&

@@ -76,8 +76,9 @@ struct command {
 	struct bulk_verb many;
 	struct variant variant;
 	struct request_kind bare; /* is enough without optional words and options */
-	bool own_files; /* LOCAL_ROOT, but any user may run it on files that they can open */
-	bool waits;	/* with or without --wait */
+	bool own_files;	       /* LOCAL_ROOT, but any user may run it on files that they can open */
+	bool waits;	       /* with or without --wait */
+	bool waits_by_default; /* unless --no-wait is given */
 	/* Harmless without --yes or --force, so advice may offer it as a button (advice.h). */
 	bool gentle;
 	/* For remote callers (caller.h): */
@@ -177,6 +178,9 @@ enum hv_rc cli_delete_vm(struct cli *cli);
  */
 enum hv_rc cli_wait_op(struct cli *cli, uint64_t op, const struct request_words *words,
 		       Hv__ControlResponse **ret);
+/* The same, but the caller tells the result: HV_OK also if the operation has failed. */
+enum hv_rc cli_follow_op(struct cli *cli, uint64_t op, const struct request_words *words,
+			 Hv__ControlResponse **ret);
 
 void response_freep(Hv__ControlResponse **response);
 #define _cleanup_response_ _cleanup_(response_freep)

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Operations by id. */
 #include "cli/cli.h"
+#include "cli/stats/archive.h"
+#include "cli/stats/archived_op.h"
+#include "cli/vm/storage_drain.h"
 
 #include <inttypes.h>
 
@@ -20,12 +23,17 @@ static enum hv_rc show_op(struct cli *cli, uint64_t id)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__OpRequest op = HV__OP_REQUEST__INIT;
+	enum client_result result;
 	enum hv_rc rc;
 
 	op.id = id;
 	request.body_case = HV__CONTROL_REQUEST__BODY_OP;
 	request.op = &op;
-	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_OP, &response);
+	request.version = HV_IPC_VERSION;
+	result = client_ask(&cli->client, cli->service, &request, ARCHIVE_WAIT_MS, &response);
+	if (result == CLIENT_ANSWERED)
+		archived_op_fill(cli, id, &response);
+	rc = cli_check_answer(cli, result, response, HV__CONTROL_RESPONSE__BODY_OP);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
@@ -36,6 +44,8 @@ static enum hv_rc show_op(struct cli *cli, uint64_t id)
 	show_ops(cli, &response->op, 1, 0);
 	for (size_t i = 1; i < response->op->n_held_by; i++)
 		out_printf(&cli->out, PLAIN, "  held by %s\n", response->op->held_by[i]);
+	if (response->op->storage_drain)
+		storage_drain_show_staying(cli, response->op->storage_drain);
 	return HV_OK;
 }
 

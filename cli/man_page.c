@@ -104,6 +104,8 @@ static void put_command(const struct command *c)
 		printf("(role: %s)\n", role_name(role));
 	if (c->waits)
 		puts("(always waits)");
+	if (c->waits_by_default)
+		puts("(waits by default)");
 	if (c->details)
 		put_details(c->details);
 	if (form_has(c->words, form_type("SETTING"))) { /* other keys have their own sections */

@@ -277,7 +277,7 @@ static void read_all(struct translation *t)
 				    word); /* "-pPASSWORD" */
 	}
 	if (t->given[OPT_TIMEOUT] && !t->given[OPT_WAIT] && !t->c->waits &&
-	    options_have(t->c->options, OPT_WAIT))
+	    !t->c->waits_by_default && options_have(t->c->options, OPT_WAIT))
 		buffer_printf(&t->options, " --wait");
 }
 

@@ -12,6 +12,7 @@
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/progress.h"
+#include "cli/stats/archived_op.h"
 #include "cli/steady.h"
 #include "proto/op_text.h"
 
@@ -178,6 +179,7 @@ static enum hv_rc wait_end(struct wait *w, Hv__ControlResponse **ret)
 
 		if (rc != HV_OK)
 			return rc;
+		archived_op_fill(w->cli, w->op, &response);
 		if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP ||
 		    response->op->ended) {
 			*ret = steal_ptr(response);
@@ -192,49 +194,67 @@ static enum hv_rc wait_end(struct wait *w, Hv__ControlResponse **ret)
 	}
 }
 
+/* HV_OK: *ret has the operation, which has ended with any result. */
+static enum hv_rc follow(struct wait *w, Hv__ControlResponse **ret)
+{
+	struct cli *cli = w->cli;
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)w->op);
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	uint64_t now = mono_ms();
+	enum hv_rc rc;
+
+	w->hint = hint;
+	steady_begin(&w->steady, on_away, w);
+	w->steady.takes_stale = true; /* the end of an operation is final */
+	w->steady.deadline_ms =
+	    cli->options.timeout_s ? now + (uint64_t)cli->options.timeout_s * 1000 : 0;
+	/* Progress is part of the output. With --json it goes to a terminal only. */
+	progress_begin(&w->progress, cli->options.json ? &cli->err : &cli->out, cli->options.json,
+		       now);
+	catch_interrupt(w);
+	rc = wait_end(w, &response);
+	release_interrupt();
+	progress_end(&w->progress);
+	steady_end(&w->steady);
+	w->hint = NULL;
+	if (rc != HV_OK)
+		return rc;
+	if (response->rc == HV_NOT_FOUND)
+		return cli_fail(cli, HV_NOT_FOUND, w->words->look, "%s: %s", w->words->subject,
+				response->text);
+	if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP)
+		return cli_fail(
+		    cli, response->rc ? (enum hv_rc)response->rc : HV_PROTOCOL,
+		    *response->hint && response->rc != HV_TRY_AGAIN ? response->hint : hint,
+		    "%s: %s%s", w->words->subject,
+		    *response->text ? response->text : hv_rc_text(response->rc),
+		    response->rc == HV_TRY_AGAIN ? "" : "; the operation itself goes on");
+	*ret = steal_ptr(response);
+	return HV_OK;
+}
+
+enum hv_rc cli_follow_op(struct cli *cli, uint64_t op, const struct request_words *words,
+			 Hv__ControlResponse **ret)
+{
+	return follow(&(struct wait){.cli = cli, .op = op, .words = words}, ret);
+}
+
 enum hv_rc cli_wait_op(struct cli *cli, uint64_t op, const struct request_words *words,
 		       Hv__ControlResponse **ret)
 {
 	struct wait w = {.cli = cli, .op = op, .words = words};
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)op);
-	Hv__ControlResponse *response = NULL;
-	uint64_t now = mono_ms();
-	enum hv_rc rc;
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	enum hv_rc rc = follow(&w, &response);
 
-	w.hint = hint;
-	steady_begin(&w.steady, on_away, &w);
-	w.steady.takes_stale = true; /* the end of an operation is final */
-	w.steady.deadline_ms =
-	    cli->options.timeout_s ? now + (uint64_t)cli->options.timeout_s * 1000 : 0;
-	/* Progress is part of the output. With --json it goes to a terminal only. */
-	progress_begin(&w.progress, cli->options.json ? &cli->err : &cli->out, cli->options.json,
-		       now);
-	catch_interrupt(&w);
-	rc = wait_end(&w, &response);
-	release_interrupt();
-	progress_end(&w.progress);
-	steady_end(&w.steady);
-	if (rc != HV_OK)
+	if (!response)
 		return rc;
-	if (response->rc == HV_NOT_FOUND)
-		rc = cli_fail(cli, HV_NOT_FOUND, words->look,
-			      "%s: the operation has ended, and its result is no longer kept",
-			      words->subject);
-	else if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP)
-		rc = cli_fail(cli, response->rc ? (enum hv_rc)response->rc : HV_PROTOCOL,
-			      *response->hint ? response->hint : hint,
-			      "%s: %s; the operation itself goes on", words->subject,
-			      *response->text ? response->text : hv_rc_text(response->rc));
-	else if (response->op->rc != HV_OK)
-		rc = fail_ended(&w, response->op);
-	else if (!cli->options.json)
+	if (response->op->rc != HV_OK)
+		return fail_ended(&w, response->op);
+	if (!cli->options.json)
 		show_done(&w, response->op);
 	else
 		warn_of_result(&w, response->op);
-	if (rc == HV_OK)
-		*ret = response;
-	else
-		response_freep(&response);
-	return rc;
+	*ret = steal_ptr(response);
+	return HV_OK;
 }

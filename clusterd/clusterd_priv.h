@@ -14,6 +14,7 @@
 #include "clusterd/archive/feed.h"
 #include "clusterd/backup_dates.h"
 #include "clusterd/balancer.h"
+#include "clusterd/storage_drainer.h"
 #include "clusterd/base_sweep.h"
 #include "clusterd/clusterd.h"
 #include "clusterd/condition_mirror.h"
@@ -81,6 +82,7 @@ struct clusterd {
 	struct base_sweep base_sweep;
 	struct archive_feed archive;
 	struct balancer balancer;
+	struct storage_drainer drainer;
 	struct backup_dates backup_dates;
 	struct replica_service *replicas;
 	struct quorum_loss *quorum_loss;

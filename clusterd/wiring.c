@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/clusterd_priv.h"
+#include "clusterd/requests/storage_drain_plan.h"
 
 #include "base/clock.h"
 #include "base/deadline.h"
@@ -220,6 +221,24 @@ static void arm_due(struct clusterd *d, uint64_t at_us)
 }
 
 /* Proposes what only the coordinator proposes. Returns when to look again. */
+static Hv__VmTask *plan_move(void *user _unused_, const struct cluster *c, const struct vm *vm,
+			     const Hv__StorageDrain *drain, Hv__DrainedVm *words)
+{
+	return storage_drain_plan(c, vm, drain, words);
+}
+
+static uint64_t reconcile_storage_drains(struct clusterd *d)
+{
+	const struct storage_drainer_ops ops = {clusterd_intake_ops.propose,
+						clusterd_intake_ops.pending, plan_move};
+	uint64_t now_us = driver_now_us(d->driver), due_us;
+
+	if (driver_status(d->driver)->coordinator != driver_self(d->driver))
+		return 0;
+	due_us = storage_drainer_reconcile(&d->drainer, driver_cluster(d->driver), now_us, &ops, d);
+	return due_us ? mono_us() + (due_us - now_us) : 0;
+}
+
 static uint64_t reconcile_ticker(struct clusterd *d)
 {
 	static const struct ticker_ops ticker_ops = {.propose = propose_tick, .pending = pending};
@@ -361,6 +380,7 @@ static void on_settled(void *user)
 		at_us = deadline_sooner(at_us, intake_next_us(d->intake));
 		at_us = deadline_sooner(at_us, reconcile_ticker(d));
 		at_us = deadline_sooner(at_us, balance_service_reconcile(d));
+		at_us = deadline_sooner(at_us, reconcile_storage_drains(d));
 		at_us = deadline_sooner(at_us, reconcile_backup_dates(d));
 		at_us = deadline_sooner(at_us, reconcile_alerts(d));
 		at_us = deadline_sooner(at_us,

@@ -41,6 +41,7 @@
 #include "resource/controller/roll.h"
 #include "resource/controller/site_shutdown.h"
 #include "resource/controller/stop_note.h"
+#include "resource/controller/storage_drain.h"
 #include "resource/controller/storage_loss.h"
 #include "resource/controller/uplink_loss.h"
 #include "resource/controller/storage_shown.h"
@@ -326,6 +327,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		settle(c);
 		drops_settle(c);
 		balance_op_settle(c);
+		storage_drains_settle(c);
 		load_settle(c);
 		upgrade_settle(c);
 		storages_inherit(c);

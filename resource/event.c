@@ -5,6 +5,7 @@
 #include "fence/fence_plan.h"
 #include "fence/timing.h"
 #include "resource/controller/balance_step.h"
+#include "resource/controller/storage_drain.h"
 #include "resource/controller/load_report.h"
 #include "resource/controller/node_condition.h"
 #include "resource/controller/overlay.h"
@@ -186,6 +187,36 @@ static bool vm_task_valid(const Hv__VmTask *t, const char **ret_why)
 			text_clean(t->claims[i], HV_OPTION_MAX),
 		    "task: a path is not absolute, too long or not printable");
 	return !t->create || vm_add_valid(t->create, ret_why);
+}
+
+static bool storage_drain_valid(const Hv__StorageDrain *d, const char **ret_why)
+{
+	TRY(*d->storage && text_clean(d->storage, HV_TEXT_MAX / 2) && *d->to &&
+		text_clean(d->to, HV_PATH_MAX),
+	    "storage drain: a storage is missing, too long or not printable");
+	return true;
+}
+
+static bool storage_drain_step_valid(const Hv__StorageDrainStep *s, const char **ret_why)
+{
+	TRY(s->n_passed <= DRAIN_PASSED_MAX && text_clean(s->stays, HV_TEXT_MAX),
+	    "storage drain: too many VMs, or a bad text");
+	for (size_t i = 0; i < s->n_passed; i++)
+		TRY(hv_name_valid(s->passed[i]->name) &&
+			text_clean(s->passed[i]->text, HV_TEXT_MAX) &&
+			text_clean(s->passed[i]->hint, HV_TEXT_MAX),
+		    "storage drain: a bad name or text");
+	TRY(!s->move || (strcmp(s->move->kind, "move") == 0 && !s->move->create),
+	    "storage drain: its task is no move");
+	return !s->move || vm_task_valid(s->move, ret_why);
+}
+
+static bool replica_restore_valid(const Hv__ReplicaRestore *r, const char **ret_why)
+{
+	TRY(r->replace && strcmp(r->replace->kind, "replace") == 0 && !r->replace->create &&
+		!r->replace->tests_replica,
+	    "replica: the task is no restore in place");
+	return vm_task_valid(r->replace, ret_why);
 }
 
 static bool pairs_valid(Hv__KeyValue **kv, size_t count, const char **ret_why)

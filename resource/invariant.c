@@ -2,6 +2,7 @@
 /* What must hold of the state after every step. Each line here is a rule of a VM's life or of the
  * books. */
 #include "resource/brain.h"
+#include "resource/state/storage_drain.h"
 
 #include "proto/tags.h"
 #include "resource/controller/backup/backup.h"
@@ -218,6 +219,16 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 	return NULL;
 }
 
+static bool drain_has_its_move(const struct cluster *c, const struct operation *op)
+{
+	const struct operation *move = cluster_op(c, op->drain->move);
+
+	if (!op->drain->move)
+		return !op->cancel;
+	return move && move->kind == OP_VM_TASK && move->state == OP_RUNNING &&
+	       move->parent == op->id;
+}
+
 static const char *check_op(const struct cluster *c, const struct operation *op)
 {
 	const struct vm *vm;
@@ -229,6 +240,8 @@ static const char *check_op(const struct cluster *c, const struct operation *op)
 	     "a request is not its VM's");
 	MUST(op->kind != OP_VM_REQUEST || op->deadline_us, "a request may be waited for for ever");
 	MUST(op->kind != OP_BALANCE || c->balance_op == op->id, "a balancing is not the cluster's");
+	MUST(op->kind != OP_STORAGE_DRAIN || drain_has_its_move(c, op),
+	     "a storage's drain has lost its move");
 	MUST((op->kind == OP_SITE_SHUTDOWN) == (op->id == c->site.op),
 	     "the site's shutdown is not its operation");
 	MUST(op->kind != OP_VM_TASK || (vm && vm->task && vm->task->op == op->id),

@@ -84,8 +84,9 @@ static enum hv_rc confirm_plan(struct cli *cli, const Hv__BackupPlan *answer)
 	return confirm_ask(cli, &loss);
 }
 
-static enum hv_rc send_replacement(struct cli *cli, const char *from, const Hv__BackupPlan *answer)
+static enum hv_rc send_replacement(struct cli *cli, const char *from, const struct restore *r)
 {
+	const Hv__BackupPlan *answer = r->answer;
 	const Hv__VmPlan *plan = answer->plan;
 	_cleanup_free_ char *disks =
 	    names_joined((char *const *)cli->options.disks.items, cli->options.disks.count);
@@ -107,6 +108,10 @@ static enum hv_rc send_replacement(struct cli *cli, const char *from, const Hv__
 	task.name = plan->name;
 	task.kind = (char *)"replace";
 	task.summary = summary;
+	if (r->fails_over)
+		return cli_task_with_failover(cli, &task, &files->base,
+					      files->start ? "taken over, restored and started"
+							   : "taken over and restored");
 	return cli_task(cli, &task, &files->base,
 			files->start ? "restored and started" : "restored");
 }
@@ -123,7 +128,7 @@ enum hv_rc restore_send(struct cli *cli, const struct restore *r)
 	answer->plan->files->instant = cli->options.instant;
 	cli->json_extra = extra;
 	rc = cli->options.replace && !cli->options.dry_run
-		 ? send_replacement(cli, from, answer)
+		 ? send_replacement(cli, from, r)
 		 : new_vm_carry_out(cli, &vm, from, answer->plan, &r->planned);
 	cli->json_extra = NULL;
 	if (rc == HV_OK && !cli->options.dry_run)
@@ -131,7 +136,7 @@ enum hv_rc restore_send(struct cli *cli, const struct restore *r)
 	return rc;
 }
 
-enum hv_rc cmd_vm_restore(struct cli *cli)
+enum hv_rc restore_run(struct cli *cli, bool fails_over)
 {
 	_cleanup_(restore_shared_done) struct restore_shared shared = {0};
 	struct restore r = {0};
@@ -144,8 +149,14 @@ enum hv_rc cmd_vm_restore(struct cli *cli)
 	if (rc == HV_OK) {
 		tell_point(cli, r.answer);
 		restore_outcome_tell_plan(cli, r.answer);
+		r.fails_over = fails_over;
 		rc = restore_send(cli, &r);
 	}
 	host_replies_done(&r.planned);
 	return rc;
+}
+
+enum hv_rc cmd_vm_restore(struct cli *cli)
+{
+	return restore_run(cli, false);
 }

@@ -24,7 +24,8 @@ struct restore {
 	struct host_replies planned;
 	Hv__BackupPlan *answer; /* in `planned` */
 	bool runs_here;
-	bool held; /* a paired site may run the VM, so it is not started */
+	bool held;	 /* a paired site may run the VM, so it is not started */
+	bool fails_over; /* the VM is a copy, and is taken over by the same operation */
 };
 
 /* ---- restore_places.c */
@@ -43,5 +44,7 @@ enum hv_rc restore_prepare(struct cli *cli, struct restore_shared *s, struct res
 /* ---- restore.c */
 /* Checks the hosts, asks a person before a replacement, and begins the task; or shows the dry run. */
 enum hv_rc restore_send(struct cli *cli, const struct restore *r);
+/* All of `vm restore`. */
+enum hv_rc restore_run(struct cli *cli, bool fails_over);
 
 #endif

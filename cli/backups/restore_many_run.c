@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/notice.h"
 #include "cli/progress.h"
+#include "cli/stats/archived_op.h"
 #include "cli/steady.h"
 #include "cli/vm/order.h"
 
@@ -203,6 +204,7 @@ static enum hv_rc follow(struct running *r, struct many_vm *vm, unsigned wait_ms
 	op.wait_ms = wait_ms;
 	if (steady_ask(&r->steady, r->m->cli, &request, wait_ms, &response) != STEADY_ANSWERED)
 		return r->steady.rc;
+	archived_op_fill(r->m->cli, vm->op, &response);
 	if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP) {
 		take_end(r, vm, HV_UNCERTAIN,
 			 "its operation cannot be followed: repeat the command");

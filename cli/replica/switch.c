@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* replica handover, failover, discard and release. */
 #include "cli/backups/lookup.h"
+#include "cli/backups/restore.h"
 #include "cli/confirm.h"
 #include "cli/notice.h"
 #include "cli/replica/replicas.h"
@@ -37,7 +38,7 @@ static Hv__ReplicaSwitch switch_of(const struct cli *cli, Hv__ReplicaSwitch__How
 	s.vms = (char **)cli->args;
 	s.n_vms = cli->n_args;
 	s.site = (char *)(cli->options.site ? cli->options.site : "");
-	s.stay_stopped = cli->options.stopped || cli->options.point;
+	s.stay_stopped = cli->options.stopped;
 	s.force = cli->options.force;
 	return s;
 }
@@ -128,46 +129,61 @@ static enum hv_rc tell_loss(struct cli *cli)
 
 /* ---- an older point */
 
-/* A person is asked again, because only the restore's plan knows which files it deletes. */
-static enum hv_rc restore_point(struct cli *cli, const char *site)
+/* Without the gate the two halves still work as commands of their own. */
+static enum hv_rc check_point_gate(struct cli *cli, const char *site)
 {
-	enum hv_rc rc;
+	enum hv_rc rc = lookup_gate(cli, GATE_REPLICA_RESTORE);
 
-	cli->args[cli->n_args++] = cli->options.point;
-	cli->options.replace = cli->options.wait = true;
-	cli->options.start = !cli->options.stopped;
-	cli->options.off = site; /* the failover was confirmed, so that site is not asked */
-	rc = cmd_vm_restore(cli);
-	cli->options.off = NULL;
-	if (rc != HV_OK)
+	if (rc == HV_REFUSED)
+		cli_notice(cli, NOTICE_RESTORE_PLAN,
+			   "until then: hvcluster replica failover %s --stopped --wait, and "
+			   "hvcluster vm restore %s %s --replace --start --off %s",
+			   cli->args[0], cli->args[0], cli->options.point, site);
+	return rc;
+}
+
+static void tell_if_taken_over(struct cli *cli, const char *site)
+{
+	Hv__ReplicaListRequest query = HV__REPLICA_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__ReplicaInfo *vm;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_REPLICA_LIST, &query.base, &r) !=
+	    HV_OK)
+		return;
+	vm = replica_named(r->replica_list, cli->args[0]);
+	if (!vm || replica_has_role(vm, "taken-over"))
 		cli_notice(
 		    cli, NOTICE_PARTLY_DONE,
 		    "VM %s is taken over. If 'hvcluster vm show %s' has no restore in "
 		    "progress, repeat it: hvcluster vm restore %s %s --replace --start --off %s",
 		    cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
-	return rc;
 }
 
+/* A person is asked again, because only the restore's plan knows which files it deletes. */
 static enum hv_rc fail_over_to_point(struct cli *cli)
 {
-	_cleanup_free_ char *subject = subject_of(cli);
-	const struct request_words words = {subject, "taken over", "hvcluster replica list", NULL,
-					    NULL};
-	_cleanup_response_ Hv__ControlResponse *sent = NULL, *ended = NULL, *r = NULL;
-	Hv__ReplicaSwitch s = switch_of(cli, HV__REPLICA_SWITCH__HOW__UNPLANNED);
-	Hv__Command command = HV__COMMAND__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	enum hv_rc rc = replicas_ask(cli, cli->args[0], &r);
+	const char *site;
 
 	if (rc != HV_OK)
 		return rc;
-	command.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
-	command.replica_switch = &s;
-	rc = cli_send(cli, &command, &words, &sent);
-	if (rc == HV_OK && sent && sent->command->op)
-		rc = cli_wait_op(cli, sent->command->op, &words, &ended);
-	return rc == HV_OK
-		   ? restore_point(cli, r->replica_list->n_vms ? r->replica_list->vms[0]->site : "")
-		   : rc;
+	site = r->replica_list->n_vms ? r->replica_list->vms[0]->site : "";
+	rc = check_point_gate(cli, site);
+	if (rc != HV_OK)
+		return rc;
+	cli->args[cli->n_args++] = cli->options.point;
+	cli->options.replace = true;
+	cli->options.wait = !cli->options.no_wait;
+	cli->options.start = !cli->options.stopped;
+	cli->options.off =
+	    site; /* the failover was confirmed, so that site's answer stops nothing */
+	rc = restore_run(cli, true);
+	cli->options.off = NULL;
+	if (rc != HV_OK)
+		tell_if_taken_over(cli, site);
+	return rc;
 }
 
 /* ---- the commands */

@@ -52,7 +52,7 @@ COMMAND("op", "history", "", "who did what, with its result: one line for each a
 	0, 0, OPTIONS(SHOWS, OPT_ACTIONS_VM, OPT_ACTIONS_HOST, OPT_ACTIONS_USER, OPT_ACTIONS_SINCE, OPT_UNTIL_DATE, OPT_ACTIONS_FAILED,
 		      OPT_ACTIONS_SEARCH, OPT_ACTIONS_LINES, OPT_ACTIONS_BEFORE), SENDS_QUERY(ACTIONS), cmd_op_history, ANSWER(json_actions))
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
-	"The cluster keeps the results of at most 256 operations that have ended.",
+	"An operation that has ended is found for a year, in the archives of the hosts.",
 	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show, ANSWER(op_info))
 COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stays",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel, ANSWER(json_accepted))

@@ -80,7 +80,8 @@ COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the oth
 DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start VMs on their copies, when their site or host is lost",
 	"Says first how old each copy is; --dry-run says only that. Nothing can fence a site: if the other one is only\n"
 	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n"
-	"--point takes one VM, and deletes its newest copy. With --json a dry run prints the list warnings.\n\n"
+	"--point takes one VM, deletes its newest copy, and waits unless --no-wait is given.\n"
+	"With --json a dry run prints the list warnings.\n\n"
 	"  hvcluster replica failover --site hamburg --wait\n"
 	"  hvcluster replica failover db1 --point 3fa81c07",
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_OLDER_POINT, OPT_TARGET, OPT_DOUBT_FORCE, OPT_YES, OPT_DRY_RUN, OPT_SWITCH_TAGS),

@@ -42,10 +42,11 @@ COMMAND("storage", "set", "STORAGE", "change a storage's hosts, export or access
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove, ANSWER(json_accepted))
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",
-	"Moves one VM after the other, as 'disk move' does, and always waits. After an interruption, repeat it.\n\n"
+	"Moves one VM after the other, as 'disk move' does. The drain is an operation of the cluster, and goes on\n"
+	"without this command and its host. The command waits for it, unless --no-wait is given.\n\n"
 	"  hvcluster storage drain old --to new --dry-run",
-	1, 1, OPTIONS(ACTS, OPT_TO_STORAGE, OPT_DRY_RUN, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_storage_drain,
-	.waits = true, ANSWER(json_storage_drain))
+	1, 1, OPTIONS(ACTS, OPT_TO_STORAGE, OPT_DRY_RUN, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(STORAGE_DRAIN), cmd_storage_drain,
+	.waits_by_default = true, ANSWER(json_storage_drain))
 
 COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks))

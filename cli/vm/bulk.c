@@ -322,7 +322,7 @@ static void send_one(struct bulk *b, struct item *item, bool waits)
 			   b->many->done, (unsigned long long)op_of(item));
 }
 
-/* The cluster keeps only so many ended operations. Then the VM's state has to tell. */
+/* Spares a query of the archive for each of thousands of VMs that are as they should be. */
 static bool is_over_and_forgotten(struct bulk *b, const struct item *item)
 {
 	Hv__OpRequest op = HV__OP_REQUEST__INIT;

@@ -11,5 +11,8 @@
  */
 enum hv_rc cli_task(struct cli *cli, Hv__VmTask *task, const ProtobufCMessage *data,
 		    const char *done);
+/* The same for a restore in place of another site's VM, which is taken over first. */
+enum hv_rc cli_task_with_failover(struct cli *cli, const Hv__VmTask *task,
+				  const ProtobufCMessage *data, const char *done);
 
 #endif

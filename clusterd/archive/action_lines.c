@@ -2,6 +2,7 @@
 #include "clusterd/archive/action_lines.h"
 
 #include "clusterd/archive/command_words.h"
+#include "clusterd/requests/views.h"
 #include "proto/archive.h"
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
@@ -142,6 +143,8 @@ static const char *action_of(const struct step *s, const struct operation *op)
 
 	if (op->kind == OP_BACKUP)
 		return backup_action(cluster_backup_run_of(s->c, op->id));
+	if (op->kind == OP_VM_TASK && op->parent) /* of a storage's drain */
+		return "disk move";
 	if (op->kind == OP_VM_REQUEST)
 		return requests[op_request(op)];
 	if (op->kind == OP_FENCE && (op->flags & (OP_F_VACANT | OP_F_POWER_ON)))
@@ -247,6 +250,27 @@ static void add_begun(const struct step *s)
 
 /* ---- ends */
 
+static void add_ended_op(const struct step *s, const Hv__OpInfo *info, enum op_kind kind)
+{
+	Hv__EndedOp *ended = MESSAGE_NEW(ended_op);
+
+	ended->op = info->id;
+	ended->wall_ms = cluster_wall_ms(s->c);
+	ended->info = message_pack(&info->base);
+	ended->routine = !(op_kind_info(kind)->traits & OP_WAITABLE) || kind == OP_BACKUP ||
+			 kind == OP_FENCE_TEST;
+	MESSAGE_APPEND(s->out, ops, ended);
+}
+
+static void add_info(const struct step *s, const struct operation *op)
+{
+	const struct view v = {.c = s->c, .role = VIEWER, .now_us = op->ended_us};
+	_cleanup_message_ Hv__ControlResponse *shown = MESSAGE_NEW(control_response);
+
+	if (view_op(&v, op->id, shown) == HV_OK)
+		add_ended_op(s, shown->op, op->kind);
+}
+
 static void add_end(const struct step *s, const struct operation *op)
 {
 	_cleanup_free_ char *warning = switched_off_warning(op);
@@ -270,7 +294,15 @@ static void add_end(const struct step *s, const struct operation *op)
 static void add_bare_end(const struct step *s, const struct action *a)
 {
 	Hv__ActionLine *l = add_line(s, 0, action_result(a->rc, false));
+	Hv__OpInfo info = HV__OP_INFO__INIT;
 
+	info.id = a->op;
+	info.kind = (char *)op_kind_name(a->op_kind);
+	info.state = (char *)op_state_name(a->rc == HV_OK ? OP_DONE : OP_FAILED);
+	info.rc = a->rc;
+	info.permille = a->rc == HV_OK ? 1000 : 0;
+	info.ended = true;
+	add_ended_op(s, &info, a->op_kind);
 	l->op = a->op;
 	l->took_ms = INT64_MAX; /* the archive cuts it to the line's age */
 	message_set(&l->text, a->rc == HV_OK ? "" : hv_rc_text(a->rc));
@@ -317,6 +349,8 @@ Hv__ActionLines *action_lines_of(const struct cluster *c, const Hv__Event *ev,
 	add_begun(&s);
 	for (const struct action *a = actions->items; a < actions->items + actions->count; a++) {
 		op = a->kind == ACTION_OP_ENDED ? cluster_op(c, a->op) : NULL;
+		if (op)
+			add_info(&s, op);
 		if (op && op->kind != OP_TASK_STEP && !op_is_backup_step(op->kind))
 			add_end(&s, op);
 		else if (!op && a->kind == ACTION_OP_ENDED)

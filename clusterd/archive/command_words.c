@@ -18,13 +18,13 @@ static const struct {
 	{"backup password", "backups target password"}, {"backup ", "backups "},
 	{"guest access", "vm access"}, {"setting set", "settings set"}, {"token add", "token"},
 	{"site token add", "site token"}, {"site shutdown", "shutdown"}, {"site startup", "startup"},
-	{"site add", "site pair"}, {"image change", "image add"},
+	{"replica restore", "replica failover"}, {"site add", "site pair"}, {"image change", "image add"},
 	{"vm move", "disk move"}, {"vm resize", "disk resize"}, {"vm delete", "vm remove"}, {"vm replace", "vm restore"},
 };
 
 /* Viewers read the archive, so only these fields are shown, and none that is marked as a secret. */
 static const char *const shown_fields[] = {
-	"name", "node", "device", "site", "storage", "place", "key", "value", "what", "summary", "reason",
+	"name", "node", "device", "site", "storage", "to", "place", "key", "value", "what", "summary", "reason",
 	"target", "point", "job", "vms", "nodes", "attributes", "force", "stop_first", "full", "reboot",
 	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "hosts",
 };
@@ -190,6 +190,7 @@ static bool is_by_hand(const Hv__Command *cmd)
 	return *cmd->actor && cmd->body_case != HV__COMMAND__BODY__NOT_SET &&
 	       cmd->body_case != HV__COMMAND__BODY_NODE_JOIN &&
 	       cmd->body_case != HV__COMMAND__BODY_BALANCE_STEP &&
+	       cmd->body_case != HV__COMMAND__BODY_STORAGE_DRAIN_STEP &&
 	       cmd->body_case != HV__COMMAND__BODY_REPLICA_ACCEPT;
 }
 
@@ -201,7 +202,9 @@ struct command_words command_words_of(const Hv__Command *cmd)
 	if (!is_by_hand(cmd))
 		return w;
 	w.action = action_of(cmd);
-	if (text_starts(w.action, "vm ") || cmd->body_case == HV__COMMAND__BODY_VM_TASK ||
+	if (cmd->body_case == HV__COMMAND__BODY_REPLICA_RESTORE)
+		body = &cmd->replica_restore->replace->base;
+	if (text_starts(w.action, "vm ") || body->descriptor == &hv__vm_task__descriptor ||
 	    cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP)
 		w.vm = text_field(body, "name");
 	else

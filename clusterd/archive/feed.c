@@ -8,6 +8,7 @@
 
 #define MINUTE_MS 60000
 #define LINES_A_MESSAGE 64
+#define OP_BYTES_A_MESSAGE 8192
 
 static void send_lines(struct hv_client *hv, Hv__ActionLine **lines, size_t count)
 {
@@ -17,6 +18,21 @@ static void send_lines(struct hv_client *hv, Hv__ActionLine **lines, size_t coun
 
 		part.lines = lines + at;
 		part.n_lines = MIN(count - at, LINES_A_MESSAGE);
+		req.body_case = HV__HV_REQUEST__BODY_ACTIONS;
+		req.actions = &part;
+		hv_client_send(hv, &req);
+	}
+}
+
+static void send_ops(struct hv_client *hv, Hv__EndedOp **ops, size_t count)
+{
+	for (size_t at = 0; at < count;) {
+		Hv__ActionLines part = HV__ACTION_LINES__INIT;
+		Hv__HvRequest req = HV__HV_REQUEST__INIT;
+
+		part.ops = ops + at;
+		for (size_t bytes = 0; at < count && bytes < OP_BYTES_A_MESSAGE; part.n_ops++)
+			bytes += ops[at++]->info.len;
 		req.body_case = HV__HV_REQUEST__BODY_ACTIONS;
 		req.actions = &part;
 		hv_client_send(hv, &req);
@@ -36,6 +52,14 @@ void archive_feed_applied(struct archive_feed *f, struct hv_client *hv, const st
 		*place = made->lines[i];
 	}
 	made->n_lines = 0;
+	send_ops(hv, made->ops, made->n_ops);
+	for (size_t i = 0; i < made->n_ops; i++) {
+		Hv__EndedOp **place = &f->ops[f->n_ops++ % FEED_RECENT];
+
+		message_freep(place);
+		*place = made->ops[i];
+	}
+	made->n_ops = 0;
 }
 
 void archive_feed_hypervisor_up(const struct archive_feed *f, struct hv_client *hv)
@@ -46,6 +70,7 @@ void archive_feed_hypervisor_up(const struct archive_feed *f, struct hv_client *
 	for (size_t i = 0; i < count; i++)
 		lines[i] = f->recent[(f->count - count + i) % FEED_RECENT];
 	send_lines(hv, lines, count);
+	send_ops(hv, (Hv__EndedOp **)f->ops, MIN(f->n_ops, FEED_RECENT));
 }
 
 static void ask_for_load(struct hv_client *hv, const struct cluster *c, const struct node *self,
@@ -93,7 +118,9 @@ void archive_feed_heard(struct hv_client *hv, ProtobufCBinaryData packed)
 
 void archive_feed_done(struct archive_feed *f)
 {
-	for (size_t i = 0; i < FEED_RECENT; i++)
+	for (size_t i = 0; i < FEED_RECENT; i++) {
 		message_freep(&f->recent[i]);
+		message_freep(&f->ops[i]);
+	}
 	*f = (struct archive_feed){0};
 }

@@ -11,12 +11,13 @@
 #include "clusterd/hv_client.h"
 #include "resource/brain.h"
 
-#define FEED_RECENT 512 /* lines that a new hypervisord gets again */
+#define FEED_RECENT 512 /* lines, and ended operations, that a new hypervisord gets again */
 
 /* Begins zeroed. */
 struct archive_feed {
 	Hv__ActionLine *recent[FEED_RECENT]; /* by number % FEED_RECENT */
-	uint64_t count;
+	Hv__EndedOp *ops[FEED_RECENT];	     /* likewise */
+	uint64_t count, n_ops;
 	uint64_t minute; /* of the latest look; 0: there was none */
 };
 

@@ -14,6 +14,7 @@
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/site_warning.h"
+#include "clusterd/requests/storage_drain_plan.h"
 #include "clusterd/requests/task_host.h"
 #include "fence/fence_agent.h"
 #include "hypervisor/definition/attribute_needs.h"

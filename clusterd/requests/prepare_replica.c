@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/host_copy.h"
+#include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/prepare_tags.h"
 #include "clusterd/requests/rbd_use.h"
+#include "clusterd/requests/prepare_vm_add.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/disk_volume.h"
 #include "proto/network_name.h"
@@ -342,6 +344,17 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 			plan->warning = lacks_data(c, vm, planned);
 	}
 	return HV_OK;
+}
+
+enum hv_rc prepare_replica_restore(const struct cluster *c, const Hv__ReplicaRestore *cmd,
+				   struct command_plan *plan)
+{
+	const struct vm *vm = cmd->replace ? cluster_vm_by_name(c, cmd->replace->name) : NULL;
+	enum hv_rc rc = vm ? prepare_vm_task(c, cmd->replace, plan) : HV_OK;
+
+	if (rc == HV_OK && vm && vm_replica(vm))
+		command_plan_warn(plan, lacks_data(c, vm, false));
+	return rc;
 }
 
 /* The name of a skipped disk that only the other site has is free here, so a new disk may get it. */

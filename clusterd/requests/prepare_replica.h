@@ -11,6 +11,8 @@ enum hv_rc prepare_replica_set(const struct cluster *c, const Hv__ReplicaSet *se
 			       struct command_plan *plan);
 enum hv_rc prepare_replica_remove(const struct cluster *c, const Hv__ReplicaRemove *remove,
 				  struct command_plan *plan);
+enum hv_rc prepare_replica_restore(const struct cluster *c, const Hv__ReplicaRestore *cmd,
+				   struct command_plan *plan);
 enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
 				  struct command_plan *plan);
 enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *remove,

@@ -5,7 +5,7 @@
 
 const struct progress_item *progress_find(const struct progress *p, hv_op_id op)
 {
-	for (size_t i = 0; op && i < PROGRESS_MAX; i++) {
+	for (size_t i = 0; p && op && i < PROGRESS_MAX; i++) {
 		if (p->items[i].op == op)
 			return &p->items[i];
 	}

@@ -11,6 +11,7 @@
 #include "resource/controller/switched_off.h"
 #include "resource/controller/task/restore.h"
 #include "resource/placement/local_disks.h"
+#include "resource/state/storage_drain.h"
 #include "resource/state/journal.h"
 
 #include <stdarg.h>
@@ -290,6 +291,9 @@ uint32_t view_op_permille(const struct view *v, const struct operation *op)
 	if (run && run->verb == HV__BACKUP_WORK__VERB__VERIFY &&
 	    (!p || p->permille < run->permille))
 		return run->permille; /* of its earlier slices */
+	if (op->drain && op->drain->move && op->done < op->total)
+		return (1000 * op->done + view_op_permille(v, cluster_op(v->c, op->drain->move))) /
+		       op->total;
 	if (op->total > 1)
 		return (uint32_t)(1000ULL * op->done / op->total);
 	return p ? p->permille : 0;
@@ -343,6 +347,8 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 		i->text = roll_text(v->c);
 	if (op->kind == OP_BACKUP && op->state == OP_RUNNING)
 		view_backup_op(v, op, i);
+	if (op->drain)
+		view_storage_drain_op(v, op, i);
 	switched_off_info(op, i);
 	return i;
 }

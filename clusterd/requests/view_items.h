@@ -20,6 +20,9 @@ Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n);
 Hv__Count *view_state_count(enum vm_state state, uint32_t count);
 Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm);
 Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op);
+/* view_storage_drain.c: the words of a drain's operation, and its results. */
+void view_storage_drain_op(const struct view *v, const struct operation *op, Hv__OpInfo *info);
+Hv__StorageDrainInfo *view_storage_drain_info(const struct storage_drain *d);
 /* view_show.c: adds up to `most` of the VMs that a drain waits for. */
 void view_held_by(const struct view *v, const struct operation *op, size_t most, Hv__OpInfo *info);
 uint32_t view_op_permille(const struct view *v, const struct operation *op);

@@ -298,6 +298,8 @@ enum hv_rc view_op(const struct view *v, hv_op_id id, Hv__ControlResponse *r)
 	if (op->kind == OP_NODE_DRAIN)
 		view_held_by(v, op, SIZE_MAX, r->op);
 	r->op->taken_over = has_found_running(v, op);
+	if (op->drain)
+		r->op->storage_drain = view_storage_drain_info(op->drain);
 	return HV_OK;
 }
 

@@ -1,67 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The plan of `storage drain`: what each VM would move out of a storage, and what it would leave. */
-#include "clusterd/requests/disk_move_plan.h"
+/* `storage drain`: its plan for each VM, and what its operation has done. */
+#include "clusterd/requests/storage_drain_plan.h"
 #include "clusterd/requests/view_items.h"
 #include "proto/message.h"
-#include "resource/controller/task/task.h"
+#include "resource/controller/storage_drain.h"
 #include "resource/placement/storage.h"
 
-#define PAGE_VMS 50 /* the definition of each is parsed */
-
-static bool uses(const struct cluster *c, const struct vm *vm, const struct storage *s)
-{
-	for (size_t i = 0; i < vm->n_storage; i++)
-		if (cluster_storage_of(c, vm->storage[i]) == s)
-			return true;
-	for (size_t i = 0; i < vm->snapshots.n_files; i++)
-		if (*vm->snapshots.files[i].path == '/' &&
-		    storage_of_path(c, vm->snapshots.files[i].path) == s)
-			return true;
-	return false;
-}
-
-static Hv__DiskMove *move_of(const Hv__StorageDrainRequest *req)
-{
-	Hv__DiskMove *move = MESSAGE_NEW(disk_move);
-
-	message_set(&move->from, req->storage);
-	message_set(&move->to, req->to);
-	move->force = req->force;
-	return move;
-}
-
-static void set_refusal(Hv__DrainedVm *item, const char *text, const char *hint)
-{
-	message_set(&item->refusal, text);
-	message_set(&item->hint, hint ? hint : "");
-}
+#define PAGE_VMS 25 /* the definition of each is parsed twice */
 
 static Hv__DrainedVm *plan_vm(const struct cluster *c, const struct vm *vm,
-			      const Hv__StorageDrainRequest *req, const char *place)
+			      const Hv__StorageDrain *drain)
 {
-	_cleanup_(command_plan_done) struct command_plan plan = {0};
-	_cleanup_message_ Hv__DiskMove *move = move_of(req);
 	Hv__DrainedVm *item = MESSAGE_NEW(drained_vm);
-	Hv__VmTask task = HV__VM_TASK__INIT;
-	struct answer a;
+	Hv__VmTask *task = storage_drain_plan(c, vm, drain, item);
 
-	message_set(&item->name, vm->name);
-	message_set(&move->place, place);
-	if (disk_move_plan(c, vm, move, item, &plan) != HV_OK)
-		set_refusal(item, plan.text, plan.hint);
-	else if (plan.warning && move->n_volumes)
-		message_set(&item->warning, plan.warning);
-	if (*item->refusal || !move->n_volumes)
-		return item;
-	task.name = vm->name;
-	task.kind = (char *)task_move.name;
-	task.data = message_pack(&move->base);
-	a = task_would_begin(c, &task);
-	if (a.rc != HV_OK)
-		set_refusal(item, a.text, a.hint);
-	free(a.text);
-	free(a.hint);
-	free(task.data.data);
+	message_freep(&task);
 	return item;
 }
 
@@ -69,9 +22,10 @@ enum hv_rc view_storage_drain(const struct view *v, const Hv__StorageDrainReques
 			      Hv__ControlResponse *r)
 {
 	_cleanup_(command_plan_done) struct command_plan plan = {0};
-	_cleanup_message_ Hv__DiskMove *move = move_of(req);
+	const Hv__StorageDrain drain = {
+	    .storage = req->storage, .to = req->to, .force = req->force};
 	const struct storage *from = cluster_storage_by_name(v->c, req->storage);
-	enum hv_rc rc = disk_move_find_place(v->c, move, &plan);
+	enum hv_rc rc = prepare_storage_drain(v->c, &drain, &plan);
 	struct view_budget budget = {.left = VIEW_BYTES};
 	Hv__StorageDrainResponse *list;
 
@@ -83,10 +37,58 @@ enum hv_rc view_storage_drain(const struct view *v, const Hv__StorageDrainReques
 	     from && i < cluster_vm_count(v->c) && !list->more; i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
 
-		if (uses(v->c, vm, from))
-			list->more = list->n_vms == PAGE_VMS ||
-				     !view_add(&budget, &list->vms, &list->n_vms,
-					       plan_vm(v->c, vm, req, move->place));
+		if (vm_uses_storage(v->c, vm, from))
+			list->more =
+			    list->n_vms == PAGE_VMS ||
+			    !view_add(&budget, &list->vms, &list->n_vms, plan_vm(v->c, vm, &drain));
 	}
 	return HV_OK;
+}
+
+/* ---- the operation */
+
+static Hv__DrainedVm *staying_info(const struct staying_vm *vm)
+{
+	Hv__DrainedVm *item = MESSAGE_NEW(drained_vm);
+	const char *text = vm->text ? vm->text : hv_rc_text(HV_HELD);
+
+	message_set(&item->name, vm->name);
+	if (vm->refused)
+		message_set(&item->refusal, text);
+	else
+		MESSAGE_APPEND(item, stays, hv_xstrdup(text));
+	message_set(&item->hint, vm->hint ? vm->hint : "");
+	item->moved = vm->moved;
+	return item;
+}
+
+Hv__StorageDrainInfo *view_storage_drain_info(const struct storage_drain *d)
+{
+	Hv__StorageDrainInfo *info = MESSAGE_NEW(storage_drain_info);
+
+	message_set(&info->storage, d->storage);
+	message_set(&info->to, d->to);
+	message_set(&info->reached, d->reached ? d->reached : "");
+	info->moved = d->moved;
+	message_set(&info->remarks, d->remarks ? d->remarks : "");
+	info->staying = d->staying;
+	for (size_t i = 0; i < d->n_vms; i++)
+		MESSAGE_APPEND(info, vms, staying_info(&d->vms[i]));
+	return info;
+}
+
+void view_storage_drain_op(const struct view *v, const struct operation *op, Hv__OpInfo *info)
+{
+	const struct storage_drain *d = op->drain;
+	const struct operation *move = d->move ? cluster_op(v->c, d->move) : NULL;
+	const char *hindrance = info->ended ? NULL : storage_drain_hindrance(v->c);
+	_cleanup_free_ char *text = NULL;
+
+	info->summary = hv_xasprintf("storage drain %s --to %s", d->storage, d->to);
+	if (move)
+		text = hv_xasprintf("vm %s: %u %%", d->vm, view_op_permille(v, move) / 10);
+	else if (hindrance)
+		text = hv_xasprintf("it waits: %s", hindrance);
+	if (text)
+		message_set(&info->text, text);
 }

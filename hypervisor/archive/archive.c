@@ -5,6 +5,7 @@
 #include "base/condition.h"
 #include "hypervisor/archive/action_table.h"
 #include "hypervisor/archive/load_table.h"
+#include "hypervisor/archive/op_table.h"
 #include "hypervisor/archive/own_load.h"
 #include "hypervisor/archive/writer.h"
 #include "hypervisor/job/pool.h"
@@ -186,6 +187,9 @@ enum hv_rc query_actions(struct query *q, const Hv__ActionQuery *request, Hv__Ac
 
 	if (rc != HV_OK)
 		return rc;
-	action_table_read(&db, request, reply);
+	if (request->op)
+		op_table_read(&db, request->op, reply);
+	else
+		action_table_read(&db, request, reply);
 	return end_reading(&db, &reply->problem);
 }

@@ -26,6 +26,11 @@ static const char tables[] =
     "PRAGMA user_version = 1;"
     "COMMIT;";
 
+/* Came later within format 1. A program that does not know the table leaves it alone. */
+static const char later_tables[] =
+    "CREATE TABLE IF NOT EXISTS operations (line INTEGER PRIMARY KEY, op INTEGER UNIQUE,"
+    " wall_ms INTEGER, info BLOB);";
+
 void archive_db_fail(struct archive_db *db, int code, const char *text)
 {
 	if (db->error)
@@ -127,6 +132,8 @@ void archive_db_open(struct archive_db *db, const char *folder, bool writes)
 		archive_db_run(db, tables);
 	else if (!format && !db->error)
 		archive_db_close(db);
+	if (writes)
+		archive_db_run(db, later_tables);
 }
 
 void archive_db_close(struct archive_db *db)

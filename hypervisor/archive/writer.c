@@ -6,6 +6,7 @@
 #include "base/size.h"
 #include "hypervisor/archive/action_table.h"
 #include "hypervisor/archive/load_table.h"
+#include "hypervisor/archive/op_table.h"
 #include "proto/message.h"
 #include "storage/room.h"
 
@@ -77,8 +78,10 @@ static char *write_batch(struct archive_writer *w, const struct archive_batch *b
 	if (!db->sql)
 		archive_db_open(db, w->folder, true);
 	archive_db_run(db, "BEGIN IMMEDIATE");
-	for (size_t i = 0; i < batch->n_actions; i++)
+	for (size_t i = 0; i < batch->n_actions; i++) {
 		action_table_add(db, batch->actions[i]);
+		op_table_add(db, batch->actions[i]);
+	}
 	for (size_t i = 0; i < batch->n_minutes; i++)
 		load_table_add(db, batch->minutes[i]);
 	archive_db_run(db, "COMMIT");

@@ -28,6 +28,8 @@ struct answer answer_no_more_storages(void);
 /* Cancels a VM_REQUEST. */
 struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct operation *op);
 struct answer admin_balance_cancel(struct cluster *c, const char *actor, struct operation *op);
+struct answer admin_storage_drain_cancel(struct cluster *c, const char *actor,
+					 struct operation *op);
 /* Does `op cancel` apply to the operation now? */
 bool admin_op_cancellable(const struct cluster *c, const struct operation *op);
 /* May the VM be moved now, wherever to? */

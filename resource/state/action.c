@@ -34,8 +34,11 @@ static struct action *action_add(struct action_list *l)
 
 void action_op(struct action_list *l, enum action_kind kind, const struct operation *op)
 {
-	*action_add(l) =
-	    (struct action){.kind = kind, .op = op->id, .node = op->node, .rc = (enum hv_rc)op->rc};
+	*action_add(l) = (struct action){.kind = kind,
+					 .op = op->id,
+					 .op_kind = op->kind,
+					 .node = op->node,
+					 .rc = (enum hv_rc)op->rc};
 }
 
 void action_journal(struct action_list *l, uint64_t line, hv_node_id node)

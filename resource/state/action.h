@@ -16,7 +16,8 @@ enum action_kind {
 struct action {
 	enum action_kind kind;
 	hv_op_id op;
-	hv_node_id node; /* OP_*: executor; REPLY: proposer */
+	enum op_kind op_kind; /* OP_* */
+	hv_node_id node;      /* OP_*: executor; REPLY: proposer */
 	uint64_t incarnation, request;
 	enum hv_rc rc;
 	char *text, *hint; /* owned by the list; may be NULL */

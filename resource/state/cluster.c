@@ -74,6 +74,7 @@ struct cluster *cluster_new(void)
 	set_init(&c->timers, timer_cmp);
 	set_init(&c->ops, op_cmp);
 	set_init(&c->stale, op_cmp);
+	set_init(&c->storage_drains, op_cmp);
 	set_init(&c->drops, op_cmp);
 	set_init(&c->due, due_cmp);
 	set_init(&c->alert_queue, alert_cmp);
@@ -96,11 +97,12 @@ static void failover_free(struct failover *f)
 
 static void sets_done(struct cluster *c)
 {
-	struct set *sets[] = {&c->vms,	    &c->by_uuid, &c->ready,	 &c->blocked, &c->movers,
-			      &c->dirty,    &c->timers,	 &c->ops,	 &c->stale,   &c->ended[0],
-			      &c->ended[1], &c->due,	 &c->away,	 &c->noticed, &c->uneasy,
-			      &c->ailing,   &c->sought,	 &c->relocating, &c->tasks,   &c->reserving,
-			      &c->drops};
+	struct set *sets[] = {&c->vms,	     &c->by_uuid,	 &c->ready,	 &c->blocked,
+			      &c->movers,    &c->dirty,		 &c->timers,	 &c->ops,
+			      &c->stale,     &c->storage_drains, &c->ended[0],	 &c->ended[1],
+			      &c->due,	     &c->away,		 &c->noticed,	 &c->uneasy,
+			      &c->ailing,    &c->sought,	 &c->relocating, &c->tasks,
+			      &c->reserving, &c->drops};
 
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
 		set_done(sets[i]);

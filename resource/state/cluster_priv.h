@@ -112,20 +112,21 @@ struct cluster {
 	struct set new_storages;  /* those that have a look_us, by place */
 	size_t local_storages;	  /* how many are of the kind `local` */
 	bool places_without_storage;
-	bool verdicts_final;   /* in a forecast: no unfit host is tried (placement/fitness.h) */
-	struct set ready;      /* PENDING and not pausing, by rank */
-	struct set blocked;    /* BLOCKED, by rank */
-	struct set reserving;  /* have a reservation, by rank */
-	struct set timers;     /* retry_us set, by time */
-	struct set away;       /* have a home, by name */
-	struct set movers;     /* have a request to migrate that has not begun, by rank */
-	struct set stale;      /* operations that destroy a copy that is nobody's, by id */
-	struct set drops;      /* operations that delete a copy of local disks, by id */
-	struct set sought;     /* VMs that are looked for, by name (whereabouts.h) */
-	struct set relocating; /* VMs that stop to be started elsewhere, by name */
-	struct set tasks;      /* VMs that have a task, by the id of its operation */
-	struct set ailing;     /* VMs whose guest does, by name */
-	struct set uneasy;     /* VMs that their rules want elsewhere, or not to run now, by name */
+	bool verdicts_final;	   /* in a forecast: no unfit host is tried (placement/fitness.h) */
+	struct set ready;	   /* PENDING and not pausing, by rank */
+	struct set blocked;	   /* BLOCKED, by rank */
+	struct set reserving;	   /* have a reservation, by rank */
+	struct set timers;	   /* retry_us set, by time */
+	struct set away;	   /* have a home, by name */
+	struct set movers;	   /* have a request to migrate that has not begun, by rank */
+	struct set stale;	   /* operations that destroy a copy that is nobody's, by id */
+	struct set storage_drains; /* those operations that run, by id */
+	struct set drops;	   /* operations that delete a copy of local disks, by id */
+	struct set sought;	   /* VMs that are looked for, by name (whereabouts.h) */
+	struct set relocating;	   /* VMs that stop to be started elsewhere, by name */
+	struct set tasks;	   /* VMs that have a task, by the id of its operation */
+	struct set ailing;	   /* VMs whose guest does, by name */
+	struct set uneasy; /* VMs that their rules want elsewhere, or not to run now, by name */
 	struct vm_group **groups;
 	size_t n_groups;
 	struct set due;	     /* requests that are waited for, by deadline */

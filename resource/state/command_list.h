@@ -44,6 +44,8 @@
 	X(RULE_REMOVE,    rule_remove,    RuleRemove,    any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
 	X(STORAGE_ADD,    storage_add,    StorageAdd,    any_valid,          prepare_storage_add,   GATE_STORAGES,       false, false, NO_VM) \
 	X(STORAGE_REMOVE, storage_remove, StorageRemove, any_valid,          prepare_nothing,       GATE_STORAGES,       false, false, NO_VM) \
+	X(STORAGE_DRAIN,  storage_drain,  StorageDrain,  storage_drain_valid, prepare_storage_drain, GATE_STORAGE_DRAIN, true,  false, PER_VM) \
+	X(STORAGE_DRAIN_STEP, storage_drain_step, StorageDrainStep, storage_drain_step_valid, prepare_refused, GATE_STORAGE_DRAIN, true, false, PER_VM) \
 	X(IMAGE_CHANGE,   image_change,   ImageChange,   image_change_valid, prepare_nothing,       GATE_IMAGES,         false, false, NO_VM) \
 	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_nothing,       GATE_NETWORKS,       false, false, NO_VM) \
 	X(NETWORK_REMOVE, network_remove, NetworkRemove, any_valid,          prepare_network_remove, GATE_NETWORKS,      false, false, NO_VM) \
@@ -64,6 +66,7 @@
 	X(REPLICA_SET,    replica_set,    ReplicaSet,    any_valid,          prepare_replica_set,   GATE_REPLICA,        false, false, PER_VM) \
 	X(REPLICA_REMOVE, replica_remove, ReplicaRemove, any_valid,          prepare_replica_remove, GATE_REPLICA,        false, false, PER_VM) \
 	X(REPLICA_SWITCH, replica_switch, ReplicaSwitch, replica_switch_valid, prepare_replica_switch, GATE_REPLICA,        true,  false, PER_VM) \
+	X(REPLICA_RESTORE, replica_restore, ReplicaRestore, replica_restore_valid, prepare_replica_restore, GATE_REPLICA_RESTORE, true, false, PER_VM) \
 	X(REPLICA_ACCEPT, replica_accept, ReplicaAccept, replica_accept_valid, prepare_refused,       GATE_REPLICA,        false, false, PER_VM) \
 	X(NODE_DRAIN,     node_drain,     NodeDrain,     any_valid,          prepare_nothing,       GATE_NONE,           false, false, PER_VM) \
 	X(NODE_RESUME,    node_resume,    NodeResume,    any_valid,          prepare_node_resume,   GATE_NONE,           false, false, PER_VM) \

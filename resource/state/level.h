@@ -149,6 +149,8 @@
 	X(STALL, 18, "no time limit for work that makes progress")                                 \
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \
 	X(RBD, 15, "Ceph as a storage")                                                            \
+	X(STORAGE_DRAIN, 18, "'storage drain'")                                                    \
+	X(REPLICA_RESTORE, 18, "'replica failover --point'")                                       \
 	X(FORMER_SOURCES, 18, "disks follow their storage's monitors and user")                    \
 	X(VM_FOLDERS, 18, "a file in a VM's folder belongs to the storage above")                  \
 	X(RBD_BACKUP, 16, "restores and replicas on Ceph")                                         \

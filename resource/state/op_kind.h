@@ -140,7 +140,9 @@ enum op_success {
 	X(DROP_COPY,     "drop-copy",     "deletion of an unused disk copy", OP_VM_JOB | OP_ASIDE | OP_URGENT, 600, \
 	  DROP_COPY, 0, 0, NULL, refuse_cancel) \
 	X(NFS_RELEASE,   "nfs-release",   "release of NFS locks", OP_FENCE_JOB, 0, \
-	  NONE, 0, 0, NULL, cancel_job)
+	  NONE, 0, 0, NULL, cancel_job) \
+	X(STORAGE_DRAIN, "storage-drain", "storage drain",   OP_WAITABLE,  0, \
+	  NONE, 0, 0, NULL, admin_storage_drain_cancel)
 /* clang-format on */
 
 enum op_kind {

@@ -3,6 +3,7 @@
 
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
+#include "resource/state/storage_drain.h"
 #include "resource/state/network.h"
 #include "resource/state/record_priv.h"
 
@@ -111,8 +112,15 @@ static const struct field operation_fields[] = {
 	NUMBER(1880, switched_off),
 	TEXT(1881, switched_off_vms),
 	TEXT(1940, nfs_client),
+	OWNED(2030, drain, storage_drain, 1),
 };
-TABLE(operation, "an operation is damaged or of unknown kind");
+static bool operation_valid(const void *item)
+{
+	const struct operation *op = item;
+
+	return (op->kind == OP_STORAGE_DRAIN) == (op->n_drain != 0);
+}
+TABLE(operation, "an operation is damaged or of unknown kind", .valid = operation_valid);
 #undef OF
 
 #define OF struct journal_line

@@ -72,6 +72,8 @@
 	X(replica_settings)                                                                        \
 	X(replica_map)                                                                             \
 	X(host_copy)                                                                               \
+	X(staying_vm)                                                                              \
+	X(storage_drain)                                                                           \
 	X(copy_holder)                                                                             \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \

@@ -26,6 +26,8 @@ enum task_flag {
 	STEP_AFTER_FILL = 1 << 10, /* in no table: `step_op` is still that of the superseded fill */
 	STEP_DISPENSABLE =
 	    1 << 11, /* of a stopped VM, is cancelled when its host's libvirt fails */
+	/* Without a job, too: */
+	STEP_TAKE_OVER = 1 << 12, /* waits for the failover of a copy that began with the task */
 	/* Of a kind: */
 	TASK_CREATES = 1 << 16, /* adds the VM, and removes it if the task fails */
 	TASK_NEEDS_STOPPED = 1 << 17,

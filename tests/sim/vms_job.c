@@ -264,6 +264,7 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 		vms_task_carry_out(s, h, n);
 		return;
 	case OP_BALANCE:
+	case OP_STORAGE_DRAIN:
 	case OP_VM_TASK:
 	case OP_FENCE:
 	case OP_NFS_RELEASE:

@@ -503,6 +503,7 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_NODE_SHUTDOWN:
 	case OP_VM_REQUEST:
 	case OP_BALANCE:
+	case OP_STORAGE_DRAIN:
 	case OP_VM_TASK:
 	case OP_TASK_STEP:
 	case OP_NODE_REMOVE:

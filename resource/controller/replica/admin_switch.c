@@ -283,6 +283,25 @@ struct answer admin_replica_switch(struct cluster *c, const char *actor,
 	return answer_ok(op->id);
 }
 
+/* The task begins first and holds the VM, so nothing starts it between the failover and the restore. */
+struct answer admin_replica_restore(struct cluster *c, const char *actor,
+				    const Hv__ReplicaRestore *cmd)
+{
+	_cleanup_free_ char *cause = hv_xasprintf("failover to a point, requested by %s", actor);
+	const Hv__ReplicaSwitch failover = {
+	    .how = HOW(UNPLANNED), .stay_stopped = true, .force = cmd->force};
+	struct vm *vm = vm_find_name(c, cmd->replace->name);
+	struct answer a = vm ? check_one(c, vm, &failover) : answer_no_vm(cmd->replace->name);
+
+	if (a.rc == HV_OK)
+		a = admin_vm_task(c, actor, cmd->replace);
+	if (a.rc != HV_OK)
+		return a;
+	rounds_op_leave(c, vm, vm->replica, HV_SUPERSEDED, cause);
+	begin(c, vm, &failover, cause);
+	return a;
+}
+
 struct answer admin_replica_cancel(struct cluster *c, const char *actor, struct operation *op)
 {
 	_cleanup_free_ char *cause = hv_xasprintf("cancelled by %s", actor);

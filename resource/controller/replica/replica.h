@@ -198,6 +198,15 @@ struct answer answer_no_site(const char *name);
 /* Records a task that was accepted. `vm` is the new one of a clone. */
 void replica_task_begun(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd);
 
+/* ---- take_over_step.c: the step with which a task waits for its VM's failover */
+
+static inline bool task_takes_over(const struct vm *vm)
+{
+	return vm->task && (vm->task->flags & STEP_TAKE_OVER);
+}
+/* Ends the step when the VM is taken over, or cannot be any more. */
+void replica_task_settle(struct cluster *c, struct vm *vm, bool cancelled);
+
 /* ---- admin_switch.c */
 
 struct answer admin_replica_cancel(struct cluster *c, const char *actor, struct operation *op);

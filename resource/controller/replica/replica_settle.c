@@ -232,7 +232,7 @@ void replicas_close(struct cluster *c)
 static uint64_t step_deadline_us(const struct cluster *c, const struct vm *vm)
 {
 	const struct vm_replica *r = vm->replica;
-	uint64_t first = r->op ? r->role_us + REPLICA_PATIENCE_US : 0;
+	uint64_t first = r->op || task_takes_over(vm) ? r->role_us + REPLICA_PATIENCE_US : 0;
 
 	if (r->role == ROLE(HANDING_OVER)) {
 		const struct peer_site *s = cluster_peer_site_by_ca(c, r->ca);

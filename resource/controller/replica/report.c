@@ -144,6 +144,11 @@ static char *take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *
 
 	if (place)
 		return hv_xasprintf("its definition uses %s, which is not granted", place);
+	/* The restore was planned for the former definition's files. */
+	if (task_takes_over(vm) && vm->replica->role == ROLE(TAKING_OVER))
+		replica_stay_copy(
+		    c, vm, HV_TRY_AGAIN,
+		    "its last round has brought a new definition: repeat the command");
 	replica_set_definition(c, vm, add);
 	return NULL;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The changes of a replica's role. The table is in doc/internals/replica.md. */
 #include "resource/controller/replica/replica.h"
+#include "resource/controller/task/task_kind.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/backup_host.h"
 #include "resource/state/copy_doubt.h"
@@ -64,6 +65,12 @@ void replica_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent,
 
 void replica_op_leave(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text)
 {
+	/* The end of the replication does not concern the restore of a VM that is taken over. */
+	if (rc != HV_OK && task_takes_over(vm) &&
+	    (rc == HV_SUPERSEDED || !role_may_run(vm->replica->role))) {
+		task_fail(vm, rc, text);
+		vm_touch(c, vm);
+	}
 	rounds_op_leave(c, vm, vm->replica, rc, text);
 }
 

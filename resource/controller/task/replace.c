@@ -7,6 +7,8 @@
  * and a failure removes them. Only afterwards are the old files deleted, one in each step.
  *
  * No step reads the present disks, so they may be missing, in doubt, or on a host that is gone.
+ *
+ * For the copy of another site's VM the task begins with the failover (`replica failover --point`).
  */
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
@@ -20,6 +22,7 @@
 #include "resource/state/level.h"
 #include "resource/state/overlay_list.h"
 
+#define TAKE_OVER "take-over"
 #define SWITCH "replace-switch"
 #define DROP "files-drop"
 #define START "start"
@@ -39,6 +42,7 @@ static const struct task_step steps[] = {
 	{DROP, STEP_ON_NAMED_HOST | STEP_DISPENSABLE, .timeout_s = 600, .optional = true},
 	{START, .flags = STEP_START},
 	{UNDO, STEP_YIELDS, .timeout_s = STEP_LONG_S},
+	{TAKE_OVER, STEP_TAKE_OVER | STEP_CANCELLABLE, .next = "replace-check"},
 };
 /* clang-format on */
 
@@ -119,7 +123,7 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 	files->replacement->shared = are_shared(c, files->replacement);
 	task_set_data(vm, &files->base);
 	vm->task->named = host_of_local_disks(c, vm);
-	return next;
+	return vm_is_replica_copy(vm) ? TAKE_OVER : next;
 }
 
 /* The definition decides which files may go, because the brain also takes one from a failed step. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides when and where the present step of each task is carried out. */
 #include "resource/controller/arm.h"
+#include "resource/controller/replica/replica.h"
 #include "resource/controller/task/carry_stopped.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
@@ -308,6 +309,8 @@ static void settle(struct cluster *c, struct vm *vm)
 	}
 	if (t->step_op)
 		settle_sent(c, vm, op_get(c, t->step_op));
+	else if (t->flags & STEP_TAKE_OVER)
+		replica_task_settle(c, vm, is_cancelled(c, t));
 	else if (t->host_lost || (t->live && (!vm->node || vm->epoch != t->epoch)))
 		task_interrupted(c, vm);
 	else if (is_cancelled(c, t))
