@@ -60,8 +60,7 @@ static bool read_address(const char *text, size_t len, struct ip_address *ret)
 	return ip_read(copy, ret);
 }
 
-/* Returns the prefix's length, or 0. */
-static unsigned read_subnet(const char *text, struct ip_address *ret)
+unsigned subnet_read(const char *text, struct ip_address *ret)
 {
 	size_t len = strcspn(text, "/");
 
@@ -72,13 +71,13 @@ bool subnet_valid(const char *subnet)
 {
 	struct ip_address net;
 
-	return read_subnet(subnet, &net) != 0;
+	return subnet_read(subnet, &net) != 0;
 }
 
 char *subnet_find(const char *subnet, const char *addresses)
 {
 	struct ip_address net, one;
-	unsigned prefix = read_subnet(subnet, &net);
+	unsigned prefix = subnet_read(subnet, &net);
 
 	if (!addresses || !prefix)
 		return NULL;

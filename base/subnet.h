@@ -18,7 +18,8 @@ unsigned ip_bits(const struct ip_address *a);
 bool ip_host_bits_are(const struct ip_address *a, unsigned prefix, bool value);
 bool ip_same_prefix(const struct ip_address *a, const struct ip_address *b, unsigned prefix);
 
-/* The bits behind the prefix may be those of a host. */
+/* The bits behind the prefix may be those of a host. Returns the prefix's length, or 0. */
+unsigned subnet_read(const char *text, struct ip_address *ret);
 bool subnet_valid(const char *subnet);
 /* The first of `addresses`, which have spaces between them, that is in `subnet`; or NULL. Malloc'ed. */
 char *subnet_find(const char *subnet, const char *addresses);

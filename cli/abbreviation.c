@@ -179,6 +179,8 @@ static const struct {
 	{"host stats", "range"},
 	{"storage stats", "host range"},
 	{"op show", "timeout wait"},
+	{"api enable", "address certificate key name port"},
+	{"api set", "address certificate key name new-ca port"},
 	{"config save", "overwrite stale"},
 	{"config restore", "dry-run from-cluster off same-fencing start yes"},
 	{"replay", "local until"},

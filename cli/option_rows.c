@@ -602,6 +602,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"your own certificate with its chain, at this path on each host"},
 	[OPT_API_KEY] = {"key", 0, TEXT, FIELD(key), 0, 0, "PATH",
 		"the key of that certificate"},
+	[OPT_API_NEW_CA] = {"new-ca", 0, FLAG, FIELD(new_ca), 0, 0, NULL,
+		"replace the API's CA; every client then needs the new one"},
 
 	[OPT_PRUNE] = {"prune", 0, FLAG, FIELD(prune), 0, 0, NULL,
 		"also remove what the file lacks; disks are kept"},

@@ -313,6 +313,7 @@ enum option_id {
 	OPT_API_NAMES,
 	OPT_API_CERTIFICATE,
 	OPT_API_KEY,
+	OPT_API_NEW_CA,
 	OPT_PRUNE,
 	OPT_PRUNE_DISKS, /* apply --delete-disks */
 	OPT_DISKS_OFF,	 /* apply --off-elsewhere */
@@ -416,7 +417,7 @@ struct options {
 	const char *screenshot, *quota;
 	struct option_list granted_storages, granted_bridges, addresses;
 	const char *role, *token_valid, *key;
-	bool guest_admin, prune, off_elsewhere;
+	bool guest_admin, new_ca, prune, off_elsewhere;
 	uint32_t port;
 	struct option_list names;
 	struct option_list option, secret_file, secret_stdin;

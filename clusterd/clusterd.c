@@ -325,6 +325,7 @@ static enum hv_rc start(struct clusterd *d)
 	try_to_join(d);
 	d->join = join_service_new(d->loop, d->options->hypervisord, !d->options->no_join_server,
 				   &clusterd_join_ops, d);
+	d->api = api_service_new(d->options->hypervisord);
 	clusterd_conditions_look(d);
 	return HV_OK;
 }
@@ -344,6 +345,7 @@ static void stop(struct clusterd *d)
 	going_down_free(d->going_down);
 	host_control_cancel(d->power_off);
 	join_service_free(d->join);
+	api_service_free(steal_ptr(d->api));
 	nodelist_watch_free(d->watch);
 	roll_step_free(steal_ptr(d->roll_step)); /* before the forecaster */
 	ipc_server_free(d->ipc);

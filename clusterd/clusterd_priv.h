@@ -11,6 +11,7 @@
 #define HV_CLUSTERD_CLUSTERD_PRIV_H
 
 #include "clusterd/alert_service.h"
+#include "clusterd/api_service.h"
 #include "clusterd/archive/feed.h"
 #include "clusterd/backup_dates.h"
 #include "clusterd/balancer.h"
@@ -92,6 +93,7 @@ struct clusterd {
 	bool waits_for_update;		/* this host goes down, and has logged that */
 	struct corosync_hold *hold;
 	struct join_service *join;
+	struct api_service *api;
 	struct migration_paths paths;
 	struct watchdog *dog; /* NULL: none is configured */
 	struct feeder *feeder;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Gathers the conditions of clusterd and hypervisord once a second, and proposes what is new. */
+/* Gathers the conditions of clusterd and its children once a second, and proposes what is new. */
 #include "clusterd/clusterd_priv.h"
 
 #include "base/clock.h"
@@ -33,6 +33,8 @@ static void poll_parts(struct clusterd *d)
 	migration_paths_look(&d->paths, driver_cluster(d->driver), d->list.self, mono_us());
 	poll_uplinks(cluster_node(driver_cluster(d->driver), d->list.self));
 	clusterd_watch_conditions(d);
+	api_service_look(d->api, driver_cluster(d->driver), d->list.self,
+			 driver_current(d->driver));
 }
 
 static void gather(struct clusterd *d)
@@ -43,6 +45,8 @@ static void gather(struct clusterd *d)
 	condition_mirror_see(&d->conditions, own, now_us);
 	if (d->hv_conditions)
 		condition_mirror_see(&d->conditions, d->hv_conditions, now_us);
+	if (api_service_conditions(d->api))
+		condition_mirror_see(&d->conditions, api_service_conditions(d->api), now_us);
 	if (d->driver)
 		condition_mirror_see_setup(&d->conditions, driver_cluster(d->driver), d->list.self,
 					   now_us);

@@ -10,6 +10,8 @@ struct helper {
 	const char *option;  /* NULL: none */
 	struct child *child; /* NULL: it does not run */
 	uint64_t began_us;
+	bool
+	    ordinary; /* it has neither clusterd's protection from the OOM killer nor its priority */
 };
 
 /* The path of a program in the folder of hypervisord. The caller frees. */

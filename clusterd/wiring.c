@@ -332,13 +332,14 @@ static uint64_t reconcile_replicas(struct clusterd *d, bool current)
 				     .now_us = mono_us()});
 }
 
-static void look_at_join_server(struct clusterd *d, const struct cluster *c)
+static void look_at_servers(struct clusterd *d, const struct cluster *c)
 {
 	hv_node_id self = driver_self(d->driver);
 	_cleanup_free_ char *address = migration_address(c, self, self);
 
 	join_service_listen(d->join, address ? address : "");
 	join_service_look(d->join);
+	api_service_settled(d->api, c, self, driver_current(d->driver));
 }
 
 static void on_settled(void *user)
@@ -399,7 +400,7 @@ static void on_settled(void *user)
 	control_set_current(d->control, current);
 	control_settled(d->control);
 	say_status(d, current);
-	look_at_join_server(d, c);
+	look_at_servers(d, c);
 	clusterd_goodbye_look(d, cluster_node(c, driver_self(d->driver)));
 }
 

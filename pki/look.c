@@ -5,6 +5,33 @@
 #include <string.h>
 #include <time.h>
 
+gnutls_x509_crt_t pki_crt_of(const char *text)
+{
+	const gnutls_datum_t pem = {(unsigned char *)text, (unsigned)strlen(text)};
+	_cleanup_crt_ gnutls_x509_crt_t crt = NULL;
+
+	if (gnutls_x509_crt_init(&crt) < 0 ||
+	    gnutls_x509_crt_import(crt, &pem, GNUTLS_X509_FMT_PEM) < 0)
+		return NULL;
+	return steal_ptr(crt);
+}
+
+gnutls_x509_privkey_t pki_key_of(const char *text)
+{
+	const gnutls_datum_t pem = {(unsigned char *)text, (unsigned)strlen(text)};
+	_cleanup_key_ gnutls_x509_privkey_t key = NULL;
+
+	if (gnutls_x509_privkey_init(&key) < 0 ||
+	    gnutls_x509_privkey_import2(key, &pem, GNUTLS_X509_FMT_PEM, NULL, 0) < 0)
+		return NULL;
+	return steal_ptr(key);
+}
+
+char *pki_text_of(const gnutls_datum_t *d)
+{
+	return hv_xstrndup((const char *)d->data, d->size);
+}
+
 enum hv_rc pki_crt_read(const char *path, gnutls_x509_crt_t *ret, char **ret_why)
 {
 	_cleanup_datum_ gnutls_datum_t data = {0};
@@ -13,8 +40,8 @@ enum hv_rc pki_crt_read(const char *path, gnutls_x509_crt_t *ret, char **ret_why
 
 	if (rc != HV_OK)
 		return rc;
-	if (gnutls_x509_crt_init(&crt) < 0 ||
-	    gnutls_x509_crt_import(crt, &data, GNUTLS_X509_FMT_PEM) < 0) {
+	crt = pki_crt_of((const char *)data.data);
+	if (!crt) {
 		*ret_why = hv_xasprintf("%s is not a certificate", path);
 		return HV_BAD_INPUT;
 	}
@@ -30,8 +57,8 @@ enum hv_rc pki_key_read(const char *path, gnutls_x509_privkey_t *ret, char **ret
 
 	if (rc != HV_OK)
 		return rc;
-	if (gnutls_x509_privkey_init(&key) < 0 ||
-	    gnutls_x509_privkey_import2(key, &data, GNUTLS_X509_FMT_PEM, NULL, 0) < 0) {
+	key = pki_key_of((const char *)data.data);
+	if (!key) {
 		*ret_why = hv_xasprintf("%s is not a key, or it is encrypted", path);
 		return HV_BAD_INPUT;
 	}
@@ -58,7 +85,7 @@ static enum hv_rc refuse(char **ret_why, char *why)
 	return HV_REFUSED;
 }
 
-static char *day(uint64_t s)
+char *pki_day(uint64_t s)
 {
 	time_t t = (time_t)s;
 	char text[32];
@@ -69,12 +96,11 @@ static char *day(uint64_t s)
 	return hv_xstrdup(text);
 }
 
-static enum hv_rc check_dates(const char *path, gnutls_x509_crt_t crt, uint64_t now_s,
-			      char **ret_why)
+enum hv_rc pki_check_dates(const char *path, gnutls_x509_crt_t crt, uint64_t now_s, char **ret_why)
 {
 	uint64_t begins = (uint64_t)gnutls_x509_crt_get_activation_time(crt);
 	uint64_t expires = (uint64_t)gnutls_x509_crt_get_expiration_time(crt);
-	_cleanup_free_ char *when = day(now_s < begins ? begins : expires);
+	_cleanup_free_ char *when = pki_day(now_s < begins ? begins : expires);
 
 	if (now_s < begins)
 		return refuse(ret_why,
@@ -85,7 +111,7 @@ static enum hv_rc check_dates(const char *path, gnutls_x509_crt_t crt, uint64_t 
 	return HV_OK;
 }
 
-static void note(gnutls_x509_crt_t crt, struct pki_facts *ret)
+void pki_crt_facts(gnutls_x509_crt_t crt, struct pki_facts *ret)
 {
 	size_t len = sizeof(ret->subject);
 
@@ -97,21 +123,27 @@ static void note(gnutls_x509_crt_t crt, struct pki_facts *ret)
 	ret->expires_s = (uint64_t)gnutls_x509_crt_get_expiration_time(crt);
 }
 
-static enum hv_rc check_signature(const char *ca_file, gnutls_x509_crt_t ca, const char *cert_file,
-				  gnutls_x509_crt_t crt, char **ret_why)
+bool pki_crt_signed(gnutls_x509_crt_t crt, gnutls_x509_crt_t ca)
 {
 	unsigned status = 0;
 
+	return gnutls_x509_crt_verify(crt, &ca, 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS, &status) >=
+		   0 &&
+	       status == 0;
+}
+
+static enum hv_rc check_signature(const char *ca_file, gnutls_x509_crt_t ca, const char *cert_file,
+				  gnutls_x509_crt_t crt, char **ret_why)
+{
 	if (gnutls_x509_crt_get_ca_status(ca, NULL) != 1)
 		return refuse(ret_why, hv_xasprintf("%s is not a CA's certificate", ca_file));
-	if (gnutls_x509_crt_verify(crt, &ca, 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS, &status) < 0 ||
-	    status != 0)
+	if (!pki_crt_signed(crt, ca))
 		return refuse(ret_why, hv_xasprintf("%s is not signed by %s", cert_file, ca_file));
 	return HV_OK;
 }
 
-static enum hv_rc check_key(const char *cert_file, gnutls_x509_crt_t crt, const char *key_file,
-			    char **ret_why)
+enum hv_rc pki_check_key(const char *cert_file, gnutls_x509_crt_t crt, const char *key_file,
+			 char **ret_why)
 {
 	_cleanup_key_ gnutls_x509_privkey_t key = NULL;
 	uint8_t of_key[64], of_crt[64];
@@ -136,16 +168,16 @@ enum hv_rc pki_look(const char *ca_file, const char *cert_file, const char *key_
 
 	if (rc != HV_OK)
 		return rc;
-	note(crt, ret);
+	pki_crt_facts(crt, ret);
 	rc = pki_crt_read(ca_file, &ca, ret_why);
 	if (rc == HV_OK)
-		rc = check_dates(ca_file, ca, now_s, ret_why);
+		rc = pki_check_dates(ca_file, ca, now_s, ret_why);
 	if (rc == HV_OK)
-		rc = check_dates(cert_file, crt, now_s, ret_why);
+		rc = pki_check_dates(cert_file, crt, now_s, ret_why);
 	if (rc == HV_OK)
 		rc = check_signature(ca_file, ca, cert_file, crt, ret_why);
 	if (rc == HV_OK)
-		rc = check_key(cert_file, crt, key_file, ret_why);
+		rc = pki_check_key(cert_file, crt, key_file, ret_why);
 	if (rc == HV_OK && host && !gnutls_x509_crt_check_hostname(crt, host))
 		rc = refuse(ret_why, hv_xasprintf("%s is for %s, not for %s", cert_file,
 						  ret->subject, host));
@@ -188,7 +220,7 @@ static uint64_t end_of(const char *path)
 static char *ends_soon(const char *path, const char *mend, const char *host, uint64_t now_s)
 {
 	uint64_t end = end_of(path);
-	_cleanup_free_ char *when = day(end);
+	_cleanup_free_ char *when = pki_day(end);
 
 	if (!end || end > now_s + PKI_EXPIRES_SOON_S)
 		return NULL;

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #define SERIAL_LEN 16
-#define EARLIER_S 86400 /* hosts' clocks differ */
+#define KEY_ID_MAX 64
 
 enum hv_rc pki_failed(int r, const char *what, char **ret_why)
 {
@@ -43,28 +43,62 @@ static int set_serial(gnutls_x509_crt_t crt)
 	return r ? r : gnutls_x509_crt_set_serial(crt, serial, sizeof(serial));
 }
 
-static int add_numbers(gnutls_x509_crt_t crt)
+bool pki_crt_made_here(gnutls_x509_crt_t crt)
 {
-	uint8_t id[64];
+	uint8_t serial[2 * SERIAL_LEN];
+	size_t len = sizeof(serial);
+	char oid[64];
+
+	return gnutls_x509_crt_get_serial(crt, serial, &len) == 0 && len == SERIAL_LEN &&
+	       (serial[0] & 0xc0) == 0x40 &&
+	       gnutls_x509_crt_get_dn_oid(crt, 1, oid, &(size_t){sizeof(oid)}) < 0;
+}
+
+static int add_key_id(gnutls_x509_crt_t crt)
+{
+	uint8_t id[KEY_ID_MAX];
 	size_t len = sizeof(id);
+	int r = gnutls_x509_crt_get_key_id(crt, 0, id, &len);
+
+	return r ? r : gnutls_x509_crt_set_subject_key_id(crt, id, len);
+}
+
+/* Strict clients demand it (RFC 5280, 4.2.1.1). An administrator's CA may have no identifier. */
+static int add_authority(gnutls_x509_crt_t crt, gnutls_x509_crt_t ca)
+{
+	uint8_t id[KEY_ID_MAX];
+	size_t len = sizeof(id);
+
+	if (gnutls_x509_crt_get_authority_key_id(crt, id, &(size_t){sizeof(id)}, NULL) >= 0 ||
+	    gnutls_x509_crt_get_subject_key_id(ca, id, &len, NULL) < 0)
+		return 0;
+	return gnutls_x509_crt_set_authority_key_id(crt, id, len);
+}
+
+int pki_crt_sign(gnutls_x509_crt_t crt, gnutls_x509_crt_t ca, gnutls_x509_privkey_t ca_key,
+		 gnutls_datum_t *ret)
+{
 	int r = set_serial(crt);
 
 	if (r == 0)
-		r = gnutls_x509_crt_get_key_id(crt, 0, id, &len);
-	return r ? r : gnutls_x509_crt_set_subject_key_id(crt, id, len);
+		r = add_authority(crt, ca);
+	if (r == 0)
+		r = gnutls_x509_crt_sign2(crt, ca, ca_key, GNUTLS_DIG_SHA256, 0);
+	return r == 0 ? gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, ret) : r;
 }
 
 static int add_uses(gnutls_x509_crt_t crt, const struct pki_wish *w)
 {
+	unsigned usage =
+	    GNUTLS_KEY_DIGITAL_SIGNATURE | (w->for_api ? 0 : GNUTLS_KEY_KEY_ENCIPHERMENT);
 	int r = gnutls_x509_crt_set_basic_constraints(crt, w->is_ca, w->is_ca ? 0 : -1);
 
 	if (r == 0)
 		r = gnutls_x509_crt_set_key_usage(
-		    crt, w->is_ca ? GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN
-				  : GNUTLS_KEY_DIGITAL_SIGNATURE | GNUTLS_KEY_KEY_ENCIPHERMENT);
+		    crt, w->is_ca ? GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN : usage);
 	if (r == 0 && !w->is_ca)
 		r = gnutls_x509_crt_set_key_purpose_oid(crt, GNUTLS_KP_TLS_WWW_SERVER, 0);
-	if (r == 0 && !w->is_ca)
+	if (r == 0 && !w->is_ca && !w->for_api)
 		r = gnutls_x509_crt_set_key_purpose_oid(crt, GNUTLS_KP_TLS_WWW_CLIENT, 0);
 	return r;
 }
@@ -81,7 +115,7 @@ int pki_crt_fill(gnutls_x509_crt_t crt, const struct pki_wish *w)
 	if (r == 0)
 		r = gnutls_x509_crt_set_expiration_time(crt, (time_t)w->expires_s);
 	if (r == 0)
-		r = add_numbers(crt);
+		r = add_key_id(crt);
 	if (r == 0)
 		r = add_uses(crt, w);
 	for (size_t i = 0; r == 0 && i < w->n_names; i++)
@@ -89,16 +123,18 @@ int pki_crt_fill(gnutls_x509_crt_t crt, const struct pki_wish *w)
 	return r;
 }
 
-/* Signed by `ca` with `ca_key`, or by itself when there is none. */
-static int make(const struct pki_wish *w, gnutls_x509_crt_t ca, gnutls_x509_privkey_t ca_key,
-		gnutls_datum_t *ret_crt, gnutls_datum_t *ret_key)
+int pki_make(const struct pki_wish *w, gnutls_x509_crt_t ca, gnutls_x509_privkey_t ca_key,
+	     gnutls_datum_t *ret_crt, gnutls_datum_t *ret_key)
 {
 	_cleanup_crt_ gnutls_x509_crt_t crt = NULL;
 	_cleanup_key_ gnutls_x509_privkey_t key = NULL;
 	int r = gnutls_x509_privkey_init(&key);
 
 	if (r == 0)
-		r = gnutls_x509_privkey_generate(key, GNUTLS_PK_RSA, PKI_RSA_BITS, 0);
+		r = gnutls_x509_privkey_generate(
+		    key, w->for_api ? GNUTLS_PK_ECDSA : GNUTLS_PK_RSA,
+		    w->for_api ? GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1) : PKI_RSA_BITS,
+		    0);
 	if (r == 0)
 		r = gnutls_x509_crt_init(&crt);
 	if (r == 0)
@@ -106,10 +142,7 @@ static int make(const struct pki_wish *w, gnutls_x509_crt_t ca, gnutls_x509_priv
 	if (r == 0)
 		r = pki_crt_fill(crt, w);
 	if (r == 0)
-		r = gnutls_x509_crt_sign2(crt, ca ? ca : crt, ca ? ca_key : key, GNUTLS_DIG_SHA256,
-					  0);
-	if (r == 0)
-		r = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, ret_crt);
+		r = pki_crt_sign(crt, ca ? ca : crt, ca ? ca_key : key, ret_crt);
 	if (r == 0)
 		r = gnutls_x509_privkey_export2_pkcs8(key, GNUTLS_X509_FMT_PEM, NULL,
 						      GNUTLS_PKCS_PLAIN, ret_key);
@@ -135,11 +168,11 @@ enum hv_rc pki_make_ca(const char *dir, const char *name, unsigned days, uint64_
 		       char **ret_why)
 {
 	_cleanup_free_ char *file = hv_xasprintf("%s/ca-key.pem", dir);
-	_cleanup_free_ char *title = hv_xasprintf("hvcluster %s", name);
+	_cleanup_free_ char *title = hv_xasprintf(PKI_CA_TITLE "%s", name);
 	_cleanup_datum_ gnutls_datum_t crt = {0}, key = {0};
 	const struct pki_wish w = {.name = title,
 				   .is_ca = true,
-				   .begins_s = now_s - EARLIER_S,
+				   .begins_s = now_s - PKI_EARLIER_S,
 				   .expires_s = now_s + days * 86400ULL};
 	int r;
 
@@ -147,7 +180,7 @@ enum hv_rc pki_make_ca(const char *dir, const char *name, unsigned days, uint64_
 		*ret_why = hv_xasprintf("there is a CA in %s already, and hosts may trust it", dir);
 		return HV_EXISTS;
 	}
-	r = make(&w, NULL, NULL, &crt, &key);
+	r = pki_make(&w, NULL, NULL, &crt, &key);
 	if (r < 0)
 		return pki_failed(r, "the CA cannot be made", ret_why);
 	return store(dir, "ca-", &crt, &key, ret_why);
@@ -158,7 +191,7 @@ void pki_wish_dates(struct pki_wish *w, gnutls_x509_crt_t ca, unsigned days, uin
 {
 	uint64_t most = (uint64_t)gnutls_x509_crt_get_expiration_time(ca);
 
-	w->begins_s = now_s - EARLIER_S;
+	w->begins_s = now_s - PKI_EARLIER_S;
 	w->expires_s = now_s + days * 86400ULL;
 	if (w->expires_s > most)
 		w->expires_s = most;
@@ -204,7 +237,7 @@ enum hv_rc pki_issue(const char *dir, const char *host, const char *const *names
 		all[i + 1] = names[i];
 	w.n_names = n_names + 1;
 	pki_wish_dates(&w, ca, days, now_s);
-	r = make(&w, ca, ca_key, &crt, &key);
+	r = pki_make(&w, ca, ca_key, &crt, &key);
 	if (r < 0)
 		return pki_failed(r, "the certificate cannot be made", ret_why);
 	rc = store(to, "", &crt, &key, ret_why);
@@ -217,7 +250,6 @@ static enum hv_rc add_name_to(const char *dir, const char *path, const char *nam
 	_cleanup_key_ gnutls_x509_privkey_t ca_key = NULL;
 	_cleanup_datum_ gnutls_datum_t pem = {0};
 	enum hv_rc rc = pki_crt_read(path, &crt, ret_why);
-	unsigned status = 0;
 	int r;
 
 	if (rc != HV_OK || gnutls_x509_crt_check_hostname(crt, name))
@@ -225,18 +257,13 @@ static enum hv_rc add_name_to(const char *dir, const char *path, const char *nam
 	rc = pki_ca_read(dir, &ca, &ca_key, ret_why);
 	if (rc != HV_OK)
 		return rc;
-	if (gnutls_x509_crt_verify(crt, &ca, 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS, &status) < 0 ||
-	    status) {
+	if (!pki_crt_signed(crt, ca)) {
 		*ret_why = hv_xasprintf("%s was not signed by the CA in %s", path, dir);
 		return HV_REFUSED;
 	}
 	r = add_name(crt, name);
 	if (r == 0)
-		r = set_serial(crt);
-	if (r == 0)
-		r = gnutls_x509_crt_sign2(crt, ca, ca_key, GNUTLS_DIG_SHA256, 0);
-	if (r == 0)
-		r = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &pem);
+		r = pki_crt_sign(crt, ca, ca_key, &pem);
 	return r < 0 ? pki_failed(r, path, ret_why)
 		     : pki_file_write(path, &pem, 0644, (gid_t)-1, ret_why);
 }

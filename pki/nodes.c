@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "pki/nodes.h"
 
+#include "base/subnet.h"
 #include "base/text_decode.h"
 
 #include <ctype.h>
@@ -111,13 +112,23 @@ static bool can_bind(const struct addrinfo *a)
 	return ok;
 }
 
+bool pki_address_is_shared(const char *address)
+{
+	char text[NI_MAXHOST] = "";
+	struct ip_address shared, one;
+
+	return readlink(PKI_SHARED_ADDRESS_FILE, text, sizeof(text) - 1) > 0 &&
+	       ip_read(text, &shared) && ip_read(address, &one) &&
+	       ip_same_prefix(&shared, &one, ip_bits(&one));
+}
+
 bool pki_address_is_own(const char *address)
 {
 	struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM}, *a = NULL;
 	bool own;
 
 	if (strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0 ||
-	    strspn(address, "0.:") == strlen(address) ||
+	    strspn(address, "0.:") == strlen(address) || pki_address_is_shared(address) ||
 	    getaddrinfo(address, NULL, &hints, &a) != 0)
 		return false;
 	own = can_bind(a);

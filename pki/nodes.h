@@ -10,6 +10,7 @@
 
 #include "pki/pki.h"
 #include "proto/ids.h"
+#include "proto/ipc.h"
 
 #define PKI_LINKS 8 /* of corosync's knet */
 
@@ -34,7 +35,11 @@ void pki_node_names(const struct pki_nodes *nodes, const char *host,
 /* The name for which certificates of this host are made: its node's, else the host's own. */
 void pki_self_name(const char *root, char ret[HV_NAME_MAX + 1]);
 
-/* Is it an address of this host that others can use (no loopback)? */
+/* A symbolic link to the cluster's address, for as long as this host may have it. */
+#define PKI_SHARED_ADDRESS_FILE HV_RUN_DIR "/cluster-address"
+/* Is it the cluster's address, which this host only has for a while? */
+bool pki_address_is_shared(const char *address);
+/* Is it an address of this host that others can use (no loopback, and not the cluster's)? */
 bool pki_address_is_own(const char *address);
 
 #endif

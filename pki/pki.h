@@ -101,6 +101,8 @@ char *pki_ends_soon(const char *root, const char *host, uint64_t now_s);
 /* Would peers that reach this host's libvirtd by this name or address take its certificate? */
 bool pki_covers(const char *root, const char *name);
 
+/* "2031-05-04 12:00 UTC". The caller frees. */
+char *pki_day(uint64_t s);
 /* CLOCK_REALTIME. */
 uint64_t pki_now_s(void);
 

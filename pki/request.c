@@ -22,11 +22,6 @@ static void pubkey_freep(gnutls_pubkey_t *key)
 }
 #define _cleanup_pubkey_ _cleanup_(pubkey_freep)
 
-static char *text_of(const gnutls_datum_t *d)
-{
-	return hv_xstrndup((const char *)d->data, d->size);
-}
-
 /* ---------------------------------------------------------------- the new host */
 
 static enum hv_rc make_key(const char *path, char **ret_why)
@@ -79,7 +74,7 @@ enum hv_rc pki_request_make(const char *dir, const char *host, char **ret_reques
 	r = make_request(key, host, &pem);
 	if (r < 0)
 		return pki_failed(r, "the request for a certificate cannot be made", ret_why);
-	*ret_request = text_of(&pem);
+	*ret_request = pki_text_of(&pem);
 	return HV_OK;
 }
 
@@ -132,9 +127,7 @@ static int sign(gnutls_pubkey_t key, const struct pki_wish *w, gnutls_x509_crt_t
 		r = gnutls_x509_crt_set_pubkey(crt, key);
 	if (r == 0)
 		r = pki_crt_fill(crt, w);
-	if (r == 0)
-		r = gnutls_x509_crt_sign2(crt, ca, ca_key, GNUTLS_DIG_SHA256, 0);
-	return r == 0 ? gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, ret) : r;
+	return r == 0 ? pki_crt_sign(crt, ca, ca_key, ret) : r;
 }
 
 enum hv_rc pki_request_sign(const char *dir, const char *request, const char *host,
@@ -161,6 +154,6 @@ enum hv_rc pki_request_sign(const char *dir, const char *request, const char *ho
 	r = sign(key, &w, ca, ca_key, &pem);
 	if (r < 0)
 		return pki_failed(r, "the certificate cannot be made", ret_why);
-	*ret_cert = text_of(&pem);
+	*ret_cert = pki_text_of(&pem);
 	return HV_OK;
 }

@@ -18,6 +18,8 @@
 #define API_TOKEN_LEN 68
 #define API_COOKIE "__Host-hvcluster" /* has the page's token */
 
+#define API_HOST_OFFLINE "the host is not online" /* an ApiHost's problem */
+
 #define API_HEADERS "accept", "content-type", "if-match", "if-none-match"
 #define API_PIECE_MAX 32768
 #define API_WORKERS_MAX 256 /* requests that a host works on at a time */

@@ -17,6 +17,11 @@
 #ifndef HV_PROTO_CONDITION_LIST_H
 #define HV_PROTO_CONDITION_LIST_H
 
+/* The brain chooses the holder of the cluster's address by the first two. */
+#define API_DOWN_CODE "api-down"
+#define API_ADDRESS_CODE "api-address-unusable"
+#define API_CERTIFICATE_CODE "api-certificate"
+
 /* clang-format off */
 #define CONDITION_LIST(X) \
 	/* clusterd */ \
@@ -74,6 +79,19 @@
 	X(UPLINK_LOST, "uplink-lost", error, none, \
 	  "a running VM cannot reach its network", \
 	  "repair the link; 'hvcluster vm explain VM' says whether the VM moves") \
+	X(CERTIFICATE_RENEWAL, "certificate-not-renewed", warning, none, \
+	  "the host's certificate cannot be renewed, and migrations and consoles fail when it ends", \
+	  "start a host that has /etc/hvcluster/pki/ca-key.pem, or use 'hvcluster pki issue' and 'hvcluster pki install'") \
+	/* api-keeper */ \
+	X(API_DOWN, API_DOWN_CODE, warning, none, \
+	  "the host does not serve the remote API", \
+	  "see 'journalctl -u hvcluster-api' on the host, or choose a free port with 'hvcluster api set --port PORT'") \
+	X(API_ADDRESS, API_ADDRESS_CODE, warning, none, \
+	  "the host cannot hold the cluster's address", \
+	  "repair the host's link to that subnet, or choose another address with 'hvcluster api set --address IP/PREFIX'") \
+	X(API_CERTIFICATE, API_CERTIFICATE_CODE, warning, none, \
+	  "the certificate of the remote API needs attention", \
+	  "replace the files on the host, or let the cluster make certificates with 'hvcluster api set --certificate none'") \
 	/* hypervisord */ \
 	X(HOOK_LIST, "hook-list-outdated", error, none, \
 	  "libvirt's hook does not know all VMs of the cluster, so a start by hand can run one twice", \

@@ -12,6 +12,7 @@
 
 #include "resource/controller/admin.h"
 #include "resource/controller/alert_delivery.h"
+#include "resource/controller/api_holder.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/audit.h"
 #include "resource/controller/backup/backup.h"
@@ -336,6 +337,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		calendar_settle(c);
 		backups_settle(c, ev);
 		replicas_close(c);
+		api_holder_settle(c);
 		audit_settle(c, ev);
 		alert_settle(c);
 	}

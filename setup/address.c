@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/address.h"
 
+#include "pki/nodes.h"
 #include "proto/ids.h"
 #include "setup/command.h"
 
@@ -56,7 +57,8 @@ static bool write_down(const struct ifaddrs *a, struct own_address *ret)
 	else
 		return false;
 	snprintf(ret->interface, sizeof(ret->interface), "%s", a->ifa_name);
-	return inet_ntop(a->ifa_addr->sa_family, bytes, ret->text, sizeof(ret->text)) != NULL;
+	return inet_ntop(a->ifa_addr->sa_family, bytes, ret->text, sizeof(ret->text)) &&
+	       !pki_address_is_shared(ret->text);
 }
 
 /* Smaller is better. */

@@ -19,7 +19,7 @@
 /* ---------------------------------------------------------------- connecting */
 
 /* A host that is off does not refuse: connect(2) alone would wait for minutes. */
-static int connect_for(int fd, const struct addrinfo *a)
+static int connect_for(int fd, const struct addrinfo *a, int ms)
 {
 	struct pollfd p = {.fd = fd, .events = POLLOUT};
 	int err = 0, flags = fcntl(fd, F_GETFL);
@@ -29,7 +29,7 @@ static int connect_for(int fd, const struct addrinfo *a)
 	if (connect(fd, a->ai_addr, a->ai_addrlen) != 0) {
 		if (errno != EINPROGRESS)
 			return errno;
-		if (poll(&p, 1, CONNECT_MS) <= 0)
+		if (poll(&p, 1, ms) <= 0)
 			return ETIMEDOUT;
 		getsockopt(fd, SOL_SOCKET, SO_ERROR, &err, &len);
 	}
@@ -37,7 +37,7 @@ static int connect_for(int fd, const struct addrinfo *a)
 	return err;
 }
 
-int join_connect(const char *address, unsigned port, char **ret_why)
+int tcp_connect(const char *address, unsigned port, int ms, char **ret_why)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *a = NULL;
@@ -51,7 +51,7 @@ int join_connect(const char *address, unsigned port, char **ret_why)
 		return -1;
 	}
 	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	err = fd >= 0 ? connect_for(fd, a) : errno;
+	err = fd >= 0 ? connect_for(fd, a, ms) : errno;
 	freeaddrinfo(a);
 	if (err == 0)
 		return fd;
@@ -59,6 +59,11 @@ int join_connect(const char *address, unsigned port, char **ret_why)
 	if (fd >= 0)
 		close(fd);
 	return -1;
+}
+
+int join_connect(const char *address, unsigned port, char **ret_why)
+{
+	return tcp_connect(address, port, CONNECT_MS, ret_why);
 }
 
 bool tcp_reachable(const char *address, unsigned port, char **ret_why)

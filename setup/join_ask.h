@@ -38,7 +38,9 @@ enum hv_rc join_ask(const struct join_members *members, const Hv__JoinRequest *r
 		    unsigned timeout_ms, Hv__JoinResponse **ret, struct join_answered *ret_who,
 		    char **ret_why);
 
-/* A TCP connection, or -1 after a few seconds at most. */
+/* A TCP connection, or -1 after `ms` at most. */
+int tcp_connect(const char *address, unsigned port, int ms, char **ret_why);
+/* The same with a few seconds. */
 int join_connect(const char *address, unsigned port, char **ret_why);
 /* Does somebody listen for joining hosts at this address within `ms`? */
 bool join_listens(const char *address, unsigned ms);

@@ -93,6 +93,23 @@ COMMAND("access", "token list", "", "the tokens of the remote API, with their ro
 COMMAND("access", "token remove", "ACCESS_TOKEN", "revoke a token, and end its open streams",
 	"Operations that it has begun go on.",
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(ACCESS_TOKEN_REMOVE), cmd_access_token_remove, ANSWER(json_accepted))
+#define API_OPTIONS OPT_API_PORT, OPT_API_ADDRESS, OPT_API_NAMES, OPT_API_CERTIFICATE, OPT_API_KEY
+COMMAND("api", "enable", "", "serve the remote API and the web page on every host",
+	"The command makes the API's CA, and waits until the hosts serve. Settings that are not named stay as they were.\n\n"
+	"  hvcluster api enable --address 192.0.2.10/24 --name cluster.example.org",
+	0, 0, OPTIONS(SHOWS, API_OPTIONS), SENDS_COMMAND(API_SET), cmd_api_enable, ANSWER(json_api))
+COMMAND("api", "set", "", "change the remote API's port, address or certificates",
+	"The value 'none' removes the address, the names or your own certificate. --name replaces all former names.",
+	0, 0, OPTIONS(SHOWS, API_OPTIONS, OPT_API_NEW_CA), SENDS_COMMAND(API_SET), cmd_api_set, ANSWER(json_api))
+#undef API_OPTIONS
+COMMAND("api", "disable", "", "stop the remote API on every host",
+	"Its settings, its CA and the access tokens are kept.",
+	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(API_SET), cmd_api_disable, ANSWER(json_api))
+COMMAND("api", "show", "", "the remote API's URLs, its state on each host, and its CA",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(API), cmd_api_show, ANSWER(json_api))
+COMMAND("api", "ca", "", "print the certificate of the API's CA, which clients must trust",
+	"  hvcluster api ca >cluster-ca.pem",
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(API), cmd_api_ca, ANSWER(json_api_ca))
 COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the hosts' certificates",
 	"In /etc/hvcluster/pki, or the folder in HVCLUSTER_PKI_DIR. Do this once, on one host or on another\n"
 	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.\n"

@@ -11,6 +11,7 @@
 #include "clusterd/requests/prepare_setting.h"
 #include "clusterd/requests/prepare_tags.h"
 #include "clusterd/requests/prepare_vm_add.h"
+#include "clusterd/requests/view_api.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/site_warning.h"
@@ -271,6 +272,22 @@ static enum hv_rc prepare_node_remove(const struct cluster *c, Hv__NodeRemove *r
 				      struct command_plan *plan)
 {
 	return ring_text_fill(&remove->ring, plan);
+}
+
+/* The brain must not judge this: the hosts' addresses are not in its digest. */
+static enum hv_rc prepare_api_set(const struct cluster *c, const Hv__ApiSet *set,
+				  struct command_plan *plan)
+{
+	const struct node *owner =
+	    set->settings && texts_have(set->fields, set->n_fields, "address")
+		? api_address_owner(c, set->settings->address)
+		: NULL;
+
+	if (!owner)
+		return HV_OK;
+	plan->text = hv_xasprintf("%s is %s's own address; the cluster needs one that is free",
+				  set->settings->address, owner->name);
+	return HV_EXISTS;
 }
 
 static enum hv_rc prepare_site_shutdown(const struct cluster *c, const Hv__SiteShutdown *down,

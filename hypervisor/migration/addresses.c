@@ -149,7 +149,8 @@ void addresses_of_links(char ret[HV_OPTION_MAX])
 			0)
 			continue;
 		/* Each guest's port has a link-local address, which is written with its interface. */
-		if (!strchr(text, '%') && len + strlen(text) + 2 <= HV_OPTION_MAX)
+		if (!strchr(text, '%') && !pki_address_is_shared(text) &&
+		    len + strlen(text) + 2 <= HV_OPTION_MAX)
 			len += (size_t)snprintf(ret + len, HV_OPTION_MAX - len, "%s%s",
 						len ? " " : "", text);
 	}

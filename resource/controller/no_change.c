@@ -93,6 +93,8 @@ uint64_t command_object_hash(const struct cluster *c, const Hv__Command *cmd)
 	case HV__COMMAND__BODY_ALERT_ADD:
 		return hash_of(&record_alert_receiver,
 			       cluster_alert_receiver(c, cmd->alert_add->name));
+	case HV__COMMAND__BODY_API_SET:
+		return hash_of(&record_api, &c->api);
 	case HV__COMMAND__BODY_NETWORK_ADD:
 		return hash_of(&record_network, cluster_network(c, cmd->network_add->name));
 	case HV__COMMAND__BODY_BACKUP_JOB_ADD:
