@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/image/lookup.h"
+#include "cli/keys.h"
 #include "cli/option_rows.h"
 #include "cli/permitted.h"
 #include "cli/stand_in.h"
@@ -154,14 +155,33 @@ static const char *last_part(const struct value *v)
 	return equals ? equals + 1 : *v->text;
 }
 
+/* May a word without a '/' be something else than a file in the present folder? */
+static bool may_be_name(const struct cli *cli, const struct value *v, const char *form)
+{
+	return strchr(form, '|') ||
+	       (v->option == NO_OPTION && cli->command->run == cmd_storage_add);
+}
+
 /* The folder in which a worker runs means nothing to the caller, and is deleted afterwards. */
 static enum hv_rc check_host_path(struct cli *cli, const struct value *v)
 {
-	const char *path = last_part(v);
+	const char *path = last_part(v), *form = v->form;
 	size_t first = strcspn(path, "/:");
+	struct key key;
 
-	if (!has_kind(v->form, TYPE_HOST_PATH) || *path == '/' || path[first] == ':' ||
-	    (*path != '.' && !path[first] && cli->command->run != cmd_vm_export))
+	for (size_t i = 0;
+	     v->option == NO_OPTION && form == v->form && key_at(cli->command->keys, i, &key);
+	     i++) {
+		const char *rest = text_after(*v->text, key.name);
+
+		if (rest && *rest == '=') {
+			form = key.form;
+			path = rest + 1;
+			first = strcspn(path, "/:");
+		}
+	}
+	if (!has_kind(form, TYPE_HOST_PATH) || !*path || *path == '/' || path[first] == ':' ||
+	    (*path != '.' && !path[first] && may_be_name(cli, v, form)))
 		return HV_OK;
 	return cli_fail(cli, HV_BAD_INPUT, "a path that begins with '/'",
 			"'%.80s' is a path on the hosts, so it must be absolute", path);

@@ -166,7 +166,7 @@ static void add_answers(const struct route *route, const struct parameters *all,
 {
 	const struct command *c = route->command;
 	json_t *answers = json_object_get(operation, "responses"), *done = described("Done");
-	json_auto_t *schema = schema_of_success(route, named);
+	json_auto_t *schema = c->answer ? schema_of_success(route, named) : typed("string");
 
 	if (route_is_socket(route)) {
 		json_decref(done);
@@ -177,7 +177,7 @@ static void add_answers(const struct route *route, const struct parameters *all,
 	if (parameters_have(all, SHAPE_ANSWER) || parameters_have(all, SHAPE_WANTS_FILE))
 		with_content(done, BYTES_TYPE, json_object());
 	if (!parameters_have(all, SHAPE_ANSWER))
-		with_content(done, JSON_TYPE, json_incref(schema));
+		with_content(done, c->answer ? JSON_TYPE : "text/plain", json_incref(schema));
 	json_object_set_new(answers, "200", done);
 	if (route->noun && strcmp(route->method, "POST") == 0 &&
 	    strcmp(route->path, route->noun->path) == 0)

@@ -43,6 +43,11 @@ static void request_done(struct request *r)
 	free(r->body);
 }
 
+static bool wants_text(const struct request *r)
+{
+	return !r->route->command->answer || call_accepts(r->call, "text/plain");
+}
+
 /* ---- reading the request. False: it was refused. */
 
 static bool merge(struct request *r, json_t *more, bool from_query)
@@ -87,7 +92,7 @@ static bool read_body(struct request *r)
 
 static bool read_request(struct request *r)
 {
-	const struct line_wishes wishes = {.json = !call_accepts(r->call, "text/plain"),
+	const struct line_wishes wishes = {.json = !wants_text(r),
 					   .upload_bytes = r->call->request->body_bytes};
 	json_auto_t *query = call_query(r->call);
 	_cleanup_free_ char *wrong = NULL;
@@ -195,7 +200,7 @@ static void answer_document(struct request *r)
 	json_auto_t *document = NULL;
 	size_t count = 1;
 
-	if (call_accepts(r->call, "text/plain")) {
+	if (wants_text(r)) {
 		call_answer(r->call, 200, TEXT_TYPE, "", a->output, a->output_len);
 		return;
 	}

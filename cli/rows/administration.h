@@ -127,7 +127,7 @@ COMMAND("pki", "install", "[FOLDER]", "install this host's certificate for libvi
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install, .own_files = true, ANSWER(json_bare))
 COMMAND("pki", "show", "", "this host's certificates, and whether other hosts would accept them",
 	"The exit status is 4 if other hosts would not accept them.",
-	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show, .own_files = true, .remote = true, ANSWER(json_certificates))
+	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show, .own_files = true, ANSWER(json_certificates))
 COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and why",
 	"FILE is a history that clusterd kept (DIR/history of its state directory, or one file of it),\n"
 	"or the one of a debug bundle. It runs through the same code that decided then, on any machine.\n"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Every request with every role, and the names in the audit trail. Only the name service is faked. */
 #include "clusterd/requests/control.h"
+#include "base/access_token.h"
 #include "proto/query_kind.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/level.h"
@@ -22,6 +23,9 @@ static const struct peer peers[] = {
     [OPERATOR] = {ALICE, ALICE, (gid_t[]){OPS}, 1, false},
     [ADMIN] = {0, PEER_NO_LOGIN, NULL, 0, false},
 };
+
+/* An administrator's worker is root, which must not count. */
+static const struct peer worker = {.login_uid = PEER_NO_LOGIN, .worker = true};
 
 /* ---- the name service */
 
@@ -53,6 +57,8 @@ static qb_loop_t *loop;
 static struct control *ctl;
 static Hv__ControlResponse *answer;
 static char actor[256]; /* of the command that was proposed; "": none was */
+static bool alone;
+static uint64_t hung_up; /* a bit for each client */
 
 static bool give_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char **ret_why)
 {
@@ -63,7 +69,7 @@ static bool give_view(void *user, struct view *ret, enum hv_rc *ret_rc, const ch
 			     .status = &status,
 			     .progress = &progress,
 			     .self = 1,
-			     .current = true,
+			     .current = !alone,
 			     .now_us = w->now_us,
 			     .cluster_name = "demo"};
 	return true;
@@ -95,14 +101,53 @@ static void reply(void *user, uint64_t client, const uint8_t *payload, size_t le
 	qb_loop_stop(loop);
 }
 
+static void hang_up(void *user, uint64_t client)
+{
+	hung_up |= 1U << client;
+	qb_loop_stop(loop);
+}
+
+/* The token is its name. */
+static void add_token(const char *name, enum role role, bool guest_admin, uint32_t valid_s)
+{
+	_cleanup_free_ char *hash = access_token_hash(name);
+	Hv__AccessTokenAdd add = HV__ACCESS_TOKEN_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	add.name = (char *)name;
+	add.role = (char *)role_name(role);
+	add.guest_admin = guest_admin;
+	add.hash = hash;
+	add.valid_s = valid_s;
+	cmd.body_case = HV__COMMAND__BODY_ACCESS_TOKEN_ADD;
+	cmd.access_token_add = &add;
+	command(w, &cmd);
+}
+
+static void remove_token(const char *name)
+{
+	Hv__AccessTokenRemove body = HV__ACCESS_TOKEN_REMOVE__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	body.name = (char *)name;
+	cmd.body_case = HV__COMMAND__BODY_ACCESS_TOKEN_REMOVE;
+	cmd.access_token_remove = &body;
+	command(w, &cmd);
+}
+
 static void begin(void)
 {
-	static const struct control_ops ops = {
-	    .view = give_view, .propose = propose, .force = force, .reply = reply};
+	static const struct control_ops ops = {.view = give_view,
+					       .propose = propose,
+					       .force = force,
+					       .reply = reply,
+					       .hang_up = hang_up};
 
 	w = world_with_web1(2, 1);
 	set(w, "viewers", "look");
 	set(w, "operators", "ops");
+	for (enum role role = VIEWER; role <= ADMIN; role++)
+		add_token(role_name(role), role, false, 0);
 	loop = qb_loop_create();
 	ctl = control_new(loop, &ops, NULL);
 }
@@ -160,8 +205,22 @@ static void *choose(ProtobufCMessage *m, const char *name)
 	REQUEST("command");                                                                        \
 	_cleanup_free_ void *command_body = choose(body, name)
 
+static enum hv_rc ask_by_token(const char *token, Hv__ControlRequest req)
+{
+	req.access_token = (char *)token;
+	return ask(&worker, &req);
+}
+
 static void assert_needs(const Hv__ControlRequest *req, enum role least, const char *what)
 {
+	for (enum role role = NO_ROLE; role <= ADMIN; role++) {
+		enum hv_rc rc = ask_by_token(role ? role_name(role) : "", *req);
+
+		cr_assert_eq(rc == (role ? HV_NOT_PERMITTED : HV_BAD_TOKEN), role < least,
+			     "%s for the token %s: %s", what, role_name(role), answer->text);
+		cr_assert(role >= least || (!*actor && !answer->body_case), "%s: its handler ran",
+			  what);
+	}
 	for (enum role role = NO_ROLE; role <= ADMIN; role++) {
 		bool refused = ask(&peers[role], req) == HV_NOT_PERMITTED;
 
@@ -399,4 +458,85 @@ Test(access, exec_waits_for_the_level_that_audits_it)
 	w->c->feature = gate_level(GATE_GUEST_ACCESS) - 1;
 	cr_assert_eq(ask(&peers[ADMIN], &req), HV_REFUSED);
 	cr_assert_str_empty(actor);
+}
+
+/* ---- access tokens */
+
+Test(access, a_token_is_named_and_counts_also_for_root)
+{
+	COMMAND("vm_stop");
+
+	ask_by_token("operator", req);
+	cr_assert_str_eq(actor, "token:operator@host1");
+	req.access_token = "viewer";
+	cr_assert_eq(ask(&peers[ADMIN], &req), HV_NOT_PERMITTED);
+}
+
+Test(access, a_revoked_token_loses_its_connections_at_once)
+{
+	REQUEST("status");
+
+	for (enum role role = VIEWER; role <= ADMIN; role++) {
+		req.access_token = (char *)role_name(role);
+		submit(role, &worker, &req);
+	}
+	remove_token("operator");
+	control_settled(ctl);
+	cr_assert_eq(hung_up, 1U << OPERATOR);
+	cr_assert_eq(ask_by_token("operator", req), HV_BAD_TOKEN);
+}
+
+Test(access, an_expired_token_does_too)
+{
+	REQUEST("status");
+
+	add_token("brief", VIEWER, false, 60);
+	cr_assert_eq(ask_by_token("brief", req), HV_OK);
+	w->now_us += 61 * HV_US_PER_S;
+	while (!hung_up)
+		qb_loop_run(loop);
+	cr_assert_eq(ask_by_token("brief", req), HV_BAD_TOKEN);
+	cr_assert_str_eq(answer->text, "the token has expired");
+}
+
+Test(access, a_host_without_quorum_takes_no_token)
+{
+	REQUEST("status");
+
+	alone = true;
+	cr_assert_eq(ask_by_token("administrator", req), HV_NO_QUORUM);
+}
+
+Test(access, a_token_has_a_limit_of_logins_that_spares_others)
+{
+	REQUEST("access_self");
+
+	req.access_token = "viewer";
+	for (uint64_t client = 2; client < 2 + CONTROL_LOGINS_PER_TOKEN; client++)
+		submit(client, &worker, &req);
+	cr_assert_eq(answer->rc, HV_OK);
+	cr_assert_eq(ask_by_token("viewer", req), HV_LIMIT);
+	control_gone(ctl, 2);
+	cr_assert_eq(ask_by_token("viewer", req), HV_OK);
+	cr_assert_eq(ask_by_token("operator", req), HV_OK);
+}
+
+Test(access, guests_are_a_right_of_its_own_for_a_token)
+{
+	REQUEST("query");
+
+	add_token("guests", VIEWER, true, 0);
+	req.query->kind = HV_QUERY_DISPLAY;
+	req.query->vm = "web1";
+	cr_assert_eq(ask_by_token("operator", req), HV_NOT_PERMITTED);
+	cr_assert_neq(ask_by_token("guests", req), HV_NOT_PERMITTED);
+	req.query->kind = HV_QUERY_BACKUP_FILES;
+	cr_assert_eq(ask_by_token("guests", req), HV_NOT_PERMITTED);
+}
+
+Test(access, a_taken_name_keeps_its_token)
+{
+	add_token("viewer", ADMIN, false, 0);
+	cr_assert_eq(cluster_access_token(w->c, "viewer")->role, VIEWER);
+	cr_assert_eq(cluster_api(w->c)->n_tokens, 3);
 }
