@@ -4,13 +4,15 @@ import argparse
 import os
 import re
 import signal
+import socket
 import subprocess
 import sys
 import textwrap
 import threading
 import time
 
-from labkit import Cluster, Lab, LabError, lineage, wait_until
+from labkit import TOP, Cluster, Lab, LabError, lineage, wait_until
+from web_client import Client
 
 VMS = ["web", "mail", "db"]
 HOSTS = 3
@@ -334,6 +336,22 @@ class Follower:
         self.thread.join(2)
 
 
+def open_api(lab: Lab, teller: Teller) -> None:
+    """Says where the API and its page are, and shows that the token works."""
+    cluster, ca = Cluster(lab), lab.shared / "api-ca.pem"
+    cluster.run("api", "enable", "--name", "127.0.0.1")
+    ca.write_text(cluster.run("api", "ca").stdout)
+    token = cluster.json("access", "token", "add", "demo", "--role", "administrator")["token"]
+    port = subprocess.check_output([TOP / "tests/lab/forward"], env={**os.environ, "LAB_NAME": lab.name}, text=True).strip()
+    client = Client(lambda: socket.create_connection(("127.0.0.1", int(port)), PATIENCE), "127.0.0.1", int(port), ca.read_text(), token)
+    if (answer := client.get("/v1/vms")).status != 200:
+        raise LabError(f"the remote API answers {answer.status}: {answer.body.decode()}")
+    teller.say("The remote API and its web page are open to this machine. A browser will not know the API's own CA.")
+    for what, text in (("URL", client.origin), ("token", token),
+                       ("try", f'curl --cacert {ca} -H "Authorization: Bearer {token}" {client.origin}/v1/vms')):
+        teller.out(f"  {what:6} {text}")
+
+
 def farewell(lab, teller, keep):
     if keep:
         enter = f"LAB_NAME={lab.name} tests/lab/lab"
@@ -341,7 +359,7 @@ def farewell(lab, teller, keep):
         for what, command in (("enter a host", "shell host1"), ("ask the cluster", "exec host1 hvcluster status"),
                               ("pull a plug", "off host2"), ("remove it all", "down")):
             teller.line(f"{what:16} {enter} {command}")
-        teller.line(f"{'open the web UI':16} LAB_NAME={lab.name} tests/browser/serve")
+        teller.line(f"{'open Cockpit':16} LAB_NAME={lab.name} tests/browser/serve")
     else:
         lab.down()
         teller.good("all of it is gone: hosts, networks, disks")
@@ -370,6 +388,8 @@ def main():
     try:
         status = (FromBareHosts(lab, teller, package) if debian else Demo(lab, teller)).run()
         keep = options.keep
+        if keep:
+            open_api(lab, teller)
     except (LabError, subprocess.TimeoutExpired) as error:
         teller.bad(re.sub(r"\n\s*", "\n  ", str(error)))
         teller.out("  " + lab.run("status", check=False).replace("\n", "\n  "))
