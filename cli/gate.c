@@ -80,12 +80,21 @@ static enum hv_rc each_value(struct cli *cli, value_fn *fn, struct passage *pass
 
 /* ---- roles */
 
-static enum hv_rc refuse_role(struct cli *cli, const char *what, enum role needed, bool for_guests)
+static char *role_fault(const struct caller *caller, const char *what, enum role needed,
+			bool for_guests)
 {
-	return cli_fail(cli, HV_NOT_PERMITTED, "another token",
-			"%s needs the role %s%s, and the token has the role %s", what,
-			role_name(needed), for_guests ? " or --guest-admin" : "",
-			role_name(cli->caller->role));
+	if (caller->role >= needed || (for_guests && caller->guest_admin))
+		return NULL;
+	return hv_xasprintf("%s needs the role %s%s, and the token has the role %s", what,
+			    role_name(needed), for_guests ? " or --guest-admin" : "",
+			    role_name(caller->role));
+}
+
+char *gate_role_fault(const struct caller *caller, const char *what,
+		      const struct request_kind *sends)
+{
+	return role_fault(caller, what, role_needed(sends),
+			  query_kind_has(sends->query, QUERY_GUEST_ADMINS));
 }
 
 /* Unlike at a host's own terminal, --dry-run lowers no role. */
@@ -95,13 +104,14 @@ static enum hv_rc check_command(struct cli *cli)
 	bool for_guests = query_kind_has(sends->query, QUERY_GUEST_ADMINS);
 	_cleanup_free_ char *title = command_title(cli->command);
 	_cleanup_free_ char *quoted = hv_xasprintf("'%s'", title);
+	_cleanup_free_ char *fault = gate_role_fault(cli->caller, quoted, sends);
 
 	if (!gate_admits(cli->command))
 		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root on the host",
 				"%s works on one host's own files, so the API does not run it",
 				quoted);
-	if (cli->caller->role < role_needed(sends) && !(for_guests && cli->caller->guest_admin))
-		return refuse_role(cli, quoted, role_needed(sends), for_guests);
+	if (fault)
+		return cli_fail(cli, HV_NOT_PERMITTED, GATE_ROLE_HINT, "%s", fault);
 	if (cli->caller->refuses_streams &&
 	    (cli->options.follow || cli->command->run == cmd_backups_extract ||
 	     (for_guests && query_kind_has(sends->query, QUERY_STREAM))))
@@ -116,15 +126,14 @@ static enum hv_rc check_command(struct cli *cli)
 
 static enum hv_rc check_type(struct cli *cli, const struct value *v, struct passage *passage)
 {
-	enum role needed = v->form ? form_role(v->form) : ADMIN;
 	const char *form = v->form ? v->form : "at the end";
-	_cleanup_free_ char *what = NULL;
+	_cleanup_free_ char *what =
+	    v->option == NO_OPTION ? hv_xasprintf("the word %.*s", (int)strcspn(form, "]"), form)
+				   : hv_xasprintf("--%s", option_rows[v->option].name);
+	_cleanup_free_ char *fault =
+	    role_fault(cli->caller, what, v->form ? form_role(v->form) : ADMIN, false);
 
-	if (cli->caller->role >= needed)
-		return HV_OK;
-	what = v->option == NO_OPTION ? hv_xasprintf("the word %.*s", (int)strcspn(form, "]"), form)
-				      : hv_xasprintf("--%s", option_rows[v->option].name);
-	return refuse_role(cli, what, needed, false);
+	return fault ? cli_fail(cli, HV_NOT_PERMITTED, GATE_ROLE_HINT, "%s", fault) : HV_OK;
 }
 
 /* ---- paths and files */

@@ -223,12 +223,6 @@ static void change(struct object *o)
 	_cleanup_free_ char *wish = NULL;
 	bool dry_run = false;
 
-	if (o->call->rights.role != ADMIN) {
-		call_refuse(o->call, 0, HV_NOT_PERMITTED, "another token",
-			    "this needs the role administrator, and the token has the role %s",
-			    role_name(o->call->rights.role));
-		return;
-	}
 	if (!read_flags(o->call, options, &dry_run) || !(wish = read_wish(o)))
 		return;
 	o->call->ends_with_caller = false;

@@ -278,7 +278,7 @@ static json_t *operation_of_object(const struct route *route, json_t *named)
 			  reads	 ? "the configuration as in 'export', and the status"
 			  : puts ? "add it, or change the keys that are given, as 'apply' does"
 				 : "change the keys that are given, as 'apply' does",
-			  reads ? VIEWER : ADMIN);
+			  role_needed(route_request(route)));
 	json_t *answers = json_object_get(operation, "responses");
 
 	json_object_set_new(named, name, typed("object"));

@@ -223,7 +223,10 @@ bool route_is_socket(const struct route *route)
 
 const struct request_kind *route_request(const struct route *route)
 {
+	static const struct request_kind applies = {SENDS_COMMAND(VM_ADD)};
 	const struct command *c = route->command;
 
+	if (route->object && strcmp(route->method, "GET") != 0)
+		return &applies;
 	return c->bare.request && strcmp(route->method, "GET") == 0 ? &c->bare : &c->sends;
 }

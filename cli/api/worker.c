@@ -8,6 +8,7 @@
 #include "cli/api/openapi.h"
 #include "cli/api/rest.h"
 #include "cli/api/session.h"
+#include "cli/gate.h"
 #include "proto/api.h"
 
 #include <grp.h>
@@ -95,8 +96,12 @@ static void answer_route(struct call *call, const struct route *route, json_t *v
 	const char *item =
 	    noun && noun->kind ? json_string_value(json_object_get(values, noun->item)) : NULL;
 	const char *vm = json_string_value(json_object_get(values, "vm"));
+	_cleanup_free_ char *fault = gate_role_fault(&call->rights, "this", route_request(route));
 
-	if (!has_right_protocol(call, route_is_socket(route)))
+	/* The gate would refuse it too, but only after the body was read and found right. */
+	if (fault)
+		call_refuse(call, 0, HV_NOT_PERMITTED, GATE_ROLE_HINT, "%s", fault);
+	if (fault || !has_right_protocol(call, route_is_socket(route)))
 		return;
 	/* "a,b" would be two VMs for the command. */
 	if ((vm && !hv_name_valid(vm)) || (item && !hv_name_valid(item)))
