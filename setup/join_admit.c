@@ -66,7 +66,7 @@ enum hv_rc admit_hello(struct call *c)
 
 /* ---------------------------------------------------------------- a host joins */
 
-/* What would only be found out when the host is in the list already. */
+/* Finds the faults that would otherwise show only after the host has joined. */
 static enum hv_rc check_host(struct call *c, const Hv__JoinHost *h)
 {
 	_cleanup_response_ Hv__ControlResponse *status = NULL;
@@ -197,7 +197,7 @@ static enum hv_rc await_list(struct call *c, const Hv__JoinHost *h)
 			   waits_for && *waits_for ? ": " : "", waits_for ? waits_for : "");
 }
 
-/* What the host needs to take part. Sent from here, where it is cleared afterwards. */
+/* The new host's keys. They are sent from here, where they are cleared afterwards. */
 static enum hv_rc send_keys(struct call *c, const Hv__JoinHost *h)
 {
 	_cleanup_qdevice_db_ Hv__QdeviceDb *qdevice = qdevice_db_read(c->place->root);

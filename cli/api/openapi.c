@@ -231,7 +231,9 @@ static char *words_of(const struct route *route, const char *title)
 		has_methods = has_methods || strcmp(other->method, route->method) != 0;
 	}
 	return hv_xasprintf("%s %s %s", title, has_methods ? route->method : "",
-			    has_item ? "many" : "");
+			    !has_item			  ? ""
+			    : route_has_word(route, "vm") ? "all"
+							  : "many");
 }
 
 static json_t *operation_of_command(const struct route *route, json_t *named)

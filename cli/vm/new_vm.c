@@ -93,7 +93,7 @@ enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret)
 
 /*
  * False: the administrator has added no shared storage that takes new VMs, or several storages.
- * Those that hold backups do not count.
+ * Storages with backups do not count.
  */
 static bool take_only_storage(struct cli *cli, Hv__VmSpec *spec)
 {

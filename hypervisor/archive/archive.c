@@ -154,7 +154,7 @@ static enum hv_rc begin_reading(struct query *q, struct archive_db *db, char **r
 	return HV_OK;
 }
 
-/* What was read before an error stays in the answer. */
+/* The rows from before an error stay in the answer. */
 static enum hv_rc end_reading(struct archive_db *db, char **ret_problem)
 {
 	if (archive_db_damaged(db))

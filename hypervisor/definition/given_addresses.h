@@ -4,7 +4,7 @@
  *
  *   <address mac='52:0a:1b:2c:3d:4e' ip='192.0.2.10'/>
  *
- * It lets a VM without a guest agent be found by its address. An entry counts while the VM has an
+ * The note finds a VM without a guest agent by its address. An entry counts while the VM has an
  * interface with that MAC address, so a copy does not inherit it.
  */
 #ifndef HV_HYPERVISOR_DEFINITION_GIVEN_ADDRESSES_H
