@@ -35,10 +35,10 @@ static const struct {
 	{"vm create", "cdrom cloud-init disk dry-run folder force image max-memory max-vcpus memory net "
 		"network-config priority ssh-key stopped timeout uefi user vcpus wait, bios boot disk-bus "
 		"dns dns-search gateway ip nic-model no-secure-boot no-tpm os password-file secure-boot tpm,"
-		" notes tag, storage, host node"},
+		" notes tag, storage, host node, mac origin"},
 	{"vm clone", "dry-run folder force net network-config start timeout wait, dns dns-search gateway ip notes "
 		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus,"
-		" storage"},
+		" storage, mac origin"},
 	{"vm template", "timeout wait"},
 	{"vm untemplate", "timeout wait"},
 	{"vm rename", "timeout wait"},
@@ -183,6 +183,7 @@ static const struct {
 	{"api set", "address certificate key name new-ca port"},
 	{"config save", "overwrite stale"},
 	{"config restore", "dry-run from-cluster off same-fencing start yes"},
+	{"apply", "delete-disks dry-run off-elsewhere prune yes"},
 	{"replay", "local until"},
 	{"help", "schemas"},
     /* clang-format on */

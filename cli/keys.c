@@ -43,6 +43,7 @@ static const struct key device_keys[] = {
 	{"file", "the new disk's file", "PATH"},
 	{"format", "the image's format: qcow2, raw", "qcow2|raw"},
 	{"readonly", "the guest cannot write to the disk: on, off", "on|off"},
+	{"target", "the new disk's name, such as vdc (default: the first free one)", "NAME"},
 	{"bus", "how the disk is attached: virtio, sata, scsi", "virtio|sata|scsi"},
 	{"iops", "the most requests a second, or unlimited", "N|unlimited"},
 	{"throughput", "the most bytes a second, or unlimited", "RATE|unlimited"},

@@ -62,6 +62,23 @@ void cli_notice(struct cli *cli, enum notice notice, const char *fmt, ...)
 		record(cli, notice, fmt, text);
 }
 
+void cli_take_notices(struct cli *cli, const json_t *document)
+{
+	const json_t *list = json_object_get(document, "notices");
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		json_t *item = json_array_get(list, i);
+		const char *code = json_string_value(json_object_get(item, "code"));
+
+		for (size_t k = 0; code && k < ARRAY_SIZE(rows); k++)
+			if (strcmp(rows[k].code, code) == 0)
+				cli_notice(cli, (enum notice)k, "%s",
+					   json_string_value(json_object_get(item, "text")));
+		if (cli->options.json)
+			json_object_set(latest(cli), "advice", json_object_get(item, "advice"));
+	}
+}
+
 void cli_advise(struct cli *cli, const char *fmt, ...)
 {
 	_cleanup_free_ char *line = NULL;

@@ -19,6 +19,8 @@ enum notice {
 void cli_notice(struct cli *cli, enum notice notice, const char *fmt, ...) _printf_(3, 4);
 /* Gives the latest notice a command as its advice (advice.h). Only names may be put into it. */
 void cli_advise(struct cli *cli, const char *fmt, ...) _printf_(2, 3);
+/* Gives the notices in the document of an inner command (caller.h) as the command's own. */
+void cli_take_notices(struct cli *cli, const struct json_t *document);
 const char *notice_code(enum notice notice);
 
 #endif

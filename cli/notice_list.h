@@ -58,6 +58,9 @@
 	X(POINT_DAMAGED, "point-damaged", warning, "a backup point is damaged") \
 	X(RESTORE_PLAN, "restore-plan", note, "where restored disks go, and what the restore needs") \
 	X(RESTORE_WARNING, "restore-warning", warning, "a restore differs from the VM that was backed up") \
+	X(NOT_EXPORTED, "not-exported", warning, "the exported configuration lacks something") \
+	X(NOT_APPLIED, "not-applied", warning, "a part of the applied file has no effect") \
+	X(NOT_STARTED, "not-started", warning, "a VM is left stopped, because another machine may use its disks") \
 	X(RUNS_TWICE, "runs-twice", warning, "a VM may run at both sites") \
 	X(COPY_MOVES, "copy-moves", note, "a copy changes its storage in the background")
 /* clang-format on */

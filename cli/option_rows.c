@@ -605,6 +605,10 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_API_NEW_CA] = {"new-ca", 0, FLAG, FIELD(new_ca), 0, 0, NULL,
 		"replace the API's CA; every client then needs the new one"},
 
+	[OPT_MACS] = {"mac", 0, LIST, FIELD(macs), 0, 0, "MAC",
+		"the next interface's MAC address (default, or if empty: a random one); may be repeated"},
+	[OPT_ORIGIN] = {"origin", 0, TEXT, FIELD(origin), 0, 0, "FILE",
+		"for 'apply': what the VM is made from, which is kept in its definition"},
 	[OPT_PRUNE] = {"prune", 0, FLAG, FIELD(prune), 0, 0, NULL,
 		"also remove what the file lacks; disks are kept"},
 	[OPT_PRUNE_DISKS] = {"delete-disks", 0, FLAG, FIELD(delete_disks), 0, 0, NULL,

@@ -314,6 +314,8 @@ enum option_id {
 	OPT_API_CERTIFICATE,
 	OPT_API_KEY,
 	OPT_API_NEW_CA,
+	OPT_MACS,
+	OPT_ORIGIN,
 	OPT_PRUNE,
 	OPT_PRUNE_DISKS, /* apply --delete-disks */
 	OPT_DISKS_OFF,	 /* apply --off-elsewhere */
@@ -419,7 +421,8 @@ struct options {
 	const char *role, *token_valid, *key;
 	bool guest_admin, new_ca, prune, off_elsewhere;
 	uint32_t port;
-	struct option_list names;
+	struct option_list names, macs;
+	const char *origin;
 	struct option_list option, secret_file, secret_stdin;
 };
 

@@ -5,7 +5,7 @@
 
 const struct topic command_topics[] = {
     {"monitoring", "status, top, check, events, op, report, alert, metrics"},
-    {"cluster", "init, token, join, host, settings, config, pki"},
+    {"cluster", "init, token, join, host, settings, export, apply, config, pki"},
     {"vms", "vm, template, tag"},
     {"devices", "disk, nic, media"},
     {"resources", "storage, network, image, cpu"},

@@ -13,7 +13,7 @@
 #define ZONES "/usr/share/zoneinfo/"
 #define EXAMPLES "--schedule 02:30, 'Mon..Fri 22:00' or 'Sun 03:00 Europe/Berlin' (systemd.time(7))"
 
-static char *host_zone(void)
+char *calendar_host_zone(void)
 {
 	char link[PATH_MAX] = "";
 	const char *name = readlink("/etc/localtime", link, sizeof(link) - 1) > 0
@@ -66,7 +66,7 @@ enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone
 	if (zone && !is_zone(zone))
 		return cli_fail(cli, HV_BAD_INPUT, "timedatectl list-timezones",
 				"'%s' is not the name of a time zone, as Europe/Berlin is", zone);
-	*ret_zone = zone ? steal_ptr(zone) : host_zone();
+	*ret_zone = zone ? steal_ptr(zone) : calendar_host_zone();
 	return HV_OK;
 }
 

@@ -12,5 +12,7 @@
 enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone);
 /* The next three dates of a checked calendar, or as many as it has: an array of texts, in `zone`. */
 struct json_t *calendar_next_dates(const char *calendar, const char *zone);
+/* The zone of a calendar that names none. The caller frees. */
+char *calendar_host_zone(void);
 
 #endif

@@ -67,6 +67,24 @@ LIST("settings", "list", "[KEY]", "the settings, and what they mean",
 	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "No settings.", ANSWER(settings_response))
 LIST("settings", "show", "KEY", "one setting", NULL, 1, 1, OPTIONS(SHOWS), SETTINGS, SETTING_COLUMNS, "", ANSWER(settings_response))
 #undef SETTING_COLUMNS
+COMMAND("", "export", "[SECTION [NAME]]", "print the configuration as YAML, for git and 'hvcluster apply'",
+	"The file has no secrets and no running state, and leaves out what is at its default. With SECTION it has only\n"
+	"that kind of object, and with NAME only one. A fence device's NAME is HOST:DEVICE. Only an administrator gets\n"
+	"the VMs' domain XML and the options of fence agents. The key of --json is config.\n\n"
+	"  hvcluster export >cluster.yaml\n"
+	"  hvcluster export vms web1",
+	0, 2, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_export, ANSWER(json_export))
+COMMAND("", "apply", "FILE", "make the cluster as a YAML or JSON file describes it",
+	"Compares FILE ('-': standard input) with the cluster, shows the difference as ordinary commands, and runs\n"
+	"them. It asks first on a terminal. A script needs --yes only if data or objects would be lost. After a\n"
+	"failure, repeat the command: it does what is still missing.\n\n"
+	"What the file leaves out stays as it is. --prune removes the objects that a section of the file lacks, and\n"
+	"needs the key 'cluster'. A secret is {file: PATH}, {env: NAME} or {value: TEXT}.\n\n"
+	"The keys of --json, also beside a step's error, are changed and steps (command, kind, name, action,\n"
+	"needs_restart, result).\n\n"
+	"  hvcluster apply cluster.yaml --dry-run",
+	1, 1, OPTIONS(SHOWS, OPT_DRY_RUN, OPT_YES, OPT_PRUNE, OPT_PRUNE_DISKS, OPT_DISKS_OFF), SENDS_COMMAND(VM_TASK), cmd_apply,
+	.waits = true, ANSWER(json_apply))
 COMMAND("config", "save", "OUTPUT", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.\n\n"

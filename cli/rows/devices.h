@@ -10,12 +10,12 @@ COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and 
 	"settings are those of 'disk set'. With storage=NAME it is in that storage; on Ceph it is an image.\n"
 	"A VM whose first disk is on Ceph gets an image there by default. PATH is not checked on the other hosts.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add,
-	.keys = "storage,file,bus,iops,throughput", .waits = true, ANSWER(json_disk_added))
+	.keys = "storage,file,target,bus,iops,throughput", .waits = true, ANSWER(json_disk_added))
 COMMAND("disk", "attach", "VM IMAGE|PATH [SETTING=VALUE]...", "attach an existing image or block device",
 	"Settings: format=qcow2 or raw, where the name does not tell it; readonly=on; those of 'disk set'.\n"
 	"With storage=NAME, IMAGE is the name of an image in that Ceph storage.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add,
-	.keys = "storage,format,readonly,bus,iops,throughput", .waits = true, ANSWER(json_disk_added))
+	.keys = "storage,format,readonly,target,bus,iops,throughput", .waits = true, ANSWER(json_disk_added))
 COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk, or change its bus",
 	"iops=500 limits requests a second, throughput=100M bytes a second. 'unlimited' removes a limit.\n"
 	"bus=virtio, sata or scsi moves the disk of a stopped VM, and may give it another name.\n"

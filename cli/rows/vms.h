@@ -12,7 +12,8 @@ COMMAND("vm", "create", "NAME", "make a new VM with its disks, and start it",
 	1, 1, OPTIONS(MAKES_VM, OPT_MEMORY_SIZE, OPT_MAX_MEMORY, OPT_VCPUS, OPT_MAX_VCPUS, OPT_DISKS, OPT_CDROM,
 		OPT_IMAGE, OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_UEFI, OPT_NEW_STOPPED, OPT_PRIORITY,
 		OPT_OS, OPT_BIOS, OPT_SECURE_BOOT, OPT_NO_SECURE_BOOT, OPT_TPM, OPT_NO_TPM, OPT_DISK_BUS, OPT_NIC_MODEL,
-		OPT_BOOT, OPT_NEW_STORAGE, OPT_USER_PASSWORD, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_NEW_HOST, OPT_NEW_NODE),
+		OPT_BOOT, OPT_NEW_STORAGE, OPT_USER_PASSWORD, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_NEW_HOST, OPT_NEW_NODE,
+		OPT_MACS, OPT_ORIGIN),
 	SENDS_COMMAND(VM_TASK), cmd_vm_create, ANSWER(json_new_vm))
 COMMAND("vm", "systems", "", "the hardware that 'vm create --os' gives each system",
 	NULL, 0, 0, OPTIONS(SHOWS), ANY_USER, cmd_vm_systems, ANSWER(json_systems))
@@ -24,7 +25,7 @@ COMMAND("vm", "clone", "VM NAME", "make a new VM from a template, a VM or a snap
 	"--cloud-init replaces the original's user data.",
 	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_CLONE_FULL, OPT_CLONE_LIVE,
 		OPT_CLONE_SNAPSHOT, OPT_CLONE_DISKS, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_CLONE_MAX_MEMORY, OPT_CLONE_MAX_VCPUS,
-		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD, OPT_NEW_STORAGE),
+		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD, OPT_NEW_STORAGE, OPT_MACS, OPT_ORIGIN),
 	SENDS_COMMAND(VM_TASK), cmd_vm_clone, ANSWER(json_new_vm))
 COMMAND("vm", "template", "VM", "make a stopped VM a template for thin clones",
 	"A template cannot be started, and its disks cannot be changed. 'hvcluster vm clone' makes VMs of it.\n"

@@ -140,6 +140,7 @@ static enum hv_rc add_interface(struct network *n, const char *value, Hv__VmSpec
 	hv_assert(getrandom(r, sizeof(r), 0) == sizeof(r));
 	MESSAGE_APPEND(spec, macs,
 		       hv_xasprintf("52:%02x:%02x:%02x:%02x:%02x", r[0], r[1], r[2], r[3], r[4]));
+	new_vm_take_mac(n->cli, spec, spec->n_macs - 1);
 	note_addresses(n, first, spec);
 	json_array_append_new(n->interfaces,
 			      json_pack("{ss so ss sO}", "type", "physical", "name",

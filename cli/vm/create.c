@@ -102,7 +102,7 @@ static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
 	const struct options *o = &cli->options;
 	enum hv_rc rc;
 
-	if (!o->disks.count && !o->image && !o->cdroms.count && !o->nets.count)
+	if (!o->disks.count && !o->image && !o->cdroms.count && !o->nets.count && !o->origin)
 		return cli_fail(cli, HV_USAGE, "--image FILE, or --disk 40G --cdrom ISO",
 				"the VM has nothing to boot from");
 	rc = new_vm_disk_sizes(cli, spec);

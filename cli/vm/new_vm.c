@@ -11,7 +11,9 @@
 #include "cli/vm/task.h"
 #include "proto/new_files.h"
 #include "proto/storage_kind.h"
+#include "proto/tags.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <jansson.h>
 #include <string.h>
@@ -324,10 +326,36 @@ static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const char
 	return cli_task(cli, &task, &plan->files->base, done);
 }
 
+/* cloud-init compares MAC addresses in small letters. */
+void new_vm_take_mac(const struct cli *cli, Hv__VmSpec *spec, size_t i)
+{
+	if (i >= cli->options.macs.count || !*cli->options.macs.items[i])
+		return;
+	message_set(&spec->macs[i], cli->options.macs.items[i]);
+	for (char *c = spec->macs[i]; *c; c++)
+		*c = (char)tolower((unsigned char)*c);
+}
+
+static enum hv_rc read_origin(struct cli *cli, Hv__VmSpec *spec)
+{
+	enum hv_rc rc = new_vm_text(cli, cli->options.origin, &spec->origin);
+
+	if (rc == HV_OK && !notes_valid(spec->origin))
+		return cli_fail(cli, HV_BAD_INPUT, NULL,
+				"--origin takes plain text of at most %u bytes", NOTES_MAX);
+	return rc;
+}
+
 enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec)
 {
 	enum hv_rc rc = cloud_init_read_network(cli, spec);
 
+	if (rc == HV_OK)
+		rc = read_origin(cli, spec);
+	while (spec->n_macs < cli->options.macs.count) {
+		MESSAGE_APPEND(spec, macs, hv_xstrdup(""));
+		new_vm_take_mac(cli, spec, spec->n_macs - 1);
+	}
 	for (size_t i = 0; i < cli->options.nets.count; i++)
 		MESSAGE_APPEND(spec, networks, hv_xstrdup(cli->options.nets.items[i]));
 	if (rc == HV_OK && !*spec->parent_folder)

@@ -33,6 +33,8 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field);
 /* The same, and an image on Ceph becomes "rbd:POOL/IMAGE". */
 enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field);
+/* Replaces spec->macs[i] with that of --mac, if it gives one. */
+void new_vm_take_mac(const struct cli *cli, Hv__VmSpec *spec, size_t i);
 /* NULL: the point has no such attribute. */
 const char *new_vm_attribute(const Hv__BackupSource *point, const char *key);
 /* *ret is malloc'ed, and stays NULL for an empty setting. */

@@ -331,7 +331,8 @@ enum hv_rc view_backup_targets(const struct view *v, const Hv__BackupTargetsRequ
 	return HV_OK;
 }
 
-static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_job *job)
+static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_job *job,
+				   size_t most_vms)
 {
 	const struct backups *b = cluster_backups(c);
 	Hv__BackupJobInfo *info = MESSAGE_NEW(backup_job_info);
@@ -356,13 +357,12 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
 
-		if (info->n_excluded_vms < JOB_VMS_SHOWN &&
-		    (vm->backup.excluded & backup_job_bit(job)))
+		if (info->n_excluded_vms < most_vms && (vm->backup.excluded & backup_job_bit(job)))
 			MESSAGE_APPEND(info, excluded_vms, view_str(vm->name));
 		if (!backup_job_covers(job, vm))
 			continue;
 		info->vm_count++;
-		if (info->n_vms < JOB_VMS_SHOWN && (vm->backup.named & backup_job_bit(job)))
+		if (info->n_vms < most_vms && (vm->backup.named & backup_job_bit(job)))
 			MESSAGE_APPEND(info, vms, view_str(vm->name));
 		info->waiting +=
 		    ((vm->backup.due | vm->backup.copy_due) & backup_job_bit(job)) != 0;
@@ -379,15 +379,17 @@ enum hv_rc view_backup_jobs(const struct view *v, const Hv__BackupJobsRequest *r
 {
 	struct view_budget budget = {.left = VIEW_BYTES};
 	Hv__BackupJobsResponse *list = MESSAGE_NEW(backup_jobs_response);
+	bool one = req && *req->name;
 
 	r->body_case = HV__CONTROL_RESPONSE__BODY_BACKUP_JOBS;
 	r->backup_jobs = list;
 	for (size_t i = 0; i < cluster_backup_job_count(v->c) && !list->more; i++) {
 		const struct backup_job *job = cluster_backup_job_at(v->c, i);
 
-		if (!req || strcmp(job->name, req->after) > 0)
-			list->more =
-			    !view_add(&budget, &list->jobs, &list->n_jobs, job_info(v->c, job));
+		if (one ? strcmp(job->name, req->name) == 0
+			: !req || strcmp(job->name, req->after) > 0)
+			list->more = !view_add(&budget, &list->jobs, &list->n_jobs,
+					       job_info(v->c, job, one ? SIZE_MAX : JOB_VMS_SHOWN));
 	}
 	return HV_OK;
 }

@@ -8,6 +8,7 @@
 #include "hypervisor/definition/given_addresses.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/origin.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "proto/message.h"
 #include "resource/state/network.h"
@@ -199,7 +200,10 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 	const struct hardware hardware = hardware_of(doc);
 	_cleanup_values_ struct xpath_values given = given_addresses_of(doc);
 	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *origin = origin_of(doc);
 
+	show->origin = view_str(origin);
+	b->left -= strlen(show->origin) < b->left ? strlen(show->origin) : b->left;
 	show->resources = resources_info(doc);
 	show->machine = view_str(tree_get(os, "type", "machine"));
 	show->cpu = cpu_of(tree_section(doc, "cpu"));

@@ -32,6 +32,7 @@ static Hv__RuleInfo *rule_info(const struct view *v, const struct rule *rule)
 	info->kind = view_str(rule_kind_name(rule->kind));
 	info->hard = rule->hard;
 	info->mandatory = rule->mandatory;
+	info->followed = rule->followed;
 	info->agent = rule->agent;
 	info->delay_s = rule->delay_s;
 	info->limit_s = rule->limit_s;

@@ -147,6 +147,10 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	show->vm = view_judged_vm(&basis, vm);
 	show->stop_timeout_s = vm->stop_timeout_s;
 	show->lock = view_str(vm->lock);
+	show->has_run = vm->downtime.number != 0;
+	show->restored = vm->restored;
+	show->provisional = vm->task && vm->task->provisional;
+	show->tests_replica = vm->tests_replica;
 	show->notes = view_str(vm->notes);
 	budget.left -= strlen(show->notes);
 	add_attributes(vm, &budget, show);

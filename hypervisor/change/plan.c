@@ -33,8 +33,8 @@ static const struct {
 } verbs[] = {
     {"vm edit", "", plan_edit},
     {"vm set", RESOURCE_KEYS(KEY), plan_set},
-    {"disk add", "file bus iops throughput storage", plan_disk_add},
-    {"disk attach", "format readonly bus iops throughput storage", plan_disk_attach},
+    {"disk add", "file target bus iops throughput storage", plan_disk_add},
+    {"disk attach", "format readonly target bus iops throughput storage", plan_disk_attach},
     {"disk remove", "", plan_disk_remove},
     {"disk set", "bus iops throughput", plan_disk_set},
     {"media insert", "", plan_media_insert},

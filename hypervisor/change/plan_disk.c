@@ -62,10 +62,11 @@ static bool has_scsi(xmlDocPtr doc)
 	return false;
 }
 
-/* Gives the disk the first free target of that bus. */
+/* Gives the disk the target that the change names, or else the first free one of that bus. */
 static bool put_on_bus(struct plan *p, xmlNodePtr disk, const char *bus)
 {
 	const char *prefix = strcmp(bus, "virtio") == 0 ? "vd" : "sd";
+	const char *wanted = change_setting(p->change, "target");
 
 	if (strcmp(bus, "scsi") == 0 && !has_scsi(p->doc)) {
 		xmlNodePtr controller = plan_add_device(p, "controller");
@@ -76,12 +77,16 @@ static bool put_on_bus(struct plan *p, xmlNodePtr disk, const char *bus)
 	for (int letter = 'a'; letter <= 'z'; letter++) {
 		_cleanup_free_ char *target = hv_xasprintf("%s%c", prefix, letter);
 
-		if (device_find(p->doc, target))
+		if (device_find(p->doc, target) || (wanted && strcmp(wanted, target) != 0))
 			continue;
 		tree_set(disk, "target", "dev", target);
 		tree_set(disk, "target", "bus", bus);
 		return true;
 	}
+	if (wanted)
+		return plan_refuse(p, HV_BAD_INPUT,
+				   "target=%.16s is no free name from %sa to %sz, as bus=%s needs",
+				   wanted, prefix, prefix, bus);
 	return plan_refuse(p, HV_LIMIT,
 			   "VM %s has all disks from %sa to %sz: add more with 'hvcluster vm edit'",
 			   p->vm, prefix, prefix);

@@ -27,7 +27,7 @@ static xmlNodePtr named_nic(struct plan *p)
 	return NULL;
 }
 
-static bool is_unicast_mac(const char *mac)
+bool mac_is_unicast(const char *mac)
 {
 	for (size_t i = 0; i < 17; i++)
 		if (i % 3 == 2 ? mac[i] != ':' : !isxdigit((unsigned char)mac[i]))
@@ -99,10 +99,8 @@ bool plan_nic_add(struct plan *p)
 	xmlNodePtr nic = plan_add_device(p, "interface");
 	const char *mac = change_setting(p->change, "mac"), *model = usual_model(p->doc);
 
-	if (mac && !is_unicast_mac(mac))
-		return plan_refuse(p, HV_BAD_INPUT,
-				   "'%.64s' is not a unicast MAC address such as 52:54:00:12:34:56",
-				   mac);
+	if (mac && !mac_is_unicast(mac))
+		return plan_refuse(p, HV_BAD_INPUT, MAC_FAULT, mac);
 	if (!plan_word(p, "model", GUEST_NIC_MODELS, &model))
 		return false;
 	if (mac)

@@ -2,9 +2,11 @@
 /* Plans a new VM: its definition, its folder and the files to make. Changes nothing. */
 #include "hypervisor/vm_files/vm_files.h"
 
+#include "hypervisor/change/plan.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/given_addresses.h"
 #include "hypervisor/definition/hardware.h"
+#include "hypervisor/definition/origin.h"
 #include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/network_name.h"
@@ -63,6 +65,8 @@ static void give_identity(xmlDocPtr doc, const Hv__VmSpec *spec)
 		    n < spec->n_macs && *spec->macs[n] ? hv_xstrdup(spec->macs[n]) : random_mac();
 
 		n++;
+		if (!mac_is_unicast(mac))
+			fail(HV_BAD_INPUT, MAC_FAULT, mac);
 		if (!spec->isolated)
 			tree_set(tree_ensure(interface, "mac"), NULL, "address", mac);
 		xmlUnsetProp(tree_child(tree_child(interface, "virtualport"), "parameters"),
@@ -70,11 +74,13 @@ static void give_identity(xmlDocPtr doc, const Hv__VmSpec *spec)
 	}
 	if (n < spec->n_macs)
 		fail(HV_BAD_INPUT,
-		     "--ip is given more often than the VM has network interfaces (%zu)", n);
+		     "--ip or --mac is given more often than the VM has network interfaces (%zu)",
+		     n);
 	if (!spec->isolated)
 		given_addresses_forget(doc);
 	for (size_t i = 0; i < spec->n_addresses; i++)
 		given_addresses_add(doc, spec->addresses[i]->mac, spec->addresses[i]->ip);
+	origin_set(doc, spec->origin);
 }
 
 /* The link is down, and libvirt's tap device is in no bridge in case somebody brings it up. */

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/config/compare.h"
+
+#include "cli/notice.h"
+#include "proto/tags.h"
+
+json_t *compare_keys(const struct config_field *fields, const json_t *want, const json_t *have)
+{
+	json_t *changed = json_object();
+
+	EACH_FIELD (f, fields) {
+		json_t *wanted = json_object_get(want, f->name);
+
+		if (wanted && !field_same(f, json_object_get(have, f->name), wanted))
+			json_object_set(changed, f->name, wanted);
+	}
+	return changed;
+}
+
+enum hv_rc compare_refuse_fixed(struct plan *plan, const struct config_field *fields,
+				const json_t *changed, const json_t *have, const char *part)
+{
+	EACH_FIELD (f, fields) {
+		_cleanup_free_ char *now = NULL;
+
+		if (!(f->flags & FIELD_FIXED) || !json_object_get(changed, f->name))
+			continue;
+		now = value_word(json_object_get(have, f->name));
+		return plan_refuse(plan, HV_REFUSED,
+				   "the present value in the file; or remove it, and apply again",
+				   "%s%s cannot change, and is %s", part, f->name,
+				   *now ? now : "not set");
+	}
+	return HV_OK;
+}
+
+bool compare_skips(struct plan *plan, const json_t *have)
+{
+	if (*text_at(have, ".foreign"))
+		cli_notice(plan->cli, NOTICE_NOT_APPLIED, "%s %s is left as it is: %s",
+			   plan->kind->noun, plan->name, text_at(have, ".foreign"));
+	return *text_at(have, ".foreign");
+}
+
+static enum hv_rc check_new(struct plan *plan, const json_t *want)
+{
+	EACH_FIELD (f, plan->kind->fields()) {
+		json_t *value = json_object_get(want, f->name), *secret;
+		const char *key, *missing = json_is_null(value) ? f->name : NULL;
+
+		json_object_foreach(value, key, secret) missing =
+		    json_is_null(secret) ? key : missing;
+		if (missing || (!value && (f->flags & FIELD_NEEDED) && f->shape == SHAPE_SECRET))
+			return plan_refuse(plan, HV_BAD_INPUT, NULL,
+					   "it is new, and needs its secret '%s' as " SECRET_FORMS,
+					   missing ? missing : f->name);
+		if ((f->flags & FIELD_NEEDED) && field_is_preset(f, value))
+			return plan_refuse(plan, HV_BAD_INPUT, NULL,
+					   "it is new, and needs the key '%s': %s", f->name,
+					   field_help(f));
+	}
+	return HV_OK;
+}
+
+static bool gives_secret(const struct config_field *fields, const json_t *want)
+{
+	EACH_FIELD (f, fields)
+		if ((f->shape == SHAPE_SECRET || f->shape == SHAPE_SECRETS) &&
+		    !field_same(f, NULL, json_object_get(want, f->name)))
+			return true;
+	return false;
+}
+
+static json_t *object_afterwards(const struct config_field *fields, json_t *want,
+				 const json_t *changed, json_t *have)
+{
+	json_t *whole = exported_object(fields, have);
+
+	EACH_FIELD (f, fields) {
+		const json_t *value = json_object_get(changed, f->name);
+
+		if (value && !field_is_preset(f, value))
+			EACH_TAG (key, f->ends)
+				json_object_del(whole, key);
+	}
+	json_object_update(whole, want);
+	return whole;
+}
+
+enum hv_rc compare_object(struct plan *plan, json_t *want, json_t *have)
+{
+	const struct kind *kind = plan->kind;
+	json_auto_t *changed = NULL, *whole = NULL;
+	const struct cluster *state = NULL;
+	enum hv_rc rc;
+
+	if (compare_skips(plan, have))
+		return HV_OK;
+	rc = kind->tidy ? kind->tidy(plan, want, have) : HV_OK;
+	if (rc == HV_OK && !have)
+		rc = check_new(plan, want);
+	if (rc == HV_OK && !have)
+		kind->add(plan, want);
+	if (rc == HV_OK && have && gives_secret(kind->fields(), want))
+		rc = present_state(plan->present, &state);
+	if (rc != HV_OK || !have)
+		return rc;
+	if (state)
+		kind->add_secrets(state, plan->name, have);
+	changed = compare_keys(kind->fields(), want, have);
+	rc = compare_refuse_fixed(plan, kind->fields(), changed, have, "");
+	if (rc != HV_OK || !json_object_size(changed))
+		return rc;
+	whole = object_afterwards(kind->fields(), want, changed, have);
+	return kind->change(plan, changed, whole, have);
+}
+
+static void prune(struct plan *plan, const json_t *section, json_t *present)
+{
+	json_auto_t *names = sorted_keys(present);
+
+	plan->phase = plan->kind->removal;
+	for (size_t i = 0; (plan->name = text_in(names, i)); i++) {
+		struct step *step;
+
+		if (json_object_get(section, plan->name) ||
+		    *text_at(json_object_get(present, plan->name), ".foreign"))
+			continue;
+		plan->kind->remove(plan);
+		step = plan->steps[plan->count - 1];
+		if (!step->loss)
+			step_loses(step, "The %s %s is removed.", plan->kind->noun, plan->name);
+	}
+}
+
+static enum hv_rc compare_section(struct plan *plan, json_t *section)
+{
+	json_auto_t *present = json_object(), *names = sorted_keys(section);
+	bool prunes = plan->cli->options.prune;
+	const char *only = !prunes && json_array_size(names) == 1 ? text_in(names, 0) : NULL;
+	enum hv_rc rc = plan->kind->fetch(plan->present, only, present);
+
+	for (size_t i = 0; rc == HV_OK && (plan->name = text_in(names, i)); i++) {
+		plan->phase = plan->kind->phase;
+		rc = compare_object(plan, json_object_get(section, plan->name),
+				    json_object_get(present, plan->name));
+	}
+	if (rc == HV_OK && prunes)
+		prune(plan, section, present);
+	return rc;
+}
+
+enum hv_rc compare_all(struct plan *plan)
+{
+	enum hv_rc rc = HV_OK;
+
+	for (size_t i = 0; rc == HV_OK && (plan->kind = kind_at(i)); i++) {
+		json_t *section = json_object_get(plan->wish, plan->kind->name);
+
+		if (section)
+			rc = (plan->kind->plan ? plan->kind->plan : compare_section)(plan, section);
+	}
+	plan_sort(plan);
+	return rc;
+}

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The section `storages`. Those that the cluster makes for VMs' folders are not in it. */
+#include "base/text.h"
+#include "cli/backup.h"
+#include "cli/ceph_monitors.h"
+#include "cli/config/kind.h"
+#include "cli/file.h"
+#include "cli/values.h"
+#include "proto/message.h"
+#include "proto/rbd_source.h"
+
+/* clang-format off */
+static const struct config_field fields[] = {
+	{"path", .flags = FIELD_NEEDED | FIELD_FIXED, .form = "PATH",
+	 .help = "the folder or device on the hosts, libvirt's pool:NAME, or rbd for Ceph"},
+	{"local", OPT_LOCAL_STORAGE, .flags = FIELD_FIXED},
+	{"nfs", .option = OPT_NFS},
+	{"hosts", OPT_ONLY_HOSTS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .none = "all"},
+	{"monitors", OPT_RBD_MONITORS, SHAPE_LIST, .flags = FIELD_COMMAS},
+	{"pool", OPT_RBD_POOL, .flags = FIELD_FIXED},
+	{"user", .option = OPT_RBD_USER},
+	{"key", OPT_RBD_KEY_FILE, SHAPE_SECRET, .help = "rbd: the user's keyring, or only its key"},
+	{"blocklist", OPT_RBD_BLOCKLIST, .off = OPT_RBD_NO_BLOCKLIST},
+	{0},
+};
+/* clang-format on */
+FIELDS_FUNCTION(storage_fields, fields)
+
+static json_t *monitor_list(const char *monitors)
+{
+	_cleanup_free_ char *copy = hv_xstrdup(monitors);
+	json_t *list = json_array();
+
+	for (char *rest = copy, *monitor; (monitor = strsep(&rest, ","));)
+		json_array_append_new(list, json_text(monitor));
+	return list;
+}
+
+static json_t *storage_object(const Hv__StorageItem *s)
+{
+	enum storage_kind kind = storage_kind_find(s->kind);
+	json_t *object = json_pack("{so sb so}", "path", json_text(s->place), "local",
+				   kind == STORAGE_KIND_LOCAL, "hosts",
+				   value_of_names(s->only_hosts, s->n_only_hosts));
+	_cleanup_free_ char *user = NULL;
+
+	if (kind == STORAGE_KIND_NFS)
+		json_object_set_new(object, "nfs", json_text(s->source));
+	if (kind != STORAGE_KIND_RBD || !rbd_source_valid(s->source))
+		return object;
+	user = rbd_source_user(s->source);
+	json_object_update_new(object, json_pack("{ss so so so sb sn}", "path", "rbd", "pool",
+						 json_text(text_after(s->place, HV_RBD)), "user",
+						 json_text(user), "monitors",
+						 monitor_list(rbd_source_monitors(s->source)),
+						 "blocklist", s->blocklist, "key"));
+	return object;
+}
+
+static enum hv_rc fetch_storages(struct present *p, const char *name, json_t *into)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc;
+
+	query.name = (char *)(name ? name : "");
+	rc = name ? present_look(p, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r)
+		  : PRESENT_ASK(p, STORAGE_LIST, &query, &r);
+	for (size_t i = 0; rc == HV_OK && r && i < r->storage_list->n_storages; i++)
+		if (!r->storage_list->storages[i]->automatic)
+			json_object_set_new(into, r->storage_list->storages[i]->name,
+					    storage_object(r->storage_list->storages[i]));
+	return rc;
+}
+
+static enum hv_rc tidy_ceph(struct plan *plan, json_t *want, const json_t *have)
+{
+	const char *bare = text_after(text_at(want, "user"), "client.");
+	_cleanup_free_ char *given = value_word(json_object_get(want, "monitors"));
+	_cleanup_free_ char *monitors = ceph_monitors_normalize(given);
+	char *key;
+
+	if (bare)
+		json_object_set_new(want, "user", json_string(bare));
+	if (*given)
+		json_object_set_new(want, "monitors", monitor_list(monitors));
+	if (!*text_at(want, "key"))
+		return HV_OK;
+	key = rbd_key_find(text_at(want, "key"),
+			   text_at(*text_at(want, "user") ? want : have, "user"));
+	if (!key)
+		return plan_refuse(plan, HV_BAD_INPUT, "ceph auth get client.USER",
+				   "its key is neither a key of Ceph nor a keyring with its user");
+	json_object_set_new(want, "key", json_string(key));
+	secret_free(key);
+	return HV_OK;
+}
+
+static enum hv_rc tidy_storage(struct plan *plan, json_t *want, const json_t *have)
+{
+	_cleanup_free_ char *path = hv_xstrdup(text_at(want, "path"));
+
+	if (*path == '/') {
+		storage_place_tidy(path);
+		json_object_set_new(want, "path", json_string(path));
+	} else if (*path && !value_is(path, "rbd") && !strchr(path, ':')) {
+		return plan_refuse(plan, HV_BAD_INPUT, NULL, "its path must begin with '/'");
+	}
+	if (!have && value_is(path, "rbd") && !json_object_get(want, "key"))
+		json_object_set_new(want, "key", json_null());
+	return tidy_ceph(plan, want, have);
+}
+
+static void add_key(const struct cluster *c, const char *name, json_t *have)
+{
+	const struct storage *s = cluster_storage_by_name(c, name);
+	_cleanup_message_ Hv__Command *command = s ? backup_storage(s) : NULL;
+
+	if (command)
+		json_object_set_new(have, "key", json_string_nocheck(command->storage_add->key));
+}
+
+static void add_storage(struct plan *plan, json_t *want)
+{
+	struct step *step = step_add(plan, ACTION_ADD, "storage add", plan->name);
+
+	step_word(step, "%s", text_at(want, "path"));
+	step_options(step, fields, want, true);
+}
+
+static enum hv_rc change_storage(struct plan *plan, json_t *changed, json_t *whole,
+				 const json_t *have)
+{
+	if (json_object_get(changed, "user"))
+		json_object_set(changed, "key", json_object_get(whole, "key"));
+	step_options(step_add(plan, ACTION_CHANGE, "storage set", plan->name), fields, changed,
+		     false);
+	return HV_OK;
+}
+
+static void remove_storage(struct plan *plan)
+{
+	step_add(plan, ACTION_REMOVE, "storage remove", plan->name);
+}
+
+const struct kind kind_storages = {.name = "storages",
+				   .noun = "storage",
+				   .help = "A storage, as in 'hvcluster storage add'.",
+				   .fields = storage_fields,
+				   .phase = PHASE_STORAGES,
+				   .removal = PHASE_REMOVE_REST,
+				   .fetch = fetch_storages,
+				   .add = add_storage,
+				   .change = change_storage,
+				   .remove = remove_storage,
+				   .tidy = tidy_storage,
+				   .add_secrets = add_key};

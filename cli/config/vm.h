@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm.h - the section `vms`, for its files. Refusals are reported.
+ *
+ * A present VM has these further keys (kind.h):
+ *
+ *   .active    a host has it, so some changes wait for a restart, and others are refused
+ *   .unproven  its disks existed before it was added, and it has not run here since
+ *   .has_run   it has run in this cluster
+ *   .origin    origin.h; .digests likewise
+ *   .awaits    the operation of a short task, after which the VM may be another
+ *   .provisional  its disks are still being made
+ *   .drives    the targets of its CD drives
+ *   .needs     the VMs that must run before it starts
+ *   .new       it does not exist yet, and its keys are a forecast
+ */
+#ifndef HV_CLI_CONFIG_VM_H
+#define HV_CLI_CONFIG_VM_H
+
+#include "cli/config/compare.h"
+
+/* ---- vm_fields.c */
+const struct config_field *vm_fields(void);
+extern const struct config_field disk_fields[], nic_fields[];
+
+/* ---- vm_present.c */
+/* *ret stays NULL if there is no such VM. Without `sizes` its disks lack size and storage. */
+enum hv_rc vm_fetch(struct present *p, const char *name, bool sizes, json_t **ret);
+/* Has each VM's UUID by its name. */
+enum hv_rc vm_list_names(struct present *p, json_t **ret);
+/* Before many VMs are fetched with sizes: one query in place of one for each. */
+void vm_expect(struct present *p, size_t count);
+enum hv_rc vm_fetch_section(struct present *p, const char *name, json_t *into);
+
+/* ---- vm_new.c */
+/* Adds the step that makes the VM. `source` is the VM of its key `template`. *ret: the forecast. */
+enum hv_rc vm_plan_new(struct plan *plan, json_t *want, const json_t *source, json_t **ret);
+/* Does the file describe disks that exist already? */
+bool vm_names_files(const json_t *want);
+
+/* ---- vm_change.c: all steps of a VM but its start and stop. `have->.active` is as after its stop. */
+enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have);
+/* For what only a stopped VM can do: refuses if the VM is active. */
+enum hv_rc vm_need_stopped(struct plan *plan, const json_t *have, const char *what);
+/* ---- vm_disks.c, vm_nics.c */
+enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have);
+enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *have);
+enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *have);
+
+/* ---- vms.c */
+/* After step i has made a VM: plans its further steps from what it really is. */
+enum hv_rc vm_plan_again(struct plan *plan, size_t i);
+
+#endif

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The steps that change a VM: `vm set`, its devices, and whether it is a template. */
+#include "cli/config/vm.h"
+#include "proto/tags.h"
+
+#define KEYS_A_COMMAND (CLI_ARGS_MAX - 1)
+#define OF_STOPPED_VMS "firmware,secure_boot,tpm,drives"
+#define AT_NEXT_START "max_memory,max_vcpus,os,cpu_model,boot"
+
+enum hv_rc vm_need_stopped(struct plan *plan, const json_t *have, const char *what)
+{
+	if (!flag_at(have, ".active"))
+		return HV_OK;
+	return plan_refuse(plan, HV_REFUSED,
+			   "stop the VM, and apply again; or 'state: stopped' in the file",
+			   "%s cannot change while the VM runs", what);
+}
+
+static bool waits_for_restart(const char *key, const json_t *changed, const json_t *have)
+{
+	if (strcmp(key, "memory") == 0)
+		return size_at(changed, key) > size_at(have, "max_memory");
+	if (strcmp(key, "vcpus") == 0)
+		return number_at(changed, key) < number_at(have, key) ||
+		       number_at(changed, key) > number_at(have, "max_vcpus");
+	return tags_have(AT_NEXT_START, key) &&
+	       !json_equal(json_object_get(changed, key), json_object_get(have, key));
+}
+
+static void note_loss(struct step *step, const char *key, const json_t *want, const json_t *have)
+{
+	bool loses = strcmp(key, "tpm") == 0 ? flag_at(have, key)
+					     : tags_have("firmware,secure_boot", key) &&
+						   is_at(have, "firmware", "uefi");
+
+	if (!loses || step->loss)
+		return;
+	step_option(step, OPT_YES, NULL);
+	/* A new clone has nothing of its own yet. */
+	if (!flag_at(have, ".new") || *text_at(want, "xml"))
+		step_loses(step, "VM %s loses its UEFI settings or its TPM, with the keys in them.",
+			   step->name);
+}
+
+/* The keys of `changed` that have the flag, or only those in `keys`. They are taken out of `changed`. */
+static void put_keys(struct plan *plan, json_t *changed, const json_t *want, const json_t *have,
+		     unsigned flag, const char *keys)
+{
+	struct step *step = NULL;
+
+	EACH_FIELD (f, vm_fields()) {
+		const json_t *value = json_object_get(changed, f->name);
+
+		if (!value || !(f->flags & flag) || (keys && !tags_have(keys, f->name)))
+			continue;
+		if (!step || json_array_size(step->words) > KEYS_A_COMMAND)
+			step = step_add(plan, ACTION_CHANGE, "vm set", plan->name);
+		if (f->none && field_is_preset(f, value))
+			step_word(step, "%s=%s", f->name, f->none);
+		else
+			step_pair(step, f->name, value);
+		step->needs_restart |=
+		    flag_at(have, ".active") && waits_for_restart(f->name, changed, have);
+		note_loss(step, f->name, want, have);
+	}
+	EACH_TAG (key, keys)
+		json_object_del(changed, key);
+}
+
+/* A maximum that is not named may follow its value. */
+static void keep_maximum(json_t *changed, const json_t *want, const char *key, const char *max)
+{
+	if (json_object_get(changed, key) && json_object_get(want, max))
+		json_object_set(changed, max, json_object_get(want, max));
+}
+
+static enum hv_rc plan_hardware(struct plan *plan, json_t *changed, json_t *want, json_t *have)
+{
+	/* A medium must be out before its drive goes, and a drive there before its medium. */
+	bool fewer_drives = json_object_get(changed, "drives") &&
+			    number_at(want, "drives") < number_at(have, "drives");
+	enum hv_rc rc = HV_OK;
+
+	EACH_TAG (key, OF_STOPPED_VMS)
+		if (rc == HV_OK && json_object_get(changed, key))
+			rc = vm_need_stopped(plan, have, key);
+	if (rc == HV_OK)
+		rc = vm_plan_disks(plan, want, have);
+	if (rc == HV_OK)
+		rc = vm_plan_nics(plan, want, have);
+	if (rc == HV_OK && fewer_drives)
+		rc = vm_plan_media(plan, want, have);
+	keep_maximum(changed, want, "memory", "max_memory");
+	keep_maximum(changed, want, "vcpus", "max_vcpus");
+	put_keys(plan, changed, want, have, FIELD_RESOURCE, OF_STOPPED_VMS);
+	put_keys(plan, changed, want, have, FIELD_RESOURCE, NULL);
+	return rc == HV_OK && !fewer_drives ? vm_plan_media(plan, want, have) : rc;
+}
+
+enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have)
+{
+	json_auto_t *changed = compare_keys(vm_fields(), want, have);
+	const json_t *is_template = json_object_get(changed, "is_template");
+	enum hv_rc rc =
+	    json_is_true(is_template) ? vm_need_stopped(plan, have, "is_template") : HV_OK;
+
+	if (json_is_false(is_template))
+		step_add(plan, ACTION_CHANGE, "vm untemplate", plan->name);
+	if (rc == HV_OK)
+		rc = plan_hardware(plan, changed, want, have);
+	put_keys(plan, changed, want, have, FIELD_ATTRIBUTE, NULL);
+	if (json_is_true(is_template))
+		step_add(plan, ACTION_CHANGE, "vm template", plan->name);
+	return rc;
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The steps for a VM's disks, which are matched by their targets, and for its media. */
+#include "base/size.h"
+#include "base/text.h"
+#include "cli/config/vm.h"
+#include "cli/values.h"
+#include "proto/tags.h"
+
+#define LIMITS "iops,throughput"
+
+static struct step *disk_step(struct plan *plan, enum step_action action, const char *title,
+			      const char *word)
+{
+	struct step *step = step_add(plan, action, title, plan->name);
+
+	step_word(step, "%s", word);
+	return step;
+}
+
+static void put_settings(struct step *step, const json_t *disk, const char *keys)
+{
+	EACH_TAG (key, keys)
+		if (!field_is_preset(field_find(disk_fields, key), json_object_get(disk, key)))
+			step_pair(step, key, json_object_get(disk, key));
+}
+
+static const char *bus_of(const char *target, const json_t *disk, const json_t *have)
+{
+	const char *other;
+	json_t *present;
+
+	if (*text_at(disk, "bus") || text_starts(target, "vd"))
+		return *text_at(disk, "bus") ? text_at(disk, "bus") : "virtio";
+	json_object_foreach(json_object_get(have, "disks"), other,
+			    present) if (is_at(present, "bus", "scsi")) return "scsi";
+	return "sata";
+}
+
+static enum hv_rc add_disk(struct plan *plan, const char *target, const json_t *disk,
+			   const json_t *have)
+{
+	const char *file = text_at(disk, "file");
+	bool on_ceph = *file && *file != '/' && *text_at(disk, "storage");
+	struct step *step;
+
+	if (!*file && !*text_at(disk, "size"))
+		return plan_refuse(plan, HV_BAD_INPUT, NULL,
+				   "its disk %s is new, and needs 'size' or 'file'", target);
+	if (*file && !flag_at(disk, "readonly") && !flag_at(have, ".unproven") &&
+	    !plan->cli->options.off_elsewhere)
+		return plan_refuse(
+		    plan, HV_REFUSED, "--off-elsewhere, if no other machine uses that file",
+		    "its new disk %s would write to %s, which exists already", target, file);
+	if (*file)
+		step = disk_step(plan, ACTION_ADD, "disk attach", on_ceph ? path_base(file) : file);
+	else
+		step = disk_step(plan, ACTION_ADD, "disk add", text_at(disk, "size"));
+	step_word(step, "target=%s", target);
+	step_word(step, "bus=%s", bus_of(target, disk, have));
+	put_settings(step, disk,
+		     !*file    ? "storage"
+		     : on_ceph ? "storage,readonly"
+			       : "format,readonly");
+	put_settings(step, disk, LIMITS);
+	return HV_OK;
+}
+
+/* Commands round sizes up, and a size that is not known is left alone. */
+static enum hv_rc resize(struct plan *plan, const char *target, const json_t *disk,
+			 const json_t *present)
+{
+	uint64_t wanted = size_at(disk, "size"), now = size_at(present, "size");
+
+	if (!wanted || !now || (wanted <= now && now - wanted < HV_MIB))
+		return HV_OK;
+	if (wanted < now)
+		return plan_refuse(plan, HV_REFUSED, "the present size in the file",
+				   "its disk %s has %s, and cannot shrink to %s", target,
+				   text_at(present, "size"), text_at(disk, "size"));
+	step_word(disk_step(plan, ACTION_CHANGE, "disk resize", target), "%s",
+		  text_at(disk, "size"));
+	return HV_OK;
+}
+
+static enum hv_rc change_disk(struct plan *plan, const char *target, const json_t *disk,
+			      const json_t *present)
+{
+	json_auto_t *changed = compare_keys(disk_fields, disk, present);
+	_cleanup_free_ char *part = hv_xasprintf("disk %s: ", target);
+	struct step *step = NULL;
+	enum hv_rc rc;
+
+	json_object_del(changed, "format"); /* as the file, it changes with a snapshot or a move */
+	rc = compare_refuse_fixed(plan, disk_fields, changed, present, part);
+	if (rc == HV_OK && *text_at(changed, "storage") && *text_at(present, "storage")) {
+		step = disk_step(plan, ACTION_CHANGE, "disk move", target);
+		step_word(step, "%s", text_at(changed, "storage"));
+		step_option(step, OPT_WAIT, NULL);
+		step = NULL;
+	}
+	EACH_TAG (key, LIMITS) {
+		if (!json_object_get(changed, key))
+			continue;
+		step = step ? step : disk_step(plan, ACTION_CHANGE, "disk set", target);
+		step_pair(step, key, json_object_get(changed, key));
+	}
+	return rc == HV_OK ? resize(plan, target, disk, present) : rc;
+}
+
+static void remove_disk(struct plan *plan, const char *target, const json_t *present, bool is_new)
+{
+	struct step *step = disk_step(plan, ACTION_REMOVE, "disk remove", target);
+	bool deletes = plan->cli->options.delete_disks && flag_at(present, ".own");
+
+	if (deletes) {
+		step_option(step, OPT_DELETE_FILE, NULL);
+		step_option(step, OPT_YES, NULL);
+	}
+	if (!is_new)
+		step_loses(step, "VM %s loses its disk %s; %s is %s.", plan->name, target,
+			   text_at(present, "file"), deletes ? "DELETED" : "kept");
+}
+
+enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have)
+{
+	json_t *wanted = json_object_get(want, "disks"), *present = json_object_get(have, "disks");
+	json_auto_t *targets = sorted_keys(wanted), *former = sorted_keys(present);
+	enum hv_rc rc = HV_OK;
+	const char *target;
+
+	for (size_t i = 0; rc == HV_OK && (target = text_in(targets, i)); i++) {
+		const json_t *disk = json_object_get(wanted, target),
+			     *now = json_object_get(present, target);
+
+		rc =
+		    now ? change_disk(plan, target, disk, now) : add_disk(plan, target, disk, have);
+	}
+	for (size_t i = 0; wanted && plan->cli->options.prune && (target = text_in(former, i)); i++)
+		if (!json_object_get(wanted, target))
+			remove_disk(plan, target, json_object_get(present, target),
+				    flag_at(have, ".new") && !*text_at(want, "xml"));
+	return rc;
+}
+
+/* ---- media */
+
+/* The definition has the path that STORAGE:NAME or NAME has stood for. */
+static bool is_medium(const char *path, const char *wanted)
+{
+	const char *name = strchr(wanted, ':') ? strchr(wanted, ':') + 1 : wanted;
+
+	return value_is(path, wanted) ||
+	       (*wanted && *wanted != '/' && text_ends(path, name) && strlen(path) > strlen(name) &&
+		strchr("/-", path[strlen(path) - strlen(name) - 1]));
+}
+
+enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *have)
+{
+	const json_t *wanted = json_object_get(want, "cdroms"),
+		     *present = json_object_get(have, "cdroms");
+	const json_t *drives = json_object_get(have, ".drives");
+
+	for (size_t i = 0; wanted && (text_in(wanted, i) || text_in(present, i)); i++) {
+		const char *medium = text_in(wanted, i) ? text_in(wanted, i) : "";
+		struct step *step;
+
+		if (is_medium(text_in(present, i) ? text_in(present, i) : "", medium))
+			continue;
+		if (i > 0 && !text_in(drives, i) && !flag_at(have, ".new"))
+			return plan_refuse(plan, HV_REFUSED,
+					   "first 'drives' alone, while the VM is stopped",
+					   "it has fewer CD drives than 'cdroms' needs");
+		step = step_add(plan, ACTION_CHANGE, *medium ? "media insert" : "media eject",
+				plan->name);
+		if (*medium)
+			step_word(step, "%s", medium);
+		if (text_in(drives, i))
+			step_word(step, "%s", text_in(drives, i));
+	}
+	return HV_OK;
+}

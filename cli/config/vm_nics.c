@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The steps for a VM's network interfaces. */
+#include "cli/config/vm.h"
+#include "proto/tags.h"
+
+#define SETTINGS "model,link,inbound,outbound"
+#define NONE SIZE_MAX
+
+/* The first present interface that is not taken, and has that MAC address unless it is "". */
+static size_t take(const json_t *present, bool *taken, const char *mac)
+{
+	for (size_t i = 0; i < json_array_size(present); i++) {
+		if (taken[i] || (*mac && !is_at(json_array_get(present, i), "mac", mac)))
+			continue;
+		taken[i] = true;
+		return i;
+	}
+	return NONE;
+}
+
+static struct step *nic_step(struct plan *plan, enum step_action action, const char *title,
+			     const json_t *present, size_t i)
+{
+	struct step *step = step_add(plan, action, title, plan->name);
+	const char *mac = text_at(json_array_get(present, i), "mac");
+
+	if (*mac)
+		step_word(step, "%s", mac);
+	else
+		step_word(step, "%zu", i + 1);
+	return step;
+}
+
+static enum hv_rc add_nic(struct plan *plan, const json_t *nic)
+{
+	struct step *step = step_add(plan, ACTION_ADD, "nic add", plan->name);
+
+	if (!*text_at(nic, "network"))
+		return plan_refuse(plan, HV_BAD_INPUT, NULL,
+				   "a new interface needs the key 'network'");
+	step_word(step, "%s", text_at(nic, "network"));
+	EACH_TAG (key, "mac," SETTINGS)
+		if (!field_is_preset(field_find(nic_fields, key), json_object_get(nic, key)))
+			step_pair(step, key, json_object_get(nic, key));
+	return HV_OK;
+}
+
+static enum hv_rc change_nic(struct plan *plan, const json_t *nic, const json_t *have, size_t i)
+{
+	const json_t *present = json_object_get(have, "nics"), *now = json_array_get(present, i);
+	json_auto_t *changed = compare_keys(nic_fields, nic, now);
+	struct step *step = NULL;
+
+	if (is_at(now, ".bridge", text_at(changed, "network")))
+		json_object_del(changed, "network");
+	EACH_TAG (key, "network," SETTINGS) {
+		if (!json_object_get(changed, key))
+			continue;
+		step = step ? step : nic_step(plan, ACTION_CHANGE, "nic set", present, i);
+		step_pair(step, key, json_object_get(changed, key));
+	}
+	return json_object_get(changed, "model")
+		   ? vm_need_stopped(plan, have, "an interface's model")
+		   : HV_OK;
+}
+
+enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *have)
+{
+	const json_t *wanted = json_object_get(want, "nics"),
+		     *present = json_object_get(have, "nics");
+	const size_t count = json_array_size(wanted);
+	_cleanup_free_ bool *taken = hv_xcalloc(json_array_size(present) + 1, sizeof(*taken));
+	_cleanup_free_ size_t *match = hv_xcalloc(count + 1, sizeof(*match));
+	enum hv_rc rc = HV_OK;
+
+	for (size_t i = 0; i < count; i++)
+		if (*text_at(json_array_get(wanted, i), "mac"))
+			match[i] = take(present, taken, text_at(json_array_get(wanted, i), "mac"));
+	for (size_t i = 0; rc == HV_OK && i < count; i++) {
+		const json_t *nic = json_array_get(wanted, i);
+
+		if (!*text_at(nic, "mac"))
+			match[i] = take(present, taken, "");
+		rc = match[i] == NONE ? add_nic(plan, nic) : change_nic(plan, nic, have, match[i]);
+	}
+	/* From the last on, so that the numbers of the others stay. */
+	for (size_t i = json_array_size(present); wanted && plan->cli->options.prune && i-- > 0;) {
+		struct step *step =
+		    taken[i] ? NULL : nic_step(plan, ACTION_REMOVE, "nic remove", present, i);
+
+		if (step && (!flag_at(have, ".new") || *text_at(want, "xml")))
+			step_loses(step, "VM %s loses its interface %s.", plan->name,
+				   text_in(step->words, 1));
+	}
+	return rc;
+}
