@@ -52,7 +52,7 @@ const struct kind *kind_find(const char *name);
 #define SECRET_FORMS "{file: PATH}, {env: NAME} or {value: TEXT}"
 
 /* rules.c: is a rule of this kind about one VM, and another that it needs? */
-bool rule_is_dependency(const char *kind);
+bool rule_kind_is_ordered(const char *kind);
 
 void mark_usual(json_t *object, const char *key, bool is_usual);
 /* A present object as it is exported: sorted, and without defaults and secrets. */

@@ -24,7 +24,7 @@ static const struct config_field fields[] = {
 /* clang-format on */
 FIELDS_FUNCTION(rule_fields, fields)
 
-bool rule_is_dependency(const char *kind)
+bool rule_kind_is_ordered(const char *kind)
 {
 	return value_is(kind, "follow") || value_is(kind, "after");
 }
@@ -35,7 +35,7 @@ static json_t *rule_object(const Hv__RuleInfo *r)
 
 	for (size_t i = 0; !r->n_tags && i < r->n_vms; i++)
 		json_array_append_new(vms, json_text(r->vms[i]));
-	if (!rule_is_dependency(r->kind))
+	if (!rule_kind_is_ordered(r->kind))
 		value_sort(vms);
 	for (size_t i = 0; i < r->n_nodes; i++)
 		json_array_append_new(
@@ -81,11 +81,11 @@ static enum hv_rc tidy_rule(struct plan *plan, json_t *want, const json_t *have)
 
 	if (has_tags ? json_array_size(vms) : !json_array_size(vms) && !have)
 		return plan_refuse(plan, HV_BAD_INPUT, NULL, "it needs either 'vms' or 'tags'");
-	if (vms && rule_is_dependency(kind) && json_array_size(vms) != 2)
+	if (vms && rule_kind_is_ordered(kind) && json_array_size(vms) != 2)
 		return plan_refuse(
 		    plan, HV_BAD_INPUT, NULL,
 		    "a rule of kind '%s' has two vms: one, and the one that it needs", kind);
-	if (vms && !rule_is_dependency(kind))
+	if (vms && !rule_kind_is_ordered(kind))
 		value_sort(vms);
 	for (size_t i = 0; text_in(hosts, i); i++)
 		if (text_ends(text_in(hosts, i), "=0"))
@@ -105,9 +105,9 @@ static void put_rule(struct plan *plan, enum step_action action, const json_t *r
 			    *hosts = value_word(json_object_get(rule, "hosts"));
 
 	step_word(step, "%s", text_at(rule, "kind"));
-	for (size_t i = 0; rule_is_dependency(text_at(rule, "kind")) && text_in(list, i); i++)
+	for (size_t i = 0; rule_kind_is_ordered(text_at(rule, "kind")) && text_in(list, i); i++)
 		step_word(step, "%s", text_in(list, i));
-	if (*vms && !rule_is_dependency(text_at(rule, "kind")))
+	if (*vms && !rule_kind_is_ordered(text_at(rule, "kind")))
 		step_word(step, "%s", vms);
 	if (*hosts)
 		step_word(step, "%s", hosts);

@@ -197,7 +197,7 @@ static void add_circumstances(const Hv__VmShowResponse *r, json_t *vm)
 	json_t *needs = json_array();
 
 	for (size_t i = 0; i < r->n_rules; i++)
-		if (rule_is_dependency(r->rules[i]->kind) && r->rules[i]->n_vms == 2 &&
+		if (rule_kind_is_ordered(r->rules[i]->kind) && r->rules[i]->n_vms == 2 &&
 		    value_is(r->rules[i]->vms[0], r->vm->name))
 			json_array_append_new(needs, json_text(r->rules[i]->vms[1]));
 	json_object_update_new(

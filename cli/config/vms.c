@@ -309,7 +309,7 @@ static void note_rules(struct vms *v)
 	{
 		const json_t *vms = json_object_get(rule, "vms");
 
-		if (!rule_is_dependency(text_at(rule, "kind")) || !text_in(vms, 1))
+		if (!rule_kind_is_ordered(text_at(rule, "kind")) || !text_in(vms, 1))
 			continue;
 		if (!json_object_get(v->needs, text_in(vms, 0)))
 			json_object_set_new(v->needs, text_in(vms, 0), json_array());

@@ -4,6 +4,7 @@ An action that finds nothing to work on raises NothingToDo before it has changed
 """
 
 import contextlib
+import json
 
 from labkit import PATIENCE, wait_until
 
@@ -211,6 +212,30 @@ def disk_resize(admin):
         disk.cells += [0] * MIB
 
 
+def apply_disks(admin):
+    """A file that grows, adds, lacks or shrinks a disk. Only the first two may change anything."""
+    vm = some_vm(admin, "running", "paused", "stopped")
+    disks = {target: {"size": f"{len(disk.cells) * CELL}B"} for target, disk in vm.real_disks()}
+    target, disk = admin.pick(vm.real_disks())
+    change = admin.pick(["grow", "lack", "shrink"] + ["add"] * with_room(vm))
+    if change == "lack":
+        del disks[target]
+    elif change == "add":
+        disks[next(free for free in ("vda", "vdb", "vdc") if free not in vm.disks)] = {"size": "1M"}
+    else:
+        disks[target]["size"] = f"{(len(disk.cells) + (MIB if change == 'grow' else -MIB)) * CELL}B"
+    file = f"/srv/vms/{admin.fresh('wanted')}.json"
+    shared_path(admin.lab, file).write_text(json.dumps({"vms": {vm.name: {"disks": disks}}}))
+    must = change == "lack" or vm.state != "saved" and not vm.restored and not admin.model.is_base(disk) and change != "shrink"
+    if not admin.attempt("apply", file, must=must):
+        return
+    if change == "add":
+        attach_in_model(vm, Disk([0] * MIB))
+    if change == "grow":
+        disk.cells += [0] * MIB
+    assert not admin.cluster.json("apply", file)["changed"]
+
+
 def disk_remove(admin):
     """A tiny guest does not release devices, so the VM is not running."""
     vm = admin.pick(vm for vm in admin.model.vms if not vm.active and len(vm.real_disks()) > 1)
@@ -381,7 +406,7 @@ FIRST_ACTIONS = add, add, snapshot_create
 ACTIONS = {
     add: 2, add_linked_clone: 5, create: 2, clone: 4, export: 3, import_copy: 4,
     start: 8, stop: 7, pause_or_resume: 4, save: 2, discard: 2, migrate: 5, drain: 1, power_cut: 1,
-    disk_add: 5, disk_resize: 3, disk_remove: 8, disk_attach: 6, edit: 2, rename: 3,
+    disk_add: 5, disk_resize: 3, disk_remove: 8, disk_attach: 6, apply_disks: 4, edit: 2, rename: 3,
     snapshot_create: 8, snapshot_delete: 9, snapshot_revert: 7,
     remove: 7, backup: 2, restore: 15,
     attach_foreign_file: 2, export_over_foreign_file: 1, move_running_disk: 1, revert_without_firmware: 2,

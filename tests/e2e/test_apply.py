@@ -1,0 +1,243 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`export` and `apply`: the configuration as one file."""
+
+import json
+import re
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from labkit import PATIENCE
+from new_vms import KEY, file_of, folders, prepare
+from test_backup import lose_all_hosts
+
+FILE = "/srv/vms/cluster.yaml"
+SECRETS = {"backups": "tin-can-17", "mail": "letter-box-4", "hook": "https://chat.invalid/hook/s3cr3t", "guest": "open-sesame-9"}
+
+EVERY_KIND = f"""
+x-small: &small {{memory: 32M, state: stopped}}
+settings: {{stickiness: no, survive: 0, stop_timeout_s: 2s, vm_storage: vms}}
+storages:
+  vms: {{path: /srv/vms/new/}}
+  own: {{path: /var/lib/own, local: yes}}
+networks:
+  lan: {{bridge: br0}}
+alerts:
+  mail:
+    kind: mail
+    to: [ops@example.org]
+    server: 127.0.0.1:1
+    user: cluster
+    password: {{file: /root/mail}}
+  chat: {{kind: webhook, url: {{file: /root/hook}}, min_severity: error}}
+vms:
+  gold: {{<<: *small, is_template: true, disks: {{vda: 8M}}, nics: [lan], tags: [Base]}}
+  app:
+    template: gold
+    memory: 48M
+    user: admin
+    ssh_keys: ["{KEY}"]
+    password: {{file: /root/guest}}
+    ips: [192.0.2.7/24]
+    nics: [{{network: lan, mac: 52:54:00:12:34:56, inbound: 10M}}, {{network: br0, link: down}}]
+    disks: {{vda: 16M, vdc: {{size: 4M, iops: 100}}}}
+    tags: web, prod
+    notes: |
+      two
+      lines
+    priority: 010
+    state: running
+  db: {{memory: 32M, disks: {{vda: 4M}}, state: running, live_migration: off, boot: [disk]}}
+  007: {{<<: *small, firmware: uefi, tpm: on, disks: {{sda: {{size: 4M, bus: scsi}}}}}}
+  near: {{<<: *small, storage: own, disks: {{vda: 4M}}}}
+rules:
+  order: {{kind: after, vms: [app, db]}}
+  home: {{kind: hosts, tags: [web], hosts: [host2=2, host1=0], soft: true}}
+backup_targets:
+  nas: {{location: /srv/vms/backups, password: {{file: /root/backups}}, bandwidth: 50M}}
+backup_jobs:
+  nightly: {{schedule: 02:30, all: true, exclude: [gold], keep_daily: 7, paused: true}}
+replicas:
+  near: {{to: host2, interval: 1m}}
+"""
+
+
+@pytest.fixture(autouse=True)
+def no_kvm(monkeypatch):
+    monkeypatch.setenv("LAB_NO_KVM", "1")
+
+
+def apply(cluster, document, *options, error=None):
+    """The answer. With `error` the command must fail with this text."""
+    (cluster.lab.shared / "cluster.yaml").write_text(document if isinstance(document, str) else json.dumps(document))
+    done = cluster.run("apply", FILE, "--json", *options, check=not error, timeout=10 * PATIENCE)
+    print(done.stdout, done.stderr)
+    assert not any(secret in done.stdout + done.stderr for secret in SECRETS.values())
+    answer = json.loads(done.stdout)
+    assert not error or error in answer["error"]["text"]
+    return answer
+
+
+def commands(answer):
+    return [step["command"].removeprefix("hvcluster ") for step in answer["steps"]]
+
+
+def notices(answer):
+    return [notice["code"] for notice in answer["notices"]]
+
+
+def exported(cluster, *words):
+    return cluster.json("export", *words)["config"]
+
+
+def vm_of(cluster, name):
+    return exported(cluster, "vms", name)["vms"][name]
+
+
+def refused(cluster, document, text, *options):
+    before = exported(cluster)
+    apply(cluster, document, *options, error=text)
+    assert exported(cluster) == before
+
+
+def with_secrets(text):
+    """What the administrator does with an export: names a source for each secret."""
+    for object_name, key, file in ("mail", "password", "mail"), ("chat", "url", "hook"), ("nas", "password", "backups"):
+        text = re.sub(rf"(\n  {object_name}:\n(?:    .*\n)*?    {key}:) null", rf"\1 {{file: /root/{file}}}", text)
+    return text.replace("password: null", "password: {file: /root/bmc-password}")
+
+
+@pytest.mark.hosts(2)
+def test_an_export_makes_the_same_cluster_again(lab, cluster):
+    prepare(lab, cluster)
+    for name, secret in SECRETS.items():
+        lab.exec("host1", "sh", "-c", f"umask 077; cat >/root/{name}", stdin=secret + "\n")
+    for host in lab.hosts:
+        lab.exec(host, "mkdir", "-p", "/var/lib/own")
+    first = apply(cluster, EVERY_KIND)
+    assert commands(first)[-2:] == ["vm start db --wait", "vm start app --wait"]
+    assert apply(cluster, EVERY_KIND)["steps"] == []
+    cluster.run("fence", "set", "host2", "ipmi", "--delay", "3")
+    text = cluster.run("export").stdout
+    print(text)
+    config = exported(cluster)
+    assert all(config.values()) and len(config) == 12
+    assert not any(secret in text for secret in [*SECRETS.values(), "secret_digests", "$6$"])
+    app = config["vms"]["app"]
+    assert (app["template"], app["priority"], app["tags"], app["notes"]) == ("gold", 10, ["prod", "web"], "two\nlines")
+    assert app["nics"][0]["mac"] == "52:54:00:12:34:56" and sorted(app["disks"]) == ["vda", "vdc"]
+    assert not apply(cluster, text, "--prune")["changed"] and not apply(cluster, with_secrets(text))["changed"]
+    lab.exec("host1", "qemu-io", "-c", "write -P 7 0 1M", config["vms"]["007"]["disks"]["sda"]["file"])
+
+    lose_all_hosts(lab, cluster)
+    for host in lab.hosts:
+        lab.exec(host, "ip", "link", "add", "br0", "up", "type", "bridge")
+    apply(cluster, text, error="needs its secret 'password'")
+    for _ in range(2):
+        assert "not-started" in notices(apply(cluster, with_secrets(text))) and not lab.guests()
+    assert not apply(cluster, {"vms": {"db": {"state": "running"}}})["changed"]
+    assert commands(apply(cluster, with_secrets(text), "--off-elsewhere")) == [
+        "replica add near host2 --interval=60", "vm start db --wait", "vm start app --wait"]
+    assert cluster.run("export").stdout == text and sorted(lab.guests()) == ["app", "db"]
+    assert not apply(cluster, with_secrets(text), "--prune")["changed"] and not apply(cluster, EVERY_KIND)["changed"]
+    assert cluster.json("vm", "show", "app")["templates"] == ["gold"]
+    lab.exec("host1", "qemu-io", "-c", "read -P 7 0 1M", config["vms"]["007"]["disks"]["sda"]["file"])
+    cluster.run("fence", "test", "host2")
+
+    changes = {"alerts": {"mail": {"password": {"value": SECRETS["guest"]}}, "chat": {"min_severity": "notice"}},
+               "fence_devices": {"host2:ipmi": {"delay": 0, "require": "seen"}, "host1:pdu": {"agent": "fence_dummy", "plug": 3}},
+               "storages": {"vms": {"hosts": ["host1", "host2"]}}, "networks": {"lan": {"hosts": ["host1", "host2"]}},
+               "rules": {"home": {"kind": "apart", "vms": ["db", "app"]}, "order": {"delay": "1m"}},
+               "backup_targets": {"nas": {"bandwidth": 0}}, "backup_jobs": {"nightly": {"paused": False, "exclude": ["gold", "db"]}},
+               "replicas": {"near": {"max_loss": "5m", "paused": True}}}
+    assert len(apply(cluster, changes)["steps"]) == 14 and not apply(cluster, changes)["changed"]
+    refused(cluster, {"backup_targets": {"nas": {"password": {"value": "another"}}}}, "is not the target's")
+    refused(cluster, {"backup_jobs": {"nightly": {"keep_daily": 1}}}, "no longer keeps")
+
+    rest = {kind: {} for kind in config} | {"format": 1, "cluster": config["cluster"], "fence_devices": config["fence_devices"]}
+    apply(cluster, rest, "--prune", "--delete-disks", "--yes")
+    assert not folders(lab) and not lab.guests()
+    assert [kind for kind, objects in exported(cluster).items() if objects] == ["format", "cluster", "fence_devices"]
+
+
+@pytest.mark.telling
+@pytest.mark.hosts(1)
+def test_a_plan_is_shown_refused_or_finished_after_a_failure(lab, cluster):
+    prepare(lab, cluster)
+    name = exported(cluster)["cluster"]
+    web = {"memory": "32M", "disks": {"vda": "4M", "vdb": "4M"}, "nics": ["br0"], "state": "stopped"}
+    file = {"cluster": name, "vms": {"web": web}, "rules": {"home": {"kind": "hosts", "vms": ["web"], "hosts": ["host9"]}},
+            "settings": {"vm_folder": "/srv/vms/new", "survive": 1}}
+    assert [step["result"] for step in apply(cluster, file, "--dry-run")["steps"]] == ["planned"] * 3 and not cluster.vms()
+    failed = apply(cluster, file, error="host9")
+    assert [step["result"] for step in failed["steps"]] == ["done", "failed", "skipped"] and failed["changed"]
+    file["rules"]["home"]["hosts"] = ["host1"]
+    del file["settings"]
+    assert commands(apply(cluster, file)) == ["rule add home hosts web host1"] and folders(lab) == ["web"]
+
+    refused(cluster, "vms:\n  web:\n    vcpus: 2\n    memmory: 1G\n", "line 4: vms.web.memmory: there is no such key; the nearest is 'memory'")
+    refused(cluster, {"vms": {"web": {"vcpus": 2, "disks": {"vda": "2M"}}}}, "cannot shrink")
+    refused(cluster, {"vms": {"web": {"image": "/srv/vms/other.qcow2"}}}, "counts only when a VM is made")
+    refused(cluster, "# nothing\n", "is empty", "--prune", "--yes")
+    refused(cluster, {"cluster": name, "vms": {}}, "is empty", "--prune", "--yes")
+    refused(cluster, {"vms": {"other": web}}, "names its cluster", "--prune", "--yes")
+    refused(cluster, {"cluster": "other", "vms": {"other": web}}, "is for cluster other", "--prune", "--yes")
+    refused(cluster, cluster.run("export", "vms", "web").stdout, "names its cluster", "--prune", "--yes")
+
+    second = file_of(lab, "web", "vdb.qcow2")
+    path = vm_of(cluster, "web")["disks"]["vdb"]["file"]
+    del web["disks"]["vdb"]
+    assert not apply(cluster, file)["changed"]
+    refused(cluster, file, "loses its disk vdb", "--prune")
+    assert commands(apply(cluster, file, "--prune", "--yes")) == ["disk remove web vdb"] and second.exists()
+    attach = {"vms": {"web": {"disks": {"vdb": {"file": path}}}}}
+    refused(cluster, attach, "exists already")
+    apply(cluster, attach, "--off-elsewhere")
+    apply(cluster, file, "--prune", "--delete-disks", "--yes")
+    assert not second.exists() and exported(cluster)["fence_devices"]
+
+
+@pytest.mark.hosts(1)
+def test_clones_at_once_a_restart_a_new_name_and_a_viewer(lab, cluster):
+    prepare(lab, cluster)
+    apply(cluster, {"vms": {"debian": {"memory": "32M", "disks": {"vda": "4M"}, "nics": ["br0"], "is_template": True},
+                            "plain": {"memory": "32M", "disks": {"vda": "4M"}, "state": "stopped"}}})
+
+    def put(name, body):
+        lab.exec("host1", "hvcluster", "apply", "-", stdin=json.dumps({"vms": {name: body}}), timeout=5 * PATIENCE)
+        assert body.items() <= vm_of(cluster, name).items()
+
+    body = {"template": "debian", "memory": "48M", "vcpus": 1, "max_vcpus": 2, "tags": ["web"], "state": "stopped"}
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(put, [f"web{n}" for n in range(8)], [body] * 5 + [body | {"template": "plain"}] * 3))
+    put("web0", {"state": "running", "stop_timeout_s": 1})
+    grown = apply(cluster, {"vms": {"web0": {"memory": "65536K", "disks": {"vda": "8M"}}}})
+    assert [(step["command"], step["needs_restart"]) for step in grown["steps"]] == [
+        ("hvcluster disk resize web0 vda 8M", False), ("hvcluster vm set web0 memory=64M", True)]
+    refused(cluster, {"vms": {"web0": {"firmware": "uefi"}}}, "while the VM runs")
+    refused(cluster, {"vms": {"web0": {"template": "plain"}}}, "was made with debian")
+
+    uuid = vm_of(cluster, "web0")["uuid"]
+    refused(cluster, {"vms": {"web1": {"uuid": uuid}}}, "another VM has this name")
+    refused(cluster, {"vms": {"first": {"uuid": uuid}}}, "cannot be renamed while it runs")
+    assert commands(apply(cluster, {"vms": {"first": {"uuid": uuid, "state": "stopped"}}})) == ["vm stop web0 --wait", "vm rename web0 first"]
+
+    # A new VM on a disk that exists already.
+    lab.exec("host1", "qemu-img", "create", "-q", "-f", "qcow2", "/srv/vms/old.qcow2", "4M")
+    old = {"vms": {"old": {"memory": "32M", "disks": {"vda": {"file": "/srv/vms/old.qcow2"}}, "state": "running"}}}
+    assert "not-started" in notices(apply(cluster, old)) and not apply(cluster, old)["changed"]
+    assert commands(apply(cluster, old, "--off-elsewhere")) == ["vm start old --wait"]
+
+    # The task of an interrupted command is awaited.
+    cluster.run("vm", "clone", "plain", "late")
+    apply(cluster, {"vms": {"late": {"vcpus": 2}}})
+    assert cluster.run("export", "vms", "nobody", check=False).returncode == cluster.run("vm", "show", "nobody", check=False).returncode
+
+    cluster.run("settings", "set", "viewers=nogroup")
+    lab.exec("host1", "sh", "-c", 'install -m 755 "$(command -v hvcluster)" /tmp/hvcluster')
+    viewer = "setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "/tmp/hvcluster"
+    seen = json.loads(lab.exec("host1", *viewer, "export", "--json").stdout)
+    whole = vm_of(cluster, "first")
+    del whole["xml"]
+    assert seen["config"]["vms"]["first"] == whole and "not-exported" in notices(seen)
+    assert "options" not in seen["config"]["fence_devices"]["host1:ipmi"]
