@@ -6,24 +6,40 @@ from collections.abc import Iterable
 from job import Pool, Test
 
 SHARE_SECONDS = 600
+RELEASE_SECONDS = 200       # of a cold build, at least
 BATCH_SECONDS = 240
 # How many tests of a pool run at a time on 2 cores. Fixed, so that shares are the same on every machine.
 SHARE_WIDTH = {Pool.PROGRAM: 2, Pool.LAB: 4, Pool.IDLE: 2, Pool.ALONE: 1}
 
 
+def cold_seconds(build: str, seconds: dict[str, float]) -> float:
+    """tests/times has a second for a release that was in the cache whenever it was timed."""
+    return max(seconds[build], RELEASE_SECONDS) if build.startswith("build/release-") else seconds[build]
+
+
 def shares(tests: Iterable[Test], seconds: dict[str, float]) -> list[list[Test]]:
-    """The tests that plain ./check leaves out, in portions of ten minutes. Neighbours stay together: they need the same builds."""
+    """The tests that plain ./check leaves out, in portions of ten minutes. Neighbours stay together: they need the same builds.
+
+    The builds that plain ./check does not make get another ten minutes, unless a single test needs more.
+    """
+    every = {test.name: test for test in tests}
+    usual = {test.name for test in with_needs((test for test in every.values() if test.short), every)}
     found: list[list[Test]] = [[]]
     used = 0.0
-    for test in sorted(tests, key=lambda test: test.name):
+    builds: set[str] = set()
+    for test in sorted(every.values(), key=lambda test: test.name):
         if test.short or test.part == "build":
             continue
         cost = seconds[test.name] / SHARE_WIDTH[test.pool]
-        if found[-1] and used + cost > SHARE_SECONDS:
+        needed = {need.name for need in with_needs([test], every) if need.part == "build"} - usual
+        builds_too_much = builds and needed - builds and sum(cold_seconds(name, seconds) for name in builds | needed) > SHARE_SECONDS
+        if found[-1] and (used + cost > SHARE_SECONDS or builds_too_much):
             found.append([])
             used = 0.0
+            builds = set()
         found[-1].append(test)
         used += cost
+        builds |= needed
     return found
 
 
