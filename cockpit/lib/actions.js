@@ -30,7 +30,9 @@ async function pollOperations() {
             if (operation.rc && operation.rc !== RC_CANCELLED) toast("error", `${title}: failed`, prose(operation.text));
             else if (operation.switched_off || operation.text.includes("warning: ")) toast("warning", title, prose(operation.text));
         } catch (error) {
-            if (/** @type {import("./cli.js").CliError} */ (error).code !== "NOT_FOUND") break;
+            const { code } = /** @type {import("./cli.js").CliError} */ (error);
+            if (code === "TRY_AGAIN") continue;     // an archive is silent, which need not concern the other operations
+            if (code !== "NOT_FOUND") break;
             watched.delete(id);
         }
     }

@@ -50,7 +50,7 @@ function confirmLoss({ title, label, typed, fields, command }) {
 
 /** @param {Subject} subject @param {boolean} inDoubt */
 function failover(subject, inDoubt) {
-    const help = "An id of this site's backups. The dialog stays open until the point is restored.";
+    const help = "An id of this site's backups. The restore goes on if you close this page.";
     confirmLoss({
         title: `Take over ${subject.title}`,
         label: "Take over",
@@ -61,8 +61,9 @@ function failover(subject, inDoubt) {
             checkField("stopped", "Do not start"),
             inDoubt && checkField("force", "Also take a copy in doubt"),
         ],
-        command: ({ point, stopped, force }) =>
-            commandOf("failover", subject, { point: point?.trim(), stopped: Boolean(stopped), force: Boolean(force), yes: true }),
+        command: ({ point, stopped, force }) => commandOf("failover", subject, {
+            point: point?.trim(), stopped: Boolean(stopped), force: Boolean(force), yes: true, "no-wait": true,
+        }),
     });
 }
 

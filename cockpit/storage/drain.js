@@ -34,7 +34,7 @@ export function drainStorage(name) {
         label: "Drain",
         wide: true,
         body: (values) => [
-            h("p", {}, "The VMs' disks move one after the other. If you close Cockpit, the drain ends after the present VM."),
+            h("p", {}, "The VMs' disks move one after the other. The drain goes on if you close this page."),
             selectField("to", "To storage", [["", "Choose…"], ...LISTS.storages.choices().filter(([other]) => other !== name)]),
             textField("bandwidth", "Bandwidth", { help: "Bytes a second, such as 100M. Empty for no limit." }),
             checkField("keep", "Keep the old files"),
@@ -42,6 +42,7 @@ export function drainStorage(name) {
             values.to && loaded(query(command(values, { "dry-run": true })), planView),
         ],
         ready: (values) => Boolean(values.to),
-        submit: (values) => submit(title, command(values, { bandwidth: values.bandwidth.trim(), "keep-old": Boolean(values.keep) })),
+        submit: (values) =>
+            submit(title, command(values, { bandwidth: values.bandwidth.trim(), "keep-old": Boolean(values.keep), "no-wait": true })),
     });
 }
