@@ -202,7 +202,7 @@ struct command_words command_words_of(const Hv__Command *cmd)
 	if (!is_by_hand(cmd))
 		return w;
 	w.action = action_of(cmd);
-	if (cmd->body_case == HV__COMMAND__BODY_REPLICA_RESTORE)
+	if (cmd->body_case == HV__COMMAND__BODY_REPLICA_RESTORE && cmd->replica_restore->replace)
 		body = &cmd->replica_restore->replace->base;
 	if (text_starts(w.action, "vm ") || body->descriptor == &hv__vm_task__descriptor ||
 	    cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP)

@@ -44,6 +44,14 @@ def test_moved_disks_and_their_backups_keep_their_data(cluster, seed):
     assert outcomes["disk_move", "done"] > 3
 
 
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("seed", seeds(1))
+def test_drained_disks_keep_their_data(cluster, seed):
+    outcomes = Administrator(cluster, seed).work(STEPS // 2, move_actions.FIRST_DRAIN_ACTIONS, move_actions.DRAIN_ACTIONS)
+    print(sorted(outcomes.items()))
+    assert outcomes["storage_drain", "done"] > 1
+
+
 @pytest.mark.site_hosts(2, 1)
 @pytest.mark.parametrize("seed", seeds(1))
 def test_the_copies_of_moved_disks_keep_up(sites, seed):

@@ -140,6 +140,36 @@ def test_backups_at_both_sites_and_a_failover_to_an_older_point(sites):
     assert data(east, "db") == then and sites.line_bytes() - before < MIB
 
 
+@pytest.mark.site_hosts(1, 2)
+def test_a_failover_to_a_point_ends_without_its_client(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    add_filled(east, "db", mib=4)
+    replicate(sites, "db")
+    older, then = Backups(west).take("db"), data(east, "db")
+    write(east.lab, "db", 1, 0)
+    check_copy(sites, "db")
+    assert data(west, "db") != then
+    east.power_off()
+
+    # While its keeper is stopped the copy is not closed, so the client dies before the VM is taken over.
+    keeper = west.replicas()["db"]["node"]
+    west.lab.signal(keeper, "vm-replica", "STOP")
+    client = west.lab.start("host1", "hvcluster", "replica", "failover", "db", "--point", older["id"], "--yes", stderr=subprocess.DEVNULL)
+    west.wait_replica("db", role="taking-over")
+    [op] = [op["id"] for op in west.json("op", "list")["ops"] if op["vm"] == "db"]
+    west.lab.signal("host1", "hvcluster")
+    assert client.wait(PATIENCE) and west.run("vm", "start", "db", check=False).returncode
+    west.lab.signal(keeper, "vm-replica", "CONT")
+
+    assert west.json("op", "show", op, "--wait", host="host2", timeout=2 * PATIENCE)["state"] == "done"
+    assert west.vms()["db"]["state"] == "running" and data(west, "db") == then
+    steps = [event["to"] for event in events(west) if event["object"] == "vm db"]
+    assert [to for to in steps if to in ("taken-over", "restored", "starting")] == ["taken-over", "restored", "starting"]
+    [line] = [line for line in west.json("op", "history")["actions"] if line["op"] == op]
+    assert (line["action"], line["vm"], line["result"]) == ("replica failover", "db", "done")
+
+
 def test_a_failover_of_the_site_starts_the_vms_in_the_order_of_their_rules(sites):
     east, west = sites.east, sites.west
     sites.pair()

@@ -41,7 +41,7 @@ static const char usage[] =
     "  --local          two of three VMs have disks on local storage\n"
     "  --backups        jobs and commands back VMs up\n"
     "  --days N         so many days of backup jobs, under faults; idle time is skipped\n"
-    "  --tasks          administrators begin VM tasks, and hosts die in their steps\n"
+    "  --tasks          administrators begin VM tasks and drains, and hosts die in their steps\n"
     "  --snapshots      the same with snapshots, on disks that remember what was written\n"
     "  --ceph           --snapshots, with one or both disks of each VM on Ceph\n"
     "  --clones         --snapshots, with templates and with clones of all kinds\n"

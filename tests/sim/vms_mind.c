@@ -2,6 +2,7 @@
 /* One node's brain, as clusterd's driver and wiring have it. */
 #include "tests/sim/vms_roll.h"
 #include "tests/sim/vms_local.h"
+#include "tests/sim/vms_task.h"
 
 #include <string.h>
 
@@ -278,6 +279,7 @@ static bool vms_settled(struct mind *m)
 					     mind_cluster_us(m), &ops, m);
 		mind_alerts_look(m);
 		mind_load_look(m);
+		mind_storage_drain_look(m);
 	}
 	mind_fitness_look(m, current);
 	mind_guard_look(m);

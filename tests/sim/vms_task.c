@@ -108,6 +108,8 @@ void vms_task_ask(struct sim *s)
 	else if (vm && s->options->snapshots && !s->options->ceph && !s->options->local &&
 		 vm->snapshots.n_items && happens(s, 80, "move with snapshots"))
 		sim_task_move.ask(s, h, vm, k);
+	else if (vm && kind == &sim_task_move && happens(s, 150, "storage drain"))
+		sim_storage_drain_ask(s, h, vm, prng_chance(r, 300));
 	else if (vm && happens(s, 400, "task"))
 		kind->ask(s, h, vm, k);
 	ask_restore(s);

@@ -62,6 +62,9 @@ void sim_step_set_data(struct sim_step *step, const ProtobufCMessage *data);
 void sim_step_set_disks(struct sim_step *step, unsigned disks);
 /* vms_task_clone.c: with --clones, in place of the rows for "files-" steps. */
 extern const struct sim_task sim_task_clone;
+/* vms_storage_drain.c: drains the VM's first storage, or cancels a drain; and the coordinator's part. */
+void sim_storage_drain_ask(struct sim *s, struct host *h, const struct vm *vm, bool cancels);
+void mind_storage_drain_look(struct mind *m);
 /* vms_task_replace.c: before and after each entry. */
 void vms_replace_look(struct mind *m);
 /* Is the step a fill that is not over yet? */

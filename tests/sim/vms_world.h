@@ -7,6 +7,7 @@
 #include "clusterd/cluster_time.h"
 #include "clusterd/intake.h"
 #include "clusterd/proposer.h"
+#include "clusterd/storage_drainer.h"
 #include "clusterd/ticker.h"
 #include "clusterd/watchdog/absence.h"
 #include "clusterd/watchdog/feeder.h"
@@ -296,6 +297,7 @@ struct mind {
 	struct mind_fitness fitness;
 	struct ticker ticker;
 	struct mind_load load;
+	struct storage_drainer drainer;
 	struct alert_sender alerts;
 	uint64_t alert_run; /* tells the calls of this process from those of earlier ones */
 	struct nodelist list;

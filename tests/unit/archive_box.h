@@ -4,6 +4,7 @@
 #define HV_TESTS_ARCHIVE_BOX_H
 
 #include "hypervisor/archive/action_table.h"
+#include "hypervisor/archive/op_table.h"
 #include "hypervisor/archive/writer.h"
 #include "proto/message.h"
 
@@ -53,7 +54,10 @@ static inline Hv__ActionLines *read_lines(const Hv__ActionQuery *query)
 	struct archive_db db;
 
 	archive_db_open(&db, folder, false);
-	action_table_read(&db, query, lines);
+	if (query->op)
+		op_table_read(&db, query->op, lines);
+	else
+		action_table_read(&db, query, lines);
 	cr_assert_null(db.error, "%s", db.error);
 	archive_db_close(&db);
 	return lines;

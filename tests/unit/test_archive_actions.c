@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "clusterd/archive/action_lines.h"
 #include "clusterd/archive/command_words.h"
+#include "proto/control.pb-c.h"
 #include "proto/redact.h"
 #include "tests/unit/archive_box.h"
 #include "tests/unit/brain_world.h"
@@ -244,4 +245,97 @@ Test(actions, filters)
 	text.search = (char *)"%";
 	expect_of(by_user, "");
 	expect_of(text, "");
+}
+
+/* ---- operations by id */
+
+/* NULL: the archive does not have it. */
+static Hv__OpInfo *archived(hv_op_id id)
+{
+	_cleanup_message_ Hv__ActionLines *found = read_lines(&(Hv__ActionQuery){.op = id});
+
+	cr_assert(found->n_lines == 0 && found->n_ops <= 1);
+	return found->n_ops ? message_unpack(&hv__op_info__descriptor, found->ops[0]->info) : NULL;
+}
+
+Test(actions, an_operation_is_found_after_it_has_left_the_state)
+{
+	_cleanup_message_ Hv__OpInfo *info = NULL;
+	hv_op_id id;
+
+	vm_migrate(w, "web1", "host1");
+	id = w->op;
+	cr_assert_null(archived(id));
+	all_succeed(w);
+	while (op(w, id))
+		vm_start(w, "web1", "");
+	info = archived(id);
+	cr_assert(info && info->id == id && info->ended && info->permille == 1000);
+	cr_assert(!strcmp(info->kind, "vm-request") && !strcmp(info->vm, "web1") &&
+		  !strcmp(info->state, "done"));
+	cr_assert_null(archived(id + 4000));
+}
+
+static void write_op(hv_op_id id, uint64_t day, bool routine)
+{
+	Hv__ActionLines *lines = MESSAGE_NEW(action_lines);
+	Hv__EndedOp *ended = MESSAGE_NEW(ended_op);
+
+	ended->op = id;
+	ended->wall_ms = day * 86400000;
+	ended->routine = routine;
+	MESSAGE_APPEND(lines, ops, ended);
+	write_lines(lines);
+}
+
+static bool has_op(hv_op_id id)
+{
+	_cleanup_message_ Hv__ActionLines *found = read_lines(&(Hv__ActionQuery){.op = id});
+
+	return found->n_ops;
+}
+
+static void run_sql(const char *sql)
+{
+	struct archive_db db;
+
+	archive_db_open(&db, folder, true);
+	archive_db_run(&db, sql);
+	cr_assert_null(db.error, "%s", db.error);
+	archive_db_close(&db);
+}
+
+Test(actions, operations_are_kept_for_a_year_and_routine_ones_push_out_no_others)
+{
+	_cleanup_free_ char *fill =
+	    hv_xasprintf("INSERT INTO operations VALUES (%d, 9, 0, '')", OPS_KEPT_MAX);
+
+	write_op(1, 1000, false);
+	write_op(2, 1000, true);
+	run_sql(fill);
+	write_op(3, 1001, true);
+	cr_assert(has_op(1) && !has_op(2) && has_op(3));
+	write_op(4, 1000 + ACTIONS_KEPT_DAYS, false);
+	cr_assert(has_op(1));
+	write_op(5, 1001 + ACTIONS_KEPT_DAYS, false);
+	cr_assert(!has_op(1) && has_op(4) && has_op(5));
+}
+
+Test(actions, an_archive_without_the_table_of_operations_is_not_damaged)
+{
+	write_op(1, 1000, false);
+	run_sql("DROP TABLE operations");
+	cr_assert(!has_op(1));
+}
+
+Test(actions, a_stored_operation_of_0_18_is_read)
+{
+	_cleanup_message_ Hv__OpInfo *info = NULL;
+
+	write_op(1, 1000, false);
+	run_sql("INSERT INTO operations VALUES (-2, 4097, 1, x'"
+		"0881201207766d2d7461736b1a04646f6e6522026462880101')");
+	info = archived(4097);
+	cr_assert(info && info->id == 4097 && info->ended);
+	cr_assert(!strcmp(info->kind, "vm-task") && !strcmp(info->vm, "db"));
 }

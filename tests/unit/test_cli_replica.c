@@ -338,13 +338,13 @@ Test(cli_replica, an_older_point_is_found_before_the_vm_is_taken_over)
 	refuses("replica failover web1 --point 1a", HV_USAGE, "vda: /usr/web1/vda.qcow2");
 	must_have(says("replica failover web1 --yes --point 1a", HV_OK)->err,
 		  "replaced by point 1a000001");
-	cr_assert(sent[0]->replica_switch->stay_stopped);
-	cr_assert_str_eq(sent[1]->vm_task->kind, "replace");
-	files = message_unpack(&hv__vm_files__descriptor, sent[1]->vm_task->data);
+	cr_assert_eq(n_sent, 1, "one command does it all");
+	cr_assert_str_eq(sent[0]->replica_restore->replace->kind, "replace");
+	files = message_unpack(&hv__vm_files__descriptor, sent[0]->replica_restore->replace->data);
 	cr_assert(files->start);
 	op_result = HV_FAILED;
-	says("replica failover web1 --yes --point 1a", HV_FAILED);
-	cr_assert_eq(n_sent, 1, "nothing is restored");
+	must_lack(says("replica failover web1 --yes --point 1a", HV_FAILED)->err, "is taken over");
+	must_have(says("replica failover web1 --yes --point 1a --no-wait", HV_OK)->out, "op show");
 }
 
 Test(cli_replica, discard_names_the_data_that_goes)

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Commands that change something, and waiting for what follows, against a server of our own. */
+#include "base/frame_io.h"
+#include "proto/message.h"
+#include "proto/query_kind.h"
 #include "tests/unit/cli_check.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -138,19 +142,76 @@ Test(cli_wait, a_command_whose_answer_was_lost_may_have_been_accepted)
 	must_have(r->err, "clusterd ended before it answered\n  try: the same command again\n");
 }
 
+/* What the archives of host1, which is asked, and host2 say of an operation that the state lacks. */
+enum archive { LACKS_IT, HAS_IT, IS_AWAY };
+static enum archive archives[2];
+
+static void reply_from(int fd, size_t host)
+{
+	_cleanup_message_ Hv__ActionLines *found = MESSAGE_NEW(action_lines);
+	_cleanup_message_ Hv__QueryReply *reply = MESSAGE_NEW(query_reply);
+	Hv__OpInfo op = HV__OP_INFO__INIT;
+
+	op.id = 4096;
+	op.ended = true;
+	op.rc = HV_NO_CAPACITY;
+	op.text = S("no host had room");
+	if (archives[host] == HAS_IT) {
+		MESSAGE_APPEND(found, ops, MESSAGE_NEW(ended_op));
+		found->ops[0]->info = message_pack(&op.base);
+	}
+	reply->node = hv_xasprintf("host%zu", host + 1);
+	reply->rc = archives[host] == IS_AWAY ? HV_NODE_LOST : HV_OK;
+	reply->body = message_pack(&found->base);
+	cr_assert(frame_send(fd, &reply->base, 1000));
+}
+
 static enum server_act forgotten(const Hv__ControlRequest *request, unsigned n,
 				 Hv__ControlResponse *ret)
 {
-	if (n == 1)
+	static char *nodes[] = {S("host1"), S("host2")};
+	static Hv__QueryResponse body = HV__QUERY_RESPONSE__INIT;
+	int ends[2];
+
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
 		return accept_op(ret, 4096);
-	ret->rc = HV_NOT_FOUND;
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_QUERY) {
+		ret->rc = HV_NOT_FOUND;
+		return SERVER_ANSWER;
+	}
+	cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
+	body.nodes = nodes;
+	body.n_nodes = request->query->all ? 2 : 1;
+	for (size_t i = 0; i < body.n_nodes; i++)
+		reply_from(ends[1], i);
+	close(ends[1]);
+	server_attach(ends[0]);
+	ret->body_case = HV__CONTROL_RESPONSE__BODY_QUERY;
+	ret->query = &body;
 	return SERVER_ANSWER;
 }
 
-Test(cli_wait, an_operation_whose_result_is_no_longer_kept_is_no_success)
+Test(cli_wait, an_operation_that_has_left_the_state_is_taken_from_any_archive)
 {
-	must_have(runs(forgotten, "hvcluster vm start web1 --wait", 3)->err,
-		  "its result is no longer kept");
+	int failed = hv_rc_exit_status(HV_NO_CAPACITY);
+
+	archives[1] = HAS_IT;
+	must_have(runs(forgotten, "hvcluster vm start web1 --wait", failed)->err, "had room");
+	must_have(runs(forgotten, "hvcluster op show 4096 --json", 0)->out, "had room");
+	archives[0] = HAS_IT;
+	archives[1] = IS_AWAY;
+	must_have(runs(forgotten, "hvcluster op show 4096 --wait", failed)->err, "had room");
+}
+
+Test(cli_wait, an_operation_is_not_found_only_if_every_archive_lacks_it)
+{
+	int later = hv_rc_exit_status(HV_TRY_AGAIN);
+
+	must_have(runs(forgotten, "hvcluster vm start web1 --wait", 3)->err, "no operation 4096");
+	must_have(runs(forgotten, "hvcluster op show 4096", 3)->err, "no operation 4096");
+	archives[1] = IS_AWAY;
+	must_have(runs(forgotten, "hvcluster op show 4096 --json", later)->out, "TRY_AGAIN");
+	must_have(runs(forgotten, "hvcluster op show 4096 --wait", later)->err, "archive of host2");
 }
 
 static enum server_act adds(const Hv__ControlRequest *request, unsigned n, Hv__ControlResponse *ret)

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The administrator's moves of disks, as in actions.py, mixed with backups and with replicas."""
 
+import json
+
 from . import actions, backup_actions, replica_actions
 from .actions import detach_in_model, some_vm
 from .look import FOLDER
@@ -37,7 +39,11 @@ def disk_move(admin):
                          must=all(model.is_one_file(vm, disk) for disk in vm.disks.values()),
                          never=vm.state == "saved"):
         return
-    moved = finish_move(admin, vm, word, away)
+    move_in_model(admin, vm, finish_move(admin, vm, word, away), keep)
+
+
+def move_in_model(admin, vm, moved, keep):
+    model = admin.model
     for target in moved:
         old = vm.disks[target]
         if keep or model.is_base(old):
@@ -49,6 +55,30 @@ def disk_move(admin):
         admin.announce(vm.files, ".firmware")
     for vms in model.backups.values():      # they name the old files
         vms.pop(vm, None)
+
+
+def name_storages(admin):
+    for folder in TARGETS:
+        admin.attempt("storage", "add", folder.rpartition("/")[2], folder)
+
+
+def storage_drain(admin):
+    """Any VM may stay. The answer must name exactly those whose disks have left."""
+    source, target = admin.random.sample(TARGETS, 2)
+    inside = {vm: [name for name in vm.disks if admin.sight.file(vm, name).startswith(source)] for vm in admin.model.vms}
+    if not any(inside.values()) or any(vm.snapshots for vm in inside if inside[vm]):
+        raise actions.NothingToDo
+    keep = admin.chance(0.2)
+    admin.cluster.wait_settled()
+    done = admin.cluster.run("storage", "drain", source.rpartition("/")[2], "--to", target, *["--keep-old"] * keep, "--json", check=False)
+    print(f"  hvcluster storage drain {source}: {done.returncode} {done.stdout}", flush=True)
+    named = {vm["name"] for vm in json.loads(done.stdout)["vms"] if vm["moved"]}
+    admin.refused = not named
+    for vm in inside:
+        if vm.name in named:
+            move_in_model(admin, vm, finish_move(admin, vm, "all", inside[vm]), keep)
+    sight = admin.look()
+    assert named == {vm.name for vm in inside if any(sight.file(vm, name).startswith(target) for name in inside[vm])}
 
 
 def restore_copy_to(admin):
@@ -63,5 +93,7 @@ MOVES = {disk_move: 70, actions.snapshot_create: 4}
 FIRST_ACTIONS = add_folders, backup_actions.add_target, actions.add, actions.add
 ACTIONS = actions.ACTIONS | MOVES | {backup_actions.back_up: 35, restore_copy_to: 10, restore_in_place_to: 25,
                                      backup_actions.restore_many: 20}
+FIRST_DRAIN_ACTIONS = add_folders, name_storages, actions.add, actions.add, disk_move
+DRAIN_ACTIONS = {storage_drain: 10, disk_move: 8, actions.add: 1, actions.start: 4, actions.stop: 3, actions.save: 1, actions.disk_add: 2}
 FIRST_REPLICA_ACTIONS = add_folders, *replica_actions.FIRST_ACTIONS
 REPLICA_ACTIONS = MOVES | {actions.start: 10, actions.stop: 10, replica_actions.compare_copies: 40, replica_actions.handover_and_back: 15}
