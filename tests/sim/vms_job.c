@@ -224,13 +224,10 @@ static void do_probe(struct sim *s, struct host *h, size_t n)
 		call_again(s, n);
 }
 
-void job_carry_out(struct sim *s, struct host *h, size_t n)
+static void carry_out(struct sim *s, struct host *h, size_t n)
 {
-	struct call *call = &vms_of(s)->calls[n];
+	const struct call *call = &vms_of(s)->calls[n];
 
-	call->phase = CALL_BEGUN;
-	if (job_finds_obstacle(s, h, n))
-		return;
 	switch (call->kind) {
 	case OP_VM_START:
 		do_start(s, h, n);
@@ -294,4 +291,11 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 		break;
 	}
 	hv_assert(false);
+}
+
+void job_carry_out(struct sim *s, struct host *h, size_t n)
+{
+	vms_of(s)->calls[n].phase = CALL_BEGUN;
+	if (!job_finds_obstacle(s, h, n))
+		carry_out(s, h, n);
 }
