@@ -15,11 +15,13 @@
 struct passage {
 	bool changes;	  /* it should go on if the caller leaves */
 	bool reads_input; /* it may read its standard input */
+	bool needs_input; /* it will, and even an empty one means something */
 };
 
 struct caller {
 	enum role role;
 	bool guest_admin;
+	bool has_input;	      /* else the standard input is empty, and "-" is refused */
 	bool refuses_streams; /* commands whose output has no end, or any size */
 	/* Writes the caller's file, or the value of its variable, to `fd`. NULL, or malloc'ed: why not. */
 	char *(*read_file)(void *user, const char *name, int fd);

@@ -266,14 +266,25 @@ static enum hv_rc take_output(struct cli *cli, const struct value *v)
 	return HV_OK;
 }
 
+static bool may_be_input(const struct cli *cli, const struct value *v, const struct type *file)
+{
+	if (file)
+		return file->kind != TYPE_OUTPUT;
+	return has_kind(v->form, TYPE_SECRET) || v->option == OPT_TYPED_TEXT ||
+	       cli->command->run == cmd_vm_notes;
+}
+
 static enum hv_rc take_file(struct cli *cli, const struct value *v, struct passage *passage)
 {
 	const struct type *file = gate_file_type(v->form);
 
 	if (!v->form)
 		return HV_OK;
-	if (strcmp(last_part(v), "-") == 0 && (!file || file->kind != TYPE_OUTPUT))
-		passage->reads_input = true;
+	if (strcmp(last_part(v), "-") == 0 && may_be_input(cli, v, file))
+		passage->reads_input = passage->needs_input = true;
+	if (passage->needs_input && !cli->caller->has_input)
+		return cli_fail(cli, HV_BAD_INPUT, "the content itself",
+				"'-' stands for the standard input, and this request has none");
 	if (!file)
 		return check_host_path(cli, v);
 	if (strcmp(last_part(v), "-") == 0 || is_choice(v->form, *v->text) ||

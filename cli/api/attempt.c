@@ -10,15 +10,21 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#define LAST_WORDS_MS 2000 /* in which a command whose token no longer counts may say so */
+
 /* A worker may run several commands, and must not end during one that changes something. */
 static atomic_bool has_changed;
 
-static void *await_leaving(void *call)
+static void *await_leaving(void *user)
 {
-	struct pollfd caller = {.fd = ((struct call *)call)->fd, .events = POLLRDHUP};
+	const struct call *call = user;
+	struct pollfd ends[] = {{.fd = call->fd, .events = POLLRDHUP},
+				{.fd = call->login.fd, .events = POLLRDHUP}};
 
-	while (poll(&caller, 1, -1) < 0)
+	while (poll(ends, ARRAY_SIZE(ends), -1) < 0)
 		;
+	if (!ends[0].revents)
+		poll(ends, 1, LAST_WORDS_MS);
 	if (!has_changed)
 		_exit(0);
 	return NULL;
@@ -73,6 +79,7 @@ void attempt_run(struct attempt *a)
 	caller.read_file = read_file;
 	caller.expect_file = a->takes_files ? expect_file : NULL;
 	caller.passed = on_passed;
+	caller.has_input = a->in != NULL;
 	caller.refuses_streams = a->refuses_streams;
 	caller.failed = on_failed;
 	caller.user = a;

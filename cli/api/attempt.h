@@ -19,7 +19,7 @@ struct attempt {
 	struct json_t *failure; /* the document of the last error; NULL: it has reported none */
 };
 
-/* The process ends if the caller leaves during a command that changes nothing. */
+/* The process ends if the caller leaves, or its login ends, during a command that changes nothing. */
 void attempt_run(struct attempt *a);
 /* False: the command has done its work. Its exit status may still tell a finding. */
 bool attempt_failed(const struct attempt *a);

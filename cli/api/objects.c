@@ -132,12 +132,29 @@ static bool conditions_hold(struct object *o)
 	return !o->call->answered;
 }
 
-bool object_is_as_expected(struct call *call, const struct route *route, const char *name)
+static const struct route *item_above(const struct route *route)
 {
-	_cleanup_(object_done) struct object o = {.call = call, .route = route, .name = name};
+	const struct route *item;
+
+	for (size_t i = 0; (item = route_at(i)); i++)
+		if (item->object && text_starts(route->path, item->path))
+			break;
+	return item;
+}
+
+bool object_is_as_expected(struct call *call, const struct route *route, const json_t *values)
+{
+	_cleanup_(object_done) struct object o = {.call = call};
 
 	if (!call_header(call, "if-match"))
 		return true;
+	o.route = item_above(route);
+	if (!o.route) {
+		call_refuse(call, 0, HV_USAGE, "the same without it",
+			    "If-Match cannot be checked for this path");
+		return false;
+	}
+	o.name = json_string_value(json_object_get(values, o.route->noun->item));
 	take_turn(&o);
 	return look_up(&o, false) && conditions_hold(&o);
 }

@@ -15,7 +15,11 @@
 #define OBJECT_FLAGS "dry_run", "yes", "off_elsewhere"
 
 void object_answer(struct call *call, const struct route *route, const char *name);
-/* For the other methods of such an item. False: If-Match does not hold, and the call was refused. */
-bool object_is_as_expected(struct call *call, const struct route *route, const char *name);
+/*
+ * For all other routes; `values` are the path's. False: If-Match does not hold for the item with
+ * which the path begins, or there is none, and the call was refused.
+ */
+bool object_is_as_expected(struct call *call, const struct route *route,
+			   const struct json_t *values);
 
 #endif

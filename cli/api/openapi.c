@@ -9,6 +9,7 @@
 #include "cli/api/page.h"
 #include "cli/api/parameters.h"
 #include "cli/commands.h"
+#include "cli/config/config.h"
 #include "cli/gate.h"
 #include "cli/option_rows.h"
 #include "cli/schema.h"
@@ -283,7 +284,7 @@ static json_t *operation_of_object(const struct route *route, json_t *named)
 			  role_needed(route_request(route)));
 	json_t *answers = json_object_get(operation, "responses");
 
-	json_object_set_new(named, name, typed("object"));
+	json_object_set_new(named, name, config_schema(noun->kind));
 	add_parameter(operation, noun->item, "path", true, typed("string"),
 		      json_string("Its name"));
 	json_object_set_new(answers, "200",

@@ -87,7 +87,14 @@ static bool read_body(struct request *r)
 	if (r->route->command->streams && !(type && text_starts(type, JSON_TYPE)))
 		return true;
 	object = call_body_object(r->call);
-	return merge(r, object, false);
+	if (!merge(r, object, false))
+		return false;
+	if (parameter_find(&r->parameters, "url") && r->route->command->streams &&
+	    !json_is_string(json_object_get(r->values, "url")))
+		call_refuse(r->call, 0, HV_USAGE,
+			    "Content-Type: " BYTES_TYPE ", with the file as the body",
+			    "a body of JSON needs 'url'");
+	return !r->call->answered;
 }
 
 static bool read_request(struct request *r)
@@ -223,12 +230,11 @@ static void answer_whole(struct request *r)
 	r->attempt.takes_files = true;
 	attempt_run(&r->attempt);
 	call_add_header(r->call, "hvcluster-exit-status", "%d", r->attempt.exit_status);
-	outputs_each(answer_file, r->call);
-	if (r->call->answered)
-		return;
 	if (attempt_failed(&r->attempt))
 		attempt_refuse(&r->attempt);
 	else
+		outputs_each(answer_file, r->call);
+	if (!r->call->answered)
 		answer_document(r);
 }
 

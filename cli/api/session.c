@@ -34,6 +34,7 @@ struct session {
 	bool message_is_text;
 	struct buffer input; /* that the child has not taken yet */
 	bool input_begun, input_ended;
+	bool end_typed; /* Ctrl-D on a terminal */
 	struct passage passage;
 	bool left; /* the caller has */
 };
@@ -58,8 +59,8 @@ static void session_done(struct session *s)
 /* An input that breaks off must not look whole. A question gets no answer. */
 static void lose_caller(struct session *s)
 {
-	bool cut_off =
-	    s->passage.reads_input && s->input_begun && !s->input_ended && !s->spec.terminal;
+	bool piped = s->passage.reads_input && s->input_begun && !s->spec.terminal;
+	bool cut_off = (s->passage.needs_input || piped) && !s->input_ended && !s->end_typed;
 
 	if (s->left)
 		return;
@@ -134,6 +135,7 @@ static void take_text(struct session *s)
 static void take_input(struct session *s, const char *data, size_t len)
 {
 	s->input_begun = true;
+	s->end_typed = s->end_typed || (s->spec.terminal && memchr(data, CEOF, len));
 	s->input_ended = s->input_ended || (!len && !s->spec.terminal);
 	if (len && s->in >= 0)
 		buffer_add(&s->input, data, len);
@@ -211,7 +213,8 @@ static void hear_child(struct session *s)
 	passed = json_object_get(message, "passed");
 	if (passed)
 		s->passage = (struct passage){json_is_true(json_object_get(passed, "changes")),
-					      json_is_true(json_object_get(passed, "reads_input"))};
+					      json_is_true(json_object_get(passed, "reads_input")),
+					      json_is_true(json_object_get(passed, "needs_input"))};
 	else if (!s->left && !frame_send(s->call->fd, &piece->base, PIECE_WAIT_MS))
 		lose_caller(s);
 	/* The client sends no input unless it is asked to. */

@@ -153,8 +153,9 @@ static void on_passed(void *run, const struct passage *passage)
 {
 	const struct session_child *spec = ((struct run *)run)->spec;
 
-	pieces_send_json(WORKER_FD, json_pack("{s{sb sb}}", "passed", "changes", passage->changes,
-					      "reads_input", passage->reads_input));
+	pieces_send_json(WORKER_FD, json_pack("{s{sb sb sb}}", "passed", "changes",
+					      passage->changes, "reads_input", passage->reads_input,
+					      "needs_input", passage->needs_input));
 	if (passage->reads_input && !spec->bare)
 		pieces_send_json(WORKER_FD, json_pack("{sb}", "input", true));
 }
@@ -183,6 +184,7 @@ int session_child_run(void *session_child)
 	caller.expect_file = expect_file;
 	caller.stream_file = stream_file;
 	caller.passed = on_passed;
+	caller.has_input = true;
 	caller.failed = spec->bare ? on_failed : NULL;
 	caller.user = &r;
 	r.cli = (struct cli){.service = spec->call->service,

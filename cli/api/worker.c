@@ -111,7 +111,7 @@ static void answer_route(struct call *call, const struct route *route, json_t *v
 			    "'%.80s' is not a name", vm ? vm : item);
 	else if (route->object)
 		object_answer(call, route, item);
-	else if (!item || object_is_as_expected(call, route, item))
+	else if (object_is_as_expected(call, route, values))
 		rest_answer(call, route, values);
 }
 

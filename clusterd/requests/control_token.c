@@ -18,6 +18,7 @@ struct token_client {
 	uint64_t client;
 	char hash[ACCESS_HASH_LEN + 1];
 	bool login; /* a worker's first connection */
+	bool heavy; /* its latest request has a process of its own */
 };
 
 static bool is_valid(const struct view *v, const char *hash)
@@ -99,6 +100,31 @@ static bool remember(struct control *ctl, uint64_t client, const char *hash, boo
 	return true;
 }
 
+/* False: tokens have taken their share of the places for host queries and forecasts. */
+static bool note_weight(struct control *ctl, uint64_t client, const char *hash,
+			const Hv__ControlRequest *req)
+{
+	bool heavy = req->body_case == HV__CONTROL_REQUEST__BODY_QUERY ||
+		     req->body_case == HV__CONTROL_REQUEST__BODY_WHAT_IF ||
+		     req->body_case == HV__CONTROL_REQUEST__BODY_BALANCE;
+	struct token_client *own = NULL;
+	size_t of_all = 0, of_token = 0;
+	bool fits;
+
+	for (struct token_client *t = ctl->tokens.at; t < ctl->tokens.at + ctl->tokens.count; t++) {
+		if (t->client == client) {
+			own = t;
+		} else if (heavy && t->heavy) {
+			of_all++;
+			of_token += strcmp(t->hash, hash) == 0;
+		}
+	}
+	fits = of_all < CONTROL_HEAVY_OF_TOKENS && of_token < CONTROL_HEAVY_OF_TOKENS / 2;
+	hv_assert(own);
+	own->heavy = heavy && fits;
+	return fits;
+}
+
 /* Whoever has no valid token learns nothing of the cluster, not even why it has no quorum. */
 bool control_token_admit(struct control *ctl, uint64_t client, const Hv__ControlRequest *req,
 			 struct view *v)
@@ -119,6 +145,10 @@ bool control_token_admit(struct control *ctl, uint64_t client, const Hv__Control
 			   req->body_case == HV__CONTROL_REQUEST__BODY_ACCESS_SELF))
 		control_refuse(ctl, client, NULL, HV_LIMIT, "end some of them, or ask another host",
 			       "the token has as many requests and streams on this host as it may");
+	else if (!note_weight(ctl, client, hash, req))
+		control_refuse(
+		    ctl, client, NULL, HV_TRY_AGAIN, "the same again in a moment",
+		    "too many consoles and slow questions to hosts are open through the API");
 	else
 		v->token = token;
 	if (!v->token)

@@ -60,8 +60,8 @@ def test_a_vms_life_by_rest(lab, cluster):
     assert done(admin.request("PUT", "/v1/vms/a", read.json()))["changed"] is False
     assert done(admin.request("PATCH", "/v1/vms/a?dry_run=true", {"tags": ["x"]}))["steps"] and not cluster.vms()["a"]["tags"]
     assert done(admin.request("PATCH", "/v1/vms/a", {"tags": ["x"]}, {"If-Match": read.headers["ETag"]}))["tags"] == ["x"]
-    for method in ("PATCH", "DELETE"):
-        assert admin.request(method, "/v1/vms/a", {}, {"If-Match": read.headers["ETag"]}).status == 412
+    for method, path in (("PATCH", "/v1/vms/a"), ("DELETE", "/v1/vms/a"), ("DELETE", "/v1/vms/a/disks/vda")):
+        assert admin.request(method, path, {}, {"If-Match": read.headers["ETag"]}).status == 412
     assert admin.request("PATCH", "/v1/vms/b", {}).error == (404, "NOT_FOUND")
     assert done(admin.request("PUT", "/v1/vms/b", {"memory": "64M", "state": "stopped"}), 201)["name"] == "b"
 
@@ -147,6 +147,13 @@ def test_files_are_the_callers_own(lab, cluster):
 
     done(admin.request("PUT", "/v1/vms/web/notes", {"file": "/etc/passwd"}))
     assert done(admin.get("/v1/vms/web/notes"))["notes"] == "/etc/passwd"
+    assert admin.request("PUT", "/v1/vms/web/notes", {"text": "-"}).error == (400, "BAD_INPUT")
+    with admin.websocket("/v1/run") as socket:
+        socket.send({"words": ["vm", "notes", "web", "-"]})
+        assert json.loads(socket.receive()) == {"input": True}
+    wait_until(lambda: workers(lab) == 0, 60, "the command without its input has ended")
+    assert done(admin.get("/v1/vms/web/notes"))["notes"] == "/etc/passwd"
+    assert admin.post("/v1/images", {"name": "x.iso"}).error == (400, "USAGE")
     ran = done(admin.post("/v1/run", {"words": ["vm", "notes", "web", "--file", "/etc/passwd"]}))
     assert ran["exit_status"] == 7 and "root:" not in cluster.run("vm", "notes", "web").stdout
     assert done(admin.post("/v1/run", {"words": ["config", "save", "/tmp/stolen"]}))["exit_status"] == 2

@@ -521,6 +521,25 @@ Test(access, a_token_has_a_limit_of_logins_that_spares_others)
 	cr_assert_eq(ask_by_token("operator", req), HV_OK);
 }
 
+Test(access, tokens_leave_half_of_the_places_for_queries)
+{
+	REQUEST("query");
+	uint64_t client = 2;
+
+	for (enum role role = OPERATOR; role <= ADMIN; role++) {
+		req.query->kind = HV_QUERY_SCREENSHOT;
+		req.access_token = (char *)role_name(role);
+		for (size_t i = 0; i < CONTROL_HEAVY_OF_TOKENS / 2; i++) {
+			submit(client++, &worker, &req);
+			cr_assert_neq(answer->rc, HV_TRY_AGAIN);
+		}
+		cr_assert_eq(ask_by_token(role_name(role), req), HV_TRY_AGAIN);
+	}
+	cr_assert_eq(ask_by_token("viewer", req), HV_TRY_AGAIN);
+	req.access_token = "";
+	cr_assert_neq(ask(&peers[ADMIN], &req), HV_TRY_AGAIN);
+}
+
 Test(access, guests_are_a_right_of_its_own_for_a_token)
 {
 	REQUEST("query");

@@ -51,6 +51,7 @@ static void failed(void *user, enum hv_rc rc, const char *text, const char *hint
 static void begin(void)
 {
 	caller = (struct caller){.role = ADMIN,
+				 .has_input = true,
 				 .read_file = read_file,
 				 .expect_file = expect_file,
 				 .passed = passed,
@@ -325,11 +326,19 @@ Test(gate, a_change_goes_on_without_its_caller_and_a_stream_does_not)
 	judge(ADMIN, WORDS("vm", "start", "a"));
 	cr_assert(passage.changes && !passage.reads_input);
 	judge(ADMIN, WORDS("vm", "add", "-"));
-	cr_assert(passage.changes && passage.reads_input);
+	cr_assert(passage.changes && passage.reads_input && passage.needs_input);
 	judge(ADMIN, WORDS("vm", "display", "a"));
 	cr_assert(!passage.changes && passage.reads_input);
 	judge(ADMIN, WORDS("events", "--follow"));
 	cr_assert(!passage.changes);
+}
+
+Test(gate, an_input_that_the_caller_lacks_is_not_taken_for_an_empty_one)
+{
+	caller.has_input = false;
+	cr_assert_eq(judge(ADMIN, WORDS("vm", "notes", "a", "-")), HV_BAD_INPUT);
+	cr_assert_eq(judge(ADMIN, WORDS("vm", "exec", "a", "tee", "--input=-")), HV_BAD_INPUT);
+	cr_assert_eq(judge(ADMIN, WORDS("vm", "exec", "a", "cat", "-")), HV_OK);
 }
 
 Test(gate, an_inner_command_passes_it_too)
