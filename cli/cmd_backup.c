@@ -8,6 +8,7 @@
 #include "cli/output_file.h"
 #include "cli/snapshot.h"
 #include "cli/confirm.h"
+#include "resource/state/api.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -136,6 +137,9 @@ enum hv_rc cmd_backup(struct cli *cli)
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "another folder", "%s", why);
 	backup_show(cli, b, now.stale);
+	if (cluster_api(now.c)->enabled && !cli->options.json)
+		out_printf(&cli->out, YELLOW,
+			   "It has neither the remote API's settings nor the access tokens.\n");
 	fflush(cli->out.file);
 	if (may_be_slip(cli, now.c))
 		name_other_command(cli, now.c);

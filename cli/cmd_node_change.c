@@ -1,9 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster host remove, host set: changes of corosync's node list that a member asks for. */
 #include "cli/cli.h"
+#include "cli/notice.h"
 
 #include <arpa/inet.h>
 #include <string.h>
+
+#define ASK_MS 10000
+
+/* Our own servers refuse its name, but libvirtd and corosync judge only by keys. */
+static void warn_of_keys(struct cli *cli, const char *host)
+{
+	_cleanup_response_ Hv__ControlResponse *api = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__ApiRequest query = HV__API_REQUEST__INIT;
+
+	cli_notice(
+	    cli, NOTICE_SECRET_EXPOSED,
+	    "%s keeps the cluster's keys and passwords, so its root can still control libvirt "
+	    "on every host, and disturb corosync. When it has left, wipe it, or run there: "
+	    "rm -r /etc/corosync/authkey /etc/hvcluster/pki /etc/pki/libvirt /etc/pki/qemu %s",
+	    host, cli_state_dir());
+	request.version = HV_IPC_VERSION;
+	request.body_case = HV__CONTROL_REQUEST__BODY_API;
+	request.api = &query;
+	if (client_ask(&cli->client, cli->service, &request, ASK_MS, &api) == CLIENT_ANSWERED &&
+	    api->body_case == HV__CONTROL_RESPONSE__BODY_API && *api->api->settings->ca_certificate)
+		cli_notice(
+		    cli, NOTICE_SECRET_EXPOSED,
+		    "%s also has the key of the API's CA, so it could pose as the cluster to "
+		    "clients. When it has left, end that with 'hvcluster api set --new-ca'",
+		    host);
+}
 
 enum hv_rc cmd_node_remove(struct cli *cli)
 {
@@ -22,7 +50,10 @@ enum hv_rc cmd_node_remove(struct cli *cli)
 	removal.node = (char *)cli->args[0];
 	command.body_case = HV__COMMAND__BODY_NODE_REMOVE;
 	command.node_remove = &removal;
-	return cli_change(cli, &command, "show", "removed from the cluster");
+	rc = cli_change(cli, &command, "show", "removed from the cluster");
+	if (rc == HV_OK)
+		warn_of_keys(cli, cli->args[0]);
+	return rc;
 }
 
 /* The cluster compares addresses as text, so they get their canonical form. */

@@ -35,6 +35,7 @@
 #include "clusterd/process/notify.h"
 #include "clusterd/protection_alarm.h"
 #include "clusterd/protection_keeper.h"
+#include "clusterd/renewal.h"
 #include "clusterd/replica/service.h"
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/ipc_server.h"
@@ -94,6 +95,7 @@ struct clusterd {
 	struct corosync_hold *hold;
 	struct join_service *join;
 	struct api_service *api;
+	struct renewal renewal;
 	struct migration_paths paths;
 	struct watchdog *dog; /* NULL: none is configured */
 	struct feeder *feeder;

@@ -73,6 +73,7 @@ void clusterd_conditions_look(void *user)
 {
 	struct clusterd *d = user;
 
+	renewal_look(&d->renewal, d->options->hypervisord);
 	if (d->driver)
 		poll_parts(d);
 	gather(d);
@@ -96,5 +97,6 @@ void clusterd_conditions_stop(struct clusterd *d)
 		qb_loop_timer_del(d->loop, d->conditions_timer);
 	message_freep(&d->hv_conditions);
 	condition_mirror_done(&d->conditions);
+	renewal_done(&d->renewal);
 	migration_paths_done(&d->paths);
 }

@@ -103,7 +103,7 @@ static int add_uses(gnutls_x509_crt_t crt, const struct pki_wish *w)
 	return r;
 }
 
-int pki_crt_fill(gnutls_x509_crt_t crt, const struct pki_wish *w)
+int pki_crt_name(gnutls_x509_crt_t crt, const struct pki_wish *w)
 {
 	int r = gnutls_x509_crt_set_version(crt, 3);
 
@@ -114,6 +114,13 @@ int pki_crt_fill(gnutls_x509_crt_t crt, const struct pki_wish *w)
 		r = gnutls_x509_crt_set_activation_time(crt, (time_t)(w->begins_s));
 	if (r == 0)
 		r = gnutls_x509_crt_set_expiration_time(crt, (time_t)w->expires_s);
+	return r;
+}
+
+int pki_crt_fill(gnutls_x509_crt_t crt, const struct pki_wish *w)
+{
+	int r = pki_crt_name(crt, w);
+
 	if (r == 0)
 		r = add_key_id(crt);
 	if (r == 0)

@@ -4,7 +4,7 @@
  * of one host know those of another.
  *
  * A *CA folder* (/etc/hvcluster/pki) is on one host, or better on none: what it has signed works
- * without it.
+ * without it, but is renewed only with it (renew.h).
  *
  *     ca-cert.pem  ca-key.pem             made once
  *     HOST/ca-cert.pem  cert.pem  key.pem   for each host: to be copied there and installed

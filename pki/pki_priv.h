@@ -41,6 +41,8 @@ struct pki_wish {
 };
 /* Into a certificate that has its key. Results are GnuTLS's. */
 int pki_crt_fill(gnutls_x509_crt_t crt, const struct pki_wish *w);
+/* Of that, only the subject and the dates. */
+int pki_crt_name(gnutls_x509_crt_t crt, const struct pki_wish *w);
 /* Gives it a new serial number and the CA's key identifier, signs it, and writes it as PEM. */
 int pki_crt_sign(gnutls_x509_crt_t crt, gnutls_x509_crt_t ca, gnutls_x509_privkey_t ca_key,
 		 gnutls_datum_t *ret);

@@ -4,8 +4,10 @@
 #include "base/text.h"
 #include "pki/pki_priv.h"
 
+#include <gnutls/abstract.h>
 #include <string.h>
 
+#define OID_MAX 128
 #define PEM_BEGIN "-----BEGIN "
 
 static uint64_t end_of(gnutls_x509_crt_t crt)
@@ -43,20 +45,64 @@ static bool same_key(gnutls_x509_crt_t a, gnutls_x509_crt_t b)
 	       memcmp(one, other, PKI_ID_LEN) == 0;
 }
 
+static int copy_extensions(gnutls_x509_crt_t from, gnutls_x509_crt_t to)
+{
+	unsigned critical;
+	char oid[OID_MAX];
+	int r = 0;
+
+	for (unsigned i = 0; r >= 0 && gnutls_x509_crt_get_extension_info(
+					   from, i, oid, &(size_t){sizeof(oid)}, &critical) >= 0;
+	     i++) {
+		_cleanup_datum_ gnutls_datum_t data = {0};
+
+		r = gnutls_x509_crt_get_extension_data2(from, i, &data);
+		if (r >= 0)
+			r = gnutls_x509_crt_set_extension_by_oid(to, oid, data.data, data.size,
+								 critical);
+	}
+	return r;
+}
+
+/* Dates from 2050 on have another encoding, which GnuTLS cannot give a certificate that it has read. */
+static int copy_with_end(gnutls_x509_crt_t from, uint64_t end_s, gnutls_x509_crt_t to)
+{
+	struct pki_facts facts;
+	gnutls_pubkey_t key;
+	int r = gnutls_pubkey_init(&key);
+
+	if (r < 0)
+		return r;
+	pki_crt_facts(from, &facts);
+	r = gnutls_pubkey_import_x509(key, from, 0);
+	if (r == 0)
+		r = copy_extensions(from, to);
+	if (r == 0)
+		r = gnutls_x509_crt_set_pubkey(to, key);
+	gnutls_pubkey_deinit(key);
+	return r < 0 ? r
+		     : pki_crt_name(to, &(struct pki_wish){.name = facts.subject,
+							   .begins_s = facts.begins_s,
+							   .expires_s = end_s});
+}
+
 /* NULL: GnuTLS has failed, or `ca_key` is not the CA's. */
 static char *extend(gnutls_x509_crt_t crt, uint64_t end_s, gnutls_x509_crt_t ca,
 		    gnutls_x509_privkey_t ca_key)
 {
 	_cleanup_datum_ gnutls_datum_t pem = {0};
-	_cleanup_crt_ gnutls_x509_crt_t made = NULL;
+	_cleanup_crt_ gnutls_x509_crt_t copy = NULL, made = NULL;
 	_cleanup_free_ char *text = NULL;
 
-	if (gnutls_x509_crt_set_expiration_time(crt, (time_t)end_s) < 0 ||
-	    pki_crt_sign(crt, ca, ca_key, &pem) < 0)
+	if (gnutls_x509_crt_init(&copy) < 0 || copy_with_end(crt, end_s, copy) < 0 ||
+	    pki_crt_sign(copy, ca, ca_key, &pem) < 0)
 		return NULL;
 	text = pki_text_of(&pem);
 	made = pki_crt_of(text);
-	return made && pki_crt_signed(made, ca) ? steal_ptr(text) : NULL;
+	/* A renewed CA must also verify what the former one has signed. */
+	return made && pki_crt_signed(made, ca) && (crt != ca || pki_crt_signed(ca, made))
+		   ? steal_ptr(text)
+		   : NULL;
 }
 
 static enum hv_rc write_text(const char *path, const char *text, char **ret_why)
@@ -70,13 +116,13 @@ static enum hv_rc write_text(const char *path, const char *text, char **ret_why)
 
 char *pki_renew_ca_text(const char *certificate, const char *key, uint64_t now_s)
 {
-	_cleanup_crt_ gnutls_x509_crt_t crt = pki_crt_of(certificate), ca = pki_crt_of(certificate);
+	_cleanup_crt_ gnutls_x509_crt_t ca = pki_crt_of(certificate);
 	_cleanup_key_ gnutls_x509_privkey_t ca_key = NULL;
 
-	if (!crt || !ca || !pki_crt_due(ca, PKI_CA_DAYS, now_s) || !is_our_ca(ca))
+	if (!ca || !pki_crt_due(ca, PKI_CA_DAYS, now_s) || !is_our_ca(ca))
 		return NULL;
 	ca_key = pki_key_of(key);
-	return ca_key ? extend(crt, now_s + PKI_CA_DAYS * 86400ULL, ca, ca_key) : NULL;
+	return ca_key ? extend(ca, now_s + PKI_CA_DAYS * 86400ULL, ca, ca_key) : NULL;
 }
 
 enum hv_rc pki_renew_ca(const char *dir, uint64_t now_s, char **ret_why)

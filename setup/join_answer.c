@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/join_answer.h"
 
+#include "pki/renew.h"
 #include "proto/host_copy.h"
 #include "setup/adoption.h"
 #include "setup/check/gather.h"
@@ -105,6 +106,24 @@ static enum hv_rc send_qdevice(struct call *c)
 	return join_wire_send(c->wire, &c->response.base, &why);
 }
 
+/* Key and names stay, so the answer is of use only to the host that has the key. */
+static enum hv_rc renew(struct call *c, const char *certificate)
+{
+	_cleanup_free_ char *dir = hv_xasprintf("%s" PKI_DIR, c->place->root), *why = NULL;
+	_cleanup_(pki_renewal_done) struct pki_renewal renewal = {0};
+	char name[HV_NAME_MAX + 1];
+	enum hv_rc rc = join_peer_check_undated(c->wire, c->place->root, name, &why);
+
+	if (rc == HV_OK)
+		rc = pki_renew_sign(dir, certificate, name, pki_now_s(), &renewal, &why);
+	if (rc != HV_OK)
+		return call_refuse(c, rc, NULL, "%s", why);
+	c->response.certificate = renewal.certificate;
+	c->response.ca_certificate = renewal.ca_certificate;
+	c->sent = true;
+	return join_wire_send(c->wire, &c->response.base, &why);
+}
+
 /* ---------------------------------------------------------------- a host is adopted */
 
 static enum hv_rc send_adopted(struct call *c, const Hv__JoinAdopt *a, const struct ring_node *n,
@@ -205,8 +224,9 @@ static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
 		return call_refuse(
 		    c, HV_PROTOCOL, "install the release of the other hosts",
 		    "this host's release of hvcluster cannot join hosts of " HV_VERSION);
-	c->response.queries_only =
-	    c->place->queries_only && r->body_case != HV__JOIN_REQUEST__BODY_TUNNEL;
+	c->response.queries_only = c->place->queries_only &&
+				   r->body_case != HV__JOIN_REQUEST__BODY_TUNNEL &&
+				   r->body_case != HV__JOIN_REQUEST__BODY_RENEW;
 	if (c->response.queries_only)
 		return call_refuse(c, HV_NO_DAEMON, "hvcluster token",
 				   "the cluster has not made a token yet");
@@ -227,6 +247,8 @@ static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
 		return send_text(c, PKI_DIR "/ca-key.pem", &c->response.ca_key);
 	case HV__JOIN_REQUEST__BODY_QDEVICE:
 		return send_qdevice(c);
+	case HV__JOIN_REQUEST__BODY_RENEW:
+		return renew(c, r->renew->certificate);
 	case HV__JOIN_REQUEST__BODY_ADOPT:
 		return adopt(c, r->adopt);
 	case HV__JOIN_REQUEST__BODY__NOT_SET:

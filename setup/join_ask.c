@@ -2,6 +2,8 @@
 #include "setup/join_ask.h"
 
 #include "base/clock.h"
+#include "pki/nodes.h"
+#include "setup/corosync_conf.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -87,6 +89,20 @@ static void own_address(int fd, char ret[HV_NAME_MAX + 1])
 }
 
 /* ---------------------------------------------------------------- asking */
+
+size_t join_other_addresses(const struct ring_conf *conf, const char *list[HV_MAX_NODES])
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < conf->n_nodes; i++)
+		for (size_t k = 0; k < RING_LINKS; k++) {
+			const char *address = conf->nodes[i].address[k];
+
+			if (address && n < HV_MAX_NODES && !pki_address_is_own(address))
+				list[n++] = address;
+		}
+	return n;
+}
 
 static enum hv_rc ask_one(const struct join_members *m, const char *address,
 			  const Hv__JoinRequest *request, unsigned timeout_ms,

@@ -29,6 +29,10 @@ static inline void join_response_freep(Hv__JoinResponse **r)
 }
 #define _cleanup_answer_ _cleanup_(join_response_freep)
 
+struct ring_conf;
+/* The addresses in corosync.conf that are not this host's. Returns how many. */
+size_t join_other_addresses(const struct ring_conf *conf, const char *list[HV_MAX_NODES]);
+
 /*
  * HV_OK: `*ret` is the answer, which may be a no; the caller frees it with
  * hv__join_response__free_unpacked(). Otherwise none of them could be asked, and *ret_why says of

@@ -27,10 +27,10 @@ static enum hv_rc check_listed(const char *root, const char *name, char **ret_wh
 	return HV_NOT_FOUND;
 }
 
-enum hv_rc join_peer_check(struct join_wire *w, const char *root, char **ret_why)
+static enum hv_rc check(struct join_wire *w, const char *root, bool dated,
+			char name[HV_NAME_MAX + 1], char **ret_why)
 {
 	_cleanup_free_ char *ca = NULL, *why = NULL;
-	char name[HV_NAME_MAX + 1];
 	uint8_t id[PKI_ID_LEN];
 	struct pki_uses uses;
 	enum hv_rc rc;
@@ -39,9 +39,23 @@ enum hv_rc join_peer_check(struct join_wire *w, const char *root, char **ret_why
 	ca = hv_xasprintf("%s%s", root, uses.at[PKI_LIBVIRT_SERVER].ca);
 	rc = pki_crt_id(ca, id, &why);
 	if (rc == HV_OK)
-		rc = join_wire_peer(w, id, name, &why);
+		rc = dated ? join_wire_peer(w, id, name, &why)
+			   : join_wire_peer_undated(w, id, name, &why);
 	if (rc == HV_OK)
 		return check_listed(root, name, ret_why);
 	*ret_why = hv_xasprintf("only hosts of the cluster are answered: %s", why);
 	return rc;
+}
+
+enum hv_rc join_peer_check(struct join_wire *w, const char *root, char **ret_why)
+{
+	char name[HV_NAME_MAX + 1];
+
+	return check(w, root, true, name, ret_why);
+}
+
+enum hv_rc join_peer_check_undated(struct join_wire *w, const char *root,
+				   char ret_name[HV_NAME_MAX + 1], char **ret_why)
+{
+	return check(w, root, false, ret_name, ret_why);
 }

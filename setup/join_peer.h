@@ -10,5 +10,8 @@
  * host may still have a certificate (HV_NOT_FOUND). The caller frees *ret_why.
  */
 enum hv_rc join_peer_check(struct join_wire *w, const char *root, char **ret_why);
+/* The same for a host whose certificate may have ended. */
+enum hv_rc join_peer_check_undated(struct join_wire *w, const char *root,
+				   char ret_name[HV_NAME_MAX + 1], char **ret_why);
 
 #endif

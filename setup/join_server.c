@@ -4,7 +4,7 @@
  *
  * clusterd starts one on each host. It listens on the host's own addresses in corosync.conf and in
  * the migration network. Each connection has a process, which ends by itself after a time unless it
- * carries a host query. With --queries-only it refuses every other request.
+ * carries a host query. With --queries-only it answers only those, and renewals of certificates.
  */
 #include "proto/ipc.h"
 #include "proto/host_copy.h"

@@ -183,8 +183,8 @@ static enum hv_rc refuse(char **ret_why, const char *why)
 	return HV_REFUSED;
 }
 
-enum hv_rc join_wire_peer(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
-			  char ret_name[HV_NAME_MAX + 1], char **ret_why)
+static enum hv_rc verify_peer(struct join_wire *w, const uint8_t ca[PKI_ID_LEN], unsigned flags,
+			      char ret_name[HV_NAME_MAX + 1], char **ret_why)
 {
 	_cleanup_crt_ gnutls_x509_crt_t own = NULL, signer = NULL;
 	unsigned n = 0, status = 0;
@@ -195,7 +195,7 @@ enum hv_rc join_wire_peer(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
 		return refuse(ret_why, "it shows no certificate");
 	if (n != 2 || !take(&list[0], &own) || !take(&list[1], &signer) || !has_id(signer, ca))
 		return refuse(ret_why, "it belongs to another cluster");
-	if (gnutls_x509_crt_verify(own, &signer, 1, 0, &status) < 0 ||
+	if (gnutls_x509_crt_verify(own, &signer, 1, flags, &status) < 0 ||
 	    (status & ~(unsigned)(GNUTLS_CERT_NOT_ACTIVATED | GNUTLS_CERT_EXPIRED |
 				  GNUTLS_CERT_INVALID)) != 0 ||
 	    gnutls_x509_crt_get_dn_by_oid(own, GNUTLS_OID_X520_COMMON_NAME, 0, 0, ret_name, &len) <
@@ -208,6 +208,18 @@ enum hv_rc join_wire_peer(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
 		return refuse(ret_why, "its certificate has expired: do the clocks differ?");
 	return status ? refuse(ret_why, "its certificate is not signed by the cluster's CA")
 		      : HV_OK;
+}
+
+enum hv_rc join_wire_peer(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
+			  char ret_name[HV_NAME_MAX + 1], char **ret_why)
+{
+	return verify_peer(w, ca, 0, ret_name, ret_why);
+}
+
+enum hv_rc join_wire_peer_undated(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
+				  char ret_name[HV_NAME_MAX + 1], char **ret_why)
+{
+	return verify_peer(w, ca, GNUTLS_VERIFY_DISABLE_TIME_CHECKS, ret_name, ret_why);
 }
 
 /* ---------------------------------------------------------------- messages */

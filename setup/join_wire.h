@@ -31,6 +31,9 @@ void join_wire_close(struct join_wire *w);
  * certificate is not valid now. `ret_name`: the host that it is for. */
 enum hv_rc join_wire_peer(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
 			  char ret_name[HV_NAME_MAX + 1], char **ret_why);
+/* The same, whatever the certificate's dates are. */
+enum hv_rc join_wire_peer_undated(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
+				  char ret_name[HV_NAME_MAX + 1], char **ret_why);
 /* The CA that the other side shows, and that join_wire_peer() has yet to check. False: none. */
 bool join_wire_peer_ca(struct join_wire *w, uint8_t ret[PKI_ID_LEN]);
 

@@ -7,7 +7,6 @@
  * one, writes that and has corosync read it. Exit status 0: there was a newer one.
  */
 #include "pki/files.h"
-#include "pki/nodes.h"
 #include "setup/adoption.h"
 #include "setup/command.h"
 #include "setup/corosync_conf.h"
@@ -23,20 +22,6 @@ static int fail(const char *what, const char *why)
 {
 	fprintf(stderr, "ring-fetch: %s%s%s\n", what, why ? ": " : "", why ? why : "");
 	return 1;
-}
-
-static size_t others(const struct ring_conf *conf, const char *list[HV_MAX_NODES])
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < conf->n_nodes; i++)
-		for (size_t k = 0; k < RING_LINKS; k++) {
-			const char *address = conf->nodes[i].address[k];
-
-			if (address && n < HV_MAX_NODES && !pki_address_is_own(address))
-				list[n++] = address;
-		}
-	return n;
 }
 
 /* The text of a file with a higher version; NULL: this member has none. */
@@ -124,7 +109,7 @@ int main(void)
 		return 1;
 	if (pki_crt_id(ca, members.ca, &why) != HV_OK)
 		return fail("nobody is asked", why);
-	n = others(&conf, list);
+	n = join_other_addresses(&conf, list);
 	for (size_t i = 0; !text && i < n; i++) {
 		members.list = &list[i];
 		text = ask_for_newer(&members, &conf);

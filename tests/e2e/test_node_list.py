@@ -26,7 +26,7 @@ def test_a_host_is_removed_and_its_guests_run_on(lab: Lab, cluster: Cluster) -> 
     wanted = names(2)
     add_guests(lab, cluster, wanted, on="host3")
     assert "another host" in cluster.run("node", "remove", "host3", host="host3", check=False).stderr
-    cluster.run("node", "remove", "host3", "--wait")
+    assert "host3 keeps the cluster's keys" in cluster.run("node", "remove", "host3", "--wait").stderr
     assert set(cluster.nodes()) == {"host1", "host2"}
     assert_same_list(lab, ["host1", "host2"], 2, "host3")
     assert_once(lab, cluster, wanted)

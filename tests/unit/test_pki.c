@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "pki/files.h"
+#include "pki/api.h"
 #include "pki/nodes.h"
+#include "pki/pki_priv.h"
+#include "pki/renew.h"
 
 #include <criterion/criterion.h>
 #include <ftw.h>
@@ -379,4 +381,101 @@ Test(pki, an_installed_certificate_gets_one_more_address)
 
 	cr_assert_eq(pki_make_ca(in(dir, "other"), "test", 100, NOW, &why), HV_OK, "%s", why);
 	cr_assert_eq(pki_add_name(in(dir, "other"), root, "10.0.0.9", &why), HV_REFUSED);
+}
+
+/* ---- renewal */
+
+static enum hv_rc sign_here(const char *certificate, struct pki_renewal *ret, char **ret_why,
+			    void *now)
+{
+	return pki_renew_sign(dir, certificate, "host1", *(uint64_t *)now, ret, ret_why);
+}
+
+/* Returns whether a file has changed. */
+static bool renew(uint64_t now, enum hv_rc expected)
+{
+	struct pki_renewed renewed;
+
+	free(steal_ptr(why));
+	cr_assert_eq(pki_renew_ca(dir, now, &why), HV_OK, "%s", why);
+	cr_assert_eq(pki_renew_installed(root, now, sign_here, &now, &renewed, &why), expected,
+		     "%s", why);
+	return renewed.changed;
+}
+
+Test(pki, thirty_years_of_renewals_keep_old_and_new_valid_for_each_other)
+{
+	struct pki_facts facts;
+	unsigned renewals = 0;
+
+	issue("host1", (const char *[]){"10.0.0.1"}, 1, 100);
+	install("host1");
+	cr_assert(!renew(NOW + 65 * DAY, HV_OK) && renew(NOW + 68 * DAY, HV_OK));
+	cr_assert_eq(pki_look(in(dir, "host1/ca-cert.pem"),
+			      in(root, "etc/pki/qemu/server-cert.pem"), in(dir, "host1/key.pem"),
+			      "10.0.0.1", NOW, &facts, &why),
+		     HV_OK, "%s", why);
+	cr_assert_eq(pki_look(in(root, "etc/pki/CA/cacert.pem"), in(dir, "host1/cert.pem"),
+			      in(dir, "host1/key.pem"), "host1", NOW, &facts, &why),
+		     HV_OK, "%s", why);
+	for (uint64_t now = NOW + 100 * DAY; now < NOW + DAY * 365 * 30; now += 100 * DAY) {
+		cr_assert(!pki_fault(root, "host1", now) && !pki_ends_soon(root, "host1", now));
+		renewals += renew(now, HV_OK);
+	}
+	cr_assert(renewals >= 8 && renewals <= 10, "%u", renewals);
+}
+
+Test(pki, a_certificate_and_a_ca_that_have_ended_are_renewed)
+{
+	issue("host1", NULL, 0, 100);
+	install("host1");
+	cr_assert(renew(NOW + 5000 * DAY, HV_OK));
+	cr_assert_null(pki_fault(root, "host1", NOW + 5000 * DAY));
+	cr_assert_null(pki_fault(root, "host1", NOW), "the clock was wrong");
+}
+
+Test(pki, a_host_gets_no_renewal_of_the_certificate_of_another)
+{
+	issue("host2", NULL, 0, 100);
+	install("host2");
+	cr_assert(!renew(NOW + 90 * DAY, HV_REFUSED));
+	cr_assert(strstr(why, "is valid until"), "%s", why);
+}
+
+Test(pki, what_another_ca_has_signed_is_not_renewed)
+{
+	const struct pki_wish wish = {
+	    .name = "Example", .is_ca = true, .begins_s = NOW - DAY, .expires_s = NOW + 100 * DAY};
+	_cleanup_datum_ gnutls_datum_t crt = {0}, key = {0};
+
+	cr_assert_eq(pki_make(&wish, NULL, NULL, &crt, &key), 0);
+	cr_assert_eq(pki_file_write(in(dir, "ca-cert.pem"), &crt, 0644, (gid_t)-1, &why), HV_OK);
+	cr_assert_eq(pki_file_write(in(dir, "ca-key.pem"), &key, 0600, (gid_t)-1, &why), HV_OK);
+	issue("host1", NULL, 0, 100);
+	install("host1");
+	cr_assert(!renew(NOW + 90 * DAY, HV_OK));
+	cr_assert_null(pki_renew_ca_text((char *)crt.data, (char *)key.data, NOW + 90 * DAY));
+}
+
+Test(pki, a_bundle_of_the_api_is_made_again_for_names_age_and_ca)
+{
+	_cleanup_(pki_pair_done) struct pki_pair ca = {0}, other = {0};
+	_cleanup_free_ char *bundle = NULL, *renewed = NULL;
+	char *names[] = {"host1", "10.0.0.1", "fd00::1", "c.example.org"};
+	struct pki_server s;
+
+	cr_assert_eq(pki_api_make_ca("test", NOW, &ca, &why), HV_OK);
+	cr_assert_eq(pki_api_make_ca("test", NOW, &other, &why), HV_OK);
+	s = (struct pki_server){ca.certificate, ca.key, names, 3};
+	cr_assert_eq(pki_api_make_bundle(&s, NOW, &bundle, &why), HV_OK, "%s", why);
+	cr_assert(pki_api_bundle_fits(&s, bundle, NOW + 240 * DAY));
+	cr_assert(!pki_api_bundle_fits(&s, bundle, NOW + 245 * DAY));
+	cr_assert(!pki_api_bundle_fits(&s, bundle, NOW - 2 * DAY));
+	for (s.n_names = 2; s.n_names <= 4; s.n_names++)
+		cr_assert_eq(pki_api_bundle_fits(&s, bundle, NOW), s.n_names == 3);
+	cr_assert(!pki_text_signed(bundle, other.certificate, NULL));
+	cr_assert_null(pki_renew_ca_text(ca.certificate, ca.key, NOW + 2400 * DAY));
+	cr_assert_null(pki_renew_ca_text(ca.certificate, other.key, NOW + 2500 * DAY));
+	renewed = pki_renew_ca_text(ca.certificate, ca.key, NOW + 2500 * DAY);
+	cr_assert(renewed && pki_text_signed(bundle, renewed, "fd00::1"));
 }
