@@ -69,13 +69,12 @@ static enum hv_rc check_files(struct cli *cli, const Hv__ApiSettings *s)
 			"%s", why);
 }
 
-/* A host's own address gets a better answer from the cluster. */
+/* The former holder may still answer. A host's own address gets a better refusal from the cluster. */
 static bool is_known(const Hv__ApiResponse *api, const struct ip_address *ip)
 {
 	struct ip_address other;
 
-	if (api->settings->enabled && subnet_read(api->settings->address, &other) &&
-	    ip_same_prefix(ip, &other, ip_bits(ip)))
+	if (subnet_read(api->settings->address, &other) && ip_same_prefix(ip, &other, ip_bits(ip)))
 		return true;
 	for (size_t i = 0; i < api->n_hosts; i++)
 		if (ip_read(api->hosts[i]->address, &other) &&

@@ -9,6 +9,7 @@
 #include "resource/controller/guest_health.h"
 #include "resource/controller/list_change.h"
 #include "resource/forecast/protection.h"
+#include "resource/state/api.h"
 #include "resource/state/level.h"
 
 #include <inttypes.h>
@@ -107,6 +108,18 @@ static void add_pool_warnings(const struct view *v, Hv__StatusResponse *s)
 	}
 }
 
+static void add_api(const struct view *v, Hv__StatusResponse *s)
+{
+	const struct api *api = cluster_api(v->c);
+
+	if (v->current && api->enabled && api->address && !api->holder)
+		add_string(
+		    &s->warnings, &s->n_warnings,
+		    hv_xasprintf(
+			"no host can hold the cluster's address %s: see 'hvcluster api show'",
+			api->address));
+}
+
 /* Only the first such host is named: `hvcluster check` lists all. */
 static void add_capacity(Hv__StatusResponse *s)
 {
@@ -179,6 +192,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	view_task_warnings(v, s);
 	add_upgrade(v, s);
 	view_alert_warnings(v, &s->warnings, &s->n_warnings);
+	add_api(v, s);
 	add_capacity(s);
 	add_survive(v, s);
 	add_full_storage(v, s);

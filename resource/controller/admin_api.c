@@ -76,11 +76,11 @@ static bool ca_valid(const struct api *api, const Hv__ApiSet *cmd)
 {
 	const Hv__ApiSettings *s = cmd->settings;
 
-	if (*s->ca_certificate || *s->ca_key)
-		return *s->ca_certificate && *s->ca_key && strlen(s->ca_certificate) <= PEM_MAX &&
-		       strlen(s->ca_key) <= PEM_MAX;
+	/* The key may be empty, as in a debug bundle's history. */
+	if (*s->ca_certificate)
+		return strlen(s->ca_certificate) <= PEM_MAX && strlen(s->ca_key) <= PEM_MAX;
 	return !changes(cmd, "ca_key") && !changes(cmd, "ca_certificate") &&
-	       (api->ca_key || !changes(cmd, "enabled") || !s->enabled);
+	       (api->ca_certificate || !changes(cmd, "enabled") || !s->enabled);
 }
 
 static const char *fault_of(const struct api *api, const Hv__ApiSet *cmd)
@@ -151,13 +151,15 @@ static void set_ca(struct cluster *c, const char *actor, const Hv__ApiSet *cmd)
 	const Hv__ApiSettings *s = cmd->settings;
 	struct api *api = &c->api;
 
-	if (!*s->ca_key)
+	if (!*s->ca_certificate)
 		return;
-	if (!api->ca_key || changes(cmd, "ca_key")) {
-		tell(c, actor, "ca", api->ca_key ? "former" : "none", "new");
-		text_set(&api->ca_key, s->ca_key);
+	if (!api->ca_certificate || changes(cmd, "ca_key")) {
+		tell(c, actor, "ca", api->ca_certificate ? "former" : "none", "new");
+		free(api->ca_key);
+		api->ca_key = *s->ca_key ? hv_xstrdup(s->ca_key) : NULL;
 		text_set(&api->ca_certificate, s->ca_certificate);
-	} else if (changes(cmd, "ca_certificate") && strcmp(api->ca_key, s->ca_key) == 0) {
+	} else if (changes(cmd, "ca_certificate") &&
+		   strcmp(api->ca_key ? api->ca_key : "", s->ca_key) == 0) {
 		journal(c, SEV_NOTICE, "api", "ca", "due", "renewed",
 			"clients need the output of 'hvcluster api ca' before their copy ends");
 		text_set(&api->ca_certificate, s->ca_certificate);

@@ -46,8 +46,8 @@ void api_holder_settle(struct cluster *c)
 	}
 	if ((best ? best->id : 0) == c->api.holder)
 		return;
-	journal(c, best ? SEV_NOTICE : SEV_WARNING, "api", "address",
-		former ? former->name : "none", best ? best->name : "none",
+	journal(c, best ? SEV_NOTICE : SEV_WARNING, "api", "holder", former ? former->name : "none",
+		best ? best->name : "none",
 		c->api.holder ? why : "it can hold the cluster's address");
 	c->api.holder = best ? best->id : 0;
 }

@@ -89,6 +89,7 @@ enum sim_stream {
 	STREAM_SITE,	   /* shutdowns of the site */
 	STREAM_BACKUPS,	   /* backups of VMs */
 	STREAM_NFS,	   /* releases of NFS locks */
+	STREAM_API,	   /* the remote API's settings */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);

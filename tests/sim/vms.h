@@ -272,6 +272,10 @@ void vms_task_started(struct sim *s, const struct host *h, int k);
 const char *vms_task_wrong(struct sim *s, const struct vm *vm, int k, char *buf, size_t size);
 void vms_task_free(struct sim *s);
 
+/* ---- vms_api.c */
+void vms_api_wish(struct sim *s, struct host *h);
+const char *vms_api_wrong(const struct cluster *c, char *buf, size_t size);
+
 /* ---- vms_storage.c */
 /* What VM k needs: static. */
 char **vms_storage_of(int k, size_t *ret_n);

@@ -557,8 +557,9 @@ const char *vms_check_unsettled(struct sim *s, char *buf, size_t size)
 			return buf;
 		}
 	}
-	if (alerts_wrong(s, c, buf, size) || vms_fitness_wrong(s, c, buf, size) ||
-	    vms_backup_wrong(c, buf, size) || local_wrong(s, buf, size))
+	if (alerts_wrong(s, c, buf, size) || vms_api_wrong(c, buf, size) ||
+	    vms_fitness_wrong(s, c, buf, size) || vms_backup_wrong(c, buf, size) ||
+	    local_wrong(s, buf, size))
 		return buf;
 	/* One that was moved too often goes on an hour after: no seed with VMs lasts as long. */
 	if (due && due != c->trial_us &&

@@ -136,8 +136,10 @@ void vms_wish(struct sim *s, struct host *h, struct prng *r, int k)
 		vms_storage_wish(s, h, r);
 	if (x >= 90)
 		vms_network_wish(s, h, r);
-	if (s->options->alerts)
+	if (s->options->alerts) {
 		vms_alert_wish(s, h);
+		vms_api_wish(s, h);
+	}
 	if (x < 35 || x >= 55 || !prng_chance(r, 500) || !sim_inject(s, "rule add"))
 		return;
 	/* What is locked shall be elsewhere. */
