@@ -7,6 +7,7 @@ import { settingList } from "../lib/settings.js";
 import { may } from "../lib/store.js";
 import { loaded } from "../lib/widgets.js";
 import { alertsCard } from "./alerts.js";
+import { apiCards } from "./api.js";
 import { SETTINGS } from "./words.js";
 
 /** @type {import("../lib/options.js").Editor} */
@@ -19,6 +20,7 @@ export function settingsPage({ params }) {
             searchBox("search", "Search settings"),
             h("span.muted", {}, "Settings apply to all hosts at once. A bold value is not the default.")),
         "alerts receivers email smtp webhooks".includes((params.search ?? "").toLowerCase()) && alertsCard(),
+        "remote api access tokens".includes((params.search ?? "").toLowerCase()) && apiCards(),
         loaded(settingList(), ({ settings }) => {
             const options = settings.map((item) => ({ ...item, changed: item.value !== item.preset }));
             return optionCards(options, SETTINGS, may("set") && EDITOR, params.search);
