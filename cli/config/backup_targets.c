@@ -56,10 +56,10 @@ static enum hv_rc fetch_targets(struct present *p, const char *name, json_t *int
 static enum hv_rc tidy_location(struct plan *plan, json_t *want, const json_t *have)
 {
 	_cleanup_free_ char *location = hv_xstrdup(text_at(want, "location"));
-	json_t *storages = NULL;
-	enum hv_rc rc =
-	    have && hv_name_valid(location) ? present_storages(plan->present, &storages) : HV_OK;
-	const json_t *storage = json_object_get(storages, location);
+	const json_t *storage = NULL;
+	enum hv_rc rc = have && hv_name_valid(location)
+			    ? present_storage(plan->present, location, &storage)
+			    : HV_OK;
 
 	if (storage) {
 		free(location);

@@ -114,6 +114,12 @@ static bool was_given(const json_t *have, const char *key)
 	return false;
 }
 
+bool origin_lacks_state(const json_t *have)
+{
+	return json_object_get(have, ".origin") && !was_given(have, "state") &&
+	       !was_given(have, "is_template");
+}
+
 /* An export has no digests, so a VM that came from one takes any value of a key that it had. */
 static bool was_made_with(const struct config_field *f, const json_t *wanted, const json_t *have)
 {

@@ -19,6 +19,9 @@ void origin_read(const char *note, const char *xml, json_t *have);
 /* Refuses a wanted VM that would be made otherwise than the present one was. */
 enum hv_rc origin_compare(struct plan *plan, const json_t *want, const json_t *have);
 
+/* Was the VM made from an entry that has left its state, and being a template, to the default? */
+bool origin_lacks_state(const json_t *have);
+
 json_t *origin_marked_xml(const char *xml);
 bool origin_is_marked(const char *xml);
 /* Without the mark, the digests and secrets. */

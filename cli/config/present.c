@@ -14,7 +14,8 @@ void present_init(struct present *p, struct cli *cli, bool changes)
 	*p = (struct present){.cli = cli,
 			      .admin = cli->caller ? cli->caller->role == ADMIN && geteuid() == 0
 						   : geteuid() == 0,
-			      .changes = changes};
+			      .changes = changes,
+			      .storages = json_object()};
 }
 
 void present_done(struct present *p)
@@ -77,12 +78,18 @@ enum hv_rc present_cluster_name(struct present *p, json_t **ret)
 	return rc;
 }
 
-enum hv_rc present_storages(struct present *p, json_t **ret)
+enum hv_rc present_storage(struct present *p, const char *name, const json_t **ret)
 {
-	bool asked = p->storages;
+	enum hv_rc rc = HV_OK;
 
-	*ret = p->storages = asked ? p->storages : json_object();
-	return asked ? HV_OK : kind_storages.fetch(p, NULL, p->storages);
+	if (*name && !json_object_get(p->storages, name)) {
+		json_object_set_new(p->storages, name, json_null());
+		rc = kind_storages.fetch(p, name, p->storages);
+	}
+	*ret = json_is_object(json_object_get(p->storages, name))
+		   ? json_object_get(p->storages, name)
+		   : NULL;
+	return rc;
 }
 
 enum hv_rc present_state(struct present *p, const struct cluster **ret)

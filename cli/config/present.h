@@ -12,7 +12,7 @@ struct present {
 	bool changes; /* for `apply`, which must not go by a stale answer */
 	char *node;   /* that has answered */
 	bool stale;
-	json_t *storages;	  /* present_storages() */
+	json_t *storages;	  /* present_storage() */
 	json_t *usage;		  /* the disks of all VMs, if there are many */
 	struct snapshot snapshot; /* present_state() */
 };
@@ -31,7 +31,8 @@ enum hv_rc present_look(struct present *p, int body, ProtobufCMessage *query,
 
 enum hv_rc present_cluster_name(struct present *p, json_t **ret);
 /* These ask once, and *ret is borrowed. */
-enum hv_rc present_storages(struct present *p, json_t **ret);
+enum hv_rc present_storage(struct present *p, const char *name,
+			   const json_t **ret); /* NULL: none */
 /* The whole state: only that has the secrets. For administrators. */
 enum hv_rc present_state(struct present *p, const struct cluster **ret);
 /* Prints the document of --json, and frees it. */

@@ -4,15 +4,16 @@
  *
  * A present VM has these further keys (kind.h):
  *
- *   .active    a host has it, so some changes wait for a restart, and others are refused
- *   .unproven  its disks existed before it was added, and it has not run here since
- *   .has_run   it has run in this cluster
- *   .origin    origin.h; .digests likewise
- *   .awaits    the operation of a short task, after which the VM may be another
- *   .provisional  its disks are still being made
- *   .drives    the targets of its CD drives
- *   .needs     the VMs that must run before it starts
- *   .new       it does not exist yet, and its keys are a forecast
+ *   .active         a host has it, so some changes wait for a restart, and others are refused
+ *   .unproven       its disks existed before it was added, and it has not run here since
+ *   .has_run        it has run in this cluster
+ *   .never_started  it has not, and nobody has stopped it
+ *   .origin         its note (origin.h), with .digests; .marked: it has the mark
+ *   .awaits         the operation of a short task, after which the VM may be another
+ *   .provisional    its disks are still being made
+ *   .drives         the targets of its CD drives
+ *   .needs          its rules that order starts, each as a VM and the one that it needs
+ *   .new            it does not exist yet, or has just been made
  */
 #ifndef HV_CLI_CONFIG_VM_H
 #define HV_CLI_CONFIG_VM_H

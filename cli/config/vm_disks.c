@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/config/vm.h"
 #include "cli/values.h"
+#include "proto/storage_kind.h"
 #include "proto/tags.h"
 
 #define LIMITS "iops,throughput"
@@ -82,6 +83,18 @@ static enum hv_rc resize(struct plan *plan, const char *target, const json_t *di
 	return HV_OK;
 }
 
+/* The file may give a name to the folder that the disk is in already. */
+static bool must_move(const struct plan *plan, const char *storage, const json_t *present)
+{
+	const char *path = text_at(
+	    json_object_get(json_object_get(plan->wish, kind_storages.name), storage), "path");
+
+	if (!*storage || !*text_at(present, "storage"))
+		return false;
+	return !flag_at(json_object_get(present, ".usual"), "storage") || *path != '/' ||
+	       !storage_lies_in(text_at(present, "file"), path);
+}
+
 static enum hv_rc change_disk(struct plan *plan, const char *target, const json_t *disk,
 			      const json_t *present)
 {
@@ -92,7 +105,7 @@ static enum hv_rc change_disk(struct plan *plan, const char *target, const json_
 
 	json_object_del(changed, "format"); /* as the file, it changes with a snapshot or a move */
 	rc = compare_refuse_fixed(plan, disk_fields, changed, present, part);
-	if (rc == HV_OK && *text_at(changed, "storage") && *text_at(present, "storage")) {
+	if (rc == HV_OK && must_move(plan, text_at(changed, "storage"), present)) {
 		step = disk_step(plan, ACTION_CHANGE, "disk move", target);
 		step_word(step, "%s", text_at(changed, "storage"));
 		step_option(step, OPT_WAIT, NULL);

@@ -8,6 +8,7 @@
 #include "cli/notice.h"
 #include "cli/usage.h"
 #include "cli/values.h"
+#include "cli/vm/order.h"
 #include "proto/guest_os.h"
 #include "proto/tags.h"
 
@@ -128,9 +129,9 @@ static enum hv_rc add_sizes(struct present *p, const char *name, json_t *disks)
 {
 	_cleanup_usage_ struct usage u = {.error = ""};
 	json_auto_t *own = json_object();
-	json_t *storages = NULL, *disk;
+	enum hv_rc rc = HV_OK;
 	const char *target;
-	enum hv_rc rc;
+	json_t *disk;
 
 	if (!json_object_size(disks))
 		return HV_OK;
@@ -139,10 +140,13 @@ static enum hv_rc add_sizes(struct present *p, const char *name, json_t *disks)
 		index_usage(u.figures, own);
 		take_sizes(own, name, disks);
 	}
-	rc = present_storages(p, &storages);
 	json_object_foreach(disks, target, disk)
 	{
-		mark_usual(disk, "storage", !json_object_get(storages, text_at(disk, "storage")));
+		const json_t *named = NULL;
+
+		if (rc == HV_OK)
+			rc = present_storage(p, text_at(disk, "storage"), &named);
+		mark_usual(disk, "storage", !named);
 		if (!*text_at(disk, "size"))
 			cli_notice(p->cli, p->changes ? NOTICE_NOT_APPLIED : NOTICE_NOT_EXPORTED,
 				   "the size and the storage of disk %s of VM %s are not known%s%s",
@@ -197,9 +201,12 @@ static void add_circumstances(const Hv__VmShowResponse *r, json_t *vm)
 	json_t *needs = json_array();
 
 	for (size_t i = 0; i < r->n_rules; i++)
-		if (rule_kind_is_ordered(r->rules[i]->kind) && r->rules[i]->n_vms == 2 &&
-		    value_is(r->rules[i]->vms[0], r->vm->name))
-			json_array_append_new(needs, json_text(r->rules[i]->vms[1]));
+		if (rule_is_dependency(r->rules[i]))
+			json_array_append_new(needs,
+					      json_pack("[oo]", json_text(r->rules[i]->vms[0]),
+							json_text(r->rules[i]->vms[1])));
+	json_object_set_new(vm, ".never_started", json_boolean(!r->has_run && !*r->vm->stopped_by));
+	json_object_set_new(vm, ".marked", json_boolean(origin_is_marked(r->xml)));
 	json_object_update_new(
 	    vm, json_pack("{sb sb sb sb sI so}", ".active", *r->vm->node != '\0', ".has_run",
 			  r->has_run, ".unproven", r->restored || (existed && !r->has_run),

@@ -6,6 +6,8 @@
 #include "cli/config/vm.h"
 #include "cli/notice.h"
 #include "cli/values.h"
+#include "cli/vm/order.h"
+#include "proto/message.h"
 
 #define NAMES_SHOWN 10
 #define AWAITS_MAX 8 /* tasks of others, one after the other */
@@ -17,7 +19,7 @@ struct vms {
 	json_t *planned; /* by name: the VM afterwards, or true; false while it is being planned */
 	json_t *sources; /* the names that clones have as `template` */
 	json_t *renamed; /* the former names */
-	json_t *needs;	 /* by name: the VMs that must run first */
+	json_t *needs;	 /* as .needs, of all VMs */
 	json_t *not_started, *outdated; /* names, for one notice each */
 };
 
@@ -122,8 +124,6 @@ static enum hv_rc plan_new(struct vms *v, json_t *want, json_t **ret)
 	bool clones = *text_at(want, "template") && !*text_at(want, "xml");
 	enum hv_rc rc = clones ? find_source(v, text_at(want, "template"), &source) : HV_OK;
 
-	if (!json_object_get(want, "state"))
-		json_object_set_new(want, ".starts", json_boolean(!flag_at(want, "is_template")));
 	return rc == HV_OK ? vm_plan_new(v->plan, want, source, ret) : rc;
 }
 
@@ -141,7 +141,7 @@ static bool is_outdated(const json_t *want, const json_t *have)
 		if (*file == '/' && !is_at(disk, "file", file))
 			return true;
 	}
-	return strstr(text_at(want, "xml"), "<uuid>") &&
+	return *text_at(have, "xml") && strstr(text_at(want, "xml"), "<uuid>") &&
 	       !field_same(field_find(vm_fields(), "xml"), json_object_get(have, "xml"), xml);
 }
 
@@ -182,6 +182,18 @@ static bool is_held(const struct plan *plan, const json_t *want, const json_t *h
 					       !json_object_get(have, ".origin")));
 }
 
+/* Without `state` a new VM starts, also if the run that has made it did not come so far. */
+static bool is_to_run(const json_t *want, const json_t *have)
+{
+	if (json_object_get(want, "state"))
+		return is_at(want, "state", "running");
+	if (flag_at(want, "is_template") || flag_at(have, "is_template") || flag_at(have, ".new"))
+		return flag_at(have, ".new") && !flag_at(want, "is_template");
+	return flag_at(have, ".never_started") &&
+	       (flag_at(have, ".marked") ? *text_at(want, "xml") != '\0'
+					 : origin_lacks_state(have));
+}
+
 static enum hv_rc plan_start(struct vms *v, const json_t *want, const json_t *have)
 {
 	struct plan *plan = v->plan;
@@ -189,7 +201,7 @@ static enum hv_rc plan_start(struct vms *v, const json_t *want, const json_t *ha
 
 	if (held)
 		json_object_set_new(plan->held, plan->name, json_true());
-	if (!is_at(want, "state", "running") && !flag_at(want, ".starts"))
+	if (!is_to_run(want, have))
 		return HV_OK;
 	if (flag_at(json_object_get(want, "is_template") ? want : have, "is_template"))
 		return plan_refuse(plan, HV_BAD_INPUT, "'state: stopped', or 'is_template: false'",
@@ -251,8 +263,7 @@ static enum hv_rc plan_vm(struct vms *v, const char *name)
 		if (rc == HV_OK)
 			rc = plan_start(v, want, have);
 	}
-	if (json_array_size(json_object_get(have, ".needs")))
-		json_object_set(v->needs, name, json_object_get(have, ".needs"));
+	json_array_extend(v->needs, json_object_get(have, ".needs"));
 	json_object_set_new(v->planned, name,
 			    is_source && have ? source_afterwards(want, have) : json_true());
 	return rc;
@@ -300,56 +311,56 @@ static int turn_of(const json_t *want)
 	return strstr(text_at(want, "xml"), "urn:hvcluster:bases") ? 1 : 0;
 }
 
-static void note_rules(struct vms *v)
+/* The file's rules, and the present ones of its VMs. */
+static Hv__RuleListResponse *ordering_rules(struct vms *v)
 {
+	Hv__RuleListResponse *list = MESSAGE_NEW(rule_list_response);
 	const char *name;
-	json_t *rule;
+	json_t *wanted;
 
-	json_object_foreach(json_object_get(v->plan->wish, kind_rules.name), name, rule)
-	{
-		const json_t *vms = json_object_get(rule, "vms");
+	json_object_foreach(json_object_get(v->plan->wish, kind_rules.name), name,
+			    wanted) if (rule_kind_is_ordered(text_at(wanted, "kind")))
+	    json_array_append(v->needs, json_object_get(wanted, "vms"));
+	for (size_t i = 0; i < json_array_size(v->needs); i++) {
+		const json_t *pair = json_array_get(v->needs, i);
+		Hv__RuleInfo *rule = MESSAGE_NEW(rule_info);
 
-		if (!rule_kind_is_ordered(text_at(rule, "kind")) || !text_in(vms, 1))
-			continue;
-		if (!json_object_get(v->needs, text_in(vms, 0)))
-			json_object_set_new(v->needs, text_in(vms, 0), json_array());
-		json_array_append(json_object_get(v->needs, text_in(vms, 0)),
-				  json_array_get(vms, 1));
+		message_set(&rule->kind, "after");
+		for (size_t k = 0; text_in(pair, k); k++)
+			MESSAGE_APPEND(rule, vms, hv_xstrdup(text_in(pair, k)));
+		MESSAGE_APPEND(list, rules, rule);
 	}
+	return list;
 }
 
-/* The length of the longest chain of VMs that this one needs. Its list becomes that number. */
-static int64_t depth_of(json_t *needs, const char *name)
+/* VMs stop in the opposite order of their starts. */
+static void order_phase(struct vms *v, const Hv__RuleListResponse *rules, enum phase phase)
 {
-	json_auto_t *others = json_incref(json_object_get(needs, name));
-	int64_t depth = 0;
+	const struct plan *plan = v->plan;
+	_cleanup_free_ struct ordered_vm *vms = hv_xcalloc(plan->count + 1, sizeof(*vms));
+	size_t count = 0;
 
-	if (!json_is_array(others))
-		return json_integer_value(others);
-	json_object_set_new(needs, name, json_integer(0)); /* ends a circle */
-	for (size_t i = 0; text_in(others, i); i++) {
-		int64_t below = depth_of(needs, text_in(others, i)) + 1;
+	for (size_t i = 0; i < plan->count; i++) {
+		const char *name = plan->steps[i]->name;
 
-		depth = below > depth ? below : depth;
+		if (plan->steps[i]->phase == phase)
+			vms[count++] =
+			    (struct ordered_vm){.name = name,
+						.priority = (int32_t)number_at(
+						    json_object_get(v->section, name), "priority")};
 	}
-	json_object_set_new(needs, name, json_integer(depth));
-	return depth;
+	order_rank(rules, vms, count);
+	for (size_t i = 0, k = 0; i < plan->count; i++)
+		if (plan->steps[i]->phase == phase)
+			plan->steps[i]->rank = vms[k++].rank * (phase == PHASE_STARTS ? 1 : -1);
 }
 
-/* VMs start after those that they need, and else by priority. They stop the other way round. */
 static void order_starts(struct vms *v)
 {
-	note_rules(v);
-	for (size_t i = 0; i < v->plan->count; i++) {
-		struct step *step = v->plan->steps[i];
-		int64_t rank;
+	_cleanup_message_ Hv__RuleListResponse *rules = ordering_rules(v);
 
-		if (step->phase != PHASE_STARTS && step->phase != PHASE_STOPS)
-			continue;
-		rank = depth_of(v->needs, step->name) * ((int64_t)1 << 32) -
-		       number_at(json_object_get(v->section, step->name), "priority");
-		step->rank = step->phase == PHASE_STARTS ? rank : -rank;
-	}
+	order_phase(v, rules, PHASE_STOPS);
+	order_phase(v, rules, PHASE_STARTS);
 }
 
 static enum hv_rc prune_vm(struct plan *plan)
@@ -413,9 +424,14 @@ static void vms_done(struct vms *v)
 
 static enum hv_rc plan_vms(struct plan *plan, json_t *section)
 {
-	_cleanup_(vms_done) struct vms v = {plan,	   section,	  NULL,
-					    json_object(), json_object(), json_object(),
-					    json_object(), json_array(),  json_array()};
+	_cleanup_(vms_done) struct vms v = {.plan = plan,
+					    .section = section,
+					    .planned = json_object(),
+					    .sources = json_object(),
+					    .renamed = json_object(),
+					    .needs = json_array(),
+					    .not_started = json_array(),
+					    .outdated = json_array()};
 	json_auto_t *names = sorted_keys(section);
 	enum hv_rc rc = HV_OK;
 	size_t with_sizes = 0;

@@ -39,7 +39,7 @@ vms:
     ssh_keys: ["{KEY}"]
     password: {{file: /root/guest}}
     ips: [192.0.2.7/24]
-    nics: [{{network: lan, mac: 52:54:00:12:34:56, inbound: 10M}}, {{network: br0, link: down}}]
+    nics: [{{network: lan, mac: 52:54:00:12:34:56}}, {{network: br0, link: down}}]
     disks: {{vda: 16M, vdc: {{size: 4M, iops: 100}}}}
     tags: web, prod
     notes: |
@@ -48,7 +48,7 @@ vms:
     priority: 010
     state: running
   db: {{memory: 32M, disks: {{vda: 4M}}, state: running, live_migration: off, boot: [disk]}}
-  007: {{<<: *small, firmware: uefi, tpm: on, disks: {{sda: {{size: 4M, bus: scsi}}}}}}
+  007: {{<<: *small, firmware: uefi, tpm: on, disks: {{sda: {{size: 4M, bus: scsi}}}}, nics: [{{network: lan, inbound: 10M, model: e1000}}]}}
   near: {{<<: *small, storage: own, disks: {{vda: 4M}}}}
 rules:
   order: {{kind: after, vms: [app, db]}}
@@ -155,9 +155,11 @@ def test_an_export_makes_the_same_cluster_again(lab, cluster):
     refused(cluster, {"backup_jobs": {"nightly": {"keep_daily": 1}}}, "no longer keeps")
 
     rest = {kind: {} for kind in config} | {"format": 1, "cluster": config["cluster"], "fence_devices": config["fence_devices"]}
+    rest["settings"] = {"stop_timeout_s": 1}
     apply(cluster, rest, "--prune", "--delete-disks", "--yes")
     assert not folders(lab) and not lab.guests()
-    assert [kind for kind, objects in exported(cluster).items() if objects] == ["format", "cluster", "fence_devices"]
+    assert [kind for kind, objects in exported(cluster).items() if objects] == ["format", "cluster", "settings", "fence_devices"]
+    assert exported(cluster)["settings"] == rest["settings"]
 
 
 @pytest.mark.telling
@@ -175,7 +177,8 @@ def test_a_plan_is_shown_refused_or_finished_after_a_failure(lab, cluster):
     del file["settings"]
     assert commands(apply(cluster, file)) == ["rule add home hosts web host1"] and folders(lab) == ["web"]
 
-    refused(cluster, "vms:\n  web:\n    vcpus: 2\n    memmory: 1G\n", "line 4: vms.web.memmory: there is no such key; the nearest is 'memory'")
+    refused(cluster, "vms:\n  web:\n    vcpus: 2\n    memmory: 1G\n",
+            "line 4: vms.web.memmory: there is no such key; the nearest is 'memory'")
     refused(cluster, {"vms": {"web": {"vcpus": 2, "disks": {"vda": "2M"}}}}, "cannot shrink")
     refused(cluster, {"vms": {"web": {"image": "/srv/vms/other.qcow2"}}}, "counts only when a VM is made")
     refused(cluster, "# nothing\n", "is empty", "--prune", "--yes")
@@ -194,6 +197,14 @@ def test_a_plan_is_shown_refused_or_finished_after_a_failure(lab, cluster):
     refused(cluster, attach, "exists already")
     apply(cluster, attach, "--off-elsewhere")
     apply(cluster, file, "--prune", "--delete-disks", "--yes")
+    (lab.shared / "fast").mkdir()
+    named = {"storages": {"all": {"path": "/srv/vms/new"}}, "vms": {"web": {"disks": {"vda": {"storage": "all"}}}}}
+    assert commands(apply(cluster, named)) == ["storage add all /srv/vms/new"]
+    (lab.shared / "fast/boot.iso").write_bytes(bytes(4096))
+    moved = {"storages": {"fast": {"path": "/srv/vms/fast"}},
+             "vms": {"web": {"disks": {"vda": {"storage": "fast"}}, "cdroms": ["fast:boot.iso"]}}}
+    assert commands(apply(cluster, moved))[1:] == ["disk move web vda fast --wait", "media insert web fast:boot.iso sda"]
+    assert not apply(cluster, moved)["changed"]
     assert not second.exists() and exported(cluster)["fence_devices"]
 
 
@@ -220,13 +231,19 @@ def test_clones_at_once_a_restart_a_new_name_and_a_viewer(lab, cluster):
     uuid = vm_of(cluster, "web0")["uuid"]
     refused(cluster, {"vms": {"web1": {"uuid": uuid}}}, "another VM has this name")
     refused(cluster, {"vms": {"first": {"uuid": uuid}}}, "cannot be renamed while it runs")
-    assert commands(apply(cluster, {"vms": {"first": {"uuid": uuid, "state": "stopped"}}})) == ["vm stop web0 --wait", "vm rename web0 first"]
+    assert commands(apply(cluster, {"vms": {"first": {"uuid": uuid, "state": "stopped"}}})) == [
+        "vm stop web0 --wait", "vm rename web0 first"]
 
     # A new VM on a disk that exists already.
     lab.exec("host1", "qemu-img", "create", "-q", "-f", "qcow2", "/srv/vms/old.qcow2", "4M")
     old = {"vms": {"old": {"memory": "32M", "disks": {"vda": {"file": "/srv/vms/old.qcow2"}}, "state": "running"}}}
     assert "not-started" in notices(apply(cluster, old)) and not apply(cluster, old)["changed"]
     assert commands(apply(cluster, old, "--off-elsewhere")) == ["vm start old --wait"]
+
+    # Without `state` a new VM starts, also if the first run has failed before that.
+    new = {"vms": {"new": {"template": "debian"}}, "rules": {"r": {"kind": "ban", "vms": ["new"], "hosts": ["host9"]}}}
+    apply(cluster, new, error="host9")
+    assert commands(apply(cluster, {"vms": new["vms"]})) == ["vm start new --wait"]
 
     # The task of an interrupted command is awaited.
     cluster.run("vm", "clone", "plain", "late")
