@@ -14,8 +14,9 @@
 #include <unistd.h>
 
 #define LOSSES_SHOWN 20
-#define BUSY_MS 600000 /* for another clone of the same VM */
-#define BUSY_PAUSE_S 1
+#define BUSY_MS 600000	   /* for another clone of the same VM */
+#define TRY_AGAIN_MS 60000 /* for the hosts' first look at a new storage */
+#define PAUSE_US 500000
 
 /* ---- the file */
 
@@ -123,17 +124,24 @@ static json_t *plan_json(const struct plan *plan, bool changed)
 
 /* ---- running */
 
+static uint64_t patience_ms(const struct step *step, enum hv_rc rc)
+{
+	if (rc == HV_TRY_AGAIN)
+		return TRY_AGAIN_MS;
+	return rc == HV_BUSY && value_is(step->title, "vm clone") ? BUSY_MS : 0;
+}
+
 static enum hv_rc run_patiently(struct cli *cli, const struct step *step, json_t **ret)
 {
-	const uint64_t end_ms = mono_ms() + BUSY_MS;
+	const uint64_t began_ms = mono_ms();
 	enum hv_rc rc = step_run(cli, step, ret);
 
-	if (rc != HV_BUSY || !value_is(step->title, "vm clone"))
-		return rc;
-	cli_notice(cli, NOTICE_WAITING, "%s", text_at(json_object_get(*ret, "error"), "text"));
-	while (rc == HV_BUSY && mono_ms() < end_ms) {
+	if (patience_ms(step, rc))
+		cli_notice(cli, NOTICE_WAITING, "%s",
+			   text_at(json_object_get(*ret, "error"), "text"));
+	while (mono_ms() - began_ms < patience_ms(step, rc)) {
 		json_decref(steal_ptr(*ret));
-		sleep(BUSY_PAUSE_S);
+		usleep(PAUSE_US);
 		rc = step_run(cli, step, ret);
 	}
 	return rc;

@@ -40,17 +40,17 @@ static json_t *storage_object(const Hv__StorageItem *s)
 {
 	enum storage_kind kind = storage_kind_find(s->kind);
 	json_t *object = json_pack("{so sb so}", "path", json_text(s->place), "local",
-				   kind == STORAGE_KIND_LOCAL, "hosts",
+				   !storage_kind_has(kind, CAN_SHARE), "hosts",
 				   value_of_names(s->only_hosts, s->n_only_hosts));
 	_cleanup_free_ char *user = NULL;
 
 	if (kind == STORAGE_KIND_NFS)
 		json_object_set_new(object, "nfs", json_text(s->source));
-	if (kind != STORAGE_KIND_RBD || !rbd_source_valid(s->source))
+	if (!storage_kind_has(kind, NEEDS_KEY) || !rbd_source_valid(s->source))
 		return object;
 	user = rbd_source_user(s->source);
-	json_object_update_new(object, json_pack("{ss so so so sb sn}", "path", "rbd", "pool",
-						 json_text(text_after(s->place, HV_RBD)), "user",
+	json_object_update_new(object, json_pack("{ss so so so sb sn}", "path", s->kind, "pool",
+						 json_text(strchr(s->place, ':') + 1), "user",
 						 json_text(user), "monitors",
 						 monitor_list(rbd_source_monitors(s->source)),
 						 "blocklist", s->blocklist, "key"));
@@ -99,14 +99,15 @@ static enum hv_rc tidy_ceph(struct plan *plan, json_t *want, const json_t *have)
 static enum hv_rc tidy_storage(struct plan *plan, json_t *want, const json_t *have)
 {
 	_cleanup_free_ char *path = hv_xstrdup(text_at(want, "path"));
+	bool needs_key = storage_kind_has(storage_kind_find(path), NEEDS_KEY);
 
 	if (*path == '/') {
 		storage_place_tidy(path);
 		json_object_set_new(want, "path", json_string(path));
-	} else if (*path && !value_is(path, "rbd") && !strchr(path, ':')) {
+	} else if (*path && !needs_key && !strchr(path, ':')) {
 		return plan_refuse(plan, HV_BAD_INPUT, NULL, "its path must begin with '/'");
 	}
-	if (!have && value_is(path, "rbd") && !json_object_get(want, "key"))
+	if (!have && needs_key && !json_object_get(want, "key"))
 		json_object_set_new(want, "key", json_null());
 	return tidy_ceph(plan, want, have);
 }
