@@ -101,11 +101,16 @@ function revoke({ name }) {
     });
 }
 
+/** @param {number} wallMs */
+function endText(wallMs) {
+    return wallMs ? dateTime(wallMs) : "never";
+}
+
 /** @type {import("../lib/table.js").Column<Token>[]} */
 const COLUMNS = [
     { title: "Token", cell: ({ name }) => h("strong", {}, name) },
     { title: "Role", cell: (token) => `${token.role}${token.guest_admin ? ", guests" : ""}` },
-    { title: "Expires", cell: ({ expired, expires_wall_ms: end }) => (expired ? badge("warning", "expired") : end ? dateTime(end) : "never") },
+    { title: "Expires", cell: ({ expired, expires_wall_ms: ms }) => (expired ? badge("warning", "expired") : endText(ms)) },
     { title: "Made by", class: "wide-only", cell: (token) => token.created_by },
     {
         title: "Actions",

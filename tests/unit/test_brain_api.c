@@ -96,6 +96,7 @@ Test(brain_api, bad_settings_change_nothing)
 	char *const addresses[] = {"10.0.0.5",	    "10.0.0.5/32", "10.0.0.0/24",
 				   "10.0.0.255/24", "127.0.0.5/8", "224.0.0.5/8",
 				   "fe80::5/64",    "ff02::5/64",  "host/24"};
+	char *names[] = {"a b"};
 
 	api_set("enabled", SETTINGS(s.enabled = true));
 	cr_assert_eq(w->rc, HV_BAD_INPUT, "there is no CA");
@@ -108,7 +109,7 @@ Test(brain_api, bad_settings_change_nothing)
 	cr_assert_eq(w->rc, HV_BAD_INPUT);
 	api_set("certificate_file key_file", SETTINGS(s.certificate_file = "/a.pem"));
 	cr_assert_eq(w->rc, HV_BAD_INPUT);
-	api_set("names", SETTINGS(s.names = (char *[]){"a b"}, s.n_names = 1));
+	api_set("names", SETTINGS(s.names = names, s.n_names = 1));
 	cr_assert_eq(w->rc, HV_BAD_INPUT);
 	api_set("holder", SETTINGS());
 	cr_assert_eq(w->rc, HV_BAD_INPUT);

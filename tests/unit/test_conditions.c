@@ -217,7 +217,7 @@ Test(conditions, during_an_upgrade_only_the_host_itself_shows_them)
 Test(conditions, all_rows_on_all_hosts_fit_and_are_in_the_manual)
 {
 	static char manual[65536], cause[2000];
-	struct world *w = serve(world_new(9));
+	struct world *w = serve(world_new(8)); /* the status lists 256 conditions */
 	_cleanup_message_ Hv__Conditions *all = NULL;
 	FILE *f = fopen(MANUAL, "r");
 
@@ -234,9 +234,9 @@ Test(conditions, all_rows_on_all_hosts_fit_and_are_in_the_manual)
 	SETUP_CONDITION_LIST(X)
 #undef X
 	all = conditions_raised();
-	for (hv_node_id id = 1; id <= 9; id++)
+	for (hv_node_id id = 1; id <= 8; id++)
 		tell(w, id, all);
-	must_have(ask("status")->out, "host host1 and 8 more: balloon-missing");
+	must_have(ask("status")->out, "host host1 and 7 more: balloon-missing");
 	world_free(w);
 }
 
