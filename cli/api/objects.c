@@ -58,6 +58,8 @@ static bool look_up(struct object *o, bool may_lack)
 	}
 	if (!attempt_failed(&a) && !o->configuration) /* the cluster has made it by itself */
 		o->configuration = json_object();
+	/* Only another cluster needs it, and only an administrator would see it. */
+	json_object_del(o->configuration, "xml");
 	keep_notices(o, document);
 	text = json_dumps(o->configuration, JSON_SORT_KEYS | JSON_COMPACT);
 	free(o->version);

@@ -49,8 +49,9 @@ def test_a_vms_life_by_rest(lab, cluster):
     description = done(other.get("/v1/openapi.json"))
 
     begun = admin.post("/v1/vms", {"name": "a", **SMALL, "ssh_key": [KEY]})
+    done(begun, 202)
     assert_as_described(description, "/v1/vms", "post", begun)
-    assert begun.status == 202 and done(other.get(begun.headers["Location"] + "?wait=true"))["state"] == "done"
+    assert done(other.get(begun.headers["Location"] + "?wait=true"))["state"] == "done"
     assert admin.post("/v1/vms", {"name": "a", **SMALL}).error == (409, "EXISTS")
     assert "token:ci@host1" in cluster.run("events").stdout
 
@@ -63,7 +64,7 @@ def test_a_vms_life_by_rest(lab, cluster):
     for method, path in (("PATCH", "/v1/vms/a"), ("DELETE", "/v1/vms/a"), ("DELETE", "/v1/vms/a/disks/vda")):
         assert admin.request(method, path, {}, {"If-Match": read.headers["ETag"]}).status == 412
     assert admin.request("PATCH", "/v1/vms/b", {}).error == (404, "NOT_FOUND")
-    assert done(admin.request("PUT", "/v1/vms/b", {"memory": "64M", "state": "stopped"}), 201)["name"] == "b"
+    assert done(admin.request("PUT", "/v1/vms/b", {"memory": "64M", "disks": {"vda": "64M"}, "state": "stopped"}), 201)["name"] == "b"
 
     first = done(other.get("/v1/vms?limit=1"))
     second = done(other.get(f"/v1/vms?limit=1&after={first['next']}"))
@@ -192,7 +193,7 @@ def test_work_goes_on_without_its_caller_and_streams_do_not(lab, cluster):
         assert lab.exec("host1", "pgrep", "-u", "hvcluster-worker").stdout
     wait_until(lambda: workers(lab) == 0, 30, "the stream's worker has ended")
 
-    body = json.dumps({"memory": "64M", "disks": [{"size": "64M"}], "tags": ["x"], "state": "running"}).encode()
+    body = json.dumps({"memory": "64M", "disks": {"vda": "64M"}, "tags": ["x"], "state": "running"}).encode()
     with admin.connect() as stream:
         stream.sendall(admin.head("PUT", "/v1/vms/a", {"Content-Length": len(body)}) + body)
         wait_until(lambda: "a" in cluster.vms(), 60, "the work has begun", step=0.05)
