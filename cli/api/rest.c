@@ -186,7 +186,8 @@ static unsigned status_of_success(struct request *r, const json_t *document)
 	const char *name = json_string_value(json_object_get(r->values, "name"));
 	json_int_t op = json_integer_value(json_object_get(document, "op"));
 
-	if (op && json_is_null(json_object_get(document, "operation"))) {
+	if (op && json_is_null(json_object_get(document, "operation")) &&
+	    !json_is_false(json_object_get(document, "changed"))) {
 		call_add_header(r->call, "location", "/v1/operations/%" JSON_INTEGER_FORMAT, op);
 		return 202;
 	}
