@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The frame of the page: navigation, the present page, and what is shown on all pages.
 import { dockView } from "./frame/dock.js";
+import { loginView } from "./frame/login.js";
 import { watchSession } from "./frame/session.js";
 import { tasksView } from "./frame/tasks.js";
 import { followTheme } from "./frame/theme.js";
@@ -83,6 +84,7 @@ function masthead(status, outdated) {
 }
 
 function appView() {
+    if (cockpit.session?.user === null) return loginView(cockpit.session);
     const status = statusAnswer().data;
     const trouble = troubleView();
     const alone = presentPage()?.alone;

@@ -64,7 +64,7 @@ export function checkPage() {
             report?.notices?.some(({ code }) => code === "nobody-alerted") &&
                 iconText("warning", "Nobody would be told of a failure. ", h("a", { href: href(["settings"]) }, "Set up alerts")),
             !running && !report && !error &&
-                empty(may("check") ? "No check has run on this page yet." : "The check needs administrative access, and quorum.")),
+                empty(may("check") ? "No check has run on this page yet." : "The check needs an administrator, and quorum.")),
         may("check") && button(report ? "Check again" : "Run the check", checkCluster, "primary", { disabled: Boolean(running) })),
         report && findingCards(report.findings),
         report && safetyCard(report.backup_targets ?? []),

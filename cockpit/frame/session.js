@@ -14,6 +14,12 @@ async function reloadWhenReachable() {
 }
 
 export function watchSession() {
+    cockpit.addEventListener("visibilitychange", redraw);
+    // The stand-in for Cockpit connects again by itself.
+    if (cockpit.session) {
+        cockpit.session.onchange = redraw;
+        return;
+    }
     cockpit.dbus(null, { bus: "internal" }).proxy("cockpit.Superuser", "/superuser").addEventListener("changed", refresh);
     // Cockpit's shell owns the WebSocket, and does not tell its frames when it closes.
     /** @type {typeof cockpit} */
@@ -23,5 +29,4 @@ export function watchSession() {
         redraw();
         setTimeout(reloadWhenReachable, PROBE_MS);
     });
-    cockpit.addEventListener("visibilitychange", redraw);
 }

@@ -6,16 +6,20 @@ import { h } from "../lib/dom.js";
 import { age, moment } from "../lib/format.js";
 import { query, statusAnswer } from "../lib/store.js";
 import { alertBox, button, errorText, prose } from "../lib/widgets.js";
+import { logoutButton } from "./login.js";
 
 /** @typedef {import("../lib/types.js").Status} Status */
 
 const LATE_MS = 5000;
-const TURN_ON_ACCESS = "Turn on administrative access with “Limited access” in Cockpit's top bar";
+const TURN_ON_ACCESS = cockpit.session
+    ? "Log in with an administrator's token"
+    : "Turn on administrative access with “Limited access” in Cockpit's top bar";
 
 /** @type {Record<string, string>} */
 const ERROR_TITLES = {
     NO_DAEMON: "clusterd is not running on this host",
     TIMEOUT: "clusterd does not answer",
+    NO_QUORUM: "This host has no quorum",
     NOT_INSTALLED: "hvcluster is not installed",
 };
 
@@ -39,7 +43,7 @@ function inactiveView(status) {
 /** Null if the page is up to date. */
 export function troubleView() {
     const { data, error, askedAt } = statusAnswer();
-    if (connection.lost) return alertBox("error", "The connection to the host is lost", retryNote());
+    if (connection.lost || error?.code === "DISCONNECTED") return alertBox("error", "The connection to the host is lost", retryNote());
     if (error?.code === "NOT_PERMITTED") {
         return alertBox("warning", "You need administrative access or a role in the cluster",
             [h("p", {}, TURN_ON_ACCESS, ", or ask an administrator for a role."), errorText(error)]);
@@ -52,5 +56,7 @@ export function troubleView() {
 /** Explains why some buttons are missing. @param {Status} status */
 export function roleView({ role, answered_by: host }) {
     const limit = { viewer: " (read-only)", operator: " (may run VMs and drain hosts)" }[role];
-    return h("span.role.muted", { title: limit && `${TURN_ON_ACCESS} for all actions.` }, `On ${host} as ${role}`, limit);
+    const user = cockpit.session?.user;
+    return h("span.role.muted", { title: limit && `${TURN_ON_ACCESS} for all actions.` },
+        `On ${host} as `, user && `${user.name}, `, role, limit, cockpit.session && [" · ", logoutButton(cockpit.session)]);
 }

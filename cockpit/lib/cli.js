@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Runs hvcluster on the host: as root with Cockpit's administrative access, otherwise as the user.
+// Without Cockpit it has the role of the user's access token (base1/cockpit.js).
 
 /**
  * @typedef {object} Command
@@ -79,13 +80,14 @@ export function errorOf(failure, output = "") {
  * Resolves to the command's JSON, or rejects with a CliError. A result with an exit status other than 0 is a result too, such as
  * that of a dry run that finds obstacles.
  * @param {Command} command
+ * @param {boolean} [repeatable] it changes nothing and has no input
  * @returns {Promise<any>}
  */
-export function run(command) {
+export function run(command, repeatable = false) {
     if (connection.lost) return Promise.reject(new CliError("NOT_SENT", "There is no connection to the host."));
     return new Promise((resolve, reject) => {
         // Few large messages: the list of 5,000 VMs has 3 MB.
-        const process = spawn(command, { batch: 2 ** 18, latency: 10 });
+        const process = spawn(command, { batch: 2 ** 18, latency: 10, repeatable });
         process.input(command.input ?? "");
         process.done((output) => {
             const result = output ? parse(output) : {};

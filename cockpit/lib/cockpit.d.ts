@@ -16,7 +16,25 @@ interface CockpitProcess<T = string> {
     close(problem?: string): void;
 }
 
+interface RemoteError {
+    code: string;
+    text: string;
+    hint: string;
+}
+
+/** Only the stand-in, base1/cockpit.js, has it. */
+interface RemoteSession {
+    /** undefined: not known yet; null: nobody is logged in. */
+    user: { name: string, role: string, host: string, expires_wall_ms: number } | null | undefined;
+    /** The token was valid when the page was loaded. */
+    hasEnded: boolean;
+    onchange(): void;
+    logIn(token: string): Promise<RemoteError | void>;
+    logOut(): Promise<RemoteError | void>;
+}
+
 declare const cockpit: {
+    session?: RemoteSession;
     hidden: boolean;
     spawn<T = string>(argv: string[], options: object): CockpitProcess<T>;
     channel(options: object): EventTarget;

@@ -47,7 +47,7 @@ class Query {
         this.outdated = false;
         this.askedAt = Date.now();
         try {
-            this.data = await run(this.command);
+            this.data = await run(this.command, !this.command.input);
             // Other queries have failed for the same cause, or have missed changes.
             if (this.error && this === statusQuery) refresh();
             this.error = null;

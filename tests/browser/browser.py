@@ -11,6 +11,7 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 from selenium import webdriver
 from selenium.common.exceptions import WebDriverException
@@ -26,8 +27,7 @@ FRAME = "iframe[name='cockpit1:localhost/hvcluster']"
 WIDE, NARROW = (1440, 900), (390, 844)
 OPTIONS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
            "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server", "--hide-scrollbars",
-           "--force-prefers-reduced-motion", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI",
-           "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
+           "--force-prefers-reduced-motion", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI")
 # Cockpit's login answers with 401, its frame misses D-Bus in a lab host, and its dialogs hide the focused button.
 COCKPIT_NOISE = re.compile(r"\S+/(cockpit/login|favicon\.ico|shell/\S+) |\S+ - .* status of 401 "
                            r"|\S+/base1/.*(Could not connect|failed to connect to \w+ bus)"
@@ -49,7 +49,7 @@ return axe.run({ preload: false, resultTypes: ["violations"] })
 
 
 class Browser:
-    """A fresh profile for the Cockpit at `url`. `driver` is Selenium's."""
+    """A fresh profile for the Cockpit or hvcluster-api at `url`. `driver` is Selenium's."""
 
     def __init__(self, url: str, timeout: float = 90, record_requests: bool = True) -> None:
         self.url, self.timeout = url, timeout
@@ -60,6 +60,8 @@ class Browser:
         options.binary_location = chromium
         for option in OPTIONS + (("--no-sandbox",) if os.geteuid() == 0 else ()):
             options.add_argument(option)
+        options.add_argument(f"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {urlsplit(url).hostname}")
+        options.accept_insecure_certs = url.startswith("https:")  # a lab's CA; other clients check its certificates
         options.add_experimental_option("prefs", {"credentials_enable_service": False})
         options.set_capability("goog:loggingPrefs", {"browser": "WARNING", "performance": "ALL" if record_requests else "OFF"})
         self.driver = webdriver.Chrome(service=Service(chromedriver), options=options)

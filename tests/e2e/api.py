@@ -13,8 +13,9 @@ import ctypes
 import re
 import socket
 import subprocess
-from concurrent.futures import ThreadPoolExecutor
-from typing import Any
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import IO, Any
 
 from labkit import wait_until
 from web_client import Client
@@ -25,6 +26,11 @@ ADDRESS = "10.77.1.50"  # free on the mgmt network, for the cluster's address
 def address_of(where: str) -> str:
     """Of a host's name; an address stays."""
     return re.sub(r"^host", "10.77.1.", where)
+
+
+def enter(namespace: IO[bytes]) -> None:
+    if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0) != 0:
+        raise OSError(ctypes.get_errno(), f"cannot enter {namespace.name}")
 
 
 class Api:
@@ -43,14 +49,19 @@ class Api:
     def token(self, name: str, role: str = "administrator", *options: str) -> str:
         return str(re.findall(r"hvt_[0-9a-f]{64}", self.cluster.run("access", "token", "add", name, "--role", role, *options).stdout)[0])
 
+    @contextmanager
+    def inside(self) -> Iterator[None]:
+        """Meanwhile this thread, and what it starts, is in the network that reaches the hosts."""
+        with open("/proc/thread-self/ns/net", "rb") as own, open(self.network, "rb") as switch:
+            enter(switch)
+            try:
+                yield
+            finally:
+                enter(own)
+
     def dial(self, where: str = "host1", timeout: float = 120) -> socket.socket:
-        def make() -> socket.socket:
-            with open(self.network, "rb") as namespace:
-                if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0) != 0:
-                    raise OSError(ctypes.get_errno(), f"cannot enter {self.network}")
-            return socket.create_connection((address_of(where), self.port), min(timeout, 10))
-        with ThreadPoolExecutor(1) as thread:  # a socket keeps the network of the thread that has made it
-            stream = thread.submit(make).result()
+        with self.inside():
+            stream = socket.create_connection((address_of(where), self.port), min(timeout, 10))
         stream.settimeout(timeout)
         return stream
 

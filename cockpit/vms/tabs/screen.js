@@ -116,7 +116,9 @@ export function screenTab(details) {
     if (permitted("vm display")) return [liveCard(details), Boolean(display?.error) && runs && screenshotCard(vm.name)];
     return [
         runs ? screenshotCard(vm.name) : card("Screenshot", empty(`${vm.name} is ${vm.state}.`)),
-        h("small", {}, "Keyboard and mouse need administrative access, or the group of the setting guest_admins."),
+        h("small", {}, "Keyboard and mouse need ", cockpit.session
+            ? "an administrator's token, or one that may work inside guests."
+            : "administrative access, or the group of the setting guest_admins."),
     ];
 }
 

@@ -27,6 +27,7 @@ export default [js.configs.recommended, {
     },
 }, {
     // After a lost connection only a request to Cockpit's web server can tell that the host is back.
-    files: ["cockpit/frame/session.js"],
+    // The stand-in for Cockpit is what talks to the remote API.
+    files: ["cockpit/frame/session.js", "cockpit/base1/cockpit.js"],
     rules: { "no-restricted-globals": ["error", "eval", "Function"] },
 }];
