@@ -14,7 +14,8 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-static LIST_HEAD(, connection) connections;
+LIST_HEAD(connection_list, connection);
+static struct connection_list connections;
 static unsigned n_connections, n_queued;
 
 static const struct exchange no_exchange = {.file = -1, .worker.fd = -1};

@@ -2,12 +2,13 @@
 #include "api/page.h"
 
 #include "api/answer.h"
+#include "api/tls.h"
 #include "base/file.h"
 #include "proto/api.h"
 
 #include <inttypes.h>
 
-#define CLIENT "hvcluster-remote"
+#define CLIENTS "hvcluster-" /* -remote and -inventory */
 #define INDEX "index.html"
 #define PAGE_HEADERS                                                                               \
 	"Content-Security-Policy: default-src 'self'; img-src 'self' data:; object-src 'none'; "   \
@@ -43,15 +44,26 @@ static char *file_of(const struct request *r)
 
 	if (r->n_path == 1 && !*r->path[0])
 		return path_join(page_folder, INDEX);
-	if (r->n_path == 1 && strcmp(r->path[0], CLIENT) == 0)
-		return path_join(client_folder, CLIENT);
-	buffer_printf(&path, "%s", page_folder);
+	buffer_printf(&path, "%s", text_starts(r->path[0], CLIENTS) ? client_folder : page_folder);
 	for (size_t i = 0; i < r->n_path; i++) {
 		if (!*r->path[i] || *r->path[i] == '.' || strchr(r->path[i], '/'))
 			return NULL;
 		buffer_printf(&path, "/%s", r->path[i]);
 	}
 	return buffer_take(&path);
+}
+
+/* For a client's first login, whose user compares the fingerprint. */
+static enum refusal give_ca(struct connection *c)
+{
+	const char *pem = tls_issuer();
+
+	if (!pem)
+		return REFUSAL_NO_FILE;
+	answer_begin(c, 200, (int64_t)strlen(pem), "Content-Type: text/plain\r\n" PAGE_HEADERS);
+	answer_add(c, pem, strlen(pem), false, false);
+	answer_end(c);
+	return REFUSAL_NONE;
 }
 
 enum refusal page_begin(struct connection *c)
@@ -61,6 +73,8 @@ enum refusal page_begin(struct connection *c)
 	_cleanup_free_ char *path = file_of(r), *tag = NULL, *headers = NULL;
 	struct stat st;
 
+	if (r->n_path == 1 && strcmp(r->path[0], "ca.pem") == 0 && request_is(r, "GET"))
+		return give_ca(c);
 	if (path)
 		c->x.file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (c->x.file < 0 || fstat(c->x.file, &st) < 0 || !S_ISREG(st.st_mode))

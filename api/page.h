@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* page.h - serves the web page's files and the laptop's client. They are no secret. */
+/* page.h - serves the web page's files and the clients for other computers. They are no secret. */
 #ifndef HV_API_PAGE_H
 #define HV_API_PAGE_H
 
 #include "api/connection.h"
 
-/* NULL: the installed files. Another folder also has the client. */
+/* NULL: the installed files. Another folder also has the clients. */
 void page_setup(const char *folder);
 
 enum refusal page_begin(struct connection *c);

@@ -26,6 +26,7 @@ static struct identity {
 	X509 *certificate;
 	STACK_OF(X509) * chain;
 	EVP_PKEY *key;
+	char *issuer;
 } present;
 
 static void identity_done(struct identity *id)
@@ -33,6 +34,28 @@ static void identity_done(struct identity *id)
 	X509_free(id->certificate);
 	sk_X509_pop_free(id->chain, X509_free);
 	EVP_PKEY_free(id->key);
+	free(id->issuer);
+}
+
+const char *tls_issuer(void)
+{
+	return present.issuer;
+}
+
+static char *issuer_of(const struct identity *id)
+{
+	int count = sk_X509_num(id->chain);
+	X509 *last = count > 0 ? sk_X509_value(id->chain, count - 1) : id->certificate;
+	BIO *pem = BIO_new(BIO_s_mem());
+	char *data = NULL, *text = NULL;
+
+	if (pem && (count > 0 || X509_self_signed(last, 0) == 1) && PEM_write_bio_X509(pem, last)) {
+		long len = BIO_get_mem_data(pem, &data);
+
+		text = hv_xstrndup(data, (size_t)len);
+	}
+	BIO_free(pem);
+	return text;
 }
 
 static int give_identity(SSL *ssl, void *identity)
@@ -73,6 +96,7 @@ static void take(SSL_CTX *context, const char *path, const char *text, size_t le
 			log_line("new connections get the changed certificate of %s", path);
 		identity_done(&present);
 		present = id;
+		present.issuer = issuer_of(&id);
 		SSL_CTX_set_cert_cb(context, give_identity, &present);
 	} else {
 		const char *reason = ERR_reason_error_string(ERR_peek_error());

@@ -13,5 +13,7 @@ bool tls_restrict(SSL_CTX *context);
  * used is logged once, and the former ones stay. False: there are none yet.
  */
 bool tls_follow(SSL_CTX *context, const char *path);
+/* The last certificate of the chain as PEM, until the next change; NULL: the chain lacks the CA. */
+const char *tls_issuer(void);
 
 #endif
