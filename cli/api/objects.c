@@ -7,6 +7,7 @@
 #include "cli/api/line.h"
 #include "cli/commands.h"
 #include "proto/api.h"
+#include "proto/tags.h"
 
 #include <jansson.h>
 
@@ -22,6 +23,7 @@ struct object {
 	json_t *configuration; /* NULL: there is no such object */
 	char *version;
 	json_t *notices;
+	const char *fields; /* the only keys of the answer, between commas; NULL: all */
 };
 
 static void object_done(struct object *o)
@@ -87,15 +89,29 @@ static json_t *status_of(const struct object *o)
 	return status ? status : json_null();
 }
 
+static bool is_wanted(const struct object *o, const char *key)
+{
+	return !o->fields || tags_have(o->fields, key);
+}
+
 /* `more` may be NULL. */
 static void answer(struct object *o, unsigned status, json_t *more)
 {
 	json_auto_t *item = json_pack("{ss}", "name", o->name);
+	const char *key;
+	json_t *value;
+	void *next;
 
 	json_object_update(item, o->configuration);
-	json_object_set_new(item, "status", o->configuration ? status_of(o) : json_null());
+	if (is_wanted(o, "status"))
+		json_object_set_new(item, "status", o->configuration ? status_of(o) : json_null());
 	json_object_update(item, more);
 	json_object_set(item, "notices", o->notices);
+	json_object_foreach_safe(item, next, key, value)
+	{
+		if (!is_wanted(o, key))
+			json_object_del(item, key);
+	}
 	call_answer_json(o->call, status, o->version ? o->version : "", item);
 }
 
@@ -254,11 +270,13 @@ void object_answer(struct call *call, const struct route *route, const char *nam
 {
 	_cleanup_(object_done) struct object o = {.call = call, .route = route, .name = name};
 
+	if (call->request->n_query == 1 && strcmp(call->request->query[0]->name, "fields") == 0)
+		o.fields = call->request->query[0]->value;
 	if (strcmp(route->method, "GET") != 0)
 		change(&o);
-	else if (call->request->n_query)
+	else if (call->request->n_query && !o.fields)
 		call_refuse(call, 0, HV_USAGE, "the same path with /status",
-			    "this path takes no query");
+			    "this path takes only ?fields=KEY,...");
 	else if (look_up(&o, false))
 		answer(&o, 200, NULL);
 }

@@ -260,11 +260,11 @@ static json_t *schema_of_object(const struct route *route, json_t *named, json_t
 {
 	json_auto_t *status = schema_of_success(route, named);
 
-	return json_pack("{s[O{ss s[s] s{so s{s[Oo]} so s{ss so} s{ss so}}}]}", "allOf",
-			 configuration, "type", "object", "required", "name", "properties", "name",
-			 typed("string"), "status", "anyOf", status, typed("null"), "changed",
-			 typed("boolean"), "steps", "type", "array", "items", typed("object"),
-			 "notices", "type", "array", "items", reference("JsonNotice"));
+	return json_pack("{s[O{ss s{so s{s[Oo]} so s{ss so} s{ss so}}}]}", "allOf", configuration,
+			 "type", "object", "properties", "name", typed("string"), "status", "anyOf",
+			 status, typed("null"), "changed", typed("boolean"), "steps", "type",
+			 "array", "items", typed("object"), "notices", "type", "array", "items",
+			 reference("JsonNotice"));
 }
 
 static json_t *operation_of_object(const struct route *route, json_t *named)
@@ -293,8 +293,11 @@ static json_t *operation_of_object(const struct route *route, json_t *named)
 		json_object_set_new(
 		    answers, "201",
 		    with_content(described("Added"), JSON_TYPE, json_incref(schema)));
-	if (reads)
+	if (reads) {
+		add_parameter(operation, "fields", "query", false, typed("string"),
+			      json_string("Only these keys, between commas"));
 		return operation;
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(flags); i++)
 		add_parameter(operation, flags[i], "query", false, typed("boolean"),
 			      json_string("As the option of 'apply'"));
