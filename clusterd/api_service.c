@@ -153,7 +153,8 @@ void api_service_look(struct api_service *s, const struct cluster *c, hv_node_id
 		helper_start(&s->runner, CHILD_NOTHING, AGAIN_US);
 		keep_keeper(s, now_us);
 		judge_programs(s, now_us);
-	} else if (s->untidy && now_us > s->enabled_us + LINGER_US) {
+	} else if (s->untidy && (s->enabled_us ? now_us > s->enabled_us + LINGER_US : current)) {
+		/* A clusterd that has just started may not have applied `api enable` yet. */
 		wind_up(s, now_us);
 	} else {
 		return;

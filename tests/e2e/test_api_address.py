@@ -98,6 +98,12 @@ def test_the_address_leaves_a_host_that_hangs_is_cut_off_or_is_drained(lab):
 @pytest.mark.hosts(2)
 def test_addresses_are_checked_and_an_idle_api_writes_nothing(lab, cluster):
     api = Api(cluster, "--address", f"{ADDRESS}/24", "--name", "cluster.example.org")
+    daemon, keeper = (lab.exec("host2", "pgrep", "-x", name).stdout for name in ("hvcluster-api", "api-keeper"))
+    lab.signal("host2", "clusterd")
+    wait_until(lambda: lab.exec("host2", "pgrep", "-x", "api-keeper", check=False).stdout not in ("", keeper), PATIENCE, "a new keeper")
+    cluster.wait_settled()
+    api.wait_ready("host2")
+    assert lab.exec("host2", "pgrep", "-x", "hvcluster-api").stdout == daemon, "a restart of clusterd has ended the clients' connections"
     refused(cluster, "host1's own address", "--address", "10.77.1.1/24")
     lab.exec("host2", "ip", "address", "add", "10.77.1.60/24", "dev", "eth1")
     refused(cluster, "answers at 10.77.1.60", "--address", "10.77.1.60/24")
