@@ -95,7 +95,8 @@ static bool is_offered(const struct route *route, enum option_id id)
 	const enum option_id *for_terminals =
 	    OPTIONS(OPT_JSON, OPT_NO_WAIT, OPT_PROGRESS, OPT_SECRET_STDIN, OPT_MORE_PATHS,
 		    OPT_OVERWRITE, OPT_EXIT_STATUS, OPT_ONCE, OPT_IMAGE_SIZE, OPT_OUTPUT);
-	const enum option_id *selectors = OPTIONS(OPT_EVERY_VM, OPT_WITH_TAGS, OPT_SWITCH_TAGS);
+	const enum option_id *selectors =
+	    OPTIONS(OPT_EVERY_VM, OPT_WITH_TAGS, OPT_SWITCH_TAGS, OPT_REPLICA_TAG, OPT_RESTORE_ALL);
 	const struct command *c = route->command;
 
 	if (!options_show(c->options, id) || options_have(for_terminals, id) ||

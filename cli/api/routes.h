@@ -4,7 +4,7 @@
  *
  * A *noun* has a collection. Its verbs list, add, show, set and remove are the methods of the
  * collection and of an item, and each other verb is a path below the item. "-" stands for no item,
- * or several. A row without a noun has its title as the path. Routes only grow: a unit test has
+ * or several. A row without a noun has its title as the path. Routes only grow: tests/compat/ has
  * those of each release.
  */
 #ifndef HV_CLI_API_ROUTES_H
