@@ -59,7 +59,9 @@ enum hv_rc pki_api_make_bundle(const struct pki_server *s, uint64_t now_s, char 
 	r = pki_make(&w, ca, ca_key, &crt, &key);
 	if (r < 0)
 		return pki_failed(r, "the certificate cannot be made", ret_why);
-	*ret = hv_xasprintf("%.*s%.*s", (int)crt.size, crt.data, (int)key.size, key.data);
+	/* With the CA, whose fingerprint a client's first login shows. */
+	*ret = hv_xasprintf("%.*s%s%.*s", (int)crt.size, crt.data, s->ca_certificate, (int)key.size,
+			    key.data);
 	return HV_OK;
 }
 

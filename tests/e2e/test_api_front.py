@@ -19,7 +19,7 @@ from pathlib import Path
 import pytest
 
 from api import Api
-from labkit import PATIENCE, TOP, wait_until
+from labkit import PATIENCE, TOP
 from media import write_iso
 from new_vms import KEY, prepare
 
@@ -160,10 +160,6 @@ def test_a_first_login_shows_the_fingerprint(lab, cluster, tmp_path):
     api = Api(cluster)
     laptop, token = Laptop(api, tmp_path), api.token("anna", "viewer")
     fingerprint = cluster.json("api", "ca")["fingerprint"]
-    lab.exec("host1", "sh", "-ec", """tls=/run/hvcluster-api/tls.pem
-        (openssl x509 -in $tls; hvcluster api ca) >/root/chain.pem; (umask 077; openssl pkey -in $tls >/root/key.pem)
-        hvcluster api set --certificate /root/chain.pem --key /root/key.pem""")
-    wait_until(lambda: api.client(None).get("/ca.pem").status == 200, PATIENCE, "the chain with its CA")
     doubter = Terminal(laptop, "login", "10.77.1.1")
     doubter.expect("[y/N]", "\r")
     assert doubter.end() == 1 and not (tmp_path / ".config").exists()
