@@ -15,6 +15,8 @@ pytestmark = [pytest.mark.machines, pytest.mark.plain]
 # What dpkg, apt and running services write by themselves.
 OWN_LIFE = ["/var/lib/dpkg", "/var/lib/apt", "/var/lib/corosync", "/var/lib/libvirt", "/var/cache", "/var/log", "/var/tmp", "/srv",
             "/etc/ld.so.cache"]
+# The remote API's two accounts are made at once, and stay after a purge, as is usual in Debian.
+OWN_LIFE += ["/etc/.pwd.lock", *(f"/etc/{name}{former}" for name in ("passwd", "group", "shadow", "gshadow") for former in ("", "-"))]
 
 
 def files(lab, host):
@@ -46,6 +48,7 @@ def test_install_starts_nothing_and_purge_leaves_nothing(lab):
     assert set(after) - set(before) <= merged
     assert services(lab, "host1") == ran
     assert lab.exec("host1", "systemctl", "is-enabled", "clusterd", check=False).stdout == "disabled\n"
+    assert lab.exec("host1", "getent", "passwd", "hvcluster-api", "hvcluster-worker").stdout.count("nologin") == 2
     assert "clusterd" in lab.exec("host1", "clusterd", "--version").stdout
     lab.exec("host1", "apt-get", "-q", "-y", "purge", "hvcluster")
     assert files(lab, "host1") == before

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from api import Api
 from labkit import PATIENCE, wait_until
 from machines import add_guests, assert_nobody_was_reset, bring, by_hand, install
 from support import assert_once, boots, names
@@ -77,3 +78,25 @@ def test_reboot_and_power_off_with_vms(lab):
     assert_nobody_was_reset(lab)
     assert_journal_has_fields(lab, guests[0])
     assert_packaged_mail_program_works(lab, cluster)
+
+
+def test_the_api_runs_in_its_own_unit(lab):
+    def shown(host, name):
+        return lab.exec(host, "systemctl", "show", "--value", f"--property={name}", "hvcluster-api").stdout.strip()
+
+    install(lab, *lab.hosts)
+    cluster = by_hand(lab)
+    assert shown("host1", "ActiveState") == "inactive"
+    api = Api(cluster)
+    viewer = api.client(api.token("eye", "viewer"))
+    assert len(viewer.get("/v1/hosts").json()["nodes"]) == 3
+    status = lab.exec("host1", "cat", f"/proc/{shown('host1', 'MainPID')}/status").stdout
+    assert "Uid:\t0" not in status and "CapEff:\t0000000000000000" in status and "Seccomp:\t2" in status
+
+    daemon = shown("host1", "MainPID")
+    lab.exec("host1", "systemctl", "restart", "clusterd")
+    wait_until(lambda: viewer.get("/v1/hosts").status == 200, PATIENCE, "the API answers again")
+    assert shown("host1", "MainPID") == daemon
+    cluster.wait_settled()
+    cluster.run("api", "disable")
+    wait_until(lambda: all(shown(host, "ActiveState") == "inactive" for host in lab.hosts), PATIENCE, "the daemons have stopped")

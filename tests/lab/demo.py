@@ -10,6 +10,7 @@ import sys
 import textwrap
 import threading
 import time
+from pathlib import Path
 
 from labkit import TOP, Cluster, Lab, LabError, lineage, wait_until
 from web_client import Client
@@ -336,16 +337,20 @@ class Follower:
         self.thread.join(2)
 
 
-def open_api(lab: Lab, teller: Teller) -> None:
+def open_api(lab: Lab, teller: Teller, debian: str, package: str) -> None:
     """Says where the API and its page are, and shows that the token works."""
     cluster, ca = Cluster(lab), lab.shared / "api-ca.pem"
+    if debian:
+        lab.install_from_debian(Path(debian), ["cockpit-bridge", "cockpit-system", "libjs-term.js"], "host1")
+        lab.install("host1", *Path(package).parent.glob("hvcluster-cockpit_*.deb"), timeout=PATIENCE)
     cluster.run("api", "enable", "--name", "127.0.0.1")
     ca.write_text(cluster.run("api", "ca").stdout)
     token = cluster.json("access", "token", "add", "demo", "--role", "administrator")["token"]
     port = subprocess.check_output([TOP / "tests/lab/forward"], env={**os.environ, "LAB_NAME": lab.name}, text=True).strip()
     client = Client(lambda: socket.create_connection(("127.0.0.1", int(port)), PATIENCE), "127.0.0.1", int(port), ca.read_text(), token)
-    if (answer := client.get("/v1/vms")).status != 200:
-        raise LabError(f"the remote API answers {answer.status}: {answer.body.decode()}")
+    for path in ("/v1/vms", "/"):
+        if (answer := client.get(path)).status != 200:
+            raise LabError(f"the remote API answers {path} with {answer.status}: {answer.body.decode()}")
     teller.say("The remote API and its web page are open to this machine. A browser will not know the API's own CA.")
     for what, text in (("URL", client.origin), ("token", token),
                        ("try", f'curl --cacert {ca} -H "Authorization: Bearer {token}" {client.origin}/v1/vms')):
@@ -389,7 +394,7 @@ def main():
         status = (FromBareHosts(lab, teller, package) if debian else Demo(lab, teller)).run()
         keep = options.keep
         if keep:
-            open_api(lab, teller)
+            open_api(lab, teller, debian, package)
     except (LabError, subprocess.TimeoutExpired) as error:
         teller.bad(re.sub(r"\n\s*", "\n  ", str(error)))
         teller.out("  " + lab.run("status", check=False).replace("\n", "\n  "))
