@@ -221,6 +221,7 @@ const struct counterpart foreign_phrases[] = {
 	{"backups create|add|new|run|start|now|vm", "vm backup"},
 	{"backups all", "vm backup --all"},
 	{"backups config", "config save FILE"},
+	{"config apply", "apply FILE"},
 	{"config set", "settings set KEY=VALUE; for a VM: hvcluster vm set VM KEY=VALUE"},
 	{"config get|show|list|edit", "settings list; for a VM: hvcluster vm show VM"},
 	{"settings unset|reset|remove", "settings set KEY="},

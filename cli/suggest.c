@@ -10,6 +10,7 @@
  */
 #include "base/text.h"
 #include "cli/commands.h"
+#include "cli/config/kind.h"
 #include "cli/foreign_words.h"
 #include "cli/format.h"
 #include "cli/translate.h"
@@ -425,6 +426,20 @@ char *command_suggest_options(const struct command *c, const char *const *words,
 	return whole_hint(hint);
 }
 
+/* "export web1 web1.tar" has the words of `vm export`, and "export vm web1" lacks a plural. */
+static char *as_export(const struct line *l)
+{
+	size_t count = words_before_options(l, 1);
+	_cleanup_free_ char *plural = hv_xasprintf("%ss", l->words[1]);
+
+	if (kind_find(plural))
+		return hv_xasprintf("export %s%s%s", plural, count > 1 ? " " : "",
+				    count > 1 ? l->words[2] : "");
+	if (count > 1)
+		return hv_xasprintf("vm export %s %s", l->words[1], l->words[2]);
+	return hv_xasprintf("export vms %s", l->words[1]);
+}
+
 char *command_suggest(const char *const *words, size_t n)
 {
 	_cleanup_(line_done) struct line l = {0}, meant = {0};
@@ -433,6 +448,10 @@ char *command_suggest(const char *const *words, size_t n)
 	line_init_typed(&l, words, n);
 	if (!l.n)
 		return NULL;
+	if (l.command && l.command->run == cmd_export && words_before_options(&l, 1)) {
+		hint = kind_find(l.words[1]) ? NULL : as_export(&l);
+		return hint ? whole_hint(hint) : NULL;
+	}
 	hint = is_unambiguous(&l) ? NULL : resolve(&l);
 	if (!hint && words_before_options(&l, 1) <= 1)
 		hint = as_vm_backup(&l);

@@ -48,8 +48,10 @@ static enum hv_rc check_new(struct plan *plan, const json_t *want)
 		json_t *value = json_object_get(want, f->name), *secret;
 		const char *key, *missing = json_is_null(value) ? f->name : NULL;
 
-		json_object_foreach(value, key, secret) missing =
-		    json_is_null(secret) ? key : missing;
+		json_object_foreach(value, key, secret)
+		{
+			missing = json_is_null(secret) ? key : missing;
+		}
 		if (missing || (!value && (f->flags & FIELD_NEEDED) && f->shape == SHAPE_SECRET))
 			return plan_refuse(plan, HV_BAD_INPUT, NULL,
 					   "it is new, and needs its secret '%s' as " SECRET_FORMS,

@@ -91,12 +91,14 @@ static enum hv_rc check_device(struct plan *plan, json_t *want, const json_t *ha
 
 	if (flag_at(have, ".all_see"))
 		json_object_del(want, "require");
-	json_object_foreach(
-	    json_object_get(want, "options"), key,
-	    value) if (name_suggests_secret(key)) return plan_refuse(plan, HV_BAD_INPUT, NULL,
-								     "its option '%s' belongs into "
-								     "'secrets', as " SECRET_FORMS,
-								     key);
+	json_object_foreach(json_object_get(want, "options"), key, value)
+	{
+		if (name_suggests_secret(key))
+			return plan_refuse(plan, HV_BAD_INPUT, NULL,
+					   "its option '%s' belongs into "
+					   "'secrets', as " SECRET_FORMS,
+					   key);
+	}
 	if (have && *text_at(want, "plug") && !*text_at(have, "plug"))
 		return plan_refuse(plan, HV_REFUSED,
 				   "plug among its options; or remove it, and apply again",
@@ -155,7 +157,9 @@ static json_t *changed_options(const json_t *changed, const json_t *have)
 	const char *key;
 
 	json_object_foreach(wanted ? json_object_get(have, "options") : NULL, key, value)
-	    json_object_set_new(options, key, json_string(""));
+	{
+		json_object_set_new(options, key, json_string(""));
+	}
 	json_object_update(options, wanted);
 	if (json_object_get(changed, "plug"))
 		json_object_set(options, "plug", json_object_get(changed, "plug"));

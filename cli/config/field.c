@@ -192,10 +192,11 @@ bool field_same(const struct config_field *f, const json_t *value, const json_t 
 		return !json_is_string(wanted) || same_text(value, wanted);
 	if (f->shape != SHAPE_SECRETS)
 		return value ? json_equal(value, wanted) : field_is_preset(f, wanted);
-	json_object_foreach(
-	    (json_t *)wanted, key,
-	    secret) if (json_is_string(secret) &&
-			!same_text(json_object_get(value, key), secret)) return false;
+	json_object_foreach((json_t *)wanted, key, secret)
+	{
+		if (json_is_string(secret) && !same_text(json_object_get(value, key), secret))
+			return false;
+	}
 	return true;
 }
 
@@ -264,7 +265,10 @@ json_t *sorted_keys(json_t *map)
 	json_t *list = json_array(), *value;
 	const char *key;
 
-	json_object_foreach(map, key, value) json_array_append_new(list, json_string(key));
+	json_object_foreach(map, key, value)
+	{
+		json_array_append_new(list, json_string(key));
+	}
 	value_sort(list);
 	return list;
 }

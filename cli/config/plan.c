@@ -256,7 +256,10 @@ enum hv_rc step_run(struct cli *cli, const struct step *step, json_t **ret_docum
 	words[n++] = "--";
 	for (size_t i = 0; text_in(step->words, i); i++)
 		words[n++] = text_in(step->words, i);
-	json_object_foreach(step->files, name, content) files[line.n_files++] =
-	    (struct given_file){name, json_string_value(content), json_string_length(content)};
+	json_object_foreach(step->files, name, content)
+	{
+		files[line.n_files++] = (struct given_file){name, json_string_value(content),
+							    json_string_length(content)};
+	}
 	return caller_run(cli, &line, ret_document);
 }

@@ -32,8 +32,11 @@ static const char *bus_of(const char *target, const json_t *disk, const json_t *
 
 	if (*text_at(disk, "bus") || text_starts(target, "vd"))
 		return *text_at(disk, "bus") ? text_at(disk, "bus") : "virtio";
-	json_object_foreach(json_object_get(have, "disks"), other,
-			    present) if (is_at(present, "bus", "scsi")) return "scsi";
+	json_object_foreach(json_object_get(have, "disks"), other, present)
+	{
+		if (is_at(present, "bus", "scsi"))
+			return "scsi";
+	}
 	return "sata";
 }
 

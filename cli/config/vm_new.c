@@ -18,9 +18,11 @@ bool vm_names_files(const json_t *want)
 	const char *target;
 	json_t *disk;
 
-	json_object_foreach(json_object_get(want, "disks"), target,
-			    disk) if (*text_at(disk, "file") &&
-				      !flag_at(disk, "readonly")) return true;
+	json_object_foreach(json_object_get(want, "disks"), target, disk)
+	{
+		if (*text_at(disk, "file") && !flag_at(disk, "readonly"))
+			return true;
+	}
 	return *text_at(want, "xml");
 }
 

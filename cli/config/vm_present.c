@@ -294,8 +294,10 @@ enum hv_rc vm_fetch_section(struct present *p, const char *name, json_t *into)
 	json_t *uuid;
 
 	vm_expect(p, json_object_size(names));
-	json_object_foreach(names, listed, uuid) rc =
-	    rc == HV_OK ? export_vm(p, listed, false, into) : rc;
+	json_object_foreach(names, listed, uuid)
+	{
+		rc = rc == HV_OK ? export_vm(p, listed, false, into) : rc;
+	}
 	if (rc == HV_OK && !p->admin && json_object_size(into) && p->cli->n_args < 2)
 		cli_notice(p->cli, NOTICE_NOT_EXPORTED,
 			   "only an administrator gets the VMs' xml, which another cluster needs "

@@ -30,9 +30,11 @@ static bool names_sizes(const json_t *want)
 	const char *target;
 	json_t *disk;
 
-	json_object_foreach(json_object_get(want, "disks"), target,
-			    disk) if (*text_at(disk, "size") ||
-				      *text_at(disk, "storage")) return true;
+	json_object_foreach(json_object_get(want, "disks"), target, disk)
+	{
+		if (*text_at(disk, "size") || *text_at(disk, "storage"))
+			return true;
+	}
 	return false;
 }
 
@@ -81,8 +83,11 @@ static enum hv_rc find_vm(struct vms *v, const json_t *want, bool sizes, const c
 	if (rc != HV_OK || *ret || !uuid)
 		return rc;
 	rc = list_vms(v);
-	json_object_foreach(v->listed, name, its_uuid) if (json_equal(uuid, its_uuid)) *ret_former =
-	    name;
+	json_object_foreach(v->listed, name, its_uuid)
+	{
+		if (json_equal(uuid, its_uuid))
+			*ret_former = name;
+	}
 	if (rc != HV_OK || !*ret_former)
 		return rc;
 	if (json_object_get(v->section, *ret_former) || json_object_get(v->renamed, *ret_former))
@@ -232,11 +237,12 @@ static json_t *source_afterwards(json_t *want, json_t *have)
 	EACH_FIELD (f, vm_fields())
 		if (f->shape != SHAPE_PART_MAP && json_object_get(want, f->name))
 			json_object_set(vm, f->name, json_object_get(want, f->name));
-	json_object_foreach(
-	    json_object_get(want, "disks"), target,
-	    disk) if (json_object_update(json_object_get(json_object_get(vm, "disks"), target),
-					 disk) != 0)
-	    json_object_set(json_object_get(vm, "disks"), target, disk);
+	json_object_foreach(json_object_get(want, "disks"), target, disk)
+	{
+		if (json_object_update(json_object_get(json_object_get(vm, "disks"), target),
+				       disk) != 0)
+			json_object_set(json_object_get(vm, "disks"), target, disk);
+	}
 	return vm;
 }
 
@@ -318,9 +324,11 @@ static Hv__RuleListResponse *ordering_rules(struct vms *v)
 	const char *name;
 	json_t *wanted;
 
-	json_object_foreach(json_object_get(v->plan->wish, kind_rules.name), name,
-			    wanted) if (rule_kind_is_ordered(text_at(wanted, "kind")))
-	    json_array_append(v->needs, json_object_get(wanted, "vms"));
+	json_object_foreach(json_object_get(v->plan->wish, kind_rules.name), name, wanted)
+	{
+		if (rule_kind_is_ordered(text_at(wanted, "kind")))
+			json_array_append(v->needs, json_object_get(wanted, "vms"));
+	}
 	for (size_t i = 0; i < json_array_size(v->needs); i++) {
 		const json_t *pair = json_array_get(v->needs, i);
 		Hv__RuleInfo *rule = MESSAGE_NEW(rule_info);

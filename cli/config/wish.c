@@ -351,8 +351,11 @@ enum hv_rc wish_read(struct cli *cli, const char *file, const struct yaml_tree *
 	    !hv_parse_number(text_at(tree->root, "format"), 1, CONFIG_FORMAT, &format))
 		refuse(&r, &(struct place){NULL, tree->root, "format"},
 		       "this release reads format %d", CONFIG_FORMAT);
-	json_object_foreach(tree->root, key, value) if (r.rc == HV_OK)
-	    read_top_key(&r, &(struct place){NULL, tree->root, key}, value, wish);
+	json_object_foreach(tree->root, key, value)
+	{
+		if (r.rc == HV_OK)
+			read_top_key(&r, &(struct place){NULL, tree->root, key}, value, wish);
+	}
 	if (r.rc == HV_OK)
 		*ret = steal_ptr(wish);
 	return r.rc;

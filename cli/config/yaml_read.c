@@ -187,8 +187,11 @@ static void merge(struct reader *r, json_t *map, json_t *from, size_t line)
 		merge(r, map, json_array_get(from, i), line);
 	if (!json_is_object(from) && !json_is_array(from))
 		refuse(r, line, "'<<' takes a map, or a list of maps");
-	json_object_foreach(from, key, value) if (!json_object_get(map, key))
-	    put(r, map, key, value, yaml_line(r->tree, from, key));
+	json_object_foreach(from, key, value)
+	{
+		if (!json_object_get(map, key))
+			put(r, map, key, value, yaml_line(r->tree, from, key));
+	}
 }
 
 static void put_once(struct reader *r, json_t *map, const char *key, json_t *value, size_t line)
@@ -284,7 +287,9 @@ static void add_document(struct reader *r, json_t *document)
 			json_decref(section);
 		}
 		json_object_foreach(value, name, object)
-		    put_once(r, section, name, object, yaml_line(r->tree, value, name));
+		{
+			put_once(r, section, name, object, yaml_line(r->tree, value, name));
+		}
 	}
 }
 
@@ -323,8 +328,10 @@ static json_t *with_strings(json_t *value, size_t depth)
 	for (size_t i = 0; !failed && i < json_array_size(value); i++)
 		failed =
 		    json_array_append_new(copy, with_strings(json_array_get(value, i), depth + 1));
-	json_object_foreach(value, key, item) failed =
-	    failed || json_object_set_new(copy, key, with_strings(item, depth + 1));
+	json_object_foreach(value, key, item)
+	{
+		failed = failed || json_object_set_new(copy, key, with_strings(item, depth + 1));
+	}
 	return failed ? NULL : steal_ptr(copy);
 }
 

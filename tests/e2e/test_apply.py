@@ -48,7 +48,8 @@ vms:
     priority: 010
     state: running
   db: {{memory: 32M, disks: {{vda: 4M}}, state: running, live_migration: off, boot: [disk]}}
-  007: {{<<: *small, firmware: uefi, tpm: on, disks: {{sda: {{size: 4M, bus: scsi}}}}, nics: [{{network: lan, inbound: 10M, model: e1000}}]}}
+  007: {{<<: *small, firmware: uefi, tpm: on, disks: {{sda: {{size: 4M, bus: scsi}}}},
+        nics: [{{network: lan, inbound: 10M, model: e1000}}]}}
   near: {{<<: *small, storage: own, disks: {{vda: 4M}}}}
 rules:
   order: {{kind: after, vms: [app, db]}}

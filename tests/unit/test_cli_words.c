@@ -121,6 +121,10 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 		refused(line, 2, "", next);
 	}
 	refused("hvcluster backup create a --full", 2, "another command", "vm backup a --full\n");
+	refused("hvcluster export web1 /srv/a.tar", 2, "",
+		"try: hvcluster vm export web1 /srv/a.tar\n");
+	refused("hvcluster export vm web1", 2, "", "try: hvcluster export vms web1\n");
+	refused("hvcluster export web1", 2, "", "try: hvcluster export vms web1\n");
 	refused("hvcluster storage status", 7, "", "try: hvcluster storage list\n");
 }
 
