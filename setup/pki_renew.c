@@ -66,10 +66,16 @@ static enum hv_rc ask_others(const char *certificate, struct pki_renewal *ret, c
 	return HV_NOT_FOUND;
 }
 
+static void mark_untold(void)
+{
+	file_replace(UNTOLD_FILE, "", 0, &(struct file_options){.flags = FILE_VOLATILE});
+}
+
 static enum hv_rc sign(const char *certificate, struct pki_renewal *ret, char **ret_why, void *user)
 {
 	_cleanup_free_ char *why = NULL;
 
+	mark_untold(); /* this program may be killed right after the new files are installed */
 	if (pki_renew_sign(PKI_DIR, certificate, NULL, pki_now_s(), ret, &why) == HV_OK)
 		return HV_OK;
 	return ask_others(certificate, ret, ret_why);
@@ -123,7 +129,7 @@ int main(void)
 	rc = pki_renew_installed("", now_s, sign, NULL, &renewed, &why);
 	if (renewed.changed) {
 		fputs("pki-renew: this host's certificate is renewed\n", stderr);
-		file_replace(UNTOLD_FILE, "", 0, &(struct file_options){.flags = FILE_VOLATILE});
+		mark_untold();
 	}
 	if (rc != HV_OK && renewed.ends_s < now_s + PKI_RENEWAL_LATE_S)
 		puts(why);

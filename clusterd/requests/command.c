@@ -256,15 +256,33 @@ static enum hv_rc prepare_token_add(const struct cluster *c, Hv__TokenAdd *add,
 	return ring_text_fill(&add->ring, plan);
 }
 
+static bool is_clusters_address(const struct cluster *c, const char *address,
+				struct command_plan *plan)
+{
+	const char *shared = cluster_api(c)->address,
+		   *rest = shared ? text_after(shared, address) : NULL;
+
+	if (!rest || *rest != '/')
+		return false;
+	plan->text =
+	    hv_xasprintf("%s is the cluster's address; a host needs one of its own", address);
+	return true;
+}
+
 static enum hv_rc prepare_node_join(const struct cluster *c, Hv__NodeJoin *join,
 				    struct command_plan *plan)
 {
+	for (size_t i = 0; i < join->n_addresses; i++)
+		if (is_clusters_address(c, join->addresses[i], plan))
+			return HV_EXISTS;
 	return ring_text_fill(&join->ring, plan);
 }
 
 static enum hv_rc prepare_node_address(const struct cluster *c, Hv__NodeAddress *address,
 				       struct command_plan *plan)
 {
+	if (is_clusters_address(c, address->address, plan))
+		return HV_EXISTS;
 	return ring_text_fill(&address->ring, plan);
 }
 

@@ -50,26 +50,32 @@ static int change(uint16_t type, const struct ip_address *ip, unsigned index)
 		struct ifaddrmsg body;
 		struct rtattr times_head;
 		struct ifa_cacheinfo times;
-		struct rtattr local_head;
-		uint8_t local[sizeof(ip->bytes)];
-	} m = {.head = {.nlmsg_len = (uint32_t)(sizeof(m) - sizeof(m.local) + len),
-			.nlmsg_type = type,
-			.nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK |
-				       (type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0)},
-	       .body = {.ifa_family = (uint8_t)ip->family,
-			.ifa_prefixlen = (uint8_t)ip_bits(ip),
-			.ifa_flags = ip->family == AF_INET6 ? IFA_F_NODAD : 0,
-			.ifa_index = index},
-	       .times_head = {RTA_LENGTH(sizeof(m.times)), IFA_CACHEINFO},
-	       .times = {.ifa_valid = LIFETIME_S},
-	       .local_head = {(unsigned short)RTA_LENGTH(len), IFA_LOCAL}};
+		uint8_t addresses[2 * RTA_LENGTH(sizeof(ip->bytes))];
+	} m = {
+	    .head = {.nlmsg_len = (uint32_t)(sizeof(m) - sizeof(m.addresses) + 2 * RTA_LENGTH(len)),
+		     .nlmsg_type = type,
+		     .nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK |
+				    (type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0)},
+	    .body = {.ifa_family = (uint8_t)ip->family,
+		     .ifa_prefixlen = (uint8_t)ip_bits(ip),
+		     .ifa_flags = ip->family == AF_INET6 ? IFA_F_NODAD : 0,
+		     .ifa_index = index},
+	    .times_head = {RTA_LENGTH(sizeof(m.times)), IFA_CACHEINFO},
+	    .times = {.ifa_valid = LIFETIME_S}};
 	struct {
 		struct nlmsghdr head;
 		struct nlmsgerr body;
 	} answer = {0};
 	_cleanup_close_ int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
 
-	memcpy(m.local, ip->bytes, len);
+	/* Without IFA_ADDRESS the kernel ignores the prefix, and might delete a host's own address. */
+	for (size_t i = 0; i < 2; i++) {
+		const struct rtattr head = {(unsigned short)RTA_LENGTH(len),
+					    i ? IFA_ADDRESS : IFA_LOCAL};
+
+		memcpy(mempcpy(m.addresses + i * head.rta_len, &head, sizeof(head)), ip->bytes,
+		       len);
+	}
 	if (fd < 0 || send(fd, &m, m.head.nlmsg_len, 0) < 0 ||
 	    recv(fd, &answer, sizeof(answer), MSG_DONTWAIT) < 0)
 		return errno;
