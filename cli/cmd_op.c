@@ -36,6 +36,7 @@ static enum hv_rc show_op(struct cli *cli, uint64_t id)
 	rc = cli_check_answer(cli, result, response, HV__CONTROL_RESPONSE__BODY_OP);
 	if (rc != HV_OK)
 		return rc;
+	storage_drain_warn_of_rest(cli, response->op);
 	if (cli->options.json) {
 		json_show(cli, response, json_of(&response->op->base), false);
 		return HV_OK;
@@ -64,6 +65,8 @@ enum hv_rc cmd_op_show(struct cli *cli)
 	rc = cli_wait_op(cli, id,
 			 &(struct request_words){subject, "done", "hvcluster status", NULL, NULL},
 			 &response);
+	if (rc == HV_OK && response)
+		storage_drain_warn_of_rest(cli, response->op);
 	if (rc == HV_OK && cli->options.json)
 		json_show(cli, response, json_of(&response->op->base), false);
 	return rc;

@@ -100,6 +100,16 @@ static bool is_still_used(struct cli *cli, const char *storage)
 	return figures && figures->used_bytes;
 }
 
+void storage_drain_warn_of_rest(struct cli *cli, const Hv__OpInfo *op)
+{
+	if (op->storage_drain && strcmp(op->state, "done") == 0 &&
+	    is_still_used(cli, op->storage_drain->storage))
+		cli_notice(cli, NOTICE_PARTLY_DONE,
+			   "storage %s is not empty: VMs need files in it, such as backing files "
+			   "of disks that are elsewhere",
+			   op->storage_drain->storage);
+}
+
 /* `op` has ended; NULL: this is a dry run. */
 static enum hv_rc report(struct cli *cli, const Hv__ControlResponse *response, const Hv__OpInfo *op)
 {

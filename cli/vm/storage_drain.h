@@ -7,5 +7,7 @@
 
 /* A line for each VM that keeps files in the storage. */
 void storage_drain_show_staying(struct cli *cli, const Hv__StorageDrainInfo *drain);
+/* For an operation of any kind that is shown: the cluster itself does not know of backing files. */
+void storage_drain_warn_of_rest(struct cli *cli, const Hv__OpInfo *op);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* storage add, storage remove. */
 #include "resource/controller/admin.h"
+#include "resource/controller/storage_drain.h"
 
 #include "base/text.h"
 #include "proto/message.h"
@@ -280,6 +281,8 @@ struct answer admin_storage_add(struct cluster *c, const char *actor, const Hv__
 	old = (struct storage *)cluster_storage_by_place(c, cmd->place);
 	s = storage_from(c, cmd);
 	a = check_others(c, old, s);
+	if (a.rc == HV_OK && old && strcmp(old->name, s->name) != 0)
+		a = storage_drain_check_name(c, old);
 	if (a.rc != HV_OK) {
 		storage_free(s);
 		return a;
@@ -321,6 +324,8 @@ struct answer admin_storage_remove(struct cluster *c, const char *actor,
 	if (s->users && (!cmd->force || s->automatic || s->source))
 		return refuse_used(s);
 	a = check_local_vms(c, s, true);
+	if (a.rc == HV_OK)
+		a = storage_drain_check_name(c, s);
 	if (a.rc != HV_OK)
 		return a;
 	journal_why(c, SEV_NOTICE, "storage", s->name, storage_kind_name(s->kind), "removed",

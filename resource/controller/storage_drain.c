@@ -223,6 +223,16 @@ static const struct operation *rival_of(const struct cluster *c, const Hv__Stora
 	return NULL;
 }
 
+struct answer storage_drain_check_name(const struct cluster *c, const struct storage *s)
+{
+	const Hv__StorageDrain only = {.storage = s->name, .to = s->name};
+
+	if (!rival_of(c, &only))
+		return answer_ok(0);
+	return answer_no(HV_BUSY, "hvcluster op list", "storage '%s' takes part in a drain",
+			 s->name);
+}
+
 static struct answer join_or_refuse(const struct operation *op, const Hv__StorageDrain *cmd)
 {
 	_cleanup_free_ char *hint =

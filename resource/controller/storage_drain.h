@@ -9,6 +9,7 @@
 #ifndef HV_RESOURCE_CONTROLLER_STORAGE_DRAIN_H
 #define HV_RESOURCE_CONTROLLER_STORAGE_DRAIN_H
 
+#include "resource/controller/answer.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/storage_drain.h"
 
@@ -18,6 +19,8 @@
 bool vm_uses_storage(const struct cluster *c, const struct vm *vm, const struct storage *s);
 /* Why no drain begins a move now: "the cluster is disarmed". NULL: there is no such cause. */
 const char *storage_drain_hindrance(const struct cluster *c);
+/* Refuses that the storage loses its name while a drain goes by it. */
+struct answer storage_drain_check_name(const struct cluster *c, const struct storage *s);
 /* At the end of a step of the brain: takes the results of moves. */
 void storage_drains_settle(struct cluster *c);
 

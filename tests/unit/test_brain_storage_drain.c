@@ -238,6 +238,16 @@ Test(storage_drain, the_vms_move_one_after_the_other_in_the_name_of_the_user, .i
 	cr_assert(journal_has(w, "storage old", "draining", "drained"));
 }
 
+Test(storage_drain, its_storage_keeps_its_name_meanwhile, .init = draining)
+{
+	Hv__StorageRemove gone = HV__STORAGE_REMOVE__INIT;
+
+	gone.name = "old";
+	gone.force = true;
+	SEND(STORAGE_REMOVE, storage_remove, gone);
+	assert_refused(HV_BUSY, "takes part in a drain");
+}
+
 Test(storage_drain, a_refused_vm_and_a_failed_move_are_named_and_hold_up_no_other, .init = draining)
 {
 	vm_lock(w, "a", "mine");
