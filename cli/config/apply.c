@@ -15,7 +15,7 @@
 
 #define LOSSES_SHOWN 20
 #define BUSY_MS 600000	   /* for another clone of the same VM */
-#define TRY_AGAIN_MS 60000 /* for the hosts' first look at a new storage */
+#define TRY_AGAIN_MS 60000 /* for a refusal that says so itself */
 #define PAUSE_US 500000
 
 /* ---- the file */
@@ -207,6 +207,8 @@ static enum hv_rc run_steps(struct plan *plan, bool shown)
 		text = text_at(json_object_get(document, "operation"), "text");
 		if (*text && !cli->options.json && step->action == ACTION_CHANGE)
 			out_wrapped(&cli->out, 4, text);
+		if (step->kind->await && step->action == ACTION_ADD && i + 1 < plan->count)
+			step->kind->await(cli, step->name);
 		if (step->makes_vm)
 			rc = plan_new_vm_again(plan, i);
 	}

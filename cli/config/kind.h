@@ -32,6 +32,8 @@ struct kind {
 	/* Makes `want` canonical where that takes more than one key, and checks it. */
 	enum hv_rc (*tidy)(struct plan *plan, json_t *want, const json_t *have);
 	void (*add_secrets)(const struct cluster *c, const char *name, json_t *have);
+	/* Waits a while until later steps can use an object that was just added. */
+	void (*await)(struct cli *cli, const char *name);
 	/* Plans the whole section, in place of all the above. */
 	enum hv_rc (*plan)(struct plan *plan, json_t *section);
 };

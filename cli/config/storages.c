@@ -9,6 +9,11 @@
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 
+#include <unistd.h>
+
+#define LOOKS_MAX 300
+#define LOOK_PAUSE_US 200000
+
 /* clang-format off */
 static const struct config_field fields[] = {
 	{"path", .flags = FIELD_NEEDED | FIELD_FIXED, .form = "PATH",
@@ -129,6 +134,28 @@ static void add_storage(struct plan *plan, json_t *want)
 	step_options(step, fields, want, true);
 }
 
+static bool hosts_are_looking(struct cli *cli, const char *name)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	query.name = (char *)name;
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
+		HV_OK ||
+	    !r->storage_list->n_storages)
+		return false;
+	for (size_t i = 0; i < r->storage_list->storages[0]->n_hosts; i++)
+		if (value_is(r->storage_list->storages[0]->hosts[i]->state, "waiting"))
+			return true;
+	return false;
+}
+
+static void await_storage(struct cli *cli, const char *name)
+{
+	for (int i = 0; i < LOOKS_MAX && hosts_are_looking(cli, name); i++)
+		usleep(LOOK_PAUSE_US);
+}
+
 static enum hv_rc change_storage(struct plan *plan, json_t *changed, json_t *whole,
 				 const json_t *have)
 {
@@ -155,4 +182,5 @@ const struct kind kind_storages = {.name = "storages",
 				   .change = change_storage,
 				   .remove = remove_storage,
 				   .tidy = tidy_storage,
-				   .add_secrets = add_key};
+				   .add_secrets = add_key,
+				   .await = await_storage};

@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from ceph_lab import MONITOR
 from labkit import PATIENCE
 from new_vms import KEY, file_of, folders, prepare
 from test_backup import lose_all_hosts
@@ -259,3 +260,20 @@ def test_clones_at_once_a_restart_a_new_name_and_a_viewer(lab, cluster):
     del whole["xml"]
     assert seen["config"]["vms"]["first"] == whole and "not-exported" in notices(seen)
     assert "options" not in seen["config"]["fence_devices"]["host1:ipmi"]
+
+
+@pytest.mark.hosts(1)
+def test_a_ceph_storage_and_its_vms_come_back(lab, cluster, ceph):
+    key = {"value": f"[client.hv]\n\tkey = {ceph.key}\n"}
+    file = {"storages": {"ceph": {"path": "rbd", "monitors": [MONITOR], "pool": "vms", "user": "client.hv", "key": key}},
+            "vms": {"gold": {"memory": "32M", "storage": "ceph", "disks": {"vda": "4M"}, "is_template": True},
+                    "web": {"template": "gold", "disks": {"vda": "8M", "vdb": {"size": "4M", "storage": "ceph"}}, "state": "stopped"}}}
+    assert ceph.key not in json.dumps(apply(cluster, file)) and not apply(cluster, file)["changed"]
+    config, images = exported(cluster), ceph.images()
+    assert config["storages"]["ceph"] == file["storages"]["ceph"] | {"user": "hv", "key": None}
+    assert [(disk["size"], disk["storage"]) for disk in config["vms"]["web"]["disks"].values()] == [("8M", "ceph"), ("4M", "ceph")]
+    apply(cluster, config | {"vms": {}, "storages": {}}, "--prune", "--yes")
+    assert not cluster.vms() and ceph.images() == images
+    apply(cluster, config, error="needs its secret 'key'")
+    apply(cluster, config | {"storages": file["storages"]})
+    assert exported(cluster) == config and cluster.json("vm", "show", "web")["templates"] == ["gold"]
