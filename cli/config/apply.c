@@ -245,7 +245,8 @@ enum hv_rc cmd_apply(struct cli *cli)
 {
 	json_auto_t *wish = NULL;
 	_cleanup_present_ struct present present;
-	_cleanup_plan_ struct plan plan = {.present = &present, .cli = cli, .held = json_object()};
+	_cleanup_plan_ struct plan plan = {
+	    .present = &present, .cli = cli, .held = json_object(), .renamed = json_object()};
 	enum hv_rc rc;
 
 	present_init(&present, cli, true);

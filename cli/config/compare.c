@@ -123,10 +123,11 @@ static void prune(struct plan *plan, const json_t *section, json_t *present)
 
 	plan->phase = plan->kind->removal;
 	for (size_t i = 0; (plan->name = text_in(names, i)); i++) {
+		const json_t *have = json_object_get(present, plan->name);
 		struct step *step;
 
-		if (json_object_get(section, plan->name) ||
-		    *text_at(json_object_get(present, plan->name), ".foreign"))
+		if (json_object_get(section, plan->name) || *text_at(have, ".foreign") ||
+		    (plan->kind->spares && plan->kind->spares(plan, have)))
 			continue;
 		plan->kind->remove(plan);
 		step = plan->steps[plan->count - 1];
@@ -135,13 +136,31 @@ static void prune(struct plan *plan, const json_t *section, json_t *present)
 	}
 }
 
+static void follow_renames(const struct plan *plan, const json_t *section, json_t *present)
+{
+	const char *former;
+	json_t *name;
+
+	json_object_foreach(plan->renamed, former, name)
+	{
+		if (json_object_get(section, json_string_value(name)) &&
+		    json_object_set(present, json_string_value(name),
+				    json_object_get(present, former)) == 0)
+			json_object_del(present, former);
+	}
+}
+
 static enum hv_rc compare_section(struct plan *plan, json_t *section)
 {
 	json_auto_t *present = json_object(), *names = sorted_keys(section);
 	bool prunes = plan->cli->options.prune;
-	const char *only = !prunes && json_array_size(names) == 1 ? text_in(names, 0) : NULL;
+	bool renames = plan->kind->named_by_vm && json_object_size(plan->renamed);
+	const char *only =
+	    !prunes && !renames && json_array_size(names) == 1 ? text_in(names, 0) : NULL;
 	enum hv_rc rc = plan->kind->fetch(plan->present, only, present);
 
+	if (renames)
+		follow_renames(plan, section, present);
 	for (size_t i = 0; rc == HV_OK && (plan->name = text_in(names, i)); i++) {
 		plan->phase = plan->kind->phase;
 		rc = compare_object(plan, json_object_get(section, plan->name),

@@ -34,6 +34,9 @@ struct kind {
 	void (*add_secrets)(const struct cluster *c, const char *name, json_t *have);
 	/* Waits a while until later steps can use an object that was just added. */
 	void (*await)(struct cli *cli, const char *name);
+	/* True: --prune leaves this object alone. */
+	bool (*spares)(const struct plan *plan, const json_t *have);
+	bool named_by_vm;
 	/* Plans the whole section, in place of all the above. */
 	enum hv_rc (*plan)(struct plan *plan, json_t *section);
 };

@@ -26,6 +26,7 @@ void plan_done(struct plan *plan)
 		step_free(plan->steps[--plan->count]);
 	free((void *)plan->steps);
 	json_decref(plan->held);
+	json_decref(plan->renamed);
 }
 
 enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const char *fmt, ...)

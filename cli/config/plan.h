@@ -49,7 +49,8 @@ struct plan {
 	json_t *wish;
 	struct step **steps;
 	size_t count;
-	json_t *held; /* new VMs that may not start (vm.h), by name */
+	json_t *held;	 /* new VMs that may not start (vm.h), by name */
+	json_t *renamed; /* the new name for each former name of a VM */
 
 	/* Of the steps that are added now: */
 	const struct kind *kind;

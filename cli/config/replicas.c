@@ -136,6 +136,13 @@ static void remove_replica(struct plan *plan)
 	step_loses(step, "VM %s is no longer replicated; a copy on a host is deleted.", plan->name);
 }
 
+/* A VM that the file lacks may have been handed over by the other site. */
+static bool spares_replica(const struct plan *plan, const json_t *have)
+{
+	return !flag_at(have, ".on_host") &&
+	       !json_object_get(json_object_get(plan->wish, kind_vms.name), plan->name);
+}
+
 const struct kind kind_replicas = {
     .name = "replicas",
     .noun = "replica",
@@ -147,4 +154,6 @@ const struct kind kind_replicas = {
     .add = add_replica,
     .change = change_replica,
     .remove = remove_replica,
-    .tidy = keep_host};
+    .tidy = keep_host,
+    .spares = spares_replica,
+    .named_by_vm = true};

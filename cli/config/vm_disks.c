@@ -6,6 +6,7 @@
 #include "cli/values.h"
 #include "proto/storage_kind.h"
 #include "proto/tags.h"
+#include "proto/rbd_source.h"
 
 #define LIMITS "iops,throughput"
 
@@ -165,9 +166,10 @@ static bool is_medium(const char *path, const char *wanted)
 {
 	const char *name = strchr(wanted, ':') ? strchr(wanted, ':') + 1 : wanted;
 
-	return value_is(path, wanted) ||
-	       (*wanted && *wanted != '/' && text_ends(path, name) && strlen(path) > strlen(name) &&
-		strchr("/-", path[strlen(path) - strlen(name) - 1]));
+	const char *base = path_base(path), *in_pool = text_after(base, RBD_STORED_IMAGE);
+
+	return value_is(path, wanted) || (*wanted && *wanted != '/' &&
+					  value_is(*path != '/' && in_pool ? in_pool : base, name));
 }
 
 enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *have)

@@ -206,6 +206,7 @@ static void add_circumstances(const Hv__VmShowResponse *r, json_t *vm)
 					      json_pack("[oo]", json_text(r->rules[i]->vms[0]),
 							json_text(r->rules[i]->vms[1])));
 	json_object_set_new(vm, ".never_started", json_boolean(!r->has_run && !*r->vm->stopped_by));
+	json_object_set_new(vm, ".has_site", json_boolean(r->replica && *r->replica->site));
 	json_object_set_new(vm, ".marked", json_boolean(origin_is_marked(r->xml)));
 	json_object_update_new(
 	    vm, json_pack("{sb sb sb sb sI so}", ".active", *r->vm->node != '\0', ".has_run",

@@ -18,7 +18,6 @@ struct vms {
 	json_t *listed;	 /* UUIDs by name; asked for only for --prune, or a VM that is missing */
 	json_t *planned; /* by name: the VM afterwards, or true; false while it is being planned */
 	json_t *sources; /* the names that clones have as `template` */
-	json_t *renamed; /* the former names */
 	json_t *needs;	 /* as .needs, of all VMs */
 	json_t *not_started, *outdated; /* names, for one notice each */
 };
@@ -90,12 +89,12 @@ static enum hv_rc find_vm(struct vms *v, const json_t *want, bool sizes, const c
 	}
 	if (rc != HV_OK || !*ret_former)
 		return rc;
-	if (json_object_get(v->section, *ret_former) || json_object_get(v->renamed, *ret_former))
+	if (json_object_get(v->section, *ret_former) || json_object_get(plan->renamed, *ret_former))
 		return plan_refuse(
 		    plan, HV_EXISTS,
 		    "the entry without 'uuid', 'xml' and the disks' 'file', for a new VM",
 		    "it has the UUID of VM %s, which the file has too", *ret_former);
-	json_object_set_new(v->renamed, *ret_former, json_true());
+	json_object_set_new(plan->renamed, *ret_former, json_string(plan->name));
 	return fetch_settled(plan, *ret_former, sizes, ret);
 }
 
@@ -179,12 +178,17 @@ static enum hv_rc plan_present(struct vms *v, const json_t *want, json_t *have, 
 	return HV_OK;
 }
 
-/* A VM that was added by hand has no mark, so the file's word on its disks counts. */
+/*
+ * A VM that was added by hand has no mark, so the file's word on its disks counts. Its note of origin
+ * may have come along in the XML of another cluster's export.
+ */
 static bool is_held(const struct plan *plan, const json_t *want, const json_t *have)
 {
+	bool made_here = json_object_get(have, ".origin") && !*text_at(want, "xml");
+
 	return !plan->cli->options.off_elsewhere && !is_at(have, "state", "running") &&
-	       (flag_at(have, ".unproven") || (vm_names_files(want) && !flag_at(have, ".has_run") &&
-					       !json_object_get(have, ".origin")));
+	       (flag_at(have, ".unproven") ||
+		(vm_names_files(want) && !flag_at(have, ".has_run") && !made_here));
 }
 
 /* Without `state` a new VM starts, also if the run that has made it did not come so far. */
@@ -381,6 +385,14 @@ static enum hv_rc prune_vm(struct plan *plan)
 	/* Somebody else is making it, and the file cannot know it yet. */
 	if (rc != HV_OK || !have || *text_at(have, ".foreign") || flag_at(have, ".provisional"))
 		return rc;
+	/* After a handover it runs here, and the file of this site has never known it. */
+	if (flag_at(have, ".has_site")) {
+		cli_notice(plan->cli, NOTICE_NOT_APPLIED,
+			   "VM %s is not pruned, because another site may have handed it over; "
+			   "'hvcluster replica remove' ends that",
+			   plan->name);
+		return HV_OK;
+	}
 	step = step_add(plan, ACTION_REMOVE, "vm remove", plan->name);
 	step->rank = flag_at(have, "is_template") ? 2 - turn_of(have) : 0;
 	step_option(step, OPT_STOP_FIRST, NULL);
@@ -403,7 +415,7 @@ static enum hv_rc prune_vms(struct vms *v)
 	plan->phase = PHASE_REMOVE_VMS;
 	for (size_t i = 0; rc == HV_OK && (plan->name = text_in(names, i)); i++)
 		if (!json_object_get(v->section, plan->name) &&
-		    !json_object_get(v->renamed, plan->name) &&
+		    !json_object_get(plan->renamed, plan->name) &&
 		    !json_object_get(v->sources, plan->name))
 			rc = prune_vm(plan);
 	return rc;
@@ -423,7 +435,7 @@ static void notice_names(struct cli *cli, enum notice notice, const json_t *name
 
 static void vms_done(struct vms *v)
 {
-	json_t *const all[] = {v->listed, v->planned,	  v->sources, v->renamed,
+	json_t *const all[] = {v->listed, v->planned,	  v->sources,
 			       v->needs,  v->not_started, v->outdated};
 
 	for (size_t i = 0; i < ARRAY_SIZE(all); i++)
@@ -436,7 +448,6 @@ static enum hv_rc plan_vms(struct plan *plan, json_t *section)
 					    .section = section,
 					    .planned = json_object(),
 					    .sources = json_object(),
-					    .renamed = json_object(),
 					    .needs = json_array(),
 					    .not_started = json_array(),
 					    .outdated = json_array()};

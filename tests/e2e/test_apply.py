@@ -129,6 +129,10 @@ def test_an_export_makes_the_same_cluster_again(lab, cluster):
     assert (app["template"], app["priority"], app["tags"], app["notes"]) == ("gold", 10, ["prod", "web"], "two\nlines")
     assert app["nics"][0]["mac"] == "52:54:00:12:34:56" and sorted(app["disks"]) == ["vda", "vdc"]
     assert not apply(cluster, text, "--prune")["changed"] and not apply(cluster, with_secrets(text))["changed"]
+    others = {name: {} for name in config["vms"] if name != "near"}
+    renamed = {"cluster": config["cluster"], "vms": {**others, "far": {"uuid": config["vms"]["near"]["uuid"]}},
+               "replicas": {"far": config["replicas"]["near"]}}
+    assert commands(apply(cluster, renamed, "--prune", "--dry-run")) == ["vm rename near far"]
     lab.exec("host1", "qemu-io", "-c", "write -P 7 0 1M", config["vms"]["007"]["disks"]["sda"]["file"])
 
     lose_all_hosts(lab, cluster)
@@ -277,3 +281,15 @@ def test_a_ceph_storage_and_its_vms_come_back(lab, cluster, ceph):
     apply(cluster, config, error="needs its secret 'key'")
     apply(cluster, config | {"storages": file["storages"]})
     assert exported(cluster) == config and cluster.json("vm", "show", "web")["templates"] == ["gold"]
+
+
+def test_a_vm_that_was_handed_over_is_not_pruned(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    east.add_tiny("db")
+    east.run("replica", "add", "db", "west", "--wait")
+    standby = west.run("export").stdout
+    east.run("replica", "handover", "db", "--wait")
+    west.wait_replica("db", role="source")
+    answer = apply(west, standby, "--prune", "--delete-disks", "--yes")
+    assert not answer["changed"] and "not pruned" in str(answer["notices"]) and "db" in west.replicas()
