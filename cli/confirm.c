@@ -46,15 +46,52 @@ static bool is_agreed(struct cli *cli, const char *word)
 	return strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0;
 }
 
+/* NULL: clusterd does not tell. */
+static Hv__ControlResponse *list_vms(struct cli *cli)
+{
+	Hv__VmListRequest query = HV__VM_LIST_REQUEST__INIT;
+	Hv__ControlResponse *list = NULL;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_LIST, &query.base, &list) ==
+	    HV_OK)
+		return list;
+	response_freep(&list);
+	return NULL;
+}
+
+/* Commands go by names, and a question may be open for hours. Both lists ascend by name. */
+static enum hv_rc check_names(struct cli *cli, const Hv__VmListResponse *asked)
+{
+	_cleanup_response_ Hv__ControlResponse *response = list_vms(cli);
+	const Hv__VmListResponse *now = response ? response->vm_list : NULL;
+
+	for (size_t i = 0, k = 0; now && i < asked->n_vms && k < now->n_vms;) {
+		int order = strcmp(asked->vms[i]->name, now->vms[k]->name);
+
+		if (!order && strcmp(asked->vms[i]->uuid, now->vms[k]->uuid) != 0)
+			return cli_fail(cli, HV_REFUSED, "the same command again",
+					"another VM has got the name %s since the question; "
+					"nothing was changed",
+					now->vms[k]->name);
+		i += order <= 0;
+		k += order >= 0;
+	}
+	return HV_OK;
+}
+
 enum hv_rc confirm_ask(struct cli *cli, struct loss *loss)
 {
 	_cleanup_free_ char *text = steal_ptr(loss->text);
+	_cleanup_response_ Hv__ControlResponse *asked = NULL;
 
 	if (!text || !confirm_is_possible(cli))
 		return HV_OK;
+	asked = list_vms(cli);
 	out_text(&cli->err, RED, text);
 	cli->agreed = is_agreed(cli, loss->word);
-	return cli->agreed ? HV_OK : cli_fail(cli, HV_CANCELLED, NULL, "nothing was changed");
+	if (!cli->agreed)
+		return cli_fail(cli, HV_CANCELLED, NULL, "nothing was changed");
+	return asked ? check_names(cli, asked->vm_list) : HV_OK;
 }
 
 enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss)

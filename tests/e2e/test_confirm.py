@@ -84,3 +84,19 @@ def test_only_a_person_is_asked(cluster):
     done("vm remove asked --delete-disks", "asked\n")
     assert "asked" not in cluster.vms()
     cluster.lab.exec("host1", "test", "!", "-e", first)
+
+
+def test_an_answer_does_not_hold_for_another_vm_of_that_name(cluster):
+    for name in ("shown", "other"):
+        cluster.run("vm", "create", name, *"--memory 32M --disk 8M --folder /srv/vms --stopped --wait".split())
+    master, terminal = pty.openpty()
+    with open(master, "r+b", buffering=0) as screen, open(terminal, "r+b", buffering=0):
+        process = cluster.lab.start("host1", "hvcluster", "vm", "remove", "shown", "--delete-disks", stdin=terminal, stdout=terminal,
+                                    stderr=terminal)
+        said = b""
+        while b"to go on" not in said:
+            said += screen.read(4096)
+        cluster.run("vm", "rename", "shown", "former")
+        cluster.run("vm", "rename", "other", "shown")
+        screen.write(b"shown\n")
+        assert process.wait(PATIENCE) == 4 and {"former", "shown"} <= set(cluster.vms())
