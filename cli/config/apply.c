@@ -165,7 +165,7 @@ static enum hv_rc fail_step(struct plan *plan, size_t i, enum hv_rc rc, const js
 	note_progress(plan, i, i > 0);
 	if (i > 0)
 		cli_notice(plan->cli, NOTICE_PARTLY_DONE,
-			   "%zu of %zu steps are done; the same command does the rest", i,
+			   "%zu of %zu steps are done; once the cause is removed, apply again", i,
 			   plan->count);
 	return cli_fail(plan->cli, rc, text_at(error, "hint"), "%s %s: '%s' has failed: %s",
 			step->kind->noun, step->name, step->title,

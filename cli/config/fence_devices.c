@@ -99,6 +99,9 @@ static enum hv_rc check_device(struct plan *plan, json_t *want, const json_t *ha
 					   "'secrets', as " SECRET_FORMS,
 					   key);
 	}
+	if (!plan->cli->options.prune)
+		json_object_update_missing(json_object_get(want, "options"),
+					   json_object_get(have, "options"));
 	if (have && *text_at(want, "plug") && !*text_at(have, "plug"))
 		return plan_refuse(plan, HV_REFUSED,
 				   "plug among its options; or remove it, and apply again",

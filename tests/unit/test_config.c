@@ -288,8 +288,9 @@ Test(config, other_objects_get_their_own_commands)
 	PLANS(storages, "path: /a, hosts: [h]", "hosts: []", 0, "storage set a --hosts=all");
 	REFUSES(storages, "path: /a", "path: /b", 0, "path cannot change, and is /a");
 	REFUSES(backup_targets, NULL, "location: /a", 0, "needs its secret 'password'");
-	PLANS(fence_devices, "agent: x, options: {ip: 1, old: 2}", "options: {ip: 3}", 0,
+	PLANS(fence_devices, "agent: x, options: {ip: 1, old: 2}", "options: {ip: 3}", PRUNES,
 	      "fence set h a --option=ip=3 --option=old=");
+	PLANS(fence_devices, "agent: x, options: {ip: 1, old: 2}", "options: {ip: 1}", 0, "");
 	REFUSES(fence_devices, NULL, "agent: x, options: {passwd: 1}", 0, "belongs into 'secrets'");
 	PLANS(backup_jobs, "schedule: daily, vms: [x], keep_daily: 7", "all: true, keep_daily: 3",
 	      0, "backups job add a --schedule=daily --all --keep-daily=3 (loss)");
