@@ -6,6 +6,7 @@
 #include "cli/api/attempt.h"
 #include "cli/api/line.h"
 #include "cli/commands.h"
+#include "cli/config/config.h"
 #include "proto/api.h"
 #include "proto/tags.h"
 
@@ -266,6 +267,23 @@ static void change(struct object *o)
 		apply(o, options, wish, dry_run);
 }
 
+/* False: the call was refused. */
+static bool fields_exist(const struct object *o)
+{
+	json_auto_t *schema = o->fields ? config_schema(o->route->noun->kind) : NULL;
+	_cleanup_free_ char *copy = o->fields ? hv_xstrdup(o->fields) : NULL;
+
+	for (char *rest = copy, *key; (key = strsep(&rest, ","));) {
+		if (json_object_get(json_object_get(schema, "properties"), key) ||
+		    texts_have((char *const *)answer_keys, ARRAY_SIZE(answer_keys), key))
+			continue;
+		call_refuse(o->call, 0, HV_USAGE, "GET /v1/openapi.json",
+			    "there is no key '%.80s' here", key);
+		return false;
+	}
+	return true;
+}
+
 void object_answer(struct call *call, const struct route *route, const char *name)
 {
 	_cleanup_(object_done) struct object o = {.call = call, .route = route, .name = name};
@@ -277,6 +295,6 @@ void object_answer(struct call *call, const struct route *route, const char *nam
 	else if (call->request->n_query && !o.fields)
 		call_refuse(call, 0, HV_USAGE, "the same path with /status",
 			    "this path takes only ?fields=KEY,...");
-	else if (look_up(&o, false))
+	else if (fields_exist(&o) && look_up(&o, false))
 		answer(&o, 200, NULL);
 }

@@ -18,9 +18,8 @@
 struct run {
 	const struct session_child *spec;
 	struct cli cli;
-	json_t *expected; /* the {"write": ...} for each path */
-	FILE *download;	  /* in place of the standard output */
-	bool download_begun;
+	bool announced; /* the client expects a file; a command writes at most one */
+	FILE *download; /* in place of the standard output */
 };
 
 bool channel_message_send(int fd, enum session_channel channel, const void *data, size_t len)
@@ -97,14 +96,10 @@ static char *stream_file(void *run, const char *name, uint64_t *ret_size)
 
 /* ---- files for the client */
 
-static bool announce(const struct run *r, const char *path)
+static bool announce(const char *name, bool overwrite)
 {
-	json_t *expected = json_object_get(r->expected, path);
-
-	return pieces_send_json(WORKER_FD, expected
-					       ? json_incref(expected)
-					       : json_pack("{ss sb}", "write", path, "overwrite",
-							   r->cli.options.overwrite));
+	return pieces_send_json(WORKER_FD,
+				json_pack("{ss sb}", "write", name, "overwrite", overwrite));
 }
 
 static ssize_t send_content(void *unused, const char *data, size_t len)
@@ -116,34 +111,26 @@ static ssize_t send_content(void *unused, const char *data, size_t len)
 	return (ssize_t)len;
 }
 
-static ssize_t send_download(void *run, const char *data, size_t len)
-{
-	struct run *r = run;
-
-	if (!r->download_begun && !announce(r, "-"))
-		return 0;
-	r->download_begun = true;
-	return send_content(NULL, data, len);
-}
-
+/* At once: a client that cannot write the file ends the command before it tells of success. */
 static void expect_file(void *run, const char *path, const char *name, bool overwrite)
 {
 	struct run *r = run;
 
-	json_object_set_new(r->expected, path,
-			    json_pack("{ss sb}", "write", name, "overwrite", overwrite));
+	r->announced = announce(name, overwrite);
 	if (strcmp(path, "-") == 0)
-		r->cli.out.file = r->download = stream_to(send_download, r);
+		r->cli.out.file = r->download = stream_to(send_content, NULL);
 	else
 		outputs_limit();
 }
 
 static void send_file(void *run, const char *path)
 {
+	const struct run *r = run;
 	size_t len = 0;
 	_cleanup_free_ char *data = file_load(path, OUTPUT_FILE_MAX, &len);
 
-	if (data && announce(run, path) && send_content(NULL, data, len) == (ssize_t)len)
+	if (data && (r->announced || announce(path, r->cli.options.overwrite)) &&
+	    send_content(NULL, data, len) == (ssize_t)len)
 		channel_message_send(WORKER_FD, CHANNEL_FILE, "", 0);
 }
 
@@ -169,7 +156,8 @@ int session_child_run(void *session_child)
 {
 	const struct session_child *spec = session_child;
 	struct caller caller = spec->call->rights;
-	struct run r = {.spec = spec, .expected = json_object()};
+	struct run r = {.spec = spec};
+	static char errors[BUFSIZ];
 	enum hv_rc rc;
 	int status;
 
@@ -178,6 +166,9 @@ int session_child_run(void *session_child)
 	if (spec->terminal) {
 		ioctl(STDIN_FILENO, TIOCSCTTY, 0);
 		setenv("TERM", "xterm", 1);
+	} else {
+		setvbuf(stderr, errors, _IOLBF,
+			sizeof(errors)); /* a client may join both streams */
 	}
 	caller.read_file = read_file;
 	caller.read_variable = read_variable;
@@ -193,10 +184,9 @@ int session_child_run(void *session_child)
 			     .out.file = stdout,
 			     .err.file = stderr};
 	status = caller_run_words(&r.cli, spec->words, &rc);
-	if (r.download && rc == HV_OK && fflush(r.download) == 0 &&
-	    (r.download_begun || announce(&r, "-")))
+	if (r.download && rc == HV_OK && fflush(r.download) == 0)
 		channel_message_send(WORKER_FD, CHANNEL_FILE, "", 0);
 	outputs_each(send_file, &r);
-	json_decref(r.expected);
+	fflush(stderr);
 	return status;
 }

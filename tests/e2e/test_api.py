@@ -63,6 +63,7 @@ def test_a_vms_life_by_rest(lab, cluster):
     assert done(admin.request("PATCH", "/v1/vms/a", {"tags": ["x"]}, {"If-Match": read.headers["ETag"]}))["tags"] == ["x"]
     for method, path in (("PATCH", "/v1/vms/a"), ("DELETE", "/v1/vms/a"), ("DELETE", "/v1/vms/a/disks/vda")):
         assert admin.request(method, path, {}, {"If-Match": read.headers["ETag"]}).status == 412
+    assert done(other.get("/v1/vms/a?fields=tags")) == {"tags": ["x"]} and other.get("/v1/vms/a?fields=tgas").status == 400
     assert admin.request("PATCH", "/v1/vms/b", {}).error == (404, "NOT_FOUND")
     assert done(admin.request("PUT", "/v1/vms/b", {"memory": "64M", "disks": {"vda": "64M"}, "state": "stopped"}), 201)["name"] == "b"
 
