@@ -164,7 +164,7 @@ class Daemon:
         return int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0]) / 1024
 
     def is_sanitized(self) -> bool:
-        return "libasan" in Path(f"/proc/{self.process.pid}/maps").read_text()
+        return b"__asan_init" in Path(f"/proc/{self.process.pid}/exe").read_bytes()
 
     def cpu_ticks(self) -> int:
         return sum(map(int, Path(f"/proc/{self.process.pid}/stat").read_text().split()[13:15]))
