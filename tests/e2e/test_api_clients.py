@@ -27,7 +27,8 @@ const listed = await client.GET("/v1/vms", { params: { query: { limit: 10 } } })
 const lacking = await client.GET("/v1/vms/{vm}", { params: { path: { vm: "nothing" } } });
 // @ts-expect-error: the description knows that a clone needs a name
 const wrong = await client.POST("/v1/vms/{vm}/clone", { params: { path: { vm: "debian" } }, body: {} });
-console.log(JSON.stringify([made.response.status, listed.data?.vms.map((vm) => vm.name), lacking.error?.error.code, wrong.response.status]));
+const names = listed.data?.vms.map((vm) => vm.name);
+console.log(JSON.stringify([made.response.status, names, lacking.error?.error.code, wrong.response.status]));
 """
 
 

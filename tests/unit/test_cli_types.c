@@ -272,7 +272,8 @@ Test(cli_types, waiting_by_default_is_for_terminals)
 {
 	cr_assert_eq(requests_of_stop(NULL), 2);
 	cr_assert_eq(requests_of_stop("--no-wait"), 1);
-	cr_assert_eq(requests_of_stop("--timeout=3"), 0, "the power is not cut unasked");
+	/* The one request is the question's list of VMs. */
+	cr_assert_eq(requests_of_stop("--timeout=3"), 1, "the power is not cut unasked");
 	setenv("HVCLUSTER_WAIT", "1", 1);
 	cr_assert_eq(runs(accepts, "hvcluster vm stop a", 0)->requests, 1);
 	cr_assert_eq(runs(accepts, "hvcluster disk remove a vdb --timeout 3m", 0)->requests, 2);

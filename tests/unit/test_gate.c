@@ -61,6 +61,7 @@ static void begin(void)
 
 static void end(void)
 {
+	json_decref(cli.document);
 	stand_in_keep(0);
 	fclose(cli.err.file);
 }
@@ -69,6 +70,7 @@ TestSuite(gate, .init = begin, .fini = end, .timeout = 60);
 
 static void prepare(const struct command *c)
 {
+	json_decref(cli.document);
 	stand_in_keep(0);
 	cli = (struct cli){.command = c, .caller = &caller, .out = cli.out, .err = cli.err};
 	*asked = *written = *error = '\0';
