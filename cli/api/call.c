@@ -99,7 +99,7 @@ json_t *call_body_object(struct call *call)
 {
 	size_t len = 0;
 	_cleanup_free_ char *text = call_body(call, CALL_JSON_MAX, &len);
-	json_error_t error;
+	json_error_t error = {0};
 	json_t *object;
 
 	if (!text)

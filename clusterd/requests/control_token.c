@@ -153,8 +153,8 @@ bool control_token_admit(struct control *ctl, uint64_t client, const Hv__Control
 		v->token = token;
 	if (!v->token)
 		return false;
-	v->role = (enum role)token->role;
-	v->guest_admin = token->guest_admin || v->role == ADMIN;
+	v->role = (enum role)v->token->role;
+	v->guest_admin = v->token->guest_admin || v->role == ADMIN;
 	return true;
 }
 

@@ -379,15 +379,15 @@ enum hv_rc view_backup_jobs(const struct view *v, const Hv__BackupJobsRequest *r
 {
 	struct view_budget budget = {.left = VIEW_BYTES};
 	Hv__BackupJobsResponse *list = MESSAGE_NEW(backup_jobs_response);
-	bool one = req && *req->name;
+	const char *name = req ? req->name : "", *after = req ? req->after : "";
+	bool one = *name;
 
 	r->body_case = HV__CONTROL_RESPONSE__BODY_BACKUP_JOBS;
 	r->backup_jobs = list;
 	for (size_t i = 0; i < cluster_backup_job_count(v->c) && !list->more; i++) {
 		const struct backup_job *job = cluster_backup_job_at(v->c, i);
 
-		if (one ? strcmp(job->name, req->name) == 0
-			: !req || strcmp(job->name, req->after) > 0)
+		if (one ? strcmp(job->name, name) == 0 : strcmp(job->name, after) > 0)
 			list->more = !view_add(&budget, &list->jobs, &list->n_jobs,
 					       job_info(v->c, job, one ? SIZE_MAX : JOB_VMS_SHOWN));
 	}

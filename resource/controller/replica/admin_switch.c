@@ -291,8 +291,11 @@ struct answer admin_replica_restore(struct cluster *c, const char *actor,
 	const Hv__ReplicaSwitch failover = {
 	    .how = HOW(UNPLANNED), .stay_stopped = true, .force = cmd->force};
 	struct vm *vm = vm_find_name(c, cmd->replace->name);
-	struct answer a = vm ? check_one(c, vm, &failover) : answer_no_vm(cmd->replace->name);
+	struct answer a;
 
+	if (!vm)
+		return answer_no_vm(cmd->replace->name);
+	a = check_one(c, vm, &failover);
 	if (a.rc == HV_OK)
 		a = admin_vm_task(c, actor, cmd->replace);
 	if (a.rc != HV_OK)
