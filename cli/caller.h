@@ -20,6 +20,7 @@ struct passage {
 
 struct caller {
 	enum role role;
+	enum role granted; /* the highest on any project or VM */
 	bool guest_admin;
 	bool has_input;	      /* else the standard input is empty, and "-" is refused */
 	bool refuses_streams; /* commands whose output has no end, or any size */

@@ -82,6 +82,7 @@ struct command {
 	/* Harmless without --yes or --force, so advice may offer it as a button (advice.h). */
 	bool gentle;
 	/* For remote callers (caller.h): */
+	bool by_grant; /* a role on its VM is enough, too (gate_grants.c) */
 	bool remote; /* LOCAL_ROOT, but any host will do, so an administrator's token may run it */
 	bool reads_input; /* also if no word and no option is "-" */
 	bool streams;	  /* its FILE or OUTPUT has any size, and travels as a standard stream */

@@ -305,6 +305,10 @@ enum option_id {
 	OPT_CA_FILE,
 	OPT_URL_FILE,
 	OPT_HEADERS_FILE,
+	OPT_GRANT_PROJECT,
+	OPT_GRANT_VMS,
+	OPT_GRANT_CLUSTER,
+	OPT_GROUPS,
 	OPT_ROLE,
 	OPT_GUEST_ADMIN,
 	OPT_TOKEN_VALID, /* access token add --valid */
@@ -418,6 +422,9 @@ struct options {
 	uint32_t keep_removed_days, removed_days;
 	const char *screenshot, *quota;
 	struct option_list granted_storages, granted_bridges, addresses;
+	const char *project;
+	struct option_list granted_vms, groups;
+	bool whole_cluster;
 	const char *role, *token_valid, *key;
 	bool guest_admin, new_ca, prune, off_elsewhere;
 	uint32_t port;

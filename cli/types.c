@@ -32,6 +32,7 @@ static const struct type types[] = {
 	TYPE("POINT", OBJECT, VIEWER, "a backup, by its id in 'backups list'"),
 	TYPE("RECEIVER", OBJECT, VIEWER, "a receiver of alerts, or an alert program", LISTED(ALERT_LIST, "programs", "name")),
 	TYPE("SITE", OBJECT, VIEWER, "a paired site", LISTED(SITE_LIST, "sites", "name")),
+	TYPE("PROJECT", OBJECT, VIEWER, "a project", LISTED(PROJECT_LIST, "projects", "name")),
 	TYPE("ACCESS_TOKEN", OBJECT, VIEWER, "the name of a token for the remote API", LISTED(ACCESS_TOKEN_LIST, "tokens", "name")),
 	TYPE("ID", OBJECT, VIEWER, "an operation's number", LISTED(STATUS, "ops", "id")),
 	TYPE("BRIDGE", OBJECT, ADMIN, "a bridge of the hosts"),

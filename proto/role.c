@@ -11,6 +11,7 @@ const char *role_name(enum role role)
 	static const char *const names[] = {[NO_ROLE] = "none",
 					    [VIEWER] = "viewer",
 					    [OPERATOR] = "operator",
+					    [OWNER] = "owner",
 					    [ADMIN] = "administrator"};
 
 	return names[role];

@@ -11,7 +11,8 @@
 
 #include <stdbool.h>
 
-enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it */
+/* Each includes those before it. OWNER is a role on projects and VMs only, ADMIN on the cluster. */
+enum role { NO_ROLE, VIEWER, OPERATOR, OWNER, ADMIN };
 
 /* All of a request that its role depends on. */
 struct request_kind {
@@ -27,5 +28,7 @@ const char *role_name(enum role role);
 enum role role_named(const char *name);
 /* ADMIN for whatever this release does not know. */
 enum role role_needed(const struct request_kind *kind);
+/* The role on its VM that is enough, too. ADMIN: no grant allows it. */
+enum role role_granted(const struct request_kind *kind);
 
 #endif

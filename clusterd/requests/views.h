@@ -34,6 +34,7 @@ struct view {
 	bool guest_admin;  /* known for `status`, and for queries that need the right */
 	const char *actor; /* its name for the audit trail (access.h) */
 	const struct access_token *token; /* of a remote caller; else NULL */
+	const struct rights *rights; /* likewise (resource/state/rights.h) */
 	bool
 	    current; /* this node is part of the active cluster, and its state is the present one */
 	uint64_t now_us;

@@ -13,6 +13,7 @@
 #define ACCESS_TOKENS_MAX 256 /* each step hashes them all */
 #define ACCESS_HASH_LEN 64    /* SHA-256 in hexadecimal */
 #define API_NAMES_MAX 8
+#define LOGIN_GROUPS_MAX 256
 
 struct access_token {
 	char *name, *hash;
@@ -20,6 +21,9 @@ struct access_token {
 	bool guest_admin;
 	uint64_t created_ms, expires_ms; /* dates; 0: it never expires */
 	char *created_by;
+	char *user; /* of a login at the provider; NULL: an administrator has made the token */
+	char **groups;
+	size_t n_groups;
 };
 
 /* The first members are those of ApiSettings (proto/access.proto). */

@@ -16,6 +16,8 @@ static const struct field access_token_fields[] = {
 	NUMBER(5, created_ms),
 	NUMBER(6, expires_ms),
 	NAME(7, created_by),
+	TEXT(8, user),
+	TEXTS(9, groups, LOGIN_GROUPS_MAX),
 };
 TABLE(access_token, "an access token is damaged");
 #undef OF

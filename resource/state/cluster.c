@@ -138,6 +138,7 @@ void cluster_free(struct cluster *c)
 	record_clear(&record_roll, &c->roll);
 	record_clear(&record_host_list, &c->list);
 	record_clear(&record_api, &c->api);
+	record_clear(&record_projects, &c->projects);
 	free(c->groups);
 	storages_done(c);
 	networks_done(c);

@@ -15,6 +15,7 @@
 #include "resource/state/action.h"
 #include "resource/state/alert.h"
 #include "resource/state/api.h"
+#include "resource/state/project.h"
 #include "resource/state/cluster.h"
 #include "resource/state/roll.h"
 
@@ -104,6 +105,7 @@ struct cluster {
 	struct backups backups;
 	struct peer_sites sites;
 	struct api api;
+	struct projects projects;
 
 	/* derived */
 	struct tuning tuning;

@@ -2,6 +2,7 @@
 #include "resource/state/journal.h"
 
 #include "resource/state/action.h"
+#include "resource/state/level.h"
 
 void journal_keep(struct cluster *c, const struct journal_line *line)
 {
@@ -11,7 +12,8 @@ void journal_keep(struct cluster *c, const struct journal_line *line)
 				     line->to,
 				     line->cause,
 				     line->source ? line->source : "",
-				     line->target ? line->target : ""};
+				     line->target ? line->target : "",
+line->uuid ? line->uuid : ""};
 	size_t len[ARRAY_SIZE(texts)], size = 0;
 	char *place[ARRAY_SIZE(texts)], *at;
 
@@ -33,6 +35,7 @@ void journal_keep(struct cluster *c, const struct journal_line *line)
 	l->cause = place[3];
 	l->source = place[4];
 	l->target = place[5];
+	l->uuid = place[6];
 	c->journal_next++;
 }
 
@@ -69,19 +72,14 @@ hv_node_id journal_vm_node(const struct vm *vm)
 	return vm->node ? vm->node : vm->downtime.node;
 }
 
-static hv_node_id node_concerned(struct cluster *c, const char *object)
-{
-	struct journal_subject subject = journal_subject(object);
-	const struct vm *vm = *subject.vm ? vm_find_name(c, subject.vm) : NULL;
-	const struct node *n = *subject.node ? node_find_name(c, subject.node) : NULL;
-
-	return vm ? journal_vm_node(vm) : n ? n->id : 0;
-}
-
 void journal_add(struct cluster *c, struct journal_line line)
 {
-	hv_node_id node = node_concerned(c, line.object);
+	struct journal_subject subject = journal_subject(line.object);
+	const struct vm *vm = *subject.vm ? vm_find_name(c, subject.vm) : NULL;
+	const struct node *n = *subject.node ? node_find_name(c, subject.node) : NULL;
+	hv_node_id node = vm ? journal_vm_node(vm) : n ? n->id : 0;
 
+	line.uuid = vm && gate_open(c, GATE_PROJECTS) ? vm->uuid : NULL;
 	line.id = c->journal_next;
 	line.index = c->index;
 	line.at_us = c->now_us;

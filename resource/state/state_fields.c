@@ -136,6 +136,7 @@ static const struct field journal_line_fields[] = {
 	WORD(9, severity, severity_name),
 	NAME(770, source),
 	NAME(771, target),
+	NAME(2800, uuid),
 };
 TABLE(journal_line, "a line of the journal is damaged");
 #undef OF
@@ -362,6 +363,7 @@ static const struct field cluster_fields[] = {
 	OWNED(1300, networks, network, NETWORKS_MAX),
 	NUMBER(1960, detect_ms),
 	RECORD(1990, api, api),
+	RECORD(2800, projects, projects),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

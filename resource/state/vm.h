@@ -155,6 +155,7 @@ struct vm {
 	bool awaits_start;	  /* a change applies only once the present run has ended */
 	struct vm_size next_size; /* once the present run has ended; all 0: unchanged */
 	struct nvram_move nvram_move;
+	char *project; /* its name (project.h); NULL: none */
 	struct reason reason;
 	/* derived, rebuilt on decode, never encoded: */
 	hv_op_id request;   /* the VM_REQUEST in progress, 0 none */

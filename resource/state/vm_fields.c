@@ -185,6 +185,7 @@ static const struct field vm_fields[] = {
 	NUMBER(2327, nvram_move.asks_hosts),
 	NUMBER(2328, nvram_move.keep_old),
 	NUMBER(2510, ran_since_us),
+	TEXT(2800, project),
 };
 static bool vm_valid(const void *item)
 {
