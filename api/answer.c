@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "proto/rc.h"
+#include "proto/redfish.h"
 
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -92,7 +93,10 @@ void answer_begin(struct connection *c, unsigned status, int64_t length, const c
 		      phrase(status), headers);
 	put_date(&c->out);
 	if (status == 401 && !strcasestr(headers, "www-authenticate:"))
-		buffer_printf(&c->out, "WWW-Authenticate: Bearer realm=\"hvcluster\"\r\n");
+		buffer_printf(&c->out, "WWW-Authenticate: %s realm=\"hvcluster\"\r\n",
+			      request_is_redfish(x->request) ? "Basic" : "Bearer");
+	if (request_is_redfish(x->request))
+		buffer_printf(&c->out, "OData-Version: 4.0\r\n");
 	if (status == 204 || status == 304)
 		x->framing = FRAMING_NO_BODY;
 	else if (length != LENGTH_UNKNOWN) {
@@ -169,6 +173,18 @@ static void break_off(struct connection *c)
 	connection_end_exchange(c);
 }
 
+static void put_redfish_error(struct buffer *body, enum refusal refusal)
+{
+	buffer_printf(body,
+		      "{\"error\":{\"code\":\"" REDFISH_ERROR "\",\"message\":\"%s\","
+		      "\"@Message.ExtendedInfo\":[{\"MessageId\":\"" REDFISH_ERROR "\","
+		      "\"Message\":\"%s\",\"Resolution\":\"%s\"}]}}\n",
+		      refusals[refusal].text, refusals[refusal].text,
+		      refusals[refusal].status == 401
+			  ? "send a token of 'hvcluster access token add' as the password"
+			  : refusals[refusal].hint);
+}
+
 void answer_refuse(struct connection *c, enum refusal refusal)
 {
 	const unsigned status = refusals[refusal].status;
@@ -180,11 +196,15 @@ void answer_refuse(struct connection *c, enum refusal refusal)
 		break_off(c);
 		return;
 	}
-	buffer_printf(&body,
-		      "{\"error\":{\"code\":\"%s\",\"status\":%d,\"text\":\"%s\",\"hint\":\"%s\","
-		      "\"advice\":null},\"notices\":[]}\n",
-		      hv_rc_name(rc), hv_rc_exit_status(rc), refusals[refusal].text,
-		      refusals[refusal].hint);
+	if (request_is_redfish(c->x.request))
+		put_redfish_error(&body, refusal);
+	else
+		buffer_printf(
+		    &body,
+		    "{\"error\":{\"code\":\"%s\",\"status\":%d,\"text\":\"%s\",\"hint\":\"%s\","
+		    "\"advice\":null},\"notices\":[]}\n",
+		    hv_rc_name(rc), hv_rc_exit_status(rc), refusals[refusal].text,
+		    refusals[refusal].hint);
 	buffer_printf(&headers,
 		      "Content-Type: application/json\r\nCache-Control: no-store\r\n" DATA_POLICY);
 	if (status == 429 || status == 503)

@@ -5,6 +5,7 @@
 #include "api/call.h"
 #include "api/log.h"
 #include "api/page.h"
+#include "api/redfish.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "proto/api.h"
@@ -63,7 +64,7 @@ void connection_end_exchange(struct connection *c)
 
 static bool is_for_worker(const struct request *r)
 {
-	return strcmp(r->path[0], "v1") == 0 ||
+	return strcmp(r->path[0], "v1") == 0 || request_is_redfish(r) ||
 	       (r->n_path == 1 && strcmp(r->path[0], "metrics") == 0);
 }
 
@@ -80,6 +81,8 @@ static enum refusal route(struct connection *c)
 
 	if (!is_for_worker(r))
 		return page_begin(c);
+	if (redfish_answer_root(c))
+		return REFUSAL_NONE;
 	refusal = request_check_origin(r);
 	if (refusal)
 		return refusal;

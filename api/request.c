@@ -4,8 +4,10 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "proto/api.h"
+#include "proto/redfish.h"
 
 #include <ctype.h>
+#include <nettle/base64.h>
 #include <strings.h>
 
 #define BEARER_PROTOCOL "bearer."
@@ -214,6 +216,27 @@ static enum refusal read_header(struct request *r, char *value)
 	return REFUSAL_NONE;
 }
 
+/* RFC 7617. Any user name will do. The password replaces the longer text that it came in. */
+static char *read_password(char *authorization)
+{
+	static const char scheme[] = "Basic ";
+	size_t len = strlen(authorization);
+	_cleanup_free_ char *pair = hv_xcalloc(1, len + 1);
+	struct base64_decode_ctx base64;
+	const char *colon;
+	char *text;
+
+	if (strncasecmp(authorization, scheme, strlen(scheme)) != 0)
+		return NULL;
+	text = authorization + strlen(scheme);
+	base64_decode_init(&base64);
+	if (!base64_decode_update(&base64, &len, (uint8_t *)pair, strlen(text), text) ||
+	    !base64_decode_final(&base64) || strlen(pair) != len)
+		return NULL;
+	colon = strchr(pair, ':');
+	return colon ? memcpy(text, colon + 1, strlen(colon + 1) + 1) : NULL;
+}
+
 static enum refusal check_headers(struct request *r)
 {
 	int64_t length = 0;
@@ -224,6 +247,8 @@ static enum refusal check_headers(struct request *r)
 			  !hv_parse_number(r->length, 0, INT64_MAX, &length)))
 		return REFUSAL_MALFORMED;
 	r->body_bytes = (uint64_t)length;
+	if (r->authorization && request_is_redfish(r))
+		r->password = read_password(r->authorization);
 	if (r->websocket && (!request_is(r, "GET") || r->old_version || length ||
 			     !r->websocket_key || strlen(r->websocket_key) != WEBSOCKET_KEY_LEN ||
 			     !r->websocket_version || strcmp(r->websocket_version, "13") != 0))
@@ -285,6 +310,11 @@ bool request_is(const struct request *r, const char *method)
 	return r && r->method && strcmp(r->method, method) == 0;
 }
 
+bool request_is_redfish(const struct request *r)
+{
+	return r && r->n_path && strcmp(r->path[0], REDFISH_SEGMENT) == 0;
+}
+
 const char *request_header(const struct request *r, const char *name)
 {
 	for (size_t i = 0; i < r->n_passed; i++)
@@ -297,8 +327,10 @@ enum refusal request_check_origin(const struct request *r)
 {
 	const char *site = r->origin ? text_after(r->origin, "https://") : NULL;
 	bool only_reads = !r->websocket && (request_is(r, "GET") || request_is(r, "HEAD"));
+	/* A browser repeats a password as it does a cookie. Other clients send no Origin. */
+	bool by_browser = r->authorization ? r->password && r->origin : r->cookie != NULL;
 
-	if (r->authorization || !r->cookie || only_reads)
+	if (!by_browser || only_reads)
 		return REFUSAL_NONE;
 	return site && r->host && strcasecmp(site, r->host) == 0 ? REFUSAL_NONE
 								 : REFUSAL_FOREIGN_ORIGIN;
@@ -310,7 +342,9 @@ enum refusal request_token(const struct request *r, char **ret_token)
 	const size_t prefix_len = strlen(API_TOKEN_PREFIX);
 	char *token = r->cookie;
 
-	if (r->authorization) {
+	if (r->password) {
+		token = r->password;
+	} else if (r->authorization) {
 		if (strncasecmp(r->authorization, scheme, strlen(scheme)) != 0)
 			return REFUSAL_MALFORMED_TOKEN;
 		token = trim(r->authorization + strlen(scheme));

@@ -6,6 +6,7 @@
 #include "base/text_decode.h"
 #include "base/frame_io.h"
 #include "cli/api/pieces.h"
+#include "cli/api/redfish.h"
 #include "cli/document.h"
 #include "proto/message.h"
 
@@ -240,7 +241,9 @@ void call_answer_error(struct call *call, unsigned status, json_t *document)
 		status = status_of(json_object_get(document, "error"));
 	if (!json_object_get(document, "notices"))
 		json_object_set_new(document, "notices", json_array());
-	if (status == 401)
+	if (call_is_redfish(call)) /* hvcluster-api adds the challenge */
+		document = redfish_error(document);
+	else if (status == 401)
 		call_add_header(call, "www-authenticate", "Bearer realm=\"hvcluster\"");
 	if (status == 429 || status == 503)
 		call_add_header(call, "retry-after", "5");

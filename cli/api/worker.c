@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/api/objects.h"
 #include "cli/api/openapi.h"
+#include "cli/api/redfish.h"
 #include "cli/api/rest.h"
 #include "cli/api/session.h"
 #include "cli/gate.h"
@@ -138,6 +139,10 @@ void worker_answer(struct call *call)
 
 	if (request->n_path > 1 && !*request->path[request->n_path - 1]) /* a '/' at the end */
 		request->n_path--;
+	if (call_is_redfish(call)) {
+		redfish_answer(call);
+		return;
+	}
 	versioned = request->n_path && strcmp(request->path[0], "v1") == 0;
 	for (size_t i = 0; !own && i < ARRAY_SIZE(own_routes); i++)
 		if (fits(&s,

@@ -22,6 +22,8 @@ void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
 			const Hv__BackupJobsResponse *jobs, const Hv__BackupStatusResponse *list);
 /* `list` may be NULL. */
 void metrics_of_backup_targets(struct exposition *e, const Hv__BackupTargetsResponse *list);
+/* project_metrics.c. `list` may be NULL. */
+void metrics_of_projects(struct exposition *e, const Hv__ProjectListResponse *list);
 /* replica_metrics.c. Both may be NULL. */
 void metrics_of_replicas(struct exposition *e, const Hv__ReplicaSummary *s,
 			 const Hv__ReplicaListResponse *list);

@@ -70,7 +70,8 @@ LIST("settings", "show", "KEY", "one setting", NULL, 1, 1, OPTIONS(SHOWS), SETTI
 COMMAND("", "export", "[SECTION [NAME]]", "print the configuration as YAML, for git and 'hvcluster apply'",
 	"The file has no secrets and no running state, and leaves out what is at its default. With SECTION it has only\n"
 	"that kind of object, and with NAME only one. A fence device's NAME is HOST:DEVICE. Only an administrator gets\n"
-	"the VMs' domain XML and the options of fence agents. The key of --json is config.\n\n"
+	"the VMs' domain XML, the options of fence agents and the grants. A member of projects gets only his VMs.\n"
+	"The key of --json is config.\n\n"
 	"  hvcluster export >cluster.yaml\n"
 	"  hvcluster export vms web1",
 	0, 2, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_export, ANSWER(json_export))

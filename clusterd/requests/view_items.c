@@ -10,6 +10,7 @@
 #include "resource/controller/guest_health.h"
 #include "resource/controller/switched_off.h"
 #include "resource/controller/task/restore.h"
+#include "resource/controller/proven_off.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/storage_drain.h"
 #include "resource/state/journal.h"
@@ -220,6 +221,7 @@ static const char *guest_word(const struct guest *g)
 Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 {
 	Hv__VmInfo *i = hv_xcalloc(1, sizeof(*i));
+	const char *doubt = v->current ? vm_off_doubt(v->c, vm) : "this host's state may be old";
 	_cleanup_free_ char *text = NULL;
 
 	hv__vm_info__init(i);
@@ -236,6 +238,8 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->since_wall_ms = view_wall_of(
 	    v, vm->state == VM_RUNNING && vm->ran_since_us ? vm->ran_since_us : vm->since_us);
 	i->booted_wall_ms = vm->node ? view_wall_of(v, vm->guest.booted_us) : 0;
+	i->proven_off = !doubt;
+	i->off_doubt = view_str(vm->intent == INTENT_STOPPED ? doubt : NULL);
 	i->op = vm->op;
 	i->epoch = vm->epoch;
 	i->attempts = vm->attempts;

@@ -19,8 +19,9 @@ static void check_request(const struct request *r)
 	if (request_token(r, &token))
 		return;
 	hv_assert(strlen(token) == API_TOKEN_LEN && fuzz_text_clean(token, API_TOKEN_LEN, ""));
-	if (token == r->cookie && (r->websocket || request_is(r, "POST")) &&
-	    !request_check_origin(r))
+	hv_assert(token != r->password || request_is_redfish(r));
+	if ((token == r->cookie || (token == r->password && r->origin)) &&
+	    (r->websocket || request_is(r, "POST")) && !request_check_origin(r))
 		hv_assert(strlen(r->origin) == strlen("https://") + strlen(r->host));
 }
 
