@@ -39,7 +39,12 @@ static void put_call(struct exchange *x)
 		pairs[i].name = from->name;
 		pairs[i].value = from->value;
 	}
-	call.token = x->token;
+	call.token = x->token ? x->token : "";
+	call.login = x->login;
+	if (x->login) {
+		call.origin = r->origin ? r->origin : "";
+		call.seed = r->seed ? r->seed : "";
+	}
 	call.method = request_is(r, "HEAD") ? "GET" : r->method;
 	call.path = r->path;
 	call.n_path = r->n_path;
@@ -151,10 +156,10 @@ static bool send_message(struct connection *c)
 
 static void note_login(struct connection *c, unsigned status)
 {
-	if (status == 401) {
+	if (c->x.token ? status == 401 : status / 100 == 4) {
 		peer_login_failed(c->peer, c->x.token);
 		log_limited("failed login from %s", c->address);
-	} else if (status < 400 || status == 403)
+	} else if (c->x.token && (status < 400 || status == 403))
 		peer_token_accepted(c->x.token);
 }
 

@@ -17,13 +17,20 @@
 
 LIST_HEAD(connection_list, connection);
 static struct connection_list connections;
-static unsigned n_connections, n_queued;
+static unsigned n_connections, n_queued, n_queued_logins;
 
 static const struct exchange no_exchange = {.file = -1, .worker.fd = -1};
 
 void connection_enter(struct connection *c, enum phase phase)
 {
-	n_queued += (phase == PHASE_QUEUED) - (c->phase == PHASE_QUEUED);
+	int joins = (phase == PHASE_QUEUED) - (c->phase == PHASE_QUEUED);
+
+	if (c->x.token) {
+		n_queued += joins;
+	} else {
+		n_queued_logins += joins;
+		c->peer->queued_logins += joins;
+	}
 	c->peer->calls += (phase == PHASE_CALL) - (c->phase == PHASE_CALL);
 	c->phase = phase;
 	c->since_ms = mono_ms();
@@ -54,12 +61,12 @@ void connection_end_exchange(struct connection *c)
 	bool closes = c->x.closes || c->x.body_left > c->in.len;
 
 	connection_drop_input(c, closes ? c->in.len : (size_t)c->x.body_left);
+	connection_enter(c, closes ? PHASE_CLOSING : PHASE_HEAD);
 	channel_close(&c->x.worker);
 	closep(&c->x.file);
 	request_free(c->x.request);
 	c->x = no_exchange;
 	c->idle = !c->in.len;
-	connection_enter(c, closes ? PHASE_CLOSING : PHASE_HEAD);
 }
 
 static bool is_for_worker(const struct request *r)
@@ -74,6 +81,39 @@ static bool is_logout(const struct request *r)
 	       strcmp(r->path[1], "session") == 0;
 }
 
+static Hv__LoginStep login_step(const struct request *r)
+{
+	static const struct {
+		const char *method, *rest;
+		Hv__LoginStep step;
+	} rows[] = {{"GET", "", HV__LOGIN_STEP__LOGIN_OFFER},
+		    {"POST", "", HV__LOGIN_STEP__LOGIN_BEGIN},
+		    {"POST", "finish", HV__LOGIN_STEP__LOGIN_FINISH},
+		    {"DELETE", "", HV__LOGIN_STEP__LOGIN_END}};
+
+	if (r->websocket || r->n_path < 2 || r->n_path > 3 || strcmp(r->path[0], "v1") != 0 ||
+	    strcmp(r->path[1], "login") != 0)
+		return HV__LOGIN_STEP__LOGIN_NONE;
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (request_is(r, rows[i].method) &&
+		    strcmp(r->n_path == 3 ? r->path[2] : "", rows[i].rest) == 0)
+			return rows[i].step;
+	return HV__LOGIN_STEP__LOGIN_NONE;
+}
+
+static enum refusal queue_login(struct connection *c)
+{
+	if (c->x.login != HV__LOGIN_STEP__LOGIN_OFFER && !request_is_from_page(c->x.request))
+		return REFUSAL_FOREIGN_LOGIN;
+	if (!peer_may_try(c->peer, NULL))
+		return REFUSAL_FAILED_LOGINS;
+	if (n_queued_logins >= LOGIN_QUEUE_MAX ||
+	    c->peer->queued_logins >= LOGIN_QUEUE_PER_ADDRESS_MAX)
+		return REFUSAL_OVERLOADED;
+	connection_enter(c, PHASE_QUEUED);
+	return REFUSAL_NONE;
+}
+
 static enum refusal route(struct connection *c)
 {
 	const struct request *r = c->x.request;
@@ -81,6 +121,9 @@ static enum refusal route(struct connection *c)
 
 	if (!is_for_worker(r))
 		return page_begin(c);
+	c->x.login = login_step(r);
+	if (c->x.login && c->x.login != HV__LOGIN_STEP__LOGIN_END)
+		return queue_login(c);
 	if (redfish_answer_root(c))
 		return REFUSAL_NONE;
 	refusal = request_check_origin(r);
@@ -299,7 +342,7 @@ static enum refusal overdue(const struct connection *c)
 {
 	if (c->phase == PHASE_HEAD && c->head_seen && is_over(c->since_ms, HEAD_S))
 		return REFUSAL_SLOW_HEAD;
-	if (c->phase == PHASE_QUEUED && is_over(c->since_ms, QUEUE_S))
+	if (c->phase == PHASE_QUEUED && is_over(c->since_ms, c->x.token ? QUEUE_S : LOGIN_QUEUE_S))
 		return REFUSAL_OVERLOADED;
 	if (c->phase == PHASE_CALL && c->x.body_left && !c->in.len && !c->paused &&
 	    is_over(c->x.body_moved_ms, BODY_STALL_S))
@@ -323,30 +366,36 @@ void connections_check_deadlines(void)
 }
 
 /* NULL: no worker is free. The address with the fewest calls comes first, then the oldest request. */
-static struct connection *next_in_queue(void)
+static struct connection *next_in_queue(bool with_token)
 {
 	struct connection *next = NULL;
-	unsigned calls = 0, young = 0;
+	const unsigned most = with_token ? YOUNG_CALLS_MAX : API_LOGIN_CALLS_MAX;
+	unsigned calls = 0, busy = 0;
 	uint64_t now_ms = mono_ms();
 
 	for (struct connection *c = LIST_FIRST(&connections); c; c = LIST_NEXT(c, link)) {
-		if (c->phase == PHASE_CALL) {
-			calls++;
-			young += !c->x.status && now_ms - c->since_ms < YOUNG_CALL_MS;
-		} else if (c->phase == PHASE_QUEUED &&
-			   (!next || c->peer->calls < next->peer->calls ||
-			    (c->peer->calls == next->peer->calls && c->since_ms <= next->since_ms)))
+		calls += c->phase == PHASE_CALL;
+		if ((c->x.token != NULL) != with_token)
+			continue;
+		if (c->phase == PHASE_CALL)
+			busy +=
+			    !c->x.status && (!with_token || now_ms - c->since_ms < YOUNG_CALL_MS);
+		else if (c->phase == PHASE_QUEUED &&
+			 (!next || c->peer->calls < next->peer->calls ||
+			  (c->peer->calls == next->peer->calls && c->since_ms <= next->since_ms)))
 			next = c;
 	}
-	return calls < API_WORKERS_MAX && young < YOUNG_CALLS_MAX ? next : NULL;
+	return calls < API_WORKERS_MAX && busy < most ? next : NULL;
 }
 
 void connections_start_calls(void)
 {
-	while (n_queued) {
-		struct connection *c = next_in_queue();
+	while (n_queued || n_queued_logins) {
+		struct connection *c = next_in_queue(true);
 		enum refusal refusal;
 
+		if (!c && n_queued_logins)
+			c = next_in_queue(false);
 		if (!c)
 			return;
 		refusal = peer_may_try(c->peer, c->x.token) ? call_begin(c) : REFUSAL_FAILED_LOGINS;

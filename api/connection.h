@@ -15,6 +15,7 @@
 #include "api/request.h"
 #include "api/websocket.h"
 #include "base/channel.h"
+#include "proto/api.pb-c.h"
 
 #include <libwebsockets.h>
 #include <sys/queue.h>
@@ -38,7 +39,8 @@ enum framing {
 /* A request and its answer. */
 struct exchange {
 	struct request *request;
-	char *token;
+	char *token; /* NULL in a call: it is a step of single sign-on */
+	Hv__LoginStep login;
 	uint64_t body_left;
 	uint64_t body_moved_ms;
 	struct websocket_reader frames;

@@ -43,6 +43,11 @@
 #define QUEUE_S 60
 #define RETRY_AFTER_S 2
 
+/* Requests of single sign-on have no token, and may wait for the provider. So they queue apart. */
+#define LOGIN_QUEUE_MAX 128
+#define LOGIN_QUEUE_PER_ADDRESS_MAX 32
+#define LOGIN_QUEUE_S 15
+
 #define LOG_LINES_MAX 20 /* about clients, within LOG_LINES_S */
 #define LOG_LINES_S 60
 

@@ -59,7 +59,7 @@ static struct known_token *known_token(const char *token, bool keep)
 bool peer_may_try(const struct peer *p, const char *token)
 {
 	return p->failed_logins < FAILED_LOGINS_MAX || mono_ms() >= p->failed_logins_until_ms ||
-	       mono_ms() < known_token(token, false)->until_ms;
+	       (token && mono_ms() < known_token(token, false)->until_ms);
 }
 
 unsigned peer_wait_s(const struct peer *p)
@@ -71,7 +71,8 @@ unsigned peer_wait_s(const struct peer *p)
 
 void peer_login_failed(struct peer *p, const char *token)
 {
-	known_token(token, false)->until_ms = 0;
+	if (token)
+		known_token(token, false)->until_ms = 0;
 	if (mono_ms() >= p->failed_logins_until_ms) {
 		p->failed_logins = 0;
 		p->failed_logins_until_ms = mono_ms() + FAILED_LOGINS_S * 1000ULL;

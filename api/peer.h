@@ -9,7 +9,7 @@
 
 struct peer {
 	struct in6_addr address; /* IPv4 mapped, or a /64 */
-	unsigned connections, calls;
+	unsigned connections, calls, queued_logins;
 	unsigned failed_logins;
 	uint64_t failed_logins_until_ms;
 };
@@ -21,6 +21,7 @@ struct peer *peer_get(const struct in6_addr *address);
 bool peer_may_try(const struct peer *p, const char *token);
 /* Until its failed logins are forgotten; at least 1. */
 unsigned peer_wait_s(const struct peer *p);
+/* `token` is NULL for single sign-on, also above. */
 void peer_login_failed(struct peer *p, const char *token);
 void peer_token_accepted(const char *token);
 

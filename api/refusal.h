@@ -23,6 +23,8 @@
 	  "a token is hvt_ and 64 hexadecimal digits: send it as 'Authorization: Bearer TOKEN'") \
 	X(FOREIGN_ORIGIN, 403, NOT_PERMITTED, "the page's cookie counts only in requests of the page itself", \
 	  "send the header 'Authorization: Bearer TOKEN'; a proxy must pass Host on unchanged") \
+	X(FOREIGN_LOGIN, 403, NOT_PERMITTED, "only the page itself can log in at the provider", \
+	  "open the page; a proxy must pass Host and Origin on unchanged") \
 	X(NO_FILE, 404, NOT_FOUND, "there is nothing at this path", "the API's paths begin with /v1/") \
 	X(NO_PAGE, 404, NOT_FOUND, "the web page is not installed on this host", "apt-get install hvcluster-cockpit") \
 	X(FILE_METHOD, 405, USAGE, "the page's files can only be read", "the API's paths begin with /v1/") \
@@ -32,7 +34,7 @@
 	X(NO_LENGTH, 411, BAD_INPUT, "a body in chunks is not accepted", "send Content-Length; with curl, name a file instead of a pipe") \
 	X(LONG_URL, 414, TOO_LARGE, "the URL has more than " DIGITS(URL_BYTES_MAX) " bytes, " DIGITS(PATH_SEGMENTS_MAX) \
 	  " segments or " DIGITS(QUERY_PAIRS_MAX) " parameters", "send long values in the body") \
-	X(FAILED_LOGINS, 429, TRY_AGAIN, "too many requests from this address had a wrong token", \
+	X(FAILED_LOGINS, 429, TRY_AGAIN, "too many requests from this address had a wrong token or a failed login", \
 	  "wait " DIGITS(FAILED_LOGINS_S) " s, and stop clients whose token has expired or was revoked") \
 	X(LONG_HEAD, 431, TOO_LARGE, "the headers have more than " DIGITS(HEAD_BYTES_MAX) " bytes, or are repeated too often", \
 	  "send fewer headers; in a browser, delete this host's cookies") \

@@ -141,11 +141,14 @@ static bool list_has(char *list, const char *word)
 
 static void read_cookies(struct request *r, char *list)
 {
-	while (list && !r->cookie) {
+	while (list) {
 		char *value = trim(strsep(&list, ";"));
+		const char *name = strsep(&value, "=");
 
-		if (strcmp(strsep(&value, "="), API_COOKIE) == 0)
+		if (!r->cookie && strcmp(name, API_COOKIE) == 0)
 			r->cookie = value;
+		else if (!r->seed && strcmp(name, API_SEED_COOKIE) == 0)
+			r->seed = value;
 	}
 }
 
@@ -323,17 +326,22 @@ const char *request_header(const struct request *r, const char *name)
 	return NULL;
 }
 
-enum refusal request_check_origin(const struct request *r)
+bool request_is_from_page(const struct request *r)
 {
 	const char *site = r->origin ? text_after(r->origin, "https://") : NULL;
+
+	return site && r->host && strcasecmp(site, r->host) == 0;
+}
+
+enum refusal request_check_origin(const struct request *r)
+{
 	bool only_reads = !r->websocket && (request_is(r, "GET") || request_is(r, "HEAD"));
 	/* A browser repeats a password as it does a cookie. Other clients send no Origin. */
 	bool by_browser = r->authorization ? r->password && r->origin : r->cookie != NULL;
 
 	if (!by_browser || only_reads)
 		return REFUSAL_NONE;
-	return site && r->host && strcasecmp(site, r->host) == 0 ? REFUSAL_NONE
-								 : REFUSAL_FOREIGN_ORIGIN;
+	return request_is_from_page(r) ? REFUSAL_NONE : REFUSAL_FOREIGN_ORIGIN;
 }
 
 enum refusal request_token(const struct request *r, char **ret_token)

@@ -30,6 +30,7 @@ struct request {
 	bool expects_continue, closes, websocket;
 	char *host, *origin, *authorization, *length, *websocket_key, *websocket_version;
 	char *cookie;	       /* the value of API_COOKIE */
+	char *seed;	       /* that of API_SEED_COOKIE */
 	char *password;	       /* of Authorization: Basic, which counts only for Redfish */
 	char *bearer_protocol; /* the subprotocol "bearer.TOKEN" */
 	char *other_protocol;  /* the first other one */
@@ -45,6 +46,8 @@ bool request_is(const struct request *r, const char *method);
 bool request_is_redfish(const struct request *r);
 /* The first header of that name among API_HEADERS, or NULL. */
 const char *request_header(const struct request *r, const char *name);
+/* Does its Origin name the host that it asks? */
+bool request_is_from_page(const struct request *r);
 /* Refuses what another site's page may have made a browser send with the cookie or a password. */
 enum refusal request_check_origin(const struct request *r);
 /* A well-formed token, from Authorization, else the cookie, else a WebSocket's subprotocol. */

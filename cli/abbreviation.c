@@ -181,6 +181,7 @@ static const struct {
 	{"op show", "timeout wait"},
 	{"api enable", "address certificate key name port"},
 	{"api set", "address certificate key name new-ca port"},
+	{"access provider set", "ca-file client-id client-secret-file groups-claim issuer scopes title user-claim valid"},
 	{"config save", "overwrite stale"},
 	{"config restore", "dry-run from-cluster off same-fencing start yes"},
 	{"apply", "delete-disks dry-run off-elsewhere prune yes"},

@@ -8,6 +8,8 @@
 enum hv_rc api_ask(struct cli *cli, Hv__ControlResponse **ret);
 /* The cluster's address without its prefix; "": it has none. The caller frees. */
 char *api_shared_ip(const Hv__ApiSettings *s);
+/* Without a path. The caller frees. */
+char *api_url(const char *host, unsigned port);
 /* Prints the URLs, the hosts and the CA. `changed`: for --json, of a command that changes; or NULL. */
 void api_print(struct cli *cli, const Hv__ControlResponse *response, const bool *changed);
 

@@ -22,7 +22,7 @@ char *api_shared_ip(const Hv__ApiSettings *s)
 	return hv_xstrndup(s->address, strcspn(s->address, "/"));
 }
 
-static char *url_of(const char *host, unsigned port)
+char *api_url(const char *host, unsigned port)
 {
 	bool ipv6 = strchr(host, ':');
 
@@ -31,7 +31,7 @@ static char *url_of(const char *host, unsigned port)
 
 static void add_url(json_t *urls, const char *host, unsigned port)
 {
-	_cleanup_free_ char *url = url_of(host, port);
+	_cleanup_free_ char *url = api_url(host, port);
 
 	if (*host)
 		json_array_append_new(urls, json_text(url));
@@ -76,7 +76,7 @@ static void print_hosts(struct cli *cli, const Hv__ApiResponse *api)
 	table_init(&t, 2, "HOST|URL|STATE|PROBLEM");
 	for (size_t i = 0; i < api->n_hosts; i++) {
 		const Hv__ApiHost *h = api->hosts[i];
-		_cleanup_free_ char *url = url_of(h->address, api->settings->port);
+		_cleanup_free_ char *url = api_url(h->address, api->settings->port);
 
 		table_cell(&t, PLAIN, "%s", h->name);
 		table_cell(&t, PLAIN, "%s", url);
@@ -90,7 +90,7 @@ static void print_hosts(struct cli *cli, const Hv__ApiResponse *api)
 static void print_address(struct cli *cli, const Hv__ApiResponse *api)
 {
 	_cleanup_free_ char *ip = api_shared_ip(api->settings);
-	_cleanup_free_ char *url = url_of(ip, api->settings->port);
+	_cleanup_free_ char *url = api_url(ip, api->settings->port);
 
 	if (!*ip)
 		return;

@@ -34,4 +34,5 @@
 #include "cli/rows/fencing.h"
 #include "cli/rows/maintenance.h"
 #include "cli/rows/administration.h"
+#include "cli/rows/login.h"
 /* clang-format on */

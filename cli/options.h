@@ -318,6 +318,14 @@ enum option_id {
 	OPT_API_CERTIFICATE,
 	OPT_API_KEY,
 	OPT_API_NEW_CA,
+	OPT_ISSUER,
+	OPT_CLIENT_ID,
+	OPT_CLIENT_SECRET,
+	OPT_USER_CLAIM,
+	OPT_GROUPS_CLAIM,
+	OPT_SCOPES,
+	OPT_LOGIN_VALID,
+	OPT_LOGIN_TITLE,
 	OPT_MACS,
 	OPT_ORIGIN,
 	OPT_PRUNE,
@@ -428,6 +436,8 @@ struct options {
 	const char *role, *token_valid, *key;
 	bool guest_admin, new_ca, prune, off_elsewhere;
 	uint32_t port;
+	const char *issuer, *client_id, *client_secret_file, *user_claim, *groups_claim, *scopes;
+	const char *login_title;
 	struct option_list names, macs;
 	const char *origin;
 	struct option_list option, secret_file, secret_stdin;

@@ -35,6 +35,7 @@ static const struct type types[] = {
 	TYPE("PROJECT", OBJECT, VIEWER, "a project", LISTED(PROJECT_LIST, "projects", "name")),
 	TYPE("ACCESS_TOKEN", OBJECT, VIEWER, "the name of a token for the remote API", LISTED(ACCESS_TOKEN_LIST, "tokens", "name")),
 	TYPE("ID", OBJECT, VIEWER, "an operation's number", LISTED(STATUS, "ops", "id")),
+	TYPE("LOGIN", OBJECT, VIEWER, "a login's id in 'access login list', or its user", LISTED(ACCESS_LOGIN_LIST, "logins", "user")),
 	TYPE("BRIDGE", OBJECT, ADMIN, "a bridge of the hosts"),
 	TYPE("INTERFACE", OBJECT, ADMIN, "a network adapter or bond of a host"),
 	TYPE("AGENT", OBJECT, ADMIN, "a fence agent's program"),

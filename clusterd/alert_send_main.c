@@ -4,12 +4,12 @@
  * input (alert_call.c). A failure is exit status 1 and one line, which viewers can read. A line with
  * exit status 0 names the recipients that were refused while others got the mail.
  */
+#include "base/curl_trust.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "clusterd/alert_mail.h"
 
 #include <curl/curl.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -87,20 +87,11 @@ static bool quotes(const char *reply, const char *secrets)
 
 static bool perform(struct job *j)
 {
-	/* libcurl 7.88 with GnuTLS takes a CA only from a file. */
-	_cleanup_close_ int ca = memfd_create("ca", MFD_CLOEXEC);
-	_cleanup_free_ char *ca_path = hv_xasprintf("/proc/self/fd/%d", ca);
 	CURLcode rc;
 
-	if (*j->ca) {
-		dprintf(ca, "%s", j->ca); /* after a failure no certificate is trusted */
-		curl_easy_setopt(j->curl, CURLOPT_CAINFO, ca_path);
-		curl_easy_setopt(j->curl, CURLOPT_CAPATH, NULL);
-	}
-	curl_easy_setopt(j->curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
 	curl_easy_setopt(j->curl, CURLOPT_TIMEOUT, TIMEOUT_S);
 	curl_easy_setopt(j->curl, CURLOPT_ERRORBUFFER, j->error);
-	rc = curl_easy_perform(j->curl);
+	rc = curl_trust_perform(j->curl, j->ca);
 	if (rc == CURLE_OK)
 		return true;
 	if (quotes(j->refusal, j->password) || quotes(j->refusal, j->login.data))

@@ -6,6 +6,7 @@
 #define API_PORT 8443
 #define API_ACCOUNT "hvcluster-api"	      /* user and group of the daemon */
 #define API_WORKER_ACCOUNT "hvcluster-worker" /* of the workers for roles below administrator */
+#define API_LOGIN_ACCOUNT "hvcluster-login"   /* of api-login */
 
 /* Belongs to root, and API_ACCOUNT's group may read it. */
 #define API_FOLDER "/run/hvcluster-api"
@@ -16,12 +17,14 @@
 /* A token is the prefix and 64 hexadecimal digits in lower case. */
 #define API_TOKEN_PREFIX "hvt_"
 #define API_TOKEN_LEN 68
-#define API_COOKIE "__Host-hvcluster" /* has the page's token */
+#define API_COOKIE "__Host-hvcluster"		 /* has the page's token */
+#define API_SEED_COOKIE "__Host-hvcluster-login" /* of a login in progress (cli/login/flow.h) */
 
 #define API_HOST_OFFLINE "the host is not online" /* an ApiHost's problem */
 
 #define API_HEADERS "accept", "content-type", "if-match", "if-none-match"
 #define API_PIECE_MAX 32768
-#define API_WORKERS_MAX 256 /* requests that a host works on at a time */
+#define API_WORKERS_MAX 256   /* requests that a host works on at a time */
+#define API_LOGIN_CALLS_MAX 6 /* of these, without a token */
 
 #endif

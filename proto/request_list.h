@@ -57,6 +57,8 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(REPLICA_LIST,    replica_list,    ReplicaListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(ACCESS_TOKEN_LIST, access_token_list, AccessTokenListRequest, ANY_NODE, ADMIN) \
 	ANSWER(ACCESS_SELF,     access_self,     AccessSelfRequest, ACTIVE_NODE, VIEWER) \
+	ANSWER(ACCESS_PROVIDER, access_provider, AccessProviderRequest, ANY_NODE, ADMIN) \
+	ANSWER(ACCESS_LOGIN_LIST, access_login_list, AccessLoginListRequest, ANY_NODE, ADMIN) \
 	ANSWER(API,             api,             ApiRequest,       ANY_NODE,    VIEWER) \
 	ANSWER(SITE_CALL,       site_call,       SiteCallRequest,  ACTIVE_NODE, ADMIN) \
 	HANDLE(BALANCE,         do_balance,                        ANY_NODE,    VIEWER) \

@@ -355,6 +355,39 @@ static void add_own_operations(json_t *paths)
 				    reference("AccessTokenInfo")));
 }
 
+static void add_login_operations(json_t *paths)
+{
+	static const struct {
+		const char *method, *path, *words, *key, *summary;
+	} rows[] = {
+	    {"GET", "/v1/login", "login offer", "title",
+	     "the login provider's title, which is empty if there is none"},
+	    {"POST", "/v1/login", "login begin", "url",
+	     "for the page: where the browser logs in; sets a cookie"},
+	    {"POST", "/v1/login/finish", "login finish", "user",
+	     "for the page: turn that cookie and the provider's query into a login"},
+	    {"DELETE", "/v1/login", "login end", "user", "end the caller's own login"},
+	};
+	static const char *const returned[] = {"state", "code", "iss", "error",
+					       "error_description"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		json_t *operation =
+		    own_operation(rows[i].words, rows[i].summary, JSON_TYPE,
+				  json_pack("{ss s{so}}", "type", "object", "properties",
+					    rows[i].key, typed("string")));
+
+		if (strcmp(rows[i].method, "DELETE") != 0)
+			json_object_set_new(operation, "security", json_array());
+		json_object_del(operation, "x-role");
+		for (size_t k = 0; text_ends(rows[i].path, "finish") && k < ARRAY_SIZE(returned);
+		     k++)
+			add_parameter(operation, returned[k], "query", k == 0, typed("string"),
+				      json_string("As the provider has sent it"));
+		add_operation(paths, rows[i].path, rows[i].method, operation);
+	}
+}
+
 /* Answers grow from release to release, so a client must not refuse further keys. */
 static void allow_further_keys(json_t *schema)
 {
@@ -384,6 +417,7 @@ json_t *openapi_description(void)
 					    : operation_of_command(route, named));
 	}
 	add_own_operations(paths);
+	add_login_operations(paths);
 	allow_further_keys(named);
 	return json_pack("{ss s{ss ss} s[{s[]}] so s{s{s{ss ss}} so}}", "openapi", "3.1.0", "info",
 			 "title", "hvcluster", "version", PACKAGE_VERSION, "security", "token",

@@ -30,6 +30,8 @@ static const struct noun nouns[] = {
 	{"rule", .path = "rules", "rule", "rules", "name", "rules"},
 	{"alert", .path = "alerts", "receiver", NULL, NULL, "alerts"},
 	{"op", .path = "operations", "id"},
+	{"access login", .path = "logins", "login"},
+	{"access provider", .path = "login-provider"},
 	{"access token", .path = "tokens", "access_token"},
 	{"settings", .path = "settings", "key"},
 };

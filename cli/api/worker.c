@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/frame_io.h"
 #include "base/text.h"
+#include "cli/api/login.h"
 #include "cli/api/objects.h"
 #include "cli/api/openapi.h"
 #include "cli/api/redfish.h"
@@ -31,9 +32,7 @@ static void answer_self(struct call *call)
 /* The cluster knows the token, so the login is good on every host. */
 static void answer_login(struct call *call)
 {
-	call_add_header(call, "set-cookie",
-			API_COOKIE "=%s; Path=/; Secure; HttpOnly; SameSite=Strict",
-			call->request->token);
+	login_set_cookie(call, call->request->token);
 	answer_self(call);
 }
 
@@ -177,6 +176,10 @@ void worker_run(int fd, const char *service, const struct worker_account *accoun
 
 	if (frame_receive(fd, &hv__api_call__descriptor, CALL_MS, &call.request) != HV_OK)
 		return;
+	if (call.request->login) {
+		login_answer(&call);
+		return;
+	}
 	refusal = call_log_in(&call);
 	if (refusal) {
 		const json_t *code = json_object_get(json_object_get(refusal, "error"), "code");

@@ -94,6 +94,7 @@ uint64_t command_object_hash(const struct cluster *c, const Hv__Command *cmd)
 		return hash_of(&record_alert_receiver,
 			       cluster_alert_receiver(c, cmd->alert_add->name));
 	case HV__COMMAND__BODY_API_SET:
+	case HV__COMMAND__BODY_ACCESS_PROVIDER_SET:
 		return hash_of(&record_api, &c->api);
 	case HV__COMMAND__BODY_NETWORK_ADD:
 		return hash_of(&record_network, cluster_network(c, cmd->network_add->name));

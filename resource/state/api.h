@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * api.h - the remote API's settings, and the access tokens.
+ * api.h - the remote API's settings, the access tokens, and the logins of single sign-on.
  *
  * PURE. The state has only a token's hash. Tokens expire by the cluster's date (calendar.h).
  */
@@ -26,6 +26,16 @@ struct access_token {
 	size_t n_groups;
 };
 
+/* As LoginProvider (proto/login.proto). */
+struct login_provider {
+	char *issuer; /* NULL: there is none */
+	char *client_id, *client_secret, *ca;
+	char *user_claim, *groups_claim, *scopes;
+	uint32_t valid_s;
+	char *title;
+	uint64_t generation; /* the log's index when issuer, client or claims were last changed */
+};
+
 /* The first members are those of ApiSettings (proto/access.proto). */
 struct api {
 	bool enabled;
@@ -38,11 +48,17 @@ struct api {
 	hv_node_id holder;	     /* of the address; 0: none */
 	struct access_token *tokens; /* ascending name */
 	size_t n_tokens;
+	struct login_provider provider;
+	struct access_token *logins; /* ascending hash */
+	size_t n_logins;
+	uint64_t
+	    logins_digest; /* the sum of their record_hash(), so that no step hashes them all */
 };
 
 struct cluster;
 const struct api *cluster_api(const struct cluster *c);
 const struct access_token *cluster_access_token(const struct cluster *c, const char *name);
+/* Also finds a login. */
 const struct access_token *cluster_access_token_by_hash(const struct cluster *c, const char *hash);
 bool access_token_expired(const struct access_token *token, uint64_t date_ms);
 

@@ -4,6 +4,7 @@
 #include "proto/role.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
+#include "resource/state/login.h"
 #include "resource/state/state_fields.h"
 
 /* clang-format off */
@@ -22,6 +23,22 @@ static const struct field access_token_fields[] = {
 TABLE(access_token, "an access token is damaged");
 #undef OF
 
+#define OF struct login_provider
+static const struct field login_provider_fields[] = {
+	TEXT(1, issuer),
+	NAME(2, client_id),
+	SECRET(3, client_secret),
+	SIZED(4, ca, TEXT, .flags = FIELD_FILLED | FIELD_UNDUMPED),
+	NAME(5, user_claim),
+	NAME(6, groups_claim),
+	NAME(7, scopes),
+	NUMBER(8, valid_s),
+	NAME(9, title),
+	NUMBER(10, generation),
+};
+TABLE(login_provider, "the login provider is damaged");
+#undef OF
+
 #define OF struct api
 static const struct field api_fields[] = {
 	NUMBER(1, enabled),
@@ -34,8 +51,20 @@ static const struct field api_fields[] = {
 	SIZED(8, ca_key, TEXT, .flags = FIELD_SECRET),
 	NUMBER(9, holder),
 	OWNED(10, tokens, access_token, ACCESS_TOKENS_MAX),
+	SIZED(11, provider, RECORD, .record = &record_login_provider, .flags = FIELD_OPTIONAL),
+	OWNED(12, logins, access_token, LOGINS_MAX, .flags = FIELD_HASHED | FIELD_UNDUMPED),
+	NUMBER(13, logins_digest),
 };
-TABLE(api, "the API's settings are damaged");
+static bool api_valid(const void *item)
+{
+	const struct api *api = item;
+
+	for (size_t i = 0; i < api->n_logins; i++)
+		if (!api->logins[i].user)
+			return false;
+	return true;
+}
+TABLE(api, "the API's settings are damaged", .valid = api_valid);
 #undef OF
 /* clang-format on */
 
@@ -54,6 +83,10 @@ const struct access_token *cluster_access_token(const struct cluster *c, const c
 
 const struct access_token *cluster_access_token_by_hash(const struct cluster *c, const char *hash)
 {
+	size_t at = login_place(&c->api, hash);
+
+	if (at < c->api.n_logins && strcmp(c->api.logins[at].hash, hash) == 0)
+		return &c->api.logins[at];
 	for (size_t i = 0; i < c->api.n_tokens; i++)
 		if (strcmp(c->api.tokens[i].hash, hash) == 0)
 			return &c->api.tokens[i];

@@ -84,6 +84,10 @@
 	X(ALERT_REMOVE,   alert_remove,   AlertRemove,   any_valid,          prepare_nothing,       GATE_ALERT_RECEIVERS, false, false, NO_VM) \
 	X(ACCESS_TOKEN_ADD, access_token_add, AccessTokenAdd, any_valid,     prepare_nothing,       GATE_API,            false, false, NO_VM) \
 	X(ACCESS_TOKEN_REMOVE, access_token_remove, AccessTokenRemove, any_valid, prepare_nothing,  GATE_API,            false, false, NO_VM) \
+	X(ACCESS_PROVIDER_SET, access_provider_set, AccessProviderSet, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
+	X(ACCESS_PROVIDER_REMOVE, access_provider_remove, AccessProviderRemove, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
+	X(ACCESS_LOGIN_ADD, access_login_add, AccessLoginAdd, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
+	X(ACCESS_LOGIN_REMOVE, access_login_remove, AccessLoginRemove, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
 	X(API_SET,        api_set,        ApiSet,        any_valid,          prepare_api_set,       GATE_API,            false, false, NO_VM) \
 	X(SETTING_SET,    setting_set,    SettingSet,    setting_set_valid,  prepare_setting_set,   GATE_NONE,           false, false, NO_VM) \
 	X(ROLL,           roll,           Roll,          roll_valid,         prepare_nothing,       GATE_ROLL,           true,  false, PER_VM) \

@@ -163,6 +163,7 @@
 	X(FEWER_ALERTS, 18, "one alert for a roll, and none for a refused change")                 \
 	X(HOST_WORD, 18, "the texts of reasons name hosts as the commands do")                     \
 	X(API, 18, "the remote API, and access tokens")                                            \
+	X(LOGINS, 18, "single sign-on")                                                            \
 	X(PROJECTS, 18, "projects and grants") \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \

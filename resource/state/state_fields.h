@@ -83,6 +83,7 @@
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
 	X(access_token)                                                                            \
+	X(login_provider)                                                                          \
 	X(api)                                                                                     \
 	X(option)
 

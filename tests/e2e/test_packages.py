@@ -48,7 +48,7 @@ def test_install_starts_nothing_and_purge_leaves_nothing(lab):
     assert set(after) - set(before) <= merged
     assert services(lab, "host1") == ran
     assert lab.exec("host1", "systemctl", "is-enabled", "clusterd", check=False).stdout == "disabled\n"
-    assert lab.exec("host1", "getent", "passwd", "hvcluster-api", "hvcluster-worker").stdout.count("nologin") == 2
+    assert lab.exec("host1", "getent", "passwd", "hvcluster-api", "hvcluster-worker", "hvcluster-login").stdout.count("nologin") == 3
     assert "clusterd" in lab.exec("host1", "clusterd", "--version").stdout
     lab.exec("host1", "apt-get", "-q", "-y", "purge", "hvcluster")
     assert files(lab, "host1") == before

@@ -24,7 +24,7 @@ conf_write() {
 conf_users() {
     local account name id
     cp /etc/passwd /etc/group "$1"
-    for account in libvirt-qemu:64055 hvcluster-api:64056 hvcluster-worker:64057; do
+    for account in libvirt-qemu:64055 hvcluster-api:64056 hvcluster-worker:64057 hvcluster-login:64058; do
         name=${account%:*} id=${account#*:}
         grep -q "^$name:" /etc/passwd || echo "$name:x:$id:$id::/nonexistent:/usr/sbin/nologin" >>"$1/passwd"
         grep -q "^$name:" /etc/group || echo "$name:x:$id:" >>"$1/group"

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* login.h - finds logins of single sign-on, and judges the provider's settings (api.h). PURE. */
+#ifndef HV_RESOURCE_STATE_LOGIN_H
+#define HV_RESOURCE_STATE_LOGIN_H
+
+#include "proto/login.pb-c.h"
+#include "resource/state/api.h"
+
+#define LOGINS_MAX 4096
+#define LOGINS_PER_USER 16 /* a further one ends the oldest */
+#define LOGIN_ID_LEN 16	   /* a login's name is the beginning of its hash */
+#define LOGIN_VALID_MAX_S (7 * 86400)
+#define LOGIN_CA_MAX 16384
+
+/* The place of the first login whose hash is not before `hash`. */
+size_t login_place(const struct api *api, const char *hash);
+/* It may have expired. NULL: the user has none. */
+const struct access_token *login_latest(const struct api *api, const char *user);
+
+/* Of a user or a group: one line of UTF-8, of at most GRANTEE_MAX bytes. */
+bool login_name_valid(const char *name);
+/* https, printable ASCII, and without a password or a fragment. */
+bool login_url_valid(const char *url);
+/* NULL, or a static sentence. The secret may be empty, as in a debug bundle's history. */
+const char *login_provider_fault(const Hv__LoginProvider *p);
+
+#endif
