@@ -35,18 +35,20 @@ static const struct {
 	{"vm create", "cdrom cloud-init disk dry-run folder force image max-memory max-vcpus memory net "
 		"network-config priority ssh-key stopped timeout uefi user vcpus wait, bios boot disk-bus "
 		"dns dns-search gateway ip nic-model no-secure-boot no-tpm os password-file secure-boot tpm,"
-		" notes tag, storage, host node, mac origin"},
+		" notes tag, storage, host node, mac origin, project"},
 	{"vm clone", "dry-run folder force net network-config start timeout wait, dns dns-search gateway ip notes "
 		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus,"
-		" storage, mac origin"},
+		" storage, mac origin, project"},
+	{"project add", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template"},
+	{"project set", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template"},
 	{"vm template", "timeout wait"},
 	{"vm untemplate", "timeout wait"},
 	{"vm rename", "timeout wait"},
 	{"vm export", "timeout wait"},
 	{"vm import", "dry-run folder force net network-config priority start timeout trust wait, notes tag, disk "
-		"disk-bus memory new-identity nic-model os profile vcpus vm, storage"},
-	{"vm adopt", "force priority timeout wait, notes tag"},
-	{"vm add", "force live-migration name priority stop-timeout stopped timeout wait, notes tag"},
+		"disk-bus memory new-identity nic-model os profile vcpus vm, storage, project"},
+	{"vm adopt", "force priority timeout wait, notes tag, project"},
+	{"vm add", "force live-migration name priority stop-timeout stopped timeout wait, notes tag, project"},
 	{"vm remove", "abandon delete-disks stop timeout wait yes, tag"},
 	{"vm start", "force ignore-images on timeout wait, all tag"},
 	{"vm overlay", "yes"},
@@ -76,8 +78,8 @@ static const struct {
 	{"vm snapshot merge", "timeout wait, all tag"},
 	{"vm backup", "full target timeout wait, all tag"},
 	{"vm restore", "as dry-run folder force net off start target timeout wait, disk replace stop yes, "
-		"delete-snapshots instant notes tag, storage, bandwidth place, link-down"},
-	{"vm list", "node state tag wide, host"},
+		"delete-snapshots instant notes tag, storage, bandwidth place, link-down, project"},
+	{"vm list", "node state tag wide, host, project"},
 	{"vm show", "xml"},
 	{"vm lock", "all tag"},
 	{"vm unlock", "all tag"},

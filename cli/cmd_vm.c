@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/file.h"
 #include "cli/path_word.h"
+#include "cli/projects.h"
 #include "cli/query.h"
 #include "cli/vm/disk_host.h"
 #include "cli/vm/labels.h"
@@ -10,6 +11,7 @@
 #include "cli/vm/write_check.h"
 #include "cli/vm/move_plan.h"
 #include "cli/vm/task.h"
+#include "proto/message.h"
 #include "resource/state/overlay_list.h"
 
 #include <string.h>
@@ -22,6 +24,7 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
 	_cleanup_labels_ struct labels labels = {0};
+	_cleanup_message_ Hv__DiskTotal *disks = NULL;
 	enum hv_rc rc = name ? cli_check_name(cli, "VM", name) : HV_OK;
 
 	if (rc != HV_OK)
@@ -53,6 +56,8 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 		rc = libvirt_check_add(cli, xml);
 	if (rc == HV_OK)
 		add.disk_host = host = host_of_local_disks(cli, NULL, xml);
+	if (rc == HV_OK && cli->options.project)
+		add.disks = disks = project_measure(cli, NULL, xml, host);
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
 }
 

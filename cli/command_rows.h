@@ -35,4 +35,5 @@
 #include "cli/rows/maintenance.h"
 #include "cli/rows/administration.h"
 #include "cli/rows/login.h"
+#include "cli/rows/projects.h"
 /* clang-format on */

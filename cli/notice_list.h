@@ -12,6 +12,7 @@
 	X(OPERATION_WARNING, "operation-warning", warning, "an operation has succeeded with a loss, such as a guest that was switched off") \
 	X(PROTECTION_LOST, "protection-lost", warning, "VMs would no longer survive the loss of a host") \
 	X(REPLACED, "replaced", warning, "a replaced object has lost VMs, hosts or tags") \
+	X(ABOVE_QUOTA, "above-quota", warning, "a project uses more than its quota") \
 	X(NO_FAILOVER, "no-failover", warning, "only one host has a storage, network or file") \
 	X(NOT_CHECKED, "not-checked", warning, "a host did not answer, or a check could not be made") \
 	X(STALE, "stale", warning, "the answering host is in no active cluster") \

@@ -151,6 +151,20 @@ enum option_id {
 	OPT_IMAGE_SIZE,
 	OPT_CHECKSUM,
 	OPT_PROGRESS,
+	OPT_NEW_PROJECT,
+	OPT_OF_PROJECT,
+	OPT_PROJECT_DESCRIPTION,
+	OPT_QUOTA_VMS,
+	OPT_QUOTA_VCPUS,
+	OPT_QUOTA_MEMORY,
+	OPT_QUOTA_DISK,
+	OPT_QUOTA_SNAPSHOTS,
+	OPT_PROJECT_NETWORKS,
+	OPT_PROJECT_STORAGES,
+	OPT_PROJECT_TEMPLATES,
+	OPT_PROJECT_IMAGES,
+	OPT_PROJECT_TARGETS,
+	OPT_PROJECT_TAGS,
 	OPT_RULE_VMS,
 	OPT_RULE_HOSTS,
 	OPT_HARD,
@@ -393,6 +407,8 @@ struct options {
 	struct option_list uplinks;
 	const char *image_storage, *image_size, *checksum;
 	bool progress;
+	const char *quota_vms, *quota_vcpus, *quota_memory, *quota_disk, *quota_snapshots;
+	struct option_list templates, images, targets;
 	const char *sort;
 	const char *range, *search, *before;
 	bool failed;

@@ -55,7 +55,7 @@ enum colour colour_of_state(const char *state);
  * narrow cells are wrapped within their columns, and what has no room in the last one goes below
  * its row.
  */
-#define TABLE_COLUMNS 14
+#define TABLE_COLUMNS 15
 struct table {
 	const char *headings[TABLE_COLUMNS];
 	bool right[TABLE_COLUMNS]; /* aligned right: numbers */

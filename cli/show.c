@@ -181,7 +181,7 @@ void show_vms_with(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned i
 
 	table_init(&t, indent,
 		   "VM|STATE|HOST|>MEMORY|>VCPUS|>CPU|ADDRESS|>PRIORITY|SINCE|PROTECTED|BACKUP|"
-		   "REPLICA|TAGS|WHY");
+		   "REPLICA|PROJECT|TAGS|WHY");
 	for (size_t i = 0; i < n; i++) {
 		const Hv__VmInfo *vm = vms[i];
 		_cleanup_free_ char *tags = labels_tags_of(vm->tags, vm->n_tags);
@@ -201,6 +201,7 @@ void show_vms_with(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned i
 		protection_cell(&t, vm);
 		backups_cell(&t, vm);
 		replica_cell(&t, vm);
+		table_cell(&t, PLAIN, "%s", vm->project);
 		table_cell(&t, CYAN, "%s", tags);
 		vm_why(&t, vm);
 		remedies_add(&remedies, vm->name, vm->protection_remedy);

@@ -2,9 +2,11 @@
 #include "clusterd/vm_job.h"
 
 #include "clusterd/backup_work.h"
+#include "proto/image_name.h"
 #include "proto/message.h"
 #include "resource/controller/task/fill.h"
 #include "resource/state/level.h"
+#include "resource/state/network.h"
 #include "resource/state/setup.h"
 
 #include <sys/param.h>
@@ -98,6 +100,29 @@ static bool starts_within_merge(const struct vm *vm, const struct operation *op)
 	return op->kind == OP_VM_START && task_at(vm, "snapshot-commit");
 }
 
+/* `p` may be NULL: a grant on a VM without a project adds nothing to what that VM has. */
+static Hv__ProjectReach *reach_of(const struct cluster *c, const struct project *p)
+{
+	Hv__ProjectReach *reach = MESSAGE_NEW(project_reach);
+
+	for (size_t i = 0; p && i < p->n_networks; i++) {
+		const struct network *net = cluster_network(c, p->networks[i]);
+
+		if (net)
+			MESSAGE_APPEND(reach, bridges, hv_xstrdup(net->bridge));
+	}
+	for (size_t i = 0; p && i < p->n_images; i++) {
+		size_t len = strcspn(p->images[i], ":");
+		_cleanup_free_ char *name = hv_xstrndup(p->images[i], len);
+		const struct storage *s = cluster_storage_by_name(c, name);
+
+		if (s && p->images[i][len])
+			MESSAGE_APPEND(reach, images,
+				       image_path_in(s->place, p->images[i] + len + 1));
+	}
+	return reach;
+}
+
 Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_xml_fn *xml)
 {
 	const struct vm *vm = cluster_vm(c, op->vm);
@@ -125,6 +150,8 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 	task->subclusters = gate_open(c, GATE_SUBCLUSTERS);
 	task->read_only = op->flags & OP_F_READ_ONLY;
 	task->undoing = t->rc != HV_OK;
+	task->measures = vm->project != NULL;
+	task->reach = t->by_grant ? reach_of(c, cluster_project(c, vm->project)) : NULL;
 	task->backup_target = (needs_point(t, op) ? backup_work_fill : backup_work_source)(c, vm);
 	if (needs_point(t, op)) {
 		task->step = (char *)FILL_STEP;
@@ -142,6 +169,7 @@ void vm_job_task_freep(Hv__HvTask **task)
 		return;
 	free((*task)->other_xml);
 	message_freep(&(*task)->question);
+	message_freep(&(*task)->reach);
 	message_freep(&(*task)->backup_target);
 	free(*task);
 }

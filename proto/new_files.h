@@ -10,6 +10,7 @@
 
 #include "base/base.h"
 #include "proto/vmfiles.pb-c.h"
+#include "proto/volume_name.h"
 
 #include <string.h>
 
@@ -47,6 +48,26 @@ static inline const char *fill_folder(const Hv__Fill *fill, size_t disk)
 static inline char *fill_path(const Hv__Fill *fill, size_t disk)
 {
 	return hv_xasprintf("%s/%s.qcow2", fill_folder(fill, disk), fill->disks[disk]);
+}
+
+/* Its path, or "rbd:POOL/IMAGE". Malloc'ed. */
+static inline char *new_file_name(const Hv__VmFiles *files, const Hv__NewFile *file)
+{
+	return *file->image ? volume_name_of_stored(file->image) : new_file_path(files, file);
+}
+
+/* Quotas count each disk in whole MiB. */
+static inline uint64_t disk_mib_of(uint64_t bytes)
+{
+	return (bytes >> 20) + (bytes % (1U << 20) != 0);
+}
+
+/* 0: it is no disk, or the plan does not know its size. */
+static inline uint64_t new_file_disk_mib(const Hv__NewFile *file)
+{
+	if (file->kind != HV__NEW_FILE__KIND__DISK)
+		return 0;
+	return disk_mib_of(file->bytes > file->source_bytes ? file->bytes : file->source_bytes);
 }
 
 #endif

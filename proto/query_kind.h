@@ -78,6 +78,7 @@ enum query_flag {
 	X(2500, LOAD, load, LoadQuery, load_query, LoadPoints, load_points, VIEWER, 10, 0) \
 	X(2501, ACTIONS, actions, ActionQuery, action_query, ActionLines, action_lines, VIEWER, 20, 0) \
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
+	X(2800, DISK_TOTAL, disk_total, DiskTotalQuery, disk_total_query, DiskTotal, disk_total, ADMIN, 30, QUERY_XML) \
 	X(1360, IMAGE_LIST, image_list, ImageQuery, image_query, ImageList, image_list, VIEWER, 20, 0) \
 	X(1361, IMAGE_REMOVE, image_remove, ImageQuery, image_query, StoredImage, stored_image, ADMIN, 70, QUERY_AUDITED) \
 	X(1500, RBD_CHECK, rbd_check, StorageAdd, storage_add, NoArguments, no_arguments, ADMIN, 40, 0) \

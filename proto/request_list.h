@@ -39,6 +39,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(SETTINGS,        settings,        SettingsRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(RULE_LIST,       rule_list,       RuleListRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(TAG_LIST,        tag_list,        TagListRequest,   ANY_NODE,    VIEWER) \
+	ANSWER(PROJECT_LIST,    project_list,    ProjectListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(STORAGE,         storage,         StorageRequest,   ANY_NODE,    VIEWER) \
 	ANSWER(STORAGE_LIST,    storage_list,    StorageListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(STORAGE_DRAIN,   storage_drain,   StorageDrainRequest, ANY_NODE, VIEWER) \

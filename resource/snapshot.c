@@ -367,6 +367,7 @@ static void derive(struct cluster *c)
 	storages_count(c);
 	rules_look(c);
 	forget_step(c);
+	projects_touch(c);
 	digest_update(c);
 }
 

@@ -9,6 +9,7 @@
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/projects.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 
@@ -30,6 +31,9 @@ static enum hv_rc check_words(struct cli *cli)
 	if (rc == HV_OK && o->replace && (o->tags.count || o->notes))
 		return cli_fail(cli, HV_USAGE, "hvcluster tag add, or hvcluster vm notes",
 				"with --replace the VM keeps its present tags and notes");
+	if (rc == HV_OK && o->replace && o->project)
+		return cli_fail(cli, HV_USAGE, "hvcluster help project assign",
+				"with --replace the VM stays in its project");
 	if (rc == HV_OK && !o->replace && (o->disks.count || o->stop_first || o->delete_snapshots))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
 				"--disk, --stop and --delete-snapshots need --replace");
@@ -139,9 +143,14 @@ enum hv_rc restore_send(struct cli *cli, const struct restore *r)
 enum hv_rc restore_run(struct cli *cli, bool fails_over)
 {
 	_cleanup_(restore_shared_done) struct restore_shared shared = {0};
+	_cleanup_choice_ struct project_choice choice = {0};
 	struct restore r = {0};
 	enum hv_rc rc = check_words(cli);
 
+	if (rc == HV_OK && cli->options.name)
+		rc = project_choose(cli, cli->args[0], &choice);
+	if (rc == HV_OK && cli->options.instant)
+		project_prefer_storage(cli, &choice, NULL, NULL);
 	if (rc == HV_OK)
 		rc = restore_read_options(cli, &shared);
 	if (rc == HV_OK)

@@ -233,7 +233,7 @@ COMMAND("vm", "list", "[HOST]", "the VMs, or those of a host",
 	"With --wide, a CPU figure of 100% is all vCPUs of the VM. Addresses come from the guest's agent, or else\n"
 	"from the host's ARP table, and may be a minute old. --wide --json also fills details: macs, notes, and\n"
 	"given_addresses, which are those of 'vm create --ip'.",
-	0, 1, OPTIONS(SHOWS, OPT_HOST, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list,
+	0, 1, OPTIONS(SHOWS, OPT_HOST, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE, OPT_OF_PROJECT), SENDS_REQUEST(VM_LIST), cmd_vm_list,
 	ANSWER(json_vms))
 COMMAND("vm", "show", "VM", "one VM: its state, addresses, hardware and disks",
 	"The system and the addresses appear if the guest's agent answers within 1.5 s. Attributes appear if they\n"

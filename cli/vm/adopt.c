@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm adopt: `vm add` with the definition that libvirt has on one of the hosts. */
 #include "cli/notice.h"
+#include "cli/projects.h"
 #include "cli/query.h"
 #include "cli/vm/disk_host.h"
 #include "cli/vm/labels.h"
@@ -63,6 +64,7 @@ static enum hv_rc add(struct cli *cli, const struct host_reply *host)
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmAdd vm = HV__VM_ADD__INIT;
 	_cleanup_labels_ struct labels labels = {0};
+	_cleanup_message_ Hv__DiskTotal *disks = NULL;
 	enum hv_rc rc;
 
 	vm.xml = found->xml;
@@ -74,6 +76,8 @@ static enum hv_rc add(struct cli *cli, const struct host_reply *host)
 	rc = labels_for_new_vm(cli, NULL, NULL, &labels, &vm);
 	if (rc == HV_OK)
 		rc = write_check_add(cli, &vm, found->running);
+	if (rc == HV_OK && cli->options.project)
+		vm.disks = disks = project_measure(cli, NULL, found->xml, host->node);
 	return rc == HV_OK ? cli_change(cli, &command, "explain", done) : rc;
 }
 

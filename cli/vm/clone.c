@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm clone. */
+#include "cli/projects.h"
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
 #include "proto/storage_kind.h"
@@ -161,16 +162,53 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 	return rc;
 }
 
+static bool is_pool_of(const char *place, const void *disks)
+{
+	return storage_at_has(place, NEEDS_OPEN) && has_all_disks(place, disks);
+}
+
+/* A thin clone of files needs a folder, and one of Ceph's images their pool. */
+static enum hv_rc read_project(struct cli *cli, Hv__VmSpec *spec, struct project_choice *choice)
+{
+	Hv__DeviceListRequest of_vm = HV__DEVICE_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = project_choose(cli, cli->args[0], choice);
+	bool in_pool = false;
+
+	if (rc != HV_OK || !spec->thin || !choice->sets_storage)
+		return rc;
+	of_vm.vm = (char *)cli->args[0];
+	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &of_vm.base, &r);
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < r->disk_list->n_disks; i++) {
+		const Hv__DiskInfo *d = r->disk_list->disks[i];
+
+		in_pool |= !d->readonly && *d->source != '/' && strchr(d->source, '/');
+	}
+	spec->thin = project_prefer_storage(cli, choice, in_pool ? is_pool_of : NULL, r->disk_list);
+	if (!spec->thin)
+		cli_notice(cli, NOTICE_UNDERSTOOD,
+			   "the clone is a full copy, because no storage of project %s can hold a "
+			   "thin one",
+			   cli->options.project);
+	return HV_OK;
+}
+
 enum hv_rc cmd_vm_clone(struct cli *cli)
 {
 	static enum hv_rc (*const readers[])(struct cli *, Hv__VmSpec *) = {
-	    read_resources, new_vm_disk_sizes, cloud_network_read,
-	    read_original,  read_user_data,    read_storage};
+	    read_resources, new_vm_disk_sizes, cloud_network_read, read_original, read_user_data};
 	const struct new_vm vm = {"clone", "cloned", cli->args[0], .start = cli->options.start};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
+	_cleanup_choice_ struct project_choice choice = {0};
 	enum hv_rc rc = new_vm_name(cli, cli->args[1], spec);
 
 	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(readers); i++)
 		rc = readers[i](cli, spec);
+	if (rc == HV_OK)
+		rc = read_project(cli, spec, &choice);
+	if (rc == HV_OK)
+		rc = read_storage(cli, spec);
 	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
 }

@@ -2,6 +2,7 @@
 /* vm create. */
 #include "base/size.h"
 #include "cli/notice.h"
+#include "cli/projects.h"
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
@@ -204,8 +205,11 @@ enum hv_rc cmd_vm_create(struct cli *cli)
 	    read_media,	   cloud_network_read, cloud_init_read, new_vm_cluster_cpu};
 	const struct new_vm vm = {"create", "created", .start = !cli->options.stopped};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
+	_cleanup_choice_ struct project_choice choice = {0};
 	enum hv_rc rc = new_vm_name(cli, cli->args[0], spec);
 
+	if (rc == HV_OK)
+		rc = project_choose(cli, NULL, &choice);
 	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(readers); i++)
 		rc = readers[i](cli, spec);
 	if (rc == HV_OK && cli->options.on && vm.start && !cli->options.dry_run)

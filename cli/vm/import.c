@@ -4,6 +4,7 @@
 
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/projects.h"
 #include "proto/guest_os.h"
 
 #include <ctype.h>
@@ -356,6 +357,7 @@ enum hv_rc cmd_vm_import(struct cli *cli)
 	const struct new_vm how = {"import", "imported", .start = cli->options.start};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
 	_cleanup_replies_ struct host_replies surveyed = {0};
+	_cleanup_choice_ struct project_choice choice = {0};
 	enum hv_rc rc = cli->args[1] ? cli_check_name(cli, "VM", cli->args[1]) : HV_OK;
 
 	message_set(&spec->name, cli->args[1] ? cli->args[1] : "");
@@ -363,6 +365,8 @@ enum hv_rc cmd_vm_import(struct cli *cli)
 	spec->survey = true;
 	if (rc == HV_OK)
 		rc = new_vm_path(cli, cli->args[0], &spec->archive);
+	if (rc == HV_OK)
+		rc = project_choose(cli, NULL, &choice);
 	if (rc == HV_OK)
 		rc = new_vm_storage(cli, spec);
 	if (rc == HV_OK)

@@ -8,6 +8,7 @@
 #include "cli/file.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/projects.h"
 #include "proto/tags.h"
 
 #include <jansson.h>
@@ -194,6 +195,8 @@ enum hv_rc labels_for_new_vm(struct cli *cli, const char *tags, const char *note
 	_cleanup_free_ char *text = o->notes ? NULL : usable_notes(cli, notes ? notes : "");
 	enum hv_rc rc = list ? HV_OK : labels_read_tags(cli, o->tags.items, o->tags.count, &list);
 
+	if (rc == HV_OK)
+		rc = project_for_new_vm(cli, o->tags.count ? NULL : &list, add);
 	if (rc == HV_OK && !text)
 		rc = read_notes(cli, o->notes, NULL, &text);
 	if (rc != HV_OK || !list || !text)
@@ -293,6 +296,8 @@ void show_vm_labels(const struct out *o, const Hv__VmShowResponse *r)
 	_cleanup_free_ char *tags = names_joined(r->vm->tags, r->vm->n_tags);
 	_cleanup_free_ char *notes = *r->notes ? hv_xstrdup(r->notes) : NULL;
 
+	if (*r->vm->project)
+		out_printf(o, PLAIN, "  project: %s\n", r->vm->project);
 	if (*tags)
 		out_printf(o, PLAIN, "  tags: %s\n", tags);
 	if (notes)

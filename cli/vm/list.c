@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm list. */
+#include "cli/projects.h"
 #include "cli/query.h"
 #include "cli/stats/figures.h"
 #include "cli/vm/bulk.h"
@@ -35,6 +36,7 @@ static enum hv_rc read_states(struct cli *cli, char **ret)
 enum hv_rc vm_list_selected(struct cli *cli, const char *node, Hv__ControlResponse **ret)
 {
 	Hv__VmListRequest query = HV__VM_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *project = NULL;
 	_cleanup_free_ char *tags = NULL, *states = NULL;
 	enum hv_rc rc = labels_given_tags(cli, &tags);
 	Hv__VmListResponse *list;
@@ -42,6 +44,10 @@ enum hv_rc vm_list_selected(struct cli *cli, const char *node, Hv__ControlRespon
 
 	query.node = (char *)(node ? node : "");
 	query.details = cli->options.wide && cli->options.json;
+	if (rc == HV_OK && cli->options.given[OPT_OF_PROJECT]) {
+		query.project = (char *)cli->options.project;
+		rc = project_ask(cli, query.project, &project);
+	}
 	if (rc == HV_OK)
 		rc = read_states(cli, &states);
 	if (rc == HV_OK)
@@ -138,7 +144,7 @@ static json_t *ask_hosts(struct cli *cli, const char *node, const Hv__VmListResp
 enum hv_rc cmd_vm_list(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	bool filters = cli->options.tags.count || cli->options.states.count;
+	bool filters = cli->options.tags.count || cli->options.states.count || cli->options.project;
 	json_auto_t *more = NULL;
 	const char *node = NULL;
 	enum hv_rc rc = cli_node(cli, 0, cli->options.node, &node);

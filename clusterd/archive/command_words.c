@@ -24,7 +24,7 @@ static const struct {
 
 /* Viewers read the archive, so only these fields are shown, and none that is marked as a secret. */
 static const char *const shown_fields[] = {
-	"name", "node", "device", "site", "storage", "to", "place", "key", "value", "what", "summary", "reason",
+	"name", "project", "given", "node", "device", "site", "storage", "to", "place", "key", "value", "what", "summary", "reason",
 	"target", "point", "job", "vms", "nodes", "attributes", "force", "stop_first", "full", "reboot",
 	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "hosts",
 };
@@ -82,6 +82,10 @@ static const char *variant_of(const Hv__Command *cmd)
 							: "backups job resume";
 	if (body == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->change)
 		return "fence set";
+	if (body == HV__COMMAND__BODY_PROJECT_SET && cmd->project_set->adds)
+		return "project add";
+	if (body == HV__COMMAND__BODY_PROJECT_ASSIGN && !*cmd->project_assign->project)
+		return "project release";
 	if (body == HV__COMMAND__BODY_VM_LOCK && !*cmd->vm_lock->reason)
 		return "vm unlock";
 	if (body == HV__COMMAND__BODY_ARM && cmd->arm->disarm)

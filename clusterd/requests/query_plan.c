@@ -140,6 +140,10 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 			return view_fail(r, HV_BAD_XML, NULL, "%s", why);
 		plan->query->xml = hv_xstrndup(xml, len);
 	}
+	if (req->kind == HV_QUERY_DISK_TOTAL && usage_host(v, vm, NULL)) {
+		add_target(v, usage_host(v, vm, NULL), plan);
+		return HV_OK;
+	}
 	if ((req->kind == HV_QUERY_LEAVE_DEFINITION || req->kind == HV_QUERY_VM_PLAN ||
 	     of_local_disks) &&
 	    local_host(v->c, vm)) {

@@ -97,8 +97,7 @@ static bool can_measure(const struct cluster *c, const struct node *n, const str
 }
 
 /* A running VM's host has the latest sizes. */
-static const struct node *host_for(const struct view *v, const struct vm *vm,
-				   const struct storage *only)
+const struct node *usage_host(const struct view *v, const struct vm *vm, const struct storage *only)
 {
 	const struct node *owner =
 			      vm ? cluster_node(v->c, local_place(v->c, vm) ? fitness_disk_host(vm)
@@ -152,7 +151,7 @@ enum hv_rc usage_question(const struct view *v, const struct vm *vm, Hv__Query *
 	_cleanup_message_ Hv__UsageQuery *asked =
 	    message_unpack(&hv__usage_query__descriptor, query->body);
 	const struct storage *only = cluster_storage_by_name(v->c, asked->storage);
-	const struct node *host = host_for(v, vm, only);
+	const struct node *host = usage_host(v, vm, only);
 	Hv__UsageQuestion *q;
 
 	if (*asked->storage && (!only || vm))

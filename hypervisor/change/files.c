@@ -9,6 +9,7 @@
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/storage/volume_step.h"
+#include "hypervisor/task/measure.h"
 #include "storage/qemu_img.h"
 #include "proto/op_text.h"
 
@@ -161,6 +162,7 @@ enum job_step resize_measure(struct step *s)
 		    s->job, HV_REFUSED,
 		    "%s has %s, and shrinking would destroy data: give a larger size, or +SIZE",
 		    resize->device, HV_SIZE_TEXT(bytes));
+	measure_growth(s, bytes, resize->bytes);
 	/* An unchanged size becomes "+0": a repeated resize-grow could not tell who has grown the disk. */
 	if (resize->bytes == bytes) {
 		resize->bytes = 0;

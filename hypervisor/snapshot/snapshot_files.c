@@ -10,6 +10,8 @@
 #include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
+#include "hypervisor/task/measure.h"
+#include "hypervisor/task/reach.h"
 #include "proto/message.h"
 #include "proto/text_digest.h"
 #include "storage/qemu_img.h"
@@ -168,6 +170,16 @@ static bool attributes_hold(struct step *s, const Hv__SnapshotTask *d, const cha
 	return !why;
 }
 
+static bool is_in_reach(struct step *s, const Hv__SnapshotTask *d, const char *xml)
+{
+	_cleanup_free_ char *why =
+	    s->task->reach ? reach_of_revert(s->task->reach, s->xml, xml, d) : NULL;
+
+	if (why)
+		job_finish(s->job, HV_REFUSED, "%s", why);
+	return !why;
+}
+
 /* A stopped VM is reverted all the same: its definition can be mended before the next start. */
 static bool could_start(struct step *s, Hv__SnapshotTask *d, const char *xml)
 {
@@ -238,11 +250,12 @@ enum job_step snapshot_branch_step(struct step *s)
 	revert_xml(s, d, xml, &r);
 	if (!r.xml)
 		return snapshot_done_with(s, NULL);
-	if (!disks_are_free(s, r.xml) ||
+	if (!is_in_reach(s, d, r.xml) || !disks_are_free(s, r.xml) ||
 	    !step_firmware(s, "check", r.xml, d->definition_file, NULL) ||
 	    !attributes_hold(s, d, r.xml) || !keep_former(s, d) || !create_overlays(s, d) ||
 	    !could_start(s, d, r.xml))
 		return JOB_DONE;
+	measure_revert(s, d, r.xml);
 	return snapshot_done(s);
 }
 

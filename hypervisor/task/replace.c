@@ -4,6 +4,7 @@
 #include "hypervisor/change/plan.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
+#include "hypervisor/task/reach.h"
 #include "proto/text_digest.h"
 
 #include <errno.h>
@@ -42,6 +43,10 @@ enum job_step replace_check_step(struct step *s)
 		return job_finish(s->job, HV_REFUSED,
 				  "the VM has snapshots, which need its present disks: add "
 				  "--delete-snapshots, or restore a copy with --as");
+	if (s->task->reach)
+		objection = reach_of_replacement(s->task->reach, s->xml, files);
+	if (objection)
+		return job_finish(s->job, HV_REFUSED, "%s", objection);
 	objection = change_new_objection(s->v, s->xml, files->replacement->xml);
 	if (!objection)
 		return step_done(s);

@@ -9,6 +9,7 @@
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/qemu_proc.h"
+#include "hypervisor/task/measure.h"
 
 #include <string.h>
 
@@ -45,7 +46,7 @@ bool step_cancelled(const struct step *s)
 	return atomic_load(&s->job->cancel);
 }
 
-static Hv__StepResult *changes_of(struct step *s)
+Hv__StepResult *step_result(struct step *s)
 {
 	if (!s->job->changes) {
 		s->job->changes = hv_xcalloc(1, sizeof(Hv__StepResult));
@@ -76,14 +77,14 @@ bool step_set_definition(struct step *s, const char *xml)
 	d->media_places = info.media_places;
 	for (; d->n_storage < info.n_storage; d->n_storage++)
 		d->storage[d->n_storage] = hv_xstrdup(info.storage[d->n_storage]);
-	hv__step_definition__free_unpacked(changes_of(s)->definition, NULL);
-	changes_of(s)->definition = d;
+	hv__step_definition__free_unpacked(step_result(s)->definition, NULL);
+	step_result(s)->definition = d;
 	return true;
 }
 
 void step_set_data(struct step *s, const ProtobufCMessage *data)
 {
-	ProtobufCBinaryData *packed = &changes_of(s)->data;
+	ProtobufCBinaryData *packed = &step_result(s)->data;
 
 	packed->data = hv_xrealloc(packed->data, 1, protobuf_c_message_get_packed_size(data) + 1);
 	packed->len = protobuf_c_message_pack(data, packed->data);
@@ -91,7 +92,7 @@ void step_set_data(struct step *s, const ProtobufCMessage *data)
 
 void step_set_next(struct step *s, const char *step)
 {
-	Hv__StepResult *r = changes_of(s);
+	Hv__StepResult *r = step_result(s);
 
 	if (r->next != protobuf_c_empty_string)
 		free(r->next);
@@ -166,6 +167,7 @@ static enum job_step call_and_look(struct step *s)
 				    : hv_xasprintf("step %s", s->task->step);
 		job_time_out(j, what);
 	}
+	measure_after_step(s);
 	look(s, &sight);
 	if (j->rc == HV_OK || sight.observed != HV__OBSERVED__OBSERVED_UNKNOWN)
 		return JOB_DONE;

@@ -76,6 +76,8 @@ bool step_cancelled(const struct step *s);
 bool step_set_definition(struct step *s, const char *xml);
 void step_set_data(struct step *s, const ProtobufCMessage *data);
 void step_set_next(struct step *s, const char *step);
+/* For the other parts. */
+Hv__StepResult *step_result(struct step *s);
 
 /* Success without a text. The latest text of a step is shown when the task ends. */
 enum job_step step_done(struct step *s);

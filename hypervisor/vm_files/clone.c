@@ -11,6 +11,7 @@
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
 #include "proto/text_digest.h"
+#include "storage/qemu_img.h"
 #include "storage/volume.h"
 
 #include <inttypes.h>
@@ -113,6 +114,21 @@ static void size_disks(const Hv__VmSpec *spec, Hv__VmFiles *files)
 		     n);
 }
 
+/* With these a quota refuses before the copy. A source that cannot be read here is measured after it. */
+static void note_source_sizes(Hv__VmFiles *files)
+{
+	for (size_t i = 0; i < files->n_files; i++) {
+		Hv__NewFile *file = files->files[i];
+		_cleanup_free_ char *why = NULL;
+		struct disk_image image;
+
+		if (file->kind == HV__NEW_FILE__KIND__DISK && !file->bytes &&
+		    *file->source == '/' &&
+		    qemu_img_info(file->source, file->source_format, &image, &why) == HV_OK)
+			file->source_bytes = image.virtual_bytes;
+	}
+}
+
 static void add_setting(Hv__VmChange *change, const char *key, uint64_t value, const char *unit)
 {
 	Hv__KeyValue *pair = value ? MESSAGE_NEW(key_value) : NULL;
@@ -187,6 +203,7 @@ xmlDocPtr clone_definition(const Hv__VmSpec *spec, Hv__VmFiles *files)
 	files->thin = spec->thin;
 	files->live = spec->live;
 	size_disks(spec, files);
+	note_source_sizes(files);
 	set_resources(doc, spec);
 	if (*spec->user_data)
 		set_seed(doc, spec, files);

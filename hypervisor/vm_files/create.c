@@ -70,11 +70,14 @@ void create_check_size(const char *image, uint64_t image_bytes, uint64_t disk_by
 		     image, HV_SIZE_TEXT(image_bytes));
 }
 
-static void check_image(const char *path, uint64_t disk_bytes)
+/* Returns its size; 0 for a compressed one. */
+static uint64_t check_image(const char *path, uint64_t disk_bytes)
 {
 	const struct foreign_image image = {.path = path, .name = path};
+	uint64_t bytes = foreign_image_bytes(&image);
 
-	create_check_size(path, foreign_image_bytes(&image), disk_bytes);
+	create_check_size(path, bytes, disk_bytes);
+	return bytes;
 }
 
 static bool on_bus(const struct draft *d, const char *bus)
@@ -87,10 +90,11 @@ static void put_disk(struct draft *d, size_t index, uint64_t bytes)
 	_cleanup_free_ char *name =
 	    hv_xasprintf("%s%c.qcow2", on_bus(d, "virtio") ? "vd" : "sd", (char)('a' + index));
 	const char *image = index == 0 ? d->spec->image : "";
+	Hv__NewFile *file = files_add(d->files, HV__NEW_FILE__KIND__DISK, name, image);
 
 	if (*image && !storage_at_has(image, NEEDS_OPEN)) /* else when it is fetched */
-		check_image(image, bytes);
-	files_add(d->files, HV__NEW_FILE__KIND__DISK, name, image)->bytes = bytes;
+		file->source_bytes = check_image(image, bytes);
+	file->bytes = bytes;
 	fprintf(d->out,
 		"    <disk type='file' device='disk'>\n"
 		"      <driver name='qemu' type='qcow2'/>\n"

@@ -6,6 +6,7 @@
 #include "resource/controller/arm.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/no_change.h"
+#include "resource/controller/quota.h"
 #include "resource/state/action.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -117,6 +118,8 @@ static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 		refusal = own_check(c, cmd);
 	if (refusal.rc == HV_OK)
 		refusal = conflicts_check(c, cmd, CONFLICTS_LATE);
+	if (refusal.rc == HV_OK)
+		refusal = quota_check(c, cmd);
 	if (refusal.rc != HV_OK)
 		return refusal;
 	switch (cmd->body_case) {
@@ -153,6 +156,8 @@ void admin_command(struct cluster *c, const Hv__Event *ev)
 		    "other commands took room while this one was checked against 'survive'");
 	else
 		a = dispatch(c, ev->command);
+	if (a.rc == HV_OK)
+		quota_reserve(c, ev->command);
 	if (a.rc == HV_OK && takes_room)
 		admission_note(c);
 	action_reply(c->out, ev, a.rc, a.text, a.hint, a.op);

@@ -97,6 +97,7 @@ struct answer admin_network_remove(struct cluster *c, const char *actor,
 	was = description(net->vlan, net->bridge);
 	journal_why(c, SEV_NOTICE, "network", net->name, was, "removed",
 		    WHY(ADMIN, .subject = actor));
+	projects_forget_network(c, net->name);
 	network_delete(c, net);
 	return answer_ok(0);
 }

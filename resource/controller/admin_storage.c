@@ -330,6 +330,7 @@ struct answer admin_storage_remove(struct cluster *c, const char *actor,
 		return a;
 	journal_why(c, SEV_NOTICE, "storage", s->name, storage_kind_name(s->kind), "removed",
 		    WHY(ADMIN, .subject = actor));
+	projects_forget_storage(c, s->name);
 	storage_delete(c, s);
 	storages_renew(c);
 	c->freed = true;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Enters a new or restored VM into the state. */
+#include "base/text.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/memory_bounds.h"
+#include "resource/controller/quota.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/tagging.h"
 #include "resource/controller/vm_attribute.h"
@@ -68,6 +70,20 @@ static void set_labels(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 			vm_attribute_set(c, vm, "notes", cmd->attributes[i]->value);
 }
 
+/* Below the gate the field is ignored, as the hosts of earlier releases do. */
+static bool names_project(const struct cluster *c, const Hv__VmAdd *cmd)
+{
+	return gate_open(c, GATE_PROJECTS) && *cmd->project;
+}
+
+static void join_project(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
+{
+	former_vm_return(c, vm);
+	if (names_project(c, cmd))
+		text_set(&vm->project, cmd->project);
+	quota_set_disks(vm, cmd->disks);
+}
+
 struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__VmAdd *cmd, bool seek)
 {
 	uint64_t largest = largest_node_mib(c);
@@ -84,6 +100,8 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 	if (vm)
 		return answer_no(HV_EXISTS, "hvcluster vm list", "VM '%s' has the uuid %s already",
 				 vm->name, cmd->uuid);
+	if (names_project(c, cmd) && !cluster_project(c, cmd->project))
+		return answer_no_project(cmd->project);
 	if (largest && cmd->mem_mib > largest)
 		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
 				 "'%s' needs %llu MiB, the largest host has %llu MiB", cmd->name,
@@ -113,6 +131,7 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 	if (seek)
 		whereabouts_seek(c, vm);
 	hv_assert(vm_index(c, vm));
+	join_project(c, vm, cmd);
 	set_labels(c, vm, cmd);
 	tie_to_disks(c, vm, cmd, restored);
 	if (restored)

@@ -96,6 +96,8 @@ uint64_t command_object_hash(const struct cluster *c, const Hv__Command *cmd)
 	case HV__COMMAND__BODY_API_SET:
 	case HV__COMMAND__BODY_ACCESS_PROVIDER_SET:
 		return hash_of(&record_api, &c->api);
+	case HV__COMMAND__BODY_PROJECT_SET:
+		return hash_of(&record_project, cluster_project(c, cmd->project_set->name));
 	case HV__COMMAND__BODY_NETWORK_ADD:
 		return hash_of(&record_network, cluster_network(c, cmd->network_add->name));
 	case HV__COMMAND__BODY_BACKUP_JOB_ADD:
@@ -155,6 +157,7 @@ bool command_made_no_change(const struct cluster *c, const Hv__Command *cmd, uin
 	case HV__COMMAND__BODY_VM_PAUSE:
 		return rests_in(c, cmd->vm_pause->name, VM_PAUSED);
 	case HV__COMMAND__BODY_VM_SET:
+	case HV__COMMAND__BODY_PROJECT_ASSIGN:
 	case HV__COMMAND__BODY_VM_LOCK:
 	case HV__COMMAND__BODY_SETTING_SET:
 	case HV__COMMAND__BODY_NODE_DRAIN:

@@ -102,6 +102,7 @@ bool whereabouts_seen(struct cluster *c, struct vm *vm, hv_node_id node, Hv__Obs
 	if ((!runs && observed != HV__OBSERVED__OBSERVED_PAUSED) || vm->removing)
 		return true;
 	vm->is_template = false; /* the restored backup is older than `vm untemplate` */
+	projects_forget_template(c, vm->uuid);
 	leave_running(c, vm, n);
 	search_over(c, vm);
 	if (runs) {

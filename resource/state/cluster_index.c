@@ -193,6 +193,8 @@ bool vm_index(struct cluster *c, struct vm *vm)
 void vm_delete(struct cluster *c, struct vm *vm)
 {
 	rules_forget_vm(c, vm);
+	former_vm_add(c, vm);
+	projects_forget_template(c, vm->uuid);
 	downtime_forget_vm(c, vm);
 	storage_needs(c, vm, NULL, 0, 0);
 	vm_count_node(c, vm, false);

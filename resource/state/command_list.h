@@ -49,6 +49,9 @@
 	X(IMAGE_CHANGE,   image_change,   ImageChange,   image_change_valid, prepare_nothing,       GATE_IMAGES,         false, false, NO_VM) \
 	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_nothing,       GATE_NETWORKS,       false, false, NO_VM) \
 	X(NETWORK_REMOVE, network_remove, NetworkRemove, any_valid,          prepare_network_remove, GATE_NETWORKS,      false, false, NO_VM) \
+	X(PROJECT_SET,    project_set,    ProjectSet,    any_valid,          prepare_nothing,       GATE_PROJECTS,       false, false, NO_VM) \
+	X(PROJECT_REMOVE, project_remove, ProjectRemove, any_valid,          prepare_nothing,       GATE_PROJECTS,       false, false, NO_VM) \
+	X(PROJECT_ASSIGN, project_assign, ProjectAssign, any_valid,          prepare_nothing,       GATE_PROJECTS,       false, false, PER_VM) \
 	X(BACKUP_TARGET_ADD, backup_target_add, BackupTargetAdd, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \
 	X(BACKUP_TARGET_REMOVE, backup_target_remove, BackupTargetRemove, any_valid, prepare_nothing, GATE_BACKUP,       false, false, NO_VM) \
 	X(BACKUP_PASSWORD, backup_password, BackupPassword, any_valid,       prepare_nothing,       GATE_BACKUP_PASSWORD, false, false, NO_VM) \

@@ -87,6 +87,12 @@ static uint64_t hash_globals(const struct cluster *c)
 	return h;
 }
 
+/* Begins with 0, so that a cluster without projects and grants adds nothing. */
+static uint64_t hash_projects(const struct cluster *c)
+{
+	return record_hash(0, &record_projects, &c->projects);
+}
+
 static void renew(struct cluster *c, uint64_t *old, uint64_t new)
 {
 	c->digest += new - *old;
@@ -134,13 +140,16 @@ void digest_update(struct cluster *c)
 			renew(c, &c->rules[i]->hash, hash_rule(c->rules[i]));
 		c->rules[i]->touched = false;
 	}
+	if (c->projects.touched)
+		renew(c, &c->projects.hash, hash_projects(c));
+	c->projects.touched = false;
 	c->n_touched_vms = c->n_touched_ops = 0;
 	c->globals_hash = hash_globals(c);
 }
 
 uint64_t digest_full(const struct cluster *c)
 {
-	uint64_t sum = hash_globals(c);
+	uint64_t sum = hash_globals(c) + hash_projects(c);
 
 	for (size_t i = 0; i < c->vms.count; i++)
 		sum += hash_vm(c->vms.items[i]);
@@ -173,7 +182,7 @@ static uint64_t figures_of(const struct set *vms)
 uint64_t cluster_forecast_stamp(const struct cluster *c)
 {
 	_cleanup_free_ struct cluster *rest = hv_xmemdup(c, sizeof(*c));
-	uint64_t sum = c->digest;
+	uint64_t sum = c->digest - c->projects.hash;
 
 	rest->index = rest->now_us = rest->wall_ms = rest->test_us = rest->test_op = 0;
 	rest->origin_ms = rest->admitted_index = 0;

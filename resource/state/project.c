@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/project.h"
 
+#include "base/text.h"
 #include "resource/state/cluster_priv.h"
 
 const struct projects *cluster_projects(const struct cluster *c)
@@ -32,7 +33,8 @@ const struct former_vm *cluster_former_vm(const struct cluster *c, const char *u
 {
 	const struct projects *p = &c->projects;
 
-	return p->n_former ? bsearch(uuid, p->former, p->n_former, sizeof(*p->former), by_key) : NULL;
+	return p->n_former ? bsearch(uuid, p->former, p->n_former, sizeof(*p->former), by_key)
+			   : NULL;
 }
 
 const struct project *project_of_uuid(const struct cluster *c, const char *uuid)
@@ -49,4 +51,54 @@ bool project_list_has(char *const *list, size_t count, const char *name)
 		if (strcmp(list[i], name) == 0)
 			return true;
 	return false;
+}
+
+static bool is_same(const char *item, const char *name)
+{
+	return strcmp(item, name) == 0;
+}
+
+static bool is_image_in(const char *item, const char *storage)
+{
+	return text_starts(item, storage) && item[strlen(storage)] == ':';
+}
+
+static void drop(struct cluster *c, char **list, size_t *count,
+		 bool (*matches)(const char *item, const char *name), const char *name)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < *count; i++)
+		if (matches(list[i], name))
+			free(list[i]);
+		else
+			list[kept++] = list[i];
+	if (kept != *count)
+		projects_touch(c);
+	*count = kept;
+}
+
+#define DROP_FROM_ALL(c, list, matches, name)                                                      \
+	for (size_t i = 0; i < (c)->projects.n_items; i++)                                         \
+	drop(c, (c)->projects.items[i].list, &(c)->projects.items[i].n_##list, matches, name)
+
+void projects_forget_network(struct cluster *c, const char *name)
+{
+	DROP_FROM_ALL(c, networks, is_same, name);
+}
+
+void projects_forget_storage(struct cluster *c, const char *name)
+{
+	DROP_FROM_ALL(c, storages, is_same, name);
+	DROP_FROM_ALL(c, images, is_image_in, name);
+}
+
+void projects_forget_target(struct cluster *c, const char *name)
+{
+	DROP_FROM_ALL(c, backup_targets, is_same, name);
+}
+
+void projects_forget_template(struct cluster *c, const char *uuid)
+{
+	DROP_FROM_ALL(c, templates, is_same, uuid);
 }

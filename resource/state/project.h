@@ -7,8 +7,13 @@
 
 #define PROJECTS_MAX 1024
 #define PROJECT_LIST_MAX 64
+#define PROJECT_DESCRIPTION_MAX 200
 #define FORMER_VMS_MAX 8192
 #define QUOTA_UNLIMITED UINT64_MAX
+
+/* The members that the structs below share with the messages of proto/projects.proto. */
+#define PROJECT_AMOUNTS(X) X(vms) X(vcpus) X(memory_mib) X(disk_mib) X(snapshots)
+#define PROJECT_LISTS(X) X(networks) X(storages) X(templates) X(images) X(backup_targets) X(tags)
 
 struct project_amounts {
 	uint64_t vms, vcpus, memory_mib, disk_mib, snapshots;
@@ -27,6 +32,8 @@ struct project {
 struct former_vm {
 	char *uuid, *name, *project;
 	uint64_t index; /* of the log, at its removal */
+	uint64_t disk_mib;
+	bool has_backups;
 };
 
 struct projects {
@@ -54,5 +61,19 @@ const struct project *project_of_uuid(const struct cluster *c, const char *uuid)
 bool project_list_has(char *const *list, size_t count, const char *name);
 /* `p` may be NULL. */
 #define project_lists(p, list, name) ((p) && project_list_has((p)->list, (p)->n_##list, name))
+
+/* These take what is removed out of all projects' lists. A storage takes its images along. */
+void projects_forget_network(struct cluster *c, const char *name);
+void projects_forget_storage(struct cluster *c, const char *name);
+void projects_forget_target(struct cluster *c, const char *name);
+void projects_forget_template(struct cluster *c, const char *uuid);
+
+/* ---- former_vm.c */
+struct vm;
+/* The VM leaves the cluster. */
+void former_vm_add(struct cluster *c, const struct vm *vm);
+/* A new VM with a former one's UUID gets that one's project, and ends its record. */
+void former_vm_return(struct cluster *c, struct vm *vm);
+void former_vms_forget(struct cluster *c, const char *project);
 
 #endif

@@ -37,6 +37,8 @@ static const struct field former_vm_fields[] = {
 	NAME(2, name),
 	NAME(3, project),
 	NUMBER(4, index),
+	NUMBER(5, disk_mib),
+	NUMBER(6, has_backups),
 };
 TABLE(former_vm, "a removed VM of a project is damaged");
 #undef OF

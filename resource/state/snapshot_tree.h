@@ -52,6 +52,7 @@ struct vm_snapshot {
 	uint64_t wall_ms;
 	bool running; /* the VM ran when the snapshot was taken */
 	bool frozen;  /* and the guest's file systems were frozen */
+	bool differs; /* its memory may have devices that its definition lacks */
 	struct snapshot_disk *disks;
 	size_t n_disks;
 	uint32_t memory;	 /* a file, or 0 */
@@ -59,6 +60,7 @@ struct vm_snapshot {
 	char *definition_hash;	 /* a changed file is refused */
 	char *vm_name;		 /* libvirt restores memory only under the same name */
 	uint32_t mem_mib, vcpus; /* of that definition; 0: taken before GATE_SURVIVE */
+	uint64_t disk_mib; /* the VM counts with at least this much; 0: taken outside a project */
 };
 
 struct snapshot_tree {

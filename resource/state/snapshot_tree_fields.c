@@ -42,6 +42,8 @@ static const struct field vm_snapshot_fields[] = {
 	NAME(11, vm_name),
 	NUMBER(730, mem_mib),
 	NUMBER(731, vcpus),
+	NUMBER(2800, disk_mib),
+	NUMBER(2801, differs),
 };
 TABLE(vm_snapshot, "a VM's snapshot is damaged");
 #undef OF

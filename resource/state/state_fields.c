@@ -363,7 +363,7 @@ static const struct field cluster_fields[] = {
 	OWNED(1300, networks, network, NETWORKS_MAX),
 	NUMBER(1960, detect_ms),
 	RECORD(1990, api, api),
-	RECORD(2800, projects, projects),
+	SIZED(2800, projects, RECORD, .record = &record_projects, .flags = FIELD_HASHED),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

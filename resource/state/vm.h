@@ -155,7 +155,10 @@ struct vm {
 	bool awaits_start;	  /* a change applies only once the present run has ended */
 	struct vm_size next_size; /* once the present run has ended; all 0: unchanged */
 	struct nvram_move nvram_move;
-	char *project; /* its name (project.h); NULL: none */
+	char *project;	     /* its name (project.h); NULL: none */
+	uint64_t disk_mib;   /* in a project: its disks together (quota.h) */
+	bool disks_measured; /* `disk_mib` has all of them */
+	bool had_backups;    /* when it was a project's former VM */
 	struct reason reason;
 	/* derived, rebuilt on decode, never encoded: */
 	hv_op_id request;   /* the VM_REQUEST in progress, 0 none */

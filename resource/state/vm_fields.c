@@ -186,6 +186,9 @@ static const struct field vm_fields[] = {
 	NUMBER(2328, nvram_move.keep_old),
 	NUMBER(2510, ran_since_us),
 	TEXT(2800, project),
+	NUMBER(2801, disk_mib),
+	NUMBER(2802, disks_measured),
+	NUMBER(2803, had_backups),
 };
 static bool vm_valid(const void *item)
 {

@@ -5,6 +5,7 @@
 
 #include "proto/ids.h"
 #include "proto/image.h"
+#include "resource/state/project.h"
 
 #define TASKS_MAX 256 /* in a cluster; each is looked at after every event */
 #define TASK_CLAIMS_MAX 64
@@ -68,6 +69,9 @@ struct vm_task {
 	uint64_t retry_us; /* a failed step is repeated then */
 	uint32_t rc;	   /* of the first step that failed: the task's outcome */
 	char *text;	   /* of that step, else the latest text of a step */
+	struct project_amounts reserved; /* the VM counts with at least this much (quota.h) */
+	bool bound;			 /* its project's quota may end it */
+	bool by_grant;			 /* an owner has asked for it */
 };
 
 /* The move of an NVRAM file that waits for the VM's next start. The names are those of diskmove.proto. */

@@ -33,6 +33,9 @@ static const struct field vm_task_fields[] = {
 	SENTENCE(24, last_error),
 	NUMBER(1560, shares_other),
 	NUMBER(1740, target),
+	RECORD(2800, reserved, project_amounts),
+	NUMBER(2801, bound),
+	NUMBER(2802, by_grant),
 };
 TABLE(vm_task, "a VM's task is damaged");
 #undef OF

@@ -243,6 +243,7 @@ struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
 	journal_why(c, SEV_NOTICE, "backup target", t->name, "", "removed",
 		    WHY(ADMIN, .subject = actor));
 	forget_records(c, t->name);
+	projects_forget_target(c, t->name);
 	record_list_remove(b->targets, &b->n_targets, &record_backup_target, (void *)t);
 	return a;
 }

@@ -276,6 +276,8 @@ struct answer admin_replica_accept(struct cluster *c, const char *actor,
 		add = *cmd->vm;
 		add.started = add.restored = false;
 		add.n_attributes = 0;
+		add.project = (char *)"";
+		add.disks = NULL;
 		a = admin_vm_insert(c, actor, &add, false);
 	}
 	if (a.rc != HV_OK) {

@@ -149,10 +149,22 @@ static const char *cleanup(const struct cluster *c, struct vm *vm, Hv__SnapshotT
 	return TASK_END;
 }
 
+/* The host judges an owner's revert by the snapshot's definition (hypervisor/task/reach.h). */
+static bool may_be_judged(struct vm *vm, const Hv__SnapshotTask *d)
+{
+	const struct vm_snapshot *s = snapshot_find(&vm->snapshots, d->name);
+
+	if (!vm->task->by_grant || !d->memory || !s || !s->differs)
+		return true;
+	return snapshot_fail(vm, HV_REFUSED,
+			     "the snapshot was taken while a change waited for the next start: "
+			     "revert with --without-memory");
+}
+
 static const char *checked(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
 	if (d->action == ACTION(REVERT))
-		return snapshot_plan_revert(c, vm, d) ? BRANCH : CLEANUP;
+		return may_be_judged(vm, d) && snapshot_plan_revert(c, vm, d) ? BRANCH : CLEANUP;
 	snapshot_drop_asked(&vm->snapshots, d);
 	return CLEANUP;
 }

@@ -350,6 +350,7 @@ static struct vm_snapshot *add_snapshot(const struct cluster *c, struct vm *vm,
 								 : (uint32_t)vm->mem_mib;
 		s->vcpus = vm->next_size.vcpus > vm->vcpus ? vm->next_size.vcpus : vm->vcpus;
 	}
+	s->disk_mib = vm->disk_mib;
 	s->n_disks = n_disks;
 	s->disks = hv_xcalloc(n_disks, sizeof(*s->disks));
 	return s;
@@ -410,6 +411,7 @@ bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__Sna
 	    *d->description ? hv_xstrndup(d->description, SNAPSHOT_DESCRIPTION_MAX) : NULL;
 	s->frozen = d->frozen;
 	s->memory = plain_file(t, d->memory_file);
+	s->differs = s->memory && vm->awaits_start && gate_open(c, GATE_PROJECTS);
 	s->definition = plain_file(t, d->definition_file);
 	s->definition_hash = hv_xstrdup(d->definition_hash);
 	for (size_t i = 0; i < s->n_disks; i++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/task/task.h"
 
+#include "resource/controller/quota.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
@@ -197,6 +198,17 @@ static void host_checked(struct cluster *c, struct vm *vm, const Hv__OpResult *r
 		task_step_ended(c, vm, res->rc, text, next);
 }
 
+static void end_step(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
+{
+	const char *next = take_changes(c, vm, res->step);
+	_cleanup_free_ char *excess = quota_step_done(c, vm, res->step);
+
+	if (excess)
+		task_step_ended(c, vm, HV_LIMIT, excess, NULL);
+	else
+		task_step_ended(c, vm, res->rc, res->text, next);
+}
+
 void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResult *res)
 {
 	struct vm *vm = vm_get(c, op->vm);
@@ -237,5 +249,5 @@ void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResul
 		t->retry_us = c->now_us + RETRY_US;
 		return;
 	}
-	task_step_ended(c, vm, res->rc, res->text, take_changes(c, vm, res->step));
+	end_step(c, vm, res);
 }

@@ -50,11 +50,14 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 		_cleanup_task_data_ Hv__VmTemplate *d = task_data(vm, &hv__vm_template__descriptor);
 
 		vm->is_template = d->repeated;
+		if (!vm->is_template)
+			projects_forget_template(c, vm->uuid);
 		return d->repeated ? TASK_END : next;
 	}
 	if (rc != HV_OK || !task_at(vm, "template-check"))
 		return next;
 	vm->is_template = false;
+	projects_forget_template(c, vm->uuid);
 	if (vm->restored) /* it may have run between the backup and the restore */
 		overlay_doubt(c, vm);
 	return next;

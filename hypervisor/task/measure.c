@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/task/measure.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/pool_disk.h"
+#include "hypervisor/query/query.h"
+#include "hypervisor/storage/host.h"
+#include "proto/change.pb-c.h"
+#include "proto/new_files.h"
+#include "storage/qemu_img.h"
+
+#include <jansson.h>
+
+#define MEASURE_US (20 * HV_US_PER_S) /* for all disks of a definition */
+
+struct gauge {
+	virConnectPtr v;
+	virDomainPtr domain;		/* runs on these disks; or NULL */
+	const Hv__VmChange *change;	/* its new disk does not exist yet */
+	const Hv__VmFiles *files;	/* nor do these */
+	const Hv__SnapshotTask *revert; /* its images are not rolled back yet */
+	uint64_t until_us;
+};
+
+/* ---- one disk. A size of 0 is not known. */
+
+static bool succeeds(const struct gauge *g, struct program *p)
+{
+	uint64_t now = mono_us();
+
+	return now < g->until_us && program_wait(p, (uint32_t)((g->until_us - now) / 1000)) &&
+	       !program_error(p);
+}
+
+static uint64_t bytes_of_file(const struct gauge *g, xmlNodePtr disk)
+{
+	const char *format = tree_get(disk, "driver", "type");
+	_cleanup_program_ struct program *p =
+	    qemu_img_describe(device_source(disk), *format ? format : "raw");
+	json_auto_t *info = succeeds(g, p) ? json_loads(program_output(p), 0, NULL) : NULL;
+
+	return (uint64_t)json_integer_value(json_object_get(info, "virtual-size"));
+}
+
+static uint64_t bytes_of_volume(const struct gauge *g, xmlNodePtr disk, const char *name)
+{
+	_cleanup_message_ Hv__RbdImage *way = host_way_to_disk(g->v, disk);
+	_cleanup_program_ struct program *p = NULL;
+
+	if (!way)
+		return 0;
+	for (size_t i = 0; g->revert && i < g->revert->n_disks; i++) {
+		const char *rest = text_after(g->revert->disks[i]->overlay, name);
+
+		if (rest && *rest == '@')
+			message_set(&way->snapshot, rest + 1);
+	}
+	p = host_calls_of(disk_kind(disk))->start_by_way(VOLUME_SIZE, way);
+	return succeeds(g, p) ? strtoull(program_output(p), NULL, 10) : 0;
+}
+
+static uint64_t mib_of(const struct gauge *g, xmlNodePtr disk)
+{
+	_cleanup_free_ char *name = disk_path(disk);
+	virDomainBlockInfo info = {0};
+
+	if (g->change && strcmp(name, g->change->new_file) == 0)
+		return disk_mib_of(g->change->new_bytes);
+	for (size_t i = 0; g->files && i < g->files->n_files; i++) {
+		_cleanup_free_ char *planned = new_file_name(g->files, g->files->files[i]);
+
+		if (strcmp(name, planned) == 0)
+			return new_file_disk_mib(g->files->files[i]);
+	}
+	if (disk_has(disk, NEEDS_OPEN))
+		return disk_mib_of(bytes_of_volume(g, disk, name));
+	if (*name == '/')
+		return disk_mib_of(bytes_of_file(g, disk));
+	return g->domain && virDomainGetBlockInfo(g->domain, device_key(disk), &info, 0) == 0
+		   ? disk_mib_of(info.capacity)
+		   : 0;
+}
+
+static void add_up(struct gauge g, const char *xml, Hv__DiskTotal *total)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	g.until_us = mono_us() + MEASURE_US;
+	total->complete = doc != NULL;
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		uint64_t mib;
+
+		if (!disk_is_written(disk))
+			continue;
+		pool_disk_resolve(disk);
+		mib = mib_of(&g, disk);
+		total->mib += mib;
+		total->complete &= mib != 0;
+	}
+}
+
+enum hv_rc query_disk_total(struct query *q, const Hv__DiskTotalQuery *request,
+			    Hv__DiskTotal *reply)
+{
+	virConnectPtr v = query_libvirt(q);
+	_cleanup_domain_ virDomainPtr domain =
+	    v && *q->head->uuid ? virDomainLookupByUUIDString(v, q->head->uuid) : NULL;
+
+	if (!v)
+		return HV_HYPERVISOR_DOWN;
+	add_up((struct gauge){.v = v, .domain = domain},
+	       *request->xml ? request->xml : q->head->xml, reply);
+	return HV_OK;
+}
+
+/* ---- steps */
+
+/* A step that has done its work must not time out over its measurement. */
+static void add_up_in(struct step *s, struct gauge g, const char *xml, Hv__DiskTotal *total)
+{
+	uint64_t needed_us = mono_us() + MEASURE_US + JOB_STUCK_US;
+
+	if (s->job->deadline_us < needed_us)
+		s->job->deadline_us = needed_us;
+	g.v = s->v;
+	g.domain = s->domain;
+	add_up(g, xml, total);
+}
+
+static uint64_t tell_present(struct step *s)
+{
+	Hv__StepResult *r = step_result(s);
+
+	message_freep(&r->disks);
+	r->disks = MESSAGE_NEW(disk_total);
+	add_up_in(s, (struct gauge){0}, r->definition ? r->definition->xml : s->xml, r->disks);
+	return r->disks->mib;
+}
+
+static Hv__ProjectAmounts *wanted(struct step *s)
+{
+	Hv__StepResult *r = step_result(s);
+
+	if (!r->wanted)
+		r->wanted = MESSAGE_NEW(project_amounts);
+	return r->wanted;
+}
+
+static void tell_wanted(struct step *s, struct gauge g, const char *xml)
+{
+	Hv__DiskTotal total = HV__DISK_TOTAL__INIT;
+	struct domain_info info;
+
+	add_up_in(s, g, xml, &total);
+	wanted(s)->disk_mib = total.mib;
+	if (domain_xml_parse(xml, strlen(xml), &info, NULL) != HV_OK)
+		return;
+	wanted(s)->vcpus = info.current_vcpus;
+	wanted(s)->memory_mib = info.mem_mib;
+}
+
+void measure_revert(struct step *s, const Hv__SnapshotTask *d, const char *xml)
+{
+	if (s->task->measures)
+		tell_wanted(s, (struct gauge){.revert = d}, xml);
+}
+
+void measure_growth(struct step *s, uint64_t from_bytes, uint64_t to_bytes)
+{
+	if (s->task->measures)
+		wanted(s)->disk_mib =
+		    tell_present(s) + disk_mib_of(to_bytes) - disk_mib_of(from_bytes);
+}
+
+static bool is_at(const struct step *s, const char *step)
+{
+	return strcmp(s->task->step, step) == 0;
+}
+
+static void measure_change(struct step *s)
+{
+	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
+
+	if (!text_starts(change->verb, "disk ") && strcmp(change->verb, "vm edit") != 0)
+		return;
+	tell_present(s);
+	if (is_at(s, "change-check"))
+		tell_wanted(s, (struct gauge){.change = change}, change->xml);
+}
+
+static void measure_replacement(struct step *s)
+{
+	const Hv__VmFiles *files = step_data(s, &hv__vm_files__descriptor);
+
+	tell_wanted(s, (struct gauge){.files = files}, files->replacement->xml);
+}
+
+void measure_after_step(struct step *s)
+{
+	if (!s->task->measures)
+		return;
+	/* These may have changed a disk before they failed. */
+	if (is_at(s, "change-apply"))
+		measure_change(s);
+	else if (is_at(s, "resize-grow") || is_at(s, "snapshot-rollback"))
+		tell_present(s);
+	if (s->job->rc != HV_OK)
+		return;
+	if (is_at(s, "change-check"))
+		measure_change(s);
+	else if (is_at(s, "replace-check"))
+		measure_replacement(s);
+	else if (is_at(s, "snapshot-inspect") || is_at(s, "snapshot-switch") ||
+		 is_at(s, "replace-switch"))
+		tell_present(s);
+	else if (is_at(s, "files-make") ||
+		 (is_at(s, "backup-restore") && strcmp(s->task->kind, "restore") == 0))
+		wanted(s)->disk_mib = tell_present(s);
+}
