@@ -10,6 +10,9 @@
     const FETCHES_MAX = 4;
     const PROBE_PAUSE_MS = 3000;
     const PROBE_LIMIT_MS = 6000;
+    const LOGIN_LIMIT_MS = 60000;
+    /** In sessionStorage while the browser is at the login provider: the route to come back to. */
+    const ROUTE_KEY = "hvcluster-login-route";
 
     /** @type {Set<Process>} */
     const running = new Set();
@@ -165,10 +168,14 @@
         }
     }
 
-    /** @param {string} method @param {Record<string, string>} [headers] @returns {Promise<{status: number, answer: any}>} 0: no answer */
-    async function askSession(method, headers) {
+    /**
+     * @param {string} method @param {string} path @param {Record<string, string>} [headers]
+     * @returns {Promise<{status: number, answer: any}>} 0: no answer
+     */
+    async function ask(method, path, headers) {
+        const signal = AbortSignal.timeout(path === "session" ? PROBE_LIMIT_MS : LOGIN_LIMIT_MS);
         try {
-            const response = await fetch("v1/session", { method, headers, signal: AbortSignal.timeout(PROBE_LIMIT_MS) });
+            const response = await fetch(`v1/${path}`, { method, headers, signal });
             return { status: response.status, answer: response.status === 204 ? {} : await response.json() };
         } catch {
             return { status: 0, answer: { error: { code: "DISCONNECTED", text: "The host does not answer.", hint: "" } } };
@@ -179,19 +186,53 @@
     const session = {
         user: undefined,
         hasEnded: false,
+        provider: "",
+        isReturning: false,
+        failure: null,
         onchange: () => {},
         // Loading the page again drops whatever the former user has seen or begun.
         async logIn(token) {
-            const { answer } = await askSession("POST", { Authorization: `Bearer ${encodeURIComponent(token)}` });
+            const { answer } = await ask("POST", "session", { Authorization: `Bearer ${encodeURIComponent(token)}` });
             return answer.error ?? location.reload();
         },
+        async logInAtProvider() {
+            const { answer } = await ask("POST", "login");
+            if (answer.error) return answer.error;
+            sessionStorage.setItem(ROUTE_KEY, location.hash);
+            location.assign(answer.url);
+        },
+        // The cookie goes even if the host cannot end the login.
         async logOut() {
-            const { answer } = await askSession("DELETE");
+            if (session.user?.user) await ask("DELETE", "login");
+            const { answer } = await ask("DELETE", "session");
             return answer.error ?? location.reload();
         },
     };
 
+    async function findProvider() {
+        const { status, answer } = await ask("GET", "login");
+        if (status !== 200) return void setTimeout(findProvider, PROBE_PAUSE_MS);
+        session.provider = answer.title;
+        session.onchange();
+    }
+
+    /** The provider has sent the browser back, with its answer as the query. */
+    async function finishLogin() {
+        const query = location.search;
+        history.replaceState(null, "", location.pathname + (sessionStorage.getItem(ROUTE_KEY) ?? ""));
+        sessionStorage.removeItem(ROUTE_KEY);
+        session.user = null;
+        session.isReturning = true;
+        const { answer } = await ask("POST", `login/finish${query}`);
+        if (!answer.error) return location.reload();
+        session.isReturning = false;
+        session.failure = answer.error;
+        session.onchange();
+        findProvider();
+    }
+
     function endSession() {
+        if (session.user !== null) findProvider();
         session.hasEnded ||= Boolean(session.user);
         session.user = null;
         running.forEach((process) => process.lose());
@@ -205,13 +246,13 @@
      */
     async function probe(hasFailed) {
         const sentAt = Date.now();
-        const { status, answer } = await askSession("GET");
+        const { status, answer } = await ask("GET", "session");
         if (status === 401 || (status === 429 && !session.user)) endSession();
         if (session.user === null) return;
         const moved = status === 200 && session.user && answer.host !== session.user.host;
         const silentSince = moved ? Date.now() : !status && hasFailed ? sentAt : 0;
         running.forEach((process) => process.heardAt < silentSince && process.lose());
-        if (status === 200) session.user = answer;
+        if (status === 200) session.user = { ...answer, name: answer.user || answer.name };
         session.onchange();
         setTimeout(() => probe(!status), PROBE_PAUSE_MS * (document.hidden ? 10 : 1));
     }
@@ -227,5 +268,6 @@
     };
     Object.assign(window, { cockpit: standIn });
     document.documentElement.classList.add("standalone");
-    probe();
+    if (new URLSearchParams(location.search).has("state")) finishLogin();
+    else probe();
 }

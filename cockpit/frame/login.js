@@ -5,39 +5,49 @@ import { h, redraw } from "../lib/dom.js";
 import { toast } from "../lib/toasts.js";
 import { alertBox, button, errorBox, prose } from "../lib/widgets.js";
 
-/** @type {CliError | null} */
-let refusal = null;
-let busy = false;
+/** The ways of logging in that wait for an answer. A provider that hangs must not hold up a token. */
+const busy = { token: false, provider: false };
+
+/** @param {RemoteSession} session @param {keyof busy} way @param {() => Promise<RemoteError | void>} logIn */
+async function attempt(session, way, logIn) {
+    if (busy[way]) return;
+    busy[way] = true;
+    session.failure = null;
+    redraw();
+    session.failure = await logIn() ?? null;
+    // The browser's Back button may bring this page back from the provider's.
+    busy[way] = way === "token" && !session.failure;
+    redraw();
+}
 
 /** @param {RemoteSession} session @param {SubmitEvent} event */
-async function logIn(session, event) {
+function submitToken(session, event) {
+    const token = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("token")).trim();
     event.preventDefault();
-    if (busy) return;
-    busy = true;
-    refusal = null;
-    redraw();
-    const error = await session.logIn(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("token")).trim());
     // The hints of a bad token are for programs, and the form has its own.
-    if (error) refusal = new CliError(error.code, error.text, error.code === "BAD_TOKEN" ? "" : error.hint);
-    busy = !error;
-    redraw();
+    attempt(session, "token", () => session.logIn(token).then((error) => (error?.code === "BAD_TOKEN" ? { ...error, hint: "" } : error)));
 }
 
 /** @param {RemoteSession} session */
 export function loginView(session) {
+    const { failure, provider } = session;
+    if (session.isReturning) return h("main.login", { key: "returning" }, h("div.empty", { role: "status" }, "Logging in…"));
     return h("main.login", { key: "login" },
-        h("form.card.stack", { onsubmit: (/** @type {SubmitEvent} */ event) => logIn(session, event) },
+        h("form.card.stack", { onsubmit: (/** @type {SubmitEvent} */ event) => submitToken(session, event) },
             h("div", {}, h("h1", {}, "Log in to the cluster"), h("p.muted", {}, "hvcluster at ", location.host)),
-            refusal ? errorBox("Not logged in", refusal)
-                : session.hasEnded && alertBox("warning", "You were logged out", "Your access token has expired or was revoked."),
-            h("div.field", {},
+            failure ? errorBox("Not logged in", new CliError(failure.code, failure.text, failure.hint))
+                : session.hasEnded && alertBox("warning", "You were logged out",
+                    `Your ${provider && "login or "}access token has expired or was revoked.`),
+            Boolean(provider) && button(`Log in with ${provider}`, () => attempt(session, "provider", session.logInAtProvider), "primary",
+                { key: "provider", disabled: busy.provider }),
+            h("div.field", { key: "token" },
                 h("label", { for: "token" }, "Access token"),
                 h("input", {
                     id: "token", name: "token", type: "password", required: true, autocomplete: "current-password",
                     "aria-describedby": "token-help", onmount: (/** @type {HTMLElement} */ input) => input.focus(),
                 }),
                 h("small", { id: "token-help" }, prose("An administrator makes one with 'hvcluster access token add NAME --role ROLE'."))),
-            h("button.button.primary", { type: "submit", disabled: busy }, "Log in")));
+            h(`button.button.${provider ? "secondary" : "primary"}`, { type: "submit", disabled: busy.token }, "Log in")));
 }
 
 /** @param {RemoteSession} session */

@@ -25,11 +25,18 @@ interface RemoteError {
 /** Only the stand-in, base1/cockpit.js, has it. */
 interface RemoteSession {
     /** undefined: not known yet; null: nobody is logged in. */
-    user: { name: string, role: string, host: string, expires_wall_ms: number } | null | undefined;
+    user: { name: string, user: string, role: string, host: string, expires_wall_ms: number } | null | undefined;
     /** The token was valid when the page was loaded. */
     hasEnded: boolean;
+    /** The login provider's title; "": there is none. */
+    provider: string;
+    /** The browser is back from the provider, and the host has not judged the login yet. */
+    isReturning: boolean;
+    /** Of the latest attempt to log in. */
+    failure: RemoteError | null;
     onchange(): void;
     logIn(token: string): Promise<RemoteError | void>;
+    logInAtProvider(): Promise<RemoteError | void>;
     logOut(): Promise<RemoteError | void>;
 }
 

@@ -49,9 +49,9 @@ return axe.run({ preload: false, resultTypes: ["violations"] })
 
 
 class Browser:
-    """A fresh profile for the Cockpit or hvcluster-api at `url`. `driver` is Selenium's."""
+    """A fresh profile for the Cockpit or hvcluster-api at `url`, which reaches only that and `other_host`. `driver` is Selenium's."""
 
-    def __init__(self, url: str, timeout: float = 90, record_requests: bool = True) -> None:
+    def __init__(self, url: str, timeout: float = 90, record_requests: bool = True, other_host: str = "") -> None:
         self.url, self.timeout = url, timeout
         chromium, chromedriver = shutil.which("chromium"), shutil.which("chromedriver")
         if not chromium or not chromedriver:
@@ -60,7 +60,8 @@ class Browser:
         options.binary_location = chromium
         for option in OPTIONS + (("--no-sandbox",) if os.geteuid() == 0 else ()):
             options.add_argument(option)
-        options.add_argument(f"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {urlsplit(url).hostname}")
+        options.add_argument(f"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {urlsplit(url).hostname}"
+                             + (f", EXCLUDE {other_host}" if other_host else ""))
         options.accept_insecure_certs = url.startswith("https:")  # a lab's CA; other clients check its certificates
         options.add_experimental_option("prefs", {"credentials_enable_service": False})
         options.set_capability("goog:loggingPrefs", {"browser": "WARNING", "performance": "ALL" if record_requests else "OFF"})
@@ -176,7 +177,7 @@ class Browser:
     def accessibility_findings(self) -> list[str]:
         """What axe-core finds on the page as it is now. Needs npm."""
         if not self.script("return !!window.axe"):
-            subprocess.run([TOP / "tests/browser/linters/install"], check=True)
+            subprocess.run([TOP / "tests/browser/install", "linters"], check=True)
             self.script((TOP / "build-linters/node_modules/axe-core/axe.min.js").read_text())
         self.wait_drawn()
         return list(self.script(AXE))
