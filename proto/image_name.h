@@ -58,6 +58,26 @@ static inline bool image_name_valid(const char *name)
 	       !strstr(name, VM_FOLDER_SUFFIX "/") && strlen(name) <= HV_PATH_MAX;
 }
 
+/*
+ * Has a project's list this image, or with a NULL `name` any of the storage? "STORAGE:*" stands for ISOs
+ * only, because a VM's disk may lie among the images.
+ */
+static inline bool image_is_listed(char *const *list, size_t count, const char *storage,
+				   const char *name)
+{
+	size_t len = strlen(storage);
+
+	for (size_t i = 0; i < count; i++) {
+		if (strncmp(list[i], storage, len) != 0 || list[i][len] != ':')
+			continue;
+		if (!name || strcmp(list[i] + len + 1, name) == 0 ||
+		    (strcmp(list[i] + len, ":*") == 0 &&
+		     image_has_suffix(name, strlen(name), ".iso")))
+			return true;
+	}
+	return false;
+}
+
 /* A path, or "rbd:POOL/IMAGE". Malloc'ed. */
 static inline char *image_path_in(const char *place, const char *name)
 {

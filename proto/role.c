@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "proto/role.h"
 
+#include "proto/granted.h"
 #include "proto/query_kind.h"
 #include "proto/request_list.h"
 
@@ -58,5 +59,30 @@ enum role role_needed(const struct request_kind *kind)
 	REQUEST_LIST(ANSWER, HANDLE)
 #undef ANSWER
 #undef HANDLE
+	return ADMIN;
+}
+
+enum role role_granted(const struct request_kind *kind)
+{
+	if (kind->force)
+		return ADMIN;
+	if (kind->xml)
+		return OWNER;
+#define X(BODY, role)                                                                              \
+	if (kind->request == HV__CONTROL_REQUEST__BODY_COMMAND &&                                  \
+	    kind->command == HV__COMMAND__BODY_##BODY)                                             \
+		return role;
+	GRANTED_COMMANDS(X)
+#undef X
+#define X(NAME, role)                                                                              \
+	if (kind->request == HV__CONTROL_REQUEST__BODY_QUERY && kind->query == HV_QUERY_##NAME)    \
+		return role;
+	GRANTED_QUERIES(X)
+#undef X
+#define X(BODY, role)                                                                              \
+	if (kind->request == HV__CONTROL_REQUEST__BODY_##BODY)                                     \
+		return role;
+	GRANTED_REQUESTS(X)
+#undef X
 	return ADMIN;
 }
