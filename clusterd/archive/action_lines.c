@@ -84,6 +84,18 @@ static void name_cancelled(const struct step *s, hv_op_id id, Hv__ActionLine *l)
 	message_set(&l->details, op_kind_info(op->kind)->words);
 }
 
+/* Owners read the lines of their VMs, so a command about a namesake is none of those. */
+static const struct vm *named_vm(const struct step *s, const Hv__Command *cmd,
+				 const struct action *reply, const char *name)
+{
+	bool adds = cmd->body_case == HV__COMMAND__BODY_VM_ADD ||
+		    (cmd->body_case == HV__COMMAND__BODY_VM_TASK && cmd->vm_task->create);
+
+	if (cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP && *cmd->backup_upkeep->uuid)
+		return cluster_vm(s->c, cmd->backup_upkeep->uuid);
+	return adds && reply->rc != HV_OK ? NULL : cluster_vm_by_name(s->c, name);
+}
+
 static void add_command(struct step *s, const Hv__Command *cmd, const struct action *reply)
 {
 	const struct operation *op = reply->op ? cluster_op(s->c, reply->op) : NULL;
@@ -98,7 +110,7 @@ static void add_command(struct step *s, const Hv__Command *cmd, const struct act
 	message_set(&l->user, cmd->actor);
 	message_set(&l->vm, words.vm);
 	message_set(&l->node, words.node);
-	set_vm(s, l, *words.vm || !op ? cluster_vm_by_name(s->c, words.vm) : vm_of(s, op));
+	set_vm(s, l, *words.vm || !op ? named_vm(s, cmd, reply, words.vm) : vm_of(s, op));
 	if (cmd->body_case == HV__COMMAND__BODY_OP_CANCEL)
 		name_cancelled(s, cmd->op_cancel->op, l);
 	if (op && op->vm && !*l->uuid)

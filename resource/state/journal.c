@@ -13,7 +13,7 @@ void journal_keep(struct cluster *c, const struct journal_line *line)
 				     line->cause,
 				     line->source ? line->source : "",
 				     line->target ? line->target : "",
-line->uuid ? line->uuid : ""};
+				     line->uuid ? line->uuid : ""};
 	size_t len[ARRAY_SIZE(texts)], size = 0;
 	char *place[ARRAY_SIZE(texts)], *at;
 
@@ -79,7 +79,10 @@ void journal_add(struct cluster *c, struct journal_line line)
 	const struct node *n = *subject.node ? node_find_name(c, subject.node) : NULL;
 	hv_node_id node = vm ? journal_vm_node(vm) : n ? n->id : 0;
 
-	line.uuid = vm && gate_open(c, GATE_PROJECTS) ? vm->uuid : NULL;
+	if (!gate_open(c, GATE_PROJECTS))
+		line.uuid = NULL;
+	else if (vm && !line.uuid)
+		line.uuid = vm->uuid;
 	line.id = c->journal_next;
 	line.index = c->index;
 	line.at_us = c->now_us;
@@ -95,6 +98,20 @@ void journal(struct cluster *c, enum severity sev, const char *what, const char 
 	_cleanup_free_ char *object = *name ? hv_xasprintf("%s %s", what, name) : hv_xstrdup(what);
 
 	journal_add(c, (struct journal_line){.object = object,
+					     .from = (char *)from,
+					     .to = (char *)to,
+					     .cause = (char *)(cause ? cause : ""),
+					     .severity = sev});
+}
+
+void journal_run(struct cluster *c, enum severity sev, const struct backup_run *run,
+		 const char *from, const char *to, const char *cause)
+{
+	_cleanup_free_ char *object =
+	    *run->name ? hv_xasprintf("vm %s", run->name) : hv_xstrdup("vm");
+
+	journal_add(c, (struct journal_line){.object = object,
+					     .uuid = run->uuid,
 					     .from = (char *)from,
 					     .to = (char *)to,
 					     .cause = (char *)(cause ? cause : ""),

@@ -13,6 +13,9 @@ void journal(struct cluster *c, enum severity sev, const char *what, const char 
 /* The same with a reason as the cause. */
 void journal_why(struct cluster *c, enum severity sev, const char *what, const char *name,
 		 const char *from, const char *to, struct why why);
+/* The same for the VM of a run, which may be gone, and have a namesake. */
+void journal_run(struct cluster *c, enum severity sev, const struct backup_run *run,
+		 const char *from, const char *to, const char *cause);
 /* The same with the texts and the severity of `line`. Its source and target may be NULL. */
 void journal_add(struct cluster *c, struct journal_line line);
 /* As it is, in the place of the oldest one; its texts are copied. */

@@ -10,6 +10,14 @@
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
+static void tell_request(struct cluster *c, const struct backup_run *run, const char *what,
+			 const char *actor)
+{
+	_cleanup_free_ char *cause = why_sentence(WHY(ADMIN, .subject = actor));
+
+	journal_run(c, SEV_NOTICE, run, "backup", what, cause);
+}
+
 #define NOTE_MAX 200
 
 bool backup_text_valid(const char *text, size_t max)
@@ -54,8 +62,7 @@ static struct answer announce(struct cluster *c, const char *actor, const struct
 {
 	_cleanup_free_ char *summary = backup_run_summary(run);
 
-	journal_why(c, SEV_NOTICE, "vm", run->name, "backup", summary,
-		    WHY(ADMIN, .subject = actor));
+	tell_request(c, run, summary, actor);
 	return answer_ok(run->op);
 }
 
@@ -169,8 +176,7 @@ struct answer admin_backup_cancel(struct cluster *c, const char *actor, struct o
 {
 	const struct backup_run *run = cluster_backup_run_of(c, op->id);
 
-	journal_why(c, SEV_NOTICE, "vm", run->name, "backup", "cancelling",
-		    WHY(ADMIN, .subject = actor));
+	tell_request(c, run, "cancelling", actor);
 	op_cancel(c, op_get(c, run->op));
 	return answer_ok(run->op);
 }

@@ -67,8 +67,8 @@ static void end(struct cluster *c, struct backup_run *run, const Hv__BootTest *t
 						     .screenshot = *test->mime_type};
 		vm_touch(c, vm);
 	}
-	journal(c, rc == HV_OK ? SEV_INFO : SEV_WARNING, "vm", run->name, "test boot",
-		boot_test_outcome_name(test->outcome), text);
+	journal_run(c, rc == HV_OK ? SEV_INFO : SEV_WARNING, run, "test boot",
+		    boot_test_outcome_name(test->outcome), text);
 	backup_run_finish(c, run, rc, text);
 }
 

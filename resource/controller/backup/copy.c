@@ -141,7 +141,7 @@ static void requeue_reads(struct cluster *c)
 
 		if (!job || !backup_job_covers(job, vm) || backup_has_reader(c, vm))
 			continue;
-		journal(c, SEV_INFO, "vm", run->name, "backup", "queued", COPY_FIRST);
+		journal_run(c, SEV_INFO, run, "backup", "queued", COPY_FIRST);
 		vm_set_backup_due(c, vm, vm->backup.due | backup_job_bit(job));
 		backup_run_finish(c, run, HV_SUPERSEDED, COPY_FIRST);
 	}
@@ -270,12 +270,11 @@ void backup_copy_note(struct cluster *c, const struct backup_run *run, enum hv_r
 	struct vm *vm = vm_get(c, run->uuid);
 	struct backup_record *r;
 
-	journal(c, rc == HV_OK || called_off ? SEV_INFO : SEV_WARNING, "vm", run->name,
-		"backup copy",
-		rc == HV_OK  ? "done"
-		: called_off ? "cancelled"
-			     : "failed",
-		cause);
+	journal_run(c, rc == HV_OK || called_off ? SEV_INFO : SEV_WARNING, run, "backup copy",
+		    rc == HV_OK	 ? "done"
+		    : called_off ? "cancelled"
+				 : "failed",
+		    cause);
 	if (!vm || called_off || (rc == HV_OK && run->verb != VERB(COPY)))
 		return;
 	r = backup_record_make(c, vm, run->target);

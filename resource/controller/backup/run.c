@@ -243,11 +243,11 @@ void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, co
 		note_verification(c, run, rc, cause);
 	else if (run->verb == VERB(PRUNE) && rc != HV_OK)
 		backup_prune_failed(c, run, text);
-	journal(c, failed ? SEV_WARNING : SEV_INFO, "vm", run->name, "backup",
-		failed	      ? "failed"
-		: rc == HV_OK ? "done"
-			      : "cancelled",
-		cause);
+	journal_run(c, failed ? SEV_WARNING : SEV_INFO, run, "backup",
+		    failed	  ? "failed"
+		    : rc == HV_OK ? "done"
+				  : "cancelled",
+		    cause);
 	if (rc == HV_OK && boot_test_is_due(c, run)) {
 		boot_test_prepare(c, run, backup_job_of(c, run)->test_timeout_s);
 		enter(c, run, VERB(TEST), 0);
@@ -262,7 +262,7 @@ static void end_damaged(struct cluster *c, struct backup_run *run, const Hv__Bac
 	    "%u of %u points on %s are damaged; 'hvcluster backups list %s' marks them",
 	    res->damaged_points, res->points, run->target, run->name);
 
-	journal(c, SEV_ERROR, "vm", run->name, "backup", "damaged", text);
+	journal_run(c, SEV_ERROR, run, "backup", "damaged", text);
 	backup_run_finish(c, run, HV_CORRUPT, text);
 }
 
@@ -352,7 +352,7 @@ static void note_point(struct cluster *c, const struct backup_run *run, const st
 	else
 		note_outcome(c, run, BACKUP_OK, text);
 	if (run->freeze_failed)
-		journal(c, SEV_WARNING, "vm", run->name, "backup", "not frozen", text);
+		journal_run(c, SEV_WARNING, run, "backup", "not frozen", text);
 }
 
 static void take_point(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
@@ -376,7 +376,7 @@ static void take_point(struct cluster *c, struct backup_run *run, const Hv__Back
 		backup_run_end(c, run, HV_OK, text);
 		return;
 	}
-	journal(c, SEV_INFO, "vm", run->name, "backup", "done", text);
+	journal_run(c, SEV_INFO, run, "backup", "done", text);
 	enter(c, run, VERB(VERIFY), 0);
 }
 
