@@ -104,6 +104,8 @@ enum hv_rc caller_run(struct cli *outer, const struct inner_line *line, json_t *
 {
 	/* clusterd still judges each request of a local user. */
 	const struct caller caller = {.role = outer->caller ? outer->caller->role : ADMIN,
+				      .granted = outer->caller ? outer->caller->granted : NO_ROLE,
+				      .inner = true,
 				      .guest_admin = outer->caller && outer->caller->guest_admin,
 				      .read_file = read_given,
 				      .user = (void *)line};

@@ -22,6 +22,7 @@ struct caller {
 	enum role role;
 	enum role granted; /* the highest on any project or VM */
 	bool guest_admin;
+	bool inner;	      /* a command has made the line (caller_run()) */
 	bool has_input;	      /* else the standard input is empty, and "-" is refused */
 	bool refuses_streams; /* commands whose output has no end, or any size */
 	/* Writes the caller's file, or the value of its variable, to `fd`. NULL, or malloc'ed: why not. */

@@ -171,6 +171,8 @@ enum hv_rc cmd_ask(struct cli *cli);
 enum hv_rc cli_ask_node(struct cli *cli, Hv__ControlResponse **ret);
 /* cmd_vm_show.c: asks for the VM that was typed. */
 enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret);
+/* cmd_grant.c: checks the names after --project and --vm. */
+enum hv_rc grant_scope_check(struct cli *cli);
 /* vm/files.c: removes the VM that was typed, with its disks. */
 enum hv_rc cli_delete_vm(struct cli *cli);
 /*

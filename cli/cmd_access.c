@@ -60,12 +60,17 @@ enum hv_rc cmd_access_token_add(struct cli *cli)
 	enum hv_rc rc = cli_check_name(cli, "token", cli->args[0]);
 
 	if (rc == HV_OK)
+		rc = grant_scope_check(cli);
+	if (rc == HV_OK)
 		rc = read_validity(cli, &add.valid_s);
 	if (rc != HV_OK)
 		return rc;
 	add.name = (char *)cli->args[0];
 	add.role = (char *)(cli->options.role ? cli->options.role : role_name(VIEWER));
 	add.guest_admin = cli->options.guest_admin;
+	add.project = (char *)(cli->options.project ? cli->options.project : "");
+	add.vms = (char **)cli->options.granted_vms.items;
+	add.n_vms = cli->options.granted_vms.count;
 	add.hash = hash;
 	command.body_case = HV__COMMAND__BODY_ACCESS_TOKEN_ADD;
 	command.access_token_add = &add;
@@ -97,12 +102,13 @@ static void show_tokens(struct cli *cli, const Hv__AccessTokenListResponse *list
 	_cleanup_(table_done) struct table t = {0};
 	char date[FORMAT_LEN];
 
-	table_init(&t, 0, "TOKEN|ROLE|GUESTS|EXPIRES|MADE|BY");
+	table_init(&t, 0, "TOKEN|ROLE|GRANTED|GUESTS|EXPIRES|MADE|BY");
 	for (size_t i = 0; i < list->n_tokens; i++) {
 		const Hv__AccessTokenInfo *token = list->tokens[i];
 
 		table_cell(&t, BOLD, "%s", token->name);
 		table_cell(&t, PLAIN, "%s", token->role);
+		table_cell(&t, PLAIN, "%s", token->granted);
 		table_cell(&t, PLAIN, "%s",
 			   token->guest_admin || role_named(token->role) == ADMIN ? "yes" : "no");
 		table_cell(&t, token->expired ? RED : PLAIN, "%s",

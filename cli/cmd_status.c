@@ -2,6 +2,7 @@
 #include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/permitted.h"
 #include "cli/replica/status.h"
 #include "cli/show_protection.h"
 
@@ -214,6 +215,7 @@ static json_t *status_json(const Hv__StatusResponse *s)
 		json_object_set_new(json_array_get(ops, i), "headline",
 				    json_boolean(tells(s, s->ops[i])));
 	json_object_set_new(object, "permitted", permitted_commands(s));
+	json_object_set_new(object, "by_grant", permitted_by_grant(s));
 	return object;
 }
 
@@ -238,6 +240,14 @@ enum hv_rc cmd_status(struct cli *cli)
 	s = response->status;
 	if (cli->options.json) {
 		json_show(cli, response, status_json(s), false);
+		return HV_OK;
+	}
+	if (strcmp(s->role, role_name(NO_ROLE)) == 0) {
+		out_printf(&cli->out, PLAIN, "Cluster %s. Your quotas: hvcluster project list\n",
+			   s->cluster);
+		show_counts(&cli->out, s);
+		show_attention(cli, s);
+		show_running(cli, s);
 		return HV_OK;
 	}
 	show_cluster(&cli->out, response, s);

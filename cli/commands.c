@@ -26,9 +26,9 @@
 	{group, name, words, summary, details, least, most, options, {sends}, run, .loses = NULL, __VA_ARGS__},
 #define DESTROYS(group, name, words, summary, details, least, most, options, sends, run, loss, ...) \
 	{group, name, words, summary, details, least, most, options, {sends}, run, .loses = (loss), __VA_ARGS__},
-#define LIST(group, name, words, summary, details, least, most, options, request, columns, empty, answer) \
+#define LIST(group, name, words, summary, details, least, most, options, request, columns, empty, ...) \
 	{group, name, words, summary, details, least, most, options, {SENDS_REQUEST(request)}, cmd_list, \
-	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, answer},
+	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, __VA_ARGS__},
 #define VM_ASK(name, summary, details, request, done, states, order, ...) \
 	{"vm", name, "VM...", summary, details, 1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, MANY_VMS), {SENDS_COMMAND(request)}, cmd_ask, \
 	 {0}, {HV__COMMAND__BODY_##request, done}, MANY(done, states, order), ANSWER(json_accepted), __VA_ARGS__},

@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "cli/commands.h"
+#include "cli/gate_grants.h"
 #include "cli/image/lookup.h"
 #include "cli/keys.h"
 #include "cli/option_rows.h"
@@ -85,16 +86,36 @@ static char *role_fault(const struct caller *caller, const char *what, enum role
 {
 	if (caller->role >= needed || (for_guests && caller->guest_admin))
 		return NULL;
+	if (caller->role == NO_ROLE || caller->granted != NO_ROLE)
+		return hv_xasprintf("%s needs the role %s on the cluster, and yours is %s", what,
+				    role_name(needed), role_name(caller->role));
 	return hv_xasprintf("%s needs the role %s%s, and the token has the role %s", what,
 			    role_name(needed), for_guests ? " or --guest-admin" : "",
 			    role_name(caller->role));
 }
 
+static char *row_fault(const struct caller *caller, const char *what, bool by_grant,
+		       const struct request_kind *sends)
+{
+	if (permitted_by_role(caller, sends) || (by_grant && gate_grants_reach(caller, sends)))
+		return NULL;
+	if (by_grant && role_granted(sends) != ADMIN &&
+	    (caller->role == NO_ROLE || caller->granted != NO_ROLE))
+		return hv_xasprintf("%s needs the role %s on the VM or its project", what,
+				    role_name(role_granted(sends)));
+	return role_fault(caller, what, role_needed(sends),
+			  query_kind_has(sends->query, QUERY_GUEST_ADMINS));
+}
+
 char *gate_role_fault(const struct caller *caller, const char *what,
 		      const struct request_kind *sends)
 {
-	return role_fault(caller, what, role_needed(sends),
-			  query_kind_has(sends->query, QUERY_GUEST_ADMINS));
+	return row_fault(caller, what, true, sends);
+}
+
+static bool needs_grant(const struct cli *cli)
+{
+	return !permitted_by_role(cli->caller, permitted_line_request(cli));
 }
 
 /* Unlike at a host's own terminal, --dry-run lowers no role. */
@@ -104,7 +125,7 @@ static enum hv_rc check_command(struct cli *cli)
 	bool for_guests = query_kind_has(sends->query, QUERY_GUEST_ADMINS);
 	_cleanup_free_ char *title = command_title(cli->command);
 	_cleanup_free_ char *quoted = hv_xasprintf("'%s'", title);
-	_cleanup_free_ char *fault = gate_role_fault(cli->caller, quoted, sends);
+	_cleanup_free_ char *fault = row_fault(cli->caller, quoted, cli->command->by_grant, sends);
 
 	if (!gate_admits(cli->command))
 		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root on the host",
@@ -121,7 +142,7 @@ static enum hv_rc check_command(struct cli *cli)
 		return cli_fail(cli, HV_USAGE,
 				"hvcluster vm show VM --xml, then vm edit VM FILE.xml",
 				"the API starts no editor");
-	return HV_OK;
+	return needs_grant(cli) ? gate_grants_check(cli) : HV_OK;
 }
 
 static enum hv_rc check_type(struct cli *cli, const struct value *v, struct passage *passage)
@@ -133,6 +154,8 @@ static enum hv_rc check_type(struct cli *cli, const struct value *v, struct pass
 	_cleanup_free_ char *fault =
 	    role_fault(cli->caller, what, v->form ? form_role(v->form) : ADMIN, false);
 
+	if (needs_grant(cli))
+		return gate_grants_value(cli, what, v->form, *v->text);
 	return fault ? cli_fail(cli, HV_NOT_PERMITTED, GATE_ROLE_HINT, "%s", fault) : HV_OK;
 }
 

@@ -19,7 +19,7 @@ bool gate_changes(const struct request_kind *sends);
 /* The type of the file that a value of this form may name; NULL: there is none. */
 const struct type *gate_file_type(const char *form);
 
-#define GATE_ROLE_HINT "another token"
+#define GATE_ROLE_HINT "another token, or ask an administrator"
 /* Why the caller may not do `what`, which sends this; NULL: it may. The caller frees. */
 char *gate_role_fault(const struct caller *caller, const char *what,
 		      const struct request_kind *sends);

@@ -7,28 +7,80 @@
 
 #include "base/text.h"
 #include "cli/commands.h"
+#include "cli/gate_grants.h"
 #include "cli/keys.h"
 #include "cli/option_rows.h"
 #include "cli/types.h"
+#include "proto/granted.h"
 
 #include <jansson.h>
 #include <string.h>
 #include <unistd.h>
 
-static enum role role_of(const Hv__StatusResponse *s)
+/* A clusterd without roles answers root only. */
+static struct caller asker_of(const Hv__StatusResponse *s)
 {
-	if (!*s->role) /* a clusterd without roles answers root only */
-		return ADMIN;
-	for (enum role role = ADMIN; role > VIEWER; role--)
-		if (strcmp(s->role, role_name(role)) == 0)
-			return role;
-	return VIEWER; /* the least that gets a status */
+	return (struct caller){.role = *s->role ? role_named(s->role) : ADMIN,
+			       .granted = role_named(s->granted),
+			       .guest_admin = s->guest_admin};
 }
 
-static bool may_send(const Hv__StatusResponse *s, const struct request_kind *kind)
+bool permitted_by_role(const struct caller *who, const struct request_kind *kind)
 {
-	return role_of(s) >= role_needed(kind) ||
-	       (s->guest_admin && query_kind_has(kind->query, QUERY_GUEST_ADMINS));
+	return who->role >= role_needed(kind) ||
+	       (who->guest_admin && query_kind_has(kind->query, QUERY_GUEST_ADMINS));
+}
+
+bool permitted_row(const struct caller *who, const struct command *c,
+		   const struct request_kind *kind)
+{
+	return permitted_by_role(who, kind) ||
+	       (c->by_grant && gate_grants_reach(who, kind) &&
+		(kind != &c->variant.sends || gate_grants_option(c->variant.option)));
+}
+
+static bool may_send(const Hv__StatusResponse *s, const struct command *c,
+		     const struct request_kind *kind)
+{
+	const struct caller who = asker_of(s);
+
+	return permitted_row(&who, c, kind);
+}
+
+static void add_granted(json_t *all, const struct caller *who, const struct command *c,
+			const struct request_kind *kind)
+{
+	_cleanup_free_ char *title = command_title(c);
+	_cleanup_free_ char *variant =
+	    hv_xasprintf("%s --%s", title, option_rows[c->variant.option].name);
+	json_t *options, *keys;
+	struct key key;
+
+	if (!kind->request || permitted_by_role(who, kind) || !permitted_row(who, c, kind))
+		return;
+	options = json_array();
+	keys = json_array();
+	for (enum option_id id = 0; id < N_OPTIONS; id++)
+		if (options_have(c->options, id) && gate_grants_option(id))
+			json_array_append_new(options, json_string(option_rows[id].name));
+	for (size_t i = 0; key_at(c->keys, i, &key); i++)
+		if (granted_key(key.name))
+			json_array_append_new(keys, json_string(key.name));
+	json_object_set_new(all, kind == &c->sends ? title : variant,
+			    json_pack("{ss so so}", "role", role_name(role_granted(kind)),
+				      "options", options, "keys", keys));
+}
+
+json_t *permitted_by_grant(const Hv__StatusResponse *s)
+{
+	const struct caller who = asker_of(s);
+	json_t *all = json_object();
+
+	for (size_t i = 0; i < command_count(); i++) {
+		add_granted(all, &who, command_at(i), &command_at(i)->sends);
+		add_granted(all, &who, command_at(i), &command_at(i)->variant.sends);
+	}
+	return all;
 }
 
 json_t *permitted_commands(const Hv__StatusResponse *s)
@@ -39,7 +91,7 @@ json_t *permitted_commands(const Hv__StatusResponse *s)
 		_cleanup_free_ char *title = command_title(command_at(i));
 		const char *former = command_former_title(command_at(i));
 
-		if (!may_send(s, &command_at(i)->sends))
+		if (!may_send(s, command_at(i), &command_at(i)->sends))
 			continue;
 		json_array_append_new(list, json_string(title));
 		if (former)
@@ -49,7 +101,7 @@ json_t *permitted_commands(const Hv__StatusResponse *s)
 		const struct variant *v = &command_at(i)->variant;
 		_cleanup_free_ char *title = command_title(command_at(i));
 
-		if (v->sends.request && may_send(s, &v->sends))
+		if (v->sends.request && may_send(s, command_at(i), &v->sends))
 			json_array_append_new(
 			    list, json_sprintf("%s --%s", title, option_rows[v->option].name));
 	}
@@ -152,7 +204,7 @@ enum hv_rc permitted_check_user(struct cli *cli)
 				"only root may do this");
 	/* A guest administrator may have no role, and so no status. Then the request itself tells. */
 	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STATUS, &query.base, &r) != HV_OK ||
-	    may_send(r->status, sends))
+	    may_send(r->status, cli->command, sends))
 		return HV_OK;
 	if (needed == OPERATOR)
 		return refuse_viewer(cli);

@@ -3,7 +3,14 @@
 #ifndef HV_CLI_PERMITTED_H
 #define HV_CLI_PERMITTED_H
 
-#include "cli/cli.h"
+#include "cli/caller.h"
+
+/* By the role on the cluster; and by that or the best grant. `kind` is one of the row's. */
+bool permitted_by_role(const struct caller *who, const struct request_kind *kind);
+bool permitted_row(const struct caller *who, const struct command *c,
+		   const struct request_kind *kind);
+/* The key by_grant of the status: the commands that only a grant allows, with their options and keys. */
+struct json_t *permitted_by_grant(const Hv__StatusResponse *s);
 
 /* The least role for the command with a value of this form (types.h), or with this option. */
 enum role permitted_form_role(const struct command *c, const char *form);

@@ -38,7 +38,9 @@ void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usag
 	} while (rc == HV_TRY_AGAIN && mono_ms() < deadline_ms);
 	response = ret->replies.response;
 	ret->figures = ret->replies.at[0].body;
-	if (rc != HV_OK)
+	if (rc == HV_NOT_PERMITTED) /* a member gets no sums of all VMs */
+		ret->error = "";
+	else if (rc != HV_OK)
 		ret->error = response && *response->text ? response->text : hv_rc_text(rc);
 	else
 		ret->error = ret->figures ? "" : ret->replies.at[0].text;

@@ -56,6 +56,8 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(BACKUP_STATUS,   backup_status,   BackupStatusRequest, ANY_NODE, VIEWER) \
 	ANSWER(SITE_LIST,       site_list,       SiteListRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(REPLICA_LIST,    replica_list,    ReplicaListRequest, ANY_NODE,  VIEWER) \
+	ANSWER(GRANT_LIST,      grant_list,      GrantListRequest, ANY_NODE,    ADMIN) \
+	ANSWER(ACCESS_EXPLAIN,  access_explain,  AccessExplainRequest, ANY_NODE, ADMIN) \
 	ANSWER(ACCESS_TOKEN_LIST, access_token_list, AccessTokenListRequest, ANY_NODE, ADMIN) \
 	ANSWER(ACCESS_SELF,     access_self,     AccessSelfRequest, ACTIVE_NODE, VIEWER) \
 	ANSWER(ACCESS_PROVIDER, access_provider, AccessProviderRequest, ANY_NODE, ADMIN) \

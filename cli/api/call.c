@@ -34,6 +34,7 @@ json_t *call_log_in(struct call *call)
 	if (r->rc != HV_OK || r->body_case != HV__CONTROL_RESPONSE__BODY_ACCESS_SELF)
 		return document_of_error(r->rc ? (enum hv_rc)r->rc : HV_PROTOCOL, r->text, r->hint);
 	call->rights.role = role_named(r->access_self->role);
+	call->rights.granted = role_named(r->access_self->granted);
 	call->rights.guest_admin = r->access_self->guest_admin;
 	response_freep(&call->self);
 	call->self = steal_ptr(r);

@@ -16,7 +16,7 @@ struct call {
 	Hv__ApiCall *request;
 	struct client login;	   /* clusterd hangs up when the token no longer counts */
 	Hv__ControlResponse *self; /* of the login */
-	struct caller rights;	   /* only its role and guest_admin */
+	struct caller rights;	   /* only its roles and guest_admin */
 	Hv__ApiPiece *head;	   /* collects the answer's headers */
 	bool answered;		   /* the head was sent */
 	bool ends_with_caller;	   /* the process does, unless it has changed something */

@@ -30,6 +30,7 @@ static const struct noun nouns[] = {
 	{"replica", .path = "replicas", "vm"},
 	{"rule", .path = "rules", "rule", "rules", "name", "rules"},
 	{"alert", .path = "alerts", "receiver", NULL, NULL, "alerts"},
+	{"access grant", .path = "grants", "who", "grants", "id"},
 	{"op", .path = "operations", "id"},
 	{"access login", .path = "logins", "login"},
 	{"access provider", .path = "login-provider"},

@@ -2,6 +2,7 @@
 /* Chooses the target of a restore, has this host plan the VM from a point, and checks that plan. */
 #include "cli/backups/restore.h"
 
+#include "cli/caller.h"
 #include "cli/format.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/write_check.h"
@@ -75,7 +76,8 @@ static void warn_of_folder(const struct lookup *l, const char *folder, Hv__Backu
 	const Hv__BackupTargetsResponse *list = l->targets->backup_targets;
 
 	for (size_t i = 0; i < list->n_targets; i++)
-		if (storage_lies_in(folder, list->targets[i]->location))
+		if (*list->targets[i]->location &&
+		    storage_lies_in(folder, list->targets[i]->location))
 			MESSAGE_APPEND(
 			    answer, warnings,
 			    hv_xasprintf(
@@ -327,6 +329,9 @@ static enum hv_rc plan_and_ask(struct cli *cli, struct restore_shared *s, struct
 	restore_name_storages(s, r->answer);
 	if (r->answer->plan->files->backup)
 		r->answer->plan->files->backup->bytes_per_s = s->bytes_per_s;
+	/* An owner cannot ask the sites. clusterd refuses him a VM that one of them may run. */
+	if (cli->caller && cli->caller->role != ADMIN)
+		return HV_OK;
 	return cli->options.name ? HV_OK : ask_sites(cli, s, r);
 }
 

@@ -4,7 +4,7 @@
 COMMAND("", "events", "", "the latest events, oldest first",
 	"The cluster keeps the latest 1024 events. --vm and --host also work for a VM or host that was removed.",
 	0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_HOST, OPT_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events,
-	ANSWER(json_events))
+	ANSWER(json_events), .by_grant = true)
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
 	"Times are seconds after corosync has reported the loss. The own share of hvcluster is the time until the\n"
 	"first or last VM ran, without the fencing and libvirt's work. The latest 16 failovers are kept.",
@@ -13,7 +13,7 @@ COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of eac
 	"Dates are in local time. November alone:\n\n"
 	"  hvcluster report availability --since 2026-11 --until 2026-12",
 	0, 1, OPTIONS(SHOWS, OPT_SINCE, OPT_UNTIL_DATE), SENDS_REQUEST(AVAILABILITY), cmd_report_availability,
-	ANSWER(availability_response))
+	ANSWER(availability_response), .by_grant = true)
 
 LIST("alert", "list", "", "the receivers of alerts, and what each has got",
 	"The list also has the hosts' programs in " HV_ALERT_DIR ". One host calls each for each alert.",
@@ -44,18 +44,19 @@ COMMAND("alert", "test", "[RECEIVER]", "send a test alert, and wait for each res
 COMMAND("op", "list", "", "the operations in progress",
 	"--all adds the latest 20 that have ended, without their steps and without fence tests that have passed.\n"
 	"'op history' has a year, with users and dates.",
-	0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list, ANSWER(json_ops))
+	0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list, ANSWER(json_ops), .by_grant = true)
 COMMAND("op", "history", "", "who did what, with its result: one line for each action of a year, newest first",
 	"An action is a command, something that the cluster has begun by itself, or a stop that nobody asked for.\n"
 	"Its result is running, done, accepted, unchanged, switched-off, cancelled, failed, refused or unknown. Who stopped web1:\n\n"
 	"  hvcluster op history --vm web1 --search stop",
 	0, 0, OPTIONS(SHOWS, OPT_ACTIONS_VM, OPT_ACTIONS_HOST, OPT_ACTIONS_USER, OPT_ACTIONS_SINCE, OPT_UNTIL_DATE, OPT_ACTIONS_FAILED,
-		      OPT_ACTIONS_SEARCH, OPT_ACTIONS_LINES, OPT_ACTIONS_BEFORE), SENDS_QUERY(ACTIONS), cmd_op_history, ANSWER(json_actions))
+		      OPT_ACTIONS_SEARCH, OPT_ACTIONS_LINES, OPT_ACTIONS_BEFORE), SENDS_QUERY(ACTIONS), cmd_op_history, ANSWER(json_actions),
+	.by_grant = true)
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
 	"An operation that has ended is found for a year, in the archives of the hosts.",
-	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show, ANSWER(op_info))
+	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show, ANSWER(op_info), .by_grant = true)
 COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stays",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel, ANSWER(json_accepted))
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel, ANSWER(json_accepted), .by_grant = true)
 
 COMMAND("settings", "set", "KEY VALUE", "change a setting of the cluster",
 	"All values are checked first, and then set in their order.\n"
@@ -74,7 +75,7 @@ COMMAND("", "export", "[SECTION [NAME]]", "print the configuration as YAML, for 
 	"The key of --json is config.\n\n"
 	"  hvcluster export >cluster.yaml\n"
 	"  hvcluster export vms web1",
-	0, 2, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_export, ANSWER(json_export))
+	0, 2, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_export, ANSWER(json_export), .by_grant = true)
 COMMAND("", "apply", "FILE", "make the cluster as a YAML or JSON file describes it",
 	"Compares FILE ('-': standard input) with the cluster, shows the difference as ordinary commands, and runs\n"
 	"them. It asks first on a terminal. A script needs --yes only if data or objects would be lost. After a\n"
@@ -85,7 +86,7 @@ COMMAND("", "apply", "FILE", "make the cluster as a YAML or JSON file describes 
 	"needs_restart, result).\n\n"
 	"  hvcluster apply cluster.yaml --dry-run",
 	1, 1, OPTIONS(SHOWS, OPT_DRY_RUN, OPT_YES, OPT_PRUNE, OPT_PRUNE_DISKS, OPT_DISKS_OFF), SENDS_COMMAND(VM_TASK), cmd_apply,
-	.waits = true, ANSWER(json_apply))
+	.waits = true, ANSWER(json_apply), .by_grant = true)
 COMMAND("config", "save", "OUTPUT", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.\n\n"
@@ -101,16 +102,35 @@ COMMAND("config", "restore", "FILE [VM...]", "add from a backup what the cluster
 	1, CLI_ARGS_MAX - 1, OPTIONS(SHOWS, OPT_YES, OPT_DRY_RUN, OPT_START, OPT_OLD_HOSTS_OFF, OPT_SAME_FENCING,
 		OPT_FROM_CLUSTER),
 	SENDS_COMMAND(VM_ADD), cmd_restore, ANSWER(json_config_restored))
+#define SCOPE OPT_GRANT_PROJECT, OPT_GRANT_VMS, OPT_GRANT_CLUSTER
+COMMAND("access", "grant add", "WHO ROLE", "give a token, user or group a role on a project, on VMs or on the cluster",
+	"A viewer looks, an operator also starts, stops and backs up, and an owner also changes, restores and removes.\n"
+	"The owner of a project makes new VMs there. A VM outside of projects has no quota. A former role on the\n"
+	"same project or VM is replaced.\n\n"
+	"  hvcluster access grant add group:web owner --project web\n"
+	"  hvcluster access grant add user:alice operator --vm db1 --vm db2\n"
+	"  hvcluster access grant add group:ops administrator --cluster",
+	2, 2, OPTIONS(SHOWS, SCOPE), SENDS_COMMAND(GRANT_SET), cmd_access_grant, ANSWER(json_accepted))
+COMMAND("access", "grant remove", "WHO", "take a role away, and end the consoles that it has opened",
+	NULL, 1, 1, OPTIONS(SHOWS, SCOPE), SENDS_COMMAND(GRANT_SET), cmd_access_grant, ANSWER(json_accepted))
+#undef SCOPE
+LIST("access", "grant list", "[WHO]", "the grants", NULL, 0, 1, OPTIONS(SHOWS), GRANT_LIST,
+	"WHO=*who|ROLE=role|ON=scope|PROJECT=project|VM=vm|UUID=-uuid", "No grants; see 'hvcluster help access grant add'.",
+	ANSWER(grant_list_response))
+COMMAND("access", "explain", "WHO VM", "what somebody may do with a VM, and by which grants",
+	"A user's groups are those of his latest login, unless --group names them.",
+	2, 2, OPTIONS(SHOWS, OPT_GROUPS), SENDS_REQUEST(ACCESS_EXPLAIN), cmd_access_explain, ANSWER(access_explain_response))
 COMMAND("access", "token add", "NAME", "make a token for the remote API",
 	"The token is printed once; the cluster keeps only its hash. An administrator's token is worth as much as root\n"
 	"on all hosts. Events and 'op history' name its user as token:NAME.\n\n"
-	"  TOKEN=$(hvcluster access token add ci --role operator --valid 30d)",
-	1, 1, OPTIONS(SHOWS, OPT_ROLE, OPT_GUEST_ADMIN, OPT_TOKEN_VALID), SENDS_COMMAND(ACCESS_TOKEN_ADD), cmd_access_token_add,
+	"  TOKEN=$(hvcluster access token add ci --role operator --valid 30d)\n"
+	"  TOKEN=$(hvcluster access token add alice --role owner --project web)",
+	1, 1, OPTIONS(SHOWS, OPT_ROLE, OPT_GUEST_ADMIN, OPT_TOKEN_VALID, OPT_GRANT_PROJECT, OPT_GRANT_VMS), SENDS_COMMAND(ACCESS_TOKEN_ADD), cmd_access_token_add,
 	ANSWER(json_access_token))
 COMMAND("access", "token list", "", "the tokens of the remote API, with their roles and expiry",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(ACCESS_TOKEN_LIST), cmd_access_token_list, ANSWER(access_token_list_response))
 COMMAND("access", "token remove", "ACCESS_TOKEN", "revoke a token, and end its open streams",
-	"Operations that it has begun go on.",
+	"Its grants end with it. Operations that it has begun go on.",
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(ACCESS_TOKEN_REMOVE), cmd_access_token_remove, ANSWER(json_accepted))
 #define API_OPTIONS OPT_API_PORT, OPT_API_ADDRESS, OPT_API_NAMES, OPT_API_CERTIFICATE, OPT_API_KEY
 COMMAND("api", "enable", "", "serve the remote API and the web page on every host",
@@ -164,5 +184,5 @@ COMMAND("debug", "bundle", "[OUTPUT]", "collect what a bug report needs, without
 	"The README in the archive says what was found, and what is missing.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle, ANSWER(json_bundle))
 COMMAND("", "help", "[COMMAND]", "explain a command, or list those of a group, of a topic, or all",
-	NULL, 0, 3, OPTIONS(SHOWS, OPT_SCHEMAS), ANY_USER, cmd_help, ANSWER(json_help))
+	NULL, 0, 3, OPTIONS(SHOWS, OPT_SCHEMAS), ANY_USER, cmd_help, ANSWER(json_help), .by_grant = true)
 /* clang-format on */

@@ -2,24 +2,24 @@
 /* Rows of command_rows.h: backups of VMs: points, jobs and targets. */
 /* clang-format off */
 COMMAND("backups", "status", "[VM]", "each VM's last good backup, its jobs, and what runs now",
-	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status, ANSWER(backup_status_response))
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status, ANSWER(backup_status_response), .by_grant = true)
 COMMAND("backups", "list", "[VM]", "the points to which VMs can be restored",
 	"The list is read from the targets, so it also has VMs that the cluster does not have. VM is a name or a UUID.\n"
 	"SIZE is that of the disks, and STORED what the point has added to the target.\n"
 	"Other commands take a point's id, or its beginning. The exit status is 1 if a target or a repository cannot\n"
 	"be read; the others are still listed.",
-	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list, ANSWER(json_points))
+	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list, ANSWER(json_points), .by_grant = true)
 COMMAND("backups", "files", "VM [GUEST_PATH]", "list a folder of a guest as it was at a point",
 	"Needs the package guestfish. Without an operating system, or with several, each file system is a folder, such\n"
 	"as /sda1. Bytes of a name that cannot be printed are shown as \\xNN, and may be typed so in GUEST_PATH.",
 	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM, OPT_MORE_PATHS), SENDS_QUERY(BACKUP_FILES), cmd_backups_files,
-	ANSWER(json_files))
+	ANSWER(json_files), .by_grant = true)
 COMMAND("backups", "extract", "VM GUEST_PATH", "fetch a guest's file from a point, or a folder as a tar archive",
 	"GUEST_PATH is as in 'hvcluster backups files'. The new file can be read only by its owner.\n\n"
 	"  hvcluster backups extract web1 /etc/fstab --to .\n"
 	"  hvcluster backups extract web1 /var/www --point 3fa81c07 --to www.tar",
 	2, 2, OPTIONS(SHOWS, OPT_DESTINATION, OPT_OVERWRITE, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM), SENDS_QUERY(BACKUP_FILES),
-	cmd_backups_extract, .streams = true, ANSWER(json_extracted))
+	cmd_backups_extract, .streams = true, ANSWER(json_extracted), .by_grant = true)
 COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of their rules",
 	"Each VM is restored as by 'hvcluster vm restore'. Without --replace the command adds VMs that the cluster\n"
 	"lacks. With it the cluster's VMs go back, and a script needs --yes. A DATE without a time is that day's\n"
@@ -119,7 +119,7 @@ COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
 COMMAND("backups", "job remove", "JOB", "remove a job; its points stay",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove, ANSWER(json_job_changed))
 COMMAND("backups", "target list", "", "the places where backups are kept",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets, ANSWER(backup_targets_response))
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets, ANSWER(backup_targets_response), .by_grant = true)
 COMMAND("backups", "target show", "TARGET", "one target: its room, its jobs and its problems",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets, ANSWER(backup_targets_response))
 COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of S3 for backups",

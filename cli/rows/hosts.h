@@ -4,7 +4,7 @@
 COMMAND("", "status", "", "the cluster on one screen: who is there, what needs attention",
 	"A host can be fenced if its watchdog is a proof, or if all devices of one level have answered the latest\n"
 	"test from some host that is online.",
-	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status, ANSWER(json_status))
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status, ANSWER(json_status), .by_grant = true)
 COMMAND("", "top", "[HOST]", "CPU, memory, disk and network of each host and VM",
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is all processors of the host or VM;\n"
 	"rates are bytes a second. 'vm stats' and 'host stats' look back for up to a year.\n"
@@ -15,7 +15,7 @@ COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
 	"hvcluster-metrics.timer writes the metrics for its textfile collector every 15 s.\n"
 	"The exit status is 0 also without clusterd. A host without quorum reports only about itself. All users can\n"
 	"read the file of --output.",
-	0, 0, OPTIONS(OPT_OUTPUT), SENDS_REQUEST(STATUS), cmd_metrics)
+	0, 0, OPTIONS(OPT_OUTPUT), SENDS_REQUEST(STATUS), cmd_metrics, .by_grant = true)
 COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
 	"is tested, or each PATH instead. The exit status is 1 if there are errors.\n"

@@ -13,7 +13,7 @@ LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and
 COMMAND("storage", "list", "", "the storages: size, free space, and the hosts that have shown that they have them",
 	"A host has a folder if it reads the same marker file there as the others. A device and a read-only folder\n"
 	"need no marker.",
-	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list, ANSWER(json_storages))
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list, ANSWER(json_storages), .by_grant = true)
 COMMAND("storage", "show", "STORAGE", "one storage: what each host sees of it, its disks, and files that no VM needs",
 	"The cluster never deletes the files that no VM needs.",
 	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list, ANSWER(json_storage))
@@ -49,9 +49,9 @@ COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a stora
 	.waits_by_default = true, ANSWER(json_storage_drain))
 
 COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
-	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks))
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks), .by_grant = true)
 COMMAND("network", "show", "NETWORK", "one network: its hosts and its VMs",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks))
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks), .by_grant = true)
 COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make one for a VLAN",
 	"VMs join the network with '--net NAME' or 'nic add'. The hosts' own addresses are never changed, and the hosts\n"
 	"get none on a VLAN. Adding the same NAME with the same bridge or VLAN again replaces its uplinks and hosts.\n\n"
@@ -76,7 +76,7 @@ COMMAND("image", "list", "[STORAGE]", "the ISOs and disk images in the storages,
 	"be compressed, with .gz, .xz, .zst or .bz2 added. Disks that VMs write to are left out.\n\n"
 	"The keys of --json are images (id, storage, name, kind, path, size_bytes, modified_wall_ms, used_by) and\n"
 	"storages (name, folder, is_default, writable, elsewhere, local, free_bytes, error).",
-	0, 1, OPTIONS(SHOWS), SENDS_QUERY(IMAGE_LIST), cmd_image_list, ANSWER(image_list))
+	0, 1, OPTIONS(SHOWS), SENDS_QUERY(IMAGE_LIST), cmd_image_list, ANSWER(image_list), .by_grant = true)
 COMMAND("image", "add", "FILE|URL", "copy an ISO or disk image into a storage, or fetch it from a URL",
 	"FILE '-' is the standard input. The image appears when it is whole, and never replaces another.\n"
 	"A URL is http or https. A checksum is its digits, alone or after a prefix such as sha256:, or the output of\n"

@@ -235,6 +235,8 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	FILE *out;
 
 	message_set(&request->xml, xml);
+	if (files && *files->seal)
+		request->planned = message_copy(&files->base);
 	if (files)
 		MESSAGE_APPEND(request, new_files, hv_xstrdup(place_of(files)));
 	for (size_t i = 1; files && new_folder_at(files, i); i++)

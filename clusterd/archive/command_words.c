@@ -26,7 +26,7 @@ static const struct {
 static const char *const shown_fields[] = {
 	"name", "project", "given", "node", "device", "site", "storage", "to", "place", "key", "value", "what", "summary", "reason",
 	"target", "point", "job", "vms", "nodes", "attributes", "force", "stop_first", "full", "reboot",
-	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "hosts",
+	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "hosts", "who", "role",
 };
 /* clang-format on */
 
@@ -68,6 +68,8 @@ static const char *variant_of(const Hv__Command *cmd)
 					       "replica discard", "replica release"};
 	const Hv__Command__BodyCase body = cmd->body_case;
 
+	if (body == HV__COMMAND__BODY_GRANT_SET)
+		return *cmd->grant_set->role ? "access grant add" : "access grant remove";
 	if (body == HV__COMMAND__BODY_BACKUP_UPKEEP)
 		return upkeep_action(cmd->backup_upkeep);
 	if (body == HV__COMMAND__BODY_REPLICA_SWITCH &&

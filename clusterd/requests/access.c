@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/access.h"
 
+#include "proto/granted.h"
 #include "proto/query_kind.h"
 #include "resource/state/api.h"
 #include "resource/state/value.h"
@@ -25,13 +26,13 @@ static bool is_query_with(const Hv__ControlRequest *req, enum query_flag flag)
 	       query_kind_has(req->query->kind, flag);
 }
 
-enum role access_needed(const Hv__ControlRequest *req)
+static struct request_kind kind_of(const Hv__ControlRequest *req)
 {
 	struct request_kind kind = {.request = req->body_case};
 
 	if (req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND) {
 		if (has_unknown_fields(req->command))
-			return ADMIN;
+			return kind;
 		kind.command = req->command->body_case;
 		kind.force =
 		    kind.command == HV__COMMAND__BODY_VM_START && req->command->vm_start->force;
@@ -40,7 +41,21 @@ enum role access_needed(const Hv__ControlRequest *req)
 	} else if (req->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW) {
 		kind.xml = req->vm_show->xml;
 	}
+	return kind;
+}
+
+enum role access_needed(const Hv__ControlRequest *req)
+{
+	const struct request_kind kind = kind_of(req);
+
 	return role_needed(&kind);
+}
+
+enum role access_granted(const Hv__ControlRequest *req)
+{
+	const struct request_kind kind = kind_of(req);
+
+	return role_granted(&kind);
 }
 
 /* ---- who asks */
@@ -112,6 +127,12 @@ static char *user_text(const struct user_name *user)
 					    : hv_xasprintf("uid %u", (unsigned)user->uid);
 }
 
+static char *remote_actor(const struct access_token *token, const char *host)
+{
+	return token->user ? hv_xasprintf("user:%s@%s", token->user, host)
+			   : hv_xasprintf("token:%s@%s", token->name, host);
+}
+
 char *access_actor(const struct view *v, const struct names *names)
 {
 	const struct node *self = cluster_node(v->c, v->self);
@@ -119,7 +140,7 @@ char *access_actor(const struct view *v, const struct names *names)
 	_cleanup_free_ char *user = user_text(&names->user), *login = user_text(&names->login);
 	const char *host = self ? self->name : "?";
 	/* No account has a ':' in its name. */
-	_cleanup_free_ char *actor = v->token ? hv_xasprintf("token:%s@%s", v->token->name, host)
+	_cleanup_free_ char *actor = v->token ? remote_actor(v->token, host)
 					      : hv_xasprintf("%s%s%s@%s", switched ? login : "",
 							     switched ? " as " : "", user, host);
 
@@ -154,6 +175,10 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 	_cleanup_free_ char *set =
 	    hv_xasprintf("sudo hvcluster settings set %ss=GROUP", role_name(needed));
 
+	if (v->token && (v->token->user || v->role == NO_ROLE))
+		return view_fail(r, HV_NOT_PERMITTED, GRANTED_HINT,
+				 "this needs the role %s on the cluster, and yours is %s",
+				 role_name(needed), role_name(v->role));
 	if (v->token)
 		return view_fail(r, HV_NOT_PERMITTED, "another token",
 				 "this needs the role %s%s, and the token '%s' has the role %s",

@@ -17,6 +17,8 @@
 
 /* ADMIN for whatever this release does not know. */
 enum role access_needed(const Hv__ControlRequest *req);
+/* As role_granted(). */
+enum role access_granted(const Hv__ControlRequest *req);
 /* Then the token's role counts, and not that of the process (control_token.c). */
 bool access_is_by_token(const struct peer *peer, const Hv__ControlRequest *req);
 /* Fills *ret with the users and groups to look up. False: the request needs no look-up. */

@@ -2,11 +2,11 @@
 #include "clusterd/requests/control.h"
 
 #include "base/clock.h"
+#include "clusterd/grants/granted.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/control_priv.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
-#include "proto/redact.h"
 #include "resource/controller/calendar.h"
 #include "resource/controller/no_change.h"
 
@@ -54,8 +54,8 @@ void control_respond(struct control *ctl, uint64_t client, const struct view *v,
 
 		r->node = n ? hv_xstrdup(n->name) : (char *)protobuf_c_empty_string;
 	}
-	if (v && (v->role == VIEWER || v->role == OPERATOR))
-		redact_message(&r->base, &(struct redaction){0});
+	if (v)
+		control_token_filter(ctl, client, v, r);
 	len = hv__control_response__get_packed_size(r);
 	hv_assert(len <= HV_IPC_MAX - 64);
 	data = hv_xcalloc(1, len);
@@ -204,7 +204,7 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 
 	message_set(&cmd->actor, v->actor);
 	cmd->request = ctl->next_request++;
-	rc = command_prepare(v->c, cmd, ret);
+	rc = (*cmd->grantee ? granted_prepare : command_prepare)(v->c, cmd, ret);
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
 	ev.proposer = v->self;

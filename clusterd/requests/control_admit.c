@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Admits a request: decodes it, finds the client's role (access.h), and only then has it handled. */
 #include "base/clock.h"
+#include "clusterd/grants/granted.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/control_priv.h"
+#include "proto/message.h"
 
 #define RETRY_MS 4
 
@@ -112,9 +114,28 @@ static bool awaits_protection(struct held_request *held, struct view *v)
 {
 	const struct control *ctl = held->ctl;
 
-	return ctl->ops.protection && shows_protection(held->req) && v->role >= VIEWER &&
+	return ctl->ops.protection && shows_protection(held->req) &&
+	       (v->role >= VIEWER || v->rights) &&
 	       !ctl->ops.protection(ctl->user, v, &held->ticket) &&
 	       mono_us() < held->arrived_us + CONTROL_PROTECTION_MS * HV_US_PER_MS;
+}
+
+/* For a request that the role on the cluster does not allow. False: the client was refused. */
+static bool is_granted(const struct held_request *held, const struct view *v)
+{
+	enum role needed = access_granted(held->req);
+	struct answer a;
+
+	if (!v->rights || needed == ADMIN || (needed > VIEWER && needed > v->rights->best)) {
+		refuse_role(held->ctl, held->client, v, access_needed(held->req), &held->names);
+		return false;
+	}
+	a = granted_request(v, held->req, needed);
+	if (a.rc != HV_OK)
+		control_refuse(held->ctl, held->client, v, a.rc, a.hint, a.text);
+	free(a.text);
+	free(a.hint);
+	return a.rc == HV_OK;
 }
 
 /* False: the request has to be tried again. */
@@ -123,6 +144,7 @@ static bool dispatch(struct held_request *held)
 	struct control *ctl = held->ctl;
 	enum role needed = access_needed(held->req);
 	_cleanup_free_ char *actor = NULL;
+	_cleanup_rights_ struct rights rights = {0};
 	struct view v;
 
 	if (!control_view(ctl, held->client, &v))
@@ -133,15 +155,15 @@ static bool dispatch(struct held_request *held)
 	if (!access_is_by_token(held->peer, held->req)) {
 		v.role = access_role(v.c, held->peer, &held->names);
 		v.guest_admin = access_is_guest_admin(v.c, held->peer, &held->names);
-	} else if (!control_token_admit(ctl, held->client, held->req, &v)) {
+	} else if (!control_token_admit(ctl, held->client, held->req, &v, &rights)) {
 		return true;
 	}
 	if (awaits_protection(held, &v))
 		return false;
 	v.actor = actor = access_actor(&v, &held->names);
-	if (v.role < needed && !(v.guest_admin && held->names.guest_access))
-		refuse_role(ctl, held->client, &v, needed, &held->names);
-	else
+	if (held->req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
+		message_set(&held->req->command->grantee, "");
+	if (v.role >= needed || (v.guest_admin && held->names.guest_access) || is_granted(held, &v))
 		control_handle(ctl, held->client, &v, held->req);
 	return true;
 }

@@ -108,7 +108,13 @@ void do_balance(struct control *ctl, uint64_t client, const struct view *v,
  * control_token.c. Gives the view the role of the request's token. False: the client was refused.
  */
 bool control_token_admit(struct control *ctl, uint64_t client, const Hv__ControlRequest *req,
-			 struct view *v);
+			 struct view *v, struct rights *ret_rights);
+/* Takes out of an answer what the client's token may not see now, also after a wait. */
+void control_token_filter(struct control *ctl, uint64_t client, const struct view *v,
+			  Hv__ControlResponse *r);
+/* The client loses its connection when it loses the role that this query needs on its VM. */
+void control_token_watch(struct control *ctl, uint64_t client, const struct view *v,
+			 const Hv__Query *query);
 /* Hangs up on the clients of tokens that were revoked. */
 void control_token_look(struct control *ctl);
 void control_token_drop(struct control *ctl, uint64_t client);

@@ -3,6 +3,7 @@
  * Host queries of clients (proto/query_kind.h). The answer carries a socket to query-relay, so
  * replies and streams do not pass through clusterd. A client has at most one relay.
  */
+#include "clusterd/grants/granted.h"
 #include "clusterd/requests/control_priv.h"
 #include "clusterd/requests/query_plan.h"
 #include "clusterd/requests/relay.h"
@@ -82,6 +83,8 @@ Hv__Command *control_query(struct control *ctl, uint64_t client, const struct vi
 		control_respond(ctl, client, v, rc, steal_ptr(refusal));
 		return NULL;
 	}
+	granted_query_plan(v, plan);
+	control_token_watch(ctl, client, v, plan->query);
 	q = hv_xcalloc(1, sizeof(*q));
 	*q = (struct client_query){.next = ctl->queries, .client = client, .plan = steal_ptr(plan)};
 	ctl->queries = q;

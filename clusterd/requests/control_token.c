@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Requests with an access token. Each is checked by itself, against the present state. A client whose
- * token no longer counts also loses its connection, which ends its waits and its streams.
+ * token no longer counts, or has lost a role, also loses its connection, which ends its waits and its streams.
  */
 #include "base/access_token.h"
 #include "base/clock.h"
+#include "clusterd/grants/granted.h"
 #include "clusterd/requests/control_priv.h"
+#include "proto/redact.h"
 #include "resource/controller/calendar.h"
 #include "resource/state/api.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define LOOK_MS 1000
@@ -17,8 +20,11 @@
 struct token_client {
 	uint64_t client;
 	char hash[ACCESS_HASH_LEN + 1];
-	bool login; /* a worker's first connection */
-	bool heavy; /* its latest request has a process of its own */
+	bool login;		    /* a worker's first connection */
+	bool heavy;		    /* its latest request has a process of its own */
+	enum role role;		    /* on the cluster, at its latest request */
+	char uuid[HV_UUID_LEN + 1]; /* of the VM of its query; "": none */
+	enum role on_vm;
 };
 
 static bool is_valid(const struct view *v, const char *hash)
@@ -26,6 +32,24 @@ static bool is_valid(const struct view *v, const char *hash)
 	const struct access_token *token = cluster_access_token_by_hash(v->c, hash);
 
 	return token && !access_token_expired(token, calendar_date_ms(v->c, v->now_us));
+}
+
+static bool still_counts(const struct view *v, const struct token_client *t)
+{
+	_cleanup_rights_ struct rights rights = {0};
+
+	if (!is_valid(v, t->hash))
+		return false;
+	rights_init(&rights, v->c, cluster_access_token_by_hash(v->c, t->hash));
+	return rights.role >= t->role && rights_on_uuid(&rights, t->uuid) >= t->on_vm;
+}
+
+static struct token_client *find_client(const struct control *ctl, uint64_t client)
+{
+	for (size_t i = 0; i < ctl->tokens.count; i++)
+		if (ctl->tokens.at[i].client == client)
+			return &ctl->tokens.at[i];
+	return NULL;
 }
 
 /* `v` is NULL if there is no view. A token that revokes itself still gets its answer. */
@@ -40,7 +64,7 @@ static void hang_up_invalid(struct control *ctl, const struct view *v)
 		all->alone_us = mono_us();
 	alone = all->alone_us && mono_us() >= all->alone_us + CONTROL_TOKEN_ALONE_MS * HV_US_PER_MS;
 	for (size_t i = 0; i < all->count; i++)
-		if ((alone || (v && !is_valid(v, all->at[i].hash))) &&
+		if ((alone || (v && !still_counts(v, &all->at[i]))) &&
 		    !control_awaits_commit(ctl, all->at[i].client))
 			ctl->ops.hang_up(ctl->user, all->at[i].client);
 }
@@ -127,9 +151,10 @@ static bool note_weight(struct control *ctl, uint64_t client, const char *hash,
 
 /* Whoever has no valid token learns nothing of the cluster, not even why it has no quorum. */
 bool control_token_admit(struct control *ctl, uint64_t client, const Hv__ControlRequest *req,
-			 struct view *v)
+			 struct view *v, struct rights *ret_rights)
 {
 	_cleanup_free_ char *hash = access_token_hash(req->access_token);
+	struct token_client *own;
 	const struct access_token *token = cluster_access_token_by_hash(v->c, hash);
 
 	if (!v->current)
@@ -153,9 +178,49 @@ bool control_token_admit(struct control *ctl, uint64_t client, const Hv__Control
 		v->token = token;
 	if (!v->token)
 		return false;
-	v->role = (enum role)v->token->role;
+	rights_init(ret_rights, v->c, v->token);
+	v->rights = ret_rights;
+	v->role = ret_rights->role;
+	own = find_client(ctl, client);
+	hv_assert(own);
+	own->role = v->role;
 	v->guest_admin = v->token->guest_admin || v->role == ADMIN;
 	return true;
+}
+
+void control_token_filter(struct control *ctl, uint64_t client, const struct view *v,
+			  Hv__ControlResponse *r)
+{
+	const struct token_client *own = find_client(ctl, client);
+	_cleanup_rights_ struct rights rights = {.c = v->c};
+	const struct access_token *token;
+	struct view now = *v;
+
+	if (own && !v->rights) {
+		token = cluster_access_token_by_hash(v->c, own->hash);
+		if (token)
+			rights_init(&rights, v->c, token);
+		now.rights = &rights;
+		now.role = rights.role;
+	}
+	if (view_is_member(&now))
+		sight_filter(&now, r);
+	if (now.role != ADMIN && (now.role != NO_ROLE || now.rights))
+		redact_message(&r->base, &(struct redaction){0});
+}
+
+void control_token_watch(struct control *ctl, uint64_t client, const struct view *v,
+			 const Hv__Query *query)
+{
+	const struct request_kind kind = {HV__CONTROL_REQUEST__BODY_QUERY, .query = query->kind};
+	struct token_client *own = find_client(ctl, client);
+	_cleanup_free_ char *uuid = own ? granted_query_uuid(query) : NULL;
+
+	if (!uuid || v->role >= role_needed(&kind) ||
+	    (v->guest_admin && query_kind_has(query->kind, QUERY_GUEST_ADMINS)))
+		return;
+	snprintf(own->uuid, sizeof(own->uuid), "%s", uuid);
+	own->on_vm = role_granted(&kind);
 }
 
 void control_token_drop(struct control *ctl, uint64_t client)

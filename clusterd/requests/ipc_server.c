@@ -68,7 +68,9 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *user)
 {
 	struct connection *c = user;
 	struct ipc_server *s = c->server;
-	size_t max = c->peer.uid == 0 ? HV_IPC_MAX : IPC_SERVER_UNPRIVILEGED_BYTES, len;
+	size_t max =
+		   c->peer.uid == 0 || c->peer.worker ? HV_IPC_MAX : IPC_SERVER_UNPRIVILEGED_BYTES,
+	       len;
 	ssize_t n = recv(fd, s->frame, max, MSG_TRUNC); /* the packet's whole length */
 	const uint8_t *payload;
 

@@ -1,16 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The access tokens, without their hashes. */
+#include "base/text.h"
 #include "clusterd/requests/views.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
 #include "resource/state/api.h"
+#include "resource/state/rights.h"
 
 static Hv__AccessTokenInfo *token_info(const struct view *v, const struct access_token *token)
 {
 	Hv__AccessTokenInfo *info = MESSAGE_NEW(access_token_info);
+	_cleanup_rights_ struct rights rights = {0};
 
+	rights_init(&rights, v->c, token);
 	info->name = hv_xstrdup(token->name);
-	info->role = hv_xstrdup(role_name((enum role)token->role));
+	info->role = hv_xstrdup(role_name(rights.role));
+	info->granted = hv_xstrdup(rights.best == NO_ROLE ? "" : role_name(rights.best));
+	info->user = hv_xstrdup(token->user ? token->user : "");
+	texts_set(&info->groups, &info->n_groups, token->groups, token->n_groups);
 	info->guest_admin = token->guest_admin;
 	info->created_wall_ms = token->created_ms;
 	info->expires_wall_ms = token->expires_ms;

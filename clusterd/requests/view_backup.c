@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Backups of VMs: targets, jobs, and what each VM has. */
+#include "clusterd/grants/sight.h"
 #include "clusterd/requests/view_items.h"
 #include "proto/backup_silence.h"
 #include "proto/configuration_id.h"
@@ -252,9 +253,10 @@ enum hv_rc view_backup_status(const struct view *v, const Hv__BackupStatusReques
 	}
 	for (size_t i = cluster_vm_lower_bound(v->c, req ? req->after : "");
 	     i < cluster_vm_count(v->c) && !list->more; i++)
-		list->more = list->n_vms == VIEW_LIST_LIMIT ||
-			     !view_add(&budget, &list->vms, &list->n_vms,
-				       view_vm_backups(v, cluster_vm_at(v->c, i)));
+		if (sight_has_vm(v, cluster_vm_at(v->c, i)))
+			list->more = list->n_vms == VIEW_LIST_LIMIT ||
+				     !view_add(&budget, &list->vms, &list->n_vms,
+					       view_vm_backups(v, cluster_vm_at(v->c, i)));
 	return HV_OK;
 }
 

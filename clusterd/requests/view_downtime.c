@@ -2,6 +2,7 @@
 /* `vm history` and `report availability`: the downtime ledger for clients. */
 #include "clusterd/requests/view_items.h"
 
+#include "clusterd/grants/sight.h"
 #include "resource/state/level.h"
 
 #define PAGE_OUTAGES 4000 /* read for one answer: keeps the turn of the loop short */
@@ -158,9 +159,11 @@ enum hv_rc view_availability(const struct view *v, const Hv__AvailabilityRequest
 	report->until_wall_ms = req->until_wall_ms;
 	for (; i < end && report->n_vms < VIEW_LIST_LIMIT && outages < PAGE_OUTAGES; i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
-		_cleanup_(outage_list_done) struct outage_list list =
-		    downtime_read(v->c, vm, v->now_us);
+		_cleanup_(outage_list_done) struct outage_list list = {0};
 
+		if (!sight_has_vm(v, vm))
+			continue;
+		list = downtime_read(v->c, vm, v->now_us);
 		if (!view_add(&budget, &report->vms, &report->n_vms,
 			      availability_of(vm, &list, req)))
 			break;

@@ -2,6 +2,7 @@
 /* The latest operations that have ended, for `op list --all` and the page's list of tasks. */
 #include "clusterd/requests/view_items.h"
 
+#include "clusterd/grants/sight.h"
 #include "proto/message.h"
 #include "resource/state/journal.h"
 
@@ -44,6 +45,7 @@ static void describe_task(const struct cluster *c, const struct operation *op, H
 		const char *name;
 
 		if (line->at_us != op->ended_us ||
+		    (*line->uuid && strcmp(line->uuid, op->vm) != 0) ||
 		    strcmp(line->to, op->rc ? "not done" : "done") != 0)
 			continue;
 		name = journal_subject(line->object).vm;
@@ -62,7 +64,8 @@ void view_ended_ops(const struct view *v, struct view_budget *b, Hv__StatusRespo
 	    hv_xcalloc(total + 1, sizeof(struct operation *));
 
 	for (size_t i = 0; i < total; i++)
-		if (cluster_op_at(v->c, i)->state != OP_RUNNING)
+		if (cluster_op_at(v->c, i)->state != OP_RUNNING &&
+		    sight_has_op(v, cluster_op_at(v->c, i)))
 			ended[count++] = cluster_op_at(v->c, i);
 	qsort(ended, count, sizeof(struct operation *), newest_first);
 	for (size_t i = 0; i < count && s->n_ended_ops < LISTED; i++) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/view_items.h"
+#include "clusterd/grants/sight.h"
 #include "clusterd/requests/view_condition.h"
 #include "clusterd/requests/view_protection.h"
 
@@ -228,6 +229,9 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->name = view_str(vm->name);
 	i->uuid = view_str(vm->uuid);
 	i->state = view_str(vm_state_shown(vm));
+	i->project = view_str(vm->project);
+	if (v->rights && v->rights->best != NO_ROLE)
+		i->role = view_str(role_name(rights_on_vm(v->rights, vm)));
 	i->intent = view_str(vm_intent_name(vm->intent));
 	i->node = view_str(view_node_name(v, vm->node));
 	i->target = view_str(view_node_name(v, vm->target));
@@ -326,6 +330,7 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 	i->kind = view_str(op_kind_name(op->kind));
 	i->state = view_str(op_state_name(op->state));
 	i->vm = view_str(vm ? vm->name : op->vm);
+	i->uuid = view_str(op->vm);
 	i->node = view_str(view_node_name(v, op->node));
 	i->target = view_str(view_node_name(v, op->target));
 	i->attempt = op->attempt;
@@ -368,6 +373,7 @@ Hv__EventInfo *view_event_info(const struct journal_line *line)
 	i->object = view_str(line->object);
 	i->kind = view_str(subject.kind);
 	i->vm = view_str(subject.vm);
+	i->uuid = view_str(line->uuid);
 	i->node = view_str(subject.node);
 	i->from = view_str(line->from);
 	i->to = view_str(line->to);

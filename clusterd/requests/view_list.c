@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists: page after page, each as long as an answer may be. */
+#include "clusterd/grants/sight.h"
 #include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
@@ -29,6 +30,7 @@ enum hv_rc view_vm_list(const struct view *v, const Hv__VmListRequest *req, Hv__
 	const struct protection_basis basis = view_protection_basis(v);
 	/* While clusterd is still reading the definitions, the list comes without details. */
 	bool details = req->details && v->kept && kept_cache_fill(v->kept, v->c);
+	const struct project *project = cluster_project(v->c, req->project);
 	const struct node *only = NULL;
 	uint32_t limit = req->limit && req->limit < VIEW_LIST_LIMIT ? req->limit : VIEW_LIST_LIMIT;
 	size_t n = cluster_vm_count(v->c);
@@ -36,6 +38,9 @@ enum hv_rc view_vm_list(const struct view *v, const Hv__VmListRequest *req, Hv__
 
 	if (req->node[0] && !(only = cluster_node_by_name(v->c, req->node)))
 		return view_no_node(r, req->node);
+	if (*req->project && (!project || (v->rights && !rights_know_project(v->rights, project))))
+		return view_fail(r, HV_NOT_FOUND, "hvcluster project list",
+				 "there is no project '%.64s'", req->project);
 	list = hv_xcalloc(1, sizeof(*list));
 	hv__vm_list_response__init(list);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_VM_LIST;
@@ -45,6 +50,9 @@ enum hv_rc view_vm_list(const struct view *v, const Hv__VmListRequest *req, Hv__
 		Hv__VmInfo *info;
 
 		if (only && vm->node != only->id && vm->target != only->id)
+			continue;
+		if (!sight_knows_vm(v, vm) ||
+		    (project && cluster_project(v->c, vm->project) != project))
 			continue;
 		info = list->n_vms < limit ? view_judged_vm(&basis, vm) : NULL;
 		if (info && details)

@@ -2,6 +2,7 @@
 /* The named networks and their VMs. The client asks the hosts whether they have them. */
 #include "clusterd/requests/view_items.h"
 
+#include "clusterd/grants/sight.h"
 #include "clusterd/requests/kept_cache.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
@@ -65,6 +66,8 @@ enum hv_rc view_network_list(const struct view *v, const Hv__NetworkListRequest 
 	for (; next < cluster_network_count(v->c) && n < NETWORK_PAGE; next++) {
 		const struct network *net = cluster_network_at(v->c, next);
 
+		if (!sight_has_network(v, net->name))
+			continue;
 		if (*req->network ? strcmp(net->name, req->network) == 0
 				  : strcmp(net->name, req->after) > 0)
 			page[n++] = list_item(v->c, net);
@@ -73,7 +76,7 @@ enum hv_rc view_network_list(const struct view *v, const Hv__NetworkListRequest 
 		const struct vm *vm = cluster_vm_at(v->c, i);
 		const struct xpath_values *bridges = kept_cache_bridges(v->kept, vm);
 
-		for (size_t k = 0; k < n; k++)
+		for (size_t k = 0; k < n && sight_has_vm(v, vm); k++)
 			count_vm(vm, bridges, page[k]);
 	}
 	r->body_case = HV__CONTROL_RESPONSE__BODY_NETWORK_LIST;

@@ -1,12 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/view_items.h"
 
+#include "clusterd/grants/sight.h"
 #include "resource/state/failover.h"
 
 #include <string.h>
 
 #define EVENTS_LIMIT 200
 #define NEVER UINT64_MAX
+
+static uint64_t tail_of(const struct view *v, uint64_t count)
+{
+	uint64_t id = cluster_journal_next(v->c);
+
+	while (count && id > cluster_journal_first(v->c))
+		count -= sight_has_uuid(v, cluster_journal(v->c, --id)->uuid);
+	return id;
+}
 
 enum hv_rc view_events(const struct view *v, const Hv__EventsRequest *req, Hv__ControlResponse *r)
 {
@@ -20,14 +30,14 @@ enum hv_rc view_events(const struct view *v, const Hv__EventsRequest *req, Hv__C
 	r->body_case = HV__CONTROL_RESPONSE__BODY_EVENTS;
 	r->events = list;
 	if (req->tail)
-		id = next - first > limit ? next - limit : first;
+		id = tail_of(v, limit);
 	list->gap = id && id < first;
 	if (id < first)
 		id = first;
 	for (; id < next && list->n_events < limit; id++) {
 		const struct journal_line *line = cluster_journal(v->c, id);
 
-		if (line &&
+		if (line && sight_has_uuid(v, line->uuid) &&
 		    !view_add(&budget, &list->events, &list->n_events, view_event_info(line)))
 			break;
 	}

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/grants/sight.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/view_condition.h"
 #include "clusterd/requests/view_items.h"
@@ -251,10 +252,12 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 	const struct protection_basis basis = view_protection_basis(v);
 	size_t n = cluster_vm_count(v->c);
 
-	s->vms = (uint32_t)n;
 	for (size_t i = 0; i < n; i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
 
+		if (!sight_has_vm(v, vm))
+			continue;
+		s->vms++;
 		if (vm->ails && s->n_warnings < MAX_WARNINGS)
 			add_guest(v, vm, s);
 		if (vm->seen_on)
@@ -270,6 +273,18 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 	}
 }
 
+static uint32_t count_state(const struct view *v, enum vm_state state)
+{
+	uint32_t all = cluster_vms_in_state(v->c, state), own = 0;
+
+	if (!all || !view_is_member(v))
+		return all;
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++)
+		own += cluster_vm_at(v->c, i)->state == state &&
+		       sight_has_vm(v, cluster_vm_at(v->c, i));
+	return own;
+}
+
 static void add_counts(const struct view *v, Hv__StatusResponse *s)
 {
 	static const enum vm_state states[] = {
@@ -280,7 +295,7 @@ static void add_counts(const struct view *v, Hv__StatusResponse *s)
 
 	s->vm_states = hv_xcalloc(ARRAY_SIZE(states), sizeof(*s->vm_states));
 	for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
-		uint32_t count = cluster_vms_in_state(v->c, states[i]);
+		uint32_t count = count_state(v, states[i]);
 
 		if (count)
 			s->vm_states[s->n_vm_states++] = view_state_count(states[i], count);
@@ -302,7 +317,7 @@ static void add_ops(const struct view *v, struct view_budget *b, Hv__StatusRespo
 	for (size_t i = 0; i < n; i++) {
 		const struct operation *op = cluster_op_at(v->c, i);
 
-		if (op->state != OP_RUNNING)
+		if (op->state != OP_RUNNING || !sight_has_op(v, op))
 			continue;
 		if (op->kind == OP_VM_DESTROY && cluster_vm(v->c, op->vm) &&
 		    cluster_vm(v->c, op->vm)->op != op->id)
@@ -353,6 +368,8 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	view_awaited(v, &s->awaited, &s->n_awaited);
 	s->local_reason = view_str(v->local_reason);
 	s->role = view_str(role_name(v->role));
+	if (v->rights && v->rights->best != NO_ROLE)
+		s->granted = view_str(role_name(v->rights->best));
 	s->guest_admin = v->guest_admin;
 	s->site = view_str(site_phase_name(cluster_site(v->c)->phase));
 	s->arm = view_str(arm_state_name(cluster_arm(v->c)));
@@ -378,6 +395,6 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	view_replica_summary(v, s);
 	view_tag_warnings(v, s);
 	view_ended_ops(v, &budget, s);
-	s->health = view_health(v, s);
+	s->health = view_is_member(v) ? NULL : view_health(v, s);
 	return HV_OK;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The storages, the places of VMs' files, and the hosts that cannot use them. */
+#include "clusterd/grants/sight.h"
 #include "clusterd/requests/backup_storage.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
@@ -283,10 +284,14 @@ enum hv_rc view_storage_list(const struct view *v, const Hv__StorageListRequest 
 	r->body_case = HV__CONTROL_RESPONSE__BODY_STORAGE_LIST;
 	r->storage_list = list;
 	list->upgrading = !gate_open(v->c, GATE_STORAGES);
+	/* A page must not be empty once the filter has taken the others' storages out. */
+	while (first < end && !sight_has_storage(v, cluster_storage_at(v->c, first)->name))
+		first++;
 	for (; first + page.n < end && page.n < STORAGE_PAGE; page.n++)
 		page.items[page.n] = list_item(v->c, cluster_storage_at(v->c, first + page.n));
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++)
-		count_vm(v->c, cluster_vm_at(v->c, i), first, &page);
+		if (sight_has_vm(v, cluster_vm_at(v->c, i)))
+			count_vm(v->c, cluster_vm_at(v->c, i), first, &page);
 	for (size_t i = 0; i < page.n; i++)
 		if (list->more)
 			hv__storage_item__free_unpacked(page.items[i], NULL);

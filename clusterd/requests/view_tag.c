@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The tags in use: their VMs, and what selects VMs by them. */
+#include "clusterd/grants/sight.h"
 #include "clusterd/requests/view_items.h"
 #include "proto/message.h"
 #include "proto/tags.h"
@@ -107,10 +108,15 @@ enum hv_rc view_tag_list(const struct view *v, const Hv__TagListRequest *req,
 	r->body_case = HV__CONTROL_RESPONSE__BODY_TAG_LIST;
 	r->tag_list = list;
 	set_init(&all, tag_cmp);
-	add_users(v->c, &all);
+	if (!view_is_member(v))
+		add_users(v->c, &all);
+	for (size_t i = 0; v->rights && i < v->rights->n_projects; i++)
+		for (size_t k = 0; k < v->rights->projects[i]->n_tags; k++)
+			info_of(&all, v->rights->projects[i]->tags[k]);
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++)
 		EACH_TAG (tag, cluster_vm_at(v->c, i)->tags)
-			add_vm(v->c, cluster_vm_at(v->c, i), info_of(&all, tag));
+			if (sight_has_vm(v, cluster_vm_at(v->c, i)))
+				add_vm(v->c, cluster_vm_at(v->c, i), info_of(&all, tag));
 	for (size_t i = 0; i < all.count; i++) {
 		_cleanup_message_ Hv__TagInfo *info = all.items[i];
 

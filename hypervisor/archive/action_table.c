@@ -108,6 +108,8 @@ static Hv__ActionLine *line_of(sqlite3_stmt *s)
 	" AND (NOT ?9 OR result IN ('failed', 'refused', 'switched-off'))"                         \
 	" AND (?10 = '' OR instr(lower(action || ' ' || vm || ' ' || details || ' ' || text),"     \
 	"  lower(?10)))"                                                                           \
+	" AND (?11 = '' OR uuid IN (SELECT value"                                                  \
+	"  FROM json_each('[\"' || replace(?11, ',', '\",\"') || '\"]')))"                         \
 	" ORDER BY wall_ms DESC, id DESC LIMIT ?1"
 
 /* Without the "+" SQLite replaces uuid in substr() by the value, and so misses the index. */
@@ -117,9 +119,9 @@ void action_table_read(struct archive_db *db, const Hv__ActionQuery *q, Hv__Acti
 	    db,
 	    *q->uuid ? SELECT_LINES("substr(uuid, -8) = substr(?5, -8) AND +uuid = ?5")
 		     : SELECT_LINES("?5 = ''"),
-	    "iiiittttit", (uint64_t)MIN(q->limit, ACTIONS_PAGE_MAX), q->since_ms,
+	    "iiiittttitt", (uint64_t)MIN(q->limit, ACTIONS_PAGE_MAX), q->since_ms,
 	    q->before_ms ? q->before_ms : (uint64_t)INT64_MAX, q->before_id, q->uuid, q->vm,
-	    q->node, q->user, (uint64_t)q->failed, q->search);
+	    q->node, q->user, (uint64_t)q->failed, q->search, q->uuids);
 
 	while (archive_db_step(db, s))
 		MESSAGE_APPEND(ret, lines, line_of(s));

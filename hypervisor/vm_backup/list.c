@@ -42,12 +42,13 @@ static void add_folder(struct search *s, const char *uuid)
 	memcpy(s->folders[s->count++].uuid, uuid, HV_UUID_LEN);
 }
 
-static void add_folders(struct search *s)
+static void add_folders(struct search *s, const char *only)
 {
 	_cleanup_(names_done) struct names uuids = store_repositories(s->store);
 
 	for (size_t i = 0; i < uuids.n_at; i++)
-		if (strcmp(uuids.at[i], CONFIGURATION_UUID) != 0)
+		if (strcmp(uuids.at[i], CONFIGURATION_UUID) != 0 &&
+		    (!*only || strstr(only, uuids.at[i])))
 			add_folder(s, uuids.at[i]);
 }
 
@@ -170,7 +171,7 @@ static void add_loss(struct store *s, Hv__BackupList *list)
 		MESSAGE_APPEND(list, unreadable, loss);
 }
 
-Hv__BackupList *list_points(struct store *s, const char *vm)
+Hv__BackupList *list_points(struct store *s, const char *vm, const char *only)
 {
 	Hv__BackupList *list = MESSAGE_NEW(backup_list);
 	struct search search = {.store = s, .name = hv_uuid_valid(vm) ? "" : vm, .list = list};
@@ -178,7 +179,7 @@ Hv__BackupList *list_points(struct store *s, const char *vm)
 	if (hv_uuid_valid(vm))
 		add_folder(&search, vm);
 	else
-		add_folders(&search);
+		add_folders(&search, only);
 	if (*search.name)
 		read_by_name(&search);
 	else

@@ -314,7 +314,8 @@ int main(int argc, char **argv)
 		finish(NULL);
 	}
 	if (strcmp(verb, "list") == 0 && run->query)
-		finish(&list_points(open_target(run, false), run->query->vm)->base);
+		finish(
+		    &list_points(open_target(run, false), run->query->vm, run->query->uuids)->base);
 	if (strcmp(verb, "configuration") == 0 && run->query)
 		finish(&configuration_read(run)->base);
 	if (strcmp(verb, "plan") == 0 && run->query && run->query->spec)

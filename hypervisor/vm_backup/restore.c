@@ -102,7 +102,7 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 
 	if (!*run->query->vm)
 		fail(HV_BAD_INPUT, "the request names no VM");
-	ret->point = choose_point(list_points(s, run->query->vm), run->query);
+	ret->point = choose_point(list_points(s, run->query->vm, ""), run->query);
 	c = open_point(s, ret->point->uuid, ret->point->id, false);
 	xml = point_file(&c, POINT_XML);
 	doc = xml_read((char *)xml.data);

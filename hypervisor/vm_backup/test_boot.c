@@ -232,7 +232,7 @@ Hv__BackupResult *test_boot(const Hv__BackupRun *run)
 
 	wanted.vm = run->name;
 	wanted.point = run->work->point;
-	t.point = choose_point(list_points(s, run->uuid), &wanted);
+	t.point = choose_point(list_points(s, run->uuid, ""), &wanted);
 	c = open_point(s, run->uuid, t.point->id, false);
 	xml = point_file(&c, POINT_XML);
 	if (domain_xml_parse(xml.data, xml.len, &info, &why) != HV_OK)

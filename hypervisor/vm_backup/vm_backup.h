@@ -86,7 +86,8 @@ struct repo *configuration_store(const Hv__BackupRun *run);
 Hv__BackupConfiguration *configuration_read(const Hv__BackupRun *run);
 
 /* ---- list.c */
-Hv__BackupList *list_points(struct store *s, const char *vm);
+Hv__BackupList *list_points(struct store *s, const char *vm,
+			    const char *only); /* BackupQuery.uuids */
 
 /* ---- contents.c. A point that is damaged ends the program. */
 struct contents {

@@ -5,6 +5,7 @@
 #include "resource/controller/admission.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/conflicts.h"
+#include "resource/controller/grant_check.h"
 #include "resource/controller/no_change.h"
 #include "resource/controller/quota.h"
 #include "resource/state/action.h"
@@ -112,8 +113,10 @@ static struct answer own_check(struct cluster *c, const Hv__Command *cmd)
 static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 {
 	const char *actor = *cmd->actor ? cmd->actor : "an administrator";
-	struct answer refusal = conflicts_check(c, cmd, CONFLICTS_EARLY);
+	struct answer refusal = grant_check(c, cmd);
 
+	if (refusal.rc == HV_OK)
+		refusal = conflicts_check(c, cmd, CONFLICTS_EARLY);
 	if (refusal.rc == HV_OK)
 		refusal = own_check(c, cmd);
 	if (refusal.rc == HV_OK)
@@ -156,8 +159,10 @@ void admin_command(struct cluster *c, const Hv__Event *ev)
 		    "other commands took room while this one was checked against 'survive'");
 	else
 		a = dispatch(c, ev->command);
-	if (a.rc == HV_OK)
+	if (a.rc == HV_OK) {
 		quota_reserve(c, ev->command);
+		grant_settle(c, ev->command);
+	}
 	if (a.rc == HV_OK && takes_room)
 		admission_note(c);
 	action_reply(c->out, ev, a.rc, a.text, a.hint, a.op);

@@ -2,6 +2,7 @@
 /* The commands about access tokens. */
 #include "proto/role.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/admin_grant.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
@@ -10,6 +11,9 @@
 
 static void delete_token(struct cluster *c, const struct access_token *token)
 {
+	_cleanup_free_ char *who = hv_xasprintf("token:%s", token->name);
+
+	grants_forget(c, who, NULL);
 	record_list_remove(c->api.tokens, &c->api.n_tokens, &record_access_token,
 			   (struct access_token *)token);
 }
@@ -26,12 +30,37 @@ static void make_room(struct cluster *c, const char *name)
 			delete_token(c, &c->api.tokens[i]);
 }
 
+static size_t grant_count(const Hv__AccessTokenAdd *cmd)
+{
+	return cmd->n_vms + (*cmd->project != '\0');
+}
+
+static Hv__GrantSet grant_at(const Hv__AccessTokenAdd *cmd, char *who, size_t i)
+{
+	return (Hv__GrantSet){.who = who,
+			      .role = cmd->role,
+			      .project = i < cmd->n_vms ? (char *)"" : cmd->project,
+			      .vm = i < cmd->n_vms ? cmd->vms[i] : (char *)""};
+}
+
+static enum role cluster_role(const Hv__AccessTokenAdd *cmd)
+{
+	return grant_count(cmd) ? NO_ROLE : role_named(cmd->role);
+}
+
 static const char *add_fault(const struct cluster *c, const Hv__AccessTokenAdd *cmd)
 {
 	if (!hv_name_valid(cmd->name))
 		return "a token's name has letters, digits, '.', '_' and '-', at most 63";
-	if (role_named(cmd->role) == NO_ROLE)
-		return "a token's role is viewer, operator or administrator";
+	if (strcmp(cmd->role, role_name(role_named(cmd->role))) != 0)
+		return "a token's role is none, viewer, operator, owner or administrator";
+	if (cluster_role(cmd) == OWNER)
+		return "an owner needs --project or --vm";
+	if (cmd->guest_admin && cluster_role(cmd) == NO_ROLE)
+		return "--guest-admin reaches all VMs; an owner has the consoles of his own anyway";
+	for (size_t i = 0; i < cmd->n_vms; i++)
+		if (!hv_name_valid(cmd->vms[i]))
+			return "a VM's name is malformed";
 	if (strlen(cmd->hash) != ACCESS_HASH_LEN ||
 	    cmd->hash[strspn(cmd->hash, "0123456789abcdef")] ||
 	    cluster_access_token_by_hash(c, cmd->hash))
@@ -44,6 +73,7 @@ struct answer admin_access_token_add(struct cluster *c, const char *actor,
 {
 	const struct access_token *same = cluster_access_token(c, cmd->name);
 	const char *fault = add_fault(c, cmd);
+	_cleanup_free_ char *who = hv_xasprintf("token:%s", cmd->name);
 	struct access_token *token;
 	size_t at = 0;
 
@@ -52,6 +82,13 @@ struct answer admin_access_token_add(struct cluster *c, const char *actor,
 	if (same && !access_token_expired(same, c->wall_ms))
 		return answer_no(HV_EXISTS, "another name, or hvcluster access token remove TOKEN",
 				 "there is a token '%s' already", cmd->name);
+	for (size_t i = 0; i < grant_count(cmd); i++) {
+		const Hv__GrantSet grant = grant_at(cmd, who, i);
+		struct answer a = grant_check_scope(c, &grant, grant_count(cmd));
+
+		if (a.rc != HV_OK)
+			return a;
+	}
 	make_room(c, cmd->name);
 	if (c->api.n_tokens == ACCESS_TOKENS_MAX)
 		return answer_no(HV_LIMIT, LIST_HINT, "a cluster can have %d access tokens",
@@ -62,13 +99,19 @@ struct answer admin_access_token_add(struct cluster *c, const char *actor,
 	*token = (struct access_token){
 	    .name = hv_xstrdup(cmd->name),
 	    .hash = hv_xstrdup(cmd->hash),
-	    .role = role_named(cmd->role),
+	    .role = cluster_role(cmd),
 	    .guest_admin = cmd->guest_admin,
 	    .created_ms = c->wall_ms,
 	    .expires_ms = cmd->valid_s ? c->wall_ms + (uint64_t)cmd->valid_s * 1000 : 0,
 	    .created_by = hv_xstrdup(actor)};
-	journal_why(c, SEV_NOTICE, "access token", cmd->name, "new", cmd->role,
+	journal_why(c, SEV_NOTICE, "access token", cmd->name, "new", role_name(cluster_role(cmd)),
 		    WHY(ADMIN, .subject = actor));
+	for (size_t i = 0; i < grant_count(cmd); i++) {
+		const Hv__GrantSet grant = grant_at(cmd, who, i);
+		struct answer a = admin_grant_set(c, actor, &grant);
+
+		hv_assert(a.rc == HV_OK);
+	}
 	return answer_ok(0);
 }
 

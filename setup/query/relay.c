@@ -12,6 +12,7 @@
 #include "proto/ids.h"
 #include "proto/message.h"
 #include "proto/query_kind.h"
+#include "setup/query/granted_reply.h"
 #include "setup/query/kept_file.h"
 #include "setup/query/tunnel.h"
 
@@ -85,6 +86,7 @@ static void *serve_target(void *arg)
 	int fd = -1;
 	_cleanup_message_ Hv__QueryReply *reply = ask(t, &fd);
 
+	granted_reply(plan, reply);
 	message_set(&reply->node, t->node);
 	pthread_mutex_lock(&client_lock);
 	if (!frame_send(CLIENT_FD, &reply->base, FRAME_SEND_MS))

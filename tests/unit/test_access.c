@@ -27,6 +27,12 @@ static const struct peer peers[] = {
 /* An administrator's worker is root, which must not count. */
 static const struct peer worker = {.login_uid = PEER_NO_LOGIN, .worker = true};
 
+/* OWNER is no role on the cluster: test_grants.c has it. */
+static enum role next_role(enum role role)
+{
+	return role == OPERATOR ? ADMIN : role + 1;
+}
+
 /* ---- the name service */
 
 static atomic_bool hangs;
@@ -146,7 +152,7 @@ static void begin(void)
 	w = world_with_web1(2, 1);
 	set(w, "viewers", "look");
 	set(w, "operators", "ops");
-	for (enum role role = VIEWER; role <= ADMIN; role++)
+	for (enum role role = VIEWER; role <= ADMIN; role = next_role(role))
 		add_token(role_name(role), role, false, 0);
 	loop = qb_loop_create();
 	ctl = control_new(loop, &ops, NULL);
@@ -213,7 +219,7 @@ static enum hv_rc ask_by_token(const char *token, Hv__ControlRequest req)
 
 static void assert_needs(const Hv__ControlRequest *req, enum role least, const char *what)
 {
-	for (enum role role = NO_ROLE; role <= ADMIN; role++) {
+	for (enum role role = NO_ROLE; role <= ADMIN; role = next_role(role)) {
 		enum hv_rc rc = ask_by_token(role ? role_name(role) : "", *req);
 
 		cr_assert_eq(rc == (role ? HV_NOT_PERMITTED : HV_BAD_TOKEN), role < least,
@@ -221,7 +227,7 @@ static void assert_needs(const Hv__ControlRequest *req, enum role least, const c
 		cr_assert(role >= least || (!*actor && !answer->body_case), "%s: its handler ran",
 			  what);
 	}
-	for (enum role role = NO_ROLE; role <= ADMIN; role++) {
+	for (enum role role = NO_ROLE; role <= ADMIN; role = next_role(role)) {
 		bool refused = ask(&peers[role], req) == HV_NOT_PERMITTED;
 
 		cr_assert_eq(refused, role < least, "%s for %s: %s", what, role_name(role),
@@ -476,7 +482,7 @@ Test(access, a_revoked_token_loses_its_connections_at_once)
 {
 	REQUEST("status");
 
-	for (enum role role = VIEWER; role <= ADMIN; role++) {
+	for (enum role role = VIEWER; role <= ADMIN; role = next_role(role)) {
 		req.access_token = (char *)role_name(role);
 		submit(role, &worker, &req);
 	}
@@ -526,7 +532,7 @@ Test(access, tokens_leave_half_of_the_places_for_queries)
 	REQUEST("query");
 	uint64_t client = 2;
 
-	for (enum role role = OPERATOR; role <= ADMIN; role++) {
+	for (enum role role = OPERATOR; role <= ADMIN; role = next_role(role)) {
 		req.query->kind = HV_QUERY_SCREENSHOT;
 		req.access_token = (char *)role_name(role);
 		for (size_t i = 0; i < CONTROL_HEAVY_OF_TOKENS / 2; i++) {

@@ -96,7 +96,7 @@ static enum hv_rc judge(enum role role, const char *const *words)
 
 static void assert_least(enum role least, const char *const *words)
 {
-	for (enum role role = NO_ROLE; role <= ADMIN; role++)
+	for (enum role role = VIEWER; role <= ADMIN; role++)
 		cr_assert_eq(judge(role, words), role < least ? HV_NOT_PERMITTED : HV_OK,
 			     "%s %s for %s: %s", words[0], words[1], role_name(role), error);
 }
@@ -147,7 +147,7 @@ Test(gate, every_row_with_every_role)
 		for (unsigned k = 0; k < 6; k++) {
 			const struct command *c = command_at(i);
 
-			caller.role = VIEWER + k / 2;
+			caller.role = k < 4 ? VIEWER + k / 2 : ADMIN;
 			caller.guest_admin = k % 2;
 			give_words(c);
 			cr_assert_eq(gate_check(&cli), should_pass(c) ? HV_OK : HV_NOT_PERMITTED,

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Holds a definition to its project's lists. A host has planned it, but from a backup, a snapshot or a VM
+ * that may have more than the project allows today.
+ */
+#include "base/text.h"
+#include "clusterd/grants/granted.h"
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/kept.h"
+#include "proto/image_name.h"
+#include "proto/new_files.h"
+#include "proto/volume_name.h"
+#include "resource/state/network.h"
+
+char *granted_xml_of(const struct vm *vm)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	return vm && vm_xml(vm, &xml, &len, &why) ? hv_xstrndup(xml, len) : NULL;
+}
+
+bool granted_image(const struct cluster *c, const struct project *p, const char *path)
+{
+	const struct storage *s = p ? cluster_storage_of(c, path) : NULL;
+	_cleanup_free_ char *folder = s ? image_path_in(s->place, "") : NULL;
+	const char *name = s ? text_after(path, folder) : NULL;
+
+	return name && image_name_valid(name) &&
+	       image_is_listed(p->images, p->n_images, s->name, name);
+}
+
+struct answer granted_place(const struct cluster *c, const struct project *p, const struct vm *vm,
+			    const char *place)
+{
+	const struct storage *s = cluster_storage_of(c, place);
+
+	for (size_t i = 0; s && vm && i < vm->n_storage; i++)
+		if (cluster_storage_of(c, vm->storage[i]) == s)
+			return answer_ok(0);
+	if (s && project_lists(p, storages, s->name))
+		return answer_ok(0);
+	return answer_not_listed(p, "storage", s ? s->name : place);
+}
+
+struct use {
+	const struct cluster *c;
+	const struct project *p;
+	const Hv__VmFiles *files;
+	const struct vm *replaced; /* NULL: the VM is a new one */
+	xmlDocPtr model;	   /* may be NULL */
+};
+
+/* ---- files */
+
+static struct answer check_new_files(const struct use *u)
+{
+	const Hv__VmFiles *files = u->files;
+	struct answer a =
+	    granted_place(u->c, u->p, u->replaced, *files->pool ? files->pool : files->folder);
+
+	for (size_t i = 0; a.rc == HV_OK && i < files->n_files; i++) {
+		const Hv__NewFile *f = files->files[i];
+		_cleanup_free_ char *place = new_file_name(files, f);
+
+		if (f->kind == HV__NEW_FILE__KIND__DISK && *f->source && !*files->source_sum &&
+		    !granted_image(u->c, u->p, f->source))
+			return answer_not_listed(u->p, "image", f->source);
+		if (*f->image || *f->folder)
+			a = granted_place(u->c, u->p, u->replaced, place);
+	}
+	return a;
+}
+
+static struct answer check_disk(const struct use *u, xmlNodePtr disk)
+{
+	const char *source = device_source(disk);
+	_cleanup_free_ char *name =
+	    disk_image(disk) ? volume_name_of_stored(disk_image(disk)) : hv_xstrdup(source);
+	xmlNodePtr same = device_find_source(u->model, source);
+
+	if (!*source && device_is_drive(disk))
+		return answer_ok(0);
+	for (size_t i = 0; i < u->files->n_files; i++) {
+		_cleanup_free_ char *place = new_file_name(u->files, u->files->files[i]);
+
+		if (strcmp(place, name) == 0)
+			return answer_ok(0);
+	}
+	if ((*source && same && disk_use(same) == disk_use(disk)) ||
+	    (disk_use(disk) == KEPT_READ_ONLY && granted_image(u->c, u->p, name)))
+		return answer_ok(0);
+	return answer_not_listed(u->p, device_is_drive(disk) ? "image" : "disk", name);
+}
+
+/* ---- other devices */
+
+static bool model_has(const struct use *u, xmlNodePtr device)
+{
+	TREE_NAMED (n, tree_section(u->model, "devices"), (const char *)device->name)
+		if (tree_child_equal(n, device, "source") && tree_child_equal(n, device, "vlan") &&
+		    tree_child_equal(n, device, "backend") &&
+		    tree_child_equal(n, device, "readonly") &&
+		    tree_is(n, NULL, "type", tree_get(device, NULL, "type")) &&
+		    tree_is(n, NULL, "name", tree_get(device, NULL, "name")))
+			return true;
+	return false;
+}
+
+static struct answer check_interface(const struct use *u, xmlNodePtr nic)
+{
+	const char *bridge = device_source(nic);
+
+	for (size_t i = 0; u->p && i < u->p->n_networks; i++) {
+		const struct network *net = cluster_network(u->c, u->p->networks[i]);
+
+		if (net && tree_is(nic, NULL, "type", "bridge") &&
+		    strcmp(net->bridge, bridge) == 0 && !tree_child(nic, "vlan"))
+			return answer_ok(0);
+	}
+	if (u->replaced && model_has(u, nic))
+		return answer_ok(0);
+	return answer_no(
+	    HV_NOT_PERMITTED, "--net NETWORK for each interface; hvcluster network list",
+	    "the VM would have an interface on '%.64s', which is no network of its project",
+	    *bridge ? bridge : tree_get(nic, NULL, "type"));
+}
+
+static bool reaches_host(xmlNodePtr device)
+{
+	if (tree_is(device, NULL, "type", "pty") ||
+	    (tree_is(device, NULL, "type", "unix") &&
+	     (!*tree_get(device, "source", "path") || tree_is(device, "source", "mode", "bind"))))
+		return false;
+	return tree_child(device, "source") || tree_is_element(device, "shmem") ||
+	       tree_is(device, "backend", "type", "passthrough");
+}
+
+/* QEMU's own arguments, which are in a namespace, and the files of a direct boot. */
+static struct answer check_outside_devices(const struct use *u, xmlDocPtr doc)
+{
+	static const char *const boot_files[] = {"kernel", "initrd", "dtb"};
+	xmlNodePtr os = tree_section(doc, "os");
+
+	for (size_t i = 0; i < ARRAY_SIZE(boot_files); i++)
+		if (tree_child(os, boot_files[i]) &&
+		    !tree_child_equal(os, tree_section(u->model, "os"), boot_files[i]))
+			return answer_not_granted("a VM that boots from a file of the host");
+	TREE_EACH (n, xmlDocGetRootElement(doc)) {
+		bool known = !n->ns;
+
+		TREE_EACH (same, xmlDocGetRootElement(u->model))
+			known = known || tree_equal(n, same);
+		if (!known)
+			return answer_not_granted("a VM with <%s>", (const char *)n->name);
+	}
+	return answer_ok(0);
+}
+
+struct answer granted_definition(const struct cluster *c, const struct project *p,
+				 const struct vm *model, const char *xml, const Hv__VmFiles *files)
+{
+	_cleanup_free_ char *model_xml = granted_xml_of(model);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml), model_doc = tree_read(model_xml);
+	const struct use u = {c, p, files, files->replacement ? model : NULL, model_doc};
+	struct answer a = doc ? check_new_files(&u) : answer_not_granted("this definition");
+
+	TREE_EACH (n, tree_section(doc, "devices")) {
+		if (a.rc != HV_OK)
+			break;
+		if (tree_is_element(n, "disk"))
+			a = check_disk(&u, n);
+		else if (tree_is_element(n, "interface"))
+			a = check_interface(&u, n);
+		else if (reaches_host(n) && !model_has(&u, n))
+			a = answer_not_granted("a VM whose <%s> is the host's",
+					       (const char *)n->name);
+	}
+	return a.rc == HV_OK ? check_outside_devices(&u, doc) : a;
+}
