@@ -2,6 +2,7 @@
 /* What must hold of the state after every step. Each line here is a rule of a VM's life or of the
  * books. */
 #include "resource/brain.h"
+#include "resource/state/network.h"
 #include "resource/state/storage_drain.h"
 
 #include "proto/tags.h"
@@ -518,6 +519,48 @@ static const char *check_replicas(const struct cluster *c)
 	return bad;
 }
 
+static const char *check_project(const struct cluster *c, const struct project *p)
+{
+	MUST(p == c->projects.items || strcmp(p[-1].name, p->name) < 0,
+	     "the projects are not in order");
+	for (size_t i = 0; i < p->n_networks; i++)
+		MUST(cluster_network(c, p->networks[i]), "a project lists a network that is gone");
+	for (size_t i = 0; i < p->n_storages; i++)
+		MUST(cluster_storage_by_name(c, p->storages[i]),
+		     "a project lists a storage that is gone");
+	for (size_t i = 0; i < p->n_backup_targets; i++)
+		MUST(cluster_backup_target(c, p->backup_targets[i]),
+		     "a project lists a target that is gone");
+	for (size_t i = 0; i < p->n_templates; i++) {
+		const struct vm *vm = cluster_vm(c, p->templates[i]);
+
+		MUST(vm && vm->is_template, "a project lists a template that is gone");
+	}
+	return NULL;
+}
+
+static const char *check_projects(const struct cluster *c)
+{
+	const struct projects *all = &c->projects;
+	const char *bad = NULL;
+
+	for (size_t i = 0; i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		MUST(!vm->project || cluster_project(c, vm->project), "a VM's project is gone");
+	}
+	for (size_t i = 0; i < all->n_former; i++) {
+		const struct former_vm *f = &all->former[i];
+
+		MUST(!i || strcmp(f[-1].uuid, f->uuid) < 0, "the former VMs are not in order");
+		MUST(!cluster_vm(c, f->uuid) && cluster_project(c, f->project),
+		     "a former VM is in the cluster, or its project is gone");
+	}
+	for (size_t i = 0; !bad && i < all->n_items; i++)
+		bad = check_project(c, &all->items[i]);
+	return bad;
+}
+
 const char *brain_check_quick(const struct cluster *c)
 {
 	const char *bad = check_books(c);
@@ -532,6 +575,8 @@ const char *brain_check_quick(const struct cluster *c)
 		bad = check_backups(c);
 	if (!bad)
 		bad = check_replicas(c);
+	if (!bad)
+		bad = check_projects(c);
 	for (size_t i = 0; !bad && i < c->n_nodes; i++)
 		bad = check_node(c, c->nodes[i]);
 	for (size_t i = 0; !bad && i < c->vms.count; i++)

@@ -179,6 +179,7 @@ static struct project_amounts wish_of_snapshot(const struct cluster *c, const st
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT && s)
 		return (struct project_amounts){.vcpus = s->vcpus,
 						.memory_mib = s->mem_mib,
+						.disk_mib = vm->disk_mib,
 						.snapshots = lasting_snapshots(c, vm)};
 	return (struct project_amounts){0};
 }
@@ -295,6 +296,10 @@ void quota_set_disks(struct vm *vm, const Hv__DiskTotal *disks)
 		if (disks->complete)
 			vm->disk_mib = 0;
 		raise_to(&vm->disk_mib, disks->mib);
+		/* An estimate for snapshots from before the project; a revert measures them. */
+		for (size_t i = 0; i < vm->snapshots.n_items; i++)
+			if (!vm->snapshots.items[i].disk_mib)
+				vm->snapshots.items[i].disk_mib = vm->disk_mib;
 	}
 }
 

@@ -45,6 +45,7 @@ static const char usage[] =
     "  --snapshots      the same with snapshots, on disks that remember what was written\n"
     "  --ceph           --snapshots, with one or both disks of each VM on Ceph\n"
     "  --clones         --snapshots, with templates and with clones of all kinds\n"
+    "  --quotas         projects with tight quotas, alone or beside --tasks or --clones\n"
     "  --fitness        hosts cannot start some VMs, and say so, late or wrongly\n"
     "  --site           the site is shut down by command and by systemd, and comes back\n"
     "  --alerts         every host has alert programs: no alert may be lost\n"
@@ -152,6 +153,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.tasks = o->sim.snapshots = true;
 	else if (strcmp(word, "--ceph") == 0)
 		o->sim.tasks = o->sim.snapshots = o->sim.ceph = true;
+	else if (strcmp(word, "--quotas") == 0)
+		o->sim.quotas = true;
 	else if (strcmp(word, "--clones") == 0)
 		o->sim.tasks = o->sim.snapshots = o->sim.clones = true;
 	else if (strcmp(word, "--fitness") == 0)

@@ -90,6 +90,7 @@ enum sim_stream {
 	STREAM_BACKUPS,	   /* backups of VMs */
 	STREAM_NFS,	   /* releases of NFS locks */
 	STREAM_API,	   /* the remote API's settings */
+	STREAM_QUOTAS,	   /* projects */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);
@@ -524,6 +525,7 @@ struct sim_options {
 	bool snapshots;	  /* of this kind only (vms_images.h) */
 	bool ceph;	  /* on RBD images */
 	bool clones;	  /* and templates and clones (vms_task_clone.c) */
+	bool quotas;	  /* projects, whose quotas change (vms_quota.c) */
 	bool backups;	  /* jobs and commands back VMs up (vms_backup.h) */
 	bool fitness;	  /* hosts check definitions, and cannot start some (vms_fitness.h) */
 	bool site;	  /* the site is shut down, and comes back (vms_site.c) */

@@ -272,6 +272,18 @@ void vms_task_started(struct sim *s, const struct host *h, int k);
 const char *vms_task_wrong(struct sim *s, const struct vm *vm, int k, char *buf, size_t size);
 void vms_task_free(struct sim *s);
 
+/* ---- vms_quota.c */
+#define SIM_PROJECTS 2
+struct quota_uses {
+	struct project_amounts of[SIM_PROJECTS];
+};
+void vms_quota_ask(struct sim *s);
+/* Puts most new VMs into a project. */
+void vms_quota_choose(struct sim *s, const struct cluster *c, Hv__Command *cmd);
+void vms_quota_measure(const struct vm *vm, Hv__StepResult *result);
+struct quota_uses vms_quota_before(const struct mind *m);
+void vms_quota_after(struct mind *m, const Hv__Event *ev, const struct quota_uses *before);
+
 /* ---- vms_api.c */
 void vms_api_wish(struct sim *s, struct host *h);
 const char *vms_api_wrong(const struct cluster *c, char *buf, size_t size);

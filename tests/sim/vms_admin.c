@@ -62,6 +62,7 @@ bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confi
 		return false; /* the simulated images last for the whole run */
 	if (add && local_storage_comes_first(s, h))
 		return false;
+	vms_quota_choose(s, h->proc.mind->c, cmd);
 	cmd->actor = "root@sim";
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;

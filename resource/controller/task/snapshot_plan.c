@@ -389,6 +389,7 @@ void snapshot_record_former(const struct cluster *c, struct vm *vm, Hv__Snapshot
 		snprintf(name, sizeof(name), FORMER "-%u", n);
 	message_set(&d->former, name);
 	s = add_snapshot(c, vm, d, name, d->n_replaced);
+	s->disk_mib = vm->task->reserved.disk_mib; /* the VM has the reverted disks by now */
 	s->description = hv_xasprintf("the state before the revert to %s", d->name);
 	s->definition = plain_file(t, d->former_file);
 	s->definition_hash = hv_xstrdup(d->former_hash);
