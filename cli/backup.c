@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "fence/fence_plan.h"
 #include "proto/message.h"
+#include "proto/role.h"
 #include "resource/placement/backup_host.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/alert.h"
@@ -184,6 +185,43 @@ Hv__Command *backup_of_job(const struct cluster *c, const struct backup_job *job
 	return cmd;
 }
 
+Hv__Command *backup_project(const struct cluster *c, const struct project *p)
+{
+	Hv__Command *cmd = command_new(HV__COMMAND__BODY_PROJECT_SET);
+	Hv__ProjectSet *set = cmd->project_set;
+
+	set->name = hv_xstrdup(p->name);
+	set->adds = true;
+	set->description = hv_xstrdup(p->description);
+	APPEND(set, given, hv_xstrdup("description"));
+	set->quota = MESSAGE_NEW(project_amounts);
+#define X(amount)                                                                                  \
+	set->quota->amount = p->quota.amount;                                                      \
+	APPEND(set, given, hv_xstrdup(#amount));
+	PROJECT_AMOUNTS(X)
+#undef X
+#define X(list)                                                                                    \
+	texts_set(&set->list, &set->n_##list, p->list, p->n_##list);                               \
+	APPEND(set, given, hv_xstrdup(#list));
+	PROJECT_LISTS(X)
+#undef X
+	for (size_t i = 0; i < p->n_templates; i++)
+		if (cluster_vm(c, p->templates[i]))
+			message_set(&set->templates[i], cluster_vm(c, p->templates[i])->name);
+	return cmd;
+}
+
+Hv__Command *backup_grant(const struct grant *g)
+{
+	Hv__Command *cmd = command_new(HV__COMMAND__BODY_GRANT_SET);
+
+	cmd->grant_set->who = hv_xstrdup(g->who);
+	cmd->grant_set->role = hv_xstrdup(role_name(g->role));
+	cmd->grant_set->project = hv_xstrdup(g->project);
+	cmd->grant_set->vm = hv_xstrdup(g->uuid);
+	return cmd;
+}
+
 static Hv__Command *add_command(Hv__Backup *b, Hv__Command__BodyCase kind)
 {
 	APPEND(b, commands, command_new(kind));
@@ -330,6 +368,39 @@ static void add_vm(Hv__Backup *b, const struct cluster *c, const struct vm *vm)
 		APPEND(b, disk_hosts, pair(vm->uuid, host));
 }
 
+/* Not a part of its vm_add, which a project above its quota would refuse. */
+static void add_membership(Hv__Backup *b, const struct vm *vm)
+{
+	Hv__ProjectAssign *assign =
+	    add_command(b, HV__COMMAND__BODY_PROJECT_ASSIGN)->project_assign;
+	Hv__DiskTotal *disks = MESSAGE_NEW(disk_total);
+
+	disks->mib = vm->disk_mib;
+	disks->complete = vm->disks_measured;
+	assign->project = hv_xstrdup(vm->project);
+	APPEND(assign, vms, hv_xstrdup(vm->name));
+	APPEND(assign, disks, disks);
+}
+
+/* A backup has no tokens, and a later token of the same name must not get their grants. */
+static void add_rights(Hv__Backup *b, const struct cluster *c)
+{
+	const struct projects *all = cluster_projects(c);
+
+	for (size_t i = 0; i < all->n_items; i++)
+		APPEND(b, commands, backup_project(c, &all->items[i]));
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		if (cluster_vm_at(c, i)->project && is_complete(cluster_vm_at(c, i)))
+			add_membership(b, cluster_vm_at(c, i));
+	for (size_t i = 0; i < all->n_grants; i++) {
+		const struct grant *g = &all->grants[i];
+		const struct vm *vm = *g->uuid ? cluster_vm(c, g->uuid) : NULL;
+
+		if (!text_starts(g->who, "token:") && (!*g->uuid || (vm && is_complete(vm))))
+			APPEND(b, commands, backup_grant(g));
+	}
+}
+
 static int by_priority(const void *left, const void *right)
 {
 	const struct vm *a = *(const struct vm *const *)left, *b = *(const struct vm *const *)right;
@@ -384,6 +455,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 		add_fill(b, cluster_vm_at(c, i));
 	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
 		APPEND(b, commands, backup_of_job(c, cluster_backup_job_at(c, i)));
+	add_rights(b, c);
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (vm_replica(cluster_vm_at(c, i)))
 			add_replica(b, cluster_vm_at(c, i));

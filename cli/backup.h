@@ -9,6 +9,7 @@
 #include "proto/vmfiles.pb-c.h"
 #include "resource/brain.h"
 #include "resource/state/backup.h"
+#include "resource/state/project.h"
 
 Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_t now_wall_ms);
 size_t backup_count(const Hv__Backup *b, Hv__Command__BodyCase kind);
@@ -27,6 +28,8 @@ struct network;
 Hv__Command *backup_network(const struct network *net);
 Hv__Command *backup_device(const struct node *n, const struct fence_device *d);
 Hv__Command *backup_of_target(const struct backup_target *t);
+Hv__Command *backup_project(const struct cluster *c, const struct project *p);
+Hv__Command *backup_grant(const struct grant *g);
 Hv__Command *backup_of_job(const struct cluster *c, const struct backup_job *job);
 
 #endif

@@ -3,8 +3,10 @@
 
 #include "base/file.h"
 #include "base/summed.h"
+#include "base/text.h"
 #include "proto/message.h"
 #include "proto/tags.h"
+#include "resource/controller/admin_grant.h"
 #include "resource/state/alert.h"
 #include "resource/state/network.h"
 #include "resource/controller/replica/stranger.h"
@@ -76,6 +78,22 @@ static bool replica_is_valid(const Hv__ReplicaAdd *add)
 	       hv_name_valid(add->site) && !replica_settings_fault(add->settings);
 }
 
+static bool is_about_rights(const Hv__Command *cmd)
+{
+	const Hv__ProjectAssign *assign = cmd->project_assign;
+	const Hv__GrantSet *grant = cmd->grant_set;
+
+	if (cmd->body_case == HV__COMMAND__BODY_PROJECT_SET)
+		return cmd->project_set->adds && hv_name_valid(cmd->project_set->name);
+	if (cmd->body_case == HV__COMMAND__BODY_PROJECT_ASSIGN)
+		return assign->n_vms == 1 && hv_name_valid(assign->vms[0]) &&
+		       hv_name_valid(assign->project);
+	return cmd->body_case == HV__COMMAND__BODY_GRANT_SET && !grantee_fault(grant->who) &&
+	       !text_starts(grant->who, "token:") && *grant->role &&
+	       (!*grant->project || hv_name_valid(grant->project)) &&
+	       (!*grant->vm || hv_uuid_valid(grant->vm));
+}
+
 static bool is_restorable(Hv__Command *cmd)
 {
 	Hv__Command__BodyCase kind = cmd->body_case;
@@ -88,7 +106,7 @@ static bool is_restorable(Hv__Command *cmd)
 	ev.command = cmd;
 	if (!event_valid(&ev, &why))
 		return false;
-	return fill || kind == HV__COMMAND__BODY_SETTING_SET ||
+	return fill || is_about_rights(cmd) || kind == HV__COMMAND__BODY_SETTING_SET ||
 	       kind == HV__COMMAND__BODY_RULE_ADD || kind == HV__COMMAND__BODY_STORAGE_ADD ||
 	       (kind == HV__COMMAND__BODY_ALERT_ADD && !alert_add_fault(cmd->alert_add)) ||
 	       (kind == HV__COMMAND__BODY_NETWORK_ADD && !network_add_fault(cmd->network_add)) ||

@@ -106,6 +106,7 @@ enum hv_rc caller_run(struct cli *outer, const struct inner_line *line, json_t *
 	const struct caller caller = {.role = outer->caller ? outer->caller->role : ADMIN,
 				      .granted = outer->caller ? outer->caller->granted : NO_ROLE,
 				      .inner = true,
+				      .only_judged = line->only_judged,
 				      .guest_admin = outer->caller && outer->caller->guest_admin,
 				      .read_file = read_given,
 				      .user = (void *)line};

@@ -23,6 +23,7 @@ struct caller {
 	enum role granted; /* the highest on any project or VM */
 	bool guest_admin;
 	bool inner;	      /* a command has made the line (caller_run()) */
+	bool only_judged;     /* the line ends behind the gate */
 	bool has_input;	      /* else the standard input is empty, and "-" is refused */
 	bool refuses_streams; /* commands whose output has no end, or any size */
 	/* Writes the caller's file, or the value of its variable, to `fd`. NULL, or malloc'ed: why not. */
@@ -58,7 +59,8 @@ struct inner_line {
 	const char *const *words; /* without "hvcluster"; ends with NULL */
 	const struct given_file *files;
 	size_t n_files;
-	FILE *out, *err; /* NULL: what it prints there is dropped */
+	FILE *out, *err;  /* NULL: what it prints there is dropped */
+	bool only_judged; /* as in struct caller */
 };
 /*
  * Runs an ordinary command with the role of `outer`, and without a standard input. With

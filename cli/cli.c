@@ -255,6 +255,8 @@ static enum hv_rc check_and_run(struct cli *cli, const char *hint)
 		return refuse_as_other(cli, HV_BAD_INPUT, cli->command);
 	if (rc == HV_OK)
 		rc = cli->caller ? gate_check(cli) : permitted_check(cli);
+	if (cli->caller && cli->caller->only_judged)
+		return rc;
 	if (rc == HV_OK)
 		rc = read_waiting(cli, hint);
 	if (rc == HV_OK)

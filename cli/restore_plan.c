@@ -315,6 +315,8 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			restore_plan_replica(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_VM_START && options->start)
 			restore_plan_start(&p, cmd);
+		else
+			restore_plan_rights(&p, cmd);
 	}
 	if (survive && all) /* last, or it would refuse what the cluster had before it was set */
 		plan_setting(&p, survive);

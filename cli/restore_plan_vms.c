@@ -135,7 +135,7 @@ void restore_plan_vm(struct planner *p, Hv__Command *cmd)
 		compare(step, backup_vm(vm));
 	if (vm == named && (!vm || (vm->restored && !vm->removing)) &&
 	    !skip_for_local_disks(p, step))
-		set_put(p->restored, add->name);
+		json_object_set_new(p->restored, add->name, json_string(add->uuid));
 }
 
 static bool saved_vm_has_tag(const Hv__Command *cmd, const char *wanted)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* restore_planner.h - shared by the two halves of restore_plan.h. */
+/* restore_planner.h - shared by the files of restore_plan.h. */
 #ifndef HV_CLI_RESTORE_PLANNER_H
 #define HV_CLI_RESTORE_PLANNER_H
 
@@ -14,7 +14,7 @@ struct planner {
 	const Hv__Backup *backup;
 	const struct cluster *c;
 	const struct restore_options *options;
-	/* Sets of VM names. */
+	/* Sets of VM names; `restored` has their UUIDs. */
 	json_t *restored;   /* added by this restore, or by an earlier one and not run since */
 	json_t *lacks_rule; /* in a rule that is skipped */
 	json_t *targets;    /* the name that each backup target will have, by its saved name */
@@ -111,5 +111,8 @@ void restore_plan_rule(struct planner *p, Hv__Command *cmd);
 void restore_plan_start(struct planner *p, Hv__Command *cmd);
 void restore_plan_replica(struct planner *p, Hv__Command *cmd);
 void restore_plan_replicated_tag(struct planner *p, Hv__Command *cmd);
+
+/* ---- restore_plan_projects.c. Ignores a command that is about neither projects nor grants. */
+void restore_plan_rights(struct planner *p, Hv__Command *cmd);
 
 #endif

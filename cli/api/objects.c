@@ -116,22 +116,28 @@ static void answer(struct object *o, unsigned status, json_t *more)
 	call_answer_json(o->call, status, o->version ? o->version : "", item);
 }
 
+static int lock_fd = -1;
+
+void objects_open_lock(void)
+{
+	lock_fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+}
+
 /*
  * Changes of one object take turns on a host, so that a repeated request finds the first one's
- * result, and a condition still holds. The lock ends with the process.
+ * result, and a condition still holds. The lock ends with the process. Below administrator only
+ * one caller's requests take turns, or a slow one could hold up everybody else.
  */
 static void take_turn(const struct object *o)
 {
-	_cleanup_free_ char *id = hv_xasprintf("%s/%s", o->route->noun->kind, o->name);
+	const char *caller = o->call->rights.role == ADMIN ? "" : o->call->request->token;
+	_cleanup_free_ char *id = hv_xasprintf("%s/%s/%s", caller, o->route->noun->kind, o->name);
 	_cleanup_free_ char *digest = version_of(id, strlen(id));
 	struct flock lock = {.l_type = F_WRLCK, .l_len = 1};
-	static int fd = -1;
 
 	digest[7] = '\0';
 	lock.l_start = strtol(digest, NULL, 16);
-	if (fd < 0)
-		fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	while (fd >= 0 && fcntl(fd, F_SETLKW, &lock) < 0 && errno == EINTR)
+	while (lock_fd >= 0 && fcntl(lock_fd, F_SETLKW, &lock) < 0 && errno == EINTR)
 		;
 }
 

@@ -14,6 +14,8 @@
 /* Flags of `apply` in the query of PUT and PATCH. */
 #define OBJECT_FLAGS "dry_run", "yes", "off_elsewhere"
 
+/* While the worker is still root. */
+void objects_open_lock(void);
 void object_answer(struct call *call, const struct route *route, const char *name);
 /*
  * For all other routes; `values` are the path's. False: If-Match does not hold for the item with

@@ -107,17 +107,29 @@ static Hv__ControlResponse *find_vm(struct call *call, const char *id)
 
 /* ---- power. False: the call was refused. */
 
+/* Guests fence a member at the moment when its host is lost, and the agent does not ask twice. */
+static bool may_pass(enum hv_rc rc)
+{
+	return rc == HV_UNCERTAIN || hv_rc_exit_status(rc) == hv_rc_exit_status(HV_NO_QUORUM);
+}
+
 static bool run(struct call *call, const struct reset_type *type, const char *name)
 {
 	const char *words[8] = {"vm", type->verb, "--json"};
 	_cleanup_(attempt_done) struct attempt a = {.call = call, .line.words = words};
 	size_t n = 3;
+	const uint64_t deadline_ms = mono_ms() + PROOF_MS;
 
 	for (size_t i = 0; i < ARRAY_SIZE(type->options) && type->options[i]; i++)
 		words[n++] = type->options[i];
 	words[n++] = "--";
 	words[n] = name;
 	attempt_run(&a);
+	while (type->proves_off && may_pass(a.rc) && mono_ms() < deadline_ms) {
+		attempt_done(&a);
+		usleep(POLL_US);
+		attempt_run(&a);
+	}
 	if (attempt_failed(&a))
 		attempt_refuse(&a);
 	return !call->answered;

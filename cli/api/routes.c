@@ -22,7 +22,7 @@ static const struct noun nouns[] = {
 	{"storage", .path = "storages", "storage", "storages", "name", "storages"},
 	{"network", .path = "networks", "network", "networks", "name", "networks"},
 	{"image", .path = "images", "image", "images", "id"},
-	{"project", .path = "projects", "project", "projects", "name"},
+	{"project", .path = "projects", "project", "projects", "name", "projects"},
 	{"backups job", .path = "backup-jobs", "job", "jobs", "name", "backup_jobs"},
 	{"backups target", .path = "backup-targets", "target", "targets", "name", "backup_targets"},
 	{"backups", .path = "backups", "vm", "points", "id"},
@@ -228,9 +228,10 @@ bool route_is_socket(const struct route *route)
 const struct request_kind *route_request(const struct route *route)
 {
 	static const struct request_kind applies = {SENDS_COMMAND(VM_ADD)};
+	static const struct request_kind applies_vm = {SENDS_COMMAND(VM_TASK)}; /* owners may */
 	const struct command *c = route->command;
 
 	if (route->object && strcmp(route->method, "GET") != 0)
-		return &applies;
+		return strcmp(route->noun->kind, "vms") == 0 ? &applies_vm : &applies;
 	return c->bare.request && strcmp(route->method, "GET") == 0 ? &c->bare : &c->sends;
 }

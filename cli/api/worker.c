@@ -180,6 +180,7 @@ void worker_run(int fd, const char *service, const struct worker_account *accoun
 		login_answer(&call);
 		return;
 	}
+	objects_open_lock();
 	refusal = call_log_in(&call);
 	if (refusal) {
 		const json_t *code = json_object_get(json_object_get(refusal, "error"), "code");

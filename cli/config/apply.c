@@ -260,5 +260,7 @@ enum hv_rc cmd_apply(struct cli *cli)
 		rc = check_pruning(&present, wish);
 	if (rc == HV_OK)
 		rc = compare_all(&plan);
+	if (rc == HV_OK && cli->caller && !present.admin)
+		rc = plan_pass_gate(&plan);
 	return rc == HV_OK ? carry_out(&plan) : rc;
 }

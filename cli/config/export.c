@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster export. */
+#include "cli/caller.h"
 #include "cli/config/config.h"
 #include "cli/config/kind.h"
 #include "cli/config/yaml_write.h"
@@ -44,6 +45,14 @@ static enum hv_rc add_section(struct present *p, const struct kind *kind, const 
 	return HV_OK;
 }
 
+/* A section that the caller may not read is left out: an empty one would mean "none" to --prune. */
+static bool is_for_caller(const struct present *p, const struct kind *kind)
+{
+	if (p->cli->caller && p->cli->caller->role == NO_ROLE)
+		return kind == &kind_vms;
+	return p->admin || kind != &kind_grants;
+}
+
 enum hv_rc cmd_export(struct cli *cli)
 {
 	const char *section = cli->args[0], *only = cli->args[1];
@@ -59,7 +68,7 @@ enum hv_rc cmd_export(struct cli *cli)
 	if (name)
 		json_object_set(document, "cluster", name);
 	for (size_t i = 0; rc == HV_OK && kind_at(i); i++)
-		if (!section || kind_at(i) == kind_find(section))
+		if (section ? kind_at(i) == kind_find(section) : is_for_caller(&p, kind_at(i)))
 			rc = add_section(&p, kind_at(i), only, document);
 	if (rc != HV_OK)
 		return rc;

@@ -107,7 +107,7 @@ static json_t *read_size(const struct config_field *f, const char *text, char **
 
 	if (!hv_parse_size(text, &bytes, ret_why))
 		return NULL;
-	if (!bytes && text_in(choices, 0)) /* off, unlimited */
+	if (!bytes && text_in(choices, 0) && !(f->flags & FIELD_ZERO)) /* off, unlimited */
 		return json_string(text_in(choices, 0));
 	return value_of_size(f->flags & FIELD_MIB ? (bytes + HV_MIB - 1) / HV_MIB * HV_MIB : bytes);
 }

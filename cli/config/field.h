@@ -35,6 +35,7 @@ enum config_flag {
 	FIELD_RESOURCE = 1 << 7,  /* keys of `vm set`: of the domain XML, */
 	FIELD_ATTRIBUTE = 1 << 8, /* and the others */
 	FIELD_LOWER_CASE = 1 << 9,
+	FIELD_ZERO = 1 << 10, /* the size 0 does not stand for "unlimited" */
 };
 
 #define NO_OPTION OPT_JSON

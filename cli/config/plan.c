@@ -236,7 +236,8 @@ char *step_command(const struct step *step)
 	return buffer_take(&b);
 }
 
-enum hv_rc step_run(struct cli *cli, const struct step *step, json_t **ret_document)
+static enum hv_rc run_line(struct cli *cli, const struct step *step, bool only_judged,
+			   json_t **ret_document)
 {
 	_cleanup_free_ char *title = hv_xstrdup(step->title);
 	_cleanup_free_ const char **words = hv_xcalloc(
@@ -244,7 +245,7 @@ enum hv_rc step_run(struct cli *cli, const struct step *step, json_t **ret_docum
 	    sizeof(*words));
 	_cleanup_free_ struct given_file *files =
 	    hv_xcalloc(json_object_size(step->files) + 1, sizeof(*files));
-	struct inner_line line = {.words = words, .files = files};
+	struct inner_line line = {.words = words, .files = files, .only_judged = only_judged};
 	const char *name;
 	json_t *content;
 	size_t n = 0;
@@ -263,4 +264,25 @@ enum hv_rc step_run(struct cli *cli, const struct step *step, json_t **ret_docum
 							    json_string_length(content)};
 	}
 	return caller_run(cli, &line, ret_document);
+}
+
+enum hv_rc step_run(struct cli *cli, const struct step *step, json_t **ret_document)
+{
+	return run_line(cli, step, false, ret_document);
+}
+
+enum hv_rc plan_pass_gate(struct plan *plan)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		json_auto_t *document = NULL;
+		enum hv_rc rc = run_line(plan->cli, plan->steps[i], true, &document);
+		const json_t *error = json_object_get(document, "error");
+
+		plan->kind = plan->steps[i]->kind;
+		plan->name = plan->steps[i]->name;
+		if (rc != HV_OK)
+			return plan_refuse(plan, rc, text_at(error, "hint"),
+					   "%s; nothing was changed", text_at(error, "text"));
+	}
+	return HV_OK;
 }

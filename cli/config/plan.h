@@ -12,17 +12,20 @@ enum phase {
 	PHASE_STORAGES,
 	PHASE_NETWORKS,
 	PHASE_ALERTS,
+	PHASE_PROJECTS,
 	PHASE_REMOVE_USERS, /* of VMs: rules, jobs, replicas */
 	PHASE_STOPS,
 	PHASE_VMS,
 	PHASE_RULES,
 	PHASE_TARGETS,
 	PHASE_JOBS,
+	PHASE_GRANTS, /* and the projects' templates and targets */
 	PHASE_REMOVE_VMS,
 	PHASE_REPLICAS,
 	PHASE_STARTS,
 	PHASE_REMOVE_REST,
-	PHASE_SURVIVE, /* earlier, the room that it keeps would refuse starts */
+	PHASE_SURVIVE,	 /* earlier, the room that it keeps would refuse starts */
+	PHASE_DEMOTIONS, /* of administrators */
 };
 
 enum step_action { ACTION_ADD, ACTION_CHANGE, ACTION_REMOVE };
@@ -64,6 +67,8 @@ void plan_done(struct plan *plan);
 enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const char *fmt, ...)
     _printf_(4, 5);
 void plan_sort(struct plan *plan);
+/* Reports the first step that the gate would refuse, so that no half of such a file is applied. */
+enum hv_rc plan_pass_gate(struct plan *plan);
 /* Replaces `count` steps from `first` on with all of `other`. */
 void plan_splice(struct plan *plan, size_t first, size_t count, struct plan *other);
 

@@ -13,6 +13,7 @@
  *   .provisional    its disks are still being made
  *   .drives         the targets of its CD drives
  *   .needs          its rules that order starts, each as a VM and the one that it needs
+ *   .role           as in VmInfo
  *   .new            it does not exist yet, or has just been made
  */
 #ifndef HV_CLI_CONFIG_VM_H

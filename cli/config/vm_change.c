@@ -97,6 +97,15 @@ static enum hv_rc plan_hardware(struct plan *plan, json_t *changed, json_t *want
 	return rc == HV_OK && !fewer_drives ? vm_plan_media(plan, want, have) : rc;
 }
 
+static void plan_project(struct plan *plan, const char *project)
+{
+	if (*project)
+		step_word(step_add(plan, ACTION_CHANGE, "project assign", project), "%s",
+			  plan->name);
+	else
+		step_add(plan, ACTION_CHANGE, "project release", plan->name);
+}
+
 enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have)
 {
 	json_auto_t *changed = compare_keys(vm_fields(), want, have);
@@ -104,6 +113,8 @@ enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have)
 	enum hv_rc rc =
 	    json_is_true(is_template) ? vm_need_stopped(plan, have, "is_template") : HV_OK;
 
+	if (json_object_get(changed, "project")) /* first, so that its new quota counts */
+		plan_project(plan, text_at(changed, "project"));
 	if (json_is_false(is_template))
 		step_add(plan, ACTION_CHANGE, "vm untemplate", plan->name);
 	if (rc == HV_OK)

@@ -50,6 +50,7 @@ static const struct config_field rows[] = {
 	{"notes", .option = OPT_NOTES},
 
 	{"state", .flags = FIELD_ALWAYS, .form = "running|stopped", .help = "what the VM is meant to be; a new one runs by default"},
+	{"project", OPT_NEW_PROJECT, .none = "none", .help = "the VM's project, or none"},
 	{"is_template", .help = "the VM is a template for thin clones"},
 	{"disks", .shape = SHAPE_PART_MAP, .flags = FIELD_ALWAYS, .members = disk_fields, .help = "by their names in the VM, such as vda"},
 	{"nics", .shape = SHAPE_PART_LIST, .flags = FIELD_ALWAYS, .members = nic_fields, .help = "its network interfaces"},

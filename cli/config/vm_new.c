@@ -63,6 +63,8 @@ static enum hv_rc plan_add(struct plan *plan, const json_t *want, json_t *foreca
 		if (value && (!(f->flags & FIELD_ATTRIBUTE) || f->option != NO_OPTION))
 			json_object_set(forecast, f->name, value);
 	}
+	/* A later step assigns it: the exported project may be above its quota. */
+	json_object_del(forecast, "project");
 	return HV_OK;
 }
 

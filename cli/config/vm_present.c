@@ -188,6 +188,8 @@ static void add_hardware(const Hv__VmShowResponse *r, json_t *vm)
 
 static const char *why_foreign(const Hv__VmShowResponse *r)
 {
+	if (value_is(r->vm->role, "none"))
+		return "it is a template that you may only clone";
 	if (value_is(r->vm->state, "copy") || value_is(r->vm->state, "superseded"))
 		return "another site has it, and this is its copy";
 	return r->tests_replica ? "it is a test of a replica" : "";
@@ -232,6 +234,8 @@ static json_t *vm_object(const Hv__VmShowResponse *r)
 		if (f)
 			json_object_set_new(vm, f->name, field_adopt(f, r->attributes[i]->value));
 	}
+	json_object_set_new(vm, "project", json_text(r->vm->project));
+	json_object_set_new(vm, ".role", json_text(r->vm->role));
 	add_hardware(r, vm);
 	add_devices(r, vm);
 	origin_read(r->origin, r->xml, vm);

@@ -385,6 +385,8 @@ static enum hv_rc prune_vm(struct plan *plan)
 	/* Somebody else is making it, and the file cannot know it yet. */
 	if (rc != HV_OK || !have || *text_at(have, ".foreign") || flag_at(have, ".provisional"))
 		return rc;
+	if (*text_at(have, ".role") && role_named(text_at(have, ".role")) < OWNER)
+		return HV_OK;
 	/* After a handover it runs here, and the file of this site has never known it. */
 	if (flag_at(have, ".has_site")) {
 		cli_notice(plan->cli, NOTICE_NOT_APPLIED,

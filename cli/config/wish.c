@@ -12,6 +12,7 @@
 #include "cli/option_rows.h"
 #include "cli/values.h"
 #include "proto/tags.h"
+#include "resource/controller/admin_grant.h"
 
 #include <stdarg.h>
 
@@ -308,7 +309,9 @@ static json_t *read_section(struct reader *r, const struct place *above, const s
 	{
 		const struct place at = {above, given, name};
 
-		if (!is_name_of(kind, name))
+		if (kind == &kind_grants && grantee_fault(name))
+			return refuse(r, &at, "%s", grantee_fault(name));
+		if (kind != &kind_grants && !is_name_of(kind, name))
 			return refuse(
 			    r, &at,
 			    "the name of a %s has %sup to 63 letters, digits, '.', '_' and '-'",

@@ -109,6 +109,11 @@ void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
 			  "Backup jobs that do not run, because they have no next date.");
 	exposition_single(e, "backup_jobs_paused", jobs_paused(jobs),
 			  "Backup jobs that are paused.");
+	metrics_of_vm_backups(e, list);
+}
+
+void metrics_of_vm_backups(struct exposition *e, const Hv__BackupStatusResponse *list)
+{
 #define X(metric, value, help)                                                                     \
 	exposition_begin(e, metric, help);                                                         \
 	for (size_t i = 0; list && i < list->n_vms; i++) {                                         \

@@ -21,6 +21,7 @@ void metrics_of_roll(struct exposition *e, const Hv__RollResponse *r);
 void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
 			const Hv__BackupJobsResponse *jobs, const Hv__BackupStatusResponse *list);
 /* `list` may be NULL. */
+void metrics_of_vm_backups(struct exposition *e, const Hv__BackupStatusResponse *list);
 void metrics_of_backup_targets(struct exposition *e, const Hv__BackupTargetsResponse *list);
 /* project_metrics.c. `list` may be NULL. */
 void metrics_of_projects(struct exposition *e, const Hv__ProjectListResponse *list);

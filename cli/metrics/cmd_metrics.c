@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `hvcluster metrics`. A clusterd that is dead, hangs or has no quorum is a result, not an error. */
 #include "base/file.h"
+#include "cli/caller.h"
 #include "cli/cli.h"
 #include "cli/output_file.h"
 #include "cli/metrics/cluster_metrics.h"
@@ -18,12 +19,14 @@
 #define ANSWER_MS 4000	/* the timer has 15 s, and a late answer ends the asking */
 #define STORAGE_LEVEL 5 /* an older clusterd would refuse the requests */
 #define ROLL_LEVEL 7
+#define PROJECT_LEVEL 18
 
 struct answers {
 	enum client_result result; /* of the latest request */
 	Hv__ControlResponse *status, *quorum, *alerts;
 	bool complete; /* all that were asked for are there and current */
 	Hv__ControlResponse *storages, *roll, *backups, *backup_jobs, *backup_targets, *replicas;
+	Hv__ControlResponse *projects;
 	struct usage usage;
 };
 
@@ -38,6 +41,7 @@ static void answers_done(struct answers *a)
 	response_freep(&a->backup_jobs);
 	response_freep(&a->backup_targets);
 	response_freep(&a->replicas);
+	response_freep(&a->projects);
 	usage_done(&a->usage);
 }
 
@@ -79,6 +83,15 @@ static bool ask_replicas(struct cli *cli, struct answers *a)
 	return cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_REPLICA_LIST, &vms.base,
 				    &a->replicas) == HV_OK &&
 	       !a->replicas->stale;
+}
+
+static bool ask_projects(struct cli *cli, struct answers *a)
+{
+	Hv__ProjectListRequest projects = HV__PROJECT_LIST_REQUEST__INIT;
+
+	return cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_PROJECT_LIST, &projects.base,
+				    &a->projects) == HV_OK &&
+	       !a->projects->stale;
 }
 
 static void put_expiry(struct exposition *e, const char *use, const struct pki_use *files,
@@ -138,6 +151,31 @@ static void put_metrics(FILE *file, const struct answers *a)
 	if (a->storages)
 		metrics_of_storages(&e, a->storages->storage_list, a->usage.figures);
 	metrics_of_usage(&e, a->usage.figures);
+	metrics_of_projects(&e, a->projects ? a->projects->project_list : NULL);
+}
+
+/* clusterd has cut each list to what he may see. Sums of the cluster would tell of others' VMs. */
+static enum hv_rc show_to_member(struct cli *cli, struct answers *a)
+{
+	Hv__StatusRequest status = HV__STATUS_REQUEST__INIT;
+	Hv__BackupStatusRequest vms = HV__BACKUP_STATUS_REQUEST__INIT;
+	Hv__ProjectListRequest projects = HV__PROJECT_LIST_REQUEST__INIT;
+	struct exposition e = {.file = cli->out.file};
+	enum hv_rc rc =
+	    cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STATUS, &status.base, &a->status);
+
+	if (rc == HV_OK)
+		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &vms.base,
+				  &a->backups);
+	if (rc == HV_OK)
+		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_PROJECT_LIST, &projects.base,
+				  &a->projects);
+	if (rc != HV_OK)
+		return rc;
+	e.cluster = a->status->status->cluster;
+	metrics_of_vm_backups(&e, a->backups->backup_status);
+	metrics_of_projects(&e, a->projects->project_list);
+	return HV_OK;
 }
 
 static enum hv_rc replace_file(struct cli *cli, const char *path, const struct answers *a)
@@ -167,6 +205,10 @@ enum hv_rc cmd_metrics(struct cli *cli)
 
 	if (path && strcmp(path, "-") == 0)
 		path = NULL;
+	if (cli->caller && cli->caller->role == NO_ROLE)
+		return path ? cli_fail(cli, HV_NOT_PERMITTED, "the same command without it",
+				       "--output needs a role on the cluster")
+			    : show_to_member(cli, &a);
 	if (path && (!*path || (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))))
 		return cli_fail(cli, HV_BAD_INPUT,
 				"hvcluster metrics --output FOLDER/hvcluster.prom",
@@ -185,6 +227,8 @@ enum hv_rc cmd_metrics(struct cli *cli)
 		a.complete = ask_backups(cli, &a);
 	if (a.complete && a.status && a.status->status->replicas)
 		a.complete = ask_replicas(cli, &a);
+	if (a.complete && a.status && a.status->status->level >= PROJECT_LEVEL)
+		a.complete = ask_projects(cli, &a);
 	if (a.complete && a.status && a.status->status->level >= STORAGE_LEVEL) {
 		if (cli_storages(cli, NULL, true, &a.storages) != HV_OK)
 			hv__control_response__free_unpacked(steal_ptr(a.storages), NULL);

@@ -119,7 +119,7 @@ static const struct sieve_row rows[] = {
 	ROW(vm_info, "name,uuid,state,intent,node,target,mem_mib,vcpus,priority,~reason,since_wall_ms,op,epoch,attempts,retry_in_ms,"
 		"guest,~guest_text,stopped_by,stopped_wall_ms,stop_reason,attention,lock,~task,snapshots,task_kind,disk_host,protection,"
 		"~protection_reason,backup,backup_wall_ms,replica_role,replica,replica_behind_ms,tags,booted_wall_ms,details,project,"
-		"role,proven_off", of_vm),
+		"role,proven_off,off_doubt", of_vm),
 	ROW(vm_details, "macs,given_addresses,notes", NULL),
 	ROW(vm_list_response, "vms,more", NULL),
 	ROW(vm_show_response, "vm,xml,events,stop_timeout_s,attributes,lock,notes,resets,reset_held,reset_wall_ms,changed,resources,"

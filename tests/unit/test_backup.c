@@ -128,6 +128,58 @@ Test(backup, a_file_of_format_1_is_restored_whole)
 	assert_whole(fresh);
 }
 
+static void send_freed(struct world *w, Hv__Command *cmd)
+{
+	Hv__Command copy = *cmd;
+
+	command(w, &copy);
+	message_freep(&cmd);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+/* Into a new project, whose quotas are all 0. */
+static void assign_spare(char *project)
+{
+	Hv__ProjectAssign assign = HV__PROJECT_ASSIGN__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	send_freed(old, backup_project(old->c, &(struct project){project, .description = ""}));
+	assign.project = project;
+	assign.vms = (char *[]){"spare"};
+	assign.n_vms = 1;
+	cmd.body_case = HV__COMMAND__BODY_PROJECT_ASSIGN;
+	cmd.project_assign = &assign;
+	command(old, &cmd);
+}
+
+static void save_with_rights(void)
+{
+	assign_spare("shop");
+	send_freed(old, backup_grant(&(struct grant){"group:web", "shop", "", .role = OWNER}));
+	send_freed(old, backup_grant(&(struct grant){"user:al", "", vm(old, "web1")->uuid, .role = VIEWER}));
+	save(backup_of(old->c, "demo", 1700000000000));
+}
+
+Test(backup, a_project_above_its_quota_comes_back_step_by_step_with_its_grants)
+{
+	save_with_rights();
+	for (int i = 0; restore(fresh, path, everything, 1); i++)
+		cr_assert_lt(i, 100);
+	assert_whole(fresh);
+	cr_assert_str_eq(vm(fresh, "spare")->project, "shop");
+	cr_assert_eq(cluster_project(fresh->c, "shop")->quota.vms, 0);
+	cr_assert_eq(cluster_projects(fresh->c)->n_grants, 2);
+	cr_assert_str_eq(cluster_projects(fresh->c)->grants[1].uuid, uuid_of("web1"));
+}
+
+Test(backup, a_vm_that_has_changed_its_project_keeps_it)
+{
+	save_with_rights();
+	assign_spare("lab");
+	cr_assert_eq(restore(old, path, everything, SIZE_MAX), 0);
+	cr_assert_str_eq(vm(old, "spare")->project, "lab");
+}
+
 /* The disk of web1 in the old cluster fills from a point on the target "nas". */
 static void save_with_fill(void)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "snapshot" of a restored VM, whose files have changed since: BEFORE / EVENT / AFTER. */
+#include "resource/controller/proven_off.h"
 #include "tests/unit/snapshot_world.h"
 
 #include "resource/state/overlay_list.h"
@@ -267,6 +268,19 @@ Test(brain_snapshot, a_stop_during_a_revert_wins_over_the_snapshots_memory)
 	inspected(WHOLE " /a.save", "/2");
 	finish();
 	cr_assert(db()->state == VM_STOPPED && db()->saved.file);
+}
+
+Test(brain_snapshot, only_a_revert_keeps_a_stopped_vm_from_counting_as_off)
+{
+	running_db();
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	ask(ACTION(REVERT), "a");
+	cr_assert_not_null(vm_off_doubt(w->c, db()));
+	inspected(WHOLE, "/2");
+	finish();
+	ask(ACTION(CREATE), "c");
+	cr_assert_null(vm_off_doubt(w->c, db()));
 }
 
 /* Each state of the five files and a stranger, with each base for the overlays. */

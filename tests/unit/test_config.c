@@ -296,6 +296,20 @@ Test(config, other_objects_get_their_own_commands)
 	      0, "backups job add a --schedule=daily --all --keep-daily=3 (loss)");
 }
 
+Test(config, projects_and_their_vms)
+{
+	PLANS(projects, NULL, "max_vms: 0, max_disk: 0, max_memory: unlimited, storages: [z, b]", 0,
+	      "project add a --max-vms=0 --max-disk=0 --storage=z,b");
+	PLANS(projects, "max_vms: 3, tags: [x], networks: [m, n]",
+	      "max_vms: unlimited, tags: [], networks: [n, m]", 0,
+	      "project set a --max-vms=unlimited --tag=none");
+	PLANS(vms, "project: web", "project: shop", RUNS, "project assign shop a");
+	PLANS(vms, "project: web", "project: none", RUNS, "project release a");
+	PLANS(vms, "project: web", "", PRUNES, "");
+	cr_assert_null(wish_of("grants: {alice: {cluster: viewer}}"));
+	cr_assert_null(wish_of("grants: {'user:alice': {vms: {a: administrator}}}"));
+}
+
 /* ---- stored forms */
 
 static bool is_made_with(const json_t *have, const char *keys)
