@@ -69,6 +69,8 @@ static void add_granted(json_t *all, const struct caller *who, const struct comm
 	json_object_set_new(all, kind == &c->sends ? title : variant,
 			    json_pack("{ss so so}", "role", role_name(role_granted(kind)),
 				      "options", options, "keys", keys));
+	if (kind == &c->sends && command_former_title(c))
+		json_object_set(all, command_former_title(c), json_object_get(all, title));
 }
 
 json_t *permitted_by_grant(const Hv__StatusResponse *s)
