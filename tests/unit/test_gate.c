@@ -157,6 +157,70 @@ Test(gate, every_row_with_every_role)
 	}
 }
 
+/* Written out again, too: the changes that a grant allows. Its views are filtered. */
+static const char vm_operators[] =
+    ",vm start,vm stop,vm save,vm pause,vm resume,vm screenshot,vm reboot,"
+    "vm restart,vm reset,vm backup,vm console,";
+static const char vm_owners[] =
+    ",vm create,vm clone,vm rename,vm remove,vm discard,vm display,vm send-keys,vm exec,vm set,"
+    "vm snapshot create,vm snapshot revert,vm snapshot remove,vm snapshot merge,vm restore,tag add,"
+    "tag remove,disk add,disk set,disk resize,disk remove,nic add,nic set,nic remove,media insert,"
+    "media eject,backups files,backups extract,op cancel,apply,";
+
+Test(gate, every_row_with_every_grant)
+{
+	for (size_t i = 0; i < command_count(); i++) {
+		const struct command *c = command_at(i);
+		bool views =
+		    c->by_grant && role_needed(c->bare.request ? &c->bare : &c->sends) == VIEWER;
+		enum role least = is_among(vm_owners, c)      ? OWNER
+				  : is_among(vm_operators, c) ? OPERATOR
+				  : views		      ? NO_ROLE
+							      : ADMIN;
+
+		caller.role = NO_ROLE;
+		for (caller.granted = NO_ROLE; caller.granted <= OWNER; caller.granted++) {
+			give_words(c);
+			cli.args[1] = strstr(c->words, "IMAGE") ? "vms:x.iso" : "x";
+			cli.options.delete_disks = true;
+			cr_assert_eq(gate_check(&cli),
+				     caller.granted >= least ? HV_OK : HV_NOT_PERMITTED,
+				     "%s %s for %s: %s", c->group, c->name,
+				     role_name(caller.granted), error);
+		}
+	}
+}
+
+Test(gate, a_grant_allows_only_the_listed_options_keys_and_values)
+{
+	const char *const *const wrong[] = {
+	    WORDS("vm", "create", "a", "--image", HOST_FILE),
+	    WORDS("vm", "create", "a", "--cdrom", "vms:../x.iso"),
+	    WORDS("vm", "create", "a", "--net", "network:default"),
+	    WORDS("vm", "create", "a", "--folder", "/srv"),
+	    WORDS("vm", "create", "a", "--mac", "52:54:00:00:00:01"),
+	    WORDS("vm", "create", "a", "--priority", "9"),
+	    WORDS("vm", "create", "a", "--origin", "x"),
+	    WORDS("vm", "start", "a", "--force"),
+	    WORDS("vm", "show", "a", "--xml"),
+	    WORDS("vm", "set", "--all", "priority=9"),
+	    WORDS("vm", "remove", "a"),
+	    WORDS("disk", "add", "a", "1G", "file=/x"),
+	    WORDS("media", "insert", "a", HOST_FILE),
+	};
+
+	caller.granted = OWNER;
+	for (enum role role = NO_ROLE; role <= OPERATOR; role++) {
+		for (size_t i = 0; i < ARRAY_SIZE(wrong); i++)
+			cr_assert_eq(judge(role, wrong[i]), HV_NOT_PERMITTED, "%zu", i);
+		cr_assert_eq(judge(role, WORDS("vm", "create", "a", "--image", "vms:os.qcow2",
+					       "--net", "lan")),
+			     HV_OK);
+		cr_assert_eq(judge(role, WORDS("vm", "set", "a", "memory=1G", "heartbeat=1m")),
+			     HV_OK);
+	}
+}
+
 Test(gate, an_option_or_a_word_may_raise_the_role)
 {
 	assert_least(OPERATOR, WORDS("vm", "start", "a"));
