@@ -10,8 +10,8 @@ import { closeDialog, dialogView } from "./lib/dialog.js";
 import { h, mount, redraw } from "./lib/dom.js";
 import { followEvents } from "./lib/events.js";
 import { menuView } from "./lib/menu.js";
-import { href, route } from "./lib/router.js";
-import { statusAnswer, withQueries } from "./lib/store.js";
+import { href, reachable, route } from "./lib/router.js";
+import { isMember, statusAnswer, withQueries } from "./lib/store.js";
 import { toastsView } from "./lib/toasts.js";
 import { badge, empty, errorBox, spinner } from "./lib/widgets.js";
 import { searchView } from "./search/index.js";
@@ -38,6 +38,7 @@ function lazy(load) {
 const PAGES = [
     { path: "", title: "Overview", load: lazy(async () => (await import("./overview/index.js")).overviewPage) },
     { path: "vms", title: "VMs", load: lazy(async () => (await import("./vms/index.js")).vmsPage) },
+    { path: "projects", title: "Projects", load: lazy(async () => (await import("./projects/index.js")).projectsPage) },
     { path: "hosts", title: "Hosts", load: lazy(async () => (await import("./hosts/index.js")).hostsPage) },
     { path: "storage", title: "Storage", load: lazy(async () => (await import("./storage/index.js")).storagesPage) },
     { path: "networks", title: "Networks", load: lazy(async () => (await import("./networks/index.js")).networksPage) },
@@ -51,12 +52,11 @@ const PAGES = [
     { path: "settings", title: "Settings", load: lazy(async () => (await import("./settings/index.js")).settingsPage) },
     { path: "screen", title: "", alone: true, load: lazy(async () => (await import("./vms/tabs/screen.js")).screenWindow) },
 ];
-const TITLED_PAGES = PAGES.filter((page) => page.title);
 const HEALTH_LABELS = { ok: "Healthy", warning: "Warning", error: "Error" };
 
 function presentPage() {
-    const [path = ""] = route().path;
-    return PAGES.find((page) => page.path === path);
+    const [path = isMember() ? "vms" : ""] = route().path;
+    return PAGES.find((page) => page.path === path && reachable(path));
 }
 
 /** A page that throws leaves the navigation working. */
@@ -71,15 +71,17 @@ function pageView() {
 
 /** @param {import("./lib/types.js").Status | null} status @param {boolean} outdated */
 function masthead(status, outdated) {
-    const health = !outdated && status?.health;
+    const health = !outdated && !isMember() && status?.health;
+    // Only the status tells whether a caller of the API is a member.
+    const pages = status || !cockpit.session ? PAGES.filter(({ path, title }) => title && reachable(path)) : [];
     return h("header.masthead", {},
         h("div.row", {},
             h("h1", {}, "Cluster ", h("strong", {}, status?.cluster)),
             health && h("a", { href: href([]), title: health.text }, badge(health.severity, HEALTH_LABELS[health.severity])),
             status && roleView(status),
-            status && searchView(TITLED_PAGES)),
+            status && searchView(pages)),
         h("nav.tabs", { "aria-label": "Cluster" },
-            TITLED_PAGES.map((page) =>
+            pages.map((page) =>
                 h("a", { href: href([page.path]), "aria-current": page === presentPage() ? "page" : null }, page.title))));
 }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // #/backups has the VMs, jobs and targets, and #/backups/TARGET the points in a target.
+// A member has only the points of his VMs, also of removed ones.
 import { h } from "../lib/dom.js";
 import { searchBox } from "../lib/form.js";
 import { count, matches } from "../lib/format.js";
 import { memo } from "../lib/memo.js";
 import { href } from "../lib/router.js";
-import { query, status, vmList } from "../lib/store.js";
+import { isMember, query, status, vmList } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, badge, card, loaded, pageHeader, prose } from "../lib/widgets.js";
 import { jobsCard } from "./jobs.js";
@@ -53,20 +54,27 @@ function vmsCard(search, everyMs) {
     }), searchBox("search", "Search VMs"));
 }
 
-const uuidsOf = memo((/** @type {import("../lib/types.js").Vm[] | undefined} */ vms) => vms && new Set(vms.map(({ uuid }) => uuid)));
+const byUuid = memo((/** @type {import("../lib/types.js").Vm[] | undefined} */ vms) => vms && new Map(vms.map((vm) => [vm.uuid, vm])));
+
+/** @param {string} target empty: all @param {string} search */
+function pointsCard(target, search) {
+    const present = byUuid(vmList().data?.vms);
+    return card("Points", pointsView({ target, search }, ({ uuid }) => present && (present.get(uuid) ?? null)),
+        searchBox("search", "Search points"));
+}
 
 /** @param {string} target @param {string} search */
 function targetPage(target, search) {
-    const present = uuidsOf(vmList().data?.vms);
     return [
         pageHeader(h("a", { href: href(["backups"]) }, "Backups"), target, null),
-        card("Points", pointsView({ target, search }, ({ uuid }) => present?.has(uuid) === false), searchBox("search", "Search points")),
+        pointsCard(target, search),
         usageCard(target, search),
     ];
 }
 
 /** @param {import("../lib/router.js").Route} route */
 export function backupsPage({ path: [, target], params: { search } }) {
+    if (isMember()) return pointsCard("", search);
     if (target) return targetPage(target, search);
     const { backups } = status();
     const everyMs = backups?.running || backups?.queued ? BUSY_MS : IDLE_MS;

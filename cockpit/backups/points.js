@@ -18,6 +18,7 @@ import { writableTargetNames } from "./parts.js";
 
 /** @typedef {import("./types.js").Point} Point */
 /** @typedef {import("../lib/table.js").Column<Point>} Column */
+/** @typedef {(point: Point) => import("../lib/types.js").Vm | null | undefined} VmOf null: the VM is gone; undefined: not known yet */
 
 /** Each answer reads the target. */
 const EVERY_MS = 60000;
@@ -73,8 +74,10 @@ function mayRunElsewhere(point, points) {
     return point.foreign || same.reduce((newest, other) => (other.time_s > newest.time_s ? other : newest), point).foreign;
 }
 
-/** @param {Point} point @param {boolean} gone the cluster does not have its VM @param {Point[]} points */
-function pointActions(point, gone, points) {
+/** @param {Point} point @param {VmOf} vmOf @param {Point[]} points */
+function pointActions(point, vmOf, points) {
+    const gone = vmOf(point) === null;
+    const vm = vmOf(point) ?? undefined;
     const { id, uuid, target, damaged } = point;
     const initial = { VM: uuid, POINT: id, "--target": target, subject: `${point.vm} of ${dateTime(point.time_s * 1000)}` };
     const others = writableTargetNames().filter((name) => name !== target);
@@ -83,7 +86,7 @@ function pointActions(point, gone, points) {
     const unreadable = damaged && "The point is damaged";
     /** @param {import("../vms/actions/action.js").Action} action @param {string | false} [reason] */
     const reading = (action, reason) => {
-        const item = actionItem(action, undefined, initial);
+        const item = actionItem(action, undefined, initial, vm);
         return item && { ...item, reason: unreadable || reason };
     };
     const actions = menu(`Actions for point ${id}`, [
@@ -91,13 +94,13 @@ function pointActions(point, gone, points) {
         reading(restoreCopy),
         reading(restoreInPlace, gone && "The cluster does not have the VM"),
         writable && reading(testPoint),
-        may("backups copy") && {
+        may("backups copy", vm) && {
             label: "Copy to another target", run: () => copy(point, others), reason: unreadable || (!others.length && "No other target"),
         },
-        may("backups files") && { label: "Browse files", run: () => browseFiles(point) },
-        writable && !point.pin && may("backups pin") && { label: "Pin", run: () => pin(point) },
-        writable && point.pin && may("backups unpin") && { label: "Unpin", run: unpin },
-        writable && may("backups forget") &&
+        may("backups files", vm) && { label: "Browse files", run: () => browseFiles(point) },
+        writable && !point.pin && may("backups pin", vm) && { label: "Pin", run: () => pin(point) },
+        writable && point.pin && may("backups unpin", vm) && { label: "Unpin", run: unpin },
+        writable && may("backups forget", vm) &&
             { label: "Forget", danger: true, run: () => forget(point), reason: point.pin && "The point is pinned" },
     ]);
     return [itemButton(reading(restoreCopy), "link", { class: "wide-only" }), actions];
@@ -124,9 +127,9 @@ const COLUMNS = [
 
 /**
  * @param {{vm?: string, target?: string, search?: string}} of `vm` is a UUID
- * @param {(point: Point) => boolean} isGone
+ * @param {VmOf} vmOf
  */
-export function pointsView({ vm, target, search }, isGone) {
+export function pointsView({ vm, target, search }, vmOf) {
     /** @type {import("../lib/store.js").Answer<import("./types.js").Points>} */
     const answer = query({ verb: "backups list", args: vm ? [vm] : [], options: { target } }, { everyMs: EVERY_MS });
     /** @type {Column[]} */
@@ -134,7 +137,7 @@ export function pointsView({ vm, target, search }, isGone) {
         { title: "Point", cell: ({ id }) => h("strong", {}, id) },
         vm ? { title: "Target", cell: (point) => point.target } : { title: "VM", sort: (point) => point.vm, cell: (point) => point.vm },
         ...COLUMNS,
-        { title: "Actions", class: "actions", cell: (point) => pointActions(point, isGone(point), answer.data?.points ?? []) },
+        { title: "Actions", class: "actions", cell: (point) => pointActions(point, vmOf, answer.data?.points ?? []) },
     ];
     return loaded(answer, ({ points, more, unreadable }) => {
         const rows = points.filter((p) => matches(`${p.id} ${p.vm} ${p.uuid} ${p.job} ${p.pin}`, search))

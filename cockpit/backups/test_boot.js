@@ -53,6 +53,6 @@ function screen({ name, uuid }, { target, wall_ms: wallMs }) {
 export function testCard(vm, test) {
     return card("Test boot", test ? [
         facts([["Result", [testBadge(test), " ", prose(test.text)]], ["Tested", ago(test.wall_ms)], ["Target", test.target]]),
-        test.screenshot && may("backups screenshot") && screen(vm, test),
+        test.screenshot && may("backups screenshot", vm) && screen(vm, test),
     ] : empty("No backup of this VM has been booted yet."), actionButton(testBoot, vm));
 }

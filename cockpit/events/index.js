@@ -7,6 +7,7 @@ import { filterProps, filterSelect, searchBox } from "../lib/form.js";
 import { count, matches } from "../lib/format.js";
 import { memo } from "../lib/memo.js";
 import { href } from "../lib/router.js";
+import { isMember } from "../lib/store.js";
 import { button, card } from "../lib/widgets.js";
 
 /** @typedef {import("../lib/types.js").ClusterEvent} ClusterEvent */
@@ -63,6 +64,7 @@ export function eventsPage({ params }) {
         eventList(found.slice(0, shownLength), filtered ? "No event matches." : "No events."),
         h("p.list-end.muted", {}, found.length > shownLength
             ? button("Show older events", () => (shownLength += PAGE_LENGTH), "link")
-            : `The cluster keeps its latest ${count(KEPT_EVENTS, "event")}. Older ones are in each host's systemd journal.`),
+            : [`The cluster keeps its latest ${count(KEPT_EVENTS, "event")}.`,
+                !isMember() && " Older ones are in each host's systemd journal."]),
     ], h("span.muted", {}, filtered && `${found.length} of `, count(events().length, "event")));
 }

@@ -4,7 +4,7 @@ import { RC_CANCELLED, confirmAction } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
 import { age, percent } from "../lib/format.js";
 import { href } from "../lib/router.js";
-import { may } from "../lib/store.js";
+import { grantTerms, may, vmList } from "../lib/store.js";
 import { badge, button, iconText, prose, spinner } from "../lib/widgets.js";
 
 /** @typedef {import("../lib/types.js").Operation} Operation */
@@ -27,6 +27,13 @@ function summaryOf({ kind, vm, summary }) {
 }
 
 /** @param {Operation} operation */
+function mayCancel({ cancellable, vm: name }) {
+    if (!cancellable || !grantTerms("op cancel")) return cancellable && may("op cancel");
+    const vm = vmList().data?.vms.find((listed) => listed.name === name);
+    return vm && may("op cancel", vm);
+}
+
+/** @param {Operation} operation */
 function taskView(operation) {
     const { id, title, node, device, attempt, held_by: heldBy } = operation;
     const details = [summaryOf(operation), node && `by ${node}`, device && `with ${device}`, attempt > 1 && `attempt ${attempt}`];
@@ -43,7 +50,7 @@ function taskView(operation) {
             ? iconText("warning", "held by ", prose(heldBy[0]))
             : [...details, operation.text].filter(Boolean).join(", ")),
         h("span.row", {}, h("time.muted", {}, age(operation.age_ms)),
-            may("op cancel") && operation.cancellable && button("Cancel", cancel, "link", { "aria-label": `Cancel ${title}` })));
+            mayCancel(operation) && button("Cancel", cancel, "link", { "aria-label": `Cancel ${title}` })));
 }
 
 /** @param {Operation} operation one that has ended */

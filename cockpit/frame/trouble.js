@@ -4,7 +4,7 @@ import { forceQuorum } from "../hosts/cluster-actions.js";
 import { connection } from "../lib/cli.js";
 import { h } from "../lib/dom.js";
 import { age, moment } from "../lib/format.js";
-import { query, statusAnswer } from "../lib/store.js";
+import { isMember, query, statusAnswer } from "../lib/store.js";
 import { alertBox, button, errorText, prose } from "../lib/widgets.js";
 import { logoutButton } from "./login.js";
 
@@ -31,6 +31,7 @@ function retryNote() {
 
 /** @param {Status} status */
 function inactiveView(status) {
+    if (isMember()) return alertBox("warning", "Nothing can be changed now", retryNote());
     /** @type {import("../lib/types.js").Quorum | null} */
     const quorum = query({ verb: "quorum" }, { everyMs: 5000 }).data;
     const votes = `${status.votes} of ${status.votes_total} votes, ${status.votes_needed} needed`;
@@ -54,9 +55,10 @@ export function troubleView() {
 }
 
 /** Explains why some buttons are missing. @param {Status} status */
-export function roleView({ role, answered_by: host }) {
-    const limit = { viewer: " (read-only)", operator: " (may run VMs and drain hosts)" }[role];
+export function roleView({ role, granted, answered_by: host }) {
+    const limit = { viewer: granted ? " (with grants)" : " (read-only)", operator: " (may run VMs and drain hosts)" }[role];
     const user = cockpit.session?.user;
     return h("span.role.muted", { title: limit && `${TURN_ON_ACCESS} for all actions.` },
-        `On ${host} as `, user && `${user.name}, `, role, limit, cockpit.session && [" · ", logoutButton(cockpit.session)]);
+        isMember() ? user && `Logged in as ${user.name}` : [`On ${host} as `, user && `${user.name}, `, role, limit],
+        cockpit.session && [" · ", logoutButton(cockpit.session)]);
 }

@@ -2,7 +2,7 @@
 // The next step that an answer advises (cli/advice.h), as a button or a link.
 import { openDialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { href } from "./router.js";
+import { href, reachable } from "./router.js";
 import { may } from "./store.js";
 import { button } from "./widgets.js";
 
@@ -18,6 +18,8 @@ const PAGES = {
     "vm snapshot list": ["vms", "*", "snapshots"],
     "disk list": ["vms", "*", "hardware"],
     "nic list": ["vms", "*", "hardware"],
+    "project list": ["projects"],
+    "project show": ["projects", "*"],
     "host list": ["hosts"],
     "host show": ["hosts", "*"],
     "storage list": ["storage"],
@@ -55,7 +57,7 @@ function ask(advice, submit) {
  */
 export function adviceView(advice, submit) {
     if (advice?.effect === "changes" && may(advice.verb)) return h("p", {}, button(`Run ${advice.verb}…`, () => ask(advice, submit)));
-    if (advice?.effect !== "shows" || !PAGES[advice.verb]) return null;
+    if (advice?.effect !== "shows" || !PAGES[advice.verb] || !reachable(PAGES[advice.verb][0])) return null;
     const path = PAGES[advice.verb].flatMap((part) => (part === "*" ? advice.args.slice(0, 1) : part));
     return h("p", {}, h("a", { href: href(path) }, "Open its page"));
 }

@@ -10,7 +10,12 @@ import { button, card, empty, prose } from "./widgets.js";
 /** @typedef {{key: string, value: string, help: string, choices: string[], changed: boolean, preset?: string}} Option */
 /** @typedef {[title: string, values?: Record<string, string>]} Words */
 /** @typedef {Record<string, Record<string, Words>>} Topics by topic, then by key */
-/** @typedef {{of: string, command: (key: string, value: string) => import("./cli.js").Command}} Editor `of` ends the dialog's title */
+/**
+ * @typedef {object} Editor
+ * @property {string} of ends the dialog's title
+ * @property {(key: string, value: string) => import("./cli.js").Command} command
+ * @property {string[]} [keys] the only ones that the user may change
+ */
 
 /** A key ends with its unit. @type {Record<string, [name: string, ms: number]>} */
 const UNITS = { s: ["seconds", 1000], ms: ["milliseconds", 1] };
@@ -53,7 +58,8 @@ function optionView(option, words, editor) {
     return h("div", { key },
         h("dt", { title: `${key}: ${help}` }, words[0]),
         h("dd", {}, h(changed ? "strong" : "span", { title: changed ? "Not the default" : null }, valueText(key, value, words))),
-        editor && h("dd", {}, button("Edit", () => edit(option, words, editor), "link", { "aria-label": `Edit: ${words[0]}` })));
+        editor && (editor.keys?.includes(key) ?? true) &&
+            h("dd", {}, button("Edit", () => edit(option, words, editor), "link", { "aria-label": `Edit: ${words[0]}` })));
 }
 
 /**

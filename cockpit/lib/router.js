@@ -1,7 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page's place is in the URL's fragment, as #/hosts/host1 or #/events?search=fence, so every view can be bookmarked.
+import { isMember } from "./store.js";
 
 /** @typedef {{path: string[], params: Record<string, string>}} Route */
+
+const MEMBER_PAGES = ["vms", "backups", "tasks", "events", "screen"];
+
+/** Whether the user has this page. @param {string} page the first part of a path */
+export function reachable(page) {
+    return !isMember() || MEMBER_PAGES.includes(page);
+}
 
 /** Names of hosts and VMs need no escaping, so the path is not decoded. @returns {Route} */
 export function route() {

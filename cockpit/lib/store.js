@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The answers of hvcluster that the page shows. A view calls query() while it draws. The command is then repeated after events and
 // at an interval, until no view asks for it any more.
-import { argv, connection, run } from "./cli.js";
+import { CliError, argv, connection, run } from "./cli.js";
 import { redraw } from "./dom.js";
 
-/** @template T @typedef {{data: T | null, error: import("./cli.js").CliError | null, answeredAt: number, askedAt: number}} Answer */
+/** @template T @typedef {{data: T | null, error: CliError | null, answeredAt: number, askedAt: number}} Answer */
 /** @typedef {{everyMs?: number, onEvents?: boolean}} Freshness everyMs may be Infinity */
 /** @typedef {import("./types.js").Status} Status */
 
 const MIN_PAUSE_MS = 400;
 const MAX_PAUSE_MS = 3000;
 const RETRY_MS = 2000;
+const ROLES = ["none", "viewer", "operator", "owner", "administrator"];
 
 class Query {
     /** @type {any} */
     data = null;
-    /** @type {import("./cli.js").CliError | null} */
+    /** @type {CliError | null} */
     error = null;
     answeredAt = 0;
     /** The start of the running command; 0 if none runs. */
@@ -53,7 +54,7 @@ class Query {
             this.error = null;
             this.answeredAt = Date.now();
         } catch (error) {
-            this.error = /** @type {import("./cli.js").CliError} */ (error);
+            this.error = /** @type {CliError} */ (error);
             if (["NOT_FOUND", "NOT_PERMITTED"].includes(this.error.code)) this.data = null;
         }
         this.failures = this.error ? this.failures + 1 : 0;
@@ -69,8 +70,14 @@ class Query {
 /** @type {Map<string, Query>} */
 const queries = new Map();
 
-/** @param {import("./cli.js").Command} command @param {Freshness} [freshness] @returns {Answer<any>} */
+const NOT_ASKED = { data: null, error: new CliError("NOT_PERMITTED", "Your role does not show this."), answeredAt: 0, askedAt: 0 };
+
+/**
+ * A command that a member may not run is never sent.
+ * @param {import("./cli.js").Command} command @param {Freshness} [freshness] @returns {Answer<any>}
+ */
 export function query(command, { everyMs = 30000, onEvents = true } = {}) {
+    if (isMember() && !permitted(command.verb)) return NOT_ASKED;
     const key = JSON.stringify(argv(command));
     const entry = queries.get(key) ?? new Query(command);
     queries.set(key, Object.assign(entry, { everyMs, onEvents, used: true }));
@@ -121,10 +128,27 @@ export function vmList() {
     return query({ verb: "vm list" });
 }
 
+/** A member has no role on the cluster, only grants on projects and VMs. */
+export function isMember() {
+    return statusQuery.data?.role === "none";
+}
+
+/** Undefined unless the user may run the command only through a grant. @param {string} command */
+export function grantTerms(command) {
+    return status().by_grant?.[command];
+}
+
+/** @param {string} command as in `permitted` of the status @param {{role: string}} [on] a VM or a project; default: any */
+export function permitted(command, on) {
+    const terms = grantTerms(command);
+    return status().permitted.includes(command) && (!terms || !on || ROLES.indexOf(on.role) >= ROLES.indexOf(terms.role));
+}
+
 /**
  * Whether to offer a command: the user may run it, and the cluster can be changed from this host.
  * @param {string} command as "node drain"
+ * @param {{role: string}} [on] as for permitted()
  */
-export function may(command) {
-    return !connection.lost && !statusQuery.error && status().active && status().permitted.includes(command);
+export function may(command, on) {
+    return !connection.lost && !statusQuery.error && status().active && permitted(command, on);
 }

@@ -22,7 +22,7 @@
  *   guest_text: string, mem_mib: number, vcpus: number, priority: number, since_wall_ms: number, op: number, attempts: number,
  *   retry_in_ms: number, protection: string, protection_reason: string, protection_remedy: string, backup: string, backup_wall_ms: number,
  *   task_kind: string, disk_host: string, booted_wall_ms: number,
- *   tags: string[], replica_role: string
+ *   tags: string[], replica_role: string, project: string, role: string
  * }} Vm
  */
 
@@ -42,6 +42,8 @@
  * }} ClusterEvent
  */
 
+/** @typedef {{role: string, options: string[], keys: string[]}} GrantTerms the role that a command needs, and all that it then takes */
+
 /** @typedef {{severity: "ok" | "warning" | "error", text: string, command: string, verb: string, object: string}} Health */
 
 /**
@@ -54,7 +56,7 @@
  *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: Count[],
  *   protection_pending: boolean, unprotected_total: number, unprotected: Unprotected[],
  *   conditions: {node: string, code: string, severity: string, text: string, remedy: string}[],
- *   no_receivers: boolean, permitted: string[], ended_ops: Operation[]
+ *   no_receivers: boolean, permitted: string[], ended_ops: Operation[], granted: string, by_grant?: Record<string, GrantTerms>
  * }} Status
  */
 

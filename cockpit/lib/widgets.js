@@ -4,7 +4,7 @@ import { CliError } from "./cli.js";
 import { h } from "./dom.js";
 import { age, dateTime } from "./format.js";
 import { icon } from "./icons.js";
-import { href } from "./router.js";
+import { href, reachable } from "./router.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /** @typedef {"ok" | "warning" | "error" | "info" | "neutral"} Tone */
@@ -144,9 +144,19 @@ export function vmLink(name) {
     return h("a", { href: href(["vms", name]) }, name);
 }
 
+/** Plain text for a user who does not have the page. @param {string} page @param {string} name */
+function objectLink(page, name) {
+    return name && reachable(page) ? h("a", { href: href([page, name]) }, name) : name;
+}
+
 /** @param {string} name */
 export function hostLink(name) {
-    return name && h("a", { href: href(["hosts", name]) }, name);
+    return objectLink("hosts", name);
+}
+
+/** @param {string} name */
+export function projectLink(name) {
+    return objectLink("projects", name);
 }
 
 /** @param {Child[]} items */

@@ -16,7 +16,7 @@ const known = new WeakMap();
 function factsOf(vm) {
     const facts = known.get(vm) ?? Object.entries({
         address: [...vm.addresses, ...vm.given_addresses], tag: vm.tags, notes: [vm.notes], host: [vm.node], state: [vm.state],
-        remark: [remark(vm)],
+        project: [vm.project], remark: [remark(vm)],
     }).flatMap(([label, texts]) => texts.map((text) => ({ label, text, lower: text.toLowerCase() })));
     known.set(vm, facts);
     return facts;

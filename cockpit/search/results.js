@@ -3,7 +3,7 @@
 import { count, matches } from "../lib/format.js";
 import { memo } from "../lib/memo.js";
 import { href } from "../lib/router.js";
-import { query, status, vmList } from "../lib/store.js";
+import { isMember, query, status, vmList } from "../lib/store.js";
 import { wideList, withLive } from "../vms/live.js";
 import { RANKS, nameRank, vmMatcher, wordsOf } from "./match.js";
 
@@ -28,6 +28,7 @@ const vmResults = memo((/** @type {import("../vms/live.js").LiveVm[]} */ vms, /*
 
 /** @type {{kind: string, verb: string, list: string, link: (name: string) => string, note: (item: any) => string}[]} */
 const LISTS = [
+    { kind: "Project", verb: "project list", list: "projects", link: (name) => href(["projects", name]), note: (item) => item.description },
     { kind: "Storage", verb: "storage list", list: "storages", link: (name) => href(["storage", name]), note: (item) => item.place },
     { kind: "Network", verb: "network list", list: "networks", link: () => href(["networks"]), note: (item) => item.bridge },
     { kind: "Backup job", verb: "backups jobs", list: "jobs", link: () => href(["backups"]), note: (item) => item.schedule },
@@ -35,11 +36,14 @@ const LISTS = [
     { kind: "Rule", verb: "rule list", list: "rules", link: (name) => href(["rules"], { search: name }), note: () => "" },
 ];
 
+/** A member has no pages for these objects. */
+const lists = () => (isMember() ? [] : LISTS);
+
 /** @param {Page[]} pages @returns {Place[]} */
 function otherPlaces(pages) {
     return [
         ...status().nodes.map(({ name }) => ({ kind: "Host", name, href: href(["hosts", name]) })),
-        ...LISTS.flatMap(({ kind, verb, list, link, note }) => (query({ verb }).data?.[list] ?? [])
+        ...lists().flatMap(({ kind, verb, list, link, note }) => (query({ verb }).data?.[list] ?? [])
             .map((/** @type {{name: string}} */ item) => ({ kind, name: item.name, href: link(item.name), note: note(item) }))),
         ...pages.map(({ path, title }) => ({ kind: "Page", name: title, href: href([path]) })),
     ];
@@ -47,7 +51,7 @@ function otherPlaces(pages) {
 
 /** Starts the commands. False while one has not answered. */
 export function sourcesAnswered() {
-    return [vmList(), wideList(), ...LISTS.map(({ verb }) => query({ verb }))].every(({ data, error }) => data || error);
+    return [vmList(), wideList(), ...lists().map(({ verb }) => query({ verb }))].every(({ data, error }) => data || error);
 }
 
 /** The best results. If VMs are left out, the last one leads to all of them. @param {string} search @param {Page[]} pages */

@@ -3,13 +3,14 @@
 import { confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { checkField, selectField, textField } from "../lib/form.js";
+import { checkField, textField } from "../lib/form.js";
 import { dateTime } from "../lib/format.js";
-import { fixedChoices } from "../lib/help.js";
 import { menu } from "../lib/menu.js";
+import { href } from "../lib/router.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { badge, button, card, facts, iconText, loaded } from "../lib/widgets.js";
+import { scopeFields, scopeOf } from "../projects/scope.js";
 
 /**
  * @typedef {object} Api
@@ -78,14 +79,15 @@ function addToken() {
     openDialog({
         title,
         label: "Add",
-        body: () => [
+        body: (values) => [
             textField("name", "Name", { required: true }),
-            selectField("role", "Role", fixedChoices("access token add", "--role"), { help: "An administrator is root on all hosts." }),
+            scopeFields(values, "cluster", [["none", "Nothing, until it gets grants"]]),
             textField("valid", "Valid for", { required: true, value: "90d", help: "A time such as 12h or 30d, or unlimited." }),
-            checkField("guests", "May use consoles and run programs in guests"),
+            values.scope === "cluster" && checkField("guests", "May use consoles and run programs in guests"),
         ],
-        submit: async ({ name, role, valid, guests }) => {
-            const options = { role, valid: valid.trim(), "guest-admin": Boolean(guests) };
+        submit: async (values) => {
+            const { name, role = "none", valid, guests } = values;
+            const options = { role, ...scopeOf(values), valid: valid.trim(), "guest-admin": Boolean(guests) };
             showToken(name.trim(), (await submit(title, { verb: "access token add", args: [name.trim()], options })).token);
         },
     });
@@ -106,10 +108,16 @@ function endText(wallMs) {
     return wallMs ? dateTime(wallMs) : "never";
 }
 
+/** @param {Token} token */
+function roleCell({ name, role, guest_admin: guests }) {
+    if (role === "none") return h("a", { href: href(["projects"], { search: `token:${name}` }) }, "by its grants");
+    return `${role}${guests ? ", guests" : ""}`;
+}
+
 /** @type {import("../lib/table.js").Column<Token>[]} */
 const COLUMNS = [
     { title: "Token", cell: ({ name }) => h("strong", {}, name) },
-    { title: "Role", cell: (token) => `${token.role}${token.guest_admin ? ", guests" : ""}` },
+    { title: "Role", cell: roleCell },
     { title: "Expires", cell: ({ expired, expires_wall_ms: ms }) => (expired ? badge("warning", "expired") : endText(ms)) },
     { title: "Made by", class: "wide-only", cell: (token) => token.created_by },
     {

@@ -3,7 +3,7 @@
 import { h } from "../lib/dom.js";
 import { filterProps, filterSelect } from "../lib/form.js";
 import { href, setParams } from "../lib/router.js";
-import { query, status } from "../lib/store.js";
+import { isMember, query, status } from "../lib/store.js";
 import { card, loaded } from "../lib/widgets.js";
 import { actionsTable } from "./history.js";
 
@@ -54,7 +54,7 @@ export function tasksPage({ params }) {
             textFilter("search", "Search actions", params),
             textFilter("vm", "VM", params),
             textFilter("user", "User", params),
-            filterSelect("host", "Host", [["", "Any host"], ...status().nodes.map(({ name }) => name)]),
+            !isMember() && filterSelect("host", "Host", [["", "Any host"], ...status().nodes.map(({ name }) => name)]),
             filterSelect("result", "Result", RESULTS),
             filterSelect("time", "Time", PERIODS),
             params.time === "range" && [timeFilter("from", "From"), timeFilter("until", "Until")],

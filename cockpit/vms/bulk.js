@@ -5,12 +5,14 @@ import { outcome } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, redraw } from "../lib/dom.js";
 import { count } from "../lib/format.js";
+import { memo } from "../lib/memo.js";
 import { itemButton, menu } from "../lib/menu.js";
 import { toast } from "../lib/toasts.js";
 import { button, errorText, facts, meter } from "../lib/widgets.js";
 import { appliesTo, commandOf } from "./actions/action.js";
 import { GROUPS, MAIN_ACTIONS } from "./actions/menu.js";
 import { formView } from "./form.js";
+import { granted } from "./granted.js";
 import { offered } from "./perform.js";
 
 /** @typedef {import("./actions/action.js").Action} Action */
@@ -61,8 +63,10 @@ async function submitAll(action, queue, values) {
 
 /** @param {Action} action @param {Vm[]} selected */
 function performAll(action, selected) {
-    const vms = selected.filter((vm) => appliesTo(action, vm));
-    const skipped = selected.filter((vm) => !appliesTo(action, vm));
+    const forbidden = new Set(selected.filter((vm) => !granted(action, vm)));
+    const vms = selected.filter((vm) => !forbidden.has(vm) && appliesTo(action, vm));
+    const skipped = selected.filter((vm) => !forbidden.has(vm) && !appliesTo(action, vm));
+    const fields = granted(action, vms[0])?.fields ?? [];
     const queue = [...vms];
     openDialog({
         title: `${action.label}: ${count(vms.length, "VM")}`,
@@ -71,8 +75,9 @@ function performAll(action, selected) {
         body: () => [
             h("p", {}, h("strong", {}, names(vms))),
             skipped.length > 0 && h("p.muted", {}, `Skipped because of their state: ${names(skipped)}`),
+            forbidden.size > 0 && h("p.muted", {}, `Skipped because your grants do not allow it: ${names([...forbidden])}`),
             action.text && h("p", {}, action.text),
-            formView(action.fields ?? [], {}),
+            formView(fields, {}),
             queue.length < vms.length && queue.length > 0 && [
                 meter("Requests", 1 - queue.length / vms.length, `${queue.length} left`),
                 h("div", {}, button("Skip the rest", () => queue.splice(0))),
@@ -82,11 +87,21 @@ function performAll(action, selected) {
     });
 }
 
+/** VMs of one project and role have the same actions, so thousands of selected VMs need few checks. */
+const byRights = memo((/** @type {Vm[]} */ vms) => {
+    /** @type {Record<string, Vm[]>} */
+    const groups = {};
+    for (const vm of vms) (groups[`${vm.role} ${vm.project}`] ??= []).push(vm);
+    return Object.values(groups);
+});
+
 /** @param {Vm[]} selected */
 export function bulkButtons(selected) {
-    const applies = (/** @type {Action} */ action) => selected.some((vm) => appliesTo(action, vm));
+    const groups = byRights(selected);
+    const allowed = (/** @type {Action} */ action) => groups.filter(([first]) => offered(action, first));
+    const applies = (/** @type {Action} */ action) => allowed(action).some((vms) => vms.some((vm) => appliesTo(action, vm)));
     const items = (/** @type {Action[]} */ actions) => actions
-        .filter((action) => action.bulk && offered(action) && (!action.rare || applies(action)))
+        .filter((action) => action.bulk && allowed(action).length > 0 && (!action.rare || applies(action)))
         .map((action) => ({
             label: action.label, danger: action.danger, run: () => performAll(action, selected),
             reason: !applies(action) && (action.why ?? "Not in their state"),

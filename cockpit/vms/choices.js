@@ -3,8 +3,10 @@
 import { bytes, count, mib } from "../lib/format.js";
 import { query, vmList } from "../lib/store.js";
 import { networkChoices } from "../networks/choices.js";
+import { hasTemplate, ownedProjects, projects } from "../projects/list.js";
 import { imageList } from "../storage/images.js";
 
+/** @typedef {import("../projects/list.js").Project} Project */
 /**
  * @typedef {{
  *   name: string, title: string, memory: string, vcpus: number, disk: string, firmware: string, secure_boot: boolean, tpm: boolean,
@@ -41,21 +43,36 @@ const cephPools = () => storagesThat(({ kind, automatic }) => kind === "rbd" && 
 /** The storages that disks can move to. */
 const storages = () => [...storagesThat(({ kind }) => !["device", "pool", "rbd"].includes(kind)), ...cephPools()];
 
-function templates() {
-    return (vmList().data?.vms ?? []).filter(({ state }) => state === "template")
+/** @param {Project} [project] only those that it may clone */
+function templates(project) {
+    return (vmList().data?.vms ?? []).filter((vm) => vm.state === "template" && (!project || hasTemplate(project, vm)))
         .map(({ name, vcpus, mem_mib: memory }) => [name, `${name} (${count(vcpus, "vCPU")}, ${mib(memory)})`]);
 }
 
-/** `other` labels the field for a value that is not in the list. @type {Record<string, {choices: () => string[][], other?: string}>} */
+/** @param {string[]} names */
+const plain = (names) => names.map((name) => [name, name]);
+
+/** @param {string} kind @param {Project} project */
+function imagesOf(kind, { images: allowed }) {
+    return allowed.length ? images(kind).filter(([id]) => allowed.includes(id) || allowed.includes(id.replace(/:.*/, ":*"))) : [];
+}
+
+const systemChoices = () => systems().map(({ name, title }) => [name, title]);
+
+/**
+ * `other` labels the field for a value that is not in the list. `ofProject` has the choices through a grant; without it there are none.
+ * @type {Record<string, {choices: () => string[][], other?: string, ofProject?: (project: Project) => string[][]}>}
+ */
 export const LISTS = {
-    systems: { choices: () => systems().map(({ name, title }) => [name, title]) },
-    isos: { choices: () => images("iso"), other: "A path on shared storage" },
-    images: { choices: () => images("disk"), other: "A path on this host" },
-    templates: { choices: templates },
+    systems: { choices: systemChoices, ofProject: systemChoices },
+    isos: { choices: () => images("iso"), other: "A path on shared storage", ofProject: (project) => imagesOf("iso", project) },
+    images: { choices: () => images("disk"), other: "A path on this host", ofProject: (project) => imagesOf("disk", project) },
+    templates: { choices: templates, ofProject: templates },
     archives: { choices: () => images("archive"), other: "A path on this host" },
     folders: { choices: folders, other: "A folder on shared storage" },
-    storages: { choices: storages, other: "A folder" },
-    namedStorages: { choices: storages },
+    storages: { choices: storages, other: "A folder", ofProject: (project) => plain(project.storages) },
+    namedStorages: { choices: storages, ofProject: (project) => plain(project.storages) },
     pools: { choices: cephPools },
-    networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt" },
+    networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt", ofProject: (project) => plain(project.networks) },
+    projects: { choices: () => plain(projects().map(({ name }) => name)), ofProject: () => plain(ownedProjects().map(({ name }) => name)) },
 };

@@ -6,19 +6,26 @@ import { h } from "../lib/dom.js";
 import { radioField } from "../lib/form.js";
 import { go } from "../lib/router.js";
 import { setting } from "../lib/settings.js";
-import { query, vmList } from "../lib/store.js";
+import { grantTerms, may, query, vmList } from "../lib/store.js";
 import { iconText } from "../lib/widgets.js";
+import { projectNamed } from "../projects/list.js";
+import { quotaView } from "../projects/quota.js";
 import { uploadField } from "../storage/images.js";
 import { transfers } from "../storage/transfers.js";
 import { commandOf } from "./actions/action.js";
 import { DRIVERS, NAME, PARTS, SOURCES, create, createFromTemplate, forTemplate } from "./actions/create.js";
+import { PROJECT } from "./actions/projects.js";
 import { LISTS, systems } from "./choices.js";
 import { DefinitionPreview } from "./dry-run.js";
 import { fieldsView } from "./form.js";
+import { firstProject, grantedFields } from "./granted.js";
 
 /** @typedef {import("./actions/action.js").Values} Values */
 
 const SOURCE_LABELS = [["iso", "Install from an ISO"], ["image", "Copy a disk image"], ["template", "Clone a template"]];
+
+/** @param {string} source */
+const actionOf = (source) => (source === "template" ? createFromTemplate : create);
 
 /** @param {Values} values */
 function loginWarning(values) {
@@ -34,21 +41,33 @@ function hasOneStorage() {
     return added.length === 1 && added[0].kind !== "local" && added[0].only_hosts.length !== 1;
 }
 
-/** @param {string} source @param {Values} values @param {Values} given uploads and the template, by the name of their field */
-function formOf(source, values, given) {
+/** Through a grant: those for which the project has something. @param {string} project */
+function sourcesOf(project) {
+    const sources = SOURCE_LABELS.filter(([source]) => grantedFields(actionOf(source).command, [SOURCES[source][0]], project).length);
+    return sources.length ? sources : [["iso", "Blank disks"]];
+}
+
+/** @param {Values} values @param {Values} given uploads, the template and the project, by the name of their field */
+function formOf(values, given) {
+    const project = values[PROJECT.arg] ?? given[PROJECT.arg];
+    const sources = sourcesOf(project);
+    const [source] = sources.find(([name]) => name === (values.source ?? (given.VM && "template"))) ?? sources[0];
     const cloned = source === "template";
     const system = cloned ? undefined : systems().find(({ name }) => name === values["--os"]) ?? systems()[0];
     const initial = { ...system && { "--memory": system.memory, "--vcpus": String(system.vcpus), "--disk": system.disk }, ...given };
-    const lacksPlace = !cloned && setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"] && !hasOneStorage();
+    const lacksPlace = !cloned && setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"] && !hasOneStorage()
+        && !projectNamed(project).storages.length;
     const folder = lacksPlace ? { required: true } : { placeholder: "Default" };
     const part = (/** @type {import("./actions/action.js").Field[]} */ fields) => fieldsView(
-        (cloned ? forTemplate(fields) : fields).map((field) => (field.list === "folders" ? { ...field, ...folder } : field)),
+        grantedFields(actionOf(source).command, cloned ? forTemplate(fields) : fields, project)
+            .map((field) => (field.list === "folders" ? { ...field, ...folder } : field)),
         initial, values);
     const hasDrivers = (system?.drives ?? 0) > 1;
     const lacksTemplates = cloned && vmList().data && !LISTS.templates.choices().length;
     return [
-        part([NAME]),
-        radioField("source", "Source", SOURCE_LABELS, given.VM ? "template" : "iso"),
+        part([NAME, PROJECT]),
+        project && quotaView(projectNamed(project)),
+        h("div", { key: `sources ${sources}` }, radioField("source", "Source", sources, source)),
         part(SOURCES[source]),
         lacksTemplates && iconText("info", 'There is no template yet. "Convert to template" in the menu of a stopped VM makes one.'),
         !cloned && h("div.vm-form.vm-uploads", {}, source === "iso"
@@ -65,7 +84,7 @@ function formOf(source, values, given) {
 /** `vm create` starts a VM unless it is told not to, and `vm clone` only if it is told to. @param {Values} values */
 function commandFor(values, starts = !values["--stopped"]) {
     const cloned = values.source === "template";
-    const command = commandOf(cloned ? createFromTemplate : create, undefined, values);
+    const command = commandOf(actionOf(values.source), undefined, values);
     return { ...command, options: { ...command.options, ...cloned ? { start: starts } : { stopped: !starts } } };
 }
 
@@ -83,17 +102,23 @@ async function send(values) {
     if (starts && values["--cdrom"]) go(["vms", name, "screen"]);
 }
 
-/** @param {string} [template] chosen at first */
-export function createVm(template) {
+/** Through a grant only the owner of a project makes new VMs. */
+export function mayCreate() {
+    return may(create.command) && (!grantTerms(create.command) || firstProject() !== "");
+}
+
+/** Both are chosen at first. @param {string} [template] @param {string} [project] */
+export function createVm(template, project = "") {
+    const terms = grantTerms(create.command);
     const preview = new DefinitionPreview();
     /** @type {Values} */
-    const given = template ? { VM: template } : {};
+    const given = { ...template && { VM: template }, [PROJECT.arg]: terms ? firstProject(project) : project };
     const earlierTransfers = new Set(transfers);
     openDialog({
         title: create.label,
         label: "Create",
         wide: true,
-        body: (values) => [formOf(values.source ?? (template ? "template" : "iso"), values, given), preview.view(commandFor(values))],
+        body: (values) => [formOf(values, given), (terms?.options.includes("dry-run") ?? true) && preview.view(commandFor(values))],
         ready: () => [...transfers].every((transfer) => earlierTransfers.has(transfer)),
         submit: send,
     });

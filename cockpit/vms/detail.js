@@ -3,11 +3,11 @@
 import { h } from "../lib/dom.js";
 import { itemButton, menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
-import { query } from "../lib/store.js";
+import { permitted, query } from "../lib/store.js";
 import { alertBox, badge, hostLink, loaded, pageHeader, prose, stateBadge } from "../lib/widgets.js";
+import { accessTab } from "../projects/grants.js";
 import { MAIN_ACTIONS } from "./actions/menu.js";
 import { resume, start } from "./actions/power.js";
-import { permitted } from "./form.js";
 import { moreItems, templateItem } from "./menu.js";
 import { actionButton } from "./perform.js";
 import { backupsTab } from "./tabs/backups.js";
@@ -30,11 +30,12 @@ const TABS = [
     { id: "console", label: "Console", view: consoleTab, permission: "vm console --read-only" },
     { id: "snapshots", label: "Snapshots", view: snapshotsTab },
     { id: "backups", label: "Backups", view: backupsTab },
-    { id: "replica", label: "Replica", view: replicaTab },
+    { id: "replica", label: "Replica", view: replicaTab, permission: "replica list" },
     { id: "hardware", label: "Hardware", view: hardwareTab },
-    { id: "guest", label: "Guest", view: guestTab },
+    { id: "guest", label: "Guest", view: guestTab, permission: "vm info" },
     { id: "downtime", label: "Downtime", view: downtimeTab },
     { id: "policy", label: "Policy", view: policyTab },
+    { id: "access", label: "Access", view: accessTab, permission: "access grant list" },
 ];
 
 /** @param {string} name @param {import("./types.js").Details | null} details */
@@ -58,7 +59,7 @@ function heading(name, details) {
 export function vmDetail(name, tabId) {
     /** @type {import("../lib/store.js").Answer<import("./types.js").Details>} */
     const answer = query({ verb: "vm show", args: [name] }, { everyMs: STATISTICS_MS });
-    const tabs = TABS.filter(({ permission }) => !permission || permitted(permission));
+    const tabs = TABS.filter(({ permission }) => !permission || permitted(permission, answer.data?.vm));
     const current = tabs.find(({ id }) => id === tabId) ?? tabs[0];
     return h("div.stack", { key: `vm ${name}` }, heading(name, answer.data), loaded(answer, (details) => [
         h("nav.tabs.vm-tabs", { "aria-label": "VM" }, tabs.map(({ id, label }) =>

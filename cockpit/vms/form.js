@@ -4,16 +4,19 @@ import { targetNames } from "../backups/parts.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textArea, textField } from "../lib/form.js";
 import { fixedChoices } from "../lib/help.js";
-import { status } from "../lib/store.js";
+import { permitted, status } from "../lib/store.js";
 import { NONE, OTHER, nameOf, otherName } from "./actions/action.js";
 import { LISTS } from "./choices.js";
 
 /** @typedef {import("./actions/action.js").Field} Field */
 /** @typedef {import("./actions/action.js").Values} Values */
 
-/** @param {string} command as in `permitted` of the status */
-export function permitted(command) {
-    return status().permitted.includes(command);
+/** @param {Field} field */
+const choicesOf = (field) => field.only ?? LISTS[field.list ?? ""].choices();
+
+/** Such a field is hidden. @param {Field} field */
+export function lacksChoices(field) {
+    return Boolean(field.needsChoices) && !choicesOf(field).length;
 }
 
 /**
@@ -23,9 +26,9 @@ export function permitted(command) {
  * @param {Values} values
  */
 function listView(field, options, values) {
-    const { choices, other } = LISTS[field.list ?? ""];
+    const other = !field.only && LISTS[field.list ?? ""].other;
     const name = nameOf(field);
-    const listed = choices();
+    const listed = choicesOf(field);
     const has = (/** @type {string} */ value) => listed.some(([known]) => known === value);
     const given = options.value && !has(options.value) ? [options.value] : [];
     const value = options.value ?? (has("") ? "" : field.required && listed.length === 1 ? listed[0][0] : undefined);
@@ -61,7 +64,7 @@ function fieldView(field, initial, values) {
 export function fieldsView(fields, initial, values = {}) {
     const shown = fields.filter((field) =>
         field.type !== "hidden" && (!field.permission || permitted(field.permission)) && (field.when?.(values) ?? true)
-        && (!field.needsChoices || LISTS[field.list ?? ""].choices().length > 0));
+        && !lacksChoices(field));
     return shown.length > 0 && h("div.vm-form", {}, shown.map((field) => fieldView(field, initial, values)));
 }
 

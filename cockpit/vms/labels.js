@@ -5,8 +5,9 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { textArea, textField } from "../lib/form.js";
 import { href } from "../lib/router.js";
-import { may, query } from "../lib/store.js";
+import { grantTerms, may, query } from "../lib/store.js";
 import { button, card, empty, iconText } from "../lib/widgets.js";
+import { projectNamed } from "../projects/list.js";
 import { TAG_LIST } from "./actions/labels.js";
 
 /** @typedef {{name: string, vms: number, jobs: string[], rules: string[], site: string}} Tag */
@@ -34,15 +35,17 @@ export function tagChips(tags) {
  * @param {string} label
  * @param {import("../lib/dialog.js").Values} values
  * @param {import("../lib/form.js").FieldOptions} options
+ * @param {string[]} [only] the tags to suggest; default: all
  */
-export function tagField(label, values, options) {
+export function tagField(label, values, options, only) {
     const typed = values.tags ?? "";
     const earlier = typed.toLowerCase().split(TAG_LIST);
     const last = earlier.pop() ?? "";
-    const found = allTags().filter(({ name }) => name.startsWith(last) && !earlier.includes(name)).slice(0, SUGGESTIONS);
+    const found = (only ?? allTags().map(({ name }) => name)).filter((name) => name.startsWith(last) && !earlier.includes(name))
+        .slice(0, SUGGESTIONS);
     return h("div", { key: "tags" },
         textField("tags", label, { list: "tag-names", autocapitalize: "off", ...options }),
-        h("datalist", { id: "tag-names" }, found.map(({ name }) => h("option", { value: typed + name.slice(last.length) }))));
+        h("datalist", { id: "tag-names" }, found.map((name) => h("option", { value: typed + name.slice(last.length) }))));
 }
 
 /** @param {Tag} tag */
@@ -51,8 +54,15 @@ function usersOf({ jobs, rules, site }) {
     return (site ? [...users, `replication to ${site}`] : users).join(", ");
 }
 
+/** Undefined if the user may give any tag. @param {string} project */
+function allowedTags(project) {
+    return grantTerms("vm set") && projectNamed(project).tags;
+}
+
 /** Only the differences are sent, so that a tag which somebody adds meanwhile stays. @param {import("../lib/types.js").Vm} vm */
-function editTags({ name, tags }) {
+function editTags({ name, tags, project }) {
+    const only = allowedTags(project);
+    const help = only ? `The project allows: ${only.join(", ")}` : "Words such as web, env:prod or team-a, separated by commas.";
     const title = `Tags of ${name}`;
     const changes = (/** @type {import("../lib/dialog.js").Values} */ values) => {
         const wanted = "tags" in values ? tagsOf(values.tags) : tags;
@@ -65,7 +75,7 @@ function editTags({ name, tags }) {
             const { added, removed } = changes(values);
             const used = (/** @type {string[]} */ names) => allTags().filter((tag) => names.includes(tag.name) && usersOf(tag));
             return [
-                tagField("Tags", values, { value: tags.join(", "), help: "Words such as web, env:prod or team-a, separated by commas." }),
+                tagField("Tags", values, { value: tags.join(", "), help }, only),
                 used(added).map((tag) => h("p", {}, iconText("info", `${tag.name} brings: ${usersOf(tag)}`))),
                 used(removed).map((tag) => h("p", {}, iconText("warning", `${tag.name} no longer selects it for: ${usersOf(tag)}`))),
             ];
@@ -93,8 +103,8 @@ function editNotes(name, notes) {
 /** @param {import("./types.js").Details} details */
 export function labelsCard({ vm, notes }) {
     const body = [vm.tags.length > 0 && h("p", {}, tagChips(vm.tags)), notes && h("p.vm-notes", { tabindex: 0 }, notes)];
-    return card("Tags and notes", body.some(Boolean) ? body : empty("No tags or notes."), may("vm set") && vm.state !== "copy" && [
-        button("Edit tags", () => editTags(vm)),
+    return card("Tags and notes", body.some(Boolean) ? body : empty("No tags or notes."), may("vm set", vm) && vm.state !== "copy" && [
+        allowedTags(vm.project)?.length !== 0 && button("Edit tags", () => editTags(vm)),
         button("Edit notes", () => editNotes(vm.name, notes)),
     ]);
 }

@@ -6,15 +6,16 @@ import { filterSelect, searchBox } from "../lib/form.js";
 import { age, bytes, count, dateTime, mib, percent } from "../lib/format.js";
 import { memo } from "../lib/memo.js";
 import { menu } from "../lib/menu.js";
-import { href } from "../lib/router.js";
-import { may, query, status, vmList } from "../lib/store.js";
+import { href, route } from "../lib/router.js";
+import { isMember, may, query, status, vmList } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { ago, badge, button, hostLink, loaded, stateBadge, stateTone, vmLink } from "../lib/widgets.js";
+import { ago, badge, button, hostLink, loaded, projectLink, stateBadge, stateTone, vmLink } from "../lib/widgets.js";
+import { projectNamed, projects } from "../projects/list.js";
 import { vmMatcher } from "../search/match.js";
 import { importVm } from "./actions/import.js";
 import { add, adopt } from "./actions/lifecycle.js";
 import { bulkButtons } from "./bulk.js";
-import { createVm } from "./create.js";
+import { createVm, mayCreate } from "./create.js";
 import { importDialog } from "./import.js";
 import { tagChips } from "./labels.js";
 import { remark, wideList, withLive } from "./live.js";
@@ -27,6 +28,8 @@ import { actionItem } from "./perform.js";
 
 /** Each answer looks at all disks. */
 const DISKS_MS = 60000;
+/** In the filter. No project has this name. */
+const NO_PROJECT = "-";
 
 /** UUIDs. The set is replaced at each change, for memo(). @type {Set<string>} */
 let selection = new Set();
@@ -80,32 +83,44 @@ function diskColumn() {
 /** @type {Column} */
 const BACKUP_COLUMN = { title: "Backup", class: "vm-extra vm-backup", cell: backupCell, sort: (vm) => -vm.backup_wall_ms };
 
+/** @type {Column} */
+const PROJECT_COLUMN =
+    { title: "Project", class: "vm-extra", width: "7rem", cell: (vm) => projectLink(vm.project), sort: (vm) => vm.project };
+
+/** @type {Column} */
+const PRIORITY_COLUMN =
+    { title: "Priority", class: "number vm-detail", width: "6rem", cell: (vm) => vm.priority || "", sort: (vm) => vm.priority };
+
+/** A member's only project stands above the list. */
+const showsProjects = () => projects().length > (isMember() ? 1 : 0);
+
 /** @returns {Column[]} */
 function dataColumns() {
     return [
         { title: "Name", class: "vm-name", cell: nameCell, sort: (vm) => vm.name },
+        ...showsProjects() ? [PROJECT_COLUMN] : [],
         { title: "State", class: "vm-state", cell: (vm) => stateBadge(vm.state), sort: (vm) => vm.state },
         { title: "Host", class: "vm-host", cell: (vm) => [hostLink(vm.node), vm.target && ` → ${vm.target}`], sort: (vm) => vm.node },
         { title: "Address", class: "vm-address", cell: addressCell, sort: (vm) => vm.addresses[0] ?? vm.given_addresses[0] ?? "" },
         { title: "CPU", class: "number vm-extra", width: "4.25rem", cell: cpuCell, sort: (vm) => vm.cpu ?? -1 },
         { title: "vCPUs", class: "number vm-detail", width: "5.5rem", cell: (vm) => vm.vcpus, sort: (vm) => vm.vcpus },
         { title: "Memory", class: "number vm-extra", width: "6rem", cell: (vm) => mib(vm.mem_mib), sort: (vm) => vm.mem_mib },
-        diskColumn(),
-        { title: "Priority", class: "number vm-detail", width: "6rem", cell: (vm) => vm.priority || "", sort: (vm) => vm.priority },
+        ...isMember() ? [] : [diskColumn(), PRIORITY_COLUMN],
         { title: "Uptime", class: "number vm-extra", width: "6rem", cell: uptimeCell, sort: (vm) => -(vm.booted_wall_ms || 2 ** 53) },
-        ...status().backups ? [BACKUP_COLUMN] : [],
+        ...status().backups || projects().some((project) => project.backup_targets.length) ? [BACKUP_COLUMN] : [],
     ];
 }
 
 /** @type {Column} */
 const MENU_COLUMN = { title: "Actions", class: "actions vm-menu", cell: (vm) => menu(`Actions for ${vm.name}`, rowItems(vm)) };
 
-/** @param {Vm[]} vms @param {string} search @param {string} state @param {string} host @param {string} [tag] */
-function filter(vms, search, state, host, tag) {
+/** @param {Vm[]} vms @param {string} search @param {string} state @param {string} host @param {string} [tag] @param {string} [project] */
+function filter(vms, search, state, host, tag, project) {
     const matcher = vmMatcher(search ?? "");
     return vms.filter((vm) => (!state || vm.state === state || vm.protection === state || (state === "attention" && vm.attention))
         && (!host || vm.node === host)
         && (!tag || vm.tags.includes(tag))
+        && (!project || (vm.project || NO_PROJECT) === project)
         && matcher(vm));
 }
 
@@ -117,7 +132,7 @@ const selectedOf = memo((/** @type {Vm[]} */ rows, /** @type {Set<string>} */ uu
 const stateChoices = memo((/** @type {Vm[]} */ vms) => [
     ["", "All states"],
     ["attention", `Needs attention (${vms.filter((vm) => vm.attention).length})`],
-    ["unprotected", `Not protected (${filter(vms, "", "unprotected", "").length})`],
+    ...isMember() ? [] : [["unprotected", `Not protected (${filter(vms, "", "unprotected", "").length})`]],
     ...[...new Set(vms.map((vm) => vm.state))].sort().map((state) => [state, `${state} (${filter(vms, "", state, "").length})`]),
 ]);
 
@@ -152,25 +167,28 @@ function toolbar(vms, rows) {
     return h("div.toolbar", {},
         searchBox("search", "Search VMs"),
         filterSelect("state", "State", stateChoices(vms)),
-        filterSelect("host", "Host", [["", "All hosts"], ...status().nodes.map((host) => host.name)]),
+        showsProjects() &&
+            filterSelect("project", "Project", [["", "All projects"], ...projects().map(({ name }) => name), [NO_PROJECT, "No project"]]),
+        !isMember() && filterSelect("host", "Host", [["", "All hosts"], ...status().nodes.map((host) => host.name)]),
         filterSelect("tag", "Tag", tagChoices(vms)),
         h("span.muted", { role: "status" }, rows.length < vms.length && `${rows.length} of `, count(vms.length, "VM")),
         h("div.row.vm-end", {},
             menu("Add existing VM", [
                 may(importVm.command) && { label: importVm.label, run: importDialog }, actionItem(adopt), actionItem(add),
             ], "Add existing"),
-            may("vm create") && button("Create VM", createVm, "primary")));
+            mayCreate() && button("Create VM", () => createVm("", projectNamed(route().params.project).name), "primary")));
 }
 
 /** @param {Record<string, string>} params */
-export function vmTable({ search, state, host, tag }) {
+export function vmTable({ search, state, host, tag, project }) {
     wideList(); // starts beside the list
     return loaded(vmList(), (list) => {
         const vms = withLive(list.vms);
-        const rows = filtered(vms, search, state, host, tag);
+        const rows = filtered(vms, search, state, host, tag, project);
         const selected = selectedOf(rows, selection);
         const columns = may("vm start") ? [selectColumn(rows, selected), ...dataColumns(), MENU_COLUMN] : dataColumns();
-        const empty = vms.length ? ["No VM matches. ", h("a", { href: href(["vms"]) }, "Clear filters")] : "The cluster has no VMs yet.";
+        const none = isMember() ? "You have no VMs yet." : "The cluster has no VMs yet.";
+        const empty = vms.length ? ["No VM matches. ", h("a", { href: href(["vms"]) }, "Clear filters")] : none;
         return h("section.card.vm-list", { key: "vm-list", onmount: () => clearSelection },
             toolbar(vms, rows),
             selected.length > 0 && h("div.vm-selection", { role: "group", "aria-label": "Selection" }, h("div.row", {},

@@ -14,7 +14,8 @@ const NO_DETAILS = { macs: [], given_addresses: [], notes: "" };
 
 const merged = memo((/** @type {Vm[]} */ vms, /** @type {Wide[] | undefined} */ answers) => {
     const byUuid = new Map(answers?.map((wide) => [wide.uuid, wide]));
-    return vms.map((vm) => {
+    // The role "none" marks a template that a member may only clone. His project's card offers it.
+    return vms.filter(({ role }) => role !== "none").map((vm) => {
         const wide = byUuid.get(vm.uuid);
         const live = vm.node ? wide : undefined;
         const permille = live?.cpu_permille ?? null;

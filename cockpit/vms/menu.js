@@ -2,11 +2,11 @@
 // The menus of a VM: its screen and power come first.
 import { parted } from "../lib/menu.js";
 import { go } from "../lib/router.js";
-import { may } from "../lib/store.js";
+import { grantTerms, may, permitted } from "../lib/store.js";
+import { hasTemplate, ownedProjects } from "../projects/list.js";
 import { stateWords } from "./actions/action.js";
 import { GROUPS, MAIN_ACTIONS } from "./actions/menu.js";
 import { createVm } from "./create.js";
-import { permitted } from "./form.js";
 import { actionItem } from "./perform.js";
 
 /** @typedef {import("../lib/types.js").Vm} Vm */
@@ -14,12 +14,14 @@ import { actionItem } from "./perform.js";
 /** @param {Vm} vm @param {string} label of the tab @param {string} permission */
 function tabItem(vm, label, permission) {
     const reason = !vm.node && `The VM is ${stateWords(vm)}`;
-    return vm.state !== "template" && permitted(permission) && { label, reason, run: () => go(["vms", vm.name, label.toLowerCase()]) };
+    return vm.state !== "template" && permitted(permission, vm) && { label, reason, run: () => go(["vms", vm.name, label.toLowerCase()]) };
 }
 
 /** @param {Vm} vm */
-export function templateItem({ name, state }) {
-    return state === "template" && may("vm clone") && { label: "New VM from template", run: () => createVm(name) };
+export function templateItem(vm) {
+    if (vm.state !== "template" || !may("vm clone")) return false;
+    const project = grantTerms("vm clone") ? ownedProjects().find((owned) => hasTemplate(owned, vm))?.name : "";
+    return project !== undefined && { label: "New VM from template", run: () => createVm(vm.name, project) };
 }
 
 /** For the list of VMs. @param {Vm} vm */

@@ -7,20 +7,22 @@ import { h } from "../lib/dom.js";
 import { textField } from "../lib/form.js";
 import { itemButton } from "../lib/menu.js";
 import { go, route } from "../lib/router.js";
-import { may } from "../lib/store.js";
 import { toast } from "../lib/toasts.js";
 import { iconText, prose } from "../lib/widgets.js";
 import { appliesTo, commandOf, reasonAgainst } from "./actions/action.js";
+import { PROJECT } from "./actions/projects.js";
 import { DefinitionPreview, movePlan } from "./dry-run.js";
-import { formView } from "./form.js";
+import { formView, lacksChoices } from "./form.js";
+import { granted } from "./granted.js";
 
 /** @typedef {import("./actions/action.js").Action} Action */
 /** @typedef {import("./actions/action.js").Values} Values */
 /** @typedef {import("../lib/types.js").Vm} Vm */
 
-/** @param {Action} action @param {Vm} [vm] */
-export function offered(action, vm) {
-    return may(action.permission ?? action.command) && (!vm || appliesTo(action, vm));
+/** The action as the user has it on this VM, whatever its state; or null. @param {Action} whole @param {Vm} [vm] */
+export function offered(whole, vm) {
+    const action = granted(whole, vm);
+    return action?.fields?.some((field) => field.required && lacksChoices(field)) ? null : action;
 }
 
 /** @param {string} title @param {import("./types.js").ExecResult} result */
@@ -59,11 +61,18 @@ function titleOf({ label, fields = [] }, vm, initial) {
     return subject ? `${label}: ${subject}` : label;
 }
 
-/** @param {Action} action @param {Vm} [vm] @param {Values} [initial] present and hidden values; without a VM, `subject` for the title */
-export function perform(action, vm, initial = {}) {
+/**
+ * @param {Action} whole
+ * @param {Vm} [vm]
+ * @param {Values} [initial] present and hidden values; without a VM, `subject` for the title
+ * @param {Vm} [about] whose role and project count, for a command that names its VM in a field
+ */
+export function perform(whole, vm, initial = {}, about = vm) {
+    const action = granted(whole, about) ?? whole;
+    const asChosen = (/** @type {Values} */ values) => granted(whole, about, values[PROJECT.arg]) ?? action;
     const { text, fields = [], typeName, dryRun } = action;
     const title = titleOf(action, vm, initial);
-    const command = (/** @type {Values} */ values) => commandOf(action, vm, values, initial);
+    const command = (/** @type {Values} */ values) => commandOf(asChosen(values), vm, values, initial);
     if (!text && !fields.length) {
         act(title, command({}));
         return;
@@ -77,7 +86,7 @@ export function perform(action, vm, initial = {}) {
         wide: fields.length > 7 || fields.some((field) => field.stdin),
         body: (values) => [
             text && h("p", {}, text),
-            formView(fields, initial, values),
+            formView(asChosen(values).fields ?? [], initial, values),
             typeName && textField("typed", `Type ${vm?.name} to confirm`),
             dryRun && (action.command === "vm migrate" ? movePlan(command(values)) : preview.view(command(values))),
         ],
@@ -91,13 +100,16 @@ export function perform(action, vm, initial = {}) {
 
 /**
  * An action that the user's role forbids is left out. So is one that does not apply to a template, because that state lasts.
- * @param {Action} action
+ * @param {Action} whole
  * @param {Vm} [vm]
  * @param {Values} [initial]
+ * @param {Vm} [about] as for perform()
  */
-export function actionItem(action, vm, initial) {
-    if (!offered(action, action.rare || vm?.state === "template" ? vm : undefined)) return false;
-    return { label: action.label, danger: action.danger, reason: vm && reasonAgainst(action, vm), run: () => perform(action, vm, initial) };
+export function actionItem(whole, vm, initial, about = vm) {
+    const action = offered(whole, about);
+    if (!action || (vm && (action.rare || vm.state === "template") && !appliesTo(action, vm))) return false;
+    const run = () => perform(whole, vm, initial, about);
+    return { label: action.label, danger: action.danger, reason: vm && reasonAgainst(action, vm), run };
 }
 
 /** @param {Action} action @param {Vm} [vm] @param {Values} [initial] @param {"primary" | "secondary" | "link"} [kind] */

@@ -28,6 +28,9 @@
  * @property {RegExp} [separator] Splits the text into several values.
  * @property {boolean} [stdin] The text goes to standard input, and "-" to the command line.
  * @property {string} [permission] An entry of `permitted` that the field needs.
+ * @property {false | Partial<Field>} [byGrant] What differs for a user who runs the command through a grant; false: no such field.
+ * @property {"networks" | "tags"} [among] The project's list that limits what that user may type.
+ * @property {string[][]} [only] In place of all choices of `list`; set by granted.js.
  *
  * @typedef {object} Action
  * @property {string} command "vm start"
@@ -46,6 +49,8 @@
  * @property {boolean} [typeName] The user confirms by typing the name of the VM.
  * @property {boolean} [bulk] Offered for several VMs at once.
  * @property {boolean} [dryRun] The dialog offers a check with --dry-run.
+ * @property {boolean} [vmLast] The VM's name follows the other words.
+ * @property {false | Partial<Action>} [byGrant] As for a field.
  */
 
 /** Choices of a list that are no values. No path or name begins with a space. */
@@ -81,7 +86,7 @@ function wordsOf(field, text) {
 export function commandOf(action, vm, values, initial = {}) {
     /** @type {Record<string, true | string[]>} */
     const options = { ...action.options };
-    const args = vm ? [vm.name] : [];
+    const args = vm && !action.vmLast ? [vm.name] : [];
     let input = "";
     for (const field of action.fields ?? []) {
         const value = valueOf(field, field.type === "hidden" ? initial : values);
@@ -95,6 +100,7 @@ export function commandOf(action, vm, values, initial = {}) {
         else if (value !== initial[field.arg]) args.push(field.arg + value.trim());
         if (field.stdin) input = value;
     }
+    if (vm && action.vmLast) args.push(vm.name);
     return { verb: action.command, args, options, input };
 }
 

@@ -4,6 +4,7 @@ import { NONE } from "./action.js";
 import { CEPH_POOL } from "./hardware.js";
 import { LABELS } from "./labels.js";
 import { FOLDER, FORCE, NETWORKS, START, STOP_FIRST } from "./lifecycle.js";
+import { PROJECT } from "./projects.js";
 
 /** @typedef {import("./action.js").Action} Action */
 /** @typedef {import("./action.js").Field} Field */
@@ -34,6 +35,7 @@ const SITES_OFF = {
 const DELETE_SNAPSHOTS = { arg: "--delete-snapshots", label: "Delete the VM's snapshots", type: "checkbox" };
 /** @type {Field[]} */
 const WHERE = [
+    PROJECT,
     { arg: "--storage", label: "Storage", list: "namedStorages", placeholder: ALL_TO_FOLDER.placeholder },
     { arg: "--net", label: "Network", list: "networks", placeholder: "As it was" },
     { ...NETWORKS, name: "more-nets", label: "Further networks", advanced: true, when: (values) => Boolean(values["--net"]) },

@@ -2,6 +2,7 @@
 // Templates, and clones of VMs and snapshots. A template's clones come from "Create VM".
 import { PARTS } from "./create.js";
 import { LIST, NETWORKS, NEW_NAME, NEW_VM, ONLY_STOPPED, START } from "./lifecycle.js";
+import { PROJECT } from "./projects.js";
 
 /** @typedef {import("./action.js").Action} Action */
 /** @typedef {import("./action.js").Field} Field */
@@ -20,7 +21,7 @@ const OWN_SETTINGS = [
 function cloneFields() {
     const more = PARTS.more.filter(({ arg }) => ["--max-memory", "--max-vcpus", "--cloud-init"].includes(arg));
     return [
-        NEW_NAME, { ...NETWORKS, placeholder }, ...OWN_SETTINGS.map((field) => ({ ...field, advanced: true })),
+        NEW_NAME, PROJECT, { ...NETWORKS, placeholder }, ...OWN_SETTINGS.map((field) => ({ ...field, advanced: true })),
         ...more.map((field) => ({ ...field, placeholder, advanced: true })),
         { arg: "--storage", label: "Storage of all disks", list: "namedStorages", placeholder: "Their pool or folder", advanced: true },
         ...NEW_VM, START,

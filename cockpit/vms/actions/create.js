@@ -2,6 +2,7 @@
 // The fields of "Create VM", by the parts of its dialog.
 import { CEPH_POOL } from "./hardware.js";
 import { ADDRESSES, FORCE, LIST, NETWORK_CONFIG, PRIORITY, STOPPED } from "./lifecycle.js";
+import { PROJECT } from "./projects.js";
 
 /** @typedef {import("./action.js").Field} Field */
 
@@ -35,9 +36,12 @@ export const PARTS = {
         { arg: "--vcpus", label: "vCPUs", type: "number" },
         { arg: "--disk", label: "Disks", separator: LIST, help: "A size for each disk: 20G, 1.5T" },
         { arg: "--folder", label: "Storage", list: "folders" },
-        { arg: "--storage", ...CEPH_POOL, help: "Keeps the VM in place of the storage above." },
+        {
+            arg: "--storage", ...CEPH_POOL, help: "Keeps the VM in place of the storage above.",
+            byGrant: { label: "Storage", list: "namedStorages", placeholder: "Default", help: "" },
+        },
         { arg: "--net", label: "Network", list: "networks", required: true, none: "No network" },
-        { arg: "--tag", label: "Tags", separator: LIST, placeholder: "web, production" },
+        { arg: "--tag", label: "Tags", separator: LIST, placeholder: "web, production", among: "tags", byGrant: { placeholder: "" } },
     ],
     login: [
         { arg: "--user", label: "User", placeholder: "The image's own", when: withoutUserData },
@@ -90,7 +94,7 @@ export function forTemplate(fields) {
     }));
 }
 
-const COMMON = Object.values(PARTS).flat();
+const COMMON = [PROJECT, ...Object.values(PARTS).flat()];
 
 /** @type {import("./action.js").Action} */
 export const create = {

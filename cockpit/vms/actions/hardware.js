@@ -172,6 +172,10 @@ export const detachDisk = {
     command: "disk remove", options: { yes: true }, label: "Detach", danger: true,
     text: "The guest loses the disk. Unmount it there first.",
     fields: [DISK, { arg: "--delete", label: "Delete the file for good", type: "checkbox" }],
+    byGrant: {
+        options: { delete: true, yes: true }, label: "Delete", fields: [DISK],
+        text: "The disk and its data are deleted for good. Unmount it in the guest first.",
+    },
 };
 
 /** @type {Action} */

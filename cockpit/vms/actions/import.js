@@ -3,6 +3,7 @@
 import { CEPH_POOL } from "./hardware.js";
 import { LABELS } from "./labels.js";
 import { FOLDER, FORCE, NETWORKS, NETWORK_CONFIG, PRIORITY, START } from "./lifecycle.js";
+import { PROJECT } from "./projects.js";
 
 /** @typedef {import("./action.js").Field} Field */
 
@@ -45,7 +46,7 @@ export const PARTS = {
     ],
     common: [
         { arg: "--folder", label: "Storage", list: "folders", placeholder: FOLDER.placeholder }, { arg: "--storage", ...CEPH_POOL },
-        ...LABELS, PRIORITY, FORCE, START,
+        PROJECT, ...LABELS, PRIORITY, FORCE, START,
     ],
 };
 

@@ -8,12 +8,18 @@ export const TAG_LIST = /[\s,;]+/;
 
 /** @type {Field[]} */
 export const LABELS = [
-    { arg: "--tag", label: "Tags", separator: TAG_LIST, advanced: true, help: "In place of those that the VM brings along, or: none" },
+    {
+        arg: "--tag", label: "Tags", separator: TAG_LIST, advanced: true, among: "tags",
+        help: "In place of those that the VM brings along, or: none",
+    },
     { arg: "--notes", label: "Notes", type: "textarea", advanced: true },
 ];
 
 /** @type {Field} */
-const TAGS = { arg: "TAG", label: "Tags", required: true, separator: TAG_LIST, placeholder: "web, production" };
+const TAGS = {
+    arg: "TAG", label: "Tags", required: true, separator: TAG_LIST, placeholder: "web, production", among: "tags",
+    byGrant: { placeholder: "" },
+};
 
 /** @type {Action} */
 export const addTags = {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions that add, copy and remove VMs.
 import { LABELS } from "./labels.js";
+import { PROJECT } from "./projects.js";
 
 /** @typedef {import("./action.js").Action} Action */
 /** @typedef {import("./action.js").Field} Field */
@@ -24,13 +25,13 @@ export const PRIORITY = {
 export const FORCE = { arg: "--force", label: "Go on although some hosts cannot run the VM", type: "checkbox", advanced: true };
 /** @type {Field} */
 export const NETWORKS = {
-    arg: "--net", label: "Networks", separator: LIST, help: "A network or bridge for each interface: lan, br1",
+    arg: "--net", label: "Networks", separator: LIST, help: "A network or bridge for each interface: lan, br1", among: "networks",
 };
 /** @type {Field} */
 export const FOLDER = { arg: "--folder", label: "Folder", placeholder: "The place for new VMs", help: "On shared storage." };
 /** @type {Field} */
 export const NETWORK_CONFIG = {
-    arg: "--network-config", label: "cloud-init network file", placeholder: "DHCP", help: ON_THIS_HOST, advanced: true,
+    arg: "--network-config", label: "cloud-init network file", placeholder: "DHCP", help: ON_THIS_HOST, advanced: true, byGrant: false,
 };
 /** For cloud-init. @type {Field[]} */
 export const ADDRESSES = [
@@ -51,7 +52,9 @@ export const NEW_VM = [
 export const adopt = {
     command: "vm adopt", label: "Adopt from libvirt", submit: "Adopt",
     text: "Adds a VM that libvirt has on one of the hosts. A running VM keeps running. Its disks must be on shared storage.",
-    fields: [{ arg: "NAME", label: "Name", required: true }, { arg: "NODE", label: "Host", type: "host" }, PRIORITY, ...LABELS, FORCE],
+    fields: [
+        { arg: "NAME", label: "Name", required: true }, { arg: "NODE", label: "Host", type: "host" }, PROJECT, PRIORITY, ...LABELS, FORCE,
+    ],
 };
 
 /** @type {Action} */
@@ -60,6 +63,7 @@ export const add = {
     fields: [
         { arg: "FILE", label: "Domain XML", type: "textarea", stdin: true, required: true, help: "Disks: on shared or local storage." },
         { arg: "--name", label: "Name", placeholder: "As in the XML" },
+        PROJECT,
         STOPPED,
         PRIORITY,
         ...LABELS,
@@ -84,7 +88,7 @@ export const STOP_FIRST = { arg: "--stop", label: "Shut down first if running", 
 
 /** @type {Action} */
 export const remove = {
-    command: "vm remove", label: "Remove", bulk: true, danger: true, fields: [STOP_FIRST],
+    command: "vm remove", label: "Remove", bulk: true, danger: true, fields: [STOP_FIRST], byGrant: false,
     text: "The cluster forgets the VM and its attributes. The disks stay, and the definition is written beside them.",
 };
 

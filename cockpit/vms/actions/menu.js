@@ -8,6 +8,7 @@ import {
     discard, lock, migrate, migrateStopped, overlay, pause, powerOff, reboot, reset, restart, resume, save, start, startOn, stop,
     unlock,
 } from "./power.js";
+import { assign, release } from "./projects.js";
 import { take } from "./snapshots.js";
 
 /** Buttons of their own, where there is room. */
@@ -17,6 +18,6 @@ export const MAIN_ACTIONS = [start, resume, migrate, stop];
 export const GROUPS = [
     [start, resume, stop, reboot, restart, reset, powerOff, pause, save, discard, startOn, overlay],
     [migrate, migrateStopped, take, backUp, clone, cloneLive],
-    [addTags, removeTags, lock, unlock, makeTemplate, untemplate, rename, exportVm],
+    [addTags, removeTags, assign, release, lock, unlock, makeTemplate, untemplate, rename, exportVm],
     [remove, abandon, deleteVm],
 ];

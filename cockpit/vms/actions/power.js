@@ -16,7 +16,7 @@ export const start = { command: "vm start", label: "Start", states: DOWN, bulk: 
 
 /** @type {Action} */
 export const startOn = {
-    command: "vm start", label: "Start on host", submit: "Start", states: DOWN, bulk: true,
+    command: "vm start", label: "Start on host", submit: "Start", states: DOWN, bulk: true, byGrant: false,
     fields: [
         { arg: "--on", label: "Host", type: "host" },
         {

@@ -5,6 +5,7 @@ import { pointsView } from "../../backups/points.js";
 import { testCard } from "../../backups/test_boot.js";
 import { h } from "../../lib/dom.js";
 import { href } from "../../lib/router.js";
+import { isMember, may } from "../../lib/store.js";
 import { ago, badge, card, empty, facts, prose } from "../../lib/widgets.js";
 import { backUp, verify } from "../actions/backups.js";
 import { actionButton } from "../perform.js";
@@ -12,7 +13,7 @@ import { actionButton } from "../perform.js";
 /** @param {import("../types.js").Details} details */
 export function backupsTab({ vm, backup }) {
     const pageLink = (/** @type {string} */ text) => h("a", { href: href(["backups"]) }, text);
-    if (!backup) return card("Backups", empty("The cluster has no backup target. ", pageLink("Add one")));
+    if (!backup) return card("Backups", empty("The cluster has no backup target. ", may("backups target add") && pageLink("Add one")));
     const verifiedMs = Math.max(0, ...backup.targets.map((record) => record.verified_wall_ms));
     return [
         card("Backups", facts([
@@ -20,10 +21,10 @@ export function backupsTab({ vm, backup }) {
             ["Last good backup", ago(backup.good_wall_ms) || "never"],
             ["Second copy", backup.copy_state ? [backupBadge(backup.copy_state), " ", prose(backup.copy_text)] : "none"],
             ["Last verification", ago(verifiedMs) || "never"],
-            ["Jobs", backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job")],
+            ["Jobs", !isMember() && (backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job"))],
             ["Now", activity(backup)],
         ]), [actionButton(verify, vm), actionButton(backUp, vm, {}, "primary")]),
-        card("Points", pointsView({ vm: vm.uuid }, () => false)),
-        testCard(vm, backup.test),
+        card("Points", pointsView({ vm: vm.uuid }, () => vm)),
+        (backup.test || !isMember() || may("backups test", vm)) && testCard(vm, backup.test),
     ];
 }

@@ -2,8 +2,8 @@
 // The serial console: `vm console --json`, which follows the VM to other hosts by itself.
 import { CliError, errorOf, followLines } from "../../lib/cli.js";
 import { h, redraw } from "../../lib/dom.js";
+import { permitted } from "../../lib/store.js";
 import { badge, button, card, empty, errorBox } from "../../lib/widgets.js";
-import { permitted } from "../form.js";
 import { loadEmulator, TerminalView } from "../terminal.js";
 
 /** Keys that phones lack. */
@@ -67,11 +67,11 @@ class Session {
 /** @type {Session | null} */
 let session = null;
 
-/** Returns the function that ends the session. @param {string} name */
-function open(name) {
+/** Returns the function that ends the session. @param {string} name @param {boolean} mayType */
+function open(name, mayType) {
     const opened = new Session(name);
     session = opened;
-    loadEmulator().then(() => session === opened && opened.connect(!permitted("vm console")))
+    loadEmulator().then(() => session === opened && opened.connect(!mayType))
         .catch((error) => (opened.error = error)).finally(redraw);
     return () => {
         opened.close();
@@ -79,15 +79,15 @@ function open(name) {
     };
 }
 
-/** @param {Session} current */
-function controls(current) {
+/** @param {Session} current @param {boolean} mayType */
+function controls(current, mayType) {
     const { link, process, terminal } = current;
-    if (!process) return terminal && button("Connect again", () => current.connect(!permitted("vm console")));
+    if (!process) return terminal && button("Connect again", () => current.connect(!mayType));
     if (!link) return badge("warning", "connecting");
     if (link.writable) return [badge("ok", `connected to ${link.node}`), button("Only watch", () => current.connect(true))];
     return [
         badge("info", link.writer ? `${link.writer} has the keyboard` : `watching on ${link.node}`),
-        permitted("vm console") && button("Take keyboard", () => current.connect(false, true)),
+        mayType && button("Take keyboard", () => current.connect(false, true)),
     ];
 }
 
@@ -111,6 +111,7 @@ export function consoleTab({ vm }) {
     // A session that is still trying survives a failover, and so keeps the guest's last output.
     const alive = current?.process || (vm.node && vm.state !== "starting");
     if (!alive) return card("Serial console", empty(`${vm.name} is ${vm.state}. The console opens when the VM runs.`));
-    return h("div", { onmount: () => open(vm.name) },
-        card("Serial console", h("div.stack", {}, current && sessionView(current)), current && controls(current)));
+    const mayType = permitted("vm console", vm);
+    return h("div", { onmount: () => open(vm.name, mayType) },
+        card("Serial console", h("div.stack", {}, current && sessionView(current)), current && controls(current, mayType)));
 }

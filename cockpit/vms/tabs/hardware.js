@@ -50,7 +50,7 @@ function resourcesCard({ vm, cpu, next_mem_mib: nextMib }, resources) {
     ]), [
         actionButton(actions.resources, vm, values),
         actionButton(actions.editCpu, vm),
-        offered(actions.editXml) && button(actions.editXml.label, () => editXml(vm)),
+        offered(actions.editXml, vm) && button(actions.editXml.label, () => editXml(vm)),
     ]);
 }
 

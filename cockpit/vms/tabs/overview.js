@@ -5,7 +5,8 @@ import { h } from "../../lib/dom.js";
 import { reasonAndRemedy } from "../../lib/forecast.js";
 import { bytes, count, mib } from "../../lib/format.js";
 import { href } from "../../lib/router.js";
-import { ago, card, facts, iconText } from "../../lib/widgets.js";
+import { isMember } from "../../lib/store.js";
+import { ago, card, facts, iconText, projectLink } from "../../lib/widgets.js";
 import { stateWords } from "../actions/action.js";
 import { systems } from "../choices.js";
 import { bootWords } from "./hardware.js";
@@ -57,6 +58,7 @@ function vmLinks(names, more = false) {
 
 /** @param {Details} details */
 function backupView({ vm }) {
+    if (!vm.backup && isMember()) return muted("None");
     if (!vm.backup) return iconText("warning", "None: the cluster has no ", h("a", { href: href(["backups"]) }, "backup target"));
     return [h("a", { href: href(["vms", vm.name, "backups"]) }, backupBadge(vm.backup)), " ", ago(vm.backup_wall_ms)];
 }
@@ -72,15 +74,17 @@ export function overviewCard(details) {
     const { vm, nics, firmware, secure_boot: secureBoot, tpm, boot_order: bootOrder } = details;
     const boot = [firmware.toUpperCase(), secureBoot && "Secure Boot", tpm && `TPM ${tpm}`].filter(Boolean).join(", ");
     return card("Overview", facts([
+        ["Project", projectLink(vm.project)],
+        ["Your role", vm.role],
         ["Address", addressView(details)],
         ["System", systemView(details)],
         ["Size", [`${count(vm.vcpus, "vCPU")}, ${mib(vm.mem_mib)}`, details.cpu && muted(` · ${details.cpu}`)]],
         ["Firmware", boot && [boot, bootOrder.length > 0 && muted(` · boots from ${bootWords(bootOrder)}`)]],
         ["Disks", drivesView(details)],
-        ["Thin clone of", vmLinks(details.templates)],
+        ["Thin clone of", isMember() ? details.templates.join(", ") : vmLinks(details.templates)],
         ["Thin clones", vmLinks(details.thin_clones, details.more_thin_clones)],
         ["Network", nics.length > 0 && nics.map((nic) => h("div", {}, nic.network || nic.source || nic.type, muted(` · ${nic.mac}`)))],
         ["Backup", backupView(details)],
-        ["Protection", protectionView(details)],
+        ["Protection", !isMember() && protectionView(details)],
     ]), h("a", { href: href(["vms", vm.name, "hardware"]) }, "All hardware"));
 }

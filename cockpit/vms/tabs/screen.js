@@ -2,13 +2,12 @@
 // A VM's screen with keyboard and mouse. Where that is not to be had, a screenshot takes its place.
 import { h, redraw } from "../../lib/dom.js";
 import { go, href, route } from "../../lib/router.js";
-import { query } from "../../lib/store.js";
+import { permitted, query } from "../../lib/store.js";
 import { badge, button, card, empty, errorBox, loaded, spinner } from "../../lib/widgets.js";
 import { sendKeys } from "../actions/guest.js";
 import { ejectMedia, insertMedia } from "../actions/hardware.js";
 import { start } from "../actions/power.js";
 import { Display } from "../display.js";
-import { permitted } from "../form.js";
 import { actionButton, perform } from "../perform.js";
 import { screenshotCard } from "../screenshot.js";
 
@@ -113,11 +112,11 @@ function liveCard(details) {
 export function screenTab(details) {
     const { vm } = details;
     const runs = vm.node && vm.state !== "starting";
-    if (permitted("vm display")) return [liveCard(details), Boolean(display?.error) && runs && screenshotCard(vm.name)];
+    if (permitted("vm display", vm)) return [liveCard(details), Boolean(display?.error) && runs && screenshotCard(vm.name)];
     return [
         runs ? screenshotCard(vm.name) : card("Screenshot", empty(`${vm.name} is ${vm.state}.`)),
         h("small", {}, "Keyboard and mouse need ", cockpit.session
-            ? "an administrator's token, or one that may work inside guests."
+            ? "the role owner or administrator, or a token that may work inside guests."
             : "administrative access, or the group of the setting guest_admins."),
     ];
 }

@@ -2,19 +2,21 @@
 // A VM at a glance: `vm show` and `vm explain`.
 import { h } from "../../lib/dom.js";
 import { eventList } from "../../lib/event-list.js";
+import { events } from "../../lib/events.js";
 import { age, dateTime, duration, mib } from "../../lib/format.js";
 import { loadCard } from "../../lib/load.js";
 import { href } from "../../lib/router.js";
-import { query } from "../../lib/store.js";
+import { isMember, permitted, query } from "../../lib/store.js";
 import { ago, badge, card, commaList, empty, facts, iconText, loaded, prose } from "../../lib/widgets.js";
 import { actionsCard } from "../../tasks/history.js";
-import { permitted } from "../form.js";
 import { labelsCard } from "../labels.js";
 import { thumbnailCard } from "../screenshot.js";
 import { overviewCard } from "./overview.js";
 
 /** @typedef {import("../types.js").Details} Details */
 /** @typedef {import("../types.js").Explanation} Explanation */
+
+const LATEST_EVENTS = 10;
 
 /** @param {Details} details */
 function factsView({ vm, rules, statistics, reset_wall_ms: resetMs, evidence, evidence_node: evidenceHost }) {
@@ -25,12 +27,12 @@ function factsView({ vm, rules, statistics, reset_wall_ms: resetMs, evidence, ev
         ["Uptime", vm.booted_wall_ms > 0 && age(Date.now() - vm.booted_wall_ms)],
         ["Last change", ago(vm.since_wall_ms)],
         ["Stopped by", vm.stopped_by && `${vm.stopped_by}, ${dateTime(vm.stopped_wall_ms)}`],
-        ["Reason", vm.stop_reason],
+        ["Reason", vm.stop_reason || (isMember() && vm.attention && prose(vm.reason))],
         ["Failed starts", vm.attempts || ""],
         ["Next try", vm.retry_in_ms > 0 && `in ${duration(vm.retry_in_ms)}`],
         ["Dynamic memory", dynamic && [`${mib(dynamic.floor_mib)} to ${mib(dynamic.ceiling_mib)}`, h("p.muted", {}, dynamic.problem)]],
-        ["Priority", vm.priority],
-        ["Rules", rules.length ? commaList(ruleLinks) : "none"],
+        ["Priority", !isMember() && vm.priority],
+        ["Rules", !isMember() && (rules.length ? commaList(ruleLinks) : "none")],
         ["Snapshots", vm.snapshots || "none"],
         ["Heartbeat", vm.guest !== "off" && vm.guest],
         ["Last reset", ago(resetMs)],
@@ -58,16 +60,21 @@ export function summaryTab(details) {
     const { name, node, state } = details.vm;
     /** @type {import("../../lib/store.js").Answer<Explanation>} */
     const explanation = query({ verb: "vm explain", args: [name] });
+    const explains = permitted("vm explain");
+    const latest = explains ? loaded(explanation, (data) => eventList([...data.events].reverse()))
+        : eventList(events().filter(({ vm }) => vm === name).slice(0, LATEST_EVENTS));
     return [
-        h("div.vm-lead", {}, node && state !== "starting" && permitted("vm screenshot") && thumbnailCard(name), vmLoadCard(details)),
+        h("div.vm-lead", {},
+            node && state !== "starting" && permitted("vm screenshot", details.vm) && thumbnailCard(name), vmLoadCard(details)),
         h("div.vm-split", {},
             h("div.stack", {},
                 overviewCard(details),
-                card("Why", loaded(explanation, ({ explain }) => explain.map((sentence) => h("p", {}, prose(sentence))))),
-                card("Where the VM could run", loaded(explanation, (data) => placementView(data, node)))),
+                explains && [
+                    card("Why", loaded(explanation, ({ explain }) => explain.map((sentence) => h("p", {}, prose(sentence))))),
+                    card("Where the VM could run", loaded(explanation, (data) => placementView(data, node))),
+                ]),
             h("div.stack", {}, labelsCard(details), card("Details", factsView(details)))),
         actionsCard({ vm: name }),
-        card("Latest events", loaded(explanation, ({ events }) => eventList([...events].reverse())),
-            h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),
+        card("Latest events", latest, h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),
     ];
 }

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Adding, changing and removing a project.
+import { targetNames } from "../backups/parts.js";
+import { submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, selectField, textField } from "../lib/form.js";
+import { sizeWord } from "../lib/format.js";
+import { go } from "../lib/router.js";
+import { networkList } from "../networks/choices.js";
+import { imageList } from "../storage/images.js";
+import { LIST } from "../vms/actions/lifecycle.js";
+import { assign } from "../vms/actions/projects.js";
+import { LISTS } from "../vms/choices.js";
+import { tagField, tagsOf } from "../vms/labels.js";
+import { NO_PROJECT } from "./list.js";
+import { QUOTAS } from "./quota.js";
+
+/** @typedef {import("./list.js").Project} Project */
+/** @typedef {import("../lib/dialog.js").Values} Values */
+/** @typedef {{key: import("./list.js").ListKey, label: string, option: string, names: () => string[]}} Allowance */
+
+/** @param {string} list */
+const namesIn = (list) => LISTS[list].choices().map(([name]) => name);
+
+function imageNames() {
+    return [...(imageList().data?.storages ?? []).map(({ name }) => `${name}:*`), ...namesIn("isos"), ...namesIn("images")];
+}
+
+/** What a project may use, except tags, which are typed. @type {Allowance[]} */
+export const ALLOWANCES = [
+    { key: "networks", label: "Networks", option: "network", names: () => networkList().data?.networks.map(({ name }) => name) ?? [] },
+    { key: "storages", label: "Storages", option: "storage", names: () => namesIn("namedStorages") },
+    { key: "templates", label: "Templates", option: "template", names: () => namesIn("templates") },
+    { key: "images", label: "Images", option: "image", names: imageNames },
+    { key: "backup_targets", label: "Backup targets", option: "target", names: targetNames },
+];
+
+/** @param {string} name of an allowed item */
+export const itemLabel = (name) => name.replace(/^(.*):\*$/, "all of $1");
+
+/** @param {Values} values @param {string} option */
+function ticked(values, option) {
+    return Object.keys(values).filter((name) => name.startsWith(`${option} `)).map((name) => name.slice(option.length + 1));
+}
+
+/** The project's own items come first, and stay while the cluster does not list them. @param {Project} project @param {Allowance} list */
+function allowanceField(project, { key, label, option, names }) {
+    const boxes = [...new Set([...project[key], ...names()])]
+        .map((name) => checkField(`${option} ${name}`, itemLabel(name), { checked: project[key].includes(name) }));
+    return h("fieldset", { key }, h("legend", {}, label),
+        h("div.allowance", {}, boxes.length ? boxes : h("span.muted", {}, "None to choose")));
+}
+
+/** As the CLI takes it; empty for no limit. @param {Project} project @param {import("./quota.js").Quota} kind */
+function limitWord({ quota }, { key, isSize }) {
+    const limit = quota?.[key] ?? null;
+    if (limit === null) return "";
+    return isSize ? sizeWord(limit * 2 ** 20, "0") : String(limit);
+}
+
+/** @param {Project} project @param {Values} values */
+function fields(project, values) {
+    const storages = ticked(values, "storage");
+    return [
+        h("div.fields", {},
+            !project.name && textField("name", "Name", { required: true }),
+            textField("description", "Description", { value: project.description })),
+        h("div", {}, h("h3", {}, "Quota"), h("small", {}, "Stopped VMs count too. Sizes are such as 64G or 2T.")),
+        h("div.quota", {}, QUOTAS.map((kind) =>
+            textField(kind.option, kind.label, { value: limitWord(project, kind), placeholder: "No limit" }))),
+        h("div", {}, h("h3", {}, "Its owners may use"), h("small", {}, "A VM keeps what it has. Guests on one network reach each other.")),
+        h("div.fields", {}, ALLOWANCES.map((list) => allowanceField(project, list)),
+            storages.length > 1 && selectField("first", "Storage for new VMs", storages, { value: project.storages[0] })),
+        tagField("Tags", values, { value: project.tags.join(", "), help: "A tag can join a VM to backup jobs, rules and replications." }),
+    ];
+}
+
+/** Only the differences, so that what another administrator changes meanwhile stays. @param {Project} project @param {Values} values */
+function changes(project, values) {
+    const list = (/** @type {string[]} */ names) => [...new Set(names)].join() || "none";
+    const first = (/** @type {string} */ option) => (option === "storage" && values.first ? [values.first] : []);
+    const all = [
+        ["description", project.description || "none", values.description?.trim() || "none"],
+        ...QUOTAS.map((kind) => [kind.option, limitWord(project, kind) || "unlimited", values[kind.option]?.trim() || "unlimited"]),
+        ...ALLOWANCES.map(({ key, option }) => [option, list(project[key]), list([...first(option), ...ticked(values, option)])]),
+        ["tag", list(project.tags), list(tagsOf(values.tags))],
+    ];
+    return Object.fromEntries(all.filter(([, old, wanted]) => old !== wanted).map(([option, , wanted]) => [option, wanted]));
+}
+
+/** @param {Project} [project] default: a new one */
+export function editProject(project = NO_PROJECT) {
+    const { name } = project;
+    const title = name ? `Project ${name}` : "Add project";
+    openDialog({
+        title,
+        label: name ? "Save" : "Add",
+        wide: true,
+        body: (values) => fields(project, values),
+        ready: (values) => !name || Object.keys(changes(project, values)).length > 0,
+        submit: (values) => submit(title,
+            { verb: name ? "project set" : "project add", args: [name || values.name.trim()], options: changes(project, values) }),
+    });
+}
+
+/** @param {Project} project */
+export function removeProject({ name }) {
+    const title = `Remove project ${name}`;
+    openDialog({
+        title,
+        label: "Remove",
+        danger: true,
+        body: () => h("p", {}, "Its grants end, and with them its members' access to the backups and history of its removed VMs."),
+        submit: () => submit(title, { verb: "project remove", args: [name] }).then(() => go(["projects"])),
+    });
+}
+
+/** @param {Project} project */
+export function assignVms({ name }) {
+    const title = `Assign VMs to ${name}`;
+    openDialog({
+        title,
+        label: "Assign",
+        body: () => [
+            h("p", {}, assign.text),
+            textField("vms", "VMs", { required: true, help: "Their names. The list of VMs can also assign a selection." }),
+        ],
+        submit: ({ vms }) => submit(title, { verb: assign.command, args: [name, ...vms.split(LIST).filter(Boolean)] }),
+    });
+}

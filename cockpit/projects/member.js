@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Above the list of VMs: the projects on which the user has a grant, with their quotas and templates.
+import { h } from "../lib/dom.js";
+import { route } from "../lib/router.js";
+import { isMember, may, status } from "../lib/store.js";
+import { alertBox, badge, button, card } from "../lib/widgets.js";
+import { createVm } from "../vms/create.js";
+import { projects } from "./list.js";
+import { quotaView } from "./quota.js";
+
+/** More would push the VMs out of view. */
+const UNFOLDED = 2;
+
+/** @param {import("./list.js").Project} project */
+function projectCard(project) {
+    const { name, description, role, templates } = project;
+    return card(`Project ${name}`, h("div.stack", {},
+        description && h("p.muted", {}, description),
+        quotaView(project),
+        templates.length > 0 && may("vm clone", project) && h("div.row", {}, "Templates:", templates.map((template) =>
+            button(`Clone ${template}`, () => createVm(template, name), "link")))),
+    badge("neutral", role));
+}
+
+export function grantedProjects() {
+    const { granted, role: onCluster } = status();
+    if (!granted) return isMember() && alertBox("info", "You have no role yet", "Ask an administrator for a grant on a project or a VM.");
+    const { project: chosen } = route().params;
+    const cards = projects().filter(({ name, role }) => role !== onCluster && (!chosen || name === chosen)).map(projectCard);
+    const folded = cards.splice(UNFOLDED);
+    return [cards, folded.length > 0 && h("details", {}, h("summary", {}, `More projects (${folded.length})`), h("div.stack", {}, folded))];
+}
