@@ -41,11 +41,14 @@ export function outcome(error) {
     return error instanceof CliError && UNCERTAIN_CODES.includes(error.code) ? "Result unknown, check before trying again" : "Not done";
 }
 
+/** As an option's value, gives the option with an empty text. No real value has this character. */
+export const EMPTY = "\0";
+
 /** Values stand behind "=" or "--", so none can become an option. @param {Command} command */
 export function argv({ verb, args = [], options = {} }) {
     const flags = Object.entries({ json: true, ...options }).flatMap(([name, given]) => {
         const values = /** @type {unknown[]} */ ([given].flat()).filter((value) => value || value === 0);
-        return values.map((value) => (value === true ? `--${name}` : `--${name}=${value}`));
+        return values.map((value) => (value === true ? `--${name}` : `--${name}=${value === EMPTY ? "" : value}`));
     });
     return ["hvcluster", ...verb.split(" "), ...flags, ...(args.length ? ["--", ...args] : [])];
 }

@@ -2,6 +2,7 @@
 // Adding, changing and removing a project.
 import { targetNames } from "../backups/parts.js";
 import { submit } from "../lib/actions.js";
+import { EMPTY } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textField } from "../lib/form.js";
@@ -81,7 +82,7 @@ function changes(project, values) {
     const list = (/** @type {string[]} */ names) => [...new Set(names)].join() || "none";
     const first = (/** @type {string} */ option) => (option === "storage" && values.first ? [values.first] : []);
     const all = [
-        ["description", project.description || "none", values.description?.trim() || "none"],
+        ["description", project.description || EMPTY, values.description?.trim() || EMPTY],
         ...QUOTAS.map((kind) => [kind.option, limitWord(project, kind) || "unlimited", values[kind.option]?.trim() || "unlimited"]),
         ...ALLOWANCES.map(({ key, option }) => [option, list(project[key]), list([...first(option), ...ticked(values, option)])]),
         ["tag", list(project.tags), list(tagsOf(values.tags))],

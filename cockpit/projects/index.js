@@ -6,7 +6,7 @@ import { itemButton, menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { button, card, empty, facts, loaded, pageHeader, projectLink, stateBadge, vmLink } from "../lib/widgets.js";
+import { button, card, empty, facts, iconText, loaded, pageHeader, projectLink, stateBadge, vmLink } from "../lib/widgets.js";
 import { release } from "../vms/actions/projects.js";
 import { actionItem } from "../vms/perform.js";
 import { ALLOWANCES, assignVms, editProject, itemLabel, removeProject } from "./edit.js";
@@ -63,13 +63,14 @@ function vmsCard(project) {
 
 /** @param {Project} project */
 function projectPage(project) {
-    const { name, description } = project;
+    const { name, description, unmeasured_vms: unmeasured = 0 } = project;
     /** @type {(label: string, names: string[]) => [string, import("../lib/dom.js").Child]} */
     const row = (label, names) => [label, names.map(itemLabel).join(", ") || h("span.muted", {}, "none")];
     return [
         pageHeader(h("a", { href: href(["projects"]) }, "All projects"), name, h("span.muted", {}, description),
             projectItems(project).map((item) => itemButton(item))),
-        card("Quota", quotaView(project)),
+        card("Quota", h("div.stack", {}, quotaView(project), unmeasured > 0 &&
+            iconText("warning", `Some disks of ${count(unmeasured, "VM")} are not counted. Assigning a VM again measures its disks.`))),
         h("div.columns", {},
             vmsCard(name),
             card("Its owners may use",

@@ -6,7 +6,8 @@ import { query } from "../lib/store.js";
 /** @typedef {"networks" | "storages" | "templates" | "images" | "backup_targets" | "tags"} ListKey */
 /**
  * @typedef {Record<ListKey, string[]> & {
- *   name: string, description: string, role: string, quota: Record<Amount, number | null> | null, used: Record<Amount, number> | null
+ *   name: string, description: string, role: string, quota: Record<Amount, number | null> | null, used: Record<Amount, number> | null,
+ *   unmeasured_vms?: number
  * }} Project
  */
 

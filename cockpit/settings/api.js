@@ -11,6 +11,7 @@ import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { badge, button, card, facts, iconText, loaded } from "../lib/widgets.js";
 import { scopeFields, scopeOf } from "../projects/scope.js";
+import { providerCards } from "./provider.js";
 
 /**
  * @typedef {object} Api
@@ -145,5 +146,8 @@ export function apiCards() {
     const actions = settings && may("api set") && (settings.enabled
         ? [button("Change", () => edit(settings)), button("Disable", disable)]
         : button("Enable", () => edit(settings)));
-    return [card("Remote API", loaded(answer, apiFacts), actions), settings?.enabled && may("access token list") && tokensCard()];
+    return [
+        card("Remote API", loaded(answer, apiFacts), actions),
+        settings?.enabled && [may("access token list") && tokensCard(), may("access provider show") && providerCards()],
+    ];
 }

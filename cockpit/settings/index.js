@@ -20,7 +20,7 @@ export function settingsPage({ params }) {
             searchBox("search", "Search settings"),
             h("span.muted", {}, "Settings apply to all hosts at once. A bold value is not the default.")),
         "alerts receivers email smtp webhooks".includes((params.search ?? "").toLowerCase()) && alertsCard(),
-        "remote api access tokens".includes((params.search ?? "").toLowerCase()) && apiCards(),
+        "remote api access tokens single sign-on login provider logins".includes((params.search ?? "").toLowerCase()) && apiCards(),
         loaded(settingList(), ({ settings }) => {
             const options = settings.map((item) => ({ ...item, changed: item.value !== item.preset }));
             return optionCards(options, SETTINGS, may("set") && EDITOR, params.search);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Narrows actions and fields for a user who may run their command only through a grant. The status says which options and keys he may
 // give, and the project what he may choose. This only spares him refusals: the cluster judges each command itself.
+import { targetNames } from "../backups/parts.js";
 import { grantTerms, may } from "../lib/store.js";
 import { ownedProjects, projectNamed } from "../projects/list.js";
 import { PROJECT } from "./actions/projects.js";
@@ -21,9 +22,11 @@ function narrowedField(whole, terms, projectName) {
     const field = { ...whole, ...whole.byGrant };
     if (whole.byGrant === false || field.type === "host" || !takes(terms, field.arg)) return null;
     const project = projectNamed(projectName);
-    if (field.type === "flag" || field.type === "target") {
-        const choices = field.choices?.filter(([flag]) => takes(terms, flag)) ?? project.backup_targets;
-        return choices.some(([first]) => first) ? { ...field, choices } : null;
+    if (field.type === "flag") return { ...field, choices: field.choices?.filter(([flag]) => takes(terms, flag)) };
+    if (field.type === "target") {
+        // A VM without a project may use the targets that have its backups.
+        const choices = projectName ? project.backup_targets : targetNames();
+        return choices.length ? { ...field, choices } : null;
     }
     if (field.among) {
         const names = project[field.among];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The table of all VMs.
-import { backupBadge } from "../backups/parts.js";
+import { backupBadge, targetNames } from "../backups/parts.js";
 import { h } from "../lib/dom.js";
 import { filterSelect, searchBox } from "../lib/form.js";
 import { age, bytes, count, dateTime, mib, percent } from "../lib/format.js";
@@ -107,7 +107,7 @@ function dataColumns() {
         { title: "Memory", class: "number vm-extra", width: "6rem", cell: (vm) => mib(vm.mem_mib), sort: (vm) => vm.mem_mib },
         ...isMember() ? [] : [diskColumn(), PRIORITY_COLUMN],
         { title: "Uptime", class: "number vm-extra", width: "6rem", cell: uptimeCell, sort: (vm) => -(vm.booted_wall_ms || 2 ** 53) },
-        ...status().backups || projects().some((project) => project.backup_targets.length) ? [BACKUP_COLUMN] : [],
+        ...status().backups || (isMember() && targetNames().length) ? [BACKUP_COLUMN] : [],
     ];
 }
 

@@ -19,7 +19,7 @@ SELECTORS = ("the VMs with this tag", "all VMs to which")
 # Commands whose output the page shows, with the options that need no form.
 VIEWS = {
     "vm display": set(),
-    "vm list": {"--host", "--state", "--wide"}, "vm notes": {"--file"},
+    "vm list": {"--host", "--state", "--wide", "--project"}, "vm notes": {"--file"},
     "vm show": {"--xml"}, "vm explain": set(), "vm history": set(), "vm snapshot-list": set(),
     "vm info": set(), "vm console": {"--read-only", "--force"}, "vm screenshot": {"--overwrite"}, "disk list": set(), "nic list": set(),
     "vm systems": set(), "vm stats": {"--range"},

@@ -2,7 +2,7 @@
 // A VM's outages: `report availability` and `vm history`.
 import { h } from "../../lib/dom.js";
 import { count, dateTime, duration, moment } from "../../lib/format.js";
-import { permitted, query } from "../../lib/store.js";
+import { query } from "../../lib/store.js";
 import { table } from "../../lib/table.js";
 import { tiles } from "../../lib/tiles.js";
 import { badge, card, empty, hostLink, loaded, prose } from "../../lib/widgets.js";
@@ -67,8 +67,7 @@ export function downtimeTab({ vm }) {
         if (!history.since_wall_ms) return card("Availability", empty("The VM has not run yet."));
         const key = (/** @type {Outage} */ outage) => `${outage.began_wall_ms} ${outage.planned}`;
         return [
-            permitted("report availability", vm) &&
-                card("Availability", loaded(report, (data) => [data.vms.map(totalsView), timeline(history, data.until_wall_ms)])),
+            card("Availability", loaded(report, (data) => [data.vms.map(totalsView), timeline(history, data.until_wall_ms)])),
             card("Outages", table({ label: "Outages", columns: COLUMNS, rows: history.outages, key, empty: "The VM has had no outage." }),
                 history.dropped > 0 && h("span.muted", {}, `${count(history.dropped, "older outage")} no longer kept`)),
         ];

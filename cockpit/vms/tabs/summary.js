@@ -2,7 +2,6 @@
 // A VM at a glance: `vm show` and `vm explain`.
 import { h } from "../../lib/dom.js";
 import { eventList } from "../../lib/event-list.js";
-import { events } from "../../lib/events.js";
 import { age, dateTime, duration, mib } from "../../lib/format.js";
 import { loadCard } from "../../lib/load.js";
 import { href } from "../../lib/router.js";
@@ -15,8 +14,6 @@ import { overviewCard } from "./overview.js";
 
 /** @typedef {import("../types.js").Details} Details */
 /** @typedef {import("../types.js").Explanation} Explanation */
-
-const LATEST_EVENTS = 10;
 
 /** @param {Details} details */
 function factsView({ vm, rules, statistics, reset_wall_ms: resetMs, evidence, evidence_node: evidenceHost }) {
@@ -60,21 +57,19 @@ export function summaryTab(details) {
     const { name, node, state } = details.vm;
     /** @type {import("../../lib/store.js").Answer<Explanation>} */
     const explanation = query({ verb: "vm explain", args: [name] });
-    const explains = permitted("vm explain");
-    const latest = explains ? loaded(explanation, (data) => eventList([...data.events].reverse()))
-        : eventList(events().filter(({ vm }) => vm === name).slice(0, LATEST_EVENTS));
     return [
         h("div.vm-lead", {},
             node && state !== "starting" && permitted("vm screenshot", details.vm) && thumbnailCard(name), vmLoadCard(details)),
         h("div.vm-split", {},
             h("div.stack", {},
                 overviewCard(details),
-                explains && [
+                !isMember() && [
                     card("Why", loaded(explanation, ({ explain }) => explain.map((sentence) => h("p", {}, prose(sentence))))),
                     card("Where the VM could run", loaded(explanation, (data) => placementView(data, node))),
                 ]),
             h("div.stack", {}, labelsCard(details), card("Details", factsView(details)))),
         actionsCard({ vm: name }),
-        card("Latest events", latest, h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),
+        card("Latest events", loaded(explanation, ({ events }) => eventList([...events].reverse())),
+            h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),
     ];
 }
