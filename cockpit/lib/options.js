@@ -58,8 +58,8 @@ function optionView(option, words, editor) {
     return h("div", { key },
         h("dt", { title: `${key}: ${help}` }, words[0]),
         h("dd", {}, h(changed ? "strong" : "span", { title: changed ? "Not the default" : null }, valueText(key, value, words))),
-        editor && (editor.keys?.includes(key) ?? true) &&
-            h("dd", {}, button("Edit", () => edit(option, words, editor), "link", { "aria-label": `Edit: ${words[0]}` })));
+        editor && h("dd", {}, (editor.keys?.includes(key) ?? true) &&
+            button("Edit", () => edit(option, words, editor), "link", { "aria-label": `Edit: ${words[0]}` })));
 }
 
 /**

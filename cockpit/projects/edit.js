@@ -9,7 +9,6 @@ import { checkField, selectField, textField } from "../lib/form.js";
 import { sizeWord } from "../lib/format.js";
 import { go } from "../lib/router.js";
 import { networkList } from "../networks/choices.js";
-import { imageList } from "../storage/images.js";
 import { LIST } from "../vms/actions/lifecycle.js";
 import { assign } from "../vms/actions/projects.js";
 import { LISTS } from "../vms/choices.js";
@@ -25,13 +24,15 @@ import { QUOTAS } from "./quota.js";
 const namesIn = (list) => LISTS[list].choices().map(([name]) => name);
 
 function imageNames() {
-    return [...(imageList().data?.storages ?? []).map(({ name }) => `${name}:*`), ...namesIn("isos"), ...namesIn("images")];
+    const storages = namesIn("addedStorages");
+    return [...storages.map((name) => `${name}:*`), ...namesIn("isos"), ...namesIn("images")]
+        .filter((image) => storages.includes(image.split(":")[0]));
 }
 
 /** What a project may use, except tags, which are typed. @type {Allowance[]} */
 export const ALLOWANCES = [
     { key: "networks", label: "Networks", option: "network", names: () => networkList().data?.networks.map(({ name }) => name) ?? [] },
-    { key: "storages", label: "Storages", option: "storage", names: () => namesIn("namedStorages") },
+    { key: "storages", label: "Storages", option: "storage", names: () => namesIn("addedStorages") },
     { key: "templates", label: "Templates", option: "template", names: () => namesIn("templates") },
     { key: "images", label: "Images", option: "image", names: imageNames },
     { key: "backup_targets", label: "Backup targets", option: "target", names: targetNames },
@@ -67,7 +68,7 @@ function fields(project, values) {
         h("div.fields", {},
             !project.name && textField("name", "Name", { required: true }),
             textField("description", "Description", { value: project.description })),
-        h("div", {}, h("h3", {}, "Quota"), h("small", {}, "Stopped VMs count too. Sizes are such as 64G or 2T.")),
+        h("div", {}, h("h3", {}, "Quota"), h("small", {}, "Stopped VMs count too. Write sizes as 64G or 2T.")),
         h("div.quota", {}, QUOTAS.map((kind) =>
             textField(kind.option, kind.label, { value: limitWord(project, kind), placeholder: "No limit" }))),
         h("div", {}, h("h3", {}, "Its owners may use"), h("small", {}, "A VM keeps what it has. Guests on one network reach each other.")),

@@ -6,10 +6,10 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { searchBox, selectField, textField } from "../lib/form.js";
 import { count, matches } from "../lib/format.js";
-import { route } from "../lib/router.js";
+import { href, route } from "../lib/router.js";
 import { may, permitted, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { button, card, facts, loaded, projectLink, prose, vmLink } from "../lib/widgets.js";
+import { button, card, facts, loaded, prose } from "../lib/widgets.js";
 import { LIST } from "../vms/actions/lifecycle.js";
 import { roleField, scopeFields, scopeOf } from "./scope.js";
 
@@ -105,8 +105,8 @@ function explain(vm) {
 
 /** @param {Grant} grant */
 function scopeCell(grant) {
-    if (grant.scope === "project") return ["project ", projectLink(grant.project)];
-    return grant.scope === "vm" && !grant.removed ? ["VM ", vmLink(grant.vm)] : scopeText(grant);
+    const path = { project: ["projects", grant.project], vm: ["vms", grant.vm] }[grant.scope];
+    return path && !grant.removed ? h("a", { href: href(path) }, scopeText(grant)) : scopeText(grant);
 }
 
 /** @type {import("../lib/table.js").Column<Grant>[]} */

@@ -19,14 +19,15 @@ function projectCard(project) {
         quotaView(project),
         templates.length > 0 && may("vm clone", project) && h("div.row", {}, "Templates:", templates.map((template) =>
             button(`Clone ${template}`, () => createVm(template, name), "link")))),
-    badge("neutral", role));
+    badge("neutral", role === "none" ? "some of its VMs" : role));
 }
 
 export function grantedProjects() {
     const { granted, role: onCluster } = status();
     if (!granted) return isMember() && alertBox("info", "You have no role yet", "Ask an administrator for a grant on a project or a VM.");
     const { project: chosen } = route().params;
-    const cards = projects().filter(({ name, role }) => role !== onCluster && (!chosen || name === chosen)).map(projectCard);
+    const own = projects().filter(({ role, used }) => (isMember() ? used : role !== onCluster));
+    const cards = own.filter(({ name }) => !chosen || name === chosen).map(projectCard);
     const folded = cards.splice(UNFOLDED);
     return [cards, folded.length > 0 && h("details", {}, h("summary", {}, `More projects (${folded.length})`), h("div.stack", {}, folded))];
 }

@@ -25,9 +25,10 @@ function images(kind) {
         .map((image) => [image.id, `${image.name} (${bytes(image.size_bytes)}, ${image.storage})`]);
 }
 
-/** The default storage has no value: the CLI takes the setting vm_storage or vm_folder. */
-function folders() {
+/** The default storage has no value: the CLI takes the setting vm_storage or vm_folder, unless the VM's project has a storage. */
+function folders(hasDefault = true) {
     return (imageList().data?.storages ?? [])
+        .map((storage) => ({ ...storage, is_default: hasDefault && storage.is_default }))
         .filter((storage) => storage.is_default || (storage.writable && storage.folder.startsWith("/")))
         .map(({ name, folder, is_default: isDefault, free_bytes: free }) => [isDefault ? "" : folder, `${name} (${bytes(free)} free)`]);
 }
@@ -70,8 +71,10 @@ export const LISTS = {
     templates: { choices: templates, ofProject: templates },
     archives: { choices: () => images("archive"), other: "A path on this host" },
     folders: { choices: folders, other: "A folder on shared storage" },
+    namedFolders: { choices: () => folders(false), other: "A folder on shared storage" },
     storages: { choices: storages, other: "A folder", ofProject: (project) => plain(project.storages) },
     namedStorages: { choices: storages, ofProject: (project) => plain(project.storages) },
+    addedStorages: { choices: () => storagesThat(({ kind, automatic }) => !automatic && !["device", "pool"].includes(kind)) },
     pools: { choices: cephPools },
     networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt", ofProject: (project) => plain(project.networks) },
     projects: { choices: () => plain(projects().map(({ name }) => name)), ofProject: () => plain(ownedProjects().map(({ name }) => name)) },

@@ -2,7 +2,7 @@
 // The dialog "Create VM": from an ISO, a disk image or a template. Sizes follow the chosen system until the user types others.
 import { act, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
-import { h } from "../lib/dom.js";
+import { h, redraw } from "../lib/dom.js";
 import { radioField } from "../lib/form.js";
 import { go } from "../lib/router.js";
 import { setting } from "../lib/settings.js";
@@ -51,13 +51,15 @@ function sourcesOf(project) {
 function formOf(values, given) {
     const project = values[PROJECT.arg] ?? given[PROJECT.arg];
     const sources = sourcesOf(project);
-    const [source] = sources.find(([name]) => name === (values.source ?? (given.VM && "template"))) ?? sources[0];
+    const wanted = values.source ?? (given.VM || grantTerms(create.command) ? "template" : "iso");
+    const [source] = sources.find(([name]) => name === wanted) ?? sources[0];
     const cloned = source === "template";
     const system = cloned ? undefined : systems().find(({ name }) => name === values["--os"]) ?? systems()[0];
     const initial = { ...system && { "--memory": system.memory, "--vcpus": String(system.vcpus), "--disk": system.disk }, ...given };
-    const lacksPlace = !cloned && setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"] && !hasOneStorage()
-        && !projectNamed(project).storages.length;
-    const folder = lacksPlace ? { required: true } : { placeholder: "Default" };
+    const lacksPlace = !cloned && setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"] && !hasOneStorage();
+    const [ofProject] = projectNamed(project).storages;
+    const folder = ofProject ? { list: "namedFolders", placeholder: `${ofProject}, the project's` }
+        : lacksPlace ? { required: true } : { placeholder: "Default" };
     const part = (/** @type {import("./actions/action.js").Field[]} */ fields) => fieldsView(
         grantedFields(actionOf(source).command, cloned ? forTemplate(fields) : fields, project)
             .map((field) => (field.list === "folders" ? { ...field, ...folder } : field)),
@@ -67,7 +69,7 @@ function formOf(values, given) {
     return [
         part([NAME, PROJECT]),
         project && quotaView(projectNamed(project)),
-        h("div", { key: `sources ${sources}` }, radioField("source", "Source", sources, source)),
+        h("div", { key: `sources ${sources}`, onmount: redraw }, radioField("source", "Source", sources, source)),
         part(SOURCES[source]),
         lacksTemplates && iconText("info", 'There is no template yet. "Convert to template" in the menu of a stopped VM makes one.'),
         !cloned && h("div.vm-form.vm-uploads", {}, source === "iso"

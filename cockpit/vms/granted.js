@@ -34,7 +34,7 @@ function narrowedField(whole, terms, projectName) {
     }
     if (!field.list) return field;
     const only = LISTS[field.list].ofProject?.(project) ?? [];
-    return only.length ? { ...field, only, ...field.arg === PROJECT.arg && { value: projectName } } : null;
+    return only.length ? { ...field, only } : null;
 }
 
 /** @param {string} command @param {Field[]} fields @param {string} project of the VM, or of the new one @returns {Field[]} */
@@ -68,8 +68,11 @@ export function granted(whole, vm, chosenProject) {
     if (!terms) return whole;
     const action = { ...whole, ...whole.byGrant };
     const { fields: all = [], options = {} } = action;
-    const project = all.some(({ arg }) => arg === PROJECT.arg) ? chosenProject || firstProject(vm?.project) : vm?.project ?? "";
-    const fields = grantedFields(permission, all, project);
+    const isProject = (/** @type {Field} */ { arg }) => arg === PROJECT.arg;
+    const project = all.some(isProject) ? chosenProject ?? firstProject(vm?.project) : vm?.project ?? "";
+    // The page does not know a removed VM's project, so the owner of several has to choose.
+    const fields = grantedFields(permission, all, project)
+        .map((field) => (vm && isProject(field) ? { ...field, value: firstProject(vm.project) } : field));
     const usable = whole.byGrant !== false
         && Object.keys(options).every((name) => takes(terms, `--${name}`))
         && fields.filter(isEssential).length === all.filter(isEssential).length

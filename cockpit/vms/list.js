@@ -132,7 +132,7 @@ const selectedOf = memo((/** @type {Vm[]} */ rows, /** @type {Set<string>} */ uu
 const stateChoices = memo((/** @type {Vm[]} */ vms) => [
     ["", "All states"],
     ["attention", `Needs attention (${vms.filter((vm) => vm.attention).length})`],
-    ...isMember() ? [] : [["unprotected", `Not protected (${filter(vms, "", "unprotected", "").length})`]],
+    ["unprotected", `Not protected (${filter(vms, "", "unprotected", "").length})`],
     ...[...new Set(vms.map((vm) => vm.state))].sort().map((state) => [state, `${state} (${filter(vms, "", state, "").length})`]),
 ]);
 

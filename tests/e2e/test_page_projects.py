@@ -180,7 +180,7 @@ def clone_and_use_the_screen(lab, page):
     page.wait_text("You have no VMs yet.")
     assert page.text("navigation").split() == ["VMs", "Backups", "History", "Events"]
     page.press("Clone gold")
-    page.expect_choices("Project", "web")
+    page.expect_choices("Project", "", "web")
     page.expect_choices("Network", "", "team-lan")
     page.expect_choices("Storage", "", "team")
     judge_looks(page, "member-create")
@@ -210,6 +210,10 @@ def snapshot_and_restore(cluster, page):
     [point] = cluster.json("backups", "list", "shop")["points"]
     page.do("Restore in place", {"Delete the VM's snapshots": True}, f"Actions for point {point['id']}", "Replace")
     page.expect("shop", mem_mib=64, snapshots=0, task="")
+    page.do("Delete with disks", {"Type shop to confirm": "shop"}, "More actions for shop")
+    page.click("link", "Backups")
+    page.do("Restore", menu=f"Actions for point {point['id']}")
+    page.expect("shop", uuid=point["uuid"], project="web", task="")
 
 
 def meet_the_quota(page):
@@ -219,14 +223,23 @@ def meet_the_quota(page):
     judge_looks(page, "member-start")
     page.do("Clone gold", {"Name": "third"}, submit="Create", refused="it uses 2, this needs 1 more, and the limit is 2")
     page.do("Delete with disks", {"Type shop-old to confirm": "shop-old"}, "Actions for shop-old")
-    page.do("Create VM", {"Name": "third", "Installation ISO": "team:team.iso", "Memory": "64M", "Disks": "8M"}, submit="Create")
+    page.press("Create VM")
+    page.click("radio", "Install from an ISO")
+    page.click("button", "Create", page.answer({"Name": "third", "Installation ISO": "team:team.iso", "Memory": "64M", "Disks": "8M"}))
     page.expect("third", state="running", project="web")
+    page.do("Eject CD", submit="Eject")
+    page.do("Change CD", submit="Insert ISO")
 
 
 def look_everywhere(page):
     page.visit("/vms")
     assert not page.menu_of("shop") & {"Migrate", "Start on host", "Lock", "Export", "Remove", "Assign to project"}
+    page.visit("/vms/shop")
+    page.do("Edit notes", {"Notes": "Ours"}, submit="Save")
+    page.do("Edit tags", {"Tags": ""}, submit="Save")
+    page.expect("shop", tags=[])
     page.visit("/vms/shop/hardware")
+    page.do("Add interface")
     assert page.menu_of("vda") == {"Grow", "Change bus", "Delete"}
     assert not page.all("button", "Edit XML") + page.all("button", "Attach image")
     page.do("Add disk", {"Size": "8M"})
@@ -234,12 +247,12 @@ def look_everywhere(page):
     page.wait_no_text("vdb", "table", "Disks")
     tabs = page.text("navigation", "VM").lower().split()
     assert tabs == ["summary", "screen", "console", "snapshots", "backups", "hardware", "guest", "downtime", "policy"]
-    for route in "/backups", "/tasks", "/events", *(f"/vms/shop/{tab}" for tab in tabs):
+    for route in "/backups", "/tasks", "/events", *(f"/vms/third/{tab}" for tab in tabs):
         page.visit(route)
         assert "Your role does not" not in page.text() and not page.script("return document.querySelector('.alert.tone-error')"), route
-        linked = page.script("return [...document.links].map(link => link.hash.split(/[/?]/)[1])")
+        linked = page.script("return [...document.links].filter(link => link.hash).map(link => link.hash.split(/[/?]/)[1])")
         assert set(linked) <= {"vms", "backups", "tasks", "events"}, route
-        if route in ("/backups", "/vms/shop/summary", "/vms/shop/hardware", "/vms/shop/policy"):
+        if route in ("/backups", "/vms/third/summary", "/vms/third/policy"):
             judge_looks(page, "member" + route.replace("/", "-"))
     search(page, FOREIGN[:-1], ())
     page.wait_text("Nothing matches.")
@@ -264,6 +277,7 @@ def have_a_role_on_each_vm(api, page):
     page.wait_text(FOREIGN, "table")
     assert "Take snapshot" in page.menu_of("shop") and not page.all("button", f"Actions for {FOREIGN}")
     page.press("Create VM")
+    page.click("radio", "Install from an ISO")
     page.expect_choices("Installation ISO", "", "team:team.iso")
 
 

@@ -35,7 +35,6 @@ const SITES_OFF = {
 const DELETE_SNAPSHOTS = { arg: "--delete-snapshots", label: "Delete the VM's snapshots", type: "checkbox" };
 /** @type {Field[]} */
 const WHERE = [
-    PROJECT,
     { arg: "--storage", label: "Storage", list: "namedStorages", placeholder: ALL_TO_FOLDER.placeholder },
     { arg: "--net", label: "Network", list: "networks", placeholder: "As it was" },
     { ...NETWORKS, name: "more-nets", label: "Further networks", advanced: true, when: (values) => Boolean(values["--net"]) },
@@ -44,7 +43,7 @@ const WHERE = [
     BANDWIDTH,
 ];
 /** @type {Field[]} */
-const FROM_POINT = [...POINT, ...WHERE, ...LABELS, FORCE, START, INSTANT];
+const FROM_POINT = [...POINT, { ...PROJECT, placeholder: "As it was" }, ...WHERE, ...LABELS, FORCE, START, INSTANT];
 
 /** @type {Action} */
 export const backUp = {
@@ -78,6 +77,7 @@ export const restoreCopy = {
     fields: [
         { arg: "--as", label: "New name", required: true },
         ...POINT,
+        PROJECT,
         ...WHERE,
         {
             arg: "--link-down", label: "Not connected", type: "checkbox", checked: true,

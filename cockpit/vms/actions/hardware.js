@@ -178,6 +178,9 @@ export const detachDisk = {
     },
 };
 
+/** An ISO is not an owner's to delete. @type {Action} */
+export const detachDrive = { ...detachDisk, byGrant: false };
+
 /** @type {Action} */
 export const insertMedia = {
     command: "media insert", label: "Insert ISO",

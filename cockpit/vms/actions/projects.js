@@ -5,7 +5,8 @@
 
 /** @type {import("./action.js").Field} */
 export const PROJECT = {
-    arg: "--project", label: "Project", list: "projects", placeholder: "None", needsChoices: true, byGrant: { placeholder: undefined },
+    arg: "--project", label: "Project", list: "projects", placeholder: "None", needsChoices: true,
+    byGrant: { placeholder: undefined, required: true },
 };
 
 /** @type {Action} */

@@ -12,7 +12,7 @@ import { actionButton } from "../perform.js";
 
 /** @param {import("../types.js").Details} details */
 export function backupsTab({ vm, backup }) {
-    const pageLink = (/** @type {string} */ text) => h("a", { href: href(["backups"]) }, text);
+    const pageLink = (/** @type {string} */ text) => (isMember() ? text : h("a", { href: href(["backups"]) }, text));
     if (!backup) return card("Backups", empty("The cluster has no backup target. ", may("backups target add") && pageLink("Add one")));
     const verifiedMs = Math.max(0, ...backup.targets.map((record) => record.verified_wall_ms));
     return [
@@ -21,7 +21,7 @@ export function backupsTab({ vm, backup }) {
             ["Last good backup", ago(backup.good_wall_ms) || "never"],
             ["Second copy", backup.copy_state ? [backupBadge(backup.copy_state), " ", prose(backup.copy_text)] : "none"],
             ["Last verification", ago(verifiedMs) || "never"],
-            ["Jobs", !isMember() && (backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job"))],
+            ["Jobs", backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job")],
             ["Now", activity(backup)],
         ]), [actionButton(verify, vm), actionButton(backUp, vm, {}, "primary")]),
         card("Points", pointsView({ vm: vm.uuid }, () => vm)),

@@ -78,9 +78,9 @@ function firmwareCard({ vm, os, firmware, secure_boot: secureBoot, tpm, boot_ord
 function diskMenu(vm, { target, device, source, iops, throughput }) {
     const values = { DISK: target, DRIVE: target, "iops=": String(iops || "unlimited"), "throughput=": sizeWord(throughput) };
     const eject = { ...actions.ejectMedia, when: () => Boolean(source), why: "The drive is empty" };
-    const ofKind = device === "cdrom" ? [actions.insertMedia, eject]
-        : [actions.growDisk, actions.moveDisk, actions.limitDisk, actions.changeBus];
-    return menu(`Actions for ${target}`, [...ofKind, actions.detachDisk].map((action) => actionItem(action, vm, values)));
+    const ofKind = device === "cdrom" ? [actions.insertMedia, eject, actions.detachDrive]
+        : [actions.growDisk, actions.moveDisk, actions.limitDisk, actions.changeBus, actions.detachDisk];
+    return menu(`Actions for ${target}`, ofKind.map((action) => actionItem(action, vm, values)));
 }
 
 /** @param {Disk} disk */

@@ -85,6 +85,6 @@ export function overviewCard(details) {
         ["Thin clones", vmLinks(details.thin_clones, details.more_thin_clones)],
         ["Network", nics.length > 0 && nics.map((nic) => h("div", {}, nic.network || nic.source || nic.type, muted(` · ${nic.mac}`)))],
         ["Backup", backupView(details)],
-        ["Protection", !isMember() && protectionView(details)],
+        ["Protection", protectionView(details)],
     ]), h("a", { href: href(["vms", vm.name, "hardware"]) }, "All hardware"));
 }
