@@ -48,6 +48,11 @@ alerts:
     tls: starttls
     to: [ops@example.org]
     user: cluster
+projects:
+  web:
+    max_memory: 1G
+    max_vms: 3
+    templates: [gold]
 vms:
   "007":
     disks:
@@ -780,3 +785,7 @@ replicas:
   near:
     interval: 60
     to: host2
+grants:
+  group:web:
+    projects:
+      web: owner

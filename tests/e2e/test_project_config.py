@@ -58,6 +58,7 @@ def test_projects_and_grants_come_back_from_an_export_and_from_a_backup(lab, clu
 
     lose_all_hosts(lab, cluster)
     cluster.protect()
+    lab.exec("host1", "ip", "link", "add", "br0", "up", "type", "bridge")
     apply(cluster, config | {"backup_targets": {"nas": config["backup_targets"]["nas"] | {"password": {"value": "tin-can-18"}}}})
     assert exported(cluster) == config and rights(cluster) == before
 
