@@ -112,6 +112,12 @@ static size_t gather_warnings(struct clusterd *d)
 	return n;
 }
 
+/* The others go on without a host after corosync's token and consensus: 2.2 s with a token of 1 s. */
+static bool is_out_of_touch(const struct rl_status *s)
+{
+	return mono_us() - s->heartbeat_back_us > 2 * HV_US_PER_S;
+}
+
 bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char **ret_why)
 {
 	struct clusterd *d = user;
@@ -129,6 +135,7 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 			     .kept = kept_cache_main(),
 			     .self = driver_self(d->driver),
 			     .current = driver_current(d->driver),
+			     .out_of_touch = is_out_of_touch(driver_status(d->driver)),
 			     .now_us = driver_now_us(d->driver),
 			     .cluster_name = d->list.cluster,
 			     .list = &d->list,

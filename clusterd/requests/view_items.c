@@ -222,7 +222,8 @@ static const char *guest_word(const struct guest *g)
 Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 {
 	Hv__VmInfo *i = hv_xcalloc(1, sizeof(*i));
-	const char *doubt = v->current ? vm_off_doubt(v->c, vm) : "this host's state may be old";
+	const char *doubt = v->current && !v->out_of_touch ? vm_off_doubt(v->c, vm)
+							   : "this host's state may be old";
 	_cleanup_free_ char *text = NULL;
 
 	hv__vm_info__init(i);

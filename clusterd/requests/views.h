@@ -34,9 +34,10 @@ struct view {
 	bool guest_admin;  /* known for `status`, and for queries that need the right */
 	const char *actor; /* its name for the audit trail (access.h) */
 	const struct access_token *token; /* of a remote caller; else NULL */
-	const struct rights *rights; /* likewise (resource/state/rights.h) */
+	const struct rights *rights;	  /* likewise (resource/state/rights.h) */
 	bool
 	    current; /* this node is part of the active cluster, and its state is the present one */
+	bool out_of_touch; /* it may have been left out, and not know yet: its heartbeat is late */
 	uint64_t now_us;
 	const char *cluster_name;
 	/* corosync's node list; NULL: not known. The state may be older. */

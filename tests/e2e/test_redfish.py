@@ -177,3 +177,14 @@ def test_with_its_host_hung_off_succeeds_only_after_that_hosts_fencing(lab, clus
 
     lab.run("cut", "host1", "cluster")
     wait_until(lambda: bmc.agent("status", "a") == FAILED, PATIENCE, "a host without quorum tells no power state")
+
+
+def test_a_host_whose_corosync_hangs_does_not_say_off_from_its_old_state(lab, cluster):
+    add_guests(lab, cluster, ["a"])
+    bmc = Bmc(Api(cluster), "a")
+    bmc.off("a")
+    cluster.run("fence", "remove", "host1", "ipmi")
+    lab.signal("host1", "corosync", "STOP")
+    wait_until(lambda: not cluster.run("vm", "start", "a", "host2", "--wait", host="host2", check=False).returncode, PATIENCE,
+               "the others have started the VM")
+    assert bmc.get(f"{SYSTEMS}/a").json().get("PowerState") != "Off" and "a" in lab.guests()

@@ -2,6 +2,7 @@
 /* When a VM counts as off for somebody who fences it. */
 #include "resource/controller/proven_off.h"
 
+#include "clusterd/requests/view_items.h"
 #include "tests/unit/replica_world.h"
 
 static const char *doubt(const char *name)
@@ -112,6 +113,22 @@ Test(proven_off, memory_that_can_go_on_is_not_off)
 	result(w, "web1", HV_OK, ABSENT);
 	vm_stop(w, "web1", true);
 	assert_doubt("web1", "saved memory");
+}
+
+static bool is_shown_off(bool current, bool out_of_touch)
+{
+	const struct view v = {.c = w->c, .current = current, .out_of_touch = out_of_touch};
+	_cleanup_message_ Hv__VmInfo *info = view_vm_info(&v, vm(w, "web1"));
+
+	return info->proven_off;
+}
+
+Test(proven_off, a_state_that_may_be_old_proves_nothing)
+{
+	switch_off();
+	cr_assert(is_shown_off(true, false));
+	cr_assert_not(is_shown_off(true, true));
+	cr_assert_not(is_shown_off(false, false));
 }
 
 TestSuite(proven_off_sites, .init = with_web1, .fini = free_sites);
