@@ -377,9 +377,10 @@ static void add_login_operations(json_t *paths)
 				  json_pack("{ss s{so}}", "type", "object", "properties",
 					    rows[i].key, typed("string")));
 
-		if (strcmp(rows[i].method, "DELETE") != 0)
+		if (strcmp(rows[i].method, "DELETE") != 0) {
 			json_object_set_new(operation, "security", json_array());
-		json_object_del(operation, "x-role");
+			json_object_del(operation, "x-role");
+		}
 		for (size_t k = 0; text_ends(rows[i].path, "finish") && k < ARRAY_SIZE(returned);
 		     k++)
 			add_parameter(operation, returned[k], "query", k == 0, typed("string"),

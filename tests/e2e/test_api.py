@@ -125,6 +125,9 @@ def test_every_route_with_every_role(cluster):
             return 403 if "NOT_PERMITTED" in str(messages) else code - 4000
 
     for method, path, operation in sorted(routes, key=lambda route: route[1] == "/v1/api/disable"):
+        if operation.get("security") == []:
+            assert path.startswith("/v1/login") and "x-command" not in operation  # test_sso.py tries these
+            continue
         request = request_for(method, path, operation)
         assert status(api.client(None), operation, *request) == 401, request
         for client in (expired, revoked):  # the daemon itself stops an address that fails too often

@@ -53,7 +53,7 @@ def test_a_login_counts_on_every_host_until_it_is_ended(lab, cluster):
             stream.send({"words": ["events", "--follow"]})
             stream.receive()
             cluster.run("access", "login", "remove", "alice@example.org")
-            assert "BAD_TOKEN" in str(stream.rest())
+            assert "revoked" in str(stream.rest())
 
         alice = api.client(provider.token("alice"))
         assert "namesakes" in cluster.run("access", "provider", "remove").stderr

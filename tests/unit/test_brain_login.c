@@ -3,9 +3,7 @@
 #include "base/access_token.h"
 #include "clusterd/requests/views.h"
 #include "proto/message.h"
-#include "resource/state/cluster_priv.h"
 #include "resource/state/login.h"
-#include "resource/state/record.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -73,8 +71,12 @@ static enum hv_rc remove_login(const char *name)
 static void setup(void)
 {
 	static char *groups[] = {"staff", "web"};
+	Hv__GrantSet grant = HV__GRANT_SET__INIT;
 
 	w = world_new(1);
+	grant.who = "group:web";
+	grant.role = "viewer";
+	SEND(GRANT_SET, grant_set, grant);
 	provider.issuer = "https://id.example";
 	provider.client_id = provider.title = "hv";
 	provider.client_secret = "hidden";
@@ -97,21 +99,121 @@ Test(brain_login, a_login_needs_a_grant)
 {
 	next.n_groups = 1;
 	cr_assert_eq(log_in("alice"), HV_NOT_PERMITTED);
+	cr_assert_str_eq(w->text, "this cluster has no grant for user:alice, group:staff");
 	cr_assert_null(login(1));
+	next.n_groups = 2;
+	cr_assert_eq(log_in("al\033ice"), HV_BAD_INPUT);
+	cr_assert_eq(log_in("alice"), HV_OK);
+	cr_assert(login(3)->role == NO_ROLE && login(3)->n_groups == 2 && !API->n_tokens);
+	cr_assert_eq(login(3)->expires_ms, login(3)->created_ms + 3600000);
 }
 
 Test(brain_login, only_another_meaning_of_names_ends_the_logins)
 {
 	Hv__AccessProviderRemove removal = HV__ACCESS_PROVIDER_REMOVE__INIT;
 
+	log_in("alice");
 	provider.title = "other";
 	provider.client_secret = "";
 	cr_assert_eq(set_provider(true), HV_OK);
 	cr_assert_str_eq(API->provider.client_secret, "hidden");
 	provider.issuer = "https://other.example";
 	cr_assert_eq(set_provider(true), HV_BAD_INPUT);
+	cr_assert_not_null(login(1));
 	cr_assert_eq(set_provider(false), HV_OK);
+	cr_assert_null(login(1));
 	cr_assert_eq(log_in("alice"), HV_REFUSED, "the former provider has vouched for her");
+	next.generation = API->provider.generation;
+	cr_assert_eq(log_in("alice"), HV_OK);
 	SEND(ACCESS_PROVIDER_REMOVE, access_provider_remove, removal);
 	cr_assert_eq(remove_login("alice"), HV_NOT_FOUND);
+}
+
+Test(brain_login, a_user_displaces_only_his_own_logins)
+{
+	log_in("bob");
+	for (int i = 0; i <= LOGINS_PER_USER; i++) {
+		tick(w, 1000);
+		cr_assert_eq(log_in("alice"), HV_OK);
+	}
+	cr_assert(login(1) && !login(2) && login(3));
+	cr_assert_eq(login_latest(API, "alice"), login(serial));
+	cr_assert_eq(remove_login(login(3)->name), HV_OK);
+	cr_assert(!login(3) && login(4));
+	remove_login("alice");
+	cr_assert(API->n_logins == 1 && API->logins_digest);
+	remove_login("bob");
+	cr_assert_eq(API->logins_digest, 0);
+}
+
+Test(brain_login, the_last_of_a_thousand_groups_counts)
+{
+	static char names[1000][16], *groups[1000];
+
+	for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
+		snprintf(names[i], sizeof(names[i]), "directory-%zu", i);
+		groups[i] = names[i];
+	}
+	next.groups = groups;
+	next.n_groups = ARRAY_SIZE(groups);
+	cr_assert(log_in("alice") == HV_NOT_PERMITTED && strstr(w->text, "more groups"));
+	groups[999] = "web";
+	cr_assert_eq(log_in("alice"), HV_OK);
+	cr_assert(strcmp(login(2)->groups[0], "web") == 0 && login(2)->n_groups < 100);
+}
+
+static size_t count_listed(void)
+{
+	Hv__AccessLoginListRequest request = HV__ACCESS_LOGIN_LIST_REQUEST__INIT;
+	size_t count = 0;
+
+	for (;;) {
+		_cleanup_message_ Hv__ControlResponse *r = MESSAGE_NEW(control_response);
+
+		view_access_login_list(&(struct view){.c = w->c, .now_us = w->now_us}, &request, r);
+		cr_assert_leq(hv__control_response__get_packed_size(r), HV_IPC_MAX);
+		count += r->access_login_list->n_logins;
+		if (!r->access_login_list->more)
+			return count;
+		request.after = API->logins[count - 1].name;
+	}
+}
+
+Test(brain_login, a_full_list_has_room_when_logins_expire)
+{
+	w->twin = false;
+	for (int i = 0; i <= LOGINS_MAX; i++) {
+		_cleanup_free_ char *user = hv_xasprintf("user%d@example.org", i);
+
+		cr_assert_eq(log_in(user), i < LOGINS_MAX ? HV_OK : HV_LIMIT);
+	}
+	for (unsigned i = 1; i <= LOGINS_MAX; i++)
+		cr_assert_not_null(login(i));
+	cr_assert_eq(count_listed(), LOGINS_MAX);
+	w->twin = true;
+	tick(w, 3600000);
+	cr_assert(log_in("alice") == HV_OK && API->n_logins == 1);
+}
+
+Test(brain_login, no_token_reads_the_secret)
+{
+	_cleanup_message_ Hv__ControlResponse *r = MESSAGE_NEW(control_response);
+	const struct access_token token = {.role = ADMIN};
+	const struct view v = {.c = w->c, .role = ADMIN, .token = &token};
+
+	cr_assert_eq(view_access_provider(&v, &(Hv__AccessProviderRequest){.with_secret = true}, r),
+		     HV_NOT_PERMITTED);
+	cr_assert_eq(view_access_provider(&v, NULL, r), HV_OK);
+	cr_assert_str_empty(r->access_provider->provider->client_secret);
+	cr_assert_eq(
+	    role_needed(&(struct request_kind){.request = HV__CONTROL_REQUEST__BODY_COMMAND,
+					       .command = HV__COMMAND__BODY_ACCESS_LOGIN_ADD}),
+	    ADMIN);
+}
+
+Test(brain_login, an_older_cluster_has_no_provider)
+{
+	world_free(w);
+	w = world_of_level(1, 17);
+	cr_assert(set_provider(false) != HV_OK && !API->provider.issuer);
 }
