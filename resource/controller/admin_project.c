@@ -245,7 +245,7 @@ static struct answer check_assign(const struct cluster *c, const Hv__ProjectAssi
 		if (!vm)
 			return answer_no_vm(shown(cmd->vms[i]));
 		/* Its task may change the sizes that were just measured. */
-		if (*cmd->project && vm->task && !vm_fills(vm))
+		if (*cmd->project && vm->task && !vm_fills(vm) && !vm->compare_snapshots)
 			return answer_held(vm);
 	}
 	return answer_ok(0);

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/quota.h"
 
+#include "base/text.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/new_files.h"
+#include "resource/controller/task/snapshot_plan.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/state/level.h"
 
 #include <inttypes.h>
 
 #define VM_AMOUNT_MAX (1ULL << 46) /* the sum of all VMs fits into 63 bits */
+#define FAILED_REVERTS_FREE 2	   /* one, and the attempt to go back */
 
 static void raise_to(uint64_t *amount, uint64_t least)
 {
@@ -169,6 +172,16 @@ static struct project_amounts wish_of_change(const struct vm *vm, const Hv__VmCh
 	return wish;
 }
 
+/* A revert whose VM does not start leaves a snapshot, and an owner can provoke that with a stop. */
+static uint64_t snapshots_for_revert(const struct cluster *c, const struct vm *vm)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < vm->snapshots.n_items; i++)
+		left += text_starts(vm->snapshots.items[i].name, SNAPSHOT_FORMER);
+	return lasting_snapshots(c, vm) + (left >= FAILED_REVERTS_FREE);
+}
+
 static struct project_amounts wish_of_snapshot(const struct cluster *c, const struct vm *vm,
 					       const Hv__SnapshotTask *d)
 {
@@ -180,7 +193,7 @@ static struct project_amounts wish_of_snapshot(const struct cluster *c, const st
 		return (struct project_amounts){.vcpus = s->vcpus,
 						.memory_mib = s->mem_mib,
 						.disk_mib = vm->disk_mib,
-						.snapshots = lasting_snapshots(c, vm)};
+						.snapshots = snapshots_for_revert(c, vm)};
 	return (struct project_amounts){0};
 }
 

@@ -114,6 +114,9 @@ def test_changes_reverts_and_restores_stay_within_the_quota(lab, cluster):
     red.run("project set red --max-disk 41M --max-memory unlimited", "vm restore a --replace --yes --wait")
     assert (red.used(), red.used("memory_mib")) == (41, 128)
 
+    red.run("project set red --max-snapshots 2", "vm snapshot create b before-revert --wait", "vm snapshot create b before-revert-2 --wait")
+    red.refused("snapshots", "vm snapshot revert b before-revert --yes --wait")
+
 
 @pytest.mark.hosts(1)
 def test_lists_lose_what_is_removed(lab, cluster):

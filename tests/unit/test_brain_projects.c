@@ -412,6 +412,16 @@ Test(projects, above_a_quota_only_its_growth_is_refused)
 	cr_expect_eq(assign("red", "db", 1), HV_BUSY);
 }
 
+Test(projects, a_restored_vm_joins_while_its_snapshots_are_compared)
+{
+	restore(HV_LEVEL);
+	limit("vms", 0);
+	vm_start(w, "db", "");
+	cr_assert(db()->task);
+
+	cr_expect_eq(assign("red", "db", 100), HV_OK, "%s", w->text);
+}
+
 Test(projects, a_failover_meets_no_quota)
 {
 	w = world_with_web1(3, 3);

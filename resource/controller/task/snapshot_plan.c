@@ -9,8 +9,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define FORMER "before-revert"
-
 bool snapshot_fail(struct vm *vm, enum hv_rc rc, const char *fmt, ...)
 {
 	_cleanup_free_ char *text = NULL;
@@ -380,13 +378,13 @@ static bool former_is_planned(const struct snapshot_tree *t, const Hv__SnapshotT
 void snapshot_record_former(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
 	struct snapshot_tree *t = &vm->snapshots;
-	char name[sizeof(FORMER) + 12] = FORMER;
+	char name[sizeof(SNAPSHOT_FORMER) + 12] = SNAPSHOT_FORMER;
 	struct vm_snapshot *s;
 
 	if (!former_is_planned(t, d))
 		return;
 	for (unsigned n = 2; snapshot_find(t, name); n++)
-		snprintf(name, sizeof(name), FORMER "-%u", n);
+		snprintf(name, sizeof(name), SNAPSHOT_FORMER "-%u", n);
 	message_set(&d->former, name);
 	s = add_snapshot(c, vm, d, name, d->n_replaced);
 	s->disk_mib = vm->task->reserved.disk_mib; /* the VM has the reverted disks by now */

@@ -11,6 +11,7 @@
 #include "proto/snapshot.pb-c.h"
 #include "resource/controller/task/task_kind.h"
 
+#define SNAPSHOT_FORMER "before-revert"
 #define SNAPSHOT_MALFORMED "a host has sent a malformed result"
 
 /* snapshot_inspect.c */
