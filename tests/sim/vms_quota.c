@@ -4,7 +4,7 @@
  * there, so the checks of L1 see projects above their quotas.
  *
  * Q1: only `project assign` makes a use grow beyond its limit.
- * Q2: a project's use is at least what its VMs have.
+ * Q2: a project's use is at least what its VMs have, with the snapshots that are being taken.
  */
 #include "tests/sim/vms.h"
 
@@ -145,6 +145,8 @@ static struct project_amounts count_plainly(const struct cluster *c, const char 
 		sum.vcpus += vm->vcpus;
 		sum.memory_mib += vm->mem_mib;
 		sum.disk_mib += vm->disk_mib;
+		if (vm->task && vm->task->bound)
+			sum.snapshots += strcmp(vm->task->step, "snapshot-take") == 0;
 		for (size_t k = 0; k < vm->snapshots.n_items; k++)
 			sum.snapshots += *vm->snapshots.items[k].name <= '9';
 	}
