@@ -1,84 +1,84 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What an owner's revert or restore in place may bring back. */
-#include "hypervisor/task/reach.h"
+/* Whether a libvirtd takes connections, and where it is by its URI. */
+#include "hypervisor/migration/reach.h"
 
-#include "proto/message.h"
-
+#include <arpa/inet.h>
 #include <criterion/criterion.h>
-#include <string.h>
+#include <errno.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
-#define DISK(target, file, more)                                                                   \
-	"<disk type='file' device='disk'><source file='" file "'/><target dev='" target "'/>" more \
-	"</disk>"
-#define CD(file)                                                                                   \
-	"<disk type='file' device='cdrom'><source file='" file                                     \
-	"'/><target dev='sda'/><readonly/></disk>"
-#define NIC(bridge, more)                                                                          \
-	"<interface type='bridge'><source bridge='" bridge "'/>" more "</interface>"
-#define USB(id) "<hostdev type='usb'><source><vendor id='" id "'/></source></hostdev>"
-#define DOMAIN(vda) "<domain><devices>" DISK("vda", vda, "") "%s</devices></domain>"
-
-static const struct {
-	const char *now, *then, *refusal;
-} cases[] = {
-    {"", "<serial type='pty'/><tpm><backend type='emulator'/></tpm>", NULL},
-    {NIC("other", "") USB("1") CD("/x.iso"), "", NULL},
-    {NIC("other", "") USB("1") CD("/x.iso"), CD("/x.iso") USB("1") NIC("other", ""), NULL},
-    {"", NIC("listed", ""), NULL},
-    {NIC("listed", ""), NIC("other", ""), "network"},
-    {"", NIC("listed", "<vlan><tag id='7'/></vlan>"), "network"},
-    {"", "<interface type='user'/>", "network"},
-    {USB("1"), USB("2"), "hostdev"},
-    {"", "<serial type='dev'><source path='/dev/ttyS0'/></serial>", "serial"},
-    {"", CD("/one/a.iso"), NULL},
-    {"", CD("/all/sub/b.iso"), NULL},
-    {"", CD("/one/b.iso"), "medium"},
-    {"", CD("/all/../b.iso"), "medium"},
-    {"", DISK("vdb", "/all/b.img", "<readonly/>"), "disk or medium"},
-    {DISK("vdb", "/b", "<readonly/>"), DISK("vdb", "/b", ""), "disk or medium"},
-    {DISK("vdb", "/b", ""), DISK("vdb", "/b", ""), NULL},
-    {DISK("vdb", "/b", ""), "", "vdb would be detached"},
-};
-
-static char *bridges[] = {"listed"}, *images[] = {"/one/a.iso", "/all/*"};
-static const Hv__ProjectReach reach = {
-    .bridges = bridges, .n_bridges = 1, .images = images, .n_images = 2};
-
-static void expect(size_t i, char *why)
+static void is(const char *uri, const char *host, const char *port)
 {
-	cr_expect(cases[i].refusal ? why && strstr(why, cases[i].refusal) : !why, "case %zu: %s", i,
-		  why ? why : "allowed");
-	free(why);
+	_cleanup_free_ char *h = NULL;
+	char p[REACH_PORT_LEN];
+
+	reach_address(uri, &h, p);
+	cr_assert_str_eq(h, host, "%s: %s", uri, h);
+	cr_assert_str_eq(p, port, "%s: %s", uri, p);
 }
 
-Test(reach, reverts_and_restores_are_judged_alike)
+Test(reach, host_and_port_of_a_uri)
 {
-	Hv__SnapshotDisk vda = {.target = "vda"}, *disks = &vda;
-	const Hv__SnapshotTask d = {
-	    .disks = &disks, .n_disks = 1, .replaced = &disks, .n_replaced = 1};
-	_cleanup_message_ Hv__VmFiles *files = MESSAGE_NEW(vm_files);
+	is("qemu+tls://host2/system", "host2", "16514");
+	is("qemu+tcp://host2/system", "host2", "16509");
+	is("qemu+ssh://root@host2/system", "host2", "22");
+	is("qemu+tls://host2:999/system", "host2", "999");
+	is("qemu+tls://host2", "host2", "16514");
+	is("qemu+tls://[fd00::2]/system", "fd00::2", "16514");
+	is("qemu+tls://[fd00::2]:7/system", "fd00::2", "7");
+	is("qemu+tls://[fd00::2", "fd00::2", "16514");
+	is("qemu+tls://host2:/system", "host2", "16514");
+	is("qemu+tls://host2:123456789/system", "host2", "12345");
+}
 
-	message_set(&files->folder, "/new");
-	MESSAGE_APPEND(files, files, MESSAGE_NEW(new_file));
-	message_set(&files->files[0]->name, "vda.qcow2");
-	files->replacement = MESSAGE_NEW(replacement);
-	MESSAGE_APPEND(files->replacement, old_files, hv_xstrdup("/old/vda.qcow2"));
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_cleanup_free_ char *now = hv_xasprintf(DOMAIN("/old/vda.qcow2"), cases[i].now);
-		_cleanup_free_ char *then = hv_xasprintf(DOMAIN("/new/vda.qcow2"), cases[i].then);
+/* A socket that listens on a port of its own. */
+static int listening(int backlog, char port[REACH_PORT_LEN])
+{
+	struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t len = sizeof(a);
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
 
-		message_set(&files->replacement->xml, then);
-		expect(i, reach_of_revert(&reach, now, then, &d));
-		expect(i, reach_of_replacement(&reach, now, files));
+	cr_assert_eq(bind(fd, (struct sockaddr *)&a, sizeof(a)), 0);
+	cr_assert_eq(getsockname(fd, (struct sockaddr *)&a, &len), 0);
+	if (backlog >= 0)
+		cr_assert_eq(listen(fd, backlog), 0);
+	snprintf(port, REACH_PORT_LEN, "%u", ntohs(a.sin_port));
+	return fd;
+}
+
+Test(reach, one_that_listens_and_one_that_does_not)
+{
+	char port[REACH_PORT_LEN];
+	int fd = listening(5, port);
+
+	cr_assert_eq(reach("127.0.0.1", port), 0);
+	close(fd);
+	fd = listening(-1, port);
+	cr_assert_eq(reach("127.0.0.1", port), ECONNREFUSED);
+	close(fd);
+}
+
+Test(reach, a_name_that_is_not_known_is_left_to_libvirt)
+{
+	cr_assert_eq(reach("no-such-host.invalid", "16514"), 0);
+}
+
+/* A full queue of connections: packets get lost, as in a network that is cut. */
+Test(reach, one_that_does_not_answer_is_not_waited_for, .timeout = 20)
+{
+	char port[REACH_PORT_LEN];
+	int fd = listening(0, port), err = 0;
+
+	for (int i = 0; i < 8 && err == 0; i++) {
+		struct sockaddr_in a;
+		socklen_t len = sizeof(a);
+		int s = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+
+		cr_assert_eq(getsockname(fd, (struct sockaddr *)&a, &len), 0);
+		connect(s, (struct sockaddr *)&a, sizeof(a)); /* stays, so that the queue is full */
 	}
-}
-
-Test(reach, a_revert_attaches_no_disk_that_was_taken_away)
-{
-	Hv__SnapshotDisk vda = {.target = "vda"}, *disks = &vda;
-	const Hv__SnapshotTask d = {.disks = &disks, .n_disks = 1};
-	_cleanup_free_ char *then = hv_xasprintf(DOMAIN("/a"), "");
-	_cleanup_free_ char *why = reach_of_revert(&reach, "<domain/>", then, &d);
-
-	cr_expect(why && strstr(why, "no longer has"));
+	cr_assert_eq(reach("127.0.0.1", port), ETIMEDOUT);
+	close(fd);
 }
