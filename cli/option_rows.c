@@ -266,7 +266,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_PROJECT_TEMPLATES] = {"template", 0, LIST, FIELD(templates), 0, 0, "VM|none",
 		"a template that owners may clone; may be repeated"},
 	[OPT_PROJECT_IMAGES] = {"image", 0, LIST, FIELD(images), 0, 0, "IMAGE|none",
-		"an ISO or disk image that owners may use, or STORAGE:* for all of a storage; may be repeated"},
+		"an ISO or disk image that owners may use, or STORAGE:* for all ISOs of a storage; may be repeated"},
 	[OPT_PROJECT_TARGETS] = {"target", 0, LIST, FIELD(targets), 0, 0, "TARGET|none",
 		"a backup target that owners may use; may be repeated"},
 	[OPT_PROJECT_TAGS] = {"tag", 0, LIST, FIELD(tags), 0, 0, "TAG|none",

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/host_use.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/image_name.h"
 #include "proto/new_files.h"
@@ -95,18 +96,6 @@ static struct answer check_disk(const struct use *u, xmlNodePtr disk)
 
 /* ---- other devices */
 
-static bool model_has(const struct use *u, xmlNodePtr device)
-{
-	TREE_NAMED (n, tree_section(u->model, "devices"), (const char *)device->name)
-		if (tree_child_equal(n, device, "source") && tree_child_equal(n, device, "vlan") &&
-		    tree_child_equal(n, device, "backend") &&
-		    tree_child_equal(n, device, "readonly") &&
-		    tree_is(n, NULL, "type", tree_get(device, NULL, "type")) &&
-		    tree_is(n, NULL, "name", tree_get(device, NULL, "name")))
-			return true;
-	return false;
-}
-
 static struct answer check_interface(const struct use *u, xmlNodePtr nic)
 {
 	const char *bridge = device_source(nic);
@@ -114,11 +103,10 @@ static struct answer check_interface(const struct use *u, xmlNodePtr nic)
 	for (size_t i = 0; u->p && i < u->p->n_networks; i++) {
 		const struct network *net = cluster_network(u->c, u->p->networks[i]);
 
-		if (net && tree_is(nic, NULL, "type", "bridge") &&
-		    strcmp(net->bridge, bridge) == 0 && !tree_child(nic, "vlan"))
+		if (net && strcmp(net->bridge, host_use_bridge(nic)) == 0)
 			return answer_ok(0);
 	}
-	if (u->replaced && model_has(u, nic))
+	if (u->replaced && host_use_in_model(u->model, nic))
 		return answer_ok(0);
 	return answer_no(
 	    HV_NOT_PERMITTED, "--net NETWORK for each interface; hvcluster network list",
@@ -126,42 +114,12 @@ static struct answer check_interface(const struct use *u, xmlNodePtr nic)
 	    *bridge ? bridge : tree_get(nic, NULL, "type"));
 }
 
-static bool reaches_host(xmlNodePtr device)
-{
-	if (tree_is(device, NULL, "type", "pty") ||
-	    (tree_is(device, NULL, "type", "unix") &&
-	     (!*tree_get(device, "source", "path") || tree_is(device, "source", "mode", "bind"))))
-		return false;
-	return tree_child(device, "source") || tree_is_element(device, "shmem") ||
-	       tree_is(device, "backend", "type", "passthrough");
-}
-
-/* QEMU's own arguments, which are in a namespace, and the files of a direct boot. */
-static struct answer check_outside_devices(const struct use *u, xmlDocPtr doc)
-{
-	static const char *const boot_files[] = {"kernel", "initrd", "dtb"};
-	xmlNodePtr os = tree_section(doc, "os");
-
-	for (size_t i = 0; i < ARRAY_SIZE(boot_files); i++)
-		if (tree_child(os, boot_files[i]) &&
-		    !tree_child_equal(os, tree_section(u->model, "os"), boot_files[i]))
-			return answer_not_granted("a VM that boots from a file of the host");
-	TREE_EACH (n, xmlDocGetRootElement(doc)) {
-		bool known = !n->ns;
-
-		TREE_EACH (same, xmlDocGetRootElement(u->model))
-			known = known || tree_equal(n, same);
-		if (!known)
-			return answer_not_granted("a VM with <%s>", (const char *)n->name);
-	}
-	return answer_ok(0);
-}
-
 struct answer granted_definition(const struct cluster *c, const struct project *p,
 				 const struct vm *model, const char *xml, const Hv__VmFiles *files)
 {
 	_cleanup_free_ char *model_xml = granted_xml_of(model);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml), model_doc = tree_read(model_xml);
+	_cleanup_free_ char *added = host_use_added(model_doc, doc);
 	const struct use u = {c, p, files, files->replacement ? model : NULL, model_doc};
 	struct answer a = doc ? check_new_files(&u) : answer_not_granted("this definition");
 
@@ -172,9 +130,6 @@ struct answer granted_definition(const struct cluster *c, const struct project *
 			a = check_disk(&u, n);
 		else if (tree_is_element(n, "interface"))
 			a = check_interface(&u, n);
-		else if (reaches_host(n) && !model_has(&u, n))
-			a = answer_not_granted("a VM whose <%s> is the host's",
-					       (const char *)n->name);
 	}
-	return a.rc == HV_OK ? check_outside_devices(&u, doc) : a;
+	return a.rc == HV_OK && added ? answer_not_granted("a VM with %s", added) : a;
 }

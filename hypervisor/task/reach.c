@@ -2,6 +2,7 @@
 #include "hypervisor/task/reach.h"
 
 #include "base/text.h"
+#include "hypervisor/definition/host_use.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "proto/image_name.h"
 #include "proto/new_files.h"
@@ -31,6 +32,14 @@ static bool has_device(const struct kept_list *list, const struct kept *k)
 	return false;
 }
 
+static bool has_target(const struct kept_list *list, const char *target)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->at[i].kind == KEPT_DISK && strcmp(list->at[i].target, target) == 0)
+			return true;
+	return false;
+}
+
 static bool is_listed(const Hv__ProjectReach *reach, const char *name)
 {
 	for (size_t i = 0; i < reach->n_images; i++) {
@@ -38,7 +47,8 @@ static bool is_listed(const Hv__ProjectReach *reach, const char *name)
 		size_t len = strlen(image) - 1;
 
 		if (text_ends(image, "*")
-			? strncmp(name, image, len) == 0 && image_name_valid(name + len)
+			? strncmp(name, image, len) == 0 && image_name_valid(name + len) &&
+			      image_has_suffix(name, strlen(name), ".iso")
 			: strcmp(name, image) == 0)
 			return true;
 	}
@@ -89,88 +99,42 @@ static char *fault_of_disks(const Hv__ProjectReach *reach, const char *present, 
 	for (size_t i = 0; i < now.count; i++) {
 		const struct kept *k = &now.at[i];
 
-		if (k->kind == KEPT_DISK && k->use == KEPT_OWN && !has_device(&then, k) &&
-		    !goes(e, k))
-			return hv_xasprintf("disk %s would be detached, and its data would stay "
-					    "outside the project's quota: first remove it with "
-					    "'hvcluster disk remove --delete'%s",
-					    k->target,
-					    e.files ? ", or restore a copy with --as"
-						    : ", or clone the snapshot");
+		if (k->kind != KEPT_DISK || k->use != KEPT_OWN || has_device(&then, k) ||
+		    goes(e, k))
+			continue;
+		if (has_target(&then, k->target))
+			return hv_xasprintf(
+			    "the present disk %s would stay behind, outside the project's quota%s",
+			    k->target, e.files && e.files->instant ? ": leave out --instant" : ASK);
+		return hv_xasprintf("disk %s would be detached, and its data would stay "
+				    "outside the project's quota: first remove it with "
+				    "'hvcluster disk remove --delete'%s",
+				    k->target,
+				    e.files ? ", or restore a copy with --as"
+					    : ", or clone the snapshot");
 	}
 	return NULL;
 }
 
-/* ---- other devices */
-
-/* Does it lead out of the guest? libvirt chooses the source of a pty or a socket that has none. */
-static bool reaches_host(xmlNodePtr n)
-{
-	static const char *const always[] = {"interface", "hostdev",   "filesystem",
-					     "shmem",	  "smartcard", "vsock"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(always); i++)
-		if (tree_is_element(n, always[i]))
-			return true;
-	return !tree_is_element(n, "disk") && !tree_is(n, NULL, "type", "pty") &&
-	       (tree_child(n, "source") || tree_is(n, "backend", "type", "passthrough"));
-}
-
-static bool leads_to_same(xmlNodePtr a, xmlNodePtr b)
-{
-	static const char *const parts[] = {"source",	 "backend", "vlan",
-					    "filterref", "port",    "readonly"};
-
-	if (!xmlStrEqual(a->name, b->name) ||
-	    !tree_is(a, NULL, "type", tree_get(b, NULL, "type")) ||
-	    !tree_is(a, NULL, "name", tree_get(b, NULL, "name")))
-		return false;
-	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-		if (!tree_child_equal(a, b, parts[i]))
-			return false;
-	return true;
-}
-
-static bool is_allowed(const Hv__ProjectReach *reach, xmlDocPtr present, xmlNodePtr device)
-{
-	TREE_EACH (n, tree_section(present, "devices"))
-		if (leads_to_same(n, device))
-			return true;
-	return tree_is_element(device, "interface") && tree_is(device, NULL, "type", "bridge") &&
-	       !tree_child(device, "vlan") &&
-	       texts_have(reach->bridges, reach->n_bridges, tree_get(device, "source", "bridge"));
-}
-
-/* An element such as <qemu:commandline> may name anything. */
-static bool has_section(xmlDocPtr doc, xmlNodePtr section)
-{
-	TREE_EACH (n, xmlDocGetRootElement(doc))
-		if (tree_equal(n, section))
-			return true;
-	return false;
-}
+/* ---- the whole definition */
 
 static char *fault_of(const Hv__ProjectReach *reach, const char *present, const char *xml,
 		      struct exchange e)
 {
 	_cleanup_doc_ xmlDocPtr now = tree_read(present);
 	_cleanup_doc_ xmlDocPtr then = tree_read(xml);
+	_cleanup_free_ char *added = host_use_added(now, then);
 
 	if (!now || !then)
 		return hv_xstrdup("the VM's definition cannot be read" ASK);
-	TREE_EACH (n, tree_section(then, "devices")) {
-		if (!reaches_host(n) || is_allowed(reach, now, n))
-			continue;
-		if (tree_is_element(n, "interface"))
+	if (added)
+		return hv_xasprintf("the VM would get back %s" ASK, added);
+	TREE_NAMED (n, tree_section(then, "devices"), "interface")
+		if (!host_use_in_model(now, n) &&
+		    !texts_have(reach->bridges, reach->n_bridges, host_use_bridge(n)))
 			return hv_xasprintf("interface %s would get back a network that the "
 					    "project does not list" ASK,
 					    device_key(n));
-		return hv_xasprintf("the VM would get back a device of the host (%s)" ASK,
-				    (const char *)n->name);
-	}
-	TREE_EACH (n, xmlDocGetRootElement(then))
-		if (n->ns && !has_section(now, n))
-			return hv_xstrdup("the VM would get back options for QEMU" ASK);
 	return fault_of_disks(reach, present, xml, e);
 }
 

@@ -64,8 +64,9 @@ static struct answer check_in_images(const struct cluster *c, const char *id)
 
 	if (!name || !name[1] || strlen(name + 1) > HV_PATH_MAX || !notes_valid(name) ||
 	    strchr("./", name[1]) || strstr(name, "/.") || (text_ends(name, "*") && name[2]))
-		return answer_no(HV_BAD_INPUT, "hvcluster image list",
-				 "an image is STORAGE:NAME, or STORAGE:* for all of a storage");
+		return answer_no(
+		    HV_BAD_INPUT, "hvcluster image list",
+		    "an image is STORAGE:NAME, or STORAGE:* for all ISOs of a storage");
 	return check_in_storages(c, storage);
 }
 
