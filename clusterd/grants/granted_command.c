@@ -11,6 +11,7 @@
 #include "resource/controller/task/task_kind.h"
 
 #define TASK_FIELDS "name,kind,data,summary"
+#define UUID_AS_NAME "a UUID as a name" /* commands for backups would mistake it for another VM */
 #define CHANGES                                                                                    \
 	"vm set,disk add,disk set,disk remove,media insert,media eject,nic add,nic set,nic remove"
 
@@ -97,6 +98,7 @@ static char *complete_new_vm(const struct cluster *c, Hv__VmTask *task, const Hv
 static struct answer check_point(const struct cluster *c, const Hv__Command *cmd,
 				 const Hv__VmFiles *files)
 {
+	const struct vm *vm = cluster_vm(c, files->backup->uuid);
 	_cleanup_rights_ struct rights r = {0};
 
 	rights_init(&r, c, cluster_access_token_by_hash(c, cmd->grantee));
@@ -104,7 +106,9 @@ static struct answer check_point(const struct cluster *c, const Hv__Command *cmd
 	    !grant_allows_target(c, files->backup->uuid, files->backup->target))
 		return answer_not_granted("this backup");
 	/* Only root can ask the other sites (cli/backups/restore_sites.h). */
-	if (cmd->vm_task->create && files->keeps_identity && cluster_peer_sites(c)->n_peers)
+	if (cluster_peer_sites(c)->n_peers &&
+	    (files->replacement ? vm && !vm->node && (files->start || files->instant)
+				: files->keeps_identity))
 		return answer_no(
 		    HV_NOT_PERMITTED, "--as NAME, for a copy; or " GRANTED_HINT,
 		    "a paired site may run this VM, which only an administrator can check");
@@ -138,6 +142,8 @@ static struct answer check_plan(const struct cluster *c, const Hv__Command *cmd,
 		return a;
 	if (task->create && cluster_vm_by_name(c, task->name))
 		return answer_no(HV_EXISTS, "another name", "the name '%s' is taken", task->name);
+	if (task->create && hv_uuid_valid(task->name))
+		return answer_not_granted(UUID_AS_NAME);
 	if (same_mac)
 		return answer_not_granted("a MAC address that another VM has");
 	return granted_definition(c, p, model_of(c, p, task, files), xml, files);
@@ -215,7 +221,9 @@ static struct answer check_data(const struct cluster *c, const struct task_kind 
 	if (kind == &task_snapshot)
 		return granted_fields(data, "action,name,description,memory");
 	if (kind == &task_rename)
-		return granted_fields(data, "name");
+		return hv_uuid_valid(((const Hv__VmRename *)data)->name)
+			   ? answer_not_granted(UUID_AS_NAME)
+			   : granted_fields(data, "name");
 	return data ? granted_fields(data, kind == &task_delete ? "stop_first" : "") : answer_ok(0);
 }
 

@@ -60,8 +60,8 @@ static bool is_ordinary(const char *word)
 {
 #define X(number, name, sentence) sentence " "
 	static const char words[] =
-	    " backup clone create disk hvcluster network project restore snapshot storage template "
-	    "test token user vm " REASON_LIST(X);
+	    " backup clone create disk network project restore snapshot storage template "
+	    "test token user vm " REASON_LIST(X) "hvcluster ";
 #undef X
 	size_t len = strlen(word);
 

@@ -86,6 +86,7 @@ static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task
 {
 	const Hv__VmAdd *add = task->create;
 	const struct project *p = cluster_project(r->c, add->project);
+	const struct project *former = project_of_uuid(r->c, add->uuid);
 	const struct vm *original = cluster_vm_by_name(r->c, task->other);
 	struct answer a = answer_ok(0);
 
@@ -101,6 +102,9 @@ static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task
 		return answer_not_granted("a priority");
 	if (cluster_former_vm(r->c, add->uuid) && rights_on_uuid(r, add->uuid) < OWNER)
 		return answer_not_granted("the UUID %s", add->uuid);
+	if (former && former != p)
+		return answer_no(HV_NOT_PERMITTED, "--as NAME, for a copy",
+				 "the VM and its backups belong to another project");
 	if (*task->other &&
 	    !(original && original->is_template && project_lists(p, templates, original->uuid)))
 		a = grant_check_vm(r, task->other, OWNER);
@@ -218,12 +222,19 @@ void grant_settle(struct cluster *c, const Hv__Command *cmd)
 	struct vm *vm;
 
 	if (!cmd->grantee || !*cmd->grantee || cmd->body_case != HV__COMMAND__BODY_VM_TASK ||
-	    !cmd->vm_task->create)
+	    !cmd->vm_task->create || !cmd->vm_task->new_uuid)
 		return;
 	original = cluster_vm_by_name(c, cmd->vm_task->other);
 	vm = vm_find_name(c, cmd->vm_task->create->name);
 	if (!vm || (original && original->is_template))
 		return;
-	vm_attribute_set(c, vm, "priority", "0");
-	vm_attribute_set(c, vm, "memory_priority", "0");
+	if (vm->priority > 0)
+		vm_attribute_set(c, vm, "priority", "0");
+	if (vm->memory_priority > 0)
+		vm_attribute_set(c, vm, "memory_priority", "0");
+	if (vm->stop_timeout_s > GRANTED_GRACE_MAX_S) {
+		_cleanup_free_ char *seconds = hv_xasprintf("%d", GRANTED_GRACE_MAX_S);
+
+		vm_attribute_set(c, vm, "stop_timeout_s", seconds);
+	}
 }

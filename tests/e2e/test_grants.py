@@ -186,7 +186,7 @@ def test_an_owner_reaches_nothing_else(estate):
     [disk] = estate.lab.shared.glob(f"new/{FOREIGN}-*/vda.qcow2")
     disk = f"{disk.parent.name}/{disk.name}"
     estate.lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", "/etc/passwd", f"{FOLDER}/os.qcow2", "8M")
-    estate.run("vm clone base a --project red --wait", "vm set a priority=9", "backups target add other /srv/vms/other")
+    estate.run("vm clone base a --project red --wait", "vm set a priority=9 stop_timeout_s=9000", "backups target add other /srv/vms/other")
     for line, text in (("vm create x --image /etc/passwd", "STORAGE:NAME"), (f"vm create x --image new:{disk}", "STORAGE:NAME"),
                        ("vm create x --image new:../../../etc/x.raw", "STORAGE:NAME"), ("vm create x --disk 8M --folder /etc", "--folder"),
                        ("vm create x --net br1", "network"), (f"vm clone a x --net {MARK}", "network"), ("nic add a br0", "network"),
@@ -197,7 +197,8 @@ def test_an_owner_reaches_nothing_else(estate):
                        (f"disk add a 8M storage={MARK}", "storage"), ("disk remove a vda --yes", "--delete"),
                        ("media insert a /etc/passwd", "STORAGE:NAME"), ("disk attach a new:os.qcow2", "administrator"),
                        ("vm import /srv/vms/x.ova", "administrator"), ("image add - --name x.iso", "administrator"),
-                       ("vm remove base --delete-disks --yes", "role"), ("vm show a --xml", "--xml")):
+                       ("vm remove base --delete-disks --yes", "role"), ("vm show a --xml", "--xml"),
+                       (f"vm rename a {estate.uuid}", "UUID"), (f"vm clone a {estate.uuid}", "UUID")):
         owner.refused(line, text)
     for line in (f"vm create x --image new:{MARK}.qcow2", f"vm create x --disk 8M --storage {MARK}", f"vm clone a x --project {MARK}",
                  f"vm restore {estate.uuid} --as x", f"vm restore a {estate.point} --as x", "vm backup a --target other"):
@@ -206,6 +207,7 @@ def test_an_owner_reaches_nothing_else(estate):
     assert "is taken" in owner.attempt(f"vm clone a {FOREIGN}")["errors"]
     owner.run("vm clone a b --wait")
     assert cluster.vms()["b"]["priority"] == 0 and "x" not in cluster.vms()
+    assert cluster.json("vm", "show", "b")["stop_timeout_s"] == 600
 
     # A backup brings back nothing that an administrator has taken away since.
     estate.lab.exec("host1", "truncate", "-s", "1M", "/srv/vms/lent.raw")
@@ -214,6 +216,16 @@ def test_an_owner_reaches_nothing_else(estate):
         estate.run(give, "vm backup a --target nas --wait", take)
         owner.refused("vm restore a --as x", text)
         owner.refused("vm restore a --replace --yes", text)
+
+
+def test_a_restore_takes_no_vm_out_of_its_project(estate):
+    owner = Member(estate, "bob", "owner", "--project red")
+    estate.run("project add blue --storage new --network lan --target nas", "vm clone base a --project blue --wait", "vm set a priority=9",
+               "vm backup a --wait", "access grant add token:bob owner --project blue")
+    owner.run("vm remove a --delete-disks --yes --wait")
+    owner.refused("vm restore a --project red --wait", "another project")
+    owner.run("vm restore a --wait")
+    assert [estate.cluster.vms()["a"][key] for key in ("project", "priority")] == ["blue", 9]
 
 
 def test_a_name_inherits_nothing(estate):
