@@ -7,7 +7,6 @@
 #include "cli/query.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
-#include "proto/tags.h"
 
 #define ALL_PROJECTS "hvcluster project list"
 
@@ -27,7 +26,7 @@ enum hv_rc project_ask(struct cli *cli, const char *name, Hv__ControlResponse **
 
 /* ---- defaults */
 
-static bool acts_by_grant(const struct cli *cli)
+bool project_binds_caller(const struct cli *cli)
 {
 	return cli->caller && cli->caller->role != ADMIN;
 }
@@ -85,7 +84,7 @@ enum hv_rc project_choose(struct cli *cli, const char *original, struct project_
 	if (o->project) {
 		rc = project_ask(cli, o->project, &ret->response);
 		ret->project = rc == HV_OK ? ret->response->project_list->projects[0] : NULL;
-	} else if (acts_by_grant(cli)) {
+	} else if (project_binds_caller(cli)) {
 		rc = choose_own(cli, original, ret);
 	}
 	if (rc != HV_OK || !ret->project)
@@ -96,7 +95,7 @@ enum hv_rc project_choose(struct cli *cli, const char *original, struct project_
 		o->project = ret->project->name;
 	if (ret->sets_storage)
 		o->new_storage = ret->project->storages[0];
-	if (!ret->project->n_storages && acts_by_grant(cli))
+	if (!ret->project->n_storages && project_binds_caller(cli))
 		return cli_fail(cli, HV_NOT_PERMITTED, "ask an administrator",
 				"project '%s' has no storage for new VMs", o->project);
 	return HV_OK;
@@ -136,31 +135,15 @@ bool project_prefer_storage(struct cli *cli, const struct project_choice *choice
 
 /* ---- the request */
 
-enum hv_rc project_for_new_vm(struct cli *cli, char **tags, Hv__VmAdd *add)
+enum hv_rc project_for_new_vm(struct cli *cli, Hv__VmAdd *add)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	_cleanup_buffer_ struct buffer kept = {0};
-	const Hv__ProjectInfo *p;
-	enum hv_rc rc;
 
 	if (!cli->options.project)
 		return HV_OK;
-	/* Also because a cluster of an earlier level would ignore the field. */
-	rc = project_ask(cli, cli->options.project, &r);
 	add->project = (char *)cli->options.project;
-	if (rc != HV_OK || !tags || !acts_by_grant(cli))
-		return rc;
-	p = r->project_list->projects[0];
-	EACH_TAG (tag, *tags) {
-		if (texts_have(p->tags, p->n_tags, tag))
-			buffer_join(&kept, ",", "%s", tag);
-		else
-			cli_notice(cli, NOTICE_DROPPED,
-				   "the tag %s is left out: project %s does not list it", tag,
-				   p->name);
-	}
-	text_set(tags, kept.len ? kept.data : "");
-	return HV_OK;
+	/* A cluster of an earlier level would ignore the field. */
+	return project_ask(cli, cli->options.project, &r);
 }
 
 Hv__DiskTotal *project_measure(struct cli *cli, const char *vm, const char *xml, const char *node)

@@ -18,13 +18,15 @@ struct project_choice {
 void project_choice_done(struct project_choice *choice);
 #define _cleanup_choice_ _cleanup_(project_choice_done)
 
+/* Does the caller make and change VMs as an owner, and not as an administrator? */
+bool project_binds_caller(const struct cli *cli);
 /* Gives --project and --storage their defaults. `original` names the VM that is copied, or is NULL. */
 enum hv_rc project_choose(struct cli *cli, const char *original, struct project_choice *ret);
 /* Moves a default --storage to the project's first that `fits`; NULL: a folder. False: none does. */
 bool project_prefer_storage(struct cli *cli, const struct project_choice *choice,
 			    bool (*fits)(const char *place, const void *user), const void *user);
-/* Sets add->project. An owner's VM keeps only those inherited *tags that it lists; `tags` may be NULL. */
-enum hv_rc project_for_new_vm(struct cli *cli, char **tags, Hv__VmAdd *add);
+/* Sets add->project. */
+enum hv_rc project_for_new_vm(struct cli *cli, Hv__VmAdd *add);
 /* The disks of `vm`, or else those in `xml` on `node` ("": this host). A failure is a warning. The caller frees. */
 Hv__DiskTotal *project_measure(struct cli *cli, const char *vm, const char *xml, const char *node);
 

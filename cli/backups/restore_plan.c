@@ -2,8 +2,8 @@
 /* Chooses the target of a restore, has this host plan the VM from a point, and checks that plan. */
 #include "cli/backups/restore.h"
 
-#include "cli/caller.h"
 #include "cli/format.h"
+#include "cli/projects.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/write_check.h"
 #include "proto/new_files.h"
@@ -330,7 +330,7 @@ static enum hv_rc plan_and_ask(struct cli *cli, struct restore_shared *s, struct
 	if (r->answer->plan->files->backup)
 		r->answer->plan->files->backup->bytes_per_s = s->bytes_per_s;
 	/* An owner cannot ask the sites. clusterd refuses him a VM that one of them may run. */
-	if (cli->caller && cli->caller->role != ADMIN)
+	if (project_binds_caller(cli))
 		return HV_OK;
 	return cli->options.name ? HV_OK : ask_sites(cli, s, r);
 }

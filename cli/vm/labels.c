@@ -196,7 +196,7 @@ enum hv_rc labels_for_new_vm(struct cli *cli, const char *tags, const char *note
 	enum hv_rc rc = list ? HV_OK : labels_read_tags(cli, o->tags.items, o->tags.count, &list);
 
 	if (rc == HV_OK)
-		rc = project_for_new_vm(cli, o->tags.count ? NULL : &list, add);
+		rc = project_for_new_vm(cli, add);
 	if (rc == HV_OK && !text)
 		rc = read_notes(cli, o->notes, NULL, &text);
 	if (rc != HV_OK || !list || !text)
@@ -206,7 +206,8 @@ enum hv_rc labels_for_new_vm(struct cli *cli, const char *tags, const char *note
 	if (l->count)
 		rc = o->tags.count || o->notes ? lookup_gate(cli, GATE_TAGS)
 					       : drop_before_upgrade(cli, l);
-	if (rc == HV_OK && l->count && !list && !o->tags.count)
+	/* clusterd decides which tags an owner's VM keeps. */
+	if (rc == HV_OK && l->count && !list && !o->tags.count && !project_binds_caller(cli))
 		cli_notice(cli, NOTICE_TAGS_KEPT,
 			   "the VM keeps the tags %s, and with them their jobs and rules",
 			   l->pairs[0].value);

@@ -5,11 +5,13 @@
 #include "cli/file.h"
 #include "cli/image/lookup.h"
 #include "cli/notice.h"
+#include "cli/projects.h"
 #include "cli/query.h"
 #include "cli/storages.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/task.h"
 #include "proto/new_files.h"
+#include "proto/redact.h"
 #include "proto/storage_kind.h"
 #include "proto/tags.h"
 
@@ -83,6 +85,10 @@ enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret)
 	Hv__SettingsRequest settings = HV__SETTINGS_REQUEST__INIT;
 	enum hv_rc rc;
 
+	/* His project's storages take the place of these. */
+	if (project_binds_caller(cli) &&
+	    (strcmp(key, "vm_folder") == 0 || strcmp(key, "vm_storage") == 0))
+		return HV_OK;
 	request.body_case = HV__CONTROL_REQUEST__BODY_SETTINGS;
 	request.settings = &settings;
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_SETTINGS, &r);
@@ -408,6 +414,8 @@ enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char
 		return rc;
 	if (!cli->options.dry_run)
 		return send_task(cli, vm, from, plan, &planned->at[0]);
+	if (project_binds_caller(cli))
+		redact_xml(plan->xml, strlen(plan->xml), NULL);
 	if (cli->options.json)
 		json_show(cli, planned->response,
 			  json_pack("{ss ss}", "name", plan->name, "xml", plan->xml), false);

@@ -71,13 +71,23 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 	return own;
 }
 
+static bool has_own_disk(const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (disk_is_own(disk))
+			return true;
+	return false;
+}
+
 /* The step has asked who else needs the files. */
 void delete_check(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 
 	volumes_each_old(plan, volume_check_removable);
-	if (!own.n_paths && !plan->files->n_old_images)
+	if (!own.n_paths && !plan->files->n_old_images && has_own_disk(plan->xml))
 		fail(HV_NOT_FOUND, "no disk file of the VM was found: check its storage, or leave "
 				   "out --delete-disks");
 }

@@ -228,6 +228,19 @@ def test_a_restore_takes_no_vm_out_of_its_project(estate):
     assert [estate.cluster.vms()["a"][key] for key in ("project", "priority")] == ["blue", 9]
 
 
+def test_an_owner_who_also_views_the_cluster(estate):
+    owner = Member(estate, "ann", "viewer")
+    estate.run("access grant add token:ann owner --project red", f"settings set vm_folder /srv/vms/{MARK}")
+    xml = re.sub("<graphics ", f"<graphics passwd='{MARK}' ", estate.cluster.json("vm", "show", "base", "--xml")["xml"])
+    (estate.lab.shared / "base.xml").write_text(xml)
+    estate.run("vm edit base /srv/vms/base.xml")
+    assert "passwd" in owner.run("vm clone base x --dry-run")
+    for line in ("vm clone base a --wait", "vm backup a --wait", "vm remove a --delete-disks --yes --wait", "vm restore a --wait",
+                 "disk remove a vda --delete --yes", "vm remove a --delete-disks --yes --wait", "help disk add"):
+        owner.run(line)
+    assert "a" not in estate.cluster.vms()
+
+
 def test_a_name_inherits_nothing(estate):
     owner, single = Member(estate, "ann", "owner", "--project red"), Member(estate, "bob", "owner", f"--vm {FOREIGN}")
     estate.run(f"vm snapshot remove {FOREIGN} --all --yes --wait", f"vm remove {FOREIGN} --delete-disks --yes --wait")
