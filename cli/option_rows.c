@@ -646,7 +646,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_CLIENT_ID] = {"client-id", 0, TEXT, FIELD(client_id), 0, 0, "NAME",
 		"the cluster's name as a client of the provider"},
 	[OPT_CLIENT_SECRET] = {"client-secret-file", 0, TEXT, FIELD(client_secret_file), 0, 0, "SECRET_FILE",
-		"the client's secret is the one line in this file; '-' is standard input, and asks on a terminal"},
+		"the client's secret is the one line in this file; '-' is standard input, before a CA there, and asks on a terminal"},
 	[OPT_USER_CLAIM] = {"user-claim", 0, TEXT, FIELD(user_claim), 0, 0, "NAME",
 		"the claim that names a user (default: email, which must be verified)"},
 	[OPT_GROUPS_CLAIM] = {"groups-claim", 0, TEXT, FIELD(groups_claim), 0, 0, "NAME|none",

@@ -135,9 +135,17 @@ static void take_options(const struct options *o, Hv__LoginProvider *p)
 		p->valid_s = o->valid_s;
 }
 
+static bool shares_input(const struct options *o)
+{
+	return o->ca_file && o->client_secret_file && strcmp(o->ca_file, "-") == 0 &&
+	       strcmp(o->client_secret_file, "-") == 0;
+}
+
+/* Also takes the secret from the first line, if both come from the standard input. */
 static enum hv_rc read_ca(struct cli *cli, const char *path, Hv__LoginProvider *p)
 {
-	_cleanup_free_ char *text = NULL, *why = NULL;
+	_cleanup_free_ char *why = NULL;
+	char *text = NULL, *ca;
 	enum hv_rc rc;
 	size_t len;
 
@@ -147,8 +155,12 @@ static enum hv_rc read_ca(struct cli *cli, const char *path, Hv__LoginProvider *
 	rc = file_read(path, cli->in, LOGIN_CA_MAX, &text, &len, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, HINT, "--ca-file: %s", why);
-	message_set(&p->ca, text);
-	return *text ? HV_OK : cli_fail(cli, HV_BAD_INPUT, HINT, "the CA's file is empty");
+	ca = text;
+	if (shares_input(&cli->options))
+		message_set(&p->client_secret, strsep(&ca, "\r\n"));
+	message_set(&p->ca, ca ? ca : "");
+	secret_free(text);
+	return *p->ca ? HV_OK : cli_fail(cli, HV_BAD_INPUT, HINT, "the CA's file is empty");
 }
 
 static enum hv_rc read_secret(struct cli *cli, const char *path, Hv__LoginProvider *p)
@@ -209,8 +221,9 @@ static enum hv_rc make_change(struct cli *cli, const Hv__LoginProvider *former,
 	rc = o->ca_file ? read_ca(cli, o->ca_file, p) : HV_OK;
 	if (rc == HV_OK)
 		rc = check_provider(cli, p);
-	return rc == HV_OK && o->client_secret_file ? read_secret(cli, o->client_secret_file, p)
-						    : rc;
+	return rc == HV_OK && o->client_secret_file && !shares_input(o)
+		   ? read_secret(cli, o->client_secret_file, p)
+		   : rc;
 }
 
 static void warn_of_grants(struct cli *cli, const Hv__AccessProviderResponse *before)
