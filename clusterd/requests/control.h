@@ -37,7 +37,6 @@
  * and commands always get through. */
 #define CONTROL_FOLLOWERS 64
 
-#define CONTROL_LOGINS_PER_TOKEN (API_WORKERS_MAX / 2)
 /* Host queries and forecasts at a time, half of them for one token. The rest is the cluster's. */
 #define CONTROL_HEAVY_OF_TOKENS (QUERY_MAX_CALLS / 2)
 /* A host without quorum misses revocations, so after this time it ends the work of all tokens. */

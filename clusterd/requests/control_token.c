@@ -5,6 +5,7 @@
  */
 #include "base/access_token.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/control_priv.h"
 #include "proto/redact.h"
@@ -17,11 +18,17 @@
 #define LOOK_MS 1000
 #define TOKEN_HINT "hvcluster access token list, as root on a host"
 
+enum place {
+	PLACE_WORKER, /* a worker's first connection */
+	PLACE_HEAVY,  /* the latest request has a process of its own */
+	N_PLACES
+};
+
 struct token_client {
 	uint64_t client;
 	char hash[ACCESS_HASH_LEN + 1];
-	bool login;		    /* a worker's first connection */
-	bool heavy;		    /* its latest request has a process of its own */
+	char *who; /* the user, whose logins share their places; else the hash */
+	bool holds[N_PLACES];
 	enum role role;		    /* on the cluster, at its latest request */
 	char uuid[HV_UUID_LEN + 1]; /* of the VM of its query; "": none */
 	enum role on_vm;
@@ -97,56 +104,66 @@ void control_token_look(struct control *ctl)
 	hang_up_invalid(ctl, &v);
 }
 
-/* False: the token has too many logins. */
-static bool remember(struct control *ctl, uint64_t client, const char *hash, bool login)
+static struct token_client *remember(struct control *ctl, uint64_t client,
+				     const struct access_token *token)
 {
 	struct token_clients *all = &ctl->tokens;
-	struct token_client *own = NULL;
-	size_t logins = 0;
+	struct token_client *own = find_client(ctl, client);
 
-	for (size_t i = 0; i < all->count; i++)
-		if (all->at[i].client == client)
-			own = &all->at[i];
-		else if (login && all->at[i].login && strcmp(all->at[i].hash, hash) == 0)
-			logins++;
-	if (logins >= CONTROL_LOGINS_PER_TOKEN)
-		return false;
 	if (!own) {
 		all->at = hv_xrealloc(all->at, all->count + 1, sizeof(*all->at));
 		own = &all->at[all->count++];
-		*own = (struct token_client){.client = client, .login = login};
+		*own = (struct token_client){.client = client};
 	}
-	memcpy(own->hash, hash, sizeof(own->hash));
+	snprintf(own->hash, sizeof(own->hash), "%s", token->hash);
+	text_set(&own->who, token->user ? token->user : token->hash);
 	all->alone_us = 0;
 	if (!all->timer)
 		qb_loop_timer_add(ctl->loop, QB_LOOP_LOW, LOOK_MS * QB_TIME_NS_IN_MSEC, ctl,
 				  on_timer, &all->timer);
-	return true;
+	return own;
 }
 
-/* False: tokens have taken their share of the places for host queries and forecasts. */
-static bool note_weight(struct control *ctl, uint64_t client, const char *hash,
-			const Hv__ControlRequest *req)
+/* One caller may take half of the places, and members together leave a quarter to the others. */
+static bool take_place(const struct token_clients *all, struct token_client *own, enum place kind,
+		       size_t places)
+{
+	size_t of_all = 0, of_caller = 0, of_members = 0;
+
+	for (const struct token_client *t = all->at; t < all->at + all->count; t++) {
+		if (t == own || !t->holds[kind])
+			continue;
+		of_all++;
+		of_caller += strcmp(t->who, own->who) == 0;
+		of_members += t->role == NO_ROLE;
+	}
+	own->holds[kind] = of_all < places && of_caller < places / 2 &&
+			   (own->role != NO_ROLE || of_members < places - places / 4);
+	return own->holds[kind];
+}
+
+/* False: the request was refused. */
+static bool take_places(struct control *ctl, const Hv__ControlRequest *req,
+			struct token_client *own, bool is_first)
 {
 	bool heavy = req->body_case == HV__CONTROL_REQUEST__BODY_QUERY ||
 		     req->body_case == HV__CONTROL_REQUEST__BODY_WHAT_IF ||
 		     req->body_case == HV__CONTROL_REQUEST__BODY_BALANCE;
-	struct token_client *own = NULL;
-	size_t of_all = 0, of_token = 0;
-	bool fits;
+	uint64_t client = own->client;
 
-	for (struct token_client *t = ctl->tokens.at; t < ctl->tokens.at + ctl->tokens.count; t++) {
-		if (t->client == client) {
-			own = t;
-		} else if (heavy && t->heavy) {
-			of_all++;
-			of_token += strcmp(t->hash, hash) == 0;
-		}
+	own->holds[PLACE_HEAVY] = false;
+	if (is_first && req->body_case == HV__CONTROL_REQUEST__BODY_ACCESS_SELF &&
+	    !take_place(&ctl->tokens, own, PLACE_WORKER, API_WORKERS_MAX)) {
+		control_token_drop(ctl, client);
+		control_refuse(ctl, client, NULL, HV_LIMIT, "end some of them, or ask another host",
+			       "the token has as many requests and streams on this host as it may");
+		return false;
 	}
-	fits = of_all < CONTROL_HEAVY_OF_TOKENS && of_token < CONTROL_HEAVY_OF_TOKENS / 2;
-	hv_assert(own);
-	own->heavy = heavy && fits;
-	return fits;
+	if (!heavy || take_place(&ctl->tokens, own, PLACE_HEAVY, CONTROL_HEAVY_OF_TOKENS))
+		return true;
+	control_refuse(ctl, client, NULL, HV_TRY_AGAIN, "the same again in a moment",
+		       "too many consoles and slow questions to hosts are open through the API");
+	return false;
 }
 
 /* Whoever has no valid token learns nothing of the cluster, not even why it has no quorum. */
@@ -154,6 +171,7 @@ bool control_token_admit(struct control *ctl, uint64_t client, const Hv__Control
 			 struct view *v, struct rights *ret_rights)
 {
 	_cleanup_free_ char *hash = access_token_hash(req->access_token);
+	bool is_first = !find_client(ctl, client);
 	struct token_client *own;
 	const struct access_token *token = cluster_access_token_by_hash(v->c, hash);
 
@@ -166,14 +184,6 @@ bool control_token_admit(struct control *ctl, uint64_t client, const Hv__Control
 	else if (!is_valid(v, hash))
 		control_refuse(ctl, client, NULL, HV_BAD_TOKEN, TOKEN_HINT,
 			       "the token has expired");
-	else if (!remember(ctl, client, hash,
-			   req->body_case == HV__CONTROL_REQUEST__BODY_ACCESS_SELF))
-		control_refuse(ctl, client, NULL, HV_LIMIT, "end some of them, or ask another host",
-			       "the token has as many requests and streams on this host as it may");
-	else if (!note_weight(ctl, client, hash, req))
-		control_refuse(
-		    ctl, client, NULL, HV_TRY_AGAIN, "the same again in a moment",
-		    "too many consoles and slow questions to hosts are open through the API");
 	else
 		v->token = token;
 	if (!v->token)
@@ -181,11 +191,10 @@ bool control_token_admit(struct control *ctl, uint64_t client, const Hv__Control
 	rights_init(ret_rights, v->c, v->token);
 	v->rights = ret_rights;
 	v->role = ret_rights->role;
-	own = find_client(ctl, client);
-	hv_assert(own);
+	own = remember(ctl, client, v->token);
 	own->role = v->role;
 	v->guest_admin = v->token->guest_admin || v->role == ADMIN;
-	return true;
+	return take_places(ctl, req, own, is_first);
 }
 
 void control_token_filter(struct control *ctl, uint64_t client, const struct view *v,
@@ -225,17 +234,20 @@ void control_token_watch(struct control *ctl, uint64_t client, const struct view
 
 void control_token_drop(struct control *ctl, uint64_t client)
 {
-	struct token_clients *all = &ctl->tokens;
+	struct token_client *own = find_client(ctl, client);
 
-	for (size_t i = 0; i < all->count; i++)
-		if (all->at[i].client == client)
-			all->at[i] = all->at[--all->count];
+	if (!own)
+		return;
+	free(own->who);
+	*own = ctl->tokens.at[--ctl->tokens.count];
 }
 
 void control_token_drop_all(struct control *ctl)
 {
 	if (ctl->tokens.timer)
 		qb_loop_timer_del(ctl->loop, ctl->tokens.timer);
+	for (size_t i = 0; i < ctl->tokens.count; i++)
+		free(ctl->tokens.at[i].who);
 	free(ctl->tokens.at);
 	ctl->tokens = (struct token_clients){0};
 }

@@ -518,7 +518,7 @@ Test(access, a_token_has_a_limit_of_logins_that_spares_others)
 	REQUEST("access_self");
 
 	req.access_token = "viewer";
-	for (uint64_t client = 2; client < 2 + CONTROL_LOGINS_PER_TOKEN; client++)
+	for (uint64_t client = 2; client < 2 + API_WORKERS_MAX / 2; client++)
 		submit(client, &worker, &req);
 	cr_assert_eq(answer->rc, HV_OK);
 	cr_assert_eq(ask_by_token("viewer", req), HV_LIMIT);
@@ -544,6 +544,21 @@ Test(access, tokens_leave_half_of_the_places_for_queries)
 	cr_assert_eq(ask_by_token("viewer", req), HV_TRY_AGAIN);
 	req.access_token = "";
 	cr_assert_neq(ask(&peers[ADMIN], &req), HV_TRY_AGAIN);
+}
+
+Test(access, members_leave_a_quarter_of_the_places)
+{
+	REQUEST("access_self");
+
+	add_token("ann", NO_ROLE, false, 0);
+	add_token("bob", NO_ROLE, false, 0);
+	for (uint64_t client = 2; client < 2 + API_WORKERS_MAX * 3 / 4; client++) {
+		req.access_token = client % 2 ? "ann" : "bob";
+		submit(client, &worker, &req);
+		cr_assert_eq(answer->rc, HV_OK);
+	}
+	cr_assert_eq(ask_by_token("ann", req), HV_LIMIT);
+	cr_assert_eq(ask_by_token("viewer", req), HV_OK);
 }
 
 Test(access, guests_are_a_right_of_its_own_for_a_token)
