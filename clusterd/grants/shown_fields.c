@@ -54,10 +54,22 @@ static bool of_vm(const void *v, void *item)
 	return sight_knows_vm(v, vm_named(v, text_of(item, "name")));
 }
 
+/* The note of `apply` names the VM that this one was cloned from (cli/config/origin.c). */
+static bool has_foreign_origin(const struct view *v, const char *origin)
+{
+	static const char key[] = "\"template\":\"";
+	const char *at = strstr(origin, key), *value = at ? at + strlen(key) : "";
+	_cleanup_free_ char *name = hv_xstrndup(value, strcspn(value, "\""));
+
+	return vm_named(v, name) && !sight_knows_vm(v, vm_named(v, name));
+}
+
 static bool of_shown_vm(const void *v, void *item)
 {
 	Hv__VmShowResponse *show = item;
 
+	if (has_foreign_origin(v, show->origin))
+		message_set(&show->origin, "");
 	keep_known(v, show->templates, &show->n_templates);
 	keep_known(v, show->thin_clones, &show->n_thin_clones);
 	return show->vm && of_vm(v, show->vm);

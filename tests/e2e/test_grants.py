@@ -209,6 +209,11 @@ def test_an_owner_reaches_nothing_else(estate):
     assert cluster.vms()["b"]["priority"] == 0 and "x" not in cluster.vms()
     assert cluster.json("vm", "show", "b")["stop_timeout_s"] == 600
 
+    (estate.lab.shared / "copy.yaml").write_text(f"version: 1\nvms:\n  copy: {{template: {FOREIGN}, project: red, state: stopped}}\n")
+    estate.run("apply /srv/vms/copy.yaml --yes")
+    assert FOREIGN in cluster.json("vm", "show", "copy")["origin"]
+    assert owner.client.get("/v1/vms/copy/status").json()["origin"] == ""
+
     # A backup brings back nothing that an administrator has taken away since.
     estate.lab.exec("host1", "truncate", "-s", "1M", "/srv/vms/lent.raw")
     for give, take, text in (("nic add a br1", "nic remove a 2", "network"),
