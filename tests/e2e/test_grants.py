@@ -209,7 +209,7 @@ def test_an_owner_reaches_nothing_else(estate):
     assert cluster.vms()["b"]["priority"] == 0 and "x" not in cluster.vms()
     assert cluster.json("vm", "show", "b")["stop_timeout_s"] == 600
 
-    (estate.lab.shared / "copy.yaml").write_text(f"version: 1\nvms:\n  copy: {{template: {FOREIGN}, project: red, state: stopped}}\n")
+    (estate.lab.shared / "copy.yaml").write_text(f"format: 1\nvms:\n  copy: {{template: {FOREIGN}, project: red, state: stopped}}\n")
     estate.run("apply /srv/vms/copy.yaml --yes")
     assert FOREIGN in cluster.json("vm", "show", "copy")["origin"]
     assert owner.client.get("/v1/vms/copy/status").json()["origin"] == ""
