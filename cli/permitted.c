@@ -17,10 +17,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A clusterd without roles answers root only. */
+/* A clusterd without roles answers root only. A later release's role counts as a viewer's. */
 static struct caller asker_of(const Hv__StatusResponse *s)
 {
-	return (struct caller){.role = *s->role ? role_named(s->role) : ADMIN,
+	enum role role = *s->role ? role_named(s->role) : ADMIN;
+	bool is_unknown = role == NO_ROLE && strcmp(s->role, role_name(NO_ROLE)) != 0;
+
+	return (struct caller){.role = is_unknown ? VIEWER : role,
 			       .granted = role_named(s->granted),
 			       .guest_admin = s->guest_admin};
 }
