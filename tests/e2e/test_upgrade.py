@@ -231,6 +231,8 @@ def test_from_the_release_of_level(lab, cluster, level):
     else:
         run_tasks_across_releases(cluster)
     assert guests[0] in cluster.run("vm", "show", guests[0]).stdout
+    for line in ("project add web", f"access grant add group:web owner --vm {guests[0]}"):
+        assert "level 18" in cluster.run(*line.split(), host="host1", check=False).stderr
     same_state(cluster, lab.hosts)
 
     lab.off("host3")
@@ -247,6 +249,10 @@ def test_from_the_release_of_level(lab, cluster, level):
     cluster.run("upgrade", "finish")
     assert cluster.json("upgrade")["level"] == this_level()
     cluster.run("vm", "set", guests[0], "max_vcpus=2")
+    for line in ("project add web --max-vcpus 1", f"project assign web {guests[0]}", "access grant add group:web owner --project web"):
+        cluster.run(*line.split())
+    assert [cluster.json("access", "explain", "group:web", name)["role"] for name in guests] == ["owner", "none"]
+    assert "quota" in cluster.run("vm", "set", guests[0], "vcpus=2", check=False).stderr
     places = [one["path"] for one in cluster.json("storage")["storages"]]
     assert places or level < 4
     wait_until(lambda: sorted(one["place"] for one in cluster.json("storage", "list")["storages"]
