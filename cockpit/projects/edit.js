@@ -39,7 +39,7 @@ export const ALLOWANCES = [
 ];
 
 /** @param {string} name of an allowed item */
-export const itemLabel = (name) => name.replace(/^(.*):\*$/, "all of $1");
+export const itemLabel = (name) => name.replace(/^(.*):\*$/, "all ISOs of $1");
 
 /** @param {Values} values @param {string} option */
 function ticked(values, option) {

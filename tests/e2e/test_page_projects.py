@@ -91,7 +91,7 @@ def make_a_project(cluster, page):
     assert "Project" not in page.text("main") and "Assign to project" not in page.menu_of(FOREIGN)
     page.click("link", "Projects")
     page.press("Add project")
-    for name in "team-lan", "team", FOREIGN, "gold", "all of team", "team-nas":
+    for name in "team-lan", "team", FOREIGN, "gold", "all ISOs of team", "team-nas":
         page.click("checkbox", name)
     page.answer({"Name": "web", "Description": "The shop", "VMs": "3", "Memory": "1G", "Storage for new VMs": "team", "Tags": "a, b"})
     judge_looks(page, "project-dialog")
