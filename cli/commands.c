@@ -208,8 +208,7 @@ char *command_word(const struct command *command, size_t i)
 			return hv_xstrndup(word, len);
 		word += len;
 	}
-	repeats =
-	    len > 3 && (strncmp(last + len - 3, "...", 3) == 0 || strcmp(last, "VM...]") == 0);
+	repeats = last && strstr(last, "...") && !strstr(last, ",...");
 	return repeats ? hv_xstrndup(last, len) : NULL;
 }
 

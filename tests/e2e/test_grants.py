@@ -236,11 +236,12 @@ def test_a_restore_takes_no_vm_out_of_its_project(estate):
 def test_an_owner_who_also_views_the_cluster(estate):
     owner = Member(estate, "ann", "viewer")
     estate.run("access grant add token:ann owner --project red", f"settings set vm_folder /srv/vms/{MARK}")
-    xml = re.sub("<graphics ", f"<graphics passwd='{MARK}' ", estate.cluster.json("vm", "show", "base", "--xml")["xml"])
-    (estate.lab.shared / "base.xml").write_text(xml)
-    estate.run("vm edit base /srv/vms/base.xml")
-    assert "passwd" in owner.run("vm clone base x --dry-run")
-    for line in ("vm clone base a --wait", "vm backup a --wait", "vm remove a --delete-disks --yes --wait", "vm restore a --wait",
+    owner.run("vm clone base a --wait")
+    xml = estate.cluster.json("vm", "show", "a", "--xml")["xml"]
+    (estate.lab.shared / "a.xml").write_text(xml.replace("<graphics ", f"<graphics passwd='{MARK}' "))
+    estate.run("vm edit a /srv/vms/a.xml")
+    assert "passwd" in owner.run("vm clone a x --dry-run")
+    for line in ("vm backup a --wait", "vm remove a --delete-disks --yes --wait", "vm restore a --wait",
                  "disk remove a vda --delete --yes", "vm remove a --delete-disks --yes --wait", "help disk add"):
         owner.run(line)
     assert "a" not in estate.cluster.vms()

@@ -21,6 +21,17 @@ static void expect_types(const char *owner, const char *form)
 		cr_expect(type, "%s: a name in '%s' is not in cli/types.c", owner, form);
 }
 
+/* The gate leaves a word without a type to administrators. */
+Test(cli_types, the_last_word_that_a_grant_allows_has_one)
+{
+	for (size_t i = 0; i < command_count(); i++) {
+		const struct command *c = command_at(i);
+		_cleanup_free_ char *word = c->max_args ? command_word(c, c->max_args - 1) : NULL;
+
+		cr_expect(word || !c->max_args || !c->by_grant, "%s %s", c->group, c->name);
+	}
+}
+
 Test(cli_types, each_word_option_and_key_has_one)
 {
 	struct key key;
