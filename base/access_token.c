@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/access_token.h"
 
+#include "base/sha256.h"
 #include "base/text.h"
 #include "proto/api.h"
 
-#include <nettle/sha2.h>
 #include <sys/random.h>
 
 char *access_token_new(void)
@@ -21,10 +21,7 @@ char *access_token_new(void)
 char *access_token_hash(const char *token)
 {
 	uint8_t digest[SHA256_DIGEST_SIZE];
-	struct sha256_ctx sha;
 
-	sha256_init(&sha);
-	sha256_update(&sha, strlen(token), (const uint8_t *)token);
-	sha256_digest(&sha, sizeof(digest), digest);
+	sha256_of(token, strlen(token), digest);
 	return hex_of(digest, sizeof(digest));
 }

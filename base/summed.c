@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/summed.h"
 
+#include "base/sha256.h"
 #include "base/text.h"
-
-#include <nettle/sha2.h>
 
 static char *sum_of(const void *body, size_t len)
 {
 	uint8_t digest[SHA256_DIGEST_SIZE];
-	struct sha256_ctx sha;
 
-	sha256_init(&sha);
-	sha256_update(&sha, len, body);
-	sha256_digest(&sha, sizeof(digest), digest);
+	sha256_of(body, len, digest);
 	return hex_of(digest, sizeof(digest));
 }
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/token.h"
 
+#include "base/sha256.h"
 #include "proto/wire.h"
 #include "setup/address.h"
 
 #include <gnutls/crypto.h>
 #include <nettle/base64.h>
-#include <nettle/sha2.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -36,11 +36,7 @@ bool token_new(struct token *ret)
 
 void token_hash(const void *secret, size_t len, uint8_t ret[32])
 {
-	struct sha256_ctx sha;
-
-	sha256_init(&sha);
-	sha256_update(&sha, len, secret);
-	sha256_digest(&sha, SHA256_DIGEST_SIZE, ret);
+	sha256_of(secret, len, ret);
 }
 
 /* ---------------------------------------------------------------- writing */

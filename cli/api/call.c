@@ -2,6 +2,7 @@
 #include "cli/api/call.h"
 
 #include "base/file.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "base/text_decode.h"
 #include "base/frame_io.h"
@@ -12,7 +13,6 @@
 
 #include <inttypes.h>
 #include <jansson.h>
-#include <nettle/sha2.h>
 #include <stdarg.h>
 
 #define LOGIN_MS 10000
@@ -174,13 +174,10 @@ bool call_begin(struct call *call, unsigned status, const char *type)
 
 char *version_of(const char *data, size_t len)
 {
-	uint8_t digest[VERSION_BYTES];
-	struct sha256_ctx sha;
+	uint8_t digest[SHA256_DIGEST_SIZE];
 
-	sha256_init(&sha);
-	sha256_update(&sha, len, (const uint8_t *)data);
-	sha256_digest(&sha, sizeof(digest), digest);
-	return hex_of(digest, sizeof(digest));
+	sha256_of(data, len, digest);
+	return hex_of(digest, VERSION_BYTES);
 }
 
 /* Adds the ETag. True: the client has this answer already. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/login/flow.h"
 
+#include "base/sha256.h"
 #include "cli/login/claims.h"
 #include "proto/api.h"
 #include "proto/message.h"
@@ -8,7 +9,6 @@
 
 #include <ctype.h>
 #include <nettle/base64.h>
-#include <nettle/sha2.h>
 
 #define DOWN_HINT "later, or log in with an access token"
 #define AUTH_METHODS "token_endpoint_auth_methods_supported"
@@ -30,12 +30,9 @@ static char *digest_of(const char *text)
 	char *encoded = hv_xcalloc(2, SHA256_DIGEST_SIZE);
 	uint8_t digest[SHA256_DIGEST_SIZE];
 	struct base64_encode_ctx encoder;
-	struct sha256_ctx sha;
 	size_t len;
 
-	sha256_init(&sha);
-	sha256_update(&sha, strlen(text), (const uint8_t *)text);
-	sha256_digest(&sha, sizeof(digest), digest);
+	sha256_of(text, strlen(text), digest);
 	base64url_encode_init(&encoder);
 	len = base64_encode_update(&encoder, encoded, sizeof(digest), digest);
 	base64_encode_final(&encoder, encoded + len);
