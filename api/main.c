@@ -57,7 +57,7 @@ static int poller_event(struct lws *wsi, enum lws_callback_reasons why, void *us
 {
 	struct epoll_event event;
 
-	/* One at a time, so that no event outlives its descriptor. */
+	/* Events are fetched singly, so that none outlives its descriptor. */
 	for (int i = 0; why == LWS_CALLBACK_RAW_RX_FILE && i < EVENTS_AT_ONCE &&
 			epoll_wait(server.listener.epoll_fd, &event, 1, 0) == 1;
 	     i++) {
@@ -101,7 +101,7 @@ static struct lws_context *start_library(void)
 		       LWS_SERVER_OPTION_IGNORE_MISSING_CERT};
 	struct lws_context *context;
 
-	/* It would log each client's failed handshake. */
+	/* libwebsockets would log each client's failed handshake. */
 	lws_set_log_level(0, NULL);
 	context = lws_create_context(&info);
 	server.vhost = context ? lws_create_vhost(context, &info) : NULL;

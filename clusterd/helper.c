@@ -27,7 +27,7 @@ static void make_ordinary(pid_t pid)
 	_cleanup_close_ int fd = open(path, O_RDWR | O_CLOEXEC);
 	char first;
 
-	/* It may have chosen a higher score or niceness by now. */
+	/* The helper may have chosen a higher score or niceness by now. */
 	if (fd >= 0 && read(fd, &first, 1) == 1 && first == '-' && lseek(fd, 0, SEEK_SET) == 0)
 		fd_write_all(fd, "0", 1);
 	sched_setscheduler(pid, SCHED_OTHER, &(struct sched_param){0});

@@ -183,7 +183,7 @@ enum hv_rc pki_renew_sign(const char *dir, const char *certificate, const char *
 	return HV_OK;
 }
 
-/* One use's files. */
+/* The files of a certificate for one use. */
 struct installed {
 	char *cert_file, *ca_file;
 	gnutls_datum_t cert_pem, ca_pem;

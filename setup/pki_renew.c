@@ -83,7 +83,7 @@ static enum hv_rc sign(const char *certificate, struct pki_renewal *ret, char **
 
 /* ---- libvirtd */
 
-/* It does not start with a certificate that has ended, and systemd gives up soon. */
+/* libvirtd does not start with an expired certificate, and systemd gives up soon. */
 static void revive_libvirtd(void)
 {
 	char ignored[8];

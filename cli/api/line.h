@@ -22,7 +22,7 @@ struct line {
 	bool gives_stream; /* its standard output is a file, or goes on for ever */
 };
 
-/* What a request says beside its values. */
+/* A request's parameters that are no words or options of its command. */
 struct line_wishes {
 	bool json;
 	uint64_t upload_bytes;

@@ -2,7 +2,7 @@
 /*
  * session_child.h - the process that runs a session's command.
  *
- * It asks for files, and hands them over, by ApiPieces on descriptor 3. Its messages are those for
+ * The child gets and returns files as ApiPieces on descriptor 3. Its messages are those for
  * the client, except {"passed": ...}. A file comes as the client's text, then data up to `end`.
  */
 #ifndef HV_CLI_API_SESSION_CHILD_H

@@ -52,7 +52,7 @@ static json_t *replica_object(const Hv__ReplicaInfo *r)
 	return object;
 }
 
-/* One VM's list is an error if the VM has no replica, and its own view is not. */
+/* `replica list VM` fails for a VM without a replica, so this asks `vm show`. */
 static enum hv_rc fetch_one(struct present *p, const char *name, json_t *into)
 {
 	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;

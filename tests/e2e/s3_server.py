@@ -44,7 +44,7 @@ def installed(name, *packages):
     with alone(home):
         if not (home / "done").exists():
             if not shutil.which("micromamba"):
-                pytest.skip(f"the S3 server needs {name}, or micromamba to install it")
+                pytest.skip(f"the test needs {name}, or micromamba to install it")
             shutil.rmtree(home / "env", ignore_errors=True)
             subprocess.run(["micromamba", "create", "-q", "-y", "-p", home / "env", "--override-channels", "-c", "conda-forge",
                             *packages], check=True)

@@ -25,7 +25,7 @@ static void check_request(const struct request *r)
 		hv_assert(strlen(r->origin) == strlen("https://") + strlen(r->host));
 }
 
-/* What the frames say if they come `step` bytes at a time. */
+/* Decodes frames that come `step` bytes at a time. */
 static void read_frames(const uint8_t *data, size_t size, size_t step, struct buffer *said)
 {
 	_cleanup_free_ uint8_t *bytes = hv_xmemdup(data, size);
