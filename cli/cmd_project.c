@@ -61,7 +61,34 @@ static char *use_text(const Hv__ProjectInfo *p, const struct amount *a)
 
 /* ---- changes */
 
-static void warn_of_excess(struct cli *cli)
+/* Its new owners get what the VM has, such as a way into another team's network. */
+static void warn_of_unlisted(struct cli *cli, const Hv__ProjectInfo *p, char *name)
+{
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_buffer_ struct buffer kept = {0};
+
+	query.name = name;
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base, &r) !=
+		HV_OK ||
+	    !r->vm_show->vm)
+		return;
+	for (size_t i = 0; i < r->vm_show->n_nics; i++) {
+		const Hv__NicInfo *nic = r->vm_show->nics[i];
+
+		if (!texts_have(p->networks, p->n_networks, nic->network))
+			buffer_join(&kept, ", ", "network %s",
+				    *nic->network ? nic->network : nic->source);
+	}
+	for (size_t i = 0; i < r->vm_show->vm->n_tags; i++)
+		if (!texts_have(p->tags, p->n_tags, r->vm_show->vm->tags[i]))
+			buffer_join(&kept, ", ", "tag %s", r->vm_show->vm->tags[i]);
+	if (kept.len)
+		cli_notice(cli, NOTICE_COMMAND_WARNING,
+			   "%s keeps what project %s does not list: %s", name, p->name, kept.data);
+}
+
+static void warn_of_excess(struct cli *cli, const Hv__Command *command)
 {
 	Hv__ProjectListRequest query = HV__PROJECT_LIST_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
@@ -80,6 +107,10 @@ static void warn_of_excess(struct cli *cli)
 				   "but get no more",
 				   query.name, a->title, use);
 	}
+	if (command->body_case == HV__COMMAND__BODY_PROJECT_ASSIGN)
+		for (size_t i = 0; i < command->project_assign->n_vms; i++)
+			warn_of_unlisted(cli, r->project_list->projects[0],
+					 command->project_assign->vms[i]);
 }
 
 static enum hv_rc project_send(struct cli *cli, Hv__Command *command, const char *done)
@@ -92,7 +123,7 @@ static enum hv_rc project_send(struct cli *cli, Hv__Command *command, const char
 		    cli, command,
 		    &(struct request_words){subject, done, "hvcluster project list", NULL, NULL});
 	if (rc == HV_OK)
-		warn_of_excess(cli);
+		warn_of_excess(cli, command);
 	return rc;
 }
 
