@@ -48,9 +48,12 @@ static Hv__ProjectInfo *info_of(const struct view *v, const struct project *p,
 	message_set(&info->name, p->name);
 	message_set(&info->description, p->description);
 	message_set(&info->role, role_name(role));
-	info->quota = amounts_of(&p->quota);
-	info->used = amounts_of(&tally->used);
-	info->unmeasured_vms = tally->unmeasured;
+	/* The use tells of the project's other VMs. An owner meets it in refusals anyway. */
+	if (role != NO_ROLE || !v->rights || v->rights->best >= OWNER) {
+		info->quota = amounts_of(&p->quota);
+		info->used = amounts_of(&tally->used);
+		info->unmeasured_vms = tally->unmeasured;
+	}
 #define X(list) texts_set(&info->list, &info->n_##list, p->list, p->n_##list);
 	PROJECT_LISTS(X)
 #undef X
