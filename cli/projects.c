@@ -133,6 +133,21 @@ bool project_prefer_storage(struct cli *cli, const struct project_choice *choice
 	return false;
 }
 
+char *project_only_target(struct cli *cli, const char *vm)
+{
+	_cleanup_free_ char *its = project_binds_caller(cli) ? project_of_vm(cli, vm) : NULL;
+	Hv__ProjectListRequest query = HV__PROJECT_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	query.name = its;
+	if (!its || !*its ||
+	    cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_PROJECT_LIST, &query.base, &r) !=
+		HV_OK ||
+	    !r->project_list->n_projects || r->project_list->projects[0]->n_backup_targets != 1)
+		return NULL;
+	return hv_xstrdup(r->project_list->projects[0]->backup_targets[0]);
+}
+
 /* ---- the request */
 
 enum hv_rc project_for_new_vm(struct cli *cli, Hv__VmAdd *add)

@@ -25,6 +25,8 @@ enum hv_rc project_choose(struct cli *cli, const char *original, struct project_
 /* Moves a default --storage to the project's first that `fits`; NULL: a folder. False: none does. */
 bool project_prefer_storage(struct cli *cli, const struct project_choice *choice,
 			    bool (*fits)(const char *place, const void *user), const void *user);
+/* The only backup target that the VM's project allows the caller (malloc'ed); or NULL. */
+char *project_only_target(struct cli *cli, const char *vm);
 /* Sets add->project. */
 enum hv_rc project_for_new_vm(struct cli *cli, Hv__VmAdd *add);
 /* The disks of `vm`, or else those in `xml` on `node` ("": this host). A failure is a warning. The caller frees. */

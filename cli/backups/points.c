@@ -6,6 +6,7 @@
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/projects.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -22,6 +23,7 @@ static enum hv_rc vm_command(struct cli *cli, Hv__Command *command, const char *
 enum hv_rc cmd_vm_backup(struct cli *cli)
 {
 	_cleanup_free_ char *subject = hv_xasprintf("vm %s", cli->args[0]);
+	_cleanup_free_ char *only = NULL;
 	_cleanup_lookup_ struct lookup l = {0};
 	const Hv__BackupTargetInfo *target = NULL;
 	Hv__Command command = HV__COMMAND__INIT;
@@ -30,12 +32,14 @@ enum hv_rc cmd_vm_backup(struct cli *cli)
 
 	if (rc == HV_OK && cli->options.full)
 		rc = lookup_gate(cli, GATE_BACKUP_CARE);
-	if (rc == HV_OK)
+	if (rc == HV_OK && !cli->options.target)
+		only = project_only_target(cli, cli->args[0]);
+	if (rc == HV_OK && !only)
 		rc = lookup_target(cli, &l, &target);
 	if (rc != HV_OK)
 		return rc;
 	body.name = (char *)cli->args[0];
-	body.target = target->name;
+	body.target = target ? target->name : only;
 	body.full = cli->options.full;
 	command.body_case = HV__COMMAND__BODY_VM_BACKUP;
 	command.vm_backup = &body;

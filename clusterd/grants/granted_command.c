@@ -102,8 +102,7 @@ static struct answer check_point(const struct cluster *c, const Hv__Command *cmd
 	_cleanup_rights_ struct rights r = {0};
 
 	rights_init(&r, c, cluster_access_token_by_hash(c, cmd->grantee));
-	if (rights_on_uuid(&r, files->backup->uuid) < OWNER ||
-	    !grant_allows_target(c, files->backup->uuid, files->backup->target))
+	if (rights_on_uuid(&r, files->backup->uuid) < OWNER)
 		return answer_not_granted("this backup");
 	/* Only root can ask the other sites (cli/backups/restore_sites.h). */
 	if (cluster_peer_sites(c)->n_peers &&
@@ -202,9 +201,14 @@ static struct answer check_planned_change(const struct cluster *c, const Hv__VmT
 	    message_unpack(&hv__vm_change__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
 	const struct project *p = cluster_project(c, vm->project);
+	struct answer a =
+	    *change->new_file ? granted_place(c, p, p ? NULL : vm, change->new_file) : answer_ok(0);
 
-	return *change->new_file ? granted_place(c, p, p ? NULL : vm, change->new_file)
-				 : answer_ok(0);
+	if (a.rc != HV_OK && p && p->n_storages) {
+		free(a.hint);
+		a.hint = hv_xasprintf("the same command with storage=%s", p->storages[0]);
+	}
+	return a;
 }
 
 /* ---- all tasks */

@@ -70,9 +70,6 @@ static struct answer check_backups(const struct view *v, uint32_t kind, Hv__Back
 	if (rights_on_uuid(v->rights, uuid) < OWNER)
 		return answer_no(HV_NOT_PERMITTED, GRANTED_HINT,
 				 "only its owner may read the backups of VM '%s'", asked->vm);
-	if (!grant_allows_target(v->c, uuid, asked->target))
-		return answer_not_listed(project_of_uuid(v->c, uuid), "backup target",
-					 asked->target);
 	message_set(&asked->vm, uuid);
 	return kind == HV_QUERY_BACKUP_PLAN ? granted_restore(v, asked) : a;
 }

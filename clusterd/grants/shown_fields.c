@@ -174,7 +174,7 @@ static const struct sieve_row rows[] = {
 	ROW(backup_run_info, "*,~text", NULL),
 	ROW(boot_test_info, "*,~text", NULL),
 	ROW(backup_targets_response, "targets", NULL),
-	ROW(backup_target_info, "name,writer,as_of_wall_ms,keep_removed_days,removed", of_target),
+	ROW(backup_target_info, "name,writer,parallel,as_of_wall_ms,keep_removed_days,removed", of_target),
 	ROW(removed_vm_backups, "*", by_uuid),
 
 	ROW(project_list_response, "projects,more", NULL),

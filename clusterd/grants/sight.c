@@ -42,16 +42,16 @@ bool sight_has_network(const struct view *v, const char *name)
 	return !view_is_member(v);
 }
 
+/* Also one that no project lists, if a job or a former project has put a VM's backups there. */
 bool sight_has_target(const struct view *v, const char *name)
 {
-	for (size_t i = 0; view_is_member(v) && i < v->rights->n_grants; i++) {
-		const struct grant *g = v->rights->grants[i];
-		const struct project *p = cluster_project(v->c, g->project);
-
-		if (*g->uuid ? grant_allows_target(v->c, g->uuid, name)
-			     : project_lists(p, backup_targets, name))
+	for (size_t i = 0; view_is_member(v) && i < v->rights->n_projects; i++)
+		if (project_lists(v->rights->projects[i], backup_targets, name))
 			return true;
-	}
+	for (size_t i = 0; view_is_member(v) && i < cluster_vm_count(v->c); i++)
+		if (grant_target_has(cluster_vm_at(v->c, i), name) &&
+		    sight_has_vm(v, cluster_vm_at(v->c, i)))
+			return true;
 	return !view_is_member(v);
 }
 

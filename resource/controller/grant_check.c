@@ -51,15 +51,20 @@ struct answer grant_check_vm(const struct rights *r, const char *name, enum role
 
 /* ---- what a command names */
 
-bool grant_allows_target(const struct cluster *c, const char *uuid, const char *target)
+bool grant_target_has(const struct vm *vm, const char *target)
 {
-	const struct project *p = project_of_uuid(c, uuid);
-	const struct vm *vm = p ? NULL : cluster_vm(c, uuid);
-
-	for (size_t i = 0; vm && i < vm->backup.n_records; i++)
+	for (size_t i = 0; i < vm->backup.n_records; i++)
 		if (strcmp(vm->backup.records[i].target, target) == 0)
 			return true;
-	return project_lists(p, backup_targets, target);
+	return false;
+}
+
+/* A VM without a project may use the targets that have its backups. */
+static struct answer check_target(const struct project *p, const struct vm *vm, const char *target)
+{
+	if (p ? project_lists(p, backup_targets, target) : grant_target_has(vm, target))
+		return answer_ok(0);
+	return answer_not_listed(p, "backup target", target);
 }
 
 /* Taking a tag away counts, too: the VM would leave the jobs and rules of that tag. */
@@ -163,9 +168,7 @@ static struct answer check_words(const struct cluster *c, const Hv__Command *cmd
 	case HV__COMMAND__BODY_VM_RESTART:
 		return check_grace(cmd->vm_restart->timeout_s);
 	case HV__COMMAND__BODY_VM_BACKUP:
-		return grant_allows_target(c, vm->uuid, cmd->vm_backup->target)
-			   ? answer_ok(0)
-			   : answer_not_listed(p, "backup target", cmd->vm_backup->target);
+		return check_target(p, vm, cmd->vm_backup->target);
 	case HV__COMMAND__BODY_VM_SET:
 		return check_attributes(c, p, vm->tags, cmd->vm_set->attributes,
 					cmd->vm_set->n_attributes);

@@ -56,7 +56,7 @@ class Estate:
     def __init__(self, lab, cluster):
         self.lab, self.cluster = lab, cluster
         lab.exec("host1", "sh", "-ec", f"""
-            mkdir {FOLDER} /srv/vms/{MARK}; cd {FOLDER}
+            mkdir {FOLDER} /srv/vms/{MARK} /srv/vms/blue; cd {FOLDER}
             ip link add br0 up type bridge; ip link add br1 up type bridge
             qemu-img create -f qcow2 os.qcow2 8M; qemu-img create -f qcow2 {MARK}.qcow2 8M; truncate -s 1M tools.iso""")
         self.run(f"storage add new {FOLDER}", f"storage add {MARK} /srv/vms/{MARK}", "network add lan --bridge br0",
@@ -231,6 +231,21 @@ def test_a_restore_takes_no_vm_out_of_its_project(estate):
     owner.refused("vm restore a --project red --wait", "another project")
     owner.run("vm restore a --wait")
     assert [estate.cluster.vms()["a"][key] for key in ("project", "priority")] == ["blue", 9]
+
+
+def test_a_vm_brings_its_backups_into_a_project(estate):
+    estate.run("vm clone base a --wait", "vm backup a --wait", "backups target add own /srv/vms/own", "storage add blue /srv/vms/blue",
+               "project add blue --storage blue --target own")
+    warnings = estate.cluster.run("project", "assign", "blue", "a").stderr
+    assert "network lan" in warnings and "tag gold" in warnings
+    owner = Member(estate, "bob", "owner", "--project blue")
+    owner.run("vm restore a --replace --yes --wait")
+    owner.refused("vm backup a --target nas", "may not use")
+    owner.refused("disk add a 8M", "storage=")
+    owner.run("vm backup a --wait")
+    assert len(owner.json("backups list")["points"]) == 2
+    fence = Member(estate, "fence", "operator", "--vm a")
+    assert fence.json("project list")["projects"][0]["used"] is None and fence.client.get("/metrics").status == 200
 
 
 def test_an_owner_who_also_views_the_cluster(estate):
