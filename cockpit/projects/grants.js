@@ -79,7 +79,7 @@ function explanationView({ project, role, cluster_role: onCluster, grants, group
         ["The VM's project", project || "none"],
         ["Groups", groups.join(", ")],
         ["Grants", grants.length ? grants.map((grant) => h("div", {}, `${grant.who} is ${grant.role} of ${scopeText(grant)}`)) : "none"],
-        ["May run", allowed.join(", ") || "nothing"],
+        ["May run", allowed.length ? h("details", {}, h("summary", {}, count(allowed.length, "command")), allowed.join(", ")) : "nothing"],
         ["Remark", remark && prose(remark)],
     ]);
 }

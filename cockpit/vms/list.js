@@ -85,7 +85,7 @@ const BACKUP_COLUMN = { title: "Backup", class: "vm-extra vm-backup", cell: back
 
 /** @type {Column} */
 const PROJECT_COLUMN =
-    { title: "Project", class: "vm-extra", width: "7rem", cell: (vm) => projectLink(vm.project), sort: (vm) => vm.project };
+    { title: "Project", class: "vm-project", width: "7rem", cell: (vm) => projectLink(vm.project), sort: (vm) => vm.project };
 
 /** @type {Column} */
 const PRIORITY_COLUMN =
