@@ -55,7 +55,8 @@ const plain = (names) => names.map((name) => [name, name]);
 
 /** @param {string} kind @param {Project} project */
 function imagesOf(kind, { images: allowed }) {
-    return allowed.length ? images(kind).filter(([id]) => allowed.includes(id) || allowed.includes(id.replace(/:.*/, ":*"))) : [];
+    const lists = (/** @type {string} */ id) => allowed.includes(id) || (kind === "iso" && allowed.includes(id.replace(/:.*/, ":*")));
+    return allowed.length ? images(kind).filter(([id]) => lists(id)) : [];
 }
 
 const systemChoices = () => systems().map(({ name, title }) => [name, title]);
