@@ -271,7 +271,7 @@ def have_a_role_on_each_vm(api, page):
     assert not page.all("button", "Create VM")
     page.click("checkbox", "Select all")
     page.do("Take snapshot", {"Name": "mine"}, "Actions for the selection")
-    page.wait_text("accepted for 1 of 1 VM")
+    page.expect("third", snapshots=1)
     assert page.script("return offences") == []
     page.become(viewer)
     page.wait_text(FOREIGN, "table")
