@@ -12,8 +12,10 @@ from labkit import wait_until
 from s3_server import inside
 
 ADDRESS = "127.0.0.1", 2049
+# Without CAP_SYS_RESOURCE version 6 needs Allow_Set_Io_Flusher_Fail. Version 4 only warns of that key.
 CONF = """
-NFS_CORE_PARAM {{ Protocols = 4; Bind_addr = 127.0.0.1; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }}
+NFS_CORE_PARAM {{ Protocols = 4; Bind_addr = 127.0.0.1; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false;
+                  Allow_Set_Io_Flusher_Fail = true; }}
 NFS_KRB5 {{ Active_krb5 = false; }}
 NFSV4 {{ Lease_Lifetime = 120; Graceless = true; RecoveryRoot = {folder}; Only_Numeric_Owners = true; DomainName = lab; }}
 EXPORT {{ Export_Id = 1; Path = {folder}/vms; Pseudo = /vms; Access_Type = RW; Squash = None; SecType = sys; FSAL {{ Name = VFS; }} }}

@@ -16,7 +16,7 @@ nas_up() {
     local folder=$DISKS/nas-$1
     mkdir -p "$folder"
     cat >"$folder/conf" <<TEXT
-NFS_CORE_PARAM { Protocols = 4; Bind_addr = $1; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }
+NFS_CORE_PARAM { Protocols = 4; Bind_addr = $1; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; Allow_Set_Io_Flusher_Fail = true; }
 NFS_KRB5 { Active_krb5 = false; }
 NFSV4 { Lease_Lifetime = $NAS_LEASE_S; Graceless = true; RecoveryRoot = $folder; Only_Numeric_Owners = true; DomainName = lab;
         Minor_Versions = $2; }
