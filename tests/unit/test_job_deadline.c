@@ -12,7 +12,6 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/random.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -135,11 +134,12 @@ Test(job_deadline, qemu_img_shows_progress_within_its_first_percent_of_16_tib, .
 
 /* ---- a QEMU that ends. The test program plays one, in a process that it starts from itself. */
 
+/* getrandom() of glibc 2.41 stays in user space. */
 static void *work_in_kernel(void *unused)
 {
 	static char bytes[1 << 20];
 
-	while (getrandom(bytes, sizeof(bytes), 0) > 0)
+	while (syscall(SYS_getrandom, bytes, sizeof(bytes), 0) > 0)
 		continue;
 	_exit(1);
 }
