@@ -232,13 +232,18 @@ static struct project_amounts wish_of_add(const struct cluster *c, const Hv__VmA
 	return wish;
 }
 
+static bool is_by_grant(const Hv__Command *cmd)
+{
+	return cmd->grantee && *cmd->grantee;
+}
+
 /* An administrator may always bring back what the cluster has lost. */
 static bool is_bound(const Hv__Command *cmd)
 {
 	if (cmd->body_case == HV__COMMAND__BODY_VM_ADD)
 		return !cmd->vm_add->restored;
 	return cmd->body_case == HV__COMMAND__BODY_VM_TASK &&
-	       (*cmd->grantee || cmd->vm_task->new_uuid ||
+	       (is_by_grant(cmd) || cmd->vm_task->new_uuid ||
 		strcmp(cmd->vm_task->kind, task_restore.name) != 0);
 }
 
@@ -285,7 +290,7 @@ void quota_reserve(struct cluster *c, const Hv__Command *cmd)
 	if (!vm || !vm->task)
 		return;
 	vm_touch(c, vm);
-	vm->task->by_grant = *cmd->grantee;
+	vm->task->by_grant = is_by_grant(cmd);
 	if (!vm->project)
 		return;
 	wish = wish_of_task(c, vm, task);
