@@ -15,7 +15,7 @@
 		     "network_config,macs,addresses,origin,os"
 #define CREATE_FIELDS                                                                              \
 	NEW_VM_FIELDS                                                                              \
-	    ",image,cdrom,more_cdroms,uefi,cpu_xml,disk_bus,nic_model,secure_boot,tpm,boot"
+	",image,cdrom,more_cdroms,uefi,cpu_xml,disk_bus,nic_model,secure_boot,tpm,boot"
 #define CLONE_FIELDS NEW_VM_FIELDS ",thin,live,snapshot"
 
 static const struct storage *own_storage(const struct rights *r, const char *place)

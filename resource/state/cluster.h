@@ -131,7 +131,7 @@ struct journal_line {
 	char *object;		 /* "vm web1", "node host2", "cluster" */
 	char *from, *to, *cause; /* behind it, in the same block */
 	char *source, *target;	 /* likewise: the hosts of a VM's move, else "" */
-	char *uuid; /* likewise: of the VM that `object` names, else "" */
+	char *uuid;		 /* likewise: of the VM that `object` names, else "" */
 	enum severity severity;
 };
 

@@ -75,11 +75,11 @@
 	X(staying_vm)                                                                              \
 	X(storage_drain)                                                                           \
 	X(copy_holder)                                                                             \
-	X(project_amounts) \
-	X(project) \
-	X(former_vm) \
-	X(grant) \
-	X(projects) \
+	X(project_amounts)                                                                         \
+	X(project)                                                                                 \
+	X(former_vm)                                                                               \
+	X(grant)                                                                                   \
+	X(projects)                                                                                \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
 	X(access_token)                                                                            \

@@ -156,7 +156,8 @@ static void save_with_rights(void)
 {
 	assign_spare("shop");
 	send_freed(old, backup_grant(&(struct grant){"group:web", "shop", "", .role = OWNER}));
-	send_freed(old, backup_grant(&(struct grant){"user:al", "", vm(old, "web1")->uuid, .role = VIEWER}));
+	send_freed(old, backup_grant(
+			    &(struct grant){"user:al", "", vm(old, "web1")->uuid, .role = VIEWER}));
 	save(backup_of(old->c, "demo", 1700000000000));
 }
 

@@ -317,7 +317,8 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 	"host list,host show,vm snapshot list,settings list,settings show,backups job "            \
 	"list,backups job show,backups target list,backups target show,site show,replica "         \
 	"show,fence show,network show,rule show,tag show,template list,"                           \
-	"vm stats,host stats,storage stats,op history,api show,api ca,export,project list,project show,"
+	"vm stats,host stats,storage stats,op history,api show,api ca,export,project "             \
+	"list,project show,"
 #define OF_OPERATORS                                                                               \
 	"vm start,vm stop,vm migrate,vm save,vm pause,vm resume,vm reboot,vm reset,vm lock,"       \
 	"vm restart,vm unlock,vm time --sync,node drain,node resume,node release,fence test,op "   \
