@@ -216,6 +216,8 @@ static struct answer check_planned_change(const struct cluster *c, const Hv__VmT
 static struct answer check_data(const struct cluster *c, const struct task_kind *kind,
 				const struct vm *vm, const void *data)
 {
+	if (!data)
+		return answer_ok(0);
 	if (kind == &task_change)
 		return check_change(c, vm, data);
 	if (kind == &task_resize)
@@ -228,7 +230,7 @@ static struct answer check_data(const struct cluster *c, const struct task_kind 
 		return hv_uuid_valid(((const Hv__VmRename *)data)->name)
 			   ? answer_not_granted(UUID_AS_NAME)
 			   : granted_fields(data, "name");
-	return data ? granted_fields(data, kind == &task_delete ? "stop_first" : "") : answer_ok(0);
+	return granted_fields(data, kind == &task_delete ? "stop_first" : "");
 }
 
 static struct answer check_task(const struct cluster *c, Hv__Command *cmd, char **ret_warning)

@@ -47,6 +47,7 @@ static const char *own_uuid(const struct rights *r, const char *word)
 
 static struct answer check_backups(const struct view *v, uint32_t kind, Hv__BackupQuery *asked)
 {
+	bool of_one = *asked->vm;
 	const char *own = own_uuid(v->rights, asked->vm);
 	_cleanup_free_ char *uuid = hv_xstrdup(own ? own : NO_UUID);
 	struct answer a =
@@ -58,7 +59,7 @@ static struct answer check_backups(const struct view *v, uint32_t kind, Hv__Back
 		return answer_no(HV_NOT_FOUND, "hvcluster backups target list",
 				 "there is no backup target '%.64s'", asked->target);
 	if (kind == HV_QUERY_BACKUP_LIST) {
-		if (*asked->vm)
+		if (of_one)
 			message_set(&asked->vm, uuid);
 		else
 			set_uuids(v, &asked->uuids);

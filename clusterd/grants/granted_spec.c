@@ -88,9 +88,10 @@ static bool is_snapshot(const Hv__ClonedSnapshot *s, const Hv__VmSnapshotInfo *i
 static struct answer check_clone(const struct view *v, const struct vm *vm, Hv__VmSpec *spec)
 {
 	_cleanup_message_ Hv__ControlResponse *r = MESSAGE_NEW(control_response);
+	const Hv__VmSnapshotsRequest request = {.vm = vm->name};
 	bool known = !spec->snapshot;
 
-	if (!known && view_vm_snapshots(v, &(Hv__VmSnapshotsRequest){.vm = vm->name}, r) == HV_OK)
+	if (!known && view_vm_snapshots(v, &request, r) == HV_OK)
 		for (size_t i = 0; i < r->vm_snapshots->n_snapshots; i++)
 			known |= is_snapshot(spec->snapshot, r->vm_snapshots->snapshots[i]);
 	if (!known)

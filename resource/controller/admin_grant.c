@@ -111,6 +111,7 @@ static struct answer remove_grant(struct cluster *c, const char *actor, const Hv
 	for (size_t i = 0; !g && *cmd->vm && i < c->projects.n_grants; i++) {
 		struct grant *other = &c->projects.grants[i];
 
+		hv_assert(other);
 		if (strcmp(other->who, cmd->who) == 0 && strcmp(other->vm, cmd->vm) == 0 &&
 		    !cluster_vm(c, other->uuid))
 			g = other;

@@ -422,13 +422,15 @@ Test(grants, the_relay_filters_a_hosts_reply)
 	    MESSAGE(ActionLine, action_line, m->user = "mark"),
 	    MESSAGE(ActionLine, action_line, m->uuid = vm(w, "web1")->uuid,
 		    m->text = "for " THEIRS)};
+	Hv__ActionLines all = HV__ACTION_LINES__INIT;
 	const struct view v = view_as(true);
 
 	plan->query = MESSAGE_NEW(query);
 	plan->query->kind = HV_QUERY_ACTIONS;
 	granted_query_plan(&v, plan);
-	reply->body = message_pack(
-	    &MESSAGE(ActionLines, action_lines, m->lines = lines, m->n_lines = 3)->base);
+	all.lines = lines;
+	all.n_lines = ARRAY_SIZE(lines);
+	reply->body = message_pack(&all.base);
 	granted_reply(plan, reply);
 	cr_assert(holds(reply, "for (another)") && !holds(reply, "mark"));
 	plan->query->kind = HV_QUERY_FACTS;

@@ -74,7 +74,7 @@ static enum refusal post(const char *path, const char *pair, const char *more)
 	r = request_read(head, strlen(head), &refusal);
 	cr_assert_eq(refusal, REFUSAL_NONE);
 	refusal = request_check_origin(r) ? request_check_origin(r) : request_token(r, &token);
-	cr_assert(refusal || strcmp(token, TOKEN) == 0);
+	cr_assert(refusal || (token && strcmp(token, TOKEN) == 0));
 	request_free(r);
 	return refusal;
 }
