@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/config/compare.h"
+#include "cli/config/references.h"
 #include "cli/config/vm.h"
 #include "cli/config/wish.h"
 #include "cli/confirm.h"
@@ -262,5 +263,9 @@ enum hv_rc cmd_apply(struct cli *cli)
 		rc = compare_all(&plan);
 	if (rc == HV_OK && cli->caller && !present.admin)
 		rc = plan_pass_gate(&plan);
+	if (rc == HV_OK)
+		rc = references_check(&plan);
+	if (rc == HV_OK)
+		rc = references_check_pruned(&plan);
 	return rc == HV_OK ? carry_out(&plan) : rc;
 }

@@ -12,11 +12,11 @@
 /* clang-format off */
 static const struct config_field fields[] = {
 	{"schedule", OPT_SCHEDULE, .flags = FIELD_NEEDED},
-	{"target", .option = OPT_TARGET},
-	{"vms", .shape = SHAPE_LIST, .flags = NAMES, .form = "VM", .help = "the VMs that it backs up", .ends = "all"},
+	{"target", .option = OPT_TARGET, .names = "backup_targets"},
+	{"vms", .shape = SHAPE_LIST, .flags = NAMES, .form = "VM", .names = "vms", .help = "the VMs that it backs up", .ends = "all"},
 	{"all", OPT_ALL_VMS, .ends = "vms,tags"},
 	{"tags", OPT_ANY_TAGS, SHAPE_LIST, NAMES | FIELD_LOWER_CASE, .ends = "all", .help = "the VMs with one of these tags"},
-	{"exclude", OPT_EXCLUDE, SHAPE_LIST, NAMES, .help = "VMs that are left out"},
+	{"exclude", OPT_EXCLUDE, SHAPE_LIST, NAMES, .names = "vms", .help = "VMs that are left out"},
 	{"exclude_tags", OPT_EXCLUDE_TAGS, SHAPE_LIST, NAMES | FIELD_LOWER_CASE,
 	 .help = "leave out the VMs with these tags, unless the job names them"},
 	{"keep_last", .option = OPT_KEEP_LAST},
@@ -25,7 +25,7 @@ static const struct config_field fields[] = {
 	{"keep_weekly", OPT_KEEP_WEEKLY, .help = "as keep_hourly, for weeks"},
 	{"keep_monthly", OPT_KEEP_MONTHLY, .help = "as keep_hourly, for months"},
 	{"keep_yearly", OPT_KEEP_YEARLY, .help = "as keep_hourly, for years"},
-	{"copy_to", OPT_COPY_TO, .none = "none"},
+	{"copy_to", OPT_COPY_TO, .none = "none", .names = "backup_targets"},
 	/* Its 0 says that the copies have a retention of their own. */
 	{"copy_keep_last", OPT_COPY_KEEP_LAST, .flags = FIELD_ALWAYS},
 	{"copy_keep_hourly", .option = OPT_COPY_KEEP_HOURLY},

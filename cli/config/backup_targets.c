@@ -141,4 +141,5 @@ const struct kind kind_backup_targets = {
     .change = change_target,
     .remove = remove_target,
     .tidy = tidy_location,
+    .identity = "location",
     .add_secrets = add_secrets};

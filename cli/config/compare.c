@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/config/compare.h"
 
+#include "cli/config/references.h"
 #include "cli/notice.h"
 #include "proto/tags.h"
 
@@ -99,6 +100,7 @@ enum hv_rc compare_object(struct plan *plan, json_t *want, json_t *have)
 	if (compare_skips(plan, have))
 		return HV_OK;
 	rc = kind->tidy ? kind->tidy(plan, want, have) : HV_OK;
+	references_note(plan, want, have);
 	if (rc == HV_OK && !have)
 		rc = check_new(plan, want);
 	if (rc == HV_OK && !have)
@@ -130,6 +132,7 @@ static void prune(struct plan *plan, const json_t *section, json_t *present)
 		    (plan->kind->spares && plan->kind->spares(plan, have)))
 			continue;
 		plan->kind->remove(plan);
+		plan_note_pruned(plan);
 		step = plan->steps[plan->count - 1];
 		if (!step->loss)
 			step_loses(step, "The %s %s is removed.", plan->kind->noun, plan->name);
@@ -150,13 +153,44 @@ static void follow_renames(const struct plan *plan, const json_t *section, json_
 	}
 }
 
+static bool is_twin(const struct kind *kind, const json_t *want, const json_t *other)
+{
+	EACH_TAG (key, kind->identity) {
+		const struct config_field *f = field_find(kind->fields(), key);
+		const json_t *wanted = json_object_get(want, key),
+			     *its = json_object_get(other, key);
+
+		if (wanted ? !field_same(f, its, wanted) : !field_is_preset(f, its))
+			return false;
+	}
+	return !*text_at(other, ".foreign");
+}
+
+/* A new name in the file would add the object a second time, before --prune removes the first. */
+static enum hv_rc refuse_twin(struct plan *plan, const json_t *section, json_t *present)
+{
+	const char *name;
+	json_t *other;
+
+	json_object_foreach(present, name, other)
+	{
+		if (!json_object_get(section, name) &&
+		    is_twin(plan->kind, json_object_get(section, plan->name), other))
+			return plan_refuse(
+			    plan, HV_EXISTS,
+			    "its present name in the file; or remove it, and apply again",
+			    "it exists as '%s', and cannot be renamed; nothing was changed", name);
+	}
+	return HV_OK;
+}
+
 static enum hv_rc compare_section(struct plan *plan, json_t *section)
 {
 	json_auto_t *present = json_object(), *names = sorted_keys(section);
 	bool prunes = plan->cli->options.prune;
 	bool renames = plan->kind->named_by_vm && json_object_size(plan->renamed);
-	const char *only =
-	    !prunes && !renames && json_array_size(names) == 1 ? text_in(names, 0) : NULL;
+	bool needs_all = prunes || renames || plan->kind->identity;
+	const char *only = !needs_all && json_array_size(names) == 1 ? text_in(names, 0) : NULL;
 	enum hv_rc rc = plan->kind->fetch(plan->present, only, present);
 
 	if (renames)
@@ -165,6 +199,8 @@ static enum hv_rc compare_section(struct plan *plan, json_t *section)
 		plan->phase = plan->kind->phase;
 		rc = compare_object(plan, json_object_get(section, plan->name),
 				    json_object_get(present, plan->name));
+		if (rc == HV_OK && plan->kind->identity && !json_object_get(present, plan->name))
+			rc = refuse_twin(plan, section, present);
 	}
 	if (rc == HV_OK && prunes)
 		prune(plan, section, present);

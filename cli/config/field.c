@@ -309,6 +309,13 @@ uint64_t size_at(const json_t *object, const char *key)
 	return value_bytes(text_at(object, key));
 }
 
+json_t *map_at(json_t *object, const char *key)
+{
+	if (!json_object_get(object, key))
+		json_object_set_new(object, key, json_object());
+	return json_object_get(object, key);
+}
+
 const char *text_in(const json_t *list, size_t i)
 {
 	return json_string_value(json_array_get(list, i));

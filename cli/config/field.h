@@ -51,6 +51,7 @@ struct config_field {
 	const char *none;	 /* the word with which a set command empties the value */
 	enum option_id off;	 /* the option with which it clears a flag */
 	const char *ends;	 /* between commas: the keys that a change of this one resets */
+	const char *names;	 /* "hosts", or the section whose objects its values or keys name */
 	const struct config_field *members;
 	enum hv_rc (*check)(const char *key, const char *value, const char **ret_help);
 };
@@ -85,6 +86,8 @@ bool is_at(const json_t *object, const char *key, const char *text);
 bool flag_at(const json_t *object, const char *key);
 int64_t number_at(const json_t *object, const char *key);
 uint64_t size_at(const json_t *object, const char *key);
+/* A member that is a map, and is added if it is missing. */
+json_t *map_at(json_t *object, const char *key);
 /* Item i of a list of strings; NULL: there are no more. */
 const char *text_in(const json_t *list, size_t i);
 

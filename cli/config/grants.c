@@ -5,25 +5,19 @@
  */
 #include "base/text.h"
 #include "cli/config/kind.h"
+#include "cli/config/references.h"
 #include "cli/notice.h"
 #include "cli/values.h"
 
 /* clang-format off */
 static const struct config_field fields[] = {
-	{"projects", OPT_GRANT_PROJECT, SHAPE_MAP, .form = "viewer|operator|owner", .help = "the role on each project"},
-	{"vms", OPT_GRANT_VMS, SHAPE_MAP, .form = "viewer|operator|owner", .help = "the role on each single VM"},
+	{"projects", OPT_GRANT_PROJECT, SHAPE_MAP, .form = "viewer|operator|owner", .names = "projects", .help = "the role on each project"},
+	{"vms", OPT_GRANT_VMS, SHAPE_MAP, .form = "viewer|operator|owner", .names = "vms", .help = "the role on each single VM"},
 	{"cluster", OPT_GRANT_CLUSTER, .form = "viewer|operator|administrator", .help = "the role on the whole cluster"},
 	{0},
 };
 /* clang-format on */
 FIELDS_FUNCTION(grant_fields, fields)
-
-static json_t *map_at(json_t *object, const char *key)
-{
-	if (!json_object_get(object, key))
-		json_object_set_new(object, key, json_object());
-	return json_object_get(object, key);
-}
 
 static void put_grant(const Hv__GrantInfo *g, json_t *object)
 {
@@ -98,6 +92,7 @@ static void follow_renames(const struct plan *plan, json_t *vms)
 static void plan_grantee(struct plan *plan, const json_t *want, const json_t *have)
 {
 	follow_renames(plan, json_object_get(have, "vms"));
+	references_note(plan, want, have);
 	EACH_FIELD (f, fields) {
 		json_t *wanted = json_object_get(want, f->name),
 		       *now = json_object_get(have, f->name);

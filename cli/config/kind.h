@@ -8,6 +8,7 @@
  *
  *   .usual     keys that are at a default which depends on the object
  *   .foreign   why the object is not this cluster's to export, change or prune
+ *   .vms       of a storage or network: the first VMs that use it
  */
 #ifndef HV_CLI_CONFIG_KIND_H
 #define HV_CLI_CONFIG_KIND_H
@@ -36,6 +37,7 @@ struct kind {
 	void (*await)(struct cli *cli, const char *name);
 	/* True: --prune leaves this object alone. */
 	bool (*spares)(const struct plan *plan, const json_t *have);
+	const char *identity; /* between commas: no two objects agree in all of these keys */
 	bool named_by_vm;
 	/* Plans the whole section, in place of all the above. */
 	enum hv_rc (*plan)(struct plan *plan, json_t *section);

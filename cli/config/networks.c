@@ -24,9 +24,10 @@ static json_t *network_object(const Hv__NetworkItem *net)
 		json_array_append_new(uplinks, json_sprintf("%s=%s", net->host_uplinks[i]->node,
 							    net->host_uplinks[i]->uplink));
 	value_sort(uplinks);
-	return json_pack("{so sI so so}", "bridge", json_text(net->vlan ? "" : net->bridge), "vlan",
-			 (json_int_t)net->vlan, "uplinks", uplinks, "hosts",
-			 value_of_names(net->only_hosts, net->n_only_hosts));
+	return json_pack("{so sI so so so}", "bridge", json_text(net->vlan ? "" : net->bridge),
+			 "vlan", (json_int_t)net->vlan, "uplinks", uplinks, "hosts",
+			 value_of_names(net->only_hosts, net->n_only_hosts), ".vms",
+			 value_of_names(net->names, net->n_names));
 }
 
 static enum hv_rc fetch_networks(struct present *p, const char *name, json_t *into)
@@ -80,4 +81,5 @@ const struct kind kind_networks = {.name = "networks",
 				   .add = add_network,
 				   .change = change_network,
 				   .remove = remove_network,
-				   .tidy = check_network};
+				   .tidy = check_network,
+				   .identity = "bridge,vlan,uplinks,hosts"};

@@ -27,6 +27,8 @@ void plan_done(struct plan *plan)
 	free((void *)plan->steps);
 	json_decref(plan->held);
 	json_decref(plan->renamed);
+	json_decref(plan->pruned);
+	json_decref(plan->references);
 }
 
 enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const char *fmt, ...)
@@ -39,6 +41,13 @@ enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const
 	va_end(ap);
 	return cli_fail(plan->cli, rc, hint ? hint : "hvcluster help apply", "%s %s: %s",
 			plan->kind->noun, plan->name, text);
+}
+
+void plan_note_pruned(struct plan *plan)
+{
+	if (!plan->pruned)
+		plan->pruned = json_object();
+	json_object_set_new(map_at(plan->pruned, plan->kind->name), plan->name, json_true());
 }
 
 static int by_turn(const void *left, const void *right)

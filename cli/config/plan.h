@@ -52,8 +52,10 @@ struct plan {
 	json_t *wish;
 	struct step **steps;
 	size_t count;
-	json_t *held;	 /* new VMs that may not start (vm.h), by name */
-	json_t *renamed; /* the new name for each former name of a VM */
+	json_t *held;	    /* new VMs that may not start (vm.h), by name */
+	json_t *renamed;    /* the new name for each former name of a VM */
+	json_t *pruned;	    /* a set of names for each section */
+	json_t *references; /* references.c */
 
 	/* Of the steps that are added now: */
 	const struct kind *kind;
@@ -66,6 +68,8 @@ void plan_done(struct plan *plan);
 /* Reports why the object of `plan` cannot become as wanted. */
 enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const char *fmt, ...)
     _printf_(4, 5);
+/* Notes that --prune removes the object of `plan`. */
+void plan_note_pruned(struct plan *plan);
 void plan_sort(struct plan *plan);
 /* Reports the first step that the gate would refuse, so that no half of such a file is applied. */
 enum hv_rc plan_pass_gate(struct plan *plan);

@@ -9,11 +9,11 @@
 static const struct config_field fields[] = {
 	{"kind", .flags = FIELD_NEEDED, .form = "KIND", .help = "see 'hvcluster help rule add'",
 	 .ends = "hosts,agent,delay,limit"},
-	{"vms", .shape = SHAPE_LIST, .flags = FIELD_COMMAS, .form = "VM", .ends = "tags",
+	{"vms", .shape = SHAPE_LIST, .flags = FIELD_COMMAS, .form = "VM", .ends = "tags", .names = "vms",
 	 .help = "its VMs; for 'follow' and 'after' first the one that depends on the other"},
 	{"tags", OPT_ANY_TAGS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET | FIELD_LOWER_CASE, .ends = "vms",
 	 .help = "in place of vms: the VMs with one of these tags"},
-	{"hosts", .shape = SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET, .form = "HOST",
+	{"hosts", .shape = SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET, .form = "HOST", .names = "hosts",
 	 .help = "'hosts' and 'ban': each is HOST or HOST=PRIORITY"},
 	{"soft", .option = OPT_SOFT},
 	{"agent", .option = OPT_READY_AGENT},

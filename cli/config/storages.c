@@ -20,7 +20,7 @@ static const struct config_field fields[] = {
 	 .help = "the folder or device on the hosts, libvirt's pool:NAME, or rbd for Ceph"},
 	{"local", OPT_LOCAL_STORAGE, .flags = FIELD_FIXED},
 	{"nfs", .option = OPT_NFS},
-	{"hosts", OPT_ONLY_HOSTS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .none = "all"},
+	{"hosts", OPT_ONLY_HOSTS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .none = "all", .names = "hosts"},
 	{"monitors", OPT_RBD_MONITORS, SHAPE_LIST, .flags = FIELD_COMMAS},
 	{"pool", OPT_RBD_POOL, .flags = FIELD_FIXED},
 	{"user", .option = OPT_RBD_USER},
@@ -44,9 +44,10 @@ static json_t *monitor_list(const char *monitors)
 static json_t *storage_object(const Hv__StorageItem *s)
 {
 	enum storage_kind kind = storage_kind_find(s->kind);
-	json_t *object = json_pack("{so sb so}", "path", json_text(s->place), "local",
+	json_t *object = json_pack("{so sb so so}", "path", json_text(s->place), "local",
 				   !storage_kind_has(kind, CAN_SHARE), "hosts",
-				   value_of_names(s->only_hosts, s->n_only_hosts));
+				   value_of_names(s->only_hosts, s->n_only_hosts), ".vms",
+				   value_of_names(s->names, s->n_names));
 	_cleanup_free_ char *user = NULL;
 
 	if (kind == STORAGE_KIND_NFS)
@@ -183,4 +184,5 @@ const struct kind kind_storages = {.name = "storages",
 				   .remove = remove_storage,
 				   .tidy = tidy_storage,
 				   .add_secrets = add_key,
-				   .await = await_storage};
+				   .await = await_storage,
+				   .identity = "path,pool,monitors"};

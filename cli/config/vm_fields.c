@@ -10,7 +10,7 @@
 /* clang-format off */
 const struct config_field disk_fields[] = {
 	{"size", .form = "SIZE", .help = "as the guest sees it; a disk never shrinks"},
-	{"storage", .form = "STORAGE", .help = "the storage that has the disk; another one moves it"},
+	{"storage", .form = "STORAGE", .names = "storages", .help = "the storage that has the disk; another one moves it"},
 	{"file", .form = "IMAGE|PATH", .help = "an existing image or device; counts only when the disk is added"},
 	{"format", .flags = FIELD_FIXED, .form = "qcow2|raw", .help = "of that image, if its name does not tell"},
 	{"readonly", .flags = FIELD_FIXED, .help = "the guest cannot write to that image"},
@@ -21,7 +21,7 @@ const struct config_field disk_fields[] = {
 };
 
 const struct config_field nic_fields[] = {
-	{"network", .form = "NETWORK|BRIDGE", .help = "a named network, a bridge, or libvirt's network:NAME"},
+	{"network", .form = "NETWORK|BRIDGE", .names = "networks", .help = "a named network, a bridge, or libvirt's network:NAME"},
 	{"mac", .flags = FIELD_LOWER_CASE, .form = "MAC", .help = "without it the entry is the next interface that no other entry names"},
 	{"model", .flags = FIELD_LOWER_CASE, .form = "NAME", .help = "virtio, e1000e, e1000, rtl8139 or vmxnet3"},
 	{"link", .form = "up|down", .preset = "up", .help = "whether the cable is plugged in"},
@@ -50,7 +50,7 @@ static const struct config_field rows[] = {
 	{"notes", .option = OPT_NOTES},
 
 	{"state", .flags = FIELD_ALWAYS, .form = "running|stopped", .help = "what the VM is meant to be; a new one runs by default"},
-	{"project", OPT_NEW_PROJECT, .none = "none", .help = "the VM's project, or none"},
+	{"project", OPT_NEW_PROJECT, .none = "none", .names = "projects", .help = "the VM's project, or none"},
 	{"is_template", .help = "the VM is a template for thin clones"},
 	{"disks", .shape = SHAPE_PART_MAP, .flags = FIELD_ALWAYS, .members = disk_fields, .help = "by their names in the VM, such as vda"},
 	{"nics", .shape = SHAPE_PART_LIST, .flags = FIELD_ALWAYS, .members = nic_fields, .help = "its network interfaces"},
@@ -58,14 +58,14 @@ static const struct config_field rows[] = {
 	{"uuid", .flags = FIELD_LOWER_CASE, .form = "TEXT", .help = "finds the VM under a former name, and keeps another VM of this name safe"},
 	{"xml", .shape = SHAPE_CONTENT, .form = "FILE.xml", .help = "libvirt's definition, for a VM on disks that exist; counts only when the VM is added"},
 
-	{"template", .flags = FIELD_ORIGIN, .form = "VM", .help = "the template or VM that it is a clone of"},
+	{"template", .flags = FIELD_ORIGIN, .form = "VM", .names = "vms", .help = "the template or VM that it is a clone of"},
 	{"full", OPT_CLONE_FULL, .flags = FIELD_ORIGIN},
 	{"live", OPT_CLONE_LIVE, .flags = FIELD_ORIGIN},
 	{"snapshot", OPT_CLONE_SNAPSHOT, .flags = FIELD_ORIGIN},
 	{"image", OPT_IMAGE, .flags = FIELD_ORIGIN},
-	{"storage", OPT_NEW_STORAGE, .flags = FIELD_ORIGIN},
+	{"storage", OPT_NEW_STORAGE, .flags = FIELD_ORIGIN, .names = "storages"},
 	{"folder", OPT_FOLDER, .flags = FIELD_ORIGIN},
-	{"host", OPT_NEW_HOST, .flags = FIELD_ORIGIN, .help = "the host that makes the VM, as for local storage"},
+	{"host", OPT_NEW_HOST, .flags = FIELD_ORIGIN, .names = "hosts", .help = "the host that makes the VM, as for local storage"},
 	{"user", OPT_USER, .flags = FIELD_ORIGIN},
 	{"ssh_keys", OPT_SSH_KEYS, SHAPE_CONTENTS, FIELD_ORIGIN, .help = "public keys for that user"},
 	{"password", OPT_USER_PASSWORD, SHAPE_SECRET, FIELD_ORIGIN, .help = "that user's password"},

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/caller.h"
 #include "cli/config/origin.h"
+#include "cli/config/references.h"
 #include "cli/config/vm.h"
 #include "cli/notice.h"
 #include "cli/values.h"
@@ -267,6 +268,7 @@ static enum hv_rc plan_vm(struct vms *v, const char *name)
 	tidy_vm(want);
 	rc = find_vm(v, want, is_source || names_sizes(want), &former, &have);
 	if (rc == HV_OK && !compare_skips(plan, have)) {
+		references_note(plan, want, have);
 		rc = have ? plan_present(v, want, have, former) : plan_new(v, want, &have);
 		if (rc == HV_OK)
 			rc = vm_plan_changes(plan, want, have);
@@ -395,6 +397,7 @@ static enum hv_rc prune_vm(struct plan *plan)
 			   plan->name);
 		return HV_OK;
 	}
+	plan_note_pruned(plan);
 	step = step_add(plan, ACTION_REMOVE, "vm remove", plan->name);
 	step->rank = flag_at(have, "is_template") ? 2 - turn_of(have) : 0;
 	step_option(step, OPT_STOP_FIRST, NULL);

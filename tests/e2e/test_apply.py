@@ -14,6 +14,8 @@ from test_backup import lose_all_hosts
 
 FILE = "/srv/vms/cluster.yaml"
 SECRETS = {"backups": "tin-can-17", "mail": "letter-box-4", "hook": "https://chat.invalid/hook/s3cr3t", "guest": "open-sesame-9"}
+# Only a host finds this fault, so the last of the new VMs fails.
+LOST_IMAGE = {"zero": {"image": "/srv/vms/lost.qcow2", "memory": "32M", "state": "stopped"}}
 
 EVERY_KIND = f"""
 x-small: &small {{memory: 32M, state: stopped}}
@@ -174,13 +176,11 @@ def test_a_plan_is_shown_refused_or_finished_after_a_failure(lab, cluster):
     prepare(lab, cluster)
     name = exported(cluster)["cluster"]
     web = {"memory": "32M", "disks": {"vda": "4M", "vdb": "4M"}, "nics": ["br0"], "state": "stopped"}
-    file = {"cluster": name, "vms": {"web": web}, "rules": {"home": {"kind": "hosts", "vms": ["web"], "hosts": ["host9"]}},
-            "settings": {"vm_folder": "/srv/vms/new", "survive": 1}}
+    file = {"cluster": name, "vms": {"web": web, **LOST_IMAGE}, "rules": {"home": {"kind": "hosts", "vms": ["web"], "hosts": ["host1"]}}}
     assert [step["result"] for step in apply(cluster, file, "--dry-run")["steps"]] == ["planned"] * 3 and not cluster.vms()
-    failed = apply(cluster, file, error="host9")
+    failed = apply(cluster, file, error="lost.qcow2")
     assert [step["result"] for step in failed["steps"]] == ["done", "failed", "skipped"] and failed["changed"]
-    file["rules"]["home"]["hosts"] = ["host1"]
-    del file["settings"]
+    del file["vms"]["zero"]
     assert commands(apply(cluster, file)) == ["rule add home hosts web host1"] and folders(lab) == ["web"]
 
     refused(cluster, "vms:\n  web:\n    vcpus: 2\n    memmory: 1G\n",
@@ -212,6 +212,42 @@ def test_a_plan_is_shown_refused_or_finished_after_a_failure(lab, cluster):
     assert commands(apply(cluster, moved))[1:] == ["disk move web vda fast --wait", "media insert web fast:boot.iso sda"]
     assert not apply(cluster, moved)["changed"]
     assert not second.exists() and exported(cluster)["fence_devices"]
+
+
+@pytest.mark.hosts(1)
+def test_a_dry_run_finds_wrong_names_and_pruned_objects_in_use(lab, cluster):
+    prepare(lab, cluster)
+    nas = {"location": "/srv/vms/backups", "password": {"value": SECRETS["backups"]}}
+    apply(cluster, {"storages": {"vms": {"path": "/srv/vms/new"}}, "networks": {"lan": {"bridge": "br0"}}, "projects": {"red": {}},
+                    "vms": {"web": {"memory": "32M", "disks": {"vda": "4M"}, "nics": ["lan"], "project": "red", "state": "stopped"}},
+                    "rules": {"home": {"kind": "hosts", "vms": ["web"], "hosts": ["host1"]}},
+                    "backup_targets": {"nas": nas}, "backup_jobs": {"nightly": {"schedule": "yearly", "vms": ["web"]}}})
+    config = exported(cluster)
+    base = {"cluster": config["cluster"], "settings": config["settings"]}
+    for part, error in (
+            ({"rules": {"home": {"vms": ["wbe"]}}}, "rule home: there is no VM 'wbe'"),
+            ({"rules": {"home": {"hosts": ["host9=2"]}}}, "there is no host 'host9'"),
+            ({"backup_jobs": {"nightly": {"copy_to": "far"}}}, "there is no backup target 'far'"),
+            ({"vms": {"web": {"disks": {"vda": {"storage": "fast"}}}}}, "there is no storage 'fast'"),
+            ({"projects": {"red": {"networks": ["br0"]}}}, "there is no network 'br0'"),
+            ({"grants": {"user:ann": {"projects": {"blue": "owner"}}}}, "there is no project 'blue'"),
+            ({"replicas": {"wbe": {"to": "host1"}}}, "there is no VM 'wbe'"),
+            (config | {"vms": {"shop": config["vms"]["web"]}}, "names VM web, which the file renames to shop"),
+            (config | {"vms": {}}, "rule home: it names VM web, which --prune removes"),
+            (config | {"networks": {}}, "VM web: it names network lan, which --prune removes"),
+            ({"networks": {"office": {"bridge": "br0"}}}, "it exists as 'lan'"),
+            ({"storages": {"all": {"path": "/srv/vms/new/"}}}, "it exists as 'vms'"),
+            ({"backup_targets": {"near": nas}}, "it exists as 'nas'"),
+            *(({section: {}}, "but VM web uses it") for section in ("networks", "storages", "projects")),
+            ({"storages": {"fast": {"path": "/srv/vms/fast"}}}, "but VM web uses it"),
+            ({"backup_targets": {}}, "but backup job nightly uses it")):
+        apply(cluster, base | part, "--prune", "--dry-run", error=error)
+    refused(cluster, {"vms": {"web": {"vcpus": 2}}, "rules": {"home": {"vms": ["wbe"]}}}, "nothing was changed")
+
+    released = {"vms": {"shop": {"uuid": config["vms"]["web"]["uuid"], "nics": [], "project": "none"}},
+                "networks": {}, "projects": {}, "backup_targets": {}, "backup_jobs": {}}
+    apply(cluster, base | released, "--prune", "--yes")
+    assert [section for section in released if exported(cluster)[section]] == ["vms"]
 
 
 @pytest.mark.hosts(1)
@@ -247,9 +283,9 @@ def test_clones_at_once_a_restart_a_new_name_and_a_viewer(lab, cluster):
     assert commands(apply(cluster, old, "--off-elsewhere")) == ["vm start old --wait"]
 
     # Without `state` a new VM starts, also if the first run has failed before that.
-    new = {"vms": {"new": {"template": "debian"}}, "rules": {"r": {"kind": "ban", "vms": ["new"], "hosts": ["host9"]}}}
-    apply(cluster, new, error="host9")
-    assert commands(apply(cluster, {"vms": new["vms"]})) == ["vm start new --wait"]
+    new = {"new": {"template": "debian"}}
+    apply(cluster, {"vms": new | LOST_IMAGE}, error="lost.qcow2")
+    assert commands(apply(cluster, {"vms": new})) == ["vm start new --wait"]
 
     # The task of an interrupted command is awaited.
     cluster.run("vm", "clone", "plain", "late")
