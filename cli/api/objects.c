@@ -186,10 +186,11 @@ bool object_is_as_expected(struct call *call, const struct route *route, const j
 
 /* ---- PUT and PATCH */
 
+static const char *const flags[] = {OBJECT_FLAGS};
+
 /* Appends the options that the query asks for to `words`. False: the call was refused. */
 static bool read_flags(struct call *call, json_t *words, bool *ret_dry_run)
 {
-	static const char *const flags[] = {OBJECT_FLAGS};
 	json_auto_t *query = call_query(call);
 
 	for (size_t i = 0; query && i < ARRAY_SIZE(flags); i++) {
@@ -206,7 +207,8 @@ static bool read_flags(struct call *call, json_t *words, bool *ret_dry_run)
 		json_object_del(query, flags[i]);
 	}
 	if (json_object_size(query))
-		call_refuse(call, 0, HV_USAGE, "dry_run, yes or off_elsewhere, as true or false",
+		call_refuse(call, 0, HV_USAGE,
+			    "dry_run, yes, off_elsewhere, prune or delete_disks, as true or false",
 			    "the query's '%.80s' is not understood",
 			    json_object_iter_key(json_object_iter(query)));
 	return !call->answered;
@@ -234,14 +236,19 @@ static char *read_wish(const struct object *o)
 static void apply(struct object *o, const json_t *options, const char *wish, bool dry_run)
 {
 	const struct given_file file = {LINE_BODY, wish, strlen(wish)};
-	const char *words[8] = {"apply", "--json", LINE_BODY};
+	const char *words[ARRAY_SIZE(flags) + 7] = {"apply", "--json"};
 	_cleanup_(attempt_done) struct attempt a = {
 	    .call = o->call, .line = {.words = words, .files = &file, .n_files = 1}};
 	json_auto_t *document = NULL, *more = NULL;
 	bool creates = !o->configuration && !dry_run;
+	size_t n = 2;
 
 	for (size_t i = 0; i < json_array_size(options); i++)
-		words[3 + i] = json_string_value(json_array_get(options, i));
+		words[n++] = json_string_value(json_array_get(options, i));
+	words[n++] = "--";
+	words[n++] = LINE_BODY;
+	words[n++] = o->route->noun->kind;
+	words[n] = o->name;
 	attempt_run(&a);
 	if (attempt_failed(&a)) {
 		attempt_refuse(&a);

@@ -12,7 +12,7 @@
 #include "cli/api/routes.h"
 
 /* Flags of `apply` in the query of PUT and PATCH. */
-#define OBJECT_FLAGS "dry_run", "yes", "off_elsewhere"
+#define OBJECT_FLAGS "dry_run", "yes", "off_elsewhere", "prune", "delete_disks"
 
 /* While the worker is still root. */
 void objects_open_lock(void);

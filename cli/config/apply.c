@@ -41,6 +41,26 @@ static enum hv_rc read_wish(struct cli *cli, json_t **ret)
 	return wish_read(cli, file, &tree, ret);
 }
 
+/* Drops all but the SECTION and NAME of the command line. */
+static enum hv_rc narrow_wish(struct cli *cli, json_t *wish)
+{
+	const struct kind *kind = kind_find(cli->args[1]);
+	const char *name = cli->args[2];
+	json_t *section = kind ? json_object_get(wish, kind->name) : NULL;
+
+	if (!section || (name && !json_object_get(section, name)))
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster help apply",
+				"the file has no %s '%.80s'", section ? kind->noun : "section",
+				section ? name : cli->args[1]);
+	if (name)
+		json_object_set_new(wish, kind->name,
+				    json_pack("{sO}", name, json_object_get(section, name)));
+	for (size_t i = 0; kind_at(i); i++)
+		if (kind_at(i) != kind)
+			json_object_del(wish, kind_at(i)->name);
+	return HV_OK;
+}
+
 /* A file that was cut off, or is for another cluster, would remove everything. */
 static enum hv_rc check_pruning(struct present *p, const json_t *wish)
 {
@@ -244,7 +264,7 @@ static enum hv_rc carry_out(struct plan *plan)
 
 enum hv_rc cmd_apply(struct cli *cli)
 {
-	json_auto_t *wish = NULL;
+	json_auto_t *file = NULL, *wish = NULL;
 	_cleanup_present_ struct present present;
 	_cleanup_plan_ struct plan plan = {
 	    .present = &present, .cli = cli, .held = json_object(), .renamed = json_object()};
@@ -255,10 +275,15 @@ enum hv_rc cmd_apply(struct cli *cli)
 		return cli_fail(cli, HV_USAGE, "hvcluster help apply",
 				"--delete-disks needs --prune");
 	prctl(PR_SET_DUMPABLE, 0); /* no core file may have the secrets */
-	rc = read_wish(cli, &wish);
-	plan.wish = wish;
-	if (rc == HV_OK && cli->options.prune)
+	rc = read_wish(cli, &file);
+	plan.file = file;
+	plan.wish = wish = json_copy(file);
+	plan.prunes_objects = cli->options.prune && !cli->args[2];
+	if (rc == HV_OK && cli->options.prune &&
+	    (plan.prunes_objects || json_object_get(wish, "cluster")))
 		rc = check_pruning(&present, wish);
+	if (rc == HV_OK && cli->args[1])
+		rc = narrow_wish(cli, wish);
 	if (rc == HV_OK)
 		rc = compare_all(&plan);
 	if (rc == HV_OK && cli->caller && !present.admin)

@@ -187,7 +187,7 @@ static enum hv_rc refuse_twin(struct plan *plan, const json_t *section, json_t *
 static enum hv_rc compare_section(struct plan *plan, json_t *section)
 {
 	json_auto_t *present = json_object(), *names = sorted_keys(section);
-	bool prunes = plan->cli->options.prune;
+	bool prunes = plan->prunes_objects;
 	bool renames = plan->kind->named_by_vm && json_object_size(plan->renamed);
 	bool needs_all = prunes || renames || plan->kind->identity;
 	const char *only = !needs_all && json_array_size(names) == 1 ? text_in(names, 0) : NULL;

@@ -125,7 +125,7 @@ static enum hv_rc plan_grants(struct plan *plan, json_t *section)
 
 	if (rc == HV_OK)
 		rc = PRESENT_ASK(plan->present, ACCESS_TOKEN_LIST, &query, &tokens);
-	names = keys_of_both(section, present);
+	names = keys_of_both(section, plan->prunes_objects ? present : NULL);
 	for (size_t i = 0; rc == HV_OK && (plan->name = text_in(names, i)); i++) {
 		if (lacks_token(tokens->access_token_list, plan->name))
 			cli_notice(

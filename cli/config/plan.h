@@ -52,10 +52,12 @@ struct plan {
 	json_t *wish;
 	struct step **steps;
 	size_t count;
-	json_t *held;	    /* new VMs that may not start (vm.h), by name */
-	json_t *renamed;    /* the new name for each former name of a VM */
-	json_t *pruned;	    /* a set of names for each section */
-	json_t *references; /* references.c */
+	const json_t *file;  /* as `wish`, with the parts that the command line has not chosen */
+	bool prunes_objects; /* and not only their parts */
+	json_t *held;	     /* new VMs that may not start (vm.h), by name */
+	json_t *renamed;     /* the new name for each former name of a VM */
+	json_t *pruned;	     /* a set of names for each section */
+	json_t *references;  /* references.c */
 
 	/* Of the steps that are added now: */
 	const struct kind *kind;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The section `replicas`, by VM: the copies that this cluster sends. Sites are paired by hand. */
-#include "cli/config/kind.h"
+#include "cli/config/vm.h"
 #include "cli/notice.h"
 #include "cli/values.h"
 #include "resource/state/replica.h"
@@ -139,8 +139,7 @@ static void remove_replica(struct plan *plan)
 /* A VM that the file lacks may have been handed over by the other site. */
 static bool spares_replica(const struct plan *plan, const json_t *have)
 {
-	return !flag_at(have, ".on_host") &&
-	       !json_object_get(json_object_get(plan->wish, kind_vms.name), plan->name);
+	return !flag_at(have, ".on_host") && !vm_in_file(plan, plan->name);
 }
 
 const struct kind kind_replicas = {

@@ -59,7 +59,7 @@ static enum hv_rc plan_settings(struct plan *plan, json_t *section)
 		    json_is_false(json_object_get(json_object_get(have, ".usual"), f->name));
 
 		if (rc != HV_OK || (wanted ? field_same(f, json_object_get(have, f->name), wanted)
-					   : !is_set || !plan->cli->options.prune))
+					   : !is_set || !plan->prunes_objects))
 			continue;
 		plan->name = f->name;
 		plan->phase = phase_of(f->name, section, have);

@@ -50,6 +50,8 @@ enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *ha
 enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *have);
 
 /* ---- vms.c */
+/* NULL: the file has no such VM. */
+const json_t *vm_in_file(const struct plan *plan, const char *name);
 /* After step i has made a VM: plans its further steps from what it really is. */
 enum hv_rc vm_plan_again(struct plan *plan, size_t i);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps for a VM's network interfaces. */
 #include "cli/config/vm.h"
+#include "cli/notice.h"
 #include "proto/tags.h"
 
 #define SETTINGS "model,link,inbound,outbound"
@@ -64,6 +65,25 @@ static enum hv_rc change_nic(struct plan *plan, const json_t *nic, const json_t 
 		   : HV_OK;
 }
 
+static void remove_nic(struct plan *plan, const json_t *want, const json_t *have, size_t i)
+{
+	struct step *step;
+
+	if (!plan->cli->options.prune) {
+		if (*text_at(have,
+			     "uuid")) /* a forecast is planned again, and would say it twice */
+			cli_notice(
+			    plan->cli, NOTICE_NOT_APPLIED,
+			    "VM %s keeps its interface %zu, which 'nics' lacks; --prune removes it",
+			    plan->name, i + 1);
+		return;
+	}
+	step = nic_step(plan, ACTION_REMOVE, "nic remove", json_object_get(have, "nics"), i);
+	if (!flag_at(have, ".new") || *text_at(want, "xml"))
+		step_loses(step, "VM %s loses its interface %s.", plan->name,
+			   text_in(step->words, 1));
+}
+
 enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *have)
 {
 	const json_t *wanted = json_object_get(want, "nics"),
@@ -84,13 +104,8 @@ enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *hav
 		rc = match[i] == NONE ? add_nic(plan, nic) : change_nic(plan, nic, have, match[i]);
 	}
 	/* From the last on, so that the numbers of the others stay. */
-	for (size_t i = json_array_size(present); wanted && plan->cli->options.prune && i-- > 0;) {
-		struct step *step =
-		    taken[i] ? NULL : nic_step(plan, ACTION_REMOVE, "nic remove", present, i);
-
-		if (step && (!flag_at(have, ".new") || *text_at(want, "xml")))
-			step_loses(step, "VM %s loses its interface %s.", plan->name,
-				   text_in(step->words, 1));
-	}
+	for (size_t i = json_array_size(present); rc == HV_OK && wanted && i-- > 0;)
+		if (!taken[i])
+			remove_nic(plan, want, have, i);
 	return rc;
 }

@@ -25,6 +25,11 @@ struct vms {
 
 /* ---- finding a VM */
 
+const json_t *vm_in_file(const struct plan *plan, const char *name)
+{
+	return json_object_get(json_object_get(plan->file, kind_vms.name), name);
+}
+
 static bool names_sizes(const json_t *want)
 {
 	const char *target;
@@ -90,7 +95,7 @@ static enum hv_rc find_vm(struct vms *v, const json_t *want, bool sizes, const c
 	}
 	if (rc != HV_OK || !*ret_former)
 		return rc;
-	if (json_object_get(v->section, *ret_former) || json_object_get(plan->renamed, *ret_former))
+	if (vm_in_file(plan, *ret_former) || json_object_get(plan->renamed, *ret_former))
 		return plan_refuse(
 		    plan, HV_EXISTS,
 		    "the entry without 'uuid', 'xml' and the disks' 'file', for a new VM",
@@ -472,7 +477,7 @@ static enum hv_rc plan_vms(struct plan *plan, json_t *section)
 		for (size_t i = 0; rc == HV_OK && (name = text_in(names, i)); i++)
 			if (turn_of(json_object_get(section, name)) == turn)
 				rc = plan_vm(&v, name);
-	if (rc == HV_OK && plan->cli->options.prune)
+	if (rc == HV_OK && plan->prunes_objects)
 		rc = prune_vms(&v);
 	if (rc != HV_OK)
 		return rc;

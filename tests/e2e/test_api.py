@@ -66,6 +66,12 @@ def test_a_vms_life_by_rest(lab, cluster):
     assert done(other.get("/v1/vms/a?fields=tags")) == {"tags": ["x"]} and other.get("/v1/vms/a?fields=tgas").status == 400
     assert admin.request("PATCH", "/v1/vms/b", {}).error == (404, "NOT_FOUND")
     assert done(admin.request("PUT", "/v1/vms/b", {"memory": "64M", "disks": {"vda": "64M"}, "state": "stopped"}), 201)["name"] == "b"
+    done(admin.request("PATCH", "/v1/vms/b", {"nics": ["br0"]}))
+    kept = done(admin.request("PATCH", "/v1/vms/b", {"nics": []}))
+    assert kept["nics"] and "keeps its interface 1" in str(kept["notices"])
+    assert b"loses its interface" in admin.request("PATCH", "/v1/vms/b?prune=true", {"nics": []}).body
+    pruned = done(admin.request("PATCH", "/v1/vms/b?prune=true&yes=true", {"nics": []}))
+    assert not pruned["nics"] and len(pruned["steps"]) == 1
 
     first = done(other.get("/v1/vms?limit=1"))
     second = done(other.get(f"/v1/vms?limit=1&after={first['next']}"))

@@ -251,6 +251,26 @@ def test_a_dry_run_finds_wrong_names_and_pruned_objects_in_use(lab, cluster):
 
 
 @pytest.mark.hosts(1)
+def test_a_named_part_of_a_file_leaves_all_else_alone(lab, cluster):
+    prepare(lab, cluster)
+    vm = {"memory": "32M", "disks": {"vda": "4M", "vdb": "4M"}, "state": "stopped"}
+    apply(cluster, {"vms": {"a": vm, "b": vm}, "grants": {who: {"vms": {"a": "viewer"}} for who in ("user:ann", "user:bob")},
+                    "rules": {name: {"kind": "hosts", "vms": [name], "hosts": ["host1"]} for name in "ab"}})
+    file = {"settings": {"start_parallel": 7}, "vms": {"a": {"disks": {"vda": "4M"}}}, "rules": {"a": {}}, "grants": {"user:ann": {}}}
+    for words, steps in ((("vms", "a"), ["disk remove a vdb"]), (("rules", "a"), []),
+                         (("settings", "start_parallel"), ["settings set start_parallel=7"]),
+                         (("grants", "user:ann"), ["access grant remove user:ann --vm=a"])):
+        assert commands(apply(cluster, file, *words, "--prune", "--dry-run")) == steps
+    copied = {"vms": dict.fromkeys("ac", {"uuid": vm_of(cluster, "a")["uuid"]})}
+    refused(cluster, copied, "it has the UUID of VM a", "vms", "c")
+    refused(cluster, file, "the file has no VM 'b'", "vms", "b", "--prune", "--yes")
+    refused(cluster, file, "the file has no section 'networks'", "networks")
+    refused(cluster, file, "names its cluster", "vms", "--prune", "--yes")
+    refused(cluster, file | {"cluster": "other"}, "is for cluster other", "vms", "a", "--prune", "--yes")
+    assert commands(apply(cluster, file | {"cluster": exported(cluster)["cluster"]}, "rules", "--prune", "--yes")) == ["rule remove b"]
+
+
+@pytest.mark.hosts(1)
 def test_clones_at_once_a_restart_a_new_name_and_a_viewer(lab, cluster):
     prepare(lab, cluster)
     apply(cluster, {"vms": {"debian": {"memory": "32M", "disks": {"vda": "4M"}, "nics": ["br0"], "is_template": True},
