@@ -5,12 +5,12 @@
  */
 #include "base/child.h"
 #include "base/file.h"
+#include "base/remove_tree.h"
 #include "base/text.h"
 #include "cli/api/routes.h"
 #include "cli/api/worker.h"
 #include "proto/api.h"
 
-#include <ftw.h>
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
@@ -20,7 +20,6 @@
 #define WORK_FOLDER API_FOLDER "/work"
 #define WORKER_FD 3
 #define NICENESS 10 /* a failover goes first */
-#define OPEN_FOLDERS 8
 #define NO_FILES_PAUSE_MS 100
 
 static struct worker {
@@ -35,17 +34,6 @@ static _noreturn_ void fail(const char *what)
 	fprintf(stderr, "api-runner: %s: %s\n", what,
 		errno ? strerror(errno) : "it does not exist");
 	exit(1);
-}
-
-static int remove_entry(const char *path, const struct stat *st, int flag, struct FTW *ftw)
-{
-	remove(path);
-	return 0;
-}
-
-static void remove_folder(const char *path)
-{
-	nftw(path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
 static struct worker_account account_named(const char *name)
@@ -70,7 +58,7 @@ static int listen_for_daemon(gid_t group)
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	mkdir(API_FOLDER, 0700);
-	remove_folder(WORK_FOLDER);
+	remove_tree(WORK_FOLDER);
 	unlink(address.sun_path);
 	if (fd < 0 || !give(API_FOLDER, group, 0750) || mkdir(WORK_FOLDER, 0700) != 0 ||
 	    bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
@@ -122,7 +110,7 @@ static void reap(struct worker *w)
 	if (result->end == CHILD_SIGNALLED)
 		fprintf(stderr, "api-runner: a worker has ended by signal %d\n", result->code);
 	child_free(w->child);
-	remove_folder(w->folder);
+	remove_tree(w->folder);
 	free(w->folder);
 	*w = workers[--n_workers];
 }

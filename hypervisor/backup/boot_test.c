@@ -1,37 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/backup/boot_test.h"
 
+#include "base/remove_tree.h"
 #include "base/thread.h"
 #include "hypervisor/running/qemu_proc.h"
 
-#include <ftw.h>
-#include <glob.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #define KILL_LOOKS 100
 #define KILL_LOOK_US 20000
-#define OPEN_FOLDERS 4
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static bool cleared;
-
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-	remove(path);
-	return 0;
-}
-
-static void remove_all(const char *pattern)
-{
-	glob_t found;
-
-	if (glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
-		return;
-	for (size_t i = 0; i < found.gl_pathc; i++)
-		nftw(found.gl_pathv[i], remove_one, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS);
-	globfree(&found);
-}
 
 /* The folder is made first and removed last, so without it nothing is left. */
 static void clear(void)
@@ -52,7 +33,7 @@ static void clear(void)
 		usleep(KILL_LOOK_US);
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
-		remove_all(paths[i]);
+		remove_trees(paths[i]);
 }
 
 void boot_test_clear(void)

@@ -9,12 +9,11 @@
 #include "hypervisor/vm_backup/fish.h"
 
 #include "base/child.h"
+#include "base/remove_tree.h"
 #include "hypervisor/guest/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
-#include <glob.h>
 #include <grp.h>
 #include <poll.h>
 #include <pwd.h>
@@ -52,23 +51,15 @@ static void need(bool done, const char *what)
 	_exit(1);
 }
 
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-	return remove(path);
-}
-
 /* supermin builds the appliance in libguestfs's cache. A build that was killed leaves 400 MiB. */
 static void remove_killed_builds(void)
 {
 	_cleanup_free_ char *lock = hv_xasprintf("/var/tmp/.guestfs-%u/lock", getuid());
 	_cleanup_free_ char *builds = hv_xasprintf("/var/tmp/.guestfs-%u/appliance.d.*", getuid());
 	int fd = open(lock, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	glob_t found = {0};
 
-	if (fd >= 0 && lockf(fd, F_TLOCK, 0) == 0 && glob(builds, 0, NULL, &found) == 0)
-		for (size_t i = 0; i < found.gl_pathc; i++)
-			nftw(found.gl_pathv[i], remove_entry, 4, FTW_DEPTH | FTW_PHYS);
-	globfree(&found);
+	if (fd >= 0 && lockf(fd, F_TLOCK, 0) == 0)
+		remove_trees(builds);
 }
 
 /* clusterd's service is shielded from the OOM killer, and the appliance is to go before any VM. */

@@ -4,6 +4,7 @@
  * "/". clusterd's answers are prepared.
  */
 #include "base/clock.h"
+#include "base/remove_tree.h"
 #include "pki/files.h"
 #include "resource/state/level.h"
 #include "setup/adoption.h"
@@ -16,7 +17,6 @@
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>
-#include <ftw.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -74,14 +74,9 @@ static void setup(void)
 	put(guest, "/etc/corosync/none", "");
 }
 
-static int drop(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	return remove(path);
-}
-
 static void teardown(void)
 {
-	nftw(dir, drop, 8, FTW_DEPTH | FTW_PHYS);
+	remove_tree(dir);
 	free(why);
 }
 

@@ -3,13 +3,13 @@
  * Making a host a member, in a folder instead of "/", with a systemctl that only takes notes. With a
  * real systemd: tests/machines.
  */
+#include "base/remove_tree.h"
 #include "pki/pki.h"
 #include "setup/command.h"
 #include "setup/host.h"
 #include "setup/member.h"
 
 #include <criterion/criterion.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -93,14 +93,9 @@ static void setup(void)
 	snprintf(m.address[0], sizeof(m.address[0]), "10.0.0.1");
 }
 
-static int drop(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	return remove(path);
-}
-
 static void teardown(void)
 {
-	nftw(root, drop, 8, FTW_DEPTH | FTW_PHYS);
+	remove_tree(root);
 	member_done(&m);
 	free(why);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which rules leave a VM's AppArmor profile before a merge. */
 #include "base/child.h"
+#include "base/remove_tree.h"
 #include "hypervisor/snapshot/merge_apparmor.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -44,15 +44,9 @@ static void begin(void)
 	cr_assert_not_null(mkdtemp(root));
 }
 
-static int remove_one(const char *path, const struct stat *st _unused_, int type _unused_,
-		      struct FTW *at _unused_)
-{
-	return remove(path);
-}
-
 static void end(void)
 {
-	nftw(root, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+	remove_tree(root);
 }
 
 TestSuite(merge_apparmor, .init = begin, .fini = end);

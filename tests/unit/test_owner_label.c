@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The labels that keep libvirt from changing the owners of a migrated VM's files. */
+#include "base/remove_tree.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/migration/owner_label.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define QEMU 64055
@@ -40,14 +41,9 @@ static void setup(void)
 	put("public", 0, 0644, "");
 }
 
-static int drop(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	return remove(path);
-}
-
 static void teardown(void)
 {
-	nftw(dir, drop, 8, FTW_DEPTH | FTW_PHYS);
+	remove_tree(dir);
 }
 
 TestSuite(owner_label, .init = setup, .fini = teardown, .timeout = 60);

@@ -2,12 +2,12 @@
 /* What hypervisord writes and libvirt's hook reads; and the hook itself, as libvirtd would call it.
  */
 #include "base/clock.h"
+#include "base/remove_tree.h"
 #include "hypervisor/running/permit.h"
 #include "hypervisor/running/start_register.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -26,14 +26,9 @@ static void setup(void)
 	cr_assert(mkdtemp(dir));
 }
 
-static int drop(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	return remove(path);
-}
-
 static void teardown(void)
 {
-	nftw(dir, drop, 8, FTW_DEPTH | FTW_PHYS);
+	remove_tree(dir);
 }
 
 TestSuite(permit, .init = setup, .fini = teardown, .timeout = 60);

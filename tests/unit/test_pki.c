@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/remove_tree.h"
 #include "pki/api.h"
 #include "pki/nodes.h"
 #include "pki/pki_priv.h"
 #include "pki/renew.h"
 
 #include <criterion/criterion.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -27,14 +27,9 @@ static void setup(void)
 	cr_assert_eq(pki_make_ca(dir, "test", 100, NOW, &why), HV_OK, "%s", why);
 }
 
-static int drop(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	return remove(path);
-}
-
 static void teardown(void)
 {
-	nftw(dir, drop, 8, FTW_DEPTH | FTW_PHYS);
+	remove_tree(dir);
 	free(why);
 }
 
