@@ -11,9 +11,11 @@
 #include "cli/api/worker.h"
 #include "proto/api.h"
 
+#include <glob.h>
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
@@ -28,12 +30,37 @@ static struct worker {
 } workers[API_WORKERS_MAX];
 static size_t n_workers;
 static struct worker_account account;
+static glob_t inherited; /* the folders of an earlier runner's workers; "" once removed */
 
 static _noreturn_ void fail(const char *what)
 {
 	fprintf(stderr, "api-runner: %s: %s\n", what,
 		errno ? strerror(errno) : "it does not exist");
 	exit(1);
+}
+
+/* A worker holds the lock of its folder for life. -1: it is taken. */
+static int lock_folder(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+static void remove_inherited(void)
+{
+	for (size_t i = 0; i < inherited.gl_pathc; i++) {
+		char *folder = inherited.gl_pathv[i];
+		_cleanup_close_ int lock = *folder ? lock_folder(folder) : -1;
+
+		if (lock < 0)
+			continue;
+		remove_tree(folder);
+		*folder = '\0';
+	}
 }
 
 static struct worker_account account_named(const char *name)
@@ -58,9 +85,9 @@ static int listen_for_daemon(gid_t group)
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	mkdir(API_FOLDER, 0700);
-	remove_tree(WORK_FOLDER);
 	unlink(address.sun_path);
-	if (fd < 0 || !give(API_FOLDER, group, 0750) || mkdir(WORK_FOLDER, 0700) != 0 ||
+	if (fd < 0 || !give(API_FOLDER, group, 0750) ||
+	    (mkdir(WORK_FOLDER, 0700) != 0 && errno != EEXIST) ||
 	    bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
 	    !give(address.sun_path, group, 0660) || listen(fd, 2 * API_WORKERS_MAX) != 0)
 		fail(address.sun_path);
@@ -70,7 +97,7 @@ static int listen_for_daemon(gid_t group)
 static int run_worker(void *worker)
 {
 	if (fcntl(WORKER_FD, F_SETFD, FD_CLOEXEC) != 0 ||
-	    chdir(((struct worker *)worker)->folder) != 0)
+	    chdir(((struct worker *)worker)->folder) != 0 || lock_folder(".") < 0)
 		return 1;
 	worker_run(WORKER_FD, HV_IPC_NAME, &account);
 	return 0;
@@ -113,6 +140,7 @@ static void reap(struct worker *w)
 	remove_tree(w->folder);
 	free(w->folder);
 	*w = workers[--n_workers];
+	remove_inherited();
 }
 
 static void turn(int listener)
@@ -145,6 +173,8 @@ int main(void)
 	if (!give(control.sun_path, account.gid, 0660))
 		fail(control.sun_path);
 	listener = listen_for_daemon(account_named(API_ACCOUNT).gid);
+	glob(WORK_FOLDER "/*", GLOB_NOSORT, NULL, &inherited);
+	remove_inherited();
 	route_at(0); /* workers inherit the routes */
 	for (;;)
 		turn(listener);

@@ -186,6 +186,21 @@ def test_files_are_the_callers_own(lab, cluster):
     wait_until(lambda: not lab.exec("host1", "ls", "/run/hvcluster-api/work").stdout, 30, "no worker's folder is left")
 
 
+@pytest.mark.hosts(1)
+def test_a_worker_keeps_its_folder_when_the_runner_restarts(lab, cluster):
+    api = Api(cluster)
+    admin = api.client(api.token("ci"))
+    with admin.websocket("/v1/run") as socket:
+        lab.exec("host1", "kill", "-KILL", lab.exec("host1", "pgrep", "-ox", "api-runner").stdout.strip())
+        wait_until(lambda: admin.get("/v1/session").status == 200, 60, "a new runner answers")
+        socket.send({"words": ["config", "save", "saved"]})
+        while '"write"' not in (message := str(socket.receive())):
+            assert "exit_status" not in message
+    wait_until(lambda: workers(lab) == 0, 60, "no worker is left")
+    done(admin.get("/v1/session"))
+    wait_until(lambda: not lab.exec("host1", "ls", "/run/hvcluster-api/work").stdout, 30, "no worker's folder is left")
+
+
 def test_work_goes_on_without_its_caller_and_streams_do_not(lab, cluster):
     prepare(lab, cluster)
     api = Api(cluster)
