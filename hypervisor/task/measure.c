@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#define MEASURE_US (20 * HV_US_PER_S) /* for all disks of a definition */
+#define MEASURE_US (20 * HV_US_PER_S) /* for each disk */
 
 struct gauge {
 	virConnectPtr v;
@@ -21,6 +21,7 @@ struct gauge {
 	const Hv__VmChange *change;	/* its new disk does not exist yet */
 	const Hv__VmFiles *files;	/* nor do these */
 	const Hv__SnapshotTask *revert; /* its images are not rolled back yet */
+	struct job *job;		/* of a step; or NULL */
 	uint64_t until_us;
 };
 
@@ -30,7 +31,7 @@ static bool succeeds(const struct gauge *g, struct program *p)
 {
 	uint64_t now = mono_us();
 
-	return now < g->until_us && program_wait(p, (uint32_t)((g->until_us - now) / 1000)) &&
+	return now < g->until_us && program_wait(p, (uint32_t)((g->until_us - now) / 1000) + 1) &&
 	       !program_error(p);
 }
 
@@ -83,17 +84,33 @@ static uint64_t mib_of(const struct gauge *g, xmlNodePtr disk)
 		   : 0;
 }
 
+/*
+ * After a disk has timed out the others get no time: they would each wait for the same storage. The
+ * disks of a query share their time, because its client does not wait longer; it warns of the rest.
+ */
+static void allow_time(struct gauge *g)
+{
+	uint64_t now = mono_us();
+
+	if (g->until_us && (now >= g->until_us || !g->job))
+		return;
+	g->until_us = now + MEASURE_US;
+	/* A step that has done its work must not time out over its measurement. */
+	if (g->job && g->job->deadline_us < g->until_us + JOB_STUCK_US)
+		g->job->deadline_us = g->until_us + JOB_STUCK_US;
+}
+
 static void add_up(struct gauge g, const char *xml, Hv__DiskTotal *total)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 
-	g.until_us = mono_us() + MEASURE_US;
 	total->complete = doc != NULL;
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
 		uint64_t mib;
 
 		if (!disk_is_written(disk))
 			continue;
+		allow_time(&g);
 		pool_disk_resolve(disk);
 		mib = mib_of(&g, disk);
 		total->mib += mib;
@@ -117,13 +134,9 @@ enum hv_rc query_disk_total(struct query *q, const Hv__DiskTotalQuery *request,
 
 /* ---- steps */
 
-/* A step that has done its work must not time out over its measurement. */
 static void add_up_in(struct step *s, struct gauge g, const char *xml, Hv__DiskTotal *total)
 {
-	uint64_t needed_us = mono_us() + MEASURE_US + JOB_STUCK_US;
-
-	if (s->job->deadline_us < needed_us)
-		s->job->deadline_us = needed_us;
+	g.job = s->job;
 	g.v = s->v;
 	g.domain = s->domain;
 	add_up(g, xml, total);
