@@ -11,7 +11,8 @@
 #include <unistd.h>
 
 #define ANSWER_MS 10000
-#define PROOF_MS 60000 /* for which ForceOff waits; enough to fence a host by its BMC */
+#define QUORUM_MS 60000 /* for which ForceOff is tried; a later stop would surprise its caller */
+#define PROOF_MS 600000 /* enough for a host's watchdog after the longest network_outage_s */
 #define POLL_US 200000
 
 /* Segments of the paths: redfish/v1/Systems/ID/Actions/ComputerSystem.Reset */
@@ -118,7 +119,7 @@ static bool run(struct call *call, const struct reset_type *type, const char *na
 	const char *words[8] = {"vm", type->verb, "--json"};
 	_cleanup_(attempt_done) struct attempt a = {.call = call, .line.words = words};
 	size_t n = 3;
-	const uint64_t deadline_ms = mono_ms() + PROOF_MS;
+	const uint64_t deadline_ms = mono_ms() + QUORUM_MS;
 
 	for (size_t i = 0; i < ARRAY_SIZE(type->options) && type->options[i]; i++)
 		words[n++] = type->options[i];
