@@ -2,7 +2,7 @@
 /*
  * gate_grants.h - the gate (gate.h) for a line that the caller's role on the cluster does not allow.
  *
- * It knows only his best grant. clusterd judges the VM itself, and the project's lists.
+ * The gate has only the caller's highest grant. clusterd checks the VM and the project's lists.
  */
 #ifndef HV_CLI_GATE_GRANTS_H
 #define HV_CLI_GATE_GRANTS_H

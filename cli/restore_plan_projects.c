@@ -102,7 +102,7 @@ static void plan_project(struct planner *p, Hv__Command *cmd)
 	keep_known(p, step, set->backup_targets, &set->n_backup_targets, target_name);
 }
 
-/* What the cluster remembers of a removed VM is newer than the backup. */
+/* The cluster's record of a removed VM's project is newer than the backup's. */
 static void plan_membership(struct planner *p, Hv__Command *cmd)
 {
 	const char *name = cmd->project_assign->vms[0], *saved = cmd->project_assign->project;

@@ -6,7 +6,7 @@
  *                                  |
  *   file --yaml_read--> wish.h --> compare.h --> plan.h: commands ----> apply
  *
- * One table for each kind of object (kind.h) has its keys, for both commands and for the schema.
+ * Both commands and the schema take the keys of an object from the table of its kind (kind.h).
  */
 #ifndef HV_CLI_CONFIG_CONFIG_H
 #define HV_CLI_CONFIG_CONFIG_H

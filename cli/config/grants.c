@@ -44,7 +44,7 @@ static enum hv_rc fetch_grants(struct present *p, const char *name, json_t *into
 	return rc;
 }
 
-/* One role; "" is none. `on` names the project or VM, and is NULL for the cluster. */
+/* The role "" is none. `on` names the project or VM, and is NULL for the cluster. */
 static void plan_role(struct plan *plan, const struct config_field *f, const char *on,
 		      const char *wanted, const char *now)
 {

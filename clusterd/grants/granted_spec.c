@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What an owner asks a host to plan. The host opens the files that the request names, so they must be
+ * Checks an owner's request for a plan. The host opens the files that it names, so they must be
  * those of one of his projects. The task is held to its own project later (granted_use.c).
  */
 #include "base/text.h"

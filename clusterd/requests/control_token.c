@@ -124,7 +124,7 @@ static struct token_client *remember(struct control *ctl, uint64_t client,
 	return own;
 }
 
-/* One caller may take half of the places, and members together leave a quarter to the others. */
+/* A caller may take half of the places, and members together leave a quarter to the others. */
 static bool take_place(const struct token_clients *all, struct token_client *own, enum place kind,
 		       size_t places)
 {

@@ -11,7 +11,7 @@ struct tally {
 	uint32_t unmeasured;
 };
 
-/* One for each project, from one pass over the VMs. The caller frees. */
+/* A tally for each project, from one pass over the VMs. The caller frees. */
 static struct tally *count_all(const struct cluster *c)
 {
 	const struct projects *all = cluster_projects(c);

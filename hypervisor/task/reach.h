@@ -2,8 +2,9 @@
 /*
  * reach.h - judges an earlier definition that an owner wants back (doc/internals/rights.md).
  *
- * It must not bring a network, disk, medium or host device that the VM lacks and its project does not
- * list: an administrator may have taken that away. Nor may it leave a disk behind, which no quota counts.
+ * The definition must not bring a network, disk, medium or host device that the VM lacks and its
+ * project does not list: an administrator may have taken that away. Nor may it leave a disk behind,
+ * which no quota counts.
  * These return the cause of a refusal (malloc'ed), or NULL. They read nothing but XML and libvirt's pools.
  */
 #ifndef HV_HYPERVISOR_TASK_REACH_H

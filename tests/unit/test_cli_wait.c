@@ -142,7 +142,7 @@ Test(cli_wait, a_command_whose_answer_was_lost_may_have_been_accepted)
 	must_have(r->err, "clusterd ended before it answered\n  try: the same command again\n");
 }
 
-/* What the archives of host1, which is asked, and host2 say of an operation that the state lacks. */
+/* The archived records of an operation that the state lacks: on host1, which is asked, and host2. */
 enum archive { LACKS_IT, HAS_IT, IS_AWAY };
 static enum archive archives[2];
 

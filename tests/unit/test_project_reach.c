@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What an owner's revert or restore in place may bring back. */
+/* The devices that an owner's revert or restore in place may bring back. */
 #include "hypervisor/task/reach.h"
 
 #include "proto/message.h"
