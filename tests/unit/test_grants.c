@@ -328,6 +328,43 @@ Test(grants, a_definition_needs_its_seal_and_the_projects_lists)
 			     wrong[i]);
 }
 
+/* Restores web1 in place, or as a new VM. */
+static enum hv_rc restore(bool in_place, bool as_itself)
+{
+	_cleanup_message_ Hv__VmFiles *files = MESSAGE_NEW(vm_files);
+
+	message_set(&files->folder, "/srv/vms/new");
+	files->backup = MESSAGE_NEW(backup_source);
+	message_set(&files->backup->uuid, uuid_of("web1"));
+	files->keeps_identity = as_itself;
+	files->start = true;
+	if (in_place) {
+		files->replacement = MESSAGE_NEW(replacement);
+		message_set(&files->replacement->xml, DOMAIN(""));
+	}
+	plan_seal(plan_seal_key(), DOMAIN(""), files);
+	return in_place
+		   ? prepare_task("replace", files, NULL)
+		   : prepare_task("restore", files, MESSAGE(VmAdd, vm_add, m->xml = DOMAIN("")));
+}
+
+Test(grants, no_restore_starts_a_vm_that_a_paired_site_may_run)
+{
+	static uint8_t ca[32] = {1};
+	Hv__SiteHost *host = MESSAGE(SiteHost, site_host, m->name = "far1");
+
+	run(COMMAND(VM_STOP, MESSAGE(VmStop, vm_stop, m->name = "web1")));
+	all_succeed(w);
+	cr_assert_neq(restore(true, true), HV_NOT_PERMITTED);
+	cr_assert_neq(restore(false, true), HV_NOT_PERMITTED);
+	run(COMMAND(SITE_ADD, MESSAGE(SiteAdd, site_add, m->name = "west", m->hosts = &host,
+				      m->n_hosts = 1, m->ca.data = ca, m->ca.len = sizeof(ca))));
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	cr_assert_eq(restore(true, true), HV_NOT_PERMITTED);
+	cr_assert_eq(restore(false, true), HV_NOT_PERMITTED);
+	cr_assert_neq(restore(false, false), HV_NOT_PERMITTED);
+}
+
 Test(grants, a_tasks_data_names_no_file)
 {
 	static char *file = "/etc/passwd";
