@@ -91,6 +91,11 @@ static enum hv_rc keep_host(struct plan *plan, json_t *want, const json_t *have)
 	return HV_OK;
 }
 
+static enum hv_rc tidy_replica(struct plan *plan, json_t *want, const json_t *have)
+{
+	return have ? keep_host(plan, want, have) : vm_note_if_held(plan);
+}
+
 static void put_paused(struct plan *plan, bool paused)
 {
 	step_add(plan, ACTION_CHANGE, paused ? "replica pause" : "replica resume", plan->name);
@@ -153,6 +158,6 @@ const struct kind kind_replicas = {
     .add = add_replica,
     .change = change_replica,
     .remove = remove_replica,
-    .tidy = keep_host,
+    .tidy = tidy_replica,
     .spares = spares_replica,
     .named_by_vm = true};

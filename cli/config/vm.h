@@ -52,6 +52,8 @@ enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *hav
 /* ---- vms.c */
 /* NULL: the file has no such VM. */
 const json_t *vm_in_file(const struct plan *plan, const char *name);
+/* Adds the VM plan->name to plan->held if it belongs there, also without a section `vms`. */
+enum hv_rc vm_note_if_held(struct plan *plan);
 /* After step i has made a VM: plans its further steps from what it really is. */
 enum hv_rc vm_plan_again(struct plan *plan, size_t i);
 

@@ -197,6 +197,16 @@ static bool is_held(const struct plan *plan, const json_t *want, const json_t *h
 		(vm_names_files(want) && !flag_at(have, ".has_run") && !made_here));
 }
 
+enum hv_rc vm_note_if_held(struct plan *plan)
+{
+	json_auto_t *have = NULL;
+	enum hv_rc rc = vm_fetch(plan->present, plan->name, false, &have);
+
+	if (have && is_held(plan, vm_in_file(plan, plan->name), have))
+		json_object_set_new(plan->held, plan->name, json_true());
+	return rc;
+}
+
 /* Without `state` a new VM starts, also if the run that has made it did not come so far. */
 static bool is_to_run(const json_t *want, const json_t *have)
 {

@@ -144,6 +144,7 @@ def test_an_export_makes_the_same_cluster_again(lab, cluster):
     for _ in range(2):
         assert "not-started" in notices(apply(cluster, with_secrets(text))) and not lab.guests()
     assert not apply(cluster, {"vms": {"db": {"state": "running"}}})["changed"]
+    assert not apply(cluster, {"replicas": config["replicas"]})["changed"]
     assert commands(apply(cluster, with_secrets(text), "--off-elsewhere")) == [
         "replica add near host2 --interval=60", "vm start db --wait", "vm start app --wait"]
     assert cluster.run("export").stdout == text and sorted(lab.guests()) == ["app", "db"]
