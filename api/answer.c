@@ -73,10 +73,10 @@ static void put_date(struct buffer *out)
 	const time_t now = (time_t)(wall_ms() / 1000);
 	char line[64];
 	struct tm tm;
+	size_t len =
+	    strftime(line, sizeof(line), "Date: %a, %d %b %Y %T GMT\r\n", gmtime_r(&now, &tm));
 
-	buffer_add(
-	    out, line,
-	    strftime(line, sizeof(line), "Date: %a, %d %b %Y %T GMT\r\n", gmtime_r(&now, &tm)));
+	buffer_add(out, line, len);
 }
 
 void answer_begin(struct connection *c, unsigned status, int64_t length, const char *headers)

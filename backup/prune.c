@@ -193,7 +193,7 @@ static void repack_waste(struct repo *r, const struct plan *p)
 {
 	for (size_t next = 0; next < p->n_repacked;) {
 		uint64_t room = room_to_repack(r);
-		uint32_t batch[BATCH_PACKS];
+		uint32_t batch[BATCH_PACKS] = {0};
 		size_t count = 0;
 
 		for (; next < p->n_repacked && count < BATCH_PACKS; next++) {

@@ -47,7 +47,7 @@ static bool same_key(gnutls_x509_crt_t a, gnutls_x509_crt_t b)
 
 static int copy_extensions(gnutls_x509_crt_t from, gnutls_x509_crt_t to)
 {
-	unsigned critical;
+	unsigned critical = 0;
 	char oid[OID_MAX];
 	int r = 0;
 

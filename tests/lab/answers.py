@@ -16,7 +16,9 @@ def shape(value: Any) -> Hashable:
     """The keys and types of a value. The schemas ask for nothing else, so equal shapes have equal verdicts."""
     if isinstance(value, dict):
         return tuple((key, shape(part)) for key, part in value.items())
-    return frozenset(map(shape, value)) if isinstance(value, list) else type(value)
+    if isinstance(value, list):
+        return frozenset(map(shape, value))
+    return type(value).__name__
 
 
 def documents(text: str) -> Iterator[Any]:

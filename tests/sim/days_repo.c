@@ -104,7 +104,7 @@ void days_check(struct sim *s, const struct cluster *c)
 
 static void choose(const struct days_step *step, const char *job, uint64_t now_s, bool *ret_stays)
 {
-	Hv__BackupPoint facts[DAYS_POINTS], *list[DAYS_POINTS];
+	Hv__BackupPoint facts[DAYS_POINTS], *list[DAYS_POINTS] = {0};
 
 	for (size_t i = 0; i < step->repo->count; i++) {
 		struct days_point *p = &step->repo->points[i];

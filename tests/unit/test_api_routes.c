@@ -18,7 +18,7 @@ static const struct route *find(const char *method, const char *path, json_t *va
 {
 	_cleanup_free_ char *copy = hv_xstrdup(path);
 	const struct route *route;
-	char *segments[8];
+	char *segments[8] = {0};
 	size_t n = 0;
 
 	for (char *rest = copy; rest;)

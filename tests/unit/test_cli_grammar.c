@@ -121,7 +121,7 @@ Test(cli_grammar, a_guess_gets_its_counterpart)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(guesses); i++) {
 		_cleanup_free_ char *copy = hv_xstrdup(guesses[i][0]);
-		const char *words[16];
+		const char *words[16] = {0};
 		_cleanup_free_ char *hint = command_suggest(words, split(copy, words));
 
 		cr_expect(strcmp(hint ? hint + strlen("hvcluster ") : "", guesses[i][1]) == 0,
@@ -132,7 +132,7 @@ Test(cli_grammar, a_guess_gets_its_counterpart)
 static const struct command *command_of(const char *line)
 {
 	_cleanup_free_ char *copy = hv_xstrdup(line);
-	const char *words[16];
+	const char *words[16] = {0};
 	size_t used;
 	const struct command *c = command_find(words, split(copy, words), &used);
 

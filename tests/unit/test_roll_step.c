@@ -123,7 +123,8 @@ static void call_once(struct host *h, const struct world *w)
 	struct roll_step *s;
 
 	cr_assert(f && fputs("#!/bin/sh\necho; echo \"$1\"; exit 11\n", f) >= 0);
-	cr_assert(fclose(f) == 0 && chmod(program, 0700) == 0);
+	fclose(f);
+	cr_assert(chmod(program, 0700) == 0);
 	host_control_locate(program);
 	h->loop = qb_loop_create();
 	s = roll_step_new(h->loop, roll_current(cluster_roll(w->c))->node, "boot", NULL, &ops, h);
