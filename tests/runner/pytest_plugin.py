@@ -54,6 +54,12 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     signal.alarm(limit)
 
 
+def is_time_out(error: BaseException) -> bool:
+    """Selenium's urllib3 takes the limit's exception for its socket's, and raises one of its own."""
+    from_urllib3 = type(error).__module__.startswith("urllib3")
+    return isinstance(error.__context__ if from_urllib3 else error, TIME_OUTS)
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     report = (yield).get_result()
@@ -62,7 +68,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     if report.skipped:
         ended.update(outcome=Outcome.SKIPPED, note=report.longrepr[2].removeprefix("Skipped: "))
     elif report.failed and ended["outcome"] != Outcome.FAILED:
-        timed_out = call.excinfo and call.excinfo.errisinstance(TIME_OUTS)
+        timed_out = call.excinfo and is_time_out(call.excinfo.value)
         ended.update(outcome=Outcome.TIMED_OUT if timed_out else Outcome.FAILED,
                      note=call.excinfo.exconly().splitlines()[0][:200] if call.excinfo else "")
     if report.when == "teardown":
