@@ -182,7 +182,7 @@ def test_host_by_host(lab, cluster):
 # --- from former releases, host by host
 
 
-FORMER_RELEASES = [pytest.param(3, marks=[pytest.mark.former(LEVEL_3), pytest.mark.telling]),
+FORMER_RELEASES = [pytest.param(3, marks=pytest.mark.former(LEVEL_3)),
                    pytest.param(4, marks=pytest.mark.former("1632118")),
                    pytest.param(5, marks=pytest.mark.former("bf0005e")),
                    pytest.param(6, marks=pytest.mark.former("aa67c5c")),
@@ -196,7 +196,8 @@ FORMER_RELEASES = [pytest.param(3, marks=[pytest.mark.former(LEVEL_3), pytest.ma
                    pytest.param(14, marks=pytest.mark.former("c9a725d")),
                    pytest.param(15, marks=pytest.mark.former("ac644b6")),
                    pytest.param(16, marks=pytest.mark.former("b06dc88")),
-                   pytest.param(17, marks=pytest.mark.former("3164d1d8"))]
+                   pytest.param(17, marks=pytest.mark.former("3164d1d8")),
+                   pytest.param(18, marks=[pytest.mark.former("6470ec11"), pytest.mark.telling])]
 
 
 def assert_tasks_wait(cluster, name):
@@ -231,8 +232,9 @@ def test_from_the_release_of_level(lab, cluster, level):
     else:
         run_tasks_across_releases(cluster)
     assert guests[0] in cluster.run("vm", "show", guests[0]).stdout
-    for line in ("project add web", f"access grant add group:web owner --vm {guests[0]}"):
-        assert "level 18" in cluster.run(*line.split(), host="host1", check=False).stderr
+    if level < 18:
+        for line in ("project add web", f"access grant add group:web owner --vm {guests[0]}"):
+            assert "level 18" in cluster.run(*line.split(), host="host1", check=False).stderr
     same_state(cluster, lab.hosts)
 
     lab.off("host3")
