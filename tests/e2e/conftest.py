@@ -52,6 +52,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "luns(n): shared block devices /dev/lun1 to /dev/lunN")
     config.addinivalue_line("markers", "locks(which): libvirt's lock manager, lockd")
     config.addinivalue_line("markers", "stock: hosts as Debian's packages leave them")
+    config.addinivalue_line("markers", "cpu_query: a test of CPU models, for which libvirt reads all features of a guest's CPU")
     config.addinivalue_line("markers", "machines: hosts are machines with Debian and systemd (machines.py)")
     config.addinivalue_line("markers", "emulated: hosts are emulated machines with Debian's kernel, on NFS")
     config.addinivalue_line("markers", "sbd: each host runs sbd's watcher on /dev/lun1")
@@ -172,7 +173,7 @@ def own_lab(request):
                env=SANITIZERS if sanitized() else "", watchdog=dog.args[0] if dog else "",
                token=dog and dog.args[1] or alone and DETECTION_TOKEN, sbd=bool(sbd), luns=luns.args[0] if luns else 0,
                locks=locks.args[0] if locks else "", stock=bool(request.node.get_closest_marker("stock")),
-               root=root_of(request.node))
+               root=root_of(request.node), cpu_query=any(map(request.node.get_closest_marker, ("cpu_query", "timing"))))
     return running(made, marker.args[0] if marker else 3)
 
 

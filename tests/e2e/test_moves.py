@@ -124,6 +124,7 @@ def damaged_file_is_discarded(lab, cluster):
 
 
 @pytest.mark.telling
+@pytest.mark.cpu_query
 def test_save_restore_and_checked_moves(lab):
     cluster = Cluster(lab)
     add(lab, cluster, "web", "--rich")

@@ -53,7 +53,7 @@ class Lab:
     """One lab, named as LAB_NAME does. Hosts are named by strings: "host1"."""
 
     def __init__(self, name, bindir=None, token=None, env="", watchdog="", witness=False, quorum="",
-                 sbd=False, luns=0, locks="", stock=False, root="", site=""):
+                 sbd=False, luns=0, locks="", stock=False, root="", site="", cpu_query=False):
         self.name = name
         self.hosts = []
         self._installed = {}
@@ -69,6 +69,8 @@ class Lab:
         self._env["LAB_WATCHDOG"] = watchdog
         self._env["LAB_LOCKS"] = locks
         self._env["LAB_STOCK"] = "1" if stock else ""
+        if cpu_query:
+            self._env["LAB_CPU_QUERY"] = "1"
         self._env["LAB_ROOT"] = str(root)
         self._env["LAB_SITE"] = str(site)
         self._env["LAB_SBD"] = "1" if sbd else ""

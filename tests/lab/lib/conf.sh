@@ -180,7 +180,16 @@ migrate_tls_force = $tls
 migration_host = "$CLUSTER_NET.$1"
 migration_address = "$CLUSTER_NET.$1"
 TEXT
+    [ -n "$LAB_STOCK${LAB_CPU_QUERY:-}" ] || conf_quick_start "$2"
     [ "$LAB_LOCKS" != lockd ] || conf_lockd "$2"
+}
+
+# libvirt spends most of a tiny guest's start on reading its CPU's features. Without this capability it uses a short query.
+# It starts no VM if it does not know the name.
+conf_quick_start() {
+    local name=cpu-unavailable-features
+    ! grep -qsF $name /usr/lib/*/libvirt/connection-driver/libvirt_driver_qemu.so ||
+        echo "capability_filters = [ \"$name\" ]" >>"$1/qemu.conf"
 }
 
 # A lease for each disk in a folder that all hosts see: locks on a block device itself would be the
