@@ -23,6 +23,9 @@ EQUAL = {
     "nodes": (("node", "list"), "nodes", ("name",), ("id", "admin", "fence_devices")),
     "sites": (("site", "list"), "sites", ("name",), ("grant",)),
     "replicas": (("replica", "list"), "vms", ("name",), ("site", "role", "settings")),
+    "projects": (("project", "list"), "projects", ("name",), ("quota", "networks", "storages", "templates", "images", "backup_targets")),
+    "tokens": (("access", "token", "list"), "tokens", ("name",), ("role", "granted", "created_by")),
+    "grants": (("access", "grant", "list"), "grants", ("id",), ("who", "role", "project", "vm")),
 }
 
 
@@ -73,7 +76,7 @@ def is_present(lab):
 
 @pytest.mark.parametrize("stored", [pytest.param("format1", marks=pytest.mark.telling), "level4", "level5", "level6", "level7",
                                     "level8", "level9", "level10", "level11", "level12", "level13", "level14", "level15", "level16",
-                                    "level17"])
+                                    "level17", "level18"])
 def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored):
     with tarfile.open(TOP / f"tests/compat/{stored}-snapshot.tar.xz") as archive:
         archive.extractall(tmp_path)
@@ -112,6 +115,11 @@ def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored)
         assert without_new_keys(old["snapshots"], now["snapshots"]) == old["snapshots"]
     for name in in_task:
         wait_until(lambda: not cluster.json("vm", "show", name).get("task"), 60, "the former release's task has ended")
+    # The archive forgets what is a year old.
+    recent = [one for one in says.get("actions", {}).get("actions", []) if one["wall_ms"] > (time.time() - 360 * 86400) * 1000]
+    if recent:
+        now = by_name(cluster.json("op", "history", "--vm", "tree", "--lines", 1000)["actions"], ("id",))
+        assert [without_new_keys(one, now[one["id"], ]) for one in recent] == recent
     barred = {vm["name"] for vm in says.get("replicas", {}).get("vms", []) if vm["role"] in ("copy", "superseded")}
     for name in barred:
         assert "site west" in cluster.run("vm", "start", name, check=False).stderr
