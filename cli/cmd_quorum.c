@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Votes and what each loss would mean; and the override when a majority is gone for good. */
+/* Votes and what each loss would mean; the override when a majority is gone for good; the timers. */
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/notice.h"
@@ -209,4 +209,16 @@ enum hv_rc cmd_quorum_force(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	return send_force(cli, q->missing, q->n_missing);
+}
+
+enum hv_rc cmd_quorum_tune(struct cli *cli)
+{
+	const struct request_words words = {"corosync's timers", "set", "hvcluster check", NULL,
+					    NULL};
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__QuorumTune tune = HV__QUORUM_TUNE__INIT;
+
+	command.body_case = HV__COMMAND__BODY_QUORUM_TUNE;
+	command.quorum_tune = &tune;
+	return cli_command(cli, &command, &words);
 }

@@ -5,7 +5,9 @@
 #include "clusterd/process/logging.h"
 #include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
+#include "resource/state/level.h"
 #include "setup/corosync_conf.h"
+#include "setup/corosync_timers.h"
 
 #include <errno.h>
 #include <string.h>
@@ -42,10 +44,17 @@ static struct ring_node ring_node_of(const struct node *n)
 	return r;
 }
 
+/* An address change has other links for a while than those that the file's timers were chosen for. */
+static bool has_spare_link(const struct host_list *l)
+{
+	return l->phase == PHASE_ADDING_SPARE || l->phase == PHASE_UNLINKING ||
+	       l->phase == PHASE_RELINKING;
+}
+
 char *list_keeper_file(const struct cluster *c)
 {
 	const struct host_list *l = cluster_host_list(c);
-	_cleanup_free_ char *base = NULL;
+	_cleanup_free_ char *base = NULL, *tuned = NULL;
 	struct ring_conf conf = {
 	    .version = l->version, .base = l->base, .two_node = list_two_node(c)};
 
@@ -53,6 +62,8 @@ char *list_keeper_file(const struct cluster *c)
 		if (cluster_node_at(c, i)->listed)
 			conf.nodes[conf.n_nodes++] = ring_node_of(cluster_node_at(c, i));
 	conf.base = base = ring_device_fit_votes(&conf);
+	if (has_spare_link(l) && gate_open(c, GATE_TIMERS))
+		conf.base = tuned = ring_timers_fit(&conf);
 	return ring_conf_write(&conf);
 }
 

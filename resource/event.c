@@ -409,12 +409,22 @@ static bool ring_valid(const Hv__RingText *r, const char **ret_why)
 	return true;
 }
 
+/* `rest`: what a command makes of the ring's text. */
+static bool ring_change_valid(const Hv__RingText *r, const char *rest, const char **ret_why)
+{
+	TRY((!r || *rest) && text_fits(rest, LIST_BASE_MAX), "corosync.conf: empty or too large");
+	return ring_valid(r, ret_why);
+}
+
 static bool quorum_device_valid(const Hv__QuorumDevice *d, const char **ret_why)
 {
 	TRY(!*d->witness || hv_address_valid(d->witness), "quorum device: bad address");
-	TRY((!d->ring || *d->rest) && text_fits(d->rest, LIST_BASE_MAX),
-	    "corosync.conf: empty or too large");
-	return ring_valid(d->ring, ret_why);
+	return ring_change_valid(d->ring, d->rest, ret_why);
+}
+
+static bool quorum_tune_valid(const Hv__QuorumTune *t, const char **ret_why)
+{
+	return ring_change_valid(t->ring, t->rest, ret_why);
 }
 
 static bool token_add_valid(const Hv__TokenAdd *t, const char **ret_why)

@@ -6,43 +6,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Goes through a text line by line, and knows the sections that the line is in. */
-struct cursor {
-	const char *line; /* with its newline; set it to the text to begin */
-	size_t len;
-	char *copy, *key, *value;
-	enum line_kind kind;
-	unsigned depth; /* a section's first and last line count as inside */
-	bool in_quorum, in_device, in_net;
-};
-
-/* False at the end of the text, where the cursor holds no memory any more. */
-static bool advance(struct cursor *c)
-{
-	free(steal_ptr(c->copy));
-	c->line += c->len;
-	if (!*c->line)
-		return false;
-	c->depth -= c->kind == CLOSES && c->depth;
-	c->in_quorum = c->in_quorum && c->depth >= 1;
-	c->in_device = c->in_device && c->depth >= 2;
-	c->in_net = c->in_net && c->depth >= 3;
-	c->len = strcspn(c->line, "\n");
-	c->copy = hv_xstrndup(c->line, c->len);
-	c->len += c->line[c->len] == '\n';
-	c->kind = line_split(c->copy, &c->key, &c->value);
-	if (c->kind != OPENS)
-		return true;
-	c->depth++;
-	if (c->depth == 1)
-		c->in_quorum = strcmp(c->key, "quorum") == 0;
-	else if (c->depth == 2)
-		c->in_device = c->in_quorum && strcmp(c->key, "device") == 0;
-	else if (c->depth == 3)
-		c->in_net = c->in_device && strcmp(c->key, "net") == 0;
-	return true;
-}
-
 static bool sets_device_key(const struct cursor *c, const char *key)
 {
 	return c->kind == SETS && c->in_device && (c->depth == 2 || c->in_net) &&
@@ -53,7 +16,7 @@ char *ring_device_value(const char *base, const char *key)
 {
 	char *found = NULL;
 
-	for (struct cursor c = {.line = base}; advance(&c);) {
+	for (struct cursor c = {.line = base}; cursor_advance(&c);) {
 		if (!sets_device_key(&c, key))
 			continue;
 		free(found);
@@ -122,7 +85,7 @@ char *ring_device_set(const char *base, const char *witness)
 	bool missing = *witness;
 
 	writer_put(&w, "", 0);
-	for (struct cursor c = {.line = base}; advance(&c);) {
+	for (struct cursor c = {.line = base}; cursor_advance(&c);) {
 		if (missing && c.kind == CLOSES && c.in_quorum && c.depth == 1) {
 			put_device(&w, witness);
 			missing = false;
@@ -143,7 +106,7 @@ char *ring_device_fit_votes(const struct ring_conf *r)
 	for (size_t i = 0; i < r->n_nodes; i++)
 		votes += r->nodes[i].votes;
 	writer_put(&w, "", 0);
-	for (struct cursor c = {.line = r->base}; advance(&c);) {
+	for (struct cursor c = {.line = r->base}; cursor_advance(&c);) {
 		if (!sets_device_key(&c, "votes"))
 			writer_put(&w, c.line, c.len);
 		if (c.kind == OPENS && c.in_device && c.depth == 2)

@@ -40,6 +40,37 @@ enum line_kind line_split(char *line, char **ret_key, char **ret_value)
 	return kind;
 }
 
+bool cursor_advance(struct cursor *c)
+{
+	free(steal_ptr(c->copy));
+	c->line += c->len;
+	if (!*c->line)
+		return false;
+	c->depth -= c->kind == CLOSES && c->depth;
+	c->in_quorum = c->in_quorum && c->depth >= 1;
+	c->in_device = c->in_device && c->depth >= 2;
+	c->in_net = c->in_net && c->depth >= 3;
+	c->in_totem = c->in_totem && c->depth >= 1;
+	c->in_interface = c->in_interface && c->depth >= 2;
+	c->len = strcspn(c->line, "\n");
+	c->copy = hv_xstrndup(c->line, c->len);
+	c->len += c->line[c->len] == '\n';
+	c->kind = line_split(c->copy, &c->key, &c->value);
+	if (c->kind != OPENS)
+		return true;
+	c->depth++;
+	if (c->depth == 1) {
+		c->in_quorum = strcmp(c->key, "quorum") == 0;
+		c->in_totem = strcmp(c->key, "totem") == 0;
+	} else if (c->depth == 2) {
+		c->in_device = c->in_quorum && strcmp(c->key, "device") == 0;
+		c->in_interface = c->in_totem && strcmp(c->key, "interface") == 0;
+	} else if (c->depth == 3) {
+		c->in_net = c->in_device && strcmp(c->key, "net") == 0;
+	}
+	return true;
+}
+
 void writer_put(struct writer *w, const char *s, size_t len)
 {
 	if (w->len + len + 1 > w->cap) {

@@ -3,6 +3,7 @@
 #include "pki/files.h"
 #include "pki/pki.h"
 #include "setup/corosync_conf.h"
+#include "setup/corosync_timers.h"
 #include "setup/host.h"
 #include "setup/member.h"
 
@@ -54,7 +55,7 @@ static uint32_t former_version(const struct member *m, char **ret_text)
 
 void member_first_conf(struct member *m)
 {
-	_cleanup_free_ char *base = hv_xasprintf(BASE, m->cluster), *former = NULL;
+	_cleanup_free_ char *base = hv_xasprintf(BASE, m->cluster), *former = NULL, *tuned = NULL;
 	struct ring_conf conf = {
 	    .version = former_version(m, &former),
 	    .base = base,
@@ -64,6 +65,7 @@ void member_first_conf(struct member *m)
 
 	for (size_t i = 0; i < MEMBER_LINKS; i++)
 		conf.nodes[0].address[i] = *m->address[i] ? m->address[i] : NULL;
+	conf.base = tuned = ring_timers_fit(&conf);
 	free(m->corosync_conf);
 	m->corosync_conf = ring_conf_write(&conf);
 	if (!former || strcmp(former, m->corosync_conf) != 0) {

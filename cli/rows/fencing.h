@@ -61,6 +61,13 @@ COMMAND("quorum", "device", "add|remove [ADDRESS]", "add or remove a witness, wh
 	"sudo. All hosts must be online. VMs keep running, and a change that fails is undone.\n"
 	"'add' needs an even number of hosts. 'remove' also works while the witness is down.",
 	1, 2, OPTIONS(ACTS, OPT_CERTIFICATE), SENDS_COMMAND(QUORUM_DEVICE), cmd_quorum_device, .waits = true, ANSWER(json_accepted))
+COMMAND("quorum", "tune", "", "set corosync's timers on all hosts, so that lost packets reset no host",
+	"'init' sets them. Run this in an older or adopted cluster, and after adding or removing a link by hand.\n"
+	"All hosts get this host's corosync.conf with 'token_retransmits_before_loss_const: 20', or less for a\n"
+	"token below 1 s. A single link also gets 'knet_ping_interval: 200', 'knet_ping_timeout: 3000' and\n"
+	"'knet_pong_count: 1'; with several links these are removed. The token stays as it is.\n"
+	"All hosts must be online. VMs keep running, and a change that fails is undone.",
+	0, 0, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(QUORUM_TUNE), cmd_quorum_tune, .waits = true, ANSWER(json_accepted))
 COMMAND("quorum", "force", "", "go on without a quorum, when the missing hosts are gone for good",
 	"For when most of the hosts are destroyed, or one of two that were both down. Run it on a host\n"
 	"that is left. It asks for the name of each missing host: you confirm that it is off and stays\n"

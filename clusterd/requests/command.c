@@ -250,6 +250,12 @@ static enum hv_rc prepare_quorum_device(const struct cluster *c, Hv__QuorumDevic
 	return HV_OK;
 }
 
+static enum hv_rc prepare_quorum_tune(const struct cluster *c, Hv__QuorumTune *tune,
+				      struct command_plan *plan)
+{
+	return ring_text_tune(tune, plan);
+}
+
 static enum hv_rc prepare_token_add(const struct cluster *c, Hv__TokenAdd *add,
 				    struct command_plan *plan)
 {

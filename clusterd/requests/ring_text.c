@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "setup/corosync_conf.h"
+#include "setup/corosync_timers.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,33 +50,83 @@ static Hv__RingNode *node_out(const struct ring_node *from)
 	return n;
 }
 
-enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan)
+static enum hv_rc read_conf(struct ring_conf *ret, struct command_plan *plan)
 {
 	_cleanup_free_ char *text = read_file(), *why = NULL;
-	struct ring_conf conf = {0};
-	Hv__RingText *ring;
 
 	plan->hint = HINT;
 	if (!text) {
 		plan->text = hv_xasprintf("%s cannot be read: %s", path(), strerror(errno));
 		return HV_IO;
 	}
-	if (ring_conf_read(text, &conf, &why) != HV_OK) {
+	if (ring_conf_read(text, ret, &why) != HV_OK) {
 		plan->text = hv_xasprintf("%s: %s", path(), why);
 		return HV_BAD_INPUT;
 	}
-	ring = hv_xcalloc(1, sizeof(*ring));
+	plan->hint = NULL;
+	return HV_OK;
+}
+
+static void set_ring(Hv__RingText **field, const struct ring_conf *conf)
+{
+	Hv__RingText *ring = hv_xcalloc(1, sizeof(*ring));
+
 	hv__ring_text__init(ring);
-	ring->version = conf.version;
-	ring->rest = hv_xstrdup(conf.base);
-	ring->device = ring_has_device(conf.base);
-	ring->nodes = hv_xcalloc(conf.n_nodes, sizeof(*ring->nodes));
-	for (; ring->n_nodes < conf.n_nodes; ring->n_nodes++)
-		ring->nodes[ring->n_nodes] = node_out(&conf.nodes[ring->n_nodes]);
-	ring_conf_done(&conf);
+	ring->version = conf->version;
+	ring->rest = hv_xstrdup(conf->base);
+	ring->device = ring_has_device(conf->base);
+	ring->nodes = hv_xcalloc(conf->n_nodes, sizeof(*ring->nodes));
+	for (; ring->n_nodes < conf->n_nodes; ring->n_nodes++)
+		ring->nodes[ring->n_nodes] = node_out(&conf->nodes[ring->n_nodes]);
 	if (*field)
 		hv__ring_text__free_unpacked(*field, NULL);
 	*field = ring;
-	plan->hint = NULL;
+}
+
+enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan)
+{
+	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
+	enum hv_rc rc = read_conf(&conf, plan);
+
+	if (rc == HV_OK)
+		set_ring(field, &conf);
+	return rc;
+}
+
+/* In each file that the cluster writes, two_node and the device's votes follow from the nodes. */
+static bool quorum_would_change(const struct ring_conf *conf)
+{
+	_cleanup_free_ char *fitted = ring_device_fit_votes(conf);
+	_cleanup_free_ char *votes = ring_device_value(conf->base, "votes");
+	_cleanup_free_ char *fitted_votes = ring_device_value(fitted, "votes");
+	unsigned voters = 0;
+
+	if (ring_has_device(conf->base))
+		return votes && fitted_votes && strcmp(votes, fitted_votes) != 0;
+	for (size_t i = 0; i < conf->n_nodes; i++)
+		voters += conf->nodes[i].votes > 0;
+	return voters == 2 && !conf->two_node;
+}
+
+enum hv_rc ring_text_tune(Hv__QuorumTune *tune, struct command_plan *plan)
+{
+	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
+	enum hv_rc rc = read_conf(&conf, plan);
+
+	if (rc != HV_OK)
+		return rc;
+	if (quorum_would_change(&conf)) {
+		plan->text =
+		    hv_xstrdup("a corosync.conf written by hvcluster would also change this "
+			       "cluster's quorum, by two_node or the quorum device's votes");
+		plan->hint =
+		    "set the timers by hand on every host, as 'hvcluster help quorum tune' "
+		    "lists them, then run 'corosync-cfgtool -R'";
+		return HV_REFUSED;
+	}
+	set_ring(&tune->ring, &conf);
+	if (tune->rest != protobuf_c_empty_string)
+		free(tune->rest);
+	tune->rest = ring_timers_fit(&conf);
 	return HV_OK;
 }

@@ -10,5 +10,7 @@
 
 /* Replaces *field; what a client said there does not count. Not HV_OK: plan->text says why. */
 enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan);
+/* The same, and the text with the timers that fit it. */
+enum hv_rc ring_text_tune(Hv__QuorumTune *tune, struct command_plan *plan);
 
 #endif

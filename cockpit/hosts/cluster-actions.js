@@ -74,12 +74,23 @@ export function forceQuorum(missing) {
     });
 }
 
+function tuneTimers() {
+    const title = "Set corosync's timers";
+    openDialog({
+        title,
+        label: "Set timers",
+        body: () => h("p", {}, "All hosts get the timers that fit corosync's links, so that lost packets reset no host. VMs keep running."),
+        submit: () => submit(title, { verb: "quorum tune" }),
+    });
+}
+
 export function clusterMenu() {
     const armed = status().arm === "armed";
     const up = !status().site || status().site === "up";
     return menu("Actions for the cluster", [
         may("check") && { label: "Check the cluster", run: checkCluster },
         may("roll") && { label: "Update the hosts", run: beginRoll, reason: !armed && "The cluster is disarmed" },
+        may("quorum tune") && { label: "Set corosync's timers", run: tuneTimers },
         may("disarm") && armed && { label: "Disarm the cluster", danger: true, run: disarm },
         may("arm") && !armed && { label: "Arm the cluster", run: arm },
         may("startup") && !up && { label: "Start the site", run: startup },

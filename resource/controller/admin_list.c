@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
+#include "resource/controller/list_timers.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_replace.h"
 #include "resource/controller/node_shutdown.h"
@@ -429,6 +430,28 @@ struct answer admin_node_address(struct cluster *c, const char *actor, const Hv_
 		return a;
 	a = may_readdress(c, n, cmd);
 	return a.rc == HV_OK ? answer_ok(list_readdress(c, n, cmd, actor)) : a;
+}
+
+/* ---- timers */
+
+struct answer admin_quorum_tune(struct cluster *c, const char *actor, const Hv__QuorumTune *cmd)
+{
+	const struct node *absent;
+	struct answer a;
+
+	if (c->list.change == LIST_TIMERS)
+		return answer_ok(c->list.request);
+	a = admin_list_prepare(c, cmd->ring);
+	if (a.rc != HV_OK)
+		return a;
+	/* corosync would not let it in with its older file. */
+	absent = quorum_device_absent_node(c);
+	if (absent)
+		return answer_no(
+		    HV_TRY_AGAIN, "start that host; if it is gone for good: hvcluster host remove",
+		    "host '%s' is %s: the timers are changed only while all hosts are online",
+		    absent->name, node_state_name(absent->state));
+	return answer_ok(list_timers_begin(c, cmd->rest, actor));
 }
 
 /* ---- leave */

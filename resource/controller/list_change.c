@@ -4,6 +4,7 @@
 #include "resource/controller/drain.h"
 #include "resource/controller/list_address.h"
 #include "resource/controller/list_steps.h"
+#include "resource/controller/list_timers.h"
 #include "resource/controller/quorum_device.h"
 #include "resource/state/operation.h"
 
@@ -177,6 +178,8 @@ static bool next_step(struct cluster *c)
 
 	if (l->change == LIST_DEVICE)
 		return quorum_device_step(c);
+	if (l->change == LIST_TIMERS)
+		return list_timers_step(c);
 	if (l->phase == PHASE_UNDOING) {
 		_cleanup_free_ char *why = l->problem ? hv_xstrdup(l->problem) : NULL;
 

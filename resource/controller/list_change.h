@@ -15,6 +15,7 @@
  *          UNLISTING out of the list, and forgotten
  *          A host that is proven off begins with UNLISTING.
  *   address  see list_address.h
+ *   timers   see list_timers.h
  *   UNDOING  corosync refused a list, or the new host did not come: the former nodes, with the next
  *          version. The reason is kept.
  *

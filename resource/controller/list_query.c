@@ -93,7 +93,7 @@ char *list_text(const struct cluster *c)
 			   : l->change == LIST_ADDRESS ? "gets another address"
 						       : "is being removed";
 
-	if (l->change == LIST_DEVICE)
+	if (list_is_edit(l))
 		verb = "is being changed";
 	for (size_t i = 0; i < c->n_nodes && l->change == LIST_STILL && !l->problem; i++)
 		if (c->nodes[i]->replaces)

@@ -117,7 +117,7 @@ void list_finish(struct cluster *c, struct node *n, const char *problem)
 	journal(c, problem ? SEV_WARNING : SEV_NOTICE, "node list for", l->name,
 		list_phase_name(l->phase), problem ? "undone" : "done",
 		problem			    ? problem
-		: l->change == LIST_DEVICE  ? "every host has the new corosync.conf"
+		: list_is_edit(l)	    ? "every host has the new corosync.conf"
 		: l->change == LIST_JOIN    ? "the host is a member with a vote"
 		: l->change == LIST_ADDRESS ? "the host has its new address"
 					    : "the host is no longer in the node list");
@@ -139,4 +139,44 @@ void list_finish(struct cluster *c, struct node *n, const char *problem)
 	l->phase = PHASE_NONE;
 	l->deadline_us = l->retry_us = 0;
 	c->freed = true;
+}
+
+/* ---- edits of the text beside the nodes */
+
+void list_edit_begin(struct cluster *c, enum list_change change, enum op_kind kind,
+		     const char *name, const char *base)
+{
+	const struct operation *op = op_begin(c, &(struct op_spec){.kind = kind}, NULL);
+	struct host_list *l = &c->list;
+
+	hv_assert(l->change == LIST_STILL && l->base);
+	free(steal_ptr(l->problem));
+	l->change = change;
+	l->node = 0;
+	free(l->name);
+	l->name = hv_xstrdup(name);
+	free(l->other_base);
+	l->other_base = hv_xstrdup(base);
+	l->request = op ? op->id : 0;
+}
+
+void list_edit_swap(struct cluster *c)
+{
+	char *former = c->list.base;
+
+	c->list.base = c->list.other_base;
+	c->list.other_base = former;
+	list_next_version(c);
+}
+
+void list_edit_finish(struct cluster *c)
+{
+	struct host_list *l = &c->list;
+	_cleanup_free_ char *failure = steal_ptr(l->device_failure);
+
+	free(steal_ptr(l->other_base));
+	l->device_source = l->device_done = 0;
+	l->device_undoing = false;
+	list_finish(c, NULL, failure);
+	free(steal_ptr(l->problem)); /* the command, which waits, has reported the failure */
 }

@@ -41,26 +41,10 @@ static void enter(struct cluster *c, enum list_phase phase, const char *cause)
 	l->device_done = 0;
 	list_drop_op(c, &l->op);
 	if (phase == PHASE_CONFIGURING || phase == PHASE_UNCONFIGURING) {
-		char *former = l->base;
-
-		l->base = l->other_base;
-		l->other_base = former;
 		l->device = phase == PHASE_CONFIGURING;
-		list_next_version(c);
+		list_edit_swap(c);
 	}
 	list_enter(c, phase, cause);
-}
-
-static void finish(struct cluster *c)
-{
-	struct host_list *l = &c->list;
-	_cleanup_free_ char *failure = steal_ptr(l->device_failure);
-
-	free(steal_ptr(l->other_base));
-	l->device_source = l->device_done = 0;
-	l->device_undoing = false;
-	list_finish(c, NULL, failure);
-	free(steal_ptr(l->problem)); /* the command, which waits, has reported the failure */
 }
 
 static void undo(struct cluster *c, const char *why)
@@ -133,7 +117,7 @@ static bool file_step(struct cluster *c)
 	else if (l->device)
 		enter(c, PHASE_CONNECTING, NULL);
 	else
-		finish(c);
+		list_edit_finish(c);
 	return true;
 }
 
@@ -157,7 +141,7 @@ bool quorum_device_step(struct cluster *c)
 	} else if (removes) {
 		enter(c, PHASE_UNCONFIGURING, NULL);
 	} else {
-		finish(c);
+		list_edit_finish(c);
 	}
 	return true;
 }
@@ -177,19 +161,10 @@ hv_op_id quorum_device_begin(struct cluster *c, const char *base, hv_node_id sou
 			     const char *actor)
 {
 	_cleanup_free_ char *cause = hv_xasprintf("requested by %s", actor);
-	const struct operation *op = op_begin(c, &(struct op_spec){.kind = OP_QUORUM_DEVICE}, NULL);
 	struct host_list *l = &c->list;
 
-	hv_assert(l->change == LIST_STILL && l->base);
-	free(steal_ptr(l->problem));
-	l->change = LIST_DEVICE;
-	l->node = 0;
-	free(l->name);
-	l->name = hv_xstrdup("the quorum device");
-	free(l->other_base);
-	l->other_base = hv_xstrdup(base);
+	list_edit_begin(c, LIST_DEVICE, OP_QUORUM_DEVICE, "the quorum device", base);
 	l->device_source = source;
-	l->request = op ? op->id : 0;
 	enter(c, l->device ? PHASE_DISCONNECTING : PHASE_DISTRIBUTING, cause);
 	return l->request;
 }

@@ -104,6 +104,7 @@
 	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_nothing,       GATE_UPGRADE_FINISH, false, false, NO_VM) \
 	X(QUORUM_FORCE,   quorum_force,   QuorumForce,   quorum_force_valid, prepare_refused,       GATE_NONE,           false, true, NO_VM) \
 	X(QUORUM_DEVICE,  quorum_device,  QuorumDevice,  quorum_device_valid, prepare_quorum_device, GATE_NODE_LIST,     false, false, NO_VM) \
+	X(QUORUM_TUNE,    quorum_tune,    QuorumTune,    quorum_tune_valid,  prepare_quorum_tune,   GATE_TIMERS,         false, false, NO_VM) \
 	X(TOKEN_ADD,      token_add,      TokenAdd,      token_add_valid,    prepare_token_add,     GATE_NODE_LIST,      false, false, NO_VM) \
 	X(NODE_JOIN,      node_join,      NodeJoin,      node_join_valid,    prepare_node_join,     GATE_NODE_LIST,      false, false, NO_VM) \
 	X(NODE_ADDRESS,   node_address,   NodeAddress,   node_address_valid, prepare_node_address,  GATE_NODE_LIST,      false, false, NO_VM) \

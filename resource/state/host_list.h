@@ -17,7 +17,7 @@
 #define LIST_LINKS 8	    /* of corosync's knet */
 #define LIST_BASE_MAX 16384 /* bytes of corosync.conf without its nodes; usual are 500 */
 
-enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS, LIST_DEVICE };
+enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS, LIST_DEVICE, LIST_TIMERS };
 
 /* name, word, what happens */
 #define LIST_PHASE_LIST(X)                                                                         \
@@ -40,7 +40,9 @@ enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS, LIST_DEVICE 
 	X(CONFIGURING, "configuring", "every host gets corosync.conf with the device")             \
 	X(CONNECTING, "connecting", "every host connects to the witness")                          \
 	X(DISCONNECTING, "disconnecting", "every host disconnects from the witness")               \
-	X(UNCONFIGURING, "unconfiguring", "every host gets corosync.conf without the device")
+	X(UNCONFIGURING, "unconfiguring", "every host gets corosync.conf without the device")      \
+	X(TUNING, "tuning", "every host gets corosync.conf with the new timers")                   \
+	X(UNTUNING, "untuning", "every host gets the former timers back")
 enum list_phase {
 #define X(name, text, meaning) PHASE_##name,
 	LIST_PHASE_LIST(X)
@@ -73,8 +75,8 @@ struct host_list {
 	size_t n_tokens;
 	uint32_t link;			 /* LIST_ADDRESS: the link that changes */
 	char *old_address, *new_address; /* of `node` on that link */
-	/* LIST_DEVICE (resource/controller/quorum_device.h) */
-	char *other_base;	  /* `base` with the device if that has none, else without */
+	/* LIST_DEVICE (resource/controller/quorum_device.h); LIST_TIMERS uses the two texts */
+	char *other_base;	  /* `base` with the change if that lacks it, else without */
 	hv_node_id device_source; /* the node that has the certificate */
 	hv_node_id device_done;	  /* nodes up to this id have done the phase's job */
 	bool device_undoing;

@@ -165,6 +165,7 @@
 	X(API, 18, "the remote API, and access tokens")                                            \
 	X(LOGINS, 18, "single sign-on")                                                            \
 	X(PROJECTS, 18, "projects and grants")                                                     \
+	X(TIMERS, 19, "'quorum tune'")                                                             \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \

@@ -35,7 +35,7 @@ static const char *const requests[] = {
 static const char *const fence_saids[] = {"unknown", "nothing", "on", "off"};
 static const char *const leavings[] = {"stays", "shuts-down", "reboots"};
 static const char *const arms[] = {"armed", "disarmed", "disarmed-ignore", "arming"};
-static const char *const list_changes[] = {"", "join", "leave", "address", "device"};
+static const char *const list_changes[] = {"", "join", "leave", "address", "device", "timers"};
 static const char *const list_phases[] = {
 #define X(name, text, meaning) text,
     LIST_PHASE_LIST(X)

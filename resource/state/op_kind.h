@@ -142,7 +142,9 @@ enum op_success {
 	X(NFS_RELEASE,   "nfs-release",   "release of NFS locks", OP_FENCE_JOB, 0, \
 	  NONE, 0, 0, NULL, cancel_job) \
 	X(STORAGE_DRAIN, "storage-drain", "storage drain",   OP_WAITABLE,  0, \
-	  NONE, 0, 0, NULL, admin_storage_drain_cancel)
+	  NONE, 0, 0, NULL, admin_storage_drain_cancel) \
+	X(QUORUM_TUNE,   "quorum-tune",   "change of corosync's timers", OP_WAITABLE | OP_URGENT, 0, \
+	  NONE, 0, 0, NULL, refuse_cancel_list)
 /* clang-format on */
 
 enum op_kind {

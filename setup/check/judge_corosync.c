@@ -52,6 +52,17 @@ static void judge_host(const char *name, const Hv__CorosyncFacts *f, Hv__CheckRe
 	}
 }
 
+/* Once for the cluster: a host with another file has a finding of its own. */
+static void judge_timers(const Hv__CorosyncFacts *f, Hv__CheckReport *r)
+{
+	if (*f->timers_slow)
+		finding_fix(report_add(r, CHECK_PING_TIMEOUT, "", "%s", f->timers_slow),
+			    "hvcluster quorum tune");
+	if (*f->timers_fragile)
+		finding_fix(report_add(r, CHECK_TIMERS, "", "%s", f->timers_fragile),
+			    "hvcluster quorum tune");
+}
+
 void judge_corosync(const struct survey *s, Hv__CheckReport *r)
 {
 	const void *confs[HV_MAX_NODES] = {0}, *keys[HV_MAX_NODES] = {0};
@@ -68,6 +79,8 @@ void judge_corosync(const struct survey *s, Hv__CheckReport *r)
 	}
 	conf = judge_reference(confs, same_conf);
 	key = judge_reference(keys, same_key);
+	if (confs[conf])
+		judge_timers(confs[conf], r);
 	for (size_t i = 0; confs[conf] && i < s->plan->n_nodes; i++) {
 		const Hv__CorosyncFacts *f = confs[i];
 		const char *name = node_name(s, i);

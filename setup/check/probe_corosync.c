@@ -5,6 +5,7 @@
 #include "pki/files.h"
 #include "setup/command.h"
 #include "setup/corosync_conf.h"
+#include "setup/corosync_timers.h"
 
 #include <ctype.h>
 #include <endian.h>
@@ -58,6 +59,14 @@ static void read_key(Hv__CorosyncFacts *f, const Hv__CheckPlan *plan, const stru
 	f->key_exposed = stat(f->key_file, &st) == 0 && (st.st_mode & (S_IROTH | S_IWOTH));
 }
 
+static void read_timers(Hv__CorosyncFacts *f, const struct ring_conf *conf)
+{
+	_cleanup_free_ char *fragile = ring_timers_fragile(conf), *slow = ring_timers_slow(conf);
+
+	message_set(&f->timers_fragile, fragile ? fragile : "");
+	message_set(&f->timers_slow, slow ? slow : "");
+}
+
 /* Transports other than knet have no such key, and count as connected. */
 static bool link_is_down(uint32_t node, size_t link)
 {
@@ -102,5 +111,6 @@ void probe_corosync(void *corosync_facts, const void *plan)
 	}
 	f->conf_digest = conf_digest(p, &conf);
 	read_key(f, p, &conf);
+	read_timers(f, &conf);
 	ring_conf_done(&conf);
 }

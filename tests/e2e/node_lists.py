@@ -6,11 +6,21 @@ from typing import Iterator
 from labkit import PATIENCE, Cluster, Lab, wait_until
 
 CONF = "/etc/corosync/corosync.conf"
+# Scripts for edit_conf(). The lab's ping timers are those for one link.
+SECOND_LINK = r"s/ring0_addr: 10.77.0.\(.\)/&\n        ring1_addr: 10.77.1.\1/;"
+DEFAULT_PINGS = "/interface {/,/}/d;"
 
 
 def node_list(lab: Lab, host: str) -> str:
     """corosync.conf of a host."""
     return lab.exec(host, "cat", CONF).stdout
+
+
+def edit_conf(lab: Lab, script: str) -> None:
+    """Changes corosync.conf on all hosts with sed, and has corosync read it."""
+    for host in lab.hosts:
+        lab.exec(host, "sed", "-i", script, CONF)
+    lab.exec("host1", "corosync-cfgtool", "-R")
 
 
 @contextmanager

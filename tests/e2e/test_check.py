@@ -8,6 +8,7 @@ import pytest
 
 from labkit import PATIENCE, Cluster, LabError, wait_until
 from machines import init, install
+from node_lists import DEFAULT_PINGS, SECOND_LINK, edit_conf
 from support import assert_once, boots
 from test_clock import LIBRARY
 from test_join import join, new_token
@@ -141,9 +142,7 @@ def try_each(lab, faults):
 @pytest.fixture
 def sound(lab, cluster):
     """Three hosts with two links and BMCs, a running VM, and a stopped one with a disk."""
-    for host in ALL:
-        lab.exec(host, "sed", "-i", r"s/ring0_addr: 10.77.0.\(.\)/&\n        ring1_addr: 10.77.1.\1/", CONF)
-    lab.exec("host1", "corosync-cfgtool", "-R")
+    edit_conf(lab, SECOND_LINK + DEFAULT_PINGS)
     running, stopped = lab.mkguest("web1", "db1", tiny=True)
     disk = f"<disk type='file'><driver type='raw' cache='none'/><source file='{DISKS}/db1.img'/><target dev='vdz' bus='virtio'/></disk>"
     lab.exec("host1", "sh", "-ec", f'mkdir {DISKS}; truncate -s 1M {DISKS}/db1.img; sed -i "s|</devices>|{disk}&|" {stopped}')

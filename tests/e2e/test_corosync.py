@@ -1,9 +1,12 @@
 """corosync is there, but not as it should be."""
 
+import json
+
 import pytest
 
 from labkit import PATIENCE, wait_until
-from support import add_guests, assert_once, names
+from node_lists import DEFAULT_PINGS, SECOND_LINK, assert_one_cluster, edit_conf
+from support import add_guests, assert_once, boots, names
 
 SAMPLE = """totem {
   version: 2
@@ -78,3 +81,25 @@ def test_a_host_that_was_alone_joins_the_cluster(lab, cluster, alone):
     cluster.wait_node("host3", "online")
     cluster.run("arm")
     assert_once(lab, cluster, names(1))
+
+
+def corosync_findings(cluster):
+    findings = json.loads(cluster.run("check", "--json", check=False).stdout)["findings"]
+    return [(f["code"], f["fix"]) for f in findings if f["code"].startswith("corosync-")]
+
+
+@pytest.mark.watchdog("1", 3000)
+def test_the_timers_are_set_under_a_running_vm(lab, cluster):
+    """First corosync's defaults, then a second link that is added by hand."""
+    add_guests(lab, cluster, names(1), on="host2")
+    for script, code, timeout in ((DEFAULT_PINGS + "/token_retransmits/d", "corosync-timers", 3000),
+                                  (SECOND_LINK, "corosync-ping-timeout", 1500)):
+        edit_conf(lab, script)
+        assert (code, "hvcluster quorum tune") in corosync_findings(cluster)
+        cluster.run("quorum", "tune")
+        for host in lab.hosts:
+            in_use = lab.exec(host, "corosync-cmapctl", "runtime.config.totem.").stdout
+            assert f"0.knet_ping_timeout (u32) = {timeout}\n" in in_use and "before_loss_const (u32) = 20\n" in in_use
+        assert_one_cluster(lab, cluster, lab.hosts)
+        wait_until(lambda: not corosync_findings(cluster), PATIENCE, "no finding", step=1)
+    assert len(boots(lab, "vm01")) == 1 and not lab.run("presses")

@@ -1,13 +1,12 @@
 """`node set NODE address=` under running VMs, in a cluster that was set up by hand."""
 
 import os
-import re
 from pathlib import Path
 
 import pytest
 
 from labkit import PATIENCE, Cluster, Lab, wait_until
-from node_lists import CONF, assert_one_cluster, break_network, drop_address, node_list
+from node_lists import CONF, SECOND_LINK, assert_one_cluster, break_network, drop_address, edit_conf, node_list
 from support import add_guests, assert_once, boots, names
 
 CA = Path(os.environ.get("XDG_CACHE_HOME", "/var/cache")) / "hvlab" / "pki"  # the lab's
@@ -60,6 +59,9 @@ def test_one_link(lab: Lab, cluster: Cluster) -> None:
         assert node_list(lab, "host1") == before
         remedy(lab)
     cluster.run(*COMMAND)
+    with_spare = lab.exec("host1", "cat", f"{CONF}.old").stdout
+    assert "ring1_addr" in with_spare and "knet_ping_timeout" not in with_spare
+    assert "knet_ping_timeout: 3000" in node_list(lab, "host1")
     assert_moved(lab, cluster)
 
 
@@ -67,11 +69,7 @@ def test_one_link(lab: Lab, cluster: Cluster) -> None:
 @pytest.mark.watchdog("1", 3000)
 def test_both_links_of_a_pair(lab: Lab, cluster: Cluster) -> None:
     """With options for link 0, which is missing for a while."""
-    text = re.sub(r"ring0_addr: 10.77.0.(\d)", r"\g<0>\nring1_addr: 10.77.1.\1", node_list(lab, "host1"))
-    text = text.replace("totem {", "totem {\ninterface {\nlinknumber: 0\nknet_link_priority: 5\n}")
-    for host in lab.hosts:
-        lab.exec(host, "sh", "-c", f"cat >{CONF}", stdin=text)
-    lab.exec("host1", "corosync-cfgtool", "-R")
+    edit_conf(lab, SECOND_LINK + "/knet_p[io]ng/d; /linknumber/a knet_link_priority: 5")
     add_guests(lab, cluster, names(1), on="host2")
     prepare(lab)
     lab.exec("host2", "ip", "address", "add", "10.77.1.22/24", "dev", "eth1")

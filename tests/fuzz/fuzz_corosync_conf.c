@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Any bytes as corosync.conf: a reason, or a configuration that reads back the same after it is
- * written, also with a quorum device added or removed. The reader of pki/ sees the same nodes.
+ * written, also with a quorum device added or removed, or with fitted timers.
+ * The reader of pki/ sees the same nodes.
  */
 #include "pki/nodes.h"
 #include "setup/corosync_conf.h"
+#include "setup/corosync_timers.h"
 
 #include "tests/fuzz/arena.h"
 #include "tests/fuzz/fuzz.h"
@@ -70,6 +72,16 @@ static void check_device(struct ring_conf conf, const char *witness)
 	hv_assert(same(host, witness) && ring_has_device(again.base) == (*witness != '\0'));
 }
 
+static void check_timers(struct ring_conf conf)
+{
+	_cleanup_free_ char *base = ring_timers_fit(&conf);
+	_cleanup_conf_ struct ring_conf again = {0};
+
+	conf.base = base;
+	hv_assert(!ring_timers_fragile(&conf) && !ring_timers_slow(&conf));
+	write_and_read(&conf, &again);
+}
+
 static void check(const char *text, const struct pki_nodes *nodes, bool with_device)
 {
 	_cleanup_conf_ struct ring_conf conf = {0};
@@ -83,6 +95,7 @@ static void check(const char *text, const struct pki_nodes *nodes, bool with_dev
 	for (size_t i = 0; i < conf.n_nodes; i++)
 		hv_assert(pki_lists(nodes, &conf.nodes[i]));
 	check_round_trip(&conf);
+	check_timers(conf);
 	check_device(conf, with_device ? "192.0.2.9" : "");
 }
 

@@ -278,6 +278,7 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_RING_CHECK:
 	case OP_RING_FILE:
 	case OP_QUORUM_DEVICE:
+	case OP_QUORUM_TUNE:
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:

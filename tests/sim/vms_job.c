@@ -276,6 +276,7 @@ static void carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_RING_CHECK:
 	case OP_RING_FILE:
 	case OP_QUORUM_DEVICE:
+	case OP_QUORUM_TUNE:
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:

@@ -512,6 +512,7 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_RING_CHECK:
 	case OP_RING_FILE:
 	case OP_QUORUM_DEVICE:
+	case OP_QUORUM_TUNE:
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:

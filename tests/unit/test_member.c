@@ -177,6 +177,16 @@ Test(member, a_try_that_stopped_half_way_goes_on_with_another_address)
 	ring_conf_done(&conf);
 }
 
+Test(member, the_timers_follow_the_number_of_links)
+{
+	member_first_conf(&m);
+	cr_expect(strstr(m.corosync_conf, "knet_ping_timeout: 3000\n"));
+	snprintf(m.address[1], sizeof(m.address[1]), "10.1.0.1");
+	member_first_conf(&m);
+	cr_expect_null(strstr(m.corosync_conf, "knet_p"));
+	cr_expect(strstr(m.corosync_conf, "token_retransmits_before_loss_const: 20\n"));
+}
+
 Test(member, a_step_that_fails_says_what_the_program_said)
 {
 	put("/broken/corosync", "", 0644);

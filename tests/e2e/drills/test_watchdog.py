@@ -9,6 +9,7 @@ from labkit import wait_until
 from support import qemu_starts, wait_conditions
 
 from .drill import SETTLE
+from .ring import commits
 
 TOKEN = 3000
 LEASE_S, TIMEOUT_S = 7.5, 9     # about the shortest that this token allows
@@ -129,6 +130,22 @@ def test_disarmed_watchdogs_bite_nobody(guarded, drill):
     cluster.wait_node("host3", "online")
     cluster.run("arm")
     wait_known(cluster)
+    drill.untouched(wanted)
+
+
+@pytest.mark.alone
+@pytest.mark.watchdog("1", 1000)
+def test_a_cable_loses_packets(drill):
+    """watchdogs only, the timers of 'init': one host's cable loses 10 % of its packets for 40 s: nobody is reset"""
+    lab = drill.lab
+    wait_figures(drill.cluster, watchdog_ms=5000)
+    wanted = drill.guests(3, linux=0)
+    lab.run("lossy", "host3", "10")
+    time.sleep(40)
+    assert all(commits(lab, host, 601) for host in lab.hosts)
+    lab.run("lossy", "host3", "0")
+    assert not any(lab.bitten(host) for host in lab.hosts)
+    drill.speak(wanted)
     drill.untouched(wanted)
 
 

@@ -96,14 +96,16 @@ have_pki() {
     [ -z "$LAB_STOCK" ] && [ -x "$LAB_BINDIR/cli/hvcluster" ]
 }
 
-# knet's ping timers follow the token, but below about half a second they make links flap.
+# The timers that `hvcluster init` gives one link (setup/corosync_timers.h), for the lab's token.
 conf_corosync() {
-    local i timers=""
-    [ "$LAB_TOKEN" -ge 600 ] || timers="
+    local i resends=$((LAB_TOKEN / 50)) timers
+    timers="
+    token_retransmits_before_loss_const: $((resends > 20 ? 20 : resends))
     interface {
         linknumber: 0
         knet_ping_interval: 200
-        knet_ping_timeout: 500
+        knet_ping_timeout: 3000
+        knet_pong_count: 1
     }"
     [ -z "${LAB_IDLE_ROTATIONS:-}" ] || timers+="
     seqno_unchanged_const: $LAB_IDLE_ROTATIONS"

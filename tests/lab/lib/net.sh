@@ -32,6 +32,7 @@ table bridge lab {
         type filter hook forward priority 0;
         iifname . oifname @drops drop
     }
+    chain lossy { type filter hook forward priority 1; }
 }
 TEXT
 }
@@ -129,6 +130,16 @@ net_drop() {
     [ "$from" != "$to" ] || die "'drop' needs two hosts" "lab drop host1 host2"
     ip netns exec "$SWITCH" nft add element bridge lab drops "{ c$from . c$to }"
     touch "$STATE/hosts/drop-host$from-host$to"
+}
+
+net_lossy() {
+    local i way rules="flush chain bridge lab lossy"
+    i=$(host_number "${1:-}") || exit 1
+    [[ ${2:-} =~ ^[1-9]?[0-9]$ ]] || die "'lossy' needs a percentage from 0 to 99" "lab lossy host3 10"
+    for way in iifname oifname; do
+        rules+="; add rule bridge lab lossy $way c$i numgen random mod 100 < $2 drop"
+    done
+    ip netns exec "$SWITCH" nft "$rules"
 }
 
 net_undrop() {
