@@ -2,6 +2,7 @@
 #include "clusterd/executor_priv.h"
 
 #include "clusterd/backup_work.h"
+#include "clusterd/device_terms.h"
 #include "clusterd/move_job.h"
 #include "clusterd/requests/carry_scope.h"
 #include "clusterd/overlay_facts.h"
@@ -243,6 +244,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	_cleanup_free_ char *address = move_job_address(c, op, task);
 	Hv__MigrationTerms terms = HV__MIGRATION_TERMS__INIT;
 	char *local[HV_MAX_VM_STORAGE];
+	Hv__DeviceTerms devices;
 	Hv__HvJob job = HV__HV_JOB__INIT;
 
 	job.id = op->id;
@@ -254,6 +256,8 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 		job.name = vm->name;
 		job.paused_ok = op->kind == OP_VM_STOP ? vm_job_may_resume(vm, op->node)
 						       : op->flags & OP_F_PAUSED;
+		devices = device_terms(c, vm, target ? target->id : op->node);
+		job.devices = &devices;
 	}
 	if (op->kind == OP_DROP_COPY)
 		job.migration = op->parent;

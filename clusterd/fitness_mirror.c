@@ -3,7 +3,9 @@
 
 #include "base/deadline.h"
 #include "clusterd/backup_work.h"
+#include "clusterd/device_terms.h"
 #include "clusterd/uplink_mirror.h"
+#include "proto/device_models.h"
 #include "proto/message.h"
 #include "resource/controller/arm.h"
 #include "resource/placement/fitness.h"
@@ -22,9 +24,11 @@ struct item {
 	uint64_t definition, serial; /* 0: nothing was */
 	char *repository;	     /* NULL: none */
 	bool has_copy;
+	Hv__DeviceTerms *terms;
 	bool in_flux; /* it is checked again when that is over */
 	/* The verdict: */
 	char *obstacle; /* NULL: none has come */
+	char *models;	/* NULL: the definition names no device of the host */
 	char **disk_places;
 	size_t n_disk_places;
 	uint64_t doubt_us; /* when it is withdrawn or given again; 0: the VM is not blocked */
@@ -43,6 +47,7 @@ struct fitness_mirror {
 	size_t at;
 	Hv__VmFitness verdicts[HV_MAX_VERDICTS]; /* to be proposed; their texts are copies */
 	size_t n_verdicts;
+	Hv__VmHostDevices *devices; /* likewise; NULL: none */
 	struct uplink_mirror uplinks;
 };
 
@@ -63,6 +68,7 @@ static void forget_verdict(struct item *it)
 		free(it->disk_places[i]);
 	free(steal_ptr(it->disk_places));
 	free(steal_ptr(it->obstacle));
+	free(steal_ptr(it->models));
 	it->n_disk_places = 0;
 }
 
@@ -70,6 +76,7 @@ static void item_free(struct item *it)
 {
 	forget_verdict(it);
 	free(it->repository);
+	message_freep(&it->terms);
 	free(it);
 }
 
@@ -80,6 +87,8 @@ static void forget_proposal(struct fitness_mirror *m)
 		free(m->verdicts[i].obstacle);
 	}
 	m->n_verdicts = 0;
+	message_freep(&m->devices);
+	m->devices = NULL;
 }
 
 struct fitness_mirror *fitness_mirror_new(const struct fitness_mirror_ops *ops, void *user)
@@ -124,6 +133,7 @@ void fitness_mirror_take(struct fitness_mirror *m, const Hv__HvFitness *news)
 		forget_verdict(it);
 		it->obstacle = hv_xstrndup(v->obstacle, HV_OBSTACLE_MAX);
 		hv_text_flatten(it->obstacle);
+		it->models = v->has_devices ? hv_xstrndup(v->models, DEVICE_MODELS_MAX) : NULL;
 		it->disk_places = hv_xcalloc(v->n_disk_places + 1, sizeof(char *));
 		for (; it->n_disk_places < v->n_disk_places; it->n_disk_places++)
 			it->disk_places[it->n_disk_places] =
@@ -180,6 +190,13 @@ static bool is_in_flux(const struct cluster *c, const struct node *n, const stru
 	       (unfit && (fitness_lacks_storage(c, vm, n) || storage_awaited(c, vm, n)));
 }
 
+/* The terms change with each move, which must not have every VM checked again. */
+static bool same_terms(const struct item *it, const Hv__DeviceTerms *now)
+{
+	return strcmp(it->terms->models, now->models) == 0 &&
+	       (!it->models || it->terms->unknown == now->unknown);
+}
+
 /* False: the definition has to wait for the next batch. */
 static bool ask(struct fitness_mirror *m, struct batch *b, const struct cluster *c,
 		const struct node *n, const struct vm *vm, struct item *it)
@@ -189,9 +206,10 @@ static bool ask(struct fitness_mirror *m, struct batch *b, const struct cluster 
 	_cleanup_free_ char *repository = backup_work_repository(c, vm);
 	bool same = it->definition == vm_definition(vm) && it->has_copy == has_copy &&
 		    strcmp(repository ? repository : "", it->repository ? it->repository : "") == 0;
+	const Hv__DeviceTerms terms = device_terms(c, vm, n->id);
 	Hv__HvDefinition *d;
 
-	if (it->serial && same && (in_flux || !it->in_flux)) {
+	if (it->serial && same && same_terms(it, &terms) && (in_flux || !it->in_flux)) {
 		it->in_flux = in_flux;
 		return true;
 	}
@@ -200,6 +218,8 @@ static bool ask(struct fitness_mirror *m, struct batch *b, const struct cluster 
 		return false;
 	d->serial = it->serial = ++m->serial;
 	d->has_copy = it->has_copy = has_copy;
+	message_freep(&it->terms);
+	d->devices = it->terms = message_copy(&terms.base);
 	d->xml = (ProtobufCBinaryData){vm->xml->len, vm->xml->data};
 	if (vm->changes)
 		d->changes = (ProtobufCBinaryData){vm->changes->len, vm->changes->data};
@@ -306,6 +326,19 @@ static void compare(struct fitness_mirror *m, const struct node *n, const struct
 	m->n_verdicts++;
 }
 
+/* One VM for each event: the next pass finds the others. */
+static void compare_devices(struct fitness_mirror *m, const struct item *it)
+{
+	const char *models = it->models ? it->models : "";
+
+	if (m->devices || strcmp(models, it->terms->models) == 0)
+		return;
+	m->devices = MESSAGE_NEW(vm_host_devices);
+	m->devices->definition = it->definition;
+	message_set(&m->devices->uuid, it->uuid);
+	message_set(&m->devices->models, models);
+}
+
 static void propose_seen(struct fitness_mirror *m, Hv__FitnessSeen *body)
 {
 	Hv__Event ev = HV__EVENT__INIT;
@@ -321,12 +354,13 @@ static void propose(struct fitness_mirror *m)
 	Hv__VmFitness *list[HV_MAX_VERDICTS];
 	Hv__FitnessSeen body = HV__FITNESS_SEEN__INIT;
 
-	if (!m->n_verdicts)
+	if (!m->n_verdicts && !m->devices)
 		return;
 	for (size_t i = 0; i < m->n_verdicts; i++)
 		list[i] = &m->verdicts[i];
 	body.vms = list;
 	body.n_vms = m->n_verdicts;
+	body.devices = m->devices;
 	propose_seen(m, &body);
 	forget_proposal(m);
 }
@@ -368,6 +402,8 @@ static bool look_at_some(struct fitness_mirror *m, const struct cluster *c, cons
 			continue;
 		doubt(m, c, n, vm, it, now_us);
 		compare(m, n, vm, it, obstacle_of(c, n, it));
+		if (gate_open(c, GATE_HOST_DEVICES))
+			compare_devices(m, it);
 	}
 	batch_send(m, &b);
 	return goes_on;

@@ -4,6 +4,7 @@
 
 #include "fence/fence_plan.h"
 #include "fence/timing.h"
+#include "proto/device_models.h"
 #include "resource/controller/balance_step.h"
 #include "resource/controller/storage_drain.h"
 #include "resource/controller/load_report.h"
@@ -163,6 +164,9 @@ static bool fitness_valid(const Hv__FitnessSeen *f, const char **ret_why)
 		TRY(hv_uuid_valid(f->uplinks[i]->uuid) &&
 			text_clean(f->uplinks[i]->fault, HV_OBSTACLE_MAX),
 		    "fitness: bad uplink");
+	TRY(!f->devices || (hv_uuid_valid(f->devices->uuid) &&
+			    text_clean(f->devices->models, DEVICE_MODELS_MAX)),
+	    "fitness: bad devices");
 	return true;
 }
 

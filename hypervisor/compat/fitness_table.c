@@ -122,6 +122,7 @@ static void release(struct fitness_table *t, struct shared *s)
 	free(s->need.value);
 	free(s->need.use);
 	free(s->need.obstacle);
+	free(s->need.models);
 	free(s->lane);
 	free(s);
 }
@@ -203,18 +204,33 @@ static void release_accepted(struct fitness_table *t, struct checked *vm)
 	}
 }
 
+/* NULL: the VM's devices have not been probed yet. */
+static const char *models_of(const struct checked *vm)
+{
+	for (size_t i = 0; i < vm->n_needs; i++)
+		if (vm->needs[i]->need.kind == NEED_PASSED)
+			return vm->needs[i]->need.models;
+	return vm->verdict->models;
+}
+
 size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t most)
 {
 	char text[HV_OBSTACLE_MAX + 1];
 	size_t count = 0;
 
 	for (struct checked *vm = TAILQ_FIRST(&t->vms); t->news && vm; vm = TAILQ_NEXT(vm, link)) {
+		const char *models = models_of(vm);
+		bool learned = models && strcmp(models, vm->verdict->models) != 0;
+
 		if (count == most)
 			return count;
 		release_accepted(t, vm);
-		if (!judge(vm, text) || (vm->told && strcmp(text, vm->verdict->obstacle) == 0))
+		if (!models || !judge(vm, text) ||
+		    (vm->told && !learned && strcmp(text, vm->verdict->obstacle) == 0))
 			continue;
 		message_set(&vm->verdict->obstacle, text);
+		if (learned)
+			message_set(&vm->verdict->models, models);
 		vm->told = true;
 		ret[count++] = vm->verdict;
 	}
@@ -226,11 +242,13 @@ size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t m
 
 /*
  * A failed switch cuts off several hosts at once. Each must have told that within UPLINK_PATIENCE_US, or
- * the others send it their VMs. So bridges always have the short period.
+ * the others send it their VMs. So bridges always have the short period. So have devices, which
+ * any start may take.
  */
 static uint64_t period_us(const struct fitness_table *t, const struct need *n)
 {
-	bool often = n->kind == NEED_BRIDGE || (n->obstacle && n->kind != NEED_DEFINITION);
+	bool often = n->kind == NEED_BRIDGE || n->kind == NEED_PASSED ||
+		     (n->obstacle && n->kind != NEED_DEFINITION);
 	uint64_t least = often ? FITNESS_UNMET_US : FITNESS_MET_US;
 	uint64_t spread = need_is_path(n->kind)	       ? t->n_paths * US_A_PATH
 			  : n->kind == NEED_DEFINITION ? t->n_definitions * US_A_DEFINITION
@@ -304,6 +322,9 @@ static void take_answer(struct fitness_table *t, struct shared *s, struct need *
 		   strcmp(before, answer->obstacle ? answer->obstacle : "") != 0;
 	free(s->need.obstacle);
 	s->need.obstacle = steal_ptr(answer->obstacle);
+	t->news |= answer->models && s->need.models && strcmp(answer->models, s->need.models) != 0;
+	free(s->need.models);
+	s->need.models = steal_ptr(answer->models);
 	s->probed_us = began_us;
 	s->pause_us = 0;
 }

@@ -6,6 +6,7 @@
 #include "base/thread.h"
 #include "hypervisor/compat/fitness_table.h"
 #include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/compat/host_devices.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/places.h"
@@ -82,11 +83,15 @@ static void parse(const Hv__HvDefinition *d, struct fitness_vm *vm)
 	vm->verdict->serial = d->serial;
 	message_set(&vm->verdict->uuid, d->uuid);
 	if (!doc) {
+		/* This host's failure to read must not cost the VM its recorded models. */
+		message_set(&vm->verdict->models, d->devices ? d->devices->models : "");
+		vm->verdict->has_devices = *vm->verdict->models;
 		message_set(&vm->verdict->obstacle, why ? why : "its definition cannot be read");
 		return;
 	}
 	kept_read_doc(doc, &kept);
 	(d->has_copy ? needs_read_next_on_copy : needs_read_next)(doc, &kept, &vm->needs);
+	vm->verdict->has_devices = host_devices_need(doc, d->devices, &vm->needs);
 	needs_read_repository(d->repository, &vm->needs);
 	needs_add(&vm->needs, NEED_DEFINITION, xml);
 	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {

@@ -39,6 +39,7 @@
 	X(RBD_KEY,    "file",       "secret")            /* lines: pool, user, UUID, usage */ \
 	X(PCI,        "device",     "PCI device")        /* "0000:03:00.0" */ \
 	X(USB,        "device",     "USB device")        /* "046d:c52b" */ \
+	X(PASSED,     "device",     "")                  /* see host_devices_need() */ \
 	X(CGROUP,     "machine",    "cgroup controller") \
 	X(IO_URING,   "machine",    "")                  /* "" */ \
 	X(PROGRAM,    "machine",    "program")           /* that libvirt runs at the start */ \
@@ -63,6 +64,7 @@ struct need {
 	/* Of the latest probe: */
 	bool answered;	/* false: libvirt or the storage did not */
 	char *obstacle; /* NULL: the host has it */
+	char *models;	/* of NEED_PASSED: HvVerdict.models */
 };
 struct need_list {
 	struct need *at;

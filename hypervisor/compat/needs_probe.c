@@ -3,6 +3,7 @@
 #include "hypervisor/compat/needs.h"
 
 #include "base/child.h"
+#include "hypervisor/compat/host_devices.h"
 #include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/network/networks.h"
@@ -130,7 +131,10 @@ static char *lack_pci(const struct need *n)
 
 	if (access(device, F_OK) != 0)
 		return lack_if(true, n, "does not exist");
-	return lack_if(access(group, F_OK) != 0, n, "cannot be passed through: the IOMMU is off");
+	if (access(group, F_OK) != 0)
+		return lack_if(true, n, "cannot be passed through: the IOMMU is off");
+	return lack_if(*n->use && !device_has_vfio(device), n,
+		       "is not bound to vfio-pci, and the VM does not have it with managed='yes'");
 }
 
 static bool has_usb(const char *id)
@@ -494,6 +498,8 @@ static char *lack(virConnectPtr v, const struct need *n)
 
 void needs_probe(virConnectPtr v, struct need_list *list)
 {
+	_cleanup_(device_users_done) struct device_users users = {.v = v};
+
 	for (struct need *n = list->at; n < list->at + list->count; n++) {
 		if (n->kind == NEED_SERVERS) {
 			n->obstacle = need_lack_server(n);
@@ -502,7 +508,7 @@ void needs_probe(virConnectPtr v, struct need_list *list)
 		}
 		if (need_is_path(n->kind) || !v || virConnectIsAlive(v) != 1)
 			continue;
-		n->obstacle = lack(v, n);
+		n->obstacle = n->kind == NEED_PASSED ? host_devices_lack(&users, n) : lack(v, n);
 		/* A definition that has crashed libvirtd must not do so again and again. */
 		n->answered =
 		    n->obstacle || n->kind == NEED_DEFINITION || virConnectIsAlive(v) == 1;

@@ -2,6 +2,8 @@
 /* Reads from a definition what it needs of a host. */
 #include "hypervisor/compat/needs.h"
 
+#include "base/text.h"
+#include "hypervisor/compat/host_devices.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/message.h"
@@ -39,6 +41,7 @@ void needs_done(struct need_list *list)
 		free(list->at[i].value);
 		free(list->at[i].use);
 		free(list->at[i].obstacle);
+		free(list->at[i].models);
 	}
 	free(list->at);
 	*list = (struct need_list){0};
@@ -182,12 +185,13 @@ static void read_hostdev(const struct reader *r, xmlNodePtr device)
 {
 	xmlNodePtr source = tree_child(device, "source");
 	const char *adapter = tree_get(source, "adapter", "name");
+	_cleanup_free_ char *address = host_device_address(device);
+	bool managed =
+	    tree_is(device, NULL, "managed", "yes") || tree_is(source, NULL, "managed", "yes");
 
-	if (tree_is(device, NULL, "type", "pci") || tree_is(source, NULL, "type", "pci") ||
-	    tree_is(source, "address", "type", "pci"))
-		addf(r, NEED_PCI, "%04lx:%02lx:%02lx.%lx", number(source, "address", "domain"),
-		     number(source, "address", "bus"), number(source, "address", "slot"),
-		     number(source, "address", "function"));
+	if (address && text_starts(address, DEVICE_PCI))
+		add_used(r, NEED_PCI, text_after(address, DEVICE_PCI),
+			 r->next && !managed ? "unmanaged" : "");
 	else if (tree_is(device, NULL, "type", "usb") && !libvirt_may_drop(r, device))
 		read_usb(r, source);
 	else if (tree_is(device, NULL, "type", "mdev"))
@@ -213,9 +217,7 @@ static void read_pins(const struct reader *r, const char *path, const char *what
 static void read_host_devices(const struct reader *r)
 {
 	TREE_EACH (n, tree_section(r->doc, "devices")) {
-		if (tree_is_element(n, "hostdev") ||
-		    (tree_is_element(n, "disk") && tree_is(n, NULL, "type", "nvme")) ||
-		    (tree_is_element(n, "interface") && tree_is(n, NULL, "type", "hostdev")))
+		if (host_device_is_passed(n))
 			read_hostdev(r, n);
 	}
 	read_pins(r, "/domain/vcpu/@cpuset | /domain/cputune/*/@cpuset", "cpu");
@@ -341,6 +343,8 @@ void needs_read(const Hv__CanRunQuery *q, xmlDocPtr doc, struct need_list *list)
 
 	kept_read_doc(doc, &kept);
 	read_all(&r, &kept);
+	if (q->devices)
+		host_devices_need(doc, q->devices, list);
 	/* A start does without io_uring where it must, but a guest that migrates cannot. */
 	if (q->running && xpath_node(doc, DEVICES "disk[@type!='network']/driver[@io='io_uring']"))
 		add(&r, NEED_IO_URING, "");

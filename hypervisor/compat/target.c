@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/frame_io.h"
 #include "base/relay_spawn.h"
+#include "hypervisor/compat/host_devices.h"
 #include "hypervisor/storage/staging.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
@@ -74,6 +75,7 @@ static Hv__CanRunQuery *needs_of(virDomainPtr d, const char *definition, bool sa
 	needs->running = d != NULL;
 	message_set(&needs->xml, xml ? xml : definition);
 	message_set(&needs->cpu, cpu ? cpu : "");
+	needs->devices = host_devices_as_here(needs->xml);
 	if (saves && !staging_is_needed(definition))
 		MESSAGE_APPEND(needs, new_files,
 			       save_path(definition, strlen(definition), "memory"));
@@ -174,6 +176,10 @@ Hv__CanRunQuery *target_needs(const struct job *j, virDomainPtr d, uint64_t migr
 	_cleanup_free_ char *definition = hv_xstrndup(j->xml_len ? (char *)j->xml : "", j->xml_len);
 	Hv__CanRunQuery *needs = needs_of(j->restarts ? NULL : d, definition, *j->memory_file);
 
+	if (j->restarts && needs->devices && j->devices) {
+		message_freep(&needs->devices);
+		needs->devices = message_copy(&j->devices->base);
+	}
 	*ret_why =
 	    carry_offer(&(struct carry_request){d, definition, j->places, j->n_places, migration,
 						NULL, j->scope, j->task ? j->task->question : NULL},
@@ -207,6 +213,9 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 		job_finish(j, HV_OBSTACLE, "%s", why);
 	else if (needs->carry && *answer->targets[0]->unchecked)
 		job_finish(j, HV_FAILED, "%s cannot prepare for the local disks: %s", node,
+			   answer->targets[0]->unchecked);
+	else if (needs->running && needs->devices && *answer->targets[0]->unchecked)
+		job_finish(j, HV_FAILED, "%s cannot check the passed-through devices: %s", node,
 			   answer->targets[0]->unchecked);
 	else if (answer->targets[0]->n_obstacles)
 		refuse(j, answer->targets[0]);

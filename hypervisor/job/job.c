@@ -73,6 +73,7 @@ static void job_freep(struct job **j)
 	hv__replica_duty__free_unpacked((*j)->rounds, NULL);
 	hv__migration_terms__free_unpacked((*j)->terms, NULL);
 	hv__carry_scope__free_unpacked((*j)->scope, NULL);
+	message_freep(&(*j)->devices);
 	free((*j)->memory_file);
 	free((*j)->leftover);
 	free((*j)->last_host);
@@ -472,6 +473,7 @@ static struct job_private *append(struct job_table *t, const Hv__HvJob *r)
 	j->backup = r->backup ? message_copy(&r->backup->base) : NULL;
 	j->rounds = r->rounds ? message_copy(&r->rounds->base) : NULL;
 	j->scope = r->scope ? message_copy(&r->scope->base) : NULL;
+	j->devices = r->devices ? message_copy(&r->devices->base) : NULL;
 	j->terms = r->terms ? message_copy(&r->terms->base) : MESSAGE_NEW(migration_terms);
 	j->target_uri = hv_xstrdup(r->target_uri);
 	j->check_target = r->check_target;

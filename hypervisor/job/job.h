@@ -87,6 +87,7 @@ struct job {
 	uint32_t starts_at_a_time; /* START; 0: as many as the processors allow */
 	bool paused_ok, unsafe, clear_text;
 	bool check_target, restarts; /* compat/target.h; the first is cleared by the check */
+	Hv__DeviceTerms *devices;    /* as in HvJob; may be NULL */
 	char *last_host;	     /* START: as in HvJob, also the next */
 	bool last_uncopied;
 	char *memory_file, *leftover; /* save.h; "": none */

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/proc_figures.h"
 #include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/compat/host_devices.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/guest/agent.h"
@@ -191,11 +192,13 @@ static enum job_step create_failed(struct job *j, const struct sight *s, const c
 	return JOB_DONE;
 }
 
-/* libvirt would start the VM on a bridge that has lost its VLAN. */
-static bool networks_ready(struct job *j, const char *xml)
+/* libvirt would start the VM on a bridge that has lost its VLAN, and take any device from the host. */
+static bool host_ready(struct job *j, virConnectPtr v, const char *xml)
 {
 	_cleanup_free_ char *obstacle = networks_obstacle_of_vm(xml);
 
+	if (!obstacle)
+		obstacle = host_devices_forbid_start(v, xml, j->devices);
 	if (obstacle)
 		job_finish(j, HV_HYPERVISOR, "%s", obstacle);
 	return !obstacle;
@@ -209,7 +212,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	struct sight s;
 	bool exists, lost;
 
-	if (start_xml(j, &xml, &note) != HV_OK || !networks_ready(j, xml) ||
+	if (start_xml(j, &xml, &note) != HV_OK || !host_ready(j, v, xml) ||
 	    !start_files_ready(j, &xml, &note))
 		return JOB_DONE;
 	host_open_xml(v, &xml);

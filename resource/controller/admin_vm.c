@@ -151,6 +151,17 @@ static struct answer check_start_node(struct cluster *c, const struct vm *vm,
 			 "%s cannot take '%s': %s", n->name, vm->name, text);
 }
 
+/* With --force, the VM's last host may have got another model of a passed-through device. */
+static void name_host(struct cluster *c, struct vm *vm, hv_node_id node, bool force)
+{
+	if (vm->node || !gate_open(c, GATE_HOST_DEVICES))
+		return;
+	vm->fitness.named_host = node;
+	vm_touch(c, vm);
+	if (force && node && node == vm->downtime.node)
+		vm_set_devices(c, vm, "");
+}
+
 struct answer admin_vm_start(struct cluster *c, const char *actor, const Hv__VmStart *cmd)
 {
 	struct vm *vm = NULL;
@@ -174,6 +185,7 @@ struct answer admin_vm_start(struct cluster *c, const char *actor, const Hv__VmS
 	whereabouts_wish(c, vm, cmd->force ? SOUGHT_FORCED : SOUGHT_AS_ADDED);
 	guest_forget_resets(c, vm);
 	vm->prefer = vm->node ? 0 : node;
+	name_host(c, vm, node, cmd->force);
 	if (start_is_rescue(c, vm, cluster_node(c, node)))
 		vm->copy->rescuer = node;
 	if (node && node != vm->reserved)

@@ -53,6 +53,14 @@ static void uplinks_seen(struct cluster *c, const struct node *n, const Hv__Fitn
 	tell(c, n, &back, SEV_NOTICE, "uplink lost", "uplink good");
 }
 
+static void devices_seen(struct cluster *c, const Hv__VmHostDevices *seen)
+{
+	struct vm *vm = vm_get(c, seen->uuid);
+
+	if (vm && seen->definition == vm_definition(vm))
+		vm_set_devices(c, vm, seen->models);
+}
+
 void fitness_seen(struct cluster *c, hv_node_id node, const Hv__FitnessSeen *ev)
 {
 	struct node *n = node_get(c, node);
@@ -79,6 +87,8 @@ void fitness_seen(struct cluster *c, hv_node_id node, const Hv__FitnessSeen *ev)
 	}
 	tell(c, n, &unfit, SEV_NOTICE, "fit", "unfit");
 	tell(c, n, &mended, SEV_NOTICE, "unfit", "fit");
+	if (ev->devices && gate_open(c, GATE_HOST_DEVICES))
+		devices_seen(c, ev->devices);
 	if (gate_open(c, GATE_UPLINK_LOSS))
 		uplinks_seen(c, n, ev);
 }

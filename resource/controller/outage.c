@@ -250,8 +250,8 @@ void outage_update(struct cluster *c, struct vm *vm)
 	}
 	if (d->ongoing)
 		end(c, vm);
-	if (vm->node && vm->fitness.disk_host) {
-		vm->fitness.disk_host = 0;
+	if (vm->node && (vm->fitness.disk_host || vm->fitness.named_host)) {
+		vm->fitness.disk_host = vm->fitness.named_host = 0;
 		vm_touch(c, vm);
 	}
 	if (d->node != vm->node) {

@@ -87,6 +87,9 @@ static void see_vm(const struct census *s, const struct vm *vm, struct outlook *
 		    storage_awaited(s->c, &next, s->c->nodes[i]) ||
 		    rule_excludes(vm, s->c->nodes[i]->id))
 			o->allowed &= ~HOST_BIT(i);
+	for (size_t i = 0; vm->fitness.devices && i < s->c->vms.count; i++)
+		if (fitness_same_device(vm, cluster_vm_at(s->c, i)))
+			see_rival(s, cluster_vm_at(s->c, i), o);
 	for (size_t i = 0; i < vm->n_rules; i++) {
 		const struct rule *r = vm->rules[i];
 		bool apart = r->kind == HV__RULE_KIND__RULE_APART && r->hard;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/placement/fitness.h"
 
+#include "proto/device_models.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/storage.h"
@@ -63,6 +64,26 @@ bool fitness_lacks_disk(const struct cluster *c, const struct vm *vm, const stru
 	return foreign_place(c, vm, n);
 }
 
+bool fitness_same_device(const struct vm *a, const struct vm *b)
+{
+	return device_models_overlap(a->fitness.devices, b->fitness.devices) &&
+	       strcmp(a->uuid, b->uuid) != 0;
+}
+
+/* The host's verdict says so only seconds later, and never in a forecast. */
+static enum fitness_bar bar_of_devices(const struct vm *vm, const struct node *n,
+				       char why[FITNESS_WHY_SIZE])
+{
+	for (size_t i = 0; vm->fitness.devices && vm->node != n->id && i < n->owned.count; i++) {
+		if (!fitness_same_device(vm, n->owned.items[i]))
+			continue;
+		if (why)
+			snprintf(why, FITNESS_WHY_SIZE, "another VM has its passed-through device");
+		return BAR_VERDICT;
+	}
+	return BAR_NONE;
+}
+
 static enum fitness_bar bar_of(const struct cluster *c, const struct vm *vm, const struct node *n,
 			       char why[FITNESS_WHY_SIZE])
 {
@@ -81,7 +102,7 @@ static enum fitness_bar bar_of(const struct cluster *c, const struct vm *vm, con
 	if (place)
 		return BAR_LOCAL_DISK;
 	if (!obstacle || !*obstacle)
-		return BAR_NONE;
+		return bar_of_devices(vm, n, why);
 	if (why)
 		snprintf(why, FITNESS_WHY_SIZE, "%s", obstacle);
 	return BAR_VERDICT;

@@ -43,6 +43,8 @@ const char *fitness_unshared_place(const struct cluster *c, const struct vm *vm,
 				   const struct node *n);
 /* Has the VM a disk in a folder of another host? */
 bool fitness_lacks_disk(const struct cluster *c, const struct vm *vm, const struct node *n);
+/* Do two VMs pass through a device at the same address, so that no host can run both? */
+bool fitness_same_device(const struct vm *a, const struct vm *b);
 /* Has a host that answers, and has the VM's storages, not yet checked its present definition? */
 bool fitness_awaited(const struct cluster *c, const struct vm *vm);
 /* The same in two steps, for thousands of VMs. */

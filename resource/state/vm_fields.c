@@ -189,6 +189,8 @@ static const struct field vm_fields[] = {
 	NUMBER(2801, disk_mib),
 	NUMBER(2802, disks_measured),
 	NUMBER(2803, had_backups),
+	TEXT(3100, fitness.devices),
+	NUMBER(3101, fitness.named_host),
 };
 static bool vm_valid(const void *item)
 {

@@ -90,6 +90,17 @@ void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char
 	vm_touch(c, vm);
 }
 
+void vm_set_devices(struct cluster *c, struct vm *vm, const char *models)
+{
+	if (strcmp(models, vm->fitness.devices ? vm->fitness.devices : "") == 0)
+		return;
+	free(vm->fitness.devices);
+	vm->fitness.devices = *models ? hv_xstrdup(models) : NULL;
+	forget(&vm->fitness, UINT32_MAX);
+	c->freed = true;
+	vm_touch(c, vm);
+}
+
 void vm_set_uplink_fault(struct cluster *c, struct vm *vm, const char *fault)
 {
 	vm_count_node(c, vm, false);

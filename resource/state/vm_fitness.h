@@ -24,6 +24,8 @@ struct vm_fitness {
 	uint32_t disk_places;  /* bit N: the VM writes to a disk in vm->storage[N] */
 	uint32_t disk_host;    /* has got its local disks since it ran last; 0: its last host has */
 	uint32_t guessed_host; /* became `disk_host` only by a first start without an answer */
+	char *devices; /* of hosts, with which it has run (proto/device_models.h); NULL: none */
+	uint32_t named_host; /* by the latest `vm start`, until the VM runs */
 };
 
 /* The running guest's way to its networks (controller/uplink_loss.h). */
@@ -44,5 +46,7 @@ const char *vm_verdict(const struct vm *vm, const struct node *n);
 /* Of the present definition; `obstacle` as above. */
 void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char *obstacle);
 void verdicts_forget_node(struct cluster *c, struct node *n);
+/* The verdicts were about the former models, and end with them. */
+void vm_set_devices(struct cluster *c, struct vm *vm, const char *models);
 
 #endif

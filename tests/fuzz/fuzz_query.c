@@ -10,6 +10,7 @@
 #include "base/child.h"
 #include "base/frame_io.h"
 #include "base/relay_spawn.h"
+#include "hypervisor/compat/device_sysfs.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/query/server.h"
@@ -47,6 +48,12 @@ FUZZ_WRAP(host_has_kvm);
 bool __wrap_host_has_kvm(void)
 {
 	return false;
+}
+
+FUZZ_WRAP(device_folder);
+char *__wrap_device_folder(const char *address)
+{
+	return NULL;
 }
 
 FUZZ_WRAP(pool_place);

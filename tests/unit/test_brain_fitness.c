@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts' verdicts on next definitions, and what placement makes of them: BEFORE / EVENT / AFTER. */
+#include "clusterd/device_terms.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/snapshot.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/forecast/survive.h"
+#include "resource/forecast/survive_bound.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
 #include "tests/unit/brain_world.h"
@@ -581,4 +583,49 @@ Test(fitness, survive_judges_a_forced_start_on_its_host)
 	cr_assert(verdict.text && strstr(verdict.text, "if host3 fails"), "%s", verdict.text);
 	survive_verdict_done(&verdict);
 	image_unref(state);
+}
+
+static void runs_with_gpu(const char *name)
+{
+	Hv__VmHostDevices seen = HV__VM_HOST_DEVICES__INIT;
+	Hv__FitnessSeen body = HV__FITNESS_SEEN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	seen.uuid = (char *)uuid_of(name);
+	seen.definition = vm_definition(vm(w, name));
+	seen.models = "pci/0000:65:00.0=10de:20b5:030200";
+	body.devices = &seen;
+	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
+	ev.fitness_seen = &body;
+	step(w, &ev, vm(w, name)->node);
+}
+
+Test(fitness, two_vms_do_not_count_on_one_card)
+{
+	_cleanup_(survive_bound_done) struct survive_bound bound = {0};
+
+	running_vm(w, "web2", 2);
+	verdicts("", "", "");
+	runs_with_gpu("web1");
+	runs_with_gpu("web2");
+	cr_assert(of("web1", 2) == FITNESS_UNFIT && of("web1", 3) == FITNESS_UNCHECKED);
+	bound = survive_bound(w->c, 2);
+	cr_assert_eq(bound.n_doubts, 2);
+	lose_host1();
+	assert_vm(w, "web1", VM_STARTING, 3);
+	cr_assert_eq(of("web2", 3), FITNESS_UNFIT);
+}
+
+Test(fitness, during_an_upgrade_a_card_counts_only_on_the_last_host)
+{
+	world_free(w);
+	w = world_of_level(3, 18);
+	running_vm(w, "web1", 1);
+	runs_with_gpu("web1");
+	cr_assert_null(vm(w, "web1")->fitness.devices);
+	lose_host1();
+	for (hv_node_id id = 1; id <= 3; id++)
+		cr_assert_eq(device_terms(w->c, vm(w, "web1"), id).unknown,
+			     id == 1 ? HV__DEVICE_TERMS__UNKNOWN__TAKE
+				     : HV__DEVICE_TERMS__UNKNOWN__REFUSE);
 }

@@ -18,6 +18,7 @@ static struct {
 } sent[1024];
 static size_t n_sent, n_dropped, n_events;
 static bool untaken, log_is_full;
+static char *models = ""; /* of the next verdicts */
 
 static void request(void *user _unused_, const Hv__HvRequest *req)
 {
@@ -88,6 +89,8 @@ static void verdict(size_t i, const char *obstacle)
 	v.uuid = sent[i].uuid;
 	v.serial = sent[i].serial;
 	v.obstacle = (char *)obstacle;
+	v.models = models;
+	v.has_devices = *models;
 	news.vms = list;
 	news.n_vms = 1;
 	fitness_mirror_take(m, &news);
@@ -245,4 +248,15 @@ Test(fitness_mirror, a_host_that_starts_nothing_is_unfit)
 	cr_assert_eq(fitness_with("AppArmor, so no VM can be started here", ""), FITNESS_UNFIT);
 	cr_assert_eq(fitness_with("no hook", "restart libvirtd"), FITNESS_FIT);
 	cr_assert_eq(fitness_with("", "nothing can be started here"), FITNESS_UNFIT);
+}
+
+Test(fitness_mirror, new_models_of_devices_are_recorded_and_checked_again)
+{
+	run_for(HV_US_PER_S);
+	models = "usb/1:4=046d:c52b:00";
+	verdict(0, "");
+	cr_assert(web1_on_host2() == FITNESS_UNCHECKED && n_sent == 2);
+	cr_assert_str_eq(vm(w, "web1")->fitness.devices, models);
+	verdict(1, "");
+	cr_assert(web1_on_host2() == FITNESS_FIT && n_events == 2);
 }

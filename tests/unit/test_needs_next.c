@@ -118,7 +118,7 @@ Test(needs_next, devices_need_programs_and_sockets)
 			    NEED_FILE, NULL, NULL));
 	cr_assert(
 	    needs(VM("<disk type='nvme'><source type='pci'><address bus='0x3'/></source></disk>"),
-		  NEED_PCI, "0000:03:00.0", ""));
+		  NEED_PCI, "0000:03:00.0", "unmanaged"));
 	expect(NEED_PROGRAM, "sh", NULL);
 	expect(NEED_PROGRAM, "no-such-program", "is not installed");
 }

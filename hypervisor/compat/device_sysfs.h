@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * device_sysfs.h - finds the device that a definition names by an address, and reads what it is.
+ *
+ * An address is "pci/0000:65:00.0", "usb/BUS:DEVICE" or "scsi/HOST:BUS:TARGET:UNIT". A *folder* is the
+ * device's in sysfs, with its links resolved. The caller frees all texts.
+ */
+#ifndef HV_HYPERVISOR_COMPAT_DEVICE_SYSFS_H
+#define HV_HYPERVISOR_COMPAT_DEVICE_SYSFS_H
+
+#include "hypervisor/xml/tree.h"
+
+#define DEVICE_PCI "pci/"
+#define DEVICE_USB "usb/"
+#define DEVICE_SCSI "scsi/"
+
+/* Where /sys and /dev are: "", but in tests. */
+extern const char *device_root;
+
+/* Is this child of <devices> a device of the host? */
+bool host_device_is_passed(xmlNodePtr device);
+/* NULL: the element names none by an address. */
+char *host_device_address(xmlNodePtr device);
+/* "PCI device 0000:65:00.0" */
+char *device_title(const char *address);
+/* NULL: this host has nothing there. */
+char *device_folder(const char *address);
+/* Vendor, device and class; of a SCSI unit vendor, model and WWID. */
+char *device_model(const char *address, const char *folder);
+/* The letters and digits of the file, without a leading "0x"; "" if it cannot be read. */
+char *device_attribute(const char *folder, const char *name);
+bool device_has_vfio(const char *folder);
+/* Has it no driver, or one that only keeps it for guests? */
+bool device_is_set_aside(const char *folder);
+
+#endif

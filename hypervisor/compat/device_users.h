@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * device_users.h - does this host, or one of its guests, use a device (device_sysfs.h)?
+ *
+ * The host uses a device through the network interfaces, disks and virtual functions below it. Such a
+ * part counts as used if that cannot be found out. Blocks.
+ */
+#ifndef HV_HYPERVISOR_COMPAT_DEVICE_USERS_H
+#define HV_HYPERVISOR_COMPAT_DEVICE_USERS_H
+
+#include "hypervisor/compat/device_sysfs.h"
+#include "hypervisor/conn.h"
+#include "hypervisor/network/host_links.h"
+
+/* Begins with only `v`. Guests and interfaces are read once, when they are first needed. */
+struct device_users {
+	virConnectPtr v;
+	struct device_hold *holds;
+	size_t n_holds;
+	struct host_links links;
+	bool guests_read, links_read;
+};
+void device_users_done(struct device_users *u);
+
+/* Does the running guest with this UUID have the device? */
+bool device_is_held_by(struct device_users *u, const char *folder, const char *uuid);
+/* Who else uses it: "the host, for interface eth0"; NULL: nobody. The caller frees. */
+char *device_user(struct device_users *u, const char *folder, const char *uuid);
+
+#endif

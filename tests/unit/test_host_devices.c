@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Passed-through devices, on a sysfs of plain files and with the guests of libvirt's test driver. */
+#include "base/child.h"
+#include "hypervisor/compat/host_devices.h"
+#include "proto/message.h"
+
+#include <criterion/criterion.h>
+
+#define CARD "pci/0000:65:00.0=10de:20b5:030200"
+#define AT(function)                                                                               \
+	"<source><address type='pci' bus='0x65' slot='0' function='" function "'/></source>"
+#define HOSTDEV(function) "<hostdev type='pci' managed='yes'>" AT(function) "</hostdev>"
+#define VM(n, devices)                                                                             \
+	"<domain type='test'><name>vm" n "</name><uuid>00000000-0000-4000-8000-00000000000" n      \
+	"</uuid><memory>1024</memory><os><type>hvm</type></os><devices>" devices                   \
+	"</devices></domain>"
+#define RENDER VM("1", HOSTDEV("0"))
+
+static char root[] = "/tmp/hv-devices-XXXXXX";
+static virConnectPtr v;
+static Hv__DeviceTerms terms = HV__DEVICE_TERMS__INIT;
+static char learned[256];
+
+/* `card FUNCTION DRIVER` plugs one in; $c is the folder of function 0. */
+static void sh(const char *script)
+{
+	_cleanup_free_ char *all =
+	    hv_xasprintf("cd %s; c=sys/bus/pci/devices/0000:65:00.0; card() { f=${c%%0}$1;"
+			 "mkdir -p $f $2 dev group/devices/${f##*/}; ln -sfn $PWD/$2 $f/driver;"
+			 "ln -sfn $PWD/group $f/iommu_group; echo 0x10de >$f/vendor;"
+			 "echo 0x20b5 >$f/device; echo 0x030200 >$f/class; }; %s",
+			 root, script);
+	char out[64];
+
+	cr_assert_eq(
+	    child_ask((const char *const[]){"/bin/sh", "-ec", all, NULL}, 60000, out, sizeof(out)),
+	    0);
+}
+
+static void setup(void)
+{
+	device_root = mkdtemp(root);
+	v = virConnectOpen("test:///default");
+	cr_assert(device_root && v);
+	terms.models = CARD;
+	sh("card 0 vfio-pci");
+}
+
+static void teardown(void)
+{
+	sh("rm -r $PWD");
+	virConnectClose(v);
+}
+
+TestSuite(host_devices, .init = setup, .fini = teardown);
+
+/* `words` NULL: there is no obstacle. */
+static void expect(const char *xml, const char *words)
+{
+	_cleanup_(device_users_done) struct device_users users = {.v = v, .links_read = true};
+	_cleanup_needs_ struct need_list needs = {0};
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+	_cleanup_free_ char *found = NULL;
+
+	cr_assert(host_links_parse(
+	    "[{\"ifname\":\"idle\"},{\"ifname\":\"port\",\"master\":\"br0\"},"
+	    "{\"ifname\":\"trunk\"},{\"ifname\":\"vlan\",\"link\":\"trunk\"},"
+	    "{\"ifname\":\"own\",\"addr_info\":[{\"local\":\"192.0.2.1\",\"scope\":\"global\"}]}]",
+	    &users.links));
+	cr_assert(host_devices_need(doc, &terms, &needs));
+	found = host_devices_lack(&users, needs.at);
+	snprintf(learned, sizeof(learned), "%s", needs.at->models);
+	cr_assert(words ? found && strstr(found, words) : !found, "wanted %s, got %s",
+		  words ? words : "none", found ? found : "none");
+}
+
+static bool may_start(const char *xml)
+{
+	_cleanup_free_ char *obstacle = host_devices_forbid_start(v, xml, &terms);
+
+	return !obstacle;
+}
+
+static void run_guest(const char *xml)
+{
+	_cleanup_domain_ virDomainPtr d = virDomainCreateXML(v, xml, 0);
+
+	cr_assert(d);
+}
+
+Test(host_devices, the_model_must_match_however_the_card_is_named)
+{
+	expect(RENDER, NULL);
+	cr_assert(may_start(RENDER));
+	sh("echo 0x020000 >$c/class");
+	terms.unknown = HV__DEVICE_TERMS__UNKNOWN__TAKE;
+	expect(RENDER, "0000:65:00.0 is the model 10de:20b5:020000");
+	expect(VM("1", "<interface type='hostdev'>" AT("0") "</interface>"), "is the model");
+	expect(VM("1", "<disk type='nvme'>" AT("0") "</disk>"), "is the model");
+	cr_assert_not(may_start(RENDER));
+	cr_assert_str_eq(learned, CARD);
+}
+
+Test(host_devices, a_model_is_learned_only_from_the_running_guest)
+{
+	terms.models = "pci/0000:01:00.0=of:another:definition";
+	expect(RENDER, "not known to be the VM's");
+	terms.unknown = HV__DEVICE_TERMS__UNKNOWN__IF_SET_ASIDE;
+	expect(RENDER, NULL);
+	cr_assert_str_empty(learned);
+	sh("card 0 i40e");
+	expect(RENDER, "not known");
+	run_guest(RENDER);
+	expect(RENDER, NULL);
+	cr_assert_str_eq(learned, CARD);
+}
+
+Test(host_devices, the_host_keeps_its_network)
+{
+	sh("mkdir -p $c/net/idle");
+	expect(RENDER, NULL);
+	sh("cd $c/net; mv idle port");
+	expect(RENDER, "in use by the host, for interface port");
+	sh("cd $c/net; mv port trunk");
+	expect(RENDER, "interface trunk");
+	sh("rm -r $c/net; mkdir -p $c/usb1/1-1/net/own");
+	expect(RENDER, "interface own");
+	sh("rm -r $c/usb1; echo 4 >$c/sriov_numvfs");
+	expect(RENDER, "virtual functions");
+}
+
+Test(host_devices, the_host_keeps_a_disk_that_cannot_be_claimed)
+{
+	sh("mkdir -p $c/host0/0:0:0:0/block/sda/sda1");
+	expect(RENDER, "for disk sda");
+	sh("touch dev/sda; mkdir -p $c/nvme/nvme1/nvme0c1n2");
+	expect(RENDER, "for disk nvme0n2");
+	sh("touch dev/nvme0n2");
+	expect(RENDER, NULL);
+}
+
+Test(host_devices, the_whole_iommu_group_counts)
+{
+	sh("card 1 snd");
+	expect(RENDER, "0000:65:00.1, which is in use by a driver");
+	cr_assert(may_start(RENDER), "a hook may unbind it");
+	sh("mkdir -p ${c%0}1/block/sda");
+	cr_assert_not(may_start(RENDER));
+	sh("echo 0x060400 >${c%0}1/class; card 2 vfio-pci");
+	expect(RENDER, NULL);
+	run_guest(VM("2", HOSTDEV("2")));
+	expect(RENDER, "0000:65:00.2, which is in use by another VM");
+	run_guest(VM("3", HOSTDEV("0")));
+	expect(RENDER, "0000:65:00.0 is in use by another VM");
+}
+
+Test(host_devices, usb_and_scsi_addresses_count_too)
+{
+	static const char xml[] =
+	    VM("1", "<hostdev type='usb'><source startupPolicy='optional'><address bus='1' "
+		    "device='4'/></source></hostdev><hostdev type='scsi'><source><adapter "
+		    "name='scsi_host2'/><address bus='0' target='1' unit='0'/></source></hostdev>");
+	_cleanup_message_ Hv__DeviceTerms *here = NULL;
+
+	expect(xml, NULL);
+	sh("cd sys/bus; mkdir -p usb/devices/1-2 scsi/devices/2:0:1:0; cd usb/devices/1-2; echo 1 "
+	   ">busnum; echo 4 >devnum; echo 046d >idVendor");
+	here = host_devices_as_here(xml);
+	terms.models = here->models;
+	expect(xml, NULL);
+	sh("echo naa.5 >sys/bus/scsi/devices/2:0:1:0/wwid");
+	expect(xml, "SCSI device 2:0:1:0 is the model");
+	sh("echo 0bda >sys/bus/usb/devices/1-2/idVendor");
+	expect(xml, "USB device 1:4 is the model 0bda");
+}
