@@ -343,7 +343,8 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     for route, text in (("/", "vm01"), ("/hosts", "ipmi"), ("/hosts/host2", "Network in"), ("/rules", "No rules"), ("/events", "vm01")):
         page.go(route)
         page.wait_text(text)
-        assert not page.all("button") and page.script("return document.documentElement.scrollWidth") <= NARROW[0], route
+        actions = [button.text for button in page.all("button") if not page.script("return arguments[0].closest('.ranges')", button)]
+        assert not actions and page.script("return document.documentElement.scrollWidth") <= NARROW[0], route
     page.appearance()
     page.login(OPERATOR, server.password)
     page.click("button", "Actions for host3")
