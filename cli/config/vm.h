@@ -44,6 +44,13 @@ bool vm_names_files(const json_t *want);
 enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have);
 /* For what only a stopped VM can do: refuses if the VM is active. */
 enum hv_rc vm_need_stopped(struct plan *plan, const json_t *have, const char *what);
+/* ---- vm_disk_match.c */
+/* Is the definition's `path` what the file calls `wanted`: a path, STORAGE:NAME or NAME? */
+bool vm_file_is(const char *path, const char *wanted);
+/* Refuses if an entry of `wanted` may mean another disk than the present one of its name. */
+enum hv_rc vm_check_disk_names(struct plan *plan, json_t *wanted, json_t *present);
+/* Refuses to delete the disks that `wanted` lacks (NULL: all) if the file gives one to another VM. */
+enum hv_rc vm_check_deletions(struct plan *plan, const json_t *wanted, json_t *present);
 /* ---- vm_disks.c, vm_nics.c */
 enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have);
 enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *have);

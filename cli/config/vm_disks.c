@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The steps for a VM's disks, which are matched by their targets, and for its media. */
+/* The steps for a VM's disks, which go by their targets (vm_disk_match.c), and for its media. */
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/config/vm.h"
 #include "cli/values.h"
 #include "proto/storage_kind.h"
 #include "proto/tags.h"
-#include "proto/rbd_source.h"
 
 #define LIMITS "iops,throughput"
 
@@ -142,9 +141,12 @@ enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have)
 {
 	json_t *wanted = json_object_get(want, "disks"), *present = json_object_get(have, "disks");
 	json_auto_t *targets = sorted_keys(wanted), *former = sorted_keys(present);
-	enum hv_rc rc = HV_OK;
+	bool is_fresh = flag_at(have, ".new") && !*text_at(want, "xml");
+	enum hv_rc rc = is_fresh ? HV_OK : vm_check_disk_names(plan, wanted, present);
 	const char *target;
 
+	if (rc == HV_OK && wanted)
+		rc = vm_check_deletions(plan, wanted, present);
 	for (size_t i = 0; rc == HV_OK && (target = text_in(targets, i)); i++) {
 		const json_t *disk = json_object_get(wanted, target),
 			     *now = json_object_get(present, target);
@@ -154,23 +156,11 @@ enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have)
 	}
 	for (size_t i = 0; wanted && plan->cli->options.prune && (target = text_in(former, i)); i++)
 		if (!json_object_get(wanted, target))
-			remove_disk(plan, target, json_object_get(present, target),
-				    flag_at(have, ".new") && !*text_at(want, "xml"));
+			remove_disk(plan, target, json_object_get(present, target), is_fresh);
 	return rc;
 }
 
 /* ---- media */
-
-/* The definition has the path that STORAGE:NAME or NAME has stood for. */
-static bool is_medium(const char *path, const char *wanted)
-{
-	const char *name = strchr(wanted, ':') ? strchr(wanted, ':') + 1 : wanted;
-
-	const char *base = path_base(path), *in_pool = text_after(base, RBD_STORED_IMAGE);
-
-	return value_is(path, wanted) || (*wanted && *wanted != '/' &&
-					  value_is(*path != '/' && in_pool ? in_pool : base, name));
-}
 
 enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *have)
 {
@@ -182,7 +172,7 @@ enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *ha
 		const char *medium = text_in(wanted, i) ? text_in(wanted, i) : "";
 		struct step *step;
 
-		if (is_medium(text_in(present, i) ? text_in(present, i) : "", medium))
+		if (vm_file_is(text_in(present, i) ? text_in(present, i) : "", medium))
 			continue;
 		if (i > 0 && !text_in(drives, i) && !flag_at(have, ".new"))
 			return plan_refuse(plan, HV_REFUSED,

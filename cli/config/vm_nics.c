@@ -7,17 +7,90 @@
 #define SETTINGS "model,link,inbound,outbound"
 #define NONE SIZE_MAX
 
-/* The first present interface that is not taken, and has that MAC address unless it is "". */
-static size_t take(const json_t *present, bool *taken, const char *mac)
+/* ---- which interface an entry means */
+
+static json_t *changed_keys(const json_t *nic, const json_t *now)
 {
-	for (size_t i = 0; i < json_array_size(present); i++) {
-		if (taken[i] || (*mac && !is_at(json_array_get(present, i), "mac", mac)))
+	json_t *changed = compare_keys(nic_fields, nic, now);
+
+	if (is_at(now, ".bridge", text_at(changed, "network")))
+		json_object_del(changed, "network");
+	return changed;
+}
+
+enum likeness { OTHER_NETWORK, SAME_NETWORK, EQUAL };
+
+static enum likeness likeness_of(const json_t *nic, const json_t *now)
+{
+	json_auto_t *changed = changed_keys(nic, now);
+
+	if (json_object_get(changed, "network"))
+		return OTHER_NETWORK;
+	return json_object_size(changed) ? SAME_NETWORK : EQUAL;
+}
+
+static size_t take_by_mac(const json_t *present, bool *taken, const char *mac)
+{
+	for (size_t i = 0; *mac && i < json_array_size(present); i++) {
+		if (taken[i] || !is_at(json_array_get(present, i), "mac", mac))
 			continue;
 		taken[i] = true;
 		return i;
 	}
 	return NONE;
 }
+
+/*
+ * Entries without a MAC address take the free interfaces in their order. If there are fewer entries,
+ * one may have been deleted anywhere, so each may skip ahead to an interface that is more like it.
+ */
+static void match_by_order(const json_t *wanted, const json_t *present, bool *taken, size_t *match)
+{
+	_cleanup_free_ size_t *rest = hv_xcalloc(json_array_size(present) + 1, sizeof(*rest));
+	size_t n_rest = 0, entries = 0, next = 0;
+
+	for (size_t i = 0; i < json_array_size(present); i++)
+		if (!taken[i])
+			rest[n_rest++] = i;
+	for (size_t i = 0; i < json_array_size(wanted); i++)
+		entries += !*text_at(json_array_get(wanted, i), "mac");
+	for (size_t i = 0; i < json_array_size(wanted) && next < n_rest; i++) {
+		const json_t *nic = json_array_get(wanted, i);
+
+		if (*text_at(nic, "mac"))
+			continue;
+		entries--;
+		for (size_t k = next + 1; k + entries < n_rest; k++)
+			if (likeness_of(nic, json_array_get(present, rest[k])) >
+			    likeness_of(nic, json_array_get(present, rest[next])))
+				next = k;
+		match[i] = rest[next++];
+		taken[match[i]] = true;
+	}
+}
+
+/* An entry that is put before others would move their MAC addresses into other networks. */
+static enum hv_rc refuse_shift(struct plan *plan, const json_t *wanted, const json_t *present,
+			       const size_t *match, const json_t *added)
+{
+	if (*text_at(added, "mac") || !*text_at(added, "network"))
+		return HV_OK;
+	for (size_t i = 0; i < json_array_size(wanted); i++) {
+		const json_t *nic = json_array_get(wanted, i),
+			     *now = json_array_get(present, match[i]);
+
+		if (now && !*text_at(nic, "mac") && likeness_of(nic, now) == OTHER_NETWORK &&
+		    likeness_of(added, now) != OTHER_NETWORK)
+			return plan_refuse(
+			    plan, HV_REFUSED,
+			    "new interfaces at the end of 'nics'; or 'mac' for the present ones",
+			    "its interface %zu would leave %s for %s, and a new one take its place",
+			    match[i] + 1, text_at(added, "network"), text_at(nic, "network"));
+	}
+	return HV_OK;
+}
+
+/* ---- steps */
 
 static struct step *nic_step(struct plan *plan, enum step_action action, const char *title,
 			     const json_t *present, size_t i)
@@ -49,11 +122,9 @@ static enum hv_rc add_nic(struct plan *plan, const json_t *nic)
 static enum hv_rc change_nic(struct plan *plan, const json_t *nic, const json_t *have, size_t i)
 {
 	const json_t *present = json_object_get(have, "nics"), *now = json_array_get(present, i);
-	json_auto_t *changed = compare_keys(nic_fields, nic, now);
+	json_auto_t *changed = changed_keys(nic, now);
 	struct step *step = NULL;
 
-	if (is_at(now, ".bridge", text_at(changed, "network")))
-		json_object_del(changed, "network");
 	EACH_TAG (key, "network," SETTINGS) {
 		if (!json_object_get(changed, key))
 			continue;
@@ -94,13 +165,14 @@ enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *hav
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; i < count; i++)
-		if (*text_at(json_array_get(wanted, i), "mac"))
-			match[i] = take(present, taken, text_at(json_array_get(wanted, i), "mac"));
+		match[i] = take_by_mac(present, taken, text_at(json_array_get(wanted, i), "mac"));
+	match_by_order(wanted, present, taken, match);
+	for (size_t i = 0; rc == HV_OK && i < count; i++)
+		if (match[i] == NONE)
+			rc = refuse_shift(plan, wanted, present, match, json_array_get(wanted, i));
 	for (size_t i = 0; rc == HV_OK && i < count; i++) {
 		const json_t *nic = json_array_get(wanted, i);
 
-		if (!*text_at(nic, "mac"))
-			match[i] = take(present, taken, "");
 		rc = match[i] == NONE ? add_nic(plan, nic) : change_nic(plan, nic, have, match[i]);
 	}
 	/* From the last on, so that the numbers of the others stay. */

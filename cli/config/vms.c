@@ -412,6 +412,9 @@ static enum hv_rc prune_vm(struct plan *plan)
 			   plan->name);
 		return HV_OK;
 	}
+	rc = vm_check_deletions(plan, NULL, json_object_get(have, "disks"));
+	if (rc != HV_OK)
+		return rc;
 	plan_note_pruned(plan);
 	step = step_add(plan, ACTION_REMOVE, "vm remove", plan->name);
 	step->rank = flag_at(have, "is_template") ? 2 - turn_of(have) : 0;

@@ -264,6 +264,55 @@ Test(config, disks_go_by_target_and_interfaces_by_mac_or_position)
 	      "nic set a 52:00:00:00:00:02 network=new; nic add a lan");
 }
 
+Test(config, a_renamed_entry_never_costs_the_disk_that_it_means)
+{
+	const char *db = "disks: {vdb: {file: /b, size: 1G}, vdc: {file: /c, size: 5G}}";
+
+	REFUSES(vms, db, "disks: {vdb: {file: /c}}", PRUNES, "/c is its disk vdc");
+	REFUSES(vms, db, "disks: {vdb: {file: /c}, vdc: {file: /b}}", 0, "cannot be renamed");
+	REFUSES(vms, db, "disks: {vdd: {file: /c, readonly: on}}", PRUNES, "cannot be renamed");
+	REFUSES(vms, db, "disks: {vdb: {file: /base-of-c}}", PRUNES, "may mean vdc");
+	REFUSES(vms, db, "disks: {vdb: {file: 'vms:c'}}", PRUNES, "may mean vdc");
+	REFUSES(vms, db, "disks: {vdb: 5G}", PRUNES, "size or storage of its disk vdc");
+	PLANS(vms, db, "disks: {vdb: {file: /base-of-b}, vdc: }", PRUNES, "");
+	PLANS(vms, db, "disks: {vdc: {file: 'vms:c'}}", PRUNES, "disk remove a vdb (loss)");
+	PLANS(vms, db, "disks: {vdb: {file: /b, size: 5G}}", PRUNES,
+	      "disk resize a vdb 5G; disk remove a vdc (loss)");
+}
+
+Test(config, a_disk_that_the_file_gives_to_another_vm_is_not_deleted)
+{
+	json_auto_t *file = wish_of("vms: {a: {disks: {}}, b: {disks: {vdb: {file: /b}}},"
+				    " c: {xml: '<source file=\"/c\"/><source file=\"/dd\"/>'}}");
+	static const char *const paths[] = {"/b", "/c", "/d"};
+	struct cli cli = new_cli();
+	_cleanup_plan_ struct plan plan = {
+	    .cli = &cli, .file = file, .kind = &kind_vms, .name = "a"};
+
+	cli.options.prune = cli.options.delete_disks = true;
+	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+		json_auto_t *want = json_pack("{s{}}", "disks");
+		json_auto_t *have =
+		    json_pack("{s{s{ss sb}}}", "disks", "vdb", "file", paths[i], ".own", true);
+
+		cr_assert_eq(vm_plan_disks(&plan, want, have), i < 2 ? HV_REFUSED : HV_OK, "%s",
+			     paths[i]);
+	}
+	fclose(cli.out.file);
+	cr_assert(strstr(said, "gives /b to VM b"), "%s", said);
+}
+
+Test(config, a_deleted_or_inserted_entry_moves_no_interface_to_another_network)
+{
+	PLANS(vms, WEB, "nics: [dmz]", PRUNES, "nic remove a 52:00:00:00:00:01 (loss)");
+	PLANS(vms, "nics: [x, y, z]", "nics: [x, {network: z, link: down}]", PRUNES,
+	      "nic set a 3 link=down; nic remove a 2 (loss)");
+	PLANS(vms, "nics: [x, y]", "nics: [y, x]", 0,
+	      "nic set a 1 network=y; nic set a 2 network=x");
+	PLANS(vms, WEB, "nics: [lan, dmz, lan]", 0, "nic add a lan");
+	REFUSES(vms, WEB, "nics: [new, lan, dmz]", 0, "would leave dmz for lan");
+}
+
 Test(config, a_new_vm_is_made_stopped_and_then_completed)
 {
 	PLANS(vms, NULL,
