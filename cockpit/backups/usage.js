@@ -48,6 +48,7 @@ export function pruneTarget(target) {
     openDialog({
         title,
         label: "Prune",
+        danger: true,
         wide: true,
         body: ({ removed = "" }) => [
             h("p", {}, "A prune frees the room that no point needs, such as what failed backups have left."),

@@ -42,6 +42,7 @@ export function beginRoll() {
     openDialog({
         title,
         label: "Begin",
+        danger: true,
         body: () => [
             h("p", {}, "One host after the other is drained, updated, rebooted and resumed. The first failure stops the roll."),
             status().nodes.map((host) => checkField(`host-${host.name}`, host.name, { checked: true })),
@@ -65,6 +66,7 @@ export function beginDrill({ name, fence_devices: devices, watchdog_ms: watchdog
     openDialog({
         title,
         label: "Begin",
+        danger: true,
         body: () => [
             h("p", {}, `${name} is drained, gets a small VM on each shared storage, and is switched off or reset without a shutdown.`),
             h("p", {}, "If its fence device is wired to another host, that one loses its power."),

@@ -14,10 +14,10 @@ import { button, errorBox, errorText, spinner } from "./widgets.js";
  * @property {string} [label] of the submit button
  * @property {(values: Values) => unknown} [submit] the dialog closes when its promise resolves
  * @property {(values: Values) => boolean} [ready] false disables the submit button
- * @property {boolean} [danger]
+ * @property {boolean} [danger] it destroys or interrupts something, so Enter in a field does not submit it
  * @property {boolean} [wide]
  */
-/** @typedef {Dialog & {key: number, form?: HTMLFormElement | null, busy?: boolean, error?: unknown}} OpenDialog */
+/** @typedef {Dialog & {key: number, form?: HTMLFormElement | null, edited?: boolean, busy?: boolean, error?: unknown}} OpenDialog */
 
 /** @type {OpenDialog | null} */
 let current = null;
@@ -59,6 +59,19 @@ async function onSubmit(dialog, event) {
     redraw();
 }
 
+/**
+ * A browser submits a form at Enter in any field. Here that needs an edit first, since the key may be a repeat of the one that has opened
+ * the dialog. A dangerous dialog takes it only in the field `typed`, where the user confirms with a name.
+ * @param {OpenDialog} dialog
+ * @param {KeyboardEvent} event
+ */
+function guardEnter(dialog, event) {
+    const field = event.target;
+    const isField = field instanceof HTMLInputElement || field instanceof HTMLSelectElement;
+    if (event.key !== "Enter" || !isField || field.type === "file") return;
+    if (!dialog.edited || (dialog.danger && field.name !== "typed")) event.preventDefault();
+}
+
 /** @param {OpenDialog} dialog @param {HTMLDialogElement} element */
 function show(dialog, element) {
     dialog.form = element.querySelector("form");
@@ -83,7 +96,9 @@ export function dialogView() {
         onclose: () => current === dialog && closeDialog(),
     };
     const onsubmit = (/** @type {Event} */ event) => onSubmit(dialog, event);
-    return h("dialog", props, h("form", { oninput: redraw, onchange: redraw, onsubmit },
+    const onkeydown = (/** @type {KeyboardEvent} */ event) => guardEnter(dialog, event);
+    const onedit = () => (dialog.edited = true);
+    return h("dialog", props, h("form", { oninput: onedit, onchange: onedit, onkeydown, onsubmit },
         h("h2.tone-warning", {}, dialog.danger && icon("warning"), dialog.title),
         h("div.dialog-body.stack", {}, dialog.body(values)),
         Boolean(dialog.error) && errorBox(outcome(dialog.error), dialog.error),

@@ -80,6 +80,7 @@ function handover(subject) {
     openDialog({
         title,
         label: "Hand over",
+        danger: true,
         body: () => [
             h("p", {}, "The guests are shut down, and start at the other site when their last changes are there. Nothing is lost."),
             checkField("stopped", "Do not start"),

@@ -92,6 +92,20 @@ def check_what_if(page: Browser) -> None:
     page.click("button", "Close")
 
 
+def test_a_stray_enter_submits_no_dialog(page: Browser) -> None:
+    page.click("link", "Hosts")
+    page.script("""window.submits = 0;
+        document.addEventListener("submit", (event) => { window.submits++; event.preventDefault(); event.stopPropagation(); }, true);""")
+    choose(page, "host3", "Drill a failover")
+    page.find("field", "Take it away by").send_keys(Keys.ENTER)
+    page.script("return document.querySelector('dialog [name=trust]')").send_keys(Keys.ENTER, Keys.SPACE, Keys.ENTER)
+    assert page.script("return window.submits") == 0
+    page.click("button", "Cancel", page.find("dialog"))
+    choose(page, "host3", "Change address")
+    page.find("field", "New IP address").send_keys(NEW, Keys.ENTER)
+    assert page.script("return window.submits") == 1, "a harmless dialog takes Enter after an edit"
+
+
 def check_keyboard(page: Browser, cluster: Cluster) -> None:
     """A menu stays open and keeps its focus while the page changes."""
     page.click("link", "Hosts")
