@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Commands that change VMs; cmd_vm_show.c shows them. */
 #include "cli/cli.h"
+#include "cli/config/origin.h"
 #include "cli/file.h"
 #include "cli/path_word.h"
 #include "cli/projects.h"
@@ -15,6 +16,11 @@
 #include "resource/state/overlay_list.h"
 
 #include <string.h>
+
+static bool is_from_export(const char *xml)
+{
+	return origin_is_marked(xml) && strstr(xml, "<uuid>");
+}
 
 enum hv_rc cmd_vm_add(struct cli *cli)
 {
@@ -51,7 +57,7 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	command.vm_add = &add;
 	rc = labels_for_new_vm(cli, NULL, NULL, &labels, &add);
 	if (rc == HV_OK)
-		rc = write_check_add(cli, &add, false);
+		rc = write_check_add(cli, &add, is_from_export(xml) ? ADDED_AGAIN : ADDED_NEW);
 	if (rc == HV_OK)
 		rc = libvirt_check_add(cli, xml);
 	if (rc == HV_OK)

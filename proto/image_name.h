@@ -46,6 +46,21 @@ static inline const char *image_kind_of(const char *name)
 	return image_has_suffix(name, strlen(name), ".iso") ? "iso" : NULL;
 }
 
+/* The suffix by which a name says that the file is no raw disk; or "". */
+static inline const char *image_container_of(const char *name)
+{
+	static const char *const suffixes[] = {
+	    ".qcow2", ".qcow", ".qed", ".vmdk", ".vhdx", ".avhdx", ".vhd", ".avhd",
+	    ".vdi",   ".ova",  ".vma", ".tar",	".tgz",	 ".zip",   ".7z",  ".rar"};
+
+	if (image_has_suffix(name, strlen(name), "-flat.vmdk")) /* the raw data of a VMDK */
+		return "";
+	for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++)
+		if (image_has_suffix(name, strlen(name), suffixes[i]))
+			return suffixes[i];
+	return "";
+}
+
 static inline bool image_name_valid(const char *name)
 {
 	const uint8_t *p = (const uint8_t *)name;

@@ -196,7 +196,7 @@ static enum hv_rc check_skipped_disks(struct cli *cli, const Hv__BackupPlan *ans
 
 	add.xml = answer->plan->xml;
 	add.started = cli->options.start;
-	return answer->n_skipped_disks ? write_check_add(cli, &add, false) : HV_OK;
+	return answer->n_skipped_disks ? write_check_add(cli, &add, ADDED_AGAIN) : HV_OK;
 }
 
 static enum hv_rc check_identity(struct cli *cli, struct lookup *l,

@@ -75,7 +75,7 @@ static enum hv_rc add(struct cli *cli, const struct host_reply *host)
 	command.vm_add = &vm;
 	rc = labels_for_new_vm(cli, NULL, NULL, &labels, &vm);
 	if (rc == HV_OK)
-		rc = write_check_add(cli, &vm, found->running);
+		rc = write_check_add(cli, &vm, found->running ? ADDED_RUNNING : ADDED_NEW);
 	if (rc == HV_OK && cli->options.project)
 		vm.disks = disks = project_measure(cli, NULL, found->xml, host->node);
 	return rc == HV_OK ? cli_change(cli, &command, "explain", done) : rc;

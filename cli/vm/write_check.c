@@ -43,8 +43,9 @@ static bool is_passing(enum hv_rc rc)
 	return rc == HV_LIMIT || rc == HV_TRY_AGAIN || rc == HV_UNCERTAIN;
 }
 
-enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs)
+enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, enum added_vm what)
 {
+	const bool runs = what == ADDED_RUNNING;
 	Hv__AddCheck check = HV__ADD_CHECK__INIT;
 	const struct host_query query = {
 	    .kind = HV_QUERY_ADD_CHECK, .request = &check.base, .quiet = true};
@@ -56,13 +57,14 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs)
 	check.xml = add->xml;
 	check.name = add->name;
 	check.starts = add->started && !runs;
+	check.checks_format = what == ADDED_NEW && !cli->options.force;
 	while (is_passing(rc = ask(cli, &query, &replies, &why)) && mono_ms() < end)
 		nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
 	if (replies.result != CLIENT_ANSWERED)
 		return cli_query_report(cli, &replies);
 	if (rc == HV_OK)
 		return HV_OK;
-	if (rc == HV_REFUSED)
+	if (rc == HV_REFUSED || rc == HV_BAD_INPUT)
 		return cli_fail(cli, rc, NULL, "not added: %s", why);
 	if (runs || cli->options.force)
 		return warn(cli, why);

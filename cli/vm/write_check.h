@@ -5,11 +5,13 @@
 
 #include "cli/cli.h"
 
+/* A guest may have written an image's header to its raw disk, which must not keep a known VM out. */
+enum added_vm { ADDED_NEW, ADDED_AGAIN, ADDED_RUNNING };
 /*
  * A refusal is reported. A host that cannot tell refuses too, but only warns with --force, or if
- * the VM `runs` already.
+ * the VM runs already.
  */
-enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs);
+enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, enum added_vm what);
 /*
  * A VM of the cluster must be able to come back, so a host that cannot tell only warns.
  * *ret_late (may be NULL): it did not answer in time.

@@ -143,6 +143,31 @@ static void of_template(const struct asking *a)
 			add_kept(a, &a->kept->at[i]);
 }
 
+static bool has_raw_disk(const struct kept_list *list, const struct kept *like)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct kept *k = &list->at[i];
+
+		if (k->kind == KEPT_DISK && k->raw && is_file(k) &&
+		    strcmp(k->name, like->name) == 0 &&
+		    (k->use != KEPT_READ_ONLY || like->use == KEPT_READ_ONLY))
+			return true;
+	}
+	return false;
+}
+
+/* A disk that is raw already is not looked at: its first bytes are its guest's. */
+static void add_new_raw(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *before,
+			const struct kept_list *after)
+{
+	for (size_t i = 0; i < after->count; i++) {
+		const struct kept *k = &after->at[i];
+
+		if (k->kind == KEPT_DISK && k->raw && is_file(k) && !has_raw_disk(before, k))
+			MESSAGE_APPEND(q, new_raw, file_of(vm, k));
+	}
+}
+
 /* Files that the edit drops are no obstacle: the new name may be that of the same file. */
 static void of_change(const struct asking *a)
 {
@@ -154,6 +179,7 @@ static void of_change(const struct asking *a)
 	add_file(a->q, change->old_file);
 	a->q->checks_format = !change->skip_hosts;
 	kept_read(change->xml, strlen(change->xml), &after);
+	add_new_raw(a->q, a->vm, a->kept, &after);
 	for (size_t i = 0; i < after.count; i++) {
 		const struct kept *k = &after.at[i];
 
@@ -449,7 +475,7 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 	if (!kept_cache_fill(cache, c))
 		return false;
 	row->fill(&(struct asking){.c = c, .vm = vm, .kept = kept_cache_of(cache, vm), .q = q});
-	if (!q->n_files && !q->n_attached && row->fill != of_branch)
+	if (!q->n_files && !q->n_attached && !q->n_new_raw && row->fill != of_branch)
 		return true;
 	message_set(&q->way_out, row->way_out);
 	add_vms_but(cache, c, vm, q);
@@ -549,6 +575,8 @@ static bool of_new_vm(const struct cluster *c, const Hv__AddCheck *add, Hv__Need
 		return false;
 	kept_read(add->xml, len, &kept);
 	add_written(q, info.name, &kept, true);
+	add_new_raw(q, &(struct vm){.name = info.name}, &(struct kept_list){0}, &kept);
+	q->checks_format = add->checks_format;
 	message_set(&q->way_out,
 		    add->starts ? "give this VM a file of its own, or add a template with --stopped"
 				: "give this VM a file of its own");
@@ -585,7 +613,7 @@ bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, 
 	}
 	if (add && !kept_cache_fill(cache, c))
 		return false;
-	if ((add && !of_new_vm(c, add, q)) || !q->n_attached)
+	if ((add && !of_new_vm(c, add, q)) || (!q->n_attached && !q->n_new_raw))
 		return true;
 	if (!kept_cache_fill(cache, c))
 		return false;

@@ -9,6 +9,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/definition/pool_disk.h"
+#include "proto/image_name.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
@@ -247,6 +248,20 @@ static const char *format_by_name(const char *path)
 	return is_block_device(path) || (suffix && strcmp(suffix, ".raw") == 0) ? "raw" : NULL;
 }
 
+/* The host looks into a file that is declared raw (need.c), but not into an image of Ceph. */
+static bool check_suffix(struct plan *p, const char *format)
+{
+	const char *suffix = image_container_of(p->change->source);
+	bool is_declared = *p->change->rbd_place ? p->change->skip_hosts : format != NULL;
+
+	if (is_declared || !*suffix || strcmp(suffix, ".qcow2") == 0)
+		return true;
+	return plan_refuse(p, HV_BAD_INPUT,
+			   "%.256s is a %s file, and a disk is qcow2 or raw: convert an image with "
+			   "'qemu-img convert -O qcow2 FILE NEW.qcow2', and unpack an archive",
+			   p->change->source, suffix);
+}
+
 bool plan_disk_attach(struct plan *p)
 {
 	xmlNodePtr disk = new_disk(p);
@@ -254,7 +269,7 @@ bool plan_disk_attach(struct plan *p)
 	const char *readonly = "off";
 
 	if (!disk || !plan_word(p, "format", "qcow2 raw", &format) ||
-	    !plan_word(p, "readonly", "on off", &readonly))
+	    !plan_word(p, "readonly", "on off", &readonly) || !check_suffix(p, format))
 		return false;
 	if (!format)
 		return plan_refuse(

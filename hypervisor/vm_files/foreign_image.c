@@ -3,6 +3,7 @@
 
 #include "hypervisor/vm_files/image_checks.h"
 #include "hypervisor/vm_files/pack.h"
+#include "proto/image_name.h"
 #include "storage/copy.h"
 #include "storage/qemu_img.h"
 
@@ -92,6 +93,43 @@ bool foreign_image_is_compressed(const struct foreign_image *image)
 }
 
 /* ---- checks */
+
+static char *advice_for(const struct kind *kind)
+{
+	if (!kind->format) /* its text has the advice */
+		return hv_xstrdup("");
+	if (strcmp(kind->format, "qcow2") == 0)
+		return hv_xstrdup(": give that format");
+	return hv_xasprintf(": convert it with 'qemu-img convert -f %s -O qcow2 FILE NEW.qcow2'",
+			    kind->format);
+}
+
+void foreign_image_refuse_as_raw(const char *path, int fd, bool by_header_alone)
+{
+	const struct foreign_image image = {.path = path, .name = path};
+	bool is_named = *image_container_of(path) || *image_compression_of(path);
+	_cleanup_(image_done) struct open_image f = {.fd = fd};
+	_cleanup_free_ char *advice = NULL;
+	const struct kind *kind;
+
+	if (!is_named && !by_header_alone)
+		return;
+	image_init_fd(&f, &image, fd);
+	kind = recognize(&f);
+	if (kind == &raw)
+		return;
+	advice = advice_for(kind);
+	/* A fixed VHD works as a raw disk, and only loses its footer. */
+	if (is_named && !image_is_fixed_vhd(&f))
+		fail(HV_BAD_INPUT, "%s is %s%s. As a raw disk, its guest would destroy it", path,
+		     kind->text, advice);
+	if (by_header_alone)
+		fail(HV_BAD_INPUT,
+		     "%s seems to be %s%s. As a raw disk, its guest would destroy it. Only if it "
+		     "has been a raw disk "
+		     "before, add --skip-host-check, or --force for a new VM",
+		     path, kind->text, advice);
+}
 
 /* The file of a snapshot has the disk's name and one of these patterns in place of the suffix. */
 static const char *snapshot_pattern(const char *name, size_t *ret_stem)

@@ -23,6 +23,11 @@ struct foreign_image {
 const char *foreign_image_describe(const struct foreign_image *image);
 /* Is it compressed in a way that foreign_image_convert() undoes? */
 bool foreign_image_is_compressed(const struct foreign_image *image);
+/*
+ * Refuses an image or archive that is to become a raw disk. Takes `fd`. A guest may write any header to
+ * its raw disk, but cannot name the file: so unless `by_header_alone`, the name must say so, too.
+ */
+void foreign_image_refuse_as_raw(const char *path, int fd, bool by_header_alone);
 /* Returns QEMU's name of the format. Refuses an image that is incomplete or needs other files. */
 const char *foreign_image_format(const struct foreign_image *image);
 /* The size that the guest sees; 0 for a compressed file. Makes only the checks that are quick. */

@@ -5,6 +5,7 @@
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/foreign_settings.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/image_name.h"
 #include "storage/copy.h"
 
 #include <endian.h>
@@ -199,8 +200,8 @@ static bool is_raw_volume(const Hv__ForeignVm *vm, const Hv__ForeignDisk *disk)
 	int fd;
 	off_t size;
 
-	if (*vm->sum || *disk->file != '/' || !disk->bytes ||
-	    path_has_suffix(disk->source, ".qcow2") || path_has_suffix(disk->source, ".vmdk"))
+	if (*vm->sum || *disk->file != '/' || !disk->bytes || *image_container_of(disk->source) ||
+	    *image_container_of(disk->file))
 		return false;
 	fd = file_open(disk->file);
 	size = lseek(fd, 0, SEEK_END);

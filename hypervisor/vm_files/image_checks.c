@@ -13,8 +13,13 @@
 
 void image_init(struct open_image *f, const struct foreign_image *image, uint64_t tables)
 {
-	*f = (struct open_image){
-	    .image = image, .fd = file_open(image->path), .tables_left = tables};
+	image_init_fd(f, image, file_open(image->path));
+	f->tables_left = tables;
+}
+
+void image_init_fd(struct open_image *f, const struct foreign_image *image, int fd)
+{
+	*f = (struct open_image){.image = image, .fd = fd};
 	f->size = image->start ? image->size : (uint64_t)lseek(f->fd, 0, SEEK_END);
 	image_peek(f, 0, f->header, sizeof(f->header));
 }

@@ -22,6 +22,8 @@ struct open_image {
 
 /* ---- image_checks.c */
 void image_init(struct open_image *f, const struct foreign_image *image, uint64_t tables);
+/* Takes `fd`. */
+void image_init_fd(struct open_image *f, const struct foreign_image *image, int fd);
 void image_done(struct open_image *f);
 /* Zeros stand for bytes beyond the end. */
 void image_peek(const struct open_image *f, uint64_t offset, void *ret, size_t len);

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "hypervisor/storage/pool_place.h"
+#include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/need_hosts.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
@@ -367,24 +368,17 @@ static void add_bases(struct search *s, const char *vm, const char *image, struc
 	}
 }
 
-/* A guest may have written the header itself, so the administrator decides. */
-static void check_raw(const struct target *t)
+static void check_raw(const Hv__KeptFile *disk, bool by_header_alone)
 {
-	const char *path = t->path;
+	_cleanup_free_ char *path = path_of(disk);
 	struct stat st;
-	bool raw = t->attached && t->attached->disk && t->attached->raw;
-	int fd = raw && stat(path, &st) == 0 ? image_open(path, &st) : -1;
-	uint64_t bytes;
+	int fd;
 
-	if (fd < 0)
+	if (!path || stat(path, &st) != 0 || (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)))
 		return;
-	if (image_size(fd, &bytes))
-		fail(HV_BAD_INPUT,
-		     "%s begins like a qcow2 image, which a guest destroys if it has it as a raw "
-		     "disk. If it is such an image, give that format; if it is raw, add "
-		     "--skip-host-check",
-		     path);
-	close(fd);
+	fd = image_open(path, &st);
+	if (fd >= 0)
+		foreign_image_refuse_as_raw(path, fd, by_header_alone);
 }
 
 /* Takes `path`. Logs may go to /dev/null. */
@@ -473,8 +467,8 @@ void need_check(const Hv__NeedQuestion *question)
 	if (s.n_targets)
 		search(&s);
 	unanswered = need_hosts_ask(&s.hosts, question);
-	for (size_t i = 0; question->checks_format && i < s.n_targets; i++)
-		check_raw(&s.targets[i]);
+	for (size_t i = 0; i < question->n_new_raw; i++)
+		check_raw(question->new_raw[i], question->checks_format);
 	if (s.doubt || unanswered)
 		fail(HV_IO, "%s", s.doubt ? s.doubt : unanswered);
 	free(s.bases);

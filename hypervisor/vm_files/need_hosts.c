@@ -65,8 +65,7 @@ static struct call call_begin(const struct asked_host *a, const Hv__NeedQuestion
 
 	part.others = a->disks;
 	part.n_others = a->n_disks;
-	part.n_own = part.n_places = part.n_lacked = 0;
-	part.checks_format = false;
+	part.n_own = part.n_places = part.n_lacked = part.n_new_raw = 0;
 	part.vms_only = true;
 	query.kind = HV_QUERY_START_CHECK;
 	query.need = &part;

@@ -3,6 +3,7 @@
 #include "hypervisor/vm_files/image_checks.h"
 
 #include "base/size.h"
+#include "proto/image_name.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -127,8 +128,6 @@ static bool is_text(const struct open_image *f)
 
 void image_check_raw(struct open_image *f)
 {
-	static const char *const suffixes[] = {".qcow2", ".qcow", ".vmdk", ".vhdx", ".avhdx",
-					       ".vhd",	 ".avhd", ".vdi",  ".ova"};
 	const char *name = f->image->name;
 
 	if (!f->size)
@@ -147,14 +146,10 @@ void image_check_raw(struct open_image *f)
 		     "incomplete: copy it again",
 		     name);
 	/* A fixed VHD has no header; without its footer it is cut short. */
-	if ((has_boot_signature(f) && !path_has_suffix(name, ".vhd")) ||
-	    path_has_suffix(name, "-flat.vmdk"))
-		return;
-	for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++)
-		if (path_has_suffix(name, suffixes[i]))
-			fail(HV_BAD_INPUT,
-			     "%s lacks the %s of a %s file: copy it again, or name it *.raw if it "
-			     "is a raw disk",
-			     name, path_has_suffix(name, ".vhd") ? "footer" : "header",
-			     suffixes[i]);
+	if (*image_container_of(name) && (!has_boot_signature(f) || path_has_suffix(name, ".vhd")))
+		fail(HV_BAD_INPUT,
+		     "%s lacks the %s of a %s file: copy it again, or name it *.raw if it is a raw "
+		     "disk",
+		     name, path_has_suffix(name, ".vhd") ? "footer" : "header",
+		     image_container_of(name));
 }

@@ -84,6 +84,28 @@ def test_another_name_is_no_other_disk(cluster):
     site.refused("VM @two uses", "vm remove @one --delete-disks --yes", "disk remove @one vda --delete")
 
 
+def test_no_foreign_image_becomes_a_raw_disk(cluster):
+    site = Site(cluster, "format-")
+    folder = site.create("@db")
+    image, raw, xml = f"{folder}/data.vhdx", f"{folder}/data.raw", f"{folder}/new.xml"
+    site.sh(f"qemu-img create -f vhdx {image} 8M; cp {image} {raw}")
+
+    def refused(why, line):
+        done = site.run(line, check=False)
+        assert done.returncode and why in done.stderr, (line, done)
+
+    for words in image, f"{image} format=raw", f"{image} format=raw --skip-host-check", raw, f"{raw} readonly=on":
+        refused("qemu-img convert", f"disk attach @db {words}")
+    site.sh(f"hvcluster vm show format-db --xml | sed -E 's/type=(.)qcow2/type=\\1raw/' >{xml}")
+    refused("is a qcow2 image", f"vm edit @db {xml} --yes")
+    site.sh(f"sed -i '/<uuid>/d; s/vda.qcow2/data.raw/' {xml}")
+    refused("a VHDX image", f"vm add {xml} --name @new --stopped")
+    site.run(f"vm add {xml} --name @new --stopped --force")     # as if its guest had written that header
+    for line in "disk add @new 1M", "vm start @new", "vm stop @new --force":
+        site.run(line)
+    assert cluster.json("disk", "list", "format-new")["disks"][0]["format"] == "raw"
+
+
 def test_an_inactive_pool_is_where_its_xml_says(cluster):
     site = Site(cluster, "pool-")
     base, _ = site.create("@gold") + "/vda.qcow2", site.create("@free")
@@ -129,8 +151,9 @@ def test_the_last_of_many_vms_is_asked_too(cluster):
     site = Site(cluster, "many-")
     base = site.create("@gold") + "/vda.qcow2"
     site.sh(f"ln -s {base} /srv/vms/many-link")
+    linked = "<disk type='file'><driver type='qcow2'/><source file='/srv/vms/many-link'/><target dev='vda'/><readonly/></disk>"
     for number in range(40):
-        disk = "<disk type='file'><source file='/srv/vms/many-link'/><target dev='vda'/><readonly/></disk>" if number == 39 else ""
+        disk = linked if number == 39 else ""
         (cluster.lab.shared / "many.xml").write_text(f"<domain type='qemu'><name>other{number:02}</name><memory>32768</memory>"
                                                      f"<os><type>hvm</type></os><devices>{disk}</devices></domain>")
         cluster.run("vm", "add", "/srv/vms/many.xml", "--stopped")

@@ -64,6 +64,8 @@ Test(change_plan, disks)
 	CHECK(OK, "/srv/web-vdb-", "disk add", "1G");
 	CHECK(OK, "/srv/a&amp;&lt;b.raw", "disk attach", "/srv/a&<b.raw");
 	CHECK(OK, "<source dev=", "disk attach", "/dev/vg/data");
+	CHECK(BAD_INPUT, "qemu-img convert", "disk attach", "/srv/b.VHDX");
+	CHECK(BAD_INPUT, "format=", "disk attach", "/srv/b-flat.vmdk");
 	CHECK(BAD_INPUT, "format=", "disk attach", "/srv/b.img");
 	CHECK(BAD_INPUT, "absolute", "disk add", "1G", "file", "b.qcow2");
 	CHECK(BAD_INPUT, "not UTF-8", "disk add", "1G", "file", "/b\xfcro.qcow2");

@@ -113,20 +113,46 @@ Test(need, a_read_only_disk_is_refused_only_if_it_is_another_vms_own, .init = en
 	expect(q, HV_REFUSED, "VM kid uses");
 }
 
-Test(need, a_qcow2_image_is_not_attached_as_a_raw_disk, .init = enter, .fini = leave)
+static void expect_as_raw(const char *name, bool checks_format, const char *refusal)
 {
 	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+	Hv__KeptFile *disk = MESSAGE_NEW(kept_file);
 
-	shell("truncate -s 1M raw.img; qemu-img create -f qcow2 image.img 1M");
-	q->checks_format = true;
-	keep(q, "raw.img", true, false);
-	keep(q, "image.img", true, false);
-	q->attached[0]->raw = true;
-	expect(q, HV_OK, NULL);
-	q->attached[1]->raw = true;
-	expect(q, HV_BAD_INPUT, "image.img begins like a qcow2 image");
-	q->checks_format = false;
-	expect(q, HV_OK, NULL);
+	disk->path = hv_xasprintf("%s/%s", folder, name);
+	MESSAGE_APPEND(q, new_raw, disk);
+	q->checks_format = checks_format;
+	expect(q, refusal ? HV_BAD_INPUT : HV_OK, refusal);
+}
+
+Test(need, no_image_or_archive_becomes_a_raw_disk, .init = enter, .fini = leave)
+{
+	static const char *const files[][2] = {{"a.qcow2", "qcow2 image: give that format"},
+					       {"a.vhdx", "-f vhdx"},
+					       {"a.vhd", "-f vpc"},
+					       {"a.vmdk", "-f vmdk"},
+					       {"b.vmdk", "-f vmdk"},
+					       {"a.vdi", "-f vdi"},
+					       {"a.qed", "QED"},
+					       {"a.ova", "tar archive"},
+					       {"a.gz", "gunzip"}};
+
+	shell(
+	    "for f in qcow2 vhdx vmdk vdi qed; do qemu-img create -f $f a.$f 1M; done;"
+	    "qemu-img create -f vpc a.vhd 1M; qemu-img create -f vpc -o subformat=fixed b.vhd 1M;"
+	    "qemu-img create -f vmdk -o subformat=monolithicFlat b.vmdk 1M;"
+	    "tar cf a.ova a.vmdk; gzip <a.vmdk >a.gz; for f in *; do ln $f $f.raw; done; : >empty");
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+		_cleanup_free_ char *renamed = hv_xasprintf("%s.raw", files[i][0]);
+
+		expect_as_raw(files[i][0], false, files[i][1]);
+		expect_as_raw(renamed, true, files[i][1]);
+		expect_as_raw(renamed, false, NULL);
+	}
+	expect_as_raw("b.vhd", true, "a VHD image");
+	expect_as_raw("b.vhd", false, NULL);
+	expect_as_raw("b-flat.vmdk", true, NULL);
+	expect_as_raw("empty", true, NULL);
+	expect_as_raw("missing", true, NULL);
 }
 
 Test(need, a_start_spares_an_unused_image_that_is_newer_than_its_base, .init = enter, .fini = leave)

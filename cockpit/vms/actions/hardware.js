@@ -7,7 +7,7 @@ import { ONLY_STOPPED } from "./lifecycle.js";
 
 /** @type {Field} */
 const SKIP_HOST_CHECK = {
-    arg: "--skip-host-check", label: "Go on if hosts lack a file or bridge, or a raw disk looks like qcow2", type: "checkbox",
+    arg: "--skip-host-check", label: "Go on if hosts lack a file or bridge, or a raw disk looks like an image", type: "checkbox",
     advanced: true,
 };
 /** @type {Field} */
