@@ -118,6 +118,12 @@ enum hv_rc setup_choose_watchdog(struct cli *cli, struct member *m)
 				"there is no watchdog %s", typed);
 	if (!typed && !keep_watchdog(m))
 		watchdog_device_find(m->root, &m->watchdog);
+	if (m->watchdog.alarm_only)
+		return cli_fail(cli, HV_REFUSED,
+				typed ? "the same command without --watchdog"
+				      : "remove --watchdog from " WATCHDOG_DEFAULTS,
+				"%s (%s) only raises an alarm, and resets no host",
+				m->watchdog.path, m->watchdog.identity);
 	return HV_OK;
 }
 

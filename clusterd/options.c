@@ -59,7 +59,7 @@ static const struct argp_option option_table[] = {
      "Size of the history for 'hvcluster replay' (default 64, 0: none)", 0},
     {"watchdog", KEY_WATCHDOG, "DEVICE", 0,
      "The watchdog that resets this host when it is cut off or clusterd hangs, as /dev/watchdog0 "
-     "(default: none)",
+     "or id:iTCO_wdt (default: none)",
      0},
     {"watchdog-timeout", KEY_WATCHDOG_TIMEOUT, "S", 0,
      "The watchdog's timeout in seconds (default 5, or more if the lease is long)", 0},

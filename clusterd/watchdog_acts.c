@@ -203,7 +203,8 @@ enum hv_rc clusterd_watch_start(struct clusterd *d)
 	mkdir(RECORD_DIR, 0700);
 	d->dog = watchdog_new(d->options->watchdog, d->options->watchdog_any_file,
 			      RECORD_DIR "/watchdog");
-	if (watchdog_check(d->dog, &text) != HV_OK) {
+	/* A missing device may still come: the feeder tries again. */
+	if (watchdog_check(d->dog, &text) == HV_BAD_CONFIG) {
 		log_error("watchdog: %s", text);
 		return HV_BAD_CONFIG;
 	}

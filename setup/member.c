@@ -2,6 +2,7 @@
 #include "setup/member.h"
 
 #include "base/child.h"
+#include "base/watchdog_sysfs.h"
 #include "pki/files.h"
 #include "setup/command.h"
 #include "setup/host.h"
@@ -152,6 +153,7 @@ enum hv_rc member_set_watchdog(const struct member *m, char **ret_why)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s" WATCHDOG_DEFAULTS, m->root), *text = NULL;
 	_cleanup_datum_ gnutls_datum_t former = {0};
+	_cleanup_free_ char *name = NULL;
 	struct watchdog_device device = m->watchdog;
 	enum hv_rc rc = HV_OK;
 
@@ -165,7 +167,8 @@ enum hv_rc member_set_watchdog(const struct member *m, char **ret_why)
 		rc = pki_file_read(path, &former, ret_why);
 	if (rc != HV_OK)
 		return rc;
-	text = watchdog_option_add(former.data ? (const char *)former.data : "", device.path);
+	name = watchdog_stable_name(m->root, device.path);
+	text = watchdog_option_add(former.data ? (const char *)former.data : "", name);
 	if (former.data && strcmp((const char *)former.data, text) == 0)
 		return HV_OK;
 	return write_text(path, text, 0644, ret_why);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/watchdog_device.h"
 
+#include "base/watchdog_sysfs.h"
 #include "pki/files.h"
 #include "setup/command.h"
 
@@ -9,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DEVICES 8
 #define MODULES_FILE "/etc/modules-load.d/hvcluster.conf"
 #define SOFTDOG "Software Watchdog" /* drivers/watchdog/softdog.c, softdog_info */
 #define VARIABLE "CLUSTERD_OPTIONS="
@@ -29,20 +29,6 @@ static const char *find_variable(const char *text)
 			found = line + strlen(VARIABLE);
 	}
 	return found;
-}
-
-/* One line of /sys/class/watchdog/watchdogN; "" if the kernel does not tell. */
-static void read_attribute(const char *root, const char *device, const char *name, char *ret,
-			   size_t size)
-{
-	_cleanup_free_ char *path = hv_xasprintf("%s/sys/class/watchdog/%s/%s", root, device, name);
-	FILE *f = fopen(path, "re");
-
-	if (!f || !fgets(ret, (int)size, f))
-		*ret = '\0';
-	ret[strcspn(ret, "\n")] = '\0';
-	if (f)
-		fclose(f);
 }
 
 /* A character device, unless clusterd is told to take any file (tests). */
@@ -65,17 +51,19 @@ static bool is_device(const char *root, const char *path)
 
 enum hv_rc watchdog_device_look(const char *root, const char *wanted, struct watchdog_device *ret)
 {
-	const char *name = strrchr(wanted, '/');
-	char state[16];
+	const char *path = watchdog_path_of(root, wanted);
+	struct watchdog_facts facts;
 
 	memset(ret, 0, sizeof(*ret));
-	if (!name || strlen(wanted) >= sizeof(ret->path) || !is_device(root, wanted))
+	if (!path || !strchr(path, '/') || strlen(path) >= sizeof(ret->path) ||
+	    !is_device(root, path))
 		return HV_NOT_FOUND;
-	snprintf(ret->path, sizeof(ret->path), "%s", wanted);
-	read_attribute(root, name + 1, "identity", ret->identity, sizeof(ret->identity));
-	read_attribute(root, name + 1, "state", state, sizeof(state));
+	facts = watchdog_facts_of(root, path);
+	snprintf(ret->path, sizeof(ret->path), "%s", path);
+	snprintf(ret->identity, sizeof(ret->identity), "%s", facts.identity);
 	ret->software = strcmp(ret->identity, SOFTDOG) == 0;
-	if (strcmp(state, "active") == 0)
+	ret->alarm_only = facts.alarm_only;
+	if (facts.active)
 		memcpy(ret->busy, ret->identity, sizeof(ret->busy));
 	return HV_OK;
 }
@@ -92,12 +80,11 @@ void watchdog_device_find(const char *root, struct watchdog_device *ret)
 	struct watchdog_device soft = {0}, one;
 	char busy[sizeof(one.busy)] = "";
 
-	for (int i = 0; i < DEVICES; i++) {
-		char path[32];
-
-		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
-		if (watchdog_device_look(root, path, &one) != HV_OK)
+	for (size_t i = 0; i < WATCHDOG_PATHS; i++) {
+		if (watchdog_device_look(root, watchdog_paths[i], &one) != HV_OK || one.alarm_only)
 			continue;
+		if (i == WATCHDOG_PATHS - 1 && !*one.identity)
+			continue; /* only a second name of watchdog0 */
 		if (*one.busy && !one.software)
 			memcpy(busy, one.busy, sizeof(busy));
 		else if (one.software)

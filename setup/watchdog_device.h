@@ -16,14 +16,15 @@ struct watchdog_device {
 	char path[32];	   /* "/dev/watchdog0"; "": there is none */
 	char identity[64]; /* "iTCO_wdt"; "": not known */
 	bool software;
-	bool load; /* softdog has to be loaded first */
+	bool alarm_only; /* it resets nothing, and is never chosen */
+	bool load;	 /* softdog has to be loaded first */
 	char
 	    busy[64]; /* a hardware watchdog that somebody else feeds, and is therefore not taken */
 };
 
 /* Below `root` ("": this host). */
 void watchdog_device_find(const char *root, struct watchdog_device *ret);
-/* What `wanted` ("/dev/watchdog1") is. HV_NOT_FOUND: no watchdog has that name. */
+/* What `wanted` ("/dev/watchdog1", "id:iTCO_wdt") is. HV_NOT_FOUND: no watchdog has that name. */
 enum hv_rc watchdog_device_look(const char *root, const char *wanted, struct watchdog_device *ret);
 /* Loads softdog, now and at each boot: clusterd.service reads the file that this writes. */
 enum hv_rc softdog_load(const char *root, char **ret_why);

@@ -2,6 +2,7 @@
 #include "clusterd/watchdog/watchdog.h"
 
 #include "base/base.h"
+#include "base/watchdog_sysfs.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +19,8 @@
 #define RECORD_FORM "hvcluster-watchdog-1 %020" PRIu64 " %05" PRIu32 " %05" PRIu32 " %06" PRIu32
 
 struct watchdog {
-	char *path, *record_path;
+	char *name, *record_path;
+	const char *path; /* that the name had at the latest check */
 	bool any_file;
 	int fd, record_fd;
 	bool known; /* the open file is a watchdog: `info` is valid */
@@ -29,7 +31,7 @@ struct watchdog *watchdog_new(const char *path, bool any_file, const char *recor
 {
 	struct watchdog *w = hv_xcalloc(1, sizeof(*w));
 
-	w->path = hv_xstrdup(path);
+	w->path = w->name = hv_xstrdup(path);
 	w->record_path = hv_xstrdup(record_path);
 	w->any_file = any_file;
 	w->fd = w->record_fd = -1;
@@ -44,7 +46,7 @@ void watchdog_free(struct watchdog *w)
 		close(w->fd);
 	if (w->record_fd >= 0)
 		close(w->record_fd);
-	free(w->path);
+	free(w->name);
 	free(w->record_path);
 	free(w);
 }
@@ -91,8 +93,14 @@ static enum hv_rc cannot_open(struct watchdog *w, char **ret_text)
 /* Checks the path without opening it, which would start the watchdog. */
 enum hv_rc watchdog_check(struct watchdog *w, char **ret_text)
 {
+	const char *path = watchdog_path_of("", w->name);
 	struct stat st;
 
+	if (!path)
+		return refuse(
+		    w, HV_NOT_FOUND, ret_text,
+		    hv_xasprintf("there is no watchdog %s; is its driver loaded?", w->name));
+	w->path = path;
 	if (stat(w->path, &st) < 0)
 		return cannot_open(w, ret_text);
 	if (!S_ISCHR(st.st_mode) && !w->any_file)
@@ -141,8 +149,14 @@ static enum hv_rc learn(struct watchdog *w, char **ret_text)
 			      hv_xasprintf("%s is no watchdog: %s", w->path, strerror(errno)));
 	w->known = true;
 	/* The driver ipmi_watchdog supports all of this, but reports no options. */
-	if (strcmp(watchdog_name(w), "IPMI") == 0)
+	if (strcmp(watchdog_name(w), WATCHDOG_IPMI) == 0)
 		w->info.options |= WDIOF_KEEPALIVEPING | WDIOF_SETTIMEOUT | WDIOF_MAGICCLOSE;
+	if ((w->info.options & WDIOF_ALARMONLY) || watchdog_facts_of("", w->path).alarm_only)
+		return refuse(
+		    w, HV_BAD_CONFIG, ret_text,
+		    hv_xasprintf("%s (%s) only raises an alarm, and resets no host: name another "
+				 "device in /etc/default/hvcluster, and restart clusterd",
+				 w->path, watchdog_name(w)));
 	if (!(w->info.options & WDIOF_KEEPALIVEPING))
 		return refuse(w, HV_BAD_CONFIG, ret_text,
 			      hv_xasprintf("%s (%s) cannot be fed", w->path, watchdog_name(w)));
@@ -156,26 +170,75 @@ static enum hv_rc learn(struct watchdog *w, char **ret_text)
 	return HV_OK;
 }
 
-uint32_t watchdog_retime(struct watchdog *w, uint32_t timeout_s)
+/* WDIOC_GETTIMEOUT or WDIOC_GETPRETIMEOUT; 0: none. */
+static uint32_t read_s(const struct watchdog *w, unsigned long request)
 {
-	int s = (int)timeout_s, got = 0;
+	int got = 0;
 
-	/*
-	 * A device that cannot set its timeout is used with the one that it has, if that is long
-	 * enough.
-	 */
+	return ioctl(w->fd, request, &got) == 0 && got > 0 && got <= 86400 ? (uint32_t)got : 0;
+}
+
+/* A device that cannot set its timeout is used with the one that it has, if that is long enough. */
+static void ask_timeout(const struct watchdog *w, uint32_t timeout_s)
+{
+	int s = (int)timeout_s;
+
 	if (w->info.options & WDIOF_SETTIMEOUT)
 		(void)ioctl(w->fd, WDIOC_SETTIMEOUT, &s);
-	if (ioctl(w->fd, WDIOC_GETTIMEOUT, &got) < 0 || got <= 0 || got > 86400)
+}
+
+/* Returns the pretimeout that is left. */
+static uint32_t clear_pretimeout(const struct watchdog *w)
+{
+	int none = 0;
+
+	if (!read_s(w, WDIOC_GETPRETIMEOUT))
 		return 0;
-	return (uint32_t)got * 1000;
+	(void)ioctl(w->fd, WDIOC_SETPRETIMEOUT, &none);
+	return read_s(w, WDIOC_GETPRETIMEOUT);
+}
+
+/*
+ * A feed comes every T / 4, and may be 3/4 T late. A pretimeout P that stays takes P of that, so T
+ * grows by 4/3 P: for 10 s and P = 9 s to 22 s, with feeds every 5.5 s, and 13 s - 5.5 s = 3/4 * 10 s.
+ * False: the device does not allow that.
+ */
+static bool fit_timeout(const struct watchdog *w, uint32_t timeout_s)
+{
+	uint32_t early_s, needed_s;
+
+	clear_pretimeout(w);
+	ask_timeout(w, timeout_s);
+	early_s = clear_pretimeout(w); /* a driver may set one with each timeout */
+	if (!early_s)
+		return true;
+	needed_s = timeout_s + (early_s * TIMING_FEEDS + TIMING_FEEDS - 2) / (TIMING_FEEDS - 1);
+	ask_timeout(w, needed_s);
+	return read_s(w, WDIOC_GETTIMEOUT) >= needed_s && read_s(w, WDIOC_GETPRETIMEOUT) <= early_s;
+}
+
+uint32_t watchdog_retime(struct watchdog *w, uint32_t timeout_s)
+{
+	uint32_t former_s = read_s(w, WDIOC_GETTIMEOUT);
+
+	if (fit_timeout(w, timeout_s))
+		return read_s(w, WDIOC_GETTIMEOUT) * 1000;
+	if (former_s)
+		ask_timeout(w, former_s);
+	return 0;
 }
 
 static enum hv_rc set_timeout(struct watchdog *w, uint32_t timeout_s, uint32_t *ret_ms,
 			      char **ret_text)
 {
-	uint32_t got_ms = watchdog_retime(w, timeout_s);
+	bool fits = fit_timeout(w, timeout_s);
+	uint32_t got_ms = read_s(w, WDIOC_GETTIMEOUT) * 1000;
 
+	if (!fits)
+		return refuse(w, HV_BAD_CONFIG, ret_text,
+			      hv_xasprintf("%s (%s) has a pretimeout that would end a healthy "
+					   "host: load its driver without one",
+					   w->path, watchdog_name(w)));
 	if (!got_ms)
 		return refuse(
 		    w, HV_BAD_CONFIG, ret_text,

@@ -10,6 +10,10 @@
  * It is stopped by WDIOS_DISABLECARD, which a driver that must not be stopped (nowayout) refuses,
  * and by writing 'V' before closing (magic close).
  *
+ * A pretimeout may panic the kernel so long before the timeout, as HPE's does. It is switched off.
+ * One that stays makes the timeout longer: the proof counts all of that, and the feeds fit into the
+ * time before the pretimeout.
+ *
  * clusterd/watchdog/feeder.h decides when the watchdog is fed.
  */
 #ifndef HV_CLUSTERD_WATCHDOG_WATCHDOG_H
@@ -22,7 +26,10 @@
 #include <stdint.h>
 
 struct watchdog;
-/* Opens nothing yet. `any_file`: it need not be a character device (a lab's is a file). */
+/*
+ * Opens nothing yet. `path` may be a stable name (base/watchdog_sysfs.h). `any_file`: it need not be a
+ * character device (a lab's is a file).
+ */
 struct watchdog *watchdog_new(const char *path, bool any_file, const char *record_path);
 /* Leaves the device running if it is open. */
 void watchdog_free(struct watchdog *w);

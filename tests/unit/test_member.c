@@ -282,6 +282,56 @@ Test(member, the_hardwares_watchdog_comes_before_softdog)
 		     "a plain file is no watchdog");
 }
 
+static void put_watchdog(int number, const char *identity)
+{
+	_cleanup_free_ char *device = hv_xasprintf("/dev/watchdog%d", number);
+	_cleanup_free_ char *file = hv_xasprintf("/sys/class/watchdog/watchdog%d/identity", number);
+
+	put(device, "", 0644);
+	put(file, identity, 0644);
+}
+
+static void expect_stored(const char *name)
+{
+	_cleanup_free_ char *stored = NULL;
+
+	put(WATCHDOG_DEFAULTS, "CLUSTERD_OPTIONS=--watchdog-any-file\n", 0644);
+	watchdog_device_find(root, &m.watchdog);
+	cr_assert_eq(member_set_watchdog(&m, &why), HV_OK, "%s", why);
+	stored = watchdog_option(get(WATCHDOG_DEFAULTS));
+	cr_expect_str_eq(stored, name);
+}
+
+Test(member, a_watchdog_is_found_again_under_another_number)
+{
+	struct watchdog_device w;
+
+	put_watchdog(0, "iamt_wdt\n");
+	put_watchdog(1, "HPE iLO2+ HW\n");
+	expect_stored("id:HPE_iLO2__HW");
+	put_watchdog(0, "HPE iLO2+ HW\n");
+	expect_stored("/dev/watchdog0"); /* two of a kind */
+	put_watchdog(1, "iamt_wdt\n");
+	cr_assert_eq(watchdog_device_look(root, "id:HPE_iLO2__HW", &w), HV_OK);
+	cr_expect_str_eq(w.path, "/dev/watchdog0");
+	cr_expect_eq(watchdog_device_look(root, "id:", &w), HV_NOT_FOUND);
+}
+
+Test(member, the_watchdog_of_ipmi_is_taken_if_it_resets)
+{
+	put("/dev/watchdog", "", 0644);
+	put_watchdog(1, "Software Watchdog\n");
+	put_watchdog(2, "bell\n");
+	put("/sys/class/watchdog/watchdog2/options", "0x8480\n", 0644);
+	expect_stored("id:Software_Watchdog");
+	put("/sys/module/ipmi_watchdog/parameters/action", "none\n", 0644);
+	expect_stored("id:Software_Watchdog");
+	put("/sys/module/ipmi_watchdog/parameters/action", "reset\n", 0644);
+	expect_stored("id:IPMI");
+	put_watchdog(0, "iamt_wdt\n"); /* /dev/watchdog is this one's now */
+	expect_stored("id:Software_Watchdog");
+}
+
 /* Runs the unit's ExecStartPre on a host that has just booted. True: it has a watchdog then. */
 static bool unit_loads_softdog(void)
 {

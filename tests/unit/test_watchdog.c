@@ -13,6 +13,8 @@
 /* The driver's answers; without a name there is no driver (linked with --wrap=ioctl). */
 static struct watchdog_info driver;
 static int fed;
+static int timeout_s = 10, longest_s = 600, early_s;
+static bool early_stays;
 
 int __real_ioctl(int fd, unsigned long request, void *arg);
 int __wrap_ioctl(int fd, unsigned long request, void *arg);
@@ -25,9 +27,16 @@ int __wrap_ioctl(int fd, unsigned long request, void *arg)
 		memcpy(arg, &driver, sizeof(driver));
 		return 0;
 	case WDIOC_GETTIMEOUT:
-		*(int *)arg = 10;
+		*(int *)arg = timeout_s;
 		return 0;
 	case WDIOC_SETTIMEOUT:
+		timeout_s = *(int *)arg < longest_s ? *(int *)arg : longest_s;
+		return 0;
+	case WDIOC_GETPRETIMEOUT:
+		*(int *)arg = early_s < timeout_s ? early_s : 0;
+		return 0;
+	case WDIOC_SETPRETIMEOUT:
+		early_s = early_stays ? early_s : *(int *)arg;
 		return 0;
 	case WDIOC_KEEPALIVE:
 		fed++;
@@ -198,4 +207,53 @@ Test(watchdog, one_that_stops_with_clusterd_protects_nothing, .init = make, .fin
 	cr_assert(strstr(text, "nowayout"), "%s", text);
 	free(text);
 	watchdog_free(w);
+}
+
+#define USUAL (WDIOF_KEEPALIVEPING | WDIOF_SETTIMEOUT | WDIOF_MAGICCLOSE)
+
+static void assert_refused(const char *name, enum hv_rc rc, const char *words)
+{
+	struct watchdog *w = watchdog_new(name, true, record);
+	char *text = NULL;
+	uint32_t ms = 0;
+
+	cr_assert_eq(watchdog_open(w, 10, &ms, &text), rc);
+	cr_assert(strstr(text, words), "%s", text);
+	free(text);
+	watchdog_free(w);
+}
+
+Test(watchdog, an_alarm_or_an_unknown_identity_is_none, .init = make, .fini = clean)
+{
+	driver = (struct watchdog_info){.options = USUAL | WDIOF_ALARMONLY, .identity = "odd"};
+	assert_refused(device, HV_BAD_CONFIG, "only raises an alarm");
+	assert_refused("id:no_such_driver", HV_NOT_FOUND, "id:no_such_driver");
+}
+
+Test(watchdog, a_pretimeout_is_switched_off_or_added, .init = make, .fini = clean)
+{
+	struct watchdog *w = watchdog_new(device, true, record);
+	char *text = NULL;
+	uint32_t ms = 0;
+
+	driver = (struct watchdog_info){.options = USUAL | WDIOF_PRETIMEOUT, .identity = "HPE"};
+	early_s = 9;
+	cr_assert_eq(watchdog_open(w, 10, &ms, &text), HV_OK, "%s", text);
+	cr_assert(ms == 10000 && early_s == 0);
+
+	early_stays = true;
+	for (early_s = 1; early_s <= 9; early_s++) {
+		ms = watchdog_retime(w, 10);
+		cr_assert_eq(ms, (uint32_t)timeout_s * 1000, "the proof counts all of it");
+		cr_assert_geq(ms - ms / TIMING_FEEDS, 7500 + (uint32_t)early_s * 1000);
+	}
+	cr_assert_eq(ms, 22000);
+
+	early_s = 9;
+	longest_s = 15;
+	cr_assert_eq(watchdog_retime(w, 5), 5000);
+	cr_assert(watchdog_retime(w, 10) == 0 && timeout_s == 5);
+	watchdog_free(w);
+	assert_refused(device, HV_BAD_CONFIG, "pretimeout");
+	cr_assert(was_told_to_stop());
 }

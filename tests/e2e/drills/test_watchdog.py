@@ -242,6 +242,18 @@ def test_the_token_is_raised_while_disarmed(drill):
     drill.untouched(wanted)
 
 
+def test_the_driver_is_loaded_late(guarded, drill):
+    """watchdogs only: a host's device is missing when clusterd starts: the host joins, and its watchdog counts once it is there"""
+    cluster, lab = drill.cluster, drill.lab
+    lab.exec("host3", "sh", "-ec", "umount -l /dev/watchdog; rm /dev/watchdog")
+    lab.signal("host3", "clusterd", "TERM")
+    wait_conditions(cluster, {("host3", "watchdog-closed")})
+    assert not cluster.nodes()["host3"].get("watchdog_ms")
+    lab.exec("host3", "sh", "-ec", "touch /dev/watchdog; mount --bind /run/lab/dog /dev/watchdog")
+    wait_known(cluster)
+    wait_conditions(cluster, set())
+
+
 def test_figures_that_cannot_hold_are_refused(guarded, drill):
     """clusterd with timeouts that do not fit together, or a device that is none"""
     drill.lab.forbid_restart("host3", "clusterd")
