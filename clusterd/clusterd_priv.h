@@ -28,6 +28,7 @@
 #include "clusterd/hv_client.h"
 #include "clusterd/intake.h"
 #include "clusterd/join_service.h"
+#include "clusterd/link_watch.h"
 #include "clusterd/migration_paths.h"
 #include "clusterd/list_keeper.h"
 #include "clusterd/load_mirror.h"
@@ -97,6 +98,7 @@ struct clusterd {
 	struct api_service *api;
 	struct renewal renewal;
 	struct migration_paths paths;
+	struct link_watch links;
 	struct watchdog *dog; /* NULL: none is configured */
 	struct feeder *feeder;
 	/* The latest figures that fitted corosync's timeouts; those in use are the feeder's. */

@@ -31,6 +31,7 @@ static void poll_parts(struct clusterd *d)
 	if (!site_text(driver_cluster(d->driver)))
 		condition_clear(CONDITION_POWER_OFF_FAILED, NULL);
 	migration_paths_look(&d->paths, driver_cluster(d->driver), d->list.self, mono_us());
+	link_watch_look(&d->links, driver_cluster(d->driver), d->list.self, mono_us());
 	poll_uplinks(cluster_node(driver_cluster(d->driver), d->list.self));
 	clusterd_watch_conditions(d);
 	api_service_look(d->api, driver_cluster(d->driver), d->list.self,
@@ -99,4 +100,5 @@ void clusterd_conditions_stop(struct clusterd *d)
 	condition_mirror_done(&d->conditions);
 	renewal_done(&d->renewal);
 	migration_paths_done(&d->paths);
+	link_watch_done(&d->links);
 }

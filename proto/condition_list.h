@@ -21,6 +21,9 @@
 #define API_DOWN_CODE "api-down"
 #define API_ADDRESS_CODE "api-address-unusable"
 #define API_CERTIFICATE_CODE "api-certificate"
+/* `check` probes for these by itself. */
+#define LINK_DOWN_CODE "corosync-link-down"
+#define PING_TIMEOUT_CODE "corosync-ping-timeout"
 
 /* clang-format off */
 #define CONDITION_LIST(X) \
@@ -46,6 +49,12 @@
 	X(COROSYNC_CONF, "corosync-conf-refused", error, none, \
 	  "clusterd cannot start again with the present corosync.conf, and goes on with the former one", \
 	  "correct the file, then run 'corosync-cfgtool -R'") \
+	X(LINK_DOWN, LINK_DOWN_CODE, error, none, \
+	  "a link of corosync to a running host is down, and a host is fenced when its last link fails", \
+	  "check the cable, and the firewalls for the link's UDP port; 'corosync-cfgtool -s' shows the links") \
+	X(PING_TIMEOUT, PING_TIMEOUT_CODE, error, none, \
+	  "corosync would change to its other link too late, so one failed cable gets a host fenced", \
+	  "run 'hvcluster quorum tune'") \
 	X(STATE_DIVERGED, "state-diverged", warning, none, \
 	  "the host's state differed from the others' and was replaced", \
 	  "report this as a bug; a restart of clusterd ends the warning") \

@@ -50,21 +50,27 @@ static Hv__RingNode *node_out(const struct ring_node *from)
 	return n;
 }
 
-static enum hv_rc read_conf(struct ring_conf *ret, struct command_plan *plan)
+enum hv_rc ring_text_read(struct ring_conf *ret, char **ret_why)
 {
 	_cleanup_free_ char *text = read_file(), *why = NULL;
 
-	plan->hint = HINT;
 	if (!text) {
-		plan->text = hv_xasprintf("%s cannot be read: %s", path(), strerror(errno));
+		*ret_why = hv_xasprintf("%s cannot be read: %s", path(), strerror(errno));
 		return HV_IO;
 	}
 	if (ring_conf_read(text, ret, &why) != HV_OK) {
-		plan->text = hv_xasprintf("%s: %s", path(), why);
+		*ret_why = hv_xasprintf("%s: %s", path(), why);
 		return HV_BAD_INPUT;
 	}
-	plan->hint = NULL;
 	return HV_OK;
+}
+
+static enum hv_rc read_conf(struct ring_conf *ret, struct command_plan *plan)
+{
+	enum hv_rc rc = ring_text_read(ret, &plan->text);
+
+	plan->hint = rc == HV_OK ? NULL : HINT;
+	return rc;
 }
 
 static void set_ring(Hv__RingText **field, const struct ring_conf *conf)

@@ -13,4 +13,8 @@ enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan);
 /* The same, and the text with the timers that fit it. */
 enum hv_rc ring_text_tune(Hv__QuorumTune *tune, struct command_plan *plan);
 
+struct ring_conf;
+/* The file alone. HV_IO, HV_BAD_INPUT: the caller frees *ret_why. */
+enum hv_rc ring_text_read(struct ring_conf *ret, char **ret_why);
+
 #endif

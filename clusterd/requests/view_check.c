@@ -56,8 +56,13 @@ static char *fix_of(const Hv__Condition *it)
 static void add_conditions(struct findings *all, const struct view *v)
 {
 	for (struct condition_walk w = {0}; view_next_condition(v, &w);) {
-		Hv__CheckFinding *f = MESSAGE_NEW(check_finding);
+		Hv__CheckFinding *f;
 
+		/* The check's own probes find these, and are more recent. */
+		if (strcmp(w.it.code, LINK_DOWN_CODE) == 0 ||
+		    strcmp(w.it.code, PING_TIMEOUT_CODE) == 0)
+			continue;
+		f = MESSAGE_NEW(check_finding);
 		f->code = view_str(w.it.code);
 		f->severity = view_str(condition_is_error(&w.it) ? "error" : "warning");
 		f->node = view_str(w.it.node);

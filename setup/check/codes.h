@@ -29,9 +29,9 @@
 	X(MTU_DIFFERS, "mtu-differs", warning, "Large packets may be dropped between the hosts.") \
 	X(MTU_PATH, "mtu-path", error, "Migrations and storage traffic stall, although ping works.") \
 	X(LOSS, "packet-loss", warning, "corosync may lose a healthy host, which is then fenced.") \
-	X(LINK_DOWN, "corosync-link-down", error, "When its last link fails, a host is fenced.") \
+	X(LINK_DOWN, LINK_DOWN_CODE, error, "When its last link fails, a host is fenced.") \
 	X(TIMERS, "corosync-timers", warning, "Packet loss on one host's cable can reset all hosts.") \
-	X(PING_TIMEOUT, "corosync-ping-timeout", error, "When that link fails, a host is fenced although its other link works.") \
+	X(PING_TIMEOUT, PING_TIMEOUT_CODE, error, "When that link fails, a host is fenced although its other link works.") \
 	X(CONF_INVALID, "corosync-conf-invalid", error, "corosync may not start after the next reboot.") \
 	X(CONF_DIFFERS, "corosync-conf-differs", error, "The next reload or reboot may split the cluster.") \
 	X(KEY_DIFFERS, "corosync-key-differs", error, "After the next reload or reboot the host is cut off from the others.") \

@@ -5,6 +5,7 @@
 #include "pki/files.h"
 #include "setup/command.h"
 #include "setup/corosync_conf.h"
+#include "setup/corosync_links.h"
 #include "setup/corosync_timers.h"
 
 #include <ctype.h>
@@ -67,15 +68,13 @@ static void read_timers(Hv__CorosyncFacts *f, const struct ring_conf *conf)
 	message_set(&f->timers_slow, slow ? slow : "");
 }
 
-/* Transports other than knet have no such key, and count as connected. */
 static bool link_is_down(uint32_t node, size_t link)
 {
-	_cleanup_free_ char *key = hv_xasprintf("stats.knet.node%u.link%zu.connected", node, link);
+	_cleanup_free_ char *key = ring_link_key(node, link);
 	char answer[128];
 
-	return command_ask(ARGV("corosync-cmapctl", "-m", "stats", "-g", key), answer,
-			   sizeof(answer)) &&
-	       strstr(answer, "= 0");
+	return command_ask(ARGV(RING_LINK_COMMAND, key), answer, sizeof(answer)) &&
+	       ring_link_state(answer, node, link) == RING_LINK_DOWN;
 }
 
 static void read_links(Hv__CorosyncFacts *f, const Hv__CheckNode *peer)

@@ -6,7 +6,7 @@ import pytest
 
 from labkit import PATIENCE, wait_until
 from node_lists import DEFAULT_PINGS, SECOND_LINK, assert_one_cluster, edit_conf
-from support import add_guests, assert_once, boots, names
+from support import add_guests, assert_once, boots, names, wait_conditions
 
 SAMPLE = """totem {
   version: 2
@@ -103,3 +103,14 @@ def test_the_timers_are_set_under_a_running_vm(lab, cluster):
         assert_one_cluster(lab, cluster, lab.hosts)
         wait_until(lambda: not corosync_findings(cluster), PATIENCE, "no finding", step=1)
     assert len(boots(lab, "vm01")) == 1 and not lab.run("presses")
+
+
+def test_a_second_link_that_would_not_help_is_a_condition(lab, cluster):
+    edit_conf(lab, SECOND_LINK)
+    wait_conditions(cluster, {(host, "corosync-ping-timeout") for host in lab.hosts})
+    cluster.run("quorum", "tune")
+    lab.run("cut", "host3", "mgmt")
+    wait_conditions(cluster, {(host, "corosync-link-down") for host in lab.hosts})
+    assert "host3: link 1" in " ".join(cluster.run("status").stdout.split())
+    lab.off("host3")
+    wait_conditions(cluster, set())
