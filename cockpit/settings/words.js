@@ -14,6 +14,7 @@ export const SETTINGS = {
         storage_warn_percent: ["Warn of a storage this full (%)", { 0: "never" }],
         nfs_lock_release: ["A fenced host's NFS locks", { on: "release at once", off: "wait for the lease" }],
         uplink_loss: ["When a VM's uplink fails", { evacuate: "move the VM", stay: "leave the VM" }],
+        storage_full: ["When a full storage has paused a VM", { resume: "resume when there is room", wait: "as set for the VM" }],
         storage_loss: ["When a host loses a storage", { evacuate: "move its VMs", stay: "leave its VMs", fence: "move them, or fence it" }],
         disk_lock: ["Lock manager for disks"],
         snapshot_warn_count: ["Warn of this many snapshots", { 0: "never" }],

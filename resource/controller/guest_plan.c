@@ -104,8 +104,9 @@ static struct guest_plan resume(const struct cluster *c, const struct vm *vm)
 {
 	const struct guest *g = &vm->guest;
 	struct guest_plan plan = {.deed = GUEST_RESUME};
+	bool full = g->trouble == HV__GUEST_TROUBLE__TROUBLE_NO_SPACE;
 
-	if (!g->io_resume)
+	if (!g->io_resume && !(full && c->tuning.full_resumes))
 		return nothing("its attribute io_error is 'wait'");
 	if (vm->state != VM_PAUSED)
 		return nothing("it is not paused any more");

@@ -38,6 +38,7 @@ struct tuning {
 	bool fence_always, fence_seen, power_on, maintenance_return, fence_on_stop_failure,
 	    preemption, sticky, uplink_evacuates, nfs_lock_release;
 	enum storage_loss storage_loss;
+	bool full_resumes;
 	enum node_shutdown node_shutdown;
 	enum placement_mode placement;
 	uint64_t load_window_us;

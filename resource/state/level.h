@@ -168,6 +168,7 @@
 	X(PROJECTS, 18, "projects and grants")                                                     \
 	X(TIMERS, 19, "'quorum tune'")                                                             \
 	X(NETWORKS, 13, "named networks")                                                          \
+	X(STORAGE_FULL, 19, "a VM that a full storage has paused goes on when there is room")      \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \
 	X(TEMPLATES, 15, "templates, and clones of snapshots and of running VMs")                  \

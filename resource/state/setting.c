@@ -153,6 +153,10 @@ static const struct setting table[] = {
     SWITCH(
 	stickiness, "on",
 	"a VM is not moved only for balance: on; off moves it where placement is clearly better"),
+    {{"storage_full", "resume",
+      "a VM that a full storage has paused goes on when there is room (resume), or does as its "
+      "attribute io_error says (wait): resume, wait"},
+     {.words = "resume, wait", .level = 19}},
     WORDS(storage_loss, "evacuate", "evacuate, stay, fence",
 	  "a host on which a storage cannot be used gets no VMs that need it; those that run there "
 	  "leave live while that works (evacuate), stay (stay), or leave, and the host is fenced "
@@ -219,6 +223,7 @@ static const struct {
 	enum gate gate;
 } former_defaults[] = {
     {"node_shutdown", "conditional", GATE_SITE},
+    {"storage_full", "wait", GATE_STORAGE_FULL},
     {"uplink_loss", "stay", GATE_UPLINK_LOSS},
 };
 
@@ -272,6 +277,7 @@ void settings_load(struct cluster *c)
 	    .preemption = word_is(c, "preemption", "on"),
 	    .sticky = word_is(c, "stickiness", "on"),
 	    .storage_loss = (enum storage_loss)number(c, "storage_loss"),
+	    .full_resumes = word_is(c, "storage_full", "resume"),
 	    .uplink_evacuates = word_is(c, "uplink_loss", "evacuate"),
 	    .nfs_lock_release = word_is(c, "nfs_lock_release", "on"),
 	    .storage_warn_percent = (uint32_t)number(c, "storage_warn_percent"),

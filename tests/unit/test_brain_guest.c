@@ -316,6 +316,7 @@ Test(guest, no_space_waits_or_goes_on_when_there_is_some)
 {
 	struct world *w = opted_in();
 
+	set(w, "storage_full", "wait");
 	observed(w, 1, "web1", PAUSED, HV__CAUSE__CAUSE_IO_ERROR);
 	trouble(w, NO_SPACE, false);
 	cr_assert_eq(vm(w, "web1")->reason.code, REASON_GUEST_NO_SPACE);
@@ -330,6 +331,27 @@ Test(guest, no_space_waits_or_goes_on_when_there_is_some)
 	result(w, "web1", HV_OK, RUNNING);
 	assert_vm(w, "web1", VM_RUNNING, 1);
 	world_free(w);
+}
+
+Test(guest, only_a_new_cluster_resumes_unasked_and_only_for_room)
+{
+	for (int upgraded = 0; upgraded < 2; upgraded++) {
+		struct world *w = world_of_level(3, upgraded ? 18 : 19);
+
+		running_vm(w, "web1", 1);
+		memset(w->level, 0, sizeof(w->level));
+		view(w, "123", "", false);
+		tick(w, 25 * 3600000);
+		observed(w, 1, "web1", PAUSED, HV__CAUSE__CAUSE_IO_ERROR);
+		trouble(w, IO_ERROR, true);
+		trouble(w, NO_SPACE, false);
+		assert_vm(w, "web1", VM_PAUSED, 1);
+		trouble(w, NO_SPACE, true);
+		assert_vm(w, "web1", upgraded ? VM_PAUSED : VM_RESUMING, 1);
+		set(w, "storage_full", "resume");
+		assert_vm(w, "web1", VM_RESUMING, 1);
+		world_free(w);
+	}
 }
 
 Test(guest, resumed_and_stopped_again_it_goes_on_after_a_pause)
