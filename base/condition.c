@@ -14,6 +14,7 @@
 #define SEVERITY_error "error"
 #define UNPROTECTS_none "none"
 #define UNPROTECTS_vms "vms"
+#define UNPROTECTS_guests "guests" /* is reported as "none", with the VMs' names */
 #define UNPROTECTS_host "host"
 #define UNPROTECTS_cluster "cluster"
 
@@ -136,14 +137,17 @@ static void name_vms(Hv__Condition *to, const struct subject *first)
 static Hv__Condition *condition_of(const struct row *row, const struct subject *first)
 {
 	Hv__Condition *it = MESSAGE_NEW(condition);
+	bool of_guests = strcmp(row->unprotects, UNPROTECTS_guests) == 0;
 
 	it->code = hv_xstrdup(row->code);
 	it->severity = hv_xstrdup(row->severity);
 	it->unprotects = hv_xstrdup(row->unprotects);
 	it->text = text_of(row, first);
 	it->remedy = hv_xstrdup(row->remedy);
-	if (strcmp(row->unprotects, UNPROTECTS_vms) == 0)
+	if (of_guests || strcmp(row->unprotects, UNPROTECTS_vms) == 0)
 		name_vms(it, first);
+	if (of_guests)
+		message_set(&it->unprotects, UNPROTECTS_none);
 	return it;
 }
 

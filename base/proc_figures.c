@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define TEXT_BYTES 4096
+#define TEXT_BYTES 8192
 #define STAT_NAME 2 /* fields of /proc/PID/stat, as proc(5) numbers them */
 #define STAT_STIME 15
 #define PENDING "\nShdPnd:"
@@ -69,6 +69,14 @@ bool proc_is_ending(pid_t pid)
 			   (strtoull(signals + strlen(PENDING), NULL, 16) & (1U << (SIGKILL - 1))));
 }
 
+bool proc_is_held(pid_t pid)
+{
+	_cleanup_free_ char *text = read_text(pid, "stat");
+	const char *at = strrchr(text, ')');
+
+	return at && at[1] && at[2] && strchr("TtD", at[2]);
+}
+
 uint64_t proc_system_ms(pid_t pid)
 {
 	_cleanup_free_ char *text = read_text(pid, "stat");
@@ -91,4 +99,11 @@ uint64_t proc_unwritten_kib(void)
 	_cleanup_free_ char *text = read_text(0, "meminfo");
 
 	return figure(text, "\nDirty:") + figure(text, "\nWriteback:");
+}
+
+uint64_t proc_oom_kills(void)
+{
+	_cleanup_free_ char *text = read_text(0, "vmstat");
+
+	return figure(text, "\noom_kill ");
 }

@@ -18,9 +18,12 @@ uint64_t proc_mapped_kib(pid_t pid);
 uint64_t proc_resident_kib(pid_t pid); /* with huge pages */
 /* Was the process killed, or has its first thread given up its memory? */
 bool proc_is_ending(pid_t pid);
+/* Is its first thread stopped, or in a wait that nothing can interrupt? */
+bool proc_is_held(pid_t pid);
 /* The time that all its threads have worked in the kernel. */
 uint64_t proc_system_ms(pid_t pid);
 uint64_t proc_host_memory_kib(void);
+uint64_t proc_oom_kills(void); /* since the host has booted */
 /* The host's page cache that has not reached its storage yet. */
 uint64_t proc_unwritten_kib(void);
 

@@ -141,7 +141,10 @@ static bool is_as_meant(const Hv__VmInfo *vm)
 
 static void vm_why(struct table *t, const Hv__VmInfo *vm)
 {
-	if (*vm->guest_text)
+	if (*vm->guest_text && is_as_meant(vm) && strcmp(vm->protection, "unprotected") == 0 &&
+	    *vm->protection_reason)
+		table_cell(t, YELLOW, "%s; %s", vm->guest_text, vm->protection_reason);
+	else if (*vm->guest_text)
 		table_cell(t, YELLOW, "%s", vm->guest_text);
 	else if (is_as_meant(vm) && *vm->stopped_by)
 		table_cell(t, PLAIN, "by %s%s%s", vm->stopped_by, *vm->stop_reason ? ": " : "",

@@ -48,6 +48,7 @@
 #include "hypervisor/running/refresh.h"
 #include "hypervisor/running/start_register.h"
 #include "hypervisor/stats/collector.h"
+#include "hypervisor/stats/symptoms.h"
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/staging.h"
 #include "hypervisor/task/files.h"
@@ -83,6 +84,7 @@ struct hypervisord {
 	struct fitness_watch *fitness;
 	struct duties *duties;
 	/* health */
+	struct symptoms symptoms;
 	bool connected, told, told_ok;
 	struct health_size told_size;
 	Hv__Conditions *told_conditions;
@@ -153,6 +155,17 @@ static void on_health_timer(void *data)
 	tell_conditions(h->link, &h->told_conditions);
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, HEALTH_EVERY_MS * 1000000ULL, h, on_health_timer,
 			  &t);
+}
+
+static void on_symptoms_timer(void *data)
+{
+	struct hypervisord *h = data;
+	qb_loop_timer_handle t;
+
+	symptoms_look(&h->symptoms, !h->told || h->told_ok, mono_ms());
+	storage_raise_read_only(h->storage, fitness_watch_table(h->fitness));
+	qb_loop_timer_add(h->loop, QB_LOOP_LOW, SYMPTOMS_EVERY_MS * 1000000ULL, h,
+			  on_symptoms_timer, &t);
 }
 
 /* ---- inventories */
@@ -261,6 +274,7 @@ static void on_event(const struct domain_event *ev, void *user)
 
 	qb_log(LOG_DEBUG, "%s (%s): %s", ev->name, ev->uuid, ev->what);
 	guest_health_event(h->guest_health, ev);
+	symptoms_event(&h->symptoms, ev, mono_ms());
 	if (ev->devices)
 		devices_soon(h->devices);
 	if (ev->guest == GUEST_EVENT_REBOOTED)
@@ -602,6 +616,7 @@ static const char *compose(struct hypervisord *h)
 	networks_init(h->mailbox, h->conn, h->link, h->opt.state_dir, setup_take_networks,
 		      h->setup);
 	h->fitness = fitness_watch_new(h->loop, h->mailbox, h->conn, h->link);
+	symptoms_init(&h->symptoms, fitness_watch_table(h->fitness));
 	stats_start(h->loop, h->mailbox, h->conn, h->facts, h->link, h->opt.stats_ms);
 	archive_start(h->loop, h->mailbox, h->link, h->opt.state_dir);
 	refresh_use(h->refresh, h->conn);
@@ -635,6 +650,7 @@ int main(int argc, char **argv)
 		leave(1);
 	}
 	on_health_timer(h);
+	on_symptoms_timer(h);
 	on_inventory_timer(h);
 	qb_loop_run(h->loop);
 	leave(0);

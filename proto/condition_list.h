@@ -10,7 +10,7 @@
  *   code        scripts match on it: never renamed or used again
  *   severity    warning or error
  *   unprotects  whose protection it takes away: none; vms, the subjects; host, all VMs of this host;
- *               cluster, all VMs
+ *               cluster, all VMs; guests, nobody's, but the subjects are VMs, whose views show it
  *   sentence    the danger; the subject and the cause are appended
  *   remedy      an order
  */
@@ -24,6 +24,13 @@
 /* `check` probes for these by itself. */
 #define LINK_DOWN_CODE "corosync-link-down"
 #define PING_TIMEOUT_CODE "corosync-ping-timeout"
+
+/* The views of a VM look for these (clusterd/requests/view_guest.h). */
+#define QEMU_DEAD_CODE "qemu-dead"
+#define QEMU_FROZEN_CODE "qemu-frozen"
+#define IO_FAILING_CODE "io-failing"
+#define OOM_KILLED_CODE "oom-killed"
+#define EMULATED_CODE "emulated"
 
 /* clang-format off */
 #define CONDITION_LIST(X) \
@@ -123,6 +130,24 @@
 	X(ARCHIVE, "archive-unwritten", warning, none, \
 	  "the host does not record load and actions, which the other hosts still do", \
 	  "make room in clusterd's state folder; recording then goes on by itself") \
+	X(QEMU_DEAD, QEMU_DEAD_CODE, error, guests, \
+	  "a VM's QEMU has ended, and the VM is not started again while libvirt does not answer", \
+	  "run 'systemctl restart libvirtd' on the host, which leaves the other VMs running") \
+	X(QEMU_FROZEN, QEMU_FROZEN_CODE, error, guests, \
+	  "a VM's QEMU does not respond", \
+	  "check the VM's storage; if that works, run 'hvcluster vm stop VM --force' and start the VM again") \
+	X(IO_FAILING, IO_FAILING_CODE, error, guests, \
+	  "a VM gets I/O errors from its disk", \
+	  "repair the disk's file or storage, then check the guest's file systems") \
+	X(OOM_KILLED, OOM_KILLED_CODE, warning, guests, \
+	  "a VM's QEMU was killed while the host was out of memory", \
+	  "look for the OOM killer in 'journalctl -k' there, and move VMs away or stop what takes the memory") \
+	X(EMULATED, EMULATED_CODE, warning, guests, \
+	  "a VM is emulated in place of KVM, which is many times slower", \
+	  "enable virtualization in the host's firmware and load kvm_intel or kvm_amd, then stop and start the VM") \
+	X(STORAGE_READ_ONLY, "storage-read-only", error, none, \
+	  "a storage no longer takes writes", \
+	  "look for the cause in 'journalctl -k' and on the storage's server, then make it writable again") \
 	X(NO_BALLOON, "balloon-missing", warning, none, \
 	  "memory_floor has no effect on a VM without a usable balloon, so the host may run out of memory", \
 	  "give the VM a virtio balloon, then stop and start it; or remove its memory_floor")

@@ -98,6 +98,8 @@ static void show_vm(const struct out *o, const Hv__VmStats *vm)
 {
 	if (vm->unresponsive)
 		out_printf(o, RED, "  QEMU does not answer\n");
+	if (vm->emulated)
+		out_printf(o, YELLOW, "  emulated: the VM runs without KVM\n");
 	show_figures(o, figures_or_none(vm->figures), vm->vcpus);
 	if (vm->dynamic_memory)
 		show_dynamic_memory(o, vm->dynamic_memory);

@@ -9,7 +9,7 @@
 #define WORDED_BYTES 16384
 #define LISTED_MAX 256
 
-static bool condition_at(const struct view *v, const struct node *n, size_t i, Hv__Condition *ret)
+bool view_condition_at(const struct view *v, const struct node *n, size_t i, Hv__Condition *ret)
 {
 	bool own = n->id == v->self && v->conditions;
 	bool up =
@@ -25,7 +25,7 @@ static bool condition_at(const struct view *v, const struct node *n, size_t i, H
 static bool next_of_host(const struct view *v, const struct node *n, struct condition_walk *w)
 {
 	/* The reported copies of the rows about its configuration are damped, and so may be old. */
-	while (condition_at(v, n, w->next++, &w->it))
+	while (view_condition_at(v, n, w->next++, &w->it))
 		if (!setup_condition_has_code(w->it.code))
 			return true;
 	if (n->state != NODE_ONLINE || !setup_condition_next(v->c, n, &w->setup, &w->it))
@@ -66,7 +66,7 @@ struct lack view_cluster_condition(const struct view *v)
 	Hv__Condition it;
 
 	for (size_t i = 0; i < cluster_node_count(v->c); i++)
-		for (size_t k = 0; condition_at(v, cluster_node_at(v->c, i), k, &it); k++)
+		for (size_t k = 0; view_condition_at(v, cluster_node_at(v->c, i), k, &it); k++)
 			if (unprotects(&it, "cluster"))
 				return (struct lack){it.text, it.remedy};
 	return (struct lack){0};
@@ -76,7 +76,7 @@ struct lack view_vm_condition(const struct view *v, const struct node *n, const 
 {
 	Hv__Condition it;
 
-	for (size_t i = 0; condition_at(v, n, i, &it); i++)
+	for (size_t i = 0; view_condition_at(v, n, i, &it); i++)
 		if (concerns(&it, vm))
 			return (struct lack){it.text, it.remedy};
 	return (struct lack){0};

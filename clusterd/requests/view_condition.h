@@ -10,6 +10,9 @@
 #include "clusterd/requests/view_protection.h"
 #include "resource/controller/node_condition.h"
 
+/* The i-th of those that the host has reported. False: it has no more. */
+bool view_condition_at(const struct view *v, const struct node *n, size_t i, Hv__Condition *ret);
+
 /* A walk begins as {0}, or with `only`. The texts of `it` are valid until the next step. */
 struct condition_walk {
 	const struct node *only; /* NULL: all hosts */

@@ -3,6 +3,7 @@
 #include "clusterd/requests/view_items.h"
 
 #include "clusterd/requests/view_condition.h"
+#include "clusterd/requests/view_guest.h"
 #include "proto/message.h"
 #include "resource/controller/nfs_release.h"
 #include "resource/state/roll.h"
@@ -197,7 +198,7 @@ static void check_vms(const struct view *v, uint32_t down, struct worst *w)
 	for (size_t i = 0; down && i < cluster_vm_count(v->c); i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
 
-		if (!view_vm_is_down(vm))
+		if (!view_vm_is_down(vm) && !view_vm_is_dead(v, vm))
 			continue;
 		if (down == 1)
 			found(w, PROBLEM_VM_DOWN, vm->name, "VM %s is down.", vm->name);

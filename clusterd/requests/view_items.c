@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/view_guest.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/view_condition.h"
@@ -128,14 +129,14 @@ Hv__Count *view_state_count(enum vm_state state, uint32_t count)
 	return item;
 }
 
-static void vm_states_info(Hv__NodeInfo *i, const struct node *n)
+static void vm_states_info(const struct view *v, Hv__NodeInfo *i, const struct node *n)
 {
 #define X(name, text, meaning) [VM_##name] = 0,
 	uint32_t counts[] = {VM_STATE_LIST(X)};
 #undef X
 
 	for (size_t k = 0; k < n->owned.count; k++)
-		counts[((const struct vm *)n->owned.items[k])->state]++;
+		counts[view_vm_state(v, n->owned.items[k])]++;
 	for (enum vm_state state = 0; state < ARRAY_SIZE(counts); state++)
 		if (counts[state])
 			MESSAGE_APPEND(i, vm_states, view_state_count(state, counts[state]));
@@ -188,7 +189,7 @@ Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
 	watchdog_info(v, i, n);
 	bad_storage_info(v, i, n);
 	failure_info(v, i, n);
-	vm_states_info(i, n);
+	vm_states_info(v, i, n);
 	view_setup_lines(v, n, i);
 	i->disk_lock = view_str(n->setup.disk_lock);
 	i->drill_wall_ms = n->drill_wall_ms;
@@ -219,17 +220,29 @@ static const char *guest_word(const struct guest *g)
 	return (size_t)g->heartbeat < ARRAY_SIZE(beats) ? beats[g->heartbeat] : "unknown";
 }
 
+static void guest_info(const struct view *v, const struct vm *vm, Hv__VmInfo *i)
+{
+	const struct symptom *symptom = view_symptom(v, vm);
+	_cleanup_free_ char *text = guest_trouble_text(v->c, vm);
+	bool fails = symptom && symptom->fails;
+
+	i->reason = fails ? view_str(symptom->text) : vm_reason_text(v->c, vm);
+	i->guest = view_str(fails && !text ? symptom->code : guest_word(&vm->guest));
+	i->guest_text = view_str(symptom && !text ? symptom->text : text);
+	i->attention = fails || view_vm_needs_attention(vm);
+}
+
 Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 {
 	Hv__VmInfo *i = hv_xcalloc(1, sizeof(*i));
 	const char *doubt = v->current && !v->out_of_touch ? vm_off_doubt(v->c, vm)
 							   : "this host's state may be old";
-	_cleanup_free_ char *text = NULL;
 
 	hv__vm_info__init(i);
 	i->name = view_str(vm->name);
 	i->uuid = view_str(vm->uuid);
-	i->state = view_str(vm_state_shown(vm));
+	i->state =
+	    view_str(view_vm_is_dead(v, vm) ? vm_state_name(VM_CHECKING) : vm_state_shown(vm));
 	i->project = view_str(vm->project);
 	if (v->rights && v->rights->best != NO_ROLE)
 		i->role = view_str(role_name(rights_on_vm(v->rights, vm)));
@@ -239,7 +252,6 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->mem_mib = vm->mem_mib;
 	i->vcpus = vm->vcpus;
 	i->priority = vm->priority;
-	i->reason = vm_reason_text(v->c, vm);
 	i->since_wall_ms = view_wall_of(
 	    v, vm->state == VM_RUNNING && vm->ran_since_us ? vm->ran_since_us : vm->since_us);
 	i->booted_wall_ms = vm->node ? view_wall_of(v, vm->guest.booted_us) : 0;
@@ -250,13 +262,10 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->attempts = vm->attempts;
 	if (vm->retry_us > v->now_us)
 		i->retry_in_ms = (vm->retry_us - v->now_us) / HV_US_PER_MS;
-	i->guest = view_str(guest_word(&vm->guest));
-	text = guest_trouble_text(v->c, vm);
-	i->guest_text = view_str(text);
+	guest_info(v, vm, i);
 	i->stopped_by = view_str(vm->stopped_by);
 	i->stopped_wall_ms = vm->stopped_wall_ms;
 	i->stop_reason = view_str(vm->stop_reason);
-	i->attention = view_vm_needs_attention(vm);
 	i->lock = view_str(vm->lock);
 	i->task = view_str(vm->task ? vm->task->summary : NULL);
 	i->task_kind = view_str(vm->task ? vm->task->kind : NULL);

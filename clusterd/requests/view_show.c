@@ -4,6 +4,7 @@
 #include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/templates.h"
 #include "clusterd/requests/view_condition.h"
+#include "clusterd/requests/view_guest.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
@@ -88,7 +89,13 @@ static char **explain_lines(const struct view *v, const struct vm *vm, size_t *r
 	char **lines = brain_explain_vm(v->c, vm, ret_n);
 	_cleanup_free_ char *clash = clash_disk_of(v->c, vm);
 	const char *migration = migration_progress(v, vm);
+	const struct symptom *symptom = view_symptom(v, vm);
 
+	if (symptom) {
+		lines = hv_xrealloc(lines, *ret_n + 1, sizeof(*lines));
+		lines[(*ret_n)++] =
+		    hv_xasprintf("but %s; 'hvcluster status' has the remedy", symptom->text);
+	}
 	if (migration) {
 		lines = hv_xrealloc(lines, *ret_n + 1, sizeof(*lines));
 		lines[(*ret_n)++] = hv_xasprintf("its migration: %s", migration);

@@ -2,10 +2,12 @@
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/view_condition.h"
+#include "clusterd/requests/view_guest.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
 #include "clusterd/requests/access.h"
+#include "proto/message.h"
 #include "resource/controller/calendar.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/list_change.h"
@@ -265,41 +267,26 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 				 "was seen, and the cluster asks the VM's own host", s);
 		s->vms_saved += vm->state == VM_STOPPED && vm->saved.file;
 		s->vms_templates += vm->state == VM_STOPPED && vm->is_template;
-		s->vms_down += view_vm_is_down(vm);
-		if (!view_vm_needs_attention(vm))
+		s->vms_down += view_vm_is_down(vm) || view_vm_is_dead(v, vm);
+		if (!view_vm_needs_attention(vm) && !view_guest_fails(v, vm))
 			continue;
 		if (s->attention_total++ < MAX_ATTENTION)
 			view_add(b, &s->attention, &s->n_attention, view_judged_vm(&basis, vm));
 	}
 }
 
-static uint32_t count_state(const struct view *v, enum vm_state state)
-{
-	uint32_t all = cluster_vms_in_state(v->c, state), own = 0;
-
-	if (!all || !view_is_member(v))
-		return all;
-	for (size_t i = 0; i < cluster_vm_count(v->c); i++)
-		own += cluster_vm_at(v->c, i)->state == state &&
-		       sight_has_vm(v, cluster_vm_at(v->c, i));
-	return own;
-}
-
 static void add_counts(const struct view *v, Hv__StatusResponse *s)
 {
-	static const enum vm_state states[] = {
-#define X(name, text, meaning) VM_##name,
-	    VM_STATE_LIST(X)
+#define X(name, text, meaning) [VM_##name] = 0,
+	uint32_t counts[] = {VM_STATE_LIST(X)};
 #undef X
-	};
 
-	s->vm_states = hv_xcalloc(ARRAY_SIZE(states), sizeof(*s->vm_states));
-	for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
-		uint32_t count = count_state(v, states[i]);
-
-		if (count)
-			s->vm_states[s->n_vm_states++] = view_state_count(states[i], count);
-	}
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++)
+		if (sight_has_vm(v, cluster_vm_at(v->c, i)))
+			counts[view_vm_state(v, cluster_vm_at(v->c, i))]++;
+	for (enum vm_state state = 0; state < ARRAY_SIZE(counts); state++)
+		if (counts[state])
+			MESSAGE_APPEND(s, vm_states, view_state_count(state, counts[state]));
 }
 
 static Hv__OpInfo *running_op(const struct view *v, const struct operation *op)

@@ -64,7 +64,8 @@ export function vmDetail(name, tabId) {
     return h("div.stack", { key: `vm ${name}` }, heading(name, answer.data), loaded(answer, (details) => [
         h("nav.tabs.vm-tabs", { "aria-label": "VM" }, tabs.map(({ id, label }) =>
             h("a", { key: id, href: href(["vms", name, id]), "aria-current": id === current.id ? "page" : null }, label))),
-        details.vm.guest_text && alertBox("warning", `Guest: ${details.vm.guest}`, prose(details.vm.guest_text)),
+        details.vm.guest_text && alertBox("warning", ["off", "ok"].includes(details.vm.guest) ? "Guest" : `Guest: ${details.vm.guest}`,
+            prose(details.vm.guest_text)),
         h("div.stack", { key: current.id }, current.view(details)),
     ]));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/compat/fitness_table.h"
 
+#include "base/text.h"
 #include "hypervisor/definition/places.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
@@ -37,7 +38,7 @@ struct checked {
 	struct shared **needs;
 	size_t n_needs;
 	uint64_t since_us;
-	bool unreadable, told;
+	bool unreadable, told, wants_kvm;
 	TAILQ_ENTRY(checked) link;
 };
 
@@ -153,6 +154,7 @@ void fitness_table_set(struct fitness_table *t, struct fitness_vm *given, uint64
 	memcpy(vm->uuid, verdict->uuid, sizeof(vm->uuid));
 	vm->unreadable = *verdict->obstacle;
 	vm->verdict = steal_ptr(verdict);
+	vm->wants_kvm = given->wants_kvm;
 	vm->since_us = now_us;
 	vm->needs = hv_xcalloc(given->needs.count + 1, sizeof(*vm->needs));
 	for (; vm->n_needs < given->needs.count; vm->n_needs++)
@@ -160,6 +162,26 @@ void fitness_table_set(struct fitness_table *t, struct fitness_vm *given, uint64
 	hv_assert(tsearch(vm, &t->vms_by_uuid, uuid_cmp));
 	TAILQ_INSERT_TAIL(&t->vms, vm, link);
 	t->news = true;
+}
+
+bool fitness_table_has(const struct fitness_table *t, const char *uuid)
+{
+	return find(uuid, &t->vms_by_uuid, uuid_cmp);
+}
+
+bool fitness_table_wants_kvm(const struct fitness_table *t, const char *uuid)
+{
+	const struct checked *vm = find(uuid, &t->vms_by_uuid, uuid_cmp);
+
+	return vm && vm->wants_kvm;
+}
+
+bool fitness_table_writes_to(const struct fitness_table *t, const char *place)
+{
+	for (const struct checked *vm = TAILQ_FIRST(&t->vms); vm; vm = TAILQ_NEXT(vm, link))
+		if (texts_have(vm->verdict->disk_places, vm->verdict->n_disk_places, place))
+			return true;
+	return false;
 }
 
 /*

@@ -27,7 +27,7 @@
 struct fitness_vm {
 	Hv__HvVerdict *verdict; /* its obstacle is set if the XML cannot be read */
 	struct need_list needs;
-	bool gone;
+	bool gone, wants_kvm;
 };
 
 /* Needs that one thread probes, because they may hang together. */
@@ -51,5 +51,11 @@ size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang
 void fitness_table_probed(struct fitness_table *t, struct fitness_probe *probe, uint64_t now_us);
 /* Verdicts that are new since the last call, `most` at a time. They are borrowed. */
 size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t most);
+
+/* Is it a VM of the cluster? Does its definition ask for KVM? */
+bool fitness_table_has(const struct fitness_table *t, const char *uuid);
+bool fitness_table_wants_kvm(const struct fitness_table *t, const char *uuid);
+/* Has a VM of the cluster a writable disk in that place? */
+bool fitness_table_writes_to(const struct fitness_table *t, const char *place);
 
 #endif

@@ -58,23 +58,24 @@ static void look_in(struct fitness_watch *w, bool soon)
 /* ---- parsing */
 
 /* The XML that libvirt would get at a start on this host; NULL: see *ret_why. */
-static char *next_xml(const Hv__HvDefinition *d, char **ret_why)
+static char *next_xml(const Hv__HvDefinition *d, char **ret_note, char **ret_why)
 {
-	_cleanup_free_ char *joined = NULL, *note = NULL;
+	_cleanup_free_ char *joined = NULL;
 	size_t len = d->xml.len;
 	char *xml = NULL;
 
 	if (d->changes.len && definition_join(d->xml.data, d->xml.len, d->changes.data,
 					      d->changes.len, &joined, &len, ret_why) != HV_OK)
 		return NULL;
-	domain_xml_prepare(joined ? joined : (char *)d->xml.data, len, host_has_kvm(), &xml, &note,
-			   ret_why);
+	domain_xml_prepare(joined ? joined : (char *)d->xml.data, len, host_has_kvm(), &xml,
+			   ret_note, ret_why);
 	return xml;
 }
 
 static void parse(const Hv__HvDefinition *d, struct fitness_vm *vm)
 {
-	_cleanup_free_ char *why = NULL, *xml = d->xml.len ? next_xml(d, &why) : NULL;
+	_cleanup_free_ char *why = NULL, *emulation = NULL;
+	_cleanup_free_ char *xml = d->xml.len ? next_xml(d, &emulation, &why) : NULL;
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	_cleanup_kept_ struct kept_list kept = {0};
 
@@ -89,6 +90,7 @@ static void parse(const Hv__HvDefinition *d, struct fitness_vm *vm)
 		message_set(&vm->verdict->obstacle, why ? why : "its definition cannot be read");
 		return;
 	}
+	vm->wants_kvm = emulation || tree_is(xmlDocGetRootElement(doc), NULL, "type", "kvm");
 	kept_read_doc(doc, &kept);
 	(d->has_copy ? needs_read_next_on_copy : needs_read_next)(doc, &kept, &vm->needs);
 	vm->verdict->has_devices = host_devices_need(doc, d->devices, &vm->needs);
@@ -142,6 +144,11 @@ void fitness_watch_take(struct fitness_watch *w, const Hv__HvDefinitions *batch)
 	work->vms = hv_xcalloc(batch->n_vms + 1, sizeof(*work->vms));
 	if (!thread_start(run_parse, work))
 		run_parse(work); /* parsing does not block */
+}
+
+const struct fitness_table *fitness_watch_table(const struct fitness_watch *w)
+{
+	return w->table;
 }
 
 /* ---- probing */

@@ -24,5 +24,6 @@ struct fitness_watch;
 struct fitness_watch *fitness_watch_new(qb_loop_t *loop, struct mailbox *mailbox, struct conn *conn,
 					struct link *link);
 void fitness_watch_take(struct fitness_watch *w, const Hv__HvDefinitions *batch);
+const struct fitness_table *fitness_watch_table(const struct fitness_watch *w);
 
 #endif

@@ -6,6 +6,7 @@
  *
  * A folder: a small file of our own is written past the page cache, and read again. A folder that
  * may only be read is listed. A device: its first block is read. A full disk is not a lost one.
+ * Neither is one that refuses writes: STORAGE_PROBE_READ_ONLY.
  *
  * storage-probe --show KIND PLACE SOURCE - the same of a storage, which is attached first. Prints
  * "MARKER REMOTE EMPTY SIZE FREE PERCENT" as numbers. storage-probe --detach KIND PLACE undoes the
@@ -43,14 +44,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define BLOCK 4096
 #define ROOM_BYTES (64ULL << 20) /* enough for a guest to go on for a moment ... */
 #define ROOM_PART 20		 /* ... or a 20th of a small file system */
+
+static bool refuses_writes; /* the probed place does */
 
 /*
  * Where O_DIRECT is not supported (tmpfs, some FUSE) the kernel's cache answers, which proves less.
@@ -64,12 +69,13 @@ static int open_direct(const char *path, int flags)
 
 static int probe_device(const char *path, void *block)
 {
-	int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC), read_only = 0;
 
 	if (fd < 0)
 		return failed("it cannot be opened");
 	if (pread(fd, block, BLOCK, 0) < 0)
 		return failed("it cannot be read");
+	refuses_writes = ioctl(fd, BLKROGET, &read_only) == 0 && read_only;
 	return 0;
 }
 
@@ -95,8 +101,12 @@ static int probe_folder(const char *path, void *block)
 	gethostname(host, sizeof(host) - 1);
 	file = hv_xasprintf("%s/.hvcluster-probe-%s", path, host);
 	fd = open_direct(file, O_RDWR | O_CREAT);
-	if (fd < 0 && (errno == EROFS || errno == EACCES || errno == EPERM || errno == ENOSPC ||
-		       errno == EDQUOT))
+	if (fd < 0 && (errno == EROFS || errno == EACCES || errno == EPERM)) {
+		/* With root_squash QEMU may write where this program never could. */
+		refuses_writes = errno == EROFS || access(file, F_OK) == 0;
+		return probe_list(path);
+	}
+	if (fd < 0 && (errno == ENOSPC || errno == EDQUOT))
 		return probe_list(path);
 	if (fd < 0)
 		return failed("a file in it cannot be opened");
@@ -237,7 +247,7 @@ static int show(const struct verbs *kind, const char *place, const char *source,
 		nfs_print_sight(place);
 	printf("%" PRIu64 " %d %d %" PRIu64 " %" PRIu64 " %u\n", s.marker, s.remote, s.empty,
 	       s.size_bytes, s.free_bytes, s.used_percent);
-	return 0;
+	return refuses_writes ? STORAGE_PROBE_READ_ONLY : 0;
 }
 
 static int find_overlays(int argc, char **argv)
@@ -259,6 +269,7 @@ int main(int argc, char **argv)
 	    argc > 3 && *argv[3] == '/' ? storage_kind_find(argv[2]) : STORAGE_KIND_COUNT;
 	bool with_nfs = argc == 5 && strcmp(argv[1], "--show-nfs") == 0;
 	static _Alignas(BLOCK) char block[BLOCK];
+	int status;
 
 	memset(block, 'h', BLOCK);
 	if (argc == 5 && (with_nfs || strcmp(argv[1], "--show") == 0) &&
@@ -287,5 +298,6 @@ int main(int argc, char **argv)
 			"it)\n");
 		return 2;
 	}
-	return probe(what, argv[argc - 1], block);
+	status = probe(what, argv[argc - 1], block);
+	return !status && !*what && refuses_writes ? STORAGE_PROBE_READ_ONLY : status;
 }

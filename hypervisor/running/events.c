@@ -172,11 +172,18 @@ static int on_lifecycle(virConnectPtr c _unused_, virDomainPtr d, int event, int
 	return 0;
 }
 
-static void on_io_error(virConnectPtr c _unused_, virDomainPtr d, const char *path _unused_,
-			const char *alias _unused_, int action _unused_,
-			const char *reason _unused_, void *opaque _unused_)
+static void on_io_error(virConnectPtr c _unused_, virDomainPtr d, const char *path,
+			const char *alias, int action, const char *reason _unused_,
+			void *opaque _unused_)
 {
-	post_look(d, "an I/O error on a disk");
+	struct domain_event ev = {.what = "an I/O error on a disk", .look = true};
+
+	if (action != VIR_DOMAIN_EVENT_IO_ERROR_PAUSE)
+		snprintf(ev.failed_disk, sizeof(ev.failed_disk), "%s",
+			 path && *path	   ? path
+			 : alias && *alias ? alias
+					   : "a disk");
+	post(d, &ev);
 }
 
 static void on_watchdog(virConnectPtr c _unused_, virDomainPtr d, int action, void *opaque _unused_)

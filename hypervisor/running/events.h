@@ -31,10 +31,11 @@ struct domain_event {
 	bool known; /* observed and cause are known */
 	Hv__Observed observed;
 	Hv__Cause cause;
-	bool arrived;	 /* the VM has arrived by migration */
-	bool activating; /* resumed for a moment by activate_disks() */
-	bool look;	 /* the VM's state is not known: look at it */
-	bool devices;	 /* its disks or interfaces may have changed */
+	bool arrived;	       /* the VM has arrived by migration */
+	bool activating;       /* resumed for a moment by activate_disks() */
+	bool look;	       /* the VM's state is not known: look at it */
+	bool devices;	       /* its disks or interfaces may have changed */
+	char failed_disk[256]; /* its guest has got an I/O error from it; "": none */
 	enum guest_event guest;
 	const char *what; /* a few words for the log, static */
 };

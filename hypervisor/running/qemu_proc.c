@@ -2,11 +2,13 @@
 #include "hypervisor/running/qemu_proc.h"
 
 #include "base/file.h"
+#include "base/text.h"
 
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +16,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#define RUN_DIR "/run/libvirt/qemu/"
 #define CMDLINE_MAX 131072 /* a domain with hundreds of devices; the UUID comes early */
 
 /* "guest=NAME,debug-threads=on" or plain "NAME". */
@@ -212,21 +215,41 @@ size_t qemu_proc_count(void)
 	return count;
 }
 
-pid_t qemu_proc_by_pidfile(const char *name)
+static pid_t read_pidfile(const char *name)
 {
 	char path[128 + HV_NAME_MAX], text[32];
 	ssize_t n;
-	pid_t pid;
 
 	if (!hv_name_valid(name))
 		return 0;
-	snprintf(path, sizeof(path), "/run/libvirt/qemu/%s.pid", name);
+	snprintf(path, sizeof(path), RUN_DIR "%s.pid", name);
 	n = file_peek(path, text, sizeof(text));
 	if (n <= 0)
 		return 0;
 	text[n] = '\0';
-	pid = to_pid(text);
+	return to_pid(text);
+}
+
+pid_t qemu_proc_by_pidfile(const char *name)
+{
+	pid_t pid = read_pidfile(name);
+
 	return pid > 0 && comm_is_qemu(pid) ? pid : 0;
+}
+
+void qemu_proc_each_dead(void (*fn)(const char *name))
+{
+	_cleanup_(globfree) glob_t states = {0};
+
+	glob(RUN_DIR "*.xml", 0, NULL, &states);
+	for (size_t i = 0; i < states.gl_pathc; i++) {
+		const char *file = path_base(states.gl_pathv[i]);
+		_cleanup_free_ char *name = hv_xstrndup(file, strlen(file) - strlen(".xml"));
+		pid_t pid = read_pidfile(name);
+
+		if (pid > 0 && has_ended(pid))
+			fn(name);
+	}
 }
 
 /*

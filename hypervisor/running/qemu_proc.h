@@ -38,6 +38,8 @@ size_t qemu_proc_count(void);
 pid_t qemu_proc_by_pidfile(const char *name);
 /* Quick: the same, else the VM's QEMU in the latest list, which may have ended since. */
 pid_t qemu_proc_last_seen(const char *name, const char *uuid);
+/* Quick: calls `fn` for each domain that runs by libvirt's files, and whose process has ended. */
+void qemu_proc_each_dead(void (*fn)(const char *name));
 /* Sends SIGKILL if `pid` is still the QEMU of this VM. False: errno says why. */
 bool qemu_proc_kill(pid_t pid, const char *uuid);
 

@@ -2,6 +2,7 @@
 #include "hypervisor/stats/collector.h"
 
 #include "base/clock.h"
+#include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/job/pool.h"
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/running/events.h"
@@ -50,6 +51,8 @@ struct batch {
 	struct batch_item items[BATCH_MAX];
 };
 
+static const struct collector *the_one;
+
 static void sample_next(struct collector *c, struct stats_table *t);
 
 static void batch_run(struct pool_task *task)
@@ -76,6 +79,7 @@ static void begin_run(struct stats_vm *vm, unsigned run)
 {
 	vm->run = run;
 	vm->samples = 0;
+	vm->type_known = vm->emulated = false;
 	figures_restart(&vm->figures);
 	steering_restart(vm);
 }
@@ -86,6 +90,8 @@ static void store(struct stats_vm *vm, const struct batch_item *s)
 		begin_run(vm, s->sample.run);
 	if (s->sample.vcpus)
 		vm->vcpus = s->sample.vcpus;
+	vm->type_known |= s->sample.type_known;
+	vm->emulated |= s->sample.emulated;
 	vm->samples += s->request.counters;
 	figures_add(&vm->figures, &s->sample.readings);
 	steering_observe(vm, &s->request, &s->sample);
@@ -150,6 +156,7 @@ static void add_item(struct collector *c, struct stats_vm *vm, bool counters)
 	s->request = (struct vm_sample_request){
 	    .counters = counters,
 	    .ask_qemu = pool_stuck(c->pool) < STATS_HUNG_MAX,
+	    .ask_type = !vm->type_known,
 	    .dynamic = vm->dynamic,
 	    .checked_run = vm->checked_run,
 	    .target_mib = vm->order_mib,
@@ -225,6 +232,7 @@ static void follow_facts(const struct collector *c, struct stats_table *t)
 		vm = stats_vm_get(t, f->uuid);
 		if (!vm->present) { /* the first sample waits: other VMs may be starting */
 			vm->sampled_ms = vm->counted_ms = c->round_ms;
+			vm->emulated = !host_has_kvm();
 			snprintf(vm->name, sizeof(vm->name), "%.*s", HV_NAME_MAX, f->name);
 		}
 		vm->paused = f->observed == HV__OBSERVED__OBSERVED_PAUSED;
@@ -238,6 +246,12 @@ static void follow_facts(const struct collector *c, struct stats_table *t)
 			begin_run(vm, 0);
 	}
 	stats_expire(t, c->round_ms);
+}
+
+void stats_catch_up(void)
+{
+	if (the_one)
+		follow_facts(the_one, stats_table());
 }
 
 static void sample_host(struct collector *c, struct stats_table *t)
@@ -280,5 +294,6 @@ void stats_start(qb_loop_t *loop, struct mailbox *mailbox, struct conn *conn,
 	c->link = link;
 	c->interval_ms = interval_ms ? interval_ms : STATS_INTERVAL_MS;
 	c->tick_ms = MIN(c->interval_ms, TICK_MS);
+	the_one = c;
 	on_tick(c);
 }

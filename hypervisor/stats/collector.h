@@ -20,5 +20,7 @@
 /* Runs until the process ends, and tells clusterd the load. `interval_ms` 0: STATS_INTERVAL_MS. */
 void stats_start(qb_loop_t *loop, struct mailbox *mailbox, struct conn *conn,
 		 const struct facts *facts, struct link *link, uint32_t interval_ms);
+/* Adds the VMs that have started since the latest tick to the table. */
+void stats_catch_up(void);
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "hypervisor/host/health.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/stats/collector.h"
 #include "hypervisor/stats/table.h"
 
 #include <string.h>
@@ -55,6 +56,7 @@ static Hv__VmStats *vm_message(const struct stats_vm *vm, bool brief)
 	message_set(&m->uuid, vm->uuid);
 	m->vcpus = vm->vcpus;
 	m->paused = vm->paused;
+	m->emulated = vm->emulated;
 	m->unresponsive = vm->hung;
 	m->figures = figures_message(&vm->figures, brief);
 	if (vm->dynamic) {
@@ -73,6 +75,7 @@ enum hv_rc query_stats(struct query *q, const Hv__StatsQuery *request, Hv__HostS
 {
 	struct stats_table *t = stats_table();
 
+	stats_catch_up();
 	if (request->watched)
 		t->quick_until_ms = mono_ms() + STATS_INTERVAL_MS;
 	reply->cpus = health_cpus();

@@ -22,6 +22,10 @@ struct stats_vm {
 	bool sampling, hung;
 	unsigned samples;		 /* of this run's counters */
 	uint64_t sampled_ms, counted_ms; /* the latest sample, and the latest with counters */
+	/* symptoms.h; a time of 0 is none */
+	bool type_known, emulated; /* of this run */
+	uint64_t still_ms;	   /* since when QEMU does not respond */
+	uint64_t io_error_ms;	   /* the latest */
 	/* the balloon */
 	bool dynamic, steerable;
 	unsigned checked_run;

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "hypervisor/definition/domain_guest.h"
+#include "hypervisor/xml/tree.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -20,6 +21,15 @@ static void read_cpu_and_size(virDomainPtr d, struct vm_sample *s)
 	s->vcpus = info.nrVirtCpu;
 	s->readings.value[FIGURE_CPU] = info.cpuTime / 1000;
 	s->readings.value[FIGURE_MEMORY] = info.memory >> 10;
+}
+
+static void read_type(virDomainPtr d, struct vm_sample *s)
+{
+	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	s->type_known = doc != NULL;
+	s->emulated = tree_is(xmlDocGetRootElement(doc), NULL, "type", "qemu");
 }
 
 static uint64_t sum_of(const virDomainStatsRecord *record, const char *suffix)
@@ -130,6 +140,8 @@ void vm_sample(virConnectPtr c, const char *uuid, const struct vm_sample_request
 	if (!d)
 		return;
 	ret->run = virDomainGetID(d);
+	if (request->ask_type)
+		read_type(d, ret);
 	if (request->counters) {
 		read_cpu_and_size(d, ret);
 		read_network(d, &ret->readings);

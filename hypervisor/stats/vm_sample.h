@@ -18,6 +18,7 @@
 struct vm_sample_request {
 	bool counters; /* processor, disks and network */
 	bool ask_qemu;
+	bool ask_type;
 	bool dynamic;	      /* the balloon is steered */
 	unsigned checked_run; /* the run whose balloon has been checked; 0: none */
 	uint64_t target_mib;  /* for the balloon of that run; 0: no change */
@@ -32,6 +33,7 @@ struct vm_sample {
 	uint64_t usable_mib, report_stamp; /* the guest's report; stamp 0: none */
 	bool checked, steerable;	   /* the balloon was checked now, and the result */
 	bool target_set;
+	bool type_known, emulated;
 };
 
 /* `c` may be NULL. */

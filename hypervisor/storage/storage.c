@@ -3,6 +3,8 @@
 
 #include "base/child_watch.h"
 #include "base/clock.h"
+#include "base/condition.h"
+#include "hypervisor/compat/fitness_table.h"
 #include "hypervisor/nfs/nfs_watch.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/storage/host.h"
@@ -43,6 +45,7 @@ struct place {
 	uint64_t bad_us; /* since when the storage fails */
 	char why[HV_TEXT_MAX];
 	bool looked;
+	bool read_only, was_writable;
 	struct sight sight; /* all 0: the look has failed */
 	struct nfs_watch nfs;
 };
@@ -131,6 +134,7 @@ static void failed(struct place *p, bool hangs, const char *why)
 static void succeeded(struct place *p, struct sight sight, const char *warning)
 {
 	p->errors = 0;
+	p->was_writable |= !p->read_only;
 	see(p, sight);
 	judge(p, false, false, warning);
 }
@@ -177,11 +181,13 @@ static void ended(const struct child_result *r, void *user)
 
 	snprintf(p->said, sizeof(p->said), "%s", r->output);
 	hv_text_flatten(p->said);
-	if (p->outdated && r->status != 0 && p->said[0])
+	p->read_only = !host_verbs_of(storage_kind_at(p->path))->probe && r->end == CHILD_EXITED &&
+		       r->code == STORAGE_PROBE_READ_ONLY;
+	if (p->outdated && r->status != 0 && !p->read_only && p->said[0])
 		qb_log(LOG_WARNING, "former storage %s: %s", p->path, p->said);
 	if (p->outdated)
 		tell_soon(p->owner);
-	else if (r->status == 0)
+	else if (r->status == 0 || p->read_only)
 		read_sight(p);
 	else if (own_probe(p) && r->end == CHILD_EXITED)
 		own_probe_failed(p, r->code);
@@ -342,7 +348,7 @@ static void set_storage(struct place *p, const Hv__StorageAdd *storage)
 	free(p->source);
 	p->source = storage ? hv_xstrdup(storage->source) : NULL;
 	p->kind = kind;
-	p->looked = false;
+	p->looked = p->was_writable = false;
 	p->nfs.due_us = 0;
 	p->outdated = true;
 }
@@ -419,6 +425,15 @@ void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts)
 }
 
 /* ---- telling */
+
+void storage_raise_read_only(const struct storage_watch *s, const struct fitness_table *vms)
+{
+	condition_clear(CONDITION_STORAGE_READ_ONLY, NULL);
+	for (const struct place *p = s->first; p; p = p->next)
+		if (p->wanted && p->read_only &&
+		    (p->was_writable || fitness_table_writes_to(vms, p->path)))
+			condition_set(CONDITION_STORAGE_READ_ONLY, p->path, "");
+}
 
 Hv__HvStorage *storage_report(const struct storage_watch *s)
 {

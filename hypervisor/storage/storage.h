@@ -26,7 +26,8 @@
 
 #include <qb/qbloop.h>
 
-#define STORAGE_PROBE_BLIND 3 /* exit status of `storage-probe --room`: it cannot be seen */
+#define STORAGE_PROBE_BLIND 3	  /* exit status of `storage-probe --room`: it cannot be seen */
+#define STORAGE_PROBE_READ_ONLY 4 /* of a look at a place: as 0, but it refuses writes */
 #define STORAGE_EVERY_MS 2000
 /* Probes that are started at a time; with more storages they take turns. */
 #define STORAGE_AT_ONCE 64
@@ -48,6 +49,9 @@ struct storage_watch *storage_watch_new(qb_loop_t *loop, const char *program,
 void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted);
 /* A kind's probes may also block fenced hosts, so they begin again. */
 void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts);
+/* Renews that condition. A place that was read-only from the start, and has no VM's disk, is meant so. */
+struct fitness_table;
+void storage_raise_read_only(const struct storage_watch *s, const struct fitness_table *vms);
 /* The caller frees the message. */
 Hv__HvStorage *storage_report(const struct storage_watch *s);
 

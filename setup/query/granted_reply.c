@@ -97,7 +97,7 @@ static const struct sieve_row rows[] = {
 	ROW(host_addresses, "vms", NULL),
 	ROW(vm_addresses, "*", by_uuid),
 	ROW(host_stats, "vms", NULL),
-	ROW(vm_stats, "name,uuid,vcpus,figures,paused,unresponsive", by_uuid),
+	ROW(vm_stats, "name,uuid,vcpus,figures,paused,unresponsive,emulated", by_uuid),
 	ROW(figures, "*", NULL),
 	ROW(series, "*", NULL),
 	ROW(load_points, "first_s,points,problem", NULL),

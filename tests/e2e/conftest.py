@@ -24,6 +24,8 @@ from releases import former_build  # noqa: E402
 from sites import Sites  # noqa: E402
 
 os.environ.setdefault("LAB_NAME", "e2e")
+# A cluster is to be as healthy without KVM as with it.
+os.environ.setdefault("LAB_ALLOW_EMULATION", "1")
 # A token that outlasts the pauses of a busy machine. Tests of detection have the short one.
 os.environ.setdefault("LAB_TOKEN", "3000")
 DETECTION_TOKEN = 1000

@@ -381,6 +381,7 @@ def main():
         signal.signal(number, lambda *_: sys.exit(143))
     teller = Teller(options.quick)
     debian, package = options.machines
+    os.environ["LAB_ALLOW_EMULATION"] = "1"
     os.environ["LAB_NO_KVM"] = "1"  # nested KVM may be there and fail, so all guests are emulated
     name = os.environ.get("LAB_NAME", "demo")
     lab = Lab(name, bindir=os.path.abspath(options.bindir), token=3000, root=debian, watchdog="1" if debian else "")

@@ -57,6 +57,8 @@ class Lab:
         self.name = name
         self.hosts = []
         self._installed = {}
+        if os.environ.get("LAB_ALLOW_EMULATION"):
+            env += " HVCLUSTER_ALLOW_EMULATION=1"
         self._env = dict(os.environ, LAB_NAME=name, LAB_ENV=env)
         if bindir:
             self._env["LAB_BINDIR"] = str(bindir)

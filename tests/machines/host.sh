@@ -10,6 +10,9 @@ conf_write() {
     mkdir -p "$disk"/{changes/etc,work,root} || die "cannot create the disk $disk"
     LAB_STOCK=1 conf_names "$1" "$disk/changes/etc"
     conf_boot_id "$disk/changes/etc"
+    # A machine has no /dev/kvm, and tests replace its /etc/default/hvcluster.
+    mkdir -p "$disk/changes/etc/systemd/system.conf.d"
+    printf '[Manager]\nDefaultEnvironment=HVCLUSTER_ALLOW_EMULATION=1\n' >"$disk/changes/etc/systemd/system.conf.d/lab.conf"
 }
 
 # systemd-nspawn mounts a new boot id over the kernel's at each boot. But ProtectKernelTunables gives clusterd a fresh /proc,

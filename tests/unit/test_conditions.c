@@ -134,6 +134,26 @@ Test(conditions, a_row_takes_only_the_protection_that_it_names)
 	world_free(w);
 }
 
+Test(conditions, the_views_of_a_vm_show_a_row_about_its_guest)
+{
+	struct world *w = protected_world();
+
+	condition_set(CONDITION_QEMU_FROZEN, "web2", "");
+	condition_set(CONDITION_QEMU_DEAD, "web1", ""); /* outdated: libvirt answers */
+	condition_set(CONDITION_IO_FAILING, "db", "");	/* outdated: the VM has left */
+	condition_set(CONDITION_OOM_KILLED, "db", "");
+	run_for(w, 1);
+	must_have(ask("status --json")->out, "\"attention_total\": 1");
+	must_have(ask("status --json")->out, "\"vms_protected\": true");
+	must_have(ask("vm list --json")->out, "\"guest\": \"qemu-frozen\"");
+	must_have(ask("vm list --json")->out, "OOM killer");
+	must_lack(ask("vm list --json")->out, "checking");
+	condition_clear(CONDITION_QEMU_FROZEN, NULL);
+	run_for(w, 10);
+	must_have(ask("status --json")->out, "\"attention_total\": 0");
+	world_free(w);
+}
+
 Test(conditions, a_row_of_a_later_release_is_shown_and_garbage_is_refused)
 {
 	struct world *w = protected_world();
@@ -217,7 +237,9 @@ Test(conditions, during_an_upgrade_only_the_host_itself_shows_them)
 Test(conditions, all_rows_on_all_hosts_fit_and_are_in_the_manual)
 {
 	static char manual[65536], cause[2000];
-	struct world *w = serve(world_new(8)); /* the status lists 256 conditions */
+	struct world *w = serve(world_new(8));
+	_cleanup_free_ char *last = NULL;
+	size_t hosts;
 	_cleanup_message_ Hv__Conditions *all = NULL;
 	FILE *f = fopen(MANUAL, "r");
 
@@ -234,9 +256,11 @@ Test(conditions, all_rows_on_all_hosts_fit_and_are_in_the_manual)
 	SETUP_CONDITION_LIST(X)
 #undef X
 	all = conditions_raised();
-	for (hv_node_id id = 1; id <= 8; id++)
+	hosts = 256 / all->n_items; /* the status lists 256 conditions */
+	for (hv_node_id id = 1; id <= hosts; id++)
 		tell(w, id, all);
-	must_have(ask("status")->out, "host host1 and 7 more: balloon-missing");
+	last = hv_xasprintf("host host1 and %zu more: balloon-missing", hosts - 1);
+	must_have(ask("status")->out, last);
 	world_free(w);
 }
 
