@@ -10,7 +10,7 @@
 
 #include "hypervisor/compat/device_sysfs.h"
 #include "hypervisor/conn.h"
-#include "hypervisor/network/host_links.h"
+#include "base/host_links.h"
 
 /* Begins with only `v`. Guests and interfaces are read once, when they are first needed. */
 struct device_users {

@@ -12,7 +12,7 @@
 #define HV_HYPERVISOR_NETWORK_GUEST_PORTS_H
 
 #include "hypervisor/conn.h"
-#include "hypervisor/network/host_links.h"
+#include "base/host_links.h"
 #include "hypervisor/xml/tree.h"
 #include "proto/hypervisor.pb-c.h"
 

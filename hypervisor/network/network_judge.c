@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/network/network_judge.h"
 
+#include "base/uplink.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
 
@@ -176,30 +177,9 @@ Hv__NetworkSight *network_judge_planned(const struct host_links *links, const Hv
 	return s;
 }
 
-/* Taps and dummies give a bridge a carrier and lead nowhere, so only its other ports count. */
-static const struct host_link *dead_port(const struct host_links *links, const char *bridge)
-{
-	const struct host_link *dead = NULL;
-
-	for (const struct host_link *l = links->at; l < links->at + links->count; l++) {
-		if (strcmp(l->master, bridge) != 0 || strcmp(l->kind, "tun") == 0 ||
-		    strcmp(l->kind, "dummy") == 0)
-			continue;
-		if (l->up && !l->no_carrier)
-			return NULL;
-		dead = dead ? dead : l;
-	}
-	return dead;
-}
-
 char *bridge_link_fault(const struct host_links *links, const char *bridge)
 {
-	const struct host_link *link = host_link_named(links, bridge);
-	const struct host_link *port = is_bridge(link) ? dead_port(links, link->name) : NULL;
-
-	return port ? hv_xasprintf("port %s of bridge %s %s", port->name, link->name,
-				   port->up ? "has no link" : "is down")
-		    : NULL;
+	return is_bridge(host_link_named(links, bridge)) ? uplink_fault(links, bridge) : NULL;
 }
 
 char *network_link_fault(const struct host_links *links, const Hv__NetworkAdd *net,
@@ -207,14 +187,12 @@ char *network_link_fault(const struct host_links *links, const Hv__NetworkAdd *n
 {
 	const struct host_link *link = bridge_or_uplink(links, net, node);
 
-	if (is_bridge(link))
-		return bridge_link_fault(links, link->name);
-	return link && link->no_carrier ? hv_xasprintf("uplink %s has no link", link->name) : NULL;
+	return link ? uplink_fault(links, link->name) : NULL;
 }
 
 char *bridge_guest_fault(const struct host_links *links, const char *name)
 {
-	const struct host_link *bridge = host_link_named(links, name), *vlan;
+	const struct host_link *bridge = host_link_named(links, name);
 	_cleanup_free_ char *port = NULL;
 	char *fault;
 
@@ -222,12 +200,10 @@ char *bridge_guest_fault(const struct host_links *links, const char *name)
 		return NULL;
 	if (!bridge->up)
 		return hv_xasprintf("bridge %s is down", name);
-	fault = bridge_link_fault(links, name);
+	fault = uplink_fault(links, name);
 	if (fault || !bridge->own || strncmp(name, "hv-", strlen("hv-")) != 0)
 		return fault;
 	port = network_port_of(name);
-	vlan = host_link_named(links, port);
-	/* An uplink that is a bridge keeps its carrier while it has a guest. */
-	return vlan ? bridge_link_fault(links, vlan->parent)
-		    : hv_xasprintf("bridge %s has lost its uplink", name);
+	return host_link_named(links, port) ? NULL
+					    : hv_xasprintf("bridge %s has lost its uplink", name);
 }

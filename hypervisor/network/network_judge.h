@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_NETWORK_NETWORK_JUDGE_H
 #define HV_HYPERVISOR_NETWORK_NETWORK_JUDGE_H
 
-#include "hypervisor/network/host_links.h"
+#include "base/host_links.h"
 #include "proto/network.pb-c.h"
 
 /* Without a problem the bridge exists, or the VLAN's bridge may be made. The caller frees. */

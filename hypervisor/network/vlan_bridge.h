@@ -11,7 +11,7 @@
 #ifndef HV_HYPERVISOR_NETWORK_VLAN_BRIDGE_H
 #define HV_HYPERVISOR_NETWORK_VLAN_BRIDGE_H
 
-#include "hypervisor/network/host_links.h"
+#include "base/host_links.h"
 
 /* Why this kernel can make no VLAN, or NULL. Makes nothing. The caller frees. */
 char *vlan_kernel_lack(void);

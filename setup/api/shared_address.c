@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/subnet.h"
 #include "base/text.h"
+#include "base/uplink.h"
 #include "pki/nodes.h"
 
 #include <arpa/inet.h>
@@ -115,9 +116,35 @@ static void read_link(const struct ifaddrs *all, const char *name, struct link *
 	}
 }
 
+/* Reading them starts a program, so they are kept until the kernel reports a change. */
+static const struct host_links *current_links(void)
+{
+	static struct host_links links;
+	static int watch = -1;
+
+	if (watch < 0)
+		watch = host_links_watch();
+	else if (!host_links_watch_clear(watch) && links.count)
+		return &links;
+	host_links_done(&links);
+	free(host_links_read(&links)); /* without them only the interface's own carrier counts */
+	return &links;
+}
+
+static char *link_fault(const struct ifaddrs *a)
+{
+	/* An address may have a label, such as br0:1. */
+	_cleanup_free_ char *name = hv_xstrndup(a->ifa_name, strcspn(a->ifa_name, ":"));
+
+	if (!(a->ifa_flags & IFF_RUNNING))
+		return hv_xasprintf("the link of %s is down", a->ifa_name);
+	return uplink_fault(current_links(), name);
+}
+
 /* Returns why no link can have the address, or NULL. The caller frees. */
 static char *find_link(const struct ifaddrs *all, struct link *ret)
 {
+	_cleanup_free_ char *fault = NULL;
 	const struct ifaddrs *found = NULL;
 
 	for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
@@ -125,16 +152,17 @@ static char *find_link(const struct ifaddrs *all, struct link *ret)
 
 		if (same && !shared.held_on)
 			return hv_xasprintf("%s has it as its own address", a->ifa_name);
-		if (!same && is_ip(a, &shared.ip, shared.prefix) &&
-		    (!found || !(found->ifa_flags & IFF_RUNNING)))
+		if (!same && is_ip(a, &shared.ip, shared.prefix) && (!found || fault)) {
 			found = a;
+			free(fault);
+			fault = link_fault(a);
+		}
 	}
 	if (!found)
 		return hv_xasprintf("no interface is in the subnet of %s", shared.address);
-	if (!(found->ifa_flags & IFF_RUNNING))
-		return hv_xasprintf("the link of %s is down", found->ifa_name);
-	read_link(all, found->ifa_name, ret);
-	return NULL;
+	if (!fault)
+		read_link(all, found->ifa_name, ret);
+	return steal_ptr(fault);
 }
 
 static void look(void)

@@ -2,6 +2,7 @@
 /* Which networks a host may make, by its interfaces as `ip -details -json address` prints them. */
 #include "hypervisor/network/network_judge.h"
 
+#include "base/uplink.h"
 #include "hypervisor/network/guest_ports.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
@@ -219,6 +220,44 @@ Test(network_judge, a_guest_is_cut_off_if_its_bridge_leads_nowhere)
 		    guest_port_link_fault(&links, tree_section(doc, "interface"));
 
 		cr_expect_str_eq(fault ? fault : "", nics[i][1], "case %zu", i);
+	}
+}
+
+/* clang-format off */
+#define VETH KIND("veth", "")
+#define PEER(name) ",'link':'" name "'" VETH
+#define STANDBY ",'linkinfo':{'info_slave_data':{'state':'BACKUP'}}"
+static const char stacked_host[] = "["
+	LINK("br0", BRIDGE) "," LINK("ct", VETH MASTER("br0")) "," UNPLUGGED("eno1", MASTER("br0")) ","
+	LINK("br20", BRIDGE) "," LINK("br0.20", VLAN("br0", 20) MASTER("br20")) ","
+	LINK("patched", BRIDGE) "," LINK("p0", PEER("p1") MASTER("patched")) "," LINK("p1", PEER("p0") MASTER("br0")) ","
+	LINK("br1", BRIDGE) "," LINK("blind", KIND("bond", "'miimon':0") MASTER("br1")) ","
+	UNPLUGGED("eno2", MASTER("blind")) "," LINK("eno3", MASTER("blind") STANDBY) ","
+	LINK("bond0", KIND("bond", "'miimon':100")) "," UNPLUGGED("eno4", MASTER("bond0")) "," LINK("eno5", MASTER("bond0") STANDBY) ","
+	LINK("docker0", BRIDGE) "," UNPLUGGED("veth1a", VETH MASTER("docker0")) ","
+	LINK("nested", BRIDGE) "," UNPLUGGED("eth0", VETH MASTER("nested")) "," LINK("veth2b", VETH MASTER("nested")) "]";
+/* clang-format on */
+
+Test(network_judge, ports_and_parents_are_followed_down_to_the_adapters)
+{
+	static const char *const faults[][2] = {
+	    {"br0", "port eno1 of bridge br0 has no link"},
+	    {"br0.20", "port eno1 of bridge br0 has no link"},
+	    {"br20", "port eno1 of bridge br0 has no link"},
+	    {"patched", "port eno1 of bridge br0 has no link"},
+	    {"br1", "port eno2 of bond blind has no link"},
+	    {"nested", "port eth0 of bridge nested has no link"},
+	    {"bond0", ""},
+	    {"docker0", ""},
+	    {"missing", ""},
+	};
+	_cleanup_links_ struct host_links links = {0};
+
+	read_host(stacked_host, &links);
+	for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
+		_cleanup_free_ char *fault = uplink_fault(&links, faults[i][0]);
+
+		cr_expect_str_eq(fault ? fault : "", faults[i][1], "%s", faults[i][0]);
 	}
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* host_links.h - this host's network interfaces, read and changed with iproute2's `ip`. Blocks. */
-#ifndef HV_HYPERVISOR_NETWORK_HOST_LINKS_H
-#define HV_HYPERVISOR_NETWORK_HOST_LINKS_H
+#ifndef HV_BASE_HOST_LINKS_H
+#define HV_BASE_HOST_LINKS_H
 
 #include "base/base.h"
 
@@ -12,13 +12,16 @@
 struct host_link {
 	const char *name;
 	const char *kind;    /* "bridge", "bond", "vlan" ...; "" for an adapter */
-	const char *parent;  /* of a VLAN */
+	const char *parent;  /* of a VLAN or macvlan; a veth's peer in this namespace */
 	const char *master;  /* its bridge or bond */
 	const char *address; /* the first that is not link-local */
 	uint32_t vlan;	     /* its id in 802.1Q */
 	uint32_t index, mtu;
 	bool ethernet, up, filters_vlans;
 	bool no_carrier; /* it is up, and has no link */
+	bool
+	    unmonitored; /* a bond without miimon or arp_interval, which never changes its member */
+	bool standby;	 /* a bond's member that is not in use */
 	bool own;	 /* it is in OWN_LINK_GROUP */
 };
 
@@ -42,9 +45,9 @@ char *host_links_change(const char *const argv[]);
 
 /*
  * A socket that is readable when an interface has changed; -1: the kernel gives none. The second
- * function empties it.
+ * function empties it, and returns whether it was readable.
  */
 int host_links_watch(void);
-void host_links_watch_clear(int fd);
+bool host_links_watch_clear(int fd);
 
 #endif

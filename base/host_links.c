@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/network/host_links.h"
+#include "base/host_links.h"
 
 #include "base/child.h"
 #include "base/utf8.h"
@@ -55,6 +55,7 @@ static struct host_link link_of(const json_t *link)
 {
 	const json_t *info = json_object_get(link, "linkinfo");
 	const json_t *data = json_object_get(info, "info_data");
+	const json_t *as_member = json_object_get(info, "info_slave_data");
 	bool tagged = strcmp(text_at(info, "info_kind"), "vlan") == 0 &&
 		      strcmp(text_at(data, "protocol"), "802.1Q") == 0;
 
@@ -70,6 +71,10 @@ static struct host_link link_of(const json_t *link)
 				  .up = has_word(link, "flags", "UP"),
 				  .filters_vlans = number_at(data, "vlan_filtering") != 0,
 				  .no_carrier = has_word(link, "flags", "NO-CARRIER"),
+				  .unmonitored = strcmp(text_at(info, "info_kind"), "bond") == 0 &&
+						 !number_at(data, "miimon") &&
+						 !number_at(data, "arp_interval"),
+				  .standby = strcmp(text_at(as_member, "state"), "BACKUP") == 0,
 				  .own = strcmp(text_at(link, "group"), OWN_LINK_GROUP) == 0};
 }
 
@@ -153,10 +158,12 @@ int host_links_watch(void)
 	return -1;
 }
 
-void host_links_watch_clear(int fd)
+bool host_links_watch_clear(int fd)
 {
+	bool changed = false;
 	char byte;
 
 	while (recv(fd, &byte, 1, 0) >= 0 || errno == ENOBUFS)
-		;
+		changed = true;
+	return changed;
 }
