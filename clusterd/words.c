@@ -53,6 +53,7 @@ static bool awaited(struct clusterd *d)
 
 const char *clusterd_local_reason(struct clusterd *d)
 {
+	struct vote_count votes;
 	const struct rl_status *s = driver_status(d->driver);
 
 	if (driver_current(d->driver))
@@ -69,12 +70,13 @@ const char *clusterd_local_reason(struct clusterd *d)
 	case RL_DOWN:
 		return "this host is joining corosync's group";
 	case RL_NO_QUORUM:
-		if (driver_votes(d->driver)->wait_for_all && s->votes >= s->votes_needed)
+		votes = view_count_votes(s, driver_votes(d->driver));
+		if (driver_votes(d->driver)->wait_for_all && votes.present >= s->votes_needed)
 			return "after a start or a loss of quorum corosync waits until all hosts "
 			       "are there (wait_for_all); if one is gone for good: hvcluster "
 			       "help quorum force";
 		snprintf(d->reason, sizeof(d->reason),
-			 "this host sees %u of %u votes, %u are needed", s->votes, s->votes_total,
+			 "this host sees %u of %u votes, %u are needed", votes.present, votes.total,
 			 s->votes_needed);
 		return d->reason;
 	case RL_HELLO:

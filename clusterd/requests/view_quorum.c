@@ -250,6 +250,17 @@ static char *mode_text(const struct vote_info *i)
 			    i->auto_tie_breaker ? ", auto_tie_breaker" : "");
 }
 
+struct vote_count view_count_votes(const struct rl_status *status, const struct vote_info *info)
+{
+	struct vote_count count = {status->votes, status->votes_total};
+
+	if (info) {
+		count.present += info->device_votes ? info->device_has : 0;
+		count.total += info->device_has;
+	}
+	return count;
+}
+
 enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unused_,
 		       Hv__ControlResponse *r)
 {
@@ -262,7 +273,7 @@ enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unuse
 	voters_of(v, &w);
 	q->quorate = v->status->quorate;
 	q->active = v->current;
-	q->votes = v->status->votes + (w.info.device_votes ? w.info.device_has : 0);
+	q->votes = view_count_votes(v->status, v->votes).present;
 	q->votes_needed = v->status->votes_needed;
 	q->votes_expected = w.info.expected;
 	q->mode = mode_text(&w.info);

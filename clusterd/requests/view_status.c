@@ -325,9 +325,9 @@ static void add_log(const struct view *v, Hv__StatusResponse *s)
 	s->committed = st->commit_index;
 	s->digest = hv_xasprintf("%016" PRIx64, cluster_digest(v->c));
 	s->coordinator = view_str(view_node_name(v, st->coordinator));
-	s->votes = st->votes;
+	s->votes = view_count_votes(st, v->votes).present;
 	s->votes_needed = st->votes_needed;
-	s->votes_total = st->votes_total;
+	s->votes_total = view_count_votes(st, v->votes).total;
 	s->feature = cluster_feature(v->c);
 }
 

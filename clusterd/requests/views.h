@@ -68,6 +68,11 @@ REQUEST_LIST(VIEW, NO_VIEW)
 #undef NO_VIEW
 enum hv_rc view_op(const struct view *v, hv_op_id id, Hv__ControlResponse *r);
 enum hv_rc view_events(const struct view *v, const Hv__EventsRequest *req, Hv__ControlResponse *r);
+/* The log counts only the hosts' votes; these include the witness's. `info` may be NULL. */
+struct vote_count {
+	uint32_t present, total;
+};
+struct vote_count view_count_votes(const struct rl_status *status, const struct vote_info *info);
 /* How many nodes may be lost, whichever they are; *ret_text is the sentence (malloc'ed). */
 uint32_t view_may_lose(const struct view *v, char **ret_text);
 /* Would the others go on if these nodes were lost at once? */

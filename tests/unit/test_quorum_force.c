@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `quorum force`, and what `hvcluster quorum` says: two nodes, of which host2 is not seen. */
 #include "clusterd/requests/quorum_force.h"
+#include "proto/message.h"
 #include "tests/unit/small_cluster.h"
 
 #include <criterion/criterion.h>
@@ -209,4 +210,20 @@ Test(force, a_corosync_without_quorum_is_named_as_the_cause)
 	v->list = &bare;
 	cr_assert_eq(view_may_lose(v, &text), 0);
 	cr_assert(strstr(text, "provider: corosync_votequorum"), "%s", text);
+}
+
+Test(force, status_counts_the_vote_of_a_witness)
+{
+	_cleanup_small_ struct small s = small_online();
+	const struct view *v = lost_quorum(&s);
+
+	status.votes_total = 2;
+	votes.device_has = 1;
+	for (unsigned given = 0; given < 2; given++) {
+		_cleanup_message_ Hv__ControlResponse *r = MESSAGE_NEW(control_response);
+
+		votes.device_votes = given;
+		cr_assert_eq(view_status(v, NULL, r), HV_OK);
+		cr_assert(r->status->votes == 1 + given && r->status->votes_total == 3);
+	}
 }
