@@ -32,6 +32,8 @@ static const struct {
 	{"host resume", "timeout wait"},
 	{"host shutdown", "cancel execute timeout"},
 	{"host reboot", "cancel execute timeout"},
+	{"host power on", "timeout wait"},
+	{"host power status", "timeout"},
 	{"host remove", "timeout wait"},
 	{"host replace", "address fence-devices link2 watchdog yes"},
 	{"host set", "timeout"},

@@ -169,6 +169,8 @@ enum hv_rc cli_change(struct cli *cli, Hv__Command *command, const char *view, c
 enum hv_rc cmd_ask(struct cli *cli);
 /* cmd_node.c: asks for the node that was typed; the answer has one. */
 enum hv_rc cli_ask_node(struct cli *cli, Hv__ControlResponse **ret);
+/* cmd_fence.c: asks for the fence devices of the host that was typed, or of all. */
+enum hv_rc cli_ask_fence_devices(struct cli *cli, Hv__ControlResponse **ret);
 /* cmd_vm_show.c: asks for the VM that was typed. */
 enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret);
 /* cmd_grant.c: checks the names after --project and --vm. */

@@ -335,7 +335,7 @@ enum hv_rc cmd_fence_remove(struct cli *cli)
 
 /* ---------------------------------------------------------------- fence list */
 
-static enum hv_rc ask_devices(struct cli *cli, Hv__ControlResponse **ret)
+enum hv_rc cli_ask_fence_devices(struct cli *cli, Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__FenceListRequest list = HV__FENCE_LIST_REQUEST__INIT;
@@ -353,7 +353,7 @@ enum hv_rc cmd_fence_list(struct cli *cli)
 	enum hv_rc rc = check_names(cli);
 
 	if (rc == HV_OK)
-		rc = ask_devices(cli, &response);
+		rc = cli_ask_fence_devices(cli, &response);
 	if (rc != HV_OK)
 		return rc;
 	r = response->fence_list;
@@ -405,7 +405,7 @@ enum hv_rc cmd_fence_set(struct cli *cli)
 	if (rc == HV_OK)
 		rc = stored_check_options(cli);
 	if (rc == HV_OK)
-		rc = ask_devices(cli, &response);
+		rc = cli_ask_fence_devices(cli, &response);
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < response->fence_list->n_devices; i++)
@@ -470,7 +470,7 @@ enum hv_rc cmd_fence_test(struct cli *cli)
 				    : "HOST is missing, or --all");
 	if (cli->n_args > 1)
 		return test_device(cli, cli->args[0], cli->args[1]);
-	rc = ask_devices(cli, &response);
+	rc = cli_ask_fence_devices(cli, &response);
 	if (rc != HV_OK)
 		return rc;
 	if (!response->fence_list->n_devices)

@@ -223,7 +223,7 @@ char *op_title(const Hv__OpInfo *op)
 
 	if (strcmp(op->kind, "vm-task") == 0 && *op->vm && *op->summary)
 		return hv_xasprintf("%s: %s", op->vm, op->summary);
-	if (strcmp(op->kind, "storage-drain") == 0 && *op->summary)
+	if ((strcmp(op->kind, "storage-drain") == 0 || *op->victim) && *op->summary)
 		return hv_xstrdup(op->summary);
 	return hv_xasprintf("%s%s%s%s%s", op_kind_words(op->kind), *object ? " of " : "", object,
 			    *target ? " to " : "", target);

@@ -55,6 +55,8 @@ static const struct {
 	{"fence set", "PATCH", "hosts/{host}/fence-devices/{device}"},
 	{"fence remove", "DELETE", "hosts/{host}/fence-devices/{device}"},
 	{"fence host", "POST", "hosts/{host}/fence"},
+	{"host power on", "POST", "hosts/{host}/power/on"},
+	{"host power status", "POST", "hosts/{host}/power/status"},
 	{"settings set", "PATCH", "settings"},
 	{"token", "POST", "join-tokens"},
 	{"api show", "GET", "api"},

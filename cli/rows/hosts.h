@@ -84,6 +84,15 @@ COMMAND("host", "reboot", "HOST", "announce that a host will be rebooted, and wa
 	"frozen_timeout_s.",
 	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_reboot,
 	ANSWER(json_accepted))
+COMMAND("host", "power on", "HOST", "switch an offline host on by its fence devices",
+	"All of its BMCs and outlets are switched on, the last level first. --wait waits for them, and not for the boot.\n"
+	"A lost host is refused until its fencing has ended. A host that runs is left as it is.",
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_POWER_ON), cmd_host_power_on, ANSWER(json_accepted))
+COMMAND("host", "power status", "HOST", "ask a host's fence devices whether it is on or off",
+	"A BMC's answer counts before that of an outlet, which stays on when its host shuts down. The command fails if\n"
+	"the devices do not tell. Its answer is no proof for a failover.",
+	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(FENCE_TEST), cmd_host_power_status, .waits = true,
+	.gentle = true, ANSWER(json_host_power))
 COMMAND("host", "remove", "HOST", "take a host out of the cluster for good",
 	"Its VMs leave by live migration. Then it loses its vote, clusterd and corosync stop there, and every\n"
 	"other host gets a corosync.conf without it. A host that is lost must be proven off before. Run this\n"

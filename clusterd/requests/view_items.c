@@ -362,6 +362,8 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 	i->ended_ago_ms = v->now_us > end ? (v->now_us - end) / HV_US_PER_MS : 0;
 	if (vm && vm->task && vm->task->op == op->id)
 		i->summary = view_str(vm->task->summary);
+	if (op->kind == OP_FENCE && (op->flags & OP_F_ASKED))
+		i->summary = hv_xasprintf("power-on of %s", i->victim);
 	if (op->kind == OP_ROLL && op->state == OP_RUNNING)
 		i->text = roll_text(v->c);
 	if (op->kind == OP_BACKUP && op->state == OP_RUNNING)

@@ -8,7 +8,7 @@ import { itemButton, menu } from "../lib/menu.js";
 import { may } from "../lib/store.js";
 import { toast } from "../lib/toasts.js";
 import { drain } from "./drain.js";
-import { confirmOff, fenceNow, setProof, testFencing } from "./fence-actions.js";
+import { confirmOff, fenceNow, powerOn, setProof, showPower, testFencing } from "./fence-actions.js";
 import { prepareShutdown, reboot } from "./reboot.js";
 import { beginDrill } from "./roll.js";
 
@@ -61,8 +61,14 @@ function mainAction({ name, admin, leaving, quarantined, state }) {
 }
 
 /** @param {Host} host */
+function powerItem({ name, state, leaving, fence_devices: devices }) {
+    const isDown = state === "offline" || (state === "lost" && Boolean(leaving));
+    return isDown && devices > 0 && may("host power on") && { label: "Power on", run: () => powerOn(name) };
+}
+
+/** @param {Host} host */
 export function hostButton(host) {
-    const action = mainAction(host);
+    const action = powerItem(host) || mainAction(host);
     return action && itemButton(action, "secondary", { "aria-label": `${action.label} ${host.name}` });
 }
 
@@ -78,9 +84,11 @@ export function hostMenu(host) {
     const reason = state !== "online" && `The host is ${state}`;
     const lost = state === "lost" || state === "fencing";
     return menu(`Actions for ${name}`, [
+        powerItem(host),
         mainAction(host),
         rebootItem(host),
         may("fence test") && { label: "Test fencing", run: () => testFencing(name), reason: !host.fence_devices && "No fence device" },
+        may("host power status") && { label: "Check power", run: () => showPower(name), reason: !host.fence_devices && "No fence device" },
         may("node shutdown") && { label: "Prepare for shutdown", run: () => prepareShutdown(host), reason },
         may("node set") && { label: "Change address", run: () => changeAddress(name), reason },
         may("fence level") && {

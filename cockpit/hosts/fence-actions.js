@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The actions of `hvcluster fence`, except for adding and changing a device.
+// The actions of `hvcluster fence` and `host power`, except for adding and changing a device.
 import { act, confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { selectField } from "../lib/form.js";
 import { count } from "../lib/format.js";
+import { toast } from "../lib/toasts.js";
 
 /** @type {Set<string>} */
 const runningTests = new Set();
@@ -21,6 +22,17 @@ export async function testFencing(...scope) {
     runningTests.add(scope.join());
     await act(title, { verb: "fence test", args: scope, options: { all: !scope.length } }, `${title}: passed`);
     runningTests.delete(scope.join());
+}
+
+/** @param {string} name */
+export function powerOn(name) {
+    return act(`Power on ${name}`, { verb: "host power on", args: [name] }, `${name} is being switched on`);
+}
+
+/** @param {string} name */
+export async function showPower(name) {
+    const answer = await act(`Power of ${name}`, { verb: "host power status", args: [name] });
+    if (answer) toast("info", `The power of ${name} is ${answer.power}`);
 }
 
 /** @param {import("../lib/types.js").Host} host */

@@ -13,6 +13,7 @@
 #include "resource/controller/node_off.h"
 #include "resource/controller/node_reset.h"
 #include "resource/controller/node_state.h"
+#include "resource/controller/power_on.h"
 #include "resource/controller/unfence.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/watchdog.h"
@@ -100,13 +101,15 @@ static uint32_t device_timeout_s(const struct node *n, const char *name)
 	return d ? d->timeout_s : 0;
 }
 
-/* Self-tests that would be in the way of this device. */
+/* Self-tests, and `host power on` of another host, that would be in the way of this device. */
 static void stop_tests(struct cluster *c, const struct node *n, const struct fence_device *d)
 {
 	for (size_t i = 0; i < c->ops.count; i++) {
 		struct operation *op = c->ops.items[i];
+		bool yields =
+		    op->kind == OP_FENCE_TEST || (op->kind == OP_FENCE && (op->flags & OP_F_ASKED));
 
-		if (op->kind == OP_FENCE_TEST && op->state == OP_RUNNING &&
+		if (yields && op->state == OP_RUNNING &&
 		    (op->victim == n->id || (d->shared && strcmp(op->device, d->name) == 0)))
 			op_cancel(c, op);
 	}
@@ -333,6 +336,8 @@ void fencing_settle(struct cluster *c, struct node *n)
 		node_move(c, n, NODE_OFFLINE, WHY(NOTHING_DEPENDS, .subject = n->name));
 		return;
 	}
+	if (power_on_stop(c, n))
+		return;
 	if (n->barrier && list_vacant(c, n)) {
 		prove_vacant(c, n);
 		return;
@@ -478,6 +483,10 @@ void fencing_result(struct cluster *c, struct operation *op, const Hv__OpResult 
 
 	if (op->flags & OP_F_UNFENCE) {
 		unfence_result(c, op, res);
+		return;
+	}
+	if (op->flags & OP_F_ASKED) {
+		power_on_result(c, op, res);
 		return;
 	}
 	op_end(c, op, res->rc, res->text);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/no_change.h"
 
+#include "resource/controller/power_on.h"
 #include "resource/state/backup.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/network.h"
@@ -156,6 +157,8 @@ bool command_made_no_change(const struct cluster *c, const Hv__Command *cmd, uin
 		return rests_in(c, cmd->vm_save->name, VM_STOPPED);
 	case HV__COMMAND__BODY_VM_PAUSE:
 		return rests_in(c, cmd->vm_pause->name, VM_PAUSED);
+	case HV__COMMAND__BODY_NODE_POWER_ON:
+		return power_on_is_needless(cluster_node_by_name(c, cmd->node_power_on->node));
 	case HV__COMMAND__BODY_VM_SET:
 	case HV__COMMAND__BODY_PROJECT_ASSIGN:
 	case HV__COMMAND__BODY_GRANT_SET:

@@ -74,6 +74,7 @@
 	X(NODE_DRAIN,     node_drain,     NodeDrain,     any_valid,          prepare_nothing,       GATE_NONE,           false, false, PER_VM) \
 	X(NODE_RESUME,    node_resume,    NodeResume,    any_valid,          prepare_node_resume,   GATE_NONE,           false, false, PER_VM) \
 	X(NODE_SHUTDOWN,  node_shutdown,  NodeShutdown,  any_valid,          prepare_nothing,       GATE_NONE,           false, false, PER_VM) \
+	X(NODE_POWER_ON,  node_power_on,  NodePowerOn,   any_valid,          prepare_nothing,       GATE_POWER_ON,       true,  false, NO_VM) \
 	X(NODE_FENCE,     node_fence,     NodeFence,     any_valid,          prepare_node_fence,    GATE_NONE,           true,  is_lost(c, cmd->node_fence->node), NO_VM) \
 	X(NODE_RELEASE,   node_release,   NodeRelease,   any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
 	X(FENCE_ADD,      fence_add,      FenceAdd,      fence_add_valid,    prepare_fence_add,     GATE_NONE,           false, false, NO_VM) \

@@ -146,6 +146,7 @@
 	X(AWAITS_START, 18, "'vm reboot' warns of changes that wait for a start")                  \
 	X(RUNS_ON, 18, "a VM that a task pauses for a moment keeps its uptime")                    \
 	X(PLAIN_CAUSES, 18, "sentences that say why no host takes a VM")                           \
+	X(POWER_ON, 19, "'host power on'")                                                         \
 	X(FENCE_SET, 13, "'fence set'")                                                            \
 	X(STALL, 18, "no time limit for work that makes progress")                                 \
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \

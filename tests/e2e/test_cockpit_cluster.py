@@ -121,6 +121,21 @@ def check_keyboard(page: Browser, cluster: Cluster) -> None:
     page.wait(lambda: page.driver.switch_to.active_element == opener, "the focus returns to the menu's button")
 
 
+def test_enter_fences_only_by_name_and_a_button_powers_on(lab: Lab, cluster: Cluster, page: Browser) -> None:
+    page.click("link", "Hosts")
+    choose(page, "host3", "Fence now")
+    page.fill("Type host3 to confirm", "host3")
+    page.wait(lambda: page.find("button", "Switch off").is_enabled(), "the name is accepted")
+    page.find("field", "Type host3 to confirm").send_keys(Keys.ENTER)
+    cluster.wait_node("host3", "offline")
+    assert cluster.json("host", "power", "status", "host3")["power"] == "off"
+    page.click("button", "Power on host3")
+    cluster.wait_node("host3", "online")
+    choose(page, "host3", "Check power")
+    page.wait_text("The power of host3 is on")
+    assert not page.errors()
+
+
 def test_rules_events_and_keyboard(cluster: Cluster, page: Browser) -> None:
     check_what_if(page)
     check_rules(page, cluster)
@@ -362,7 +377,7 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     page.appearance()
     page.login(OPERATOR, server.password)
     page.click("button", "Actions for host3")
-    assert page.find("menu").text.splitlines() == ["Drain", "Test fencing"]
+    assert page.find("menu").text.splitlines() == ["Drain", "Test fencing", "Check power"]
     page.click("menuitem", "Drain")
     submit(page, "Drain")
     page.wait_text("oscar@host1", "region", "Latest events")

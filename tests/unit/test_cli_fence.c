@@ -240,6 +240,31 @@ Test(cli_fence, fence_test_tries_every_device_and_fails_if_one_does)
 	must_have(r->out, ": the host is on\n");
 }
 
+static const char *bmc_says, *outlet_says;
+
+static enum server_act tells_power(const Hv__ControlRequest *request, unsigned n,
+				   Hv__ControlResponse *ret)
+{
+	const char *text = n == 3 ? bmc_says : outlet_says;
+
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_OP)
+		return tests_devices(request, n, ret);
+	return give_op(ret, 0, 0, text ? HV_OK : HV_AGENT_FAILED, text ? text : "login failed");
+}
+
+Test(cli_fence, an_outlet_that_is_on_does_not_speak_for_a_bmc)
+{
+	const char *line = "hvcluster host power status host1";
+
+	bmc_says = "fence_ipmilan status: off: Status: OFF";
+	outlet_says = "fence_apc status: on";
+	must_have(runs(tells_power, line, 0)->out, "host host1: off\n");
+	bmc_says = NULL;
+	must_have(runs(tells_power, line, 1)->err, "not known: login failed");
+	outlet_says = "fence_apc status: off";
+	must_have(runs(tells_power, line, 0)->out, "host host1: off\n");
+}
+
 Test(cli_fence, fence_test_all_says_how_far_it_is_and_how_it_ended)
 {
 	struct run *r = runs(tests_devices, "hvcluster fence test --all", 1);
