@@ -643,6 +643,7 @@ int main(int argc, char **argv)
 	mallopt(M_ARENA_MAX, 2); /* threads that mostly wait need no heaps of their own */
 	host_storage_init(h->opt.run_dir);
 	target_relay_export();
+	setenv(STORAGE_PROBE_READ_ONLY_ENV, "1", 1);
 	options_start_logging(&h->opt);
 	failed = compose(h);
 	if (failed) {

@@ -57,6 +57,11 @@
 
 static bool refuses_writes; /* the probed place does */
 
+static int status_of_success(void)
+{
+	return refuses_writes && getenv(STORAGE_PROBE_READ_ONLY_ENV) ? STORAGE_PROBE_READ_ONLY : 0;
+}
+
 /*
  * Where O_DIRECT is not supported (tmpfs, some FUSE) the kernel's cache answers, which proves less.
  */
@@ -247,7 +252,7 @@ static int show(const struct verbs *kind, const char *place, const char *source,
 		nfs_print_sight(place);
 	printf("%" PRIu64 " %d %d %" PRIu64 " %" PRIu64 " %u\n", s.marker, s.remote, s.empty,
 	       s.size_bytes, s.free_bytes, s.used_percent);
-	return refuses_writes ? STORAGE_PROBE_READ_ONLY : 0;
+	return status_of_success();
 }
 
 static int find_overlays(int argc, char **argv)
@@ -299,5 +304,5 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	status = probe(what, argv[argc - 1], block);
-	return !status && !*what && refuses_writes ? STORAGE_PROBE_READ_ONLY : status;
+	return status || *what ? status : status_of_success();
 }

@@ -28,6 +28,11 @@
 
 #define STORAGE_PROBE_BLIND 3	  /* exit status of `storage-probe --room`: it cannot be seen */
 #define STORAGE_PROBE_READ_ONLY 4 /* of a look at a place: as 0, but it refuses writes */
+/*
+ * That status needs this variable. A former release's hypervisord runs the new program until it is
+ * restarted, and would take the storage for lost.
+ */
+#define STORAGE_PROBE_READ_ONLY_ENV "HVCLUSTER_TELL_READ_ONLY"
 #define STORAGE_EVERY_MS 2000
 /* Probes that are started at a time; with more storages they take turns. */
 #define STORAGE_AT_ONCE 64
