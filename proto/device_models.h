@@ -13,6 +13,10 @@
 
 #include <string.h>
 
+#define DEVICE_PCI "pci/"
+#define DEVICE_USB "usb/"
+#define DEVICE_SCSI "scsi/"
+
 #define DEVICE_MODELS_MAX 4096 /* bytes of a list: 120 PCI devices */
 
 static inline const char *device_models_next(const char *entry)
@@ -32,11 +36,14 @@ static inline const char *device_models_find(const char *list, const char *addre
 	return NULL;
 }
 
-/* Have the lists an address in common? NULL is an empty list. */
+/*
+ * Have the lists an address in common? NULL is an empty list. SCSI units do not count: guests may
+ * share one, and the hosts tell different ones apart by their WWIDs.
+ */
 static inline bool device_models_overlap(const char *a, const char *b)
 {
 	for (; a && b && *a; a = device_models_next(a))
-		if (device_models_find(b, a))
+		if (strncmp(a, DEVICE_SCSI, strlen(DEVICE_SCSI)) != 0 && device_models_find(b, a))
 			return true;
 	return false;
 }

@@ -9,10 +9,7 @@
 #define HV_HYPERVISOR_COMPAT_DEVICE_SYSFS_H
 
 #include "hypervisor/xml/tree.h"
-
-#define DEVICE_PCI "pci/"
-#define DEVICE_USB "usb/"
-#define DEVICE_SCSI "scsi/"
+#include "proto/device_models.h"
 
 /* Where /sys and /dev are: "", but in tests. */
 extern const char *device_root;

@@ -585,7 +585,7 @@ Test(fitness, survive_judges_a_forced_start_on_its_host)
 	image_unref(state);
 }
 
-static void runs_with_gpu(const char *name)
+static void runs_with(const char *name, char *models)
 {
 	Hv__VmHostDevices seen = HV__VM_HOST_DEVICES__INIT;
 	Hv__FitnessSeen body = HV__FITNESS_SEEN__INIT;
@@ -593,11 +593,25 @@ static void runs_with_gpu(const char *name)
 
 	seen.uuid = (char *)uuid_of(name);
 	seen.definition = vm_definition(vm(w, name));
-	seen.models = "pci/0000:65:00.0=10de:20b5:030200";
+	seen.models = models;
 	body.devices = &seen;
 	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
 	ev.fitness_seen = &body;
 	step(w, &ev, vm(w, name)->node);
+}
+
+static void runs_with_gpu(const char *name)
+{
+	runs_with(name, "pci/0000:65:00.0=10de:20b5:030200");
+}
+
+Test(fitness, two_vms_may_share_a_scsi_unit)
+{
+	running_vm(w, "web2", 2);
+	runs_with("web1", "scsi/2:0:1:0=LIO:disk:naa5");
+	runs_with("web2", "scsi/2:0:1:0=LIO:disk:naa5");
+	verdicts("", "", "");
+	cr_assert_eq(of("web1", 2), FITNESS_FIT);
 }
 
 Test(fitness, two_vms_do_not_count_on_one_card)
