@@ -2,6 +2,7 @@
 /* Plugs, unplugs and updates the disks, media and interfaces of a running VM. */
 #include "base/clock.h"
 #include "hypervisor/change/apply.h"
+#include "hypervisor/compat/host_devices.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/storage/host.h"
 
@@ -9,10 +10,25 @@
 
 #define RELEASE_S 30 /* for the guest to let go of a device */
 
+/* An interface or an NVMe disk may be a card, which libvirt would take from the host. */
+static char *card_obstacle(const struct apply *a)
+{
+	TREE_EACH (n, tree_section(a->new, "devices")) {
+		if (device_arrives(a, n) && host_device_is_passed(n))
+			return host_devices_forbid_start(a->step->v, a->change->xml, NULL);
+	}
+	return NULL;
+}
+
 enum apply_result apply_check_plugs(struct apply *a)
 {
+	_cleanup_free_ char *obstacle = card_obstacle(a);
 	size_t missing = plugs_missing_ports(a);
 
+	if (obstacle) {
+		job_finish(a->step->job, HV_REFUSED, "%s: free it, or name another one", obstacle);
+		return APPLY_FAILED;
+	}
 	TREE_EACH (n, tree_section(a->live, "devices")) {
 		if (!device_leaves(a, n) ||
 		    a->step->job->observed == HV__OBSERVED__OBSERVED_RUNNING)
