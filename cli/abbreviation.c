@@ -169,6 +169,7 @@ static const struct {
 	{"fence host", "timeout wait yes"},
 	{"quorum device", "certificate timeout wait"},
 	{"quorum force", "off yes"},
+	{"quorum tune", "timeout"},
 	{"disarm", "ignore"},
 	{"shutdown", "hold timeout wait yes, dry-run"},
 	{"startup", "timeout wait"},
