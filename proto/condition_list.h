@@ -68,6 +68,12 @@
 	X(IDENTITY_UNWRITTEN, "identity-unwritten", warning, none, \
 	  "the host cannot record who it is, and may misjudge its stored state at its next start", \
 	  "make the folder writable, then restart clusterd") \
+	X(LOG_DISK_LOW, "log-disk-low", warning, none, \
+	  "the disk of clusterd's log is nearly full", \
+	  "make room on that disk") \
+	X(LOG_DISK_FULL, "log-disk-full", error, none, \
+	  "the disk of clusterd's log is full, and the host stores no decisions once the log's reserve is used up", \
+	  "make room on that disk; clusterd then goes on by itself") \
 	X(HISTORY_STOPPED, "history-stopped", warning, none, \
 	  "the history for 'hvcluster replay' is no longer recorded", \
 	  "make the folder writable, then restart clusterd") \

@@ -3,6 +3,7 @@
 
 #include "quorum/log_store_db.h"
 #include "quorum/log_store_files.h"
+#include "quorum/log_store_room.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,16 +19,22 @@
 /* Pages (4 KiB) of write-ahead log that are moved home when idle, and under constant load. */
 #define CHECKPOINT_IDLE 1000
 #define CHECKPOINT_BUSY 4000
+#define CHECKPOINT_SHORT 32 /* while room is short, so that the file is used again from its start */
+/* Bytes that may queue up behind a write that waits for room. */
+#define QUEUED_MAX ((size_t)256 << 20)
 
 /* A queued write with its entries, in one block, and references to its image and contents. */
 struct job {
 	struct job *next;
+	size_t bytes;
 	struct rl_write w;
 };
 
 struct log_store {
 	struct store_files files;
-	struct store_db *db; /* the writer's, once it runs */
+	struct store_db *db;	 /* the writer's, once it runs */
+	struct store_room *room; /* likewise */
+	bool writing;		 /* likewise: the writer has them, so a write may wait */
 	struct rl_boot boot;
 	char *damage;
 	uint64_t incarnation;
@@ -41,6 +48,7 @@ struct log_store {
 	pthread_mutex_t lock; /* below */
 	pthread_cond_t work;
 	struct job *head, **tail;
+	size_t queued; /* bytes */
 	bool stop;
 	uint64_t durable;  /* highest committed write number */
 	enum hv_rc failed; /* HV_OK while all is well */
@@ -66,6 +74,29 @@ static void free_jobs(struct job *j)
 	}
 }
 
+/* With the lock: until there is work, or it is time to look at the room. */
+static void await_work(struct log_store *s)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += STORE_ROOM_LOOK_US / HV_US_PER_S;
+	pthread_cond_clockwait(&s->work, &s->lock, CLOCK_MONOTONIC, &until);
+}
+
+static bool rest_for_room(void *user)
+{
+	struct log_store *s = user;
+	bool again;
+
+	pthread_mutex_lock(&s->lock);
+	again = s->writing && !s->stop && s->queued < QUEUED_MAX;
+	if (again)
+		await_work(s);
+	pthread_mutex_unlock(&s->lock);
+	return again;
+}
+
 static enum hv_rc commit_group(struct log_store *s, const struct job *jobs, char **ret_text)
 {
 	enum hv_rc rc = store_db_begin(s->db, ret_text);
@@ -81,7 +112,9 @@ static enum hv_rc commit_group(struct log_store *s, const struct job *jobs, char
 		store_db_rollback(s->db);
 	if (rc != HV_OK)
 		return rc;
-	err = store_files_set_mark(&s->files, store_db_state(s->db).commit_no);
+	do
+		err = store_files_set_mark(&s->files, store_db_state(s->db).commit_no);
+	while (err == -ENOSPC && store_room_wait(s->room));
 	if (err) {
 		*ret_text = hv_xasprintf("cannot write %s/mark: %s", s->files.dir, strerror(-err));
 		return HV_IO;
@@ -108,9 +141,11 @@ static void report(struct log_store *s, uint64_t durable, enum hv_rc rc, char *t
 /* One bounded step of tidying up, while the queue is empty; false: none was left. */
 static bool tidy(struct log_store *s, bool idle, enum hv_rc *ret_rc, char **ret_text)
 {
-	int pages = store_db_wal_pages(s->db);
+	int most = idle ? CHECKPOINT_IDLE : CHECKPOINT_BUSY;
 
-	if (pages >= (idle ? CHECKPOINT_IDLE : CHECKPOINT_BUSY))
+	if (store_room_look(s->room))
+		most = CHECKPOINT_SHORT;
+	if (store_db_wal_pages(s->db) >= most)
 		*ret_rc = store_db_checkpoint(s->db, ret_text);
 	else if (idle && store_db_has_garbage(s->db))
 		*ret_rc = commit_group(s, NULL, ret_text);
@@ -119,19 +154,20 @@ static bool tidy(struct log_store *s, bool idle, enum hv_rc *ret_rc, char **ret_
 	return true;
 }
 
-/* Takes the queue. NULL: there is nothing to do now (with `wait`: the thread ends). */
-static struct job *take_jobs(struct log_store *s, bool wait)
+/* Takes the queue, which may be empty. False, only with `wait`: the thread ends. */
+static bool take_jobs(struct log_store *s, bool wait, struct job **ret_jobs)
 {
-	struct job *j;
+	bool goes_on;
 
 	pthread_mutex_lock(&s->lock);
-	while (wait && !s->head && !s->stop)
-		pthread_cond_wait(&s->work, &s->lock);
-	j = s->head;
-	s->head = NULL;
+	if (wait && !s->head && !s->stop)
+		await_work(s);
+	goes_on = !wait || s->head || !s->stop;
+	*ret_jobs = steal_ptr(s->head);
 	s->tail = &s->head;
+	s->queued = 0;
 	pthread_mutex_unlock(&s->lock);
-	return j;
+	return goes_on;
 }
 
 static enum hv_rc write_jobs(struct log_store *s, struct job *jobs, char **ret_text)
@@ -152,21 +188,23 @@ static void *writer_main(void *arg)
 	struct log_store *s = arg;
 	enum hv_rc rc = HV_OK;
 	char *text = NULL;
+	struct job *jobs;
 	bool more = true;
 
-	while (rc == HV_OK) {
-		struct job *jobs = take_jobs(s, !more);
+	s->writing = true;
+	while (rc == HV_OK && take_jobs(s, !more, &jobs)) {
+		bool idle = !jobs;
 
 		if (jobs)
 			rc = write_jobs(s, jobs, &text);
-		else if (!more)
-			return NULL; /* stop, and the queue is empty */
 		if (rc == HV_OK)
-			more = tidy(s, !jobs, &rc, &text) || jobs;
+			more = tidy(s, idle, &rc, &text) || !idle;
 	}
-	report(s, 0, rc, text);
+	s->writing = false;
+	if (rc != HV_OK)
+		report(s, 0, rc, text);
 	/* Writes that come after a failure are dropped, so that memory stays bounded. */
-	for (struct job *jobs; (jobs = take_jobs(s, true));)
+	while (take_jobs(s, true, &jobs))
 		free_jobs(jobs);
 	return NULL;
 }
@@ -237,6 +275,7 @@ static struct job *copy_write(const struct rl_write *w)
 	j->w = *w;
 	copy_entries(j, w);
 	j->w.image = w->set_base && w->image ? image_ref(w->image) : NULL;
+	j->bytes = size + (j->w.image ? j->w.image->record_len : 0);
 	j->w.ahead = w->n_ahead ? hv_xcalloc(w->n_ahead, sizeof(*w->ahead)) : NULL;
 	for (size_t i = 0; i < w->n_ahead; i++)
 		j->w.ahead[i] = content_ref(w->ahead[i]);
@@ -250,6 +289,7 @@ void log_store_write(struct log_store *s, const struct rl_write *w)
 	pthread_mutex_lock(&s->lock);
 	*s->tail = j;
 	s->tail = &j->next;
+	s->queued += j->bytes;
 	pthread_mutex_unlock(&s->lock);
 	pthread_cond_signal(&s->work);
 }
@@ -278,6 +318,7 @@ void log_store_close(struct log_store *s)
 	}
 	free_jobs(s->head);
 	store_db_close(s->db);
+	store_room_free(s->room);
 	store_files_close(&s->files);
 	store_boot_clear(&s->boot);
 	pthread_cond_destroy(&s->work);
@@ -319,7 +360,7 @@ static enum hv_rc open_and_prove(struct log_store *s, char **ret_text)
 	uint64_t commit;
 
 	if (rc == HV_OK)
-		rc = store_db_open(s->files.db_path, &s->db, ret_text);
+		rc = store_db_open(s->files.db_path, store_room_vfs(s->room), &s->db, ret_text);
 	if (rc == HV_OK)
 		rc = store_db_load(s->db, &s->boot, ret_text);
 	if (rc == HV_NOT_FOUND && store_files_known(&s->files)) {
@@ -355,11 +396,12 @@ static enum hv_rc replace_log(struct log_store *s, bool damaged, uint64_t promis
 
 	store_boot_clear(&s->boot);
 	store_db_close(steal_ptr(s->db));
+	store_room_close_files(s->room);
 	rc = store_files_move_aside(&s->files, ret_aside, ret_text);
 	if (rc == HV_OK)
 		rc = make_file(s, ret_text);
 	if (rc == HV_OK)
-		rc = store_db_open(s->files.db_path, &s->db, ret_text);
+		rc = store_db_open(s->files.db_path, store_room_vfs(s->room), &s->db, ret_text);
 	return rc == HV_OK ? start_afresh(s, damaged, promised, ret_text) : rc;
 }
 
@@ -402,6 +444,7 @@ static enum hv_rc open_log(struct log_store *s, const char *dir, char **ret_text
 
 	if (rc != HV_OK)
 		return rc;
+	s->room = store_room_new(&s->files, rest_for_room, s);
 	rc = open_and_prove(s, &why);
 	if (rc == HV_NOT_FOUND)
 		rc = start_afresh(s, false, 0, ret_text);

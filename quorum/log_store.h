@@ -14,6 +14,7 @@
  * Writes are queued from the main loop and committed in groups: one transaction for all that is
  * queued, one sync. Callbacks run on the main loop (qb_loop, through an eventfd). After a failure
  * nothing is written any more: the caller says so to its peers and a restart tries again.
+ * A full disk is no failure: the log has a reserve, and then its writes wait (log_store_room.h).
  *
  * Life cycle: open -> boot -> boot_done -> (write)* -> close (writes what is queued, no callbacks).
  * One process at a time (flock).

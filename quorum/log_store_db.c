@@ -190,7 +190,8 @@ static enum hv_rc pragmas(struct store_db *db, char **ret_text)
 	return HV_OK;
 }
 
-enum hv_rc store_db_open(const char *path, struct store_db **ret_db, char **ret_text)
+enum hv_rc store_db_open(const char *path, const char *vfs, struct store_db **ret_db,
+			 char **ret_text)
 {
 	struct store_db *db = hv_xcalloc(1, sizeof(*db));
 	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_NOFOLLOW |
@@ -198,7 +199,7 @@ enum hv_rc store_db_open(const char *path, struct store_db **ret_db, char **ret_
 	enum hv_rc rc;
 
 	ledger_init(&db->ledger);
-	if (sqlite3_open_v2(path, &db->sql, flags, NULL) != SQLITE_OK)
+	if (sqlite3_open_v2(path, &db->sql, flags, vfs) != SQLITE_OK)
 		rc = store_sql_error(db, "open", ret_text);
 	else
 		rc = pragmas(db, ret_text);

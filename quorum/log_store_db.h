@@ -59,7 +59,8 @@ struct store_state {
 
 struct store_db;
 
-enum hv_rc store_db_open(const char *path, struct store_db **ret_db, char **ret_text);
+enum hv_rc store_db_open(const char *path, const char *vfs, struct store_db **ret_db,
+			 char **ret_text);
 /* Checkpoints as much as possible and closes. */
 void store_db_close(struct store_db *db);
 /* Turns an empty file into a log. */

@@ -97,6 +97,8 @@ static enum hv_rc open_mark(struct store_files *f, char **ret_text)
 		*ret_text = io_text(f, "open the mark file", errno);
 		return HV_IO;
 	}
+	/* So that a full disk has room for both slots. */
+	(void)fallocate(f->mark_fd, FALLOC_FL_KEEP_SIZE, 0, 2 * (off_t)MARK_SLOT_SIZE);
 	for (int i = 0; i < 2; i++) {
 		if (pread(f->mark_fd, &s, sizeof(s), (off_t)i * MARK_SLOT_SIZE) !=
 		    (ssize_t)sizeof(s))

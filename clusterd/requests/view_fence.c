@@ -234,10 +234,11 @@ static void warn_node(const struct view *v, const struct node *n, char ***list, 
 		warn_quarantine(v, n, list, count);
 	if (n->log_lost_us)
 		warn(list, count,
-		     hv_xasprintf("HOST %s CANNOT WRITE THE CLUSTER'S LOG: its disk is full, fails "
-				  "or hangs ('journalctl -u clusterd' there says which). Its VMs "
-				  "migrate away; repair the disk, then restart clusterd there",
-				  n->name));
+		     hv_xasprintf(
+			 "HOST %s CANNOT WRITE THE CLUSTER'S LOG: its disk is full, fails "
+			 "or hangs ('journalctl -u clusterd' there says which). Its VMs "
+			 "migrate away. Make room; or repair the disk, then restart clusterd there",
+			 n->name));
 	if (n->braked)
 		warn(list, count,
 		     hv_xasprintf("HOST %s IS NOT FENCED YET: %s", n->name,

@@ -178,25 +178,31 @@ def write_something(drill, count=3):
         drill.cluster.run("set", "restart_window_s", str(601 + value))
 
 
+FILL = f"dd if=/dev/zero of={STATE}/fill bs=4k"
+
+
 def test_clusterds_disk_is_full(drill):
-    """the disk under clusterd's log is full on one host: the others go on; freed, it is back"""
-    vms = drill.guests(2, on="host1") + drill.guests(1, on="host2", stem="b", linux=0)
-    small_disk(drill, "host3")
-    drill.lab.exec("host3", "sh", "-c", f"dd if=/dev/zero of={STATE}/fill bs=64k; true", check=False)
-    write_something(drill)
-    time.sleep(5)
-    write_something(drill)
-    assert "restart clusterd" in drill.lab.run("logs", "host3", "clusterd"), "the next step is said"
-    drill.lab.exec("host3", "rm", f"{STATE}/fill")
-    drill.signal("host3", "clusterd")
+    """the disks under clusterd's log are full on two of three hosts: the logs go on in their reserves, and status says it"""
+    full = ("host2", "host3")
+    vms = drill.guests(3, linux=0)
+    for host in full:
+        small_disk(drill, host)
+        wait_until(lambda host=host: int(drill.lab.exec(host, "du", "-k", f"{STATE}/log.db").stdout.split()[0]) >= 1024, 60, "the reserve")
+        drill.lab.exec(host, "sh", "-c", FILL, check=False)
+    wait_until(lambda: "log is full" in " ".join(drill.cluster.run("status").stdout.split()), 60, "the condition")
+    write_something(drill, 20)
+    for host in full:
+        drill.lab.exec(host, "rm", f"{STATE}/fill")
     settle(drill, vms)
 
 
 def test_clusterds_disk_is_full_where_vms_run(drill):
-    """the disk under clusterd's log is full on the coordinator, which has VMs: they leave it live, it is not fenced"""
+    """the disk under clusterd's log is full on the coordinator, reserve and all: its VMs leave live; freed, it is back by itself"""
     vms = drill.guests(3, on="host1")
     small_disk(drill, "host1")
-    drill.lab.exec("host1", "sh", "-c", f"dd if=/dev/zero of={STATE}/fill bs=64k; true", check=False)
+    drill.signal("host1", "clusterd", "STOP")
+    drill.lab.exec("host1", "sh", "-c", f"truncate -s +0 {STATE}/log.db {STATE}/log.db-wal; {FILL}", check=False)
+    drill.signal("host1", "clusterd", "CONT")
     write_something(drill)
     drill.speak(vms, elsewhere_than=["host1"])
     drill.untouched(vms)
@@ -205,7 +211,7 @@ def test_clusterds_disk_is_full_where_vms_run(drill):
     assert "CANNOT WRITE THE CLUSTER'S LOG" in drill.cluster.run("status").stdout, "status says so"
     write_something(drill)
     drill.lab.exec("host1", "rm", "-f", f"{STATE}/fill")
-    drill.signal("host1", "clusterd")
+    wait_until(lambda: "CANNOT WRITE" not in drill.cluster.run("status").stdout, 60, "host1 writes its log again")
     drill.all_online()
     settle(drill, vms)
 
