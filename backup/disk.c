@@ -222,7 +222,16 @@ static bool find_stored(struct repo *r, const Hv__BasisDisk *d, size_t number, s
 	return !id_equal(ret_mask, &(struct id){0});
 }
 
-void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
+static bool is_allocated(const Hv__BasisDisk *d, struct nbd *from, uint64_t chunk)
+{
+	uint8_t bit = 0;
+
+	nbd_find_allocated(from, 0, chunk * d->chunk_bytes, chunk_length(d, chunk), d->chunk_bytes,
+			   &bit);
+	return bit;
+}
+
+bool disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
 {
 	uint64_t last_kept = 0;
 	struct segment s;
@@ -242,12 +251,17 @@ void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
 				last_kept = chunk;
 			if (!has_data || bit_get(data, i) || bit_get(d->unread.data, chunk))
 				continue;
+			/* A short chunk counts as data even if it is all zeros. */
+			if (chunk_length(d, chunk) == d->chunk_bytes &&
+			    is_allocated(d, from, chunk))
+				return false;
 			bit_put(d->unread.data, chunk, true);
 			/* The cut may have begun inside the last chunk that is left. */
 			if (chunk_length(d, chunk) == d->chunk_bytes)
 				bit_put(d->unread.data, last_kept, true);
 		}
 	}
+	return true;
 }
 
 /* ---- the disk's folder: GROUP/SEGMENT/data, in the order of their names */

@@ -37,9 +37,10 @@ uint64_t disk_unread_bytes(const Hv__BasisDisk *d);
 void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former);
 /*
  * Marks stored data as unread where the disk now has holes. A bitmap does not tell that an image was
- * shrunk and grown again.
+ * shrunk and grown again. False: such data reads as zeros although the image still has its clusters,
+ * so the file below has lost it.
  */
-void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from);
+bool disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from);
 
 /* The folder of a disk that is read to its end. */
 struct id disk_store_tree(struct packer *trees, const Hv__BasisDisk *d);

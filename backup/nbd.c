@@ -149,6 +149,13 @@ void nbd_find_data(struct nbd *n, size_t link, uint64_t offset, uint64_t len, ui
 	     (struct scan){offset, 0, offset + len, chunk_bytes, LIBNBD_STATE_ZERO, 0, bits});
 }
 
+void nbd_find_allocated(struct nbd *n, size_t link, uint64_t offset, uint64_t len,
+			uint32_t chunk_bytes, uint8_t *bits)
+{
+	scan(n->links[link], n->name,
+	     (struct scan){offset, 0, offset + len, chunk_bytes, LIBNBD_STATE_HOLE, 0, bits});
+}
+
 void nbd_find_changes(const struct nbd *n, const char *socket, const char *bitmap,
 		      uint32_t chunk_bytes, uint8_t *bits)
 {

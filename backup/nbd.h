@@ -39,10 +39,13 @@ static inline size_t nbd_request_max(const struct nbd *n, uint32_t chunk_bytes)
 	return n->request_bytes > chunk_bytes ? n->request_bytes : chunk_bytes;
 }
 
-/* Both set bits: bit 0 stands for the chunk at `offset`. */
+/* All set bits: bit 0 stands for the chunk at `offset`. */
 /* For each chunk that is not known to be zeros. */
 void nbd_find_data(struct nbd *n, size_t link, uint64_t offset, uint64_t len, uint32_t chunk_bytes,
 		   uint8_t *bits);
+/* For each chunk that has clusters in the image, even if those are holes in its file. */
+void nbd_find_allocated(struct nbd *n, size_t link, uint64_t offset, uint64_t len,
+			uint32_t chunk_bytes, uint8_t *bits);
 /* For each chunk of the disk that the exported dirty bitmap touches. */
 void nbd_find_changes(const struct nbd *n, const char *socket, const char *bitmap,
 		      uint32_t chunk_bytes, uint8_t *bits);

@@ -391,7 +391,8 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	if (via_copy_is_broken(&m->copy) && !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
 	if (!via_copy_is_ready(&m->copy, j, d))
-		return job_wait(j, MIGRATE_PROGRESS_MS);
+		return m->copy.source_damaged ? job_finish(j, HV_REFUSED, "%s", m->copy.why)
+					      : job_wait(j, MIGRATE_PROGRESS_MS);
 	if (!target_prepares(j, virDomainGetConnect(d), m->copy.owes, &carry) ||
 	    !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;

@@ -138,9 +138,12 @@ bool via_copy_is_ready(struct via_copy *v, struct job *j, virDomainPtr d)
 	uint32_t permille;
 
 	if (has_failed(v)) {
+		v->source_damaged = program_status(v->sender) == HV_CORRUPT;
 		take_failure(v, (uint64_t)RETRY_MS << v->failures++);
 		via_copy_stop(v, d);
 	}
+	if (v->source_damaged)
+		return false;
 	if (v->owes && v->failures == FAILURES_MAX) {
 		snprintf(v->note, sizeof(v->note), "whole disks, as the copy was of no use: %s",
 			 v->why);

@@ -19,6 +19,7 @@ struct via_copy {
 	uint64_t start_ms, give_up_ms;
 	char why[HV_TEXT_MAX / 2];	 /* of the latest failure */
 	char note[HV_TEXT_MAX / 2 + 64]; /* for the job's answer: what was sent */
+	bool source_damaged;		 /* says `why`; whole disks would replace the good copy */
 };
 
 /* Both are borrowed. */

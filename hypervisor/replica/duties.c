@@ -263,13 +263,13 @@ bool duties_make_way(struct duties *d, const char *uuid)
 
 /* ---- duties */
 
-/* The duty without the fields that a running sender can change. */
+/* The duty without the fields that a running sender can change, or does not need. */
 static ProtobufCBinaryData fixed_part(const Hv__ReplicaDuty *duty)
 {
 	Hv__ReplicaDuty fixed = *duty;
 	Hv__SendDuty send = *duty->send;
 
-	send.confirmed = false;
+	send.confirmed = send.check_source = false;
 	send.interval_s = 0;
 	send.bytes_per_s = 0;
 	fixed.send = &send;

@@ -165,7 +165,7 @@ static bool read_disks(struct reader *l, const char *socket, bool last)
 			live_mark_changes(&l->vm, d->live, d->disk->chunk_bytes,
 					  d->disk->unread.data);
 		if (d->live->incremental && !d->opened && !d->live->image)
-			disk_find_cuts(l->r->writer.repo, d->disk, &nbd);
+			find_cuts(l->r, d->disk, &nbd);
 		d->opened = true;
 		/* A disk that is left incomplete has used up the job's time. */
 		complete = complete && read_due(l, d, &nbd, deadline_us);
@@ -260,6 +260,8 @@ void read_live(struct reading *r)
 	live_look(&l.vm);
 	/* Each run that gave way has left one. */
 	live_tidy(&l.vm, l.vm.prefix);
+	LIVE_EACH (d, &l.vm)
+		need_sound_disk(r, d->top);
 	look(&l);
 	for (unsigned rounds = 0; rounds < LIVE_PASSES_MAX && bytes_left(&l, true) > little;
 	     look(&l)) {

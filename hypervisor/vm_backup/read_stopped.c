@@ -37,6 +37,7 @@ static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t c
 	struct server server;
 	Hv__BasisDisk *d;
 
+	need_sound_disk(r, disk);
 	server_start_reading(&server, r->run->run_dir, r->run->uuid, disk, bitmap);
 	d = add_disk(r, device_key(disk), server.nbd.bytes);
 	inherit_image(r, disk, d);
@@ -44,7 +45,7 @@ static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t c
 		disk_inherit(r->writer.repo, d, basis_disk(r->former, d->name));
 		nbd_find_changes(&server.nbd, server.socket, bitmap, d->chunk_bytes,
 				 d->unread.data);
-		disk_find_cuts(r->writer.repo, d, &server.nbd);
+		find_cuts(r, d, &server.nbd);
 	}
 	activity.total = 0;
 	activity.done = place * disk_unread_bytes(d);

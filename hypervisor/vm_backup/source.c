@@ -2,6 +2,7 @@
 #include "hypervisor/vm_backup/source.h"
 
 #include "hypervisor/backup/bitmap_layers.h"
+#include "hypervisor/vm_files/soundness.h"
 
 #include <string.h>
 
@@ -25,6 +26,26 @@ const char *source_obstacle(xmlNodePtr disk, bool live)
 	    (*device_source(disk) != '/' || tree_child(source, "slices")))
 		return "is no whole file or device, and is read only while the VM runs";
 	return NULL;
+}
+
+enum hv_rc source_judge(xmlNodePtr disk, bool live, char **ret_why)
+{
+	_cleanup_free_ char *path = NULL;
+	const char *what;
+
+	if (!tree_is(disk, "driver", "type", "qcow2") || *device_source(disk) != '/' ||
+	    tree_child(tree_child(disk, "source"), "slices"))
+		return HV_OK;
+	what = soundness_of_chain(device_source(disk), live, &path);
+	if (verdict_is_damage(what)) {
+		*ret_why = hv_xasprintf("disk %s is damaged: %s %s", device_key(disk), path, what);
+		return HV_CORRUPT;
+	}
+	/* QEMU still reads a file that was deleted, and that is the last chance to save its data. */
+	if (!what || live)
+		return HV_OK;
+	*ret_why = hv_xasprintf("cannot check disk %s: %s %s", device_key(disk), path, what);
+	return HV_IO;
 }
 
 /* qemu-nbd exports the bitmap of one layer, so the top layer must have all its bits. */

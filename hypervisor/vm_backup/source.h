@@ -36,6 +36,14 @@ struct source {
 bool source_has(const struct source *s, xmlNodePtr disk);
 /* Why it cannot be read, as words that follow "disk vda"; NULL: it can. */
 const char *source_obstacle(xmlNodePtr disk, bool live);
+/*
+ * May this disk replace a copy, or push out a point? HV_OK; or with *ret_why (malloc'ed) HV_CORRUPT,
+ * or HV_IO if it cannot be judged. Only qcow2 files and devices have tables that tell.
+ */
+enum hv_rc source_judge(xmlNodePtr disk, bool live, char **ret_why);
+/* What no table tells, but a comparison with the copy or the former point does. With the disk's name. */
+#define SOURCE_LOST_DATA                                                                           \
+	"disk %s is damaged: it reads zeros where it had data that the guest has not changed"
 /* For a stopped VM. `origin` is the layer in which the bitmap was made. */
 bool source_has_bitmap(xmlNodePtr disk, const char *bitmap, const char *origin);
 /* "POOL/IMAGE" if the disk is a whole raw image of Ceph; else NULL. */

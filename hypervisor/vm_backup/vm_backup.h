@@ -40,6 +40,9 @@ struct reading {
 Hv__BackupResult *read_vm(const Hv__BackupRun *run);
 /* Does this <disk> go into the point? */
 bool is_stored(const struct reading *r, xmlNodePtr disk);
+/* Both fail for a damaged disk, because its point would make retention delete a good one. */
+void need_sound_disk(const struct reading *r, xmlNodePtr disk);
+void find_cuts(struct reading *r, Hv__BasisDisk *d, struct nbd *from);
 void add_note(struct reading *r, const char *text, const char *disk);
 /* Adds a disk with everything unread. */
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);

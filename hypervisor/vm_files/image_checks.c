@@ -3,13 +3,14 @@
 #include "hypervisor/vm_files/image_checks.h"
 
 #include "base/size.h"
+#include "hypervisor/vm_files/qcow2_reach.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
 #define MERGE_FIRST "which lacks its parent's data: merge it first"
-#define TABLE_MAX (128 << 20) /* the largest that QEMU opens */
 
 void image_init(struct open_image *f, const struct foreign_image *image, uint64_t tables)
 {
@@ -60,7 +61,7 @@ uint8_t *image_read_table(struct open_image *f, uint64_t offset, uint64_t len)
 	f->table_bytes += len;
 	f->tables_left -= f->tables_left > 0;
 	/* Tables that overlap could keep the search busy for days. */
-	if (len > TABLE_MAX || f->table_bytes > f->size)
+	if (len > IMAGE_TABLE_MAX || f->table_bytes > f->size)
 		image_damaged(f, "its tables are too large");
 	table = hv_xcalloc(len + 1, 1);
 	image_peek(f, offset, table, len);
@@ -69,51 +70,16 @@ uint8_t *image_read_table(struct open_image *f, uint64_t offset, uint64_t len)
 
 /* ---- qcow2: docs/interop/qcow2.txt of QEMU */
 
-#define QCOW2_OFFSET 0x00fffffffffffe00ULL
-#define QCOW2_COMPRESSED (1ULL << 62)
-
-/* `left`: of the guest's disk, from this cluster on. Only subclusters with data must be in the file. */
-static void need_cluster(const struct open_image *f, const uint8_t *entry, unsigned bits,
-			 bool extended, uint64_t left)
+static void need_clusters(const struct open_image *f)
 {
-	uint64_t word = big_endian(entry, 8), len = 1ULL << bits;
-	unsigned shift = 62 - (bits - 8);
+	struct qcow2_reach r = qcow2_reach(f->fd, f->image->start, f->size, f->tables_left);
 
-	if (word & QCOW2_COMPRESSED) { /* the last sector may be short */
-		image_need(f, word & ((1ULL << shift) - 1) & ~(SECTOR - 1ULL),
-			   (word >> shift & ((1ULL << (bits - 8)) - 1)) * SECTOR + 1);
-		return;
-	}
-	if (extended) {
-		uint32_t present = (uint32_t)big_endian(entry + 12, 4);
-
-		len = present ? len / 32 * (32 - (unsigned)__builtin_clz(present)) : 0;
-	}
-	if (word & QCOW2_OFFSET && len && !(word & 1))
-		image_need(f, word & QCOW2_OFFSET, len < left ? len : left);
-}
-
-static void need_clusters(struct open_image *f)
-{
-	const uint8_t *h = f->header;
-	bool extended = h[7] >= 3 && h[79] & 16;
-	unsigned bits = (unsigned)big_endian(h + 20, 4), width = extended ? 16 : 8;
-	uint64_t disk = big_endian(h + 24, 8), tables = big_endian(h + 36, 4), entries;
-	_cleanup_free_ uint8_t *l1 = NULL;
-
-	if (bits < 9 || bits > 21)
-		image_damaged(f, "its cluster size is impossible");
-	entries = (1ULL << bits) / width;
-	l1 = image_read_table(f, big_endian(h + 40, 8), tables * 8);
-	for (uint64_t i = 0; i < tables && f->tables_left; i++) {
-		uint64_t offset = big_endian(l1 + i * 8, 8) & QCOW2_OFFSET;
-		_cleanup_free_ uint8_t *l2 =
-		    offset ? image_read_table(f, offset, 1ULL << bits) : NULL;
-
-		for (uint64_t k = 0; l2 && k < entries && (i * entries + k) << bits < disk; k++)
-			need_cluster(f, l2 + k * width, bits, extended,
-				     disk - ((i * entries + k) << bits));
-	}
+	errno = r.error;
+	if (r.error)
+		fail_errno("read", f->image->path);
+	image_need(f, 0, r.end);
+	if (r.fault)
+		image_damaged(f, r.fault);
 }
 
 void image_check_qcow2(struct open_image *f)

@@ -9,6 +9,7 @@
 #define VMWARE_SNAPSHOT                                                                            \
 	"the VMDK of a snapshot or linked clone, which lacks its parent's data: delete the "       \
 	"snapshots, or export the VM as an OVA"
+#define IMAGE_TABLE_MAX (128 << 20) /* the largest that QEMU opens */
 
 struct open_image {
 	const struct foreign_image *image;

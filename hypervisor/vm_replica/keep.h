@@ -19,9 +19,6 @@
 
 enum level { LEVEL_DISK, LEVEL_LAYER, LEVEL_ROUND };
 
-/* Exit statuses of `qemu-img check`. Leaks only waste space. */
-enum { CHECK_INCOMPLETE = 1, CHECK_FOUND_ERRORS, CHECK_FOUND_LEAKS };
-
 /* One sender's connection. */
 struct session {
 	int fd; /* -1: there is none */

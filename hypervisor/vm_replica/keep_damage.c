@@ -9,18 +9,16 @@
 
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/storage/image.h"
+#include "hypervisor/vm_files/soundness.h"
 #include "proto/storage_kind.h"
-#include "storage/qemu_img.h"
+#include "storage/progress.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <unistd.h>
 
-static const char missing[] = "is missing";
 static const char changed[] = "was changed or replaced by another program";
 static const char redated[] = "has another date, so another program may have changed it";
 static const char differs[] = "has other data than the VM's disk";
-static const char unreadable[] = "cannot be read"; /* may pass, and so is never stored */
 
 /* ---- stamps */
 
@@ -102,70 +100,30 @@ void damage_note_disks(const struct keeper *k)
 
 /* ---- one file */
 
-/* `bytes`: the size that the guest is to see; 0: any. */
-static const char *header_damage(const char *path, uint64_t bytes)
-{
-	const char *what = NULL;
-	struct stat st;
-	uint64_t has;
-	int fd = stat(path, &st) == 0 ? image_open(path, &st) : -1;
+struct checking {
+	struct keeper *k;
+	uint64_t reported_ms;
+};
 
-	if (fd < 0)
-		return errno == ENOENT && storage_kind_at(path) != STORAGE_KIND_DEVICE ? missing
-										       : unreadable;
-	errno = 0;
-	if (!image_size(fd, &has))
-		what = errno ? unreadable : "is empty, or no qcow2 image";
-	else if (image_is_marked(fd, IMAGE_CORRUPT))
-		what = "is marked as corrupt";
-	else if (bytes && has != bytes)
-		what = "has the wrong size";
-	close(fd);
-	return what;
+static void report_if_due(void *user)
+{
+	struct checking *c = user;
+
+	if (mono_ms() - c->reported_ms < KEEP_BEAT_MS)
+		return;
+	c->reported_ms = mono_ms();
+	keep_report(c->k);
 }
 
-/* QEMU rebuilds the refcounts of a dirty image when it next writes, so they prove nothing. */
-static bool is_dirty(const char *path)
-{
-	int fd = file_open(path);
-	bool dirty = image_is_marked(fd, IMAGE_DIRTY);
-
-	close(fd);
-	return dirty;
-}
-
-/* A check also stays incomplete for lack of memory, rights or a server. QEMU's words tell those apart. */
-static bool proves_damage(const struct program *p)
-{
-	static const char *const of_header[] = {"table offset invalid", "table too large",
-						"table is too small",
-						"does not contain a reference count table"};
-
-	for (size_t i = 0; program_status(p) == CHECK_INCOMPLETE && i < ARRAY_SIZE(of_header); i++)
-		if (strstr(program_error(p), of_header[i]))
-			return true;
-	return program_status(p) == CHECK_FOUND_ERRORS && !strstr(program_error(p), strerror(EIO));
-}
-
-/* Reads no data, but finds clusters beyond the file's end. */
 static const char *table_damage(struct keeper *k, const char *path)
 {
-	const char *driver = storage_kind_at(path) == STORAGE_KIND_DEVICE ? "host_device" : "file";
-	const char *what = header_damage(path, 0);
-	json_auto_t *node = json_pack("{ss sn s{ss ss}}", "driver", "qcow2", "backing", "file",
-				      "driver", driver, "filename", path);
-	_cleanup_free_ char *text = json_dumps(node, JSON_COMPACT), *image = NULL;
-	_cleanup_program_ struct program *p = NULL;
+	struct checking c = {k, mono_ms()};
+	const char *what;
 
-	if (what || !text || is_dirty(path))
-		return what;
-	image = hv_xasprintf("json:%s", text);
-	p = qemu_img_check(image);
-	while (!program_wait(p, KEEP_BEAT_MS))
-		keep_report(k);
-	if (!program_error(p) || program_status(p) == CHECK_FOUND_LEAKS)
-		return NULL;
-	return proves_damage(p) ? "is cut short, or has damaged tables" : unreadable;
+	progress_on_beat(report_if_due, &c);
+	what = soundness_of_image(path, false);
+	progress_on_beat(NULL, NULL);
+	return what;
 }
 
 static bool names_other_file(const char *path)
@@ -179,7 +137,7 @@ static bool names_other_file(const char *path)
 
 static const char *image_damage(const Hv__KeptCopy *copy, const Hv__KeptDisk *d, const char *path)
 {
-	const char *what = header_damage(path, copy->ahead ? 0 : d->bytes);
+	const char *what = soundness_of_header(path, copy->ahead ? 0 : d->bytes);
 
 	if (what)
 		return what;
@@ -197,7 +155,7 @@ bool damage_is_only_date(const char *what)
 static const char *small_damage(const char *path, const char *stamp)
 {
 	if (!file_exists(path))
-		return missing;
+		return verdict_missing;
 	if (*stamp)
 		return stamp_damage(path, stamp);
 	return firmware_state_is_sound(path) ? NULL : "has a wrong checksum";
@@ -241,7 +199,7 @@ const char *damage_of_file(const Hv__KeptCopy *copy, const char *path, const cha
 	for (size_t i = 0; copy && i < copy->n_small_files; i++)
 		if (strcmp(copy->small_files[i]->path, path) == 0)
 			return small_damage(now, copy->small_files[i]->stamp);
-	return is_disk && file_exists(now) ? header_damage(now, 0) : NULL;
+	return is_disk && file_exists(now) ? soundness_of_header(now, 0) : NULL;
 }
 
 /* ---- the copy */
@@ -260,9 +218,9 @@ static const char *found(const struct keeper *k, const char *path, const char *w
 		message_set(&k->copy->damage, text);
 		k->copy->in_doubt = what == redated || what == differs;
 	}
-	if (what == unreadable)
+	if (what == verdict_unreadable)
 		fail(HV_IO, "%s %s: repair its storage", path, what);
-	if (what == missing)
+	if (what == verdict_missing)
 		place_prepare(k, path); /* fails if the storage is only not mounted */
 	return what;
 }
@@ -287,7 +245,7 @@ static const char *find_in_disk(const struct keeper *k, const Hv__KeptDisk *d)
 	if (!storage_at_has(d->path, NEEDS_OPEN))
 		return found(k, d->path, image_damage(k->copy, d, d->path));
 	if (!disk_exists(d->path))
-		return found(k, d->path, missing);
+		return found(k, d->path, verdict_missing);
 	if (!*d->stamp || k->copy->lowering || !has_other_stamp(k, d))
 		return NULL;
 	return found(k, d->path,
@@ -310,7 +268,7 @@ static bool find_in_overlays(struct keeper *k, Hv__KeptDisk *d)
 		_cleanup_free_ char *path = level_path(k, d, level);
 		const char *what = file_exists(path) ? table_damage(k, path) : NULL;
 
-		if (what && (k->copy->lowering || what == unreadable))
+		if (what && (k->copy->lowering || what == verdict_unreadable))
 			return found(k, path, what);
 		if (what)
 			give_up_layer(k, d);
@@ -440,9 +398,9 @@ void damage_clear(struct keeper *k, Hv__KeptDisk *d)
 	if (!d->suspect || storage_at_has(d->path, NEEDS_OPEN))
 		return;
 	what = table_damage(k, d->path);
-	if (what == unreadable)
+	if (what == verdict_unreadable)
 		fail(HV_IO, "%s %s: repair its storage, or move it away", d->path, what);
-	if (what && what != missing && !own)
+	if (what && what != verdict_missing && !own)
 		fail(HV_CORRUPT, "%s %s: move it away, and it is copied again", d->path, what);
 	if (what || (own && leads_elsewhere(d->path))) {
 		level_delete(k, d, LEVEL_DISK);

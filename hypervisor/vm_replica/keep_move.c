@@ -8,6 +8,7 @@
 #include "hypervisor/vm_replica/keep.h"
 
 #include "base/child.h"
+#include "hypervisor/vm_files/soundness.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
 #include "storage/innermost.h"
@@ -51,14 +52,18 @@ static void delete_next(const struct work *w)
 	delete_volume(w->k, w->d->next_path);
 }
 
-/* Finds a file that was cut short meanwhile. A killed slice leaves leaks. */
+static void advance_by_beat(void *unused)
+{
+	progress_advance();
+}
+
+/* Finds a file that was cut short meanwhile. The check ends by itself if it stalls. */
 static void check_tables(const char *path)
 {
-	_cleanup_program_ struct program *p = qemu_img_check(path);
-
-	await_program(p);
-	if (program_error(p) && program_status(p) != CHECK_FOUND_LEAKS)
+	progress_on_beat(advance_by_beat, NULL);
+	if (soundness_of_image(path, false))
 		fail(HV_CORRUPT, "%s has damaged tables: check its storage", path);
+	progress_on_beat(NULL, NULL);
 }
 
 /* HV_CORRUPT: the next file is of no use. */

@@ -3,6 +3,7 @@
 #include "hypervisor/vm_replica/send.h"
 
 #include "base/clock.h"
+#include "base/progress_mark.h"
 #include "base/text.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/vm_files/volumes.h"
@@ -141,6 +142,13 @@ static struct id sum_of_files(const Hv__RoundFiles *files)
 	return id_of(sums, sizeof(sums));
 }
 
+void round_note_advance(struct sender *s)
+{
+	advances_note(&s->advances, mono_us());
+	if (s->migrates)
+		progress_mark();
+}
+
 static void note_progress(struct sender *s)
 {
 	uint64_t blocks = 0, left = 0;
@@ -182,6 +190,9 @@ void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point)
 		s->whole_us = s->begun_us;
 		s->advances = (struct advances){0};
 		s->round_bytes = s->passes = s->pass_disk = s->pass_block = 0;
+		s->send.check_source = false;
+		SEND_EACH (d, s)
+			d->checked = false;
 	}
 	note_progress(s);
 	duty_report(s);
@@ -265,7 +276,11 @@ static const char *say_hello(struct sender *s)
 
 static void while_waiting(void *sender)
 {
-	line_wait(sender, 0);
+	struct sender *s = sender;
+
+	if (s->checks) /* the check ends by itself if it stalls */
+		round_note_advance(s);
+	line_wait(s, 0);
 }
 
 void replica_send(const Hv__ReplicaRun *run, bool migrates)

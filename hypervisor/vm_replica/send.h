@@ -28,6 +28,7 @@ struct send_disk {
 	    *window; /* blocks that the keeper may have otherwise than the basis's snapshot */
 	uint64_t compare_from; /* unsent blocks from here on are sent only if they differ */
 	bool searched;	       /* by disk_search_cut() */
+	bool checked;	       /* by source_check(), in this round */
 	struct nbd *from;      /* while its blocks can be read */
 };
 
@@ -75,6 +76,8 @@ struct sender {
 	uint64_t begun_us, whole_us, reported_us;
 	const char *waits_for; /* the problem, if the wait lasts; NULL: it does not wait */
 	uint64_t waits_since_us;
+	const char *refusal; /* what is wrong with a disk of the VM; NULL: nothing */
+	bool checks;	     /* source_check() is at work */
 };
 #define SEND_EACH(d, s) for (struct send_disk *d = (s)->disks; d < (s)->disks + (s)->count; d++)
 
@@ -116,7 +119,7 @@ void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool truste
 void disk_take_changes(struct send_disk *d, const char *socket, const char *bitmap);
 /* The same for an image of Ceph, whose changes also show a cut. NULL: all is unsent anyway. */
 void disk_take_image(struct send_disk *d, const uint8_t *changes);
-/* Once after the changes, as the image may have been shrunk and grown while the VM was stopped. */
+/* Once after the changes and round_announce(), as the image may have been shrunk and grown while the VM was stopped. */
 void disk_search_cut(struct sender *s, struct send_disk *d);
 void disk_compare_from(struct sender *s, struct send_disk *d, uint64_t first);
 uint64_t unsent_bytes(const struct sender *s);
@@ -125,7 +128,18 @@ uint64_t unsent_bytes(const struct sender *s);
 /* Until the deadline (0: until a backup waits), or until the line stalls. True: nothing is unsent. */
 bool blocks_send(struct sender *s, uint64_t deadline_us);
 
+/* ---- send_source.c: a damaged disk must not reach the copy */
+/* Of a stopped VM's image as it is now; malloc'ed. */
+char *source_stamp(struct sender *s, const struct send_disk *d);
+void source_need_unchanged(struct sender *s, const struct send_disk *d);
+/* Returns only if the disk is sound. */
+void source_check(struct sender *s, struct send_disk *d);
+/* The disk has zeros where the copy has data, and nothing was written there. */
+_noreturn_ void source_refuse_loss(struct sender *s, const struct send_disk *d);
+
 /* ---- send_verify.c */
+/* For a block that is not unsent. Returns only if the disk has not lost it. */
+void verify_not_lost(struct sender *s, struct send_disk *d, uint64_t block);
 void verify_resume(struct sender *s, const Hv__RoundBasis *basis);
 /* The size of the slice for this round; 0: it has none. */
 uint64_t verify_due_blocks(const struct sender *s);
@@ -139,6 +153,8 @@ bool round_begin(struct sender *s);
 /* False: the keeper has not answered in time, so this view cannot become a point. */
 bool round_begin_again(struct sender *s, uint64_t deadline_us);
 void round_announce(struct sender *s);
+/* Tells whoever waits for the round that it makes progress. */
+void round_note_advance(struct sender *s);
 /* Before blocks that the keeper's basis and its bitmap would not account for. Does not wait. */
 void round_mark_ahead(struct sender *s, const char *bitmap);
 /* The VM's other files as they are now. */

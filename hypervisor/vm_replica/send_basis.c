@@ -183,7 +183,8 @@ void disk_take_image(struct send_disk *d, const uint8_t *changes)
 
 /*
  * Shrinking an image and growing it again (a *cut*) sets no bit, and leaves a hole up to the disk's end.
- * All blocks from the last unchanged one with data on are therefore compared.
+ * All blocks from the last unchanged one with clusters on are therefore compared. A file that was
+ * truncated under its QEMU looks alike once it has grown again, but keeps the clusters.
  */
 void disk_search_cut(struct sender *s, struct send_disk *d)
 {
@@ -199,13 +200,15 @@ void disk_search_cut(struct sender *s, struct send_disk *d)
 
 			first = at > SEARCH_BLOCKS ? at - SEARCH_BLOCKS : 0;
 			memset(data, 0, sizeof(data));
-			nbd_find_data(d->from, 0, first * BLOCK_BYTES, end - first * BLOCK_BYTES,
-				      BLOCK_BYTES, data);
+			nbd_find_allocated(d->from, 0, first * BLOCK_BYTES,
+					   end - first * BLOCK_BYTES, BLOCK_BYTES, data);
 			line_wait(s, 0);
 		}
 		at--;
-		if (bit_get(data, at - first) && !bit_get(d->unsent, at))
+		if (bit_get(data, at - first) && !bit_get(d->unsent, at)) {
+			verify_not_lost(s, d, at);
 			break;
+		}
 	}
 	disk_compare_from(s, d, at);
 }

@@ -7,7 +7,6 @@
 #include "hypervisor/vm_replica/send.h"
 
 #include "base/clock.h"
-#include "base/progress_mark.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -284,9 +283,7 @@ static bool send_range(struct work *w, const struct range *r)
 		if (r->compared)
 			w->d->compare_from = w->s->pass_block;
 		w->advanced = true;
-		advances_note(&w->s->advances, mono_us());
-		if (w->s->migrates)
-			progress_mark();
+		round_note_advance(w->s);
 		if (!line_flush(w->s, wait_until(w)) || time_is_up(w))
 			return false;
 	}

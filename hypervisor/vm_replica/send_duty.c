@@ -41,7 +41,7 @@ void duty_report(struct sender *s)
 	uint64_t now = mono_us();
 	bool stuck = s->waits_for && now - s->waits_since_us > WAIT_IS_PROBLEM_US;
 
-	s->seen.problem = (char *)(stuck ? s->waits_for : "");
+	s->seen.problem = (char *)(s->refusal ? s->refusal : stuck ? s->waits_for : "");
 	s->seen.age_ms = s->seen.whole ? (now - s->whole_us) / HV_US_PER_MS + 1 : 0;
 	s->seen.advances = s->advances.count;
 	s->reported_us = now;

@@ -4,7 +4,6 @@
 
 #include "base/child.h"
 #include "base/clock.h"
-#include "base/progress_mark.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -71,9 +70,7 @@ static void note_merging(struct sender *s)
 	if (!s->waits_for || s->guest_waits)
 		return;
 	duty_wait(s, s->waits_for);
-	advances_note(&s->advances, mono_us());
-	if (s->migrates)
-		progress_mark();
+	round_note_advance(s);
 }
 
 static void take_frame(struct sender *s, const uint8_t *payload, size_t len)

@@ -88,6 +88,8 @@ static struct view look(struct sender *s, struct live *l)
 			refuse_without_bitmap(s, d);
 		v.has_images |= now->image != NULL;
 		disk_fit(s, d, now->bytes, now->incremental);
+		if (!d->checked && (s->send.check_source || (d->unsent_count && !d->compare_from)))
+			source_check(s, d);
 		v.same_basis &= strcmp(d->layer, now->layer) == 0;
 		v.changed_bytes += now->incremental ? now->changed_bytes : 0;
 	}

@@ -8,47 +8,7 @@
 
 #include "base/clock.h"
 
-#include <fcntl.h>
-#include <inttypes.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #define FIRST_SLICE_MS 1000 /* so that a short connection saves progress, too */
-
-/* Opening makes an NFS client ask the server. A device has no date, but each run changes the serial. */
-static char *file_stamp(const struct sender *s, const struct send_disk *d)
-{
-	const char *path = device_source(d->node);
-	int fd = file_open(path);
-	struct stat st;
-
-	if (fstat(fd, &st) != 0)
-		fail_errno("read", path);
-	close(fd);
-	return hv_xasprintf("%" PRIu64 " %ju %jd %jd.%09ld", s->duty->serial, (uintmax_t)st.st_ino,
-			    (intmax_t)st.st_size, (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
-}
-
-static char *stamp_of(const struct sender *s, const struct send_disk *d)
-{
-	struct volume_facts facts;
-
-	if (!source_image(d->node))
-		return file_stamp(s, d);
-	facts = image_facts(source_image(d->node));
-	return hv_xasprintf("%" PRIu64 " %s %" PRIu64 " %" PRIu64, s->duty->serial, facts.identity,
-			    facts.bytes, facts.written_s);
-}
-
-/* The cluster knows nothing of qemu-img, and this host may hear late of a start on another one. */
-static void need_unchanged(const struct sender *s, const struct send_disk *d)
-{
-	_cleanup_free_ char *now = stamp_of(s, d);
-
-	if (strcmp(now, d->stamp) != 0)
-		fail(HV_TRY_AGAIN,
-		     "disk %s of the stopped VM has been written to, and is read again", d->name);
-}
 
 /* The basis keeps its snapshot, to which a rollback may return. So all that is sent stays in the window. */
 static void open_image(struct sender *s, struct send_disk *d, const char *bitmap, bool begun)
@@ -90,7 +50,6 @@ static void open_disk(struct sender *s, struct send_disk *d, struct server *serv
 	/* After a revert the bitmap of a lower layer lacks the blocks that are sent now. */
 	if (trusted && *d->layer)
 		message_set(&d->layer, device_source(d->node));
-	disk_search_cut(s, d);
 }
 
 static void stop_servers(struct sender *s, struct server *servers)
@@ -109,6 +68,8 @@ static void read_disks(struct sender *s, const char *bitmap)
 	for (size_t i = 0; i < s->count; i++)
 		open_disk(s, &s->disks[i], &servers[i], bitmap);
 	round_announce(s);
+	SEND_EACH (d, s)
+		disk_search_cut(s, d);
 	round_mark_ahead(s, bitmap);
 	for (uint64_t ms = FIRST_SLICE_MS; !blocks_send(s, mono_us() + ms * HV_US_PER_MS);
 	     ms = 2 * ms < LIVE_JOB_MS ? 2 * ms : LIVE_JOB_MS)
@@ -136,7 +97,7 @@ static void verify_disks(struct sender *s, const char *bitmap)
 		return;
 	}
 	SEND_EACH (d, s)
-		need_unchanged(s, d);
+		source_need_unchanged(s, d);
 	round_mark(s, bitmap, NULL);
 	/* The blocks that the repair reads need a new confirmation. */
 	fail(HV_TRY_AGAIN, "the copy differs from the VM's disks, and is compared with them");
@@ -145,7 +106,11 @@ static void verify_disks(struct sender *s, const char *bitmap)
 void send_stopped(struct sender *s, const char *bitmap)
 {
 	SEND_EACH (d, s)
-		d->stamp = stamp_of(s, d);
+		d->stamp = source_stamp(s, d);
+	/* A guest that has migrated stands still, and needs only its last writes. */
+	SEND_EACH (d, s)
+		if (!s->migrates && (s->send.check_source || !disk_was_begun(s, d)))
+			source_check(s, d);
 	read_disks(s, bitmap);
 	if (s->migrates) { /* the VM has left, and runs nowhere before its job has ended */
 		round_mark(s, bitmap, point_make(s));
@@ -162,7 +127,7 @@ void send_stopped(struct sender *s, const char *bitmap)
 		point->stopped = true;
 		point->last_round = s->send.last_round;
 		SEND_EACH (d, s)
-			need_unchanged(s, d);
+			source_need_unchanged(s, d);
 		round_mark(s, bitmap, point);
 		if (!s->seen.last_round)
 			round_await_next(s, UINT64_MAX);

@@ -2,6 +2,7 @@
 /*
  * Verifies the copy's contents, in slices at the end of rounds (doc/internals/replica.md, "Verification").
  * The keeper then has the disks as the sender sees them, so any difference is damage.
+ * It is taken for the copy's, unless the VM's disk fails its check, or has zeros in place of data.
  */
 #include "hypervisor/vm_replica/send.h"
 
@@ -47,9 +48,25 @@ uint64_t verify_due_blocks(const struct sender *s)
 	uint64_t since_s = now_s > s->verified_s ? MIN(now_s - s->verified_s, PASS_S) : 0;
 	uint64_t blocks = MAX(all * since_s / PASS_S, LEAST_BLOCKS);
 
-	if (s->migrates || !s->seen.whole || (blocks < SLICE_BLOCKS && since_s < SLICE_EVERY_S))
+	if (s->migrates || !(s->seen.whole || s->send.check_source) ||
+	    (blocks < SLICE_BLOCKS && since_s < SLICE_EVERY_S))
 		return 0;
 	return MIN(blocks, all);
+}
+
+/* The keeper gives zeros for the hash of a block that it cannot read. */
+static bool lacks_data(const Hv__RoundHashes *own, const Hv__RoundHashes *theirs, uint32_t count)
+{
+	const uint8_t *hash = theirs->hashes.data;
+
+	for (uint32_t i = 0; i < count; i++) {
+		if (!bit_get(theirs->present.data, i))
+			continue;
+		if (!bit_get(own->present.data, i) && !is_zeros(hash, HASH_BYTES))
+			return true;
+		hash += HASH_BYTES;
+	}
+	return false;
 }
 
 /* Blocks that this host cannot read are passed over: the copy may be all that is left of them. */
@@ -69,10 +86,26 @@ static enum outcome compare(struct sender *s, Hv__RoundRange *range)
 	line_forget(s);
 	if (!answer)
 		return UNANSWERED;
+	if (lacks_data(&own, answer->hashes, range->count))
+		source_refuse_loss(s, &s->disks[range->disk]);
 	return !read || (firmware_same(own.present, answer->hashes->present) &&
 			 firmware_same(own.hashes, answer->hashes->hashes))
 		   ? SAME
 		   : DIFFERENT;
+}
+
+void verify_not_lost(struct sender *s, struct send_disk *d, uint64_t block)
+{
+	Hv__RoundRange range = HV__ROUND_RANGE__INIT;
+	Hv__RoundHashes own;
+
+	range.disk = (uint32_t)(d - s->disks);
+	range.first = block;
+	range.count = 1;
+	hashes_read(d->from, &range, &own);
+	if (!own.hashes.len && compare(s, &range) == UNANSWERED)
+		fail(HV_TIMEOUT,
+		     "the copy's host does not answer: check the line, and its storage");
 }
 
 static Hv__RoundRange next_range(const struct sender *s, uint64_t most)
@@ -100,6 +133,7 @@ bool verify_slice(struct sender *s, uint64_t blocks)
 		if (outcome != UNANSWERED)
 			s->verified_s = wall_ms() / 1000;
 		if (outcome == DIFFERENT) {
+			source_check(s, &s->disks[range.disk]);
 			s->differs = s->disks[range.disk].name;
 			disk_compare_from(s, &s->disks[range.disk], 0);
 		}

@@ -160,6 +160,14 @@ def test_an_idle_vms_copy_is_verified_and_repaired(replica):
     assert replica.caught_up(since) < 2 * BLOCK
 
 
+def test_a_running_vms_damaged_disk_is_not_compared(lab, replica):
+    replica.caught_up(replica.send())
+    replica.withdraw()
+    os.truncate(replica.disk, MIB)
+    assert "is cut short" in replica.sender.report(lambda r: r["source_damaged"], replica.send(resyncs=1))["problem"]
+    subprocess.run(["qemu-img", "compare", "-U", "-f", "raw", lab.shared / "raw", replica.copy], check=True)
+
+
 def test_no_job_of_libvirt_stays_open(lab, replica):
     def while_open(step):
         wait_until(replica.has_open_job, PATIENCE, "libvirt's job")

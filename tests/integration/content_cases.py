@@ -92,6 +92,29 @@ class Contents(Case):
                 self.assertIn("leaves out disk vdb", self.vm.call("work", "BackupResult", {"skipped_disks": ["vdb"]}, xml=changed)["text"])
         self.assert_whole(point)
 
+    def make_image(self, name: str, *options: str, ending: str = "flush") -> Path:
+        image = self.vm.disks["vda"] = self.folder / name
+        subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", *options, image, "1M"], check=True)
+        subprocess.run(["qemu-io", "-c", "write -q -P 7 0 512k", "-c", "flush", "-c", ending, image])
+        return image
+
+    def test_a_damaged_layer_makes_no_point_but_a_crash_does(self) -> None:
+        base = self.make_image("base.qcow2")
+        dirty = self.make_image("dirty.qcow2", "-o", "lazy_refcounts=on", "-b", str(base), "-F", "qcow2", ending="sigraise 9")
+        with base.open("r+b") as file:      # the first entry of the L2 table, whose cluster then leaks
+            file.seek(4 << 16)
+            file.write(bytes(8))
+        self.assertEqual([subprocess.run(["qemu-img", "check", image], capture_output=True).returncode for image in (base, dirty)], [3, 2])
+        point = self.backup()
+        for image in base, dirty:
+            whole = image.read_bytes()
+            for length in 0, 4 << 16, len(whole) - (1 << 16):
+                image.write_bytes(whole[:length])
+                with self.subTest(f"{image.name} {length}"), self.fails("CORRUPT", f"vda is damaged: {image}"):
+                    self.vm.work("READ")
+            image.write_bytes(whole)
+        self.assert_whole(point)
+
     def test_the_bandwidth_holds(self) -> None:
         self.backup(noise(1, 1))
         self.vm.target["bytes_per_s"] = 100 * CHUNK

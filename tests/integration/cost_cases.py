@@ -238,6 +238,13 @@ class LedgerFaults(LargeCase):
             subprocess.run(["qemu-img", "resize", "-q", "--shrink", self.vm.disks["vda"], str(size)], check=True)
         self.assert_good(first, self.backup())
 
+    def test_data_that_the_file_has_lost_is_no_cut(self) -> None:
+        first = self.begin(8)
+        subprocess.run(["fallocate", "--punch-hole", "-o", "512K", "-l", "768K", self.vm.disks["vda"]], check=True)
+        with self.fails("CORRUPT", "reads zeros"):
+            self.vm.work("READ")
+        self.assert_good(first, self.backup(full_run=1))
+
     def test_kills_in_a_backup_that_merges(self) -> None:
         def afterwards() -> None:
             self.assert_restores(first["id"])

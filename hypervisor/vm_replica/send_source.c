@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps a damaged disk of the VM away from its copy (doc/internals/replica.md, "A damaged source"). */
+#include "hypervisor/vm_replica/send.h"
+
+#include "hypervisor/storage/image.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+#define REST_US (600 * HV_US_PER_S) /* a new sender would read all tables again */
+#define LOOK_US (2 * HV_US_PER_S)
+#define COPY_STAYS ". The copy stays as it is: "
+
+/* The keeper drops no whole round for a closed line, and can fail over. */
+static void report_refusal(struct sender *s, const char *why)
+{
+	if (s->open_job)
+		live_end(steal_ptr(s->open_job));
+	channel_close(&s->line.channel);
+	s->refusal = why;
+	s->seen.source_damaged = true;
+	s->seen.read = false;
+	duty_report(s);
+}
+
+/* ---- stamps */
+
+/* Opening makes an NFS client ask the server. A device has no date, but each run changes the serial. */
+static char *file_stamp(struct sender *s, const struct send_disk *d)
+{
+	const char *path = device_source(d->node);
+	struct stat st;
+	int fd = stat(path, &st) == 0 ? image_open(path, &st) : -1;
+
+	if (fd < 0 || fstat(fd, &st) != 0) {
+		report_refusal(s, hv_xasprintf("cannot read %s: %s", path, strerror(errno)));
+		fail(HV_IO, "%s", s->refusal);
+	}
+	close(fd);
+	return hv_xasprintf("%" PRIu64 " %ju %jd %jd.%09ld", s->duty->serial, (uintmax_t)st.st_ino,
+			    (intmax_t)st.st_size, (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
+}
+
+char *source_stamp(struct sender *s, const struct send_disk *d)
+{
+	struct volume_facts facts;
+
+	if (!source_image(d->node))
+		return file_stamp(s, d);
+	facts = image_facts(source_image(d->node));
+	return hv_xasprintf("%" PRIu64 " %s %" PRIu64 " %" PRIu64, s->duty->serial, facts.identity,
+			    facts.bytes, facts.written_s);
+}
+
+/* The cluster knows nothing of qemu-img, and this host may hear late of a start on another one. */
+void source_need_unchanged(struct sender *s, const struct send_disk *d)
+{
+	_cleanup_free_ char *now = source_stamp(s, d);
+
+	if (strcmp(now, d->stamp) != 0)
+		fail(HV_TRY_AGAIN,
+		     "disk %s of the stopped VM has been written to, and is read again", d->name);
+}
+
+/* ---- damage */
+
+static _noreturn_ void refuse(struct sender *s, const struct send_disk *d, enum hv_rc rc,
+			      const char *why)
+{
+	uint64_t until_us = rc == HV_CORRUPT && !s->migrates ? mono_us() + REST_US : 0;
+
+	if (d->stamp) /* an image that is being written to may only look damaged */
+		source_need_unchanged(s, d);
+	report_refusal(s, why);
+	while (mono_us() < until_us) {
+		line_wait(s, mono_us() + LOOK_US);
+		if (d->stamp)
+			source_need_unchanged(s, d);
+	}
+	fail(rc, "%s", why);
+}
+
+void source_check(struct sender *s, struct send_disk *d)
+{
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc;
+
+	s->checks = true;
+	rc = source_judge(d->node, s->send.live, &why);
+	s->checks = false;
+	d->checked = true;
+	if (rc != HV_OK)
+		refuse(s, d, rc,
+		       hv_xasprintf("%s" COPY_STAYS "fail over, or repair the disk", why));
+}
+
+void source_refuse_loss(struct sender *s, const struct send_disk *d)
+{
+	refuse(s, d, HV_CORRUPT,
+	       hv_xasprintf(SOURCE_LOST_DATA COPY_STAYS
+			    "fail over, or overwrite it with 'hvcluster replica resync %s'",
+			    d->name, s->duty->name));
+}
