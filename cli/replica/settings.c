@@ -194,6 +194,20 @@ enum hv_rc replica_send_tag(struct cli *cli, Hv__Command *command, char **tag, c
 	    cli, command, &(struct request_words){subject, done, "hvcluster tag list", NULL, NULL});
 }
 
+static enum hv_rc check_damage(struct cli *cli, const char *vm, const char *hint)
+{
+	_cleanup_response_ Hv__ControlResponse *list = NULL;
+	enum hv_rc rc = replicas_ask(cli, NULL, &list);
+	const Hv__ReplicaInfo *r = rc == HV_OK ? replica_named(list->replica_list, vm) : NULL;
+
+	if (!r || !r->source_damaged || !replica_is_on_host(r) ||
+	    !(r->whole || r->in_doubt || *r->former_host))
+		return rc;
+	return cli_fail(cli, HV_REFUSED, hint,
+			"the copy of VM '%s' may be all that is left: its own disks are damaged",
+			vm);
+}
+
 /* The brain refuses for a host that is away. A host of an older release cannot be asked. */
 static enum hv_rc check_own_disks(struct cli *cli, const char *vm)
 {
@@ -205,7 +219,7 @@ static enum hv_rc check_own_disks(struct cli *cli, const char *vm)
 	const Hv__LocalDisks *disks = rc == HV_OK ? replies.at[0].body : NULL;
 
 	if (disks ? !*disks->missing : !replies.count || (rc != HV_IO && rc != HV_TIMEOUT))
-		return HV_OK;
+		return disks ? check_damage(cli, vm, hint) : HV_OK;
 	return cli_fail(cli, HV_REFUSED, hint,
 			"the copy of VM '%s' may be all that is left: %s%s %s", vm,
 			replies.at[0].node, disks ? " lacks" : ":",

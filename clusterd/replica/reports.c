@@ -117,6 +117,7 @@ static void add_seen(Hv__ReplicaReport *report, const struct duty *duty,
 		*seen->copied_disks = 0;
 	if (strlen(seen->lacking_disks) > REPLICA_DISKS_TEXT_MAX)
 		seen->lacking_disks[REPLICA_DISKS_TEXT_MAX] = 0;
+	seen->source_damaged &= gate_open(m->c, GATE_LAST_COPY);
 	seen->no_room = gate_open(m->c, GATE_NEW_COPY) && strstr(seen->problem, NO_ROOM_ADVICE);
 	set_problem(seen, text ? text : seen->problem);
 	message_set(&seen->xml, ""); /* an event has no room for it twice */

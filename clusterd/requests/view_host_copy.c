@@ -7,7 +7,6 @@
 #include "resource/placement/copy_host.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/replica_host.h"
-#include "resource/placement/storage.h"
 #include "resource/state/copy_doubt.h"
 
 bool view_copy_has_old_disks(const struct vm *vm)
@@ -18,15 +17,14 @@ bool view_copy_has_old_disks(const struct vm *vm)
 	return false;
 }
 
-/* Hosts report a missing file only in words. */
+/* Older hosts, and a failed start, report a missing file only in words. */
 bool view_copy_is_way_out(const struct cluster *c, const struct vm *vm)
 {
 	const struct host_copy *k = vm->copy;
 	const struct node *n =
 	    k && k->rounds.whole && k->phase == COPY_KEPT && !vm->node ? local_host(c, vm) : NULL;
-	const struct vm disks = {.storage = (char *[]){(char *)local_place(c, vm)}, .n_storage = 1};
 
-	return n && (storage_lacking(c, &disks, n, NULL) ||
+	return n && (local_storage_is_lacking(c, vm, n) || k->rounds.source_damaged ||
 		     (k->rounds.problem && !k->rounds.refusal &&
 		      strstr(k->rounds.problem, "cannot read /")) ||
 		     (vm->reason.text && strstr(vm->reason.text, "Cannot access storage file")));
@@ -86,6 +84,10 @@ static char *remedy(const struct view *v, const struct vm *vm, bool automatic)
 	if (view_copy_is_way_out(v->c, vm))
 		return hv_xasprintf("repair its storage on %s; or hvcluster replica failover %s",
 				    view_node_name(v, k->source), vm->name);
+	if (vm->node && k->rounds.source_damaged && copy_is_way_out(v->c, vm))
+		return hv_xasprintf(
+		    "hvcluster vm stop %s --force, then hvcluster replica failover %s", vm->name,
+		    vm->name);
 	if (k->host && k->rounds.settings.paused)
 		return hv_xasprintf("hvcluster replica resume %s", vm->name);
 	if (view_copy_has_old_disks(vm))

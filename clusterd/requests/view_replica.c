@@ -56,7 +56,7 @@ static enum standing standing_of(const struct view *v, const struct vm *vm)
 		return PAUSED;
 	if (!r->whole)
 		return FIRST_COPY;
-	return replica_is_behind(v->c, r, v->now_us) ? BEHIND : GOOD;
+	return r->source_damaged || replica_is_behind(v->c, r, v->now_us) ? BEHIND : GOOD;
 }
 
 /* Why no round is made; NULL: no cause is known. */
@@ -187,6 +187,7 @@ Hv__ReplicaInfo *view_replica_info(const struct view *v, const struct vm *vm)
 	i->state = view_str(state_names[standing]);
 	i->whole = r->whole;
 	i->in_doubt = r->in_doubt;
+	i->source_damaged = r->source_damaged;
 	if (copy_has_round(r)) {
 		i->behind_ms = replica_age_ms(v->c, r, v->now_us);
 		i->point_wall_ms = r->age_wall_ms > r->age_ms ? r->age_wall_ms - r->age_ms : 0;

@@ -60,7 +60,9 @@
 	/* X */ X(HALF_REVERTED, DISKS, half_reverted, "is partly reverted on Ceph", \
 		  vm->snapshots.half_reverted) \
 	/* Y */ X(SNAPSHOTS, DISKS, snapshots, "has snapshots, and is managed", \
-		  vm->snapshots.n_files && vm->managed)
+		  vm->snapshots.n_files && vm->managed) \
+	/* Z */ X(LAST_COPY, DISKS, last_copy, "has damaged or unreachable disks, and a usable copy on a host", \
+		  copy_is_way_out(c, vm))
 
 /*
  * An effect has a cell for each condition:
@@ -75,43 +77,43 @@
  */
 #define CONFLICT_BLANKS 4 /* in a row, for the eye */
 #define EFFECT_LIST(X) \
-	/*                 ABC DEFGH IJKLMN OPQR STUVWXY */ \
-	X(START,          "?.. ..xxx x..... .?xx ..x..?.", "start") \
-	X(START_ON,       "x?? ..xxx x..... .?xx ..x..?.", "start on a named host") \
-	X(STOP,           "... ..... ...... .?xx .......", "stop") \
-	X(CONTROL,        "... ..... ...... .xxx .......", "pause, resume, reset or reboot") \
-	X(SAVE,           "... ..... ...... xxxx .......", "save") \
-	X(MIGRATE,        "... ..... ...... llll ......?", "migrate") \
-	X(CARRY,          "x.. ..xxx x..... xxxx x?.xxx?", "migrate while stopped") \
-	X(LOCK,           "g.. ..xxx x..... xx.? .......", "lock") \
-	X(SET,            "... ...x. x..... .... .......", "set attributes") \
-	X(MANAGE,         "... ...x. x..... ll.. .......", "managed=on") \
-	X(UNMANAGE,       "g.. .xxxx x..... ll.. ..x....", "managed=off") \
-	X(CHOOSE_DISKS,   "... ..xx. ..x... .... ..x....", "choose overlays") \
-	X(BACK_UP,        "?.. ..xx. ...x.. l?ll .?...?.", "back up") \
-	X(EXPORT,         "x.. ..xx. ...x.. xxxx xx.xxx.", "export") \
-	X(CLONE,          "x.. ..xx. ...x.. xxxx xx.llx.", "clone") \
-	X(CLONE_SHARED,   "x.. ..xx. ...x.. xxxx ?x.llx.", "clone live or from a snapshot") \
-	X(CLONE_TEMPLATE, "x.. ..xx. ...x.. xxxx .x...x.", "clone as a template") \
-	X(REDEFINE,       "x.. ..xxx x..... xxxx x..xxx.", "rename or change hardware") \
-	X(CHANGE_DISKS,   "x?. ..xxx x..... xxxx x.xxxx.", "edit, add or remove disks") \
-	X(DELETE_FILE,    "x.. ..xxx x..... xxxx xl?xxx?", "delete a removed file") \
-	X(GROW,           "x.. ..xxx x..... xxxx xlxxxx.", "grow a disk") \
-	X(MOVE_DISKS,     "xo. ..xxx x..... xxxx xlxxxx?", "move disks") \
-	X(SNAPSHOT,       "xo. ..xxx x..... xxxx xxxx.x.", "take a snapshot") \
-	X(REVERT,         "xo. ..xxx x..... xxxx xxxx...", "revert") \
-	X(MERGE,          "xo. ..xx. ..x... xxxx xxxx...", "delete or merge snapshots") \
-	X(DISCARD,        "x.. ..xx. ..x... xxxx ..xxxx.", "discard saved memory") \
-	X(RESTORE,        "x.. ..xxx x..... .xxx x.xxx.?", "restore in place") \
-	X(RESTORE_PART,   "x.. ..xxx x..... ?xxx x.xxxx?", "restore single disks") \
-	X(TEMPLATE,       "xx. llxxx x....l xxxx xl.xxxl", "make a template") \
-	X(UNTEMPLATE,     "xx. ..xxx x..... xxxx x.?xxx.", "undo a template") \
-	X(REPLICATE,      ".xx .llll l...?l ??l? .?x..?.", "replicate to a site") \
-	X(COPY,           "ll. lllll l..... llll .?x...p", "replicate to a host") \
-	X(BECOME_COPY,    "... ..??? ?..... xxxx x?...x.", "hand over or discard") \
-	X(REMOVE,         ".xx .xxxx .x..x. ll.l l..xx.l", "remove") \
-	X(DELETE,         "xxx .xxxx .x..x. .xxx ..?xx.l", "remove with disks") \
-	X(ABANDON,        "xxx .xxxx .x..x. .xxx x.xxxx.", "abandon a restore")
+	/*                 ABC DEFGH IJKLMN OPQR STUVWXYZ */ \
+	X(START,          "?.. ..xxx x..... .?xx ..x..?..", "start") \
+	X(START_ON,       "x?? ..xxx x..... .?xx ..x..?..", "start on a named host") \
+	X(STOP,           "... ..... ...... .?xx ........", "stop") \
+	X(CONTROL,        "... ..... ...... .xxx ........", "pause, resume, reset or reboot") \
+	X(SAVE,           "... ..... ...... xxxx ........", "save") \
+	X(MIGRATE,        "... ..... ...... llll ......??", "migrate") \
+	X(CARRY,          "x.. ..xxx x..... xxxx x?.xxx??", "migrate while stopped") \
+	X(LOCK,           "g.. ..xxx x..... xx.? ........", "lock") \
+	X(SET,            "... ...x. x..... .... ........", "set attributes") \
+	X(MANAGE,         "... ...x. x..... ll.. ........", "managed=on") \
+	X(UNMANAGE,       "g.. .xxxx x..... ll.. ..x.....", "managed=off") \
+	X(CHOOSE_DISKS,   "... ..xx. ..x... .... ..x.....", "choose overlays") \
+	X(BACK_UP,        "?.. ..xx. ...x.. l?ll .?...?..", "back up") \
+	X(EXPORT,         "x.. ..xx. ...x.. xxxx xx.xxx..", "export") \
+	X(CLONE,          "x.. ..xx. ...x.. xxxx xx.llx..", "clone") \
+	X(CLONE_SHARED,   "x.. ..xx. ...x.. xxxx ?x.llx..", "clone live or from a snapshot") \
+	X(CLONE_TEMPLATE, "x.. ..xx. ...x.. xxxx .x...x..", "clone as a template") \
+	X(REDEFINE,       "x.. ..xxx x..... xxxx x..xxx..", "rename or change hardware") \
+	X(CHANGE_DISKS,   "x?. ..xxx x..... xxxx x.xxxx.x", "edit, add or remove disks") \
+	X(DELETE_FILE,    "x.. ..xxx x..... xxxx xl?xxx?.", "delete a removed file") \
+	X(GROW,           "x.. ..xxx x..... xxxx xlxxxx.x", "grow a disk") \
+	X(MOVE_DISKS,     "xo. ..xxx x..... xxxx xlxxxx?x", "move disks") \
+	X(SNAPSHOT,       "xo. ..xxx x..... xxxx xxxx.x..", "take a snapshot") \
+	X(REVERT,         "xo. ..xxx x..... xxxx xxxx...x", "revert") \
+	X(MERGE,          "xo. ..xx. ..x... xxxx xxxx...x", "delete or merge snapshots") \
+	X(DISCARD,        "x.. ..xx. ..x... xxxx ..xxxx..", "discard saved memory") \
+	X(RESTORE,        "x.. ..xxx x..... .xxx x.xxx.?x", "restore in place") \
+	X(RESTORE_PART,   "x.. ..xxx x..... ?xxx x.xxxx?x", "restore single disks") \
+	X(TEMPLATE,       "xx. llxxx x....l xxxx xl.xxxl.", "make a template") \
+	X(UNTEMPLATE,     "xx. ..xxx x..... xxxx x.?xxx..", "undo a template") \
+	X(REPLICATE,      ".xx .llll l...?l ??l? .?x..?..", "replicate to a site") \
+	X(COPY,           "ll. lllll l..... llll .?x...p.", "replicate to a host") \
+	X(BECOME_COPY,    "... ..??? ?..... xxxx x?...x..", "hand over or discard") \
+	X(REMOVE,         ".xx .xxxx .x..x. ll.l l..xx.l.", "remove") \
+	X(DELETE,         "xxx .xxxx .x..x. .xxx ..?xx.l.", "remove with disks") \
+	X(ABANDON,        "xxx .xxxx .x..x. .xxx x.xxxx..", "abandon a restore")
 /* clang-format on */
 
 #endif

@@ -209,6 +209,11 @@ static struct answer refuse_snapshots(const struct conflict *k)
 			 k->effects & DOES(COPY) ? ", which a copy on a host would lack" : "");
 }
 
+static struct answer refuse_last_copy(const struct conflict *k)
+{
+	return answer_last_copy(k->c, k->vm);
+}
+
 /* ---- the table */
 
 static const struct {

@@ -207,6 +207,30 @@ bool copy_source_is_off(const struct cluster *c, const struct host_copy *k)
 	return !source || source->state == NODE_OFFLINE;
 }
 
+const char *copy_why_last(const struct cluster *c, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+	const struct node *source;
+
+	if (!vm_copy_host(vm) || !gate_open(c, GATE_LAST_COPY) ||
+	    !(copy_may_be_whole(k) || k->rounds.in_doubt))
+		return NULL;
+	source = cluster_node(c, k->source);
+	if (vm->node ? !node_is_member(source) : !node_reachable(source))
+		return "its host does not answer";
+	if (k->rounds.source_damaged)
+		return "its own disks are damaged or unreadable";
+	if (!vm->node && local_storage_is_lacking(c, vm, source))
+		return "its host lacks its storage";
+	return NULL;
+}
+
+bool copy_is_way_out(const struct cluster *c, const struct vm *vm)
+{
+	return copy_why_last(c, vm) && node_reachable(cluster_node(c, vm->copy->host)) &&
+	       (copy_has_round(&vm->copy->rounds) || copy_is_unchecked(vm->copy));
+}
+
 bool copy_is_needed(const struct cluster *c, const struct vm *vm)
 {
 	if (!vm_copy_host(vm) || vm->node || vm->intent != INTENT_STARTED || vm->state == VM_FROZEN)

@@ -88,6 +88,9 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 		return "only a live migration takes its local disks along";
 	if (vm->snapshots.n_files && !gate_open(c, GATE_CARRY_LAYERS))
 		return "its local disks have snapshots, which cannot move: delete them first";
+	if (copy_is_way_out(c, vm) && vm->copy->rounds.source_damaged)
+		return "its disks are damaged, and would replace its copy: see 'hvcluster replica "
+		       "list'";
 	if (drop && (drop->deadline_us || drop->attempt > 1))
 		return "a former copy of its disks cannot be deleted there: see 'hvcluster events'";
 	if ((copy_chores(vm, n->id) & CHORES_OF_LEAVING) && copy_holder(vm, n->id)->problem)
@@ -95,6 +98,14 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 	if (local_shares_folder(c, vm, fitness_disk_host(vm), n->id))
 		return "its local storage is in fact shared: add the storage again without --local";
 	return NULL;
+}
+
+bool local_storage_is_lacking(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	char *place = (char *)local_place(c, vm);
+	const struct vm disks = {.storage = &place, .n_storage = 1};
+
+	return place && storage_lacking(c, &disks, n, NULL);
 }
 
 bool local_move_is_wanted(const struct cluster *c, const struct vm *vm, const struct node *n)

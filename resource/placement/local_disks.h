@@ -13,6 +13,8 @@
 
 /* The VM's first place on local storage, media aside; NULL: none. */
 const char *local_place(const struct cluster *c, const struct vm *vm);
+/* Is that place unusable on this host? */
+bool local_storage_is_lacking(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* All such places, also those of media if there is another. Borrowed. Returns their number. */
 size_t local_places(const struct cluster *c, const struct vm *vm, char *ret[HV_MAX_VM_STORAGE]);
 /* The host with the VM's local files. NULL: there is no VM, no such file, or the host is not online. */

@@ -156,6 +156,7 @@ static const struct {
     {"vm", "heartbeat ok", ALWAYS},
     {"vm", "caught up", ALWAYS},
     {"vm", "whole again", ALWAYS},
+    {"vm", "source sound", ALWAYS},
     {"vm", "taken over", ALWAYS},
     {"peer-site", "connected", ALWAYS},
     {"node", "offline", ALWAYS},

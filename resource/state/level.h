@@ -132,6 +132,7 @@
 	X(COPY_LAYERS, 18, "snapshots and thin clones with a copy on a host")                      \
 	X(LOSS_DRIFT, 17, "a fast clock does not shrink the loss of a copy on a host")             \
 	X(COPY_DAMAGE, 18, "a damaged copy is reported")                                           \
+	X(LAST_COPY, 19, "a copy is kept while the VM's own disks are damaged or away")            \
 	X(CONFLICTS, 18, "a VM that fails over to its copy stays managed and unlocked")            \
 	X(TEST_NAMED, 18, "the disks of a test failover are named after its VM's UUID")            \
 	X(LAST_ROUND, 18, "an orderly shutdown loses no writes of a VM with a copy")               \

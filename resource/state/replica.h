@@ -178,6 +178,8 @@ struct vm_replica {
 	bool whole;
 	char *damage;  /* why it is no longer whole; NULL: it is, or never was */
 	bool in_doubt; /* copy_doubt.h */
+	/* Since its latest whole round, the sender has found a disk of the VM damaged or unreadable. */
+	bool source_damaged;
 	uint64_t age_ms, age_us, age_wall_ms; /* its age at that cluster time and date */
 	uint64_t whole_s;		      /* as in KeepDuty; 0: it was not whole then */
 	uint32_t permille;

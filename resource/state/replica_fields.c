@@ -192,6 +192,7 @@ static const struct field vm_replica_fields[] = {
 	TEXT(1964, lacking_disks),
 	NUMBER(1965, has_all_writes),
 	NUMBER(1966, awaited_us),
+	NUMBER(3000, source_damaged),
 };
 TABLE(vm_replica, "a VM's replica is damaged");
 #undef OF

@@ -301,6 +301,21 @@ def test_old_disks_and_copies_stay_while_something_needs_them(lab, cluster):
 
 
 @pytest.mark.hosts(2)
+def test_the_copy_of_a_damaged_disk_is_kept_and_takes_over(lab, cluster):
+    db = replicated(cluster)
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    wait_replica(cluster, loss_ms=0)
+    lab.exec("host1", "truncate", "-s", "256K", db.disks[0])
+    wait_replica(cluster, state="decide", source_damaged=True, whole=True)
+    refused(cluster, "all that is left", "replica", "remove", "db")
+    refused(cluster, "would replace its copy", "vm", "migrate", "db", "host2")
+    cluster.run("replica", "failover", "db", "--yes", "--wait")
+    cluster.run("vm", "start", "db", "--wait")
+    assert db.check() == "host2"
+    wait_replica(cluster, state="ok", source_damaged=False)
+
+
+@pytest.mark.hosts(2)
 def test_the_copy_of_a_lost_disk_is_offered_and_not_removed(lab, cluster):
     db = replicated(cluster)
     cluster.run("vm", "stop", "db", "--force", "--wait")

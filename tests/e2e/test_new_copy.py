@@ -42,8 +42,12 @@ def test_a_restore_leaves_old_disks_on_the_dead_host(lab, cluster):
     db = replicated(cluster)
     Backups(cluster).take("db")
     cut(cluster, "host1")
-    said = cluster.run("vm", "restore", "db", "--replace", "--yes", "--start", "--wait").stdout
-    assert "host1 does not answer" in said
+    restore = "vm", "restore", "db", "--replace", "--yes", "--start", "--wait"
+    refused(cluster, "all that is left", *restore)
+    [copy] = on_host(lab, "host2", OWN).glob("replica-*/vda.qcow2")
+    copy.write_bytes(b"")
+    wait_replica(cluster, whole=False)
+    assert "host1 does not answer" in cluster.run(*restore).stdout
     discard = "replica", "discard", "db", "--yes", "--wait"
     refused(cluster, "no host that is online", *discard)
     bring_back(cluster, "host1")

@@ -404,8 +404,14 @@ static hv_op_id ask_restore(void)
 	cmd.vm_task = &task;
 	command(w, &cmd);
 	free(task.data.data);
-	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
 	return w->op;
+}
+
+static void finish_restore(hv_op_id id)
+{
+	for (int i = 0; i < 10 && running(w, OP_TASK_STEP, 0); i++)
+		result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, ABSENT, "");
+	cr_assert(!DB->task && op(w, id)->text);
 }
 
 static void restore_without_host1(const char *remedy)
@@ -414,9 +420,8 @@ static void restore_without_host1(const char *remedy)
 
 	lose_host1(1000);
 	id = ask_restore();
-	for (int i = 0; i < 10 && running(w, OP_TASK_STEP, 0); i++)
-		result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, ABSENT, "");
-	cr_assert(!DB->task && op(w, id)->text);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	finish_restore(id);
 	cr_assert(strstr(op(w, id)->text, "host1") && strstr(op(w, id)->text, remedy), "%s",
 		  op(w, id)->text);
 }
@@ -439,6 +444,85 @@ Test(new_copy, a_restore_makes_old_disks_of_a_dead_hosts_files)
 Test(new_copy, a_restore_without_a_copy_names_the_dead_host)
 {
 	restore_without_host1("delete them there");
+}
+
+/* ---- the copy is all that is left */
+
+Test(new_copy, a_restore_waits_for_the_failover_from_a_dead_host)
+{
+	replicate("db", 0);
+	lose_host1(1000);
+	vm_stop(w, "db", true);
+	ask_restore();
+	assert_refused("all that is left");
+	fail_over();
+	answers("db", 3);
+	answers("db", 3);
+	ask_restore();
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+Test(new_copy, a_restore_pauses_the_rounds_to_a_copy_that_is_away_too)
+{
+	hv_op_id id;
+
+	begin_with(5, 19);
+	replicate("db", 0);
+	remain("245");
+	id = ask_restore();
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	finish_restore(id);
+	cr_assert(strstr(op(w, id)->text, "replica resume"));
+	tick(w, REPLACE_MS);
+	returns(3, "2345");
+	cr_assert(DB->copy->host == 3 && !copy_chores(DB, 3) && !DB->copy->rounds.sender);
+}
+
+static void sender_says(bool damaged)
+{
+	Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
+	Hv__ReplicaReport body = HV__REPLICA_REPORT__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	seen.uuid = (char *)uuid_of("db");
+	seen.serial = DB->copy->rounds.serial;
+	seen.whole = true;
+	seen.source_damaged = damaged;
+	seen.problem = damaged ? "disk vda is damaged" : "";
+	body.n_vms = 1;
+	body.vms = (Hv__ReplicaSeen *[]){&seen};
+	ev.body_case = HV__EVENT__BODY_REPLICA_REPORT;
+	ev.replica_report = &body;
+	step(w, &ev, 1);
+}
+
+Test(new_copy, damaged_disks_replace_no_copy_until_a_round_is_whole)
+{
+	replicate("db", 0);
+	sender_says(true);
+	vm_migrate(w, "db", "host3");
+	cr_assert(w->rc != HV_OK && strstr(w->text, "would replace its copy"), "%s", w->text);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	ask_restore();
+	assert_refused("all that is left");
+	move_to("host2");
+	assert_refused("all that is left");
+	sender_says(false);
+	move_to("host2");
+	cr_assert_eq(DB->copy->host, 2);
+	answers("db", 2);
+	sender_says(true);
+	cr_assert(DB->copy->host == 3 && !copy_chores(DB, 3));
+}
+
+Test(new_copy, level_18_knows_no_damaged_source)
+{
+	begin_with(3, 18);
+	replicate("db", 0);
+	sender_says(true);
+	move_to("host2");
+	cr_assert(!DB->copy->rounds.source_damaged && DB->copy->host == 2);
 }
 
 /* ---- room in a failover */

@@ -52,6 +52,17 @@ static void join_op(struct cluster *c, struct vm *vm, struct operation *op)
 	vm_touch(c, vm);
 }
 
+struct answer answer_last_copy(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "%shvcluster replica failover %s first; 'vm restore --as NAME' leaves the copy alone",
+	    vm->node ? "stop the VM, and run " : "", vm->name);
+
+	return answer_no(HV_REFUSED, hint,
+			 "the copy on %s may be all that is left of VM '%s', because %s",
+			 node_name(c, vm->copy->host), vm->name, copy_why_last(c, vm));
+}
+
 /* ---- add, set and remove */
 
 const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd *cmd)
@@ -176,6 +187,8 @@ struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__Re
 		return answer_no(
 		    HV_REFUSED, LIST,
 		    "VM '%s' cannot be sent: its replica is paused, or its host is away", vm->name);
+	if (n->id != k->former.host && copy_is_way_out(c, vm))
+		return answer_last_copy(c, vm);
 	a = check_host(c, vm, n);
 	if (a.rc == HV_OK)
 		new_copy_begin(c, vm, n->id, NEW_COPY_SENT, cause);

@@ -245,5 +245,7 @@ bool copy_seen_is_awaited(const struct vm *vm, hv_node_id node, const Hv__Replic
 		return seen->closed || seen->whole != k->rounds.whole ||
 		       seen->in_doubt != k->rounds.in_doubt ||
 		       seen->round_serial != k->round_serial;
+	if (seen->source_damaged && !k->rounds.source_damaged)
+		return true;
 	return !vm->node && (seen->read != k->rounds.confirmed || seen->no_overlays);
 }

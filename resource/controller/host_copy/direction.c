@@ -69,6 +69,7 @@ void copy_cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint3
 void copy_set_source(struct cluster *c, struct vm *vm, hv_node_id node)
 {
 	vm->copy->source = node;
+	vm->copy->rounds.source_damaged = false;
 	copy_cancel_chores(c, vm, node, CHORES_OF_LEAVING | CHORE_INHERIT);
 	vm_touch(c, vm);
 }
@@ -112,6 +113,24 @@ void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores)
 		k->rounds.whole_s = replica_date_s(&k->rounds);
 }
 
+void copy_turn_keeping(struct cluster *c, struct vm *vm, uint32_t chores)
+{
+	struct former_copy kept = copy_worth_keeping(vm->copy);
+
+	copy_turn(c, vm, chores);
+	copy_cancel_chores(c, vm, kept.host, CHORE_DROP);
+	vm->copy->former = kept;
+}
+
+/* The VM has got other disks on its copy's host, as by a restore. See copy_pause_if_last(). */
+static void turn_past_copy(struct cluster *c, struct vm *vm)
+{
+	if (vm->copy->rounds.settings.paused && copy_why_last(c, vm))
+		copy_turn_keeping(c, vm, CHORE_SET_ASIDE);
+	else
+		copy_turn(c, vm, CHORE_SET_ASIDE);
+}
+
 void copy_to_third_host(struct cluster *c, struct vm *vm, hv_node_id node)
 {
 	hv_node_id dead = vm->copy->source;
@@ -125,6 +144,17 @@ void copy_to_third_host(struct cluster *c, struct vm *vm, hv_node_id node)
 		copy_holder(vm, dead)->term = c->index;
 }
 
+bool copy_pause_if_last(struct cluster *c, struct vm *vm)
+{
+	if (!copy_why_last(c, vm))
+		return false;
+	vm->copy->rounds.settings.paused = true;
+	vm_touch(c, vm);
+	journal(c, SEV_WARNING, "vm", vm->name, "replica", "paused",
+		"the copy may be all that is left of the state before the restore");
+	return true;
+}
+
 /* The definition no longer names the replaced files, so their host learns of them as of snapshots' files. */
 bool copy_restored(struct cluster *c, struct vm *vm, char **files, size_t count)
 {
@@ -136,7 +166,7 @@ bool copy_restored(struct cluster *c, struct vm *vm, char **files, size_t count)
 	    now == dead->id || c->sites.still || count > SNAPSHOT_FILES_MAX)
 		return false;
 	if (now == vm->copy->host)
-		copy_turn(c, vm, CHORE_SET_ASIDE);
+		turn_past_copy(c, vm);
 	else
 		copy_to_third_host(c, vm, now);
 	h = copy_holder(vm, dead->id);
@@ -170,7 +200,7 @@ void copy_end(struct cluster *c, struct vm *vm, enum severity severity, const ch
 	new_copy_end(c, vm);
 	copy_drop(c, vm, k->host);
 	copy_begin_term(c, vm, 0);
-	k->rounds.late = false;
+	k->rounds.late = k->rounds.source_damaged = false;
 	journal(c, severity, "vm", vm->name, "replica", "ended", cause);
 }
 
@@ -188,7 +218,7 @@ void copy_follow(struct cluster *c, struct vm *vm)
 	if (k->phase == COPY_CLOSING || vm->state == VM_STARTING || !now || now == k->source)
 		return;
 	if (now == k->host)
-		copy_turn(c, vm, CHORE_SET_ASIDE);
+		turn_past_copy(c, vm);
 	else
 		copy_set_source(c, vm, now);
 }

@@ -22,8 +22,12 @@ void copy_set_source(struct cluster *c, struct vm *vm, hv_node_id node);
 void copy_begin_term(struct cluster *c, struct vm *vm, hv_node_id host);
 /* The two hosts change parts. `chores` are for the former source. */
 void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores);
+/* The same for a VM that goes on with other disks there: no copy is deleted. */
+void copy_turn_keeping(struct cluster *c, struct vm *vm, uint32_t chores);
 /* The VM goes on with other disks on `node`, which has no copy. Its dead host is to set its files aside. */
 void copy_to_third_host(struct cluster *c, struct vm *vm, hv_node_id node);
+/* A restore has replaced the VM's disks. True: rounds are paused, because of copy_why_last(). */
+bool copy_pause_if_last(struct cluster *c, struct vm *vm);
 /* A restore has replaced these files. True: their host is away, and makes them old disks when it is back. */
 bool copy_restored(struct cluster *c, struct vm *vm, char **files, size_t count);
 /* The VM's migration has arrived. False: not at the copy's host, so the former disks are of no use. */
@@ -80,6 +84,8 @@ void copy_reported(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen
 bool copy_seen_is_awaited(const struct vm *vm, hv_node_id node, const Hv__ReplicaSeen *seen);
 
 /* ---- admin_copy.c */
+/* The refusal while copy_is_way_out(). */
+struct answer answer_last_copy(const struct cluster *c, const struct vm *vm);
 /* The host that `replica add` names; NULL: it names a site, or nothing. */
 const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd *cmd);
 struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd);

@@ -176,6 +176,8 @@ static const char *why_go_back(const struct cluster *c, const struct vm *vm)
 		return "its host is back";
 	if (copy_source_is_off(c, k) && vm->state != VM_FROZEN)
 		return "the VM's host is off, and the new copy is not whole";
+	if (k->rounds.source_damaged)
+		return "the VM's disks are damaged, and the new copy is not whole";
 	if (copy_found_no_room(vm, k->host))
 		return "there is no room for the new copy";
 	if (is_overdue(c, k) || is_stuck(c, k))
@@ -188,7 +190,7 @@ static void replace(struct cluster *c, struct vm *vm, const char *fault)
 	hv_node_id host = can_be_sent(c, vm) ? copy_host_pick(c, vm) : 0;
 	_cleanup_free_ char *why = NULL;
 
-	if (!host)
+	if (!host || vm->copy->rounds.source_damaged)
 		return;
 	/* A copy that fits nowhere would fill one host after the other for ever. */
 	if (copy_found_no_room(vm, host) && !is_overdue(c, vm->copy))

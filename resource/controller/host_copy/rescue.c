@@ -34,16 +34,6 @@ struct answer rescue_check(const struct cluster *c, const struct vm *vm, const s
 	return answer_ok(0);
 }
 
-/* The dead host becomes the copy's host, as after a failover, but no copy is deleted. */
-static void to_copy_host(struct cluster *c, struct vm *vm)
-{
-	struct former_copy kept = copy_worth_keeping(vm->copy);
-
-	copy_turn(c, vm, CHORE_SET_ASIDE | CHORE_INHERIT);
-	copy_cancel_chores(c, vm, kept.host, CHORE_DROP);
-	vm->copy->former = kept;
-}
-
 static void take_disks(struct cluster *c, struct vm *vm)
 {
 	struct host_copy *k = vm->copy;
@@ -55,7 +45,7 @@ static void take_disks(struct cluster *c, struct vm *vm)
 	if (k->former.host == k->source)
 		new_copy_end(c, vm);
 	if (k->rescuer == k->host)
-		to_copy_host(c, vm);
+		copy_turn_keeping(c, vm, CHORE_SET_ASIDE | CHORE_INHERIT);
 	else
 		copy_to_third_host(c, vm, k->rescuer);
 	k->rounds.settings.paused = true;

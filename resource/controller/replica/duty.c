@@ -198,6 +198,7 @@ Hv__SendDuty *rounds_send_duty(const struct cluster *c, const struct vm *vm,
 	}
 	send->freeze_timeout_s = vm_freeze_timeout_s(vm);
 	send->resyncs = r->resyncs;
+	send->check_source = r->source_damaged;
 	send->find_overlays = replica_finds_overlays(c, vm);
 	/* The serial makes each attempt's last round another one. */
 	send->last_round = r->role == ROLE(HANDING_OVER) && !vm->node ? r->serial : 0;

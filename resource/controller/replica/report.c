@@ -72,10 +72,26 @@ static void take_disks(char **list, const char *said)
 	text_set_optional(list, clean);
 }
 
+static void take_source(struct cluster *c, const struct vm *vm, struct vm_replica *r,
+			const Hv__ReplicaSeen *seen)
+{
+	if (seen->serial != r->serial || !gate_open(c, GATE_LAST_COPY))
+		return;
+	if (seen->source_damaged && r->problem && !r->source_damaged) {
+		journal(c, SEV_ERROR, "vm", vm->name, "replica", "source damaged", r->problem);
+		r->source_damaged = true;
+	} else if (seen->whole && !r->problem && r->source_damaged) {
+		journal(c, SEV_NOTICE, "vm", vm->name, "replica", "source sound", "rounds go on");
+		r->source_damaged = false;
+		c->freed = true;
+	}
+}
+
 void rounds_sender_says(struct cluster *c, struct vm *vm, struct vm_replica *r,
 			const Hv__ReplicaSeen *seen)
 {
 	take_problem(c, r, seen->problem);
+	take_source(c, vm, r, seen);
 	take_figures(c, r, seen);
 	if (seen->whole && gate_open(c, GATE_COPY_DISKS)) {
 		take_disks(&r->copied_disks, seen->copied_disks);

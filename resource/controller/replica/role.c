@@ -26,6 +26,7 @@ void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term
 	if (!r->releasing)
 		r->keeper_serial = c->index;
 	r->heard = r->round = 0;
+	r->source_damaged &= role_sends(role);
 	r->start_due = r->arrived = r->last_whole = r->confirmed = r->forced = false;
 	text_set_optional(&r->refusal, NULL);
 	text_set_optional(&r->problem, NULL);

@@ -166,6 +166,21 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 		task_set_intent(c, vm, INTENT_STOPPED);
 }
 
+/* The restore was refused if a failover could reach the copy. But its host may be away, too. */
+static void spare_copy(struct cluster *c, struct vm *vm, Hv__VmFiles *files)
+{
+	Hv__Replacement *r = files->replacement;
+	_cleanup_free_ char *all = NULL;
+
+	if (!copy_pause_if_last(c, vm))
+		return;
+	all = hv_xasprintf("the replica is paused, because its copy may have newer data: "
+			   "'hvcluster replica resume' overwrites it%s%s",
+			   *r->remarks ? "; " : "", r->remarks);
+	message_set(&r->remarks, all);
+	task_set_data(vm, &files->base);
+}
+
 /* Gives up the files on the local storage of a host that is away, with one remark for all. */
 static void leave_local_files(struct cluster *c, struct vm *vm, Hv__VmFiles *files)
 {
@@ -262,6 +277,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	}
 	if (task_at(vm, SWITCH)) {
 		switched(c, vm, files);
+		spare_copy(c, vm, files);
 		leave_local_files(c, vm, files);
 	}
 	if (task_at(vm, SWITCH) && files->instant)
