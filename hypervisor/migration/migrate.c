@@ -114,11 +114,33 @@ static bool ends_early(struct job *j, struct migration *m)
 	return true;
 }
 
+static bool is_older(uint64_t at_us, uint64_t ms)
+{
+	return at_us && mono_us() > at_us + ms * HV_US_PER_MS;
+}
+
+/* QEMU tells nothing of its mirrors while its main thread, too, waits for a write. */
+static void watch_guest(struct job *j, struct migration *m)
+{
+	uint64_t paused_us = m->call ? atomic_load(&m->call->paused_us) : 0;
+
+	if (m->steering.disks_stalled ||
+	    (!paused_us && is_older(m->steering.mirrors_us, MIRROR_STALL_MS)) ||
+	    is_older(paused_us, (uint64_t)j->terms->max_pause_ms + STUCK_PAUSE_MS))
+		stuck_guest_stalls(m->watch);
+	/* libvirt ends its call only when the target's QEMU answers or is gone. */
+	if (stuck_result(m->watch) == STUCK_STALLED)
+		snprintf(
+		    j->progress, sizeof(j->progress),
+		    "given up, as it stalled the guest; waits for the target's QEMU, which hangs");
+}
+
 /* Asks libvirt nothing: a thread of the call does. */
 static enum job_step calling(struct job *j, struct migration *m)
 {
 	take_steering(m);
 	steer_show(&m->steering, j);
+	watch_guest(j, m);
 	atomic_store(&m->call->abort, ends_early(j, m) || via_copy_is_broken(&m->copy));
 	if (atomic_load(&m->call->abort) || m->steering.verdict != STEER_GO_ON)
 		stuck_abort(m->watch);
@@ -134,7 +156,7 @@ static bool once_more(const struct job *j, struct migration *m)
 {
 	uint64_t now = mono_us(), limit_ms = m->exists ? MIGRATE_REMAINS_MS : MIGRATE_RETRY_MS;
 
-	if (m->why != HV_OK || atomic_load(&j->cancel))
+	if (m->why != HV_OK || atomic_load(&j->cancel) || stuck_result(m->watch) == STUCK_STALLED)
 		return false;
 	if (m->falls_back)
 		m->first_us = now;
@@ -269,6 +291,7 @@ static enum job_step watch(struct job *j, struct migration *m, virDomainPtr d,
 	if (!d || !p->known) /* a failed query does not mean that the migration is over */
 		return job_wait(j, LIFECYCLE_AGAIN_MS);
 	steer_show(&m->steering, j);
+	watch_guest(j, m);
 	j->ended_us = 0; /* the migration goes on, even if the call has ended */
 	return job_wait(j, MIGRATE_PROGRESS_MS);
 }
@@ -296,6 +319,8 @@ static void call_ended(struct job *j, struct migration *m)
 	fallback = steer_fallback(&m->steering, call->error, j->memory_address);
 	if (severed && m->steering.own_network && m->steering.verdict == STEER_GO_ON)
 		fallback = FALLBACK_NETWORK;
+	if (stuck_result(m->watch) == STUCK_STALLED) /* another way would stall the guest again */
+		fallback = FALLBACK_NONE;
 	m->falls_back = fallback != FALLBACK_NONE;
 	m->single |= fallback == FALLBACK_SINGLE;
 	if (fallback == FALLBACK_NETWORK && m->why == HV_OK)

@@ -22,7 +22,7 @@ struct wanted {
 	struct addrinfo *to[2]; /* without the first: any address */
 	unsigned first_port, last_port;
 	bool any_attempt, only_attempts;
-	bool count_overdue; /* in place of shutting down */
+	bool count_overdue, count_all; /* in place of shutting down */
 	unsigned long *inodes;
 	size_t count;
 };
@@ -169,7 +169,7 @@ static bool visit_socket(int process, int number, const struct wanted *w)
 	ok = leads_there(path, w);
 	if (w->count_overdue || w->only_attempts) /* a fresh attempt may be another VM's */
 		ok = ok && is_overdue(fd);
-	ok = ok && (w->count_overdue || shutdown(fd, SHUT_RDWR) == 0);
+	ok = ok && (w->count_overdue || w->count_all || shutdown(fd, SHUT_RDWR) == 0);
 	close(fd);
 	return ok;
 }
@@ -258,6 +258,11 @@ static unsigned visit_links(const struct data_links *l, struct wanted w)
 		count += visit_program("libvirtd", &w) + visit_program("virtqemud", &w);
 	wanted_done(&w);
 	return count;
+}
+
+bool data_links_exist(const struct data_links *l)
+{
+	return visit_links(l, (struct wanted){.count_all = true}) > 0;
 }
 
 bool data_links_are_overdue(const struct data_links *l)

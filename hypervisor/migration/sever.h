@@ -37,6 +37,8 @@ struct data_links {
 	char *addresses[2]; /* of the target; if one is a name, any address counts */
 	unsigned first_port, last_port;
 };
+/* QEMU closes them when it has sent all. */
+bool data_links_exist(const struct data_links *l);
 /*
  * Is an acknowledgement from the other host overdue on any of them?
  * Turns keepalive on, because a QEMU that waits for a disk's reply sends nothing.

@@ -138,9 +138,8 @@ static uint64_t copy_limit(const json_t *job)
 }
 
 /* libvirt gives each disk the whole bandwidth, and changes no block job during a migration. */
-static void share_bandwidth(virDomainPtr d, uint64_t rate)
+static void share_bandwidth(virDomainPtr d, const json_t *jobs, uint64_t rate)
 {
-	json_auto_t *jobs = qemu_ask(d, "query-block-jobs", json_object());
 	size_t copying = 0;
 
 	for (size_t i = 0; i < json_array_size(jobs); i++)
@@ -155,14 +154,34 @@ static void share_bandwidth(virDomainPtr d, uint64_t rate)
 	}
 }
 
+static void watch_mirrors(struct steering *s, const json_t *jobs)
+{
+	for (size_t i = 0; i < json_array_size(jobs) && i < STEER_MIRRORS_MAX; i++) {
+		const json_t *job = json_array_get(jobs, i);
+		const struct mirror_sample now = {
+		    (uint64_t)json_integer_value(json_object_get(job, "offset")),
+		    (uint64_t)json_integer_value(json_object_get(job, "len")), copy_limit(job)};
+
+		if (!json_object_get(job, "error"))
+			s->disks_stalled |= mirror_stall_note(&s->mirrors[i], now, mono_ms());
+	}
+}
+
 static void follow_disks(virDomainPtr d, struct steering *s)
 {
-	if (!s->progress.total || s->progress.memory_total)
+	json_auto_t *jobs = NULL;
+
+	if (s->progress.total <= s->progress.memory_total)
+		return;
+	jobs = qemu_ask(d, "query-block-jobs", json_object());
+	watch_mirrors(s, jobs);
+	s->mirrors_us = mono_us();
+	if (s->progress.memory_total)
 		return;
 	if (!s->memory_bytes)
 		s->memory_bytes = (uint64_t)virDomainGetMaxMemory(d) * 1024;
 	if (s->most_rate)
-		share_bandwidth(d, s->most_rate);
+		share_bandwidth(d, jobs, s->most_rate);
 }
 
 static void end_silence(virDomainPtr d, struct steering *s)
@@ -179,6 +198,7 @@ void steer(virDomainPtr d, struct steering *s, bool abort)
 	unsigned long long before = s->progress.sent;
 
 	steer_read(d, &s->progress);
+	s->mirrors_us = 0;
 	if (s->progress.known && !s->progress.migrating)
 		return;
 	if ((abort || s->verdict != STEER_GO_ON) && mono_us() - s->aborted_us >= HV_US_PER_S) {

@@ -5,10 +5,12 @@
 
 #include "hypervisor/job/job.h"
 #include "hypervisor/migration/converge.h"
+#include "hypervisor/migration/mirror_stall.h"
 
 #include <libvirt/libvirt.h>
 
 #define STEER_PATHLESS "not in the migration network, which has no path"
+#define STEER_MIRRORS_MAX 64
 
 /* Sizes are bytes. */
 struct progress {
@@ -32,6 +34,9 @@ struct steering {
 	struct progress progress;
 	enum steer_verdict verdict;
 	struct converge converge;
+	struct mirror_stall mirrors[STEER_MIRRORS_MAX]; /* in the order of QEMU's list */
+	bool disks_stalled;
+	uint64_t mirrors_us; /* when QEMU last told of them; 0: no disk is being copied */
 	bool parallel, own_network, pathless, local_files; /* set by the call */
 	uint64_t memory_bytes; /* the guest's; known only if disks are copied */
 	bool may_be_capped, gives_up;

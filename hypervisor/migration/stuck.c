@@ -33,7 +33,7 @@ struct stuck_watch {
 	const atomic_bool *cancel; /* guarded by the lock; NULL: the thread ends */
 	atomic_int result;	   /* enum stuck_result */
 	atomic_uint silence_ms;
-	atomic_bool abort, spared;
+	atomic_bool abort, spared, stalls;
 	struct data_links links;
 	atomic_int err;
 	char uuid[HV_UUID_LEN + 1];
@@ -257,6 +257,10 @@ static void look_at_links(struct stuck_watch *w, struct memory *m, bool cancel)
 	if (is_silent(&l, limit_ms, &m->silent)) {
 		atomic_compare_exchange_strong(&w->result, &(int){STUCK_FINE}, STUCK_SILENT);
 		data_links_sever(&l);
+	} else if (atomic_load(&w->stalls) && data_links_exist(&l)) {
+		atomic_compare_exchange_strong(&w->result, &(int){STUCK_FINE},
+					       m->silent ? STUCK_SILENT : STUCK_STALLED);
+		data_links_sever(&l);
 	} else if (m->aborted > STUCK_MS / STUCK_LOOK_MS) {
 		data_links_sever(&l);
 	}
@@ -332,6 +336,7 @@ void stuck_arm(struct stuck_watch *w, uint32_t silence_ms)
 	if (!w)
 		return;
 	atomic_store(&w->abort, false);
+	atomic_store(&w->stalls, false);
 	atomic_store(&w->result, STUCK_FINE);
 	atomic_store(&w->silence_ms, silence_ms);
 }
@@ -346,6 +351,12 @@ void stuck_abort(struct stuck_watch *w)
 {
 	if (w)
 		atomic_store(&w->abort, true);
+}
+
+void stuck_guest_stalls(struct stuck_watch *w)
+{
+	if (w)
+		atomic_store(&w->stalls, true);
 }
 
 enum stuck_result stuck_result(const struct stuck_watch *w)
@@ -364,6 +375,10 @@ void stuck_say(const struct stuck_watch *w, char *text, size_t size)
 	else if (result == STUCK_SILENT)
 		snprintf(text, size,
 			 "the target did not answer, so QEMU's connections to it were shut down: ");
+	else if (result == STUCK_STALLED)
+		snprintf(text, size,
+			 "the target took no more data, which stalls the guest, so the migration "
+			 "was given up; check that host's QEMU and storage: ");
 	else if (result == STUCK_NOT_FREED)
 		snprintf(text, size,
 			 "QEMU stands still because the target does not answer, and its connection "

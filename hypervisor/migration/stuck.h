@@ -23,6 +23,9 @@
  * While local disks are copied, each write of the guest waits for the target, and so does libvirt's
  * abort. So the connections for disks and memory are severed when the target's kernel has been silent
  * on one of them for too long, or when an abort has not ended them within STUCK_MS.
+ *
+ * They are also severed when the job finds the guest stalled by a target whose kernel answers. That
+ * starts no second guest: the target's QEMU stays paused until the log has made it the VM's host.
  */
 #ifndef HV_HYPERVISOR_MIGRATION_STUCK_H
 #define HV_HYPERVISOR_MIGRATION_STUCK_H
@@ -37,6 +40,7 @@
 #define STUCK_ABORT_MS 2000
 #define STUCK_DISKS_MS 8000   /* TCP's fifth try is at 6.2 s; guests give a disk up after 30 s */
 #define STUCK_MEMORY_MS 15000 /* the guest does not wait, so TCP gets a sixth try */
+#define STUCK_PAUSE_MS 20000  /* beyond the pause that the VM allows for the handover */
 #define STUCK_TEXT 256
 
 /* A look at the main thread, and any sender that it waits for: if two are equal, neither has run. */
@@ -66,11 +70,14 @@ void stuck_arm(struct stuck_watch *w, uint32_t silence_ms);
 void stuck_spare_links(struct stuck_watch *w);
 /* The call is being aborted, for whatever reason. */
 void stuck_abort(struct stuck_watch *w);
+/* The guest has waited too long for the target. */
+void stuck_guest_stalls(struct stuck_watch *w);
 enum stuck_result {
 	STUCK_FINE,
 	STUCK_FREED, /* QEMU stood still */
 	STUCK_NOT_FREED,
-	STUCK_SILENT, /* connections were severed for their silence */
+	STUCK_SILENT,  /* connections were severed for their silence */
+	STUCK_STALLED, /* or because the guest stalled, for which the network is not at fault */
 };
 enum stuck_result stuck_result(const struct stuck_watch *w);
 /* What the watch had to do, as the beginning of a sentence; "": nothing. */

@@ -258,6 +258,16 @@ def test_a_cancel_frees_the_disks_from_a_target_that_hangs(lab, cluster):
     assert "mirror" not in lab.exec("host1", "virsh", "qemu-monitor-command", "db", "query-block-jobs").stdout
 
 
+def test_a_target_that_hangs_is_given_up(lab, cluster):
+    db, _ = begin_slow_move(lab, cluster)
+    lab.exec("host2", "sh", "-c", "kill -STOP $(cat /run/libvirt/qemu/db.pid)")
+    db.write("host1")
+    wait_until(lambda: "given up" in str(cluster.json("op", "list", "--all")), PATIENCE, "the operation says so")
+    lab.exec("host2", "sh", "-c", "kill -CONT $(cat /run/libvirt/qemu/db.pid) || true")
+    wait_until(lambda: "took no more data" in str(cluster.json("op", "list", "--all")), PATIENCE, "the cause is named")
+    assert len(boots(lab, "db")) == 1
+
+
 def test_a_migration_network_that_drops_large_packets_or_qemus_ports_is_left(lab, cluster):
     add(lab, cluster, "--full")
     cluster.run("set", "migration_network", "10.77.1.0/24")

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Who waits for another host, and what ends that. A child stands for QEMU, or for libvirtd. */
+#include "hypervisor/migration/mirror_stall.h"
 #include "hypervisor/migration/sever.h"
 #include "hypervisor/migration/stuck.h"
 
@@ -203,4 +204,40 @@ Test(sever, only_of_that_program_and_only_with_that_port)
 	cr_assert_eq(sever("hv-severed", "127.0.0.1", port), 1);
 	cr_assert_eq(waitpid(pid, &status, 0), pid);
 	cr_assert_eq(status, 0, "the connection has ended for it");
+}
+
+/* ---- mirror jobs */
+
+/* The seconds until a job counts as stalled that stays as `then` is; 0: it never does. */
+static unsigned stalls_after_s(struct mirror_sample first, struct mirror_sample then)
+{
+	struct mirror_stall s = {0};
+
+	mirror_stall_note(&s, first, 5000);
+	for (unsigned i = 0; i < 100; i++)
+		if (mirror_stall_note(&s, then, 5000 + i * 1000ULL))
+			return i;
+	return 0;
+}
+
+Test(stuck, a_mirror_stalls_only_with_work_and_beyond_its_sleep)
+{
+	const struct mirror_sample measures = {0}, ready = {90, 90, 0}, copies = {10, 90, 0};
+	const struct mirror_sample sleeps = {10, 90, 1 << 20};
+
+	cr_assert_eq(stalls_after_s(measures, measures), 0);
+	cr_assert_eq(stalls_after_s(copies, ready), 0);
+	cr_assert_eq(stalls_after_s(measures, copies), 15);
+	cr_assert_eq(stalls_after_s(ready, (struct mirror_sample){90, 91, 0}), 15);
+	cr_assert_eq(stalls_after_s(measures, sleeps), 31);
+	cr_assert_eq(stalls_after_s(sleeps, (struct mirror_sample){10, 91, 1 << 20}), 15);
+}
+
+Test(stuck, a_mirror_that_only_keeps_up_with_its_guest_has_not_stalled)
+{
+	struct mirror_stall s = {0};
+
+	for (uint64_t i = 0; i < 100; i++)
+		cr_assert_not(
+		    mirror_stall_note(&s, (struct mirror_sample){i, 9 + 2 * i, 0}, i * 9000));
 }
