@@ -369,6 +369,7 @@ uint64_t brain_next_deadline_us(const struct cluster *c)
 			earlier(&deadline, c->nodes[i]->quarantine_us);
 		earlier(&deadline, unfence_deadline_us(c, c->nodes[i]));
 		earlier(&deadline, log_loss_deadline_us(c, c->nodes[i]));
+		earlier(&deadline, storage_deadline_us(c, c->nodes[i]));
 	}
 	earlier(&deadline, c->site.deadline_us);
 	if (cluster_barrier(c))

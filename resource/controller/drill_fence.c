@@ -3,8 +3,7 @@
 #include "resource/controller/drill.h"
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/fencing.h"
-#include "resource/controller/node_state.h"
-#include "resource/state/failover.h"
+#include "resource/controller/member_fence.h"
 
 #include <stdarg.h>
 
@@ -44,15 +43,7 @@ void drill_call_off(struct cluster *c, struct node *n)
 {
 	if (c->roll.drill.by_watchdog || !n->fence_wanted || n->away_index)
 		return;
-	if (n->fence_device) /* the first of two outlets is off already */
-		fencing_power_on(c, n, n->fence_level, fencing_executor(c, n->id, 1));
-	fencing_call_off(c, n);
-	n->fence_wanted = n->fence_forced = false;
-	n->hypervisor_ok = n->inventory_known = false;
-	failover_over(c, n->id, "the drill was called off");
-	if (n->state != NODE_JOINING)
-		node_move(c, n, NODE_JOINING, WHY(NODE_RETURNED, .subject = n->name));
-	n->deadline_us = c->now_us + c->tuning.join_timeout_us;
+	member_fence_call_off(c, n, "the drill was called off");
 }
 
 /* The device may have switched something else. */

@@ -42,6 +42,11 @@ static bool being_fenced(const struct node *n)
 	return n->state == NODE_FENCING || (n->state == NODE_LOST && n->fence_attempt);
 }
 
+static bool takes_room(const struct cluster *c, const struct node *n)
+{
+	return !drill_has_struck(c, n) && (counts_until(c, n) || being_fenced(n));
+}
+
 static void hold(struct cluster *c, struct node *n, const char *others, uint64_t until_us)
 {
 	const char *host = WITH_HOST(c, "", "");
@@ -73,6 +78,15 @@ static void let_go(struct cluster *c, struct node *n)
 	node_touch(c, n);
 }
 
+bool fence_window_is_full(const struct cluster *c, const struct node *n)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < c->n_nodes; i++)
+		count += c->nodes[i] != n && takes_room(c, c->nodes[i]);
+	return c->tuning.fence_window_us && count >= most_fenced(c);
+}
+
 bool fence_window_holds(struct cluster *c, struct node *n)
 {
 	char others[HV_TEXT_MAX / 4] = "";
@@ -84,14 +98,14 @@ bool fence_window_holds(struct cluster *c, struct node *n)
 		uint64_t until = counts_until(c, o);
 		size_t len = strlen(others);
 
-		if (o == n || drill_has_struck(c, o) || !(until || being_fenced(o)))
+		if (o == n || !takes_room(c, o))
 			continue;
 		snprintf(others + len, sizeof(others) - len, "%s %s", count ? "," : "", o->name);
 		count++;
 		if (until && !being_fenced(o) && (!until_us || until < until_us))
 			until_us = until;
 	}
-	if (!c->tuning.fence_window_us || n->fence_forced || count < most_fenced(c)) {
+	if (n->fence_forced || !fence_window_is_full(c, n)) {
 		let_go(c, n);
 		return false;
 	}

@@ -19,6 +19,8 @@
 
 #include "resource/state/cluster_priv.h"
 
+/* Have other nodes used the window up? */
+bool fence_window_is_full(const struct cluster *c, const struct node *n);
 /* A LOST node that is about to be fenced: must it wait? Then its reason and deadline are set. */
 bool fence_window_holds(struct cluster *c, struct node *n);
 /* A device has proven it off. */

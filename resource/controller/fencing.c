@@ -8,6 +8,7 @@
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/fence_window.h"
 #include "resource/controller/list_change.h"
+#include "resource/controller/member_fence.h"
 #include "resource/controller/nfs_release.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_off.h"
@@ -342,6 +343,8 @@ void fencing_settle(struct cluster *c, struct node *n)
 		prove_vacant(c, n);
 		return;
 	}
+	if (member_fence_reconsider(c, n))
+		return;
 	d = plan_current(c, n, devices, plan_of(c, n, devices), &final);
 	if (d && d->level == FENCE_PLAN_WATCHDOG_LEVEL)
 		fence_by_time(c, n);

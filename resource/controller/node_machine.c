@@ -7,6 +7,7 @@
 #include "resource/controller/fencing.h"
 #include "resource/controller/list_change.h"
 #include "resource/controller/log_loss.h"
+#include "resource/controller/member_fence.h"
 #include "resource/controller/node_off.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/node_state.h"
@@ -423,7 +424,7 @@ static void join_overdue(struct cluster *c, struct node *n)
 		able |= c->nodes[i]->state == NODE_ONLINE;
 	n->deadline_us = c->now_us + c->tuning.join_timeout_us;
 	node_touch(c, n);
-	if (!able || cluster_barrier(c) || n->never_online || !node_want_fence(c, n, why))
+	if (!able || cluster_barrier(c) || n->never_online || !member_fence_want(c, n, why))
 		node_reason(c, n, why);
 }
 

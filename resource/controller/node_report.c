@@ -2,6 +2,7 @@
 /* What a node says of itself: its size, what it runs, whether its hypervisor layer answers. */
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/guest_health.h"
+#include "resource/controller/member_fence.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_reset.h"
 #include "resource/controller/node_shutdown.h"
@@ -59,7 +60,7 @@ void node_report(struct cluster *c, const Hv__NodeReport *ev)
 
 	if (!node_is_member(n) || (ev->incarnation_seen && ev->incarnation_seen != n->incarnation))
 		return;
-	if (n->fence_wanted && same_boot(n, ev->boot_id) &&
+	if (n->fence_wanted && !member_fence_is_unasked(c, n) && same_boot(n, ev->boot_id) &&
 	    node_want_fence(c, n, WHY(FENCE_ASKED, .subject = n->name, .text = EARLIER)))
 		return;
 	node_reset_notice(c, n, ev);
@@ -99,6 +100,7 @@ void node_report(struct cluster *c, const Hv__NodeReport *ev)
 		n->never_online = false;
 		node_move(c, n, NODE_ONLINE, node_reset_or(n, WHY(REPORTED, .subject = n->name)));
 		vm_retry_given_up(c);
+		storage_await_news(c);
 	}
 	if (n->frozen && n->leaving == NODE_STAYS && n->inventory_known) {
 		node_shutdown_thaw(c, n, true);

@@ -3,16 +3,38 @@
 
 #include "resource/controller/fencing.h"
 #include "resource/controller/guest_health.h"
+#include "resource/controller/member_fence.h"
 #include "resource/controller/moves.h"
-#include "resource/controller/node_machine.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/storage_list.h"
 #include "resource/controller/vm_machine.h"
 
+/* An NFS client tries again after up to a minute, and then a probe has to notice. */
+#define GRACE_US (75 * HV_US_PER_S)
+
 /* ---- a node tells */
+
+/* Of the other nodes on which that storage fails; NULL: any storage. */
+static void renew_grace(struct cluster *c, const struct node *but, const char *path)
+{
+	for (size_t i = 0; i < c->n_nodes && gate_open(c, GATE_MEMBER_FENCE); i++) {
+		struct node *n = c->nodes[i];
+
+		if (n == but || (path ? !storage_fault_at(n, path) : !n->n_bad_storage))
+			continue;
+		n->storage_grace_us = c->now_us + GRACE_US;
+		node_touch(c, n);
+	}
+}
+
+void storage_await_news(struct cluster *c)
+{
+	renew_grace(c, NULL, NULL);
+}
 
 static void tell_new(struct cluster *c, const struct node *n, Hv__StorageSeen *const *list,
 		     size_t count)
@@ -54,10 +76,13 @@ void storage_seen(struct cluster *c, struct node *n, Hv__StorageSeen *const *lis
 	for (size_t i = 0; i < count; i++)
 		if (!storage_fault_at(n, list[i]->path))
 			vm_migrations_reconsider(c, n);
-	for (size_t i = 0; i < n->n_bad_storage; i++)
-		if (!listed(n->bad_storage[i].path, list, count))
-			journal_why(c, SEV_NOTICE, "node", n->name, "storage bad", "storage good",
-				    WHY(STORAGE_GOOD, .subject = n->bad_storage[i].path));
+	for (size_t i = 0; i < n->n_bad_storage; i++) {
+		if (listed(n->bad_storage[i].path, list, count))
+			continue;
+		renew_grace(c, n, n->bad_storage[i].path);
+		journal_why(c, SEV_NOTICE, "node", n->name, "storage bad", "storage good",
+			    WHY(STORAGE_GOOD, .subject = n->bad_storage[i].path));
+	}
 	guests_had_trouble(c, n, list, count);
 	storage_set(n, list, count);
 }
@@ -106,7 +131,7 @@ static bool fence_for(struct cluster *c, struct node *n, const struct vm *vm)
 	bool elsewhere = fit == FIT_OK || (fit == FIT_AVOIDED && vm->n_refused);
 
 	elsewhere = elsewhere && starts_elsewhere(c, vm);
-	if (!elsewhere || !node_want_fence(c, n, WHY(STORAGE_FENCE, .subject = vm->name)))
+	if (!elsewhere || !member_fence_want(c, n, WHY(STORAGE_FENCE, .subject = vm->name)))
 		return false;
 	/* Nodes had their turn in this step: its own fence begins, and another's that it ran. */
 	for (size_t i = 0; i < c->n_nodes; i++)
@@ -148,11 +173,25 @@ static bool concerned(const struct node *n)
 	return n->n_bad_storage && (node_takes_vms(n) || n->log_lost_us);
 }
 
+/* A host that is still joining has not said whether its fault lasts. */
+static bool has_fresh_fault(const struct cluster *c, const struct node *n)
+{
+	return !gate_open(c, GATE_MEMBER_FENCE) ||
+	       (n->state == NODE_ONLINE && c->now_us >= n->storage_grace_us);
+}
+
 void storage_fence(struct cluster *c)
 {
 	for (size_t i = 0; i < c->n_nodes && c->tuning.storage_loss == STORAGE_FENCE_NODE; i++)
-		if (concerned(c->nodes[i]))
+		if (concerned(c->nodes[i]) && has_fresh_fault(c, c->nodes[i]))
 			fence_one(c, c->nodes[i]);
+}
+
+uint64_t storage_deadline_us(const struct cluster *c, const struct node *n)
+{
+	bool waits = c->tuning.storage_loss == STORAGE_FENCE_NODE && n->n_bad_storage;
+
+	return waits && n->storage_grace_us > c->now_us ? n->storage_grace_us : 0;
 }
 
 void storage_settle(struct cluster *c)

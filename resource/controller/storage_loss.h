@@ -10,7 +10,8 @@
  * The guest waits, and goes on when the storage does; it does not run twice by being left alone.
  * With storage_loss=stay all stay. A node is fenced for it only with storage_loss=fence: when it
  * has hung for a minute, or a VM has failed to leave drain_tries times; and another node could run
- * the VM.
+ * the VM. A storage that was away for all returns to one host first, so each return gives the others
+ * a *grace*, in which they are not fenced. member_fence.h has the last word.
  */
 #ifndef HV_RESOURCE_CONTROLLER_STORAGE_LOSS_H
 #define HV_RESOURCE_CONTROLLER_STORAGE_LOSS_H
@@ -19,6 +20,10 @@
 
 /* A node has told which storage fails there: kept, with an event for each change. */
 void storage_seen(struct cluster *c, struct node *n, Hv__StorageSeen *const *list, size_t count);
+/* A node has come online, and its probes have yet to tell: all faults get a new grace. */
+void storage_await_news(struct cluster *c);
+/* The end of its grace; 0: nothing waits for that. */
+uint64_t storage_deadline_us(const struct cluster *c, const struct node *n);
 
 /* Both of an armed cluster only. Nodes are fenced for it; before anything is moved or started in a
  * step, so that nothing goes where all is about to end. */

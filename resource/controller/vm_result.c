@@ -3,6 +3,7 @@
 #include "resource/controller/carry.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/lock_wait.h"
+#include "resource/controller/member_fence.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/obstacle.h"
 #include "resource/controller/outage.h"
@@ -134,7 +135,7 @@ static void cannot_stop(struct cluster *c, const struct vm *vm, hv_node_id node,
 	struct node *n = node_get(c, node);
 
 	if (c->tuning.fence_on_stop_failure && !vm_held_outside(vm) && !n->fence_wanted)
-		node_want_fence(c, n, WHY(STOP_FAILED_FENCE, .subject = vm->name, .text = text));
+		member_fence_want(c, n, WHY(STOP_FAILED_FENCE, .subject = vm->name, .text = text));
 }
 
 static void stop_result(struct cluster *c, struct vm *vm, const struct operation *op,

@@ -32,6 +32,7 @@
 #define GATE_LIST(X)                                                                               \
 	X(UPGRADE_FINISH, 2, "the command 'upgrade finish'")                                       \
 	X(BRAKE_AWAY, 2, "hosts that are back do not count for the brake on fencing")              \
+	X(MEMBER_FENCE, 19, "a living host is fenced only on fresh evidence, and with a quorum")   \
 	X(LOCK_ENDS, 2, "a lock ends when the VM's host has booted")                               \
 	X(MIGRATE_ELSEWHERE, 2, "a migration that failed is tried to another host next")           \
 	X(LEADERS_STAY, 2, "no VM leaves for one that follows it through a group")                 \

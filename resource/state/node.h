@@ -195,7 +195,11 @@ struct node {
 				       */
 	uint64_t fences_us[8];	      /* latest proven fences, for the brakes */
 	size_t n_fences;
-	bool found_off;		/* its latest fence found it off already */
+	bool found_off; /* its latest fence found it off already */
+	/* When the journal last said that it is not fenced (member_fence.h); 0: never. */
+	uint64_t spared_us;
+	/* Until then it is not fenced for its storage (storage_loss.h). */
+	uint64_t storage_grace_us;
 	bool quarantined;	/* holds no VMs before it is released */
 	uint64_t quarantine_us; /* when that is over, 0: for ever */
 	hv_op_id unfence_op;	/* a device of it is being told `on` */

@@ -213,6 +213,8 @@ static const struct field node_fields[] = {
 	NUMBER(1943, nfs_doubt_us),
 	NUMBER(1960, fence_began_us),
 	NUMBER(1961, fence_took_us),
+	NUMBER(3010, spared_us),
+	NUMBER(3011, storage_grace_us),
 };
 static bool node_valid(const void *item)
 {

@@ -125,6 +125,18 @@ Test(brain_policy, a_node_that_does_not_report_is_fenced_after_join_timeout)
 	world_free(w);
 }
 
+Test(brain_policy, a_node_that_does_not_report_is_spared_if_the_quorum_needs_it)
+{
+	struct world *w = world_with_web1(3, 3);
+
+	w->incarnation[3]++;
+	view(w, "13", "", false);
+	tick(w, 60001);
+	assert_node(w, 3, NODE_JOINING);
+	cr_assert_eq(node(w, 3)->reason.code, REASON_JOIN_TIMEOUT);
+	world_free(w);
+}
+
 Test(brain_policy, a_leap_of_the_clock_is_no_waiting)
 {
 	struct world *w = world_new(3);

@@ -54,10 +54,8 @@ static void add(struct world *w, const char *name, const char *path, bool starte
 }
 
 /* web1 (on /srv/a) and db1 (on /srv/b) run on host1. */
-static struct world *two_on_host1(void)
+static struct world *with_two_on_host1(struct world *w)
 {
-	struct world *w = world_new(3);
-
 	add(w, "web1", "/srv/a", false);
 	add(w, "db1", "/srv/b", false);
 	vm_start(w, "web1", "host1");
@@ -66,6 +64,11 @@ static struct world *two_on_host1(void)
 	assert_vm(w, "web1", VM_RUNNING, 1);
 	assert_vm(w, "db1", VM_RUNNING, 1);
 	return w;
+}
+
+static struct world *two_on_host1(void)
+{
+	return with_two_on_host1(world_new(3));
 }
 
 Test(storage, who_needs_it_leaves_live_and_nobody_else)
@@ -167,7 +170,7 @@ Test(storage, nothing_is_moved_to_a_host_that_the_same_step_fences)
 
 Test(storage, whom_it_was_fencing_is_fenced_by_another)
 {
-	struct world *w = two_on_host1();
+	struct world *w = with_two_on_host1(world_of_level(3, 18));
 
 	set(w, "storage_loss", "fence");
 	set(w, "fence_window_s", "0");
@@ -352,5 +355,114 @@ Test(storage, no_host_is_fenced_for_a_vm_that_no_other_could_start)
 	seen.obstacle = "";
 	step(w, &ev, 3);
 	cr_assert(node(w, 1)->fence_wanted);
+	world_free(w);
+}
+
+/* ---- a fence must not be worse than the fault */
+
+static struct world *fencing_for_storage(unsigned hosts, uint32_t level)
+{
+	struct world *w = with_two_on_host1(world_of_level(hosts, level));
+
+	set(w, "storage_loss", "fence");
+	return w;
+}
+
+static struct world *back_on_host3_first(uint32_t level)
+{
+	struct world *w = fencing_for_storage(3, level);
+
+	for (hv_node_id id = 3; id; id--)
+		storage_as(w, id, "/srv/a", true, true);
+	storage(w, 3, "");
+	return w;
+}
+
+Test(storage, its_return_to_one_host_gives_the_others_time)
+{
+	struct world *w = back_on_host3_first(19);
+
+	tick(w, 74000);
+	assert_node(w, 1, NODE_ONLINE);
+	cr_assert_leq(brain_next_deadline_us(w->c), node(w, 1)->storage_grace_us);
+	tick(w, 1001);
+	assert_node(w, 1, NODE_FENCING);
+	world_free(w);
+}
+
+Test(storage, level_18_gives_them_none)
+{
+	struct world *w = back_on_host3_first(18);
+
+	assert_node(w, 1, NODE_FENCING);
+	world_free(w);
+}
+
+Test(storage, a_host_that_the_quorum_needs_is_spared_until_another_is_back)
+{
+	struct world *w = fencing_for_storage(3, 19);
+
+	view(w, "12", "", false);
+	storage_as(w, 1, "/srv/a", true, true);
+	tick(w, 600000);
+	assert_node(w, 1, NODE_ONLINE);
+	assert_vm(w, "db1", VM_RUNNING, 1);
+	cr_assert(node(w, 1)->spared_us);
+	rebooted(w, 3);
+	view(w, "123", "", false);
+	report(w, 3, "");
+	tick(w, 75001);
+	assert_node(w, 1, NODE_FENCING);
+	world_free(w);
+}
+
+Test(storage, of_two_hosts_with_the_fault_only_one_is_fenced)
+{
+	struct world *w = fencing_for_storage(3, 19);
+
+	set(w, "fence_window_s", "0");
+	add(w, "web2", "/srv/a", false);
+	vm_start(w, "web2", "host2");
+	all_succeed(w);
+	storage_as(w, 1, "/srv/a", true, true);
+	storage_as(w, 2, "/srv/a", true, true);
+	fence_result(w, 1, HV_OK);
+	assert_node(w, 2, NODE_ONLINE);
+	world_free(w);
+}
+
+Test(storage, one_of_a_pair_is_fenced)
+{
+	struct world *w = fencing_for_storage(2, 19);
+
+	storage_as(w, 1, "/srv/a", true, true);
+	cr_assert(node(w, 1)->fence_wanted);
+	world_free(w);
+}
+
+Test(storage, a_fence_is_called_off_when_its_executor_dies_and_the_quorum_needs_the_host)
+{
+	struct world *w = fencing_for_storage(3, 19);
+
+	storage_as(w, 1, "/srv/a", true, true);
+	view(w, running(w, OP_FENCE, 0)->node == 2 ? "13" : "12", "", false);
+	assert_node(w, 1, NODE_JOINING);
+	cr_assert(!node(w, 1)->fence_wanted && !node(w, 1)->fence_op);
+	world_free(w);
+}
+
+Test(storage, a_fence_that_has_failed_needs_fresh_evidence)
+{
+	struct world *w = fencing_for_storage(3, 19);
+
+	storage_as(w, 1, "/srv/a", true, true);
+	fence_result(w, 1, HV_FAILED);
+	tick(w, 30000);
+	assert_node(w, 1, NODE_JOINING);
+	report(w, 1, "web1=running db1=running");
+	storage(w, 1, "");
+	tick(w, 600000);
+	assert_node(w, 1, NODE_ONLINE);
+	assert_vm(w, "db1", VM_RUNNING, 1);
 	world_free(w);
 }
