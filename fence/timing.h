@@ -68,6 +68,25 @@
  *
  * Fence devices and quorum_loss wait for outage + TIMING_REJOIN_MS (timing_patience_ms()).
  *
+ * The direct lease (fence/lease.h) has the same length, and either lease allows feeding. For a host
+ * that is still heard, the deadline therefore runs from the entry that gives it up, its *mark*. For a
+ * silent host the view itself is the mark, so a failover takes no longer.
+ *
+ *     t =  0.0  host3 sends a probe. host1 gets it, holds no mark, and grants.
+ *     t =  0.0  host1 appends the mark at the earliest, and grants no more. Then it acknowledges.
+ *     t =  0.0  The mark is committed at the earliest, and the deadline begins.
+ *     t =  2.0  host3's lease is over, however late the grant has arrived. The rest is as above.
+ *
+ * A commit needs at least half of the hosts' votes, even with a quorum device or behind a barrier, and
+ * a lease more than half. So one host is in both, and every lease has begun before the deadline did.
+ * Hosts that grant have the same node list, and thus could be a quorum of corosync's: a change of the
+ * list that is safe for the log is safe for the lease. Where fewer than half can commit (a device with
+ * several votes, last_man_standing), there is no direct lease. Nor is there below level 19, whose
+ * hosts count from the view.
+ *
+ * clusterd and lease-keeper both feed, through one open file. They check and feed under one lock, so
+ * only one feed can be late; and only the last of them to end closes the device. 3 T still holds.
+ *
  * Figures change with that setting and with corosync's token. A host can be cut off at any moment,
  * without learning whether its last proposal was committed. So for lease, outage and T, each:
  *
@@ -79,8 +98,8 @@
  * the log gets the longest T that is allowed, and afterwards the one that was read back.
  *
  * The tests: tests/unit/test_timing (the arithmetic), tests/unit/test_brain_watchdog (who is proven
- * off by time, and who is not), the simulator (clocks, stopped feeders, stale rings), and
- * tests/e2e/drills/test_watchdog (real hosts).
+ * off by time, and who is not), tests/model/lease.pml, the simulator (clocks, stopped feeders, stale
+ * rings), and tests/e2e/drills/test_watchdog (real hosts).
  */
 #ifndef HV_FENCE_TIMING_H
 #define HV_FENCE_TIMING_H
@@ -101,6 +120,7 @@
 #define TIMING_OUTAGE_MAX_S 120	 /* no part of TIMING_FIGURES_MS(), which level 17 checks too */
 #define TIMING_REJOIN_MS 5000U	 /* from the network's return to a committed view */
 #define TIMING_LEAST_TIMEOUT_MS 5000U /* unless the administrator names a shorter T */
+#define TIMING_LEAST_HEARD_MS 800U    /* an echo takes up to three rounds of probes to be seen */
 
 /* `device_ms`: how long a quorum device may leave a host that is cut off its vote; 0: none. */
 #define TIMING_LEFT_MS(watchdog_ms, lease_ms, device_ms)                                           \
@@ -204,6 +224,17 @@ static inline uint32_t timing_least_lease_ms(uint32_t token_ms, uint32_t consens
 	if (ms + left < TIMING_HEARTBEATS_MS)
 		ms = TIMING_HEARTBEATS_MS - left;
 	return (ms + 99) / 100 * 100;
+}
+
+/*
+ * For so long after its latest echo a host counts as heard. A dead host must no longer do so when its
+ * loss is noticed, which may be a held token's time before token + consensus.
+ */
+static inline uint32_t timing_heard_ms(uint32_t token_ms, uint32_t consensus_ms)
+{
+	uint32_t ms = token_ms * 3 / 5 + consensus_ms;
+
+	return ms > TIMING_LEAST_HEARD_MS ? ms : TIMING_LEAST_HEARD_MS;
 }
 
 /* The others keep a silent node in the ring for at least this time, by the worst pair of clocks. */
