@@ -77,6 +77,13 @@ bool proc_is_held(pid_t pid)
 	return at && at[1] && at[2] && strchr("TtD", at[2]);
 }
 
+bool proc_is_stopped(pid_t pid)
+{
+	_cleanup_free_ char *text = read_text(pid, "status");
+
+	return strstr(text, "\nState:\tT");
+}
+
 uint64_t proc_system_ms(pid_t pid)
 {
 	_cleanup_free_ char *text = read_text(pid, "stat");

@@ -20,6 +20,7 @@ uint64_t proc_resident_kib(pid_t pid); /* with huge pages */
 bool proc_is_ending(pid_t pid);
 /* Is its first thread stopped, or in a wait that nothing can interrupt? */
 bool proc_is_held(pid_t pid);
+bool proc_is_stopped(pid_t pid); /* by a signal */
 /* The time that all its threads have worked in the kernel. */
 uint64_t proc_system_ms(pid_t pid);
 uint64_t proc_host_memory_kib(void);

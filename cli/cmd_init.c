@@ -86,10 +86,16 @@ static enum hv_rc say_done(struct cli *cli, const struct member *m)
 			   m->cluster);
 		init_offer_local_storage(cli);
 		setup_offer_bmc(cli, m);
-		out_printf(&cli->out, PLAIN,
-			   "\nA network that fails for a few seconds gets hosts reset or fenced. "
-			   "To ride out a switch's reboot, at the price of failovers that begin so "
-			   "much later:\n  hvcluster settings set network_outage_s 90\n");
+		if (!*m->address[1])
+			out_printf(
+			    &cli->out, PLAIN,
+			    "\nA single network that fails for a few seconds gets hosts reset or "
+			    "fenced. "
+			    "Name a second one, through another switch:\n"
+			    "  hvcluster settings set migration_network SUBNET\n"
+			    "Or ride out a switch's reboot, at the price of failovers by watchdog "
+			    "that "
+			    "begin so much later:\n  hvcluster settings set network_outage_s 90\n");
 	}
 	rc = setup_make_token(cli, &address, &token);
 	if (rc != HV_OK)

@@ -267,6 +267,10 @@ enum hv_rc cmd_status(struct cli *cli)
 	if (s->no_receivers)
 		out_printf(&cli->out, PLAIN,
 			   "Alerts: nobody gets them; see 'hvcluster help alert add'\n");
+	if (s->single_network)
+		out_printf(&cli->out, PLAIN,
+			   "Network: a switch's reboot would reset all hosts; add a second network "
+			   "(migration_network), or set network_outage_s (0 accepts it)\n");
 	show_fencing(&cli->out, s);
 	show_protection(&cli->out, s);
 	show_attention(cli, s);

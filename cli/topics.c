@@ -28,7 +28,8 @@ const struct topic setting_topics[] = {
     {"Migration and maintenance",
      "migration_, migrate_, stall_, drain_, maintenance_, node_shutdown, frozen_"},
     {"Fencing", "fence_, after_fence, quarantine"},
-    {"Quorum and membership", "quorum_, network_outage, startup_, join_, manager_"},
+    {"Quorum and membership",
+     "quorum_, network_outage, startup_, join_, manager_, apart_, majority_"},
     {"Other", ""},
     {0},
 };

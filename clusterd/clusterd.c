@@ -60,6 +60,7 @@ static void on_nodes_changed(void *user, const struct nodelist *list)
 	}
 	keep_identity(d, list);
 	d->list = *list;
+	clusterd_lease_list(d);
 	intake_set_list_version(d->intake, list->version);
 	corosync_hold_token(d->hold, list->token_ms);
 	clusterd_watch_recheck(d);
@@ -107,6 +108,7 @@ static void join(struct clusterd *d)
 	d->roll_step = roll_step_new(d->loop, d->list.self, d->boot_id,
 				     control_forecaster(d->control), &clusterd_roll_step_ops, d);
 	d->quorum_loss = quorum_loss_new(&clusterd_quorum_loss_ops, d);
+	clusterd_lease_start(d);
 	rc = clusterd_watch_start(d);
 	if (rc != HV_OK) {
 		clusterd_end(d, rc);
@@ -359,6 +361,7 @@ static void stop(struct clusterd *d)
 	quorum_loss_free(d->quorum_loss);
 	clusterd_watch_stop(d);
 	driver_close(d->driver);
+	clusterd_lease_stop(d);
 	corosync_hold_free(d->hold);
 	quorum_force_done(&d->force);
 	hv_client_free(d->hv);

@@ -29,6 +29,7 @@
 #include "clusterd/intake.h"
 #include "clusterd/join_service.h"
 #include "clusterd/link_watch.h"
+#include "clusterd/lease_acts.h"
 #include "clusterd/migration_paths.h"
 #include "clusterd/list_keeper.h"
 #include "clusterd/load_mirror.h"
@@ -101,6 +102,8 @@ struct clusterd {
 	struct link_watch links;
 	struct watchdog *dog; /* NULL: none is configured */
 	struct feeder *feeder;
+	bool keeper_has_dog; /* seen before the lease was checked (watchdog_acts.c) */
+	struct lease_acts lease;
 	/* The latest figures that fitted corosync's timeouts; those in use are the feeder's. */
 	struct timing timing;
 	uint64_t fed_us;

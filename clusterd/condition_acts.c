@@ -34,6 +34,7 @@ static void poll_parts(struct clusterd *d)
 	link_watch_look(&d->links, driver_cluster(d->driver), d->list.self, mono_us());
 	poll_uplinks(cluster_node(driver_cluster(d->driver), d->list.self));
 	clusterd_watch_conditions(d);
+	clusterd_lease_conditions(d);
 	api_service_look(d->api, driver_cluster(d->driver), d->list.self,
 			 driver_current(d->driver));
 }

@@ -17,6 +17,10 @@
 #define AGAIN_US (5 * HV_US_PER_S) /* pause before the program is run again */
 #define LOOK_US (1 * HV_US_PER_S)  /* between two looks while corosync is not as wanted */
 
+#define STAYS_OUT                                                                                  \
+	"clusterd has stopped corosync, because this host loses packets and stalled the others; "  \
+	"its VMs run on, and it returns after a minute without loss"
+
 struct corosync_hold {
 	qb_loop_t *loop;
 	const char *program;
@@ -27,6 +31,7 @@ struct corosync_hold {
 	bool ours;	/* clusterd stopped corosync, and has not seen it up since */
 	bool went_down; /* corosync was seen down since clusterd stopped it */
 	bool link_up;
+	bool stays_out;
 	uint64_t self_us;
 	struct child_watch control;
 	const char *verb;
@@ -125,6 +130,10 @@ static void changed(struct corosync_hold *h, bool down)
 			  h->record, strerror(errno));
 	h->ours = true;
 	h->went_down = false;
+	if (h->stays_out) {
+		log_error(STAYS_OUT);
+		return;
+	}
 	log_error(
 	    "corosync on this host forms one ring after the other without quorum, which keeps the "
 	    "other hosts from working: it is stopped for %llu s. The usual cause is a link that "
@@ -162,7 +171,7 @@ static void look(struct corosync_hold *h)
 	/* An administrator has started corosync meanwhile. */
 	if (h->down && h->link_up && h->went_down && !h->control.child)
 		ringwatch_came_up(&h->watch);
-	down = ringwatch_step(&h->watch, now, h->self_us);
+	down = ringwatch_step(&h->watch, now, h->self_us) || h->stays_out;
 	if (down != h->down)
 		changed(h, down);
 	if (h->ours)
@@ -195,6 +204,14 @@ void corosync_hold_look(struct corosync_hold *h, uint64_t self_us, bool link_up)
 	look(h);
 }
 
+void corosync_hold_stay_out(struct corosync_hold *h, bool out)
+{
+	if (h->stays_out == out)
+		return;
+	h->stays_out = out;
+	look(h);
+}
+
 const char *corosync_hold_doing(struct corosync_hold *h)
 {
 	uint64_t now = mono_us(), until = h->watch.until_us;
@@ -203,6 +220,8 @@ const char *corosync_hold_doing(struct corosync_hold *h)
 		return NULL;
 	if (!h->down)
 		return "clusterd has stopped corosync and is starting it again";
+	if (h->stays_out)
+		return STAYS_OUT;
 	snprintf(h->text, sizeof(h->text),
 		 "clusterd has stopped corosync for another %llu s, because it formed ring after "
 		 "ring without quorum (packets lost in one direction?)",

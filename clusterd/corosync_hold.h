@@ -34,6 +34,8 @@ void corosync_hold_ring(struct corosync_hold *h, struct rl_ring ring, const hv_n
 void corosync_hold_votes(struct corosync_hold *h, struct rl_ring ring, bool quorate);
 /* After each turn. `self_us`: when our own latest message came back. */
 void corosync_hold_look(struct corosync_hold *h, uint64_t self_us, bool link_up);
+/* Keeps corosync down whatever the rings do, because this host's link is bad (fence/bad_link.h). */
+void corosync_hold_stay_out(struct corosync_hold *h, bool out);
 /* Why corosync is down, for status; NULL: not by us. Valid until the next call. */
 const char *corosync_hold_doing(struct corosync_hold *h);
 

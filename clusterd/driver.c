@@ -328,6 +328,7 @@ static void carry_out(struct driver *d, const struct rl_output *out)
 		multicast(d, out);
 		break;
 	case RL_OUT_WRITE:
+		d->ops.writes(d->user, out->write);
 		log_store_write(d->store, out->write);
 		keep_base(d, out->write);
 		break;
@@ -418,6 +419,13 @@ static bool has_read(void *user, struct image *image)
 	return state_reader_has(&d->reader, image);
 }
 
+static bool hears(void *user, hv_node_id node)
+{
+	struct driver *d = user;
+
+	return d->ops.hears(d->user, node);
+}
+
 static size_t node_cfg(const struct nodelist *list, struct rl_node_cfg *ret)
 {
 	for (size_t i = 0; i < list->n_nodes; i++)
@@ -448,7 +456,8 @@ static void make_log(struct driver *d, const struct nodelist *list)
 				.ahead_bytes = AHEAD_BYTES,
 				.max_pending = MAX_IN_FLIGHT,
 				.apply_at_once = APPLY_AT_ONCE,
-				.has_read = has_read};
+				.has_read = has_read,
+				.hears = hears};
 	static const struct proposer_ops proposer_ops = {.propose = propose, .dropped = dropped};
 
 	cfg.n_nodes = node_cfg(list, cfg.nodes);

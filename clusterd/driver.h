@@ -40,6 +40,9 @@ struct driver_ops {
 	void (*link_down)(void *user);
 	/* This host stood still (frozen, suspended) for longer than the other nodes wait. */
 	void (*stalled)(void *user);
+	/* Before the store gets this write, and so before the log acknowledges it. */
+	void (*writes)(void *user, const struct rl_write *w);
+	bool (*hears)(void *user, hv_node_id node); /* as rl_config */
 	/* This process cannot go on; the text says why and what to do. */
 	void (*fatal)(void *user, enum hv_rc rc, const char *text);
 };

@@ -306,6 +306,29 @@ static void cancel_vm_job(struct executor *e, hv_op_id id)
 	e->ops.request(e->user, &req);
 }
 
+void executor_call_off_migrations(struct executor *e)
+{
+	for (size_t i = 0; i < e->count; i++) {
+		struct job *j = e->jobs[i];
+
+		if (j->kind != OP_VM_MIGRATE || j->phase != PHASE_RUNNING || j->cancelled)
+			continue;
+		log_notice("op %llu: cancelling, because the ring does not work",
+			   (unsigned long long)j->id);
+		j->cancelled = true;
+		cancel_vm_job(e, j->id);
+	}
+}
+
+bool executor_owes_handover(const struct executor *e)
+{
+	for (size_t i = 0; i < e->count; i++)
+		if (e->jobs[i]->kind == OP_VM_MIGRATE && e->jobs[i]->phase == PHASE_DONE &&
+		    e->jobs[i]->rc == HV_OK)
+			return true;
+	return false;
+}
+
 void executor_result(struct executor *e, const Hv__HvResult *r)
 {
 	struct job *j = job_find(e, r->id);

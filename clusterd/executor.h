@@ -47,6 +47,8 @@ struct executor_ops {
 	/* As need_question(). NULL: the hosts have no files. */
 	bool (*question)(void *user, const struct cluster *c, const struct operation *op,
 			 Hv__NeedQuestion **ret);
+	/* Does the node still send probes, in the boot in which it was a member? NULL: no. */
+	bool (*hears)(void *user, hv_node_id node);
 };
 struct executor *executor_new(qb_loop_t *loop, hv_node_id self, const struct executor_ops *ops,
 			      void *user);
@@ -59,6 +61,10 @@ void executor_rescan(struct executor *e);
 void executor_installed(struct executor *e); /* the whole state was replaced */
 void executor_hypervisor_up(struct executor *e);
 void executor_result(struct executor *e, const Hv__HvResult *result);
+/* The target resumes a guest only on the log's word, which a host without a ring cannot give. */
+void executor_call_off_migrations(struct executor *e);
+/* Does a guest that has left this host wait for that word? */
+bool executor_owes_handover(const struct executor *e);
 /* Does this node carry out the operation? Progress of other jobs is not passed on. */
 bool executor_knows(const struct executor *e, hv_op_id op);
 /* The operation is a migration or a save, and hypervisord is at work on it. */

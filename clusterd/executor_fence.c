@@ -64,6 +64,9 @@ static void wait_for_watchdog(struct executor *e, struct job *j, const struct cl
 {
 	uint64_t at_us = absence_proof_us(&e->absence, c, op);
 
+	/* Its watchdog has not fired, or it has a lease that a forced quorum cannot end. */
+	if (at_us && now_us >= at_us && e->ops.hears && e->ops.hears(e->user, op->victim))
+		at_us = now_us + HV_US_PER_S;
 	if (at_us && now_us >= at_us) {
 		j->began_us = at_us - op->wait_us;
 		j->ended_us = now_us;

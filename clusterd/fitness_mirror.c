@@ -112,6 +112,11 @@ void fitness_mirror_forget(struct fitness_mirror *m)
 	m->again = true;
 }
 
+bool fitness_mirror_uplink_lost(const struct fitness_mirror *m)
+{
+	return m->uplinks.count;
+}
+
 void fitness_mirror_free(struct fitness_mirror *m)
 {
 	if (m)

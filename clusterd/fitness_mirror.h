@@ -28,6 +28,8 @@ struct fitness_mirror_ops {
 struct fitness_mirror;
 struct fitness_mirror *fitness_mirror_new(const struct fitness_mirror_ops *ops, void *user);
 void fitness_mirror_free(struct fitness_mirror *m);
+/* Has a running VM of this host lost its network, whether the log knows or not? */
+bool fitness_mirror_uplink_lost(const struct fitness_mirror *m);
 /* Another hypervisord has started, which knows no definition. */
 void fitness_mirror_forget(struct fitness_mirror *m);
 void fitness_mirror_take(struct fitness_mirror *m, const Hv__HvFitness *news);

@@ -58,7 +58,7 @@ static const struct argp_option option_table[] = {
     {"history", KEY_HISTORY, "MIB", 0,
      "Size of the history for 'hvcluster replay' (default 64, 0: none)", 0},
     {"watchdog", KEY_WATCHDOG, "DEVICE", 0,
-     "The watchdog that resets this host when it is cut off or clusterd hangs, as /dev/watchdog0 "
+     "The watchdog that resets this host when it is cut off or given up, as /dev/watchdog0 "
      "or id:iTCO_wdt (default: none)",
      0},
     {"watchdog-timeout", KEY_WATCHDOG_TIMEOUT, "S", 0,

@@ -7,6 +7,8 @@
 
 #include "base/clock.h"
 #include "base/condition.h"
+#include "base/deadline.h"
+#include "base/file.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/watchdog/watchdog.h"
 
@@ -16,6 +18,7 @@
 
 #define RECORD_DIR "/run/hvcluster"
 #define LEAVE_NS (3ULL * 1000000000)
+#define ASK_AGAIN_US (50 * HV_US_PER_MS)
 
 static uint64_t suspended_us(void)
 {
@@ -69,12 +72,21 @@ static void note_fed(struct clusterd *d)
 	reset_note_expect(d->reset_note, HV__RESET_BY__RESET_UNKNOWN);
 }
 
+/* 0: lease-keeper is to let go of the device. */
+static void order_device(struct clusterd *d, uint64_t device)
+{
+	d->lease.orders.device = device;
+	clusterd_lease_publish(d);
+}
+
 static bool dog_open(void *user, uint32_t asked_ms, uint32_t *ret_ms)
 {
 	struct clusterd *d = user;
 	_cleanup_free_ char *text = NULL;
 	const char *wrong = why_none_fit(d);
 
+	if (d->keeper_has_dog)
+		return false;
 	if (wrong) {
 		condition_raise(CONDITION_WATCHDOG_CLOSED, "",
 				"corosync's timeouts are too long: %s", wrong);
@@ -121,8 +133,14 @@ static void dog_feed(void *user)
 static bool dog_close(void *user)
 {
 	struct clusterd *d = user;
-	bool stopped = watchdog_stop(d->dog);
+	uint64_t device = d->lease.orders.device;
+	bool stopped;
 
+	/* First, or the next clusterd could adopt a stopped device, and take it for a proof. */
+	order_device(d, 0);
+	stopped = watchdog_stop(d->dog);
+	if (!stopped)
+		order_device(d, device);
 	log_notice("watchdog %s: %s", d->options->watchdog,
 		   stopped ? "stopped" : "its driver does not let it be stopped");
 	if (stopped)
@@ -133,11 +151,19 @@ static bool dog_close(void *user)
 static void dog_record(void *user, const struct feeder_record *r)
 {
 	struct clusterd *d = user;
+	struct lease_orders *o = &d->lease.orders.lease;
 	struct feeder_record kept = *r;
 
 	if (kept.from_us)
 		kept.from_us += suspended_us();
 	watchdog_record(d->dog, &kept);
+	if (!kept.from_us)
+		return;
+	o->ring_from_us = kept.from_us;
+	o->lease_ms = kept.lease_ms;
+	o->outage_ms = kept.outage_ms;
+	o->timeout_ms = kept.asked_ms;
+	order_device(d, d->lease.orders.device ? d->lease.orders.device : boot_us());
 }
 
 static uint64_t dog_propose(void *user, const Hv__Event *ev)
@@ -161,6 +187,71 @@ static const struct feeder_ops feeder_ops = {.open = dog_open,
 					     .record = dog_record,
 					     .propose = dog_propose,
 					     .pending = dog_pending};
+
+/* ---- sharing the device with lease-keeper */
+
+/* False: the keeper is feeding just now, so this process must not (fence/timing.h). */
+static bool begin_feeding(struct clusterd *d)
+{
+	struct board *b = d->lease.board;
+	bool locked = !b || board_try_lock(b, BOARD_FEEDING);
+
+	d->keeper_has_dog = !locked || (b && board_other_holds(b, BOARD_DEVICE));
+	return locked;
+}
+
+static void end_feeding(struct clusterd *d)
+{
+	if (d->lease.board)
+		board_unlock(d->lease.board, BOARD_FEEDING);
+}
+
+static void adopt(struct clusterd *d, int fd)
+{
+	const struct lease_orders *o = &d->lease.orders.lease;
+	/* The feeder takes no lease from this record: 1 only says that the device runs. */
+	const struct feeder_record r = {1, o->timeout_ms, o->lease_ms, o->outage_ms};
+	uint32_t timeout_ms = watchdog_adopt(d->dog, fd);
+
+	if (!timeout_ms)
+		return;
+	feeder_adopt(d->feeder, &r, timeout_ms);
+	log_notice("watchdog %s (%s): open, from lease-keeper", d->options->watchdog,
+		   watchdog_name(d->dog));
+}
+
+/* Whichever of the two has the device gives it to the other. True: an answer is awaited. */
+static bool share_device(struct clusterd *d)
+{
+	const struct keeper_orders *o = &d->lease.orders;
+	struct board *b = d->lease.board;
+	uint64_t device;
+	int fd;
+
+	while (b && board_receive_device(b, &device, &fd))
+		if (fd >= 0 && device == o->device && !feeder_is_open(d->feeder))
+			adopt(d, fd);
+		else
+			closep(&fd);
+	if (!b || !o->device || feeder_is_open(d->feeder) == d->keeper_has_dog)
+		return false;
+	/* Until the upgrade is finished the next clusterd may be one that has to open it itself. */
+	if (d->keeper_has_dog || o->lease.on)
+		board_send_device(b, o->device, watchdog_descriptor(d->dog));
+	return d->keeper_has_dog;
+}
+
+static uint64_t last_fed_us(const struct clusterd *d)
+{
+	uint64_t keepers_us = d->lease.report.fed_us, slept_us = suspended_us();
+
+	return keepers_us > d->fed_us + slept_us ? keepers_us - slept_us : d->fed_us;
+}
+
+static bool keeper_feeds_on(const struct clusterd *d)
+{
+	return d->keeper_has_dog && clusterd_lease_holds(d) && !d->host_goes_down;
+}
 
 /* ---- start */
 
@@ -215,7 +306,9 @@ enum hv_rc clusterd_watch_start(struct clusterd *d)
 				     .left_us = timing_left_us(d->list.consensus_ms),
 				     .both_go_on = d->list.two_node};
 	d->feeder = feeder_new(&cfg, &feeder_ops, d);
+	begin_feeding(d);
 	resume(d);
+	end_feeding(d);
 	return d->end;
 }
 
@@ -267,24 +360,33 @@ void clusterd_watch_conditions(const struct clusterd *d)
 uint64_t clusterd_watch_look(struct clusterd *d)
 {
 	struct feeder_now now;
+	bool may_feed, asks;
 	uint64_t next_us;
 
 	if (!d->feeder)
 		return 0;
 	if (d->leaving && !feeder_is_open(d->feeder))
 		clusterd_end(d, HV_OK);
+	d->lease.orders.lease.starves = roll_step_starves(d->roll_step);
+	may_feed = begin_feeding(d);
+	asks = share_device(d);
 	now = (struct feeder_now){.suspended_us = suspended_us(),
 				  .current = driver_current(d->driver),
-				  .starves = roll_step_starves(d->roll_step),
+				  .starves = d->lease.orders.lease.starves || !may_feed,
 				  .heartbeat_back_us = driver_status(d->driver)->heartbeat_back_us};
 	now.now_us = mono_us();
 	next_us = feeder_look(d->feeder, driver_cluster(d->driver), &now);
+	end_feeding(d);
 	quorum_loss_set_outage(d->quorum_loss, feeder_figures(d->feeder).outage_ms);
+	if (last_fed_us(d) > d->fed_us + HV_US_PER_MS) {
+		d->fed_us = last_fed_us(d);
+		reset_note_expect(d->reset_note, HV__RESET_BY__RESET_UNKNOWN);
+	}
 	/* Looks come at each quarter of the timeout, so the disk has at least the last quarter. */
 	if (feeder_is_open(d->feeder) &&
 	    now.now_us > d->fed_us + feeder_figures(d->feeder).watchdog_ms * HV_US_PER_MS / 2)
 		reset_note_expect(d->reset_note, HV__RESET_BY__RESET_WATCHDOG);
-	return next_us;
+	return asks ? deadline_sooner(next_us, now.now_us + ASK_AGAIN_US) : next_us;
 }
 
 /* ---- end */
@@ -305,7 +407,11 @@ static void end_armed(struct clusterd *d, const char *why)
 {
 	if (going_down_is_over(d->going_down) && !may_hold_vms(d, true))
 		feeder_give_up(d->feeder, driver_cluster(d->driver));
-	if (feeder_is_open(d->feeder))
+	if (feeder_is_open(d->feeder) && keeper_feeds_on(d))
+		log_warning("the watchdog stays armed (%s): lease-keeper feeds it while a majority "
+			    "hears this host and has not given it up",
+			    why);
+	else if (feeder_is_open(d->feeder))
 		log_warning(
 		    "the watchdog stays armed (%s): this host is reset in %u s unless clusterd is "
 		    "started again before. To stop clusterd for longer: 'hvcluster host drain' "
@@ -344,8 +450,9 @@ void clusterd_watch_stop(struct clusterd *d)
 		qb_loop_timer_del(d->loop, d->leave_late);
 	/* systemd may be faster than the watchdog: then only the driver can tell which it was. */
 	if (d->feeder && feeder_is_open(d->feeder))
-		reset_note_expect(d->reset_note, d->host_goes_down ? HV__RESET_BY__RESET_UNKNOWN
-								   : HV__RESET_BY__RESET_WATCHDOG);
+		reset_note_expect(d->reset_note, d->host_goes_down || keeper_feeds_on(d)
+						     ? HV__RESET_BY__RESET_UNKNOWN
+						     : HV__RESET_BY__RESET_WATCHDOG);
 	reset_note_free(d->reset_note);
 	feeder_free(d->feeder);
 	watchdog_free(d->dog);

@@ -342,6 +342,18 @@ static void look_at_servers(struct clusterd *d, const struct cluster *c)
 	api_service_settled(d->api, c, self, driver_current(d->driver));
 }
 
+/* Returns when to look again. */
+static uint64_t guard_host(struct clusterd *d, const struct cluster *c, bool current)
+{
+	uint64_t at_us;
+	bool leased;
+
+	clusterd_lease_look(d);
+	at_us = clusterd_watch_look(d);
+	leased = current || clusterd_lease_holds(d);
+	return deadline_sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, leased, mono_us()));
+}
+
 static void on_settled(void *user)
 {
 	struct clusterd *d = user;
@@ -390,10 +402,8 @@ static void on_settled(void *user)
 	if (current && hv_client_up(d->hv))
 		at_us = deadline_sooner(at_us, reconcile_lists(d, c, driver_self(d->driver)));
 	at_us = deadline_sooner(at_us, clusterd_protection_look(d));
-	at_us = deadline_sooner(at_us, clusterd_watch_look(d));
+	at_us = deadline_sooner(at_us, guard_host(d, c, current));
 	at_us = deadline_sooner(at_us, clusterd_archive_look(d));
-	at_us =
-	    deadline_sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, current, mono_us()));
 	if (current && !kept_cache_fill(kept_cache_main(), c))
 		at_us = deadline_sooner(at_us, mono_us() + INDEX_PAUSE_US);
 	arm_due(d, at_us);
@@ -532,6 +542,8 @@ const struct driver_ops clusterd_driver_ops = {
     .votes = on_votes,
     .link_down = on_link_down,
     .stalled = on_stalled,
+    .writes = clusterd_lease_writes,
+    .hears = clusterd_lease_hears,
     .fatal = on_fatal,
 };
 const struct intake_ops clusterd_intake_ops = {.propose = propose_plain,
@@ -549,6 +561,7 @@ const struct executor_ops clusterd_executor_ops = {
     .wake = wake,
     .xml = vm_xml,
     .question = ask_need,
+    .hears = clusterd_lease_hears,
 };
 const struct alert_service_ops clusterd_alert_ops = {.propose = propose_tick,
 						     .pending = pending,

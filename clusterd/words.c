@@ -108,7 +108,9 @@ static size_t gather_warnings(struct clusterd *d)
 			 why);
 		d->warnings[n++] = d->health;
 	}
-	if (d->feeder && feeder_trouble(d->feeder) == FEEDER_HUNGRY)
+	if (d->feeder && feeder_trouble(d->feeder) == FEEDER_HUNGRY &&
+	    !(d->keeper_has_dog &&
+	      lease_may_feed(&d->lease.report.lease, &d->lease.orders.lease, boot_us())))
 		d->warnings[n++] = "the watchdog is not fed: this host has lost touch with the "
 				   "cluster, and is about to be reset";
 	return n;
@@ -141,6 +143,7 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 			     .now_us = driver_now_us(d->driver),
 			     .cluster_name = d->list.cluster,
 			     .list = &d->list,
+			     .heard = &d->lease.heard,
 			     .votes = driver_votes(d->driver),
 			     .stuck_ms = d->stuck_us ? (mono_us() - d->stuck_us) / HV_US_PER_MS : 0,
 			     .turns = loop_watch_turns(),

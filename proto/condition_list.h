@@ -32,6 +32,9 @@
 #define OOM_KILLED_CODE "oom-killed"
 #define EMULATED_CODE "emulated"
 
+/* The brain moves VMs away from a host with this one. */
+#define BAD_LINK_CODE "bad-link"
+
 /* clang-format off */
 #define CONDITION_LIST(X) \
 	/* clusterd */ \
@@ -47,6 +50,12 @@
 	X(WATCHDOG_STUCK, "watchdog-stuck", warning, none, \
 	  "the watchdog device cannot be stopped, so the host is reset when clusterd ends", \
 	  "keep clusterd running, or load the driver without nowayout") \
+	X(PROBES_LOST, "probes-lost", warning, none, \
+	  "the host does not exchange probes with all others, so a fault of corosync or clusterd may cost its VMs a restart", \
+	  "allow UDP port 5420 between the hosts, and see 'systemctl status hvcluster-lease' on both ends") \
+	X(BAD_LINK, BAD_LINK_CODE, error, none, \
+	  "the host loses packets with all other hosts, and leaves the ring if that stalls them", \
+	  "check its cable, network adapter and switch port; the condition ends after a minute without loss") \
 	X(RESET_FAILED, "reset-failed", error, none, \
 	  "the host had to reset itself for lack of quorum, and could not", \
 	  "reset the host by hand") \

@@ -16,13 +16,15 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
 #define HV_IPC_NAME "/run/hvcluster" /* the sockets' paths begin with this */
 #define HV_IPC_VERSION 1	     /* ControlRequest.version */
 
-#define JOIN_PORT 5420 /* of the join server, for hosts that join: TCP, proto/join.proto */
+#define JOIN_PORT 5420	/* of the join server, for hosts that join: TCP, proto/join.proto */
+#define PROBE_PORT 5420 /* of lease-keeper: UDP, proto/probe.proto */
 
 enum ipc_greeting {
 	IPC_READY = 1,
@@ -34,6 +36,16 @@ union ipc_attachment {
 	char room[CMSG_SPACE(sizeof(int))];
 	struct cmsghdr header;
 };
+
+static inline void ipc_attach(struct msghdr *packet, union ipc_attachment *attachment, int fd)
+{
+	attachment->header.cmsg_len = CMSG_LEN(sizeof(fd));
+	attachment->header.cmsg_level = SOL_SOCKET;
+	attachment->header.cmsg_type = SCM_RIGHTS;
+	memcpy(CMSG_DATA(&attachment->header), &fd, sizeof(fd));
+	packet->msg_control = attachment;
+	packet->msg_controllen = sizeof(*attachment);
+}
 
 enum ipc_socket { IPC_USERS, IPC_ROOT, IPC_WORKERS, IPC_SOCKETS };
 

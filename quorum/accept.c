@@ -219,10 +219,15 @@ void accept_durable(struct replog *log)
 	Hv__PeerMessage msg = HV__PEER_MESSAGE__INIT;
 	Hv__Promise m = HV__PROMISE__INIT;
 	Hv__EpochId id = peer_epoch_out(&log->ep.id);
+	hv_node_id heard[HV_MAX_NODES];
 
 	if (!log->ep.active || log->ep.promise_sent || log->durable_write < log->ep.promise_write)
 		return;
 	log->ep.promise_sent = true;
+	for (size_t i = 0; log->cfg.hears && i < log->ep.lost.n; i++)
+		if (log->cfg.hears(log->user, log->ep.lost.ids[i]))
+			heard[m.n_heard++] = log->ep.lost.ids[i];
+	m.heard = heard;
 	m.epoch = &id;
 	msg.body_case = HV__PEER_MESSAGE__BODY_PROMISE;
 	msg.promise = &m;
@@ -298,6 +303,8 @@ static uint8_t *view_event(const struct replog *log, size_t *ret_len)
 	view.lost = (uint32_t *)log->ep.lost.ids;
 	view.n_in_ring = log->ep.in_ring.n;
 	view.in_ring = (uint32_t *)log->ep.in_ring.ids;
+	view.n_heard = log->ep.heard.n;
+	view.heard = (uint32_t *)log->ep.heard.ids;
 	view.minority = log->ep.minority;
 	/* A device votes for one side only. */
 	view.duel = log->ep.minority && !log->ep.rule.device_votes;
@@ -338,6 +345,9 @@ void accept_promise(struct replog *log, hv_node_id sender, const Hv__Promise *m)
 	if (!from)
 		return;
 	from->promised = true;
+	for (size_t i = 0; i < m->n_heard; i++)
+		if (node_set_has(&log->ep.lost, m->heard[i]))
+			node_set_add(&log->ep.heard, m->heard[i]);
 	if (log->ep.opened || log->ep.id.node != log->self ||
 	    log->ep.id.incarnation != log->incarnation)
 		return;

@@ -5,8 +5,10 @@
 #include "quorum/corosync_call.h"
 #include "quorum/corosync_client.h"
 
+#include <corosync/cfg.h>
 #include <corosync/cmap.h>
 #include <inttypes.h>
+#include <netinet/in.h>
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -174,6 +176,77 @@ static void read_device(cmap_handle_t h, struct nodelist *list)
 	list->device_ms = timeout + sync_timeout + list->token_ms + list->consensus_ms;
 }
 
+static bool is_on(cmap_handle_t h, const char *key)
+{
+	uint8_t on = 0;
+
+	return cmap_get_uint8(h, key, &on) == CS_OK && on;
+}
+
+/* A device has one vote with ffsplit, its default, and else one less than the hosts (votequorum(5)). */
+static bool minority_rules(cmap_handle_t h, const struct nodelist *list)
+{
+	_cleanup_free_ char *algorithm = NULL;
+	uint32_t votes = 1;
+
+	if (cmap_get_string(h, "quorum.device.net.algorithm", &algorithm) == CS_OK &&
+	    strcmp(algorithm, "ffsplit") != 0)
+		votes = (uint32_t)list->n_nodes - 1;
+	get_u32(h, "quorum.device.votes", &votes);
+	return (list->device_ms && votes > 1) || is_on(h, "quorum.last_man_standing") ||
+	       is_on(h, "quorum.allow_downscale");
+}
+
+static void read_keyfile(cmap_handle_t h, struct nodelist *list)
+{
+	_cleanup_free_ char *path = NULL;
+	bool named = cmap_get_string(h, "totem.keyfile", &path) == CS_OK;
+
+	snprintf(list->keyfile, sizeof(list->keyfile), "%s",
+		 named ? path : "/etc/corosync/authkey");
+}
+
+static struct ip_address address_of(const corosync_cfg_node_address_t *from)
+{
+	struct ip_address a = {0};
+	union {
+		struct sockaddr_in v4;
+		struct sockaddr_in6 v6;
+	} sa;
+
+	memcpy(&sa, from->address, sizeof(sa));
+	a.family = sa.v4.sin_family;
+	if (a.family == AF_INET)
+		memcpy(a.bytes, &sa.v4.sin_addr, sizeof(sa.v4.sin_addr));
+	else if (a.family == AF_INET6)
+		memcpy(a.bytes, &sa.v6.sin6_addr, sizeof(sa.v6.sin6_addr));
+	return a;
+}
+
+/* cmap may have names instead, and resolving those could block. */
+static enum hv_rc read_links(struct nodelist *list, char **ret_text)
+{
+	corosync_cfg_handle_t h = 0;
+	cs_error_t err = corosync_cfg_initialize(&h, NULL);
+
+	if (err != CS_OK) {
+		*ret_text = corosync_error_text(err, "read corosync's addresses");
+		return HV_COROSYNC_DOWN;
+	}
+	for (size_t i = 0; i < list->n_nodes; i++) {
+		corosync_cfg_node_address_t found[NODELIST_LINKS] = {0};
+		int count = 0;
+
+		if (corosync_cfg_get_node_addrs(h, list->nodes[i].id, NODELIST_LINKS, &count,
+						found) != CS_OK)
+			continue;
+		for (int k = 0; k < count && k < NODELIST_LINKS; k++)
+			list->nodes[i].links[k] = address_of(&found[k]);
+	}
+	corosync_cfg_finalize(h);
+	return HV_OK;
+}
+
 static bool has_votequorum(cmap_handle_t h)
 {
 	_cleanup_free_ char *provider = NULL;
@@ -222,6 +295,8 @@ static enum hv_rc read_list(cmap_handle_t h, struct nodelist *list, char **ret_t
 	if (cmap_get_uint64(h, "totem.config_version", &version) == CS_OK)
 		list->version = (uint32_t)version;
 	read_device(h, list);
+	read_keyfile(h, list);
+	list->minority_rules = minority_rules(h, list);
 	list->no_votequorum = !has_votequorum(h);
 	list->sample = is_sample(h, list);
 	list->self = own_id(h, &d);
@@ -232,7 +307,7 @@ static enum hv_rc read_list(cmap_handle_t h, struct nodelist *list, char **ret_t
 		    "run 'corosync-cfgtool -R'");
 		return HV_NOT_CONFIGURED;
 	}
-	return HV_OK;
+	return read_links(list, ret_text);
 }
 
 enum hv_rc nodelist_read(struct nodelist *ret, char **ret_text)

@@ -6,24 +6,30 @@
 #ifndef HV_QUORUM_NODELIST_H
 #define HV_QUORUM_NODELIST_H
 
+#include "base/subnet.h"
 #include "quorum/replog.h"
 
 #include <qb/qbloop.h>
+
+#define NODELIST_LINKS 8
 
 struct nodelist_node {
 	hv_node_id id;
 	uint32_t votes;
 	char name[HV_NAME_MAX + 1];
+	struct ip_address links[NODELIST_LINKS]; /* as corosync has resolved them; family 0: none */
 };
 struct nodelist {
 	hv_node_id self; /* 0: this node is not in the list */
 	char cluster[HV_NAME_MAX + 1];
 	uint32_t version; /* totem.config_version; 0: the file has none */
 	uint32_t token_ms, consensus_ms;
-	uint32_t device_ms; /* how long a quorum device may leave a host that is cut off its vote;
+	uint32_t device_ms;  /* how long a quorum device may leave a host that is cut off its vote;
 			       0: there is none */
-	bool sample;	    /* corosync runs with the file that Debian's package brings */
-	bool two_node;	    /* and no device: both go on when they do not hear each other */
+	bool sample;	     /* corosync runs with the file that Debian's package brings */
+	bool two_node;	     /* and no device: both go on when they do not hear each other */
+	bool minority_rules; /* fewer than half of the hosts can be quorate */
+	char keyfile[256];
 	bool no_votequorum; /* corosync.conf names no provider of quorum: there never is one */
 	struct nodelist_node nodes[HV_MAX_NODES];
 	size_t n_nodes; /* ascending id */

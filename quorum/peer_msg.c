@@ -138,7 +138,7 @@ static bool body_valid(const Hv__PeerMessage *m)
 	case HV__PEER_MESSAGE__BODY_ACTIVATE:
 		return activate_valid(m->activate);
 	case HV__PEER_MESSAGE__BODY_PROMISE:
-		return m->promise->epoch;
+		return m->promise->epoch && m->promise->n_heard <= HV_MAX_NODES;
 	case HV__PEER_MESSAGE__BODY_APPEND:
 		return m->append->epoch && payload_valid(m->append->type, m->append->data.len);
 	case HV__PEER_MESSAGE__BODY_ACK:

@@ -106,6 +106,8 @@ struct rl_config {
 	/* Can the driver install this state, of another member, at once? Asked again with each tick
 	 * until it can; it may read it in a thread meanwhile. NULL: it always can. */
 	bool (*has_read)(void *user, struct image *image);
+	/* Has this host fresh probes of that node (fence/lease.h)? NULL: never. */
+	bool (*hears)(void *user, hv_node_id node);
 };
 
 struct rl_ring {

@@ -75,6 +75,7 @@ struct epoch_state {
 	bool minority;
 	struct rl_epoch id;
 	struct node_set members, lost, in_ring, barrier;
+	struct node_set heard; /* of `lost`, by the promises so far */
 	struct member m[HV_MAX_NODES];
 	struct vote_rule rule, promise_rule;
 	uint32_t member_votes;

@@ -12,6 +12,7 @@
 
 #include "resource/controller/admin.h"
 #include "resource/controller/alert_delivery.h"
+#include "resource/controller/apart.h"
 #include "resource/controller/api_holder.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/audit.h"
@@ -141,6 +142,7 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 		ON(VIEW, apply_view(c, ev->view));
 		ON(NODES_CONFIGURED, nodes_configured(c, ev->nodes_configured));
 		ON(NODE_GOODBYE, node_goodbye(c, ev->node_goodbye));
+		ON(NODE_HEARD, apart_heard(c, ev->proposer, ev->node_heard));
 		ON(NODE_REPORT, node_report(c, ev->node_report));
 		ON(VM_OBSERVED, vm_observed(c, ev->vm_observed));
 		ON(VMS_ABSENT, whereabouts_absent(c, ev->vms_absent));

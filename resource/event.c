@@ -33,9 +33,18 @@ static bool view_valid(const Hv__View *v, const char **ret_why)
 		    "view: members not in ascending order");
 	TRY(ids_ascend(v->lost, v->n_lost), "view: lost hosts not in ascending order");
 	TRY(ids_ascend(v->in_ring, v->n_in_ring), "view: hosts in the ring not in ascending order");
+	TRY(ids_ascend(v->heard, v->n_heard), "view: heard hosts not in ascending order");
 	for (size_t i = 0; i < v->n_lost; i++)
 		for (size_t k = 0; k < v->n_members; k++)
 			TRY(v->lost[i] != v->members[k]->node, "view: a host is member and lost");
+	return true;
+}
+
+static bool heard_valid(const Hv__NodeHeard *ev, const char **ret_why)
+{
+	TRY(ev->node && text_fits(ev->text, HV_TEXT_MAX), "hearing: no host, or text too long");
+	TRY(ev->hearing > HV__HEARING__HEARING_NONE && ev->hearing <= HV__HEARING__HEARING_GIVE_UP,
+	    "hearing: unknown kind");
 	return true;
 }
 
@@ -537,6 +546,8 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	case HV__EVENT__BODY_NODE_GOODBYE:
 		TRY(ev->node_goodbye->node && ev->node_goodbye->incarnation, "goodbye: no host");
 		return true;
+	case HV__EVENT__BODY_NODE_HEARD:
+		return heard_valid(ev->node_heard, ret_why);
 	case HV__EVENT__BODY_NODE_REPORT:
 		return report_valid(ev->node_report, ret_why);
 	case HV__EVENT__BODY_VM_OBSERVED:

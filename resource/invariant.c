@@ -179,6 +179,8 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 	MUST(!n->watch.watchdog_ms || n->away_index || c->watchdog_generation % 2 == 0,
 	     "a member's watchdog counts while watchdogs are not in force");
 	MUST(!node_is_member(n) || !n->away_index, "a member is away");
+	MUST(!n->apart.leased || n->away_index, "a member is apart");
+	MUST(!n->apart.spared || n->apart.leased, "a host is spared that was given up");
 	MUST(!n->drain_op || (drain && drain->state == OP_RUNNING && drain->kind == OP_NODE_DRAIN &&
 			      drain->target == n->id),
 	     "a host's drain operation is not one");

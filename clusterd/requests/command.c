@@ -121,7 +121,7 @@ static enum hv_rc prepare_fence_confirm(const struct cluster *c, Hv__FenceConfir
 				n->state == NODE_MANAGER_DOWN);
 	if (n && (n->state == NODE_LOST || n->state == NODE_FENCING || n->barrier)) {
 		plan->type = RL_FENCE;
-		plan->fenced = n->id;
+		plan->fenced = confirm->member ? 0 : n->id;
 	}
 	return HV_OK;
 }
@@ -139,7 +139,8 @@ static enum hv_rc prepare_node_fence(const struct cluster *c, const Hv__NodeFenc
 {
 	const struct node *n = cluster_node_by_name(c, fence->node);
 
-	if (n && cluster_barrier(c) && (n->state == NODE_LOST || n->state == NODE_FENCING))
+	if (n && cluster_barrier(c) &&
+	    (n->state == NODE_LOST || n->state == NODE_FENCING || node_is_spared(n)))
 		plan->type = RL_FENCE;
 	return HV_OK;
 }

@@ -195,6 +195,18 @@ void control_refuse_not_current(struct control *ctl, uint64_t client, const stru
 				       : "this host is not part of the active cluster");
 }
 
+/* Only this host knows what it hears of a host that has been given up. */
+static enum hv_rc refuse_if_heard(const struct view *v, const char *name, struct command_plan *plan)
+{
+	const struct node *n = cluster_node_by_name(v->c, name);
+
+	if (!n || !n->away_index || !(n->apart.leased || view_hears(v, n->id)))
+		return HV_OK;
+	plan->text = hv_xasprintf(VIEW_STILL_HEARD, n->name);
+	plan->hint = "switch it off first, or: hvcluster fence host HOST";
+	return HV_REFUSED;
+}
+
 bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     struct command_plan *ret)
 {
@@ -205,6 +217,8 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 	message_set(&cmd->actor, v->actor);
 	cmd->request = ctl->next_request++;
 	rc = (*cmd->grantee ? granted_prepare : command_prepare)(v->c, cmd, ret);
+	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_FENCE_CONFIRM)
+		rc = refuse_if_heard(v, cmd->fence_confirm->node, ret);
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
 	ev.proposer = v->self;
@@ -215,7 +229,8 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 	else if (ret->type == RL_COMMAND && v->status->barrier)
 		control_refuse(
 		    ctl, client, v, HV_REFUSED,
-		    "hvcluster fence confirm HOST, once you have seen that it is off",
+		    "hvcluster fence confirm HOST, once you have seen that it is off; or hvcluster "
+		    "fence host HOST",
 		    "without a majority of the hosts nothing begins before the lost hosts "
 		    "are proven off");
 	else if (!event_valid(&ev, &why))

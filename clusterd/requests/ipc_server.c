@@ -102,16 +102,6 @@ void ipc_server_attach(struct ipc_server *s, uint64_t client, int fd)
 	s->attached_fd = fd;
 }
 
-static void add_descriptor(struct msghdr *packet, union ipc_attachment *attachment, int fd)
-{
-	attachment->header.cmsg_len = CMSG_LEN(sizeof(fd));
-	attachment->header.cmsg_level = SOL_SOCKET;
-	attachment->header.cmsg_type = SCM_RIGHTS;
-	memcpy(CMSG_DATA(&attachment->header), &fd, sizeof(fd));
-	packet->msg_control = attachment;
-	packet->msg_controllen = sizeof(*attachment);
-}
-
 void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payload, size_t len)
 {
 	uint8_t header[WIRE_HEADER_LEN];
@@ -122,7 +112,7 @@ void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payl
 	hv_assert(len <= HV_IPC_MAX - WIRE_HEADER_LEN);
 	wire_header_put(header, payload, len);
 	if (s->attached_client == client)
-		add_descriptor(&packet, &attachment, s->attached_fd);
+		ipc_attach(&packet, &attachment, s->attached_fd);
 	for (size_t i = 0; i < s->count; i++) {
 		struct connection *c = s->connections[i];
 

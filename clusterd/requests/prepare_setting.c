@@ -40,11 +40,15 @@ static enum hv_rc check_watchdog(const struct node *n, struct command_plan *plan
 
 static void warn_of_delay(const struct cluster *c, uint32_t outage_ms, struct command_plan *plan)
 {
+	bool at_once = cluster_node_count(c) > 2 &&
+		       strcmp(cluster_setting(c, "majority_fences_at_once"), "on") == 0;
 	uint64_t proof_us = 0;
 
 	add_warning(plan, "; ",
-		    hv_xasprintf("every failover begins later, also after a power cut: a lost host "
-				 "is not fenced for %u s",
+		    hv_xasprintf("%s a lost host is not fenced for %u s",
+				 at_once ? "failovers by watchdog begin later: except by a "
+					   "majority that has kept its quorum,"
+					 : "every failover begins later, also after a power cut:",
 				 timing_patience_ms(outage_ms) / 1000));
 	for (size_t i = 0; i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);

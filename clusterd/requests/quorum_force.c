@@ -99,6 +99,11 @@ static enum hv_rc check_names(const struct view *v, const Hv__QuorumForceRequest
 		return refuse(ret_text, hv_xasprintf("corosync sees host '%s': it is not off, and "
 						     "waits for its clusterd, or for its upgrade",
 						     up->name));
+	for (size_t i = 0; i < missing->n; i++)
+		if (view_hears(v, missing->ids[i]))
+			return refuse(
+			    ret_text,
+			    hv_xasprintf(VIEW_STILL_HEARD, quorum_force_name(v, missing->ids[i])));
 	for (size_t i = 0; i < req->n_off; i++) {
 		const struct nodelist_node *n = node_named(v, req->off[i]);
 

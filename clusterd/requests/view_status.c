@@ -14,6 +14,7 @@
 #include "resource/forecast/protection.h"
 #include "resource/state/api.h"
 #include "resource/state/level.h"
+#include "resource/state/migration_link.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -340,6 +341,20 @@ static void add_turns(const struct view *v, Hv__StatusResponse *s)
 	s->loop_too_long = v->turns->too_long;
 }
 
+static bool has_single_network(const struct view *v)
+{
+	const struct node *self = cluster_node(v->c, v->self);
+	size_t links = 0;
+
+	if (!v->list || v->list->n_nodes < 2 || !self || !self->watch.watchdog_ms ||
+	    self->both_go_on)
+		return false;
+	for (size_t i = 0; i < NODELIST_LINKS; i++)
+		links += v->list->nodes[0].links[i].family != 0;
+	return links == 1 && !*cluster_setting(v->c, MIGRATION_NETWORK) &&
+	       !cluster_setting_is_set(v->c, "network_outage_s");
+}
+
 enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unused_,
 		       Hv__ControlResponse *r)
 {
@@ -370,6 +385,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 			 view_node_info(v, cluster_node_at(v->c, i)));
 	view_fence_summary(v, s);
 	s->no_receivers = !cluster_alerts(v->c)->n_programs;
+	s->single_network = has_single_network(v);
 	view_conditions(v, NULL, &budget, &s->conditions, &s->n_conditions);
 	view_condition_warnings(&budget, s);
 	add_warnings(v, s);

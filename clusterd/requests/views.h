@@ -16,6 +16,7 @@
 #include "proto/control.pb-c.h"
 #include "quorum/forecast.h"
 #include "quorum/nodelist.h"
+#include "quorum/view.h"
 #include "resource/brain.h"
 
 #define VIEW_BYTES (HV_IPC_MAX - 8192)
@@ -42,6 +43,7 @@ struct view {
 	const char *cluster_name;
 	/* corosync's node list; NULL: not known. The state may be older. */
 	const struct nodelist *list;
+	const struct node_set *heard;	/* by their probes; NULL: none */
 	const struct vote_info *votes;	/* NULL: not known */
 	const struct loop_turns *turns; /* of this daemon's loop; NULL: not measured */
 	uint64_t stuck_ms;		/* for how long no node could act */
@@ -57,6 +59,13 @@ struct view {
 	bool protection_recent; /* only VMs and loads have changed since, and it is being renewed */
 	bool protection_failed; /* the latest run has, so there is no forecast */
 };
+
+static inline bool view_hears(const struct view *v, hv_node_id node)
+{
+	return v->heard && node_set_has(v->heard, node);
+}
+
+#define VIEW_STILL_HEARD "host '%s' still sends probes: it is not off, and its VMs may run"
 
 /* view_status() and its like, one for each ANSWER row: `req` may be NULL where the request is
  * empty. */

@@ -17,7 +17,7 @@ void absence_look(struct absence *a, const struct cluster *c, uint64_t now_us)
 		const struct node *n = cluster_node_at(c, i);
 		const struct absent *before = find(a, n->id);
 
-		if (!n->away_index)
+		if (!n->away_index || n->apart.leased)
 			continue;
 		now.nodes[now.count] = (struct absent){n->id, n->away_index, now_us};
 		if (before && before->index == n->away_index)

@@ -3,9 +3,9 @@
  * absence.h - since when, by this host's own clock, another node has been away.
  *
  * No clock, no I/O. The proof by time (resource/controller/watchdog.h) is counted here and not in
- * cluster time: from the moment at which this node applied the view that the other node is no
- * longer in. The other had left its ring before. A node that has just started, or got the state as
- * a snapshot, counts from that moment: later, never earlier.
+ * cluster time: from the moment at which this node applied the entry that gave the other one up
+ * (resource/controller/apart.h). The other's leases had begun before. A node that has just started,
+ * or got the state as a snapshot, counts from that moment: later, never earlier.
  */
 #ifndef HV_CLUSTERD_WATCHDOG_ABSENCE_H
 #define HV_CLUSTERD_WATCHDOG_ABSENCE_H

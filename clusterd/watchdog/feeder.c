@@ -126,16 +126,30 @@ static void try_to_open(struct feeder *f, uint64_t now_us)
 	f->fed_us = now_us;
 }
 
+static void inherit(struct feeder *f, const struct feeder_record *r)
+{
+	f->running = true;
+	f->used.watchdog_ms = f->asked_ms = r->asked_ms;
+	f->used.lease_ms = r->lease_ms;
+	f->used.outage_ms = f->cfg.timing.outage_ms = r->outage_ms;
+}
+
+void feeder_adopt(struct feeder *f, const struct feeder_record *r, uint32_t watchdog_ms)
+{
+	inherit(f, r);
+	f->used.watchdog_ms = watchdog_ms;
+	f->recorded = *r;
+	f->open = true;
+	f->fed_us = 0;
+}
+
 void feeder_resume(struct feeder *f, const struct feeder_record *r, uint64_t now_us)
 {
 	uint64_t feeds_us = ((uint64_t)r->lease_ms + r->outage_ms) * HV_US_PER_MS;
 	bool valid = r->from_us && r->from_us <= now_us && now_us - r->from_us < feeds_us;
 
 	if (r->from_us) {
-		f->running = true;
-		f->used.watchdog_ms = f->asked_ms = r->asked_ms;
-		f->used.lease_ms = r->lease_ms;
-		f->used.outage_ms = f->cfg.timing.outage_ms = r->outage_ms;
+		inherit(f, r);
 		f->lease.held_us = valid ? r->from_us : 0;
 	}
 	if (valid)

@@ -80,6 +80,8 @@ struct timing feeder_goal(const struct feeder *f);
 void feeder_set_self(struct feeder *f, hv_node_id self, uint64_t incarnation);
 /* At the start, with the record of the process before, in this process's CLOCK_MONOTONIC. */
 void feeder_resume(struct feeder *f, const struct feeder_record *r, uint64_t now_us);
+/* lease-keeper has kept the device open, with these figures, and has passed it on. That fed nothing. */
+void feeder_adopt(struct feeder *f, const struct feeder_record *r, uint32_t watchdog_ms);
 /*
  * Feeds the device, and proposes its figures. Returns when to call again, 0: when something
  * changes.

@@ -142,15 +142,22 @@ static bool outlives_us(const struct watchdog *w)
 	       (fstat(w->fd, &st) == 0 && attribute(&st, "nowayout") == 1);
 }
 
-static enum hv_rc learn(struct watchdog *w, char **ret_text)
+static bool read_info(struct watchdog *w)
 {
 	if (ioctl(w->fd, WDIOC_GETSUPPORT, &w->info) < 0)
-		return refuse(w, HV_BAD_CONFIG, ret_text,
-			      hv_xasprintf("%s is no watchdog: %s", w->path, strerror(errno)));
+		return false;
 	w->known = true;
 	/* The driver ipmi_watchdog supports all of this, but reports no options. */
 	if (strcmp(watchdog_name(w), WATCHDOG_IPMI) == 0)
 		w->info.options |= WDIOF_KEEPALIVEPING | WDIOF_SETTIMEOUT | WDIOF_MAGICCLOSE;
+	return true;
+}
+
+static enum hv_rc learn(struct watchdog *w, char **ret_text)
+{
+	if (!read_info(w))
+		return refuse(w, HV_BAD_CONFIG, ret_text,
+			      hv_xasprintf("%s is no watchdog: %s", w->path, strerror(errno)));
 	if ((w->info.options & WDIOF_ALARMONLY) || watchdog_facts_of("", w->path).alarm_only)
 		return refuse(
 		    w, HV_BAD_CONFIG, ret_text,
@@ -264,6 +271,25 @@ enum hv_rc watchdog_open(struct watchdog *w, uint32_t timeout_s, uint32_t *ret_m
 		return refuse(w, HV_IO, ret_text,
 			      hv_xasprintf("%s cannot be fed: %s", w->path, strerror(errno)));
 	return rc;
+}
+
+int watchdog_descriptor(const struct watchdog *w)
+{
+	return w->fd;
+}
+
+uint32_t watchdog_adopt(struct watchdog *w, int fd)
+{
+	uint32_t timeout_s;
+
+	/* Not learn(), which stops a device that it refuses: the others count on this one. */
+	w->fd = fd;
+	timeout_s = read_s(w, WDIOC_GETTIMEOUT);
+	if (timeout_s && read_info(w))
+		return timeout_s * 1000;
+	close(fd);
+	w->fd = -1;
+	return 0;
 }
 
 bool watchdog_feed(struct watchdog *w)

@@ -43,6 +43,10 @@ enum hv_rc watchdog_check(struct watchdog *w, char **ret_text);
 enum hv_rc watchdog_open(struct watchdog *w, uint32_t timeout_s, uint32_t *ret_ms, char **ret_text);
 /* Sets the open device's timeout, which feeds it. Returns what it reads back, in ms; 0: nothing. */
 uint32_t watchdog_retime(struct watchdog *w, uint32_t timeout_s);
+/* The open device, to be shared with lease-keeper. */
+int watchdog_descriptor(const struct watchdog *w);
+/* Takes a device that runs already, and does not feed it. Returns its timeout in ms; 0: `fd` is closed. */
+uint32_t watchdog_adopt(struct watchdog *w, int fd);
 /* Does the driver say that the device has caused this boot? Does not open it. */
 bool watchdog_has_fired(const struct watchdog *w);
 bool watchdog_feed(struct watchdog *w); /* false: errno says why */

@@ -56,6 +56,7 @@
  *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: Count[],
  *   protection_pending: boolean, unprotected_total: number, unprotected: Unprotected[],
  *   conditions: {node: string, code: string, severity: string, text: string, remedy: string}[],
+ *   single_network: boolean,
  *   no_receivers: boolean, permitted: string[], ended_ops: Operation[], granted: string, by_grant?: Record<string, GrantTerms>
  * }} Status
  */

@@ -66,12 +66,14 @@ function figures() {
 }
 
 export function healthView() {
-    const { health, no_receivers: untold } = status();
+    const { health, no_receivers: untold, single_network: fragile } = status();
     return h("section.card", { "aria-label": "Health" },
         health && h(`div.health.tone-${health.severity}`, {},
             icon(health.severity),
             h("p", { role: "status" }, prose(health.text)),
             health.command && h("div.row", {}, h("code", {}, health.command), remedy(health))),
         figures(),
+        fragile && h("p.card-body.muted", {}, "A switch's reboot would reset all hosts. ",
+            h("a", { href: href(["settings"]) }, "Name a network for migrations, or an outage to ride out")),
         untold && h("p.card-body.muted", {}, "Nobody gets alerts. ", h("a", { href: href(["settings"]) }, "Set up mail or a webhook")));
 }

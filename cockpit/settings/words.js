@@ -77,9 +77,12 @@ export const SETTINGS = {
         }],
         quorum_loss_grace_ms: ["Time without quorum before that"],
         network_outage_s: ["Ride out a network outage of"],
+        majority_fences_at_once: ["A majority fences without that wait"],
         startup_grace_ms: ["Wait for missing hosts at startup"],
         join_timeout_ms: ["Wait for the report of a joining host"],
         manager_grace_ms: ["Wait for a host's clusterd"],
+        apart_grace_s: ["Spare an absent host without living guests for"],
+        apart_limit_s: ["Spare an absent host for at most"],
     },
 };
 

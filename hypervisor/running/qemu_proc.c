@@ -16,7 +16,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define RUN_DIR "/run/libvirt/qemu/"
 #define CMDLINE_MAX 131072 /* a domain with hundreds of devices; the UUID comes early */
 
 /* "guest=NAME,debug-threads=on" or plain "NAME". */
@@ -222,7 +221,7 @@ static pid_t read_pidfile(const char *name)
 
 	if (!hv_name_valid(name))
 		return 0;
-	snprintf(path, sizeof(path), RUN_DIR "%s.pid", name);
+	snprintf(path, sizeof(path), QEMU_PID_FOLDER "%s.pid", name);
 	n = file_peek(path, text, sizeof(text));
 	if (n <= 0)
 		return 0;
@@ -241,7 +240,7 @@ void qemu_proc_each_dead(void (*fn)(const char *name))
 {
 	_cleanup_(globfree) glob_t states = {0};
 
-	glob(RUN_DIR "*.xml", 0, NULL, &states);
+	glob(QEMU_PID_FOLDER "*.xml", 0, NULL, &states);
 	for (size_t i = 0; i < states.gl_pathc; i++) {
 		const char *file = path_base(states.gl_pathv[i]);
 		_cleanup_free_ char *name = hv_xstrndup(file, strlen(file) - strlen(".xml"));

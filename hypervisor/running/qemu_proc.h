@@ -17,6 +17,8 @@
 
 #include <sys/types.h>
 
+#define QEMU_PID_FOLDER "/run/libvirt/qemu/"
+
 struct qemu_proc {
 	pid_t pid;
 	char uuid[HV_UUID_LEN + 1];

@@ -3,6 +3,7 @@
 
 #include "resource/controller/admin_check.h"
 #include "resource/controller/admission.h"
+#include "resource/controller/apart.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/grant_check.h"
@@ -37,6 +38,7 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 		return answer_no(HV_BAD_INPUT, "hvcluster settings list",
 				 "%s: '%s' is not a valid value: %s", cmd->key, cmd->value, why);
 	journal(c, SEV_NOTICE, "setting", cmd->key, old, cluster_setting(c, cmd->key), cause);
+	apart_settings_changed(c);
 	c->freed = true;
 	return answer_ok(0);
 }
@@ -77,7 +79,7 @@ static bool is_lost(const struct cluster *c, const char *node)
 {
 	const struct node *n = cluster_node_by_name(c, node);
 
-	return n && (n->state == NODE_LOST || n->state == NODE_FENCING);
+	return n && (n->state == NODE_LOST || n->state == NODE_FENCING || node_is_spared(n));
 }
 
 static bool helps(const struct cluster *c, const Hv__Command *cmd)

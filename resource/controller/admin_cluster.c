@@ -54,6 +54,11 @@ struct answer admin_node_fence(struct cluster *c, const char *actor, const Hv__N
 				 n->name);
 	if (!is_armed(c))
 		return answer_disarmed(c);
+	if (node_is_spared(n) && !fence_trusts_any(n)) {
+		node_give_up(c, n, WHY(FENCE_ASKED, .subject = n->name, .text = actor));
+		fencing_settle(c, n);
+		return answer_ok(n->fence_op);
+	}
 	if (n->n_devices == 0) {
 		snprintf(hint, sizeof(hint), "hvcluster fence add %s", n->name);
 		return answer_no(HV_REFUSED, hint, "host '%s' has no fence device", n->name);

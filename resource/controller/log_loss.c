@@ -5,6 +5,7 @@
 #include "resource/controller/moves.h"
 #include "resource/state/journal.h"
 #include "resource/controller/vm_machine.h"
+#include "resource/state/migration_link.h"
 
 static const char *word(bool lost)
 {
@@ -40,6 +41,12 @@ uint64_t log_loss_deadline_us(const struct cluster *c, const struct node *n)
 	return n->log_lost_us && c->now_us < at_us ? at_us : 0;
 }
 
+/* Over the lossy link itself a migration would take hours, and pause its guest for long at the end. */
+static bool flees_bad_link(const struct cluster *c, const struct node *n)
+{
+	return n->bad_link && node_is_member(n) && *cluster_setting(c, MIGRATION_NETWORK);
+}
+
 void log_loss_settle(struct cluster *c)
 {
 	if (!is_armed(c))
@@ -47,14 +54,17 @@ void log_loss_settle(struct cluster *c)
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		struct node *n = c->nodes[i];
 		size_t count = n->by_rank.count;
+		bool log_lost = n->log_lost_us && !log_loss_deadline_us(c, n);
 		_cleanup_free_ struct vm **vms = NULL;
 
 		/* Whoever drains it, or shuts it down, moves what is there. */
-		if (!n->log_lost_us || log_loss_deadline_us(c, n) || n->admin != NODE_ACTIVE ||
+		if (!(log_lost || flees_bad_link(c, n)) || n->admin != NODE_ACTIVE ||
 		    n->leaving != NODE_STAYS)
 			continue;
 		vms = hv_xmemdup(n->by_rank.items, count * sizeof(*vms));
 		for (size_t k = 0; k < count; k++)
-			moves_leave(c, vms[k], WHY(LOG_LOST, .subject = n->name));
+			moves_leave(c, vms[k],
+				    log_lost ? WHY(LOG_LOST, .subject = n->name)
+					     : WHY(BAD_LINK, .subject = n->name));
 	}
 }

@@ -16,7 +16,7 @@
 void log_loss_seen(struct cluster *c, struct node *n, bool learner);
 /* It is no member any more. */
 void log_loss_forget(struct cluster *c, struct node *n);
-/* VMs leave. */
+/* VMs leave; also those of a member whose link loses packets. */
 void log_loss_settle(struct cluster *c);
 /* When that begins, 0: not. */
 uint64_t log_loss_deadline_us(const struct cluster *c, const struct node *n);

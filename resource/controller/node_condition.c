@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/node_condition.h"
 
+#include "proto/condition_list.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/setup.h"
@@ -104,6 +105,7 @@ static void tell_cleared(struct cluster *c, const struct node *n, const struct c
 void node_conditions_reported(struct cluster *c, hv_node_id node, const Hv__Conditions *ev)
 {
 	struct node *n = node_get(c, node);
+	bool bad_link;
 
 	if (!gate_open(c, GATE_CONDITIONS) || !node_is_member(n))
 		return;
@@ -119,5 +121,8 @@ void node_conditions_reported(struct cluster *c, hv_node_id node, const Hv__Cond
 	n->n_conditions = ev->n_items;
 	for (size_t i = 0; i < ev->n_items; i++)
 		n->conditions[i] = copy_of(ev->items[i]);
+	bad_link = find(ev, BAD_LINK_CODE) && gate_open(c, GATE_BAD_LINK);
+	c->freed |= n->bad_link && !bad_link;
+	n->bad_link = bad_link;
 	node_touch(c, n);
 }

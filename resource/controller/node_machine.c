@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/node_machine.h"
 
+#include "resource/controller/apart.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/fence_window.h"
@@ -171,6 +172,7 @@ static void member_joins(struct cluster *c, const Hv__Member *m)
 	same = node_is_member(n) && n->incarnation == m->incarnation;
 	n->barrier = n->in_ring = false;
 	n->said_goodbye = n->said_goodbye && !renewed;
+	n->apart = (struct apart){0};
 	watchdog_member(c, n, renewed);
 	fencing_time_is_no_proof(c, n);
 	/* A host that has lost its state counts from its wall clock, which may have gone back. */
@@ -235,6 +237,12 @@ bool node_is_awaited(const struct node *n)
 	       (n->reason.code == REASON_AWAITED || n->reason.code == REASON_NETWORK_AWAITED);
 }
 
+/* A majority that has kept its quorum knows that the network as a whole is well. */
+static bool fences_at_once(const struct cluster *c, bool patient)
+{
+	return c->tuning.majority_at_once && !patient && !c->minority;
+}
+
 /* `patient`: after an outage of all. A watchdog's deadline runs meanwhile, from the loss. */
 static void await(struct cluster *c, struct node *n, bool patient)
 {
@@ -244,7 +252,8 @@ static void await(struct cluster *c, struct node *n, bool patient)
 
 	if (n->state != NODE_LOST || n->frozen || !fencing_needed(c, n))
 		return;
-	if (network_us > grace_us && !went_down && !n->fence_wanted) {
+	if (network_us > grace_us && !went_down && !n->fence_wanted &&
+	    !fences_at_once(c, patient)) {
 		n->deadline_us = c->now_us + network_us;
 		node_reason(
 		    c, n,
@@ -256,32 +265,41 @@ static void await(struct cluster *c, struct node *n, bool patient)
 	}
 }
 
+static void node_vanishes(struct cluster *c, struct node *n, uint64_t detected_us, bool patient)
+{
+	fence_trust_vanished(c, n);
+	node_gone(c, n, WHY(NODE_LOST, .subject = n->name), detected_us);
+	if (n->state == NODE_OFFLINE) /* as announced, or shot on its way */
+		fence_trust_settled(c, n);
+	await(c, n, patient);
+}
+
 static void node_leaves(struct cluster *c, struct node *n, const Hv__View *view, bool patient)
 {
 	bool in_ring = listed(view->in_ring, view->n_in_ring, n->id);
-	struct why lost = WHY(NODE_LOST, .subject = n->name);
 	uint64_t frozen_until;
 
 	n->barrier = view->minority && listed(view->lost, view->n_lost, n->id);
 	n->in_ring = in_ring && gate_open(c, GATE_NODE_LIST);
+	apart_view(c, n, view, patient);
 	watchdog_away(c, n, view);
 	log_loss_forget(c, n);
 	node_touch(c, n);
+	if (node_is_spared(n))
+		return;
 	if (node_is_member(n) && n->said_goodbye && list_vacant(c, n)) {
 		node_left(c, n);
 		node_move(c, n, n->barrier ? NODE_LOST : NODE_OFFLINE,
 			  n->going ? WHY(WENT_DOWN, .subject = n->name)
 				   : WHY(GOODBYE, .subject = n->name));
+	} else if (node_is_member(n) && apart_spare(c, n)) {
+		node_left(c, n);
 	} else if (node_is_member(n) && in_ring) {
 		node_move(c, n, NODE_MANAGER_DOWN, WHY(MANAGER_DOWN, .subject = n->name));
 		n->deadline_us = c->now_us + c->tuning.manager_grace_us;
 		node_left(c, n);
 	} else if (node_is_member(n) || (n->state == NODE_MANAGER_DOWN && !in_ring)) {
-		fence_trust_vanished(c, n);
-		node_gone(c, n, lost, view->detected_us);
-		if (n->state == NODE_OFFLINE) /* as announced, or shot on its way */
-			fence_trust_settled(c, n);
-		await(c, n, patient);
+		node_vanishes(c, n, view->detected_us, patient);
 	} else if (patient && node_is_awaited(n)) {
 		await(c, n, true); /* another outage, in the middle of that time */
 	} else if (n->state == NODE_OFFLINE && n->barrier && n->frozen) {
@@ -445,10 +463,32 @@ static bool time_is_over(struct cluster *c, struct node *n, uint64_t timeout_us)
 	return false;
 }
 
+void node_give_up(struct cluster *c, struct node *n, struct why why)
+{
+	hv_assert(node_is_spared(n));
+	node_gone(c, n, why, 0);
+}
+
+static void grace_is_over(struct cluster *c, struct node *n)
+{
+	const char *cause;
+
+	if (n->apart.given_up_us && !n->in_ring)
+		node_vanishes(c, n, 0, false);
+	else if (!node_is_spared(n))
+		node_gone(c, n, WHY(MANAGER_GRACE_OVER, .subject = n->name), 0);
+	else if ((cause = apart_time_is_over(c, n)))
+		node_give_up(c, n, WHY(HOST_GIVEN_UP, .subject = n->name, .text = cause));
+}
+
 void node_settle(struct cluster *c, struct node *n)
 {
-	if (n->state == NODE_MANAGER_DOWN && time_is_over(c, n, c->tuning.manager_grace_us))
-		node_gone(c, n, WHY(MANAGER_GRACE_OVER, .subject = n->name), 0);
+	/* The other hosts would wait for it to power off, perhaps on battery. */
+	if (c->site.phase == SITE_GOING_DOWN)
+		apart_spare_no_more(c, n);
+	if (n->state == NODE_MANAGER_DOWN && (n->deadline_us || !n->apart.spared) &&
+	    time_is_over(c, n, c->tuning.manager_grace_us))
+		grace_is_over(c, n);
 	if (is_armed(c) && n->state == NODE_JOINING &&
 	    time_is_over(c, n, c->tuning.join_timeout_us))
 		join_overdue(c, n);

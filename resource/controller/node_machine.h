@@ -24,6 +24,8 @@ void node_health(struct cluster *c, const Hv__HostHealth *ev);
  */
 bool node_want_fence(struct cluster *c, struct node *n, struct why why);
 bool node_may_be_fenced(const struct cluster *c, const struct node *n);
+/* A spared node (apart.h) counts as lost from now on, unless it returns before its proof. */
+void node_give_up(struct cluster *c, struct node *n, struct why why);
 /* The grace of a gone clusterd is over? */
 void node_settle(struct cluster *c, struct node *n);
 /* Is this lost node given time to come back before it is fenced? */

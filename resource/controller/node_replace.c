@@ -19,7 +19,7 @@ struct answer node_replace_check(const struct node *old)
 {
 	_cleanup_free_ char *hint = NULL;
 
-	if (node_is_member(old) || old->in_ring) {
+	if (node_is_member(old) || old->in_ring || old->apart.leased) {
 		hint = hv_xasprintf(
 		    "on a host of the cluster: hvcluster host drain %s --wait; then power %s off",
 		    old->name, old->name);

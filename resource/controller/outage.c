@@ -94,7 +94,8 @@ static bool has_failed(struct cluster *c, const struct vm *vm)
 	}
 	if (vm->state == VM_STOPPING)
 		return code == REASON_PREEMPTED || code == REASON_STORAGE_LEFT ||
-		       code == REASON_LOG_LOST || code == REASON_MIGRATION_FAILED;
+		       code == REASON_LOG_LOST || code == REASON_BAD_LINK ||
+		       code == REASON_MIGRATION_FAILED;
 	if (vm->state == VM_PAUSED)
 		return !vm->want_paused && !vm->arriving && code != REASON_TASK;
 	if (vm->state == VM_PENDING)

@@ -178,6 +178,7 @@ static bool place(struct cluster *c, struct vm *vm)
 	case FIT_DRAINED:
 	case FIT_QUARANTINED:
 	case FIT_NO_LOG:
+	case FIT_BAD_LINK:
 	case FIT_UNFENCED:
 	case FIT_HYPERVISOR:
 	case FIT_STORAGE:

@@ -113,7 +113,11 @@ uint64_t watchdog_wait_us(const struct cluster *c, const struct node *n)
 
 uint64_t cluster_watchdog_proof_us(const struct cluster *c, const struct node *n)
 {
-	return watchdog_counts(n) ? n->away_us + watchdog_wait_us(c, n) : 0;
+	uint64_t from_us = n->apart.given_up_us > n->away_us ? n->apart.given_up_us : n->away_us;
+
+	if (n->apart.leased)
+		from_us = c->now_us;
+	return watchdog_counts(n) ? from_us + watchdog_wait_us(c, n) : 0;
 }
 
 /* "5", "13.7" */

@@ -11,6 +11,7 @@
  *     said so itself;
  *   - while the node is away: no member, by the view that the log holds (away_index). A member
  *     feeds, so a member is fenced by devices alone;
+ *   - from when it was given up (apart.h): until then it feeds by its direct lease;
  *   - while this side has had quorum without a break: where a quorum device votes, it may vote for
  *     either side in turn, so each view counts anew;
  *   - while watchdogs are in force: armed, quorum_loss is not `ignore`, and no shutdown is about

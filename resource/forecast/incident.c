@@ -15,7 +15,7 @@ bool incident_hosts_lost(struct rehearsal *r, const hv_node_id *hosts, size_t co
 			 bool keeps_quorum)
 {
 	Hv__Member members[HV_MAX_NODES], *list[HV_MAX_NODES];
-	uint32_t lost[HV_MAX_NODES], in_ring[HV_MAX_NODES];
+	uint32_t lost[HV_MAX_NODES], in_ring[HV_MAX_NODES], heard[HV_MAX_NODES];
 	uint64_t votes = 0, all_votes = 0;
 	Hv__Event ev = HV__EVENT__INIT;
 	Hv__View view = HV__VIEW__INIT;
@@ -36,8 +36,11 @@ bool incident_hosts_lost(struct rehearsal *r, const hv_node_id *hosts, size_t co
 			votes += m->learner ? 0 : n->votes;
 		} else if (n->configured) {
 			lost[view.n_lost++] = n->id;
-			if (lives && (n->in_ring || n->state == NODE_MANAGER_DOWN))
+			if (lives &&
+			    (n->in_ring || (n->state == NODE_MANAGER_DOWN && !n->apart.spared)))
 				in_ring[view.n_in_ring++] = n->id;
+			if (lives && n->apart.leased)
+				heard[view.n_heard++] = n->id;
 		}
 	}
 	view.minority = 2 * votes <= all_votes;
@@ -46,6 +49,7 @@ bool incident_hosts_lost(struct rehearsal *r, const hv_node_id *hosts, size_t co
 	view.members = list;
 	view.lost = lost;
 	view.in_ring = in_ring;
+	view.heard = heard;
 	ev.body_case = HV__EVENT__BODY_VIEW;
 	ev.view = &view;
 	ev.proposer = members[0].node;

@@ -258,6 +258,8 @@ static enum fit fit_if_able(const struct cluster *c, const struct vm *vm, const 
 	if (migrate && n->id == vm->node)
 		return FIT_HERE;
 	fit = fit_place(c, vm, n);
+	if (fit == FIT_OK && migrate && n->bad_link) /* to start there is better than not to run */
+		return FIT_BAD_LINK;
 	if (fit == FIT_OK && vm->n_rules && placement_rule(c, vm, n, migrate))
 		fit = FIT_RULE;
 	if (fit == FIT_OK && vm->reserved != n->id)

@@ -31,6 +31,8 @@ static const char *fit_cause(enum fit fit)
 		return "in quarantine";
 	case FIT_NO_LOG:
 		return "it cannot write the log";
+	case FIT_BAD_LINK:
+		return "it loses packets";
 	case FIT_UNFENCED:
 		return "not unfenced yet";
 	case FIT_HYPERVISOR:
@@ -318,21 +320,26 @@ static const char *unfence_text(const struct node *n)
 			   : "its fence device must do that first";
 }
 
-void placement_describe(const struct cluster *c, const struct vm *vm, const struct node *n,
-			enum fit fit, char *buf, size_t len)
+static void describe_room(const struct cluster *c, const struct vm *vm, const struct node *n,
+			  enum fit fit, char *buf, size_t len)
 {
 	unsigned long long mem_free = placement_free_mib(n);
 
+	snprintf(buf, len, "%llu of %llu MiB free, %u vCPU%s on %u CPU%s, %u VM%s%s", mem_free,
+		 (unsigned long long)n->mem_mib, n->vcpus_used, plural(n->vcpus_used), n->cpus,
+		 plural(n->cpus), n->vm_count, plural(n->vm_count),
+		 fit != FIT_BUSY	     ? ""
+		 : storage_awaited(c, vm, n) ? "; it has yet to show the storage"
+					     : "; busy with other starts now");
+}
+
+void placement_describe(const struct cluster *c, const struct vm *vm, const struct node *n,
+			enum fit fit, char *buf, size_t len)
+{
 	switch (fit) {
 	case FIT_OK:
 	case FIT_BUSY:
-		snprintf(buf, len, "%llu of %llu MiB free, %u vCPU%s on %u CPU%s, %u VM%s%s",
-			 mem_free, (unsigned long long)n->mem_mib, n->vcpus_used,
-			 plural(n->vcpus_used), n->cpus, plural(n->cpus), n->vm_count,
-			 plural(n->vm_count),
-			 fit != FIT_BUSY	     ? ""
-			 : storage_awaited(c, vm, n) ? "; it has yet to show the storage"
-						     : "; busy with other starts now");
+		describe_room(c, vm, n, fit, buf, len);
 		return;
 	case FIT_AVOIDED:
 		describe_avoided(vm, n, buf, len);
@@ -354,6 +361,9 @@ void placement_describe(const struct cluster *c, const struct vm *vm, const stru
 	case FIT_NO_LOG:
 		snprintf(buf, len,
 			 "the host cannot write the cluster's log: see 'hvcluster status'");
+		return;
+	case FIT_BAD_LINK:
+		snprintf(buf, len, "the host loses packets: see 'hvcluster status'");
 		return;
 	case FIT_UNFENCED:
 		snprintf(buf, len, "the host is not unfenced yet: %s", unfence_text(n));

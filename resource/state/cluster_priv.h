@@ -44,6 +44,8 @@ struct tuning {
 	uint64_t load_window_us;
 	uint32_t vcpus_per_cpu, storage_warn_percent, backup_parallel;
 	uint64_t frozen_timeout_us, join_timeout_us;
+	uint64_t apart_grace_us, apart_limit_us;
+	bool majority_at_once;
 	uint64_t manager_grace_us, startup_grace_us, start_retry_us, start_retry_max_us,
 	    fence_retry_us, fence_retry_max_us, restart_window_us;
 	uint64_t fence_priority_delay_us, fence_window_us, fence_test_interval_us, quarantine_us;

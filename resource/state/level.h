@@ -170,6 +170,8 @@
 	X(LOGINS, 18, "single sign-on")                                                            \
 	X(PROJECTS, 18, "projects and grants")                                                     \
 	X(TIMERS, 19, "'quorum tune'")                                                             \
+	X(DIRECT_LEASE, 19, "a host that is still heard keeps its VMs")                            \
+	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(STORAGE_FULL, 19, "a VM that a full storage has paused goes on when there is room")      \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \

@@ -17,8 +17,8 @@
 	X(JOINING, "joining", "a member that has not yet reported what it runs")                   \
 	X(ONLINE, "online", "a member that may run VMs")                                           \
 	X(MANAGER_DOWN, "manager-down",                                                            \
-	  "corosync sees the host, but its clusterd is gone or silent: its VMs are left alone "    \
-	  "for a grace period")                                                                    \
+	  "no member, but corosync sees the host or its probes are heard: its VMs are left alone " \
+	  "while they work, or for a grace period")                                                \
 	X(LOST, "lost",                                                                            \
 	  "gone, and not proven off: its VMs start elsewhere only after it is fenced")             \
 	X(FENCING, "fencing", "lost, and a fence device is at work")
@@ -140,6 +140,18 @@ enum vm_pages {
 	PAGES_COUNT
 };
 
+/* A node that is no member, and whose probes are heard (apart.h). */
+struct apart {
+	bool leased;	      /* it has not been given up, so it may feed its watchdog */
+	bool spared;	      /* MANAGER_DOWN for as long as its guests work */
+	uint32_t turn;	      /* chooses the member that listens */
+	uint32_t hearing;     /* that member's latest word: a Hearing of proto/log.proto */
+	uint32_t silent;      /* members in a row that do not hear it, */
+	uint32_t off_links;   /* and those that do only by another network */
+	uint64_t idle_us;     /* since when nothing speaks for sparing it; 0: something does */
+	uint64_t given_up_us; /* by an entry of its own; 0: by the view, or not at all */
+};
+
 struct node {
 	hv_node_id id;
 	char *name; /* "node7" until the node list told us */
@@ -214,6 +226,8 @@ struct node {
 	struct reason reason;
 	uint64_t origin_ms; /* by its own clock (calendar.h); 0: not known */
 	bool clock_wrong;
+	struct apart apart;
+	bool bad_link; /* it has that condition, so VMs migrate away and not to it */
 	/* as a client of NFS (nfs_release.h) */
 	char *nfs_client;      /* the first name that it has reported in this boot; NULL: none */
 	bool nfs_uncertain;    /* a server may know it by another name */
@@ -263,6 +277,11 @@ struct node {
 	uint64_t hash;			 /* in the digest */
 	bool touched;			 /* changed in this step */
 };
+
+static inline bool node_is_spared(const struct node *n)
+{
+	return n->state == NODE_MANAGER_DOWN && n->apart.spared;
+}
 
 /* Is the end of its clusterd expected, so that an empty node need not be fenced for it? */
 static inline bool node_may_say_goodbye(const struct node *n)

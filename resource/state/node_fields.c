@@ -215,6 +215,15 @@ static const struct field node_fields[] = {
 	NUMBER(1961, fence_took_us),
 	NUMBER(3010, spared_us),
 	NUMBER(3011, storage_grace_us),
+	NUMBER(3200, apart.leased),
+	NUMBER(3201, apart.spared),
+	NUMBER(3202, apart.turn),
+	NUMBER(3203, apart.hearing),
+	NUMBER(3204, apart.silent),
+	NUMBER(3205, apart.off_links),
+	NUMBER(3206, apart.idle_us),
+	NUMBER(3207, apart.given_up_us),
+	NUMBER(3208, bad_link),
 };
 static bool node_valid(const void *item)
 {

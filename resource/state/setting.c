@@ -36,6 +36,14 @@ struct setting {
 
 static const struct setting table[] = {
     SWITCH(after_fence, "off", "leave a fenced host off, or power it on again"),
+    {{"apart_grace_s", "60",
+      "how long a host that has left the cluster but is still heard is spared without a living "
+      "guest, or without corosync's networks: 5 to 86400"},
+     {.min = 5, .max = 86400, .level = 19}},
+    {{"apart_limit_s", "0",
+      "the longest that a host that has left the cluster but is still heard is spared, even if its "
+      "guests work, 0: no limit: 0 to 604800"},
+     {.max = 604800, .level = 19}},
     {{"backup_parallel", "2", "how many backups a host works on at a time: 1 to 64"},
      {.min = 1, .max = BACKUP_PARALLEL_MAX, .level = 9}},
     {{"copy_replace_s", "1800",
@@ -76,9 +84,13 @@ static const struct setting table[] = {
       "with placement=load, how long a change of a VM's load must last to count: 10 to 3600"},
      {.min = 10, .max = 3600, .level = 7}},
     SWITCH(maintenance_return, "on", "VMs go back to a host when its maintenance is over"),
+    {{"majority_fences_at_once", "on",
+      "network_outage_s does not delay the fence devices of a majority of the hosts that has kept "
+      "its quorum: off, on"},
+     {.words = "off, on", .level = 19}},
     NUMBER(manager_grace_ms, "10000", 0, 3600000,
 	   "how long clusterd on a host may be gone while corosync still sees the host, before it "
-	   "is fenced"),
+	   "is fenced, unless it is spared (apart_limit_s)"),
     NUMBER(migrate_parallel, "2", 1, 64, "how many migrations a host takes part in at a time"),
     {{"migration_bandwidth", "off",
       "the most that one migration sends in a second: a size with a unit, 1M to 1T, or off"},
@@ -222,6 +234,7 @@ static const struct {
 	const char *key, *value;
 	enum gate gate;
 } former_defaults[] = {
+    {"majority_fences_at_once", "off", GATE_DIRECT_LEASE},
     {"node_shutdown", "conditional", GATE_SITE},
     {"storage_full", "wait", GATE_STORAGE_FULL},
     {"uplink_loss", "stay", GATE_UPLINK_LOSS},
@@ -300,6 +313,9 @@ void settings_load(struct cluster *c)
 	    .quorum_loss = (unsigned)number(c, "quorum_loss"),
 	    .quorum_loss_grace_us = number(c, "quorum_loss_grace_ms") * HV_US_PER_MS,
 	    .network_outage_ms = (uint32_t)number(c, "network_outage_s") * 1000,
+	    .majority_at_once = word_is(c, "majority_fences_at_once", "on"),
+	    .apart_grace_us = number(c, "apart_grace_s") * HV_US_PER_S,
+	    .apart_limit_us = number(c, "apart_limit_s") * HV_US_PER_S,
 	    .copy_replace_us = number(c, "copy_replace_s") * HV_US_PER_S,
 	    .last_round_us = number(c, "last_round_timeout_s") * HV_US_PER_S,
 	    .start_parallel = (uint32_t)number(c, "start_parallel"),

@@ -45,13 +45,14 @@ def active(cluster, host):
 
 
 def test_a_host_whose_corosync_hangs_does_not_keep_its_guests(lab, cluster):
-    """Without any fence device the host itself has to end them: clusterd must not hang with corosync."""
+    """Without probes and fence devices the host itself has to end them: clusterd must not hang with corosync."""
     cluster.run("set", "quorum_loss", "stop")
     cluster.run("set", "quorum_loss_grace_ms", "3000")
     cluster.run("set", "stop_timeout_s", "3")
     for host in lab.hosts:
         cluster.run("fence", "remove", host, "ipmi")
     add_guests(lab, cluster, names(1), on="host1")
+    lab.end_service("host1", "lease-keeper")
     lab.signal("host1", "corosync", "STOP")
     wait_until(lambda: not lab.guests(), PATIENCE, "no guest is left on the host")
     lab.signal("host1", "clusterd", "KILL")

@@ -41,7 +41,8 @@ def test_paused_guests_shut_down_after_their_migration_and_save_have_failed(lab,
 
 @pytest.mark.watchdog("1", 3000)
 def test_an_unannounced_shutdown_is_not_blamed_on_the_watchdog(lab, cluster):
-    """An unmanaged VM keeps the watchdog armed. On host2 only clusterd is stopped."""
+    """An unmanaged VM keeps the watchdog armed. On host2 only its two feeders are stopped."""
+    lab.end_service("host2", "lease-keeper")
     add_guests(lab, cluster, ["web1", "web2"], on="host1")
     cluster.run("vm", "migrate", "web2", "host2", "--wait")
     cluster.run("vm", "set", "web1", "managed=off")

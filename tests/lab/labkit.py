@@ -155,6 +155,11 @@ class Lab:
     def forbid_restart(self, host, program):
         self.exec(host, "touch", f"/run/no-{program}-restart")
 
+    def end_service(self, host, program):
+        """It stays dead until allow_restart(), or the next boot."""
+        self.forbid_restart(host, program)
+        self.signal(host, program)
+
     def allow_restart(self, host, program):
         self.exec(host, "rm", "-f", f"/run/no-{program}-restart")
 

@@ -135,13 +135,14 @@ void tick_due(struct world *w)
 void view(struct world *w, const char *members, const char *lost_in_ring, bool minority)
 {
 	Hv__Member m[9], *mp[9];
-	uint32_t lost[9], ring[9];
+	uint32_t lost[9], ring[9], heard[9];
 	Hv__View v = HV__VIEW__INIT;
 	Hv__Event ev = HV__EVENT__INIT;
 
 	v.members = mp;
 	v.lost = lost;
 	v.in_ring = ring;
+	v.heard = heard;
 	for (hv_node_id id = 1; id <= 9; id++) {
 		char digit = (char)('0' + id);
 
@@ -158,6 +159,8 @@ void view(struct world *w, const char *members, const char *lost_in_ring, bool m
 			lost[v.n_lost++] = id;
 			if (strchr(lost_in_ring, digit))
 				ring[v.n_in_ring++] = id;
+			if (w->heard && strchr(w->heard, digit))
+				heard[v.n_heard++] = id;
 		}
 	}
 	v.minority = minority;

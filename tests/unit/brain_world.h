@@ -22,6 +22,7 @@ struct world {
 	struct action_list out;		  /* of the latest step */
 	bool duel;	    /* minority views are such that the lost may be one, too */
 	uint32_t outage_ms; /* before the next views no member had a quorum */
+	const char *heard;  /* digits of the lost nodes whose probes the next views name */
 	bool silent; /* nobody says where a new VM runs; else nodes that are online do at once */
 	bool mute;   /* new fence devices do not answer */
 	bool twin;   /* a decoded replica must decide the same */

@@ -109,6 +109,7 @@ static void start_clusterd(uint32_t watchdog_ms, uint32_t lease_ms)
 static void begin(unsigned nodes, const char *outage_s)
 {
 	w = world_with_web1(nodes, 1);
+	set(w, "majority_fences_at_once", "off");
 	set(w, "network_outage_s", outage_s);
 	start_clusterd(5000, 2700);
 	settle();

@@ -1,5 +1,5 @@
 """Daemons that die, stand still, or cannot write: running VMs are not touched, and nobody is fenced but where the
-host's own clusterd stays silent for longer than its grace (manager_grace_ms, 10 s)."""
+host's own clusterd stays silent for longer than its grace (manager_grace_ms, 10 s) and apart_limit_s."""
 
 import time
 
@@ -47,7 +47,8 @@ def test_clusterd_stands_still(drill, host, seconds):
 
 @ROLES
 def test_clusterd_stands_still_for_a_minute(drill, host):
-    """clusterd is stopped for 60 s: its host is fenced after the grace, once, and its VMs start elsewhere"""
+    """clusterd is stopped for 60 s, with apart_limit_s: its host is fenced after the grace, once, and its VMs start elsewhere"""
+    drill.set(apart_limit_s=1)
     vms = drill.guests(3, on=host)
     drill.cluster.host = "host3"
     drill.must_fence(host)
@@ -63,7 +64,8 @@ def test_clusterd_of_an_empty_host_stands_still_for_a_minute(drill):
 
 
 def test_clusterd_stays_dead(drill):
-    """clusterd is killed and not started again: its host is fenced after the grace"""
+    """clusterd is killed and not started again, with apart_limit_s: its host is fenced after the grace"""
+    drill.set(apart_limit_s=1)
     vms = drill.guests(2, on="host3")
     drill.must_fence("host3")
     drill.lab.forbid_restart("host3", "clusterd")
@@ -141,9 +143,8 @@ def test_libvirtd_is_killed_under_load(drill):
 
 
 def test_corosync_is_killed(drill):
-    """kill -9 of corosync on a host with VMs: it may be fenced for it, its VMs run once all the same"""
+    """kill -9 of corosync on a host with VMs: nobody is fenced"""
     vms = drill.guests(3, on="host3")
-    drill.may_fence("host3")
     drill.signal("host3", "corosync")
     time.sleep(drill.detection + 3)
     drill.speak(vms)

@@ -66,7 +66,7 @@ def test_the_majority_commits_again_within_ten_seconds(drill, half):
 def test_vms_of_the_lonely_host_run_elsewhere(drill, pair):
     """one-way loss between two of three hosts, each with a VM; the lonely one boots while it lasts; then it ends"""
     lab, cluster = drill.lab, drill.cluster
-    drill.set(after_fence="on")
+    drill.set(after_fence="on", apart_limit_s=1)
     wanted = drill.guests(3, linux=0)
     homes = {vm: drill.where(vm)[0] for vm in wanted}
     assert set(homes.values()) == set(lab.hosts), "one on each"

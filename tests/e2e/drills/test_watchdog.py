@@ -1,4 +1,4 @@
-"""Hosts with nothing but watchdogs: who is cut off, or whose clusterd stands still, resets itself, and
+"""Hosts with nothing but watchdogs: who is cut off, or whose daemons stand still, resets itself, and
 its VMs run elsewhere by the deadline, never twice."""
 
 import time
@@ -81,14 +81,29 @@ def test_network_cut(guarded, drill):
 
 
 def test_clusterd_stands_still(guarded, drill):
-    """watchdogs only: clusterd stands still on a host with three VMs; it resets itself and may be back early"""
+    """watchdogs only: clusterd and lease-keeper stand still on a host with three VMs; it resets itself and may be back early"""
     lab = drill.lab
     wanted = drill.guests(3, on="host3", linux=0)
     drill.must_fence("host3")
+    lab.signal("host3", "lease-keeper", "STOP")
     lab.signal("host3", "clusterd", "STOP")
     wait_until(lambda: lab.bitten("host3"), 2 * TIMEOUT_S + 2, "host3's watchdog runs out")
     wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in wanted), SETTLE, "every guest has booted anew")
     drill.speak(wanted)
+    assert_reset_before_starts(lab, wanted, "host3")
+
+
+@pytest.mark.telling
+def test_a_host_without_clusterd_keeps_its_guests_until_it_is_fenced(guarded, drill):
+    """watchdogs only: clusterd stays dead on a host with two VMs, which run on until 'fence host' ends its lease"""
+    lab = drill.lab
+    wanted = drill.guests(2, on="host3", linux=0)
+    lab.end_service("host3", "clusterd")
+    time.sleep(LEASE_S + TIMEOUT_S + 2)
+    assert "2 of its VMs run on" in drill.cluster.run("status").stdout and not lab.bitten("host3")
+    drill.must_fence("host3")
+    drill.cluster.run("fence", "host", "host3", "--yes")
+    wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in wanted), SETTLE, "every guest has booted anew")
     assert_reset_before_starts(lab, wanted, "host3")
 
 
@@ -106,12 +121,12 @@ def test_clusterd_is_killed_and_back(guarded, drill):
 
 
 def test_clusterd_that_stays_dead(guarded, drill):
-    """watchdogs only: clusterd is killed and stays dead: the host is reset, whatever else works"""
+    """watchdogs only: clusterd and lease-keeper are killed and stay dead: the host is reset, whatever else works"""
     lab = drill.lab
     wanted = drill.guests(2, on="host3", linux=0)
     drill.must_fence("host3")
-    lab.forbid_restart("host3", "clusterd")
-    lab.signal("host3", "clusterd", "KILL")
+    lab.end_service("host3", "lease-keeper")
+    lab.end_service("host3", "clusterd")
     wait_until(lambda: lab.bitten("host3"), TIMEOUT_S + 5, "host3's watchdog runs out")
     wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in wanted), SETTLE, "every guest has booted anew")
 

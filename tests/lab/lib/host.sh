@@ -183,7 +183,7 @@ host_install() {
     [ "$(host_power "$i")" != off ] || return 0
     bin=/proc/$(cat "$STATE/hosts/host$i.pid")/root/run/lab/bin
     for program in clusterd/clusterd hypervisor/hypervisord hypervisor/qemu-hook cli/hvcluster fence/ipmitool-quiet \
-        setup/join-server setup/query-relay hypervisor/guest-thaw setup/ring-fetch setup/address-prepare \
+        setup/join-server setup/query-relay hypervisor/guest-thaw setup/ring-fetch setup/address-prepare clusterd/lease-keeper \
         setup/api-keeper hypervisor/api-runner hypervisor/api-login hypervisor/hvcluster-api setup/pki-renew \
         setup/site-server setup/site-link hypervisor/site-tunnel hypervisor/rbd-volume hypervisor/nfs-locks hypervisor/alert-send \
         hypervisor/vm-files hypervisor/vm-backup hypervisor/vm-replica hypervisor/storage-probe hypervisor/guest-evidence; do

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * lease-keeper: exchanges probes, and feeds the watchdog while this host has a lease (fence/lease.h).
+ *
+ * A service of its own, so that it outlives clusterd. It has neither the log nor the brain, and
+ * once it runs it touches only /run and /proc. clusterd reports its faults, because even a line for
+ * the journal can block.
+ */
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/proc_figures.h"
+#include "clusterd/lease/board.h"
+#include "clusterd/lease/probe_port.h"
+#include "fence/timing.h"
+#include "hypervisor/running/qemu_proc.h"
+#include "proto/message.h"
+
+#include <linux/watchdog.h>
+#include <poll.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+
+#define RECEIVED_MAX 4096 /* in a round: a flood must not take a core at real-time priority */
+#define FEED_LONGEST_US HV_US_PER_S
+#define COUNT_EVERY_US HV_US_PER_S
+
+struct keeper {
+	struct board *board;
+	struct keeper_orders orders;
+	struct keeper_report report;
+	struct lease lease;
+	struct probe_port port;
+	struct lease_guests guests;
+	uint64_t counted_us;
+	int dog;
+	uint64_t device; /* which opening `dog` is */
+};
+
+/* No mark reaches a deleted board. The service is started again, and takes the new one. */
+static void read_orders(struct keeper *k)
+{
+	board_orders(k->board, &k->orders);
+	if (board_is_deleted(k->board))
+		_exit(0);
+}
+
+/* ---- the watchdog */
+
+static void close_if_ordered(struct keeper *k)
+{
+	read_orders(k);
+	if (k->dog < 0 || k->device == k->orders.device)
+		return;
+	close(k->dog);
+	k->dog = -1;
+	board_unlock(k->board, BOARD_DEVICE);
+}
+
+static void exchange_device(struct keeper *k)
+{
+	uint64_t device;
+	int fd;
+
+	while (board_receive_device(k->board, &device, &fd)) {
+		close_if_ordered(k);
+		if (fd < 0 && k->dog >= 0) {
+			board_send_device(k->board, k->device, k->dog);
+		} else if (fd >= 0 && k->dog < 0 && device == k->orders.device &&
+			   board_try_lock(k->board, BOARD_DEVICE)) {
+			k->dog = fd;
+			k->device = device;
+		} else {
+			closep(&fd);
+		}
+	}
+}
+
+static void feed(struct keeper *k)
+{
+	uint64_t every_us = k->orders.lease.timeout_ms * HV_US_PER_MS / TIMING_FEEDS, now_us;
+	int unused = 0;
+
+	if (every_us > FEED_LONGEST_US)
+		every_us = FEED_LONGEST_US;
+	if (k->dog < 0 || boot_us() + LEASE_PROBE_US / 2 < k->report.fed_us + every_us ||
+	    !board_try_lock(k->board, BOARD_FEEDING))
+		return;
+	close_if_ordered(k);
+	now_us = boot_us();
+	if (k->dog >= 0 && lease_may_feed(&k->lease.report, &k->orders.lease, now_us) &&
+	    ioctl(k->dog, WDIOC_KEEPALIVE, &unused) == 0)
+		k->report.fed_us = now_us;
+	board_unlock(k->board, BOARD_FEEDING);
+}
+
+/* ---- probes */
+
+/* By libvirt's pid files: a QEMU's command line cannot be read while it hangs in the kernel. */
+static void count_guests(struct keeper *k)
+{
+	_cleanup_closedir_ DIR *folder = opendir(QEMU_PID_FOLDER);
+
+	k->counted_us = boot_us();
+	k->guests.living = k->guests.count = 0;
+	for (struct dirent *entry; folder && (entry = readdir(folder));) {
+		char *dot = strrchr(entry->d_name, '.');
+		pid_t pid;
+
+		if (!dot || strcmp(dot, ".pid") != 0)
+			continue;
+		*dot = '\0';
+		pid = qemu_proc_by_pidfile(entry->d_name);
+		if (pid && !proc_is_ending(pid) && !proc_is_stopped(pid))
+			lease_guests_add(&k->guests, entry->d_name);
+	}
+}
+
+static void receive(struct keeper *k)
+{
+	uint8_t data[PROBE_BYTES_MAX];
+
+	for (unsigned i = 0; i < RECEIVED_MAX; i++) {
+		ssize_t len = probe_port_receive(&k->port, data, sizeof(data));
+		_cleanup_message_ Hv__Probe *p = NULL;
+
+		if (len < 0)
+			return;
+		p = probe_open(&k->orders.key, data, (size_t)len);
+		if (p)
+			lease_receive(&k->lease, &k->orders.lease, p, boot_us());
+	}
+}
+
+static void send_to(struct keeper *k, size_t host)
+{
+	Hv__Probe p = HV__PROBE__INIT;
+	unsigned copies = lease_probe(&k->lease, &k->orders.lease, host, &k->guests, &p);
+	bool lossy = lease_link_is_lossy(&k->lease, &k->orders.lease, host);
+	uint8_t data[PROBE_BYTES_MAX];
+
+	for (unsigned copy = 0; copy < copies; copy++)
+		for (size_t i = 0; i <= BOARD_LINKS; i++) {
+			const struct ip_address *to = &k->orders.addresses[host][i];
+
+			p.repeated = copy > 0;
+			p.other_network = i == BOARD_LINKS;
+			if (to->family)
+				probe_port_send(&k->port, to, lossy && !p.other_network, data,
+						probe_seal(&k->orders.key, &p, data));
+		}
+}
+
+static void round_of_probes(struct keeper *k)
+{
+	close_if_ordered(k);
+	if (k->orders.lease.on) {
+		k->report.port_error = probe_port_open(&k->port);
+		receive(k);
+	} else {
+		probe_port_close(&k->port);
+	}
+	read_orders(k); /* a grant needs marks that are newer than the probe */
+	lease_tick(&k->lease, &k->orders.lease, boot_us());
+	if (lease_is_asked(&k->lease, &k->orders.lease) &&
+	    boot_us() - k->counted_us >= COUNT_EVERY_US)
+		count_guests(k);
+	for (size_t i = 0; i < k->orders.lease.n_hosts; i++)
+		send_to(k, i);
+	feed(k);
+	k->report.lease = k->lease.report;
+	board_tell(k->board, &k->report);
+}
+
+/* ---- life */
+
+static void wait_for_next_round(struct keeper *k)
+{
+	struct pollfd wait = {.fd = board_socket(k->board), .events = POLLIN};
+	uint64_t due_us = k->lease.report.at_us + LEASE_PROBE_US;
+
+	do {
+		uint64_t now_us = boot_us(), left_us = due_us > now_us ? due_us - now_us : 0;
+
+		if (poll(&wait, 1, (int)(left_us / HV_US_PER_MS) + 1) > 0)
+			exchange_device(k);
+	} while (boot_us() < due_us);
+}
+
+static void outrank_guests(void)
+{
+	struct sched_param priority = {.sched_priority = sched_get_priority_max(SCHED_RR)};
+
+	if (mlockall(MCL_CURRENT | MCL_FUTURE) < 0)
+		perror("lease-keeper: its memory cannot be locked, so swapping may stall it");
+	if (sched_setscheduler(0, SCHED_RR, &priority) < 0 && nice(-20) == -1)
+		perror("lease-keeper: its priority cannot be raised, so load may stall it");
+}
+
+int main(int argc, char **argv)
+{
+	static struct keeper k = {.port = PROBE_PORT_CLOSED, .dog = -1};
+
+	if (argc > 1) {
+		fputs("usage: lease-keeper\nhvcluster-lease.service runs it; see clusterd(8).\n",
+		      stderr);
+		return 2;
+	}
+	if (getrandom(&k.lease.nonce, sizeof(k.lease.nonce), 0) != sizeof(k.lease.nonce)) {
+		perror("lease-keeper: getrandom");
+		return 1;
+	}
+	outrank_guests();
+	while (!(k.board = board_open(BOARD_FOLDER, BOARD_KEEPER)))
+		usleep(LEASE_PROBE_US);
+	board_report(k.board, &k.report);
+	k.lease.report = k.report.lease;
+	for (;;) {
+		round_of_probes(&k);
+		wait_for_next_round(&k);
+	}
+}

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/lease/listener.h"
+
+#include "proto/message.h"
+#include "resource/controller/apart.h"
+
+#include <stdio.h>
+
+#define NAMED 4 /* dead guests */
+
+struct census {
+	size_t living, dead;
+	char names[NAMED * (HV_NAME_MAX + 2) + 1];
+};
+
+/* A guest whose name may not have fitted into the probe is taken to live. */
+static bool lives(const struct lease_guests *g, const struct vm *vm)
+{
+	uint32_t sum = lease_name_sum(vm->name);
+
+	for (size_t i = 0; i < g->count; i++)
+		if (g->names[i] == sum)
+			return true;
+	return g->living > g->count;
+}
+
+static struct census census_of(const struct node *n, const struct lease_guests *g)
+{
+	struct census all = {0};
+
+	for (size_t i = 0; i < n->owned.count; i++) {
+		const struct vm *vm = n->owned.items[i];
+		size_t len = strlen(all.names);
+
+		if (lives(g, vm))
+			all.living++;
+		else if (vm->intent == INTENT_STARTED && all.dead++ < NAMED)
+			snprintf(all.names + len, sizeof(all.names) - len, "%s%s", len ? ", " : "",
+				 vm->name);
+	}
+	return all;
+}
+
+static char *census_text(const struct census *all, bool on_link)
+{
+	_cleanup_free_ char *more =
+	    all->dead > NAMED ? hv_xasprintf(" and %zu more", all->dead - NAMED) : hv_xstrdup("");
+
+	return hv_xasprintf("%zu of its VMs %s on, unprotected%s%s%s%s", all->living,
+			    all->living == 1 ? "runs" : "run", all->dead ? "; not running: " : "",
+			    all->names, more, on_link ? "" : "; corosync's links do not reach it");
+}
+
+/* HEARING_NONE: the host has yet to answer. */
+static Hv__Hearing judge(const struct node *n, const struct lease_heard *h, bool on_link,
+			 char **ret_text)
+{
+	struct census all;
+
+	if (!h->guests_known)
+		return HV__HEARING__HEARING_NONE;
+	all = census_of(n, &h->guests);
+	*ret_text = census_text(&all, on_link);
+	if (on_link)
+		return all.living ? HV__HEARING__HEARING_WORKS : HV__HEARING__HEARING_IDLE;
+	return h->uplink_lost ? HV__HEARING__HEARING_NO_UPLINK : HV__HEARING__HEARING_OTHER_NETWORK;
+}
+
+static bool is_known(const struct node *n, Hv__Hearing hearing, const char *text)
+{
+	return hearing == n->apart.hearing &&
+	       (!text || !node_is_spared(n) ||
+		(n->reason.text && strcmp(n->reason.text, text) == 0));
+}
+
+Hv__NodeHeard *listener_news(const struct cluster *c, const struct lease_orders *o,
+			     const struct lease_report *r, uint64_t now_us)
+{
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+		Hv__Hearing hearing = HV__HEARING__HEARING_SILENT;
+		_cleanup_free_ char *text = NULL;
+		const struct lease_heard *h;
+		Hv__NodeHeard *news;
+
+		if (!n->apart.leased || apart_listener(c, n) != o->self)
+			continue;
+		h = lease_heard(r, o, n->id, now_us);
+		if (apart_is_to_be_given_up(c, n))
+			hearing = HV__HEARING__HEARING_GIVE_UP;
+		else if (h)
+			hearing = judge(n, h, h->link_us + o->heard_us > h->echoed_us, &text);
+		if (!hearing || is_known(n, hearing, text))
+			continue;
+		news = MESSAGE_NEW(node_heard);
+		news->node = n->id;
+		news->away_index = n->away_index;
+		news->hearing = hearing;
+		message_set(&news->text, text ? text : "");
+		return news;
+	}
+	return NULL;
+}

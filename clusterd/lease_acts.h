@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* lease_acts.h - clusterd's side of the direct lease: it orders, and reads lease-keeper's report. */
+#ifndef HV_CLUSTERD_LEASE_ACTS_H
+#define HV_CLUSTERD_LEASE_ACTS_H
+
+#include "clusterd/lease/board.h"
+#include "quorum/view.h"
+
+#include <qb/qbloop.h>
+
+struct clusterd;
+struct lease_acts {
+	struct board *board; /* NULL: it cannot be made */
+	struct keeper_orders orders;
+	struct keeper_report report;
+	int board_error, key_error;
+	struct node_set heard;
+	uint64_t mark;
+	uint64_t ring_worked_us;
+	bool stays_out;			  /* of the ring, for its bad link */
+	unsigned unheard_s[HV_MAX_NODES]; /* of members, as orders.lease.hosts */
+	qb_loop_timer_handle timer;
+};
+
+void clusterd_lease_start(struct clusterd *d); /* before the watchdog and the log */
+void clusterd_lease_stop(struct clusterd *d);
+void clusterd_lease_list(struct clusterd *d);	    /* d->list has changed */
+void clusterd_lease_look(struct clusterd *d);	    /* after each turn */
+void clusterd_lease_conditions(struct clusterd *d); /* once a second */
+void clusterd_lease_publish(struct clusterd *d);    /* the orders have changed */
+bool clusterd_lease_holds(const struct clusterd *d);
+/* As driver_ops; `user` is the struct clusterd. */
+void clusterd_lease_writes(void *user, const struct rl_write *w);
+bool clusterd_lease_hears(void *user, hv_node_id node);
+
+#endif
