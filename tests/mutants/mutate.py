@@ -41,6 +41,9 @@ HUNTS: dict[str, list[str]] = {
     "lists": ["--node-list", "--nodes", "3"],       # hosts that join and leave
     "duel": ["--duel"],             # two hosts that lose each other
     "lease": ["--lease"],           # the watchdogs' figures change
+    "probes": ["--probes"],         # the direct lease
+    "halves": ["--probes", "--nodes", "4"],         # the same where half of the hosts may be quorate
+    "gray": ["--gray"],             # hosts that fail by halves
     "nfs": ["--nfs"],               # releases of NFS locks
     "witness": ["--witness"],       # two hosts and a quorum device whose vote moves
 }

@@ -52,6 +52,8 @@ static void carry_out(struct sim *s, struct host *h, const struct rl_output *out
 		break;
 	case RL_OUT_WRITE:
 		check_asked_write(s, h, out->write);
+		if (s->mind->writes)
+			s->mind->writes(p->mind, out->write);
 		disk_write(s, h, out->write);
 		break;
 	case RL_OUT_APPLY:
@@ -390,6 +392,13 @@ static bool has_read(void *user, _unused_ struct image *image)
 	return (h->sim->now_us / 100000 + h->id) % 3 == 0;
 }
 
+static bool hears(void *user, hv_node_id node)
+{
+	const struct host *h = user;
+
+	return h->sim->mind->hears && h->sim->mind->hears(h->proc.mind, node);
+}
+
 static void config(struct sim *s, struct host *h, struct rl_config *cfg)
 {
 	*cfg = (struct rl_config){
@@ -401,6 +410,7 @@ static void config(struct sim *s, struct host *h, struct rl_config *cfg)
 	cfg->ahead_bytes = s->ahead_bytes;
 	cfg->apply_at_once = s->apply_at_once;
 	cfg->max_pending = SIM_MAX_PENDING;
+	cfg->hears = hears;
 	if (s->seed % 2)
 		cfg->has_read = has_read;
 }
@@ -501,7 +511,7 @@ void host_power_off(struct sim *s, struct host *h)
 	if (!h->power)
 		return;
 	sim_trace(s, "host %u: power off", h->id);
-	if (lossy(s))
+	if (lossy(s) && !s->options->gray)
 		sim_fail(s, "host %u is switched off, and nothing was wrong", h->id);
 	h->power = false;
 	s->mind->power_off(s, h);

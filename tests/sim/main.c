@@ -58,6 +58,9 @@ static const char usage[] =
     "                   has one, too, and without it nothing else goes wrong\n"
     "  --nfs            fenced hosts' NFS locks are released, by late and repeated calls\n"
     "  --lease          network_outage_s and the token change while hosts are cut off\n"
+    "  --probes         hosts have the direct lease; probes are lost, late and repeated\n"
+    "  --gray           rings stall and split, daemons and logs fail: no working host may be "
+    "reset\n"
     "  --upgrade        hosts run two releases and change them; the upgrade is finished at some "
     "time\n"
     "  --node-list      hosts join and leave the cluster\n"
@@ -175,6 +178,10 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.nfs = true;
 	else if (strcmp(word, "--lease") == 0)
 		o->sim.lease = true;
+	else if (strcmp(word, "--probes") == 0)
+		o->sim.probes = true;
+	else if (strcmp(word, "--gray") == 0)
+		o->sim.calm = o->sim.lossy = o->sim.probes = o->sim.gray = true;
 	else if (strcmp(word, "--witness") == 0)
 		o->sim.witness = true;
 	else if (strcmp(word, "--upgrade") == 0)

@@ -150,7 +150,7 @@ static void regroup(struct sim *s, struct host *unused, uint64_t arg)
 
 	list_meet(s);
 	s->regroup_due = false;
-	if (disturbed(s))
+	if (disturbed(s) || s->no_rings)
 		return;
 	for (size_t i = 0; i < s->n; i++) {
 		struct host *h = &s->hosts[i];

@@ -91,6 +91,7 @@ enum sim_stream {
 	STREAM_NFS,	   /* releases of NFS locks */
 	STREAM_API,	   /* the remote API's settings */
 	STREAM_QUOTAS,	   /* projects */
+	STREAM_PROBES,	   /* of the direct lease */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);
@@ -191,6 +192,9 @@ struct mind_ops {
 	void (*status)(struct mind *m, const struct rl_status *st); /* the log's status changed */
 	/* What the log is told of votequorum's answer (setting quorum_loss); NULL: as it is. */
 	void (*told_votes)(struct mind *m, bool *quorate, uint32_t *quorum);
+	/* The direct lease; both may be NULL. */
+	void (*writes)(struct mind *m, const struct rl_write *w);
+	bool (*hears)(struct mind *m, hv_node_id node);
 	bool (*settled)(
 	    struct mind *m); /* all outputs are carried out; true: it may have made more */
 	/* Something to do at a time of its own (simulated; 0: no), and then it is done. */
@@ -331,7 +335,8 @@ struct sim {
 	struct ring *rings;
 	uint64_t ring_seq;
 	bool regroup_due;
-	struct { /* nobody was told that his ring has a quorum */
+	bool no_rings; /* all are stalled, and none forms */
+	struct {       /* nobody was told that his ring has a quorum */
 		uint64_t since_us, over_us,
 		    lasted_us; /* since when, 0: somebody is; the latest one */
 	} outage;
@@ -536,6 +541,8 @@ struct sim_options {
 	bool duel;	  /* two hosts whose network is parted again and again, and nothing else */
 	bool witness;	  /* a quorum device whose vote moves; without a storm nothing else */
 	bool lease;	  /* network_outage_s and the token change */
+	bool probes;	  /* hosts run lease-keeper (vms_probes.c) */
+	bool gray;	  /* and fail only by halves (vms_gray.c) */
 	bool nfs;	  /* the storages are on NFS (vms_nfs.c) */
 	bool upgrade;	  /* hosts run two releases, and change them (upgrade.c) */
 	bool forecast;	  /* a host is lost at the end, as the forecast has said (vms_forecast.c) */

@@ -38,6 +38,7 @@ _Static_assert(ARRAY_SIZE(kinds) <= SIM_FAULTS, "SIM_FAULTS is too small");
 
 #define LOSSY_US (3600 * SEC)
 #define LOSSY_HOSTS 9
+#define GRAY_US (400 * SEC)
 
 static void choose_cluster(struct sim *s, struct prng *r)
 {
@@ -70,7 +71,7 @@ static void choose_cluster(struct sim *s, struct prng *r)
 	}
 	if (s->options->lossy && !s->options->n_nodes && s->n > LOSSY_HOSTS)
 		s->n = LOSSY_HOSTS; /* 32 would take half of the time */
-	if ((s->options->lease || s->options->nfs) && !s->options->n_nodes &&
+	if ((s->options->lease || s->options->nfs || s->options->probes) && !s->options->n_nodes &&
 	    (s->n == 1 || s->n > 5))
 		s->n = s->device ? 4 : 3;
 	if (s->options->forecast && s->n == 1)
@@ -87,7 +88,7 @@ static void choose_cluster(struct sim *s, struct prng *r)
 		lms = lms || s->n % 2;
 	}
 	if (s->device)
-		s->device_votes = lms ? (uint32_t)s->n - 1 : 1;
+		s->device_votes = lms && !s->options->gray ? (uint32_t)s->n - 1 : 1;
 	/* A device's vote excludes it (votequorum(5)). */
 	s->wait_for_all = s->two_node || (wait_for_all && !s->device);
 }
@@ -139,7 +140,7 @@ static void choose_faults(struct sim *s, struct prng *r)
 	if (s->options->witness && !s->storm)
 		s->swarm.faults_us = 600 * SEC;
 	if (s->options->lossy)
-		s->swarm.faults_us = LOSSY_US;
+		s->swarm.faults_us = s->options->gray ? GRAY_US : LOSSY_US;
 	choose_storm(s, r);
 	for (size_t i = 0; i < s->n; i++) {
 		int ppm = (int)prng_range(r, 0, 100000) - 50000;
@@ -156,7 +157,7 @@ void swarm_configure(struct sim *s)
 	choose_cluster(s, r);
 	/* Many hosts with short timeouts: nothing but heartbeats. */
 	s->storm = (prng_chance(r, 400) || s->storm) && !s->options->calm && !s->options->lease &&
-		   s->n <= 9;
+		   !s->options->probes && s->n <= 9;
 	s->hasty = s->storm;
 	s->snapshot_every =
 	    prng_chance(r, 500) ? prng_range(r, s->storm ? 1 : 5, 60) : prng_range(r, 100, 600);

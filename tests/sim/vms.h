@@ -9,6 +9,8 @@
  *   vms_watch.c    watchdogs, and how badly timed those who feed them can be; I6
  *   vms_nfs.c      NFS servers drop the locks of a client
  *   vms_lease.c    the watchdogs' figures change
+ *   vms_probes.c   the direct lease (vms_probes.h)
+ *   vms_gray.c     hosts that fail by halves, and I11
  *   vms_qemu.c     what really runs where, and who is told; I1 and I2 are checked here
  *   vms_room.c     what hosts hold of their memory
  *   vms_call.c     hypervisord's jobs: order, waiting, deadlines, answers that are lost
@@ -91,6 +93,9 @@ void vms_watch_give(struct sim *s, hv_node_id host, const struct timing *t); /* 
 void mind_watch_start(struct mind *m);
 void mind_watch_look(struct mind *m); /* when all is settled */
 void vms_watch_power_off(struct sim *s, struct host *h);
+void vms_watch_feed(struct sim *s, struct host *h); /* by lease-keeper */
+bool vms_host_has_vms(struct sim *s, const struct host *h);
+bool vms_host_works(const struct host *h); /* as a member, in a ring that orders */
 void vms_watch_process_gone(struct sim *s, struct host *h);
 void vms_watch_heal(struct sim *s);
 void vms_watch_cut(struct sim *s, struct host *h, uint64_t for_us);

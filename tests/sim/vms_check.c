@@ -284,7 +284,7 @@ static void check_state(struct mind *m, uint64_t index)
 {
 	struct vms_world *w = vms_of(m->s);
 	/* A later epoch may replace what is applied; where nobody is lost, there is none. */
-	bool replaced = sim_minority_possible(m->s) && !lossy(m->s);
+	bool replaced = sim_minority_possible(m->s) && (!lossy(m->s) || m->s->options->gray);
 	const char *broken;
 
 	/* Equal digests, equal books: what was decoded from a snapshot has books of its own. */

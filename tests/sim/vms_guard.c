@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a node does by itself without quorum: clusterd's guard in the rack. */
 #include "tests/sim/vms.h"
+#include "tests/sim/vms_probes.h"
 
 #define GUARDS_US SEC
 
@@ -89,7 +90,8 @@ static bool must_go(struct sim *s, const struct host *h, uint64_t *ret_grace_us)
 {
 	const struct mind *m = process_runs(h) ? h->proc.mind : NULL;
 
-	if (!m || mind_current(m) || quorum_loss_policy(m->c) != SELFGUARD_SELF_FENCE)
+	if (!m || mind_current(m) || probes_lease_holds(s, h) ||
+	    quorum_loss_policy(m->c) != SELFGUARD_SELF_FENCE)
 		return false;
 	cluster_quorum_loss(m->c, ret_grace_us);
 	for (int k = 0; k < VMS; k++)
@@ -129,7 +131,8 @@ void mind_guard_look(struct mind *m)
 		m->lost_us = 0;
 	else if (!m->lost_us)
 		m->lost_us = m->s->now_us;
-	m->guard_due_us = quorum_loss_reconcile(m->guard, m->c, mind_current(m), mind_mono(m));
+	m->guard_due_us = quorum_loss_reconcile(
+	    m->guard, m->c, mind_current(m) || probes_lease_holds(m->s, m->h), mind_mono(m));
 	if (ignoring == m->ignoring)
 		return;
 	m->ignoring = ignoring;

@@ -2,6 +2,7 @@
 /* One node's brain, as clusterd's driver and wiring have it. */
 #include "tests/sim/vms_roll.h"
 #include "tests/sim/vms_local.h"
+#include "tests/sim/vms_probes.h"
 #include "tests/sim/vms_task.h"
 
 #include <string.h>
@@ -104,6 +105,7 @@ void mind_list(struct mind *m)
 		snprintf(list->nodes[i].name, sizeof(list->nodes[i].name), "%s",
 			 sim_host(m->s, nodes[i].id)->name);
 	}
+	mind_probes_list(m);
 }
 
 static struct mind *vms_new(struct sim *s, struct host *h)
@@ -284,6 +286,7 @@ static bool vms_settled(struct mind *m)
 		mind_storage_drain_look(m);
 	}
 	mind_fitness_look(m, current);
+	mind_probes_look(m);
 	mind_guard_look(m);
 	mind_watch_look(m);
 	vms_guest_sync(m);
@@ -398,6 +401,7 @@ static void vms_start(struct sim *s)
 	vms_fence_setup(s);
 	vms_watch_setup(s);
 	vms_guard_setup(s);
+	probes_setup(s);
 	vms_outage_setup(s);
 	vms_roll_setup(s);
 	vms_chance_setup(s);
@@ -424,6 +428,7 @@ static void vms_stop(struct sim *s)
 	vms_task_free(s);
 	free(vms_of(s)->rolls);
 	free(w->backups);
+	free(w->probes);
 	free(w->calls);
 	free(w->moves);
 	free(w->requests);
@@ -443,6 +448,7 @@ static bool vms_quiet(struct sim *s)
 static void vms_heal_all(struct sim *s)
 {
 	vms_watch_heal(s);
+	probes_heal(s);
 	vms_outage_heal(s);
 	vms_chance_heal(s);
 	vms_guest_heal(s);
@@ -486,6 +492,8 @@ const struct mind_ops vms_mind = {
     .level = vms_level,
     .status = vms_status,
     .told_votes = mind_told_votes,
+    .writes = mind_probes_writes,
+    .hears = mind_probes_hears,
     .settled = vms_settled,
     .next_us = vms_next,
     .poll = vms_poll,

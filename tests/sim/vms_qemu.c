@@ -10,6 +10,7 @@
  */
 #include "tests/sim/vms_images.h"
 #include "tests/sim/vms_local.h"
+#include "tests/sim/vms_probes.h"
 
 #include <string.h>
 
@@ -234,6 +235,7 @@ void vms_power_off(struct sim *s, struct host *h)
 	struct vms_world *w = vms_of(s);
 	struct hyper *y = &w->hyper[h->id - 1];
 
+	probes_power_off(s, h);
 	for (int k = 0; k < VMS; k++) {
 		struct domain *d = vms_dom(s, h->id, k);
 

@@ -5,9 +5,10 @@
  * runs 5 % wrong like any clock.
  *
  * I6 a host with a running watchdog that is no working member of an active epoch any more is off,
- *    or without VMs, by lease + 3 T of its own clocks.
+ *    or without VMs, by lease + 3 T of its own clocks; vms_probes.c judges feeds by the direct lease.
  */
 #include "tests/sim/vms.h"
+#include "tests/sim/vms_probes.h"
 
 #define LOOK_US (500 * MS)
 #define PEEK_US (100) /* for a message on its way */
@@ -66,6 +67,12 @@ static void device_feed(struct sim *s, struct host *h)
 	sim_at(s, d->expires_us - s->now_us, look_at_device, h, h->powers);
 }
 
+void vms_watch_feed(struct sim *s, struct host *h)
+{
+	dog_of(s, h)->in_touch_us = s->now_us;
+	device_feed(s, h);
+}
+
 void vms_watch_power_off(struct sim *s, struct host *h)
 {
 	struct watchdog *d = dog_of(s, h);
@@ -80,9 +87,9 @@ void vms_watch_process_gone(struct sim *s, struct host *h)
 {
 	struct watchdog *d = dog_of(s, h);
 
-	if (h->power && d->opened && d->running)
+	if (h->power && d->opened && d->running && !probes_keeper_has_dog(s, h))
 		device_feed(s, h);
-	d->opened = false;
+	d->opened = d->locked = false;
 }
 
 /* ---- stopped between the check and the feed */
@@ -113,6 +120,7 @@ static void feed_late(struct sim *s, struct host *h, uint64_t incarnation)
 		return;
 	sim_trace(s, "node %u feeds its watchdog, which it decided before it was stopped", h->id);
 	device_feed(s, h);
+	dog_of(s, h)->locked = false;
 	process_pause(s, h, false);
 	/* And at the last moment again, it ends. */
 	if (prng_chance(chance(s), 500))
@@ -162,6 +170,7 @@ static void ops_feed(void *user)
 	}
 	late = prng_range(chance(m->s), MS, 20 * MS);
 	d->ambush_us = 0;
+	d->locked = true;
 	sim_trace(m->s, "node %u is stopped before it feeds", m->h->id);
 	sim_at(m->s, 0, stop, m->h, 0);
 	if (d->expires_us > m->s->now_us + late)
@@ -173,6 +182,8 @@ static bool ops_open(void *user, uint32_t asked_ms, uint32_t *ret_ms)
 {
 	struct mind *m = user;
 
+	if (probes_keeper_has_dog(m->s, m->h))
+		return false;
 	sim_trace(m->s, "node %u opens its watchdog", m->h->id);
 	check_lease(m->s, m->h); /* opening feeds */
 	dog_of(m->s, m->h)->in_touch_us = m->s->now_us;
@@ -256,17 +267,23 @@ void mind_watch_start(struct mind *m)
 
 void mind_watch_look(struct mind *m)
 {
+	struct watchdog *d = dog_of(m->s, m->h);
 	struct feeder_now now = {.now_us = mind_mono(m),
 				 .current = mind_current(m),
 				 .heartbeat_back_us = rl_status(m->h->proc.log)->heartbeat_back_us};
 
+	d->locked = false;
+	if (m->feeder && !d->opened && probes_keeper_gives_dog(m->s, m->h)) {
+		feeder_adopt(m->feeder, &d->record, d->timeout_ms);
+		d->opened = true;
+	}
 	if (m->feeder)
 		m->feeder_due_us = feeder_look(m->feeder, m->c, &now);
 }
 
 /* ---- I6 */
 
-static bool has_vms(struct sim *s, const struct host *h)
+bool vms_host_has_vms(struct sim *s, const struct host *h)
 {
 	for (int k = 0; k < VMS; k++)
 		if (vms_dom(s, h->id, k)->state == DOM_RUNNING && !vms_dom(s, h->id, k)->stray)
@@ -274,7 +291,7 @@ static bool has_vms(struct sim *s, const struct host *h)
 	return false;
 }
 
-static bool works(const struct host *h)
+bool vms_host_works(const struct host *h)
 {
 	return process_runs(h) && h->ring && !h->ring->stalled && mind_current(h->proc.mind);
 }
@@ -291,7 +308,7 @@ static void check_i6(struct sim *s, struct host *unused, uint64_t arg)
 		struct host *h = &s->hosts[i];
 		struct watchdog *d = dog_of(s, h);
 
-		if (!h->power || !d->running || !has_vms(s, h) || works(h))
+		if (!h->power || !d->running || !vms_host_has_vms(s, h) || vms_host_works(h))
 			d->in_touch_us = s->now_us;
 		else if (s->now_us - d->in_touch_us > most_us)
 			sim_fail(s, "I6: host %u runs VMs %llu ms after it has lost the others",
@@ -482,7 +499,7 @@ void vms_watch_setup(struct sim *s)
 
 	if (s->options && s->options->witness)
 		on = nothing_else = true;
-	if (s->options && s->options->lease)
+	if (s->options && (s->options->lease || s->options->probes))
 		on = true;
 	if (s->scenario || !on)
 		return;

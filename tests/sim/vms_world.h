@@ -33,6 +33,7 @@ struct vms_hooks {
 struct watchdog {
 	bool there, running, looked_at; /* looked_at: its event is on the way */
 	bool opened;			/* by the present clusterd */
+	bool locked;			/* which is stopped between its check and its feed */
 	uint64_t expires_us;
 	int rate_ppm;		     /* of its clock */
 	struct feeder_record record; /* in /run */
@@ -157,6 +158,7 @@ struct vms_world {
 	struct site_world site;
 	uint64_t self_resets[SIM_HOSTS]; /* by quorum_loss=self-fence, or their watchdog */
 	struct watchdogs watch;
+	struct probes *probes; /* NULL without --probes */
 	struct duel_view duel[2];
 	char uuid[VMS][HV_UUID_LEN + 1], name[VMS][HV_NAME_MAX + 1];
 	uint64_t mem_mib[VMS];
@@ -311,6 +313,7 @@ struct mind {
 	struct feeder *feeder; /* NULL: no watchdog */
 	uint64_t feeder_due_us;
 	struct absence absence;
+	uint64_t heard_mark;
 	struct mind_site site;
 	uint64_t proof_due_us; /* a wait that is over then */
 	bool ignoring;	       /* quorum_loss=ignore is in force */

@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* lease-keeper on each host, and the datagrams between them. */
+#include "tests/sim/vms_probes.h"
+
+#include "clusterd/lease/grants.h"
+#include "clusterd/lease/listener.h"
+#include "proto/message.h"
+
+#define TOKEN_MS 1000
+#define CONSENSUS_MS 1200
+
+static struct prng *chance(struct sim *s)
+{
+	return sim_stream(s, STREAM_PROBES);
+}
+
+/* NULL without --probes. */
+static struct keeper *keeper_of(struct sim *s, const struct host *h)
+{
+	return vms_of(s)->probes ? &vms_of(s)->probes->hosts[h->id - 1] : NULL;
+}
+
+static struct watchdog *dog_of(struct sim *s, const struct host *h)
+{
+	return &vms_of(s)->watch.hosts[h->id - 1];
+}
+
+static bool runs(struct sim *s, const struct host *h)
+{
+	return h->power && !h->hung &&
+	       vms_of(s)->probes->hosts[h->id - 1].hangs_until_us <= s->now_us;
+}
+
+/* ---- datagrams */
+
+static void arrive(struct sim *s, const Hv__Probe *p)
+{
+	struct keeper *k = &vms_of(s)->probes->hosts[p->to - 1];
+	const struct host *to = &s->hosts[p->to - 1];
+
+	if (runs(s, to))
+		lease_receive(&k->lease, &k->orders, p, host_mono_us(s, to));
+}
+
+static void arrive_late(struct sim *s, struct host *unused, uint64_t slot)
+{
+	arrive(s, &vms_of(s)->probes->late[slot]);
+}
+
+static void send_one(struct sim *s, const struct host *from, Hv__Probe p)
+{
+	struct probes *all = vms_of(s)->probes;
+	const struct keeper *a = &all->hosts[p.from - 1], *b = &all->hosts[p.to - 1];
+	bool linked = all->only_rings_part || from->group == s->hosts[p.to - 1].group;
+
+	if ((b->deaf_to >> (p.from - 1) & 1) || !(linked || all->second_network))
+		return;
+	if (a->loss_permille + b->loss_permille &&
+	    prng_chance(chance(s), a->loss_permille + b->loss_permille))
+		return;
+	p.other_network = !linked;
+	arrive(s, &p);
+	if (s->healing || !prng_chance(chance(s), 20))
+		return;
+	p.answers = false;
+	p.n_guests = 0;
+	all->late[++all->n_late % LATE_PROBES] = p;
+	sim_at(s, prng_range(chance(s), MS, 20 * SEC), arrive_late, NULL,
+	       all->n_late % LATE_PROBES);
+}
+
+static void send_all(struct sim *s, struct host *h, const struct keeper *k)
+{
+	struct lease_guests guests = {0};
+
+	if (lease_is_asked(&k->lease, &k->orders))
+		for (int vm = 0; vm < VMS; vm++)
+			if (vms_dom(s, h->id, vm)->state == DOM_RUNNING ||
+			    vms_dom(s, h->id, vm)->state == DOM_PAUSED)
+				lease_guests_add(&guests, vms_of(s)->name[vm]);
+	for (size_t i = 0; i < k->orders.n_hosts; i++) {
+		Hv__Probe p = HV__PROBE__INIT;
+
+		for (unsigned n = lease_probe(&k->lease, &k->orders, i, &guests, &p); n; n--) {
+			send_one(s, h, p);
+			p.repeated = true;
+		}
+	}
+}
+
+/* ---- the keeper */
+
+/* How long ago, in the rack's time, the host's clock stood there: at least, or at most. */
+static uint64_t ago_us(struct sim *s, const struct host *h, uint64_t mono_us, bool most)
+{
+	return (host_mono_us(s, h) - mono_us) * 100 /
+	       (most ? 100 - TIMING_CLOCK_PERCENT : 100 + TIMING_CLOCK_PERCENT);
+}
+
+static void check_i6(struct sim *s, const struct host *h, const struct keeper *k)
+{
+	uint64_t began_ago_us = ago_us(s, h, k->lease.report.from_us, true) + MS;
+
+	for (size_t i = 0; k->has_dog && k->lease.report.from_us && i < s->n; i++) {
+		const struct host *other = &s->hosts[i];
+		const struct mind *m = vms_host_works(other) ? other->proc.mind : NULL;
+		const struct node *n = m ? cluster_node(m->c, h->id) : NULL;
+		uint64_t since_us;
+
+		if (!n || !n->watch.watchdog_ms || n->both_go_on)
+			continue;
+		since_us =
+		    absence_proof_us(&m->absence, m->c, &(struct operation){.victim = h->id});
+		if (since_us && ago_us(s, other, since_us, false) > began_ago_us &&
+		    ago_us(s, other, since_us, true) < s->now_us - k->worked_us)
+			sim_fail(s, "I6: host %u has a lease that began after node %u gave it up",
+				 h->id, other->id);
+	}
+}
+
+/* The same before any probe shows it. A later epoch may have taken the host in again. */
+static void check_grants(struct sim *s, const struct mind *m, const struct node *n)
+{
+	const struct lease_orders *own = &vms_of(s)->probes->hosts[m->h->id - 1].orders;
+	uint32_t votes = 0, total = 0;
+
+	if (!n->away_index || n->apart.leased || !n->watch.watchdog_ms || n->both_go_on)
+		return;
+	for (size_t i = 0; i < own->n_hosts; i++) {
+		const struct lease_host *host = &own->hosts[i];
+		const struct lease_orders *o = &vms_of(s)->probes->hosts[host->id - 1].orders;
+		bool grants = host->id == n->id;
+
+		if (s->hosts[host->id - 1].disk.promised > m->h->proc.applied_epoch.number)
+			return;
+		for (size_t k = 0; o->on && o->list == own->list && k < o->n_hosts; k++)
+			grants |= o->hosts[k].id == n->id && o->hosts[k].granted;
+		total += host->votes;
+		votes += grants ? host->votes : 0;
+	}
+	if (own->on && 2 * votes > total)
+		sim_fail(s, "I6: a majority grants host %u a lease after node %u gave it up", n->id,
+			 m->h->id);
+}
+
+static void feed(struct sim *s, struct host *h, struct keeper *k)
+{
+	const struct watchdog *d = dog_of(s, h);
+
+	k->has_dog =
+	    d->record.from_us && (k->has_dog || (d->opened && process_runs(h) && k->orders.on));
+	k->orders.ring_from_us = d->record.from_us;
+	k->orders.outage_ms = d->record.outage_ms;
+	k->orders.lease_ms =
+	    d->record.from_us ? d->record.lease_ms : timing_least_lease_ms(TOKEN_MS, CONSENSUS_MS);
+	if (k->has_dog && !d->locked &&
+	    lease_may_feed(&k->lease.report, &k->orders, host_mono_us(s, h)))
+		vms_watch_feed(s, h);
+}
+
+static bool has_news(struct mind *m, const struct keeper *k)
+{
+	_cleanup_message_ Hv__NodeHeard *news =
+	    listener_news(m->c, &k->orders, &k->lease.report, mind_mono(m));
+
+	return news;
+}
+
+static void tick(struct sim *s, struct host *h, uint64_t arg)
+{
+	struct keeper *k = &vms_of(s)->probes->hosts[h->id - 1];
+
+	sim_at(s, LEASE_PROBE_US, tick, h, 0);
+	if (runs(s, h)) {
+		lease_tick(&k->lease, &k->orders, host_mono_us(s, h));
+		send_all(s, h, k);
+		feed(s, h, k);
+		check_i6(s, h, k);
+	}
+	if (process_runs(h) && (!mind_current(h->proc.mind) || has_news(h->proc.mind, k)))
+		mind_wake(h->proc.mind);
+}
+
+void probes_keeper_crashes(struct sim *s, struct host *h)
+{
+	struct keeper *k = &vms_of(s)->probes->hosts[h->id - 1];
+
+	if (h->power && !h->hung && probes_keeper_has_dog(s, h) && !dog_of(s, h)->opened)
+		vms_watch_feed(s, h); /* closing does */
+	k->has_dog = false;
+	k->lease = (struct lease){.nonce = prng_next(chance(s)), .report = k->lease.report};
+}
+
+void probes_power_off(struct sim *s, struct host *h)
+{
+	struct keeper *k = keeper_of(s, h);
+
+	if (!k)
+		return;
+	if (s->options->gray)
+		gray_judge_power_off(s, h);
+	k->orders = (struct lease_orders){0};
+	k->lease.report = (struct lease_report){0};
+	probes_keeper_crashes(s, h);
+}
+
+bool probes_lease_holds(struct sim *s, const struct host *h)
+{
+	const struct keeper *k = keeper_of(s, h);
+
+	return k && lease_holds(&k->lease.report, &k->orders, host_mono_us(s, h));
+}
+
+bool probes_keeper_has_dog(struct sim *s, const struct host *h)
+{
+	const struct keeper *k = keeper_of(s, h);
+
+	return k && k->has_dog && dog_of(s, h)->record.from_us;
+}
+
+bool probes_keeper_gives_dog(struct sim *s, const struct host *h)
+{
+	return probes_keeper_has_dog(s, h) && runs(s, h);
+}
+
+/* ---- clusterd's side */
+
+void mind_probes_list(struct mind *m)
+{
+	struct keeper *k = keeper_of(m->s, m->h);
+
+	if (!k)
+		return;
+	m->list.token_ms = TOKEN_MS;
+	m->list.consensus_ms = CONSENSUS_MS;
+	m->list.minority_rules = m->s->device_votes > 1;
+	grants_list(&k->orders, &m->list);
+}
+
+void mind_probes_look(struct mind *m)
+{
+	_cleanup_message_ Hv__NodeHeard *news = NULL;
+	struct keeper *k = keeper_of(m->s, m->h);
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!k || !mind_current(m))
+		return;
+	if (vms_host_works(m->h))
+		k->worked_us = m->s->now_us;
+	grants_settle(&k->orders, m->c, rl_status(m->h->proc.log), &m->list);
+	for (size_t i = 0; vms_host_works(m->h) && i < cluster_node_count(m->c); i++)
+		check_grants(m->s, m, cluster_node_at(m->c, i));
+	if (!proposer_pending(m->proposer, m->heard_mark))
+		news = listener_news(m->c, &k->orders, &k->lease.report, mind_mono(m));
+	if (!news)
+		return;
+	sim_trace(m->s, "node %u of host %u: hearing %d %s", m->h->id, news->node, news->hearing,
+		  news->text);
+	coverage_add(&m->s->result->coverage,
+		     news->hearing == HV__HEARING__HEARING_GIVE_UP ? "heard host given up"
+								   : "word of an absent host",
+		     1);
+	ev.body_case = HV__EVENT__BODY_NODE_HEARD;
+	ev.node_heard = news;
+	m->heard_mark = mind_propose(m, &ev, RL_FENCE, 0);
+}
+
+static void pause_process(struct sim *s, struct host *h, uint64_t pause)
+{
+	if (!pause || !s->healing)
+		process_pause(s, h, pause);
+}
+
+void mind_probes_writes(struct mind *m, const struct rl_write *w)
+{
+	struct keeper *k = keeper_of(m->s, m->h);
+	struct sim *s = m->s;
+
+	if (!k || !grants_write(&k->orders, w) || s->options->calm || s->healing)
+		return;
+	/* It may have acknowledged the mark by then, and not applied it. */
+	if (prng_chance(chance(s), 100)) {
+		sim_at(s, prng_range(chance(s), 100, 5 * MS), pause_process, m->h, true);
+		sim_at(s, prng_range(chance(s), SEC, 5 * SEC), pause_process, m->h, false);
+	}
+}
+
+bool mind_probes_hears(struct mind *m, hv_node_id node)
+{
+	const struct keeper *k = keeper_of(m->s, m->h);
+
+	return k && lease_heard(&k->lease.report, &k->orders, node, mind_mono(m));
+}
+
+/* ---- faults */
+
+static void mend(struct sim *s, struct host *h, uint64_t arg)
+{
+	struct keeper *k = &vms_of(s)->probes->hosts[h->id - 1];
+
+	k->hangs_until_us = k->loss_permille = k->deaf_to = 0;
+}
+
+static void one_fault(struct sim *s, struct host *unused, uint64_t arg)
+{
+	struct prng *r = chance(s);
+	struct host *h = &s->hosts[prng_range(r, 0, s->n - 1)];
+	struct keeper *k = &vms_of(s)->probes->hosts[h->id - 1];
+	uint64_t what = prng_range(r, 0, 3), for_us = prng_range(r, SEC, 20 * SEC);
+
+	if (s->healing)
+		return;
+	sim_at(s, prng_range(r, SEC, 30 * SEC), one_fault, NULL, 0);
+	sim_at(s, for_us, mend, h, 0);
+	if (what == 0 && sim_inject(s, "lease-keeper crashes"))
+		probes_keeper_crashes(s, h);
+	else if (what == 1 && sim_inject(s, "lease-keeper hangs"))
+		k->hangs_until_us = s->now_us + for_us;
+	else if (what == 2 && sim_inject(s, "probes lost"))
+		k->loss_permille = (unsigned)prng_range(r, 100, 990);
+	else if (what == 3 && sim_inject(s, "probes blocked one way"))
+		k->deaf_to = (uint32_t)prng_next(r);
+}
+
+void probes_heal(struct sim *s)
+{
+	for (size_t i = 0; vms_of(s)->probes && i < s->n; i++)
+		mend(s, &s->hosts[i], 0);
+}
+
+void probes_setup(struct sim *s)
+{
+	struct probes *all;
+
+	if (!s->options || !s->options->probes)
+		return;
+	all = vms_of(s)->probes = hv_xcalloc(1, sizeof(*all));
+	all->second_network = prng_chance(chance(s), 400);
+	all->only_rings_part = prng_chance(chance(s), 400) || s->options->gray;
+	/* Some more, for hosts that are added. */
+	for (size_t i = 0; i < s->n + 2 && i < SIM_HOSTS; i++) {
+		host_init(s, &s->hosts[i], (hv_node_id)i + 1);
+		all->hosts[i].lease.nonce = prng_next(chance(s));
+		sim_at(s, prng_range(chance(s), 1, LEASE_PROBE_US), tick, &s->hosts[i], 0);
+	}
+	if (s->options->gray)
+		gray_start(s);
+	else if (!s->options->calm)
+		sim_at(s, 10 * SEC, one_fault, NULL, 0);
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vms_probes.h - the direct lease in the rack. Nothing of it acts without --probes.
+ *
+ * I6  no direct lease begins after a working member has begun to count the host's deadline.
+ * I11 (--gray) no host with a running VM is reset or fenced while it exchanges packets with a majority.
+ */
+#ifndef HV_TESTS_SIM_VMS_PROBES_H
+#define HV_TESTS_SIM_VMS_PROBES_H
+
+#include "fence/lease.h"
+#include "tests/sim/vms.h"
+
+#define LATE_PROBES 64
+
+struct keeper {
+	struct lease_orders orders; /* the board, which only a boot empties */
+	struct lease lease;
+	uint64_t hangs_until_us;
+	bool has_dog;
+	unsigned loss_permille; /* of its cable */
+	uint32_t deaf_to;	/* bits of node ids */
+	uint64_t worked_us;	/* its host was last seen as a working member */
+};
+struct probes {
+	struct keeper hosts[SIM_HOSTS];
+	bool second_network; /* which no partition parts */
+	bool only_rings_part;
+	Hv__Probe late[LATE_PROBES];
+	uint64_t n_late;
+	bool excused; /* a host without guests was given up, and has not been a member since */
+};
+
+void probes_setup(struct sim *s);
+void probes_heal(struct sim *s);
+void probes_power_off(struct sim *s, struct host *h); /* before its VMs are gone */
+void probes_keeper_crashes(struct sim *s, struct host *h);
+bool probes_lease_holds(struct sim *s, const struct host *h);
+bool probes_keeper_has_dog(struct sim *s, const struct host *h);
+bool probes_keeper_gives_dog(struct sim *s, const struct host *h);
+
+/* As clusterd/lease_acts.c. */
+void mind_probes_list(struct mind *m);
+void mind_probes_look(struct mind *m);
+void mind_probes_writes(struct mind *m, const struct rl_write *w);
+bool mind_probes_hears(struct mind *m, hv_node_id node);
+
+/* vms_gray.c */
+void gray_start(struct sim *s);
+void gray_judge_power_off(struct sim *s, const struct host *h);
+
+#endif
