@@ -254,6 +254,26 @@ class Demo:
         self.hv("vm", "restore", "db", "--as", "db-copy", "--folder", "/srv/vms", "--wait")
         self.check(self.cluster.vms()["db-copy"]["state"] == "stopped", "db-copy: restored beside db")
 
+    def bad_cable(self) -> None:
+        host = self.cluster.vms()["web"]["node"]
+        self.cluster.host = next(name for name in self.lab.hosts if name != host)
+        self.tell.chapter(f"{host}'s cable goes bad")
+        self.tell.say("""It loses seven packets of ten, which stalls corosync on all hosts. They also probe each other directly, so
+            nobody is reset: the host finds that the fault is its own, and leaves the ring with its VMs running.""")
+        boots = {name: self.lab.beats(name)[-1].boot for name in VMS}
+        self.tell.prompt("machine", ["tests/lab/lab", "lossy", host, "70"])
+        self.lab.run("lossy", host, 70)
+        for asked, words in (host, "loses packets"), (self.cluster.host, "on, unprotected"):
+            wait_until(lambda: words in self.cluster.run("status", host=asked, check=False).stdout, PATIENCE, f"'{words}' on {asked}", step=1)
+        self.hv("status")
+        self.tell.say("The cable is replaced. The host comes back by itself after a minute without loss.")
+        self.lab.run("lossy", host, 0)
+        self.cluster.wait_node(host, "online", PATIENCE)
+        beats = {name: len(self.lab.beats(name)) for name in VMS}
+        wait_until(lambda: all(len(self.lab.beats(name)) > beats[name] for name in VMS), PATIENCE, "another heartbeat of each guest")
+        for name in VMS:
+            self.check(self.lab.beats(name)[-1].boot == boots[name], f"{name}: still boot {boots[name]}")
+
     def summing_up(self):
         self.tell.chapter("Summing up")
         copies = self.lab.guests()
@@ -273,6 +293,7 @@ class Demo:
         self.drained()
         self.managed()
         self.backed_up()
+        self.bad_cable()
         self.summing_up()
         return 1 if self.failures else 0
 
