@@ -8,10 +8,8 @@
 /* ---- at most half of the nodes */
 
 /* host3 was fenced a moment ago; its VM runs on host1 now. */
-static struct world *without_host3(void)
+static struct world *without_host3(struct world *w)
 {
-	struct world *w = world_new(3);
-
 	set(w, "fence_window_s", "300");
 	running_vm(w, "web1", 2);
 	running_vm(w, "web2", 3);
@@ -24,7 +22,7 @@ static struct world *without_host3(void)
 /* Then a quorum device stays with host1 alone, which has host3 proven off again. */
 static struct world *host2_waits(void)
 {
-	struct world *w = without_host3();
+	struct world *w = without_host3(world_new(3));
 
 	view(w, "1", "", true);
 	fence_result(w, 3, HV_OK);
@@ -77,10 +75,10 @@ Test(brain_brake, a_host_that_was_off_already_does_not_hold_the_next_one_down)
 	world_free(w);
 }
 
-/* host2 does not report, and is to be fenced for that. */
+/* host2 does not report, and is to be fenced for that. From level 19 on it is spared. */
 static struct world *silent_host2_waits(void)
 {
-	struct world *w = without_host3();
+	struct world *w = without_host3(world_of_level(3, 18));
 
 	w->incarnation[2]++;
 	w->seq[2] = 0;
