@@ -458,11 +458,55 @@ Test(storage, a_fence_that_has_failed_needs_fresh_evidence)
 	storage_as(w, 1, "/srv/a", true, true);
 	fence_result(w, 1, HV_FAILED);
 	tick(w, 30000);
+	fence_result(w, 1, HV_FAILED);
+	tick(w, 30000);
 	assert_node(w, 1, NODE_JOINING);
 	report(w, 1, "web1=running db1=running");
 	storage(w, 1, "");
 	tick(w, 600000);
 	assert_node(w, 1, NODE_ONLINE);
 	assert_vm(w, "db1", VM_RUNNING, 1);
+	world_free(w);
+}
+
+Test(storage, up_to_three_members_try_a_fence_before_it_is_called_off)
+{
+	for (unsigned hosts = 3; hosts <= 5; hosts++) {
+		struct world *w = fencing_for_storage(hosts, 19);
+
+		storage_as(w, 1, "/srv/a", true, true);
+		for (hv_node_id id = 2; id <= hosts && id <= 4; id++) {
+			assert_node(w, 1, NODE_FENCING);
+			cr_assert_eq(running(w, OP_FENCE, 0)->node, id);
+			fence_result(w, 1, HV_FAILED);
+			tick(w, 30000);
+		}
+		assert_node(w, 1, NODE_JOINING);
+		world_free(w);
+	}
+}
+
+Test(storage, a_call_off_switches_outlets_on_and_the_next_fence_waits_for_that)
+{
+	struct world *w = fencing_for_storage(3, 19);
+
+	fence_add_with(w, "host1", fence_device("second", 1));
+	storage_as(w, 1, "/srv/a", true, true);
+	fence_result(w, 1, HV_FAILED);
+	tick(w, 30000);
+	fence_result(w, 1, HV_OK);
+	fence_result(w, 1, HV_FAILED);
+	tick(w, 30000);
+	assert_node(w, 1, NODE_JOINING);
+	cr_assert_eq(running_count(w, OP_FENCE), 2);
+	cr_assert(running(w, OP_FENCE, 0)->flags & OP_F_POWER_ON);
+	cr_assert_eq(running(w, OP_FENCE, 0)->node, 3);
+	report(w, 1, "web1=running db1=running");
+	storage_as(w, 1, "/srv/a", true, true);
+	tick(w, 75001);
+	assert_node(w, 1, NODE_LOST);
+	for (int i = 0; i < 2; i++)
+		result_of(w, running(w, OP_FENCE, 0), HV_OK, UNKNOWN, "");
+	assert_node(w, 1, NODE_FENCING);
 	world_free(w);
 }
