@@ -208,8 +208,6 @@ static void *run_questions(void *data)
 			break;
 		conn_lease(call->conn, &lease);
 		d = lease.v ? virDomainLookupByUUIDString(lease.v, call->uuid) : NULL;
-		if (!d)
-			continue;
 		steer(d, &steering, atomic_load(&call->abort));
 		pthread_mutex_lock(&call->lock);
 		call->steering = steering;

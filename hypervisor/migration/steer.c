@@ -197,8 +197,10 @@ void steer(virDomainPtr d, struct steering *s, bool abort)
 {
 	unsigned long long before = s->progress.sent;
 
-	steer_read(d, &s->progress);
 	s->mirrors_us = 0;
+	if (!d) /* libvirtd is away, so QEMU's silence is no stall */
+		return;
+	steer_read(d, &s->progress);
 	if (s->progress.known && !s->progress.migrating)
 		return;
 	if ((abort || s->verdict != STEER_GO_ON) && mono_us() - s->aborted_us >= HV_US_PER_S) {

@@ -105,8 +105,10 @@ TestSuite(steer, .init = init);
 
 static enum steer_verdict look(void)
 {
+	static uint64_t domain[32]; /* libvirt takes zeros for an invalid one */
+
 	s.rate_us = mono_us(); /* the tests set the rate */
-	steer(NULL, &s, false);
+	steer((virDomainPtr)domain, &s, false);
 	steer_show(&s, &job);
 	return s.verdict;
 }
@@ -239,4 +241,15 @@ Test(steer, the_disks_that_are_still_copied_share_the_bandwidth)
 	qemu.ready[0] = true;
 	look();
 	cr_assert(qemu.speed[1] == 300 << 20 && qemu.speed[2] == 300 << 20);
+}
+
+Test(steer, the_mirrors_do_not_age_while_libvirtd_is_away)
+{
+	steer_init(&s, &job);
+	qemu.pass = 0;
+	qemu.disk_total = HV_GIB;
+	look();
+	cr_assert(s.mirrors_us);
+	steer(NULL, &s, false);
+	cr_assert_eq(s.mirrors_us, 0);
 }
