@@ -4,6 +4,7 @@
 #include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/vm_files/soundness.h"
 
+#include <errno.h>
 #include <string.h>
 
 bool source_has(const struct source *s, xmlNodePtr disk)
@@ -32,11 +33,13 @@ enum hv_rc source_judge(xmlNodePtr disk, bool live, char **ret_why)
 {
 	_cleanup_free_ char *path = NULL;
 	const char *what;
+	int error;
 
 	if (!tree_is(disk, "driver", "type", "qcow2") || *device_source(disk) != '/' ||
 	    tree_child(tree_child(disk, "source"), "slices"))
 		return HV_OK;
 	what = soundness_of_chain(device_source(disk), live, &path);
+	error = errno;
 	if (verdict_is_damage(what)) {
 		*ret_why = hv_xasprintf("disk %s is damaged: %s %s", device_key(disk), path, what);
 		return HV_CORRUPT;
@@ -45,6 +48,7 @@ enum hv_rc source_judge(xmlNodePtr disk, bool live, char **ret_why)
 	if (!what || live)
 		return HV_OK;
 	*ret_why = hv_xasprintf("cannot check disk %s: %s %s", device_key(disk), path, what);
+	errno = error;
 	return HV_IO;
 }
 

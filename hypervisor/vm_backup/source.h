@@ -38,7 +38,7 @@ bool source_has(const struct source *s, xmlNodePtr disk);
 const char *source_obstacle(xmlNodePtr disk, bool live);
 /*
  * May this disk replace a copy, or push out a point? HV_OK; or with *ret_why (malloc'ed) HV_CORRUPT,
- * or HV_IO if it cannot be judged. Only qcow2 files and devices have tables that tell.
+ * or HV_IO and errno if it cannot be judged. Only qcow2 files and devices have tables that tell.
  */
 enum hv_rc source_judge(xmlNodePtr disk, bool live, char **ret_why);
 /* What no table tells, but a comparison with the copy or the former point does. With the disk's name. */

@@ -99,10 +99,13 @@ static const char *judge_length(int fd)
 
 	if (length < 0)
 		return verdict_unreadable;
+	errno = 0;
 	if (image_is_marked(fd, IMAGE_DATA_FILE))
 		return NULL;
 	r = qcow2_reach(fd, 0, (uint64_t)length, UINT64_MAX);
 	length = lseek(fd, 0, SEEK_END);
+	if (length >= 0)
+		errno = r.error;
 	if (r.error || length < 0)
 		return verdict_unreadable;
 	return r.fault || r.end >= (uint64_t)length + r.cluster_bytes ? broken : NULL;

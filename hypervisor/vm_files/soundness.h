@@ -12,7 +12,7 @@
 
 #include "base/base.h"
 
-/* These two may pass. All other verdicts prove damage. */
+/* These two may pass, and set errno: 0 if only qemu-img has failed. All other verdicts prove damage. */
 extern const char verdict_missing[], verdict_unreadable[];
 
 static inline bool verdict_is_damage(const char *verdict)

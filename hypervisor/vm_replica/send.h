@@ -136,6 +136,8 @@ void source_need_unchanged(struct sender *s, const struct send_disk *d);
 void source_check(struct sender *s, struct send_disk *d);
 /* The disk has zeros where the copy has data, and nothing was written there. */
 _noreturn_ void source_refuse_loss(struct sender *s, const struct send_disk *d);
+/* The same for a VM that was found damaged before, and whose changes are unknown. */
+_noreturn_ void source_refuse_untracked(struct sender *s, const struct send_disk *d);
 
 /* ---- send_verify.c */
 /* For a block that is not unsent. Returns only if the disk has not lost it. */

@@ -157,6 +157,10 @@ void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool truste
 	if (trusted && bytes == former_bytes)
 		return;
 	if (!trusted) {
+		/* Without a bitmap, lost data looks like the guest's own change. */
+		if (s->send.check_source && stored_entry(s, d->name) &&
+		    s->basis->basis->resyncs == s->send.resyncs)
+			source_refuse_untracked(s, d);
 		free(steal_ptr(d->unsent));
 		message_set(&d->layer, "");
 		d->searched = true;

@@ -11,15 +11,22 @@
 #define REST_US (600 * HV_US_PER_S) /* a new sender would read all tables again */
 #define LOOK_US (2 * HV_US_PER_S)
 #define COPY_STAYS ". The copy stays as it is: "
+#define OR_RESYNC "fail over, or overwrite it with 'hvcluster replica resync %s'"
+
+/* Other errors, such as a stale handle or a killed qemu-img, say nothing about the data. */
+static bool means_loss(int error)
+{
+	return error == ENOENT || error == EIO;
+}
 
 /* The keeper drops no whole round for a closed line, and can fail over. */
-static void report_refusal(struct sender *s, const char *why)
+static void report_refusal(struct sender *s, bool damaged, const char *why)
 {
 	if (s->open_job)
 		live_end(steal_ptr(s->open_job));
 	channel_close(&s->line.channel);
 	s->refusal = why;
-	s->seen.source_damaged = true;
+	s->seen.source_damaged = damaged;
 	s->seen.read = false;
 	duty_report(s);
 }
@@ -34,7 +41,10 @@ static char *file_stamp(struct sender *s, const struct send_disk *d)
 	int fd = stat(path, &st) == 0 ? image_open(path, &st) : -1;
 
 	if (fd < 0 || fstat(fd, &st) != 0) {
-		report_refusal(s, hv_xasprintf("cannot read %s: %s", path, strerror(errno)));
+		int error = errno;
+
+		report_refusal(s, means_loss(error),
+			       hv_xasprintf("cannot read %s: %s", path, strerror(error)));
 		fail(HV_IO, "%s", s->refusal);
 	}
 	close(fd);
@@ -65,14 +75,14 @@ void source_need_unchanged(struct sender *s, const struct send_disk *d)
 
 /* ---- damage */
 
-static _noreturn_ void refuse(struct sender *s, const struct send_disk *d, enum hv_rc rc,
+static _noreturn_ void refuse(struct sender *s, const struct send_disk *d, enum hv_rc rc, int error,
 			      const char *why)
 {
 	uint64_t until_us = rc == HV_CORRUPT && !s->migrates ? mono_us() + REST_US : 0;
 
 	if (d->stamp) /* an image that is being written to may only look damaged */
 		source_need_unchanged(s, d);
-	report_refusal(s, why);
+	report_refusal(s, rc == HV_CORRUPT || means_loss(error), why);
 	while (mono_us() < until_us) {
 		line_wait(s, mono_us() + LOOK_US);
 		if (d->stamp)
@@ -85,20 +95,28 @@ void source_check(struct sender *s, struct send_disk *d)
 {
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc;
+	int error;
 
 	s->checks = true;
 	rc = source_judge(d->node, s->send.live, &why);
+	error = errno;
 	s->checks = false;
 	d->checked = true;
 	if (rc != HV_OK)
-		refuse(s, d, rc,
+		refuse(s, d, rc, error,
 		       hv_xasprintf("%s" COPY_STAYS "fail over, or repair the disk", why));
 }
 
 void source_refuse_loss(struct sender *s, const struct send_disk *d)
 {
-	refuse(s, d, HV_CORRUPT,
-	       hv_xasprintf(SOURCE_LOST_DATA COPY_STAYS
-			    "fail over, or overwrite it with 'hvcluster replica resync %s'",
+	refuse(s, d, HV_CORRUPT, 0,
+	       hv_xasprintf(SOURCE_LOST_DATA COPY_STAYS OR_RESYNC, d->name, s->duty->name));
+}
+
+void source_refuse_untracked(struct sender *s, const struct send_disk *d)
+{
+	refuse(s, d, HV_CORRUPT, 0,
+	       hv_xasprintf("disk %s may still be damaged, and its changes since the last "
+			    "round are unknown" COPY_STAYS OR_RESYNC,
 			    d->name, s->duty->name));
 }
