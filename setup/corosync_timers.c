@@ -8,7 +8,8 @@
 
 #define RESENDS_KEY "token_retransmits_before_loss_const"
 #define RESENDS 20
-#define RESEND_LEAST_MS 50 /* corosync refuses less than 30 */
+#define RESEND_LEAST_MS 50
+#define RESEND_LEGAL_MS 30 /* corosync refuses less */
 #define KNET_TICK_MS 200   /* how often knet looks at its links */
 #define SHORT_TOKEN_MS 600 /* below it, knet's defaults make idle links flap */
 #define PINGS_LEAST 10	   /* that must be lost before the only link is down */
@@ -180,6 +181,12 @@ char *ring_timers_slow(const struct ring_conf *r)
 
 /* ---- writing */
 
+/* corosync sends the token again every token / (resends + 0.2) ms. */
+static bool has_too_many_resends(const struct timers *t)
+{
+	return t->resends * RESEND_LEGAL_MS + RESEND_LEGAL_MS / 5 > t->token_ms;
+}
+
 static bool same_pings(const struct pings *a, const struct pings *b)
 {
 	return memcmp(a, b, sizeof(*a)) == 0;
@@ -222,7 +229,8 @@ char *ring_timers_fit(const struct ring_conf *r)
 {
 	const struct timers t = read_timers(r);
 	const struct pings *wanted[RING_LINKS + 1] = {0};
-	bool more_resends = t.resends < t.wanted_resends;
+	bool set_resends =
+	    t.resends < t.wanted_resends || (t.wanted_resends && has_too_many_resends(&t));
 	struct interface in = {0};
 	struct writer w = {0};
 
@@ -237,11 +245,11 @@ char *ring_timers_fit(const struct ring_conf *r)
 		if (c.in_interface && wanted[in.link] &&
 		    (!in.has_more || ping_key_of(&c) < PING_KEYS))
 			continue;
-		if (of_totem && more_resends && c.kind == SETS && strcmp(c.key, RESENDS_KEY) == 0)
+		if (of_totem && set_resends && c.kind == SETS && strcmp(c.key, RESENDS_KEY) == 0)
 			continue;
 		if (is_interface_line(&c, CLOSES) && wanted[in.link])
 			put_pings(&w, &wanted[in.link]);
-		if (of_totem && c.kind == CLOSES && more_resends)
+		if (of_totem && c.kind == CLOSES && set_resends)
 			writer_printf(&w, "    " RESENDS_KEY ": %" PRId64 "\n", t.wanted_resends);
 		if (of_totem && c.kind == CLOSES)
 			put_missing_interfaces(&w, wanted);

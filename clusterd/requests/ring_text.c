@@ -2,6 +2,7 @@
 #include "clusterd/requests/ring_text.h"
 
 #include "base/file.h"
+#include "base/text_decode.h"
 #include "setup/corosync_conf.h"
 #include "setup/corosync_timers.h"
 
@@ -50,9 +51,10 @@ static Hv__RingNode *node_out(const struct ring_node *from)
 	return n;
 }
 
-enum hv_rc ring_text_read(struct ring_conf *ret, char **ret_why)
+/* `text`: what read_file() has just returned. */
+static enum hv_rc parse(const char *text, struct ring_conf *ret, char **ret_why)
 {
-	_cleanup_free_ char *text = read_file(), *why = NULL;
+	_cleanup_free_ char *why = NULL;
 
 	if (!text) {
 		*ret_why = hv_xasprintf("%s cannot be read: %s", path(), strerror(errno));
@@ -65,9 +67,16 @@ enum hv_rc ring_text_read(struct ring_conf *ret, char **ret_why)
 	return HV_OK;
 }
 
-static enum hv_rc read_conf(struct ring_conf *ret, struct command_plan *plan)
+enum hv_rc ring_text_read(struct ring_conf *ret, char **ret_why)
 {
-	enum hv_rc rc = ring_text_read(ret, &plan->text);
+	_cleanup_free_ char *text = read_file();
+
+	return parse(text, ret, ret_why);
+}
+
+static enum hv_rc read_conf(const char *text, struct ring_conf *ret, struct command_plan *plan)
+{
+	enum hv_rc rc = parse(text, ret, &plan->text);
 
 	plan->hint = rc == HV_OK ? NULL : HINT;
 	return rc;
@@ -92,7 +101,8 @@ static void set_ring(Hv__RingText **field, const struct ring_conf *conf)
 enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan)
 {
 	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
-	enum hv_rc rc = read_conf(&conf, plan);
+	_cleanup_free_ char *text = read_file();
+	enum hv_rc rc = read_conf(text, &conf, plan);
 
 	if (rc == HV_OK)
 		set_ring(field, &conf);
@@ -114,17 +124,36 @@ static bool quorum_would_change(const struct ring_conf *conf)
 	return voters == 2 && !conf->two_node;
 }
 
+/* The cluster writes no expected_votes, and corosync then takes the sum of all votes. */
+static bool expects_other_votes(char *text, const struct ring_conf *conf)
+{
+	const struct ring_conf whole = {.base = text + text_mark_len(text)};
+	_cleanup_free_ char *expected = ring_conf_value(&whole, "quorum", "expected_votes");
+	_cleanup_free_ char *fitted = ring_device_fit_votes(conf);
+	_cleanup_free_ char *device = ring_device_value(fitted, "votes");
+	int64_t sum = 0, n;
+
+	if (!expected || strcmp(expected, "0") == 0)
+		return false;
+	if (device && !hv_parse_number(device, 0, UINT32_MAX, &sum))
+		return true;
+	for (size_t i = 0; i < conf->n_nodes; i++)
+		sum += conf->nodes[i].votes;
+	return !hv_parse_number(expected, 0, UINT32_MAX, &n) || n != sum;
+}
+
 enum hv_rc ring_text_tune(Hv__QuorumTune *tune, struct command_plan *plan)
 {
 	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
-	enum hv_rc rc = read_conf(&conf, plan);
+	_cleanup_free_ char *text = read_file();
+	enum hv_rc rc = read_conf(text, &conf, plan);
 
 	if (rc != HV_OK)
 		return rc;
-	if (quorum_would_change(&conf)) {
-		plan->text =
-		    hv_xstrdup("a corosync.conf written by hvcluster would also change this "
-			       "cluster's quorum, by two_node or the quorum device's votes");
+	if (quorum_would_change(&conf) || expects_other_votes(text, &conf)) {
+		plan->text = hv_xstrdup(
+		    "a corosync.conf written by hvcluster would also change this "
+		    "cluster's quorum, by two_node, expected_votes or the quorum device's votes");
 		plan->hint =
 		    "set the timers by hand on every host, as 'hvcluster help quorum tune' "
 		    "lists them, then run 'corosync-cfgtool -R'";

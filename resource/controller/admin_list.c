@@ -434,11 +434,28 @@ struct answer admin_node_address(struct cluster *c, const char *actor, const Hv_
 
 /* ---- timers */
 
+static struct answer tune_again(struct cluster *c, const char *actor, const Hv__QuorumTune *cmd)
+{
+	Hv__RingText ring = *cmd->ring;
+	struct answer a;
+
+	/* The versions that failed may have reached no file. */
+	if (ring.version < c->list.version)
+		ring.version = c->list.version;
+	a = take_ring(c, &ring);
+	if (a.rc != HV_OK)
+		return a;
+	list_timers_again(c, cmd->rest, actor);
+	return answer_ok(c->list.request);
+}
+
 struct answer admin_quorum_tune(struct cluster *c, const char *actor, const Hv__QuorumTune *cmd)
 {
 	const struct node *absent;
 	struct answer a;
 
+	if (list_timers_stuck(c) && cmd->ring)
+		return tune_again(c, actor, cmd);
 	if (c->list.change == LIST_TIMERS)
 		return answer_ok(c->list.request);
 	a = admin_list_prepare(c, cmd->ring);

@@ -3,6 +3,7 @@
 #include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
 #include "resource/controller/list_steps.h"
+#include "resource/controller/list_timers.h"
 #include "resource/controller/quorum_device.h"
 #include "resource/state/level.h"
 
@@ -105,6 +106,11 @@ char *list_text(const struct cluster *c)
 		return l->problem ? hv_xasprintf("the node list was not changed for %s: %s",
 						 l->name ? l->name : "?", l->problem)
 				  : NULL;
+	if (list_timers_stuck(c))
+		return hv_xasprintf(
+		    "%s cannot be restored: %s; it is tried again. If corosync.conf is wrong, "
+		    "correct it on one host and repeat 'hvcluster quorum tune' there",
+		    l->name, l->problem);
 	if (l->problem && l->phase != PHASE_UNDOING)
 		return hv_xasprintf("%s %s: %s; it is tried again", l->name, verb, l->problem);
 	if (l->change == LIST_ADDRESS && l->phase != PHASE_UNDOING && list_address_absent(c))

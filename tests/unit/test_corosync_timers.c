@@ -79,3 +79,11 @@ Test(corosync_timers, other_keys_of_a_link_stay)
 	     TOKEN RESENDS(20) "interface {\n# spare\nringnumber: 1\n}\n");
 	fits("01", TOKEN RESENDS(20) LINK(99, PATIENT), SOUND, NULL);
 }
+
+Test(corosync_timers, resends_that_corosync_refuses_are_lowered)
+{
+	fits("01", TOKEN RESENDS(33), SOUND, NULL);
+	fits("01", TOKEN RESENDS(34), SOUND, TOKEN RESENDS(20));
+	fits("01", "token: 600\ntoken_coefficient: 0\n" RESENDS(20), SOUND,
+	     "token: 600\ntoken_coefficient: 0\n" RESENDS(12));
+}
