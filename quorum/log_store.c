@@ -277,8 +277,10 @@ static struct job *copy_write(const struct rl_write *w)
 	j->w.image = w->set_base && w->image ? image_ref(w->image) : NULL;
 	j->bytes = size + (j->w.image ? j->w.image->record_len : 0);
 	j->w.ahead = w->n_ahead ? hv_xcalloc(w->n_ahead, sizeof(*w->ahead)) : NULL;
-	for (size_t i = 0; i < w->n_ahead; i++)
+	for (size_t i = 0; i < w->n_ahead; i++) {
 		j->w.ahead[i] = content_ref(w->ahead[i]);
+		j->bytes += w->ahead[i]->len;
+	}
 	return j;
 }
 
@@ -396,7 +398,7 @@ static enum hv_rc replace_log(struct log_store *s, bool damaged, uint64_t promis
 
 	store_boot_clear(&s->boot);
 	store_db_close(steal_ptr(s->db));
-	store_room_close_files(s->room);
+	store_room_release(s->room);
 	rc = store_files_move_aside(&s->files, ret_aside, ret_text);
 	if (rc == HV_OK)
 		rc = make_file(s, ret_text);

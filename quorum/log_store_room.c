@@ -15,8 +15,10 @@
 #define RESERVE_MAX (32 * HV_MIB)
 #define LOW_MAX HV_GIB
 #define LEAST_BYTES (HV_MIB / 16) /* with less, a disk is full */
+/* Of the free room each reserve takes one part, and one is left. */
+#define FREE_PARTS 3
 
-static const char *const suffixes[] = {"-wal", ""};
+static const char *const suffixes[] = {"", "-wal"};
 
 struct store_room {
 	sqlite3_vfs vfs; /* first: SQLite gives its address to open_file() */
@@ -90,7 +92,7 @@ const char *store_room_vfs(const struct store_room *r)
 
 /* ---- the reserve */
 
-/* Takes as much of `bytes` as there is, when half of them are used. */
+/* Takes `bytes` when half of them are used. They must be free: ext4 keeps what a failed call got. */
 static void reserve(struct store_room *r, size_t file, off_t bytes)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s%s", r->files->db_path, suffixes[file]);
@@ -100,10 +102,16 @@ static void reserve(struct store_room *r, size_t file, off_t bytes)
 		r->fds[file] = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
 	if (r->fds[file] < 0 || fstat(r->fds[file], &st) < 0)
 		return;
-	while (bytes >= (off_t)LEAST_BYTES && st.st_blocks * S_BLKSIZE < st.st_size + bytes / 2 &&
-	       fallocate(r->fds[file], FALLOC_FL_KEEP_SIZE, st.st_size, bytes) < 0 &&
-	       errno == ENOSPC)
-		bytes /= 2;
+	if (bytes >= (off_t)LEAST_BYTES && st.st_blocks * S_BLKSIZE < st.st_size + bytes / 2)
+		(void)fallocate(r->fds[file], FALLOC_FL_KEEP_SIZE, st.st_size, bytes);
+}
+
+static bool release(const struct store_files *files, const char *suffix)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s%s", files->db_path, suffix);
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISREG(st.st_mode) && truncate(path, st.st_size) == 0;
 }
 
 static bool is_full(struct space s)
@@ -115,15 +123,18 @@ bool store_room_look(struct store_room *r)
 {
 	const char *dir = r->files->dir;
 	struct space s;
-	uint64_t low;
+	uint64_t low, part;
 
 	if (mono_us() < r->look_us)
 		return r->is_short;
 	r->look_us = mono_us() + STORE_ROOM_LOOK_US;
 	(void)path_space(dir, &s);
 	low = MIN(s.bytes / SMALL_PART, LOW_MAX);
+	/* On a full disk a released reserve is among the blocks that only root gets. */
+	part = path_usable_bytes(dir) / FREE_PARTS;
+	part = MIN(part, RESERVE_MAX);
 	for (size_t i = 0; i < ARRAY_SIZE(r->fds); i++)
-		reserve(r, i, (off_t)MIN(low, RESERVE_MAX));
+		reserve(r, i, (off_t)MIN(low, part));
 	r->is_short = s.free_bytes < low;
 	condition_set(CONDITION_LOG_DISK_FULL, "", is_full(s) ? dir : NULL);
 	condition_set(CONDITION_LOG_DISK_LOW, "", r->is_short && !is_full(s) ? dir : NULL);
@@ -134,10 +145,8 @@ bool store_room_look(struct store_room *r)
 static bool release_for_start(const struct store_files *files)
 {
 	struct space s;
-	struct stat st;
 
-	return path_space(files->dir, &s) && is_full(s) && lstat(files->db_path, &st) == 0 &&
-	       S_ISREG(st.st_mode) && truncate(files->db_path, st.st_size) == 0;
+	return path_space(files->dir, &s) && is_full(s) && release(files, "");
 }
 
 /* ---- life cycle */
@@ -159,12 +168,12 @@ struct store_room *store_room_new(const struct store_files *files, bool (*rest)(
 	r->vfs.szOsFile += (int)sizeof(struct patient_file);
 	r->vfs.xOpen = open_file;
 	sqlite3_vfs_register(&r->vfs, 0);
-	/* What was released is taken back at once. A store that is only read needs no reserve. */
+	/* A released reserve is renewed at once. A store that is only read needs no reserve. */
 	r->look_us = release_for_start(files) ? 0 : mono_us() + STORE_ROOM_LOOK_US;
 	return r;
 }
 
-void store_room_close_files(struct store_room *r)
+static void close_files(struct store_room *r)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(r->fds); i++) {
 		closep(&r->fds[i]);
@@ -172,11 +181,18 @@ void store_room_close_files(struct store_room *r)
 	}
 }
 
+void store_room_release(struct store_room *r)
+{
+	close_files(r);
+	for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++)
+		(void)release(r->files, suffixes[i]);
+}
+
 void store_room_free(struct store_room *r)
 {
 	if (!r)
 		return;
-	store_room_close_files(r);
+	close_files(r);
 	sqlite3_vfs_unregister(&r->vfs);
 	free(r);
 }

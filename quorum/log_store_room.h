@@ -28,7 +28,7 @@ struct store_room;
 struct store_room *store_room_new(const struct store_files *files, bool (*rest)(void *user),
 				  void *user);
 /* Both only after the database is closed: closing a file would drop SQLite's locks on it. */
-void store_room_close_files(struct store_room *r);
+void store_room_release(struct store_room *r); /* the reserve of a log that is moved aside */
 void store_room_free(struct store_room *r);
 
 /* The name of the SQLite VFS whose writes wait. */

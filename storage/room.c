@@ -5,6 +5,7 @@
 
 #include <sys/param.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 /*
  * A folder is looked at twice a second or more, so 1 GiB outlasts a writer of 1 GB/s. Ceph's figures lag
@@ -16,6 +17,9 @@
 #define LARGE_MAX (16 * HV_GIB)
 #define LAST_BYTES (256 * HV_MIB)
 #define URGENT_PART 8 /* of the write, for what guests write meanwhile */
+/* ext4 counts these blocks as free, but gives them to nobody. */
+#define EXT4_OWN_PART 50
+#define EXT4_OWN_BLOCKS_MAX 4096
 
 uint64_t room_reserve(struct space s, uint64_t bytes, enum room_use use)
 {
@@ -63,6 +67,19 @@ bool path_space(const char *path, struct space *ret)
 	ret->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
 	ret->read_only = fs.f_flag & ST_RDONLY;
 	return true;
+}
+
+uint64_t path_usable_bytes(const char *path)
+{
+	struct statvfs fs;
+	uint64_t own;
+
+	if (statvfs(path, &fs) != 0)
+		return 0;
+	own = MIN(fs.f_blocks / EXT4_OWN_PART, EXT4_OWN_BLOCKS_MAX);
+	if (geteuid() == 0 && fs.f_bfree > fs.f_bavail + own)
+		return (fs.f_bfree - own) * fs.f_frsize;
+	return (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
 char *path_lacks_room(const char *path, uint64_t bytes, enum room_use use)

@@ -34,6 +34,8 @@ bool room_fits(struct space s, uint64_t bytes, enum room_use use);
 /* NULL if it fits, else a sentence with figures and remedy, to which ", or ..." may be added. Malloc'ed. */
 char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use use);
 
+/* For the log alone: the free bytes, with those that are kept for root. 0 on error. */
+uint64_t path_usable_bytes(const char *path);
 /* The next two functions may hang with the path's file system. False: errno, and *ret tells nothing. */
 bool path_space(const char *path, struct space *ret);
 /* room_lack() there. NULL also after an error, which the write itself reports. */

@@ -57,7 +57,7 @@ static void await_condition(const char *code)
 	cr_assert_fail("the condition is not '%s'", code);
 }
 
-/* The two reserves of 1 MiB leave less than 1 MiB. */
+/* The two reserves leave less than 1 MiB. */
 static void fill_with_warnings(void)
 {
 	cr_assert_eq(fallocate(filler, 0, 0, 27 << 19), 0);
@@ -132,6 +132,66 @@ Test(log_store_room, a_store_that_waits_can_be_closed_and_loses_nothing_acknowle
 	commit(200);
 	exceed_the_reserve();
 	log_store_close(steal_ptr(b.store));
+	cr_assert_eq(ftruncate(filler, 0), 0);
+	end(b.durable);
+}
+
+static bool has_reserve(const char *name)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/%s", b.dir, name);
+	struct stat st;
+
+	cr_assert_eq(stat(path, &st), 0, "%s", path);
+	return st.st_blocks * S_BLKSIZE >= st.st_size + (1 << 16);
+}
+
+static void await_reserves(void)
+{
+	for (int i = 0; !has_reserve("log.db") || !has_reserve("log.db-wal"); i++) {
+		cr_assert_lt(i, 1000, "a file has no reserve");
+		usleep(20000);
+	}
+}
+
+Test(log_store_room, after_a_restart_on_a_full_disk_the_files_share_the_room_and_leave_some)
+{
+	begin();
+	await_reserves();
+	log_store_close(steal_ptr(b.store));
+	fill();
+	reopen(&b);
+	await_reserves();
+	usleep(1500000); /* a second look takes no more */
+	cr_assert_eq(fallocate(filler, 0, lseek(filler, 0, SEEK_END), 300 << 10), 0);
+	end(0);
+}
+
+Test(log_store_room, a_log_that_is_moved_aside_keeps_no_reserve)
+{
+	_cleanup_free_ char *aside = NULL, *text = NULL;
+
+	begin();
+	await_reserves();
+	cr_assert_eq(log_store_put_aside(b.store, false, &aside, &text), HV_OK, "%s", text);
+	cr_assert_not(has_reserve("log.db.damaged-1"));
+	await_reserves();
+	end(0);
+}
+
+Test(log_store_room, contents_count_toward_the_limit_of_a_waiting_queue)
+{
+	static const uint8_t data[1 << 20];
+	struct content *c;
+
+	begin();
+	fill_with_warnings();
+	exceed_the_reserve();
+	c = content_new(data, sizeof(data));
+	for (int i = 0; i < 256; i++)
+		write_it(&b, (struct rl_write){.ahead = &c, .n_ahead = 1});
+	content_unref(c);
+	wait_for(&b, b.number);
+	cr_assert_eq(b.failures, 1);
 	cr_assert_eq(ftruncate(filler, 0), 0);
 	end(b.durable);
 }
