@@ -4,12 +4,14 @@ import contextlib
 import json
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 
 from labkit import Cluster, LabError, wait_until
 from support import names
 
+from .harm import ASK_S, PartialFailure
 from .oracle import Expected, Power, downtimes, judge, read_record, read_stamps
 
 HERE = Path(__file__).resolve().parent
@@ -31,6 +33,7 @@ class Drill:
         self.out = Path(folder) / "observed"
         self.linux = []
         self.notes = []
+        self.over = threading.Event()
         # In seconds. A fault that is to be noticed, or just not, lasts a multiple of these: labs differ in their token.
         self.token = int(lab.exec("host1", "sed", "-n", "s/^ *token: //p", "/etc/corosync/corosync.conf").stdout) / 1000
         self.detection = 2.2 * self.token       # token and consensus: then a silent host has left the ring
@@ -79,6 +82,16 @@ class Drill:
         self.began = time.time()
 
     # --- saying what is done
+
+    def fail_partly(self):
+        """From now on the oracle also judges by harm.py."""
+        self.expected.partial = PartialFailure(time.time())
+
+        def ask():
+            while not self.over.wait(ASK_S):
+                said = self.lab.exec(self.cluster.host, "timeout", ASK_S, "hvcluster", "status", check=False).stdout
+                self.expected.partial.told.append((time.time(), said))
+        threading.Thread(target=ask, daemon=True).start()
 
     def cut(self, *hosts):
         """The power of these hosts goes, at once."""
@@ -213,6 +226,7 @@ class Drill:
         return found
 
     def close(self):
+        self.over.set()
         if self.observer.poll() is None:
             self.observer.terminate()
         self.observer.wait(60)

@@ -8,6 +8,8 @@ shows that it can say no.
             or the guest contradicts itself (labkit.lineage); or its disk was written by a host where none was seen
     lost    a VM that is to run has not exactly one QEMU in the end, or does not speak any more
     fence   a host went off, or its BMC was told to, that neither the drill nor its declared victims explain
+
+harm.py has three more judgements, for drills of partial failures.
 """
 
 import json
@@ -15,6 +17,8 @@ import re
 from dataclasses import dataclass, field
 
 from labkit import Beat, LabError, lineage
+
+from .harm import PartialFailure, harm
 
 SLACK = 0.06        # two samples and a clock tick: two processes that overlap for less do not count
 UNHEARD = 3         # words of a boot that nobody heard: its kernel cut in, or it began when the observer ended
@@ -90,6 +94,7 @@ class Expected:
     must: dict = field(default_factory=dict)        # host -> how often it is to be fenced
     may: set = field(default_factory=set)           # hosts that may be fenced
     copies: list = field(default_factory=list)      # (from, to, vm, host): a copy that the drill itself made
+    partial: PartialFailure = None
 
 
 def interval(qemu, end):
@@ -243,6 +248,8 @@ def judge(record, power, expected, stamps=None):
     complaints += [f"{vm} runs on {qemu.host}, and is not to" for vm in sorted(expected.stopped)
                    for qemu in record.alive(vm)]
     complaints += needless_fences(power, expected)
+    if expected.partial:
+        complaints += harm(record, expected.partial)
     return complaints
 
 

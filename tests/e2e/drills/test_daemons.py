@@ -7,6 +7,8 @@ import pytest
 
 from labkit import wait_until
 
+from .log_disk import FILL, STATE, fill_with_reserve, small_disk
+
 ROLES = pytest.mark.parametrize("host", ["host1", "host2"], ids=["coordinator", "other"])
 
 
@@ -161,25 +163,9 @@ def test_corosync_stands_still_for_a_token_time(drill):
 
 # --- the disk under clusterd's log
 
-STATE = "/var/lib/hvcluster"
-
-
-def small_disk(drill, host):
-    """clusterd's folder lies on a disk of its own, of 16 MiB."""
-    drill.lab.forbid_restart(host, "clusterd")
-    drill.signal(host, "clusterd")
-    drill.lab.exec(host, "sh", "-ec", f"mkdir -p /run/small; mount -t tmpfs -o size=16m,mode=0700 small /run/small;"
-                                      f"cp -a {STATE}/. /run/small/; mount --bind /run/small {STATE}")
-    drill.lab.allow_restart(host, "clusterd")
-    drill.all_online()
-
-
 def write_something(drill, count=3):
     for value in range(count):
         drill.cluster.run("set", "restart_window_s", str(601 + value))
-
-
-FILL = f"dd if=/dev/zero of={STATE}/fill bs=4k"
 
 
 def test_clusterds_disk_is_full(drill):
@@ -201,9 +187,7 @@ def test_clusterds_disk_is_full_where_vms_run(drill):
     """the disk under clusterd's log is full on the coordinator, reserve and all: its VMs leave live; freed, it is back by itself"""
     vms = drill.guests(3, on="host1")
     small_disk(drill, "host1")
-    drill.signal("host1", "clusterd", "STOP")
-    drill.lab.exec("host1", "sh", "-c", f"truncate -s +0 {STATE}/log.db {STATE}/log.db-wal; {FILL}", check=False)
-    drill.signal("host1", "clusterd", "CONT")
+    fill_with_reserve(drill, "host1")
     write_something(drill)
     drill.speak(vms, elsewhere_than=["host1"])
     drill.untouched(vms)

@@ -8,6 +8,7 @@ import pytest
 from labkit import Beat, wait_until
 
 from .drill import SETTLE, Drill
+from .harm import PartialFailure, harm
 from .liar import install_liar
 from .oracle import SILENCE, Expected, Heard, Power, Qemu, Record, Stamp, downtimes, judge, judge_stamps, read_stamps
 
@@ -211,3 +212,17 @@ def test_silences_are_measured_from_the_first_fault_to_the_last_word():
     assert downtimes(seen, 2.5) == {"vm01": 6}
     assert downtimes(seen, 9.5) == {"vm01": 1}
     assert downtimes(record([], spoken, end=40), 10.0) == {"vm01": 30}
+
+
+@pytest.mark.telling
+def test_harm_judged_on_paper():
+    def found(back, boot, **failure):
+        seen = record([], [heard(9, "a", 0, 1), heard(11, "a", 1, 1), heard(back, boot, 2, 1)], end=back + 1)
+        return [complaint.split()[1] for complaint in harm(seen, PartialFailure(10, **failure))]
+    named = [(40, "not running: vm01")]
+    assert found(20, "a") == [] == found(20, "b", struck={"vm01"})
+    assert found(20, "b") == ["stopped:"]
+    assert found(90, "a", told=[(10.5, "vm01"), (40, "vm011"), (85, "vm01")]) == ["unnamed:"]
+    assert found(90, "a", told=named) == []
+    assert found(200, "a", told=named) == ["left:"]
+    assert found(200, "a", told=named, waiting={"vm01"}) == []
