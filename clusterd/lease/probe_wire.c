@@ -18,7 +18,7 @@ static void mac_of(const void *key, size_t key_len, const void *data, size_t len
 struct probe_key probe_key_derive(const void *corosync_key, size_t len, const char *cluster)
 {
 	_cleanup_free_ char *purpose = hv_xasprintf("hvcluster probes 1 %s", cluster);
-	struct probe_key key;
+	struct probe_key key = {0};
 
 	mac_of(corosync_key, len, purpose, strlen(purpose), key.bytes);
 	return key;

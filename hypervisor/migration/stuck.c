@@ -258,8 +258,9 @@ static void look_at_links(struct stuck_watch *w, struct memory *m, bool cancel)
 		atomic_compare_exchange_strong(&w->result, &(int){STUCK_FINE}, STUCK_SILENT);
 		data_links_sever(&l);
 	} else if (atomic_load(&w->stalls) && data_links_exist(&l)) {
-		atomic_compare_exchange_strong(&w->result, &(int){STUCK_FINE},
-					       m->silent ? STUCK_SILENT : STUCK_STALLED);
+		int result = m->silent ? STUCK_SILENT : STUCK_STALLED;
+
+		atomic_compare_exchange_strong(&w->result, &(int){STUCK_FINE}, result);
 		data_links_sever(&l);
 	} else if (m->aborted > STUCK_MS / STUCK_LOOK_MS) {
 		data_links_sever(&l);
