@@ -43,6 +43,7 @@ HUNTS: dict[str, list[str]] = {
     "lease": ["--lease"],           # the watchdogs' figures change
     "probes": ["--probes"],         # the direct lease
     "halves": ["--probes", "--nodes", "4"],         # the same where half of the hosts may be quorate
+    "lms": ["--probes", "--witness", "--nodes", "3"],   # and where a single host may be
     "gray": ["--gray"],             # hosts that fail by halves
     "nfs": ["--nfs"],               # releases of NFS locks
     "witness": ["--witness"],       # two hosts and a quorum device whose vote moves
