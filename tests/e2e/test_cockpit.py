@@ -210,7 +210,7 @@ def test_trouble_is_named_and_ends_without_a_click(lab, server, browser):
 PAGES = {"/": MARKUP, "/vms": MARKUP, "/vms/off1": MARKUP, "/vms/app1/snapshots": MARKUP, "/vms/app1/hardware": "vda",
          "/vms/app1/guest": MARKUP, "/vms/app1/downtime": "%", "/vms/app1/policy": "Priority", "/hosts": "fence_ipmilan",
          "/hosts/host1": "fence_ipmilan", "/rules": "spread", "/events": MARKUP, "/failovers": "failover", "/settings": "Fencing",
-         "/check": "administrative access", "/tasks": "start of"}
+         "/check": "needs an administrator", "/tasks": MARKUP}
 
 
 def visit_as_viewer(browser):
