@@ -41,7 +41,7 @@ def alone(folder):
         yield
 
 
-def build(folder, key, unpack):
+def build(folder, key, unpack, timed=False):
     """folder/src/build, made by unpack() and tests/build unless it is there for this key."""
     with alone(folder):
         stamp, src = folder / "stamp", folder / "src"
@@ -49,14 +49,16 @@ def build(folder, key, unpack):
             stamp.unlink(missing_ok=True)
             shutil.rmtree(src, ignore_errors=True)
             unpack(src)
-            done = subprocess.run([TOP / "tests/with-ccache", src / "tests/build", "build", "CFLAGS=-O0"],
-                                  capture_output=True, text=True, check=False, env=dict(os.environ, MAKE_GOAL="all noinst_PROGRAMS="))
+            flags, tools = ("-O2 -g1", "tests/lab/labdog") if timed else ("-O0", "")
+            done = subprocess.run([TOP / "tests/with-ccache", src / "tests/build", "build", f"CFLAGS={flags}"], capture_output=True,
+                                  text=True, check=False, env=dict(os.environ, MAKE_GOAL=f"all noinst_PROGRAMS={tools}"))
             assert done.returncode == 0, done.stderr
             stamp.write_text(key, encoding="ascii")
     return src / "build"
 
 
-def former_build(commit=FORMER):
+def former_build(commit=FORMER, timed=False):
+    """`timed`: for a benchmark, so optimized, and with the lab's watchdog."""
     if commit == FORMER and "HV_FORMER_BUILD" in os.environ:
         return Path(os.environ["HV_FORMER_BUILD"])
     git = ["git", "-C", str(TOP)]
@@ -70,7 +72,7 @@ def former_build(commit=FORMER):
         subprocess.run(["tar", "-x", "-C", src], input=tar.stdout, check=True)
 
     # Another Debian has other libraries.
-    return build(CACHE / f"release-{commit}", platform.freedesktop_os_release()["PRETTY_NAME"], unpack)
+    return build(CACHE / f"release-{commit}{'-timed' if timed else ''}", platform.freedesktop_os_release()["PRETTY_NAME"], unpack, timed)
 
 
 def source_key():
