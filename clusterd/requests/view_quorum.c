@@ -99,6 +99,24 @@ bool view_vms_end_without_quorum(const struct view *v, const struct node *n)
 	       has_watchdog(v->c, n);
 }
 
+bool view_keeps_lease(const struct view *v, const hv_node_id *lost, size_t count)
+{
+	uint64_t all = 0, left = 0;
+	bool any_apart = false;
+
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+		bool stays = !n->away_index || node_is_spared(n);
+
+		for (size_t k = 0; k < count; k++)
+			stays &= lost[k] != n->id;
+		all += n->votes;
+		left += stays ? n->votes : 0;
+		any_apart |= stays && node_is_spared(n);
+	}
+	return any_apart && 2 * left > all;
+}
+
 static const char *without_quorum(const struct cluster *c)
 {
 	enum selfguard_policy policy = policy_of(c);
@@ -117,7 +135,11 @@ static const char *without_quorum(const struct cluster *c)
 
 char *view_quorum_loss_text(const struct view *v)
 {
-	return hv_xasprintf("QUORUM IS LOST: %s", without_quorum(v->c));
+	return hv_xasprintf(
+	    "QUORUM IS LOST: %s%s", without_quorum(v->c),
+	    view_keeps_lease(v, NULL, 0)
+		? "; but no VM ends while most hosts, those apart included, hear each other"
+		: "");
 }
 
 bool view_keeps_quorum(const struct view *v, const hv_node_id *lost, size_t count)

@@ -43,12 +43,13 @@ struct view {
 	const char *cluster_name;
 	/* corosync's node list; NULL: not known. The state may be older. */
 	const struct nodelist *list;
-	const struct node_set *heard;	/* by their probes; NULL: none */
-	const struct vote_info *votes;	/* NULL: not known */
-	const struct loop_turns *turns; /* of this daemon's loop; NULL: not measured */
-	uint64_t stuck_ms;		/* for how long no node could act */
-	const char *local_reason;	/* why this node is not current; NULL: it is */
-	const char *const *warnings;	/* of this node; those of the cluster are added */
+	const struct node_set *heard;	   /* by their probes; NULL: none */
+	const struct lease_report *probes; /* what those hosts say */
+	const struct vote_info *votes;	   /* NULL: not known */
+	const struct loop_turns *turns;	   /* of this daemon's loop; NULL: not measured */
+	uint64_t stuck_ms;		   /* for how long no node could act */
+	const char *local_reason;	   /* why this node is not current; NULL: it is */
+	const char *const *warnings;	   /* of this node; those of the cluster are added */
 	size_t n_warnings;
 	/* This node's, which the state lacks during an upgrade or without quorum; NULL: not known. */
 	const Hv__Conditions *conditions;
@@ -86,6 +87,8 @@ struct vote_count view_count_votes(const struct rl_status *status, const struct 
 uint32_t view_may_lose(const struct view *v, char **ret_text);
 /* Would the others go on if these nodes were lost at once? */
 bool view_keeps_quorum(const struct view *v, const hv_node_id *lost, size_t count);
+/* Would hosts that are apart keep the direct lease for the rest? */
+bool view_keeps_lease(const struct view *v, const hv_node_id *lost, size_t count);
 /* Would the host reset itself, or shut its VMs down? */
 bool view_vms_end_without_quorum(const struct view *v, const struct node *n);
 /* The cluster's behaviour without a quorum, as a sentence (malloc'ed). */

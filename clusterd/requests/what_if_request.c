@@ -33,6 +33,8 @@ static bool is_lost(const Hv__ForecastWhatIf *q, hv_node_id node)
 /* The brain does not decide what hosts do without quorum, so the forecast is told. */
 static void lose_the_rest(const struct view *v, Hv__ForecastWhatIf *q)
 {
+	if (view_keeps_lease(v, q->lose, q->n_lose))
+		return;
 	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
 		const struct node *n = cluster_node_at(v->c, i);
 

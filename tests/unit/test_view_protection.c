@@ -142,6 +142,18 @@ Test(what_if_command, lose_takes_the_quorum_from_corosync)
 	must_have(ask("what-if lose host1")->out, "1 VM would stay down");
 }
 
+Test(what_if_command, a_host_that_is_apart_keeps_the_lease_for_the_rest)
+{
+	watchdog(w, 2, true);
+	watchdog(w, 3, true);
+	w->heard = "3";
+	view(w, "12", "", false);
+	served_votes.quorum = 3;
+	must_have(ask("what-if lose host1")->out, "no VM ends while most hosts");
+	must_lack(ask("what-if lose host1")->out, "3 VMs would stay down");
+	must_have(ask("what-if lose host1 host2")->out, "3 VMs would stay down");
+}
+
 Test(what_if_command, hosts_that_reset_themselves_without_quorum_lose_their_vms_too)
 {
 	watchdog(w, 3, true);
