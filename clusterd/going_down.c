@@ -72,6 +72,11 @@ void going_down_begin(struct going_down *g, enum node_leaving leaving)
 	g->leaving = leaving;
 }
 
+void going_down_order(struct going_down *g)
+{
+	g->ordered = true;
+}
+
 bool going_down_is_over(const struct going_down *g)
 {
 	return g && g->over;

@@ -16,7 +16,8 @@
  *   4. clusterd ends, if systemd waits for that. Else the host is powered off.
  *
  * Only a node that is current believes an order to power off, and only for the boot that the order
- * names. From then on the host follows the order without quorum, too.
+ * names. From then on the host follows the order without quorum, too. A host that is apart gets the
+ * order by a current member's probes, which a later boot ignores (fence/lease.h).
  */
 #ifndef HV_CLUSTERD_GOING_DOWN_H
 #define HV_CLUSTERD_GOING_DOWN_H
@@ -49,6 +50,8 @@ struct going_down *going_down_new(hv_node_id self, uint64_t incarnation, const c
 void going_down_free(struct going_down *g);
 /* systemd takes the host down. */
 void going_down_begin(struct going_down *g, enum node_leaving leaving);
+/* The order to power off has come by a probe. */
+void going_down_order(struct going_down *g);
 /* Looks and acts. Returns when to call again even if nothing changes, 0: never. */
 uint64_t going_down_look(struct going_down *g, const struct cluster *c, bool current,
 			 uint64_t now_us);

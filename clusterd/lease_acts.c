@@ -7,6 +7,7 @@
 #include "clusterd/lease/grants.h"
 #include "clusterd/lease/listener.h"
 #include "proto/message.h"
+#include "resource/controller/apart.h"
 #include "resource/state/level.h"
 #include "resource/state/migration_link.h"
 
@@ -174,6 +175,22 @@ static void spare_the_ring(struct clusterd *d, bool stalls)
 	corosync_hold_stay_out(d->hold, l->stays_out);
 }
 
+/* 'hvcluster shutdown' reaches a host that is apart by the probes. */
+static void relay_shutdown(struct clusterd *d)
+{
+	struct lease_orders *o = &d->lease.orders.lease;
+	bool current = driver_current(d->driver);
+
+	for (size_t i = 0; i < o->n_hosts; i++) {
+		const struct node *n =
+		    current ? cluster_node(driver_cluster(d->driver), o->hosts[i].id) : NULL;
+
+		o->hosts[i].ordered_off = n && node_is_spared(n) && n->off_order;
+	}
+	if (!current && d->going_down && lease_is_ordered_off(&d->lease.report.lease, o, boot_us()))
+		going_down_order(d->going_down);
+}
+
 static void on_timer(void *user)
 {
 	struct clusterd *d = user;
@@ -191,6 +208,7 @@ static void on_timer(void *user)
 	if (driver_corosync_up(d->driver))
 		l->orders.lease.ready_us = boot_us();
 	l->orders.lease.uplink_lost = fitness_mirror_uplink_lost(d->fitness);
+	relay_shutdown(d);
 	clusterd_lease_publish(d);
 	stalls = ring_stalls(d) && clusterd_lease_holds(d);
 	if (stalls)
@@ -242,6 +260,26 @@ static void name_unheard_members(struct clusterd *d)
 	}
 }
 
+/* By the listener alone, so that there is one alert. */
+static void name_dead_guests(struct clusterd *d)
+{
+	const struct cluster *c = driver_cluster(d->driver);
+
+	condition_clear(CONDITION_DEAD_APART, NULL);
+	for (size_t i = 0; driver_current(d->driver) && i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (!node_is_spared(n) || apart_listener(c, n) != d->list.self)
+			continue;
+		for (size_t k = 0; k < n->owned.count; k++) {
+			const struct vm *vm = n->owned.items[k];
+
+			if (listener_misses(c, &d->lease.report.lease, vm))
+				condition_raise(CONDITION_DEAD_APART, vm->name, "on %s", n->name);
+		}
+	}
+}
+
 static void open_board(struct lease_acts *l)
 {
 	board_close(l->board);
@@ -260,6 +298,7 @@ void clusterd_lease_conditions(struct clusterd *d)
 	if (driver_current(d->driver))
 		follow_migration_network(d);
 	name_unheard_members(d);
+	name_dead_guests(d);
 	condition_set(CONDITION_BAD_LINK, "", has_bad_link(l) ? "" : NULL);
 }
 

@@ -82,7 +82,9 @@ const char *clusterd_local_reason(struct clusterd *d)
 	case RL_HELLO:
 		if (s->needs_state)
 			return "this host's log was lost, and it waits for a member that has one";
-		return awaited(d) ? d->reason : "the members are comparing their logs";
+		return awaited(d) ? d->reason
+				  : "the members are comparing their logs; if that lasts, corosync "
+				    "hangs or loses packets, or most logs cannot be written";
 	case RL_ACTIVATING:
 		return "the members are agreeing on a new epoch";
 	case RL_SYNCING:
@@ -144,6 +146,7 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 			     .cluster_name = d->list.cluster,
 			     .list = &d->list,
 			     .heard = &d->lease.heard,
+			     .probes = &d->lease.report.lease,
 			     .votes = driver_votes(d->driver),
 			     .stuck_ms = d->stuck_us ? (mono_us() - d->stuck_us) / HV_US_PER_MS : 0,
 			     .turns = loop_watch_turns(),

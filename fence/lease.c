@@ -90,6 +90,8 @@ static void take(struct lease *l, const struct lease_orders *o, size_t host, con
 		link_window_add(&peer->window, p->number);
 	if (p->grants && p->list == o->list)
 		raise_to(&peer->granted_us, sent_us);
+	if (p->power_off && p->list == o->list)
+		raise_to(&l->report.off_us, sent_us);
 }
 
 void lease_receive(struct lease *l, const struct lease_orders *o, const Hv__Probe *p,
@@ -227,6 +229,7 @@ unsigned lease_probe(const struct lease *l, const struct lease_orders *o, size_t
 	p.echo_number = peer->number;
 	p.grants = o->hosts[host].granted;
 	p.ready = is_within(o->ready_us, READY_US, l->report.at_us);
+	p.power_off = p.ready && o->hosts[host].ordered_off; /* a dead clusterd's word may be old */
 	p.uplink_lost = o->uplink_lost;
 	p.gaps = link_window_gaps(&peer->window);
 	p.has_good_link = has_good_link(l, o, host);
@@ -254,6 +257,12 @@ bool lease_may_feed(const struct lease_report *r, const struct lease_orders *o, 
 
 	return !o->starves && (is_within(o->ring_from_us, span_us, now_us) ||
 			       (o->on && is_within(r->from_us, span_us, now_us)));
+}
+
+bool lease_is_ordered_off(const struct lease_report *r, const struct lease_orders *o,
+			  uint64_t now_us)
+{
+	return o->on && is_within(r->off_us, READY_US, now_us);
 }
 
 const struct lease_heard *lease_heard(const struct lease_report *r, const struct lease_orders *o,

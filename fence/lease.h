@@ -37,6 +37,8 @@ struct lease_orders {
 		uint32_t votes;
 		bool granted; /* no mark is held */
 		bool absent;  /* no member: ask for its guests */
+		bool
+		    ordered_off; /* by a shutdown of the site, which it cannot learn from the log */
 	} hosts[HV_MAX_NODES];
 	uint64_t heard_us; /* a host counts as heard for so long (timing_heard_ms()) */
 	uint64_t ready_us; /* when clusterd last saw its corosync */
@@ -55,6 +57,7 @@ struct lease_guests {
 struct lease_report {
 	uint64_t at_us;
 	uint64_t from_us; /* from when the latest direct lease counts; 0: there was none */
+	uint64_t off_us;  /* when we sent the latest probe whose echo orders this host off */
 	bool bad_link;	  /* bad_link.h */
 	bool dispensable; /* the other hosts that are ready have a majority */
 	struct lease_heard {
@@ -106,6 +109,9 @@ bool lease_link_is_lossy(const struct lease *l, const struct lease_orders *o, si
 bool lease_holds(const struct lease_report *r, const struct lease_orders *o, uint64_t now_us);
 /* May the watchdog be fed, by either lease or by network_outage_s? */
 bool lease_may_feed(const struct lease_report *r, const struct lease_orders *o, uint64_t now_us);
+/* Does a member say, right now, that this host is to power off? */
+bool lease_is_ordered_off(const struct lease_report *r, const struct lease_orders *o,
+			  uint64_t now_us);
 /* NULL: the host is not heard. */
 const struct lease_heard *lease_heard(const struct lease_report *r, const struct lease_orders *o,
 				      hv_node_id id, uint64_t now_us);

@@ -56,6 +56,9 @@
 	X(BAD_LINK, BAD_LINK_CODE, error, none, \
 	  "the host loses packets with all other hosts, and leaves the ring if that stalls them", \
 	  "check its cable, network adapter and switch port; the condition ends after a minute without loss") \
+	X(DEAD_APART, "vm-dead-apart", error, none, \
+	  "a VM does not run, and is not started again while its host is apart", \
+	  "bring that host back into the cluster, or run 'hvcluster fence host HOST', which restarts all of its VMs") \
 	X(RESET_FAILED, "reset-failed", error, none, \
 	  "the host had to reset itself for lack of quorum, and could not", \
 	  "reset the host by hand") \

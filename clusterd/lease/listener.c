@@ -24,6 +24,18 @@ static bool lives(const struct lease_guests *g, const struct vm *vm)
 	return g->living > g->count;
 }
 
+bool listener_misses(const struct cluster *c, const struct lease_report *r, const struct vm *vm)
+{
+	const struct node *n = cluster_node(c, vm->node);
+
+	if (!n || !node_is_spared(n) || (vm->state != VM_RUNNING && vm->state != VM_PAUSED))
+		return false;
+	for (size_t i = 0; i < HV_MAX_NODES; i++)
+		if (r->hosts[i].id == n->id)
+			return r->hosts[i].guests_known && !lives(&r->hosts[i].guests, vm);
+	return false;
+}
+
 static struct census census_of(const struct node *n, const struct lease_guests *g)
 {
 	struct census all = {0};

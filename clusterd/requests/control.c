@@ -5,6 +5,7 @@
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/requests/view_guest.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
@@ -207,6 +208,19 @@ static enum hv_rc refuse_if_heard(const struct view *v, const char *name, struct
 	return HV_REFUSED;
 }
 
+/* The brain takes such a VM to run, and would report success. */
+static enum hv_rc refuse_if_dead(const struct view *v, const char *name, struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(v->c, name);
+
+	if (!vm || vm->intent != INTENT_STARTED || !view_vm_is_dead(v, vm))
+		return HV_OK;
+	plan->text =
+	    hv_xasprintf("VM '%s' cannot be started yet: %s", vm->name, view_symptom(v, vm)->text);
+	plan->hint = "hvcluster status";
+	return HV_REFUSED;
+}
+
 bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     struct command_plan *ret)
 {
@@ -219,6 +233,8 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 	rc = (*cmd->grantee ? granted_prepare : command_prepare)(v->c, cmd, ret);
 	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_FENCE_CONFIRM)
 		rc = refuse_if_heard(v, cmd->fence_confirm->node, ret);
+	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_VM_START)
+		rc = refuse_if_dead(v, cmd->vm_start->name, ret);
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
 	ev.proposer = v->self;

@@ -2,10 +2,13 @@
 #include "clusterd/requests/view_guest.h"
 
 #include "base/text.h"
+#include "clusterd/lease/listener.h"
 #include "clusterd/requests/view_condition.h"
 
 static const struct symptom dead = {
     QEMU_DEAD_CODE, "its QEMU has ended, and libvirt on its host does not answer", .fails = true};
+static const struct symptom dead_apart = {
+    QEMU_DEAD_CODE, "its QEMU has ended or is stopped, and its host is apart", .fails = true};
 /* Worst first. */
 static const struct symptom others[] = {
     {QEMU_FROZEN_CODE, "its QEMU does not respond", .fails = true},
@@ -25,13 +28,21 @@ static bool names(const struct view *v, const struct node *n, const struct sympt
 	return false;
 }
 
-/* The condition outlasts its cause by some seconds, in which the VM may run again. */
-bool view_vm_is_dead(const struct view *v, const struct vm *vm)
+static const struct symptom *death_of(const struct view *v, const struct vm *vm)
 {
 	const struct node *n = cluster_node(v->c, vm->node);
 
-	return (vm->state == VM_RUNNING || vm->state == VM_PAUSED) && n && !n->hypervisor_ok &&
-	       names(v, n, &dead, vm);
+	if (!n || (vm->state != VM_RUNNING && vm->state != VM_PAUSED))
+		return NULL;
+	if (v->probes && view_hears(v, n->id) && listener_misses(v->c, v->probes, vm))
+		return &dead_apart;
+	/* The condition outlasts its cause by some seconds, in which the VM may run again. */
+	return !n->hypervisor_ok && names(v, n, &dead, vm) ? &dead : NULL;
+}
+
+bool view_vm_is_dead(const struct view *v, const struct vm *vm)
+{
+	return death_of(v, vm) != NULL;
 }
 
 enum vm_state view_vm_state(const struct view *v, const struct vm *vm)
@@ -42,9 +53,10 @@ enum vm_state view_vm_state(const struct view *v, const struct vm *vm)
 static const struct symptom *find(const struct view *v, const struct vm *vm, bool only_failures)
 {
 	const struct node *own = cluster_node(v->c, vm->node);
+	const struct symptom *death = death_of(v, vm);
 
-	if (view_vm_is_dead(v, vm))
-		return &dead;
+	if (death)
+		return death;
 	/* In other states the VM's reason says more. */
 	for (size_t i = 0; vm->state == VM_RUNNING && i < ARRAY_SIZE(others); i++) {
 		const struct symptom *s = &others[i];

@@ -183,8 +183,10 @@ static void check_node(const struct view *v, const struct node *n, struct worst 
 		check_online_node(v->c, n, w);
 	else if (node_is_spared(n))
 		found(w, PROBLEM_NODE_FAULT, n->name,
-		      n->in_ring ? "clusterd on %s does not answer: %s."
-				 : "Host %s has left corosync's ring, but is still heard: %s.",
+		      n->in_ring ? "clusterd on %s does not answer: %s. Restart clusterd there, or "
+				   "fence the host."
+				 : "Host %s has left corosync's ring, but is still heard: %s. "
+				   "Check its corosync and its cable, or fence it.",
 		      n->name, n->reason.text ? n->reason.text : "it is spared");
 	else if (n->state == NODE_MANAGER_DOWN)
 		found(w, PROBLEM_NODE_FAULT, n->name, "clusterd on %s does not answer.", n->name);

@@ -23,7 +23,7 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op);
 /* view_storage_drain.c: the words of a drain's operation, and its results. */
 void view_storage_drain_op(const struct view *v, const struct operation *op, Hv__OpInfo *info);
 Hv__StorageDrainInfo *view_storage_drain_info(const struct storage_drain *d);
-/* view_show.c: adds up to `most` of the VMs that a drain waits for. */
+/* view_show.c: adds up to `most` of the VMs that a drain waits for, or a host that is apart. */
 void view_held_by(const struct view *v, const struct operation *op, size_t most, Hv__OpInfo *info);
 uint32_t view_op_permille(const struct view *v, const struct operation *op);
 Hv__EventInfo *view_event_info(const struct journal_line *line);

@@ -251,8 +251,32 @@ enum hv_rc view_node_show(const struct view *v, const Hv__NodeShowRequest *req,
 	return HV_OK;
 }
 
+/* The host that is apart, and that the operation needs; NULL: none. */
+static const struct node *awaited_apart(const struct cluster *c, const struct operation *op)
+{
+	const struct vm *vm = op->vm ? cluster_vm(c, op->vm) : NULL;
+
+	for (size_t i = 0; op->state == OP_RUNNING && i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (node_is_spared(n) &&
+		    (n->id == op->node || n->drain_op == op->id || n->leaving_op == op->id ||
+		     (!op->node && vm && vm->node == n->id)))
+			return n;
+	}
+	return NULL;
+}
+
 void view_held_by(const struct view *v, const struct operation *op, size_t most, Hv__OpInfo *info)
 {
+	const struct node *apart = awaited_apart(v->c, op);
+
+	if (apart) {
+		MESSAGE_APPEND(
+		    info, held_by,
+		    hv_xasprintf("%s: the host is apart until it is back or fenced", apart->name));
+		return;
+	}
 	for (size_t i = 0; op->state == OP_RUNNING && i < cluster_node_count(v->c); i++) {
 		const struct node *n = cluster_node_at(v->c, i);
 		size_t count;
@@ -306,8 +330,7 @@ enum hv_rc view_op(const struct view *v, hv_op_id id, Hv__ControlResponse *r)
 	r->body_case = HV__CONTROL_RESPONSE__BODY_OP;
 	r->op = view_op_info(v, op);
 	add_oldest_migration(v, op, r->op);
-	if (op->kind == OP_NODE_DRAIN)
-		view_held_by(v, op, SIZE_MAX, r->op);
+	view_held_by(v, op, SIZE_MAX, r->op);
 	r->op->taken_over = has_found_running(v, op);
 	if (op->drain)
 		r->op->storage_drain = view_storage_drain_info(op->drain);
@@ -323,5 +346,6 @@ uint64_t view_op_fingerprint(const struct view *v, hv_op_id id, bool *ret_ended)
 	if (*ret_ended)
 		return 0;
 	f = (uint64_t)op->attempt << 48 | (uint64_t)op->done << 24 | op->total;
+	f = 2 * f + (awaited_apart(v->c, op) != NULL);
 	return f * 1001 + view_op_permille(v, op);
 }

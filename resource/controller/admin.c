@@ -38,7 +38,7 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 		return answer_no(HV_BAD_INPUT, "hvcluster settings list",
 				 "%s: '%s' is not a valid value: %s", cmd->key, cmd->value, why);
 	journal(c, SEV_NOTICE, "setting", cmd->key, old, cluster_setting(c, cmd->key), cause);
-	apart_settings_changed(c);
+	apart_reschedule(c);
 	c->freed = true;
 	return answer_ok(0);
 }

@@ -9,6 +9,7 @@
 #include "resource/state/level.h"
 
 #define BRAKE_AGAIN_US (10 * HV_US_PER_S)
+#define POWER_OFF_S 30 /* after the guests have stopped */
 
 static size_t members_of(const struct cluster *c, hv_node_id ret[HV_MAX_NODES])
 {
@@ -74,14 +75,15 @@ static void schedule(struct cluster *c, struct node *n)
 	set_deadline(c, n, at_us);
 }
 
-void apart_settings_changed(struct cluster *c)
+void apart_reschedule(struct cluster *c)
 {
 	for (size_t i = 0; i < c->n_nodes; i++)
 		if (node_is_spared(c->nodes[i]))
 			schedule(c, c->nodes[i]);
 }
 
-void apart_spare_no_more(struct cluster *c, struct node *n)
+/* The node has manager_grace_ms at most, like one that is not heard. */
+static void spare_no_more(struct cluster *c, struct node *n)
 {
 	if (!node_is_spared(n))
 		return;
@@ -90,9 +92,28 @@ void apart_spare_no_more(struct cluster *c, struct node *n)
 	set_deadline(c, n, c->now_us);
 }
 
+void apart_site_goes_down(struct cluster *c, struct node *n)
+{
+	const struct operation *op = c->site.op ? cluster_op(c, c->site.op) : NULL;
+	uint64_t longest_s = 0, until_us = 0;
+
+	for (size_t i = 0; i < n->owned.count; i++) {
+		uint32_t s = cluster_stop_timeout_s(c, n->owned.items[i]);
+
+		longest_s = s > longest_s ? s : longest_s;
+	}
+	/* A host that is in the ring has no clusterd that could follow the order. */
+	if (op && n->off_order && !n->in_ring)
+		until_us = op->began_us + (longest_s + POWER_OFF_S) * HV_US_PER_S;
+	if (c->now_us >= until_us)
+		spare_no_more(c, n);
+	else if (n->deadline_us != until_us)
+		set_deadline(c, n, until_us);
+}
+
 static void give_up(struct cluster *c, struct node *n)
 {
-	apart_spare_no_more(c, n);
+	spare_no_more(c, n);
 	n->apart = (struct apart){.given_up_us = c->now_us};
 	node_touch(c, n);
 }

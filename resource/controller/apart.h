@@ -30,9 +30,10 @@ void apart_view(struct cluster *c, struct node *n, const Hv__View *view, bool pa
 /* A member has left the view. True: it is MANAGER_DOWN now, and spared. */
 bool apart_spare(struct cluster *c, struct node *n);
 void apart_heard(struct cluster *c, hv_node_id listener, const Hv__NodeHeard *ev);
-/* It has manager_grace_ms at most, like a node that is not heard. */
-void apart_spare_no_more(struct cluster *c, struct node *n);
-void apart_settings_changed(struct cluster *c);
+/* For a spared node. The other hosts wait for it, perhaps on battery, only while its guests may stop. */
+void apart_site_goes_down(struct cluster *c, struct node *n);
+/* The settings or the site's phase have changed. */
+void apart_reschedule(struct cluster *c);
 /* A spared node's deadline has come. Returns why it is given up (static); NULL: the brake holds. */
 const char *apart_time_is_over(struct cluster *c, struct node *n);
 

@@ -483,9 +483,8 @@ static void grace_is_over(struct cluster *c, struct node *n)
 
 void node_settle(struct cluster *c, struct node *n)
 {
-	/* The other hosts would wait for it to power off, perhaps on battery. */
-	if (c->site.phase == SITE_GOING_DOWN)
-		apart_spare_no_more(c, n);
+	if (c->site.phase == SITE_GOING_DOWN && node_is_spared(n))
+		apart_site_goes_down(c, n);
 	if (n->state == NODE_MANAGER_DOWN && (n->deadline_us || !n->apart.spared) &&
 	    time_is_over(c, n, c->tuning.manager_grace_us))
 		grace_is_over(c, n);

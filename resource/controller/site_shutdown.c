@@ -2,6 +2,7 @@
 #include "resource/controller/site_shutdown.h"
 
 #include "resource/controller/admin.h"
+#include "resource/controller/apart.h"
 #include "resource/controller/node_off.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/roll.h"
@@ -75,6 +76,7 @@ static void phase_move(struct cluster *c, enum site_phase to, const char *cause)
 	journal(c, normal ? SEV_NOTICE : SEV_WARNING, "site", "", site_phase_name(c->site.phase),
 		site_phase_name(to), cause);
 	c->site.phase = to;
+	apart_reschedule(c);
 	c->site.deadline_us = to == SITE_RETURNING ? c->now_us + c->tuning.startup_grace_us : 0;
 	if (to != SITE_UP)
 		return;

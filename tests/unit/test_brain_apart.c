@@ -183,15 +183,24 @@ Test(apart, a_host_that_nothing_can_prove_off_still_loses_its_lease)
 	cr_assert(!node(w, 3)->apart.leased);
 }
 
-Test(apart, a_shutdown_of_the_site_does_not_wait_for_it)
+static void shut_site_down(void)
 {
 	Hv__SiteShutdown shutdown = HV__SITE_SHUTDOWN__INIT;
 	Hv__Command cmd = HV__COMMAND__INIT;
 
-	part(19);
 	cmd.body_case = HV__COMMAND__BODY_SITE_SHUTDOWN;
 	cmd.site_shutdown = &shutdown;
 	command(w, &cmd);
+}
+
+Test(apart, a_shutdown_of_the_site_waits_only_while_its_guests_may_stop)
+{
+	part(19);
+	set(w, "stop_timeout_s", "100");
+	shut_site_down();
+	tick(w, 129000);
+	assert_node(w, 3, NODE_MANAGER_DOWN);
+	tick(w, 2000);
 	assert_node(w, 3, NODE_LOST);
 }
 

@@ -49,7 +49,8 @@ static void begin(uint32_t hosts)
 						  .heard_us = 1800000,
 						  .lease_ms = LEASE_MS};
 		for (uint32_t k = 0; k < hosts; k++)
-			orders[i].hosts[k] = (struct lease_host){k + 1, 1, true, false};
+			orders[i].hosts[k] =
+			    (struct lease_host){.id = k + 1, .votes = 1, .granted = true};
 		leases[i].nonce = 100 + i;
 	}
 	rounds(5);
@@ -90,6 +91,25 @@ Test(lease, needs_more_than_half_of_the_votes_by_one_list)
 	orders[2].list++;
 	rounds(ROUNDS(LEASE_MS));
 	cr_assert(!holds(0));
+}
+
+Test(lease, only_a_fresh_word_of_a_living_clusterd_orders_a_host_off)
+{
+	Hv__Probe order;
+
+	begin(3);
+	orders[1].hosts[0].ordered_off = true;
+	rounds(5);
+	cr_assert(!lease_is_ordered_off(&leases[0].report, &orders[0], now_us));
+	orders[1].ready_us = now_us;
+	rounds(2);
+	cr_assert(lease_is_ordered_off(&leases[0].report, &orders[0], now_us));
+	cr_assert(!lease_is_ordered_off(&leases[2].report, &orders[2], now_us));
+
+	order = recorded;
+	rounds(ROUNDS(5000));
+	lease_receive(&leases[0], &orders[0], &order, now_us);
+	cr_assert(!lease_is_ordered_off(&leases[0].report, &orders[0], now_us));
 }
 
 Test(lease, repeated_and_misdirected_probes_grant_nothing)
