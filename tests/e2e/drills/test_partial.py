@@ -9,32 +9,11 @@ from support import wait_conditions
 
 from .drill import SETTLE
 from .harm import ASK_S, NAMED_S
-from .log_disk import STATE, fill_with_reserve, small_disk
-from .ring import commits, gone, wait_one
+from .partial import LASTS_S, MARKS, guarded_guests, wait_recovered, wait_said
+from .ring import commits, gone, one
 
-LASTS_S = 25    # longer than manager_grace_ms, lease and watchdog together
-pytestmark = [pytest.mark.watchdog("1", 1000), pytest.mark.alone]
-
-
-def guarded_guests(drill):
-    """One on each host, once all keepers have their watchdogs."""
-    lab = drill.lab
-    wanted = [vm for host in lab.hosts for vm in drill.guests(1, on=host, linux=0, stem=f"{host}vm")]
-    for host in lab.hosts:
-        wait_until(lambda host=host: "watchdog" in lab.exec(host, "sh", "-c", "ls -l /proc/$(pgrep -x lease-keeper)/fd").stdout, 60,
-                   f"lease-keeper on {host} has the watchdog")
-    drill.fail_partly()
-    return wanted
-
-
-def wait_said(drill, words):
-    wait_until(lambda: words in drill.cluster.run("status", check=False).stdout, 60, f"status says '{words}'", step=0.5)
-
-
-def wait_recovered(drill, wanted):
-    wait_one(drill.cluster)
-    wait_until(lambda: all(node.get("watchdog_ms") for node in drill.cluster.nodes().values()), 60, "all watchdogs count again")
-    drill.speak(wanted)
+pytestmark = MARKS
+OTHER_SIZES = [pytest.param("witness", marks=pytest.mark.witness), pytest.param("five", marks=pytest.mark.hosts(5))]
 
 
 def stopped(drill, hosts, program, meanwhile):
@@ -87,33 +66,18 @@ def test_a_daemon_fails(drill, program, fault, where):
 @pytest.mark.parametrize("program, fault, where", [
     ("corosync", stopped, "one"), ("corosync", stopped, "all"), ("clusterd", hung, "all"), ("clusterd", crashing, "one"),
     ("lease-keeper", hung, "all")])
-@pytest.mark.parametrize("size", [pytest.param("witness", marks=pytest.mark.witness), pytest.param("five", marks=pytest.mark.hosts(5))])
+@pytest.mark.parametrize("size", OTHER_SIZES)
 def test_other_clusters(drill, size, program, fault, where):
     """the same on two hosts with a witness, and on five"""
     play(drill, program, fault, where)
 
 
-@pytest.mark.parametrize("fault", [hung, crashing])
-@pytest.mark.parametrize("program", ["hypervisord", "libvirtd"])
-def test_the_kvm_layer_fails(drill, program, fault):
-    """hypervisord or libvirtd hangs, or crashes again and again, on all hosts"""
-    play(drill, program, fault, "all")
-
-
-@pytest.mark.parametrize("full", [2, 3])
-def test_system_disks_are_full(drill, full):
-    """most or all hosts cannot write their logs, not even into the reserve"""
-    hosts = drill.lab.hosts[-full:]
-    for host in hosts:
-        small_disk(drill, host)
-    wanted = guarded_guests(drill)
-    for host in hosts:
-        fill_with_reserve(drill, host)
-    assert not all(commits(drill.lab, "host1", 601 + i, 5) for i in range(50))
-    time.sleep(LASTS_S)
-    for host in hosts:
-        drill.lab.exec(host, "rm", f"{STATE}/fill")
-    wait_recovered(drill, wanted)
+@pytest.mark.parametrize("program, fault, where", [
+    *((program, fault, where) for program in ("hypervisord", "libvirtd") for fault in (hung, crashing) for where in ("one", "all")),
+    ("libvirtd", stopped, "one"), ("libvirtd", stopped, "all")])
+def test_the_kvm_layer_fails(drill, program, fault, where):
+    """the same for hypervisord and libvirtd; hypervisord cannot stay stopped, since clusterd starts it"""
+    play(drill, program, fault, where)
 
 
 @pytest.mark.parametrize("begin, end, bad_s", [
@@ -143,6 +107,37 @@ def test_a_bad_cable(drill, percent):
     assert set(gone(lab)) <= {"host3"}
     drill.speak(wanted)
     lab.run("lossy", "host3", 0)
+    wait_recovered(drill, wanted)
+
+
+@pytest.mark.parametrize("percent", [10, 40])
+def test_all_cables_are_bad(drill, percent):
+    """the switch loses packets at each port"""
+    lose_packets(drill, "all", percent)
+
+
+@pytest.mark.parametrize("size", OTHER_SIZES)
+def test_a_bad_cable_in_other_clusters(drill, size):
+    """one cable loses 40 % of its packets, with two hosts and a witness, and with five"""
+    lose_packets(drill, drill.lab.hosts[-1], 40)
+
+
+def lose_packets(drill, where, percent):
+    wanted = guarded_guests(drill)
+    drill.lab.run("lossy", where, percent)
+    time.sleep(2 * LASTS_S)
+    drill.lab.run("lossy", where, 0)
+    wait_recovered(drill, wanted)
+
+
+def test_a_port_loses_large_packets(drill):
+    """one host's switch port gets a smaller MTU: corosync finds that out by itself"""
+    lab, wanted = drill.lab, guarded_guests(drill)
+    lab.run("lossy", "host3", 100, 1000)
+    began = time.monotonic()
+    drill.cluster.run("vm", "add", *lab.mkguest("large"), "--stopped", check=False)
+    wait_until(lambda: one(drill.cluster) and commits(lab, "host1", 601, 5), 600, "a commit", step=2)
+    drill.note(f"the cluster decided again after {time.monotonic() - began:.0f} s")
     wait_recovered(drill, wanted)
 
 
@@ -182,9 +177,30 @@ def test_a_dead_guest_waits_for_a_working_one(drill):
     drill.lab.end_service("host3", "clusterd")
     kill_guest(drill, victim)
     drill.expected.partial.waiting.add(victim)
+    wait_said(drill, f"VM {victim} is down")
+    wait_said(drill, f"while its host is apart: {victim}: on host3")
+    assert drill.cluster.vms()[victim]["state"] == "checking"
+    assert "its host is apart" in drill.cluster.run("vm", "start", victim, "--wait", check=False).stderr
+    assert "held by host3" in drill.cluster.run("host", "drain", "host3", "--wait", "--timeout", 2, check=False).stderr
+    drill.cluster.run("host", "resume", "host3")
     time.sleep(NAMED_S + 3 * ASK_S)
     drill.lab.allow_restart("host3", "clusterd")
     wait_recovered(drill, [*wanted, victim])
+
+
+def test_a_shutdown_reaches_a_host_that_is_apart(drill):
+    """corosync is stopped on one host, and then the site is shut down: its guest shuts down, too, and the host stays off"""
+    lab, wanted = drill.lab, guarded_guests(drill)
+    lab.end_service("host3", "corosync")
+    wait_said(drill, "1 of its VMs runs on")
+    drill.may_fence(*lab.hosts)
+    drill.expected.partial.struck.update(wanted)
+    assert "host3 is apart" in drill.cluster.run("shutdown", "--yes").stderr
+    wait_until(lambda: drill.dark() == lab.hosts, 100, "all hosts are off", step=1)
+    assert all("power button: off" in (lab.shared / f"{vm}.log").read_text() for vm in wanted)
+    assert not drill.power().bitten
+    lab.on(*lab.hosts)
+    wait_recovered(drill, wanted)
 
 
 @pytest.mark.unprotected

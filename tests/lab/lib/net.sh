@@ -134,10 +134,10 @@ net_drop() {
 
 net_lossy() {
     local i way rules="flush chain bridge lab lossy"
-    i=$(host_number "${1:-}") || exit 1
-    [[ ${2:-} =~ ^[1-9]?[0-9]$ ]] || die "'lossy' needs a percentage from 0 to 99" "lab lossy host3 10"
+    if [ "${1:-}" = all ]; then i='*'; else i=$(host_number "${1:-}") || exit 1; fi
+    [[ ${2:-} =~ ^([1-9]?[0-9]|100)$ && ${3:-0} =~ ^[0-9]+$ ]] || die "'lossy' needs a percentage, and perhaps a size" "lab lossy host3 10"
     for way in iifname oifname; do
-        rules+="; add rule bridge lab lossy $way c$i numgen random mod 100 < $2 drop"
+        rules+="; add rule bridge lab lossy $way \"c$i\" meta length gt ${3:-0} numgen random mod 100 offset 1 <= $2 drop"
     done
     ip netns exec "$SWITCH" nft "$rules"
 }
