@@ -31,8 +31,10 @@ static void poll_parts(struct clusterd *d)
 	if (!site_text(driver_cluster(d->driver)))
 		condition_clear(CONDITION_POWER_OFF_FAILED, NULL);
 	migration_paths_look(&d->paths, driver_cluster(d->driver), d->list.self, mono_us());
+	link_watch_follow(&d->links, d->watch ? nodelist_watch_loads(d->watch) : 0);
 	link_watch_look(&d->links, driver_cluster(d->driver), d->list.self, mono_us());
 	poll_uplinks(cluster_node(driver_cluster(d->driver), d->list.self));
+	poll_pair(d);
 	clusterd_watch_conditions(d);
 	clusterd_lease_conditions(d);
 	api_service_look(d->api, driver_cluster(d->driver), d->list.self,

@@ -63,15 +63,31 @@ static struct child *ask(const struct ring_conf *conf, hv_node_id self)
 	return child;
 }
 
+static void forget_conf(struct link_watch *w)
+{
+	if (w->conf)
+		ring_conf_done(w->conf);
+	free(steal_ptr(w->conf));
+}
+
+void link_watch_follow(struct link_watch *w, unsigned loads)
+{
+	_cleanup_free_ char *why = NULL;
+
+	if (loads == w->loads)
+		return;
+	w->loads = loads;
+	forget_conf(w);
+	w->conf = hv_xcalloc(1, sizeof(*w->conf));
+	if (ring_text_read(w->conf, &why) != HV_OK)
+		forget_conf(w);
+}
+
 static void begin_look(struct link_watch *w, const struct cluster *c, hv_node_id self)
 {
-	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
-	_cleanup_free_ char *why = NULL, *slow = NULL;
+	_cleanup_free_ char *slow = w->conf ? ring_timers_slow(w->conf) : NULL;
 
-	if (ring_text_read(&conf, &why) == HV_OK) {
-		slow = ring_timers_slow(&conf);
-		w->child = ask(&conf, self);
-	}
+	w->child = w->conf ? ask(w->conf, self) : NULL;
 	condition_set(CONDITION_PING_TIMEOUT, "", slow);
 	if (!w->child)
 		link_watch_take(w, c, "");
@@ -95,5 +111,6 @@ void link_watch_look(struct link_watch *w, const struct cluster *c, hv_node_id s
 
 void link_watch_done(struct link_watch *w)
 {
+	forget_conf(w);
 	child_free(steal_ptr(w->child));
 }

@@ -17,11 +17,18 @@
 
 /* All zero at first. */
 struct link_watch {
+	struct ring_conf *conf; /* NULL: it could not be read */
+	unsigned loads;
 	struct child *child;
 	uint64_t next_us;
 	unsigned failures[HV_MAX_NODES]; /* in a row, by the host's place in the state */
 };
 
+/*
+ * Reads corosync.conf if `loads` (nodelist_watch_loads()) has changed. corosync has just read it then,
+ * so it is in memory, and a slow disk does not stall the loop.
+ */
+void link_watch_follow(struct link_watch *w, unsigned loads);
 /* Call about once a second. */
 void link_watch_look(struct link_watch *w, const struct cluster *c, hv_node_id self,
 		     uint64_t now_us);

@@ -340,6 +340,7 @@ struct nodelist_watch {
 	bool timer_set;
 	struct nodelist last; /* given to `changed` */
 	char *trouble;
+	unsigned loads;
 	uint64_t idle_reload_us; /* of the latest reload, if that left the list as it was */
 };
 
@@ -393,6 +394,7 @@ static void look(void *data)
 		corosync_retry_later(&w->retry);
 		return;
 	}
+	w->loads++;
 	free(w->trouble);
 	w->trouble = NULL;
 	if (rc == HV_BAD_INPUT) {
@@ -485,6 +487,11 @@ struct nodelist_watch *nodelist_watch_new(qb_loop_t *loop,
 	w->fd = -1;
 	corosync_retry_init(&w->retry, loop, connect_watch, w);
 	return w;
+}
+
+unsigned nodelist_watch_loads(const struct nodelist_watch *w)
+{
+	return w->loads;
 }
 
 const char *nodelist_watch_trouble(const struct nodelist_watch *w)

@@ -49,6 +49,8 @@ struct nodelist_watch;
 struct nodelist_watch *nodelist_watch_new(qb_loop_t *loop,
 					  void (*changed)(void *user, const struct nodelist *list),
 					  void *user);
+/* Grows whenever corosync may have read its file: at its start, and with each reload. */
+unsigned nodelist_watch_loads(const struct nodelist_watch *w);
 /* Why corosync's present list cannot be used; NULL: it can. */
 const char *nodelist_watch_trouble(const struct nodelist_watch *w);
 /*
