@@ -100,6 +100,7 @@ struct clusterd {
 	struct renewal renewal;
 	struct migration_paths paths;
 	struct link_watch links;
+	unsigned needs_both_s;
 	struct watchdog *dog; /* NULL: none is configured */
 	struct feeder *feeder;
 	bool keeper_has_dog; /* seen before the lease was checked (watchdog_acts.c) */

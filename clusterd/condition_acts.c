@@ -4,11 +4,13 @@
 
 #include "base/clock.h"
 #include "base/condition.h"
+#include "clusterd/requests/views.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
 #include "resource/controller/node_condition.h"
 
 #define LOOK_NS 1000000000ULL
+#define NEEDS_BOTH_S 5 /* a witness takes a moment to vote for a new ring */
 
 /* From the state, so that a short outage raises no alert. */
 static void poll_uplinks(const struct node *self)
@@ -19,6 +21,38 @@ static void poll_uplinks(const struct node *self)
 
 		condition_set(CONDITION_UPLINK_LOST, vm->name, vm->uplink.fault);
 	}
+}
+
+/* The only other host with a vote; 0: there are none or several, or this host has none. */
+static hv_node_id peer_of_pair(const struct nodelist *list)
+{
+	hv_node_id peer = 0;
+	unsigned voters = 0;
+
+	for (const struct nodelist_node *n = list->nodes; n < list->nodes + list->n_nodes; n++) {
+		voters += n->votes != 0;
+		if (n->id == list->self && !n->votes)
+			return 0;
+		if (n->id != list->self && n->votes)
+			peer = n->id;
+	}
+	return voters == 2 ? peer : 0;
+}
+
+static void poll_pair(struct clusterd *d)
+{
+	const struct view v = {.c = driver_cluster(d->driver),
+			       .status = driver_status(d->driver),
+			       .votes = driver_votes(d->driver),
+			       .list = &d->list};
+	const char *cause = d->list.device_ms ? "the witness gives no vote" : "two_node is off";
+	hv_node_id peer = peer_of_pair(&d->list);
+
+	if (!peer || view_keeps_quorum(&v, &peer, 1))
+		d->needs_both_s = 0;
+	else if (driver_current(d->driver) && cluster_host_list(v.c)->change == LIST_STILL)
+		d->needs_both_s++;
+	condition_set(CONDITION_NEEDS_BOTH, "", d->needs_both_s >= NEEDS_BOTH_S ? cause : NULL);
 }
 
 /* For the parts that cannot raise or clear their rows themselves. */

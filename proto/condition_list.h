@@ -34,6 +34,8 @@
 
 /* The brain moves VMs away from a host with this one. */
 #define BAD_LINK_CODE "bad-link"
+/* The brain does not fence the peer of a host with this one unasked. */
+#define NEEDS_BOTH_CODE "quorum-needs-both"
 
 /* clang-format off */
 #define CONDITION_LIST(X) \
@@ -59,6 +61,9 @@
 	X(DEAD_APART, "vm-dead-apart", error, none, \
 	  "a VM does not run, and is not started again while its host is apart", \
 	  "bring that host back into the cluster, or run 'hvcluster fence host HOST', which restarts all of its VMs") \
+	X(NEEDS_BOTH, NEEDS_BOTH_CODE, warning, none, \
+	  "the host would have no quorum without the other one, so it cannot take over", \
+	  "check corosync-qnetd on the witness and corosync-qdevice on the host, or add a witness with 'hvcluster quorum device add HOST'") \
 	X(RESET_FAILED, "reset-failed", error, none, \
 	  "the host had to reset itself for lack of quorum, and could not", \
 	  "reset the host by hand") \

@@ -6,8 +6,8 @@
  * PURE. The rules are votequorum(5)'s: a part is quorate with `quorum` votes, which is more than
  * half of what is expected (two_node: one). A quorum device's votes go to the part that is left.
  * auto_tie_breaker: exactly half is enough for the part with the lowest node. last_man_standing:
- * some time after each loss, what is left is what is expected. It is a forecast for people; nothing
- * is decided by it.
+ * some time after each loss, what is left is what is expected. It is only a forecast: no proof and no
+ * commit depends on it.
  */
 #ifndef HV_QUORUM_FORECAST_H
 #define HV_QUORUM_FORECAST_H

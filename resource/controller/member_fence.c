@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/member_fence.h"
 
+#include "proto/condition_list.h"
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/fence_window.h"
 #include "resource/controller/fencing.h"
+#include "resource/controller/node_condition.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_state.h"
 #include "resource/state/failover.h"
@@ -14,8 +16,8 @@
 #define TURNS_MAX 3 /* the evidence grows old meanwhile */
 
 /*
- * A host without its log commits nothing. The state does not know whether a witness votes, so none is
- * counted. But one of two hosts goes on alone, by two_node or with its witness.
+ * A host without its log commits nothing, and no witness is counted. But one of two hosts goes on
+ * alone, by two_node or with its witness, unless it has reported otherwise.
  */
 static bool others_have_quorum(const struct cluster *c, const struct node *n)
 {
@@ -27,7 +29,7 @@ static bool others_have_quorum(const struct cluster *c, const struct node *n)
 		all += o->votes;
 		voters += o->votes != 0;
 		if (o != n && node_is_member(o) && !o->fence_wanted && !o->log_lost_us &&
-		    o->leaving == NODE_STAYS)
+		    o->leaving == NODE_STAYS && !node_has_condition(o, NEEDS_BOTH_CODE))
 			left += o->votes;
 	}
 	return 2 * left > all || (voters == 2 && 2 * left == all);

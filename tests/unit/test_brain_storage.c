@@ -440,6 +440,38 @@ Test(storage, one_of_a_pair_is_fenced)
 	world_free(w);
 }
 
+static void needs_both(struct world *w, hv_node_id id, bool raised)
+{
+	Hv__Condition it = HV__CONDITION__INIT, *items[] = {&it};
+	Hv__Conditions all = HV__CONDITIONS__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	it.code = "quorum-needs-both";
+	it.severity = "warning";
+	it.unprotects = "none";
+	it.text = it.remedy = "text";
+	all.n_items = raised;
+	all.items = items;
+	ev.body_case = HV__EVENT__BODY_CONDITIONS;
+	ev.conditions = &all;
+	step(w, &ev, id);
+}
+
+Test(storage, one_of_a_pair_is_spared_while_the_other_lacks_the_witness)
+{
+	struct world *w = fencing_for_storage(2, 19);
+
+	needs_both(w, 1, true);
+	needs_both(w, 2, true);
+	storage_as(w, 1, "/srv/a", true, true);
+	assert_node(w, 1, NODE_ONLINE);
+	cr_assert(node(w, 1)->spared_us);
+	needs_both(w, 2, false);
+	tick(w, 75001);
+	cr_assert(node(w, 1)->fence_wanted);
+	world_free(w);
+}
+
 Test(storage, a_fence_is_called_off_when_its_executor_dies_and_the_quorum_needs_the_host)
 {
 	struct world *w = fencing_for_storage(3, 19);

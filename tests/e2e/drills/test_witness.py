@@ -6,6 +6,7 @@ import time
 import pytest
 
 from labkit import wait_until
+from support import wait_conditions
 
 pytestmark = [pytest.mark.hosts(3), pytest.mark.witness]
 
@@ -62,11 +63,13 @@ def test_loss_of_the_witness_stops_nothing(pair, drill):
     wait_until(lambda: votes(cluster, "host1").get("device_state") == "silent", 90, "the device silent")
     assert cluster.status()["quorate"] and cluster.status()["may_lose"] == 0
     assert "MAY LOSE NO MORE HOST" in cluster.run("status").stdout
+    wait_conditions(cluster, {("host1", "quorum-needs-both"), ("host2", "quorum-needs-both")})
     drill.speak(pair.pair)
     drill.untouched(pair.pair)
     lab.on(lab.witness)
     wait_until(lambda: votes(cluster, "host1")["device_state"] == "votes", 90, "the device's vote")
     assert cluster.status()["may_lose"] == 1
+    wait_conditions(cluster, set())
 
 
 @pytest.mark.telling
