@@ -5,6 +5,7 @@
 #include "resource/controller/arm.h"
 #include "resource/controller/drill.h"
 #include "resource/controller/fence_delay.h"
+#include "resource/controller/fence_outlets.h"
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/fence_window.h"
 #include "resource/controller/list_change.h"
@@ -260,7 +261,7 @@ static void fence_by_time(struct cluster *c, struct node *n)
 /* The node is to be fenced, with this one. */
 static void fence_with(struct cluster *c, struct node *n, const struct fence_device *d, bool final)
 {
-	if (fence_window_holds(c, n)) {
+	if (fence_window_holds(c, n) || fence_outlets_come_on(c, n, d->level)) {
 		if (time_counts(c, n))
 			fence_by_time(c, n);
 		return;

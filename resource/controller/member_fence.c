@@ -2,7 +2,7 @@
 #include "resource/controller/member_fence.h"
 
 #include "proto/condition_list.h"
-#include "resource/controller/fence_trust.h"
+#include "resource/controller/fence_outlets.h"
 #include "resource/controller/fence_window.h"
 #include "resource/controller/fencing.h"
 #include "resource/controller/node_condition.h"
@@ -85,58 +85,6 @@ static bool others_had_turns(const struct cluster *c, const struct node *n)
 	return false;
 }
 
-static bool has_several_outlets(const struct node *n, uint32_t level)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < n->n_devices; i++)
-		count += n->devices[i]->level == level;
-	return count > 1;
-}
-
-/* An outlet that comes on again before the last one is off would make the proof false. */
-static bool awaits_outlets(const struct cluster *c, const struct node *n)
-{
-	bool several = false;
-
-	for (size_t i = 0; i < n->n_devices; i++)
-		several |= has_several_outlets(n, n->devices[i]->level);
-	for (size_t i = 0; several && i < c->ops.count; i++) {
-		const struct operation *op = c->ops.items[i];
-
-		if (op->kind == OP_FENCE && op->victim == n->id && op->state == OP_RUNNING &&
-		    (op->flags & OP_F_POWER_ON))
-			return true;
-	}
-	return false;
-}
-
-/* The member that last switched an outlet is known to reach it. */
-static hv_node_id outlet_executor(struct cluster *c, const struct node *n)
-{
-	for (size_t i = c->ops.count; i-- > 0;) {
-		const struct operation *op = c->ops.items[i];
-		const struct node *by = node_get(c, op->node);
-
-		if (op->kind == OP_FENCE && op->victim == n->id && op->state == OP_DONE && by &&
-		    node_is_member(by))
-			return by->id;
-	}
-	return fencing_executor(c, n->id, 1);
-}
-
-/* Any level that has failed may have left its first outlet off. Devices are sorted by level. */
-static void restore_outlets(struct cluster *c, struct node *n)
-{
-	for (size_t i = 0; n->fence_attempt && i < n->n_devices; i++) {
-		uint32_t level = n->devices[i]->level;
-
-		if ((!i || level != n->devices[i - 1]->level) && has_several_outlets(n, level) &&
-		    fence_trusts_level(n, level))
-			fencing_power_on(c, n, level, outlet_executor(c, n));
-	}
-}
-
 bool member_fence_reconsider(struct cluster *c, struct node *n)
 {
 	const char *why;
@@ -147,7 +95,7 @@ bool member_fence_reconsider(struct cluster *c, struct node *n)
 	if (!why && !n->fence_level && others_had_turns(c, n))
 		why = "its fence devices have failed, and its fault may have passed";
 	if (!why)
-		return awaits_outlets(c, n);
+		return false;
 	tell_spared(c, n, why);
 	member_fence_call_off(c, n, "its fencing was called off");
 	return true;
@@ -155,8 +103,8 @@ bool member_fence_reconsider(struct cluster *c, struct node *n)
 
 void member_fence_call_off(struct cluster *c, struct node *n, const char *cause)
 {
-	if (member_fence_is_unasked(c, n))
-		restore_outlets(c, n);
+	if (member_fence_is_unasked(c, n) && n->fence_attempt)
+		fence_outlets_restore(c, n);
 	else if (n->fence_device) /* the first of two outlets is off already */
 		fencing_power_on(c, n, n->fence_level, fencing_executor(c, n->id, 1));
 	fencing_call_off(c, n);

@@ -20,7 +20,7 @@
 bool member_fence_want(struct cluster *c, struct node *n, struct why why);
 /* Is the host to be fenced by such a wish? That does not outlast a restart of its clusterd. */
 bool member_fence_is_unasked(const struct cluster *c, const struct node *n);
-/* Before a device is used on a LOST node. True: the fence is called off, or has to wait. */
+/* Before a device is used on a LOST node. True: the fence is called off. */
 bool member_fence_reconsider(struct cluster *c, struct node *n);
 /* The host, which never left, is a member again, and reports what it runs. */
 void member_fence_call_off(struct cluster *c, struct node *n, const char *cause);

@@ -3,6 +3,7 @@
 
 #include "resource/controller/apart.h"
 #include "resource/controller/arm.h"
+#include "resource/controller/fence_outlets.h"
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/fence_window.h"
 #include "resource/controller/fencing.h"
@@ -317,12 +318,27 @@ static void node_leaves(struct cluster *c, struct node *n, const Hv__View *view,
 	}
 }
 
+/*
+ * Has its fence begun, without a proof so far? A barrier also fences hosts whose VMs run elsewhere by
+ * now, and their devices may be all that keeps them from the storage.
+ */
+static bool is_half_fenced(const struct cluster *c, const struct node *n)
+{
+	return n->fence_attempt && (member_fence_is_unasked(c, n) || n->owned.count) &&
+	       is_armed(c) && gate_open(c, GATE_MEMBER_FENCE);
+}
+
 void node_view(struct cluster *c, const Hv__View *view)
 {
 	bool barrier = cluster_barrier(c);
 	/* After the whole site was off, hosts that boot slowly get time before they are fenced. */
 	bool patient = is_cold_start(c, view) || is_after_outage(view);
+	struct node *half_fenced[HV_MAX_NODES] = {0};
+	size_t count = 0;
 
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (is_half_fenced(c, c->nodes[i]))
+			half_fenced[count++] = c->nodes[i];
 	c->minority = view->minority;
 	c->duel = view->duel;
 	site_view(c, view);
@@ -333,6 +349,10 @@ void node_view(struct cluster *c, const Hv__View *view)
 	for (size_t i = 0; i < c->n_nodes; i++)
 		if (!is_member_of(view, c->nodes[i]->id))
 			node_leaves(c, c->nodes[i], view, patient);
+	/* Only now is it known which members are left to do it. */
+	for (size_t i = 0; i < count; i++)
+		if (node_is_member(half_fenced[i]))
+			fence_outlets_restore(c, half_fenced[i]);
 	if (barrier && !cluster_barrier(c))
 		barrier_lifted(c);
 }

@@ -542,3 +542,57 @@ Test(storage, a_call_off_switches_outlets_on_and_the_next_fence_waits_for_that)
 	assert_node(w, 1, NODE_FENCING);
 	world_free(w);
 }
+
+static unsigned outlets_coming_on(const struct world *w)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < running_count(w, OP_FENCE); i++)
+		count += (running(w, OP_FENCE, i)->flags & OP_F_POWER_ON) != 0;
+	return count;
+}
+
+/* host1 is back with a new clusterd when its first outlet is off. */
+static struct world *back_between_outlets(uint32_t level, bool was_lost)
+{
+	struct world *w = fencing_for_storage(3, level);
+
+	fence_add_with(w, "host1", fence_device("second", 1));
+	if (was_lost)
+		view(w, "23", "", false);
+	else
+		storage_as(w, 1, "/srv/a", true, true);
+	fence_result(w, 1, HV_OK);
+	fence_result(w, 1, HV_FAILED);
+	w->incarnation[1]++;
+	view(w, "123", "", false);
+	return w;
+}
+
+Test(storage, a_host_that_is_back_before_its_proof_gets_its_outlets_again)
+{
+	for (uint32_t level = 18; level <= 19; level++)
+		for (int was_lost = 0; was_lost <= 1; was_lost++) {
+			struct world *w = back_between_outlets(level, was_lost);
+
+			cr_expect_eq(outlets_coming_on(w), level == 19 ? 2 : 0);
+			world_free(w);
+		}
+}
+
+Test(storage, no_fence_begins_while_an_outlet_may_come_on)
+{
+	for (int asked = 0; asked <= 1; asked++) {
+		struct world *w = back_between_outlets(19, false);
+
+		if (asked)
+			node_fence(w, "host1");
+		else
+			view(w, "23", "", false);
+		assert_node(w, 1, NODE_LOST);
+		for (int i = 0; i < 2; i++)
+			result_of(w, running(w, OP_FENCE, 0), HV_OK, UNKNOWN, "");
+		assert_node(w, 1, NODE_FENCING);
+		world_free(w);
+	}
+}
