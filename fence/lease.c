@@ -279,9 +279,19 @@ uint32_t lease_name_sum(const char *name)
 	return wire_crc32c(0, (const uint8_t *)name, strlen(name));
 }
 
-void lease_guests_add(struct lease_guests *g, const char *name)
+static void add_guest(struct lease_guests *g, uint32_t sum)
 {
 	g->living++;
 	if (g->count < LEASE_GUESTS)
-		g->names[g->count++] = lease_name_sum(name);
+		g->names[g->count++] = sum;
+}
+
+void lease_guests_add(struct lease_guests *g, const char *name)
+{
+	add_guest(g, lease_name_sum(name));
+}
+
+void lease_guests_add_paused(struct lease_guests *g, const char *name)
+{
+	add_guest(g, ~lease_name_sum(name));
 }

@@ -51,7 +51,7 @@ struct lease_orders {
 
 struct lease_guests {
 	uint32_t living, count;	      /* count: of `names` */
-	uint32_t names[LEASE_GUESTS]; /* lease_name_sum() */
+	uint32_t names[LEASE_GUESTS]; /* lease_name_sum(); its complement for a paused guest */
 };
 
 struct lease_report {
@@ -117,5 +117,6 @@ const struct lease_heard *lease_heard(const struct lease_report *r, const struct
 				      hv_node_id id, uint64_t now_us);
 uint32_t lease_name_sum(const char *name);
 void lease_guests_add(struct lease_guests *g, const char *name);
+void lease_guests_add_paused(struct lease_guests *g, const char *name);
 
 #endif

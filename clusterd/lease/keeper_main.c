@@ -113,7 +113,11 @@ static void count_guests(struct keeper *k)
 			continue;
 		*dot = '\0';
 		pid = qemu_proc_by_pidfile(entry->d_name);
-		if (pid && !proc_is_ending(pid) && !proc_is_stopped(pid))
+		if (!pid || proc_is_ending(pid) || proc_is_stopped(pid))
+			continue;
+		if (qemu_proc_is_paused(entry->d_name))
+			lease_guests_add_paused(&k->guests, entry->d_name);
+		else
 			lease_guests_add(&k->guests, entry->d_name);
 	}
 }

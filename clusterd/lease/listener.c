@@ -7,21 +7,35 @@
 #include <stdio.h>
 
 #define NAMED 4 /* dead guests */
+#define PAUSED " (paused)"
 
 struct census {
 	size_t living, dead;
-	char names[NAMED * (HV_NAME_MAX + 2) + 1];
+	char names[NAMED * (HV_NAME_MAX + sizeof(", " PAUSED)) + 1];
 };
 
-/* A guest whose name may not have fitted into the probe is taken to live. */
-static bool lives(const struct lease_guests *g, const struct vm *vm)
+static bool has_sum(const struct lease_guests *g, uint32_t sum)
 {
-	uint32_t sum = lease_name_sum(vm->name);
-
 	for (size_t i = 0; i < g->count; i++)
 		if (g->names[i] == sum)
 			return true;
-	return g->living > g->count;
+	return false;
+}
+
+static bool is_paused(const struct lease_guests *g, const struct vm *vm)
+{
+	return has_sum(g, ~lease_name_sum(vm->name));
+}
+
+/*
+ * A guest that an administrator has paused is as it should be, and has its memory to lose. One whose
+ * name may not have fitted into the probe is taken to live.
+ */
+static bool lives(const struct lease_guests *g, const struct vm *vm)
+{
+	if (is_paused(g, vm))
+		return vm->want_paused;
+	return has_sum(g, lease_name_sum(vm->name)) || g->living > g->count;
 }
 
 bool listener_misses(const struct cluster *c, const struct lease_report *r, const struct vm *vm)
@@ -47,8 +61,8 @@ static struct census census_of(const struct node *n, const struct lease_guests *
 		if (lives(g, vm))
 			all.living++;
 		else if (vm->intent == INTENT_STARTED && all.dead++ < NAMED)
-			snprintf(all.names + len, sizeof(all.names) - len, "%s%s", len ? ", " : "",
-				 vm->name);
+			snprintf(all.names + len, sizeof(all.names) - len, "%s%s%s",
+				 len ? ", " : "", vm->name, is_paused(g, vm) ? PAUSED : "");
 	}
 	return all;
 }

@@ -236,6 +236,16 @@ pid_t qemu_proc_by_pidfile(const char *name)
 	return pid > 0 && comm_is_qemu(pid) ? pid : 0;
 }
 
+bool qemu_proc_is_paused(const char *name)
+{
+	char path[128 + HV_NAME_MAX], head[1024];
+
+	if (!hv_name_valid(name))
+		return false;
+	snprintf(path, sizeof(path), QEMU_PID_FOLDER "%s.xml", name);
+	return file_peek(path, head, sizeof(head)) > 0 && strstr(head, "<domstatus state='paused'");
+}
+
 void qemu_proc_each_dead(void (*fn)(const char *name))
 {
 	_cleanup_(globfree) glob_t states = {0};

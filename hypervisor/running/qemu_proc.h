@@ -40,6 +40,8 @@ size_t qemu_proc_count(void);
 pid_t qemu_proc_by_pidfile(const char *name);
 /* Quick: the same, else the VM's QEMU in the latest list, which may have ended since. */
 pid_t qemu_proc_last_seen(const char *name, const char *uuid);
+/* Quick: does libvirt's status file of that name say that the guest is paused? */
+bool qemu_proc_is_paused(const char *name);
 /* Quick: calls `fn` for each domain that runs by libvirt's files, and whose process has ended. */
 void qemu_proc_each_dead(void (*fn)(const char *name));
 /* Sends SIGKILL if `pid` is still the QEMU of this VM. False: errno says why. */

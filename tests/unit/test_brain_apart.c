@@ -112,6 +112,33 @@ Test(apart, without_a_living_guest_it_is_given_up_after_the_grace)
 	cr_assert(time_counts());
 }
 
+Test(apart, a_guest_that_has_arrived_paused_is_named_and_spares_nothing)
+{
+	w = world_with_web1(3, 1);
+	vm_migrate(w, "web1", "host3");
+	w->heard = "3";
+	view(w, "12", "", false);
+	result(w, "web1", HV_OK, ABSENT);
+	lease_guests_add_paused(&hears(1, NULL)->guests, "web1");
+	listen_until_quiet();
+	cr_assert(strstr(node(w, 3)->reason.text, "not running: web1 (paused)"));
+	tick(w, 60100);
+	assert_node(w, 3, NODE_FENCING);
+}
+
+Test(apart, a_guest_that_an_administrator_has_paused_spares_its_host)
+{
+	w = world_with_web1(3, 3);
+	vm_pause(w, "web1");
+	result(w, "web1", HV_OK, PAUSED);
+	w->heard = "3";
+	view(w, "12", "", false);
+	lease_guests_add_paused(&hears(1, NULL)->guests, "web1");
+	listen_until_quiet();
+	tick(w, 60100);
+	assert_node(w, 3, NODE_MANAGER_DOWN);
+}
+
 Test(apart, one_member_that_hears_it_is_enough)
 {
 	part(19);
