@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/control.h"
 
+#include "clusterd/requests/view_apart.h"
 #include "base/clock.h"
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/command.h"
@@ -221,6 +222,26 @@ static enum hv_rc refuse_if_dead(const struct view *v, const char *name, struct 
 	return HV_REFUSED;
 }
 
+static void refuse_behind_barrier(struct control *ctl, uint64_t client, const struct view *v,
+				  const Hv__Command *cmd)
+{
+	_cleanup_free_ char *spared = view_apart_barrier(v->c);
+
+	if (spared)
+		control_refuse(ctl, client, v, HV_REFUSED,
+			       cmd->body_case == HV__COMMAND__BODY_SITE_SHUTDOWN
+				   ? "if that cannot wait: systemctl poweroff, on all hosts at once"
+				   : "hvcluster status",
+			       spared);
+	else
+		control_refuse(
+		    ctl, client, v, HV_REFUSED,
+		    "hvcluster fence confirm HOST, once you have seen that it is off; or hvcluster "
+		    "fence host HOST",
+		    "without a majority of the hosts nothing begins before the lost hosts "
+		    "are proven off");
+}
+
 bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     struct command_plan *ret)
 {
@@ -243,12 +264,7 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 		control_refuse(ctl, client, v, rc, ret->hint,
 			       ret->text ? ret->text : hv_rc_text(rc));
 	else if (ret->type == RL_COMMAND && v->status->barrier)
-		control_refuse(
-		    ctl, client, v, HV_REFUSED,
-		    "hvcluster fence confirm HOST, once you have seen that it is off; or hvcluster "
-		    "fence host HOST",
-		    "without a majority of the hosts nothing begins before the lost hosts "
-		    "are proven off");
+		refuse_behind_barrier(ctl, client, v, cmd);
 	else if (!event_valid(&ev, &why))
 		control_refuse(ctl, client, v, HV_BAD_INPUT, NULL,
 			       why ? why : "the command is malformed");

@@ -6,6 +6,7 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
+#include "clusterd/requests/view_apart.h"
 #include "clusterd/requests/access.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
@@ -172,6 +173,18 @@ static void add_site(const struct view *v, Hv__StatusResponse *s)
 			       "run on, and their watchdogs are stopped"));
 }
 
+/* Takes `text`. False: it is NULL. */
+static bool add_warning(Hv__StatusResponse *s, char *text)
+{
+	if (!text)
+		return false;
+	if (s->n_warnings < MAX_WARNINGS)
+		add_string(&s->warnings, &s->n_warnings, text);
+	else
+		free(text);
+	return true;
+}
+
 static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 {
 	char *list = list_text(v->c), *roll = view_roll_warning(v);
@@ -184,7 +197,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 			   hv_xasprintf("THE CLUSTER IS %s: nothing is fenced, started, stopped or "
 					"moved before 'hvcluster arm'",
 					cluster_arm(v->c) == ARMING ? "BEING ARMED" : "DISARMED"));
-	if (v->current && cluster_barrier(v->c))
+	if (v->current && cluster_barrier(v->c) && !add_warning(s, view_apart_barrier(v->c)))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("without a majority of the hosts nothing begins before the "
 				      "lost hosts are proven off; if their fencing fails, check "
@@ -263,6 +276,7 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 		s->vms++;
 		if (vm->ails && s->n_warnings < MAX_WARNINGS)
 			add_guest(v, vm, s);
+		add_warning(s, view_apart_migration(v->c, vm));
 		if (vm->seen_on)
 			add_copy(v, vm, vm->seen_on,
 				 "was seen, and the cluster asks the VM's own host", s);
@@ -308,7 +322,8 @@ static void add_ops(const struct view *v, struct view_budget *b, Hv__StatusRespo
 		if (op->state != OP_RUNNING || !sight_has_op(v, op))
 			continue;
 		if (op->kind == OP_VM_DESTROY && cluster_vm(v->c, op->vm) &&
-		    cluster_vm(v->c, op->vm)->op != op->id)
+		    cluster_vm(v->c, op->vm)->op != op->id &&
+		    !add_warning(s, view_apart_copy(v->c, cluster_vm(v->c, op->vm), op->node)))
 			add_copy(v, cluster_vm(v->c, op->vm), op->node, "is being destroyed", s);
 		if (s->ops_total++ < MAX_OPS)
 			view_add(b, &s->ops, &s->n_ops, running_op(v, op));

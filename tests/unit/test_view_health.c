@@ -32,6 +32,50 @@ Test(view_health, follows_a_failover)
 	world_free(w);
 }
 
+static void expect_waiting_for_host3(struct world *w, const char *words)
+{
+	const char *out = ask("status --json")->out;
+
+	must_have(out, words);
+	must_have(out, "'hvcluster fence host host3'");
+	world_free(w);
+}
+
+static struct world *migrating(hv_node_id from, const char *to)
+{
+	struct world *w = serve(world_with_web1(3, from));
+
+	vm_migrate(w, "web1", to);
+	w->heard = "3";
+	return w;
+}
+
+Test(view_health, names_a_vm_whose_source_is_apart)
+{
+	struct world *w = migrating(3, "host1");
+
+	view(w, "12", "", false);
+	expect_waiting_for_host3(w, "VM web1 may stay paused");
+}
+
+Test(view_health, names_a_vm_that_has_arrived_on_a_host_that_is_apart)
+{
+	struct world *w = migrating(1, "host3");
+
+	view(w, "12", "", false);
+	result(w, "web1", HV_OK, ABSENT);
+	expect_waiting_for_host3(w, "VM web1 may stay paused");
+}
+
+Test(view_health, names_a_vm_with_a_surplus_copy_on_a_host_that_is_apart)
+{
+	struct world *w = migrating(1, "host3");
+
+	result(w, "web1", HV_FAILED, RUNNING);
+	view(w, "12", "", false);
+	expect_waiting_for_host3(w, "VM web1 cannot be started or moved");
+}
+
 Test(view_health, warns_of_vms_that_no_other_host_would_take)
 {
 	struct world *w = serve(world_with_web1(3, 3));
@@ -279,5 +323,16 @@ Test(report, has_its_phases_in_the_order_of_time)
 	f = (struct failover *)cluster_failover_at(w->c, 0);
 	f->view_us = f->fence_began_us + 1;
 	must_have(strstr(ask("report failover")->out, "fence started"), "view committed");
+	world_free(w);
+}
+
+Test(view_health, advises_no_confirmation_for_one_of_two_that_is_heard)
+{
+	struct world *w = serve(world_with_web1(2, 2));
+
+	w->heard = "2";
+	view(w, "1", "2", true);
+	must_have(ask("status --json")->out, "'hvcluster fence host host2'");
+	must_lack(ask("status --json")->out, "hvcluster fence confirm");
 	world_free(w);
 }

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/view_apart.h"
+
+static char *waits_for(const struct node *n, const char *what)
+{
+	return hv_xasprintf(
+	    "%s while %s has left the cluster but is still heard: bring %s back "
+	    "there, or run 'hvcluster fence host %s', which restarts all of its VMs",
+	    what, n->name, n->in_ring ? "clusterd" : "corosync and clusterd", n->name);
+}
+
+static char *vm_waits_for(const struct node *n, const struct vm *vm, const char *how)
+{
+	_cleanup_free_ char *what = hv_xasprintf("VM %s %s", vm->name, how);
+
+	return n && node_is_spared(n) ? waits_for(n, what) : NULL;
+}
+
+char *view_apart_barrier(const struct cluster *c)
+{
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (n->barrier && node_is_spared(n))
+			return waits_for(n, "without a majority of the hosts nothing begins");
+	}
+	return NULL;
+}
+
+/* Only the source can say that the guest has left, and only the owner resumes it. */
+char *view_apart_migration(const struct cluster *c, const struct vm *vm)
+{
+	if (!vm->target && vm->state != VM_RESUMING)
+		return NULL;
+	return vm_waits_for(cluster_node(c, vm->node), vm, "may stay paused");
+}
+
+char *view_apart_copy(const struct cluster *c, const struct vm *vm, hv_node_id copy_on)
+{
+	return vm_waits_for(
+	    cluster_node(c, copy_on), vm,
+	    "cannot be started or moved, because its surplus copy is not destroyed");
+}
