@@ -54,7 +54,7 @@ include tests/tests.am
 # make lint names the files that the release lacks.
 EXTRA_DIST += debian/changelog debian/control debian/copyright debian/hvcluster-doc.docs debian/hvcluster.default \
 	debian/hvcluster.install debian/hvcluster.postinst debian/hvcluster.postrm debian/hvcluster.prerm debian/rules \
-	debian/source/format .ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md demo doc
+	debian/needrestart/hvcluster.conf debian/source/format .ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md demo doc
 # ./check has the name of a target, which would be made if it stood in EXTRA_DIST.
 dist-hook:
 	cp -p $(srcdir)/check $(distdir)/check

@@ -409,7 +409,8 @@ static void end_armed(struct clusterd *d, const char *why)
 		feeder_give_up(d->feeder, driver_cluster(d->driver));
 	if (feeder_is_open(d->feeder) && keeper_feeds_on(d))
 		log_warning("the watchdog stays armed (%s): lease-keeper feeds it while a majority "
-			    "hears this host and has not given it up",
+			    "hears this host and has not given it up. A restart of hvcluster-lease "
+			    "resets this host until clusterd is a member again",
 			    why);
 	else if (feeder_is_open(d->feeder))
 		log_warning(
