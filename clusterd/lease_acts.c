@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define KEY_BYTES_MAX 4096 /* corosync's limit */
-#define UNHEARD_S 15	   /* longer than corosync takes to drop a dead member */
+#define UNHEARD_LEAST_S 15
 #define REPORT_STALE_US (5 * HV_US_PER_S)
 
 _Static_assert(BOARD_LINKS == NODELIST_LINKS, "each link gets probes");
@@ -240,6 +240,14 @@ static char *why_unheard(const struct clusterd *d)
 	return hv_xstrdup("no answer");
 }
 
+/* Longer than corosync takes to drop a dead member, even if its first new ring fails. */
+static unsigned unheard_limit_s(const struct clusterd *d)
+{
+	unsigned limit_s = 2 * least_lease_ms(d) / 1000;
+
+	return limit_s > UNHEARD_LEAST_S ? limit_s : UNHEARD_LEAST_S;
+}
+
 static void name_unheard_members(struct clusterd *d)
 {
 	const struct cluster *c = driver_cluster(d->driver);
@@ -255,7 +263,7 @@ static void name_unheard_members(struct clusterd *d)
 		if (!expected || n->id == d->list.self || l->orders.lease.hosts[i].absent ||
 		    node_set_has(&l->heard, n->id))
 			l->unheard_s[i] = 0;
-		else if (++l->unheard_s[i] >= UNHEARD_S && (why = why_unheard(d)))
+		else if (++l->unheard_s[i] >= unheard_limit_s(d) && (why = why_unheard(d)))
 			condition_set(CONDITION_PROBES_LOST, n->name, why);
 	}
 }
