@@ -97,10 +97,31 @@ static struct answer refuse_busy(const struct cluster *c)
 			 "the node list is being changed already: %s", text ? text : "");
 }
 
+/*
+ * An empty host that is apart counts as offline, but runs: another list would end its lease, and its
+ * watchdog would reset it. A change that has begun does not wait for it, as it may be the cause.
+ */
+static const struct node *out_of_reach(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (n->listed && n->apart.leased && n->leaving == NODE_STAYS)
+			return n;
+	}
+	return list_out_of_reach(c);
+}
+
 static struct answer refuse_out_of_reach(const struct node *n)
 {
 	char hint[128];
 
+	if (n->state == NODE_OFFLINE && !n->in_ring)
+		return answer_no(HV_TRY_AGAIN,
+				 "start corosync and clusterd there, or switch it off",
+				 "host '%s' has left corosync's ring, but is still heard: it could "
+				 "not get the new node list",
+				 n->name);
 	if (n->state == NODE_OFFLINE) {
 		snprintf(hint, sizeof(hint), "on %s: systemctl start clusterd", n->name);
 		return answer_no(
@@ -318,8 +339,8 @@ static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
 		a = check_host(c, cmd, old);
 	if (a.rc != HV_OK)
 		return a;
-	if (list_out_of_reach(c))
-		return refuse_out_of_reach(list_out_of_reach(c));
+	if (out_of_reach(c))
+		return refuse_out_of_reach(out_of_reach(c));
 	if (!(old && old->listed) && quorum_device_blocks_join(c))
 		return answer_no(HV_TRY_AGAIN, "start or remove the hosts that are off",
 				 "the quorum depends on the witness, which would withdraw its vote "
@@ -489,7 +510,7 @@ static struct answer forget(struct cluster *c, struct node *n, const char *actor
 
 static struct answer may_leave(const struct cluster *c, const struct node *n)
 {
-	const struct node *other = list_out_of_reach(c);
+	const struct node *other = out_of_reach(c);
 	char hint[128];
 
 	if (n->state == NODE_LOST || n->state == NODE_FENCING) {

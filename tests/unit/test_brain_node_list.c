@@ -390,3 +390,21 @@ Test(brain_node_list, in_any_order_the_books_are_right)
 		world_free(w);
 	}
 }
+
+Test(brain_node_list, an_empty_host_that_is_heard_is_not_off)
+{
+	struct world *w = world_new(4);
+
+	w->heard = "4";
+	view(w, "123", "", false);
+	assert_node(w, 4, NODE_OFFLINE);
+	node_remove(w, "host4");
+	assert_refused(w, HV_TRY_AGAIN, "still heard");
+	join(w, "host5");
+	assert_refused(w, HV_TRY_AGAIN, "still heard");
+	w->heard = NULL;
+	view(w, "123", "", false);
+	node_remove(w, "host4");
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	world_free(w);
+}
