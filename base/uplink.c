@@ -3,6 +3,8 @@
 
 #include "base/text.h"
 
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <string.h>
 
 /* Where a way ends. Of a bridge's ports only those with the highest value count. */
@@ -99,4 +101,14 @@ char *uplink_fault(const struct host_links *links, const char *name)
 				    state);
 	return hv_xasprintf("%s %s %s", is_kind(broken, "bridge") ? "bridge" : "uplink",
 			    broken->name, state);
+}
+
+char *uplink_address_fault(const struct host_links *links, const struct ifaddrs *a)
+{
+	/* An address may have a label, such as br0:1. */
+	_cleanup_free_ char *name = hv_xstrndup(a->ifa_name, strcspn(a->ifa_name, ":"));
+
+	if (!(a->ifa_flags & IFF_RUNNING))
+		return hv_xasprintf("the link of %s is down", a->ifa_name);
+	return uplink_fault(links, name);
 }

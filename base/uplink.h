@@ -15,5 +15,8 @@
  * has no way out at all, like a bridge for guests only.
  */
 char *uplink_fault(const struct host_links *links, const char *name);
+struct ifaddrs;
+/* The same for an address of this host. With empty `links` only its interface's own carrier counts. */
+char *uplink_address_fault(const struct host_links *links, const struct ifaddrs *a);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * setup.h - faults in this host's own configuration, for an administrator.
  *
- * Looked at every SETUP_EVERY_MS by a worker, from files alone, and told when it has changed:
+ * Looked at every SETUP_EVERY_MS by a worker, without libvirt, and told when it has changed:
  *
  *   hook         Is qemu-hook among libvirt's hooks, and was libvirtd started after it came? It
  *                looks for hooks when it starts. Does AppArmor let libvirtd run it? Without the

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/addresses.h"
 
+#include "base/uplink.h"
 #include "hypervisor/job/job.h"
 #include "pki/conf.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <ifaddrs.h>
-#include <net/if.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -129,8 +129,16 @@ static bool is_loopback(const struct sockaddr *a)
 	return ntohl(in->sin_addr.s_addr) >> 24 == 127;
 }
 
+static bool has_link(const struct host_links *links, const struct ifaddrs *a)
+{
+	_cleanup_free_ char *fault = uplink_address_fault(links, a);
+
+	return !fault;
+}
+
 void addresses_of_links(char ret[HV_OPTION_MAX])
 {
+	_cleanup_links_ struct host_links links = {0};
 	struct ifaddrs *all = NULL;
 	char text[NI_MAXHOST];
 	size_t len = 0;
@@ -138,18 +146,18 @@ void addresses_of_links(char ret[HV_OPTION_MAX])
 	ret[0] = '\0';
 	if (getifaddrs(&all) != 0)
 		return;
+	free(host_links_read(&links));
 	for (const struct ifaddrs *a = all; a; a = a->ifa_next) {
 		int family = a->ifa_addr ? a->ifa_addr->sa_family : AF_UNSPEC;
 		socklen_t size =
 		    family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
 
-		if ((family != AF_INET && family != AF_INET6) || !(a->ifa_flags & IFF_RUNNING) ||
-		    is_loopback(a->ifa_addr) ||
+		if ((family != AF_INET && family != AF_INET6) || is_loopback(a->ifa_addr) ||
 		    getnameinfo(a->ifa_addr, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) !=
 			0)
 			continue;
 		/* Each guest's port has a link-local address, which is written with its interface. */
-		if (!strchr(text, '%') && !pki_address_is_shared(text) &&
+		if (!strchr(text, '%') && !pki_address_is_shared(text) && has_link(&links, a) &&
 		    len + strlen(text) + 2 <= HV_OPTION_MAX)
 			len += (size_t)snprintf(ret + len, HV_OPTION_MAX - len, "%s%s",
 						len ? " " : "", text);

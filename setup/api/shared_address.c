@@ -131,16 +131,6 @@ static const struct host_links *current_links(void)
 	return &links;
 }
 
-static char *link_fault(const struct ifaddrs *a)
-{
-	/* An address may have a label, such as br0:1. */
-	_cleanup_free_ char *name = hv_xstrndup(a->ifa_name, strcspn(a->ifa_name, ":"));
-
-	if (!(a->ifa_flags & IFF_RUNNING))
-		return hv_xasprintf("the link of %s is down", a->ifa_name);
-	return uplink_fault(current_links(), name);
-}
-
 /* Returns why no link can have the address, or NULL. The caller frees. */
 static char *find_link(const struct ifaddrs *all, struct link *ret)
 {
@@ -155,7 +145,7 @@ static char *find_link(const struct ifaddrs *all, struct link *ret)
 		if (!same && is_ip(a, &shared.ip, shared.prefix) && (!found || fault)) {
 			found = a;
 			free(fault);
-			fault = link_fault(a);
+			fault = uplink_address_fault(current_links(), a);
 		}
 	}
 	if (!found)

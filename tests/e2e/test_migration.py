@@ -167,6 +167,21 @@ def test_memory_disks_and_copies_take_the_migration_network(lab, cluster):
     cluster.run("vm", "migrate", "db", "host2", "--wait")
 
 
+@pytest.mark.hosts(1)
+def test_an_address_on_a_bridge_without_a_cable_is_no_migration_network(lab, cluster):
+    def accepted():
+        return cluster.run("set", "migration_network", "10.77.9.0/24", check=False).returncode == 0
+
+    # A container keeps the bridge's own carrier up.
+    lab.exec("host1", "sh", "-ec", """ip link add br9 up type bridge; ip address add 10.77.9.1/24 dev br9
+             ip link add cable up master br9 type veth peer name switch; ip link set switch up
+             ip netns add box; ip link add vethbox up master br9 type veth peer name inner netns box; ip -n box link set inner up""")
+    wait_until(accepted, PATIENCE, "the address counts", step=1)
+    lab.exec("host1", "ip", "link", "set", "switch", "down")
+    wait_until(lambda: not accepted(), PATIENCE, "the address counts no more", step=1)
+    assert "LOWER_UP" in lab.exec("host1", "ip", "link", "show", "br9").stdout
+
+
 def test_migrations_and_copies_go_round_a_migration_network_without_a_path(lab, cluster):
     def block(rule):
         net(lab, "host2", f"table inet hold {{ chain in {{ type filter hook input priority 0; iifname eth1 {rule}; }}; }}")
