@@ -84,7 +84,7 @@ const char *clusterd_local_reason(struct clusterd *d)
 			return "this host's log was lost, and it waits for a member that has one";
 		return awaited(d) ? d->reason
 				  : "the members are comparing their logs; if that lasts, corosync "
-				    "hangs or loses packets, or most logs cannot be written";
+				    "hangs or misses packets, or most logs cannot be written";
 	case RL_ACTIVATING:
 		return "the members are agreeing on a new epoch";
 	case RL_SYNCING:

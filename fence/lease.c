@@ -60,6 +60,7 @@ static void take_news(struct lease_peer *peer, struct lease_heard *heard, const 
 	peer->has_good_link = p->has_good_link;
 	peer->asks = p->asks;
 	heard->uplink_lost = p->uplink_lost;
+	heard->bad_link = p->bad_link;
 	heard->guests_known = p->answers;
 	heard->guests.living = p->living;
 	heard->guests.count = (uint32_t)p->n_guests;
@@ -231,6 +232,7 @@ unsigned lease_probe(const struct lease *l, const struct lease_orders *o, size_t
 	p.ready = is_within(o->ready_us, READY_US, l->report.at_us);
 	p.power_off = p.ready && o->hosts[host].ordered_off; /* a dead clusterd's word may be old */
 	p.uplink_lost = o->uplink_lost;
+	p.bad_link = l->link.bad;
 	p.gaps = link_window_gaps(&peer->window);
 	p.has_good_link = has_good_link(l, o, host);
 	p.asks = o->hosts[host].absent;

@@ -64,7 +64,7 @@ struct lease_report {
 		hv_node_id id;
 		uint64_t echoed_us; /* when we sent the latest probe that it has echoed */
 		uint64_t link_us;   /* when it was last heard on one of corosync's links */
-		bool uplink_lost, guests_known;
+		bool uplink_lost, bad_link, guests_known;
 		struct lease_guests guests;
 	} hosts[HV_MAX_NODES];
 };

@@ -50,7 +50,7 @@ COMMAND("fence", "confirm", "HOST", "confirm that a lost host is off, when no de
 COMMAND("fence", "host", "HOST", "switch a host off now, whether it works or not",
 	"Its VMs are started elsewhere when it is proven off.\n"
 	"The command needs --yes, a fence device, and another host to run it. The limit of fence_window_s does not\n"
-	"hold it back.",
+	"hold it back. A host that is apart can also be ended by its watchdog.",
 	1, 1, OPTIONS(ACTS, OPT_YES), SENDS_COMMAND(NODE_FENCE), cmd_fence_node, ANSWER(json_accepted))
 
 COMMAND("", "quorum", "", "the votes, how many more hosts may be lost, and what each loss would mean",

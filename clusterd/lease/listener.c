@@ -67,14 +67,21 @@ static struct census census_of(const struct node *n, const struct lease_guests *
 	return all;
 }
 
-static char *census_text(const struct census *all, bool on_link)
+static const char *link_text(const struct lease_heard *h, bool on_link)
+{
+	if (!on_link)
+		return "; corosync's links do not reach it";
+	return h->bad_link ? "; its link loses packets" : "";
+}
+
+static char *census_text(const struct census *all, const char *link)
 {
 	_cleanup_free_ char *more =
 	    all->dead > NAMED ? hv_xasprintf(" and %zu more", all->dead - NAMED) : hv_xstrdup("");
 
 	return hv_xasprintf("%zu of its VMs %s on, unprotected%s%s%s%s", all->living,
 			    all->living == 1 ? "runs" : "run", all->dead ? "; not running: " : "",
-			    all->names, more, on_link ? "" : "; corosync's links do not reach it");
+			    all->names, more, link);
 }
 
 /* HEARING_NONE: the host has yet to answer. */
@@ -86,7 +93,7 @@ static Hv__Hearing judge(const struct node *n, const struct lease_heard *h, bool
 	if (!h->guests_known)
 		return HV__HEARING__HEARING_NONE;
 	all = census_of(n, &h->guests);
-	*ret_text = census_text(&all, on_link);
+	*ret_text = census_text(&all, link_text(h, on_link));
 	if (on_link)
 		return all.living ? HV__HEARING__HEARING_WORKS : HV__HEARING__HEARING_IDLE;
 	return h->uplink_lost ? HV__HEARING__HEARING_NO_UPLINK : HV__HEARING__HEARING_OTHER_NETWORK;

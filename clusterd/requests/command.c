@@ -321,7 +321,6 @@ static enum hv_rc prepare_site_shutdown(const struct cluster *c, const Hv__SiteS
 	command_plan_warn(plan, site_warning_update(c));
 	command_plan_warn(plan, site_warning_locks(c));
 	command_plan_warn(plan, site_warning_unfit(c));
-	command_plan_warn(plan, site_warning_apart(c));
 	return HV_OK;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/control.h"
 
+#include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/view_apart.h"
 #include "base/clock.h"
 #include "clusterd/grants/granted.h"
@@ -256,6 +257,7 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 		rc = refuse_if_heard(v, cmd->fence_confirm->node, ret);
 	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_VM_START)
 		rc = refuse_if_dead(v, cmd->vm_start->name, ret);
+	command_plan_warn(ret, view_apart_unreached(v->c, cmd));
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
 	ev.proposer = v->self;

@@ -81,19 +81,6 @@ char *site_warning_update(const struct cluster *c)
 	return text.data;
 }
 
-char *site_warning_apart(const struct cluster *c)
-{
-	for (size_t i = 0; i < cluster_node_count(c); i++) {
-		const struct node *n = cluster_node_at(c, i);
-
-		if (node_is_spared(n) && n->owned.count)
-			return hv_xasprintf("%s is apart. Unless clusterd runs there, its guests "
-					    "are not shut down, and its watchdog resets it",
-					    n->name);
-	}
-	return NULL;
-}
-
 char *site_warning_startup(const struct cluster *c)
 {
 	if (cluster_arm(c) != ARMED)

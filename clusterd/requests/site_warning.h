@@ -11,7 +11,6 @@
 char *site_warning_update(const struct cluster *c);
 char *site_warning_locks(const struct cluster *c);
 char *site_warning_unfit(const struct cluster *c);
-char *site_warning_apart(const struct cluster *c);
 char *site_warning_startup(const struct cluster *c);
 
 #endif

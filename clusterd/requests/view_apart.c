@@ -41,3 +41,33 @@ char *view_apart_copy(const struct cluster *c, const struct vm *vm, hv_node_id c
 	    cluster_node(c, copy_on), vm,
 	    "cannot be started or moved, because its surplus copy is not destroyed");
 }
+
+char *view_apart_deadline(const struct node *n, uint64_t now_us)
+{
+	if (!node_is_spared(n) || !n->apart.hearing || n->deadline_us <= now_us)
+		return NULL;
+	return hv_xasprintf(
+	    "%s is given up in %llu s unless it is back by then, which ends its VMs", n->name,
+	    (unsigned long long)((n->deadline_us - now_us) / HV_US_PER_S));
+}
+
+char *view_apart_unreached(const struct cluster *c, const Hv__Command *cmd)
+{
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (!node_is_spared(n) || !n->owned.count)
+			continue;
+		if (cmd->body_case == HV__COMMAND__BODY_SITE_SHUTDOWN)
+			return hv_xasprintf("%s is apart. Unless clusterd runs there, its guests "
+					    "are not shut down, and its watchdog resets it",
+					    n->name);
+		if (cmd->body_case == HV__COMMAND__BODY_ARM && cmd->arm->disarm &&
+		    n->watch.watchdog_ms)
+			return hv_xasprintf(
+			    "%s is apart and STAYS ARMED: seconds without any network still reset "
+			    "it. Shut its guests down before you pull its only cable",
+			    n->name);
+	}
+	return NULL;
+}

@@ -237,7 +237,8 @@ static void warn_node(const struct view *v, const struct node *n, char ***list, 
 		     hv_xasprintf(
 			 "HOST %s CANNOT WRITE THE CLUSTER'S LOG: its disk is full, fails "
 			 "or hangs ('journalctl -u clusterd' there says which). Its VMs "
-			 "migrate away. Make room; or repair the disk, then restart clusterd there",
+			 "migrate away, those on local disks only by 'hvcluster host drain'. Make "
+			 "room; or repair the disk, then restart clusterd there",
 			 n->name));
 	if (n->braked)
 		warn(list, count,

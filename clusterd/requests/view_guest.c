@@ -4,11 +4,14 @@
 #include "base/text.h"
 #include "clusterd/lease/listener.h"
 #include "clusterd/requests/view_condition.h"
+#include "resource/controller/storage_loss.h"
 
 static const struct symptom dead = {
     QEMU_DEAD_CODE, "its QEMU has ended, and libvirt on its host does not answer", .fails = true};
 static const struct symptom dead_apart = {
-    QEMU_DEAD_CODE, "its QEMU has ended or is stopped, and its host is apart", .fails = true};
+    QEMU_DEAD_CODE, "its QEMU has ended or stands still, and its host is apart", .fails = true};
+static const struct symptom starved = {
+    "storage-hangs", "a storage that it uses does not answer on its host", .fails = true};
 /* Worst first. */
 static const struct symptom others[] = {
     {QEMU_FROZEN_CODE, "its QEMU does not respond", .fails = true},
@@ -57,6 +60,8 @@ static const struct symptom *find(const struct view *v, const struct vm *vm, boo
 
 	if (death)
 		return death;
+	if (vm->state == VM_RUNNING && own && storage_hangs(vm, own, false))
+		return &starved;
 	/* In other states the VM's reason says more. */
 	for (size_t i = 0; vm->state == VM_RUNNING && i < ARRAY_SIZE(others); i++) {
 		const struct symptom *s = &others[i];

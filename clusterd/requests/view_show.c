@@ -14,6 +14,7 @@
 
 #include "resource/controller/guest_plan.h"
 #include "resource/controller/tagging.h"
+#include "resource/placement/local_disks.h"
 
 #include <string.h>
 
@@ -84,11 +85,20 @@ static const char *migration_progress(const struct view *v, const struct vm *vm)
 	return p && *p->text ? p->text : NULL;
 }
 
+/* The host of a waiting VM's local disks, if it is off and can be switched on; else NULL. */
+static const char *dark_disk_host(const struct cluster *c, const struct vm *vm)
+{
+	const char *name = vm->state == VM_BLOCKED ? local_host_name(c, vm) : NULL;
+	const struct node *n = name ? cluster_node_by_name(c, name) : NULL;
+
+	return n && n->state == NODE_OFFLINE && n->n_devices ? name : NULL;
+}
+
 static char **explain_lines(const struct view *v, const struct vm *vm, size_t *ret_n)
 {
 	char **lines = brain_explain_vm(v->c, vm, ret_n);
 	_cleanup_free_ char *clash = clash_disk_of(v->c, vm);
-	const char *migration = migration_progress(v, vm);
+	const char *migration = migration_progress(v, vm), *dark = dark_disk_host(v->c, vm);
 	const struct symptom *symptom = view_symptom(v, vm);
 
 	if (symptom) {
@@ -99,6 +109,11 @@ static char **explain_lines(const struct view *v, const struct vm *vm, size_t *r
 	if (migration) {
 		lines = hv_xrealloc(lines, *ret_n + 1, sizeof(*lines));
 		lines[(*ret_n)++] = hv_xasprintf("its migration: %s", migration);
+	}
+	if (dark) {
+		lines = hv_xrealloc(lines, *ret_n + 1, sizeof(*lines));
+		lines[(*ret_n)++] = hv_xasprintf(
+		    "The host of its disks is off: 'hvcluster host power on %s'.", dark);
 	}
 	if (view_copy_is_way_out(v->c, vm)) {
 		lines = hv_xrealloc(lines, *ret_n + 1, sizeof(*lines));

@@ -228,6 +228,8 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 		const struct node *n = cluster_node_at(v->c, i);
 
 		add_clock(v, n, s);
+		if (v->current && cluster_arm(v->c) == ARMED)
+			add_warning(s, view_apart_deadline(n, v->now_us));
 		add_storage(v, n, s);
 		/* A host that has left in order has stopped its watchdog, and has no VM to lose. */
 		if (n->state != NODE_ONLINE && n->admin == NODE_MAINTENANCE && !n->owned.count)

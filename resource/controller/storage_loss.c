@@ -89,7 +89,7 @@ void storage_seen(struct cluster *c, struct node *n, Hv__StorageSeen *const *lis
 
 /* ---- leaving */
 
-static bool hangs(const struct vm *vm, const struct node *n, bool for_long)
+bool storage_hangs(const struct vm *vm, const struct node *n, bool for_long)
 {
 	for (size_t i = 0; i < vm->n_storage; i++) {
 		const struct storage_fault *f = storage_fault_at(n, vm->storage[i]);
@@ -102,8 +102,8 @@ static bool hangs(const struct vm *vm, const struct node *n, bool for_long)
 
 static bool cannot_leave(const struct cluster *c, const struct node *n, const struct vm *vm)
 {
-	if (hangs(vm, n, false))
-		return hangs(vm, n, true);
+	if (storage_hangs(vm, n, false))
+		return storage_hangs(vm, n, true);
 	if (vm_fills(vm)) /* no migration is tried, so the fill's failures count */
 		return vm->task->repeats >= c->tuning.drain_tries;
 	return vm->retry_us && vm->migrate_attempts >= c->tuning.drain_tries;
@@ -143,7 +143,7 @@ static void leave(struct cluster *c, const struct node *n, struct vm *vm)
 {
 	const struct storage_fault *fault = storage_fault_of(vm, n);
 
-	if (fault && !hangs(vm, n, false) && vm->state == VM_RUNNING)
+	if (fault && !storage_hangs(vm, n, false) && vm->state == VM_RUNNING)
 		moves_leave(c, vm, WHY(STORAGE_LEFT, .subject = fault->path));
 }
 

@@ -30,5 +30,7 @@ uint64_t storage_deadline_us(const struct cluster *c, const struct node *n);
 void storage_fence(struct cluster *c);
 /* VMs leave. */
 void storage_settle(struct cluster *c);
+/* Does a storage of the VM not answer on that host; `for_long`: for a minute? */
+bool storage_hangs(const struct vm *vm, const struct node *n, bool for_long);
 
 #endif

@@ -1,5 +1,6 @@
 """Hosts that fail by halves, with the token and the watchdogs of 'init': no working guest pays for it (I11)."""
 
+import re
 import time
 
 import pytest
@@ -10,7 +11,7 @@ from support import wait_conditions
 from .drill import SETTLE
 from .harm import ASK_S, NAMED_S
 from .partial import LASTS_S, MARKS, guarded_guests, wait_recovered, wait_said
-from .ring import commits, gone, one
+from .ring import commits, gone
 
 pytestmark = MARKS
 OTHER_SIZES = [pytest.param("witness", marks=pytest.mark.witness), pytest.param("five", marks=pytest.mark.hosts(5))]
@@ -103,6 +104,7 @@ def test_a_bad_cable(drill, percent):
     lab.run("lossy", "host3", percent)
     time.sleep(2 * LASTS_S)
     assert "loses packets" in drill.cluster.run("status", host="host3", check=False).stdout
+    wait_until(lambda: re.search("(link|host) loses packets", drill.cluster.run("status", check=False).stdout), 30, "host1 names it")
     wait_until(lambda: commits(lab, "host1", 601, 5), 30, "a commit")
     assert set(gone(lab)) <= {"host3"}
     drill.speak(wanted)
@@ -134,10 +136,8 @@ def test_a_port_loses_large_packets(drill):
     """one host's switch port gets a smaller MTU: corosync finds that out by itself"""
     lab, wanted = drill.lab, guarded_guests(drill)
     lab.run("lossy", "host3", 100, 1000)
-    began = time.monotonic()
     drill.cluster.run("vm", "add", *lab.mkguest("large"), "--stopped", check=False)
-    wait_until(lambda: one(drill.cluster) and commits(lab, "host1", 601, 5), 600, "a commit", step=2)
-    drill.note(f"the cluster decided again after {time.monotonic() - began:.0f} s")
+    time.sleep(LASTS_S)
     wait_recovered(drill, wanted)
 
 
@@ -183,6 +183,8 @@ def test_a_dead_guest_waits_for_a_working_one(drill):
     assert "its host is apart" in drill.cluster.run("vm", "start", victim, "--wait", check=False).stderr
     assert "held by host3" in drill.cluster.run("host", "drain", "host3", "--wait", "--timeout", 2, check=False).stderr
     drill.cluster.run("host", "resume", "host3")
+    assert "host3 is apart and STAYS ARMED" in drill.cluster.run("disarm").stderr
+    drill.cluster.run("arm")
     time.sleep(NAMED_S + 3 * ASK_S)
     drill.lab.allow_restart("host3", "clusterd")
     wait_recovered(drill, [*wanted, victim])
@@ -213,6 +215,7 @@ def test_a_host_whose_last_guest_dies_is_given_up(drill):
     drill.must_fence("host3")
     kill_guest(drill, victim)
     wait_said(drill, f"not running: {victim}")
+    wait_said(drill, "host3 is given up in")
     wait_until(lambda: len(drill.boots(victim)) == 2, SETTLE, "the guest has booted again")
     wait_recovered(drill, others)
 

@@ -6,7 +6,7 @@ import pytest
 
 from labkit import wait_until
 from support import EXTRA, bindfs
-from test_failed_flush import mount_lun
+from test_failed_flush import mount_lun, wait_storages
 
 from .harm import ASK_S, NAMED_S
 from .log_disk import STATE, fill_with_reserve, move_log, small_disk
@@ -25,7 +25,7 @@ def disk(lab, tmp_path):
     """Each host reaches the ext4 in SERVER as EXTRA, through a FUSE process that can be stopped."""
     mount_lun(lab, LUN, tmp_path, SERVER, lab.hosts)
     for host in lab.hosts:
-        lab.exec(host, "sh", "-ec", f"mkdir -p {EXTRA}; bindfs -o subtype=glusterfs {SERVER} {EXTRA}")
+        lab.exec(host, "sh", "-ec", f"mkdir -p {EXTRA}; bindfs -o subtype=glusterfs,entry_timeout=0,attr_timeout=0 {SERVER} {EXTRA}")
 
 
 def refuse_writes(lab, flag):
@@ -99,6 +99,7 @@ def writers(drill, hosts):
     """A Linux guest on each of these, which writes to its thin disk in EXTRA once a second."""
     lab, made = drill.lab, [f"{host}writer" for host in hosts]
     drill.cluster.run("storage", "add", "extra", EXTRA)
+    wait_storages(drill.cluster)
     for host, name, path in zip(hosts, made, lab.mkguest(*made)):
         lab.exec(host, "sh", "-ec", f"mv /srv/vms/{name}.img {EXTRA}; fallocate -d {SERVER}/{name}.img;"
                                     f"sed -i 's|/srv/vms/{name}.img|{EXTRA}/{name}.img|' {path}")
