@@ -450,7 +450,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_REPLACE] = {"replace", 0, FLAG, FIELD(replace), 0, 0, NULL,
 		"put the cluster's VM back to the point, and delete its present disks"},
 	[OPT_FULL] = {"full", 0, FLAG, FIELD(full), 0, 0, NULL,
-		"read the disks whole, whatever their bitmaps say; only changes are stored"},
+		"read the disks whole, even damaged ones; only changes are stored"},
 	[OPT_LINK_DOWN] = {"link-down", 0, FLAG, FIELD(link_down), 0, 0, NULL,
 		"unplug each network interface, until 'nic set VM NIC link=up'"},
 	[OPT_INSTANT] = {"instant", 0, FLAG, FIELD(instant), 0, 0, NULL,

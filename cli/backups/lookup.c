@@ -8,6 +8,7 @@
 #include "cli/query_pending.h"
 #include "proto/configuration_id.h"
 #include "proto/message.h"
+#include "proto/damaged_disk.h"
 
 #include <poll.h>
 #include <string.h>
@@ -40,7 +41,8 @@ uint64_t point_rank(const Hv__BackupPoint *p)
 {
 	if (point_wall_ms(p) > format_now_ms() + CLOCK_SLACK_MS)
 		return 0;
-	return point_wall_ms(p) + !*p->copied_from;
+	return (is_of_damaged_disk(p->consistency) ? 0 : UINT64_C(1) << 63) + point_wall_ms(p) +
+	       !*p->copied_from;
 }
 
 enum hv_rc lookup_gate(struct cli *cli, enum gate gate)

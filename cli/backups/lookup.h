@@ -71,7 +71,10 @@ enum hv_rc lookup_check_id(struct cli *cli, const char *id);
 bool points_are_copies(const Hv__BackupPoint *a, const Hv__BackupPoint *b);
 /* The point's date in milliseconds. */
 uint64_t point_wall_ms(const Hv__BackupPoint *p);
-/* Highest for the newest point, and for an original before its copy. One from the future is of a wrong clock. */
+/*
+ * Highest for the newest point of sound disks, and for an original before its copy. One from the future
+ * is of a wrong clock.
+ */
 uint64_t point_rank(const Hv__BackupPoint *p);
 /* "a, b". The caller frees. */
 char *names_joined(char *const *names, size_t n);

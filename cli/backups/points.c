@@ -7,6 +7,7 @@
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/projects.h"
+#include "proto/damaged_disk.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -98,7 +99,8 @@ static void show_points(struct cli *cli, const struct lookup *l)
 		table_cell(&t, DIM, "%s", format_ago(buf, point_wall_ms(p), format_now_ms()));
 		table_cell(&t, PLAIN, "%s", HV_SIZE_TEXT(p->bytes));
 		table_cell(&t, PLAIN, "%s", HV_SIZE_TEXT(p->stored_bytes));
-		table_cell(&t, PLAIN, "%s%s", p->consistency,
+		table_cell(&t, is_of_damaged_disk(p->consistency) ? RED : PLAIN, "%s%s",
+			   p->consistency,
 			   strcmp(p->consistency, "crash") == 0 ? "-consistent" : "");
 		table_cell(&t, PLAIN, "%s", *p->job ? p->job : "-");
 		table_cell(&t, PLAIN, "%s", p->pin);
@@ -335,6 +337,7 @@ enum hv_rc loss_of_point(struct cli *cli, struct loss *loss)
 		 format_ago(ago, point_wall_ms(f->point), format_now_ms()), f->target);
 	for (size_t i = 0; i < l.n_points; i++)
 		others += &l.points[i] != f && !l.points[i].point->damaged &&
+			  !is_of_damaged_disk(l.points[i].point->consistency) &&
 			  strcmp(l.points[i].point->uuid, f->point->uuid) == 0;
 	if (!others)
 		loss_add(loss, "No other undamaged point of this VM was found.");

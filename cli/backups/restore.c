@@ -12,6 +12,7 @@
 #include "cli/projects.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
+#include "proto/damaged_disk.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -56,6 +57,10 @@ static void tell_point(struct cli *cli, const Hv__BackupPlan *answer)
 
 	cli_notice(cli, NOTICE_POINT, "%s was made %s (%s)", point,
 		   format_moment(moment, then, now), format_ago(ago, then, now));
+	if (is_of_damaged_disk(answer->point->consistency))
+		cli_notice(
+		    cli, NOTICE_RESTORE_WARNING,
+		    "a disk was damaged when this point was made, so check the guest's data");
 	if (cli->options.instant && !cli->options.dry_run)
 		cli_notice(cli, NOTICE_RESTORE_PLAN,
 			   "with --instant the VM needs the target until its disks are whole");

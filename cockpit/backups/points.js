@@ -25,7 +25,7 @@ const EVERY_MS = 60000;
 const MOST_ROWS = 500;
 
 /** @type {Record<string, string>} */
-const CONSISTENCY = { frozen: "file systems frozen", crash: "crash-consistent", stopped: "VM stopped" };
+const CONSISTENCY = { frozen: "file systems frozen", crash: "crash-consistent", stopped: "VM stopped", "disk-damaged": "disk damaged" };
 
 /**
  * With `wait`, so that the list is read again when the point has changed.

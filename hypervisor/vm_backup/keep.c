@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/size.h"
 #include "hypervisor/vm_backup/test_boot.h"
+#include "proto/damaged_disk.h"
 
 #include <string.h>
 
@@ -27,6 +28,14 @@ bool is_own(const struct keeping *k, const struct point *p)
 	return p->facts && strcmp(p->facts->writer, k->run->work->target->writer) == 0;
 }
 
+bool is_good_point(const Hv__BackupRun *run, const struct point *p)
+{
+	const struct keeping k = {.run = run};
+
+	return is_own(&k, p) && !p->facts->damaged && !is_of_damaged_disk(p->facts->consistency) &&
+	       p->facts->time_s <= wall_ms() / 1000 + CLOCK_SLACK_S;
+}
+
 /* Another cluster's point, or one from a wrong clock, must not hide that backups are missing. */
 static void count_points(struct keeping *k)
 {
@@ -35,8 +44,7 @@ static void count_points(struct keeping *k)
 	POINTS_EACH (p, &k->points) {
 		r->points += p->facts != NULL;
 		r->damaged_points += p->facts && p->facts->damaged;
-		if (is_own(k, p) && !p->facts->damaged && p->facts->time_s > r->newest_good_s &&
-		    p->facts->time_s <= wall_ms() / 1000 + CLOCK_SLACK_S)
+		if (is_good_point(k->run, p) && p->facts->time_s > r->newest_good_s)
 			r->newest_good_s = p->facts->time_s;
 	}
 }

@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#define POINTS_STAY "No point was made, and none was deleted"
-
 bool is_stored(const struct reading *r, xmlNodePtr disk)
 {
 	return source_has(&r->source, disk);
@@ -19,28 +17,6 @@ static void check_disk(const struct reading *r, xmlNodePtr disk)
 		fail(HV_REFUSED,
 		     "disk %s %s; leave it out with 'hvcluster vm set %s backup_skip=%s'",
 		     device_key(disk), obstacle, r->run->name, device_key(disk));
-}
-
-void need_sound_disk(const struct reading *r, xmlNodePtr disk)
-{
-	_cleanup_free_ char *why = NULL;
-	enum hv_rc rc = source_judge(disk, r->run->work->live, &why);
-
-	if (rc != HV_OK)
-		fail(rc,
-		     "%s. " POINTS_STAY ": see 'qemu-img check', and repair or restore the disk",
-		     why);
-}
-
-void find_cuts(struct reading *r, Hv__BasisDisk *d, struct nbd *from)
-{
-	if (!disk_find_cuts(r->writer.repo, d, from))
-		fail(
-		    HV_CORRUPT,
-		    SOURCE_LOST_DATA
-		    ". " POINTS_STAY
-		    ": restore the disk, or store it as it is with 'hvcluster vm backup %s --full'",
-		    d->name, r->run->name);
 }
 
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes)
@@ -210,6 +186,7 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 	top = store_top(&r);
 	finish_writing(&r, &top);
 	note_missing_disks(&r);
+	note_damage(&r);
 	message_set(&r.draft->tree, id_text(&top).at);
 	r.draft->read_bytes = r.writer.read_bytes;
 	r.draft->stored_bytes = s->sent_bytes;

@@ -261,7 +261,7 @@ void read_live(struct reading *r)
 	/* Each run that gave way has left one. */
 	live_tidy(&l.vm, l.vm.prefix);
 	LIVE_EACH (d, &l.vm)
-		need_sound_disk(r, d->top);
+		judge_disk(r, d->top);
 	look(&l);
 	for (unsigned rounds = 0; rounds < LIVE_PASSES_MAX && bytes_left(&l, true) > little;
 	     look(&l)) {

@@ -37,7 +37,7 @@ static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t c
 	struct server server;
 	Hv__BasisDisk *d;
 
-	need_sound_disk(r, disk);
+	judge_disk(r, disk);
 	server_start_reading(&server, r->run->run_dir, r->run->uuid, disk, bitmap);
 	d = add_disk(r, device_key(disk), server.nbd.bytes);
 	inherit_image(r, disk, d);

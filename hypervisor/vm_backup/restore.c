@@ -6,6 +6,7 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "base/clock.h"
+#include "proto/damaged_disk.h"
 
 #include <string.h>
 
@@ -29,6 +30,9 @@ Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery 
 			fail(HV_BAD_INPUT,
 			     "%s: name one by its whole id, which 'hvcluster backups list' shows",
 			     *q->point ? "several points begin so" : "several VMs had this name");
+		if (chosen && is_of_damaged_disk(p->consistency) &&
+		    !is_of_damaged_disk(chosen->consistency))
+			continue;
 		/* A point from the future is of a wrong clock, and need not be the newest. */
 		if (!chosen || p->time_s <= wall_ms() / 1000 + CLOCK_SLACK_S)
 			chosen = p;

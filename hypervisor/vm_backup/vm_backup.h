@@ -36,16 +36,21 @@ struct reading {
 	Hv__BackupDraft *draft;
 	Hv__FirmwareState *firmware;
 	char note[HV_TEXT_MAX];
+	char damage[HV_TEXT_MAX]; /* the warning for the first damaged disk */
 };
 Hv__BackupResult *read_vm(const Hv__BackupRun *run);
 /* Does this <disk> go into the point? */
 bool is_stored(const struct reading *r, xmlNodePtr disk);
-/* Both fail for a damaged disk, because its point would make retention delete a good one. */
-void need_sound_disk(const struct reading *r, xmlNodePtr disk);
-void find_cuts(struct reading *r, Hv__BasisDisk *d, struct nbd *from);
 void add_note(struct reading *r, const char *text, const char *disk);
 /* Adds a disk with everything unread. */
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
+
+/* ---- read_damage.c */
+/* Both fail for a damaged disk, unless the backup is a full one. */
+void judge_disk(struct reading *r, xmlNodePtr disk);
+void find_cuts(struct reading *r, Hv__BasisDisk *d, struct nbd *from);
+/* Puts what they have found into the draft and the note. */
+void note_damage(struct reading *r);
 
 /* ---- read_live.c, read_stopped.c: both fill in `disks`, `firmware`, and time and consistency */
 void read_live(struct reading *r);
@@ -67,6 +72,8 @@ void server_stop(struct server *s, bool written);
 
 /* ---- keep.c: the other verbs of a BackupWork */
 Hv__BackupResult *keep_points(const Hv__BackupRun *run);
+/* Is it this cluster's, undamaged, of sound disks, and not from a wrong clock? */
+bool is_good_point(const Hv__BackupRun *run, const struct point *p);
 
 /* ---- keep_prune.c */
 /* The bytes and points that the query's PRUNE would remove. */
@@ -122,7 +129,7 @@ void fill_server_detach(void);
 void fill_server_run(const Hv__BackupRun *run);
 
 /* ---- restore.c */
-/* The query's `point`, or else the newest that is not damaged. */
+/* The query's `point`, or else the newest that is not damaged, if possible of sound disks. */
 Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q);
 bool restores_disk(const struct contents *c, const Hv__BackupQuery *q, const char *target);
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);

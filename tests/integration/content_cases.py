@@ -3,6 +3,7 @@
 import subprocess
 import time
 from pathlib import Path
+from typing import Any
 from unittest import mock
 from xml.etree import ElementTree
 
@@ -114,6 +115,33 @@ class Contents(Case):
                     self.vm.work("READ")
             image.write_bytes(whole)
         self.assert_whole(point)
+
+    def test_many_leaked_clusters_are_no_damage(self) -> None:
+        image = self.vm.disks["vda"] = self.folder / "leaky.qcow2"
+        subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", "-o", "cluster_size=512,preallocation=metadata", image, "16M"],
+                       check=True)
+        with image.open("r+b") as file:     # the whole L1 table: qemu-img prints a line for each cluster
+            file.seek(int.from_bytes(file.read(48)[40:], "big"))
+            file.write(bytes(4096))
+        self.assertEqual(subprocess.run(["qemu-img", "check", image], capture_output=True).returncode, 3)
+        self.assertEqual([self.backup(full_run=run)["consistency"] for run in (0, 1)], ["stopped"] * 2)
+
+    def test_a_full_backup_stores_a_damaged_disk_and_the_last_sound_point_stays(self) -> None:
+        image = self.make_image("disk.qcow2")
+        job: dict[str, Any] = {"job": "nightly", "keep": {"last": 1}}
+        whole, sound, stored = image.read_bytes(), self.backup(**job), []
+        refcount = (2 << 16) + 2 * 5        # of the first cluster with data
+        for damaged in whole[:refcount] + bytes(2) + whole[refcount + 2:], whole[:79] + b"\2" + whole[80:], whole[:-(2 << 16)]:
+            image.write_bytes(damaged)
+            self.assertIn("warning: disk vda is damaged", self.vm.work("READ", full_run=1)["text"])
+            stored.append(self.backup(full_run=1))
+            self.assertEqual((stored[-1]["consistency"], stored[-1]["newest_good_s"]), ("disk-damaged", sound["time_s"]))
+            with self.fails("CORRUPT", "--full"):
+                self.vm.work("READ", **job)
+        self.assertEqual(self.vm.plan()["point"]["id"], sound["id"])
+        subprocess.run(["qemu-img", "check", "-r", "all", image], capture_output=True)
+        image.write_bytes(image.read_bytes().ljust(len(whole), b"\0"))      # sound tables, and zeros for the lost data
+        self.assert_whole(sound, *stored, self.backup(**job))
 
     def test_the_bandwidth_holds(self) -> None:
         self.backup(noise(1, 1))

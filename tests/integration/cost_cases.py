@@ -239,11 +239,12 @@ class LedgerFaults(LargeCase):
         self.assert_good(first, self.backup())
 
     def test_data_that_the_file_has_lost_is_no_cut(self) -> None:
-        first = self.begin(8)
+        first = self.begin(8, job="nightly")
         subprocess.run(["fallocate", "--punch-hole", "-o", "512K", "-l", "768K", self.vm.disks["vda"]], check=True)
         with self.fails("CORRUPT", "reads zeros"):
             self.vm.work("READ")
-        self.assert_good(first, self.backup(full_run=1))
+        self.assertIn("warning: a disk was found damaged", self.vm.work("READ", full_run=1)["text"])
+        self.assert_good(first, self.backup(full_run=1), self.backup(job="nightly", keep={"last": 1}))
 
     def test_kills_in_a_backup_that_merges(self) -> None:
         def afterwards() -> None:

@@ -23,7 +23,7 @@
 	} while (0)
 
 static struct world *w;
-static bool freeze_fails; /* in the READs that are answered */
+static bool freeze_fails, disk_damaged; /* in the READs that are answered */
 
 static inline void free_world(void)
 {
@@ -158,7 +158,7 @@ static inline void answer_step(const struct operation *o, Hv__Observed seen, uin
 	Hv__BackupPoint point = HV__BACKUP_POINT__INIT;
 
 	draft.tree = "f00d";
-	draft.consistency = freeze_fails ? "crash" : "frozen";
+	draft.consistency = disk_damaged ? "disk-damaged" : freeze_fails ? "crash" : "frozen";
 	draft.freeze_failed = freeze_fails;
 	point.id = "0123abcd";
 	point.time_s = result.newest_good_s = now_s();

@@ -218,6 +218,21 @@ CLOSED_AND_OPEN(a_failed_freeze)
 	cr_assert_str_eq(w->hint, open ? "" : "hvcluster upgrade");
 }
 
+Test(backup_gates, the_point_of_a_damaged_disk_warns_from_level_19)
+{
+	disk_damaged = true;
+	for (uint32_t level = 18; level <= 19; level++) {
+		if (w)
+			world_free(w);
+		at_level(level);
+		backup("web1");
+		step_succeeds("web1");
+		step_succeeds("web1");
+		cr_assert_eq(journal_has(w, "vm web1", "backup", "disk damaged"), level == 19);
+		cr_assert_eq(record_of("web1")->outcome, level == 19 ? BACKUP_WARNING : BACKUP_OK);
+	}
+}
+
 CLOSED_AND_OPEN(a_point_without_disks)
 {
 	vm_set(w, "web1", "backup_skip", "vda");

@@ -49,7 +49,7 @@ const FROM_POINT = [...POINT, { ...PROJECT, placeholder: "As it was" }, ...WHERE
 export const backUp = {
     command: "vm backup", label: "Back up now", submit: "Back up", bulk: true, when: (vm) => Boolean(vm.backup),
     why: "No backup target",
-    fields: [TARGET, { arg: "--full", label: "Read the disks whole", type: "checkbox" }],
+    fields: [TARGET, { arg: "--full", label: "Read the disks whole, even damaged ones", type: "checkbox" }],
 };
 
 /** @type {Action} */

@@ -9,6 +9,7 @@
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"
+#include "proto/damaged_disk.h"
 
 #define REPEATS_MAX 30
 #define REPEAT_US (2 * HV_US_PER_S)
@@ -297,6 +298,11 @@ static void date_as_copy(struct backup_run *run, const struct vm_replica *r)
 	run->time_s = (r->held ? r->held_wall_ms : closed_ms) / 1000;
 }
 
+static bool has_damaged_disk(const struct cluster *c, const char *consistency)
+{
+	return is_of_damaged_disk(consistency) && gate_open(c, GATE_LAST_COPY);
+}
+
 static void take_draft(struct cluster *c, struct backup_run *run, const Hv__BackupDraft *d,
 		       const char *text)
 {
@@ -309,6 +315,8 @@ static void take_draft(struct cluster *c, struct backup_run *run, const Hv__Back
 	run->time_s = d->time_s;
 	if (vm_is_replica_copy(vm_get(c, run->uuid)))
 		date_as_copy(run, vm_get(c, run->uuid)->replica);
+	if (has_damaged_disk(c, d->consistency))
+		text_set(&run->consistency, d->consistency);
 	run->bytes = d->bytes;
 	run->read_bytes = d->read_bytes;
 	run->stored_bytes = d->stored_bytes;
@@ -347,6 +355,11 @@ static void note_point(struct cluster *c, const struct backup_run *run, const st
 				 "set %s freeze=off'",
 				 text, run->name);
 
+	if (has_damaged_disk(c, run->consistency)) {
+		note_outcome(c, run, BACKUP_WARNING, text);
+		journal_run(c, SEV_WARNING, run, "backup", "disk damaged", text);
+		return;
+	}
 	if (empty || run->freeze_failed)
 		note_outcome(c, run, BACKUP_WARNING, advice);
 	else
@@ -367,10 +380,10 @@ static void take_point(struct cluster *c, struct backup_run *run, const Hv__Back
 			 *more ? ": " : "", more, *remark ? "; " : "", remark);
 
 	note_point(c, run, vm, text);
-	if (vm) {
+	if (vm)
 		backup_copy_owe(c, vm, run);
+	if (vm && !has_damaged_disk(c, run->consistency))
 		meet_jobs(c, vm, run->target);
-	}
 	if (!vm || !(damaged || verify_is_due(c, run, vm)) || verify_waits(c, run) ||
 	    op_get(c, run->op)->cancel) {
 		backup_run_end(c, run, HV_OK, text);

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What a backup does about a damaged disk. Only a full backup stores one. That is made by hand, so its
+ * point takes no place in a job's retention.
+ *
+ * The disk may soon look sound again without its data: after a repair, or once its bitmap or basis is
+ * gone. A job's points would then push out the last one from before the damage, so that gets a pin.
+ */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include "backup/name_hint.h"
+#include "proto/damaged_disk.h"
+
+#define PIN_NOTE "the last before a disk was found damaged"
+
+/* NULL: there is none. */
+static struct point *load_last_good(const struct reading *r, struct points *ret_all)
+{
+	struct point *last = NULL;
+
+	points_load(r->writer.repo, ret_all);
+	POINTS_EACH (p, ret_all)
+		if (is_good_point(r->run, p) && p->facts->bytes)
+			last = p;
+	return last;
+}
+
+/* Returns a remark about that, or "". Malloc'ed. */
+static char *pin_last_good(const struct reading *r)
+{
+	_cleanup_points_ struct points all = {0};
+	struct point *p = load_last_good(r, &all);
+
+	if (!p)
+		return hv_xstrdup("");
+	if (!*p->facts->pin) {
+		message_set(&p->facts->pin, PIN_NOTE);
+		point_update(r->writer.repo, p);
+		name_hint_save(r->writer.repo, &all);
+	}
+	return hv_xasprintf("; the earlier backup %s is pinned", p->facts->id);
+}
+
+static void refuse_unless_full(struct reading *r, enum hv_rc rc, const char *why)
+{
+	_cleanup_free_ char *pinned = rc == HV_CORRUPT ? pin_last_good(r) : hv_xstrdup("");
+
+	if (!r->run->work->full_run)
+		fail(rc,
+		     "%.270s. No point was made%s. Store the disk as it is with 'hvcluster vm "
+		     "backup "
+		     "%s --full', then repair or restore it",
+		     why, pinned, r->run->name);
+	if (!*r->damage)
+		snprintf(r->damage, sizeof(r->damage),
+			 "warning: %.270s. It is stored as it is%.60s", why, pinned);
+}
+
+void judge_disk(struct reading *r, xmlNodePtr disk)
+{
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = source_judge(disk, r->run->work->live, &why);
+
+	if (rc != HV_OK)
+		refuse_unless_full(r, rc, why);
+}
+
+void find_cuts(struct reading *r, Hv__BasisDisk *d, struct nbd *from)
+{
+	_cleanup_free_ char *why = NULL;
+
+	if (disk_find_cuts(r->writer.repo, d, from))
+		return;
+	why = hv_xasprintf(SOURCE_LOST_DATA, d->name);
+	refuse_unless_full(r, HV_CORRUPT, why);
+}
+
+/* A full backup has no basis that would show lost data, so it goes by the pin. */
+static void recall_damage(struct reading *r)
+{
+	_cleanup_points_ struct points all = {0};
+	const struct point *p = load_last_good(r, &all);
+
+	if (p && strcmp(p->facts->pin, PIN_NOTE) == 0)
+		add_note(r, "warning: a disk was found damaged after the pinned backup ",
+			 p->facts->id);
+}
+
+void note_damage(struct reading *r)
+{
+	_cleanup_free_ char *others = hv_xstrdup(r->note);
+
+	*r->note = '\0'; /* the end of a long note is cut off */
+	if (*r->damage) {
+		message_set(&r->draft->consistency, DISK_DAMAGED);
+		add_note(r, r->damage, "");
+	} else if (r->run->work->full_run) {
+		recall_damage(r);
+	}
+	if (*others)
+		add_note(r, others, "");
+}
