@@ -111,10 +111,21 @@ static const char *judge_length(int fd)
 	return r.fault || r.end >= (uint64_t)length + r.cluster_bytes ? broken : NULL;
 }
 
+/* Such an image reads as empty. qemu-img finds no fault if the table is shorter than a cluster. */
+static bool lacks_l1_table(int fd)
+{
+	uint64_t end = qcow2_reach(fd, 0, UINT64_MAX, 0).end;
+	off_t length = lseek(fd, 0, SEEK_END);
+
+	return length >= 0 && end > (uint64_t)length;
+}
+
 static const char *judge_tables(int fd, const char *path, bool in_use)
 {
 	const char *what;
 
+	if (lacks_l1_table(fd))
+		return broken;
 	if (in_use) /* a finding must come twice, because a table may have moved while it was read */
 		return judge_length(fd) ? judge_length(fd) : NULL;
 	if (image_is_marked(fd, IMAGE_DIRTY)) /* qemu-img would take its refcounts for errors */

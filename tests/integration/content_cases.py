@@ -109,7 +109,7 @@ class Contents(Case):
         point = self.backup()
         for image in base, dirty:
             whole = image.read_bytes()
-            for length in 0, 4 << 16, len(whole) - (1 << 16):
+            for length in 0, 3 << 16, 4 << 16, len(whole) - (1 << 16):
                 image.write_bytes(whole[:length])
                 with self.subTest(f"{image.name} {length}"), self.fails("CORRUPT", f"vda is damaged: {image}"):
                     self.vm.work("READ")
