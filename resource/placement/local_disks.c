@@ -88,7 +88,7 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 		return "only a live migration takes its local disks along";
 	if (vm->snapshots.n_files && !gate_open(c, GATE_CARRY_LAYERS))
 		return "its local disks have snapshots, which cannot move: delete them first";
-	if (copy_is_way_out(c, vm) && vm->copy->rounds.source_damaged)
+	if (copy_why_last(c, vm) && vm->copy->rounds.source_damaged)
 		return "its disks are damaged, and would replace its copy: see 'hvcluster replica "
 		       "list'";
 	if (drop && (drop->deadline_us || drop->attempt > 1))

@@ -371,12 +371,15 @@ Test(new_copy, level_17_has_no_rescue)
 
 /* ---- a restore in place */
 
+static char *disk_folder = ""; /* of the restored disk, if that is not the local one */
+
 static hv_op_id ask_restore(void)
 {
 	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
 	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
 	Hv__BackupSource source = HV__BACKUP_SOURCE__INIT;
 	Hv__Replacement r = HV__REPLACEMENT__INIT;
+	Hv__NewFile disk = HV__NEW_FILE__INIT;
 	Hv__VmFiles files = HV__VM_FILES__INIT;
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__Command cmd = HV__COMMAND__INIT;
@@ -395,6 +398,10 @@ static hv_op_id ask_restore(void)
 	r.old_files = (char *[]){OWN "/vda", OWN "/vdb"};
 	r.n_old_files = 2;
 	files.folder = OWN "/new.hvm";
+	disk.name = "vda.qcow2";
+	disk.folder = disk_folder;
+	files.files = (Hv__NewFile *[]){&disk};
+	files.n_files = 1;
 	files.backup = &source;
 	files.replacement = &r;
 	task.name = "db";
@@ -478,6 +485,38 @@ Test(new_copy, a_restore_pauses_the_rounds_to_a_copy_that_is_away_too)
 	cr_assert(DB->copy->host == 3 && !copy_chores(DB, 3) && !DB->copy->rounds.sender);
 }
 
+Test(new_copy, a_restore_to_shared_storage_drops_no_copy_that_is_away_too)
+{
+	disk_folder = "/srv/vms/new.hvm";
+	for (uint32_t level = 18; level <= 19; level++) {
+		begin_with(5, level);
+		replicate("db", 0);
+		remain("245");
+		ask_restore();
+		cr_assert_eq(w->rc == HV_OK, level == 18, "%s", w->text);
+	}
+	assert_refused("all that is left");
+}
+
+Test(new_copy, a_restore_to_shared_storage_is_undone_if_the_hosts_leave_meanwhile)
+{
+	hv_op_id id;
+
+	disk_folder = "/srv/vms/new.hvm";
+	begin_with(5, 19);
+	replicate("db", 0);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	id = ask_restore();
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	view(w, "245", "", false);
+	fence_confirm(w, "host1");
+	fence_confirm(w, "host3");
+	finish_restore(id);
+	cr_assert(strstr(op(w, id)->text, "all that is left"), "%s", op(w, id)->text);
+	cr_assert(DB->copy->source == 1 && !journal_has(w, "vm db", "disks", "restored"));
+}
+
 static void sender_says(bool damaged)
 {
 	Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
@@ -514,6 +553,15 @@ Test(new_copy, damaged_disks_replace_no_copy_until_a_round_is_whole)
 	answers("db", 2);
 	sender_says(true);
 	cr_assert(DB->copy->host == 3 && !copy_chores(DB, 3));
+}
+
+Test(new_copy, damaged_disks_do_not_migrate_while_their_copy_is_away)
+{
+	replicate("db", 0);
+	sender_says(true);
+	remain("12");
+	vm_migrate(w, "db", "host2");
+	assert_refused("would replace its copy");
 }
 
 Test(new_copy, level_18_knows_no_damaged_source)

@@ -11,6 +11,7 @@
  * For the copy of another site's VM the task begins with the failover (`replica failover --point`).
  */
 #include "proto/message.h"
+#include "proto/new_files.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/task/fill.h"
@@ -55,10 +56,33 @@ static bool names_snapshots(const struct snapshot_tree *t, const Hv__Replacement
 	return images == r->n_snapshot_images;
 }
 
+static bool disks_are_local(const struct cluster *c, const Hv__VmFiles *files)
+{
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *f = files->files[i];
+
+		if (f->kind == HV__NEW_FILE__KIND__DISK &&
+		    (*f->image || !local_path(c, new_file_folder(files, f))))
+			return false;
+	}
+	return restore_makes_local_files(c, files);
+}
+
+/* A VM that leaves local storage loses its copy, even a paused one. Malloc'ed; NULL: no objection. */
+static char *copy_objection(const struct cluster *c, const struct vm *vm, const Hv__VmFiles *files)
+{
+	if (!copy_why_last(c, vm) || disks_are_local(c, files))
+		return NULL;
+	return hv_xasprintf("a restore to shared storage would delete the copy on %s, which may be "
+			    "all that is left of VM '%s', because %s",
+			    node_name(c, vm->copy->host), vm->name, copy_why_last(c, vm));
+}
+
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			   const void *data)
 {
 	const Hv__VmFiles *files = data;
+	_cleanup_free_ char *objection = copy_objection(c, vm, files);
 	struct answer a;
 
 	if (!gate_open(c, GATE_REPLACE))
@@ -78,6 +102,9 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if ((vm->node || vm->state == VM_FROZEN) && !files->stop_first)
 		return answer_no(HV_REFUSED, "the same command with --stop",
 				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));
+	if (objection)
+		return answer_no(HV_REFUSED, "restore to local storage, or with --as NAME", "%s",
+				 objection);
 	a = fill_admit(vm, files);
 	return a.rc == HV_OK ? task_need_memory(c, vm, files->replacement->mem_mib) : a;
 }
@@ -172,7 +199,7 @@ static void spare_copy(struct cluster *c, struct vm *vm, Hv__VmFiles *files)
 	Hv__Replacement *r = files->replacement;
 	_cleanup_free_ char *all = NULL;
 
-	if (!copy_pause_if_last(c, vm))
+	if (!local_place(c, vm) || !copy_pause_if_last(c, vm))
 		return;
 	all = hv_xasprintf("the replica is paused, because its copy may have newer data: "
 			   "'hvcluster replica resume' overwrites it%s%s",
@@ -268,6 +295,15 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	restore_note_result(c, vm, files, rc);
 	if (task_at(vm, "files-begin") && rc == HV_OK && restore_makes_local_files(c, files))
 		return "backup-restore";
+	/* A restore may take hours, in which hosts fail. */
+	if (next && strcmp(next, SWITCH) == 0 && !task_at(vm, SWITCH)) {
+		_cleanup_free_ char *objection = copy_objection(c, vm, files);
+
+		if (objection) {
+			task_fail(vm, HV_REFUSED, objection);
+			return UNDO;
+		}
+	}
 	if (!files->replacement || !files->backup ||
 	    !(task_at(vm, SWITCH) || task_at(vm, DROP) || task_at(vm, START)))
 		return next;
