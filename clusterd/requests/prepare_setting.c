@@ -64,7 +64,8 @@ static void warn_of_delay(const struct cluster *c, uint32_t outage_ms, struct co
 					 (unsigned long long)(proof_us / HV_US_PER_S)));
 }
 
-static void warn_of_copies(const struct cluster *c, uint32_t outage_ms, struct command_plan *plan)
+static void warn_of_copies(const struct cluster *c, const struct tuning *t,
+			   struct command_plan *plan)
 {
 	size_t count = 0;
 
@@ -75,16 +76,16 @@ static void warn_of_copies(const struct cluster *c, uint32_t outage_ms, struct c
 
 		if (!k || !k->host || !k->max_loss_s)
 			continue;
-		least_s =
-		    copy_least_loss_with_s(c, k->source, replica_interval_s(&k->rounds), outage_ms);
+		least_s = copy_least_loss_with_s(c, k->source, replica_interval_s(&k->rounds), t);
 		if (least_s <= k->max_loss_s || ++count > NAMED_VMS)
 			continue;
-		add_warning(
-		    plan,
-		    count > 1
-			? ", "
-			: "; these VMs need a higher --max-loss to fail over to their copies: ",
-		    hv_xasprintf("%s (%u s, has %u s)", vm->name, least_s, k->max_loss_s));
+		if (count == 1)
+			add_warning(
+			    plan, "; ",
+			    hv_xstrdup(
+				"these VMs need a higher --max-loss to fail over to their copies"));
+		add_warning(plan, count > 1 ? ", " : ": ",
+			    hv_xasprintf("%s (%u s, has %u s)", vm->name, least_s, k->max_loss_s));
 	}
 	if (count > NAMED_VMS)
 		add_warning(plan, " ", hv_xasprintf("and %zu more", count - NAMED_VMS));
@@ -107,8 +108,11 @@ static enum hv_rc prepare_outage(const struct cluster *c, uint32_t outage_ms,
 		if (check_watchdog(cluster_node_at(c, i), plan) != HV_OK)
 			return HV_REFUSED;
 	if (outage_ms) {
+		struct tuning t = c->tuning;
+
+		t.network_outage_ms = outage_ms;
 		warn_of_delay(c, outage_ms, plan);
-		warn_of_copies(c, outage_ms, plan);
+		warn_of_copies(c, &t, plan);
 	}
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		warn_of_absent(cluster_node_at(c, i), outage_ms, plan);
@@ -125,6 +129,20 @@ static void warn_of_grace(const struct cluster *c, uint32_t grace_ms, struct com
 		plan->warning = hv_xasprintf(
 		    "a host without quorum still waits %u s, because of network_outage_s",
 		    least_ms / 1000);
+}
+
+static void warn_of_time_apart(const struct cluster *c, const char *key, uint32_t seconds,
+			       struct command_plan *plan)
+{
+	struct tuning t = c->tuning;
+
+	if (strcmp(key, "apart_grace_s") == 0)
+		t.apart_grace_us = seconds * HV_US_PER_S;
+	else if (strcmp(key, "apart_limit_s") == 0)
+		t.apart_limit_us = seconds * HV_US_PER_S;
+	else
+		return;
+	warn_of_copies(c, &t, plan);
 }
 
 static enum hv_rc check_migration_network(const struct cluster *c, const Hv__SettingSet *set,
@@ -153,5 +171,6 @@ enum hv_rc prepare_setting_set(const struct cluster *c, const Hv__SettingSet *se
 		return prepare_outage(c, number * 1000, plan);
 	if (strcmp(set->key, "quorum_loss_grace_ms") == 0)
 		warn_of_grace(c, number, plan);
+	warn_of_time_apart(c, set->key, number, plan);
 	return check_migration_network(c, set, plan);
 }

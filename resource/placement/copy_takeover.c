@@ -52,14 +52,14 @@ unsigned long long copy_loss_s(const struct cluster *c, const struct host_copy *
 }
 
 uint32_t copy_least_loss_with_s(const struct cluster *c, hv_node_id source, uint32_t interval_s,
-				uint32_t outage_ms)
+				const struct tuning *t)
 {
-	return interval_s + ROUND_S + proof_time_s(c, source, outage_ms);
+	return interval_s + ROUND_S + proof_time_s(c, source, t);
 }
 
 uint32_t copy_least_loss_s(const struct cluster *c, hv_node_id source, uint32_t interval_s)
 {
-	return copy_least_loss_with_s(c, source, interval_s, c->tuning.network_outage_ms);
+	return copy_least_loss_with_s(c, source, interval_s, &c->tuning);
 }
 
 static bool fits_vm(const struct host_copy *k)
@@ -70,7 +70,7 @@ static bool fits_vm(const struct host_copy *k)
 uint64_t copy_covered_until_us(const struct cluster *c, const struct host_copy *k)
 {
 	uint64_t loss_ms = replica_age_ms(c, &k->rounds, c->now_us) +
-			   proof_time_s(c, k->source, c->tuning.network_outage_ms) * 1000ULL;
+			   proof_time_s(c, k->source, &c->tuning) * 1000ULL;
 	uint64_t max_ms = k->max_loss_s * 1000ULL;
 
 	if (!k->rounds.whole || !fits_vm(k) || loss_ms >= max_ms ||

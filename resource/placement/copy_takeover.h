@@ -38,9 +38,9 @@ uint64_t copy_loss_ms(const struct cluster *c, const struct host_copy *k, uint64
 unsigned long long copy_loss_s(const struct cluster *c, const struct host_copy *k);
 /* The least `max_loss_s` that covers an interval and the proof that this host is off. */
 uint32_t copy_least_loss_s(const struct cluster *c, hv_node_id source, uint32_t interval_s);
-/* The same with another network_outage_s. */
+/* The same with another network_outage_s, apart_grace_s or apart_limit_s. */
 uint32_t copy_least_loss_with_s(const struct cluster *c, hv_node_id source, uint32_t interval_s,
-				uint32_t outage_ms);
+				const struct tuning *t);
 /* Until when the loss of the VM's host would stay within `max_loss_s`; 0: it would not now. */
 uint64_t copy_covered_until_us(const struct cluster *c, const struct host_copy *k);
 

@@ -5,6 +5,7 @@
 
 #define FORMER_PROOF_S 20 /* before GATE_PROOF_TIME: to notice the loss, and for the device */
 #define COMMITS_MS 2000	  /* of the view and of the proof */
+#define GIVE_UP_MS 1000	  /* the commit that ends a lease */
 /* A fencing that took more passes over the devices has measured their outage, and not their pace. */
 #define PASSES_MAX 3
 
@@ -13,12 +14,25 @@ bool proof_time_is_news(const struct cluster *c, uint32_t detect_ms)
 	return detect_ms && detect_ms != c->detect_ms && gate_open(c, GATE_PROOF_TIME);
 }
 
-/* The rounds also end when only clusterd does. */
-static uint64_t notice_ms(const struct cluster *c)
+/*
+ * A host that is apart writes on, and sends no rounds (controller/apart.h). Without a limit, one whose
+ * guests work is not given up, so no failover follows from that fault alone.
+ */
+static uint64_t apart_ms(const struct cluster *c, const struct tuning *t)
 {
-	uint64_t grace_ms = c->tuning.manager_grace_us / HV_US_PER_MS;
+	if (!gate_open(c, GATE_DIRECT_LEASE))
+		return 0;
+	return (t->apart_limit_us ? t->apart_limit_us : t->apart_grace_us) / HV_US_PER_MS +
+	       GIVE_UP_MS;
+}
 
-	return c->detect_ms > grace_ms ? c->detect_ms : grace_ms;
+/* Until the host counts as lost. The rounds also end when only clusterd does. */
+static uint64_t notice_ms(const struct cluster *c, const struct tuning *t)
+{
+	uint64_t grace_ms = t->manager_grace_us / HV_US_PER_MS;
+	uint64_t ms = c->detect_ms + apart_ms(c, t);
+
+	return ms > grace_ms ? ms : grace_ms;
 }
 
 static uint32_t delays_s(const struct node *n)
@@ -54,10 +68,11 @@ static uint64_t devices_ms(const struct cluster *c, const struct node *n)
 	return took_ms > pass_ms ? took_ms : pass_ms;
 }
 
-uint32_t proof_time_s(const struct cluster *c, hv_node_id host, uint32_t outage_ms)
+uint32_t proof_time_s(const struct cluster *c, hv_node_id host, const struct tuning *t)
 {
 	static const struct node removed;
 	const struct node *n = cluster_node(c, host) ? cluster_node(c, host) : &removed;
+	uint32_t outage_ms = t->network_outage_ms;
 	uint64_t patience_ms = TIMING_WORST_MS(timing_patience_ms(outage_ms)), ms;
 
 	if (!gate_open(c, GATE_PROOF_TIME)) {
@@ -71,5 +86,5 @@ uint32_t proof_time_s(const struct cluster *c, hv_node_id host, uint32_t outage_
 		ms = patience_ms + devices_ms(c, n);
 	if (c->n_nodes % 2 == 0 && n->n_devices) /* two halves may fence each other */
 		ms += c->tuning.fence_priority_delay_us / HV_US_PER_MS;
-	return delays_s(n) + (uint32_t)((notice_ms(c) + ms + COMMITS_MS + 999) / 1000);
+	return delays_s(n) + (uint32_t)((notice_ms(c, t) + ms + COMMITS_MS + 999) / 1000);
 }

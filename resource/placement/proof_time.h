@@ -5,8 +5,8 @@
 
 #include "resource/state/cluster_priv.h"
 
-/* From the host's failure to the proof, with this network_outage_s. The host may have been removed. */
-uint32_t proof_time_s(const struct cluster *c, hv_node_id host, uint32_t outage_ms);
+/* From the host's failure to the proof, with the waits of `t`. The host may have been removed. */
+uint32_t proof_time_s(const struct cluster *c, hv_node_id host, const struct tuning *t);
 /* Is the state to learn this sum of corosync's token and consensus? */
 bool proof_time_is_news(const struct cluster *c, uint32_t detect_ms);
 

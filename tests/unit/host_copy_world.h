@@ -130,6 +130,7 @@ static inline void with_quick_fencing(void)
 {
 	setup();
 	set(w, "fence_timeout_s", "8");
+	set(w, "apart_limit_s", "1");
 }
 
 #endif

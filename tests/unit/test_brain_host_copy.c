@@ -82,6 +82,87 @@ Test(host_copy, the_loss_counts_until_the_proof_and_no_further)
 	cr_assert_null(running(w, OP_REPLICA, 0));
 }
 
+/* host1 leaves the ring, is heard like this for that time, and is fenced. */
+static void lose_host1_apart(Hv__Hearing hearing, uint64_t apart_ms)
+{
+	Hv__NodeHeard news = HV__NODE_HEARD__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	w->heard = "1";
+	view(w, "23", "", false);
+	news.node = 1;
+	news.away_index = node(w, 1)->away_index;
+	news.hearing = hearing;
+	ev.body_case = HV__EVENT__BODY_NODE_HEARD;
+	ev.node_heard = &news;
+	step(w, &ev, 2);
+	tick(w, apart_ms - 1000);
+	assert_vm(w, "db", VM_RUNNING, 1);
+	tick(w, 1100);
+	assert_node(w, 1, NODE_FENCING);
+	tick(w, 7000);
+	all_succeed(w);
+}
+
+Test(host_copy, the_time_apart_is_lost_too)
+{
+	set(w, "apart_limit_s", "600");
+	replicate("db", 300);
+	lose_host1_apart(HV__HEARING__HEARING_WORKS, 600000);
+	answers("db", 3);
+	assert_vm(w, "db", VM_BLOCKED, 0);
+	cr_assert_geq(copy_loss_s(w->c, DB->copy), 607);
+}
+
+static void assert_least_loss_covers(const char *limit_s, Hv__Hearing hearing, uint64_t apart_ms)
+{
+	set(w, "apart_limit_s", limit_s);
+	replicate("db", copy_least_loss_s(w->c, 1, 10));
+	tick(w, 15000);
+	cr_assert(is_protected());
+	lose_host1_apart(hearing, apart_ms);
+	answers("db", 3);
+	cr_assert_eq(DB->copy->source, 3);
+}
+
+Test(host_copy, the_least_loss_covers_the_grace_of_a_host_that_is_apart)
+{
+	assert_least_loss_covers("0", HV__HEARING__HEARING_OTHER_NETWORK, 60000);
+}
+
+Test(host_copy, the_least_loss_covers_the_longest_time_apart)
+{
+	assert_least_loss_covers("900", HV__HEARING__HEARING_WORKS, 900000);
+}
+
+Test(host_copy, a_longer_time_apart_names_the_vms_that_lose_their_protection)
+{
+	char *keys[] = {"apart_limit_s", "apart_grace_s"};
+
+	set(w, "apart_limit_s", "0");
+	replicate("db", 180);
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+		Hv__SettingSet wish = HV__SETTING_SET__INIT;
+		struct command_plan plan = {0};
+
+		wish.key = keys[i];
+		wish.value = "90";
+		cr_assert(prepare_setting_set(w->c, &wish, &plan) == HV_OK && !plan.warning);
+		wish.value = "900";
+		cr_assert_eq(prepare_setting_set(w->c, &wish, &plan), HV_OK);
+		cr_assert(plan.warning && strstr(plan.warning, "--max-loss") &&
+			  strstr(plan.warning, "db ("));
+		command_plan_done(&plan);
+	}
+}
+
+Test(host_copy, level_18_spares_no_host)
+{
+	teardown();
+	setup_in(world_of_level(3, 18));
+	cr_assert_eq(copy_least_loss_s(w->c, 1, 10), 92);
+}
+
 Test(host_copy, a_host_that_returns_before_the_copy_counts_keeps_its_vm)
 {
 	replicate("db", 60);

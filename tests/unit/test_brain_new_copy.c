@@ -604,20 +604,20 @@ Test(new_copy, a_vm_with_one_host_is_placed_first_within_its_priority)
 Test(new_copy, protection_counts_the_token_and_each_device)
 {
 	replicate("db", 60);
-	cr_assert_eq(proof_time_s(w->c, 1, 0), 10 + 8 + 2);
+	cr_assert_eq(proof_time_s(w->c, 1, &w->c->tuning), 10 + 8 + 2);
 	fence_add(w, "host1", "pdu", 2);
-	cr_assert(proof_time_s(w->c, 1, 0) == 28 && is_protected());
+	cr_assert(proof_time_s(w->c, 1, &w->c->tuning) == 28 && is_protected());
 	configure(3, 44000);
-	cr_assert(proof_time_s(w->c, 1, 0) == 62 && !is_protected());
+	cr_assert(proof_time_s(w->c, 1, &w->c->tuning) == 64 && !is_protected());
 }
 
 Test(new_copy, a_watchdog_overtakes_a_slow_device)
 {
 	set(w, "fence_timeout_s", "600");
 	watchdog(w, 1, true);
-	cr_assert_lt(proof_time_s(w->c, 1, 0), 60);
+	cr_assert_lt(proof_time_s(w->c, 1, &w->c->tuning), 60);
 	set(w, "fence_proof", "seen");
-	cr_assert_gt(proof_time_s(w->c, 1, 0), 600);
+	cr_assert_gt(proof_time_s(w->c, 1, &w->c->tuning), 600);
 }
 
 Test(new_copy, the_retries_of_the_latest_fencing_count)
@@ -626,7 +626,8 @@ Test(new_copy, the_retries_of_the_latest_fencing_count)
 	tick(w, 8000);
 	fence_result(w, 1, HV_TIMEOUT);
 	lose_host1(12000);
-	cr_assert(proof_time_s(w->c, 1, 0) >= 32 && proof_time_s(w->c, 1, 0) < 35);
+	cr_assert(proof_time_s(w->c, 1, &w->c->tuning) >= 32 &&
+		  proof_time_s(w->c, 1, &w->c->tuning) < 35);
 }
 
 Test(new_copy, level_17_assumes_20_s)
@@ -634,7 +635,8 @@ Test(new_copy, level_17_assumes_20_s)
 	begin_with(3, 17);
 	configure(3, 44000);
 	lose_host1(30000);
-	cr_assert(proof_time_s(w->c, 1, 0) == 20 && !w->c->detect_ms && !node(w, 1)->fence_took_us);
+	cr_assert(proof_time_s(w->c, 1, &w->c->tuning) == 20 && !w->c->detect_ms &&
+		  !node(w, 1)->fence_took_us);
 }
 
 /* ---- last rounds */
