@@ -402,6 +402,34 @@ def revert_without_firmware(admin):
         admin.attempt("vm", "snapshot-revert", vm.name, admin.pick(vm.snapshots), "--without-memory", "--wait", never=True)
 
 
+# ---- damaged sources, for the actions on backups and copies
+
+def cut_short(image):
+    return image[:2 * CELL]
+
+
+def mark_corrupt(image):
+    return image[:79] + bytes([image[79] | 2]) + image[80:]
+
+
+def lose_refcount(image):
+    """That of the header. All data can still be read."""
+    table = int.from_bytes(image[48:56], "big")
+    block = int.from_bytes(image[table:table + 8], "big")
+    return image[:block] + bytes(2) + image[block + 2:]
+
+
+def damage(admin, path):
+    """Damages a qcow2 file that no QEMU writes to. Returns how."""
+    how = admin.pick([cut_short, mark_corrupt, lose_refcount])
+    print(f"  {how.__name__}: {path.name}", flush=True)
+    data = how(path.read_bytes())
+    with path.open("r+b") as file:
+        file.write(data)
+        file.truncate()
+    return how
+
+
 FIRST_ACTIONS = add, add, snapshot_create
 ACTIONS = {
     add: 2, add_linked_clone: 5, create: 2, clone: 4, export: 3, import_copy: 4,

@@ -6,7 +6,7 @@ from backups import Backups
 
 from . import actions
 from .actions import detach_in_model, free_name, new_vm, some_vm
-from .look import cells_of, files_of
+from .look import cells_of, files_of, shared_path
 from .model import NVRAM
 
 
@@ -17,10 +17,38 @@ def add_target(admin):
 def back_up(admin):
     vm = some_vm(admin)
     print(f"  {admin.cluster.host}# hvcluster vm backup {vm.name}", flush=True)
-    point = admin.backups.take(vm.name)
+    add_point(admin, vm, admin.backups.take(vm.name))
+
+
+def add_point(admin, vm, point):
     for target, disk in vm.real_disks():
         assert cells_of(admin.backups.disk(point, target)) == disk.cells, f"the point has other data than {target} of {vm.name}"
     admin.model.points[point["uuid"], point["id"]] = vm.copy(vm.name)
+
+
+def back_up_damaged(admin):
+    """Only --full stores a damaged disk, and the last good point gets a pin. Afterwards the file is as before."""
+    vm, file = admin.pick((vm, file) for vm in admin.model.vms if vm.state in ("stopped", "running") and not vm.restored
+                          for target, _ in vm.real_disks() if (file := admin.sight.file(vm, target)).endswith(".qcow2"))
+    uuid, path = admin.sight.uuid(vm), shared_path(admin.lab, file)
+    good = admin.backups.take(vm.name)
+    add_point(admin, vm, good)
+    if vm.active:
+        admin.attempt("vm", "stop", vm.name, "--force", "--wait")
+        vm.state = "stopped"
+    whole = path.read_bytes()
+    how = actions.damage(admin, path)
+    admin.attempt("vm", "backup", vm.name, "--wait", never=True)
+    if how is not actions.cut_short:
+        point = admin.backups.named_in(vm.name, admin.cluster.run("vm", "backup", vm.name, "--full", "--wait").stdout)
+        assert point["consistency"] == "disk-damaged" and "warning" in point["said"]
+        add_point(admin, vm, point)
+    path.write_bytes(whole)
+    points = {point["id"]: point for point in admin.backups.points(uuid)}
+    assert set(points) == {point for owner, point in admin.model.points if owner == uuid}
+    [pinned] = [point for point in points.values() if point["pin"]]
+    assert pinned["time_s"] == good["time_s"]
+    admin.attempt("backups", "unpin", uuid, pinned["id"], "--wait")
 
 
 def some_places(admin, then, folders):
@@ -125,4 +153,5 @@ def prune_backups(admin):
 
 
 FIRST_ACTIONS = add_target, *actions.FIRST_ACTIONS
-ACTIONS = actions.ACTIONS | {back_up: 50, restore_point: 10, restore_in_place: 25, boot_point: 8, forget_point: 8, prune_backups: 8}
+ACTIONS = actions.ACTIONS | {back_up: 50, back_up_damaged: 15, restore_point: 10, restore_in_place: 25, boot_point: 8, forget_point: 8,
+                             prune_backups: 8}

@@ -36,11 +36,12 @@ def migrate(admin):
         admin.wait_replica(vm, whole=True)
 
 
-def failover(admin):
+def failover(admin, before=lambda admin, vm: None):
     vm = admin.pick(vm for vm in admin.model.vms if vm.replica and vm.active)
     admin.guest_sets_a_variable(vm)
     admin.attempt("vm", "stop", vm.name, "--force", "--wait")
     admin.wait_replica(vm, automatic=True, loss_ms=0)
+    before(admin, vm)
     admin.attempt("replica", "failover", vm.name, "--yes", "--wait")
     admin.attempt("vm", "start", vm.name, "--wait")
     vm.state = "running"
@@ -48,6 +49,20 @@ def failover(admin):
         vm.snapshots = {}
         vm.disks |= {target: Disk(disk.cells) for target, disk in vm.real_disks()}
     admin.wait_replica(vm, whole=True)
+
+
+def damage_source(admin, vm):
+    file = admin.sight.file(vm, admin.pick(target for target, _ in vm.real_disks()))
+    actions.damage(admin, admin.images.path_on(admin.sight.host(vm), file))
+    admin.wait_replica(vm, source_damaged=True, whole=True)
+    admin.attempt("replica", "resync", vm.name)
+    for words in ("vm", "migrate", vm.name, "--wait"), ("replica", "remove", vm.name, "--wait"), ("disk", "add", vm.name, "1M"):
+        admin.attempt(*words, never=True)
+
+
+def failover_from_damage(admin):
+    """Nothing may replace the copy of a damaged disk."""
+    failover(admin, damage_source)
 
 
 def replica_discard(admin):
@@ -67,5 +82,5 @@ FIRST_ACTIONS = local.add, replica_add, actions.disk_add, failover, actions.crea
 ACTIONS = {
     replica_add: 8, failover: 8, migrate: 6, replica_discard: 3, replica_remove: 2, local.add: 1, actions.clone: 2, actions.start: 9,
     actions.stop: 3, actions.pause_or_resume: 2, actions.disk_add: 5, actions.disk_resize: 5, actions.disk_remove: 5, actions.edit: 1,
-    actions.rename: 2, actions.remove: 2,
+    actions.rename: 2, actions.remove: 2, failover_from_damage: 6,
 }
