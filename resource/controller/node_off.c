@@ -86,7 +86,7 @@ void node_proven_off(struct cluster *c, struct node *n, struct why why, const ch
 	if (n->state != NODE_OFFLINE)
 		node_move(c, n, NODE_OFFLINE, why);
 	else if (gate_open(c, GATE_WHEREABOUTS))
-		node_reason(c, n, why);
+		node_proof_reason(c, n, why);
 	whereabouts_node_off(c, n);
 	end_its_copies(c, n);
 	end_its_steps(c, n);

@@ -3,6 +3,8 @@
 
 #include "resource/controller/whereabouts.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
+#include "resource/state/sought.h"
 
 #define TO(s) (1u << NODE_##s)
 
@@ -38,7 +40,7 @@ void node_move(struct cluster *c, struct node *n, enum node_state to, struct why
 	whereabouts_node(c, n);
 }
 
-void node_reason(struct cluster *c, struct node *n, struct why why)
+void node_proof_reason(struct cluster *c, struct node *n, struct why why)
 {
 	const struct reason *r = &n->reason;
 	const char *s = why.subject ? why.subject : "", *t = why.text ? why.text : "";
@@ -48,6 +50,12 @@ void node_reason(struct cluster *c, struct node *n, struct why why)
 		return;
 	reason_copy(&n->reason, why, c->now_us);
 	node_touch(c, n);
+}
+
+void node_reason(struct cluster *c, struct node *n, struct why why)
+{
+	if (!whereabouts_doubtful(n) || !gate_open(c, GATE_POWER_ON))
+		node_proof_reason(c, n, why);
 }
 
 void node_admin_move(struct cluster *c, struct node *n, enum node_admin to, struct why why)

@@ -14,6 +14,11 @@ bool node_move_allowed(enum node_state from, enum node_state to);
 void node_move(struct cluster *c, struct node *n, enum node_state to, struct why why);
 /* A new reason, the same state. */
 void node_reason(struct cluster *c, struct node *n, struct why why);
+/*
+ * Only its reason says that an offline host was never proven off (whereabouts_doubtful()). From
+ * level 19 on node_reason() keeps such a reason, and only this replaces it.
+ */
+void node_proof_reason(struct cluster *c, struct node *n, struct why why);
 void node_admin_move(struct cluster *c, struct node *n, enum node_admin to, struct why why);
 /* Every VM that may wait for this node is looked at. */
 void node_dirty_vms(struct cluster *c, struct node *n);

@@ -207,6 +207,25 @@ Test(brain_whereabouts, a_host_that_is_away_and_was_not_seen_off_needs_a_word)
 	world_free(w);
 }
 
+Test(brain_whereabouts, a_drain_does_not_prove_a_host_off)
+{
+	for (uint32_t level = 18; level <= 19; level++) {
+		struct world *w = world_of_level(3, level);
+
+		w->silent = true;
+		view(w, "12", "", false);
+		node_drain(w, "host3");
+		node_resume(w, "host3");
+		vm_add(w, "shop", 512, 0, true);
+		absent_on(w, 1, "shop");
+		absent_on(w, 2, "shop");
+		cr_assert_eq(vm(w, "shop")->state, level == 18 ? VM_STARTING : VM_PENDING);
+		fence_confirm(w, "host3");
+		cr_assert_eq(vm(w, "shop")->state, VM_STARTING);
+		world_free(w);
+	}
+}
+
 /* Hosts join one by one, and the VMs of those that have not joined run under plain libvirt. */
 Test(brain_whereabouts, a_host_that_never_joined_needs_a_word_too)
 {
