@@ -121,11 +121,25 @@ void node_shutdown_give_up(struct cluster *c, struct node *n)
 		frozen_over(c, n);
 }
 
+/*
+ * Only frozen_timeout_s gives such a host a deadline. One that outlives the wait stays due, and has
+ * the coordinator write ticks without end. Below level 19 it does.
+ */
+static bool has_stale_deadline(const struct cluster *c, const struct node *n)
+{
+	return n->deadline_us && !n->frozen && is_armed(c) &&
+	       (n->state == NODE_OFFLINE || n->state == NODE_ONLINE) && gate_open(c, GATE_POWER_ON);
+}
+
 void node_shutdown_timer(struct cluster *c, struct node *n)
 {
 	bool waits = n->state == NODE_LOST || n->state == NODE_OFFLINE ||
 		     (n->state == NODE_ONLINE && !n->leaving_op);
 
+	if (has_stale_deadline(c, n)) {
+		n->deadline_us = 0;
+		node_touch(c, n);
+	}
 	if (!n->frozen || !waits || !c->tuning.frozen_timeout_us)
 		return;
 	if (!n->deadline_us) {

@@ -447,6 +447,32 @@ Test(brain_away, taken_back_after_the_host_vanished_it_is_lost_like_any_other)
 	world_free(w);
 }
 
+Test(brain_away, taken_back_while_the_host_is_off_nothing_stays_due)
+{
+	for (uint32_t level = 18; level <= 19; level++) {
+		struct world *w = conditional(world_of_level(3, level));
+
+		node_shutdown(w, "host3", true);
+		goes_down(w, 3, "12");
+		assert_node(w, 3, NODE_OFFLINE);
+		cr_assert(node(w, 3)->deadline_us);
+		cancel_node_shutdown(w, "host3");
+		cr_assert_eq(node(w, 3)->deadline_us != 0, level == 18);
+		world_free(w);
+	}
+}
+
+Test(brain_away, a_reboot_that_becomes_a_shutdown_leaves_nothing_due)
+{
+	struct world *w = conditional(world_new(3));
+
+	node_shutdown(w, "host3", true);
+	cr_assert(node(w, 3)->deadline_us);
+	node_shutdown(w, "host3", false);
+	cr_assert_eq(node(w, 3)->deadline_us, 0);
+	world_free(w);
+}
+
 Test(brain_away, a_shutdown_that_cannot_end_says_what_holds_it)
 {
 	struct world *w = conditional(world_new(3));
