@@ -1,43 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * lease-keeper: exchanges probes, and feeds the watchdog while this host has a lease (fence/lease.h).
- *
- * A service of its own, so that it outlives clusterd. It has neither the log nor the brain, and
- * once it runs it touches only /run and /proc. clusterd reports its faults, because even a line for
- * the journal can block.
- */
+#include "clusterd/lease/keeper.h"
+
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/proc_figures.h"
-#include "clusterd/lease/board.h"
-#include "clusterd/lease/probe_port.h"
 #include "fence/timing.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "proto/message.h"
 
 #include <linux/watchdog.h>
-#include <poll.h>
-#include <sched.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/mman.h>
-#include <sys/random.h>
 
 #define RECEIVED_MAX 4096 /* in a round: a flood must not take a core at real-time priority */
 #define FEED_LONGEST_US HV_US_PER_S
 #define COUNT_EVERY_US HV_US_PER_S
-
-struct keeper {
-	struct board *board;
-	struct keeper_orders orders;
-	struct keeper_report report;
-	struct lease lease;
-	struct probe_port port;
-	struct lease_guests guests;
-	uint64_t counted_us;
-	int dog;
-	uint64_t device; /* which opening `dog` is */
-};
 
 /* No mark reaches a deleted board. The service is started again, and takes the new one. */
 static void read_orders(struct keeper *k)
@@ -59,7 +36,7 @@ static void close_if_ordered(struct keeper *k)
 	board_unlock(k->board, BOARD_DEVICE);
 }
 
-static void exchange_device(struct keeper *k)
+void keeper_exchange_device(struct keeper *k)
 {
 	uint64_t device;
 	int fd;
@@ -157,7 +134,7 @@ static void send_to(struct keeper *k, size_t host)
 		}
 }
 
-static void round_of_probes(struct keeper *k)
+void keeper_round(struct keeper *k)
 {
 	close_if_ordered(k);
 	if (k->orders.lease.on) {
@@ -176,53 +153,4 @@ static void round_of_probes(struct keeper *k)
 	feed(k);
 	k->report.lease = k->lease.report;
 	board_tell(k->board, &k->report);
-}
-
-/* ---- life */
-
-static void wait_for_next_round(struct keeper *k)
-{
-	struct pollfd wait = {.fd = board_socket(k->board), .events = POLLIN};
-	uint64_t due_us = k->lease.report.at_us + LEASE_PROBE_US;
-
-	do {
-		uint64_t now_us = boot_us(), left_us = due_us > now_us ? due_us - now_us : 0;
-
-		if (poll(&wait, 1, (int)(left_us / HV_US_PER_MS) + 1) > 0)
-			exchange_device(k);
-	} while (boot_us() < due_us);
-}
-
-static void outrank_guests(void)
-{
-	struct sched_param priority = {.sched_priority = sched_get_priority_max(SCHED_RR)};
-
-	if (mlockall(MCL_CURRENT | MCL_FUTURE) < 0)
-		perror("lease-keeper: its memory cannot be locked, so swapping may stall it");
-	if (sched_setscheduler(0, SCHED_RR, &priority) < 0 && nice(-20) == -1)
-		perror("lease-keeper: its priority cannot be raised, so load may stall it");
-}
-
-int main(int argc, char **argv)
-{
-	static struct keeper k = {.port = PROBE_PORT_CLOSED, .dog = -1};
-
-	if (argc > 1) {
-		fputs("usage: lease-keeper\nhvcluster-lease.service runs it; see clusterd(8).\n",
-		      stderr);
-		return 2;
-	}
-	if (getrandom(&k.lease.nonce, sizeof(k.lease.nonce), 0) != sizeof(k.lease.nonce)) {
-		perror("lease-keeper: getrandom");
-		return 1;
-	}
-	outrank_guests();
-	while (!(k.board = board_open(BOARD_FOLDER, BOARD_KEEPER)))
-		usleep(LEASE_PROBE_US);
-	board_report(k.board, &k.report);
-	k.lease.report = k.report.lease;
-	for (;;) {
-		round_of_probes(&k);
-		wait_for_next_round(&k);
-	}
 }

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* keeper.h - the steps of lease-keeper's loop. Both end the process if the board is deleted. */
+#ifndef HV_CLUSTERD_LEASE_KEEPER_H
+#define HV_CLUSTERD_LEASE_KEEPER_H
+
+#include "clusterd/lease/board.h"
+#include "clusterd/lease/probe_port.h"
+
+struct keeper {
+	struct board *board;
+	struct keeper_orders orders;
+	struct keeper_report report;
+	struct lease lease;
+	struct probe_port port;
+	struct lease_guests guests;
+	uint64_t counted_us;
+	int dog;
+	uint64_t device; /* which opening `dog` is */
+};
+
+/* Receives and sends probes, feeds the watchdog if a lease allows it, and reports. */
+void keeper_round(struct keeper *k);
+/* When the board's socket is readable: takes the watchdog from clusterd, or gives it. */
+void keeper_exchange_device(struct keeper *k);
+
+#endif
