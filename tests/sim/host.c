@@ -430,8 +430,8 @@ void process_start(struct sim *s, struct host *h)
 	p->started_us = s->now_us;
 	sim_trace(s, "node %u starts, incarnation %llu%s", h->id,
 		  (unsigned long long)p->incarnation, h->disk.damaged ? ", store damaged" : "");
-	p->mind = s->mind->new(s, h);
 	h->speaks = upgrade_speaks(s, h);
+	p->mind = s->mind->new(s, h);
 	config(s, h, &cfg);
 	disk_boot(s, h, &boot, &entries);
 	p->log = rl_new(&cfg, &boot, take_snapshot, h);

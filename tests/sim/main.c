@@ -61,6 +61,8 @@ static const char usage[] =
     "  --probes         hosts have the direct lease; probes are lost, late and repeated\n"
     "  --gray           rings stall and split, daemons and logs fail: no working host may be "
     "reset\n"
+    "  --marks          a host that is heard is given up, and feeds its watchdog as late as it "
+    "can\n"
     "  --upgrade        hosts run two releases and change them; the upgrade is finished at some "
     "time\n"
     "  --node-list      hosts join and leave the cluster\n"
@@ -69,7 +71,7 @@ static const char usage[] =
     "  --drop LIST      injections that are left out, by the numbers of the trace: 3,7..12,40..\n"
     "  --first          ends with the first seed that fails\n"
     "  --limit N        a seed that takes more than N seconds of the processor has failed\n"
-    "  --mutant NAME    with this bug (tests/mutants; only hvsim-mutants has them)\n"
+    "  --mutant NAME    with this bug, repeatable (tests/mutants; only hvsim-mutants has them)\n"
     "  --json FILE      figures of this run, one line more in FILE\n";
 
 static bool read_number(const char *text, const char **ret_end, uint64_t *ret)
@@ -182,6 +184,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.probes = true;
 	else if (strcmp(word, "--gray") == 0)
 		o->sim.calm = o->sim.lossy = o->sim.probes = o->sim.gray = true;
+	else if (strcmp(word, "--marks") == 0)
+		o->sim.calm = o->sim.probes = o->sim.marks = true;
 	else if (strcmp(word, "--witness") == 0)
 		o->sim.witness = true;
 	else if (strcmp(word, "--upgrade") == 0)

@@ -543,6 +543,7 @@ struct sim_options {
 	bool lease;	  /* network_outage_s and the token change */
 	bool probes;	  /* hosts run lease-keeper (vms_probes.c) */
 	bool gray;	  /* and fail only by halves (vms_gray.c) */
+	bool marks;	  /* or are given up at the worst moments (vms_marks.c) */
 	bool nfs;	  /* the storages are on NFS (vms_nfs.c) */
 	bool upgrade;	  /* hosts run two releases, and change them (upgrade.c) */
 	bool forecast;	  /* a host is lost at the end, as the forecast has said (vms_forecast.c) */

@@ -87,6 +87,11 @@ static void choose_cluster(struct sim *s, struct prng *r)
 		s->two_node = false;
 		lms = lms || s->n % 2;
 	}
+	if (s->options->marks) {
+		s->device = s->seed % 2 == 0;
+		s->n = s->device ? 4 : 3;
+		s->two_node = lms = false;
+	}
 	if (s->device)
 		s->device_votes = lms && !s->options->gray ? (uint32_t)s->n - 1 : 1;
 	/* A device's vote excludes it (votequorum(5)). */

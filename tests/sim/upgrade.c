@@ -4,22 +4,25 @@
  * restarted as the other release, forward and back; an administrator asks for the end of the
  * upgrade now and then; a host that the cluster has left behind gets the new release. Whoever is of
  * a lower level than the cluster applies nothing and is in no epoch.
+ *
+ * The releases are this one and the next. With --probes they are the last one without the direct
+ * lease, and this one.
  */
 #include "tests/sim/vms_admin.h"
 
 #include "resource/state/level.h"
 
-#define NEXT (HV_LEVEL + 1)
-
 uint32_t upgrade_speaks(struct sim *s, struct host *h)
 {
 	struct prng *r = sim_stream(s, STREAM_UPGRADE);
+	uint32_t former = s->options->probes ? gate_level(GATE_DIRECT_LEASE) - 1 : HV_LEVEL;
+	uint32_t next = s->options->probes ? HV_LEVEL : HV_LEVEL + 1;
 
 	if (!s->options->upgrade)
 		return HV_LEVEL;
 	if (h->left_behind || s->healing)
-		return NEXT;
-	return h->speaks && prng_chance(r, 650) ? NEXT : HV_LEVEL;
+		return next;
+	return h->speaks && prng_chance(r, 650) ? next : former;
 }
 
 static void start(struct sim *s, struct host *h, uint64_t unused)
@@ -61,7 +64,7 @@ static void turn(struct sim *s, struct host *unused, uint64_t arg)
 	struct host *h = &s->hosts[prng_range(r, 0, s->n - 1)], *at = admin_host(s);
 	Hv__Command cmd = HV__COMMAND__INIT;
 	Hv__UpgradeFinish finish = HV__UPGRADE_FINISH__INIT;
-	bool ends = prng_chance(r, 150);
+	bool ends = prng_chance(r, s->options->probes ? 400 : 150);
 
 	for (size_t i = 0; i < s->n; i++)
 		look_behind(s, &s->hosts[i]);

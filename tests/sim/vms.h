@@ -194,6 +194,7 @@ void admin_policy(struct sim *s, struct host *h, struct host *target); /* vms_po
 void admin_policy_heal(struct sim *s, struct host *h);
 void admin_set(struct sim *s, struct host *h, const char *key, const char *value);
 void vms_policy_setup(struct sim *s);
+void admin_fence(struct sim *s, struct host *h, const struct host *target);
 void vms_policy_at_word(struct sim *s, struct host *h); /* it speaks of its watchdog */
 void admin_brakes(struct sim *s, struct host *h);	/* as each seed has them */
 void admin_step(struct sim *s);

@@ -384,6 +384,21 @@ static void ask_address(struct sim *s, struct host *h, const struct host *of)
 	admin_command_at(s, h, &cmd);
 }
 
+static void ask_tune(struct sim *s, struct host *h)
+{
+	Hv__RingText ring;
+	Hv__RingNode nodes[SIM_HOSTS], *pointers[SIM_HOSTS];
+	char addresses[SIM_HOSTS][32], *address[SIM_HOSTS];
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__QuorumTune tune = HV__QUORUM_TUNE__INIT;
+
+	tune.rest = "totem {\n    token_retransmits_before_loss_const: 20\n}\n";
+	tune.ring = present(h, &ring, nodes, pointers, addresses, address);
+	cmd.body_case = HV__COMMAND__BODY_QUORUM_TUNE;
+	cmd.quorum_tune = &tune;
+	admin_command_at(s, h, &cmd);
+}
+
 /* The name in an unfinished replacement, else a node that is offline; NULL: neither. */
 static const char *to_replace(const struct cluster *c)
 {
@@ -509,6 +524,8 @@ static void look(struct sim *s, struct host *unused, uint64_t arg)
 		ask(s, h, name, old);
 	else if (x >= 300 && x < 340 && sim_inject(s, "host changes its address"))
 		ask_address(s, h, &s->hosts[prng_range(&r, 0, s->n - 1)]);
+	else if (x >= 400 && x < 440 && s->options->probes && sim_inject(s, "quorum tune"))
+		ask_tune(s, h);
 }
 
 void list_start(struct sim *s)

@@ -40,7 +40,7 @@ void admin_brakes(struct sim *s, struct host *h)
 	admin_set(s, h, "fence_test_interval_s", test ? "20" : "600");
 }
 
-static void fence(struct sim *s, struct host *h, const struct host *target)
+void admin_fence(struct sim *s, struct host *h, const struct host *target)
 {
 	Hv__Command cmd = HV__COMMAND__INIT;
 	Hv__NodeFence f = HV__NODE_FENCE__INIT;
@@ -143,7 +143,7 @@ void admin_policy(struct sim *s, struct host *h, struct host *target)
 	} else if (x < 80 && vms_site_is_calm(s)) {
 		return; /* no host is switched off by force (vms_site.c) */
 	} else if (x < 20) {
-		fence(s, h, target);
+		admin_fence(s, h, target);
 	} else if (x < 60) {
 		announce(s, h, target, prng_chance(r, 500), false);
 		sim_at(s, prng_range(r, 100, 3000) * MS, go_down, target, prng_range(r, 0, 40));
@@ -158,6 +158,26 @@ void admin_policy(struct sim *s, struct host *h, struct host *target)
 
 /* ---- by seed, and in a bad moment */
 
+/* Whether or not the host's fencing has ended. */
+static void power_on_some(struct sim *s, struct host *unused, uint64_t arg)
+{
+	struct prng *r = sim_stream(s, STREAM_POLICY);
+	struct host *by = &s->hosts[prng_range(r, 0, s->n - 1)];
+	struct host *target = &s->hosts[prng_range(r, 0, s->n - 1)];
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__NodePowerOn on = HV__NODE_POWER_ON__INIT;
+
+	if (s->healing)
+		return;
+	sim_at(s, prng_range(r, 100 * MS, 4 * SEC), power_on_some, NULL, 0);
+	if (!vms_host_works(by) || vms_host_works(target) || !sim_inject(s, "host power on"))
+		return;
+	on.node = target->name;
+	cmd.body_case = HV__COMMAND__BODY_NODE_POWER_ON;
+	cmd.node_power_on = &on;
+	admin_command_at(s, by, &cmd);
+}
+
 void vms_policy_setup(struct sim *s)
 {
 	struct prng *r = sim_stream(s, STREAM_POLICY);
@@ -167,6 +187,8 @@ void vms_policy_setup(struct sim *s)
 		return;
 	vms_of(s)->short_freeze = short_freeze;
 	vms_of(s)->disarmed_at_word = at_word ? 300 : 0;
+	if (s->options->probes)
+		sim_at(s, 10 * SEC, power_on_some, NULL, 0);
 }
 
 static void disarm_now(struct sim *s, struct host *h, uint64_t disarm)

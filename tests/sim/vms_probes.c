@@ -5,6 +5,10 @@
 #include "clusterd/lease/grants.h"
 #include "clusterd/lease/listener.h"
 #include "proto/message.h"
+#include "resource/controller/list_change.h"
+#include "resource/state/level.h"
+
+#include <string.h>
 
 #define TOKEN_MS 1000
 #define CONSENSUS_MS 1200
@@ -27,8 +31,9 @@ static struct watchdog *dog_of(struct sim *s, const struct host *h)
 
 static bool runs(struct sim *s, const struct host *h)
 {
-	return h->power && !h->hung &&
-	       vms_of(s)->probes->hosts[h->id - 1].hangs_until_us <= s->now_us;
+	const struct keeper *k = &vms_of(s)->probes->hosts[h->id - 1];
+
+	return h->power && !h->hung && !k->locked && k->hangs_until_us <= s->now_us;
 }
 
 /* ---- datagrams */
@@ -38,8 +43,11 @@ static void arrive(struct sim *s, const Hv__Probe *p)
 	struct keeper *k = &vms_of(s)->probes->hosts[p->to - 1];
 	const struct host *to = &s->hosts[p->to - 1];
 
-	if (runs(s, to))
-		lease_receive(&k->lease, &k->orders, p, host_mono_us(s, to));
+	if (!runs(s, to))
+		return;
+	if (p->grants && p->list == k->orders.list)
+		k->granted_us[p->from - 1] = host_mono_us(s, to);
+	lease_receive(&k->lease, &k->orders, p, host_mono_us(s, to));
 }
 
 static void arrive_late(struct sim *s, struct host *unused, uint64_t slot)
@@ -88,13 +96,19 @@ static void send_all(struct sim *s, struct host *h, const struct keeper *k)
 	}
 }
 
-/* ---- the keeper */
+/* ---- I6 */
 
 /* How long ago, in the rack's time, the host's clock stood there: at least, or at most. */
 static uint64_t ago_us(struct sim *s, const struct host *h, uint64_t mono_us, bool most)
 {
 	return (host_mono_us(s, h) - mono_us) * 100 /
 	       (most ? 100 - TIMING_CLOCK_PERCENT : 100 + TIMING_CLOCK_PERCENT);
+}
+
+/* While two_node comes into force, one host can commit beside a majority of the former list. */
+static bool time_is_proof(const struct mind *m, const struct node *n)
+{
+	return n->watch.watchdog_ms && !n->both_go_on && !list_distrusts_time(m->c);
 }
 
 static void check_i6(struct sim *s, const struct host *h, const struct keeper *k)
@@ -107,7 +121,7 @@ static void check_i6(struct sim *s, const struct host *h, const struct keeper *k
 		const struct node *n = m ? cluster_node(m->c, h->id) : NULL;
 		uint64_t since_us;
 
-		if (!n || !n->watch.watchdog_ms || n->both_go_on)
+		if (!n || !time_is_proof(m, n))
 			continue;
 		since_us =
 		    absence_proof_us(&m->absence, m->c, &(struct operation){.victim = h->id});
@@ -124,7 +138,7 @@ static void check_grants(struct sim *s, const struct mind *m, const struct node 
 	const struct lease_orders *own = &vms_of(s)->probes->hosts[m->h->id - 1].orders;
 	uint32_t votes = 0, total = 0;
 
-	if (!n->away_index || n->apart.leased || !n->watch.watchdog_ms || n->both_go_on)
+	if (!n->away_index || n->apart.leased || !time_is_proof(m, n))
 		return;
 	for (size_t i = 0; i < own->n_hosts; i++) {
 		const struct lease_host *host = &own->hosts[i];
@@ -143,6 +157,71 @@ static void check_grants(struct sim *s, const struct mind *m, const struct node 
 			 m->h->id);
 }
 
+static void check_new_lease(struct sim *s, const struct host *h, const struct keeper *k)
+{
+	uint32_t votes = 0, total = 0;
+
+	for (size_t i = 0; i < k->orders.n_hosts; i++) {
+		const struct lease_host *host = &k->orders.hosts[i];
+
+		total += host->votes;
+		if (host->id == h->id || k->granted_us[host->id - 1] >= k->lease.report.from_us)
+			votes += host->votes;
+	}
+	if (2 * votes <= total)
+		sim_fail(s, "I6: host %u has a lease without a majority of its node list", h->id);
+}
+
+static void check_undone(struct mind *m, const struct keeper *k, const struct rl_write *w)
+{
+	for (size_t i = 0; i < w->n_entries; i++)
+		if (w->entries[i].index == k->granted_by.index &&
+		    rl_epoch_cmp(&w->entries[i].epoch, &k->granted_by.epoch) != 0)
+			sim_fail(m->s, "I6: host %u has granted by entry %llu, which is undone",
+				 m->h->id, (unsigned long long)k->granted_by.index);
+}
+
+/* ---- the worst case of fence/timing.h: the last feed is late, and then the keeper ends */
+
+static void before_reset(struct sim *s, struct host *h,
+			 void (*fn)(struct sim *, struct host *, uint64_t))
+{
+	uint64_t at_us = dog_of(s, h)->expires_us - MS;
+
+	sim_at(s, at_us > s->now_us ? at_us - s->now_us : 0, fn, h, h->powers);
+}
+
+static void end_late(struct sim *s, struct host *h, uint64_t powers)
+{
+	if (h->powers != powers || h->hung || s->healing)
+		return;
+	probes_keeper_crashes(s, h);
+	process_start(s, h);
+}
+
+static void feed_late(struct sim *s, struct host *h, uint64_t powers)
+{
+	struct keeper *k = &vms_of(s)->probes->hosts[h->id - 1];
+
+	if (h->powers != powers || !k->locked)
+		return;
+	k->locked = false;
+	if (h->hung || !probes_keeper_has_dog(s, h))
+		return;
+	vms_watch_feed(s, h);
+	before_reset(s, h, end_late);
+}
+
+static bool stops_before_feed(struct sim *s, const struct host *h, const struct keeper *k)
+{
+	return !s->healing &&
+	       !lease_may_feed(&k->lease.report, &k->orders, host_mono_us(s, h) + LEASE_PROBE_US) &&
+	       (s->options->calm ? s->options->marks : prng_chance(chance(s), 500)) &&
+	       sim_inject(s, "lease-keeper stopped before its last feed");
+}
+
+/* ---- the keeper */
+
 static void feed(struct sim *s, struct host *h, struct keeper *k)
 {
 	const struct watchdog *d = dog_of(s, h);
@@ -153,9 +232,16 @@ static void feed(struct sim *s, struct host *h, struct keeper *k)
 	k->orders.outage_ms = d->record.outage_ms;
 	k->orders.lease_ms =
 	    d->record.from_us ? d->record.lease_ms : timing_least_lease_ms(TOKEN_MS, CONSENSUS_MS);
-	if (k->has_dog && !d->locked &&
-	    lease_may_feed(&k->lease.report, &k->orders, host_mono_us(s, h)))
+	if (!k->has_dog || d->locked ||
+	    !lease_may_feed(&k->lease.report, &k->orders, host_mono_us(s, h)))
+		return;
+	if (!stops_before_feed(s, h, k)) {
 		vms_watch_feed(s, h);
+		return;
+	}
+	k->locked = true;
+	process_kill(s, h); /* or it might reset the host before the watchdog does */
+	before_reset(s, h, feed_late);
 }
 
 static bool has_news(struct mind *m, const struct keeper *k)
@@ -172,7 +258,11 @@ static void tick(struct sim *s, struct host *h, uint64_t arg)
 
 	sim_at(s, LEASE_PROBE_US, tick, h, 0);
 	if (runs(s, h)) {
+		uint64_t from_us = k->lease.report.from_us;
+
 		lease_tick(&k->lease, &k->orders, host_mono_us(s, h));
+		if (k->lease.report.from_us != from_us)
+			check_new_lease(s, h, k);
 		send_all(s, h, k);
 		feed(s, h, k);
 		check_i6(s, h, k);
@@ -187,7 +277,8 @@ void probes_keeper_crashes(struct sim *s, struct host *h)
 
 	if (h->power && !h->hung && probes_keeper_has_dog(s, h) && !dog_of(s, h)->opened)
 		vms_watch_feed(s, h); /* closing does */
-	k->has_dog = false;
+	k->has_dog = k->locked = false;
+	memset(k->granted_us, 0, sizeof(k->granted_us));
 	k->lease = (struct lease){.nonce = prng_next(chance(s)), .report = k->lease.report};
 }
 
@@ -223,11 +314,43 @@ bool probes_keeper_gives_dog(struct sim *s, const struct host *h)
 	return probes_keeper_has_dog(s, h) && runs(s, h);
 }
 
+bool probes_keeper_has_lock(struct sim *s, const struct host *h)
+{
+	const struct keeper *k = keeper_of(s, h);
+
+	return k && k->locked;
+}
+
 /* ---- clusterd's side */
+
+/* NULL also for a clusterd of a former release, which leaves the board as it is. */
+static struct keeper *keeper_for(const struct mind *m)
+{
+	return m->h->speaks < gate_level(GATE_DIRECT_LEASE) ? NULL : keeper_of(m->s, m->h);
+}
+
+static uint32_t granted_hosts(const struct lease_orders *o)
+{
+	uint32_t bits = 0;
+
+	for (size_t i = 0; o->on && i < o->n_hosts; i++)
+		bits |= (uint32_t)o->hosts[i].granted << i;
+	return bits;
+}
+
+static void settle(struct mind *m, struct keeper *k)
+{
+	uint32_t before = granted_hosts(&k->orders);
+
+	grants_settle(&k->orders, m->c, rl_status(m->h->proc.log), &m->list);
+	if (granted_hosts(&k->orders) & ~before)
+		k->granted_by = (struct rl_entry){.epoch = m->h->proc.applied_epoch,
+						  .index = cluster_index(m->c)};
+}
 
 void mind_probes_list(struct mind *m)
 {
-	struct keeper *k = keeper_of(m->s, m->h);
+	struct keeper *k = keeper_for(m);
 
 	if (!k)
 		return;
@@ -240,14 +363,14 @@ void mind_probes_list(struct mind *m)
 void mind_probes_look(struct mind *m)
 {
 	_cleanup_message_ Hv__NodeHeard *news = NULL;
-	struct keeper *k = keeper_of(m->s, m->h);
+	struct keeper *k = keeper_for(m);
 	Hv__Event ev = HV__EVENT__INIT;
 
 	if (!k || !mind_current(m))
 		return;
 	if (vms_host_works(m->h))
 		k->worked_us = m->s->now_us;
-	grants_settle(&k->orders, m->c, rl_status(m->h->proc.log), &m->list);
+	settle(m, k);
 	for (size_t i = 0; vms_host_works(m->h) && i < cluster_node_count(m->c); i++)
 		check_grants(m->s, m, cluster_node_at(m->c, i));
 	if (!proposer_pending(m->proposer, m->heard_mark))
@@ -273,10 +396,13 @@ static void pause_process(struct sim *s, struct host *h, uint64_t pause)
 
 void mind_probes_writes(struct mind *m, const struct rl_write *w)
 {
-	struct keeper *k = keeper_of(m->s, m->h);
+	struct keeper *k = keeper_for(m);
 	struct sim *s = m->s;
 
-	if (!k || !grants_write(&k->orders, w) || s->options->calm || s->healing)
+	if (!k)
+		return;
+	check_undone(m, k, w);
+	if (!grants_write(&k->orders, w) || s->options->calm || s->healing)
 		return;
 	/* It may have acknowledged the mark by then, and not applied it. */
 	if (prng_chance(chance(s), 100)) {
@@ -287,7 +413,7 @@ void mind_probes_writes(struct mind *m, const struct rl_write *w)
 
 bool mind_probes_hears(struct mind *m, hv_node_id node)
 {
-	const struct keeper *k = keeper_of(m->s, m->h);
+	const struct keeper *k = keeper_for(m);
 
 	return k && lease_heard(&k->lease.report, &k->orders, node, mind_mono(m));
 }
@@ -336,7 +462,7 @@ void probes_setup(struct sim *s)
 		return;
 	all = vms_of(s)->probes = hv_xcalloc(1, sizeof(*all));
 	all->second_network = prng_chance(chance(s), 400);
-	all->only_rings_part = prng_chance(chance(s), 400) || s->options->gray;
+	all->only_rings_part = prng_chance(chance(s), 400) || s->options->gray || s->options->marks;
 	/* Some more, for hosts that are added. */
 	for (size_t i = 0; i < s->n + 2 && i < SIM_HOSTS; i++) {
 		host_init(s, &s->hosts[i], (hv_node_id)i + 1);
@@ -345,6 +471,8 @@ void probes_setup(struct sim *s)
 	}
 	if (s->options->gray)
 		gray_start(s);
+	else if (s->options->marks)
+		marks_start(s);
 	else if (!s->options->calm)
 		sim_at(s, 10 * SEC, one_fault, NULL, 0);
 }

@@ -2,7 +2,8 @@
 /*
  * vms_probes.h - the direct lease in the rack. Nothing of it acts without --probes.
  *
- * I6  no direct lease begins after a working member has begun to count the host's deadline.
+ * I6  no direct lease begins after a working member has begun to count the host's deadline. Each
+ *     rests on a majority of one node list, and no grant on an entry that is undone later.
  * I11 (--gray) no host with a running VM is reset or fenced while it exchanges packets with a majority.
  */
 #ifndef HV_TESTS_SIM_VMS_PROBES_H
@@ -18,9 +19,12 @@ struct keeper {
 	struct lease lease;
 	uint64_t hangs_until_us;
 	bool has_dog;
-	unsigned loss_permille; /* of its cable */
-	uint32_t deaf_to;	/* bits of node ids */
-	uint64_t worked_us;	/* its host was last seen as a working member */
+	bool locked;			/* stopped between its check and its feed */
+	unsigned loss_permille;		/* of its cable */
+	uint32_t deaf_to;		/* bits of node ids */
+	uint64_t worked_us;		/* its host was last seen as a working member */
+	uint64_t granted_us[SIM_HOSTS]; /* when each host's latest grant came, by its own clock */
+	struct rl_entry granted_by;	/* the last applied entry when it last gave a grant back */
 };
 struct probes {
 	struct keeper hosts[SIM_HOSTS];
@@ -38,6 +42,7 @@ void probes_keeper_crashes(struct sim *s, struct host *h);
 bool probes_lease_holds(struct sim *s, const struct host *h);
 bool probes_keeper_has_dog(struct sim *s, const struct host *h);
 bool probes_keeper_gives_dog(struct sim *s, const struct host *h);
+bool probes_keeper_has_lock(struct sim *s, const struct host *h);
 
 /* As clusterd/lease_acts.c. */
 void mind_probes_list(struct mind *m);
@@ -48,5 +53,8 @@ bool mind_probes_hears(struct mind *m, hv_node_id node);
 /* vms_gray.c */
 void gray_start(struct sim *s);
 void gray_judge_power_off(struct sim *s, const struct host *h);
+
+/* vms_marks.c */
+void marks_start(struct sim *s);
 
 #endif

@@ -270,6 +270,7 @@ void mind_watch_look(struct mind *m)
 	struct watchdog *d = dog_of(m->s, m->h);
 	struct feeder_now now = {.now_us = mind_mono(m),
 				 .current = mind_current(m),
+				 .starves = probes_keeper_has_lock(m->s, m->h),
 				 .heartbeat_back_us = rl_status(m->h->proc.log)->heartbeat_back_us};
 
 	d->locked = false;
@@ -497,7 +498,7 @@ void vms_watch_setup(struct sim *s)
 	struct timing t = {0};
 	bool on = prng_chance(r, lossy(s) ? 800 : 400), nothing_else = prng_chance(r, 600);
 
-	if (s->options && s->options->witness)
+	if (s->options && (s->options->witness || s->options->marks))
 		on = nothing_else = true;
 	if (s->options && (s->options->lease || s->options->probes))
 		on = true;
