@@ -14,7 +14,7 @@
  *   GROW        the last host, and then the device, are added; each host reads the list by itself
  *   FEEDERS     two processes feed, each may stall after its check, and closing the device feeds
  *   REACH       claim instead that host 0 does not outlive three deadlines apart
- *   others      one planted flaw each: see `run`
+ *   others      one planted flaw each: see `run`, and its mutant in tests/mutants/lease.list
  */
 #ifndef DEVICE
 #define DEVICE 0

@@ -8,18 +8,22 @@ usage: mutate.py --out DIR FILE...     write these files below DIR, with all fau
 The mutants stand in the *.list files beside this script:
 
     mutant NAME (HUNT): what is wrong
+    model SEARCH
     file FOLDER/FILE.c
      a line that stays: it begins with a space
     -a line that the fault replaces
     +its replacement, in which MUTANT is true when this mutant was chosen
 
 The lines with a space or a minus must stand in the file exactly once: add lines that stay until they do. A mutant may have
-several places, each with a `file` line. A line with `#` is a comment. HUNT is a row of HUNTS below. Whoever changes a line
-that a mutant needs changes it in the list, too.
+several places, each with a `file` line. A line with `#` is a comment. HUNT is a row of HUNTS or TEST_HUNTS below. Whoever
+changes a line that a mutant needs changes it in the list, too.
+
+The optional `model` line names the search of tests/model/run that has the same flaw. Each flaw of the lease's model needs a mutant.
 """
 import argparse
 import os
 import re
+import subprocess
 import sys
 from dataclasses import dataclass, field
 
@@ -44,6 +48,9 @@ HUNTS: dict[str, list[str]] = {
     "probes": ["--probes"],         # the direct lease
     "halves": ["--probes", "--nodes", "4"],         # the same where half of the hosts may be quorate
     "lms": ["--probes", "--witness", "--nodes", "3"],   # and where a single host may be
+    "marks": ["--marks"],           # and where a host is given up at the worst moments
+    "mixed": ["--probes", "--upgrade"],             # and beside the release before it
+    "growing": ["--probes", "--node-list", "--nodes", "3"],     # and while the node list changes
     "gray": ["--gray"],             # hosts that fail by halves
     "nfs": ["--nfs"],               # releases of NFS locks
     "witness": ["--witness"],       # two hosts and a quorum device whose vote moves
@@ -51,6 +58,11 @@ HUNTS: dict[str, list[str]] = {
 # Storms: the log alone in so many hosts, with faults all the time and short timeouts; `witness3`: and with a quorum device.
 HUNTS.update({f"storm{n}": ["--log", "--storm", "--nodes", str(n)] for n in (2, 3, 4, 5)})
 HUNTS.update({f"witness{n}": ["--log", "--storm", "--nodes", str(n), "--witness"] for n in (3, 6)})
+# Tests that must fail with the mutant: for code that the simulator does not run, and for what few seeds reach.
+TEST_HUNTS = {
+    "keeper": ["tests/sim/keeper-mutants", "--jobs=1"],
+    "brake": ["tests/sim/hvsim-mutants", "scenario", f"{HERE}/../scenarios/brake-holds-second-host.json"],
+}
 
 
 class Misfit(Exception):
@@ -70,6 +82,7 @@ class Mutant:
     hunt: str
     what: str
     places: list[Place] = field(default_factory=list)
+    flaw: str = ""      # of a model
 
 
 @dataclass
@@ -98,6 +111,8 @@ def read_list(path: str) -> list[Mutant]:
             if head:
                 mutants.append(Mutant(head.group(1), head.group(2), head.group(3)))
                 place = None
+            elif line.startswith("model ") and mutants:
+                mutants[-1].flaw = line[6:].strip()
             elif line.startswith("file ") and mutants:
                 place = Place(where, line[5:].strip())
                 mutants[-1].places.append(place)
@@ -118,11 +133,21 @@ def read_all() -> list[Mutant]:
     if twice:
         raise Misfit(f"two mutants have one name: {', '.join(twice)}")
     for m in mutants:
-        if m.hunt not in HUNTS:
-            raise Misfit(f"mutant {m.name}: there is no hunt {m.hunt}, but {', '.join(HUNTS)}")
+        if m.hunt not in HUNTS and m.hunt not in TEST_HUNTS:
+            raise Misfit(f"mutant {m.name}: there is no hunt {m.hunt}, but {', '.join([*HUNTS, *TEST_HUNTS])}")
         if not m.places:
             raise Misfit(f"mutant {m.name} changes nothing: name a file, and lines of it")
     return mutants
+
+
+def check_flaws(mutants: list[Mutant]) -> None:
+    planted = subprocess.check_output([sys.executable, os.path.join(HERE, "../model/run"), "--flaws"], text=True).splitlines()
+    for m in mutants:
+        if m.flaw and m.flaw not in planted:
+            raise Misfit(f"mutant {m.name}: tests/model/run has no flaw '{m.flaw}'; its --flaws lists them")
+    for flaw in planted:
+        if flaw.startswith("lease:") and all(m.flaw != flaw for m in mutants):
+            raise Misfit(f"a flaw of tests/model/lease.pml has no mutant. Add one to lease.list, with the line 'model {flaw}'")
 
 
 def put(source: Source, mutant: Mutant, place: Place) -> None:
@@ -140,7 +165,7 @@ def put(source: Source, mutant: Mutant, place: Place) -> None:
     at, slot = found[0], (found[0], False)
     for line in place.lines:
         if line[0] == "+":
-            text = re.sub(r"\bMUTANT\b", f"(hv_mutant == MUTANT_{mutant.name})", line[1:])
+            text = re.sub(r"\bMUTANT\b", f"hv_mutants[MUTANT_{mutant.name}]", line[1:])
             source.added.setdefault(slot, []).append(text)
             continue
         if line[0] == "-" and at in source.removed:
@@ -170,7 +195,7 @@ def check_itself() -> None:
     mutant = Mutant("planted", "vms", "")
     fits = Source(["a", "b"])
     put(fits, mutant, Place("", "", ["-a", "+c(MUTANT)", " b"]))
-    assert fits.text() == "c((hv_mutant == MUTANT_planted))\nb"
+    assert fits.text() == "c(hv_mutants[MUTANT_planted])\nb"
     for source, lines in ((Source(["b"]), ["-a", "+MUTANT"]), (Source(["a", "a"]), ["-a", "+MUTANT"]), (Source(["a"]), ["-a", "+b"]),
                           (fits, ["-a", "+MUTANT"])):
         try:
@@ -184,7 +209,7 @@ def header(mutants: list[Mutant]) -> str:
     return ("/* Made by tests/mutants/mutate.py. */\n"
             "enum hv_mutant { MUTANT_none" + "".join(f", MUTANT_{m.name}" for m in mutants) + " };\n"
             "#define MUTANT_NAMES \"none\"" + "".join(f", \"{m.name}\"" for m in mutants) + "\n"
-            "extern enum hv_mutant hv_mutant; /* tests/sim/mutant.c */\n")
+            "extern _Bool hv_mutants[]; /* tests/sim/mutant.c */\n")
 
 
 def read(path: str) -> str:
@@ -210,11 +235,12 @@ def main() -> int:
     check_itself()
     try:
         mutants = read_all()
+        check_flaws(mutants)
         sources = mutate(args.src, mutants)
         if args.out:
             left = sorted(set(sources) - set(args.files))
             if left:
-                raise Misfit(f"the simulator is not made of {', '.join(left)}: no mutant there would be found")
+                raise Misfit(f"no program with mutants is made of {', '.join(left)}: no mutant there would be found")
             write(os.path.join(args.out, "mutants.h"), header(mutants))
             for name in args.files:
                 write(os.path.join(args.out, name), sources[name].text() if name in sources else read(os.path.join(args.src, name)))

@@ -27,6 +27,7 @@ SHORT_STACKS = {"ASAN_OPTIONS": "malloc_context_size=2"}
 DETERMINISTIC = ("tests/sim/", "tests/unit/test_brain_")
 # tests/sim/seeds has the first hundred.
 SEEDS, SHORT_SEEDS, SEEDS_A_TEST = range(101, 2001), 300, 100
+MUTATED = ("tests/sim/hvsim-mutants", "tests/sim/keeper-mutants")
 
 
 class CatalogError(Exception):
@@ -54,7 +55,7 @@ def builds() -> list[Test]:
             make("unit-tests", SANITIZED, "check", "TESTS=", "CFLAGS=-O0 -g1", f"LDFLAGS={QUICK_LINKER}", short=True),
             make("benchmarks", ORDINARY, "benchmarks", short=True),
             make("faulty", ORDINARY, "tests/integration/vm_backup_faulty"),
-            make("mutants", ORDINARY, "tests/sim/hvsim-mutants"),
+            make("mutants", ORDINARY, *MUTATED),
             make("fuzzers", ORDINARY, "fuzzers"),
             # These wait for the network, mostly.
             Test("build/guests", Pool.PROGRAM, ("tests/lab/guest/build",)),
@@ -102,7 +103,8 @@ def simulator() -> list[Test]:
                   (BUILD_OF[SANITIZED],), SANITIZED, SHORT_STACKS, inputs=(f"{SANITIZED}/tests/sim/hvsim",))
              for first in SEEDS[::SEEDS_A_TEST] for last in [first + SEEDS_A_TEST - 1]]
     mutants = [Test(f"mutants/{path.stem}", Pool.IDLE, ("../tests/mutants/hunt", "--jobs", "1", *names), False,
-                    ("build/mutants",), ORDINARY, inputs=(f"{ORDINARY}/tests/sim/hvsim-mutants", "tests/mutants"))
+                    ("build/mutants",), ORDINARY,
+                    inputs=(*(f"{ORDINARY}/{program}" for program in MUTATED), "tests/mutants", "tests/scenarios"))
                for path in sorted((TOP / "tests/mutants").glob("*.list"))
                for names in [re.findall(r"^mutant (\S+)", path.read_text(), re.M)]]
     days = [Test(f"sim/days-{numbers}", Pool.IDLE, ("tests/sim/hvsim", "run", "--days", "60", "--seeds", numbers), short,
