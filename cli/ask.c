@@ -258,6 +258,14 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", named.subject, r->warning);
 	if (warns_first)
 		lost = protection_lost_warn(cli, response);
+	/* No fence could begin, so there is no operation whose end would say so. */
+	if (command->body_case == HV__COMMAND__BODY_NODE_FENCE && !r->op) {
+		named.done = "to be fenced, but not proven off";
+		if (cli->options.wait)
+			return cli_fail(cli, HV_FAILED, named.look,
+					"%s: %s, and its VMs may still run", named.subject,
+					named.done);
+	}
 	if (cli->options.wait && r->op)
 		rc = cli_wait_op(cli, r->op, &named, &ended);
 	else if (!cli->options.json)

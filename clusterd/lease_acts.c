@@ -15,6 +15,7 @@
 
 #define KEY_BYTES_MAX 4096 /* corosync's limit */
 #define UNHEARD_LEAST_S 15
+#define LOSSY_S 20 /* longer than a burst stays in the window, and than bad-link takes */
 #define REPORT_STALE_US (5 * HV_US_PER_S)
 
 _Static_assert(BOARD_LINKS == NODELIST_LINKS, "each link gets probes");
@@ -268,6 +269,24 @@ static void name_unheard_members(struct clusterd *d)
 	}
 }
 
+/* Of two hosts, or with a bad switch, none can tell that it is the one. */
+static void name_lossy_ways(struct clusterd *d)
+{
+	struct lease_acts *l = &d->lease;
+
+	condition_clear(CONDITION_PACKET_LOSS, NULL);
+	for (size_t i = 0; i < d->list.n_nodes; i++) {
+		const struct nodelist_node *n = &d->list.nodes[i];
+		const struct lease_heard *h =
+		    lease_heard(&l->report.lease, &l->orders.lease, n->id, boot_us());
+
+		if (!h || !h->lossy || h->bad_link || has_bad_link(l))
+			l->lossy_s[i] = 0;
+		else if (++l->lossy_s[i] >= LOSSY_S)
+			condition_set(CONDITION_PACKET_LOSS, n->name, "");
+	}
+}
+
 /* By the listener alone, so that there is one alert. */
 static void name_dead_guests(struct clusterd *d)
 {
@@ -307,6 +326,7 @@ void clusterd_lease_conditions(struct clusterd *d)
 		follow_migration_network(d);
 	name_unheard_members(d);
 	name_dead_guests(d);
+	name_lossy_ways(d);
 	condition_set(CONDITION_BAD_LINK, "", has_bad_link(l) ? "" : NULL);
 }
 

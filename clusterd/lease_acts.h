@@ -19,6 +19,7 @@ struct lease_acts {
 	uint64_t ring_worked_us;
 	bool stays_out;			  /* of the ring, for its bad link */
 	unsigned unheard_s[HV_MAX_NODES]; /* of members, as orders.lease.hosts */
+	unsigned lossy_s[HV_MAX_NODES];	  /* likewise */
 	qb_loop_timer_handle timer;
 };
 

@@ -157,6 +157,7 @@ static void judge_links(struct lease *l, const struct lease_orders *o)
 	for (size_t i = 0; i < o->n_hosts; i++) {
 		const struct lease_peer *peer = &l->peers[i];
 
+		l->report.hosts[i].lossy = is_on_link(l, o, i) && gaps_with(peer) >= BAD_LINK_GAPS;
 		/* The bad host may well miss a peer for some seconds. */
 		if (!is_within(l->report.hosts[i].link_us, o->heard_us + BAD_LINK_SURE_US,
 			       l->report.at_us))

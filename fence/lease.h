@@ -65,6 +65,7 @@ struct lease_report {
 		uint64_t echoed_us; /* when we sent the latest probe that it has echoed */
 		uint64_t link_us;   /* when it was last heard on one of corosync's links */
 		bool uplink_lost, bad_link, guests_known;
+		bool lossy; /* the way to it or from it loses 5 % or more */
 		struct lease_guests guests;
 	} hosts[HV_MAX_NODES];
 };

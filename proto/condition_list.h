@@ -58,6 +58,9 @@
 	X(BAD_LINK, BAD_LINK_CODE, error, none, \
 	  "the host loses packets with all other hosts, and leaves the ring if that stalls them", \
 	  "check its cable, network adapter and switch port; the condition ends after a minute without loss") \
+	X(PACKET_LOSS, "packet-loss", warning, none, \
+	  "packets to or from another host are lost, and no single host is to blame", \
+	  "check the cables and network adapters of both, and the switch") \
 	X(DEAD_APART, "vm-dead-apart", error, none, \
 	  "a VM does not run, and is not started again while its host is apart", \
 	  "bring that host back into the cluster, or run 'hvcluster fence host HOST', which restarts all of its VMs") \

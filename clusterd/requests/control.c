@@ -206,7 +206,8 @@ static enum hv_rc refuse_if_heard(const struct view *v, const char *name, struct
 	if (!n || !n->away_index || !(n->apart.leased || view_hears(v, n->id)))
 		return HV_OK;
 	plan->text = hv_xasprintf(VIEW_STILL_HEARD, n->name);
-	plan->hint = "switch it off first, or: hvcluster fence host HOST";
+	plan->hint = node_is_spared(n) ? "switch it off first, or: hvcluster fence host HOST"
+				       : "switch it off first";
 	return HV_REFUSED;
 }
 

@@ -128,6 +128,7 @@ def lose_packets(drill, where, percent):
     wanted = guarded_guests(drill)
     drill.lab.run("lossy", where, percent)
     time.sleep(2 * LASTS_S)
+    wait_said(drill, "loses packets" if len(drill.lab.hosts) == 5 else "packets to or from another host are lost")
     drill.lab.run("lossy", where, 0)
     wait_recovered(drill, wanted)
 
@@ -232,3 +233,17 @@ def test_a_blocked_port_is_named_and_as_safe_as_no_probes(drill):
     lab.end_service("host3", "corosync")
     wait_until(lambda: len(drill.boots(victim)) == 2, SETTLE, "the guest has booted again")
     wait_recovered(drill, others)
+
+
+@pytest.mark.unprotected
+@pytest.mark.hosts(2)
+def test_a_fence_that_nothing_can_prove_is_no_success(drill):
+    """two hosts without fence devices, and corosync stops on one: 'fence host' ends it, and says that this is no proof"""
+    wanted = guarded_guests(drill)
+    drill.lab.end_service("host2", "corosync")
+    wait_said(drill, "1 of its VMs runs on")
+    drill.must_fence("host2")
+    drill.expected.partial.struck.add(wanted[1])
+    done = drill.cluster.run("fence", "host", "host2", "--yes", "--wait", check=False)
+    assert done.returncode == 1 and "not proven off" in done.stderr
+    wait_until(lambda: len(drill.boots(wanted[1])) == 2, SETTLE, "the guest has booted again")
