@@ -215,6 +215,16 @@ bool file_rename(const char *from, const char *to, unsigned flags)
 	       (sync_folder_of(to) && (strcmp(former, parent) == 0 || sync_folder_of(from)));
 }
 
+int folder_lock(const char *path, bool wait)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || flock(fd, wait ? LOCK_EX : LOCK_EX | LOCK_NB) == 0)
+		return fd;
+	closep(&fd);
+	return -1;
+}
+
 bool sync_path(const char *path)
 {
 	_cleanup_close_ int fd = open(path, O_RDONLY | O_CLOEXEC);

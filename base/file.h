@@ -61,6 +61,9 @@ bool file_replace(const char *path, const void *data, size_t len,
 /* Renames a file or a folder, and syncs both parents. The caller has synced the data. */
 bool file_rename(const char *from, const char *to, unsigned flags);
 
+/* An exclusive flock(2), held until the result is closed. -1: errno, EWOULDBLOCK if it is taken. */
+int folder_lock(const char *path, bool wait);
+
 /* A file or a folder. */
 bool sync_path(const char *path);
 /* After the file was created or deleted. */

@@ -3,7 +3,7 @@
 #ifndef HV_BASE_REMOVE_TREE_H
 #define HV_BASE_REMOVE_TREE_H
 
-/* `path` may also be a file. Symbolic links are not followed. */
+/* `path` may also be a file. Symbolic links are not followed, nor other file systems entered. */
 void remove_tree(const char *path);
 /* The same for each path that a pattern of glob(7) matches. */
 void remove_trees(const char *pattern);

@@ -15,7 +15,6 @@
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
-#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
@@ -39,22 +38,12 @@ static _noreturn_ void fail(const char *what)
 	exit(1);
 }
 
-/* A worker holds the lock of its folder for life. -1: it is taken. */
-static int lock_folder(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) == 0)
-		return fd;
-	close(fd);
-	return -1;
-}
-
+/* A worker holds the lock of its folder for life. */
 static void remove_inherited(void)
 {
 	for (size_t i = 0; i < inherited.gl_pathc; i++) {
 		char *folder = inherited.gl_pathv[i];
-		_cleanup_close_ int lock = *folder ? lock_folder(folder) : -1;
+		_cleanup_close_ int lock = *folder ? folder_lock(folder, false) : -1;
 
 		if (lock < 0)
 			continue;
@@ -97,7 +86,7 @@ static int listen_for_daemon(gid_t group)
 static int run_worker(void *worker)
 {
 	if (fcntl(WORKER_FD, F_SETFD, FD_CLOEXEC) != 0 ||
-	    chdir(((struct worker *)worker)->folder) != 0 || lock_folder(".") < 0)
+	    chdir(((struct worker *)worker)->folder) != 0 || folder_lock(".", false) < 0)
 		return 1;
 	worker_run(WORKER_FD, HV_IPC_NAME, &account);
 	return 0;

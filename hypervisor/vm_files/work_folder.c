@@ -1,23 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/file.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "storage/copy.h"
 
 #include <dirent.h>
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-/* -1: the folder is in use, or gone. */
-static int lock_folder(const char *folder, int flags)
-{
-	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0 || flock(fd, LOCK_EX | flags) == 0)
-		return fd;
-	close(fd);
-	return -1;
-}
 
 /* No other host can clean up after a crash of this one. */
 static void discard_abandoned(void)
@@ -28,7 +16,7 @@ static void discard_abandoned(void)
 		fail_errno("read", WORK_FOLDERS);
 	for (const struct dirent *entry; (entry = readdir(dir));) {
 		_cleanup_free_ char *folder = path_join(WORK_FOLDERS, entry->d_name);
-		int lock = storage_is_vm_folder(folder) ? lock_folder(folder, LOCK_NB) : -1;
+		int lock = storage_is_vm_folder(folder) ? folder_lock(folder, false) : -1;
 
 		if (lock < 0)
 			continue;
@@ -48,7 +36,7 @@ void work_folder_begin(const char *folder, const char *uuid)
 		mkdir(WORK_FOLDERS, 0700);
 		/* A link may lead to folders that VMs have. */
 		if (lstat(WORK_FOLDERS, &st) == 0 && S_ISDIR(st.st_mode))
-			parent = lock_folder(WORK_FOLDERS, 0);
+			parent = folder_lock(WORK_FOLDERS, true);
 		room_advise(WORK_FOLDERS, "name a larger folder with --folder");
 	}
 	if (parent >= 0)
@@ -56,6 +44,6 @@ void work_folder_begin(const char *folder, const char *uuid)
 	folder_begin(folder, uuid);
 	if (parent < 0)
 		return;
-	lock_folder(folder, 0); /* until the program ends */
+	folder_lock(folder, true); /* until the program ends */
 	close(parent);
 }

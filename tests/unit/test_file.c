@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/file.h"
+#include "base/remove_tree.h"
 
 #include <criterion/criterion.h>
 #include <limits.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/resource.h>
 
 static char folder[] = "/tmp/test-file.XXXXXX";
@@ -90,4 +93,31 @@ Test(file, is_always_whole_among_several_writers)
 	for (size_t i = 0; i < ARRAY_SIZE(threads); i++)
 		cr_assert(pthread_join(threads[i], NULL) == 0 && good[i]);
 	expect_only("f", "whole");
+}
+
+Test(file, a_tree_is_removed_without_what_is_mounted_in_it)
+{
+	cr_assert(mkdir("mounted", 0700) == 0 && file_replace("own", "", 0, NULL));
+	if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+	    mount("none", "mounted", "tmpfs", 0, NULL) != 0) {
+		remove_tree(folder);
+		cr_skip_test("no mount namespace");
+	}
+	cr_assert(file_replace("mounted/disk", "", 0, NULL));
+	remove_tree(folder);
+	cr_assert(access("mounted/disk", F_OK) == 0 && access("own", F_OK) != 0);
+	cr_assert_eq(umount("mounted"), 0);
+	remove_tree(folder);
+	cr_assert_neq(access(folder, F_OK), 0);
+}
+
+Test(file, a_folder_has_one_lock_at_a_time)
+{
+	int lock = folder_lock(folder, true);
+
+	cr_assert(lock >= 0 && folder_lock(folder, false) < 0 && errno == EWOULDBLOCK);
+	close(lock);
+	lock = folder_lock(folder, false);
+	cr_assert(lock >= 0 && close(lock) == 0 && rmdir(folder) == 0);
+	cr_assert(folder_lock(folder, true) < 0 && errno == ENOENT);
 }
