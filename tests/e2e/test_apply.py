@@ -177,11 +177,13 @@ def test_a_plan_is_shown_refused_or_finished_after_a_failure(lab, cluster):
     prepare(lab, cluster)
     name = exported(cluster)["cluster"]
     web = {"memory": "32M", "disks": {"vda": "4M", "vdb": "4M"}, "nics": ["br0"], "state": "stopped"}
-    file = {"cluster": name, "vms": {"web": web, **LOST_IMAGE}, "rules": {"home": {"kind": "hosts", "vms": ["web"], "hosts": ["host1"]}}}
-    assert [step["result"] for step in apply(cluster, file, "--dry-run")["steps"]] == ["planned"] * 3 and not cluster.vms()
+    file = {"cluster": name, "vms": {"web": web, **LOST_IMAGE}, "rules": {"home": {"kind": "hosts", "vms": ["web"], "hosts": ["host1"]}},
+            "settings": {"vm_folder": "/srv/vms/new", "survive": 1}}
+    assert [step["result"] for step in apply(cluster, file, "--dry-run")["steps"]] == ["planned"] * 4 and not cluster.vms()
     failed = apply(cluster, file, error="lost.qcow2")
-    assert [step["result"] for step in failed["steps"]] == ["done", "failed", "skipped"] and failed["changed"]
-    del file["vms"]["zero"]
+    assert [step["result"] for step in failed["steps"]] == ["done", "failed", "skipped", "skipped"] and failed["changed"]
+    assert commands(failed)[-1] == "settings set survive=1"     # set earlier, it could refuse the other steps
+    del file["vms"]["zero"], file["settings"]
     assert commands(apply(cluster, file)) == ["rule add home hosts web host1"] and folders(lab) == ["web"]
 
     refused(cluster, "vms:\n  web:\n    vcpus: 2\n    memmory: 1G\n",

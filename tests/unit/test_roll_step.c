@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterd's part in a roll: when the update program is started, and who sees its output. */
+#include "base/file.h"
 #include "clusterd/host_control.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/roll_step.h"
@@ -119,12 +120,11 @@ static void call_once(struct host *h, const struct world *w)
 	    .wake = on_wake, .progress = on_progress, .keeps_quorum = keeps_quorum};
 	char folder[] = "/tmp/test_roll_step.XXXXXX";
 	_cleanup_free_ char *program = hv_xasprintf("%s/host-control", mkdtemp(folder));
-	FILE *f = fopen(program, "we");
+	const char *script = "#!/bin/sh\necho; echo \"$1\"; exit 11\n";
 	struct roll_step *s;
 
-	cr_assert(f && fputs("#!/bin/sh\necho; echo \"$1\"; exit 11\n", f) >= 0);
-	fclose(f);
-	cr_assert(chmod(program, 0700) == 0);
+	cr_assert(
+	    file_replace(program, script, strlen(script), &(struct file_options){.mode = 0700}));
 	host_control_locate(program);
 	h->loop = qb_loop_create();
 	s = roll_step_new(h->loop, roll_current(cluster_roll(w->c))->node, "boot", NULL, &ops, h);
