@@ -89,8 +89,8 @@ bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node,
 	for (size_t i = 0; i < response->storage_list->n_storages; i++) {
 		const Hv__StorageItem *s = response->storage_list->storages[i];
 
-		if (!s->automatic && storage_lies_in(folder, s->place) &&
-		    (!inner || storage_lies_in(s->place, inner->place)))
+		if (!s->automatic &&
+		    innermost_place(folder, &s->place, 1, inner ? inner->place : NULL))
 			inner = s;
 	}
 	if (inner && maker && !storage_kind_has(storage_kind_find(inner->kind), CAN_SHARE) &&
