@@ -325,25 +325,39 @@ static bool is_state(const char *name, enum vm_state one, enum vm_state other)
 	return strcmp(name, vm_state_name(one)) == 0 || strcmp(name, vm_state_name(other)) == 0;
 }
 
+/* The reason of the VM does not tell: the same step may have started it again. */
+static bool reports_guest_shutdown(const struct step *s, const Hv__Event *ev, const struct vm *vm)
+{
+	const struct operation *op;
+
+	if (ev->body_case == HV__EVENT__BODY_VM_OBSERVED)
+		return ev->vm_observed->domain->cause == HV__CAUSE__CAUSE_GUEST_SHUTDOWN &&
+		       cluster_vm(s->c, ev->vm_observed->domain->uuid) == vm;
+	if (ev->body_case != HV__EVENT__BODY_OP_RESULT)
+		return false;
+	op = cluster_op(s->c, ev->op_result->op);
+	return ev->op_result->cause == HV__CAUSE__CAUSE_GUEST_SHUTDOWN && op && vm_of(s, op) == vm;
+}
+
 /* A stop by the cluster goes through the state "stopping". */
-static void add_unasked_stop(const struct step *s, const struct action *a)
+static void add_unasked_stop(const struct step *s, const Hv__Event *ev, const struct action *a)
 {
 	const struct journal_line *j = cluster_journal(s->c, a->op);
 	const struct node *n = cluster_node(s->c, a->node);
-	_cleanup_free_ char *by_guest = NULL;
+	const struct vm *vm;
 	Hv__ActionLine *l;
 	bool own;
 
 	if (!j || !n || !*journal_subject(j->object).vm ||
 	    !is_state(j->from, VM_RUNNING, VM_PAUSED) || !is_state(j->to, VM_STOPPED, VM_PENDING))
 		return;
-	by_guest = why_sentence(WHY(GUEST_STOPPED, .subject = n->name));
-	own = strncmp(j->cause, by_guest, strlen(by_guest)) == 0;
+	vm = cluster_vm_by_name(s->c, journal_subject(j->object).vm);
+	own = reports_guest_shutdown(s, ev, vm);
 	l = add_line(s, j->id, own ? "done" : "switched-off");
 	message_set(&l->action, "vm stop");
 	message_set(&l->user, own ? ACTOR_GUEST : "");
 	message_set(&l->details, j->cause);
-	set_vm(s, l, cluster_vm_by_name(s->c, journal_subject(j->object).vm));
+	set_vm(s, l, vm);
 	message_set(&l->node, n->name);
 }
 
@@ -357,7 +371,7 @@ Hv__ActionLines *action_lines_of(const struct cluster *c, const Hv__Event *ev,
 		if (a->kind == ACTION_REPLY && ev->body_case == HV__EVENT__BODY_COMMAND)
 			add_command(&s, ev->command, a);
 		else if (a->kind == ACTION_JOURNAL)
-			add_unasked_stop(&s, a);
+			add_unasked_stop(&s, ev, a);
 	add_begun(&s);
 	for (const struct action *a = actions->items; a < actions->items + actions->count; a++) {
 		op = a->kind == ACTION_OP_ENDED ? cluster_op(c, a->op) : NULL;

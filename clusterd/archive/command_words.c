@@ -2,6 +2,7 @@
 #include "clusterd/archive/command_words.h"
 
 #include "base/text.h"
+#include "clusterd/requests/exec_words.h"
 #include "proto/ids.h"
 #include "proto/redact.h"
 
@@ -181,15 +182,6 @@ static char *details_of(const ProtobufCMessage *body, const struct command_words
 	return text;
 }
 
-/* "exec: mysql -pSECRET" becomes "exec: mysql". The events have the rest, but not for a year. */
-static void drop_arguments(char *what)
-{
-	char *program = strstr(what, ": ");
-
-	if (program)
-		program[2 + strcspn(program + 2, " ")] = '\0';
-}
-
 /* A joining host repeats its request, and the coordinator sends the others. */
 static bool is_by_hand(const Hv__Command *cmd)
 {
@@ -217,8 +209,9 @@ struct command_words command_words_of(const Hv__Command *cmd)
 		w.vm = text_field(body, "vm");
 	w.node = text_field(body, "node");
 	w.details = details_of(body, &w);
+	/* Arguments may hold a password. The events have them, but not for a year. */
 	if (cmd->body_case == HV__COMMAND__BODY_GUEST_ACCESS)
-		drop_arguments(w.details);
+		exec_words_drop_arguments(w.details);
 	if (!hv_name_valid(w.vm))
 		w.vm = "";
 	if (!hv_name_valid(w.node))

@@ -2,7 +2,7 @@
 #include "clusterd/requests/query_plan.h"
 
 #include "clusterd/requests/carry_scope.h"
-#include "base/utf8.h"
+#include "clusterd/requests/exec_words.h"
 #include "clusterd/requests/image_question.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
@@ -19,8 +19,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-
-#define AUDIT_ARGV_MAX 320 /* leaves room in HV_TEXT_MAX for the user's name */
 
 static void add_target(const struct view *v, const struct node *n, Hv__QueryPlan *plan)
 {
@@ -290,47 +288,10 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 
 /* ---- the audit trail */
 
-/* Printable characters only, and the borders of arguments stay visible. */
-static void put_argument(FILE *out, const char *argument)
-{
-	const char *quote = !*argument || strchr(argument, ' ') ? "'" : "";
-
-	fprintf(out, " %s", quote);
-	for (const uint8_t *p = (const uint8_t *)argument; *p;) {
-		uint32_t c = 0;
-		size_t n = utf8_decode(p, &c);
-
-		if (!n || unicode_is_control(c) || unicode_rearranges(c) || c == '\'' ||
-		    c == '\\') {
-			fprintf(out, "\\x%02x", *p++);
-		} else {
-			fwrite(p, 1, n, out);
-			p += n;
-		}
-	}
-	fputs(quote, out);
-}
-
-static char *describe_exec(const Hv__Query *query)
-{
-	_cleanup_message_ Hv__GuestExec *exec =
-	    message_unpack(&hv__guest_exec__descriptor, query->body);
-	_cleanup_free_ char *words = NULL;
-	size_t len = 0;
-	FILE *out = open_memstream(&words, &len);
-
-	hv_assert(exec && out);
-	for (size_t i = 0; i < exec->n_argv; i++)
-		put_argument(out, exec->argv[i]);
-	fclose(out);
-	return hv_xasprintf("exec%s:%.*s%s", exec->input.len ? " with input" : "", AUDIT_ARGV_MAX,
-			    words, len > AUDIT_ARGV_MAX ? " (truncated)" : "");
-}
-
 static char *describe(const Hv__Query *query)
 {
 	if (query->kind == HV_QUERY_GUEST_EXEC)
-		return describe_exec(query);
+		return exec_words_of(query->body);
 	if (query->kind == HV_QUERY_CONSOLE_WRITE)
 		return hv_xstrdup("console with keyboard");
 	if (query->kind == HV_QUERY_DISPLAY)

@@ -3,7 +3,9 @@
 #include "base/text.h"
 #include "clusterd/archive/action_lines.h"
 #include "clusterd/archive/command_words.h"
+#include "clusterd/requests/exec_words.h"
 #include "proto/control.pb-c.h"
+#include "proto/guest.pb-c.h"
 #include "proto/redact.h"
 #include "tests/unit/archive_box.h"
 #include "tests/unit/brain_world.h"
@@ -118,6 +120,13 @@ Test(actions, the_guest_and_a_crash_are_told_apart)
 	       ": vm stop web1 host2 switched-off | cluster: vm start web1 host2 done");
 }
 
+Test(actions, a_job_may_find_that_the_guest_has_shut_down)
+{
+	vm_pause(w, "web1");
+	result_absent(w, "web1", HV_FAILED, HV__CAUSE__CAUSE_GUEST_SHUTDOWN);
+	expect_of(with_text("vm stop"), "guest: vm stop web1 host2 done");
+}
+
 Test(actions, a_change_tells_its_value_and_a_refusal_its_cause)
 {
 	vm_set(w, "web1", "priority", "5");
@@ -196,6 +205,21 @@ Test(actions, notes_and_the_arguments_of_a_program_stay_out)
 	command(w, &cmd);
 	expect_of(with_text("exec: mysql"), "root: vm access web1 host2 accepted");
 	expect_of(with_text("sesame"), "");
+}
+
+Test(actions, a_program_is_logged_in_the_form_that_each_release_cuts)
+{
+	char *argv[] = {(char *)"mysql", (char *)"-psesame"};
+	Hv__GuestExec exec = HV__GUEST_EXEC__INIT;
+	_cleanup_free_ char *what = NULL;
+	ProtobufCBinaryData packed;
+
+	exec.argv = argv;
+	exec.n_argv = ARRAY_SIZE(argv);
+	packed = message_pack(&exec.base);
+	what = exec_words_of(packed);
+	free(packed.data);
+	cr_assert_str_eq(what, "exec: mysql -psesame");
 }
 
 Test(actions, a_restart_is_one_line)
