@@ -7,6 +7,7 @@
 #include "proto/message.h"
 #include "proto/sieve.h"
 
+#include <jansson.h>
 #include <string.h>
 
 static const char *text_of(const void *item, const char *field)
@@ -57,11 +58,12 @@ static bool of_vm(const void *v, void *item)
 /* The note of `apply` names the VM that this one was cloned from (cli/config/origin.c). */
 static bool has_foreign_origin(const struct view *v, const char *origin)
 {
-	static const char key[] = "\"template\":\"";
-	const char *at = strstr(origin, key), *value = at ? at + strlen(key) : "";
-	_cleanup_free_ char *name = hv_xstrndup(value, strcspn(value, "\""));
+	json_auto_t *note = json_loads(origin, JSON_REJECT_DUPLICATES, NULL);
+	const char *name = json_string_value(json_object_get(note, "template"));
 
-	return vm_named(v, name) && !sight_knows_vm(v, vm_named(v, name));
+	if (!json_is_object(note)) /* it may name any VM */
+		return true;
+	return name && vm_named(v, name) && !sight_knows_vm(v, vm_named(v, name));
 }
 
 static bool of_shown_vm(const void *v, void *item)

@@ -410,6 +410,27 @@ static bool filter(Hv__ControlResponse *r, const char *what)
 	return had;
 }
 
+static bool shows_origin(const char *note)
+{
+	_cleanup_message_ Hv__ControlResponse *r = MESSAGE_NEW(control_response);
+
+	r->body_case = HV__CONTROL_RESPONSE__BODY_VM_SHOW;
+	r->vm_show = MESSAGE_NEW(vm_show_response);
+	r->vm_show->vm = MESSAGE_NEW(vm_info);
+	message_set(&r->vm_show->vm->name, "web1");
+	message_set(&r->vm_show->origin, note);
+	filter(r, note);
+	return *r->vm_show->origin;
+}
+
+Test(grants, a_foreign_template_is_hidden_however_the_note_is_spelled)
+{
+	cr_assert(shows_origin("{\"template\":\"web1\"}") && shows_origin("{\"given\":[]}"));
+	cr_assert(!shows_origin("{\"template\":\"" THEIRS "\"}"));
+	cr_assert(!shows_origin("{\"template\": \"" THEIRS "\"}"));
+	cr_assert(!shows_origin("{\"template\":\"" THEIRS "\","));
+}
+
 Test(grants, the_filter_alone_cleans_an_administrators_answers)
 {
 	unsigned had = 0;
