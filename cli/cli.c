@@ -142,10 +142,8 @@ static enum hv_rc check_args(struct cli *cli, const struct command *c)
 		return cli_fail(cli, HV_USAGE, hint, "'%s' needs %s", title, c->words);
 	if (cli->n_args > c->max_args && c->max_args >= CLI_ARGS_MAX - 1)
 		return cli_fail(cli, HV_USAGE,
-				strcmp(title, "backups job add") ==
-					0 /* a second one would replace the job */
-				    ? "join the VMs with commas, or give --tag"
-				    : "the same command again for the rest",
+				c->too_many_hint ? c->too_many_hint
+						 : "the same command again for the rest",
 				"'%s' takes at most %u words at a time, and has got %zu", title,
 				c->max_args, cli->n_args);
 	if (cli->n_args > c->max_args)

@@ -73,6 +73,8 @@ struct command {
 	/* A row may end with these members, by name. */
 	const ProtobufCMessageDescriptor *answer; /* of --json (schema.h) */
 	const char *keys; /* VM_KEYS, CLUSTER_KEYS, or a device's between commas (keys.h) */
+	/* For more than `max_args` words, if a second command cannot take the rest. */
+	const char *too_many_hint;
 	struct bulk_verb many;
 	struct variant variant;
 	struct request_kind bare; /* is enough without optional words and options */

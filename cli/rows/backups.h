@@ -99,7 +99,8 @@ COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and de
 	"All points also stay if each --keep option is 0. With a --copy-keep option, only these hold for the copies.\n\n"
 	"  hvcluster backups job add nightly --all --exclude scratch --schedule 02:30 --keep-daily 7 --summary always\n"
 	"  hvcluster backups job add hourly --tag db --schedule hourly --keep-hourly 24 --keep-daily 7",
-	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, JOB_OPTIONS), SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add, ANSWER(json_job_changed))
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, JOB_OPTIONS), SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add, ANSWER(json_job_changed),
+	.too_many_hint = "join the VMs with commas, or give --tag")
 COMMAND("backups", "job set", "JOB", "change some settings of a job, and keep the others",
 	"--add and --exclude change single VMs. --tag and --exclude-tag replace the job's tags; they and --copy-to\n"
 	"take 'none'. The first --copy-keep option changes one number of the retention that the copies have had.\n\n"
