@@ -182,7 +182,7 @@ static const struct {
 	{"report failover", "all"},
 	{"report availability", "since until"},
 	{"op list", "all"},
-	{"op history", "before failed host lines search since until user vm"},
+	{"op history", "before failed host lines search since until user vm, action"},
 	{"vm stats", "range"},
 	{"host stats", "range"},
 	{"storage stats", "host range"},

@@ -221,6 +221,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"from a date on, such as 2026-11-05T14:30, or of the last 30m, 2h or 7d"},
 	[OPT_ACTIONS_FAILED] = {"failed", 0, FLAG, FIELD(failed), 0, 0, NULL,
 		"only those that failed, were refused, or switched a guest off"},
+	[OPT_ACTIONS_NAME] = {"action", 0, TEXT, FIELD(action), 0, 0, "TEXT",
+		"only those whose action is exactly TEXT, such as 'vm stop'"},
 	[OPT_ACTIONS_SEARCH] = {"search", 0, TEXT, FIELD(search), 0, 0, "TEXT",
 		"only those with TEXT in their action, VM or details"},
 	[OPT_ACTIONS_BEFORE] = {"before", 0, TEXT, FIELD(before), 0, 0, "TEXT",

@@ -123,6 +123,7 @@ enum option_id {
 	OPT_ACTIONS_USER,
 	OPT_ACTIONS_SINCE,
 	OPT_ACTIONS_FAILED,
+	OPT_ACTIONS_NAME,
 	OPT_ACTIONS_SEARCH,
 	OPT_ACTIONS_BEFORE,
 	OPT_SORT,
@@ -410,7 +411,7 @@ struct options {
 	const char *quota_vms, *quota_vcpus, *quota_memory, *quota_disk, *quota_snapshots;
 	struct option_list templates, images, targets;
 	const char *sort;
-	const char *range, *search, *before;
+	const char *range, *action, *search, *before;
 	bool failed;
 	struct option_list tags, states;
 	const char *notes, *notes_file;

@@ -50,8 +50,8 @@ COMMAND("op", "history", "", "who did what, with its result: one line for each a
 	"Its result is running, done, accepted, unchanged, switched-off, cancelled, failed, refused or unknown. Who stopped web1:\n\n"
 	"  hvcluster op history --vm web1 --search stop",
 	0, 0, OPTIONS(SHOWS, OPT_ACTIONS_VM, OPT_ACTIONS_HOST, OPT_ACTIONS_USER, OPT_ACTIONS_SINCE, OPT_UNTIL_DATE, OPT_ACTIONS_FAILED,
-		      OPT_ACTIONS_SEARCH, OPT_ACTIONS_LINES, OPT_ACTIONS_BEFORE), SENDS_QUERY(ACTIONS), cmd_op_history, ANSWER(json_actions),
-	.by_grant = true)
+		      OPT_ACTIONS_NAME, OPT_ACTIONS_SEARCH, OPT_ACTIONS_LINES, OPT_ACTIONS_BEFORE), SENDS_QUERY(ACTIONS), cmd_op_history,
+	ANSWER(json_actions), .by_grant = true)
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
 	"An operation that has ended is found for a year, in the archives of the hosts.",
 	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show, ANSWER(op_info), .by_grant = true)

@@ -36,7 +36,7 @@ static int newest_first(const void *left, const void *right)
 }
 
 /* Appends the newest `limit` lines of all replies to `all`. Returns their number. */
-static size_t merge(struct cli *cli, const struct host_replies *replies, size_t limit,
+static size_t merge(struct cli *cli, const struct host_replies *replies, size_t limit, bool first,
 		    Hv__ActionLines *all)
 {
 	_cleanup_free_ Hv__ActionLine **lines = NULL;
@@ -47,7 +47,7 @@ static size_t merge(struct cli *cli, const struct host_replies *replies, size_t 
 
 		if (!host)
 			continue;
-		if (!before)
+		if (first)
 			archive_tell_problem(cli, replies->at[i].node, host->problem);
 		lines = hv_xrealloc(lines, count + host->n_lines + 1, sizeof(void *));
 		for (size_t k = 0; k < host->n_lines; k++)
@@ -61,20 +61,37 @@ static size_t merge(struct cli *cli, const struct host_replies *replies, size_t 
 	return all->n_lines - before;
 }
 
-/* Reads one line more than `wanted`, which tells that there are more. */
+static void keep_action(Hv__ActionLines *all, const char *action)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < all->n_lines; i++)
+		if (strcmp(all->lines[i]->action, action) == 0)
+			all->lines[kept++] = all->lines[i];
+		else
+			hv__action_line__free_unpacked(all->lines[i], NULL);
+	all->n_lines = kept;
+}
+
+/* Reads more lines than `wanted` if there are more. */
 static enum hv_rc read_lines(struct cli *cli, Hv__ActionQuery *query, size_t wanted,
 			     Hv__ActionLines *all)
 {
-	while (all->n_lines <= wanted) {
+	query->limit = (uint32_t)MIN(wanted + 1, ACTIONS_PAGE_MAX);
+	for (bool first = true, more = true; more && all->n_lines <= wanted; first = false) {
 		_cleanup_replies_ struct host_replies replies = {0};
-		enum hv_rc rc;
+		enum hv_rc rc = archive_ask(cli, HV_QUERY_ACTIONS, &query->base, first, &replies);
 
-		query->limit = (uint32_t)MIN(wanted + 1 - all->n_lines, ACTIONS_PAGE_MAX);
-		rc = archive_ask(cli, HV_QUERY_ACTIONS, &query->base, !all->n_lines, &replies);
-		if (rc != HV_OK || merge(cli, &replies, query->limit, all) < query->limit)
+		if (rc != HV_OK)
 			return rc;
-		query->before_ms = all->lines[all->n_lines - 1]->wall_ms;
-		query->before_id = all->lines[all->n_lines - 1]->id;
+		more = merge(cli, &replies, query->limit, first, all) == query->limit;
+		if (more) {
+			query->before_ms = all->lines[all->n_lines - 1]->wall_ms;
+			query->before_id = all->lines[all->n_lines - 1]->id;
+			query->limit = ACTIONS_PAGE_MAX;
+		}
+		if (cli->options.action)
+			keep_action(all, cli->options.action);
 	}
 	return HV_OK;
 }
@@ -156,7 +173,8 @@ static enum hv_rc read_filter(struct cli *cli, Hv__ActionQuery *query)
 		message_set(&query->vm, o->vm);
 	message_set(&query->node, o->node ? o->node : "");
 	message_set(&query->user, o->user ? o->user : "");
-	message_set(&query->search, o->search ? o->search : "");
+	/* Hosts have no filter by action, but a search spares them most other lines. */
+	message_set(&query->search, o->search ? o->search : o->action ? o->action : "");
 	query->failed = o->failed;
 	return HV_OK;
 }

@@ -56,10 +56,10 @@ function machineFigures(figures, live) {
 /** @param {string} vm @param {string} range */
 function marksOf(vm, range) {
     /** @type {import("./store.js").Answer<import("./types.js").Actions>[]} */
-    const answers = ["vm st", "vm migrate"].map((search) =>
-        query({ verb: "op history", options: { vm, search, since: RANGES[range].since, lines: MARKS_MAX } }, { everyMs: 60000 }));
+    const answers = MARKED.map((action) =>
+        query({ verb: "op history", options: { vm, action, since: RANGES[range].since, lines: MARKS_MAX } }, { everyMs: 60000 }));
     return answers.flatMap(({ data }) => data?.actions ?? [])
-        .filter(({ action, result }) => MARKED.includes(action) && ["done", "switched-off"].includes(result))
+        .filter(({ result }) => ["done", "switched-off"].includes(result))
         .map(({ wall_ms: wallMs, action, node, target, user }) => {
             const place = target && target !== node ? `from ${node} to ${target}` : `on ${node}`;
             return { wallMs, text: `${action.replace("vm ", "")} ${place}${user && ` by ${user}`}` };

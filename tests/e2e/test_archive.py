@@ -68,6 +68,9 @@ def test_load_and_actions_follow_a_vm_and_outlast_its_host(lab: Lab, cluster: Cl
     assert ("cluster", "fence host", "done") in short(history(cluster, "--host", "host3", "--user", "cluster", "--since", "1h"))
     page = cluster.json("op", "history", "--vm", "shop", "--lines", "4")
     assert page["actions"] + history(cluster, "--vm", "shop", "--before", page["next"]) == lines
+    assert history(cluster, "--action", "vm start") == [lines[2], lines[4]] and not history(cluster, "--action", "vm st")
+    page = cluster.json("op", "history", "--action", "vm start", "--search", "web", "--lines", "1")
+    assert page["actions"] == [lines[2]] and history(cluster, "--action", "vm start", "--before", page["next"]) == [lines[4]]
     cluster.run("vm", "remove", "shop", "--wait")
     wait_until(lambda: "vm remove" in cluster.run("op", "history", "--vm", "shop").stdout, PATIENCE, "a removed VM, by its name")
     for words in (("op", "history", "--since", "x"), ("op", "history", "--before", "7"), ("host", "stats", "host1", "--range", "x")):
