@@ -15,6 +15,7 @@
 #include "cli/stats/archived_op.h"
 #include "cli/steady.h"
 #include "proto/op_text.h"
+#include "proto/phrases.h"
 
 #include <signal.h>
 #include <string.h>
@@ -94,7 +95,7 @@ static enum hv_rc fail_late(struct wait *w, const Hv__OpInfo *op)
 /* An operation's result has no hint, but its text may name a VM to edit. Malloc'ed, or NULL. */
 static char *edit_hint(const char *text)
 {
-	const char *quote = strstr(text, "use 'hvcluster vm edit ");
+	const char *quote = strstr(text, PHRASE_EDIT_VM);
 	const char *begin = quote ? strchr(quote, '\'') + 1 : NULL;
 	const char *end = begin ? strchr(begin, '\'') : NULL;
 

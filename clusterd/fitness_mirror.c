@@ -7,6 +7,7 @@
 #include "clusterd/uplink_mirror.h"
 #include "proto/device_models.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/controller/arm.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
@@ -277,10 +278,9 @@ static bool verdicts_block(const struct cluster *c, const struct node *n, const 
 	return false;
 }
 
-/* The words are those of hypervisor/host/setup.c. */
 static bool forbids_starts(const char *fault)
 {
-	return fault && strstr(fault, "can be started here");
+	return fault && strstr(fault, PHRASE_NO_STARTS);
 }
 
 /* The VM's own obstacle, else that of all VMs on this host; "": none. */

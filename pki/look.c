@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "pki/pki_priv.h"
+#include "proto/phrases.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -225,7 +226,7 @@ static char *ends_soon(const char *path, const char *mend, const char *host, uin
 	if (!end || end > now_s + PKI_EXPIRES_SOON_S)
 		return NULL;
 	return hv_xasprintf(
-	    "%s ends on %s, in %llu days, and migrations then fail: 'hvcluster pki %s "
+	    "%s ends on %s, in %llu days, and " PHRASE_CERTIFICATE_EXPIRES ": 'hvcluster pki %s "
 	    "%s' where the CA is, then 'hvcluster pki install' on %s",
 	    path, when, (unsigned long long)(end > now_s ? (end - now_s) / 86400 : 0), mend, host,
 	    host);

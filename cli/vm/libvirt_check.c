@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/libvirt_check.h"
 
+#include "base/text.h"
 #include "cli/notice.h"
 #include "cli/query.h"
+#include "proto/phrases.h"
 
 #include <string.h>
 
@@ -12,7 +14,7 @@
 static const char *objection_of(const Hv__CanRunAnswer *answer)
 {
 	for (size_t i = 0; i < answer->n_obstacles; i++)
-		if (strncmp(answer->obstacles[i]->text, "libvirt refuses", 15) == 0)
+		if (text_starts(answer->obstacles[i]->text, PHRASE_BAD_DEFINITION))
 			return answer->obstacles[i]->text;
 	return NULL;
 }

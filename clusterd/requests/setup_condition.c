@@ -2,6 +2,7 @@
 #include "clusterd/requests/setup_condition.h"
 
 #include "base/utf8.h"
+#include "proto/phrases.h"
 #include "resource/controller/node_condition.h"
 #include "resource/state/migration_link.h"
 #include "resource/state/setup.h"
@@ -109,8 +110,8 @@ static char *network_fault(const struct node *n)
 {
 	const char *text = n->setup.lacking_networks;
 
-	return said_if(true, node_has_condition(n, "uplink-lost") ? strstr(text, "it lacks network")
-								  : text);
+	return said_if(
+	    true, node_has_condition(n, "uplink-lost") ? strstr(text, PHRASE_LACKS_NETWORK) : text);
 }
 
 static char *own_fault(const struct cluster *c, const struct node *n, enum setup_row row)
@@ -184,7 +185,7 @@ bool setup_condition_next(const struct cluster *c, const struct node *n, struct 
 	hv__condition__init(ret);
 	ret->code = (char *)rows[w->row].code;
 	ret->severity = (char *)rows[w->row].severity;
-	if (w->row == SETUP_ROW_CERTIFICATE && strstr(fault, "migrations then fail"))
+	if (w->row == SETUP_ROW_CERTIFICATE && strstr(fault, PHRASE_CERTIFICATE_EXPIRES))
 		ret->severity = (char *)"warning"; /* pki_ends_soon(): still valid */
 	ret->unprotects = (char *)"none";
 	ret->text = w->words;

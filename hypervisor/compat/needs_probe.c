@@ -4,6 +4,7 @@
 
 #include "base/child.h"
 #include "hypervisor/compat/host_devices.h"
+#include "proto/phrases.h"
 #include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/network/networks.h"
@@ -450,7 +451,7 @@ static char *lack_support(virConnectPtr v, const char *xml)
 	/* An inactive pool has the same code, but is the host's state: lack_pool() reports it. */
 	if (strstr(conn_error(), "storage pool '") && strstr(conn_error(), "is not active"))
 		return NULL;
-	return hv_xasprintf("libvirt refuses the definition: %s", conn_error());
+	return hv_xasprintf(PHRASE_BAD_DEFINITION " the definition: %s", conn_error());
 }
 
 static char *lack(virConnectPtr v, const struct need *n)

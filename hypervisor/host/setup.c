@@ -6,6 +6,7 @@
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/migration/channels.h"
 #include "pki/conf.h"
+#include "proto/phrases.h"
 
 #include <dirent.h>
 #include <limits.h>
@@ -164,11 +165,11 @@ static void say_refused(const struct setup_place *place, const struct hook *hook
 
 	if (S_ISLNK(hook->st.st_mode))
 		SAY(s->hook,
-		    "%s %.99s, so no VM can be started here; %sln -sf %s %.99s; "
+		    "%s %.99s, so no VM " PHRASE_NO_STARTS "; %sln -sf %s %.99s; "
 		    "systemctl restart libvirtd",
 		    refused, hook->program, before, place->hook, hook->path);
 	else
-		SAY(s->hook, "%s %.99s, so no VM can be started here; %scall %s instead in %.99s",
+		SAY(s->hook, "%s %.99s, so no VM " PHRASE_NO_STARTS "; %scall %s instead in %.99s",
 		    refused, hook->program, before, place->hook, hook->path);
 }
 
@@ -282,7 +283,7 @@ static void look_at_lockd(const struct setup_place *place, struct setup_seen *s)
 	if (!listens(place, "/run/libvirt/virtlockd-sock") &&
 	    !listens(place, "/var/run/libvirt/virtlockd-sock"))
 		SAY(s->disk_lock_text,
-		    "virtlockd does not run: nothing can be started here, and "
+		    "virtlockd does not run: nothing " PHRASE_NO_STARTS ", and "
 		    "what runs is not locked; "
 		    "systemctl enable --now virtlockd.socket (Debian 13: package "
 		    "libvirt-daemon-plugin-lockd)");
@@ -297,7 +298,7 @@ static void look_at_sanlock(const struct setup_place *place, struct setup_seen *
 {
 	if (!listens(place, "/run/sanlock/sanlock.sock") &&
 	    !listens(place, "/var/run/sanlock/sanlock.sock"))
-		SAY(s->disk_lock_text, "sanlock does not run: nothing can be started here; "
+		SAY(s->disk_lock_text, "sanlock does not run: nothing " PHRASE_NO_STARTS "; "
 				       "systemctl enable --now wdmd sanlock");
 }
 

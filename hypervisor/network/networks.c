@@ -10,6 +10,7 @@
 #include "hypervisor/tell.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/network_name.h"
+#include "proto/phrases.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -127,10 +128,11 @@ static char *lacking_text(void)
 		first = count++ ? first : keeper.seen->sights[i];
 	}
 	if (count > 1)
-		return hv_xasprintf(
-		    "it lacks network %s (%s), and %zu more: 'hvcluster network list'", first->name,
-		    first->problem, count - 1);
-	return first ? hv_xasprintf("it lacks network %s: %s", first->name, first->problem) : NULL;
+		return hv_xasprintf(PHRASE_LACKS_NETWORK
+				    " %s (%s), and %zu more: 'hvcluster network list'",
+				    first->name, first->problem, count - 1);
+	return first ? hv_xasprintf(PHRASE_LACKS_NETWORK " %s: %s", first->name, first->problem)
+		     : NULL;
 }
 
 static void on_lacking(void *text)

@@ -18,6 +18,7 @@
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
 #include "proto/host_copy.h"
+#include "proto/phrases.h"
 #include "proto/storage_kind.h"
 #include "storage/innermost.h"
 
@@ -121,9 +122,9 @@ static char *way_out_of(const Hv__LackedStorage *lacked, const Hv__KeptFile *dis
 	for (size_t i = 0; i < lacked->n_hosts; i++)
 		if (lacked->hosts[i]->id == disk->host)
 			host = lacked->hosts[i]->name;
-	return hv_xasprintf(
-	    "try again when its host answers (start %s), or use 'hvcluster vm edit %s' to %s", host,
-	    disk->vm, lacked->way_out);
+	return hv_xasprintf("try again when its host answers (start %s), or " PHRASE_EDIT_VM
+			    "%s' to %s",
+			    host, disk->vm, lacked->way_out);
 }
 
 /*
