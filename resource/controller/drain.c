@@ -34,6 +34,7 @@ enum drain_item drain_item(const struct cluster *c, const struct node *n, const 
 			   char **ret_why)
 {
 	hv_node_id target;
+	enum fit fit;
 
 	*ret_why = NULL;
 	if (vm->op || (vm_in_task(vm) && n->hypervisor_ok))
@@ -54,32 +55,13 @@ enum drain_item drain_item(const struct cluster *c, const struct node *n, const 
 		return stuck(ret_why, hv_xstrdup("it is paused, and live migration is off for it"));
 	if (vm_rests(vm))
 		return rests(c, vm, ret_why);
-	switch (placement_pick(c, vm, vm->live_migration, &target)) {
-	case FIT_OK:
+	fit = placement_pick(c, vm, vm->live_migration, &target);
+	if (fit == FIT_OK)
 		return ITEM_READY;
-	case FIT_BUSY:
+	if (fit == FIT_BUSY)
 		return ITEM_MOVING;
-	case FIT_AVOIDED:
-		if (vm->retry_us && !obstacles_hold(vm))
-			return rests(c, vm, ret_why);
-		break;
-	case FIT_HERE:
-	case FIT_OFFLINE:
-	case FIT_DRAINED:
-	case FIT_QUARANTINED:
-	case FIT_NO_LOG:
-	case FIT_BAD_LINK:
-	case FIT_UNFENCED:
-	case FIT_HYPERVISOR:
-	case FIT_STORAGE:
-	case FIT_UNFIT:
-	case FIT_RULE:
-	case FIT_MEMORY:
-	case FIT_CPU:
-	case FIT_NEEDS:
-	case FIT_TURN:
-		break;
-	}
+	if (fit == FIT_AVOIDED && vm->retry_us && !obstacles_hold(vm))
+		return rests(c, vm, ret_why);
 	return stuck(ret_why, placement_why_none(c, vm, vm->live_migration));
 }
 
