@@ -3,6 +3,7 @@
 #include "base/access_token.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/show.h"
 #include "cli/types.h"
 #include "cli/values.h"
 
@@ -126,13 +127,8 @@ enum hv_rc cmd_access_token_list(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_ACCESS_TOKEN_LIST, &response);
 
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, response))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, response, json_of(response_body(response)), false);
-		return HV_OK;
-	}
-	show_stale(cli, response);
 	if (response->access_token_list->n_tokens)
 		show_tokens(cli, response->access_token_list);
 	else

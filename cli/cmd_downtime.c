@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/show.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -76,13 +77,8 @@ enum hv_rc cmd_vm_history(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_VM_HISTORY, &response);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, response))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, response, json_of(response_body(response)), false);
-		return HV_OK;
-	}
-	show_stale(cli, response);
 	show_history(&cli->out, response->vm_history);
 	return HV_OK;
 }
@@ -198,13 +194,8 @@ enum hv_rc cmd_report_availability(struct cli *cli)
 	}
 	if (rc == HV_OK)
 		rc = ask_availability(cli, &query, &response);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, response))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, response, json_of(response_body(response)), false);
-		return HV_OK;
-	}
-	show_stale(cli, response);
 	show_availability(&cli->out, response->availability);
 	return HV_OK;
 }

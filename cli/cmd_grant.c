@@ -4,6 +4,7 @@
 #include "cli/commands.h"
 #include "cli/format.h"
 #include "cli/permitted.h"
+#include "cli/show.h"
 #include "cli/types.h"
 #include "proto/message.h"
 
@@ -133,11 +134,7 @@ enum hv_rc cmd_access_explain(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	add_allowed(r->access_explain);
-	if (cli->options.json) {
-		json_show(cli, r, json_of(response_body(r)), false);
-	} else {
-		show_stale(cli, r);
+	if (show_begin(cli, r))
 		show_explanation(&cli->out, r->access_explain);
-	}
 	return HV_OK;
 }

@@ -10,6 +10,7 @@
 #include "cli/commands.h"
 #include "cli/format.h"
 #include "cli/path_word.h"
+#include "cli/show.h"
 #include "cli/topics.h"
 
 #include <jansson.h>
@@ -387,13 +388,8 @@ enum hv_rc cmd_list(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = cli_keep_shown(cli, response);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, response))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, response, json_of(body_of(response)), false);
-		return HV_OK;
-	}
-	show_stale(cli, response);
 	if (response->body_case == HV__CONTROL_RESPONSE__BODY_SETTINGS &&
 	    response->settings->n_settings > 1)
 		show_settings(cli, response->settings);

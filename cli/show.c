@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The tables that several commands show, and the words for operations. */
+#include "cli/show.h"
+
 #include "cli/backups/status.h"
-#include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/replica/status.h"
@@ -389,4 +390,24 @@ void show_devices(struct cli *cli, Hv__FenceDeviceInfo *const *devices, size_t n
 		table_cell(&t, DIM, "%s", options);
 	}
 	table_print(&t, &cli->out);
+}
+
+bool show_begin(struct cli *cli, const Hv__ControlResponse *response)
+{
+	if (cli->options.json)
+		json_show(cli, response, json_of(response_body(response)), false);
+	else
+		show_stale(cli, response);
+	return !cli->options.json;
+}
+
+bool show_counts(const struct out *o, const char *before, const struct shown_count *rows, size_t n)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < n; i++) {
+		out_count(o, rows[i].count, rows[i].colour, rows[i].what, &before);
+		any = any || rows[i].count;
+	}
+	return any;
 }

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/backups/lookup.h"
 #include "cli/format.h"
+#include "cli/show.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -142,13 +143,8 @@ enum hv_rc cmd_backups_jobs(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = cli_keep_shown(cli, r);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, r))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, r, json_of(response_body(r)), false);
-		return HV_OK;
-	}
-	show_stale(cli, r);
 	table_init(&t, 0, "JOB|TARGET|SCHEDULE|KEEPS|VERIFIES|TEST BOOT|SUMMARY|LAST|NEXT|NOW|VMS");
 	for (size_t i = 0; i < r->backup_jobs->n_jobs; i++)
 		job_row(&t, r->backup_jobs->jobs[i]);

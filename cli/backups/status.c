@@ -4,6 +4,7 @@
 #include "base/size.h"
 #include "cli/backups/usage.h"
 #include "cli/format.h"
+#include "cli/show.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -38,28 +39,35 @@ void backups_cell(struct table *t, const Hv__VmInfo *vm)
 		table_cell(t, colour_of(vm->backup), "%s", vm->backup);
 }
 
+static bool show_states(const struct out *o, const Hv__BackupSummary *s)
+{
+	const struct shown_count results[] = {
+	    {s->ok, GREEN, "ok"},
+	    {s->overdue, RED, "overdue"},
+	    {s->failed, RED, "failed"},
+	    {s->damaged, RED, "damaged"},
+	    {s->warning, YELLOW, "with a warning"},
+	    {s->test_failed, RED, "with a failed test boot"},
+	    {s->never, YELLOW, "not made yet"},
+	    {s->copies_overdue, RED, "with an overdue copy"},
+	    {s->copies_failed, RED, "with a failed copy"},
+	};
+	const struct shown_count others[] = {
+	    {s->uncovered, YELLOW, "in no job"},
+	    {s->running, PLAIN, "running"},
+	    {s->queued, PLAIN, "waiting"},
+	};
+	bool any = show_counts(o, " ", results, ARRAY_SIZE(results));
+
+	return show_counts(o, any ? "; " : " ", others, ARRAY_SIZE(others)) || any;
+}
+
 void backups_show_summary(const struct out *o, const Hv__BackupSummary *s)
 {
-	const char *between = " ";
-
 	if (!s)
 		return;
 	out_text(o, PLAIN, "backups of VMs:");
-	out_count(o, s->ok, GREEN, "ok", &between);
-	out_count(o, s->overdue, RED, "overdue", &between);
-	out_count(o, s->failed, RED, "failed", &between);
-	out_count(o, s->damaged, RED, "damaged", &between);
-	out_count(o, s->warning, YELLOW, "with a warning", &between);
-	out_count(o, s->test_failed, RED, "with a failed test boot", &between);
-	out_count(o, s->never, YELLOW, "not made yet", &between);
-	out_count(o, s->copies_overdue, RED, "with an overdue copy", &between);
-	out_count(o, s->copies_failed, RED, "with a failed copy", &between);
-	if (*between == ',')
-		between = "; ";
-	out_count(o, s->uncovered, YELLOW, "in no job", &between);
-	out_count(o, s->running, PLAIN, "running", &between);
-	out_count(o, s->queued, PLAIN, "waiting", &between);
-	out_text(o, PLAIN, *between == ' ' ? " none\n" : "\n");
+	out_text(o, PLAIN, show_states(o, s) ? "\n" : " none\n");
 }
 
 /* "read on host2, 45 % (operation 7)"; "" if nothing goes on. The caller frees. */
@@ -233,13 +241,8 @@ enum hv_rc cmd_backups_status(struct cli *cli)
 		rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &r);
 	if (rc == HV_OK && !cli->options.json)
 		rc = lookup_targets(cli, &l);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, r) || !l.targets)
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, r, json_of(response_body(r)), false);
-		return HV_OK;
-	}
-	show_stale(cli, r);
 	if (!l.targets->backup_targets->n_targets) {
 		out_printf(
 		    &cli->out, PLAIN,

@@ -8,6 +8,7 @@
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/show.h"
 #include "cli/storages.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
@@ -68,13 +69,8 @@ enum hv_rc cmd_backups_targets(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = cli_keep_shown(cli, l.targets);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, l.targets))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, l.targets, json_of(response_body(l.targets)), false);
-		return HV_OK;
-	}
-	show_stale(cli, l.targets);
 	show_targets(cli, l.targets->backup_targets);
 	backups_show_configuration_problems(&cli->out, l.targets->backup_targets);
 	safety_show_states(&cli->out, l.targets->backup_targets);

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/show.h"
 
 #define GROUPS_SHOWN 5
 
@@ -45,13 +46,8 @@ enum hv_rc cmd_access_login_list(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_ACCESS_LOGIN_LIST, &response);
 
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, response))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, response, json_of(response_body(response)), false);
-		return HV_OK;
-	}
-	show_stale(cli, response);
 	if (response->access_login_list->n_logins)
 		show_logins(cli, response->access_login_list);
 	else

@@ -4,6 +4,7 @@
 
 #include "base/size.h"
 #include "cli/replica/replicas.h"
+#include "cli/show.h"
 #include "resource/controller/replica/stranger.h"
 #include "setup/address.h"
 #include "setup/site/dial.h"
@@ -117,13 +118,8 @@ enum hv_rc cmd_site_list(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = cli_keep_shown(cli, r);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, r))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, r, json_of(response_body(r)), false);
-		return HV_OK;
-	}
-	show_stale(cli, r);
 	if (!r->site_list->n_sites) {
 		out_text(&cli->out, PLAIN, "No other site is paired: 'hvcluster site token'.\n");
 		return HV_OK;

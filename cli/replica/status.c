@@ -4,6 +4,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/format.h"
 #include "cli/replica/replicas.h"
+#include "cli/show.h"
 #include "cli/show_protection.h"
 #include "cli/stats/figures.h"
 #include "proto/host_copy.h"
@@ -40,23 +41,30 @@ void replica_cell(struct table *t, const Hv__VmInfo *vm)
 		table_cell(t, colour, "%s, %s", role, vm->replica);
 }
 
+static bool show_states(const struct out *o, const Hv__ReplicaSummary *s)
+{
+	const struct shown_count states[] = {
+	    {s->ok, GREEN, "ok"},
+	    {s->behind, RED, "behind"},
+	    {s->first_copy, YELLOW, "in their first copy"},
+	    {s->paused, YELLOW, "paused"},
+	    {s->refused, RED, "refused"},
+	    {s->ended, RED, "ended"},
+	    {s->waiting, RED, "waiting for the other site"},
+	    {s->decide, RED, "waiting for your decision"},
+	};
+
+	return show_counts(o, " ", states, ARRAY_SIZE(states));
+}
+
 void replica_show_summary(const struct out *o, const Hv__ReplicaSummary *s)
 {
-	const char *between = " ";
 	char age[FORMAT_LEN];
 
 	if (!s)
 		return;
 	out_text(o, PLAIN, "replicas:");
-	out_count(o, s->ok, GREEN, "ok", &between);
-	out_count(o, s->behind, RED, "behind", &between);
-	out_count(o, s->first_copy, YELLOW, "in their first copy", &between);
-	out_count(o, s->paused, YELLOW, "paused", &between);
-	out_count(o, s->refused, RED, "refused", &between);
-	out_count(o, s->ended, RED, "ended", &between);
-	out_count(o, s->waiting, RED, "waiting for the other site", &between);
-	out_count(o, s->decide, RED, "waiting for your decision", &between);
-	if (*between == ' ')
+	if (!show_states(o, s))
 		out_text(o, PLAIN, " none");
 	else
 		out_printf(o, PLAIN, " (%u sent, %u kept here)", s->sources, s->copies);
@@ -207,13 +215,8 @@ enum hv_rc cmd_replica_list(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	enum hv_rc rc = replicas_ask(cli, cli->args[0], &r);
 
-	if (rc != HV_OK)
+	if (rc != HV_OK || !show_begin(cli, r))
 		return rc;
-	if (cli->options.json) {
-		json_show(cli, r, json_of(response_body(r)), false);
-		return HV_OK;
-	}
-	show_stale(cli, r);
 	if (cli->args[0]) {
 		out_printf(&cli->out, BOLD, "Replica of %s\n", cli->args[0]);
 		show_details(&cli->out, r->replica_list->vms[0]);

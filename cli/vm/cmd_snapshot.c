@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands `vm snapshot-*`. */
 #include "cli/format.h"
+#include "cli/show.h"
 #include "cli/vm/task.h"
 #include "proto/snapshot.pb-c.h"
 
@@ -124,11 +125,7 @@ enum hv_rc cmd_vm_snapshot_list(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, &response);
 
-	if (rc == HV_OK && cli->options.json) {
-		json_show(cli, response, json_of(response_body(response)), false);
-	} else if (rc == HV_OK) {
-		show_stale(cli, response);
+	if (rc == HV_OK && show_begin(cli, response))
 		show_tree(&cli->out, cli->args[0], response->vm_snapshots);
-	}
 	return rc;
 }
