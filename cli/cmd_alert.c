@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `alert show`, and `alert test`, which raises a test alert and waits for each result. */
-#include "base/clock.h"
-#include "cli/cli.h"
+#include "cli/await.h"
 #include "cli/notice.h"
-#include "cli/steady.h"
 
 #include <string.h>
-#include <unistd.h>
 
-#define WAIT_US (70 * HV_US_PER_S) /* two calls that run into their timeout */
-#define POLL_US (100 * HV_US_PER_MS)
+#define WAIT_MS 70000 /* two calls that run into their timeout */
 
 enum outcome { WAITING, DELIVERED, FAILED, NOT_TESTED };
 
@@ -37,9 +33,11 @@ static enum outcome outcome_of(const struct test *t, const Hv__AlertListResponse
 static const Hv__AlertProgramInfo *
 find_outcome(const struct test *t, const Hv__AlertListResponse *now, enum outcome outcome)
 {
-	for (size_t i = 0; i < now->n_programs; i++)
+	for (size_t i = 0; i < now->n_programs; i++) {
+		hv_assert(now->programs[i]);
 		if (outcome_of(t, now, now->programs[i]) == outcome)
 			return now->programs[i];
+	}
 	return NULL;
 }
 
@@ -88,23 +86,20 @@ static enum hv_rc report(struct cli *cli, const struct test *t, const Hv__Contro
 
 static enum hv_rc await_results(struct cli *cli, struct test *t)
 {
+	_cleanup_await_ struct await a = {
+	    .cli = cli, .what = "the test alert", .hint = "hvcluster status", .limit_ms = WAIT_MS};
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__AlertListRequest query = HV__ALERT_LIST_REQUEST__INIT;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_ALERT_LIST;
 	request.alert_list = &query;
-	for (uint64_t until_us = mono_us() + WAIT_US;; usleep(POLL_US)) {
-		_cleanup_response_ Hv__ControlResponse *now = NULL;
-		enum hv_rc rc = steady_look(cli, &request, HV__CONTROL_RESPONSE__BODY_ALERT_LIST,
-					    "the test alert", until_us / HV_US_PER_MS, &now);
-
-		if (rc != HV_OK)
-			return rc;
+	while (cli_await(&a, &request)) {
 		if (!t->id)
-			t->id = now->alert_list->last_id;
-		if (!find_outcome(t, now->alert_list, WAITING) || mono_us() >= until_us)
-			return report(cli, t, now);
+			t->id = a.answer->alert_list->last_id;
+		if (!find_outcome(t, a.answer->alert_list, WAITING))
+			break;
 	}
+	return a.answer ? report(cli, t, a.answer) : await_fail_look(&a);
 }
 
 /* During an upgrade the cluster ignores the name. */

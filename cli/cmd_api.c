@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/subnet.h"
 #include "base/text.h"
+#include "cli/await.h"
 #include "cli/notice.h"
 #include "cli/values.h"
 #include "pki/api.h"
@@ -12,10 +13,7 @@
 #include "proto/message.h"
 #include "setup/api/probe.h"
 
-#include <unistd.h>
-
 #define WAIT_MS 25000 /* a host reports a fault after 8 s, and its end after 10 s */
-#define POLL_US 300000
 
 /* ---- the request */
 
@@ -148,7 +146,7 @@ static char *probe(const Hv__ApiSettings *s, const char *address)
 	return fits == !*s->certificate_file ? NULL : hv_xstrdup("it shows another certificate");
 }
 
-struct progress {
+struct probing {
 	bool answered[HV_MAX_NODES]; /* by the place in the list of hosts */
 	char *address_fault;
 	bool last_try;
@@ -171,7 +169,7 @@ static bool look_at_host(const Hv__ApiSettings *s, Hv__ApiHost *h, bool *answere
 	return *answered && h->serves;
 }
 
-static bool look(Hv__ApiResponse *api, struct progress *p)
+static bool look(Hv__ApiResponse *api, struct probing *p)
 {
 	_cleanup_free_ char *ip = api_shared_ip(api->settings);
 	bool done = true;
@@ -188,24 +186,27 @@ static bool look(Hv__ApiResponse *api, struct progress *p)
 
 static enum hv_rc await_hosts(struct cli *cli, Hv__ControlResponse **ret)
 {
-	uint64_t until_ms = mono_ms() + WAIT_MS;
-	struct progress p = {0};
-	enum hv_rc rc;
+	_cleanup_await_ struct await a = {.cli = cli,
+					  .what = "the change is made, but the hosts",
+					  .hint = "hvcluster api show",
+					  .takes_stale = true};
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__ApiRequest query = HV__API_REQUEST__INIT;
+	struct probing p = {0};
+	bool done = false;
 
-	for (;; usleep(POLL_US)) {
-		p.last_try = mono_ms() >= until_ms;
-		rc = api_ask(cli, ret);
-		if (rc != HV_OK || !(*ret)->api->settings->enabled || look((*ret)->api, &p) ||
-		    p.last_try)
-			break;
-		response_freep(ret);
-		*ret = NULL;
+	request.body_case = HV__CONTROL_REQUEST__BODY_API;
+	request.api = &query;
+	while (!done && cli_await(&a, &request)) {
+		p.last_try = mono_ms() - a.began_ms >= WAIT_MS;
+		done = !a.answer->api->settings->enabled || look(a.answer->api, &p) || p.last_try;
 	}
-	if (rc == HV_OK && p.address_fault)
+	if (done && p.address_fault)
 		cli_notice(cli, NOTICE_NOT_LISTENING, "the cluster's address does not answer: %s",
 			   p.address_fault);
 	free(p.address_fault);
-	return rc;
+	*ret = steal_ptr(a.answer);
+	return done ? HV_OK : await_fail_look(&a);
 }
 
 static enum hv_rc judge_hosts(struct cli *cli, const Hv__ApiResponse *api)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/await.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/notice.h"
-#include "cli/steady.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -68,12 +68,10 @@ static void show_lines(struct cli *cli, const Hv__ControlResponse *response)
 
 static enum hv_rc follow(struct cli *cli, const struct filter *f, uint64_t next)
 {
-	_cleanup_(steady_end) struct steady steady;
+	_cleanup_await_ struct await a = {.cli = cli, .takes_stale = true, .takes_refusals = true};
 
-	steady_begin(&steady, NULL, NULL);
-	steady.takes_stale = true;
 	for (;;) {
-		_cleanup_response_ Hv__ControlResponse *response = NULL;
+		Hv__ControlResponse *response;
 		Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 		Hv__EventsRequest events = HV__EVENTS_REQUEST__INIT;
 
@@ -81,9 +79,10 @@ static enum hv_rc follow(struct cli *cli, const struct filter *f, uint64_t next)
 		events.wait_ms = FOLLOW_MS;
 		request.body_case = HV__CONTROL_REQUEST__BODY_EVENTS;
 		request.events = &events;
-		if (steady_ask(&steady, cli, &request, FOLLOW_MS, &response) != STEADY_ANSWERED)
-			return cli_fail(cli, steady.rc, "hvcluster status",
-					"the events end here: %s", steady.why);
+		if (!await_look(&a, &request, FOLLOW_MS))
+			return cli_fail(cli, a.rc, "hvcluster status", "the events end here: %s",
+					a.why);
+		response = a.answer;
 		if (response->rc != HV_OK ||
 		    response->body_case != HV__CONTROL_RESPONSE__BODY_EVENTS)
 			return cli_fail(cli, response->rc ? (enum hv_rc)response->rc : HV_PROTOCOL,

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cli/notice.h"
+#include "cli/pause.h"
 #include "cli/query.h"
 #include "cli/stored.h"
 #include "proto/message.h"
@@ -11,12 +12,11 @@
 #include "resource/state/network.h"
 
 #include <jansson.h>
-#include <unistd.h>
 
 #define HELP "hvcluster help network add"
 #define ALL_NETWORKS "hvcluster network list"
 #define NEWS_TRIES 10 /* a host hears of a network a moment after the one that has answered */
-#define NEWS_PAUSE_US 200000
+#define NEWS_PAUSE_MS 200
 
 /* ---- network add */
 
@@ -150,7 +150,8 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 		return;
 	net = response->network_list->networks[0];
 	for (int i = 0; i < NEWS_TRIES && has_not_heard(net); i++) {
-		usleep(i ? NEWS_PAUSE_US : 0);
+		if (i)
+			pause_within(NEWS_PAUSE_MS, 0);
 		networks_ask_hosts(cli, response->network_list);
 	}
 	for (size_t i = 0; i < net->n_hosts; i++) {

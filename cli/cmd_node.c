@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "base/clock.h"
 #include "base/plural.h"
-#include "cli/cli.h"
+#include "cli/await.h"
 #include "cli/format.h"
 #include "cli/host_facts.h"
 #include "cli/notice.h"
 #include "cli/stats/section.h"
-#include "cli/steady.h"
 #include "cli/vm/move_plan.h"
 
 #include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
-#include <unistd.h>
-
-#define RETURN_POLL_US 250000
 
 static void show_node(struct cli *cli, const Hv__NodeShowResponse *r)
 {
@@ -120,39 +115,26 @@ static void show_returned(struct cli *cli, const Hv__NodeShowResponse *r, bool w
 /* The way back has no operation of its own: each VM moves when its turn has come. */
 static enum hv_rc wait_for_return(struct cli *cli)
 {
-	uint64_t began_ms = mono_ms(), limit_ms = (uint64_t)cli->options.timeout_s * 1000;
-	uint32_t told = 0;
+	_cleanup_await_ struct await a = {
+	    .cli = cli, .what = "the host is resumed, but its VMs", .hint = "hvcluster op list"};
+	uint32_t left = 0;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__NodeShowRequest query = HV__NODE_SHOW_REQUEST__INIT;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_NODE_SHOW;
 	request.node_show = &query;
 	query.name = (char *)cli->args[0];
-	for (;; usleep(RETURN_POLL_US)) {
-		_cleanup_response_ Hv__ControlResponse *response = NULL;
-		enum hv_rc rc = steady_look(cli, &request, HV__CONTROL_RESPONSE__BODY_NODE_SHOW,
-					    "the host is resumed, but its VMs",
-					    limit_ms ? began_ms + limit_ms : 0, &response);
-		uint32_t left = rc == HV_OK ? response->node_show->returning : 0;
-
-		if (rc != HV_OK)
-			return rc;
-		if (!left) {
-			show_returned(cli, response->node_show, told != 0);
+	while (cli_await(&a, &request)) {
+		if (!a.answer->node_show->returning) {
+			show_returned(cli, a.answer->node_show, left != 0);
 			return HV_OK;
 		}
-		if (limit_ms && mono_ms() - began_ms >= limit_ms)
-			return cli_fail(
-			    cli, HV_TIMEOUT, "hvcluster op list",
-			    "host %s: resumed, but after %u s %u of its VMs are still on "
-			    "their way back",
-			    cli->args[0], cli->options.timeout_s, left);
-		if (left != told && !cli->options.json)
-			out_printf(&cli->out, PLAIN, "host %s: %u VM%s on the way back\n",
-				   cli->args[0], left, plural(left));
-		fflush(cli->out.file);
-		told = left;
+		left = a.answer->node_show->returning;
+		await_step(&a, "host %s: %u VM%s on the way back", query.name, left, plural(left));
 	}
+	return await_fail(
+	    &a, "host %s: resumed, but after %u s %u of its VMs are still on their way back",
+	    query.name, cli->options.timeout_s, left);
 }
 
 enum hv_rc cmd_node_resume(struct cli *cli)

@@ -2,15 +2,12 @@
 /* Rolls: begin, continue and cancel one, and show or follow it. */
 #include "cli/cmd_roll.h"
 
-#include "base/clock.h"
+#include "cli/await.h"
 #include "cli/confirm.h"
-#include "cli/steady.h"
 #include "cli/values.h"
 
 #include <string.h>
-#include <time.h>
 
-#define LOOK_NS 250000000L
 #define LOOK "hvcluster roll status"
 
 static bool is_running(const Hv__RollResponse *r)
@@ -120,56 +117,6 @@ static void show_roll(const struct out *o, const Hv__RollResponse *r)
 
 /* ---- following */
 
-static void show_step(struct cli *cli, const Hv__RollResponse *r, char **last)
-{
-	if (cli->options.json || strcmp(r->phase, "checking") == 0 ||
-	    (*last && strcmp(*last, r->text) == 0))
-		return;
-	out_printf(&cli->out, PLAIN, "[%u/%zu] %s\n", r->done + 1, r->n_hosts, r->text);
-	fflush(cli->out.file);
-	free(*last);
-	*last = hv_xstrdup(r->text);
-}
-
-/* Asks until the roll has ended; without --wait until all hosts are checked. */
-static enum hv_rc follow(struct cli *cli, struct steady *s, Hv__ControlResponse **ret)
-{
-	_cleanup_free_ char *last = NULL;
-
-	for (;;) {
-		_cleanup_response_ Hv__ControlResponse *response = NULL;
-		Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-		Hv__RollRequest roll = HV__ROLL_REQUEST__INIT;
-		enum steady_result result;
-		enum hv_rc rc;
-
-		request.body_case = HV__CONTROL_REQUEST__BODY_ROLL;
-		request.roll = &roll;
-		result = steady_ask(s, cli, &request, 0, &response);
-		if (result == STEADY_AWAY)
-			return cli_fail(cli, s->rc, LOOK " --wait",
-					"the roll goes on, but cannot be followed here: %s",
-					s->why);
-		if (result == STEADY_LATE)
-			break;
-		rc = cli_check_answer(cli, CLIENT_ANSWERED, response,
-				      HV__CONTROL_RESPONSE__BODY_ROLL);
-		if (rc != HV_OK)
-			return rc;
-		if (!is_running(response->roll) ||
-		    (!cli->options.wait && strcmp(response->roll->phase, "checking") != 0)) {
-			*ret = steal_ptr(response);
-			return HV_OK;
-		}
-		show_step(cli, response->roll, &last);
-		if (s->deadline_ms && mono_ms() >= s->deadline_ms)
-			break;
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-	}
-	return cli_fail(cli, HV_TIMEOUT, LOOK " --wait",
-			"the roll has not ended after %u s, and goes on", cli->options.timeout_s);
-}
-
 /* A dry run or a drill that finds faults has its result, which is shown as any other. */
 static enum hv_rc conclude(struct cli *cli, const Hv__ControlResponse *response, bool cancelling)
 {
@@ -191,18 +138,27 @@ static enum hv_rc conclude(struct cli *cli, const Hv__ControlResponse *response,
 	return rc;
 }
 
+/* Asks until the roll has ended; without --wait until all hosts are checked. */
 static enum hv_rc follow_and_conclude(struct cli *cli, bool cancelling)
 {
-	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	struct steady s;
-	enum hv_rc rc;
+	_cleanup_await_ struct await a = {
+	    .cli = cli, .what = "the roll goes on, but", .hint = LOOK " --wait"};
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__RollRequest roll = HV__ROLL_REQUEST__INIT;
 
-	steady_begin(&s, NULL, NULL);
-	if (cli->options.timeout_s)
-		s.deadline_ms = mono_ms() + (uint64_t)cli->options.timeout_s * 1000;
-	rc = follow(cli, &s, &response);
-	steady_end(&s);
-	return response ? conclude(cli, response, cancelling) : rc;
+	request.body_case = HV__CONTROL_REQUEST__BODY_ROLL;
+	request.roll = &roll;
+	while (cli_await(&a, &request)) {
+		const Hv__RollResponse *r = a.answer->roll;
+		bool checked = strcmp(r->phase, "checking") != 0;
+
+		if (!is_running(r) || (checked && !cli->options.wait))
+			return conclude(cli, a.answer, cancelling);
+		if (checked)
+			await_step(&a, "[%u/%zu] %s", r->done + 1, r->n_hosts, r->text);
+	}
+	return await_fail(&a, "the roll has not ended after %u s, and goes on",
+			  cli->options.timeout_s);
 }
 
 enum hv_rc roll_send_and_follow(struct cli *cli, Hv__Command *command)

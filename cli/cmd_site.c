@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The shutdown of all hosts, and the start after it. */
-#include "base/clock.h"
-#include "cli/cli.h"
+#include "cli/await.h"
 #include "cli/confirm.h"
 #include "cli/notice.h"
-#include "cli/steady.h"
 #include "cli/vm/bulk.h"
 
 #include <jansson.h>
 #include <string.h>
-#include <time.h>
 
-#define LOOK_NS 300000000
 #define LOOK "hvcluster vm list"
 
 enum hv_rc loss_of_site(struct cli *cli, struct loss *loss)
@@ -102,29 +98,21 @@ static bool starts_are_due(const Hv__StatusResponse *s)
 /* The startup is no operation: the VMs start by the usual rules. `ret` is the last status. */
 static enum hv_rc wait_for_starts(struct cli *cli, Hv__ControlResponse **ret)
 {
-	uint64_t until_ms = mono_ms() + (uint64_t)cli->options.timeout_s * 1000;
+	_cleanup_await_ struct await a = {
+	    .cli = cli, .what = "the site is up, but its VMs", .hint = LOOK};
 	uint32_t down;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_STATUS;
 	request.status = &query;
-	for (;;) {
-		enum hv_rc rc = steady_look(cli, &request, HV__CONTROL_RESPONSE__BODY_STATUS,
-					    "the site is up, but its VMs",
-					    cli->options.timeout_s ? until_ms : 0, ret);
-
-		if (rc != HV_OK)
-			return rc;
-		if (!starts_are_due((*ret)->status))
-			break;
-		if (cli->options.timeout_s && mono_ms() >= until_ms)
-			return cli_fail(cli, HV_TIMEOUT, LOOK,
-					"the site is up, and VMs are still starting after %u s",
-					cli->options.timeout_s);
-		hv__control_response__free_unpacked(steal_ptr(*ret), NULL);
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-	}
+	do {
+		if (!cli_await(&a, &request))
+			return await_fail(&a,
+					  "the site is up, and VMs are still starting after %u s",
+					  cli->options.timeout_s);
+	} while (starts_are_due(a.answer->status));
+	*ret = steal_ptr(a.answer);
 	down = vms_in((*ret)->status, "failed") + vms_in((*ret)->status, "blocked") +
 	       vms_in((*ret)->status, "recovering") + vms_in((*ret)->status, "frozen");
 	return down ? cli_fail(cli, HV_FAILED, LOOK, "the site is up, but %u VM%s could not start",
@@ -145,7 +133,7 @@ static enum hv_rc start_and_wait(struct cli *cli, Hv__Command *command,
 		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", words->subject,
 			   accepted->command->warning);
 	rc = wait_for_starts(cli, &last);
-	if (rc != HV_OK)
+	if (rc != HV_OK || !last)
 		return rc;
 	running = vms_in(last->status, "running");
 	if (cli->options.json)

@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Upgrades: how far they are, the restart of a host's clusterd as the new release, and the end. */
 #include "base/child.h"
-#include "base/clock.h"
 #include "base/file.h"
-#include "cli/cli.h"
+#include "cli/await.h"
 #include "cli/format.h"
-#include "cli/steady.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define SYSTEMCTL_MS 60000
 #define VERSION_MS 60000
 #define BACK_MS 60000 /* until clusterd takes part, or says for whom it waits */
-#define LOOK_NS 200000000L
 
 static void show_upgrade(const struct out *o, const Hv__UpgradeResponse *u)
 {
@@ -179,47 +175,34 @@ static enum hv_rc restart(struct cli *cli, pid_t pid)
 			      (int)pid);
 }
 
-/* Called when clusterd does not answer, which is expected during its restart. */
-static void is_expected(struct cli *cli, void *data)
-{
-	(void)cli;
-	(void)data;
-}
-
 /* Waits until the new clusterd takes part, or says for whom it waits. */
-static enum hv_rc await(struct cli *cli, pid_t old)
+static enum hv_rc await_restart(struct cli *cli, pid_t old)
 {
-	struct steady s;
-	uint64_t end = mono_ms() + BACK_MS;
-	enum hv_rc rc = HV_TRY_AGAIN;
+	_cleanup_await_ struct await a = {.cli = cli,
+					  .limit_ms = BACK_MS,
+					  .takes_stale = true,
+					  .takes_refusals = true,
+					  .daemon_starts = true};
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__StatusRequest status = HV__STATUS_REQUEST__INIT;
 
-	steady_begin(&s, is_expected, NULL);
-	s.takes_stale = true;
-	while (rc == HV_TRY_AGAIN && mono_ms() < end) {
-		_cleanup_response_ Hv__ControlResponse *r = NULL;
-		Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-		Hv__StatusRequest status = HV__STATUS_REQUEST__INIT;
+	request.body_case = HV__CONTROL_REQUEST__BODY_STATUS;
+	request.status = &status;
+	while (cli_await(&a, &request)) {
+		const Hv__StatusResponse *s = a.answer->status;
 
-		request.body_case = HV__CONTROL_REQUEST__BODY_STATUS;
-		request.status = &status;
-		if (steady_ask(&s, cli, &request, 0, &r) != STEADY_ANSWERED)
-			break;
 		if (client_daemon(&cli->client) != old &&
-		    r->body_case == HV__CONTROL_RESPONSE__BODY_STATUS &&
-		    (r->status->active || r->status->n_awaited)) {
-			out_printf(&cli->out, PLAIN, "hvcluster %s runs here%s%s.\n",
-				   r->status->version,
-				   r->status->active ? " and takes part" : "; it ",
-				   r->status->active ? "" : r->status->local_reason);
-			rc = HV_OK;
+		    a.answer->body_case == HV__CONTROL_RESPONSE__BODY_STATUS &&
+		    (s->active || s->n_awaited)) {
+			out_printf(&cli->out, PLAIN, "hvcluster %s runs here%s%s.\n", s->version,
+				   s->active ? " and takes part" : "; it ",
+				   s->active ? "" : s->local_reason);
+			return HV_OK;
 		}
 		client_done(&cli->client);
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
 	}
-	steady_end(&s);
-	return rc == HV_OK ? rc
-			   : cli_fail(cli, HV_UNCERTAIN, "hvcluster status",
-				      "clusterd was restarted and does not take part yet");
+	return cli_fail(cli, HV_UNCERTAIN, "hvcluster status",
+			"clusterd was restarted and does not take part yet");
 }
 
 enum hv_rc cmd_upgrade_restart(struct cli *cli)
@@ -240,5 +223,5 @@ enum hv_rc cmd_upgrade_restart(struct cli *cli)
 	if (rc == HV_OK)
 		rc = restart(cli, pid);
 	client_done(&cli->client);
-	return rc == HV_OK ? await(cli, pid) : rc;
+	return rc == HV_OK ? await_restart(cli, pid) : rc;
 }

@@ -2,20 +2,19 @@
 #include "cli/setting_up.h"
 
 #include "base/clock.h"
+#include "cli/await.h"
 #include "cli/notice.h"
 #include "cli/show_protection.h"
-#include "cli/steady.h"
 #include "pki/files.h"
 #include "pki/nodes.h"
 #include "setup/address.h"
 #include "setup/host.h"
 
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define AWAIT_MS 90000
-#define LOOK_NS 200000000L
+#define RETRY_MS 200 /* for one more try, if the connection was old */
 #define COLUMN 16
 #define PROTECTION_MS 5000
 
@@ -250,12 +249,6 @@ static const Hv__NodeInfo *own_node(const Hv__StatusResponse *s)
 	return NULL;
 }
 
-static void is_expected(struct cli *cli, void *data)
-{
-	(void)cli;
-	(void)data;
-}
-
 static bool takes_part(const Hv__ControlResponse *r)
 {
 	const Hv__NodeInfo *self;
@@ -272,117 +265,88 @@ static void say_what_is_left(struct cli *cli, const Hv__NodeInfo *self)
 		cli_notice(cli, NOTICE_HOST_SETUP, "%s", self->setup[i]);
 }
 
-/* Ask clusterd for its status once. No message if it does not answer: it may still start. */
-static Hv__ControlResponse *look(struct cli *cli, struct steady *s)
+static struct await while_starting(struct cli *cli, unsigned limit_ms)
+{
+	return (struct await){.cli = cli,
+			      .limit_ms = limit_ms,
+			      .takes_stale = true,
+			      .takes_refusals = true,
+			      .daemon_starts = true};
+}
+
+static bool await_status(struct await *a)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__StatusRequest status = HV__STATUS_REQUEST__INIT;
-	Hv__ControlResponse *r = NULL;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_STATUS;
 	request.status = &status;
-	return steady_ask(s, cli, &request, 0, &r) == STEADY_ANSWERED ? r : NULL;
-}
-
-static void pause_briefly(void)
-{
-	nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-}
-
-static void begin_looking(struct steady *s, unsigned ms)
-{
-	steady_begin(s, is_expected, NULL);
-	s->takes_stale = true;
-	s->away_limit_ms = ms;
-	s->deadline_ms = mono_ms() + ms;
+	return cli_await(a, &request);
 }
 
 bool setup_takes_part(struct cli *cli)
 {
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	struct steady s;
+	_cleanup_await_ struct await a = while_starting(cli, RETRY_MS);
 
-	begin_looking(&s, 1);
-	r = look(cli, &s);
-	steady_end(&s);
-	return r && takes_part(r);
+	return await_status(&a) && takes_part(a.answer);
 }
 
-/* Why this host does not take part. The caller frees. */
-static char *reason(const Hv__ControlResponse *r, const struct steady *s)
+/* Why this host does not take part. */
+static const char *reason(const Hv__ControlResponse *r)
 {
-	const Hv__NodeInfo *self =
-	    r && r->body_case == HV__CONTROL_RESPONSE__BODY_STATUS ? own_node(r->status) : NULL;
+	const Hv__NodeInfo *self;
 
+	if (r->body_case != HV__CONTROL_RESPONSE__BODY_STATUS)
+		return r->text;
+	self = own_node(r->status);
 	if (self && r->status->active)
-		return hv_xstrdup(*self->reason ? self->reason : self->state);
-	if (r && r->body_case == HV__CONTROL_RESPONSE__BODY_STATUS)
-		return hv_xstrdup(r->status->local_reason);
-	return hv_xstrdup(r ? r->text : s->why ? s->why : "");
+		return *self->reason ? self->reason : self->state;
+	return r->status->local_reason;
 }
 
 /* After a host has got its vote, the hosts still reconnect to the witness. */
-static bool join_in_progress(struct cli *cli, struct steady *s)
+static void await_end_of_join(struct await *a)
 {
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__RingRequest ring = HV__RING_REQUEST__INIT;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_RING;
 	request.ring = &ring;
-	return steady_ask(s, cli, &request, 0, &r) == STEADY_ANSWERED &&
-	       r->body_case == HV__CONTROL_RESPONSE__BODY_RING &&
-	       strcmp(r->ring->phase, "voting") == 0;
+	while (cli_await(a, &request))
+		if (a->answer->body_case != HV__CONTROL_RESPONSE__BODY_RING ||
+		    strcmp(a->answer->ring->phase, "voting") != 0)
+			return;
 }
 
 enum hv_rc setup_await(struct cli *cli)
 {
-	_cleanup_free_ char *why = hv_xstrdup("");
-	bool there = false;
-	struct steady s;
+	_cleanup_await_ struct await a = while_starting(cli, AWAIT_MS);
+	const char *why;
 
-	begin_looking(&s, AWAIT_MS);
-	while (!there && mono_ms() < s.deadline_ms) {
-		_cleanup_response_ Hv__ControlResponse *r = look(cli, &s);
-
-		free(why);
-		why = reason(r, &s);
-		there = r && takes_part(r);
-		if (there)
-			say_what_is_left(cli, own_node(r->status));
-		else if (r)
-			pause_briefly();
-		else
-			break;
+	while (await_status(&a)) {
+		if (!takes_part(a.answer))
+			continue;
+		say_what_is_left(cli, own_node(a.answer->status));
+		await_end_of_join(&a);
+		return HV_OK;
 	}
-	while (there && mono_ms() < s.deadline_ms && join_in_progress(cli, &s))
-		pause_briefly();
-	steady_end(&s);
-	return there ? HV_OK
-		     : cli_fail(cli, HV_TIMEOUT,
-				"hvcluster status; journalctl -u clusterd -u corosync",
-				"all is set up, but this host does not take part yet%s%s",
-				*why ? ": " : "", why);
+	why = a.answer ? reason(a.answer) : a.why;
+	return cli_fail(cli, HV_TIMEOUT, "hvcluster status; journalctl -u clusterd -u corosync",
+			"all is set up, but this host does not take part yet%s%s", *why ? ": " : "",
+			why);
 }
 
 /* ---------------------------------------------------------------- afterwards */
 
 void setup_say_protection(struct cli *cli, bool wait)
 {
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_await_ struct await a = while_starting(cli, AWAIT_MS);
 	uint64_t end = mono_ms() + (wait ? PROTECTION_MS : 0);
 	const Hv__StatusResponse *now = NULL;
-	struct steady s;
 
-	begin_looking(&s, AWAIT_MS);
 	do {
-		if (r)
-			pause_briefly();
-		response_freep(&r);
-		r = look(cli, &s);
-		now = r ? r->status : NULL;
+		now = await_status(&a) ? a.answer->status : NULL;
 	} while (now && !now->vms_protected && mono_ms() < end);
-	steady_end(&s);
 	if (now)
 		show_protection(&cli->out, now);
 	if (now && now->vms_protected && !now->vms)

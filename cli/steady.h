@@ -4,6 +4,7 @@
  *
  * For what only looks (operations, events), never for commands: a command must not be sent twice.
  * A clusterd that has not caught up answers from an old or empty state, so it is asked again.
+ * Commands use this through await.h.
  */
 #ifndef HV_CLI_STEADY_H
 #define HV_CLI_STEADY_H
@@ -18,13 +19,12 @@
 enum steady_result {
 	STEADY_ANSWERED,
 	STEADY_AWAY, /* clusterd was away for too long, or speaks another version: see rc and why */
-	STEADY_LATE, /* the deadline passed meanwhile */
+	STEADY_LATE, /* the deadline passed meanwhile: see why */
 };
 
 struct steady {
-	uint64_t deadline_ms; /* of the monotonic clock; 0: none */
-	void (*on_away)(struct cli *cli,
-			void *data); /* called once for each time that clusterd goes away */
+	uint64_t deadline_ms;			      /* of the monotonic clock; 0: none */
+	void (*on_away)(const char *why, void *data); /* called once for each outage */
 	void *data;
 	uint64_t away_since_ms; /* 0: it answers */
 	uint64_t stale_since_ms;
@@ -34,8 +34,7 @@ struct steady {
 	char *why;
 };
 
-/* Without `on_away` a note is printed. */
-void steady_begin(struct steady *s, void (*on_away)(struct cli *cli, void *data), void *data);
+void steady_begin(struct steady *s, void (*on_away)(const char *why, void *data), void *data);
 void steady_end(struct steady *s);
 /*
  * Asks a question for which clusterd may wait for `wait_ms`. The answer may still be a refusal
@@ -43,8 +42,5 @@ void steady_end(struct steady *s);
  */
 enum steady_result steady_ask(struct steady *s, struct cli *cli, Hv__ControlRequest *request,
 			      unsigned wait_ms, Hv__ControlResponse **ret);
-/* As cli_ask(), for one look of a loop that follows `what`. */
-enum hv_rc steady_look(struct cli *cli, Hv__ControlRequest *request, int expected, const char *what,
-		       uint64_t deadline_ms, Hv__ControlResponse **ret);
 
 #endif

@@ -3,26 +3,21 @@
  * --wait: follows an operation by its id until it ends.
  *
  * The operation belongs to the cluster, not to this program. So a lost connection is opened again
- * (steady.h), for example when clusterd is restarted, and an interrupt only ends the waiting and
+ * (await.h), for example when clusterd is restarted, and an interrupt only ends the waiting and
  * says how to wait again.
  */
 #include "base/clock.h"
 #include "base/text.h"
-#include "cli/cli.h"
+#include "cli/await.h"
 #include "cli/format.h"
 #include "cli/notice.h"
-#include "cli/progress.h"
 #include "cli/stats/archived_op.h"
-#include "cli/steady.h"
 #include "proto/op_text.h"
 #include "proto/phrases.h"
 
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
-
-#define POLL_MS 1000 /* length of a request that waits; the progress bar is drawn after each */
-#define POLL_TERMINAL_MS 250
 
 /* Two arguments: "not ", "started" */
 #define FAILED_WORDS(w) (w)->failed ? "" : "not ", (w)->failed ? (w)->failed : (w)->done
@@ -31,8 +26,7 @@ struct wait {
 	struct cli *cli;
 	uint64_t op;
 	const struct request_words *words;
-	struct progress progress;
-	struct steady steady;
+	uint64_t began_ms;
 	char *hint;
 };
 
@@ -84,7 +78,6 @@ static enum hv_rc fail_late(struct wait *w, const Hv__OpInfo *op)
 	_cleanup_free_ char *list = op ? list_held(op) : hv_xstrdup("");
 	char amount[48] = "";
 
-	progress_clear(&w->progress);
 	if (op && op->total > 1)
 		snprintf(amount, sizeof(amount), " (%u of %u)", op->done, op->total);
 	return cli_fail(w->cli, HV_TIMEOUT, w->hint,
@@ -123,8 +116,7 @@ static void show_done(struct wait *w, const Hv__OpInfo *op)
 		snprintf(amount, sizeof(amount), ", %u of %u", op->done, op->total);
 	out_printf(&w->cli->out, PLAIN, "%s: %s%s, in %s%s%s\n", w->words->subject,
 		   op->taken_over ? "found running, and taken over" : w->words->done, amount,
-		   format_duration(took, mono_ms() - w->progress.began_ms), *op->text ? ": " : "",
-		   op->text);
+		   format_duration(took, mono_ms() - w->began_ms), *op->text ? ": " : "", op->text);
 }
 
 /* For --json; people read the text in the line of the result. */
@@ -137,62 +129,35 @@ static void warn_of_result(struct wait *w, const Hv__OpInfo *op)
 			   op->text + skip);
 }
 
-static void on_away(struct cli *cli, void *data)
+static enum hv_rc wait_end(struct wait *w, Hv__ControlResponse **ret)
 {
-	struct wait *w = data;
-
-	progress_clear(&w->progress);
-	cli_notice(cli, NOTICE_WAITING, "clusterd does not answer; waiting for it to come back");
-}
-
-/* Asks for the operation, which may take `wait_ms`. */
-static enum hv_rc ask_op(struct wait *w, unsigned wait_ms, Hv__ControlResponse **ret)
-{
+	_cleanup_free_ char *what =
+	    hv_xasprintf("%s: the operation goes on, but", w->words->subject);
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__OpRequest op = HV__OP_REQUEST__INIT;
+	_cleanup_await_ struct await a = {.cli = w->cli,
+					  .what = what,
+					  .hint = w->hint,
+					  .wait_ms = &op.wait_ms,
+					  .takes_stale = true, /* an operation's end is final */
+					  .takes_refusals = true};
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_OP;
 	request.op = &op;
 	op.id = w->op;
-	op.wait_ms = wait_ms;
-	switch (steady_ask(&w->steady, w->cli, &request, wait_ms, ret)) {
-	case STEADY_ANSWERED:
-		return HV_OK;
-	case STEADY_LATE:
-		return fail_late(w, NULL);
-	case STEADY_AWAY:
-		progress_clear(&w->progress);
-		return cli_fail(w->cli, w->steady.rc, w->hint,
-				"%s: the operation goes on, but cannot be followed any more: %s",
-				w->words->subject, w->steady.why);
-	}
-	return HV_INTERNAL;
-}
-
-static enum hv_rc wait_end(struct wait *w, Hv__ControlResponse **ret)
-{
-	unsigned poll = w->progress.out->redraws ? POLL_TERMINAL_MS : POLL_MS, wait_ms = 0;
-
-	for (;;) {
-		_cleanup_response_ Hv__ControlResponse *response = NULL;
-		enum hv_rc rc = ask_op(w, wait_ms, &response);
-		uint64_t now = mono_ms();
-
-		if (rc != HV_OK)
-			return rc;
-		archived_op_fill(w->cli, w->op, &response);
-		if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP ||
-		    response->op->ended) {
-			*ret = steal_ptr(response);
+	while (cli_await(&a, &request)) {
+		archived_op_fill(w->cli, w->op, &a.answer);
+		if (a.answer->rc != HV_OK || a.answer->body_case != HV__CONTROL_RESPONSE__BODY_OP ||
+		    a.answer->op->ended) {
+			*ret = steal_ptr(a.answer);
 			return HV_OK;
 		}
-		progress_show(&w->progress, w->words->subject, response->op, now);
-		if (w->steady.deadline_ms && now >= w->steady.deadline_ms)
-			return fail_late(w, response->op);
-		wait_ms = poll;
-		if (w->steady.deadline_ms && w->steady.deadline_ms - now < poll)
-			wait_ms = (unsigned)(w->steady.deadline_ms - now);
+		await_progress(&a, w->words->subject, a.answer->op);
 	}
+	if (a.rc != HV_TIMEOUT)
+		return await_fail_look(&a);
+	progress_clear(&a.progress);
+	return fail_late(w, a.answer ? a.answer->op : NULL);
 }
 
 /* HV_OK: *ret has the operation, which has ended with any result. */
@@ -202,22 +167,13 @@ static enum hv_rc follow(struct wait *w, Hv__ControlResponse **ret)
 	_cleanup_free_ char *hint =
 	    hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)w->op);
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	uint64_t now = mono_ms();
 	enum hv_rc rc;
 
 	w->hint = hint;
-	steady_begin(&w->steady, on_away, w);
-	w->steady.takes_stale = true; /* the end of an operation is final */
-	w->steady.deadline_ms =
-	    cli->options.timeout_s ? now + (uint64_t)cli->options.timeout_s * 1000 : 0;
-	/* Progress is part of the output. With --json it goes to a terminal only. */
-	progress_begin(&w->progress, cli->options.json ? &cli->err : &cli->out, cli->options.json,
-		       now);
+	w->began_ms = mono_ms();
 	catch_interrupt(w);
 	rc = wait_end(w, &response);
 	release_interrupt();
-	progress_end(&w->progress);
-	steady_end(&w->steady);
 	w->hint = NULL;
 	if (rc != HV_OK)
 		return rc;

@@ -4,16 +4,16 @@
 #include "base/clock.h"
 #include "cli/api/attempt.h"
 #include "cli/config/field.h"
+#include "cli/pause.h"
 #include "cli/values.h"
 #include "proto/redfish.h"
 
 #include <ctype.h>
-#include <unistd.h>
 
 #define ANSWER_MS 10000
 #define QUORUM_MS 60000 /* for which ForceOff is tried; a later stop would surprise its caller */
 #define PROOF_MS 600000 /* enough for a host's watchdog after the longest network_outage_s */
-#define POLL_US 200000
+#define PAUSE_MS 200
 
 /* Segments of the paths: redfish/v1/Systems/ID/Actions/ComputerSystem.Reset */
 enum { DEPTH_SYSTEMS = 3, DEPTH_SYSTEM = 4, DEPTH_RESET = 6 };
@@ -126,9 +126,8 @@ static bool run(struct call *call, const struct reset_type *type, const char *na
 	words[n++] = "--";
 	words[n] = name;
 	attempt_run(&a);
-	while (type->proves_off && may_pass(a.rc) && mono_ms() < deadline_ms) {
+	while (type->proves_off && may_pass(a.rc) && pause_within(PAUSE_MS, deadline_ms)) {
 		attempt_done(&a);
-		usleep(POLL_US);
 		attempt_run(&a);
 	}
 	if (attempt_failed(&a))
@@ -160,10 +159,10 @@ static bool await_proof(struct call *call, const Hv__VmInfo *vm)
 {
 	const uint64_t deadline_ms = mono_ms() + PROOF_MS;
 
-	for (;; usleep(POLL_US)) {
+	for (;; pause_within(PAUSE_MS, deadline_ms)) {
 		_cleanup_response_ Hv__ControlResponse *r = NULL;
 		enum hv_rc rc = look_at(call, vm->name, vm->uuid, &r);
-		bool late = mono_ms() > deadline_ms;
+		bool late = mono_ms() >= deadline_ms;
 
 		if (r &&
 		    (r->vm_show->vm->proven_off || !may_become_off(call, r->vm_show->vm, late)))

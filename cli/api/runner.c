@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/api/routes.h"
 #include "cli/api/worker.h"
+#include "cli/pause.h"
 #include "proto/api.h"
 
 #include <glob.h>
@@ -98,7 +99,8 @@ static void start_worker(int listener)
 	struct worker *w = &workers[n_workers];
 
 	if (fd < 0) {
-		poll(NULL, 0, errno == EAGAIN ? 0 : NO_FILES_PAUSE_MS);
+		if (errno != EAGAIN)
+			pause_within(NO_FILES_PAUSE_MS, 0);
 		return;
 	}
 	*w = (struct worker){.folder = hv_xstrdup(WORK_FOLDER "/XXXXXX")};

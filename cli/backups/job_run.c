@@ -1,78 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* backups job run. The cluster has an operation for each VM and none for the job, so --wait polls. */
 #include "base/clock.h"
+#include "cli/await.h"
 #include "cli/backups/lookup.h"
 #include "cli/format.h"
 #include "cli/notice.h"
-#include "cli/steady.h"
 
 #include <jansson.h>
 #include <string.h>
-#include <time.h>
 
 #define LOOK "hvcluster backups status"
-#define LOOK_NS 500000000L
 #define LOOKS_AT_VMS 20 /* the list of all VMs is long, so only each 20th look asks for it */
 #define FAILURES_SHOWN 10
 
-static void on_away(struct cli *cli, void *data)
-{
-	cli_notice(cli, NOTICE_WAITING, "clusterd does not answer; waiting for it to come back");
-}
-
-static enum hv_rc fail_late(struct cli *cli)
-{
-	return cli_fail(cli, HV_TIMEOUT, LOOK,
-			"backup job %s has not ended after %u s, and goes on", cli->args[0],
-			cli->options.timeout_s);
-}
-
-static enum hv_rc ask_page(struct cli *cli, struct steady *s, const char *after,
-			   Hv__ControlResponse **ret)
+/* The job at the next look. *ret points into the answer. */
+static enum hv_rc await_job(struct await *a, const Hv__BackupJobInfo **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__BackupJobsRequest jobs = HV__BACKUP_JOBS_REQUEST__INIT;
-
-	jobs.after = (char *)after;
-	request.body_case = HV__CONTROL_REQUEST__BODY_BACKUP_JOBS;
-	request.backup_jobs = &jobs;
-	switch (steady_ask(s, cli, &request, 0, ret)) {
-	case STEADY_ANSWERED:
-		break;
-	case STEADY_LATE:
-		return fail_late(cli);
-	case STEADY_AWAY:
-		return cli_fail(cli, s->rc, LOOK, "the job goes on, but cannot be followed: %s",
-				s->why);
-	}
-	return cli_check_answer(cli, CLIENT_ANSWERED, *ret, HV__CONTROL_RESPONSE__BODY_BACKUP_JOBS);
-}
-
-/* *ret points into *page, which is replaced. */
-static enum hv_rc ask_job(struct cli *cli, struct steady *s, Hv__ControlResponse **page,
-			  const Hv__BackupJobInfo **ret)
-{
+	const char *name = a->cli->args[0];
 	char after[HV_NAME_MAX + 1] = "";
 
-	for (bool more = true; more;) {
-		const Hv__BackupJobsResponse *list;
-		enum hv_rc rc;
+	jobs.after = after;
+	request.body_case = HV__CONTROL_REQUEST__BODY_BACKUP_JOBS;
+	request.backup_jobs = &jobs;
+	for (bool page = cli_await(a, &request); page; page = await_look(a, &request, 0)) {
+		const Hv__BackupJobsResponse *list = a->answer->backup_jobs;
 
-		response_freep(page);
-		*page = NULL;
-		rc = ask_page(cli, s, after, page);
-		if (rc != HV_OK)
-			return rc;
-		list = (*page)->backup_jobs;
 		for (size_t i = 0; i < list->n_jobs; i++) {
 			*ret = list->jobs[i];
-			if (strcmp((*ret)->name, cli->args[0]) == 0)
+			if (strcmp((*ret)->name, name) == 0)
 				return HV_OK;
 			snprintf(after, sizeof(after), "%s", (*ret)->name);
 		}
-		more = list->more && list->n_jobs;
+		if (!list->more || !list->n_jobs)
+			return cli_fail(a->cli, HV_CANCELLED, LOOK, "backup job %s was removed",
+					name);
 	}
-	return cli_fail(cli, HV_CANCELLED, LOOK, "backup job %s was removed", cli->args[0]);
+	return await_fail(a, "backup job %s has not ended after %u s, and goes on", name,
+			  a->cli->options.timeout_s);
 }
 
 static bool covers(const Hv__BackupJobInfo *job, const Hv__VmBackupStatus *vm)
@@ -105,14 +71,12 @@ static void tell_unreadable(struct cli *cli, const Hv__BackupJobInfo *job, json_
 	}
 }
 
-static enum hv_rc wait_for_end(struct cli *cli, struct steady *s, Hv__ControlResponse **page,
-			       const Hv__BackupJobInfo **ret)
+static enum hv_rc wait_for_end(struct await *a, const Hv__BackupJobInfo **ret)
 {
 	json_auto_t *told = json_object();
-	uint32_t shown = 0;
 
 	for (unsigned looks = 0;; looks++) {
-		enum hv_rc rc = ask_job(cli, s, page, ret);
+		enum hv_rc rc = await_job(a, ret);
 		uint32_t left = rc == HV_OK && *ret ? (*ret)->running + (*ret)->waiting : 0;
 
 		/* A VM counts twice while it is backed up and owes a copy. */
@@ -120,17 +84,11 @@ static enum hv_rc wait_for_end(struct cli *cli, struct steady *s, Hv__ControlRes
 			left = (*ret)->vm_count;
 		if (!left && (rc != HV_OK || !*ret || !(*ret)->storing_configuration))
 			return rc;
-		if (left && left != shown && !cli->options.json) {
-			out_printf(&cli->out, PLAIN, "backup job %s: %u of %u VMs to go\n",
-				   cli->args[0], left, (*ret)->vm_count);
-			fflush(cli->out.file);
-		}
-		shown = left;
+		if (left)
+			await_step(a, "backup job %s: %u of %u VMs to go", (*ret)->name, left,
+				   (*ret)->vm_count);
 		if ((*ret)->waiting && looks % LOOKS_AT_VMS == 0)
-			tell_unreadable(cli, *ret, told);
-		if (s->deadline_ms && mono_ms() >= s->deadline_ms)
-			return fail_late(cli);
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+			tell_unreadable(a->cli, *ret, told);
 	}
 }
 
@@ -238,18 +196,12 @@ static enum hv_rc check_results(struct cli *cli, const Hv__BackupJobInfo *job)
 
 static enum hv_rc follow(struct cli *cli, const Hv__ControlResponse *accepted)
 {
-	_cleanup_response_ Hv__ControlResponse *page = NULL;
+	_cleanup_await_ struct await a = {
+	    .cli = cli, .what = "the job goes on, but", .hint = LOOK, .pause_ms = AWAIT_SLOW_MS};
 	const Hv__BackupJobInfo *job = NULL;
-	uint64_t began = mono_ms();
+	enum hv_rc rc = wait_for_end(&a, &job);
 	char took[FORMAT_LEN];
-	struct steady s;
-	enum hv_rc rc;
 
-	steady_begin(&s, on_away, NULL);
-	if (cli->options.timeout_s)
-		s.deadline_ms = began + (uint64_t)cli->options.timeout_s * 1000;
-	rc = wait_for_end(cli, &s, &page, &job);
-	steady_end(&s);
 	if (rc != HV_OK || !job)
 		return rc;
 	if (!job->vm_count)
@@ -262,7 +214,7 @@ static enum hv_rc follow(struct cli *cli, const Hv__ControlResponse *accepted)
 	else
 		out_printf(&cli->out, PLAIN, "backup job %s: %u VM%s backed up, in %s\n", job->name,
 			   job->vm_count, job->vm_count == 1 ? "" : "s",
-			   format_duration(took, mono_ms() - began));
+			   format_duration(took, mono_ms() - a.began_ms));
 	return HV_OK;
 }
 

@@ -2,22 +2,20 @@
 /* backups prune: chooses repositories, and shows what they would free or has the cluster free it. */
 #include "base/clock.h"
 #include "base/size.h"
+#include "cli/await.h"
 #include "cli/backups/location.h"
 #include "cli/backups/usage.h"
 #include "cli/confirm.h"
 #include "cli/notice.h"
 #include "cli/query_pending.h"
-#include "cli/steady.h"
 #include "proto/message.h"
 #include "resource/state/backup.h"
 
 #include <jansson.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 
 #define LOOK "hvcluster backups target list"
-#define LOOK_NS 500000000L
 #define BATCH (BACKUP_WAITING_MAX / 2) /* repositories in one command */
 #define PREVIEWS 4		       /* at a time; each has a whole index in memory */
 
@@ -270,58 +268,47 @@ static enum hv_rc preview(struct cli *cli, const struct pruning *p)
 /* ---- pruning. The cluster has an operation for each repository and none for all, so --wait polls. */
 
 struct outcome {
-	uint64_t deadline_ms, bytes;
+	uint64_t began_ms, bytes;
 	uint32_t failures;
 	char problem[HV_TEXT_MAX + 1];
 };
 
-static enum hv_rc look(struct cli *cli, const struct pruning *p, struct outcome *o, uint32_t *ret)
+static void add_batch(struct outcome *o, const Hv__BackupTargetInfo *t)
 {
-	Hv__BackupTargetsRequest targets = HV__BACKUP_TARGETS_REQUEST__INIT;
-	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-	_cleanup_lookup_ struct lookup l = {0};
-	const Hv__BackupTargetInfo *t;
-	enum hv_rc rc;
-
-	request.body_case = HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS;
-	request.backup_targets = &targets;
-	rc = steady_look(cli, &request, HV__CONTROL_RESPONSE__BODY_BACKUP_TARGETS, "the prune",
-			 o->deadline_ms, &l.targets);
-	if (rc != HV_OK)
-		return rc;
-	t = lookup_target_named(&l, p->target->name);
-	if (!t)
-		return cli_fail(cli, HV_CANCELLED, LOOK, "target %s was removed", p->target->name);
-	*ret = t->pruning;
-	if (t->pruning)
-		return HV_OK;
 	o->bytes += t->pruned_bytes;
 	o->failures += t->prune_failures;
 	if (!*o->problem)
 		snprintf(o->problem, sizeof(o->problem), "%s", t->prune_problem);
-	return HV_OK;
 }
 
 static enum hv_rc await_batch(struct cli *cli, const struct pruning *p, size_t unsent,
 			      struct outcome *o)
 {
-	for (uint32_t left = 0, shown = 0;; shown = left) {
-		enum hv_rc rc = look(cli, p, o, &left);
+	_cleanup_await_ struct await a = {.cli = cli,
+					  .what = "the prune",
+					  .hint = LOOK,
+					  .began_ms = o->began_ms,
+					  .pause_ms = AWAIT_SLOW_MS};
+	Hv__BackupTargetsRequest targets = HV__BACKUP_TARGETS_REQUEST__INIT;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	const char *name = p->target->name;
 
-		if (rc != HV_OK || !left)
-			return rc;
-		if (left != shown && !cli->options.json) {
-			out_printf(&cli->out, PLAIN, "backup target %s: %zu to prune\n",
-				   p->target->name, left + unsent);
-			fflush(cli->out.file);
+	request.body_case = HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS;
+	request.backup_targets = &targets;
+	while (cli_await(&a, &request)) {
+		const struct lookup now = {.targets = a.answer};
+		const Hv__BackupTargetInfo *t = lookup_target_named(&now, name);
+
+		if (!t)
+			return cli_fail(cli, HV_CANCELLED, LOOK, "target %s was removed", name);
+		if (!t->pruning) {
+			add_batch(o, t);
+			return HV_OK;
 		}
-		if (o->deadline_ms && mono_ms() >= o->deadline_ms)
-			return cli_fail(cli, HV_TIMEOUT, LOOK,
-					"the prune has not ended after %u s, and goes on%s",
-					cli->options.timeout_s,
-					unsent ? " with a part of the repositories" : "");
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+		await_step(&a, "backup target %s: %zu to prune", name, t->pruning + unsent);
 	}
+	return await_fail(&a, "the prune has not ended after %u s, and goes on%s",
+			  cli->options.timeout_s, unsent ? " with a part of the repositories" : "");
 }
 
 static enum hv_rc send_batch(struct cli *cli, const struct pruning *p, size_t first, size_t count,
@@ -353,11 +340,9 @@ static enum hv_rc prune_all(struct cli *cli, const struct pruning *p)
 {
 	_cleanup_response_ Hv__ControlResponse *accepted = NULL;
 	const char *name = p->target->name;
-	struct outcome o = {0};
+	struct outcome o = {.began_ms = mono_ms()};
 	enum hv_rc rc = HV_OK;
 
-	if (cli->options.timeout_s)
-		o.deadline_ms = mono_ms() + (uint64_t)cli->options.timeout_s * 1000;
 	for (size_t sent = 0; rc == HV_OK && sent < p->count;) {
 		size_t count = MIN(p->count - sent, BATCH);
 

@@ -4,25 +4,22 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/await.h"
 #include "cli/notice.h"
-#include "cli/progress.h"
+#include "cli/pause.h"
 #include "cli/stats/archived_op.h"
-#include "cli/steady.h"
 #include "cli/vm/order.h"
 
 #include <jansson.h>
 #include <string.h>
-#include <unistd.h>
 
 #define PARALLEL 2
-#define POLL_MS 500
 #define RETRY_MS 2000
 #define BUSY_MS 600000
 
 struct running {
 	struct many *m;
-	struct progress progress;
-	struct steady steady;
+	struct await await;
 	size_t parallel;
 };
 
@@ -39,7 +36,7 @@ static void tell(struct running *r, const struct many_vm *vm, const char *done)
 {
 	struct cli *cli = r->m->cli;
 
-	progress_clear(&r->progress);
+	progress_clear(&r->await.progress);
 	if (cli->options.json)
 		return;
 	if (vm->rc != HV_OK)
@@ -73,7 +70,7 @@ static void begin_restore(struct running *r, struct many_vm *vm)
 
 	if (source)
 		source->bytes_per_s = limit / r->parallel;
-	progress_clear(&r->progress);
+	progress_clear(&r->await.progress);
 	many_turn_begin(r->m, vm, &turn);
 	many_turn_end(r->m, vm, &turn, restore_send(r->m->cli, &vm->restore));
 	if (waits_while_busy(r, vm)) {
@@ -139,7 +136,7 @@ static void begin_start(struct running *r, struct many_vm *vm)
 	start.name = vm->name;
 	command.body_case = HV__COMMAND__BODY_VM_START;
 	command.vm_start = &start;
-	progress_clear(&r->progress);
+	progress_clear(&r->await.progress);
 	many_turn_begin(r->m, vm, &turn);
 	many_turn_end(r->m, vm, &turn, cli_send(r->m->cli, &command, &words, &response));
 	vm->op = response ? response->command->op : 0;
@@ -202,8 +199,9 @@ static enum hv_rc follow(struct running *r, struct many_vm *vm, unsigned wait_ms
 	request.op = &op;
 	op.id = vm->op;
 	op.wait_ms = wait_ms;
-	if (steady_ask(&r->steady, r->m->cli, &request, wait_ms, &response) != STEADY_ANSWERED)
-		return r->steady.rc;
+	if (!await_look(&r->await, &request, wait_ms))
+		return await_fail_look(&r->await);
+	response = steal_ptr(r->await.answer);
 	archived_op_fill(r->m->cli, vm->op, &response);
 	if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP) {
 		take_end(r, vm, HV_UNCERTAIN,
@@ -237,12 +235,12 @@ static void show_progress(struct running *r)
 		return;
 	all.permille = (uint32_t)(done * 1000 / total);
 	all.text = names.data;
-	progress_show(&r->progress, "restoring", &all, mono_ms());
+	await_progress(&r->await, "restoring", &all);
 }
 
 static enum hv_rc follow_all(struct running *r)
 {
-	unsigned wait_ms = POLL_MS;
+	unsigned wait_ms = AWAIT_SLOW_MS;
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; rc == HV_OK && i < r->m->n_vms; i++) {
@@ -254,7 +252,7 @@ static enum hv_rc follow_all(struct running *r)
 		wait_ms = 0;
 	}
 	if (wait_ms && count_at(r->m, MANY_PLANNED))
-		usleep(POLL_MS * HV_US_PER_MS); /* only busy VMs are left */
+		pause_within(wait_ms, 0); /* only busy VMs are left */
 	return rc;
 }
 
@@ -262,25 +260,20 @@ enum hv_rc many_run(struct many *m)
 {
 	struct running r = {.m = m, .parallel = m->typed.parallel ? m->typed.parallel : PARALLEL};
 	size_t tasks = count_at(m, MANY_PLANNED) + count_at(m, MANY_RESTORING);
-	struct cli *cli = m->cli;
 	enum hv_rc rc = HV_OK;
 
 	r.parallel = tasks && tasks < r.parallel ? tasks : r.parallel;
-	steady_begin(&r.steady, NULL, NULL);
-	r.steady.takes_stale = true; /* the end of an operation is final */
-	progress_begin(&r.progress, cli->options.json ? &cli->err : &cli->out, cli->options.json,
-		       mono_ms());
+	r.await = (struct await){.cli = m->cli,
+				 .what = "the restores that have begun go on, but",
+				 .hint = "the same command again, without --again",
+				 .takes_stale = true, /* an operation's end is final */
+				 .takes_refusals = true};
 	while (rc == HV_OK && count_at(m, MANY_OVER) < m->n_vms) {
 		begin_starts(&r);
 		begin_restores(&r);
 		show_progress(&r);
 		rc = follow_all(&r);
 	}
-	progress_end(&r.progress);
-	if (rc != HV_OK)
-		cli_fail(cli, rc, "the same command again, without --again",
-			 "the restores that have begun go on, but cannot be followed any more: %s",
-			 r.steady.why);
-	steady_end(&r.steady);
+	await_done(&r.await);
 	return rc;
 }

@@ -9,6 +9,7 @@
 #include "cli/confirm.h"
 #include "cli/file.h"
 #include "cli/notice.h"
+#include "cli/pause.h"
 #include "cli/values.h"
 
 #include <sys/prctl.h>
@@ -17,7 +18,7 @@
 #define LOSSES_SHOWN 20
 #define BUSY_MS 600000	   /* for another clone of the same VM */
 #define TRY_AGAIN_MS 60000 /* for a refusal that says so itself */
-#define PAUSE_US 500000
+#define PAUSE_MS 500
 
 /* ---- the file */
 
@@ -160,9 +161,8 @@ static enum hv_rc run_patiently(struct cli *cli, const struct step *step, json_t
 	if (patience_ms(step, rc))
 		cli_notice(cli, NOTICE_WAITING, "%s",
 			   text_at(json_object_get(*ret, "error"), "text"));
-	while (mono_ms() - began_ms < patience_ms(step, rc)) {
+	while (pause_within(PAUSE_MS, began_ms + patience_ms(step, rc))) {
 		json_decref(steal_ptr(*ret));
-		usleep(PAUSE_US);
 		rc = step_run(cli, step, ret);
 	}
 	return rc;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The section `storages`. Those that the cluster makes for VMs' folders are not in it. */
 #include "base/text.h"
+#include "cli/await.h"
 #include "cli/backup.h"
 #include "cli/ceph_monitors.h"
 #include "cli/config/kind.h"
@@ -9,10 +10,7 @@
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 
-#include <unistd.h>
-
-#define LOOKS_MAX 300
-#define LOOK_PAUSE_US 200000
+#define LOOKING_MS 60000
 
 /* clang-format off */
 static const struct config_field fields[] = {
@@ -135,15 +133,9 @@ static void add_storage(struct plan *plan, json_t *want)
 	step_options(step, fields, want, true);
 }
 
-static bool hosts_are_looking(struct cli *cli, const char *name)
+static bool hosts_are_looking(const Hv__ControlResponse *r)
 {
-	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-
-	query.name = (char *)name;
-	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
-		HV_OK ||
-	    !r->storage_list->n_storages)
+	if (r->body_case != HV__CONTROL_RESPONSE__BODY_STORAGE_LIST || !r->storage_list->n_storages)
 		return false;
 	for (size_t i = 0; i < r->storage_list->storages[0]->n_hosts; i++)
 		if (value_is(r->storage_list->storages[0]->hosts[i]->state, "waiting"))
@@ -153,8 +145,17 @@ static bool hosts_are_looking(struct cli *cli, const char *name)
 
 static void await_storage(struct cli *cli, const char *name)
 {
-	for (int i = 0; i < LOOKS_MAX && hosts_are_looking(cli, name); i++)
-		usleep(LOOK_PAUSE_US);
+	_cleanup_await_ struct await a = {
+	    .cli = cli, .limit_ms = LOOKING_MS, .takes_stale = true, .takes_refusals = true};
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+
+	query.name = (char *)name;
+	request.body_case = HV__CONTROL_REQUEST__BODY_STORAGE_LIST;
+	request.storage_list = &query;
+	while (cli_await(&a, &request))
+		if (!hosts_are_looking(a.answer))
+			return;
 }
 
 static enum hv_rc change_storage(struct plan *plan, json_t *changed, json_t *whole,

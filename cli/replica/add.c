@@ -2,126 +2,88 @@
 /* replica add and move. The operation ends with the other site's answer, before the first copy. */
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/await.h"
 #include "cli/backups/secrets.h"
 #include "cli/format.h"
 #include "cli/notice.h"
-#include "cli/progress.h"
 #include "cli/replica/replicas.h"
 #include "cli/replica/settings.h"
-#include "cli/steady.h"
 #include "cli/usage.h"
 #include "proto/message.h"
 
 #include <jansson.h>
-#include <unistd.h>
 
-#define POLL_US 500000
-
-struct first_copy {
-	struct cli *cli;
-	const struct request_words *words;
-	struct progress progress;
-	struct steady steady;
-};
-
-static void on_away(struct cli *cli, void *data)
+static enum hv_rc fail_copy(struct await *a, enum hv_rc rc, const char *how, const char *why)
 {
-	progress_clear(data);
-	cli_notice(cli, NOTICE_WAITING, "clusterd does not answer; waiting for it to come back");
-}
-
-static enum hv_rc fail_copy(struct first_copy *f, enum hv_rc rc, const char *how, const char *why)
-{
-	progress_clear(&f->progress);
-	return cli_fail(f->cli, rc, f->words->look, "%s: the first copy %s%s%s", f->words->subject,
-			how, *why ? ": " : "", why);
-}
-
-static enum hv_rc ask_again(struct first_copy *f, Hv__ControlResponse **ret)
-{
-	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-	Hv__ReplicaListRequest query = HV__REPLICA_LIST_REQUEST__INIT;
-	enum steady_result result;
-
-	query.vm = (char *)f->cli->args[0];
-	request.body_case = HV__CONTROL_REQUEST__BODY_REPLICA_LIST;
-	request.replica_list = &query;
-	result = steady_ask(&f->steady, f->cli, &request, 0, ret);
-	if (result == STEADY_LATE)
-		return fail_copy(f, HV_TIMEOUT, "is not whole yet, and goes on", "");
-	if (result == STEADY_AWAY)
-		return fail_copy(f, f->steady.rc, "cannot be followed any more", f->steady.why);
-	if ((*ret)->body_case != HV__CONTROL_RESPONSE__BODY_REPLICA_LIST ||
-	    (*ret)->replica_list->n_vms != 1)
-		return fail_copy(f, HV_NOT_FOUND, "has ended", "the VM is no longer replicated");
-	return HV_OK;
-}
-
-static void show_progress(struct first_copy *f, const Hv__ReplicaInfo *r)
-{
-	Hv__OpInfo op = HV__OP_INFO__INIT;
-
-	op.permille = r->permille;
-	progress_show(&f->progress, f->words->subject, &op, mono_ms());
+	progress_clear(&a->progress);
+	return cli_fail(a->cli, rc, a->hint, "%s %s: %s", a->what, how, why);
 }
 
 /* A change of the cause is said once. Most causes end by themselves. */
-static void tell_cause(struct first_copy *f, const Hv__ReplicaInfo *r, char **told)
+static void tell_cause(struct await *a, const Hv__ReplicaInfo *r, char **told)
 {
 	if (!*r->text || (*told && strcmp(*told, r->text) == 0))
 		return;
-	progress_clear(&f->progress);
-	cli_notice(f->cli, NOTICE_WAITING, "%s", r->text);
+	progress_clear(&a->progress);
+	cli_notice(a->cli, NOTICE_WAITING, "%s", r->text);
 	free(*told);
 	*told = hv_xstrdup(r->text);
 }
 
-static enum hv_rc poll_until_whole(struct first_copy *f, Hv__ControlResponse **ret)
+static enum hv_rc await_whole(struct await *a, const char *subject)
 {
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__ReplicaListRequest query = HV__REPLICA_LIST_REQUEST__INIT;
+	Hv__OpInfo op = HV__OP_INFO__INIT;
 	_cleanup_free_ char *told = NULL;
+	const char *why;
 
-	for (;; usleep(POLL_US)) {
-		_cleanup_response_ Hv__ControlResponse *response = NULL;
-		enum hv_rc rc = ask_again(f, &response);
+	query.vm = (char *)a->cli->args[0];
+	request.body_case = HV__CONTROL_REQUEST__BODY_REPLICA_LIST;
+	request.replica_list = &query;
+	while (cli_await(a, &request)) {
 		const Hv__ReplicaInfo *r;
 
-		if (rc != HV_OK)
-			return rc;
-		r = response->replica_list->vms[0];
-		if (*r->copy_host && f->cli->n_args > 1 &&
-		    strcmp(r->copy_host, f->cli->args[1]) != 0)
-			return fail_copy(f, HV_FAILED, "was given up on that host",
+		if (a->answer->body_case != HV__CONTROL_RESPONSE__BODY_REPLICA_LIST ||
+		    a->answer->replica_list->n_vms != 1)
+			return fail_copy(a, HV_NOT_FOUND, "has ended",
+					 "the VM is no longer replicated");
+		r = a->answer->replica_list->vms[0];
+		if (*r->copy_host && a->cli->n_args > 1 &&
+		    strcmp(r->copy_host, a->cli->args[1]) != 0)
+			return fail_copy(a, HV_FAILED, "was given up on that host",
 					 "'hvcluster events' says why");
-		if (r->whole) {
-			*ret = steal_ptr(response);
+		if (r->whole)
 			return HV_OK;
-		}
 		if (replica_has_state(r, "refused") || replica_has_state(r, "ended") ||
 		    replica_has_state(r, "paused"))
-			return fail_copy(f, HV_FAILED, "has stopped",
+			return fail_copy(a, HV_FAILED, "has stopped",
 					 *r->text ? r->text : r->state);
-		if (f->steady.deadline_ms && mono_ms() >= f->steady.deadline_ms)
-			return fail_copy(f, HV_TIMEOUT, "is not whole yet, and goes on", r->text);
-		tell_cause(f, r, &told);
-		show_progress(f, r);
+		tell_cause(a, r, &told);
+		op.permille = r->permille;
+		await_progress(a, subject, &op);
 	}
+	why = a->answer ? a->answer->replica_list->vms[0]->text : "";
+	return await_fail(a, "%s is not whole yet, and goes on%s%s", a->what, *why ? ": " : "",
+			  why);
 }
 
 static enum hv_rc follow_first_copy(struct cli *cli, const struct request_words *words,
 				    uint64_t began_ms, Hv__ControlResponse **ret)
 {
-	struct first_copy f = {.cli = cli, .words = words};
+	_cleanup_free_ char *what = hv_xasprintf("%s: the first copy", words->subject);
+	_cleanup_await_ struct await a = {.cli = cli,
+					  .what = what,
+					  .hint = words->look,
+					  .began_ms = began_ms,
+					  .pause_ms = AWAIT_SLOW_MS,
+					  .takes_refusals = true};
+	enum hv_rc rc = await_whole(&a, words->subject);
 	char took[FORMAT_LEN];
-	enum hv_rc rc;
 
-	steady_begin(&f.steady, on_away, &f.progress);
-	if (cli->options.timeout_s)
-		f.steady.deadline_ms = began_ms + (uint64_t)cli->options.timeout_s * 1000;
-	progress_begin(&f.progress, cli->options.json ? &cli->err : &cli->out, cli->options.json,
-		       began_ms);
-	rc = poll_until_whole(&f, ret);
-	progress_end(&f.progress);
-	steady_end(&f.steady);
+	progress_clear(&a.progress);
+	if (rc == HV_OK)
+		*ret = steal_ptr(a.answer);
 	if (rc == HV_OK && !cli->options.json)
 		out_printf(&cli->out, PLAIN, "%s: the first copy is whole, after %s\n",
 			   words->subject, format_duration(took, mono_ms() - began_ms));

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/notice.h"
+#include "cli/pause.h"
 #include "cli/replica/replicas.h"
 #include "pki/nodes.h"
 #include "setup/address.h"
@@ -15,7 +16,7 @@
 #include <jansson.h>
 
 #define LISTENS_MS 5000
-#define LOOK_NS 100000000
+#define PAUSE_MS 100
 #define LOOK "hvcluster site list"
 #define NEW_TOKEN "'hvcluster site token' at the other site prints the whole command"
 
@@ -115,8 +116,7 @@ static void await_server(struct cli *cli)
 
 		if (tcp_reachable("127.0.0.1", SITE_PORT, &why))
 			return;
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-	} while (mono_ms() < end_ms);
+	} while (pause_within(PAUSE_MS, end_ms));
 	cli_notice(cli, NOTICE_NOT_LISTENING,
 		   "this host does not listen on TCP port %d: clusterd's log says why", SITE_PORT);
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/stats/archived_op.h"
 
+#include "cli/pause.h"
 #include "cli/stats/archive.h"
 #include "proto/message.h"
 
 #include <inttypes.h>
-#include <unistd.h>
 
-#define LAG_US 500000 /* an archive, or this host's state, may be a moment behind */
+#define LAG_MS 500 /* an archive, or this host's state, may be a moment behind */
 
 static bool take(const Hv__EndedOp *ended, uint64_t id, Hv__ControlResponse *r)
 {
@@ -112,7 +112,7 @@ void archived_op_fill(struct cli *cli, uint64_t id, Hv__ControlResponse **r)
 	doubt = search(cli, id, *r);
 	if ((*r)->rc != HV_NOT_FOUND)
 		return;
-	usleep(LAG_US);
+	pause_within(LAG_MS, 0);
 	ask_state_again(cli, id, r);
 	if ((*r)->rc == HV_NOT_FOUND && !doubt)
 		doubt = search(cli, id, *r);

@@ -2,8 +2,7 @@
 #include "cli/vm/retry.h"
 
 #include "base/clock.h"
-
-#include <poll.h>
+#include "cli/pause.h"
 
 #define PAUSE_MIN_MS 100
 #define PAUSE_MAX_MS 800   /* a boot menu waits only a few seconds for a key */
@@ -13,7 +12,7 @@ void retry_pause(struct retry *r)
 {
 	if (!r->end_ms)
 		*r = (struct retry){mono_ms() + PATIENCE_MS, PAUSE_MIN_MS};
-	poll(NULL, 0, r->pause_ms);
+	pause_within(r->pause_ms, r->end_ms);
 	r->pause_ms *= r->pause_ms < PAUSE_MAX_MS ? 2 : 1;
 }
 

@@ -8,7 +8,7 @@
 /* Initialise with {0}. */
 struct retry {
 	uint64_t end_ms;
-	int pause_ms;
+	unsigned pause_ms;
 };
 
 /* Sleeps, a little longer each time. */

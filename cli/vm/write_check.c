@@ -3,13 +3,12 @@
 
 #include "base/clock.h"
 #include "cli/notice.h"
+#include "cli/pause.h"
 #include "cli/query.h"
-
-#include <time.h>
 
 #define TRIES 1000 /* clusterd reads some more definitions with each */
 #define PATIENCE_MS 10000
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200
 
 /* HV_OK: the files are free. HV_REFUSED: they are not. Else it is not known. *ret_why says why. */
 static enum hv_rc ask(struct cli *cli, const struct host_query *query, struct host_replies *replies,
@@ -58,8 +57,9 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, enum added_vm 
 	check.name = add->name;
 	check.starts = add->started && !runs;
 	check.checks_format = what == ADDED_NEW && !cli->options.force;
-	while (is_passing(rc = ask(cli, &query, &replies, &why)) && mono_ms() < end)
-		nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+	do {
+		rc = ask(cli, &query, &replies, &why);
+	} while (is_passing(rc) && pause_within(PAUSE_MS, end));
 	if (replies.result != CLIENT_ANSWERED)
 		return cli_query_report(cli, &replies);
 	if (rc == HV_OK)

@@ -564,7 +564,7 @@ Test(cli, who_poses_as_clusterd_is_not_listened_to)
 
 static unsigned times_away;
 
-static void count_away(struct cli *cli, void *data)
+static void count_away(const char *why, void *data)
 {
 	times_away++;
 }
