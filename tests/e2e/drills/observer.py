@@ -13,6 +13,7 @@ the kernel. Writes one JSON document a line:
 import json
 import os
 import re
+import resource
 import signal
 import sys
 import time
@@ -33,29 +34,60 @@ def cgroup_root():
         return next(line.split()[1] for line in file if line.split()[2] == "cgroup2")
 
 
-def read(path):
+def read(path, offset=0):
+    """Without a file object, which costs more than the reading."""
+    text = b""
     try:
-        with open(path, "rb") as file:
-            return file.read()
+        fd = os.open(path, os.O_RDONLY)
+        try:
+            while more := os.pread(fd, 65536, offset + len(text)):
+                text += more
+        finally:
+            os.close(fd)
     except OSError:     # it has ended meanwhile
         return b""
+    return text
 
 
-def life(pid):
-    """(state, start in clock ticks) of a process, or None."""
-    text = read(f"/proc/{pid}/stat")
+class ProcessFiles:
+    """One short file of /proc/PID for many processes, kept open: finding it costs more than reading it."""
+
+    def __init__(self, name):
+        self.name = name
+        self.fds = {}
+
+    def read(self, pid):
+        """Empty if the process has ended, even if another one has its pid now. The next call reads that one."""
+        try:
+            if pid not in self.fds:
+                self.fds[pid] = os.open(f"/proc/{pid}/{self.name}", os.O_RDONLY)
+            return os.pread(self.fds[pid], 2048, 0)
+        except (FileNotFoundError, ProcessLookupError):
+            if pid in self.fds:
+                os.close(self.fds.pop(pid))
+            return b""
+
+    def keep_only(self, pids):
+        for pid in self.fds.keys() - pids:
+            os.close(self.fds.pop(pid))
+
+
+def life(text):
+    """(state, start in clock ticks) from a process's stat, or None."""
     if not text:
         return None
-    fields = text.rsplit(b")", 1)[1].split()
+    fields = text.rsplit(b")", 1)[1].split(None, 20)
     return fields[0].decode(), int(fields[19])
 
 
 class Observer:
     def __init__(self, lab, out):
         self.group = f"hvlab-{lab}"
-        self.hosts = Path(cgroup_root()) / self.group / "hosts"
+        self.hosts = f"{cgroup_root()}/{self.group}/hosts"
         self.shared = Path(f"/var/lib/hvlab/{lab}/shared")
         self.out = out
+        self.comms, self.stats = ProcessFiles("comm"), ProcessFiles("stat")
+        self.members = {}       # host -> (text of its cgroup.procs, the pids in it)
         self.uuids = {}         # of the lab's guests -> name
         self.listed = 0
         self.young = {}         # pid -> (looks so far, samples until the next): it may be about to exec QEMU
@@ -85,15 +117,30 @@ class Observer:
                 self.uuids[found[1].decode()] = path.stem
 
     def pids(self):
+        """Of the hosts."""
         found = set()
-        for group in self.hosts.glob("host*"):
-            found.update(int(pid) for pid in read(group / "cgroup.procs").split())
-        if self.samples % WHOLE_MACHINE == 0:
-            found.update(int(pid) for pid in os.listdir("/proc") if pid.isdigit())
+        for host, (before, pids) in self.members.items():
+            text = read(f"{self.hosts}/{host}/cgroup.procs")
+            if text != before:
+                pids = set(map(int, text.split()))
+                self.members[host] = (text, pids)
+            found |= pids
         return found
 
+    def look_at_machine(self, in_hosts, now):
+        everywhere = set(map(int, filter(str.isdigit, os.listdir("/proc"))))
+        self.old &= everywhere
+        self.comms.keep_only(everywhere)
+        self.stats.keep_only(everywhere)
+        for pid in everywhere.difference(in_hosts, self.old, self.qemus):
+            if self.meet(pid, now) and pid not in self.qemus:
+                self.old.add(pid)
+        for name in os.listdir(self.hosts):
+            if name.startswith("host"):
+                self.members.setdefault(name, (b"", set()))
+
     def is_qemu(self, pid):
-        return read(f"/proc/{pid}/comm").startswith(b"qemu-system")
+        return self.comms.read(pid).startswith(b"qemu-system")
 
     def meet(self, pid, now):
         """A process that was not known as a QEMU: is it one of ours?"""
@@ -108,7 +155,7 @@ class Observer:
         if not name and where:      # a guest that the lab has no XML of; or libvirt asks a QEMU what it can do
             guest = re.search(rb"guest=([^, ]+)", text)
             name = guest[1].decode() if guest else None
-        alive = life(pid)
+        alive = life(self.stats.read(pid))
         if not name or not alive:
             return bool(words[:-1])     # exec may be under way: without words it is looked at again
         began = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + alive[1] / os.sysconf("SC_CLK_TCK")
@@ -120,7 +167,7 @@ class Observer:
     def look_at_processes(self, now):
         here = self.pids()
         if self.samples % WHOLE_MACHINE == 0:
-            self.old &= here
+            self.look_at_machine(here, now)
         for pid in here - self.old:
             if pid in self.qemus:
                 continue
@@ -140,7 +187,7 @@ class Observer:
     def look_at_qemus(self):
         alive = {}
         for pid, (ticks, began, name) in list(self.qemus.items()):
-            state = life(pid)
+            state = life(self.stats.read(pid))
             if state is None or state[1] != ticks or state[0] in "ZX":
                 self.tell(ev="gone", t=self.last, pid=pid, began=began)
                 del self.qemus[pid]
@@ -150,15 +197,13 @@ class Observer:
 
     def hear(self, now, alive):
         for name, place in self.logs.items():
-            path = self.shared / f"{name}.log"
+            path = f"{self.shared}/{name}.log"
             try:
                 if os.stat(path).st_size <= place[0]:
                     continue
-                with open(path, "rb") as file:
-                    file.seek(place[0])
-                    fresh = file.read()
             except OSError:
                 continue
+            fresh = read(path, place[0])
             place[0] += len(fresh)
             lines = (place[1] + fresh).split(b"\n")
             place[1] = lines.pop()
@@ -183,6 +228,9 @@ class Observer:
 def main():
     ended = []
     signal.signal(signal.SIGTERM, lambda *_: ended.append(True))
+    # One descriptor for each process of the machine.
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     try:
         os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     except OSError as error:
