@@ -43,7 +43,7 @@ def start_outside(made, vm, tmp_path):
     (tmp_path / "name").write_text("elsewhere\n")
     words = ["qemu-system-x86_64", "-name", f"guest={vm}", "-uuid", uuid, "-machine", "pc-i440fx-7.2", "-accel", "tcg",
              "-cpu", "qemu64", "-m", "128", "-display", "none", "-nodefaults", "-no-user-config",
-             "-kernel", f"{shared}/guest/vmlinuz", "-initrd", f"{shared}/guest/initrd",
+             "-kernel", f"{shared}/guest/vmlinux", "-initrd", f"{shared}/guest/initrd.cpio",
              "-append", "console=ttyS0 quiet panic=1", "-fw_cfg", f"name=opt/hvlab/host,file={tmp_path / 'name'}",
              "-drive", f"file={shared}/{vm}.img,format=raw,if=none,id=d,file.locking=off",
              "-device", "virtio-blk-pci,drive=d",
