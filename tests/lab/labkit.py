@@ -8,6 +8,7 @@ beats()  what the guests say of themselves. `lineage` judges it: a guest that wa
 
 import base64
 import contextlib
+import functools
 import json
 import os
 import re
@@ -18,6 +19,8 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
+
+from open_virsh import OpenVirsh
 
 HERE = Path(__file__).resolve().parent
 TOP = HERE.parent.parent
@@ -57,6 +60,7 @@ class Lab:
         self.name = name
         self.hosts = []
         self._installed = {}
+        self._idle_virsh = {}
         if os.environ.get("LAB_ALLOW_EMULATION"):
             env += " HVCLUSTER_ALLOW_EMULATION=1"
         self._env = dict(os.environ, LAB_NAME=name, LAB_ENV=env)
@@ -81,6 +85,9 @@ class Lab:
 
     def run(self, *words, check=True, timeout=1800, **kwargs):
         """Runs the lab program and returns what it prints. The program has limits of its own, which grow with the load."""
+        # A new command is refused by a hung host, but an open virsh would hang with it.
+        while words[0] in ("hang", "down") and self._idle_virsh:
+            self._idle_virsh.popitem()[1].close()
         done = subprocess.run([str(HERE / "lab"), *map(str, words)], env=self._env, text=True,
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=timeout,
                               check=False, **kwargs)
@@ -201,11 +208,28 @@ class Lab:
         return self.exec(host, "virsh", "-q", "qemu-agent-command", "--timeout", 10, name, json.dumps(order),
                          check=check)
 
+    def _virsh(self, host: str, *words: str) -> str:
+        """What a command of virsh prints; nothing if it fails."""
+        if self._env["LAB_ROOT"]:   # a client would keep a machine's libvirtd from ending when it is idle
+            return self.exec(host, "virsh", "-q", *words, check=False).stdout.strip()
+        # Taken out while in use, so that another thread opens its own.
+        virsh = self._idle_virsh.pop(host, None)
+        if not virsh or not virsh.alive():
+            virsh = OpenVirsh(functools.partial(self.start, host), PATIENCE)
+        try:
+            output = virsh.run(*words)
+        except TimeoutError:
+            virsh.close()
+            raise LabTimeout(f"not within {PATIENCE} s: {host}# virsh {' '.join(words)}") from None
+        if self._idle_virsh.setdefault(host, virsh) is not virsh:
+            virsh.close()
+        return output
+
     def ask_agent(self, host: str, name: str, command: str, patience: int = 10, **arguments: object) -> object:
         """The result of a command of the guest's agent; None if it fails."""
         order = json.dumps({"execute": command, "arguments": arguments})
-        done = self.exec(host, "virsh", "-q", "qemu-agent-command", "--timeout", patience, name, order, check=False)
-        return json.loads(done.stdout)["return"] if done.returncode == 0 else None
+        reply = self._virsh(host, "qemu-agent-command", "--timeout", str(patience), name, order)
+        return json.loads(reply)["return"] if reply else None
 
     def wait_agent(self, host: str, name: str) -> None:
         wait_until(lambda: self.ask_agent(host, name, "guest-ping") is not None, 300, f"{name}'s agent", step=0.5)
