@@ -12,12 +12,12 @@ from support import add_guests, allow_slow_restarts, assert_alive, assert_once, 
 
 
 @pytest.mark.harmless
-@pytest.mark.telling
-def test_drain_of_ten_running_guests(lab, cluster):
-    wanted = names(10, "drained")
+@pytest.mark.parametrize("count", [pytest.param(4, marks=pytest.mark.telling), 10])
+def test_drain_of_running_guests(lab, cluster, count):
+    wanted = names(count, f"drained{count}-")
     add_guests(lab, cluster, wanted, on="host2")
     out = cluster.run("node", "drain", "host2", "--wait").stdout
-    assert re.search(r"\b10\b", out), f"no progress shown: {out}"
+    assert re.search(rf"\b{count}\b", out), f"no progress shown: {out}"
     assert "host2" not in {host for hosts in lab.guests().values() for host in hosts}
     assert_once(lab, cluster, wanted)
     assert_alive(lab, wanted)

@@ -8,20 +8,20 @@ from labkit import PATIENCE, wait_until
 from support import add_guests, assert_alive, assert_once, assert_proof_before_starts, boots, names
 
 
-@pytest.mark.telling
-def test_power_cut_of_a_host_with_ten_vms(lab, cluster):
-    wanted = names(10)
+@pytest.mark.parametrize("count", [pytest.param(4, marks=pytest.mark.telling), 10])
+def test_power_cut_of_a_host_with_vms(lab, cluster, count):
+    wanted = names(count)
     add_guests(lab, cluster, wanted, on="host3")
     assert set(map(tuple, lab.guests().values())) == {("host3",)}
     lab.off("host3")
-    wait_until(lambda: set(lab.guests()) == set(wanted), PATIENCE, "ten QEMUs elsewhere")
+    wait_until(lambda: set(lab.guests()) == set(wanted), PATIENCE, "all QEMUs elsewhere")
     cluster.wait_running(wanted)
     assert_once(lab, cluster, wanted)
     assert_alive(lab, wanted)
     assert all(len(boots(lab, name)) == 2 for name in wanted)
     report = cluster.report()
     assert_proof_before_starts(report, "host3")
-    assert report["done"] and len(report["vms"]) == 10
+    assert report["done"] and len(report["vms"]) == count
 
 
 @pytest.mark.hosts(2)
