@@ -59,7 +59,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "emulated: hosts are emulated machines with Debian's kernel, on NFS")
     config.addinivalue_line("markers", "sbd: each host runs sbd's watcher on /dev/lun1")
     config.addinivalue_line("markers", "former(commit): the lab begins with a former release (releases.py)")
-    config.addinivalue_line("markers", "needs(build, ...): other builds that ./check makes first, such as packages-COMMIT")
+    config.addinivalue_line("markers", "needs(build, ...): what ./check builds first, such as packages-COMMIT or a sanitized tests/PROGRAM")
     config.addinivalue_line("markers", "telling: the one test of its feature that plain ./check runs")
     config.addinivalue_line("markers", "harmless: changes nothing but VMs of its own, so it shares a lab with other such tests")
     config.addinivalue_line("markers", "alone: a test of detection, or of a large guest: a token of 1 s, and nothing else runs meanwhile")

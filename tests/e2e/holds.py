@@ -1,6 +1,6 @@
 """Stops hypervisord's helper programs at a chosen place, so that a test's fault lands there at any speed.
 
-A test that uses this has the mark needs("unit-tests"), for tests/integration/vm_backup_faulty.c; on the ordinary build, needs("faulty").
+A test that uses this has the mark needs("tests/integration/vm_backup_faulty"); on the ordinary build, needs("faulty").
 """
 
 import pytest

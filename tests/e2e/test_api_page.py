@@ -125,7 +125,7 @@ def test_screen_console_and_upload(lab, cluster, tmp_path):
         assert errors(page) == []
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty")
 def test_the_holder_of_the_address_loses_its_power(lab, cluster):
     prepare(lab, cluster)
     (lab.shared / "backups").mkdir()

@@ -11,7 +11,7 @@ from support import allow_slow_restarts, assert_alive, restart_daemon
 
 VM = "web"
 VICTIMS = ["writer", "hypervisord", "clusterd", "qemu", "host"]
-pytestmark = [pytest.mark.hosts(2), pytest.mark.needs("unit-tests")]
+pytestmark = [pytest.mark.hosts(2), pytest.mark.needs("tests/integration/vm_backup_faulty")]
 
 
 class Scene:

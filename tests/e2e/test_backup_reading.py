@@ -21,7 +21,7 @@ from vm_backup import Failure, Vm  # noqa: E402
 VM = "web"
 MIB = 1 << 20
 SCRATCH = "/var/lib/libvirt/qemu"
-pytestmark = [pytest.mark.hosts(2), pytest.mark.needs("unit-tests", "faulty")]
+pytestmark = [pytest.mark.hosts(2), pytest.mark.needs("tests/integration/vm_backup_faulty", "faulty")]
 
 
 class SlicedVm(Vm):

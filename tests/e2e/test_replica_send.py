@@ -236,7 +236,7 @@ def test_a_backup_and_a_replica_take_turns(lab, replica):
     assert len(bitmaps(lab, VM)) == 2
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty")
 def test_a_backup_whose_target_hangs_gives_way_to_the_replica(build, lab, replica):
     shutil.copy(build / "tests/integration/vm_backup_faulty", lab.shared)
     backup = backup_of(lab, replica, patience_s=200)

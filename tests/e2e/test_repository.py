@@ -7,7 +7,7 @@ import pytest
 from labkit import TOP
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty", "tests/bench/hvchunks")
 @pytest.mark.parametrize("cases", ["Rivals", "Readers", "Damage", "Kills", "CopyFaults", "Configuration", "Costs", "LedgerFaults",
                                    "RoomKills", "Resumes", "Outages", "Certificates", "PasswordKills"])
 def test_no_good_point_is_lost(build, cases):

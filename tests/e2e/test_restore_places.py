@@ -98,7 +98,7 @@ def test_each_disk_goes_back_to_its_storage(lab, cluster):
 
 
 @pytest.mark.hosts(2)
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty")
 def test_kills_and_an_outage_in_a_restore_to_two_storages(lab, cluster):
     allow_slow_restarts(cluster)
     backups, then, pack = add_spread_vm(cluster)

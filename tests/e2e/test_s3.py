@@ -26,7 +26,7 @@ def one_server(tmp_path_factory):
         yield made
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/unit/test_target")
 @pytest.mark.parametrize("scheme", ["http", "https"])
 def test_a_bucket_keeps_the_contract_of_targets(build, server, scheme):
     program = build / "tests/unit/test_target"

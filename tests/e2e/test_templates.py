@@ -175,7 +175,7 @@ def test_clones_of_a_snapshot_and_of_a_running_vm(lab, cluster):
     assert first[0] - second[0] in (0, 1) and first[1:MIB] == vm.disks["vda"].cells[1:]
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty")
 def test_the_original_of_a_live_clone_fails_over_during_the_copy(lab, cluster):
     admin = template_actions.WithTemplates(cluster, 1)
     steps(admin, actions.add)

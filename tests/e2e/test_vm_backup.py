@@ -168,7 +168,7 @@ def test_a_writing_guest_is_backed_up_while_it_moves_and_fails(lab, cluster, tmp
     assert cluster.json("backups", "status", NAME)["vms"][0]["state"] == "ok"
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty")
 @pytest.mark.hosts(2)
 def test_a_full_scratch_disk_ends_the_backup_and_not_the_guest(lab, cluster):
     for host in lab.hosts:
@@ -185,7 +185,7 @@ def test_a_full_scratch_disk_ends_the_backup_and_not_the_guest(lab, cluster):
     assert backups.disk(backups.take(VM)) == contents(cluster, VM)
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty")
 @pytest.mark.parametrize("victim", ["vm-backup", "hypervisord", "clusterd", "libvirtd", "qemu-system-x86"])
 def test_a_backup_outlives_the_death_of(lab, cluster, victim):
     allow_slow_restarts(cluster)
@@ -207,7 +207,7 @@ def test_a_backup_outlives_the_death_of(lab, cluster, victim):
     assert not lab.exec(host, "sh", "-c", "ls /var/lib/libvirt/qemu/domain-*/hvcluster-backup.*", check=False).stdout
 
 
-@pytest.mark.needs("unit-tests")
+@pytest.mark.needs("tests/integration/vm_backup_faulty")
 def test_nothing_waits_for_a_backup_that_hangs(lab, cluster):
     backups, hold, command = begin_held(lab, cluster)
     for words in (("vm", "migrate", VM), ("vm", "snapshot-create", VM, "a"), ("vm", "pause", VM), ("vm", "resume", VM),
