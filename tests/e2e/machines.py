@@ -27,7 +27,7 @@ def emulated_image():
 
 
 def packages(commit=None):
-    """The folder with the packages of this source (HV_PACKAGES may name another), or with what a commit builds."""
+    """The folder with the packages of this source (HV_PACKAGES may name another), or with what a commit or "clean" builds."""
     if not commit and "HV_PACKAGES" in os.environ:
         return Path(os.environ["HV_PACKAGES"])
     return made_by(TOOLS / "release", *([commit] if commit else []))
