@@ -15,7 +15,8 @@ pytestmark = pytest.mark.bare
 def broken_demo(tmp_path):
     """The demo in a source that cannot be built."""
     shutil.copy(TOP / "demo", tmp_path)
-    shutil.copytree(TOP / "tests", tmp_path / "tests", symlinks=True)
+    for folder in ("tests", "debian"):
+        shutil.copytree(TOP / folder, tmp_path / folder, symlinks=True)
     (tmp_path / "configure.ac").write_text("AC_INIT([\n")
     return tmp_path / "demo"
 
