@@ -15,16 +15,23 @@ from job import TOP, Pool, Test
 
 SANITIZED, ORDINARY = "build-check", "build"
 # Labs start thousands of programs, which takes a quarter less with static sanitizers.
-CONFIGURE = {SANITIZED: ("--enable-werror", "--enable-sanitize=trap", "CFLAGS=-O2 -g1", "LDFLAGS=-static-libasan"),
-             ORDINARY: ("--enable-werror", "CFLAGS=-O2 -g1")}
-GOAL = {SANITIZED: "all CFLAGS=$(QUICK_CFLAGS)", ORDINARY: "all"}
+BUILD_SANITIZED = ("tests/build", SANITIZED, "--enable-werror", "--enable-sanitize=trap", "CFLAGS=-O2 -g1", "LDFLAGS=-static-libasan")
 QUICK_LINKER = "-fuse-ld=gold" if shutil.which("ld.gold") else ""
+# The product is built already. Optimizing the tests' own code takes longer than running it.
+TEST_FLAGS = ("CFLAGS=-O0 -g1", f"LDFLAGS={QUICK_LINKER}")
 BUILD_OF = {SANITIZED: "build/sanitized", ORDINARY: "build/ordinary"}
 PYTEST = (sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "pytest_plugin", f"--rootdir={TOP}")
 PYTEST_ENV = {"PYTHONPATH": str(TOP / "tests/runner")}
 # Recording whole stacks of allocations takes a tenth of the time. A deterministic test shows them when it is run by hand.
 SHORT_STACKS = {"ASAN_OPTIONS": "malloc_context_size=2"}
 DETERMINISTIC = ("tests/sim/", "tests/unit/test_brain_")
+# The plain part of a dear test, as its variables and words. All of it runs in turn, as NAME-long.
+PLAIN_PART: dict[str, tuple[dict[str, str], tuple[str, ...]]] = {
+    "sim/seeds": ({"SEEDS_DIVISOR": "8"}, ()),
+    "unit/test_brain_rules_random": ({"HV_SEEDS": "1..40"}, ()),
+    "integration/keeper": ({}, ("Rounds", "Damage", "Stopped"))}
+# Each former release takes minutes to build. --all has the first, 0.4.0 and the latest.
+USUAL_RELEASES = {"dd12675", "1632118", re.findall(r"^\| \d+ \| [\d.]+ \| (\w{7,}) \|$", (TOP / "HACKING.md").read_text(), re.M)[-1]}
 # tests/sim/seeds has the first hundred.
 SEEDS, SHORT_SEEDS, SEEDS_A_TEST = range(101, 2001), 300, 100
 MUTATED = ("tests/sim/hvsim-mutants", "tests/sim/keeper-mutants")
@@ -49,10 +56,9 @@ def make(name: str, folder: str, *words: str, short: bool = False) -> Test:
 
 
 def builds() -> list[Test]:
-    return [*(Test(name, Pool.BUILD, ("tests/build", folder, *CONFIGURE[folder]), short=True, env={"MAKE_GOAL": GOAL[folder]})
-              for folder, name in BUILD_OF.items()),
-            # The product is built already. Optimizing the tests' own code takes longer than running it.
-            make("unit-tests", SANITIZED, "check", "TESTS=", "CFLAGS=-O0 -g1", f"LDFLAGS={QUICK_LINKER}", short=True),
+    return [Test(BUILD_OF[SANITIZED], Pool.BUILD, BUILD_SANITIZED, short=True, env={"MAKE_GOAL": "all CFLAGS=$(QUICK_CFLAGS)"}),
+            Test(BUILD_OF[ORDINARY], Pool.BUILD, ("tests/build-ordinary",), short=True),
+            make("unit-tests", SANITIZED, "check", "TESTS=", *TEST_FLAGS, short=True),
             make("benchmarks", ORDINARY, "benchmarks", short=True),
             make("faulty", ORDINARY, "tests/integration/vm_backup_faulty"),
             make("mutants", ORDINARY, *MUTATED),
@@ -62,11 +68,13 @@ def builds() -> list[Test]:
             Test("build/appliance", Pool.PROGRAM, ("tests/lab/guest/appliance",)),
             Test("build/debian", Pool.PROGRAM, ("tests/machines/root",)),
             Test("build/emulated", Pool.PROGRAM, ("tests/machines/image",)),
-            Test("build/packages", Pool.BUILD, ("tests/machines/release",))]
+            Test("build/packages", Pool.BUILD, ("tests/machines/release",), needs=(BUILD_OF[ORDINARY],))]
 
 
-def release_build(name: str) -> Test:
-    """build/release-COMMIT, build/release-next or build/packages-COMMIT"""
+def named_build(name: str) -> Test:
+    """build/release-COMMIT, build/release-next, build/packages-COMMIT, or build/tests/PROGRAM"""
+    if name.startswith("build/tests/"):
+        return make(name.removeprefix("build/"), SANITIZED, name.removeprefix("build/"), *TEST_FLAGS)
     kind, _, commit = name.removeprefix("build/").partition("-")
     tool = {"release": (sys.executable, "-B", "tests/e2e/releases.py"), "packages": ("tests/machines/release",)}
     if kind not in tool or not commit:
@@ -85,7 +93,7 @@ def inputs(path: str) -> tuple[str, ...]:
 
 def programs() -> list[Test]:
     """The tests of `make check`."""
-    output("tests/build", SANITIZED, *CONFIGURE[SANITIZED], env={"MAKE_GOAL": "Makefile"})
+    output(*BUILD_SANITIZED, env={"MAKE_GOAL": "Makefile"})
     found = []
     for path in output("make", "-s", "--no-print-directory", "-C", SANITIZED, "list-tests").split():
         program = f"../{path}" if (TOP / path).exists() else path
@@ -93,9 +101,14 @@ def programs() -> list[Test]:
         found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/with-limit", program), True, ("build/unit-tests",),
                           SANITIZED, {"srcdir": "..", "TEST_LIMIT": "86400"} | (SHORT_STACKS if path.startswith(DETERMINISTIC) else {}),
                           inputs=inputs(path)))
-    seeds = next(test for test in found if test.name == "sim/seeds")
-    return [*(test for test in found if test is not seeds), replace(seeds, env=seeds.env | {"SEEDS_DIVISOR": "4"}),
-            replace(seeds, name="sim/seeds-of-each-mode", pool=Pool.IDLE, short=False)]
+    return [part for test in found for part in parts_of(test)]
+
+
+def parts_of(test: Test) -> list[Test]:
+    if test.name not in PLAIN_PART:
+        return [test]
+    env, words = PLAIN_PART[test.name]
+    return [replace(test, env=test.env | env, command=(*test.command, *words)), replace(test, name=f"{test.name}-long", short=False)]
 
 
 def simulator() -> list[Test]:
@@ -114,16 +127,20 @@ def simulator() -> list[Test]:
 
 
 def others() -> list[Test]:
-    changed = Test("lint/changed", Pool.IDLE, ("make", "-s", "lint"), True, (BUILD_OF[ORDINARY],), ORDINARY,
-                   {"LINT_ALL": "1", "LINT_CHANGED": "1"})
-    # Two runs of make lint in one folder would remove each other's distdir.
-    lint = replace(changed, name="lint/all", short=False, needs=(changed.name,), env={"LINT_ALL": "1"})
+    lint = [Test("lint/changed", Pool.IDLE, ("make", "-s", "lint"), True, (BUILD_OF[SANITIZED],), SANITIZED,
+                 {"LINT_ALL": "1", "LINT_CHANGED": "1"}),
+            *(Test(f"lint/all-{folder}", Pool.IDLE, ("make", "-s", "lint-c", f"FOLDER={folder}"), False, (BUILD_OF[SANITIZED],), SANITIZED)
+              for folder in sorted({path.parent.name for path in TOP.glob("*/*.am") if any(path.parent.rglob("*.c"))}))]
+    structure = [Test("structure/tables", Pool.PROGRAM, (sys.executable, "-B", "tests/runner/tables.py"), True),
+                 # Optimized code calls other functions.
+                 Test("structure/check-ordinary", Pool.IDLE, ("../tests/structure/check", "--src", "..", "--build", "."), True,
+                      (BUILD_OF[ORDINARY],), ORDINARY)]
     fuzz = Test("fuzz/libfuzzer", Pool.IDLE, ("../tests/fuzz/fuzzers", "run", "10000"), False, ("build/fuzzers",), ORDINARY)
     model = [Test("model/" + re.sub(r"\W+", "-", name), Pool.IDLE, ("tests/model/run", name), inputs=("tests/model",))
              for name in output("tests/model/run", "--list").splitlines()]
     bench = [Test(f"bench/{name}", Pool.ALONE, ("tests/bench/run", "--short", ORDINARY, name), False, ("build/benchmarks",))
              for name in output("tests/bench/run", "--list").split()]
-    return [changed, lint, fuzz, *model, *bench]
+    return [*lint, *structure, fuzz, *model, *bench]
 
 
 def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
@@ -138,7 +155,7 @@ def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
     # After each message corosync passes an idle token 30 times, which costs a lab a quarter of a core.
     env = PYTEST_ENV | {"LAB_BINDIR": str(TOP / folder)} | ({} if alone else {"LAB_IDLE_ROTATIONS": "4"})
     return Test(re.sub(r"^tests/|\btest_|\.py", "", node).replace("::", "/"), Pool.ALONE if alone else Pool.LAB, (node,),
-                "telling" in marks, tuple(needs), env=env, batch=batch)
+                "telling" in marks, tuple(needs), env=env, batch=batch, before_release=bool(set(marks.get("former", [])) - USUAL_RELEASES))
 
 
 def end_to_end() -> list[Test]:
@@ -153,4 +170,4 @@ def everything() -> dict[str, Test]:
     found = {test.name: test for test in tests}
     if len(found) != len(tests):
         raise CatalogError("two tests have one name: " + " ".join(test.name for test in tests if found[test.name] is not test))
-    return found | {name: release_build(name) for test in tests for name in test.needs if name not in found}
+    return found | {name: named_build(name) for test in tests for name in test.needs if name not in found}

@@ -3,13 +3,11 @@
 
 from collections.abc import Iterable
 
+from history import Record, Row
 from job import Pool, Test
 
-SHARE_SECONDS = 600
 RELEASE_SECONDS = 200       # of a cold build, at least
 BATCH_SECONDS = 240
-# How many tests of a pool run at a time on 2 cores. Fixed, so that shares are the same on every machine.
-SHARE_WIDTH = {Pool.PROGRAM: 2, Pool.LAB: 4, Pool.IDLE: 2, Pool.ALONE: 1}
 
 
 def cold_seconds(build: str, seconds: dict[str, float]) -> float:
@@ -17,29 +15,24 @@ def cold_seconds(build: str, seconds: dict[str, float]) -> float:
     return max(seconds[build], RELEASE_SECONDS) if build.startswith("build/release-") else seconds[build]
 
 
-def shares(tests: Iterable[Test], seconds: dict[str, float]) -> list[list[Test]]:
-    """The tests that plain ./check leaves out, in portions of ten minutes. Neighbours stay together: they need the same builds.
+def oldest(every: dict[str, Test], seconds: dict[str, float], record: Record, width: dict[Pool, int], minutes: float) -> list[Test]:
+    """The long tests whose last pass is oldest, new ones first, for so many minutes with the builds that only they need.
 
-    The builds that plain ./check does not make get another ten minutes, unless a single test needs more.
+    A test is never passed over for its length, or it would not get its turn. Among equals neighbours stay together.
     """
-    every = {test.name: test for test in tests}
-    usual = {test.name for test in with_needs((test for test in every.values() if test.short), every)}
-    found: list[list[Test]] = [[]]
+    def age(test: Test) -> tuple[str, bool, str]:
+        row = record.get(test.name, Row())
+        return row.date, row.seconds is not None, test.name
+    paid = {test.name for test in with_needs((test for test in every.values() if test.short), every)}
+    found: list[Test] = []
     used = 0.0
-    builds: set[str] = set()
-    for test in sorted(every.values(), key=lambda test: test.name):
-        if test.short or test.part == "build":
-            continue
-        cost = seconds[test.name] / SHARE_WIDTH[test.pool]
-        needed = {need.name for need in with_needs([test], every) if need.part == "build"} - usual
-        builds_too_much = builds and needed - builds and sum(cold_seconds(name, seconds) for name in builds | needed) > SHARE_SECONDS
-        if found[-1] and (used + cost > SHARE_SECONDS or builds_too_much):
-            found.append([])
-            used = 0.0
-            builds = set()
-        found[-1].append(test)
-        used += cost
-        builds |= needed
+    for test in sorted((test for test in every.values() if not (test.short or test.before_release or test.part == "build")), key=age):
+        builds = {need.name for need in with_needs([test], every) if need.part == "build"} - paid
+        used += seconds[test.name] / width[test.pool] + sum(cold_seconds(name, seconds) for name in builds)
+        if found and used > 60 * minutes:
+            break
+        found.append(test)
+        paid |= builds
     return found
 
 

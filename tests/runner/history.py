@@ -1,17 +1,38 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The runner's two files.
+"""The runner's files.
 
-tests/times              each test's usual seconds. In the repository, so that a commit always has the same order and shares.
+tests/times              each test's cost and last pass. In the repository, so that the long tests take turns across machines.
+build-results/times      the same for the passes in this folder, until --keep-times takes them over.
 build-results/results    how each test ended when it was last chosen, and how long it took.
 """
 
+import subprocess
+import time
 from collections.abc import Iterable
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from job import RESULTS, TOP, Outcome, Pool, Result, Test
 
-TIMES = TOP / "tests/times"
+TIMES, OWN_TIMES = TOP / "tests/times", RESULTS / "times"
+HEADING = """\
+# Each test's seconds beside other tests on 2 cores, its CPU seconds, and when and at which commit it last passed.
+# A + after the commit: with uncommitted changes. ./check --keep-times writes this file.
+"""
 UNKNOWN_SECONDS = {Pool.BUILD: 60, Pool.PROGRAM: 2, Pool.LAB: 90, Pool.IDLE: 120, Pool.ALONE: 60}
+NEVER, SKIPPED, UNKNOWN = "never", "skipped", "-"
+PLAIN_CPU_MINUTES = 40
+
+
+@dataclass(frozen=True)
+class Row:
+    seconds: float | None = None
+    cpu: float | None = None
+    date: str = ""          # UTC; empty: it has never passed
+    commit: str = UNKNOWN   # or SKIPPED: it had its turn on a machine that cannot run it
+
+
+Record = dict[str, Row]
 
 
 def rows(path: Path) -> list[list[str]]:
@@ -19,20 +40,68 @@ def rows(path: Path) -> list[list[str]]:
     return [line.split("\t") for line in lines if not line.startswith("#")]
 
 
-def usual_seconds(tests: Iterable[Test]) -> dict[str, float]:
-    known = {name: float(seconds) for seconds, name in rows(TIMES)}
+def write(path: Path, text: str) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.with_suffix(".new").write_text(text)
+    path.with_suffix(".new").replace(path)
+
+
+def read_record(*paths: Path) -> Record:
+    """Of each test the latest row."""
+    def number(text: str) -> float | None:
+        return None if text == UNKNOWN else float(text)
+    record: Record = {}
+    for seconds, cpu, date, commit, name in (row for path in paths for row in rows(path)):
+        row = Row(number(seconds), number(cpu), "" if date == NEVER else date, commit)
+        if row.date >= record.get(name, row).date:
+            record[name] = row
+    return record
+
+
+def write_record(record: Record, names: Iterable[str], path: Path) -> None:
+    def text(number: float | None) -> str:
+        return UNKNOWN if number is None else f"{round(number, 1 if number < 10 else 0):g}"
+    write(path, HEADING + "".join(f"{text(row.seconds)}\t{text(row.cpu)}\t{row.date or NEVER}\t{row.commit}\t{name}\n"
+                                  for name in sorted(names) for row in [record.get(name, Row())]))
+
+
+def present_commit() -> str:
+    done = subprocess.run(["git", "describe", "--always", "--exclude=*", "--abbrev=8", "--dirty=+"], cwd=TOP, capture_output=True,
+                          text=True, check=False)
+    return done.stdout.strip() or UNKNOWN
+
+
+def renewed(row: Row, test: Test, result: Result, commit: str) -> Row:
+    if result.outcome.bad:
+        return row
+    date = time.strftime("%Y-%m-%dT%H:%M", time.gmtime())
+    if result.outcome == Outcome.SKIPPED:
+        return row if test.short and row.date else replace(row, date=date, commit=SKIPPED)
+    if result.outcome == Outcome.UNCHANGED:
+        return replace(row, date=date, commit=commit)
+    # A build that was up to date says nothing about how long it takes.
+    least = row if test.part == "build" else Row()
+    return Row(max(result.seconds, least.seconds or 0), max(result.cpu, least.cpu or 0), date, commit)
+
+
+def usual_seconds(tests: Iterable[Test], record: Record) -> dict[str, float]:
+    known = {name: row.seconds for name, row in record.items() if row.seconds is not None}
     return {test.name: known.get(test.name, UNKNOWN_SECONDS[test.pool]) for test in tests}
 
 
-def keep_times(tests: Iterable[Test], results: dict[str, Result], path: Path = TIMES) -> None:
-    known = {name: int(seconds) for seconds, name in rows(path)}
-    for name, result in results.items():
-        if result.outcome == Outcome.PASSED:
-            # A build that was up to date says nothing about how long it takes.
-            least = known.get(name, 1) if name.startswith("build/") else 1
-            known[name] = max(least, round(result.seconds))
-    path.write_text("# Seconds of each test on 2 cores, beside other tests. ./check --keep-times writes this file.\n" +
-                    "".join(f"{known[name]}\t{name}\n" for name in sorted(test.name for test in tests) if name in known))
+def complaints(tests: Iterable[Test], record: Record) -> list[str]:
+    found, plain_cpu = [], 0.0
+    for test in (test for test in tests if test.part != "build"):
+        row = record.get(test.name)
+        if not row:
+            found.append(f"tests/times has no row for {test.name}; try: ./check --keep-times")
+        elif test.short and row.commit != SKIPPED and (row.cpu is None or not row.date):
+            found.append(f"tests/times has no pass of the plain test {test.name}; run it, and then: ./check --keep-times")
+        elif test.short:
+            plain_cpu += row.cpu or 0
+    if plain_cpu > 60 * PLAIN_CPU_MINUTES:
+        found.append(f"the plain tests cost {plain_cpu / 60:.1f} CPU minutes, and may cost {PLAIN_CPU_MINUTES}: let one run only in turn")
+    return found
 
 
 def read_results(folder: Path = RESULTS) -> dict[str, Result]:
@@ -40,7 +109,5 @@ def read_results(folder: Path = RESULTS) -> dict[str, Result]:
 
 
 def write_results(results: dict[str, Result], folder: Path = RESULTS) -> None:
-    folder.mkdir(exist_ok=True)
-    (folder / "results.new").write_text("".join(f"{result.outcome.value}\t{result.seconds:.1f}\t{name}\n"
-                                                for name, result in sorted(results.items())))
-    (folder / "results.new").replace(folder / "results")
+    write(folder / "results",
+          "".join(f"{result.outcome.value}\t{result.seconds:.1f}\t{name}\n" for name, result in sorted(results.items())))

@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the runner's parts share: a test, and how it ended."""
 
+import os
 from dataclasses import dataclass, field
 from enum import Enum
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 RESULTS = TOP / "build-results"
+CATALOG = RESULTS / "catalog"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "hvlab"    # all clones share it
 
 
 class Pool(Enum):
@@ -38,12 +41,13 @@ class Test:
     name: str                       # PART/NAME
     pool: Pool
     command: tuple[str, ...]        # of an end-to-end test: pytest's name for it
-    short: bool = False             # plain ./check runs it
+    short: bool = False             # a plain test: ./check --whole runs it
     needs: tuple[str, ...] = ()
     folder: str = "."
     env: dict[str, str] = field(default_factory=dict, compare=False)
     batch: str = ""                 # end-to-end tests with the same word can share a lab
     inputs: tuple[str, ...] = ()    # of a deterministic test: its program, and all files and folders that it reads
+    before_release: bool = False    # only ./check --release runs it
 
     @property
     def part(self) -> str:
@@ -60,3 +64,4 @@ class Result:
     seconds: float = 0.0
     note: str = ""                  # why it failed or was skipped
     log: str = ""
+    cpu: float = 0.0

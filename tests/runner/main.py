@@ -1,41 +1,44 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Builds hvcluster and runs its tests. Without options: both builds, unit tests, linters, some hundred seeds of the simulator,
-and one end-to-end test of each feature. Labs of hosts need root; without it their tests are skipped."""
+"""Builds hvcluster and runs its tests. Without options: those that concern what has changed since this machine's last whole run,
+and the first time as --whole. Labs of hosts need root; without it their tests are skipped."""
 
 import argparse
 import fcntl
 import os
-import shutil
+import pickle
 import signal
 import subprocess
 import sys
 import time
 import zlib
 from collections import Counter
-from pathlib import Path
 
 import catalog
 import choice
+import concern
 import history
-from job import RESULTS, TOP, Outcome, Pool, Result, Test
-from schedule import PASSES, Run
-
-LOG_LINES = 120
+import report
+from job import CACHE, CATALOG, RESULTS, TOP, Outcome, Pool, Result, Test
+from passes import Passes
+from schedule import Run
 
 
 def options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./check", description=__doc__, epilog="Logs and results are kept in build-results/.")
     which = parser.add_mutually_exclusive_group()
-    which.add_argument("--all", action="store_true", help="every test that exists")
+    which.add_argument("--whole", action="store_true",
+                       help="all plain tests: both builds, unit tests, linters, the simulator, and an end-to-end test of each feature")
+    which.add_argument("--oldest", type=float, metavar="MINUTES", help="the long tests whose last pass is oldest, new ones first")
+    which.add_argument("--all", action="store_true", help="the plain and the long tests")
+    which.add_argument("--release", action="store_true", help="the upgrades from the former releases that --all leaves out")
     which.add_argument("--failed", action="store_true", help="the tests that failed or were not reached when they were last chosen")
-    which.add_argument("--share", type=int, metavar="N", help="ten minutes of the tests that only --all runs; N goes round")
     parser.add_argument("-k", action="append", default=[], metavar="WORD", dest="words",
-                        help="the tests with WORD in their name, of both levels; may be repeated")
+                        help="the tests with WORD in their name, plain or not; may be repeated")
     parser.add_argument("--again", action="store_true", help="also run deterministic tests that have passed and are unchanged")
     parser.add_argument("--list", action="store_true", help="name the chosen tests with their usual seconds, and run none")
     parser.add_argument("--labs", type=int, choices=range(1, 33), metavar="N", default=min(2 * cores(), 16),
                         help="labs of hosts at a time (default: %(default)s)")
-    parser.add_argument("--keep-times", action="store_true", help="write the times of the last results into tests/times, and run nothing")
+    parser.add_argument("--keep-times", action="store_true", help="write this folder's costs and passes into tests/times, and run nothing")
     return parser.parse_args()
 
 
@@ -43,15 +46,23 @@ def cores() -> int:
     return len(os.sched_getaffinity(0))
 
 
-def choose(args: argparse.Namespace, every: dict[str, Test], seconds: dict[str, float], last: dict[str, Result]) -> list[Test]:
+def widths(labs: int) -> dict[Pool, int]:
+    return {Pool.BUILD: 1, Pool.PROGRAM: cores(), Pool.LAB: labs, Pool.IDLE: cores(), Pool.ALONE: 1}
+
+
+def is_for_change(args: argparse.Namespace) -> bool:
+    return not (args.whole or args.all or args.release or args.failed or args.words) and args.oldest is None
+
+
+def choose(args: argparse.Namespace, every: dict[str, Test], record: history.Record, last: dict[str, Result]) -> list[Test]:
     tests = list(every.values())
     if args.failed:
         tests = [test for test in tests if test.name in last and last[test.name].outcome.bad]
-    elif args.share is not None:
-        shares = choice.shares(tests, seconds)
-        tests = shares[args.share % len(shares)]
-        print(f"share {args.share % len(shares)} of 0 to {len(shares) - 1}")
-    elif not args.all and not args.words:
+    elif args.oldest is not None:
+        tests = choice.oldest(every, history.usual_seconds(tests, record), record, widths(args.labs), args.oldest)
+    elif args.all or args.release:
+        tests = [test for test in tests if test.before_release == args.release and test.part != "build"]
+    elif args.whole or not args.words:
         tests = [test for test in tests if test.short]
     if args.words:
         tests = [test for test in tests if any(word in test.name for word in args.words)]
@@ -65,49 +76,27 @@ def install(*lists: str) -> None:
         sys.exit(1)
 
 
-def show(test: Test, result: Result, position: str) -> None:
-    print(f"{position} {result.outcome.value:11} {result.seconds:5.0f} s  {test.name}", flush=True)
-    if result.outcome.bad and result.log:
-        lines = Path(result.log).read_text(errors="replace").splitlines()
-        # pytest has the failure at the top, other programs at the end.
-        print(*(lines[:LOG_LINES] if test.pytest else lines[-LOG_LINES:]), f"--- all of it: {result.log}", sep="\n", flush=True)
-
-
-def summary(tests: list[Test], results: dict[str, Result], took: float) -> None:
-    print(f"\n== Summary ({took:.0f} s; the parts ran side by side)")
-    for part in dict.fromkeys(test.part for test in tests):
-        own = [results[test.name] for test in tests if test.part == part]
-        counts = ", ".join(f"{count} {outcome.value}" for outcome, count in Counter(result.outcome for result in own).items())
-        print(f"{part:12} {sum(result.seconds for result in own):6.0f} s  {counts}")
-    for outcome in (Outcome.SKIPPED, Outcome.FLAKY, Outcome.TIMED_OUT, Outcome.FAILED):
-        for test in tests:
-            if results[test.name].outcome == outcome:
-                print(f"{outcome.value}: {test.name}: {results[test.name].note}")
-    bad = sum(results[test.name].outcome.bad for test in tests)
-    skipped = sum(results[test.name].outcome == Outcome.SKIPPED for test in tests)
-    left = sum(results[test.name].outcome == Outcome.NOT_REACHED for test in tests)
-    if bad:
-        print("  try: ./check --failed")
-    print(f"{len(tests) - bad - skipped} passed, {bad - left} failed" + (f", {skipped} skipped" if skipped else "") +
-          (f", {left} not reached" if left else ""))
-
-
-def run(tests: list[Test], seconds: dict[str, float], results: dict[str, Result], labs: int) -> None:
-    """Adds to `results`, and keeps their file up to date, so that --failed can go on after any end."""
-    began = time.monotonic()
-
+def run(tests: list[Test], record: history.Record, results: dict[str, Result], labs: int, passes: Passes) -> bool:
+    """Adds to `results` and `record`, and keeps their files up to date, so that --failed can go on after any end. False: interrupted."""
     def tell(test: Test, result: Result) -> None:
         results[test.name] = result
-        history.write_results(results)
-        minutes, rest = divmod(int(time.monotonic() - began), 60)
-        show(test, result, f"{minutes:3}:{rest:02} {len(running.results):4}/{len(tests)}")
+        record[test.name] = history.renewed(record.get(test.name, history.Row()), test, result, commit)
+        if result.outcome != Outcome.UNCHANGED:
+            save()
+        progress.ended(test, result)
 
+    def save() -> None:
+        history.write_results(results, RESULTS)
+        history.write_record(record, (name for name, row in record.items() if row.date), RESULTS / history.OWN_TIMES.name)
+
+    commit = history.present_commit()
     results.update({test.name: Result(Outcome.NOT_REACHED) for test in tests})
-    history.write_results(results)
-    width = {Pool.BUILD: 1, Pool.PROGRAM: cores(), Pool.LAB: labs, Pool.IDLE: cores(), Pool.ALONE: 1}
+    save()
     # Checks in two folders do not take each other's labs.
     lab = os.environ.get("LAB_NAME", f"check{zlib.crc32(bytes(TOP)) % 1000:03}")[:8]
-    running = Run(tests, seconds, width, lab, RESULTS, tell)
+    running = Run(tests, history.usual_seconds(tests, record), widths(labs), lab, RESULTS, passes, tell)
+    progress = report.Progress(running, record)
+    running.waiting = progress.waiting
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     # The tests have sessions of their own, so a closed terminal does not reach them.
@@ -117,13 +106,14 @@ def run(tests: list[Test], seconds: dict[str, float], results: dict[str, Result]
         running.run()
     except KeyboardInterrupt:
         print("\ncheck: interrupted")
+        return False
+    finally:
+        save()
+    return True
 
 
-def main() -> int:
-    args = options()
-    if not args.list and not args.keep_times:
-        install("build", "check", "lab", "ceph", "machines", "cockpit", "browser")
-    began = time.monotonic()
+def list_everything() -> dict[str, Test]:
+    print("check: configuring, and listing the tests", file=sys.stderr, flush=True)
     RESULTS.mkdir(exist_ok=True)
     try:
         fcntl.flock(os.open(RESULTS, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -132,20 +122,37 @@ def main() -> int:
         sys.exit("check: another check runs in this folder")
     except catalog.CatalogError as error:
         sys.exit(f"check: the tests cannot be listed: {error}")
-    seconds, results = history.usual_seconds(every.values()), history.read_results()
+    CATALOG.write_bytes(pickle.dumps(list(every.values())))
+    return every
+
+
+def main() -> int:
+    args = options()
+    if not args.list and not args.keep_times:
+        install("build", "check", "lab", "ceph", "machines", "cockpit", "browser")
+    began, every = time.monotonic(), list_everything()
+    record, results = history.read_record(history.TIMES, history.OWN_TIMES), history.read_results()
     if args.keep_times:
-        history.keep_times(every.values(), results)
+        history.write_record(record, every, history.TIMES)
         return 0
-    tests = choice.with_needs(choose(args, every, seconds, results), every)
+    tree = concern.read_tree()
+    baseline = concern.read_baseline() if tree and is_for_change(args) else None
+    chosen = concern.concerned(every, baseline, tree, concern.read_table(), record) if baseline else choose(args, every, record, results)
+    tests = choice.with_needs(chosen, every)
     if args.list:
+        seconds = history.usual_seconds(tests, record)
         print(*(f"{seconds[test.name]:5.0f} s  {test.pool.value:8} {test.name}" for test in tests), sep="\n")
         return 0
     if any(not test.short and test.part != "build" for test in tests):
         install("model", "extra", *(["files"] if any(test.name == "build/appliance" for test in tests) else []))
-    if args.again:
-        shutil.rmtree(RESULTS / PASSES, ignore_errors=True)
-    run(tests, seconds, results, args.labs)
-    summary(tests, results, time.monotonic() - began)
+    again = {test.name for test in tests if args.again or record.get(test.name, history.Row()).cpu is None}
+    ended = run(tests, record, results, args.labs, Passes(CACHE / "passes", for_change=bool(baseline), again=again))
+    left_out = Counter(test.part for test in set(every.values()) - set(tests) if test.short)
+    if ended and tree and not baseline and not left_out:
+        good = [test.name for test in tests if not results[test.name].outcome.bad]
+        concern.write_baseline(concern.Baseline(tree, good))
+    remark = "Left out, since the change does not seem to concern them: " + ", ".join(f"{n} {part}" for part, n in left_out.most_common())
+    report.summary(tests, results, time.monotonic() - began, [remark + "; see ./check --whole"] if baseline and left_out else [])
     return int(any(results[test.name].outcome.bad for test in tests))
 
 

@@ -1,10 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A deterministic test that has passed is not run again until its program, its inputs or the machine's packages change."""
+"""A deterministic test that has passed is not run again until its program, its inputs or the machine's packages change.
 
+A run for a change also takes a unit test's pass if the test uses files, time or the product's programs, as long as those programs
+are the same. The passes lie in the machine's cache, so that every clone has them.
+"""
+
+import contextlib
+import functools
 import hashlib
 import os
 import re
 import subprocess
+import time
+from collections.abc import Collection
 from pathlib import Path
 
 from job import TOP, Test
@@ -13,42 +21,64 @@ PACKAGES = Path("/var/lib/dpkg/status")
 # Functions through which a unit test could depend on files, other programs, threads or time.
 OUTSIDE = re.compile(r"open(?!_memstream)|[Ff]ile|\bl?stat|access|scandir|glob|spawn|exec|fork|clone|socket|pthread_create|clock|sleep|"
                      r"random|\b(vir|qb_|sqlite3|gnutls|curl|sd_)")
+STARTS = re.compile(r"spawn|exec")
+READS_SOURCES = re.compile(rb"srcdir\0|/build-check/")
+KEPT_SECONDS = 30 * 86400
 
 
-def reaches_outside(program: Path) -> bool:
+def imports(program: Path) -> str:
     listed = subprocess.run(["nm", "-Du", "--just-symbols", program], capture_output=True, text=True, check=False)
-    return listed.returncode != 0 or any(OUTSIDE.search(name) for name in listed.stdout.split() if not name.startswith("__asan_"))
+    return "exec" if listed.returncode else " ".join(name for name in listed.stdout.split() if not name.startswith("__asan_"))
 
 
-def key(test: Test) -> str:
-    """Of all that the outcome depends on. Empty: the test must run."""
+@functools.cache
+def helper_programs(build: Path) -> dict[bytes, bytes]:
+    """The name and checksum of each program of the product."""
+    return {path.name.encode(): hashlib.sha256(path.read_bytes()).digest() for path in sorted(build.glob("*/*"))
+            if path.is_file() and os.access(path, os.X_OK)}
+
+
+def key(test: Test) -> tuple[str, bool]:
+    """Of all that the outcome is known to depend on, and whether that is all. Empty: the test must run."""
     named = [TOP / name for name in test.inputs]
-    if not named or not all(path.exists() for path in (*named, PACKAGES)) or test.part == "unit" and reaches_outside(named[0]):
-        return ""
+    if not named or not all(path.exists() for path in (*named, PACKAGES)):
+        return "", False
+    used = imports(named[0]) if test.part == "unit" else ""
     digest = hashlib.sha256(repr((test.name, test.command, test.env)).encode() + PACKAGES.read_bytes())
     for path in (path for top in named for path in (top, *sorted(top.rglob("*"))) if path.is_file()):
         data = path.read_bytes()
         # A variable counts if the file has its name.
         variables = sorted(item for item in os.environb.items() if b"SAN_OPTIONS" in item[0] or len(item[0]) > 3 and item[0] in data)
-        digest.update(repr((path, len(data), variables)).encode() + data)
-    return digest.hexdigest()
+        digest.update(repr((os.path.relpath(path, TOP), len(data), variables)).encode() + data)
+        if OUTSIDE.search(used) and READS_SOURCES.search(data):
+            return "", False
+        if STARTS.search(used):
+            digest.update(b"".join(checksum for name, checksum in helper_programs(TOP / test.folder).items() if name + b"\0" in data))
+    return digest.hexdigest(), not OUTSIDE.search(used)
 
 
 class Passes:
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, folder: Path, for_change: bool = False, again: Collection[str] = ()) -> None:
+        """`again`: these tests run in any case."""
+        self.folder, self.for_change, self.again = folder, for_change, again
         self.begun: dict[str, str] = {}
-
-    def file(self, test: Test) -> Path:
-        return self.folder / test.name.replace("/", "-")
+        folder.mkdir(parents=True, exist_ok=True)
+        for path in folder.iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                if path.stat().st_mtime < time.time() - KEPT_SECONDS:
+                    path.unlink()
 
     def holds(self, test: Test) -> bool:
         """Asked when the test's builds are done."""
-        self.begun[test.name] = key(test)
-        return bool(self.begun[test.name]) and self.file(test).exists() and self.file(test).read_text() == self.begun[test.name]
+        name, complete = key(test)
+        self.begun[test.name] = name
+        return bool(name) and (complete or self.for_change) and test.name not in self.again and (self.folder / name).exists()
 
     def keep(self, test: Test) -> None:
         """Not if an input has changed while the test ran."""
-        if self.begun.get(test.name) and self.begun[test.name] == key(test):
-            self.folder.mkdir(exist_ok=True)
-            self.file(test).write_text(self.begun[test.name])
+        if self.begun.get(test.name) and self.begun[test.name] == key(test)[0]:
+            (self.folder / self.begun[test.name]).touch()
+
+    def forget(self, test: Test) -> None:
+        if self.begun.get(test.name):
+            (self.folder / self.begun[test.name]).unlink(missing_ok=True)

@@ -8,10 +8,12 @@ import re
 import signal
 import subprocess
 import time
+from dataclasses import replace
 from pathlib import Path
 
 from catalog import PYTEST
 from job import TOP, Outcome, Pool, Result, Test
+from meter import Meter
 
 SKIP_STATUS = 77
 GRACE_SECONDS = 60      # to clean up after the limit
@@ -43,9 +45,11 @@ class Process:
         self.deadline = self.began + ((2 * limit + GRACE_SECONDS) * len(tests) if first.pytest else limit)
         self.interrupted = False
         self.computed = 0.0
+        self.meter = Meter(lab, self.log.with_suffix(".cpu"))
+        self.env = os.environ | {"LAB_NAME": lab, "LAB_CPU_LOG": str(self.meter.labs)}
         with self.log.open("w") as log:
             self.child = subprocess.Popen(("sh", "-c", PRIORITY.get(first.pool, 'exec "$@"'), "check", *command),
-                                          cwd=TOP / first.folder, env=os.environ | first.env | {"LAB_NAME": lab},
+                                          cwd=TOP / first.folder, env=self.env | first.env, preexec_fn=self.meter.enter,
                                           stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, start_new_session=True)
 
     def send(self, number: int) -> None:
@@ -77,10 +81,11 @@ class Process:
         self.send(signal.SIGKILL)
         self.child.wait()
         self.remove_labs()
+        self.computed = self.meter.close(self.computed)
 
     def remove_labs(self) -> None:
         for lab in Path("/run/hvlab").glob(f"{self.lab}*"):
-            subprocess.run(["timeout", "1800", TOP / "tests/lab/lab", "down"], env=os.environ | {"LAB_NAME": lab.name}, check=False)
+            subprocess.run(["timeout", "1800", TOP / "tests/lab/lab", "down"], env=self.env | {"LAB_NAME": lab.name}, check=False)
 
     def results(self) -> dict[str, Result]:
         status, seconds, log = self.child.returncode, time.monotonic() - self.began, str(self.log)
@@ -99,4 +104,7 @@ class Process:
         lines = self.report.read_text().splitlines() if self.report.exists() else []
         self.report.unlink(missing_ok=True)
         reported = {row["node"]: Result(Outcome(row["outcome"]), row["seconds"], row["note"], log) for row in map(json.loads, lines)}
-        return {test.name: reported.get(test.command[0], whole) for test in self.tests}
+        results = {test.name: reported.get(test.command[0], whole) for test in self.tests}
+        # The tests of a batch share their lab, and its cost by their durations.
+        rate = self.computed / (sum(result.seconds for result in results.values()) or 1)
+        return {name: replace(result, cpu=rate * result.seconds) for name, result in results.items()}

@@ -14,7 +14,6 @@ from process import Process
 
 # The least limit of a test; a long one has five times its usual time. Idle tests may wait long for a processor.
 LIMIT_SECONDS = {Pool.BUILD: 1800, Pool.PROGRAM: 900, Pool.LAB: 600, Pool.IDLE: 7200, Pool.ALONE: 600}
-PASSES = "passes"
 
 
 @dataclass
@@ -24,13 +23,12 @@ class Run:
     width: dict[Pool, int]
     lab: str
     logs: Path
+    passes: Passes
     tell: Callable[[Test, Result], None]
     limits: dict[Pool, int] = field(default_factory=LIMIT_SECONDS.copy)
+    waiting: Callable[[], None] = lambda: None      # called ten times a second
     results: dict[str, Result] = field(default_factory=dict)
     running: list[Process] = field(default_factory=list)
-
-    def __post_init__(self) -> None:
-        self.passes = Passes(self.logs / PASSES)
 
     def run(self) -> None:
         ordered = longest_first(batches(self.tests, self.seconds), self.seconds)
@@ -58,6 +56,7 @@ class Run:
         while self.running:
             time.sleep(0.1)
             self.excuse_idle_tests()
+            self.waiting()
             if ended := [process for process in self.running if process.ended()]:
                 return ended
         return []
@@ -94,11 +93,13 @@ class Run:
     def end(self, test: Test, result: Result) -> None:
         first = self.results.get(test.name)
         if first and result.outcome == Outcome.PASSED:
-            result = replace(first, outcome=Outcome.FLAKY, seconds=result.seconds)
+            result = replace(first, outcome=Outcome.FLAKY, seconds=result.seconds, cpu=result.cpu)
         elif first and result.outcome == Outcome.SKIPPED:
             result = first
         if result.outcome == Outcome.PASSED:
             self.passes.keep(test)
+        elif result.outcome.bad:
+            self.passes.forget(test)
         self.results[test.name] = result
         self.tell(test, result)
 

@@ -151,6 +151,7 @@ cgroup_kill() {
 cgroup_remove() {
     [ -d "$CGROUP" ] || return 0
     cgroup_kill "$CGROUP" || echo "lab: some processes of lab '$LAB_NAME' do not die" >&2
+    [ -z "${LAB_CPU_LOG:-}" ] || cat "$CGROUP/cpu.stat" >>"$LAB_CPU_LOG"     # for tests/runner/meter.py
     find "$CGROUP" -depth -type d -exec rmdir {} +
 }
 
