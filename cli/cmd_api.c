@@ -11,7 +11,7 @@
 #include "pki/api.h"
 #include "proto/api.h"
 #include "proto/message.h"
-#include "setup/api/probe.h"
+#include "setup/api_probe.h"
 
 #define WAIT_MS 25000 /* a host reports a fault after 8 s, and its end after 10 s */
 

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/condition.h"
 #include "clusterd/helper.h"
-#include "clusterd/requests/view_api.h"
+#include "clusterd/views/view_api.h"
 #include "proto/api.h"
 #include "proto/apikeeper.pb-c.h"
 #include "proto/message.h"

@@ -4,8 +4,8 @@
 
 #include "base/clock.h"
 #include "base/condition.h"
-#include "clusterd/requests/views.h"
 #include "clusterd/requests/vm_xml.h"
+#include "clusterd/views/views.h"
 #include "proto/message.h"
 #include "resource/controller/node_condition.h"
 

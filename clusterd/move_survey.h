@@ -7,7 +7,7 @@
 #define HV_CLUSTERD_MOVE_SURVEY_H
 
 #include "clusterd/replica/inbox.h"
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 
 struct move_survey {
 	Hv__MoveObstacles *obstacles;

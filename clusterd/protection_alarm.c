@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/protection_alarm.h"
 
-#include "clusterd/requests/view_protection.h"
+#include "clusterd/views/view_protection.h"
 #include "resource/controller/protection_note.h"
 #include "resource/state/level.h"
 

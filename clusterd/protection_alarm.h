@@ -9,7 +9,7 @@
 #ifndef HV_CLUSTERD_PROTECTION_ALARM_H
 #define HV_CLUSTERD_PROTECTION_ALARM_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 
 #define PROTECTION_ALARM_HOLD_US (15 * HV_US_PER_S)
 #define PROTECTION_ALARM_LOOK_US HV_US_PER_S

@@ -13,7 +13,7 @@
 #define HV_CLUSTERD_PROTECTION_KEEPER_H
 
 #include "clusterd/requests/forecaster.h"
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 
 struct protection_keeper;
 

@@ -18,7 +18,7 @@
 #define API_TOKEN_PREFIX "hvt_"
 #define API_TOKEN_LEN 68
 #define API_COOKIE "__Host-hvcluster"		 /* has the page's token */
-#define API_SEED_COOKIE "__Host-hvcluster-login" /* of a login in progress (cli/login/flow.h) */
+#define API_SEED_COOKIE "__Host-hvcluster-login" /* of a login in progress (api/login/flow.h) */
 
 #define API_HOST_OFFLINE "the host is not online" /* an ApiHost's problem */
 

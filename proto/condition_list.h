@@ -25,7 +25,7 @@
 #define LINK_DOWN_CODE "corosync-link-down"
 #define PING_TIMEOUT_CODE "corosync-ping-timeout"
 
-/* The views of a VM look for these (clusterd/requests/view_guest.h). */
+/* The views of a VM look for these (clusterd/views/view_guest.h). */
 #define QEMU_DEAD_CODE "qemu-dead"
 #define QEMU_FROZEN_CODE "qemu-frozen"
 #define IO_FAILING_CODE "io-failing"

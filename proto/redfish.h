@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* redfish.h - what hvcluster-api and its workers both say in DMTF's Redfish (cli/api/redfish.h). */
+/* redfish.h - what hvcluster-api and its workers both say in DMTF's Redfish (api/worker/redfish.h). */
 #ifndef HV_PROTO_REDFISH_H
 #define HV_PROTO_REDFISH_H
 

@@ -2,7 +2,7 @@
 #include "clusterd/archive/action_lines.h"
 
 #include "clusterd/archive/command_words.h"
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "proto/archive.h"
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"

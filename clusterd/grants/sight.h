@@ -3,7 +3,7 @@
 #ifndef HV_CLUSTERD_GRANTS_SIGHT_H
 #define HV_CLUSTERD_GRANTS_SIGHT_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "resource/state/rights.h"
 
 static inline bool view_is_member(const struct view *v)

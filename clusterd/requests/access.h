@@ -10,7 +10,7 @@
 
 #include "clusterd/requests/name_lookup.h"
 #include "clusterd/requests/peer.h"
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 
 #define ACCESS_LOOKUP_MS 5000
 #define ACCESS_ROOT_LOOKUP_MS 250 /* only for the audit trail: after that it shows a number */

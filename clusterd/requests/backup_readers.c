@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/backup_readers.h"
 
-#include "clusterd/requests/view_items.h"
+#include "clusterd/views/view_items.h"
 
 static struct backup_reader *find(struct backup_readers *s, uint64_t client)
 {

@@ -7,7 +7,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_BACKUP_READERS_H
 #define HV_CLUSTERD_REQUESTS_BACKUP_READERS_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 
 #define BACKUP_READERS_MAX 8
 

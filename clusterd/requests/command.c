@@ -11,7 +11,7 @@
 #include "clusterd/requests/prepare_setting.h"
 #include "clusterd/requests/prepare_tags.h"
 #include "clusterd/requests/prepare_vm_add.h"
-#include "clusterd/requests/view_api.h"
+#include "clusterd/views/view_api.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/site_warning.h"

@@ -10,8 +10,8 @@
  */
 #include "base/clock.h"
 #include "clusterd/requests/control_priv.h"
-#include "clusterd/requests/view_items.h"
-#include "clusterd/requests/view_protection.h"
+#include "clusterd/views/view_items.h"
+#include "clusterd/views/view_protection.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
 #include "resource/placement/fitness.h"

@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "clusterd/requests/forecast_state.h"
-#include "clusterd/requests/view_items.h"
 #include "clusterd/requests/what_if_request.h"
+#include "clusterd/views/view_items.h"
 #include "proto/message.h"
 #include "resource/forecast/balance_plan.h"
 #include "resource/forecast/drill_forecast.h"

@@ -4,7 +4,7 @@
 #define HV_CLUSTERD_REQUESTS_HOST_COPY_H
 
 #include "clusterd/requests/command.h"
-#include "clusterd/requests/view_items.h"
+#include "clusterd/views/view_items.h"
 
 #define COPY_SNAPSHOTS_WARNING                                                                     \
 	"a failover to the VM's copy loses its snapshots. A migration takes them along"

@@ -3,7 +3,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_IMAGE_QUESTION_H
 #define HV_CLUSTERD_REQUESTS_IMAGE_QUESTION_H
 
-#include "clusterd/requests/view_items.h"
+#include "clusterd/views/view_items.h"
 #include "proto/query_kind.h"
 
 /* Fills query->images, and chooses a host that has the storage. A failure is written to `r`. */

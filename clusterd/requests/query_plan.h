@@ -3,7 +3,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_QUERY_PLAN_H
 #define HV_CLUSTERD_REQUESTS_QUERY_PLAN_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "proto/query_kind.h"
 
 /* Fills an empty `plan` from the heap, or says in `r` why the query is refused. */

@@ -16,7 +16,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_QUORUM_FORCE_H
 #define HV_CLUSTERD_REQUESTS_QUORUM_FORCE_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 
 #define QUORUM_FORCE_AFTER_MS 10000 /* others may still come before that */
 

@@ -3,7 +3,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_USAGE_QUESTION_H
 #define HV_CLUSTERD_REQUESTS_USAGE_QUESTION_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "proto/query_kind.h"
 
 /*

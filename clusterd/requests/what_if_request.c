@@ -4,9 +4,9 @@
 
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/copy_disks.h"
-#include "clusterd/requests/view_condition.h"
-#include "clusterd/requests/view_items.h"
-#include "clusterd/requests/view_protection.h"
+#include "clusterd/views/view_condition.h"
+#include "clusterd/views/view_items.h"
+#include "clusterd/views/view_protection.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
 #include "resource/forecast/pace.h"

@@ -3,7 +3,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_WHAT_IF_REQUEST_H
 #define HV_CLUSTERD_REQUESTS_WHAT_IF_REQUEST_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "proto/forecast.pb-c.h"
 
 /* Takes the command out of `req`. A refusal has its texts in `r`. The caller frees the question. */

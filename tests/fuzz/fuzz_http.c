@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Any bytes from a client of hvcluster-api: a request's head, and a WebSocket's frames behind it. */
-#include "api/request.h"
-#include "api/websocket.h"
+#include "api/daemon/request.h"
+#include "api/daemon/websocket.h"
 #include "proto/api.h"
 #include "tests/fuzz/fuzz.h"
 

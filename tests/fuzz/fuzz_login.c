@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Any four lines as a login provider's discovery document, tokens, ID token's claims, and userinfo. */
-#include "cli/login/claims.h"
-#include "cli/login/flow.h"
+#include "api/login/claims.h"
+#include "api/login/flow.h"
 #include "proto/message.h"
 #include "resource/state/login.h"
 #include "tests/fuzz/fuzz.h"

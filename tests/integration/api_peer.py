@@ -26,7 +26,7 @@ from web_client import Client  # noqa: E402
 TOKEN = "hvt_" + "0123456789abcdef" * 4
 PIECE = 32768
 NOBODY = 65534
-LIMITS = {name: int(value) for name, value in re.findall(r"#define (\w+) (\d+)", (TOP / "api/limits.h").read_text())}
+LIMITS = {name: int(value) for name, value in re.findall(r"#define (\w+) (\d+)", (TOP / "api/daemon/limits.h").read_text())}
 CRC_TABLE = [functools.reduce(lambda crc, _: crc >> 1 ^ (0x82F63B78 if crc & 1 else 0), range(8), byte) for byte in range(256)]
 
 

@@ -3,7 +3,7 @@
 #ifndef HV_TESTS_SMALL_VIEW_H
 #define HV_TESTS_SMALL_VIEW_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "tests/unit/small_cluster.h"
 
 static struct rl_status active = {

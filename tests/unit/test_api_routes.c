@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The routes, the command lines that their parameters give, and their description. */
+#include "api/worker/line.h"
+#include "api/worker/openapi.h"
+#include "api/worker/page.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "cli/api/line.h"
-#include "cli/api/openapi.h"
-#include "cli/api/page.h"
 #include "cli/commands.h"
 #include "cli/gate.h"
 

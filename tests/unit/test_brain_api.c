@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The remote API's settings, and the holder of the cluster's address. */
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "proto/condition_list.h"
 #include "proto/message.h"
 #include "resource/state/api.h"

@@ -2,7 +2,7 @@
 /* The downtime ledger: which outages are recorded, with which phases, and what the report makes of them. */
 #include "tests/unit/brain_world.h"
 
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "resource/state/cluster_priv.h"
 
 #include <criterion/criterion.h>

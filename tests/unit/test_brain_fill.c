@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "fill", of a restore at once: BEFORE / EVENT / AFTER. */
 #include "clusterd/backup_work.h"
-#include "clusterd/requests/view_items.h"
+#include "clusterd/views/view_items.h"
 #include "resource/controller/task/fill.h"
 #include "resource/placement/backup_host.h"
 #include "tests/unit/backup_world.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The login provider, and its users' logins. */
 #include "base/access_token.h"
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "proto/message.h"
 #include "resource/state/login.h"
 #include "tests/unit/brain_world.h"

@@ -2,7 +2,7 @@
 /* VM tasks, with the kind "change": BEFORE / EVENT / AFTER. */
 #include "tests/unit/brain_world.h"
 
-#include "clusterd/requests/view_items.h"
+#include "clusterd/views/view_items.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 

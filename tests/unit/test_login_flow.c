@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The code flow against a provider that says what no real one would. test_sso.py has a real one. */
-#include "cli/login/claims.h"
-#include "cli/login/flow.h"
+#include "api/login/claims.h"
+#include "api/login/flow.h"
 #include "proto/message.h"
 
 #include <criterion/criterion.h>

@@ -2,7 +2,7 @@
 /* When a VM counts as off for somebody who fences it. */
 #include "resource/controller/proven_off.h"
 
-#include "clusterd/requests/view_items.h"
+#include "clusterd/views/view_items.h"
 #include "tests/unit/replica_world.h"
 
 static const char *doubt(const char *name)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Redfish's documents, and its login. */
-#include "cli/api/redfish.h"
+#include "api/worker/redfish.h"
 
-#include "api/request.h"
+#include "api/daemon/request.h"
 #include "cli/config/field.h"
 #include "cli/document.h"
 

@@ -2,8 +2,8 @@
 /* clusterd's part in a roll: when the update program is started, and who sees its output. */
 #include "base/file.h"
 #include "clusterd/host_control.h"
-#include "clusterd/requests/view_items.h"
 #include "clusterd/roll_step.h"
+#include "clusterd/views/view_items.h"
 #include "proto/message.h"
 #include "resource/state/roll.h"
 #include "tests/unit/brain_world.h"

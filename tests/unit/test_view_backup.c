@@ -4,7 +4,7 @@
 
 #include "clusterd/executor.h"
 #include "clusterd/requests/query_plan.h"
-#include "clusterd/requests/view_items.h"
+#include "clusterd/views/view_items.h"
 #include "hypervisor/job/job_kind.h"
 #include "proto/backup_silence.h"
 

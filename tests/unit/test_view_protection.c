@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "clusterd/protection_alarm.h"
 #include "clusterd/protection_keeper.h"
-#include "clusterd/requests/view_protection.h"
+#include "clusterd/views/view_protection.h"
 #include "tests/unit/brain_rules.h"
 #include "tests/unit/forecast_child.h"
 #include "tests/unit/site_world.h"

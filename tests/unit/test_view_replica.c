@@ -7,7 +7,7 @@
 #include "clusterd/protection_keeper.h"
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/prepare_replica.h"
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "resource/forecast/protection.h"
 #include "tests/unit/forecast_child.h"
 

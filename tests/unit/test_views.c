@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/requests/views.h"
+#include "clusterd/views/views.h"
 #include "tests/unit/small_view.h"
 
 #include <criterion/criterion.h>

@@ -4,8 +4,8 @@
 #define HV_TESTS_UNIT_WORLD_SERVER_H
 
 #include "clusterd/requests/kept_cache.h"
-#include "clusterd/requests/views.h"
 #include "clusterd/requests/what_if_request.h"
+#include "clusterd/views/views.h"
 #include "proto/message.h"
 #include "resource/forecast/protection.h"
 #include "tests/unit/brain_world.h"

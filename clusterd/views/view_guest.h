@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* view_guest.h - a VM's symptom: the worst of the hosts' conditions that name its guest. */
+#ifndef HV_CLUSTERD_VIEWS_VIEW_GUEST_H
+#define HV_CLUSTERD_VIEWS_VIEW_GUEST_H
+
+#include "clusterd/views/view_items.h"
+
+struct symptom {
+	const char *code, *text;
+	bool fails; /* the guest does not work */
+	bool past;  /* it is about a former run, perhaps on another host */
+};
+
+/* NULL: none. */
+const struct symptom *view_symptom(const struct view *v, const struct vm *vm);
+bool view_guest_fails(const struct view *v, const struct vm *vm);
+/* A VM whose QEMU is dead is shown as "checking" until libvirt says what became of it. */
+bool view_vm_is_dead(const struct view *v, const struct vm *vm);
+enum vm_state view_vm_state(const struct view *v, const struct vm *vm);
+
+#endif

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The named networks and their VMs. The client asks the hosts whether they have them. */
+#include "clusterd/views/view_items.h"
+
+#include "clusterd/grants/sight.h"
+#include "clusterd/requests/kept_cache.h"
+#include "proto/message.h"
+#include "proto/network_name.h"
+#include "resource/state/level.h"
+#include "resource/state/network.h"
+
+#define NETWORK_PAGE 32
+#define NETWORK_NAMES 20 /* VMs that are named with each */
+
+static Hv__NetworkItem *list_item(const struct cluster *c, const struct network *net)
+{
+	_cleanup_message_ Hv__NetworkAdd *add = network_command(net);
+	Hv__NetworkItem *item = MESSAGE_NEW(network_item);
+
+	item->name = view_str(net->name);
+	item->kind = view_str(net->vlan ? "vlan" : "bridge");
+	item->bridge = view_str(net->bridge);
+	item->vlan = net->vlan;
+	item->uplink = view_str(net->uplink);
+	texts_set(&item->only_hosts, &item->n_only_hosts, net->hosts, net->n_hosts);
+	for (size_t i = 0; i < add->n_host_uplinks; i++)
+		MESSAGE_APPEND(item, host_uplinks, add->host_uplinks[i]);
+	add->n_host_uplinks = 0;
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+		Hv__NetworkHost *host;
+
+		if (!n->configured)
+			continue;
+		host = MESSAGE_NEW(network_host);
+		host->node = view_str(n->name);
+		host->state = view_str(network_is_for(add, n->name) ? "unknown" : "excluded");
+		MESSAGE_APPEND(item, hosts, host);
+	}
+	return item;
+}
+
+static void count_vm(const struct vm *vm, const struct xpath_values *bridges, Hv__NetworkItem *item)
+{
+	if (!texts_have(bridges->at, bridges->count, item->bridge))
+		return;
+	item->vms++;
+	if (item->n_names < NETWORK_NAMES)
+		MESSAGE_APPEND(item, names, view_str(vm->name));
+}
+
+enum hv_rc view_network_list(const struct view *v, const Hv__NetworkListRequest *req,
+			     Hv__ControlResponse *r)
+{
+	struct view_budget budget = {.left = VIEW_BYTES};
+	Hv__NetworkItem *page[NETWORK_PAGE];
+	Hv__NetworkListResponse *list;
+	size_t n = 0, next = 0;
+
+	if (*req->network && !cluster_network(v->c, req->network))
+		return view_fail(r, HV_NOT_FOUND, "hvcluster network list",
+				 "there is no network '%.64s'", req->network);
+	if (cluster_network_count(v->c) && v->kept && !kept_cache_fill(v->kept, v->c))
+		return view_fail(r, HV_TRY_AGAIN, "the same command again",
+				 "clusterd is still reading the VMs' definitions");
+	for (; next < cluster_network_count(v->c) && n < NETWORK_PAGE; next++) {
+		const struct network *net = cluster_network_at(v->c, next);
+
+		if (!sight_has_network(v, net->name))
+			continue;
+		if (*req->network ? strcmp(net->name, req->network) == 0
+				  : strcmp(net->name, req->after) > 0)
+			page[n++] = list_item(v->c, net);
+	}
+	for (size_t i = 0; n && v->kept && i < cluster_vm_count(v->c); i++) {
+		const struct vm *vm = cluster_vm_at(v->c, i);
+		const struct xpath_values *bridges = kept_cache_bridges(v->kept, vm);
+
+		for (size_t k = 0; k < n && sight_has_vm(v, vm); k++)
+			count_vm(vm, bridges, page[k]);
+	}
+	r->body_case = HV__CONTROL_RESPONSE__BODY_NETWORK_LIST;
+	r->network_list = list = MESSAGE_NEW(network_list_response);
+	list->upgrading = !gate_open(v->c, GATE_NETWORKS);
+	for (size_t k = 0; k < n; k++)
+		if (list->more)
+			message_freep(&page[k]);
+		else
+			list->more =
+			    !view_add(&budget, &list->networks, &list->n_networks, page[k]);
+	list->more |= next < cluster_network_count(v->c);
+	return HV_OK;
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The projects, with their quotas and their use. */
+#include "base/text.h"
+#include "clusterd/views/view_items.h"
+#include "proto/message.h"
+#include "resource/controller/quota.h"
+#include "resource/state/rights.h"
+
+struct tally {
+	struct project_amounts used;
+	uint32_t unmeasured;
+};
+
+/* A tally for each project, from one pass over the VMs. The caller frees. */
+static struct tally *count_all(const struct cluster *c)
+{
+	const struct projects *all = cluster_projects(c);
+	struct tally *tallies = hv_xcalloc(all->n_items + 1, sizeof(*tallies));
+
+	for (size_t i = 0; all->n_items && i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+		const struct project *p = cluster_project(c, vm->project);
+
+		if (!p)
+			continue;
+		quota_add_use(c, vm, &tallies[p - all->items].used);
+		tallies[p - all->items].unmeasured += !vm->disks_measured && !vm->task;
+	}
+	return tallies;
+}
+
+static Hv__ProjectAmounts *amounts_of(const struct project_amounts *a)
+{
+	Hv__ProjectAmounts *m = MESSAGE_NEW(project_amounts);
+
+#define X(amount) m->amount = a->amount;
+	PROJECT_AMOUNTS(X)
+#undef X
+	return m;
+}
+
+static Hv__ProjectInfo *info_of(const struct view *v, const struct project *p,
+				const struct tally *tally)
+{
+	Hv__ProjectInfo *info = MESSAGE_NEW(project_info);
+	enum role role = v->rights ? rights_on_project(v->rights, p->name) : v->role;
+
+	message_set(&info->name, p->name);
+	message_set(&info->description, p->description);
+	message_set(&info->role, role_name(role));
+	/* The use tells of the project's other VMs. An owner meets it in refusals anyway. */
+	if (role != NO_ROLE || !v->rights || v->rights->best >= OWNER) {
+		info->quota = amounts_of(&p->quota);
+		info->used = amounts_of(&tally->used);
+		info->unmeasured_vms = tally->unmeasured;
+	}
+#define X(list) texts_set(&info->list, &info->n_##list, p->list, p->n_##list);
+	PROJECT_LISTS(X)
+#undef X
+	for (size_t i = 0; i < p->n_templates; i++) {
+		const struct vm *vm = cluster_vm(v->c, p->templates[i]);
+
+		if (vm)
+			message_set(&info->templates[i], vm->name);
+	}
+	return info;
+}
+
+enum hv_rc view_project_list(const struct view *v, const Hv__ProjectListRequest *req,
+			     Hv__ControlResponse *r)
+{
+	const struct projects *all = cluster_projects(v->c);
+	_cleanup_free_ struct tally *tallies = count_all(v->c);
+	Hv__ProjectListResponse *list = MESSAGE_NEW(project_list_response);
+	struct view_budget budget = {.left = VIEW_BYTES};
+
+	r->body_case = HV__CONTROL_RESPONSE__BODY_PROJECT_LIST;
+	r->project_list = list;
+	for (size_t i = 0; i < all->n_items && !list->more; i++) {
+		const struct project *p = &all->items[i];
+
+		if (strcmp(p->name, req->after) <= 0 ||
+		    (*req->name && strcmp(p->name, req->name) != 0) ||
+		    (v->rights && !rights_know_project(v->rights, p)))
+			continue;
+		list->more = !view_add(&budget, &list->projects, &list->n_projects,
+				       info_of(v, p, &tallies[i]));
+	}
+	return HV_OK;
+}

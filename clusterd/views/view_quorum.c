@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Votes, and what would become of the cluster if one more were lost. */
+#include "clusterd/requests/quorum_force.h"
+#include "clusterd/views/view_items.h"
+#include "clusterd/views/view_protection.h"
+#include "fence/selfguard.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct voters {
+	struct vote_info info;
+	struct node_list nodes;
+	struct node_set present;
+	/* Nodes whose disk takes the log: their votes decide about a commit. */
+	struct node_set holders;
+};
+
+static void voters_of(const struct view *v, struct voters *ret)
+{
+	memset(ret, 0, sizeof(*ret));
+	if (v->votes)
+		ret->info = *v->votes;
+	for (size_t i = 0; v->list && i < v->list->n_nodes; i++)
+		ret->nodes.nodes[ret->nodes.n++] = (struct rl_node_cfg){
+		    .id = v->list->nodes[i].id, .votes = v->list->nodes[i].votes};
+	node_set_from(&ret->present, v->status->view, v->status->n_view);
+	ret->holders = ret->present;
+	for (size_t i = 0; i < v->status->n_learners; i++)
+		node_set_remove(&ret->holders, v->status->learners[i]);
+}
+
+/* ---- how many more nodes may be lost */
+
+static char *lose_text(const struct view *v, const struct voters *w, unsigned may)
+{
+	const char *how = w->info.last_man_standing && may > 1 ? ", one after the other" : "";
+
+	if (v->list && v->list->no_votequorum)
+		return hv_xstrdup("has no quorum: " VIEW_NO_VOTEQUORUM);
+	if (!w->info.known)
+		return hv_xstrdup("votequorum has not said yet");
+	if (!v->status->quorate)
+		return hv_xstrdup("quorum is lost");
+	if (w->info.two_node && may)
+		return hv_xstrdup(
+		    "may lose 1 more host, but then begins nothing before that host is proven off");
+	if (!may)
+		return hv_xstrdup("MAY LOSE NO MORE HOST without losing quorum");
+	return hv_xasprintf("may lose %u more host%s%s", may, may == 1 ? "" : "s", how);
+}
+
+uint32_t view_may_lose(const struct view *v, char **ret_text)
+{
+	struct voters w;
+	unsigned may;
+
+	voters_of(v, &w);
+	may = v->status->quorate ? forecast_may_lose(&w.info, &w.nodes, &w.holders) : 0;
+	*ret_text = lose_text(v, &w, may);
+	return may;
+}
+
+uint32_t view_may_lose_at_best(const struct view *v, hv_node_id without)
+{
+	struct node_set all = {0};
+	struct voters w;
+
+	voters_of(v, &w);
+	for (size_t i = 0; i < w.nodes.n; i++)
+		if (w.nodes.nodes[i].id != without)
+			node_set_add(&all, w.nodes.nodes[i].id);
+	w.info.device_votes = w.info.device_has > 0;
+	w.info.expected = node_list_votes(&w.nodes, &all) + w.info.device_has;
+	w.info.quorum = w.info.expected / 2 + 1;
+	if (all.n == 2 && (without ? !w.info.device : w.info.two_node))
+		w.info.quorum = 1;
+	return forecast_may_lose(&w.info, &w.nodes, &all);
+}
+
+/* ---- what each loss would mean */
+
+static enum selfguard_policy policy_of(const struct cluster *c)
+{
+	uint64_t grace_us;
+	enum selfguard_policy policy = (enum selfguard_policy)cluster_quorum_loss(c, &grace_us);
+
+	return cluster_arm(c) == ARMED || policy == SELFGUARD_IGNORE ? policy : SELFGUARD_FREEZE;
+}
+
+static bool has_watchdog(const struct cluster *c, const struct node *n)
+{
+	return cluster_watchdogs_on(c) && n->watch.watchdog_ms;
+}
+
+bool view_vms_end_without_quorum(const struct view *v, const struct node *n)
+{
+	return policy_of(v->c) == SELFGUARD_STOP || policy_of(v->c) == SELFGUARD_SELF_FENCE ||
+	       has_watchdog(v->c, n);
+}
+
+bool view_keeps_lease(const struct view *v, const hv_node_id *lost, size_t count)
+{
+	uint64_t all = 0, left = 0;
+	bool any_apart = false;
+
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+		bool stays = !n->away_index || node_is_spared(n);
+
+		for (size_t k = 0; k < count; k++)
+			stays &= lost[k] != n->id;
+		all += n->votes;
+		left += stays ? n->votes : 0;
+		any_apart |= stays && node_is_spared(n);
+	}
+	return any_apart && 2 * left > all;
+}
+
+static const char *without_quorum(const struct cluster *c)
+{
+	enum selfguard_policy policy = policy_of(c);
+
+	if (policy == SELFGUARD_IGNORE)
+		return "the cluster goes on without it (quorum_loss=ignore)";
+	if (policy == SELFGUARD_SELF_FENCE)
+		return "nothing is begun, and hosts with VMs reset themselves";
+	for (size_t i = 0; i < cluster_node_count(c); i++)
+		if (has_watchdog(c, cluster_node_at(c, i)))
+			return "nothing is begun, and hosts with a watchdog reset themselves";
+	if (policy == SELFGUARD_STOP)
+		return "nothing is begun, and VMs are shut down";
+	return "nothing is begun, and VMs go on running";
+}
+
+char *view_quorum_loss_text(const struct view *v)
+{
+	return hv_xasprintf(
+	    "QUORUM IS LOST: %s%s", without_quorum(v->c),
+	    view_keeps_lease(v, NULL, 0)
+		? "; but no VM ends while most hosts, those apart included, hear each other"
+		: "");
+}
+
+bool view_keeps_quorum(const struct view *v, const hv_node_id *lost, size_t count)
+{
+	struct node_set left;
+	struct voters w;
+
+	voters_of(v, &w);
+	left = w.present;
+	for (size_t i = 0; i < count; i++)
+		node_set_remove(&left, lost[i]);
+	return policy_of(v->c) == SELFGUARD_IGNORE ||
+	       forecast_quorate(&w.info, &w.nodes, &w.present, &left);
+}
+
+static char *loss_text(const struct view *v, const struct node *n, const struct forecast *f)
+{
+	const char *device = n->n_devices || cluster_watchdog_proves(v->c, n)
+				 ? ""
+				 : "; it has no fence device: 'hvcluster fence confirm' is needed";
+
+	if (!f->quorate)
+		return view_quorum_loss_text(v);
+	if (f->minority)
+		return hv_xasprintf("goes on, but begins nothing before %s is proven off%s",
+				    n->name, device);
+	return hv_xasprintf("goes on; its VMs start elsewhere when it is proven off%s", device);
+}
+
+/* NULL: every VM would run again by itself. */
+static char *harm_text(const struct view *v, const struct node *n, const struct forecast *f)
+{
+	if (!f->quorate)
+		return hv_xstrdup("the cluster would lose its quorum");
+	if (!n || (!n->vm_count && !f->minority))
+		return NULL;
+	if (site_text(v->c))
+		return hv_xstrdup(site_text(v->c));
+	if (cluster_arm(v->c) != ARMED)
+		return hv_xstrdup("the cluster is disarmed, and would start no VM");
+	if (!view_can_be_fenced(v, n))
+		return hv_xasprintf("%s cannot be fenced, so VMs would wait for an administrator",
+				    n->name);
+	return view_capacity_text(v, n);
+}
+
+/* `n` is NULL for the quorum device. */
+static void add_loss(const struct view *v, Hv__QuorumResponse *q, const struct node *n,
+		     const struct forecast *f, char *text)
+{
+	_cleanup_free_ char *harm = harm_text(v, n, f);
+	Hv__QuorumLoss *l = hv_xcalloc(1, sizeof(*l));
+
+	hv__quorum_loss__init(l);
+	l->lost = view_str(n ? n->name : "quorum device");
+	l->device = !n;
+	l->harm = view_str(harm);
+	l->quorate = f->quorate;
+	l->proof_first = f->quorate && f->minority && n;
+	l->text = text;
+	q->losses = hv_xrealloc(q->losses, q->n_losses + 1, sizeof(*q->losses));
+	q->losses[q->n_losses++] = l;
+}
+
+static void add_device_loss(const struct view *v, const struct voters *w, Hv__QuorumResponse *q)
+{
+	struct forecast f = forecast_loss(&w->info, &w->nodes, &w->holders, 0);
+	struct voters without = *w;
+	unsigned may;
+
+	if (!w->info.device_votes)
+		return;
+	without.info.device_votes = false;
+	may = forecast_may_lose(&without.info, &w->nodes, &w->holders);
+	add_loss(v, q, NULL, &f,
+		 f.quorate ? hv_xasprintf("goes on, and may then lose %u host%s", may,
+					  may == 1 ? "" : "s")
+			   : view_quorum_loss_text(v));
+}
+
+static void add_losses(const struct view *v, const struct voters *w, Hv__QuorumResponse *q)
+{
+	for (size_t i = 0; i < w->present.n; i++) {
+		const struct node *n = cluster_node(v->c, w->present.ids[i]);
+		struct forecast f;
+
+		if (!n)
+			continue;
+		f = forecast_loss(&w->info, &w->nodes, &w->holders, n->id);
+		add_loss(v, q, n, &f, loss_text(v, n, &f));
+	}
+	add_device_loss(v, w, q);
+}
+
+static void add_nodes(const struct view *v, const struct voters *w, Hv__QuorumResponse *q)
+{
+	q->nodes = hv_xcalloc(w->nodes.n ? w->nodes.n : 1, sizeof(*q->nodes));
+	for (size_t i = 0; i < w->nodes.n; i++) {
+		Hv__QuorumNode *n = hv_xcalloc(1, sizeof(*n));
+
+		hv__quorum_node__init(n);
+		n->name = view_str(quorum_force_name(v, w->nodes.nodes[i].id));
+		n->votes = w->nodes.nodes[i].votes;
+		n->present = node_set_has(&w->present, w->nodes.nodes[i].id);
+		q->nodes[q->n_nodes++] = n;
+	}
+}
+
+static void add_force(const struct view *v, Hv__QuorumResponse *q)
+{
+	const char *why = quorum_force_refusal(v);
+	struct node_set missing;
+
+	q->can_force = !why;
+	q->force_text = view_str(why);
+	quorum_force_missing(v, &missing);
+	q->missing = hv_xcalloc(missing.n ? missing.n : 1, sizeof(*q->missing));
+	for (size_t i = 0; i < missing.n; i++)
+		q->missing[q->n_missing++] = view_str(quorum_force_name(v, missing.ids[i]));
+}
+
+static char *mode_text(const struct vote_info *i)
+{
+	return hv_xasprintf("%s%s%s%s",
+			    i->two_node ? "two_node"
+			    : i->device ? "device"
+					: "majority",
+			    i->last_man_standing ? ", last_man_standing" : "",
+			    i->wait_for_all ? ", wait_for_all" : "",
+			    i->auto_tie_breaker ? ", auto_tie_breaker" : "");
+}
+
+struct vote_count view_count_votes(const struct rl_status *status, const struct vote_info *info)
+{
+	struct vote_count count = {status->votes, status->votes_total};
+
+	if (info) {
+		count.present += info->device_votes ? info->device_has : 0;
+		count.total += info->device_has;
+	}
+	return count;
+}
+
+enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unused_,
+		       Hv__ControlResponse *r)
+{
+	Hv__QuorumResponse *q = hv_xcalloc(1, sizeof(*q));
+	struct voters w;
+
+	hv__quorum_response__init(q);
+	r->body_case = HV__CONTROL_RESPONSE__BODY_QUORUM;
+	r->quorum = q;
+	voters_of(v, &w);
+	q->quorate = v->status->quorate;
+	q->active = v->current;
+	q->votes = view_count_votes(v->status, v->votes).present;
+	q->votes_needed = v->status->votes_needed;
+	q->votes_expected = w.info.expected;
+	q->mode = mode_text(&w.info);
+	if (w.info.device || (v->list && v->list->device_ms)) {
+		q->device = view_str(w.info.device ? w.info.device_name : "(client not running)");
+		q->device_votes = w.info.device_has;
+		q->device_state = view_str(w.info.device_votes ? "votes"
+					   : w.info.device_has ? "silent"
+							       : "standby");
+	}
+	q->may_lose = view_may_lose(v, &q->may_lose_text);
+	add_nodes(v, &w, q);
+	if (q->quorate)
+		add_losses(v, &w, q);
+	add_force(v, q);
+	return HV_OK;
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The latest roll, host by host. */
+#include "clusterd/views/view_items.h"
+
+#include "proto/message.h"
+#include "resource/controller/roll.h"
+#include "resource/controller/roll_ceph.h"
+#include "resource/controller/switched_off.h"
+
+static Hv__RollHost *host_info(const struct view *v, const struct roll *r,
+			       const struct roll_host *h)
+{
+	Hv__RollHost *info = MESSAGE_NEW(roll_host);
+	bool current = h == roll_current(r) && h->outcome == ROLL_HOST_PENDING;
+	const struct progress_item *live = NULL;
+	const char *state = roll_outcome_name(h->outcome);
+
+	if (current && r->state == ROLL_RUNNING)
+		state = roll_phase_name(r->phase);
+	else if (current && r->state != ROLL_DONE)
+		state = roll_state_name(r->state);
+	else if (r->dry_run && h->outcome == ROLL_HOST_PENDING && h->finding)
+		state = "ready";
+	if (current && r->step_op && r->phase == ROLL_UPDATING && v->progress)
+		live = progress_find(v->progress, r->step_op);
+	info->name = view_str(h->name);
+	info->state = view_str(state);
+	info->rebooted = h->rebooted;
+	info->needs_reboot =
+	    h->reboot_left || (h == &r->hosts[r->at] && r->turn.boot && !r->drill.order);
+	info->finding = view_str(h->finding);
+	if (v->role == ADMIN) /* the program is root's, and may print secrets */
+		info->output = view_str(live ? live->text : h->output);
+	return info;
+}
+
+static char *text_with_warnings(const struct cluster *c)
+{
+	const struct roll *r = cluster_roll(c);
+	const struct operation *op = cluster_op(c, r->op);
+	_cleanup_free_ char *text = roll_text(c);
+	_cleanup_free_ char *guests =
+	    op && r->state != ROLL_RUNNING ? switched_off_warning(op) : NULL;
+	_cleanup_free_ char *ceph =
+	    r->state == ROLL_RUNNING || r->dry_run ? roll_ceph_warning(c) : NULL;
+
+	return hv_xasprintf("%s%s%s%s%s", text, guests ? "; " : "", guests ? guests : "",
+			    ceph ? "; " HV_WARNING : "", ceph ? ceph : "");
+}
+
+static Hv__DrillPhase *add_phase(Hv__RollResponse *info, const char *phase, char *text,
+				 uint64_t forecast_us, uint64_t measured_us)
+{
+	Hv__DrillPhase *p = MESSAGE_NEW(drill_phase);
+
+	p->phase = view_str(phase);
+	p->text = text;
+	p->forecast_ms = (forecast_us + HV_US_PER_MS - 1) / HV_US_PER_MS;
+	p->measured_ms = (measured_us + HV_US_PER_MS - 1) / HV_US_PER_MS;
+	MESSAGE_APPEND(info, drill_phases, p);
+	return p;
+}
+
+static void add_drill(Hv__RollResponse *info, const struct drill *d, const char *host)
+{
+	Hv__DrillPhase *p;
+
+	info->drill = view_str(d->by_watchdog ? "watchdog" : "device");
+	p = add_phase(info, "lost", hv_xasprintf("%s has left the cluster", host),
+		      d->lost_forecast_us, d->lost_us);
+	if (!d->lost_us && d->back_us)
+		p->note = view_str("it was back before the others noticed");
+	p = add_phase(info, "proven", hv_xasprintf("%s is proven off", host), d->proven_forecast_us,
+		      d->proven_us);
+	if (d->proven_us && d->proven_us == d->back_us)
+		p->note = view_str("by its return; a dead host takes the time of the forecast");
+	for (size_t i = 0; i < d->n_vms; i++) {
+		const struct drill_vm *vm = &d->vms[i];
+
+		p = add_phase(info, "running", hv_xasprintf("the VM on %s runs again", vm->storage),
+			      vm->forecast_us, vm->running_us);
+		p->storage = view_str(vm->storage);
+		p->note = view_str(vm->note);
+	}
+	add_phase(info, "back", hv_xasprintf("%s has booted and is back", host), 0, d->back_us);
+}
+
+enum hv_rc view_roll(const struct view *v, const Hv__RollRequest *req _unused_,
+		     Hv__ControlResponse *response)
+{
+	const struct roll *r = cluster_roll(v->c);
+	const struct roll_host *current = r->state == ROLL_DONE ? NULL : roll_current(r);
+	Hv__RollResponse *info = MESSAGE_NEW(roll_response);
+	_cleanup_free_ char *hint = roll_hint(v->c);
+
+	response->body_case = HV__CONTROL_RESPONSE__BODY_ROLL;
+	response->roll = info;
+	info->state = view_str(roll_state_name(r->state));
+	info->phase = view_str(current ? roll_phase_name(r->phase) : NULL);
+	info->current = view_str(current ? current->name : NULL);
+	info->text = text_with_warnings(v->c);
+	info->hint = view_str(hint);
+	info->op = r->op;
+	info->rc = r->rc;
+	info->done = r->at;
+	info->dry_run = r->dry_run;
+	if (r->drill.order && r->n_hosts)
+		add_drill(info, &r->drill, r->hosts[0].name);
+	for (size_t i = 0; i < r->n_hosts; i++)
+		MESSAGE_APPEND(info, hosts, host_info(v, r, &r->hosts[i]));
+	return HV_OK;
+}
+
+char *view_roll_warning(const struct view *v)
+{
+	const struct roll *r = cluster_roll(v->c);
+	_cleanup_free_ char *text = NULL, *hint = NULL;
+
+	if (r->state != ROLL_STOPPED || !roll_has_acted(r))
+		return NULL;
+	text = roll_text(v->c);
+	hint = roll_hint(v->c);
+	return hv_xasprintf("a roll has stopped: %s; %s", text, hint);
+}

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/grants/sight.h"
+#include "clusterd/requests/rbd_use.h"
+#include "clusterd/views/view_condition.h"
+#include "clusterd/views/view_guest.h"
+#include "clusterd/views/view_items.h"
+#include "clusterd/views/view_protection.h"
+
+#include "clusterd/views/view_apart.h"
+#include "clusterd/requests/access.h"
+#include "proto/message.h"
+#include "resource/controller/calendar.h"
+#include "resource/controller/guest_health.h"
+#include "resource/controller/list_change.h"
+#include "resource/forecast/protection.h"
+#include "resource/state/api.h"
+#include "resource/state/level.h"
+#include "resource/state/migration_link.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define MAX_ATTENTION 50
+#define MAX_OPS 50
+#define MAX_HELD_BY 3
+#define MAX_WARNINGS 64
+#define MAX_STORAGE 8 /* storages of a node that are named */
+
+static void add_string(char ***list, size_t *count, char *s)
+{
+	*list = hv_xrealloc(*list, *count + 1, sizeof(char *));
+	(*list)[(*count)++] = s;
+}
+
+static void add_clock(const struct view *v, const struct node *n, Hv__StatusResponse *s)
+{
+	_cleanup_free_ char *fault = n->state == NODE_ONLINE ? calendar_clock_fault(v->c, n) : NULL;
+
+	if (fault)
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xasprintf("host %s: %s", n->name, fault));
+}
+
+static void add_storage(const struct view *v, const struct node *n, Hv__StatusResponse *s)
+{
+	struct storage_trouble bad[MAX_STORAGE];
+	size_t k = 0, count = view_storage_trouble(v->c, n, MAX_STORAGE, bad);
+
+	for (; k < count && k < MAX_STORAGE && s->n_warnings < MAX_WARNINGS; k++)
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xasprintf("storage %s cannot be used on %s: %s", bad[k].place,
+					n->name, bad[k].text));
+	if (k < count && s->n_warnings < MAX_WARNINGS)
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xasprintf("%zu more storages cannot be used on %s: hvcluster storage",
+					count - k, n->name));
+}
+
+static void add_full_storage(const struct view *v, Hv__StatusResponse *s)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster_storage_count(v->c); i++) {
+		const struct storage *full = cluster_storage_at(v->c, i);
+
+		if (full->nearly_full && count++ < MAX_STORAGE)
+			add_string(&s->warnings, &s->n_warnings,
+				   hv_xasprintf("storage %s is nearly full, and VMs pause when it "
+						"is full: see 'hvcluster storage show %s'",
+						full->name, full->name));
+	}
+	if (count > MAX_STORAGE)
+		add_string(
+		    &s->warnings, &s->n_warnings,
+		    hv_xasprintf("%zu more storages are nearly full: see 'hvcluster storage list'",
+				 count - MAX_STORAGE));
+}
+
+/* NULL: no online host has anything to say of the pool. */
+static const char *pool_warning(const struct view *v, const struct storage *pool)
+{
+	bool degraded = false;
+
+	for (size_t i = 0; i < pool->n_sights; i++) {
+		const struct storage_sight *x = &pool->sights[i];
+		const struct node *n = cluster_node(v->c, x->node);
+
+		if (!x->works || !n || n->state != NODE_ONLINE)
+			continue;
+		if (x->text)
+			return x->text;
+		degraded |= x->redundancy > REDUNDANCY_FULL;
+	}
+	return degraded
+		   ? "Ceph is degraded, and may not bear the loss of a server: see 'ceph status'"
+		   : NULL;
+}
+
+static void add_pool_warnings(const struct view *v, Hv__StatusResponse *s)
+{
+	for (size_t i = 0, count = 0; i < cluster_storage_count(v->c); i++) {
+		const struct storage *pool = cluster_storage_at(v->c, i);
+		const char *text =
+		    storage_kind_has(pool->kind, NEEDS_OPEN) ? pool_warning(v, pool) : NULL;
+
+		if (storage_kind_has(pool->kind, NEEDS_KEY) && pool->automatic &&
+		    count++ < MAX_STORAGE)
+			add_string(&s->warnings, &s->n_warnings, rbd_unadded_warning(pool->place));
+		if (text)
+			add_string(&s->warnings, &s->n_warnings,
+				   hv_xasprintf("storage %s: %s", pool->name, text));
+	}
+}
+
+static void add_api(const struct view *v, Hv__StatusResponse *s)
+{
+	const struct api *api = cluster_api(v->c);
+
+	if (v->current && api->enabled && api->address && !api->holder)
+		add_string(
+		    &s->warnings, &s->n_warnings,
+		    hv_xasprintf(
+			"no host can hold the cluster's address %s: see 'hvcluster api show'",
+			api->address));
+}
+
+/* Only the first such host is named: `hvcluster check` lists all. */
+static void add_capacity(Hv__StatusResponse *s)
+{
+	for (size_t i = 0; i < s->n_nodes; i++) {
+		if (*s->nodes[i]->no_room) {
+			add_string(&s->warnings, &s->n_warnings, view_str(s->nodes[i]->no_room));
+			return;
+		}
+	}
+}
+
+static void add_survive(const struct view *v, Hv__StatusResponse *s)
+{
+	uint32_t survive = cluster_survive(v->c);
+	char *text = NULL;
+
+	if (v->current && survive > s->may_lose)
+		text = hv_xasprintf(
+		    "survive=%u does not hold: the cluster can lose %u more host%s and "
+		    "keep its quorum",
+		    survive, s->may_lose, s->may_lose == 1 ? "" : "s");
+	else if (survive > 1 && v->protection && v->protection->survive_breach)
+		text = hv_xstrdup(v->protection->survive_breach);
+	if (text)
+		add_string(&s->warnings, &s->n_warnings, text);
+}
+
+static void add_upgrade(const struct view *v, Hv__StatusResponse *s)
+{
+	_cleanup_free_ char *text = view_upgrade_text(v);
+
+	if (text)
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xasprintf("upgrade: %s ('hvcluster upgrade' says more)", text));
+}
+
+static void add_site(const struct view *v, Hv__StatusResponse *s)
+{
+	if (site_text(v->c))
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xasprintf("%s: nothing is fenced or started", site_text(v->c)));
+	else if (cluster_site(v->c)->quorum_ends)
+		add_string(
+		    &s->warnings, &s->n_warnings,
+		    hv_xstrdup("the hosts that were not shut down are no majority: their VMs "
+			       "run on, and their watchdogs are stopped"));
+}
+
+/* Takes `text`. False: it is NULL. */
+static bool add_warning(Hv__StatusResponse *s, char *text)
+{
+	if (!text)
+		return false;
+	if (s->n_warnings < MAX_WARNINGS)
+		add_string(&s->warnings, &s->n_warnings, text);
+	else
+		free(text);
+	return true;
+}
+
+static void add_warnings(const struct view *v, Hv__StatusResponse *s)
+{
+	char *list = list_text(v->c), *roll = view_roll_warning(v);
+
+	for (size_t i = 0; i < v->n_warnings; i++)
+		add_string(&s->warnings, &s->n_warnings, view_str(v->warnings[i]));
+	add_site(v, s);
+	if (cluster_arm(v->c) != ARMED)
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xasprintf("THE CLUSTER IS %s: nothing is fenced, started, stopped or "
+					"moved before 'hvcluster arm'",
+					cluster_arm(v->c) == ARMING ? "BEING ARMED" : "DISARMED"));
+	if (v->current && cluster_barrier(v->c) && !add_warning(s, view_apart_barrier(v->c)))
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xstrdup("without a majority of the hosts nothing begins before the "
+				      "lost hosts are proven off; if their fencing fails, check "
+				      "that they are off and run 'hvcluster fence confirm HOST'"));
+	if (roll)
+		add_string(&s->warnings, &s->n_warnings, roll);
+	if (list)
+		add_string(&s->warnings, &s->n_warnings, list);
+	view_task_warnings(v, s);
+	add_upgrade(v, s);
+	view_alert_warnings(v, &s->warnings, &s->n_warnings);
+	add_api(v, s);
+	add_capacity(s);
+	add_survive(v, s);
+	add_full_storage(v, s);
+	add_pool_warnings(v, s);
+	if (!cluster_migration_tls(v->c))
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));
+	if (cluster_storage_count(v->c) > HV_MAX_STORAGE)
+		add_string(
+		    &s->warnings, &s->n_warnings,
+		    hv_xasprintf("hosts look at %u storages only, and the VMs of the others do not "
+				 "start: 'hvcluster storage add' a folder above many of them",
+				 HV_MAX_STORAGE));
+	view_fence_warnings(v, MAX_WARNINGS, &s->warnings, &s->n_warnings);
+	for (size_t i = 0; i < cluster_node_count(v->c) && s->n_warnings < MAX_WARNINGS; i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		add_clock(v, n, s);
+		if (v->current && cluster_arm(v->c) == ARMED)
+			add_warning(s, view_apart_deadline(n, v->now_us));
+		add_storage(v, n, s);
+		/* A host that has left in order has stopped its watchdog, and has no VM to lose. */
+		if (n->state != NODE_ONLINE && n->admin == NODE_MAINTENANCE && !n->owned.count)
+			continue;
+		if (n->configured && !n->n_devices && !cluster_watchdog_proves(v->c, n))
+			add_string(
+			    &s->warnings, &s->n_warnings,
+			    hv_xasprintf(
+				"%s has no fence device: if it is lost, its VMs do not start "
+				"elsewhere by themselves; see 'hvcluster fence add --help'",
+				n->name));
+	}
+}
+
+/*
+ * A UUID exists on two hosts. The cluster asks the VM's own node, and then destroys the other copy.
+ */
+static void add_copy(const struct view *v, const struct vm *vm, hv_node_id node, const char *what,
+		     Hv__StatusResponse *s)
+{
+	if (s->n_warnings < MAX_WARNINGS)
+		add_string(&s->warnings, &s->n_warnings,
+			   hv_xasprintf("VM %s: A SECOND COPY on %s %s; do not start VMs of the "
+					"cluster by hand; see 'hvcluster vm explain %s'",
+					vm->name, view_node_name(v, node), what, vm->name));
+}
+
+static void add_guest(const struct view *v, const struct vm *vm, Hv__StatusResponse *s)
+{
+	_cleanup_free_ char *text = guest_trouble_text(v->c, vm);
+
+	if (text)
+		add_string(&s->warnings, &s->n_warnings, hv_xasprintf("VM %s: %s", vm->name, text));
+}
+
+static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusResponse *s)
+{
+	const struct protection_basis basis = view_protection_basis(v);
+	size_t n = cluster_vm_count(v->c);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct vm *vm = cluster_vm_at(v->c, i);
+
+		if (!sight_has_vm(v, vm))
+			continue;
+		s->vms++;
+		if (vm->ails && s->n_warnings < MAX_WARNINGS)
+			add_guest(v, vm, s);
+		add_warning(s, view_apart_migration(v->c, vm));
+		if (vm->seen_on)
+			add_copy(v, vm, vm->seen_on,
+				 "was seen, and the cluster asks the VM's own host", s);
+		s->vms_saved += vm->state == VM_STOPPED && vm->saved.file;
+		s->vms_templates += vm->state == VM_STOPPED && vm->is_template;
+		s->vms_down += view_vm_is_down(vm) || view_vm_is_dead(v, vm);
+		if (!view_vm_needs_attention(vm) && !view_guest_fails(v, vm))
+			continue;
+		if (s->attention_total++ < MAX_ATTENTION)
+			view_add(b, &s->attention, &s->n_attention, view_judged_vm(&basis, vm));
+	}
+}
+
+static void add_counts(const struct view *v, Hv__StatusResponse *s)
+{
+#define X(name, text, meaning) [VM_##name] = 0,
+	uint32_t counts[] = {VM_STATE_LIST(X)};
+#undef X
+
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++)
+		if (sight_has_vm(v, cluster_vm_at(v->c, i)))
+			counts[view_vm_state(v, cluster_vm_at(v->c, i))]++;
+	for (enum vm_state state = 0; state < ARRAY_SIZE(counts); state++)
+		if (counts[state])
+			MESSAGE_APPEND(s, vm_states, view_state_count(state, counts[state]));
+}
+
+static Hv__OpInfo *running_op(const struct view *v, const struct operation *op)
+{
+	Hv__OpInfo *info = view_op_info(v, op);
+
+	view_held_by(v, op, MAX_HELD_BY, info);
+	return info;
+}
+
+static void add_ops(const struct view *v, struct view_budget *b, Hv__StatusResponse *s)
+{
+	size_t n = cluster_op_count(v->c);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct operation *op = cluster_op_at(v->c, i);
+
+		if (op->state != OP_RUNNING || !sight_has_op(v, op))
+			continue;
+		if (op->kind == OP_VM_DESTROY && cluster_vm(v->c, op->vm) &&
+		    cluster_vm(v->c, op->vm)->op != op->id &&
+		    !add_warning(s, view_apart_copy(v->c, cluster_vm(v->c, op->vm), op->node)))
+			add_copy(v, cluster_vm(v->c, op->vm), op->node, "is being destroyed", s);
+		if (s->ops_total++ < MAX_OPS)
+			view_add(b, &s->ops, &s->n_ops, running_op(v, op));
+	}
+}
+
+static void add_log(const struct view *v, Hv__StatusResponse *s)
+{
+	const struct rl_status *st = v->status;
+
+	s->quorate = st->quorate;
+	s->active = v->current;
+	s->epoch = hv_xasprintf("%" PRIu64 "/%u", st->epoch.number, st->epoch.node);
+	s->applied = cluster_index(v->c);
+	s->committed = st->commit_index;
+	s->digest = hv_xasprintf("%016" PRIx64, cluster_digest(v->c));
+	s->coordinator = view_str(view_node_name(v, st->coordinator));
+	s->votes = view_count_votes(st, v->votes).present;
+	s->votes_needed = st->votes_needed;
+	s->votes_total = view_count_votes(st, v->votes).total;
+	s->feature = cluster_feature(v->c);
+}
+
+static void add_turns(const struct view *v, Hv__StatusResponse *s)
+{
+	if (!v->turns)
+		return;
+	s->loop_longest_us = v->turns->longest_us;
+	s->loop_longest_cpu_us = v->turns->longest_cpu_us;
+	s->loop_too_long = v->turns->too_long;
+}
+
+static bool has_single_network(const struct view *v)
+{
+	const struct node *self = cluster_node(v->c, v->self);
+	size_t links = 0;
+
+	if (!v->list || v->list->n_nodes < 2 || !self || !self->watch.watchdog_ms ||
+	    self->both_go_on)
+		return false;
+	for (size_t i = 0; i < NODELIST_LINKS; i++)
+		links += v->list->nodes[0].links[i].family != 0;
+	return links == 1 && !*cluster_setting(v->c, MIGRATION_NETWORK) &&
+	       !cluster_setting_is_set(v->c, "network_outage_s");
+}
+
+enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unused_,
+		       Hv__ControlResponse *r)
+{
+	struct view_budget budget = {.left = VIEW_BYTES - 16384};
+	Hv__StatusResponse *s = hv_xcalloc(1, sizeof(*s));
+
+	hv__status_response__init(s);
+	r->body_case = HV__CONTROL_RESPONSE__BODY_STATUS;
+	r->status = s;
+	s->cluster = view_str(v->cluster_name);
+	s->version = view_str(HV_VERSION);
+	s->level = HV_LEVEL;
+	view_awaited(v, &s->awaited, &s->n_awaited);
+	s->local_reason = view_str(v->local_reason);
+	s->role = view_str(role_name(v->role));
+	if (v->rights && v->rights->best != NO_ROLE)
+		s->granted = view_str(role_name(v->rights->best));
+	s->guest_admin = v->guest_admin;
+	s->site = view_str(site_phase_name(cluster_site(v->c)->phase));
+	s->arm = view_str(arm_state_name(cluster_arm(v->c)));
+	if (cluster_failover_count(v->c))
+		s->failovers = cluster_failover_at(v->c, cluster_failover_count(v->c) - 1)->id;
+	s->may_lose = view_may_lose(v, &s->may_lose_text);
+	add_log(v, s);
+	add_turns(v, s);
+	for (size_t i = 0; i < cluster_node_count(v->c); i++)
+		view_add(&budget, &s->nodes, &s->n_nodes,
+			 view_node_info(v, cluster_node_at(v->c, i)));
+	view_fence_summary(v, s);
+	s->no_receivers = !cluster_alerts(v->c)->n_programs;
+	s->single_network = has_single_network(v);
+	view_conditions(v, NULL, &budget, &s->conditions, &s->n_conditions);
+	view_condition_warnings(&budget, s);
+	add_warnings(v, s);
+	add_counts(v, s);
+	add_ops(v, &budget, s);
+	add_vms(v, &budget, s);
+	view_protection(v, &budget, s);
+	view_snapshot_summary(v, s);
+	view_backup_summary(v, s);
+	view_replica_summary(v, s);
+	view_tag_warnings(v, s);
+	view_ended_ops(v, &budget, s);
+	s->health = view_is_member(v) ? NULL : view_health(v, s);
+	return HV_OK;
+}
