@@ -260,7 +260,7 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 		lost = protection_lost_warn(cli, response);
 	/* No fence could begin, so there is no operation whose end would say so. */
 	if (command->body_case == HV__COMMAND__BODY_NODE_FENCE && !r->op) {
-		named.done = "to be fenced, but not proven off";
+		named.done = "its fence has not begun yet, so it is not proven off";
 		if (cli->options.wait)
 			return cli_fail(cli, HV_FAILED, named.look,
 					"%s: %s, and its VMs may still run", named.subject,

@@ -296,7 +296,8 @@ static void name_dead_guests(struct clusterd *d)
 	for (size_t i = 0; driver_current(d->driver) && i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);
 
-		if (!node_is_spared(n) || apart_listener(c, n) != d->list.self)
+		if (!node_is_spared(n) || n->off_order || !node_set_has(&d->lease.heard, n->id) ||
+		    apart_listener(c, n) != d->list.self)
 			continue;
 		for (size_t k = 0; k < n->owned.count; k++) {
 			const struct vm *vm = n->owned.items[k];

@@ -28,13 +28,13 @@ static bool is_paused(const struct lease_guests *g, const struct vm *vm)
 }
 
 /*
- * A guest that an administrator has paused is as it should be, and has its memory to lose. One whose
+ * A guest that the cluster has paused, or has left paused, has its memory to lose. A guest whose
  * name may not have fitted into the probe is taken to live.
  */
 static bool lives(const struct lease_guests *g, const struct vm *vm)
 {
 	if (is_paused(g, vm))
-		return vm->want_paused;
+		return vm->want_paused || (vm->state == VM_PAUSED && !vm->arriving);
 	return has_sum(g, lease_name_sum(vm->name)) || g->living > g->count;
 }
 

@@ -62,6 +62,10 @@ char *view_apart_unreached(const struct cluster *c, const Hv__Command *cmd)
 			return hv_xasprintf("%s is apart. Unless clusterd runs there, its guests "
 					    "are not shut down, and its watchdog resets it",
 					    n->name);
+		if (cmd->body_case == HV__COMMAND__BODY_SITE_STARTUP && n->off_order)
+			return hv_xasprintf("%s is apart, and still powers off: 'hvcluster host "
+					    "power on %s' afterwards",
+					    n->name, n->name);
 		if (cmd->body_case == HV__COMMAND__BODY_ARM && cmd->arm->disarm &&
 		    n->watch.watchdog_ms)
 			return hv_xasprintf(

@@ -6,6 +6,7 @@
 #include "resource/controller/fence_window.h"
 #include "resource/controller/fencing.h"
 #include "resource/controller/node_state.h"
+#include "resource/placement/rule.h"
 #include "resource/state/level.h"
 
 #define BRAKE_AGAIN_US (10 * HV_US_PER_S)
@@ -92,19 +93,41 @@ static void spare_no_more(struct cluster *c, struct node *n)
 	set_deadline(c, n, c->now_us);
 }
 
-void apart_site_goes_down(struct cluster *c, struct node *n)
+static bool stops_after_another(const struct vm *vm)
 {
-	const struct operation *op = c->site.op ? cluster_op(c, c->site.op) : NULL;
-	uint64_t longest_s = 0, until_us = 0;
+	for (size_t i = 0; i < vm->n_rules; i++) {
+		const struct vm *dependent = rule_dependent(vm->rules[i], vm);
+
+		if (dependent && dependent->node == vm->node)
+			return true;
+	}
+	return false;
+}
+
+/* At most, since not all that wait for another guest are in one chain. */
+static uint64_t stopping_s(const struct cluster *c, const struct node *n)
+{
+	uint64_t first_s = 0, later_s = 0;
 
 	for (size_t i = 0; i < n->owned.count; i++) {
 		uint32_t s = cluster_stop_timeout_s(c, n->owned.items[i]);
 
-		longest_s = s > longest_s ? s : longest_s;
+		if (stops_after_another(n->owned.items[i]))
+			later_s += s;
+		else if (s > first_s)
+			first_s = s;
 	}
+	return first_s + later_s;
+}
+
+void apart_site_goes_down(struct cluster *c, struct node *n)
+{
+	const struct operation *op = c->site.op ? cluster_op(c, c->site.op) : NULL;
+	uint64_t until_us = 0;
+
 	/* A host that is in the ring has no clusterd that could follow the order. */
 	if (op && n->off_order && !n->in_ring)
-		until_us = op->began_us + (longest_s + POWER_OFF_S) * HV_US_PER_S;
+		until_us = op->began_us + (stopping_s(c, n) + POWER_OFF_S) * HV_US_PER_S;
 	if (c->now_us >= until_us)
 		spare_no_more(c, n);
 	else if (n->deadline_us != until_us)

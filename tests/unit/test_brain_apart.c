@@ -231,6 +231,18 @@ Test(apart, a_shutdown_of_the_site_waits_only_while_its_guests_may_stop)
 	assert_node(w, 3, NODE_LOST);
 }
 
+Test(apart, guests_that_stop_in_order_get_the_sum_of_their_timeouts)
+{
+	part(19);
+	set(w, "stop_timeout_s", "100");
+	rule_add(w, "order", HV__RULE_KIND__RULE_AFTER, "web1 web2", "", false);
+	shut_site_down();
+	tick(w, 229000);
+	assert_node(w, 3, NODE_MANAGER_DOWN);
+	tick(w, 2000);
+	assert_node(w, 3, NODE_LOST);
+}
+
 Test(apart, the_brake_holds_it)
 {
 	w = world_new(5);
