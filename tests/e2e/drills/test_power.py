@@ -60,7 +60,7 @@ def test_two_of_five_one_after_the_other_and_then_a_third(drill):
     drill.set(fence_lost="always")
     for host in ("host5", "host4"):
         # "Off already" proves nothing unless the device has said "on" since another host left (fence_trust.h).
-        drill.cluster.run("fence", "test", host, "--wait")
+        drill.cluster.run("fence", "test", host)
         drill.cut(host)
         drill.speak(vms[host], elsewhere_than=[host])
         drill.cluster.wait_node(host, "offline")
