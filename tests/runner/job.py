@@ -65,3 +65,8 @@ class Result:
     note: str = ""                  # why it failed or was skipped
     log: str = ""
     cpu: float = 0.0
+
+    @property
+    def lacked_root(self) -> bool:
+        """Such a test has not had its turn."""
+        return self.outcome == Outcome.SKIPPED and os.geteuid() != 0

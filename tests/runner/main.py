@@ -149,7 +149,7 @@ def main() -> int:
     ended = run(tests, record, results, args.labs, Passes(CACHE / "passes", for_change=bool(baseline), again=again))
     left_out = Counter(test.part for test in set(every.values()) - set(tests) if test.short)
     if ended and tree and not baseline and not left_out:
-        good = [test.name for test in tests if not results[test.name].outcome.bad]
+        good = [test.name for test in tests if not results[test.name].outcome.bad and not results[test.name].lacked_root]
         concern.write_baseline(concern.Baseline(tree, good))
     remark = "Left out, since the change does not seem to concern them: " + ", ".join(f"{n} {part}" for part, n in left_out.most_common())
     report.summary(tests, results, time.monotonic() - began, [remark + "; see ./check --whole"] if baseline and left_out else [])
