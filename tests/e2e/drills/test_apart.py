@@ -2,13 +2,8 @@
 
 import pytest
 
-from labkit import PATIENCE, wait_until
-
 from .drill import Drill
-
-
-def wait_said(drill: Drill, words: str) -> None:
-    wait_until(lambda: words in drill.cluster.status()["health"]["text"], PATIENCE, f"status says '{words}'", step=0.5)
+from .partial import wait_said
 
 
 def test_a_paused_guest_spares_no_host(drill: Drill) -> None:
@@ -19,6 +14,7 @@ def test_a_paused_guest_spares_no_host(drill: Drill) -> None:
     wait_said(drill, "1 of its VMs runs on")
     drill.lab.exec("host3", "virsh", "suspend", vm)
     wait_said(drill, f"not running: {vm} (paused)")
+    wait_said(drill, f"VM {vm} is down")
     drill.must_fence("host3")
     drill.set(apart_grace_s=10)
     drill.speak([vm], elsewhere_than=["host3"])
