@@ -60,6 +60,23 @@ def test_lintian_finds_no_error():
     assert found.returncode == 0, found.stdout + found.stderr
 
 
+def contents(folder, into):
+    """{path: mode and link target} of a folder's packages, with the text of the units, which has the configured paths."""
+    for name in ("hvcluster", "hvcluster-cockpit", "hvcluster-doc"):
+        package, = folder.glob(f"{name}_*.deb")
+        subprocess.run(["dpkg-deb", "-x", package, into], check=True)
+    return {str(path.relative_to(into)): (path.lstat().st_mode, path.is_symlink() and path.readlink(),
+                                          path.suffix == ".service" and path.read_text()) for path in into.rglob("*")}
+
+
+@pytest.mark.needs("packages-clean")
+def test_a_clean_build_installs_the_same_files(tmp_path):
+    """All other tests have packages made of the objects in build/."""
+    clean = contents(packages("clean"), tmp_path / "clean")
+    assert "usr/sbin/clusterd" in clean
+    assert clean == contents(packages(), tmp_path / "ordinary")
+
+
 def test_cockpit_package_holds_the_page_that_the_browser_tests_load(tmp_path):
     package, = packages().glob("hvcluster-cockpit_*.deb")
     subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
