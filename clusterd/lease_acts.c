@@ -269,7 +269,7 @@ static void name_unheard_members(struct clusterd *d)
 	}
 }
 
-/* Of two hosts, or with a bad switch, none can tell that it is the one. */
+/* With two hosts, or with a bad switch, the loss cannot be blamed on one host. */
 static void name_lossy_ways(struct clusterd *d)
 {
 	struct lease_acts *l = &d->lease;

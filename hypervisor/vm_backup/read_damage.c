@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a backup does about a damaged disk. Only a full backup stores one. That is made by hand, so its
+ * Damaged disks in a backup. Only a full backup stores one. A full backup is made by hand, so its
  * point takes no place in a job's retention.
  *
  * The disk may soon look sound again without its data: after a repair, or once its bitmap or basis is
