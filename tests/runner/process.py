@@ -18,9 +18,18 @@ from meter import Meter
 SKIP_STATUS = 77
 GRACE_SECONDS = 60      # to clean up after the limit
 FAILURE = re.compile(r"\[FAIL\].*|ERROR: \w+Sanitizer.*|runtime error:.*")     # as Criterion and the sanitizers report one
-# The kernel shares processors between sessions (autogroup), and each host of a lab is one. A build would starve among them.
-PRIORITY = {Pool.BUILD: '{ echo -5 >/proc/self/autogroup; } 2>/dev/null; exec "$@"',
-            Pool.IDLE: '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"'}
+
+
+def with_priority(test: Test) -> str:
+    """The kernel shares processors between sessions (autogroup), and each host of a lab is one.
+
+    Among them a build would starve, and an integration test would meet the time limits of the daemons that it talks to.
+    """
+    if test.pool == Pool.IDLE:
+        return '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"'
+    if test.pool == Pool.BUILD or test.part == "integration":
+        return '{ echo -5 >/proc/self/autogroup; } 2>/dev/null; exec "$@"'
+    return 'exec "$@"'
 
 
 def children_seconds() -> float:
@@ -48,7 +57,7 @@ class Process:
         self.meter = Meter(lab, self.log.with_suffix(".cpu"))
         self.env = os.environ | {"LAB_NAME": lab, "LAB_CPU_LOG": str(self.meter.labs)}
         with self.log.open("w") as log:
-            self.child = subprocess.Popen(("sh", "-c", PRIORITY.get(first.pool, 'exec "$@"'), "check", *command),
+            self.child = subprocess.Popen(("sh", "-c", with_priority(first), "check", *command),
                                           cwd=TOP / first.folder, env=self.env | first.env, preexec_fn=self.meter.enter,
                                           stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, start_new_session=True)
 
