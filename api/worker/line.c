@@ -187,7 +187,8 @@ static char *add_place(const struct route *route, const struct parameters *all,
 {
 	const struct parameter *skipped = NULL;
 
-	for (const struct parameter *p = all->at; p < all->at + all->count; p++) {
+	for (size_t n = 0; n < all->count; n++) {
+		const struct parameter *p = &all->at[n];
 		const json_t *value = value_of(values, p);
 		const char *file = implied_file(route->command, p);
 

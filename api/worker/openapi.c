@@ -111,7 +111,8 @@ static void add_parameters(const struct route *route, const struct parameters *a
 	    takes_file || strcmp(route->method, "GET") == 0 || strcmp(route->method, "DELETE") == 0;
 	json_auto_t *properties = json_object(), *required = json_array();
 
-	for (const struct parameter *p = all->at; p < all->at + all->count; p++) {
+	for (size_t n = 0; n < all->count; n++) {
+		const struct parameter *p = &all->at[n];
 		json_t *schema = parameter_is_named(p) ? schema_of_parameter(p) : NULL;
 
 		if (schema && (p->in_path || in_query)) {
