@@ -12,6 +12,7 @@
 
 #define SIZE ((size_t)16 << 20)
 #define KEPT_MAX ((size_t)1 << 20)
+#define SPILLED_MAX 64
 #define GAP 32 /* between two blocks; its second half is the header of the latter */
 #define LIVE 0x4c495645U
 #define FREED 0x46524545U
@@ -38,6 +39,7 @@ static uint8_t *shadow; /* of arena[0] */
 static size_t used, kept;
 static long live, kept_live;
 static bool active;
+static void *spilled[SPILLED_MAX]; /* blocks of the heap that were too large for the arena */
 
 static void copy(uint64_t *to, const uint64_t *from, size_t words)
 {
@@ -88,6 +90,10 @@ void arena_keep(void)
 
 bool arena_reset(void)
 {
+	for (size_t i = 0; i < SPILLED_MAX; i++) {
+		__real_free(spilled[i]);
+		spilled[i] = NULL;
+	}
 	poison(kept, round_up(used, 64));
 	copy((uint64_t *)(void *)arena, kept_bytes, kept / 8);
 	copy((uint64_t *)(void *)shadow, kept_shadow, kept / 64);
@@ -139,13 +145,27 @@ static uint8_t *take(size_t n)
 	return p;
 }
 
-/* What is too much for the arena is the heap's. */
+/* With NULL for one of them, it adds or removes a block. */
+static void *replace_spilled(const void *former, void *now)
+{
+	for (size_t i = 0; i < SPILLED_MAX; i++)
+		if (spilled[i] == former)
+			return spilled[i] = now;
+	return now;
+}
+
+/* What is too much for the arena is the heap's, until arena_reset(). */
+static void *spill(void *p)
+{
+	return active ? replace_spilled(NULL, p) : p;
+}
+
 void *__wrap_malloc(size_t n)
 {
 	uint8_t *p = active ? take(n) : NULL;
 
 	if (!p)
-		return __real_malloc(n);
+		return spill(__real_malloc(n));
 	for (size_t i = 0; i < n && i < 64; i++)
 		p[i] = 0xbe;
 	return p;
@@ -158,7 +178,7 @@ void *__wrap_calloc(size_t count, size_t size)
 	if (active && (size == 0 || count <= SIZE / size))
 		p = take(count * size);
 	if (!p)
-		return __real_calloc(count, size);
+		return spill(__real_calloc(count, size));
 	for (size_t i = 0; i < count * size; i++)
 		p[i] = 0;
 	return p;
@@ -170,7 +190,7 @@ void *__wrap_realloc(void *p, size_t n)
 	uint8_t *q;
 
 	if (p && !is_ours(p))
-		return __real_realloc(p, n);
+		return replace_spilled(p, __real_realloc(p, n));
 	q = __wrap_malloc(n);
 	if (!p || !q)
 		return q;
@@ -187,6 +207,7 @@ void __wrap_free(void *p)
 	uint8_t *s;
 
 	if (!p || !is_ours(p)) {
+		replace_spilled(p, NULL);
 		__real_free(p);
 		return;
 	}

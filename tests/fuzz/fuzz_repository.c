@@ -41,6 +41,7 @@ enum part {
 };
 
 FUZZ_WRAP(gcry_kdf_derive);
+FUZZ_WRAP(bytes_for_direct_io);
 FUZZ_WRAP(target_open_folder);
 FUZZ_WRAP(repo_lock);
 FUZZ_WRAP(repo_need_lock);
@@ -129,6 +130,12 @@ gpg_error_t __wrap_gcry_kdf_derive(const void *password, size_t len, int algorit
 {
 	memset(ret, 0, size);
 	return 0;
+}
+
+/* Without huge pages. The arena also takes back the pack that a failed part leaves open. */
+void *__wrap_bytes_for_direct_io(size_t len)
+{
+	return hv_xrealloc(NULL, len ? len : 1, 1);
 }
 
 /* A real lock sleeps, and its thread would outlive the input. */
