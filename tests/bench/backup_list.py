@@ -22,7 +22,7 @@ def seconds(vm: Vm, name: str, least_points: int) -> float:
 def listing(build: Path, folder: Path, short: bool) -> None:
     """One VM by name, alone and among 150 with a year of points each, in the best of some runs; and all of them."""
     vms, points, runs = (10, 20, 1) if short else (150, 365, 5)
-    web = Vm(build / "hypervisor/vm-backup", folder, str(folder / "listed"))
+    web = Vm(build / "libexec/vm-backup", folder, str(folder / "listed"))
     web.disks["vda"] = folder / "listed.raw"
     web.disks["vda"].write_bytes(bytes(4096))
     web.check_target(create=True)

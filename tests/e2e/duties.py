@@ -24,9 +24,9 @@ def install(lab: Any, build: Path) -> None:
     folder = lab.shared / "bin"
     folder.mkdir()
     for name in "hypervisord", "vm-replica":
-        shutil.copy(build / "hypervisor" / name, folder)
+        shutil.copy(build / "libexec" / name, folder)
     for name in "vm-files", "vm-backup", "storage-probe", "guest-thaw":
-        (folder / name).symlink_to(f"/run/lab/build/hypervisor/{name}")
+        (folder / name).symlink_to(f"/run/lab/build/libexec/{name}")
     shutil.copy(Path(__file__).with_name("direct_tunnel.py"), folder / "site-tunnel")
     (lab.shared / "caller").write_bytes(frame("ReplicaCaller", {"ca": CA, "host": "host1"}))
     (lab.shared / "delay").write_text("0")

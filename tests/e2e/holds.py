@@ -12,7 +12,7 @@ FAULTY = "/run/lab/build/tests/integration/vm_backup_faulty"
 INSTALL = f"""set -e
 mkdir /run/held 2>/dev/null || exit 0
 cd /run/held
-built=/run/lab/build/hypervisor
+built=/run/lab/build/libexec
 cp $built/vm-files $built/vm-backup .
 cp {FAULTY} vm-backup.held
 ln -s $built/guest-thaw $built/storage-probe .

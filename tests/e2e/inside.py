@@ -59,7 +59,7 @@ class Console:
 class Freeze:
     """A caller of the freeze guard, in the middle of its freeze."""
 
-    PROGRAM = "/run/lab/build/hypervisor/freeze-drive"
+    PROGRAM = "/run/lab/build/libexec/freeze-drive"
 
     def __init__(self, lab):
         self.lab = lab

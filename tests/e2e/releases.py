@@ -78,7 +78,8 @@ def former_build(commit=FORMER, timed=False):
 def source_key():
     """Of all that the programs are made of."""
     key = hashlib.sha256(PATCH.read_bytes())
-    for folder in ("base", "proto", "quorum", "fence", "resource", "pki", "storage", "backup", "setup", "hypervisor", "clusterd", "cli"):
+    for folder in ("base", "proto", "quorum", "fence", "resource", "pki", "storage", "backup", "setup", "hypervisor", "clusterd", "cli",
+                   "api"):
         for path in sorted((TOP / folder).rglob("*")):
             if path.suffix in (".c", ".h", ".proto") and ".pb-c." not in path.name:
                 key.update(path.read_bytes())

@@ -16,7 +16,7 @@ STAGING = "/var/lib/hvcluster/memory"
 INSTALL_HOLD = """set -e
 mkdir /run/held-rbd 2>/dev/null || exit 0
 cd /run/held-rbd
-cp /run/lab/build/hypervisor/rbd-volume .
+cp /run/lab/build/libexec/rbd-volume .
 mkfifo progress
 cat >wrapper <<'END'
 #!/bin/bash
@@ -33,7 +33,7 @@ while [ -e /srv/vms/held ]; do sleep 0.1; done
 [ "$moment" != before ] || exec ./rbd-volume "$@"
 END
 chmod +x wrapper
-mount -n --bind wrapper /run/lab/build/hypervisor/rbd-volume
+mount -n --bind wrapper /run/lab/build/libexec/rbd-volume
 """
 
 

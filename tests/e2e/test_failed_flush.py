@@ -276,7 +276,7 @@ def test_a_live_fill_waits_for_room_and_a_new_start(lab, cluster):
 def test_a_vm_that_dies_right_after_the_merge_keeps_the_overlay(lab, cluster):
     (lab.shared / "crash").write_text(MERGES_AND_CRASHES.format(overlay=write_between_snapshots(cluster)))
     run(cluster, "vm start db host1")
-    program = "/run/lab/build/hypervisor/vm-files"
+    program = "/run/lab/build/libexec/vm-files"
     sh(lab, "host1", f"install {program} /srv/vms/crash /run; mount -n --bind /run/crash {program}")
     done = cluster.run("vm", "snapshot-delete", "db", "one", "--wait", check=False)
     assert (lab.shared / "crashed").exists(), (lab.shared / "crash.log").read_text()

@@ -16,7 +16,7 @@ from conftest import SANITIZERS, bindir, lab_name, sanitized, sanitizer_reports
 from labkit import PATIENCE, Lab, lineage, wait_until
 
 HVDRIVE = "/run/lab/build/tests/hvdrive/hvdrive"
-HYPERVISORD = "/run/lab/build/hypervisor/hypervisord"
+HYPERVISORD = "/run/lab/build/libexec/hypervisord"
 RUN, STATE = "/run/hvdrive", "/var/lib/hvdrive"
 BOOT = 240      # seconds that a guest may take to boot and its agent to answer, on a busy machine
 ASK_S = 3       # how long a silent agent holds an ask (hypervisor/guest/guest_query.h)

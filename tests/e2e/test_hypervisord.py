@@ -14,7 +14,7 @@ from conftest import SANITIZERS, bindir, lab_name, sanitized, sanitizer_reports
 from labkit import PATIENCE, Lab, wait_until
 
 HVDRIVE = "/run/lab/build/tests/hvdrive/hvdrive"
-HYPERVISORD = "/run/lab/build/hypervisor/hypervisord"
+HYPERVISORD = "/run/lab/build/libexec/hypervisord"
 URI = "qemu+tls://host2/system"
 NUMBERS = itertools.count(1)
 

@@ -23,7 +23,7 @@ def two_disks(tmp_path):
 
 @pytest.fixture(name="start")
 def starter(build):
-    return lambda *words: subprocess.Popen([build / "hypervisor/nfs-locks", *words], stdout=subprocess.PIPE, text=True)
+    return lambda *words: subprocess.Popen([build / "libexec/nfs-locks", *words], stdout=subprocess.PIPE, text=True)
 
 
 def assert_says(program, expected, succeeds=True):

@@ -10,7 +10,7 @@ from test_kept import TPM, Firmware, disk, guest, refused, run, sh
 
 pytestmark = pytest.mark.hosts(1)
 POOL = "/srv/vms/pool"
-VM_FILES = "/run/lab/build/hypervisor/vm-files"
+VM_FILES = "/run/lab/build/libexec/vm-files"
 
 
 @pytest.fixture(autouse=True)

@@ -45,7 +45,7 @@ def test_a_bucket_keeps_the_contract_of_targets(build, server, scheme):
 
 def test_points_in_a_bucket_are_restored_by_us_and_by_restic(build, server, tmp_path_factory):
     folder = tmp_path_factory.mktemp("vm")      # tmp_path is too long for a socket
-    vm = Vm(build / "hypervisor/vm-backup", folder, server.location() + "/site_1", key_id=KEY_ID, secret_key=SECRET_KEY)
+    vm = Vm(build / "libexec/vm-backup", folder, server.location() + "/site_1", key_id=KEY_ID, secret_key=SECRET_KEY)
     vm.disks["vda"] = disk = folder / "vda.raw"
     chance = random.Random(1)
     held = bytes(40 * MIB)

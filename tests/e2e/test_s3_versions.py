@@ -40,7 +40,7 @@ def vms_with_a_target(build, server, tmp_path_factory):
     """Meanwhile the programs of the test reach the server, and nothing else."""
     def make(bucket, key):
         folder = tmp_path_factory.mktemp("vm")      # tmp_path is too long for a socket
-        vm = Vm(build / "hypervisor/vm-backup", folder, server.location(bucket=bucket) + "/vms", **key)
+        vm = Vm(build / "libexec/vm-backup", folder, server.location(bucket=bucket) + "/vms", **key)
         vm.disks["vda"] = folder / "vda.raw"
         vm.check_target(True)
         return vm

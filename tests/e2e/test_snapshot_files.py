@@ -158,7 +158,7 @@ def test_an_overlay_that_cannot_get_its_bases_owner_is_a_failure(build, tmp_path
     os.chown(base, 4711, 4711)
     fields = {2: bytes(base), 3: b"raw", 4: bytes(overlay)}     # of a SnapshotDisk; each length takes two bytes
     disk = b"".join(bytes([number << 3 | 2, len(text) % 128 | 128, len(text) // 128]) + text for number, text in fields.items())
-    make = [build / "hypervisor/vm-files", "overlay"]
+    make = [build / "libexec/vm-files", "overlay"]
     squashed = subprocess.run(["setpriv", "--bounding-set=-chown", "--inh-caps=-chown", *make], input=disk, capture_output=True)
     assert squashed.returncode and b"no_root_squash" in squashed.stderr
     subprocess.run(make, input=disk, check=True)

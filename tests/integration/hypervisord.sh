@@ -99,7 +99,7 @@ libvirtd_is_up() {
 libvirtd_is_up
 
 drive() {
-    "$build/tests/hvdrive/hvdrive" "$build/hypervisor/hypervisord" --run-dir /run/t "$@" 2>/run/t/log
+    "$build/tests/hvdrive/hvdrive" "$build/libexec/hypervisord" --run-dir /run/t "$@" 2>/run/t/log
 }
 
 # ---- steps: each leaves nothing running

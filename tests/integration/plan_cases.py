@@ -31,5 +31,5 @@ class Plans(Case):
         for name in f".hvcluster-{UUID}", f"{UUID}.firmware", "vda.raw":
             (folder / name).touch()
         plan = pack("VmPlan", {"name": "web", "uuid": UUID, "xml": self.vm.xml(), "files": {}})
-        subprocess.run(["hypervisor/vm-files", "delete"], input=plan, capture_output=True, check=True)
+        subprocess.run(["libexec/vm-files", "delete"], input=plan, capture_output=True, check=True)
         self.assertFalse(folder.exists())

@@ -50,7 +50,7 @@ def take_over(site: Site, dump: Path) -> None:
 
 
 if __name__ == "__main__":
-    vm_replica.PROGRAM = Path(sys.argv[1]) / "hypervisor/vm-replica"
+    vm_replica.PROGRAM = Path(sys.argv[1]) / "libexec/vm-replica"
     with closing(Site()) as own:
         give_pool(own, sys.argv[2])
         (record if "--record" in sys.argv else take_over)(own, own.root / "dump")

@@ -129,7 +129,7 @@ class Resumes(Case):
     def test_no_vm_is_switched_to_a_disk_that_is_written_in_part(self) -> None:
         """A host that has died keeps such a file in its local storage, while another host ends the step."""
         def is_ready() -> bool:
-            return not subprocess.run(["hypervisor/vm-files", "ready"], input=pack("VmPlan", self.plan), capture_output=True).returncode
+            return not subprocess.run(["libexec/vm-files", "ready"], input=pack("VmPlan", self.plan), capture_output=True).returncode
 
         self.vm.settings["slice_ms"] = 600_000
         with subprocess.Popen([self.vm.program, "restore"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as child:
@@ -231,7 +231,7 @@ class Places(Case):
         return {disk["name"]: disk["source"] for disk in self.answer(spec)["disks"] if not disk["restored"]}
 
     def vm_files(self, verb: str, plan: Message) -> int:
-        return subprocess.run(["hypervisor/vm-files", verb], input=pack("VmPlan", plan), capture_output=True, check=False).returncode
+        return subprocess.run(["libexec/vm-files", verb], input=pack("VmPlan", plan), capture_output=True, check=False).returncode
 
     def test_each_disk_gets_its_own_bytes_on_its_own_storage(self) -> None:
         self.backup()
@@ -307,7 +307,7 @@ class Places(Case):
         self.vm.disks["vdb"] = new
         del self.vm.disks["vdc"]
         removal = pack("VmPlan", {"name": "web", "uuid": UUID, "xml": self.vm.xml(), "files": {}})
-        left = Path(subprocess.run(["hypervisor/vm-files", "leave"], input=removal, capture_output=True, check=True).stdout[1:].decode())
+        left = Path(subprocess.run(["libexec/vm-files", "leave"], input=removal, capture_output=True, check=True).stdout[1:].decode())
         self.assertEqual(self.as_it_is(self.usual), {"vdb": str(new)})
         self.assertEqual(self.vm.plan(name="")["skipped_disks"], ["vdb"])
         left.chmod(0o666)

@@ -68,7 +68,7 @@ static void start(uint32_t timeout_ms)
 
 	service = alert_service_new(
 	    loop,
-	    &(struct alert_service_config){folder, &list, timeout_ms, 1, "hypervisor/hypervisord"},
+	    &(struct alert_service_config){folder, &list, timeout_ms, 1, "libexec/hypervisord"},
 	    &ops, NULL);
 	turn();
 }

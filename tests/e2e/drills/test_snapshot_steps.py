@@ -48,10 +48,10 @@ STEMS = (f"w{number}" for number in itertools.count())
 @pytest.fixture(name="lab", scope="module")
 def lab_with_relay(tmp_path_factory, build):
     folder = tmp_path_factory.mktemp("build")
-    for part in ("cli", "clusterd", "fence", "hypervisor", "setup"):
+    for part in ("cli", "clusterd", "libexec"):
         shutil.copytree(build / part, folder / part, ignore=shutil.ignore_patterns("*.o", ".deps"))
-    shutil.copytree(folder / "hypervisor", folder / "real")
-    shutil.copy(Path(__file__).with_name("job_relay.py"), folder / "hypervisor/hypervisord")
+    shutil.copytree(folder / "libexec", folder / "real")
+    shutil.copy(Path(__file__).with_name("job_relay.py"), folder / "libexec/hypervisord")
     folder.chmod(0o755)
     with running(Lab(lab_name(), bindir=folder, token=3000, env=SANITIZERS if sanitized() else ""), 3) as lab:
         yield lab

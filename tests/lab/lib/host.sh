@@ -182,15 +182,10 @@ host_install() {
     readlink -m "$2" >"$STATE/hosts/host$i.build"
     [ "$(host_power "$i")" != off ] || return 0
     bin=/proc/$(cat "$STATE/hosts/host$i.pid")/root/run/lab/bin
-    for program in clusterd/clusterd hypervisor/hypervisord hypervisor/qemu-hook cli/hvcluster fence/ipmitool-quiet \
-        setup/join-server setup/query-relay hypervisor/guest-thaw setup/ring-fetch setup/address-prepare clusterd/lease-keeper \
-        setup/api-keeper hypervisor/api-runner hypervisor/api-login hypervisor/hvcluster-api setup/pki-renew \
-        setup/site-server setup/site-link hypervisor/site-tunnel hypervisor/rbd-volume hypervisor/nfs-locks hypervisor/alert-send \
-        hypervisor/vm-files hypervisor/vm-backup hypervisor/vm-replica hypervisor/storage-probe hypervisor/guest-evidence; do
-        [ -x "$2/$program" ] || continue
-        { install -T "$2/$program" "$bin/.new" && mv "$bin/.new" "$bin/${program##*/}"; } ||
+    while read -r program; do
+        { install -T "$program" "$bin/.new" && mv "$bin/.new" "$bin/${program##*/}"; } ||
             die "cannot put $program on host$i"
-    done
+    done < <(programs_of "$2")
 }
 
 host_logs() {
