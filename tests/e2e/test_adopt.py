@@ -50,7 +50,6 @@ def take_over(lab, xml):
     return cluster
 
 
-@pytest.mark.telling
 @pytest.mark.hosts(2)
 def test_two_hosts_with_a_running_vm(lab):
     install(lab, *PAIR)

@@ -40,7 +40,6 @@ def short(lines: list[dict[str, Any]]) -> list[tuple[str, str, str]]:
     return [(line["user"].split()[-1], line["action"], line["result"]) for line in reversed(lines)]
 
 
-@pytest.mark.telling
 def test_load_and_actions_follow_a_vm_and_outlast_its_host(lab: Lab, cluster: Cluster) -> None:
     cluster.run("storage", "add", "vms", "/srv/vms")
     start_on(lab, cluster, "web", "host2")

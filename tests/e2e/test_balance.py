@@ -43,7 +43,6 @@ def wait_for_proposal(lab, cluster):
         os.close(slave)
 
 
-@pytest.mark.telling
 def test_busy_guests_are_measured_and_spread(lab, cluster):
     cluster.run("set", "load_window_s", "10")
     cluster.run("set", "placement", "load")

@@ -114,7 +114,6 @@ def small_disk(xml):
     return xml.replace("</devices>", f"{disk}</devices>")
 
 
-@pytest.mark.telling
 def test_a_panic_is_reset_and_a_full_disk_waited_for(lab, cluster):
     lab.exec("host1", "sh", "-c", f"mkdir -p {SMALL}; mount -t tmpfs -o size=8m small {SMALL};"
              f"truncate -s 64M {SMALL}/big.img; head -c 4M /dev/zero >{SMALL}/ballast")

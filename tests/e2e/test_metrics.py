@@ -45,7 +45,6 @@ def assert_dashboard_shows(prometheus, expected):
             wait_until(lambda: shows(panel["title"], expression), PATIENCE, f"{panel['title']}: {expression}")
 
 
-@pytest.mark.telling
 def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
     add_guests(lab, cluster, ["web", "pinned"], on="host3")
     prometheus.sample("host1", "health_status{.*} 0")

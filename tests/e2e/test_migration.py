@@ -65,7 +65,7 @@ def move(lab, cluster, host):
     return "GNUTLS_SYSTEM_PRIORITY_FILE" in lab.exec(host, "virsh", "dumpxml", "db").stdout
 
 
-@pytest.mark.parametrize("records", [pytest.param(2**11, marks=pytest.mark.telling), 2**14])
+@pytest.mark.parametrize("records", [2**11, 2**14])
 def test_memory_and_disks_pass_changes_of_the_key(lab, cluster, records):
     """A record has 4 KiB of memory, or 16 of a disk. GnuTLS refuses more than 8 changes in a second."""
     memory, disk = 8 * records * 4 >> 10, 3 * records * 16 >> 10

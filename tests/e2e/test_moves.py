@@ -123,7 +123,6 @@ def damaged_file_is_discarded(lab, cluster):
     wait_until(lambda: len(boots(lab, "picky")) == 2, PATIENCE, "a new boot")
 
 
-@pytest.mark.telling
 @pytest.mark.cpu_query
 def test_save_restore_and_checked_moves(lab):
     cluster = Cluster(lab)

@@ -47,7 +47,6 @@ def assert_bad_programs_change_nothing(lab, cluster):
     assert runs(lab) == [0, 0, 0] and "draining" not in cluster.run("events", "-n", "5").stdout
 
 
-@pytest.mark.telling
 def test_programs_that_are_missing_hang_and_fail(lab, cluster):
     add_guests(lab, cluster, ["web1"], on="host1")
     write_program(lab, "host1", "touch /run/reboot-required")

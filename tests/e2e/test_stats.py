@@ -125,7 +125,6 @@ def check_dead_host(lab, cluster):
     wait_output(cluster, "top", "\nhost1 ", "host2: no figures")
 
 
-@pytest.mark.telling
 def test_figures_and_dynamic_memory_beside_a_hung_qemu(lab, cluster):
     start_linux(lab, cluster)
     start_on(cluster, lab.mkguest("rom", tiny=True)[0], "rom", "host2")

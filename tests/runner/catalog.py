@@ -28,12 +28,17 @@ DETERMINISTIC = ("tests/sim/", "tests/unit/test_brain_")
 # The plain part of a dear test, as its variables and words. All of it runs in turn, as NAME-long.
 PLAIN_PART: dict[str, tuple[dict[str, str], tuple[str, ...]]] = {
     "sim/seeds": ({"SEEDS_DIVISOR": "8"}, ()),
-    "unit/test_brain_rules_random": ({"HV_SEEDS": "1..40"}, ()),
+    "unit/test_brain_drill": ({}, ("--filter", "drill/!(it_ends_and_cleans_up_*)")),
+    "unit/test_brain_fill": ({}, ("--filter", "brain_fill/!(a_full_task_table_*)")),
+    "unit/test_brain_random": ({}, ("--filter", "brain_random/!(*_2)")),
+    "unit/test_brain_rules_random": ({"HV_SEEDS": "1..10"}, ()),
+    "unit/test_brain_tangle": ({}, ("--filter", "brain_tangle/!(three_*)")),
+    "unit/test_survive_bound": ({"SURVIVE_SEEDS": "20"}, ()),
     "integration/keeper": ({}, ("Rounds", "Damage", "Stopped"))}
 # Each former release takes minutes to build. --all has the first, 0.4.0 and the latest.
 USUAL_RELEASES = {"dd12675", "1632118", re.findall(r"^\| \d+ \| [\d.]+ \| (\w{7,}) \|$", (TOP / "HACKING.md").read_text(), re.M)[-1]}
 # tests/sim/seeds has the first hundred.
-SEEDS, SHORT_SEEDS, SEEDS_A_TEST = range(101, 2001), 300, 100
+SEEDS, SEEDS_A_TEST = range(101, 2001), 100
 MUTATED = ("tests/sim/hvsim-mutants", "tests/sim/keeper-mutants")
 
 
@@ -112,7 +117,7 @@ def parts_of(test: Test) -> list[Test]:
 
 
 def simulator() -> list[Test]:
-    seeds = [Test(f"sim/seeds-{first}..{last}", Pool.IDLE, ("tests/sim/hvsim", "run", "--seeds", f"{first}..{last}"), last <= SHORT_SEEDS,
+    seeds = [Test(f"sim/seeds-{first}..{last}", Pool.IDLE, ("tests/sim/hvsim", "run", "--seeds", f"{first}..{last}"), False,
                   (BUILD_OF[SANITIZED],), SANITIZED, SHORT_STACKS, inputs=(f"{SANITIZED}/tests/sim/hvsim",))
              for first in SEEDS[::SEEDS_A_TEST] for last in [first + SEEDS_A_TEST - 1]]
     mutants = [Test(f"mutants/{path.stem}", Pool.IDLE, ("../tests/mutants/hunt", "--jobs", "1", *names), False,

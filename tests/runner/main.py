@@ -27,7 +27,7 @@ def options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./check", description=__doc__, epilog="Logs and results are kept in build-results/.")
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--whole", action="store_true",
-                       help="all plain tests: both builds, unit tests, linters, the simulator, and an end-to-end test of each feature")
+                       help="all plain tests: both builds, unit tests, linters, the simulator, and end-to-end tests of the main features")
     which.add_argument("--oldest", type=float, metavar="MINUTES", help="the long tests whose last pass is oldest, new ones first")
     which.add_argument("--all", action="store_true", help="the plain and the long tests")
     which.add_argument("--release", action="store_true", help="the upgrades from the former releases that --all leaves out")

@@ -347,9 +347,19 @@ static void maintain(struct world *w, struct chance *ch, uint64_t seed)
 	}
 }
 
+static void choose_seeds(unsigned long *first, unsigned long *last)
+{
+	const char *range = getenv("HV_SEEDS");
+
+	cr_assert(!range || sscanf(range, "%lu..%lu", first, last) == 2, "HV_SEEDS is not A..B");
+}
+
 Test(brain_rules_random, lawful_and_at_rest_in_the_end)
 {
-	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+	unsigned long first = 1, last = SEEDS;
+
+	choose_seeds(&first, &last);
+	for (uint64_t seed = 1; seed <= SEEDS && seed <= last; seed++) {
 		struct chance ch = {seed * 7919 + 1};
 		struct world *w = some_vms(&ch);
 
@@ -363,9 +373,8 @@ Test(brain_rules_random, lawful_and_at_rest_in_the_end)
 Test(brain_rules_random, tied_vms_come_to_rest_too)
 {
 	unsigned long first = 1, last = TIED_SEEDS;
-	const char *range = getenv("HV_SEEDS");
 
-	cr_assert(!range || sscanf(range, "%lu..%lu", &first, &last) == 2, "HV_SEEDS is not A..B");
+	choose_seeds(&first, &last);
 	for (uint64_t seed = first; seed <= last; seed++) {
 		struct chance ch = {seed * 7919 + 1};
 		struct world *w = some_vms(&ch);
