@@ -261,6 +261,19 @@ static bool waits_for_update(const struct going_down *g, uint64_t now_us)
 	       g->ops.updates(g->user);
 }
 
+/* Its lease would end with this host. The brain spares it only while its guests may stop. */
+static bool waits_for_host_apart(const struct going_down *g, const struct cluster *c,
+				 uint64_t now_us)
+{
+	if (g->leaving != NODE_STAYS || now_us - g->able_us >= GOING_DOWN_ALONE_US ||
+	    cluster_site(c)->phase != SITE_GOING_DOWN)
+		return false;
+	for (size_t i = 0; i < cluster_node_count(c); i++)
+		if (node_is_spared(cluster_node_at(c, i)))
+			return true;
+	return false;
+}
+
 static void finish(struct going_down *g, uint64_t now_us)
 {
 	if (g->leaving != NODE_STAYS) {
@@ -302,7 +315,8 @@ uint64_t going_down_look(struct going_down *g, const struct cluster *c, bool cur
 		announce(g, c, n, now_us);
 	if (waits_for_cluster(g, c, now_us))
 		g->now.alone_us = 0;
-	else if (!stop_vms(g, c, now_us) && !waits_for_update(g, now_us))
+	else if (!stop_vms(g, c, now_us) && !waits_for_update(g, now_us) &&
+		 !waits_for_host_apart(g, c, now_us))
 		finish(g, now_us);
 	return now_us + LOOK_US;
 }

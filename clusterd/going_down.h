@@ -13,7 +13,8 @@
  *      only its result tells whether a paused guest may be resumed to shut down.
  *   3. An update program that still runs (roll_step.h) is waited for, because an interrupted dpkg
  *      can leave the host unable to boot. Its time runs beside that of the guests.
- *   4. clusterd ends, if systemd waits for that. Else the host is powered off.
+ *   4. clusterd ends, if systemd waits for that. Else the host is powered off, once the cluster
+ *      spares no host that is apart.
  *
  * Only a node that is current believes an order to power off, and only for the boot that the order
  * names. From then on the host follows the order without quorum, too. A host that is apart gets the

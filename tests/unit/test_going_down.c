@@ -256,6 +256,26 @@ Test(going_down, progress_does_not_prolong_the_shutdown_of_a_site)
 	cr_assert_str_eq(stopped, "web:180 ");
 }
 
+Test(going_down, a_host_that_is_apart_keeps_its_lease_while_its_guests_may_stop)
+{
+	w = site_world(3, 3, 3);
+	make(NULL);
+	has_db = has_web = false;
+	set(w, "stop_timeout_s", "300");
+	w->heard = "3";
+	view(w, "12", "", false);
+	site_shutdown(w, false);
+	for (unsigned minute = 0; minute < 10; minute++) {
+		look_after_s(60);
+		tick(w, 60000);
+	}
+	cr_assert(node_is_spared(node(w, 3)));
+	cr_assert_eq(power_offs, 0);
+	tick(w, 31000);
+	look_after_s(31);
+	cr_assert_eq(power_offs, 1);
+}
+
 Test(going_down, a_libvirt_that_does_not_answer_is_not_waited_for_for_ever)
 {
 	make(NULL);
