@@ -6,6 +6,7 @@ passes.py leaves out those whose programs have not changed.
 """
 
 import ast
+import functools
 import hashlib
 import itertools
 import json
@@ -22,6 +23,7 @@ from job import CACHE, TOP, Pool, Test
 TABLE, BASELINE = TOP / "tests/concerns", CACHE / "whole-run"
 ALWAYS = ("e2e/failover", "e2e/tls")    # a failover and a migration
 TESTS, SECONDS, LONG_SECONDS = 10, 900, 180     # of the sources' tests: how many, their sum, and the most for one that is not plain
+NAMED = 3
 SOURCE = re.compile(r"(?!tests/).*\.(c|h|proto|js)$")
 NO_LAB = re.compile(r"(doc|man|tests/(unit|sim|fuzz|scenarios|mutants|model|structure|runner|integration|bench))/|.*\.md$|"
                     r"tests/(times|concerns)$")
@@ -68,6 +70,11 @@ def changes(before: Tree, now: Tree) -> set[str]:
     return {name for name in before.keys() | now.keys() if before.get(name) != now.get(name)}
 
 
+def change_in_words(before: Tree, now: Tree) -> str:
+    files = sorted(name for name in changes(before, now) if "::" not in name)
+    return (", ".join(files[:NAMED]) or "nothing") + (f" and {len(files) - NAMED} more" if len(files) > NAMED else "")
+
+
 def read_table(path: Path = TABLE) -> Table:
     return {words[0]: words[1:] for line in path.read_text().replace("\\\n", "").splitlines()
             for words in [line.split()] if words and not line.startswith("#")}
@@ -102,11 +109,13 @@ def in_turn(lists: Iterable[list[str]]) -> list[str]:
 
 def modules_for(files: list[str], table: Table, tree: Tree) -> list[str]:
     """A pattern that matches few files says more. Each file gets its closest module before any gets a second."""
-    breadth = {word: sum(word in name for name in tree if not name.startswith("tests/")) for word in set(itertools.chain(*table.values()))}
+    @functools.cache
+    def breadth(word: str) -> int:
+        return sum(word in name and not name.startswith("tests/") for name in tree)
 
     def closest(file: str) -> list[str]:
         # The names of tests have the words of their topics, too.
-        hits = [(breadth[word], module) for module, words in table.items() for word in words
+        hits = [(breadth(word), module) for module, words in table.items() for word in words
                 if word in file and word.startswith("tests/") == file.startswith("tests/")]
         return [module for _, module in sorted(hits)]
     return in_turn(map(closest, files))

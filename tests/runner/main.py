@@ -36,10 +36,17 @@ def options() -> argparse.Namespace:
                         help="the tests with WORD in their name, plain or not; may be repeated")
     parser.add_argument("--again", action="store_true", help="also run deterministic tests that have passed and are unchanged")
     parser.add_argument("--list", action="store_true", help="name the chosen tests with their usual seconds, and run none")
-    parser.add_argument("--labs", type=int, choices=range(1, 33), metavar="N", default=min(2 * cores(), 16),
+    parser.add_argument("--labs", type=int, metavar="N", default=min(2 * cores(), 16),
                         help="labs of hosts at a time (default: %(default)s)")
     parser.add_argument("--keep-times", action="store_true", help="write this folder's costs and passes into tests/times, and run nothing")
-    return parser.parse_args()
+    args = parser.parse_args()
+    if not 1 <= args.labs <= 32:
+        parser.error("--labs takes 1 to 32")
+    if args.oldest is not None and not args.oldest > 0:
+        parser.error("--oldest takes a number of minutes above 0")
+    if args.keep_times and (args.list or not is_for_change(args)):
+        parser.error("--keep-times runs and lists nothing: give it alone, after the run")
+    return args
 
 
 def cores() -> int:
@@ -64,11 +71,10 @@ def choose(args: argparse.Namespace, every: dict[str, Test], record: history.Rec
         tests = [test for test in tests if test.before_release == args.release and test.part != "build"]
     elif args.whole or not args.words:
         tests = [test for test in tests if test.short]
-    if args.words:
-        tests = [test for test in tests if any(word in test.name for word in args.words)]
-        if not tests:
-            sys.exit(f"check: no test has '{' or '.join(args.words)}' in its name\n  try: ./check --all --list")
-    return tests
+    for word in args.words:
+        if not any(word in test.name for test in tests):
+            sys.exit(f"check: no test has '{word}' in its name\n  try: ./check --all --list")
+    return [test for test in tests if not args.words or any(word in test.name for word in args.words)]
 
 
 def install(*lists: str) -> None:
@@ -102,6 +108,7 @@ def run(tests: list[Test], record: history.Record, results: dict[str, Result], l
     # The tests have sessions of their own, so a closed terminal does not reach them.
     if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
         signal.signal(signal.SIGHUP, signal.default_int_handler)
+    progress.say("beginning")
     try:
         running.run()
     except KeyboardInterrupt:
@@ -134,9 +141,12 @@ def main() -> int:
     record, results = history.read_record(history.TIMES, history.OWN_TIMES), history.read_results()
     if args.keep_times:
         history.write_record(record, every, history.TIMES)
+        print("check: wrote tests/times")
         return 0
     tree = concern.read_tree()
     baseline = concern.read_baseline() if tree and is_for_change(args) else None
+    if baseline:
+        print(f"check: changed since this machine's last whole run: {concern.change_in_words(baseline.tree, tree)}", file=sys.stderr)
     chosen = concern.concerned(every, baseline, tree, concern.read_table(), record) if baseline else choose(args, every, record, results)
     tests = choice.with_needs(chosen, every)
     if args.list:
@@ -157,4 +167,7 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit("\ncheck: interrupted")

@@ -57,7 +57,10 @@ def summary(tests: list[Test], results: dict[str, Result], took: float, remarks:
         counts = ", ".join(f"{count} {outcome.value}" for outcome, count in Counter(result.outcome for result in own).items())
         print(f"{part:12} {sum(result.cpu for result in own) / 60:5.1f} CPU min  {counts}")
     costs = Counter({test.name: round(results[test.name].cpu) for test in tests if test.part != "build"})
-    print("The dearest tests:", *(f"{cpu:6} CPU s  {name}" for name, cpu in (+costs).most_common(DEAREST)), *remarks, sep="\n")
+    if +costs:
+        print("The dearest tests:", *(f"{cpu:6} CPU s  {name}" for name, cpu in (+costs).most_common(DEAREST)), sep="\n")
+    for remark in remarks:
+        print(remark)
     for outcome in (Outcome.SKIPPED, Outcome.FLAKY, Outcome.TIMED_OUT, Outcome.FAILED):
         for test in tests:
             if results[test.name].outcome == outcome:
