@@ -110,8 +110,9 @@ struct cli {
 	struct json_t *json_held;
 	struct json_t *document, *notices; /* not printed yet (document.h); may be NULL */
 	size_t document_flags;
-	bool agreed;	 /* a person has answered the question of confirm.h with yes */
-	int exit_status; /* not 0: replaces that of the command's result */
+	uint64_t sent_ms; /* when several operations were begun that share one --timeout; else 0 */
+	bool agreed;	  /* a person has answered the question of confirm.h with yes */
+	int exit_status;  /* not 0: replaces that of the command's result */
 };
 
 /*

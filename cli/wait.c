@@ -138,6 +138,7 @@ static enum hv_rc wait_end(struct wait *w, Hv__ControlResponse **ret)
 	_cleanup_await_ struct await a = {.cli = w->cli,
 					  .what = what,
 					  .hint = w->hint,
+					  .began_ms = w->began_ms,
 					  .wait_ms = &op.wait_ms,
 					  .takes_stale = true, /* an operation's end is final */
 					  .takes_refusals = true};
@@ -170,7 +171,7 @@ static enum hv_rc follow(struct wait *w, Hv__ControlResponse **ret)
 	enum hv_rc rc;
 
 	w->hint = hint;
-	w->began_ms = mono_ms();
+	w->began_ms = cli->sent_ms ? cli->sent_ms : mono_ms();
 	catch_interrupt(w);
 	rc = wait_end(w, &response);
 	release_interrupt();

@@ -371,9 +371,8 @@ static bool ends_all(const struct bulk *b, enum hv_rc rc)
 
 static void run_all(struct bulk *b)
 {
-	struct options *o = &b->cli->options;
-	uint64_t end_ms = o->timeout_s ? mono_ms() + o->timeout_s * 1000ULL : 0;
-	bool waits = o->wait;
+	bool waits = b->cli->options.wait;
+	uint64_t sent_ms = mono_ms();
 
 	for (size_t i = 0; i < b->count; i++) {
 		if (i && ends_all(b, b->items[i - 1].rc)) {
@@ -385,15 +384,10 @@ static void run_all(struct bulk *b)
 			send_one(b, &b->items[i], waits);
 		}
 	}
-	for (size_t i = 0; waits && i < b->count; i++) {
-		uint64_t now_ms = mono_ms();
-
-		if (end_ms)
-			o->timeout_s =
-			    now_ms < end_ms ? (uint32_t)((end_ms - now_ms + 999) / 1000) : 1;
+	b->cli->sent_ms = sent_ms;
+	for (size_t i = 0; waits && i < b->count; i++)
 		if (b->items[i].rc == HV_OK && op_of(&b->items[i]))
 			wait_for_one(b, &b->items[i]);
-	}
 }
 
 static enum hv_rc report(struct bulk *b)

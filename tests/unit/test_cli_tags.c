@@ -26,6 +26,8 @@ static enum server_act answer(const Hv__ControlRequest *request, unsigned n,
 	_cleanup_message_ Hv__Command *cmd = NULL;
 	ProtobufCBinaryData packed;
 
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_OP)
+		return give_op(ret, 0, 1, HV_OK, "");
 	if (request->body_case != HV__CONTROL_REQUEST__BODY_COMMAND)
 		return answer_from_world(request, n, ret);
 	packed = message_pack(&request->command->base);
@@ -64,6 +66,15 @@ static void with_vms(void)
 }
 
 TestSuite(cli_tags, .init = with_vms, .fini = free_world, .timeout = 60);
+
+Test(cli_tags, several_vms_share_one_timeout)
+{
+	struct run *r = hv("vm stop app,db,web --grace 200 --wait --timeout 2", 6);
+
+	must_have(r->err, "vm app: not stopped after 2 s");
+	must_have(r->err, "vm db: not stopped after 2 s");
+	must_have(r->err, "vm web: not stopped after 2 s");
+}
 
 Test(cli_tags, the_list_is_filtered)
 {
