@@ -117,7 +117,6 @@ def check_losses(lab, cluster):
     run(cluster, "vm set win firmware=uefi")
 
 
-@pytest.mark.telling
 @pytest.mark.hosts(1)
 def test_hardware_is_chosen_shown_and_changed(lab, cluster):
     prepare(lab, cluster)

@@ -99,7 +99,6 @@ def check_console(lab, cluster):
     assert watcher.process.wait(PATIENCE) == REFUSED
 
 
-@pytest.mark.telling
 def test_inside_a_guest(lab):
     cluster = boot(lab)
     check_exec(lab, cluster)

@@ -45,7 +45,6 @@ class Team:
         assert self.traces() == before
 
 
-@pytest.mark.telling
 def test_twenty_creates_at_once_and_a_failover_above_the_quota(lab, cluster):
     red = Team(cluster, "--max-vms 5")
 

@@ -3,8 +3,6 @@
 
 import re
 
-import pytest
-
 from labkit import PATIENCE, wait_until
 from support import bad_storage, bindfs, guests_on_extra
 
@@ -24,7 +22,6 @@ def metric(cluster, name, host="host1", **labels):
     return [int(value) for text, value in found if all(f'{key}="{wanted}"' in text for key, wanted in labels.items())]
 
 
-@pytest.mark.telling
 def test_a_small_storage_fills_up(lab, cluster):
     """Only host1 has the storage, and host2 is asked."""
     def sh(script):

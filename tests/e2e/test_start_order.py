@@ -7,7 +7,6 @@ from labkit import PATIENCE, Cluster, wait_until
 BOOT = 240      # seconds that a guest may take to boot and its agent to answer, on a busy machine
 
 
-@pytest.mark.telling
 @pytest.mark.hosts(1)
 def test_a_vm_starts_when_the_other_guest_is_ready(lab):
     cluster = Cluster(lab)

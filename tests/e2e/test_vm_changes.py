@@ -138,7 +138,6 @@ def check_an_edit_unplugs_last(web):
     assert "vdx attached, vdb detached, vdy attached" in replace_vdb(vdx="x", vdy="y").stdout
 
 
-@pytest.mark.telling
 @pytest.mark.hosts(2)
 def test_changes_apply_live_and_outlive_a_restart(lab):
     web = Web(lab)

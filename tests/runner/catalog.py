@@ -138,7 +138,7 @@ def others() -> list[Test]:
               for folder in sorted({path.parent.name for path in TOP.glob("*/*.am") if any(path.parent.rglob("*.c"))}))]
     structure = [Test("structure/tables", Pool.PROGRAM, (sys.executable, "-B", "tests/runner/tables.py"), True),
                  # Optimized code calls other functions.
-                 Test("structure/check-ordinary", Pool.IDLE, ("../tests/structure/check", "--src", "..", "--build", "."), True,
+                 Test("structure/check-ordinary", Pool.IDLE, ("../tests/structure/check", "--src", "..", "--build", "."), False,
                       (BUILD_OF[ORDINARY],), ORDINARY)]
     fuzz = Test("fuzz/libfuzzer", Pool.IDLE, ("../tests/fuzz/fuzzers", "run", "10000"), False, ("build/fuzzers",), ORDINARY)
     model = [Test("model/" + re.sub(r"\W+", "-", name), Pool.IDLE, ("tests/model/run", name), inputs=("tests/model",))

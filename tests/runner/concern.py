@@ -22,7 +22,7 @@ from job import CACHE, TOP, Pool, Test
 
 TABLE, BASELINE = TOP / "tests/concerns", CACHE / "whole-run"
 ALWAYS = ("e2e/failover", "e2e/tls")    # a failover and a migration
-TESTS, SECONDS, LONG_SECONDS = 10, 900, 180     # of the sources' tests: how many, their sum, and the most for one that is not plain
+TESTS, SECONDS, LONG_SECONDS = 10, 900, 200     # of the sources' tests: how many, their sum, and the most for one that is not plain
 NAMED = 3
 SOURCE = re.compile(r"(?!tests/).*\.(c|h|proto|js)$")
 NO_LAB = re.compile(r"(doc|man|tests/(unit|sim|fuzz|scenarios|mutants|model|structure|runner|integration|bench))/|.*\.md$|"
