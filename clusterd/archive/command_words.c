@@ -182,6 +182,19 @@ static char *details_of(const ProtobufCMessage *body, const struct command_words
 	return text;
 }
 
+/* Arguments may hold a password. The events have them, but not for a year. */
+static char *access_details(Hv__GuestAccess access, const struct command_words *w)
+{
+	char *details;
+
+	if (*access.summary)
+		access.what = (char *)"";
+	details = details_of(&access.base, w);
+	if (!*access.summary)
+		exec_words_drop_arguments(details);
+	return details;
+}
+
 /* A joining host repeats its request, and the coordinator sends the others. */
 static bool is_by_hand(const Hv__Command *cmd)
 {
@@ -208,10 +221,9 @@ struct command_words command_words_of(const Hv__Command *cmd)
 	else
 		w.vm = text_field(body, "vm");
 	w.node = text_field(body, "node");
-	w.details = details_of(body, &w);
-	/* Arguments may hold a password. The events have them, but not for a year. */
-	if (cmd->body_case == HV__COMMAND__BODY_GUEST_ACCESS)
-		exec_words_drop_arguments(w.details);
+	w.details = cmd->body_case == HV__COMMAND__BODY_GUEST_ACCESS
+			? access_details(*cmd->guest_access, &w)
+			: details_of(body, &w);
 	if (!hv_name_valid(w.vm))
 		w.vm = "";
 	if (!hv_name_valid(w.node))

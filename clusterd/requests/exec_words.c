@@ -31,7 +31,7 @@ static void put_argument(FILE *out, const char *argument)
 	fputs(quote, out);
 }
 
-char *exec_words_of(ProtobufCBinaryData request)
+static char *words_of(ProtobufCBinaryData request, bool arguments)
 {
 	_cleanup_message_ Hv__GuestExec *exec =
 	    message_unpack(&hv__guest_exec__descriptor, request);
@@ -40,11 +40,24 @@ char *exec_words_of(ProtobufCBinaryData request)
 	FILE *out = open_memstream(&words, &len);
 
 	hv_assert(exec && out);
-	for (size_t i = 0; i < exec->n_argv; i++)
+	/* A whole command line may have been given as the program. */
+	if (!arguments && exec->n_argv)
+		exec->argv[0][strcspn(exec->argv[0], " \t\n")] = '\0';
+	for (size_t i = 0; i < exec->n_argv && (arguments || i == 0); i++)
 		put_argument(out, exec->argv[i]);
 	fclose(out);
 	return hv_xasprintf("exec%s:%.*s%s", exec->input.len ? " with input" : "", AUDIT_ARGV_MAX,
 			    words, len > AUDIT_ARGV_MAX ? " (truncated)" : "");
+}
+
+char *exec_words_of(ProtobufCBinaryData request)
+{
+	return words_of(request, true);
+}
+
+char *exec_words_summary(ProtobufCBinaryData request)
+{
+	return words_of(request, false);
 }
 
 void exec_words_drop_arguments(char *what)

@@ -10,7 +10,9 @@
 
 /* `request` is a valid, packed GuestExec. The caller frees. */
 char *exec_words_of(ProtobufCBinaryData request);
-/* "exec: mysql -pSECRET" becomes "exec: mysql". The text of another access stays as it is. */
+/* The same without arguments, for GuestAccess.summary. */
+char *exec_words_summary(ProtobufCBinaryData request);
+/* For an entry without a summary: "exec: mysql -pSECRET" becomes "exec: mysql". Other texts stay. */
 void exec_words_drop_arguments(char *what);
 
 #endif

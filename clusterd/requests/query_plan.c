@@ -319,5 +319,8 @@ Hv__Command *query_plan_audit(const Hv__QueryPlan *plan)
 	cmd->guest_access = MESSAGE_NEW(guest_access);
 	cmd->guest_access->name = hv_xstrdup(plan->query->vm);
 	cmd->guest_access->what = describe(plan->query);
+	cmd->guest_access->summary = plan->query->kind == HV_QUERY_GUEST_EXEC
+					 ? exec_words_summary(plan->query->body)
+					 : describe(plan->query);
 	return cmd;
 }

@@ -204,6 +204,10 @@ Test(actions, notes_and_the_arguments_of_a_program_stay_out)
 	cmd.guest_access = &access;
 	command(w, &cmd);
 	expect_of(with_text("exec: mysql"), "root: vm access web1 host2 accepted");
+	access.what = (char *)"other words with sesame";
+	access.summary = (char *)"ran: psql twice";
+	command(w, &cmd);
+	expect_of(with_text("ran: psql twice"), "root: vm access web1 host2 accepted");
 	expect_of(with_text("sesame"), "");
 }
 
@@ -220,6 +224,21 @@ Test(actions, a_program_is_logged_in_the_form_that_each_release_cuts)
 	what = exec_words_of(packed);
 	free(packed.data);
 	cr_assert_str_eq(what, "exec: mysql -psesame");
+}
+
+Test(actions, the_summary_of_a_program_has_no_argument)
+{
+	char *argv[] = {(char *)"mysql\t-psesame", (char *)"sesame"};
+	Hv__GuestExec exec = HV__GUEST_EXEC__INIT;
+	_cleanup_free_ char *summary = NULL;
+	ProtobufCBinaryData packed;
+
+	exec.argv = argv;
+	exec.n_argv = ARRAY_SIZE(argv);
+	packed = message_pack(&exec.base);
+	summary = exec_words_summary(packed);
+	free(packed.data);
+	cr_assert_str_eq(summary, "exec: mysql");
 }
 
 Test(actions, a_restart_is_one_line)
