@@ -34,8 +34,8 @@ def imports(program: Path) -> str:
 @functools.cache
 def helper_programs(build: Path) -> dict[bytes, bytes]:
     """The name and checksum of each program of the product."""
-    return {path.name.encode(): hashlib.sha256(path.read_bytes()).digest() for path in sorted(build.glob("*/*"))
-            if path.is_file() and os.access(path, os.X_OK)}
+    return {path.name.encode(): hashlib.sha256(path.read_bytes()).digest() for folder in ("cli", "clusterd", "libexec")
+            for path in sorted(build.glob(f"{folder}/*")) if path.is_file() and os.access(path, os.X_OK)}
 
 
 def key(test: Test) -> tuple[str, bool]:

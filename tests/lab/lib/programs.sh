@@ -5,8 +5,8 @@
 programs_of() {
     local file
     local files=("$1"/libexec/*)
-    # Releases up to 0.18.0 build their helper programs beside the sources' objects.
-    [ -d "$1/libexec" ] || files=("$1"/{fence,hypervisor,setup}/*)
+    # Older commits build their helper programs beside the sources' objects.
+    [ -d "$1/libexec" ] || files=("$1"/{fence,hypervisor,setup}/* "$1/clusterd/lease-keeper")
     for file in "$1/clusterd/clusterd" "$1/cli/hvcluster" "${files[@]}"; do
         [ ! -f "$file" ] || [ ! -x "$file" ] || echo "$file"
     done
