@@ -84,6 +84,9 @@ void arena_keep(void)
 	kept_live = live;
 	if (kept > KEPT_MAX)
 		abort();
+	for (size_t i = 0; i < SPILLED_MAX; i++)
+		if (spilled[i])
+			abort();
 	copy(kept_bytes, (uint64_t *)(void *)arena, kept / 8);
 	copy(kept_shadow, (uint64_t *)(void *)shadow, kept / 64);
 }
@@ -149,8 +152,10 @@ static uint8_t *take(size_t n)
 static void *replace_spilled(const void *former, void *now)
 {
 	for (size_t i = 0; i < SPILLED_MAX; i++)
-		if (spilled[i] == former)
+		if (spilled[i] == former) {
+			live += (now != NULL) - (former != NULL);
 			return spilled[i] = now;
+		}
 	return now;
 }
 
