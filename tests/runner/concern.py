@@ -22,7 +22,7 @@ from job import CACHE, TOP, Pool, Test
 
 TABLE, BASELINE = TOP / "tests/concerns", CACHE / "whole-run"
 ALWAYS = ("e2e/failover", "e2e/tls")    # a failover and a migration
-TESTS, SECONDS, LONG_SECONDS = 10, 900, 200     # of the sources' tests: how many, their sum, and the most for one that is not plain
+TESTS, SECONDS, LONG_SECONDS = 10, 900, 240     # of the sources' tests: how many, their sum, and the most for one that is not plain
 NAMED = 3
 SOURCE = re.compile(r"(?!tests/).*\.(c|h|proto|js)$")
 NO_LAB = re.compile(r"(doc|man|tests/(unit|sim|fuzz|scenarios|mutants|model|structure|runner|integration|bench))/|.*\.md$|"
@@ -144,6 +144,13 @@ def tests_of(modules: list[str], tests: list[Test], seconds: dict[str, float], r
     return chosen
 
 
+def plain_or_instead(tests: list[Test]) -> list[Test]:
+    """The plain tests, and of a module that has none, the long ones that need no further build."""
+    plain = [test for test in tests if test.short]
+    modules, builds = {module_of(test) for test in plain}, {name for test in plain for name in test.needs}
+    return plain + [test for test in tests if module_of(test) not in modules and builds.issuperset(test.needs)]
+
+
 def concerned(every: dict[str, Test], baseline: Baseline, tree: Tree, table: Table, record: history.Record) -> list[Test]:
     changed, passed = changes(baseline.tree, tree), set(baseline.passed)
     files = sorted(name for name in changed if "::" not in name and not name.startswith(("doc/", "man/")))
@@ -157,5 +164,5 @@ def concerned(every: dict[str, Test], baseline: Baseline, tree: Tree, table: Tab
     # Only a file that no cheap test reaches, such as the packaging, is worth a second build.
     reached = {module_of(test) for test in cheap}
     rest = [name for name in files if not SOURCE.match(name) and not reached & set(modules_for([name], table, tree))]
-    chosen += tests_of(modules_for(rest, table, tree), [test for test in tests if test.short], seconds, record)
+    chosen += tests_of(modules_for(rest, table, tree), plain_or_instead(tests), seconds, record)
     return list(dict.fromkeys(chosen + tests_of(modules, [test for test in cheap if test not in chosen], seconds, record)))

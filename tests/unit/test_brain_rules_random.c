@@ -17,8 +17,8 @@
 #define VMS 9
 #define NODES_MAX 4
 #define EVENTS 70
-#define SEEDS 40
-#define TIED_SEEDS 300 /* or HV_SEEDS=A..B, for longer runs */
+#define SEEDS 40       /* or B of HV_SEEDS, if that is less */
+#define TIED_SEEDS 300 /* or HV_SEEDS=A..B */
 #define ROUNDS 120     /* of healing: a group that cannot start pauses for a minute at a time */
 
 struct chance {
