@@ -136,7 +136,7 @@ def list_everything() -> dict[str, Test]:
 def main() -> int:
     args = options()
     if not args.list and not args.keep_times:
-        install("build", "check", "lab", "ceph", "machines", "cockpit", "browser")
+        install("build", "check", "lab", "ceph", "machines", "emulated", "cockpit", "browser")
     began, every = time.monotonic(), list_everything()
     record, results = history.read_record(history.TIMES, history.OWN_TIMES), history.read_results()
     if args.keep_times:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A deterministic test that has passed is not run again until its program, its inputs or the machine's packages change.
+"""A deterministic test that has passed is not run again until its program or its inputs change, or a package is upgraded or removed.
 
 A run for a change also takes a unit test's pass if the test uses files, time or the product's programs, as long as those programs
 are the same. The passes lie in the machine's cache, so that every clone has them.
@@ -17,13 +17,19 @@ from pathlib import Path
 
 from job import TOP, Test
 
-PACKAGES = Path("/var/lib/dpkg/status")
 # Functions through which a unit test could depend on files, other programs, threads or time.
 OUTSIDE = re.compile(r"open(?!_memstream)|[Ff]ile|\bl?stat|access|scandir|glob|spawn|exec|fork|clone|socket|pthread_create|clock|sleep|"
                      r"random|\b(vir|qb_|sqlite3|gnutls|curl|sd_)")
 STARTS = re.compile(r"spawn|exec")
 READS_SOURCES = re.compile(rb"srcdir\0|/build-check/")
 KEPT_SECONDS = 30 * 86400
+
+
+@functools.cache
+def installed_packages() -> frozenset[str]:
+    """With their versions."""
+    listed = subprocess.check_output(["dpkg-query", "-W", "-f", "${db:Status-Status} ${binary:Package} ${Version}\n"], text=True)
+    return frozenset(line for line in listed.splitlines() if line.startswith("installed "))
 
 
 def imports(program: Path) -> str:
@@ -41,10 +47,10 @@ def helper_programs(build: Path) -> dict[bytes, bytes]:
 def key(test: Test) -> tuple[str, bool]:
     """Of all that the outcome is known to depend on, and whether that is all. Empty: the test must run."""
     named = [TOP / name for name in test.inputs]
-    if not named or not all(path.exists() for path in (*named, PACKAGES)):
+    if not named or not all(path.exists() for path in named):
         return "", False
     used = imports(named[0]) if test.part == "unit" else ""
-    digest = hashlib.sha256(repr((test.name, test.command, test.env)).encode() + PACKAGES.read_bytes())
+    digest = hashlib.sha256(repr((test.name, test.command, test.env)).encode())
     for path in (path for top in named for path in (top, *sorted(top.rglob("*"))) if path.is_file()):
         data = path.read_bytes()
         # A variable counts if the file has its name.
@@ -63,10 +69,14 @@ class Passes:
         self.folder, self.for_change, self.again = folder, for_change, again
         self.begun: dict[str, str] = {}
         folder.mkdir(parents=True, exist_ok=True)
+        # A further package voids nothing: the first long test of a change installs some.
+        known = folder.with_suffix(".packages")
+        outdated = not known.exists() or not installed_packages().issuperset(known.read_text().splitlines())
         for path in folder.iterdir():
             with contextlib.suppress(FileNotFoundError):
-                if path.stat().st_mtime < time.time() - KEPT_SECONDS:
+                if outdated or path.stat().st_mtime < time.time() - KEPT_SECONDS:
                     path.unlink()
+        known.write_text("\n".join(sorted(installed_packages())))
 
     def holds(self, test: Test) -> bool:
         """Asked when the test's builds are done."""
