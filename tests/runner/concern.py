@@ -12,6 +12,7 @@ import itertools
 import json
 import re
 import subprocess
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -24,6 +25,7 @@ TABLE, BASELINE = TOP / "tests/concerns", CACHE / "whole-run"
 ALWAYS = ("e2e/failover", "e2e/tls")    # a failover and a migration
 TESTS, SECONDS, LONG_SECONDS = 10, 900, 240     # of the sources' tests: how many, their sum, and the most for one that is not plain
 NAMED = 3
+MENTIONING, MENTIONING_SECONDS = 4, 150    # further plain tests that have the words of a file's name: how many, and the most for one
 SOURCE = re.compile(r"(?!tests/).*\.(c|h|proto|js)$")
 NO_LAB = re.compile(r"(doc|man|tests/(unit|sim|fuzz|scenarios|mutants|model|structure|runner|integration|bench))/|.*\.md$|"
                     r"tests/(times|concerns)$")
@@ -129,6 +131,28 @@ def importers(files: list[str], tests: Iterable[Test]) -> list[str]:
             if path.is_file() and re.search(rf"^(from|import) (\S*\.)?({stems})\b", path.read_text(), re.M)]
 
 
+def text_of(test: Test, top: Path) -> str:
+    """Its module without the other tests, and its name."""
+    path, _, function = test.command[0].split("[")[0].partition("::")
+    parts = re.split(r"^(?=def |class )", (top / path).read_text(), flags=re.M) if (top / path).is_file() else []
+    return " ".join([test.name, *(part for part in parts if not part.startswith("def test_") or part.startswith(f"def {function}("))])
+
+
+def mentioning(files: list[str], tests: list[Test], top: Path = TOP) -> list[Test]:
+    """No table knows that the test of tags also exports a VM. A word that few tests have says more, and a common one nothing."""
+    def words(text: str) -> set[str]:
+        return {word.removesuffix("s") for word in re.findall("[a-z]{3,}", text)}
+    known = {test.name: words(text_of(test, top)) for test in tests}
+    spread = Counter(itertools.chain(*known.values()))
+
+    def closest(file: str) -> list[str]:
+        rare = {word for word in words(Path(file).stem) if spread[word] <= len(tests) / 3}
+        scores = Counter({name: sum(len(tests) // spread[word] for word in rare & has) for name, has in known.items()})
+        return [name for name, _ in (+scores).most_common()]
+    by_name = {test.name: test for test in tests}
+    return [by_name[name] for name in in_turn(map(closest, filter(SOURCE.match, files)))[:MENTIONING]]
+
+
 def tests_of(modules: list[str], tests: list[Test], seconds: dict[str, float], record: history.Record) -> list[Test]:
     def rank(test: Test) -> tuple[bool, bool, float]:
         return not test.short, not record.get(test.name, history.Row()).date, seconds[test.name]
@@ -155,7 +179,11 @@ def concerned(every: dict[str, Test], baseline: Baseline, tree: Tree, table: Tab
     changed, passed = changes(baseline.tree, tree), set(baseline.passed)
     files = sorted(name for name in changed if "::" not in name and not name.startswith(("doc/", "man/")))
     tests = [test for test in every.values() if test.part != "build" and not test.before_release]
-    cheap = [test for test in tests if all(CHEAP_BUILD.match(need.name) for need in with_needs([test], every) if need.part == "build")]
+    further = {test.name: {need.name for need in with_needs([test], every) if need.part == "build" and not CHEAP_BUILD.match(need.name)}
+               for test in tests}
+    # Unless a header has changed, the ordinary build takes seconds.
+    quick = set() if any(name.endswith((".h", ".proto")) for name in files) else {"build/ordinary"}
+    cheap = [test for test in tests if further[test.name] <= (quick if module_of(test) else set())]
     seconds, modules = history.usual_seconds(tests, record), in_turn([modules_for(files, table, tree), importers(files, tests)])
     labs = any(not NO_LAB.match(name) for name in files)
     chosen = [test for test in cheap if test.short and (not module_of(test) or labs and module_of(test) in ALWAYS)]
@@ -165,4 +193,6 @@ def concerned(every: dict[str, Test], baseline: Baseline, tree: Tree, table: Tab
     reached = {module_of(test) for test in cheap}
     rest = [name for name in files if not SOURCE.match(name) and not reached & set(modules_for([name], table, tree))]
     chosen += tests_of(modules_for(rest, table, tree), plain_or_instead(tests), seconds, record)
-    return list(dict.fromkeys(chosen + tests_of(modules, [test for test in cheap if test not in chosen], seconds, record)))
+    chosen += tests_of(modules, [test for test in cheap if test not in chosen], seconds, record)
+    left = [test for test in cheap if test.short and test.pytest and test not in chosen and seconds[test.name] <= MENTIONING_SECONDS]
+    return list(dict.fromkeys(chosen + mentioning(files, sorted(left, key=lambda test: seconds[test.name]))))
