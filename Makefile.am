@@ -19,7 +19,7 @@ AM_CPPFLAGS = $(PLAIN_CPPFLAGS) -DHV_VERSION='"$(VERSION)"' -DHV_LIBEXEC_DIR='"$
 
 bin_PROGRAMS =
 sbin_PROGRAMS =
-# They find each other in their own folder, so all are built into libexec/.
+# Helper programs find each other in their own folder, so all are built into libexec/.
 pkglibexec_PROGRAMS =
 check_PROGRAMS =
 noinst_PROGRAMS =

@@ -261,7 +261,7 @@ static bool waits_for_update(const struct going_down *g, uint64_t now_us)
 	       g->ops.updates(g->user);
 }
 
-/* Its lease would end with this host. The brain spares it only while its guests may stop. */
+/* A host that is apart is reset when the members power off. The brain bounds this wait. */
 static bool waits_for_host_apart(const struct going_down *g, const struct cluster *c,
 				 uint64_t now_us)
 {

@@ -148,7 +148,7 @@ static uint8_t *take(size_t n)
 	return p;
 }
 
-/* With NULL for one of them, it adds or removes a block. */
+/* A block is added if `former` is NULL, and removed if `now` is. */
 static void *replace_spilled(const void *former, void *now)
 {
 	for (size_t i = 0; i < SPILLED_MAX; i++)
@@ -159,7 +159,7 @@ static void *replace_spilled(const void *former, void *now)
 	return now;
 }
 
-/* What is too much for the arena is the heap's, until arena_reset(). */
+/* A block that is too large for the arena comes from the heap, and arena_reset() frees it. */
 static void *spill(void *p)
 {
 	return active ? replace_spilled(NULL, p) : p;

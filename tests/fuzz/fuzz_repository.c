@@ -132,7 +132,7 @@ gpg_error_t __wrap_gcry_kdf_derive(const void *password, size_t len, int algorit
 	return 0;
 }
 
-/* Without huge pages. The arena also takes back the pack that a failed part leaves open. */
+/* Packs come from malloc(), so that the arena frees the one that a failed part leaves open. */
 void *__wrap_bytes_for_direct_io(size_t len)
 {
 	return hv_xrealloc(NULL, len ? len : 1, 1);

@@ -24,7 +24,7 @@ from job import CACHE, TOP, Pool, Test
 TABLE, BASELINE = TOP / "tests/concerns", CACHE / "whole-run"
 ALWAYS = ("e2e/failover", "e2e/tls")    # a failover and a migration
 TESTS, SECONDS, LONG_SECONDS = 10, 900, 240     # of the sources' tests: how many, their sum, and the most for one that is not plain
-NAMED = 3
+NAMED = 3       # changed files that a run names
 MENTIONING, MENTIONING_SECONDS = 4, 150    # further plain tests that have the words of a file's name: how many, and the most for one
 SOURCE = re.compile(r"(?!tests/).*\.(c|h|proto|js)$")
 NO_LAB = re.compile(r"(doc|man|tests/(unit|sim|fuzz|scenarios|mutants|model|structure|runner|integration|bench))/|.*\.md$|"
@@ -132,14 +132,14 @@ def importers(files: list[str], tests: Iterable[Test]) -> list[str]:
 
 
 def text_of(test: Test, top: Path) -> str:
-    """Its module without the other tests, and its name."""
+    """The test's name, and its module's source without the other tests."""
     path, _, function = test.command[0].split("[")[0].partition("::")
     parts = re.split(r"^(?=def |class )", (top / path).read_text(), flags=re.M) if (top / path).is_file() else []
     return " ".join([test.name, *(part for part in parts if not part.startswith("def test_") or part.startswith(f"def {function}("))])
 
 
 def mentioning(files: list[str], tests: list[Test], top: Path = TOP) -> list[Test]:
-    """No table knows that the test of tags also exports a VM. A word that few tests have says more, and a common one nothing."""
+    """The tests whose source has rare words of the files' names. A test often uses commands that its row does not list."""
     def words(text: str) -> set[str]:
         return {word.removesuffix("s") for word in re.findall("[a-z]{3,}", text)}
     known = {test.name: words(text_of(test, top)) for test in tests}

@@ -15,6 +15,7 @@ import time
 from collections.abc import Collection
 from pathlib import Path
 
+import history
 from job import TOP, Test
 
 # Functions through which a unit test could depend on files, other programs, threads or time.
@@ -27,7 +28,7 @@ KEPT_SECONDS = 30 * 86400
 
 @functools.cache
 def installed_packages() -> frozenset[str]:
-    """With their versions."""
+    """A line for each package, with its version."""
     listed = subprocess.check_output(["dpkg-query", "-W", "-f", "${db:Status-Status} ${binary:Package} ${Version}\n"], text=True)
     return frozenset(line for line in listed.splitlines() if line.startswith("installed "))
 
@@ -76,7 +77,7 @@ class Passes:
             with contextlib.suppress(FileNotFoundError):
                 if outdated or path.stat().st_mtime < time.time() - KEPT_SECONDS:
                     path.unlink()
-        known.write_text("\n".join(sorted(installed_packages())))
+        history.write(known, "\n".join(sorted(installed_packages())))
 
     def holds(self, test: Test) -> bool:
         """Asked when the test's builds are done."""
