@@ -61,6 +61,8 @@
 	X(RESTORE_WARNING, "restore-warning", warning, "a restore differs from the VM that was backed up") \
 	X(NOT_EXPORTED, "not-exported", warning, "the exported configuration lacks something") \
 	X(NOT_APPLIED, "not-applied", warning, "a part of the applied file has no effect") \
+	X(NOT_IN_FILE, "not-in-file", note, "something that the applied file leaves out stays") \
+	X(NOT_DEFAULT, "not-default", note, "a key that the applied file leaves out is not at its default") \
 	X(NOT_STARTED, "not-started", warning, "a VM is left stopped, because another machine may use its disks") \
 	X(RUNS_TWICE, "runs-twice", warning, "a VM may run at both sites") \
 	X(COPY_MOVES, "copy-moves", note, "a copy changes its storage in the background")

@@ -160,6 +160,8 @@ enum option_id {
 	OPT_QUOTA_MEMORY,
 	OPT_QUOTA_DISK,
 	OPT_QUOTA_SNAPSHOTS,
+	OPT_QUOTA_SNAPSHOT_DATA,
+	OPT_QUOTA_BACKUPS,
 	OPT_PROJECT_NETWORKS,
 	OPT_PROJECT_STORAGES,
 	OPT_PROJECT_TEMPLATES,
@@ -280,6 +282,8 @@ enum option_id {
 	OPT_EXCLUDE,
 	OPT_EXCLUDE_TAGS,
 	OPT_SUMMARY,
+	OPT_EXPIRE,
+	OPT_EXPIRE_TARGET,
 	OPT_POINT,
 	OPT_BY_FILESYSTEM,
 	OPT_MORE_PATHS,	 /* backups files --stdin */
@@ -343,6 +347,9 @@ enum option_id {
 	OPT_LOGIN_TITLE,
 	OPT_MACS,
 	OPT_ORIGIN,
+	OPT_EXACT,
+	OPT_ANY_CLUSTER,
+	OPT_ANY_PROJECT,
 	OPT_PRUNE,
 	OPT_PRUNE_DISKS, /* apply --delete-disks */
 	OPT_DISKS_OFF,	 /* apply --off-elsewhere */
@@ -409,6 +416,8 @@ struct options {
 	const char *image_storage, *image_size, *checksum;
 	bool progress;
 	const char *quota_vms, *quota_vcpus, *quota_memory, *quota_disk, *quota_snapshots;
+	const char *quota_snapshot_data, *quota_backups;
+	bool exact, any_cluster, any_project;
 	struct option_list templates, images, targets;
 	const char *sort;
 	const char *range, *action, *search, *before;
@@ -442,6 +451,7 @@ struct options {
 	bool copy_keep_same;
 	struct option_list joining, excluded, excluded_tags;
 	const char *summary;
+	uint32_t expire_days;
 	const char *min_severity, *from, *server, *tls, *ca_file, *url_file, *headers_file;
 	const char *capacity;
 	uint32_t keep_removed_days, removed_days;

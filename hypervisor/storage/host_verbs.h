@@ -21,6 +21,7 @@
 /* Each call is a program, and can be repeated. */
 enum volume_call {
 	VOLUME_SIZE, /* prints the bytes */
+	VOLUME_DATA, /* prints the bytes that were written since the snapshot before */
 	VOLUME_CREATE,
 	VOLUME_GROW,
 	VOLUME_REMOVE,	   /* refuses a volume that is open */

@@ -171,7 +171,7 @@ static struct project *project_make(struct cluster *c, const char *name)
 	p->name = hv_xstrdup(name);
 	p->description = hv_xstrdup("");
 #define X(amount) p->quota.amount = QUOTA_UNLIMITED;
-	PROJECT_AMOUNTS(X)
+	PROJECT_ALL_AMOUNTS(X)
 #undef X
 	return p;
 }

@@ -67,8 +67,8 @@ static uint64_t disks_with_snapshots(const struct vm *vm)
 
 static struct project_amounts use_of(const struct cluster *c, const struct vm *vm)
 {
-	struct project_amounts a = {1, vm->vcpus, vm->mem_mib, disks_with_snapshots(vm),
-				    lasting_snapshots(c, vm)};
+	struct project_amounts a = {
+	    1, vm->vcpus, vm->mem_mib, disks_with_snapshots(vm), lasting_snapshots(c, vm), 0, 0};
 
 	raise_to(&a.vcpus, vm->next_size.vcpus);
 	raise_to(&a.memory_mib, vm->next_size.mem_mib);
@@ -207,8 +207,8 @@ static struct project_amounts wish_of_task(const struct cluster *c, const struct
 	const Hv__VmFiles *files = data;
 
 	if (data && task->create && (kind->flags & TASK_CREATES))
-		return (struct project_amounts){1, task->create->vcpus, task->create->mem_mib,
-						planned_mib(files), 0};
+		return (struct project_amounts){
+		    1, task->create->vcpus, task->create->mem_mib, planned_mib(files), 0, 0, 0};
 	if (!data || !vm)
 		return (struct project_amounts){0};
 	if (kind == &task_change)
@@ -224,8 +224,8 @@ static struct project_amounts wish_of_task(const struct cluster *c, const struct
 static struct project_amounts wish_of_add(const struct cluster *c, const Hv__VmAdd *add)
 {
 	const struct former_vm *former = cluster_former_vm(c, add->uuid);
-	struct project_amounts wish = {1, add->vcpus, add->mem_mib,
-				       add->disks ? add->disks->mib : 0, 0};
+	struct project_amounts wish = {
+	    1, add->vcpus, add->mem_mib, add->disks ? add->disks->mib : 0, 0, 0, 0};
 
 	if (former && !(add->disks && add->disks->complete))
 		raise_to(&wish.disk_mib, former->disk_mib);
@@ -345,8 +345,8 @@ static void take_disks(struct vm *vm, const Hv__StepResult *r)
 static char *reserve_more(const struct cluster *c, const struct project *p, struct vm *vm,
 			  const Hv__StepResult *r)
 {
-	struct project_amounts wish = {0, r->wanted->vcpus, r->wanted->memory_mib,
-				       r->wanted->disk_mib, 0};
+	struct project_amounts wish = {
+	    0, r->wanted->vcpus, r->wanted->memory_mib, r->wanted->disk_mib, 0, 0, 0};
 	char *why;
 
 	if (adds_room(vm) && r->disks)

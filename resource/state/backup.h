@@ -15,6 +15,7 @@
 #define BACKUP_RUNS_MAX 256 /* each is looked at after every event */
 #define BACKUP_WAITING_MAX 1024
 #define BACKUP_REMOVED_MAX 512 /* they fit into one answer of clusterd */
+#define BACKUP_REMOVED_JOBS_MAX 128
 #define BACKUP_KEEP_REMOVED_MAX_DAYS 3650
 #define BACKUP_BYTES_MAX (UINT64_C(1) << 56) /* so that sums and percentages do not overflow */
 #define BACKUP_PARALLEL_MAX 64
@@ -50,6 +51,15 @@ struct backup_removed {
 	uint64_t bytes;
 	uint64_t removed_s, removed_us; /* expiry goes by the latter, which no wrong date moves */
 	uint64_t retry_us;		/* it does not expire before */
+};
+
+/* A removed job whose points on one target expire. A *pass* prunes one repository after the other. */
+struct removed_job {
+	char *name, *target;
+	uint64_t removed_s;
+	uint64_t due_us;     /* of the next pass, or of its next repository */
+	char *after;	     /* the UUID that the pass has reached; NULL: none runs */
+	uint32_t unfinished; /* repositories of the pass that may still have such points */
 };
 
 /* As BackupTarget (proto/vmbackup.proto). */
@@ -124,6 +134,7 @@ struct backup_run {
 	size_t n_unable;
 	bool freeze_failed;
 	uint64_t expire_before_s; /* PRUNE: as in BackupPruning */
+	char *expired_job;	  /* likewise; NULL: none */
 	uint64_t place;		  /* VERIFY: the furthest that a slice has reported, */
 	uint32_t permille;	  /* and the most that it had read */
 };
@@ -139,6 +150,8 @@ struct backups {
 	size_t n_waiting;
 	struct backup_removed *removed; /* oldest first */
 	size_t n_removed;
+	struct removed_job *removed_jobs;
+	size_t n_removed_jobs;
 	/* derived: */
 	struct set queue;  /* VMs for which a job is due, longest first */
 	bool still;	   /* in a forecast: nothing is begun */

@@ -68,6 +68,18 @@ static const struct field backup_removed_fields[] = {
 TABLE(backup_removed, "the record of a removed VM's backups is damaged");
 #undef OF
 
+#define OF struct removed_job
+static const struct field removed_job_fields[] = {
+	NAME(1, name),
+	NAME(2, target),
+	NUMBER(3, removed_s),
+	NUMBER(4, due_us),
+	TEXT(5, after),
+	NUMBER(6, unfinished),
+};
+TABLE(removed_job, "the record of a removed job's points is damaged");
+#undef OF
+
 #define OF struct backup_target
 static const struct field backup_target_fields[] = {
 	NAME(1, name),
@@ -178,6 +190,7 @@ static const struct field backup_run_fields[] = {
 	NUMBER(2200, expire_before_s),
 	NUMBER(2201, place),
 	UPTO(2202, permille, 1000),
+	TEXT(3470, expired_job),
 };
 TABLE(backup_run, "a backup in progress is damaged");
 #undef OF
@@ -189,6 +202,7 @@ static const struct field backups_fields[] = {
 	OWNED(3, runs, backup_run, BACKUP_RUNS_MAX),
 	OWNED(2200, waiting, backup_run, BACKUP_WAITING_MAX),
 	OWNED(2201, removed, backup_removed, BACKUP_REMOVED_MAX),
+	OWNED(3470, removed_jobs, removed_job, BACKUP_REMOVED_JOBS_MAX),
 };
 TABLE(backups, "the lists of backups are damaged");
 #undef OF

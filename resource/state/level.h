@@ -120,6 +120,7 @@
 	X(RESTORE_PLACES, 18, "a restore to several folders, with a bandwidth, or of many VMs")    \
 	X(BOOT_TEST, 10, "test boots of backups")                                                  \
 	X(BACKUP_JOBS, 18, "changing and pausing a backup job, and its new options")               \
+	X(JOB_EXPIRY, 19, "the expiry of a removed job's points")                                  \
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \
 	X(BACKUP_VERSIONS, 18, "reading a backup target as it was at a date")                      \
 	X(BACKUP_PASSWORD, 18, "changing a backup target's password")                              \
@@ -169,6 +170,8 @@
 	X(API, 18, "the remote API, and access tokens")                                            \
 	X(LOGINS, 18, "single sign-on")                                                            \
 	X(PROJECTS, 18, "projects and grants")                                                     \
+	X(DATA_QUOTAS, 19, "quotas for backups and for the data of snapshots")                     \
+	X(WHOLE_REMOVAL, 19, "removing a VM together with its snapshots and its copy")             \
 	X(TIMERS, 19, "'quorum tune'")                                                             \
 	X(DIRECT_LEASE, 19, "a host that is still heard keeps its VMs")                            \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \

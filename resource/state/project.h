@@ -13,10 +13,13 @@
 
 /* The members that the structs below share with the messages of proto/projects.proto. */
 #define PROJECT_AMOUNTS(X) X(vms) X(vcpus) X(memory_mib) X(disk_mib) X(snapshots)
+#define PROJECT_DATA_AMOUNTS(X) X(snapshot_mib) X(backup_mib) /* behind GATE_DATA_QUOTAS */
+#define PROJECT_ALL_AMOUNTS(X) PROJECT_AMOUNTS(X) PROJECT_DATA_AMOUNTS(X)
 #define PROJECT_LISTS(X) X(networks) X(storages) X(templates) X(images) X(backup_targets) X(tags)
 
 struct project_amounts {
 	uint64_t vms, vcpus, memory_mib, disk_mib, snapshots;
+	uint64_t snapshot_mib, backup_mib;
 };
 
 struct project {
@@ -26,6 +29,7 @@ struct project {
 	size_t n_networks, n_storages, n_images, n_backup_targets, n_tags;
 	char **templates; /* UUIDs */
 	size_t n_templates;
+	bool above_backups; /* its quota of them, as the latest alert has it */
 };
 
 /* A VM that has left the cluster. Its backups and history stay its project's. */

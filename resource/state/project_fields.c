@@ -12,21 +12,36 @@ static const struct field project_amounts_fields[] = {
 	NUMBER(3, memory_mib),
 	NUMBER(4, disk_mib),
 	NUMBER(5, snapshots),
+	NUMBER(6, snapshot_mib),
+	NUMBER(7, backup_mib),
 };
-TABLE(project_amounts, "a quota is damaged");
+TABLE(project_amounts, "a reservation is damaged");
+
+/* Projects of level 18 lack the last two limits. */
+static const struct field project_quota_fields[] = {
+	NUMBER(1, vms),
+	NUMBER(2, vcpus),
+	NUMBER(3, memory_mib),
+	NUMBER(4, disk_mib),
+	NUMBER(5, snapshots),
+	DEFAULT(6, snapshot_mib, QUOTA_UNLIMITED),
+	DEFAULT(7, backup_mib, QUOTA_UNLIMITED),
+};
+TABLE(project_quota, "a quota is damaged");
 #undef OF
 
 #define OF struct project
 static const struct field project_fields[] = {
 	NAME(1, name),
 	NAME(2, description),
-	RECORD(3, quota, project_amounts),
+	RECORD(3, quota, project_quota),
 	TEXTS(4, networks, PROJECT_LIST_MAX),
 	TEXTS(5, storages, PROJECT_LIST_MAX),
 	TEXTS(6, images, PROJECT_LIST_MAX),
 	TEXTS(7, backup_targets, PROJECT_LIST_MAX),
 	TEXTS(8, tags, PROJECT_LIST_MAX),
 	TEXTS(9, templates, PROJECT_LIST_MAX),
+	NUMBER(10, above_backups),
 };
 TABLE(project, "a project is damaged");
 #undef OF

@@ -15,6 +15,8 @@ static const struct field snapshot_file_fields[] = {
 	NUMBER(6, top),
 	NUMBER(7, attached),
 	NUMBER(8, loose),
+	NUMBER(3470, measured),
+	NUMBER(3471, mib),
 };
 TABLE(snapshot_file, "a file of a VM's snapshots is damaged");
 #undef OF

@@ -55,6 +55,7 @@
 	X(backup_target)                                                                           \
 	X(backup_room)                                                                             \
 	X(backup_removed)                                                                          \
+	X(removed_job)                                                                             \
 	X(backup_job)                                                                              \
 	X(backup_run)                                                                              \
 	X(backup_record)                                                                           \
@@ -76,6 +77,7 @@
 	X(storage_drain)                                                                           \
 	X(copy_holder)                                                                             \
 	X(project_amounts)                                                                         \
+	X(project_quota)                                                                           \
 	X(project)                                                                                 \
 	X(former_vm)                                                                               \
 	X(grant)                                                                                   \

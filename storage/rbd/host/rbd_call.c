@@ -17,6 +17,7 @@
 
 static const char *const words[] = {
     [VOLUME_SIZE] = "size",
+    [VOLUME_DATA] = "data",
     [VOLUME_CREATE] = "create",
     [VOLUME_GROW] = "grow",
     [VOLUME_REMOVE] = "remove",
