@@ -83,7 +83,7 @@ static const struct {
 	{"vm snapshot merge", "timeout wait, all tag"},
 	{"vm backup", "full target timeout wait, all tag"},
 	{"vm restore", "as dry-run folder force net off start target timeout wait, disk replace stop yes, "
-		"delete-snapshots instant notes tag, storage, bandwidth place, link-down, project"},
+		"delete-snapshots instant notes tag, storage, bandwidth place, link-down, project, accept-loss salvage"},
 	{"vm list", "node state tag wide, host, project"},
 	{"vm show", "xml"},
 	{"vm lock", "all tag"},
@@ -116,6 +116,7 @@ static const struct {
 	{"backups extract", "by-filesystem overwrite point target to"},
 	{"backups restore", "again all at bandwidth delete-snapshots dry-run folder force off parallel replace start stop "
 		"storage tag target yes"},
+	{"backups acknowledge", "all tag target timeout wait"},
 	{"backups verify", "target timeout wait, all tag"},
 	{"backups test", "overwrite screenshot target timeout wait"},
 	{"backups screenshot", "overwrite target"},

@@ -59,6 +59,7 @@
 	X(POINT_DAMAGED, "point-damaged", warning, "a backup point is damaged") \
 	X(RESTORE_PLAN, "restore-plan", note, "where restored disks go, and what the restore needs") \
 	X(RESTORE_WARNING, "restore-warning", warning, "a restore differs from the VM that was backed up") \
+	X(SALVAGE_LOSS, "salvage-loss", warning, "a salvage could not read all of its point") \
 	X(NOT_EXPORTED, "not-exported", warning, "the exported configuration lacks something") \
 	X(NOT_APPLIED, "not-applied", warning, "a part of the applied file has no effect") \
 	X(NOT_IN_FILE, "not-in-file", note, "something that the applied file leaves out stays") \

@@ -239,6 +239,8 @@ enum option_id {
 	OPT_REPLACE,
 	OPT_FULL,
 	OPT_INSTANT,
+	OPT_SALVAGE,
+	OPT_ACCEPT_LOSS,
 	OPT_LINK_DOWN,
 	OPT_ABANDON,
 	OPT_DELETE_SNAPSHOTS,
@@ -380,6 +382,7 @@ struct options {
 	struct option_list cdroms, ips, gateways, dns, dns_search;
 	uint32_t vcpus, max_vcpus;
 	struct option_list disks, nets, ssh_keys;
+	bool salvage, accept_loss;
 	bool uefi, trust, delete_disks, delete_snapshots, replace, full, instant, link_down,
 	    abandon;
 	struct option_list places;

@@ -121,6 +121,12 @@
 	X(UPLINK_LOST, "uplink-lost", error, none, \
 	  "a running VM cannot reach its network", \
 	  "repair the link; 'hvcluster vm explain VM' says whether the VM moves") \
+	X(POINTS_VANISHED, "backup-points-vanished", error, guests, \
+	  "points of a VM have vanished from a backup target, and the cluster has not deleted them", \
+	  "find out what deletes files there; then put them back and run 'hvcluster backups verify VM', or run 'hvcluster backups acknowledge VM'") \
+	X(TARGET_GONE, "backup-target-gone", error, none, \
+	  "the target of a backup job cannot be opened, so nothing is backed up to it or restored from it", \
+	  "mount the target or make it reachable, then run 'hvcluster backups job run JOB'; or give the job another target") \
 	X(CERTIFICATE_RENEWAL, "certificate-not-renewed", warning, none, \
 	  "the host's certificate cannot be renewed, and migrations and consoles fail when it ends", \
 	  "start a host that has /etc/hvcluster/pki/ca-key.pem, or use 'hvcluster pki issue' and 'hvcluster pki install'") \

@@ -228,6 +228,20 @@ enum hv_rc cmd_backups_verify(struct cli *cli)
 	return send_upkeep(cli, &body, "verified");
 }
 
+enum hv_rc cmd_backups_acknowledge(struct cli *cli)
+{
+	Hv__BackupUpkeep body = HV__BACKUP_UPKEEP__INIT;
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+
+	if (rc == HV_OK)
+		rc = lookup_gate(cli, GATE_BACKUP_LOSS);
+	body.acknowledges = true;
+	body.name = (char *)cli->args[0];
+	if (cli->options.target)
+		body.target = (char *)cli->options.target;
+	return rc == HV_OK ? send_upkeep(cli, &body, "acknowledged") : rc;
+}
+
 enum hv_rc cmd_backups_copy(struct cli *cli)
 {
 	_cleanup_lookup_ struct lookup l = {0};

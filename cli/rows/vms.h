@@ -215,6 +215,8 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"Each disk goes back to its storage. --folder or --storage names another for all disks, and --place for one.\n"
 	"A VM that a paired site runs is left stopped, unless --off names that site. So is one that does not run\n"
 	"here, if a site cannot tell.\n\n"
+	"With --salvage a damaged point counts too. Other targets are asked for what it lacks, and the rest reads as\n"
+	"zeros. --wait and 'hvcluster backups status VM' list the lost ranges, in --json under the key salvage.\n\n"
 	"Further keys of --json are point, disks (name, source, storage, restored), skipped_disks, warnings, starts,\n"
 	"and jobs (those that cover the VM).\n\n"
 	"  hvcluster vm restore web1 3fa81c07 --replace --stop --start --wait\n"
@@ -222,7 +224,7 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"  hvcluster vm restore web1 --as web1-old --place vdb=big --bandwidth 50M --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
 		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_PLACES, OPT_RESTORE_BANDWIDTH,
-		OPT_LINK_DOWN, OPT_DRY_RUN, OPT_YES, LABELS),
+		OPT_LINK_DOWN, OPT_SALVAGE, OPT_ACCEPT_LOSS, OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore, ANSWER(json_restore), .by_grant = true)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's host is lost.\n"

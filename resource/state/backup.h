@@ -19,6 +19,8 @@
 #define BACKUP_KEEP_REMOVED_MAX_DAYS 3650
 #define BACKUP_BYTES_MAX (UINT64_C(1) << 56) /* so that sums and percentages do not overflow */
 #define BACKUP_PARALLEL_MAX 64
+#define SALVAGE_RANGES_MAX 1024
+#define SALVAGE_FILES_MAX 8
 #define BACKUP_WORD_MAX 128 /* a tree's id, a time zone, a schedule */
 #define BOOT_TEST_TIMEOUT_S 300
 #define BOOT_TEST_TIMEOUT_MAX_S 3600
@@ -72,6 +74,8 @@ struct backup_target {
 	uint64_t capacity_bytes;    /* 0: none */
 	uint32_t keep_removed_days; /* 0: for ever */
 	struct backup_room room;
+	bool gone; /* the latest step could not open it */
+	char *gone_text;
 	/* The cluster's configuration on this target: */
 	bool configuration_due, configuration_failed;
 	uint64_t configuration_s, configuration_tried_s;
@@ -190,6 +194,25 @@ struct backup_record {
 	uint64_t copy_s;
 	enum backup_outcome copy_outcome;
 	char *copy_text;
+	/* As BackupCensus, after the latest step that has counted: */
+	uint32_t own_points, own_pinned;
+	uint64_t own_removed;
+	uint32_t vanished; /* points, until they are back or their loss is acknowledged */
+};
+
+struct lost_range {
+	char *disk;
+	uint64_t offset, bytes;
+};
+
+/* As Salvage (proto/vmfiles.proto). */
+struct salvage {
+	char *point; /* NULL: the VM's latest restore was no salvage */
+	uint64_t lost_bytes, lost_range_count, other_targets_bytes;
+	struct lost_range *lost_ranges;
+	size_t n_lost_ranges;
+	char **lost_files;
+	size_t n_lost_files;
 };
 
 /* The first four are sets of jobs: see backup_job_bit(). */
@@ -203,6 +226,7 @@ struct vm_backup {
 	struct backup_record *records;
 	size_t n_records;
 	struct boot_test test;
+	struct salvage salvage;
 	/* As `due` to `due_us`, for the copies that follow the jobs' backups: */
 	uint64_t copy_due, copy_unmet, copy_overdue, copy_due_us;
 	uint64_t excluded;   /* the jobs that leave the VM out by name */

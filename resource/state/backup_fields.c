@@ -103,6 +103,8 @@ static const struct field backup_target_fields[] = {
 	NUMBER(2240, as_of_s),
 	NUMBER(2241, password_change),
 	SIZED(2242, former_password, TEXT, .flags = FIELD_SECRET),
+	NUMBER(3120, gone),
+	SENTENCE(3121, gone_text),
 };
 TABLE(backup_target, "a backup target is damaged");
 #undef OF
@@ -222,6 +224,10 @@ static const struct field backup_record_fields[] = {
 	WORD(1041, copy_outcome, backup_outcome_name),
 	SENTENCE(1042, copy_text),
 	NUMBER(2200, bytes),
+	NUMBER(3120, own_points),
+	NUMBER(3121, own_pinned),
+	NUMBER(3122, own_removed),
+	NUMBER(3123, vanished),
 };
 TABLE(backup_record, "the record of a VM's backups is damaged");
 #undef OF
@@ -237,6 +243,27 @@ static const struct field boot_test_fields[] = {
 	NUMBER(7, screenshot),
 };
 TABLE(boot_test, "the record of a VM's test boot is damaged");
+#undef OF
+
+#define OF struct lost_range
+static const struct field lost_range_fields[] = {
+	NAME(1, disk),
+	NUMBER(2, offset),
+	NUMBER(3, bytes),
+};
+static TABLE(lost_range, "a lost range of a salvage is damaged");
+#undef OF
+
+#define OF struct salvage
+static const struct field salvage_fields[] = {
+	TEXT(1, point),
+	NUMBER(2, lost_bytes),
+	NUMBER(3, lost_range_count),
+	NUMBER(4, other_targets_bytes),
+	OWNED(5, lost_ranges, lost_range, SALVAGE_RANGES_MAX),
+	TEXTS(6, lost_files, SALVAGE_FILES_MAX),
+};
+TABLE(salvage, "the record of a VM's salvage is damaged");
 #undef OF
 
 #define OF struct vm_backup
@@ -255,6 +282,7 @@ static const struct field vm_backup_fields[] = {
 	NUMBER(1043, copy_due_us),
 	NUMBER(2260, excluded),
 	NUMBER(2261, summarized),
+	RECORD(3120, salvage, salvage),
 };
 TABLE(vm_backup, "the backups of a VM are damaged");
 #undef OF

@@ -135,6 +135,8 @@
 	X(LOSS_DRIFT, 17, "a fast clock does not shrink the loss of a copy on a host")             \
 	X(COPY_DAMAGE, 18, "a damaged copy is reported")                                           \
 	X(LAST_COPY, 19, "a copy is kept while the VM's own disks are damaged or away")            \
+	X(BACKUP_LOSS, 19, "the watch for vanished points and targets")                            \
+	X(SALVAGE, 19, "'vm restore --salvage'")                                                   \
 	X(CONFLICTS, 18, "a VM that fails over to its copy stays managed and unlocked")            \
 	X(TEST_NAMED, 18, "the disks of a test failover are named after its VM's UUID")            \
 	X(LAST_ROUND, 18, "an orderly shutdown loses no writes of a VM with a copy")               \
