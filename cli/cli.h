@@ -108,6 +108,8 @@ struct cli {
 	struct json_t *json_extra;
 	/* An array that takes the documents of json_show() in place of the output; may be NULL. */
 	struct json_t *json_held;
+	/* Takes the task of cli_task(), on the heap, in place of the cluster; may be NULL. */
+	Hv__VmTask **task_held;
 	struct json_t *document, *notices; /* not printed yet (document.h); may be NULL */
 	size_t document_flags;
 	uint64_t sent_ms; /* when several operations were begun that share one --timeout; else 0 */

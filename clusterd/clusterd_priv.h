@@ -87,6 +87,7 @@ struct clusterd {
 	struct archive_feed archive;
 	struct balancer balancer;
 	struct storage_drainer drainer;
+	struct restore_service *restores; /* NULL while this host drives no restore */
 	struct backup_dates backup_dates;
 	struct replica_service *replicas;
 	struct quorum_loss *quorum_loss;

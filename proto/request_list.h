@@ -54,6 +54,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(BACKUP_TARGETS,  backup_targets,  BackupTargetsRequest, ANY_NODE, VIEWER) \
 	ANSWER(BACKUP_JOBS,     backup_jobs,     BackupJobsRequest, ANY_NODE,   VIEWER) \
 	ANSWER(BACKUP_STATUS,   backup_status,   BackupStatusRequest, ANY_NODE, VIEWER) \
+	ANSWER(RESTORE_LIST,    restore_list,    RestoreListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(SITE_LIST,       site_list,       SiteListRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(REPLICA_LIST,    replica_list,    ReplicaListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(GRANT_LIST,      grant_list,      GrantListRequest, ANY_NODE,    ADMIN) \

@@ -14,6 +14,7 @@
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/command_list.h"
+#include "resource/state/restore_list.h"
 #include "resource/state/setup.h"
 #include "resource/state/storage_list.h"
 
@@ -222,6 +223,33 @@ static bool storage_drain_step_valid(const Hv__StorageDrainStep *s, const char *
 	TRY(!s->move || (strcmp(s->move->kind, "move") == 0 && !s->move->create),
 	    "storage drain: its task is no move");
 	return !s->move || vm_task_valid(s->move, ret_why);
+}
+
+static bool backup_restore_valid(const Hv__BackupRestore *r, const char **ret_why)
+{
+	TRY(hv_name_valid(r->run) && text_clean(r->off, HV_TEXT_MAX), "restore: bad run or sites");
+	TRY(r->n_items <= RESTORE_PAGE_ITEMS && r->tasks.len <= HV_CONTENT_MAX,
+	    "restore: the page is too large");
+	for (size_t i = 0; i < r->n_items; i++) {
+		const Hv__RestoreItem *it = r->items[i];
+
+		TRY(hv_name_valid(it->name) && hv_uuid_valid(it->uuid) &&
+			(!*it->after || hv_uuid_valid(it->after)) &&
+			text_clean(it->host, HV_NAME_MAX) && text_clean(it->text, HV_TEXT_MAX),
+		    "restore: a bad name, UUID or text");
+		TRY(*it->point ? hv_name_valid(it->point) && hv_name_valid(it->target)
+			       : !*it->target,
+		    "restore: a bad point or target");
+	}
+	return true;
+}
+
+static bool restore_step_valid(const Hv__RestoreStep *s, const char **ret_why)
+{
+	TRY(hv_uuid_valid(s->uuid) && text_clean(s->text, HV_TEXT_MAX) &&
+		text_clean(s->warning, HV_TEXT_MAX),
+	    "restore: a bad UUID or text");
+	return !s->task || vm_task_valid(s->task, ret_why);
 }
 
 static bool replica_restore_valid(const Hv__ReplicaRestore *r, const char **ret_why)

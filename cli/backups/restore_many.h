@@ -27,6 +27,10 @@ struct many_vm {
 	int32_t priority;
 	int64_t rank;
 	bool replaces;
+	/* These three need GATE_RESTORE_LIST. The texts are borrowed, and may be NULL. */
+	const char *host;  /* gets the local disks, and is preferred for the start */
+	const char *after; /* the UUID of a VM that must be restored first, as a clone's template */
+	bool as_template;  /* it is a template afterwards, and may be one now */
 	struct restore restore;
 	enum many_stage stage;
 	uint64_t op;
@@ -51,6 +55,9 @@ struct many {
 	Hv__ControlResponse *rules;
 	char *run;
 	uint64_t run_wall_ms, at_wall_ms;
+	uint64_t since_index; /* as in BackupRestore */
+	uint64_t op;	      /* the cluster's operation of this run; 0: none is known */
+	bool recovery;	      /* set by many_begin_recovery() */
 	bool may_be_another;  /* the run is too old to tell a repetition from a new wish */
 	struct many_vm **vms; /* in the order of their rules, once all are planned */
 	size_t n_vms;
@@ -79,7 +86,30 @@ enum hv_rc many_plan(struct many *m);
 enum hv_rc many_ask_sites(struct many *m, struct many_vm *vm);
 void many_vms_free(struct many *m);
 
-/* ---- restore_many_run.c. Fails, and reports that, only if the cluster can no longer be followed. */
+/* ---- restore_many_run.c. These report their failures. */
+/*
+ * Hands the plan to the cluster, follows the operation to its end, and fills in each VM's outcome.
+ * Fails only if the cluster refuses the list, or can no longer be followed. It needs `cli`, `typed`,
+ * `shared`, `run` (a valid name) and `vms`, whose order is that of the restores. By its stage a VM
+ *
+ *   MANY_PLANNED    gets the task that restore_send() makes of `restore`, in place if it `replaces`
+ *   MANY_RESTORED   keeps its disks, and is only started
+ *   MANY_OVER       is left alone; if it has an `rc`, what depends on it fails, too
+ *
+ * If the operation of `run` is in progress, the VMs are added to it, and its other VMs are appended
+ * to `vms`. So a call without VMs attaches to it.
+ */
 enum hv_rc many_run(struct many *m);
+/*
+ * Begins the operation without a list, and sets `op` and `recovery`. All backup jobs, copies and
+ * retention rest, and `status` says so, until the list of many_run() is done or `op cancel`. If a
+ * recovery is in progress, `run` becomes its name. Needs only `cli` and `run`.
+ */
+enum hv_rc many_begin_recovery(struct many *m);
+/*
+ * Changes nothing in the cluster. If a recovery is in progress, sets `op`, `run` and `recovery`.
+ * *ret_complete: it has its list, and goes on by itself.
+ */
+enum hv_rc many_find_recovery(struct many *m, bool *ret_complete);
 
 #endif

@@ -277,3 +277,14 @@ enum hv_rc many_run(struct many *m)
 	await_done(&r.await);
 	return rc;
 }
+
+enum hv_rc many_begin_recovery(struct many *m)
+{
+	return cli_fail(m->cli, HV_REFUSED, NULL, "this is not available yet");
+}
+
+enum hv_rc many_find_recovery(struct many *m, bool *ret_complete)
+{
+	*ret_complete = false;
+	return HV_OK;
+}

@@ -13,6 +13,8 @@
 #include "resource/state/command_list.h"
 
 void admin_command(struct cluster *c, const Hv__Event *ev);
+/* For an operation that gives a command in its administrator's name, under the same checks. */
+struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd);
 
 /* Handlers, in admin_*.c: admin_vm_add(c, actor, cmd) and so on. */
 #define X(BODY, member, Type, ...)                                                                 \
@@ -31,6 +33,8 @@ struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct opera
 struct answer admin_balance_cancel(struct cluster *c, const char *actor, struct operation *op);
 struct answer admin_storage_drain_cancel(struct cluster *c, const char *actor,
 					 struct operation *op);
+struct answer admin_restore_cancel(struct cluster *c, const char *actor, struct operation *op);
+struct answer admin_prune_cancel(struct cluster *c, const char *actor, struct operation *op);
 /* Does `op cancel` apply to the operation now? */
 bool admin_op_cancellable(const struct cluster *c, const struct operation *op);
 /* May the VM be moved now, wherever to? */

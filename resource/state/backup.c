@@ -36,6 +36,8 @@ void backups_done(struct backups *b)
 	record_clear(&record_backups, b);
 	set_done(&b->queue);
 	set_done(&b->copies);
+	set_done(&b->restores);
+	set_done(&b->prunes);
 }
 
 /* ---- queries */

@@ -154,12 +154,15 @@ struct backups {
 	size_t n_waiting;
 	struct backup_removed *removed; /* oldest first */
 	size_t n_removed;
+	struct restore_run *restore_runs; /* oldest first (restore_list.h) */
+	size_t n_restore_runs;
 	struct removed_job *removed_jobs;
 	size_t n_removed_jobs;
 	/* derived: */
-	struct set queue;  /* VMs for which a job is due, longest first */
-	bool still;	   /* in a forecast: nothing is begun */
-	struct set copies; /* as `queue`, of VMs whose points wait to be copied */
+	struct set queue;	     /* VMs for which a job is due, longest first */
+	bool still;		     /* in a forecast: nothing is begun */
+	struct set copies;	     /* as `queue`, of VMs whose points wait to be copied */
+	struct set restores, prunes; /* those operations that run, by id */
 };
 
 /* A VM's latest test boot. */

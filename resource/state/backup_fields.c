@@ -2,6 +2,7 @@
 /* The stored fields of backups, and the words for their enums. */
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
+#include "resource/state/restore_list.h"
 #include "resource/state/state_fields.h"
 
 const char *backup_verb_name(uint32_t verb)
@@ -204,6 +205,7 @@ static const struct field backups_fields[] = {
 	OWNED(3, runs, backup_run, BACKUP_RUNS_MAX),
 	OWNED(2200, waiting, backup_run, BACKUP_WAITING_MAX),
 	OWNED(2201, removed, backup_removed, BACKUP_REMOVED_MAX),
+	OWNED(2202, restore_runs, restore_run, RESTORE_RUNS_MAX),
 	OWNED(3470, removed_jobs, removed_job, BACKUP_REMOVED_JOBS_MAX),
 };
 TABLE(backups, "the lists of backups are damaged");

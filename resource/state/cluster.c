@@ -75,6 +75,8 @@ struct cluster *cluster_new(void)
 	set_init(&c->ops, op_cmp);
 	set_init(&c->stale, op_cmp);
 	set_init(&c->storage_drains, op_cmp);
+	set_init(&c->backups.restores, op_cmp);
+	set_init(&c->backups.prunes, op_cmp);
 	set_init(&c->drops, op_cmp);
 	set_init(&c->due, due_cmp);
 	set_init(&c->alert_queue, alert_cmp);

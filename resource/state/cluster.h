@@ -118,8 +118,11 @@ struct operation {
 	uint32_t switched_off;	/* guests that did not shut down for it (switched_off.h) */
 	char *switched_off_vms; /* the first of them: "web1, web2" */
 	char *nfs_client;	/* NFS_RELEASE: whose locks; `device` is the server (proto/nfs.h) */
-	struct storage_drain *drain; /* of a STORAGE_DRAIN (storage_drain.h); else NULL */
-	size_t n_drain;		     /* 0 or 1 */
+	struct storage_drain *drain;  /* of a STORAGE_DRAIN (storage_drain.h); else NULL */
+	size_t n_drain;		      /* 0 or 1 */
+	struct restore_list *restore; /* of a RESTORE (restore_list.h); else NULL */
+	struct prune_list *prune;     /* of a PRUNE (prune_list.h); else NULL */
+	size_t n_restore, n_prune;    /* 0 or 1 */
 	/* derived: */
 	uint64_t hash;
 	bool touched;

@@ -483,6 +483,10 @@ void op_index(struct cluster *c, struct operation *op, int sign)
 		sign > 0 ? set_add(&c->drops, op) : set_remove(&c->drops, op);
 	if (op->kind == OP_STORAGE_DRAIN)
 		sign > 0 ? set_add(&c->storage_drains, op) : set_remove(&c->storage_drains, op);
+	if (op->kind == OP_RESTORE)
+		sign > 0 ? set_add(&c->backups.restores, op) : set_remove(&c->backups.restores, op);
+	if (op->kind == OP_PRUNE)
+		sign > 0 ? set_add(&c->backups.prunes, op) : set_remove(&c->backups.prunes, op);
 	if (op->kind == OP_TASK_STEP && n && !(op->flags & OP_F_READ_ONLY))
 		count(&n->task_steps, sign);
 	if (op_is_backup_step(op->kind) && n)

@@ -61,6 +61,8 @@
 	X(BACKUP_JOB_RUN, backup_job_run, BackupJobRun,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false, PER_VM) \
 	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_vm_backup,     GATE_BACKUP,         true,  false, ON(name, BACK_UP)) \
 	X(BACKUP_UPKEEP,  backup_upkeep,  BackupUpkeep,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false, PER_VM) \
+	X(BACKUP_RESTORE, backup_restore, BackupRestore, backup_restore_valid, prepare_nothing,     GATE_RESTORE_LIST,   cmd->backup_restore->n_items > 0, false, PER_VM) \
+	X(RESTORE_STEP,   restore_step,   RestoreStep,   restore_step_valid, prepare_refused,       GATE_RESTORE_LIST,   true,  false, PER_VM) \
 	X(SITE_TOKEN_ADD, site_token_add, SiteTokenAdd,  site_token_add_valid, prepare_nothing,       GATE_REPLICA,        false, false, NO_VM) \
 	X(SITE_ADD,       site_add,       SiteAdd,       site_add_valid,     prepare_site_add,      GATE_REPLICA,        false, false, NO_VM) \
 	X(SITE_SET,       site_set,       SiteSet,       site_set_valid,     prepare_nothing,       GATE_REPLICA,        false, false, NO_VM) \

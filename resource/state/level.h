@@ -157,6 +157,8 @@
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \
 	X(RBD, 15, "Ceph as a storage")                                                            \
 	X(STORAGE_DRAIN, 18, "'storage drain'")                                                    \
+	X(RESTORE_LIST, 19, "'backups restore' and 'backups prune' as operations")                 \
+	X(RESTORE_MOVES, 19, "a drain moves a restore to another host")                            \
 	X(REPLICA_RESTORE, 18, "'replica failover --point'")                                       \
 	X(FORMER_SOURCES, 18, "disks follow their storage's monitors and user")                    \
 	X(VM_FOLDERS, 18, "a file in a VM's folder belongs to the storage above")                  \

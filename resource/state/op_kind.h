@@ -144,7 +144,11 @@ enum op_success {
 	X(STORAGE_DRAIN, "storage-drain", "storage drain",   OP_WAITABLE,  0, \
 	  NONE, 0, 0, NULL, admin_storage_drain_cancel) \
 	X(QUORUM_TUNE,   "quorum-tune",   "change of corosync's timers", OP_WAITABLE | OP_URGENT, 0, \
-	  NONE, 0, 0, NULL, refuse_cancel_list)
+	  NONE, 0, 0, NULL, refuse_cancel_list) \
+	X(RESTORE,       "restore",       "restore",         OP_WAITABLE,  0, \
+	  NONE, 0, 0, NULL, admin_restore_cancel) \
+	X(PRUNE,         "prune",         "prune",           OP_WAITABLE,  0, \
+	  NONE, 0, 0, NULL, admin_prune_cancel)
 /* clang-format on */
 
 enum op_kind {

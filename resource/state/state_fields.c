@@ -3,6 +3,8 @@
 
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
+#include "resource/state/prune_list.h"
+#include "resource/state/restore_list.h"
 #include "resource/state/storage_drain.h"
 #include "resource/state/network.h"
 #include "resource/state/record_priv.h"
@@ -113,12 +115,16 @@ static const struct field operation_fields[] = {
 	TEXT(1881, switched_off_vms),
 	TEXT(1940, nfs_client),
 	OWNED(2030, drain, storage_drain, 1),
+	OWNED(2031, restore, restore_list, 1),
+	OWNED(2032, prune, prune_list, 1),
 };
 static bool operation_valid(const void *item)
 {
 	const struct operation *op = item;
 
-	return (op->kind == OP_STORAGE_DRAIN) == (op->n_drain != 0);
+	return (op->kind == OP_STORAGE_DRAIN) == (op->n_drain != 0) &&
+	       (op->kind == OP_RESTORE) == (op->n_restore != 0) &&
+	       (op->kind == OP_PRUNE) == (op->n_prune != 0);
 }
 TABLE(operation, "an operation is damaged or of unknown kind", .valid = operation_valid);
 #undef OF

@@ -75,6 +75,12 @@
 	X(host_copy)                                                                               \
 	X(staying_vm)                                                                              \
 	X(storage_drain)                                                                           \
+	X(restore_item)                                                                            \
+	X(restore_page)                                                                            \
+	X(restore_list)                                                                            \
+	X(restore_run)                                                                             \
+	X(prune_item)                                                                              \
+	X(prune_list)                                                                              \
 	X(copy_holder)                                                                             \
 	X(project_amounts)                                                                         \
 	X(project_quota)                                                                           \

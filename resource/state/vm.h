@@ -148,6 +148,7 @@ struct vm {
 	char *stopped_by, *stop_reason; /* (stop_note.h) */
 	uint64_t stopped_wall_ms;
 	char *restore_run;	  /* VmFiles.restore_run of its latest restore; NULL: none */
+	uint64_t restored_index;  /* the log entry of that restore */
 	struct vm_task *task;	  /* NULL: none */
 	size_t n_task;		  /* 0 or 1 */
 	hv_op_id held_by_task;	  /* of another VM; 0: none */

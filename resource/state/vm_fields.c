@@ -175,6 +175,7 @@ static const struct field vm_fields[] = {
 	NUMBER(1842, uplink.rest_us),
 	NUMBER(1880, awaits_start),
 	TEXT(2220, restore_run),
+	NUMBER(2221, restored_index),
 	TEXT(2320, nvram_move.from),
 	TEXT(2321, nvram_move.to),
 	TEXT(2322, nvram_move.place),

@@ -37,6 +37,7 @@ enum task_flag {
 	TASK_OWNS_DISKS = 1 << 19,
 	TASK_ALLOWS_SAVED = 1 << 24,	/* only stored; controller/conflicts.c decides */
 	TASK_SUPERSEDES_FILL = 1 << 25, /* its data is a VmFiles */
+	TASK_LETS_MOVE = 1 << 29, /* in no table: a drain may migrate the VM before the next step */
 	TASK_OVERRULED =
 	    1 << 26, /* in no table: `vm start` or `vm stop` has set the intent meanwhile */
 };
@@ -51,6 +52,7 @@ struct vm_task {
 	hv_node_id node;    /* of the latest step */
 	hv_node_id named;   /* VmTask.node */
 	hv_node_id target;  /* of the kind "carry": gets the VM's local disks */
+	hv_node_id writer;  /* of a restore: must get the local disks; 0: any host may */
 	hv_node_id visited; /* STEP_ON_EVERY_HOST: hosts up to this id are done */
 	char *other;	    /* UUID of the second VM; NULL: none */
 	bool

@@ -33,6 +33,7 @@ static const struct field vm_task_fields[] = {
 	SENTENCE(24, last_error),
 	NUMBER(1560, shares_other),
 	NUMBER(1740, target),
+	NUMBER(1741, writer),
 	RECORD(2800, reserved, project_amounts),
 	NUMBER(2801, bound),
 	NUMBER(2802, by_grant),

@@ -270,6 +270,8 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_VM_REQUEST:
 	case OP_BALANCE:
 	case OP_STORAGE_DRAIN:
+	case OP_RESTORE:
+	case OP_PRUNE:
 	case OP_VM_TASK:
 	case OP_TASK_STEP:
 	case OP_NODE_REMOVE:

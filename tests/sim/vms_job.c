@@ -262,6 +262,8 @@ static void carry_out(struct sim *s, struct host *h, size_t n)
 		return;
 	case OP_BALANCE:
 	case OP_STORAGE_DRAIN:
+	case OP_RESTORE:
+	case OP_PRUNE:
 	case OP_VM_TASK:
 	case OP_FENCE:
 	case OP_NFS_RELEASE:

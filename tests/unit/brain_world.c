@@ -507,6 +507,8 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_VM_REQUEST:
 	case OP_BALANCE:
 	case OP_STORAGE_DRAIN:
+	case OP_RESTORE:
+	case OP_PRUNE:
 	case OP_VM_TASK:
 	case OP_TASK_STEP:
 	case OP_NODE_REMOVE:
