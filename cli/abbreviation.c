@@ -193,6 +193,8 @@ static const struct {
 	{"access provider set", "ca-file client-id client-secret-file groups-claim issuer scopes title user-claim valid"},
 	{"config save", "overwrite stale"},
 	{"config restore", "dry-run from-cluster off same-fencing start yes"},
+	{"recover", "as-of at bandwidth configuration dry-run host if-lost key-id off parallel password-file region same-fencing "
+		"secret-key-file storage yes"},
 	{"apply", "delete-disks dry-run off-elsewhere prune yes"},
 	{"replay", "local until"},
 	{"help", "schemas"},

@@ -216,6 +216,11 @@ enum option_id {
 	OPT_SAME_FENCING,
 	OPT_FROM_CLUSTER,
 	OPT_OLD_HOSTS_OFF,
+	OPT_LOST_OFF, /* recover --off */
+	OPT_IF_LOST,
+	OPT_HOST_MAP,
+	OPT_CONFIGURATION,
+	OPT_SPARE_STORAGE, /* recover --storage */
 	OPT_LIVE_MIGRATION,
 	OPT_FENCE_DEVICES,
 	OPT_ADDRESS,
@@ -410,6 +415,8 @@ struct options {
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
 	bool overwrite, stale, dry_run, save, start, same_fencing;
 	const char *from_cluster;
+	struct option_list host_map;
+	bool if_lost;
 	const char *html, *output;
 	const char *nfs, *only_hosts;
 	const char *monitors, *pool, *key_file, *new_storage;

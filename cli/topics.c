@@ -9,7 +9,7 @@ const struct topic command_topics[] = {
     {"vms", "vm, template, tag"},
     {"devices", "disk, nic, media"},
     {"resources", "storage, network, image, cpu"},
-    {"recovery", "backups, replica, site"},
+    {"recovery", "backups, recover, replica, site"},
     {"placement", "rule, what-if, balance"},
     {"fencing", "fence, quorum, drill"},
     {"maintenance", "roll, upgrade, disarm, arm, shutdown, startup"},

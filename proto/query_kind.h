@@ -91,6 +91,8 @@ enum query_flag {
 	X(2201, BACKUP_WASTE, backup_waste, BackupQuery, backup_query, BackupWaste, backup_waste, ADMIN, 3600, 0) \
 	X(1040, BACKUP_CONFIGURATION, backup_configuration, BackupQuery, backup_query, BackupConfiguration, backup_configuration, ADMIN, 300, 0) \
 	X(902, BACKUP_PLAN, backup_plan, BackupQuery, backup_query, BackupPlan, backup_plan, ADMIN, 600, 0) \
+	X(3560, BACKUP_INVENTORY, backup_inventory, BackupQuery, backup_query, BackupInventory, backup_inventory, ADMIN, 1800, 0) \
+	X(3561, REMAINS, remains, RemainsQuery, remains_query, Remains, remains, ADMIN, 60, 0) \
 	X(1680, BACKUP_SWEEP, backup_sweep, BackupSweep, backup_sweep, NoArguments, no_arguments, ADMIN, 1800, QUERY_XML | QUERY_HERE) \
 	X(1020, BACKUP_TEST, backup_test, BackupQuery, backup_query, BootTest, boot_test, OPERATOR, 60, 0) \
 	X(1060, BACKUP_FILES, backup_files, BackupQuery, backup_query, NoArguments, no_arguments, ADMIN, 600, QUERY_STREAM) \

@@ -160,4 +160,19 @@ DESTROYS("backups", "target remove", "TARGET", "forget a target and its password
 	"If the target is added again, its points count as another cluster's, and retention leaves them alone.",
 	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target,
 	ANSWER(json_accepted))
+COMMAND("", "recover", "TARGET|LOCATION", "bring a lost cluster back from a backup target, or show what would be lost",
+	"Make a new cluster with 'init' and 'join' first. A LOCATION is as in 'backups target add', and needs its password.\n"
+	"The plan has each VM and template with its host, and all that does not come back. Without --off nothing\n"
+	"is changed. Disks that have survived are kept, backup jobs rest until the end, and the VMs that ran are started.\n"
+	"A VM that was replicated is started only if --off also names its other site.\n\n"
+	"If the command is interrupted, repeat it. The exit status is 4 if a VM is not back, or does not run as before.\n"
+	"The keys of --json are cluster, target, configuration, wall_ms, if_lost, carried_out, hosts, vms, losses and\n"
+	"steps. A VM's action is restore, keep, present, define (without its disks) or skip.\n\n"
+	"  hvcluster recover /srv/backup --password-file /root/password\n"
+	"  hvcluster recover /srv/backup --password-file /root/password --off lab --host host1=new1\n"
+	"  hvcluster recover nas --if-lost",
+	1, 1, OPTIONS(SHOWS, OPT_LOST_OFF, OPT_IF_LOST, OPT_HOST_MAP, OPT_CONFIGURATION, OPT_RESTORE_AT, OPT_SPARE_STORAGE, OPT_SAME_FENCING,
+		OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_AS_OF, OPT_RESTORE_PARALLEL, OPT_RESTORE_BANDWIDTH,
+		OPT_DRY_RUN, OPT_YES),
+	SENDS_COMMAND(VM_ADD), cmd_recover, .reads_input = true, ANSWER(json_recovery))
 /* clang-format on */

@@ -391,6 +391,12 @@ enum hv_rc query_backup_plan(struct query *q, const Hv__BackupQuery *request, Hv
 	return ask(q, "plan", request, &reply->base);
 }
 
+enum hv_rc query_backup_inventory(struct query *q, const Hv__BackupQuery *request,
+				  Hv__BackupInventory *reply)
+{
+	return ask(q, "inventory", request, &reply->base);
+}
+
 enum hv_rc query_backup_test(struct query *q, const Hv__BackupQuery *request, Hv__BootTest *reply)
 {
 	return ask(q, "tested", request, &reply->base);

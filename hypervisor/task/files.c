@@ -183,6 +183,22 @@ enum hv_rc query_vm_plan(struct query *q, const Hv__VmSpec *request, Hv__VmPlan 
 	return HV_OK;
 }
 
+enum hv_rc query_remains(struct query *q, const Hv__RemainsQuery *request, Hv__Remains *reply)
+{
+	_cleanup_program_ struct program *p = vm_files_start("remains", &request->base);
+	_cleanup_free_ Hv__Remains *remains = NULL; /* its members go to the reply */
+
+	if (!program_wait(p, PLAN_MS))
+		return query_fail(q, HV_TIMEOUT, "hvcluster storage", "a storage does not answer");
+	if (program_error(p))
+		return query_fail(q, vm_files_failure(p), NULL, "%s", program_error(p));
+	remains = vm_files_output(p, &hv__remains__descriptor);
+	if (!remains)
+		return query_fail(q, HV_PROTOCOL, NULL, "the output of vm-files is not understood");
+	*reply = *remains;
+	return HV_OK;
+}
+
 /* An empty `folder` is that of the disks. Returns NULL, or the cause of a failure (malloc'ed). */
 static char *leave(const struct query *q, const char *verb, const char *folder,
 		   Hv__DefinitionLeft *reply)

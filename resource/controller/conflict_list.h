@@ -73,6 +73,7 @@
  *   g   refused once GATE_CONFLICTS is open
  *   o   as x, but only until GATE_COPY_LAYERS opens
  *   p   as l, likewise
+ *   r   as x, but only until GATE_RECOVERY opens
  *   ?   passes here; the work itself waits, or refuses by its arguments or by the files
  */
 #define CONFLICT_BLANKS 4 /* in a row, for the eye */
@@ -104,8 +105,8 @@
 	X(REVERT,         "xo. ..xxx x..... xxxx xxxx...x", "revert") \
 	X(MERGE,          "xo. ..xx. ..x... xxxx xxxx...x", "delete or merge snapshots") \
 	X(DISCARD,        "x.. ..xx. ..x... xxxx ..xxxx..", "discard saved memory") \
-	X(RESTORE,        "x.. ..xxx x..... .xxx x.xxx.?x", "restore in place") \
-	X(RESTORE_PART,   "x.. ..xxx x..... ?xxx x.xxxx?x", "restore single disks") \
+	X(RESTORE,        "x.. ..xxx x..... .xxx x.rxx.?x", "restore in place") \
+	X(RESTORE_PART,   "x.. ..xxx x..... ?xxx x.rxxx?x", "restore single disks") \
 	X(TEMPLATE,       "xx. llxxx x....l xxxx xl.xxxl.", "make a template") \
 	X(UNTEMPLATE,     "xx. ..xxx x..... xxxx x.?xxx..", "undo a template") \
 	X(REPLICATE,      ".xx .llll l...?l ??l? .?x..?..", "replicate to a site") \

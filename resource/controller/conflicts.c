@@ -248,6 +248,8 @@ static bool refuses(const struct cluster *c, char cell, bool early, bool late)
 		return early && gate_open(c, GATE_CONFLICTS);
 	case 'o':
 		return early && !gate_open(c, GATE_COPY_LAYERS);
+	case 'r':
+		return early && !gate_open(c, GATE_RECOVERY);
 	case 'p':
 		return late && !gate_open(c, GATE_COPY_LAYERS);
 	default:

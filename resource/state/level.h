@@ -160,6 +160,7 @@
 	X(RESTORE_LIST, 19, "'backups restore' and 'backups prune' as operations")                 \
 	X(RESTORE_MOVES, 19, "a drain moves a restore to another host")                            \
 	X(REPLICA_RESTORE, 18, "'replica failover --point'")                                       \
+	X(RECOVERY, 19, "'recover', and the restore of a template")                                \
 	X(FORMER_SOURCES, 18, "disks follow their storage's monitors and user")                    \
 	X(VM_FOLDERS, 18, "a file in a VM's folder belongs to the storage above")                  \
 	X(RBD_BACKUP, 16, "restores and replicas on Ceph")                                         \

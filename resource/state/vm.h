@@ -65,6 +65,7 @@ struct vm {
 	bool restored;		/* from a backup, and has not run since (overlay.h) */
 	bool compare_snapshots; /* before its next start (task/snapshot_compare.h) */
 	bool is_template;	/* never starts, and its disks do not change (task/template.c) */
+	uint64_t template_id;	/* differs each time that it becomes one; 0: before GATE_RECOVERY */
 	enum vm_state state;
 	hv_node_id node;    /* owner: where it runs or may run; 0 only when proven to run nowhere */
 	hv_node_id target;  /* MIGRATING; CHECKING when a migration's outcome is not known */
