@@ -66,6 +66,11 @@ static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 			return false;
 		*ret = space.free_bytes;
 		return true;
+	case FILE_USED_BYTES:
+		if (stat(path, &st) != 0)
+			return false;
+		*ret = (uint64_t)st.st_blocks * 512;
+		return true;
 	case FILE_DISK_BYTES:
 	case FILE_SUBCLUSTERS:
 		return read_header(call, path, ret);

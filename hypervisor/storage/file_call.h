@@ -18,6 +18,7 @@
 	X(FREE_BYTES, "free", 20)	  /* only for a hypervisord of 0.17.0 */                   \
 	X(DISK_BYTES, "disk-bytes", 5)	  /* the guest's, of a regular qcow2 file; else 0 */       \
 	X(SUBCLUSTERS, "subclusters", 20) /* 1 for such a file with subclusters */                 \
+	X(USED_BYTES, "used-bytes", 20)	  /* on its storage */                                     \
 	X(UNCACHE, "uncache", 300)	  /* see uncache_path() */                                 \
 	X(DELETE, "delete", 300) /* and syncs its folder; only a missing folder gives ENOENT */    \
 	X(SYNC, "sync", 300)	 /* the file and its folder */

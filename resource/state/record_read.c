@@ -269,8 +269,8 @@ static void set_standards(const struct record_reader *r, const struct record *ty
 
 		if (f->kind == FIELD_NUMBER || f->kind == FIELD_SIGNED)
 			field_set_number(f, item, r->format == 1 ? f->standard_1 : f->standard);
-		/* A record with nothing but defaults is not written. */
-		if (f->kind == FIELD_RECORD && !(f->flags & FIELD_OPTIONAL))
+		/* From format 2 on, a record with nothing but defaults is not written. */
+		if (f->kind == FIELD_RECORD && r->format != 1 && !(f->flags & FIELD_OPTIONAL))
 			set_standards(r, f->record, (char *)item + f->at);
 	}
 }
