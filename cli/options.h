@@ -83,6 +83,10 @@ enum option_id {
 	OPT_REASON,
 	OPT_XML,
 	OPT_DELETE_FILE,
+	OPT_PURGE,
+	OPT_TRASH_AS,
+	OPT_TRASH_ALL,
+	OPT_TRASH_FORCE,
 	OPT_KEEP_OLD,
 	OPT_MOVE_BANDWIDTH,
 	OPT_TO_STORAGE,
@@ -403,7 +407,7 @@ struct options {
 	uint32_t update_timeout_s, host_timeout_s;
 	const char *drill_by;
 	bool trust_wiring;
-	bool delete_file, keep_old, skip_host_check, ignore_images, blocklist;
+	bool purge, delete_file, keep_old, skip_host_check, ignore_images, blocklist;
 	bool hard, no_agent, no_blocklist;
 	const char *description, *reason;
 	bool with_memory, without_memory;

@@ -513,6 +513,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 	case HV__HV_REQUEST__BODY_REPLICA:
 		duties_take(h->duties, r->replica);
 		break;
+	case HV__HV_REQUEST__BODY_TRASH:
+		break;
 	case HV__HV_REQUEST__BODY_BASE_SWEEP:
 		carry_sweep_bases(r->base_sweep);
 		break;

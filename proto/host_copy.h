@@ -18,6 +18,7 @@ enum chore {
 	CHORE_INHERIT = 1 << 4,	  /* the copy begins as a duplicate of those old disks */
 	CHORE_DROP = 1 << 5,	  /* all copies are deleted */
 	CHORE_DISCARD = 1 << 6,	  /* all old disks are deleted */
+	CHORE_PURGE = 1 << 7,	  /* with the last two: nothing goes to the trash */
 };
 
 #endif

@@ -25,6 +25,7 @@
 #include "proto/replicaduty.pb-c.h"
 #include "proto/snapshot.pb-c.h"
 #include "proto/stats.pb-c.h"
+#include "proto/trash.pb-c.h"
 #include "proto/usage.pb-c.h"
 #include "proto/vmbackup.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
@@ -81,6 +82,10 @@ enum query_flag {
 	X(2800, DISK_TOTAL, disk_total, DiskTotalQuery, disk_total_query, DiskTotal, disk_total, ADMIN, 30, QUERY_XML) \
 	X(1360, IMAGE_LIST, image_list, ImageQuery, image_query, ImageList, image_list, VIEWER, 20, 0) \
 	X(1361, IMAGE_REMOVE, image_remove, ImageQuery, image_query, StoredImage, stored_image, ADMIN, 70, QUERY_AUDITED) \
+	X(3300, TRASH_LIST, trash_list, TrashQuery, trash_query, TrashList, trash_list, VIEWER, 20, 0) \
+	X(3301, TRASH_PLAN, trash_plan, TrashQuery, trash_query, TrashPlan, trash_plan, ADMIN, 120, 0) \
+	X(3302, TRASH_EMPTY, trash_empty, TrashQuery, trash_query, TrashList, trash_list, ADMIN, 86400, QUERY_AUDITED) \
+	X(3303, TRASH_PUT_BACK, trash_put_back, TrashQuery, trash_query, TrashDisk, trash_disk, ADMIN, 120, QUERY_AUDITED) \
 	X(1500, RBD_CHECK, rbd_check, StorageAdd, storage_add, NoArguments, no_arguments, ADMIN, 40, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, 0) \

@@ -392,6 +392,14 @@ static bool guest_access_valid(const Hv__GuestAccess *a, const char **ret_why)
 	return true;
 }
 
+static bool trash_note_valid(const Hv__TrashNote *n, const char **ret_why)
+{
+	TRY(hv_name_valid(n->vm) && hv_uuid_valid(n->uuid), "trash: the VM is not valid");
+	TRY(*n->what && text_clean(n->what, HV_NAME_MAX) && text_clean(n->text, HV_TEXT_MAX),
+	    "trash: the text is not valid");
+	return true;
+}
+
 static bool image_change_valid(const Hv__ImageChange *i, const char **ret_why)
 {
 	TRY(hv_name_valid(i->storage) && *i->name && text_clean(i->name, HV_PATH_MAX),

@@ -46,6 +46,7 @@
 	X(STORAGE_REMOVE, storage_remove, StorageRemove, any_valid,          prepare_nothing,       GATE_STORAGES,       false, false, NO_VM) \
 	X(STORAGE_DRAIN,  storage_drain,  StorageDrain,  storage_drain_valid, prepare_storage_drain, GATE_STORAGE_DRAIN, true,  false, PER_VM) \
 	X(STORAGE_DRAIN_STEP, storage_drain_step, StorageDrainStep, storage_drain_step_valid, prepare_refused, GATE_STORAGE_DRAIN, true, false, PER_VM) \
+	X(TRASH_NOTE,     trash_note,     TrashNote,     trash_note_valid,   prepare_nothing,       GATE_TRASH,          false, false, NO_VM) \
 	X(IMAGE_CHANGE,   image_change,   ImageChange,   image_change_valid, prepare_nothing,       GATE_IMAGES,         false, false, NO_VM) \
 	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_nothing,       GATE_NETWORKS,       false, false, NO_VM) \
 	X(NETWORK_REMOVE, network_remove, NetworkRemove, any_valid,          prepare_network_remove, GATE_NETWORKS,      false, false, NO_VM) \

@@ -181,6 +181,7 @@
 	X(DIRECT_LEASE, 19, "a host that is still heard keeps its VMs")                            \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \
 	X(NETWORKS, 13, "named networks")                                                          \
+	X(TRASH, 19, "the trash")                                                                  \
 	X(STORAGE_FULL, 19, "a VM that a full storage has paused goes on when there is room")      \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \

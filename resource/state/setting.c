@@ -182,6 +182,10 @@ static const struct setting table[] = {
       "a start, growth, move or rule is refused if VMs would find no place after the loss of this "
       "many hosts, 0: off: 0 to 31"},
      {.max = HV_MAX_NODES - 1, .level = 7}},
+    {{"trash_days", "0",
+      "how long the disks that a command discards stay in the trash, 0: they are deleted at once; "
+      "'init' sets 3: 0 to 365"},
+     {.max = 365, .level = 19}},
     {{"uplink_loss", "evacuate",
       "a VM that has been cut off from a network for 10 s leaves live for a host that has a link "
       "(evacuate), or stays (stay): evacuate, stay"},
@@ -386,6 +390,11 @@ uint32_t cluster_start_parallel(const struct cluster *c)
 uint32_t cluster_stall_timeout_s(const struct cluster *c)
 {
 	return (uint32_t)number(c, "stall_timeout_s");
+}
+
+uint32_t cluster_trash_days(const struct cluster *c)
+{
+	return gate_open(c, GATE_TRASH) ? (uint32_t)number(c, "trash_days") : 0;
 }
 
 uint32_t cluster_survive(const struct cluster *c)

@@ -36,6 +36,8 @@ bool cluster_migration_tls(const struct cluster *c);
 uint32_t cluster_start_parallel(const struct cluster *c);
 /* How long work that grows with size may go without progress. */
 uint32_t cluster_stall_timeout_s(const struct cluster *c);
+/* 0: the trash is off. */
+uint32_t cluster_trash_days(const struct cluster *c);
 /* The hosts for whose loss room is kept; 0: none. */
 uint32_t cluster_survive(const struct cluster *c);
 /* How long a graceful shutdown of this VM may take. */

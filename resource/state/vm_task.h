@@ -74,6 +74,8 @@ struct vm_task {
 	struct project_amounts reserved; /* the VM counts with at least this much (quota.h) */
 	bool bound;			 /* its project's quota may end it */
 	bool by_grant;			 /* an owner has asked for it */
+	bool trashes;			 /* what it discards goes to the trash (storage/trash.h) */
+	char *trash_text;		 /* what has become of that; NULL: nothing yet */
 };
 
 /* The move of an NVRAM file that waits for the VM's next start. The names are those of diskmove.proto. */

@@ -37,6 +37,8 @@ static const struct field vm_task_fields[] = {
 	RECORD(2800, reserved, project_amounts),
 	NUMBER(2801, bound),
 	NUMBER(2802, by_grant),
+	NUMBER(3300, trashes),
+	SENTENCE(3301, trash_text),
 };
 TABLE(vm_task, "a VM's task is damaged");
 #undef OF
