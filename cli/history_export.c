@@ -97,9 +97,9 @@ static bool export_item(void *user, const struct history_item *item)
 {
 	struct export *x = user;
 	Hv__HistoryRecord r = HV__HISTORY_RECORD__INIT;
-	const ProtobufCMessageDescriptor *const tasks[] = {
+	const ProtobufCMessageDescriptor *const tasks[] = {&hv__restore_tasks__descriptor,
 #define X(name, effects) task_##name.data,
-	    TASK_KINDS(X)
+							   TASK_KINDS(X)
 #undef X
 	};
 	_cleanup_message_ Hv__HistoryEntry *e = NULL;

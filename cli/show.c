@@ -9,6 +9,7 @@
 #include "cli/show_protection.h"
 #include "cli/stats/figures.h"
 #include "cli/vm/labels.h"
+#include "proto/tags.h"
 #include "resource/state/op_kind.h"
 #include "proto/event_object.h"
 
@@ -224,7 +225,7 @@ char *op_title(const Hv__OpInfo *op)
 
 	if (strcmp(op->kind, "vm-task") == 0 && *op->vm && *op->summary)
 		return hv_xasprintf("%s: %s", op->vm, op->summary);
-	if ((strcmp(op->kind, "storage-drain") == 0 || *op->victim) && *op->summary)
+	if ((tags_have("prune,restore,storage-drain", op->kind) || *op->victim) && *op->summary)
 		return hv_xstrdup(op->summary);
 	return hv_xasprintf("%s%s%s%s%s", op_kind_words(op->kind), *object ? " of " : "", object,
 			    *target ? " to " : "", target);

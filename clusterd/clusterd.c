@@ -9,6 +9,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/process/loop_watch.h"
 #include "clusterd/requests/relay.h"
+#include "clusterd/restore_service.h"
 #include "proto/ipc.h"
 #include "quorum/corosync_call.h"
 #include "resource/state/level.h"
@@ -352,6 +353,7 @@ static void stop(struct clusterd *d)
 	roll_step_free(steal_ptr(d->roll_step)); /* before the forecaster */
 	ipc_server_free(d->ipc);
 	protection_keeper_free(d->protection);
+	restore_service_stop(d);
 	control_free(d->control);
 	executor_free(d->executor);
 	kept_cache_done(kept_cache_main());

@@ -12,6 +12,7 @@
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
+#include "clusterd/restore_service.h"
 #include "hypervisor/job/job_kind.h"
 #include "resource/state/migration_link.h"
 
@@ -401,6 +402,7 @@ static void on_settled(void *user)
 	}
 	if (current && hv_client_up(d->hv))
 		at_us = deadline_sooner(at_us, reconcile_lists(d, c, driver_self(d->driver)));
+	at_us = deadline_sooner(at_us, restore_service_reconcile(d, current));
 	at_us = deadline_sooner(at_us, clusterd_protection_look(d));
 	at_us = deadline_sooner(at_us, guard_host(d, c, current));
 	at_us = deadline_sooner(at_us, clusterd_archive_look(d));

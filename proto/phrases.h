@@ -19,4 +19,8 @@
 /* In the text of a failed operation. A VM's name and the closing quote follow. */
 #define PHRASE_EDIT_VM "use 'hvcluster vm edit "
 
+/* Remarks on a VM of `backups restore`, which both its plan and its operation give. */
+#define PHRASE_RESTORED_SINCE "it is left as it is, because another command has restored it since"
+#define PHRASE_SITE_MAY_RUN "a paired site may run it"
+
 #endif

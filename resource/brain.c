@@ -17,6 +17,7 @@
 #include "resource/controller/arm.h"
 #include "resource/controller/audit.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/prune_list.h"
 #include "resource/controller/calendar.h"
 #include "resource/controller/balance_step.h"
 #include "resource/controller/carry.h"
@@ -338,6 +339,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		stop_note_settle(c);
 		calendar_settle(c);
 		backups_settle(c, ev);
+		prunes_settle(c);
 		replicas_close(c);
 		api_holder_settle(c);
 		audit_settle(c, ev);

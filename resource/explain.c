@@ -4,6 +4,7 @@
 
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/drain.h"
+#include "resource/controller/drain_work.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/uplink_loss.h"
 #include "resource/controller/vm_machine.h"
@@ -337,11 +338,9 @@ char **brain_drain_held_by(const struct cluster *c, const struct node *n, size_t
 
 		if (drain_item(c, n, vm, &why) == ITEM_STUCK)
 			lines[count++] = hv_xasprintf("vm %s: %s", vm->name, why);
-		else if (vm_fills(vm))
-			lines[count++] = hv_xasprintf(
-			    "vm %s: it moves when its disks are whole (operation %llu), or stop it",
-			    vm->name, (unsigned long long)vm->task->op);
 	}
+	if (n->admin == NODE_DRAINING)
+		drain_work_describe(c, n, &lines, &count);
 	*ret_count = count;
 	return lines;
 }

@@ -3,6 +3,8 @@
  * books. */
 #include "resource/brain.h"
 #include "resource/state/network.h"
+#include "resource/state/prune_list.h"
+#include "resource/state/restore_list.h"
 #include "resource/state/storage_drain.h"
 
 #include "proto/tags.h"
@@ -148,7 +150,8 @@ static const char *check_task(const struct cluster *c, const struct vm *vm)
 	     "a task's step is not in progress");
 	MUST(!t->other || (other && (t->shares_other || other->held_by_task == t->op)),
 	     "a task's second VM is not held");
-	MUST(!vm_held_outside(vm) && !vm->removing && !vm->target,
+	MUST(!vm_held_outside(vm) && !vm->removing &&
+		 (!vm->target || (!step && (t->flags & TASK_LETS_MOVE))),
 	     "a VM with a task is locked, removed or migrated");
 	MUST(!step || vm->state != VM_STARTING, "a VM starts while a step works on it");
 	return NULL;
@@ -232,6 +235,23 @@ static bool drain_has_its_move(const struct cluster *c, const struct operation *
 	       move->parent == op->id;
 }
 
+static bool restore_is_sound(const struct cluster *c, const struct restore_list *l)
+{
+	for (size_t i = 0; i < l->n_items; i++) {
+		const struct restore_item *it = &l->items[i];
+		const struct operation *child = cluster_op(c, it->op);
+		bool starts = it->stage == RESTORE_STARTING;
+
+		if (i && strcmp(it[-1].uuid, it->uuid) >= 0)
+			return false;
+		if ((it->op || starts || it->stage == RESTORE_RESTORING) &&
+		    (!child || child->state != OP_RUNNING ||
+		     child->kind != (starts ? OP_VM_REQUEST : OP_VM_TASK)))
+			return false;
+	}
+	return true;
+}
+
 static const char *check_op(const struct cluster *c, const struct operation *op)
 {
 	const struct vm *vm;
@@ -245,6 +265,10 @@ static const char *check_op(const struct cluster *c, const struct operation *op)
 	MUST(op->kind != OP_BALANCE || c->balance_op == op->id, "a balancing is not the cluster's");
 	MUST(op->kind != OP_STORAGE_DRAIN || drain_has_its_move(c, op),
 	     "a storage's drain has lost its move");
+	MUST(op->kind != OP_RESTORE || restore_is_sound(c, op->restore),
+	     "a restore's list is out of order, or has lost a task");
+	MUST(op->kind != OP_PRUNE || cluster_backup_target(c, op->prune->target),
+	     "a prune has lost its target");
 	MUST((op->kind == OP_SITE_SHUTDOWN) == (op->id == c->site.op),
 	     "the site's shutdown is not its operation");
 	MUST(op->kind != OP_VM_TASK || (vm && vm->task && vm->task->op == op->id),

@@ -265,7 +265,7 @@ static enum hv_rc preview(struct cli *cli, const struct pruning *p)
 	return rc == HV_OK && sum.problems ? HV_FAILED : rc;
 }
 
-/* ---- pruning. The cluster has an operation for each repository and none for all, so --wait polls. */
+/* ---- pruning. The target's figures tell the result, also below level 19, where no operation has the list. */
 
 struct outcome {
 	uint64_t began_ms, bytes;
@@ -348,7 +348,7 @@ static enum hv_rc prune_all(struct cli *cli, const struct pruning *p)
 
 		rc = send_batch(cli, p, sent, count, &accepted);
 		sent += count;
-		if (rc == HV_OK && (cli->options.wait || sent < p->count))
+		if (rc == HV_OK && (sent < p->count ? !accepted->command->op : cli->options.wait))
 			rc = await_batch(cli, p, p->count - sent, &o);
 	}
 	if (rc != HV_OK)

@@ -21,6 +21,8 @@ static void many_done(struct many *m)
 	restore_shared_done(&m->shared);
 	lookup_done(&m->lookup);
 	response_freep(&m->rules);
+	message_freep(&m->runs);
+	message_freep(&m->listed);
 	free(m->run);
 }
 
@@ -239,12 +241,12 @@ static enum hv_rc report(const struct many *m)
 			       : "the cluster lacks no such VM; --replace puts its own "
 				 "VMs back");
 	if (n_earlier && m->typed.replace)
-		cli_notice(
-		    cli, NOTICE_RESTORE_PLAN,
-		    "%zu VM%s not restored now, because the same command, begun %s, has done "
-		    "that; --again restores all once more",
-		    n_earlier, n_earlier == 1 ? " is" : "s are",
-		    format_moment(began, m->run_wall_ms, format_now_ms()));
+		cli_notice(cli, NOTICE_RESTORE_PLAN,
+			   "%zu VM%s not restored now, because that was done since the same "
+			   "command was begun %s; "
+			   "--again restores all once more",
+			   n_earlier, n_earlier == 1 ? " is" : "s are",
+			   format_moment(began, m->run_wall_ms, format_now_ms()));
 	if (n_failed)
 		out_printf(&cli->err, RED, "hvcluster: %zu of %zu VM%s not restored%s: %s\n",
 			   n_failed, m->n_vms, plural(m->n_vms),

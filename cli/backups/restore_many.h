@@ -2,8 +2,9 @@
 /*
  * restore_many.h - the parts of `backups restore`.
  *
- * The command plans each VM as `vm restore` does, begins a few tasks at a time, and starts the VMs
- * itself. Each task leaves the name of the command's *run* with its VM (VmInfo.restore_run). That
+ * The command plans each VM as `vm restore` does, and hands the list to the cluster
+ * (resource/controller/backup/restore_list.h).
+ * Each task leaves the name of the command's *run* with its VM (VmInfo.restore_run). That
  * name begins with a digest of the command line, so a repeated command finds what it has done.
  */
 #ifndef HV_CLI_BACKUPS_RESTORE_MANY_H
@@ -36,6 +37,7 @@ struct many_vm {
 	uint64_t op;
 	uint64_t busy_since_ms, retry_ms; /* of mono_ms(); 0: the cluster has not found it busy */
 	uint32_t permille;
+	bool told_wait;
 	/* The outcome: */
 	bool skipped;		/* --all or --tag does not apply to it */
 	bool restored, earlier; /* by an earlier command of this run */
@@ -53,6 +55,8 @@ struct many {
 	struct restore_shared shared;
 	struct lookup lookup; /* the cluster's VMs */
 	Hv__ControlResponse *rules;
+	Hv__RestoreListResponse *runs,
+	    *listed; /* while planning; the latter of `op`. May be NULL */
 	char *run;
 	uint64_t run_wall_ms, at_wall_ms;
 	uint64_t since_index; /* as in BackupRestore */
@@ -111,5 +115,24 @@ enum hv_rc many_begin_recovery(struct many *m);
  * *ret_complete: it has its list, and goes on by itself.
  */
 enum hv_rc many_find_recovery(struct many *m, bool *ret_complete);
+
+size_t many_count(const struct many *m, enum many_stage stage);
+/* The tasks that share --bandwidth. */
+size_t many_parallel(const struct many *m);
+/* Prints that the VM is `done` ("restored"), or why not. */
+struct await;
+void many_tell(struct await *a, const struct many_vm *vm, const char *done);
+
+/* ---- restore_many_list.c. These report their failures. */
+/* The runs that the cluster remembers. *ret stays NULL while GATE_RESTORE_LIST is closed. */
+enum hv_rc many_ask_runs(struct cli *cli, Hv__RestoreListResponse **ret);
+/* The items that have changed after an entry of the log, in the order of their UUIDs. */
+enum hv_rc many_ask_items(struct await *a, uint64_t op, uint64_t changed_after,
+			  Hv__RestoreListResponse **ret);
+/* Sends the VMs to the cluster, and sets `op`. */
+enum hv_rc many_send(struct many *m);
+
+/* ---- restore_many_former.c: many_run() while GATE_RESTORE_LIST is closed. */
+enum hv_rc many_run_former(struct many *m);
 
 #endif

@@ -3,6 +3,7 @@
 #include "cli/backups/restore_many.h"
 
 #include "base/clock.h"
+#include "cli/await.h"
 #include "cli/backups/restore_outcome.h"
 #include "cli/format.h"
 #include "cli/notice.h"
@@ -11,15 +12,16 @@
 #include "cli/vm/new_vm.h"
 #include "cli/vm/order.h"
 #include "proto/configuration_id.h"
+#include "proto/phrases.h"
 #include "proto/tags.h"
 #include "proto/text_digest.h"
+#include "resource/state/restore_list.h"
 
 #include <inttypes.h>
 #include <jansson.h>
 
 #define KEY_LEN 12
 #define REPEAT_MS (12 * 3600 * 1000) /* later the same words may be meant for another disaster */
-#define HELD "a paired site may run it"
 
 static bool selects(const struct many *m)
 {
@@ -83,6 +85,13 @@ static void name_run(struct many *m, const Hv__BackupTargetInfo *only)
 		latest_ms = ms > latest_ms ? ms : latest_ms;
 		has_tasks |= ms && is_restoring(list->vms[i]);
 	}
+	for (size_t i = 0; m->runs && i < m->runs->n_runs; i++) {
+		const char *date = text_after(m->runs->runs[i]->run, key);
+		uint64_t ms = date ? strtoull(date, NULL, 10) : 0;
+
+		latest_ms = ms > latest_ms ? ms : latest_ms;
+		has_tasks |= ms && m->runs->runs[i]->op;
+	}
 	is_old = now_ms > latest_ms + REPEAT_MS;
 	if (latest_ms && !m->typed.restore_again && (!is_old || has_tasks || m->typed.replace)) {
 		m->run_wall_ms = latest_ms;
@@ -91,6 +100,32 @@ static void name_run(struct many *m, const Hv__BackupTargetInfo *only)
 		m->run_wall_ms = now_ms > latest_ms ? now_ms : latest_ms + 1;
 	}
 	m->run = hv_xasprintf("%s%" PRIu64, key, m->run_wall_ms);
+}
+
+/* Finds when the run began, and its operation. The cluster forgets old runs, but their VMs do not. */
+static enum hv_rc recall_run(struct many *m)
+{
+	const Hv__VmListResponse *list = m->lookup.vms->vm_list;
+	_cleanup_await_ struct await a = {.cli = m->cli, .what = "the restore"};
+
+	if (!m->runs)
+		return HV_OK;
+	m->since_index = m->runs->index;
+	for (size_t i = 0; i < list->n_vms; i++) {
+		const Hv__VmInfo *vm = list->vms[i];
+
+		if (strcmp(vm->restore_run, m->run) == 0 && !is_restoring(vm) &&
+		    vm->restored_index < m->since_index)
+			m->since_index = vm->restored_index ? vm->restored_index : 1;
+	}
+	for (size_t i = 0; i < m->runs->n_runs; i++) {
+		if (strcmp(m->runs->runs[i]->run, m->run) != 0)
+			continue;
+		m->since_index = m->runs->runs[i]->since_index;
+		m->op = m->runs->runs[i]->op;
+	}
+	m->may_be_another &= !m->op;
+	return m->op ? many_ask_items(&a, m->op, 0, &m->listed) : HV_OK;
 }
 
 /* ---- the VMs */
@@ -310,7 +345,7 @@ static void plan_restore(struct many *m, struct many_vm *vm, const Hv__VmInfo *p
 	message_set(&r->answer->plan->files->restore_run, m->run);
 	vm->wants_start = m->typed.start && !r->held;
 	if (r->held)
-		vm->remark = hv_xstrdup(HELD);
+		vm->remark = hv_xstrdup(PHRASE_SITE_MAY_RUN);
 }
 
 enum hv_rc many_ask_sites(struct many *m, struct many_vm *vm)
@@ -325,7 +360,7 @@ enum hv_rc many_ask_sites(struct many *m, struct many_vm *vm)
 	free(doubt.warnings);
 	if (doubt.held) {
 		vm->wants_start = false;
-		text_set(&vm->remark, HELD);
+		text_set(&vm->remark, PHRASE_SITE_MAY_RUN);
 	}
 	return rc;
 }
@@ -369,6 +404,31 @@ static enum hv_rc plan_rest(struct many *m, struct many_vm *vm, const Hv__VmInfo
 	return many_ask_sites(m, vm);
 }
 
+static void leave_restored(const struct many *m, struct many_vm *vm, const Hv__VmInfo *present)
+{
+	vm->runs = *present->node;
+	vm->restored = vm->earlier = !m->may_be_another;
+	many_end(vm, vm->restored ? HV_OK : HV_REFUSED, PHRASE_RESTORED_SINCE "%s",
+		 vm->restored ? "" : " the same one was given; --again restores all once more");
+}
+
+/* A VM that waits in the run's operation keeps its point, unless another target is named. */
+static bool keeps_plan(const struct many *m, struct many_vm *vm)
+{
+	for (size_t i = 0; m->listed && i < m->listed->n_items; i++) {
+		const Hv__RestoreItem *item = m->listed->items[i]->item;
+
+		if (strcmp(item->uuid, vm->uuid) != 0 ||
+		    strcmp(m->listed->items[i]->stage, restore_stage_name(RESTORE_PLANNED)) != 0 ||
+		    (m->typed.target && strcmp(m->typed.target, item->target) != 0))
+			continue;
+		vm->stage = MANY_RESTORING;
+		vm->wants_start = m->typed.start || item->start;
+		return true;
+	}
+	return false;
+}
+
 static enum hv_rc plan_vm(struct many *m, struct many_vm *vm)
 {
 	const Hv__VmInfo *present = lookup_vm(&m->lookup, vm->uuid);
@@ -379,6 +439,12 @@ static enum hv_rc plan_vm(struct many *m, struct many_vm *vm)
 		rc = plan_rest(m, vm, present);
 	if (rc != HV_TRY_AGAIN)
 		return rc;
+	if (present && m->typed.replace && present->restored_index > m->since_index) {
+		leave_restored(m, vm, present);
+		return HV_OK;
+	}
+	if (keeps_plan(m, vm))
+		return HV_OK;
 	if (present && !m->typed.replace) {
 		many_end(vm, HV_EXISTS, "the cluster has it; --replace puts it back to a point");
 		return HV_OK;
@@ -475,8 +541,13 @@ enum hv_rc many_plan(struct many *m)
 		return cli_fail(
 		    m->cli, HV_NO_QUORUM, "hvcluster status",
 		    "this host is not part of an active cluster now; nothing was changed");
+	rc = many_ask_runs(m->cli, &m->runs);
+	if (rc != HV_OK)
+		return rc;
 	name_run(m, only);
-	rc = choose_vms(m);
+	rc = recall_run(m);
+	if (rc == HV_OK)
+		rc = choose_vms(m);
 	progress_begin(&progress, &m->cli->err, true, mono_ms());
 	for (size_t i = 0; rc == HV_OK && i < m->n_vms; i++) {
 		Hv__OpInfo planned = HV__OP_INFO__INIT;

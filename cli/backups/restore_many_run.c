@@ -1,29 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* backups restore: begins a few tasks at a time, follows them, and starts the restored VMs. */
+/* backups restore: hands the plan to the cluster, and follows its operation. */
 #include "cli/backups/restore_many.h"
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/notice.h"
-#include "cli/pause.h"
-#include "cli/stats/archived_op.h"
-#include "cli/vm/order.h"
+#include "proto/message.h"
+#include "resource/state/restore_list.h"
 
+#include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
 
 #define PARALLEL 2
-#define RETRY_MS 2000
-#define BUSY_MS 600000
 
-struct running {
-	struct many *m;
-	struct await await;
-	size_t parallel;
-};
-
-static size_t count_at(const struct many *m, enum many_stage stage)
+size_t many_count(const struct many *m, enum many_stage stage)
 {
 	size_t count = 0;
 
@@ -32,11 +23,11 @@ static size_t count_at(const struct many *m, enum many_stage stage)
 	return count;
 }
 
-static void tell(struct running *r, const struct many_vm *vm, const char *done)
+void many_tell(struct await *a, const struct many_vm *vm, const char *done)
 {
-	struct cli *cli = r->m->cli;
+	struct cli *cli = a->cli;
 
-	progress_clear(&r->await.progress);
+	progress_clear(&a->progress);
 	if (cli->options.json)
 		return;
 	if (vm->rc != HV_OK)
@@ -46,245 +37,143 @@ static void tell(struct running *r, const struct many_vm *vm, const char *done)
 	fflush(cli->out.file);
 }
 
-/* ---- restoring */
-
-/* The command itself makes a VM stop and start, when it restores one that this VM depends on. */
-static bool waits_while_busy(struct running *r, struct many_vm *vm)
+size_t many_parallel(const struct many *m)
 {
-	if (vm->rc != HV_BUSY)
-		return false;
-	if (!vm->busy_since_ms) {
-		vm->busy_since_ms = mono_ms();
-		cli_notice(r->m->cli, NOTICE_WAITING, "vm %s waits: %s", vm->name, vm->remark);
-	}
-	vm->retry_ms = mono_ms() + RETRY_MS;
-	return mono_ms() < vm->busy_since_ms + BUSY_MS;
-}
+	size_t tasks = many_count(m, MANY_PLANNED) + many_count(m, MANY_RESTORING);
+	size_t parallel = m->typed.parallel ? m->typed.parallel : PARALLEL;
 
-static void begin_restore(struct running *r, struct many_vm *vm)
-{
-	uint64_t limit = r->m->shared.bytes_per_s;
-	Hv__BackupSource *source = vm->restore.answer->plan->files->backup;
-	_cleanup_free_ char *remark = vm->remark ? hv_xstrdup(vm->remark) : NULL;
-	struct many_turn turn;
-
-	if (source)
-		source->bytes_per_s = limit / r->parallel;
-	progress_clear(&r->await.progress);
-	many_turn_begin(r->m, vm, &turn);
-	many_turn_end(r->m, vm, &turn, restore_send(r->m->cli, &vm->restore));
-	if (waits_while_busy(r, vm)) {
-		free(vm->remark);
-		vm->remark = steal_ptr(remark);
-		vm->rc = HV_OK;
-		vm->stage = MANY_PLANNED;
-		return;
-	}
-	if (vm->rc != HV_OK) {
-		tell(r, vm, "restored");
-		return;
-	}
-	vm->op = (uint64_t)json_integer_value(json_object_get(vm->json, "op"));
-	vm->stage = MANY_RESTORING;
-}
-
-static void begin_restores(struct running *r)
-{
-	size_t count = count_at(r->m, MANY_RESTORING);
-
-	for (size_t i = 0; i < r->m->n_vms && count < r->parallel; i++) {
-		struct many_vm *vm = r->m->vms[i];
-
-		if (vm->stage != MANY_PLANNED || mono_ms() < vm->retry_ms)
-			continue;
-		begin_restore(r, vm);
-		count += vm->stage == MANY_RESTORING;
-	}
-}
-
-/* ---- starting */
-
-/* The first of the command's VMs that `vm` needs, and that does not run. One that is over comes first. */
-static const struct many_vm *awaited_by(const struct many *m, const struct many_vm *vm)
-{
-	const struct many_vm *awaited = NULL;
-
-	for (size_t i = 0; i < m->rules->rule_list->n_rules; i++) {
-		const Hv__RuleInfo *rule = m->rules->rule_list->rules[i];
-
-		if (!rule_is_dependency(rule) || strcmp(rule->vms[0], vm->name) != 0)
-			continue;
-		for (size_t k = 0; k < m->n_vms; k++) {
-			const struct many_vm *other = m->vms[k];
-
-			if (strcmp(other->name, rule->vms[1]) == 0 && !other->runs &&
-			    !other->skipped && (!awaited || other->stage == MANY_OVER))
-				awaited = other;
-		}
-	}
-	return awaited;
-}
-
-static void begin_start(struct running *r, struct many_vm *vm)
-{
-	const struct request_words words = {vm->name, "started", "hvcluster vm list", NULL, NULL};
-	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	Hv__Command command = HV__COMMAND__INIT;
-	Hv__VmStart start = HV__VM_START__INIT;
-	struct many_turn turn;
-
-	start.name = vm->name;
-	command.body_case = HV__COMMAND__BODY_VM_START;
-	command.vm_start = &start;
-	progress_clear(&r->await.progress);
-	many_turn_begin(r->m, vm, &turn);
-	many_turn_end(r->m, vm, &turn, cli_send(r->m->cli, &command, &words, &response));
-	vm->op = response ? response->command->op : 0;
-	vm->runs = response && !vm->op;
-	vm->stage = vm->op ? MANY_STARTING : MANY_OVER;
-	if (!vm->op)
-		tell(r, vm, "started");
-}
-
-static void begin_starts(struct running *r)
-{
-	for (size_t i = 0; i < r->m->n_vms; i++) {
-		struct many_vm *vm = r->m->vms[i];
-		const struct many_vm *awaited;
-
-		if (vm->stage != MANY_RESTORED)
-			continue;
-		awaited = awaited_by(r->m, vm);
-		if (vm->wants_start && !awaited) /* the plan may be hours old */
-			many_ask_sites(r->m, vm);
-		if (!vm->wants_start) {
-			vm->stage = MANY_OVER;
-		} else if (!awaited) {
-			begin_start(r, vm);
-		} else if (awaited->stage == MANY_OVER) {
-			many_end(vm, HV_HELD, "it depends on VM %s, which was not %s",
-				 awaited->name, awaited->restored ? "started" : "restored");
-			tell(r, vm, "started");
-		}
-	}
+	return tasks && tasks < parallel ? tasks : parallel;
 }
 
 /* ---- following */
 
-static void take_end(struct running *r, struct many_vm *vm, enum hv_rc rc, const char *text)
+/* An earlier command may have listed VMs that this one has not. */
+static struct many_vm *vm_of(struct many *m, const Hv__RestoreItem *item)
 {
-	bool started = vm->stage == MANY_STARTING;
+	struct many_vm *vm;
 
-	if (rc != HV_OK) {
-		many_end(vm, rc, "%s", *text ? text : hv_rc_text(rc));
-	} else if (started) {
-		vm->runs = true;
-		vm->stage = MANY_OVER;
-	} else {
-		vm->restored = true;
-		vm->stage = MANY_RESTORED;
-		if (*text && !vm->remark)
-			vm->remark = hv_xstrdup(text);
-	}
-	tell(r, vm, started ? "started" : "restored");
+	for (size_t i = 0; i < m->n_vms; i++)
+		if (strcmp(m->vms[i]->uuid, item->uuid) == 0)
+			return m->vms[i];
+	vm = hv_xcalloc(1, sizeof(*vm));
+	*vm = (struct many_vm){
+	    .name = hv_xstrdup(item->name), .uuid = hv_xstrdup(item->uuid), .json = json_object()};
+	MESSAGE_APPEND(m, vms, vm);
+	return vm;
 }
 
-static enum hv_rc follow(struct running *r, struct many_vm *vm, unsigned wait_ms)
+static void take_facts(struct many_vm *vm, const Hv__RestoreItemInfo *info)
 {
-	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-	Hv__OpRequest op = HV__OP_REQUEST__INIT;
+	const Hv__RestoreItem *item = info->item;
 
-	request.body_case = HV__CONTROL_REQUEST__BODY_OP;
-	request.op = &op;
-	op.id = vm->op;
-	op.wait_ms = wait_ms;
-	if (!await_look(&r->await, &request, wait_ms))
-		return await_fail_look(&r->await);
-	response = steal_ptr(r->await.answer);
-	archived_op_fill(r->m->cli, vm->op, &response);
-	if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP) {
-		take_end(r, vm, HV_UNCERTAIN,
-			 "its operation cannot be followed: repeat the command");
-	} else if (response->op->ended) {
-		take_end(r, vm, (enum hv_rc)response->op->rc, response->op->text);
-	} else {
-		vm->permille = response->op->permille;
+	if (*item->point) {
+		text_set(&vm->target, item->target);
+		text_set(&vm->point, item->point);
+		vm->point_wall_ms = item->point_wall_ms;
+		vm->replaces = item->replaces;
 	}
-	return HV_OK;
+	if (*info->warning)
+		many_warn(vm, info->warning);
+	if (vm->rc != HV_OK)
+		free(steal_ptr(vm->remark));
+	if (*item->text && !info->waits &&
+	    (item->rc || !vm->remark || item->start != vm->wants_start))
+		text_set(&vm->remark, item->text);
+	vm->rc = HV_OK;
+	vm->skipped = false;
+	vm->earlier |= info->earlier && !vm->restored;
+	vm->wants_start = item->start;
 }
 
-/* Large VMs weigh more. */
-static void show_progress(struct running *r)
+static void take_item(struct many *m, struct await *a, const Hv__RestoreItemInfo *info)
 {
-	_cleanup_buffer_ struct buffer names = {0};
-	Hv__OpInfo all = HV__OP_INFO__INIT;
-	double total = 0, done = 0;
+	bool is_over = strcmp(info->stage, restore_stage_name(RESTORE_OVER)) == 0;
+	struct many_vm *vm = vm_of(m, info->item);
 
-	for (size_t i = 0; i < r->m->n_vms; i++) {
-		const struct many_vm *vm = r->m->vms[i];
-		double weight = (double)vm->bytes + 1;
-
-		total += weight;
-		if (vm->stage == MANY_RESTORING)
-			buffer_join(&names, ", ", "%s %u %%", vm->name, vm->permille / 10);
-		if (vm->stage != MANY_PLANNED)
-			done += vm->stage == MANY_RESTORING ? weight * vm->permille / 1000 : weight;
-	}
-	if (!names.len)
+	/* The plan's outcome stays, unless an earlier command's plan has worked. */
+	if (vm->stage == MANY_OVER && (!*info->item->point || info->item->rc))
 		return;
-	all.permille = (uint32_t)(done * 1000 / total);
-	all.text = names.data;
-	await_progress(&r->await, "restoring", &all);
+	take_facts(vm, info);
+	if (info->waits && !vm->told_wait) {
+		vm->told_wait = true;
+		progress_clear(&a->progress);
+		cli_notice(m->cli, NOTICE_WAITING, "vm %s waits: %s", vm->name, info->item->text);
+	}
+	if (info->restored && !vm->restored && !info->earlier)
+		many_tell(a, vm, "restored");
+	if (info->runs && !vm->runs && vm->wants_start)
+		many_tell(a, vm, "started");
+	vm->restored = info->restored;
+	vm->runs |= info->runs;
+	vm->stage = is_over ? MANY_OVER : MANY_RESTORING;
+	if (!info->item->rc)
+		return;
+	many_end(vm, (enum hv_rc)info->item->rc, "%s", info->item->text);
+	many_tell(a, vm, vm->restored && vm->wants_start ? "started" : "restored");
 }
 
-static enum hv_rc follow_all(struct running *r)
+static int by_turn(const void *left, const void *right)
 {
-	unsigned wait_ms = AWAIT_SLOW_MS;
-	enum hv_rc rc = HV_OK;
+	uint32_t a = (*(Hv__RestoreItemInfo *const *)left)->turn;
+	uint32_t b = (*(Hv__RestoreItemInfo *const *)right)->turn;
 
-	for (size_t i = 0; rc == HV_OK && i < r->m->n_vms; i++) {
-		struct many_vm *vm = r->m->vms[i];
+	return (a > b) - (a < b);
+}
 
-		if (vm->stage != MANY_RESTORING && vm->stage != MANY_STARTING)
-			continue;
-		rc = follow(r, vm, wait_ms);
-		wait_ms = 0;
+static enum hv_rc follow(struct many *m)
+{
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("hvcluster op show %" PRIu64 " --wait, on any host", m->op);
+	_cleanup_await_ struct await a = {.cli = m->cli,
+					  .what = "the restore goes on, but",
+					  .hint = hint,
+					  .pause_ms = AWAIT_SLOW_MS};
+	uint64_t index = 0;
+
+	cli_notice(m->cli, NOTICE_RESTORE_PLAN,
+		   "the cluster goes on if this command ends; 'hvcluster op cancel %" PRIu64
+		   "' stops the restore",
+		   m->op);
+	for (;;) {
+		_cleanup_message_ Hv__RestoreListResponse *list = NULL;
+		enum hv_rc rc = many_ask_items(&a, m->op, index, &list);
+
+		if (!list)
+			return rc;
+		if (list->n_items)
+			qsort(list->items, list->n_items, sizeof(*list->items), by_turn);
+		for (size_t i = 0; i < list->n_items; i++)
+			take_item(m, &a, list->items[i]);
+		if (list->op->ended)
+			return HV_OK;
+		index = list->index;
+		list->op->done = list->op->total = 0; /* the share of the data says more */
+		await_progress(&a, "restoring", list->op);
 	}
-	if (wait_ms && count_at(r->m, MANY_PLANNED))
-		pause_within(wait_ms, 0); /* only busy VMs are left */
-	return rc;
+}
+
+static bool has_work(const struct many *m)
+{
+	for (size_t i = 0; i < m->n_vms; i++) {
+		const struct many_vm *vm = m->vms[i];
+
+		if (vm->stage < MANY_RESTORED || (vm->stage == MANY_RESTORED && vm->wants_start))
+			return true;
+	}
+	return m->op;
 }
 
 enum hv_rc many_run(struct many *m)
 {
-	struct running r = {.m = m, .parallel = m->typed.parallel ? m->typed.parallel : PARALLEL};
-	size_t tasks = count_at(m, MANY_PLANNED) + count_at(m, MANY_RESTORING);
-	enum hv_rc rc = HV_OK;
+	_cleanup_message_ Hv__RestoreListResponse *runs = NULL;
+	enum hv_rc rc;
 
-	r.parallel = tasks && tasks < r.parallel ? tasks : r.parallel;
-	r.await = (struct await){.cli = m->cli,
-				 .what = "the restores that have begun go on, but",
-				 .hint = "the same command again, without --again",
-				 .takes_stale = true, /* an operation's end is final */
-				 .takes_refusals = true};
-	while (rc == HV_OK && count_at(m, MANY_OVER) < m->n_vms) {
-		begin_starts(&r);
-		begin_restores(&r);
-		show_progress(&r);
-		rc = follow_all(&r);
-	}
-	await_done(&r.await);
-	return rc;
-}
-
-enum hv_rc many_begin_recovery(struct many *m)
-{
-	return cli_fail(m->cli, HV_REFUSED, NULL, "this is not available yet");
-}
-
-enum hv_rc many_find_recovery(struct many *m, bool *ret_complete)
-{
-	*ret_complete = false;
-	return HV_OK;
+	if (!has_work(m))
+		return HV_OK;
+	rc = many_ask_runs(m->cli, &runs);
+	if (rc == HV_OK && !runs)
+		return many_run_former(m);
+	if (rc == HV_OK)
+		rc = many_send(m);
+	return rc == HV_OK ? follow(m) : rc;
 }

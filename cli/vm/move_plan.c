@@ -254,6 +254,20 @@ static int drain_order(const void *a, const void *b)
 	return strcmp(x->name, y->name);
 }
 
+static enum hv_rc add_awaited_work(struct cli *cli, Hv__DrainPlan *drain)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = cli_ask_node(cli, &r);
+
+	for (size_t i = 0; rc == HV_OK && i < r->node_show->n_drain_waits_for; i++) {
+		MESSAGE_APPEND(drain, waits_for, hv_xstrdup(r->node_show->drain_waits_for[i]));
+		if (!cli->options.json)
+			out_printf(&cli->out, PLAIN, "The drain would be held by %s\n",
+				   drain->waits_for[i]);
+	}
+	return rc;
+}
+
 enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 {
 	_cleanup_message_ Hv__DrainPlan *drain = MESSAGE_NEW(drain_plan);
@@ -277,6 +291,8 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 		MESSAGE_APPEND(drain, vms, steal_ptr(r->move_plan));
 	}
 	rc = what_if_ask_command(cli, command, obstacles, false, &forecast);
+	if (rc == HV_OK)
+		rc = add_awaited_work(cli, drain);
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < drain->n_vms; i++) {

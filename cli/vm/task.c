@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/task.h"
 
+#include "proto/message.h"
+
 static enum hv_rc send_task(struct cli *cli, const Hv__VmTask *task, const ProtobufCMessage *data,
 			    const char *done, bool fails_over)
 {
@@ -23,6 +25,10 @@ static enum hv_rc send_task(struct cli *cli, const Hv__VmTask *task, const Proto
 	hv_text_flatten(summary);
 	packed.summary = summary;
 	packed.data = (ProtobufCBinaryData){len, bytes};
+	if (cli->task_held) {
+		*cli->task_held = message_copy(&packed.base);
+		return HV_OK;
+	}
 	command.body_case = HV__COMMAND__BODY_VM_TASK;
 	command.vm_task = &packed;
 	if (fails_over) {

@@ -71,6 +71,8 @@ static const char *variant_of(const Hv__Command *cmd)
 
 	if (body == HV__COMMAND__BODY_GRANT_SET)
 		return *cmd->grant_set->role ? "access grant add" : "access grant remove";
+	if (body == HV__COMMAND__BODY_BACKUP_RESTORE && cmd->backup_restore->recovery)
+		return "recover";
 	if (body == HV__COMMAND__BODY_BACKUP_UPKEEP)
 		return upkeep_action(cmd->backup_upkeep);
 	if (body == HV__COMMAND__BODY_REPLICA_SWITCH &&
@@ -202,6 +204,8 @@ static bool is_by_hand(const Hv__Command *cmd)
 	       cmd->body_case != HV__COMMAND__BODY_NODE_JOIN &&
 	       cmd->body_case != HV__COMMAND__BODY_BALANCE_STEP &&
 	       cmd->body_case != HV__COMMAND__BODY_STORAGE_DRAIN_STEP &&
+	       cmd->body_case != HV__COMMAND__BODY_RESTORE_STEP &&
+	       (cmd->body_case != HV__COMMAND__BODY_BACKUP_RESTORE || !cmd->backup_restore->op) &&
 	       cmd->body_case != HV__COMMAND__BODY_REPLICA_ACCEPT;
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_protection.h"
 
+#include "clusterd/views/view_restore_list.h"
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/controller/admin.h"
@@ -14,6 +15,7 @@
 #include "resource/controller/task/restore.h"
 #include "resource/controller/proven_off.h"
 #include "resource/placement/local_disks.h"
+#include "resource/state/prune_list.h"
 #include "resource/state/storage_drain.h"
 #include "resource/state/journal.h"
 
@@ -270,6 +272,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->task = view_str(vm->task ? vm->task->summary : NULL);
 	i->task_kind = view_str(vm->task ? vm->task->kind : NULL);
 	i->restore_run = restore_run_of(vm);
+	i->restored_index = vm->restored_index;
 	i->disk_host = view_str(local_host_name(v->c, vm));
 	i->snapshots = (uint32_t)vm->snapshots.n_items;
 	tags_split(vm->tags, &i->tags, &i->n_tags);
@@ -312,6 +315,8 @@ uint32_t view_op_permille(const struct view *v, const struct operation *op)
 	if (op->drain && op->drain->move && op->done < op->total)
 		return (1000 * op->done + view_op_permille(v, cluster_op(v->c, op->drain->move))) /
 		       op->total;
+	if (op->restore && op->state == OP_RUNNING)
+		return view_restore_permille(v, op);
 	if (op->total > 1)
 		return (uint32_t)(1000ULL * op->done / op->total);
 	return p ? p->permille : 0;
@@ -370,6 +375,10 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 		view_backup_op(v, op, i);
 	if (op->drain)
 		view_storage_drain_op(v, op, i);
+	if (op->restore)
+		view_restore_op(v, op, i);
+	if (op->prune)
+		i->summary = hv_xasprintf("backups prune --target %s", op->prune->target);
 	switched_off_info(op, i);
 	return i;
 }

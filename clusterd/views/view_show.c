@@ -12,6 +12,7 @@
 #include "hypervisor/definition/changes.h"
 #include "proto/message.h"
 
+#include "resource/controller/drain_work.h"
 #include "resource/controller/guest_plan.h"
 #include "resource/controller/tagging.h"
 #include "resource/placement/local_disks.h"
@@ -242,6 +243,9 @@ enum hv_rc view_node_show(const struct view *v, const Hv__NodeShowRequest *req,
 	r->node_show = show;
 	show->node = view_node_info(v, n);
 	count_returning(v, n, show);
+	drain_work_describe(v->c, n, &show->drain_waits_for, &show->n_drain_waits_for);
+	for (size_t i = 0; i < show->n_drain_waits_for; i++)
+		budget.left -= strlen(show->drain_waits_for[i]);
 	view_conditions(v, n, &budget, &show->conditions, &show->n_conditions);
 	view_devices_of(v, n, &budget, &show->fence, &show->n_fence);
 	object = hv_xasprintf("node %s", n->name);

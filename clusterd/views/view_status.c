@@ -8,6 +8,7 @@
 
 #include "clusterd/views/view_apart.h"
 #include "clusterd/requests/access.h"
+#include "clusterd/views/view_restore_list.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
 #include "resource/controller/guest_health.h"
@@ -405,6 +406,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	s->single_network = has_single_network(v);
 	view_conditions(v, NULL, &budget, &s->conditions, &s->n_conditions);
 	view_condition_warnings(&budget, s);
+	view_restore_warnings(v, s);
 	add_warnings(v, s);
 	add_counts(v, s);
 	add_ops(v, &budget, s);

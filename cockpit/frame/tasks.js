@@ -23,7 +23,7 @@ export function progressView({ title, done, total, permille }) {
 
 /** The summary, unless the title has it. @param {Operation} operation */
 function summaryOf({ kind, vm, summary }) {
-    return (kind === "vm-task" && vm) || kind === "storage-drain" || kind === "fence" ? "" : summary;
+    return (kind === "vm-task" && vm) || ["storage-drain", "restore", "prune", "fence"].includes(kind) ? "" : summary;
 }
 
 /** @param {Operation} operation */

@@ -140,10 +140,23 @@ static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 	return answer_no(HV_BAD_INPUT, NULL, "the command is empty");
 }
 
+struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd)
+{
+	bool takes_room = admission_concerns(c, cmd);
+	struct answer a = dispatch(c, cmd);
+
+	if (a.rc == HV_OK) {
+		quota_reserve(c, cmd);
+		grant_settle(c, cmd);
+	}
+	if (a.rc == HV_OK && takes_room)
+		admission_note(c);
+	return a;
+}
+
 void admin_command(struct cluster *c, const Hv__Event *ev)
 {
 	enum gate closed = command_closed(c, (int)ev->command->body_case);
-	bool takes_room = admission_concerns(c, ev->command);
 	uint64_t first_line = c->journal_next, former_hash = command_object_hash(c, ev->command);
 	struct answer a;
 
@@ -160,13 +173,7 @@ void admin_command(struct cluster *c, const Hv__Event *ev)
 		    HV_TRY_AGAIN, "the same command again",
 		    "other commands took room while this one was checked against 'survive'");
 	else
-		a = dispatch(c, ev->command);
-	if (a.rc == HV_OK) {
-		quota_reserve(c, ev->command);
-		grant_settle(c, ev->command);
-	}
-	if (a.rc == HV_OK && takes_room)
-		admission_note(c);
+		a = admin_carry_out(c, ev->command);
 	action_reply(c->out, ev, a.rc, a.text, a.hint, a.op);
 	c->out->items[c->out->count - 1].no_change =
 	    a.rc != HV_OK || command_made_no_change(c, ev->command, first_line, former_hash);

@@ -6,6 +6,7 @@
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_state.h"
 #include "resource/controller/obstacle.h"
+#include "resource/controller/task/restore.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
@@ -185,7 +186,7 @@ void drain_one(struct cluster *c, struct node *n, struct vm *vm, hv_op_id parent
 
 	if (placement_pick(c, vm, vm->live_migration, &target) != FIT_OK)
 		return;
-	if (vm_held(vm) || (!vm->live_migration && !offline_slot_free(c, n)))
+	if (vm_migration_held(vm) || (!vm->live_migration && !offline_slot_free(c, n)))
 		return;
 	if (c->tuning.maintenance_return && !vm->home)
 		vm_set_home(c, vm, n->id);

@@ -7,6 +7,7 @@
 #include "resource/controller/lock_wait.h"
 #include "resource/controller/route.h"
 #include "resource/controller/saved.h"
+#include "resource/controller/task/restore.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
 #include "resource/placement/readiness.h"
@@ -76,7 +77,7 @@ bool vm_migrate_to(struct cluster *c, struct vm *vm, hv_node_id target, hv_op_id
 
 	hv_assert((vm->state == VM_RUNNING || vm->state == VM_PAUSED) && vm->op == 0);
 	hv_assert(target != vm->node && vm->stale_ops == 0);
-	if (vm_held(vm) || !op_room(c))
+	if (vm_migration_held(vm) || !op_room(c))
 		return false;
 	if (recheck(c, vm, target, false))
 		return false;

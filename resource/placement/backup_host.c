@@ -5,6 +5,7 @@
 #include "proto/message.h"
 #include "resource/placement/boot_test_host.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/restore_hold.h"
 
 #define HOST_BUSY "the host works on other backups (setting backup_parallel)"
 #define RESTORE_READS "a restore reads the VM's backups"
@@ -262,10 +263,10 @@ bool backup_has_reader(const struct cluster *c, const struct vm *vm)
 {
 	const struct node *n = NULL;
 
-	return !find_reader(c, vm, false, &n);
+	return !restore_hold(c, vm->uuid) && !find_reader(c, vm, false, &n);
 }
 
-const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+static const char *free_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
 {
 	const struct node *n = NULL;
 	const char *why = find_reader(c, vm, false, &n);
@@ -276,6 +277,13 @@ const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_
 		return HOST_BUSY;
 	*ret_node = n->id;
 	return NULL;
+}
+
+const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+{
+	const char *hold = restore_hold(c, vm->uuid);
+
+	return hold ? hold : free_reader(c, vm, ret_node);
 }
 
 /* The host of the former step, or else the VM's, is the likeliest to reach the target. */
@@ -317,11 +325,13 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run, h
 
 	if (!acts(c))
 		return DISARMED;
+	if (restore_hold_of_run(c, run))
+		return restore_hold_of_run(c, run);
 	if (limited && !backup_target_has_room(c, t, run->source != NULL))
 		return "the target works on other backups (its option --parallel)";
 	if (run->verb == HV__BACKUP_WORK__VERB__READ) {
 		const struct vm *vm = cluster_vm(c, run->uuid);
-		const char *why = backup_reader(c, vm, ret_node);
+		const char *why = free_reader(c, vm, ret_node);
 
 		return !why && backup_awaits_hold(vm) ? NOT_HELD : why;
 	}
@@ -345,6 +355,8 @@ const char *backup_step_outdated(const struct cluster *c, const struct backup_ru
 		return "its host has gone out of service";
 	if (run->verb == HV__BACKUP_WORK__VERB__TEST)
 		return boot_test_in_the_way(c, run);
+	if (restore_hold_of_run(c, run))
+		return restore_hold_of_run(c, run);
 	if (run->expire_before_s && backup_restorer(c, run->target, run->uuid))
 		return RESTORE_READS;
 	if (!reads)

@@ -7,7 +7,7 @@
 
 #define RESTORES_MAX 8	       /* at a time */
 #define RESTORE_RUNS_MAX 32    /* that are remembered */
-#define RESTORE_PAGES_MAX 8192 /* of all restores together; each is a content */
+#define RESTORE_PAGES_MAX 7168 /* of all restores together; each is a content */
 #define RESTORE_PAGE_ITEMS 256
 
 enum restore_stage {

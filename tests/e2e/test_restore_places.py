@@ -142,6 +142,10 @@ def test_kills_and_an_outage_in_a_restore_to_two_storages(lab, cluster):
         assert_nothing_is_left(cluster)
 
 
+def restore_op(cluster):
+    return next((op for op in cluster.json("op", "list")["ops"] if op["kind"] == "restore"), None)
+
+
 def results(done):
     return {vm["name"]: (vm["result"], vm["runs"]) for vm in json.loads(done.stdout)["vms"]}
 
@@ -163,15 +167,15 @@ def test_many_vms_in_one_command(lab, cluster):
         for name in names:
             write(lab, name, 7, 0)
 
-    # It is interrupted while the second VM is restored.
+    # It is cancelled while the second VM is restored.
     scribble()
     command = "backups", "restore", "--all", "--replace", "--stop", "--start", "--yes"
     plan = cluster.json(*command, "--dry-run")["vms"]
     assert [(vm["name"], vm["point"]["id"]) for vm in plan] == [(name, points[name]["id"]) for name in ("mail", "db", "app")]
     with lab.start(cluster.host, "hvcluster", *command, "--parallel", "1", "--bandwidth", "512K", stdout=subprocess.DEVNULL) as first:
         wait_until(lambda: cluster.vms()["db"]["task_kind"] == "replace" and cluster.vms()["mail"]["state"] == "running", PATIENCE, "db")
-        lab.signal(cluster.host, "hvcluster")
-        first.wait()
+        cluster.run("op", "cancel", restore_op(cluster)["id"])
+        assert first.wait()
     write(lab, "mail", 8, 0)
     kept = contents(cluster, "mail")
     backups.take("mail")
@@ -209,6 +213,59 @@ def test_many_vms_in_one_command(lab, cluster):
     assert_nothing_is_left(cluster)
 
 
+def backed_up(cluster, names, filled):
+    backups = Backups(cluster)
+    cluster.run("set", "vm_folder", "/srv/vms")
+    for name in names:
+        add_tiny(cluster, name, filled=filled)
+        cluster.run("vm", "set", name, "stop_timeout_s=1")
+        backups.take(name)
+    return {name: contents(cluster, name) for name in names}
+
+
+def copying_host(cluster, vm):
+    task = vm in cluster.vms() and cluster.json("vm", "show", vm)["task"]
+    return task and task["step"] == "backup-restore" and task["node"]
+
+
+def test_a_restore_of_many_vms_outlives_its_client_and_its_host(lab, cluster):
+    names = ["a", "b", "c"]
+    then = backed_up(cluster, names, 2)
+    for name in names:
+        cluster.run("vm", "remove", name, "--stop", "--delete-disks", "--yes", "--wait")
+    wait_until(lambda: not cluster.vms(), PATIENCE, "the VMs are gone")
+    cluster.host = "host2"
+    command = "backups", "restore", "--all", "--start", "--parallel", "1", "--bandwidth", "256K"
+    with lab.start("host1", "hvcluster", *command, stdout=subprocess.DEVNULL) as client:
+        wait_until(lambda: copying_host(cluster, "a"), PATIENCE, "the first restore")
+        lab.signal("host1", "hvcluster")
+        client.wait()
+    op = restore_op(cluster)
+    assert (op["title"], op["total"], op["cancellable"]) == ("backups restore", 3, True)
+    wait_until(lambda: copying_host(cluster, "b"), 2 * PATIENCE, "the second restore")
+    lab.off("host1")
+    wait_until(lambda: copying_host(cluster, "c"), 4 * PATIENCE, "the third restore")
+    assert {name: runs for name, (_, runs) in results(cluster.run(*command, "--json")).items()} == dict.fromkeys(names, True)
+    assert cluster.json("op", "show", op["id"])["state"] == "done"
+    assert {name: contents(cluster, name) for name in names} == then
+    assert_nothing_is_left(cluster)
+
+
+def test_a_drain_moves_the_restore_of_a_running_vm(lab, cluster):
+    then = backed_up(cluster, ["web"], 2)
+    write(lab, "web", 7, 0)
+    cluster.run("set", "survive", "1")
+    command = "backups", "restore", "web", "--replace", "--stop", "--start", "--yes", "--bandwidth", "64K"
+    with lab.start(cluster.host, "hvcluster", *command, stdout=subprocess.DEVNULL) as client:
+        host = wait_until(lambda: copying_host(cluster, "web"), PATIENCE, "the restore")
+        cluster.run("host", "drain", host, "--wait")
+        wait_until(lambda: copying_host(cluster, "web") == cluster.vms()["web"]["node"] != host, PATIENCE, "the restore on the VM's new host")
+        cluster.run("host", "resume", host)
+        assert client.wait(4 * PATIENCE) == 0
+    assert contents(cluster, "web") == then["web"]
+    assert_nothing_is_left(cluster)
+
+
 def test_a_vm_that_the_other_site_runs_is_left_stopped(sites):
     east, west = sites.east, sites.west
     sites.pair()
@@ -224,6 +281,7 @@ def test_a_vm_that_the_other_site_runs_is_left_stopped(sites):
 
     east.run("replica", "add", "db", "west", "--interval", "10s", "--wait")
     assert restore("--replace", "--stop", "--start") == (True, "")
+    assert results(east.run("backups", "restore", "--all", "--replace", "--stop", "--start", "--yes", "--json")) == {"db": ("restored", True)}
     east.run("replica", "handover", "db", "--wait")
     west.wait_running(["db"])
     west.run("replica", "remove", "db", "--wait")

@@ -567,6 +567,7 @@ void vms_backup_after(struct mind *m, uint64_t index)
 	check_test_boots(m, index);
 	check_copies(m, index);
 	vms_backup_check_slices(m, index);
+	vms_restore_list_check(m);
 	vms_replace_look(m);
 }
 

@@ -7,6 +7,7 @@
 #include "resource/state/cluster_priv.h"
 #include "tests/sim/vms_local.h"
 #include "tests/sim/vms_roll.h"
+#include "tests/sim/vms_task.h"
 
 #include <string.h>
 
@@ -214,6 +215,12 @@ static void follow_command(struct mind *m, const Hv__Command *cmd)
 	case HV__COMMAND__BODY_VM_START:
 		want(m, vm_named(m, cmd->vm_start->name), true);
 		vms_guest_forgiven(m->s, vm_named(m, cmd->vm_start->name));
+		return;
+	case HV__COMMAND__BODY_RESTORE_STEP:
+		if (!vms_restore_list_started(m, cmd))
+			return;
+		want(m, vms_find(m->s, cmd->restore_step->uuid), true);
+		vms_guest_forgiven(m->s, vms_find(m->s, cmd->restore_step->uuid));
 		return;
 	case HV__COMMAND__BODY_VM_RESET:
 		vms_guest_forgiven(m->s, vm_named(m, cmd->vm_reset->name));

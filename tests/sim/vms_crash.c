@@ -12,6 +12,7 @@
 #include "resource/placement/storage.h"
 #include "resource/state/vm_memory.h"
 #include "tests/sim/vms.h"
+#include "tests/sim/vms_task.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -243,8 +244,9 @@ static void is_asked(struct mind *m, const Hv__Command *cmd)
 			   : cmd->body_case == HV__COMMAND__BODY_VM_SET	    ? cmd->vm_set->name
 			   : cmd->body_case == HV__COMMAND__BODY_VM_MIGRATE ? cmd->vm_migrate->name
 			   : cmd->body_case == HV__COMMAND__BODY_VM_STOP    ? cmd->vm_stop->name
-			   : cmd->body_case == HV__COMMAND__BODY_VM_LOCK    ? cmd->vm_lock->name
-									    : NULL;
+			   : cmd->body_case == HV__COMMAND__BODY_VM_LOCK
+			       ? cmd->vm_lock->name
+			       : vms_restore_list_started(m, cmd);
 	const struct vm *vm = name ? cluster_vm_by_name(m->c, name) : NULL;
 	int k = vm ? vms_find(m->s, vm->uuid) : -1;
 

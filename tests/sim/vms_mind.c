@@ -284,6 +284,7 @@ static bool vms_settled(struct mind *m)
 		mind_alerts_look(m);
 		mind_load_look(m);
 		mind_storage_drain_look(m);
+		mind_restore_list_look(m);
 	}
 	mind_fitness_look(m, current);
 	mind_probes_look(m);

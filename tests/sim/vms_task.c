@@ -90,6 +90,8 @@ static void ask_restore(struct sim *s)
 		cancel(s, h, vm);
 	else if (vm && !s->options->snapshots && happens(s, 100, "restore in place"))
 		sim_task_replace.ask(s, h, vm, k);
+	else if (vm && !s->options->snapshots && happens(s, 60, "restore of many VMs"))
+		sim_restore_list_ask(s, h);
 }
 
 void vms_task_ask(struct sim *s)

@@ -65,9 +65,17 @@ extern const struct sim_task sim_task_clone;
 /* vms_storage_drain.c: drains the VM's first storage, or cancels a drain; and the coordinator's part. */
 void sim_storage_drain_ask(struct sim *s, struct host *h, const struct vm *vm, bool cancels);
 void mind_storage_drain_look(struct mind *m);
+/* vms_restore_list.c: restores some VMs, or cancels that; the coordinator's part; after each entry. */
+void sim_restore_list_ask(struct sim *s, struct host *h);
+void mind_restore_list_look(struct mind *m);
+void vms_restore_list_check(struct mind *m);
+/* The name of the VM that this entry's command has started as a restore's step; or NULL. */
+const char *vms_restore_list_started(const struct mind *m, const Hv__Command *cmd);
+/* vms_task_replace.c: the data of a random task, on the heap. */
+Hv__VmFiles *sim_replace_files(struct sim *s, int k);
 /* vms_task_replace.c: before and after each entry. */
 void vms_replace_look(struct mind *m);
-/* Is the step a fill that is not over yet? */
+/* Is the step a fill or a restore that is not over yet? */
 bool vms_fill_lasts(const struct sim_step *step);
 void vms_fill_start_sent(struct mind *m, int k);
 

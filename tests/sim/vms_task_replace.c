@@ -12,7 +12,7 @@
 #include "resource/placement/backup_host.h"
 #include "tests/sim/vms_task.h"
 
-static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
+Hv__VmFiles *sim_replace_files(struct sim *s, int k)
 {
 	struct prng *r = sim_stream(s, STREAM_BACKUPS);
 	char *old_files[] = {"/new/vda.qcow2", "/old/vdb"};
@@ -23,7 +23,7 @@ static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 	Hv__VmFiles files = HV__VM_FILES__INIT;
 
 	source.target = "nas";
-	source.uuid = vm->uuid;
+	source.uuid = vms_of(s)->uuid[k];
 	source.point = point;
 	replacement.xml = "not numbered yet";
 	replacement.old_files = old_files;
@@ -37,7 +37,14 @@ static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 	files.replacement = &replacement;
 	files.stop_first = prng_chance(r, 800);
 	files.start = prng_chance(r, 800);
-	sim_task_begin(s, h, k, "replace", &files.base);
+	return message_copy(&files.base);
+}
+
+static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
+{
+	_cleanup_message_ Hv__VmFiles *files = sim_replace_files(s, k);
+
+	sim_task_begin(s, h, k, "replace", &files->base);
 }
 
 static void expect(struct sim_step *step, bool holds, const char *otherwise)
@@ -76,8 +83,10 @@ static enum hv_rc fill(struct sim_step *step, struct restored *r, bool fails)
 
 bool vms_fill_lasts(const struct sim_step *step)
 {
-	return sim_step_is(step, FILL_STEP) && !step->cancelled && !vms_of(step->s)->healed &&
-	       prng_chance(sim_stream(step->s, STREAM_BACKUPS), 950);
+	return (sim_step_is(step, FILL_STEP) || sim_step_is(step, "backup-restore")) &&
+	       !step->cancelled && !vms_of(step->s)->healed &&
+	       prng_chance(sim_stream(step->s, STREAM_BACKUPS),
+			   sim_step_is(step, FILL_STEP) ? 950 : 800);
 }
 
 void vms_fill_start_sent(struct mind *m, int k)

@@ -321,7 +321,9 @@ void vms_check_wishes(struct mind *m, uint64_t index, const struct operation *op
 	else if (vm->lock)
 		why = "is locked";
 	else if (vm->task && op->kind != OP_VM_START && op->kind != OP_VM_STOP &&
-		 op->kind != OP_VM_RESUME && !(vm_fills(vm) && !node && op->kind != OP_VM_SAVE))
+		 op->kind != OP_VM_RESUME && !(vm_fills(vm) && !node && op->kind != OP_VM_SAVE) &&
+		 !(op->kind == OP_VM_MIGRATE && !vm->task->step_op &&
+		   strcmp(vm->task->step, "backup-restore") == 0))
 		why = "has a task";
 	else if (op->kind == OP_VM_MIGRATE && !vm->live_migration && !(op->flags & OP_F_PAUSED))
 		why = "is not to be migrated live";

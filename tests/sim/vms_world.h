@@ -7,6 +7,7 @@
 #include "clusterd/cluster_time.h"
 #include "clusterd/intake.h"
 #include "clusterd/proposer.h"
+#include "clusterd/restorer.h"
 #include "clusterd/storage_drainer.h"
 #include "clusterd/ticker.h"
 #include "clusterd/watchdog/absence.h"
@@ -300,6 +301,7 @@ struct mind {
 	struct ticker ticker;
 	struct mind_load load;
 	struct storage_drainer drainer;
+	struct restorer restorer;
 	struct alert_sender alerts;
 	uint64_t alert_run; /* tells the calls of this process from those of earlier ones */
 	struct nodelist list;

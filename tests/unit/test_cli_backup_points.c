@@ -464,6 +464,36 @@ Test(cli_backup_points, many_vms_are_planned_before_anything_changes)
 
 #define MANY "backups restore web1 --replace --stop --start --yes"
 
+/* There the command sends the tasks itself. */
+static void serve_level_18(void)
+{
+	world_free(served);
+	serve(world_of_level(3, 18));
+	running_vm(served, "web1", 2);
+	set(served, "vm_folder", "/tmp");
+	types("backups target add nas /srv/backup", HV_OK);
+}
+
+static enum server_act answer_and_cancel(const Hv__ControlRequest *request, unsigned n,
+					 Hv__ControlResponse *ret)
+{
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_RESTORE_LIST &&
+	    request->restore_list->op)
+		op_cancel_cmd(served, request->restore_list->op);
+	return answer_with_hosts(request, n, ret);
+}
+
+Test(cli_backup_points, a_repetition_spares_a_vm_that_was_restored_by_hand_after_its_failure)
+{
+	struct run *r = cli_run(&(struct server){.answer = answer_and_cancel}, "hvcluster " MANY);
+
+	must_have(r->out, "vm web1: not restored: the operation was cancelled");
+	must_have(types(MANY " --dry-run", HV_OK)->out, "replace");
+	((struct vm *)vm(served, "web1"))->restored_index = served->index;
+	must_have(types(MANY, HV_REFUSED)->out, "another command has restored it since");
+	must_have(types(MANY " --again --dry-run", HV_OK)->out, "replace");
+}
+
 /* Gives web1 the mark that MANY would have left, if it had begun that long ago. */
 static void restored_by_many(uint64_t hours_ago)
 {
@@ -480,6 +510,7 @@ static void restored_by_many(uint64_t hours_ago)
 
 Test(cli_backup_points, a_restore_of_many_vms_long_ago_does_not_count_as_this_one)
 {
+	serve_level_18();
 	restored_by_many(1);
 	must_have(types(MANY, HV_REFUSED)->out, "restored-before");
 	restored_by_many(3 * 7 * 24);
@@ -496,6 +527,7 @@ Test(cli_backup_points, a_vm_that_is_busy_at_its_turn_is_waited_for)
 {
 	struct run *r;
 
+	serve_level_18();
 	busy_tasks = 1;
 	r = cli_run(&(struct server){.answer = answer_with_hosts}, "hvcluster " MANY);
 	must_lack(r->out, "it is stopping");
@@ -513,6 +545,7 @@ static void add_view(void)
 
 Test(cli_backup_points, a_restore_from_a_view_is_no_repetition_of_one_from_the_present)
 {
+	serve_level_18();
 	add_view();
 	restored_by_many(1);
 	must_have(types(MANY " --target nas", HV_REFUSED)->out, "restored-before");

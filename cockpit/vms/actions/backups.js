@@ -142,19 +142,19 @@ const MANY = [
     { ...SITES_OFF, label: "Other clusters and sites at which the VMs are off", help: "Their names, with commas between them." },
     FORCE,
 ];
-const KEEP_OPEN = "Keep this page open until the end. After an interruption the same choices do only what is missing.";
+const GOES_ON = "The cluster goes on if this page is closed. The same choices again do only what is missing.";
 
 /** @type {Action} */
 export const restoreLost = {
     command: "backups restore", label: "Restore lost VMs", submit: "Restore", dryRun: true, fields: MANY,
-    text: `VMs that the cluster lacks come back with their former names, UUIDs and MAC addresses. ${KEEP_OPEN}`,
+    text: `VMs that the cluster lacks come back with their former names, UUIDs and MAC addresses. ${GOES_ON}`,
 };
 
 /** @type {Action} */
 export const restoreManyInPlace = {
     command: "backups restore", options: { replace: true, yes: true }, label: "Restore VMs in place", submit: "Replace", danger: true,
     dryRun: true,
-    text: `The VMs go back to their points. Their present disks are deleted, and all later changes are lost. ${KEEP_OPEN}`,
+    text: `The VMs go back to their points. Their present disks are deleted, and all later changes are lost. ${GOES_ON}`,
     fields: [
         ...MANY,
         STOP_FIRST,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to add, change, remove and run a backup job. */
 #include "base/text.h"
+#include "resource/controller/backup/restore_list.h"
 #include "resource/state/level.h"
 #include "proto/tags.h"
 #include "resource/controller/admin.h"
@@ -264,6 +265,8 @@ struct answer admin_backup_job_run(struct cluster *c, const char *actor,
 
 	if (!job)
 		return answer_no_backup_job(cmd->name);
+	if (restore_recovery(c))
+		return answer_restore_holds(c, CONFIGURATION_UUID);
 	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "due",
 		    WHY(ADMIN, .subject = actor));
 	backup_summary_begin(c, job);

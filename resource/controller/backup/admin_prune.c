@@ -2,9 +2,12 @@
 /* Begins prunes: by a request for one repository or many, and for points that have expired. */
 #include "proto/configuration_id.h"
 #include "resource/controller/admin_check.h"
+#include "resource/controller/backup/prune_list.h"
+#include "resource/controller/backup/restore_list.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 #define PRUNE HV__BACKUP_WORK__VERB__PRUNE
@@ -21,22 +24,30 @@ static uint32_t count_prunes(const struct backup_run *runs, size_t n, const char
 
 uint32_t backup_target_prunes(const struct cluster *c, const struct backup_target *t)
 {
-	return count_prunes(c->backups.runs, c->backups.n_runs, t->name) +
+	const struct operation *list = prune_list_of(c, t->name);
+
+	return (list ? (uint32_t)list->prune->n_items : 0) +
+	       count_prunes(c->backups.runs, c->backups.n_runs, t->name) +
 	       count_prunes(c->backups.waiting, c->backups.n_waiting, t->name);
 }
 
-/* The caller has checked backup_waiting_has_room(). */
-static struct backup_run *begin(struct cluster *c, const struct backup_target *t, const char *uuid,
-				const char *name, uint64_t expire_before_s)
+void backup_prune_reset(struct cluster *c, const struct backup_target *t)
+{
+	struct backup_room *room = &((struct backup_target *)t)->room;
+
+	if (prune_list_of(c, t->name) || backup_target_prunes(c, t))
+		return;
+	room->pruned_bytes = room->prune_failures = 0;
+	free(steal_ptr(room->prune_problem));
+}
+
+struct backup_run *backup_prune_begin(struct cluster *c, const struct backup_target *t,
+				      const char *uuid, const char *name, uint64_t expire_before_s)
 {
 	struct backup_run *run =
 	    (struct backup_run *)cluster_backup_waiting(c, uuid, t->name, PRUNE);
-	struct backup_room *room = &((struct backup_target *)t)->room;
 
-	if (!run && !backup_target_prunes(c, t)) {
-		room->pruned_bytes = room->prune_failures = 0;
-		free(steal_ptr(room->prune_problem));
-	}
+	backup_prune_reset(c, t);
 	if (!run)
 		run = backup_waiting_begin(c, uuid, name, t->name, PRUNE);
 	if (expire_before_s > run->expire_before_s)
@@ -55,8 +66,8 @@ void backup_prune_expired(struct cluster *c)
 			continue;
 		r->retry_us = c->now_us + (room ? BACKUP_DAY_US : CROWDED_RETRY_US);
 		if (room)
-			begin(c, cluster_backup_target(c, r->target), r->uuid, r->name,
-			      BACKUP_EXPIRE_ALL_S);
+			backup_prune_begin(c, cluster_backup_target(c, r->target), r->uuid, r->name,
+					   BACKUP_EXPIRE_ALL_S);
 	}
 }
 
@@ -66,15 +77,11 @@ static bool is_valid(const Hv__BackupPruned *p)
 	       strcmp(p->uuid, CONFIGURATION_UUID) != 0 && p->expire_before_s < BACKUP_EXPIRE_ALL_S;
 }
 
-static struct answer prune_each(struct cluster *c, const char *actor, const struct backup_target *t,
+static struct answer begin_runs(struct cluster *c, const struct backup_target *t,
 				Hv__BackupPruned *const *each, size_t count)
 {
-	_cleanup_free_ char *what = hv_xasprintf("pruning %zu", count);
 	hv_op_id op = 0;
 
-	for (size_t i = 0; i < count; i++)
-		if (!is_valid(each[i]))
-			return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
 	if (!backup_waiting_has_room(c, count))
 		return answer_no(HV_LIMIT, "hvcluster backups status",
 				 "too many prunes and verifications wait already");
@@ -85,13 +92,27 @@ static struct answer prune_each(struct cluster *c, const char *actor, const stru
 			return answer_no(HV_LIMIT, "hvcluster op list",
 					 "too many operations run, so only %zu prunes have begun",
 					 i);
-		op = begin(c, t, each[i]->uuid, vm ? vm->name : each[i]->name,
-			   each[i]->expire_before_s)
+		op = backup_prune_begin(c, t, each[i]->uuid, vm ? vm->name : each[i]->name,
+					each[i]->expire_before_s)
 			 ->op;
 	}
-	journal_why(c, SEV_NOTICE, "backup target", t->name, "repositories", what,
-		    WHY(ADMIN, .subject = actor));
 	return answer_ok(op);
+}
+
+static struct answer prune_each(struct cluster *c, const char *actor, const struct backup_target *t,
+				Hv__BackupPruned *const *each, size_t count, bool as_list)
+{
+	_cleanup_free_ char *what = hv_xasprintf("pruning %zu", count);
+	struct answer a;
+
+	for (size_t i = 0; i < count; i++)
+		if (!is_valid(each[i]))
+			return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
+	a = (as_list ? prune_list_add : begin_runs)(c, t, each, count);
+	if (a.rc == HV_OK)
+		journal_why(c, SEV_NOTICE, "backup target", t->name, "repositories", what,
+			    WHY(ADMIN, .subject = actor));
+	return a;
 }
 
 struct answer admin_backup_prune(struct cluster *c, const char *actor, const Hv__BackupUpkeep *cmd)
@@ -106,9 +127,13 @@ struct answer admin_backup_prune(struct cluster *c, const char *actor, const Hv_
 	a = backup_check_writable(t);
 	if (a.rc != HV_OK)
 		return a;
+	if (restore_recovery(c))
+		return answer_restore_holds(c, CONFIGURATION_UUID);
 	if (cmd->n_each) {
-		a = prune_each(c, actor, t, cmd->each, cmd->n_each);
-		return a.rc == HV_OK ? answer_ok(0) : a;
+		bool as_list = gate_open(c, GATE_RESTORE_LIST);
+
+		a = prune_each(c, actor, t, cmd->each, cmd->n_each, as_list);
+		return a.rc == HV_OK && !as_list ? answer_ok(0) : a;
 	}
 	if (!vm && !*cmd->uuid)
 		return answer_no_vm(cmd->name);
@@ -117,5 +142,5 @@ struct answer admin_backup_prune(struct cluster *c, const char *actor, const Hv_
 	one.expire_before_s = cmd->expire_before_s;
 	if (backup_filler(c, t->name, one.uuid))
 		return answer_held(backup_filler(c, t->name, one.uuid));
-	return prune_each(c, actor, t, &list, 1);
+	return prune_each(c, actor, t, &list, 1, false);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to begin and to cancel a run. */
 #include "resource/controller/admin_check.h"
+#include "resource/controller/backup/restore_list.h"
 #include "resource/state/level.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/boot_test.h"
@@ -146,6 +147,8 @@ static struct answer begin_upkeep(struct cluster *c, const char *actor, const Hv
 		return answer_no_backup_target(c, cmd->target);
 	if (cmd->verb == HV__BACKUP_WORK__VERB__FORGET && backup_filler(c, t->name, uuid))
 		return answer_held(backup_filler(c, t->name, uuid));
+	if (cmd->verb == HV__BACKUP_WORK__VERB__FORGET && restore_hold(c, uuid))
+		return answer_restore_holds(c, uuid);
 	if (cluster_backup_waiting(c, uuid, t->name, cmd->verb))
 		return answer_in_use(cluster_backup_waiting(c, uuid, t->name, cmd->verb));
 	a = copies ? backup_copy_check(c, t, cmd->copy_to) : backup_check_writable(t);

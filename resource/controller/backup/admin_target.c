@@ -5,6 +5,7 @@
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
+#include "resource/placement/restore_hold.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
@@ -237,6 +238,10 @@ struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
 	/* A change of its location is allowed: that may be the only way on for a fill. */
 	if (backup_filler(c, t->name, NULL))
 		return answer_held(backup_filler(c, t->name, NULL));
+	if (restore_user_of_target(c, t->name))
+		return answer_no(HV_BUSY, "hvcluster op list",
+				 "VM '%s' is yet to be restored from target '%s'",
+				 restore_user_of_target(c, t->name), t->name);
 	a = backup_check_idle(c, t);
 	if (a.rc != HV_OK)
 		return a;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/backup/copy.h"
 
+#include "resource/placement/restore_hold.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
@@ -197,7 +198,7 @@ static void admit(struct cluster *c, struct vm *vm, uint64_t *open)
 	hv_node_id node = 0;
 
 	if (!(vm->backup.copy_due & *open) || vm->gone || backup_comes_first(c, vm) ||
-	    cluster_backup_run(c, vm->uuid))
+	    cluster_backup_run(c, vm->uuid) || restore_hold(c, vm->uuid))
 		return;
 	while (!(vm->backup.copy_due & *open & backup_job_bit(job)))
 		job++;

@@ -3,8 +3,11 @@
 #include "base/deadline.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/prune_list.h"
+#include "resource/controller/backup/restore_list.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
+#include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
 static bool reads(const struct backup_run *run)
@@ -28,6 +31,22 @@ static void watch_step(struct cluster *c, struct backup_run *run)
 	op_cancel(c, step);
 }
 
+/* A draft of the bad disks must not become the newest point later, so the job begins anew. */
+static void requeue(struct cluster *c, struct backup_run *run)
+{
+	const struct backup_job *job = backup_job_of(c, run);
+	struct vm *vm = vm_get(c, run->uuid);
+
+	if (job && vm && backup_job_covers(job, vm)) {
+		if (run->source)
+			vm_set_copy_due(c, vm, vm->backup.copy_due | backup_job_bit(job));
+		else
+			vm_set_backup_due(c, vm, vm->backup.due | backup_job_bit(job));
+	}
+	journal_run(c, SEV_INFO, run, "backup", "queued", restore_hold_of_run(c, run));
+	op_cancel(c, op_get(c, run->op));
+}
+
 /* May end the run. */
 static void watch(struct cluster *c, struct backup_run *run)
 {
@@ -35,6 +54,8 @@ static void watch(struct cluster *c, struct backup_run *run)
 
 	if (vm && strcmp(vm->name, run->name) != 0)
 		text_set(&run->name, vm->name);
+	if (*run->job && restore_hold_of_run(c, run) && !op_get(c, run->op)->cancel)
+		requeue(c, run);
 	if (run->step_op)
 		watch_step(c, run);
 	else if (op_get(c, run->op)->cancel)
@@ -178,7 +199,7 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 {
 	struct backups *b = &c->backups;
 	size_t runs = b->n_runs;
-	bool fired, all;
+	bool released = restores_settle(c), fired, all;
 
 	if (!b->n_targets || b->still)
 		return;
@@ -192,12 +213,13 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 		return;
 	fired = backup_jobs_settle(c);
 	backup_prune_expired(c);
+	prunes_feed(c);
 	backup_waiting_make_way(c);
 	backup_copies_give_way(c);
 	send_waiting(c, false); /* first: a draft is no backup before its COMMIT */
 	send_waiting(c, true);
 	give_up(c);
-	all = fired || b->n_runs < runs || !is_about_vms(c, ev);
+	all = fired || released || b->n_runs < runs || !is_about_vms(c, ev);
 	if (b->queue.count)
 		(all ? admit_queue : admit_touched)(c);
 	backup_copies_admit(c, all);
@@ -209,7 +231,7 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 uint64_t backups_deadline_us(const struct cluster *c)
 {
 	const struct backups *b = &c->backups;
-	uint64_t first = 0;
+	uint64_t first = restores_deadline_us(c);
 
 	if (b->still)
 		return 0;

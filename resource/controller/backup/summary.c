@@ -8,6 +8,7 @@
  */
 #include "base/text.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/placement/restore_hold.h"
 #include "resource/state/journal.h"
 
 #define VERB(name) HV__BACKUP_WORK__VERB__##name
@@ -34,7 +35,8 @@ static bool is_at_work(const struct cluster *c, const struct backup_job *job, co
 {
 	uint64_t bit = backup_job_bit(job);
 
-	return (vm->backup.copy_due & bit) || holds_summary(job, cluster_backup_run(c, vm->uuid)) ||
+	return ((vm->backup.copy_due & bit) && !restore_hold(c, vm->uuid)) ||
+	       holds_summary(job, cluster_backup_run(c, vm->uuid)) ||
 	       ((vm->backup.due & bit) && backup_has_reader(c, vm));
 }
 

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/backup/waiting.h"
 
+#include "resource/controller/backup/prune_list.h"
 #include "resource/controller/backup/room.h"
+#include "resource/placement/restore_hold.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
@@ -97,6 +99,7 @@ void backup_waiting_watch(struct cluster *c)
 
 void backup_waiting_drop(struct cluster *c, const char *target)
 {
+	prune_list_drop(c, target, "the target was removed or moved");
 	for (size_t i = c->backups.n_waiting; i-- > 0;)
 		if (backup_run_uses(&c->backups.waiting[i], target))
 			backup_run_end(c, &c->backups.waiting[i], HV_CANCELLED,
@@ -133,7 +136,7 @@ static bool try_to_send(struct cluster *c, struct backup_run *run, enum rank ran
 	if ((*closed & bit) || run->verb == VERB(READ) || rank_of(run, t) != rank ||
 	    run->retry_us > c->now_us)
 		return false;
-	if (!repository_is_free(c, run, rank) ||
+	if (!repository_is_free(c, run, rank) || restore_hold_of_run(c, run) ||
 	    (backup_removes_points(run) && backup_restorer(c, run->target, run->uuid)))
 		return false;
 	if (backup_host(c, run, &node)) {

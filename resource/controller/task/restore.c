@@ -25,6 +25,8 @@ void restore_note_run(const struct cluster *c, struct vm *vm, const Hv__VmFiles 
 		return;
 	free(vm->restore_run);
 	vm->restore_run = hv_name_valid(files->restore_run) ? hv_xstrdup(files->restore_run) : NULL;
+	if (files->backup && gate_open(c, GATE_RESTORE_LIST))
+		vm->restored_index = c->index;
 }
 
 void restore_note_result(struct cluster *c, const struct vm *vm, const Hv__VmFiles *files,
@@ -34,12 +36,38 @@ void restore_note_result(struct cluster *c, const struct vm *vm, const Hv__VmFil
 		backup_damage_found(c, files->backup, vm->name);
 }
 
-char *restore_run_of(const struct vm *vm)
+bool restore_is_task_of(const struct vm *vm)
 {
 	const struct task_kind *kind = vm->task ? task_kind_find(vm->task->kind) : NULL;
+
+	return kind == &task_restore || kind == &task_replace;
+}
+
+void restore_name_writer(struct cluster *c, struct vm *vm, hv_node_id host)
+{
+	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
+
+	if (restore_makes_local_files(c, files))
+		vm->task->writer = host;
+}
+
+/* With --force the new folder may be the host's own. */
+bool restore_is_movable(const struct cluster *c, const struct vm *vm)
+{
 	_cleanup_task_data_ Hv__VmFiles *files = NULL;
 
-	if (kind != &task_restore && kind != &task_replace)
+	if (!gate_open(c, GATE_RESTORE_MOVES) || !restore_is_task_of(vm) ||
+	    !task_at(vm, "backup-restore"))
+		return false;
+	files = task_data(vm, &hv__vm_files__descriptor);
+	return !files->force && !files->instant && !restore_makes_local_files(c, files);
+}
+
+char *restore_run_of(const struct vm *vm)
+{
+	_cleanup_task_data_ Hv__VmFiles *files = NULL;
+
+	if (!restore_is_task_of(vm))
 		return hv_xstrdup(vm->restore_run ? vm->restore_run : "");
 	files = task_data(vm, &hv__vm_files__descriptor);
 	return hv_xstrdup(hv_name_valid(files->restore_run) ? files->restore_run : "");

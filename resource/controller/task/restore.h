@@ -13,6 +13,19 @@ void restore_note_run(const struct cluster *c, struct vm *vm, const Hv__VmFiles 
 /* Call with the result of each step. */
 void restore_note_result(struct cluster *c, const struct vm *vm, const Hv__VmFiles *files,
 			 enum hv_rc rc);
+/* Has the VM one of the two tasks? */
+bool restore_is_task_of(const struct vm *vm);
+/* For a task that has just begun: if it makes local files, only this host may. */
+void restore_name_writer(struct cluster *c, struct vm *vm, hv_node_id host);
+/* Is the task at its long step, and could another host go on from the checkpoint? */
+bool restore_is_movable(const struct cluster *c, const struct vm *vm);
+/* As vm_held(), for a live migration. */
+static inline bool vm_migration_held(const struct vm *vm)
+{
+	return vm_held(vm) && !(vm->task && (vm->task->flags & TASK_LETS_MOVE));
+}
+/* In task_settle.c: would a drain of the host take the VM's restore to another one? */
+bool restore_can_leave(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* VmInfo.restore_run, on the heap. */
 char *restore_run_of(const struct vm *vm);
 

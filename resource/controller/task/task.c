@@ -3,6 +3,7 @@
 
 #include "resource/controller/quota.h"
 #include "resource/controller/task/fill.h"
+#include "resource/controller/task/restore.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -232,8 +233,10 @@ void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResul
 	take_observation(c, vm, res);
 	if (vm_fills(vm))
 		vm_hold_changed(c, vm);
-	/* A fill's step has given way. */
-	if ((t->flags & STEP_AFTER_FILL) || (vm_fills(vm) && op->cancel && res->rc != HV_OK)) {
+	/* The step of a fill or a restore has given way. */
+	if ((t->flags & STEP_AFTER_FILL) ||
+	    (op->cancel && res->rc != HV_OK &&
+	     (vm_fills(vm) || (restore_is_movable(c, vm) && !op_get(c, t->op)->cancel)))) {
 		task_enter(c, vm, t->step);
 		return;
 	}

@@ -12,6 +12,7 @@
  *  - After a crash the kind chooses the next step. The VM starts again before the first step that
  *    has STEP_YIELDS, else after the task.
  *  - The task "fill" lasts for hours, and so lets its VM start and stop (fill.h).
+ *  - So may a restore. A drain cancels its step, migrates the VM if that runs, and sends the step again.
  *  - Reports of the running domain's devices are ignored during a task, because a step may commit a
  *    definition ahead of the domain. At the task's end both must have the same disks and interfaces.
  */

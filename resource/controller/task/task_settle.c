@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides when and where the present step of each task is carried out. */
 #include "resource/controller/arm.h"
+#include "resource/controller/drain.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/carry_stopped.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
+#include "resource/controller/task/restore.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
+#include "resource/placement/placement.h"
+#include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -32,6 +36,7 @@ static void send_step(struct cluster *c, struct vm *vm, hv_node_id node)
 	if (!op)
 		return;
 	t->step_op = op->id;
+	t->flags &= ~(uint32_t)TASK_LETS_MOVE;
 	t->node = node;
 	t->visited = read_only ? node : 0;
 	t->live = vm->node;
@@ -162,9 +167,9 @@ static void send_to_next_host(struct cluster *c, struct vm *vm)
 		send_step(c, vm, best_host(c, vm)->id);
 }
 
-static void send_to_named_host(struct cluster *c, struct vm *vm)
+static void send_to_named_host(struct cluster *c, struct vm *vm, hv_node_id host)
 {
-	const struct node *n = node_get(c, vm->task->named);
+	const struct node *n = node_get(c, host);
 
 	if (!n || n->state == NODE_OFFLINE || n->state == NODE_LOST || n->in_transit ||
 	    n->said_goodbye)
@@ -173,6 +178,79 @@ static void send_to_named_host(struct cluster *c, struct vm *vm)
 		send_or_refuse(c, vm, n);
 	else if (n->state == NODE_ONLINE && task_kind_find(vm->task->kind) == &task_replace)
 		task_step_ended(c, vm, HV_HYPERVISOR_DOWN, NO_LIBVIRT, NULL);
+}
+
+/* The cleanup after a failure does not wait for that host. */
+static bool needs_writer(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+
+	return t->writer && !vm->node && (!t->rc || node_reachable(cluster_node(c, t->writer)));
+}
+
+/* ---- a restore leaves a host that is drained */
+
+static const struct node *next_restorer(const struct cluster *c, const struct vm *vm,
+					const struct node *from)
+{
+	const struct node *best = NULL;
+
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (n != from && node_reachable(n) && node_takes_vms(n) && !n->said_goodbye &&
+		    !lacks_task_storage(c, vm, n) && !storage_lacking(c, vm, n, NULL) &&
+		    !misses_local_files(c, vm, n) && (!best || is_better(c, vm, n, best)))
+			best = n;
+	}
+	return best;
+}
+
+/* The steps of a running VM are its host's, so the VM has to migrate between two of them. */
+static enum fit migration_fit(const struct cluster *c, const struct vm *vm)
+{
+	hv_node_id target = 0;
+	enum fit fit;
+
+	if (vm->state != VM_RUNNING || vm->intent != INTENT_STARTED || !vm->live_migration ||
+	    vm->retry_us || vm->migrate_attempts >= c->tuning.drain_tries || local_place(c, vm))
+		return FIT_UNFIT;
+	if (vm->op || vm->stale_ops || rules_awaited(vm) || rules_leader_comes(vm) ||
+	    cluster_node(c, vm->node)->migrations_running >= c->tuning.migrate_parallel)
+		return FIT_BUSY;
+	fit = placement_pick(c, vm, true, &target);
+	return fit == FIT_OK && lacks_task_storage(c, vm, cluster_node(c, target)) ? FIT_STORAGE
+										   : fit;
+}
+
+bool restore_can_leave(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	if (!restore_is_movable(c, vm) || !is_armed(c) || !node_reachable(n))
+		return false;
+	if (!vm->node)
+		return next_restorer(c, vm, n);
+	return vm->node == n->id &&
+	       (migration_fit(c, vm) == FIT_OK || migration_fit(c, vm) == FIT_BUSY);
+}
+
+static bool restore_leaves_now(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	if (node_takes_vms(n) || !restore_can_leave(c, vm, n))
+		return false;
+	return !vm->node || (n->admin == NODE_DRAINING && migration_fit(c, vm) == FIT_OK);
+}
+
+static void move_restore(struct cluster *c, struct vm *vm, struct node *n)
+{
+	if (!vm->node) {
+		send_or_refuse(c, vm, next_restorer(c, vm, n));
+		return;
+	}
+	vm->task->flags |= TASK_LETS_MOVE;
+	vm->task->live = false;
+	vm->task->recovering = true; /* if the VM dies on the way, it starts before the next step */
+	vm_touch(c, vm);
+	drain_one(c, n, vm, n->drain_op, WHY(DRAIN, .subject = n->name));
 }
 
 /* ---- steps */
@@ -210,7 +288,11 @@ static void settle_job(struct cluster *c, struct vm *vm)
 	if (vm->task->flags & STEP_ON_EVERY_HOST)
 		send_to_next_host(c, vm);
 	else if ((vm->task->flags & STEP_ON_NAMED_HOST) && !vm->node)
-		send_to_named_host(c, vm);
+		send_to_named_host(c, vm, vm->task->named);
+	else if (needs_writer(c, vm))
+		send_to_named_host(c, vm, vm->task->writer);
+	else if (n && restore_leaves_now(c, vm, n))
+		move_restore(c, vm, node_get(c, n->id));
 	else if (node_reachable(n))
 		send_or_refuse(c, vm, n);
 }
@@ -294,7 +376,8 @@ static void settle_sent(struct cluster *c, struct vm *vm, struct operation *op)
 	}
 	if (op->deadline_us && op->deadline_us <= c->now_us)
 		op_again(c, op);
-	if (is_cancelled(c, vm->task) || fill_is_in_the_way(c, vm, node_get(c, op->node)))
+	if (is_cancelled(c, vm->task) || fill_is_in_the_way(c, vm, node_get(c, op->node)) ||
+	    restore_leaves_now(c, vm, node_get(c, op->node)))
 		op_cancel(c, op);
 }
 
@@ -307,6 +390,8 @@ static void settle(struct cluster *c, struct vm *vm)
 		t->retry_us = 0;
 		vm_touch(c, vm);
 	}
+	if ((t->flags & TASK_LETS_MOVE) && vm->target)
+		return;
 	if (t->step_op)
 		settle_sent(c, vm, op_get(c, t->step_op));
 	else if (t->flags & STEP_TAKE_OVER)
