@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* replica test: a clone of the copy that reaches no network. */
+#include "base/text.h"
 #include "cli/backups/lookup.h"
 #include "cli/replica/replicas.h"
 #include "cli/vm/new_vm.h"
@@ -46,6 +47,11 @@ static enum hv_rc check_testable(struct cli *cli, const Hv__ReplicaInfo *r)
 	return HV_OK;
 }
 
+static char *test_name(const char *copy)
+{
+	return hv_xasprintf("%.*s" SUFFIX, (int)(HV_NAME_MAX - strlen(SUFFIX)), copy);
+}
+
 static enum hv_rc begin_test(struct cli *cli, const Hv__ReplicaInfo *r)
 {
 	const struct new_vm vm = {"clone", "cloned", cli->args[0], true, .tests_replica = true};
@@ -53,7 +59,7 @@ static enum hv_rc begin_test(struct cli *cli, const Hv__ReplicaInfo *r)
 	_cleanup_free_ char *folder = NULL;
 	enum hv_rc rc = check_testable(cli, r);
 
-	spec->name = hv_xasprintf("%.*s" SUFFIX, (int)(HV_NAME_MAX - strlen(SUFFIX)), r->name);
+	spec->name = test_name(r->name);
 	spec->isolated = true;
 	if (rc == HV_OK && !cli->options.folder) {
 		rc = folder_beside_copy(cli, &folder);
@@ -130,9 +136,40 @@ static bool is_made_by_old_test(const Hv__DiskInfo *d, const char *uuid, const c
 	return false;
 }
 
-/* The end of a test asks nobody, so it may delete only what the test has made. `copy`: for an old test. */
-static enum hv_rc check_disks(struct cli *cli, const char *name, const Hv__ControlResponse *copy)
+/* The copy may have been renamed too, but the test's disks have the name that the test gave. */
+static bool is_renamed(const char *name, const char *copy, const Hv__DiskListResponse *disks)
 {
+	_cleanup_free_ char *given = test_name(copy),
+			    *in_path = hv_xasprintf("*/%s-????????[-.]*", name);
+
+	for (size_t i = 0; text_ends(name, SUFFIX) && i < disks->n_disks; i++)
+		if (fnmatch(in_path, disks->disks[i]->source, 0) == 0)
+			return false;
+	return strcmp(name, given) != 0;
+}
+
+/* These show that somebody means to keep the VM. */
+static enum hv_rc check_not_kept(struct cli *cli, const Hv__VmInfo *vm, bool renamed)
+{
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "hvcluster vm remove %s --stop --delete-disks, which ends the test too", vm->name);
+	const char *sign = renamed	   ? "was renamed"
+			   : vm->snapshots ? "has snapshots"
+			   : *vm->replica  ? "has a replica"
+					   : NULL;
+
+	if (!sign)
+		return HV_OK;
+	return cli_fail(cli, HV_REFUSED, hint,
+			"the test's VM %s %s, so it may still be needed; nothing was changed",
+			vm->name, sign);
+}
+
+/* The end of a test asks nobody, so it may delete only what the test has made. `copy`: for an old test. */
+static enum hv_rc check_disks(struct cli *cli, const Hv__ReplicaInfo *tested,
+			      const Hv__ControlResponse *copy)
+{
+	const char *name = tested->test_vm;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	_cleanup_lookup_ struct lookup l = {0};
 	enum hv_rc rc = lookup_vms(cli, &l);
@@ -140,6 +177,8 @@ static enum hv_rc check_disks(struct cli *cli, const char *name, const Hv__Contr
 
 	if (rc == HV_OK)
 		rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &r);
+	if (rc == HV_OK && vm)
+		rc = check_not_kept(cli, vm, is_renamed(name, tested->name, r->disk_list));
 	for (size_t i = 0; rc == HV_OK && i < r->disk_list->n_disks; i++) {
 		const Hv__DiskInfo *d = r->disk_list->disks[i];
 		_cleanup_free_ char *hint = NULL;
@@ -175,11 +214,11 @@ static enum hv_rc end_test(struct cli *cli, const Hv__ReplicaInfo *r)
 		return rc;
 	cli->args[0] = r->test_vm;
 	cli->options.delete_disks = cli->options.stop_first = true;
-	rc = check_disks(cli, r->test_vm, copy);
+	rc = check_disks(cli, r, copy);
 	if (rc == HV_OK)
 		rc = switch_off(cli, r->test_vm);
 	if (rc == HV_OK) /* the stop may have waited for a task that attached a disk */
-		rc = check_disks(cli, r->test_vm, copy);
+		rc = check_disks(cli, r, copy);
 	if (rc == HV_OK)
 		rc = cli_delete_vm(cli);
 	cli->args[0] = typed;

@@ -408,8 +408,8 @@ Test(cli_replica, the_end_of_a_test_deletes_only_what_the_test_has_made)
 	    "vms/web1-test-0badcafe-vda",
 	};
 
-	message_set(&add_replica("web1", "copy", 5000)->test_vm, "renamed");
-	message_set(&add_vm("renamed")->uuid, TEST_UUID);
+	message_set(&add_replica("web1", "copy", 5000)->test_vm, "web1-test");
+	message_set(&add_vm("web1-test")->uuid, TEST_UUID);
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
 		disk_source = others[i];
 		refuses("replica test web1 --end", HV_REFUSED, others[i]);
@@ -417,6 +417,22 @@ Test(cli_replica, the_end_of_a_test_deletes_only_what_the_test_has_made)
 	disk_source = "vms/web1-test-1234abcd-vda";
 	says("replica test web1 --end", HV_OK);
 	cr_assert_str_eq(sent[1]->vm_task->kind, "delete");
+}
+
+Test(cli_replica, the_end_of_a_test_spares_a_vm_that_somebody_keeps)
+{
+	Hv__ReplicaInfo *r = add_replica("web1", "copy", 5000);
+	Hv__VmInfo *vm = add_vm("my-test");
+
+	message_set(&r->test_vm, vm->name);
+	message_set(&vm->uuid, TEST_UUID);
+	disk_source = "vms/web1-test-1234abcd-vda";
+	refuses("replica test web1 --end", HV_REFUSED, "was renamed");
+	disk_source = "vms/my-test-1234abcd-vda"; /* it is the copy that was renamed */
+	vm->snapshots = 1;
+	refuses("replica test web1 --end", HV_REFUSED, "has snapshots");
+	vm->snapshots = 0;
+	says("replica test web1 --end", HV_OK);
 }
 
 Test(cli_replica, a_test_of_the_former_release_ends_if_the_disks_are_its_own)
