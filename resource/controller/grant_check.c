@@ -5,6 +5,7 @@
 #include "proto/sieve.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/tagging.h"
+#include "resource/controller/task/fill.h"
 #include "resource/controller/vm_attribute.h"
 
 #include <stdarg.h>
@@ -124,7 +125,7 @@ static struct answer check_task(const struct rights *r, const Hv__VmTask *task)
 
 	if (a.rc == HV_OK && (!tags_have(TASKS, task->kind) || (*task->other && !task->create)))
 		return answer_not_granted("the task '%.40s'", task->kind);
-	return a;
+	return a.rc == HV_OK && !task->create ? fill_check_owner(r->c, task) : a;
 }
 
 /* Not what the cluster does with his VM, such as a migration or a job's backup. */

@@ -447,6 +447,21 @@ Test(brain_fill, the_vm_can_be_deleted_or_abandoned)
 	cr_assert_null(web1());
 }
 
+Test(brain_fill, an_owner_cannot_leave_the_former_disks_behind)
+{
+	static char *const kinds[] = {"delete", "replace"};
+
+	with_fill();
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+		struct answer a =
+		    fill_check_owner(w->c, &(Hv__VmTask){.name = "web1", .kind = kinds[i]});
+
+		cr_expect_eq(a.rc, HV_REFUSED);
+		free(a.text);
+		free(a.hint);
+	}
+}
+
 Test(brain_fill, only_a_restore_begins_it)
 {
 	with_target();

@@ -127,6 +127,20 @@ const char *fill_begin(struct cluster *c, struct vm *vm, const Hv__VmFiles *file
 
 /* ---- superseding */
 
+struct answer fill_check_owner(const struct cluster *c, const Hv__VmTask *task)
+{
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	bool supersedes = strcmp(task->kind, "delete") == 0 || strcmp(task->kind, "replace") == 0;
+	_cleanup_message_ Hv__Fill *fill = vm && vm_fills(vm) ? backup_fill_of(vm) : NULL;
+
+	if (!fill || !fill->former || !fill->former->n_old_files || !supersedes ||
+	    !gate_open(c, GATE_WHOLE_REMOVAL))
+		return answer_ok(0);
+	return answer_no(
+	    HV_REFUSED, "wait for the end of the restore, or ask an administrator",
+	    "VM '%s' is being restored in place, and its former disks would stay behind", vm->name);
+}
+
 void fill_supersede(struct cluster *c, struct vm *vm, struct vm_task *former)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
@@ -161,6 +175,9 @@ void fill_give_up(struct cluster *c, struct vm *vm)
 	for (size_t i = 0; fill && fill->former && i < fill->former->n_old_files; i++)
 		journal(c, SEV_NOTICE, "vm", vm->name, "replaced file", "kept",
 			fill->former->old_files[i]);
+	if (vm->removing && fill && fill->former && fill->former->n_old_files)
+		task_note(vm, "its files from before the restore are kept, such as %.200s",
+			  fill->former->old_files[0]);
 	vm->task->flags &= ~(uint32_t)TASK_SUPERSEDES_FILL;
 }
 

@@ -25,6 +25,8 @@ struct answer fill_admit(const struct vm *vm, const Hv__VmFiles *files);
 bool fill_awaits_prune(const struct cluster *c, const struct vm *vm);
 /* The VM has the overlays of `files`. Turns its task into the fill, and returns the step. */
 const char *fill_begin(struct cluster *c, struct vm *vm, const Hv__VmFiles *files);
+/* Refuses an owner's task that would give the fill up, and so leave files that no quota counts. */
+struct answer fill_check_owner(const struct cluster *c, const Hv__VmTask *task);
 /* The VM's new task takes the place of the fill `former`, which is freed. */
 void fill_supersede(struct cluster *c, struct vm *vm, struct vm_task *former);
 /* The VM has lost the overlays of the fill that its task has superseded, if there is one. */
