@@ -67,6 +67,7 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION, OPT_ADD_FORCE, LABELS),
 	SENDS_COMMAND(VM_ADD), cmd_vm_add, ANSWER(json_accepted))
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
+	"--delete-disks also deletes the VM's snapshots and its copy on a host. Another site keeps its copy.\n"
 	"--delete-disks and --abandon ask for the VM's name, so a script needs --yes.",
 	1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm,
 	.many = {"removed", "! template copy superseded ", -1, .asks = true}, ANSWER(json_accepted), .by_grant = true)

@@ -3,6 +3,7 @@
  * The data that each DESTROYS command loses (cli/confirm.h). A disk or snapshot that does not exist
  * is no loss: the command then refuses by itself.
  */
+#include "base/plural.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
 
@@ -13,6 +14,23 @@ static enum hv_rc ask_about_vm(struct cli *cli, int body, Hv__ControlResponse **
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
 
 	return rc == HV_OK ? cli_ask_typed(cli, body, ret) : rc;
+}
+
+static void add_snapshots_and_copy(struct cli *cli, struct loss *loss)
+{
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__VmShowResponse *show;
+
+	query.name = (char *)cli->args[0];
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base, &r) != HV_OK)
+		return;
+	show = r->vm_show;
+	if (show->vm && show->vm->snapshots)
+		loss_add(loss, "  its %u snapshot%s", show->vm->snapshots,
+			 plural(show->vm->snapshots));
+	if (show->replica && !*show->replica->site)
+		loss_add(loss, "  its copy and old disks on other hosts");
 }
 
 enum hv_rc loss_of_vm(struct cli *cli, struct loss *loss)
@@ -43,6 +61,7 @@ enum hv_rc loss_of_vm(struct cli *cli, struct loss *loss)
 		if (d->own_file)
 			loss_add(loss, "  %s: %s", d->target, d->source);
 	}
+	add_snapshots_and_copy(cli, loss);
 	loss_add(loss, "  its firmware settings, TPM state and saved memory, if it has any");
 	return HV_OK;
 }

@@ -125,6 +125,15 @@ static void add_kept(const struct asking *a, const struct kept *k)
 
 static void of_delete(const struct asking *a)
 {
+	_cleanup_message_ Hv__VmFiles *files = data_of(a->vm, &hv__vm_files__descriptor);
+
+	for (size_t i = 0; files && i < files->n_snapshot_files; i++) {
+		const struct kept k =
+		    snapshot_kept(&(struct snapshot_file){.path = files->snapshot_files[i]});
+
+		add_file(a->q, k.path);
+		add_own(a->q, a->vm, &k);
+	}
 	for (size_t i = 0; i < a->kept->count; i++) {
 		const struct kept *k = &a->kept->at[i];
 

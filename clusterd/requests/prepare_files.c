@@ -3,11 +3,13 @@
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
+#include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "proto/vmfiles.pb-c.h"
+#include "resource/state/level.h"
 
 #include <string.h>
 
@@ -40,6 +42,11 @@ enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct comm
 	repack(task, &rename.base);
 	plan->text = clash_nvram(c, vm, rename.xml);
 	free(rename.xml);
+	if (vm->tests_replica)
+		plan->warning =
+		    hv_xstrdup("it stays a test failover, which has no network, and which jobs do "
+			       "not back up. 'replica test --end' no longer deletes it; 'hvcluster "
+			       "vm clone' makes an ordinary VM of it");
 	if (plan->text)
 		plan->hint = "another name: libvirt names the VM's NVRAM file after it";
 	return plan->text ? HV_REFUSED : HV_OK;
@@ -70,6 +77,46 @@ static void add_other_folders(const struct cluster *c, Hv__VmFiles *files)
 	}
 }
 
+/* A detached disk outlives the VM, and so does one that it has as read-only or shared by now. */
+static bool outlives_vm(const struct snapshot_file *f, const struct kept_list *kept)
+{
+	const struct kept *k = kept_find(kept, f->path);
+
+	return k && k->kind != KEPT_BASE ? !kept_dies_with_vm(k) : f->top;
+}
+
+static void add_snapshot_files(const struct vm *vm, Hv__VmFiles *files)
+{
+	const struct snapshot_tree *t = &vm->snapshots;
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	_cleanup_kept_ struct kept_list kept = {0};
+	bool stays[SNAPSHOT_FILES_MAX] = {0};
+	size_t len;
+
+	if (t->n_files && vm_xml(vm, &xml, &len, &why))
+		kept_read(xml, len, &kept);
+	for (size_t i = t->n_files; i-- > 0;) {
+		const struct snapshot_file *f = &t->files[i];
+
+		stays[i] |= f->format && outlives_vm(f, &kept);
+		if (stays[i] && f->backing)
+			stays[snapshot_file_get(t, f->backing) - t->files] = true;
+	}
+	for (size_t i = 0; i < t->n_files; i++)
+		if (!stays[i])
+			MESSAGE_APPEND(files, snapshot_files, hv_xstrdup(t->files[i].path));
+}
+
+static void warn_of_site(const struct vm *vm, struct command_plan *plan)
+{
+	_cleanup_free_ char *former = steal_ptr(plan->warning);
+
+	plan->warning =
+	    hv_xasprintf("%s%sthe replication ends, and site %s keeps its copy until 'hvcluster vm "
+			 "remove %s --delete-disks' there",
+			 former ? former : "", former ? "; " : "", vm->replica->site, vm->name);
+}
+
 enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
 	_cleanup_message_ Hv__VmFiles *files =
@@ -88,6 +135,10 @@ enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (vm->saved.leftover)
 		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.leftover));
 	plan->warning = rbd_list_own(c, vm, files);
+	if (gate_open(c, GATE_WHOLE_REMOVAL))
+		add_snapshot_files(vm, files);
+	if (vm_replica(vm) && role_may_run(vm->replica->role))
+		warn_of_site(vm, plan);
 	files->local_files = true; /* a TPM that was taken out is in no definition */
 	add_other_folders(c, files);
 	repack(task, &files->base);

@@ -13,6 +13,7 @@
 #include "proto/message.h"
 
 #include "resource/controller/drain_work.h"
+#include "resource/controller/task/delete_parts.h"
 #include "resource/controller/guest_plan.h"
 #include "resource/controller/tagging.h"
 #include "resource/placement/local_disks.h"
@@ -154,6 +155,17 @@ static void add_changed(const struct vm *vm, Hv__VmShowResponse *show)
 	view_take_strings(lines, n, &show->changed, &show->n_changed);
 }
 
+static void add_obstacles(const struct cluster *c, const struct vm *vm, struct view_budget *budget,
+			  Hv__VmShowResponse *show)
+{
+	_cleanup_free_ char *without = delete_obstacle(c, vm, false),
+			    *with = delete_obstacle(c, vm, true);
+
+	show->why_not_removed = view_str(without);
+	show->why_not_deleted = view_str(with);
+	budget->left -= strlen(show->why_not_removed) + strlen(show->why_not_deleted);
+}
+
 enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__ControlResponse *r)
 {
 	struct view_budget budget = {.left = VIEW_BYTES};
@@ -176,6 +188,7 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	show->tests_replica = vm->tests_replica;
 	show->notes = view_str(vm->notes);
 	budget.left -= strlen(show->notes);
+	add_obstacles(v->c, vm, &budget, show);
 	add_attributes(vm, &budget, show);
 	add_resets(v, vm, show);
 	add_changed(vm, show);

@@ -46,6 +46,18 @@ static void add(struct own_files *own, const char *path)
 		MESSAGE_APPEND(own, paths, hv_xstrdup(path));
 }
 
+/* Overlays go before their bases. A snapshot's definition has its firmware state beside it. */
+static void add_snapshots(struct own_files *own, const Hv__VmFiles *files)
+{
+	for (size_t i = files->n_snapshot_files; i-- > 0;) {
+		_cleanup_free_ char *firmware =
+		    hv_xasprintf("%s" FIRMWARE_SUFFIX, files->snapshot_files[i]);
+
+		add(own, firmware);
+		add(own, files->snapshot_files[i]);
+	}
+}
+
 static struct own_files own_files_of(const Hv__VmPlan *plan)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
@@ -66,6 +78,7 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 		else if (kept_dies_with_vm(k) && (!k->seed || seed_belongs_to(k->path, plan->uuid)))
 			add(&own, k->path);
 	}
+	add_snapshots(&own, plan->files);
 	if (own.n_paths) /* a TPM that was taken out has left its state */
 		add(&own, firmware);
 	return own;
@@ -130,6 +143,9 @@ void delete_files(const Hv__VmPlan *plan)
 	for (size_t i = 0; i < plan->files->n_old_images; i++)
 		volume_remove_memory(plan->files->old_images[i], plan->uuid);
 	volumes_each_old(plan, volume_remove);
+	for (size_t i = 0; i < plan->files->n_snapshot_files; i++)
+		if (*plan->files->snapshot_files[i] != '/')
+			volumes_drop(plan->files->snapshot_files[i]);
 	if (plan->files->n_old_images)
 		volumes_delete_firmware(plan);
 	leave_undo(plan); /* the VM may have been removed and added again */

@@ -70,16 +70,6 @@ void replace_ready(const Hv__VmPlan *plan)
 		carry_firmware(plan);
 }
 
-/* The name does not tell whether it is that of a volume, a snapshot or a small file. */
-static void drop_without_folder(const char *name)
-{
-	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, name);
-
-	volume_remove(name);
-	small_file_delete(firmware);
-	small_file_delete(name);
-}
-
 /* The step has asked who else needs the file. */
 void replace_drop(const Hv__VmPlan *plan)
 {
@@ -87,7 +77,7 @@ void replace_drop(const Hv__VmPlan *plan)
 	const char *last = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "";
 
 	if (storage_at_has(last, NEEDS_OPEN))
-		drop_without_folder(last);
+		volumes_drop(last);
 	else
 		replace_drop_file(last, plan->uuid);
 }

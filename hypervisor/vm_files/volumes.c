@@ -153,3 +153,13 @@ void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name))
 		verb(plan->files->old_images[i]);
 	}
 }
+
+/* The name does not tell whether it is that of a volume, a snapshot or a small file. */
+void volumes_drop(const char *name)
+{
+	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, name);
+
+	volume_remove(name);
+	small_file_delete(firmware);
+	small_file_delete(name);
+}

@@ -23,5 +23,7 @@ void volumes_delete_firmware(const Hv__VmPlan *plan);
 void volumes_undo(const Hv__VmPlan *plan);
 /* For the volumes that go with the VM. */
 void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name));
+/* Deletes a file of a snapshot, or a replaced one, that has no path. */
+void volumes_drop(const char *name);
 
 #endif

@@ -73,6 +73,8 @@
  *   g   refused once GATE_CONFLICTS is open
  *   o   as x, but only until GATE_COPY_LAYERS opens
  *   p   as l, likewise
+ *   q   as x, but only until GATE_WHOLE_REMOVAL opens; then as ?
+ *   w   as l, until the same gate opens
  *   r   as x, but only until GATE_RECOVERY opens
  *   ?   passes here; the work itself waits, or refuses by its arguments or by the files
  */
@@ -113,7 +115,7 @@
 	X(COPY,           "ll. lllll l..... llll .?x...p.", "replicate to a host") \
 	X(BECOME_COPY,    "... ..??? ?..... xxxx x?...x..", "hand over or discard") \
 	X(REMOVE,         ".xx .xxxx .x..x. ll.l l..xx.l.", "remove") \
-	X(DELETE,         "xxx .xxxx .x..x. .xxx ..?xx.l.", "remove with disks") \
+	X(DELETE,         "xqq .qxxx .x..x. .xxx ..?xx.wx", "remove with disks") \
 	X(ABANDON,        "xxx .xxxx .x..x. .xxx x.xxxx..", "abandon a restore")
 /* clang-format on */
 

@@ -252,6 +252,10 @@ static bool refuses(const struct cluster *c, char cell, bool early, bool late)
 		return early && !gate_open(c, GATE_RECOVERY);
 	case 'p':
 		return late && !gate_open(c, GATE_COPY_LAYERS);
+	case 'q':
+		return early && !gate_open(c, GATE_WHOLE_REMOVAL);
+	case 'w':
+		return late && !gate_open(c, GATE_WHOLE_REMOVAL);
 	default:
 		return false;
 	}

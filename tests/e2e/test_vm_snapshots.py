@@ -63,7 +63,6 @@ def test_branches_survive_merges_and_a_failover(lab, cluster):
     db.snapshot("create", "d")
     assert db.snapshots()["d"]["consistency"] == "stopped"
     assert "has snapshots" in cluster.run("vm", "remove", NAME, check=False).stderr
-    assert "has snapshots" in cluster.run("vm", "remove", NAME, "--delete-disks", "--yes", check=False).stderr
     assert "snapshots of VM" in cluster.run("disk", "remove", NAME, "vdb", "--delete", check=False).stderr
     assert "belongs to a snapshot" in cluster.run("disk", "attach", NAME, SECOND, "format=raw", check=False).stderr
     cluster.run("set", "snapshot_warn_count", 2)

@@ -624,3 +624,55 @@ Test(host_copy, a_shutdown_of_the_site_costs_no_snapshot)
 	site_returns_without_host1();
 	cr_assert(copy_has_all_writes(DB->copy) && DB->copy->waits && DB->snapshots.n_items);
 }
+
+/* ---- the VM's removal */
+
+static hv_op_id delete_db(void)
+{
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	files.stop_first = true;
+	task.name = "db";
+	task.kind = "delete";
+	task.data = message_pack(&files.base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(w, &cmd);
+	free(task.data.data);
+	return w->op;
+}
+
+static hv_op_id delete_until_copy(void)
+{
+	hv_op_id id;
+
+	replicate("db", 60);
+	id = delete_db();
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, RUNNING, "");
+	cr_assert(vm_copy_host(DB), "the copy stays while the VM runs");
+	result(w, "db", HV_OK, ABSENT);
+	cr_assert(!vm_copy_host(DB) && !DB->task->step_op);
+	return id;
+}
+
+Test(host_copy, a_removal_deletes_the_copy_and_then_the_disks)
+{
+	delete_until_copy();
+	answers("db", 3);
+	cr_assert_str_eq(DB->task->step, "files-delete");
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, ABSENT, "");
+	cr_assert_null(DB);
+}
+
+Test(host_copy, a_removal_keeps_the_disks_while_the_host_of_the_copy_is_away)
+{
+	hv_op_id id = delete_until_copy();
+
+	view(w, "12", "", false);
+	cr_assert(!DB->task && strstr(op(w, id)->text, "host3 has not deleted"));
+	delete_db();
+	cr_assert(w->rc == HV_REFUSED && strstr(w->text, "host3 is away"), "%s", w->text);
+}

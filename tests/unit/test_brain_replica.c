@@ -435,6 +435,17 @@ Test(replica, a_copy_that_was_started_by_hand_is_stopped, .init = with_web1)
 	cr_assert(vm(west, "web1")->state == VM_STOPPING && replica(west, "web1")->releasing);
 }
 
+Test(replica, a_removal_with_disks_ends_the_replication_and_leaves_the_copy, .init = with_web1)
+{
+	vm_stop(AT(east), "web1", true);
+	all_succeed(w);
+	send_task("delete", "web1", NULL, false);
+	steps_succeed();
+	cr_assert(!vm(east, "web1") && !replica_vm_count(east->c));
+	sites_talk();
+	cr_assert(keep_of("web1").close && keep_of("web1").whole);
+}
+
 Test(replica, an_ended_copy_stays_and_is_deleted_once_it_is_released, .init = with_web1)
 {
 	_cleanup_message_ Hv__ReplicaDuty *last = NULL;

@@ -386,7 +386,7 @@ static void print_cell(struct buffer *b, size_t column, const char *verdicts)
 	_cleanup_buffer_ struct buffer list = {0};
 
 	for (size_t i = 0; i < ARRAY_SIZE(effects); i++) {
-		cr_assert(strchr(".xlgop?", effects[i].cells[column]), "%s", effects[i].words);
+		cr_assert(strchr(".xlgopqrw?", effects[i].cells[column]), "%s", effects[i].words);
 		if (strchr(verdicts, effects[i].cells[column]))
 			buffer_join(&list, "; ", "%s", effects[i].words);
 	}
@@ -411,7 +411,7 @@ Test(conflicts, the_manual_has_the_table)
 		column += effects[0].cells[column] == ' ';
 		buffer_printf(&b, "| %s |", words[i]);
 		print_cell(&b, column, "xlg");
-		print_cell(&b, column, "?");
+		print_cell(&b, column, "?q");
 		buffer_printf(&b, "\n");
 	}
 	assert_file(SOURCE "/doc/reference/conflicts.md", &b);

@@ -102,6 +102,6 @@ export const abandon = {
 /** @type {Action} */
 export const deleteVm = {
     command: "vm remove", options: { "delete-disks": true, yes: true }, label: "Delete with disks", danger: true, typeName: true,
-    text: "The VM is removed, and its disks are deleted for good.",
+    text: "The VM is removed, and its disks, snapshots and copy on a host are deleted for good.",
     fields: [STOP_FIRST],
 };

@@ -325,3 +325,46 @@ bool admin_copy_cancel(struct cluster *c, const struct operation *op, const char
 	}
 	return any;
 }
+
+/* ---- the VM's removal */
+
+struct answer copy_check_delete_all(const struct cluster *c, const struct vm *vm)
+{
+	if (copy_why_last(c, vm))
+		return answer_last_copy(c, vm);
+	for (size_t i = 0; vm->copy && i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+		const struct copy_holder *h = copy_holder(vm, n->id);
+		bool has_files = n->id == vm->copy->host || n->id == vm->copy->former.host ||
+				 (h && (h->chores || h->has_old_disks));
+
+		if (has_files && !node_is_member(n))
+			return answer_no(
+			    HV_REFUSED,
+			    "wait for that host, or 'hvcluster host remove' if it is gone for good",
+			    "%s is away, and has old disks or a copy of VM '%s', so it is not "
+			    "removed",
+			    n->name, vm->name);
+	}
+	return answer_ok(0);
+}
+
+struct answer copy_delete_all(struct cluster *c, struct vm *vm, const char *cause)
+{
+	const struct op_spec spec = {.kind = OP_REPLICA, .vm = vm, .flags = REPLICA_OP_OTHER};
+	struct answer a = copy_check_delete_all(c, vm);
+	bool has_chores = false;
+
+	if (a.rc == HV_OK)
+		a = check_room_for_op(c);
+	if (a.rc != HV_OK)
+		return a;
+	if (vm->copy->host)
+		copy_end(c, vm, SEV_NOTICE, cause);
+	discard(c, vm);
+	for (size_t i = 0; i < vm->copy->n_holders; i++)
+		has_chores |= vm->copy->holders[i].chores != 0;
+	if (has_chores)
+		join_op(c, vm, op_begin(c, &spec, NULL));
+	return a;
+}

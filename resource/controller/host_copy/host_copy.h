@@ -92,6 +92,9 @@ struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__Rep
 struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
 struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
 struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause);
+/* For the VM's removal: ends its copy and discards all old disks. `rounds.op` lasts until that is over. */
+struct answer copy_check_delete_all(const struct cluster *c, const struct vm *vm);
+struct answer copy_delete_all(struct cluster *c, struct vm *vm, const char *cause);
 struct answer admin_copy_switch(struct cluster *c, const Hv__ReplicaSwitch *cmd, const char *cause);
 /* False: the operation has no failover that can be called off. */
 bool admin_copy_cancel(struct cluster *c, const struct operation *op, const char *cause);

@@ -2,7 +2,7 @@
 /* `vm remove --delete-disks`: the VM goes after its files, so a crash leaves no orphans. */
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/conflicts.h"
-#include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/delete_parts.h"
 #include "resource/state/level.h"
 
 static const struct task_step steps[] = {
@@ -10,6 +10,7 @@ static const struct task_step steps[] = {
     {"stop", STEP_SHUT_DOWN, .next = "files-delete"},
     {"files-delete", .timeout_s = STEP_LONG_S},
     {"firmware-delete", .flags = STEP_ON_EVERY_HOST},
+    {DELETE_COPY_STEP, .next = "files-delete"},
 };
 
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
@@ -23,7 +24,7 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if (vm->state != VM_STOPPED && !files->stop_first)
 		return answer_no(HV_REFUSED, "the same command with --stop",
 				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));
-	return answer_ok(0);
+	return delete_parts_admit(c, vm, files);
 }
 
 static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
@@ -32,6 +33,8 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 
 	if (task_at(vm, "files-check-delete"))
 		return next;
+	if (task_at(vm, "stop") && rc == HV_OK)
+		next = delete_end_replica(c, vm, next);
 	task_set_intent(c, vm, INTENT_STOPPED);
 	if (task_at(vm, "files-delete") && rc == HV_OK && files->local_files &&
 	    gate_open(c, GATE_ALL_KEPT))

@@ -5,6 +5,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/carry_stopped.h"
 #include "resource/controller/task/clone.h"
+#include "resource/controller/task/delete_parts.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/task/task.h"
@@ -327,6 +328,14 @@ static void settle_start(struct cluster *c, struct vm *vm)
 		task_step_ended(c, vm, HV_FAILED, why, NULL);
 }
 
+static void settle_dropped_copy(struct cluster *c, struct vm *vm)
+{
+	_cleanup_free_ char *why = delete_copy_failure(c, vm);
+
+	if (!vm->copy || !vm->copy->rounds.op)
+		task_step_ended(c, vm, why ? HV_FAILED : HV_OK, why ? why : "", NULL);
+}
+
 static bool is_cancelled(struct cluster *c, const struct vm_task *t)
 {
 	return op_get(c, t->op)->cancel && !t->rc && (t->flags & STEP_CANCELLABLE);
@@ -408,6 +417,8 @@ static void settle(struct cluster *c, struct vm *vm)
 		settle_start(c, vm);
 	else if (t->shares_other && clone_at_snapshot(vm))
 		clone_settle(c, vm);
+	else if (task_at(vm, DELETE_COPY_STEP))
+		settle_dropped_copy(c, vm);
 	else
 		settle_job(c, vm);
 }

@@ -327,6 +327,7 @@ def snapshot_revert(admin):
 
 def remove(admin):
     vm, delete = some_vm(admin, "stopped"), admin.chance(0.6)
+    delete = delete and not vm.replica      # the model does not follow the end of a replication here
     must = vm.state == "stopped" and not vm.snapshots and not (delete and admin.model.has_clones(vm))
     if not admin.attempt("vm", "remove", vm.name, *["--delete-disks", "--yes"] * delete, "--wait", must=must,
                          never=vm.active or bool(vm.replica)):
