@@ -44,8 +44,10 @@ static const struct {
 	{"vm clone", "dry-run folder force net network-config start timeout wait, dns dns-search gateway ip notes "
 		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus,"
 		" storage, mac origin, project"},
-	{"project add", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template"},
-	{"project set", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template"},
+	{"project add", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template,"
+		" max-backup-data max-snapshot-data"},
+	{"project set", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template,"
+		" max-backup-data max-snapshot-data"},
 	{"vm template", "timeout wait"},
 	{"vm untemplate", "timeout wait"},
 	{"vm rename", "timeout wait"},

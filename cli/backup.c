@@ -199,6 +199,13 @@ Hv__Command *backup_project(const struct cluster *c, const struct project *p)
 	set->quota->amount = p->quota.amount;                                                      \
 	APPEND(set, given, hv_xstrdup(#amount));
 	PROJECT_AMOUNTS(X)
+	/* Only if they are set, so that a cluster of level 18 takes the project. */
+#define IF_SET(amount)                                                                             \
+	if (p->quota.amount != QUOTA_UNLIMITED) {                                                  \
+		X(amount)                                                                          \
+	}
+	PROJECT_DATA_AMOUNTS(IF_SET)
+#undef IF_SET
 #undef X
 #define X(list)                                                                                    \
 	texts_set(&set->list, &set->n_##list, p->list, p->n_##list);                               \

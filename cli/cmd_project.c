@@ -30,6 +30,8 @@ static const struct amount {
 	{AMOUNT(memory_mib, quota_memory), "--max-memory", "memory", true},
 	{AMOUNT(disk_mib, quota_disk), "--max-disk", "disk", true},
 	{AMOUNT(snapshots, quota_snapshots), "--max-snapshots", "snapshots", false},
+	{AMOUNT(snapshot_mib, quota_snapshot_data), "--max-snapshot-data", "snapshot data", true},
+	{AMOUNT(backup_mib, quota_backups), "--max-backup-data", "backup data", true},
 };
 /* clang-format on */
 
@@ -50,7 +52,8 @@ static char *use_text(const Hv__ProjectInfo *p, const struct amount *a)
 	uint64_t limit = p->quota ? *amount_in(p->quota, a) : QUOTA_UNLIMITED;
 	char one[FORMAT_LEN], other[FORMAT_LEN];
 
-	if (!p->used)
+	if (!p->used ||
+	    (!p->counts_data && a->in_message >= offsetof(Hv__ProjectAmounts, snapshot_mib)))
 		return hv_xstrdup("-");
 	if (limit == QUOTA_UNLIMITED)
 		return a->in_mib ? hv_xstrdup(format_mib(one, used))
@@ -103,10 +106,17 @@ static void warn_of_excess(struct cli *cli, const Hv__Command *command)
 
 		if (is_above(r->project_list->projects[0], a))
 			cli_notice(cli, NOTICE_ABOVE_QUOTA,
-				   "project %s is above its quota of %s, with %s: its VMs go on, "
-				   "but get no more",
-				   query.name, a->title, use);
+				   "project %s is above its quota of %s, with %s: %s", query.name,
+				   a->title, use,
+				   value_is(a->field, "backup_mib")
+				       ? "jobs go on, but 'vm backup' is refused"
+				       : "its VMs go on, but get no more");
 	}
+	if (cli->options.quota_snapshot_data && r->project_list->projects[0]->unmeasured_vms)
+		cli_notice(cli, NOTICE_NOT_CHECKED,
+			   "%u of the VMs of project %s are not measured; 'hvcluster project "
+			   "assign' does that",
+			   r->project_list->projects[0]->unmeasured_vms, query.name);
 	if (command->body_case == HV__COMMAND__BODY_PROJECT_ASSIGN)
 		for (size_t i = 0; i < command->project_assign->n_vms; i++)
 			warn_of_unlisted(cli, r->project_list->projects[0],
@@ -275,7 +285,9 @@ static void show_table(struct cli *cli, const Hv__ProjectListResponse *list)
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, 0, "PROJECT|>VMS|>VCPUS|>MEMORY|>DISK|>SNAPSHOTS|DESCRIPTION");
+	table_init(
+	    &t, 0,
+	    "PROJECT|>VMS|>VCPUS|>MEMORY|>DISK|>SNAPSHOTS|>SNAPSHOT DATA|>BACKUP DATA|DESCRIPTION");
 	for (size_t i = 0; i < list->n_projects; i++) {
 		const Hv__ProjectInfo *p = list->projects[i];
 

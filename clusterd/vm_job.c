@@ -4,6 +4,7 @@
 #include "clusterd/backup_work.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
+#include "resource/controller/quota.h"
 #include "resource/controller/task/fill.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
@@ -151,6 +152,10 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 	task->read_only = op->flags & OP_F_READ_ONLY;
 	task->undoing = t->rc != HV_OK;
 	task->measures = vm->project != NULL;
+	task->measures_data = task->measures && gate_open(c, GATE_DATA_QUOTAS);
+	if (task->measures_data) /* a removal follows each merge, which changes other files */
+		quota_snapshot_files(c, vm, task_at(vm, "snapshot-remove"), &task->snapshot_files,
+				     &task->n_snapshot_files);
 	task->reach = t->by_grant ? reach_of(c, cluster_project(c, vm->project)) : NULL;
 	task->backup_target = (needs_point(t, op) ? backup_work_fill : backup_work_source)(c, vm);
 	if (needs_point(t, op)) {
@@ -168,6 +173,9 @@ void vm_job_task_freep(Hv__HvTask **task)
 	if (!*task)
 		return;
 	free((*task)->other_xml);
+	for (size_t i = 0; i < (*task)->n_snapshot_files; i++)
+		free((*task)->snapshot_files[i]);
+	free((*task)->snapshot_files);
 	message_freep(&(*task)->question);
 	message_freep(&(*task)->reach);
 	message_freep(&(*task)->backup_target);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/backup_gates.h"
 
+#include "base/text.h"
 #include "proto/message.h"
 #include "proto/new_files.h"
 
@@ -32,6 +33,12 @@ static bool needs_restore_places(const Hv__VmTask *task)
 			 (files->fill && files->fill->n_folders));
 }
 
+static bool limits_data(const Hv__ProjectSet *set)
+{
+	return texts_have(set->given, set->n_given, "snapshot_mib") ||
+	       texts_have(set->given, set->n_given, "backup_mib");
+}
+
 static enum gate gate_of(const Hv__Command *cmd)
 {
 	const Hv__BackupJobAdd *job = IS(BACKUP_JOB_ADD) ? cmd->backup_job_add : NULL;
@@ -54,6 +61,8 @@ static enum gate gate_of(const Hv__Command *cmd)
 	if ((job && (job->test_days || job->test_timeout_s)) ||
 	    (upkeep && upkeep->verb == HV__BACKUP_WORK__VERB__TEST))
 		return GATE_BOOT_TEST;
+	if (IS(PROJECT_SET) && limits_data(cmd->project_set))
+		return GATE_DATA_QUOTAS;
 	if (IS(VM_BACKUP) && cmd->vm_backup->full)
 		return GATE_BACKUP_CARE;
 	if (IS(VM_TASK) && needs_restore_places(cmd->vm_task))

@@ -11,6 +11,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
+#include "resource/controller/quota.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
@@ -138,6 +139,9 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 			return view_fail(r, HV_BAD_XML, NULL, "%s", why);
 		plan->query->xml = hv_xstrndup(xml, len);
 	}
+	if (req->kind == HV_QUERY_DISK_TOTAL)
+		quota_snapshot_files(v->c, vm, true, &plan->query->snapshot_files,
+				     &plan->query->n_snapshot_files);
 	if (req->kind == HV_QUERY_DISK_TOTAL && usage_host(v, vm, NULL)) {
 		add_target(v, usage_host(v, vm, NULL), plan);
 		return HV_OK;

@@ -3,13 +3,21 @@
 #include "base/text.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
+#include "resource/controller/backup/project_quota.h"
 #include "resource/controller/quota.h"
+#include "resource/state/level.h"
 #include "resource/state/rights.h"
 
 struct tally {
 	struct project_amounts used;
 	uint32_t unmeasured;
 };
+
+static bool is_measured(const struct project *p, const struct vm *vm)
+{
+	return vm->disks_measured &&
+	       (p->quota.snapshot_mib == QUOTA_UNLIMITED || quota_knows_snapshots(vm));
+}
 
 /* A tally for each project, from one pass over the VMs. The caller frees. */
 static struct tally *count_all(const struct cluster *c)
@@ -24,7 +32,7 @@ static struct tally *count_all(const struct cluster *c)
 		if (!p)
 			continue;
 		quota_add_use(c, vm, &tallies[p - all->items].used);
-		tallies[p - all->items].unmeasured += !vm->disks_measured && !vm->task;
+		tallies[p - all->items].unmeasured += !vm->task && !is_measured(p, vm);
 	}
 	return tallies;
 }
@@ -34,7 +42,7 @@ static Hv__ProjectAmounts *amounts_of(const struct project_amounts *a)
 	Hv__ProjectAmounts *m = MESSAGE_NEW(project_amounts);
 
 #define X(amount) m->amount = a->amount;
-	PROJECT_AMOUNTS(X)
+	PROJECT_ALL_AMOUNTS(X)
 #undef X
 	return m;
 }
@@ -52,6 +60,8 @@ static Hv__ProjectInfo *info_of(const struct view *v, const struct project *p,
 	if (role != NO_ROLE || !v->rights || v->rights->best >= OWNER) {
 		info->quota = amounts_of(&p->quota);
 		info->used = amounts_of(&tally->used);
+		info->used->backup_mib += quota_removed_backup_mib(v->c, p);
+		info->counts_data = gate_open(v->c, GATE_DATA_QUOTAS);
 		info->unmeasured_vms = tally->unmeasured;
 	}
 #define X(list) texts_set(&info->list, &info->n_##list, p->list, p->n_##list);

@@ -31,7 +31,7 @@ function projectItems(project) {
 
 /** @param {import("./quota.js").Quota} kind @returns {Column} */
 function quotaColumn(kind) {
-    return { title: kind.label, width: "14%", sort: ({ used }) => used?.[kind.key] ?? 0, cell: (project) => quotaMeter(project, kind) };
+    return { title: kind.label, width: "11%", sort: ({ used }) => used?.[kind.key] ?? 0, cell: (project) => quotaMeter(project, kind) };
 }
 
 /** @type {Column[]} */

@@ -2,7 +2,7 @@
 // The answer of `hvcluster project list`. proto/projects.proto explains its keys.
 import { query } from "../lib/store.js";
 
-/** @typedef {"vms" | "vcpus" | "memory_mib" | "disk_mib" | "snapshots"} Amount */
+/** @typedef {"vms" | "vcpus" | "memory_mib" | "disk_mib" | "snapshots" | "snapshot_mib" | "backup_mib"} Amount */
 /** @typedef {"networks" | "storages" | "templates" | "images" | "backup_targets" | "tags"} ListKey */
 /**
  * @typedef {Record<ListKey, string[]> & {

@@ -14,6 +14,8 @@ export const QUOTAS = [
     { key: "memory_mib", label: "Memory", option: "max-memory", isSize: true },
     { key: "disk_mib", label: "Disk", option: "max-disk", isSize: true },
     { key: "snapshots", label: "Snapshots", option: "max-snapshots" },
+    { key: "snapshot_mib", label: "Snapshot data", option: "max-snapshot-data", isSize: true },
+    { key: "backup_mib", label: "Backup data", option: "max-backup-data", isSize: true },
 ];
 
 /** @param {Project} project @param {Quota} kind */

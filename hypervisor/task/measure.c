@@ -6,9 +6,11 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/host.h"
 #include "proto/change.pb-c.h"
 #include "proto/new_files.h"
+#include "proto/volume_name.h"
 #include "storage/qemu_img.h"
 
 #include <jansson.h>
@@ -118,10 +120,56 @@ static void add_up(struct gauge g, const char *xml, Hv__DiskTotal *total)
 	}
 }
 
+/* ---- the data of snapshots */
+
+/* `name` is a path, or "PLACE/VOLUME[@SNAPSHOT]". */
+static bool data_mib_of(struct gauge *g, const char *name, uint64_t *ret)
+{
+	_cleanup_free_ char *place = NULL, *volume = NULL;
+	_cleanup_message_ Hv__RbdImage *way = NULL;
+	_cleanup_program_ struct program *p = NULL;
+	uint64_t bytes = 0;
+	char *snapshot;
+
+	allow_time(g);
+	if (mono_us() >= g->until_us || !strchr(name, '/'))
+		return false;
+	if (*name == '/') {
+		if (!file_call(FILE_USED_BYTES, name, &bytes))
+			return false;
+		*ret = disk_mib_of(bytes);
+		return true;
+	}
+	place = volume_name_place(name);
+	way = host_way_to_storage(place);
+	if (!way)
+		return false;
+	snapshot = volume = hv_xstrdup(strchr(name, '/') + 1);
+	message_set(&way->name, strsep(&snapshot, "@"));
+	message_set(&way->snapshot, snapshot ? snapshot : "");
+	p = host_calls_at(name)->start_by_way(VOLUME_DATA, way);
+	if (!succeeds(g, p))
+		return false;
+	*ret = disk_mib_of(strtoull(program_output(p), NULL, 10));
+	return true;
+}
+
+static void add_snapshot_files(struct gauge g, char **files, size_t count, Hv__DiskTotal *total)
+{
+	for (size_t i = 0; i < count; i++) {
+		_cleanup_message_ Hv__VolumeData *data = MESSAGE_NEW(volume_data);
+
+		message_set(&data->path, files[i]);
+		if (text_ends(files[i], ".domain.xml") || data_mib_of(&g, files[i], &data->mib))
+			MESSAGE_APPEND(total, snapshot_files, steal_ptr(data));
+	}
+}
+
 enum hv_rc query_disk_total(struct query *q, const Hv__DiskTotalQuery *request,
 			    Hv__DiskTotal *reply)
 {
 	virConnectPtr v = query_libvirt(q);
+	uint64_t until_us = mono_us() + MEASURE_US;
 	_cleanup_domain_ virDomainPtr domain =
 	    v && *q->head->uuid ? virDomainLookupByUUIDString(v, q->head->uuid) : NULL;
 
@@ -129,6 +177,8 @@ enum hv_rc query_disk_total(struct query *q, const Hv__DiskTotalQuery *request,
 		return HV_HYPERVISOR_DOWN;
 	add_up((struct gauge){.v = v, .domain = domain},
 	       *request->xml ? request->xml : q->head->xml, reply);
+	add_snapshot_files((struct gauge){.until_us = until_us}, q->head->snapshot_files,
+			   q->head->n_snapshot_files, reply);
 	return HV_OK;
 }
 
@@ -210,6 +260,36 @@ static void measure_replacement(struct step *s)
 	tell_wanted(s, (struct gauge){.files = files}, files->replacement->xml);
 }
 
+/* It holds what the disks' top layers have now. If that is not known, the disks count as full. */
+static void measure_new_snapshot(struct step *s, const Hv__SnapshotTask *d, uint64_t disks_mib)
+{
+	struct gauge g = {.job = s->job};
+	struct domain_info info;
+	uint64_t sum = 0;
+	bool known = true;
+
+	for (size_t i = 0; known && i < d->n_disks; i++) {
+		uint64_t mib = 0;
+
+		known = d->disks[i]->left_out || data_mib_of(&g, d->disks[i]->image, &mib);
+		sum += mib;
+	}
+	wanted(s)->snapshot_mib = known ? sum : disks_mib;
+	if (d->memory && domain_xml_parse(s->xml, strlen(s->xml), &info, NULL) == HV_OK)
+		wanted(s)->snapshot_mib += info.mem_mib;
+}
+
+static void measure_snapshots(struct step *s)
+{
+	const Hv__SnapshotTask *d = step_data(s, &hv__snapshot_task__descriptor);
+	uint64_t disks_mib = tell_present(s);
+
+	add_snapshot_files((struct gauge){.job = s->job}, s->task->snapshot_files,
+			   s->task->n_snapshot_files, step_result(s)->disks);
+	if (is_at(s, "snapshot-inspect") && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
+		measure_new_snapshot(s, d, disks_mib);
+}
+
 void measure_after_step(struct step *s)
 {
 	if (!s->task->measures)
@@ -225,6 +305,10 @@ void measure_after_step(struct step *s)
 		measure_change(s);
 	else if (is_at(s, "replace-check"))
 		measure_replacement(s);
+	else if (s->task->measures_data &&
+		 (is_at(s, "snapshot-inspect") || is_at(s, "snapshot-take") ||
+		  is_at(s, "snapshot-remove")))
+		measure_snapshots(s);
 	else if (is_at(s, "snapshot-inspect") || is_at(s, "snapshot-switch") ||
 		 is_at(s, "replace-switch"))
 		tell_present(s);

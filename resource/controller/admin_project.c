@@ -7,6 +7,7 @@
 #include "resource/controller/quota.h"
 #include "resource/controller/task/fill.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/network.h"
 #include "resource/state/state_fields.h"
 
@@ -121,6 +122,9 @@ static struct answer check_values(const struct cluster *c, const Hv__ProjectSet 
 
 #define X(amount) known += is_given(cmd, #amount) && cmd->quota && limit_valid(cmd->quota->amount);
 	PROJECT_AMOUNTS(X)
+	if (gate_open(c, GATE_DATA_QUOTAS)) {
+		PROJECT_DATA_AMOUNTS(X)
+	}
 #undef X
 #define X(list) known += is_given(cmd, #list);
 	PROJECT_LISTS(X)
@@ -189,7 +193,7 @@ struct answer admin_project_set(struct cluster *c, const char *actor, const Hv__
 #define X(amount)                                                                                  \
 	if (is_given(cmd, #amount))                                                                \
 		p->quota.amount = cmd->quota->amount;
-	PROJECT_AMOUNTS(X)
+	PROJECT_ALL_AMOUNTS(X)
 #undef X
 #define X(list)                                                                                    \
 	if (is_given(cmd, #list))                                                                  \
@@ -267,6 +271,7 @@ struct answer admin_project_assign(struct cluster *c, const char *actor,
 				    WHY(ADMIN, .subject = actor));
 		text_set_optional(&vm->project, cmd->project);
 		quota_set_disks(vm, cmd->n_disks ? cmd->disks[i] : NULL);
+		quota_set_snapshots(c, vm, cmd->n_disks ? cmd->disks[i] : NULL);
 		vm_touch(c, vm);
 	}
 	return a;

@@ -5,6 +5,7 @@
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/new_files.h"
+#include "resource/controller/backup/project_quota.h"
 #include "resource/controller/task/snapshot_plan.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/state/level.h"
@@ -23,7 +24,7 @@ static void raise_to(uint64_t *amount, uint64_t least)
 static void raise_all(struct project_amounts *a, const struct project_amounts *least)
 {
 #define X(amount) raise_to(&a->amount, least->amount);
-	PROJECT_AMOUNTS(X)
+	PROJECT_ALL_AMOUNTS(X)
 #undef X
 }
 
@@ -65,10 +66,34 @@ static uint64_t disks_with_snapshots(const struct vm *vm)
 	return mib;
 }
 
+/* What the guest writes to is a disk, and cannot outgrow the size that the quota of disks counts. */
+static uint64_t snapshot_data(const struct vm *vm)
+{
+	uint64_t mib = 0;
+
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		if (!vm->snapshots.files[i].top)
+			raise_to(&mib, mib + vm->snapshots.files[i].mib);
+	return mib;
+}
+
+bool quota_knows_snapshots(const struct vm *vm)
+{
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		if (!vm->snapshots.files[i].top && !vm->snapshots.files[i].measured)
+			return false;
+	return true;
+}
+
 static struct project_amounts use_of(const struct cluster *c, const struct vm *vm)
 {
-	struct project_amounts a = {
-	    1, vm->vcpus, vm->mem_mib, disks_with_snapshots(vm), lasting_snapshots(c, vm), 0, 0};
+	struct project_amounts a = {1,
+				    vm->vcpus,
+				    vm->mem_mib,
+				    disks_with_snapshots(vm),
+				    lasting_snapshots(c, vm),
+				    snapshot_data(vm),
+				    quota_backup_mib(vm)};
 
 	raise_to(&a.vcpus, vm->next_size.vcpus);
 	raise_to(&a.memory_mib, vm->next_size.mem_mib);
@@ -82,13 +107,13 @@ void quota_add_use(const struct cluster *c, const struct vm *vm, struct project_
 	const struct project_amounts own = use_of(c, vm);
 
 #define X(amount) sum->amount += own.amount;
-	PROJECT_AMOUNTS(X)
+	PROJECT_ALL_AMOUNTS(X)
 #undef X
 }
 
 struct project_amounts quota_use(const struct cluster *c, const struct project *p)
 {
-	struct project_amounts sum = {0};
+	struct project_amounts sum = {.backup_mib = quota_removed_backup_mib(c, p)};
 
 	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
@@ -142,6 +167,7 @@ static char *excess(const struct cluster *c, const struct project *p, const stru
 	    {"memory", true, OF(memory_mib)},
 	    {"disk", true, OF(disk_mib)},
 	    {"snapshots", false, OF(snapshots)},
+	    {"snapshot data", true, OF(snapshot_mib)},
 	};
 #undef OF
 
@@ -264,6 +290,8 @@ struct answer quota_check(const struct cluster *c, const Hv__Command *cmd)
 	const Hv__VmAdd *add;
 	const struct vm *vm;
 
+	if (cmd->body_case == HV__COMMAND__BODY_VM_BACKUP)
+		return quota_check_backup(c, cluster_vm_by_name(c, cmd->vm_backup->name));
 	if (!c->projects.n_items || !is_bound(cmd))
 		return answer_ok(0);
 	add = adds ? cmd->vm_add : cmd->vm_task->create;
@@ -273,6 +301,8 @@ struct answer quota_check(const struct cluster *c, const Hv__Command *cmd)
 		return answer_ok(0);
 	wish = adds && add ? wish_of_add(c, add) : wish_of_task(c, vm, cmd->vm_task);
 	why = excess(c, p, vm, &wish);
+	if (!why && add && is_by_grant(cmd) && !cluster_former_vm(c, add->uuid))
+		return quota_check_removed_backups(c, p);
 	hint = hv_xasprintf("hvcluster project show %s", p->name);
 	return why ? answer_no(HV_LIMIT, hint, "%s", why) : answer_ok(0);
 }
@@ -283,6 +313,11 @@ void quota_reserve(struct cluster *c, const Hv__Command *cmd)
 	const Hv__VmTask *task;
 	struct vm *vm;
 
+	if (cmd->body_case == HV__COMMAND__BODY_PROJECT_SET ||
+	    cmd->body_case == HV__COMMAND__BODY_PROJECT_ASSIGN ||
+	    cmd->body_case == HV__COMMAND__BODY_BACKUP_TARGET_REMOVE)
+		for (size_t i = 0; i < c->projects.n_items; i++)
+			quota_watch_backups(c, &c->projects.items[i]);
 	if (cmd->body_case != HV__COMMAND__BODY_VM_TASK || !gate_open(c, GATE_PROJECTS))
 		return;
 	task = cmd->vm_task;
@@ -303,6 +338,41 @@ void quota_reserve(struct cluster *c, const Hv__Command *cmd)
 }
 
 /* ---- what hosts find */
+
+void quota_snapshot_files(const struct cluster *c, const struct vm *vm, bool all, char ***ret,
+			  size_t *ret_count)
+{
+	const struct snapshot_tree *t = &vm->snapshots;
+	char *paths[SNAPSHOT_FILES_MAX] = {0};
+	size_t count = 0;
+
+	for (size_t i = 0; gate_open(c, GATE_DATA_QUOTAS) && i < t->n_files; i++)
+		if (!t->files[i].top && (all || !t->files[i].measured))
+			paths[count++] = t->files[i].path;
+	texts_set(ret, ret_count, paths, count);
+}
+
+void quota_set_snapshots(const struct cluster *c, struct vm *vm, const Hv__DiskTotal *disks)
+{
+	struct snapshot_tree *t = &vm->snapshots;
+
+	for (size_t i = 0; disks && gate_open(c, GATE_DATA_QUOTAS) && i < disks->n_snapshot_files;
+	     i++) {
+		struct snapshot_file *f = snapshot_file_find(t, disks->snapshot_files[i]->path);
+
+		if (!f)
+			continue;
+		f->measured = true;
+		f->mib = 0;
+		raise_to(&f->mib, disks->snapshot_files[i]->mib);
+	}
+	for (size_t i = 0; i < t->n_files; i++) {
+		if (vm->project && !t->files[i].top)
+			continue;
+		t->files[i].measured = false;
+		t->files[i].mib = 0;
+	}
+}
 
 void quota_set_disks(struct vm *vm, const Hv__DiskTotal *disks)
 {
@@ -351,6 +421,10 @@ static char *reserve_more(const struct cluster *c, const struct project *p, stru
 
 	if (adds_room(vm) && r->disks)
 		wish.disk_mib = disks_with_snapshots(vm) + growth(r->disks->mib, wish.disk_mib);
+	if (r->wanted->snapshot_mib && gate_open(c, GATE_DATA_QUOTAS)) {
+		raise_to(&wish.snapshot_mib, r->wanted->snapshot_mib);
+		wish.snapshot_mib += snapshot_data(vm);
+	}
 	why = vm->task->bound ? excess(c, p, vm, &wish) : NULL;
 	if (!why)
 		raise_all(&vm->task->reserved, &wish);
@@ -364,6 +438,7 @@ char *quota_step_done(const struct cluster *c, struct vm *vm, const Hv__StepResu
 
 	if (!p || !r)
 		return NULL;
+	quota_set_snapshots(c, vm, r->disks);
 	if (!vm->task->provisional)
 		take_disks(vm, r);
 	why = r->wanted ? reserve_more(c, p, vm, r) : NULL;

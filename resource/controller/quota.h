@@ -7,8 +7,8 @@
  * it needs more. Hosts measure the disks in the task's own steps (hypervisor/task/measure.c), before
  * the VM gets them, so a wrong size in a command gains nothing.
  *
- * Only the commands VmAdd and VmTask are judged. So what the cluster begins by itself, or for a
- * replica, never meets a quota.
+ * Only the commands VmAdd, VmTask and VmBackup are judged. So what the cluster begins by itself, or for
+ * a replica, never meets a quota. Nor does a job: a quota must not end a VM's backups.
  */
 #ifndef HV_RESOURCE_CONTROLLER_QUOTA_H
 #define HV_RESOURCE_CONTROLLER_QUOTA_H
@@ -17,6 +17,7 @@
 
 void quota_add_use(const struct cluster *c, const struct vm *vm, struct project_amounts *sum);
 struct project_amounts quota_use(const struct cluster *c, const struct project *p);
+bool quota_knows_snapshots(const struct vm *vm);
 
 struct answer quota_check(const struct cluster *c, const Hv__Command *cmd);
 /* The command was accepted. */
@@ -25,5 +26,9 @@ void quota_reserve(struct cluster *c, const Hv__Command *cmd);
 char *quota_step_done(const struct cluster *c, struct vm *vm, const Hv__StepResult *r);
 /* After a change of the VM's project, or a measurement. `disks` may be NULL. */
 void quota_set_disks(struct vm *vm, const Hv__DiskTotal *disks);
+void quota_set_snapshots(const struct cluster *c, struct vm *vm, const Hv__DiskTotal *disks);
+/* For a host: the files that count as snapshot data; without `all` those not yet measured. As texts_set(). */
+void quota_snapshot_files(const struct cluster *c, const struct vm *vm, bool all, char ***ret,
+			  size_t *ret_count);
 
 #endif

@@ -170,6 +170,7 @@ static const struct {
     {"storage", "has room", ALWAYS},
     {"backup", "has room", ALWAYS},
     {"cluster", "protected", ALWAYS},
+    {"cluster", "within quota", ALWAYS},
 };
 
 /* The roll stops with a warning if the host does not return. A loss is never expected. */

@@ -9,6 +9,7 @@
 #include "tests/sim/vms.h"
 
 #include "resource/controller/quota.h"
+#include "resource/state/level.h"
 #include "resource/state/network.h"
 
 #define DISK_MIB 100ULL
@@ -23,7 +24,7 @@ static uint64_t limit_upto(struct prng *r, uint64_t most)
 static void ask_set(struct sim *s, struct host *h, char *name, const struct vm *vm)
 {
 	static char *given[] = {"vms",	     "vcpus",	 "memory_mib", "disk_mib",
-				"snapshots", "networks", "templates"};
+				"snapshots", "networks", "templates",  "backup_mib"};
 	const struct cluster *c = h->proc.mind->c;
 	struct prng *r = sim_stream(s, STREAM_QUOTAS);
 	Hv__ProjectAmounts quota = HV__PROJECT_AMOUNTS__INIT;
@@ -37,10 +38,11 @@ static void ask_set(struct sim *s, struct host *h, char *name, const struct vm *
 	quota.memory_mib = limit_upto(r, 8 * (uint64_t)vms_of(s)->mem_mib[0]);
 	quota.disk_mib = limit_upto(r, 8 * DISK_MIB);
 	quota.snapshots = limit_upto(r, 4);
+	quota.backup_mib = quota.disk_mib;
 	set.name = name;
 	set.adds = !cluster_project(c, name);
 	set.given = given;
-	set.n_given = ARRAY_SIZE(given);
+	set.n_given = ARRAY_SIZE(given) - !gate_open(c, GATE_DATA_QUOTAS);
 	set.quota = &quota;
 	set.networks = &network;
 	set.n_networks = network != NULL;

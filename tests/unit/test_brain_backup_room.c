@@ -5,6 +5,7 @@
 #include "clusterd/requests/backup_gates.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
+#include "resource/controller/quota.h"
 #include "tests/unit/backup_world.h"
 #include "base/duration.h"
 
@@ -542,4 +543,39 @@ Test(backup_room, slices_that_get_no_further_come_to_an_end)
 		tick(w, op(w, verifying)->state == OP_RUNNING ? 300000 : 0);
 	}
 	cr_assert(slices == 30 && strstr(op(w, verifying)->text, "place"));
+}
+
+/* ---- a project's quota */
+
+Test(backup_room, above_its_quota_a_project_gets_an_alert_and_only_the_backups_of_jobs)
+{
+	Hv__ProjectAmounts quota = HV__PROJECT_AMOUNTS__INIT;
+	Hv__ProjectAssign assign = HV__PROJECT_ASSIGN__INIT;
+	Hv__BackupJobRun run = HV__BACKUP_JOB_RUN__INIT;
+	Hv__ProjectSet red = HV__PROJECT_SET__INIT;
+	Hv__VmBackup by_hand = HV__VM_BACKUP__INIT;
+
+	at_level(19, 0, 0);
+	red.name = assign.project = "red";
+	red.adds = true;
+	red.given = (char *[]){"backup_mib"};
+	red.quota = &quota;
+	quota.backup_mib = 5 << 10;
+	by_hand.name = "web1";
+	assign.vms = &by_hand.name;
+	red.n_given = assign.n_vms = 1;
+	SEND(PROJECT_SET, project_set, red);
+	SEND(PROJECT_ASSIGN, project_assign, assign);
+
+	backed_up("web1", 7, 0, 0);
+	cr_assert(journal_has(w, "project red", "backups", "above quota"));
+	SEND(VM_BACKUP, vm_backup, by_hand);
+	cr_assert_eq(w->rc, HV_LIMIT);
+	job_add(run.name = "nightly", "web1", "daily", "", 0);
+	SEND(BACKUP_JOB_RUN, backup_job_run, run);
+	measures("web1", 8, 0, 0);
+	measures("web1", 4, 0, 0);
+	cr_assert(journal_has(w, "project red", "backups", "within quota"));
+	removed("web1");
+	cr_assert_eq(quota_use(w->c, cluster_project(w->c, "red")).backup_mib, 4 << 10);
 }

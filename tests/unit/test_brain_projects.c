@@ -27,6 +27,7 @@ static enum hv_rc put(char *name, char *field, uint64_t limit, char *item)
 	Hv__ProjectSet m = HV__PROJECT_SET__INIT;
 
 	quota.vms = quota.vcpus = quota.memory_mib = quota.disk_mib = quota.snapshots = limit;
+	quota.snapshot_mib = quota.backup_mib = limit;
 	m.name = name;
 	m.adds = !cluster_project(w->c, name);
 	m.given = &field;
@@ -188,6 +189,24 @@ Test(projects, there_are_none_below_the_gate)
 
 	cr_expect_null(vm(w, "a")->project);
 	cr_expect_eq(cluster_projects(w->c)->hash, 0);
+}
+
+Test(projects, a_project_of_level_18_has_no_limits_for_data)
+{
+	struct cluster *copy;
+	struct image *image;
+
+	w = world_of_level(3, 18);
+#define X(amount) limit(#amount, 0);
+	PROJECT_AMOUNTS(X)
+#undef X
+	cr_expect_eq(put("red", "backup_mib", 1, NULL), HV_BAD_INPUT);
+
+	image = brain_encode(w->c);
+	copy = brain_copy(image);
+	cr_expect_eq(cluster_project(copy, "red")->quota.backup_mib, QUOTA_UNLIMITED);
+	cluster_free(copy);
+	image_unref(image);
 }
 
 Test(projects, bad_requests_change_nothing)

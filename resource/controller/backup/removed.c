@@ -45,7 +45,10 @@ static void make_room(struct cluster *c)
 	_cleanup_free_ char *cause = NULL;
 
 	for (size_t i = 0; i < b->n_removed; i++) {
-		if (backup_removed_due_us(c, &b->removed[i]))
+		const struct project *p = project_of_uuid(c, b->removed[i].uuid);
+
+		if (backup_removed_due_us(c, &b->removed[i]) ||
+		    (p && p->quota.backup_mib != QUOTA_UNLIMITED))
 			continue;
 		backup_removed_drop(c, &b->removed[i]);
 		return;

@@ -3,6 +3,7 @@
 
 #include "base/size.h"
 #include "proto/configuration_id.h"
+#include "resource/controller/backup/project_quota.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 
@@ -190,6 +191,8 @@ void backup_room_take(struct cluster *c, const struct backup_run *run, const Hv_
 	}
 	if (room->measured && strcmp(run->uuid, CONFIGURATION_UUID) != 0)
 		note_repository(c, run, r, room);
+	if (run->verb != VERB(READ) || rc != HV_OK) /* else retention is still to come */
+		quota_watch_backups(c, project_of_uuid(c, run->uuid));
 }
 
 void backup_prune_failed(struct cluster *c, const struct backup_run *run, const char *text)

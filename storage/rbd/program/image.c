@@ -79,13 +79,13 @@ static int add_extent(uint64_t offset, size_t len, int exists, void *sum)
 }
 
 /* Without a valid map of its objects each would have to be looked up, so the use stays unknown. */
-static uint64_t use_of(rbd_image_t image, uint64_t size, bool with_parent)
+uint64_t image_use(rbd_image_t image, const char *since, uint64_t size, bool with_parent)
 {
 	uint64_t features = 0, flags = 0, used = 0;
 
 	if (rbd_get_features(image, &features) < 0 || !(features & RBD_FEATURE_FAST_DIFF) ||
 	    rbd_get_flags(image, &flags) < 0 || (flags & RBD_FLAG_FAST_DIFF_INVALID) ||
-	    rbd_diff_iterate2(image, NULL, 0, size, with_parent, true, add_extent, &used) < 0)
+	    rbd_diff_iterate2(image, since, 0, size, with_parent, true, add_extent, &used) < 0)
 		return UINT64_MAX;
 	return used;
 }
@@ -100,7 +100,7 @@ void image_measure(const struct ceph *c)
 		if (result != -ENOENT) {
 			ceph_must(c, result, "read");
 			size = size_of(c, image);
-			used = use_of(image, size, c->request->with_parent);
+			used = image_use(image, NULL, size, c->request->with_parent);
 			rbd_close(image);
 		}
 		printf("%" PRIu64 " %" PRIu64 "\n", size, used);

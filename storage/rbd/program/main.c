@@ -39,6 +39,7 @@ static const struct {
     {"overlay", overlay_create},
     {"overlay-size", overlay_size},
     {"size", image_size},
+    {"data", snapshot_show_data},
     {"measure", image_measure}, /* a line "SIZE USED" for each of `names` */
     {"create", image_create},
     {"import", image_import}, /* only for helpers of 0.17.0 that outlive an upgrade */

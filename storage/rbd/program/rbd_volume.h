@@ -118,6 +118,7 @@ void snapshot_roll_back(const struct ceph *c);
 bool snapshot_is_outdated(const struct ceph *c);
 /* Prints "1" if the image has changed since the newest snapshot of its VM. */
 void snapshot_show_unsaved(const struct ceph *c);
+void snapshot_show_data(const struct ceph *c);
 /* Deletes those that begin with `snapshot` and with none of `names`; without a `name`, of all images. */
 void snapshot_tidy(const struct ceph *c);
 /* Fails if the image has clones, or snapshots that are not the cluster's. False: it has no snapshot. */
@@ -133,6 +134,8 @@ int image_progress(uint64_t done, uint64_t total, void *unused);
 int image_advance(uint64_t done, uint64_t total, void *unused);
 rbd_image_t image_open(const struct ceph *c, bool writes);
 void image_size(const struct ceph *c);
+/* `since` is a snapshot, or NULL. All ones: not known. */
+uint64_t image_use(rbd_image_t image, const char *since, uint64_t size, bool with_parent);
 void image_measure(const struct ceph *c);
 void image_create(const struct ceph *c);
 void image_import(const struct ceph *c);

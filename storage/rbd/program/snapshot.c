@@ -217,6 +217,24 @@ void snapshot_show_unsaved(const struct ceph *c)
 		putchar('1');
 }
 
+/* What the snapshot, or the image, has got since the VM's snapshot before it. In doubt its size. */
+void snapshot_show_data(const struct ceph *c)
+{
+	const char *snapshot = c->request->snapshot, *since = NULL;
+	rbd_image_t image = image_open(c, false);
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, image);
+	uint64_t bytes = 0, used;
+
+	for (const rbd_snap_info_t *s = list; s->name && strcmp(s->name, snapshot) != 0; s++)
+		if (begins(s->name, RBD_SNAPSHOT_OF_VM))
+			since = s->name;
+	ceph_must(c, *snapshot ? rbd_snap_set(image, snapshot) : 0, "measure");
+	ceph_must(c, rbd_get_size(image, &bytes), "measure");
+	used = image_use(image, since, bytes, false);
+	rbd_close(image);
+	printf("%" PRIu64, used < bytes ? used : bytes);
+}
+
 static bool has_clones(const struct ceph *c, rbd_image_t image, uint64_t id)
 {
 	rbd_linked_image_spec_t none;
