@@ -137,6 +137,7 @@ static const struct {
 		"copy-keep-weekly copy-keep-yearly copy-to exclude exclude-tag keep-daily keep-hourly keep-last keep-monthly "
 		"keep-weekly keep-yearly schedule summary tag target test-days test-timeout verify-days"},
 	{"backups job run", "timeout wait"},
+	{"backups job remove", "expire target yes"},
 	{"backups target add", "bandwidth force key-id parallel password-file region secret-key-file, as-of capacity keep-removed"},
 	{"backups target set", "bandwidth capacity force keep-removed key-id parallel region secret-key-file"},
 	{"backups target password", "password-file"},

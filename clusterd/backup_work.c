@@ -2,6 +2,7 @@
 #include "clusterd/backup_work.h"
 
 #include "proto/message.h"
+#include "resource/controller/backup/removed_job.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/controller/task/task_kind.h"
@@ -52,6 +53,10 @@ static Hv__BackupPruning *pruning_of(const struct cluster *c, const struct backu
 	p->vm_gone = !vm;
 	p->backup_due = vm && vm->backup.due;
 	p->expire_before_s = backup_expiry_date_s(c, run);
+	if (removed_job_of(c, run)) {
+		message_set(&p->expired_job, run->expired_job);
+		p->job_removed_s = removed_job_of(c, run)->removed_s;
+	}
 	return p;
 }
 

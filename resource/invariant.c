@@ -424,6 +424,10 @@ static const char *check_backup_room(const struct cluster *c)
 		MUST(run->verb != HV__BACKUP_WORK__VERB__READ || cluster_vm(c, run->uuid),
 		     "a backup waits for a VM that is gone");
 	}
+	for (size_t i = 0; i < b->n_removed_jobs; i++)
+		MUST(*b->removed_jobs[i].target &&
+			 cluster_backup_target(c, b->removed_jobs[i].target),
+		     "a removed job has points on no target");
 	for (size_t i = 0; i < b->n_removed; i++) {
 		const struct backup_target *t = cluster_backup_target(c, b->removed[i].target);
 

@@ -8,6 +8,7 @@
 #include "cli/backups/job_words.h"
 #include "cli/backups/jobs.h"
 #include "cli/backups/lookup.h"
+#include "cli/confirm.h"
 #include "cli/notice.h"
 #include "proto/message.h"
 
@@ -286,6 +287,18 @@ enum hv_rc cmd_backups_job_resume(struct cli *cli)
 	return set_paused(cli, false);
 }
 
+enum hv_rc loss_of_job(struct cli *cli, struct loss *loss)
+{
+	uint32_t days = cli->options.expire_days;
+
+	if (cli->options.given[OPT_EXPIRE])
+		loss_add(loss,
+			 "The points of job %s are deleted for good in %u day%s. Pinned points "
+			 "stay, and so does each VM's newest good one.",
+			 cli->args[0], days, days == 1 ? "" : "s");
+	return HV_OK;
+}
+
 enum hv_rc cmd_backups_job_remove(struct cli *cli)
 {
 	Hv__BackupJobRemove body = HV__BACKUP_JOB_REMOVE__INIT;
@@ -293,10 +306,25 @@ enum hv_rc cmd_backups_job_remove(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "backup job", cli->args[0]);
 
+	body.expires = cli->options.given[OPT_EXPIRE];
+	body.expire_days = cli->options.expire_days;
+	body.target = (char *)(cli->options.target ? cli->options.target : "");
+	if (rc == HV_OK && *body.target && !body.expires)
+		return cli_fail(cli, HV_USAGE, "hvcluster help backups job remove",
+				"--target needs --expire");
+	if (rc == HV_OK && body.expires)
+		rc = lookup_gate(cli, GATE_JOB_EXPIRY);
+	if (rc == HV_OK && body.expires && !body.expire_days) /* no time is left to call it off */
+		rc = confirm_script(cli);
 	if (rc == HV_OK)
 		rc = look(cli, cli_ask_list, &before);
 	body.name = (char *)cli->args[0];
 	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_REMOVE;
 	command.backup_job_remove = &body;
-	return rc == HV_OK ? change_job(cli, &before, &command, "removed; its points stay") : rc;
+	if (rc != HV_OK)
+		return rc;
+	return change_job(cli, &before, &command,
+			  body.expires ? "removed; its points will expire, except pinned ones and "
+					 "each VM's newest good one"
+				       : "removed; its points stay");
 }

@@ -21,6 +21,16 @@ static void count_cell(struct table *t, uint32_t count, const char *unit)
 		table_cell(t, PLAIN, "%s", "");
 }
 
+static void show_removed_jobs(struct cli *cli, const Hv__BackupTargetInfo *t)
+{
+	char day[FORMAT_LEN];
+
+	for (size_t i = 0; i < t->n_removed_jobs; i++)
+		out_printf(&cli->out, PLAIN, "%s: the points of the removed job %s expire on %s\n",
+			   t->name, t->removed_jobs[i]->name,
+			   usage_day(day, t->removed_jobs[i]->expires_wall_ms));
+}
+
 static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
 {
 	_cleanup_(table_done) struct table t = {0};
@@ -60,6 +70,8 @@ static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
 	else
 		out_printf(&cli->out, PLAIN,
 			   "No backup targets. Add one: hvcluster help backups target add\n");
+	for (size_t i = 0; i < list->n_targets; i++)
+		show_removed_jobs(cli, list->targets[i]);
 }
 
 enum hv_rc cmd_backups_targets(struct cli *cli)

@@ -123,8 +123,11 @@ COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
 	"With --wait the exit status is 1 if a VM was not backed up or copied, or the configuration was not stored. A\n"
 	"point with a warning counts as made, and the warning goes to standard error.",
 	1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run, ANSWER(json_accepted_or_brief))
-COMMAND("backups", "job remove", "JOB", "remove a job; its points stay",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove, ANSWER(json_job_changed))
+DESTROYS("backups", "job remove", "JOB", "remove a job; its points stay, unless --expire",
+	"Pinned points do not expire, and neither does a VM's newest good point. A new job of the same name calls\n"
+	"the expiry off. For --expire 0 a script needs --yes.",
+	1, 1, OPTIONS(SHOWS, OPT_EXPIRE, OPT_EXPIRE_TARGET, OPT_YES), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove, loss_of_job,
+	ANSWER(json_job_changed))
 COMMAND("backups", "target list", "", "the places where backups are kept",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets, ANSWER(backup_targets_response), .by_grant = true)
 COMMAND("backups", "target show", "TARGET", "one target: its room, its jobs and its problems",

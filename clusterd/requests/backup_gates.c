@@ -63,6 +63,8 @@ static enum gate gate_of(const Hv__Command *cmd)
 		return GATE_BOOT_TEST;
 	if (IS(PROJECT_SET) && limits_data(cmd->project_set))
 		return GATE_DATA_QUOTAS;
+	if (IS(BACKUP_JOB_REMOVE) && cmd->backup_job_remove->expires)
+		return GATE_JOB_EXPIRY;
 	if (IS(VM_BACKUP) && cmd->vm_backup->full)
 		return GATE_BACKUP_CARE;
 	if (IS(VM_TASK) && needs_restore_places(cmd->vm_task))

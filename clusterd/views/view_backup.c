@@ -274,6 +274,17 @@ static Hv__RemovedVmBackups *removed_info(const struct cluster *c, const struct 
 	return info;
 }
 
+static Hv__RemovedJobBackups *removed_job_info(const struct cluster *c, const struct removed_job *j)
+{
+	Hv__RemovedJobBackups *info = MESSAGE_NEW(removed_job_backups);
+
+	info->name = view_str(j->name);
+	info->removed_wall_ms = j->removed_s * 1000;
+	info->expires_wall_ms =
+	    c->wall_ms + (j->due_us > c->now_us ? j->due_us - c->now_us : 0) / HV_US_PER_MS;
+	return info;
+}
+
 static void add_room(const struct cluster *c, const struct backup_target *t,
 		     Hv__BackupTargetInfo *info)
 {
@@ -297,6 +308,10 @@ static void add_room(const struct cluster *c, const struct backup_target *t,
 		if (strcmp(b->removed[i].target, t->name) == 0 &&
 		    !cluster_vm(c, b->removed[i].uuid))
 			MESSAGE_APPEND(info, removed, removed_info(c, &b->removed[i]));
+	for (size_t i = 0; i < b->n_removed_jobs; i++)
+		if (strcmp(b->removed_jobs[i].target, t->name) == 0)
+			MESSAGE_APPEND(info, removed_jobs,
+				       removed_job_info(c, &b->removed_jobs[i]));
 }
 
 static Hv__BackupTargetInfo *target_info(const struct cluster *c, const struct backup_target *t)

@@ -111,11 +111,17 @@ function editJob(taken, job) {
 /** @param {Job} job */
 function jobMenu(job) {
     const args = [job.name];
-    const remove = () => confirmAction({
+    const remove = () => openDialog({
         title: `Remove backup job ${job.name}`,
-        text: "Its VMs are no longer backed up by it. Its points stay until you delete them.",
         label: "Remove",
-        command: { verb: "backups job remove", args },
+        danger: true,
+        body: () => [
+            h("p", {}, "Its VMs are no longer backed up by it."),
+            textField("expire", "Delete its points after (days)",
+                { placeholder: "Never", help: "Pinned points stay, and so does each VM's newest good one" }),
+        ],
+        submit: ({ expire }) => submit(`Remove backup job ${job.name}`,
+            { verb: "backups job remove", args, options: expire?.trim() ? { expire: expire.trim(), yes: true } : {} }),
     });
     const run = () => act(`Run ${job.name}`, { verb: "backups job run", args }, `Job ${job.name} is due now`);
     const pause = () => confirmAction({

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The verb PRUNE, which may also end the points of a removed VM, and its preview. */
+/* The verb PRUNE, which may also end the points of a removed VM or job, and its preview. */
 #include "hypervisor/vm_backup/keep.h"
 
 #include "base/size.h"
 #include "hypervisor/vm_backup/test_boot.h"
+#include "proto/damaged_disk.h"
+
+#define CLOCK_SLACK_S 3600
 
 static const Hv__BackupPruning only_waste = HV__BACKUP_PRUNING__INIT;
 
@@ -28,6 +31,38 @@ static uint32_t expire(struct keeping *k, const Hv__BackupPruning *how, bool rea
 			continue;
 		if (really)
 			point_remove(k->repo, &k->points, p);
+		p->removed = true;
+		count++;
+	}
+	return count;
+}
+
+static const struct point *newest_good(const struct keeping *k)
+{
+	const struct point *newest = NULL;
+
+	POINTS_EACH (p, &k->points)
+		if (is_own(k, p) && !p->removed && !p->facts->damaged &&
+		    !is_of_damaged_disk(p->facts->consistency))
+			newest = p;
+	return newest;
+}
+
+/* A VM keeps its newest good point, and all if it has none. A later point is of a rebuilt cluster's job. */
+static uint32_t expire_job(struct keeping *k, const Hv__BackupPruning *how)
+{
+	const struct point *newest = newest_good(k);
+	uint32_t count = 0;
+
+	POINTS_EACH (p, &k->points) {
+		if (!is_own(k, p) || p->removed || strcmp(p->facts->job, how->expired_job) != 0 ||
+		    p->facts->time_s > how->job_removed_s + CLOCK_SLACK_S)
+			continue;
+		if (*p->facts->pin || !newest || p == newest) {
+			k->result->job_points += *p->facts->pin || !how->vm_gone;
+			continue;
+		}
+		point_remove(k->repo, &k->points, p);
 		p->removed = true;
 		count++;
 	}
@@ -88,6 +123,8 @@ void prune_by_hand(struct keeping *k)
 	repo_need_lock(k->repo, LOCK_EXCLUSIVE);
 	points_load(k->repo, &k->points);
 	expired = expire(k, how, true);
+	if (*how->expired_job)
+		expired += expire_job(k, how);
 	if (expired)
 		say(k, "%u point%s expired", expired, expired == 1 ? "" : "s");
 	if (!(bases_to_keep(k, how) & KEEP_OWN_BASIS))

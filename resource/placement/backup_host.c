@@ -357,7 +357,8 @@ const char *backup_step_outdated(const struct cluster *c, const struct backup_ru
 		return boot_test_in_the_way(c, run);
 	if (restore_hold_of_run(c, run))
 		return restore_hold_of_run(c, run);
-	if (run->expire_before_s && backup_restorer(c, run->target, run->uuid))
+	if ((run->expire_before_s || run->expired_job) &&
+	    backup_restorer(c, run->target, run->uuid))
 		return RESTORE_READS;
 	if (!reads)
 		return NULL;

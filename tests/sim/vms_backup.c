@@ -364,6 +364,7 @@ void vms_backup_ask(struct sim *s)
 	upkeep.copy_to = other_target(target);
 	if (what >= 44)
 		upkeep.verb = HV__BACKUP_WORK__VERB__TEST;
+	job_remove.expires = what == 10;
 	upkeep.point = "0123abcd";
 	if (what < 3 || !cluster_backup_target(h->proc.mind->c, target))
 		ask_target(s, h, target);
@@ -462,6 +463,19 @@ static void each_second(struct sim *s, struct host *unused, uint64_t arg)
 
 			remove.name = job->name;
 			ASK(s, h, BACKUP_JOB_REMOVE, backup_job_remove, remove);
+			return;
+		}
+	}
+	/* Nor until a failed expiry is repeated by itself. */
+	for (size_t i = 0; c && s->healing && i < cluster_backups(c)->n_removed_jobs; i++) {
+		const struct removed_job *j = &cluster_backups(c)->removed_jobs[i];
+		Hv__BackupJobRemove again = HV__BACKUP_JOB_REMOVE__INIT;
+
+		again.name = j->name;
+		again.target = j->target;
+		again.expires = true;
+		if (!j->after) {
+			ASK(s, h, BACKUP_JOB_REMOVE, backup_job_remove, again);
 			return;
 		}
 	}

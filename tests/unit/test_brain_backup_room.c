@@ -579,3 +579,44 @@ Test(backup_room, above_its_quota_a_project_gets_an_alert_and_only_the_backups_o
 	removed("web1");
 	cr_assert_eq(quota_use(w->c, cluster_project(w->c, "red")).backup_mib, 4 << 10);
 }
+
+/* ---- a removed job */
+
+static void with_expiring_job(uint32_t level)
+{
+	Hv__BackupJobRemove gone = HV__BACKUP_JOB_REMOVE__INIT;
+
+	at_level(level, 0, 0);
+	job_add(gone.name = "nightly", "web1", "daily", "", 0);
+	backed_up("web1", 7, 0, 0);
+	gone.expires = true;
+	gone.expire_days = 30;
+	SEND(BACKUP_JOB_REMOVE, backup_job_remove, gone);
+	tick(w, 30 * DAY_MS - 1000);
+	cr_assert(!run_of("web1"));
+	tick(w, 1000);
+}
+
+Test(backup_room, the_points_of_a_removed_job_expire_and_again_after_a_failure)
+{
+	with_expiring_job(19);
+	cr_assert_str_eq(work_of(step_of("web1"))->pruning->expired_job, "nightly");
+	step_ends("web1", HV_IO);
+	cr_assert(!run_of("web1"));
+	tick(w, 7 * DAY_MS);
+	measures("web1", 1, 0, 0);
+	cr_assert(!cluster_backups(w->c)->n_removed_jobs);
+}
+
+Test(backup_room, a_job_that_comes_back_keeps_its_points)
+{
+	with_expiring_job(19);
+	job_add("nightly", "web1", "daily", "", 0);
+	cr_assert(step_of("web1")->cancel && !*work_of(step_of("web1"))->pruning->expired_job);
+}
+
+Test(backup_room, no_job_expires_at_level_18)
+{
+	with_expiring_job(18);
+	cr_assert(!run_of("web1") && !cluster_backups(w->c)->n_removed_jobs);
+}

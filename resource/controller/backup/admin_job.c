@@ -6,6 +6,7 @@
 #include "proto/tags.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/removed_job.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
@@ -233,6 +234,7 @@ struct answer backup_job_store(struct cluster *c, const char *actor, const Hv__B
 		job->test_days = cmd->test_days;
 		job->test_timeout_s = cmd->test_timeout_s;
 	}
+	removed_job_call_off(c, job->name);
 	set_vms(c, job, cmd);
 	return a;
 }
@@ -243,11 +245,42 @@ struct answer admin_backup_job_add(struct cluster *c, const char *actor,
 	return backup_job_store(c, actor, cmd, "changed");
 }
 
+static struct answer expire_points(struct cluster *c, const char *actor,
+				   const Hv__BackupJobRemove *cmd)
+{
+	const struct backup_job *job = cluster_backup_job(c, cmd->name);
+	const char *target = job && !*cmd->target ? job->target : cmd->target;
+
+	if (!hv_name_valid(cmd->name) || cmd->expire_days > BACKUP_KEEP_REMOVED_MAX_DAYS)
+		return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
+	if (!*target)
+		return answer_no(HV_NOT_FOUND,
+				 "add --target TARGET, for a job that was removed earlier",
+				 "there is no backup job '%s'", cmd->name);
+	if (!cluster_backup_target(c, target))
+		return answer_no_backup_target(c, target);
+	if (cluster_backup_target(c, target)->as_of_s)
+		return backup_check_writable(cluster_backup_target(c, target));
+	if (c->backups.n_removed_jobs + 2 > BACKUP_REMOVED_JOBS_MAX)
+		return answer_no(HV_LIMIT, "the same command without --expire",
+				 "the points of too many removed jobs wait for their expiry");
+	removed_job_add(c, actor, cmd, target);
+	if (job && job->copy_to && !*cmd->target)
+		removed_job_add(c, actor, cmd, job->copy_to);
+	return answer_ok(0);
+}
+
 struct answer admin_backup_job_remove(struct cluster *c, const char *actor,
 				      const Hv__BackupJobRemove *cmd)
 {
 	struct backup_job *job = (struct backup_job *)cluster_backup_job(c, cmd->name);
 
+	if (cmd->expires && gate_open(c, GATE_JOB_EXPIRY)) {
+		struct answer a = expire_points(c, actor, cmd);
+
+		if (a.rc != HV_OK || !job)
+			return a;
+	}
 	if (!job)
 		return answer_no_backup_job(cmd->name);
 	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "removed",

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The repositories of VMs that have left the cluster, and the expiry of their points. */
+#include "resource/controller/backup/removed_job.h"
 #include "resource/controller/backup/room.h"
 #include "base/text.h"
 #include "resource/state/journal.h"
@@ -34,6 +35,7 @@ void backup_removed_drop(struct cluster *c, const struct backup_removed *r)
 
 void backup_removed_forget(struct cluster *c, const char *target)
 {
+	removed_jobs_forget(c, target);
 	for (size_t i = c->backups.n_removed; i-- > 0;)
 		if (strcmp(c->backups.removed[i].target, target) == 0)
 			backup_removed_drop(c, &c->backups.removed[i]);
@@ -152,7 +154,7 @@ uint64_t backup_expiry_date_s(const struct cluster *c, const struct backup_run *
 	return r ? r->removed_s + CLOCK_SLACK_S : 0;
 }
 
-bool backup_expiry_revoke(const struct cluster *c, struct backup_run *run)
+static bool revoke_for_vm(const struct cluster *c, struct backup_run *run)
 {
 	const struct backup_removed *r;
 	bool holds;
@@ -169,6 +171,15 @@ bool backup_expiry_revoke(const struct cluster *c, struct backup_run *run)
 		return false;
 	run->expire_before_s = 0;
 	return true;
+}
+
+bool backup_expiry_revoke(const struct cluster *c, struct backup_run *run)
+{
+	bool for_job = run->expired_job && !removed_job_of(c, run);
+
+	if (for_job)
+		free(steal_ptr(run->expired_job));
+	return revoke_for_vm(c, run) || for_job;
 }
 
 /* A pinned point expires at a later try, once it is unpinned. */

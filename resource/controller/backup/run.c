@@ -4,6 +4,7 @@
 #include "resource/state/level.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/removed_job.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
@@ -42,7 +43,8 @@ char *backup_run_summary(const struct backup_run *run)
 		return hv_xasprintf(BACKUP_VERIFY_SUMMARY "%s", run->target);
 	if (run->verb == VERB(PRUNE))
 		return hv_xasprintf("%s the backups on %s",
-				    run->expire_before_s ? "expire" : "prune", run->target);
+				    run->expire_before_s || run->expired_job ? "expire" : "prune",
+				    run->target);
 	return hv_xasprintf("%s point %s on %s",
 			    run->verb == VERB(FORGET) ? "forget"
 			    : *run->note	      ? "pin"
@@ -425,8 +427,10 @@ static void take_result(struct cluster *c, struct backup_run *run, const Hv__Bac
 		return;
 	}
 	note_points(c, run, r);
-	if (run->verb == VERB(PRUNE))
+	if (run->verb == VERB(PRUNE)) {
 		backup_removed_pruned(c, run, r->own_points);
+		removed_job_pruned(c, run, r->job_points);
+	}
 	if (run->verb == VERB(COMMIT))
 		take_point(c, run, r, text);
 	else if (run->verb == VERB(COPY))

@@ -5,6 +5,7 @@
 #include "resource/controller/backup/copy.h"
 #include "resource/controller/backup/prune_list.h"
 #include "resource/controller/backup/restore_list.h"
+#include "resource/controller/backup/removed_job.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/state/journal.h"
@@ -214,6 +215,7 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 	fired = backup_jobs_settle(c);
 	backup_prune_expired(c);
 	prunes_feed(c);
+	removed_jobs_settle(c);
 	backup_waiting_make_way(c);
 	backup_copies_give_way(c);
 	send_waiting(c, false); /* first: a draft is no backup before its COMMIT */
@@ -231,7 +233,7 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 uint64_t backups_deadline_us(const struct cluster *c)
 {
 	const struct backups *b = &c->backups;
-	uint64_t first = restores_deadline_us(c);
+	uint64_t first = deadline_sooner(restores_deadline_us(c), removed_jobs_deadline_us(c));
 
 	if (b->still)
 		return 0;
