@@ -198,7 +198,7 @@ static const struct {
 	{"config restore", "dry-run from-cluster off same-fencing start yes"},
 	{"recover", "as-of at bandwidth configuration dry-run host if-lost key-id off parallel password-file region same-fencing "
 		"secret-key-file storage yes"},
-	{"apply", "delete-disks dry-run off-elsewhere prune yes"},
+	{"apply", "delete-disks dry-run off-elsewhere prune yes, any-cluster any-project exact"},
 	{"replay", "local until"},
 	{"help", "schemas"},
     /* clang-format on */

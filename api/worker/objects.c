@@ -208,7 +208,8 @@ static bool read_flags(struct call *call, json_t *words, bool *ret_dry_run)
 	}
 	if (json_object_size(query))
 		call_refuse(call, 0, HV_USAGE,
-			    "dry_run, yes, off_elsewhere, prune or delete_disks, as true or false",
+			    "dry_run, yes, off_elsewhere, prune, delete_disks, exact or "
+			    "any_project, as true or false",
 			    "the query's '%.80s' is not understood",
 			    json_object_iter_key(json_object_iter(query)));
 	return !call->answered;
@@ -236,7 +237,7 @@ static char *read_wish(const struct object *o)
 static void apply(struct object *o, const json_t *options, const char *wish, bool dry_run)
 {
 	const struct given_file file = {LINE_BODY, wish, strlen(wish)};
-	const char *words[ARRAY_SIZE(flags) + 7] = {"apply", "--json"};
+	const char *words[ARRAY_SIZE(flags) + 8] = {"apply", "--json"};
 	_cleanup_(attempt_done) struct attempt a = {
 	    .call = o->call, .line = {.words = words, .files = &file, .n_files = 1}};
 	json_auto_t *document = NULL, *more = NULL;
@@ -245,6 +246,8 @@ static void apply(struct object *o, const json_t *options, const char *wish, boo
 
 	for (size_t i = 0; i < json_array_size(options); i++)
 		words[n++] = json_string_value(json_array_get(options, i));
+	if (strcmp(o->route->method, "PATCH") == 0) /* it cannot mean a new VM */
+		words[n++] = "--any-project";
 	words[n++] = "--";
 	words[n++] = LINE_BODY;
 	words[n++] = o->route->noun->kind;

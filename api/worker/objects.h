@@ -12,7 +12,8 @@
 #include "api/worker/routes.h"
 
 /* Flags of `apply` in the query of PUT and PATCH. */
-#define OBJECT_FLAGS "dry_run", "yes", "off_elsewhere", "prune", "delete_disks"
+#define OBJECT_FLAGS                                                                               \
+	"dry_run", "yes", "off_elsewhere", "prune", "delete_disks", "exact", "any_project"
 
 /* While the worker is still root. */
 void objects_open_lock(void);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The section `alerts`: the receivers. The hosts' alert programs are not in it. */
+#include "base/text.h"
 #include "cli/backup.h"
+#include "cli/config/defaults.h"
 #include "cli/config/kind.h"
 #include "cli/notice.h"
 #include "cli/values.h"
@@ -9,9 +11,9 @@
 /* clang-format off */
 static const struct config_field fields[] = {
 	{"kind", .flags = FIELD_NEEDED | FIELD_FIXED, .form = "mail|webhook", .help = "how alerts are sent"},
-	{"to", OPT_MAIL_TO, SHAPE_LIST, FIELD_COMMAS, .help = "mail: the recipients"},
+	{"to", OPT_MAIL_TO, SHAPE_LIST, FIELD_COMMAS | FIELD_NO_DEFAULT, .help = "mail: the recipients"},
 	{"min_severity", OPT_MIN_SEVERITY, .preset = "notice"},
-	{"server", .option = OPT_MAIL_SERVER},
+	{"server", OPT_MAIL_SERVER, .flags = FIELD_NO_DEFAULT},
 	{"tls", .option = OPT_MAIL_TLS},
 	{"from", OPT_MAIL_FROM, .none = "none"},
 	{"user", OPT_MAIL_USER, .none = "none"},
@@ -42,6 +44,8 @@ static json_t *receiver_object(const Hv__AlertProgramInfo *a)
 			       json_pack("{sO so so so so}", "to", to, "server",
 					 json_text(a->server), "tls", json_text(a->tls), "from",
 					 json_text(a->from), "user", json_text(a->user)));
+	default_set(object, "tls",
+		    json_string(text_ends(a->server, ":465") ? "implicit" : "starttls"));
 	if (*a->user)
 		json_object_set_new(object, "password", json_null());
 	return object;

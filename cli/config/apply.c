@@ -3,6 +3,8 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/config/compare.h"
+#include "cli/config/identity.h"
+#include "cli/config/left_out.h"
 #include "cli/config/references.h"
 #include "cli/config/vm.h"
 #include "cli/config/wish.h"
@@ -285,6 +287,8 @@ enum hv_rc cmd_apply(struct cli *cli)
 	if (rc == HV_OK && cli->args[1])
 		rc = narrow_wish(cli, wish);
 	if (rc == HV_OK)
+		rc = identity_of_file(&plan);
+	if (rc == HV_OK)
 		rc = compare_all(&plan);
 	if (rc == HV_OK && cli->caller && !present.admin)
 		rc = plan_pass_gate(&plan);
@@ -292,5 +296,9 @@ enum hv_rc cmd_apply(struct cli *cli)
 		rc = references_check(&plan);
 	if (rc == HV_OK)
 		rc = references_check_pruned(&plan);
+	if (rc == HV_OK)
+		rc = identity_check_vms(&plan);
+	if (rc == HV_OK)
+		left_out_tell(&plan);
 	return rc == HV_OK ? carry_out(&plan) : rc;
 }

@@ -8,14 +8,15 @@
 
 #define VMS_LISTED 200 /* of a job, in the list of all jobs */
 #define NAMES (FIELD_COMMAS | FIELD_SET)
+#define KEEPS_SAME (-1) /* as copy_keep_last: the copies go back to the job's retention */
 
 /* clang-format off */
 static const struct config_field fields[] = {
 	{"schedule", OPT_SCHEDULE, .flags = FIELD_NEEDED},
-	{"target", .option = OPT_TARGET, .names = "backup_targets"},
-	{"vms", .shape = SHAPE_LIST, .flags = NAMES, .form = "VM", .names = "vms", .help = "the VMs that it backs up", .ends = "all"},
-	{"all", OPT_ALL_VMS, .ends = "vms,tags"},
-	{"tags", OPT_ANY_TAGS, SHAPE_LIST, NAMES | FIELD_LOWER_CASE, .ends = "all", .help = "the VMs with one of these tags"},
+	{"target", OPT_TARGET, .flags = FIELD_NO_DEFAULT, .names = "backup_targets"},
+	{"vms", .shape = SHAPE_LIST, .flags = NAMES | FIELD_SELECTS, .form = "VM", .names = "vms", .help = "the VMs that it backs up", .ends = "all"},
+	{"all", OPT_ALL_VMS, .flags = FIELD_SELECTS, .ends = "vms,tags"},
+	{"tags", OPT_ANY_TAGS, SHAPE_LIST, NAMES | FIELD_LOWER_CASE | FIELD_SELECTS, .ends = "all", .help = "the VMs with one of these tags"},
 	{"exclude", OPT_EXCLUDE, SHAPE_LIST, NAMES, .names = "vms", .help = "VMs that are left out"},
 	{"exclude_tags", OPT_EXCLUDE_TAGS, SHAPE_LIST, NAMES | FIELD_LOWER_CASE,
 	 .help = "leave out the VMs with these tags, unless the job names them"},
@@ -115,8 +116,18 @@ static bool covers_vms(const json_t *job)
 	       json_array_size(json_object_get(job, "tags"));
 }
 
+static bool has_copy_keep(const json_t *job)
+{
+	EACH_FIELD (f, fields)
+		if (text_starts(f->name, "copy_keep_") && json_object_get(job, f->name))
+			return true;
+	return false;
+}
+
 static enum hv_rc check_job(struct plan *plan, json_t *want, const json_t *have)
 {
+	if (plan->cli->options.exact && has_copy_keep(have) && !has_copy_keep(want))
+		json_object_set_new(want, "copy_keep_last", json_integer(KEEPS_SAME));
 	if (!have && !covers_vms(want))
 		return plan_refuse(plan, HV_BAD_INPUT, NULL,
 				   "it needs 'vms', 'tags' or 'all: true'");
@@ -128,7 +139,11 @@ static struct step *put_job(struct plan *plan, enum step_action action, json_t *
 {
 	struct step *step = step_add(plan, action, "backups job add", plan->name);
 	_cleanup_free_ char *vms = value_word(json_object_get(job, "vms"));
+	bool keeps_same = number_at(job, "copy_keep_last") == KEEPS_SAME;
 
+	EACH_FIELD (f, fields)
+		if (keeps_same && text_starts(f->name, "copy_keep_"))
+			json_object_del(job, f->name);
 	if (*vms)
 		step_word(step, "%s", vms);
 	if (!number_at(job, "test_days"))

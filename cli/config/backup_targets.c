@@ -12,8 +12,8 @@ static const struct config_field fields[] = {
 	 .help = "a folder that all hosts share, a storage, or s3:https://HOST/BUCKET[/PREFIX]"},
 	/* A random one would be shown to nobody. */
 	{"password", OPT_PASSWORD_FILE, SHAPE_SECRET, FIELD_NEEDED, .help = "the password of the backups"},
-	{"region", .option = OPT_REGION},
-	{"key_id", .option = OPT_KEY_ID},
+	{"region", OPT_REGION, .flags = FIELD_NO_DEFAULT},
+	{"key_id", OPT_KEY_ID, .flags = FIELD_NO_DEFAULT},
 	{"secret_key", OPT_SECRET_KEY_FILE, SHAPE_SECRET, .help = "S3: the secret of the access key"},
 	{"bandwidth", .option = OPT_BANDWIDTH},
 	{"parallel", OPT_PARALLEL, .preset = "2"},

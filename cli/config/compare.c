@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/config/compare.h"
 
+#include "cli/config/defaults.h"
+#include "cli/config/identity.h"
+#include "cli/config/left_out.h"
 #include "cli/config/references.h"
 #include "cli/notice.h"
 #include "proto/tags.h"
@@ -97,7 +100,7 @@ enum hv_rc compare_object(struct plan *plan, json_t *want, json_t *have)
 	const struct cluster *state = NULL;
 	enum hv_rc rc;
 
-	if (compare_skips(plan, have))
+	if (compare_skips(plan, have) || identity_skips(plan, want, have))
 		return HV_OK;
 	rc = kind->tidy ? kind->tidy(plan, want, have) : HV_OK;
 	references_note(plan, want, have);
@@ -111,6 +114,7 @@ enum hv_rc compare_object(struct plan *plan, json_t *want, json_t *have)
 		return rc;
 	if (state)
 		kind->add_secrets(state, plan->name, have);
+	defaults_compare(plan, kind->fields(), want, have, "");
 	changed = compare_keys(kind->fields(), want, have);
 	rc = compare_refuse_fixed(plan, kind->fields(), changed, have, "");
 	if (rc != HV_OK || !json_object_size(changed))
@@ -119,7 +123,7 @@ enum hv_rc compare_object(struct plan *plan, json_t *want, json_t *have)
 	return kind->change(plan, changed, whole, have);
 }
 
-static void prune(struct plan *plan, const json_t *section, json_t *present)
+static void prune_or_name(struct plan *plan, const json_t *section, json_t *present)
 {
 	json_auto_t *names = sorted_keys(present);
 
@@ -128,9 +132,15 @@ static void prune(struct plan *plan, const json_t *section, json_t *present)
 		const json_t *have = json_object_get(present, plan->name);
 		struct step *step;
 
-		if (json_object_get(section, plan->name) || *text_at(have, ".foreign") ||
-		    (plan->kind->spares && plan->kind->spares(plan, have)))
+		if (json_object_get(section, plan->name) || *text_at(have, ".foreign"))
 			continue;
+		if (!plan->prunes_objects ||
+		    (plan->kind->spares && plan->kind->spares(plan, have))) {
+			left_out_object(plan, plan->prunes_objects ? LEFT_SPARED : LEFT_UNPRUNED);
+			continue;
+		}
+		if (flag_at(json_object_get(plan->pruned, plan->kind->name), plan->name))
+			continue; /* together with its VM */
 		plan->kind->remove(plan);
 		plan_note_pruned(plan);
 		step = plan->steps[plan->count - 1];
@@ -187,9 +197,9 @@ static enum hv_rc refuse_twin(struct plan *plan, const json_t *section, json_t *
 static enum hv_rc compare_section(struct plan *plan, json_t *section)
 {
 	json_auto_t *present = json_object(), *names = sorted_keys(section);
-	bool prunes = plan->prunes_objects;
+	bool is_whole = plan_has_whole_sections(plan);
 	bool renames = plan->kind->named_by_vm && json_object_size(plan->renamed);
-	bool needs_all = prunes || renames || plan->kind->identity;
+	bool needs_all = is_whole || renames || plan->kind->identity;
 	const char *only = !needs_all && json_array_size(names) == 1 ? text_in(names, 0) : NULL;
 	enum hv_rc rc = plan->kind->fetch(plan->present, only, present);
 
@@ -202,8 +212,8 @@ static enum hv_rc compare_section(struct plan *plan, json_t *section)
 		if (rc == HV_OK && plan->kind->identity && !json_object_get(present, plan->name))
 			rc = refuse_twin(plan, section, present);
 	}
-	if (rc == HV_OK && prunes)
-		prune(plan, section, present);
+	if (rc == HV_OK && is_whole)
+		prune_or_name(plan, section, present);
 	return rc;
 }
 
@@ -216,6 +226,8 @@ enum hv_rc compare_all(struct plan *plan)
 
 		if (section)
 			rc = (plan->kind->plan ? plan->kind->plan : compare_section)(plan, section);
+		else
+			rc = left_out_section(plan);
 	}
 	plan_sort(plan);
 	return rc;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The section `fence_devices`, by HOST:DEVICE. A device that hosts share is there once for each. */
+#include "cli/config/defaults.h"
 #include "cli/config/kind.h"
+#include "cli/config/left_out.h"
 #include "cli/notice.h"
 #include "cli/values.h"
 #include "proto/redact.h"
@@ -12,9 +14,9 @@ static const struct config_field fields[] = {
 	{"agent", OPT_AGENT, .flags = FIELD_NEEDED},
 	{"level", OPT_LEVEL, .preset = "1"},
 	{"timeout", .option = OPT_AGENT_TIMEOUT},
-	{"options", OPT_OPTION, SHAPE_MAP, .form = "TEXT", .help = "the agent's options"},
+	{"options", OPT_OPTION, SHAPE_MAP, FIELD_NO_DEFAULT, .form = "TEXT", .help = "the agent's options"},
 	{"secrets", OPT_SECRET_FILE, SHAPE_SECRETS, .help = "those of its options that are secret, such as password"},
-	{"plug", .form = "PLUG", .help = "the host's outlet of a device that several hosts share"},
+	{"plug", .flags = FIELD_NO_DEFAULT, .form = "PLUG", .help = "the host's outlet of a device that several hosts share"},
 	{"delay", .option = OPT_DELAY},
 	{"delay_random", .option = OPT_DELAY_RANDOM},
 	{"proof", .option = OPT_PROOF},
@@ -27,6 +29,7 @@ FIELDS_FUNCTION(device_fields, fields)
 
 static json_t *device_object(const Hv__FenceDeviceInfo *d, bool admin)
 {
+	const char *proof = value_is(d->agent, "fence_sbd") ? "waited" : "seen";
 	json_t *options = json_object(), *secrets = json_object();
 	json_t *object =
 	    json_pack("{so sI sI so so sI sI so so sb}", "agent", json_text(d->agent), "level",
@@ -47,8 +50,8 @@ static json_t *device_object(const Hv__FenceDeviceInfo *d, bool admin)
 										  : options,
 					    o->key, json_text(o->value));
 	}
-	mark_usual(object, "proof",
-		   value_is(d->proof, value_is(d->agent, "fence_sbd") ? "waited" : "seen"));
+	mark_usual(object, "proof", value_is(d->proof, proof));
+	default_set(object, "proof", json_string(proof));
 	return object;
 }
 
@@ -84,6 +87,20 @@ static enum hv_rc fetch_devices(struct present *p, const char *name, json_t *int
 	return rc;
 }
 
+static void keep_options(struct plan *plan, json_t *wanted, const json_t *have)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(json_object_get(have, "options"), key, value)
+	{
+		if (!wanted || json_object_get(wanted, key))
+			continue;
+		json_object_set(wanted, key, value);
+		left_out_part(plan, LEFT_UNPRUNED, "option %s", key);
+	}
+}
+
 static enum hv_rc check_device(struct plan *plan, json_t *want, const json_t *have)
 {
 	const char *key;
@@ -99,9 +116,8 @@ static enum hv_rc check_device(struct plan *plan, json_t *want, const json_t *ha
 					   "'secrets', as " SECRET_FORMS,
 					   key);
 	}
-	if (!plan->cli->options.prune)
-		json_object_update_missing(json_object_get(want, "options"),
-					   json_object_get(have, "options"));
+	if (!plan->cli->options.prune && !plan->cli->options.exact)
+		keep_options(plan, json_object_get(want, "options"), have);
 	if (have && *text_at(want, "plug") && !*text_at(have, "plug"))
 		return plan_refuse(plan, HV_REFUSED,
 				   "plug among its options; or remove it, and apply again",

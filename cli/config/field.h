@@ -35,7 +35,9 @@ enum config_flag {
 	FIELD_RESOURCE = 1 << 7,  /* keys of `vm set`: of the domain XML, */
 	FIELD_ATTRIBUTE = 1 << 8, /* and the others */
 	FIELD_LOWER_CASE = 1 << 9,
-	FIELD_ZERO = 1 << 10, /* the size 0 does not stand for "unlimited" */
+	FIELD_ZERO = 1 << 10,	    /* the size 0 does not stand for "unlimited" */
+	FIELD_NO_DEFAULT = 1 << 11, /* --exact leaves it alone */
+	FIELD_SELECTS = 1 << 12,    /* an object needs one of these keys */
 };
 
 #define NO_OPTION OPT_JSON

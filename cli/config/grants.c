@@ -4,7 +4,9 @@
  * removed VM has no name to go by, and is neither exported nor pruned.
  */
 #include "base/text.h"
+#include "cli/config/identity.h"
 #include "cli/config/kind.h"
+#include "cli/config/left_out.h"
 #include "cli/config/references.h"
 #include "cli/notice.h"
 #include "cli/values.h"
@@ -50,8 +52,14 @@ static void plan_role(struct plan *plan, const struct config_field *f, const cha
 {
 	struct step *step;
 
-	if (value_is(wanted, now) || (!*wanted && !plan->cli->options.prune))
+	if (value_is(wanted, now))
 		return;
+	if (*wanted ? plan->other_cluster && !(on && identity_is_new(plan, kind_find(f->names), on))
+		    : !plan->cli->options.prune) {
+		left_out_part(plan, *wanted ? LEFT_OTHER_CLUSTER : LEFT_UNPRUNED, "role on %s",
+			      on ? on : "the cluster");
+		return;
+	}
 	/* The caller may be an administrator by this very grant, and needs it until the end. */
 	plan->phase = value_is(now, "administrator") ? PHASE_DEMOTIONS : PHASE_GRANTS;
 	if (*wanted) {
@@ -125,7 +133,7 @@ static enum hv_rc plan_grants(struct plan *plan, json_t *section)
 
 	if (rc == HV_OK)
 		rc = PRESENT_ASK(plan->present, ACCESS_TOKEN_LIST, &query, &tokens);
-	names = keys_of_both(section, plan->prunes_objects ? present : NULL);
+	names = keys_of_both(section, plan_has_whole_sections(plan) ? present : NULL);
 	for (size_t i = 0; rc == HV_OK && (plan->name = text_in(names, i)); i++) {
 		if (lacks_token(tokens->access_token_list, plan->name))
 			cli_notice(

@@ -7,6 +7,8 @@
  * has the keys that the file names. Keys that begin with '.' are never exported:
  *
  *   .usual     keys that are at a default which depends on the object
+ *   .default   such defaults, for --exact; null: it is not known
+ *   .empty     of a wanted object, and of the file: the lists and maps that have no value
  *   .foreign   why the object is not this cluster's to export, change or prune
  *   .vms       of a storage or network: the first VMs that use it
  */

@@ -6,7 +6,7 @@
 static const struct config_field fields[] = {
 	{"bridge", OPT_NETWORK_BRIDGE, .flags = FIELD_FIXED},
 	{"vlan", OPT_VLAN, .flags = FIELD_FIXED},
-	{"uplinks", OPT_UPLINKS, SHAPE_LIST, FIELD_SET,
+	{"uplinks", OPT_UPLINKS, SHAPE_LIST, FIELD_SET | FIELD_NO_DEFAULT,
 	 .help = "the adapter or bond that carries the VLAN, and HOST=INTERFACE for each host that differs"},
 	{"hosts", OPT_ONLY_HOSTS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .none = "all"},
 	{0},

@@ -29,6 +29,8 @@ void plan_done(struct plan *plan)
 	json_decref(plan->renamed);
 	json_decref(plan->pruned);
 	json_decref(plan->references);
+	json_decref(plan->left_out);
+	json_decref(plan->namesakes);
 }
 
 enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const char *fmt, ...)
@@ -41,6 +43,11 @@ enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const
 	va_end(ap);
 	return cli_fail(plan->cli, rc, hint ? hint : "hvcluster help apply", "%s %s: %s",
 			plan->kind->noun, plan->name, text);
+}
+
+bool plan_has_whole_sections(const struct plan *plan)
+{
+	return !plan->cli->args[2] && !plan->other_cluster;
 }
 
 void plan_note_pruned(struct plan *plan)

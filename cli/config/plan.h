@@ -14,6 +14,7 @@ enum phase {
 	PHASE_ALERTS,
 	PHASE_PROJECTS,
 	PHASE_REMOVE_USERS, /* of VMs: rules, jobs, replicas */
+	PHASE_MANAGE,
 	PHASE_STOPS,
 	PHASE_VMS,
 	PHASE_RULES,
@@ -58,6 +59,9 @@ struct plan {
 	json_t *renamed;     /* the new name for each former name of a VM */
 	json_t *pruned;	     /* a set of names for each section */
 	json_t *references;  /* references.c */
+	json_t *left_out;    /* left_out.c */
+	json_t *namesakes;   /* identity.c: VMs whose project is not that of their entry */
+	const char *other_cluster; /* has the file, which so changes nothing that exists; or NULL */
 
 	/* Of the steps that are added now: */
 	const struct kind *kind;
@@ -70,6 +74,8 @@ void plan_done(struct plan *plan);
 /* Reports why the object of `plan` cannot become as wanted. */
 enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const char *fmt, ...)
     _printf_(4, 5);
+/* Is an object that a section lacks to be pruned, or else named? */
+bool plan_has_whole_sections(const struct plan *plan);
 /* Notes that --prune removes the object of `plan`. */
 void plan_note_pruned(struct plan *plan);
 void plan_sort(struct plan *plan);

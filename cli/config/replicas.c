@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The section `replicas`, by VM: the copies that this cluster sends. Sites are paired by hand. */
+#include "cli/config/defaults.h"
 #include "cli/config/vm.h"
 #include "cli/notice.h"
 #include "cli/values.h"
@@ -34,6 +35,7 @@ static json_t *replica_object(const Hv__ReplicaInfo *r)
 {
 	static const Hv__ReplicaSettings none = HV__REPLICA_SETTINGS__INIT;
 	const Hv__ReplicaSettings *s = r->settings ? r->settings : &none;
+	uint32_t interval_s = *r->site ? REPLICA_INTERVAL_S : REPLICA_INTERVAL_MIN_S;
 	json_t *object = json_pack(
 	    "{so sI so so so so ss so sb sb}", "to", json_text(*r->site ? r->site : r->copy_host),
 	    "interval", (json_int_t)s->interval_s, "bandwidth", value_of_size(s->bytes_per_s),
@@ -44,8 +46,8 @@ static json_t *replica_object(const Hv__ReplicaInfo *r)
 	    s->max_loss_s ? json_integer(s->max_loss_s) : json_string("none"), "paused", s->paused,
 	    ".on_host", !*r->site);
 
-	mark_usual(object, "interval",
-		   s->interval_s == (*r->site ? REPLICA_INTERVAL_S : REPLICA_INTERVAL_MIN_S));
+	mark_usual(object, "interval", s->interval_s == interval_s);
+	default_set(object, "interval", json_integer(interval_s));
 	if (*r->site ? !value_is(r->role, "source") : !*r->copy_host)
 		json_object_set_new(object, ".foreign",
 				    json_string("this cluster does not send it now"));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The section `settings`: one map, whose keys are those of `settings set`. */
 #include "cli/config/compare.h"
+#include "cli/config/left_out.h"
 #include "cli/keys.h"
 #include "cli/values.h"
 #include "resource/state/setting.h"
@@ -48,6 +49,20 @@ static enum phase phase_of(const char *key, const json_t *section, const json_t 
 								     : PHASE_SETTINGS;
 }
 
+/* Another cluster's file may only say where its new VMs go, and only if nobody has. */
+static bool stays(struct plan *plan, const json_t *wanted, bool is_set)
+{
+	bool places_vms = value_is(plan->name, "vm_storage") || value_is(plan->name, "vm_folder");
+
+	if (plan->other_cluster && (is_set || !places_vms))
+		left_out_object(plan, LEFT_OTHER_CLUSTER);
+	else if (!wanted && !plan->prunes_objects && !plan->cli->options.exact)
+		left_out_object(plan, LEFT_UNPRUNED);
+	else
+		return false;
+	return true;
+}
+
 static enum hv_rc plan_settings(struct plan *plan, json_t *section)
 {
 	json_auto_t *have = json_object();
@@ -59,9 +74,11 @@ static enum hv_rc plan_settings(struct plan *plan, json_t *section)
 		    json_is_false(json_object_get(json_object_get(have, ".usual"), f->name));
 
 		if (rc != HV_OK || (wanted ? field_same(f, json_object_get(have, f->name), wanted)
-					   : !is_set || !plan->prunes_objects))
+					   : !is_set || !plan_has_whole_sections(plan)))
 			continue;
 		plan->name = f->name;
+		if (stays(plan, wanted, is_set))
+			continue;
 		plan->phase = phase_of(f->name, section, have);
 		step_pair(
 		    step_add(plan, wanted ? ACTION_CHANGE : ACTION_REMOVE, "settings set", NULL),

@@ -14,7 +14,11 @@
  *   .drives         the targets of its CD drives
  *   .needs          its rules that order starts, each as a VM and the one that it needs
  *   .role           as in VmInfo
+ *   .snapshots      it has some; .host_copy: it has a copy on a host
+ *   .not_removed    as why_not_removed of VmShowResponse; .not_deleted likewise
  *   .new            it does not exist yet, or has just been made
+ *
+ * A present disk has .layers: its files in snapshots, one of which an older export names.
  */
 #ifndef HV_CLI_CONFIG_VM_H
 #define HV_CLI_CONFIG_VM_H
@@ -30,6 +34,10 @@ extern const struct config_field disk_fields[], nic_fields[];
 enum hv_rc vm_fetch(struct present *p, const char *name, bool sizes, json_t **ret);
 /* Has each VM's UUID by its name. */
 enum hv_rc vm_list_names(struct present *p, json_t **ret);
+/* The same without copies of other sites, and templates that the caller may only clone. */
+enum hv_rc vm_list_own(struct present *p, json_t **ret);
+/* Has a VM one of these tags? Also true if the cluster does not say. */
+bool vm_tags_are_used(struct present *p, const json_t *tags);
 /* Before many VMs are fetched with sizes: one query in place of one for each. */
 void vm_expect(struct present *p, size_t count);
 enum hv_rc vm_fetch_section(struct present *p, const char *name, json_t *into);
@@ -40,6 +48,12 @@ enum hv_rc vm_plan_new(struct plan *plan, json_t *want, const json_t *source, js
 /* Does the file describe disks that exist already? */
 bool vm_names_files(const json_t *want);
 
+/* ---- vm_defaults.c */
+/* The name of the VM whose values are the defaults; or "". */
+const char *vm_defaults_source(const json_t *want, const json_t *have);
+/* Gives `have` and its devices their .default. `source` is NULL if there is no such VM. */
+void vm_defaults(const json_t *want, json_t *have, const json_t *source);
+
 /* ---- vm_change.c: all steps of a VM but its start and stop. `have->.active` is as after its stop. */
 enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have);
 /* For what only a stopped VM can do: refuses if the VM is active. */
@@ -47,11 +61,19 @@ enum hv_rc vm_need_stopped(struct plan *plan, const json_t *have, const char *wh
 /* ---- vm_disk_match.c */
 /* Is the definition's `path` what the file calls `wanted`: a path, STORAGE:NAME or NAME? */
 bool vm_file_is(const char *path, const char *wanted);
+/* Has a snapshot made this file for that disk? */
+bool vm_file_is_overlay(const char *path, const char *target);
 /* Refuses if an entry of `wanted` may mean another disk than the present one of its name. */
 enum hv_rc vm_check_disk_names(struct plan *plan, json_t *wanted, json_t *present);
+/* The steps from `first` on change the present disk. Refuses or asks if the entry names another volume. */
+enum hv_rc vm_check_volume(struct plan *plan, size_t first, const char *target, const json_t *entry,
+			   const json_t *disk);
 /* Refuses to delete the disks that `wanted` lacks (NULL: all) if the file gives one to another VM. */
 enum hv_rc vm_check_deletions(struct plan *plan, const json_t *wanted, json_t *present);
 /* ---- vm_disks.c, vm_nics.c */
+/* Are the devices under this key named as kept, because the entry has no list of them? */
+bool vm_misses_list(const struct plan *plan, const json_t *want, const json_t *have,
+		    const char *key);
 enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have);
 enum hv_rc vm_plan_media(struct plan *plan, const json_t *want, const json_t *have);
 enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *have);

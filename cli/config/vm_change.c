@@ -115,6 +115,11 @@ enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have)
 
 	if (json_object_get(changed, "project")) /* first, so that its new quota counts */
 		plan_project(plan, text_at(changed, "project"));
+	if (flag_at(changed, "managed")) { /* the cluster changes and stops only a managed VM */
+		put_keys(plan, changed, want, have, FIELD_ATTRIBUTE, "managed");
+		if (!flag_at(have, ".new") && !json_object_size(plan->renamed))
+			plan->steps[plan->count - 1]->phase = PHASE_MANAGE;
+	}
 	if (json_is_false(is_template))
 		step_add(plan, ACTION_CHANGE, "vm untemplate", plan->name);
 	if (rc == HV_OK)

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Disks go by their names. These checks refuse a file whose other keys contradict those names. */
+/* A disk is its volume. These checks refuse an entry that has the name of one disk, and may mean another. */
 #include "base/text.h"
 #include "cli/config/vm.h"
 #include "cli/values.h"
 #include "proto/rbd_source.h"
+
+#include <fnmatch.h>
 
 bool vm_file_is(const char *path, const char *wanted)
 {
@@ -14,7 +16,35 @@ bool vm_file_is(const char *path, const char *wanted)
 					  value_is(*path != '/' && in_pool ? in_pool : base, name));
 }
 
-/* The name of the first disk whose `file` is this path; or NULL. */
+bool vm_file_is_overlay(const char *path, const char *target)
+{
+	_cleanup_free_ char *pattern = hv_xasprintf("/*-*-*.%s.qcow2", target);
+
+	return fnmatch(pattern, path, 0) == 0;
+}
+
+/* Is `file` the present disk, or was it before a snapshot? */
+static bool has_volume(const json_t *disk, const char *file)
+{
+	const char *layer;
+	json_t *item;
+
+	json_object_foreach(json_object_get(disk, ".layers"), layer, item)
+	{
+		if (vm_file_is(layer, file))
+			return true;
+	}
+	return *file && vm_file_is(text_at(disk, "file"), file);
+}
+
+/* As has_volume(), but not by a name alone, which many folders have, such as vda.qcow2. */
+static bool surely_has_volume(const json_t *disk, const char *file)
+{
+	return *file &&
+	       (is_at(disk, "file", file) || flag_at(json_object_get(disk, ".layers"), file));
+}
+
+/* The name of the first present disk with this volume; or NULL. */
 static const char *disk_with_file(json_t *disks, const char *path)
 {
 	const char *target;
@@ -22,7 +52,7 @@ static const char *disk_with_file(json_t *disks, const char *path)
 
 	json_object_foreach(disks, target, disk)
 	{
-		if (*path && is_at(disk, "file", path))
+		if (surely_has_volume(disk, path))
 			return target;
 	}
 	return NULL;
@@ -42,8 +72,8 @@ static enum hv_rc check_kept(struct plan *plan, const json_t *entry, const json_
 	const json_t *kept = json_object_get(present, target);
 	const char *file = text_at(entry, "file");
 
-	/* After a snapshot or a move, an older export has the file of neither disk. */
-	if (*file && *text_at(kept, "file") && !vm_file_is(text_at(kept, "file"), file))
+	/* After a move, an older export has the file of neither disk. */
+	if (*file && *text_at(kept, "file") && !has_volume(kept, file))
 		return plan_refuse(plan, HV_REFUSED, "the present files, from 'hvcluster export'",
 				   "its disk %s is %s and not %s, so that entry may mean %s, which "
 				   "would be removed",
@@ -67,7 +97,7 @@ static enum hv_rc check_entry(struct plan *plan, const json_t *wanted, json_t *p
 	enum hv_rc rc = HV_OK;
 	json_t *disk;
 
-	if (other && !is_at(now, "file", file))
+	if (other && !has_volume(now, file))
 		return plan_refuse(
 		    plan, HV_REFUSED, "each disk under its present name; the names may have gaps",
 		    "%s is its disk %s, which cannot be renamed to %s", file, other, target);
@@ -93,6 +123,28 @@ enum hv_rc vm_check_disk_names(struct plan *plan, json_t *wanted, json_t *presen
 	return rc;
 }
 
+/* A move or a restore gives a disk a file in another folder, and a merge takes an overlay away. */
+enum hv_rc vm_check_volume(struct plan *plan, size_t first, const char *target, const json_t *entry,
+			   const json_t *disk)
+{
+	const char *file = text_at(entry, "file"), *now = text_at(disk, "file");
+	size_t folder = (size_t)(path_base(now) - now);
+
+	if (first == plan->count || !*file || !*now || has_volume(disk, file))
+		return HV_OK;
+	if (strncmp(file, now, folder) == 0 && !strchr(file + folder, '/') &&
+	    !vm_file_is_overlay(file, target))
+		return plan_refuse(
+		    plan, HV_REFUSED,
+		    "the present file, from 'hvcluster export', if that disk is meant",
+		    "its disk %s is %s, and the entry that would change it is for %s", target, now,
+		    file);
+	step_loses(plan->steps[first],
+		   "Disk %s of VM %s is changed, though it is %s and the file says %s.", target,
+		   plan->name, now, file);
+	return HV_OK;
+}
+
 /* ---- disks that the file hands to another VM */
 
 static bool xml_names(const char *xml, const char *path)
@@ -103,18 +155,32 @@ static bool xml_names(const char *xml, const char *path)
 	return false;
 }
 
-static const char *other_vm_with(const struct plan *plan, const char *path)
+static bool entry_names(const json_t *vm, const json_t *disk)
+{
+	json_t *entries = json_object_get(vm, "disks"), *item;
+	const char *key;
+
+	json_object_foreach(entries, key, item)
+	{
+		if (has_volume(disk, text_at(item, "file")))
+			return true;
+	}
+	json_object_foreach(json_object_get(disk, ".layers"), key, item)
+	{
+		if (!entries && xml_names(text_at(vm, "xml"), key))
+			return true;
+	}
+	return !entries && xml_names(text_at(vm, "xml"), text_at(disk, "file"));
+}
+
+static const char *other_vm_with(const struct plan *plan, const json_t *disk)
 {
 	const char *name;
 	json_t *vm;
 
 	json_object_foreach(json_object_get(plan->file, kind_vms.name), name, vm)
 	{
-		json_t *disks = json_object_get(vm, "disks");
-
-		if (*path && !value_is(name, plan->name) &&
-		    (disks ? disk_with_file(disks, path) != NULL
-			   : xml_names(text_at(vm, "xml"), path)))
+		if (*text_at(disk, "file") && !value_is(name, plan->name) && entry_names(vm, disk))
 			return name;
 	}
 	return NULL;
@@ -130,7 +196,7 @@ enum hv_rc vm_check_deletions(struct plan *plan, const json_t *wanted, json_t *p
 	json_object_foreach(present, target, disk)
 	{
 		bool deletes = flag_at(disk, ".own") && !json_object_get(wanted, target);
-		const char *vm = deletes ? other_vm_with(plan, text_at(disk, "file")) : NULL;
+		const char *vm = deletes ? other_vm_with(plan, disk) : NULL;
 
 		if (vm)
 			return plan_refuse(

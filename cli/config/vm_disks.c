@@ -2,6 +2,8 @@
 /* The steps for a VM's disks, which go by their targets (vm_disk_match.c), and for its media. */
 #include "base/size.h"
 #include "base/text.h"
+#include "cli/config/defaults.h"
+#include "cli/config/left_out.h"
 #include "cli/config/vm.h"
 #include "cli/values.h"
 #include "proto/storage_kind.h"
@@ -123,6 +125,22 @@ static enum hv_rc change_disk(struct plan *plan, const char *target, const json_
 	return rc == HV_OK ? resize(plan, target, disk, present) : rc;
 }
 
+static enum hv_rc plan_disk(struct plan *plan, const char *target, json_t *disk, const json_t *have)
+{
+	const json_t *now = json_object_get(json_object_get(have, "disks"), target);
+	_cleanup_free_ char *part = hv_xasprintf("disk %s: ", target);
+	size_t first = plan->count;
+	enum hv_rc rc;
+
+	if (!now)
+		return add_disk(plan, target, disk, have);
+	if (flag_at(have, ".new"))
+		return change_disk(plan, target, disk, now);
+	defaults_compare(plan, disk_fields, disk, now, part);
+	rc = change_disk(plan, target, disk, now);
+	return rc == HV_OK ? vm_check_volume(plan, first, target, disk, now) : rc;
+}
+
 static void remove_disk(struct plan *plan, const char *target, const json_t *present, bool is_new)
 {
 	struct step *step = disk_step(plan, ACTION_REMOVE, "disk remove", target);
@@ -137,6 +155,18 @@ static void remove_disk(struct plan *plan, const char *target, const json_t *pre
 			   text_at(present, "file"), deletes ? "DELETED" : "kept");
 }
 
+/* A template, an image or XML brings devices that the entry need not repeat. */
+bool vm_misses_list(const struct plan *plan, const json_t *want, const json_t *have,
+		    const char *key)
+{
+	bool brings = *text_at(want, "template") || *text_at(want, "xml") ||
+		      (*text_at(want, "image") && value_is(key, "disks"));
+
+	return !json_object_get(want, key) && !flag_at(have, ".new") &&
+	       (left_empty(want, key) ||
+		(!brings && (plan->cli->options.prune || json_object_get(plan->file, "cluster"))));
+}
+
 enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have)
 {
 	json_t *wanted = json_object_get(want, "disks"), *present = json_object_get(have, "disks");
@@ -147,16 +177,17 @@ enum hv_rc vm_plan_disks(struct plan *plan, json_t *want, const json_t *have)
 
 	if (rc == HV_OK && wanted)
 		rc = vm_check_deletions(plan, wanted, present);
-	for (size_t i = 0; rc == HV_OK && (target = text_in(targets, i)); i++) {
-		const json_t *disk = json_object_get(wanted, target),
-			     *now = json_object_get(present, target);
-
-		rc =
-		    now ? change_disk(plan, target, disk, now) : add_disk(plan, target, disk, have);
-	}
-	for (size_t i = 0; wanted && plan->cli->options.prune && (target = text_in(former, i)); i++)
-		if (!json_object_get(wanted, target))
+	for (size_t i = 0; rc == HV_OK && (target = text_in(targets, i)); i++)
+		rc = plan_disk(plan, target, json_object_get(wanted, target), have);
+	for (size_t i = 0; (target = text_in(former, i)); i++) {
+		if (json_object_get(wanted, target))
+			continue;
+		if (wanted && plan->cli->options.prune)
 			remove_disk(plan, target, json_object_get(present, target), is_fresh);
+		else if (wanted || vm_misses_list(plan, want, have, "disks"))
+			left_out_part(plan, wanted ? LEFT_UNPRUNED : LEFT_UNLISTED, "disk %s",
+				      target);
+	}
 	return rc;
 }
 

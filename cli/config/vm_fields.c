@@ -9,9 +9,9 @@
 
 /* clang-format off */
 const struct config_field disk_fields[] = {
-	{"size", .form = "SIZE", .help = "as the guest sees it; a disk never shrinks"},
-	{"storage", .form = "STORAGE", .names = "storages", .help = "the storage that has the disk; another one moves it"},
-	{"file", .form = "IMAGE|PATH", .help = "an existing image or device; counts only when the disk is added"},
+	{"size", .flags = FIELD_NO_DEFAULT, .form = "SIZE", .help = "as the guest sees it; a disk never shrinks"},
+	{"storage", .flags = FIELD_NO_DEFAULT, .form = "STORAGE", .names = "storages", .help = "the storage that has the disk; another one moves it"},
+	{"file", .flags = FIELD_NO_DEFAULT, .form = "IMAGE|PATH", .help = "an existing image or device; counts only when the disk is added"},
 	{"format", .flags = FIELD_FIXED, .form = "qcow2|raw", .help = "of that image, if its name does not tell"},
 	{"readonly", .flags = FIELD_FIXED, .help = "the guest cannot write to that image"},
 	{"bus", .flags = FIELD_FIXED, .form = "virtio|sata|scsi|ide|usb", .help = "virtio for vda, vdb and so on; else sata by default"},
@@ -21,9 +21,9 @@ const struct config_field disk_fields[] = {
 };
 
 const struct config_field nic_fields[] = {
-	{"network", .form = "NETWORK|BRIDGE", .names = "networks", .help = "a named network, a bridge, or libvirt's network:NAME"},
-	{"mac", .flags = FIELD_LOWER_CASE, .form = "MAC", .help = "without it the entry is the next interface that no other entry names"},
-	{"model", .flags = FIELD_LOWER_CASE, .form = "NAME", .help = "virtio, e1000e, e1000, rtl8139 or vmxnet3"},
+	{"network", .flags = FIELD_NO_DEFAULT, .form = "NETWORK|BRIDGE", .names = "networks", .help = "a named network, a bridge, or libvirt's network:NAME"},
+	{"mac", .flags = FIELD_NO_DEFAULT | FIELD_LOWER_CASE, .form = "MAC", .help = "without it the entry is the next interface that no other entry names"},
+	{"model", .flags = FIELD_NO_DEFAULT | FIELD_LOWER_CASE, .form = "NAME", .help = "virtio, e1000e, e1000, rtl8139 or vmxnet3"},
 	{"link", .form = "up|down", .preset = "up", .help = "whether the cable is plugged in"},
 	{"inbound", .form = "RATE|unlimited", .preset = "unlimited", .help = "the most bytes a second to the guest"},
 	{"outbound", .form = "RATE|unlimited", .preset = "unlimited", .help = "the most bytes a second from the guest"},
@@ -55,8 +55,8 @@ static const struct config_field rows[] = {
 	{"disks", .shape = SHAPE_PART_MAP, .flags = FIELD_ALWAYS, .members = disk_fields, .help = "by their names in the VM, such as vda"},
 	{"nics", .shape = SHAPE_PART_LIST, .flags = FIELD_ALWAYS, .members = nic_fields, .help = "its network interfaces"},
 	{"cdroms", .shape = SHAPE_LIST, .form = "IMAGE|PATH", .help = "the ISO in each CD drive, as a path or STORAGE:NAME; \"\" for none"},
-	{"uuid", .flags = FIELD_LOWER_CASE, .form = "TEXT", .help = "finds the VM under a former name, and keeps another VM of this name safe"},
-	{"xml", .shape = SHAPE_CONTENT, .form = "FILE.xml", .help = "libvirt's definition, for a VM on disks that exist; counts only when the VM is added"},
+	{"uuid", .flags = FIELD_NO_DEFAULT | FIELD_LOWER_CASE, .form = "TEXT", .help = "finds the VM under a former name, and keeps another VM of this name safe"},
+	{"xml", .shape = SHAPE_CONTENT, .flags = FIELD_NO_DEFAULT, .form = "FILE.xml", .help = "libvirt's definition, for a VM on disks that exist; counts only when the VM is added"},
 
 	{"template", .flags = FIELD_ORIGIN, .form = "VM", .names = "vms", .help = "the template or VM that it is a clone of"},
 	{"full", OPT_CLONE_FULL, .flags = FIELD_ORIGIN},

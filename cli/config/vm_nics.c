@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps for a VM's network interfaces. */
+#include "cli/config/defaults.h"
+#include "cli/config/left_out.h"
 #include "cli/config/vm.h"
 #include "cli/notice.h"
 #include "proto/tags.h"
@@ -171,10 +173,17 @@ enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *hav
 		if (match[i] == NONE)
 			rc = refuse_shift(plan, wanted, present, match, json_array_get(wanted, i));
 	for (size_t i = 0; rc == HV_OK && i < count; i++) {
-		const json_t *nic = json_array_get(wanted, i);
+		_cleanup_free_ char *part = hv_xasprintf("interface %zu: ", i + 1);
+		json_t *nic = json_array_get(wanted, i);
 
+		if (!flag_at(have, ".new"))
+			defaults_compare(plan, nic_fields, nic, json_array_get(present, match[i]),
+					 part);
 		rc = match[i] == NONE ? add_nic(plan, nic) : change_nic(plan, nic, have, match[i]);
 	}
+	for (size_t i = 0; vm_misses_list(plan, want, have, "nics") && i < json_array_size(present);
+	     i++)
+		left_out_part(plan, LEFT_UNLISTED, "interface %zu", i + 1);
 	/* From the last on, so that the numbers of the others stay. */
 	for (size_t i = json_array_size(present); rc == HV_OK && wanted && i-- > 0;)
 		if (!taken[i])

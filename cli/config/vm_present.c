@@ -186,13 +186,18 @@ static void add_hardware(const Hv__VmShowResponse *r, json_t *vm)
 	mark_usual(vm, "tpm", !os->secure && !*r->tpm);
 }
 
+static const char *why_not_own(const Hv__VmInfo *vm)
+{
+	if (value_is(vm->role, "none"))
+		return "it is a template that you may only clone";
+	if (value_is(vm->state, "copy") || value_is(vm->state, "superseded"))
+		return "another site has it, and this is its copy";
+	return "";
+}
+
 static const char *why_foreign(const Hv__VmShowResponse *r)
 {
-	if (value_is(r->vm->role, "none"))
-		return "it is a template that you may only clone";
-	if (value_is(r->vm->state, "copy") || value_is(r->vm->state, "superseded"))
-		return "another site has it, and this is its copy";
-	return r->tests_replica ? "it is a test of a replica" : "";
+	return r->tests_replica ? "it is a test of a replica" : why_not_own(r->vm);
 }
 
 static void add_circumstances(const Hv__VmShowResponse *r, json_t *vm)
@@ -215,6 +220,10 @@ static void add_circumstances(const Hv__VmShowResponse *r, json_t *vm)
 			  r->has_run, ".unproven", r->restored || (existed && !r->has_run),
 			  ".provisional", r->provisional, ".awaits",
 			  (json_int_t)(awaited ? r->task->op : 0), ".needs", needs));
+	json_object_update_new(vm, json_pack("{sb sb so so}", ".snapshots", r->vm->snapshots != 0,
+					     ".host_copy", r->replica && *r->replica->copy_host,
+					     ".not_removed", json_text(r->why_not_removed),
+					     ".not_deleted", json_text(r->why_not_deleted)));
 	if (*why_foreign(r))
 		json_object_set_new(vm, ".foreign", json_string(why_foreign(r)));
 }
@@ -245,6 +254,29 @@ static json_t *vm_object(const Hv__VmShowResponse *r)
 	return vm;
 }
 
+/* A disk that is on no overlay has taken the name of the snapshot's disk since. */
+static enum hv_rc add_layers(struct present *p, const char *name, json_t *disks)
+{
+	Hv__VmSnapshotsRequest query = HV__VM_SNAPSHOTS_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc;
+
+	query.vm = (char *)name;
+	rc = present_look(p, HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, &query.base, &r);
+	for (size_t i = 0; rc == HV_OK && r && i < r->vm_snapshots->n_snapshots; i++) {
+		const Hv__VmSnapshotInfo *s = r->vm_snapshots->snapshots[i];
+
+		for (size_t k = 0; k < s->n_disks; k++) {
+			json_t *disk = json_object_get(disks, s->disks[k]->target);
+
+			if (vm_file_is_overlay(text_at(disk, "file"), s->disks[k]->target))
+				json_object_set_new(map_at(disk, ".layers"), s->disks[k]->file,
+						    json_true());
+		}
+	}
+	return rc;
+}
+
 enum hv_rc vm_fetch(struct present *p, const char *name, bool sizes, json_t **ret)
 {
 	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
@@ -257,12 +289,16 @@ enum hv_rc vm_fetch(struct present *p, const char *name, bool sizes, json_t **re
 	if (rc != HV_OK || !r || !r->vm_show->vm)
 		return rc;
 	*ret = vm_object(r->vm_show);
-	if (!sizes || r->vm_show->provisional || *why_foreign(r->vm_show))
+	if (r->vm_show->provisional || *why_foreign(r->vm_show))
 		return HV_OK;
+	if (p->changes && flag_at(*ret, ".snapshots"))
+		rc = add_layers(p, name, json_object_get(*ret, "disks"));
+	if (rc != HV_OK || !sizes)
+		return rc;
 	return add_sizes(p, name, json_object_get(*ret, "disks"));
 }
 
-enum hv_rc vm_list_names(struct present *p, json_t **ret)
+static enum hv_rc list_names(struct present *p, bool all, json_t **ret)
 {
 	Hv__VmListRequest query = HV__VM_LIST_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
@@ -270,9 +306,35 @@ enum hv_rc vm_list_names(struct present *p, json_t **ret)
 
 	*ret = json_object();
 	for (size_t i = 0; rc == HV_OK && i < r->vm_list->n_vms; i++)
-		json_object_set_new(*ret, r->vm_list->vms[i]->name,
-				    json_text(r->vm_list->vms[i]->uuid));
+		if (all || !*why_not_own(r->vm_list->vms[i]))
+			json_object_set_new(*ret, r->vm_list->vms[i]->name,
+					    json_text(r->vm_list->vms[i]->uuid));
 	return rc;
+}
+
+enum hv_rc vm_list_names(struct present *p, json_t **ret)
+{
+	return list_names(p, true, ret);
+}
+
+enum hv_rc vm_list_own(struct present *p, json_t **ret)
+{
+	return list_names(p, false, ret);
+}
+
+bool vm_tags_are_used(struct present *p, const json_t *tags)
+{
+	Hv__TagListRequest query = HV__TAG_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_free_ char *wanted = value_word(tags);
+
+	if (*wanted && cli_ask_list_quietly(p->cli, HV__CONTROL_REQUEST__BODY_TAG_LIST, &query.base,
+					    &r) != HV_OK)
+		return true;
+	for (size_t i = 0; r && i < r->tag_list->n_tags; i++)
+		if (r->tag_list->tags[i]->vms && tags_have(wanted, r->tag_list->tags[i]->name))
+			return true;
+	return false;
 }
 
 static enum hv_rc export_vm(struct present *p, const char *name, bool is_named, json_t *into)

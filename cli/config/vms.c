@@ -2,6 +2,9 @@
 /* The section `vms`: which VM each entry is, in which order they are made and started, and which go. */
 #include "base/text.h"
 #include "cli/caller.h"
+#include "cli/config/defaults.h"
+#include "cli/config/identity.h"
+#include "cli/config/left_out.h"
 #include "cli/config/origin.h"
 #include "cli/config/references.h"
 #include "cli/config/vm.h"
@@ -16,7 +19,7 @@
 struct vms {
 	struct plan *plan;
 	json_t *section;
-	json_t *listed;	 /* UUIDs by name; asked for only for --prune, or a VM that is missing */
+	json_t *listed;	 /* UUIDs by name; asked for only for a VM that is missing */
 	json_t *planned; /* by name: the VM afterwards, or true; false while it is being planned */
 	json_t *sources; /* the names that clones have as `template` */
 	json_t *needs;	 /* as .needs, of all VMs */
@@ -81,7 +84,8 @@ static enum hv_rc find_vm(struct vms *v, const json_t *want, bool sizes, const c
 	const char *name;
 	json_t *its_uuid;
 
-	if (rc == HV_OK && *ret && uuid && !json_equal(uuid, json_object_get(*ret, "uuid")))
+	if (rc == HV_OK && *ret && uuid && !plan->other_cluster &&
+	    !json_equal(uuid, json_object_get(*ret, "uuid")))
 		return plan_refuse(
 		    plan, HV_EXISTS, "the file without 'uuid' and 'xml', if that VM is meant",
 		    "another VM has this name, with the UUID %s", text_at(*ret, "uuid"));
@@ -95,6 +99,8 @@ static enum hv_rc find_vm(struct vms *v, const json_t *want, bool sizes, const c
 	}
 	if (rc != HV_OK || !*ret_former)
 		return rc;
+	if (plan->other_cluster)
+		return fetch_settled(plan, *ret_former, sizes, ret);
 	if (vm_in_file(plan, *ret_former) || json_object_get(plan->renamed, *ret_former))
 		return plan_refuse(
 		    plan, HV_EXISTS,
@@ -163,11 +169,47 @@ static void plan_power(struct plan *plan, const char *name, bool starts)
 	step_option(step, OPT_WAIT, NULL);
 }
 
-static enum hv_rc plan_present(struct vms *v, const json_t *want, json_t *have, const char *former)
+/* Of a clone's source, what the file changes is only a forecast. */
+static json_t *source_afterwards(json_t *want, json_t *have)
+{
+	json_t *vm = json_deep_copy(have), *disk;
+	const char *target;
+
+	EACH_FIELD (f, vm_fields())
+		if (f->shape != SHAPE_PART_MAP && json_object_get(want, f->name))
+			json_object_set(vm, f->name, json_object_get(want, f->name));
+	json_object_foreach(json_object_get(want, "disks"), target, disk)
+	{
+		if (json_object_update(json_object_get(json_object_get(vm, "disks"), target),
+				       disk) != 0)
+			json_object_set(json_object_get(vm, "disks"), target, disk);
+	}
+	return vm;
+}
+
+static enum hv_rc compare_defaults(struct vms *v, json_t *want, json_t *have)
+{
+	const struct options *o = &v->plan->cli->options;
+	const char *name = vm_defaults_source(want, have);
+	json_auto_t *now = NULL, *source = NULL;
+	enum hv_rc rc = *name && (o->exact || o->dry_run)
+			    ? vm_fetch(v->plan->present, name, false, &now)
+			    : HV_OK;
+
+	source = now ? source_afterwards(json_object_get(v->section, name), now) : NULL;
+	vm_defaults(want, have, source);
+	defaults_compare(v->plan, vm_fields(), want, have, "");
+	return rc;
+}
+
+static enum hv_rc plan_present(struct vms *v, json_t *want, json_t *have, const char *former)
 {
 	struct plan *plan = v->plan;
 	enum hv_rc rc = origin_compare(plan, want, have);
 
+	identity_note_vm(plan, want, have);
+	if (rc == HV_OK)
+		rc = compare_defaults(v, want, have);
 	if (is_outdated(want, have))
 		json_array_append_new(v->outdated, json_string(plan->name));
 	if (is_at(want, "state", "stopped") && is_at(have, "state", "running")) {
@@ -248,24 +290,6 @@ static void tidy_vm(json_t *want)
 		json_array_set_new(keys, i, value_trimmed(text_in(keys, i)));
 }
 
-/* Of a clone's source, what the file changes is only a forecast. */
-static json_t *source_afterwards(json_t *want, json_t *have)
-{
-	json_t *vm = json_deep_copy(have), *disk;
-	const char *target;
-
-	EACH_FIELD (f, vm_fields())
-		if (f->shape != SHAPE_PART_MAP && json_object_get(want, f->name))
-			json_object_set(vm, f->name, json_object_get(want, f->name));
-	json_object_foreach(json_object_get(want, "disks"), target, disk)
-	{
-		if (json_object_update(json_object_get(json_object_get(vm, "disks"), target),
-				       disk) != 0)
-			json_object_set(json_object_get(vm, "disks"), target, disk);
-	}
-	return vm;
-}
-
 static enum hv_rc plan_vm(struct vms *v, const char *name)
 {
 	json_t *want = json_object_get(v->section, name);
@@ -282,7 +306,7 @@ static enum hv_rc plan_vm(struct vms *v, const char *name)
 	plan->phase = PHASE_VMS;
 	tidy_vm(want);
 	rc = find_vm(v, want, is_source || names_sizes(want), &former, &have);
-	if (rc == HV_OK && !compare_skips(plan, have)) {
+	if (rc == HV_OK && !compare_skips(plan, have) && !identity_skips(plan, want, have)) {
 		references_note(plan, want, have);
 		rc = have ? plan_present(v, want, have, former) : plan_new(v, want, &have);
 		if (rc == HV_OK)
@@ -392,6 +416,38 @@ static void order_starts(struct vms *v)
 	order_phase(v, rules, PHASE_STARTS);
 }
 
+/* Without --delete-disks, a step of its own ends a copy on a host. */
+static enum hv_rc prepare_removal(struct plan *plan, const json_t *have)
+{
+	bool deletes = plan->cli->options.delete_disks, has_copy = flag_at(have, ".host_copy");
+	_cleanup_free_ char *why =
+	    hv_xstrdup(text_at(have, deletes || has_copy ? ".not_deleted" : ".not_removed"));
+	char *hint = why;
+
+	strsep(&hint, "\n");
+	if (!deletes && flag_at(have, ".snapshots") && flag_at(have, "managed"))
+		return plan_refuse(
+		    plan, HV_REFUSED,
+		    "--delete-disks; or 'hvcluster vm snapshot remove VM --all' first",
+		    "it has snapshots, and so is removed only together with its disks; nothing was "
+		    "changed");
+	/* Below level 19 the copy is itself the obstacle, and the section `replicas` may prune it. */
+	if (has_copy && hint && strstr(hint, "replica remove") &&
+	    json_object_get(plan->wish, kind_replicas.name))
+		return HV_OK;
+	if (*why)
+		return plan_refuse(plan, HV_REFUSED, hint,
+				   "--prune cannot remove it: %s; nothing was changed", why);
+	if (!has_copy)
+		return HV_OK;
+	plan->kind = &kind_replicas;
+	plan_note_pruned(plan);
+	if (!deletes)
+		kind_replicas.remove(plan);
+	plan->kind = &kind_vms;
+	return HV_OK;
+}
+
 static enum hv_rc prune_vm(struct plan *plan)
 {
 	bool deletes = plan->cli->options.delete_disks;
@@ -399,6 +455,8 @@ static enum hv_rc prune_vm(struct plan *plan)
 	enum hv_rc rc = vm_fetch(plan->present, plan->name, false, &have);
 	struct step *step;
 
+	if (flag_at(have, ".provisional"))
+		left_out_object(plan, LEFT_SPARED);
 	/* Somebody else is making it, and the file cannot know it yet. */
 	if (rc != HV_OK || !have || *text_at(have, ".foreign") || flag_at(have, ".provisional"))
 		return rc;
@@ -413,6 +471,8 @@ static enum hv_rc prune_vm(struct plan *plan)
 		return HV_OK;
 	}
 	rc = vm_check_deletions(plan, NULL, json_object_get(have, "disks"));
+	if (rc == HV_OK)
+		rc = prepare_removal(plan, have);
 	if (rc != HV_OK)
 		return rc;
 	plan_note_pruned(plan);
@@ -424,23 +484,35 @@ static enum hv_rc prune_vm(struct plan *plan)
 		step_option(step, OPT_YES, NULL);
 	}
 	step_option(step, OPT_WAIT, NULL);
-	step_loses(step, "VM %s is %sremoved; its disks are %s.", plan->name,
-		   flag_at(have, ".active") ? "shut down and " : "", deletes ? "DELETED" : "kept");
+	step_loses(step, "VM %s is %sremoved; its disks%s%s are %s.", plan->name,
+		   flag_at(have, ".active") ? "shut down and " : "",
+		   flag_at(have, ".snapshots") ? " and snapshots" : "",
+		   deletes && flag_at(have, ".host_copy") ? " and their copy" : "",
+		   deletes ? "DELETED" : "kept");
+	if (*text_at(have, "project"))
+		cli_notice(plan->cli, NOTICE_COMMAND_WARNING, "--prune removes VM %s of project %s",
+			   plan->name, text_at(have, "project"));
 	return HV_OK;
 }
 
-static enum hv_rc prune_vms(struct vms *v)
+static enum hv_rc prune_or_name_vms(struct vms *v)
 {
 	struct plan *plan = v->plan;
-	enum hv_rc rc = list_vms(v);
-	json_auto_t *names = sorted_keys(v->listed);
+	json_auto_t *own = NULL;
+	enum hv_rc rc = vm_list_own(plan->present, &own);
+	json_auto_t *names = sorted_keys(own);
 
 	plan->phase = PHASE_REMOVE_VMS;
-	for (size_t i = 0; rc == HV_OK && (plan->name = text_in(names, i)); i++)
-		if (!json_object_get(v->section, plan->name) &&
-		    !json_object_get(plan->renamed, plan->name) &&
-		    !json_object_get(v->sources, plan->name))
+	for (size_t i = 0; rc == HV_OK && (plan->name = text_in(names, i)); i++) {
+		if (json_object_get(v->section, plan->name) ||
+		    json_object_get(plan->renamed, plan->name) ||
+		    json_object_get(v->sources, plan->name))
+			continue;
+		if (plan->prunes_objects)
 			rc = prune_vm(plan);
+		else
+			left_out_object(plan, LEFT_UNPRUNED);
+	}
 	return rc;
 }
 
@@ -490,8 +562,8 @@ static enum hv_rc plan_vms(struct plan *plan, json_t *section)
 		for (size_t i = 0; rc == HV_OK && (name = text_in(names, i)); i++)
 			if (turn_of(json_object_get(section, name)) == turn)
 				rc = plan_vm(&v, name);
-	if (rc == HV_OK && plan->prunes_objects)
-		rc = prune_vms(&v);
+	if (rc == HV_OK && plan_has_whole_sections(plan))
+		rc = prune_or_name_vms(&v);
 	if (rc != HV_OK)
 		return rc;
 	order_starts(&v);

@@ -274,8 +274,11 @@ static json_t *read_object(struct reader *r, const struct place *above,
 
 		if (!f)
 			return refuse_key(r, &at, fields);
-		if (json_is_null(value) && f->shape != SHAPE_SECRET)
+		if (json_is_null(value) && f->shape != SHAPE_SECRET) {
+			if (f->shape != SHAPE_ONE)
+				json_object_set_new(map_at(object, ".empty"), key, json_true());
 			continue;
+		}
 		if (json_object_set_new(object, key, read_value(r, &at, f, value)) != 0)
 			return NULL;
 	}
@@ -333,7 +336,7 @@ static void read_top_key(struct reader *r, const struct place *at, json_t *value
 	if (!kind && !value_is(at->key, "cluster"))
 		refuse_section(r, at);
 	else if (json_is_null(value))
-		return;
+		json_object_set_new(map_at(wish, ".empty"), at->key, json_true());
 	else if (kind)
 		json_object_set_new(wish, at->key, read_section(r, at, kind, value));
 	else if (json_is_string(value))

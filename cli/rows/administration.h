@@ -80,14 +80,18 @@ COMMAND("", "apply", "FILE [SECTION [NAME]]", "make the cluster as a YAML or JSO
 	"Compares FILE ('-': standard input) with the cluster, shows the difference as ordinary commands, and runs\n"
 	"them. It asks first on a terminal. A script needs --yes only if data or objects would be lost. After a\n"
 	"failure, repeat the command: it does what is still missing.\n\n"
-	"What the file leaves out stays as it is. --prune removes the objects that a section of the file lacks, and\n"
-	"needs the key 'cluster'. A secret is {file: PATH}, {env: NAME} or {value: TEXT}.\n\n"
+	"What the file leaves out stays, and is named. --prune removes the objects that a section of the file\n"
+	"lacks, and needs the key 'cluster'. --exact resets the keys that an entry lacks; a dry run names them.\n\n"
+	"The file of another cluster only adds what is missing, unless --any-cluster or --off-elsewhere is given.\n"
+	"A VM changes only if its entry has its project or its uuid.\n"
+	"A secret is {file: PATH}, {env: NAME} or {value: TEXT}.\n\n"
 	"With SECTION only that part of the file counts, and with NAME only one object. With NAME, --prune removes\n"
 	"only the disks, interfaces, options or roles that this object lacks in the file.\n\n"
 	"The keys of --json, also beside a step's error, are changed and steps (command, kind, name, action,\n"
 	"needs_restart, result).\n\n"
 	"  hvcluster apply cluster.yaml --dry-run",
-	1, 3, OPTIONS(SHOWS, OPT_DRY_RUN, OPT_YES, OPT_PRUNE, OPT_PRUNE_DISKS, OPT_DISKS_OFF), SENDS_COMMAND(VM_TASK), cmd_apply,
+	1, 3, OPTIONS(SHOWS, OPT_DRY_RUN, OPT_YES, OPT_PRUNE, OPT_PRUNE_DISKS, OPT_DISKS_OFF, OPT_EXACT, OPT_ANY_CLUSTER, OPT_ANY_PROJECT),
+	SENDS_COMMAND(VM_TASK), cmd_apply,
 	.waits = true, ANSWER(json_apply), .by_grant = true)
 COMMAND("config", "save", "OUTPUT", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"

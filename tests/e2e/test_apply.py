@@ -253,6 +253,50 @@ def test_a_dry_run_finds_wrong_names_and_pruned_objects_in_use(lab, cluster):
     assert [section for section in released if exported(cluster)[section]] == ["vms"]
 
 
+@pytest.mark.hosts(2)
+def test_entries_go_by_identity_and_a_reverted_line_is_reverted(lab, cluster):
+    prepare(lab, cluster)
+    for name, secret in SECRETS.items():
+        lab.exec("host1", "sh", "-c", f"umask 077; cat >/root/{name}", stdin=secret + "\n")
+    for host in lab.hosts:
+        lab.exec(host, "mkdir", "-p", "/var/lib/own")
+    apply(cluster, EVERY_KIND)
+    config = exported(cluster)
+    assert commands(apply(cluster, EVERY_KIND, "--exact", "--dry-run")) == ["settings set vm_folder="]
+    answer = apply(cluster, config, "--exact", "--prune", "--dry-run")
+    assert not answer["steps"] and not answer["notices"]
+
+    drift = {"vms": {"007": {"managed": False, "backup_skip": "sda", "notes": "x", "boot": ["disk"], "max_vcpus": 7}},
+             "backup_jobs": {"nightly": {"verify_days": 3, "test_days": 2}}, "rules": {"order": {"delay": 5}},
+             "replicas": {"near": {"paused": True, "bandwidth": "1M"}}, "alerts": {"mail": {"from": "a@example.org"}}}
+    apply(cluster, drift)
+    said = str(apply(cluster, config, "--dry-run")["notices"])
+    assert all(f"{name} ({key}" in said for section in drift.values() for name, keys in section.items() for key in keys)
+    apply(cluster, config, "--exact")
+    assert "not-default" not in notices(apply(cluster, config, "--dry-run"))
+    said = str(apply(cluster, {"vms": {"app": {"disks": {"vda": None}, "nics": None}}, "rules": None})["notices"])
+    assert all(text in said for text in ("app (disk vdc)", "app (interface 2)", "rule home, order", "gold"))
+
+    other = {"cluster": "staging", "settings": {"start_parallel": 7}, "projects": {"red": {}},
+             "vms": {"db": {"priority": 3}, "mon": {"template": "gold", "project": "red", "state": "stopped"}},
+             "rules": {"far": {"kind": "ban", "tags": ["web"], "hosts": ["host2"]}}}
+    assert {step["name"] for step in apply(cluster, other)["steps"]} == {"red", "mon"}
+    assert len(apply(cluster, other, "--any-cluster", "--dry-run")["steps"]) == 3
+    refused(cluster, {"vms": {"mon": {"priority": 3}}}, "is in project red")
+    assert apply(cluster, {"vms": {"mon": {"priority": 3}}}, "--any-project")["changed"]
+
+    cluster.run("vm", "start", "near", "--wait")
+    for name in "near", "007":
+        cluster.run("vm", "snapshot", "create", name, "a", "--wait")
+    config["vms"]["007"]["disks"]["sda"]["size"] = "8M"
+    assert commands(apply(cluster, config, "vms", "007")) == ["disk resize 007 sda 8M"]
+    rest = {"cluster": config["cluster"], "vms": {name: {} for name in ("app", "db", "gold")}}
+    apply(cluster, rest, "--prune", "--dry-run", error="it has snapshots")
+    apply(cluster, rest, "--prune", "--delete-disks", "--yes")
+    assert folders(lab) == ["app", "db", "gold"]
+    assert not any(lab.exec(host, "ls", "/var/lib/own").stdout for host in lab.hosts)
+
+
 @pytest.mark.hosts(1)
 def test_a_named_part_of_a_file_leaves_all_else_alone(lab, cluster):
     prepare(lab, cluster)

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from api import Api
+from labkit import PATIENCE, wait_until
 from new_vms import FOLDER, file_of, folders
 
 SMALL = "--memory 32M --stopped --wait"
@@ -176,3 +177,65 @@ def test_disks_on_ceph_count(cluster, ceph):
     red.run("project release a", "vm snapshot create a small --wait", "disk resize a vda 40M --wait", "vm snapshot create a big --wait",
             "vm snapshot revert a small --yes --wait", "project assign red a")
     red.refused("disk: it uses 24 MiB, this needs 24 MiB more", "vm snapshot revert a big --yes --wait")
+
+
+@pytest.mark.hosts(1)
+def test_the_data_of_snapshots_and_backups_counts(lab, cluster):
+    red = Team(cluster, "--max-snapshot-data 12M --max-backup-data 1M")
+
+    def write(mib):
+        disk = cluster.json("disk", "list", "a")["disks"][0]["source"]
+        lab.exec("host1", "qemu-io", "-c", f"write -s /dev/urandom 0 {mib}M", disk)
+
+    def points():
+        return [point["job"] for point in cluster.json("backups", "list", "a")["points"]]
+
+    red.run(f"vm create a --project red --disk 16M {SMALL}")
+    write(8)
+    red.run("vm snapshot create a one --wait")
+    assert red.used("snapshot_mib") == 9
+    write(4)
+    red.refused("snapshot data", "vm snapshot create a two --wait")
+    red.run("vm snapshot remove a one --wait")
+    assert red.used("snapshot_mib") == 0
+    red.run("project release a", "vm snapshot create a two --wait", "project assign red a")
+    assert red.used("snapshot_mib") == 9
+
+    red.run("backups target add nas /srv/vms/backups", "vm backup a --wait")
+    red.refused("backup data", "vm backup a --wait")
+    assert "above quota" in cluster.run("events").stdout and "hvcluster_project_quota_backup_bytes{" in cluster.run("metrics").stdout
+    red.run("backups job add night a --schedule yearly", *["backups job run night --wait"] * 2)
+    assert points() == ["", "night", "night"]
+    assert "--yes" in cluster.run(*"backups job remove night --expire 0".split(), check=False).stderr
+    red.run("backups job remove night --expire 9")
+    assert "removed job night expire" in cluster.run("backups", "target", "list").stdout
+    red.run("backups job remove night --expire 0 --target nas --yes")
+    wait_until(lambda: "again in a week" in cluster.run("events").stdout, PATIENCE, "the expiry")
+    assert points() == ["", "night"]
+
+    # A detached disk keeps its layers.
+    red.run("project set red --max-snapshot-data unlimited", "disk add a 4M", "vm snapshot create a three --wait")
+    detached = cluster.json("disk", "list", "a")["disks"]
+    red.run("disk remove a vdb", "vm remove a --delete-disks --yes --wait")
+    lab.exec("host1", "qemu-img", "check", next(disk["source"] for disk in detached if disk["target"] == "vdb"))
+    assert len(list((lab.shared / "new").glob("*/[!.]*"))) == 2 and red.used("backup_mib") >= 8
+
+
+@pytest.mark.hosts(1)
+def test_snapshots_on_ceph_count_and_go_with_their_vm(lab, cluster, ceph):
+    red = Team(cluster, "--max-snapshot-data 10M")
+    ceph.add_storage()
+
+    def write(size):
+        ceph.rbd("bench", "--io-type=write", "--io-size=1M", "--io-threads=1", f"--io-total={size}", f"vms/{ceph.images()[0]}")
+
+    red.run(f"vm create a --project red --storage ceph --disk 32M {SMALL}")
+    write("8M")
+    red.run("vm snapshot create a one --wait")
+    assert red.used("snapshot_mib") == 8
+    write("4M")
+    red.refused("snapshot data: it uses 8 MiB, this needs 4 MiB more", "vm snapshot create a two --wait")
+    red.run("project set red --max-snapshot-data 1G", "vm start a --wait", "vm snapshot create a two --with-memory --wait")
+    assert red.used("snapshot_mib") > 12
+    red.run("vm stop a --force --wait", "vm remove a --delete-disks --yes --wait")
+    assert not ceph.images() and not ceph.small_files()

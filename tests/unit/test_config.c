@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "cli/config/config.h"
+#include "cli/config/defaults.h"
 #include "cli/config/origin.h"
 #include "cli/config/vm.h"
 #include "cli/config/wish.h"
@@ -191,7 +192,7 @@ static json_t *object_of(const struct kind *kind, const char *keys)
 	    json_object_iter_value(json_object_iter(json_object_get(wish, kind->name))));
 }
 
-enum circumstance { RUNS = 1, PRUNES = 2 };
+enum circumstance { RUNS = 1, PRUNES = 2, EXACT = 4, OF_OTHER = 8 };
 
 static const char *planned(const struct kind *kind, const char *present, const char *wanted,
 			   unsigned with)
@@ -204,6 +205,12 @@ static const char *planned(const struct kind *kind, const char *present, const c
 	enum hv_rc rc = HV_OK;
 
 	cli.options.prune = with & PRUNES;
+	cli.options.exact = with & EXACT;
+	plan.other_cluster = with & OF_OTHER ? "other" : NULL;
+	if (kind == &kind_vms && (with & EXACT)) {
+		vm_defaults(want, have, NULL);
+		defaults_compare(&plan, vm_fields(), want, have, "");
+	}
 	json_object_set_new(have, ".active", json_boolean(with & RUNS));
 	if (kind == &kind_vms && !have)
 		rc = vm_plan_new(&plan, want, NULL, &have);
@@ -343,6 +350,41 @@ Test(config, other_objects_get_their_own_commands)
 	REFUSES(fence_devices, NULL, "agent: x, options: {passwd: 1}", 0, "belongs into 'secrets'");
 	PLANS(backup_jobs, "schedule: daily, vms: [x], keep_daily: 7", "all: true, keep_daily: 3",
 	      0, "backups job add a --schedule=daily --all --keep-daily=3 (loss)");
+}
+
+Test(config, exact_resets_the_keys_that_have_a_default)
+{
+	PLANS(vms, WEB ", firmware: uefi, managed: off, cpu_limit: 50", "", EXACT,
+	      "vm set a managed=on; vm set a cpu_limit=unlimited; vm set a tags=none");
+	PLANS(vms, "disks: {vda: {size: 1G, iops: 5}}, nics: [{network: x, link: down}]",
+	      "disks: {vda: }, nics: [x]", EXACT,
+	      "disk set a vda iops=unlimited; nic set a 1 link=up");
+	PLANS(vms, "template: gone, priority: 5, firmware: uefi", "", EXACT, "");
+	PLANS(backup_jobs, "schedule: daily, target: t, vms: [x], paused: on", "", EXACT,
+	      "backups job resume a");
+	PLANS(backup_jobs, "schedule: daily, all: on, keep_last: 2, copy_to: u, copy_keep_last: 9",
+	      "keep_last: 2, copy_to: u", EXACT,
+	      "backups job add a --schedule=daily --all --keep-last=2 --copy-to=u (loss)");
+	PLANS(backup_targets, "location: /a, bandwidth: 1M, parallel: 4, key_id: k", "", EXACT,
+	      "backups target set a --bandwidth=0 --parallel=2");
+	PLANS(projects, "max_backup_data: 1G, tags: [x]", "", EXACT,
+	      "project set a --max-backup-data=unlimited --tag=none");
+}
+
+Test(config, the_file_of_another_cluster_only_adds)
+{
+	PLANS(storages, "path: /a", "path: /b", OF_OTHER, "");
+	PLANS(storages, NULL, "path: /b", OF_OTHER, "storage add a /b");
+	PLANS(rules, NULL, "kind: ban, vms: [x], hosts: [h]", OF_OTHER, "");
+	PLANS(fence_devices, NULL, "agent: x", OF_OTHER, "");
+}
+
+Test(config, an_entry_does_not_change_another_volume_unasked)
+{
+	const char *db = "disks: {vdb: {file: /d/new, size: 1G}}";
+
+	REFUSES(vms, db, "disks: {vdb: {file: /d/old, size: 5G}}", 0, "is for /d/old");
+	PLANS(vms, db, "disks: {vdb: {file: /e/new, size: 5G}}", 0, "disk resize a vdb 5G (loss)");
 }
 
 Test(config, projects_and_their_vms)
