@@ -98,7 +98,8 @@ def make_a_project(cluster, page):
     page.click("button", "Add")
     page.wait_text("0 of 1 GiB", "table", "Projects")
     made = project(cluster)
-    assert made["quota"] == {"vms": 3, "vcpus": None, "memory_mib": 1024, "disk_mib": None, "snapshots": None}
+    assert made["quota"] == {"vms": 3, "vcpus": None, "memory_mib": 1024, "disk_mib": None, "snapshots": None,
+                             "snapshot_mib": None, "backup_mib": None}
     assert [made[key] for key in ("networks", "storages", "templates", "images", "backup_targets", "tags")] == \
         [["team-lan"], ["team", FOREIGN], ["gold"], ["team:*"], ["team-nas"], ["a", "b"]]
     page.do("Edit", {"Description": "", "Memory": "", "team-nas": True}, "Actions for web", "Save")
