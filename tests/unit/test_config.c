@@ -74,7 +74,7 @@ Test(config, a_value_means_what_its_key_takes)
 	    "'notes':'1.10','priority':10,'stop_timeout_s':120,'tags':['on','web'],'tpm':false,"
 	    "'user':'no'}}}");
 	assert_json(wish_of("backup_jobs: {no: {schedule: 02:30}}\nvms:\n"),
-		    "{'backup_jobs':{'no':{'schedule':'02:30'}}}");
+		    "{'.empty':{'vms':true},'backup_jobs':{'no':{'schedule':'02:30'}}}");
 }
 
 Test(config, files_are_read_as_editors_and_programs_save_them)
