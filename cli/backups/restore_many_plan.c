@@ -116,7 +116,7 @@ static enum hv_rc recall_run(struct many *m)
 
 		if (strcmp(vm->restore_run, m->run) == 0 && !is_restoring(vm) &&
 		    vm->restored_index < m->since_index)
-			m->since_index = vm->restored_index ? vm->restored_index : 1;
+			m->since_index = vm->restored_index > 1 ? vm->restored_index - 1 : 1;
 	}
 	for (size_t i = 0; i < m->runs->n_runs; i++) {
 		if (strcmp(m->runs->runs[i]->run, m->run) != 0)

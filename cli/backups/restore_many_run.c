@@ -109,6 +109,9 @@ static void take_item(struct many *m, struct await *a, const Hv__RestoreItemInfo
 	if (!info->item->rc)
 		return;
 	many_end(vm, (enum hv_rc)info->item->rc, "%s", info->item->text);
+	if (!vm->restored && vm->replaces && vm->rc != HV_CORRUPT)
+		many_warn(vm, "the next run of a backup job may delete its point; 'hvcluster "
+			      "backups pin' keeps that");
 	many_tell(a, vm, vm->restored && vm->wants_start ? "started" : "restored");
 }
 

@@ -66,6 +66,7 @@ const char *restore_hold_of_run(const struct cluster *c, const struct backup_run
 {
 	bool stores =
 	    run->verb == VERB(READ) || run->verb == VERB(COMMIT) || run->verb == VERB(COPY);
+	/* Stored configurations have a retention, too. */
 	bool removes = run->verb == VERB(FORGET) || run->verb == VERB(PRUNE) ||
 		       run->verb == VERB(CONFIGURATION);
 

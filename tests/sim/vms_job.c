@@ -291,9 +291,8 @@ static void carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_ROLL_REBOOT:
 	case OP_RING_RELOAD:
 	case OP_RING_LEAVE:
-		break;
+		hv_assert(false);
 	}
-	hv_assert(false);
 }
 
 void job_carry_out(struct sim *s, struct host *h, size_t n)

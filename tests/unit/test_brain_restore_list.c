@@ -218,6 +218,21 @@ Test(restore_list, jobs_keep_off_a_vm_until_it_is_restored)
 	cr_assert(run_of("b") && run_of("b")->verb == VERB(READ));
 }
 
+Test(restore_list, the_backup_that_has_waited_does_not_follow_a_failed_restore)
+{
+	with_vms(HV_LEVEL);
+	job_add("nightly", "b", "daily", "UTC", 0);
+	list("b");
+	send_page();
+	job_run("nightly");
+	work_on("b", "replace-check");
+	job_ends("b", HV_IO);
+	cr_assert(op(w, id)->rc == HV_IO && !run_of("b") &&
+		  record_of("b")->outcome == BACKUP_CANCELLED);
+	job_run("nightly");
+	cr_assert(run_of("b"));
+}
+
 Test(restore_list, a_backup_by_hand_goes_on_and_the_target_stays)
 {
 	with_vms(HV_LEVEL);

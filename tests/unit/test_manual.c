@@ -189,6 +189,8 @@ Test(manual, every_key_of_json_is_there)
 		    answer->fields[i].descriptor !=
 			&hv__protection_lost__descriptor && /* in CommandResponse */
 		    answer->fields[i].descriptor !=
+			&hv__restore_list_response__descriptor && /* no command prints it */
+		    answer->fields[i].descriptor !=
 			&hv__site_call_response__descriptor) /* for site-server */
 			missing +=
 			    keys_missing(printed(answer->fields[i].descriptor), NULL, NULL, 0);

@@ -14,14 +14,6 @@
 _Static_assert(2 * HV_MAX_VMS + DOWNTIME_PAGES + TASKS_MAX + RESTORE_PAGES_MAX < HV_MAX_CONTENTS,
 	       "pages are contents");
 
-struct answer answer_restore_holds(const struct cluster *c, const char *uuid)
-{
-	_cleanup_free_ char *hint = hv_xasprintf("hvcluster op show %llu --wait, or op cancel",
-						 (unsigned long long)restore_holder(c, uuid)->id);
-
-	return answer_no(HV_BUSY, hint, "%s", restore_hold(c, uuid));
-}
-
 /* ---- items */
 
 /* Another operation that is yet to restore the VM; 0: none. */

@@ -3,6 +3,7 @@
 #include "resource/state/level.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/boot_test.h"
+#include "resource/controller/backup/prune_list.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/placement/restore_hold.h"
@@ -108,6 +109,7 @@ static struct answer check_place(const struct cluster *c, const struct backup_ta
 
 static void forget_records(struct cluster *c, const char *target)
 {
+	prune_list_drop(c, target, "the target was removed or moved");
 	backup_waiting_drop(c, target);
 	backup_removed_forget(c, target);
 	for (size_t i = 0; i < c->vms.count; i++) {

@@ -12,6 +12,14 @@
 #define TRIES_MAX 3	   /* of one VM's task */
 #define ENDED_LISTS_MAX 16 /* older operations keep only their result */
 
+struct answer answer_restore_holds(const struct cluster *c, const char *uuid)
+{
+	_cleanup_free_ char *hint = hv_xasprintf("hvcluster op show %llu --wait, or op cancel",
+						 (unsigned long long)restore_holder(c, uuid)->id);
+
+	return answer_no(HV_BUSY, hint, "%s", restore_hold(c, uuid));
+}
+
 void restore_item_touch(struct cluster *c, struct operation *op, struct restore_item *it)
 {
 	it->changed_index = c->index;
@@ -102,6 +110,28 @@ static void forget_old_lists(struct cluster *c)
 	}
 }
 
+/* The backup that has waited would begin at once, and delete the point before a second try. */
+static void skip_due_backups(struct cluster *c, const struct restore_list *l,
+			     const struct restore_item *it)
+{
+	struct vm *vm = vm_get(c, it->uuid);
+
+	if (!vm || !it->point || it->restored || vm->restored_index > l->since_index)
+		return;
+	for (size_t i = 0; i < c->backups.n_jobs; i++) {
+		const struct backup_job *job = &c->backups.jobs[i];
+		struct backup_record *r = vm->backup.due & backup_job_bit(job)
+					      ? backup_record_make(c, vm, job->target)
+					      : NULL;
+
+		if (!r || r->outcome == BACKUP_FAILED)
+			continue;
+		r->outcome = BACKUP_CANCELLED;
+		text_set(&r->text, "the job has left it out, because it was to be restored");
+	}
+	vm_set_backup_due(c, vm, 0);
+}
+
 static void finish(struct cluster *c, struct operation *op)
 {
 	struct restore_list *l = op->restore;
@@ -111,6 +141,7 @@ static void finish(struct cluster *c, struct operation *op)
 	enum hv_rc rc;
 
 	for (size_t i = 0; i < l->n_items; i++) {
+		skip_due_backups(c, l, &l->items[i]);
 		failed += l->items[i].rc != HV_OK;
 		if (l->items[i].rc && (!first || l->items[i].turn < first->turn))
 			first = &l->items[i];

@@ -53,8 +53,6 @@ void restore_release_pages(struct restore_list *l);
 /* Takes the results of tasks and starts. True: a hold on backups may have ended. */
 bool restores_settle(struct cluster *c);
 uint64_t restores_deadline_us(const struct cluster *c);
-
-/* ---- admin_restore.c */
 /* The refusal for a VM that restore_holder() has. */
 struct answer answer_restore_holds(const struct cluster *c, const char *uuid);
 

@@ -50,6 +50,8 @@ static enum result result_of(const struct cluster *c, const struct backup_job *j
 	bool unfinished = holds_summary(job, run), due = vm->backup.due & backup_job_bit(job);
 
 	*ret_cause = due ? backup_unreadable(c, vm) : NULL;
+	if (due && !*ret_cause)
+		*ret_cause = restore_hold(c, vm->uuid);
 	if (!*ret_cause)
 		*ret_cause = "it has not ended yet";
 	if (due || (unfinished && !run->source))

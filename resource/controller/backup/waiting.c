@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/backup/waiting.h"
 
-#include "resource/controller/backup/prune_list.h"
 #include "resource/controller/backup/room.h"
 #include "resource/placement/restore_hold.h"
 #include "resource/state/journal.h"
@@ -99,7 +98,6 @@ void backup_waiting_watch(struct cluster *c)
 
 void backup_waiting_drop(struct cluster *c, const char *target)
 {
-	prune_list_drop(c, target, "the target was removed or moved");
 	for (size_t i = c->backups.n_waiting; i-- > 0;)
 		if (backup_run_uses(&c->backups.waiting[i], target))
 			backup_run_end(c, &c->backups.waiting[i], HV_CANCELLED,
