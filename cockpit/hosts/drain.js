@@ -44,13 +44,14 @@ const COLUMNS = [
     { title: "Expected target", cell: destination },
 ];
 
-/** @param {{vms: MovePlan[]}} plan */
-function planView({ vms }) {
+/** @param {{vms: MovePlan[], waits_for: string[]}} plan */
+function planView({ vms, waits_for: tasks }) {
     const stuck = vms.filter((vm) => !vm.possible);
     const movable = vms.filter((vm) => vm.possible);
     return [
         vms.length > 0 && alertBox(stuck.length ? "warning" : "ok", `${movable.length} of ${count(vms.length, "VM")} can move`,
             stuck.length > 0 && "The drain does not end while a VM is left on the host."),
+        tasks.length > 0 && alertBox("warning", `The drain waits for ${count(tasks.length, "task")}`, tasks.join(". ")),
         table({ label: "Planned moves", columns: COLUMNS, rows: [...stuck, ...movable], key: (row) => row.vm, empty: "No VM to move." }),
     ];
 }
