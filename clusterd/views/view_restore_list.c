@@ -5,12 +5,16 @@
 #include "base/text.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
+#include "proto/tags.h"
 #include "resource/controller/backup/restore_list.h"
 
 static uint32_t permille_of(const struct view *v, const struct restore_item *it)
 {
-	if (it->stage == RESTORE_RESTORING && cluster_op(v->c, it->op))
-		return view_op_permille(v, cluster_op(v->c, it->op));
+	const struct vm *vm = it->stage == RESTORE_RESTORING ? cluster_vm(v->c, it->uuid) : NULL;
+
+	/* The steps after the copy would each begin at 0. */
+	if (vm && vm->task && !tags_have("files-drop,replace-switch,stop", vm->task->step))
+		return view_op_permille(v, cluster_op(v->c, vm->task->op));
 	return it->stage == RESTORE_PLANNED ? 0 : 1000;
 }
 
