@@ -289,6 +289,27 @@ static Hv__BackupSafety *judge(struct store *store, const struct settings *s)
 		       plural(days));
 }
 
+/* Is told beside any other finding. Takes `without`, the verdict so far. */
+static Hv__BackupSafety *judge_archive(const struct s3_lifecycle *l, Hv__BackupSafety *without)
+{
+	_cleanup_message_ Hv__BackupSafety *rest = without;
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("remove the transition to GLACIER or DEEP_ARCHIVE%s%s",
+			 *rest->hint ? "; " : "", rest->hint);
+
+	if (l->archives_present)
+		return verdict(UNSAFE, hint,
+			       "a lifecycle rule moves files to an archive class, where no restore "
+			       "can read them, and new points need old files; besides, %s",
+			       rest->text);
+	if (l->archives_former)
+		return verdict(rest->verdict == SAFE ? UNKNOWN : rest->verdict, hint,
+			       "a lifecycle rule moves former versions to an archive class, where "
+			       "--as-of cannot read them; besides, %s",
+			       rest->text);
+	return steal_ptr(rest);
+}
+
 /* NULL: the view's versions stay for some days more, as far as is known. */
 static char *expiry_text(const struct store *store, const struct settings *s)
 {
@@ -314,7 +335,7 @@ void safety_judge(struct store *s, bool warns, Hv__BackupTargetState *state)
 	if (s->config->as_of_s) {
 		expiry = expiry_text(s, &settings);
 	} else {
-		state->safety = judge(s, &settings);
+		state->safety = judge_archive(&settings.lifecycle, judge(s, &settings));
 		state->safety->versioned = settings.versioning >= S3_VERSIONING_PARTLY;
 		state->safety->version_days = settings.lifecycle.former_days;
 	}

@@ -252,6 +252,16 @@ static void note_expiry(struct s3_lifecycle *l, xmlNodePtr action, const char *n
 	l->removes_former = true;
 }
 
+/* A rule may have several transitions. GLACIER_IR and the classes for rare access are read at once. */
+static bool archives(xmlNodePtr rule, const char *action)
+{
+	for (xmlNodePtr n = xmlFirstElementChild(rule); n; n = xmlNextElementSibling(n))
+		if (is_named(n, action) && (has_text(n, "StorageClass", "GLACIER") ||
+					    has_text(n, "StorageClass", "DEEP_ARCHIVE")))
+			return true;
+	return false;
+}
+
 bool s3_lifecycle_read(struct bytes xml, const char *prefix, struct s3_lifecycle *ret)
 {
 	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "LifecycleConfiguration");
@@ -266,6 +276,8 @@ bool s3_lifecycle_read(struct bytes xml, const char *prefix, struct s3_lifecycle
 		ret->removes_present |=
 		    child_of(present, "Date") ||
 		    (child_of(present, "Days") && !has_text(present, "Days", "0"));
+		ret->archives_present |= archives(n, "Transition");
+		ret->archives_former |= archives(n, "NoncurrentVersionTransition");
 		note_expiry(ret, child_of(n, "NoncurrentVersionExpiration"), "NoncurrentDays");
 		/* MinIO's: all versions of a deleted file. */
 		note_expiry(ret, child_of(n, "DelMarkerExpiration"), "Days");

@@ -59,7 +59,8 @@ enum s3_versioning s3_versioning_read(struct bytes xml);
 
 /* A bucket's lifecycle rules, reduced to the earliest removal of each kind. */
 struct s3_lifecycle {
-	bool removes_present; /* files that nobody has deleted */
+	bool removes_present;			/* files that nobody has deleted */
+	bool archives_present, archives_former; /* to a class that cannot be read at once */
 	bool removes_former;
 	uint32_t former_days; /* with that; 0: their number alone decides */
 };

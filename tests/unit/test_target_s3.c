@@ -563,4 +563,11 @@ Test(s3, the_shortest_rule_of_the_lifecycle_counts)
 	l = lifecycle_of("<Rule><Expiration><ExpiredObjectDeleteMarker>true</"
 			 "ExpiredObjectDeleteMarker></Expiration></Rule>");
 	cr_assert(!l.removes_former && !l.removes_present);
+#define MOVE(action, class) "<" action "><StorageClass>" class "</StorageClass></" action ">"
+	l = lifecycle_of("<Rule>" MOVE("Transition", "STANDARD_IA")
+			     MOVE("Transition", "DEEP_ARCHIVE") "</Rule>");
+	cr_assert(l.archives_present && !l.archives_former);
+	l = lifecycle_of("<Rule>" MOVE("Transition", "GLACIER_IR")
+			     MOVE("NoncurrentVersionTransition", "GLACIER") "</Rule>");
+	cr_assert(!l.archives_present && l.archives_former);
 }
