@@ -213,12 +213,27 @@ static void meet_jobs(struct cluster *c, struct vm *vm, const char *target)
 
 /* ---- the end */
 
+/* A verification or a test boot may follow in the same operation, whose history must have both results. */
+static void keep_result(const struct cluster *c, struct backup_run *run, const char *text)
+{
+	if (!gate_open(c, GATE_BACKUP_LOSS))
+		return;
+	free(run->remark);
+	run->remark = hv_xstrndup(text, HV_TEXT_MAX);
+}
+
 void backup_run_finish(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
 {
 	struct backups *b = &c->backups;
+	_cleanup_free_ char *both =
+	    text && run->remark && !makes_point(run) && gate_open(c, GATE_BACKUP_LOSS)
+		? hv_xasprintf("%.*s; then %s: %s",
+			       (int)(strlen(text) < 400 ? 480 - strlen(text) : 80), run->remark,
+			       backup_verb_name(run->verb), text)
+		: NULL;
 
 	hv_assert(!run->step_op);
-	op_end(c, op_get(c, run->op), rc, text);
+	op_end(c, op_get(c, run->op), rc, both ? both : text);
 	if (backup_run_is_waiting(c, run))
 		record_list_remove(b->waiting, &b->n_waiting, &record_backup_run, run);
 	else
@@ -382,6 +397,7 @@ static void take_point(struct cluster *c, struct backup_run *run, const Hv__Back
 			 *more ? ": " : "", more, *remark ? "; " : "", remark);
 
 	note_point(c, run, vm, text);
+	keep_result(c, run, text);
 	if (vm)
 		backup_copy_owe(c, vm, run);
 	if (vm && !has_damaged_disk(c, run->consistency))
@@ -407,6 +423,7 @@ static void take_copy(struct cluster *c, struct backup_run *run, const Hv__Backu
 		backup_run_end(c, run, HV_OK, text);
 	} else {
 		backup_copy_note(c, run, HV_OK, text);
+		keep_result(c, run, text);
 		enter(c, run, VERB(VERIFY), 0);
 	}
 }
