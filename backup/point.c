@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define TAG "hvcluster"
+#define REMOVALS_NOTE "%s.removals"
 
 /* Tags are "KEY=VALUE". Empty values are left out. */
 static const struct {
@@ -166,7 +167,7 @@ static struct bytes load_one(void *user, size_t i)
 static void finish_loading(struct loading *l, struct points *ret)
 {
 	free(l->files);
-	*ret = (struct points){l->points, l->count};
+	*ret = (struct points){.at = l->points, .count = l->count};
 	qsort(ret->at, ret->count, sizeof(struct point), compare_points);
 	for (struct point *p = ret->at; p + 1 < ret->at + ret->count; p++) {
 		p->outdated = p->facts && strcmp(p->facts->id, p[1].facts->id) == 0 &&
@@ -252,8 +253,54 @@ void point_update(struct repo *r, struct point *p)
 	repo_remove(r, "snapshots", &former);
 }
 
+static bool is_of_writer(const struct repo *r, const struct point *p)
+{
+	return p->facts && strcmp(p->facts->writer, r->store->config->writer) == 0;
+}
+
+Hv__BackupCensus *points_census(struct repo *r, struct points *points, bool unreadable)
+{
+	Hv__BackupCensus *census = MESSAGE_NEW(backup_census);
+
+	if (!points->knows_removals) {
+		_cleanup_free_ char *name = hv_xasprintf(REMOVALS_NOTE, r->store->config->writer);
+		json_auto_t *note = repo_load_note(r, name);
+
+		points->removals = member_number(note, "count");
+		points->knows_removals = true;
+	}
+	census->removed = points->removals;
+	POINTS_EACH (p, points) {
+		census->points += unreadable && !p->snapshot && !p->removed;
+		if (!is_of_writer(r, p))
+			continue;
+		census->points++;
+		census->pinned += *p->facts->pin != '\0';
+		if (p->facts->time_s > census->newest_s)
+			census->newest_s = p->facts->time_s;
+	}
+	return census;
+}
+
+/* The note goes with the last point. A full target may refuse it, and must still be freed. */
+static void count_removal(struct repo *r, struct points *points)
+{
+	_cleanup_message_ Hv__BackupCensus *census = points_census(r, points, false);
+	_cleanup_free_ char *name = hv_xasprintf(REMOVALS_NOTE, r->store->config->writer);
+	json_auto_t *note = json_pack("{sI}", "count", (json_int_t)(census->removed + 1));
+
+	if (census->points > 1) {
+		points->removals += repo_save_note(r, name, note);
+	} else {
+		repo_remove_note(r, name);
+		points->removals = 0;
+	}
+}
+
 void point_remove(struct repo *r, struct points *points, struct point *p)
 {
+	if (is_of_writer(r, p))
+		count_removal(r, points);
 	/* First, or one of them would count again. */
 	POINTS_EACH (q, points) {
 		if (q->outdated && !q->removed)

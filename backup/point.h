@@ -23,6 +23,8 @@ struct point {
 struct points {
 	struct point *at; /* oldest first */
 	size_t count;
+	bool knows_removals;
+	uint64_t removals; /* as BackupCensus.removed */
 };
 #define POINTS_EACH(p, points)                                                                     \
 	for (struct point *p = (points)->at; p && p < (points)->at + (points)->count; p++)
@@ -42,6 +44,12 @@ struct point *point_add(struct repo *r, struct points *points, Hv__BackupPoint *
 void point_update(struct repo *r, struct point *p);
 /* With its outdated revisions. */
 void point_remove(struct repo *r, struct points *points, struct point *p);
+
+/*
+ * Counts this cluster's points. Each removal is first counted on the target, so a job that is killed or
+ * repeated never looks like a loss. With `unreadable`, a damaged snapshot counts as one of them.
+ */
+Hv__BackupCensus *points_census(struct repo *r, struct points *points, bool unreadable);
 
 /* NULL: the snapshot is not one of ours. */
 Hv__BackupPoint *point_parse(const json_t *snapshot, uint64_t *ret_revision);

@@ -23,6 +23,31 @@ static void poll_uplinks(const struct node *self)
 	}
 }
 
+/* These hold for the whole cluster, so only the coordinator reports them. */
+static void poll_backups(const struct cluster *c, bool coordinates)
+{
+	const struct backups *b = cluster_backups(c);
+
+	condition_clear(CONDITION_POINTS_VANISHED, NULL);
+	condition_clear(CONDITION_TARGET_GONE, NULL);
+	if (!coordinates || !b->n_targets)
+		return;
+	for (const struct backup_target *t = b->targets; t < b->targets + b->n_targets; t++)
+		for (size_t i = 0; t->gone && i < b->n_jobs; i++)
+			if (!b->jobs[i].paused && backup_job_uses(&b->jobs[i], t->name))
+				condition_set(CONDITION_TARGET_GONE, t->name,
+					      t->gone_text ? t->gone_text : "");
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		for (size_t k = 0; k < vm->backup.n_records; k++)
+			if (vm->backup.records[k].vanished)
+				condition_raise(CONDITION_POINTS_VANISHED, vm->name, "%u on %s",
+						vm->backup.records[k].vanished,
+						vm->backup.records[k].target);
+	}
+}
+
 /* The only other host with a vote; 0: there are none or several, or this host has none. */
 static hv_node_id peer_of_pair(const struct nodelist *list)
 {
@@ -68,6 +93,8 @@ static void poll_parts(struct clusterd *d)
 	link_watch_follow(&d->links, d->watch ? nodelist_watch_loads(d->watch) : 0);
 	link_watch_look(&d->links, driver_cluster(d->driver), d->list.self, mono_us());
 	poll_uplinks(cluster_node(driver_cluster(d->driver), d->list.self));
+	poll_backups(driver_cluster(d->driver),
+		     driver_status(d->driver)->coordinator == d->list.self);
 	poll_pair(d);
 	clusterd_watch_conditions(d);
 	clusterd_lease_conditions(d);

@@ -110,6 +110,9 @@ static const char *failure_of(struct cli *cli, const Hv__VmBackupStatus *vm,
 		return NULL;
 	if (!r || !*r->last_result)
 		return "it has no backup";
+	if (r->vanished_points)
+		cli_notice(cli, NOTICE_BACKUP_TROUBLE, "%s: %u of its points have vanished from %s",
+			   vm->name, r->vanished_points, r->target);
 	if (strcmp(r->last_result, "warning") == 0)
 		cli_notice(cli, NOTICE_BACKUP_TROUBLE, "%s: %s", vm->name, r->last_text);
 	else if (strcmp(r->last_result, "ok") != 0)

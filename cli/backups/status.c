@@ -94,7 +94,9 @@ static void record_row(struct table *t, const Hv__VmBackupRecord *r)
 	table_cell(t, PLAIN, "%s", r->target);
 	table_cell(t, PLAIN, "%s", ago_or_never(buf, r->good_wall_ms));
 	table_cell(t, PLAIN, "%s", r->point);
-	if (r->damaged_points)
+	if (r->vanished_points)
+		table_cell(t, RED, "%u, %u vanished", r->points, r->vanished_points);
+	else if (r->damaged_points)
 		table_cell(t, RED, "%u, %u damaged", r->points, r->damaged_points);
 	else
 		table_cell(t, PLAIN, "%u", r->points);

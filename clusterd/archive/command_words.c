@@ -57,6 +57,8 @@ static const char *upkeep_action(const Hv__BackupUpkeep *upkeep)
 	    [HV__BACKUP_WORK__VERB__PRUNE] = "backups prune",
 	};
 
+	if (upkeep->acknowledges)
+		return "backups acknowledge";
 	if (upkeep->verb == HV__BACKUP_WORK__VERB__PIN && !*upkeep->note)
 		return "backups unpin";
 	return (size_t)upkeep->verb < ARRAY_SIZE(actions) ? actions[upkeep->verb] : NULL;

@@ -46,6 +46,8 @@ static enum gate gate_of(const Hv__Command *cmd)
 	const Hv__BackupTarget *target =
 	    IS(BACKUP_TARGET_ADD) ? cmd->backup_target_add->target : NULL;
 
+	if (upkeep && upkeep->acknowledges)
+		return GATE_BACKUP_LOSS;
 	if (job && (job->n_excluded_vms || *job->excluded_tags || job->copy_keep || job->summary ||
 		    job->paused || (job->keep && job->keep->hourly)))
 		return GATE_BACKUP_JOBS;

@@ -61,7 +61,7 @@ static enum standing standing_of_record(const struct cluster *c, const struct vm
 {
 	if (r->outcome == BACKUP_FAILED && failure_counts(c, vm, r))
 		return FAILED;
-	if (r->damaged)
+	if (r->damaged || r->vanished)
 		return DAMAGED;
 	if (!r->good_s)
 		return NEVER;
@@ -127,6 +127,11 @@ static char *cause_of(const struct cluster *c, const struct vm *vm)
 	if (vm->backup.overdue)
 		return hv_xasprintf("a job was due twice without a good backup%s%s",
 				    unreadable ? ": " : "", unreadable ? unreadable : "");
+	if (standing == DAMAGED && r->vanished)
+		return hv_xasprintf("%u point%s vanished from %s; 'hvcluster backups acknowledge "
+				    "%s' ends this warning",
+				    r->vanished, r->vanished == 1 ? " has" : "s have", r->target,
+				    vm->name);
 	if (standing == DAMAGED)
 		return hv_xasprintf("%u of %u points on %s are damaged", r->damaged, r->points,
 				    r->target);
@@ -144,6 +149,7 @@ static Hv__VmBackupRecord *record_info(const struct backup_record *r)
 	info->point = view_str(r->point);
 	info->points = r->points;
 	info->damaged_points = r->damaged;
+	info->vanished_points = r->vanished;
 	info->verified_wall_ms = r->verified_s * 1000;
 	info->bytes = r->bytes;
 	info->last_wall_ms = r->last_s * 1000;
@@ -330,6 +336,7 @@ static Hv__BackupTargetInfo *target_info(const struct cluster *c, const struct b
 	info->running = backup_target_steps(c, t);
 	add_room(c, t, info);
 	info->configuration_wall_ms = t->configuration_s * 1000;
+	info->gone = view_str(t->gone_text);
 	info->configuration_problem = view_str(view_configuration_problem(c, t));
 	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
 		if (backup_job_uses(cluster_backup_job_at(c, i), t->name))

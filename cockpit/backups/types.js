@@ -24,7 +24,8 @@
 
 /**
  * @typedef {{
- *   target: string, points: number, damaged_points: number, verified_wall_ms: number, last_wall_ms: number, last_result: string
+ *   target: string, points: number, damaged_points: number, verified_wall_ms: number, last_wall_ms: number, last_result: string,
+ *   vanished_points: number
  * }} TargetRecord
  */
 

@@ -122,13 +122,13 @@ static void take_result(struct job *j, const struct program *p)
 {
 	bool full = program_error(p) && vm_files_failure(p) == HV_NO_CAPACITY;
 	_cleanup_message_ Hv__BackupResult *result =
-	    program_error(p) && !full ? NULL : vm_files_output(p, &hv__backup_result__descriptor);
+	    vm_files_output(p, &hv__backup_result__descriptor);
 
-	if (result) {
+	if (result && (!program_error(p) || full || result->target_gone)) {
 		j->changes = MESSAGE_NEW(step_result);
 		j->changes->data = message_pack(&result->base);
 	}
-	if (!result || full) {
+	if (!result || program_error(p)) {
 		/* A program that was killed has failed for no reason of its own. */
 		job_finish(j, program_status(p) < 0 ? HV_TRY_AGAIN : vm_files_failure(p), "%s",
 			   program_error(p) ? program_error(p)

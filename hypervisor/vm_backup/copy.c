@@ -249,6 +249,7 @@ struct repo *copy_points(const Hv__BackupRun *run, struct points *ret, Hv__Backu
 	repo_need_lock(c.to, LOCK_SHARED);
 	refuse_same_place(&c);
 	points_load(c.to, c.copies);
+	result->found = points_census(c.to, c.copies, true);
 	if (*c.work->job)
 		ledger_open(c.to);
 	else

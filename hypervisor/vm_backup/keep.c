@@ -36,11 +36,19 @@ bool is_good_point(const Hv__BackupRun *run, const struct point *p)
 	       p->facts->time_s <= wall_ms() / 1000 + CLOCK_SLACK_S;
 }
 
+void load_points(struct keeping *k)
+{
+	points_load(k->repo, &k->points);
+	if (!k->result->found)
+		k->result->found = points_census(k->repo, &k->points, true);
+}
+
 /* Another cluster's point, or one from a wrong clock, must not hide that backups are missing. */
 static void count_points(struct keeping *k)
 {
 	Hv__BackupResult *r = k->result;
 
+	r->left = points_census(k->repo, &k->points, false);
 	POINTS_EACH (p, &k->points) {
 		r->points += p->facts != NULL;
 		r->damaged_points += p->facts && p->facts->damaged;
@@ -160,17 +168,21 @@ static void commit(struct keeping *k)
 	const Hv__BackupDraft *draft = k->run->work->draft;
 	_cleanup_free_ char *obstacle = NULL;
 	struct id tree;
+	size_t count;
 
 	if (!draft || !id_parse(draft->tree, &tree) || !hv_name_valid(k->run->name))
 		fail(HV_PROTOCOL, "the job has no draft");
 	obstacle = lock_for_retention(k);
 	if (obstacle)
 		repo_need_lock(k->repo, LOCK_SHARED);
-	points_load(k->repo, &k->points);
+	load_points(k);
 	ledger_open(k->repo);
 	check_draft(k, &tree);
 	index_save(k->repo);
+	count = k->points.count;
 	k->result->point = point_add(k->repo, &k->points, facts_of(k->run), &tree)->facts;
+	if (k->points.count == count && k->result->found->points) /* an earlier try has added it */
+		k->result->found->points--;
 	say(k, "%s read, %s stored", HV_SIZE_TEXT(draft->read_bytes),
 	    HV_SIZE_TEXT(draft->stored_bytes));
 	if (obstacle) {
@@ -192,7 +204,7 @@ static void forget(struct keeping *k)
 	struct point *p;
 
 	repo_need_lock(k->repo, LOCK_EXCLUSIVE);
-	points_load(k->repo, &k->points);
+	load_points(k);
 	p = points_find(&k->points, id);
 	if (p && *p->facts->pin)
 		fail(HV_REFUSED, "point %s is pinned: 'hvcluster backups unpin' comes first",
@@ -228,7 +240,7 @@ static void pin(struct keeping *k)
 	if (!note || strlen(work->note) > HV_TEXT_MAX)
 		fail(HV_BAD_INPUT, "the note is too long, or not in UTF-8");
 	repo_need_lock(k->repo, LOCK_SHARED);
-	points_load(k->repo, &k->points);
+	load_points(k);
 	p = points_find(&k->points, work->point);
 	if (!p)
 		fail(HV_NOT_FOUND, "there is no point '%.20s': see 'hvcluster backups list'",
@@ -261,6 +273,8 @@ static void verify_points(struct keeping *k)
 	if (v.unfinished)
 		return;
 	count_points(k);
+	k->result->found = points_census(k->repo, &k->points, true);
+	k->result->found->points += (uint32_t)v.lost_points;
 	k->result->damaged_points += (uint32_t)v.lost_points;
 	say(k, "%u points, %u damaged", k->result->points + (uint32_t)v.lost_points,
 	    k->result->damaged_points);
@@ -293,7 +307,7 @@ static void take_copies(struct keeping *k)
 	}
 	index_free(k->repo);
 	points_done(&k->points);
-	points_load(k->repo, &k->points);
+	load_points(k);
 	ledger_open(k->repo);
 	unmark_healed(k);
 	apply_retention(k);

@@ -15,6 +15,8 @@ struct keeping {
 /* ---- keep.c */
 /* Adds to the result's text. */
 void say(struct keeping *k, const char *fmt, ...) _printf_(2, 3);
+/* Also counts them for the result, as they were found. */
+void load_points(struct keeping *k);
 /* Has this cluster made the point? */
 bool is_own(const struct keeping *k, const struct point *p);
 /* Ends work under the exclusive lock: merges index files, and saves the ledger. */

@@ -109,6 +109,8 @@ bool prune_finds_nothing(struct keeping *k, struct store *s)
 	say(k, "the target has no backup of the VM");
 	k->result->room = MESSAGE_NEW(backup_room);
 	k->result->room->measured = true;
+	k->result->found = MESSAGE_NEW(backup_census);
+	k->result->left = MESSAGE_NEW(backup_census);
 	return true;
 }
 
@@ -121,7 +123,7 @@ void prune_by_hand(struct keeping *k)
 	uint32_t expired;
 
 	repo_need_lock(k->repo, LOCK_EXCLUSIVE);
-	points_load(k->repo, &k->points);
+	load_points(k);
 	expired = expire(k, how, true);
 	if (*how->expired_job)
 		expired += expire_job(k, how);

@@ -58,6 +58,8 @@ static struct repo *_Atomic in_use;
 static struct store *_Atomic target_in_use;
 static pthread_mutex_t output = PTHREAD_MUTEX_INITIALIZER;
 static enum hv_rc failure;
+static bool answers_with_result;
+static atomic_bool opens_target;
 static const Hv__BackupTarget *read_from;
 static uint64_t
     early_until_us; /* of unattended work: an outage before it has hardly been waited for */
@@ -101,6 +103,12 @@ void fail_exit(enum hv_rc rc, const char *text)
 	else if (rc == HV_FAILED && target_was_away && mono_us() < early_until_us)
 		rc = HV_HELD; /* the cluster waits for the bucket, which takes no place on a host */
 	failure = rc;
+	if (answers_with_result && opens_target) {
+		Hv__BackupResult result = HV__BACKUP_RESULT__INIT;
+
+		result.target_gone = true;
+		print_message(&result.base);
+	}
 	if ((!in_use && !full) || !thread_start(exit_soon, NULL))
 		_exit((int)rc);
 	if (full)
@@ -155,7 +163,9 @@ static void *watch(void *data)
 
 struct store *open_target(const Hv__BackupRun *run, bool create)
 {
+	opens_target = true;
 	target_in_use = store_open(run->work->target, create);
+	opens_target = false;
 	return target_in_use;
 }
 
@@ -279,6 +289,7 @@ int main(int argc, char **argv)
 		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
 	run = read_run();
 	set_patience(verb, run);
+	answers_with_result = strcmp(verb, "work") == 0;
 	read_from = run->work->source ? run->work->source : run->work->target;
 	volumes_learn(run->images, run->n_images);
 	progress_on_beat(note_beat, NULL);

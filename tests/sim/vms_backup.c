@@ -186,6 +186,7 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
 	Hv__BackupResult r = HV__BACKUP_RESULT__INIT;
 	Hv__BackupDraft draft = HV__BACKUP_DRAFT__INIT;
 	Hv__BackupPoint point = HV__BACKUP_POINT__INIT;
+	Hv__BackupCensus census = HV__BACKUP_CENSUS__INIT;
 	Hv__BootTest test = HV__BOOT_TEST__INIT;
 	Hv__BackupRoom room = HV__BACKUP_ROOM__INIT;
 	const struct backup_run *run = cluster_backup_run(m->c, op->vm);
@@ -201,6 +202,8 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
 	r.draft = &draft;
 	r.point = &point;
 	r.points = 3;
+	census.points = 3 - (op->id / 4096 % 16 == 2);
+	r.found = r.left = &census;
 	r.damaged_points = op->id / 4096 % 16 == 0;
 	r.unreadable_points = op->id / 4096 % 16 == 1;
 	r.room = &room;
@@ -366,6 +369,7 @@ void vms_backup_ask(struct sim *s)
 		upkeep.verb = HV__BACKUP_WORK__VERB__TEST;
 	job_remove.expires = what == 10;
 	upkeep.point = "0123abcd";
+	upkeep.acknowledges = what == 43 && gate_open(h->proc.mind->c, GATE_BACKUP_LOSS);
 	if (what < 3 || !cluster_backup_target(h->proc.mind->c, target))
 		ask_target(s, h, target);
 	else if (what < 8 || !cluster_backup_job(h->proc.mind->c, job))

@@ -58,6 +58,12 @@ export const verify = {
     text: "All backups of the VM in the target are read and checked.",
 };
 
+/** @type {Action} */
+export const acknowledge = {
+    command: "backups acknowledge", label: "Acknowledge the loss", submit: "Acknowledge", fields: [],
+    text: "The warning ends, and the VM's jobs apply their retention as usual. Pin the older points that you still need.",
+};
+
 /** @type {Field} */
 const AGENT_TIMEOUT = { arg: "--timeout", label: "Seconds for the agent to answer", type: "number", placeholder: "300" };
 

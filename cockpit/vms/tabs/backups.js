@@ -7,7 +7,7 @@ import { h } from "../../lib/dom.js";
 import { href } from "../../lib/router.js";
 import { isMember, may } from "../../lib/store.js";
 import { ago, badge, card, empty, facts, prose } from "../../lib/widgets.js";
-import { backUp, verify } from "../actions/backups.js";
+import { acknowledge, backUp, verify } from "../actions/backups.js";
 import { actionButton } from "../perform.js";
 
 /** @param {import("../types.js").Details} details */
@@ -15,6 +15,7 @@ export function backupsTab({ vm, backup }) {
     const pageLink = (/** @type {string} */ text) => (isMember() ? text : h("a", { href: href(["backups"]) }, text));
     if (!backup) return card("Backups", empty("The cluster has no backup target. ", may("backups target add") && pageLink("Add one")));
     const verifiedMs = Math.max(0, ...backup.targets.map((record) => record.verified_wall_ms));
+    const hasLoss = backup.targets.some((record) => record.vanished_points);
     return [
         card("Backups", facts([
             ["State", [backupBadge(backup.state), " ", prose(backup.text)]],
@@ -23,7 +24,7 @@ export function backupsTab({ vm, backup }) {
             ["Last verification", ago(verifiedMs) || "never"],
             ["Jobs", backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job")],
             ["Now", activity(backup)],
-        ]), [actionButton(verify, vm), actionButton(backUp, vm, {}, "primary")]),
+        ]), [hasLoss && actionButton(acknowledge, vm), actionButton(verify, vm), actionButton(backUp, vm, {}, "primary")]),
         card("Points", pointsView({ vm: vm.uuid }, () => vm)),
         (backup.test || !isMember() || may("backups test", vm)) && testCard(vm, backup.test),
     ];

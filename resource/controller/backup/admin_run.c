@@ -6,6 +6,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/loss.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/state/journal.h"
@@ -172,6 +173,8 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 {
 	bool prunes = cmd->verb == HV__BACKUP_WORK__VERB__PRUNE && gate_open(c, GATE_BACKUP_ROOM);
 
+	if (cmd->acknowledges && gate_open(c, GATE_BACKUP_LOSS))
+		return backup_loss_acknowledge(c, actor, cmd);
 	return prunes ? admin_backup_prune(c, actor, cmd) : begin_upkeep(c, actor, cmd);
 }
 

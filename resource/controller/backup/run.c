@@ -5,6 +5,7 @@
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
 #include "resource/controller/backup/removed_job.h"
+#include "resource/controller/backup/loss.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
@@ -124,6 +125,7 @@ void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node
 	}
 	run->step_op = op->id;
 	run->node = node;
+	backup_loss_expect(c, run);
 	if (!vm)
 		return;
 	run->live = vm->node;
@@ -153,6 +155,7 @@ static void note_points(struct cluster *c, const struct backup_run *run,
 
 	if (!r)
 		return;
+	backup_loss_count(c, run, r, res);
 	if ((run->verb == VERB(COMMIT) || (run->verb == VERB(COPY) && res->point)) &&
 	    res->point->time_s == res->newest_good_s)
 		text_set(&r->point, res->point->id);
@@ -531,6 +534,7 @@ void backup_step_result(struct cluster *c, struct operation *op, const Hv__OpRes
 	op_end(c, op, res->rc, res->text);
 	run->step_op = 0;
 	backup_room_take(c, run, r ? r->room : NULL, res->rc);
+	backup_loss_see_target(c, run, r, res);
 	if (good && run->verb == VERB(VERIFY) && r->unfinished && gate_open(c, GATE_BACKUP_ROOM))
 		take_slice(c, run, r);
 	else if (good && !(reads && op->cancel) && !misplaced(run, res))

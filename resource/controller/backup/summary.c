@@ -69,6 +69,10 @@ static enum result result_of(const struct cluster *c, const struct backup_job *j
 		*ret_cause = "the second target lacks its new point";
 		return NOT_COPIED;
 	}
+	if (r->vanished || (copy && copy->vanished)) {
+		*ret_cause = "older points have vanished";
+		return WARNED;
+	}
 	return r->outcome == BACKUP_WARNING ? WARNED : GOOD;
 }
 
