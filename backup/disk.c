@@ -222,6 +222,22 @@ static bool find_stored(struct repo *r, const Hv__BasisDisk *d, size_t number, s
 	return !id_equal(ret_mask, &(struct id){0});
 }
 
+bool disk_is_empty(struct repo *r, const Hv__BasisDisk *d)
+{
+	uint64_t whole = d->bytes / d->chunk_bytes;
+
+	for (size_t n = 0; n < disk_segments(d); n++) {
+		struct id stored;
+
+		if (!find_stored(r, d, n, &stored))
+			continue;
+		for (size_t i = 0; i < SEGMENT_CHUNKS && n * SEGMENT_CHUNKS + i < whole; i++)
+			if (bit_get(stored.bytes, i))
+				return false;
+	}
+	return whole > 0;
+}
+
 static bool is_allocated(const Hv__BasisDisk *d, struct nbd *from, uint64_t chunk)
 {
 	uint8_t bit = 0;

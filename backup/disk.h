@@ -32,6 +32,8 @@ size_t disk_segments(const Hv__BasisDisk *d);
 struct id *disk_trees(const Hv__BasisDisk *d);
 /* Does the ledger have them all? */
 bool disk_is_whole(struct repo *r, const Hv__BasisDisk *d);
+/* For a disk that is stored: are all its whole chunks zeros? False if it has none. */
+bool disk_is_empty(struct repo *r, const Hv__BasisDisk *d);
 uint64_t disk_unread_bytes(const Hv__BasisDisk *d);
 /* Takes over what `former` has read and the repository still has. The disk may have grown. */
 void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former);

@@ -2,6 +2,7 @@
 #include "backup/retention.h"
 
 #include "base/duration.h"
+#include "proto/damaged_disk.h"
 
 #include <string.h>
 #include <time.h>
@@ -121,7 +122,8 @@ void retention_choose(const Hv__BackupKeep *keep, const char *job, const char *w
 		bool own = strcmp(p->job, job) == 0 && strcmp(p->writer, writer) == 0;
 		sorted[i] =
 		    (struct candidate){p, &ret_stays[i], own && !*p->pin,
-				       (p->time_s > now_s ? 2U : 0U) + (p->bytes ? 0U : 1U)};
+				       (p->time_s > now_s ? 2U : 0U) + (p->bytes ? 0U : 1U) +
+					   (is_of_damaged_disk(p->consistency) ? 4U : 0U)};
 	}
 	qsort(sorted, count, sizeof(*sorted), by_group_newest_first);
 

@@ -10,7 +10,7 @@
  *  - The newest point of the repository that is not damaged stays.
  *  - Points dated after `now_s` come from a wrong clock, then or now. All of the above is applied
  *    to them separately, so that they cannot displace the others. The same holds for points
- *    without disks.
+ *    without disks, and for those of damaged disks.
  */
 #ifndef HV_BACKUP_RETENTION_H
 #define HV_BACKUP_RETENTION_H

@@ -85,6 +85,22 @@ static void add_room(const struct cluster *c, const struct backup_run *run, Hv__
 		add_survey(c, cluster_backup_target(c, run->target), w);
 }
 
+/* Another VM's small backup ends `refuses`, so each further try makes room too. */
+static bool needs_room_first(const struct cluster *c, const struct backup_run *run)
+{
+	return (run->verb == HV__BACKUP_WORK__VERB__READ ||
+		run->verb == HV__BACKUP_WORK__VERB__COPY) &&
+	       (cluster_backup_target(c, run->target)->room.nearly_full || run->failures) &&
+	       !backup_restorer(c, run->target, run->uuid) && gate_open(c, GATE_BACKUP_LOSS);
+}
+
+/* A replica compares with its copy, and so finds damage that a backup does not. */
+static bool has_disk_in_doubt(const struct vm *vm)
+{
+	return (vm->replica && vm->replica->source_damaged) ||
+	       (vm->copy && vm->copy->rounds.source_damaged);
+}
+
 Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 {
 	const struct backup_run *run =
@@ -114,7 +130,9 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 		w->source = backup_target_message(cluster_backup_target(c, run->source));
 	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT)
 		w->draft = draft_of(run);
-	if (w->source || w->draft) {
+	w->makes_room = job && needs_room_first(c, run);
+	w->disk_in_doubt = cluster_vm(c, run->uuid) && has_disk_in_doubt(cluster_vm(c, run->uuid));
+	if (w->source || w->draft || w->makes_room) {
 		const struct vm *filling = backup_filler(c, run->target, run->uuid);
 
 		w->keep = !job	      ? MESSAGE_NEW(backup_keep)

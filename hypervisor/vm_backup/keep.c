@@ -65,7 +65,17 @@ static void free_room(struct keeping *k)
 		say(k, "%s", why);
 }
 
-static void apply_retention(struct keeping *k)
+/* Damage that no verification has marked must not leave the VM without a whole point. */
+static bool last_good_is_whole(struct keeping *k)
+{
+	const struct point *last = last_good_point(k->run, &k->points);
+
+	return !last || ledger_has(k->repo, LEDGER_POINT, &last->tree, NULL) ||
+	       dir_mark(k->repo, &last->tree);
+}
+
+/* Returns the number of removed points. */
+static size_t apply_retention(struct keeping *k)
 {
 	const Hv__BackupWork *work = k->run->work;
 	_cleanup_free_ Hv__BackupPoint **facts = hv_xcalloc(k->points.count + 1, sizeof(void *));
@@ -81,12 +91,19 @@ static void apply_retention(struct keeping *k)
 	POINTS_EACH (p, &k->points) {
 		if (!p->facts || stays[count++] || p->facts == k->result->point)
 			continue;
+		if (!removed && (work->disk_in_doubt || !last_good_is_whole(k))) {
+			say(k, "older points stay, as %s",
+			    work->disk_in_doubt ? "a disk of the VM has lost data"
+						: "the newest is damaged");
+			break;
+		}
 		prune_expect(k->repo, &k->points, p);
 		point_remove(k->repo, &k->points, p);
 		removed++;
 	}
 	if (removed)
 		say(k, "%zu older removed", removed);
+	return removed;
 }
 
 static Hv__BackupPoint *facts_of(const Hv__BackupRun *run)
@@ -163,6 +180,16 @@ void tidy_up(struct keeping *k)
 	ledger_save(k->repo);
 }
 
+static void pin_if_shrunk(struct keeping *k, const Hv__BackupDraft *draft, const struct id *tree)
+{
+	struct point *last = last_good_point(k->run, &k->points);
+
+	if (last && draft->bytes < last->facts->bytes &&
+	    last_good_pin_if_changed(k->repo, last, tree, NULL))
+		say(k, "warning: a disk has shrunk, so the earlier backup %s is pinned",
+		    last->facts->id);
+}
+
 static void commit(struct keeping *k)
 {
 	const Hv__BackupDraft *draft = k->run->work->draft;
@@ -179,6 +206,7 @@ static void commit(struct keeping *k)
 	ledger_open(k->repo);
 	check_draft(k, &tree);
 	index_save(k->repo);
+	pin_if_shrunk(k, draft, &tree);
 	count = k->points.count;
 	k->result->point = point_add(k->repo, &k->points, facts_of(k->run), &tree)->facts;
 	if (k->points.count == count && k->result->found->points) /* an earlier try has added it */
@@ -194,6 +222,32 @@ static void commit(struct keeping *k)
 	if (prune_is_due(k->repo, &k->points))
 		prune_unless_damaged(k);
 	tidy_up(k);
+}
+
+void make_room(const Hv__BackupRun *run)
+{
+	_cleanup_message_ Hv__BackupResult *unused = MESSAGE_NEW(backup_result);
+	struct keeping k = {.run = run, .result = unused};
+	struct store *s = open_target(run, false);
+	_cleanup_free_ char *obstacle = NULL;
+
+	s->may_use_reserve = true;
+	if (prune_finds_nothing(&k, s))
+		return;
+	k.repo = open_repo(s, run->uuid, false);
+	obstacle = lock_for_retention(&k);
+	if (obstacle)
+		return;
+	points_load(k.repo, &k.points);
+	ledger_open(k.repo);
+	if (apply_retention(&k)) {
+		free_room(&k);
+		tidy_up(&k);
+		name_hint_save(k.repo, &k.points);
+	}
+	points_done(&k.points);
+	index_free(k.repo);
+	repo_unlock(k.repo);
 }
 
 static void forget(struct keeping *k)

@@ -202,9 +202,11 @@ static _noreturn_ void finish(const ProtobufCMessage *message)
 
 static Hv__BackupResult *work_on_repository(const Hv__BackupRun *run)
 {
-	Hv__BackupResult *result =
-	    run->work->verb == HV__BACKUP_WORK__VERB__READ ? read_vm(run) : keep_points(run);
+	Hv__BackupResult *result;
 
+	if (run->work->makes_room)
+		make_room(run);
+	result = run->work->verb == HV__BACKUP_WORK__VERB__READ ? read_vm(run) : keep_points(run);
 	usage_tell(target_in_use, in_use, result);
 	if (run->work->surveys)
 		usage_survey(target_in_use, run->work, result);

@@ -185,6 +185,7 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 		read_stopped(&r);
 	top = store_top(&r);
 	finish_writing(&r, &top);
+	find_emptied(&r, &top);
 	note_missing_disks(&r);
 	note_damage(&r);
 	message_set(&r.draft->tree, id_text(&top).at);

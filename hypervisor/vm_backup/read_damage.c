@@ -11,18 +11,11 @@
 #include "backup/name_hint.h"
 #include "proto/damaged_disk.h"
 
-#define PIN_NOTE "the last before a disk was found damaged"
-
 /* NULL: there is none. */
 static struct point *load_last_good(const struct reading *r, struct points *ret_all)
 {
-	struct point *last = NULL;
-
 	points_load(r->writer.repo, ret_all);
-	POINTS_EACH (p, ret_all)
-		if (is_good_point(r->run, p) && p->facts->bytes)
-			last = p;
-	return last;
+	return last_good_point(r->run, ret_all);
 }
 
 /* Returns a remark about that, or "". Malloc'ed. */
@@ -33,11 +26,8 @@ static char *pin_last_good(const struct reading *r)
 
 	if (!p)
 		return hv_xstrdup("");
-	if (!*p->facts->pin) {
-		message_set(&p->facts->pin, PIN_NOTE);
-		point_update(r->writer.repo, p);
-		name_hint_save(r->writer.repo, &all);
-	}
+	last_good_pin(r->writer.repo, p);
+	name_hint_save(r->writer.repo, &all);
 	return hv_xasprintf("; the earlier backup %s is pinned", p->facts->id);
 }
 
@@ -75,13 +65,33 @@ void find_cuts(struct reading *r, Hv__BasisDisk *d, struct nbd *from)
 	refuse_unless_full(r, HV_CORRUPT, why);
 }
 
+void find_emptied(struct reading *r, const struct id *top)
+{
+	_cleanup_points_ struct points all = {0};
+	struct point *p = NULL;
+
+	for (size_t i = 0; i < r->disks->n_disks; i++) {
+		const Hv__BasisDisk *d = r->disks->disks[i];
+
+		if (!disk_is_empty(r->writer.repo, d))
+			continue;
+		p = p ? p : load_last_good(r, &all);
+		if (!p || p->facts->bytes != r->draft->bytes) /* an empty disk may have grown */
+			return;
+		if (last_good_pin_if_changed(r->writer.repo, p, top, d->name))
+			add_note(
+			    r, "warning: the earlier backup is pinned, as no data is left on disk ",
+			    d->name);
+	}
+}
+
 /* A full backup has no basis that would show lost data, so it goes by the pin. */
 static void recall_damage(struct reading *r)
 {
 	_cleanup_points_ struct points all = {0};
 	const struct point *p = load_last_good(r, &all);
 
-	if (p && strcmp(p->facts->pin, PIN_NOTE) == 0)
+	if (p && strcmp(p->facts->pin, LAST_GOOD_NOTE) == 0)
 		add_note(r, "warning: a disk was found damaged after the pinned backup ",
 			 p->facts->id);
 }

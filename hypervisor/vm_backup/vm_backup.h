@@ -49,6 +49,8 @@ Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
 /* Both fail for a damaged disk, unless the backup is a full one. */
 void judge_disk(struct reading *r, xmlNodePtr disk);
 void find_cuts(struct reading *r, Hv__BasisDisk *d, struct nbd *from);
+/* After the point is stored. A raw file or an image of Ceph has no tables that would tell. */
+void find_emptied(struct reading *r, const struct id *top);
 /* Puts what they have found into the draft and the note. */
 void note_damage(struct reading *r);
 
@@ -72,8 +74,22 @@ void server_stop(struct server *s, bool written);
 
 /* ---- keep.c: the other verbs of a BackupWork */
 Hv__BackupResult *keep_points(const Hv__BackupRun *run);
+/* Applies a retention that was lowered, for which a full target would never get its next point. */
+void make_room(const Hv__BackupRun *run);
 /* Is it this cluster's, undamaged, of sound disks, and not from a wrong clock? */
 bool is_good_point(const Hv__BackupRun *run, const struct point *p);
+
+/* ---- last_good.c: the latest point that was made of sound disks */
+#define LAST_GOOD_NOTE "the last before a disk was found damaged"
+/* NULL: there is none. */
+struct point *last_good_point(const Hv__BackupRun *run, const struct points *points);
+void last_good_pin(struct repo *r, struct point *p);
+/*
+ * For a new `tree` with a disk that is smaller or empty. Pins a job's point if the VM's definition and
+ * its set of disks are the same, and `disk` (NULL: any) differs. True: it has got the pin.
+ */
+bool last_good_pin_if_changed(struct repo *r, struct point *p, const struct id *tree,
+			      const char *disk);
 
 /* ---- keep_prune.c */
 /* The bytes and points that the query's PRUNE would remove. */

@@ -79,7 +79,7 @@ class Copies(TwoTargets):
         last_two = NIGHTLY | {"keep": {"last": 2}}
         points = [self.backup(noise(0, 40), **NIGHTLY)]
         self.copy(**last_two)
-        by_hand, _ = self.backup(noise(8, 1)), self.backup(noise(9, 1), job="hourly")
+        by_hand, _ = self.backup(noise(8, 1) + bytes(39 * CHUNK)), self.backup(noise(9, 1), job="hourly")
         self.backup(noise(7, 1), self.other_cluster(), **NIGHTLY)
         points += [self.backup(noise(seed, 40), **NIGHTLY) for seed in (1, 2, 3)]
         self.assertRegex(self.copy(**last_two)["text"], "^3 points copied.*1 older removed")
@@ -215,7 +215,7 @@ class CopyFaults(TwoTargets):
         pinned, old = self.backup(noise(3, 2), **NIGHTLY), self.backup(noise(1, 100), **NIGHTLY)
         self.copy()
         self.vm.work("PIN", point=pinned["id"], note="stays")
-        new = self.backup(noise(1, 30) + noise(2, 5), **NIGHTLY)
+        new = self.backup(noise(1, 30) + noise(2, 5) + bytes(65 * CHUNK), **NIGHTLY)
         ids = [pinned["id"], old["id"], new["id"]]
         self.kill_each_change([ids[:2], ids, ids[::2]], pinned, new)
 

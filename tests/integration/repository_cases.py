@@ -175,7 +175,7 @@ class Points(Case):
         pinned = self.backup(noise(1, 100), **LAST_ONE)
         self.vm.work("PIN", point=pinned["id"], note="before the upgrade")
         self.backup(noise(2, 100), **LAST_ONE)
-        last = self.backup(noise(1, 30), **LAST_ONE)
+        last = self.backup(noise(1, 30) + bytes(70 * CHUNK), **LAST_ONE)
         self.assertEqual((last["points"], last["newest_good_s"]), (2, last["time_s"]))
         self.assertLess(self.size(), 110 * CHUNK)
         with self.fails("REFUSED", "pinned"):
@@ -510,7 +510,7 @@ class Kills(Repeated):
             self.assertLess(self.size(), 50 * CHUNK)
 
         by_hand, old = self.backup(noise(3, 5)), self.backup(noise(1, 100), **LAST_ONE)
-        new = self.backup(noise(1, 30) + noise(2, 5), job="nightly")
+        new = self.backup(noise(1, 30) + noise(2, 5) + bytes(65 * CHUNK), job="nightly")
         (self.repo / "snapshots" / new["snapshot"]).unlink()
         self.kill_each_change(lambda vm: vm.work("COMMIT", draft=new["draft"], **LAST_ONE), afterwards, 10)
 
