@@ -65,7 +65,7 @@ static bool proves_damage(const struct program *p)
 	return program_status(p) == CHECK_FOUND_ERRORS && !strstr(program_error(p), strerror(EIO));
 }
 
-static const char *ask_qemu_img(int fd, const char *path)
+static const char *ask_qemu_img(int fd, const char *path, bool *ret_leaks)
 {
 	struct stat st;
 	const char *driver = fstat(fd, &st) == 0 && S_ISBLK(st.st_mode) ? "host_device" : "file";
@@ -83,7 +83,8 @@ static const char *ask_qemu_img(int fd, const char *path)
 			return verdict_unreadable;
 		progress_beat();
 	}
-	if (!program_error(p) || program_status(p) == CHECK_FOUND_LEAKS)
+	*ret_leaks = program_error(p) && program_status(p) == CHECK_FOUND_LEAKS;
+	if (!program_error(p) || *ret_leaks)
 		return NULL;
 	return proves_damage(p) ? broken : verdict_unreadable;
 }
@@ -130,7 +131,7 @@ static const char *judge_tables(int fd, const char *path, bool in_use)
 		return judge_length(fd) ? judge_length(fd) : NULL;
 	if (image_is_marked(fd, IMAGE_DIRTY)) /* qemu-img would take its refcounts for errors */
 		return judge_length(fd);
-	what = ask_qemu_img(fd, path);
+	what = ask_qemu_img(fd, path, &(bool){false});
 	/* An image whose bitmaps were cut off does not even open. */
 	return what == verdict_unreadable && judge_length(fd) == broken ? broken : what;
 }
@@ -145,6 +146,18 @@ const char *soundness_of_image(const char *path, bool in_use)
 	what = judge_tables(fd, path, in_use);
 	close(fd);
 	return what;
+}
+
+bool soundness_has_leaks(const char *path)
+{
+	int fd = open_image(path);
+	bool leaks = false;
+
+	if (fd < 0)
+		return false;
+	ask_qemu_img(fd, path, &leaks);
+	close(fd);
+	return leaks;
 }
 
 /* NULL also if it is no qcow2 file. A guest may have written a header into a raw one. */

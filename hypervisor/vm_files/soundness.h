@@ -26,5 +26,7 @@ const char *soundness_of_header(const char *path, uint64_t bytes);
 const char *soundness_of_image(const char *path, bool in_use);
 /* The same with its bases. With a verdict, *ret_path (malloc'ed) is the layer that it is about. */
 const char *soundness_of_chain(const char *top, bool in_use, char **ret_path);
+/* For an image at rest. Leaks are also all that a table leaves which was overwritten with zeros. */
+bool soundness_has_leaks(const char *path);
 
 #endif

@@ -113,6 +113,8 @@ const char *basis_take(struct sender *s, Hv__KeeperFrame *answer);
 Hv__RoundBasis *basis_make(const struct sender *s, const char *bitmap);
 /* Has a former sender read from the image as it is now? Then the basis holds without a bitmap. */
 bool disk_was_begun(const struct sender *s, const struct send_disk *d);
+/* The stamp that a former sender has read; "": none has, or a resync was asked for since. */
+const char *disk_former_stamp(const struct sender *s, const struct send_disk *d);
 /* Before each view of the disk. Without a `trusted` bitmap all of it is compared. */
 void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool trusted);
 /* Marks what the exported bitmap has. */
@@ -134,6 +136,8 @@ char *source_stamp(struct sender *s, const struct send_disk *d);
 void source_need_unchanged(struct sender *s, const struct send_disk *d);
 /* Returns only if the disk is sound. */
 void source_check(struct sender *s, struct send_disk *d);
+/* For a stopped VM, before disk_search_cut(). Returns unless a sound-looking image has lost its data. */
+void source_check_holes(struct sender *s, struct send_disk *d);
 /* The disk has zeros where the copy has data, and nothing was written there. */
 _noreturn_ void source_refuse_loss(struct sender *s, const struct send_disk *d);
 /* The same for a VM that was found damaged before, and whose changes are unknown. */
@@ -142,6 +146,8 @@ _noreturn_ void source_refuse_untracked(struct sender *s, const struct send_disk
 /* ---- send_verify.c */
 /* For a block that is not unsent. Returns only if the disk has not lost it. */
 void verify_not_lost(struct sender *s, struct send_disk *d, uint64_t block);
+/* The same for all holes that no bitmap explains. Reads none of the data that the disk has. */
+void verify_holes(struct sender *s, struct send_disk *d);
 void verify_resume(struct sender *s, const Hv__RoundBasis *basis);
 /* The size of the slice for this round; 0: it has none. */
 uint64_t verify_due_blocks(const struct sender *s);

@@ -65,6 +65,13 @@ bool disk_was_begun(const struct sender *s, const struct send_disk *d)
 	return stored && strcmp(stored->stamp, d->stamp) == 0;
 }
 
+const char *disk_former_stamp(const struct sender *s, const struct send_disk *d)
+{
+	const Hv__RoundDisk *stored = stored_entry(s, d->name);
+
+	return stored && s->basis->basis->resyncs == s->send.resyncs ? stored->stamp : "";
+}
+
 static Hv__RoundDisk *entry_make(const struct send_disk *d, size_t room)
 {
 	Hv__RoundDisk *entry = MESSAGE_NEW(round_disk);
@@ -209,7 +216,8 @@ void disk_search_cut(struct sender *s, struct send_disk *d)
 			line_wait(s, 0);
 		}
 		at--;
-		if (bit_get(data, at - first) && !bit_get(d->unsent, at)) {
+		/* A cut leaves the first block. A table that was overwritten with zeros does not. */
+		if ((!at || bit_get(data, at - first)) && !bit_get(d->unsent, at)) {
 			verify_not_lost(s, d, at);
 			break;
 		}

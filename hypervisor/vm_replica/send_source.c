@@ -3,6 +3,7 @@
 #include "hypervisor/vm_replica/send.h"
 
 #include "hypervisor/storage/image.h"
+#include "hypervisor/vm_files/soundness.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,6 +11,7 @@
 
 #define REST_US (600 * HV_US_PER_S) /* a new sender would read all tables again */
 #define LOOK_US (2 * HV_US_PER_S)
+#define MAP_BYTES (1U << 30)
 #define COPY_STAYS ". The copy stays as it is: "
 #define OR_RESYNC "fail over, or overwrite it with 'hvcluster replica resync %s'"
 
@@ -105,6 +107,44 @@ void source_check(struct sender *s, struct send_disk *d)
 	if (rc != HV_OK)
 		refuse(s, d, rc, error,
 		       hv_xasprintf("%s" COPY_STAYS "fail over, or repair the disk", why));
+}
+
+static uint64_t length_in_stamp(const char *stamp)
+{
+	const char *inode = strchr(stamp, ' '), *length = inode ? strchr(inode + 1, ' ') : NULL;
+
+	return length ? strtoull(length, NULL, 10) : 0;
+}
+
+static bool is_empty(const struct send_disk *d)
+{
+	uint8_t bit = 0;
+
+	for (uint64_t at = 0; at < d->bytes && !bit; at += MAP_BYTES)
+		nbd_find_allocated(d->from, 0, at,
+				   d->bytes - at < MAP_BYTES ? d->bytes - at : MAP_BYTES, MAP_BYTES,
+				   &bit);
+	return !bit;
+}
+
+/*
+ * Something else than the cluster has written to the image. That is allowed, but `qemu-img create` and a
+ * table of zeros leave one that passes its check without its data.
+ */
+void source_check_holes(struct sender *s, struct send_disk *d)
+{
+	const char *former = disk_former_stamp(s, d);
+	bool suspect;
+
+	if (s->migrates || source_image(d->node) || !*former || disk_was_begun(s, d) ||
+	    (strtoull(former, NULL, 10) != s->duty->serial && !s->send.check_source))
+		return;
+	s->checks = true;
+	suspect = (length_in_stamp(d->stamp) < length_in_stamp(former) && is_empty(d)) ||
+		  soundness_has_leaks(device_source(d->node));
+	s->checks = false;
+	if (suspect)
+		verify_holes(s, d);
 }
 
 void source_refuse_loss(struct sender *s, const struct send_disk *d)

@@ -68,8 +68,10 @@ static void read_disks(struct sender *s, const char *bitmap)
 	for (size_t i = 0; i < s->count; i++)
 		open_disk(s, &s->disks[i], &servers[i], bitmap);
 	round_announce(s);
-	SEND_EACH (d, s)
+	SEND_EACH (d, s) {
+		source_check_holes(s, d);
 		disk_search_cut(s, d);
+	}
 	round_mark_ahead(s, bitmap);
 	for (uint64_t ms = FIRST_SLICE_MS; !blocks_send(s, mono_us() + ms * HV_US_PER_MS);
 	     ms = 2 * ms < LIVE_JOB_MS ? 2 * ms : LIVE_JOB_MS)

@@ -94,6 +94,13 @@ static enum outcome compare(struct sender *s, Hv__RoundRange *range)
 		   : DIFFERENT;
 }
 
+static void compare_zeros(struct sender *s, Hv__RoundRange *range)
+{
+	if (compare(s, range) == UNANSWERED)
+		fail(HV_TIMEOUT,
+		     "the copy's host does not answer: check the line, and its storage");
+}
+
 void verify_not_lost(struct sender *s, struct send_disk *d, uint64_t block)
 {
 	Hv__RoundRange range = HV__ROUND_RANGE__INIT;
@@ -103,9 +110,33 @@ void verify_not_lost(struct sender *s, struct send_disk *d, uint64_t block)
 	range.first = block;
 	range.count = 1;
 	hashes_read(d->from, &range, &own);
-	if (!own.hashes.len && compare(s, &range) == UNANSWERED)
-		fail(HV_TIMEOUT,
-		     "the copy's host does not answer: check the line, and its storage");
+	if (!own.hashes.len)
+		compare_zeros(s, &range);
+}
+
+void verify_holes(struct sender *s, struct send_disk *d)
+{
+	Hv__RoundRange range = HV__ROUND_RANGE__INIT;
+
+	range.disk = (uint32_t)(d - s->disks);
+	for (uint64_t first = 0; first < d->blocks; first += RANGE_BLOCKS) {
+		uint64_t count = MIN(RANGE_BLOCKS, d->blocks - first), at = first * BLOCK_BYTES;
+		uint8_t allocated[RANGE_BLOCKS / 8] = {0};
+
+		nbd_find_allocated(d->from, 0, at, MIN(count * BLOCK_BYTES, d->bytes - at),
+				   BLOCK_BYTES, allocated);
+		for (uint64_t i = 0; i < count; i++) {
+			range.first = first + i;
+			while (i < count && !bit_get(allocated, i) &&
+			       !(*d->layer && bit_get(d->unsent, first + i)))
+				i++;
+			range.count = (uint32_t)(first + i - range.first);
+			if (range.count)
+				compare_zeros(s, &range);
+		}
+		round_note_advance(s);
+		line_wait(s, 0);
+	}
 }
 
 static Hv__RoundRange next_range(const struct sender *s, uint64_t most)
