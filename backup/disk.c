@@ -344,3 +344,31 @@ bool disk_load_tree(struct repo *r, Hv__BasisDisk *d, const struct id *tree)
 	fetch_blobs(r, top.subtrees.at, top.subtrees.count, true, take_group, &g);
 	return !g.damaged;
 }
+
+/* Of the disk's first or last segment. 0: it cannot be read. */
+static uint64_t outer_segment_bytes(struct repo *r, struct id at, bool last, uint64_t *ret_number)
+{
+	*ret_number = 0;
+	for (int level = 0;; level++) {
+		_cleanup_bytes_ struct bytes text = blob_read(r, &at, true);
+		_cleanup_tree_ struct tree t = {0};
+		size_t place;
+
+		if (!scan_tree(text, &t) || (level < 2 && !t.subtrees.count))
+			return 0;
+		if (level == 2)
+			return t.bytes <= (uint64_t)CHUNK_MAX * SEGMENT_CHUNKS ? t.bytes : 0;
+		place = last ? t.subtrees.count - 1 : 0;
+		*ret_number = *ret_number * GROUP_SEGMENTS + place;
+		at = t.subtrees.at[place];
+	}
+}
+
+uint64_t disk_measure_tree(struct repo *r, const struct id *tree, uint32_t *ret_chunk_bytes)
+{
+	uint64_t number, first = outer_segment_bytes(r, *tree, false, &number);
+	uint64_t last = outer_segment_bytes(r, *tree, true, &number);
+
+	*ret_chunk_bytes = number ? (uint32_t)(first / SEGMENT_CHUNKS) : SMALL_CHUNK;
+	return first && last ? number * first + last : 0;
+}

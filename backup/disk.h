@@ -20,6 +20,9 @@
 #define CHUNK_MAX (4U << 20)
 #define DISK_MAX (1ULL << 46)
 #define DISK_CHUNKS_MAX (1U << 26)
+#define DAMAGE_ADVICE                                                                              \
+	"'hvcluster backups verify' tells which points are whole, and 'vm restore --salvage' "     \
+	"restores what can be read"
 
 /* ---- disk.c */
 /* `chunk_bytes` 0: as suits the size. All is unread. */
@@ -48,6 +51,8 @@ bool disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from);
 struct id disk_store_tree(struct packer *trees, const Hv__BasisDisk *d);
 /* The reverse, into a new disk. False: something is missing or damaged. */
 bool disk_load_tree(struct repo *r, Hv__BasisDisk *d, const struct id *tree);
+/* The disk's size by its folder alone. 0: its first or last segment cannot be read. */
+uint64_t disk_measure_tree(struct repo *r, const struct id *tree, uint32_t *ret_chunk_bytes);
 
 struct segment {
 	uint64_t first; /* chunk */
@@ -93,10 +98,11 @@ void disk_store(struct disk_writer *w, Hv__BasisDisk *d, struct nbd *from, uint6
 uint64_t disk_data_bytes(struct repo *r, const Hv__BasisDisk *d);
 /*
  * Writes the segments from `first` on, until `deadline_us` (0: none) and at least one. Returns the
- * next one. Chunks of zeros are not written. Fails if a chunk is missing or damaged.
+ * next one. Chunks of zeros are not written. A missing or damaged chunk gets its bit in `lost`, or
+ * fails if that is NULL.
  */
 size_t disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to, size_t first,
-		    uint64_t deadline_us);
+		    uint64_t deadline_us, uint8_t *lost);
 
 /* ---- disk_export.c */
 /* `d` is borrowed. The export and its caches last until the program ends. */

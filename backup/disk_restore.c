@@ -22,6 +22,8 @@ struct pass {
 	struct repo *repo;
 	const Hv__BasisDisk *disk;
 	struct nbd *to;
+	pthread_mutex_t lock; /* of the next */
+	uint8_t *lost;
 	struct output outputs[LINE_SEATS];
 	/* The chunks that are fetched next: */
 	struct ids ids;
@@ -49,12 +51,15 @@ static void write_chunk(const struct pass *p, struct output *out, uint64_t chunk
 	out->len += plain.len;
 }
 
-static _noreturn_ void fail_damaged(const struct pass *p, uint64_t chunk)
+static void lose(struct pass *p, uint64_t first, size_t count)
 {
-	fail(HV_CORRUPT,
-	     "the point is damaged in disk %s at byte %llu: 'hvcluster backups verify' tells which "
-	     "points are whole",
-	     p->disk->name, (unsigned long long)chunk * p->disk->chunk_bytes);
+	if (!p->lost)
+		fail(HV_CORRUPT, "the point is damaged in disk %s at byte %llu: " DAMAGE_ADVICE,
+		     p->disk->name, (unsigned long long)first * p->disk->chunk_bytes);
+	pthread_mutex_lock(&p->lock);
+	for (size_t i = 0; i < count; i++)
+		bit_put(p->lost, first + i, true);
+	pthread_mutex_unlock(&p->lock);
 }
 
 static void got_chunk(void *user, const struct fetched *f)
@@ -63,9 +68,10 @@ static void got_chunk(void *user, const struct fetched *f)
 	uint64_t chunk = p->chunks[f->i];
 
 	if (!f->plain.data || f->plain.len != chunk_length(p->disk, chunk))
-		fail_damaged(p, chunk);
-	write_chunk(p, &p->outputs[f->seat], chunk, f->plain);
-	activity.done += f->plain.len;
+		lose(p, chunk, 1);
+	else
+		write_chunk(p, &p->outputs[f->seat], chunk, f->plain);
+	activity.done += chunk_length(p->disk, chunk);
 }
 
 static void write_batch(struct pass *p)
@@ -87,8 +93,8 @@ static void want_segment(struct pass *p, const struct segment *s)
 	size_t before = p->ids.count;
 
 	if (!s->loaded)
-		fail_damaged(p, s->first);
-	for (size_t i = 0; i < s->count; i++) {
+		lose(p, s->first, s->count);
+	for (size_t i = 0; s->loaded && i < s->count; i++) {
 		if (id_equal(&s->chunks[i], &zeros))
 			continue;
 		p->chunks[p->ids.count] = s->first + i;
@@ -112,10 +118,11 @@ static const struct segment *segment_in_turn(struct repo *r, const Hv__BasisDisk
 }
 
 size_t disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to, size_t first,
-		    uint64_t deadline_us)
+		    uint64_t deadline_us, uint8_t *lost)
 {
 	_cleanup_free_ struct segment *batch = hv_xcalloc(SEGMENT_BATCH, sizeof(*batch));
-	struct pass p = {.repo = r, .disk = d, .to = to};
+	struct pass p = {
+	    .repo = r, .disk = d, .to = to, .lost = lost, .lock = PTHREAD_MUTEX_INITIALIZER};
 	/* The batches grow, because on a slow line a whole one would end long after the deadline. */
 	size_t next = first, chunks = BATCH_CHUNKS / 16;
 

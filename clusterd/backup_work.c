@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "resource/controller/backup/removed_job.h"
 #include "resource/controller/backup/room.h"
+#include "resource/controller/backup/salvage.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/backup_host.h"
@@ -97,7 +98,7 @@ static bool needs_room_first(const struct cluster *c, const struct backup_run *r
 /* A replica compares with its copy, and so finds damage that a backup does not. */
 static bool has_disk_in_doubt(const struct vm *vm)
 {
-	return (vm->replica && vm->replica->source_damaged) ||
+	return salvage_has_loss(vm) || (vm->replica && vm->replica->source_damaged) ||
 	       (vm->copy && vm->copy->rounds.source_damaged);
 }
 
@@ -151,6 +152,16 @@ Hv__BackupTarget *backup_work_source(const struct cluster *c, const struct vm *v
 	    files && files->backup ? cluster_backup_target(c, files->backup->target) : NULL;
 
 	return t ? backup_target_message(t) : NULL;
+}
+
+void backup_work_add_others(const struct cluster *c, const struct vm *vm, Hv__HvTask *task)
+{
+	_cleanup_task_data_ Hv__VmFiles *files =
+	    task_at(vm, "backup-restore") ? task_data(vm, &hv__vm_files__descriptor) : NULL;
+
+	if (files && files->backup)
+		salvage_targets(c, files->backup->salvage, &task->other_targets,
+				&task->n_other_targets);
 }
 
 Hv__BackupTarget *backup_work_fill(const struct cluster *c, const struct vm *vm)

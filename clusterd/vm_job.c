@@ -158,6 +158,7 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 				     &task->n_snapshot_files);
 	task->reach = t->by_grant ? reach_of(c, cluster_project(c, vm->project)) : NULL;
 	task->backup_target = (needs_point(t, op) ? backup_work_fill : backup_work_source)(c, vm);
+	backup_work_add_others(c, vm, task);
 	if (needs_point(t, op)) {
 		task->step = (char *)FILL_STEP;
 		task->want_paused = task->first =
@@ -179,5 +180,8 @@ void vm_job_task_freep(Hv__HvTask **task)
 	message_freep(&(*task)->question);
 	message_freep(&(*task)->reach);
 	message_freep(&(*task)->backup_target);
+	for (size_t i = 0; i < (*task)->n_other_targets; i++)
+		message_freep(&(*task)->other_targets[i]);
+	free((*task)->other_targets);
 	free(*task);
 }

@@ -213,6 +213,34 @@ static bool try_each_copy(struct search *s)
 	return !memchr(s->found, 0, s->count);
 }
 
+static void got_from_fallback(void *user, const struct fetched *f)
+{
+	struct search *s = user;
+	struct fetched own = *f;
+
+	own.i = s->places[f->i];
+	s->repo->fallback_bytes += f->plain.len;
+	s->got(s->user, &own);
+}
+
+/* An id is the hash of the plain data, so any point of the other repository may have the blob. */
+static void ask_fallback(struct search *s)
+{
+	_cleanup_free_ struct id *missing = hv_xcalloc(s->count, sizeof(*missing));
+	struct repo *other = s->repo->fallback;
+	size_t count = 0;
+
+	for (size_t i = 0; i < s->count; i++) {
+		if (s->found[i])
+			continue;
+		missing[count] = s->ids[i];
+		s->places[count++] = i;
+	}
+	if (!other->index)
+		index_load(other, true);
+	fetch_blobs(other, missing, count, s->tree, got_from_fallback, s);
+}
+
 void fetch_blobs(struct repo *r, const struct id *ids, size_t count, bool tree, fetch_got *got,
 		 void *user)
 {
@@ -224,6 +252,10 @@ void fetch_blobs(struct repo *r, const struct id *ids, size_t count, bool tree, 
 	/* A prune may go on moving blobs, so a reader looks for new packs as long as that helps. */
 	while (!try_each_copy(&s) && r->index->read_only && atomic_exchange(&s.has_found, false))
 		index_refresh(r);
+	if (r->fallback && memchr(found, 0, count)) {
+		ask_fallback(&s);
+		return;
+	}
 	for (size_t i = 0; i < count; i++)
 		if (!found[i])
 			got(user, &(struct fetched){.i = i});

@@ -18,7 +18,7 @@ typedef void fetch_got(void *user, const struct fetched *f);
 /* A fetch_got that copies each blob into an array of struct bytes. */
 void fetch_keep(void *array, const struct fetched *f);
 
-/* Tries each copy of a blob. */
+/* Tries each copy of a blob, and then the repository's fallback. With one, for one thread only. */
 void fetch_blobs(struct repo *r, const struct id *ids, size_t count, bool tree, fetch_got *got,
 		 void *user);
 /* The same for one. `data` is NULL if it is missing or damaged. */

@@ -20,6 +20,9 @@ struct repo {
 	struct keys keys;
 	struct index *index; /* index.h; NULL: not loaded */
 	struct lock *lock;
+	struct repo
+	    *fallback; /* the same VM's on another target, for blobs that cannot be read here */
+	_Atomic uint64_t fallback_bytes; /* that came from there */
 };
 
 /* ---- repo.c */

@@ -487,7 +487,8 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 	for (size_t i = 0; i < l->n_points; i++) {
 		const Hv__BackupPoint *p = l->points[i].point;
 
-		if (p->damaged || (has_own && strcmp(p->uuid, vm->uuid) != 0))
+		if ((p->damaged && !cli->options.salvage) ||
+		    (has_own && strcmp(p->uuid, vm->uuid) != 0))
 			continue;
 		if (*ret && strcmp((*ret)->point->uuid, p->uuid) != 0)
 			return cli_fail(cli, HV_BAD_INPUT, hint, "several VMs were called %s",
@@ -503,7 +504,10 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 	if (*ret)
 		return HV_OK;
 	if (l->n_points)
-		return cli_fail(cli, HV_CORRUPT, hint, "all points of VM %s are damaged", word);
+		return cli_fail(cli, HV_CORRUPT, hint,
+				"all points of VM %s are damaged; 'vm restore --salvage' restores "
+				"what can be read",
+				word);
 	return cli_fail(cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND, "hvcluster backups list",
 			"no backup of VM '%s' was found%s%s", word, l->n_unreadable ? "; " : "",
 			l->n_unreadable ? l->unreadable[0] : "");

@@ -6,6 +6,7 @@
 #include "cli/backups/restore.h"
 
 #include "cli/backups/restore_outcome.h"
+#include "cli/backups/salvage.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/notice.h"
@@ -38,6 +39,8 @@ static enum hv_rc check_words(struct cli *cli)
 	if (rc == HV_OK && !o->replace && (o->disks.count || o->stop_first || o->delete_snapshots))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
 				"--disk, --stop and --delete-snapshots need --replace");
+	if (rc == HV_OK)
+		rc = salvage_check_words(cli);
 	if (rc == HV_OK && cli->args[1])
 		rc = lookup_check_id(cli, cli->args[1]);
 	if (rc == HV_OK && cli->options.name)
@@ -86,6 +89,9 @@ static enum hv_rc confirm_plan(struct cli *cli, const Hv__BackupPlan *answer)
 		loss_add(&loss, "These files are deleted for good, with all changes since then:");
 	for (size_t i = 0; i < r->n_old_files; i++)
 		loss_add(&loss, "  %s", r->old_files[i]);
+	if (cli->options.accept_loss)
+		loss_add(&loss, "What cannot be read of the point becomes zeros, even where the "
+				"present disks have it.");
 	if (cli->options.delete_snapshots)
 		loss_add(&loss, "All snapshots of the VM are deleted.");
 	if (*r->remarks)

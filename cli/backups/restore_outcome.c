@@ -2,6 +2,7 @@
 #include "cli/backups/restore_outcome.h"
 
 #include "base/text.h"
+#include "cli/backups/salvage.h"
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/vm/labels.h"
@@ -133,6 +134,8 @@ void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t 
 	const Hv__Replacement *pending = cli->options.wait ? NULL : plan->files->replacement;
 	_cleanup_free_ char *remarks = format_clean(pending ? pending->remarks : "", false);
 
+	if (cli->options.salvage)
+		salvage_tell(cli, plan->name, vm ? vm->backup : NULL);
 	if (*remarks)
 		cli_notice(cli, NOTICE_RESTORE_PLAN, "%s", remarks);
 	if (!json_is_true(json_object_get(answer, "starts"))) {

@@ -2,6 +2,7 @@
 /* Chooses the target of a restore, has this host plan the VM from a point, and checks that plan. */
 #include "cli/backups/restore.h"
 
+#include "cli/backups/salvage.h"
 #include "cli/format.h"
 #include "cli/projects.h"
 #include "cli/vm/new_vm.h"
@@ -105,6 +106,7 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 	const struct host_query query = {
 	    .kind = HV_QUERY_BACKUP_PLAN, .request = &request.base, .quiet = true};
 	const Hv__VmInfo *vm = lookup_vm(l, cli->args[0]);
+	_cleanup_message_ Hv__SalvageOrder *salvage = NULL;
 	Hv__BackupPlan *answer;
 	enum hv_rc rc;
 
@@ -113,6 +115,8 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 	request.point = (char *)(cli->args[1] ? cli->args[1] : "");
 	request.spec = spec;
 	request.places = s->places;
+	if (cli->options.salvage)
+		request.salvage = salvage = salvage_order(cli, l, target, request.vm);
 	/* A fill takes long, and another VM could get the image meanwhile. */
 	request.drops_images = !cli->options.instant;
 	request.disks = (char **)cli->options.disks.items;

@@ -3,6 +3,7 @@
 
 #include "base/size.h"
 #include "cli/backups/usage.h"
+#include "cli/backups/salvage.h"
 #include "cli/format.h"
 #include "cli/show.h"
 
@@ -167,6 +168,8 @@ static void show_details(const struct out *o, const Hv__VmBackupStatus *vm)
 		table_print(&t, o);
 	if (vm->test)
 		show_test(o, vm->name, vm->test);
+	if (vm->salvage)
+		salvage_show(o, vm->salvage);
 }
 
 void backups_show_vm(const struct out *o, const Hv__VmBackupStatus *vm)

@@ -44,9 +44,10 @@ COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
 	"Every ten minutes the verification lets waiting backups go first.",
 	1, 1, OPTIONS(ACTS, OPT_TARGET, MANY_VMS), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify, MANY("verified", "!", 0),
 	ANSWER(json_accepted))
-COMMAND("backups", "acknowledge", "VM", "end the warning about points that have vanished",
+COMMAND("backups", "acknowledge", "VM", "end the warning about vanished points, or about a salvage's loss",
 	"Each backup, copy and verification notices if points are missing that the cluster has not deleted. The warning\n"
-	"lasts until they are back, or until this command. It changes nothing on a target.",
+	"lasts until they are back, or until this command. Without --target it also drops the list of what a salvage\n"
+	"has lost, and the VM's jobs apply their retention again.",
 	1, 1, OPTIONS(ACTS, OPT_TARGET, MANY_VMS), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_acknowledge,
 	MANY("acknowledged", "!", 0), ANSWER(json_accepted))
 COMMAND("backups", "test", "VM [POINT]", "boot a point without network, until its agent answers",

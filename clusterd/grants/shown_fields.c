@@ -170,10 +170,12 @@ static const struct sieve_row rows[] = {
 	ROW(event_info, "id,wall_ms,object,~from,~to,~cause,severity,index,source,target,kind,vm,uuid", by_uuid),
 
 	ROW(backup_status_response, "vms,more", NULL),
-	ROW(vm_backup_status, "name,state,~text,good_wall_ms,jobs,queued,~unreadable,targets,run,copy_state,~copy_text,"
+	ROW(vm_backup_status, "name,state,~text,good_wall_ms,jobs,queued,~unreadable,targets,run,salvage,copy_state,~copy_text,"
 		"copy_good_wall_ms,test", by_name),
 	ROW(vm_backup_record, "*,~last_text,~copy_text", NULL),
 	ROW(backup_run_info, "*,~text", NULL),
+	ROW(salvage, "*", NULL),
+	ROW(lost_range, "*", NULL),
 	ROW(boot_test_info, "*,~text", NULL),
 	ROW(backup_targets_response, "targets", NULL),
 	ROW(backup_target_info, "name,writer,parallel,as_of_wall_ms,keep_removed_days,removed", of_target),

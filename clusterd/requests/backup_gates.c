@@ -39,6 +39,15 @@ static bool limits_data(const Hv__ProjectSet *set)
 	       texts_have(set->given, set->n_given, "backup_mib");
 }
 
+static bool salvages(const Hv__VmTask *task)
+{
+	_cleanup_message_ Hv__VmFiles *files = NULL;
+
+	if (strcmp(task->kind, "restore") == 0 || strcmp(task->kind, "replace") == 0)
+		files = message_unpack(&hv__vm_files__descriptor, task->data);
+	return files && files->backup && files->backup->salvage;
+}
+
 static enum gate gate_of(const Hv__Command *cmd)
 {
 	const Hv__BackupJobAdd *job = IS(BACKUP_JOB_ADD) ? cmd->backup_job_add : NULL;
@@ -69,6 +78,8 @@ static enum gate gate_of(const Hv__Command *cmd)
 		return GATE_JOB_EXPIRY;
 	if (IS(VM_BACKUP) && cmd->vm_backup->full)
 		return GATE_BACKUP_CARE;
+	if (IS(VM_TASK) && salvages(cmd->vm_task))
+		return GATE_SALVAGE;
 	if (IS(VM_TASK) && needs_restore_places(cmd->vm_task))
 		return GATE_RESTORE_PLACES;
 	return IS(VM_TASK) && replaces_or_fills(cmd->vm_task) ? GATE_REPLACE : GATE_NONE;

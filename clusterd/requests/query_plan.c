@@ -12,6 +12,7 @@
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
 #include "resource/controller/quota.h"
+#include "resource/controller/backup/salvage.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
@@ -227,6 +228,9 @@ static enum hv_rc add_backup_target(const struct view *v, Hv__Query *query, Hv__
 	if (!t)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster backups target list", "%s", none);
 	query->backup_target = backup_target_message(t);
+	if (query->kind == HV_QUERY_BACKUP_PLAN)
+		salvage_targets(v->c, asked->salvage, &query->other_targets,
+				&query->n_other_targets);
 	return HV_OK;
 }
 

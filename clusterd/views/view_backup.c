@@ -8,6 +8,7 @@
 #include "proto/tags.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/backup/room.h"
+#include "resource/controller/backup/salvage.h"
 
 #define JOB_VMS_SHOWN 200
 
@@ -89,6 +90,8 @@ static enum standing standing_of(const struct cluster *c, const struct vm *vm)
 
 	if (vm->backup.overdue)
 		return OVERDUE;
+	if (salvage_has_loss(vm) && (!worst || standing_of_record(c, vm, worst) > WARNING))
+		return WARNING;
 	if (worst && standing_of_record(c, vm, worst) == GOOD && paused_job(c, vm))
 		return WARNING;
 	if (worst && standing_of_record(c, vm, worst) != NEVER)
@@ -135,6 +138,8 @@ static char *cause_of(const struct cluster *c, const struct vm *vm)
 	if (standing == DAMAGED)
 		return hv_xasprintf("%u of %u points on %s are damaged", r->damaged, r->points,
 				    r->target);
+	if (salvage_has_loss(vm))
+		return salvage_text(vm);
 	if (standing != WARNING && paused_job(c, vm))
 		return hv_xasprintf("its job %s is paused", paused_job(c, vm)->name);
 	return view_str(standing == WARNING ? r->text : NULL);
@@ -221,6 +226,7 @@ Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm)
 	for (size_t i = 0; i < vm->backup.n_records; i++)
 		MESSAGE_APPEND(s, targets, record_info(&vm->backup.records[i]));
 	s->test = vm->backup.test.outcome ? test_info(vm) : NULL;
+	s->salvage = salvage_message(vm);
 	view_copies_of_vm(v->c, vm, s);
 	if (!run)
 		run = cluster_backup_waiting(v->c, vm->uuid, NULL, 0);

@@ -86,8 +86,10 @@ function pointActions(point, vmOf, points) {
     const unreadable = damaged && "The point is damaged";
     /** @param {import("../vms/actions/action.js").Action} action @param {string | false} [reason] */
     const reading = (action, reason) => {
-        const item = actionItem(action, undefined, initial, vm);
-        return item && { ...item, reason: unreadable || reason };
+        const salvages = damaged && action.command === "vm restore" && may("backups acknowledge", vm);
+        const fields = action.fields?.map((field) => (field.arg === "--salvage" ? { ...field, checked: damaged } : field));
+        const item = actionItem({ ...action, fields }, undefined, initial, vm);
+        return item && { ...item, reason: (!salvages && unreadable) || reason };
     };
     const actions = menu(`Actions for point ${id}`, [
         gone && reading(mayRunElsewhere(point, points) ? restoreForeign : restoreFormer),

@@ -30,9 +30,17 @@
  */
 
 /**
+ * @typedef {{disk: string, offset: number, bytes: number}} LostRange
+ * @typedef {{
+ *   point: string, lost_bytes: number, lost_range_count: number, lost_ranges: LostRange[], lost_files: string[],
+ *   other_targets_bytes: number
+ * }} Salvage
+ */
+
+/**
  * @typedef {{
  *   name: string, state: string, text: string, good_wall_ms: number, jobs: string[], queued: string[], unreadable: string,
- *   targets: TargetRecord[],
+ *   targets: TargetRecord[], salvage: Salvage | null,
  *   copy_state: string, copy_text: string,
  *   run: {step: string, node: string, permille: number, text: string} | null, test: BootTest | null
  * }} VmBackups

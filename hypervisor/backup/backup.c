@@ -276,6 +276,8 @@ static struct program *start_restore(struct step *s)
 	plan.xml = plan.files->replacement ? plan.files->replacement->xml : (char *)s->xml;
 	run.work = &work;
 	run.plan = &plan;
+	run.other_targets = s->task->other_targets;
+	run.n_other_targets = s->task->n_other_targets;
 	return start("restore", &run, NULL);
 }
 
@@ -289,6 +291,20 @@ static bool grant_restart(struct restore_job *r)
 		r->restarts = 0;
 	}
 	return (status < 0 || status == HV_TRY_AGAIN) && r->restarts++ < RESTORE_RESTARTS;
+}
+
+static enum job_step finish_restore(struct step *s, const struct program *p)
+{
+	Hv__VmFiles *files = step_data(s, &hv__vm_files__descriptor);
+
+	if (!files->backup->salvage)
+		return job_finish(s->job, HV_OK, "%s", program_output(p));
+	message_freep(&files->backup->salvaged);
+	files->backup->salvaged = vm_files_output(p, &hv__salvage__descriptor);
+	if (!files->backup->salvaged)
+		return job_finish(s->job, HV_PROTOCOL, "the output of vm-backup is not understood");
+	step_set_data(s, &files->base);
+	return job_finish(s->job, HV_OK, "%s", "");
 }
 
 enum job_step backup_restore_step(struct step *s)
@@ -305,7 +321,7 @@ enum job_step backup_restore_step(struct step *s)
 	if (!program_poll(r->program, s->job, "writing the disks"))
 		return JOB_WAIT;
 	if (!program_error(r->program))
-		return job_finish(s->job, HV_OK, "%s", program_output(r->program));
+		return finish_restore(s, r->program);
 	if (s->job->rc != HV_IO) /* cancelled, or timed out */
 		return JOB_DONE;
 	if (program_status(r->program) == RESTORE_WAITS) {
@@ -337,6 +353,8 @@ static enum hv_rc ask(struct query *q, const char *verb, const Hv__BackupQuery *
 	run.work = &work;
 	run.query = (Hv__BackupQuery *)request;
 	run.patience_s = QUERY_PATIENCE_S;
+	run.other_targets = q->head->other_targets;
+	run.n_other_targets = q->head->n_other_targets;
 	p = start(verb, &run, NULL);
 	while (!program_wait(p, QUERY_POLL_MS))
 		if (query_abandoned(q))

@@ -5,11 +5,13 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "hypervisor/vm_files/util.h"
+#include "proto/message.h"
 #include "storage/qemu_img.h"
 #include "storage/small_file.h"
 #include "storage/tracking.h"
 
 #include <inttypes.h>
+#include <nettle/base16.h>
 
 #define SUFFIX "." CHECKPOINT_NAME
 #define LOCK_WAIT_S 120 /* an NFS server keeps a dead host's locks for its lease of 90 s */
@@ -64,9 +66,12 @@ static struct found find(struct volume v)
 	return is_file(v) ? find_file(v.name) : find_image(v.name);
 }
 
-/* "NEXT LENGTH SUM". The sum covers both numbers, the plan, the volume, and the disk's contents. */
+/*
+ * "NEXT LENGTH SUM", and in a second line a salvage's report in hexadecimal. The sum covers all that, the
+ * plan, the volume, and the disk's contents.
+ */
 static char *text_of(const Hv__VmPlan *plan, const Hv__BasisDisk *d, struct volume v,
-		     struct found f, size_t next)
+		     struct found f, size_t next, const char *report)
 {
 	_cleanup_free_ char *facts =
 	    hv_xasprintf("%zu %" PRIu64 " %s %s %s %s", next, f.length, f.identity, v.name,
@@ -77,13 +82,37 @@ static char *text_of(const Hv__VmPlan *plan, const Hv__BasisDisk *d, struct volu
 	sha256_init(&sum);
 	sha256_update(&sum, strlen(facts) + 1, (const uint8_t *)facts);
 	sha256_update(&sum, d->segments.len, d->segments.data);
+	sha256_update(&sum, strlen(report), (const uint8_t *)report);
 	hex = sum_finish(&sum);
-	return hv_xasprintf("%zu %" PRIu64 " %s\n", next, f.length, hex);
+	return hv_xasprintf("%zu %" PRIu64 " %s\n%s", next, f.length, hex, report);
+}
+
+static char *report_text(const Hv__Salvage *report)
+{
+	ProtobufCBinaryData packed =
+	    report ? message_pack(&report->base) : (ProtobufCBinaryData){0};
+	char *hex = hv_xcalloc(2 * packed.len + 1, 1);
+
+	base16_encode_update(hex, packed.len, packed.data);
+	free(packed.data);
+	return hex;
+}
+
+static Hv__Salvage *report_of(const char *hex)
+{
+	size_t len = strlen(hex);
+	_cleanup_free_ uint8_t *packed = hv_xcalloc(len + 1, 1);
+	struct base16_decode_ctx decoder;
+
+	base16_decode_init(&decoder);
+	return len && base16_decode_update(&decoder, &len, packed, len, hex)
+		   ? hv__salvage__unpack(NULL, len, packed)
+		   : NULL;
 }
 
 /* Returns the next segment. */
 static size_t load(const Hv__VmPlan *plan, const Hv__BasisDisk *d, struct volume v,
-		   struct found now)
+		   struct found now, Hv__Salvage **ret_report)
 {
 	_cleanup_free_ char *name = name_of(v), *expected = NULL;
 	_cleanup_free_ char *text = (char *)small_file_read(name, NULL).data;
@@ -91,12 +120,16 @@ static size_t load(const Hv__VmPlan *plan, const Hv__BasisDisk *d, struct volume
 	size_t next;
 	char *rest;
 
-	if (!text)
+	if (!text || !strchr(text, '\n'))
 		return 0;
 	next = strtoull(text, &rest, 10);
 	then.length = strtoull(rest, NULL, 10);
-	expected = text_of(plan, d, v, then, next);
-	return strcmp(text, expected) == 0 && now.length >= then.length ? next : 0;
+	rest = strchr(text, '\n') + 1;
+	expected = text_of(plan, d, v, then, next, rest);
+	if (strcmp(text, expected) != 0 || now.length < then.length)
+		return 0;
+	*ret_report = report_of(rest);
+	return next;
 }
 
 static bool is_locked(const char *path)
@@ -128,12 +161,13 @@ struct checkpoint checkpoint_resume(const Hv__BackupRun *run, const Hv__BasisDis
 				    struct volume v)
 {
 	const struct found f = find(v);
-	size_t next = *f.identity ? load(run->plan, d, v, f) : 0;
+	_cleanup_message_ Hv__Salvage *report = NULL;
+	size_t next = *f.identity ? load(run->plan, d, v, f, &report) : 0;
 
 	if (next && !is_file(v))
-		return (struct checkpoint){next, volume_used_bytes(v.name)};
+		return (struct checkpoint){next, volume_used_bytes(v.name), steal_ptr(report)};
 	if (next && take_over_file(run, v))
-		return (struct checkpoint){next, f.length};
+		return (struct checkpoint){next, f.length, steal_ptr(report)};
 	if (*f.identity)
 		volume_discard(v.name);
 	if (is_file(v)) /* the next file may get the same inode */
@@ -149,9 +183,11 @@ void checkpoint_begin(struct volume v)
 		small_file_write(name, "", 0, 0);
 }
 
-void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v, size_t next)
+void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v, size_t next,
+		     const Hv__Salvage *report)
 {
-	_cleanup_free_ char *name = name_of(v), *text = text_of(run->plan, d, v, find(v), next);
+	_cleanup_free_ char *name = name_of(v), *hex = report_text(report);
+	_cleanup_free_ char *text = text_of(run->plan, d, v, find(v), next, hex);
 
 	small_file_write(name, text, strlen(text), 0);
 }

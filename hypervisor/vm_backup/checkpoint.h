@@ -21,6 +21,7 @@
 struct checkpoint {
 	size_t next;	      /* the segments before this one are durable */
 	uint64_t taken_bytes; /* of the storage, as far as is known */
+	Hv__Salvage *report;  /* of those segments, on the heap; NULL: none */
 };
 
 /* Zeros: the disk begins again, and what an earlier run has left of it is removed. */
@@ -28,8 +29,8 @@ struct checkpoint checkpoint_resume(const Hv__BackupRun *run, const Hv__BasisDis
 				    struct volume v);
 /* Before the volume is made. */
 void checkpoint_begin(struct volume v);
-void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v,
-		     size_t next);
+void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v, size_t next,
+		     const Hv__Salvage *report);
 void checkpoint_delete(struct volume v);
 /* An empty one does not count. */
 bool checkpoint_exists(struct volume v);

@@ -4,39 +4,54 @@
 
 static _noreturn_ void fail_damaged(const char *what)
 {
-	fail(HV_CORRUPT,
-	     "%s of the point is damaged: 'hvcluster backups verify' tells which points are whole",
-	     what);
+	fail(HV_CORRUPT, "%s of the point is damaged: " DAMAGE_ADVICE, what);
 }
 
 struct bytes point_file(const struct contents *c, const char *name)
 {
 	struct bytes data = node_read(c->repo, dir_find(c->top, name));
 
-	if (!data.data)
+	if (!data.data && !c->salvage)
 		fail_damaged(name);
 	return data;
+}
+
+void contents_load_lists(struct repo *r, bool lock, struct points *ret)
+{
+	if (lock)
+		repo_need_lock(r, LOCK_READER);
+	points_load(r, ret);
+	index_load(r, true);
+}
+
+void contents_open(struct contents *c, const struct points *points, const char *id)
+{
+	const struct point *p = points_find(points, id);
+	_cleanup_bytes_ struct bytes text = {0};
+
+	if (!p)
+		fail(HV_NOT_FOUND, "point %.20s was removed meanwhile", id);
+	c->top = dir_load(c->repo, &p->tree);
+	if (!c->top && c->salvage)
+		fail(HV_CORRUPT,
+		     "no target has the list of the disks of point %.20s, so nothing of it can be "
+		     "found: salvage another point",
+		     id);
+	text = point_file(c, POINT_MANIFEST);
+	c->lacks_manifest = !text.data;
+	c->manifest =
+	    text.data ? json_loadb((char *)text.data, text.len, 0, NULL) : salvage_manifest(c);
+	if (member_number(c->manifest, "format") != POINT_FORMAT)
+		fail(HV_BAD_INPUT, "the point was made by a later release: upgrade hvcluster");
 }
 
 struct contents open_point(struct store *s, const char *uuid, const char *id, bool lock)
 {
 	struct contents c = {.repo = open_repo(s, uuid, false)};
 	_cleanup_points_ struct points points = {0};
-	_cleanup_bytes_ struct bytes text = {0};
-	const struct point *p;
 
-	if (lock)
-		repo_need_lock(c.repo, LOCK_READER);
-	points_load(c.repo, &points);
-	p = points_find(&points, id);
-	if (!p)
-		fail(HV_NOT_FOUND, "point %.20s was removed meanwhile", id);
-	index_load(c.repo, true);
-	c.top = dir_load(c.repo, &p->tree);
-	text = point_file(&c, POINT_MANIFEST);
-	c.manifest = json_loadb((char *)text.data, text.len, 0, NULL);
-	if (member_number(c.manifest, "format") != POINT_FORMAT)
-		fail(HV_BAD_INPUT, "the point was made by a later release: upgrade hvcluster");
+	contents_load_lists(c.repo, lock, &points);
+	contents_open(&c, &points, id);
 	return c;
 }
 
@@ -55,7 +70,8 @@ Hv__BasisDisk *point_disk(const struct contents *c, const char *name)
 	if (chunk_bytes < CHUNK_MIN || chunk_bytes > CHUNK_MAX)
 		fail_damaged(POINT_MANIFEST);
 	d = disk_new(name, member_number(stored, "bytes"), (uint32_t)chunk_bytes);
-	if (!node_subtree(dir_find(c->top, name), &tree) || !disk_load_tree(c->repo, d, &tree))
+	if (!node_subtree(dir_find(c->top, name), &tree) ||
+	    (!disk_load_tree(c->repo, d, &tree) && !c->salvage))
 		fail_damaged(name);
 	return steal_ptr(d);
 }

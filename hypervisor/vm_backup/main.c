@@ -12,7 +12,7 @@
  *   vm-backup plan       prints a BackupPlan, and changes nothing
  *   vm-backup tested     prints the VM's latest BootTest, and changes nothing
  *   vm-backup configuration   prints a BackupConfiguration, and changes nothing
- *   vm-backup restore    makes the files of a VmPlan; may be repeated
+ *   vm-backup restore    makes the files of a VmPlan; may be repeated. A salvage prints a Salvage
  *   vm-backup files      reads a guest's files for the client on descriptor 3 (proto/guestfiles.proto)
  *   vm-backup end-jobs   ends the test boot and libvirt's jobs that were left; has no input
  *   vm-backup serve      leaves a server of the point from which the disks of a VmPlan fill
@@ -336,6 +336,5 @@ int main(int argc, char **argv)
 	if (strcmp(verb, "restore") != 0 || !run->plan || !run->plan->files ||
 	    !run->plan->files->backup)
 		fail(HV_PROTOCOL, "the request is not understood");
-	restore_files(run);
-	finish(NULL);
+	finish((ProtobufCMessage *)restore_files(run));
 }

@@ -24,7 +24,8 @@ Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery 
 	for (size_t i = 0; i < list->n_points; i++) {
 		Hv__BackupPoint *p = list->points[i];
 
-		if (*q->point ? strncasecmp(p->id, q->point, strlen(q->point)) != 0 : p->damaged)
+		if (*q->point ? strncasecmp(p->id, q->point, strlen(q->point)) != 0
+			      : p->damaged && !q->salvage)
 			continue;
 		if (chosen && (*q->point || strcmp(chosen->uuid, p->uuid) != 0))
 			fail(HV_BAD_INPUT,
@@ -40,8 +41,10 @@ Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery 
 	if (!chosen && *q->point)
 		fail(HV_NOT_FOUND, "'%.64s' has no point '%.20s': see 'hvcluster backups list'",
 		     q->vm, q->point);
-	if (!chosen || chosen->damaged)
-		fail(HV_CORRUPT, "%s damaged: see 'hvcluster backups list'",
+	if (!chosen || (chosen->damaged && !q->salvage))
+		fail(HV_CORRUPT,
+		     "%s damaged: see 'hvcluster backups list'; 'vm restore --salvage' restores "
+		     "what can be read",
 		     chosen ? "that point is" : "all its points are");
 	return chosen;
 }
@@ -85,6 +88,7 @@ static Hv__BackupSource *source_of(const struct contents *c, const Hv__BackupPoi
 	message_set(&source->target, target);
 	message_set(&source->uuid, point->uuid);
 	message_set(&source->point, point->id);
+	source->salvage = c->salvage ? message_copy(&c->salvage->base) : NULL;
 	for (void *at = json_object_iter(attributes); at;
 	     at = json_object_iter_next(attributes, at)) {
 		const char *key = json_object_iter_key(at);
@@ -95,6 +99,26 @@ static Hv__BackupSource *source_of(const struct contents *c, const Hv__BackupPoi
 	return source;
 }
 
+static struct bytes definition_of(const struct contents *c, const Hv__BackupQuery *q,
+				  Hv__BackupPlan *ret)
+{
+	struct bytes xml = point_file(c, POINT_XML);
+
+	if (xml.data)
+		return xml;
+	if (*q->spec->source_xml && !q->n_disks)
+		fail(HV_REFUSED, "no target has the point's definition: name the disks with "
+				 "--disk, or salvage a copy with --as NAME");
+	if (q->n_disks)
+		return salvage_definition(c, ret->point);
+	q->salvage->lacks_definition = true;
+	MESSAGE_APPEND(
+	    ret, warnings,
+	    hv_xstrdup("the point's definition is lost, so the VM gets only its disks, without "
+		       "network, NVRAM and TPM: complete it with 'hvcluster vm edit'"));
+	return salvage_definition(c, ret->point);
+}
+
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 {
 	const Hv__VmSpec *spec = run->query->spec;
@@ -102,13 +126,17 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 	Hv__BackupPlan *ret = MESSAGE_NEW(backup_plan);
 	_cleanup_bytes_ struct bytes xml = {0};
 	_cleanup_doc_ xmlDocPtr doc = NULL;
-	struct contents c;
+	_cleanup_points_ struct points points = {0};
+	struct contents c = {0};
 
 	if (!*run->query->vm)
 		fail(HV_BAD_INPUT, "the request names no VM");
 	ret->point = choose_point(list_points(s, run->query->vm, ""), run->query);
-	c = open_point(s, ret->point->uuid, ret->point->id, false);
-	xml = point_file(&c, POINT_XML);
+	c.repo = open_repo(s, ret->point->uuid, false);
+	contents_load_lists(c.repo, false, &points);
+	salvage_begin(&c, run, run->query->salvage);
+	contents_open(&c, &points, ret->point->id);
+	xml = definition_of(&c, run->query, ret);
 	doc = xml_read((char *)xml.data);
 	ret->plan = plan_new(spec);
 	ret->plan->files->backup = source_of(&c, ret->point, run->work->target->name);

@@ -27,6 +27,7 @@ struct new_disk {
 	char *path;
 	struct volume to;
 	struct checkpoint begun; /* by an earlier run */
+	Hv__Salvage *report;	 /* NULL: it is no salvage */
 };
 
 struct restoring {
@@ -59,12 +60,22 @@ static uint64_t slice_us(const struct restoring *r)
 
 static void write_segments(const struct restoring *r, const struct new_disk *d, struct nbd *to)
 {
+	_cleanup_free_ uint8_t *lost = d->report ? hv_xcalloc(d->stored->unread.len + 1, 1) : NULL;
+	struct repo *repo = r->point.repo;
+
 	for (size_t next = d->begun.next;;) {
-		next = disk_restore(r->point.repo, d->stored, to, next, mono_us() + slice_us(r));
+		size_t first = next;
+
+		next = disk_restore(repo, d->stored, to, first, mono_us() + slice_us(r), lost);
+		if (d->report) {
+			salvage_note(d->report, d->stored, lost, first, next);
+			salvage_check(r->point.salvage, d->report);
+			d->report->other_targets_bytes += atomic_exchange(&repo->fallback_bytes, 0);
+		}
 		if (next >= disk_segments(d->stored))
 			return;
 		nbd_sync(to);
-		checkpoint_save(r->run, d->stored, d->to, next);
+		checkpoint_save(r->run, d->stored, d->to, next, d->report);
 		restore_has_work = true;
 	}
 }
@@ -85,7 +96,7 @@ static void write_disk(const struct restoring *r, const struct new_disk *d)
 	pthread_join(thread, NULL);
 	close(w.ended);
 	volume_close(&w.to);
-	checkpoint_save(r->run, d->stored, d->to, disk_segments(d->stored));
+	checkpoint_save(r->run, d->stored, d->to, disk_segments(d->stored), d->report);
 	restore_has_work |= mono_us() - r->began_us > slice_us(r);
 }
 
@@ -205,13 +216,15 @@ static void resume(struct restoring *r)
 			folder_begin(folder, plan->uuid);
 	for (struct new_disk *d = r->disks; d < r->disks + r->count; d++) {
 		d->begun = checkpoint_resume(r->run, d->stored, d->to);
+		if (r->point.salvage)
+			d->report = d->begun.report ? d->begun.report : MESSAGE_NEW(salvage);
 		activity.done += MIN(d->stored->bytes, (uint64_t)d->begun.next * SEGMENT_CHUNKS *
 							   d->stored->chunk_bytes);
 	}
 }
 
 static void restore_small(const struct contents *c, const Hv__VmPlan *plan, const Hv__NewFile *file,
-			  const char *path)
+			  const char *path, Hv__Salvage *report)
 {
 	_cleanup_bytes_ struct bytes data = {0};
 
@@ -219,6 +232,12 @@ static void restore_small(const struct contents *c, const Hv__VmPlan *plan, cons
 	if (firmware_is_file(file) && !dir_find(c->top, file->name))
 		return;
 	data = point_file(c, file->name);
+	if (!data.data) {
+		MESSAGE_APPEND(report, lost_files, hv_xstrdup(file->name));
+		if (!firmware_is_file(file)) /* the definition names the seed */
+			file_put(path, (const uint8_t[SECTOR]){0}, SECTOR, NULL);
+		return;
+	}
 	file_put(path, data.data, data.len, NULL);
 	if (file->kind == HV__NEW_FILE__KIND__SEED && !plan->files->keeps_identity)
 		seed_renew(path, path, plan);
@@ -248,16 +267,43 @@ static struct store *open_limited(const Hv__BackupRun *run)
 	return s;
 }
 
-void restore_files(const Hv__BackupRun *run)
+static void open_source(struct restoring *r)
+{
+	const Hv__BackupSource *source = r->run->plan->files->backup;
+	_cleanup_points_ struct points points = {0};
+
+	r->point.repo = open_repo(open_limited(r->run), source->uuid, false);
+	contents_load_lists(r->point.repo, true, &points);
+	salvage_begin(&r->point, r->run, source->salvage);
+	contents_open(&r->point, &points, source->point);
+}
+
+static void finish_report(const struct restoring *r, Hv__Salvage *report)
+{
+	const Hv__VmFiles *files = r->run->plan->files;
+
+	message_set(&report->point, files->backup->point);
+	report->other_targets_bytes = r->point.repo->fallback_bytes;
+	for (size_t i = 0; i < r->count; i++)
+		salvage_add(report, r->disks[i].report);
+	if (r->point.salvage->lacks_definition)
+		MESSAGE_APPEND(report, lost_files, hv_xstrdup(POINT_XML));
+	if (r->point.lacks_manifest && !files->replacement) /* which keeps the VM's attributes */
+		MESSAGE_APPEND(report, lost_files, hv_xstrdup(POINT_MANIFEST));
+	salvage_check(r->point.salvage, report);
+}
+
+Hv__Salvage *restore_files(const Hv__BackupRun *run)
 {
 	const Hv__VmPlan *plan = run->plan;
 	const Hv__VmFiles *files = plan->files;
 	struct restoring r = {.run = run, .began_us = mono_us()};
+	_cleanup_message_ Hv__Salvage *report = MESSAGE_NEW(salvage);
 
 	if (!files->n_files)
-		return;
+		return NULL;
 	restore_has_work = has_checkpoint(files);
-	r.point = open_point(open_limited(run), files->backup->uuid, files->backup->point, true);
+	open_source(&r);
 	umask(022); /* QEMU's user must be able to enter the folder */
 	list_disks(&r);
 	resume(&r);
@@ -270,8 +316,10 @@ void restore_files(const Hv__BackupRun *run)
 		_cleanup_free_ char *path = path_join(files->folder, file->name);
 
 		if (file->kind != HV__NEW_FILE__KIND__DISK)
-			restore_small(&r.point, plan, file, path);
+			restore_small(&r.point, plan, file, path, report);
 	}
+	if (r.point.salvage)
+		finish_report(&r, report);
 	if (files->instant) {
 		_cleanup_free_ char *mark = path_join(files->folder, FILL_MARK);
 
@@ -282,7 +330,9 @@ void restore_files(const Hv__BackupRun *run)
 	for (struct new_disk *d = r.disks; d < r.disks + r.count; d++) {
 		checkpoint_delete(d->to);
 		message_freep(&d->stored);
+		message_freep(&d->report);
 		free(d->path);
 	}
 	free(r.disks);
+	return r.point.salvage ? steal_ptr(report) : NULL;
 }

@@ -115,17 +115,36 @@ Hv__BackupConfiguration *configuration_read(const Hv__BackupRun *run);
 Hv__BackupList *list_points(struct store *s, const char *vm,
 			    const char *only); /* BackupQuery.uuids */
 
-/* ---- contents.c. A point that is damaged ends the program. */
+/* ---- contents.c */
 struct contents {
 	struct repo *repo;
 	json_t *top, *manifest;
+	const Hv__SalvageOrder *salvage; /* NULL: damage ends the program */
+	bool lacks_manifest;		 /* it is made from the trees, and has no attributes */
 };
 /* `lock`: takes a reader's lock. */
 struct contents open_point(struct store *s, const char *uuid, const char *id, bool lock);
+/* The same in two steps, between which a salvage is prepared. */
+void contents_load_lists(struct repo *r, bool lock, struct points *ret);
+void contents_open(struct contents *c, const struct points *points, const char *id);
+/* In a salvage `data` is NULL if the file is lost. */
 struct bytes point_file(const struct contents *c, const char *name);
 /* The disk's entry in the manifest; NULL: it is not in the point. */
 const json_t *stored_disk(const struct contents *c, const char *name);
 Hv__BasisDisk *point_disk(const struct contents *c, const char *name);
+
+/* ---- salvage.c */
+/* Makes the run's other targets fallbacks of the repository. Does nothing if `order` is NULL. */
+void salvage_begin(struct contents *c, const Hv__BackupRun *run, const Hv__SalvageOrder *order);
+/* Stand-ins for a point's lost manifest and definition. */
+json_t *salvage_manifest(const struct contents *c);
+struct bytes salvage_definition(const struct contents *c, const Hv__BackupPoint *point);
+/* Adds the `lost` chunks of these segments to one disk's report. */
+void salvage_note(Hv__Salvage *report, const Hv__BasisDisk *d, const uint8_t *lost, size_t first,
+		  size_t end);
+void salvage_add(Hv__Salvage *all, const Hv__Salvage *of_disk);
+/* Fails if something is lost, unless the order accepts that. */
+void salvage_check(const Hv__SalvageOrder *order, const Hv__Salvage *report);
 
 /* ---- point_server.c */
 /*
@@ -153,7 +172,8 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 /* ---- restore_files.c */
 /* Has a disk a checkpoint? Then an outage ends the program with RESTORE_WAITS. */
 extern atomic_bool restore_has_work;
-void restore_files(const Hv__BackupRun *run);
+/* NULL: it is no salvage. */
+Hv__Salvage *restore_files(const Hv__BackupRun *run);
 
 /* ---- restore_folder.c */
 /* The file's folder, or the parent of a VM's own folder. Malloc'ed. */

@@ -265,7 +265,7 @@ static const struct field salvage_fields[] = {
 	OWNED(5, lost_ranges, lost_range, SALVAGE_RANGES_MAX),
 	TEXTS(6, lost_files, SALVAGE_FILES_MAX),
 };
-TABLE(salvage, "the record of a VM's salvage is damaged");
+static TABLE(salvage, "the record of a VM's salvage is damaged");
 #undef OF
 
 #define OF struct vm_backup

@@ -318,6 +318,7 @@ static void read_disks(void)
 	struct segment s;
 
 	open_ledger();
+	disk_measure_tree(repo, &disk_tree, &(uint32_t){0});
 	if (disk_load_tree(repo, d, &disk_tree))
 		for (size_t n = 0; n < disk_segments(d); n++)
 			segment_load(repo, d, n, &s);

@@ -19,6 +19,11 @@ const INSTANT = {
     help: "Its disks fill while it runs. Until they are whole it needs the target, and cannot be migrated or changed.",
 };
 /** @type {Field} */
+const SALVAGE = {
+    arg: "--salvage", label: "Salvage a damaged point", type: "checkbox",
+    help: "Other targets are asked for what the point lacks. The rest reads as zeros, and is listed in the VM's tab Backups.",
+};
+/** @type {Field} */
 const POOL = { arg: "--storage", ...CEPH_POOL, placeholder: "That of each disk, if any" };
 /** @type {Field} */
 const ALL_TO_FOLDER = { ...FOLDER, placeholder: "Each disk's own storage" };
@@ -43,7 +48,7 @@ const WHERE = [
     BANDWIDTH,
 ];
 /** @type {Field[]} */
-const FROM_POINT = [...POINT, { ...PROJECT, placeholder: "As it was" }, ...WHERE, ...LABELS, FORCE, START, INSTANT];
+const FROM_POINT = [...POINT, { ...PROJECT, placeholder: "As it was" }, ...WHERE, ...LABELS, FORCE, START, INSTANT, SALVAGE];
 
 /** @type {Action} */
 export const backUp = {
@@ -97,6 +102,7 @@ export const restoreCopy = {
         FORCE,
         START,
         INSTANT,
+        SALVAGE,
     ],
 };
 
@@ -118,6 +124,11 @@ export const restoreInPlace = {
         STOP_FIRST,
         { ...START, label: "Start the VM afterwards" },
         INSTANT,
+        SALVAGE,
+        {
+            arg: "--accept-loss", label: "Replace the disks even if data is lost", type: "checkbox",
+            when: (values) => Boolean(values["--salvage"]),
+        },
     ],
 };
 

@@ -3,6 +3,7 @@
 
 #include "base/plural.h"
 #include "resource/controller/admin_check.h"
+#include "resource/controller/backup/salvage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 
@@ -98,6 +99,11 @@ struct answer backup_loss_acknowledge(struct cluster *c, const char *actor,
 		r->vanished = 0;
 		vm_touch(c, vm);
 		journal_why(c, SEV_NOTICE, "vm", vm->name, "points vanished", "acknowledged",
+			    WHY(ADMIN, .subject = actor));
+	}
+	if (!*cmd->target && vm->backup.salvage.point) {
+		salvage_forget(c, vm);
+		journal_why(c, SEV_NOTICE, "vm", vm->name, "salvaged", "acknowledged",
 			    WHY(ADMIN, .subject = actor));
 	}
 	return answer_ok(0);

@@ -3,6 +3,7 @@
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/salvage.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/tagging.h"
 #include "resource/controller/task/clone.h"
@@ -142,6 +143,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	if ((task_at(vm, "files-make") || task_at(vm, "backup-restore")) && rc == HV_OK) {
 		vm->task->provisional = false;
 		restore_note_run(c, vm, files);
+		salvage_record(c, vm, files);
 		if (files->keeps_identity)
 			replica_decline_former(c, vm);
 		if (task_at(vm, "backup-restore") && files->instant && files->backup &&

@@ -13,6 +13,7 @@
 #include "proto/message.h"
 #include "proto/new_files.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/salvage.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
@@ -184,6 +185,7 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 	forget_old_disks(c, vm, files->replacement);
 	fill_give_up(c, vm);
 	restore_note_run(c, vm, files);
+	salvage_record(c, vm, files);
 	if (!vm->task->named)
 		vm->task->named = vm->task->node;
 	/* A new folder may be this host's own. */
