@@ -6,8 +6,10 @@
 #include "base/fail.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-#define BATCH_CHUNKS 4096
+#define FIRST_CHUNKS 256
+#define BATCH_CHUNKS 16384
 
 _Static_assert(LINE_SEATS <= NBD_LINKS, "each seat writes by a link of its own");
 
@@ -117,21 +119,34 @@ static const struct segment *segment_in_turn(struct repo *r, const Hv__BasisDisk
 	return batch;
 }
 
+/* The line runs empty at the end of each batch, so one is to last until the deadline at the speed so far. */
+static size_t next_batch(size_t chunks, uint64_t began_us, uint64_t deadline_us)
+{
+	uint64_t now_us = mono_us(), left_us = deadline_us - MIN(deadline_us, now_us);
+	uint64_t fitting = chunks * left_us / (now_us - began_us + 1);
+
+	return deadline_us ? (size_t)MIN(MAX(fitting, 4 * FIRST_CHUNKS), BATCH_CHUNKS)
+			   : BATCH_CHUNKS;
+}
+
 size_t disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to, size_t first,
 		    uint64_t deadline_us, uint8_t *lost)
 {
 	_cleanup_free_ struct segment *batch = hv_xcalloc(SEGMENT_BATCH, sizeof(*batch));
 	struct pass p = {
 	    .repo = r, .disk = d, .to = to, .lost = lost, .lock = PTHREAD_MUTEX_INITIALIZER};
-	/* The batches grow, because on a slow line a whole one would end long after the deadline. */
-	size_t next = first, chunks = BATCH_CHUNKS / 16;
+	size_t next = first, chunks = FIRST_CHUNKS;
 
 	hv_assert(to->bytes >= d->bytes);
 	do {
+		uint64_t began_us;
+
 		while (next < disk_segments(d) && p.ids.count < chunks)
 			want_segment(&p, segment_in_turn(r, d, batch, first, next++));
+		began_us = mono_us();
+		chunks = p.ids.count;
 		write_batch(&p);
-		chunks *= chunks < BATCH_CHUNKS ? 4 : 1;
+		chunks = next_batch(chunks, began_us, deadline_us);
 	} while (next < disk_segments(d) && (!deadline_us || mono_us() < deadline_us));
 	return next;
 }

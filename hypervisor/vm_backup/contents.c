@@ -2,6 +2,8 @@
 /* Opens a point, and reads its small files and the trees of its disks. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "backup/repo/line.h"
+
 static _noreturn_ void fail_damaged(const char *what)
 {
 	fail(HV_CORRUPT, "%s of the point is damaged: " DAMAGE_ADVICE, what);
@@ -16,12 +18,36 @@ struct bytes point_file(const struct contents *c, const char *name)
 	return data;
 }
 
+static void *take_lock(void *repo)
+{
+	repo_need_lock(repo, LOCK_READER);
+	return NULL;
+}
+
+static void *load_index(void *repo)
+{
+	index_load(repo, true);
+	return NULL;
+}
+
+/* A reader needs no order: its lock waits for nobody, and it finds the blobs that its index lacks. */
 void contents_load_lists(struct repo *r, bool lock, struct points *ret)
 {
+	struct errand locking = {0}, indexing = {0};
+
+	if (!line_is_long(r->store)) {
+		if (lock)
+			take_lock(r);
+		points_load(r, ret);
+		load_index(r);
+		return;
+	}
 	if (lock)
-		repo_need_lock(r, LOCK_READER);
+		errand_start(&locking, take_lock, r);
+	errand_start(&indexing, load_index, r);
 	points_load(r, ret);
-	index_load(r, true);
+	errand_await(&indexing);
+	errand_await(&locking);
 }
 
 void contents_open(struct contents *c, const struct points *points, const char *id)

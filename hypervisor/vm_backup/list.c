@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The points on a target. No index is read, and no lock is taken. */
+/* The points on a target. No lock is taken. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "backup/name_hint.h"
@@ -26,6 +26,7 @@ struct search {
 	struct folder *folders;
 	size_t count;
 	Hv__BackupList *list;
+	struct opened *opened; /* NULL: none is wanted */
 };
 
 struct batch {
@@ -70,7 +71,9 @@ static void add_points(struct search *s, const char *uuid, struct points *points
 			add_unreadable(s->list, uuid,
 				       "a point is damaged: run 'hvcluster backups verify'");
 		if (wanted && p->facts)
-			MESSAGE_APPEND(s->list, points, steal_ptr(p->facts));
+			MESSAGE_APPEND(s->list, points,
+				       s->opened ? message_copy(&p->facts->base)
+						 : steal_ptr(p->facts));
 	}
 }
 
@@ -90,6 +93,12 @@ static void read_batch(struct batch *b)
 	struct points points[BATCH];
 
 	line_run(s->store, &(struct line_job){.count = b->count, .ask = open_one, .user = b});
+	if (s->opened && !s->opened->repo && b->count == 1 && b->repos[0]) {
+		s->opened->repo = b->repos[0];
+		contents_load_lists(b->repos[0], false, &s->opened->points);
+		add_points(s, b->uuids[0], &s->opened->points);
+		return;
+	}
 	points_load_many(s->store, b->repos, b->count, points);
 	for (size_t i = 0; i < b->count; i++) {
 		if (b->faults[i])
@@ -171,10 +180,12 @@ static void add_loss(struct store *s, Hv__BackupList *list)
 		MESSAGE_APPEND(list, unreadable, loss);
 }
 
-Hv__BackupList *list_points(struct store *s, const char *vm, const char *only)
+static Hv__BackupList *find_points(struct store *s, const char *vm, const char *only,
+				   struct opened *opened)
 {
 	Hv__BackupList *list = MESSAGE_NEW(backup_list);
-	struct search search = {.store = s, .name = hv_uuid_valid(vm) ? "" : vm, .list = list};
+	struct search search = {
+	    .store = s, .name = hv_uuid_valid(vm) ? "" : vm, .list = list, .opened = opened};
 
 	if (hv_uuid_valid(vm))
 		add_folder(&search, vm);
@@ -193,4 +204,25 @@ Hv__BackupList *list_points(struct store *s, const char *vm, const char *only)
 	    (!list->n_points && (!*vm || strcmp(vm, CONFIGURATION_UUID) == 0)))
 		add_loss(s, list);
 	return list;
+}
+
+Hv__BackupList *list_points(struct store *s, const char *vm, const char *only)
+{
+	return find_points(s, vm, only, NULL);
+}
+
+Hv__BackupPoint *list_and_choose(struct store *s, const Hv__BackupQuery *q, struct opened *ret)
+{
+	Hv__BackupPoint *point = choose_point(find_points(s, q->vm, "", ret), q);
+
+	if (ret->repo && strcmp(ret->repo->uuid, point->uuid) == 0)
+		return point;
+	if (ret->repo) {
+		points_done(&ret->points);
+		index_free(ret->repo);
+		repo_close(ret->repo);
+	}
+	ret->repo = open_repo(s, point->uuid, false);
+	contents_load_lists(ret->repo, false, &ret->points);
+	return point;
 }

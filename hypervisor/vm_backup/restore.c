@@ -126,16 +126,16 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 	Hv__BackupPlan *ret = MESSAGE_NEW(backup_plan);
 	_cleanup_bytes_ struct bytes xml = {0};
 	_cleanup_doc_ xmlDocPtr doc = NULL;
-	_cleanup_points_ struct points points = {0};
+	struct opened opened = {0};
 	struct contents c = {0};
 
 	if (!*run->query->vm)
 		fail(HV_BAD_INPUT, "the request names no VM");
-	ret->point = choose_point(list_points(s, run->query->vm, ""), run->query);
-	c.repo = open_repo(s, ret->point->uuid, false);
-	contents_load_lists(c.repo, false, &points);
+	ret->point = list_and_choose(s, run->query, &opened);
+	c.repo = opened.repo;
 	salvage_begin(&c, run, run->query->salvage);
-	contents_open(&c, &points, ret->point->id);
+	contents_open(&c, &opened.points, ret->point->id);
+	points_done(&opened.points);
 	xml = definition_of(&c, run->query, ret);
 	doc = xml_read((char *)xml.data);
 	ret->plan = plan_new(spec);

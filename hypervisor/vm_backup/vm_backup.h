@@ -114,6 +114,13 @@ Hv__BackupConfiguration *configuration_read(const Hv__BackupRun *run);
 /* ---- list.c */
 Hv__BackupList *list_points(struct store *s, const char *vm,
 			    const char *only); /* BackupQuery.uuids */
+/* As after contents_load_lists(). */
+struct opened {
+	struct repo *repo;
+	struct points points;
+};
+/* Gives the query's point, and in the zeroed *ret its repository, which is mostly read only once for both. */
+Hv__BackupPoint *list_and_choose(struct store *s, const Hv__BackupQuery *q, struct opened *ret);
 
 /* ---- contents.c */
 struct contents {

@@ -139,6 +139,12 @@ class Costs(LargeCase):
         self.vm.work("FORGET", point=last["id"])
         self.assertEqual(self.files("data") | self.files("index") | self.files("hvcluster"), set())
 
+    def test_a_restore_takes_few_round_trips(self) -> None:
+        point = self.backup(noise(1, 8))
+        self.bucket.count_from_now(0.3)
+        self.assert_restores(point["id"], self.far)
+        self.assertLessEqual(self.bucket.in_a_row, 24)  # 20, unless a busy machine lengthens the chains
+
     def test_a_restore_after_thousands_of_short_jobs(self) -> None:
         first = self.begin(8)
         plan = self.vm.plan()["plan"] | {"state_dir": str(self.folder)}
