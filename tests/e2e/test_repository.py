@@ -9,7 +9,7 @@ from labkit import TOP
 
 @pytest.mark.needs("tests/integration/vm_backup_faulty", "tests/bench/hvchunks")
 @pytest.mark.parametrize("cases", ["Rivals", "Readers", "Damage", "Kills", "CopyFaults", "Configuration", "Costs", "LedgerFaults",
-                                   "RoomKills", "Resumes", "Outages", "Certificates", "PasswordKills"])
+                                   "RoomKills", "Resumes", "Outages", "Certificates", "PasswordKills", "LastGood", "Salvages"])
 def test_no_good_point_is_lost(build, cases):
     if not (build / "tests/integration/vm_backup_faulty").exists():
         pytest.skip("tests/integration/vm_backup_faulty is not built")

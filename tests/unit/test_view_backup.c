@@ -391,3 +391,76 @@ Test(view_backup, a_verification_that_waits_keeps_its_progress)
 	step_succeeds("web1");
 	cr_assert(web1()->run->op == verifying && web1()->run->permille == 420);
 }
+
+/* ---- losses */
+
+/* A backup finds so many points and removals, and adds a point. */
+static void backup_finds(uint32_t points, uint64_t removed, uint64_t newest_s)
+{
+	Hv__BackupCensus found = HV__BACKUP_CENSUS__INIT, left;
+	Hv__BackupResult result = HV__BACKUP_RESULT__INIT;
+	Hv__BackupPoint point = HV__BACKUP_POINT__INIT;
+
+	backup("web1");
+	step_succeeds("web1");
+	found.points = points;
+	found.removed = removed;
+	found.newest_s = newest_s;
+	left = found;
+	result.points = ++left.points;
+	point.id = "0123abcd";
+	result.newest_good_s = now_s();
+	result.point = &point;
+	result.found = &found;
+	result.left = &left;
+	answer_with(step_of("web1"), UNKNOWN, &result);
+}
+
+Test(view_backup, only_points_that_the_cluster_has_not_removed_have_vanished)
+{
+	backup_finds(4, 10, 0);
+	backup_finds(2, 13, now_s()); /* a retention whose result was lost */
+	backup_finds(3, 0, now_s());  /* the count of removals is lost */
+	cr_assert_str_eq(web1()->state, "ok");
+	backup_finds(1, 1, now_s());
+	backup_finds(2, 1, now_s());
+	cr_assert_str_eq(web1()->state, "damaged");
+	cr_assert(strstr(web1()->text, "2 points have vanished"));
+	backup_finds(5, 1, now_s());
+	cr_assert_str_eq(web1()->state, "ok", "they are back");
+	backup_finds(6, 0, now_s() - 86400);
+	cr_assert_eq(record_of("web1")->vanished, 1, "the target was rolled back");
+}
+
+Test(view_backup, a_last_point_that_is_forgotten_has_not_vanished)
+{
+	backup_finds(0, 7, 0);
+	upkeep(VERB(FORGET), "web1", "", "0123abcd");
+	step_ends("web1", HV_NOT_FOUND);
+	backup_finds(0, 0, 0);
+	cr_assert_eq(record_of("web1")->vanished, 0);
+}
+
+Test(view_backup, no_points_are_counted_at_level_18)
+{
+	world_free(w);
+	w = world_of_level(3, 18);
+	running_vm(w, "web1", 2);
+	target_add("nas", "/srv/backup", PASSWORD, 0);
+	backup_finds(4, 0, 0);
+	backup_finds(0, 0, 0);
+	cr_assert(!record_of("web1")->vanished && !record_of("web1")->own_points);
+}
+
+Test(view_backup, a_verification_does_not_hide_the_backups_result)
+{
+	hv_op_id id;
+
+	job_add("nightly", "web1", "02:30", "", 30);
+	job_run("nightly");
+	id = run_of("web1")->op;
+	for (int i = 0; i < 3; i++)
+		step_succeeds("web1");
+	cr_assert_str_eq(op(w, id)->text,
+			 "point 0123abcd (frozen); then verify: 3 points, none damaged");
+}
