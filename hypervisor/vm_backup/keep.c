@@ -66,12 +66,16 @@ static void free_room(struct keeping *k)
 }
 
 /* Damage that no verification has marked must not leave the VM without a whole point. */
-static bool last_good_is_whole(struct keeping *k)
+const char *why_points_stay(struct keeping *k)
 {
 	const struct point *last = last_good_point(k->run, &k->points);
 
-	return !last || ledger_has(k->repo, LEDGER_POINT, &last->tree, NULL) ||
-	       dir_mark(k->repo, &last->tree);
+	if (k->run->work->disk_in_doubt)
+		return "a disk of the VM has lost data";
+	if (last && !ledger_has(k->repo, LEDGER_POINT, &last->tree, NULL) &&
+	    !dir_mark(k->repo, &last->tree))
+		return "the newest is damaged";
+	return NULL;
 }
 
 /* Returns the number of removed points. */
@@ -91,10 +95,8 @@ static size_t apply_retention(struct keeping *k)
 	POINTS_EACH (p, &k->points) {
 		if (!p->facts || stays[count++] || p->facts == k->result->point)
 			continue;
-		if (!removed && (work->disk_in_doubt || !last_good_is_whole(k))) {
-			say(k, "older points stay, as %s",
-			    work->disk_in_doubt ? "a disk of the VM has lost data"
-						: "the newest is damaged");
+		if (!removed && why_points_stay(k)) {
+			say(k, "older points stay, as %s", why_points_stay(k));
 			break;
 		}
 		prune_expect(k->repo, &k->points, p);

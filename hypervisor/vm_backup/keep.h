@@ -19,6 +19,8 @@ void say(struct keeping *k, const char *fmt, ...) _printf_(2, 3);
 void load_points(struct keeping *k);
 /* Has this cluster made the point? */
 bool is_own(const struct keeping *k, const struct point *p);
+/* Why no older point may expire now; NULL: they may. Needs the ledger. */
+const char *why_points_stay(struct keeping *k);
 /* Ends work under the exclusive lock: merges index files, and saves the ledger. */
 void tidy_up(struct keeping *k);
 

@@ -4,9 +4,6 @@
 
 #include "base/size.h"
 #include "hypervisor/vm_backup/test_boot.h"
-#include "proto/damaged_disk.h"
-
-#define CLOCK_SLACK_S 3600
 
 static const Hv__BackupPruning only_waste = HV__BACKUP_PRUNING__INIT;
 
@@ -37,21 +34,11 @@ static uint32_t expire(struct keeping *k, const Hv__BackupPruning *how, bool rea
 	return count;
 }
 
-static const struct point *newest_good(const struct keeping *k)
-{
-	const struct point *newest = NULL;
-
-	POINTS_EACH (p, &k->points)
-		if (is_own(k, p) && !p->removed && !p->facts->damaged &&
-		    !is_of_damaged_disk(p->facts->consistency))
-			newest = p;
-	return newest;
-}
-
 /* A VM keeps its newest good point, and all if it has none. A later point is of a rebuilt cluster's job. */
 static uint32_t expire_job(struct keeping *k, const Hv__BackupPruning *how)
 {
-	const struct point *newest = newest_good(k);
+	const struct point *newest =
+	    why_points_stay(k) ? NULL : last_good_point(k->run, &k->points);
 	uint32_t count = 0;
 
 	POINTS_EACH (p, &k->points) {
@@ -125,8 +112,10 @@ void prune_by_hand(struct keeping *k)
 	repo_need_lock(k->repo, LOCK_EXCLUSIVE);
 	load_points(k);
 	expired = expire(k, how, true);
-	if (*how->expired_job)
+	if (*how->expired_job) {
+		ledger_open(k->repo);
 		expired += expire_job(k, how);
+	}
 	if (expired)
 		say(k, "%u point%s expired", expired, expired == 1 ? "" : "s");
 	if (!(bases_to_keep(k, how) & KEEP_OWN_BASIS))
@@ -134,7 +123,8 @@ void prune_by_hand(struct keeping *k)
 	k->result->own_points = count_own(k);
 	if (!k->result->own_points)
 		test_record_remove(k->repo);
-	ledger_open(k->repo);
+	if (!k->repo->index)
+		ledger_open(k->repo);
 	before += index_stored_bytes(k->repo->index);
 	doubt = prune(k->repo, &k->points, bases_to_keep(k, how));
 	tidy_up(k);

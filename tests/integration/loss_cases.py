@@ -27,6 +27,13 @@ class LastGood(Repeated):
         self.backup(noise(1, 4), **LAST_ONE)
         self.assertEqual(self.backup(noise(2, 4), disk_in_doubt=True, **LAST_ONE)["points"], 2)
 
+    def test_a_removed_jobs_points_stay_for_a_disk_in_doubt(self) -> None:
+        _, last = (self.backup(noise(seed, 4), job="nightly") for seed in (1, 2))
+        pruning = {"expired_job": "nightly", "job_removed_s": last["time_s"]}
+        self.assertEqual(self.vm.work("PRUNE", pruning=pruning, disk_in_doubt=True)["points"], 2)
+        self.vm.work("PRUNE", pruning=pruning)
+        self.assert_whole(last)
+
     def test_room_is_made_first_but_only_for_a_whole_point(self) -> None:
         self.backup(noise(1, 20), job="nightly")
         last = self.backup(noise(2, 30), job="nightly")
