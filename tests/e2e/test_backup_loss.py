@@ -1,10 +1,8 @@
 """What is lost on a backup target: the salvage of a damaged point, vanished points, and a target that is gone."""
 
-import shutil
-
 import pytest
 
-from backups import Backups, add_tiny, contents
+from backups import TARGET, Backups, add_tiny, contents
 from labkit import PATIENCE, wait_until
 
 
@@ -25,19 +23,19 @@ def test_losses_are_salvaged_and_reported(lab, cluster):
     report = cluster.json(*salvage)["salvage"]
     assert (report["lost_bytes"], report["other_targets_bytes"]) == (0, 256 << 10)
 
-    (lab.shared / "far").rename(lab.shared / "away")
+    lab.exec("host1", "mv", "/srv/vms/far", "/srv/vms/away")
     said = cluster.run(*salvage, check=False).stderr
     assert "target far is not tried" in said and "--accept-loss" in said and contents(cluster, "web") == then
     [lost] = cluster.json(*salvage, "--accept-loss")["salvage"]["lost_ranges"]
     assert contents(cluster, "web") == then[:lost["offset"]] + bytes(lost["bytes"]) + then[lost["offset"] + lost["bytes"]:]
     assert "lost in 1 range" in cluster.run("backups", "status", "web").stdout
 
-    shutil.rmtree(backups.folder / point["uuid"])
+    lab.exec("host1", "rm", "-r", f"{TARGET}/{point['uuid']}")
     cluster.run("vm", "backup", "web", "--target", "nas", "--wait")
     cluster.run(*"backups job add j web --schedule 2099-01-01 --target far".split())
     assert cluster.run("vm", "backup", "web", "--target", "far", "--wait", check=False).returncode
     wait_conditions("backup-points-vanished", "backup-target-gone")
-    (lab.shared / "away").rename(lab.shared / "far")
+    lab.exec("host1", "mv", "/srv/vms/away", "/srv/vms/far")
     cluster.run("backups", "job", "run", "j", "--wait")
     wait_conditions("backup-points-vanished")
     cluster.json("backups", "acknowledge", "--all")
