@@ -6,7 +6,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
-#include "resource/controller/backup/loss.h"
+#include "resource/controller/backup/salvage.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/state/journal.h"
@@ -169,12 +169,39 @@ static struct answer begin_upkeep(struct cluster *c, const char *actor, const Hv
 	return announce(c, actor, run);
 }
 
+static struct answer acknowledge_loss(struct cluster *c, const char *actor,
+				      const Hv__BackupUpkeep *cmd)
+{
+	struct vm *vm = vm_find_name(c, cmd->name);
+
+	if (!vm)
+		return answer_no_vm(cmd->name);
+	if (*cmd->target && !cluster_backup_target(c, cmd->target))
+		return answer_no_backup_target(c, cmd->target);
+	for (size_t i = 0; i < vm->backup.n_records; i++) {
+		struct backup_record *r = &vm->backup.records[i];
+
+		if (!r->vanished || (*cmd->target && strcmp(cmd->target, r->target) != 0))
+			continue;
+		r->vanished = 0;
+		vm_touch(c, vm);
+		journal_why(c, SEV_NOTICE, "vm", vm->name, "points vanished", "acknowledged",
+			    WHY(ADMIN, .subject = actor));
+	}
+	if (!*cmd->target && vm->backup.salvage.point) {
+		salvage_forget(c, vm);
+		journal_why(c, SEV_NOTICE, "vm", vm->name, "salvaged", "acknowledged",
+			    WHY(ADMIN, .subject = actor));
+	}
+	return answer_ok(0);
+}
+
 struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv__BackupUpkeep *cmd)
 {
 	bool prunes = cmd->verb == HV__BACKUP_WORK__VERB__PRUNE && gate_open(c, GATE_BACKUP_ROOM);
 
 	if (cmd->acknowledges && gate_open(c, GATE_BACKUP_LOSS))
-		return backup_loss_acknowledge(c, actor, cmd);
+		return acknowledge_loss(c, actor, cmd);
 	return prunes ? admin_backup_prune(c, actor, cmd) : begin_upkeep(c, actor, cmd);
 }
 

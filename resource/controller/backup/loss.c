@@ -2,8 +2,6 @@
 #include "resource/controller/backup/loss.h"
 
 #include "base/plural.h"
-#include "resource/controller/admin_check.h"
-#include "resource/controller/backup/salvage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 
@@ -80,31 +78,4 @@ void backup_loss_see_target(struct cluster *c, const struct backup_run *run,
 	free(t->gone_text);
 	t->gone_text =
 	    t->gone ? hv_xasprintf("on %s: %.400s", node_name(c, run->node), res->text) : NULL;
-}
-
-struct answer backup_loss_acknowledge(struct cluster *c, const char *actor,
-				      const Hv__BackupUpkeep *cmd)
-{
-	struct vm *vm = vm_find_name(c, cmd->name);
-
-	if (!vm)
-		return answer_no_vm(cmd->name);
-	if (*cmd->target && !cluster_backup_target(c, cmd->target))
-		return answer_no_backup_target(c, cmd->target);
-	for (size_t i = 0; i < vm->backup.n_records; i++) {
-		struct backup_record *r = &vm->backup.records[i];
-
-		if (!r->vanished || (*cmd->target && strcmp(cmd->target, r->target) != 0))
-			continue;
-		r->vanished = 0;
-		vm_touch(c, vm);
-		journal_why(c, SEV_NOTICE, "vm", vm->name, "points vanished", "acknowledged",
-			    WHY(ADMIN, .subject = actor));
-	}
-	if (!*cmd->target && vm->backup.salvage.point) {
-		salvage_forget(c, vm);
-		journal_why(c, SEV_NOTICE, "vm", vm->name, "salvaged", "acknowledged",
-			    WHY(ADMIN, .subject = actor));
-	}
-	return answer_ok(0);
 }

@@ -19,7 +19,5 @@ void backup_loss_count(struct cluster *c, const struct backup_run *run, struct b
 /* For each answer to a step. `result` may be NULL. */
 void backup_loss_see_target(struct cluster *c, const struct backup_run *run,
 			    const Hv__BackupResult *result, const Hv__OpResult *res);
-struct answer backup_loss_acknowledge(struct cluster *c, const char *actor,
-				      const Hv__BackupUpkeep *cmd);
 
 #endif
