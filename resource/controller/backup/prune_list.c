@@ -107,11 +107,13 @@ struct answer admin_prune_cancel(struct cluster *c, const char *actor, struct op
 	return answer_ok(op->id);
 }
 
-static void feed(struct cluster *c, struct operation *op)
+/* True: it has begun a run. */
+static bool feed(struct cluster *c, struct operation *op)
 {
 	struct prune_list *l = op->prune;
 	const struct backup_target *t = cluster_backup_target(c, l->target);
 	uint32_t runs = count_runs(c, op);
+	size_t before = l->n_items;
 
 	while (t && l->n_items && runs < RUNS_AHEAD && backup_waiting_has_room(c, 1)) {
 		const struct prune_item *it = l->items;
@@ -126,12 +128,15 @@ static void feed(struct cluster *c, struct operation *op)
 		record_list_remove(l->items, &l->n_items, &record_prune_item, l->items);
 		op_touch(c, op);
 	}
+	return l->n_items < before;
 }
 
+/* A run may end at once, as for a VM that fills its disks, and so make room for the next. */
 void prunes_feed(struct cluster *c)
 {
 	for (size_t i = 0; i < c->backups.prunes.count; i++)
-		feed(c, c->backups.prunes.items[i]);
+		while (feed(c, c->backups.prunes.items[i]))
+			backup_waiting_watch(c);
 }
 
 static void finish(struct cluster *c, struct operation *op)
