@@ -2,11 +2,13 @@
 /* Storages: added, removed, shown. */
 #include "cli/storages.h"
 
+#include "base/size.h"
 #include "base/text.h"
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/path_word.h"
 #include "cli/storage_rbd.h"
+#include "cli/trash/trash.h"
 #include "cli/usage.h"
 #include "cli/stored.h"
 #include "proto/message.h"
@@ -128,6 +130,24 @@ enum hv_rc cmd_storage_set(struct cli *cli)
 	return rc;
 }
 
+/* The hosts go on watching a folder, but cannot reach the others. */
+static void warn_of_trash(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__StorageItem *s;
+
+	if (trash_days(cli) <= 0 || cli_storages(cli, cli->args[0], true, &r) != HV_OK ||
+	    !r->storage_list->n_storages)
+		return;
+	s = r->storage_list->storages[0];
+	if (s->trash_bytes && *s->source)
+		cli_notice(
+		    cli, NOTICE_LEFT_OVER,
+		    "the trash has %s on this storage, which neither expires nor can be restored "
+		    "until the storage is added again",
+		    HV_SIZE_TEXT(s->trash_bytes));
+}
+
 enum hv_rc cmd_storage_remove(struct cli *cli)
 {
 	Hv__Command command = HV__COMMAND__INIT;
@@ -138,6 +158,7 @@ enum hv_rc cmd_storage_remove(struct cli *cli)
 		return rc;
 	body.name = (char *)cli->args[0];
 	body.force = cli->options.force;
+	warn_of_trash(cli);
 	command.body_case = HV__COMMAND__BODY_STORAGE_REMOVE;
 	command.storage_remove = &body;
 	return storage_command(cli, &command, "removed");
@@ -190,6 +211,12 @@ static void show_list(struct cli *cli, const Hv__StorageListResponse *list, cons
 			 usage_of_storage(u->figures, list->storages[i]->name));
 	table_print(&t, &cli->out);
 	usage_show_error(&cli->out, 0, u);
+	for (size_t i = 0; i < list->n_storages; i++)
+		if (list->storages[i]->trash_bytes)
+			out_printf(&cli->out, DIM,
+				   "The trash has %s of %s, and gives way when room is needed.\n",
+				   HV_SIZE_TEXT(list->storages[i]->trash_bytes),
+				   list->storages[i]->name);
 	if (list->upgrading)
 		out_printf(&cli->out, PLAIN,
 			   "Storages get names when the upgrade is finished. Until then: hvcluster "

@@ -4,6 +4,8 @@
 #include "base/file.h"
 #include "cli/await.h"
 #include "cli/format.h"
+#include "cli/trash/trash.h"
+#include "resource/state/level.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -50,6 +52,8 @@ enum hv_rc cmd_upgrade(struct cli *cli)
 	}
 	show_stale(cli, response);
 	show_upgrade(&cli->out, response->upgrade);
+	if (response->upgrade->level >= gate_level(GATE_TRASH))
+		trash_offer(cli);
 	return HV_OK;
 }
 
@@ -59,10 +63,14 @@ enum hv_rc cmd_upgrade_finish(struct cli *cli)
 					    NULL};
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__UpgradeFinish finish = HV__UPGRADE_FINISH__INIT;
+	enum hv_rc rc;
 
 	command.body_case = HV__COMMAND__BODY_UPGRADE_FINISH;
 	command.upgrade_finish = &finish;
-	return cli_command(cli, &command, &words);
+	rc = cli_command(cli, &command, &words);
+	if (rc == HV_OK && !cli->options.json)
+		trash_offer(cli);
+	return rc;
 }
 
 /* ---------------------------------------------------------------- may it be restarted? */

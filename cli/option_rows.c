@@ -151,6 +151,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"all entries"},
 	[OPT_TRASH_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"bring back the disks that are left, if some are gone"},
+	[OPT_HELD_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
+		"also an entry that an unfinished restore holds"},
 	[OPT_KEEP_OLD] = {"keep-old", 0, FLAG, FIELD(keep_old), 0, 0, NULL,
 		"do not delete the old files"},
 	[OPT_MOVE_BANDWIDTH] = {"bandwidth", 0, TEXT, FIELD(bandwidth), 0, 0, "RATE",

@@ -38,6 +38,7 @@ static bool take_space(Hv__StorageItem *s, const struct host_reply *from)
 		return false;
 	s->size_bytes = (*space)->size_bytes;
 	s->free_bytes = (*space)->free_bytes;
+	s->trash_bytes = (*space)->trash_bytes;
 	s->used_percent = (*space)->used_percent;
 	return true;
 }

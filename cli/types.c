@@ -20,6 +20,7 @@ static const struct type types[] = {
 	TYPE("STORAGE", OBJECT, VIEWER, "a storage's name", LISTED(STORAGE_LIST, "storages", "name")),
 	TYPE("NETWORK", OBJECT, VIEWER, "a named network", LISTED(NETWORK_LIST, "networks", "name")),
 	TYPE("IMAGE", OBJECT, VIEWER, "an ISO or disk image of 'image list', as STORAGE:NAME"),
+	TYPE("ENTRY", OBJECT, VIEWER, "an entry of 'trash list': its ID, or the name of its VM"),
 	TYPE("TAG", OBJECT, VIEWER, "a tag of VMs", LISTED(TAG_LIST, "tags", "name")),
 	TYPE("RULE", OBJECT, VIEWER, "a placement rule", LISTED(RULE_LIST, "rules", "name")),
 	TYPE("SNAPSHOT", OBJECT, VIEWER, "a snapshot of the VM", LISTED(VM_SNAPSHOTS, "snapshots", "name")),

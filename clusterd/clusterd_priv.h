@@ -46,6 +46,7 @@
 #include "clusterd/requests/quorum_force.h"
 #include "clusterd/roll_step.h"
 #include "clusterd/ticker.h"
+#include "clusterd/trash.h"
 #include "clusterd/watchdog/feeder.h"
 #include "clusterd/watchdog/quorum_loss.h"
 #include "clusterd/watchdog/reset_note.h"
@@ -84,6 +85,7 @@ struct clusterd {
 	struct memory_budget memory;
 	struct load_mirror load;
 	struct base_sweep base_sweep;
+	struct trash_link trash;
 	struct archive_feed archive;
 	struct balancer balancer;
 	struct storage_drainer drainer;

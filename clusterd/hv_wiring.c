@@ -21,6 +21,7 @@ static void on_hv_up(void *user)
 	fitness_mirror_forget(d->fitness);
 	replica_service_forget(d->replicas);
 	firmware_list_done(&d->firmware);
+	d->trash.told_us = 0;
 	memory_budget_forget(&d->memory);
 	archive_feed_hypervisor_up(&d->archive, d->hv);
 	wake(d);

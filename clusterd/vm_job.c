@@ -2,6 +2,7 @@
 #include "clusterd/vm_job.h"
 
 #include "clusterd/backup_work.h"
+#include "clusterd/trash.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
 #include "resource/controller/quota.h"
@@ -156,6 +157,8 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 	if (task->measures_data) /* a removal follows each merge, which changes other files */
 		quota_snapshot_files(c, vm, task_at(vm, "snapshot-remove"), &task->snapshot_files,
 				     &task->n_snapshot_files);
+	if (op->kind == OP_TASK_STEP)
+		task->trash = trash_order_of_task(c, vm, op->node);
 	task->reach = t->by_grant ? reach_of(c, cluster_project(c, vm->project)) : NULL;
 	task->backup_target = (needs_point(t, op) ? backup_work_fill : backup_work_source)(c, vm);
 	backup_work_add_others(c, vm, task);
@@ -177,6 +180,7 @@ void vm_job_task_freep(Hv__HvTask **task)
 	for (size_t i = 0; i < (*task)->n_snapshot_files; i++)
 		free((*task)->snapshot_files[i]);
 	free((*task)->snapshot_files);
+	free((*task)->trash.data);
 	message_freep(&(*task)->question);
 	message_freep(&(*task)->reach);
 	message_freep(&(*task)->backup_target);

@@ -268,6 +268,19 @@ static uint64_t sweep_bases(struct clusterd *d, const struct cluster *c, hv_node
 	return d->base_sweep.due_us;
 }
 
+static uint64_t reconcile_trash(struct clusterd *d, const struct cluster *c, hv_node_id self)
+{
+	Hv__HvRequest req = HV__HV_REQUEST__INIT;
+
+	req.body_case = HV__HV_REQUEST__BODY_TRASH;
+	req.trash = trash_link_told(&d->trash, c, self, driver_now_us(d->driver), mono_us());
+	if (req.trash)
+		to_hypervisord(d, &req);
+	hv__hv_trash__free_unpacked(req.trash, NULL);
+	return trash_link_log(&d->trash, c, d->options->state_dir, &clusterd_intake_ops, d,
+			      mono_us());
+}
+
 /* Keeps hypervisord's lists of VMs up to date. Returns when to look again. */
 static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c, hv_node_id self)
 {
@@ -276,6 +289,7 @@ static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c, hv_
 	at_us = deadline_sooner(
 	    at_us, firmware_list_reconcile(&d->firmware, c, self, mono_us(), to_hypervisord, d));
 	at_us = deadline_sooner(at_us, sweep_bases(d, c, self));
+	at_us = deadline_sooner(at_us, reconcile_trash(d, c, self));
 	return deadline_sooner(at_us, fitness_mirror_reconcile(d->fitness, c, self, mono_us()));
 }
 

@@ -53,6 +53,7 @@
 #include "hypervisor/storage/staging.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/tell.h"
+#include "hypervisor/trash/trash.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -514,6 +515,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		duties_take(h->duties, r->replica);
 		break;
 	case HV__HV_REQUEST__BODY_TRASH:
+		trash_watch_set(r->trash);
 		break;
 	case HV__HV_REQUEST__BODY_BASE_SWEEP:
 		carry_sweep_bases(r->base_sweep);
@@ -604,6 +606,7 @@ static const char *compose(struct hypervisord *h)
 	migrate_init(wake_from_thread);
 	via_copy_init(h->opt.uri, h->opt.run_dir);
 	vm_files_init(h->opt.state_dir);
+	trash_watch_init(h->loop);
 	staging_init(h->opt.state_dir, h->opt.run_dir);
 	backup_init(h->opt.uri, h->opt.state_dir, h->opt.run_dir);
 	firmware_watch_init(h->mailbox, h->opt.state_dir, setup_take_uncopied, h->setup);

@@ -177,6 +177,9 @@
 	X(EMULATED, EMULATED_CODE, warning, guests, \
 	  "a VM is emulated in place of KVM, which is many times slower", \
 	  "enable virtualization in the host's firmware and load kvm_intel or kvm_amd, then stop and start the VM") \
+	X(TRASH_STUCK, "trash-stuck", warning, none, \
+	  "the trash of a storage cannot be emptied, so its room does not come back", \
+	  "mend what the text names; the host tries again by itself") \
 	X(STORAGE_READ_ONLY, "storage-read-only", error, none, \
 	  "a storage no longer takes writes", \
 	  "look for the cause in 'journalctl -k' and on the storage's server, then make it writable again") \

@@ -101,6 +101,7 @@ static bool step_valid(const Hv__StepResult *r, const char **ret_why)
 	const Hv__StepDefinition *d = r->definition;
 
 	TRY(r->data.len <= TASK_DATA_MAX && text_clean(r->next, HV_NAME_MAX), "step: bad result");
+	TRY(!r->trash || text_clean(r->trash, HV_TEXT_MAX), "step: bad remark");
 	if (!d)
 		return true;
 	TRY(*d->xml && text_fits(d->xml, HV_XML_MAX), "step: no domain XML, or too large");

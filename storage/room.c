@@ -2,8 +2,12 @@
 #include "storage/room.h"
 
 #include "base/size.h"
+#include "base/text.h"
+#include "proto/trash_kind.h"
 
+#include <dirent.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -17,6 +21,10 @@
 #define LARGE_MAX (16 * HV_GIB)
 #define LAST_BYTES (256 * HV_MIB)
 #define URGENT_PART 8 /* of the write, for what guests write meanwhile */
+/* Time for the trash to be deleted while guests write: 20 s at 200 MB/s. */
+#define TRASH_PART 4
+#define TRASH_MAX (4 * HV_GIB)
+#define TRASH_RESERVES 3
 /* ext4 counts these blocks as free, but gives them to nobody. */
 #define EXT4_OWN_PART 50
 #define EXT4_OWN_BLOCKS_MAX 4096
@@ -32,17 +40,28 @@ uint64_t room_reserve(struct space s, uint64_t bytes, enum room_use use)
 	return use == ROOM_SCRATCH ? last : MAX(small, large);
 }
 
+uint64_t room_for_trash(struct space s)
+{
+	uint64_t reserves = TRASH_RESERVES * room_reserve(s, 0, ROOM_ORDINARY);
+
+	return MAX(MIN(s.bytes / TRASH_PART, TRASH_MAX), reserves);
+}
+
 uint64_t room_left(struct space s)
 {
 	uint64_t reserve = room_reserve(s, 0, ROOM_ORDINARY);
 
-	return s.bytes ? s.free_bytes - MIN(s.free_bytes, reserve) : UINT64_MAX;
+	if (!s.bytes)
+		return UINT64_MAX;
+	return s.free_bytes < reserve ? 0 : s.free_bytes - reserve + s.trash_bytes;
 }
 
 bool room_fits(struct space s, uint64_t bytes, enum room_use use)
 {
+	uint64_t reserve = room_reserve(s, bytes, use);
+
 	return !s.bytes ||
-	       (bytes <= s.free_bytes && s.free_bytes - bytes >= room_reserve(s, bytes, use));
+	       (s.free_bytes >= reserve && bytes <= s.free_bytes - reserve + s.trash_bytes);
 }
 
 char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use use)
@@ -56,6 +75,39 @@ char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use
 	    HV_SIZE_TEXT(room_reserve(s, bytes, use)));
 }
 
+/* The marks of storage/folder/trash.c. */
+static uint64_t trash_in(const char *place)
+{
+	_cleanup_free_ char *folder = path_join(place, TRASH_FOLDER);
+	DIR *dir = opendir(folder);
+	uint64_t sum = 0;
+
+	if (!dir)
+		return 0;
+	for (const struct dirent *e; (e = readdir(dir));) {
+		const char *bytes = text_after(e->d_name + strcspn(e->d_name, "."), ".kept.");
+
+		sum += bytes ? strtoull(bytes, NULL, 10) : 0;
+	}
+	closedir(dir);
+	return sum;
+}
+
+static uint64_t trash_above(const char *path)
+{
+	_cleanup_free_ char *place = hv_xstrdup(path);
+	struct stat own, st;
+	uint64_t sum = 0;
+
+	if (stat(path, &own) != 0)
+		return 0;
+	for (char *end;
+	     (end = strrchr(place, '/')) && stat(place, &st) == 0 && st.st_dev == own.st_dev;
+	     *end = '\0')
+		sum += end[1] ? trash_in(place) : 0;
+	return sum;
+}
+
 bool path_space(const char *path, struct space *ret)
 {
 	struct statvfs fs;
@@ -66,6 +118,7 @@ bool path_space(const char *path, struct space *ret)
 	ret->bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
 	ret->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
 	ret->read_only = fs.f_flag & ST_RDONLY;
+	ret->trash_bytes = trash_above(path);
 	return true;
 }
 

@@ -23,10 +23,13 @@ struct space {
 	uint64_t bytes; /* 0: the storage does not tell, and everything fits */
 	uint64_t free_bytes;
 	bool read_only;
+	uint64_t trash_bytes; /* which become free before the reserve is reached */
 };
 
 /* What must stay free after a write of `bytes`. */
 uint64_t room_reserve(struct space s, uint64_t bytes, enum room_use use);
+/* The trash (storage/trash.h) gives way when less than this is free. */
+uint64_t room_for_trash(struct space s);
 /* The most that ordinary work may write; UINT64_MAX: not known. */
 uint64_t room_left(struct space s);
 /* With 0 bytes: may a write go on? */

@@ -3,7 +3,9 @@
 #ifndef HV_STORAGE_VERBS_H
 #define HV_STORAGE_VERBS_H
 
+#include "base/summed.h"
 #include "storage/tracking.h"
+#include "storage/trash.h"
 #include "storage/volume.h"
 
 struct tracking_verbs {
@@ -19,6 +21,25 @@ struct tracking_verbs {
 	char *(*survey)(const char *place, char **names, size_t count);
 	const char *(*error)(const char *name);
 };
+
+struct trash_verbs {
+	char *(*place_for)(const char *name, char *const *places, size_t count);
+	bool (*describe)(Hv__TrashItem *item);
+	bool (*exists)(const char *volume);
+	/* `id` may be NULL; otherwise other parts may be left out. */
+	Hv__TrashParts *(*list)(const char *place, const char *id);
+	void (*add)(const Hv__TrashPart *part, const Hv__TrashRecord *record);
+	bool (*mark)(const Hv__TrashPart *before, const Hv__TrashPart *after);
+	char *(*record_name)(const Hv__TrashPart *part);
+	char *(*item_name)(const char *id, const Hv__TrashItem *item, size_t number);
+	void (*rename)(const char *from, const char *to, bool small);
+	void (*clear)(const Hv__TrashPart *part);
+	void (*forget)(const Hv__TrashPart *part);
+};
+/* The trash's own small files. The reader gives NULL for a damaged one, too. */
+extern const struct summed_kind trash_file;
+void *trash_file_read(const char *name, const ProtobufCMessageDescriptor *type);
+bool trash_file_write(const char *name, const ProtobufCMessage *message, uint64_t version);
 
 struct storage_verbs {
 	const char *disk_format;
@@ -50,6 +71,7 @@ struct storage_verbs {
 	bool (*keeps_small_files)(const char *name); /* NULL: always */
 
 	const struct tracking_verbs *tracking; /* with CAN_TRACK */
+	const struct trash_verbs *trash;
 
 	/* With NEEDS_OPEN: */
 	char *(*list_images)(const char *place, stored_image_found *found, void *user,
@@ -63,6 +85,7 @@ struct storage_verbs {
 	/* NULL: there is nothing to do. */
 	void (*check_learned)(const char *name);
 	void (*check_idle)(const char *name);
+	void (*check_unused)(const char *name);
 	void (*check_removable)(const char *name);
 	void (*remove_memory)(const char *name, const char *uuid);
 	void (*base)(const char *name, enum base_step step);
@@ -70,6 +93,7 @@ struct storage_verbs {
 
 extern const struct storage_verbs folder_verbs, rbd_verbs;
 extern const struct tracking_verbs rbd_tracking;
+extern const struct trash_verbs folder_trash, rbd_trash;
 
 /* For a place or a small file, and for a volume. */
 const struct storage_verbs *verbs_at(const char *place);

@@ -76,6 +76,12 @@ void volume_check_idle(const char *name)
 		verbs_of(name)->check_idle(name);
 }
 
+void volume_check_unused(const char *name)
+{
+	if (verbs_of(name)->check_unused)
+		verbs_of(name)->check_unused(name);
+}
+
 void volume_check_removable(const char *name)
 {
 	if (verbs_of(name)->check_removable)

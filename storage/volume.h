@@ -48,6 +48,8 @@ struct volume_data volume_data(struct volume v);
 void volume_check_exists(const char *name);
 /* Fails if somebody writes to it, unless QEMU's own lock would tell so. */
 void volume_check_idle(const char *name);
+/* Fails if a QEMU has it open or it is no plain volume, unless the storage itself would refuse to part with it. */
+void volume_check_unused(const char *name);
 /* Fails if the storage knows of clones or foreign snapshots. */
 void volume_check_removable(const char *name);
 /* A small volume byte for byte. The caller frees `data`, which is NULL for a missing file. */

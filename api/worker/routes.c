@@ -22,6 +22,7 @@ static const struct noun nouns[] = {
 	{"storage", .path = "storages", "storage", "storages", "name", "storages"},
 	{"network", .path = "networks", "network", "networks", "name", "networks"},
 	{"image", .path = "images", "image", "images", "id"},
+	{"trash", .path = "trash", "entry", "entries", "id"},
 	{"project", .path = "projects", "project", "projects", "name", "projects"},
 	{"backups job", .path = "backup-jobs", "job", "jobs", "name", "backup_jobs"},
 	{"backups target", .path = "backup-targets", "target", "targets", "name", "backup_targets"},

@@ -124,7 +124,7 @@ void restore_offer_storages(struct cli *cli, const struct restore_shared *s)
 		offered->place = hv_xstrdup(item->place);
 		offered->usable = is_usable(&cli->options, item);
 		offered->size_bytes = item->size_bytes;
-		offered->free_bytes = item->free_bytes;
+		offered->free_bytes = item->free_bytes + item->trash_bytes;
 		MESSAGE_APPEND(s->places, storages, offered);
 	}
 }

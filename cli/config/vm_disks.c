@@ -148,6 +148,8 @@ static void remove_disk(struct plan *plan, const char *target, const json_t *pre
 
 	if (deletes) {
 		step_option(step, OPT_DELETE_FILE, NULL);
+		if (plan->cli->options.purge)
+			step_option(step, OPT_PURGE, NULL);
 		step_option(step, OPT_YES, NULL);
 	}
 	if (!is_new)

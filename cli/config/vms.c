@@ -481,6 +481,8 @@ static enum hv_rc prune_vm(struct plan *plan)
 	step_option(step, OPT_STOP_FIRST, NULL);
 	if (deletes) {
 		step_option(step, OPT_DELETE_DISKS, NULL);
+		if (plan->cli->options.purge)
+			step_option(step, OPT_PURGE, NULL);
 		step_option(step, OPT_YES, NULL);
 	}
 	step_option(step, OPT_WAIT, NULL);

@@ -240,6 +240,7 @@ enum hv_rc cmd_replica_remove(struct cli *cli)
 		return replica_send_tag(cli, &command, &remove.tag,
 					"selects no more VMs; those that are replicated stay so");
 	remove.vm = (char *)cli->args[0];
+	remove.purge = cli->options.purge;
 	if (!cli->options.force && hv_name_valid(remove.vm) &&
 	    check_own_disks(cli, remove.vm) != HV_OK)
 		return HV_REFUSED;

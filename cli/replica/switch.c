@@ -40,6 +40,7 @@ static Hv__ReplicaSwitch switch_of(const struct cli *cli, Hv__ReplicaSwitch__How
 	s.site = (char *)(cli->options.site ? cli->options.site : "");
 	s.stay_stopped = cli->options.stopped;
 	s.force = cli->options.force;
+	s.purge = cli->options.purge;
 	return s;
 }
 

@@ -90,7 +90,7 @@ COMMAND("", "apply", "FILE [SECTION [NAME]]", "make the cluster as a YAML or JSO
 	"The keys of --json, also beside a step's error, are changed and steps (command, kind, name, action,\n"
 	"needs_restart, result).\n\n"
 	"  hvcluster apply cluster.yaml --dry-run",
-	1, 3, OPTIONS(SHOWS, OPT_DRY_RUN, OPT_YES, OPT_PRUNE, OPT_PRUNE_DISKS, OPT_DISKS_OFF, OPT_EXACT, OPT_ANY_CLUSTER, OPT_ANY_PROJECT),
+	1, 3, OPTIONS(SHOWS, OPT_DRY_RUN, OPT_YES, OPT_PRUNE, OPT_PRUNE_DISKS, OPT_PURGE, OPT_DISKS_OFF, OPT_EXACT, OPT_ANY_CLUSTER, OPT_ANY_PROJECT),
 	SENDS_COMMAND(VM_TASK), cmd_apply,
 	.waits = true, ANSWER(json_apply), .by_grant = true)
 COMMAND("config", "save", "OUTPUT", "save the cluster's configuration: VMs, rules, settings, fence devices",

@@ -36,7 +36,7 @@ COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of thei
 	"  hvcluster backups restore --all --replace --stop --start --at 2026-11-05T14:30 --dry-run\n"
 	"  hvcluster backups restore web1 db1 --start --bandwidth 100M",
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_RESTORE_ALL, OPT_WITH_TAGS, OPT_TARGET, OPT_RESTORE_AT, OPT_REPLACE, OPT_STOP_FIRST,
-		OPT_DELETE_SNAPSHOTS, OPT_RESTORE_AGAIN, OPT_RESTORE_START, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NEW_STORAGE, OPT_NEW_FORCE,
+		OPT_DELETE_SNAPSHOTS, OPT_PURGE, OPT_RESTORE_AGAIN, OPT_RESTORE_START, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NEW_STORAGE, OPT_NEW_FORCE,
 		OPT_RESTORE_PARALLEL, OPT_RESTORE_BANDWIDTH, OPT_DRY_RUN, OPT_YES),
 	SENDS_COMMAND(VM_TASK), cmd_backups_restore, ANSWER(json_restored_vms))
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",

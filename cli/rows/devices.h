@@ -35,7 +35,7 @@ COMMAND("disk", "move", "VM DISK STORAGE|FOLDER", "move a disk to another storag
 	ANSWER(json_accepted))
 DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
 	"Unmount the disk in the guest first.",
-	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk, .waits = true,
+	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_PURGE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk, .waits = true,
 	ANSWER(json_accepted), .by_grant = true)
 
 LIST("nic", "list", "VM", "a VM's network interfaces",

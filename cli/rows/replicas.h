@@ -68,10 +68,10 @@ COMMAND("replica", "move", "VM HOST", "keep a VM's copy on another host of this 
 	2, 2, OPTIONS(ACTS), SENDS_COMMAND(REPLICA_SET), cmd_replica_move, ANSWER(json_replica_add))
 COMMAND("replica", "remove", "VM", "end the replication of a VM; a copy on a host is deleted, one at a site stays",
 	"With --tag no more VMs are replicated for that tag. Those that are replicated already stay so.",
-	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG, OPT_COPY_FORCE), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove, ANSWER(json_accepted))
+	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG, OPT_COPY_FORCE, OPT_PURGE), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove, ANSWER(json_accepted))
 COMMAND("replica", "test", "VM", "start a clone of a copy without network, while replication goes on",
 	"Run it at the site that keeps the copy. The clone is called VM-test, and lies beside the copy.",
-	1, 1, OPTIONS(ACTS, OPT_END, OPT_FOLDER, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_replica_test, ANSWER(json_accepted))
+	1, 1, OPTIONS(ACTS, OPT_END, OPT_PURGE, OPT_FOLDER, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_replica_test, ANSWER(json_accepted))
 COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the other site, and lose nothing",
 	"Run it at the site that runs the VMs. They are shut down, their last changes are sent, and they start there\n"
 	"in the order of their rules. Then they are replicated to this site.",
@@ -90,7 +90,7 @@ DESTROYS("replica", "discard", "[VM...]", "after an unplanned failover: give up 
 	"Run it at the site whose data is NOT to be kept, usually the one that was lost. Its disks become the copy, and\n"
 	"only differences are sent. Clone or back up the VMs first if you need that data. A script needs --yes.\n"
 	"For a copy on a host it deletes the old disks that a failover has left.",
-	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_YES, OPT_DRY_RUN), SENDS_COMMAND(REPLICA_SWITCH),
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_PURGE, OPT_YES, OPT_DRY_RUN), SENDS_COMMAND(REPLICA_SWITCH),
 	cmd_replica_discard, loss_of_discard, ANSWER(json_switch))
 COMMAND("replica", "release", "[VM...]", "after an outage of this site: start VMs without the other site's answer",
 	"Make sure first that nobody has run 'hvcluster replica failover' there. Else the VMs run at both sites.",

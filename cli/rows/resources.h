@@ -92,4 +92,22 @@ DESTROYS("image", "remove", "IMAGE", "delete an image that no VM and no snapshot
 	"IMAGE is STORAGE:NAME, as in 'hvcluster image list'.\n"
 	"The command asks first only on a terminal.",
 	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_QUERY(IMAGE_REMOVE), cmd_image_remove, loss_of_image, ANSWER(json_image))
+COMMAND("trash", "list", "[ENTRY]", "the VMs, disks and former states that can be brought back",
+	"What a command discards stays on its storage for trash_days days. When the storage gets short of room, the\n"
+	"oldest entries go earlier. So does one whose base is changed, such as the snapshot below a reverted state.\n\n"
+	"The keys of --json are trash_days, unreadable, and entries (id, kind, vm, uuid, project, cause, wall_ms,\n"
+	"expires_wall_ms, bytes, disks, snapshots, macs, places, node, problem). The kinds are vm, disk, replaced,\n"
+	"reverted and copy.",
+	0, 1, OPTIONS(SHOWS), SENDS_QUERY(TRASH_LIST), cmd_trash_list, ANSWER(json_trash), .by_grant = true)
+COMMAND("trash", "restore", "ENTRY", "bring back a removed VM or disk, or a replaced state",
+	"A removed VM comes back stopped, with its disks, snapshots, firmware state, UUID and project. It gets a new\n"
+	"UUID and new MAC addresses if one of them is in use, or if it was replicated to or from another site.\n\n"
+	"A removed disk is attached to its VM again. All else comes back as a new, stopped VM beside the present one;\n"
+	"so does a disk with --as, for an owner, or if its VM is gone. Nothing is overwritten.",
+	1, 1, OPTIONS(ACTS, OPT_TRASH_AS, OPT_TRASH_FORCE), SENDS_COMMAND(VM_TASK), cmd_trash_restore, .waits = true,
+	ANSWER(json_trash_restored), .by_grant = true)
+DESTROYS("trash", "empty", "[ENTRY]...", "delete entries of the trash for good",
+	"The name of a VM stands for all its entries. With --all a script needs --yes.",
+	0, CLI_ARGS_MAX, OPTIONS(SHOWS, OPT_TRASH_ALL, OPT_HELD_FORCE, OPT_YES), SENDS_QUERY(TRASH_EMPTY), cmd_trash_empty,
+	loss_of_trash, ANSWER(trash_list), .by_grant = true)
 /* clang-format on */

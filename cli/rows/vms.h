@@ -69,7 +69,7 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
 	"--delete-disks also deletes the VM's snapshots and its copy on a host. Another site keeps its copy.\n"
 	"--delete-disks and --abandon ask for the VM's name, so a script needs --yes.",
-	1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm,
+	1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_PURGE, OPT_ABANDON, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm,
 	.many = {"removed", "! template copy superseded ", -1, .asks = true}, ANSWER(json_accepted), .by_grant = true)
 COMMAND("vm", "start", "VM [HOST]", "start a VM, and keep it running",
 	"Several VMs may be named, or be selected with --all or --tag. Of two words the second is a host, if a\n"
@@ -193,7 +193,7 @@ COMMAND("vm", "snapshot list", "VM", "a VM's snapshots as a tree",
 DESTROYS("vm", "snapshot revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
 	"The VM is switched off, and starts again if it ran or the snapshot has memory. All snapshots stay. To keep\n"
 	"the present state, take a snapshot first.",
-	2, 2, OPTIONS(ACTS, OPT_WITHOUT_MEMORY, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_revert, loss_of_present,
+	2, 2, OPTIONS(ACTS, OPT_WITHOUT_MEMORY, OPT_PURGE, OPT_YES, OPT_WITH_TAGS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_revert, loss_of_present,
 	MANY("reverted", "! template copy superseded ", 0), ANSWER(json_accepted), .by_grant = true)
 DESTROYS("vm", "snapshot remove", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
 	"The VM's present state and its other snapshots stay as they are.",
@@ -224,7 +224,7 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"  hvcluster vm restore web1 --replace --stop --instant\n"
 	"  hvcluster vm restore web1 --as web1-old --place vdb=big --bandwidth 50M --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
-		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_PLACES, OPT_RESTORE_BANDWIDTH,
+		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_PURGE, OPT_NEW_STORAGE, OPT_PLACES, OPT_RESTORE_BANDWIDTH,
 		OPT_LINK_DOWN, OPT_SALVAGE, OPT_ACCEPT_LOSS, OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore, ANSWER(json_restore), .by_grant = true)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",

@@ -24,6 +24,7 @@ static enum hv_rc send_task(struct cli *cli, const Hv__VmTask *task, const Proto
 		protobuf_c_message_pack(data, bytes);
 	hv_text_flatten(summary);
 	packed.summary = summary;
+	packed.purge = cli->options.purge;
 	packed.data = (ProtobufCBinaryData){len, bytes};
 	if (cli->task_held) {
 		*cli->task_held = message_copy(&packed.base);

@@ -69,6 +69,7 @@ static const char *first_result(const Hv__Command *cmd, const struct action *rep
 	/* These entries come before their work, and no operation tells its result. */
 	if (cmd->body_case == HV__COMMAND__BODY_GUEST_ACCESS ||
 	    cmd->body_case == HV__COMMAND__BODY_IMAGE_CHANGE ||
+	    cmd->body_case == HV__COMMAND__BODY_TRASH_NOTE ||
 	    cmd->body_case == HV__COMMAND__BODY_ALERT_TEST)
 		return "accepted";
 	return has_op ? "running" : "done";

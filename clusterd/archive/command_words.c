@@ -21,13 +21,14 @@ static const struct {
 	{"site token add", "site token"}, {"site shutdown", "shutdown"}, {"site startup", "startup"},
 	{"replica restore", "replica failover"}, {"site add", "site pair"}, {"image change", "image add"},
 	{"vm move", "disk move"}, {"vm resize", "disk resize"}, {"vm delete", "vm remove"}, {"vm replace", "vm restore"},
+	{"vm untrash", "trash restore"},
 };
 
 /* Viewers read the archive, so only these fields are shown, and none that is marked as a secret. */
 static const char *const shown_fields[] = {
 	"name", "project", "given", "node", "device", "site", "storage", "to", "place", "key", "value", "what", "summary", "reason",
 	"target", "point", "job", "vms", "nodes", "attributes", "force", "stop_first", "full", "reboot",
-	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "hosts", "who", "role",
+	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "hosts", "who", "role", "purge",
 };
 /* clang-format on */
 
@@ -99,6 +100,9 @@ static const char *variant_of(const Hv__Command *cmd)
 		return "disarm";
 	if (body == HV__COMMAND__BODY_IMAGE_CHANGE && cmd->image_change->remove)
 		return "image remove";
+	if (body == HV__COMMAND__BODY_TRASH_NOTE)
+		return text_starts(cmd->trash_note->text, "restore") ? "trash restore"
+								     : "trash empty";
 	return NULL;
 }
 

@@ -8,9 +8,9 @@
 #include "proto/change.pb-c.h"
 #include "proto/granted.h"
 #include "proto/message.h"
-#include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/trash.h"
 
-#define TASK_FIELDS "name,kind,data,summary"
+#define TASK_FIELDS "name,kind,data,summary,purge"
 #define UUID_AS_NAME "a UUID as a name" /* commands for backups would mistake it for another VM */
 #define CHANGES                                                                                    \
 	"vm set,disk add,disk set,disk remove,media insert,media eject,nic add,nic set,nic remove"
@@ -19,6 +19,8 @@
 
 static const struct task_kind *kind_of_plan(const Hv__VmFiles *files)
 {
+	if (files->from_trash.len)
+		return &task_untrash;
 	if (files->backup)
 		return files->replacement ? &task_replace : &task_restore;
 	return *files->source_sum ? &task_clone : &task_create;
@@ -81,16 +83,28 @@ static char *drop_tags(const struct project *p, const char *brought, Hv__VmAdd *
 		   : NULL;
 }
 
+/* The VM whose backup or entry of the trash the files come from; malloc'ed, or NULL. */
+static char *former_uuid(const Hv__VmFiles *files)
+{
+	_cleanup_message_ Hv__TrashReturn *back = untrash_way(files);
+
+	if (back)
+		return hv_xstrdup(back->uuid);
+	return files->backup ? hv_xstrdup(files->backup->uuid) : NULL;
+}
+
 /* Returns a warning. */
 static char *complete_new_vm(const struct cluster *c, Hv__VmTask *task, const Hv__VmFiles *files)
 {
-	const struct project *former =
-	    files->backup ? project_of_uuid(c, files->backup->uuid) : NULL;
+	_cleanup_free_ char *uuid = former_uuid(files);
+	const struct project *former = uuid ? project_of_uuid(c, uuid) : NULL;
 
 	if (!*task->create->project && former)
 		message_set(&task->create->project, former->name);
 	return drop_tags(cluster_project(c, task->create->project),
-			 brought_tags(cluster_vm_by_name(c, task->other), files->backup),
+			 files->from_trash.len
+			     ? files->tags
+			     : brought_tags(cluster_vm_by_name(c, task->other), files->backup),
 			 task->create);
 }
 
@@ -98,14 +112,16 @@ static char *complete_new_vm(const struct cluster *c, Hv__VmTask *task, const Hv
 static struct answer check_point(const struct cluster *c, const Hv__Command *cmd,
 				 const Hv__VmFiles *files)
 {
-	const struct vm *vm = cluster_vm(c, files->backup->uuid);
+	_cleanup_free_ char *uuid = former_uuid(files);
+	const struct vm *vm = uuid ? cluster_vm(c, uuid) : NULL;
 	_cleanup_rights_ struct rights r = {0};
 
 	rights_init(&r, c, cluster_access_token_by_hash(c, cmd->grantee));
-	if (rights_on_uuid(&r, files->backup->uuid) < OWNER)
-		return answer_not_granted("this backup");
+	if (!uuid || rights_on_uuid(&r, uuid) < OWNER)
+		return answer_not_granted("this %s",
+					  files->backup ? "backup" : "entry of the trash");
 	/* Only root can ask the other sites (cli/backups/restore_sites.h). */
-	if (cluster_peer_sites(c)->n_peers &&
+	if (files->backup && cluster_peer_sites(c)->n_peers &&
 	    (files->replacement ? vm && !vm->node && (files->start || files->instant)
 				: files->keeps_identity))
 		return answer_no(
@@ -118,8 +134,8 @@ static struct answer check_point(const struct cluster *c, const Hv__Command *cmd
 static const struct vm *model_of(const struct cluster *c, const struct project *p,
 				 const Hv__VmTask *task, const Hv__VmFiles *files)
 {
-	const struct vm *vm =
-	    files->backup ? cluster_vm(c, files->backup->uuid) : cluster_vm_by_name(c, task->other);
+	_cleanup_free_ char *uuid = former_uuid(files);
+	const struct vm *vm = uuid ? cluster_vm(c, uuid) : cluster_vm_by_name(c, task->other);
 
 	return vm && (cluster_project(c, vm->project) == p || project_lists(p, templates, vm->uuid))
 		   ? vm
@@ -134,7 +150,8 @@ static struct answer check_plan(const struct cluster *c, const Hv__Command *cmd,
 	const struct project *p =
 	    cluster_project(c, task->create ? task->create->project : vm->project);
 	const char *xml = task->create ? task->create->xml : files->replacement->xml;
-	struct answer a = files->backup ? check_point(c, cmd, files) : answer_ok(0);
+	struct answer a =
+	    files->backup || files->from_trash.len ? check_point(c, cmd, files) : answer_ok(0);
 	_cleanup_free_ char *same_mac = clash_mac(c, vm ? vm->uuid : "", xml);
 
 	if (a.rc != HV_OK)

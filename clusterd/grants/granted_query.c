@@ -105,6 +105,19 @@ static struct answer check_images(const struct view *v, const Hv__ImageQuery *as
 				 "your projects have no image in storage '%.64s'", asked->storage);
 }
 
+/* Rights follow the UUID, as those on backups do. The host compares it with the entry's. */
+static struct answer check_trash(const struct view *v, uint32_t kind, Hv__TrashQuery *asked)
+{
+	struct answer a = granted_fields(asked, "ids,vm,uuid,macs,name,partly");
+
+	if (a.rc != HV_OK)
+		return a;
+	set_uuids(v, &asked->uuids);
+	if (kind == HV_QUERY_TRASH_LIST || rights_on_uuid(v->rights, asked->uuid) >= OWNER)
+		return a;
+	return answer_not_granted("this entry of the trash");
+}
+
 static struct answer check_body(const struct view *v, const Hv__QueryRequest *req, void *body)
 {
 	switch (req->kind) {
@@ -127,6 +140,10 @@ static struct answer check_body(const struct view *v, const Hv__QueryRequest *re
 	case HV_QUERY_BACKUP_PLAN:
 	case HV_QUERY_BACKUP_FILES:
 		return check_backups(v, req->kind, body);
+	case HV_QUERY_TRASH_LIST:
+	case HV_QUERY_TRASH_PLAN:
+	case HV_QUERY_TRASH_EMPTY:
+		return check_trash(v, req->kind, body);
 	case HV_QUERY_VM_PLAN:
 		return *req->node || req->all ? answer_not_granted("a chosen host")
 					      : granted_spec(v, req->vm, body);
@@ -162,7 +179,8 @@ void granted_query_plan(const struct view *v, Hv__QueryPlan *plan)
 
 	if (!v->rights || v->role == ADMIN)
 		return;
-	if (kind == HV_QUERY_VM_PLAN || kind == HV_QUERY_BACKUP_PLAN) {
+	if (kind == HV_QUERY_VM_PLAN || kind == HV_QUERY_BACKUP_PLAN ||
+	    kind == HV_QUERY_TRASH_PLAN) {
 		plan->seal_key = plan_seal_key();
 		plan->seal_key.data = hv_xmemdup(plan->seal_key.data, plan->seal_key.len);
 	} else if (view_is_member(v) && kind != HV_QUERY_CAN_RUN &&

@@ -50,6 +50,12 @@ static bool by_vm(const void *v, void *item)
 	return sight_has_vm(v, vm_named(v, text_of(item, "vm")));
 }
 
+/* An owner must know whether a removal can be undone. */
+static bool of_setting(const void *v, void *item)
+{
+	return strcmp(text_of(item, "key"), "trash_days") == 0;
+}
+
 static bool of_vm(const void *v, void *item)
 {
 	return sight_knows_vm(v, vm_named(v, text_of(item, "name")));
@@ -192,7 +198,8 @@ static const struct sieve_row rows[] = {
 	ROW(network_list_response, "networks,more", NULL),
 	ROW(network_item, "name,kind,bridge,vlan,only_hosts,hosts,vms", of_network),
 	ROW(network_host, "node,usable,state", NULL),
-	ROW(settings_response, "", NULL),
+	ROW(settings_response, "settings", NULL),
+	ROW(setting_info, "key,value", of_setting),
 	ROW(cpu_response, "model,xml", NULL),
 	{0},
 };

@@ -8,6 +8,7 @@
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
+#include "clusterd/trash.h"
 #include "proto/message.h"
 #include "resource/controller/replica/query.h"
 #include "resource/placement/copy_takeover.h"
@@ -142,6 +143,8 @@ static void look_at_vm(struct duties *d, const struct replica_world *world,
 			return;
 		}
 		add_need(m, wanted->keep);
+		wanted->keep->trash =
+		    trash_order_of_chores(m->c, vm, m->self, wanted->keep->chores);
 	}
 	/* Without a definition the program fails, and that is reported as its problem. */
 	if (vm_xml(&defined, &xml, &len, &why))

@@ -102,7 +102,7 @@ char *clash_disk_of(const struct cluster *c, const struct vm *vm)
 
 /* ---- MAC addresses */
 
-static char *find_mac(const struct cluster *c, const char *uuid, const char *mac)
+char *clash_one_mac(const struct cluster *c, const char *uuid, const char *mac)
 {
 	_cleanup_free_ char *small = hv_xstrdup(mac);
 	const char *other;
@@ -123,7 +123,7 @@ char *clash_mac(const struct cluster *c, const char *uuid, const char *xml)
 	TREE_NAMED (n, tree_section(doc, "devices"), "interface") {
 		bool isolated =
 		    tree_is(n, NULL, "type", "ethernet") && tree_is(n, "link", "state", "down");
-		char *found = isolated ? NULL : find_mac(c, uuid, device_key(n));
+		char *found = isolated ? NULL : clash_one_mac(c, uuid, device_key(n));
 
 		if (found)
 			return found;

@@ -28,6 +28,7 @@ char *clash_disk_of(const struct cluster *c, const struct vm *vm);
 char *clash_nvram(const struct cluster *c, const struct vm *vm, const char *xml);
 /* "MAC address 52:54:00:00:00:01 is that of VM db1", the same way. */
 char *clash_mac(const struct cluster *c, const char *uuid, const char *xml);
+char *clash_one_mac(const struct cluster *c, const char *uuid, const char *mac);
 /* As clash_disk(), for files that are to be written. */
 char *clash_files(const struct cluster *c, const char *uuid, char *const *paths, size_t n);
 /* The same for files that the VM's own snapshots need unchanged. */

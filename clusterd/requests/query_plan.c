@@ -7,6 +7,7 @@
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/network_use.h"
+#include "clusterd/requests/trash_question.h"
 #include "clusterd/requests/usage_question.h"
 #include "clusterd/requests/vm_xml.h"
 #include "clusterd/views/view_items.h"
@@ -285,6 +286,11 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	}
 	if (req->kind == HV_QUERY_ADD_CHECK || req->kind == HV_QUERY_START_CHECK)
 		return add_need(v, req, plan, r);
+	if (kind->request == &hv__trash_query__descriptor) {
+		enum hv_rc rc = trash_question(v, plan->query, r);
+
+		return rc == HV_OK ? add_targets(v, req, plan, r) : rc;
+	}
 	if (kind->request == &hv__image_query__descriptor)
 		return add_images(v, req->vm, plan, r);
 	if (req->kind == HV_QUERY_USAGE && !*req->vm)
@@ -315,6 +321,11 @@ Hv__Command *query_plan_audit(const Hv__QueryPlan *plan)
 {
 	Hv__Command *cmd = MESSAGE_NEW(command);
 
+	if (query_kind_find(plan->query->kind)->request == &hv__trash_query__descriptor) {
+		cmd->body_case = HV__COMMAND__BODY_TRASH_NOTE;
+		cmd->trash_note = trash_question_note(plan->query);
+		return cmd;
+	}
 	if (plan->query->kind == HV_QUERY_IMAGE_REMOVE) {
 		cmd->body_case = HV__COMMAND__BODY_IMAGE_CHANGE;
 		cmd->image_change = MESSAGE_NEW(image_change);

@@ -12,6 +12,7 @@
 	X("template", prepare_template) \
 	X("clone", prepare_clone) \
 	X("delete", prepare_delete) \
+	X("untrash", prepare_untrash) \
 	X("replace", prepare_replace) \
 	X("change", prepare_change) \
 	X("move", prepare_move) \

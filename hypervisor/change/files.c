@@ -48,6 +48,11 @@ static const char *delete_unused(struct job *j, xmlDocPtr live, const char *path
 	return file_call_delete(path, j) ? NULL : strerror(errno);
 }
 
+static enum job_step say_deleted(struct step *s, const char *name)
+{
+	return s->set_aside ? step_done(s) : job_finish(s->job, HV_OK, "%s is deleted", name);
+}
+
 /* The storage refuses to delete an image that is open. */
 static enum job_step delete_image(struct step *s, const char *disk, const char *name)
 {
@@ -56,7 +61,7 @@ static enum job_step delete_image(struct step *s, const char *disk, const char *
 	if (volume_step_xml(s, VOLUME_REMOVE, disk, 0) == JOB_WAIT)
 		return JOB_WAIT;
 	if (s->job->rc == HV_OK)
-		return job_finish(s->job, HV_OK, "%s is deleted", name);
+		return say_deleted(s, name);
 	why = hv_xstrdup(s->job->text);
 	return job_finish(s->job, s->job->rc, "the disk is detached, but %s is not deleted: %s",
 			  name, why);
@@ -74,7 +79,7 @@ static enum job_step delete_file(struct step *s, const char *done, const char *p
 		return job_finish(s->job, HV_IO, "the %s, but %s is not deleted: %s", done, path,
 				  obstacle);
 	pool_listing_forget(s->v, path);
-	return job_finish(s->job, HV_OK, "%s is deleted", path);
+	return say_deleted(s, path);
 }
 
 enum job_step change_delete(struct step *s)

@@ -64,7 +64,7 @@ static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 	case FILE_FREE_BYTES:
 		if (!path_space(path, &space))
 			return false;
-		*ret = space.free_bytes;
+		*ret = space.free_bytes + space.trash_bytes;
 		return true;
 	case FILE_USED_BYTES:
 		if (stat(path, &st) != 0)

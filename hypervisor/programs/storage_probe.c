@@ -193,7 +193,8 @@ static int print_space(const char *path)
 	struct space space;
 	int error = path_space(path, &space) ? 0 : errno;
 
-	printf("%d %" PRIu64 " %" PRIu64 "\n", error, space.bytes, space.free_bytes);
+	printf("%d %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", error, space.bytes, space.free_bytes,
+	       space.trash_bytes);
 	return 0;
 }
 

@@ -28,7 +28,8 @@ static int read_answer(const struct program *p, struct space *ret)
 	int error = (int)strtol(program_output(p), &at, 10);
 
 	*ret = (struct space){.bytes = strtoull(at, &at, 10)};
-	ret->free_bytes = strtoull(at, NULL, 10);
+	ret->free_bytes = strtoull(at, &at, 10);
+	ret->trash_bytes = strtoull(at, NULL, 10);
 	return program_error(p) ? ECHILD : error;
 }
 

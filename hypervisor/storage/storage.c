@@ -10,6 +10,7 @@
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/last_marker.h"
 #include "hypervisor/storage/pool_place.h"
+#include "hypervisor/trash/trash.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
@@ -484,6 +485,7 @@ enum hv_rc query_storage_space(struct query *q, const Hv__SpaceQuery *request, H
 		space->place = hv_xstrdup(p->path);
 		space->size_bytes = p->sight.size_bytes;
 		space->free_bytes = p->sight.free_bytes;
+		space->trash_bytes = trash_watch_bytes(p->path);
 		space->used_percent = (uint32_t)p->sight.used_percent;
 		MESSAGE_APPEND(reply, storages, space);
 	}

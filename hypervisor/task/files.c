@@ -93,6 +93,7 @@ static enum job_step carry_out(struct step *s, const char *verb, Hv__VmFiles *fi
 		plan.state_dir = (char *)state_dir;
 		plan.files = files;
 		plan.subclusters = s->task->subclusters;
+		plan.set_aside = s->set_aside;
 		s->state = start_with_images(s, verb, &plan);
 		s->release = release;
 	}
@@ -104,7 +105,9 @@ static enum job_step carry_out(struct step *s, const char *verb, Hv__VmFiles *fi
 		return step_firmware_copied(s, *s->task->other_xml ? s->task->other_xml : s->xml,
 					    program_output(s->state));
 	if (!program_error(s->state))
-		return job_finish(s->job, HV_OK, "%s", program_output(s->state));
+		return job_finish(s->job, HV_OK, "%s",
+				  program_output(s->state) +
+				      strspn(program_output(s->state), "; "));
 	if (s->job->rc == HV_IO)
 		s->job->rc = vm_files_failure(s->state);
 	return JOB_DONE;

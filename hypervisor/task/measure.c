@@ -312,7 +312,7 @@ void measure_after_step(struct step *s)
 	else if (is_at(s, "snapshot-inspect") || is_at(s, "snapshot-switch") ||
 		 is_at(s, "replace-switch"))
 		tell_present(s);
-	else if (is_at(s, "files-make") ||
+	else if (is_at(s, "files-make") || is_at(s, "trash-take") ||
 		 (is_at(s, "backup-restore") && strcmp(s->task->kind, "restore") == 0))
 		wanted(s)->disk_mib = tell_present(s);
 }

@@ -10,6 +10,7 @@
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/task/measure.h"
+#include "hypervisor/trash/trash.h"
 
 #include <string.h>
 
@@ -115,7 +116,7 @@ static enum job_step call(struct step *s)
 {
 	enum job_step instead;
 
-	if (!files_are_free(s, &instead))
+	if (!files_are_free(s, &instead) || !trash_before_step(s, &instead))
 		return instead;
 	for (size_t i = 0; rows[i].name; i++)
 		if (strcmp(rows[i].name, s->task->step) == 0) {
@@ -167,6 +168,7 @@ static enum job_step call_and_look(struct step *s)
 				    : hv_xasprintf("step %s", s->task->step);
 		job_time_out(j, what);
 	}
+	trash_after_step(s);
 	measure_after_step(s);
 	look(s, &sight);
 	if (j->rc == HV_OK || sight.observed != HV__OBSERVED__OBSERVED_UNKNOWN)
@@ -262,6 +264,7 @@ void step_release(struct job *j)
 	if (s->release && s->state)
 		s->release(s->state);
 	program_free(s->asking);
+	program_free(s->trashing);
 	protobuf_c_message_free_unpacked(s->data, NULL);
 	hv__step_result__free_unpacked(j->changes, NULL);
 	free((char *)s->xml);

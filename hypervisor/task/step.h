@@ -7,6 +7,7 @@
  * again after each crash. Before each call the VM is looked up:
  *
  *  - a step whose files something else needs is not called, and fails (HvTask.question);
+ *  - what a step discards is moved to the trash first (hypervisor/trash/step.c);
  *  - a step of a live VM that has ended is not called, and the brain hears of an interruption;
  *  - a step that fails while libvirt is away is sent again;
  *  - a step that still waits at its deadline fails with HV_TIMEOUT.
@@ -34,6 +35,9 @@ struct step {
 	uint64_t orphan_us;	/* since when libvirt does not know the QEMU; 0: it does */
 	struct program *asking; /* answers the question; kept when it has */
 	uint64_t asked_us;
+	struct program *trashing; /* hypervisor/trash/trash.h */
+	bool past_trash;
+	bool set_aside;		      /* the result tells of the trash already */
 	void *data;		      /* see step_data() */
 	void *state;		      /* the step's own */
 	void (*release)(void *state); /* called in the main loop when the job ends; may be NULL */

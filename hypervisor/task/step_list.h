@@ -13,6 +13,9 @@
 	X("files-undo-own", files_step) \
 	X("files-check-delete", files_step) \
 	X("files-delete", files_step) \
+	X("trash-take", untrash_step) \
+	X("trash-undo", untrash_step) \
+	X("trash-end", untrash_step) \
 	X("template-check", template_step) \
 	X("template-snapshot", template_step) \
 	X("template-unsnapshot", template_step) \

@@ -6,6 +6,7 @@
 #include "hypervisor/vm_files/walk.h"
 #include "proto/base_copies.h"
 #include "proto/storage_kind.h"
+#include "storage/trash.h"
 #include "storage/volume.h"
 
 #include <dirent.h>
@@ -141,6 +142,21 @@ static void keep_file(struct search *s, const Hv__KeptFile *kept)
 		keep_bases(&s->walk, kept->path, &st);
 }
 
+static void keep_bases_of_trash(struct search *s, const char *place)
+{
+	_cleanup_message_ Hv__TrashParts *all = trash_list(place);
+	struct stat st;
+
+	for (size_t i = 0; i < all->n_parts; i++)
+		for (size_t k = 0; k < all->parts[i]->n_items; k++) {
+			const Hv__TrashItem *item = all->parts[i]->items[k];
+
+			if (!item->wanted && texts_have(s->copies, s->n_copies, item->name) &&
+			    walk_find(&s->walk, item->name, &st))
+				walk_is_new(&s->needed, &st);
+		}
+}
+
 static void remove_empty_folder(const char *path)
 {
 	_cleanup_free_ char *folder = path_folder(path);
@@ -213,8 +229,10 @@ void base_copies_sweep(const Hv__BaseSweep *sweep)
 		keep_file(&s, sweep->kept[i]);
 	if (lock_for_sweep(sweep->state_dir)) {
 		find_unkept(&s, sweep->state_dir, folder);
-		for (size_t i = 0; s.n_copies && i < sweep->n_places; i++)
+		for (size_t i = 0; s.n_copies && i < sweep->n_places; i++) {
 			walk_folder(&s.walk, sweep->places[i], WALK_STORAGE_DEPTH, keep_bases);
+			keep_bases_of_trash(&s, sweep->places[i]);
+		}
 		for (size_t i = 0; i < s.n_copies; i++) {
 			delete_unneeded(&s, sweep->state_dir, s.copies[i]);
 			free(s.copies[i]);

@@ -5,6 +5,8 @@
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/trashkept.pb-c.h"
+#include "proto/volume_name.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -58,6 +60,16 @@ static void add_snapshots(struct own_files *own, const Hv__VmFiles *files)
 	}
 }
 
+/* NULL: it outlives the VM. */
+static char *dying_path(const struct kept *k, const char *uuid)
+{
+	char *pooled = pool_disk_is_own(k) ? pool_file(k->pool, k->path) : NULL;
+
+	if (pooled || !kept_dies_with_vm(k) || (k->seed && !seed_belongs_to(k->path, uuid)))
+		return pooled;
+	return hv_xstrdup(k->path);
+}
+
 static struct own_files own_files_of(const Hv__VmPlan *plan)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
@@ -70,16 +82,13 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 	for (size_t i = 0; i < plan->files->n_more_files; i++)
 		kept_add_memory(plan->files->more_files[i], &kept);
 	for (size_t i = 0; i < kept.count; i++) {
-		const struct kept *k = &kept.at[i];
-		_cleanup_free_ char *pooled = pool_file(k->pool, k->path);
+		_cleanup_free_ char *path = dying_path(&kept.at[i], plan->uuid);
 
-		if (pooled && pool_disk_is_own(k))
-			add(&own, pooled);
-		else if (kept_dies_with_vm(k) && (!k->seed || seed_belongs_to(k->path, plan->uuid)))
-			add(&own, k->path);
+		if (path)
+			add(&own, path);
 	}
 	add_snapshots(&own, plan->files);
-	if (own.n_paths) /* a TPM that was taken out has left its state */
+	if (own.n_folders) /* a TPM that was taken out has left its state */
 		add(&own, firmware);
 	return own;
 }
@@ -103,6 +112,45 @@ void delete_check(const Hv__VmPlan *plan)
 	if (!own.n_paths && !plan->files->n_old_images && has_own_disk(plan->xml))
 		fail(HV_NOT_FOUND, "no disk file of the VM was found: check its storage, or leave "
 				   "out --delete-disks");
+}
+
+static void list_name(Hv__TrashJob *job, const char *name)
+{
+	struct stat st;
+
+	if (texts_have(job->names, job->n_names, name) || (*name != '/' && strchr(name, '@')) ||
+	    (*name == '/' && stat(name, &st) == 0 && !S_ISREG(st.st_mode)))
+		return;
+	MESSAGE_APPEND(job, names, hv_xstrdup(name));
+	MESSAGE_APPEND(job, prepared, hv_xstrdup(name));
+}
+
+/* The entry's record has the firmware state, and a saved VM comes back without its memory. */
+void delete_list(Hv__TrashJob *job)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	kept_read(job->xml, strlen(job->xml), &kept);
+	for (size_t i = 0; i < kept.count; i++) {
+		_cleanup_free_ char *path = dying_path(&kept.at[i], job->order->entry->uuid);
+
+		if (path && kept_is_device(&kept.at[i]))
+			list_name(job, path);
+	}
+	for (size_t i = 0; i < job->files->n_old_images; i++) {
+		_cleanup_free_ char *name = volume_name_of_stored(job->files->old_images[i]);
+
+		volume_check_learned(job->files->old_images[i]);
+		list_name(job, name);
+	}
+	for (size_t i = job->files->n_snapshot_files; i-- > 0;) {
+		const char *name = job->files->snapshot_files[i];
+		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, name);
+
+		list_name(job, name);
+		if (text_ends(name, ".xml"))
+			list_name(job, firmware);
+	}
 }
 
 /* A link may lead to a folder that is not the cluster's, so its target stays. */
@@ -149,10 +197,11 @@ void delete_files(const Hv__VmPlan *plan)
 	if (plan->files->n_old_images)
 		volumes_delete_firmware(plan);
 	leave_undo(plan); /* the VM may have been removed and added again */
-	if (plan->files->n_old_images)
+	if (plan->files->n_old_images && !plan->set_aside)
 		printf("%zu Ceph image%s and ", plan->files->n_old_images,
 		       plural(plan->files->n_old_images));
-	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");
+	if (!plan->set_aside)
+		printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");
 	tell_kept_volumes(plan->xml);
 	for (size_t i = 0; i < own.n_paths; i++)
 		delete_one(own.paths[i]);

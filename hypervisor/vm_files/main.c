@@ -15,6 +15,7 @@
  *   vm-files carry-offer, carry-send, carry-receive, carry-drop <Carry    the first prints it filled in
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *   vm-files move-VERB <DiskMoveJob        works on the files of a move to another storage
+ *   vm-files trash-VERB <TrashJob          works on the trash (hypervisor/vm_trash/vm_trash.h)
  *
  * The exit status is an enum hv_rc. Progress is printed as storage/program.h expects it.
  */
@@ -29,6 +30,7 @@
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/volumes.h"
+#include "hypervisor/vm_trash/vm_trash.h"
 
 #include <errno.h>
 #include <string.h>
@@ -233,6 +235,48 @@ static int keep_firmware(const char *verb)
 	fail(HV_PROTOCOL, "the job is not understood");
 }
 
+static void put_in_trash(const Hv__TrashJob *job)
+{
+	_cleanup_free_ char *said = trash_put(job);
+
+	fputs(said, stdout);
+}
+
+static int work_on_trash(const char *verb)
+{
+	static const struct {
+		const char *verb;
+		void (*run)(const Hv__TrashJob *job);
+		Hv__TrashList *(*list)(const Hv__TrashJob *job);
+	} rows[] = {{"put", put_in_trash, NULL},     {"put-undo", trash_put_undo, NULL},
+		    {"sweep", trash_sweep, NULL},    {"take", trash_take, NULL},
+		    {"undo", trash_take_undo, NULL}, {"end", trash_take_end, NULL},
+		    {"list", NULL, trash_show},	     {"empty", NULL, trash_empty},
+		    {"review", NULL, trash_review}};
+	_cleanup_message_ Hv__TrashJob *job = read_message(&hv__trash_job__descriptor);
+
+	umask(022);
+	entry_now_ms(job);
+	volumes_learn(job->images, job->n_images);
+	if (!job->query)
+		job->query = MESSAGE_NEW(trash_query);
+	if (job->order && strcmp(job->order->entry->kind, TRASH_VM) == 0 && job->files)
+		delete_list(job);
+	if (strcmp(verb, "plan") == 0)
+		return print_message(&trash_plan(job)->base);
+	if (strcmp(verb, "put-back") == 0)
+		return print_message(&trash_put_back(job)->base);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		if (strcmp(verb, rows[i].verb) != 0)
+			continue;
+		if (rows[i].list)
+			return print_message(&rows[i].list(job)->base);
+		rows[i].run(job);
+		return HV_OK;
+	}
+	fail(HV_PROTOCOL, "the job is not understood");
+}
+
 int main(int argc, char **argv)
 {
 	const char *verb = argc == 2 ? argv[1] : "";
@@ -257,6 +301,8 @@ int main(int argc, char **argv)
 		return print_definition();
 	if (strncmp(verb, "firmware-", strlen("firmware-")) == 0)
 		return keep_firmware(verb + strlen("firmware-"));
+	if (text_starts(verb, "trash-"))
+		return work_on_trash(text_after(verb, "trash-"));
 	if (strncmp(verb, "move-", strlen("move-")) == 0)
 		return move(verb + strlen("move-"));
 	if (strncmp(verb, "carry-", strlen("carry-")) == 0)

@@ -47,7 +47,7 @@ static void connect_interfaces(xmlDocPtr doc, const Hv__VmSpec *spec)
 		     "--net is given more often than the VM has network interfaces (%zu)", n);
 }
 
-static void give_identity(xmlDocPtr doc, const Hv__VmSpec *spec)
+void plan_give_identity(xmlDocPtr doc, const Hv__VmSpec *spec)
 {
 	xmlNodePtr root = xmlDocGetRootElement(doc);
 	_cleanup_free_ char *uuid =
@@ -225,7 +225,7 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 		untrusted_check_xml(doc, "read " EXPORT_XML
 					 " in the archive (tar -xO), and use --trust to accept it");
 	if (*spec->name)
-		give_identity(doc, spec);
+		plan_give_identity(doc, spec);
 	if (spec->isolated)
 		isolate(doc, plan->files);
 	hardware_next_generation(doc);

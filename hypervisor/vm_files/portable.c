@@ -130,9 +130,9 @@ static void detach_interface(xmlNodePtr interface)
 	xmlUnsetProp(tree_child(interface, "source"), BAD_CAST "portid");
 }
 
-void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *files)
+void portable_detach(xmlDocPtr doc)
 {
-	TREE_EACH (n, detach ? tree_section(doc, "devices") : NULL) {
+	TREE_EACH (n, tree_section(doc, "devices")) {
 		if (tree_is_element(n, "interface"))
 			detach_interface(n);
 		else if (tree_is_element(n, "graphics"))
@@ -141,6 +141,12 @@ void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *f
 			 tree_is_element(n, "channel"))
 			detach_port(n);
 	}
+}
+
+void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *files)
+{
+	if (detach)
+		portable_detach(doc);
 	bases_take(doc, NULL);
 	name_nvram(doc, xml);
 	take_nvram(doc, files);

@@ -137,11 +137,12 @@ static char *play_merge(const Hv__SnapshotSurvey *s, struct layer *layers,
 
 	if (!S_ISREG(base->st.st_mode) || !path_space(base->file->path, &space))
 		return NULL; /* the merge itself reports a missing file */
-	left = (int64_t)space.free_bytes + *gain_of(layers, base);
+	left = (int64_t)(space.free_bytes + space.trash_bytes) + *gain_of(layers, base);
 	*gain_of(layers, base) -= (int64_t)growth;
 	base->bytes += growth;
 	base->most += growth;
 	space.free_bytes = left > 0 ? (uint64_t)left : 0;
+	space.trash_bytes = 0;
 	if (room_fits(space, growth, ROOM_URGENT))
 		return NULL;
 	growth += room_reserve(space, growth, ROOM_URGENT);

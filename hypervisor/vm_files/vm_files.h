@@ -29,6 +29,8 @@ xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files);
 /* Its two halves, for a restore: a disk gets a file of the VM; the rest is done, for a copy with `detach`. */
 void portable_set_source(xmlNodePtr disk, const char *name, const char *format);
 void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *files);
+/* Drops the logs, sockets and ports that the original has. */
+void portable_detach(xmlDocPtr doc);
 /* Drops what only this site's hosts understand. */
 void portable_drop_host(xmlDocPtr doc);
 /* Lists the files that an archive's definition names. */
@@ -37,6 +39,8 @@ Hv__VmPlan *plan_make(const Hv__VmSpec *spec);
 /* The same in two steps, between which the caller makes a portable definition and lists its files. */
 Hv__VmPlan *plan_new(const Hv__VmSpec *spec);
 void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec);
+/* The name, and a new UUID and MAC addresses where `spec` has none. */
+void plan_give_identity(xmlDocPtr doc, const Hv__VmSpec *spec);
 char *plan_nvram_path(const char *folder, bool in_pool);
 /* `network`: "br0" or "network:default". */
 void plan_connect(xmlNodePtr interface, const char *network);
@@ -150,6 +154,9 @@ bool files_have_firmware_copy(const Hv__VmFiles *files);
 /* Is that file in a new folder, or that object named after a new image? */
 bool files_lie_beside(const Hv__VmFiles *files, const char *path);
 void delete_check(const Hv__VmPlan *plan);
+/* Lists those of the files that go to the trash first, also if they are there already. */
+struct Hv__TrashJob;
+void delete_list(struct Hv__TrashJob *job);
 void delete_files(const Hv__VmPlan *plan);
 
 #endif

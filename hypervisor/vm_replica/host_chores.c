@@ -11,6 +11,7 @@
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/base_copies.h"
 #include "hypervisor/vm_replica/host_merge.h"
+#include "hypervisor/vm_replica/host_trash.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
 #include "storage/progress.h"
@@ -24,7 +25,8 @@
 #define QEMU_ENDS_MS 5000
 
 static Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
-static char kept_because[HV_TEXT_MAX];
+static char kept_because[HV_TEXT_MAX], trash_remark[HV_TEXT_MAX];
+static const char *own_state_dir;
 
 static void report(void)
 {
@@ -194,6 +196,10 @@ static bool each_folder(const Hv__ReplicaDuty *duty, const char *prefix, enum sw
 
 static void discard(const Hv__ReplicaDuty *duty, const char *folder)
 {
+	_cleanup_free_ char *said = host_trash_folder(duty, folder, own_state_dir);
+
+	if (*said)
+		snprintf(trash_remark, sizeof(trash_remark), "%s", said);
 	folder_discard(folder, duty->uuid);
 }
 
@@ -304,6 +310,9 @@ static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const Hv__R
 		host_turn_layers(duty, &files, run->state_dir);
 	set_aside(duty, &files, run->state_dir);
 	takes_old = (chores & CHORE_DISCARD) && may_delete(duty, OLD_DISKS_FOLDER, SWEEP_ALL);
+	if (takes_old && (chores & CHORE_INHERIT) && host_trash_is_on(duty))
+		snprintf(trash_remark, sizeof(trash_remark),
+			 "the old disks become the new copy, and are not in the trash");
 	HOST_FILES_EACH (f, &files) {
 		if (chores & CHORE_INHERIT)
 			inherit(duty, f, takes_old);
@@ -330,6 +339,7 @@ int host_do_chores(const Hv__ReplicaRun *run)
 	if (!duty->keep->need) /* an older clusterd may still run after an upgrade */
 		duty->keep->need = MESSAGE_NEW(need_question);
 	seen.uuid = duty->uuid;
+	own_state_dir = run->state_dir;
 	seen.serial = duty->serial;
 	progress_on_beat(beat, NULL);
 	if (chores & CHORE_INSTALL)
@@ -341,6 +351,7 @@ int host_do_chores(const Hv__ReplicaRun *run)
 	seen.has_old_disks =
 	    sweep(duty, OLD_DISKS_FOLDER, chores & CHORE_DISCARD ? SWEEP_ALL : SWEEP_NONE);
 	seen.problem = kept_because;
+	seen.trash = trash_remark;
 	seen.chores_done = true;
 	do
 		report();

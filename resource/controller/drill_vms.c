@@ -134,6 +134,7 @@ static void stop_or_delete(struct cluster *c, struct drill_vm *it, const struct 
 	} else {
 		task.name = vm->name;
 		task.kind = (char *)"delete";
+		task.purge = true;
 		task.data = order->vms[i]->removal;
 		a = admin_vm_task(c, DRILL_ACTOR, &task);
 		it->deleting = true;

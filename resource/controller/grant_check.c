@@ -10,7 +10,7 @@
 
 #include <stdarg.h>
 
-#define TASKS "create,clone,restore,replace,rename,delete,discard,change,resize,snapshot"
+#define TASKS "create,clone,restore,untrash,replace,rename,delete,discard,change,resize,snapshot"
 
 /* ---- refusals */
 

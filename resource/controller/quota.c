@@ -8,6 +8,7 @@
 #include "resource/controller/backup/project_quota.h"
 #include "resource/controller/task/snapshot_plan.h"
 #include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/trash.h"
 #include "resource/state/level.h"
 
 #include <inttypes.h>
@@ -188,6 +189,13 @@ static uint64_t planned_mib(const Hv__VmFiles *files)
 	return sum;
 }
 
+static uint64_t planned_snapshots(const Hv__VmFiles *files)
+{
+	_cleanup_message_ Hv__TrashReturn *back = untrash_way(files);
+
+	return back ? back->snapshots : 0;
+}
+
 static struct project_amounts wish_of_change(const struct vm *vm, const Hv__VmChange *change)
 {
 	struct project_amounts wish = {.vcpus = change->vcpus, .memory_mib = change->mem_mib};
@@ -233,8 +241,13 @@ static struct project_amounts wish_of_task(const struct cluster *c, const struct
 	const Hv__VmFiles *files = data;
 
 	if (data && task->create && (kind->flags & TASK_CREATES))
-		return (struct project_amounts){
-		    1, task->create->vcpus, task->create->mem_mib, planned_mib(files), 0, 0, 0};
+		return (struct project_amounts){1,
+						task->create->vcpus,
+						task->create->mem_mib,
+						planned_mib(files),
+						planned_snapshots(files),
+						0,
+						0};
 	if (!data || !vm)
 		return (struct project_amounts){0};
 	if (kind == &task_change)
@@ -270,7 +283,8 @@ static bool is_bound(const Hv__Command *cmd)
 		return !cmd->vm_add->restored;
 	return cmd->body_case == HV__COMMAND__BODY_VM_TASK &&
 	       (is_by_grant(cmd) || cmd->vm_task->new_uuid ||
-		strcmp(cmd->vm_task->kind, task_restore.name) != 0);
+		(strcmp(cmd->vm_task->kind, task_restore.name) != 0 &&
+		 strcmp(cmd->vm_task->kind, task_untrash.name) != 0));
 }
 
 /* NULL also for a name or UUID that is taken, which is the better answer. */

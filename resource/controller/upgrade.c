@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/upgrade.h"
 
+#include "proto/trash_kind.h"
 #include "resource/controller/admin.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -42,6 +43,8 @@ static void rise(struct cluster *c, uint32_t level, const char *cause)
 
 	if (c->feature)
 		journal(c, SEV_NOTICE, "cluster", "", from, to, cause);
+	if (c->feature && c->feature < gate_level(GATE_TRASH) && level >= gate_level(GATE_TRASH))
+		journal(c, SEV_NOTICE, "cluster", "", "trash", "available", TRASH_OFF_TEXT);
 	settings_enter_level(c, level);
 	c->trial_us = 0;
 }

@@ -146,6 +146,7 @@ struct vm {
 	size_t n_copy;			/* 0 or 1 */
 	bool tests_replica;		/* a clone of a copy, for a test failover */
 	bool replica_declined;		/* no tag begins its replication (replica/by_tag.c) */
+	bool was_replicated;		/* another site may still have it */
 	char *stopped_by, *stop_reason; /* (stop_note.h) */
 	uint64_t stopped_wall_ms;
 	char *restore_run;	  /* VmFiles.restore_run of its latest restore; NULL: none */

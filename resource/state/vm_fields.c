@@ -192,6 +192,7 @@ static const struct field vm_fields[] = {
 	NUMBER(2803, had_backups),
 	TEXT(3100, fitness.devices),
 	NUMBER(3101, fitness.named_host),
+	NUMBER(3300, was_replicated),
 	NUMBER(3560, template_id),
 };
 static bool vm_valid(const void *item)

@@ -117,6 +117,8 @@ static const struct sieve_row rows[] = {
 	ROW(network_sight, "name,problem,mtu", of_network),
 	ROW(backup_list, "points,more,unreadable", of_points),
 	ROW(backup_point, "*", by_uuid),
+	ROW(trash_list, "entries", NULL),
+	ROW(trash_entry, "*", by_uuid),
 	{0},
 };
 /* clang-format on */
@@ -141,8 +143,9 @@ static bool of_ended(const void *user, void *item)
 
 static void seal(const Hv__QueryPlan *plan, ProtobufCMessage *body)
 {
-	Hv__VmPlan *vm = body->descriptor == &hv__vm_plan__descriptor
-			     ? (Hv__VmPlan *)body
+	Hv__VmPlan *vm = body->descriptor == &hv__vm_plan__descriptor ? (Hv__VmPlan *)body
+			 : body->descriptor == &hv__trash_plan__descriptor
+			     ? ((Hv__TrashPlan *)body)->plan
 			     : ((Hv__BackupPlan *)body)->plan;
 
 	if (vm && vm->files)

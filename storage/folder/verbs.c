@@ -182,4 +182,6 @@ const struct storage_verbs folder_verbs = {
     .has = file_exists,
     .put = put,
     .drop = file_delete,
+    .trash = &folder_trash,
+    .check_unused = check_unused,
 };

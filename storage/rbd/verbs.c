@@ -13,6 +13,7 @@
 #include "storage/rbd/pools.h"
 #include "storage/rbd/rbd_object.h"
 #include "storage/rbd/rbd_watch.h"
+#include "storage/rbd/trash.h"
 #include "storage/rbd/usage.h"
 #include "storage/rbd/ways.h"
 
@@ -29,8 +30,7 @@ static void check_result(const struct program *p, const Hv__RbdImage *image)
 		     image->pool, *image->name ? "/" : "", image->name, rbd_program_error(p));
 }
 
-/* Returns the output, malloc'ed. */
-static char *ask(const char *verb, const Hv__RbdImage *image)
+char *rbd_ask(const char *verb, const Hv__RbdImage *image)
 {
 	_cleanup_program_ struct program *p = rbd_program_start(verb, image, RBD_CALL_S);
 
@@ -43,7 +43,7 @@ static char *ask_about(const char *verb, const char *name)
 {
 	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(name);
 
-	return ask(verb, image);
+	return rbd_ask(verb, image);
 }
 
 /* ---- the pool */
@@ -54,12 +54,18 @@ static struct space space_in(const char *answer, unsigned position)
 			      .free_bytes = rbd_number_in(answer, position + 1)};
 }
 
+static struct space with_trash(struct space s, const char *name)
+{
+	s.trash_bytes = rbd_trash_bytes(name);
+	return s;
+}
+
 static struct space space(const char *place)
 {
 	_cleanup_message_ Hv__RbdImage *pool = rbd_in_storage(place);
-	_cleanup_free_ char *answer = ask("probe", pool);
+	_cleanup_free_ char *answer = rbd_ask("probe", pool);
 
-	return space_in(answer, SPACE_IN_PROBE);
+	return with_trash(space_in(answer, SPACE_IN_PROBE), place);
 }
 
 /* The user of an image in a namespace may lack the rights for a probe. */
@@ -67,7 +73,7 @@ static struct space space_at(const char *name)
 {
 	_cleanup_free_ char *answer = ask_about("space", name);
 
-	return space_in(answer, 0);
+	return with_trash(space_in(answer, 0), name);
 }
 
 static char *list_images(const char *place, stored_image_found *found, void *user,
@@ -112,7 +118,7 @@ static struct volume_data data_of(struct volume v)
 
 	MESSAGE_APPEND(image, names, hv_xstrdup(image->name));
 	image->with_parent = true;
-	answer = ask("measure", image);
+	answer = rbd_ask("measure", image);
 	used = rbd_number_in(answer, 1);
 	return (struct volume_data){used == UINT64_MAX ? bytes_of(v) : used, true};
 }
@@ -134,7 +140,7 @@ static void check_idle(const char *name)
 	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(name);
 
 	if (!*image->snapshot)
-		free(ask("holder", image));
+		free(rbd_ask("holder", image));
 }
 
 static void check_removable(const char *name)
@@ -214,7 +220,7 @@ static void create(struct volume v, uint64_t bytes)
 	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(v.name);
 
 	image->bytes = bytes;
-	free(ask("create", image));
+	free(rbd_ask("create", image));
 }
 
 static void clone_image(struct volume base, const char *name, uint64_t bytes, bool subclusters)
@@ -224,14 +230,14 @@ static void clone_image(struct volume base, const char *name, uint64_t bytes, bo
 	image->bytes = bytes ? bytes : bytes_of(base);
 	image->original = rbd_request_new(base.name);
 	message_set(&image->original->snapshot, BASE);
-	free(ask("clone", image));
+	free(rbd_ask("clone", image));
 }
 
 static void remove_image(const char *name)
 {
 	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(name);
 
-	free(ask(*image->snapshot ? "unsnapshot" : "remove", image));
+	free(rbd_ask(*image->snapshot ? "unsnapshot" : "remove", image));
 }
 
 static void discard(const char *name)
@@ -239,7 +245,7 @@ static void discard(const char *name)
 	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(name);
 
 	image->stopped = true;
-	free(ask("remove", image));
+	free(rbd_ask("remove", image));
 }
 
 static void remove_memory(const char *name, const char *uuid)
@@ -248,7 +254,7 @@ static void remove_memory(const char *name, const char *uuid)
 	_cleanup_message_ Hv__RbdImage *images = rbd_pools_find(all);
 
 	if (images)
-		free(ask("remove-memory", images));
+		free(rbd_ask("remove-memory", images));
 }
 
 /* A base is a snapshot. Ceph keeps a replaced one out of sight for as long as it has clones. */
@@ -265,7 +271,7 @@ static void change_base(const char *name, enum base_step step)
 
 	image->stopped = true;
 	message_set(&image->snapshot, BASE);
-	free(ask(verbs[step], image));
+	free(rbd_ask(verbs[step], image));
 }
 
 /* ---- small files */
@@ -336,6 +342,7 @@ const struct storage_verbs rbd_verbs = {
     .put = put,
     .drop = drop,
     .tracking = &rbd_tracking,
+    .trash = &rbd_trash,
     .list_images = list_images,
     .keeps_files = rbd_pools_keep_files,
     .source = image_pool_source,

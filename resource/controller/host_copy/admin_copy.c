@@ -195,7 +195,16 @@ struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__Re
 	return a;
 }
 
-struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause)
+/* The deletions that the present command has asked for go past the trash. */
+static void purge_chores(const struct cluster *c, struct vm *vm)
+{
+	for (size_t i = 0; gate_open(c, GATE_TRASH) && i < vm->copy->n_holders; i++)
+		if (vm->copy->holders[i].serial == c->index &&
+		    (vm->copy->holders[i].chores & (CHORE_DROP | CHORE_DISCARD)))
+			vm->copy->holders[i].chores |= CHORE_PURGE;
+}
+
+struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause, bool purge)
 {
 	const struct op_spec spec = {.kind = OP_REPLICA, .vm = vm, .flags = REPLICA_OP_OTHER};
 	const struct host_copy *k = vm->copy;
@@ -213,6 +222,8 @@ struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *ca
 				 "the host of VM '%s' is away, so its copy may be all that is left",
 				 vm->name);
 	copy_end(c, vm, SEV_NOTICE, cause);
+	if (purge)
+		purge_chores(c, vm);
 	join_op(c, vm, op_begin(c, &spec, NULL));
 	return answer_ok(k->rounds.op);
 }
@@ -304,6 +315,8 @@ struct answer admin_copy_switch(struct cluster *c, const Hv__ReplicaSwitch *cmd,
 			vm->copy->rounds.forced = cmd->force && gate_open(c, GATE_COPY_DAMAGE);
 		} else {
 			discard(c, vm);
+			if (cmd->purge)
+				purge_chores(c, vm);
 		}
 		if (fails_over && cmd->stay_stopped)
 			replica_set_intent(c, vm, INTENT_STOPPED, cause);

@@ -8,6 +8,7 @@
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/migration_link.h"
+#include "resource/state/operation.h"
 #include "resource/state/record.h"
 
 #define CLOCK_SLACK_MS 1000 /* hosts' estimates of cluster time differ */
@@ -133,6 +134,17 @@ static void tell_kept(struct cluster *c, struct vm *vm, hv_node_id node, const c
 		rounds_op_leave(c, vm, &vm->copy->rounds, HV_REFUSED, cause);
 }
 
+static void tell_trash(struct cluster *c, const struct vm *vm, const char *remark)
+{
+	struct operation *op = vm->copy->rounds.op ? op_get(c, vm->copy->rounds.op) : NULL;
+
+	if (!op || op->rc != HV_OK || op->flags != REPLICA_OP_OTHER)
+		return;
+	free(op->text);
+	op->text = stranger_text(remark, REPLICA_PROBLEM_MAX);
+	op_touch(c, op);
+}
+
 static void holder_says(struct cluster *c, struct vm *vm, struct copy_holder *h,
 			const Hv__ReplicaSeen *seen, const Hv__VmAdd *definition)
 {
@@ -148,6 +160,8 @@ static void holder_says(struct cluster *c, struct vm *vm, struct copy_holder *h,
 	/* The guest has gone back in time, and gets a new generation ID. */
 	if ((h->chores & CHORE_INSTALL) && definition && strcmp(definition->uuid, vm->uuid) == 0)
 		replica_set_definition(c, vm, definition);
+	if (*seen->trash && gate_open(c, GATE_TRASH))
+		tell_trash(c, vm, seen->trash);
 	if (*problem && gate_open(c, GATE_COPY_KEPT))
 		tell_kept(c, vm, h->node, problem);
 	h->chores = 0;

@@ -91,7 +91,7 @@ const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd
 struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd);
 struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
 struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
-struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause);
+struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause, bool purge);
 /* For the VM's removal: ends its copy and discards all old disks. `rounds.op` lasts until that is over. */
 struct answer copy_check_delete_all(const struct cluster *c, const struct vm *vm);
 struct answer copy_delete_all(struct cluster *c, struct vm *vm, const char *cause);

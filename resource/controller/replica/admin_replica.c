@@ -172,7 +172,7 @@ struct answer admin_replica_remove(struct cluster *c, const char *actor,
 		return replica_tag_remove(c, actor, cmd->tag);
 	a = find_replica(c, cmd->vm, &vm);
 	if (vm_copy_host(vm))
-		return admin_copy_remove(c, vm, cause);
+		return admin_copy_remove(c, vm, cause, cmd->purge);
 	if (a.rc != HV_OK || vm->replica->removed)
 		return a;
 	if (vm->replica->role == ROLE(HANDING_OVER) || vm->replica->role == ROLE(TAKING_OVER))

@@ -42,6 +42,7 @@ struct vm_replica *replica_begin(struct cluster *c, struct vm *vm, const struct 
 	struct vm_replica *r = replica_make(c, vm, s, link);
 
 	vm->replica_declined = false;
+	vm->was_replicated = gate_open(c, GATE_TRASH);
 	r->origin = r->offered = r->absent = true;
 	replica_settings_set(&r->settings, settings, false);
 	replica_move(c, vm, ROLE(SOURCE), 1, SEV_NOTICE, cause);
@@ -87,6 +88,7 @@ void rounds_op_leave(struct cluster *c, struct vm *vm, struct vm_replica *r, enu
 	vm_touch(c, vm);
 	if (rc != HV_OK && op->rc == HV_OK) {
 		op->rc = rc;
+		free(op->text);
 		op->text = hv_xasprintf("VM '%s': %.430s", vm->name, text);
 	}
 	op_progress(c, op, op->done + 1, op->total);
@@ -129,6 +131,7 @@ void replica_end(struct cluster *c, struct vm *vm, const char *cause)
 	note_end(c, vm);
 	r->removed = true;
 	replica_decline(c, vm);
+	vm->was_replicated = gate_open(c, GATE_TRASH);
 	if (role_receives(r->role)) {
 		journal(c, SEV_NOTICE, "vm", vm->name, "replica", "ended", cause);
 		return;

@@ -140,6 +140,7 @@ static struct vm_task *task_new(struct cluster *c, const struct vm *vm, const Hv
 	t->live = vm->node;
 	t->epoch = vm->epoch;
 	t->provisional = cmd->create;
+	t->trashes = cluster_trash_days(c) && !cmd->purge;
 	t->claims = cmd->n_claims ? hv_xcalloc(cmd->n_claims, sizeof(char *)) : NULL;
 	for (; t->n_claims < cmd->n_claims; t->n_claims++)
 		t->claims[t->n_claims] = hv_xstrdup(cmd->claims[t->n_claims]);

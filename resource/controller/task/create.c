@@ -93,15 +93,21 @@ static bool is_restored(const struct cluster *c, const Hv__VmFiles *files, const
 	       (files->keeps_identity || strcmp(key, "backup_skip") != 0);
 }
 
+void task_restore_attributes(struct cluster *c, struct vm *vm, const Hv__VmFiles *files,
+			     const Hv__BackupSource *source)
+{
+	for (size_t i = 0; i < source->n_attribute_keys; i++)
+		if (is_restored(c, files, source->attribute_keys[i], source->attribute_values[i]))
+			vm_attribute_set(c, vm, source->attribute_keys[i],
+					 source->attribute_values[i]);
+}
+
 static const char *begin_restore(struct cluster *c, struct vm *vm, const char *next)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 	Hv__BackupSource *source = files->backup;
 
-	for (size_t i = 0; i < source->n_attribute_keys; i++)
-		if (is_restored(c, files, source->attribute_keys[i], source->attribute_values[i]))
-			vm_attribute_set(c, vm, source->attribute_keys[i],
-					 source->attribute_values[i]);
+	task_restore_attributes(c, vm, files, source);
 	message_set(&source->target, cluster_backup_target(c, source->target)->name);
 	task_set_data(vm, &files->base);
 	return next;

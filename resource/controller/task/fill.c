@@ -194,6 +194,7 @@ const char *fill_go_on(struct cluster *c, struct vm *vm)
 		return NULL;
 	journal(c, SEV_WARNING, "vm", vm->name, t->kind, "not done",
 		t->text ? t->text : t->summary);
+	t->trashes = cluster_trash_days(c); /* --purge was meant for the task that has failed */
 	op = op_begin(c, &(struct op_spec){.kind = OP_VM_TASK, .vm = vm}, NULL);
 	if (op) {
 		set_remove(&c->tasks, vm);

@@ -26,6 +26,9 @@ static inline bool vm_migration_held(const struct vm *vm)
 }
 /* In task_settle.c: would a drain of the host take the VM's restore to another one? */
 bool restore_can_leave(const struct cluster *c, const struct vm *vm, const struct node *n);
+/* create.c: gives a new VM those of the attributes that it may have. */
+void task_restore_attributes(struct cluster *c, struct vm *vm, const Hv__VmFiles *files,
+			     const Hv__BackupSource *source);
 /* VmInfo.restore_run, on the heap. */
 char *restore_run_of(const struct vm *vm);
 

@@ -255,7 +255,7 @@ static const char *switched(struct cluster *c, struct vm *vm, Hv__SnapshotTask *
 {
 	if (!snapshot_find(&vm->snapshots, d->name) || !snapshot_record_overlays(c, vm, d))
 		return TASK_END;
-	if (starts(vm, d))
+	if (starts(vm, d) || (vm->task->trashes && snapshot_has_images(d)))
 		snapshot_record_former(c, vm, d);
 	snapshot_set_current(&vm->snapshots, d->name);
 	if (!snapshot_has_images(d))

@@ -210,18 +210,18 @@ static bool sort_disks(struct vm *vm, Hv__SnapshotTask *d, const struct vm_snaps
 	return true;
 }
 
-/* The present state stays until the VM runs from the snapshot. */
+/* The present state stays until the VM runs from the snapshot, and the trash takes it from there. */
 static bool plan_former(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
 	if (!d->n_replaced || vm->snapshots.half_reverted ||
-	    (!*d->memory_file && vm->intent != INTENT_STARTED))
+	    (!*d->memory_file && vm->intent != INTENT_STARTED && !vm->task->trashes))
 		return true;
 	if (vm->snapshots.n_items > VM_SNAPSHOTS_MAX)
 		return snapshot_fail(
 		    vm, HV_LIMIT,
 		    "the VM has more than %d snapshots: delete one, or stop the VM and "
-		    "revert with --without-memory",
-		    VM_SNAPSHOTS_MAX);
+		    "revert with --without-memory%s",
+		    VM_SNAPSHOTS_MAX, vm->task->trashes ? " --purge" : "");
 	for (size_t i = 0; i < d->n_replaced; i++)
 		if (storage_takes_it(d, d->replaced[i]) &&
 		    !(has_room(vm, 1) && plan_rbd_snapshot(c, vm, d->replaced[i])))

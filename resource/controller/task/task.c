@@ -4,6 +4,7 @@
 #include "resource/controller/quota.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
+#include "resource/controller/task/trash.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -60,6 +61,7 @@ static void end(struct cluster *c, struct vm *vm)
 	struct vm_task *t = vm->task;
 	struct vm *other = vm_get(c, t->other);
 
+	trash_end_answer(c, vm);
 	journal(c, t->rc ? SEV_WARNING : SEV_NOTICE, "vm", vm->name, t->kind,
 		t->rc ? "not done" : "done", t->text ? t->text : t->summary);
 	op_end(c, op_get(c, t->op), t->rc, t->text);
@@ -183,6 +185,7 @@ static const char *take_changes(struct cluster *c, struct vm *vm, const Hv__Step
 		task_set_definition(c, vm, r->definition);
 	if (r->definition && r->awaits_start && vm->node && gate_open(c, GATE_AWAITS_START))
 		vm->awaits_start = true;
+	trash_take_remark(c, vm, r->trash);
 	if (r->data.len) {
 		content_unref(vm->task->data);
 		vm->task->data = content_new(r->data.data, r->data.len);

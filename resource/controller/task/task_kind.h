@@ -22,6 +22,7 @@
 	X(template, of_template(data)) \
 	X(import, 0) \
 	X(restore, 0) \
+	X(untrash, 0) \
 	X(replace, of_replace(data)) \
 	X(fill, DOES(CHANGE_DISKS)) \
 	X(abandon, DOES(ABANDON)) \

@@ -46,6 +46,10 @@ static const struct {
     {"export", image_export}, /* likewise */
     {"clone", clone_create},  /* makes the image anew, on the snapshot `original` */
     {"check-clonable", clone_check_possible},
+    {"clonable", clone_show_possible},
+    {"exists", trash_show_exists},
+    {"rename", trash_rename},
+    {"keep-snapshot", trash_keep_snapshot},
     {"check-no-clones", clone_check_none},
     {"grow", image_grow},
     {"drop-data", image_drop_data},

@@ -23,6 +23,18 @@ struct ceph {
 void clone_check_possible(const struct ceph *c);
 void clone_check_none(const struct ceph *c);
 void clone_create(const struct ceph *c);
+/* Prints "1", or nothing. */
+void clone_show_possible(const struct ceph *c);
+void clone_make(const struct ceph *c, const struct ceph *parent);
+/* The clones that are in the cluster's trash, or the others; of the image's snapshot, if one is set. */
+size_t clone_count(const struct ceph *c, rbd_image_t image, bool set_aside);
+void clone_remove_set_aside(const struct ceph *c);
+
+/* ---- trash.c */
+/* Prints "1" if the image or snapshot exists. */
+void trash_show_exists(const struct ceph *c);
+void trash_rename(const struct ceph *c);
+void trash_keep_snapshot(const struct ceph *c);
 
 /* ---- health.c */
 /* Malloc'ed, or NULL. `stem` chooses the objects that are asked for. */

@@ -235,19 +235,18 @@ void snapshot_show_data(const struct ceph *c)
 	printf("%" PRIu64, used < bytes ? used : bytes);
 }
 
-static bool has_clones(const struct ceph *c, rbd_image_t image, uint64_t id)
+/* A snapshot that was deleted while it has clones is still listed, under another name. */
+static bool is_in_the_way(const struct ceph *c, rbd_image_t image, const rbd_snap_info_t *s)
 {
-	rbd_linked_image_spec_t none;
-	size_t room = 0;
-	int result = rbd_snap_set_by_id(image, id);
+	rbd_snap_namespace_type_t space = RBD_SNAP_NAMESPACE_TYPE_USER;
 
-	if (result == 0)
-		result = rbd_list_children3(image, &none, &room);
-	ceph_must(c, result == -ERANGE ? 0 : result, "list the clones of");
-	return result == -ERANGE;
+	ceph_must(c, rbd_snap_set_by_id(image, s->id), "list the clones of");
+	rbd_snap_get_namespace_type(image, s->id, &space);
+	return clone_count(c, image, false) ||
+	       !(is_own(s->name) ||
+		 (space == RBD_SNAP_NAMESPACE_TYPE_TRASH && clone_count(c, image, true)));
 }
 
-/* A snapshot that was deleted while it has clones is still listed, under another name. */
 bool snapshot_check_purge(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
@@ -255,7 +254,7 @@ bool snapshot_check_purge(const struct ceph *c)
 	_cleanup_list_ rbd_snap_info_t *list = list_of(c, image);
 
 	for (const rbd_snap_info_t *s = list; s->name; s++)
-		if (!is_own(s->name) || has_clones(c, image, s->id))
+		if (is_in_the_way(c, image, s))
 			fail(HV_REFUSED,
 			     "image %s/%s has snapshots or clones in Ceph: see 'rbd snap ls --all "
 			     "%s/%s'",
@@ -272,6 +271,7 @@ void snapshot_purge(const struct ceph *c)
 	if (!image_exists(c) || !snapshot_check_purge(c))
 		return;
 	lock_check_unused(c);
+	clone_remove_set_aside(c);
 	image = image_open(c, true);
 	result = delete_each(c, image, is_own);
 	rbd_close(image);

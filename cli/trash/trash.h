@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* trash.h - shared by the commands of the trash. Failures are reported before they return. */
+#ifndef HV_CLI_TRASH_TRASH_H
+#define HV_CLI_TRASH_TRASH_H
+
+#include "cli/query.h"
+#include "proto/trash_kind.h"
+
+#include <jansson.h>
+
+/* The entries that the hosts see, each once. Begins as {0}. */
+struct trash_view {
+	Hv__TrashList *list; /* an entry's `node` is a host that sees it best */
+	struct host_replies replies;
+};
+void trash_view_done(struct trash_view *view);
+#define _cleanup_trash_view_ _cleanup_(trash_view_done)
+
+enum hv_rc trash_view_read(struct cli *cli, struct trash_view *ret);
+/* By its ID, or by the name or UUID of its VM. */
+bool trash_entry_matches(const Hv__TrashEntry *entry, const char *word);
+enum hv_rc trash_fail_missing(struct cli *cli, const struct trash_view *view, const char *word);
+/* "disk vdb", "VM with 2 snapshots". Malloc'ed. */
+char *trash_entry_words(const Hv__TrashEntry *entry);
+/* Asks the entry's host, with --as and --force. */
+enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEntry *entry,
+			   struct host_replies *ret);
+/* The setting. 0: the trash is off; -1: clusterd has not told. */
+int trash_days(struct cli *cli);
+/* Tells how to turn on a trash that is off. */
+void trash_offer(struct cli *cli);
+
+#endif

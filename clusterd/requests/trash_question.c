@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/trash_question.h"
+
+#include "clusterd/requests/clash.h"
+#include "clusterd/requests/task_prepare.h"
+#include "clusterd/views/view_items.h"
+#include "proto/message.h"
+#include "resource/controller/task/trash.h"
+
+#define SUFFIX_MAX 15 /* "-restored-10000" */
+
+static char *free_name(const struct cluster *c, const char *former)
+{
+	char *name = hv_xstrdup(former);
+
+	for (unsigned n = 1; cluster_vm_by_name(c, name); n++) {
+		free(name);
+		name = n == 1
+			   ? hv_xasprintf("%.*s-restored", HV_NAME_MAX - SUFFIX_MAX, former)
+			   : hv_xasprintf("%.*s-restored-%u", HV_NAME_MAX - SUFFIX_MAX, former, n);
+	}
+	return name;
+}
+
+/* The other VM is not named: it may be another project's. */
+static const char *why_new_identity(const struct cluster *c, const Hv__TrashQuery *asked)
+{
+	if (cluster_vm(c, asked->uuid))
+		return "another VM has its UUID";
+	for (size_t i = 0; i < asked->n_macs; i++) {
+		_cleanup_free_ char *clash = clash_one_mac(c, "", asked->macs[i]);
+
+		if (clash)
+			return "another VM has one of its MAC addresses";
+	}
+	return "";
+}
+
+static enum hv_rc check_entry(const struct view *v, const Hv__TrashQuery *asked,
+			      Hv__ControlResponse *r)
+{
+	struct answer a;
+
+	if (!asked || asked->n_ids != 1 || !trash_id_valid(asked->ids[0]) ||
+	    !hv_name_valid(asked->vm) || !hv_uuid_valid(asked->uuid) ||
+	    (*asked->name && !hv_name_valid(asked->name)))
+		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
+	if (untrash_vm_of(v->c, asked->ids[0]))
+		return view_fail(r, HV_BUSY, "hvcluster op list", "entry %s is being restored",
+				 asked->ids[0]);
+	a = untrash_check_source(v->c, asked->uuid);
+	if (a.rc != HV_OK)
+		view_fail(r, a.rc, a.hint, "%s", a.text);
+	free(a.text);
+	free(a.hint);
+	return a.rc;
+}
+
+enum hv_rc trash_question(const struct view *v, Hv__Query *query, Hv__ControlResponse *r)
+{
+	_cleanup_message_ Hv__TrashQuery *asked =
+	    message_unpack(&hv__trash_query__descriptor, query->body);
+	enum hv_rc rc = query->kind == HV_QUERY_TRASH_LIST ? HV_OK : check_entry(v, asked, r);
+	_cleanup_free_ char *name = NULL;
+
+	if (rc != HV_OK || query->kind != HV_QUERY_TRASH_PLAN)
+		return rc;
+	name = *asked->name ? hv_xstrdup(asked->name) : free_name(v->c, asked->vm);
+	message_set(&asked->name, name);
+	message_set(&asked->new_identity, why_new_identity(v->c, asked));
+	free(query->body.data);
+	query->body = message_pack(&asked->base);
+	return HV_OK;
+}
+
+Hv__TrashNote *trash_question_note(const Hv__Query *query)
+{
+	_cleanup_message_ Hv__TrashQuery *asked =
+	    message_unpack(&hv__trash_query__descriptor, query->body);
+	Hv__TrashNote *note = MESSAGE_NEW(trash_note);
+
+	message_set(&note->vm, asked->vm);
+	message_set(&note->uuid, asked->uuid);
+	message_set(&note->what, "requested");
+	note->text =
+	    hv_xasprintf("%s entry %s", query->kind == HV_QUERY_TRASH_EMPTY ? "delete" : "restore",
+			 asked->ids[0]);
+	return note;
+}
+
+/* With a new UUID the VM would not find its project by itself. */
+enum hv_rc prepare_untrash(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	_cleanup_message_ Hv__VmFiles *files =
+	    message_unpack(&hv__vm_files__descriptor, task->data);
+	_cleanup_message_ Hv__TrashReturn *back = files ? untrash_way(files) : NULL;
+	const struct project *p = back ? project_of_uuid(c, back->uuid) : NULL;
+
+	if (p && task->create && !*task->create->project)
+		message_set(&task->create->project, p->name);
+	return HV_OK;
+}

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists entries, and deletes them: on request, after their time, for room, and with their base. */
+#include "hypervisor/vm_trash/vm_trash.h"
+
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/size.h"
+#include "proto/storage_kind.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <sys/param.h>
+
+#define LAG_MS 20000		/* until a storage's figures show a deletion */
+#define TAKE_OVER_MS 60000	/* then any host finishes a deletion */
+#define WRITE_RATE (2 * HV_MIB) /* in a millisecond, by all guests together */
+#define PAUSE_MIN_MS 100
+#define REMOTE_PAUSE_MIN_MS 1000
+#define STAY_MS 5000 /* for a shorter pause the program stays */
+#define PAUSE_MAX_MS 60000
+#define SHOWN_MAX 5000
+
+/* ---- deleting */
+
+bool trash_drop(const Hv__TrashJob *job, Hv__TrashPart *part)
+{
+	if (!trash_mark(part, TRASH_STATE(GONE), entry_now_ms(job)))
+		return false;
+	trash_clear(part);
+	trash_forget(part);
+	return true;
+}
+
+static int clear_in_child(void *part)
+{
+	trash_clear(part);
+	return 0;
+}
+
+/* One part that cannot be deleted must not keep the others. */
+static bool try_to_clear(Hv__TrashPart *part)
+{
+	progress_beat();
+	fflush(stdout);
+	return child_run(&(struct child_spec){
+		   .function = clear_in_child, .user = part, .flags = CHILD_TIED}) == 0;
+}
+
+/* The mark stays for a while, and tells other hosts that room is on its way. */
+static bool evict(const Hv__TrashJob *job, Hv__TrashPart *part, bool early, const char *why)
+{
+	bool had_data = part->state != TRASH_STATE(PREPARED);
+
+	if (!trash_mark(part, TRASH_STATE(GONE), entry_now_ms(job)))
+		return false;
+	if (had_data)
+		entry_tell(job, part, "deleted", early, why);
+	try_to_clear(part);
+	return true;
+}
+
+/*
+ * All hosts choose the same parts, and count those that another has taken. Only when the room has
+ * shrunk further do they stop waiting for a deletion to show.
+ */
+static bool free_room(const Hv__TrashJob *job, const char *place, struct space s)
+{
+	uint64_t wanted = room_for_trash(s), room = s.free_bytes;
+	_cleanup_message_ Hv__TrashParts *all = room < wanted ? trash_list(place) : NULL;
+	_cleanup_free_ char *why = hv_xasprintf("the storage has only %s free", HV_SIZE_TEXT(room));
+	bool urgent = room < wanted - wanted / 4;
+
+	for (size_t i = 0; all && !urgent && i < all->n_parts; i++)
+		if (all->parts[i]->state == TRASH_STATE(GONE) &&
+		    entry_now_ms(job) < all->parts[i]->since_ms + LAG_MS)
+			room += all->parts[i]->bytes;
+	for (size_t i = 0; all && room < wanted && i < all->n_parts; i++) {
+		if (all->parts[i]->state != TRASH_STATE(KEPT))
+			continue;
+		evict(job, all->parts[i], true, why);
+		room += all->parts[i]->bytes;
+	}
+	return room >= wanted;
+}
+
+bool trash_make_room(const Hv__TrashJob *job, const char *place)
+{
+	return free_room(job, place, trash_space(place));
+}
+
+/*
+ * A base on another storage may only be out of this host's sight, unless this host has just changed it.
+ * True: the part is deleted.
+ */
+static bool drop_if_baseless(const Hv__TrashJob *job, Hv__TrashPart *part)
+{
+	struct base_fault fault = bases_check(part, job->names, job->n_names);
+	_cleanup_free_ char *why = bases_problem(fault);
+
+	if (!why || *fault.entry)
+		return false;
+	if (strcmp(part->items[entry_item(part, fault.base)]->place, part->place) != 0 &&
+	    !texts_have(job->names, job->n_names, fault.base) &&
+	    !texts_have(job->prepared, job->n_prepared, fault.base))
+		return false;
+	return evict(job, part, true, why);
+}
+
+/* ---- the watch */
+
+/* Each question to a storage without folders is a program, so there only tasks look at the bases. */
+static void tidy(const Hv__TrashJob *job, Hv__TrashPart *part)
+{
+	uint64_t now_ms = entry_now_ms(job);
+
+	if (part->state == TRASH_STATE(GONE)) {
+		if (now_ms > part->since_ms + TAKE_OVER_MS && try_to_clear(part))
+			trash_forget(part);
+	} else if (job->expires && now_ms >= entry_expires_ms(part)) {
+		evict(job, part, false, "its time is over");
+	} else if (part->state == TRASH_STATE(KEPT) && part->entry->n_places == 1 &&
+		   storage_at_has(part->place, CAN_FOLDERS)) {
+		for (size_t i = 0; i < part->n_items; i++) /* another storage may hang */
+			if (strcmp(part->items[i]->place, part->place) != 0)
+				return;
+		drop_if_baseless(job, part);
+	}
+}
+
+static uint64_t pause_ms(const char *place, struct space s)
+{
+	uint64_t spare = s.free_bytes - MIN(s.free_bytes, room_for_trash(s));
+	uint64_t least = storage_at_has(place, NEEDS_OPEN) ? REMOTE_PAUSE_MIN_MS : PAUSE_MIN_MS;
+
+	if (!s.bytes)
+		return PAUSE_MAX_MS;
+	return MIN(MAX(spare / WRITE_RATE, s.trash_bytes ? least : STAY_MS), PAUSE_MAX_MS);
+}
+
+/* An empty mount point has no trash folder, and says nothing about the entries. */
+static void tidy_all(const Hv__TrashJob *job)
+{
+	_cleanup_message_ Hv__TrashParts *all = trash_list(job->place);
+	_cleanup_free_ char *folder = path_join(job->place, TRASH_FOLDER);
+	uint64_t until_ms = 0;
+
+	for (size_t i = 0; i < all->n_parts; i++) {
+		Hv__TrashPart *part = all->parts[i];
+
+		until_ms = MAX(until_ms, part->state == TRASH_STATE(GONE) ? part->since_ms
+									  : entry_expires_ms(part));
+		tidy(job, part);
+	}
+	if (all->n_parts || *folder != '/' || file_exists(folder))
+		entry_watch_until(job, job->place, until_ms);
+}
+
+void trash_sweep(const Hv__TrashJob *job)
+{
+	uint64_t end_ms = mono_ms() + PAUSE_MAX_MS;
+	struct space s = trash_space(job->place);
+
+	progress_mute();
+	if (!s.read_only) {
+		free_room(job, job->place, s);
+		tidy_all(job);
+	}
+	while (!s.read_only && pause_ms(job->place, s) < STAY_MS && mono_ms() < end_ms) {
+		poll(NULL, 0, (int)pause_ms(job->place, s));
+		s = trash_space(job->place);
+		free_room(job, job->place, s);
+	}
+	printf("%" PRIu64 " %" PRIu64, s.read_only ? PAUSE_MAX_MS : pause_ms(job->place, s),
+	       s.trash_bytes);
+}
+
+/* ---- requests */
+
+static bool is_asked(const Hv__TrashQuery *q, const Hv__TrashPart *part)
+{
+	return (part->state == TRASH_STATE(KEPT) || part->state == TRASH_STATE(HELD)) &&
+	       (!q->n_ids || texts_have(q->ids, q->n_ids, part->entry->id)) &&
+	       (!*q->uuid || strcmp(q->uuid, part->entry->uuid) == 0) &&
+	       (!*q->vm || strcmp(q->vm, part->entry->vm) == 0) &&
+	       (!*q->uuids || strstr(q->uuids, part->entry->uuid));
+}
+
+Hv__TrashList *trash_show(const Hv__TrashJob *job)
+{
+	_cleanup_message_ Hv__TrashParts *all = trash_list(job->place);
+	Hv__TrashList *list = MESSAGE_NEW(trash_list);
+
+	for (size_t i = all->n_parts; list->n_entries < SHOWN_MAX && i-- > 0;) {
+		const Hv__TrashPart *part = all->parts[i];
+		_cleanup_free_ char *problem = NULL;
+
+		if (!is_asked(job->query, part))
+			continue;
+		MESSAGE_APPEND(list, entries, entry_shown(part));
+		if (part->state == TRASH_STATE(HELD))
+			problem = hv_xstrdup("it is being restored");
+		else if (part->entry->n_places == 1 && storage_at_has(part->place, CAN_FOLDERS))
+			problem = bases_problem(bases_check(part, NULL, 0));
+		if (problem)
+			message_set(&list->entries[list->n_entries - 1]->problem, problem);
+	}
+	return list;
+}
+
+/* With an order, only its VM's volumes have changed. They are bases of other VMs if it is a template. */
+static void review(const Hv__TrashJob *job, Hv__TrashList *deleted)
+{
+	_cleanup_message_ Hv__TrashParts *all = trash_list(job->place);
+	bool each = !job->order || job->order->record->is_template ||
+		    storage_at_has(job->place, CAN_FOLDERS);
+
+	for (size_t i = all->n_parts; i-- > 0;) {
+		Hv__TrashPart *part = all->parts[i];
+		_cleanup_message_ Hv__TrashEntry *shown = entry_shown(part);
+
+		if (part->state == TRASH_STATE(KEPT) &&
+		    (each || strcmp(part->entry->uuid, job->order->entry->uuid) == 0) &&
+		    drop_if_baseless(job, part) &&
+		    (!*job->query->uuids || strstr(job->query->uuids, shown->uuid)))
+			MESSAGE_APPEND(deleted, entries, steal_ptr(shown));
+	}
+}
+
+Hv__TrashList *trash_review(const Hv__TrashJob *job)
+{
+	Hv__TrashList *deleted = MESSAGE_NEW(trash_list);
+
+	review(job, deleted);
+	return deleted;
+}
+
+/* clusterd has made sure that no task holds the entry. */
+Hv__TrashList *trash_empty(const Hv__TrashJob *job)
+{
+	_cleanup_message_ Hv__TrashPart *part =
+	    job->query->n_ids == 1 ? trash_find(job->place, job->query->ids[0]) : NULL;
+	Hv__TrashList *deleted = MESSAGE_NEW(trash_list);
+
+	if (!part || !is_asked(job->query, part))
+		return deleted;
+	if (part->state == TRASH_STATE(HELD) && !job->query->partly)
+		fail(HV_BUSY, "entry %s is being restored; if no task does so, add --force",
+		     part->entry->id);
+	MESSAGE_APPEND(deleted, entries, entry_shown(part));
+	if (!trash_drop(job, part))
+		fail(HV_TRY_AGAIN, "entry %s has changed meanwhile", part->entry->id);
+	if (entry_is(part, TRASH_VM))
+		review(job, deleted);
+	return deleted;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* trash.h - the brain's part in the trash (storage/trash.h), whose entries only the hosts know. PURE. */
+#ifndef HV_RESOURCE_CONTROLLER_TASK_TRASH_H
+#define HV_RESOURCE_CONTROLLER_TASK_TRASH_H
+
+#include "proto/trash_kind.h"
+#include "proto/trashkept.pb-c.h"
+#include "resource/controller/task/task_kind.h"
+
+/* ---- trash.c: a task's answer says what has become of the data that it has discarded */
+/* `remark` is a host's, and may be NULL or "". */
+void trash_take_remark(const struct cluster *c, struct vm *vm, const char *remark);
+void trash_end_answer(const struct cluster *c, struct vm *vm);
+
+/* ---- untrash.c */
+/* NULL: the files are no sound plan of that task. The caller frees. */
+Hv__TrashReturn *untrash_way(const Hv__VmFiles *files);
+/* The VM that is coming back from this entry, or NULL. */
+const struct vm *untrash_vm_of(const struct cluster *c, const char *id);
+/* Refuses while the VM's task may still be filling one of its entries. */
+struct answer untrash_check_source(const struct cluster *c, const char *uuid);
+
+#endif

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The trash on a shared folder, a local storage and Ceph. The tests share a lab; after each, an emptied trash must leave nothing."""
+
+import re
+
+import pytest
+
+from ceph_lab import Ceph
+from conftest import SANITIZERS, bindir, lab_name, running, sanitized
+from labkit import Cluster, Lab
+from local_disks import refused
+from new_vms import KEY
+from storage_kinds import PLACES, Storages
+
+each_kind = pytest.mark.parametrize("kind", PLACES)
+LOGIN = "--user", "anna", "--ssh-key", "/srv/vms/key.pub"
+
+
+class WithTrash(Storages):
+    def everything(self):
+        """Without the empty trash, and the marks that outlast a deletion by a minute."""
+        return {name for name in super().everything() if not re.search(r"(hvcluster[-/]trash|\.gone\.\d+\.\d+)$", str(name))}
+
+    def entries(self):
+        return {entry["id"]: entry for entry in self.cluster.json("trash", "list")["entries"]}
+
+    def restore(self, *words):
+        return self.cluster.json("trash", "restore", *words)
+
+
+@pytest.fixture(name="all_kinds", scope="module")
+def lab_with_all_kinds():
+    with running(Lab(lab_name(), bindir=bindir(), env=SANITIZERS if sanitized() else ""), 2) as lab:
+        cluster = Cluster(lab)
+        cluster.protect()
+        (lab.shared / "key.pub").write_text(KEY)
+        yield WithTrash(cluster, Ceph(cluster))
+
+
+@pytest.fixture(name="storages")
+def emptied_afterwards(all_kinds):
+    before = all_kinds.everything()
+    all_kinds.cluster.run("settings", "set", "trash_days", "3")
+    yield all_kinds
+    all_kinds.cluster.run("trash", "empty", "--all", "--yes")
+    all_kinds.cluster.run("settings", "set", "trash_days", "0")
+    all_kinds.remove_vms(before)
+
+
+def entry_in(answer):
+    [entry] = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)'", answer)
+    return entry
+
+
+def remove(vm, *options):
+    return vm.do("remove", "--delete-disks", "--yes", *options)
+
+
+def xml_of(vm):
+    return vm.cluster.run("vm", "show", vm.name, "--xml").stdout
+
+
+def with_snapshots(storages, kind):
+    """A stopped VM with two branches, and its state at each snapshot."""
+    vm, states = storages.create("db", kind, *LOGIN), {}
+    vm.do("snapshot-create", "cold")
+    states["cold"] = vm.as_now()
+    vm.do("start")
+    vm.write()
+    vm.do("snapshot-create", "warm", "--with-memory")
+    states["warm"] = vm.as_now()
+    assert "the former state is deleted" in vm.do("snapshot-revert", "cold", "--purge")
+    vm = states["cold"].as_now()
+    vm.write()
+    vm.do("stop", "--force")
+    return vm, states
+
+
+@each_kind
+def test_a_removed_vm_comes_back_as_it_was(storages, kind):
+    vm, states = with_snapshots(storages, kind)
+    storages.cluster.run("vm", "set", "db", "priority=7", "tags=prod")
+    xml, attributes = xml_of(vm), storages.cluster.json("vm", "show", "db")["attributes"]
+    entry = entry_in(remove(vm))
+    assert [(e["id"], e["kind"], e["snapshots"], e["problem"]) for e in storages.entries().values()] == [(entry, "vm", 2, "")]
+    assert storages.restore("db")["name"] == "db"
+    assert not storages.entries() and storages.cluster.vms()["db"]["state"] == "stopped"
+    assert xml_of(vm) == xml and storages.cluster.json("vm", "show", "db")["attributes"] == attributes
+    vm.check(kind)
+    vm.do("snapshot-revert", "warm", "--purge")
+    states["warm"].check(kind)
+
+
+@each_kind
+def test_a_replaced_state_comes_back_beside_the_vm_with_its_snapshots(storages, kind):
+    vm, states = with_snapshots(storages, kind)
+    storages.backups.take("db")
+    restored = vm.as_now()
+    vm.run_and_write()
+    entry = entry_in(vm.do("restore", "--replace", "--delete-snapshots", "--yes"))
+    assert storages.restore(entry)["uuid"] != storages.cluster.vms()["db"]["uuid"]
+    former = vm.as_now("db-restored")
+    former.check(kind)
+    former.do("snapshot-revert", "warm", "--purge")
+    former = states["warm"].as_now("db-restored")
+    former.run_and_write()
+    former.check(kind)
+    restored.check(kind)
+
+
+@each_kind
+def test_a_reverted_state_comes_back_until_its_base_changes(storages, kind):
+    vm = storages.create("db", kind)
+    vm.do("snapshot-create", "early")
+    early = vm.as_now()
+    vm.run_and_write()
+    first = entry_in(vm.do("snapshot-revert", "early"))
+    vm.do("start")
+    early.as_now().write()
+    second = entry_in(vm.do("snapshot-revert", "early"))
+    vm.do("stop", "--force")
+    entry = entry_in(remove(vm))
+    refused(storages.cluster, f"restore entry {entry} first", "trash", "restore", first)
+    storages.restore(entry)
+    storages.restore(first, "--as", "late")
+    answer = vm.do("snapshot-delete", "--all") + remove(vm, "--purge")
+    assert f"because the base has changed: {second}" in answer and not storages.entries()
+    vm.as_now("late").check(kind)
+
+
+@each_kind
+def test_a_removed_disk_returns_to_its_vm(storages, kind):
+    vm = storages.create("db", kind)
+    vm.add_disk()
+    vm.run_and_write()
+    source = vm.source("vdb")
+    assert storages.restore(entry_in(storages.cluster.run("disk", "remove", "db", "vdb", "--delete").stdout))["name"] == "db"
+    assert vm.source("vdb") == source
+    vm.check(kind)
+    storages.restore(entry_in(storages.cluster.run("disk", "remove", "db", "vdb", "--delete").stdout), "--as", "carrier")
+    del vm.disks["vda"]
+    vm.as_now("carrier").check(kind)
+
+
+@each_kind
+def test_a_clone_in_the_trash_does_not_block_its_template(storages, kind):
+    gold = storages.create("gold", kind)
+    gold.do("template")
+    web, other = gold.clone("web", "--storage", kind), gold.clone("other", "--storage", kind)
+    web.run_and_write()
+    for vm in web, other, gold:
+        remove(vm)
+    refused(storages.cluster, "is in the trash, too", "trash", "restore", "web")
+    storages.restore("gold")
+    storages.restore("web")
+    assert storages.cluster.json("vm", "show", "gold")["thin_clones"] == ["web"]
+    web.check(kind)
+    remove(web, "--purge")
+    assert "because the base has changed" in remove(gold, "--purge") and not storages.entries()
+
+
+def test_a_vm_on_two_storages_is_one_entry_and_leaves_its_name_free(storages):
+    vm = storages.create("db", "shared")
+    vm.add_disk("storage=ceph")
+    vm.run_and_write()
+    uuid = storages.cluster.vms()["db"]["uuid"]
+    entry = entry_in(remove(vm))
+    assert len(storages.entries()[entry]["places"]) == 2
+    namesake = storages.create("db", "shared")
+    assert storages.restore(entry)["uuid"] == uuid
+    vm.as_now("db-restored").check("shared", "ceph")
+    namesake.check("shared")
