@@ -1,0 +1,190 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The trash when room runs out, when its work is interrupted, with copies, and for owners."""
+
+import os
+import time
+
+import pytest
+
+from api import Api
+from backups import write
+from labkit import PATIENCE, wait_until
+from local_disks import files, on_host, refused
+from moved_disks import sources
+from test_host_replica import bring_back, cut, old_disks, replicated, wait_round
+from test_replica_kills import content
+from test_trash import entry_in
+
+MIB = 1 << 20
+SMALL = "/srv/small"
+NEW = "--memory 32M --stopped --wait"
+# The file "stop" names a verb of vm-files, and a rename that takes back half of its work. The program hangs after both.
+STOP_HALF_WAY = """set -e
+mkdir /run/half
+cd /run/half
+cp /run/lab/build/libexec/vm-files .
+cat >wrapper <<'END'
+#!/bin/sh
+{ read -r verb from to </srv/vms/stop; } 2>/dev/null && [ "$verb" = "$1" ] || exec /run/half/vm-files "$@"
+rm /srv/vms/stop
+/run/half/vm-files "$@" >/dev/null && mv $from $to
+echo "$(hostname) $$" >/srv/vms/stopped
+exec sleep 600
+END
+chmod +x wrapper
+mount -n --bind wrapper /run/lab/build/libexec/vm-files
+"""
+
+
+@pytest.fixture(autouse=True)
+def no_kvm(monkeypatch):
+    monkeypatch.setenv("LAB_NO_KVM", "1")
+
+
+def run(cluster, *lines):
+    return "".join(cluster.run(*line.split()).stdout for line in lines)
+
+
+def entries(cluster):
+    return cluster.json("trash", "list")["entries"]
+
+
+def with_storage(cluster):
+    (cluster.lab.shared / "new").mkdir()
+    run(cluster, "settings set trash_days 3", "storage add new /srv/vms/new")
+    cluster.wait_settled()
+    return cluster.lab.shared / "new"
+
+
+def told(cluster, *texts):
+    wait_until(lambda: all(text in run(cluster, "events -n 300") for text in texts), PATIENCE, f"the events have {texts}")
+
+
+@pytest.mark.hosts(1)
+def test_the_trash_gives_way_to_a_guest_and_to_a_command(lab, cluster):
+    def fill(name, mib):
+        run(cluster, f"vm create {name} --storage small --disk 2G {NEW}")
+        lab.exec("host1", "qemu-io", "-c", f"write -P 1 0 {mib}M", sources(cluster, name)["vda"])
+
+    def in_trash():
+        return [path.split("/")[-2] for path in lab.exec("host1", "find", SMALL, "-name", "0-vda.qcow2", check=False).stdout.split()]
+
+    lab.exec("host1", "sh", "-ec", f"mkdir {SMALL}; mount -t tmpfs -o size=2g,mode=755 tmpfs {SMALL}")
+    run(cluster, "settings set trash_days 3", f"storage add small {SMALL} --local")
+    ids = []
+    for n in range(4):
+        fill(f"old{n}", 256)
+        ids.append(entry_in(run(cluster, f"vm remove old{n} --delete-disks --yes --wait")))
+    run(cluster, f"vm create db --storage small --disk 4G {NEW}", "vm start db --wait")
+    began = time.monotonic()
+    for mib in range(0, 1900, 100):
+        time.sleep(max(0, began + mib * MIB / 200e6 - time.monotonic()))
+        write(lab, "db", 7, mib << 10, length="100M", host="host1")
+        left = in_trash()
+        assert set(left) == set(ids[len(ids) - len(left):]), "the oldest go first"
+        assert mib > 300 or len(left) == 4
+    print(f"{1900 * MIB / (time.monotonic() - began) / 1e6:.0f} MB/s")
+    assert not entries(cluster) and "running" in lab.exec("host1", "virsh", "domstate", "db").stdout
+    told(cluster, *(f"entry {entry} in {SMALL}: the storage has only" for entry in ids))
+
+    assert "too full for the trash" in run(cluster, "vm stop db --force --wait", "vm remove db --delete-disks --yes --wait")
+    fill("old", 700)
+    fill("web", 700)
+    entry_in(run(cluster, "vm remove old --delete-disks --yes --wait"))
+    run(cluster, "vm clone web twin --storage small --wait")
+    assert not entries(cluster)
+
+
+@pytest.mark.hosts(1)
+def test_an_owner_gets_his_own_vm_back_and_entries_expire(lab, cluster):
+    def as_owner(line, refusal=""):
+        done = owner.post("/v1/run", {"words": line.split()}).json()
+        assert bool(done["exit_status"]) == bool(refusal) and refusal in str(done), done
+        return str(done)
+
+    folder = with_storage(cluster)
+    run(cluster, "project add red --storage new --max-vms 1", f"vm create secret --storage new --disk 8M {NEW}",
+        f"vm create db --project red --disk 8M --uefi {NEW}")
+    nvram, variables = next(folder.glob("db-*.hvm")) / "nvram.fd", os.urandom(4096)
+    nvram.write_bytes(variables)
+    api = Api(cluster)
+    owner = api.client(api.token("ann", "owner", "--project", "red"))
+    other = entry_in(run(cluster, "vm remove secret --delete-disks --yes --wait"))
+    as_owner("vm remove db --delete-disks --yes --wait")
+    assert not list(folder.glob("*.hvm")) and "secret" not in as_owner("trash list")
+    for verb in "restore", "empty":
+        as_owner(f"trash {verb} {other}", "the trash has no")
+    as_owner(f"vm create web --disk 8M {NEW}")
+    as_owner("trash restore db", "would exceed its quota")
+    as_owner("vm remove web --delete-disks --yes --wait")
+    as_owner("trash restore db")
+    assert cluster.vms()["db"]["project"] == "red" and nvram.read_bytes() == variables
+    as_owner("trash empty --all --yes")
+    assert [entry["id"] for entry in entries(cluster)] == [other]
+
+    [mark] = folder.glob(f".hvcluster-trash/{other}.*")
+    mark.rename(mark.with_suffix(f".{int(mark.suffix[1:]) - 3 * 86400_000}"))
+    kept = entry_in(run(cluster, "vm remove db --delete-disks --yes --wait"))
+    told(cluster, f"entry {other} in /srv/vms/new: its time is over")
+    assert [entry["id"] for entry in entries(cluster)] == [kept]
+
+
+def test_interrupted_work_leaves_each_disk_in_one_place(lab, cluster):
+    def half_way(verb, source, target, line):
+        (lab.shared / "stopped").unlink(missing_ok=True)
+        (lab.shared / "stop").write_text(f"{verb} {source} {target}\n")
+        run(cluster, line)
+        return wait_until(lambda: (lab.shared / "stopped").exists() and (lab.shared / "stopped").read_text().split(), PATIENCE, verb)
+
+    def places():
+        cluster.wait_settled(3 * PATIENCE)
+        return sorted("trash" if ".hvcluster-trash" in path.parts else "vm" for path in folder.rglob("*.qcow2"))
+
+    def lose(host):
+        cluster.host = next(other for other in lab.hosts if other != host)
+        cut(cluster, host)
+
+    folder = with_storage(cluster)
+    run(cluster, "settings set fence_window_s 0", f"vm create db --storage new --disk 8M --disk 8M {NEW}")
+    for host in lab.hosts:
+        lab.exec(host, "sh", "-c", STOP_HALF_WAY)
+    vdb, trash = sources(cluster, "db")["vdb"], "/srv/vms/new/.hvcluster-trash"
+    removal = "trash-put", f"{trash}/*/1-vdb.qcow2", vdb, "vm remove db --delete-disks --yes"
+    host, pid = half_way(*removal)
+    lab.exec(host, "kill", "-KILL", pid)
+    assert places() == ["vm", "vm"] and not entries(cluster)
+    told(cluster, "the VM keeps its files")
+
+    host, _ = half_way(*removal)
+    lose(host)
+    assert places() == ["trash", "trash"] and not cluster.vms()
+    bring_back(cluster, host)
+    lab.exec(host, "sh", "-c", STOP_HALF_WAY)
+    [entry] = entries(cluster)
+    return_ = "trash-take", vdb, f"{trash}/{entry['id']}/1-vdb.qcow2", "trash restore db --no-wait"
+    host, pid = half_way(*return_)
+    refused(cluster, "is being restored", "trash", "empty", "db", "--force")
+    lab.exec(host, "kill", "-KILL", pid)
+    assert places() == ["trash", "trash"] and not cluster.vms() and not entries(cluster)[0]["problem"]
+
+    lose(half_way(*return_)[0])
+    assert places() == ["vm", "vm"] and not entries(cluster)
+    run(cluster, "vm start db --wait")
+
+
+@pytest.mark.hosts(2)
+def test_an_ended_copy_and_discarded_old_disks_come_back(lab, cluster):
+    def restored(answer, name):
+        run(cluster, f"trash restore {entry_in(answer)} --as {name}")
+        return content(on_host(lab, "host1", sources(cluster, name)["vda"])) == db.data
+
+    run(cluster, "settings set trash_days 3")
+    db = replicated(cluster)
+    run(cluster, "vm stop db --force --wait", "replica failover db --yes --wait")
+    wait_until(lambda: old_disks(lab, "host1"), PATIENCE, "host1 has set its disks aside")
+    wait_round(cluster)
+    assert restored(run(cluster, "replica discard db --yes --wait"), "old")
+    assert restored(run(cluster, "replica remove db --wait"), "copy")
+    run(cluster, "replica add db host1 --wait", "vm stop db --force --wait")
+    run(cluster, *(f"vm remove {name} --delete-disks --purge --yes --wait" for name in ("db", "old", "copy")))
+    assert not entries(cluster) and not [file for host in lab.hosts for file in files(lab, host) if "qcow2" in str(file)]
