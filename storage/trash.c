@@ -186,12 +186,12 @@ void volume_set_aside(const char *name, const Hv__TrashPart *part, size_t item)
 {
 	_cleanup_free_ char *aside = trash_name(part, item);
 
-	at(name)->rename(name, aside, part->items[item]->small);
+	at(name)->move(name, aside, part->items[item]->small);
 }
 
 void volume_bring_back(const Hv__TrashPart *part, size_t item, const char *name)
 {
 	_cleanup_free_ char *aside = trash_name(part, item);
 
-	at(name)->rename(aside, name, part->items[item]->small);
+	at(name)->move(aside, name, part->items[item]->small);
 }

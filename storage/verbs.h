@@ -32,7 +32,7 @@ struct trash_verbs {
 	bool (*mark)(const Hv__TrashPart *before, const Hv__TrashPart *after);
 	char *(*record_name)(const Hv__TrashPart *part);
 	char *(*item_name)(const char *id, const Hv__TrashItem *item, size_t number);
-	void (*rename)(const char *from, const char *to, bool small);
+	void (*move)(const char *from, const char *to, bool small);
 	void (*clear)(const Hv__TrashPart *part);
 	void (*forget)(const Hv__TrashPart *part);
 };

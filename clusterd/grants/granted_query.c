@@ -105,14 +105,28 @@ static struct answer check_images(const struct view *v, const Hv__ImageQuery *as
 				 "your projects have no image in storage '%.64s'", asked->storage);
 }
 
-/* Rights follow the UUID, as those on backups do. The host compares it with the entry's. */
+/* "UUID=PROJECT," for each VM. Never empty, which would mean all. */
+static void set_uuids_with_projects(const struct view *v, char **field)
+{
+	_cleanup_message_ Hv__Sight *sight = sight_message(v, false);
+	_cleanup_buffer_ struct buffer list = {0};
+
+	for (size_t i = 0; i < sight->n_uuids; i++) {
+		const struct project *p = project_of_uuid(v->c, sight->uuids[i]);
+
+		buffer_printf(&list, "%s=%s,", sight->uuids[i], p ? p->name : "");
+	}
+	message_set(field, list.len ? list.data : NO_UUID);
+}
+
+/* The host compares the UUID and the project with those of the entry. */
 static struct answer check_trash(const struct view *v, uint32_t kind, Hv__TrashQuery *asked)
 {
 	struct answer a = granted_fields(asked, "ids,vm,uuid,macs,name,partly");
 
 	if (a.rc != HV_OK)
 		return a;
-	set_uuids(v, &asked->uuids);
+	set_uuids_with_projects(v, &asked->uuids);
 	if (kind == HV_QUERY_TRASH_LIST || rights_on_uuid(v->rights, asked->uuid) >= OWNER)
 		return a;
 	return answer_not_granted("this entry of the trash");

@@ -187,8 +187,9 @@ static void refuse_step(struct step *s, const struct row *row)
 	program_free(steal_ptr(s->trashing));
 	s->job->rc = HV_OK;
 	if (row->fill != of_delete)
-		job_finish(s->job, rc, "the old data stays, because it cannot go to the trash: %s",
-			   cause);
+		job_finish(
+		    s->job, rc, "the old data stays%s, because it cannot go to the trash: %s",
+		    row->fill == of_reverted ? " until the next snapshot command" : "", cause);
 	else if (program_run(start_put(s, row, "trash-put-undo"), UNDO_MS, &why) == HV_OK)
 		job_finish(s->job, rc,
 			   "the VM keeps its files, because they cannot go to the trash: %.300s. "
@@ -270,8 +271,10 @@ void trash_after_step(struct step *s)
 			      gone->entries[i]->id);
 	if (gone->n_entries > NAMED_MAX)
 		buffer_printf(&text, " and %zu more", gone->n_entries - NAMED_MAX);
-	if (text.len)
-		say(s, text.data);
+	if (!text.len)
+		return;
+	say(s, text.data);
+	trash_watch_wake();
 }
 
 /* ---- the task "untrash" */

@@ -95,6 +95,15 @@ static bool is_of_snapshot(const struct planning *p, size_t item)
 	return false;
 }
 
+/* One that the entry was made for, and whose storage may only be away. */
+static bool lacks_snapshot_file(const struct planning *p)
+{
+	for (size_t i = 0; i < p->part->n_items; i++)
+		if (p->part->items[i]->wanted && !p->present[i] && is_of_snapshot(p, i))
+			return true;
+	return false;
+}
+
 static bool needs_copy(const struct planning *p, size_t item)
 {
 	uint32_t base = p->part->items[item]->base_item;
@@ -288,6 +297,10 @@ static void plan_snapshots(struct planning *p)
 	}
 	if (loses_memory)
 		REMARK(p, "its snapshots come back without their memory");
+	if (!p->with_snapshots && p->part->entry->snapshots && !p->asked->partly &&
+	    lacks_snapshot_file(p))
+		fail(HV_REFUSED, "files of the snapshots are missing in the trash: check their "
+				 "storages, or bring back only the disks with --force");
 	if (!p->with_snapshots && p->part->entry->snapshots)
 		REMARK(
 		    p,

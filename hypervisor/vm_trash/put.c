@@ -17,6 +17,11 @@
 
 #define ITEMS_MAX 1024
 
+struct outcome {
+	Hv__TrashPart *kept;
+	char *lost; /* the gravest sentence about what is deleted */
+};
+
 static char *place_for(const Hv__TrashJob *job, const char *name)
 {
 	return trash_place_for(name, job->order->places, job->order->n_places);
@@ -164,6 +169,21 @@ static Hv__FirmwareState *sound_state(const char *path)
 	return place && firmware_state_is_sound(place) ? firmware_state_read(path) : NULL;
 }
 
+static bool is_damaged(const char *path)
+{
+	_cleanup_free_ char *place = *path ? firmware_state_place(path) : NULL;
+
+	return place && small_file_exists(place) && !firmware_state_is_sound(place);
+}
+
+static bool lacks_firmware(const Hv__TrashRecord *record)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files =
+	    firmware_files(record->xml, strlen(record->xml));
+
+	return files && is_damaged(files->copy);
+}
+
 /* The files of a copy's host are not the copy's. */
 static Hv__FirmwareState *firmware_of(const Hv__TrashJob *job, const char *xml)
 {
@@ -173,7 +193,7 @@ static Hv__FirmwareState *firmware_of(const Hv__TrashJob *job, const char *xml)
 
 	if (!files)
 		return NULL;
-	if (state && strcmp(job->order->entry->kind, TRASH_COPY) != 0)
+	if (!is_damaged(files->copy) && strcmp(job->order->entry->kind, TRASH_COPY) != 0)
 		return firmware_latest(xml, job->state_dir);
 	if (!state)
 		state = MESSAGE_NEW(firmware_state);
@@ -252,7 +272,8 @@ static Hv__TrashPart *begun_part(const Hv__TrashJob *job)
 	return NULL;
 }
 
-static void prepare(const Hv__TrashJob *job)
+/* For items that follow in later steps, there may be room by then. */
+static void prepare(const Hv__TrashJob *job, struct outcome *o)
 {
 	_cleanup_message_ Hv__TrashPart *part = MESSAGE_NEW(trash_part);
 	_cleanup_message_ Hv__TrashRecord *record = record_of(job);
@@ -262,6 +283,10 @@ static void prepare(const Hv__TrashJob *job)
 	part->state = TRASH_STATE(PREPARED);
 	part->since_ms = entry_now_ms(job);
 	add_items(job, part, record->xml);
+	if (job->files && job->files->n_more_files)
+		o->lost = hv_xstrdup("its saved memory is deleted");
+	if (job->files && lacks_firmware(record))
+		text_set(&o->lost, "its UEFI settings or TPM state are damaged, and are deleted");
 	for (size_t i = 0; i < part->entry->n_places; i++) {
 		message_set(&part->place, part->entry->places[i]);
 		part->bytes = 0;
@@ -269,7 +294,8 @@ static void prepare(const Hv__TrashJob *job)
 			if (part->items[k]->wanted &&
 			    strcmp(part->items[k]->place, part->place) == 0)
 				part->bytes += part->items[k]->used_bytes;
-		if (!trash_make_room(job, part->place))
+		if (!trash_make_room(job, part->place) &&
+		    (job->n_names || !room_fits(trash_space(part->place), 0, ROOM_SCRATCH)))
 			continue;
 		entry_watch_until(job, part->place, part->since_ms + 1);
 		trash_add(part, record);
@@ -278,29 +304,24 @@ static void prepare(const Hv__TrashJob *job)
 
 /* ---- setting aside */
 
-struct outcome {
-	Hv__TrashPart *kept;
-	char *lost; /* the first sentence about what is deleted */
-};
-
 /* The caller's own deletion follows, so whatever stays here without a word would be lost. */
-static void miss(const Hv__TrashJob *job, const char *name, const char *place, struct outcome *o)
+static void miss(const Hv__TrashJob *job, const char *name, const char *place, bool evicted,
+		 struct outcome *o)
 {
 	Hv__TrashItem item = HV__TRASH_ITEM__INIT;
 
 	item.name = (char *)name;
 	if (!trash_describe(&item))
 		return;
-	if (place && trash_make_room(job, place) && !job->n_prepared)
+	if (place && !evicted && trash_make_room(job, place))
 		fail(HV_IO, "the trash has no entry for %s", name);
-	if (!o->lost)
-		o->lost =
-		    place ? hv_xasprintf("the data in %s is deleted, because the storage is too "
-					 "full for the trash",
-					 place)
-			  : hv_xasprintf("%s is deleted, because only the cluster's own Ceph "
-					 "storages have a trash, and a revert needs layering",
-					 name);
+	free(o->lost);
+	o->lost = place ? hv_xasprintf("the data in %s is deleted, because the storage is too "
+				       "full for the trash",
+				       place)
+			: hv_xasprintf("%s is deleted, because only the cluster's own Ceph "
+				       "storages have a trash, and a revert needs layering",
+				       name);
 }
 
 static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o)
@@ -315,10 +336,14 @@ static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o
 		return;
 	if (item != TRASH_NO_ITEM && (entry_is(part, TRASH_DISK) || entry_is(part, TRASH_REPLACED)))
 		volume_check_unused(name);
-	if (item != TRASH_NO_ITEM && part->state == TRASH_STATE(PREPARED))
+	/* A removal finds its own part held after a crash within trash_put_undo(). */
+	if (item != TRASH_NO_ITEM &&
+	    (part->state == TRASH_STATE(PREPARED)
+		 ? job->n_prepared || trash_make_room(job, place)
+		 : part->state == TRASH_STATE(HELD) && entry_is(part, TRASH_VM)))
 		trash_mark(part, TRASH_STATE(KEPT), entry_now_ms(job));
 	if (item == TRASH_NO_ITEM || part->state != TRASH_STATE(KEPT)) {
-		miss(job, name, place, o);
+		miss(job, name, place, part && part->state == TRASH_STATE(GONE), o);
 		return;
 	}
 	entry_watch_until(job, place, entry_expires_ms(part));
@@ -346,7 +371,7 @@ char *trash_put(const Hv__TrashJob *job)
 
 	if (job->n_prepared && !o.kept &&
 	    (!*job->definition_file || small_file_exists(job->definition_file)))
-		prepare(job);
+		prepare(job, &o);
 	for (size_t i = 0; i < job->n_names; i++)
 		put_one(job, job->names[i], &o);
 	if (o.lost)

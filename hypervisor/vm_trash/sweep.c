@@ -11,7 +11,8 @@
 #include <poll.h>
 #include <sys/param.h>
 
-#define LAG_MS 20000		/* until a storage's figures show a deletion */
+#define LAG_MS 20000 /* until a storage's figures show a deletion */
+#define REMOTE_LAG_MIN_MS 5000
 #define TAKE_OVER_MS 60000	/* then any host finishes a deletion */
 #define WRITE_RATE (2 * HV_MIB) /* in a millisecond, by all guests together */
 #define PAUSE_MIN_MS 100
@@ -69,10 +70,13 @@ static bool free_room(const Hv__TrashJob *job, const char *place, struct space s
 	_cleanup_message_ Hv__TrashParts *all = room < wanted ? trash_list(place) : NULL;
 	_cleanup_free_ char *why = hv_xasprintf("the storage has only %s free", HV_SIZE_TEXT(room));
 	bool urgent = room < wanted - wanted / 4;
+	uint64_t lag_ms = !urgent			      ? LAG_MS
+			  : storage_at_has(place, NEEDS_OPEN) ? REMOTE_LAG_MIN_MS
+							      : 0;
 
-	for (size_t i = 0; all && !urgent && i < all->n_parts; i++)
+	for (size_t i = 0; all && lag_ms && i < all->n_parts; i++)
 		if (all->parts[i]->state == TRASH_STATE(GONE) &&
-		    entry_now_ms(job) < all->parts[i]->since_ms + LAG_MS)
+		    entry_now_ms(job) < all->parts[i]->since_ms + lag_ms)
 			room += all->parts[i]->bytes;
 	for (size_t i = 0; all && room < wanted && i < all->n_parts; i++) {
 		if (all->parts[i]->state != TRASH_STATE(KEPT))
@@ -89,21 +93,30 @@ bool trash_make_room(const Hv__TrashJob *job, const char *place)
 }
 
 /*
- * A base on another storage may only be out of this host's sight, unless this host has just changed it.
- * True: the part is deleted.
+ * A base that this host has not changed itself may only be out of its sight, or have a new date. Then the
+ * entry stays. But a migration takes the snapshots away from under a reverted state, and has no step.
  */
+static bool is_lost(const Hv__TrashJob *job, const Hv__TrashPart *part, const char *base)
+{
+	if (texts_have(job->names, job->n_names, base) ||
+	    texts_have(job->prepared, job->n_prepared, base))
+		return true;
+	return (entry_is(part, TRASH_REVERTED) || storage_at_has(base, NEEDS_OPEN)) &&
+	       strcmp(part->items[entry_item(part, base)]->place, part->place) == 0 &&
+	       !trash_name_exists(base, false);
+}
+
+/* Leaves the deletion to the watch, so that a task need not wait for it. */
 static bool drop_if_baseless(const Hv__TrashJob *job, Hv__TrashPart *part)
 {
 	struct base_fault fault = bases_check(part, job->names, job->n_names);
 	_cleanup_free_ char *why = bases_problem(fault);
 
-	if (!why || *fault.entry)
+	if (!why || *fault.entry || !is_lost(job, part, fault.base) ||
+	    !trash_mark(part, TRASH_STATE(GONE), entry_now_ms(job) - TAKE_OVER_MS - LAG_MS))
 		return false;
-	if (strcmp(part->items[entry_item(part, fault.base)]->place, part->place) != 0 &&
-	    !texts_have(job->names, job->n_names, fault.base) &&
-	    !texts_have(job->prepared, job->n_prepared, fault.base))
-		return false;
-	return evict(job, part, true, why);
+	entry_tell(job, part, "deleted", true, why);
+	return true;
 }
 
 /* ---- the watch */
@@ -118,7 +131,7 @@ static void tidy(const Hv__TrashJob *job, Hv__TrashPart *part)
 			trash_forget(part);
 	} else if (job->expires && now_ms >= entry_expires_ms(part)) {
 		evict(job, part, false, "its time is over");
-	} else if (part->state == TRASH_STATE(KEPT) && part->entry->n_places == 1 &&
+	} else if (part->state == TRASH_STATE(KEPT) && entry_is(part, TRASH_REVERTED) &&
 		   storage_at_has(part->place, CAN_FOLDERS)) {
 		for (size_t i = 0; i < part->n_items; i++) /* another storage may hang */
 			if (strcmp(part->items[i]->place, part->place) != 0)
@@ -176,13 +189,20 @@ void trash_sweep(const Hv__TrashJob *job)
 
 /* ---- requests */
 
+/* What a project has discarded does not go with its VM to another project. */
+static bool may_see(const Hv__TrashQuery *q, const Hv__TrashEntry *e)
+{
+	_cleanup_free_ char *word = hv_xasprintf("%s=%s,", e->uuid, e->project);
+
+	return !*q->uuids || strstr(q->uuids, word);
+}
+
 static bool is_asked(const Hv__TrashQuery *q, const Hv__TrashPart *part)
 {
 	return (part->state == TRASH_STATE(KEPT) || part->state == TRASH_STATE(HELD)) &&
 	       (!q->n_ids || texts_have(q->ids, q->n_ids, part->entry->id)) &&
 	       (!*q->uuid || strcmp(q->uuid, part->entry->uuid) == 0) &&
-	       (!*q->vm || strcmp(q->vm, part->entry->vm) == 0) &&
-	       (!*q->uuids || strstr(q->uuids, part->entry->uuid));
+	       (!*q->vm || strcmp(q->vm, part->entry->vm) == 0) && may_see(q, part->entry);
 }
 
 Hv__TrashList *trash_show(const Hv__TrashJob *job)
@@ -220,8 +240,7 @@ static void review(const Hv__TrashJob *job, Hv__TrashList *deleted)
 
 		if (part->state == TRASH_STATE(KEPT) &&
 		    (each || strcmp(part->entry->uuid, job->order->entry->uuid) == 0) &&
-		    drop_if_baseless(job, part) &&
-		    (!*job->query->uuids || strstr(job->query->uuids, shown->uuid)))
+		    drop_if_baseless(job, part) && may_see(job->query, shown))
 			MESSAGE_APPEND(deleted, entries, steal_ptr(shown));
 	}
 }
@@ -232,6 +251,16 @@ Hv__TrashList *trash_review(const Hv__TrashJob *job)
 
 	review(job, deleted);
 	return deleted;
+}
+
+static void review_after(const Hv__TrashJob *job, const Hv__TrashPart *gone, Hv__TrashList *deleted)
+{
+	_cleanup_message_ Hv__TrashJob *next = message_copy(&job->base);
+
+	for (size_t i = 0; i < gone->n_items; i++)
+		if (gone->items[i]->wanted)
+			MESSAGE_APPEND(next, prepared, hv_xstrdup(gone->items[i]->name));
+	review(next, deleted);
 }
 
 /* clusterd has made sure that no task holds the entry. */
@@ -250,6 +279,6 @@ Hv__TrashList *trash_empty(const Hv__TrashJob *job)
 	if (!trash_drop(job, part))
 		fail(HV_TRY_AGAIN, "entry %s has changed meanwhile", part->entry->id);
 	if (entry_is(part, TRASH_VM))
-		review(job, deleted);
+		review_after(job, part, deleted);
 	return deleted;
 }

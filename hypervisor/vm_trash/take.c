@@ -202,9 +202,9 @@ void trash_take(const Hv__TrashJob *job)
 
 	if (t.all->n_parts != t.back->n_places)
 		fail(HV_NOT_FOUND, "the entry was deleted meanwhile: see 'hvcluster events'");
+	record = trash_record(t.all->parts[0]);
 	for (size_t i = 0; i < t.all->n_parts; i++)
 		hold(t.all->parts[i]);
-	record = trash_record(t.all->parts[0]);
 	check_bases(&t);
 	for (size_t i = 0; i < t.back->n_moves; i++)
 		make_home(move_target(moves[i]), t.uuid);
@@ -273,6 +273,7 @@ Hv__TrashDisk *trash_put_back(const Hv__TrashJob *job)
 	size_t item =
 	    disk && entry_is(part, TRASH_DISK) ? entry_item_of_disk(part, disk) : TRASH_NO_ITEM;
 	Hv__TrashMove move = HV__TRASH_MOVE__INIT;
+	_cleanup_free_ char *folder = NULL;
 	Hv__TrashDisk *back;
 
 	if (item == TRASH_NO_ITEM)
@@ -288,8 +289,12 @@ Hv__TrashDisk *trash_put_back(const Hv__TrashJob *job)
 	if (part->state != TRASH_STATE(HELD) && !trash_has(part, item))
 		fail(HV_NOT_FOUND, "%s is not in the trash", move.from);
 	move.to = back->source;
-	hold(part);
 	make_home(move.to, part->entry->uuid);
+	folder = path_parent(move.to);
+	if (*folder == '/' && !file_exists(folder))
+		fail(HV_NOT_FOUND, "the disk's folder %s is gone: make it again, or use --as",
+		     folder);
+	hold(part);
 	bring_back(part, &move);
 	trash_drop(job, part);
 	message_set(&back->target, device_key(disk));

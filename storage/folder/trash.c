@@ -89,7 +89,7 @@ static Hv__TrashPart *read_part(const char *place, const char *mark)
 	size_t state = ARRAY_SIZE(states) - 1;
 	Hv__TrashPart *part;
 
-	if (!rest || !trash_id_valid(id))
+	if (!rest || !trash_id_valid(id) || rest[strspn(rest, "0123456789")])
 		return NULL;
 	while (state && strcmp(states[state], word) != 0)
 		state--;
@@ -209,7 +209,7 @@ const struct trash_verbs folder_trash = {
     .mark = mark,
     .record_name = record_name,
     .item_name = item_name,
-    .rename = rename_file,
+    .move = rename_file,
     .clear = clear,
     .forget = forget,
 };

@@ -137,7 +137,7 @@ static bool exists(const char *name)
 	return *answer;
 }
 
-/* A name does not tell an image from a small file. A snapshot counts with all of its image's data. */
+/* A name does not tell an image from a small file. */
 static bool describe(Hv__TrashItem *item)
 {
 	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(item->name);
@@ -148,10 +148,11 @@ static bool describe(Hv__TrashItem *item)
 	if (item->small || !exists(item->name))
 		return item->small;
 	MESSAGE_APPEND(image, names, hv_xstrdup(image->name));
-	answer = rbd_ask("measure", image);
+	answer = rbd_ask(*image->snapshot ? "data" : "measure", image);
 	item->disk_bytes =
 	    *image->snapshot ? volume_bytes(volume_for_disk(item->name)) : rbd_number_in(answer, 0);
-	item->used_bytes = rbd_number_in(answer, rbd_number_in(answer, 1) != UINT64_MAX);
+	item->used_bytes =
+	    rbd_number_in(answer, !*image->snapshot && rbd_number_in(answer, 1) != UINT64_MAX);
 	return true;
 }
 
@@ -213,7 +214,7 @@ const struct trash_verbs rbd_trash = {
     .mark = mark,
     .record_name = record_name,
     .item_name = item_name,
-    .rename = rename_item,
+    .move = rename_item,
     .clear = clear,
     .forget = forget,
 };

@@ -133,7 +133,7 @@ def test_interrupted_work_leaves_each_disk_in_one_place(lab, cluster):
     def half_way(verb, source, target, line):
         (lab.shared / "stopped").unlink(missing_ok=True)
         (lab.shared / "stop").write_text(f"{verb} {source} {target}\n")
-        run(cluster, line)
+        cluster.run(*line.split(), check=False)
         return wait_until(lambda: (lab.shared / "stopped").exists() and (lab.shared / "stopped").read_text().split(), PATIENCE, verb)
 
     def places():
@@ -161,7 +161,7 @@ def test_interrupted_work_leaves_each_disk_in_one_place(lab, cluster):
     bring_back(cluster, host)
     lab.exec(host, "sh", "-c", STOP_HALF_WAY)
     [entry] = entries(cluster)
-    return_ = "trash-take", vdb, f"{trash}/{entry['id']}/1-vdb.qcow2", "trash restore db --no-wait"
+    return_ = "trash-take", vdb, f"{trash}/{entry['id']}/1-vdb.qcow2", "trash restore db --timeout 3"
     host, pid = half_way(*return_)
     refused(cluster, "is being restored", "trash", "empty", "db", "--force")
     lab.exec(host, "kill", "-KILL", pid)

@@ -2,7 +2,6 @@
 /* Thin clones. In Ceph's clone format 2 the parent's snapshot needs no protection. */
 #include "storage/rbd/program/rbd_volume.h"
 
-#include "base/text.h"
 #include "proto/trash_kind.h"
 
 #define CLONE_FORMAT 2
@@ -55,8 +54,11 @@ static struct clones clones_of(const struct ceph *c, rbd_image_t image)
 /* The cluster's trash blocks nothing. */
 static bool is_set_aside(const struct ceph *c, const rbd_linked_image_spec_t *clone)
 {
-	return text_starts(clone->image_name, TRASH_IMAGE) &&
-	       strcmp(clone->pool_name, c->request->pool) == 0;
+	int end = 0;
+
+	/* A VM's own name may begin in the same way. */
+	sscanf(clone->image_name, TRASH_IMAGE "%*10[0-9a-f]-%*[0-9]%n", &end);
+	return end && !clone->image_name[end] && strcmp(clone->pool_name, c->request->pool) == 0;
 }
 
 size_t clone_count(const struct ceph *c, rbd_image_t image, bool set_aside)
