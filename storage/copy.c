@@ -105,7 +105,7 @@ enum hv_rc volume_duplicate(const char *from, const char *to, char **ret_why)
 
 	if (stat(from, &st) != 0)
 		fail_errno("read", from);
-	file_delete(to);
+	file_delete(to, DELETE_SCRATCH);
 	fd = file_create(to); /* is told of each flush that fails from now on */
 	if (run_cp("--reflink=always", from, to, ROOM_URGENT, &no_reflink) != HV_OK) {
 		*ret_why = path_lacks_room(to, (uint64_t)st.st_blocks * SECTOR, ROOM_ORDINARY);
@@ -119,7 +119,7 @@ enum hv_rc volume_duplicate(const char *from, const char *to, char **ret_why)
 		rc = HV_IO;
 	}
 	if (rc != HV_OK)
-		file_delete(to);
+		file_delete(to, DELETE_SCRATCH);
 	return rc;
 }
 

@@ -176,12 +176,12 @@ void volume_clone(struct volume base, const char *name, uint64_t bytes, bool sub
 	verbs_of(name)->clone(base, name, bytes, subclusters);
 }
 
-void volume_remove(const char *name)
+void volume_remove(const char *name, enum deletion reason)
 {
 	verbs_of(name)->remove(name);
 }
 
-void volume_discard(const char *name)
+void volume_discard(const char *name, enum deletion reason)
 {
 	verbs_of(name)->discard(name);
 }

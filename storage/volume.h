@@ -18,6 +18,7 @@
 #include "proto/ceph.pb-c.h"
 #include "proto/storage_kind.h"
 #include "proto/usage.pb-c.h"
+#include "storage/deletion.h"
 #include "storage/room.h"
 
 /* The texts are borrowed. */
@@ -102,9 +103,9 @@ void volume_create(struct volume v, uint64_t bytes);
 /* A thin clone of a base in the same storage. 0 bytes: as large as that. `subclusters`: qemu_img.h. */
 void volume_clone(struct volume base, const char *name, uint64_t bytes, bool subclusters);
 /* Also a snapshot. Refuses a volume that is open; a missing one is no error. */
-void volume_remove(const char *name);
+void volume_remove(const char *name, enum deletion reason);
 /* Removes a volume that no guest has used, without waiting for the lock of a writer that was killed. */
-void volume_discard(const char *name);
+void volume_discard(const char *name, enum deletion reason);
 /* Removes the volumes beside this one in which that VM has saved its memory. */
 void volume_remove_memory(const char *name, const char *uuid);
 

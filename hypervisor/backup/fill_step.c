@@ -77,7 +77,7 @@ static enum job_step finish(struct step *s, const struct filling *f)
 	_cleanup_free_ char *socket = fill_socket(s->job->name, f->fill->source);
 	_cleanup_free_ char *mark = hv_xasprintf("%s/" FILL_MARK, f->fill->folder);
 
-	if (!file_call(FILE_DELETE, mark, NULL))
+	if (!file_call_delete(mark, NULL, DELETE_NO_DATA))
 		return job_finish(s->job, HV_IO, "cannot delete %s: %s", mark, strerror(errno));
 	unlink(socket);
 	return step_done(s);

@@ -33,7 +33,8 @@ enum job_step change_create(struct step *s)
 }
 
 /* NULL: it is deleted. */
-static const char *delete_unused(struct job *j, xmlDocPtr live, const char *path)
+static const char *delete_unused(struct job *j, xmlDocPtr live, const char *path,
+				 enum deletion reason)
 {
 	uint64_t mode = S_IFREG, locked = 0;
 
@@ -45,7 +46,7 @@ static const char *delete_unused(struct job *j, xmlDocPtr live, const char *path
 		return strerror(errno);
 	if (locked || device_find_source(live, path))
 		return "it is still in use";
-	return file_call_delete(path, j) ? NULL : strerror(errno);
+	return file_call_delete(path, j, reason) ? NULL : strerror(errno);
 }
 
 static enum job_step say_deleted(struct step *s, const char *name)
@@ -54,11 +55,12 @@ static enum job_step say_deleted(struct step *s, const char *name)
 }
 
 /* The storage refuses to delete an image that is open. */
-static enum job_step delete_image(struct step *s, const char *disk, const char *name)
+static enum job_step delete_image(struct step *s, const char *disk, const char *name,
+				  enum deletion reason)
 {
 	_cleanup_free_ char *why = NULL;
 
-	if (volume_step_xml(s, VOLUME_REMOVE, disk, 0) == JOB_WAIT)
+	if (volume_step_remove(s, disk, reason) == JOB_WAIT)
 		return JOB_WAIT;
 	if (s->job->rc == HV_OK)
 		return say_deleted(s, name);
@@ -67,14 +69,15 @@ static enum job_step delete_image(struct step *s, const char *disk, const char *
 			  name, why);
 }
 
-static enum job_step delete_file(struct step *s, const char *done, const char *path)
+static enum job_step delete_file(struct step *s, const char *done, const char *path,
+				 enum deletion reason)
 {
 	_cleanup_doc_ xmlDocPtr live = s->domain ? change_read_live(s->domain) : NULL;
 	const char *obstacle;
 
 	if (s->domain && !live)
 		return job_wait(s->job, 200);
-	obstacle = delete_unused(s->job, pool_disks_resolved(live), path);
+	obstacle = delete_unused(s->job, pool_disks_resolved(live), path, reason);
 	if (obstacle)
 		return job_finish(s->job, HV_IO, "the %s, but %s is not deleted: %s", done, path,
 				  obstacle);
@@ -87,10 +90,10 @@ enum job_step change_delete(struct step *s)
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
 
 	if (*change->rbd_disk)
-		return delete_image(s, change->rbd_disk, change->old_file);
-	return delete_file(
-	    s, strcmp(change->verb, "vm set") == 0 ? "firmware is changed" : "disk is detached",
-	    change->old_file);
+		return delete_image(s, change->rbd_disk, change->old_file, DELETE_OFFERED);
+	if (strcmp(change->verb, "vm set") == 0)
+		return delete_file(s, "firmware is changed", change->old_file, DELETE_FOR_GOOD);
+	return delete_file(s, "disk is detached", change->old_file, DELETE_OFFERED);
 }
 
 enum job_step change_undo(struct step *s)
@@ -98,8 +101,8 @@ enum job_step change_undo(struct step *s)
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
 
 	if (*change->rbd_disk)
-		return delete_image(s, change->rbd_disk, change->new_file);
-	return delete_file(s, "disk is detached", change->new_file);
+		return delete_image(s, change->rbd_disk, change->new_file, DELETE_SCRATCH);
+	return delete_file(s, "disk is detached", change->new_file, DELETE_SCRATCH);
 }
 
 /* ---- resize */

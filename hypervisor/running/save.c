@@ -217,7 +217,7 @@ static enum job_step step(struct job *j, virConnectPtr v, struct sight *s)
 	    (info.type != VIR_DOMAIN_JOB_NONE && s->observed == HV__OBSERVED__OBSERVED_PAUSED))
 		return watch(j, d, save, &info);
 	/* A deletion that is still under way could hit the new file. */
-	if (!file_call(FILE_DELETE, save->path, NULL) && errno == ETIMEDOUT)
+	if (!file_call_delete(save->path, NULL, DELETE_SCRATCH) && errno == ETIMEDOUT)
 		return job_finish(j, HV_TIMEOUT, "the storage of %s does not answer", save->path);
 	if (atomic_load(&j->cancel))
 		return lifecycle_cancelled(j);

@@ -17,11 +17,11 @@
 
 #define DISKS "/domain/devices/disk"
 
-static bool save_delete(const void *xml, size_t len, const char *file)
+static bool save_delete(const void *xml, size_t len, const char *file, enum deletion reason)
 {
 	_cleanup_free_ char *path = save_path(xml, len, file);
 
-	return file_call(FILE_DELETE, path, NULL) || errno == ENOENT;
+	return file_call_delete(path, NULL, reason) || errno == ENOENT;
 }
 
 void save_delete_leftover(struct job *j)
@@ -31,7 +31,7 @@ void save_delete_leftover(struct job *j)
 	if (image)
 		host_calls_at(image)->detach(staging_delete(j, image));
 	else
-		save_delete(j->xml, j->xml_len, j->leftover);
+		save_delete(j->xml, j->xml_len, j->leftover, DELETE_SCRATCH);
 }
 
 enum job_step save_after_start(const struct job *j, enum job_step step)
@@ -50,7 +50,7 @@ enum job_step discard_step(struct step *s)
 	_cleanup_program_ struct program *p = image ? staging_delete(s->job, image) : NULL;
 
 	if (image ? volume_call_wait(s->job, image, p, 0)
-		  : save_delete(s->xml, strlen(s->xml), data->file))
+		  : save_delete(s->xml, strlen(s->xml), data->file, DELETE_FOR_GOOD))
 		return step_done(s);
 	why = hv_xstrdup(image ? s->job->text : strerror(errno));
 	return job_finish(s->job, HV_IO, "the memory is given up, but %s was not deleted: %s",

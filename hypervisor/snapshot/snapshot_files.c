@@ -306,7 +306,8 @@ static void delete_later_nvram(char **remarks, const char *present, const char *
 	kept_read(reverted, strlen(reverted), &after);
 	old = firmware_nvram_beside(&before);
 	nvram = kept_first(&after, KEPT_NVRAM);
-	if (old && !(nvram && may_be_same(old, nvram)) && !file_call(FILE_DELETE, old->path, NULL))
+	if (old && !(nvram && may_be_same(old, nvram)) &&
+	    !file_call_delete(old->path, NULL, DELETE_OFFERED))
 		add_remark(remarks, hv_xasprintf("%s is not deleted: %m", old->path));
 }
 
@@ -348,14 +349,17 @@ enum job_step snapshot_switch_step(struct step *s)
 	return s->job->rc == HV_OK && said ? job_finish(s->job, HV_OK, "%s", said) : JOB_DONE;
 }
 
-static bool delete_file(struct job *j, const char *path)
+static bool delete_file(struct job *j, const char *path, enum deletion reason)
 {
-	return file_call_delete(path, j) || errno == ENOENT;
+	return file_call_delete(path, j, reason) || errno == ENOENT;
 }
 
 enum job_step snapshot_remove_step(struct step *s)
 {
 	const Hv__SnapshotTask *d = snapshot_data(s);
+	/* Beside merged and unfinished overlays, the list has the files of deleted snapshots. */
+	enum deletion reason =
+	    d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT ? DELETE_OFFERED : DELETE_FOR_GOOD;
 
 	for (size_t i = 0; !s->state && i < d->n_files; i++) {
 		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, d->files[i]);
@@ -364,8 +368,8 @@ enum job_step snapshot_remove_step(struct step *s)
 
 		if (storage_at_has(d->files[i], NEEDS_OPEN))
 			continue;
-		if ((is_definition && !delete_file(s->job, firmware)) ||
-		    !delete_file(s->job, d->files[i]))
+		if ((is_definition && !delete_file(s->job, firmware, reason)) ||
+		    !delete_file(s->job, d->files[i], reason))
 			return job_finish(s->job, HV_IO, "cannot remove %s: %s", d->files[i],
 					  strerror(errno));
 	}

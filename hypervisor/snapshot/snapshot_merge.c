@@ -246,7 +246,7 @@ enum job_step snapshot_separate_step(struct step *s)
 	if (s->job->rc == HV_OK)
 		return step_done(s);
 	part = hv_xasprintf("%s" LAYER_PART_SUFFIX, d->disks[0]->overlay);
-	file_call_delete(part, s->job);
+	file_call_delete(part, s->job, DELETE_SCRATCH);
 	return JOB_DONE;
 }
 

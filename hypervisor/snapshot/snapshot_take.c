@@ -69,7 +69,7 @@ static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *
 	struct room_guard room;
 
 	if (d->memory) /* a writer of an earlier call may still have it open */
-		file_call(FILE_DELETE, memory, NULL);
+		file_call_delete(memory, NULL, DELETE_SCRATCH);
 	else if (!snapshot_first_disk(d, false))
 		return true;
 	atomic_store(&s->job->doing, "virDomainSnapshotCreateXML");

@@ -50,7 +50,7 @@ static int await_deletion(const char *path, struct job *j)
 	return program_error(p) ? ECHILD : (int)strtol(program_output(p), NULL, 10);
 }
 
-bool file_call_delete(const char *path, struct job *j)
+bool file_call_delete(const char *path, struct job *j, enum deletion reason)
 {
 	/* Deleting a large file takes long, so a quick call finds out first whether the storage hangs. */
 	errno = ask(FILE_LINK_MODE, path, NULL) == ETIMEDOUT ? ETIMEDOUT : await_deletion(path, j);
@@ -59,8 +59,7 @@ bool file_call_delete(const char *path, struct job *j)
 
 bool file_call(enum file_call call, const char *path, uint64_t *ret)
 {
-	if (call == FILE_DELETE)
-		return file_call_delete(path, NULL);
+	hv_assert(call != FILE_DELETE);
 	errno = ask(call, path, ret);
 	return errno == 0;
 }

@@ -9,6 +9,7 @@
 #define HV_HYPERVISOR_STORAGE_FILE_CALL_H
 
 #include "base/base.h"
+#include "storage/deletion.h"
 
 /* NAME, word, seconds that it may take (DELETE: without progress), and what it does or returns */
 #define FILE_CALLS(X)                                                                              \
@@ -35,8 +36,8 @@ enum file_call {
  */
 bool file_call(enum file_call call, const char *path, uint64_t *ret);
 struct job;
-/* FILE_DELETE, whose progress counts as that of the step's job. */
-bool file_call_delete(const char *path, struct job *j);
+/* The only way to FILE_DELETE. Its progress counts as that of the job, which may be NULL. */
+bool file_call_delete(const char *path, struct job *j, enum deletion reason);
 /* The path with its links resolved, or as it is. Malloc'ed. NULL: the storage does not answer. */
 char *file_real_path(const char *path);
 

@@ -42,3 +42,8 @@ enum job_step volume_step_xml(struct step *s, enum volume_call call, const char 
 
 	return step == JOB_DONE && s->job->rc == HV_OK ? job_finish(s->job, HV_OK, "%s", "") : step;
 }
+
+enum job_step volume_step_remove(struct step *s, const char *disk, enum deletion reason)
+{
+	return volume_step_xml(s, VOLUME_REMOVE, disk, 0);
+}

@@ -169,7 +169,7 @@ struct checkpoint checkpoint_resume(const Hv__BackupRun *run, const Hv__BasisDis
 	if (next && take_over_file(run, v))
 		return (struct checkpoint){next, f.length, steal_ptr(report)};
 	if (*f.identity)
-		volume_discard(v.name);
+		volume_discard(v.name, DELETE_SCRATCH);
 	if (is_file(v)) /* the next file may get the same inode */
 		checkpoint_delete(v);
 	return (struct checkpoint){0};
@@ -225,6 +225,6 @@ void checkpoint_clear_others(const char *folder)
 		_cleanup_free_ char *checkpoint = hv_xasprintf("%s" SUFFIX, path);
 
 		if (*entry->d_name != '.' && !text_ends(path, SUFFIX) && !file_exists(checkpoint))
-			file_delete(path);
+			file_delete(path, DELETE_SCRATCH);
 	}
 }

@@ -323,7 +323,7 @@ Hv__Salvage *restore_files(const Hv__BackupRun *run)
 	if (files->instant) {
 		_cleanup_free_ char *mark = path_join(files->folder, FILL_MARK);
 
-		file_delete(mark); /* of an earlier try */
+		file_delete(mark, DELETE_NO_DATA); /* of an earlier try */
 		file_finish(file_create(mark), mark);
 	}
 	make_finish(plan);

@@ -35,7 +35,7 @@ static char *make_socket_folder(struct server *s, const char *run_dir, const cha
 	s->folder = hv_xasprintf("%s/backup-%s", run_dir, id);
 	if (mkdir(s->folder, 0700) != 0 && errno != EEXIST)
 		fail_errno("create", s->folder);
-	folder_clear(s->folder);
+	folder_clear(s->folder, DELETE_NO_DATA);
 	s->socket = path_join(s->folder, "socket");
 	return path_join(s->folder, "pid");
 }
@@ -45,7 +45,7 @@ static void connect_when_ready(struct server *s, const char *name, const char *p
 	while (access(pid_file, F_OK) != 0 && !program_wait(s->program, START_POLL_MS))
 		continue;
 	if (program_wait(s->program, 0)) {
-		folder_clear(s->folder);
+		folder_clear(s->folder, DELETE_NO_DATA);
 		rmdir(s->folder);
 		fail(HV_IO, "cannot open disk %s: %s", name,
 		     program_error(s->program) ? program_error(s->program) : "qemu-nbd has ended");
@@ -129,7 +129,7 @@ void server_stop(struct server *s, bool written)
 	if (written && program_error(s->program))
 		fail(HV_IO, "cannot write disk %s: %s", s->nbd.name, program_error(s->program));
 	program_free(s->program);
-	folder_clear(s->folder);
+	folder_clear(s->folder, DELETE_NO_DATA);
 	rmdir(s->folder);
 	free(s->folder);
 	free(s->socket);

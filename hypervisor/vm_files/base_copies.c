@@ -96,7 +96,7 @@ void base_copies_forget(const char *state_dir, const char *path)
 
 	if (!file_exists(folder))
 		return;
-	file_delete(entry);
+	file_delete(entry, DELETE_NO_DATA);
 	path_sync(folder);
 }
 
@@ -175,7 +175,7 @@ static void take_entry(struct search *s, const char *state_dir, const char *entr
 	    !walk_find(&s->walk, file->path, &st) || walk_has_seen(&s->owned, &st)) {
 		if (file)
 			remove_empty_folder(file->path);
-		file_delete(entry);
+		file_delete(entry, DELETE_NO_DATA);
 	} else if (!walk_has_seen(&s->needed, &st) && walk_is_new(&s->walk, &st)) {
 		MESSAGE_APPEND(s, copies, hv_xstrdup(file->path));
 	}
@@ -202,7 +202,7 @@ static void delete_unneeded(struct search *s, const char *state_dir, const char 
 
 	if (!walk_find(&s->walk, path, &st) || walk_has_seen(&s->needed, &st))
 		return;
-	volume_remove(path);
+	volume_remove(path, DELETE_COPIED);
 	sync_folder_of(path);
 	remove_empty_folder(path);
 	base_copies_forget(state_dir, path);

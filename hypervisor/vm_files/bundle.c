@@ -408,5 +408,5 @@ void bundle_convert(const struct bundle *b, const char *reference, const char *t
 	progress_next_half();
 	image.into = into;
 	foreign_image_convert(&image, to, bytes);
-	file_delete(packed);
+	file_delete(packed, DELETE_SCRATCH);
 }

@@ -135,14 +135,14 @@ static void delete_partials(const Hv__Carry *record)
 		_cleanup_free_ char *partial = carried_partial(record, record->files[i]);
 
 		if (file_exists(partial))
-			file_delete(partial);
+			file_delete(partial, DELETE_SCRATCH);
 	}
 }
 
 static void give_up(const Hv__Carry *record, const Hv__CarriedFile *file, const char *folder)
 {
 	if (file->sharing == SHARING(OWN)) {
-		file_delete(file->path);
+		file_delete(file->path, DELETE_COPIED);
 	} else if (file->sharing == SHARING(TEMPLATE) && file_exists(file->path)) {
 		base_copies_add(record->state_dir, file->path, file->path);
 		folder_mark(folder, record->uuid, false);
@@ -171,7 +171,7 @@ void carry_delete_recorded(const Hv__Carry *record)
 			give_up(record, file, folder);
 		path_sync(folder);
 		if (storage_is_vm_folder(folder) && folder_is_empty(folder))
-			folder_discard(folder, record->uuid);
+			folder_discard(folder, record->uuid, DELETE_NO_DATA);
 	}
 }
 

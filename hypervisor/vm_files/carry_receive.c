@@ -77,7 +77,7 @@ static bool resume(const Hv__Carry *carry, Hv__CarriedFile *file, const Hv__Carr
 	if (file_exists(file->path) && !carried_is_replaced(carry, old)) {
 		carried_identify(file->path, file);
 		if (file_exists(partial))
-			file_delete(partial);
+			file_delete(partial, DELETE_SCRATCH);
 		sync_folder_of(file->path);
 	} else if (!file_exists(file->path) && file_exists(partial)) {
 		file->received = old->received;
@@ -256,7 +256,7 @@ static void give_name(const Hv__Carry *carry, const Hv__CarriedFile *file)
 	if (carried_is_firmware_copy(carry, file) ? !file_rename(path, file->path, 0)
 						  : link(path, file->path) != 0)
 		fail_errno("create", file->path);
-	file_delete(path);
+	file_delete(path, DELETE_SCRATCH);
 	path_sync(folder);
 }
 

@@ -161,7 +161,7 @@ static void delete_one(const char *path)
 
 	if (target && lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
 		printf("; %s was a link, and its target %s is kept", path, target);
-	file_delete(path);
+	file_delete(path, DELETE_OFFERED);
 }
 
 static void tell_kept_volumes(const char *xml)
@@ -181,6 +181,11 @@ static void tell_kept_volumes(const char *xml)
 	}
 }
 
+static void remove_image(const char *name)
+{
+	volume_remove(name, DELETE_OFFERED);
+}
+
 void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
@@ -190,10 +195,10 @@ void delete_files(const Hv__VmPlan *plan)
 	/* Also memory whose deletion has failed after a resume. */
 	for (size_t i = 0; i < plan->files->n_old_images; i++)
 		volume_remove_memory(plan->files->old_images[i], plan->uuid);
-	volumes_each_old(plan, volume_remove);
+	volumes_each_old(plan, remove_image);
 	for (size_t i = 0; i < plan->files->n_snapshot_files; i++)
 		if (*plan->files->snapshot_files[i] != '/')
-			volumes_drop(plan->files->snapshot_files[i]);
+			volumes_drop(plan->files->snapshot_files[i], DELETE_OFFERED);
 	if (plan->files->n_old_images)
 		volumes_delete_firmware(plan);
 	leave_undo(plan); /* the VM may have been removed and added again */
@@ -211,7 +216,7 @@ void delete_files(const Hv__VmPlan *plan)
 		if (!folder_belongs_to(own.folders[i], plan->uuid))
 			continue;
 		if (folder_has_only(own.folders[i], firmware))
-			folder_discard(own.folders[i], plan->uuid);
+			folder_discard(own.folders[i], plan->uuid, DELETE_OFFERED);
 		else
 			printf("; %s is kept, because it holds other files", own.folders[i]);
 	}

@@ -63,13 +63,13 @@ static void add_files(struct pack *tar, FILE *sums, const Hv__VmPlan *plan,
 			disk_copy_make(plan, file, copy);
 			progress_part(part++, parts);
 			add_file(tar, sums, file, copy);
-			file_delete(copy);
+			file_delete(copy, DELETE_SCRATCH);
 		} else if (file->kind == HV__NEW_FILE__KIND__SEED) {
 			volume_fetch(file->source, copy);
 			add_file(tar, sums, file, copy);
 		} else if (firmware_extract(firmware, file, copy)) {
 			add_file(tar, sums, file, copy);
-			file_delete(copy);
+			file_delete(copy, DELETE_SCRATCH);
 		}
 	}
 	firmware_tell_missing(firmware);
@@ -127,5 +127,5 @@ void export_vm(const Hv__VmPlan *plan)
 	/* The id tells a repeated run that its predecessor had finished. */
 	if (!import_has_id(archive, id))
 		fail(HV_EXISTS, "%s exists already: choose another name", archive);
-	folder_discard(folder, plan->uuid);
+	folder_discard(folder, plan->uuid, DELETE_SCRATCH);
 }

@@ -531,7 +531,7 @@ static void revert_shared(const char *path, ProtobufCBinaryData data)
 		file_put(real ? real : path, data.data, data.len,
 			 stat(path, &st) == 0 ? &st : NULL);
 	else if (real)
-		file_delete(real);
+		file_delete(real, DELETE_OFFERED);
 }
 
 void firmware_revert(const Hv__FirmwareJob *job)

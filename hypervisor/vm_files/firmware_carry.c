@@ -87,7 +87,7 @@ void firmware_adopt(const Hv__VmPlan *plan)
 			continue;
 		firmware_part_set(state, kind, bytes);
 		free(bytes.data);
-		file_delete(path);
+		file_delete(path, DELETE_SCRATCH);
 	}
 	if (!files || !state->n_parts)
 		return;

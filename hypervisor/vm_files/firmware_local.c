@@ -170,14 +170,14 @@ static void check_unused(const char *path)
 }
 
 /* libvirt sets a TPM up only if its folder is missing. */
-static void remove_file(const char *path, Hv__FirmwarePart__Kind kind)
+static void remove_file(const char *path, Hv__FirmwarePart__Kind kind, enum deletion reason)
 {
 	_cleanup_free_ char *folder = path_folder(path);
 
-	file_delete(path);
+	file_delete(path, reason);
 	if (kind == HV__FIRMWARE_PART__KIND__NVRAM || !file_exists(folder))
 		return;
-	folder_clear(folder);
+	folder_clear(folder, reason);
 	rmdir(folder);
 }
 
@@ -194,7 +194,7 @@ void firmware_put_local(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *
 	if (exists && ((uint64_t)st.st_mtime > part->time_s || !file_exists(first)))
 		firmware_set_aside(files, part);
 	if (!part->data.len) {
-		remove_file(path, part->kind);
+		remove_file(path, part->kind, DELETE_OFFERED);
 		return;
 	}
 	if (part->kind != HV__FIRMWARE_PART__KIND__NVRAM) {
@@ -214,10 +214,10 @@ void firmware_delete_local(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kin
 	_cleanup_free_ char *path = firmware_path(files, kind);
 
 	check_unused(path);
-	remove_file(path, kind);
+	remove_file(path, kind, DELETE_OFFERED);
 	for (int i = 0; i < ASIDE_MAX; i++) {
 		_cleanup_free_ char *aside = aside_path(files, kind, i);
 
-		file_delete(aside);
+		file_delete(aside, DELETE_FOR_GOOD);
 	}
 }

@@ -30,7 +30,7 @@ void folder_mark(const char *folder, const char *uuid, bool owned)
 	_cleanup_free_ char *marker = marker_of(folder, uuid);
 
 	if (!owned)
-		file_delete(marker);
+		file_delete(marker, DELETE_NO_DATA);
 	else if (!file_exists(marker))
 		file_finish(file_create(marker), marker);
 	path_sync(folder);
@@ -42,8 +42,7 @@ static int is_visible(const struct dirent *entry)
 	return entry->d_name[0] != '.';
 }
 
-/* Returns the number of files. `visit` may be NULL. */
-static int each_file(const char *folder, void (*visit)(const char *path))
+static void delete_visible(const char *folder, enum deletion reason)
 {
 	struct dirent **entries;
 	int count = scandir(folder, &entries, is_visible, NULL);
@@ -53,17 +52,23 @@ static int each_file(const char *folder, void (*visit)(const char *path))
 	for (int i = 0; i < count; i++) {
 		_cleanup_free_ char *path = path_join(folder, entries[i]->d_name);
 
-		if (visit)
-			visit(path);
+		file_delete(path, reason);
 		free(entries[i]);
 	}
 	free(entries);
-	return count;
 }
 
 bool folder_is_empty(const char *folder)
 {
-	return each_file(folder, NULL) == 0;
+	struct dirent **entries;
+	int count = scandir(folder, &entries, is_visible, NULL);
+
+	if (count < 0)
+		fail_errno("read", folder);
+	for (int i = 0; i < count; i++)
+		free(entries[i]);
+	free(entries);
+	return count == 0;
 }
 
 bool folder_has_only(const char *folder, const char *prefix)
@@ -92,15 +97,15 @@ void folder_delete_replica_files(const char *folder, const char *uuid)
 	closedir(dir);
 }
 
-void folder_discard(const char *folder, const char *uuid)
+void folder_discard(const char *folder, const char *uuid, enum deletion reason)
 {
 	_cleanup_free_ char *marker = marker_of(folder, uuid), *parent = path_folder(folder);
 	_cleanup_free_ char *fill_mark = path_join(folder, FILL_MARK);
 
 	if (file_exists(marker)) {
-		each_file(folder, file_delete);
-		file_delete(fill_mark);
-		file_delete(marker);
+		delete_visible(folder, reason);
+		file_delete(fill_mark, DELETE_NO_DATA);
+		file_delete(marker, DELETE_NO_DATA);
 	}
 	/* A killed qemu-img may hold a file for another moment. */
 	for (int i = 0; i < RMDIR_TRIES && rmdir(folder) != 0 && errno == ENOTEMPTY; i++)
@@ -114,7 +119,7 @@ void folder_begin(const char *folder, const char *uuid)
 	_cleanup_free_ char *marker = marker_of(folder, uuid), *parent = path_folder(folder);
 
 	if (file_exists(marker)) {
-		each_file(folder, file_delete);
+		delete_visible(folder, DELETE_SCRATCH); /* of an earlier try */
 		return;
 	}
 	rmdir(folder); /* empty after a crash before the marker */

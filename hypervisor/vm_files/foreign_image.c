@@ -327,6 +327,6 @@ uint64_t foreign_image_convert(const struct foreign_image *image, const char *to
 		name[strlen(name) - strlen(suffix)] = '\0';
 	own = convert_plain(
 	    &(struct foreign_image){.path = path, .name = name, .into = image->into}, to, bytes);
-	file_delete(path);
+	file_delete(path, DELETE_SCRATCH);
 	return own;
 }

@@ -298,7 +298,7 @@ static void make_nvram(const Hv__NewFile *file, const char *path)
 
 	foreign_image_convert(&image, copy, file->bytes);
 	volume_copy(volume_for_disk(copy), (struct volume){path, "raw"}, (struct copy_options){0});
-	file_delete(copy);
+	file_delete(copy, DELETE_SCRATCH);
 	if (truncate(path, (off_t)file->bytes) < 0)
 		fail_errno("write", path);
 	variables = file_get(path);

@@ -90,7 +90,7 @@ static void remove_volume(const Hv__ImageQuestion *question, const Hv__StoredIma
 	for (size_t i = 0; i < question->n_snapshots; i++)
 		check_snapshot(question->need, question->snapshots[i], image, NULL);
 	volume_check_removable(image->path);
-	volume_remove(image->path);
+	volume_remove(image->path, DELETE_FOR_GOOD);
 }
 
 Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
@@ -119,7 +119,7 @@ Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
 	for (size_t i = 0; i < question->n_snapshots; i++)
 		check_snapshot(question->need, question->snapshots[i], image, &st);
 	locked = lock_alone(image, &st);
-	file_delete(image->path);
+	file_delete(image->path, DELETE_FOR_GOOD);
 	folder = path_folder(image->path);
 	path_sync(folder);
 	close(locked);

@@ -35,5 +35,5 @@ void leave_undo(const Hv__VmPlan *plan)
 	_cleanup_free_ char *path = leave_path(plan, plan->files->folder);
 
 	if (path)
-		file_delete(path);
+		file_delete(path, DELETE_NO_DATA);
 }

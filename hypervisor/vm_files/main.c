@@ -188,7 +188,7 @@ static void undo(const Hv__VmPlan *plan)
 
 	for (size_t i = 0; (folder = new_folder_at(plan->files, i)); i++)
 		if (*folder == '/')
-			folder_discard(folder, plan->uuid);
+			folder_discard(folder, plan->uuid, DELETE_SCRATCH);
 	volumes_undo(plan);
 }
 

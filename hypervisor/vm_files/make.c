@@ -30,7 +30,7 @@ static void copy_image(const Hv__NewFile *file, const char *path)
 	bytes = foreign_image_convert(&image, path, file->bytes);
 	if (fetches || foreign_image_is_compressed(&image))
 		create_check_size(file->source, bytes, file->bytes);
-	file_delete(fetched);
+	file_delete(fetched, DELETE_SCRATCH);
 }
 
 static void make_disk(const Hv__VmPlan *plan, const Hv__NewFile *file, const char *path)

@@ -202,7 +202,7 @@ static void make_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 {
 	struct stat old;
 
-	file_delete(v->to);
+	file_delete(v->to, DELETE_SCRATCH);
 	if (v->kind == HV__MOVED_VOLUME__KIND__NVRAM && !file_exists(v->from))
 		return; /* libvirt makes it at the first start */
 	if (is_disk(v))
@@ -240,14 +240,14 @@ static void undo(const Hv__DiskMoveJob *job)
 
 	check_unnamed(job, v->to);
 	volume_check_learned(v->to);
-	volume_discard(v->to);
+	volume_discard(v->to, DELETE_SCRATCH);
 	move_layers_undo(v);
 	if (moves_firmware(v)) {
 		check_unnamed(job, v->new_firmware);
 		firmware_state_delete(v->new_firmware);
 	}
 	if (file_exists(job->move->folder) && folder_is_empty(job->move->folder))
-		folder_discard(job->move->folder, job->uuid);
+		folder_discard(job->move->folder, job->uuid, DELETE_NO_DATA);
 }
 
 /* ---- the old volume */
@@ -259,12 +259,12 @@ static void drop(const Hv__DiskMoveJob *job)
 
 	check_unnamed(job, old);
 	if (has_path(old)) {
-		replace_drop_file(old, job->uuid);
+		replace_drop_file(old, job->uuid, DELETE_COPIED);
 		return;
 	}
 	volume_check_learned(old);
 	volume_check_removable(old);
-	volume_remove(old);
+	volume_remove(old, DELETE_COPIED);
 }
 
 void move_carry_out(const char *verb, const Hv__DiskMoveJob *job)

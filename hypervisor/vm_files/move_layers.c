@@ -111,7 +111,7 @@ static void copy_firmware(const Hv__MovedLayer *layer)
 	_cleanup_free_ char *from = hv_xasprintf("%s" FIRMWARE_SUFFIX, layer->from);
 	_cleanup_free_ char *to = hv_xasprintf("%s" FIRMWARE_SUFFIX, layer->to);
 
-	file_delete(to);
+	file_delete(to, DELETE_SCRATCH);
 	if (file_exists(from))
 		volume_fetch(from, to);
 }
@@ -121,7 +121,7 @@ static void copy_layer(const Hv__MovedVolume *v, const Hv__MovedLayer *layer,
 {
 	_cleanup_free_ char *part = part_of(layer->to);
 
-	file_delete(part); /* a killed writer may still have its lock */
+	file_delete(part, DELETE_SCRATCH); /* a killed writer may still have its lock */
 	if (is_converted(v, layer)) {
 		volume_copy(source_of(layer), volume_for_disk(part), options);
 	} else {
@@ -144,7 +144,7 @@ void move_layers_copy(const Hv__MovedVolume *v, bool mirrored, struct copy_optio
 
 		progress_part(i, v->n_layers);
 		if (is_top)
-			file_delete(layer->to);
+			file_delete(layer->to, DELETE_SCRATCH);
 		if (is_top ? !mirrored : !file_exists(layer->to))
 			copy_layer(v, layer, options);
 	}
@@ -162,7 +162,7 @@ void move_layers_undo(const Hv__MovedVolume *v)
 			_cleanup_free_ char *path =
 			    hv_xasprintf("%s%s", v->layers[i]->to, suffixes[k]);
 
-			file_delete(path);
+			file_delete(path, DELETE_SCRATCH);
 		}
 }
 
@@ -181,7 +181,7 @@ void move_layers_separate(const char *path)
 	}
 	if (image.has_snapshots)
 		fail(HV_REFUSED, "%s has internal snapshots, which a copy lacks", path);
-	file_delete(part);
+	file_delete(part, DELETE_SCRATCH);
 	volume_copy(volume_for_disk(path), volume_for_disk(part),
 		    (struct copy_options){.verify = true});
 	put_in_place(part, path, path);

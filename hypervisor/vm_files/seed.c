@@ -45,6 +45,6 @@ void seed_renew(const char *from, const char *to, const Hv__VmPlan *plan)
 	pack_close(&iso);
 	if (!user_data)
 		fail(HV_CORRUPT, "%s is not a seed for cloud-init", from);
-	file_delete(to);
+	file_delete(to, DELETE_SCRATCH);
 	seed_write(to, plan, user_data);
 }

@@ -65,7 +65,7 @@ bool folder_is_empty(const char *folder);
 /* Do the names of all its files begin with `prefix`? */
 bool folder_has_only(const char *folder, const char *prefix);
 /* Another VM's folder is left alone. */
-void folder_discard(const char *folder, const char *uuid);
+void folder_discard(const char *folder, const char *uuid, enum deletion reason);
 /* The files of a copy's keeper (hypervisor/vm_replica/keep.h) begin with the UUID and this. */
 #define REPLICA_SUFFIX ".replica"
 #define REPLICA_TORN ".torn"
@@ -136,7 +136,7 @@ void leave_undo(const Hv__VmPlan *plan);
 void replace_ready(const Hv__VmPlan *plan);
 /* Deletes the last of the old files, and its folder if that is the VM's and empty then. */
 void replace_drop(const Hv__VmPlan *plan);
-void replace_drop_file(const char *path, const char *uuid);
+void replace_drop_file(const char *path, const char *uuid, enum deletion reason);
 
 /* ---- make.c, delete.c */
 void make_folder(const Hv__VmPlan *plan);

@@ -68,7 +68,7 @@ static void take_file(const Hv__NewFile *file, const char *path)
 		volume_copy(from, volume_for_disk(file->image), (struct copy_options){0});
 	else
 		volume_check_exists(file->image);
-	file_delete(path);
+	file_delete(path, DELETE_COPIED);
 }
 
 void volumes_make(const Hv__VmPlan *plan)
@@ -85,7 +85,7 @@ void volumes_make(const Hv__VmPlan *plan)
 		count++;
 	}
 	if (*files->pool || count == files->n_files)
-		folder_discard(files->folder, plan->uuid);
+		folder_discard(files->folder, plan->uuid, DELETE_SCRATCH);
 }
 
 void volumes_delete_firmware(const Hv__VmPlan *plan)
@@ -135,7 +135,7 @@ void volumes_undo(const Hv__VmPlan *plan)
 		if (*image && !plan->files->replacement)
 			volume_check_learned(image);
 		if (*image)
-			volume_discard(image);
+			volume_discard(image, DELETE_SCRATCH);
 	}
 	/* Last, since a full pool needs its room back first. */
 	for (size_t i = 0; plan->files->backup && i < plan->files->n_files; i++) {
@@ -155,11 +155,11 @@ void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name))
 }
 
 /* The name does not tell whether it is that of a volume, a snapshot or a small file. */
-void volumes_drop(const char *name)
+void volumes_drop(const char *name, enum deletion reason)
 {
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, name);
 
-	volume_remove(name);
+	volume_remove(name, reason);
 	small_file_delete(firmware);
 	small_file_delete(name);
 }

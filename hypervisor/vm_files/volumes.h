@@ -24,6 +24,6 @@ void volumes_undo(const Hv__VmPlan *plan);
 /* For the volumes that go with the VM. */
 void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name));
 /* Deletes a file of a snapshot, or a replaced one, that has no path. */
-void volumes_drop(const char *name);
+void volumes_drop(const char *name, enum deletion reason);
 
 #endif

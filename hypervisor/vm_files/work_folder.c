@@ -20,7 +20,7 @@ static void discard_abandoned(void)
 
 		if (lock < 0)
 			continue;
-		folder_clear(folder);
+		folder_clear(folder, DELETE_SCRATCH);
 		rmdir(folder);
 		close(lock);
 	}

@@ -202,7 +202,7 @@ static void discard(const Hv__ReplicaDuty *duty, const char *folder)
 	if (*said && !strstr(trash_remark, said))
 		snprintf(trash_remark + len, sizeof(trash_remark) - len, "%s%s", len ? "; " : "",
 			 said);
-	folder_discard(folder, duty->uuid);
+	folder_discard(folder, duty->uuid, DELETE_OFFERED);
 }
 
 static void forget_files(Hv__NeedQuestion *q, size_t but)

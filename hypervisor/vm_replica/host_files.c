@@ -41,7 +41,7 @@ void host_move(const char *from, const char *to, const char *uuid)
 	if (file_exists(former))
 		path_sync(former);
 	if (folder_belongs_to(former, uuid) && folder_is_empty(former))
-		folder_discard(former, uuid);
+		folder_discard(former, uuid, DELETE_NO_DATA);
 }
 
 char *host_ask_need(const Hv__NeedQuestion *q)

@@ -132,9 +132,9 @@ void host_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f, const 
 	if (file_exists(f->copy))
 		return;
 	host_make_folder(partial, duty->uuid);
-	file_delete(partial);
+	file_delete(partial, DELETE_SCRATCH);
 	if (!attempt((struct work){.run = convert, .from = top, .to = partial})) {
-		file_delete(partial);
+		file_delete(partial, DELETE_SCRATCH);
 		return;
 	}
 	if (strcmp(top, f->own) == 0) {

@@ -138,8 +138,8 @@ static void merge_into(const struct layers *chain, size_t depth, const char *cov
 		volume_fill(heir);
 	}
 	bitmaps_hand_on(cover, heir);
-	file_delete(cover);
-	file_delete(anchor);
+	file_delete(cover, DELETE_SCRATCH);
+	file_delete(anchor, DELETE_SCRATCH);
 }
 
 void host_merge(const Hv__ReplicaDuty *duty, const struct host_file *f, const char *state_dir)
@@ -152,7 +152,7 @@ void host_merge(const Hv__ReplicaDuty *duty, const struct host_file *f, const ch
 	if (!heir.file)
 		return;
 	host_make_folder(cover, duty->uuid);
-	file_delete(cover);
+	file_delete(cover, DELETE_SCRATCH);
 	carry_check_need(record);
 	anchor = carried_partial(record, heir.file);
 	merge_into(&chain, heir.depth, cover, anchor);
@@ -194,6 +194,6 @@ void host_merge_recover(const Hv__ReplicaDuty *duty, const char *state_dir)
 			continue;
 		if (file_exists(file->path) && !carried_is_replaced(record, file))
 			restore_base(file->path, anchor);
-		file_delete(anchor);
+		file_delete(anchor, DELETE_SCRATCH);
 	}
 }

@@ -178,7 +178,8 @@ void state_leave(const struct keeper *k, const char *folder);
 /* ---- keep_layers.c: the image files */
 char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
-void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level,
+		  enum deletion reason);
 /* Makes the file and its name durable, if it exists. */
 void level_sync(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* The size of the highest file up to that level; 0: there is none. */
@@ -204,7 +205,7 @@ const struct volume_facts *pooled_look(const char *path, enum level level);
 /* After another program may have changed it. */
 void pooled_forget(const char *path);
 void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes);
-void pooled_delete(const char *path);
+void pooled_delete(const char *path, enum deletion reason);
 /* Unless it is `needed`, the pool is asked only now and then, and tells nothing in between. */
 struct space pooled_space(const char *path, bool needed);
 void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed);

@@ -208,8 +208,8 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 		d = disks_add(copy, device_key(disk), path);
 		if (storage_at_has(path, CAN_TRACK)) /* it was the source until now */
 			image_tidy(path, REPLICA_BITMAP_PREFIX, NULL, 0);
-		level_delete(k, d, LEVEL_ROUND);
-		level_delete(k, d, LEVEL_LAYER);
+		level_delete(k, d, LEVEL_ROUND, DELETE_SCRATCH);
+		level_delete(k, d, LEVEL_LAYER, DELETE_COPIED);
 		if (damage_of_file(NULL, path, path, true))
 			d->bytes = 1; /* not known; damage_examine() says why */
 		else
@@ -261,7 +261,7 @@ static void fall_back_to_disks(struct keeper *k)
 static void drop_open_round(struct keeper *k)
 {
 	KEPT_EACH (d, k->copy)
-		level_delete(k, d, LEVEL_ROUND);
+		level_delete(k, d, LEVEL_ROUND, DELETE_SCRATCH);
 	if (k->copy->latest)
 		disks_remove_fresh(k);
 	message_freep(&k->copy->basis);

@@ -258,7 +258,7 @@ static void give_up_layer(struct keeper *k, Hv__KeptDisk *d)
 {
 	d->has_layer = true;
 	state_store(k);
-	level_delete(k, d, LEVEL_LAYER);
+	level_delete(k, d, LEVEL_LAYER, DELETE_COPIED);
 }
 
 /* Of an interrupted merge. Before the lowering the disks are still a whole round. */
@@ -370,14 +370,14 @@ void damage_examine(struct keeper *k)
 		d->suspect |= damaged || level_for_blocks(k, d) == LEVEL_DISK;
 		copy_drop_basis(k->copy, d->name);
 		if (!is_merging(k->copy) && damage_took_overlay(k, d, LEVEL_ROUND))
-			level_delete(k, d, LEVEL_ROUND);
+			level_delete(k, d, LEVEL_ROUND, DELETE_SCRATCH);
 	}
 	if (any)
 		withdraw_rounds(k);
 	KEPT_EACH (d, k->copy)
 		for (enum level level = LEVEL_LAYER; !k->copy->latest && level <= LEVEL_ROUND;
 		     level++)
-			level_delete(k, d, level);
+			level_delete(k, d, level, DELETE_COPIED);
 }
 
 /* ---- repair */
@@ -403,7 +403,7 @@ void damage_clear(struct keeper *k, Hv__KeptDisk *d)
 	if (what && what != verdict_missing && !own)
 		fail(HV_CORRUPT, "%s %s: move it away, and it is copied again", d->path, what);
 	if (what || (own && leads_elsewhere(d->path))) {
-		level_delete(k, d, LEVEL_DISK);
+		level_delete(k, d, LEVEL_DISK, DELETE_COPIED);
 		d->made = true;
 	}
 	d->suspect = false;

@@ -31,7 +31,7 @@ Hv__KeptDisk *disks_add(Hv__KeptCopy *copy, const char *name, const char *path)
 void disks_tidy_folder(const struct keeper *k, const char *folder)
 {
 	if (folder_belongs_to(folder, k->duty->uuid) && folder_is_empty(folder))
-		folder_discard(folder, k->duty->uuid);
+		folder_discard(folder, k->duty->uuid, DELETE_NO_DATA);
 }
 
 static void remove_kept(struct keeper *k, size_t index)
@@ -41,10 +41,10 @@ static void remove_kept(struct keeper *k, size_t index)
 	_cleanup_free_ char *folder = path_folder(d->path);
 
 	move_abandon(k, d);
-	level_delete(k, d, LEVEL_ROUND);
-	level_delete(k, d, LEVEL_LAYER);
+	level_delete(k, d, LEVEL_ROUND, DELETE_SCRATCH);
+	level_delete(k, d, LEVEL_LAYER, DELETE_COPIED);
 	if (d->made || k->duty->keep->of_host) {
-		level_delete(k, d, LEVEL_DISK);
+		level_delete(k, d, LEVEL_DISK, DELETE_COPIED);
 		disks_tidy_folder(k, folder);
 	}
 	copy_drop_basis(copy, d->name);
@@ -123,8 +123,8 @@ static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *
 	place_prepare(k, path);
 	d = disks_add(k->copy, disk->name, path);
 	d->made = d->fresh = true;
-	level_delete(k, d, LEVEL_ROUND);
-	level_delete(k, d, LEVEL_LAYER);
+	level_delete(k, d, LEVEL_ROUND, DELETE_SCRATCH);
+	level_delete(k, d, LEVEL_LAYER, DELETE_SCRATCH);
 }
 
 void copy_prepare(struct keeper *k)

@@ -43,15 +43,16 @@ bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level leve
 	return pooled_look(path, level) || file_exists(path);
 }
 
-void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level,
+		  enum deletion reason)
 {
 	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
 
 	if (storage_at_has(path, NEEDS_OPEN))
-		pooled_delete(path);
+		pooled_delete(path, reason);
 	if (!file_exists(path))
 		return;
-	file_delete(path);
+	file_delete(path, reason);
 	path_sync(folder);
 }
 
@@ -173,7 +174,7 @@ void level_merge(struct keeper *k, Hv__KeptDisk *d, enum level level)
 	if (!level_exists(k, d, level)) {
 		if (storage_at_has(path,
 				   NEEDS_OPEN)) /* a merge may have been killed in its last step */
-			pooled_delete(path);
+			pooled_delete(path, DELETE_MERGED);
 		return;
 	}
 	if (first && !storage_at_has(path, NEEDS_OPEN)) {
@@ -204,7 +205,7 @@ void level_merge(struct keeper *k, Hv__KeptDisk *d, enum level level)
 	pooled_forget(d->path);
 	if (into == LEVEL_DISK)
 		move_merge(k, d, level);
-	level_delete(k, d, level);
+	level_delete(k, d, level, DELETE_MERGED);
 }
 
 /* ---- room */

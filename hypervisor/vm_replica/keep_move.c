@@ -40,10 +40,10 @@ static void delete_volume(const struct keeper *k, const char *path)
 	_cleanup_free_ char *folder = path_folder(path);
 
 	if (storage_at_has(path, NEEDS_OPEN)) {
-		volume_discard(path);
+		volume_discard(path, DELETE_COPIED);
 		return;
 	}
-	file_delete(path);
+	file_delete(path, DELETE_COPIED);
 	disks_tidy_folder(k, folder);
 }
 

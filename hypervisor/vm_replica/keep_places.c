@@ -138,7 +138,7 @@ static void put_file(const struct keeper *k, const char *path, ProtobufCBinaryDa
 	} else if (real) {
 		_cleanup_free_ char *folder = path_folder(real);
 
-		file_delete(real);
+		file_delete(real, DELETE_COPIED);
 		path_sync(folder);
 	}
 }
@@ -192,7 +192,7 @@ void place_drop_nvram(const struct keeper *k, const char *former_xml, const char
 	nvram = firmware_nvram_beside(&before);
 	if (nvram && !kept_first(&after, KEPT_NVRAM) &&
 	    folder_belongs_to(before.folder, k->duty->uuid))
-		file_delete(nvram->path);
+		file_delete(nvram->path, DELETE_COPIED);
 }
 
 void place_renew_firmware(const char *xml)

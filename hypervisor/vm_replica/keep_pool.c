@@ -69,12 +69,12 @@ void pooled_forget(const char *path)
 }
 
 /* Does not look first: an image that a killed keeper has half made or half removed seems absent. */
-void pooled_delete(const char *path)
+void pooled_delete(const char *path, enum deletion reason)
 {
 	struct answer *a = answer_for(path);
 
 	if (!a->valid || !a->removed)
-		volume_remove(path);
+		volume_remove(path, reason);
 	a->valid = a->removed = true;
 	a->exists = false;
 }
@@ -94,7 +94,7 @@ void pooled_make(const struct keeper *k, const char *path, enum level level, uin
 		volume_overlay_create(path, file, bytes);
 	else
 		fail(HV_IO, "%s", why);
-	file_delete(file);
+	file_delete(file, DELETE_SCRATCH);
 	pooled_forget(path);
 }
 
@@ -111,7 +111,7 @@ void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryD
 	file_put(file, seed.data, seed.len, NULL);
 	volume_copy((struct volume){file, "raw"}, (struct volume){image, "raw"},
 		    (struct copy_options){0});
-	file_delete(file);
+	file_delete(file, DELETE_SCRATCH);
 	answer_for(image)->valid = false;
 }
 

@@ -103,7 +103,7 @@ void entry_watch_until(const Hv__TrashJob *job, const char *place, uint64_t unti
 
 	file_peek(path, former, sizeof(former));
 	if (!until_ms && *former)
-		file_delete(path);
+		file_delete(path, DELETE_NO_DATA);
 	else if (strtoull(former, NULL, 10) < until_ms)
 		note(job, TRASH_PLACES, name, text, strlen(text));
 }

@@ -69,7 +69,7 @@ static void tidy_home(const char *name, const char *uuid)
 	_cleanup_free_ char *folder = path_parent(name);
 
 	if (*folder == '/' && folder_belongs_to(folder, uuid) && folder_is_empty(folder))
-		folder_discard(folder, uuid);
+		folder_discard(folder, uuid, DELETE_NO_DATA);
 }
 
 /* A header that is right stays untouched, because other entries go by the file's date. */
@@ -172,7 +172,7 @@ static void undo_firmware(const struct taking *t, const Hv__FirmwareState *kept)
 		return;
 	found = file_get(files->nvram);
 	if (firmware_same(found, nvram->data))
-		file_delete(files->nvram);
+		file_delete(files->nvram, DELETE_COPIED);
 	free(found.data);
 	tidy_home(files->nvram, t->uuid);
 }
@@ -227,7 +227,7 @@ static void undo_move(const Hv__TrashPart *part, const Hv__TrashMove *move)
 	if (*move->hash)
 		small_file_delete(move_target(move));
 	else if (move->copies)
-		volume_discard(move_target(move));
+		volume_discard(move_target(move), DELETE_SCRATCH);
 	else if (!trash_has(part, move->item))
 		volume_set_aside(move_target(move), part, move->item);
 }

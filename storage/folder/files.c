@@ -60,7 +60,7 @@ void file_put(const char *path, const void *data, size_t len, const struct stat 
 		fail_errno("write", path);
 }
 
-void folder_clear(const char *folder)
+void folder_clear(const char *folder, enum deletion reason)
 {
 	DIR *dir = opendir(folder);
 
@@ -71,10 +71,15 @@ void folder_clear(const char *folder)
 	closedir(dir);
 }
 
-void file_delete(const char *path)
+void file_unlink(const char *path)
 {
 	if (slow_unlink(path, progress_advance) != 0 && errno != ENOENT)
 		fail_errno("delete", path);
+}
+
+void file_delete(const char *path, enum deletion reason)
+{
+	file_unlink(path);
 }
 
 void path_sync(const char *path)

@@ -4,6 +4,7 @@
 #define HV_STORAGE_FOLDER_FILES_H
 
 #include "base/fail.h"
+#include "storage/deletion.h"
 
 #include <protobuf-c/protobuf-c.h>
 
@@ -18,10 +19,12 @@ void file_finish(int fd, const char *path);
 struct stat;
 void file_put(const char *path, const void *data, size_t len, const struct stat *like);
 /* Deletes all files in it, hidden ones too. */
-void folder_clear(const char *folder);
+void folder_clear(const char *folder, enum deletion reason);
 void file_copy(const char *from, const char *to);
 /* A missing file is no error. */
-void file_delete(const char *path);
+void file_delete(const char *path, enum deletion reason);
+/* The same below the verbs of volume.h and small_file.h. */
+void file_unlink(const char *path);
 void path_sync(const char *path);
 /* A small file as a whole. `data` is malloc'ed and zero-terminated; NULL: the file is missing. */
 ProtobufCBinaryData file_get(const char *path);

@@ -187,7 +187,7 @@ static void clear(const Hv__TrashPart *part)
 		_cleanup_free_ char *path = path_join(folder, e->d_name);
 
 		if (*e->d_name != '.')
-			file_delete(path);
+			file_delete(path, DELETE_TRASH);
 	}
 	if (rmdir(folder) != 0 && errno != ENOENT)
 		fail_errno("delete", folder);
@@ -197,7 +197,7 @@ static void forget(const Hv__TrashPart *part)
 {
 	_cleanup_free_ char *path = mark_of(part);
 
-	file_delete(path);
+	file_delete(path, DELETE_TRASH);
 }
 
 const struct trash_verbs folder_trash = {

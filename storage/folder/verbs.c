@@ -109,7 +109,7 @@ static void create(struct volume v, uint64_t bytes)
 		return;
 	}
 	hv_assert(strcmp(v.format, "raw") == 0);
-	file_delete(v.name);
+	file_unlink(v.name);
 	fd = file_create(v.name);
 	if (ftruncate(fd, (off_t)bytes) != 0)
 		fail_errno("write", v.name);
@@ -144,7 +144,7 @@ static void check_unused(const char *path)
 static void remove_file(const char *path)
 {
 	check_unused(path);
-	file_delete(path);
+	file_unlink(path);
 }
 
 /* A file has no versions. */
@@ -177,11 +177,11 @@ const struct storage_verbs folder_verbs = {
     .create = create,
     .clone = make_overlay,
     .remove = remove_file,
-    .discard = file_delete,
+    .discard = file_unlink,
     .get = get,
     .has = file_exists,
     .put = put,
-    .drop = file_delete,
+    .drop = file_unlink,
     .trash = &folder_trash,
     .check_unused = check_unused,
 };

@@ -200,7 +200,7 @@ static void clear(const Hv__TrashPart *part)
 		if (part->items[i]->small)
 			small_file_delete(name);
 		else
-			volume_discard(name);
+			volume_discard(name, DELETE_TRASH);
 	}
 	small_file_delete(record);
 }
