@@ -329,7 +329,7 @@ const struct foreign_option foreign_options[] = {
 	{"", "whatif|dryrun|simulate|pretend", AS_OPTION, "dry-run"},
 	{"", "assume-yes|noconfirm", AS_OPTION, "yes"},
 	{"", "vmstate|stateful|memory|ram", AS_OPTION, "with-memory"},
-	{"", "purge|remove-all-storage", AS_OPTION, "delete-disks"},
+	{"", "remove-all-storage", AS_OPTION, "delete-disks"},
 	{"", "limit|tail|max|last", AS_OPTION, "lines"},
 	{"", "nodes", AS_OPTION, "hosts"},
 	{"", "tags", AS_OPTION, "tag"},

@@ -22,7 +22,7 @@ const struct topic command_topics[] = {
 const struct topic setting_topics[] = {
     {"Access", "viewers, operators, guest_admins"},
     {"Storage and backups",
-     "vm_, storage_, nfs_, uplink_, disk_, snapshot_, copy_, last_round_, backup_"},
+     "vm_, storage_, nfs_, uplink_, disk_, trash_, snapshot_, copy_, last_round_, backup_"},
     {"Placement", "placement, stickiness, load_, survive, vcpus_, preemption"},
     {"Starting and stopping VMs", "start_, restart_, stop_, on_stop_"},
     {"Migration and maintenance",

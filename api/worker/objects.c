@@ -208,7 +208,7 @@ static bool read_flags(struct call *call, json_t *words, bool *ret_dry_run)
 	}
 	if (json_object_size(query))
 		call_refuse(call, 0, HV_USAGE,
-			    "dry_run, yes, off_elsewhere, prune, delete_disks, exact or "
+			    "dry_run, yes, off_elsewhere, prune, delete_disks, purge, exact or "
 			    "any_project, as true or false",
 			    "the query's '%.80s' is not understood",
 			    json_object_iter_key(json_object_iter(query)));

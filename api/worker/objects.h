@@ -13,7 +13,7 @@
 
 /* Flags of `apply` in the query of PUT and PATCH. */
 #define OBJECT_FLAGS                                                                               \
-	"dry_run", "yes", "off_elsewhere", "prune", "delete_disks", "exact", "any_project"
+	"dry_run", "yes", "off_elsewhere", "prune", "delete_disks", "purge", "exact", "any_project"
 
 /* While the worker is still root. */
 void objects_open_lock(void);

@@ -11,6 +11,7 @@
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/projects.h"
+#include "cli/trash/trash.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 #include "proto/damaged_disk.h"
@@ -86,7 +87,8 @@ static enum hv_rc confirm_plan(struct cli *cli, const Hv__BackupPlan *answer)
 		 cli->options.disks.count ? "" : "es", answer->point->id,
 		 format_ago(ago, point_wall_ms(answer->point), format_now_ms()));
 	if (r->n_old_files)
-		loss_add(&loss, "These files are deleted for good, with all changes since then:");
+		loss_add(&loss,
+			 "These files are %s, with all changes since then:", trash_fate(cli));
 	for (size_t i = 0; i < r->n_old_files; i++)
 		loss_add(&loss, "  %s", r->old_files[i]);
 	if (cli->options.accept_loss)

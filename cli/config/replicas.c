@@ -139,6 +139,8 @@ static void remove_replica(struct plan *plan)
 {
 	struct step *step = step_add(plan, ACTION_REMOVE, "replica remove", plan->name);
 
+	if (plan->cli->options.purge)
+		step_option(step, OPT_PURGE, NULL);
 	step_option(step, OPT_WAIT, NULL);
 	step_loses(step, "VM %s is no longer replicated; a copy on a host is deleted.", plan->name);
 }

@@ -144,6 +144,13 @@ int trash_days(struct cli *cli)
 	return -1;
 }
 
+const char *trash_fate(struct cli *cli)
+{
+	return !cli->options.purge && trash_days(cli) > 0
+		   ? "moved to the trash (or deleted, if room is short)"
+		   : "deleted for good";
+}
+
 void trash_offer(struct cli *cli)
 {
 	if (!trash_days(cli))

@@ -27,6 +27,8 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 			   struct host_replies *ret);
 /* The setting. 0: the trash is off; -1: clusterd has not told. */
 int trash_days(struct cli *cli);
+/* For a question: what becomes of the data that this command discards. It follows "is" or "are". */
+const char *trash_fate(struct cli *cli);
 /* Tells how to turn on a trash that is off. */
 void trash_offer(struct cli *cli);
 

@@ -70,6 +70,9 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 							     : hv_xstrdup(value + 1);
 		MESSAGE_APPEND(owner, settings, pair);
 	}
+	if (cli->options.purge && !cli->options.delete_file)
+		return cli_fail(cli, HV_USAGE, "hvcluster help disk remove",
+				"--purge needs --delete");
 	request.verb = verb;
 	request.cpu_xml = common->cpu_xml;
 	request.settings = owner->settings;

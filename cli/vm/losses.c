@@ -6,6 +6,7 @@
 #include "base/plural.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
+#include "cli/trash/trash.h"
 
 #include <string.h>
 
@@ -53,8 +54,8 @@ enum hv_rc loss_of_vm(struct cli *cli, struct loss *loss)
 		return rc;
 	loss->word = cli->args[0];
 	loss_add(loss,
-		 "VM %s is removed. Its own files are deleted for good, with all data on them:",
-		 cli->args[0]);
+		 "VM %s is removed. Its own files are %s, with all data on them:", cli->args[0],
+		 trash_fate(cli));
 	for (size_t i = 0; i < r->disk_list->n_disks; i++) {
 		const Hv__DiskInfo *d = r->disk_list->disks[i];
 
@@ -78,9 +79,8 @@ enum hv_rc loss_of_disk(struct cli *cli, struct loss *loss)
 		const Hv__DiskInfo *d = r->disk_list->disks[i];
 
 		if (strcasecmp(d->target, cli->args[1]) == 0 && *d->source)
-			loss_add(loss,
-				 "Disk %s of VM %s is deleted for good, with all data on it: %s",
-				 d->target, cli->args[0], d->source);
+			loss_add(loss, "Disk %s of VM %s is %s, with all data on it: %s", d->target,
+				 cli->args[0], trash_fate(cli), d->source);
 	}
 	return rc;
 }
@@ -180,6 +180,8 @@ enum hv_rc loss_of_present(struct cli *cli, struct loss *loss)
 			 latest->name, format_ago(ago, latest->wall_ms, format_now_ms()));
 	else
 		loss_add(loss, "All changes that no snapshot holds are lost.");
+	if (!cli->options.purge && trash_days(cli) > 0)
+		loss_add(loss, "The present state is %s.", trash_fate(cli));
 	return HV_OK;
 }
 

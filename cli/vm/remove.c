@@ -92,6 +92,9 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	const Hv__DefinitionLeft *left;
 	enum hv_rc rc;
 
+	if (cli->options.purge && !cli->options.delete_disks)
+		return cli_fail(cli, HV_USAGE, "hvcluster help vm remove",
+				"--purge needs --delete-disks");
 	if (cli->options.delete_disks || cli->options.abandon)
 		return remove_with_loss(cli);
 	rc = cli_check_name(cli, "VM", cli->args[0]);

@@ -280,6 +280,16 @@ Test(cli_rows, a_name_that_does_not_exist_yields_the_nearest_to_look_at)
 	not_found("hvcluster vm stop mail", "try: hvcluster vm list\n");
 }
 
+Test(cli_rows, purge_is_refused_where_the_disks_would_stay)
+{
+	int usage = hv_rc_exit_status(HV_USAGE);
+
+	must_have(runs(has_few_names, "hvcluster vm remove db1 --purge", usage)->err,
+		  "needs --delete-disks");
+	must_have(runs(has_few_names, "hvcluster disk remove db1 vdb --purge", usage)->err,
+		  "needs --delete");
+}
+
 /* ---------------------------------------------------------------- roles */
 
 /* `expected` has each title between commas. */
@@ -306,7 +316,8 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 
 /* Written out again, so that a row that names the wrong request is noticed. */
 #define OF_VIEWERS                                                                                 \
-	",status,top,metrics,node list,node show,vm list,vm show,vm explain,vm history,vm info,"   \
+	",trash list,status,top,metrics,node list,node show,vm list,vm show,vm explain,vm "        \
+	"history,vm info,"                                                                         \
 	"vm time,vm snapshot-list,disk list,nic list,cpu,storage,storage list,storage show,image " \
 	"list,rule "                                                                               \
 	"list,tag list,network list,fence list,quorum,"                                            \

@@ -165,7 +165,7 @@ static const char vm_owners[] =
     ",vm create,vm clone,vm rename,vm remove,vm discard,vm display,vm send-keys,vm exec,vm set,"
     "vm snapshot create,vm snapshot revert,vm snapshot remove,vm snapshot merge,vm restore,tag add,"
     "tag remove,disk add,disk set,disk resize,disk remove,nic add,nic set,nic remove,media insert,"
-    "media eject,backups files,backups extract,op cancel,apply,";
+    "media eject,backups files,backups extract,op cancel,apply,trash restore,trash empty,";
 
 Test(gate, every_row_with_every_grant)
 {
