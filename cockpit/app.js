@@ -43,6 +43,7 @@ const PAGES = [
     { path: "storage", title: "Storage", load: lazy(async () => (await import("./storage/index.js")).storagesPage) },
     { path: "networks", title: "Networks", load: lazy(async () => (await import("./networks/index.js")).networksPage) },
     { path: "backups", title: "Backups", load: lazy(async () => (await import("./backups/index.js")).backupsPage) },
+    { path: "trash", title: "Trash", load: lazy(async () => (await import("./trash/index.js")).trashPage) },
     { path: "replicas", title: "Replicas", load: lazy(async () => (await import("./replicas/index.js")).replicasPage) },
     { path: "rules", title: "Rules", load: lazy(async () => (await import("./rules/index.js")).rulesPage) },
     { path: "tasks", title: "History", load: lazy(async () => (await import("./tasks/index.js")).tasksPage) },

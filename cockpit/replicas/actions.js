@@ -6,11 +6,13 @@ import { h } from "../lib/dom.js";
 import { checkField, textField } from "../lib/form.js";
 import { may, query, status } from "../lib/store.js";
 import { loaded, prose } from "../lib/widgets.js";
+import { purgeField } from "../trash/parts.js";
 import { AGE_MS } from "./parts.js";
 import { editReplica, moveHostCopy } from "./settings.js";
 
 /** @typedef {import("./types.js").Replica} Replica */
 /** @typedef {import("../lib/cli.js").Command} Command */
+/** @typedef {import("../lib/dialog.js").Values} Values */
 /** @typedef {{title: string, args?: string[], site?: string, onHost?: boolean}} Subject one VM, or a site's */
 
 const NOT_THE_SOURCE = "Only at the site that sends";
@@ -28,8 +30,8 @@ function dryRun(command) {
 
 /**
  * The button stays disabled until the warnings are shown.
- * @param {{title: string, label: string, typed: string, fields?: import("../lib/dom.js").Child,
- *   command: (values: import("../lib/dialog.js").Values) => Command}} question
+ * @param {{title: string, label: string, typed: string, fields: (values: Values) => import("../lib/dom.js").Child,
+ *   command: (values: Values) => Command}} question
  */
 function confirmLoss({ title, label, typed, fields, command }) {
     const line = (/** @type {string} */ text) => h("p", { style: { "padding-left": `${text.search(/\S/) / 2}rem` } }, prose(text));
@@ -40,7 +42,7 @@ function confirmLoss({ title, label, typed, fields, command }) {
         wide: true,
         body: (values) => [
             h("div.stack", { key: "warnings" }, loaded(dryRun(command(values)), ({ warnings }) => warnings.map(line))),
-            fields,
+            fields(values),
             textField("typed", `Type ${typed} to confirm`),
         ],
         ready: (values) => values.typed?.trim() === typed && Boolean(dryRun(command(values)).data),
@@ -55,7 +57,7 @@ function failover(subject, inDoubt) {
         title: `Take over ${subject.title}`,
         label: "Take over",
         typed: "failover",
-        fields: [
+        fields: () => [
             subject.args && !subject.onHost && status().backups
                 && textField("point", "Older point", { placeholder: "The newest copy", help }),
             checkField("stopped", "Do not start"),
@@ -69,9 +71,9 @@ function failover(subject, inDoubt) {
 
 /** @param {Subject} subject */
 function discard(subject) {
-    const command = () => commandOf("discard", subject, { yes: true });
+    const command = (/** @type {Values} */ values) => commandOf("discard", subject, { yes: true, purge: Boolean(values["--purge"]) });
     const title = `Discard ${subject.onHost ? "the old" : "this site's"} disks of ${subject.title}`;
-    confirmLoss({ title, label: "Discard", typed: "discard", command });
+    confirmLoss({ title, label: "Discard", typed: "discard", fields: (values) => subject.onHost && purgeField(values), command });
 }
 
 /** @param {Subject} subject */
@@ -136,13 +138,15 @@ function hostItems({ name, whole, in_doubt: inDoubt, old_disks: old }) {
 
 /** @param {Replica} replica */
 function remove({ name, site }) {
-    confirmAction({
-        title: `End the replication of ${name}`,
-        text: site
-            ? "The VM no longer survives the loss of its site. No disk is deleted at either site."
-            : "The VM no longer survives the loss of its host. Its copy is deleted.",
+    const title = `End the replication of ${name}`;
+    openDialog({
+        title,
         label: "End",
-        command: { verb: "replica remove", args: [name] },
+        danger: true,
+        body: (values) => (site
+            ? h("p", {}, "The VM no longer survives the loss of its site. No disk is deleted at either site.")
+            : [h("p", {}, "The VM no longer survives the loss of its host. Its copy is deleted."), purgeField(values)]),
+        submit: (values) => submit(title, { verb: "replica remove", args: [name], options: { purge: Boolean(values["--purge"]) } }),
     });
 }
 

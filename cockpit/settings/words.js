@@ -17,6 +17,7 @@ export const SETTINGS = {
         storage_full: ["When a full storage has paused a VM", { resume: "resume when there is room", wait: "as set for the VM" }],
         storage_loss: ["When a host loses a storage", { evacuate: "move its VMs", stay: "leave its VMs", fence: "move them, or fence it" }],
         disk_lock: ["Lock manager for disks"],
+        trash_days: ["Keep discarded disks in the trash (days)", { 0: "delete them at once" }],
         snapshot_warn_count: ["Warn of this many snapshots", { 0: "never" }],
         snapshot_warn_days: ["Warn of a snapshot this old (days)", { 0: "never" }],
         copy_replace_s: ["Make a new copy when its host is away for", { 0: "never" }],

@@ -5,7 +5,8 @@ import { h } from "../lib/dom.js";
 import { checkField, selectField, textArea, textField } from "../lib/form.js";
 import { fixedChoices } from "../lib/help.js";
 import { permitted, status } from "../lib/store.js";
-import { NONE, OTHER, nameOf, otherName } from "./actions/action.js";
+import { purgeField } from "../trash/parts.js";
+import { NONE, OTHER, PURGE, nameOf, otherName } from "./actions/action.js";
 import { LISTS } from "./choices.js";
 
 /** @typedef {import("./actions/action.js").Field} Field */
@@ -47,6 +48,7 @@ function fieldView(field, initial, values) {
     const name = nameOf(field);
     const options = { value: initial[name] ?? value, placeholder, help, required };
     const labelled = (/** @type {string | string[]} */ choice) => (choice === "" ? ["", "Automatic"] : choice);
+    if (field.arg === PURGE.arg) return purgeField(values);
     if (field.list) return listView(field, options, values);
     if (field.from) {
         const fixed = fixedChoices(field.from, field.arg, field.labels);

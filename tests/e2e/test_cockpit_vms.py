@@ -285,7 +285,7 @@ def test_hardware_and_policy(lab, cluster, page):
     page.wait_text("down", "table", "Network interfaces")
     page.do("Remove", menu=f"Actions for {MAC}")
     page.do("Eject", menu="Actions for sda")
-    page.do("Detach", {"Delete the file for good": True}, "Actions for vdb")
+    page.do("Detach", {"Delete the file": True}, "Actions for vdb")
     assert not any(part in xml() for part in ("more.qcow2", "cd.iso", MAC)) and not (lab.shared / "more.qcow2").exists()
 
     for stale in (True, False):

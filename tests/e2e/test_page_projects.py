@@ -179,7 +179,7 @@ def test_an_administrator(cluster, api):
 
 def clone_and_use_the_screen(lab, page):
     page.wait_text("You have no VMs yet.")
-    assert page.text("navigation").split() == ["VMs", "Backups", "History", "Events"]
+    assert page.text("navigation").split() == ["VMs", "Backups", "Trash", "History", "Events"]
     page.press("Clone gold")
     page.expect_choices("Project", "", "web")
     page.expect_choices("Network", "", "team-lan")
@@ -248,11 +248,11 @@ def look_everywhere(page):
     page.wait_no_text("vdb", "table", "Disks")
     tabs = page.text("navigation", "VM").lower().split()
     assert tabs == ["summary", "screen", "console", "snapshots", "backups", "hardware", "guest", "downtime", "policy"]
-    for route in "/backups", "/tasks", "/events", *(f"/vms/third/{tab}" for tab in tabs):
+    for route in "/backups", "/trash", "/tasks", "/events", *(f"/vms/third/{tab}" for tab in tabs):
         page.visit(route)
         assert "Your role does not" not in page.text() and not page.script("return document.querySelector('.alert.tone-error')"), route
         linked = page.script("return [...document.links].filter(link => link.hash).map(link => link.hash.split(/[/?]/)[1])")
-        assert set(linked) <= {"vms", "backups", "tasks", "events"}, route
+        assert set(linked) <= {"vms", "backups", "trash", "tasks", "events"}, route
         if route in ("/backups", "/vms/third/summary", "/vms/third/policy"):
             judge_looks(page, "member" + route.replace("/", "-"))
     search(page, FOREIGN[:-1], ())
@@ -298,3 +298,42 @@ def test_members(lab, cluster, api):
         assert page.script("return offences") == []
         have_a_role_on_each_vm(api, page)
         assert errors(page) == []
+
+
+def test_the_trash(cluster, api):
+    def entries():
+        return {entry["vm"]: f"Actions for entry {entry['id']}" for entry in cluster.json("trash", "list")["entries"]}
+
+    def delete(name, warning, fields=()):
+        page.visit("/vms")
+        page.press("Delete with disks", f"Actions for {name}")
+        page.wait_text("trash", "dialog")
+        dialog = page.answer({f"Type {name} to confirm": name, **dict(fields)})
+        page.wait_text(warning, "dialog")
+        page.click("button", "Delete with disks", dialog)
+        page.wait(lambda: name not in cluster.vms(), f"{name} is gone")
+        page.visit("/trash")
+
+    cluster.run("project", "add", "web", "--storage", "team", "--network", "team-lan")
+    for name in "shop", "old", "older":
+        cluster.run("vm", "create", name, *SMALL, "--project", "web", "--storage", "team", "--net", "team-lan")
+    uuid = cluster.vms()["shop"]["uuid"]
+    with api.inside(), RemotePage(api) as page:
+        log_in(page, api.token("anna"))
+        page.wait_text("as anna")
+        delete("gold", "the trash is off")
+        page.do("Turn on", submit="Save")
+        for name in FOREIGN, "old", "older":
+            cluster.run("vm", "remove", name, "--delete-disks", "--yes", "--wait")
+        page.do("Delete", menu=entries()["older"])
+        page.become(api.token("bob", "owner", "--project", "web"))
+        delete("shop", "up to 3 days")
+        page.expect_rows("shop", "old")
+        judge_looks(page, "member-trash")
+        page.do("Restore", menu=entries()["shop"])
+        page.expect("shop", uuid=uuid, project="web", state="stopped")
+        delete("shop", "cannot be undone", {"Delete at once": True})
+        assert set(entries()) == {FOREIGN, "old"}
+        page.do("Empty", {"Type empty to confirm": "empty"})
+        page.wait_text("The trash is empty.")
+        assert set(entries()) == {FOREIGN} and page.script("return offences") == []

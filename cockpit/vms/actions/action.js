@@ -57,6 +57,9 @@
 export const NONE = " none";
 export const OTHER = " other";
 
+/** For an action that discards data. The form adds whether that can be undone. @type {Field} */
+export const PURGE = { arg: "--purge", label: "Delete at once", type: "checkbox" };
+
 /** @param {Field} field */
 export const nameOf = (field) => field.name ?? field.arg;
 

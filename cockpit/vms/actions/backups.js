@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Backing a VM up, and restoring one or many from their points.
-import { NONE } from "./action.js";
+import { NONE, PURGE } from "./action.js";
 import { CEPH_POOL } from "./hardware.js";
 import { LABELS } from "./labels.js";
 import { FOLDER, FORCE, NETWORKS, START, STOP_FIRST } from "./lifecycle.js";
@@ -109,7 +109,7 @@ export const restoreCopy = {
 /** @type {Action} */
 export const restoreInPlace = {
     command: "vm restore", options: { replace: true, yes: true }, label: "Restore in place", submit: "Replace", danger: true, dryRun: true,
-    text: "The VM goes back to this point. Its present disks are deleted once the point's are whole, and all later changes are lost. " +
+    text: "The VM goes back to this point. Its present disks are deleted once the point's are whole, with all later changes. " +
         "Disks that are not in the point are kept.",
     fields: [
         ...POINT,
@@ -120,6 +120,7 @@ export const restoreInPlace = {
         BANDWIDTH,
         SITES_OFF,
         DELETE_SNAPSHOTS,
+        PURGE,
         FORCE,
         STOP_FIRST,
         { ...START, label: "Start the VM afterwards" },
@@ -171,11 +172,12 @@ export const restoreLost = {
 export const restoreManyInPlace = {
     command: "backups restore", options: { replace: true, yes: true }, label: "Restore VMs in place", submit: "Replace", danger: true,
     dryRun: true,
-    text: `The VMs go back to their points. Their present disks are deleted, and all later changes are lost. ${GOES_ON}`,
+    text: `The VMs go back to their points. Their present disks are deleted, with all later changes. ${GOES_ON}`,
     fields: [
         ...MANY,
         STOP_FIRST,
         { ...DELETE_SNAPSHOTS, label: "Delete the VMs' snapshots" },
+        PURGE,
         { arg: "--again", label: "Also VMs that the same choices have restored before", type: "checkbox", advanced: true },
     ],
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions that change a VM's definition and attributes.
+import { PURGE } from "./action.js";
 import { ONLY_STOPPED } from "./lifecycle.js";
 
 /** @typedef {import("./action.js").Action} Action */
@@ -171,10 +172,12 @@ export const growDisk = {
 export const detachDisk = {
     command: "disk remove", options: { yes: true }, label: "Detach", danger: true,
     text: "The guest loses the disk. Unmount it there first.",
-    fields: [DISK, { arg: "--delete", label: "Delete the file for good", type: "checkbox" }],
+    fields: [
+        DISK, { arg: "--delete", label: "Delete the file", type: "checkbox" }, { ...PURGE, when: (values) => Boolean(values["--delete"]) },
+    ],
     byGrant: {
-        options: { delete: true, yes: true }, label: "Delete", fields: [DISK],
-        text: "The disk and its data are deleted for good. Unmount it in the guest first.",
+        options: { delete: true, yes: true }, label: "Delete", fields: [DISK, PURGE],
+        text: "The disk and its data are deleted. Unmount it in the guest first.",
     },
 };
 

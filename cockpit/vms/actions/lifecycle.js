@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions that add, copy and remove VMs.
+import { PURGE } from "./action.js";
 import { LABELS } from "./labels.js";
 import { PROJECT } from "./projects.js";
 
@@ -102,6 +103,6 @@ export const abandon = {
 /** @type {Action} */
 export const deleteVm = {
     command: "vm remove", options: { "delete-disks": true, yes: true }, label: "Delete with disks", danger: true, typeName: true,
-    text: "The VM is removed, and its disks, snapshots and copy on a host are deleted for good.",
-    fields: [STOP_FIRST],
+    text: "The VM is removed, and its disks, snapshots and copy on a host are deleted.",
+    fields: [STOP_FIRST, PURGE],
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions on a VM's snapshots.
+import { PURGE } from "./action.js";
 
 /** @typedef {import("./action.js").Action} Action */
 
@@ -19,8 +20,8 @@ export const take = {
 /** @type {Action} */
 export const revert = {
     command: "vm snapshot-revert", options: { yes: true }, label: "Revert", danger: true,
-    text: "The VM is switched off, and its present state is lost. To keep that state, take a snapshot first. All snapshots stay.",
-    fields: [SNAPSHOT, { arg: "--without-memory", label: "Use only the disks, and boot the guest", type: "checkbox" }],
+    text: "The VM is switched off, and its present state is discarded. To keep that state, take a snapshot first. All snapshots stay.",
+    fields: [SNAPSHOT, { arg: "--without-memory", label: "Use only the disks, and boot the guest", type: "checkbox" }, PURGE],
 };
 
 /** @type {Action} */
