@@ -7,6 +7,7 @@
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/sieve.h"
+#include "proto/trashkept.pb-c.h"
 #include "setup/query/granted_reply.h"
 #include "tests/unit/brain_world.h"
 
@@ -495,4 +496,70 @@ Test(grants, the_relay_filters_a_hosts_reply)
 	reply->body.len = 0;
 	granted_reply(plan, reply);
 	cr_assert_eq(reply->rc, HV_PROTOCOL, "a reply without a row is dropped");
+}
+
+/* ---- the trash */
+
+static enum hv_rc ask_trash(uint32_t kind, const char *name)
+{
+	return query(kind, "", MESSAGE(TrashQuery, trash_query, m->uuid = (char *)uuid_of(name)));
+}
+
+static enum hv_rc untrash(const char *name)
+{
+	_cleanup_message_ Hv__VmFiles *files = MESSAGE_NEW(vm_files);
+	_cleanup_message_ Hv__TrashReturn *back = MESSAGE_NEW(trash_return);
+
+	message_set(&back->id, "0123456789");
+	message_set(&back->uuid, uuid_of(name));
+	back->record = MESSAGE_NEW(trash_record);
+	back->record->attributes = MESSAGE_NEW(backup_source);
+	files->from_trash = message_pack(&back->base);
+	message_set(&files->folder, "/srv/vms/new");
+	plan_seal(plan_seal_key(), DOMAIN(""), files);
+	return prepare_task("untrash", files,
+			    MESSAGE(VmAdd, vm_add, m->xml = DOMAIN(""), m->project = "red"));
+}
+
+Test(grants, only_its_owner_restores_or_deletes_an_entry_of_the_trash)
+{
+	vm_remove(w, "web1", true);
+	all_succeed(w);
+	cr_assert_null(vm(w, "web1"));
+	grant("token:ann", "operator", "", THEIRS);
+	cr_expect_eq(query(HV_QUERY_TRASH_LIST, "", NULL), HV_OK);
+	cr_expect_eq(ask_trash(HV_QUERY_TRASH_PLAN, "web1"), HV_OK);
+	cr_expect_eq(ask_trash(HV_QUERY_TRASH_EMPTY, "web1"), HV_OK);
+	cr_expect_eq(untrash("web1"), HV_OK);
+	cr_expect_eq(ask_trash(HV_QUERY_TRASH_PUT_BACK, "web1"), HV_NOT_PERMITTED);
+	cr_expect_eq(ask_trash(HV_QUERY_TRASH_PLAN, THEIRS), HV_NOT_PERMITTED);
+	cr_expect_eq(ask_trash(HV_QUERY_TRASH_EMPTY, THEIRS), HV_NOT_PERMITTED);
+	cr_expect_eq(query(HV_QUERY_TRASH_EMPTY, "", NULL), HV_NOT_PERMITTED);
+	cr_expect_eq(untrash(THEIRS), HV_NOT_PERMITTED);
+	cr_expect_eq(
+	    query(HV_QUERY_TRASH_LIST, "", MESSAGE(TrashQuery, trash_query, m->uuids = NEW_UUID)),
+	    HV_NOT_PERMITTED);
+}
+
+Test(grants, the_relay_hides_foreign_entries_of_the_trash)
+{
+	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
+	_cleanup_message_ Hv__QueryReply *reply = MESSAGE_NEW(query_reply);
+	Hv__TrashEntry *entries[] = {
+	    MESSAGE(TrashEntry, trash_entry, m->uuid = vm(w, THEIRS)->uuid, m->id = "mark"),
+	    MESSAGE(TrashEntry, trash_entry, m->id = "mark"),
+	    MESSAGE(TrashEntry, trash_entry, m->uuid = vm(w, "web1")->uuid, m->id = "mine")};
+	Hv__TrashList all = HV__TRASH_LIST__INIT;
+	const struct view v = view_as(true);
+
+	plan->query = MESSAGE_NEW(query);
+	plan->query->kind = HV_QUERY_TRASH_LIST;
+	granted_query_plan(&v, plan);
+	all.entries = entries;
+	all.n_entries = ARRAY_SIZE(entries);
+	all.unreadable = (char *[]){"/srv/mark"};
+	all.n_unreadable = 1;
+	reply->body = message_pack(&all.base);
+	granted_reply(plan, reply);
+	cr_assert(holds(reply, "mine") && !holds(reply, "mark"));
 }

@@ -45,3 +45,28 @@ Test(room, a_storage_that_does_not_tell_refuses_nothing)
 	cr_expect(room_fits(of(0, 0), UINT64_MAX, ROOM_ORDINARY));
 	cr_expect_eq(room_left(of(0, 0)), UINT64_MAX);
 }
+
+Test(room, the_trash_gives_way_well_before_the_reserve)
+{
+	cr_expect_eq(room_for_trash(of(0, 0)), 0);
+	cr_expect_eq(room_for_trash(of(HV_GIB, 0)), 256 * HV_MIB);
+	cr_expect_eq(room_for_trash(of(20 * HV_GIB, 0)), 4 * HV_GIB);
+	for (uint64_t bytes = HV_MIB; bytes <= HV_GIB << 20; bytes *= 2) {
+		const struct space s = of(bytes, 0);
+
+		cr_expect_geq(room_for_trash(s), 3 * room_reserve(s, 0, ROOM_ORDINARY));
+		cr_expect_leq(room_for_trash(s), bytes / 4);
+	}
+}
+
+Test(room, the_trash_counts_as_free_until_the_reserve_is_reached)
+{
+	struct space s = {.bytes = 20 * HV_GIB, .free_bytes = HV_GIB + 5, .trash_bytes = 100};
+
+	cr_expect_eq(room_left(s), 105);
+	cr_expect(room_fits(s, 105, ROOM_ORDINARY));
+	cr_expect_not(room_fits(s, 106, ROOM_ORDINARY));
+	s.free_bytes = HV_GIB - 1;
+	cr_expect_eq(room_left(s), 0);
+	cr_expect_not(room_fits(s, 0, ROOM_ORDINARY));
+}
