@@ -3,9 +3,9 @@
 
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/prepare_tags.h"
-#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -108,19 +108,15 @@ static void give_storage(const struct cluster *c, Hv__VmAdd *add, const struct d
 }
 
 /* If the name is taken, the brain refuses the command with a better message. */
-static enum hv_rc check_clash(const struct cluster *c, const Hv__VmAdd *add,
-			      struct command_plan *plan)
+static enum hv_rc check_new(const struct cluster *c, const Hv__VmAdd *add,
+			    const struct domain_info *info, struct command_plan *plan)
 {
-	if (cluster_vm_by_name(c, add->name))
-		return HV_OK;
-	plan->text = clash_disk(c, add->uuid, add->xml, strlen(add->xml), add->restored);
-	if (plan->text) {
-		plan->hint = "give this VM a file of its own; if both are to use one disk, say "
-			     "<shareable/> or <readonly/> in both";
-		return HV_REFUSED;
-	}
-	command_plan_warn(plan, clash_mac(c, add->uuid, add->xml));
-	return HV_OK;
+	const struct new_definition d = {
+	    add->uuid, add->xml, info, .was_accepted = add->restored,
+	    .clash_hint = "give this VM a file of its own; if both are to use one disk, say "
+			  "<shareable/> or <readonly/> in both"};
+
+	return cluster_vm_by_name(c, add->name) ? HV_OK : definition_check(c, &d, plan);
 }
 
 #define IS_MOVED_COLD "is shut down and started elsewhere when it has to leave its host"
@@ -216,11 +212,7 @@ static enum hv_rc prepare_new_vm(const struct cluster *c, Hv__VmAdd *add, bool c
 	describe_vm(c, add, &info);
 	plan->object = hv_xstrdup(info.name);
 	plan->hint = NULL;
-	rc = check_clash(c, add, plan);
-	if (rc == HV_OK && *info.unwatched)
-		command_plan_warn(plan, hv_xstrdup(info.unwatched));
-	command_plan_warn(plan, rbd_firmware_warning(c, add->xml));
-	command_plan_warn(plan, rbd_pool_warning(c, &info));
+	rc = check_new(c, add, &info, plan);
 	command_plan_warn(plan, tags_add_warning(c, add, comes_back));
 	return rc == HV_OK ? judge_live_migration(c, add, &info, plan) : rc;
 }

@@ -1,30 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plans the task "change", and checks the new definition against the other VMs. */
 #include "clusterd/requests/clash.h"
-#include "clusterd/requests/host_copy.h"
+#include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/network_use.h"
-#include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
-#include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/firmware_files.h"
-#include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "resource/controller/task/task_kind.h"
-#include "resource/placement/copy_takeover.h"
 
 #include <string.h>
 
-/* Claims the files that the VM will write to. Returns whether it gets any new disk. */
-static bool claim_disks(const struct cluster *c, Hv__VmTask *task, const char *old_xml,
+/* Claims the files that the VM will write to. */
+static void claim_disks(const struct cluster *c, Hv__VmTask *task, const char *old_xml,
 			const Hv__VmChange *change)
 {
 	_cleanup_kept_ struct kept_list before = {0};
 	_cleanup_kept_ struct kept_list after = {0};
-	bool any = false;
 
 	kept_read(old_xml, strlen(old_xml), &before);
 	kept_read(change->xml, strlen(change->xml), &after);
@@ -33,7 +29,6 @@ static bool claim_disks(const struct cluster *c, Hv__VmTask *task, const char *o
 
 		if (kept_has_like(&before, k))
 			continue;
-		any |= kept_is_device(k);
 		if (k->use == KEPT_OWN && *k->name == '/')
 			MESSAGE_APPEND(task, claims, hv_xstrdup(k->name));
 		else if (k->use == KEPT_OWN && rbd_storage_of(c, k->image))
@@ -41,7 +36,6 @@ static bool claim_disks(const struct cluster *c, Hv__VmTask *task, const char *o
 	}
 	if (*change->old_file)
 		MESSAGE_APPEND(task, claims, hv_xstrdup(change->old_file));
-	return any;
 }
 
 static bool has_image_of(const struct kept_list *list, const struct snapshot_file *f)
@@ -80,25 +74,6 @@ static char *detached_overlay(const struct vm *vm, const char *old_xml, const ch
 	return NULL;
 }
 
-static char *warning_of(const struct cluster *c, const struct vm *vm, const char *xml)
-{
-	char *homeless = rbd_firmware_warning(c, xml), *same_mac;
-	struct domain_info info;
-
-	if (homeless)
-		return homeless;
-	if (domain_xml_parse(xml, strlen(xml), &info, NULL) != HV_OK)
-		return NULL;
-	if (*info.unwatched)
-		return hv_xstrdup(info.unwatched);
-	if (vm->live_migration && *info.fixed)
-		return hv_xasprintf(
-		    "%s cannot be migrated live: 'hvcluster vm set %s live_migration=off'",
-		    info.fixed, vm->name);
-	same_mac = clash_mac(c, vm->uuid, xml);
-	return same_mac ? same_mac : rbd_pool_warning(c, &info);
-}
-
 static void hint_at(const Hv__VmChange *change, const char *vm, struct command_plan *plan)
 {
 	if (strncmp(change->verb, "vm ", 3) == 0)
@@ -133,7 +108,6 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	_cleanup_message_ Hv__VmChange *change =
 	    message_unpack(&hv__vm_change__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
-	_cleanup_message_ Hv__VmAttributes *attributes = NULL;
 	_cleanup_free_ char *xml = NULL;
 	enum hv_rc rc;
 	size_t len;
@@ -159,34 +133,18 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	rc = change_plan(change, xml, vm->node, &plan->text);
 	if (rc == HV_NOT_FOUND || rc == HV_REFUSED || rc == HV_EXISTS)
 		hint_at(change, vm->name, plan);
-	if (rc == HV_OK && vm_copy_host(vm))
-		rc = prepare_copy_definition(c, change->xml, plan);
+	if (rc == HV_OK)
+		rc = definition_check(c,
+				      &(struct new_definition){vm->uuid, change->xml, .vm = vm,
+							       .present = xml,
+							       .clash_hint = CLASH_HINT},
+				      plan);
 	if (rc != HV_OK)
 		return rc;
-	attributes = task_attributes(vm);
-	plan->text = attribute_broken(attributes, xml, change->xml);
-	if (plan->text) {
-		plan->hint = "'hvcluster vm set' for that attribute first";
-		return HV_REFUSED;
-	}
-	if (claim_disks(c, task, xml, change))
-		plan->text = clash_disk(c, vm->uuid, change->xml, strlen(change->xml), true);
-	if (plan->text) {
-		plan->hint = CLASH_HINT;
-		return HV_REFUSED;
-	}
-	plan->text = clash_nvram(c, vm, change->xml);
-	if (plan->text) {
-		plan->hint = "another file in <nvram>";
-		return HV_REFUSED;
-	}
-	plan->warning = replica_disk_warning(c, vm, xml, change->xml);
-	if (!plan->warning)
-		plan->warning = change_firmware_warning(xml, change->xml);
-	if (!plan->warning)
-		plan->warning = warning_of(c, vm, change->xml);
-	if (!plan->warning && strcmp(change->verb, "disk remove") == 0)
-		plan->warning = detached_overlay(vm, xml, change->xml);
+	claim_disks(c, task, xml, change);
+	command_plan_warn(plan, change_firmware_warning(xml, change->xml));
+	if (strcmp(change->verb, "disk remove") == 0)
+		command_plan_warn(plan, detached_overlay(vm, xml, change->xml));
 	free(task->data.data);
 	task->data = message_pack(&change->base);
 	return HV_OK;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Checks the definition that a restore in place gives its VM, as that of an edit is checked. */
-#include "clusterd/requests/clash.h"
+#include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
-#include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "proto/new_files.h"
@@ -18,8 +17,15 @@ static enum hv_rc check_definition(const struct cluster *c, const struct vm *vm,
 				   const char *present, Hv__Replacement *r,
 				   struct command_plan *plan)
 {
-	_cleanup_message_ Hv__VmAttributes *attributes = task_attributes(vm);
 	struct domain_info info;
+	const struct new_definition d = {vm->uuid,
+					 r->xml,
+					 &info,
+					 vm,
+					 present,
+					 .may_end_copy = true,
+					 .clash_hint =
+					     "--disk, which keeps the VM's present definition"};
 	enum hv_rc rc = domain_xml_parse(r->xml, strlen(r->xml), &info, &plan->text);
 
 	if (rc != HV_OK)
@@ -29,19 +35,8 @@ static enum hv_rc check_definition(const struct cluster *c, const struct vm *vm,
 		    hv_xasprintf("the point's definition is not that of VM '%s'", vm->name);
 		return HV_BAD_INPUT;
 	}
-	plan->text = attribute_broken(attributes, present, r->xml);
-	if (plan->text) {
-		plan->hint = "'hvcluster vm set' for that attribute first, or --disk";
-		return HV_REFUSED;
-	}
-	plan->text = clash_disk(c, vm->uuid, r->xml, strlen(r->xml), true);
-	if (plan->text) {
-		plan->hint = "--disk, which keeps the VM's present definition";
-		return HV_REFUSED;
-	}
-	plan->warning = clash_mac(c, vm->uuid, r->xml);
 	r->mem_mib = info.mem_mib;
-	return HV_OK;
+	return definition_check(c, &d, plan);
 }
 
 static bool is_old_file(const Hv__Replacement *r, const char *path)
