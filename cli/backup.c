@@ -56,6 +56,7 @@ Hv__Command *backup_vm(const struct vm *vm)
 
 	add->restored = true;
 	add->is_template = vm->is_template;
+	add->template_id = vm->is_template ? vm->template_id : 0;
 	add->name = hv_xstrdup(vm->name);
 	add->uuid = hv_xstrdup(vm->uuid);
 	add->xml = hv_xstrdup((const char *)vm->xml->data);

@@ -126,6 +126,10 @@ char *restore_find_disks(struct disk_search *s, Hv__VmAdd *add, bool *ret_skip)
 										      : f.first;
 	if (host && gate_open(s->c, GATE_RESTORE_DISK_HOST))
 		message_set(&add->disk_host, host);
+	/* Lost disks are restored where they were, which has suited the VM's rules and the room. */
+	if (!host && f.saved && cluster_node_by_name(s->c, f.saved) &&
+	    gate_open(s->c, GATE_RECOVERY))
+		message_set(&add->disk_host, f.saved);
 	if (f.runner)
 		return NULL;
 	if (f.unasked)

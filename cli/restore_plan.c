@@ -277,6 +277,7 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			    .c = c,
 			    .options = options,
 			    .restored = json_object(),
+			    .refilled = json_object(),
 			    .lacks_rule = json_object(),
 			    .targets = json_object(),
 			    .doubts = json_object()};
@@ -326,6 +327,7 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 	if (survive && all) /* last, or it would refuse what the cluster had before it was set */
 		plan_setting(&p, survive);
 	json_decref(p.restored);
+	json_decref(p.refilled);
 	json_decref(p.lacks_rule);
 	json_decref(p.targets);
 	json_decref(p.doubts);

@@ -136,6 +136,9 @@ void restore_plan_vm(struct planner *p, Hv__Command *cmd)
 	if (vm == named && (!vm || (vm->restored && !vm->removing)) &&
 	    !skip_for_local_disks(p, step))
 		json_object_set_new(p->restored, add->name, json_string(add->uuid));
+	if (vm && vm == named && !vm->restored && !vm->removing && !vm->is_template &&
+	    !vm->downtime.number && !vm_replica(vm))
+		set_put(p->refilled, add->name);
 }
 
 static bool saved_vm_has_tag(const Hv__Command *cmd, const char *wanted)
@@ -233,7 +236,8 @@ void restore_plan_start(struct planner *p, Hv__Command *cmd)
 	const struct vm *vm = cluster_vm_by_name(p->c, name);
 	struct restore_step *step;
 
-	if (!json_object_get(p->restored, name) || (vm && vm->intent == INTENT_STARTED))
+	if ((!json_object_get(p->restored, name) && !json_object_get(p->refilled, name)) ||
+	    (vm && vm->intent == INTENT_STARTED))
 		return;
 	step = step_new(p, cmd, hv_xasprintf("vm %s", name));
 	if (json_object_get(p->lacks_rule, name))
@@ -242,6 +246,8 @@ void restore_plan_start(struct planner *p, Hv__Command *cmd)
 	else if (doubt)
 		decide(step, RESTORE_SKIP, "not started: %s. 'hvcluster vm start' starts it anyway",
 		       doubt);
+	else if (json_object_get(p->refilled, name))
+		decide(step, RESTORE_START, "with its present disks");
 	else
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
 }

@@ -15,7 +15,9 @@ struct planner {
 	const struct cluster *c;
 	const struct restore_options *options;
 	/* Sets of VM names; `restored` has their UUIDs. */
-	json_t *restored;   /* added by this restore, or by an earlier one and not run since */
+	json_t *restored; /* added by this restore, or by an earlier one and not run since */
+	json_t
+	    *refilled; /* never run here, and no longer `restored`: their disks are from a point */
 	json_t *lacks_rule; /* in a rule that is skipped */
 	json_t *targets;    /* the name that each backup target will have, by its saved name */
 	json_t *doubts;	    /* why a VM's disks may be stale, by its name */

@@ -3,6 +3,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/backup/removed_job.h"
+#include "proto/point_facts.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/salvage.h"
 #include "resource/controller/backup/waiting.h"
@@ -18,6 +19,16 @@ static void add_attribute(Hv__BackupWork *w, const char *key, const char *value)
 	MESSAGE_APPEND(w, attribute_values, hv_xstrdup(value));
 }
 
+static void add_facts(const struct vm *vm, Hv__BackupWork *w)
+{
+	_cleanup_free_ char *id = hv_xasprintf("%llu", (unsigned long long)vm->template_id);
+
+	add_attribute(w, POINT_STARTED, vm->intent == INTENT_STARTED && vm->managed ? "on" : "off");
+	add_attribute(w, POINT_TEMPLATE, vm->is_template ? id : NULL);
+	add_attribute(w, POINT_PROJECT, vm->project);
+	add_attribute(w, POINT_SITE, vm_replica(vm) ? vm->replica->site : NULL);
+}
+
 static void add_vm(const struct vm *vm, Hv__BackupWork *w)
 {
 	_cleanup_message_ Hv__VmAttributes *attributes = task_attributes(vm);
@@ -31,6 +42,7 @@ static void add_vm(const struct vm *vm, Hv__BackupWork *w)
 		add_attribute(w, attributes->keys[i], attributes->values[i]);
 	add_attribute(w, "tags", vm->tags);
 	add_attribute(w, "notes", vm->notes);
+	add_facts(vm, w);
 }
 
 static Hv__BackupDraft *draft_of(const struct backup_run *run)

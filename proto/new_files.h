@@ -25,6 +25,14 @@ static inline char *new_file_path(const Hv__VmFiles *files, const Hv__NewFile *f
 	return hv_xasprintf("%s/%s", new_file_folder(files, file), file->name);
 }
 
+/* Where the file goes that a template's restored disk finds at its `base_path`. Malloc'ed. */
+static inline char *new_file_aside(const Hv__VmFiles *files, const Hv__NewFile *file)
+{
+	const char *random = strrchr(files->folder, '-');
+
+	return hv_xasprintf("%s.replaced%.9s", file->base_path, random ? random : "");
+}
+
 /* Counts each folder once, from 0 for files->folder. NULL: there are no more. */
 static inline char *new_folder_at(const Hv__VmFiles *files, size_t n)
 {

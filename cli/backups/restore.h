@@ -21,6 +21,8 @@ void restore_shared_done(struct restore_shared *s);
 
 /* The restore of one VM. Begins zeroed. */
 struct restore {
+	const Hv__BackupQuery
+	    *found; /* has `kept_disks` and `lost_disks`; NULL: the plan looks itself */
 	struct host_replies planned;
 	Hv__BackupPlan *answer; /* in `planned` */
 	bool runs_here;
@@ -35,6 +37,16 @@ enum hv_rc restore_read_options(struct cli *cli, struct restore_shared *s);
 void restore_offer_storages(struct cli *cli, const struct restore_shared *s);
 /* Fills in the storage of each of the answer's disks. */
 void restore_name_storages(const struct restore_shared *s, Hv__BackupPlan *answer);
+
+/* ---- restore_remains.c */
+/* Adds to ret->lost_disks those that are neither in the point nor on any host. False: there is none. */
+bool restore_find_lost_disks(struct cli *cli, const struct restore_shared *s,
+			     const Hv__BackupPlan *answer, Hv__BackupQuery *ret);
+/* Is one of its disks missing or damaged? */
+bool restore_template_is_hurt(struct cli *cli, const struct restore_shared *s, const char *name);
+/* Refuses to replace a whole template, and to leave its thin clones without their base. */
+enum hv_rc restore_check_template(struct cli *cli, const struct restore_shared *s,
+				  const Hv__VmShowResponse *shown, const Hv__BackupPlan *answer);
 
 /* ---- restore_plan.c */
 /* Has this host plan the restore, and asks the paired sites. Changes nothing, but takes --start

@@ -99,10 +99,10 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 /* The VM of that name in the cluster comes first: its points may have a former name. */
 static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 			       const struct lookup *l, const char *target, Hv__VmSpec *spec,
-			       struct restore *r)
+			       const char *template_id, struct restore *r)
 {
 	struct host_replies *ret = &r->planned;
-	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
+	Hv__BackupQuery request = r->found ? *r->found : (Hv__BackupQuery)HV__BACKUP_QUERY__INIT;
 	const struct host_query query = {
 	    .kind = HV_QUERY_BACKUP_PLAN, .request = &request.base, .quiet = true};
 	const Hv__VmInfo *vm = lookup_vm(l, cli->args[0]);
@@ -117,6 +117,8 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 	request.places = s->places;
 	if (cli->options.salvage)
 		request.salvage = salvage = salvage_order(cli, l, target, request.vm);
+	request.template_id = (char *)template_id;
+	request.any_template = *template_id && cli->options.force;
 	/* A fill takes long, and another VM could get the image meanwhile. */
 	request.drops_images = !cli->options.instant;
 	request.disks = (char **)cli->options.disks.items;
@@ -217,17 +219,17 @@ static enum hv_rc check_identity(struct cli *cli, struct lookup *l,
 
 /* ---- in place */
 
-static enum hv_rc ask_for_definition(struct cli *cli, const char *name, Hv__VmSpec *spec)
+static enum hv_rc ask_for_definition(struct cli *cli, const char *name, Hv__VmSpec *spec,
+				     Hv__ControlResponse **ret)
 {
-	_cleanup_response_ Hv__ControlResponse *shown = NULL;
 	const char *typed = cli->args[0];
 	enum hv_rc rc;
 
 	cli->args[0] = name; /* a UUID may have been typed */
-	rc = cli_ask_vm(cli, true, false, &shown);
+	rc = cli_ask_vm(cli, true, false, ret);
 	cli->args[0] = typed;
 	if (rc == HV_OK)
-		message_set(&spec->source_xml, shown->vm_show->xml);
+		message_set(&spec->source_xml, (*ret)->vm_show->xml);
 	return rc;
 }
 
@@ -238,6 +240,7 @@ static enum hv_rc plan_in_place(struct cli *cli, const struct restore_shared *s,
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
 	_cleanup_lookup_ struct lookup l = {0};
 	const Hv__BackupTargetInfo *target = NULL;
+	_cleanup_response_ Hv__ControlResponse *shown = NULL;
 	const Hv__VmInfo *vm;
 	Hv__VmPlan *plan;
 	enum hv_rc rc = choose_target(cli, &l, &target);
@@ -258,9 +261,11 @@ static enum hv_rc plan_in_place(struct cli *cli, const struct restore_shared *s,
 	if (rc == HV_OK)
 		rc = read_storage(cli, spec);
 	if (rc == HV_OK)
-		rc = ask_for_definition(cli, vm->name, spec);
+		rc = ask_for_definition(cli, vm->name, spec, &shown);
 	if (rc == HV_OK)
-		rc = ask_for_plan(cli, s, &l, target->name, spec, ret);
+		rc = ask_for_plan(cli, s, &l, target->name, spec, shown->vm_show->template_id, ret);
+	if (rc == HV_OK)
+		rc = restore_check_template(cli, s, shown->vm_show, ret->answer);
 	if (rc != HV_OK)
 		return rc;
 	ret->runs_here = *vm->node;
@@ -304,7 +309,7 @@ static enum hv_rc plan_new_vm(struct cli *cli, const struct restore_shared *s, s
 	if (rc == HV_OK)
 		rc = complete_spec(cli, s, spec);
 	if (rc == HV_OK)
-		rc = ask_for_plan(cli, s, &l, target->name, spec, ret);
+		rc = ask_for_plan(cli, s, &l, target->name, spec, "", ret);
 	return rc != HV_OK || copy ? rc : check_identity(cli, &l, target, ret->answer);
 }
 
@@ -324,9 +329,23 @@ static enum hv_rc ask_sites(struct cli *cli, struct restore_shared *s, struct re
 	return rc;
 }
 
+static enum hv_rc plan_vm(struct cli *cli, const struct restore_shared *s, struct restore *r)
+{
+	_cleanup_message_ Hv__BackupQuery *found = MESSAGE_NEW(backup_query);
+	enum hv_rc rc = (cli->options.replace ? plan_in_place : plan_new_vm)(cli, s, r);
+
+	if (rc != HV_OK || r->found || !restore_find_lost_disks(cli, s, r->answer, found))
+		return rc;
+	host_replies_done(&r->planned);
+	*r = (struct restore){.found = found};
+	rc = (cli->options.replace ? plan_in_place : plan_new_vm)(cli, s, r);
+	r->found = NULL;
+	return rc;
+}
+
 static enum hv_rc plan_and_ask(struct cli *cli, struct restore_shared *s, struct restore *r)
 {
-	enum hv_rc rc = (cli->options.replace ? plan_in_place : plan_new_vm)(cli, s, r);
+	enum hv_rc rc = plan_vm(cli, s, r);
 
 	if (rc != HV_OK)
 		return rc;

@@ -212,16 +212,23 @@ static void fill_secrets(const struct view *v, Hv__BackupQuery *asked, Hv__Query
 	query->body = message_pack(&asked->base);
 }
 
-/* A viewer may list backups, so only the administrator's query may name a location. */
+/* A viewer may list backups, so only the administrator's queries may name a location. */
 static enum hv_rc add_backup_target(const struct view *v, Hv__Query *query, Hv__ControlResponse *r)
 {
 	_cleanup_message_ Hv__BackupQuery *asked =
 	    message_unpack(&hv__backup_query__descriptor, query->body);
 	const struct backup_target *t = cluster_backup_target(v->c, asked->target);
 	_cleanup_free_ char *none = backup_no_target_text(v->c, asked->target);
+	bool recovers = query->kind == HV_QUERY_BACKUP_INVENTORY ||
+			query->kind == HV_QUERY_BACKUP_CONFIGURATION;
 
-	if (query->kind != HV_QUERY_BACKUP_TARGET && (asked->new_target || asked->create))
+	if (query->kind != HV_QUERY_BACKUP_TARGET &&
+	    ((asked->new_target && !recovers) || asked->create))
 		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
+	if (asked->new_target && recovers) {
+		query->backup_target = steal_ptr(asked->new_target);
+		return HV_OK;
+	}
 	if (asked->new_target) {
 		fill_secrets(v, asked, query);
 		return HV_OK;

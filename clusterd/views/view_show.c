@@ -184,6 +184,8 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	show->lock = view_str(vm->lock);
 	show->has_run = vm->downtime.number != 0;
 	show->restored = vm->restored;
+	if (vm->is_template)
+		show->template_id = hv_xasprintf("%llu", (unsigned long long)vm->template_id);
 	show->provisional = vm->task && vm->task->provisional;
 	show->tests_replica = vm->tests_replica;
 	show->notes = view_str(vm->notes);

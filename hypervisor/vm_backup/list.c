@@ -5,7 +5,9 @@
 #include "backup/name_hint.h"
 #include "backup/repo/line.h"
 #include "backup/repo/loss.h"
+#include "base/clock.h"
 #include "proto/configuration_id.h"
+#include "proto/damaged_disk.h"
 
 #include <string.h>
 
@@ -22,7 +24,8 @@ struct folder {
 
 struct search {
 	struct store *store;
-	const char *name; /* empty: any */
+	const char *name;	 /* empty: any */
+	uint64_t latest_until_s; /* 0: all points are wanted */
 	struct folder *folders;
 	size_t count;
 	Hv__BackupList *list;
@@ -59,6 +62,21 @@ static void add_unreadable(Hv__BackupList *list, const char *uuid, const char *w
 		MESSAGE_APPEND(list, unreadable, hv_xasprintf("%s: %s", uuid, why));
 }
 
+static unsigned flaws_of(const Hv__BackupPoint *p)
+{
+	return 4U * p->damaged + 2U * (p->time_s > wall_ms() / 1000 + CLOCK_SLACK_S) +
+	       is_of_damaged_disk(p->consistency);
+}
+
+static bool is_outdone(const struct points *points, const Hv__BackupPoint *a, uint64_t until_s)
+{
+	POINTS_EACH (p, points)
+		if (p->facts && p->facts->time_s > a->time_s && p->facts->time_s <= until_s &&
+		    strcmp(p->facts->writer, a->writer) == 0 && flaws_of(p->facts) <= flaws_of(a))
+			return true;
+	return a->time_s > until_s;
+}
+
 /* A VM that was renamed is found by each of its names, with all its points. */
 static void add_points(struct search *s, const char *uuid, struct points *points)
 {
@@ -70,10 +88,12 @@ static void add_points(struct search *s, const char *uuid, struct points *points
 		if (wanted && !p->snapshot)
 			add_unreadable(s->list, uuid,
 				       "a point is damaged: run 'hvcluster backups verify'");
-		if (wanted && p->facts)
+		if (wanted && p->facts &&
+		    !(s->latest_until_s && is_outdone(points, p->facts, s->latest_until_s)))
 			MESSAGE_APPEND(s->list, points,
-				       s->opened ? message_copy(&p->facts->base)
-						 : steal_ptr(p->facts));
+				       s->opened || s->latest_until_s
+					   ? message_copy(&p->facts->base)
+					   : steal_ptr(p->facts));
 	}
 }
 
@@ -181,11 +201,14 @@ static void add_loss(struct store *s, Hv__BackupList *list)
 }
 
 static Hv__BackupList *find_points(struct store *s, const char *vm, const char *only,
-				   struct opened *opened)
+				   uint64_t latest_until_s, struct opened *opened)
 {
 	Hv__BackupList *list = MESSAGE_NEW(backup_list);
-	struct search search = {
-	    .store = s, .name = hv_uuid_valid(vm) ? "" : vm, .list = list, .opened = opened};
+	struct search search = {.store = s,
+				.name = hv_uuid_valid(vm) ? "" : vm,
+				.list = list,
+				.opened = opened,
+				.latest_until_s = latest_until_s};
 
 	if (hv_uuid_valid(vm))
 		add_folder(&search, vm);
@@ -208,12 +231,17 @@ static Hv__BackupList *find_points(struct store *s, const char *vm, const char *
 
 Hv__BackupList *list_points(struct store *s, const char *vm, const char *only)
 {
-	return find_points(s, vm, only, NULL);
+	return find_points(s, vm, only, 0, NULL);
+}
+
+Hv__BackupList *list_latest_points(struct store *s, uint64_t until_s)
+{
+	return find_points(s, "", "", until_s ? until_s : UINT64_MAX, NULL);
 }
 
 Hv__BackupPoint *list_and_choose(struct store *s, const Hv__BackupQuery *q, struct opened *ret)
 {
-	Hv__BackupPoint *point = choose_point(find_points(s, q->vm, "", ret), q);
+	Hv__BackupPoint *point = choose_point(find_points(s, q->vm, "", 0, ret), q);
 
 	if (ret->repo && strcmp(ret->repo->uuid, point->uuid) == 0)
 		return point;

@@ -7,6 +7,7 @@
  *   vm-backup target     prints a BackupTargetState likewise
  *   vm-backup rekey      carries out the target's change of password, and prints a BackupRekeyed
  *   vm-backup list       prints a BackupList, and changes nothing
+ *   vm-backup inventory  prints a BackupInventory, and changes nothing
  *   vm-backup usage      prints a BackupUsage, and changes nothing
  *   vm-backup waste      prints a BackupWaste, and changes nothing
  *   vm-backup plan       prints a BackupPlan, and changes nothing
@@ -329,6 +330,8 @@ int main(int argc, char **argv)
 	if (strcmp(verb, "list") == 0 && run->query)
 		finish(
 		    &list_points(open_target(run, false), run->query->vm, run->query->uuids)->base);
+	if (strcmp(verb, "inventory") == 0 && run->query)
+		finish(&inventory_read(run)->base);
 	if (strcmp(verb, "configuration") == 0 && run->query)
 		finish(&configuration_read(run)->base);
 	if (strcmp(verb, "plan") == 0 && run->query && run->query->spec)

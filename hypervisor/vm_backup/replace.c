@@ -111,6 +111,9 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 			message_freep(&file);
 	}
 	files->n_files = count;
+	for (size_t i = 0; i < q->n_lost_disks; i++)
+		if (device_find(doc, q->lost_disks[i]) && !file_of_disk(files, q->lost_disks[i]))
+			tree_drop(device_find(doc, q->lost_disks[i]));
 	while (answer->n_skipped_disks)
 		free(answer->skipped_disks[--answer->n_skipped_disks]);
 	hardware_next_generation(doc);
@@ -135,10 +138,13 @@ static char *with_whole_point(const Hv__VmPlan *plan, const char *present)
 }
 
 /* The copy of a TPM's state lies beside the first disk, and must change with the definition. */
-static void check_tpm(const Hv__VmFiles *files, const struct kept_list *after)
+static void check_tpm(const Hv__VmFiles *files, const char *xml)
 {
-	const struct kept *copy = kept_first(after, KEPT_FIRMWARE);
+	_cleanup_kept_ struct kept_list after = {0};
+	const struct kept *copy;
 
+	pool_disks_kept(xml, &after);
+	copy = kept_first(&after, KEPT_FIRMWARE);
 	if (files_have_firmware_copy(files) && (!copy || !files_lie_beside(files, copy->path)))
 		fail(HV_REFUSED,
 		     "the VM's first disk is not in the point, so its %s cannot go back "
@@ -199,8 +205,9 @@ static char *old_name(const struct kept *k, bool drops_images)
 }
 
 /* A file that the point itself names was left out of it, under whatever target it is now. */
-static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
-			   const struct kept_list *after, bool drops_images)
+static void list_old_files(const Hv__VmPlan *plan, const Hv__BackupQuery *q,
+			   const struct kept_list *now, const struct kept_list *after,
+			   bool drops_images)
 {
 	Hv__Replacement *r = plan->files->replacement;
 	_cleanup_kept_ struct kept_list then = {0};
@@ -209,8 +216,9 @@ static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
 	for (const struct kept *k = now->at; k < now->at + now->count; k++) {
 		_cleanup_free_ char *old = old_name(k, drops_images);
 
-		r->keeps_disks |=
-		    names(after, k) && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
+		r->keeps_disks |= names(after, k) && k->kind == KEPT_DISK &&
+				  k->use != KEPT_READ_ONLY &&
+				  !(*q->template_id && file_of_disk(plan->files, k->target));
 		if (names(after, k))
 			continue;
 		if (is_replaced(plan->files, now, after, k) && old && !names(&then, k))
@@ -218,7 +226,8 @@ static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
 		else if (k->kind == KEPT_DISK && is_replaced(plan->files, now, after, k))
 			remark(r, k->target,
 			       "is a new file, and the former disk is kept: ", k->name);
-		else if (k->kind == KEPT_DISK)
+		else if (k->kind == KEPT_DISK &&
+			 !texts_have(q->lost_disks, q->n_lost_disks, k->target))
 			remark(r, k->target, "is detached, and kept: ", k->name);
 	}
 }
@@ -260,6 +269,7 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	_cleanup_kept_ struct kept_list after = {0};
 	Hv__BackupPlan *answer;
 	Hv__VmFiles *files;
+	_cleanup_free_ char *in_new_folder = NULL;
 	char *xml;
 
 	pool_disks_kept(present, &now);
@@ -267,10 +277,12 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	files = answer->plan->files;
 	files->replacement = MESSAGE_NEW(replacement);
 	files->source_sum = text_digest(present);
-	xml = q->n_disks ? with_some_disks(answer, q) : with_whole_point(answer->plan, present);
+	in_new_folder =
+	    q->n_disks ? with_some_disks(answer, q) : with_whole_point(answer->plan, present);
+	check_tpm(files, in_new_folder);
+	xml = template_plan(answer, q, in_new_folder);
 	pool_disks_kept(xml, &after);
-	check_tpm(files, &after);
-	list_old_files(answer->plan, &now, &after, q->drops_images && are_in_storages(present));
+	list_old_files(answer->plan, q, &now, &after, q->drops_images && are_in_storages(present));
 	list_left_firmware(answer->plan, &now, &after);
 	if (!has_places)
 		remark_moves(files, &now, q->spec->parent_folder);

@@ -51,11 +51,13 @@ Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery 
 
 bool restores_disk(const struct contents *c, const Hv__BackupQuery *q, const char *target)
 {
-	return stored_disk(c, target) && (!q->n_disks || texts_have(q->disks, q->n_disks, target));
+	return stored_disk(c, target) && !texts_have(q->kept_disks, q->n_kept_disks, target) &&
+	       (!q->n_disks || texts_have(q->disks, q->n_disks, target));
 }
 
 /* A copy must not write to a disk of the original. */
-static void plan_disks(const struct contents *c, xmlDocPtr doc, bool copy, Hv__BackupPlan *ret)
+static void plan_disks(const struct contents *c, xmlDocPtr doc, const Hv__BackupQuery *q,
+		       Hv__BackupPlan *ret)
 {
 	xmlNodePtr disk = tree_child(tree_section(doc, "devices"), "disk");
 
@@ -64,23 +66,31 @@ static void plan_disks(const struct contents *c, xmlDocPtr doc, bool copy, Hv__B
 		_cleanup_free_ char *file = hv_xasprintf("%s" DISK_SUFFIX, name);
 
 		next = tree_next(disk->next, "disk");
-		if (hv_name_valid(name) && stored_disk(c, name)) {
+		if (hv_name_valid(name) && stored_disk(c, name) &&
+		    !texts_have(q->kept_disks, q->n_kept_disks, name)) {
 			files_add(ret->plan->files, HV__NEW_FILE__KIND__DISK, file, "")->bytes =
 			    member_number(stored_disk(c, name), "bytes");
 			portable_set_source(disk, file, "qcow2");
 		} else if (*name && strcmp(name, member_text(c->manifest, "seed")) == 0) {
 			files_add(ret->plan->files, HV__NEW_FILE__KIND__SEED, SEED_NAME, "");
 			portable_set_source(disk, SEED_NAME, "raw");
+		} else if (texts_have(q->lost_disks, q->n_lost_disks, name)) {
+			MESSAGE_APPEND(
+			    ret, warnings,
+			    hv_xasprintf("disk %s is not in the point, and no host has %s, so it "
+					 "is detached: 'hvcluster disk add' makes a new one",
+					 name, device_source(disk)));
+			tree_drop(disk);
 		} else if (disk_is_written(disk)) {
 			MESSAGE_APPEND(ret, skipped_disks, hv_xstrdup(name));
-			if (copy)
+			if (*q->spec->name)
 				tree_drop(disk);
 		}
 	}
 }
 
-static Hv__BackupSource *source_of(const struct contents *c, const Hv__BackupPoint *point,
-				   const char *target)
+Hv__BackupSource *point_source(const struct contents *c, const Hv__BackupPoint *point,
+			       const char *target)
 {
 	Hv__BackupSource *source = MESSAGE_NEW(backup_source);
 	json_t *attributes = json_object_get(c->manifest, "attributes");
@@ -139,8 +149,8 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 	xml = definition_of(&c, run->query, ret);
 	doc = xml_read((char *)xml.data);
 	ret->plan = plan_new(spec);
-	ret->plan->files->backup = source_of(&c, ret->point, run->work->target->name);
-	plan_disks(&c, doc, *spec->name, ret);
+	ret->plan->files->backup = point_source(&c, ret->point, run->work->target->name);
+	plan_disks(&c, doc, run->query, ret);
 	portable_finish(doc, (char *)xml.data, *spec->name, ret->plan->files);
 	places_plan(&c, run->query, (char *)xml.data, doc, ret);
 	if (ret->n_skipped_disks && !*spec->name && !*spec->source_xml)

@@ -83,11 +83,14 @@ static void write_segments(const struct restoring *r, const struct new_disk *d, 
 static void write_disk(const struct restoring *r, const struct new_disk *d)
 {
 	struct writing w = {volume_open(d->to, true), eventfd(0, EFD_CLOEXEC)};
+	json_auto_t *node = d->file->raw ? volume_node(d->to) : NULL;
+	_cleanup_free_ char *json = node ? json_dumps(node, 0) : NULL;
+	_cleanup_free_ char *raw = json ? hv_xasprintf("json:%s", json) : NULL;
 	struct server server;
 	pthread_t thread;
 
 	server_start_writing(&server, r->run->run_dir, r->run->plan->uuid, d->stored->name,
-			     w.to.address);
+			     raw ? raw : w.to.address);
 	if (w.ended < 0 || pthread_create(&thread, NULL, keep_room, &w) != 0)
 		fail(HV_LIMIT, "no thread could be made");
 	write_segments(r, d, &server.nbd);
@@ -326,6 +329,7 @@ Hv__Salvage *restore_files(const Hv__BackupRun *run)
 		file_delete(mark, DELETE_NO_DATA); /* of an earlier try */
 		file_finish(file_create(mark), mark);
 	}
+	template_make_folders(plan);
 	make_finish(plan);
 	for (struct new_disk *d = r.disks; d < r.disks + r.count; d++) {
 		checkpoint_delete(d->to);

@@ -111,6 +111,7 @@ static void list_disks(struct placing *p, xmlDocPtr then)
 
 		if (!restores_disk(p->point, p->q, name)) {
 			p->keeps_file |= !p->q->n_disks && !*spec->name && disk_is_written(disk) &&
+					 !texts_have(p->q->lost_disks, p->q->n_lost_disks, name) &&
 					 *tree_get(disk, "source", "file");
 			continue;
 		}

@@ -121,6 +121,11 @@ struct opened {
 };
 /* Gives the query's point, and in the zeroed *ret its repository, which is mostly read only once for both. */
 Hv__BackupPoint *list_and_choose(struct store *s, const Hv__BackupQuery *q, struct opened *ret);
+/* Of all VMs, without the points that a later one of the same cluster makes needless. `until_s` may be 0. */
+Hv__BackupList *list_latest_points(struct store *s, uint64_t until_s);
+
+/* ---- inventory.c */
+Hv__BackupInventory *inventory_read(const Hv__BackupRun *run);
 
 /* ---- contents.c */
 struct contents {
@@ -174,6 +179,8 @@ void fill_server_run(const Hv__BackupRun *run);
 /* The query's `point`, or else the newest that is not damaged, if possible of sound disks. */
 Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q);
 bool restores_disk(const struct contents *c, const Hv__BackupQuery *q, const char *target);
+Hv__BackupSource *point_source(const struct contents *c, const Hv__BackupPoint *point,
+			       const char *target);
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 
 /* ---- restore_files.c */
@@ -195,6 +202,11 @@ bool is_in_storage_of(const struct kept *k, const char *folder);
 char *skipped_as_in(const Hv__VmPlan *plan, const char *present, char **ret_gone);
 /* For a VM that the cluster no longer has. `then` is the point's definition. */
 void skipped_follow_removal(Hv__BackupPlan *answer, const char *then);
+
+/* ---- restore_template.c */
+/* The new definition `xml`, with a template's disks at their present paths. Malloc'ed. */
+char *template_plan(Hv__BackupPlan *answer, const Hv__BackupQuery *q, const char *xml);
+void template_make_folders(const Hv__VmPlan *plan);
 
 /* ---- restore_places.c */
 /* plan_place() for the portable `doc`, with each disk in its own place. `then_xml` is the point's. */

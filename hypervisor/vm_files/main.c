@@ -6,6 +6,7 @@
  *   vm-files plan <VmSpec          prints a VmPlan in hexadecimal, and changes nothing
  *   vm-files need <NeedQuestion    succeeds if nobody else needs the files
  *   vm-files usage <UsageQuestion  prints a Usage in hexadecimal, and changes nothing
+ *   vm-files remains <RemainsQuery  prints Remains likewise
  *   vm-files images, remove-image <ImageQuestion    print an ImageList, and the StoredImage that was deleted
  *   vm-files snapshots <SnapshotSurvey    prints it filled in, and changes nothing
  *   vm-files overlay <SnapshotDisk        makes an overlay
@@ -87,6 +88,13 @@ static int print_usage(void)
 	    read_message(&hv__usage_question__descriptor);
 
 	return print_message(&usage_measure(question)->base);
+}
+
+static int print_remains(void)
+{
+	_cleanup_message_ Hv__RemainsQuery *query = read_message(&hv__remains_query__descriptor);
+
+	return print_message(&remains_find(query)->base);
 }
 
 static int print_images(bool removes)
@@ -287,6 +295,8 @@ int main(int argc, char **argv)
 		return answer();
 	if (strcmp(verb, "usage") == 0)
 		return print_usage();
+	if (strcmp(verb, "remains") == 0)
+		return print_remains();
 	if (strcmp(verb, "images") == 0 || strcmp(verb, "remove-image") == 0)
 		return print_images(*verb == 'r');
 	if (strcmp(verb, "snapshots") == 0)

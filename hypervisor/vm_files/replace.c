@@ -2,6 +2,7 @@
 /* The files of a restore in place, right before and after the VM gets its new definition. */
 #include "hypervisor/vm_files/vm_files.h"
 
+#include "base/file.h"
 #include "hypervisor/vm_backup/checkpoint.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/storage_kind.h"
@@ -48,6 +49,24 @@ static void carry_firmware(const Hv__VmPlan *plan)
 		firmware_state_write(to->copy, state);
 }
 
+/* Running clones may have the former file open, so that is kept. A repeated step finds its work done. */
+static void put_base(const Hv__VmPlan *plan, const Hv__NewFile *file)
+{
+	const char *folder = new_file_folder(plan->files, file);
+	_cleanup_free_ char *path = new_file_path(plan->files, file);
+	_cleanup_free_ char *aside = new_file_aside(plan->files, file);
+
+	if (file_exists(path)) {
+		if (file_exists(file->base_path) && !file_rename(file->base_path, aside, 0))
+			fail_errno("rename", file->base_path);
+		if (!file_rename(path, file->base_path, 0))
+			fail_errno("create", file->base_path);
+	}
+	volume_check_exists(file->base_path);
+	if (folder_belongs_to(folder, plan->uuid) && folder_is_empty(folder))
+		folder_discard(folder, plan->uuid);
+}
+
 void replace_ready(const Hv__VmPlan *plan)
 {
 	const Hv__VmFiles *files = plan->files;
@@ -61,9 +80,12 @@ void replace_ready(const Hv__VmPlan *plan)
 			     "%s is not whole on this host, because another one has ended the "
 			     "restore: repeat the command",
 			     path);
-		if (!firmware_is_file(files->files[i]))
+		if (!firmware_is_file(files->files[i]) && !*files->files[i]->base_path)
 			volume_check_exists(volume_of_disk(files->files[i], path).name);
 	}
+	for (size_t i = 0; i < files->n_files; i++)
+		if (*files->files[i]->base_path)
+			put_base(plan, files->files[i]);
 	if (files_have_firmware_copy(files))
 		renew_firmware(plan);
 	else

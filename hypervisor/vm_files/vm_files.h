@@ -131,6 +131,9 @@ char *leave_path(const Hv__VmPlan *plan, const char *folder);
 void leave_definition(const Hv__VmPlan *plan);
 void leave_undo(const Hv__VmPlan *plan);
 
+/* ---- remains.c */
+Hv__Remains *remains_find(const Hv__RemainsQuery *q);
+
 /* ---- replace.c: a restore in place */
 /* The VM is stopped. Fails unless this host has the new files; changes only the new folder. */
 void replace_ready(const Hv__VmPlan *plan);

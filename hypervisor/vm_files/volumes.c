@@ -57,6 +57,8 @@ char *volumes_outside_storage(xmlNodePtr disk)
 
 struct volume volume_of_disk(const Hv__NewFile *file, const char *path)
 {
+	if (file->raw)
+		return (struct volume){path, "raw"};
 	return volume_for_disk(*file->image ? file->image : path);
 }
 

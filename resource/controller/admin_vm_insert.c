@@ -39,6 +39,8 @@ static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 		vm->snapshots.files[i].loose = false;
 	vm->compare_snapshots = vm->snapshots.n_files && gate_open(c, GATE_SNAPSHOT_FILES);
 	vm->is_template = cmd->is_template && !cmd->started && gate_open(c, GATE_TEMPLATES);
+	if (vm->is_template && gate_open(c, GATE_RECOVERY))
+		vm->template_id = cmd->template_id;
 	if (!vm->is_template) /* only a start would end the doubt */
 		overlay_doubt(c, vm);
 	for (size_t i = 0; i < cmd->n_attributes; i++)

@@ -120,11 +120,16 @@ static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task
 
 static struct answer check_task(const struct rights *r, const Hv__VmTask *task)
 {
+	const struct vm *vm = cluster_vm_by_name(r->c, task->name);
 	struct answer a =
 	    task->create ? check_new_vm(r, task) : grant_check_vm(r, task->name, OWNER);
 
 	if (a.rc == HV_OK && (!tags_have(TASKS, task->kind) || (*task->other && !task->create)))
 		return answer_not_granted("the task '%.40s'", task->kind);
+	/* Other projects' clones may lie on it. */
+	if (a.rc == HV_OK && vm && vm->is_template && strcmp(task->kind, "replace") == 0 &&
+	    gate_open(r->c, GATE_RECOVERY))
+		return answer_not_granted("the restore of a template");
 	return a.rc == HV_OK && !task->create ? fill_check_owner(r->c, task) : a;
 }
 

@@ -72,8 +72,9 @@ static inline enum server_act answer_query(const Hv__QueryRequest *request,
 	static Hv__QueryResponse body = HV__QUERY_RESPONSE__INIT;
 	int ends[2];
 
-	if (request->kind != HV_QUERY_CAN_RUN && request->kind != HV_QUERY_ADD_CHECK &&
-	    request->kind < HV_QUERY_BACKUP_TARGET) {
+	if (request->kind == HV_QUERY_REMAINS ||
+	    (request->kind != HV_QUERY_CAN_RUN && request->kind != HV_QUERY_ADD_CHECK &&
+	     request->kind < HV_QUERY_BACKUP_TARGET)) {
 		ret->rc = HV_FAILED; /* statistics and sizes, which views can do without */
 		return SERVER_ANSWER;
 	}

@@ -411,7 +411,7 @@ Test(conflicts, the_manual_has_the_table)
 		column += effects[0].cells[column] == ' ';
 		buffer_printf(&b, "| %s |", words[i]);
 		print_cell(&b, column, "xlg");
-		print_cell(&b, column, "?q");
+		print_cell(&b, column, "?qr");
 		buffer_printf(&b, "\n");
 	}
 	assert_file(SOURCE "/doc/reference/conflicts.md", &b);

@@ -9,6 +9,7 @@
  * No step reads the present disks, so they may be missing, in doubt, or on a host that is gone.
  *
  * For the copy of another site's VM the task begins with the failover (`replica failover --point`).
+ * The switch moves a template's disks to their former paths, if the point fits its thin clones.
  */
 #include "proto/message.h"
 #include "proto/new_files.h"
@@ -29,6 +30,7 @@
 #define DROP "files-drop"
 #define START "start"
 #define UNDO "files-undo"
+#define BASE "template-snapshot"
 #define MORE "; and more: see 'hvcluster events'"
 #define PREPARES (STEP_CANCELLABLE | STEP_YIELDS)
 
@@ -45,6 +47,7 @@ static const struct task_step steps[] = {
 	{START, .flags = STEP_START},
 	{UNDO, STEP_YIELDS, .timeout_s = STEP_LONG_S},
 	{TAKE_OVER, STEP_TAKE_OVER | STEP_CANCELLABLE, .next = "replace-check"},
+	{.name = BASE},
 };
 /* clang-format on */
 
@@ -93,6 +96,9 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 		return answer_no(HV_BAD_INPUT, NULL, "the request to restore a VM is malformed");
 	if (!cluster_backup_target(c, files->backup->target))
 		return answer_no_backup_target(c, files->backup->target);
+	if (vm->is_template && (files->start || files->instant))
+		return answer_no(HV_REFUSED, "the same command without --start and --instant",
+				 "VM '%s' is a template, so it cannot be started", vm->name);
 	/* For a VM that does not run, the first step looks whether their files are still there. */
 	if (vm->node && vm->snapshots.n_items && !files->replacement->deletes_snapshots)
 		return answer_no(HV_REFUSED, "add --delete-snapshots; or --as NAME, for a copy",
@@ -179,10 +185,21 @@ static void forget_old_disks(struct cluster *c, struct vm *vm, const Hv__Replace
 	vm->restored = in_doubt && restored;
 }
 
+static bool keeps_bases(const Hv__VmFiles *files)
+{
+	for (size_t i = 0; i < files->n_files; i++)
+		if (files->files[i]->kind == HV__NEW_FILE__KIND__DISK &&
+		    !*files->files[i]->base_path)
+			return false;
+	return true;
+}
+
 static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 {
 	journal(c, SEV_NOTICE, "vm", vm->name, "disks", "restored", files->backup->point);
 	forget_old_disks(c, vm, files->replacement);
+	if (vm->is_template && !keeps_bases(files))
+		template_renew_id(c, vm);
 	fill_give_up(c, vm);
 	restore_note_run(c, vm, files);
 	salvage_record(c, vm, files);
@@ -281,10 +298,14 @@ static const char *go_on(struct vm *vm, const Hv__VmFiles *files)
 		return DROP;
 	if (!t->rc && files->start && !task_at(vm, START))
 		return START;
+	if (!t->rc && vm->is_template && !task_at(vm, BASE) && !keeps_bases(files))
+		return BASE;
 	why = steal_ptr(t->text);
 	if (t->rc)
-		text = hv_xasprintf("the VM is restored, but does not run: %.300s%s%s", why,
-				    *r->remarks ? "; " : "", r->remarks);
+		text = hv_xasprintf("the VM is restored, but %s: %.300s%s%s",
+				    vm->is_template ? "needs 'hvcluster vm template' again"
+						    : "does not run",
+				    why, *r->remarks ? "; " : "", r->remarks);
 	if (text || *r->remarks)
 		t->text = shortened(text ? text : r->remarks);
 	return TASK_END;
@@ -307,7 +328,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 		}
 	}
 	if (!files->replacement || !files->backup ||
-	    !(task_at(vm, SWITCH) || task_at(vm, DROP) || task_at(vm, START)))
+	    !(task_at(vm, SWITCH) || task_at(vm, DROP) || task_at(vm, START) || task_at(vm, BASE)))
 		return next;
 	if (task_at(vm, SWITCH) && !is_switched(vm, files->replacement)) {
 		task_fail(vm, HV_INTERNAL, "the host has not given the new definition");
@@ -336,7 +357,12 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 static char *wrong_host(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
+	const struct rule *r = restore_rule_against(c, vm, n);
 
+	if (r)
+		return hv_xasprintf("its local disks would go to %s, where rule %s forbids it: "
+				    "wait for a host of that rule, change the rule, or add --force",
+				    n->name, r->name);
 	return files->replacement && files->replacement->keeps_disks ? task_lacks_disk(c, vm, n)
 								     : NULL;
 }

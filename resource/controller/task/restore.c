@@ -4,7 +4,9 @@
 #include "proto/new_files.h"
 #include "resource/controller/backup/waiting.h"
 #include "resource/controller/task/task_kind.h"
+#include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
+#include "resource/placement/rule.h"
 #include "resource/state/level.h"
 
 bool restore_makes_local_files(const struct cluster *c, const Hv__VmFiles *files)
@@ -17,6 +19,22 @@ bool restore_makes_local_files(const struct cluster *c, const Hv__VmFiles *files
 		if (local_path(c, folder))
 			return true;
 	return false;
+}
+
+const struct rule *restore_rule_against(const struct cluster *c, const struct vm *vm,
+					const struct node *n)
+{
+	const struct rule *r = rule_excludes(vm, n->id);
+	_cleanup_task_data_ Hv__VmFiles *files = NULL;
+
+	if (!r || vm->node || !gate_open(c, GATE_RECOVERY) ||
+	    !(task_at(vm, "files-begin") || task_at(vm, "backup-restore")))
+		return NULL;
+	files = task_data(vm, &hv__vm_files__descriptor);
+	if (!files->backup || (files->replacement && files->replacement->keeps_disks &&
+			       fitness_disk_host(vm) == n->id))
+		return NULL;
+	return !files->force && restore_makes_local_files(c, files) ? r : NULL;
 }
 
 void restore_note_run(const struct cluster *c, struct vm *vm, const Hv__VmFiles *files)

@@ -32,4 +32,10 @@ void task_restore_attributes(struct cluster *c, struct vm *vm, const Hv__VmFiles
 /* VmInfo.restore_run, on the heap. */
 char *restore_run_of(const struct vm *vm);
 
+/* The hard rule that keeps the VM from the host that would get its local disks; or NULL. */
+const struct rule *restore_rule_against(const struct cluster *c, const struct vm *vm,
+					const struct node *n);
+/* template.c: the template has disks now that its earlier points and clones do not fit. */
+void template_renew_id(const struct cluster *c, struct vm *vm);
+
 #endif

@@ -125,6 +125,8 @@ static bool is_better(const struct cluster *c, const struct vm *vm, const struct
 
 	if (lacks != lacks_task_storage(c, vm, best))
 		return !lacks;
+	if (!restore_rule_against(c, vm, n) != !restore_rule_against(c, vm, best))
+		return !restore_rule_against(c, vm, n);
 	return host_cost(c, vm, n) < host_cost(c, vm, best);
 }
 

@@ -6,6 +6,7 @@
  * for other users of its files, and so also finds the disks of removed clones.
  */
 #include "proto/vmfiles.pb-c.h"
+#include "resource/controller/task/restore.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/state/level.h"
 #include "resource/state/overlay_list.h"
@@ -30,6 +31,13 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	return answer_ok(0);
 }
 
+void template_renew_id(const struct cluster *c, struct vm *vm)
+{
+	/* The time keeps it apart from the ids of a former cluster, whose log had the same indices. */
+	if (gate_open(c, GATE_RECOVERY))
+		vm->template_id = c->now_us + c->index;
+}
+
 static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 {
 	_cleanup_task_data_ Hv__VmTemplate *d = task_data(vm, &hv__vm_template__descriptor);
@@ -37,6 +45,8 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 	if (d->undo)
 		return vm->is_template ? next : TASK_END;
 	d->repeated = vm->is_template;
+	if (!d->repeated)
+		template_renew_id(c, vm);
 	vm->is_template = true;
 	if (!d->on_ceph || !gate_open(c, GATE_RBD_CLONES))
 		return TASK_END;

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remains.h - asks all hosts which files of a definition they have. Nothing is reported. */
+#ifndef HV_CLI_BACKUPS_REMAINS_H
+#define HV_CLI_BACKUPS_REMAINS_H
+
+#include "cli/query.h"
+
+#define REMNANT(state) HV__REMNANT__STATE__##state
+#define REMNANT_KIND(kind) HV__REMNANT__KIND__##kind
+
+/* Begins zeroed. */
+struct remains {
+	struct host_replies hosts;
+	const Hv__Remnant **files; /* the best answer for each */
+	size_t count;
+	bool answered; /* by any host */
+	bool huge_pages;
+	const struct host_reply *silent; /* one of those that have not answered; may be NULL */
+};
+void remains_done(struct remains *r);
+#define _cleanup_remains_ _cleanup_(remains_done)
+
+void remains_ask(struct cli *cli, const Hv__RemainsQuery *request, struct remains *ret);
+/* The same for a cluster that has its storages. */
+void remains_of_xml(struct cli *cli, const Hv__StorageListResponse *storages, const char *xml,
+		    struct remains *ret);
+/* One host's answer about one file; NULL: it has given none. */
+const Hv__Remnant *remains_on(const struct remains *r, size_t host, size_t file);
+size_t remains_count(const struct remains *r, Hv__Remnant__Kind kind, Hv__Remnant__State state);
+
+#endif
