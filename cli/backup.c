@@ -8,6 +8,7 @@
 #include "resource/placement/backup_host.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/alert.h"
+#include "resource/state/api.h"
 #include "resource/state/network.h"
 #include "resource/state/state_fields.h"
 
@@ -425,11 +426,41 @@ static void add_starts(Hv__Backup *b, const struct cluster *c)
 	for (size_t i = 0; i < n; i++)
 		vms[i] = cluster_vm_at(c, i);
 	qsort(vms, n, sizeof(*vms), by_priority);
-	for (size_t i = 0; i < n; i++)
-		if (vms[i]->intent == INTENT_STARTED && vms[i]->managed && is_complete(vms[i]) &&
-		    !vm_replica(vms[i]) && !(vms[i]->copy && vms[i]->copy->host))
+	for (size_t i = 0; i < n; i++) {
+		if (vms[i]->intent != INTENT_STARTED || !vms[i]->managed || !is_complete(vms[i]))
+			continue;
+		if (vm_replica(vms[i]) || (vms[i]->copy && vms[i]->copy->host))
+			APPEND(b, started_replicated, hv_xstrdup(vms[i]->name));
+		else
 			add_command(b, HV__COMMAND__BODY_VM_START)->vm_start->name =
 			    hv_xstrdup(vms[i]->name);
+	}
+}
+
+static void add_omitted(Hv__Backup *b, const struct cluster *c)
+{
+	const struct api *api = cluster_api(c);
+
+	if (api->enabled)
+		APPEND(b, omitted, pair("remote API", "hvcluster api enable"));
+	if (api->provider.issuer)
+		APPEND(b, omitted, pair("login provider", "hvcluster access provider set"));
+	for (size_t i = 0; i < api->n_tokens; i++) {
+		_cleanup_free_ char *token =
+		    hv_xasprintf("token %s, with its grants", api->tokens[i].name);
+		_cleanup_free_ char *add =
+		    hv_xasprintf("hvcluster access token add %s", api->tokens[i].name);
+
+		APPEND(b, omitted, pair(token, add));
+	}
+	for (size_t i = 0; i < cluster_alerts(c)->n_programs; i++) {
+		_cleanup_free_ char *program =
+		    hv_xasprintf("alert program %s", cluster_alerts(c)->programs[i].name);
+
+		if (!cluster_alerts(c)->programs[i].receiver.kind)
+			APPEND(b, omitted,
+			       pair(program, "install it on each host, then hvcluster alert list"));
+	}
 }
 
 Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_t now_wall_ms)
@@ -471,6 +502,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 			add_host_copy(b, c, cluster_vm_at(c, i));
 	add_sites(b, cluster_peer_sites(c));
 	add_starts(b, c);
+	add_omitted(b, c);
 	return b;
 }
 

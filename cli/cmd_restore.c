@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster config restore: shows the plan (restore_plan.h), asks, and sends its commands. */
+#include "cli/cmd_restore.h"
+
 #include "cli/backup_file.h"
 #include "cli/document.h"
 #include "cli/format.h"
@@ -160,10 +162,9 @@ static void show_plan(struct cli *cli, const Hv__Backup *b, const struct restore
 	fflush(cli->out.file);
 }
 
-static void show_json(struct cli *cli, const Hv__Backup *b, const struct restore_plan *plan)
+json_t *restore_steps_json(const struct restore_plan *plan)
 {
 	json_t *steps = json_array();
-	json_t *object = json_pack("{s:I,s:o}", "wall_ms", (json_int_t)b->wall_ms, "steps", steps);
 
 	for (size_t i = 0; i < plan->n_steps; i++) {
 		const struct restore_step *step = &plan->steps[i];
@@ -173,16 +174,17 @@ static void show_json(struct cli *cli, const Hv__Backup *b, const struct restore
 						       action_names[step->action], "object",
 						       step->object, "remark", remark));
 	}
-	document_put(cli, object);
+	return steps;
 }
 
 /* ---- restoring */
 
-/*
- * A failure goes to the error stream only, so that --json prints one document. Once the check of a
- * start has run out of time (*late), the other VMs start without one.
- */
-static enum hv_rc send_step(struct cli *cli, const struct restore_step *step, bool *late)
+bool restore_was_interrupted(enum hv_rc rc)
+{
+	return rc == HV_TIMEOUT || hv_rc_exit_status(rc) == hv_rc_exit_status(HV_NO_QUORUM);
+}
+
+enum hv_rc restore_send_step(struct cli *cli, const struct restore_step *step, bool *late)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
@@ -215,10 +217,10 @@ static enum hv_rc send_steps(struct cli *cli, const struct restore_plan *plan,
 
 	for (size_t i = 0; i < plan->n_steps; i++) {
 		enum hv_rc rc = plan->steps[i].action == action
-				    ? send_step(cli, &plan->steps[i], &late)
+				    ? restore_send_step(cli, &plan->steps[i], &late)
 				    : HV_OK;
 
-		if (rc == HV_TIMEOUT || hv_rc_exit_status(rc) == hv_rc_exit_status(HV_NO_QUORUM))
+		if (restore_was_interrupted(rc))
 			return cli_fail(cli, rc, "the same command again",
 					"the restore was interrupted");
 		failed += rc != HV_OK;
@@ -304,6 +306,7 @@ enum hv_rc cmd_restore(struct cli *cli)
 	if (rc == HV_OK && !cli->options.dry_run)
 		rc = carry_out(cli, &plan);
 	if (rc == HV_OK && cli->options.json)
-		show_json(cli, b, &plan);
+		document_put(cli, json_pack("{sI so}", "wall_ms", (json_int_t)b->wall_ms, "steps",
+					    restore_steps_json(&plan)));
 	return rc;
 }

@@ -58,5 +58,7 @@ size_t restore_plan_count(const struct restore_plan *plan, enum restore_action a
  * not in the cluster and the list `off` (or NULL) does not name them. The caller frees.
  */
 char *restore_missing_hosts(const Hv__Backup *b, const struct cluster *c, const char *off);
+/* The command that replicates as before. The caller frees. */
+char *restore_replica_command(const Hv__ReplicaAdd *add);
 
 #endif

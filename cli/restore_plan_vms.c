@@ -254,8 +254,7 @@ void restore_plan_start(struct planner *p, Hv__Command *cmd)
 
 /* ---- replicas, which are only named */
 
-/* The command that replicates as before. The caller frees. */
-static char *replica_command(const Hv__ReplicaAdd *add)
+char *restore_replica_command(const Hv__ReplicaAdd *add)
 {
 	static const Hv__ReplicaSettings defaults = HV__REPLICA_SETTINGS__INIT;
 	const Hv__ReplicaSettings *s = add->settings ? add->settings : &defaults;
@@ -288,7 +287,7 @@ void restore_plan_replica(struct planner *p, Hv__Command *cmd)
 	const Hv__ReplicaAdd *add = cmd->replica_add;
 	const struct vm *vm = cluster_vm_by_name(p->c, add->vm);
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("replica of vm %s", add->vm));
-	_cleanup_free_ char *again = replica_command(add);
+	_cleanup_free_ char *again = restore_replica_command(add);
 
 	if (vm_replica(vm) || (vm && vm->copy))
 		return;
@@ -315,7 +314,7 @@ void restore_plan_replicated_tag(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__ReplicaAdd *add = cmd->replica_add;
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("replicated tag %s", add->tag));
-	_cleanup_free_ char *again = replica_command(add);
+	_cleanup_free_ char *again = restore_replica_command(add);
 	const struct peer_site *site;
 
 	if (!site_tag_find(p->c, add->tag, &site))

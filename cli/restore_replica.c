@@ -70,10 +70,8 @@ static char *next_image(const char **xml)
 	return NULL;
 }
 
-/* A new cluster has the pool's key only in the backup. The caller frees. NULL: it is no storage. */
-static Hv__RbdImage *way_to(const Hv__Backup *b, const char *image)
+Hv__RbdImage *restore_way_to(const Hv__Backup *b, const char *place)
 {
-	_cleanup_free_ char *place = volume_name_place(image);
 	Hv__RbdImage *pool = rbd_pools_find(place);
 
 	for (size_t i = 0; !pool && i < b->n_commands; i++) {
@@ -107,7 +105,8 @@ static bool ask_date(const Hv__RbdImage *object, uint64_t *ret_s)
 static char *find_in_pool(struct copy_search *search, const char *image, const char *uuid,
 			  bool *unknown)
 {
-	_cleanup_message_ Hv__RbdImage *object = way_to(search->backup, image);
+	_cleanup_free_ char *place = volume_name_place(image);
+	_cleanup_message_ Hv__RbdImage *object = restore_way_to(search->backup, place);
 	const char *slash = strchr(image, '/');
 	_cleanup_free_ char *name = slash ? hv_xasprintf("%s/%s.replica", slash + 1, uuid) : NULL;
 	uint64_t written_s = 0;

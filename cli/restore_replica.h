@@ -11,6 +11,8 @@ struct copy_search {
 	bool folders_fail, pools_fail; /* no more are searched, as each may take long */
 };
 
+/* A new cluster has a pool's key only in the backup. The caller frees. NULL: it is no storage. */
+Hv__RbdImage *restore_way_to(const Hv__Backup *b, const char *place);
 /* For restore_options.find_copy. `user` is a struct copy_search. */
 char *restore_find_copy(void *user, const Hv__VmAdd *add, bool *unknown);
 /* Names the pairings of the backup that the cluster lacks, with the commands that make them. */

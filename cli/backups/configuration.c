@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The configurations that jobs have stored on the targets: listed, and written to a file. */
+#include "cli/backups/configuration.h"
+
 #include "base/size.h"
 #include "cli/backups/lookup.h"
 #include "cli/cmd_backup.h"
@@ -66,10 +68,11 @@ static bool same_cluster(const struct found_point *a, const struct found_point *
 	       (a->target != b->target || strcmp(a->point->writer, b->point->writer) == 0);
 }
 
-/* The newest of several clusters may be that of the new, empty one. NULL: a failure was reported. */
-static const struct found_point *choose(struct cli *cli, const struct lookup *l, enum hv_rc *ret_rc)
+/* The newest of several clusters may be that of the new, empty one. */
+const struct found_point *configuration_choose(struct cli *cli, const struct lookup *l,
+					       const char *named, enum hv_rc *ret_rc)
 {
-	const char *id = cli->args[1] ? cli->args[1] : "";
+	const char *id = named ? named : "";
 	const struct found_point *chosen = NULL;
 
 	for (size_t i = 0; i < l->n_points; i++) {
@@ -96,14 +99,11 @@ static const struct found_point *choose(struct cli *cli, const struct lookup *l,
 	return chosen;
 }
 
-static enum hv_rc fetch(struct cli *cli, const struct found_point *f, int fd)
+static enum hv_rc fetch(struct cli *cli, Hv__BackupQuery request, int fd)
 {
-	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
 	const struct host_query query = {.kind = HV_QUERY_BACKUP_CONFIGURATION,
 					 .request = &request.base};
 
-	request.target = (char *)f->target;
-	request.point = f->point->id;
 	for (bool more = true; more;) {
 		_cleanup_replies_ struct host_replies replies = {0};
 		enum hv_rc rc = cli_query_one(cli, &query, &replies);
@@ -121,21 +121,37 @@ static enum hv_rc fetch(struct cli *cli, const struct found_point *f, int fd)
 	return HV_OK;
 }
 
-static enum hv_rc save(struct cli *cli, const struct found_point *f)
+enum hv_rc configuration_fetch(struct cli *cli, Hv__BackupQuery request, Hv__Backup **ret)
 {
-	_cleanup_backup_ Hv__Backup *b = NULL;
 	_cleanup_free_ char *why = NULL;
 	int fd = memfd_create("configuration", MFD_CLOEXEC);
-	enum hv_rc rc = fetch(cli, f, fd);
-	char moment[FORMAT_LEN];
+	enum hv_rc rc = fetch(cli, request, fd);
 
 	if (rc != HV_OK) {
 		close(fd);
 		return rc;
 	}
-	rc = backup_file_take(fd, "the stored configuration", &b, &why);
+	rc = backup_file_take(fd, "the stored configuration", ret, &why);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, LIST, "%s", why);
+		return cli_fail(cli, rc,
+				rc == HV_REFUSED ? "install that release on all hosts" : LIST, "%s",
+				why);
+	return HV_OK;
+}
+
+static enum hv_rc save(struct cli *cli, const struct found_point *f)
+{
+	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
+	_cleanup_backup_ Hv__Backup *b = NULL;
+	_cleanup_free_ char *why = NULL;
+	char moment[FORMAT_LEN];
+	enum hv_rc rc;
+
+	request.target = (char *)f->target;
+	request.point = f->point->id;
+	rc = configuration_fetch(cli, request, &b);
+	if (rc != HV_OK)
+		return rc;
 	rc = backup_file_write(cli->args[0], b, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "another folder", "%s", why);
@@ -162,6 +178,6 @@ enum hv_rc cmd_backups_configuration(struct cli *cli)
 		return rc;
 	tell_unreadable(cli, &l);
 	prctl(PR_SET_DUMPABLE, 0); /* the configuration has passwords */
-	f = choose(cli, &l, &rc);
+	f = configuration_choose(cli, &l, cli->args[1], &rc);
 	return f ? save(cli, f) : rc;
 }

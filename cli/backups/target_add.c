@@ -4,6 +4,8 @@
  * open it, and then the cluster takes it. A password that is made here is shown as soon as a target
  * may have it.
  */
+#include "cli/backups/target_add.h"
+
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
@@ -263,6 +265,18 @@ static enum hv_rc ask_here(struct cli *cli, struct adding *a, bool create, struc
 			     ret);
 }
 
+static enum hv_rc ask_with_either_password(struct cli *cli, struct adding *a, bool create,
+					   struct host_replies *ret)
+{
+	enum hv_rc rc = ask_here(cli, a, create, ret);
+
+	if (rc != HV_NOT_PERMITTED || !a->secrets.untrimmed)
+		return rc;
+	host_replies_done(ret);
+	a->target.password = a->secrets.untrimmed;
+	return ask_here(cli, a, false, ret);
+}
+
 /* `r` is the answer to the request to create. A host that was late may still be at work. */
 static bool may_have_password(struct cli *cli, struct adding *a, const struct host_replies *r)
 {
@@ -316,12 +330,7 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 	if (a->password_is_new)
 		hold_signals(SIG_BLOCK);
 	/* A known target that seems empty is probably not mounted, so it is not made again. */
-	rc = ask_here(cli, a, !a->former && !a->secrets.unfit, &here);
-	if (rc == HV_NOT_PERMITTED && a->secrets.untrimmed) {
-		host_replies_done(&here);
-		a->target.password = a->secrets.untrimmed;
-		rc = ask_here(cli, a, false, &here);
-	}
+	rc = ask_with_either_password(cli, a, !a->former && !a->secrets.unfit, &here);
 	if (rc == HV_OK && (a->secrets.unfit || a->target.password == a->secrets.untrimmed)) {
 		json_object_set_new(cli->json_extra, "password_warning",
 				    json_string(NOT_FOR_RESTIC));
@@ -337,11 +346,10 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 		    json_boolean(((Hv__BackupTargetState *)here.at[0].body)->created));
 	if (!a->former && !a->target.as_of_s &&
 	    !((Hv__BackupTargetState *)here.at[0].body)->created)
-		cli_notice(
-		    cli, NOTICE_TARGET_NOTE,
-		    "%s is a target already; 'hvcluster backups list' shows what it has. To "
-		    "recover a lost cluster, begin with 'hvcluster backups configuration FILE'",
-		    a->location);
+		cli_notice(cli, NOTICE_TARGET_NOTE,
+			   "%s is a target already; 'hvcluster backups list' shows what it has. To "
+			   "recover a lost cluster, begin with 'hvcluster recover %s'",
+			   a->location, a->target.name);
 	return shown;
 }
 
@@ -543,6 +551,45 @@ static enum hv_rc put_target(struct cli *cli, const char *location)
 		cli_notice(cli, NOTICE_TARGET_WARNING, "%s", warning);
 	document_flush(cli); /* it has the new password, and a held signal ends the program */
 	hold_signals(SIG_UNBLOCK);
+	return rc;
+}
+
+static enum hv_rc open_existing(struct cli *cli, struct adding *a)
+{
+	_cleanup_replies_ struct host_replies here = {0};
+	_cleanup_free_ char *failures = NULL;
+	enum hv_rc rc = ask_with_either_password(cli, a, false, &here);
+
+	if (rc != HV_OK)
+		return fail_here(cli, a, &here);
+	rc = ask_hosts(cli, a, &failures);
+	if (rc == HV_OK && *failures)
+		return cli_fail(cli, HV_REFUSED, "give each host the same folder or bucket",
+				"not every host can read %s:%s", a->location, failures);
+	return rc;
+}
+
+enum hv_rc target_describe(struct cli *cli, const char *location, Hv__BackupTarget **ret)
+{
+	_cleanup_(adding_done) struct adding a = {.target = HV__BACKUP_TARGET__INIT,
+						  .location = hv_xstrdup(location)};
+	enum hv_rc rc = ask_cluster(cli, &a);
+
+	if (rc == HV_OK && !cli->options.password_file)
+		return cli_fail(cli, HV_USAGE, "--password-file FILE ('-' asks for it)",
+				"%s needs the password of its backups", location);
+	if (rc == HV_OK)
+		rc = read_date(cli, &a);
+	if (rc == HV_OK)
+		rc = read_settings(cli, &a);
+	a.target.name = (char *)"recovery";
+	a.target.bytes_per_s = 0;
+	if (rc == HV_OK)
+		rc = read_secrets(cli, &a);
+	if (rc == HV_OK)
+		rc = open_existing(cli, &a);
+	if (rc == HV_OK)
+		*ret = message_copy(&a.target.base);
 	return rc;
 }
 

@@ -130,6 +130,19 @@ void rehearsal_step(struct rehearsal *r, Hv__Event ev)
 			add_job(r, cluster_op(r->c, r->out.items[i].op));
 }
 
+void rehearsal_forget_disks(struct rehearsal *r, const char *uuid)
+{
+	struct vm *vm = vm_get(r->c, uuid);
+
+	r->c->out = &r->out;
+	storage_needs(r->c, vm, NULL, 0, MEDIA_PLACES_KNOWN);
+	vm->fitness.definition = ~vm_definition(vm);
+	vm->compare_snapshots = false;
+	vm_touch(r->c, vm);
+	digest_update(r->c);
+	r->c->out = NULL;
+}
+
 static Hv__Observed seen_after(const struct cluster *c, const struct operation *op)
 {
 	uint32_t success = op_kind_info(op->kind)->success & SEEN_AT_ALL;

@@ -31,6 +31,8 @@ struct rehearsal {
 void rehearsal_begin(struct rehearsal *r, const struct image *state, uint64_t now_us);
 /* Applies an event, whose time and origin are filled in. */
 void rehearsal_step(struct rehearsal *r, Hv__Event ev);
+/* The stopped VM is to get other disks, so its storages and its hosts' verdicts no longer bind it. */
+void rehearsal_forget_disks(struct rehearsal *r, const char *uuid);
 /* Goes on until nothing is under way. */
 void rehearsal_finish(struct rehearsal *r);
 /* Returns the copy, which the caller frees. */

@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides for each disk of a VM whether it is kept, restored or lost. A point takes the place only of a
+ * disk that is known to be missing. In any doubt the VM is only defined.
+ */
+#include "cli/recover/plan.h"
+
+#include "cli/restore_local.h"
+#include "proto/damaged_disk.h"
+#include "proto/point_facts.h"
+#include "proto/storage_kind.h"
+
+#define REPLACE "hvcluster vm restore @ --replace"
+#define FIND_STORAGE "mount its storage or add --storage NAME, then " AGAIN
+
+#define GIVE_UP(r, vm, ...) ((vm)->action = RECOVER_DEFINE, recovered_loses(r, vm, __VA_ARGS__))
+
+static bool is_disk(const Hv__Remnant *f)
+{
+	return f->kind == REMNANT_KIND(DISK) || f->kind == REMNANT_KIND(SHARED_DISK);
+}
+
+/* ---- asking. With --storage the last file is one that does not exist there, and tells the room. */
+
+static void ask(const struct recovery *r, const char *xml, const char *changes,
+		const struct snapshot_tree *tree, struct remains *ret)
+{
+	_cleanup_message_ Hv__RemainsQuery *q = message_copy(&r->storages->base);
+
+	message_set(&q->xml, xml);
+	message_set(&q->changes, changes);
+	for (size_t i = 0; i < tree->n_files; i++)
+		if (tree->files[i].format && !tree->files[i].backing && *tree->files[i].path == '/')
+			MESSAGE_APPEND(q, layers, hv_xstrdup(tree->files[i].path));
+	if (recovery_spare_place(r))
+		MESSAGE_APPEND(q, layers,
+			       path_join(recovery_spare_place(r), "hvcluster-no-such-disk"));
+	remains_ask(r->cli, q, ret);
+}
+
+/* A point that is later than the configuration knows the disks that were moved or attached since. */
+static void take_later_definition(const struct recovery *r, struct recovered_vm *vm)
+{
+	const Hv__BackupInventory *contents = vm->stored ? vm->stored->contents : NULL;
+
+	if (!contents || point_wall_ms(vm->stored->point) <= r->backup->wall_ms)
+		return;
+	message_set(&vm->add->xml, contents->xml);
+	message_set(&vm->add->changes, "");
+	vm->add->mem_mib = contents->mem_mib;
+	vm->add->vcpus = contents->vcpus;
+}
+
+/* ---- each file */
+
+static bool is_reached(const struct recovery *r, const struct remains *found, size_t file)
+{
+	for (size_t host = 0; host < found->hosts.count; host++) {
+		const Hv__Remnant *f = remains_on(found, host, file);
+
+		if (f && f->state == REMNANT(MISSING) &&
+		    !recovery_excludes(r, f->place, found->hosts.at[host].node))
+			return true;
+	}
+	return false;
+}
+
+static Hv__Remnant__State state_of(struct recovery *r, const struct recovered_vm *vm, size_t file)
+{
+	const Hv__Remnant *f = vm->remains.files[file];
+
+	if (r->cli->options.if_lost)
+		return f->kind == REMNANT_KIND(BOOT_FILE) && text_starts(f->source, "/usr/")
+			   ? REMNANT(PRESENT)
+			   : REMNANT(MISSING);
+	if (f->state > REMNANT(MISSING))
+		return f->state;
+	if (recovery_will_mount(r, f->source)) {
+		r->awaits_mount = true;
+		return REMNANT(MISSING);
+	}
+	return is_reached(r, &vm->remains, file) ? REMNANT(MISSING) : REMNANT(UNKNOWN);
+}
+
+static void sort_disk(struct recovery *r, struct recovered_vm *vm, size_t file)
+{
+	const Hv__Remnant *f = vm->remains.files[file];
+	const char *why = *f->text ? f->text : "no host can use its storage";
+	bool is_stored = stored_vm_disk(vm->stored, f->target);
+	Hv__Remnant__State state = state_of(r, vm, file);
+
+	if (state == REMNANT(PRESENT)) {
+		if (is_stored)
+			MESSAGE_APPEND(vm->found, kept_disks, hv_xstrdup(f->target));
+	} else if (state == REMNANT(DAMAGED)) {
+		GIVE_UP(r, vm, REPLACE, "disk %s has survived, and is left as it is, but %s",
+			f->target, why);
+	} else if (vm->remains.silent && recovery_is_local(r, f->place) &&
+		   !r->cli->options.if_lost) {
+		GIVE_UP(r, vm, AGAIN, "%s may have disk %s, and does not answer",
+			vm->remains.silent->node, f->target);
+	} else if (state == REMNANT(UNKNOWN) && !is_stored) {
+		recovered_loses(r, vm, "hvcluster disk list @",
+				"disk %s is in no point, and is not found: %s", f->target, why);
+		recovered_hold(r, vm, NULL, "it may lack disk %s", f->target);
+	} else if (state == REMNANT(UNKNOWN) && !recovery_spare_place(r)) {
+		GIVE_UP(r, vm, FIND_STORAGE, "disk %s is not restored: %s", f->target, why);
+	} else if (is_stored) {
+		MESSAGE_APPEND(vm->found, disks, hv_xstrdup(f->target));
+		vm->to_spare |= state == REMNANT(UNKNOWN);
+	} else {
+		MESSAGE_APPEND(vm->found, lost_disks, hv_xstrdup(f->target));
+	}
+}
+
+static void sort_other(struct recovery *r, struct recovered_vm *vm, size_t file)
+{
+	const Hv__Remnant *f = vm->remains.files[file];
+
+	if (f->kind == REMNANT_KIND(LAYER) || !*f->place ||
+	    state_of(r, vm, file) == REMNANT(PRESENT))
+		return;
+	if (f->kind == REMNANT_KIND(MEDIUM)) {
+		recovered_loses(r, vm, "hvcluster image add FILE",
+				"%s is in no backup, so drive %s is empty", f->source, f->target);
+		return;
+	}
+	recovered_loses(r, vm, "put the file back, then hvcluster vm start @",
+			"boots from %s, which is in no backup", f->source);
+	vm->held = true;
+}
+
+/* ---- the VM */
+
+static void name_lost_disks(struct recovery *r, struct recovered_vm *vm)
+{
+	_cleanup_free_ char *lost = names_joined(vm->found->lost_disks, vm->found->n_lost_disks);
+	bool if_lost = r->cli->options.if_lost;
+
+	if (!*lost)
+		return;
+	if (!vm->stored || !vm->stored->contents)
+		GIVE_UP(r, vm,
+			if_lost	     ? "hvcluster vm backup @"
+			: vm->stored ? REPLACE " --salvage"
+				     : REPLACE " --target TARGET",
+			"is left without %s: %s", lost,
+			vm->stored ? vm->stored->fault : "this target has no point of it");
+	else if (!vm->found->n_disks && !if_lost)
+		GIVE_UP(r, vm, "hvcluster disk remove @ DISK",
+			"is left without %s, which its point lacks", lost);
+	else
+		recovered_loses(
+		    r, vm,
+		    if_lost ? "hvcluster vm set @ backup_skip=none, and hvcluster vm backup @"
+			    : "hvcluster disk add @ size=SIZE",
+		    "comes back without %s, which its point lacks", lost);
+}
+
+/* Only a managed VM can have a task. */
+static void manage(struct recovery *r, struct recovered_vm *vm)
+{
+	for (size_t i = 0; i < vm->add->n_attributes; i++) {
+		Hv__KeyValue *kv = vm->add->attributes[i];
+
+		if (strcmp(kv->key, "managed") != 0 || strcmp(kv->value, "on") == 0)
+			continue;
+		message_set(&kv->value, "on");
+		recovered_loses(r, vm, "hvcluster vm set @ managed=off",
+				"comes back as a managed VM");
+	}
+}
+
+static void name_differences(struct recovery *r, struct recovered_vm *vm, const Hv__VmAdd *latest,
+			     size_t snapshots)
+{
+	const struct stored_vm *s = vm->stored;
+	const char *backup = r->cli->options.if_lost ? "hvcluster vm backup @" : NULL;
+
+	if (snapshots)
+		recovered_loses(r, vm, "hvcluster backups list @",
+				"its snapshots are in no backup; older points may serve instead");
+	if (!*latest->changes && strcmp(latest->xml, s->contents->xml) != 0 && !snapshots)
+		recovered_loses(r, vm, backup ? backup : "hvcluster vm show @ --xml",
+				"its hardware goes back to the point, and was changed since");
+	if (s->newest->time_s > s->point->time_s &&
+	    strcmp(s->newest->writer, s->point->writer) == 0)
+		recovered_loses(
+		    r, vm, backup ? backup : "hvcluster backups list @",
+		    "its newest point %s is damaged or in doubt, so an older one is taken",
+		    s->newest->id);
+	if (is_of_damaged_disk(s->point->consistency))
+		recovered_loses(
+		    r, vm, "hvcluster backups list @",
+		    "a disk was damaged when its point was made, so check the guest's data");
+	if (vm->found->n_kept_disks) {
+		_cleanup_free_ char *kept =
+		    names_joined(vm->found->kept_disks, vm->found->n_kept_disks);
+
+		buffer_join(&vm->remark, "; ", "keeps %s", kept);
+		recovered_loses(
+		    r, vm, "hvcluster vm start @, or " REPLACE " for all disks",
+		    "stays stopped, because what has survived (%s) is newer than its other disks",
+		    kept);
+		vm->held = true;
+	}
+	manage(r, vm);
+}
+
+/* Disks that have survived on a host tie their VM to it. */
+static void find_host(struct recovery *r, struct recovered_vm *vm)
+{
+	struct disk_search search = {.cli = r->cli, .backup = r->backup, .c = r->now.c};
+	_cleanup_free_ char *doubt = NULL;
+	bool is_local = false, twice = false;
+
+	for (size_t i = 0; i < vm->remains.count; i++) {
+		const Hv__Remnant *f = vm->remains.files[i];
+
+		is_local |= f->kind == REMNANT_KIND(DISK) && f->state > REMNANT(MISSING) &&
+			    recovery_is_local(r, f->place);
+	}
+	if (!is_local || r->cli->options.if_lost)
+		return;
+	doubt = restore_find_disks(&search, vm->add, &twice);
+	if (twice) {
+		recovered_loses(r, vm, AGAIN, "%s", doubt);
+		vm->action = RECOVER_SKIP;
+		vm->add = NULL;
+	} else if (*vm->add->disk_host) {
+		vm->tied_to = cluster_node_by_name(r->now.c, vm->add->disk_host)->name;
+	}
+}
+
+static void decide(struct recovery *r, struct recovered_vm *vm, const Hv__VmAdd *latest,
+		   const struct snapshot_tree *tree)
+{
+	bool has_layers =
+	    !r->cli->options.if_lost &&
+	    (remains_count(&vm->remains, REMNANT_KIND(LAYER), REMNANT(PRESENT)) ||
+	     (tree->n_files && remains_count(&vm->remains, REMNANT_KIND(DISK), REMNANT(PRESENT))));
+
+	for (size_t i = 0; i < vm->remains.count; i++)
+		(is_disk(vm->remains.files[i]) ? sort_disk : sort_other)(r, vm, i);
+	name_lost_disks(r, vm);
+	/* The missing overlay may have been merged into such a file. */
+	if (vm->found->n_disks && has_layers)
+		GIVE_UP(r, vm, "hvcluster vm start @, or " REPLACE " --delete-snapshots",
+			"disk %s is missing, but files of its snapshots have survived, and may be "
+			"newer than its point",
+			vm->found->disks[0]);
+	if (vm->action == RECOVER_RESTORE && vm->found->n_disks)
+		name_differences(r, vm, latest, tree->n_items);
+	else if (vm->action == RECOVER_RESTORE)
+		vm->action = vm->found->n_lost_disks ? RECOVER_DEFINE : RECOVER_KEEP;
+	find_host(r, vm);
+}
+
+/* A VM that has run here or has got disks here is never replaced. */
+static void leave_present(struct recovery *r, struct recovered_vm *vm, const struct vm *now)
+{
+	vm->action = RECOVER_PRESENT;
+	vm->tied_to = vm->host;
+	if (now->task)
+		recovered_hold(r, vm, NULL, "it is busy: %s", now->task->summary);
+	else if (!now->node && !vm->remains.silent &&
+		 remains_count(&vm->remains, REMNANT_KIND(DISK), REMNANT(MISSING)))
+		GIVE_UP(
+		    r, vm, REPLACE,
+		    "lacks a disk, and is left as it is, because this cluster has had it in use");
+	else if (now->restored)
+		recovered_hold(r, vm, NULL, "only some of its disks were restored");
+}
+
+void recovered_find_disks(struct recovery *r, struct recovered_vm *vm)
+{
+	const struct vm *now = cluster_vm(r->now.c, vm->uuid);
+	_cleanup_message_ Hv__Command *present = now ? backup_vm(now) : NULL;
+	const Hv__VmAdd *latest = present ? present->vm_add : vm->add;
+	_cleanup_tree_ struct snapshot_tree tree = {0};
+
+	take_later_definition(r, vm);
+	snapshot_tree_decode(latest->snapshots.data, latest->snapshots.len, &tree);
+	ask(r, latest->xml, latest->changes, &tree, &vm->remains);
+	if (now && !r->cli->options.if_lost &&
+	    (!now->restored || now->node || now->task || now->restored_index))
+		leave_present(r, vm, now);
+	else if (!vm->remains.answered)
+		GIVE_UP(r, vm, AGAIN, "no host can look for its disks: %s",
+			vm->remains.silent ? vm->remains.silent->text
+					   : "the cluster does not answer");
+	else
+		decide(r, vm, latest, &tree);
+}
+
+/* ---- thin clones */
+
+static struct recovered_vm *restorer_of(const struct recovery *r, const char *path)
+{
+	for (struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++)
+		for (size_t i = 0; vm->is_template && vm->add && i < vm->remains.count; i++)
+			if (strcmp(vm->remains.files[i]->source, path) == 0)
+				return vm;
+	return NULL;
+}
+
+static void find_base(struct recovery *r, struct recovered_vm *vm, const Hv__Remnant *f)
+{
+	struct recovered_vm *base = restorer_of(r, f->lost_base);
+	const char *id = base ? stored_fact(base->stored, POINT_TEMPLATE) : NULL;
+
+	if (base && base->action == RECOVER_RESTORE &&
+	    (!id || strtoull(id, NULL, 10) != base->add->template_id))
+		GIVE_UP(r, base, REPLACE " --force, if its disks have not changed since",
+			"its point is not known to fit the surviving thin clone %s", vm->name);
+	if (!base || base->action != RECOVER_RESTORE || base->to_spare) {
+		GIVE_UP(r, vm, REPLACE,
+			"disk %s has survived, but lies on %s, which does not come back", f->target,
+			f->lost_base);
+		return;
+	}
+	vm->base = base;
+	if (vm->tied_to)
+		base->former_host = vm->tied_to;
+}
+
+void recovery_find_bases(struct recovery *r)
+{
+	for (struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++)
+		for (size_t i = 0; vm->action <= RECOVER_KEEP && i < vm->remains.count; i++)
+			if (*vm->remains.files[i]->lost_base)
+				find_base(r, vm, vm->remains.files[i]);
+}

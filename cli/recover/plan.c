@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/recover/plan.h"
+
+#include "base/clock.h"
+#include "cli/progress.h"
+#include "cli/restore_replica.h"
+
+void recovery_done(struct recovery *r)
+{
+	for (size_t i = 0; i < r->n_vms; i++) {
+		struct recovered_vm *vm = &r->vms[i];
+
+		free(vm->name);
+		free(vm->uuid);
+		free(vm->failure);
+		remains_done(&vm->remains);
+		message_freep(&vm->found);
+		buffer_done(&vm->remark);
+	}
+	free(r->vms);
+	restore_plan_done(&r->config);
+	json_decref(r->hosts);
+	json_decref(r->losses);
+	message_freep(&r->storages);
+	message_freep(&r->backup);
+	snapshot_done(&r->now);
+	*r = (struct recovery){.cli = r->cli, .source = r->source};
+}
+
+void recovery_drop_command(struct recovery *r, size_t at)
+{
+	Hv__Backup *b = r->backup;
+
+	message_freep(&b->commands[at]);
+	memmove((void *)(b->commands + at), (void *)(b->commands + at + 1),
+		(--b->n_commands - at) * sizeof(void *));
+}
+
+struct recovered_vm *recovery_find(const struct recovery *r, const char *name)
+{
+	for (size_t i = 0; i < r->n_vms; i++)
+		if (r->vms[i].is_wanted && strcmp(r->vms[i].name, name) == 0)
+			return &r->vms[i];
+	return NULL;
+}
+
+static void look_at_vms(struct recovery *r)
+{
+	Hv__OpInfo looked = HV__OP_INFO__INIT;
+	struct progress progress;
+
+	looked.total = (uint32_t)r->n_vms;
+	progress_begin(&progress, &r->cli->err, true, mono_ms());
+	for (; looked.done < looked.total; looked.done++) {
+		struct recovered_vm *vm = &r->vms[looked.done];
+
+		progress_show(&progress, "planning", &looked, mono_ms());
+		if (vm->action != RECOVER_SKIP)
+			recovered_read(r, vm);
+		if (vm->action != RECOVER_SKIP)
+			recovered_find_disks(r, vm);
+	}
+	progress_end(&progress);
+}
+
+/* The operation starts the VMs, replicas are among the losses, and only surviving disks go on filling. */
+static bool is_sent(const struct recovery *r, const Hv__Command *cmd)
+{
+	const struct recovered_vm *vm =
+	    IS_COMMAND(cmd, VM_ADD)    ? recovery_find(r, cmd->vm_add->name)
+	    : IS_COMMAND(cmd, VM_TASK) ? recovery_find(r, cmd->vm_task->name)
+				       : NULL;
+
+	if (vm)
+		return IS_COMMAND(cmd, VM_ADD) ? vm->action != RECOVER_SKIP
+					       : vm->action == RECOVER_KEEP;
+	return !IS_COMMAND(cmd, VM_START) && !IS_COMMAND(cmd, REPLICA_ADD);
+}
+
+static void plan_configuration(struct recovery *r)
+{
+	struct copy_search search = {.backup = r->backup};
+	const struct restore_options options = {.same_fencing = r->cli->options.same_fencing,
+						.find_copy = restore_find_copy,
+						.user = &search};
+
+	for (size_t i = r->backup->n_commands; i-- > 0;)
+		if (!is_sent(r, r->backup->commands[i]))
+			recovery_drop_command(r, i);
+	restore_plan_init(&r->config, r->backup, r->now.c, &options);
+	for (size_t i = 0; i < r->config.n_steps; i++) {
+		const struct restore_step *step = &r->config.steps[i];
+
+		if (step->action == RESTORE_SKIP ||
+		    (step->action == RESTORE_KEEP && !IS_COMMAND(step->command, VM_ADD)) ||
+		    (step->action == RESTORE_ADD && strstr(step->remark, ", without ")))
+			recovery_loses_step(r, step, step->remark);
+	}
+}
+
+static enum hv_rc plan_once(struct recovery *r)
+{
+	bool if_lost = r->cli->options.if_lost;
+	enum hv_rc rc;
+
+	recovery_done(r);
+	rc = snapshot_fetch(r->cli, &r->now);
+	if (rc != HV_OK)
+		return rc;
+	r->backup = message_copy(&r->source->backup->base);
+	r->hosts = json_object();
+	r->losses = json_array();
+	rc = if_lost ? HV_OK : recovery_rename_hosts(r);
+	if (rc != HV_OK)
+		return rc;
+	recovery_find_storages(r);
+	recovery_list_vms(r);
+	look_at_vms(r);
+	if (if_lost) {
+		losses_since_backup(r);
+		return HV_OK;
+	}
+	recovery_find_bases(r);
+	recovery_fit_target(r);
+	losses_of_backup(r, r->backup);
+	plan_configuration(r);
+	recovery_place(r);
+	return HV_OK;
+}
+
+/* Counting a disk's data reads all its trees, so it is done only if the sizes do not fit. */
+enum hv_rc recovery_plan(struct recovery *r)
+{
+	enum hv_rc rc = plan_once(r);
+
+	if (rc != HV_OK || !r->lacks_room || r->source->measured)
+		return rc;
+	source_measure(r->source);
+	return plan_once(r);
+}

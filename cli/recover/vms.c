@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Which VMs the lost cluster had, by its configuration and by later points, and which of them ran. */
+#include "cli/recover/plan.h"
+
+#include "cli/backups/restore_sites.h"
+#include "cli/format.h"
+#include "proto/point_facts.h"
+#include "resource/controller/memory_bounds.h"
+#include "resource/controller/vm_attribute.h"
+#include "resource/placement/local_disks.h"
+
+static struct recovered_vm *add_vm(struct recovery *r, const char *name, const char *uuid)
+{
+	struct recovered_vm *vm = &r->vms[r->n_vms++];
+
+	*vm = (struct recovered_vm){hv_xstrdup(name), hv_xstrdup(uuid), RECOVER_SKIP,
+				    .stored = source_find(r->source, uuid),
+				    .found = MESSAGE_NEW(backup_query)};
+	return vm;
+}
+
+static void take_definition(struct recovered_vm *vm, Hv__VmAdd *add)
+{
+	vm->add = add;
+	vm->action = RECOVER_RESTORE;
+	vm->is_wanted = true;
+	vm->is_template = add->is_template;
+}
+
+static bool is_listed(const struct recovery *r, const char *uuid)
+{
+	for (size_t i = 0; i < r->n_vms; i++)
+		if (strcmp(r->vms[i].uuid, uuid) == 0)
+			return true;
+	return false;
+}
+
+/* ---- VMs that only the points know */
+
+static Hv__VmAdd *definition_of_point(const struct recovered_vm *vm)
+{
+	const Hv__BackupInventory *contents = vm->stored->contents;
+	const Hv__BackupSource *point = contents->source;
+	const char *template_id = stored_fact(vm->stored, POINT_TEMPLATE), *help;
+	Hv__VmAdd *add = MESSAGE_NEW(vm_add);
+
+	add->restored = true;
+	add->name = hv_xstrdup(vm->name);
+	add->uuid = hv_xstrdup(vm->uuid);
+	add->xml = hv_xstrdup(contents->xml);
+	add->mem_mib = contents->mem_mib;
+	add->vcpus = contents->vcpus;
+	add->is_template = template_id != NULL;
+	add->template_id = template_id ? strtoull(template_id, NULL, 10) : 0;
+	for (size_t i = 0; i < point->n_attribute_keys && i < point->n_attribute_values; i++) {
+		Hv__KeyValue *kv;
+
+		if (vm_attribute_check(point->attribute_keys[i], point->attribute_values[i],
+				       &help) != HV_OK)
+			continue;
+		kv = MESSAGE_NEW(key_value);
+		kv->key = hv_xstrdup(point->attribute_keys[i]);
+		kv->value = hv_xstrdup(point->attribute_values[i]);
+		MESSAGE_APPEND(add, attributes, kv);
+	}
+	return add;
+}
+
+static Hv__Command *add_command(struct recovery *r, Hv__Command__BodyCase kind)
+{
+	Hv__Command *cmd = MESSAGE_NEW(command);
+
+	cmd->body_case = kind;
+	MESSAGE_APPEND(r->backup, commands, cmd);
+	return cmd;
+}
+
+static void join_project(struct recovery *r, const struct recovered_vm *vm, const char *project)
+{
+	bool exists = cluster_project(r->now.c, project);
+	Hv__ProjectAssign *assign;
+
+	for (size_t i = 0; i < r->backup->n_commands; i++)
+		exists |= IS_COMMAND(r->backup->commands[i], PROJECT_SET) &&
+			  strcmp(r->backup->commands[i]->project_set->name, project) == 0;
+	if (!exists) {
+		recovered_loses(r, vm, "hvcluster project add, and hvcluster project assign",
+				"its project %s is newer than the configuration", project);
+		return;
+	}
+	assign = add_command(r, HV__COMMAND__BODY_PROJECT_ASSIGN)->project_assign =
+	    MESSAGE_NEW(project_assign);
+	assign->project = hv_xstrdup(project);
+	MESSAGE_APPEND(assign, vms, hv_xstrdup(vm->name));
+	MESSAGE_APPEND(assign, disks, MESSAGE_NEW(disk_total));
+	assign->disks[0]->mib = vm->stored->point->bytes >> 20;
+}
+
+/* The earlier VM was removed or renamed, and the later one may have got its addresses. */
+static void give_way(struct recovery *r, struct recovered_vm *earlier, struct recovered_vm *later)
+{
+	free(later->name);
+	later->name = hv_xasprintf("%.54s-%.8s", earlier->name, later->uuid);
+	earlier->held = later->held = true;
+	recovered_loses(r, later, "hvcluster vm rename, and hvcluster vm start",
+			"has taken over the name of VM %s after the configuration was stored, so "
+			"neither is started",
+			earlier->name);
+}
+
+static void add_late(struct recovery *r, struct recovered_vm *vm)
+{
+	struct recovered_vm *namesake = recovery_find(r, vm->name);
+	const char *project;
+
+	source_read_vm(r->cli, r->source, vm->stored);
+	vm->is_wanted = true;
+	if (namesake)
+		give_way(r, namesake, vm);
+	if (!vm->stored->contents) {
+		recovered_loses(r, vm, "hvcluster backups list @", "%s", vm->stored->fault);
+		return;
+	}
+	take_definition(vm, definition_of_point(vm));
+	add_command(r, HV__COMMAND__BODY_VM_ADD)->vm_add = vm->add;
+	project = stored_fact(vm->stored, POINT_PROJECT);
+	if (project)
+		join_project(r, vm, project);
+	if (*r->source->configuration)
+		recovered_loses(
+		    r, vm,
+		    r->cli->options.if_lost
+			? "hvcluster backups job run JOB"
+			: "hvcluster rule add, and hvcluster backups job set JOB --add @",
+		    "is newer than the configuration, so no rule, job or grant names it");
+}
+
+static void add_stored(struct recovery *r, const struct stored_vm *stored)
+{
+	const Hv__BackupPoint *p = stored->newest;
+	struct recovered_vm *vm = add_vm(r, p->vm, p->uuid);
+	_cleanup_free_ char *command = hv_xasprintf("hvcluster vm restore %s", p->uuid);
+
+	if (strcmp(p->writer, r->source->writer) != 0)
+		recovered_loses(r, vm, command,
+				"its newest point is that of another cluster, called %s",
+				p->cluster);
+	else if (p->time_s < r->backup->wall_ms / 1000)
+		recovered_loses(
+		    r, vm, command,
+		    "was removed before the configuration was stored, or is another site's");
+	else
+		add_late(r, vm);
+}
+
+static int by_name(const void *left, const void *right)
+{
+	const struct recovered_vm *a = left, *b = right;
+
+	return strcmp(a->name, b->name) ? strcmp(a->name, b->name) : strcmp(a->uuid, b->uuid);
+}
+
+void recovery_list_vms(struct recovery *r)
+{
+	const struct cluster *c = r->now.c;
+
+	r->vms = hv_xcalloc(r->backup->n_commands + r->source->n_vms + cluster_vm_count(c) + 1,
+			    sizeof(*r->vms));
+	for (size_t i = 0; i < r->backup->n_commands; i++) {
+		Hv__VmAdd *add = r->backup->commands[i]->vm_add;
+
+		if (IS_COMMAND(r->backup->commands[i], VM_ADD))
+			take_definition(add_vm(r, add->name, add->uuid), add);
+	}
+	for (size_t i = 0; i < r->source->n_vms; i++)
+		if (!is_listed(r, r->source->vms[i].newest->uuid))
+			add_stored(r, &r->source->vms[i]);
+	for (size_t i = 0; r->cli->options.if_lost && i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		if (!is_listed(r, vm->uuid) && !vm_is_replica_copy(vm) && !vm->tests_replica)
+			recovered_loses(r, add_vm(r, vm->name, vm->uuid), "hvcluster vm backup @",
+					"the target has neither its definition nor its disks");
+	}
+	qsort(r->vms, r->n_vms, sizeof(*r->vms), by_name);
+}
+
+/* ---- did it run? */
+
+/* The later of the configuration and the point counts. Earlier releases have noted less in both. */
+static void read_start(struct recovery *r, struct recovered_vm *vm, const char **ret_site)
+{
+	const Hv__BackupPoint *p = vm->stored ? vm->stored->point : NULL;
+	const char *noted = stored_fact(vm->stored, POINT_STARTED);
+	const Hv__Backup *b = r->source->backup;
+	bool is_later = p && point_wall_ms(p) > b->wall_ms, is_known = false;
+
+	vm->ran = texts_have(b->started_replicated, b->n_started_replicated, vm->name);
+	for (size_t i = 0; i < b->n_commands; i++) {
+		const Hv__Command *cmd = b->commands[i];
+
+		is_known |= IS_COMMAND(cmd, VM_ADD) && strcmp(cmd->vm_add->uuid, vm->uuid) == 0;
+		vm->ran |= IS_COMMAND(cmd, VM_START) && strcmp(cmd->vm_start->name, vm->name) == 0;
+		if (!IS_COMMAND(cmd, REPLICA_ADD) || strcmp(cmd->replica_add->vm, vm->name) != 0)
+			continue;
+		is_known &= b->level >= gate_level(GATE_RECOVERY);
+		if (!cmd->replica_add->to_host)
+			*ret_site = cmd->replica_add->site;
+	}
+	if (noted && (is_later || !is_known))
+		vm->ran = strcmp(noted, "on") == 0;
+	else if (p && !is_known)
+		vm->ran |= !strstr(p->consistency, "stopped");
+	if (!*ret_site && (is_later || !is_known))
+		*ret_site = stored_fact(vm->stored, POINT_SITE);
+	vm->ran &= !vm->is_template;
+}
+
+static void hold_if_elsewhere(struct recovery *r, struct recovered_vm *vm, const char *site)
+{
+	const Hv__BackupPoint *newest = vm->stored ? vm->stored->newest : NULL;
+	_cleanup_free_ char *command =
+	    site ? hv_xasprintf("hvcluster vm start @, or recover with --off %s,%s",
+				r->backup->cluster, site)
+		 : NULL;
+
+	/* The word for the lost cluster is not that for a site of the same name. */
+	if (site && (!restore_is_said_off(r->cli, site) || strcmp(site, r->backup->cluster) == 0))
+		recovered_hold(r, vm, command, "site %s may have taken it over", site);
+	if (newest && strcmp(newest->writer, r->source->writer) != 0 &&
+	    point_wall_ms(newest) > r->backup->wall_ms)
+		recovered_hold(r, vm, NULL,
+			       "another cluster, called %s, has backed it up since, and may run it",
+			       newest->cluster);
+	if (!*r->source->configuration)
+		recovered_hold(r, vm, NULL,
+			       "without a configuration it is not known whether it was removed");
+}
+
+void recovered_read(struct recovery *r, struct recovered_vm *vm)
+{
+	const struct vm *now = cluster_vm(r->now.c, vm->uuid);
+	uint64_t largest = largest_node_mib(r->now.c);
+	const char *site = NULL;
+
+	if (vm->stored)
+		source_read_vm(r->cli, r->source, vm->stored);
+	read_start(r, vm, &site);
+	if (now && !r->cli->options.if_lost &&
+	    (now->downtime.number || now->node || now->intent == INTENT_STARTED))
+		vm->ran = false;
+	if (now)
+		vm->host =
+		    now->node ? node_name(r->now.c, now->node) : local_host_name(r->now.c, now);
+	for (size_t i = 0; i < r->backup->n_disk_hosts; i++)
+		if (strcmp(r->backup->disk_hosts[i]->key, vm->uuid) == 0)
+			vm->former_host = r->backup->disk_hosts[i]->value;
+	if (!now && largest && vm->add->mem_mib > largest) {
+		recovered_loses(r, vm, "'hvcluster join' on a larger host, then " AGAIN,
+				"needs %llu MiB, and the largest host has %llu MiB",
+				(unsigned long long)vm->add->mem_mib, (unsigned long long)largest);
+		vm->action = RECOVER_SKIP;
+		vm->add = NULL;
+	}
+	hold_if_elsewhere(r, vm, site);
+}
