@@ -496,7 +496,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_RESTORE_BANDWIDTH] = {"bandwidth", 0, TEXT, FIELD(bandwidth), 0, 0, "RATE",
 		"bytes a second that the command may read from the target, such as 50M (default 0: no limit)"},
 	[OPT_RESTORE_ALL] = {"all", 0, FLAG, FIELD(all), 0, 0, NULL,
-		"all VMs with a point that the cluster lacks; with --replace, its own but for templates and replicas"},
+		"all VMs with a point that the cluster lacks; with --replace, its own but for whole templates and replicas"},
 	[OPT_RESTORE_AT] = {"at", 0, TEXT, FIELD(restore_at), 0, 0, "DATE",
 		"each VM's newest undamaged point that is not after DATE: 2026-11-05 or 2026-11-05T14:30"},
 	[OPT_RESTORE_PARALLEL] = {"parallel", 0, U32, FIELD(parallel), 1, 16, "N",

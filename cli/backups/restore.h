@@ -21,8 +21,8 @@ void restore_shared_done(struct restore_shared *s);
 
 /* The restore of one VM. Begins zeroed. */
 struct restore {
-	const Hv__BackupQuery
-	    *found; /* has `kept_disks` and `lost_disks`; NULL: the plan looks itself */
+	/* The caller has asked the hosts, and gives `kept_disks` and `lost_disks`. May be NULL. */
+	const Hv__BackupQuery *found;
 	struct host_replies planned;
 	Hv__BackupPlan *answer; /* in `planned` */
 	bool runs_here;

@@ -16,7 +16,7 @@
 
 #define HELP "hvcluster help backups restore"
 
-static void many_done(struct many *m)
+void many_done(struct many *m)
 {
 	many_vms_free(m);
 	restore_shared_done(&m->shared);

@@ -68,6 +68,7 @@ struct many {
 };
 
 /* ---- restore_many.c */
+void many_done(struct many *m);
 /*
  * Between these two the command line is that of `vm restore` for this VM, and nothing is printed. An
  * error becomes the VM's outcome.
@@ -86,6 +87,8 @@ void many_end(struct many_vm *vm, enum hv_rc rc, const char *fmt, ...) _printf_(
 
 /* ---- restore_many_plan.c: chooses the VMs and their points, and plans each. Changes nothing. */
 enum hv_rc many_plan(struct many *m);
+/* Returns the VM of that UUID, if there is one already. */
+struct many_vm *many_add(struct many *m, const char *name, const char *uuid);
 /* Clears `wants_start` if a paired site may run the VM. */
 enum hv_rc many_ask_sites(struct many *m, struct many_vm *vm);
 void many_vms_free(struct many *m);

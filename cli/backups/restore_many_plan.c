@@ -14,6 +14,7 @@
 #include "proto/configuration_id.h"
 #include "proto/phrases.h"
 #include "proto/tags.h"
+#include "proto/point_facts.h"
 #include "proto/text_digest.h"
 #include "resource/state/restore_list.h"
 
@@ -26,6 +27,11 @@
 static bool selects(const struct many *m)
 {
 	return m->typed.all || m->typed.tags.count;
+}
+
+static bool is_template(const Hv__VmInfo *vm)
+{
+	return vm && strcmp(vm->state, "template") == 0;
 }
 
 /* ---- the run */
@@ -138,16 +144,17 @@ static struct many_vm *find(const struct many *m, const char *word)
 	return NULL;
 }
 
-static void add(struct many *m, const char *name, const char *uuid)
+struct many_vm *many_add(struct many *m, const char *name, const char *uuid)
 {
-	struct many_vm *vm;
+	struct many_vm *vm = find(m, uuid);
 
-	if (find(m, uuid))
-		return;
+	if (vm)
+		return vm;
 	vm = hv_xcalloc(1, sizeof(*vm));
 	*vm = (struct many_vm){
 	    .name = hv_xstrdup(name), .uuid = hv_xstrdup(uuid), .json = json_object()};
 	MESSAGE_APPEND(m, vms, vm);
+	return vm;
 }
 
 /* A target that cannot be read may have newer points, and an older one is never restored on a guess. */
@@ -171,9 +178,9 @@ static enum hv_rc add_named(struct many *m, const char *word)
 		const struct found_point *f = NULL;
 
 		if (vm)
-			add(m, vm->name, vm->uuid);
+			many_add(m, vm->name, vm->uuid);
 		else if ((rc = lookup_point(m->cli, name, NULL, &l, &f)) == HV_OK)
-			add(m, f->point->vm, f->point->uuid);
+			many_add(m, f->point->vm, f->point->uuid);
 	}
 	return rc;
 }
@@ -218,9 +225,40 @@ static enum hv_rc add_lost(struct many *m)
 
 		if (strcmp(p->uuid, CONFIGURATION_UUID) != 0 && !find(m, p->vm) &&
 		    !lookup_vm(&m->lookup, p->uuid) && !lookup_vm(&m->lookup, p->vm))
-			add(m, p->vm, p->uuid);
+			many_add(m, p->vm, p->uuid);
 	}
 	return HV_OK;
+}
+
+/* After the loss of a cluster its configuration may be older than a VM. */
+static enum hv_rc name_unknown(struct many *m)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = lookup_points(m->cli, NULL, &l);
+	json_auto_t *told = json_object();
+
+	for (size_t i = 0; rc == HV_OK && i < l.n_points; i++) {
+		const Hv__BackupPoint *p = l.points[i].point;
+
+		if (lookup_vm(&l, p->uuid) || lookup_removed(&l, p->vm) ||
+		    json_object_get(told, p->uuid) ||
+		    strcmp(p->writer, lookup_target_named(&l, l.points[i].target)->writer) != 0)
+			continue;
+		json_object_set_new(told, p->uuid, json_true());
+		cli_notice(m->cli, NOTICE_VM_LEFT_OUT,
+			   "VM %s has points, and is not in the cluster: 'hvcluster vm restore %s' "
+			   "adds it",
+			   p->vm, p->vm);
+	}
+	return rc;
+}
+
+/* A template's disks never change, so they go back only if they are lost. */
+static bool is_replaced(struct many *m, const Hv__VmInfo *vm)
+{
+	if (is_template(vm))
+		return restore_template_is_hurt(m->cli, &m->shared, vm->name);
+	return strcmp(vm->state, "copy") != 0;
 }
 
 static enum hv_rc choose_vms(struct many *m)
@@ -235,10 +273,11 @@ static enum hv_rc choose_vms(struct many *m)
 		_cleanup_free_ char *tags = labels_tags_of(vm->tags, vm->n_tags);
 
 		if (strcmp(vm->restore_run, m->run) == 0 ||
-		    (m->typed.replace && !tags_have("copy,template", vm->state) &&
-		     has_typed_tags(m, tags)))
-			add(m, vm->name, vm->uuid);
+		    (m->typed.replace && has_typed_tags(m, tags) && is_replaced(m, vm)))
+			many_add(m, vm->name, vm->uuid);
 	}
+	if (m->typed.all && m->typed.replace)
+		return name_unknown(m);
 	return selects(m) && !m->typed.replace ? add_lost(m) : rc;
 }
 
@@ -322,6 +361,13 @@ static void take_keys(struct cli *cli, struct many_vm *vm)
 		many_warn(vm, "no backup job covers it");
 }
 
+static bool was_template(const Hv__BackupPlan *answer)
+{
+	const Hv__BackupSource *point = answer->plan->files->backup;
+
+	return point && new_vm_attribute(point, POINT_TEMPLATE);
+}
+
 static void plan_restore(struct many *m, struct many_vm *vm, const Hv__VmInfo *present)
 {
 	struct restore *r = &vm->restore;
@@ -343,7 +389,8 @@ static void plan_restore(struct many *m, struct many_vm *vm, const Hv__VmInfo *p
 		return;
 	text_set(&vm->name, r->answer->plan->name);
 	message_set(&r->answer->plan->files->restore_run, m->run);
-	vm->wants_start = m->typed.start && !r->held;
+	vm->as_template = !present && was_template(r->answer);
+	vm->wants_start = m->typed.start && !r->held && !vm->as_template && !is_template(present);
 	if (r->held)
 		vm->remark = hv_xstrdup(PHRASE_SITE_MAY_RUN);
 }
@@ -393,7 +440,7 @@ static enum hv_rc plan_rest(struct many *m, struct many_vm *vm, const Hv__VmInfo
 	}
 	vm->stage = vm->op ? MANY_RESTORING : MANY_RESTORED;
 	vm->restored = vm->earlier = !vm->op;
-	if (!m->typed.start || vm->runs)
+	if (!m->typed.start || vm->runs || is_template(present))
 		return HV_OK;
 	if (!vm->op && *present->stopped_by && present->stopped_wall_ms > m->run_wall_ms) {
 		vm->remark = hv_xasprintf("%s has stopped it since", present->stopped_by);

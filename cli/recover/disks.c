@@ -153,7 +153,7 @@ static void name_lost_disks(struct recovery *r, struct recovered_vm *vm)
 		recovered_loses(
 		    r, vm,
 		    if_lost ? "hvcluster vm set @ backup_skip=none, and hvcluster vm backup @"
-			    : "hvcluster disk add @ size=SIZE",
+			    : "hvcluster disk add @ SIZE",
 		    "comes back without %s, which its point lacks", lost);
 }
 

@@ -134,6 +134,14 @@ static void lose_replica(struct recovery *r, const Hv__ReplicaAdd *add)
 			       add->to_host ? "" : "site ", add->site);
 }
 
+static bool restores_any(const struct recovery *r)
+{
+	for (size_t i = 0; i < r->n_vms; i++)
+		if (r->vms[i].action == RECOVER_RESTORE)
+			return true;
+	return false;
+}
+
 void losses_of_backup(struct recovery *r, const Hv__Backup *b)
 {
 	const Hv__BackupList *list = r->source->all->list;
@@ -168,6 +176,10 @@ void losses_of_backup(struct recovery *r, const Hv__Backup *b)
 	for (size_t i = 0; i < b->n_commands; i++)
 		if (IS_COMMAND(b->commands[i], REPLICA_ADD))
 			lose_replica(r, b->commands[i]->replica_add);
+	if (restores_any(r))
+		recovery_loses(r, "paths of disks", "hvcluster disk list VM",
+			       "restored disks get new names on their storages, files become "
+			       "qcow2, and thin clones become independent");
 	for (size_t i = 0; i < b->n_omitted; i++)
 		recovery_loses(r, b->omitted[i]->key, b->omitted[i]->value, "is not in a backup");
 	recovery_loses(r, "history and hosts' files", "hvcluster check",

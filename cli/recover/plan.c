@@ -98,6 +98,22 @@ static void plan_configuration(struct recovery *r)
 	}
 }
 
+/* Only a start looks for overlays that are newer than the configuration (resource/controller/overlay.h). */
+static void name_doubts(struct recovery *r)
+{
+	for (const struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++) {
+		const struct vm *now = cluster_vm(r->now.c, vm->uuid);
+
+		if ((vm->action == RECOVER_KEEP ||
+		     (vm->action == RECOVER_RESTORE &&
+		      remains_count(&vm->remains, REMNANT_KIND(DISK), REMNANT(PRESENT)))) &&
+		    !vm->is_template && !recovered_starts(vm) && (!now || now->find_overlays))
+			recovered_loses(r, vm, "hvcluster vm overlay @ none",
+					"its backups wait until it starts, or you say that it has "
+					"no later snapshot");
+	}
+}
+
 static enum hv_rc plan_once(struct recovery *r)
 {
 	bool if_lost = r->cli->options.if_lost;
@@ -125,6 +141,7 @@ static enum hv_rc plan_once(struct recovery *r)
 	losses_of_backup(r, r->backup);
 	plan_configuration(r);
 	recovery_place(r);
+	name_doubts(r);
 	return HV_OK;
 }
 
@@ -135,6 +152,6 @@ enum hv_rc recovery_plan(struct recovery *r)
 
 	if (rc != HV_OK || !r->lacks_room || r->source->measured)
 		return rc;
-	source_measure(r->source);
+	inventory_measure(r->source);
 	return plan_once(r);
 }

@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 #include "cli/backups/remains.h"
-#include "cli/recover/source.h"
+#include "cli/recover/inventory.h"
 #include "cli/restore_plan.h"
 #include "cli/snapshot.h"
 #include "proto/message.h"
@@ -55,7 +55,7 @@ struct recovered_vm {
 /* Begins zeroed, but for the first two. */
 struct recovery {
 	struct cli *cli;
-	struct source *source;
+	struct inventory *source;
 	struct snapshot now;
 	Hv__Backup *backup;
 	struct restore_plan config;

@@ -10,7 +10,7 @@
 #include <sys/prctl.h>
 
 /* A cluster that has stored its own configuration on the target is not lost. */
-static enum hv_rc open_source(struct cli *cli, struct source *s)
+static enum hv_rc open_source(struct cli *cli, struct inventory *s)
 {
 	_cleanup_(restore_shared_done) struct restore_shared checked = {0};
 	_cleanup_(snapshot_done) struct snapshot now = {0};
@@ -28,7 +28,7 @@ static enum hv_rc open_source(struct cli *cli, struct source *s)
 		return cli_fail(cli, HV_NO_QUORUM, "hvcluster status", "%s",
 				hv_rc_text(HV_NO_QUORUM));
 	if (rc == HV_OK)
-		rc = source_open(cli, now.c, s);
+		rc = inventory_open(cli, now.c, s);
 	if (rc != HV_OK)
 		return rc;
 	if (o->if_lost && !s->is_added)
@@ -41,7 +41,7 @@ static enum hv_rc open_source(struct cli *cli, struct source *s)
 			   s->target->name);
 		o->if_lost = true;
 	}
-	return source_read(cli, s);
+	return inventory_fetch(cli, s);
 }
 
 /* All its hosts say as much as its name, as for `config restore`. */
@@ -129,7 +129,7 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 
 enum hv_rc cmd_recover(struct cli *cli)
 {
-	_cleanup_(source_done) struct source source = {0};
+	_cleanup_(inventory_done) struct inventory source = {0};
 	_cleanup_(recovery_done) struct recovery r = {.cli = cli, .source = &source};
 	enum hv_rc rc;
 

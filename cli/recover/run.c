@@ -45,14 +45,24 @@ enum hv_rc recovery_await_earlier(struct cli *cli)
 
 /* ---- the configuration */
 
-static enum hv_rc send_steps(struct recovery *r, bool only_storages)
+enum phase { MOUNTS, BEFORE_VMS, AFTER_VMS };
+
+/* On fewer hosts the setting `survive` would refuse starts that the plan has promised. */
+static bool is_due(const Hv__Command *cmd, enum phase phase)
+{
+	bool is_last =
+	    IS_COMMAND(cmd, SETTING_SET) && strcmp(cmd->setting_set->key, "survive") == 0;
+
+	return phase == MOUNTS ? IS_COMMAND(cmd, STORAGE_ADD) : is_last == (phase == AFTER_VMS);
+}
+
+static enum hv_rc send_steps(struct recovery *r, enum phase phase)
 {
 	for (size_t i = 0; i < r->config.n_steps; i++) {
 		struct restore_step *step = &r->config.steps[i];
 		enum hv_rc rc;
 
-		if (step->action != RESTORE_ADD ||
-		    (only_storages && !IS_COMMAND(step->command, STORAGE_ADD)))
+		if (step->action != RESTORE_ADD || !is_due(step->command, phase))
 			continue;
 		rc = restore_send_step(r->cli, step, &(bool){false});
 		if (restore_was_interrupted(rc))
@@ -95,7 +105,7 @@ static enum hv_rc restore_configuration(struct recovery *r)
 	enum hv_rc rc = HV_OK;
 
 	if (r->awaits_mount) {
-		rc = send_steps(r, true);
+		rc = send_steps(r, MOUNTS);
 		if (rc != HV_OK)
 			return rc;
 		recovery_await_storages(r->cli);
@@ -107,7 +117,7 @@ static enum hv_rc restore_configuration(struct recovery *r)
 			recovery_show(r);
 	}
 	if (rc == HV_OK)
-		rc = send_steps(r, false);
+		rc = send_steps(r, BEFORE_VMS);
 	if (rc == HV_OK)
 		recovery_await_storages(r->cli);
 	return rc;
@@ -239,5 +249,5 @@ enum hv_rc recovery_run(struct recovery *r)
 	rc = restore_vms(r, &m, typed.new_storage);
 	r->cli->options = typed;
 	r->carried_out = true;
-	return rc;
+	return rc == HV_OK ? send_steps(r, AFTER_VMS) : rc;
 }

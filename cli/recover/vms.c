@@ -5,7 +5,7 @@
 #include "cli/backups/restore_sites.h"
 #include "cli/format.h"
 #include "proto/point_facts.h"
-#include "resource/controller/memory_bounds.h"
+#include "resource/controller/admin.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/placement/local_disks.h"
 
@@ -14,7 +14,7 @@ static struct recovered_vm *add_vm(struct recovery *r, const char *name, const c
 	struct recovered_vm *vm = &r->vms[r->n_vms++];
 
 	*vm = (struct recovered_vm){hv_xstrdup(name), hv_xstrdup(uuid), RECOVER_SKIP,
-				    .stored = source_find(r->source, uuid),
+				    .stored = inventory_find(r->source, uuid),
 				    .found = MESSAGE_NEW(backup_query)};
 	return vm;
 }
@@ -113,7 +113,7 @@ static void add_late(struct recovery *r, struct recovered_vm *vm)
 	struct recovered_vm *namesake = recovery_find(r, vm->name);
 	const char *project;
 
-	source_read_vm(r->cli, r->source, vm->stored);
+	inventory_read_vm(r->cli, r->source, vm->stored);
 	vm->is_wanted = true;
 	if (namesake)
 		give_way(r, namesake, vm);
@@ -244,7 +244,7 @@ void recovered_read(struct recovery *r, struct recovered_vm *vm)
 	const char *site = NULL;
 
 	if (vm->stored)
-		source_read_vm(r->cli, r->source, vm->stored);
+		inventory_read_vm(r->cli, r->source, vm->stored);
 	read_start(r, vm, &site);
 	if (now && !r->cli->options.if_lost &&
 	    (now->downtime.number || now->node || now->intent == INTENT_STARTED))

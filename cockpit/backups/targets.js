@@ -10,6 +10,7 @@ import { href } from "../lib/router.js";
 import { may } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, button, card, iconText, loaded } from "../lib/widgets.js";
+import { showIfLost } from "./if_lost.js";
 import { roomMeter, targetList, targetNames } from "./parts.js";
 import { newPassword, passwordFields, passwordItems, SECRET, targetBadges, tellSafety, viewButton } from "./safety.js";
 import { pruneTarget } from "./usage.js";
@@ -146,6 +147,7 @@ const COLUMNS = [
         cell: (target) => menu(`Actions for target ${target.name}`, [
             !target.as_of_wall_ms && may("backups target set") && { label: "Edit", run: () => editTarget(target) },
             !target.as_of_wall_ms && may("backups prune") && { label: "Prune", run: () => pruneTarget(target.name) },
+            may("recover") && { label: "What would be lost today", run: () => showIfLost(target.name) },
             ...passwordItems(target),
             may("backups target remove") && { label: "Remove", danger: true, run: () => removeTarget(target) },
         ]),

@@ -7,6 +7,7 @@
 #include "resource/controller/tagging.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/vm_attribute.h"
+#include "resource/state/level.h"
 
 #include <stdarg.h>
 

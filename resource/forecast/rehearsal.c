@@ -7,6 +7,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
+#include "resource/placement/storage.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -18,6 +18,7 @@
 typedef void *host_fn(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc);
 
 static host_fn *hosts_answer;
+static void *(*hosts_remains)(const char *node, const Hv__QueryRequest *request); /* may be NULL */
 static void (*hosts_stream)(int fd); /* writes what follows the reply to a QUERY_STREAM kind */
 static Hv__Command *last_command;    /* also a task, which the brain does not get */
 static const char *silent_target;    /* whose list never comes */
@@ -42,13 +43,14 @@ static inline void *can_run_on(const char *node)
 static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *request)
 {
 	_cleanup_message_ Hv__BackupQuery *query =
-	    request->kind < HV_QUERY_BACKUP_TARGET
+	    request->kind < HV_QUERY_BACKUP_TARGET || request->kind == HV_QUERY_REMAINS
 		? NULL
 		: message_unpack(&hv__backup_query__descriptor, request->body);
 	enum hv_rc rc = request->kind == HV_QUERY_ADD_CHECK ? files_checked : HV_OK;
 	_cleanup_message_ ProtobufCMessage *body =
 	    query ? hosts_answer((unsigned)(node[4] - '0'), request->kind, query, &rc)
-		  : can_run_on(node);
+	    : request->kind == HV_QUERY_REMAINS ? hosts_remains(node, request)
+						: can_run_on(node);
 	_cleanup_message_ Hv__QueryReply *reply = MESSAGE_NEW(query_reply);
 
 	reply->node = hv_xstrdup(node);
@@ -72,7 +74,7 @@ static inline enum server_act answer_query(const Hv__QueryRequest *request,
 	static Hv__QueryResponse body = HV__QUERY_RESPONSE__INIT;
 	int ends[2];
 
-	if (request->kind == HV_QUERY_REMAINS ||
+	if ((request->kind == HV_QUERY_REMAINS && !hosts_remains) ||
 	    (request->kind != HV_QUERY_CAN_RUN && request->kind != HV_QUERY_ADD_CHECK &&
 	     request->kind < HV_QUERY_BACKUP_TARGET)) {
 		ret->rc = HV_FAILED; /* statistics and sizes, which views can do without */

@@ -137,7 +137,7 @@ Test(brain_template, only_a_stopped_vm_without_snapshots_becomes_one)
 
 Test(brain_template, it_neither_starts_nor_changes_its_disks)
 {
-	static const char *const kinds[] = {"snapshot", "resize", "replace", "change"};
+	static const char *const kinds[] = {"snapshot", "resize", "change"};
 	Hv__VmChange change = HV__VM_CHANGE__INIT;
 
 	stopped_db(HV_LEVEL);
@@ -153,6 +153,30 @@ Test(brain_template, it_neither_starts_nor_changes_its_disks)
 			  "%s", kinds[i]);
 	change.verb = "nic add";
 	cr_assert_eq(try_task("change", &change.base), HV_OK);
+}
+
+Test(brain_template, before_level_19_it_has_no_id_and_is_not_restored)
+{
+	stopped_db(18);
+	cr_assert_eq(set_template(true), HV_OK);
+	cr_assert_eq(db()->template_id, 0);
+	cr_assert_eq(try_task("replace", &((Hv__VmFiles)HV__VM_FILES__INIT).base), HV_REFUSED);
+	cr_assert(strstr(w->text, "is a template"));
+}
+
+Test(brain_template, its_id_changes_only_if_it_was_a_vm_in_between)
+{
+	uint64_t first;
+
+	stopped_db(HV_LEVEL);
+	set_template(true);
+	first = db()->template_id;
+	set_template(true);
+	cr_assert(first && db()->template_id == first);
+	set_template(false);
+	step_ends("db", "template-check", HV_OK);
+	set_template(true);
+	cr_assert_neq(db()->template_id, first);
 }
 
 Test(brain_template, it_stays_until_the_last_clone_is_made_and_no_host_finds_one)

@@ -28,7 +28,8 @@ const struct rule *restore_rule_against(const struct cluster *c, const struct vm
 	_cleanup_task_data_ Hv__VmFiles *files = NULL;
 
 	if (!r || vm->node || !gate_open(c, GATE_RECOVERY) ||
-	    !(task_at(vm, "files-begin") || task_at(vm, "backup-restore")))
+	    !(task_at(vm, "files-begin") || task_at(vm, "backup-restore") ||
+	      task_at(vm, "replace-switch") || task_at(vm, "files-undo")))
 		return NULL;
 	files = task_data(vm, &hv__vm_files__descriptor);
 	if (!files->backup || (files->replacement && files->replacement->keeps_disks &&

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/recover/source.h"
+#include "cli/recover/inventory.h"
 
 #include "base/text.h"
 #include "cli/backups/configuration.h"
@@ -11,7 +11,7 @@
 #include "cli/vm/new_vm.h"
 #include "proto/configuration_id.h"
 
-static void forget_contents(struct source *s)
+static void forget_contents(struct inventory *s)
 {
 	for (size_t i = 0; i < s->n_vms; i++) {
 		message_freep(&s->vms[i].contents);
@@ -20,7 +20,7 @@ static void forget_contents(struct source *s)
 	}
 }
 
-void source_done(struct source *s)
+void inventory_done(struct inventory *s)
 {
 	forget_contents(s);
 	free(s->vms);
@@ -31,7 +31,7 @@ void source_done(struct source *s)
 	message_freep(&s->target);
 }
 
-enum hv_rc source_open(struct cli *cli, const struct cluster *c, struct source *s)
+enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inventory *s)
 {
 	const struct backup_target *t = cluster_backup_target(c, cli->args[0]);
 	_cleanup_free_ char *location = NULL;
@@ -59,7 +59,7 @@ enum hv_rc source_open(struct cli *cli, const struct cluster *c, struct source *
 	return HV_OK;
 }
 
-static Hv__BackupQuery query_of(const struct source *s, const char *vm, const char *point)
+static Hv__BackupQuery query_of(const struct inventory *s, const char *vm, const char *point)
 {
 	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
 
@@ -71,7 +71,7 @@ static Hv__BackupQuery query_of(const struct source *s, const char *vm, const ch
 	return request;
 }
 
-static enum hv_rc ask_for_list(struct cli *cli, const struct source *s, const char *vm,
+static enum hv_rc ask_for_list(struct cli *cli, const struct inventory *s, const char *vm,
 			       uint64_t until_s, Hv__BackupInventory **ret)
 {
 	Hv__BackupQuery request = query_of(s, vm, "");
@@ -92,7 +92,7 @@ static enum hv_rc ask_for_list(struct cli *cli, const struct source *s, const ch
 
 /* ---- the configuration */
 
-static bool is_meant(const struct cli *cli, const struct source *s, const Hv__BackupPoint *p)
+static bool is_meant(const struct cli *cli, const struct inventory *s, const Hv__BackupPoint *p)
 {
 	return cli->options.if_lost ? strcmp(p->writer, s->target->writer) == 0
 				    : restore_is_said_off(cli, p->cluster);
@@ -117,8 +117,8 @@ static void name_clusters(struct cli *cli, const struct lookup *l)
 	}
 }
 
-static enum hv_rc take_configuration(struct cli *cli, struct source *s, const Hv__BackupList *list,
-				     uint64_t until_s)
+static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
+				     const Hv__BackupList *list, uint64_t until_s)
 {
 	_cleanup_free_ struct found_point *points = hv_xcalloc(list->n_points + 1, sizeof(*points));
 	struct lookup l = {.points = points};
@@ -156,7 +156,7 @@ static enum hv_rc take_configuration(struct cli *cli, struct source *s, const Hv
 }
 
 /* Points that were made by hand come without a configuration. */
-static enum hv_rc do_without_configuration(struct cli *cli, struct source *s)
+static enum hv_rc do_without_configuration(struct cli *cli, struct inventory *s)
 {
 	const Hv__BackupList *list = s->all->list;
 	const Hv__BackupPoint *p = NULL;
@@ -178,7 +178,7 @@ static enum hv_rc do_without_configuration(struct cli *cli, struct source *s)
 
 /* ---- the VMs */
 
-struct stored_vm *source_find(const struct source *s, const char *uuid)
+struct stored_vm *inventory_find(const struct inventory *s, const char *uuid)
 {
 	for (size_t i = 0; i < s->n_vms; i++)
 		if (strcmp(s->vms[i].newest->uuid, uuid) == 0)
@@ -193,14 +193,14 @@ static bool is_better(const Hv__BackupPoint *p, const Hv__BackupPoint *best)
 }
 
 /* A cluster has got another id whenever it added the target again. The list is oldest first. */
-static void list_vms(struct source *s)
+static void list_vms(struct inventory *s)
 {
 	const Hv__BackupList *list = s->all->list;
 
 	s->vms = hv_xcalloc(list->n_points + 1, sizeof(*s->vms));
 	for (size_t i = 0; i < list->n_points; i++) {
 		const Hv__BackupPoint *p = list->points[i];
-		struct stored_vm *vm = source_find(s, p->uuid);
+		struct stored_vm *vm = inventory_find(s, p->uuid);
 
 		if (!hv_uuid_valid(p->uuid) || !hv_name_valid(p->vm))
 			continue;
@@ -213,7 +213,7 @@ static void list_vms(struct source *s)
 	}
 }
 
-enum hv_rc source_read(struct cli *cli, struct source *s)
+enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s)
 {
 	_cleanup_message_ Hv__BackupInventory *stored = NULL;
 	const char *at = cli->options.restore_at;
@@ -235,7 +235,7 @@ enum hv_rc source_read(struct cli *cli, struct source *s)
 	return rc;
 }
 
-void source_read_vm(struct cli *cli, const struct source *s, struct stored_vm *vm)
+void inventory_read_vm(struct cli *cli, const struct inventory *s, struct stored_vm *vm)
 {
 	Hv__BackupQuery request = query_of(s, vm->newest->uuid, vm->point ? vm->point->id : "");
 	const struct host_query query = {
@@ -257,7 +257,7 @@ void source_read_vm(struct cli *cli, const struct source *s, struct stored_vm *v
 				 replies.count ? replies.at[0].text : "this host does not answer");
 }
 
-void source_measure(struct source *s)
+void inventory_measure(struct inventory *s)
 {
 	forget_contents(s);
 	s->measured = true;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* source.h - what a backup target has of a cluster. It is only read, and need not be added. */
-#ifndef HV_CLI_RECOVER_SOURCE_H
-#define HV_CLI_RECOVER_SOURCE_H
+/* inventory.h - what a backup target has of a cluster. It is only read, and need not be added. */
+#ifndef HV_CLI_RECOVER_INVENTORY_H
+#define HV_CLI_RECOVER_INVENTORY_H
 
 #include "cli/backup.h"
 #include "cli/backups/lookup.h"
@@ -14,7 +14,7 @@ struct stored_vm {
 };
 
 /* Begins zeroed. */
-struct source {
+struct inventory {
 	Hv__BackupTarget *target;
 	bool is_added;
 	Hv__Backup *backup;  /* empty if no job has stored one */
@@ -25,16 +25,16 @@ struct source {
 	size_t n_vms;
 	bool measured; /* the contents have each disk's data, and not its size */
 };
-void source_done(struct source *s);
+void inventory_done(struct inventory *s);
 
 /* Both report their failures. The first takes the target from the command line. */
-enum hv_rc source_open(struct cli *cli, const struct cluster *c, struct source *s);
-enum hv_rc source_read(struct cli *cli, struct source *s);
+enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inventory *s);
+enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s);
 /* Sets `contents` or `fault`, once. */
-void source_read_vm(struct cli *cli, const struct source *s, struct stored_vm *vm);
+void inventory_read_vm(struct cli *cli, const struct inventory *s, struct stored_vm *vm);
 /* Has the contents read again, with the amounts of data. */
-void source_measure(struct source *s);
-struct stored_vm *source_find(const struct source *s, const char *uuid);
+void inventory_measure(struct inventory *s);
+struct stored_vm *inventory_find(const struct inventory *s, const char *uuid);
 /* An attribute, or a key of proto/point_facts.h. NULL: the point lacks it. `vm` may be NULL. */
 const char *stored_fact(const struct stored_vm *vm, const char *key);
 const Hv__BackupDisk *stored_vm_disk(const struct stored_vm *vm, const char *target);

@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The plan of `recover`, for a lost cluster of four hosts and a new one of three. Each VM has one disk. */
+#include "tests/unit/cli_backup_hosts.h"
+
+#include "base/summed.h"
+#include "base/text.h"
+#include "cli/backup_file.h"
+#include "proto/configuration_id.h"
+#include "proto/point_facts.h"
+#include "resource/state/level.h"
+
+#include <jansson.h>
+
+#define STORED_S 1700000000
+#define GIB (UINT64_C(1) << 30)
+
+static struct world *lost;
+static Hv__Backup *stored;
+static Hv__BackupList *points;
+static json_t *plan;
+static Hv__Remnant__State disks = HV__REMNANT__STATE__MISSING;
+static uint64_t free_gib = 900;
+static const char *site_in_points;
+
+static Hv__BackupPoint *point_of(const char *name, int after_s)
+{
+	Hv__BackupPoint *p = MESSAGE_NEW(backup_point);
+
+	message_set(&p->id, "0123abcd");
+	message_set(&p->vm, name);
+	message_set(&p->uuid, uuid_of(name));
+	message_set(&p->cluster, "old");
+	message_set(&p->writer, "0a");
+	message_set(&p->consistency, "crash");
+	p->time_s = (uint64_t)(STORED_S + after_s);
+	return p;
+}
+
+static void describe(const Hv__BackupQuery *q, Hv__BackupInventory *answer)
+{
+	message_set(&answer->xml, "<domain/>");
+	answer->mem_mib = answer->vcpus = 1;
+	answer->source = MESSAGE_NEW(backup_source);
+	MESSAGE_APPEND(answer, disks, MESSAGE_NEW(backup_disk));
+	message_set(&answer->disks[0]->name, "vda");
+	answer->disks[0]->bytes = (q->measures ? 100 : 500) * GIB;
+	if (!site_in_points)
+		return;
+	MESSAGE_APPEND(answer->source, attribute_keys, hv_xstrdup(POINT_SITE));
+	MESSAGE_APPEND(answer->source, attribute_values, hv_xstrdup(site_in_points));
+}
+
+static void *target_answers(unsigned host, uint32_t kind, const Hv__BackupQuery *q, enum hv_rc *rc)
+{
+	static const struct summed_kind file = {BACKUP_MAGIC, BACKUP_FORMAT, true};
+	Hv__BackupInventory *answer;
+
+	cr_assert(q->new_target && !q->create);
+	if (kind == HV_QUERY_BACKUP_TARGET)
+		return MESSAGE_NEW(backup_target_state);
+	if (kind == HV_QUERY_BACKUP_CONFIGURATION) {
+		Hv__BackupConfiguration *piece = MESSAGE_NEW(backup_configuration);
+
+		piece->data.data = summed_pack(&file, &stored->base, &piece->data.len);
+		return piece;
+	}
+	answer = MESSAGE_NEW(backup_inventory);
+	if (*q->point)
+		describe(q, answer);
+	else
+		answer->list = *q->vm ? MESSAGE_NEW(backup_list) : message_copy(&points->base);
+	if (strcmp(q->vm, CONFIGURATION_UUID) == 0)
+		MESSAGE_APPEND(answer->list, points, point_of("configuration", 0));
+	return answer;
+}
+
+static void *host_has(const char *host, const Hv__QueryRequest *request)
+{
+	Hv__Remains *answer = MESSAGE_NEW(remains);
+	Hv__Remnant *f = MESSAGE_NEW(remnant);
+
+	f->state = disks;
+	message_set(&f->target, "vda");
+	message_set(&f->source, "/srv/vms/disk");
+	message_set(&f->place, "/srv/vms");
+	f->size_bytes = 1000 * GIB;
+	f->free_bytes = free_gib * GIB;
+	MESSAGE_APPEND(answer, files, f);
+	return answer;
+}
+
+static enum server_act answer_with_state(const Hv__ControlRequest *request, unsigned n,
+					 Hv__ControlResponse *ret)
+{
+	static Hv__SnapshotResponse body = HV__SNAPSHOT_RESPONSE__INIT;
+	static struct image *state;
+
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_SNAPSHOT)
+		return answer_with_hosts(request, n, ret);
+	state = state ? state : brain_encode(served->c);
+	body.cluster = S("lab");
+	body.parts = 1;
+	body.data = (ProtobufCBinaryData){state->record_len, state->record};
+	ret->body_case = HV__CONTROL_RESPONSE__BODY_SNAPSHOT;
+	ret->snapshot = &body;
+	return SERVER_ANSWER;
+}
+
+static void begin(void)
+{
+	lost = world_new(4);
+	points = MESSAGE_NEW(backup_list);
+	serve(world_new(3));
+	hosts_answer = target_answers;
+	hosts_remains = host_has;
+}
+
+static void end(void)
+{
+	json_decref(plan);
+	message_freep(&stored);
+	message_freep(&points);
+	world_free(lost);
+	end_served();
+}
+
+TestSuite(cli_recover, .init = begin, .fini = end);
+
+static void had(const char *name, uint64_t mem_mib, int32_t priority)
+{
+	vm_add(lost, name, mem_mib, priority, true);
+	all_succeed(lost);
+	MESSAGE_APPEND(points, points, point_of(name, 0));
+}
+
+static void store(void)
+{
+	stored = stored ? stored : backup_of(lost->c, "old", STORED_S * UINT64_C(1000));
+}
+
+static struct run *plans(const char *words, enum hv_rc rc)
+{
+	_cleanup_free_ char *line =
+	    hv_xasprintf("hvcluster recover /srv/far --password-file - --json %s", words);
+	struct run *r;
+
+	store();
+	r = cli_run(&(struct server){.answer = answer_with_state, .in = "a password\n"}, line);
+	cr_assert_eq(r->status, hv_rc_exit_status(rc), "%s%s", r->out, r->err);
+	cr_assert_null(last_command, "a plan changes nothing");
+	json_decref(plan);
+	plan = json_loads(r->out, 0, NULL);
+	return r;
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key));
+}
+
+/* `host`: where it starts; "" for anywhere, NULL for nowhere. */
+static void expect_vm(const char *name, const char *action, const char *host)
+{
+	const json_t *all = json_object_get(plan, "vms"), *found = NULL;
+	_cleanup_free_ char *whole = json_dumps(json_object_get(plan, "losses"), 0);
+
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (strcmp(text_of(json_array_get(all, i), "name"), name) == 0)
+			found = json_array_get(all, i);
+	cr_assert(found, "%s", name);
+	cr_expect_str_eq(text_of(found, "action"), action, "%s: %s", name, whole);
+	cr_expect_eq(json_is_true(json_object_get(found, "starts")), host != NULL, "%s: %s", name,
+		     whole);
+	cr_expect(!host || text_starts(text_of(found, "node"), host), "%s", name);
+}
+
+static void expect_loss(const char *object, const char *text)
+{
+	const json_t *all = json_object_get(plan, "losses");
+	_cleanup_free_ char *whole = json_dumps(all, 0);
+	bool found = false;
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *loss = json_array_get(all, i);
+
+		found |= strcmp(text_of(loss, "object"), object) == 0 &&
+			 strstr(text_of(loss, "text"), text) && *text_of(loss, "command");
+	}
+	cr_expect(found, "%s, %s: %s", object, text, whole);
+}
+
+Test(cli_recover, without_the_word_for_the_right_cluster_it_only_plans)
+{
+	had("web", 1024, 0);
+	cr_expect(strstr(plans("--yes", HV_OK)->err, "add --off old"));
+	expect_vm("web", "restore", "");
+	plans("--off other", HV_REFUSED);
+	plans("--off host1,host2", HV_REFUSED);
+	plans("--host host9=host1", HV_BAD_INPUT);
+	plans("--host host4=host9", HV_NOT_FOUND);
+	plans("--host host4=host1 --same-fencing --host host1=host1", HV_USAGE);
+}
+
+Test(cli_recover, a_target_of_a_later_release_is_refused)
+{
+	had("web", 1024, 0);
+	store();
+	stored->level = HV_LEVEL + 1;
+	cr_expect(strstr(plans("--off old", HV_REFUSED)->err, "later release"));
+}
+
+Test(cli_recover, fewer_hosts_start_the_higher_priorities)
+{
+	had("a", 6000, 0);
+	had("b", 6000, 1);
+	had("c", 6000, 2);
+	had("d", 6000, 3);
+	had("app", 1, 0);
+	rule_add(lost, "near", HV__RULE_KIND__RULE_FOLLOW, "app a", "", true);
+	plans("", HV_OK);
+	expect_vm("b", "restore", "");
+	expect_vm("a", "restore", NULL);
+	expect_vm("app", "restore", NULL);
+	expect_loss("vm a", "MiB");
+	expect_loss("host host4", "no host");
+}
+
+Test(cli_recover, a_vm_that_no_host_can_hold_is_named)
+{
+	had("big", 1024, 0);
+	store();
+	for (size_t i = 0; i < stored->n_commands; i++)
+		if (stored->commands[i]->body_case == HV__COMMAND__BODY_VM_ADD)
+			stored->commands[i]->vm_add->mem_mib = 65536;
+	plans("", HV_OK);
+	expect_vm("big", "skip", NULL);
+	expect_loss("vm big", "the largest host has 8192 MiB");
+}
+
+Test(cli_recover, rules_follow_their_hosts)
+{
+	had("db", 1024, 0);
+	had("web", 1024, 0);
+	rule_add(lost, "licence", HV__RULE_KIND__RULE_NODES, "db", "host4", true);
+	rule_add(lost, "front", HV__RULE_KIND__RULE_NODES, "web", "host3 host4", true);
+	plans("", HV_OK);
+	expect_vm("web", "restore", "host3");
+	expect_vm("db", "restore", NULL);
+	expect_loss("vm db", "rule licence");
+	expect_loss("rule front", "host4");
+	plans("--host host4=host2", HV_OK);
+	expect_vm("db", "restore", "host2");
+}
+
+Test(cli_recover, room_counts_by_data_and_goes_by_priority)
+{
+	had("a", 1024, 0);
+	had("b", 1024, 1);
+	free_gib = 190;
+	plans("", HV_OK);
+	expect_vm("b", "restore", "");
+	expect_vm("a", "define", NULL);
+	expect_loss("vm a", "lacks the room");
+}
+
+Test(cli_recover, only_a_disk_that_is_known_to_be_missing_is_restored)
+{
+	had("web", 1024, 0);
+	disks = HV__REMNANT__STATE__PRESENT;
+	plans("", HV_OK);
+	expect_vm("web", "keep", "");
+	disks = HV__REMNANT__STATE__DAMAGED;
+	plans("", HV_OK);
+	expect_vm("web", "define", NULL);
+	disks = HV__REMNANT__STATE__UNKNOWN;
+	plans("", HV_OK);
+	expect_vm("web", "define", NULL);
+}
+
+Test(cli_recover, each_vm_of_the_target_and_of_the_configuration_is_named)
+{
+	vm_add(lost, "unsaved", 1024, 0, true);
+	MESSAGE_APPEND(points, points, point_of("theirs", 60));
+	message_set(&points->points[0]->writer, "0b");
+	MESSAGE_APPEND(points, points, point_of("removed", -60));
+	MESSAGE_APPEND(points, points, point_of("late", 60));
+	plans("", HV_OK);
+	expect_vm("unsaved", "define", NULL);
+	expect_vm("theirs", "skip", NULL);
+	expect_vm("removed", "skip", NULL);
+	expect_vm("late", "restore", "");
+	expect_loss("vm unsaved", "no point");
+}
+
+Test(cli_recover, a_replicated_vm_needs_the_word_for_its_site)
+{
+	Hv__Command *replica = MESSAGE_NEW(command);
+
+	had("db", 1024, 0);
+	vm_stop(lost, "db", true);
+	store();
+	replica->body_case = HV__COMMAND__BODY_REPLICA_ADD;
+	replica->replica_add = MESSAGE_NEW(replica_add);
+	message_set(&replica->replica_add->vm, "db");
+	message_set(&replica->replica_add->site, "west");
+	message_set(&replica->replica_add->link, "0123456789abcdef0123456789abcdef");
+	replica->replica_add->settings = MESSAGE_NEW(replica_settings);
+	MESSAGE_APPEND(stored, commands, replica);
+	MESSAGE_APPEND(stored, started_replicated, hv_xstrdup("db"));
+	MESSAGE_APPEND(points, points, point_of("late", 60));
+	site_in_points = "north";
+	plans("--off old --dry-run", HV_OK);
+	expect_vm("db", "restore", NULL);
+	expect_loss("replica of vm db", "site west");
+	plans("--off old,west --dry-run", HV_OK);
+	expect_vm("db", "restore", "");
+	expect_vm("late", "restore", NULL);
+}
