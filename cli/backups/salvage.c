@@ -75,7 +75,8 @@ void salvage_show(const struct out *o, const Hv__Salvage *s)
 	if (table_rows(&t))
 		table_print(&t, o);
 	if (s->lost_range_count > s->n_lost_ranges)
-		out_printf(o, PLAIN, "    and %" PRIu64 " more\n",
+		out_printf(o, PLAIN,
+			   "    and %" PRIu64 " more, within the last range of their disk\n",
 			   s->lost_range_count - s->n_lost_ranges);
 }
 
@@ -92,7 +93,14 @@ void salvage_tell(struct cli *cli, const char *name, const Hv__VmBackupStatus *v
 		json_object_set_new(cli->document, "salvage", json_of(&s->base));
 	else
 		salvage_show(&cli->out, s);
-	if (s->lost_bytes || s->n_lost_files)
+	if ((s->lost_bytes || s->n_lost_files) && cli->options.name)
+		cli_notice(
+		    cli, NOTICE_SALVAGE_LOSS,
+		    "VM %s is not whole, and lost ranges read as zeros: check the guest's "
+		    "data. An older point may be whole, but the original's retention goes on: "
+		    "keep one with 'hvcluster backups pin'",
+		    name);
+	else if (s->lost_bytes || s->n_lost_files)
 		cli_notice(cli, NOTICE_SALVAGE_LOSS,
 			   "VM %s is not whole, and lost ranges read as zeros: check the guest's "
 			   "data. An older point may be whole, and all stay until 'hvcluster "

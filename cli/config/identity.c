@@ -37,16 +37,16 @@ bool identity_is_new(const struct plan *plan, const struct kind *kind, const cha
 	return false;
 }
 
-/* A rule may move or stop a VM. The other cluster's fence device would switch off the wrong host. */
+/* A rule may move or stop a VM, and a job would back it up. The other cluster's fence device would switch off the wrong host. */
 static bool changes_others(const struct plan *plan, const json_t *want)
 {
-	const json_t *vms = plan->kind == &kind_rules ? json_object_get(want, "vms") : NULL;
+	bool selects = plan->kind == &kind_rules || plan->kind == &kind_backup_jobs;
+	const json_t *vms = selects ? json_object_get(want, "vms") : NULL;
 
 	for (size_t i = 0; text_in(vms, i); i++)
 		if (!identity_is_new(plan, &kind_vms, text_in(vms, i)))
 			return true;
-	if (plan->kind == &kind_rules &&
-	    vm_tags_are_used(plan->present, json_object_get(want, "tags")))
+	if (selects && vm_tags_are_used(plan->present, json_object_get(want, "tags")))
 		return true;
 	return plan->kind == &kind_fence_devices ||
 	       (plan->kind->named_by_vm && !identity_is_new(plan, &kind_vms, plan->name));

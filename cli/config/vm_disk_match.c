@@ -132,7 +132,7 @@ enum hv_rc vm_check_volume(struct plan *plan, size_t first, const char *target, 
 
 	if (first == plan->count || !*file || !*now || has_volume(disk, file))
 		return HV_OK;
-	if (strncmp(file, now, folder) == 0 && !strchr(file + folder, '/') &&
+	if (*now == '/' && strncmp(file, now, folder) == 0 && !strchr(file + folder, '/') &&
 	    !vm_file_is_overlay(file, target))
 		return plan_refuse(
 		    plan, HV_REFUSED,

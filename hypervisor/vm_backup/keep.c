@@ -188,7 +188,9 @@ static void pin_if_shrunk(struct keeping *k, const Hv__BackupDraft *draft, const
 
 	if (last && draft->bytes < last->facts->bytes &&
 	    last_good_pin_if_changed(k->repo, last, tree, NULL))
-		say(k, "warning: a disk has shrunk, so the earlier backup %s is pinned",
+		say(k,
+		    "warning: a disk has shrunk, so the earlier backup %s is "
+		    "pinned: " DISK_IN_DOUBT,
 		    last->facts->id);
 }
 

@@ -79,9 +79,10 @@ void find_emptied(struct reading *r, const struct id *top)
 		if (!p || p->facts->bytes != r->draft->bytes) /* an empty disk may have grown */
 			return;
 		if (last_good_pin_if_changed(r->writer.repo, p, top, d->name))
-			add_note(
-			    r, "warning: the earlier backup is pinned, as no data is left on disk ",
-			    d->name);
+			add_note(r,
+				 "warning: " DISK_IN_DOUBT
+				 ", and the earlier backup is pinned, as no data is left on disk ",
+				 d->name);
 	}
 }
 

@@ -94,8 +94,12 @@ static void note_chunk(Hv__Salvage *report, const Hv__BasisDisk *d, uint64_t chu
 		last->bytes += bytes;
 		return;
 	}
-	if (follows || report->lost_range_count++ >= LISTED_RANGES)
+	/* The last range grows over all further ones, so what the list leaves out is sound. */
+	if (follows || report->lost_range_count++ >= LISTED_RANGES) {
+		if (last && offset > last->offset)
+			last->bytes = offset + bytes - last->offset;
 		return;
+	}
 	last = MESSAGE_NEW(lost_range);
 	message_set(&last->disk, d->name);
 	last->offset = offset;

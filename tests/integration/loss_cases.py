@@ -89,7 +89,8 @@ class Salvages(Case):
     def salvage(self, plan: Message, *lost: tuple[int, int]) -> Message:
         """Exactly these chunks, by first and count, are reported and read as zeros."""
         report = self.vm.call("restore", "Salvage", {}, plan=plan)
-        self.assertEqual([(it["offset"] // CHUNK, it["bytes"] // CHUNK) for it in report["lost_ranges"]], list(lost[:64]))
+        listed = [*lost[:63], (lost[63][0], sum(lost[-1]) - lost[63][0])] if len(lost) > 64 else list(lost)
+        self.assertEqual([(it["offset"] // CHUNK, it["bytes"] // CHUNK) for it in report["lost_ranges"]], listed)
         self.assertEqual((report["lost_range_count"], report["lost_bytes"]), (len(lost), sum(count for _, count in lost) * CHUNK))
         wanted = bytearray(self.data)
         for first, count in lost:

@@ -60,6 +60,11 @@ void backup_loss_count(struct cluster *c, const struct backup_run *run, struct b
 	} else if (run->verb != VERB(COPY) && are_back(r, found)) {
 		journal_run(c, SEV_NOTICE, run, "points vanished", "points back", run->target);
 		r->vanished = 0;
+	} else if (run->verb == VERB(COPY) && r->vanished && left->newest_s <= r->good_s &&
+		   are_back(r, left)) {
+		journal_run(c, SEV_NOTICE, run, "points vanished", "points copied back",
+			    run->target);
+		r->vanished = 0;
 	}
 	r->own_points = left->points;
 	r->own_pinned = left->pinned;
@@ -71,7 +76,8 @@ void backup_loss_see_target(struct cluster *c, const struct backup_run *run,
 {
 	struct backup_target *t = (struct backup_target *)cluster_backup_target(c, run->target);
 
-	if (!result || !gate_open(c, GATE_BACKUP_LOSS) ||
+	/* HV_HELD: the run waits for a bucket that may only be away for a moment. */
+	if (!result || !gate_open(c, GATE_BACKUP_LOSS) || res->rc == HV_HELD ||
 	    (res->rc != HV_OK && !result->target_gone && !result->room))
 		return;
 	t->gone = result->target_gone;

@@ -375,7 +375,8 @@ static void note_point(struct cluster *c, const struct backup_run *run, const st
 				 "set %s freeze=off'",
 				 text, run->name);
 
-	if (has_damaged_disk(c, run->consistency)) {
+	if (has_damaged_disk(c, run->consistency) ||
+	    (strstr(text, DISK_IN_DOUBT) && gate_open(c, GATE_BACKUP_LOSS))) {
 		note_outcome(c, run, BACKUP_WARNING, text);
 		journal_run(c, SEV_WARNING, run, "backup", "disk damaged", text);
 		return;

@@ -60,7 +60,7 @@ static bool keeps_loss(const struct salvage *s, const Hv__VmFiles *files)
 		if (!replaced)
 			return true;
 	}
-	return false;
+	return s->n_lost_files;
 }
 
 void salvage_record(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
@@ -93,8 +93,10 @@ char *salvage_text(const struct vm *vm)
 	if (!salvage_has_loss(vm))
 		buffer_printf(&text, "nothing");
 	else
-		buffer_printf(&text, "; older points stay until 'hvcluster backups acknowledge %s'",
-			      vm->name);
+		buffer_printf(
+		    &text,
+		    "; this VM's own older points stay until 'hvcluster backups acknowledge %s'",
+		    vm->name);
 	return buffer_take(&text);
 }
 
