@@ -3,7 +3,6 @@
 #include "cli/check.h"
 #include "cli/document.h"
 #include "cli/setting_up.h"
-#include "proto/trash_kind.h"
 #include "setup/host.h"
 
 #include <jansson.h>
@@ -111,22 +110,6 @@ static enum hv_rc say_done(struct cli *cli, const struct member *m)
 	return HV_OK;
 }
 
-/* The default is off, because the scripts of an upgraded cluster may count on deletions. */
-static enum hv_rc turn_trash_on(struct cli *cli)
-{
-	static const struct request_words words = {
-	    .subject = "trash_days", .done = "set", .look = "hvcluster settings"};
-	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	Hv__SettingSet set = HV__SETTING_SET__INIT;
-	Hv__Command command = HV__COMMAND__INIT;
-
-	set.key = (char *)"trash_days";
-	set.value = (char *)TRASH_USUAL_DAYS;
-	command.body_case = HV__COMMAND__BODY_SETTING_SET;
-	command.setting_set = &set;
-	return cli_send(cli, &command, &words, &response);
-}
-
 enum hv_rc cmd_init(struct cli *cli)
 {
 	struct member m = {.root = ""};
@@ -158,8 +141,6 @@ enum hv_rc cmd_init(struct cli *cli)
 		rc = setup_await(cli);
 	if (rc == HV_OK)
 		check_after_setup(cli);
-	if (rc == HV_OK)
-		rc = turn_trash_on(cli);
 	if (rc == HV_OK && cli->options.local)
 		rc = init_add_local_storage(cli);
 	return rc == HV_OK ? say_done(cli, &m) : rc;

@@ -3,7 +3,6 @@
 
 #include "cli/restore_planner.h"
 #include "proto/message.h"
-#include "proto/trash_kind.h"
 #include "resource/state/alert.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
@@ -16,14 +15,10 @@ static void plan_setting(struct planner *p, Hv__Command *cmd)
 	const Hv__SettingSet *set = cmd->setting_set;
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("setting %s", set->key));
 	const struct node *lacks = migration_setting_refuser(p->c, set->key, set->value);
-	bool by_init = strcmp(set->key, "trash_days") == 0 &&
-		       strcmp(set->value, TRASH_USUAL_DAYS) != 0 &&
-		       strcmp(cluster_setting(p->c, set->key), TRASH_USUAL_DAYS) == 0 &&
-		       !cluster_vm_count(p->c);
 
 	if (lacks && !cluster_setting_is_set(p->c, set->key))
 		decide(step, RESTORE_SKIP, "%s has no address in %s", lacks->name, set->value);
-	else if (by_init || !cluster_setting_is_set(p->c, set->key))
+	else if (!cluster_setting_is_set(p->c, set->key))
 		decide(step, RESTORE_ADD, "%s", set->value);
 	else if (strcmp(cluster_setting(p->c, set->key), set->value) != 0)
 		decide(step, RESTORE_KEEP, "is %s, and %s in the backup",

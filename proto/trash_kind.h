@@ -20,10 +20,10 @@
 /* In a host's state directory: the events that clusterd has yet to log, and the places that have entries. */
 #define TRASH_NEWS "trash-news"
 #define TRASH_PLACES "trash-places"
-#define TRASH_USUAL_DAYS "3" /* which `init` sets */
+
 #define TRASH_OFF_TEXT                                                                             \
 	"The trash is off, so commands delete at once. Turn it on: hvcluster settings set "        \
-	"trash_days " TRASH_USUAL_DAYS
+	"trash_days 3"
 
 static inline bool trash_id_valid(const char *id)
 {

@@ -298,7 +298,7 @@ static void plan_snapshots(struct planning *p)
 	if (loses_memory)
 		REMARK(p, "its snapshots come back without their memory");
 	if (!p->with_snapshots && p->part->entry->snapshots && !p->asked->partly &&
-	    lacks_snapshot_file(p))
+	    (entry_is(p->part, TRASH_VM) || lacks_snapshot_file(p)))
 		fail(HV_REFUSED, "files of the snapshots are missing in the trash: check their "
 				 "storages, or bring back only the disks with --force");
 	if (!p->with_snapshots && p->part->entry->snapshots)

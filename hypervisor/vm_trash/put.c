@@ -305,7 +305,7 @@ static void prepare(const Hv__TrashJob *job, struct outcome *o)
 /* ---- setting aside */
 
 /* The caller's own deletion follows, so whatever stays here without a word would be lost. */
-static void miss(const Hv__TrashJob *job, const char *name, const char *place, bool evicted,
+static void miss(const Hv__TrashJob *job, const char *name, const char *place, bool given_up,
 		 struct outcome *o)
 {
 	Hv__TrashItem item = HV__TRASH_ITEM__INIT;
@@ -313,7 +313,7 @@ static void miss(const Hv__TrashJob *job, const char *name, const char *place, b
 	item.name = (char *)name;
 	if (!trash_describe(&item))
 		return;
-	if (place && !evicted && trash_make_room(job, place))
+	if (place && !given_up && trash_make_room(job, place))
 		fail(HV_IO, "the trash has no entry for %s", name);
 	free(o->lost);
 	o->lost = place ? hv_xasprintf("the data in %s is deleted, because the storage is too "
@@ -324,11 +324,27 @@ static void miss(const Hv__TrashJob *job, const char *name, const char *place, b
 				       name);
 }
 
+/* Once an earlier step has deleted a disk for lack of room, its bases are of no use. */
+static bool was_given_up(const Hv__TrashJob *job, const Hv__TrashPart *part)
+{
+	bool waits = part->state == TRASH_STATE(PREPARED) && !job->n_prepared;
+
+	for (size_t i = 0; waits && i < part->n_items; i++) {
+		const Hv__TrashItem *item = part->items[i];
+
+		if (item->wanted && *item->format && strcmp(item->place, part->place) == 0 &&
+		    !trash_name_exists(item->name, false))
+			return true;
+	}
+	return part->state == TRASH_STATE(GONE) || (waits && !trash_make_room(job, part->place));
+}
+
 static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o)
 {
 	_cleanup_free_ char *place = place_for(job, name);
 	_cleanup_message_ Hv__TrashPart *part = place ? part_with(job, place, name) : NULL;
 	size_t item = part ? entry_item(part, name) : TRASH_NO_ITEM;
+	bool given_up = part && was_given_up(job, part);
 	bool reverts = strcmp(job->order->entry->kind, TRASH_REVERTED) == 0;
 
 	/* A revert also clears away what earlier tasks have left. */
@@ -339,11 +355,11 @@ static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o
 	/* A removal finds its own part held after a crash within trash_put_undo(). */
 	if (item != TRASH_NO_ITEM &&
 	    (part->state == TRASH_STATE(PREPARED)
-		 ? job->n_prepared || trash_make_room(job, place)
+		 ? !given_up
 		 : part->state == TRASH_STATE(HELD) && entry_is(part, TRASH_VM)))
 		trash_mark(part, TRASH_STATE(KEPT), entry_now_ms(job));
 	if (item == TRASH_NO_ITEM || part->state != TRASH_STATE(KEPT)) {
-		miss(job, name, place, part && part->state == TRASH_STATE(GONE), o);
+		miss(job, name, place, given_up, o);
 		return;
 	}
 	entry_watch_until(job, place, entry_expires_ms(part));

@@ -182,9 +182,9 @@ static const struct setting table[] = {
       "a start, growth, move or rule is refused if VMs would find no place after the loss of this "
       "many hosts, 0: off: 0 to 31"},
      {.max = HV_MAX_NODES - 1, .level = 7}},
-    {{"trash_days", "0",
-      "how long the disks that a command discards stay in the trash, 0: they are deleted at once; "
-      "'init' sets 3: 0 to 365"},
+    {{"trash_days", "3",
+      "how long the disks that a command discards stay in the trash, 0: they are deleted at once: "
+      "0 to 365"},
      {.max = 365, .level = 19}},
     {{"uplink_loss", "evacuate",
       "a VM that has been cut off from a network for 10 s leaves live for a host that has a link "
@@ -241,6 +241,7 @@ static const struct {
     {"majority_fences_at_once", "off", GATE_DIRECT_LEASE},
     {"node_shutdown", "conditional", GATE_SITE},
     {"storage_full", "wait", GATE_STORAGE_FULL},
+    {"trash_days", "0", GATE_TRASH},
     {"uplink_loss", "stay", GATE_UPLINK_LOSS},
 };
 

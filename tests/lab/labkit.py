@@ -395,6 +395,7 @@ class Cluster:
             self.run("fence", "add", host, "ipmi", "--agent", "fence_ipmilan", *words,
                      "--secret-file", "password=/root/bmc-password")
         self.ignore_full_machine()
+        self.run("set", "trash_days", 0, check=False)  # most tests look for files that are left; a former release lacks the setting
         # A device is no proof before it has answered once, and a test may kill the daemon that is asking it.
         self.wait_settled()
 

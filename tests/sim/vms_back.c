@@ -43,6 +43,7 @@ static void settings_back(struct sim *s, struct host *h)
 		if (strcmp(cluster_setting(h->proc.mind->c, info->key), calm_value(info)) == 0 ||
 		    strcmp(info->key, "majority_fences_at_once") == 0 ||
 		    strcmp(info->key, "storage_full") == 0 ||
+		    strcmp(info->key, "trash_days") == 0 ||
 		    strcmp(info->key, "uplink_loss") == 0 /* an upgrade sets these */)
 			continue;
 		set.key = (char *)info->key;
