@@ -240,6 +240,10 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	enum hv_rc rc;
 	FILE *out;
 
+	/* A template never runs, and the hosts would miss the very disks that it gets back. */
+	for (size_t i = 0; files && i < files->n_files; i++)
+		if (*files->files[i]->base_path)
+			return HV_OK;
 	message_set(&request->xml, xml);
 	if (files && *files->seal)
 		request->planned = message_copy(&files->base);

@@ -64,7 +64,7 @@ static void put_base(const Hv__VmPlan *plan, const Hv__NewFile *file)
 	}
 	volume_check_exists(file->base_path);
 	if (folder_belongs_to(folder, plan->uuid) && folder_is_empty(folder))
-		folder_discard(folder, plan->uuid);
+		folder_discard(folder, plan->uuid, DELETE_NO_DATA);
 }
 
 void replace_ready(const Hv__VmPlan *plan)

@@ -238,6 +238,8 @@ def test_a_restore_respects_clones_copies_and_rules(lab: Lab, cluster: Cluster) 
     del wanted["app", "vdb"]
     assert sums(cluster, {"app": "host2"}) == wanted and lab.guests() == {"app": ["host2"]}
     assert [file.read_text() for file in lab.shared.glob("gold-a.qcow2.replaced-*")] == ["ruin\n"]
+    lab.exec("host1", "rm", f"{SHARED}/gold-a.qcow2")
+    do(cluster, "vm restore gold --replace --yes --wait", "vm start thin --wait")
 
 
 @pytest.mark.hosts(1)
