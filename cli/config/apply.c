@@ -228,7 +228,7 @@ static enum hv_rc run_steps(struct plan *plan, bool shown)
 			return fail_step(plan, i, rc, document);
 		step->result = "done";
 		text = text_at(json_object_get(document, "operation"), "text");
-		if (*text && !cli->options.json && step->action == ACTION_CHANGE)
+		if (*text && !cli->options.json && step->action != ACTION_ADD)
 			out_wrapped(&cli->out, 4, text);
 		if (step->kind->await && step->action == ACTION_ADD && i + 1 < plan->count)
 			step->kind->await(cli, step->name);
