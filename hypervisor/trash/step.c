@@ -112,6 +112,7 @@ static void of_reverted(struct step *s, Hv__TrashJob *job)
 enum effect {
 	KEEPS,
 	DELETES,
+	RENAMES,
 	WRITES
 }; /* on the files of the step's question, which may be bases */
 
@@ -129,6 +130,7 @@ static const struct row {
     {"snapshot-remove", DELETES, TRASH_REVERTED, of_reverted},
     {"snapshot-commit", WRITES, NULL, NULL},
     {"template-check", WRITES, NULL, NULL},
+    {"trash-end", RENAMES, NULL, NULL},
     {"move-drop", DELETES, NULL, NULL},
     {"move-drop-own", DELETES, NULL, NULL},
 };
@@ -250,6 +252,18 @@ bool trash_before_step(struct step *s, enum job_step *ret)
 
 /* ---- after the step */
 
+/* Other entries have waited for their bases to return to the former paths. */
+static void list_renamed(struct step *s, Hv__TrashJob *job)
+{
+	_cleanup_message_ Hv__TrashReturn *back = NULL;
+
+	job->files = message_copy(step_data(s, &hv__vm_files__descriptor));
+	back = message_unpack(&hv__trash_return__descriptor, job->files->from_trash);
+	for (size_t i = 0; back && i < back->n_moves; i++)
+		if (*back->moves[i]->to)
+			MESSAGE_APPEND(job, prepared, hv_xstrdup(back->moves[i]->from));
+}
+
 void trash_after_step(struct step *s)
 {
 	const struct row *row = s->job->rc == HV_OK ? row_of(s) : NULL;
@@ -260,10 +274,14 @@ void trash_after_step(struct step *s)
 
 	if (!job)
 		return;
-	if (q && row->effect == WRITES)
+	if (row->effect == RENAMES)
+		list_renamed(s, job);
+	else if (q && row->effect == WRITES)
 		texts_set(&job->names, &job->n_names, q->files, q->n_files);
 	else if (q)
 		texts_set(&job->prepared, &job->n_prepared, q->files, q->n_files);
+	if (row->effect == RENAMES && !job->n_prepared)
+		return;
 	gone = trash_ask_all("trash-review", job);
 	for (size_t i = 0; i < gone->n_entries && i < NAMED_MAX; i++)
 		buffer_printf(&text, "%s%s",

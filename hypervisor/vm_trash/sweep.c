@@ -227,11 +227,14 @@ Hv__TrashList *trash_show(const Hv__TrashJob *job)
 	return list;
 }
 
-/* With an order, only its VM's volumes have changed. They are bases of other VMs if it is a template. */
+/*
+ * With an order, only its VM's volumes have changed. They are bases of other VMs if it is a template, or has
+ * come back with `files` and perhaps a new UUID.
+ */
 static void review(const Hv__TrashJob *job, Hv__TrashList *deleted)
 {
 	_cleanup_message_ Hv__TrashParts *all = trash_list(job->place);
-	bool each = !job->order || job->order->record->is_template ||
+	bool each = !job->order || job->files || job->order->record->is_template ||
 		    storage_at_has(job->place, CAN_FOLDERS);
 
 	for (size_t i = all->n_parts; i-- > 0;) {
