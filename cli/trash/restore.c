@@ -98,6 +98,12 @@ static enum hv_rc find_home(struct cli *cli, const Hv__TrashEntry *e, struct hom
 	for (size_t i = 0; rc == HV_OK && i < h->vms->vm_list->n_vms; i++)
 		if (strcmp(h->vms->vm_list->vms[i]->uuid, e->uuid) == 0)
 			h->vm = h->vms->vm_list->vms[i];
+	if (h->vm &&
+	    (strcmp(h->vm->state, "template") == 0 || strcmp(h->vm->state, "saved") == 0)) {
+		cli_notice(cli, NOTICE_RESTORE_WARNING, "VM %s takes no disk in the state '%s'",
+			   h->vm->name, h->vm->state);
+		h->vm = NULL;
+	}
 	for (size_t i = 0; h->vm && e->n_places && i < h->storages->storage_list->n_storages; i++) {
 		const Hv__StorageItem *s = h->storages->storage_list->storages[i];
 
