@@ -10,6 +10,7 @@ from answers import Answers
 from conftest import bindir
 from labkit import Cluster, Lab
 from new_vms import prepare
+from test_confirm import typed
 
 pytestmark = pytest.mark.hosts(1)
 
@@ -56,3 +57,15 @@ def test_answers_fit_their_schemas(lab: Lab, cluster: Cluster, monkeypatch: pyte
         with monkeypatch.context() as patch, pytest.raises(AssertionError, match="does not fit its schema"):
             patch.setattr(lab, "exec", lambda *words, **options: CompletedProcess(words, 0, json.dumps(wrong)))
             cluster.status()
+
+
+def test_questions_and_answers_tell_the_trash_from_a_purge(lab: Lab, cluster: Cluster) -> None:
+    prepare(lab, cluster)
+    for line in ("set trash_days 3", "vm create a --memory 64M --disk 8M --stopped --wait", "backups target add far /srv/vms/far",
+                 "vm backup a --wait"):
+        cluster.run(*line.split())
+    for option, fate, kinds in ("--purge", "deleted for good", []), ("", "moved to the trash", ["replaced"]):
+        assert fate in " ".join(typed(cluster, f"vm remove a --delete-disks {option}", "n\n")[1].split())
+        cluster.json(*f"backups restore a --replace --again --yes {option}".split())
+        assert [entry["kind"] for entry in cluster.json("trash", "list")["entries"]] == kinds
+    assert len(cluster.json("trash", "empty", "a")["entries"]) == 1
