@@ -15,7 +15,7 @@ import { keptText, trashList } from "./parts.js";
 
 /** @typedef {import("./parts.js").Entry} Entry */
 
-/** As in proto/trash_kind.h. */
+/** The default of trash_days. */
 const USUAL_DAYS = 3;
 
 /** @param {Entry} entry */

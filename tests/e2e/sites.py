@@ -19,6 +19,7 @@ class Site(Cluster):
             self.protect()
         else:
             self.ignore_full_machine()
+            self.turn_trash_off()
         self.run("storage", "add", "vms", "/srv/vms")
 
     def token(self, *words: object) -> str:

@@ -384,6 +384,10 @@ class Cluster:
         if disk.used > 0.7 * (disk.used + disk.free):
             self.run("set", "storage_warn_percent", 0, check=False)  # a former release lacks the setting
 
+    def turn_trash_off(self) -> None:
+        """Most tests look for files that are left."""
+        self.run("set", "trash_days", 0, check=False)  # a former release lacks the setting
+
     def protect(self, **more: int) -> None:
         """Tells the cluster the BMC of each host, with `more` options for its agent."""
         for host in self.lab.hosts:
@@ -395,7 +399,7 @@ class Cluster:
             self.run("fence", "add", host, "ipmi", "--agent", "fence_ipmilan", *words,
                      "--secret-file", "password=/root/bmc-password")
         self.ignore_full_machine()
-        self.run("set", "trash_days", 0, check=False)  # most tests look for files that are left; a former release lacks the setting
+        self.turn_trash_off()
         # A device is no proof before it has answered once, and a test may kill the daemon that is asking it.
         self.wait_settled()
 
