@@ -19,9 +19,12 @@ static void add_attribute(Hv__BackupWork *w, const char *key, const char *value)
 	MESSAGE_APPEND(w, attribute_values, hv_xstrdup(value));
 }
 
-static void add_facts(const struct vm *vm, Hv__BackupWork *w)
+/* While the gate is closed, a template that is changed and made again keeps its id. */
+static void add_facts(const struct cluster *c, const struct vm *vm, Hv__BackupWork *w)
 {
-	_cleanup_free_ char *id = hv_xasprintf("%llu", (unsigned long long)vm->template_id);
+	_cleanup_free_ char *id = gate_open(c, GATE_RECOVERY)
+				      ? hv_xasprintf("%llu", (unsigned long long)vm->template_id)
+				      : hv_xstrdup("unknown");
 
 	add_attribute(w, POINT_STARTED, vm->intent == INTENT_STARTED && vm->managed ? "on" : "off");
 	add_attribute(w, POINT_TEMPLATE, vm->is_template ? id : NULL);
@@ -29,7 +32,7 @@ static void add_facts(const struct vm *vm, Hv__BackupWork *w)
 	add_attribute(w, POINT_SITE, vm_replica(vm) ? vm->replica->site : NULL);
 }
 
-static void add_vm(const struct vm *vm, Hv__BackupWork *w)
+static void add_vm(const struct cluster *c, const struct vm *vm, Hv__BackupWork *w)
 {
 	_cleanup_message_ Hv__VmAttributes *attributes = task_attributes(vm);
 	_cleanup_free_ char *skip = vm->backup.skip ? hv_xstrdup(vm->backup.skip) : NULL;
@@ -42,7 +45,7 @@ static void add_vm(const struct vm *vm, Hv__BackupWork *w)
 		add_attribute(w, attributes->keys[i], attributes->values[i]);
 	add_attribute(w, "tags", vm->tags);
 	add_attribute(w, "notes", vm->notes);
-	add_facts(vm, w);
+	add_facts(c, vm, w);
 }
 
 static Hv__BackupDraft *draft_of(const struct backup_run *run)
@@ -136,7 +139,7 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	w->test_memory_mib = run->test_mib;
 	add_room(c, run, w);
 	if (vm)
-		add_vm(vm, w);
+		add_vm(c, vm, w);
 	for (size_t i = 0; vm && gate_open(c, GATE_RBD_BACKUP) && i < c->backups.n_targets; i++)
 		MESSAGE_APPEND(w, writers, hv_xstrdup(c->backups.targets[i].writer));
 	if (w->verb == HV__BACKUP_WORK__VERB__COPY)

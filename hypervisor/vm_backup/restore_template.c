@@ -10,16 +10,33 @@
 #include "proto/point_facts.h"
 #include "proto/storage_kind.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <sys/stat.h>
 
-static bool fits_clones(const Hv__BackupSource *point, const Hv__BackupQuery *q)
+static const char *fact_of(const Hv__BackupSource *point, const char *key)
 {
 	for (size_t i = 0; i < point->n_attribute_keys; i++)
-		if (strcmp(point->attribute_keys[i], POINT_TEMPLATE) == 0 &&
-		    strcmp(point->attribute_values[i], q->template_id) == 0)
-			return true;
-	return q->any_template;
+		if (strcmp(point->attribute_keys[i], key) == 0)
+			return point->attribute_values[i];
+	return NULL;
+}
+
+/* --force has other uses, too. So it decides only for a point from before GATE_RECOVERY, which cannot tell. */
+static bool fits_clones(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
+{
+	const Hv__BackupSource *point = answer->plan->files->backup;
+	const char *id = fact_of(point, POINT_TEMPLATE);
+
+	if (id && isdigit((unsigned char)*id))
+		return strcmp(id, q->template_id) == 0;
+	if (!q->any_template || (!id && fact_of(point, POINT_STARTED)))
+		return false;
+	MESSAGE_APPEND(answer, warnings,
+		       hv_xasprintf("point %s is not known to be from after 'vm template': if the "
+				    "disks have changed since, thin clones will read garbage",
+				    answer->point->id));
+	return true;
 }
 
 static void take_path(Hv__BackupPlan *answer, Hv__NewFile *file, xmlNodePtr present,
@@ -51,7 +68,7 @@ char *template_plan(Hv__BackupPlan *answer, const Hv__BackupQuery *q, const char
 	_cleanup_doc_ xmlDocPtr now = NULL;
 	_cleanup_doc_ xmlDocPtr doc = NULL;
 
-	if (!*q->template_id || !fits_clones(answer->plan->files->backup, q))
+	if (!*q->template_id || !fits_clones(answer, q))
 		return hv_xstrdup(xml);
 	now = pool_files_resolved(xml_read(q->spec->source_xml));
 	doc = xml_read(xml);

@@ -26,6 +26,7 @@ struct wish {
 	uint64_t mem_mib;
 	const char *point_of;
 	char *run;
+	Hv__NewFile *file;
 };
 
 static hv_op_id replace(struct wish wish)
@@ -47,6 +48,8 @@ static hv_op_id replace(struct wish wish)
 	files.replacement = &r;
 	files.stop_first = wish.stop;
 	files.start = wish.start;
+	files.files = &wish.file;
+	files.n_files = wish.file != NULL;
 	if (wish.run)
 		files.restore_run = wish.run;
 	task.name = "web1";
@@ -136,6 +139,23 @@ Test(brain_replace, the_vm_keeps_the_run_that_has_switched_its_disks)
 	replace((struct wish){0});
 	go_to(NULL);
 	assert_run("");
+}
+
+Test(brain_replace, a_disk_that_has_not_reached_its_former_path_is_not_restored)
+{
+	Hv__NewFile base = HV__NEW_FILE__INIT;
+
+	base.kind = HV__NEW_FILE__KIND__DISK;
+	base.base_path = "/old/vda";
+	with_target();
+	replace((struct wish){.stop = true, .run = "first"});
+	go_to(NULL);
+	replace((struct wish){.run = "second", .file = &base});
+	go_to("replace-switch");
+	job_ends(HV_IO, false);
+	assert_at("files-undo");
+	go_to(NULL);
+	assert_run("first");
 }
 
 Test(brain_replace, level_17_keeps_no_run)

@@ -170,6 +170,16 @@ static bool is_switched(const struct vm *vm, const Hv__Replacement *r)
 	return same;
 }
 
+/* A template whose files all return to their paths may have had the same definition before. */
+static bool only_moves_files(const struct cluster *c, const Hv__VmFiles *files)
+{
+	for (size_t i = 0; i < files->n_files; i++)
+		if (!*files->files[i]->base_path &&
+		    files->files[i]->kind != HV__NEW_FILE__KIND__TPM)
+			return false;
+	return files->n_files && gate_open(c, GATE_RECOVERY);
+}
+
 /* Overlays that were chosen for the next start may lie on replaced disks. */
 static void forget_old_disks(struct cluster *c, struct vm *vm, const Hv__Replacement *r)
 {
@@ -329,6 +339,8 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	}
 	if (!files->replacement || !files->backup ||
 	    !(task_at(vm, SWITCH) || task_at(vm, DROP) || task_at(vm, START) || task_at(vm, BASE)))
+		return next;
+	if (task_at(vm, SWITCH) && rc != HV_OK && only_moves_files(c, files))
 		return next;
 	if (task_at(vm, SWITCH) && !is_switched(vm, files->replacement)) {
 		task_fail(vm, HV_INTERNAL, "the host has not given the new definition");
