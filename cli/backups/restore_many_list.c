@@ -136,6 +136,7 @@ static Hv__RestoreItem *item_of(const struct many_vm *vm, bool has_task)
 	message_set(&item->uuid, vm->uuid);
 	if (vm->stage == MANY_OVER) {
 		item->rc = vm->runs ? HV_OK : vm->rc;
+		item->replaces = item->rc && vm->replaces;
 		item->text = hv_xstrndup(vm->remark ? vm->remark : "", HV_TEXT_MAX - 1);
 		hv_text_flatten(item->text);
 		return item;

@@ -85,14 +85,23 @@ static void take_facts(struct many_vm *vm, const Hv__RestoreItemInfo *info)
 	vm->wants_start = item->start;
 }
 
+static void warn_of_retention(struct many_vm *vm)
+{
+	if (!vm->restored && vm->replaces && vm->rc != HV_OK && vm->rc != HV_CORRUPT)
+		many_warn(vm, "the next run of a backup job may delete its point; 'hvcluster "
+			      "backups pin' keeps that");
+}
+
 static void take_item(struct many *m, struct await *a, const Hv__RestoreItemInfo *info)
 {
 	bool is_over = strcmp(info->stage, restore_stage_name(RESTORE_OVER)) == 0;
 	struct many_vm *vm = vm_of(m, info->item);
 
 	/* The plan's outcome stays, unless an earlier command's plan has worked. */
-	if (vm->stage == MANY_OVER && (!*info->item->point || info->item->rc))
+	if (vm->stage == MANY_OVER && (!*info->item->point || info->item->rc)) {
+		warn_of_retention(vm);
 		return;
+	}
 	take_facts(vm, info);
 	if (info->waits && !vm->told_wait) {
 		vm->told_wait = true;
@@ -109,9 +118,7 @@ static void take_item(struct many *m, struct await *a, const Hv__RestoreItemInfo
 	if (!info->item->rc)
 		return;
 	many_end(vm, (enum hv_rc)info->item->rc, "%s", info->item->text);
-	if (!vm->restored && vm->replaces && vm->rc != HV_CORRUPT)
-		many_warn(vm, "the next run of a backup job may delete its point; 'hvcluster "
-			      "backups pin' keeps that");
+	warn_of_retention(vm);
 	many_tell(a, vm, vm->restored && vm->wants_start ? "started" : "restored");
 }
 

@@ -36,16 +36,21 @@ const struct operation *restore_recovery(const struct cluster *c)
 	return NULL;
 }
 
-/* A VM whose restore has failed stays held, since its administrator learns of that only at the end. */
+/* A VM whose plan or restore has failed stays held, since its administrator learns of that only at the end. */
+bool restore_item_is_owed(const struct restore_list *l, const struct restore_item *it,
+			  const struct vm *vm)
+{
+	return (it->point || it->replaces) && !it->restored &&
+	       !(vm && vm->restored_index > l->since_index);
+}
+
 const struct operation *restore_holder(const struct cluster *c, const char *uuid)
 {
 	for (size_t i = 0; i < c->backups.restores.count; i++) {
 		const struct operation *op = c->backups.restores.items[i];
 		const struct restore_item *it = restore_item_find(op->restore, uuid);
-		const struct vm *vm = it ? cluster_vm(c, uuid) : NULL;
 
-		if (it && it->point && !it->restored &&
-		    !(vm && vm->restored_index > op->restore->since_index))
+		if (it && restore_item_is_owed(op->restore, it, cluster_vm(c, uuid)))
 			return op;
 	}
 	return restore_recovery(c);

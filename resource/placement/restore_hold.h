@@ -18,6 +18,9 @@ size_t restore_item_place(const struct restore_list *l, const char *uuid);
 struct restore_item *restore_item_find(const struct restore_list *l, const char *uuid);
 /* The recovery that is in progress; NULL: none. */
 const struct operation *restore_recovery(const struct cluster *c);
+/* Was the VM to get other disks, and has not got them? `vm` may be NULL. */
+bool restore_item_is_owed(const struct restore_list *l, const struct restore_item *it,
+			  const struct vm *vm);
 /* The operation that holds the VM's backups; NULL: none. */
 const struct operation *restore_holder(const struct cluster *c, const char *uuid);
 /* The same as a static sentence. */

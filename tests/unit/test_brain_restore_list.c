@@ -329,6 +329,7 @@ Test(restore_list, a_recovery_rests_all_jobs_and_brings_a_template_before_its_cl
 
 	with_vms(HV_LEVEL);
 	vm_add(w, "clone", 1, 0, false);
+	vm_add(w, "gold", 1, 0, false);
 	next_page()->recovery = true;
 	page->last = false;
 	send_page();
@@ -338,18 +339,47 @@ Test(restore_list, a_recovery_rests_all_jobs_and_brings_a_template_before_its_cl
 	cr_assert_eq(w->rc, HV_BUSY);
 	cr_assert_not(backup_has_reader(w->c, vm(w, "b")));
 	clone = list_start("clone");
-	message_set(&clone->after, uuid_of("a"));
+	message_set(&clone->after, uuid_of("gold"));
 	message_set(&clone->host, "host2");
-	list("a")->as_template = true;
+	list("gold")->as_template = true;
 	page->recovery = true;
 	send_page();
-	work_on("a", "replace-switch");
+	work_on("gold", "replace-switch");
 	assert_vm(w, "clone", VM_STOPPED, 0);
-	work_on("a", NULL);
+	work_on("gold", NULL);
 	starts("clone");
 	assert_vm(w, "clone", VM_RUNNING, 2);
-	cr_assert(vm(w, "a")->is_template && op(w, id)->state == OP_DONE);
+	cr_assert(vm(w, "gold")->is_template && op(w, id)->state == OP_DONE);
 	cr_assert(backup_has_reader(w->c, vm(w, "b")));
+}
+
+Test(restore_list, a_recovery_leaves_a_vm_that_has_run_since_its_plan)
+{
+	with_vms(HV_LEVEL);
+	vm_stop(w, "b", true);
+	all_succeed(w);
+	next_page()->recovery = true;
+	restore_both();
+	coordinate();
+	cr_assert(op(w, id)->state == OP_DONE && !vm(w, "a")->task && !vm(w, "b")->task);
+	assert_vm(w, "a", VM_RUNNING, 2);
+}
+
+Test(restore_list, a_vm_whose_plan_was_refused_is_held_too)
+{
+	Hv__RestoreItem *refused = list_start("b");
+
+	with_vms(HV_LEVEL);
+	job_add("nightly", "b", "daily", "UTC", 0);
+	refused->rc = HV_REFUSED;
+	refused->replaces = true;
+	list("a");
+	send_page();
+	job_run("nightly");
+	cr_assert_null(run_of("b"));
+	work_on("a", NULL);
+	starts("a");
+	cr_assert(!run_of("b") && record_of("b")->outcome == BACKUP_CANCELLED);
 }
 
 /* ---- drains */

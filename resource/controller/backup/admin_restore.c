@@ -175,8 +175,7 @@ static struct operation *begin(struct cluster *c, const char *actor, const Hv__B
 	    .recovery = cmd->recovery,
 	    .since_index =
 		cmd->since_index && cmd->since_index < c->index ? cmd->since_index : c->index};
-	if (!cmd->recovery)
-		remember_run(&c->backups, op->restore);
+	remember_run(&c->backups, op->restore);
 	journal_why(c, SEV_NOTICE, "cluster", "", cmd->recovery ? "recovery" : "restore", "begun",
 		    WHY(ADMIN, .subject = actor));
 	return op;

@@ -116,7 +116,7 @@ static void skip_due_backups(struct cluster *c, const struct restore_list *l,
 {
 	struct vm *vm = vm_get(c, it->uuid);
 
-	if (!vm || !it->point || it->restored || vm->restored_index > l->since_index)
+	if (!vm || !restore_item_is_owed(l, it, vm))
 		return;
 	for (size_t i = 0; i < c->backups.n_jobs; i++) {
 		const struct backup_job *job = &c->backups.jobs[i];

@@ -105,13 +105,16 @@ static void begin(struct cluster *c, struct operation *op, struct restore_item *
 	free(a.hint);
 }
 
-/* Whoever has restored the VM in another way has also decided whether it runs. */
+/* Whoever has restored or started the VM in another way has also decided whether it runs. */
 static void pass(struct cluster *c, struct operation *op, struct restore_item *it,
 		 const struct vm *vm)
 {
 	if (!vm->restore_run || strcmp(vm->restore_run, op->restore->run) != 0) {
 		it->start = it->as_template = false;
-		text_set_optional(&it->text, PHRASE_RESTORED_SINCE);
+		text_set_optional(&it->text,
+				  vm->restored_index > op->restore->since_index
+				      ? PHRASE_RESTORED_SINCE
+				      : "it is left as it is, because it has run since the plan");
 	}
 	it->earlier = true;
 	it->runs = vm_is_up(vm);

@@ -56,6 +56,9 @@ enum restore_need restore_need_of(const struct cluster *c, const struct restore_
 		return RESTORE_WAITS;
 	if (planned && vm && vm->restored_index > l->since_index)
 		return RESTORE_WAS_DONE;
+	/* Its storage has come back, with newer data. A start that is under way will tell. */
+	if (planned && vm && l->recovery && (vm->node || vm->downtime.number))
+		return vm_is_up(vm) || vm->downtime.number ? RESTORE_WAS_DONE : RESTORE_WAITS;
 	if (!vm && (it->replaces || !planned))
 		return RESTORE_LACKS_VM;
 	if (base && base->stage < RESTORE_RESTORED)
