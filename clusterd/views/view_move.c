@@ -5,6 +5,7 @@
 #include "proto/message.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/task/carry_stopped.h"
+#include "resource/controller/task/restore.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
 
@@ -82,7 +83,7 @@ enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 	const struct vm *vm = cluster_vm_by_name(v->c, req->vm);
 	const struct node *named = cluster_node_by_name(v->c, req->node);
 	struct load load = {0};
-	struct answer allowed;
+	struct answer allowed = {0};
 	Hv__MovePlan *plan;
 	bool copies = vm && carry_stopped_applies(v->c, vm);
 
@@ -97,7 +98,9 @@ enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 	plan->vm = view_str(vm->name);
 	plan->mem_mib = (uint64_t)load.mem_mib;
 	plan->method = view_str(copies ? "copy" : method_of(vm, req->save));
-	allowed = (copies ? carry_stopped_check : admin_check_migrate)(v->c, vm);
+	/* A drain moves such a VM. For `vm migrate` the forecast has the refusal. */
+	if (!vm->node || !restore_can_leave(v->c, vm, cluster_node(v->c, vm->node)))
+		allowed = (copies ? carry_stopped_check : admin_check_migrate)(v->c, vm);
 	plan->refusal = view_str(site_text(v->c)	      ? site_text(v->c)
 				 : cluster_arm(v->c) == ARMED ? allowed.text
 							      : "the cluster is disarmed");

@@ -5,6 +5,7 @@
 #include "proto/move_obstacles.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/controller/task/restore.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
@@ -195,6 +196,14 @@ static char *obstacle_of(const struct rehearsal *r, const struct operation *op)
 	return text;
 }
 
+/* A drain has stopped the step, to go on with it on another host. */
+static bool restore_is_interrupted(const struct cluster *c, const struct operation *op)
+{
+	const struct vm *vm = cluster_vm(c, op->vm);
+
+	return op->kind == OP_TASK_STEP && op->cancel && vm && restore_is_movable(c, vm);
+}
+
 static void answer(struct rehearsal *r, const struct job *job)
 {
 	const struct operation *op = cluster_op(r->c, job->op);
@@ -223,6 +232,7 @@ static void answer(struct rehearsal *r, const struct job *job)
 		res.observed = op->flags & OP_F_PAUSED ? HV__OBSERVED__OBSERVED_PAUSED
 						       : HV__OBSERVED__OBSERVED_RUNNING;
 	} else if (op->vm) {
+		res.rc = restore_is_interrupted(r->c, op) ? HV_CANCELLED : HV_OK;
 		res.observed = seen_after(r->c, op);
 	} else {
 		res.fenced_node = op->flags & OP_F_FINAL ? op->victim : 0;

@@ -2,6 +2,7 @@
 #include "resource/forecast/what_if.h"
 
 #include "resource/controller/nfs_client.h"
+#include "resource/controller/task/restore.h"
 #include "resource/forecast/incident.h"
 #include "resource/forecast/remedy.h"
 #include "resource/placement/copy_takeover.h"
@@ -290,9 +291,30 @@ static bool repeats_drain(const struct cluster *c, const Hv__Event *ev)
 	return n && n->admin == NODE_DRAINING;
 }
 
+/* A restore may take hours. Meanwhile a drain moves its running VM, and `vm migrate` is refused. */
+static bool meets_restore(const struct cluster *c, const Hv__Event *ev)
+{
+	for (size_t i = 0; ev->body_case == HV__EVENT__BODY_COMMAND && i < c->tasks.count; i++) {
+		const struct vm *vm = c->tasks.items[i];
+		const struct node *n = cluster_node(c, vm->node);
+		const Hv__Command *cmd = ev->command;
+
+		if (!n || !restore_can_leave(c, vm, n))
+			continue;
+		if (cmd->body_case == HV__COMMAND__BODY_NODE_DRAIN &&
+		    cluster_node_by_name(c, cmd->node_drain->node) == n)
+			return true;
+		if (cmd->body_case == HV__COMMAND__BODY_VM_MIGRATE &&
+		    cluster_vm_by_name(c, cmd->vm_migrate->name) == vm)
+			return true;
+	}
+	return false;
+}
+
 static bool happens_at_once(const struct cluster *c, const struct what_if_question *q)
 {
-	return q->n_events ? repeats_drain(c, q->events[0]) : q->n_lose && !q->storage;
+	return q->n_events ? repeats_drain(c, q->events[0]) || meets_restore(c, q->events[0])
+			   : q->n_lose && !q->storage;
 }
 
 struct what_if *what_if_ask(const struct image *state, const struct what_if_question *q)
