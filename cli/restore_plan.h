@@ -61,4 +61,7 @@ char *restore_missing_hosts(const Hv__Backup *b, const struct cluster *c, const 
 /* The command that replicates as before. The caller frees. */
 char *restore_replica_command(const Hv__ReplicaAdd *add);
 
+/* Begins the name of a run of `recover`. The time of the lost cluster's last configuration follows. */
+#define RECOVERY_RUN "recovery-"
+
 #endif

@@ -2,6 +2,7 @@
 /* Plans the restore of VMs, with their rules, starts and replicas. */
 #include "cli/restore_planner.h"
 
+#include "base/text.h"
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/placement/rule.h"
@@ -104,6 +105,14 @@ static bool skip_for_local_disks(const struct planner *p, struct restore_step *s
 	return skip;
 }
 
+/* `recover` has decided itself which of its VMs may start. */
+static bool is_refilled(const struct vm *vm)
+{
+	return vm->restored_index &&
+	       !(vm->restore_run && text_starts(vm->restore_run, RECOVERY_RUN)) && !vm->restored &&
+	       !vm->removing && !vm->is_template && !vm->downtime.number && !vm_replica(vm);
+}
+
 void restore_plan_vm(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__VmAdd *add = cmd->vm_add;
@@ -117,7 +126,7 @@ void restore_plan_vm(struct planner *p, Hv__Command *cmd)
 		    "its disks fill from a backup target that is missing; restore the whole file");
 		return;
 	}
-	if ((!vm || (vm->restored && !vm_replica(vm))) && skip_if_copy(p, step))
+	if ((!vm || (vm->restored && !vm_replica(vm)) || is_refilled(vm)) && skip_if_copy(p, step))
 		return;
 	if (!vm && named)
 		decide(step, RESTORE_SKIP, "another VM has this name now");
@@ -136,8 +145,7 @@ void restore_plan_vm(struct planner *p, Hv__Command *cmd)
 	if (vm == named && (!vm || (vm->restored && !vm->removing)) &&
 	    !skip_for_local_disks(p, step))
 		json_object_set_new(p->restored, add->name, json_string(add->uuid));
-	if (vm && vm == named && !vm->restored && !vm->removing && !vm->is_template &&
-	    !vm->downtime.number && !vm_replica(vm))
+	if (vm && vm == named && is_refilled(vm))
 		set_put(p->refilled, add->name);
 }
 

@@ -99,10 +99,10 @@ const struct found_point *configuration_choose(struct cli *cli, const struct loo
 	return chosen;
 }
 
-static enum hv_rc fetch(struct cli *cli, Hv__BackupQuery request, int fd)
+static enum hv_rc fetch(struct cli *cli, Hv__BackupQuery request, bool quiet, int fd)
 {
-	const struct host_query query = {.kind = HV_QUERY_BACKUP_CONFIGURATION,
-					 .request = &request.base};
+	const struct host_query query = {
+	    .kind = HV_QUERY_BACKUP_CONFIGURATION, .request = &request.base, .quiet = quiet};
 
 	for (bool more = true; more;) {
 		_cleanup_replies_ struct host_replies replies = {0};
@@ -125,7 +125,7 @@ enum hv_rc configuration_fetch(struct cli *cli, Hv__BackupQuery request, Hv__Bac
 {
 	_cleanup_free_ char *why = NULL;
 	int fd = memfd_create("configuration", MFD_CLOEXEC);
-	enum hv_rc rc = fetch(cli, request, fd);
+	enum hv_rc rc = fetch(cli, request, false, fd);
 
 	if (rc != HV_OK) {
 		close(fd);
@@ -137,6 +137,17 @@ enum hv_rc configuration_fetch(struct cli *cli, Hv__BackupQuery request, Hv__Bac
 				rc == HV_REFUSED ? "install that release on all hosts" : LIST, "%s",
 				why);
 	return HV_OK;
+}
+
+bool configuration_try_fetch(struct cli *cli, Hv__BackupQuery request, Hv__Backup **ret)
+{
+	_cleanup_free_ char *why = NULL;
+	int fd = memfd_create("configuration", MFD_CLOEXEC);
+
+	if (fetch(cli, request, true, fd) == HV_OK)
+		return backup_file_take(fd, "the stored configuration", ret, &why) == HV_OK;
+	close(fd);
+	return false;
 }
 
 static enum hv_rc save(struct cli *cli, const struct found_point *f)

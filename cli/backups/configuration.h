@@ -11,5 +11,7 @@ const struct found_point *configuration_choose(struct cli *cli, const struct loo
 					       const char *named, enum hv_rc *ret_rc);
 /* `request` names the target and the point. */
 enum hv_rc configuration_fetch(struct cli *cli, Hv__BackupQuery request, Hv__Backup **ret);
+/* Does not report a configuration that cannot be read. */
+bool configuration_try_fetch(struct cli *cli, Hv__BackupQuery request, Hv__Backup **ret);
 
 #endif

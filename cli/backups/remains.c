@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backups/remains.h"
 
+#include "cli/await.h"
 #include "proto/message.h"
+#include "storage/innermost.h"
+
+#define STORAGES_MS 120000
 
 void remains_done(struct remains *r)
 {
@@ -60,4 +64,55 @@ size_t remains_count(const struct remains *r, Hv__Remnant__Kind kind, Hv__Remnan
 	for (size_t i = 0; i < r->count; i++)
 		count += r->files[i]->kind == kind && r->files[i]->state == state;
 	return count;
+}
+
+static bool lacks_file(const struct remains *r, const char *node, size_t file)
+{
+	for (size_t host = 0; host < r->hosts.count; host++) {
+		const Hv__Remnant *f = remains_on(r, host, file);
+
+		if (f && strcmp(r->hosts.at[host].node, node) == 0)
+			return f->state == REMNANT(MISSING);
+	}
+	return false;
+}
+
+bool remains_is_gone(const struct remains *r, const Hv__StorageListResponse *storages, size_t file)
+{
+	const Hv__StorageItem *s =
+	    INNERMOST_ITEM(r->files[file]->source, storages->storages, storages->n_storages, place);
+	bool searched = !s;
+
+	if (r->silent || r->files[file]->state != REMNANT(MISSING))
+		return false;
+	for (size_t i = 0; s && i < s->n_hosts; i++) {
+		if (s->hosts[i]->usable && lacks_file(r, s->hosts[i]->node, file))
+			searched = true;
+		else if (!s->shared && strcmp(s->hosts[i]->state, "excluded") != 0)
+			return false;
+	}
+	return searched;
+}
+
+bool remains_must_wait(const Hv__StorageListResponse *list)
+{
+	for (size_t i = 0; i < list->n_storages; i++)
+		for (size_t k = 0; k < list->storages[i]->n_hosts; k++)
+			if (strcmp(list->storages[i]->hosts[k]->state, "waiting") == 0)
+				return true;
+	return false;
+}
+
+/* A storage that stays away fails only its own VMs. */
+void remains_await_storages(struct cli *cli, uint64_t began_ms)
+{
+	_cleanup_await_ struct await a = {
+	    .cli = cli, .began_ms = began_ms, .limit_ms = STORAGES_MS};
+	Hv__StorageListRequest list = HV__STORAGE_LIST_REQUEST__INIT;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_STORAGE_LIST;
+	request.storage_list = &list;
+	while (cli_await(&a, &request) && remains_must_wait(a.answer->storage_list))
+		await_step(&a, "the hosts look at the storages");
 }

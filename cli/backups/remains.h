@@ -27,5 +27,12 @@ void remains_of_xml(struct cli *cli, const Hv__StorageListResponse *storages, co
 /* One host's answer about one file; NULL: it has given none. */
 const Hv__Remnant *remains_on(const struct remains *r, size_t host, size_t file);
 size_t remains_count(const struct remains *r, Hv__Remnant__Kind kind, Hv__Remnant__State state);
+/* Is it missing where its storage is mounted, and on all hosts of a storage that is not shared? */
+bool remains_is_gone(const struct remains *r, const Hv__StorageListResponse *storages, size_t file);
+
+/* Has a host yet to look at a storage, as after its adding or a boot? */
+bool remains_must_wait(const Hv__StorageListResponse *list);
+/* Waits for that, for a limited time from `began_ms`; 0: from now. */
+void remains_await_storages(struct cli *cli, uint64_t began_ms);
 
 #endif

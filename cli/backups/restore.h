@@ -13,6 +13,7 @@
 /* Answers that all VMs of a command share, so that each is asked for once. Begins zeroed. */
 struct restore_shared {
 	Hv__ControlResponse *storages;
+	uint64_t storages_ms;	   /* when they were read */
 	Hv__RestorePlaces *places; /* NULL: GATE_RESTORE_PLACES is closed */
 	uint64_t bytes_per_s;
 	struct restore_sites sites;
@@ -42,8 +43,8 @@ void restore_name_storages(const struct restore_shared *s, Hv__BackupPlan *answe
 /* Adds to ret->lost_disks those that are neither in the point nor on any host. False: there is none. */
 bool restore_find_lost_disks(struct cli *cli, const struct restore_shared *s,
 			     const Hv__BackupPlan *answer, Hv__BackupQuery *ret);
-/* Is one of its disks missing or damaged? */
-bool restore_template_is_hurt(struct cli *cli, const struct restore_shared *s, const char *name);
+/* Is one of its disks known to be missing or damaged? Tells of one that is only out of reach. */
+bool restore_template_is_lost(struct cli *cli, const struct restore_shared *s, const char *name);
 /* Refuses to replace a whole template, and to leave its thin clones without their base. */
 enum hv_rc restore_check_template(struct cli *cli, const struct restore_shared *s,
 				  const Hv__VmShowResponse *shown, const Hv__BackupPlan *answer);

@@ -253,11 +253,11 @@ static enum hv_rc name_unknown(struct many *m)
 	return rc;
 }
 
-/* A template's disks never change, so they go back only if they are lost. */
+/* A template's disks never change, so they go back only if they are lost. That needs the level of `runs`. */
 static bool is_replaced(struct many *m, const Hv__VmInfo *vm)
 {
 	if (is_template(vm))
-		return restore_template_is_hurt(m->cli, &m->shared, vm->name);
+		return m->runs && restore_template_is_lost(m->cli, &m->shared, vm->name);
 	return strcmp(vm->state, "copy") != 0;
 }
 

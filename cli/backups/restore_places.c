@@ -2,6 +2,7 @@
 /* The storages of a restore's disks. The host chooses among them: hypervisor/vm_backup/restore_places.c. */
 #include "cli/backups/restore.h"
 
+#include "base/clock.h"
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
@@ -78,6 +79,7 @@ enum hv_rc restore_read_options(struct cli *cli, struct restore_shared *s)
 		rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_STATUS, &r);
 	if (rc == HV_OK)
 		rc = cli_storages(cli, NULL, false, &s->storages);
+	s->storages_ms = mono_ms();
 	if (rc != HV_OK || r->status->feature < gate_level(GATE_RESTORE_PLACES))
 		return rc;
 	s->places = MESSAGE_NEW(restore_places);

@@ -4,33 +4,37 @@
 
 #include "base/text.h"
 #include "cli/backups/remains.h"
+#include "cli/notice.h"
+#include "cli/storages.h"
 #include "proto/message.h"
-#include "storage/innermost.h"
 
-static bool is_mounted(const struct restore_shared *s, const char *path)
+/* The storages, once the hosts have looked at them. A new answer is kept in *ret_fresh. */
+static const Hv__StorageListResponse *
+settled_storages(struct cli *cli, const struct restore_shared *s, Hv__ControlResponse **ret_fresh)
 {
-	const Hv__StorageListResponse *list = s->storages->storage_list;
-	const Hv__StorageItem *storage =
-	    INNERMOST_ITEM(path, list->storages, list->n_storages, place);
-
-	for (size_t i = 0; storage && i < storage->n_hosts; i++)
-		if (storage->hosts[i]->usable || strcmp(storage->hosts[i]->state, "waiting") == 0)
-			return true;
-	return !storage;
+	if (remains_must_wait(s->storages->storage_list)) {
+		remains_await_storages(cli, s->storages_ms);
+		if (cli_storages(cli, NULL, true, ret_fresh) == HV_OK)
+			return (*ret_fresh)->storage_list;
+	}
+	return s->storages->storage_list;
 }
 
 bool restore_find_lost_disks(struct cli *cli, const struct restore_shared *s,
 			     const Hv__BackupPlan *answer, Hv__BackupQuery *ret)
 {
 	_cleanup_remains_ struct remains found = {0};
+	_cleanup_response_ Hv__ControlResponse *fresh = NULL;
+	const Hv__StorageListResponse *storages;
 
 	if (!answer->n_skipped_disks || cli->options.name || cli->options.force)
 		return false;
-	remains_of_xml(cli, s->storages->storage_list, answer->plan->xml, &found);
-	for (size_t i = 0; !found.silent && i < found.count; i++) {
+	storages = settled_storages(cli, s, &fresh);
+	remains_of_xml(cli, storages, answer->plan->xml, &found);
+	for (size_t i = 0; i < found.count; i++) {
 		const Hv__Remnant *f = found.files[i];
 
-		if (f->state == REMNANT(MISSING) && is_mounted(s, f->source) &&
+		if (remains_is_gone(&found, storages, i) &&
 		    texts_have(answer->skipped_disks, answer->n_skipped_disks, f->target))
 			MESSAGE_APPEND(ret, lost_disks, hv_xstrdup(f->target));
 	}
@@ -51,7 +55,33 @@ static void look_at_vm(struct cli *cli, const struct restore_shared *s, const ch
 	cli->args[0] = typed;
 }
 
-bool restore_template_is_hurt(struct cli *cli, const struct restore_shared *s, const char *name)
+bool restore_template_is_lost(struct cli *cli, const struct restore_shared *s, const char *name)
+{
+	_cleanup_response_ Hv__ControlResponse *fresh = NULL;
+	const Hv__StorageListResponse *storages = settled_storages(cli, s, &fresh);
+	_cleanup_remains_ struct remains found = {0};
+	bool in_doubt = false;
+
+	look_at_vm(cli, s, name, &found);
+	for (size_t i = 0; i < found.count; i++) {
+		const Hv__Remnant *f = found.files[i];
+
+		if (f->kind != REMNANT_KIND(DISK))
+			continue;
+		if (f->state == REMNANT(DAMAGED) || *f->lost_base ||
+		    remains_is_gone(&found, storages, i))
+			return true;
+		in_doubt |= f->state != REMNANT(PRESENT);
+	}
+	if (in_doubt)
+		cli_notice(cli, NOTICE_VM_LEFT_OUT,
+			   "template %s is left out, because its disks may only be out of reach: "
+			   "'hvcluster vm restore %s --replace' restores it",
+			   name, name);
+	return false;
+}
+
+static bool lacks_disk(struct cli *cli, const struct restore_shared *s, const char *name)
 {
 	_cleanup_remains_ struct remains found = {0};
 
@@ -91,9 +121,9 @@ enum hv_rc restore_check_template(struct cli *cli, const struct restore_shared *
 {
 	const char *name = shown->vm->name, *clone;
 
-	if (!*shown->template_id || cli->options.force)
+	if (!*shown->template_id)
 		return HV_OK;
-	if (!restore_template_is_hurt(cli, s, name))
+	if (!cli->options.force && !lacks_disk(cli, s, name))
 		return cli_fail(
 		    cli, HV_REFUSED, "--as NAME, for a copy; or --force, if their data is damaged",
 		    "VM '%s' is a template, and has its disks, which never change", name);
@@ -103,7 +133,7 @@ enum hv_rc restore_check_template(struct cli *cli, const struct restore_shared *
 	return cli_fail(
 	    cli, HV_REFUSED,
 	    "another point, on the template's own storage; or restore the clones first; or "
-	    "--force, if the disks have not changed since this point",
+	    "--force, for a point from before level 19, if the disks have not changed since",
 	    "thin clone %s could not use the restored template: point %s is not known to "
 	    "be from after 'vm template', or the disks would leave their storage",
 	    clone, answer->point->id);

@@ -10,6 +10,8 @@
 #include "proto/point_facts.h"
 #include "proto/storage_kind.h"
 
+#include <ctype.h>
+
 #define REPLACE "hvcluster vm restore @ --replace"
 #define FIND_STORAGE "mount its storage or add --storage NAME, then " AGAIN
 
@@ -38,6 +40,14 @@ static void ask(const struct recovery *r, const char *xml, const char *changes,
 	remains_ask(r->cli, q, ret);
 }
 
+/* NULL: its point has none. */
+static const char *template_id_of(const struct recovered_vm *vm)
+{
+	const char *id = stored_fact(vm->stored, POINT_TEMPLATE);
+
+	return id && isdigit((unsigned char)*id) ? id : NULL;
+}
+
 /* A point that is later than the configuration knows the disks that were moved or attached since. */
 static void take_later_definition(const struct recovery *r, struct recovered_vm *vm)
 {
@@ -49,6 +59,8 @@ static void take_later_definition(const struct recovery *r, struct recovered_vm 
 	message_set(&vm->add->changes, "");
 	vm->add->mem_mib = contents->mem_mib;
 	vm->add->vcpus = contents->vcpus;
+	if (vm->is_template && template_id_of(vm))
+		vm->add->template_id = strtoull(template_id_of(vm), NULL, 10);
 }
 
 /* ---- each file */
@@ -63,6 +75,21 @@ static bool is_reached(const struct recovery *r, const struct remains *found, si
 			return true;
 	}
 	return false;
+}
+
+/* Each host of a local storage has its own folder. NULL: all that answer have looked into theirs. */
+static const char *unsearched_host(const struct recovery *r, const struct remains *found,
+				   size_t file)
+{
+	for (size_t host = 0; host < found->hosts.count; host++) {
+		const Hv__Remnant *f = remains_on(found, host, file);
+		const char *name = found->hosts.at[host].node;
+
+		if (f && recovery_is_local(r, f->place) && recovery_is_for(r, f->place, name) &&
+		    (f->state == REMNANT(UNKNOWN) || recovery_excludes(r, f->place, name)))
+			return name;
+	}
+	return NULL;
 }
 
 static Hv__Remnant__State state_of(struct recovery *r, const struct recovered_vm *vm, size_t file)
@@ -88,7 +115,13 @@ static void sort_disk(struct recovery *r, struct recovered_vm *vm, size_t file)
 	const char *why = *f->text ? f->text : "no host can use its storage";
 	bool is_stored = stored_vm_disk(vm->stored, f->target);
 	Hv__Remnant__State state = state_of(r, vm, file);
+	const char *host = r->cli->options.if_lost ? NULL : unsearched_host(r, &vm->remains, file);
+	_cleanup_free_ char *doubt = NULL;
 
+	if (state == REMNANT(MISSING) && host) {
+		state = REMNANT(UNKNOWN);
+		why = doubt = hv_xasprintf("%s may have it, and cannot read %s", host, f->source);
+	}
 	if (state == REMNANT(PRESENT)) {
 		if (is_stored)
 			MESSAGE_APPEND(vm->found, kept_disks, hv_xstrdup(f->target));
@@ -283,7 +316,8 @@ void recovered_find_disks(struct recovery *r, struct recovered_vm *vm)
 	snapshot_tree_decode(latest->snapshots.data, latest->snapshots.len, &tree);
 	ask(r, latest->xml, latest->changes, &tree, &vm->remains);
 	if (now && !r->cli->options.if_lost &&
-	    (!now->restored || now->node || now->task || now->restored_index))
+	    (!now->restored || now->node || now->downtime.number || now->task ||
+	     now->restored_index))
 		leave_present(r, vm, now);
 	else if (!vm->remains.answered)
 		GIVE_UP(r, vm, AGAIN, "no host can look for its disks: %s",
@@ -307,11 +341,11 @@ static struct recovered_vm *restorer_of(const struct recovery *r, const char *pa
 static void find_base(struct recovery *r, struct recovered_vm *vm, const Hv__Remnant *f)
 {
 	struct recovered_vm *base = restorer_of(r, f->lost_base);
-	const char *id = base ? stored_fact(base->stored, POINT_TEMPLATE) : NULL;
+	const char *id = base ? template_id_of(base) : NULL;
 
 	if (base && base->action == RECOVER_RESTORE &&
 	    (!id || strtoull(id, NULL, 10) != base->add->template_id))
-		GIVE_UP(r, base, REPLACE " --force, if its disks have not changed since",
+		GIVE_UP(r, base, REPLACE " --force, if the point is from after 'vm template'",
 			"its point is not known to fit the surviving thin clone %s", vm->name);
 	if (!base || base->action != RECOVER_RESTORE || base->to_spare) {
 		GIVE_UP(r, vm, REPLACE,

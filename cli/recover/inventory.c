@@ -8,8 +8,10 @@
 #include "cli/backups/target_add.h"
 #include "cli/format.h"
 #include "cli/notice.h"
+#include "cli/restore_plan.h"
 #include "cli/vm/new_vm.h"
 #include "proto/configuration_id.h"
+#include "resource/state/restore_list.h"
 
 static void forget_contents(struct inventory *s)
 {
@@ -27,8 +29,22 @@ void inventory_done(struct inventory *s)
 	free(s->configuration);
 	free(s->writer);
 	message_freep(&s->all);
+	message_freep(&s->latest);
+	message_freep(&s->last);
 	message_freep(&s->backup);
 	message_freep(&s->target);
+}
+
+static void recall_recovery(const struct backups *b, struct inventory *s)
+{
+	for (size_t i = 0; i < b->n_restore_runs; i++) {
+		const char *last = text_after(b->restore_runs[i].name, RECOVERY_RUN);
+
+		if (!last)
+			continue;
+		s->is_repeated = true;
+		s->last_s = strtoull(last, NULL, 10);
+	}
 }
 
 enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inventory *s)
@@ -54,6 +70,7 @@ enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inven
 			t = cluster_backup_target_at(c, i);
 	if (!t)
 		return target_describe(cli, location, &s->target);
+	recall_recovery(cluster_backups(c), s);
 	s->is_added = true;
 	s->target = backup_target_message(t);
 	return HV_OK;
@@ -117,6 +134,36 @@ static void name_clusters(struct cli *cli, const struct lookup *l)
 	}
 }
 
+/* The new cluster has taken over the lost one's id on the target, and may have its name, too. */
+static bool is_own(const struct cli *cli, const struct inventory *s, const Hv__BackupPoint *p)
+{
+	return s->is_repeated && !cli->options.if_lost && p->time_s > s->last_s &&
+	       strcmp(p->writer, s->target->writer) == 0 &&
+	       strcmp(p->cluster, s->target->cluster) == 0;
+}
+
+/* An older configuration does not know which VMs have gone to another site since. */
+static void take_last(struct cli *cli, struct inventory *s, const Hv__BackupList *list,
+		      const Hv__BackupPoint *chosen)
+{
+	const Hv__BackupPoint *last = chosen;
+
+	for (size_t i = 0; i < list->n_points; i++) {
+		const Hv__BackupPoint *p = list->points[i];
+
+		if (!p->damaged && !is_own(cli, s, p) && strcmp(p->writer, chosen->writer) == 0 &&
+		    point_rank(p) > point_rank(last))
+			last = p;
+	}
+	s->last_s = last->time_s;
+	if (last != chosen && (cli->options.point || cli->options.restore_at) &&
+	    !configuration_try_fetch(cli, query_of(s, "", last->id), &s->last))
+		cli_notice(cli, NOTICE_INCOMPLETE,
+			   "the newest configuration %s cannot be read, so make sure that no VM "
+			   "has gone to another site since",
+			   last->id);
+}
+
 static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
 				     const Hv__BackupList *list, uint64_t until_s)
 {
@@ -124,6 +171,7 @@ static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
 	struct lookup l = {.points = points};
 	bool selects = cli->options.if_lost;
 	const struct found_point *f;
+	const char *own = NULL;
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; i < list->n_points; i++)
@@ -131,10 +179,17 @@ static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
 	for (size_t i = 0; i < list->n_points; i++) {
 		Hv__BackupPoint *p = list->points[i];
 
-		if (cli->options.point ||
-		    ((!selects || is_meant(cli, s, p)) && (!until_s || p->time_s <= until_s)))
+		if (!cli->options.point && is_own(cli, s, p))
+			own = p->id;
+		else if (cli->options.point ||
+			 ((!selects || is_meant(cli, s, p)) && (!until_s || p->time_s <= until_s)))
 			points[l.n_points++] = (struct found_point){s->target->name, p};
 	}
+	if (own)
+		cli_notice(cli, NOTICE_POINT,
+			   "the configurations that this cluster has stored since its recovery are "
+			   "left out; --configuration %s takes the newest",
+			   own);
 	if (!l.n_points && list->n_unreadable)
 		return cli_fail(
 		    cli, HV_CORRUPT,
@@ -152,6 +207,7 @@ static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
 	}
 	s->configuration = hv_xstrdup(f->point->id);
 	s->writer = hv_xstrdup(f->point->writer);
+	take_last(cli, s, list, f->point);
 	return configuration_fetch(cli, query_of(s, "", f->point->id), &s->backup);
 }
 
@@ -183,6 +239,16 @@ struct stored_vm *inventory_find(const struct inventory *s, const char *uuid)
 	for (size_t i = 0; i < s->n_vms; i++)
 		if (strcmp(s->vms[i].newest->uuid, uuid) == 0)
 			return &s->vms[i];
+	return NULL;
+}
+
+const Hv__BackupPoint *inventory_latest(const struct inventory *s, const char *uuid)
+{
+	const Hv__BackupList *list = (s->latest ? s->latest : s->all)->list;
+
+	for (size_t i = list->n_points; i-- > 0;)
+		if (strcmp(list->points[i]->uuid, uuid) == 0)
+			return list->points[i];
 	return NULL;
 }
 
@@ -228,6 +294,8 @@ enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s)
 		rc = take_configuration(cli, s, stored->list, at_ms / 1000);
 	if (rc == HV_OK)
 		rc = ask_for_list(cli, s, "", at_ms / 1000, &s->all);
+	if (rc == HV_OK && at)
+		rc = ask_for_list(cli, s, "", 0, &s->latest);
 	if (rc == HV_OK && !s->backup)
 		rc = do_without_configuration(cli, s);
 	if (rc == HV_OK)

@@ -20,7 +20,11 @@ struct inventory {
 	Hv__Backup *backup;  /* empty if no job has stored one */
 	char *configuration; /* its id; then "" */
 	char *writer;	     /* the lost cluster's id on the target */
+	bool is_repeated;    /* this cluster has begun a recovery before */
+	uint64_t last_s;     /* the time of the lost cluster's last configuration */
+	Hv__Backup *last;    /* that one, if an older one was asked for; else NULL */
 	Hv__BackupInventory *all;
+	Hv__BackupInventory *latest; /* with --at: as `all` without it; else NULL */
 	struct stored_vm *vms;
 	size_t n_vms;
 	bool measured; /* the contents have each disk's data, and not its size */
@@ -35,6 +39,8 @@ void inventory_read_vm(struct cli *cli, const struct inventory *s, struct stored
 /* Has the contents read again, with the amounts of data. */
 void inventory_measure(struct inventory *s);
 struct stored_vm *inventory_find(const struct inventory *s, const char *uuid);
+/* The VM's newest point of any cluster, also after --at; NULL: none. */
+const Hv__BackupPoint *inventory_latest(const struct inventory *s, const char *uuid);
 /* An attribute, or a key of proto/point_facts.h. NULL: the point lacks it. `vm` may be NULL. */
 const char *stored_fact(const struct stored_vm *vm, const char *key);
 const Hv__BackupDisk *stored_vm_disk(const struct stored_vm *vm, const char *target);

@@ -108,6 +108,7 @@ void recovery_find_storages(struct recovery *r);
 /* These go by the storages that the cluster will have. NULL: there is no such storage. */
 const char *recovery_spare_place(const struct recovery *r);
 bool recovery_is_local(const struct recovery *r, const char *place);
+bool recovery_is_for(const struct recovery *r, const char *place, const char *host);
 bool recovery_excludes(const struct recovery *r, const char *place, const char *host);
 bool recovery_will_mount(const struct recovery *r, const char *path);
 
@@ -143,7 +144,5 @@ json_t *recovery_json(const struct recovery *r);
 /* Waits for a recovery that goes on by itself. */
 enum hv_rc recovery_await_earlier(struct cli *cli);
 enum hv_rc recovery_run(struct recovery *r);
-/* Until the hosts have looked at each storage, as after its adding or their boot. */
-void recovery_await_storages(struct cli *cli);
 
 #endif

@@ -101,7 +101,7 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 	enum hv_rc rc = acts ? recovery_await_earlier(cli) : HV_OK;
 
 	if (rc == HV_OK && !cli->options.if_lost)
-		recovery_await_storages(cli);
+		remains_await_storages(cli, 0);
 	if (rc == HV_OK)
 		rc = recovery_plan(r);
 	if (rc != HV_OK)

@@ -3,12 +3,9 @@
 #include "cli/recover/plan.h"
 
 #include "base/clock.h"
-#include "cli/await.h"
 #include "cli/backups/restore_many.h"
 #include "cli/cmd_restore.h"
 #include "cli/notice.h"
-
-#define STORAGES_MS 120000
 
 /* The options that `backups restore` would have. */
 static struct many many_of(struct cli *cli)
@@ -66,9 +63,7 @@ static enum hv_rc send_steps(struct recovery *r, enum phase phase)
 			continue;
 		rc = restore_send_step(r->cli, step, &(bool){false});
 		if (restore_was_interrupted(rc))
-			return cli_fail(r->cli, rc, AGAIN,
-					"the recovery was interrupted, and backup jobs rest until "
-					"it has ended");
+			return cli_fail(r->cli, rc, AGAIN, "the recovery was interrupted");
 		if (rc == HV_OK)
 			continue;
 		step->action = RESTORE_SKIP;
@@ -76,28 +71,6 @@ static enum hv_rc send_steps(struct recovery *r, enum phase phase)
 		recovery_loses_step(r, step, "the cluster has refused it");
 	}
 	return HV_OK;
-}
-
-static bool has_waiting(const Hv__StorageListResponse *list)
-{
-	for (size_t i = 0; i < list->n_storages; i++)
-		for (size_t k = 0; k < list->storages[i]->n_hosts; k++)
-			if (strcmp(list->storages[i]->hosts[k]->state, "waiting") == 0)
-				return true;
-	return false;
-}
-
-/* A storage that stays away fails only its own VMs. */
-void recovery_await_storages(struct cli *cli)
-{
-	_cleanup_await_ struct await a = {.cli = cli, .limit_ms = STORAGES_MS};
-	Hv__StorageListRequest list = HV__STORAGE_LIST_REQUEST__INIT;
-	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-
-	request.body_case = HV__CONTROL_REQUEST__BODY_STORAGE_LIST;
-	request.storage_list = &list;
-	while (cli_await(&a, &request) && has_waiting(a.answer->storage_list))
-		await_step(&a, "the hosts look at the storages");
 }
 
 static enum hv_rc restore_configuration(struct recovery *r)
@@ -108,7 +81,7 @@ static enum hv_rc restore_configuration(struct recovery *r)
 		rc = send_steps(r, MOUNTS);
 		if (rc != HV_OK)
 			return rc;
-		recovery_await_storages(r->cli);
+		remains_await_storages(r->cli, 0);
 		rc = recovery_plan(r);
 		if (rc == HV_OK && r->awaits_mount)
 			rc = cli_fail(r->cli, HV_REFUSED, "'hvcluster storage add', then " AGAIN,
@@ -119,7 +92,7 @@ static enum hv_rc restore_configuration(struct recovery *r)
 	if (rc == HV_OK)
 		rc = send_steps(r, BEFORE_VMS);
 	if (rc == HV_OK)
-		recovery_await_storages(r->cli);
+		remains_await_storages(r->cli, 0);
 	return rc;
 }
 
@@ -239,15 +212,21 @@ enum hv_rc recovery_run(struct recovery *r)
 	enum hv_rc rc;
 
 	m.run_wall_ms = wall_ms();
-	m.run = hv_xasprintf("recovery-%llu", (unsigned long long)m.run_wall_ms);
+	m.run = hv_xasprintf(RECOVERY_RUN "%llu-%llu", (unsigned long long)r->source->last_s,
+			     (unsigned long long)m.run_wall_ms);
 	rc = many_begin_recovery(&m);
 	if (rc == HV_OK)
 		rc = restore_configuration(r);
-	if (rc != HV_OK)
-		return rc;
-	r->cli->options = m.typed;
-	rc = restore_vms(r, &m, typed.new_storage);
-	r->cli->options = typed;
-	r->carried_out = true;
+	if (rc == HV_OK) {
+		r->cli->options = m.typed;
+		rc = restore_vms(r, &m, typed.new_storage);
+		r->cli->options = typed;
+		r->carried_out = true;
+	}
+	if (rc != HV_OK && rc != HV_CANCELLED && m.op)
+		cli_notice(r->cli, NOTICE_PARTLY_DONE,
+			   "all backup jobs rest until the recovery has ended: repeat the command, "
+			   "or give it up with 'hvcluster op cancel %llu'",
+			   (unsigned long long)m.op);
 	return rc == HV_OK ? send_steps(r, AFTER_VMS) : rc;
 }

@@ -166,16 +166,25 @@ bool recovery_is_local(const struct recovery *r, const char *place)
 	       !storage_kind_has(s ? s->kind : storage_kind_find(add->kind), CAN_SHARE);
 }
 
+bool recovery_is_for(const struct recovery *r, const char *place, const char *host)
+{
+	const struct storage *s = added_at(r, place);
+	const Hv__StorageAdd *add = s ? NULL : coming_at(r, place);
+
+	if (s)
+		return storage_is_for(s, host);
+	return !add || !add->n_hosts || texts_have(add->hosts, add->n_hosts, host);
+}
+
 /* The empty folder below a storage that is not mounted says nothing about the disks. */
 bool recovery_excludes(const struct recovery *r, const char *place, const char *host)
 {
 	const struct storage *s = added_at(r, place);
-	const Hv__StorageAdd *add = s ? NULL : coming_at(r, place);
 	const struct node *n = cluster_node_by_name(r->now.c, host);
 
 	if (s)
 		return !n || !storage_standing_usable(storage_standing(s, n));
-	return add && add->n_hosts && !texts_have(add->hosts, add->n_hosts, host);
+	return !recovery_is_for(r, place, host);
 }
 
 bool recovery_will_mount(const struct recovery *r, const char *path)

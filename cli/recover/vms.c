@@ -216,9 +216,30 @@ static void read_start(struct recovery *r, struct recovered_vm *vm, const char *
 	vm->ran &= !vm->is_template;
 }
 
+/* A configuration lacks the VMs that were handed over. */
+static void read_last_configuration(struct recovery *r, struct recovered_vm *vm,
+				    const char **ret_site)
+{
+	const Hv__BackupPoint *p = vm->stored ? vm->stored->point : NULL;
+	const Hv__Backup *b = r->source->last;
+	const char *name = NULL;
+
+	for (size_t i = 0; i < b->n_commands; i++) {
+		const Hv__Command *cmd = b->commands[i];
+
+		if (IS_COMMAND(cmd, VM_ADD) && strcmp(cmd->vm_add->uuid, vm->uuid) == 0)
+			name = cmd->vm_add->name;
+		if (name && IS_COMMAND(cmd, REPLICA_ADD) && !cmd->replica_add->to_host &&
+		    strcmp(cmd->replica_add->vm, name) == 0)
+			*ret_site = cmd->replica_add->site;
+	}
+	if (!name && !(p && point_wall_ms(p) > b->wall_ms))
+		recovered_hold(r, vm, NULL, "it was later removed, or handed over to another site");
+}
+
 static void hold_if_elsewhere(struct recovery *r, struct recovered_vm *vm, const char *site)
 {
-	const Hv__BackupPoint *newest = vm->stored ? vm->stored->newest : NULL;
+	const Hv__BackupPoint *newest = inventory_latest(r->source, vm->uuid);
 	_cleanup_free_ char *command =
 	    site ? hv_xasprintf("hvcluster vm start @, or recover with --off %s,%s",
 				r->backup->cluster, site)
@@ -262,5 +283,7 @@ void recovered_read(struct recovery *r, struct recovered_vm *vm)
 		vm->action = RECOVER_SKIP;
 		vm->add = NULL;
 	}
+	if (r->source->last)
+		read_last_configuration(r, vm, &site);
 	hold_if_elsewhere(r, vm, site);
 }

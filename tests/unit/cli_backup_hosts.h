@@ -76,7 +76,7 @@ static inline enum server_act answer_query(const Hv__QueryRequest *request,
 
 	if ((request->kind == HV_QUERY_REMAINS && !hosts_remains) ||
 	    (request->kind != HV_QUERY_CAN_RUN && request->kind != HV_QUERY_ADD_CHECK &&
-	     request->kind < HV_QUERY_BACKUP_TARGET)) {
+	     request->kind != HV_QUERY_MOVE_CHECK && request->kind < HV_QUERY_BACKUP_TARGET)) {
 		ret->rc = HV_FAILED; /* statistics and sizes, which views can do without */
 		return SERVER_ANSWER;
 	}

@@ -12,15 +12,18 @@
 #include <jansson.h>
 
 #define STORED_S 1700000000
+#define WEEK_S (7 * 86400)
+#define WRITER "0123456789abcdef"
+#define LATER "4567abcd"
 #define GIB (UINT64_C(1) << 30)
 
 static struct world *lost;
-static Hv__Backup *stored;
+static Hv__Backup *stored, *later;
 static Hv__BackupList *points;
 static json_t *plan;
 static Hv__Remnant__State disks = HV__REMNANT__STATE__MISSING;
 static uint64_t free_gib = 900;
-static const char *site_in_points;
+static const char *site_in_points, *failing_host;
 
 static Hv__BackupPoint *point_of(const char *name, int after_s)
 {
@@ -30,7 +33,7 @@ static Hv__BackupPoint *point_of(const char *name, int after_s)
 	message_set(&p->vm, name);
 	message_set(&p->uuid, uuid_of(name));
 	message_set(&p->cluster, "old");
-	message_set(&p->writer, "0a");
+	message_set(&p->writer, WRITER);
 	message_set(&p->consistency, "crash");
 	p->time_s = (uint64_t)(STORED_S + after_s);
 	return p;
@@ -55,13 +58,15 @@ static void *target_answers(unsigned host, uint32_t kind, const Hv__BackupQuery 
 	static const struct summed_kind file = {BACKUP_MAGIC, BACKUP_FORMAT, true};
 	Hv__BackupInventory *answer;
 
-	cr_assert(q->new_target && !q->create);
+	cr_assert((q->new_target || cluster_backup_target(served->c, q->target)) && !q->create);
 	if (kind == HV_QUERY_BACKUP_TARGET)
 		return MESSAGE_NEW(backup_target_state);
 	if (kind == HV_QUERY_BACKUP_CONFIGURATION) {
 		Hv__BackupConfiguration *piece = MESSAGE_NEW(backup_configuration);
 
-		piece->data.data = summed_pack(&file, &stored->base, &piece->data.len);
+		piece->data.data =
+		    summed_pack(&file, strcmp(q->point, LATER) ? &stored->base : &later->base,
+				&piece->data.len);
 		return piece;
 	}
 	answer = MESSAGE_NEW(backup_inventory);
@@ -71,6 +76,12 @@ static void *target_answers(unsigned host, uint32_t kind, const Hv__BackupQuery 
 		answer->list = *q->vm ? MESSAGE_NEW(backup_list) : message_copy(&points->base);
 	if (strcmp(q->vm, CONFIGURATION_UUID) == 0)
 		MESSAGE_APPEND(answer->list, points, point_of("configuration", 0));
+	if (strcmp(q->vm, CONFIGURATION_UUID) == 0 && later) {
+		MESSAGE_APPEND(answer->list, points, point_of("configuration", WEEK_S));
+		message_set(&answer->list->points[1]->id, LATER);
+	}
+	while (q->until_s && answer->list->points[answer->list->n_points - 1]->time_s > q->until_s)
+		message_freep(&answer->list->points[--answer->list->n_points]);
 	return answer;
 }
 
@@ -79,7 +90,8 @@ static void *host_has(const char *host, const Hv__QueryRequest *request)
 	Hv__Remains *answer = MESSAGE_NEW(remains);
 	Hv__Remnant *f = MESSAGE_NEW(remnant);
 
-	f->state = disks;
+	f->state =
+	    failing_host && strcmp(host, failing_host) == 0 ? HV__REMNANT__STATE__UNKNOWN : disks;
 	message_set(&f->target, "vda");
 	message_set(&f->source, "/srv/vms/disk");
 	message_set(&f->place, "/srv/vms");
@@ -119,6 +131,7 @@ static void end(void)
 {
 	json_decref(plan);
 	message_freep(&stored);
+	message_freep(&later);
 	message_freep(&points);
 	world_free(lost);
 	end_served();
@@ -315,4 +328,134 @@ Test(cli_recover, a_replicated_vm_needs_the_word_for_its_site)
 	plans("--off old,west --dry-run", HV_OK);
 	expect_vm("db", "restore", "");
 	expect_vm("late", "restore", NULL);
+}
+
+static void carry_out(struct world *world, Hv__Command *cmd)
+{
+	Hv__Event ev = HV__EVENT__INIT;
+
+	cmd->actor = S("root");
+	ev.body_case = HV__EVENT__BODY_COMMAND;
+	ev.command = cmd;
+	step(world, &ev, 1);
+	cr_assert_eq(world->rc, HV_OK, "%s", world->text);
+}
+
+Test(cli_recover, each_host_of_a_local_storage_must_have_looked)
+{
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	had("web", 1024, 0);
+	add.name = S("own");
+	add.kind = S("local");
+	add.place = S("/srv/vms");
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	carry_out(lost, &cmd);
+	plans("", HV_OK);
+	expect_vm("web", "restore", "");
+	failing_host = "host2";
+	plans("", HV_OK);
+	expect_vm("web", "define", NULL);
+	expect_loss("vm web", "host2 may have it");
+}
+
+static void store_later(void)
+{
+	later = backup_of(lost->c, "old", (STORED_S + WEEK_S) * UINT64_C(1000));
+}
+
+Test(cli_recover, an_earlier_date_starts_no_vm_that_has_left_since)
+{
+	had("web", 1024, 0);
+	had("taken", 1024, 0);
+	store_later();
+	had("handed", 1024, 0);
+	MESSAGE_APPEND(points, points, point_of("taken", WEEK_S));
+	message_set(&points->points[3]->writer, "0b");
+	plans("--at 2023-11-17T12:00", HV_OK);
+	expect_vm("web", "restore", "");
+	expect_vm("taken", "restore", NULL);
+	expect_vm("handed", "restore", NULL);
+}
+
+static void add_target(void)
+{
+	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	target.name = S("far");
+	target.location = S("/srv/far");
+	target.password = S("a password");
+	target.cluster = S("old");
+	target.writer = S(WRITER);
+	add.target = &target;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	cmd.backup_target_add = &add;
+	carry_out(served, &cmd);
+}
+
+Test(cli_recover, a_repetition_leaves_out_the_configuration_of_the_new_cluster)
+{
+	Hv__BackupRestore page = HV__BACKUP_RESTORE__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	store_later();
+	had("web", 1024, 0);
+	add_target();
+	page.run = S("recovery-1700000000-1");
+	page.recovery = page.last = true;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_RESTORE;
+	cmd.backup_restore = &page;
+	carry_out(served, &cmd);
+	plans("--off old --dry-run", HV_OK);
+	expect_vm("web", "restore", "");
+	plans("--configuration " LATER, HV_OK);
+	expect_vm("web", "skip", NULL);
+}
+
+Test(cli_recover, only_a_drain_would_move_a_running_vm_in_a_restore)
+{
+	Hv__Replacement r = HV__REPLACEMENT__INIT;
+	Hv__BackupSource source = HV__BACKUP_SOURCE__INIT;
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	struct run *run;
+
+	running_vm(served, "web", 1);
+	add_target();
+	source.uuid = S(uuid_of("web"));
+	r.xml = S("<domain>new</domain>");
+	files.backup = &source;
+	files.replacement = &r;
+	files.stop_first = true;
+	task.name = S("web");
+	task.kind = S("replace");
+	task.data = message_pack(&files.base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	carry_out(served, &cmd);
+	free(task.data.data);
+	while (strcmp(vm(served, "web")->task->step, "backup-restore") != 0) {
+		const struct operation *job = running(served, OP_TASK_STEP, 0);
+		Hv__OpResult done = HV__OP_RESULT__INIT;
+		Hv__Event ev = HV__EVENT__INIT;
+
+		done.op = job->id;
+		done.attempt = job->attempt;
+		done.node = job->node;
+		done.observed = job->node == 1 ? RUNNING : ABSENT;
+		ev.body_case = HV__EVENT__BODY_OP_RESULT;
+		ev.op_result = &done;
+		step(served, &ev, done.node);
+	}
+	run = cli_run(&(struct server){.answer = answer_with_state},
+		      "hvcluster host drain host1 --dry-run");
+	cr_expect(strstr(run->out, "web can move"), "%s%s", run->out, run->err);
+	run = cli_run(&(struct server){.answer = answer_with_state},
+		      "hvcluster vm migrate web --dry-run");
+	cr_expect(strstr(run->out, "web cannot move"), "%s%s", run->out, run->err);
 }
