@@ -6,6 +6,7 @@
 #include "cli/path_word.h"
 #include "cli/projects.h"
 #include "cli/query.h"
+#include "cli/trash/trash.h"
 #include "cli/vm/disk_host.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/libvirt_check.h"
@@ -157,6 +158,8 @@ enum hv_rc cmd_vm_migrate(struct cli *cli)
 
 	if (rc != HV_OK)
 		return rc;
+	if (hv_name_valid(cli->args[0]))
+		trash_warn_of_migration(cli, cli->args[0]);
 	if (cli->options.dry_run)
 		return migrate_dry_run(cli, node);
 	migrate.save = cli->options.save;

@@ -12,6 +12,7 @@
 #include "cli/file.h"
 #include "cli/notice.h"
 #include "cli/pause.h"
+#include "cli/trash/trash.h"
 #include "cli/values.h"
 
 #include <sys/prctl.h>
@@ -264,6 +265,22 @@ static enum hv_rc carry_out(struct plan *plan)
 	return rc;
 }
 
+static bool adds_vm(const void *plan, const char *name)
+{
+	return identity_is_new(plan, &kind_vms, name);
+}
+
+/* Whoever has pruned a VM by mistake applies the former file. */
+static void warn_of_trash(const struct plan *plan)
+{
+	bool adds = false;
+
+	for (size_t i = 0; i < plan->count; i++)
+		adds |= plan->steps[i]->kind == &kind_vms && plan->steps[i]->action == ACTION_ADD;
+	if (adds)
+		trash_warn_of_namesakes(plan->cli, adds_vm, plan);
+}
+
 enum hv_rc cmd_apply(struct cli *cli)
 {
 	json_auto_t *file = NULL, *wish = NULL;
@@ -300,5 +317,7 @@ enum hv_rc cmd_apply(struct cli *cli)
 		rc = identity_check_vms(&plan);
 	if (rc == HV_OK)
 		left_out_tell(&plan);
+	if (rc == HV_OK)
+		warn_of_trash(&plan);
 	return rc == HV_OK ? carry_out(&plan) : rc;
 }

@@ -215,7 +215,7 @@ static void name_differences(struct recovery *r, struct recovered_vm *vm, const 
 				"its snapshots are in no backup; older points may serve instead");
 	if (!*latest->changes && strcmp(latest->xml, s->contents->xml) != 0 && !snapshots)
 		recovered_loses(r, vm, backup ? backup : "hvcluster vm show @ --xml",
-				"its hardware goes back to the point, and was changed since");
+				"its hardware goes back to the point, and may have changed since");
 	if (s->newest->time_s > s->point->time_s &&
 	    strcmp(s->newest->writer, s->point->writer) == 0)
 		recovered_loses(

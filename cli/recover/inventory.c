@@ -5,6 +5,7 @@
 #include "cli/backups/configuration.h"
 #include "cli/backups/location.h"
 #include "cli/backups/restore_sites.h"
+#include "cli/backups/secrets.h"
 #include "cli/backups/target_add.h"
 #include "cli/format.h"
 #include "cli/notice.h"
@@ -47,6 +48,19 @@ static void recall_recovery(const struct backups *b, struct inventory *s)
 	}
 }
 
+/* The cluster has the password itself, but a rehearsal must show whether the saved one is right. */
+static enum hv_rc check_password(struct cli *cli, const struct backup_target *t)
+{
+	_cleanup_(target_secrets_done) struct target_secrets given = {0};
+	enum hv_rc rc = cli->options.password_file ? target_secrets_read(cli, &given) : HV_OK;
+
+	if (rc != HV_OK || !given.password || strcmp(given.password, t->password) == 0 ||
+	    (given.untrimmed && strcmp(given.untrimmed, t->password) == 0))
+		return rc;
+	return cli_fail(cli, HV_BAD_INPUT, "hvcluster help backups target password",
+			"this is not the password of target %s", t->name);
+}
+
 enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inventory *s)
 {
 	const struct backup_target *t = cluster_backup_target(c, cli->args[0]);
@@ -73,7 +87,7 @@ enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inven
 	recall_recovery(cluster_backups(c), s);
 	s->is_added = true;
 	s->target = backup_target_message(t);
-	return HV_OK;
+	return check_password(cli, t);
 }
 
 static Hv__BackupQuery query_of(const struct inventory *s, const char *vm, const char *point)

@@ -9,6 +9,8 @@
 #include "cli/notice.h"
 #include "proto/message.h"
 
+#define PASSING_MS 3000
+
 void trash_view_done(struct trash_view *view)
 {
 	message_freep(&view->list);
@@ -58,8 +60,13 @@ static void take_reply(Hv__TrashList *all, const struct host_reply *r)
 
 enum hv_rc trash_view_read(struct cli *cli, struct trash_view *ret)
 {
-	enum hv_rc rc = cli_query(
-	    cli, &(struct host_query){.kind = HV_QUERY_TRASH_LIST, .all = true}, &ret->replies);
+	enum hv_rc rc =
+	    cli_query(cli,
+		      &(struct host_query){.kind = HV_QUERY_TRASH_LIST,
+					   .all = true,
+					   .quiet = ret->in_passing,
+					   .timeout_ms = ret->in_passing ? PASSING_MS : 0},
+		      &ret->replies);
 	Hv__TrashList *all = ret->list = MESSAGE_NEW(trash_list);
 	size_t kept = 0;
 

@@ -63,6 +63,12 @@ static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 	for (size_t i = 0; i < answer->n_remarks; i++)
 		cli_notice(cli, NOTICE_RESTORE_WARNING, "%s: %s", answer->plan->name,
 			   answer->remarks[i]);
+	if (strcmp(e->kind, TRASH_VM) == 0)
+		cli_notice(cli, NOTICE_RESTORE_WARNING,
+			   "%s: its removal has ended any replica, and has taken it out of the "
+			   "backup jobs "
+			   "and rules that named it; see 'hvcluster backups status'",
+			   answer->plan->name);
 	add.xml = answer->plan->xml;
 	task.name = answer->plan->name;
 	task.kind = (char *)"untrash";

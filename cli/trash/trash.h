@@ -12,6 +12,7 @@
 struct trash_view {
 	Hv__TrashList *list; /* an entry's `node` is a host that sees it best */
 	struct host_replies replies;
+	bool in_passing; /* a failure is not reported, and slow hosts are left out */
 };
 void trash_view_done(struct trash_view *view);
 #define _cleanup_trash_view_ _cleanup_(trash_view_done)
@@ -29,6 +30,11 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 int trash_days(struct cli *cli);
 /* For a question: what becomes of the data that this command discards. It follows "is" or "are". */
 const char *trash_fate(struct cli *cli);
+/* Both only warn, and are silent if the hosts do not answer at once. */
+void trash_warn_of_migration(struct cli *cli, const char *vm);
+/* `is_added` says whether a command is about to add a VM of that name. */
+void trash_warn_of_namesakes(struct cli *cli, bool (*is_added)(const void *user, const char *vm),
+			     const void *user);
 /* Tells how to turn on a trash that is off. */
 void trash_offer(struct cli *cli);
 

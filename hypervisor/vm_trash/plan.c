@@ -228,6 +228,9 @@ static bool stays_without_item(struct planning *p, xmlNodePtr disk)
 
 	if (is_named_as_seed(name) || is_seed_image_of(name, p->back->uuid))
 		return is_vm && !*p->back->new_uuid;
+	if (is_vm && disk_is_own(disk) && *name == '/' && !file_exists(name))
+		REMARK(p, "disk %s was not in the trash, and %s is missing", device_key(disk),
+		       name);
 	if (!disk_is_written(disk) || (is_vm && !*p->back->new_uuid))
 		return true;
 	if (!entry_is(p->part, TRASH_DISK))

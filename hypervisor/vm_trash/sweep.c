@@ -101,7 +101,8 @@ static bool is_lost(const Hv__TrashJob *job, const Hv__TrashPart *part, const ch
 	if (texts_have(job->names, job->n_names, base) ||
 	    texts_have(job->prepared, job->n_prepared, base))
 		return true;
-	return (entry_is(part, TRASH_REVERTED) || storage_at_has(base, NEEDS_OPEN)) &&
+	return ((entry_is(part, TRASH_REVERTED) && !job->order) ||
+		storage_at_has(base, NEEDS_OPEN)) &&
 	       strcmp(part->items[entry_item(part, base)]->place, part->place) == 0 &&
 	       !trash_name_exists(base, false);
 }
