@@ -283,8 +283,8 @@ def rename(admin):
 
 # ---- snapshots
 
-def snapshot_create(admin):
-    vm, name = some_vm(admin, having=lambda vm: len(vm.snapshots) < MOST_SNAPSHOTS), admin.fresh("s")
+def snapshot_create(admin, having=lambda vm: len(vm.snapshots) < MOST_SNAPSHOTS):
+    vm, name = some_vm(admin, having=having), admin.fresh("s")
     memory = vm.active and admin.chance(0.3)
     if admin.attempt("vm", "snapshot-create", vm.name, name, *["--with-memory"] * memory, "--wait", must=vm.state != "saved"):
         disks = {target: (disk, list(disk.cells)) for target, disk in vm.disks.items()}

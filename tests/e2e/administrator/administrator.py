@@ -22,6 +22,7 @@ class Administrator:
         self.number = 0
         self.outcomes = collections.Counter()
         self.refused = False
+        self.answer = ""        # to the latest attempt, on one line
         self.backups = None
         self.announced = []     # see compare()
         self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", FOLDER), ("truncate", "-s", 2 * CELL, NVRAM_TEMPLATE))
@@ -62,7 +63,7 @@ class Administrator:
         """Was the command carried out? Unless it `must` be, the cluster may refuse it."""
         done = self.cluster.run(*words, check=False)
         print(f"  {self.cluster.host}# hvcluster {' '.join(words)}: {done.returncode} {done.stderr.strip()}", flush=True)
-        self.refused = done.returncode != 0
+        self.refused, self.answer = done.returncode != 0, " ".join((done.stdout + done.stderr).split())
         assert not self.refused or "hvcluster: " in done.stderr and 0 < done.returncode < 128, f"crashed: {words}"
         assert self.refused or not never, f"not refused: {words}"
         must = must and (words[1] == "start" or not any(vm.restored and vm.name in words for vm in self.model.vms))
