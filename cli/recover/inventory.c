@@ -23,7 +23,7 @@ static void forget_contents(struct inventory *s)
 	}
 }
 
-void inventory_done(struct inventory *s)
+void stored_vms_done(struct inventory *s)
 {
 	forget_contents(s);
 	free(s->vms);
@@ -248,7 +248,7 @@ static enum hv_rc do_without_configuration(struct cli *cli, struct inventory *s)
 
 /* ---- the VMs */
 
-struct stored_vm *inventory_find(const struct inventory *s, const char *uuid)
+struct stored_vm *stored_vm_find(const struct inventory *s, const char *uuid)
 {
 	for (size_t i = 0; i < s->n_vms; i++)
 		if (strcmp(s->vms[i].newest->uuid, uuid) == 0)
@@ -280,7 +280,7 @@ static void list_vms(struct inventory *s)
 	s->vms = hv_xcalloc(list->n_points + 1, sizeof(*s->vms));
 	for (size_t i = 0; i < list->n_points; i++) {
 		const Hv__BackupPoint *p = list->points[i];
-		struct stored_vm *vm = inventory_find(s, p->uuid);
+		struct stored_vm *vm = stored_vm_find(s, p->uuid);
 
 		if (!hv_uuid_valid(p->uuid) || !hv_name_valid(p->vm))
 			continue;

@@ -29,7 +29,7 @@ struct inventory {
 	size_t n_vms;
 	bool measured; /* the contents have each disk's data, and not its size */
 };
-void inventory_done(struct inventory *s);
+void stored_vms_done(struct inventory *s);
 
 /* Both report their failures. The first takes the target from the command line. */
 enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inventory *s);
@@ -38,7 +38,7 @@ enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s);
 void inventory_read_vm(struct cli *cli, const struct inventory *s, struct stored_vm *vm);
 /* Has the contents read again, with the amounts of data. */
 void inventory_measure(struct inventory *s);
-struct stored_vm *inventory_find(const struct inventory *s, const char *uuid);
+struct stored_vm *stored_vm_find(const struct inventory *s, const char *uuid);
 /* The VM's newest point of any cluster, also after --at; NULL: none. */
 const Hv__BackupPoint *inventory_latest(const struct inventory *s, const char *uuid);
 /* An attribute, or a key of proto/point_facts.h. NULL: the point lacks it. `vm` may be NULL. */

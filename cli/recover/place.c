@@ -225,7 +225,7 @@ static void place(struct placing *p, const struct turn *t)
 		recovered_hold(p->r, vm, NULL, "%s", why.data);
 	if (merit == USELESS)
 		return;
-	room_take(p->r, p->taken, vm, host);
+	recovery_room_take(p->r, p->taken, vm, host);
 	if (vm->to_spare)
 		buffer_join(&vm->remark, "; ", "goes to storage %s",
 			    p->r->cli->options.new_storage);

@@ -132,7 +132,8 @@ bool room_host_reaches(const struct recovery *r, const struct recovered_vm *vm, 
 /* The place that is too small for the VM's disks; NULL: none is. */
 const char *room_lacking(const struct recovery *r, json_t *taken, const struct recovered_vm *vm,
 			 size_t host);
-void room_take(const struct recovery *r, json_t *taken, const struct recovered_vm *vm, size_t host);
+void recovery_room_take(const struct recovery *r, json_t *taken, const struct recovered_vm *vm,
+			size_t host);
 bool room_is_local(const struct recovery *r, const struct recovered_vm *vm);
 
 /* ---- show.c */

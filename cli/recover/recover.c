@@ -7,6 +7,7 @@
 #include "cli/document.h"
 #include "cli/notice.h"
 
+#include <assert.h>
 #include <sys/prctl.h>
 
 /* A cluster that has stored its own configuration on the target is not lost. */
@@ -129,7 +130,7 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 
 enum hv_rc cmd_recover(struct cli *cli)
 {
-	_cleanup_(inventory_done) struct inventory source = {0};
+	_cleanup_(stored_vms_done) struct inventory source = {0};
 	_cleanup_(recovery_done) struct recovery r = {.cli = cli, .source = &source};
 	enum hv_rc rc;
 
@@ -137,6 +138,7 @@ enum hv_rc cmd_recover(struct cli *cli)
 	rc = open_source(cli, &source);
 	if (rc != HV_OK)
 		return rc;
+	assert(source.backup);
 	if (cli->options.off && !is_said_off(cli, source.backup))
 		return cli_fail(cli, HV_REFUSED, "the same command without --off, for the plan",
 				"the backups are those of cluster %s, which --off does not name; "

@@ -83,7 +83,8 @@ const char *room_lacking(const struct recovery *r, json_t *taken, const struct r
 	return add_disks(r, trial, vm, host);
 }
 
-void room_take(const struct recovery *r, json_t *taken, const struct recovered_vm *vm, size_t host)
+void recovery_room_take(const struct recovery *r, json_t *taken, const struct recovered_vm *vm,
+			size_t host)
 {
 	add_disks(r, taken, vm, host);
 }

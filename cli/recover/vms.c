@@ -14,7 +14,7 @@ static struct recovered_vm *add_vm(struct recovery *r, const char *name, const c
 	struct recovered_vm *vm = &r->vms[r->n_vms++];
 
 	*vm = (struct recovered_vm){hv_xstrdup(name), hv_xstrdup(uuid), RECOVER_SKIP,
-				    .stored = inventory_find(r->source, uuid),
+				    .stored = stored_vm_find(r->source, uuid),
 				    .found = MESSAGE_NEW(backup_query)};
 	return vm;
 }
