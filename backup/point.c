@@ -287,7 +287,7 @@ static void count_removal(struct repo *r, struct points *points)
 {
 	_cleanup_message_ Hv__BackupCensus *census = points_census(r, points, false);
 	_cleanup_free_ char *name = hv_xasprintf(REMOVALS_NOTE, r->store->config->writer);
-	json_auto_t *note = json_pack("{sI}", "count", (json_int_t)(census->removed + 1));
+	json_auto_t *note = json_pack("{sI}", "count", (json_int_t)census->removed + 1);
 
 	if (census->points > 1) {
 		points->removals += repo_save_note(r, name, note);

@@ -10,6 +10,7 @@ static void describe(struct store *s, const Hv__BackupRun *run, Hv__BackupInvent
 	const struct contents c = open_point(s, q->vm, q->point, false);
 	const json_t *disks = json_object_get(c.manifest, "disks");
 	_cleanup_free_ char *why = NULL;
+	Hv__BackupPoint point = {.uuid = q->vm, .id = q->point};
 	struct domain_info info;
 
 	ret->xml = (char *)point_file(&c, POINT_XML).data;
@@ -17,8 +18,7 @@ static void describe(struct store *s, const Hv__BackupRun *run, Hv__BackupInvent
 		fail(HV_BAD_XML, "the point's definition is not usable: %s", why);
 	ret->mem_mib = info.mem_mib;
 	ret->vcpus = info.current_vcpus;
-	ret->source = point_source(&c, &(Hv__BackupPoint){.uuid = q->vm, .id = q->point},
-				   run->work->target->name);
+	ret->source = point_source(&c, &point, run->work->target->name);
 	for (size_t i = 0; i < json_array_size(disks); i++) {
 		const char *name = member_text(json_array_get(disks, i), "name");
 		_cleanup_message_ Hv__BasisDisk *stored = q->measures ? point_disk(&c, name) : NULL;

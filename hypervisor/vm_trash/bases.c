@@ -39,9 +39,12 @@ static struct base_fault check_base(const Hv__TrashPart *part, size_t n, bool wr
 
 	if ((!written && is_unchanged(base)) || trash_has(part, n))
 		return (struct base_fault){0};
-	if (!written)
-		find_entry(part, base, &fault);
-	return !written && is_unchanged(base) ? (struct base_fault){0} : fault;
+	if (written)
+		return fault;
+	find_entry(part, base, &fault);
+	if (is_unchanged(base))
+		return (struct base_fault){0};
+	return fault;
 }
 
 struct base_fault bases_check(const Hv__TrashPart *part, char *const *written, size_t n_written)

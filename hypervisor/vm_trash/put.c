@@ -189,7 +189,7 @@ static Hv__FirmwareState *firmware_of(const Hv__TrashJob *job, const char *xml)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(xml, strlen(xml));
 	_cleanup_message_ Hv__FirmwareState *state = files ? sound_state(files->copy) : NULL;
-	ProtobufCBinaryData nvram;
+	ProtobufCBinaryData nvram = {0};
 
 	if (!files)
 		return NULL;
@@ -197,8 +197,8 @@ static Hv__FirmwareState *firmware_of(const Hv__TrashJob *job, const char *xml)
 		return firmware_latest(xml, job->state_dir);
 	if (!state)
 		state = MESSAGE_NEW(firmware_state);
-	nvram = files->nvram_local || *files->nvram != '/' ? (ProtobufCBinaryData){0}
-							   : file_get(files->nvram);
+	if (!files->nvram_local && *files->nvram == '/')
+		nvram = file_get(files->nvram);
 	if (nvram.len)
 		firmware_part_set(state, HV__FIRMWARE_PART__KIND__NVRAM, nvram);
 	free(nvram.data);

@@ -259,7 +259,7 @@ def test_a_drain_moves_the_restore_of_a_running_vm(lab, cluster):
     with lab.start(cluster.host, "hvcluster", *command, stdout=subprocess.DEVNULL) as client:
         host = wait_until(lambda: copying_host(cluster, "web"), PATIENCE, "the restore")
         cluster.run("host", "drain", host, "--wait")
-        wait_until(lambda: copying_host(cluster, "web") == cluster.vms()["web"]["node"] != host, PATIENCE, "the restore on the VM's new host")
+        wait_until(lambda: copying_host(cluster, "web") == cluster.vms()["web"]["node"] != host, PATIENCE, "the restore on the new host")
         cluster.run("host", "resume", host)
         assert client.wait(4 * PATIENCE) == 0
     assert contents(cluster, "web") == then["web"]
@@ -281,7 +281,8 @@ def test_a_vm_that_the_other_site_runs_is_left_stopped(sites):
 
     east.run("replica", "add", "db", "west", "--interval", "10s", "--wait")
     assert restore("--replace", "--stop", "--start") == (True, "")
-    assert results(east.run("backups", "restore", "--all", "--replace", "--stop", "--start", "--yes", "--json")) == {"db": ("restored", True)}
+    answer = east.run("backups", "restore", "--all", "--replace", "--stop", "--start", "--yes", "--json")
+    assert results(answer) == {"db": ("restored", True)}
     east.run("replica", "handover", "db", "--wait")
     west.wait_running(["db"])
     west.run("replica", "remove", "db", "--wait")

@@ -33,9 +33,13 @@ static bool awaits_itself(const struct restore_list *l, const struct restore_ite
 {
 	const struct restore_item *at = it;
 
-	for (size_t i = 0; at && at->after && i < l->n_items; i++)
-		if ((at = restore_item_find(l, at->after)) == it)
+	for (size_t i = 0; at->after && i < l->n_items; i++) {
+		at = restore_item_find(l, at->after);
+		if (!at)
+			return false;
+		if (at == it)
 			return true;
+	}
 	return false;
 }
 

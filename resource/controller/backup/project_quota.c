@@ -49,7 +49,7 @@ static char *backups_text(const struct project *p, uint64_t used_mib)
 
 struct answer quota_check_backup(const struct cluster *c, const struct vm *vm)
 {
-	const struct project *p = cluster_project(c, vm ? vm->project : NULL);
+	const struct project *p = vm ? cluster_project(c, vm->project) : NULL;
 	uint64_t used = p ? used_by(c, p) : 0;
 	_cleanup_free_ char *figures = NULL;
 
