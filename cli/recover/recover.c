@@ -7,7 +7,6 @@
 #include "cli/document.h"
 #include "cli/notice.h"
 
-#include <assert.h>
 #include <sys/prctl.h>
 
 /* A cluster that has stored its own configuration on the target is not lost. */
@@ -138,7 +137,7 @@ enum hv_rc cmd_recover(struct cli *cli)
 	rc = open_source(cli, &source);
 	if (rc != HV_OK)
 		return rc;
-	assert(source.backup);
+	hv_assert(source.backup);
 	if (cli->options.off && !is_said_off(cli, source.backup))
 		return cli_fail(cli, HV_REFUSED, "the same command without --off, for the plan",
 				"the backups are those of cluster %s, which --off does not name; "
