@@ -18,7 +18,7 @@ def administrator_with_trash():
         yield mistakes.WithTrash(cluster, Ceph(cluster))
 
 
-@pytest.mark.parametrize("seed", seeds(1, 2, 3, 4, 5))
+@pytest.mark.parametrize("seed", seeds(1, 2, 3, 4, 5, 6))
 def test_what_was_discarded_comes_back(admin, seed):
     admin.make_mistakes(seed)
     admin.step(mistakes.bring_all_back)
