@@ -262,7 +262,7 @@ def test_a_job_keeps_points_heals_damage_and_gives_a_lost_vm_back(lab, cluster):
     assert backups.disk(backups.take(VM)) == then
 
     backups.folder.rename(lab.shared / "unmounted")
-    assert "mount its disk or share" in cluster.run("vm", "backup", VM, "--wait", check=False).stderr
+    assert "see that it is mounted" in cluster.run("vm", "backup", VM, "--wait", check=False).stderr
     assert not backups.folder.exists()
 
 
