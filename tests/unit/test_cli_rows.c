@@ -218,10 +218,16 @@ static const char *asked_node; /* of the request before, in the child's parent: 
 static enum server_act give_host2(const Hv__ControlRequest *request, unsigned n,
 				  Hv__ControlResponse *ret)
 {
-	const char *node = request->body_case == HV__CONTROL_REQUEST__BODY_VM_LIST
-			       ? request->vm_list->node
-			       : request->command->vm_migrate->node;
+	const char *node;
 
+	/* A migration first asks whether the VM has local disks. */
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW) {
+		ret->rc = HV_NOT_FOUND;
+		return SERVER_ANSWER;
+	}
+	node = request->body_case == HV__CONTROL_REQUEST__BODY_VM_LIST
+		   ? request->vm_list->node
+		   : request->command->vm_migrate->node;
 	cr_assert_str_eq(node, asked_node);
 	return request->body_case == HV__CONTROL_REQUEST__BODY_VM_LIST ? give_names(request, n, ret)
 								       : accept_op(ret, 0);
