@@ -21,7 +21,7 @@ struct trash_link {
 	uint64_t read_us, mark;
 	char news[64]; /* the file whose event has that mark */
 };
-/* What hypervisord is to be told now, or NULL. The caller frees. */
+/* The message that is due to hypervisord, or NULL. The caller frees. */
 Hv__HvTrash *trash_link_told(struct trash_link *l, const struct cluster *c, hv_node_id self,
 			     uint64_t cluster_us, uint64_t now_us);
 /* Logs the events that this host's helpers have left. Returns when to call both again. */

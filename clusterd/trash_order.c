@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a host must know of a VM to put it into the trash. */
+/* The facts about a VM that a host needs to put it into the trash. */
 #include "clusterd/trash.h"
 
 #include "base/text.h"

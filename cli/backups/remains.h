@@ -24,7 +24,7 @@ void remains_ask(struct cli *cli, const Hv__RemainsQuery *request, struct remain
 /* The same for a cluster that has its storages. */
 void remains_of_xml(struct cli *cli, const Hv__StorageListResponse *storages, const char *xml,
 		    struct remains *ret);
-/* One host's answer about one file; NULL: it has given none. */
+/* A host's answer about a file, or NULL if the host has not answered. */
 const Hv__Remnant *remains_on(const struct remains *r, size_t host, size_t file);
 size_t remains_count(const struct remains *r, Hv__Remnant__Kind kind, Hv__Remnant__State state);
 /* Is it missing where its storage is mounted, and on all hosts of a storage that is not shared? */

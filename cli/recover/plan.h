@@ -93,7 +93,7 @@ void recovered_hold(struct recovery *r, struct recovered_vm *vm, const char *com
 		    const char *fmt, ...) _printf_(4, 5);
 /* A step of the configuration is not taken. */
 void recovery_loses_step(struct recovery *r, const struct restore_step *step, const char *why);
-/* What no backup has, and what cannot be read. */
+/* Lists the losses: data that is in no backup, or cannot be read. */
 void losses_of_backup(struct recovery *r, const Hv__Backup *b);
 /* --if-lost: how this cluster differs from its stored configuration. */
 void losses_since_backup(struct recovery *r);

@@ -7,7 +7,7 @@
 #include "cli/notice.h"
 #include "proto/message.h"
 
-/* What the question has named. An entry that arrives while a person reads it stays. */
+/* The time up to which the question named entries. Entries that arrive later stay. */
 static uint64_t asked_until_ms;
 
 static bool is_chosen(const struct cli *cli, const Hv__TrashEntry *e)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What other commands say about the entries that they concern. */
+/* Warnings of other commands about the trash entries that they affect. */
 #include "cli/trash/trash.h"
 
 #include "cli/notice.h"

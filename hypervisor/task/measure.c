@@ -260,7 +260,7 @@ static void measure_replacement(struct step *s)
 	tell_wanted(s, (struct gauge){.files = files}, files->replacement->xml);
 }
 
-/* It holds what the disks' top layers have now. If that is not known, the disks count as full. */
+/* A new snapshot holds the top layers' data. If that size is unknown, the disks count as full. */
 static void measure_new_snapshot(struct step *s, const Hv__SnapshotTask *d, uint64_t disks_mib)
 {
 	struct gauge g = {.job = s->job};

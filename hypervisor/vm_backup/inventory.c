@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a target has, for a cluster that may know nothing of it. */
+/* The contents of a backup target, for a cluster that may know nothing of it. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "hypervisor/definition/domain_xml.h"

@@ -95,7 +95,7 @@ static bool is_of_snapshot(const struct planning *p, size_t item)
 	return false;
 }
 
-/* One that the entry was made for, and whose storage may only be away. */
+/* A snapshot file that the entry was made for is missing; its storage may only be away. */
 static bool lacks_snapshot_file(const struct planning *p)
 {
 	for (size_t i = 0; i < p->part->n_items; i++)

@@ -38,7 +38,7 @@ static int clear_in_child(void *part)
 	return 0;
 }
 
-/* One part that cannot be deleted must not keep the others. */
+/* Deletes in a child process, so that a part that fails does not stop the others. */
 static bool try_to_clear(Hv__TrashPart *part)
 {
 	progress_beat();
@@ -190,7 +190,7 @@ void trash_sweep(const Hv__TrashJob *job)
 
 /* ---- requests */
 
-/* What a project has discarded does not go with its VM to another project. */
+/* A project's trash entries do not go with their VM to another project. */
 static bool may_see(const Hv__TrashQuery *q, const Hv__TrashEntry *e)
 {
 	_cleanup_free_ char *word = hv_xasprintf("%s=%s,", e->uuid, e->project);
