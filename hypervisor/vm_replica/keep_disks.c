@@ -127,6 +127,21 @@ static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *
 	level_delete(k, d, LEVEL_LAYER, DELETE_SCRATCH);
 }
 
+/* The next sender compares the whole disk, and still knows that it had data. */
+static void untrack(Hv__KeptCopy *copy, const char *name)
+{
+	for (size_t i = 0; copy->basis && i < copy->basis->n_disks; i++) {
+		Hv__RoundDisk *entry = copy->basis->disks[i];
+
+		if (strcmp(entry->name, name) != 0 || !*entry->filled)
+			continue;
+		message_set(&entry->layer, "");
+		message_set(&entry->stamp, "");
+		return;
+	}
+	copy_drop_basis(copy, name);
+}
+
 void copy_prepare(struct keeper *k)
 {
 	const Hv__RoundDisks *disks = k->session.disks;
@@ -141,8 +156,10 @@ void copy_prepare(struct keeper *k)
 			damage_clear(k, d);
 		else
 			add_announced(k, own, disk);
-		if (!d || disk->bytes < level_bytes(k, d, LEVEL_ROUND))
+		if (!d)
 			copy_drop_basis(k->copy, disk->name);
+		else if (disk->bytes < level_bytes(k, d, LEVEL_ROUND))
+			untrack(k->copy, disk->name);
 	}
 	copy_store(k);
 	for (size_t i = 0; i < disks->n_disks; i++) {

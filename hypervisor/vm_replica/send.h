@@ -20,9 +20,11 @@ struct send_disk {
 	xmlNodePtr node; /* in the cluster's definition */
 	const char *name;
 	uint64_t bytes, blocks;
-	char *layer;	 /* in which the bitmap was made; "": there is none that can be trusted */
-	char *stamp;	 /* of a stopped VM's image, before it was read; NULL: the VM runs */
-	uint8_t *unsent; /* NULL before disk_fit() */
+	char *layer; /* in which the bitmap was made; "": there is none that can be trusted */
+	char *stamp; /* of a stopped VM's image, before it was read; NULL: the VM runs */
+	const char *filled; /* its volume, if that had data when it was last read; else "" */
+	bool untracked;	    /* no bitmap tells its changes since then */
+	uint8_t *unsent;    /* NULL before disk_fit() */
 	uint64_t unsent_count;
 	const uint8_t
 	    *window; /* blocks that the keeper may have otherwise than the basis's snapshot */
@@ -115,6 +117,8 @@ Hv__RoundBasis *basis_make(const struct sender *s, const char *bitmap);
 bool disk_was_begun(const struct sender *s, const struct send_disk *d);
 /* The stamp that a former sender has read; "": none has, or a resync was asked for since. */
 const char *disk_former_stamp(const struct sender *s, const struct send_disk *d);
+/* Is it the very image of Ceph that the basis was made of? */
+bool disk_had_identity(const struct sender *s, const struct send_disk *d, const char *identity);
 /* Before each view of the disk. Without a `trusted` bitmap all of it is compared. */
 void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool trusted);
 /* Marks what the exported bitmap has. */
@@ -136,6 +140,8 @@ char *source_stamp(struct sender *s, const struct send_disk *d);
 void source_need_unchanged(struct sender *s, const struct send_disk *d);
 /* Returns only if the disk is sound. */
 void source_check(struct sender *s, struct send_disk *d);
+/* For each view that is read, before a mark. Returns unless a blank image has taken the disk's place. */
+void source_check_blank(struct sender *s, struct send_disk *d);
 /* For a stopped VM, before disk_search_cut(). Returns unless a sound-looking image has lost its data. */
 void source_check_holes(struct sender *s, struct send_disk *d);
 /* The disk has zeros where the copy has data, and nothing was written there. */

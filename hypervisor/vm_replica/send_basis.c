@@ -51,9 +51,11 @@ const char *basis_take(struct sender *s, Hv__KeeperFrame *answer)
 		s->snapshot = answer->basis->snapshot;
 	verify_resume(s, answer->basis);
 	SEND_EACH (d, s) {
-		const Hv__RoundDisk *stored = usable ? stored_entry(s, d->name) : NULL;
+		const Hv__RoundDisk *stored = stored_entry(s, d->name);
 
-		d->layer = hv_xstrdup(stored ? stored->layer : "");
+		d->layer = hv_xstrdup(stored && usable ? stored->layer : "");
+		d->filled =
+		    stored && answer->basis->resyncs == s->send.resyncs ? stored->filled : "";
 	}
 	return usable ? answer->basis->bitmap : "";
 }
@@ -72,6 +74,13 @@ const char *disk_former_stamp(const struct sender *s, const struct send_disk *d)
 	return stored && s->basis->basis->resyncs == s->send.resyncs ? stored->stamp : "";
 }
 
+bool disk_had_identity(const struct sender *s, const struct send_disk *d, const char *identity)
+{
+	const Hv__RoundDisk *stored = stored_entry(s, d->name);
+
+	return stored && (strcmp(stored->layer, identity) == 0 || strstr(stored->stamp, identity));
+}
+
 static Hv__RoundDisk *entry_make(const struct send_disk *d, size_t room)
 {
 	Hv__RoundDisk *entry = MESSAGE_NEW(round_disk);
@@ -81,6 +90,7 @@ static Hv__RoundDisk *entry_make(const struct send_disk *d, size_t room)
 	message_set(&entry->name, d->name);
 	message_set(&entry->layer, d->layer);
 	message_set(&entry->stamp, d->stamp ? d->stamp : "");
+	message_set(&entry->filled, d->filled);
 	entry->bytes = d->bytes;
 	entry->compare = both || (d->unsent_count && d->compare_from < d->blocks);
 	if (both)
@@ -170,7 +180,7 @@ void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool truste
 			source_refuse_untracked(s, d);
 		free(steal_ptr(d->unsent));
 		message_set(&d->layer, "");
-		d->searched = true;
+		d->searched = d->untracked = true;
 	}
 	resize(d, bytes);
 	disk_compare_from(s, d, trusted ? former_bytes / BLOCK_BYTES : 0);

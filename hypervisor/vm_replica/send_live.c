@@ -137,6 +137,7 @@ static void open_disk(struct sender *s, struct send_disk *d, const struct live *
 	nbd_open(d->from, l->socket, d->name);
 	if (d->from->bytes != d->bytes)
 		fail(HV_TRY_AGAIN, "disk %s has changed its size", d->name);
+	source_check_blank(s, d);
 	disk_search_cut(s, d);
 }
 

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define REST_US (600 * HV_US_PER_S) /* a new sender would read all tables again */
@@ -109,39 +110,51 @@ void source_check(struct sender *s, struct send_disk *d)
 		       hv_xasprintf("%s" COPY_STAYS "fail over, or repair the disk", why));
 }
 
-static uint64_t length_in_stamp(const char *stamp)
+/* Most disks have data in their first block, so the steps begin small. */
+static bool is_blank(struct sender *s, const struct send_disk *d)
 {
-	const char *inode = strchr(stamp, ' '), *length = inode ? strchr(inode + 1, ' ') : NULL;
-
-	return length ? strtoull(length, NULL, 10) : 0;
-}
-
-static bool is_empty(const struct send_disk *d)
-{
+	uint64_t step = BLOCK_BYTES;
 	uint8_t bit = 0;
 
-	for (uint64_t at = 0; at < d->bytes && !bit; at += MAP_BYTES)
-		nbd_find_allocated(d->from, 0, at,
-				   d->bytes - at < MAP_BYTES ? d->bytes - at : MAP_BYTES, MAP_BYTES,
-				   &bit);
-	return !bit;
+	for (uint64_t at = 0; at < d->bytes; at += step, step = MIN(at, MAP_BYTES)) {
+		nbd_find_data(d->from, 0, at, MIN(d->bytes - at, step), MAP_BYTES, &bit);
+		if (bit)
+			return false;
+		line_wait(s, 0);
+	}
+	return true;
 }
 
 /*
- * Something else than the cluster has written to the image. That is allowed, but `qemu-img create` and a
- * table of zeros leave one that passes its check without its data.
+ * `qemu-img create` leaves an image that passes its check. The cluster's own new disks have new names,
+ * and a revert on Ceph keeps the image.
+ */
+void source_check_blank(struct sender *s, struct send_disk *d)
+{
+	const char *volume = device_source(d->node), *image = source_image(d->node);
+	bool blank = is_blank(s, d);
+
+	if (blank && d->untracked && !s->migrates && strcmp(d->filled, volume) == 0 &&
+	    !(image && disk_had_identity(s, d, image_facts(image).identity)))
+		source_refuse_loss(s, d);
+	d->filled = blank ? "" : volume;
+	d->untracked = false;
+}
+
+/*
+ * A table of zeros leaves only leaks, as a crash does. The guest's own discards are known only from a
+ * bitmap, or if it has not run.
  */
 void source_check_holes(struct sender *s, struct send_disk *d)
 {
 	const char *former = disk_former_stamp(s, d);
-	bool suspect;
+	bool has_not_run = *former && strtoull(former, NULL, 10) == s->duty->serial, suspect;
 
-	if (s->migrates || source_image(d->node) || !*former || disk_was_begun(s, d) ||
-	    (strtoull(former, NULL, 10) != s->duty->serial && !s->send.check_source))
+	if (s->migrates || source_image(d->node) || disk_was_begun(s, d) ||
+	    !(has_not_run || *d->layer))
 		return;
 	s->checks = true;
-	suspect = (length_in_stamp(d->stamp) < length_in_stamp(former) && is_empty(d)) ||
-		  soundness_has_leaks(device_source(d->node));
+	suspect = soundness_has_leaks(device_source(d->node));
 	s->checks = false;
 	if (suspect)
 		verify_holes(s, d);

@@ -67,6 +67,8 @@ static void read_disks(struct sender *s, const char *bitmap)
 	round_begin(s);
 	for (size_t i = 0; i < s->count; i++)
 		open_disk(s, &s->disks[i], &servers[i], bitmap);
+	SEND_EACH (d, s)
+		source_check_blank(s, d);
 	round_announce(s);
 	SEND_EACH (d, s) {
 		source_check_holes(s, d);

@@ -168,6 +168,19 @@ def test_a_running_vms_damaged_disk_is_not_compared(lab, replica):
     subprocess.run(["qemu-img", "compare", "-U", "-f", "raw", lab.shared / "raw", replica.copy], check=True)
 
 
+def test_a_vm_that_runs_on_a_new_image_keeps_its_copy(lab, replica):
+    replica.caught_up(replica.send())
+    replica.withdraw()
+    replica.job("destroy")
+    subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", replica.disk, "4M"], check=True)
+    replica.job("start")
+    for _ in range(2):
+        assert "reads zeros" in replica.sender.report(lambda r: r["source_damaged"], replica.send())["problem"]
+        replica.withdraw()
+    subprocess.run(["qemu-img", "compare", "-U", "-f", "raw", lab.shared / "raw", replica.copy], check=True)
+    replica.caught_up(replica.send(resyncs=1))
+
+
 def test_no_job_of_libvirt_stays_open(lab, replica):
     def while_open(step):
         wait_until(replica.has_open_job, PATIENCE, "libvirt's job")
