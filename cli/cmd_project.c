@@ -34,6 +34,12 @@ static const struct amount {
 	{AMOUNT(backup_mib, quota_backups), "--max-backup-data", "backup data", true},
 };
 /* clang-format on */
+#define COLUMNS "PROJECT|>VMS|>VCPUS|>MEMORY|>DISK|>SNAPSHOTS"
+
+static bool is_data(const struct amount *a)
+{
+	return a->in_message >= offsetof(Hv__ProjectAmounts, snapshot_mib);
+}
 
 static uint64_t *amount_in(Hv__ProjectAmounts *m, const struct amount *a)
 {
@@ -52,8 +58,7 @@ static char *use_text(const Hv__ProjectInfo *p, const struct amount *a)
 	uint64_t limit = p->quota ? *amount_in(p->quota, a) : QUOTA_UNLIMITED;
 	char one[FORMAT_LEN], other[FORMAT_LEN];
 
-	if (!p->used ||
-	    (!p->counts_data && a->in_message >= offsetof(Hv__ProjectAmounts, snapshot_mib)))
+	if (!p->used || (!p->counts_data && is_data(a)))
 		return hv_xstrdup("-");
 	if (limit == QUOTA_UNLIMITED)
 		return a->in_mib ? hv_xstrdup(format_mib(one, used))
@@ -281,13 +286,28 @@ enum hv_rc cmd_project_release(struct cli *cli)
 
 /* ---- project list, project show */
 
+static bool any_limits_data(const Hv__ProjectListResponse *list)
+{
+	for (size_t i = 0; i < list->n_projects; i++) {
+		const Hv__ProjectInfo *p = list->projects[i];
+
+		if (p->counts_data && p->quota &&
+		    (p->quota->snapshot_mib != QUOTA_UNLIMITED ||
+		     p->quota->backup_mib != QUOTA_UNLIMITED))
+			return true;
+	}
+	return false;
+}
+
+/* The columns of data come only with such a quota, because scripts may count the columns. */
 static void show_table(struct cli *cli, const Hv__ProjectListResponse *list)
 {
 	_cleanup_(table_done) struct table t = {0};
+	bool data = any_limits_data(list);
 
-	table_init(
-	    &t, 0,
-	    "PROJECT|>VMS|>VCPUS|>MEMORY|>DISK|>SNAPSHOTS|>SNAPSHOT DATA|>BACKUP DATA|DESCRIPTION");
+	table_init(&t, 0,
+		   data ? COLUMNS "|>SNAPSHOT DATA|>BACKUP DATA|DESCRIPTION"
+			: COLUMNS "|DESCRIPTION");
 	for (size_t i = 0; i < list->n_projects; i++) {
 		const Hv__ProjectInfo *p = list->projects[i];
 
@@ -295,7 +315,8 @@ static void show_table(struct cli *cli, const Hv__ProjectListResponse *list)
 		for (const struct amount *a = amounts; a < amounts + ARRAY_SIZE(amounts); a++) {
 			_cleanup_free_ char *use = use_text(p, a);
 
-			table_cell(&t, is_above(p, a) ? RED : PLAIN, "%s", use);
+			if (data || !is_data(a))
+				table_cell(&t, is_above(p, a) ? RED : PLAIN, "%s", use);
 		}
 		table_cell(&t, PLAIN, "%s", p->description);
 	}
