@@ -34,6 +34,12 @@ void trash_warn_of_migration(struct cli *cli, const char *vm)
 				   "of VM %s leave their host",
 				   e->id, vm);
 	}
+	if (view.list && view.list->n_unreadable)
+		cli_notice(
+		    cli, NOTICE_NOT_CHECKED,
+		    "a part of the trash does not answer; if it has a reverted state of VM %s, "
+		    "that goes when the local disks leave their host",
+		    vm);
 }
 
 void trash_warn_of_namesakes(struct cli *cli, bool (*is_added)(const void *user, const char *vm),

@@ -50,6 +50,8 @@ static void take_answer(Hv__TrashList *all, struct program *p, const char *place
 	if (!list)
 		MESSAGE_APPEND(all, unreadable,
 			       hv_xasprintf("%s: %s", place, error ? error : "too many entries"));
+	for (size_t i = 0; list && i < list->n_unreadable; i++)
+		MESSAGE_APPEND(all, unreadable, hv_xstrdup(list->unreadable[i]));
 	for (size_t i = 0; list && i < list->n_entries; i++)
 		add_part(all, list->entries[i], place);
 }

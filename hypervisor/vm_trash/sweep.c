@@ -47,17 +47,19 @@ static bool try_to_clear(Hv__TrashPart *part)
 		   .function = clear_in_child, .user = part, .flags = CHILD_TIED}) == 0;
 }
 
-/* The mark stays for a while, and tells other hosts that room is on its way. */
+/*
+ * The mark ends the entry, and tells other hosts for a while that room is on its way. False: its room is
+ * still taken.
+ */
 static bool evict(const Hv__TrashJob *job, Hv__TrashPart *part, bool early, const char *why)
 {
 	bool had_data = part->state != TRASH_STATE(PREPARED);
 
 	if (!trash_mark(part, TRASH_STATE(GONE), entry_now_ms(job)))
-		return false;
+		return true; /* another host has taken it */
 	if (had_data)
 		entry_tell(job, part, "deleted", early, why);
-	try_to_clear(part);
-	return true;
+	return try_to_clear(part);
 }
 
 /*
@@ -81,7 +83,9 @@ static bool free_room(const Hv__TrashJob *job, const char *place, struct space s
 	for (size_t i = 0; all && room < wanted && i < all->n_parts; i++) {
 		if (all->parts[i]->state != TRASH_STATE(KEPT))
 			continue;
-		evict(job, all->parts[i], true, why);
+		/* On a storage that deletes nothing, further marks would only cost entries. */
+		if (!evict(job, all->parts[i], true, why))
+			break;
 		room += all->parts[i]->bytes;
 	}
 	return room >= wanted;
@@ -211,12 +215,18 @@ Hv__TrashList *trash_show(const Hv__TrashJob *job)
 	_cleanup_message_ Hv__TrashParts *all = trash_list(job->place);
 	Hv__TrashList *list = MESSAGE_NEW(trash_list);
 
-	for (size_t i = all->n_parts; list->n_entries < SHOWN_MAX && i-- > 0;) {
+	for (size_t i = all->n_parts; i-- > 0;) {
 		const Hv__TrashPart *part = all->parts[i];
 		_cleanup_free_ char *problem = NULL;
 
 		if (!is_asked(job->query, part))
 			continue;
+		if (list->n_entries == SHOWN_MAX) {
+			MESSAGE_APPEND(list, unreadable,
+				       hv_xasprintf("%s: only the newest %d are listed", job->place,
+						    SHOWN_MAX));
+			break;
+		}
 		MESSAGE_APPEND(list, entries, entry_shown(part));
 		if (part->state == TRASH_STATE(HELD))
 			problem = hv_xstrdup("it is being restored");
