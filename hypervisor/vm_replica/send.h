@@ -144,6 +144,8 @@ void source_check(struct sender *s, struct send_disk *d);
 void source_check_blank(struct sender *s, struct send_disk *d);
 /* For a stopped VM, before disk_search_cut(). Returns unless a sound-looking image has lost its data. */
 void source_check_holes(struct sender *s, struct send_disk *d);
+/* The same for the blocks from `first` on, which look like a cut. */
+void source_check_cut(struct sender *s, struct send_disk *d, uint64_t first);
 /* The disk has zeros where the copy has data, and nothing was written there. */
 _noreturn_ void source_refuse_loss(struct sender *s, const struct send_disk *d);
 /* The same for a VM that was found damaged before, and whose changes are unknown. */
@@ -152,8 +154,8 @@ _noreturn_ void source_refuse_untracked(struct sender *s, const struct send_disk
 /* ---- send_verify.c */
 /* For a block that is not unsent. Returns only if the disk has not lost it. */
 void verify_not_lost(struct sender *s, struct send_disk *d, uint64_t block);
-/* The same for all holes that no bitmap explains. Reads none of the data that the disk has. */
-void verify_holes(struct sender *s, struct send_disk *d);
+/* The same for the holes that no bitmap explains, with one question to the keeper for each. */
+void verify_holes(struct sender *s, struct send_disk *d, uint64_t first, uint64_t questions);
 void verify_resume(struct sender *s, const Hv__RoundBasis *basis);
 /* The size of the slice for this round; 0: it has none. */
 uint64_t verify_due_blocks(const struct sender *s);

@@ -232,5 +232,6 @@ void disk_search_cut(struct sender *s, struct send_disk *d)
 			break;
 		}
 	}
+	source_check_cut(s, d, at);
 	disk_compare_from(s, d, at);
 }

@@ -13,6 +13,7 @@
 #define REST_US (600 * HV_US_PER_S) /* a new sender would read all tables again */
 #define LOOK_US (2 * HV_US_PER_S)
 #define MAP_BYTES (1U << 30)
+#define CUT_QUESTIONS 64
 #define COPY_STAYS ". The copy stays as it is: "
 #define OR_RESYNC "fail over, or overwrite it with 'hvcluster replica resync %s'"
 
@@ -141,23 +142,34 @@ void source_check_blank(struct sender *s, struct send_disk *d)
 	d->untracked = false;
 }
 
-/*
- * A table of zeros leaves only leaks, as a crash does. The guest's own discards are known only from a
- * bitmap, or if it has not run.
- */
+/* A table of zeros leaves only leaks, as a crash does. */
+static bool has_leaks(struct sender *s, const struct send_disk *d)
+{
+	bool leaks;
+
+	if (s->migrates || !d->stamp || source_image(d->node) || disk_was_begun(s, d))
+		return false;
+	s->checks = true;
+	leaks = soundness_has_leaks(device_source(d->node));
+	s->checks = false;
+	return leaks;
+}
+
+/* The guest has not run since the former stamp, so it has discarded nothing. */
 void source_check_holes(struct sender *s, struct send_disk *d)
 {
 	const char *former = disk_former_stamp(s, d);
-	bool has_not_run = *former && strtoull(former, NULL, 10) == s->duty->serial, suspect;
 
-	if (s->migrates || source_image(d->node) || disk_was_begun(s, d) ||
-	    !(has_not_run || *d->layer))
-		return;
-	s->checks = true;
-	suspect = soundness_has_leaks(device_source(d->node));
-	s->checks = false;
-	if (suspect)
-		verify_holes(s, d);
+	if (*former && (strtoull(former, NULL, 10) == s->duty->serial || s->send.check_source) &&
+	    has_leaks(s, d))
+		verify_holes(s, d, 0, UINT64_MAX);
+}
+
+/* A crash's leaks stay for good, and a handover waits for this, so the questions are few. */
+void source_check_cut(struct sender *s, struct send_disk *d, uint64_t first)
+{
+	if (first + 1 < d->blocks && has_leaks(s, d))
+		verify_holes(s, d, first, CUT_QUESTIONS);
 }
 
 void source_refuse_loss(struct sender *s, const struct send_disk *d)

@@ -114,25 +114,27 @@ void verify_not_lost(struct sender *s, struct send_disk *d, uint64_t block)
 		compare_zeros(s, &range);
 }
 
-void verify_holes(struct sender *s, struct send_disk *d)
+void verify_holes(struct sender *s, struct send_disk *d, uint64_t first, uint64_t questions)
 {
 	Hv__RoundRange range = HV__ROUND_RANGE__INIT;
 
 	range.disk = (uint32_t)(d - s->disks);
-	for (uint64_t first = 0; first < d->blocks; first += RANGE_BLOCKS) {
+	for (; questions && first < d->blocks; first += RANGE_BLOCKS) {
 		uint64_t count = MIN(RANGE_BLOCKS, d->blocks - first), at = first * BLOCK_BYTES;
 		uint8_t allocated[RANGE_BLOCKS / 8] = {0};
 
 		nbd_find_allocated(d->from, 0, at, MIN(count * BLOCK_BYTES, d->bytes - at),
 				   BLOCK_BYTES, allocated);
-		for (uint64_t i = 0; i < count; i++) {
+		for (uint64_t i = 0; questions && i < count; i++) {
 			range.first = first + i;
 			while (i < count && !bit_get(allocated, i) &&
 			       !(*d->layer && bit_get(d->unsent, first + i)))
 				i++;
 			range.count = (uint32_t)(first + i - range.first);
-			if (range.count)
+			if (range.count) {
 				compare_zeros(s, &range);
+				questions--;
+			}
 		}
 		round_note_advance(s);
 		line_wait(s, 0);
