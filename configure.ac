@@ -36,12 +36,10 @@ PKG_CHECK_MODULES([WEBSOCKETS], [libwebsockets >= 4.1 openssl >= 3.0])
 PKG_CHECK_MODULES([SYSTEMD], [libsystemd])
 PKG_CHECK_MODULES([XKB], [xkbcommon >= 1.0])
 PKG_CHECK_MODULES([TIRPC], [libtirpc])
+PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.14])
 AC_CHECK_HEADER([rbd/librbd.h], [], [AC_MSG_ERROR([librbd not found: install librbd-dev])])
 PKG_CHECK_MODULES([CRITERION], [criterion], [have_criterion=yes], [have_criterion=no])
 AM_CONDITIONAL([HAVE_CRITERION], [test "x$have_criterion" = xyes])
-# The lab's watchdogs only.
-PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.10], [have_fuse=yes], [have_fuse=no])
-AM_CONDITIONAL([HAVE_FUSE], [test "x$have_fuse" = xyes])
 AC_PATH_PROG([PROTOC_C], [protoc-c])
 AS_IF([test -z "$PROTOC_C"], [AC_MSG_ERROR([protoc-c not found: install protobuf-c-compiler])])
 # cockpit/install-guide turns the guide into pages for the browser.

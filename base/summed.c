@@ -77,3 +77,15 @@ void *summed_unpack(const struct summed_kind *kind, const ProtobufCMessageDescri
 		return NULL;
 	return protobuf_c_message_unpack(type, NULL, file.len - head.len, file.data + head.len);
 }
+
+void *summed_unpack_padded(const struct summed_kind *kind, const ProtobufCMessageDescriptor *type,
+			   ProtobufCBinaryData block)
+{
+	struct summed_head head;
+
+	if (summed_read_head(kind, block.data, block.len, &head) != SUMMED_OK ||
+	    (size_t)head.body_len > block.len - head.len)
+		return NULL;
+	block.len = head.len + (size_t)head.body_len;
+	return summed_unpack(kind, type, block);
+}

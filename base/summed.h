@@ -36,5 +36,8 @@ bool summed_matches(const struct summed_head *head, const void *body, size_t len
 /* The message of a whole file. NULL: anything is wrong with it. */
 void *summed_unpack(const struct summed_kind *kind, const ProtobufCMessageDescriptor *type,
 		    ProtobufCBinaryData file);
+/* The same of a kind with a length, where any bytes may follow. */
+void *summed_unpack_padded(const struct summed_kind *kind, const ProtobufCMessageDescriptor *type,
+			   ProtobufCBinaryData block);
 
 #endif

@@ -41,7 +41,8 @@ enum storage_ability {
 	X(NFS,    "nfs",    "NFS",               "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT) \
 	X(RBD,    "rbd",    "Ceph",              HV_RBD,  CAN_SHARE | CAN_MAKE | CAN_SNAPSHOT | CAN_CLONE | CAN_TRACK | \
 	                                                  CAN_SMALL_FILES | NEEDS_OPEN | NEEDS_KEY | NEEDS_UNLOCK) \
-	X(LOCAL,  "local",  "a local storage",   "",      AS_FOLDER)
+	X(LOCAL,  "local",  "a local storage",   "",      AS_FOLDER) \
+	X(LVM,    "lvm",    "a shared LUN",      "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT)
 /* clang-format on */
 
 enum storage_kind {
@@ -66,7 +67,7 @@ const char *storage_kind_name(enum storage_kind kind);
 const char *storage_kind_title(enum storage_kind kind);
 /* STORAGE_KIND_COUNT: there is none of that name. */
 enum storage_kind storage_kind_find(const char *name);
-/* The kind of a place or a volume by its name alone. Only a storage's record tells NFS and LOCAL. */
+/* The kind of a place or a volume by its name alone. Only a storage's record tells NFS, LOCAL and LVM. */
 enum storage_kind storage_kind_at(const char *place);
 
 /* Has the kind all these abilities? */

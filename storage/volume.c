@@ -13,6 +13,7 @@
 #define VERBS_NFS folder_verbs
 #define VERBS_RBD rbd_verbs
 #define VERBS_LOCAL folder_verbs
+#define VERBS_LVM folder_verbs
 
 static const struct storage_verbs *const verbs[] = {
 #define X(NAME, ...) &VERBS_##NAME,

@@ -13,6 +13,7 @@ static const struct host_verbs no_verbs = {0};
 #define VERBS_NFS no_verbs
 #define VERBS_RBD rbd_host_verbs
 #define VERBS_LOCAL no_verbs
+#define VERBS_LVM no_verbs
 
 static const struct host_verbs *const verbs[] = {
 #define X(NAME, ...) &VERBS_##NAME,

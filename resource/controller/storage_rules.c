@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/storage_rules.h"
 
+#include "base/text.h"
+#include "proto/lun_place.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
 #include "resource/state/storage_list.h"
@@ -74,6 +76,16 @@ static struct answer check_rbd(const Hv__StorageAdd *cmd)
 	return answer_ok(0);
 }
 
+static struct answer check_lun(const Hv__StorageAdd *cmd)
+{
+	const char *name = text_after(cmd->place, LUN_PLACES);
+
+	if (!name || strcmp(name, cmd->name) != 0 || !*cmd->source ||
+	    strlen(cmd->source) > HV_PATH_MAX)
+		return answer_no(HV_BAD_INPUT, HELP, "a storage on a LUN needs its WWID");
+	return answer_ok(0);
+}
+
 /* A row of STORAGE_KINDS without its line here does not compile. */
 #define RULES_FOLDER GATE_STORAGES, check_plain, NULL
 #define RULES_DEVICE GATE_STORAGES, check_plain, NULL
@@ -81,6 +93,7 @@ static struct answer check_rbd(const Hv__StorageAdd *cmd)
 #define RULES_NFS GATE_STORAGES, check_nfs, NULL
 #define RULES_RBD GATE_RBD, check_rbd, check_plain
 #define RULES_LOCAL GATE_LOCAL_STORAGE, check_local, NULL
+#define RULES_LVM GATE_LUN, check_lun, NULL
 
 static const struct {
 	enum gate gate;

@@ -197,6 +197,7 @@
 	X(CPU_VENDOR, 19, "a guest's memory stays with processors of one vendor")                  \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(PLAIN_WORDS, 19, "reasons use the usual terms, and shorten long lists of hosts")         \
+	X(LUN, 19, "storages on shared LUNs")                                                      \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(STORAGE_FULL, 19, "a VM that a full storage has paused goes on when there is room")      \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "storage/lvm/call.h"
+
+#include "base/file.h"
+#include "base/frame_io.h"
+#include "base/text.h"
+#include "proto/message.h"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+
+char *lun_storage_of(const char *path)
+{
+	const char *name = text_after(path, LUN_PLACES);
+
+	if (!name)
+		name = text_after(path, LUN_DEVICES);
+	return name && *name && *name != '/' ? hv_xstrndup(name, strcspn(name, "/")) : NULL;
+}
+
+char *lun_socket(const char *storage)
+{
+	return hv_xasprintf(LUN_RUN "%s.socket", storage);
+}
+
+static Hv__LunReply *failure(enum hv_rc rc, const char *storage, const char *what)
+{
+	Hv__LunReply *reply = MESSAGE_NEW(lun_reply);
+
+	reply->rc = rc;
+	reply->text = hv_xasprintf("storage %s %s: see 'hvcluster storage'", storage, what);
+	return reply;
+}
+
+Hv__LunReply *lun_call(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
+		       void (*advanced)(void *user), void *user)
+{
+	_cleanup_close_ int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	_cleanup_free_ char *path = lun_socket(storage);
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
+	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0)
+		return errno == EAGAIN
+			   ? failure(HV_TIMEOUT, storage, "does not answer")
+			   : failure(HV_NO_DAEMON, storage, "is not attached on this host");
+	frame_send(fd, &call->base, patience_ms);
+	for (;;) {
+		_cleanup_message_ Hv__LunReply *reply = NULL;
+		enum hv_rc rc = frame_receive(fd, &hv__lun_reply__descriptor, patience_ms, &reply);
+
+		if (rc == HV_TIMEOUT)
+			return failure(rc, storage, "does not answer");
+		if (rc != HV_OK)
+			return failure(HV_NO_DAEMON, storage, "has lost its server on this host");
+		if (!reply->working)
+			return steal_ptr(reply);
+		if (advanced)
+			advanced(user);
+	}
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* call.h - asks this host's lun-server of a storage (proto/luncall.proto). Any thread that may block. */
+#ifndef HV_STORAGE_LVM_CALL_H
+#define HV_STORAGE_LVM_CALL_H
+
+#include "base/base.h"
+#include "proto/lun_place.h"
+#include "proto/luncall.pb-c.h"
+
+#define LUN_CALL(NAME) HV__LUN_CALL__VERB__##NAME
+
+/* The name of the storage that has this file or device. Malloc'ed. NULL: it is on no LUN. */
+char *lun_storage_of(const char *path);
+/* Malloc'ed. */
+char *lun_socket(const char *storage);
+/*
+ * Never NULL; the caller frees. HV_NO_DAEMON: no server runs. HV_TIMEOUT: there was no progress for
+ * `patience_ms`, and the call may still take effect. `advanced` may be NULL.
+ */
+Hv__LunReply *lun_call(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
+		       void (*advanced)(void *user), void *user);
+
+#endif

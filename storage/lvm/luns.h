@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* luns.h - the LUNs that this host sees. */
+#ifndef HV_STORAGE_LVM_LUNS_H
+#define HV_STORAGE_LVM_LUNS_H
+
+#include "base/base.h"
+
+/* The device to use, which is multipath's if there is one. Malloc'ed. NULL: *ret_why (malloc'ed). Reads no LUN. */
+char *lun_device(const char *wwid, char **ret_why);
+/* Why this device must not be formatted: a signature, or a use by this host. Malloc'ed, or NULL. May hang with the LUN. */
+char *lun_obstacle(const char *device);
+
+#endif
