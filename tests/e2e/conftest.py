@@ -167,13 +167,12 @@ def own_lab(request):
     bare = request.node.get_closest_marker("bare")
     dog = request.node.get_closest_marker("watchdog")
     luns, sbd, locks = (request.node.get_closest_marker(name) for name in ("luns", "sbd", "locks"))
-    if (dog or sbd) and not (bindir() / "tests/lab/labdog").exists():
-        pytest.skip("tests/lab/labdog is not built: it needs libfuse3-dev")
     build = first_build(request)
     made = Lab(lab_name(), bindir="/nonexistent" if bare else build,
                witness=bool(request.node.get_closest_marker("witness")), quorum=quorum_of(request),
                env=SANITIZERS if sanitized() else "", watchdog=dog.args[0] if dog else "",
                token=dog and dog.args[1] or alone and DETECTION_TOKEN, sbd=bool(sbd), luns=luns.args[0] if luns else 0,
+               lun_mib=luns.kwargs.get("mib", 16) if luns else 16,
                locks=locks.args[0] if locks else "", stock=bool(request.node.get_closest_marker("stock")),
                root=root_of(request.node), cpu_query=any(map(request.node.get_closest_marker, ("cpu_query", "timing"))))
     return running(made, marker.args[0] if marker else 3)

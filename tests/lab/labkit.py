@@ -56,7 +56,7 @@ class Lab:
     """One lab, named as LAB_NAME does. Hosts are named by strings: "host1"."""
 
     def __init__(self, name, bindir=None, token=None, env="", watchdog="", witness=False, quorum="",
-                 sbd=False, luns=0, locks="", stock=False, root="", site="", cpu_query=False):
+                 sbd=False, luns=0, locks="", stock=False, root="", site="", cpu_query=False, lun_mib=16):
         self.name = name
         self.hosts = []
         self._installed = {}
@@ -81,6 +81,7 @@ class Lab:
         self._env["LAB_SITE"] = str(site)
         self._env["LAB_SBD"] = "1" if sbd else ""
         self._env["LAB_LUNS"] = str(luns or int(sbd))
+        self._env["LAB_LUN_MIB"] = str(lun_mib)
         self.shared = Path(f"/var/lib/hvlab/{name}/shared")
 
     def run(self, *words, check=True, timeout=1800, **kwargs):

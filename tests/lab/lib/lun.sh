@@ -2,7 +2,7 @@
 # first of them (LAB_SBD), whose watcher has the host's /dev/watchdog for itself.
 # shellcheck shell=bash
 
-LUN_MIB=16
+LUN_MIB=${LAB_LUN_MIB:-16}
 SBD_WATCHDOG_S=5
 SBD_MSGWAIT_S=10    # twice the watchdog, as sbd(8) wants it
 

@@ -7,7 +7,7 @@ dog_up() {
     [ -n "$LAB_WATCHDOG$LAB_SBD" ] || return 0
     program=$LAB_BINDIR/tests/lab/labdog
     [ -x "$program" ] || die "a watchdog needs $program" \
-        "apt-get install libfuse3-dev, then configure and make again"
+        "make"
     holder=$(cat "$STATE/storage.pid")
     mkdir -p "$dir"
     (

@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A storage on the lab's LUNs, with real LVM. tests/lab/labmapper stands in for the device mapper."""
+
+from pathlib import Path
+
+import pytest
+
+LUN_MIB = 2048
+PLACE = "/var/lib/hvcluster-lun/san"
+DEVICES = "/run/hvcluster-lun/dev/san"
+with_lun = pytest.mark.luns(1, mib=LUN_MIB)
+
+
+def wwid(number=1):
+    return f"36001405{number:024}"
+
+
+def lun_file(lab, number=1):
+    return Path(f"/var/lib/hvlab/{lab.name}/lun{number}.img")
+
+
+def add_storage(cluster, *options):
+    return cluster.run("storage", "add", "san", "--lun", wwid(), *options)
+
+
+def lvm(lab, verb, *words, host="host1"):
+    """LVM's own view, without the product."""
+    devices = ",".join(lab.exec(host, "sh", "-c", "echo /dev/lun?").stdout.split())
+    config = 'global{activation=0 system_id_source="lvmlocal"} local{system_id="hvcluster"} backup{backup=0 archive=0}'
+    return lab.exec(host, "lvm", verb, "--devices", devices, "--driverloaded", "n", "--config", config, *words).stdout
+
+
+def volumes(lab, host="host1"):
+    """{name: bytes}. A file's volume is "v" and its inode number."""
+    lines = lvm(lab, "lvs", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host).splitlines()
+    return {name: int(size) for name, size in map(str.split, lines) if name != "catalog"}
+
+
+def active(lab, host):
+    """The files that are devices on this host."""
+    return set(lab.exec(host, "find", DEVICES, "-type", "b", "-printf", "%P\n", check=False).stdout.split())
+
+
+def kill_server(lab, host):
+    lab.exec(host, "kill", "-9", *lab.exec(host, "pidof", "lun-server").stdout.split())
