@@ -204,6 +204,9 @@
 	X(TRASH_STUCK, "trash-stuck", warning, none, \
 	  "the trash of a storage cannot be emptied, so its room does not come back", \
 	  "mend what the text names; the host tries again by itself") \
+	X(CANNOT_GROW, "disk-cannot-grow", error, guests, \
+	  "a thin disk cannot grow, so its VM is paused when the volume is full", \
+	  "remove the cause, for example by making room on the storage; the disk then grows by itself") \
 	X(STORAGE_READ_ONLY, "storage-read-only", error, none, \
 	  "a storage no longer takes writes", \
 	  "look for the cause in 'journalctl -k' and on the storage's server, then make it writable again") \
