@@ -73,7 +73,8 @@ static uint64_t propose_command(void *user, const Hv__Event *ev, enum rl_entry_t
 	if (driver_proposals(d->driver) > PROPOSER_MAX / 2)
 		return 0;
 	/* A program that was installed a moment ago gets the test alert, too. */
-	if (ev->command->body_case == HV__COMMAND__BODY_ALERT_TEST && alert_service_scan(d->alerts))
+	if (ev->body_case == HV__EVENT__BODY_COMMAND &&
+	    ev->command->body_case == HV__COMMAND__BODY_ALERT_TEST && alert_service_scan(d->alerts))
 		reconcile_alerts(d);
 	return driver_propose(d->driver, ev, type, fenced);
 }

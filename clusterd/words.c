@@ -144,6 +144,7 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 			     .out_of_touch = is_out_of_touch(driver_status(d->driver)),
 			     .now_us = driver_now_us(d->driver),
 			     .cluster_name = d->list.cluster,
+			     .boot_id = d->boot_id,
 			     .list = &d->list,
 			     .heard = &d->lease.heard,
 			     .probes = &d->lease.report.lease,

@@ -76,6 +76,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	HANDLE(WHAT_IF,         control_what_if,                   ANY_NODE,    VIEWER) \
 	HANDLE(PROTECTION_LOST, control_warning_ask,               ANY_NODE,    VIEWER) \
 	HANDLE(SNAPSHOT,        do_snapshot,                       ANY_NODE,    ADMIN) \
+	HANDLE(LUN,             control_lun,                       ANY_NODE,    ADMIN) \
 	HANDLE(QUERY,           do_query,                          ANY_NODE,    ADMIN) \
 	HANDLE(COMMAND,         do_command,                        ACTIVE_NODE, OPERATOR) \
 	HANDLE(QUORUM_FORCE,    do_quorum_force,                   ANY_NODE,    ADMIN)

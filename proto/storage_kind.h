@@ -28,6 +28,8 @@ enum storage_ability {
 	NEEDS_OPEN = 1 << 8, /* a volume has no path: it is "PLACE/NAME", and is opened by a verb */
 	NEEDS_KEY = 1 << 9,
 	NEEDS_UNLOCK = 1 << 10, /* a dead host's lock on a volume stays until it is broken */
+	CAN_COPIES = 1 << 14,	/* it may keep replicas' copies, and a folder may keep backups */
+	NEEDS_HOLDS = 1 << 15,	/* it has no locks, so the log has them (resource/state/lun.h) */
 };
 #define AS_FOLDER (CAN_MAKE | CAN_FOLDERS | CAN_SMALL_FILES)
 
@@ -35,14 +37,14 @@ enum storage_ability {
 /* clang-format off */
 #define STORAGE_KINDS(X) \
 	/*NAME    name      title                prefix   abilities */ \
-	X(FOLDER, "folder", "a folder",          "",      CAN_SHARE | AS_FOLDER) \
+	X(FOLDER, "folder", "a folder",          "",      CAN_SHARE | AS_FOLDER | CAN_COPIES) \
 	X(DEVICE, "device", "a block device",    "/dev/", CAN_SHARE) \
 	X(POOL,   "pool",   "a pool of libvirt", HV_POOL, CAN_SHARE) \
-	X(NFS,    "nfs",    "NFS",               "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT) \
+	X(NFS,    "nfs",    "NFS",               "",      CAN_SHARE | AS_FOLDER | CAN_COPIES | NEEDS_MOUNT) \
 	X(RBD,    "rbd",    "Ceph",              HV_RBD,  CAN_SHARE | CAN_MAKE | CAN_SNAPSHOT | CAN_CLONE | CAN_TRACK | \
-	                                                  CAN_SMALL_FILES | NEEDS_OPEN | NEEDS_KEY | NEEDS_UNLOCK) \
-	X(LOCAL,  "local",  "a local storage",   "",      AS_FOLDER) \
-	X(LVM,    "lvm",    "a shared LUN",      "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT)
+	                                                  CAN_SMALL_FILES | CAN_COPIES | NEEDS_OPEN | NEEDS_KEY | NEEDS_UNLOCK) \
+	X(LOCAL,  "local",  "a local storage",   "",      AS_FOLDER | CAN_COPIES) \
+	X(LVM,    "lvm",    "a shared LUN",      "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT | NEEDS_HOLDS)
 /* clang-format on */
 
 enum storage_kind {

@@ -33,6 +33,8 @@
 #include "resource/controller/list_change.h"
 #include "resource/controller/load_report.h"
 #include "resource/controller/log_loss.h"
+#include "resource/controller/lun_blocker.h"
+#include "resource/controller/lun_claims.h"
 #include "resource/controller/maintenance_return.h"
 #include "resource/controller/moves.h"
 #include "resource/controller/nfs_release.h"
@@ -132,6 +134,7 @@ static void apply_view(struct cluster *c, const Hv__View *view)
 {
 	replicas_see_view(c, view);
 	node_view(c, view);
+	lun_blockers_see_view(c);
 	storages_judge(c);
 }
 
@@ -168,6 +171,7 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 		ON(SITE_HEARD, site_heard(c, ev->site_heard));
 		ON(REPLICA_REPORT, replica_reported(c, ev));
 	case HV__EVENT__BODY_BACKUP_DUE: /* backups_settle() takes it */
+	case HV__EVENT__BODY_LUN_ASKED:	 /* lun_asked() has taken it */
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:
 	case _HV__EVENT__BODY__CASE_IS_INT_SIZE:
@@ -277,6 +281,7 @@ static void settle(struct cluster *c)
 	settle_timers(c);
 	do {
 		hv_assert(rounds++ < SETTLE_ROUNDS_MAX);
+		luns_settle(c);
 		replicas_settle(c);
 		rules_look(c);
 		do {
@@ -285,6 +290,7 @@ static void settle(struct cluster *c)
 		} while (c->dirty.count);
 		roll_settle(c); /* before its drain moves a VM */
 		drill_settle(c);
+		lun_blockers_settle(c);
 		if (is_armed(c))
 			settle_places(c);
 		else
@@ -324,7 +330,8 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 	c->changed = false;
 	if (!valid) {
 		journal(c, SEV_ERROR, "cluster", "", "event", "skipped", why);
-	} else if (event_is_new(c, ev)) {
+	} else if (event_is_new(c, ev) &&
+		   (ev->body_case != HV__EVENT__BODY_LUN_ASKED || lun_asked(c, ev))) {
 		calendar_advance(c, ev);
 		failover_see_commit(c, ev->body_case == HV__EVENT__BODY_OP_RESULT &&
 					       ev->op_result->began_us
@@ -397,6 +404,7 @@ uint64_t brain_next_deadline_us(const struct cluster *c)
 	earlier(&deadline, nfs_release_deadline_us(c));
 	earlier(&deadline, zone_wait_deadline_us(c));
 	earlier(&deadline, new_storages_deadline_us(c));
+	earlier(&deadline, lun_blockers_deadline_us(c));
 	earlier(&deadline, drops_deadline_us(c));
 	earlier(&deadline, tasks_deadline_us(c));
 	earlier(&deadline, backups_deadline_us(c));

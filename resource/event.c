@@ -6,6 +6,7 @@
 #include "fence/timing.h"
 #include "proto/device_models.h"
 #include "resource/controller/balance_step.h"
+#include "resource/controller/lun_claims.h"
 #include "resource/controller/storage_drain.h"
 #include "resource/controller/load_report.h"
 #include "resource/controller/node_condition.h"
@@ -608,6 +609,9 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		return true;
 	case HV__EVENT__BODY_STORAGE_SHOWN:
 		return shown_valid(ev->storage_shown, ret_why);
+	case HV__EVENT__BODY_LUN_ASKED:
+		TRY(lun_asked_valid(ev->lun_asked), "LUN: bad verb, storage, volume, mode or VM");
+		return true;
 	case HV__EVENT__BODY_FITNESS_SEEN:
 		return fitness_valid(ev->fitness_seen, ret_why);
 	case HV__EVENT__BODY_MEDIA_PLACES:

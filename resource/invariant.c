@@ -2,6 +2,7 @@
 /* What must hold of the state after every step. Each line here is a rule of a VM's life or of the
  * books. */
 #include "resource/brain.h"
+#include "resource/state/lun.h"
 #include "resource/state/network.h"
 #include "resource/state/prune_list.h"
 #include "resource/state/restore_list.h"
@@ -599,6 +600,8 @@ const char *brain_check_quick(const struct cluster *c)
 		bad = check_rules(c);
 	if (!bad)
 		bad = check_storages(c);
+	if (!bad)
+		bad = luns_check(c);
 	if (!bad)
 		bad = roll_broken(c);
 	if (!bad)

@@ -11,6 +11,7 @@
 #include "resource/state/cluster_priv.h"
 #include "resource/state/format1.h"
 #include "resource/state/journal.h"
+#include "resource/state/lun.h"
 #include "resource/state/snapshot_vms.h"
 #include "resource/state/state_fields.h"
 #include "resource/state/storage_list.h"
@@ -365,6 +366,7 @@ static void derive(struct cluster *c)
 {
 	settings_load(c); /* defaults depend on the level */
 	storages_count(c);
+	luns_count(c);
 	rules_look(c);
 	forget_step(c);
 	projects_touch(c);

@@ -15,7 +15,7 @@
 
 #include <string.h>
 
-enum wait_kind { WAIT_COMMAND, WAIT_OP, WAIT_EVENTS, WAIT_FORCE };
+enum wait_kind { WAIT_COMMAND, WAIT_OP, WAIT_EVENTS, WAIT_FORCE, WAIT_LUN_LOCK };
 
 struct wait {
 	uint64_t client;
@@ -25,6 +25,9 @@ struct wait {
 	uint64_t request, mark;
 	char *object, *warning;
 	Hv__ControlResponse *answer; /* the answer, held back until the barrier is lifted */
+	/* LUN_LOCK, and a COMMAND of lun-server */
+	char *storage;
+	uint64_t volume;
 	/* OP */
 	hv_op_id op;
 	uint64_t fingerprint;
@@ -121,6 +124,7 @@ static void wait_remove(struct control *ctl, struct wait *w)
 {
 	free(w->object);
 	free(w->warning);
+	free(w->storage);
 	if (w->answer)
 		hv__control_response__free_unpacked(w->answer, NULL);
 	*w = ctl->waits[--ctl->count];
@@ -349,13 +353,46 @@ static Hv__ControlResponse *command_answer(const struct action *a, uint64_t inde
 	return r;
 }
 
+void control_lun_wait(struct control *ctl, uint64_t client, const Hv__LunRequest *req,
+		      uint64_t request, uint64_t mark)
+{
+	struct wait *w =
+	    mark ? wait_add(ctl, client, WAIT_COMMAND, CONTROL_COMMAND_MS)
+		 : wait_add(ctl, client, WAIT_LUN_LOCK, QB_MIN(req->wait_ms, CONTROL_WAIT_MAX_MS));
+
+	w->request = request;
+	w->mark = mark;
+	w->storage = hv_xstrdup(req->storage);
+	w->volume = req->volume;
+}
+
+/* Made right after the request's entry, before the next one changes the state. */
+static Hv__ControlResponse *lun_answer(struct control *ctl, const struct action *a,
+				       const struct wait *w)
+{
+	const char *why = a->text;
+	enum hv_rc rc = a->rc;
+	Hv__ControlResponse *r;
+	struct view v;
+
+	if (rc == HV_OK && ctl->ops.view(ctl->user, &v, &rc, &why)) {
+		r = control_lun_look(&v, w->storage, w->volume);
+		r->lun->result = a->lun_result;
+		return r;
+	}
+	r = control_response_new();
+	r->rc = view_fail(r, rc, a->hint, "%s", why);
+	return r;
+}
+
 void control_answer(struct control *ctl, const struct action *a, uint64_t index)
 {
 	for (size_t i = 0; i < ctl->count; i++) {
 		struct wait *w = &ctl->waits[i];
 
 		if (w->kind == WAIT_COMMAND && w->request == a->request && !w->answer) {
-			w->answer = command_answer(a, index, w);
+			w->answer =
+			    w->storage ? lun_answer(ctl, a, w) : command_answer(a, index, w);
 			w->answer->protection_watched = control_warning_watches(ctl, w->client);
 			return;
 		}
@@ -465,7 +502,8 @@ static Hv__ControlResponse *wait_result(struct wait *w, const struct view *v, bo
 
 	switch (w->kind) {
 	case WAIT_COMMAND:
-		if (w->answer && (v->status->barrier == 0 || w->answer->rc != HV_OK || expired)) {
+		if (w->answer && (v->status->barrier == 0 || w->answer->rc != HV_OK ||
+				  (expired && !w->storage))) {
 			*ret_rc = (enum hv_rc)w->answer->rc;
 			return steal_ptr(w->answer);
 		}
@@ -491,6 +529,13 @@ static Hv__ControlResponse *wait_result(struct wait *w, const struct view *v, bo
 		return r;
 	case WAIT_FORCE:
 		return force_result(v, expired, ret_rc);
+	case WAIT_LUN_LOCK:
+		r = control_lun_look(v, w->storage, w->volume);
+		*ret_rc = (enum hv_rc)r->rc;
+		if (expired || r->rc != HV_OK || (r->lun->has_lock && v->current))
+			return r;
+		message_freep(&r);
+		break;
 	}
 	return NULL;
 }

@@ -100,6 +100,14 @@ void control_warning_ask(struct control *ctl, uint64_t client, const struct view
 			 Hv__ControlRequest *req);
 void control_warning_drop(struct control *ctl, uint64_t client);
 void control_warning_drop_all(struct control *ctl);
+/* control_lun.c: requests of lun-server. */
+void control_lun(struct control *ctl, uint64_t client, const struct view *v,
+		 Hv__ControlRequest *req);
+/* The response to a LOOK, with its rc. */
+Hv__ControlResponse *control_lun_look(const struct view *v, const char *storage, uint64_t volume);
+/* The client waits for the commit of this proposal, or without a `mark` for the lock. */
+void control_lun_wait(struct control *ctl, uint64_t client, const Hv__LunRequest *req,
+		      uint64_t request, uint64_t mark);
 /* balance_request.c */
 void do_balance(struct control *ctl, uint64_t client, const struct view *v,
 		Hv__ControlRequest *req);

@@ -18,6 +18,7 @@
 #include "resource/forecast/protection.h"
 #include "resource/state/api.h"
 #include "resource/state/level.h"
+#include "resource/state/lun.h"
 #include "resource/state/migration_link.h"
 
 #include <inttypes.h>
@@ -28,6 +29,7 @@
 #define MAX_OPS 50
 #define MAX_HELD_BY 3
 #define MAX_WARNINGS 64
+#define LONG_LOCK_US (30 * HV_US_PER_S)
 #define MAX_STORAGE 8 /* storages of a node that are named */
 
 static void add_string(char ***list, size_t *count, char *s)
@@ -190,6 +192,26 @@ static bool add_warning(Hv__StatusResponse *s, char *text)
 	return true;
 }
 
+static void add_long_locks(const struct view *v, Hv__StatusResponse *s)
+{
+	for (size_t i = 0; v->current && i < cluster_lun_count(v->c); i++) {
+		const struct lun *l = cluster_lun_at(v->c, i);
+		const struct node *n = cluster_node(v->c, l->holder);
+
+		if (!n || v->now_us < l->locked_us + LONG_LOCK_US)
+			continue;
+		add_warning(
+		    s,
+		    hv_xasprintf("%s has held the lock of storage %s for %" PRIu64
+				 " s, so no other host can create, grow or delete a disk there%s. "
+				 "Check its paths to the LUN; if it hangs, reset it or run "
+				 "'hvcluster fence host %s'",
+				 n->name, l->storage,
+				 (uint64_t)((v->now_us - l->locked_us) / HV_US_PER_S),
+				 l->blocked_us ? ", and a guest needs room" : "", n->name));
+	}
+}
+
 static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 {
 	char *list = list_text(v->c), *roll = view_roll_warning(v);
@@ -219,6 +241,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	add_survive(v, s);
 	add_full_storage(v, s);
 	add_pool_warnings(v, s);
+	add_long_locks(v, s);
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));

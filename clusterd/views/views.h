@@ -41,6 +41,7 @@ struct view {
 	bool out_of_touch; /* it may have been left out, and not know yet: its heartbeat is late */
 	uint64_t now_us;
 	const char *cluster_name;
+	const char *boot_id; /* of this host */
 	/* corosync's node list; NULL: not known. The state may be older. */
 	const struct nodelist *list;
 	const struct node_set *heard;	   /* by their probes; NULL: none */

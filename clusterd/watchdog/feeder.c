@@ -317,7 +317,7 @@ void feeder_give_up(struct feeder *f, const struct cluster *c)
 {
 	const struct node *n = cluster_node(c, f->self);
 
-	if (n && n->task_steps)
+	if (n && (n->task_steps || node_has_claims(n)))
 		return;
 	f->retiring = true;
 	close_it(f);

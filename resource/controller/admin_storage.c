@@ -13,6 +13,7 @@
 #include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
+#include "resource/state/lun.h"
 #include "resource/state/storage_list.h"
 
 #define HELP "hvcluster help storage add"
@@ -82,8 +83,10 @@ static bool would_use(const struct cluster *c, const struct vm *vm, const struct
 	return false;
 }
 
-static bool same_source(const struct storage *old, const struct storage *s)
+static bool same_source(const struct cluster *c, const struct storage *old, const struct storage *s)
 {
+	if (old && cluster_lun(c, old->name)) /* a further LUN leaves it the same storage */
+		return true;
 	return strcmp(old && old->source ? old->source : "", s->source ? s->source : "") == 0;
 }
 
@@ -192,7 +195,7 @@ static struct answer check_vms(const struct cluster *c, const struct storage *ol
 		const struct vm *vm = c->vms.items[i];
 		const hv_node_id at[] = {vm->node, vm->target};
 
-		if (!storage_kind_has(s->kind, NEEDS_OPEN) && !same_source(old, s) &&
+		if (!storage_kind_has(s->kind, NEEDS_OPEN) && !same_source(c, old, s) &&
 		    (vm->node || vm_in_task(vm)) && has_place_in(vm, s->place))
 			return answer_no(
 			    HV_REFUSED, "stop the VMs that 'hvcluster storage PATH' lists",
@@ -290,6 +293,8 @@ struct answer admin_storage_add(struct cluster *c, const char *actor, const Hv__
 	old = (struct storage *)cluster_storage_by_place(c, cmd->place);
 	s = storage_from(c, cmd);
 	a = check_others(c, old, s);
+	if (a.rc == HV_OK)
+		a = storage_rules_check_claims(c, s->name, s);
 	if (a.rc == HV_OK && old && strcmp(old->name, s->name) != 0)
 		a = storage_drain_check_name(c, old);
 	if (a.rc != HV_OK) {
@@ -298,12 +303,14 @@ struct answer admin_storage_add(struct cluster *c, const char *actor, const Hv__
 	}
 	journal_why(c, SEV_NOTICE, "storage", s->name, old ? storage_kind_name(old->kind) : "new",
 		    cmd->kind, WHY(ADMIN, .subject = actor));
-	if (old && same_source(old, s))
+	if (old && same_source(c, old, s))
 		keep_sights(c, old, s);
 	if (storage_kind_has(s->kind, NEEDS_KEY) && gate_open(c, GATE_FORMER_SOURCES))
 		keep_sources(old, cmd, s);
 	if (old)
 		storage_delete(c, old);
+	lun_storage_added(c, s);
+	s->full_size = cmd->full_size && cluster_lun(c, s->name);
 	hv_assert(storage_index(c, s));
 	storages_renew(c);
 	c->freed = true;
@@ -334,12 +341,15 @@ struct answer admin_storage_remove(struct cluster *c, const char *actor,
 		return refuse_used(s);
 	a = check_local_vms(c, s, true);
 	if (a.rc == HV_OK)
+		a = storage_rules_check_claims(c, s->name, NULL);
+	if (a.rc == HV_OK)
 		a = storage_drain_check_name(c, s);
 	if (a.rc != HV_OK)
 		return a;
 	journal_why(c, SEV_NOTICE, "storage", s->name, storage_kind_name(s->kind), "removed",
 		    WHY(ADMIN, .subject = actor));
 	projects_forget_storage(c, s->name);
+	lun_storage_removed(c, s);
 	storage_delete(c, s);
 	storages_renew(c);
 	c->freed = true;

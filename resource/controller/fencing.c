@@ -38,10 +38,10 @@ bool fencing_needed(const struct cluster *c, const struct node *n)
 	if (list_lets_go(n))
 		return false;
 	return c->tuning.fence_always || n->barrier || n->fence_wanted || n->incoming.count ||
-	       n->stale_ops || n->task_steps || owns_managed(n) ||
+	       n->stale_ops || n->task_steps || n->lun_locks || owns_managed(n) ||
 	       drill_is_at(&c->roll, n->id, ROLL_STRIKING) ||
-	       /* No backup, copy or release of locks is worth an unmanaged VM. */
-	       (node_has_steps(n) && !n->owned.count) ||
+	       /* No backup, copy, hold or release of locks is worth an unmanaged VM. */
+	       (node_has_steps(n) && !n->owned.count) || (n->lun_holds && !n->owned.count) ||
 	       (fence_trusts_any(n) && fence_trust_waits_for(c, n));
 }
 

@@ -3,6 +3,7 @@
 
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/fence_trust.h"
+#include "resource/controller/lun_claims.h"
 #include "resource/controller/nfs_release.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/node_state.h"
@@ -92,6 +93,7 @@ void node_proven_off(struct cluster *c, struct node *n, struct why why, const ch
 	end_its_steps(c, n);
 	backups_node_off(c, n);
 	nfs_release_caller_off(c, n);
+	luns_node_off(c, n);
 	free_its_vms(c, n);
 	node_touch(c, n);
 	if (barrier && !cluster_barrier(c))

@@ -2,6 +2,7 @@
 /* What a node says of itself: its size, what it runs, whether its hypervisor layer answers. */
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/guest_health.h"
+#include "resource/controller/lun_claims.h"
 #include "resource/controller/member_fence.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_reset.h"
@@ -83,6 +84,7 @@ void node_report(struct cluster *c, const Hv__NodeReport *ev)
 	}
 	if (n->storage_boot)
 		storage_boot(c, n, ev->boot_id);
+	luns_node_boot(c, n, ev->boot_id);
 	set_text(&n->boot_id, ev->boot_id);
 	if (*ev->version)
 		set_text(&n->version, ev->version);

@@ -284,6 +284,7 @@ static void going_update(struct cluster *c, struct node *n, bool vms_busy)
 {
 	bool busy =
 	    vms_busy || (n->hypervisor_ok && (n->incoming.count || n->stale_ops || n->keepers ||
+					      (node_has_claims(n) && !n->owned.count) ||
 					      (node_has_steps(n) && is_armed(c))));
 	enum node_going to = busy ? GOING_BUSY : GOING_READY;
 

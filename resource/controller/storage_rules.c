@@ -5,6 +5,7 @@
 #include "proto/lun_place.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
+#include "resource/state/lun.h"
 #include "resource/state/storage_list.h"
 
 #define HELP "hvcluster help storage add"
@@ -76,15 +77,118 @@ static struct answer check_rbd(const Hv__StorageAdd *cmd)
 	return answer_ok(0);
 }
 
+/* ---- shared LUNs, whose source is a list of WWIDs */
+
+static size_t wwid_length(const char *list)
+{
+	return strcspn(list, ",");
+}
+
+/* NULL: that was the last. */
+static const char *next_wwid(const char *list)
+{
+	const char *comma = strchr(list, ',');
+
+	return comma ? comma + 1 : NULL;
+}
+
+static bool same_wwid(const char *a, const char *b)
+{
+	return wwid_length(a) == wwid_length(b) && strncmp(a, b, wwid_length(a)) == 0;
+}
+
+static bool has_wwid(const char *list, const char *wwid)
+{
+	while (list && !same_wwid(list, wwid))
+		list = next_wwid(list);
+	return list != NULL;
+}
+
+/* It becomes a part of paths and of programs' arguments. The characters are those that udev keeps. */
+static bool wwid_valid(const char *wwid)
+{
+	size_t length = wwid_length(wwid);
+
+	for (size_t i = 0; i < length; i++) {
+		char ch = wwid[i];
+
+		if (!(ch >= '0' && ch <= '9') && !(ch >= 'a' && ch <= 'z') &&
+		    !(ch >= 'A' && ch <= 'Z') && !(i && strchr("#+-.:=@_", ch)))
+			return false;
+	}
+	return length != 0;
+}
+
 static struct answer check_lun(const Hv__StorageAdd *cmd)
 {
 	const char *name = text_after(cmd->place, LUN_PLACES);
 
-	if (!name || strcmp(name, cmd->name) != 0 || !*cmd->source ||
-	    strlen(cmd->source) > HV_PATH_MAX)
-		return answer_no(HV_BAD_INPUT, HELP, "a storage on a LUN needs its WWID");
+	if (!name || strcmp(name, cmd->name) != 0)
+		return answer_no(HV_BAD_INPUT, HELP,
+				 "a storage on a LUN is always at " LUN_PLACES "%s", cmd->name);
+	if (strlen(cmd->source) > HV_PATH_MAX)
+		return answer_no(HV_LIMIT, "enlarge one of its LUNs, or add another storage",
+				 "the WWIDs of one storage may have %u characters in all",
+				 HV_PATH_MAX);
+	for (const char *wwid = cmd->source; wwid; wwid = next_wwid(wwid)) {
+		if (!wwid_valid(wwid))
+			return answer_no(HV_BAD_INPUT, HELP,
+					 "a LUN is named by its WWID, as 'multipath -l' shows it, "
+					 "without slashes or spaces");
+		if (has_wwid(next_wwid(wwid), wwid))
+			return answer_no(HV_BAD_INPUT, HELP, "LUN %.*s is named twice",
+					 (int)wwid_length(wwid), wwid);
+	}
 	return answer_ok(0);
 }
+
+/* `s` is a storage on LUNs that the cluster has. */
+static struct answer check_against_lun(const struct storage *s, enum storage_kind kind,
+				       const Hv__StorageAdd *cmd)
+{
+	if (strcmp(s->name, cmd->name) == 0) {
+		if (kind == s->kind && same_wwid(s->source, cmd->source))
+			return answer_ok(0);
+		return answer_no(
+		    HV_EXISTS, "another name, or 'hvcluster storage remove' first",
+		    "storage '%s' is on LUN %.*s, and its kind, place and first LUN cannot change",
+		    s->name, (int)wwid_length(s->source), s->source);
+	}
+	if (storage_lies_in(cmd->place, s->place))
+		return answer_no(HV_EXISTS, "hvcluster storage list", "%s belongs to storage '%s'",
+				 cmd->place, s->name);
+	for (const char *wwid = cmd->source; kind == s->kind && wwid; wwid = next_wwid(wwid))
+		if (has_wwid(s->source, wwid))
+			return answer_no(HV_EXISTS, "hvcluster storage list",
+					 "LUN %.*s belongs to storage '%s'", (int)wwid_length(wwid),
+					 wwid, s->name);
+	return answer_ok(0);
+}
+
+struct answer storage_rules_check_claims(const struct cluster *c, const char *name,
+					 const struct storage *next)
+{
+	const struct lun *l = cluster_lun(c, name);
+
+	for (size_t i = 0; l && i < l->n_hosts; i++) {
+		const struct node *n = cluster_node(c, l->hosts[i].node);
+		const char *what = l->holder == n->id	       ? "has the lock"
+				   : lun_count_holds(l, n->id) ? "has open volumes"
+				   : l->hosts[i].queued_index && node_is_member(n)
+				       ? "waits for the lock"
+				       : NULL;
+
+		if (what && !(next && storage_is_for(next, n->name)))
+			return answer_no(HV_BUSY,
+					 "end what uses the storage there; if the host hangs or is "
+					 "lost, 'hvcluster fence host HOST'",
+					 "host %s %s of storage '%s', and may still write to it",
+					 n->name, what, name);
+	}
+	return answer_ok(0);
+}
+
+/* ---- all kinds */
 
 /* A row of STORAGE_KINDS without its line here does not compile. */
 #define RULES_FOLDER GATE_STORAGES, check_plain, NULL
@@ -116,9 +220,13 @@ struct answer storage_rules_check(const struct cluster *c, enum storage_kind kin
 				  const Hv__StorageAdd *cmd)
 {
 	enum gate gate = storage_rules_gate(kind);
+	struct answer a;
 
-	if (gate_open(c, gate))
-		return rows[kind].check(cmd);
-	return rows[kind].closed ? rows[kind].closed(cmd)
-				 : answer_closed(gate_level(gate), gate_what(gate));
+	if (!gate_open(c, gate))
+		return rows[kind].closed ? rows[kind].closed(cmd)
+					 : answer_closed(gate_level(gate), gate_what(gate));
+	a = rows[kind].check(cmd);
+	for (size_t i = 0; a.rc == HV_OK && i < c->n_luns; i++)
+		a = check_against_lun(cluster_storage_by_name(c, c->luns[i].storage), kind, cmd);
+	return a;
 }

@@ -78,7 +78,7 @@ static enum fit fit_node(const struct node *n, bool for_drill)
 		return FIT_NO_LOG;
 	if (!node_unfenced(n) || n->nfs_held)
 		return FIT_UNFENCED;
-	if (n->in_transit)
+	if (n->in_transit || n->blocks_growth)
 		return FIT_DRAINED;
 	if ((n->admin != NODE_ACTIVE && !for_drill) || n->leaving != NODE_STAYS)
 		return FIT_DRAINED;

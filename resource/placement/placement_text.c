@@ -388,6 +388,8 @@ static void describe_stock(const struct cluster *c, const struct vm *vm, const s
 
 static const char *why_drained(const struct node *n)
 {
+	if (n->blocks_growth)
+		return "being emptied, because it keeps a LUN's lock";
 	return n->in_transit		   ? "joining the cluster, or leaving it for good"
 	       : n->leaving != NODE_STAYS  ? "about to go down"
 	       : n->admin == NODE_DRAINING ? "being drained"

@@ -54,7 +54,8 @@ void action_reply(struct action_list *l, const Hv__Event *ev, enum hv_rc rc, cha
 	    .op = op,
 	    .node = ev->proposer,
 	    .incarnation = ev->incarnation,
-	    .request = ev->command->request,
+	    .request = ev->body_case == HV__EVENT__BODY_LUN_ASKED ? ev->lun_asked->request
+								  : ev->command->request,
 	    .rc = rc,
 	    .text = text,
 	    .hint = hint,

@@ -20,8 +20,9 @@ struct action {
 	hv_node_id node;      /* OP_*: executor; REPLY: proposer */
 	uint64_t incarnation, request;
 	enum hv_rc rc;
-	char *text, *hint; /* owned by the list; may be NULL */
-	bool no_change;	   /* REPLY: the cluster was as requested already */
+	char *text, *hint;		  /* owned by the list; may be NULL */
+	bool no_change;			  /* REPLY: the cluster was as requested already */
+	Hv__LunAnswer__Result lun_result; /* REPLY to a LunAsked */
 };
 struct action_list {
 	struct action *items;

@@ -4,6 +4,7 @@
 #include "resource/state/cluster_priv.h"
 #include "fence/fence_plan.h"
 #include "resource/state/device.h"
+#include "resource/state/lun.h"
 #include "resource/state/network.h"
 #include "resource/state/snapshot_vms.h"
 #include "resource/state/state_fields.h"
@@ -142,6 +143,9 @@ void cluster_free(struct cluster *c)
 	record_clear(&record_alerts, &c->alerts);
 	record_clear(&record_roll, &c->roll);
 	record_clear(&record_host_list, &c->list);
+	for (size_t i = 0; i < c->n_luns; i++)
+		record_clear(&record_lun, &c->luns[i]);
+	free(c->luns);
 	free(c->list.device_zone);
 	record_clear(&record_api, &c->api);
 	record_clear(&record_projects, &c->projects);
@@ -166,6 +170,7 @@ void node_forget(struct cluster *c, struct node *n)
 {
 	rules_forget_node(c, n);
 	storages_forget_node(c, n->id);
+	luns_forget_node(c, n->id);
 	verdicts_forget_node(c, n);
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		if (c->nodes[i] != n)

@@ -115,6 +115,9 @@ struct cluster {
 	struct boot_certificate *boot_certificates; /* (boot_certificate.h), ascending name */
 	size_t n_boot_certificates;
 	struct projects projects;
+	uint64_t identity; /* marks its LUNs; 0: it never had one */
+	struct lun *luns;  /* (lun.h), oldest first */
+	size_t n_luns;
 
 	/* derived */
 	struct tuning tuning;
@@ -148,6 +151,7 @@ struct cluster {
 	uint64_t inventory;	 /* sum of the VMs' inventory_hash and the storages' hash */
 	struct vm_news *vm_news; /* the latest changes of VMs (vm_news.h) */
 	uint64_t globals_hash;
+	uint64_t luns_hash;
 
 	/* of the step in progress */
 	struct set dirty;   /* VMs to look at, by rank */
@@ -207,7 +211,8 @@ static inline bool node_has_steps(const struct node *n)
 /* May something of the cluster's be at work on the node? */
 static inline bool node_has_work(const struct node *n)
 {
-	return n->owned.count || n->incoming.count || n->stale_ops || node_has_steps(n);
+	return n->owned.count || n->incoming.count || n->stale_ops || node_has_steps(n) ||
+	       node_has_claims(n);
 }
 /* May its executor be given new work on VMs? */
 static inline bool node_reachable(const struct node *n)
@@ -221,7 +226,7 @@ bool node_unfenced(const struct node *n);
 static inline bool node_takes_vms(const struct node *n)
 {
 	return n && n->admin == NODE_ACTIVE && n->leaving == NODE_STAYS && !n->quarantined &&
-	       !n->log_lost_us && !n->in_transit && node_unfenced(n);
+	       !n->log_lost_us && !n->blocks_growth && !n->in_transit && node_unfenced(n);
 }
 void fence_device_free(struct fence_device *d);
 

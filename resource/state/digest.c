@@ -6,12 +6,13 @@
  * change differently agree.
  */
 #include "resource/state/cluster_priv.h"
+#include "resource/state/lun.h"
 #include "resource/state/snapshot_vms.h"
 #include "resource/state/state_fields.h"
 #include "resource/state/vm_news.h"
 
 /* Two objects of different kinds that hold the same are not the same. */
-enum { SEED_NODE = 1, SEED_VM, SEED_OP, SEED_FAILOVER, SEED_CLUSTER, SEED_RULE };
+enum { SEED_NODE = 1, SEED_VM, SEED_OP, SEED_FAILOVER, SEED_CLUSTER, SEED_RULE, SEED_LUN };
 
 static uint64_t hash_node(const struct node *n)
 {
@@ -93,6 +94,23 @@ static uint64_t hash_projects(const struct cluster *c)
 	return record_hash(0, &record_projects, &c->projects);
 }
 
+static uint64_t hash_lun(const struct lun *l)
+{
+	return record_hash(SEED_LUN, &record_lun, l);
+}
+
+static uint64_t hash_luns_cached(struct cluster *c)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < c->n_luns; i++) {
+		if (!c->luns[i].hash)
+			c->luns[i].hash = hash_lun(&c->luns[i]);
+		sum += c->luns[i].hash;
+	}
+	return sum;
+}
+
 static void renew(struct cluster *c, uint64_t *old, uint64_t new)
 {
 	c->digest += new - *old;
@@ -143,6 +161,7 @@ void digest_update(struct cluster *c)
 	if (c->projects.touched)
 		renew(c, &c->projects.hash, hash_projects(c));
 	c->projects.touched = false;
+	renew(c, &c->luns_hash, hash_luns_cached(c));
 	c->n_touched_vms = c->n_touched_ops = 0;
 	c->globals_hash = hash_globals(c);
 }
@@ -163,6 +182,8 @@ uint64_t digest_full(const struct cluster *c)
 		sum += hash_rule(c->rules[i]);
 	for (size_t i = 0; i < c->storages.count; i++)
 		sum += storage_hash(c->storages.items[i]);
+	for (size_t i = 0; i < c->n_luns; i++)
+		sum += hash_lun(&c->luns[i]);
 	return sum;
 }
 
@@ -182,7 +203,7 @@ static uint64_t figures_of(const struct set *vms)
 uint64_t cluster_forecast_stamp(const struct cluster *c)
 {
 	_cleanup_free_ struct cluster *rest = hv_xmemdup(c, sizeof(*c));
-	uint64_t sum = c->digest - c->projects.hash;
+	uint64_t sum = c->digest - c->projects.hash - c->luns_hash;
 
 	rest->index = rest->now_us = rest->wall_ms = rest->test_us = rest->test_op = 0;
 	rest->origin_ms = rest->admitted_index = 0;

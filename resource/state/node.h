@@ -242,7 +242,8 @@ struct node {
 	uint64_t origin_ms; /* by its own clock (calendar.h); 0: not known */
 	bool clock_wrong;
 	struct apart apart;
-	bool bad_link; /* it has that condition, so VMs migrate away and not to it */
+	bool bad_link;	    /* it has that condition, so VMs migrate away and not to it */
+	bool blocks_growth; /* its VMs leave, and it is to be fenced (lun_blocker.h) */
 	/* as a client of NFS (nfs_release.h) */
 	char *nfs_client;      /* the first name that it has reported in this boot; NULL: none */
 	bool nfs_uncertain;    /* a server may know it by another name */
@@ -283,6 +284,7 @@ struct node {
 	uint32_t task_steps;		 /* steps of VM tasks that may be writing here */
 	uint32_t backup_steps;		 /* the same of backups */
 	uint32_t nfs_releases;		 /* that it is to carry out */
+	uint32_t lun_locks, lun_holds;	 /* that it has (lun.h) */
 	uint32_t keepers;		 /* copies of other sites' VMs that it keeps */
 	uint32_t cut_off_vms;		 /* that it owns, with uplink.fault */
 	uint64_t pages_mib[PAGES_COUNT]; /* all of that, by kind */
@@ -298,6 +300,12 @@ struct node {
 static inline bool node_is_spared(const struct node *n)
 {
 	return n->state == NODE_MANAGER_DOWN && n->apart.spared;
+}
+
+/* May it write to a shared LUN, or have a volume of one mapped? */
+static inline bool node_has_claims(const struct node *n)
+{
+	return n->lun_locks || n->lun_holds;
 }
 
 /* Is the end of its clusterd expected, so that an empty node need not be fenced for it? */

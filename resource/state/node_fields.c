@@ -232,6 +232,7 @@ static const struct field node_fields[] = {
 	NUMBER(3207, apart.given_up_us),
 	NUMBER(3208, bad_link),
 	TEXT(3220, zone),
+	NUMBER(3600, blocks_growth),
 };
 static bool node_valid(const void *item)
 {

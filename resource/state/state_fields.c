@@ -5,6 +5,7 @@
 #include "resource/state/cluster_priv.h"
 #include "resource/state/device.h"
 #include "resource/state/field_rows.h"
+#include "resource/state/lun.h"
 #include "resource/state/prune_list.h"
 #include "resource/state/restore_list.h"
 #include "resource/state/storage_drain.h"
@@ -401,6 +402,8 @@ static const struct field cluster_fields[] = {
 	TEXT(3200, list.device_zone), /* an adopted cluster has a witness, and stores no `list` */
 	OWNED(3400, boot_certificates, boot_certificate, BOOT_CERTIFICATES_MAX),
 	NUMBER(3416, failovers_unseen),
+	NUMBER(3600, identity),
+	OWNED(3601, luns, lun, HV_MAX_STORAGE, .flags = FIELD_HASHED),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

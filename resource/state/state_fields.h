@@ -43,6 +43,10 @@
 	X(storage)                                                                                 \
 	X(storage_sight)                                                                           \
 	X(storage_fault)                                                                           \
+	X(lun)                                                                                     \
+	X(lun_host)                                                                                \
+	X(lun_volume)                                                                              \
+	X(lun_hold)                                                                                \
 	X(network)                                                                                 \
 	X(host_uplink)                                                                             \
 	X(named_device)                                                                            \

@@ -44,6 +44,7 @@ static const struct field storage_fields[] = {
 	NUMBER(1695, blocklist),
 	TEXTS(2040, former_sources, STORAGE_FORMER_MAX),
 	TEXT(3200, zone),
+	NUMBER(3600, full_size),
 };
 TABLE(storage, "a storage is damaged");
 #undef OF

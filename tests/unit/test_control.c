@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests of clients: which are known, what is asked of a node without quorum, who waits. */
 #include "clusterd/requests/control.h"
+#include "proto/lun_place.h"
+#include "proto/message.h"
 #include "resource/state/level.h"
 #include "tests/unit/forecast_child.h"
 #include "tests/unit/small_cluster.h"
@@ -15,6 +17,7 @@ struct desk {
 	unsigned answers;
 	uint64_t client;
 	Hv__ControlResponse *last;
+	Hv__Event *proposed; /* of lun-server */
 };
 
 static struct rl_status status = {
@@ -32,13 +35,23 @@ static bool give_view(void *user, struct view *ret, enum hv_rc *ret_rc, const ch
 			     .self = 1,
 			     .current = d->current,
 			     .now_us = d->s.at_us,
+			     .boot_id = "boot",
 			     .cluster_name = "desk"};
 	return true;
 }
 
 static uint64_t propose(void *user, const Hv__Event *ev, enum rl_entry_type type, hv_node_id fenced)
 {
-	return 0;
+	struct desk *d = user;
+
+	if (ev->body_case != HV__EVENT__BODY_LUN_ASKED)
+		return 0;
+	d->proposed = message_copy(&ev->base);
+	return 1;
+}
+
+static void wake(void *user)
+{
 }
 
 static enum hv_rc force(void *user, const struct view *v, const Hv__QuorumForceRequest *req,
@@ -63,7 +76,7 @@ static void reply(void *user, uint64_t client, const uint8_t *payload, size_t le
 static void desk_open(struct desk *d, bool current)
 {
 	static const struct control_ops ops = {
-	    .view = give_view, .propose = propose, .force = force, .reply = reply};
+	    .view = give_view, .propose = propose, .wake = wake, .force = force, .reply = reply};
 
 	*d = (struct desk){.s = small_online(), .loop = qb_loop_create(), .current = current};
 	d->ctl = control_new(d->loop, &ops, d);
@@ -135,6 +148,7 @@ static void is_marked(struct desk *d, const ProtobufCFieldDescriptor *field)
 	cr_assert(d->last->stale, "%s", field->name);
 	if (field->id == HV__CONTROL_REQUEST__BODY_COMMAND ||
 	    field->id == HV__CONTROL_REQUEST__BODY_SITE_CALL ||
+	    field->id == HV__CONTROL_REQUEST__BODY_LUN ||
 	    field->id == HV__CONTROL_REQUEST__BODY_ACCESS_SELF ||
 	    field->id == HV__CONTROL_REQUEST__BODY_ACCESS_CREDENTIALS ||
 	    field->id == HV__CONTROL_REQUEST__BODY_WHAT_IF)
@@ -327,5 +341,107 @@ Test(control, a_follower_keeps_its_place_while_it_reads)
 	cr_assert_eq(d.last->rc, HV_LIMIT);
 	ask_events(&d, 7, 60000);
 	cr_assert_eq(control_waiting(d.ctl), 1, "a follower goes on");
+	desk_close(&d);
+}
+
+/* ---- lun-server */
+
+static void desk_with_lun(struct desk *d)
+{
+	Hv__RaiseFeature level = {.level = HV_LEVEL};
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	desk_open(d, true);
+	small_view_of_level(&d->s, HV_LEVEL);
+	small_step(&d->s, &(Hv__Event){.body_case = HV__EVENT__BODY_RAISE_FEATURE,
+				       .raise_feature = &level});
+	add.name = "san";
+	add.kind = "lvm";
+	add.place = LUN_PLACES "san";
+	add.source = "36001405aa";
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	small_step(&d->s, &(Hv__Event){.body_case = HV__EVENT__BODY_COMMAND, .command = &cmd});
+}
+
+/* A proposal is committed as that of `host`. */
+static void ask_lun(struct desk *d, hv_node_id host, Hv__LunRequest__Verb verb, uint32_t wait_ms)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__LunRequest lun = HV__LUN_REQUEST__INIT;
+	_cleanup_message_ Hv__Event *ev = NULL;
+
+	lun.verb = verb;
+	lun.storage = "san";
+	lun.wait_ms = wait_ms;
+	request.body_case = HV__CONTROL_REQUEST__BODY_LUN;
+	request.lun = &lun;
+	ask(d, host, &request);
+	ev = steal_ptr(d->proposed);
+	if (!ev)
+		return;
+	ev->proposer = host;
+	action_list_clear(&d->s.actions);
+	small_step(&d->s, ev);
+	if (host == 1)
+		control_answer(d->ctl, &d->s.actions.items[0], d->s.index);
+}
+
+Test(control, lun_server_is_answered_without_a_barrier_and_waits_for_the_lock)
+{
+	struct desk d;
+
+	desk_with_lun(&d);
+	ask_lun(&d, 2, HV__LUN_REQUEST__VERB__LOCK, 0);
+	ask_lun(&d, 1, HV__LUN_REQUEST__VERB__LOCK, 0);
+	status.barrier = 1;
+	control_settled(d.ctl);
+	cr_assert_eq(d.answers, 0);
+	status.barrier = 0;
+	control_settled(d.ctl);
+	cr_assert(d.last->rc == HV_OK && d.last->lun->result == HV__LUN_ANSWER__RESULT__QUEUED);
+	cr_assert_str_eq(d.last->lun->lock_holder, "host2");
+
+	ask_lun(&d, 1, HV__LUN_REQUEST__VERB__LOOK, 10);
+	qb_loop_run(d.loop);
+	cr_assert(d.answers == 2 && !d.last->lun->has_lock);
+	ask_lun(&d, 1, HV__LUN_REQUEST__VERB__LOOK, 60000);
+	ask_lun(&d, 2, HV__LUN_REQUEST__VERB__UNLOCK, 0);
+	control_settled(d.ctl);
+	cr_assert(d.answers == 3 && d.last->lun->has_lock);
+	desk_close(&d);
+}
+
+Test(control, lun_server_only_looks_without_quorum)
+{
+	struct desk d;
+
+	desk_with_lun(&d);
+	ask_lun(&d, 1, HV__LUN_REQUEST__VERB__HOLD, 0);
+	cr_assert_eq(d.last->rc, HV_BAD_INPUT);
+	d.current = false;
+	ask_lun(&d, 1, HV__LUN_REQUEST__VERB__LOCK, 0);
+	qb_loop_run(d.loop);
+	cr_assert_eq(d.last->rc, HV_NO_QUORUM);
+	ask_lun(&d, 1, HV__LUN_REQUEST__VERB__LOOK, 0);
+	cr_assert(d.last->rc == HV_OK && d.last->stale && *d.last->lun->cluster);
+	desk_close(&d);
+}
+
+Test(control, the_status_names_the_host_that_keeps_a_lock)
+{
+	bool named = false;
+	struct desk d;
+
+	desk_with_lun(&d);
+	ask_lun(&d, 2, HV__LUN_REQUEST__VERB__LOCK, 0);
+	d.s.at_us += 40 * HV_US_PER_S;
+	ask_empty(&d, protobuf_c_message_descriptor_get_field_by_name(
+			  &hv__control_request__descriptor, "status"));
+	for (size_t i = 0; i < d.last->status->n_warnings; i++)
+		named |= strstr(d.last->status->warnings[i],
+				"host2 has held the lock of storage san for 40 s") != NULL;
+	cr_assert(named);
 	desk_close(&d);
 }

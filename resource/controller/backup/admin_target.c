@@ -85,7 +85,12 @@ static struct answer check_place(const struct cluster *c, const struct backup_ta
 {
 	bool same = t && strcmp(t->location, m->location) == 0;
 	uint64_t date_s = as_of_s(c, m);
+	const struct storage *s = cluster_storage_of(c, m->location);
 
+	if (s && storage_kind_has(s->kind, CAN_FOLDERS) && !storage_kind_has(s->kind, CAN_COPIES))
+		return answer_no(HV_REFUSED, "a folder elsewhere, NFS or S3",
+				 "storage '%s' is %s, which cannot keep backups", s->name,
+				 storage_kind_title(s->kind));
 	if (date_s && (*m->location == '/' || date_s > BACKUP_LATEST_S))
 		return answer_no(HV_BAD_INPUT, NULL,
 				 "--as-of needs a versioned bucket, and a date in the past");

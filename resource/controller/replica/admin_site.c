@@ -19,6 +19,12 @@ static struct answer check_grant(const struct cluster *c, const Hv__SiteGrant *g
 		if (!s)
 			return answer_no(HV_NOT_FOUND, "hvcluster storage list",
 					 "there is no storage '%s'", grant->storages[i]);
+		if (storage_kind_has(s->kind, CAN_FOLDERS) &&
+		    !storage_kind_has(s->kind, CAN_COPIES))
+			return answer_no(HV_REFUSED,
+					 "a folder, NFS or Ceph: hvcluster storage list",
+					 "storage '%s' is %s, which cannot keep replicas' copies",
+					 s->name, storage_kind_title(s->kind));
 		if (!replica_fits_storage(c, s))
 			return answer_no(HV_REFUSED, "hvcluster storage list",
 					 "storage '%s' is no folder; a Ceph pool needs to be "
