@@ -36,6 +36,8 @@
 #define BAD_LINK_CODE "bad-link"
 /* The brain does not fence the peer of a host with this one unasked. */
 #define NEEDS_BOTH_CODE "quorum-needs-both"
+/* `quorum` shows its cause. */
+#define DISK_WITNESS_CODE "disk-witness"
 
 /* clang-format off */
 #define CONDITION_LIST(X) \
@@ -67,6 +69,9 @@
 	X(NEEDS_BOTH, NEEDS_BOTH_CODE, warning, none, \
 	  "the host would have no quorum without the other one, so it cannot take over", \
 	  "check corosync-qnetd on the witness and corosync-qdevice on the host, or add a witness with 'hvcluster quorum device add HOST'") \
+	X(DISK_WITNESS, DISK_WITNESS_CODE, warning, none, \
+	  "the disk witness does not work, so only a fence device can prove a host off", \
+	  "see 'hvcluster quorum' and 'hvcluster storage list'; it counts again by itself when both hosts can write to it") \
 	X(RESET_FAILED, "reset-failed", error, none, \
 	  "the host had to reset itself for lack of quorum, and could not", \
 	  "reset the host by hand") \

@@ -193,6 +193,7 @@
 	X(WHOLE_REMOVAL, 19, "removing a VM together with its snapshots and its replica")          \
 	X(TIMERS, 19, "'quorum tune'")                                                             \
 	X(DIRECT_LEASE, 19, "a host that is still heard keeps its VMs")                            \
+	X(DISK_WITNESS, 19, "the disk witness")                                                    \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \
 	X(CPU_VENDOR, 19, "a guest's memory stays with processors of one vendor")                  \
 	X(NETWORKS, 13, "named networks")                                                          \

@@ -218,6 +218,7 @@ struct node {
 	uint32_t seen_levels; /* bit N: level N demands to have seen it off (fencing.h) */
 	struct timing watch;  /* its watchdog, as it said (watchdog.h); all 0: none */
 	bool both_go_on;      /* and feeds it without the others, too: time proves nothing */
+	uint32_t witness;     /* the disk witness that it is bound to (fence/witness.h); 0: none */
 	uint64_t away_index, away_us; /* since the view of this entry it is no member; 0: it is one
 				       */
 	uint64_t fences_us[8];	      /* latest proven fences, for the brakes */

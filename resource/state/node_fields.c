@@ -233,6 +233,7 @@ static const struct field node_fields[] = {
 	NUMBER(3208, bad_link),
 	TEXT(3220, zone),
 	NUMBER(3600, blocks_growth),
+	NUMBER(3900, witness),
 };
 static bool node_valid(const void *item)
 {
