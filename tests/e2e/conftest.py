@@ -51,7 +51,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "quorum(line, ...): lines for corosync.conf's quorum section")
     config.addinivalue_line("markers", "bare: without clusterd")
     config.addinivalue_line("markers", "watchdog(options, token): each host has one")
-    config.addinivalue_line("markers", "luns(n): shared block devices /dev/lun1 to /dev/lunN")
+    config.addinivalue_line("markers", "luns(n, mib=16): shared block devices /dev/lun1 to /dev/lunN")
     config.addinivalue_line("markers", "locks(which): libvirt's lock manager, lockd")
     config.addinivalue_line("markers", "stock: hosts as Debian's packages leave them")
     config.addinivalue_line("markers", "cpu_query: a test of CPU models, for which libvirt reads all features of a guest's CPU")

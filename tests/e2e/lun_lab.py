@@ -12,7 +12,7 @@ with_lun = pytest.mark.luns(1, mib=LUN_MIB)
 
 
 def wwid(number=1):
-    return f"36001405{number:024}"
+    return f"36001405{number:025}"
 
 
 def lun_file(lab, number=1):
