@@ -117,6 +117,7 @@ Hv__Command *backup_storage(const struct storage *s)
 	add->source = hv_xstrdup(s->source ? s->source : "");
 	add->key = hv_xstrdup(s->key ? s->key : "");
 	add->blocklist = s->blocklist;
+	add->full_size = s->full_size;
 	message_set(&add->zone, s->zone ? s->zone : "");
 	texts_set(&add->former_sources, &add->n_former_sources, s->former_sources,
 		  s->n_former_sources);

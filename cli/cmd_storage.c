@@ -5,6 +5,7 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/format.h"
+#include "cli/lun/lun.h"
 #include "cli/notice.h"
 #include "cli/path_word.h"
 #include "cli/storage_rbd.h"
@@ -35,7 +36,8 @@ static enum hv_rc send_storage(struct cli *cli, Hv__Command *command, const char
 	if (cli->options.zone)
 		message_set(&command->storage_add->zone, zone);
 	if (rc == HV_OK)
-		rc = storage_command(cli, command, done);
+		rc = cli->options.lun ? lun_storage_add(cli, command->storage_add)
+				      : storage_command(cli, command, done);
 	if (rc == HV_OK)
 		zones_warn(cli, zone);
 	return rc;
@@ -77,18 +79,39 @@ static enum hv_rc read_place(struct cli *cli, Hv__StorageAdd *add)
 	return HV_OK;
 }
 
+/* NULL: the words and options fit together. */
+static const char *misfit(const struct cli *cli)
+{
+	const struct options *o = &cli->options;
+
+	if (!o->lun && !cli->args[1])
+		return "'storage add' needs a PATH, or --lun";
+	if (!o->lun)
+		return o->full_size || o->take_over || o->no_format || o->dry_run
+			   ? "--full-size, --take-over, --no-format and --dry-run need --lun"
+			   : NULL;
+	if (cli->args[1] || o->nfs || o->local || o->monitors || o->pool || o->user ||
+	    o->key_file || o->blocklist || o->skip_host_check)
+		return "--lun takes no PATH, and no option of another kind of storage";
+	return o->no_format && (o->take_over || o->dry_run)
+		   ? "--no-format excludes --take-over and --dry-run"
+		   : NULL;
+}
+
 enum hv_rc cmd_storage_add(struct cli *cli)
 {
 	_cleanup_message_ Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
 
+	if (rc == HV_OK && misfit(cli))
+		return cli_fail(cli, HV_USAGE, "hvcluster help storage add", "%s", misfit(cli));
 	if (rc == HV_OK && cli->options.local && (cli->options.nfs || storage_rbd_is_meant(cli)))
 		return cli_fail(cli, HV_USAGE, "the same command without --local",
 				"NFS and RBD are shared, not local");
 	if (rc == HV_OK)
 		rc = take_hosts(cli, add);
-	if (rc == HV_OK)
+	if (rc == HV_OK && !cli->options.lun)
 		rc = storage_rbd_is_meant(cli) ? storage_rbd_read(cli, add) : read_place(cli, add);
 	if (rc != HV_OK)
 		return rc;
@@ -103,7 +126,7 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	else if (rc == HV_OK && add->n_hosts == 1)
 		cli_notice(cli, NOTICE_NO_FAILOVER,
 			   "only %s has this storage, so its VMs cannot fail over", add->hosts[0]);
-	if (rc == HV_OK && !cli->options.json)
+	if (rc == HV_OK && !cli->options.json && !cli->options.lun)
 		out_printf(&cli->out, PLAIN,
 			   "The hosts are looking at it now: hvcluster storage show %s\n",
 			   add->name);
@@ -117,10 +140,16 @@ static enum hv_rc change_source(struct cli *cli, Hv__StorageAdd *add)
 	bool for_ceph = o->monitors || o->user || o->key_file || o->blocklist || o->no_blocklist;
 
 	if ((o->nfs && kind != STORAGE_KIND_NFS) ||
+	    ((o->full_size || o->thin) && !lun_is_kind(add->kind)) ||
 	    (for_ceph && !storage_kind_has(kind, NEEDS_KEY)))
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
 				"storage %s is of kind %s, and an option is for another kind",
 				add->name, add->kind);
+	if (o->full_size && o->thin)
+		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
+				"--full-size and --thin exclude each other");
+	if (o->full_size || o->thin)
+		add->full_size = o->full_size;
 	if (o->nfs)
 		message_set(&add->source, o->nfs);
 	return storage_kind_has(kind, NEEDS_KEY) ? storage_rbd_change(cli, add) : HV_OK;
@@ -140,6 +169,8 @@ enum hv_rc cmd_storage_set(struct cli *cli)
 		rc = change_source(cli, add);
 	if (rc == HV_OK)
 		rc = send_storage(cli, command, "changed");
+	if (rc == HV_OK && cli->options.thin)
+		lun_tell_of_thin(cli, add);
 	if (rc == HV_OK && add->n_hosts == 1)
 		cli_notice(cli, NOTICE_NO_FAILOVER,
 			   "only %s has this storage, so its VMs cannot fail over", add->hosts[0]);

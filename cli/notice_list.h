@@ -36,6 +36,8 @@
 	X(NETWORK_FAULT, "network-fault", warning, "a host lacks a network, or the network is in doubt") \
 	X(DEVICE_FAULT, "device-fault", warning, "a unit of a named device cannot be given to VMs") \
 	X(OTHER_CEPH, "other-ceph", warning, "the new monitors may belong to another Ceph") \
+	X(THIN_VOLUMES, "thin-volumes", note, "thin volumes on a LUN need a quorum to grow") \
+	X(LUN_UNTOUCHED, "lun-untouched", warning, "a storage is recorded, and its LUN was neither formatted nor taken over") \
 	X(IMAGE_DOUBT, "image-doubt", warning, "an added image or an exported file may not be usable as its name suggests") \
 	X(BESIDE_BACKUPS, "beside-backups", warning, "a VM's disks go to a storage that holds a backup target") \
 	X(VM_STATE, "vm-state", note, "the state in which a VM is left") \

@@ -153,6 +153,14 @@ enum option_id {
 	OPT_HOSTS,
 	OPT_LOCAL_STORAGE,
 	OPT_NFS,
+	OPT_LUN,
+	OPT_FURTHER_LUN,
+	OPT_FULL_SIZE,
+	OPT_THIN,
+	OPT_TAKE_OVER,
+	OPT_NO_FORMAT,
+	OPT_FROM_COPY,
+	OPT_LUN_DRY_RUN,
 	OPT_ONLY_HOSTS, /* storage add --hosts */
 	OPT_ZONE,
 	OPT_LOST_ZONE,
@@ -453,7 +461,7 @@ struct options {
 	const char *drill_by;
 	bool trust_wiring;
 	bool purge, delete_file, keep_old, skip_host_check, ignore_images, blocklist;
-	bool hard, no_agent, no_blocklist;
+	bool hard, no_agent, no_blocklist, full_size, thin, take_over, no_format, from_copy;
 	const char *description, *reason;
 	bool with_memory, without_memory;
 	const char *snapshot;
@@ -467,7 +475,7 @@ struct options {
 	struct option_list host_map;
 	bool if_lost;
 	const char *html, *output;
-	const char *nfs, *only_hosts, *zone;
+	const char *nfs, *only_hosts, *zone, *lun;
 	const char *monitors, *pool, *key_file, *new_storage;
 	const char *bridge;
 	uint32_t vlan;

@@ -42,6 +42,7 @@ static const struct type types[] = {
 	TYPE("USER", OBJECT, VIEWER, "a user of the cluster, in 'access user list'", LISTED(ACCESS_USER_LIST, "users", "name")),
 	TYPE("BRIDGE", OBJECT, ADMIN, "a bridge of the hosts"),
 	TYPE("INTERFACE", OBJECT, ADMIN, "a network adapter or bond of a host"),
+	TYPE("WWID", OBJECT, ADMIN, "a LUN of 'storage luns'; also as naa.600..., 0x600... or /dev/mapper/NAME"),
 	TYPE("AGENT", OBJECT, ADMIN, "a fence agent's program"),
 
 	TYPE("N", NUMBER, VIEWER, "a whole number"),

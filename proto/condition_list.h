@@ -215,6 +215,9 @@
 	X(STORAGE_READ_ONLY, "storage-read-only", error, none, \
 	  "a storage no longer takes writes", \
 	  "look for the cause in 'journalctl -k' and on the storage's server, then make it writable again") \
+	X(LUN_PATH, "lun-path-lost", warning, none, \
+	  "a path to a LUN is lost, and the host loses the storage with the last one", \
+	  "see 'multipath -ll' on the host, and check that path's cable, switch and port of the array") \
 	X(NO_BALLOON, "balloon-missing", warning, none, \
 	  "memory_floor has no effect on a VM without a usable balloon, so the host may run out of memory", \
 	  "give the VM a virtio balloon, then stop and start it; or remove its memory_floor")

@@ -20,6 +20,7 @@
 #include "proto/facts.pb-c.h"
 #include "proto/guest.pb-c.h"
 #include "proto/log.pb-c.h"
+#include "proto/lunlist.pb-c.h"
 #include "proto/device.pb-c.h"
 #include "proto/network.pb-c.h"
 #include "proto/query.pb-c.h"
@@ -95,6 +96,9 @@ enum query_flag {
 	X(3302, TRASH_EMPTY, trash_empty, TrashQuery, trash_query, TrashList, trash_list, ADMIN, 86400, QUERY_AUDITED) \
 	X(3303, TRASH_PUT_BACK, trash_put_back, TrashQuery, trash_query, TrashDisk, trash_disk, ADMIN, 120, QUERY_AUDITED) \
 	X(1500, RBD_CHECK, rbd_check, StorageAdd, storage_add, NoArguments, no_arguments, ADMIN, 40, 0) \
+	X(3700, LUNS, luns, LunQuery, lun_query, HostLuns, host_luns, ADMIN, 60, 0) \
+	X(3701, LUN_RESCAN, lun_rescan, LunQuery, lun_query, HostLuns, host_luns, ADMIN, 180, 0) \
+	X(3702, LUN_CHANGE, lun_change, LunChange, lun_change, LunStorage, lun_storage, ADMIN, 3600, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, 0) \
 	X(3100, NAMED_DEVICES, named_devices, DeviceQuery, device_query, HostUnits, host_units, VIEWER, 30, 0) \

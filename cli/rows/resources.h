@@ -20,25 +20,40 @@ COMMAND("storage", "show", "STORAGE", "one storage: what each host sees of it, i
 COMMAND("storage", "stats", "STORAGE", "a storage's size and free space over an hour, a day, a week, a month or a year",
 	"The keys of --json are those of 'vm stats'.",
 	1, 1, OPTIONS(SHOWS, OPT_RANGE, OPT_STATS_HOST), SENDS_QUERY(LOAD), cmd_storage_stats, ANSWER(json_load))
-COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, or let the hosts mount an NFS export",
+COMMAND("storage", "add", "NAME [PATH]", "name a folder, a device or a Ceph pool, mount an NFS export, or format a shared LUN",
 	"PATH is the same on all hosts, and includes the folders below it. Folders of VMs that are in no storage\n"
 	"become storages by themselves. Adding the same NAME and PATH again replaces the storage.\n"
-	"PATH may also be libvirt's pool:NAME. --nfs mounts with the options hard,vers=4,lookupcache=pos.\n\n"
+	"PATH may also be libvirt's pool:NAME. --nfs mounts with the options hard,vers=4,lookupcache=pos.\n"
+	"--lun takes the place of PATH. It refuses a LUN that is not blank, and waits until the hosts have the storage.\n"
+	"Repeat the command if it was interrupted.\n\n"
+	"  hvcluster storage add san --lun 3600a098038304437415d4b6a59684a52\n"
 	"  hvcluster storage add vms /srv/vms\n"
 	"  hvcluster storage add own /data/vms --local\n"
 	"  hvcluster storage add ceph rbd --monitors mon1,mon2,mon3 --pool vms --user hv --key-file hv.keyring\n"
 	"  hvcluster storage add nas /srv/nas --nfs nas1:/export/vms\n"
 	"  hvcluster storage add fast /srv/fast --hosts host1,host2",
-	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_LOCAL_STORAGE, OPT_ONLY_HOSTS, OPT_ZONE,
+	1, 2, OPTIONS(SHOWS, OPT_NFS, OPT_LOCAL_STORAGE, OPT_ONLY_HOSTS, OPT_ZONE,
+		OPT_LUN, OPT_FULL_SIZE, OPT_TAKE_OVER, OPT_NO_FORMAT, OPT_LUN_DRY_RUN, OPT_YES,
 		OPT_RBD_MONITORS, OPT_RBD_POOL, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST, OPT_RBD_SKIP_HOSTS),
-	SENDS_COMMAND(STORAGE_ADD), cmd_storage_add, ANSWER(json_accepted))
-COMMAND("storage", "set", "STORAGE", "change a storage's hosts, zone, export or access to Ceph, and keep the rest",
+	SENDS_COMMAND(STORAGE_ADD), cmd_storage_add, ANSWER(json_accepted_or_tried))
+COMMAND("storage", "set", "STORAGE", "change a storage's hosts, zone, export, provisioning or access to Ceph, and keep the rest",
 	"'--hosts all' ends a limit to some hosts. Ceph's key stays unless --key-file is given. The kind, the path and\n"
 	"the pool cannot change.\n\n"
 	"  hvcluster storage set ceph --monitors mon2,mon3,mon4",
 	1, 1, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS, OPT_RBD_MONITORS, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST,
-		OPT_RBD_NO_BLOCKLIST, OPT_RBD_SKIP_HOSTS, OPT_ZONE),
+		OPT_RBD_NO_BLOCKLIST, OPT_RBD_SKIP_HOSTS, OPT_ZONE, OPT_FULL_SIZE, OPT_THIN),
 	SENDS_COMMAND(STORAGE_ADD), cmd_storage_set, ANSWER(json_accepted))
+COMMAND("storage", "luns", "", "the shared LUNs: size, each host's paths, and what uses them",
+	"PATHS has the working and the known paths. A LUN that is 'free' can become a storage, and a 'foreign' one can be\n"
+	"taken over.",
+	0, 0, OPTIONS(SHOWS), SENDS_QUERY(LUNS), cmd_storage_luns, ANSWER(lun_list))
+COMMAND("storage", "grow", "STORAGE", "enlarge a storage on shared LUNs, by what they have grown or by a further one",
+	"Each host reads the LUNs' sizes again, and all that are up must see the same. VMs keep running.",
+	1, 1, OPTIONS(SHOWS, OPT_FURTHER_LUN, OPT_DRY_RUN), SENDS_COMMAND(STORAGE_ADD), cmd_storage_grow, ANSWER(json_grown_or_tried))
+COMMAND("storage", "repair", "STORAGE", "restore the damaged metadata of a storage on shared LUNs",
+	"Restores LVM's metadata from the copy in the storage's catalog. It also accepts a LUN that the array has rolled\n"
+	"back to a snapshot. The contents of disks are not changed.",
+	1, 1, OPTIONS(SHOWS, OPT_FROM_COPY, OPT_YES), SENDS_COMMAND(STORAGE_ADD), cmd_storage_repair, ANSWER(lun_storage))
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove, ANSWER(json_accepted))
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",

@@ -233,6 +233,7 @@ static Hv__StorageItem *list_item(const struct cluster *c, const struct storage 
 	item->source = view_str(s->source);
 	item->automatic = s->automatic;
 	item->blocklist = s->blocklist;
+	item->full_size = s->full_size;
 	item->zone = view_str(s->zone);
 	item->nearly_full = s->nearly_full;
 	item->backup_target = view_str(storage_backup_target(c, s));

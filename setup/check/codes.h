@@ -44,6 +44,9 @@
 	X(STORAGE_READ_ONLY, "storage-read-only", error, "VMs on the host cannot write to their disks there.") \
 	X(STORAGE_DIFFERS, "storage-differs", error, "After a failover a VM finds no disk, or another one.") \
 	X(STORAGE_SLOW, "storage-slow", warning, "Guests are slow, and may time out when many start at once.") \
+	X(LUN_PATHS, "lun-single-path", warning, "One failed cable or controller takes the storage from the host.") \
+	X(LUN_QUEUEING, "lun-no-queueing", warning, "A short outage of the array gives guests I/O errors.") \
+	X(LUN_LOGIN, "lun-manual-login", error, "After a reboot the host lacks that path, or the whole storage.") \
 	X(NFS_VERSION, "nfs-version", error, "A dead host keeps its locks until it is back, so its VMs do not start elsewhere.") \
 	X(NFS_LOCAL_LOCKS, "nfs-local-locks", error, "No lock keeps a second QEMU off a disk.") \
 	X(NFS_SOFT, "nfs-soft", error, "A slow file server gives guests I/O errors, and writes may be lost.") \

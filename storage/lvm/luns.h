@@ -4,6 +4,13 @@
 #define HV_STORAGE_LVM_LUNS_H
 
 #include "base/base.h"
+#include "proto/lunlist.pb-c.h"
+
+/* From sysfs alone; paths.h and lun-inspect know more. The caller frees. */
+Hv__HostLuns *luns_list(void);
+/* `name` is a WWID in any spelling, or the device of the LUN or of one of its paths. */
+Hv__SeenLun *luns_find(const Hv__HostLuns *all, const char *name);
+size_t lun_working_paths(const Hv__SeenLun *lun);
 
 /* The device to use, which is multipath's if there is one. Malloc'ed. NULL: *ret_why (malloc'ed). Reads no LUN. */
 char *lun_device(const char *wwid, char **ret_why);

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* lun.h - what other commands need of storages on shared LUNs. */
+#ifndef HV_CLI_LUN_LUN_H
+#define HV_CLI_LUN_LUN_H
+
+#include "cli/cli.h"
+
+/* `kind` is a storage's. */
+bool lun_is_kind(const char *kind);
+/* `storage add --lun`. `add` has the name, hosts and zone of the command line. */
+enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add);
+/* Says what thin volumes depend on, if the storage has them. */
+void lun_tell_of_thin(struct cli *cli, const Hv__StorageAdd *add);
+/* Says how a storage that was only recorded gets its LUN. */
+void lun_tell_of_untouched(struct cli *cli, const Hv__StorageAdd *add);
+
+#endif

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `storage repair`: restores a storage's metadata from the copies that the cluster keeps. */
+#include "cli/confirm.h"
+#include "cli/lun/change.h"
+#include "resource/state/storage_list.h"
+
+static enum hv_rc check_stopped(const struct lun_change *c)
+{
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("stop the VMs that 'hvcluster storage %s' lists", c->stored->place);
+
+	for (size_t i = 0; i < cluster_vm_count(c->now.c); i++) {
+		const struct vm *vm = cluster_vm_at(c->now.c, i);
+
+		for (size_t k = 0; vm->node && k < vm->n_storage; k++)
+			if (storage_lies_in(vm->storage[k], c->stored->place))
+				return cli_fail(c->cli, HV_REFUSED, hint,
+						"--from-copy needs all VMs of the storage stopped, "
+						"and %s is not",
+						vm->name);
+	}
+	return HV_OK;
+}
+
+static enum hv_rc confirm(struct cli *cli, const char *host)
+{
+	struct loss loss = {0};
+
+	if (cli->options.from_copy)
+		loss_add(&loss,
+			 "The catalog of storage %s is replaced with the copy on %s. Files and "
+			 "growth that the copy lacks are lost.",
+			 cli->args[0], host);
+	else
+		loss_add(&loss,
+			 "LVM's metadata of storage %s is rewritten. If the array has rolled the "
+			 "LUN back, that older state is accepted.",
+			 cli->args[0]);
+	return cli->options.from_copy ? confirm_or_refuse(cli, &loss) : confirm_ask(cli, &loss);
+}
+
+static enum hv_rc repair(struct lun_change *c)
+{
+	_cleanup_survey_ struct lun_survey s = {c->now.c, c->stored, .names = c->stored->source};
+	enum hv_rc rc = c->cli->options.from_copy ? check_stopped(c) : HV_OK;
+
+	/* The LUN may be sound, and one host see another in its place. */
+	if (rc == HV_OK)
+		rc = lun_survey_agreed(c->cli, &s);
+	if (rc == HV_OK)
+		rc = confirm(c->cli, lun_survey_host(&s));
+	/* The history then shows who has asked. */
+	if (rc == HV_OK)
+		rc = lun_change_commit(c, c->stored, NULL);
+	if (rc != HV_OK)
+		return rc;
+	lun_change_step(c, "repairing on %s", lun_survey_host(&s));
+	if (lun_change_call(c, lun_survey_host(&s), LUN_CALL(REPAIR), "") != HV_OK)
+		return cli_query_report(c->cli, &c->reply);
+	return lun_change_finish(c, c->stored);
+}
+
+enum hv_rc cmd_storage_repair(struct cli *cli)
+{
+	_cleanup_change_ struct lun_change c = {.cli = cli};
+	enum hv_rc rc = lun_change_begin(&c, true);
+
+	return rc == HV_OK ? repair(&c) : rc;
+}
