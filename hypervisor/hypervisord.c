@@ -56,6 +56,7 @@
 #include "hypervisor/tell.h"
 #include "hypervisor/trash/trash.h"
 #include "proto/message.h"
+#include "storage/guest_path.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -233,6 +234,7 @@ static void on_opened(virConnectPtr c, void *user)
 	unsigned long v;
 
 	events_register(c);
+	host_listen(c);
 	if (virConnectGetLibVersion(c, &v) == 0)
 		atomic_store(&h->version, v);
 }
@@ -249,6 +251,7 @@ static void on_up(void *user)
 	check_health(h);
 	refresh_all(h->refresh, true);
 	backup_libvirt_up(h->conn);
+	host_libvirt_up(h->conn);
 	job_wake(h->jobs, NULL);
 	setup_read_cpu(h->setup, h->conn);
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, INVENTORY_AFTER_UP_MS * 1000000ULL, h, on_settled,
@@ -279,6 +282,7 @@ static void on_event(const struct domain_event *ev, void *user)
 	qb_log(LOG_DEBUG, "%s (%s): %s", ev->name, ev->uuid, ev->what);
 	guest_health_event(h->guest_health, ev);
 	symptoms_event(&h->symptoms, ev, mono_ms());
+	host_vm_changed(ev->uuid);
 	if (ev->devices)
 		devices_soon(h->devices);
 	if (ev->guest == GUEST_EVENT_REBOOTED)
@@ -308,11 +312,8 @@ static void on_event(const struct domain_event *ev, void *user)
 
 /* ---- jobs */
 
-static enum job_step on_step(struct job *j, void *user)
+static enum job_step run_step(struct hypervisord *h, struct job *j)
 {
-	struct hypervisord *h = user;
-
-	j->mark = facts_mark(h->facts);
 	switch (j->kind) {
 #define X(kind, number, word, step, ...)                                                           \
 	case HV_JOB_##kind:                                                                        \
@@ -323,6 +324,17 @@ static enum job_step on_step(struct job *j, void *user)
 		break;
 	}
 	return job_finish(j, HV_INTERNAL, "no steps for this kind of job");
+}
+
+static enum job_step on_step(struct job *j, void *user)
+{
+	struct hypervisord *h = user;
+
+	j->mark = facts_mark(h->facts);
+	if (run_step(h, j) == JOB_WAIT)
+		return JOB_WAIT;
+	host_job_ended(j, h->conn);
+	return JOB_DONE;
 }
 
 static void on_release(struct job *j, void *user _unused_)
@@ -351,6 +363,7 @@ static void on_answer(const struct job *j, void *user)
 	char text[HV_TEXT_MAX];
 
 	memcpy(text, j->text, sizeof(text));
+	guest_paths_to_files(text);
 	if (j->rc == HV_TIMEOUT || j->rc == HV_HYPERVISOR_DOWN)
 		health_add_process_of(j->name, text);
 	if (job_kind_has(j->kind, JOB_BOOTS_GUEST))

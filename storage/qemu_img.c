@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/qemu_img.h"
 
+#include "storage/guest_path.h"
+
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -171,6 +173,7 @@ enum hv_rc qemu_img_info(const char *path, const char *format, struct disk_image
 	backing = text_of(info, "full-backing-filename");
 	snprintf(ret->backing, sizeof(ret->backing), "%s",
 		 *backing ? backing : text_of(info, "backing-filename"));
+	guest_paths_to_files(ret->backing);
 	snprintf(ret->backing_format, sizeof(ret->backing_format), "%s",
 		 text_of(info, "backing-filename-format"));
 	snprintf(ret->format, sizeof(ret->format), "%s", text_of(info, "format"));

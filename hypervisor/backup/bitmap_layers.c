@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/backup/bitmap_layers.h"
 
+#include "hypervisor/xml/live_xml.h"
 #include "proto/text_digest.h"
 #include "storage/qemu_img.h"
 
@@ -139,7 +140,7 @@ const json_t *bitmap_node_of_layer(const json_t *nodes, xmlNodePtr layer)
 
 void bitmaps_note_merge(virDomainPtr d, const char *from, const char *to)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = xml ? tree_read(xml) : NULL;
 	json_auto_t *nodes = doc ? bitmap_nodes(d) : NULL;
 

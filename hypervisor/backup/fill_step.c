@@ -11,6 +11,7 @@
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/room_watch.h"
 #include "hypervisor/task/step.h"
+#include "hypervisor/xml/live_xml.h"
 #include "hypervisor/xml/tree.h"
 #include "storage/qemu_img.h"
 
@@ -208,7 +209,7 @@ static enum job_step pull(struct step *s, struct filling *f)
 
 static enum job_step fill_live(struct step *s, struct filling *f)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
+	_cleanup_free_ char *xml = live_xml(s->domain, 0);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	enum job_step instead = JOB_DONE;
 

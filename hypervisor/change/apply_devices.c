@@ -95,25 +95,28 @@ static bool is_attached(xmlDocPtr live, xmlNodePtr device)
 	return n && strcmp(device_source(n), device_source(device)) == 0;
 }
 
-static char *tuned_text(virConnectPtr v, xmlNodePtr device)
+/* NULL: the job has failed. */
+static char *tuned_text(const struct step *s, xmlNodePtr device)
 {
 	xmlNodePtr copy = xmlDocCopyNode(device, device->doc, 1);
 	char *text;
 
 	if (tree_is_element(copy, "disk"))
 		disk_tuning_apply(copy);
-	host_open_disks(v, copy);
-	text = tree_text(copy);
+	text = host_open_disks(OPENING(s->job, s->v), copy) ? tree_text(copy) : NULL;
 	xmlFreeNode(copy);
 	return text;
 }
 
 static bool attach(struct apply *a, xmlNodePtr device)
 {
-	_cleanup_free_ char *xml = tuned_text(a->step->v, device);
-	bool done = virDomainAttachDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0;
+	_cleanup_free_ char *xml = tuned_text(a->step, device);
 	xmlDocPtr after;
+	bool done;
 
+	if (!xml)
+		return false;
+	done = virDomainAttachDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0;
 	if (!done)
 		apply_failed(a, "%s cannot be attached", device_key(device));
 	after = change_read_live(a->step->domain);
@@ -150,12 +153,11 @@ enum apply_result apply_attach_rest(struct apply *a)
 
 /* ---- devices that stay */
 
-static bool update(const struct apply *a, xmlNodePtr live, unsigned flags)
+static bool update(const struct apply *a, xmlNodePtr live)
 {
 	_cleanup_free_ char *xml = tree_text(live);
 
-	return virDomainUpdateDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE | flags) ==
-	       0;
+	return virDomainUpdateDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0;
 }
 
 static void copy_source(xmlNodePtr live, xmlNodePtr new)
@@ -165,18 +167,27 @@ static void copy_source(xmlNodePtr live, xmlNodePtr new)
 	tree_copy_child(live, new, "source");
 }
 
-static bool change_medium(const struct apply *a, xmlNodePtr live, xmlNodePtr new)
+/* False: the job has failed. */
+static bool change_medium(struct apply *a, xmlNodePtr live, xmlNodePtr new)
 {
 	const char *format = tree_get(new, "driver", "type");
+	unsigned flags =
+	    VIR_DOMAIN_AFFECT_LIVE | (a->change->force ? VIR_DOMAIN_DEVICE_MODIFY_FORCE : 0);
+	_cleanup_free_ char *empty = NULL, *xml = NULL;
 
 	tree_drop(tree_child(live, "source"));
 	tree_drop(tree_child(live, "backingStore"));
-	if (a->change->force && !update(a, live, VIR_DOMAIN_DEVICE_MODIFY_FORCE))
-		return false;
+	empty = tree_text(live);
 	copy_source(live, new);
-	host_open_disks(a->step->v, live);
 	tree_set(live, "driver", "type", *format ? format : "raw");
-	return update(a, live, a->change->force ? VIR_DOMAIN_DEVICE_MODIFY_FORCE : 0);
+	xml = tree_text(live);
+	if (!host_open_xml(OPENING(a->step->job, a->step->v), &xml))
+		return false;
+	if ((!a->change->force || virDomainUpdateDeviceFlags(a->step->domain, empty, flags) == 0) &&
+	    virDomainUpdateDeviceFlags(a->step->domain, xml, flags) == 0)
+		return true;
+	apply_failed(a, "%s cannot be changed", device_key(new));
+	return false;
 }
 
 /* The children of <iotune> have the names of libvirt's parameters. */
@@ -206,7 +217,7 @@ static bool change_nic(const struct apply *a, xmlNodePtr live, xmlNodePtr new)
 	copy_source(live, new);
 	tree_copy_child(live, new, "link");
 	tree_copy_child(live, new, "bandwidth");
-	return update(a, live, 0);
+	return update(a, live);
 }
 
 enum apply_result apply_update(struct apply *a)
@@ -224,9 +235,9 @@ enum apply_result apply_update(struct apply *a)
 
 		if (!old || !live || !(nic || medium || limits))
 			continue;
-		if ((nic && !change_nic(a, live, n)) ||
-		    (medium && !is_attached(a->live, n) && !change_medium(a, live, n)) ||
-		    (limits && !change_limits(a, old, n)))
+		if (medium && !is_attached(a->live, n) && !change_medium(a, live, n))
+			return APPLY_FAILED;
+		if ((nic && !change_nic(a, live, n)) || (limits && !change_limits(a, old, n)))
 			return apply_failed(a, "%s cannot be changed", key);
 		apply_say(a->now, "%s changed", key);
 	}

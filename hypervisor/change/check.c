@@ -11,6 +11,7 @@
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/volume_step.h"
+#include "hypervisor/xml/live_xml.h"
 #include "storage/qemu_img.h"
 
 #include <errno.h>
@@ -21,7 +22,7 @@
 
 xmlDocPtr change_read_live(virDomainPtr domain)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(domain, 0);
+	_cleanup_free_ char *xml = live_xml(domain, 0);
 
 	return tree_read(xml);
 }
@@ -34,7 +35,7 @@ char *change_objection(virConnectPtr v, const char *xml)
 
 	if (domain_xml_prepare(xml, strlen(xml), host_has_kvm(), &prepared, &note, &why) != HV_OK)
 		return why;
-	host_open_xml(v, &prepared);
+	host_open_xml(&(struct opening){.purpose = OPEN_CHECK, .v = v}, &prepared);
 	command = virConnectDomainXMLToNative(v, "qemu-argv", prepared, 0);
 	return command ? NULL : hv_xstrdup(conn_error());
 }

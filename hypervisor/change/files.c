@@ -8,6 +8,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/storage/volume_step.h"
 #include "hypervisor/task/files.h"
@@ -224,6 +225,11 @@ enum job_step resize_grow(struct step *s)
 	}
 	if (bytes < resize->bytes && strcmp(format_of(disk), "qcow2") == 0)
 		bitmaps_remove_broken(s->domain, device_source(disk));
+	if (bytes < resize->bytes && s->domain &&
+	    !host_prepare_writes(s->job, &(struct coming_writes){.path = device_source(disk),
+								 .format = format_of(disk),
+								 .disk_bytes = resize->bytes}))
+		return JOB_DONE;
 	if (bytes < resize->bytes && s->domain &&
 	    virDomainBlockResize(s->domain, device_key(disk), resize->bytes,
 				 VIR_DOMAIN_BLOCK_RESIZE_BYTES) != 0)

@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/storage_kind.h"
 
 #include <fts.h>
@@ -58,7 +59,7 @@ static void read_picked(xmlNodePtr n, struct device_hold *hold)
 
 static void read_guest(struct device_users *u, virDomainPtr d)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 
 	TREE_EACH (n, tree_section(doc, "devices")) {

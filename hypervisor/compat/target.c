@@ -6,6 +6,7 @@
 #include "base/relay_spawn.h"
 #include "hypervisor/compat/host_devices.h"
 #include "hypervisor/compat/named_devices.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/staging.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
@@ -18,6 +19,7 @@
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/save.h"
 #include "hypervisor/vm_files/need_hosts.h"
+#include "hypervisor/xml/live_xml.h"
 #include "hypervisor/xml/xpath.h"
 
 #include <errno.h>
@@ -51,7 +53,7 @@ static char *running_cpu(virConnectPtr v, const char *xml)
 /* An interface whose bridge has no link here is shown as down, so that the target needs none. */
 static char *running_xml(virDomainPtr d)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	bool any = false;
 
@@ -198,17 +200,20 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 	_cleanup_domain_ virDomainPtr d = NULL;
 	_cleanup_free_ char *why = NULL;
 	char *node = j->target_name;
+	bool asks = j->check_target || j->n_places, opens;
 
-	if (!j->check_target && !j->n_places)
+	d = asks || ret_carry ? virDomainLookupByUUIDString(v, j->uuid) : NULL;
+	opens = d && ret_carry && host_prepare_departure(j, d);
+	if (!asks && !opens)
 		return true;
 	j->check_target = false;
-	d = virDomainLookupByUUIDString(v, j->uuid);
 	if (!d && !j->n_places)
 		return true;
 	atomic_store(&j->doing, "checking the target");
 	needs = target_needs(j, d, ret_carry ? j->id : 0, &why);
 	if (needs->carry) /* not in the source's record, whose files are no links */
 		needs->carry->via_copy = via_copy;
+	message_set(&needs->arrives, opens ? j->uuid : "");
 	if (!why)
 		ask_nodes(needs, &node, 1, &j->cancel, answer);
 	if (atomic_load(&j->cancel))
@@ -217,6 +222,9 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 		job_finish(j, HV_OBSTACLE, "%s", why);
 	else if (needs->carry && *answer->targets[0]->unchecked)
 		job_finish(j, HV_FAILED, "%s cannot prepare for the local disks: %s", node,
+			   answer->targets[0]->unchecked);
+	else if (opens && *answer->targets[0]->unchecked)
+		job_finish(j, HV_FAILED, "%s cannot open the disks: %s", node,
 			   answer->targets[0]->unchecked);
 	else if (needs->running && needs->devices && *answer->targets[0]->unchecked)
 		job_finish(j, HV_FAILED, "%s cannot check the passed-through devices: %s", node,
@@ -260,6 +268,18 @@ static void provide_nvram(const char *xml)
 		program_run(firmware_program("expect", job), FIRMWARE_FLUSH_MS, &why);
 }
 
+static enum hv_rc open_for_arrival(struct query *q, const Hv__CanRunQuery *request)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(request->xml);
+	struct opening o = {.purpose = OPEN_ARRIVAL, .uuid = request->arrives};
+
+	if (!hv_uuid_valid(o.uuid))
+		return query_fail(q, HV_BAD_INPUT, NULL, "the arriving VM's UUID is malformed");
+	return host_open_disks(&o, xmlDocGetRootElement(doc))
+		   ? HV_OK
+		   : query_fail(q, o.rc, NULL, "%s", o.why);
+}
+
 enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)
 {
 	virConnectPtr v = query_libvirt(q);
@@ -269,7 +289,7 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 	can_run(v, request, reply);
 	if (request->running && !request->carry && !request->dry_run && !reply->n_obstacles)
 		provide_nvram(request->xml);
-	return HV_OK;
+	return *request->arrives && !reply->n_obstacles ? open_for_arrival(q, request) : HV_OK;
 }
 
 enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)

@@ -4,6 +4,7 @@
 #include "base/child.h"
 #include "base/thread.h"
 #include "hypervisor/guest/agent.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -126,7 +127,7 @@ static struct freeze *not_frozen(bool failed, const char *why, struct not_frozen
 /* A Windows guest is known by its enlightenments, of which a host without KVM keeps only the clock. */
 static uint8_t default_seconds(virDomainPtr domain)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(domain, 0);
+	_cleanup_free_ char *xml = live_xml(domain, 0);
 	bool windows = xml && (strstr(xml, "<hyperv") ||
 			       strstr(xml, "<timer name='hypervclock' present='yes'"));
 

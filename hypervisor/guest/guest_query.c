@@ -6,7 +6,9 @@
 #include "hypervisor/conn.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/running/job_lock.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/storage.h"
+#include "storage/guest_path.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
@@ -135,7 +137,7 @@ static char *path_of(virDomainPtr d, const char *disk)
 		snprintf(field, sizeof(field), "block.%d.path", n);
 		if (virTypedParamsGetString(records[0]->params, records[0]->nparams, field,
 					    &found) == 1)
-			path = hv_xstrdup(found);
+			path = guest_paths_to_files(hv_xstrdup(found));
 	}
 	virDomainStatsRecordListFree(records);
 	return path;
@@ -158,13 +160,16 @@ static void add_disk(virDomainPtr d, const virDomainDiskError *e, const char *pr
 {
 	bool no_space = e->error == VIR_DOMAIN_DISK_ERROR_NO_SPACE;
 	_cleanup_free_ char *path = path_of(d, e->disk);
+	enum disk_room room = no_space ? host_disk_room(d, e->disk) : DISK_ROOM_UNTOLD;
 	size_t len = strlen(ret->text);
 
 	snprintf(ret->text + len, sizeof(ret->text) - len, "%s%s%s%s%s: %s", len ? "; " : "",
 		 e->disk, path ? " (" : "", path ? path : "", path ? ")" : "",
 		 no_space ? "no space left" : "I/O error");
 	ret->no_space |= no_space;
-	if (path && path[0] == '/')
+	if (room != DISK_ROOM_UNTOLD)
+		ret->back &= room == DISK_HAS_ROOM;
+	else if (path && path[0] == '/')
 		probe_disk(probe, no_space, path, ret);
 	else
 		ret->told = false;

@@ -10,6 +10,7 @@
 #include "hypervisor/compat/unit_failures.h"
 #include "hypervisor/definition/huge_pages.h"
 #include "hypervisor/running/permit.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
 
 #include <glob.h>
@@ -49,7 +50,7 @@ static uint64_t pages_used(const char *folder)
 static uint64_t guest_pages(const struct stock_count *c, virDomainPtr d, uint64_t kib,
 			    bool is_default)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = xml && strstr(xml, "<hugepages") ? tree_read(xml) : NULL;
 	uint32_t size = doc ? domain_page_kib(doc) : 0;
 	char uuid[VIR_UUID_STRING_BUFLEN] = "";

@@ -6,6 +6,7 @@
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/task/files.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
 
 #include <poll.h>
@@ -106,10 +107,10 @@ static void add_bases(const struct carry_request *r, const struct kept_list *kep
 }
 
 /* Read-only files stay, since other VMs may need them: the target must have its own. */
-static char *list_files(const struct carry_request *r, const char *live_xml, Hv__Carry *carry)
+static char *list_files(const struct carry_request *r, const char *running, Hv__Carry *carry)
 {
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, carry->uuid);
-	_cleanup_doc_ xmlDocPtr live = tree_read(live_xml);
+	_cleanup_doc_ xmlDocPtr live = tree_read(running);
 	_cleanup_kept_ struct kept_list kept = {0};
 
 	kept_read(r->definition, strlen(r->definition), &kept);
@@ -144,7 +145,7 @@ char *carry_offer(const struct carry_request *r, Hv__CanRunQuery *needs)
 
 	if (!r->n_places)
 		return NULL;
-	live = r->domain ? virDomainGetXMLDesc(r->domain, 0) : NULL;
+	live = r->domain ? live_xml(r->domain, 0) : NULL;
 	if (!r->stopped_uuid && (!live || virDomainGetUUIDString(r->domain, uuid) != 0))
 		return hv_xstrdup("libvirt does not tell the VM's disks");
 	message_set(&list->uuid, r->stopped_uuid ? r->stopped_uuid : uuid);

@@ -16,6 +16,8 @@
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/job_lock.h"
 #include "hypervisor/running/lifecycle.h"
+#include "hypervisor/storage/host.h"
+#include "hypervisor/xml/live_xml.h"
 #include "pki/nodes.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
@@ -35,6 +37,7 @@ struct migration {
 	struct carry_room room;
 	struct carry_send layers;
 	enum hv_rc why; /* why the migration is to end early; HV_OK: it is not */
+	char *obstacle; /* with HV_NO_CAPACITY: host_departure_obstacle(), or NULL */
 	struct steering steering;
 	bool single;		 /* parallel connections have failed */
 	bool pathless;		 /* the migration network has failed */
@@ -59,6 +62,7 @@ void migrate_release(struct job *j)
 	program_free(m->copy.sender);
 	carry_room_done(&m->room);
 	carry_send_done(&m->layers);
+	free(m->obstacle);
 	free(m);
 	j->state = NULL;
 }
@@ -106,7 +110,7 @@ static bool ends_early(struct job *j, struct migration *m)
 		m->why = atomic_load(&j->superseded) ? HV_SUPERSEDED : HV_CANCELLED;
 	else if (job_expired(j))
 		m->why = HV_TIMEOUT;
-	else if (carry_room_poll(&m->room, j))
+	else if (carry_room_poll(&m->room, j) || (m->obstacle = host_departure_obstacle(j->uuid)))
 		m->why = HV_NO_CAPACITY;
 	else
 		return false;
@@ -206,6 +210,8 @@ static enum job_step failed(struct job *j, const struct migration *m)
 	case HV_TIMEOUT:
 		return job_time_out(j, "the migration");
 	case HV_NO_CAPACITY: /* to the cluster the same as a write that has failed there */
+		if (m->obstacle)
+			return job_finish(j, HV_HYPERVISOR, "%s", m->obstacle);
 		return job_finish(j, HV_HYPERVISOR, "on %s %s", j->target_name, m->room.lack);
 	case HV_CANCELLED:
 	case HV_SUPERSEDED:
@@ -383,7 +389,7 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 			   const struct sight *s)
 {
 	_cleanup_message_ Hv__Carry *carry = NULL;
-	_cleanup_free_ char *fault = NULL, *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *fault = NULL, *xml = live_xml(d, 0);
 	struct progress p;
 
 	if (xml && strstr(xml, "protocol='gluster'")) /* its bricks listen from port 49152, too */

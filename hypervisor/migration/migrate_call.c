@@ -6,6 +6,7 @@
 #include "hypervisor/migration/handover.h"
 #include "hypervisor/migration/migrate.h"
 #include "hypervisor/storage/host.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
 
 #include <errno.h>
@@ -268,7 +269,8 @@ static void choose_network(struct call *call, const struct job *j, bool pathless
 static bool choose_channels(struct call *call, struct job *j, virDomainPtr d, bool single)
 {
 	_cleanup_free_ char *xml = NULL;
-	bool tls12, reopens;
+	struct opening there = {.purpose = OPEN_ELSEWHERE};
+	bool tls12;
 
 	call->channels = single ? 0 : channels_count(d, j->terms);
 	if (call->channels)
@@ -276,12 +278,12 @@ static bool choose_channels(struct call *call, struct job *j, virDomainPtr d, bo
 	call->steering.most_rate = (uint64_t)call->mib_per_s << 20;
 	call->steering.parallel = call->channels > 0;
 	tls12 = !call->channels && !j->clear_text && *j->terms->target_tls12_file;
-	xml = virDomainGetXMLDesc(d, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
+	xml = live_xml(d, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
 	/* The target opens the disks again, and has only the storage's present key. */
-	reopens = host_open_xml(NULL, &xml);
+	host_open_xml(&there, &xml);
 	call->target_xml = channels_target_xml(xml, tls12 ? j->terms->target_tls12_file : "");
 	if (!tls12 || call->target_xml || (xml && strstr(xml, j->terms->target_tls12_file))) {
-		if (reopens && !call->target_xml)
+		if (there.changed && !call->target_xml)
 			call->target_xml = steal_ptr(xml);
 		return true;
 	}

@@ -3,8 +3,10 @@
 
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/storage/pool_place.h"
+#include "storage/guest_path.h"
 
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -52,6 +54,14 @@ static bool is_handed_over(const char *path, uid_t *ret_user)
 	return true;
 }
 
+/* libvirt leaves the whole chain of a labelled file alone. A file's device is this host's own. */
+static bool hand_device_over(const char *device, uid_t user)
+{
+	_cleanup_free_ char *file = guest_paths_to_files(hv_xstrdup(device));
+
+	return strcmp(file, device) != 0 && chown(device, user, (gid_t)-1) == 0;
+}
+
 static bool chain_is_readable(xmlNodePtr disk, uid_t user, const char *pools)
 {
 	for (xmlNodePtr n = disk; (n = tree_child(n, "backingStore"));) {
@@ -59,7 +69,8 @@ static bool chain_is_readable(xmlNodePtr disk, uid_t user, const char *pools)
 		_cleanup_free_ char *path = file_of(source, pools);
 		struct stat st;
 
-		if (!source || tree_is(n, NULL, "type", "network"))
+		if (!source || tree_is(n, NULL, "type", "network") ||
+		    hand_device_over(tree_get(source, NULL, "dev"), user))
 			continue;
 		if (!look_at(path, &st) || (st.st_uid != user && !(st.st_mode & S_IROTH)))
 			return false;

@@ -4,6 +4,7 @@
 #include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/job/job.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/replicawire.pb-c.h"
 #include "proto/text_digest.h"
 
@@ -35,7 +36,7 @@ static bool is_in_copy(const struct job *j, xmlNodePtr disk)
 
 void turn_bitmap_add(const struct job *j, virDomainPtr d)
 {
-	_cleanup_free_ char *name = bitmap_name(j), *xml = name ? virDomainGetXMLDesc(d, 0) : NULL;
+	_cleanup_free_ char *name = bitmap_name(j), *xml = name ? live_xml(d, 0) : NULL;
 	_cleanup_doc_ xmlDocPtr doc = xml ? tree_read(xml) : NULL;
 	json_auto_t *nodes = doc ? bitmap_nodes(d) : NULL;
 

@@ -8,6 +8,7 @@
 #include "hypervisor/migration/turn_bitmap.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/task/files.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
 #include "proto/replicawire.pb-c.h"
 
@@ -124,7 +125,7 @@ void via_copy_stop(struct via_copy *v, virDomainPtr d)
 /* The copy has no layers, so the target's QEMU could not open it as the top of a chain. */
 static bool has_layers(const struct job *j, virDomainPtr d)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = xml ? tree_read(xml) : NULL;
 
 	TREE_NAMED (disk, doc ? tree_section(doc, "devices") : NULL, "disk")

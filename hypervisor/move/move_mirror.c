@@ -14,6 +14,7 @@
 #include "hypervisor/running/original_call.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 #include "hypervisor/storage/host.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/moved_volume.h"
 
 #include <stdio.h>
@@ -102,7 +103,7 @@ static void show_progress(struct step *s, const char *doing)
 static char *target_xml(const struct step *s, const Hv__MovedVolume *v)
 {
 	bool shallow = moved_base(v, v->from);
-	_cleanup_free_ char *live = shallow ? virDomainGetXMLDesc(s->domain, 0) : NULL;
+	_cleanup_free_ char *live = shallow ? live_xml(s->domain, 0) : NULL;
 	_cleanup_doc_ xmlDocPtr to = tree_read(v->to_disk),
 				domain = tree_read(shallow ? live : s->xml);
 	xmlNodePtr target = xmlDocGetRootElement(to), disk = device_find(domain, v->device);
@@ -126,6 +127,21 @@ static unsigned flags_of(const struct move_state *state)
 	       (state->blocking ? VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES : 0);
 }
 
+/* False: the job has failed. */
+static bool open_target(struct step *s, const Hv__MovedVolume *v, char **xml)
+{
+	_cleanup_doc_ xmlDocPtr live = change_read_live(s->domain), to = tree_read(*xml);
+	struct coming_writes copy = {.path = v->to,
+				     .format = tree_get(xmlDocGetRootElement(to), "driver", "type"),
+				     .from = device_find(live, v->device),
+				     .with_bases = !moved_base(v, v->from)};
+	virDomainBlockInfo info;
+
+	if (virDomainGetBlockInfo(s->domain, v->device, &info, 0) == 0)
+		copy.disk_bytes = info.capacity;
+	return host_open_xml(OPENING(s->job, s->v), xml) && host_prepare_writes(s->job, &copy);
+}
+
 static enum job_step begin_mirror(struct step *s)
 {
 	struct move_state *state = move_state_of(s);
@@ -143,7 +159,8 @@ static enum job_step begin_mirror(struct step *s)
 				  "%s does not run on the files of its snapshots: stop the VM, and "
 				  "repeat the command",
 				  state->volume->device);
-	host_open_xml(s->v, &xml);
+	if (!open_target(s, state->volume, &xml))
+		return JOB_DONE;
 	state->asked = true;
 	state->replaced = false;
 	job_next_phase(s->job);
@@ -201,6 +218,8 @@ static enum job_step watch_mirror(struct step *s, const struct mirror *m)
 
 	if (!original_is_unchanged(s, false))
 		return JOB_DONE;
+	if (!s->task->want_paused)
+		host_resume_grown(s->domain);
 	if (is_outrun(state, &m->job))
 		state->blocking = state->replaced = true;
 	if (state->replaced && !m->aborted)
@@ -252,6 +271,8 @@ enum job_step move_switch_step(struct step *s)
 
 	if (!look(s, &m))
 		return JOB_DONE;
+	if (m.on_new && !host_name_bases(s->domain, m.volume->device))
+		return step_libvirt_failed(s, "naming the copy's backing file");
 	if (m.on_new)
 		return confirm(s, &m) ? move_switched(s) : JOB_DONE;
 	if (!m.copying)

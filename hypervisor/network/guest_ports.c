@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "hypervisor/network/network_judge.h"
 #include "hypervisor/running/permit.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
 
 #include <errno.h>
@@ -117,7 +118,7 @@ static char *put_back(const struct guest_keeper *k, const struct guest_port *por
 static char *reconnect_guest(const struct guest_keeper *k, const struct host_links *links,
 			     virDomainPtr d, const char *uuid)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	bool managed = permit_is_managed(k->state_dir, uuid) == PERMIT_YES;
 	char *first = NULL;

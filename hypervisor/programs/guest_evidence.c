@@ -17,6 +17,7 @@
 #include "hypervisor/definition/domain_guest.h"
 
 #include "base/file.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -199,7 +200,7 @@ static void keep_serial(const char *path)
 
 static void find_serial(virDomainPtr d)
 {
-	char *xml = virDomainGetXMLDesc(d, 0);
+	char *xml = live_xml(d, 0);
 	_cleanup_free_ char *path = xml ? domain_guest_serial(xml, strlen(xml)) : NULL;
 
 	free(xml);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>
@@ -81,7 +82,7 @@ static struct known *ask(virDomainPtr d, const char *uuid)
 	uint64_t began_ms = mono_ms();
 	json_auto_t *interfaces = agent_glance(d, "guest-network-get-interfaces", ASK_S);
 	bool silent = !interfaces && mono_ms() - began_ms >= ASK_S * 900ULL;
-	_cleanup_free_ char *xml = interfaces ? virDomainGetXMLDesc(d, 0) : NULL;
+	_cleanup_free_ char *xml = interfaces ? live_xml(d, 0) : NULL;
 	struct known *k = hv_xcalloc(1, sizeof(*k));
 
 	k->vm = MESSAGE_NEW(vm_addresses);

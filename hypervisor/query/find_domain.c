@@ -3,6 +3,7 @@
 #include "hypervisor/compat/named_devices.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <libvirt/virterror.h>
 
@@ -18,8 +19,7 @@ enum hv_rc query_find_domain(struct query *q, const Hv__DomainQuery *request,
 	if (!domain && virGetLastErrorCode() == VIR_ERR_NO_DOMAIN)
 		return HV_OK;
 	/* The inactive XML is the next start's: it lacks the kernel of a running virt-install. */
-	xml = domain ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
-		     : NULL;
+	xml = domain ? live_xml(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE) : NULL;
 	if (!xml)
 		return query_fail(q, HV_HYPERVISOR, NULL, "%s", conn_error());
 	named_devices_strip(&xml);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/query/screen_call.h"
 
+#include "hypervisor/xml/live_xml.h"
 #include "hypervisor/xml/tree.h"
 
 static enum hv_rc refuse_for_now(struct query *q)
@@ -50,7 +51,7 @@ enum hv_rc screen_call_failed(struct query *q)
 
 enum hv_rc screen_call_check(struct query *q, unsigned *ret_vnc)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(q->domain, 0);
+	_cleanup_free_ char *xml = live_xml(q->domain, 0);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	xmlNodePtr devices = doc ? tree_section(doc, "devices") : NULL;
 	xmlNodePtr video = tree_child(devices, "video");

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "hypervisor/definition/changes.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <stdatomic.h>
 #include <string.h>
@@ -90,8 +91,8 @@ static struct seen *seen_of(struct devices *d, const char *uuid)
  */
 char *devices_xml(virDomainPtr dom)
 {
-	return virDomainGetXMLDesc(dom, virDomainIsPersistent(dom) == 1 ? VIR_DOMAIN_XML_MIGRATABLE
-									: VIR_DOMAIN_XML_INACTIVE);
+	return live_xml(dom, virDomainIsPersistent(dom) == 1 ? VIR_DOMAIN_XML_MIGRATABLE
+							     : VIR_DOMAIN_XML_INACTIVE);
 }
 
 static void look_at(struct devices *d, virDomainPtr dom)

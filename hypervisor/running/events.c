@@ -2,6 +2,7 @@
 #include "hypervisor/running/events.h"
 
 #include "hypervisor/running/activate.h"
+#include "storage/guest_path.h"
 #include <libvirt/virterror.h>
 #include <pthread.h>
 #include <signal.h>
@@ -183,6 +184,7 @@ static void on_io_error(virConnectPtr c _unused_, virDomainPtr d, const char *pa
 			 path && *path	   ? path
 			 : alias && *alias ? alias
 					   : "a disk");
+	guest_paths_to_files(ev.failed_disk);
 	post(d, &ev);
 }
 

@@ -23,6 +23,7 @@
 #include "hypervisor/running/start_register.h"
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/overlays.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
@@ -147,7 +148,7 @@ static void undefine_if_defined(virConnectPtr v, struct job *j, const struct sig
 static void undefine_running(virConnectPtr v, struct job *j, const struct sight *s)
 {
 	_cleanup_domain_ virDomainPtr d = s->defined ? lookup(v, j) : NULL;
-	_cleanup_free_ char *xml = d ? virDomainGetXMLDesc(d, 0) : NULL;
+	_cleanup_free_ char *xml = d ? live_xml(d, 0) : NULL;
 
 	if (xml && domain_xml_forgets(xml, strlen(xml)))
 		virDomainSetAutostart(d, 0);
@@ -229,9 +230,10 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	bool exists, lost;
 
 	if (start_xml(j, &xml, &note) != HV_OK || !host_ready(j, v, xml) ||
-	    !start_files_ready(j, &xml, &note) || !units_ready(j, v, &xml, &claim))
+	    !start_files_ready(j, &xml, &note) ||
+	    (!*j->memory_file && !host_open_xml(OPENING(j, v), &xml)) ||
+	    !units_ready(j, v, &xml, &claim))
 		return JOB_DONE;
-	host_open_xml(v, &xml);
 	start_register_begin(j->uuid);
 	doing(j, *j->memory_file ? "virDomainRestoreFlags" : "virDomainCreateXML");
 	j->began_us = mono_us();
@@ -240,7 +242,8 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	qemu_guard_end(&guard);
 	j->ended_us = mono_us();
 	exists = !d && conn_domain_exists(virGetLastError(), j->name);
-	j->phase |= !d && start_files_are_locked(conn_error()) ? PHASE_LOCKED : 0;
+	if (!d && (j->rc == HV_BUSY || start_files_are_locked(conn_error())))
+		j->phase |= PHASE_LOCKED;
 	if (!d && !text)
 		text = hv_xstrdup(conn_error());
 	lost = !d && virConnectIsAlive(v) != 1;

@@ -15,6 +15,7 @@
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/room_watch.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -101,7 +102,7 @@ static enum job_step store(struct job *j, const struct save *save)
 
 static enum job_step vm_gone(struct job *j, virConnectPtr v, struct save *save)
 {
-	_cleanup_free_ char *xml = virDomainSaveImageGetXMLDesc(v, save->path, 0);
+	_cleanup_free_ char *xml = live_xml_saved(v, save->path, 0);
 
 	if (!xml && virConnectIsAlive(v) != 1)
 		return lifecycle_again(j, POLL_MS, "the connection to libvirt was lost");

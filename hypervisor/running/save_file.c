@@ -10,6 +10,7 @@
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/staging.h"
 #include "hypervisor/task/step.h"
+#include "hypervisor/xml/live_xml.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/compat.pb-c.h"
 
@@ -100,7 +101,7 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 	_cleanup_free_ char *path =
 	    image ? staging_fetch(j, image) : save_path(j->xml, j->xml_len, j->memory_file);
 	_cleanup_free_ char *stored =
-	    path ? virDomainSaveImageGetXMLDesc(v, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE) : NULL;
+	    path ? live_xml_saved(v, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE) : NULL;
 	_cleanup_doc_ xmlDocPtr saved = tree_read(stored), defined = tree_read(xml);
 	_cleanup_free_ char *uuid = xpath_first(saved, "/domain/uuid"), *joined = NULL;
 	bool foreign = uuid && strcmp(uuid, j->uuid) != 0;
@@ -114,7 +115,10 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 	owner_label_drop_all(saved, defined);
 	use_originals(saved, defined);
 	disk_tuning_apply_all(saved);
-	host_open_disks(v, xmlDocGetRootElement(saved));
+	if (!foreign && !host_open_disks(OPENING(j, v), xmlDocGetRootElement(saved))) {
+		*ret_why = hv_xstrdup(j->text);
+		return NULL;
+	}
 	joined = xpath_xml(saved, "/domain");
 	memory_meter_begin(&meter, j);
 	if (joined && !foreign &&

@@ -5,6 +5,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -19,7 +20,7 @@ static char *rules_file(const char *root, const char *uuid)
 /* As virt-aa-helper writes it: with links resolved. NULL: the storage hangs. */
 static char *denial_of(const char *path)
 {
-	_cleanup_free_ char *real = file_real_path(path);
+	_cleanup_free_ char *opened = guest_path_of(path), *real = file_real_path(opened);
 
 	return real ? hv_xasprintf("deny \"%s\" w,\n", real) : NULL;
 }
@@ -87,7 +88,7 @@ bool merge_apparmor_under_way(virDomainPtr d, const char *uuid)
 
 	if (access(rules, F_OK) != 0)
 		return false;
-	xml = virDomainGetXMLDesc(d, 0);
+	xml = live_xml(d, 0);
 	if (xml)
 		pool_disks_kept(xml, &kept);
 	for (size_t i = 0; i < kept.count; i++)

@@ -6,6 +6,7 @@
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/running/disk_flush.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
 #include "proto/message.h"
 #include "storage/qemu_img.h"
 
@@ -41,7 +42,7 @@ enum merge_flush merge_secure(struct step *s, const Hv__SnapshotDisk *merge, con
 	/* An aborted merge also leaves a base writable, and the next one then does not even try to flush. */
 	if (is_read_only(nodes, base) ||
 	    disk_flush(s->domain, disk, name_of(nodes, base), true) == HV_OK)
-		return MERGE_DURABLE;
+		return host_name_bases(s->domain, target) ? MERGE_DURABLE : MERGE_UNKNOWN;
 	if (qemu_tell(s->domain, "change-backing-file",
 		      json_pack("{ss? ss? ss}", "device", name_of(nodes, disk), "image-node-name",
 				name_of(nodes, base->parent), "backing-file", merge->overlay)))

@@ -12,6 +12,7 @@
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/measure.h"
 #include "hypervisor/task/reach.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
 #include "proto/text_digest.h"
 #include "storage/qemu_img.h"
@@ -52,7 +53,7 @@ static bool run(struct step *s, struct program *p)
 
 static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
 {
-	_cleanup_free_ char *live = s->domain ? virDomainGetXMLDesc(s->domain, 0) : NULL;
+	_cleanup_free_ char *live = s->domain ? live_xml(s->domain, 0) : NULL;
 	bool subclusters =
 	    s->task->subclusters && disks_allow_subclusters(s->domain ? live : s->xml);
 
@@ -241,7 +242,7 @@ enum job_step snapshot_branch_step(struct step *s)
 	if (!xml || !snapshot_volumes_probe(s, d) || !snapshot_volumes_check_detached(s, d))
 		return JOB_DONE;
 	if (*d->memory_file == '/') {
-		saved = virDomainSaveImageGetXMLDesc(s->v, d->memory_file, 0);
+		saved = live_xml_saved(s->v, d->memory_file, 0);
 		if (!saved)
 			return step_libvirt_failed(
 			    s,

@@ -7,6 +7,7 @@
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/room_watch.h"
 #include "hypervisor/task/files.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <errno.h>
 #include <string.h>
@@ -33,7 +34,7 @@ static Hv__SnapshotSurvey *ask(struct step *s, const Hv__SnapshotSurvey *survey,
 /* Another tool may have changed a disk since the last report. */
 static bool runs_as_defined(struct step *s, const Hv__SnapshotTask *d)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
+	_cleanup_free_ char *xml = live_xml(s->domain, 0);
 	_cleanup_message_ Hv__SnapshotTask *live = MESSAGE_NEW(snapshot_task);
 	bool same;
 

@@ -10,8 +10,10 @@
 #include "hypervisor/snapshot/merge_flush.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/vm_files/move_layers.h"
+#include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
 #include "storage/qemu_img.h"
 
@@ -52,7 +54,7 @@ static struct merge_state *state_of(struct step *s)
 
 static bool locate(struct step *s, struct merge *m)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
+	_cleanup_free_ char *xml = live_xml(s->domain, 0);
 
 	if (!xml)
 		return false;
@@ -150,20 +152,39 @@ static enum job_step commit_offline(struct step *s, const struct merge *m)
 	return s->job->rc == HV_OK ? snapshot_done(s) : JOB_DONE;
 }
 
+/* The base gets the data, and the file above the overlay a new header. False: the job has failed. */
+static bool prepare_writes(struct step *s, const struct merge *m, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr live = tree_read(xml);
+	struct coming_writes base = {.path = m->disk->image, .format = m->disk->format};
+	struct coming_writes above = {.path = "", .format = "qcow2"};
+
+	base.from = device_find(live, m->overlay.target);
+	while (base.from && strcmp(device_source(base.from), m->disk->overlay) != 0) {
+		above.path = device_source(base.from);
+		base.from = tree_child(base.from, "backingStore");
+	}
+	return host_prepare_writes(s->job, &base) && host_prepare_writes(s->job, &above);
+}
+
 static enum job_step begin_commit(struct step *s, const struct merge *m)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
+	_cleanup_free_ char *xml = live_xml(s->domain, 0);
+	_cleanup_free_ char *base = guest_path_of(m->disk->image);
+	_cleanup_free_ char *overlay = guest_path_of(m->disk->overlay);
 	int err;
 
 	if (!xml)
 		return step_libvirt_failed(s, "reading the VM's disks");
+	if (!prepare_writes(s, m, xml))
+		return JOB_DONE;
 	err = merge_apparmor_prepare("", s->job->uuid, xml, m->disk->overlay);
 	if (err)
 		return job_finish(
 		    s->job, HV_IO,
 		    "the VM's profile in /etc/apparmor.d/libvirt cannot be changed: %s; " NEXT_STEP,
 		    strerror(err), s->job->name);
-	if (virDomainBlockCommit(s->domain, m->overlay.target, m->disk->image, m->disk->overlay, 0,
+	if (virDomainBlockCommit(s->domain, m->overlay.target, base, overlay, 0,
 				 m->overlay.top ? VIR_DOMAIN_BLOCK_COMMIT_ACTIVE : 0) != 0)
 		return step_libvirt_failed(s, "beginning the merge");
 	return job_wait(s->job, SNAPSHOT_POLL_MS);
@@ -179,6 +200,8 @@ static enum job_step commit_live(struct step *s, const struct merge *m)
 		/* A libvirtd that died while it began the job cannot pivot. */
 		if (m->overlay.top && !m->overlay.mirrored)
 			virDomainBlockJobAbort(s->domain, target, 0);
+		if (!s->task->want_paused)
+			host_resume_grown(s->domain);
 		job_remainder(s->job, m->job.end - m->job.cur);
 		s->job->permille = m->job.end ? (uint32_t)(m->job.cur * 1000 / m->job.end) : 0;
 		snprintf(s->job->progress, sizeof(s->job->progress), "merging %s", target);

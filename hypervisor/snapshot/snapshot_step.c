@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/backup/bitmap.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/task/files.h"
 
 #include <jansson.h>
 #include <libvirt/libvirt-qemu.h>
+#include <limits.h>
 #include <string.h>
 
 enum job_step snapshot_done(struct step *s)
@@ -63,6 +65,30 @@ bool snapshot_confirm_use(struct step *s, const char *overlay, bool expected)
 	return snapshot_confirm_name(s, basename(overlay), expected);
 }
 
+/* QEMU describes a chain that differs from its headers in JSON, and cuts that off before the top's name. */
+static bool is_top_file(virDomainPtr d, const char *name)
+{
+	json_auto_t *disks = qemu_ask(d, "query-blockstats", json_object());
+	json_auto_t *nodes = bitmap_nodes(d);
+
+	for (size_t i = 0; i < json_array_size(disks); i++) {
+		const json_t *top = json_array_get(disks, i);
+
+		while (json_object_get(top, "parent"))
+			top = json_object_get(top, "parent");
+		for (size_t k = 0; k < json_array_size(nodes); k++) {
+			const json_t *node = json_array_get(nodes, k);
+			const char *file = json_string_value(json_object_get(node, "file"));
+
+			if (file && strstr(file, name) &&
+			    json_equal(json_object_get(node, "node-name"),
+				       json_object_get(top, "node-name")))
+				return true;
+		}
+	}
+	return false;
+}
+
 bool snapshot_confirm_name(struct step *s, const char *name, bool expected)
 {
 	_cleanup_free_ char *text = NULL;
@@ -82,7 +108,8 @@ bool snapshot_confirm_name(struct step *s, const char *name, bool expected)
 		const char *file = json_string_value(json_object_get(medium, "file"));
 
 		/* The file may be given as "json:{...}". */
-		used |= file && strstr(file, name);
+		used |= file && (strlen(file) < PATH_MAX - 1 ? strstr(file, name) != NULL
+							     : is_top_file(s->domain, name));
 	}
 	if (used == expected)
 		return true;

@@ -11,7 +11,9 @@
 #include "hypervisor/running/memory_meter.h"
 #include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/room_watch.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -57,13 +59,17 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 	    why_not_frozen);
 }
 
-/* Without the flag LIVE the guest is paused while its memory is written, which bounds the file. */
-static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *xml)
+static char *memory_path(const Hv__SnapshotTask *d)
 {
-	bool staged = storage_at_has(d->memory_file, NEEDS_OPEN);
-	_cleanup_free_ char *memory =
-	    staged ? staging_file(d->memory_file) : hv_xstrdup(d->memory_file);
-	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
+	return storage_at_has(d->memory_file, NEEDS_OPEN) ? staging_file(d->memory_file)
+							  : hv_xstrdup(d->memory_file);
+}
+
+/* Without the flag LIVE the guest is paused while its memory is written, which bounds the file. */
+static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *memory,
+			 const char *request)
+{
+	bool staged = strcmp(memory, d->memory_file) != 0;
 	virDomainSnapshotPtr snapshot;
 	struct memory_meter meter;
 	struct room_guard room;
@@ -112,12 +118,15 @@ static enum job_step take(struct step *s, Hv__SnapshotTask *d, const char *xml)
 {
 	struct not_frozen cause = {.why = "the freeze ended too early"};
 	bool by_storage = snapshot_first_disk(d, true), ok;
+	_cleanup_free_ char *memory = memory_path(d);
+	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
 	struct freeze *freeze;
 
-	if (by_storage && !storages_are_ready(s, d))
+	if ((by_storage && !storages_are_ready(s, d)) ||
+	    !host_open_xml(OPENING(s->job, s->v), &request))
 		return JOB_DONE;
 	freeze = d->memory ? NULL : freeze_begin(s->domain, s->task->freeze_timeout_s, &cause);
-	ok = (!by_storage || take_in_storages(s, d)) && take_in_qemu(s, d, xml);
+	ok = (!by_storage || take_in_storages(s, d)) && take_in_qemu(s, d, memory, request);
 	snapshot_unpause(s); /* a paused guest cannot thaw */
 	d->frozen = freeze_end(freeze) && ok;
 	return ok ? taken(s, d, cause.why) : JOB_DONE;
@@ -148,7 +157,7 @@ static enum job_step look_and_take(struct step *s, Hv__SnapshotTask *d)
 		return job_lock_lacks_data() && job_lock_is_lost(s->domain)
 			   ? job_finish(s->job, HV_HYPERVISOR, JOB_LOCK_LOST_TEXT)
 			   : job_wait(s->job, SNAPSHOT_POLL_MS);
-	xml = virDomainGetXMLDesc(s->domain, 0);
+	xml = live_xml(s->domain, 0);
 	if (!xml)
 		return step_libvirt_failed(s, "reading the VM's disks");
 	if (file && snapshot_xml_locate(xml, file->overlay).top)

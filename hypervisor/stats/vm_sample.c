@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "hypervisor/definition/domain_guest.h"
+#include "hypervisor/xml/live_xml.h"
 #include "hypervisor/xml/tree.h"
 
 #include <string.h>
@@ -25,7 +26,7 @@ static void read_cpu_and_size(virDomainPtr d, struct vm_sample *s)
 
 static void read_type(virDomainPtr d, struct vm_sample *s)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 
 	s->type_known = doc != NULL;
@@ -108,7 +109,7 @@ static bool monitor_is_free(virDomainPtr d, struct vm_sample *s)
 /* The running QEMU counts: the stored definition may have been changed since the start. */
 static void check_balloon(virDomainPtr d, struct vm_sample *s)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	struct domain_info info;
 
 	if (!xml)

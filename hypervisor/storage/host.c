@@ -2,7 +2,10 @@
 #include "hypervisor/storage/host.h"
 
 #include "hypervisor/storage/pool_listing.h"
+#include "hypervisor/xml/libvirt_doc.h"
 #include "proto/message.h"
+
+#define DISK_ERRORS_MAX 64
 
 static const struct host_verbs no_verbs = {0};
 
@@ -13,7 +16,7 @@ static const struct host_verbs no_verbs = {0};
 #define VERBS_NFS no_verbs
 #define VERBS_RBD rbd_host_verbs
 #define VERBS_LOCAL no_verbs
-#define VERBS_LVM no_verbs
+#define VERBS_LVM lun_host_verbs
 
 static const struct host_verbs *const verbs[] = {
 #define X(NAME, ...) &VERBS_##NAME,
@@ -110,24 +113,25 @@ void host_ways_clear(Hv__RbdImage ***ways, size_t *count)
 	free(steal_ptr(*ways));
 }
 
-bool host_open_disks(virConnectPtr v, xmlNodePtr top)
+bool host_open_disks(struct opening *o, xmlNodePtr top)
 {
-	bool changed = false;
-
-	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+	for (size_t i = 0; o->rc == HV_OK && i < ARRAY_SIZE(verbs); i++)
 		if (verbs[i]->open_disks)
-			changed |= verbs[i]->open_disks(v, top);
-	return changed;
+			verbs[i]->open_disks(o, top);
+	if (o->rc != HV_OK && o->job)
+		job_finish(o->job, o->rc, "%s", o->why);
+	return o->rc == HV_OK;
 }
 
-bool host_open_xml(virConnectPtr v, char **xml)
+bool host_open_xml(struct opening *o, char **xml)
 {
-	bool changed = false;
+	_cleanup_doc_ xmlDocPtr doc = libvirt_doc_read(*xml);
 
-	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-		if (verbs[i]->open_xml)
-			changed |= verbs[i]->open_xml(v, xml);
-	return changed;
+	if (host_open_disks(o, xmlDocGetRootElement(doc)) && o->changed) {
+		free(*xml);
+		*xml = tree_text(xmlDocGetRootElement(doc));
+	}
+	return o->rc == HV_OK;
 }
 
 /* ---- a VM's life */
@@ -187,4 +191,102 @@ void host_tidy_replica(const char *xml, const char *uuid)
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
 		if (verbs[i]->tidy_replica)
 			verbs[i]->tidy_replica(xml, uuid);
+}
+
+/* ---- volumes under a running guest */
+
+void host_listen(virConnectPtr events)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			verbs[i]->guests->listen(events);
+}
+
+void host_libvirt_up(struct conn *c)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			verbs[i]->guests->libvirt_up(c);
+}
+
+void host_vm_changed(const char *uuid)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			verbs[i]->guests->vm_changed(uuid);
+}
+
+void host_job_ended(const struct job *j, struct conn *c)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			verbs[i]->guests->job_ended(j, c);
+}
+
+bool host_prepare_writes(struct job *j, const struct coming_writes *w)
+{
+	bool ok = true;
+
+	for (size_t i = 0; ok && i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			ok = verbs[i]->guests->prepare_writes(j, w);
+	return ok;
+}
+
+bool host_name_bases(virDomainPtr d, const char *disk)
+{
+	bool ok = true;
+
+	for (size_t i = 0; ok && i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			ok = verbs[i]->guests->name_bases(d, disk);
+	return ok;
+}
+
+enum disk_room host_disk_room(virDomainPtr d, const char *disk)
+{
+	enum disk_room room = DISK_ROOM_UNTOLD;
+
+	for (size_t i = 0; room == DISK_ROOM_UNTOLD && i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			room = verbs[i]->guests->disk_room(d, disk);
+	return room;
+}
+
+bool host_prepare_departure(const struct job *j, virDomainPtr d)
+{
+	bool opens = false;
+
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			opens |= verbs[i]->guests->prepare_departure(j, d);
+	return opens;
+}
+
+char *host_departure_obstacle(const char *uuid)
+{
+	char *why = NULL;
+
+	for (size_t i = 0; !why && i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->guests)
+			why = verbs[i]->guests->departure_obstacle(uuid);
+	return why;
+}
+
+void host_resume_grown(virDomainPtr d)
+{
+	virDomainDiskError errors[DISK_ERRORS_MAX];
+	int state, reason, count, grown = 0;
+
+	if (virDomainGetState(d, &state, &reason, 0) != 0 || state != VIR_DOMAIN_PAUSED ||
+	    reason != VIR_DOMAIN_PAUSED_IOERROR)
+		return;
+	count = virDomainGetDiskErrors(d, errors, DISK_ERRORS_MAX, 0);
+	for (int i = 0; i < count; i++) {
+		grown += errors[i].error == VIR_DOMAIN_DISK_ERROR_NO_SPACE &&
+			 host_disk_room(d, errors[i].disk) == DISK_HAS_ROOM;
+		free(errors[i].disk);
+	}
+	if (grown && grown == count)
+		virDomainResume(d);
 }

@@ -13,6 +13,10 @@ void host_configure(const Hv__HvStorages *storages);
 void host_set_hosts(const Hv__RbdHostsList *hosts);
 /* As storage_keeps_files(), by a whole name. Any thread. */
 bool host_keeps_files(const char *name);
+/* For each new connection that carries events; then in the main loop; and there for each event. */
+void host_listen(virConnectPtr events);
+void host_libvirt_up(struct conn *c);
+void host_vm_changed(const char *uuid);
 
 /* ---- The rest is not for the main loop. */
 
@@ -24,11 +28,11 @@ void host_ways_add(virConnectPtr v, const char *xml, Hv__RbdImage ***ways, size_
 void host_ways_clear(Hv__RbdImage ***ways, size_t *count);
 
 /*
- * For each XML that libvirt opens disks by: gives the volumes in it their storage's settings, and
- * provides their secrets unless `v` is NULL. True: the XML has changed.
+ * For each XML that libvirt opens disks by: makes the volumes in it ready for QEMU until the job ends, and
+ * names them as QEMU needs it. live_xml.h translates back. False: see `o`; its job has failed.
  */
-bool host_open_disks(virConnectPtr v, xmlNodePtr top);
-bool host_open_xml(virConnectPtr v, char **xml);
+bool host_open_disks(struct opening *o, xmlNodePtr top);
+bool host_open_xml(struct opening *o, char **xml);
 
 /*
  * Makes the volumes ready for a START whose VM is absent, and so runs nowhere. Uses job.state.
@@ -43,5 +47,20 @@ void host_resumed(virDomainPtr d);
 bool host_must_close(pid_t qemu);
 /* Deletes what the storages keep for a replica that has ended. Blocks; a failure is logged. */
 void host_tidy_replica(const char *xml, const char *uuid);
+
+/* After a job's last step: gives back the volumes, and the rights to write, that QEMU no longer needs. */
+void host_job_ended(const struct job *j, struct conn *c);
+/* Before a merge, a copy or a resize. False: the job has failed. */
+bool host_prepare_writes(struct job *j, const struct coming_writes *w);
+/* After QEMU has written a header of this disk ("vda"): lets it name a file. False: see libvirt's error. */
+bool host_name_bases(virDomainPtr d, const char *disk);
+/* For a disk that has run out of space. DISK_ROOM_UNTOLD: the free space of its folder decides. */
+enum disk_room host_disk_room(virDomainPtr d, const char *disk);
+/* Resumes a guest that was faster than its volumes' growth. The cluster does not during a task. */
+void host_resume_grown(virDomainPtr d);
+/* Before each call of a migration. True: the target must open the disks first, with OPEN_ARRIVAL. */
+bool host_prepare_departure(const struct job *j, virDomainPtr d);
+/* Why that migration must be given up; malloc'ed, or NULL. Does not block. */
+char *host_departure_obstacle(const char *uuid);
 
 #endif

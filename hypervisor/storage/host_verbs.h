@@ -74,6 +74,48 @@ struct call_verbs {
 	char *(*outside_storage)(Hv__RbdImage *way);
 };
 
+enum opening_purpose {
+	OPEN_HERE,
+	OPEN_ARRIVAL,	/* the guest still runs on the source of its migration */
+	OPEN_ELSEWHERE, /* the XML is for a migration's target, and names whole chains */
+	OPEN_CHECK,	/* libvirt only judges the XML */
+};
+
+struct opening {
+	enum opening_purpose purpose;
+	virConnectPtr v; /* NULL: no secrets are provided */
+	const char *uuid;
+	struct job *job; /* gets the progress and a failure; may be NULL */
+	/* The result: */
+	bool changed;
+	enum hv_rc rc; /* HV_BUSY: another host has a volume */
+	char why[HV_TEXT_MAX];
+};
+#define OPENING(j, libvirt) (&(struct opening){.v = (libvirt), .uuid = (j)->uuid, .job = (j)})
+
+/* What QEMU is about to write to a file, beside its guest's writes. */
+struct coming_writes {
+	const char *path, *format;
+	uint64_t disk_bytes; /* the size that the file's disk gets; 0: its own, or that of `from` */
+	xmlNodePtr from;     /* the layer whose data is copied, or NULL */
+	bool with_bases;
+};
+
+enum disk_room { DISK_ROOM_UNTOLD, DISK_IS_FULL, DISK_HAS_ROOM };
+
+/* For a kind whose volumes are held for a running guest, and grow under it. All members are set. */
+struct guest_verbs {
+	void (*listen)(virConnectPtr events);
+	void (*libvirt_up)(struct conn *c);
+	void (*vm_changed)(const char *uuid);
+	void (*job_ended)(const struct job *j, struct conn *c);
+	bool (*prepare_writes)(struct job *j, const struct coming_writes *w);
+	bool (*name_bases)(virDomainPtr d, const char *disk);
+	enum disk_room (*disk_room)(virDomainPtr d, const char *disk);
+	bool (*prepare_departure)(const struct job *j, virDomainPtr d);
+	char *(*departure_obstacle)(const char *uuid);
+};
+
 /* The members without a comment are described in host.h. */
 struct host_verbs {
 	void (*init)(const char *run_dir);
@@ -81,12 +123,12 @@ struct host_verbs {
 	void (*set_hosts)(const Hv__RbdHostsList *hosts);
 	const struct probe_verbs *probe;
 	const struct call_verbs *calls;
+	const struct guest_verbs *guests;
 
 	bool (*keeps_files)(const char *name);
 	Hv__RbdImage *(*way_to_storage)(const char *place);
 	Hv__RbdImage *(*way_to_disk)(virConnectPtr v, xmlNodePtr disk);
-	bool (*open_disks)(virConnectPtr v, xmlNodePtr top);
-	bool (*open_xml)(virConnectPtr v, char **xml);
+	void (*open_disks)(struct opening *o, xmlNodePtr top);
 
 	/* *state is NULL at a job's first call. A kind that sets it has the next two verbs. */
 	bool (*prepare_start)(struct job *j, virConnectPtr v, void **state,
@@ -98,7 +140,7 @@ struct host_verbs {
 	void (*tidy_replica)(const char *xml, const char *uuid);
 };
 
-extern const struct host_verbs rbd_host_verbs;
+extern const struct host_verbs lun_host_verbs, rbd_host_verbs;
 
 /* Never NULL, also for a kind that this release does not know. */
 const struct host_verbs *host_verbs_of(enum storage_kind kind);

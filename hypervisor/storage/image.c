@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/image.h"
 
+#include "storage/guest_path.h"
+
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -146,7 +148,7 @@ char *image_base(int fd, const char *path)
 	char name[BASE_MAX + 1] = "";
 
 	errno = 0;
-	return base_name(fd, name) ? base_path(name, path) : NULL;
+	return base_name(fd, name) ? base_path(guest_paths_to_files(name), path) : NULL;
 }
 
 /* QEMU takes all before a colon for a protocol, unless a slash comes first. */

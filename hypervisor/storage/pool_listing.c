@@ -173,22 +173,14 @@ void pool_listing_forget_disks(virConnectPtr v, const char *xml)
 }
 
 /* libvirt reports a volume that stays unlisted. */
-static bool open_disks(virConnectPtr v, xmlNodePtr top)
+static void open_disks(struct opening *o, xmlNodePtr top)
 {
 	const char *pool = tree_get(top, "source", "pool");
 
-	if (v && *pool)
-		stays_unlisted(v, pool, tree_get(top, "source", "volume"), true);
+	if (o->v && *pool)
+		stays_unlisted(o->v, pool, tree_get(top, "source", "volume"), true);
 	TREE_EACH (n, top)
-		open_disks(v, n);
-	return false;
+		open_disks(o, n);
 }
 
-static bool open_xml(virConnectPtr v, char **xml)
-{
-	_cleanup_doc_ xmlDocPtr doc = tree_read(*xml && strstr(*xml, "pool") ? *xml : NULL);
-
-	return open_disks(v, xmlDocGetRootElement(doc));
-}
-
-const struct host_verbs pool_host_verbs = {.open_disks = open_disks, .open_xml = open_xml};
+const struct host_verbs pool_host_verbs = {.open_disks = open_disks};

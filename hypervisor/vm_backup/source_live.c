@@ -7,6 +7,7 @@
 #include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/running/job_lock.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <errno.h>
 #include <string.h>
@@ -143,7 +144,7 @@ static void add_live_disk(struct live *l, const char *name)
 
 void live_look(struct live *l)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(l->domain, 0);
+	_cleanup_free_ char *xml = live_xml(l->domain, 0);
 
 	json_decref(l->nodes);
 	l->nodes = xml ? bitmap_nodes(l->domain) : NULL;

@@ -3,6 +3,7 @@
 
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/storage_kind.h"
+#include "storage/guest_path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -394,6 +395,8 @@ void firmware_start(const Hv__FirmwareJob *job)
 		    "the VM may have started with older or blank %s: the latest are on %s, which "
 		    "will set them aside (doc/reference/vms.md says how to get them back)",
 		    firmware_words(k.files), job->last_host);
+	if (guest_folder_has_lock(k.copy)) /* the watch writes the copy as soon as the guest runs */
+		return;
 	/* Also without a part: a folder that takes no copy is noticed now. */
 	k.changed = k.used = true;
 	keeper_save(&k, job, 0);
@@ -415,6 +418,18 @@ void firmware_expect(const Hv__FirmwareJob *job)
 	firmware_put_local(k.files, part);
 	utimensat(AT_FDCWD, k.files->nvram, (struct timespec[2]){{0}}, AT_SYMLINK_NOFOLLOW);
 	firmware_note_owner(job);
+}
+
+void firmware_provide(const Hv__FirmwareJob *job)
+{
+	ProtobufCBinaryData blank = file_get(job->nvram_template);
+	struct stat st;
+
+	if (!blank.len)
+		fail(HV_IO, "%s is missing: install the package ovmf", job->nvram_template);
+	if (stat(job->files->nvram, &st) != 0 && errno == ENOENT)
+		file_put(job->files->nvram, blank.data, blank.len, NULL);
+	free(blank.data);
 }
 
 static void replace_copied_nvram(const Hv__FirmwareJob *job, ProtobufCBinaryData nvram)

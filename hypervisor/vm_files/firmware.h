@@ -76,6 +76,8 @@ void firmware_sync(const Hv__FirmwareJob *job);
 void firmware_start(const Hv__FirmwareJob *job);
 /* Before a migration to this host: makes a missing NVRAM, which the guest then overwrites. */
 void firmware_expect(const Hv__FirmwareJob *job);
+/* Makes a missing shared NVRAM from its template, where libvirt cannot. */
+void firmware_provide(const Hv__FirmwareJob *job);
 void firmware_snapshot(const Hv__FirmwareJob *job);
 /* A snapshot right before a revert: a repeated step must not take the reverted state. */
 void firmware_former(const Hv__FirmwareJob *job);

@@ -288,13 +288,13 @@ static int keep_firmware(const char *verb)
 	static const struct {
 		const char *verb;
 		void (*run)(const Hv__FirmwareJob *job);
-	} rows[] = {{"sync", firmware_sync},	     {"start", firmware_start},
-		    {"snapshot", firmware_snapshot}, {"former", firmware_former},
-		    {"check", firmware_check},	     {"revert", firmware_revert},
-		    {"blank", firmware_blank},	     {"delete", firmware_delete},
-		    {"expect", firmware_expect},     {"precede", firmware_precede},
-		    {"enrol", enrol_stopped},	     {"enrol-blank", enrol_blank},
-		    {"missing", enrol_print_missing}};
+	} rows[] = {{"sync", firmware_sync},	      {"start", firmware_start},
+		    {"snapshot", firmware_snapshot},  {"former", firmware_former},
+		    {"check", firmware_check},	      {"revert", firmware_revert},
+		    {"blank", firmware_blank},	      {"delete", firmware_delete},
+		    {"expect", firmware_expect},      {"precede", firmware_precede},
+		    {"enrol", enrol_stopped},	      {"enrol-blank", enrol_blank},
+		    {"missing", enrol_print_missing}, {"provide", firmware_provide}};
 	_cleanup_message_ Hv__FirmwareJob *job = read_message(&hv__firmware_job__descriptor);
 
 	umask(022);

@@ -9,6 +9,7 @@
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/snapshots.h"
+#include "storage/guest_path.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -72,6 +73,7 @@ static int copy_descriptor(pid_t pid, int number)
 /* `qemu` is 0 for a VM that does not run. */
 static bool is_locked(const char *path, pid_t qemu)
 {
+	_cleanup_free_ char *opened = guest_path_of(path);
 	struct stat st;
 	int own;
 
@@ -79,7 +81,7 @@ static bool is_locked(const char *path, pid_t qemu)
 		return false;
 	if (!meets_lock(image_open(path, &st)))
 		return false;
-	if (!qemu)
+	if (!qemu || stat(opened, &st) != 0)
 		return true;
 	own = find_descriptor(qemu, &st);
 	return own >= 0 ? meets_lock(copy_descriptor(qemu, own)) : errno == 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/lvm/call.h"
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/frame_io.h"
 #include "base/text.h"
@@ -32,8 +33,8 @@ static Hv__LunReply *failure(enum hv_rc rc, const char *storage, const char *wha
 	return reply;
 }
 
-Hv__LunReply *lun_call(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
-		       void (*advanced)(void *user), void *user)
+static Hv__LunReply *ask(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
+			 uint64_t end_ms, void (*advanced)(void *user), void *user)
 {
 	_cleanup_close_ int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	_cleanup_free_ char *path = lun_socket(storage);
@@ -55,7 +56,20 @@ Hv__LunReply *lun_call(const char *storage, const Hv__LunCall *call, unsigned pa
 			return failure(HV_NO_DAEMON, storage, "has lost its server on this host");
 		if (!reply->working)
 			return steal_ptr(reply);
+		if (mono_ms() >= end_ms)
+			return failure(HV_TIMEOUT, storage, "is busy");
 		if (advanced)
 			advanced(user);
 	}
+}
+
+Hv__LunReply *lun_call(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
+		       void (*advanced)(void *user), void *user)
+{
+	return ask(storage, call, patience_ms, UINT64_MAX, advanced, user);
+}
+
+Hv__LunReply *lun_call_within(const char *storage, const Hv__LunCall *call, unsigned limit_ms)
+{
+	return ask(storage, call, limit_ms, mono_ms() + limit_ms, NULL, NULL);
 }

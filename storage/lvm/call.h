@@ -19,5 +19,7 @@ char *lun_socket(const char *storage);
  */
 Hv__LunReply *lun_call(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
 		       void (*advanced)(void *user), void *user);
+/* The same, but HV_TIMEOUT also after `limit_ms` of progress. */
+Hv__LunReply *lun_call_within(const char *storage, const Hv__LunCall *call, unsigned limit_ms);
 
 #endif

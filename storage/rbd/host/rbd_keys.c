@@ -222,22 +222,6 @@ bool rbd_keys_open(virConnectPtr v, xmlNodePtr top)
 	return changed;
 }
 
-static xmlDocPtr read_if_networked(const char *xml)
-{
-	return tree_read(xml && strstr(xml, "protocol") ? xml : NULL);
-}
-
-bool rbd_keys_open_xml(virConnectPtr v, char **xml)
-{
-	_cleanup_doc_ xmlDocPtr doc = read_if_networked(*xml);
-
-	if (!rbd_keys_open(v, xmlDocGetRootElement(doc)))
-		return false;
-	free(*xml);
-	*xml = tree_text(xmlDocGetRootElement(doc));
-	return true;
-}
-
 /* The value of an administrator's secret, from libvirt's file. Malloc'ed, or NULL. */
 static char *stored_key(virConnectPtr v, const Hv__RbdImage *image)
 {

@@ -24,8 +24,7 @@ Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk);
 void rbd_keys_provide(virConnectPtr v, const Hv__RbdImage *image);
 /* rbd_follow() with this host's storages. */
 bool rbd_keys_follow(Hv__RbdImage *image);
-/* For host_open_disks() and host_open_xml(). */
+/* For host_open_disks(). True: the XML has changed. */
 bool rbd_keys_open(virConnectPtr v, xmlNodePtr top);
-bool rbd_keys_open_xml(virConnectPtr v, char **xml);
 
 #endif

@@ -2,6 +2,7 @@
 #include "storage/rbd/host/rbd_locks.h"
 
 #include "base/clock.h"
+#include "hypervisor/xml/live_xml.h"
 #include "storage/rbd/host/rbd_keys.h"
 #include "storage/rbd/rbd_program.h"
 #include "proto/message.h"
@@ -127,7 +128,7 @@ char *rbd_locks_warning(const void *state)
 
 void rbd_locks_after_resume(virDomainPtr d)
 {
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	struct looks *looks = own_images(virDomainGetConnect(d), xml);
 
 	for (size_t i = 0; i < looks->count; i++)

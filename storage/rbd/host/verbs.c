@@ -44,6 +44,11 @@ static const struct probe_verbs probe = {
     .failure = probe_failure,
 };
 
+static void open_disks(struct opening *o, xmlNodePtr top)
+{
+	o->changed |= rbd_keys_open(o->v, top);
+}
+
 const struct host_verbs rbd_host_verbs = {
     .init = rbd_pools_init,
     .configure = rbd_keys_set,
@@ -53,8 +58,7 @@ const struct host_verbs rbd_host_verbs = {
     .keeps_files = rbd_pools_keep_files,
     .way_to_storage = rbd_keys_pool,
     .way_to_disk = rbd_keys_image,
-    .open_disks = rbd_keys_open,
-    .open_xml = rbd_keys_open_xml,
+    .open_disks = open_disks,
     .prepare_start = rbd_locks_before_start,
     .start_warning = rbd_locks_warning,
     .prepare_release = rbd_locks_release,

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* guest_path.h - the path by which a running QEMU has a file: on a shared LUN a device, else the file. */
+#ifndef HV_STORAGE_GUEST_PATH_H
+#define HV_STORAGE_GUEST_PATH_H
+
+#include "base/base.h"
+
+/* Malloc'ed. */
+char *guest_path_of(const char *file);
+bool guest_path_differs(const char *file);
+/* In place, for a path or a message from libvirt, QEMU or an image's header. Returns `text`, also NULL. */
+char *guest_paths_to_files(char *text);
+/* The same for XML that libvirt has written, whose sources also get type='file'. */
+char *guest_xml_to_files(char *xml);
+/* Does a write beside this file wait for a lock of the cluster, which a failover must not do? */
+bool guest_folder_has_lock(const char *file);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The verbs of a shared LUN in hypervisord. */
+#include "storage/lvm/host/lun_host.h"
+
+static const struct guest_verbs guests = {
+    .listen = lun_listen,
+    .libvirt_up = lun_libvirt_up,
+    .vm_changed = lun_vm_changed,
+    .job_ended = lun_job_ended,
+    .prepare_writes = lun_prepare_writes,
+    .name_bases = lun_name_bases,
+    .disk_room = lun_disk_room,
+    .prepare_departure = lun_prepare_departure,
+    .departure_obstacle = lun_departure_obstacle,
+};
+
+const struct host_verbs lun_host_verbs = {.guests = &guests, .open_disks = lun_open_disks};
