@@ -179,15 +179,31 @@ static void await_writer(struct program *p, struct open_volume *target)
 	}
 }
 
+static char *address_of_part(struct volume v, uint64_t offset, uint64_t bytes)
+{
+	json_auto_t *part =
+	    json_pack("{ss sI sI so}", "driver", "raw", "offset", (json_int_t)offset, "size",
+		      (json_int_t)bytes, "file", volume_node(v));
+	_cleanup_free_ char *text = json_dumps(part, JSON_COMPACT);
+
+	if (!text)
+		fail(HV_BAD_INPUT, "the path %s is not UTF-8", v.name);
+	return hv_xasprintf("json:%s", text);
+}
+
 void volume_copy(struct volume from, struct volume to, struct copy_options o)
 {
-	const uint64_t bytes = volume_bytes(from);
+	const uint64_t bytes = o.first_bytes ? o.first_bytes : volume_bytes(from);
 	const struct space space = volume_space(to.name);
 	struct conversion c = ask_for_room(from, bytes, to, space);
 	_cleanup_(volume_close) struct open_volume source = volume_open(from, false);
 	_cleanup_program_ struct program *p = NULL;
 	struct open_volume target;
 
+	if (o.first_bytes) {
+		free(source.address);
+		source.address = address_of_part(from, 0, bytes);
+	}
 	if (o.verify)
 		progress_halve();
 	volume_create(to, (MAX(bytes, o.bytes) + SECTOR - 1) / SECTOR * SECTOR);
@@ -233,18 +249,6 @@ void volume_fill(const char *overlay)
 	struct open_volume target = volume_open((struct volume){overlay, "qcow2"}, true);
 
 	finish_writer(qemu_img_fill(overlay, target.cache), &target);
-}
-
-static char *address_of_part(struct volume v, uint64_t offset, uint64_t bytes)
-{
-	json_auto_t *part =
-	    json_pack("{ss sI sI so}", "driver", "raw", "offset", (json_int_t)offset, "size",
-		      (json_int_t)bytes, "file", volume_node(v));
-	_cleanup_free_ char *text = json_dumps(part, JSON_COMPACT);
-
-	if (!text)
-		fail(HV_BAD_INPUT, "the path %s is not UTF-8", v.name);
-	return hv_xasprintf("json:%s", text);
 }
 
 bool volume_copy_part(struct volume from, struct volume to, uint64_t offset, uint64_t bytes)

@@ -12,6 +12,7 @@
 
 struct copy_options {
 	uint64_t bytes;	      /* of the copy, if that is larger */
+	uint64_t first_bytes; /* only so much of a raw source; 0: all */
 	uint64_t bytes_per_s; /* 0: no limit */
 	bool verify;	      /* the source will be deleted: read the copy back, and compare */
 	const char *foreign;  /* the user's name of a source from elsewhere, which may be damaged */

@@ -59,6 +59,11 @@ struct program *qemu_img_check(const char *image)
 	return QEMU_IMG("check", "-q", "-U", "-f", "qcow2", image);
 }
 
+struct program *qemu_img_check_json(const char *image)
+{
+	return QEMU_IMG("check", "--output=json", "-U", "-f", "qcow2", image);
+}
+
 struct program *qemu_img_map(const char *image, size_t output_max)
 {
 	return program_start_wordy(

@@ -55,6 +55,7 @@ struct program *qemu_img_compare(const char *a, const char *a_format, const char
 				 const char *b_format);
 /* Checks the tables of a qcow2 image; see qemu-img(1) for the exit status. */
 struct program *qemu_img_check(const char *image);
+struct program *qemu_img_check_json(const char *image);
 /* Prints the extents of a "json:" image as JSON. */
 struct program *qemu_img_map(const char *image, size_t output_max);
 /* Prints the header as JSON. */
