@@ -248,3 +248,15 @@ void uncache_path(const char *path)
 	if (fd >= 0)
 		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 }
+
+void folders_make(const char *folder)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/", folder);
+
+	for (char *slash = path; (slash = strchr(slash + 1, '/'));) {
+		*slash = '\0';
+		if (mkdir(path, 0755) == 0)
+			chmod(path, 0755);
+		*slash = '/';
+	}
+}

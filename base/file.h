@@ -61,6 +61,8 @@ bool file_replace(const char *path, const void *data, size_t len,
 /* Renames a file or a folder, and syncs both parents. The caller has synced the data. */
 bool file_rename(const char *from, const char *to, unsigned flags);
 
+/* With those above it, readable by all. A failure shows when the folder is used. */
+void folders_make(const char *folder);
 /* An exclusive flock(2), held until the result is closed. -1: errno, EWOULDBLOCK if it is taken. */
 int folder_lock(const char *path, bool wait);
 

@@ -3,6 +3,7 @@
 #include "hypervisor/backup/fill.h"
 
 #include "base/child.h"
+#include "base/scope.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/storage/file_call.h"
@@ -80,25 +81,12 @@ bool fill_server_answers(const struct job *j, const Hv__Fill *fill)
 	return answers;
 }
 
-/* systemd ends all processes of clusterd's service with it, and stops units in reverse order. */
 struct program *fill_server_start(const struct job *j, Hv__VmFiles *files)
 {
 	_cleanup_free_ char *xml = hv_xstrndup((const char *)j->xml, j->xml_len);
 	_cleanup_free_ char *path = child_program("vm-backup");
 	_cleanup_free_ char *description =
 	    hv_xasprintf("--description=hvcluster: backup from which VM %s runs", j->name);
-	const char *const direct[] = {path, "serve", NULL};
-	const char *const in_scope[] = {"systemd-run",
-					"--scope",
-					"--quiet",
-					"--collect",
-					description,
-					"--property=Before=clusterd.service",
-					"--property=After=network-online.target",
-					"--property=After=remote-fs.target",
-					path,
-					"serve",
-					NULL};
 	Hv__BackupWork work = HV__BACKUP_WORK__INIT;
 	Hv__BackupRun run = HV__BACKUP_RUN__INIT;
 	Hv__VmPlan plan = HV__VM_PLAN__INIT;
@@ -114,8 +102,7 @@ struct program *fill_server_start(const struct job *j, Hv__VmFiles *files)
 	run.patience_s = PATIENCE_S;
 	packed = message_pack(&run.base);
 	input = packed.data;
-	return program_start(access("/run/systemd/system", F_OK) == 0 ? in_scope : direct, input,
-			     packed.len);
+	return program_start(OUTLIVING(description, path, "serve"), input, packed.len);
 }
 
 /* False: the job has failed. */

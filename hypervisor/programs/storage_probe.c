@@ -37,7 +37,9 @@
 
 #include "hypervisor/programs/overlay_scan.h"
 #include "hypervisor/storage/storage.h"
+#include "proto/lun_place.h"
 #include "proto/storage_kind.h"
+#include "storage/lvm/attach.h"
 #include "storage/room.h"
 
 #include <dirent.h>
@@ -103,6 +105,9 @@ static int probe_folder(const char *path, void *block)
 	_cleanup_free_ char *file = NULL;
 	int fd;
 
+	if (storage_lies_in(
+		path, LUN_PLACES)) /* a write would need its lock; a listing is never cached */
+		return probe_list(path);
 	gethostname(host, sizeof(host) - 1);
 	file = hv_xasprintf("%s/.hvcluster-probe-%s", path, host);
 	fd = open_direct(file, O_RDWR | O_CREAT);
@@ -238,6 +243,7 @@ static const struct verbs {
     [STORAGE_KIND_LOCAL] = {.show = folder_show},
     [STORAGE_KIND_POOL] = {.show = folder_show},
     [STORAGE_KIND_NFS] = {nfs_attach, folder_show, nfs_detach},
+    [STORAGE_KIND_LVM] = {lun_attach, folder_show, lun_detach},
 };
 
 static int show(const struct verbs *kind, const char *place, const char *source, bool with_nfs,

@@ -25,7 +25,7 @@ struct qcow2_header {
 #define EXTENSION_DATA_FILE 0x44415441
 #define EXTENSION_BASE_FORMAT 0xe2792aca
 #define EXTENSIONS_MAX 32
-#define BASE_MAX 1023
+#define BASE_MAX (IMAGE_BASE_SIZE - 1)
 #define CLUSTER_MAX (2U << 20) /* the name of the base is in the first cluster */
 #define L1_MAX (32U << 20)     /* bytes; QEMU's own limit */
 
@@ -129,7 +129,7 @@ static char *base_path(const char *text, const char *overlay)
 	return hv_xasprintf("%.*s/%s", (int)(slash - overlay), overlay, text);
 }
 
-static bool base_name(int fd, char name[BASE_MAX + 1])
+bool image_base_name(int fd, char name[IMAGE_BASE_SIZE])
 {
 	struct qcow2_header h;
 	uint64_t at;
@@ -148,7 +148,7 @@ char *image_base(int fd, const char *path)
 	char name[BASE_MAX + 1] = "";
 
 	errno = 0;
-	return base_name(fd, name) ? base_path(guest_paths_to_files(name), path) : NULL;
+	return image_base_name(fd, name) ? base_path(guest_paths_to_files(name), path) : NULL;
 }
 
 /* QEMU takes all before a colon for a protocol, unless a slash comes first. */
@@ -157,7 +157,7 @@ bool image_base_is_remote(int fd)
 	char name[BASE_MAX + 1] = "";
 	_cleanup_free_ char *file = NULL;
 
-	if (!base_name(fd, name) || strncmp(name, "file:", 5) == 0)
+	if (!image_base_name(fd, name) || strncmp(name, "file:", 5) == 0)
 		return false;
 	file = base_path(name, "");
 	return !file || file[strcspn(file, ":/")] == ':';

@@ -26,6 +26,9 @@ int identity_compare(const struct identity *a, const struct identity *b);
 int image_open(const char *path, const struct stat *st);
 /* The path of the base, malloc'ed. NULL with errno 0: the file is no qcow2 overlay. */
 char *image_base(int fd, const char *path);
+#define IMAGE_BASE_SIZE 1024
+/* As the header has it; `name` is filled with zeros. False: there is none. */
+bool image_base_name(int fd, char name[IMAGE_BASE_SIZE]);
 /* Is the base on the network, so that image_base() gives no path? */
 bool image_base_is_remote(int fd);
 #define IMAGE_FORMAT_SIZE 16

@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What an administrator asks for. Each call can be repeated after a crash. */
+#include "storage/lvm/server/server.h"
+
+#include "storage/lvm/luns.h"
+
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+#include <sys/random.h>
+
+#define OWN_PART 64 /* of the first LUN, for the catalog */
+#define OWN_MAX_BYTES (4 * HV_GIB)
+
+bool admin_status(Hv__LunReply *reply)
+{
+	_cleanup_catalog_ struct catalog *c = members_check(NULL) ? catalog_get() : NULL;
+
+	if (!c || !members_check(c->t))
+		return false;
+	for (size_t lun = 0; lun < c->t->n_luns; lun++) {
+		Hv__LunPart *part = MESSAGE_NEW(lun_part);
+
+		part->wwid = hv_xstrdup(lun ? c->t->luns[lun]->wwid : server.wwid);
+		part->bytes = LUN_DATA_AT + c->t->luns[lun]->extents * LUN_EXTENT_BYTES;
+		MESSAGE_APPEND(reply, luns, part);
+	}
+	reply->size_bytes = table_bytes(c->t);
+	reply->free_bytes = table_free_bytes(c->t);
+	reply->volumes = (uint32_t)c->t->n_volumes;
+	return true;
+}
+
+/* ---- one LUN */
+
+/* Our label may outlast somebody else's formatting. */
+static bool has_nothing_foreign(const char *wwid, const char *group, size_t lun)
+{
+	_cleanup_free_ char *device = NULL, *found = NULL, *uuid = survey_uuid(group, lun);
+	_cleanup_close_ int fd = member_open(wwid, &device);
+
+	if (fd < 0)
+		return false;
+	ioctl(fd, BLKFLSBUF); /* wipefs reads through the cache */
+	found = request_run((const char *const[]){"wipefs", "--no-act", "--noheadings",
+						  "--output=OFFSET,TYPE,UUID", device, NULL});
+	for (char *rest = found, *line; (line = strsep(&rest, "\n"));)
+		/* Further on lies the data of guests. */
+		if (*line && strtoull(line, &line, 16) < LUN_DATA_AT && !strstr(line, uuid))
+			return refuse(EMEDIUMTYPE,
+				      "LUN %s has a foreign signature (%s), and is left alone",
+				      wwid, line + strspn(line, " "));
+	return found != NULL;
+}
+
+static bool write_label(const char *wwid, const char *group, size_t lun, bool unfinished)
+{
+	_cleanup_close_ int fd = member_open(wwid, NULL);
+	Hv__LunLabel label = HV__LUN_LABEL__INIT;
+
+	label.storage = (char *)server.name;
+	label.group = (char *)group;
+	label.index = (uint32_t)lun;
+	label.unfinished = unfinished;
+	return fd >= 0 &&
+	       (lun_label_write(fd, &label) || refuse(EIO, "LUN %s cannot be written: %m", wwid));
+}
+
+struct found {
+	Hv__LunLabel *label; /* or NULL */
+	char *device;
+	uint64_t bytes;
+	int sector_bytes;
+};
+
+static void found_done(struct found *f)
+{
+	message_freep(&f->label);
+	free(f->device);
+}
+
+static bool examine(const char *wwid, struct found *ret)
+{
+	_cleanup_close_ int fd = member_open(wwid, &ret->device);
+
+	if (fd < 0)
+		return false;
+	ret->label = lun_label_read(fd);
+	if ((!ret->label && errno != ENODATA) || ioctl(fd, BLKGETSIZE64, &ret->bytes) != 0 ||
+	    ioctl(fd, BLKSSZGET, &ret->sector_bytes) != 0)
+		return refuse(EIO, "LUN %s cannot be read: %m", wwid);
+	return true;
+}
+
+/* A blank LUN, or one whose formatting for this storage was interrupted. */
+static bool is_free(const char *wwid, const struct found *f)
+{
+	_cleanup_free_ char *why = NULL;
+
+	if (f->bytes < LUN_MIN_BYTES)
+		return refuse(EMEDIUMTYPE, "LUN %s has %s, and needs at least %s", wwid,
+			      HV_SIZE_TEXT(f->bytes), HV_SIZE_TEXT(LUN_MIN_BYTES));
+	if (f->label && f->label->unfinished && strcmp(f->label->storage, server.name) == 0 &&
+	    group_valid(f->label->group))
+		return has_nothing_foreign(wwid, f->label->group, f->label->index);
+	why = f->label ? hv_xasprintf("it belongs to a storage named %.64s", f->label->storage)
+		       : lun_obstacle(f->device);
+	return !why || refuse(EMEDIUMTYPE, "LUN %s is not formatted, because %s", wwid, why);
+}
+
+/* `from`: --norestorefile, or --restorefile=PATH. LVM does not overwrite metadata that it cannot read. */
+static bool make_physical_volume(const struct change *c, size_t lun, const char *from)
+{
+	_cleanup_free_ char *uuid = survey_uuid(c->t->group, lun), *device = NULL;
+	_cleanup_close_ int fd = member_open(c->t->luns[lun]->wwid, &device);
+
+	if (fd < 0)
+		return false;
+	if (ioctl(fd, BLKZEROOUT, (uint64_t[]){0, HV_MIB}) != 0)
+		return refuse(EIO, "LUN %s cannot be written: %m", c->t->luns[lun]->wwid);
+	return LVM(c, "pvcreate", "--force", "--force", "--yes", "--metadatasize=127m",
+		   "--dataalignment=128m", "--uuid", uuid, from, device);
+}
+
+static void add_member(Hv__LunCatalog *t, const char *wwid)
+{
+	Hv__LunMember *m = MESSAGE_NEW(lun_member);
+
+	m->wwid = hv_xstrdup(wwid);
+	MESSAGE_APPEND(t, luns, m);
+}
+
+/* ---- format and take over */
+
+static Hv__LunCatalog *new_table(const struct found *f)
+{
+	const struct log_facts log = log_facts();
+	Hv__LunCatalog *t = MESSAGE_NEW(lun_catalog);
+	uint8_t random_bytes[GROUP_LEN / 2 - 1];
+	_cleanup_free_ char *digits = NULL;
+	Hv__LunEntry *top;
+
+	hv_assert(getrandom(random_bytes, sizeof(random_bytes), 0) == sizeof(random_bytes));
+	digits = hex_of(random_bytes, sizeof(random_bytes));
+	t->group = f->label ? hv_xstrdup(f->label->group) : hv_xasprintf("hv%s", digits);
+	t->cluster = hv_xstrdup(log.cluster);
+	t->own_extents = (uint32_t)(MAX(MIN(f->bytes / OWN_PART, OWN_MAX_BYTES), OWN_MIN_BYTES) /
+				    LUN_EXTENT_BYTES);
+	t->next_number = TOP_FOLDER;
+	add_member(t, server.wwid);
+	top = table_add_entry(t, 0, "");
+	top->mode = S_IFDIR | 0755;
+	top->written_ns = wall_ns();
+	return t;
+}
+
+static bool make_group(struct change *c, const char *device)
+{
+	_cleanup_free_ char *size = hv_xasprintf("--extents=%u", c->t->own_extents);
+	_cleanup_free_ char *first = hv_xasprintf("%s:0+%u", device, c->t->own_extents);
+
+	return write_label(server.wwid, c->t->group, 0, true) && members_check(NULL) &&
+	       make_physical_volume(c, 0, "--norestorefile") &&
+	       LVM(c, "vgcreate", "--physicalextentsize=4m", "--setautoactivation=n", c->t->group,
+		   device) &&
+	       LVM(c, "lvcreate", size, "--name", OWN_NAME, "--activate=n", "--zero=n",
+		   "--wipesignatures=n", c->t->group, first) &&
+	       member_transfer(NULL, 0, ZEROES, NULL, LUN_WITNESS_BYTES,
+			       LUN_WITNESS_AT - LUN_DATA_AT) &&
+	       member_transfer(NULL, 0, ZEROES, NULL, BLOBS_AT - DATES_AT, DATES_AT) &&
+	       lvm_commit(c);
+}
+
+bool admin_format(void)
+{
+	_cleanup_change_ struct change c = {.locked = lock_take(FOR_WORK)};
+	_cleanup_catalog_ struct catalog *present = NULL;
+	_cleanup_(found_done) struct found f = {0};
+
+	if (!c.locked || !examine(server.wwid, &f))
+		return false;
+	if (f.label && !f.label->unfinished)
+		return true; /* the status tells whose it is */
+	present = f.label ? catalog_read() : NULL;
+	if (present && strcmp(present->t->group, f.label->group) == 0)
+		return write_label(server.wwid, f.label->group, 0, false);
+	if (log_facts().serial)
+		return refuse(
+		    EUCLEAN,
+		    "storage %s has had data, so LUN %s is not formatted again: " REPAIR_ADVICE,
+		    server.name, server.wwid);
+	if (!is_free(server.wwid, &f))
+		return false;
+	c.t = new_table(&f);
+	return make_group(&c, f.device) && write_label(server.wwid, c.t->group, 0, false);
+}
+
+/* The log forgets its sizes, because the catalog may be older. */
+static bool reset_log(struct change *c)
+{
+	const uint64_t serial = log_facts().serial;
+	_cleanup_message_ Hv__LunAnswer *answer = log_ask(LOG_REQUEST(RESET, .serial = serial));
+
+	if (!answer)
+		return false;
+	if (answer->result != RESULT(GRANTED))
+		return refuse(EBUSY, "volumes of storage %s are in use: stop its VMs first",
+			      server.name);
+	/* Each lost change may have given out a number. */
+	c->t->next_number += MAX(serial, c->t->serial) - c->t->serial;
+	c->t->serial = MAX(serial, c->t->serial);
+	return true;
+}
+
+bool admin_take_over(void)
+{
+	_cleanup_change_ struct change c = {.locked = lock_take(FOR_WORK)};
+	_cleanup_catalog_ struct catalog *old =
+	    c.locked && members_check(NULL) ? catalog_read() : NULL;
+	const struct log_facts log = log_facts();
+
+	if (!old || !members_check(old->t) || !has_nothing_foreign(server.wwid, old->t->group, 0))
+		return false;
+	if (strcmp(old->t->cluster, log.cluster) == 0)
+		return true;
+	change_base(&c, old);
+	message_set(&c.t->cluster, log.cluster);
+	message_set(&c.t->luns[0]->wwid, server.wwid); /* an array's replica has its own */
+	return reset_log(&c) &&
+	       member_transfer(NULL, 0, ZEROES, NULL, LUN_WITNESS_BYTES,
+			       LUN_WITNESS_AT - LUN_DATA_AT) &&
+	       change_commit(&c);
+}
+
+/* ---- extend */
+
+/* The catalog names the LUN before LVM does, or other hosts would find the group incomplete. */
+static bool claim(struct change *c, const char *wwid)
+{
+	_cleanup_(found_done) struct found f = {0};
+
+	for (size_t lun = 0; lun < c->t->n_luns; lun++)
+		if (strcmp(c->t->luns[lun]->wwid, wwid) == 0)
+			return true;
+	if (c->t->n_luns == MAX_LUNS)
+		return refuse(EDQUOT, "a storage has at most %d LUNs: enlarge one of them",
+			      MAX_LUNS);
+	if (!examine(wwid, &f) || !is_free(wwid, &f))
+		return false;
+	if ((unsigned)f.sector_bytes != members_sector_bytes())
+		return refuse(EMEDIUMTYPE,
+			      "LUN %s has sectors of %d bytes, and the storage of %u: make it a "
+			      "storage of its own",
+			      wwid, f.sector_bytes, members_sector_bytes());
+	add_member(c->t, wwid);
+	return write_label(wwid, c->t->group, c->t->n_luns - 1, true) && change_commit(c);
+}
+
+static bool extend_by(const struct change *c, size_t lun)
+{
+	_cleanup_free_ char *device = member_device(c->t, lun);
+	const Hv__LunMember *m = c->t->luns[lun];
+
+	if (!device)
+		return false;
+	if (m->extents)
+		return LVM(c, "pvresize", device);
+	return has_nothing_foreign(m->wwid, c->t->group, lun) &&
+	       write_label(m->wwid, c->t->group, lun, false) &&
+	       make_physical_volume(c, lun, "--norestorefile") &&
+	       LVM(c, "vgextend", c->t->group, device);
+}
+
+static bool compare_with_lvm(struct change *c)
+{
+	LVM(c, "vgcfgbackup", c->t->group);
+	return lvm_commit(c);
+}
+
+bool admin_extend(const char *wwid)
+{
+	_cleanup_change_ struct change c = {0};
+
+	if (!change_begin(&c, FOR_WORK) || !members_check(c.t) || !compare_with_lvm(&c) ||
+	    (*wwid && !claim(&c, wwid)))
+		return false;
+	for (size_t lun = 0; lun < c.t->n_luns; lun++)
+		if (!extend_by(&c, lun))
+			return false;
+	return lvm_commit(&c);
+}
+
+/* ---- repair */
+
+static bool restore_lvm(struct change *c, ProtobufCBinaryData text)
+{
+	_cleanup_free_ char *path = path_join(server.run_dir, "restored");
+	_cleanup_free_ char *option = hv_xasprintf("--restorefile=%s", path);
+
+	if (!file_replace(path, text.data, text.len,
+			  &(struct file_options){.flags = FILE_VOLATILE}))
+		return refuse(EIO, "cannot write %s: %m", path);
+	for (size_t lun = 0; lun < c->t->n_luns; lun++)
+		if (c->t->luns[lun]->extents && !make_physical_volume(c, lun, option))
+			return false;
+	return LVM(c, "vgcfgrestore", "--yes", "--file", path, c->t->group) && compare_with_lvm(c);
+}
+
+/* Nothing is written unless each LUN is still ours, or nobody's. */
+static bool may_repair(const Hv__LunCatalog *t)
+{
+	const struct log_facts log = log_facts();
+
+	if (strcmp(t->cluster, log.cluster) != 0)
+		return refuse(EMEDIUMTYPE, "LUN %s belongs to another cluster", server.wwid);
+	for (size_t lun = 0; lun < t->n_luns; lun++) {
+		_cleanup_(found_done) struct found f = {0};
+		const char *wwid = t->luns[lun]->wwid;
+
+		if (!examine(wwid, &f) || !has_nothing_foreign(wwid, t->group, lun))
+			return false;
+		if (f.label && (strcmp(f.label->group, t->group) != 0 || f.label->index != lun))
+			return refuse(EMEDIUMTYPE, "LUN %s belongs to another storage now", wwid);
+	}
+	return true;
+}
+
+static bool restore_labels(const Hv__LunCatalog *t)
+{
+	for (size_t lun = 0; lun < t->n_luns; lun++)
+		if (!write_label(t->luns[lun]->wwid, t->group, lun, false))
+			return false;
+	return members_check(t);
+}
+
+/* `text` belongs to the table. It is only used if LVM's own is of no use. */
+static bool mend_lvm(struct change *c, ProtobufCBinaryData text, Hv__LunReply *reply)
+{
+	_cleanup_message_ Hv__LunCatalog *before = message_copy(&c->t->base);
+
+	if (compare_with_lvm(c))
+		return true;
+	if (request.error != EUCLEAN)
+		return false;
+	if (!text.len)
+		return refuse(EUCLEAN,
+			      "LVM's metadata is damaged, and this host has no current copy of it: "
+			      "repeat the command with --from-copy, on each host in turn");
+	message_freep(&c->t);
+	c->t = steal_ptr(before);
+	if (!*reply->text)
+		message_set(&reply->text, "LVM's metadata is restored");
+	return restore_lvm(c, text);
+}
+
+static bool repair_from_copy(struct change *c, Hv__LunCatalogCopy *copy, Hv__LunReply *reply)
+{
+	const bool is_current = copy->catalog->serial >= log_facts().serial;
+
+	c->t = steal_ptr(copy->catalog);
+	/* One of these may have got its name after the copy, so none is removed. */
+	for (size_t i = c->t->n_volumes; !is_current && i--;)
+		if (table_is_unused(c->t, c->t->volumes[i]))
+			table_drop_volume(c->t, c->t->volumes[i]->number);
+	message_set(
+	    &reply->text,
+	    is_current
+		? "the catalog is restored; small files that were overwritten stay unreadable"
+		: "the catalog is restored from a copy that lacks the latest changes: check each "
+		  "VM");
+	/* Old metadata would give away what volumes have gained since. */
+	return reset_log(c) &&
+	       mend_lvm(c, is_current ? copy->lvm_metadata : (ProtobufCBinaryData){0}, reply);
+}
+
+/* A catalog that can be read counts, even an old one: it is as old as the data. */
+bool admin_repair(bool from_copy, Hv__LunReply *reply)
+{
+	_cleanup_change_ struct change c = {.locked = lock_take(FOR_WORK)};
+	_cleanup_message_ Hv__LunCatalogCopy *copy =
+	    c.locked && from_copy ? catalog_load_copy() : NULL;
+	_cleanup_catalog_ struct catalog *present = NULL;
+	_cleanup_free_ uint8_t *blob = NULL;
+	ProtobufCBinaryData text = {0};
+
+	if (!c.locked ||
+	    (from_copy && !(copy && may_repair(copy->catalog) && restore_labels(copy->catalog))))
+		return false;
+	present = catalog_read();
+	if (!present && request.error == EUCLEAN)
+		return copy ? repair_from_copy(&c, copy, reply)
+			    : refuse(EUCLEAN, "the catalog is damaged, too: repeat the command "
+					      "with --from-copy");
+	if (!present)
+		return false;
+	change_base(&c, present);
+	message_set(&c.t->luns[0]->wwid, server.wwid);
+	if (!may_repair(c.t) || !restore_labels(c.t))
+		return false;
+	if (c.t->serial < log_facts().serial) {
+		message_set(&reply->text, "the LUN lacks the cluster's latest changes, and now "
+					  "counts as it is: check each VM");
+		if (!reset_log(&c))
+			return false;
+	}
+	blob = blocks_new(c.t->lvm_metadata ? c.t->lvm_metadata->bytes : 0);
+	if (c.t->lvm_metadata && catalog_load_blob(c.t->lvm_metadata, blob))
+		text = (ProtobufCBinaryData){c.t->lvm_metadata->bytes, blob};
+	else if (copy && copy->catalog->serial == present->t->serial)
+		text = copy->lvm_metadata;
+	return mend_lvm(&c, text, reply);
+}

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A file's data, as programs see it in the folder. A small file is changed in memory, and stored whole at a sync.
+ * It gets a volume when it outgrows SMALL_MAX, turns out to be a qcow2 image, or is given to a guest.
+ */
+#include "storage/lvm/server/files.h"
+
+#define STEP_MIN (16 * HV_MIB)
+#define STEP_PART 8
+#define CLUSTER_MAX (2 * HV_MIB)
+#define DEVICE_MS 2000 /* for a guest that has just ended */
+
+static void set_length(struct file *f, struct length length)
+{
+	GUARD(&f->view);
+
+	f->length = length;
+	f->is_dirty = true;
+}
+
+static void set_clean(struct file *f, uint64_t serial)
+{
+	GUARD(&f->view);
+
+	f->is_dirty = false;
+	f->serial = MAX(f->serial, serial);
+}
+
+void content_forget(struct file *f)
+{
+	if (f->is_dirty)
+		free(steal_ptr(f->small));
+	set_clean(f, 0);
+}
+
+/* ---- small files */
+
+static void note_sum(struct file *f, const Hv__LunBlob *blob)
+{
+	memset(f->small_sum, 0, sizeof(f->small_sum));
+	if (blob)
+		memcpy(f->small_sum, blob->sum.data, sizeof(f->small_sum));
+}
+
+static bool is_loaded(const struct file *f, const struct look *l)
+{
+	const Hv__LunBlob *blob = l->entry->blob;
+
+	if (!f->small || f->is_dirty || !table_entry(l->catalog->t, f->number))
+		return f->small != NULL;
+	return blob ? memcmp(f->small_sum, blob->sum.data, sizeof(f->small_sum)) == 0
+		    : !f->small_bytes;
+}
+
+/* Afterwards the look has a volume, or the file has `small`. */
+static bool look_and_load(struct file *f, struct look *l)
+{
+	for (uint64_t tried = 0; file_look(f, l); tried = l->catalog->t->serial) {
+		_cleanup_free_ uint8_t *data = NULL;
+
+		if (l->volume && f->small && f->is_dirty)
+			return refuse(ESTALE, "%s was changed on two hosts at once",
+				      l->entry->name);
+		if (l->volume)
+			free(steal_ptr(f->small));
+		if (l->volume || is_loaded(f, l))
+			return true;
+		if (tried == l->catalog->t->serial)
+			return refuse(EIO, "%s is damaged or cannot be read", l->entry->name);
+		data = blocks_new(l->entry->bytes);
+		if (l->entry->blob && !catalog_load_blob(l->entry->blob, data))
+			continue;
+		free(f->small);
+		f->small = steal_ptr(data);
+		f->small_bytes = l->entry->bytes;
+		note_sum(f, l->entry->blob);
+		return true;
+	}
+	return false;
+}
+
+static void resize_small(struct file *f, uint64_t bytes)
+{
+	f->small = hv_xrealloc(f->small, bytes + 1, 1);
+	if (bytes > f->small_bytes)
+		memset(f->small + f->small_bytes, 0, bytes - f->small_bytes);
+	f->small_bytes = bytes;
+	set_length(f, (struct length){.bytes = bytes});
+}
+
+/* Nobody removes the new volume while this host has the lock, so filling it needs no hold. */
+static bool move_to_volume(struct file *f)
+{
+	const uint64_t len = roundup(f->small_bytes, LUN_BLOCK);
+	_cleanup_free_ void *blocks = memcpy(blocks_new(len), f->small, f->small_bytes);
+	_cleanup_change_ struct change c = {0};
+	Hv__LunEntry *e;
+
+	if (!change_begin(&c, FOR_WORK) || !lvm_allocate(&c, f->number, SMALL_MAX, 0))
+		return false;
+	e = table_entry(c.t, f->number);
+	if (e->on_volume) /* by another host */
+		return true;
+	if (!volume_transfer(c.t, table_volume(c.t, f->number), WRITES, blocks, len, 0))
+		return false;
+	change_blob(&c, &e->blob, "", 0);
+	e->on_volume = true;
+	e->bytes = e->valid_bytes = f->small_bytes;
+	if (f->is_dirty)
+		e->written_ns = wall_ns();
+	if (!change_commit(&c))
+		return false;
+	set_clean(f, c.t->serial);
+	return true;
+}
+
+static bool have_volume(struct file *f, struct look *l)
+{
+	return l->volume || (move_to_volume(f) && look_and_load(f, l));
+}
+
+/* ---- reading */
+
+static bool read_small(struct file *f, struct look *l, void *data, size_t *len, uint64_t at)
+{
+	GUARD(&f->busy);
+
+	if (!look_and_load(f, l))
+		return false;
+	if (l->volume)
+		return true;
+	at = MIN(at, f->small_bytes);
+	*len = MIN(*len, f->small_bytes - at);
+	memcpy(data, f->small + at, *len);
+	return true;
+}
+
+bool content_read(struct file *f, void *data, size_t *len, uint64_t at)
+{
+	_cleanup_look_ struct look l = {0};
+
+	if (!file_look(f, &l) || (!l.volume && !read_small(f, &l, data, len, at)))
+		return false;
+	if (!l.volume)
+		return true;
+	*len = at < l.length.bytes ? MIN(*len, l.length.bytes - at) : 0;
+	/* The extents may have gone to another volume meanwhile. */
+	return volume_read(&l, data, *len, at) && file_look(f, &l);
+}
+
+bool content_measure(const struct look *l, struct image_use *ret)
+{
+	return growth_measure(volume_read, (void *)l, ret);
+}
+
+/* ---- writing */
+
+static bool hold_for_writing(struct file *f, struct look *l)
+{
+	return f->held == MODE(WRITE) || file_hold(f, l, MODE(WRITE), "", NULL);
+}
+
+bool content_open(struct file *f, bool writes)
+{
+	const uint64_t until_ms = mono_ms() + DEVICE_MS;
+	_cleanup_look_ struct look l = {0};
+
+	look_and_load(
+	    f,
+	    &l); /* before another host replaces it; a damaged one may still be emptied or deleted */
+	if (!l.entry || !writes)
+		return l.entry != NULL;
+	for (device_sweep(f); f->mapped; device_sweep(f))
+		if (!file_pause(f, until_ms))
+			return refuse(EBUSY, "%s is in use by a guest", l.entry->name);
+	if (l.volume && !hold_for_writing(f, &l))
+		return false;
+	f->writers++;
+	return true;
+}
+
+/* The date is stored first, so that a crash cannot hide the change. */
+static bool begin_writing(struct file *f, struct look *l)
+{
+	if (!have_volume(f, l) || !hold_for_writing(f, l))
+		return false;
+	date_set(f, wall_ns());
+	return !date_is_due(f) || date_store(f);
+}
+
+static bool make_room_until(struct file *f, struct look *l, uint64_t end)
+{
+	const uint64_t ahead = growth_ahead(table_bytes(l->catalog->t));
+	uint64_t wanted = end + MAX(MIN(end / STEP_PART, ahead), STEP_MIN);
+
+	if (end <= table_capacity(l->volume))
+		return true;
+	if (end <= l->length.bytes)
+		wanted = MIN(wanted, l->length.bytes);
+	l->length.fills_volume = false; /* the new extents must read as zeros */
+	set_length(f, l->length);
+	return volume_grow(f, l, end, wanted, FOR_WORK);
+}
+
+bool content_write(struct file *f, const void *data, size_t len, uint64_t at)
+{
+	_cleanup_look_ struct look l = {0};
+	bool extends;
+
+	if (!look_and_load(f, &l))
+		return false;
+	if (!l.volume && at + len <= SMALL_MAX) {
+		resize_small(f, MAX(f->small_bytes, at + len));
+		memcpy(f->small + at, data, len);
+		return true;
+	}
+	if (!begin_writing(f, &l) || !make_room_until(f, &l, at + len))
+		return false;
+	extends = at + len > l.length.valid;
+	if (!volume_zero_until(&l, at) || !volume_write(&l, data, len, at))
+		return false;
+	l.length.bytes = MAX(l.length.bytes, at + len);
+	if (extends)
+		set_length(f, l.length);
+	return true;
+}
+
+bool content_truncate(struct file *f, uint64_t bytes)
+{
+	_cleanup_look_ struct look l = {0};
+
+	if (!look_and_load(f, &l) && (bytes || !l.entry || l.volume))
+		return false;
+	if (bytes == l.length.bytes)
+		return true;
+	if (!l.volume && bytes <= SMALL_MAX) {
+		resize_small(f, bytes);
+		return true;
+	}
+	if (!begin_writing(f, &l))
+		return false;
+	set_length(f, (struct length){.bytes = bytes, .valid = MIN(l.length.valid, bytes)});
+	return true;
+}
+
+/* ---- storing */
+
+static bool store_entry(struct file *f)
+{
+	_cleanup_change_ struct change c = {0};
+	Hv__LunEntry *e;
+
+	if (!change_begin(&c, FOR_WORK))
+		return false;
+	e = table_entry(c.t, f->number);
+	if (!e) /* deleted; whoever has it open keeps its length */
+		return true;
+	if (e->on_volume != !f->small)
+		return refuse(ESTALE, "%s was changed on two hosts at once", e->name);
+	if (f->small && !change_blob(&c, &e->blob, f->small, f->small_bytes))
+		return false;
+	if (f->small)
+		e->written_ns = wall_ns();
+	e->bytes = f->length.bytes;
+	e->valid_bytes = f->length.valid;
+	e->fills_volume = f->length.fills_volume;
+	if (!change_commit(&c))
+		return false;
+	note_sum(f, e->blob);
+	set_clean(f, c.t->serial);
+	return true;
+}
+
+/* A disk that does not fit fails when it is made, not at its first start. */
+static bool give_full_size(struct file *f, struct look *l)
+{
+	struct growth g = {.capacity = table_capacity(l->volume),
+			   .storage_bytes = table_bytes(l->catalog->t),
+			   .full_size = true};
+
+	if (!log_facts().full_size || f->mapped || (l->length.fills_volume && !f->writers))
+		return true;
+	if (!content_measure(l, &g.image))
+		return false;
+	return !g.image.disk_bytes || growth_least(&g) == g.capacity ||
+	       volume_grow(f, l, growth_least(&g), growth_wanted(&g), FOR_WORK);
+}
+
+static bool is_image(const struct file *f)
+{
+	return f->small_bytes >= strlen(QCOW2_MAGIC) &&
+	       memcmp(f->small, QCOW2_MAGIC, strlen(QCOW2_MAGIC)) == 0;
+}
+
+bool content_sync(struct file *f)
+{
+	_cleanup_look_ struct look l = {0};
+
+	if (!look_and_load(f, &l))
+		return false;
+	if (!l.volume && (!f->is_dirty || (!is_image(f) && store_entry(f))))
+		return true;
+	if (!l.volume && !is_image(f) && request.error != EDQUOT)
+		return false;
+	return have_volume(f, &l) && date_store(f) &&
+	       (f->is_dirty ? store_entry(f) : members_flush()) && give_full_size(f, &l);
+}
+
+/* qcow2 expects zeros in the rest of a file's last cluster. What was zeroed counts even if the caller gives up. */
+bool content_seal(struct file *f, struct look *l, bool fills_volume)
+{
+	struct request outcome;
+	uint64_t end;
+	bool done;
+
+	if (!look_and_load(f, l) || !have_volume(f, l))
+		return false;
+	if (l->length.fills_volume || (!fills_volume && l->length.valid == l->length.bytes))
+		return true;
+	if (!hold_for_writing(f, l))
+		return false;
+	end = fills_volume ? roundup(MAX(l->length.bytes, 1), CLUSTER_MAX) : l->length.bytes;
+	if (!volume_grow(f, l, end, 0, FOR_WORK))
+		return false;
+	done = volume_zero_until(l, end);
+	outcome = request;
+	set_length(f, (struct length){l->length.bytes, MIN(l->length.valid, l->length.bytes),
+				      done && fills_volume});
+	request.connection = 0;
+	if (!store_entry(f)) {
+		content_forget(f);
+		request.connection = outcome.connection;
+		return false;
+	}
+	request = outcome;
+	return done && file_look(f, l);
+}

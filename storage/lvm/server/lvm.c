@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * LVM allocates the extents, and never touches their data or the device mapper.
+ *
+ * The catalog knows of a volume before LVM makes it, and forgets its extents before LVM frees them. So a crash
+ * leaves LVM with more than the catalog, never with less.
+ */
+#include "storage/lvm/server/files.h"
+
+#include <ctype.h>
+
+#define WORDS_MAX 32
+
+/* With the system ID, a host's own LVM takes the group for another machine's, and leaves it alone. */
+#define CONFIGURATION                                                                              \
+	"global { activation=0 notify_dbus=0 system_id_source=\"lvmlocal\" locking_dir=\"%s\" }\n" \
+	"local { system_id=\"hvcluster\" }\n"                                                      \
+	"devices { hints=\"none\" issue_discards=0 obtain_device_list_from_udev=0\n"               \
+	"  md_component_detection=0 data_alignment_offset_detection=0 }\n"                         \
+	"backup { backup=1 archive=0 backup_dir=\"%s\" }\n"
+
+bool lvm_prepare(void)
+{
+	_cleanup_free_ char *path = path_join(server.run_dir, "lvm.conf");
+	_cleanup_free_ char *text = hv_xasprintf(CONFIGURATION, server.run_dir, server.run_dir);
+
+	return file_replace(path, text, strlen(text),
+			    &(struct file_options){.flags = FILE_VOLATILE}) ||
+	       refuse(EIO, "cannot write %s: %m", path);
+}
+
+static char *output_of(const struct change *c, bool with_room, const char *const *words)
+{
+	const char *argv[WORDS_MAX + MAX_LUNS] = {"lvm", words[0], "--driverloaded=n", "--devices"};
+	_cleanup_buffer_ struct buffer devices = {0}, ranges = {0};
+	size_t n = 4;
+
+	hv_assert(c->locked);
+	for (size_t lun = 0; lun < c->t->n_luns; lun++) {
+		_cleanup_free_ char *device = member_device(c->t, lun);
+
+		if (!device)
+			return NULL;
+		buffer_join(&devices, ",", "%s", device);
+		if (with_room && c->t->luns[lun]->extents)
+			buffer_join(&ranges, ",", "%s:1-%u", device, c->t->luns[lun]->extents - 1);
+	}
+	argv[n++] = devices.data;
+	while (*++words)
+		argv[n++] = *words;
+	for (char *rest = ranges.data; rest;)
+		argv[n++] = strsep(&rest, ",");
+	return request_run(argv);
+}
+
+/* Each change writes it anew, so one that exists after lvm_run() is current. */
+static char *backup_path(const struct change *c)
+{
+	return path_join(server.run_dir, c->t->group);
+}
+
+bool lvm_run(const struct change *c, bool with_room, const char *const *words)
+{
+	_cleanup_free_ char *backup = backup_path(c), *output = NULL;
+
+	unlink(backup);
+	output = output_of(c, with_room, words);
+	request_advanced();
+	return output != NULL;
+}
+
+bool lvm_commit(struct change *c)
+{
+	_cleanup_free_ char *own = hv_xasprintf("--select=vg_name=%s", c->t->group);
+	_cleanup_free_ char *backup = backup_path(c), *fault = NULL, *text = NULL, *report = NULL;
+	size_t len;
+
+	if (access(backup, F_OK) == 0 || LVM(c, "vgcfgbackup", c->t->group))
+		report =
+		    output_of(c, false,
+			      (const char *const[]){"pvs", "--segments", "--noheadings",
+						    "--separator=,", "--sort=lv_name,seg_start",
+						    "--options", SURVEY_FIELDS, own, NULL});
+	if (!report && request.error != EIO)
+		return false;
+	fault = report ? survey_merge(c->t, report) : hv_xstrdup(request.text);
+	if (fault)
+		return refuse(EUCLEAN,
+			      "LVM's metadata of storage %s is damaged (%.200s): " REPAIR_ADVICE,
+			      server.name, fault);
+	text = file_load(backup, LVM_METADATA_MAX, &len);
+	if (!text)
+		return refuse(EIO, "cannot read %s: %m", backup);
+	return change_blob(c, &c->t->lvm_metadata, text, len) && change_commit(c);
+}
+
+static char *name_of(const struct change *c, uint64_t number)
+{
+	return hv_xasprintf("%s/v%" PRIu64, c->t->group, number);
+}
+
+/* ---- removing */
+
+static bool seems_removable(const Hv__LunCatalog *t, const Hv__LunVolume *v)
+{
+	_cleanup_message_ Hv__LunAnswer *answer = NULL;
+
+	if (!table_is_unused(t, v) || file_is_known(v->number))
+		return false;
+	answer = log_try(LOG_REQUEST(LOOK, .volume = v->number));
+	return answer && answer->others == MODE(NONE);
+}
+
+static bool remove_volume(struct change *c, uint64_t number)
+{
+	_cleanup_message_ Hv__LunAnswer *answer = log_try(LOG_REQUEST(FORGET, .volume = number));
+	_cleanup_free_ char *name = name_of(c, number);
+	Hv__LunVolume *v = table_volume(c->t, number);
+	struct request outcome;
+
+	if (!answer || answer->result != RESULT(GRANTED))
+		return answer != NULL;
+	while (v->n_segments)
+		message_freep(&v->segments[--v->n_segments]);
+	if (!change_commit(c))
+		return false;
+	LVM(c, "lvremove", "--yes", name); /* fails if it was never made */
+	outcome = request;
+	if (!lvm_commit(c))
+		return false;
+	if (v->n_segments)
+		return refuse(EIO, "%s", outcome.text);
+	table_drop_volume(c->t, number);
+	return change_commit(c);
+}
+
+/* Takes the lock for each volume, so that growth gets its turn. */
+bool lvm_collect(const struct catalog *before)
+{
+	for (size_t i = 0; i < before->t->n_volumes; i++) {
+		const Hv__LunVolume *v = before->t->volumes[i];
+		_cleanup_change_ struct change c = {0};
+
+		if (!seems_removable(before->t, v))
+			continue;
+		if (!change_begin(&c, FOR_WORK))
+			return false;
+		v = table_volume(c.t, v->number);
+		if (v && table_is_unused(c.t, v) && !remove_volume(&c, v->number))
+			return false;
+	}
+	return true;
+}
+
+/* ---- making and growing */
+
+bool lvm_refuse_as_full(uint64_t bytes, uint64_t free_bytes)
+{
+	return refuse(ENOSPC, "storage %s is full: %s more are needed, and %s are free",
+		      server.name, HV_SIZE_TEXT(roundup(bytes, LUN_EXTENT_BYTES)),
+		      HV_SIZE_TEXT(free_bytes));
+}
+
+static bool make_room(struct change *c, uint64_t extents, bool is_new)
+{
+	for (size_t i = c->t->n_volumes; i--;) {
+		if (c->t->free_extents >= extents &&
+		    !(is_new && c->t->n_volumes == LUN_MAX_VOLUMES))
+			break;
+		if (seems_removable(c->t, c->t->volumes[i]) &&
+		    !remove_volume(c, c->t->volumes[i]->number))
+			return false;
+	}
+	return !is_new || c->t->n_volumes < LUN_MAX_VOLUMES ||
+	       refuse(EDQUOT,
+		      "storage %s has %d volumes, which is the limit: use a further storage",
+		      server.name, LUN_MAX_VOLUMES);
+}
+
+/* For people who have only LVM's tools. A later rename does not change it. */
+static char *tag_of(const Hv__LunCatalog *t, uint64_t number)
+{
+	const Hv__LunEntry *e = table_entry(t, number);
+	char *tag = hv_xasprintf("file=%s/%s", table_entry(t, e->parent)->name, e->name);
+
+	for (char *at = tag; *at; at++)
+		if (!isalnum((unsigned char)*at) && !strchr("=/._-", *at))
+			*at = '_';
+	return tag;
+}
+
+static bool resize(struct change *c, uint64_t number, uint64_t extents)
+{
+	_cleanup_free_ char *size = hv_xasprintf("--extents=%" PRIu64, extents);
+	_cleanup_free_ char *name = name_of(c, number), *tag = tag_of(c->t, number);
+
+	if (table_volume(c->t, number)->n_segments)
+		return lvm_run(c, true, (const char *const[]){"lvextend", size, name, NULL});
+	return lvm_run(c, true,
+		       (const char *const[]){"lvcreate", size, "--name", path_base(name),
+					     "--addtag", tag, "--activate=n", "--zero=n",
+					     "--wipesignatures=n", c->t->group, NULL});
+}
+
+bool lvm_allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wanted)
+{
+	struct request outcome = {0};
+
+	if (!table_entry(c->t, number))
+		return refuse_plainly(ESTALE);
+	/* The first try fails if LVM has a change that a crash has kept from the catalog. */
+	for (int tries = 0; tries < 2; tries++) {
+		const bool is_new = !table_volume(c->t, number);
+		const uint64_t has = table_capacity(table_volume(c->t, number)) / LUN_EXTENT_BYTES;
+		const uint64_t lacks = MAX(howmany(least, LUN_EXTENT_BYTES), has) - has;
+		uint64_t more = MAX(howmany(wanted, LUN_EXTENT_BYTES), has + lacks) - has;
+		bool resized;
+
+		if (!make_room(c, more, is_new))
+			return false;
+		if (lacks > c->t->free_extents)
+			return lvm_refuse_as_full(lacks * LUN_EXTENT_BYTES,
+						  c->t->free_extents * LUN_EXTENT_BYTES);
+		/* The last room is shared among the guests. */
+		more = MIN(more, lacks + (c->t->free_extents - lacks) / 2);
+		if (!more)
+			return true;
+		if (is_new)
+			table_add_volume(c->t, number);
+		if (is_new && !change_commit(c))
+			return false;
+		resized = resize(c, number, has + more);
+		outcome = request;
+		if (!lvm_commit(c))
+			return false;
+		if (resized)
+			return true;
+	}
+	return refuse(outcome.error, "%s", outcome.text);
+}
