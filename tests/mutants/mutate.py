@@ -42,6 +42,7 @@ HUNTS: dict[str, list[str]] = {
     "backups": ["--backups"],       # the same with backups
     "days": ["--days", "60"],       # two months of backup jobs
     "sites": ["--sites"],           # two brains that replicate VMs to each other
+    "lun": ["--lun"],               # three hosts on a shared LUN
     "lists": ["--node-list", "--nodes", "3"],       # hosts that join and leave
     "duel": ["--duel"],             # two hosts that lose each other
     "lease": ["--lease"],           # the watchdogs' figures change

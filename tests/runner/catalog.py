@@ -131,7 +131,9 @@ def simulator() -> list[Test]:
     days = [Test(f"sim/days-{numbers}", Pool.IDLE, ("tests/sim/hvsim", "run", "--days", "60", "--seeds", numbers), short,
                  (BUILD_OF[ORDINARY],), ORDINARY, inputs=(f"{ORDINARY}/tests/sim/hvsim",))
             for numbers, short in (("1..2", True), ("3..200", False))]
-    return seeds + days + mutants
+    lun = Test("sim/lun-1..2000", Pool.IDLE, ("tests/sim/hvsim", "lun", "--seeds", "1..2000"), False,
+               (BUILD_OF[ORDINARY],), ORDINARY, inputs=(f"{ORDINARY}/tests/sim/hvsim",))
+    return seeds + days + [lun] + mutants
 
 
 def others() -> list[Test]:

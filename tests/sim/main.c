@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvsim: the command line of the simulator. */
 #include "tests/sim/days.h"
+#include "tests/sim/lun.h"
 #include "tests/sim/mutant.h"
 #include "tests/sim/runner.h"
 #include "tests/sim/scenario.h"
@@ -19,6 +20,7 @@ static const char usage[] =
     "       hvsim shrink [OPTION...] SEED\n"
     "       hvsim spread [--hours N] SEED | --seeds A..B\n"
     "       hvsim sites SEED | --seeds A..B\n"
+    "       hvsim lun SEED | --seeds A..B\n"
     "       hvsim scenario [--trace] FILE...\n"
     "\n"
     "Runs the shipped log and brain in a simulated rack. Each seed is one run with its own "
@@ -29,6 +31,7 @@ static const char usage[] =
     "unusable.\n"
     "spread compares balance by load with the optimum of small cases, then adds hours of noise.\n"
     "sites has two brains that replicate VMs to each other, and traces a single seed.\n"
+    "lun has three hosts on a shared LUN, and does so too.\n"
     "\n"
     "  --log            the log alone, under a trivial state machine\n"
     "  --storm          faults all the time and short timeouts in every seed, not only in some\n"
@@ -210,6 +213,8 @@ static bool parse_switch(const char *word, struct options *o)
 {
 	if (strcmp(word, "--sites") == 0) /* for tests/mutants/hunt, which knows only `run` */
 		return (o->command = "sites") != NULL;
+	if (strcmp(word, "--lun") == 0)
+		return (o->command = "lun") != NULL;
 	if (strcmp(word, "--first") == 0)
 		return o->how.first = true;
 	if (!parse_world(word, o))
@@ -276,8 +281,9 @@ static bool parse(int argc, char **argv, struct options *o)
 			i++;
 		}
 	}
-	return o->have && (!o->many || !strcmp(o->command, "run") ||
-			   !strcmp(o->command, "spread") || !strcmp(o->command, "sites"));
+	return o->have &&
+	       (!o->many || !strcmp(o->command, "run") || !strcmp(o->command, "spread") ||
+		!strcmp(o->command, "sites") || !strcmp(o->command, "lun"));
 }
 
 /* What goes with each other. */
@@ -334,6 +340,8 @@ int main(int argc, char **argv)
 	else if (strcmp(o.command, "spread") == 0)
 		status = spread_cases(o.first, o.many ? o.last : o.first, o.hours,
 				      o.many ? NULL : stdout);
+	else if (strcmp(o.command, "lun") == 0)
+		status = san_run(o.first, o.many ? o.last : o.first, !o.many);
 	else if (strcmp(o.command, "sites") == 0)
 		status = sites_run(o.first, o.many ? o.last : o.first, !o.many);
 	else if (strcmp(o.command, "shrink") == 0)
