@@ -13,6 +13,7 @@
  *   - after apart_grace_s without a living guest, or unheard on corosync's links;
  *   - at once if it is unheard there, and its guests have lost their uplink;
  *   - after apart_limit_s;
+ *   - when it blocks the growth of other hosts' disks (lun_blocker.h);
  *   - by 'fence host', or a shutdown of the site.
  *
  * The brake on fencing holds all of these but the first and the last.

@@ -3,11 +3,11 @@
  * fencing.h - which lost node is fenced, by what, and what its outcome means.
  *
  * PURE. A lost node is fenced when something depends on it: it owns VMs, may hold a copy, has a
- * claim on a LUN, is a migration's target,
- * is behind the barrier of a reduced-quorum epoch, or its fencing is asked for
- * (node_want_fence(); setting fence_lost=always: in any case). fencing_needed() decides it. Only
- * fencing goes on behind a barrier. fence/fence_plan.h has the order of the devices. fence_delay.h
- * decides how long a device waits before it is used, fence_window.h whether it may be used now.
+ * claim on a LUN, is a migration's target, is behind the barrier of a reduced-quorum epoch, or its
+ * fencing is asked for (node_want_fence(); setting fence_lost=always: in any case).
+ * fencing_needed() decides it. Only fencing goes on behind a barrier. fence/fence_plan.h has the
+ * order of the devices. fence_delay.h decides how long a device waits before it is used,
+ * fence_window.h whether it may be used now.
  *
  * What proves it off: a level whose devices have all done it, and are known to be its own
  * (fence_trust.h). Some only wait (fence_sbd: the poison was written, msgwait has passed; a

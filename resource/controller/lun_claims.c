@@ -215,6 +215,16 @@ void luns_node_off(struct cluster *c, struct node *n)
 		free_claims(c, &c->luns[i], n);
 }
 
+void luns_keep_still(struct cluster *c)
+{
+	if (!c->n_luns)
+		return;
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (node_is_member(c->nodes[i]))
+			luns_node_off(c, c->nodes[i]);
+	digest_update(c);
+}
+
 void luns_node_boot(struct cluster *c, struct node *n, const char *boot_id)
 {
 	for (size_t i = 0; *boot_id && i < c->n_luns; i++) {
@@ -295,7 +305,7 @@ static struct answer admit(const struct cluster *c, const struct lun *l, const s
 	return answer_ok(0);
 }
 
-/* A fence, a shutdown, a roll or a removal may wait for the node's claims. */
+/* A fence, a shutdown or a removal may wait for the node's claims. */
 static bool is_watched(const struct node *n)
 {
 	return !node_is_member(n) || n->leaving != NODE_STAYS || n->admin == NODE_MAINTENANCE;

@@ -20,6 +20,8 @@ bool lun_asked(struct cluster *c, const Hv__Event *ev);
 void luns_node_off(struct cluster *c, struct node *n);
 /* Frees the claims of the node's other boots. */
 void luns_node_boot(struct cluster *c, struct node *n, const char *boot_id);
+/* For a forecast, in which no lun-server would ever give a claim back. */
+void luns_keep_still(struct cluster *c);
 /* Passes free locks on. */
 void luns_settle(struct cluster *c);
 

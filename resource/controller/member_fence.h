@@ -2,10 +2,10 @@
 /*
  * member_fence.h - may the cluster fence a living member that no administrator has named?
  *
- * PURE. It wants to for storage_loss=fence, on_stop_failure=fence and join_timeout_ms. That costs
- * working guests, so the host is *spared* if the others would have no quorum, or if the brake holds
- * (fence_window.h). A spared host stays a member, and the wish is not kept: the caller asks again
- * when it has fresh evidence.
+ * PURE. It wants to for storage_loss=fence, on_stop_failure=fence, join_timeout_ms and a LUN's lock.
+ * That costs working guests, so the host is *spared* if the others would have no quorum, or if the
+ * brake holds (fence_window.h). A spared host stays a member, and the wish is not kept: the caller
+ * asks again when it has fresh evidence.
  *
  * The reports of a host that is to be fenced no longer count, so its evidence grows old. The fence
  * is therefore called off when all devices have failed and up to three members had a turn, or when

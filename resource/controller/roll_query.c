@@ -50,7 +50,9 @@ static char *trouble_of(const struct cluster *c, const struct node *n)
 		return hv_xasprintf("%s is about to go down", n->name);
 	if (n->drain_op && !(ours && c->roll.phase == ROLL_DRAINING))
 		return hv_xasprintf("%s is being drained", n->name);
-	if (ours && n->admin == NODE_MAINTENANCE && node_has_work(n) &&
+	/* Not its claims on LUNs, which end a moment after the last VM has left. */
+	if (ours && n->admin == NODE_MAINTENANCE &&
+	    (n->owned.count || n->incoming.count || n->stale_ops || node_has_steps(n)) &&
 	    c->roll.phase < ROLL_STAGING)
 		return hv_xasprintf("a VM is on %s, although that is in maintenance", n->name);
 	return NULL;

@@ -5,6 +5,7 @@
 #include "proto/move_obstacles.h"
 #include "resource/brain_priv.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/lun_claims.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/restore.h"
 #include "resource/placement/proof_time.h"
@@ -136,6 +137,7 @@ void rehearsal_begin(struct rehearsal *r, const struct image *state, uint64_t no
 	set_init(&r->jobs, job_cmp);
 	pace_measure(r->c, &r->pace);
 	r->c->out = &r->out;
+	luns_keep_still(r->c);
 	backups_keep_still(r->c);
 	replicas_keep_still(r->c);
 	r->c->out = NULL;

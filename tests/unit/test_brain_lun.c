@@ -4,6 +4,8 @@
 
 #include "proto/lun_place.h"
 #include "proto/message.h"
+#include "resource/controller/replica/replica.h"
+#include "resource/forecast/rehearsal.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -183,6 +185,21 @@ Test(lun, claims_prevent_its_removal_and_the_cluster_keeps_its_identity)
 	add("san", "lvm", WWID);
 	other = lun_describe(w->c, san(), 1, "", 0);
 	cr_assert_str_neq(first->cluster, other->cluster);
+}
+
+Test(lun, it_keeps_no_backups_and_no_copies)
+{
+	Hv__BackupTargetAdd m = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
+
+	target.name = "near";
+	target.location = SAN "/backups";
+	target.password = "secret";
+	target.writer = "0123456789abcdef";
+	m.target = &target;
+	COMMAND(BACKUP_TARGET_ADD, backup_target_add, &m);
+	cr_assert(strstr(w->text, "cannot keep backups"), "%s", w->text);
+	cr_assert_not(replica_fits_storage(w->c, cluster_storage_by_name(w->c, "san")));
 }
 
 /* ---- requests */
@@ -413,4 +430,17 @@ Test(lun, a_blocker_that_is_apart_is_given_up)
 	cr_assert(node_is_spared(node(w, 3)));
 	tick(w, 2000);
 	assert_node(w, 3, NODE_FENCING);
+}
+
+Test(lun, a_forecast_takes_the_lock_as_given_back)
+{
+	struct rehearsal r;
+	struct image *state;
+
+	host3_blocks();
+	state = brain_encode(w->c);
+	rehearsal_begin(&r, state, w->now_us);
+	cr_assert(!cluster_lun(r.c, "san")->blocked_us && !node_has_work(cluster_node(r.c, 3)));
+	cluster_free(rehearsal_end(&r));
+	image_unref(state);
 }
