@@ -6,7 +6,6 @@
 #include "fence/timing.h"
 #include "proto/device_models.h"
 #include "resource/controller/balance_step.h"
-#include "resource/controller/lun_claims.h"
 #include "resource/controller/storage_drain.h"
 #include "resource/controller/load_report.h"
 #include "resource/controller/node_condition.h"
@@ -15,6 +14,7 @@
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/command_list.h"
+#include "resource/state/lun.h"
 #include "resource/state/restore_list.h"
 #include "resource/state/setup.h"
 #include "resource/state/stock.h"
@@ -567,6 +567,31 @@ static bool backup_due_valid(const Hv__BackupDue *d, const char **ret_why)
 	return true;
 }
 
+static bool goodbye_valid(const Hv__NodeGoodbye *ev, const char **ret_why)
+{
+	TRY(ev->node && ev->incarnation, "goodbye: no host");
+	return true;
+}
+
+static bool lun_asked_valid(const Hv__LunAsked *ev, const char **ret_why)
+{
+	const Hv__LunRequest *req = ev->lun;
+
+	TRY(*ev->boot_id && text_clean(ev->boot_id, HV_NAME_MAX), "LUN: bad boot id");
+	TRY(req && hv_name_valid(req->storage), "LUN: bad storage");
+	TRY(req->verb >= HV__LUN_REQUEST__VERB__SYNC && req->verb <= HV__LUN_REQUEST__VERB__RESET,
+	    "LUN: bad verb");
+	TRY(req->volume || (req->verb != HV__LUN_REQUEST__VERB__HOLD &&
+			    req->verb != HV__LUN_REQUEST__VERB__FORGET),
+	    "LUN: no volume");
+	TRY((unsigned)req->mode <= HV__LUN_MODE__LUN_WRITE, "LUN: bad mode");
+	TRY(!*req->arriving_vm || hv_uuid_valid(req->arriving_vm), "LUN: bad uuid");
+	TRY(req->n_holds <= LUN_MAX_RECORDS, "LUN: too many holds");
+	for (size_t i = 0; i < req->n_holds; i++)
+		TRY((unsigned)req->holds[i]->mode <= HV__LUN_MODE__LUN_WRITE, "LUN: bad mode");
+	return true;
+}
+
 bool event_valid(const Hv__Event *ev, const char **ret_why)
 {
 	TRY(ev && ev->proposer, "event: no proposer");
@@ -581,12 +606,12 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	case HV__EVENT__BODY_REPLICA_REPORT:
 		return replica_report_valid(ev->replica_report, ret_why);
 	case HV__EVENT__BODY_TICK:
+	case HV__EVENT__BODY_RAISE_FEATURE:
 		return true;
 	case HV__EVENT__BODY_NODES_CONFIGURED:
 		return configured_valid(ev->nodes_configured, ret_why);
 	case HV__EVENT__BODY_NODE_GOODBYE:
-		TRY(ev->node_goodbye->node && ev->node_goodbye->incarnation, "goodbye: no host");
-		return true;
+		return goodbye_valid(ev->node_goodbye, ret_why);
 	case HV__EVENT__BODY_NODE_HEARD:
 		return heard_valid(ev->node_heard, ret_why);
 	case HV__EVENT__BODY_NODE_REPORT:
@@ -600,8 +625,6 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		return result_valid(ev->op_result, ret_why);
 	case HV__EVENT__BODY_COMMAND:
 		return command_valid(ev->command, ret_why);
-	case HV__EVENT__BODY_RAISE_FEATURE:
-		return true;
 	case HV__EVENT__BODY_HOST_HEALTH:
 		return health_valid(ev->host_health, ret_why);
 	case HV__EVENT__BODY_CONDITIONS:
@@ -610,8 +633,7 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	case HV__EVENT__BODY_STORAGE_SHOWN:
 		return shown_valid(ev->storage_shown, ret_why);
 	case HV__EVENT__BODY_LUN_ASKED:
-		TRY(lun_asked_valid(ev->lun_asked), "LUN: bad verb, storage, volume, mode or VM");
-		return true;
+		return lun_asked_valid(ev->lun_asked, ret_why);
 	case HV__EVENT__BODY_FITNESS_SEEN:
 		return fitness_valid(ev->fitness_seen, ret_why);
 	case HV__EVENT__BODY_MEDIA_PLACES:

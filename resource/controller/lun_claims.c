@@ -12,23 +12,6 @@
 #define RESULT(name) HV__LUN_ANSWER__RESULT__##name
 #define MODE(name) HV__LUN_MODE__LUN_##name
 
-bool lun_asked_valid(const Hv__LunAsked *asked)
-{
-	const Hv__LunRequest *req = asked->lun;
-
-	if (!req || !*asked->boot_id || strlen(asked->boot_id) > HV_NAME_MAX ||
-	    !hv_name_valid(req->storage) || req->n_holds > LUN_MAX_RECORDS)
-		return false;
-	for (size_t i = 0; i < req->n_holds; i++)
-		if ((unsigned)req->holds[i]->mode > MODE(WRITE))
-			return false;
-	if ((req->verb == VERB(HOLD) || req->verb == VERB(FORGET)) && !req->volume)
-		return false;
-	return req->verb >= VERB(SYNC) && req->verb <= VERB(RESET) &&
-	       (unsigned)req->mode <= MODE(WRITE) &&
-	       (!*req->arriving_vm || hv_uuid_valid(req->arriving_vm));
-}
-
 /* ---- the lock */
 
 static void leave_queue(struct lun_host *host)
@@ -139,7 +122,7 @@ static Hv__LunAnswer__Result hold(const struct cluster *c, struct lun *l, struct
 	struct lun_volume *v = lun_volume(l, req->volume);
 	Hv__LunMode had = lun_mode(v, n->id);
 
-	if (req->mode == MODE(NONE) || req->mode < had) {
+	if (req->mode == MODE(NONE)) {
 		if (v)
 			lun_set_mode(l, v, n, req->mode);
 		return RESULT(GRANTED);
@@ -198,23 +181,6 @@ static Hv__LunAnswer__Result reset(struct lun *l, const struct node *n, uint64_t
 
 /* ---- the end of a boot */
 
-static void free_claims(struct cluster *c, struct lun *l, struct node *n)
-{
-	struct lun_host *host = lun_host(l, n->id);
-
-	if (!host)
-		return;
-	unlock(c, l, host, 0);
-	keep_at_most(l, n, NULL, 0);
-	lun_touch(l);
-}
-
-void luns_node_off(struct cluster *c, struct node *n)
-{
-	for (size_t i = 0; i < c->n_luns; i++)
-		free_claims(c, &c->luns[i], n);
-}
-
 void luns_keep_still(struct cluster *c)
 {
 	if (!c->n_luns)
@@ -232,7 +198,7 @@ void luns_node_boot(struct cluster *c, struct node *n, const char *boot_id)
 
 		if (!host || strcmp(host->boot_id, boot_id) == 0)
 			continue;
-		free_claims(c, &c->luns[i], n);
+		lun_free_claims(c, &c->luns[i], n);
 		text_set(&host->boot_id, boot_id);
 		host->number = 0;
 	}

@@ -11,13 +11,11 @@
 
 #include "resource/state/cluster_priv.h"
 
-bool lun_asked_valid(const Hv__LunAsked *asked);
 /*
  * Replies. False: nothing else can follow, so the step neither settles nor moves the cluster's clock,
  * which must not pass a deadline unseen.
  */
 bool lun_asked(struct cluster *c, const Hv__Event *ev);
-void luns_node_off(struct cluster *c, struct node *n);
 /* Frees the claims of the node's other boots. */
 void luns_node_boot(struct cluster *c, struct node *n, const char *boot_id);
 /* For a forecast, in which no lun-server would ever give a claim back. */

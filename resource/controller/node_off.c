@@ -3,7 +3,6 @@
 
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/fence_trust.h"
-#include "resource/controller/lun_claims.h"
 #include "resource/controller/nfs_release.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/node_state.h"
@@ -12,6 +11,7 @@
 #include "resource/controller/whereabouts.h"
 #include "resource/state/failover.h"
 #include "resource/state/level.h"
+#include "resource/state/lun.h"
 #include "resource/state/operation.h"
 
 void fencing_begin_anew(struct node *n)

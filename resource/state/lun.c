@@ -182,6 +182,27 @@ void lun_storage_removed(struct cluster *c, const struct storage *s)
 		record_list_remove(c->luns, &c->n_luns, &record_lun, l);
 }
 
+void lun_free_claims(struct cluster *c, struct lun *l, struct node *n)
+{
+	struct lun_host *host = lun_host(l, n->id);
+
+	if (!host)
+		return;
+	host->queued_index = 0;
+	host->for_growth = false;
+	if (l->holder == n->id)
+		lun_set_holder(c, l, 0, 0);
+	for (size_t i = 0; i < l->n_volumes; i++)
+		lun_set_mode(l, &l->volumes[i], n, HV__LUN_MODE__LUN_NONE);
+	lun_touch(l);
+}
+
+void luns_node_off(struct cluster *c, struct node *n)
+{
+	for (size_t i = 0; i < c->n_luns; i++)
+		lun_free_claims(c, &c->luns[i], n);
+}
+
 void luns_forget_node(struct cluster *c, hv_node_id node)
 {
 	for (size_t i = 0; i < c->n_luns; i++) {

@@ -72,6 +72,9 @@ struct lun_volume *lun_volume_make(struct lun *l, uint64_t number);
 /* Both do nothing for a storage that needs no holds. */
 void lun_storage_added(struct cluster *c, const struct storage *s);
 void lun_storage_removed(struct cluster *c, const struct storage *s);
+/* These need a proof that the boot has ended. The node also leaves the queue. */
+void lun_free_claims(struct cluster *c, struct lun *l, struct node *n);
+void luns_node_off(struct cluster *c, struct node *n);
 void luns_forget_node(struct cluster *c, hv_node_id node);
 /* After decoding: counts the nodes' claims. */
 void luns_count(struct cluster *c);

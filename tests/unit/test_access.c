@@ -222,11 +222,14 @@ static enum hv_rc ask_by_token(const char *token, Hv__ControlRequest req)
 
 static void assert_needs(const Hv__ControlRequest *req, enum role least, const char *what)
 {
+	bool only_local = req->body_case == HV__CONTROL_REQUEST__BODY_LUN;
+
 	for (enum role role = NO_ROLE; role <= ADMIN; role = next_role(role)) {
 		enum hv_rc rc = ask_by_token(role ? role_name(role) : "", *req);
 
-		cr_assert_eq(rc == (role ? HV_NOT_PERMITTED : HV_BAD_TOKEN), role < least,
-			     "%s for the token %s: %s", what, role_name(role), answer->text);
+		cr_assert_eq(rc == (role ? HV_NOT_PERMITTED : HV_BAD_TOKEN),
+			     role < least || only_local, "%s for the token %s: %s", what,
+			     role_name(role), answer->text);
 		cr_assert(role >= least || (!*actor && !answer->body_case), "%s: its handler ran",
 			  what);
 	}

@@ -261,6 +261,13 @@ Test(lun, one_writer_or_many_readers_and_nobody_is_short)
 	IS(ASK(3, FORGET, .volume = 1), HELD);
 }
 
+Test(lun, a_writer_that_becomes_a_reader_also_raises_the_size)
+{
+	HOLD(1, 1, WRITE, 10);
+	IS(HOLD(1, 1, READ, 20), GRANTED);
+	cr_assert_eq(lun_volume(san(), 1)->bytes, 20);
+}
+
 Test(lun, sync_only_lowers_and_reset_needs_the_lock_and_no_holds)
 {
 	Hv__LunHold kept = HV__LUN_HOLD__INIT, *list = &kept;
