@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/option_rows.h"
+#include "proto/query_kind.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -65,7 +66,8 @@ static bool read_words(const struct command *c, const char *const *words, size_t
 /* A change counts as dangerous unless its row says otherwise, so none gets a button by mistake. */
 static const char *effect_of(const struct command *c, const json_t *options)
 {
-	if (role_needed(&c->sends) <= VIEWER || json_object_get(options, "dry-run"))
+	if (role_needed(&c->sends) <= VIEWER || c->sends.query == HV_QUERY_LUNS ||
+	    json_object_get(options, "dry-run"))
 		return "shows";
 	if (json_object_get(options, "force") || json_object_get(options, "yes") ||
 	    json_object_get(options, "ignore-images"))

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/plural.h"
 #include "cli/backups/safety.h"
+#include "cli/lun/lun.h"
 #include "cli/notice.h"
 #include "cli/output_file.h"
 #include "cli/path_word.h"
@@ -24,6 +25,7 @@ struct check {
 	Hv__ControlResponse *response; /* owns the plan */
 	struct survey survey;
 	Hv__CheckReport *report;
+	bool without_storage;
 };
 
 static void check_done(struct check *c)
@@ -114,7 +116,7 @@ static enum hv_rc ask_plan(struct cli *cli, bool without_storage, struct check *
 	const Hv__CheckPlan *plan;
 	enum hv_rc rc;
 
-	body.without_storage = without_storage;
+	body.without_storage = c->without_storage = without_storage;
 	request.body_case = HV__CONTROL_REQUEST__BODY_CHECK;
 	request.check = &body;
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_CHECK, &c->response);
@@ -145,6 +147,8 @@ static void run(struct cli *cli, struct check *c)
 	if (known->snapshot_files)
 		check_snapshots(cli, known->plan->nodes[known->plan->self]->name, r);
 	secure_boot_check(cli, r);
+	if (!c->without_storage)
+		lun_check(cli, r);
 	survey_run(known->plan, known->join_servers, &c->survey);
 	judge_cluster(&c->survey, r);
 }

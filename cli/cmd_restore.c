@@ -6,6 +6,7 @@
 #include "cli/device/devices.h"
 #include "cli/document.h"
 #include "cli/format.h"
+#include "cli/lun/lun.h"
 #include "cli/notice.h"
 #include "cli/restore_local.h"
 #include "cli/restore_replica.h"
@@ -208,6 +209,9 @@ enum hv_rc restore_send_step(struct cli *cli, const struct restore_step *step, b
 			   response->command->warning);
 	if (rc == HV_OK && step->command->body_case == HV__COMMAND__BODY_DEVICE_ADD)
 		named_device_await(cli, step->command->device_add);
+	if (rc == HV_OK && step->command->body_case == HV__COMMAND__BODY_STORAGE_ADD &&
+	    lun_is_kind(step->command->storage_add->kind))
+		lun_tell_of_untouched(cli, step->command->storage_add);
 	return rc;
 }
 

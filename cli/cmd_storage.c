@@ -287,6 +287,10 @@ static void show_details(struct cli *cli, const Hv__StorageItem *s)
 	table_print(&t, &cli->out);
 	if (*s->zone)
 		out_printf(&cli->out, PLAIN, "\nZone: %s\n", s->zone);
+	if (lun_is_kind(s->kind))
+		out_printf(&cli->out, PLAIN,
+			   "\nNew volumes are %s. The paths: hvcluster storage luns\n",
+			   s->full_size ? "of full size" : "thin");
 	if (s->blocklist)
 		out_printf(&cli->out, PLAIN, "\nFenced hosts are put on Ceph's blocklist.\n");
 	if (s->n_names)

@@ -278,6 +278,8 @@ const struct counterpart foreign_phrases[] = {
 	{"backup restore|recover", "vm restore"},
 	{"property|settings set maintenance-mode=true", "disarm"},
 	{"property|settings set maintenance-mode=false", "arm"},
+	{"storage scan|rescan|iscsi|san|multipath|paths", "storage luns"},
+	{"storage extend|expand|resize", "storage grow STORAGE"},
 	{"storage iso|isos|images", "image list"},
 	{"storage upload|download", "image add FILE"},
 	{"rule location|prefer", "rule add NAME hosts VM HOST --soft"},

@@ -6,16 +6,19 @@
 #include "cli/ceph_monitors.h"
 #include "cli/config/kind.h"
 #include "cli/file.h"
+#include "cli/lun/lun.h"
 #include "cli/values.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
+#include "storage/lvm/wwid.h"
 
 #define LOOKING_MS 60000
+#define ON_LUN "lun" /* as the path */
 
 /* clang-format off */
 static const struct config_field fields[] = {
 	{"path", .flags = FIELD_NEEDED | FIELD_FIXED, .form = "PATH",
-	 .help = "the folder or device on the hosts, libvirt's pool:NAME, or rbd for Ceph"},
+	 .help = "the folder or device on the hosts, libvirt's pool:NAME, rbd for Ceph, or lun"},
 	{"local", OPT_LOCAL_STORAGE, .flags = FIELD_FIXED},
 	{"nfs", OPT_NFS, .flags = FIELD_NO_DEFAULT},
 	{"hosts", OPT_ONLY_HOSTS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .none = "all", .names = "hosts"},
@@ -24,19 +27,22 @@ static const struct config_field fields[] = {
 	{"user", OPT_RBD_USER, .flags = FIELD_NO_DEFAULT},
 	{"key", OPT_RBD_KEY_FILE, SHAPE_SECRET, .help = "rbd: the user's keyring, or only its key"},
 	{"blocklist", OPT_RBD_BLOCKLIST, .off = OPT_RBD_NO_BLOCKLIST},
+	{"luns", OPT_LUN, SHAPE_LIST, FIELD_COMMAS | FIELD_FIXED,
+	 .help = "lun: the WWIDs, in the storage's order; they are neither formatted nor taken over"},
+	{"full_size", OPT_FULL_SIZE, .off = OPT_THIN},
 	{"zone", OPT_ZONE, .none = "none"},
 	{0},
 };
 /* clang-format on */
 FIELDS_FUNCTION(storage_fields, fields)
 
-static json_t *monitor_list(const char *monitors)
+static json_t *comma_list(const char *text)
 {
-	_cleanup_free_ char *copy = hv_xstrdup(monitors);
+	_cleanup_free_ char *copy = hv_xstrdup(text);
 	json_t *list = json_array();
 
-	for (char *rest = copy, *monitor; (monitor = strsep(&rest, ","));)
-		json_array_append_new(list, json_text(monitor));
+	for (char *rest = copy, *item; (item = strsep(&rest, ","));)
+		json_array_append_new(list, json_text(item));
 	return list;
 }
 
@@ -50,6 +56,10 @@ static json_t *storage_object(const Hv__StorageItem *s)
 	_cleanup_free_ char *user = NULL;
 
 	json_object_set_new(object, "zone", json_text(s->zone));
+	if (lun_is_kind(s->kind))
+		json_object_update_new(object,
+				       json_pack("{ss so sb}", "path", ON_LUN, "luns",
+						 comma_list(s->source), "full_size", s->full_size));
 	if (kind == STORAGE_KIND_NFS)
 		json_object_set_new(object, "nfs", json_text(s->source));
 	if (!storage_kind_has(kind, NEEDS_KEY) || !rbd_source_valid(s->source))
@@ -58,7 +68,7 @@ static json_t *storage_object(const Hv__StorageItem *s)
 	json_object_update_new(object, json_pack("{ss so so so sb sn}", "path", s->kind, "pool",
 						 json_text(strchr(s->place, ':') + 1), "user",
 						 json_text(user), "monitors",
-						 monitor_list(rbd_source_monitors(s->source)),
+						 comma_list(rbd_source_monitors(s->source)),
 						 "blocklist", s->blocklist, "key"));
 	return object;
 }
@@ -89,7 +99,7 @@ static enum hv_rc tidy_ceph(struct plan *plan, json_t *want, const json_t *have)
 	if (bare)
 		json_object_set_new(want, "user", json_string(bare));
 	if (*given)
-		json_object_set_new(want, "monitors", monitor_list(monitors));
+		json_object_set_new(want, "monitors", comma_list(monitors));
 	if (!*text_at(want, "key"))
 		return HV_OK;
 	key = rbd_key_find(text_at(want, "key"),
@@ -102,22 +112,43 @@ static enum hv_rc tidy_ceph(struct plan *plan, json_t *want, const json_t *have)
 	return HV_OK;
 }
 
+static enum hv_rc tidy_luns(struct plan *plan, json_t *want, const json_t *have)
+{
+	json_t *luns = json_object_get(want, "luns");
+
+	if (!have && is_at(want, "path", ON_LUN) != (json_array_size(luns) > 0))
+		return plan_refuse(plan, HV_BAD_INPUT, NULL,
+				   "'path: " ON_LUN "' and 'luns' need each other");
+	for (size_t i = 0; i < json_array_size(luns); i++) {
+		_cleanup_free_ char *given = value_word(json_array_get(luns, i));
+		_cleanup_free_ char *wwid = wwid_normalize(given);
+
+		if (!wwid)
+			return plan_refuse(plan, HV_BAD_INPUT, "hvcluster storage luns",
+					   "'%.200s' is no WWID", given);
+		json_array_set_new(luns, i, json_string(wwid));
+	}
+	return HV_OK;
+}
+
 static enum hv_rc tidy_storage(struct plan *plan, json_t *want, const json_t *have)
 {
 	_cleanup_free_ char *path = hv_xstrdup(text_at(want, "path"));
 	bool needs_key = storage_kind_has(storage_kind_find(path), NEEDS_KEY);
+	enum hv_rc rc;
 
 	if (*path == '/') {
 		storage_place_tidy(path);
 		json_object_set_new(want, "path", json_string(path));
-	} else if (*path && !needs_key && !strchr(path, ':')) {
+	} else if (*path && !needs_key && !strchr(path, ':') && !value_is(path, ON_LUN)) {
 		return plan_refuse(plan, HV_BAD_INPUT, NULL, "its path must begin with '/'");
 	}
 	if (is_at(want, "zone", "none"))
 		json_object_set_new(want, "zone", json_string(""));
 	if (!have && needs_key && !json_object_get(want, "key"))
 		json_object_set_new(want, "key", json_null());
-	return tidy_ceph(plan, want, have);
+	rc = tidy_luns(plan, want, have);
+	return rc == HV_OK ? tidy_ceph(plan, want, have) : rc;
 }
 
 static void add_key(const struct cluster *c, const char *name, json_t *have)
@@ -133,7 +164,10 @@ static void add_storage(struct plan *plan, json_t *want)
 {
 	struct step *step = step_add(plan, ACTION_ADD, "storage add", plan->name);
 
-	step_word(step, "%s", text_at(want, "path"));
+	if (is_at(want, "path", ON_LUN))
+		step_option(step, OPT_NO_FORMAT, NULL);
+	else
+		step_word(step, "%s", text_at(want, "path"));
 	step_options(step, fields, want, true);
 }
 
@@ -190,4 +224,4 @@ const struct kind kind_storages = {.name = "storages",
 				   .tidy = tidy_storage,
 				   .add_secrets = add_key,
 				   .await = await_storage,
-				   .identity = "path,pool,monitors"};
+				   .identity = "path,pool,monitors,luns"};

@@ -4,6 +4,7 @@
 #define HV_CLI_LUN_LUN_H
 
 #include "cli/cli.h"
+#include "proto/lunlist.pb-c.h"
 
 /* `kind` is a storage's. */
 bool lun_is_kind(const char *kind);
@@ -13,5 +14,9 @@ enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add);
 void lun_tell_of_thin(struct cli *cli, const Hv__StorageAdd *add);
 /* Says how a storage that was only recorded gets its LUN. */
 void lun_tell_of_untouched(struct cli *cli, const Hv__StorageAdd *add);
+
+/* Adds the findings about all such storages, and about one host's paths to a LUN. */
+void lun_check(struct cli *cli, Hv__CheckReport *r);
+void lun_judge_paths(const char *node, const Hv__SeenLun *lun, Hv__CheckReport *r);
 
 #endif

@@ -27,16 +27,26 @@ static enum hv_rc confirm(struct cli *cli, const char *host)
 	struct loss loss = {0};
 
 	if (cli->options.from_copy)
-		loss_add(&loss,
-			 "The catalog of storage %s is replaced with the copy on %s. Files and "
-			 "growth that the copy lacks are lost.",
-			 cli->args[0], host);
+		loss_add(
+		    &loss,
+		    "A damaged catalog of storage %s is replaced with the copy on %s. Files and "
+		    "growth that the copy lacks are lost.",
+		    cli->args[0], host);
 	else
 		loss_add(&loss,
-			 "LVM's metadata of storage %s is rewritten. If the array has rolled the "
+			 "LVM's metadata of storage %s is restored. If the array has rolled the "
 			 "LUN back, that older state is accepted.",
 			 cli->args[0]);
 	return cli->options.from_copy ? confirm_or_refuse(cli, &loss) : confirm_ask(cli, &loss);
+}
+
+/* The history then shows who has asked. The storage is read again, for the question may be hours old. */
+static enum hv_rc record(struct cli *cli)
+{
+	_cleanup_change_ struct lun_change c = {.cli = cli};
+	enum hv_rc rc = lun_change_begin(&c, true);
+
+	return rc == HV_OK ? lun_change_commit(&c, c.stored, NULL) : rc;
 }
 
 static enum hv_rc repair(struct lun_change *c)
@@ -49,14 +59,15 @@ static enum hv_rc repair(struct lun_change *c)
 		rc = lun_survey_agreed(c->cli, &s);
 	if (rc == HV_OK)
 		rc = confirm(c->cli, lun_survey_host(&s));
-	/* The history then shows who has asked. */
 	if (rc == HV_OK)
-		rc = lun_change_commit(c, c->stored, NULL);
+		rc = record(c->cli);
 	if (rc != HV_OK)
 		return rc;
 	lun_change_step(c, "repairing on %s", lun_survey_host(&s));
 	if (lun_change_call(c, lun_survey_host(&s), LUN_CALL(REPAIR), "") != HV_OK)
 		return cli_query_report(c->cli, &c->reply);
+	if (!*((const Hv__LunStorage *)c->reply.at[0].body)->warning)
+		lun_change_step(c, "its metadata was not damaged");
 	return lun_change_finish(c, c->stored);
 }
 

@@ -21,6 +21,7 @@
 #include "resource/state/cluster_cpu.h"
 #include "resource/state/migration_link.h"
 #include "resource/state/zone.h"
+#include "resource/state/lun.h"
 
 #include <nettle/base16.h>
 #include <nettle/memops.h>
@@ -450,6 +451,9 @@ static bool plan_place(const struct view *v, const char *place, const char *vm, 
 
 	if (storage_at_has(place, NEEDS_OPEN) || (s && !storage_kind_has(s->kind, CAN_SHARE)) ||
 	    planned(plan, place))
+		return true;
+	/* The markers of all hosts would queue for the lock. cli/lun/check.c judges it. */
+	if (s && cluster_lun(v->c, s->name))
 		return true;
 	if (plan->n_storage == CHECK_STORAGE_MAX)
 		return false;

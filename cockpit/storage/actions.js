@@ -9,6 +9,7 @@ import { menu } from "../lib/menu.js";
 import { may, status } from "../lib/store.js";
 import { changeZone } from "../lib/zone.js";
 import { drainStorage } from "./drain.js";
+import { lunMenuItems } from "./luns.js";
 
 /** @typedef {import("./types.js").Storage} Storage */
 
@@ -82,6 +83,7 @@ export function storageMenu(storage) {
             label: "Set zone",
             run: () => changeZone(storage.name, storage.zone, (zone) => ({ verb: "storage set", args: [storage.name], options: { zone } })),
         },
+        ...lunMenuItems(storage),
         may("storage drain") && { label: "Drain", run: () => drainStorage(storage.name), reason: !storage.vms && "No VM uses it" },
         may("storage remove") && {
             label: "Remove", danger: true, run: () => removeStorage(storage), reason: storage.automatic && "Only a named storage",

@@ -8,6 +8,7 @@ import { table } from "../lib/table.js";
 import { button, card, loaded } from "../lib/widgets.js";
 import { addCephPool, addStorage, storageMenu } from "./actions.js";
 import { imagesCard } from "./images.js";
+import { addLun } from "./luns.js";
 import { spaceMeter, storageBadges, usageError } from "./parts.js";
 import { storagePage } from "./storage.js";
 
@@ -52,7 +53,11 @@ export function storagesPage({ path: [, name] }) {
     if (name) return storagePage(name);
     return [
         card("Storage", loaded(query({ verb: "storage list" }, { everyMs: EVERY_MS }), storageTable),
-            may("storage add") && [button("Add Ceph pool", () => addCephPool()), button("Add storage", () => addStorage(), "primary")]),
+            may("storage add") && [
+                button("Add LUN", () => addLun()),
+                button("Add Ceph pool", () => addCephPool()),
+                button("Add storage", () => addStorage(), "primary"),
+            ]),
         imagesCard(),
     ];
 }

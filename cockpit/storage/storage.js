@@ -11,6 +11,7 @@ import { tiles } from "../lib/tiles.js";
 import { ago, alertBox, badge, card, facts, hostLink, loaded, pageHeader, prose, vmLink } from "../lib/widgets.js";
 import { storageMenu } from "./actions.js";
 import { imagesCard } from "./images.js";
+import { isOnLun, lunsCard } from "./luns.js";
 import { hasSpace, storageBadges, usageError } from "./parts.js";
 
 /** @typedef {import("./types.js").Storage} Storage */
@@ -89,10 +90,12 @@ function details({ storages: [storage], disks, usage_error: error }) {
                 ["Kind", storage.kind],
                 ["Place", storage.place],
                 ["Source", storage.source],
+                ["New volumes", isOnLun(storage) && (storage.full_size ? "full size" : "thin")],
                 ["Made", storage.automatic ? "automatically; it goes with its last VM" : "by an administrator"],
                 ["Needed by", count(storage.vms, "VM")],
             ])),
             card("Hosts", table({ label: "Hosts", columns: HOST_COLUMNS, rows: storage.hosts, key: (host) => host.node, empty: "" }))),
+        lunsCard(storage),
         storage.kind !== "device" && imagesCard(storage.name),
         storage.usage?.unneeded && unneededCard(storage.usage.unneeded),
         storage.usage && card("Disks", table({

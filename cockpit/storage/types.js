@@ -16,9 +16,16 @@
  * @typedef {{
  *   name: string, kind: string, place: string, source: string, automatic: boolean, only_hosts: string[], vms: number,
  *   backup_target: string,
- *   zone: string,
+ *   zone: string, full_size: boolean,
  *   size_bytes: number, free_bytes: number, used_percent: number, nearly_full: boolean, hosts: StorageHost[], usage: StorageUsage | null
  * }} Storage
+ */
+
+/** @typedef {{node: string, index: number, unfinished: boolean, paths: {name: string, works: boolean}[]}} SeenLun */
+/**
+ * @typedef {{
+ *   wwid: string, bytes: number, model: string, state: string, text: string, storage: string, hosts: SeenLun[], missing_on: string[]
+ * }} Lun
  */
 
 /** @typedef {{vm: string, size_bytes: number, used_bytes: number}} DiskSums */

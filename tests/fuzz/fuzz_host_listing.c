@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Any bytes as the output of lsblk and of journalctl. */
+/* Any bytes as the output of lsblk and of journalctl, and as a WWID. */
 #include "hypervisor/query/host_listing.h"
 
 #include "proto/message.h"
+#include "storage/lvm/wwid.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <string.h>
@@ -18,7 +19,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	_cleanup_message_ Hv__HostDisks *disks = MESSAGE_NEW(host_disks);
 	_cleanup_message_ Hv__JournalLines *lines = MESSAGE_NEW(journal_lines);
 	Hv__JournalQuery query = HV__JOURNAL_QUERY__INIT;
+	_cleanup_free_ char *wwid = wwid_normalize(text);
 
+	hv_assert(!wwid || (wwid_matches(wwid, text) && !strpbrk(wwid, ",/ \n")));
 	listing_read_disks(text, disks);
 	for (size_t i = 0; i < disks->n_disks; i++) {
 		check_text(disks->disks[i]->name, "");

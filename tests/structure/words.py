@@ -16,6 +16,7 @@ OTHER_FILES = ("setup/corosync_conf.c", "quorum/nodelist.c", "cli/cmd_adopt.c", 
                "hypervisor/archive/action_table.c")
 # Values that programs match, names of JSON keys, and what corosync.conf calls a node.
 OTHER_TEXTS = re.compile(r"node( %s| show| release| resume| fence| )$|.*keys of --json|.*corosync\.conf has no node|.*\bnode list has")
+ISCSIADM = "iscsiadm -m node"
 PLANTED_HOSTS = [{"cli/bad.c": 'const char *bad = "the node is off";\n'},
                  {"cli/bad.c": 'const char *bad = "waits for "\n\t"nodes";\n'}]
 COMMAND = re.compile(r"(['`])?(?<![\w/.-])hvcluster((?: [a-z][a-z-]*\b){1,3})")
@@ -45,6 +46,7 @@ def rule_hosts(src: str, build: str) -> Iterator[str]:
     for path in c_files(src):
         name = str(path.relative_to(src))
         for line, text in () if name in OTHER_FILES else texts(path):
+            text = text.replace(ISCSIADM, "")
             if " " in text and not OTHER_TEXTS.match(text) and any(not COROSYNC.match(text, m.start()) for m in NODE.finditer(text)):
                 yield f'{name}:{line}: say "host" to people (resource/state/level.h, if the text reaches a WHY()): {text[:60]}'
 

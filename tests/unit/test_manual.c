@@ -9,6 +9,7 @@
 #include "cli/commands.h"
 #include "proto/guest.pb-c.h"
 #include "proto/guestfiles.pb-c.h"
+#include "proto/lunlist.pb-c.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -202,6 +203,8 @@ Test(manual, every_key_of_json_is_there)
 	missing += keys_missing(&hv__boot_certificate_list__descriptor, NULL, NULL, 0);
 	missing += keys_missing(&hv__backup_list__descriptor, NULL, NULL, 0);
 	missing += keys_missing(&hv__guest_file__descriptor, NULL, NULL, 0);
+	missing += keys_missing(&hv__lun_list__descriptor, NULL, NULL, 0);
+	missing += keys_missing(&hv__lun_storage__descriptor, NULL, NULL, 0);
 	missing += keys_missing(&hv__guest_time__descriptor, NULL, NULL, 0);
 	missing += keys_missing(&hv__guest_exec_result__descriptor, NULL, NULL, 0);
 	cr_assert_eq(missing, 0, "%u keys of --json are not in man/hvcluster.8", missing);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The verbs of a shared LUN in hypervisord. */
 #include "storage/lvm/host/lun_host.h"
+#include "storage/lvm/host/path_watch.h"
 
 static const struct guest_verbs guests = {
     .listen = lun_listen,
@@ -14,4 +15,5 @@ static const struct guest_verbs guests = {
     .departure_obstacle = lun_departure_obstacle,
 };
 
-const struct host_verbs lun_host_verbs = {.guests = &guests, .open_disks = lun_open_disks};
+const struct host_verbs lun_host_verbs = {
+    .configure = path_watch_configure, .guests = &guests, .open_disks = lun_open_disks};

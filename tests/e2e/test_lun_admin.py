@@ -1,0 +1,203 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The commands for shared LUNs: bad input, growth, take-over and repair."""
+
+import os
+import struct
+import subprocess
+
+import pytest
+
+from labkit import PATIENCE, wait_until
+from local_disks import refused
+from lun_lab import PLACE, add_storage, lun_file, lvm, volumes, wwid
+
+MIB = 1 << 20
+ADD = ("storage", "add", "san", "--lun", wwid())
+VMFS = struct.pack("<II", 0xc001d00d, 6)
+MBR = struct.pack("<4xB3xII48xH", 0xfb, 2048, 100000, 0xaa55)
+pytestmark = [pytest.mark.hosts(2), pytest.mark.luns(3, mib=1024)]
+
+
+def overwrite(lab, at, data, number=1):
+    with lun_file(lab, number).open("r+b") as file:
+        file.seek(at)
+        file.write(data)
+        file.flush()
+        os.fsync(file.fileno())
+
+
+def head(lab):
+    with lun_file(lab).open("rb") as file:
+        return file.read(4 * MIB)
+
+
+def blank(lab, mib=1024):
+    subprocess.run(["fallocate", "--punch-hole", "--length", f"{mib}M", lun_file(lab)], check=True)
+
+
+def enlarge(lab, number, host):
+    os.truncate(lun_file(lab, number), 2048 * MIB)
+    lab.exec(host, "losetup", "--set-capacity", f"/dev/lun{number}")
+
+
+def map_lun(lab, host, name, device):
+    lab.exec(host, "ln", "-sf", f"/dev/lun{device}", f"/dev/disk/by-id/scsi-{wwid(name)}")
+
+
+def states(cluster):
+    return [lun["state"] for lun in cluster.json("storage", "luns")["luns"]]
+
+
+def san(cluster):
+    return next((storage for storage in cluster.json("storage", "list")["storages"] if storage["name"] == "san"), None)
+
+
+def checksum(lab):
+    return lab.exec("host2", "sha256sum", f"{PLACE}/data.img").stdout
+
+
+def write_data(lab):
+    lab.exec("host1", "dd", "if=/dev/urandom", f"of={PLACE}/data.img", "bs=1M", "count=6", "conv=fsync")
+    return checksum(lab)
+
+
+def become_a_new_cluster(lab, cluster):
+    for host in lab.hosts:
+        lab.forbid_restart(host, "clusterd")
+        lab.signal(host, "clusterd")
+        lab.exec(host, "sh", "-c", "rm -rf /var/lib/hvcluster/*")
+    lab.off(*lab.hosts)
+    lab.on(*lab.hosts)
+    cluster.wait_settled()
+
+
+def test_a_lun_with_data_or_a_user_is_refused(lab, cluster):
+    def left_alone(text):
+        before = head(lab)
+        refused(cluster, text, *ADD)
+        untouched = head(lab) == before
+        assert untouched and not san(cluster) and states(cluster) == ["used", "free", "free"]
+        blank(lab)
+
+    for text, parts in (("VMFS", {MIB: VMFS}), ("VMFS", {446: MBR, 2 * MIB: VMFS}), ("partition table", {446: MBR}),
+                        ("without a known signature", {3 * MIB: b"x"})):
+        for at, data in parts.items():
+            overwrite(lab, at, data)
+        left_alone(text)
+    lvm(lab, "pvcreate", "/dev/lun1")
+    left_alone("physical volume of LVM")
+    lab.exec("host1", "sbd", "-d", "/dev/lun1", "create")
+    left_alone("sbd")
+    lab.exec("host2", "mkfs.ext4", "-qF", "/dev/lun1")
+    left_alone("ext4")
+    hold = "import os; os.open('/dev/lun1', os.O_EXCL); print(flush=True); os.read(0, 1)"
+    with subprocess.Popen(lab.command("host2", "python3", "-c", hold), stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        holder.stdout.readline()
+        left_alone("on host2 it is mounted, or held")
+        refused(cluster, "on host2", *ADD, "--hosts", "host1")
+    cluster.run("storage", "add", "raw", "/dev/lun1")
+    left_alone("device of storage raw")
+    refused(cluster, "not on a shared LUN", "storage", "grow", "raw")
+    refused(cluster, "another kind", "storage", "set", "raw", "--thin")
+    cluster.run("storage", "remove", "raw")
+    assert cluster.json(*ADD[:-1], f"naa.{wwid()[1:]}", "--dry-run")["dry_run"] and not san(cluster)
+    refused(cluster, "no storage to take over", *ADD, "--take-over", "--yes")
+    refused(cluster, "no host sees", *ADD[:-1], wwid(9))
+    refused(cluster, "takes no PATH", *ADD, "/srv/vms")
+    refused(cluster, "no host 'host9'", *ADD, "--hosts", "host9")
+    cluster.run("vm", "add", *lab.mkguest("db", tiny=True), "--stopped", "--wait")
+    cluster.run("disk", "attach", "db", f"/dev/disk/by-id/scsi-{wwid()}", "--wait")
+    left_alone("disk of VM db")
+
+
+def test_different_luns_under_one_name(lab, cluster):
+    map_lun(lab, "host2", 1, 2)
+    refused(cluster, "missing on host2", *ADD[:-1], wwid(2))
+    refused(cluster, "names different LUNs", *ADD[:-1], "/dev/lun2")
+    refused(cluster, "the labels differ", *ADD)
+    assert states(cluster)[0] == "differs"
+    refused(cluster, "the labels differ", "storage", "repair", "san")
+    enlarge(lab, 3, "host2")
+    refused(cluster, "host1 sees 1024 MiB and host2 sees 2048 MiB", "storage", "add", "other", "--lun", wwid(3))
+    map_lun(lab, "host2", 1, 1)
+    add_storage(cluster)
+    assert states(cluster) == ["storage", "free", "differs"]
+
+
+def test_growth_and_a_lost_path(lab, cluster):
+    assert "thin-volumes" in [notice["code"] for notice in cluster.json(*ADD)["notices"]]
+    data = write_data(lab)
+    assert not cluster.json(*ADD)["changed"]
+    refused(cluster, "storage grow san", *ADD[:-1], wwid(2))
+    refused(cluster, "belongs to storage san", "storage", "add", "other", "--lun", wwid())
+    size = cluster.json("storage", "grow", "san")["size_bytes"]
+    enlarge(lab, 1, "host1")
+    refused(cluster, "not all hosts see its new size", "storage", "grow", "san")
+    enlarge(lab, 1, "host2")
+    assert cluster.json("storage", "grow", "san")["size_bytes"] == size + 1024 * MIB
+    overwrite(lab, MIB, VMFS, 3)
+    refused(cluster, "VMFS", "storage", "grow", "san", "--lun", wwid(3))
+    for host in lab.hosts:
+        lab.exec(host, "losetup", "--sector-size", "4096", "/dev/lun2")
+    refused(cluster, "sectors", "storage", "grow", "san", "--lun", wwid(2))
+    assert san(cluster)["source"] == wwid()
+    for host in lab.hosts:
+        lab.exec(host, "losetup", "--sector-size", "512", "/dev/lun2")
+    for host in lab.hosts:
+        grown = cluster.json("storage", "grow", "san", "--lun", wwid(2), host=host)
+        assert grown["luns"] == [wwid(1), wwid(2)] and grown["size_bytes"] > size + 1900 * MIB
+    assert checksum(lab) == data
+
+    report = cluster.run("check", check=False).stdout
+    assert report.count("lun-single-path") == 4 and PLACE not in report and "storage-missing" not in report, report
+    lab.exec("host2", "rm", f"/dev/disk/by-id/scsi-{wwid()}")
+    wait_until(lambda: all(f"{code}: host2" in cluster.run("check", check=False).stdout for code in ("lun-path-lost", "storage-missing")),
+               PATIENCE, "the findings")
+
+
+def test_only_the_word_formats_or_takes_over(lab, cluster):
+    (lab.shared / "san.yaml").write_text(f"storages:\n  san: {{path: lun, luns: [naa.{wwid()[1:]}], full_size: true}}\n")
+    assert "formats a blank one" in cluster.run("apply", "/srv/vms/san.yaml").stderr
+    assert not any(head(lab))
+    add_storage(cluster)
+    cluster.run("storage", "grow", "san", "--lun", wwid(2))
+    data = write_data(lab)
+    (lab.shared / "san.yaml").write_text(cluster.run("export").stdout)
+    assert not cluster.json("apply", "/srv/vms/san.yaml")["changed"]
+    cluster.run("storage", "set", "san", "--thin")
+    assert not san(cluster)["full_size"]
+    cluster.run("apply", "/srv/vms/san.yaml")
+    cluster.run("config", "save", "/srv/vms/saved")
+
+    cluster.run("storage", "remove", "san")
+    assert states(cluster) == ["foreign", "foreign", "free"]
+    refused(cluster, "--take-over", *ADD)
+    refused(cluster, "--yes", *ADD, "--take-over")
+    refused(cluster, "is named san", "storage", "add", "other", "--lun", wwid(), "--take-over", "--yes")
+    refused(cluster, "name its first one", *ADD[:-1], wwid(2), "--take-over", "--yes")
+    add_storage(cluster, "--take-over", "--yes", "--hosts", "host2")
+    assert san(cluster)["source"] == f"{wwid(1)},{wwid(2)}" and checksum(lab) == data
+
+    become_a_new_cluster(lab, cluster)
+    assert not san(cluster)
+    assert "--take-over" in cluster.run("config", "restore", "/srv/vms/saved", "--yes").stderr
+    refused(cluster, "another cluster", *ADD)
+    assert not any(host["usable"] for host in san(cluster)["hosts"])
+    add_storage(cluster, "--take-over", "--yes")
+    assert san(cluster)["full_size"] and checksum(lab) == data
+
+
+def test_repair_after_damage(lab, cluster):
+    add_storage(cluster)
+    data, before = write_data(lab), volumes(lab).keys()
+    overwrite(lab, 0, b"x" * (2 * MIB))
+    refused(cluster, "storage repair", "storage", "grow", "san")
+    cluster.json("storage", "repair", "san")
+    assert volumes(lab).keys() == before and checksum(lab) == data
+
+    blank(lab, 128 + int(lvm(lab, "lvs", "--noheadings", "--units", "b", "--nosuffix", "-o", "size", "-S", "name=catalog")) // MIB)
+    refused(cluster, "not formatted again", *ADD)
+    refused(cluster, "--from-copy", "storage", "repair", "san")
+    refused(cluster, "--yes", "storage", "repair", "san", "--from-copy")
+    cluster.run("storage", "repair", "san", "--from-copy", "--yes")
+    assert volumes(lab).keys() == before and checksum(lab) == data
