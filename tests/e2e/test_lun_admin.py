@@ -10,6 +10,7 @@ import pytest
 from labkit import PATIENCE, wait_until
 from local_disks import refused
 from lun_lab import PLACE, add_storage, lun_file, lvm, volumes, wwid
+from test_recover import FAR, PASSWORD, add, do, prepare, sums, write
 
 MIB = 1 << 20
 ADD = ("storage", "add", "san", "--lun", wwid())
@@ -201,3 +202,21 @@ def test_repair_after_damage(lab, cluster):
     refused(cluster, "--yes", "storage", "repair", "san", "--from-copy")
     cluster.run("storage", "repair", "san", "--from-copy", "--yes")
     assert volumes(lab).keys() == before and checksum(lab) == data
+
+
+def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):
+    prepare(lab, cluster)
+    add_storage(cluster)
+    add(cluster, "db", (PLACE,))
+    do(cluster, "vm start db --wait", "backups job run nightly --wait", f"storage grow san --lun {wwid(2)}", "storage repair san")
+    refused(cluster, "db is not", "storage", "repair", "san", "--from-copy", "--yes")
+    do(cluster, "vm stop db --force --wait")
+    write(cluster, "db", 9)
+    newer = sums(cluster)
+    become_a_new_cluster(lab, cluster)
+    recover = "recover", FAR, *PASSWORD, "--off", lab.name, "--yes"
+    refused(cluster, "--take-over", *recover)
+    assert not any(host["usable"] for host in san(cluster)["hosts"]) and not lab.guests()
+    add_storage(cluster, "--take-over", "--yes")
+    done = cluster.run(*recover, check=False)
+    assert sums(cluster) == newer and "db" in lab.guests(), done.stdout + done.stderr
