@@ -42,4 +42,4 @@ def active(lab, host):
 
 
 def kill_server(lab, host):
-    lab.exec(host, "kill", "-9", *lab.exec(host, "pidof", "lun-server").stdout.split())
+    lab.signal(host, "lun-server")

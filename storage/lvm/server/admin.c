@@ -14,6 +14,7 @@
 bool admin_status(Hv__LunReply *reply)
 {
 	_cleanup_catalog_ struct catalog *c = members_check(NULL) ? catalog_get() : NULL;
+	_cleanup_free_ char *damage = lvm_damage();
 
 	if (!c || !members_check(c->t))
 		return false;
@@ -26,6 +27,8 @@ bool admin_status(Hv__LunReply *reply)
 	}
 	reply->size_bytes = table_bytes(c->t);
 	reply->free_bytes = table_free_bytes(c->t);
+	if (damage)
+		message_set(&reply->damage, damage);
 	reply->volumes = (uint32_t)c->t->n_volumes;
 	return true;
 }
@@ -270,17 +273,11 @@ static bool extend_by(const struct change *c, size_t lun)
 	       LVM(c, "vgextend", c->t->group, device);
 }
 
-static bool compare_with_lvm(struct change *c)
-{
-	LVM(c, "vgcfgbackup", c->t->group);
-	return lvm_commit(c);
-}
-
 bool admin_extend(const char *wwid)
 {
 	_cleanup_change_ struct change c = {0};
 
-	if (!change_begin(&c, FOR_WORK) || !members_check(c.t) || !compare_with_lvm(&c) ||
+	if (!change_begin(&c, FOR_WORK) || !members_check(c.t) || !lvm_compare(&c) ||
 	    (*wwid && !claim(&c, wwid)))
 		return false;
 	for (size_t lun = 0; lun < c.t->n_luns; lun++)
@@ -302,7 +299,7 @@ static bool restore_lvm(struct change *c, ProtobufCBinaryData text)
 	for (size_t lun = 0; lun < c->t->n_luns; lun++)
 		if (c->t->luns[lun]->extents && !make_physical_volume(c, lun, option))
 			return false;
-	return LVM(c, "vgcfgrestore", "--yes", "--file", path, c->t->group) && compare_with_lvm(c);
+	return LVM(c, "vgcfgrestore", "--yes", "--file", path, c->t->group) && lvm_compare(c);
 }
 
 /* Nothing is written unless each LUN is still ours, or nobody's. */
@@ -337,7 +334,7 @@ static bool mend_lvm(struct change *c, ProtobufCBinaryData text, Hv__LunReply *r
 {
 	_cleanup_message_ Hv__LunCatalog *before = message_copy(&c->t->base);
 
-	if (compare_with_lvm(c))
+	if (lvm_compare(c))
 		return true;
 	if (request.error != EUCLEAN)
 		return false;

@@ -111,6 +111,7 @@ static bool take_look(struct file *f, struct catalog *c, struct look *l)
 	f->is_deleted = !e;
 	e = f->entry;
 	capacity = table_capacity(table_volume(c->t, f->number));
+	f->capacity = capacity;
 	if (!e || (e->on_volume && !capacity))
 		return refuse_plainly(ESTALE);
 	c->refs++;
@@ -243,7 +244,8 @@ void file_release(struct file *f)
 	if (f->asked <= needed)
 		return;
 	f->held = MIN(needed, f->held);
-	answer = log_try(LOG_REQUEST(HOLD, .volume = f->number, .mode = needed));
+	answer =
+	    log_try(LOG_REQUEST(HOLD, .volume = f->number, .mode = needed, .bytes = f->capacity));
 	if (answer)
 		f->asked = needed;
 	/* A hold that came after the volume's removal has made a new record. */

@@ -32,6 +32,7 @@ struct file {
 	    view; /* short: stat() and reads must not wait for a writer that waits for the lock */
 	Hv__LunEntry *entry; /* as last seen; outlasts its deletion */
 	uint64_t serial;     /* of that catalog */
+	_Atomic uint64_t capacity;
 	bool is_deleted;
 	bool is_dirty; /* `length` counts, and the catalog lacks it */
 	struct length length;

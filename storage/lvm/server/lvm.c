@@ -29,21 +29,20 @@ bool lvm_prepare(void)
 	       refuse(EIO, "cannot write %s: %m", path);
 }
 
-static char *output_of(const struct change *c, bool with_room, const char *const *words)
+static char *output_of(const Hv__LunCatalog *t, bool with_room, const char *const *words)
 {
 	const char *argv[WORDS_MAX + MAX_LUNS] = {"lvm", words[0], "--driverloaded=n", "--devices"};
 	_cleanup_buffer_ struct buffer devices = {0}, ranges = {0};
 	size_t n = 4;
 
-	hv_assert(c->locked);
-	for (size_t lun = 0; lun < c->t->n_luns; lun++) {
-		_cleanup_free_ char *device = member_device(c->t, lun);
+	for (size_t lun = 0; lun < t->n_luns; lun++) {
+		_cleanup_free_ char *device = member_device(t, lun);
 
 		if (!device)
 			return NULL;
 		buffer_join(&devices, ",", "%s", device);
-		if (with_room && c->t->luns[lun]->extents)
-			buffer_join(&ranges, ",", "%s:1-%u", device, c->t->luns[lun]->extents - 1);
+		if (with_room && t->luns[lun]->extents)
+			buffer_join(&ranges, ",", "%s:1-%u", device, t->luns[lun]->extents - 1);
 	}
 	argv[n++] = devices.data;
 	while (*++words)
@@ -63,35 +62,89 @@ bool lvm_run(const struct change *c, bool with_room, const char *const *words)
 {
 	_cleanup_free_ char *backup = backup_path(c), *output = NULL;
 
+	hv_assert(c->locked);
 	unlink(backup);
-	output = output_of(c, with_room, words);
+	output = output_of(c->t, with_room, words);
 	request_advanced();
 	return output != NULL;
 }
 
+static pthread_mutex_t damage_mutex = PTHREAD_MUTEX_INITIALIZER;
+static char *damage;
+
+char *lvm_damage(void)
+{
+	GUARD(&damage_mutex);
+
+	return damage ? hv_xstrdup(damage) : NULL;
+}
+
+static void note_damage(const char *text)
+{
+	GUARD(&damage_mutex);
+
+	text_set_optional(&damage, text);
+}
+
+/* EIO: LVM has failed or disagrees. */
+static bool survey(Hv__LunCatalog *t)
+{
+	_cleanup_free_ char *own = hv_xasprintf("--select=vg_name=%s", t->group);
+	const char *const words[] = {"pvs",
+				     "--readonly",
+				     "--segments",
+				     "--noheadings",
+				     "--separator=,",
+				     "--sort=lv_name,seg_start",
+				     "--options",
+				     SURVEY_FIELDS,
+				     own,
+				     NULL};
+	_cleanup_free_ char *report = output_of(t, false, words);
+	_cleanup_free_ char *fault = report ? survey_merge(t, report) : NULL;
+
+	return fault ? refuse(EIO, "%s", fault) : report != NULL;
+}
+
 bool lvm_commit(struct change *c)
 {
-	_cleanup_free_ char *own = hv_xasprintf("--select=vg_name=%s", c->t->group);
-	_cleanup_free_ char *backup = backup_path(c), *fault = NULL, *text = NULL, *report = NULL;
+	_cleanup_free_ char *backup = backup_path(c), *text = NULL;
 	size_t len;
 
-	if (access(backup, F_OK) == 0 || LVM(c, "vgcfgbackup", c->t->group))
-		report =
-		    output_of(c, false,
-			      (const char *const[]){"pvs", "--segments", "--noheadings",
-						    "--separator=,", "--sort=lv_name,seg_start",
-						    "--options", SURVEY_FIELDS, own, NULL});
-	if (!report && request.error != EIO)
-		return false;
-	fault = report ? survey_merge(c->t, report) : hv_xstrdup(request.text);
-	if (fault)
+	if ((access(backup, F_OK) != 0 && !LVM(c, "vgcfgbackup", c->t->group)) || !survey(c->t)) {
+		if (request.error != EIO)
+			return false;
+		note_damage(request.text);
 		return refuse(EUCLEAN,
 			      "LVM's metadata of storage %s is damaged (%.200s): " REPAIR_ADVICE,
-			      server.name, fault);
+			      server.name, request.text);
+	}
+	note_damage("");
 	text = file_load(backup, LVM_METADATA_MAX, &len);
 	if (!text)
 		return refuse(EIO, "cannot read %s: %m", backup);
 	return change_blob(c, &c->t->lvm_metadata, text, len) && change_commit(c);
+}
+
+bool lvm_compare(struct change *c)
+{
+	_cleanup_free_ char *backup = backup_path(c);
+
+	unlink(backup);
+	return lvm_commit(c);
+}
+
+/* Without the lock a disagreement may be another host's change, so only a second look under it counts. */
+bool lvm_scrub(const struct catalog *now)
+{
+	_cleanup_message_ Hv__LunCatalog *t = message_copy(&now->t->base);
+	_cleanup_free_ char *known = lvm_damage();
+	_cleanup_change_ struct change c = {0};
+
+	if (!survey(t))
+		return known || (change_begin(&c, FOR_WORK) && lvm_compare(&c));
+	note_damage("");
+	return true;
 }
 
 static char *name_of(const struct change *c, uint64_t number)

@@ -17,8 +17,8 @@
 
 #define SWEEP_US 300000
 #define CHORES_US 500000
-#define SCRUB_MS 60000
-#define RETRY_MS 30000 /* of a removal that has failed */
+#define SCRUB_MS 300000
+#define RETRY_MS 10000
 
 struct server server;
 static atomic_uint calls;
@@ -171,16 +171,20 @@ static void *keep_records(void *unused)
 
 static void *tidy(void *unused)
 {
-	for (uint64_t scrub_ms = 0, retry_ms = 0;; usleep(CHORES_US)) {
-		_cleanup_catalog_ struct catalog *c = mono_ms() >= retry_ms ? catalog_get() : NULL;
-		const bool scrubs = c && mono_ms() >= scrub_ms;
+	for (uint64_t scrubbed_ms = 0, retry_ms = 0;; usleep(CHORES_US)) {
+		_cleanup_catalog_ struct catalog *c = catalog_get();
+		_cleanup_free_ char *damage = lvm_damage();
 
-		if (scrubs)
-			scrub_ms = mono_ms() + SCRUB_MS;
-		if (!c || ((!scrubs || catalog_scrub()) && lvm_collect(c)))
-			continue;
-		request_log();
-		retry_ms = mono_ms() + RETRY_MS;
+		if (c &&
+		    (!scrubbed_ms || mono_ms() >= scrubbed_ms + (damage ? RETRY_MS : SCRUB_MS))) {
+			if (!catalog_scrub() || !lvm_scrub(c))
+				request_log();
+			scrubbed_ms = mono_ms();
+		}
+		if (c && !damage && mono_ms() >= retry_ms && !lvm_collect(c)) {
+			request_log();
+			retry_ms = mono_ms() + RETRY_MS;
+		}
 	}
 	return NULL;
 }

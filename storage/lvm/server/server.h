@@ -171,6 +171,12 @@ bool lvm_run(const struct change *c, bool with_room, const char *const *words);
 #define LVM(c, ...) lvm_run(c, false, (const char *const[]){__VA_ARGS__, NULL})
 /* Commits what LVM has now, with a copy of its metadata. EUCLEAN: it is unreadable, or contradicts the catalog. */
 bool lvm_commit(struct change *c);
+/* The same without an lvm_run() before it. */
+bool lvm_compare(struct change *c);
+/* Looks for such damage before a guest needs room. */
+bool lvm_scrub(const struct catalog *now);
+/* What was last found; malloc'ed, or NULL. */
+char *lvm_damage(void);
 /* Makes the volume, or lets it grow: to `wanted` bytes if there is ample room, and at least to `least`. */
 bool lvm_allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wanted);
 bool lvm_refuse_as_full(uint64_t bytes, uint64_t free_bytes);

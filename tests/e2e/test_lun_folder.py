@@ -1,0 +1,220 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""lun-server with real LVM: the folder against a model, and hosts that die or hang within a change."""
+
+import hashlib
+import os
+import random
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from backups import write
+from labkit import PATIENCE, wait_until
+from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, volumes, with_lun
+
+pytestmark = with_lun
+MIB = 1 << 20
+TABLES = 136 * MIB, 144 * MIB
+FIRST_VOLUME = 192 * MIB
+FORMER = b"a former tenant\n"
+# Stops before or after the verb that /run/stop-lvm names, for as long as that file exists.
+STOPPING_LVM = """#!/bin/sh
+stop() { while grep -qsx "$1" /run/stop-lvm; do touch /run/lvm-stopped; sleep 0.1; done; }
+stop "before $1"
+/usr/sbin/lvm "$@" || exit
+stop "after $1"
+"""
+
+
+def sh(lab, host, script, **options):
+    return lab.exec(host, "sh", "-ec", f"cd {PLACE}; {script}", **options)
+
+
+def overwrite(lab, at, data):
+    with open(lun_file(lab), "r+b") as lun:
+        os.pwrite(lun.fileno(), data, at)
+        os.fsync(lun.fileno())
+
+
+@pytest.fixture(name="san")
+def storage_on_a_used_lun(cluster):
+    add_storage(cluster)
+    overwrite(cluster.lab, FIRST_VOLUME, FORMER * (256 * MIB // len(FORMER)))
+    return cluster
+
+
+def wait_attached(lab, host):
+    wait_until(lambda: not sh(lab, host, "ls", check=False).returncode, PATIENCE, f"{host} has the storage")
+
+
+def stop_in_lvm(lab, host, moment, script):
+    lab.exec(host, "sh", "-ec", f"cat >/run/lab/bin/lvm; chmod +x /run/lab/bin/lvm; rm -f /run/lvm-stopped; echo {moment} >/run/stop-lvm",
+             stdin=STOPPING_LVM)
+    running = lab.start(host, "sh", "-c", f"cd {PLACE}; {script}", stderr=subprocess.DEVNULL)
+    wait_until(lambda: not lab.exec(host, "test", "-e", "/run/lvm-stopped", check=False).returncode, PATIENCE, f"lvm stops {moment}")
+    return running
+
+
+def put(lab, host, name, mib=3):
+    """Returns what `sha256sum -c` checks it by."""
+    return sh(lab, host, f"head -c {mib}M /dev/urandom | tee {name} | sha256sum").stdout.replace("-", name)
+
+
+def assert_intact(lab, host, sums):
+    sh(lab, host, "sha256sum -c", stdin=sums)
+
+
+def random_step(chance, lab, files):
+    name, other = chance.sample(["a", "b", "c", "d/a", "d/ü b"], 2)
+    at = chance.choice([0, 511, 4096, 2 * MIB, 4 * MIB, 21 * MIB]) + chance.choice([0, 0, chance.randrange(5000)])
+    verb = chance.choice(["write"] * 4 + ["truncate", "replace", "move", "remove"]) if name in files else "write"
+    if verb == "move":
+        files[other] = files.pop(name)
+        return f"mv '{name}' '{other}'"
+    if verb == "remove":
+        del files[name]
+        return f"rm '{name}'"
+    if verb == "truncate":
+        files[name] = files[name][:at].ljust(at, b"\0")
+        return f"truncate -s {at} '{name}'"
+    data = chance.randbytes(chance.choice([1, 513, 4096, 70000, 3 * MIB]))
+    source = f"data{chance.getrandbits(32)}"
+    (lab.shared / source).write_bytes(data)
+    if verb == "replace":
+        files[name] = data
+        return f"cat /srv/vms/{source} >'{name}'"
+    old = files.get(name, b"").ljust(at, b"\0")
+    files[name] = old[:at] + data + old[at + len(data):]
+    return f"dd if=/srv/vms/{source} of='{name}' bs=700001 seek={at} oflag=seek_bytes conv=notrunc"
+
+
+@pytest.mark.hosts(2)
+def test_random_changes_on_any_host_read_back_on_the_other(san):
+    lab, chance, files = san.lab, random.Random(1), {}
+    sh(lab, "host1", "mkdir d")
+    for step in range(80):
+        writer, reader = chance.sample(lab.hosts, 2)
+        script = random_step(chance, lab, files)
+        sh(lab, writer, script)
+        if step % 30 == 29:
+            kill_server(lab, writer)
+            wait_attached(lab, writer)
+        found = sh(lab, reader, "find * -type f -exec sha256sum {} +").stdout.splitlines()
+        assert set(found) == {f"{hashlib.sha256(data).hexdigest()}  {name}" for name, data in files.items()}, script
+    sh(lab, "host2", "rm -r *")
+    wait_until(lambda: not volumes(lab), PATIENCE, "all volumes are removed", step=1)
+
+
+def test_45_creates_from_three_hosts_give_45_volumes(san):
+    lab = san.lab
+    with ThreadPoolExecutor(45) as pool:
+        sums = "".join(pool.map(lambda i: put(lab, lab.hosts[i % 3], f"disk{i}"), range(45)))
+    assert len(volumes(lab)) == 45
+    assert_intact(lab, "host2", sums)
+
+
+def test_a_hanging_lvm_holds_up_changes_but_no_failover(san):
+    lab = san.lab
+    san.run("vm", "create", "db", "--storage", "san", "--disk", "1G", "--memory", "32M", "--stopped", "--wait")
+    san.run("vm", "start", "db", "host3", "--wait")
+    write(lab, "db", 7, 64)
+    with stop_in_lvm(lab, "host2", "before lvcreate", "head -c 3M /dev/zero >late"), \
+            lab.start("host1", "mkdir", f"{PLACE}/waits") as waiter:
+        try:
+            kill_server(lab, "host2")
+            wait_until(lambda: "may still write" in san.run("storage", "list", "--json", check=False).stdout, PATIENCE, "no new server starts")
+            lab.off("host3")
+            wait_until(lambda: lab.guests().get("db") == ["host1"], PATIENCE, "db fails over")
+            san.wait_running(["db"])
+            sh(lab, "host1", "qemu-io -rU -c 'read -P 7 64k 4k' db-*/vda.qcow2")
+            assert waiter.poll() is None
+        finally:
+            lab.exec("host2", "rm", "/run/stop-lvm")
+        assert waiter.wait(PATIENCE) == 0
+    wait_until(lambda: len(volumes(lab)) == 1, PATIENCE, "the late volume is removed", step=1)
+
+
+@pytest.mark.parametrize("moment", ["after lvcreate", "after lvextend", "before lvremove"])
+def test_a_host_dies_within_a_change(san, moment):
+    lab = san.lab
+    sums = put(lab, "host1", "before")
+    sh(lab, "host3", "touch torn")
+    for host in "host1", "host2":       # so that host3 is the one that removes
+        lab.signal(host, "lun-server", "STOP")
+    with stop_in_lvm(lab, "host3", moment, "head -c 9M /dev/zero >torn; rm torn"):
+        for host in "host1", "host2":
+            lab.signal(host, "lun-server", "CONT")
+        lab.off("host3")
+    sums += put(lab, "host2", "after", 30)
+    assert san.nodes()["host3"]["state"] != "online"
+    sums += put(lab, "host1", "torn", 30)
+    assert_intact(lab, "host2", sums)
+    wait_until(lambda: len(volumes(lab)) == 3, PATIENCE, "nothing else is left", step=1)
+
+
+@pytest.mark.hosts(2)
+def test_a_guests_disk_is_neither_written_elsewhere_nor_given_away(san):
+    lab = san.lab
+    sh(lab, "host2", "echo new >sparse.raw; truncate -s 9M sparse.raw")
+    san.run("vm", "create", "db", "--storage", "san", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
+    san.run("disk", "attach", "db", f"{PLACE}/sparse.raw", "format=raw")
+    san.run("vm", "start", "db", "host1", "--wait")
+    assert len(active(lab, "host1")) == 2 and not active(lab, "host2")
+    assert lab.exec("host1", "cat", f"{DEVICES}/sparse.raw").stdout.encode() == b"new\n".ljust(9 * MIB, b"\0")
+    sh(lab, "host1", f"qemu-io -rU -c 'read -P 0 0 8M' {DEVICES}/db-*/vda.qcow2")
+    for host in lab.hosts:
+        assert "busy" in sh(lab, host, "echo mine >sparse.raw", check=False).stderr
+        assert "lock" in sh(lab, host, "qemu-img check db-*/vda.qcow2", check=False).stderr
+    sh(lab, "host2", "rm sparse.raw")
+    sums = put(lab, "host2", "next", 30)
+    write(lab, "db", 7, 0, disk=1, length="9M")
+    assert_intact(lab, "host2", sums)
+    assert len(volumes(lab)) == 3
+    san.run("vm", "stop", "db", "--force", "--wait")
+    wait_until(lambda: len(volumes(lab)) == 2 and not active(lab, "host1"), PATIENCE, "the volume goes with its guest", step=1)
+
+
+@pytest.mark.hosts(2)
+def test_old_metadata_of_lvm_gives_no_extent_away(san):
+    lab = san.lab
+    group = lvm(lab, "vgs", "--noheadings", "-o", "name").strip()
+    lvm(lab, "vgcfgbackup", "--file", "/root/old", group)
+    sums = put(lab, "host1", "first")
+    lvm(lab, "vgcfgrestore", "--yes", "--file", "/root/old", group)
+    assert "cleaning" in sh(lab, "host2", "head -c 3M /dev/zero >second", check=False).stderr
+    assert_intact(lab, "host2", sums)
+    wait_until(lambda: "storage repair" in san.run("status", check=False).stdout, PATIENCE, "the status names the damage")
+    assert "is restored" in san.run("storage", "repair", "san", "--yes").stdout
+    assert_intact(lab, "host1", sums + put(lab, "host2", "second"))
+    wait_until(lambda: "storage repair" not in san.run("status", check=False).stdout, PATIENCE, "the warning goes")
+
+
+@pytest.mark.hosts(2)
+def test_a_damaged_copy_of_the_catalog_loses_nothing_and_an_old_one_is_refused(san):
+    lab, sums = san.lab, ""
+    with open(lun_file(lab), "rb") as lun:
+        old = os.pread(lun.fileno(), MIB, TABLES[0])
+    for at in TABLES:
+        sums += put(lab, "host1", f"before{at}")
+        overwrite(lab, at + 100, bytes(20))
+        kill_server(lab, "host2")
+        wait_attached(lab, "host2")
+        assert_intact(lab, "host2", sums)
+    sh(lab, "host2", "touch last")
+    san.wait_settled()
+    for at in TABLES:
+        overwrite(lab, at, old)
+    wait_until(lambda: "rolled back" in san.run("storage", "list", "--json", check=False).stdout, PATIENCE, "the storage is refused")
+    assert sh(lab, "host1", "touch more", check=False).returncode
+
+
+@pytest.mark.hosts(1)
+def test_a_stored_lun_of_format_1_opens(cluster):
+    lab = cluster.lab
+    sample = Path(__file__).parents[1] / "compat/format1.lun.xz"
+    subprocess.run(f"xz -dc '{sample}' | dd of='{lun_file(lab)}' conv=notrunc,sparse,fsync bs=64k iflag=fullblock", shell=True, check=True)
+    add_storage(cluster, "--take-over", "--yes")
+    assert sh(lab, "host1", "cat s").stdout == "hi\n"
+    sh(lab, "host1", "qemu-io -c 'write -P 7 0 9M' -c 'read -P 7 0 9M' a; qemu-img check a")
