@@ -6,6 +6,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/vm_job.h"
 #include "hypervisor/job/job_kind.h"
+#include "resource/state/lun.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -65,16 +66,40 @@ static void *sync_disks(void *unused)
 	return unused;
 }
 
-static void guard_reset(void *user)
+static void reset_soon(struct clusterd *d)
 {
-	struct clusterd *d = user;
 	pthread_t thread;
 
-	log_error("without quorum for too long: resetting this host (quorum_loss=self-fence)");
-	reset_note_expect(d->reset_note, HV__RESET_BY__RESET_SELF_FENCE);
 	if (pthread_create(&thread, NULL, sync_disks, NULL) == 0)
 		pthread_detach(thread);
 	qb_loop_timer_add(d->loop, QB_LOOP_HIGH, SYNC_NS, d, reset_now, NULL);
+}
+
+static void guard_reset(void *user)
+{
+	struct clusterd *d = user;
+
+	log_error("without quorum for too long: resetting this host (quorum_loss=self-fence)");
+	reset_note_expect(d->reset_note, HV__RESET_BY__RESET_SELF_FENCE);
+	reset_soon(d);
+}
+
+/* Each view ends the order, so a current state cannot have one for an earlier boot. */
+void clusterd_reset_if_ordered(struct clusterd *d, const struct cluster *c)
+{
+	static bool has_begun;
+
+	for (size_t i = 0; !has_begun && i < cluster_lun_count(c); i++) {
+		const struct lun *l = cluster_lun_at(c, i);
+
+		has_begun = l->holder_resets && l->holder == d->list.self;
+		if (!has_begun)
+			continue;
+		log_error("this host keeps the lock of storage %s from guests that need room: "
+			  "resetting it",
+			  l->storage);
+		reset_soon(d);
+	}
 }
 
 bool clusterd_has_vm(void *user, const char *uuid)

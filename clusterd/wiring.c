@@ -378,6 +378,8 @@ static uint64_t guard_host(struct clusterd *d, const struct cluster *c, bool cur
 	uint64_t at_us;
 	bool leased;
 
+	if (current)
+		clusterd_reset_if_ordered(d, c);
 	clusterd_lease_look(d);
 	at_us = clusterd_watch_look(d);
 	leased = current || clusterd_lease_holds(d);

@@ -47,6 +47,7 @@ void lun_blocker_clock(const struct cluster *c, struct lun *l, uint64_t now_us)
 	if (blocks(c, l) == (l->blocked_us != 0))
 		return;
 	l->blocked_us = l->blocked_us ? 0 : now_us;
+	l->holder_resets = false;
 	lun_touch(l);
 }
 
@@ -54,6 +55,7 @@ void lun_blockers_see_view(struct cluster *c)
 {
 	for (size_t i = 0; i < c->n_luns; i++) {
 		c->luns[i].blocked_us = 0;
+		c->luns[i].holder_resets = false;
 		lun_touch(&c->luns[i]);
 	}
 }
@@ -78,7 +80,7 @@ uint64_t lun_blockers_deadline_us(const struct cluster *c)
 }
 
 /* A LUN that the node has blocked for too long; NULL: none. */
-static const struct lun *overdue(const struct cluster *c, const struct node *n)
+static struct lun *overdue(const struct cluster *c, const struct node *n)
 {
 	for (size_t i = 0; n->lun_locks && i < c->n_luns; i++)
 		if (c->luns[i].holder == n->id && blocked_for_us(c, &c->luns[i]) >= DRAIN_US)
@@ -134,9 +136,25 @@ static bool evacuate(struct cluster *c, const struct node *n, const struct lun *
 	return moving;
 }
 
-static void fence(struct cluster *c, struct node *n, const struct lun *l)
+/* The watchdog's deadline, or the new boot, is then the proof. One host at a time, for the quorum's sake. */
+static void order_reset(struct cluster *c, struct node *n, struct lun *l)
 {
-	if (node_is_member(n))
+	for (size_t i = 0; i < c->n_luns; i++)
+		if (c->luns[i].holder_resets)
+			return;
+	if (member_fence_spares(c, n))
+		return;
+	l->holder_resets = true;
+	lun_touch(l);
+	journal_why(c, SEV_WARNING, "node", n->name, node_state_name(n->state), "to be fenced",
+		    why_of(n, l));
+}
+
+static void fence(struct cluster *c, struct node *n, struct lun *l)
+{
+	if (node_is_member(n) && !node_may_be_fenced(c, n) && n->watch.watchdog_ms)
+		order_reset(c, n, l);
+	else if (node_is_member(n))
 		member_fence_want(c, n, why_of(n, l));
 	else if (n->frozen)
 		node_shutdown_give_up(c, n);
@@ -153,7 +171,7 @@ void lun_blockers_settle(struct cluster *c)
 {
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		struct node *n = c->nodes[i];
-		const struct lun *l = overdue(c, n);
+		struct lun *l = overdue(c, n);
 
 		mark(c, n, l);
 		if (!l)

@@ -10,6 +10,7 @@
  *
  * The fence waits for the grace of storage_loss.h, and for migrations up to ten minutes, since other
  * guests may be paused meanwhile. A holder that is apart or frozen is given up instead.
+ * A member that has only its watchdog resets itself.
  */
 #ifndef HV_RESOURCE_CONTROLLER_LUN_BLOCKER_H
 #define HV_RESOURCE_CONTROLLER_LUN_BLOCKER_H

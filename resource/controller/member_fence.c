@@ -56,18 +56,22 @@ static void tell_spared(struct cluster *c, struct node *n, const char *why)
 	node_touch(c, n);
 }
 
+bool member_fence_spares(struct cluster *c, struct node *n)
+{
+	const char *why = why_spared(c, n);
+
+	if (why)
+		tell_spared(c, n, why);
+	return why != NULL;
+}
+
 bool member_fence_want(struct cluster *c, struct node *n, struct why why)
 {
-	const char *spared;
-
 	if (!gate_open(c, GATE_MEMBER_FENCE) || n->fence_forced)
 		return node_want_fence(c, n, why);
 	if (!node_is_member(n) || !node_may_be_fenced(c, n))
 		return false;
-	spared = why_spared(c, n);
-	if (spared)
-		tell_spared(c, n, spared);
-	return !spared && node_want_fence(c, n, why);
+	return !member_fence_spares(c, n) && node_want_fence(c, n, why);
 }
 
 bool member_fence_is_unasked(const struct cluster *c, const struct node *n)

@@ -16,6 +16,8 @@
 
 #include "resource/state/cluster_priv.h"
 
+/* True also raises the alert. */
+bool member_fence_spares(struct cluster *c, struct node *n);
 /* As node_want_fence(); false also if the host is spared. */
 bool member_fence_want(struct cluster *c, struct node *n, struct why why);
 /* Is the host to be fenced by such a wish? That does not outlast a restart of its clusterd. */

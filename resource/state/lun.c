@@ -118,6 +118,7 @@ void lun_set_holder(struct cluster *c, struct lun *l, hv_node_id node, uint64_t 
 	l->holder = node;
 	l->locked_us = node ? now_us : 0;
 	l->blocked_us = 0;
+	l->holder_resets = false;
 	lun_touch(l);
 }
 

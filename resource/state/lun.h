@@ -40,6 +40,7 @@ struct lun {
 	uint64_t locked_us;
 	uint64_t
 	    blocked_us; /* since when the holder blocks growth (lun_blocker.h); 0: it does not */
+	bool holder_resets; /* no device can fence the blocker, so it is to reset itself */
 	struct lun_host *hosts;
 	size_t n_hosts;
 	struct lun_volume *volumes; /* ascending number */

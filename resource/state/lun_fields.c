@@ -43,6 +43,7 @@ static const struct field lun_fields[] = {
 	NUMBER(5, blocked_us),
 	OWNED(6, hosts, lun_host, HV_MAX_NODES),
 	OWNED(7, volumes, lun_volume, LUN_MAX_RECORDS),
+	NUMBER(8, holder_resets),
 };
 TABLE(lun, "the lock of a LUN is damaged");
 #undef OF

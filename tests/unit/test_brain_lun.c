@@ -391,6 +391,19 @@ Test(lun, a_blocker_is_emptied_and_then_fenced)
 	cr_assert(san()->holder == 1 && !node(w, 3)->blocks_growth);
 }
 
+Test(lun, a_blocker_with_only_a_watchdog_resets_itself)
+{
+	fence_remove(w, "host3", "bmc");
+	host3_blocks();
+	tick(w, 91000);
+	cr_assert_not(san()->holder_resets);
+	watchdog(w, 3, true);
+	tick(w, 30000);
+	cr_assert(san()->holder_resets && san()->holder == 3);
+	view(w, "12", "", false);
+	cr_assert(!san()->holder_resets && san()->holder == 3);
+}
+
 Test(lun, a_blocker_that_yields_or_blocks_no_growth_is_left_alone)
 {
 	host3_blocks();
