@@ -73,7 +73,7 @@
 	  "the disk witness does not work, so only a fence device can prove a host off", \
 	  "see 'hvcluster quorum' and 'hvcluster storage list'; it counts again by itself when both hosts can write to it") \
 	X(RESET_FAILED, "reset-failed", error, none, \
-	  "the host had to reset itself for lack of quorum, and could not", \
+	  "the host had to reset itself, and could not", \
 	  "reset the host by hand") \
 	X(POWER_OFF_FAILED, "power-off-failed", error, none, \
 	  "the host cannot be powered off", \
@@ -218,6 +218,12 @@
 	X(LUN_PATH, "lun-path-lost", warning, none, \
 	  "a path to a LUN is lost, and the host loses the storage with the last one", \
 	  "see 'multipath -ll' on the host, and check that path's cable, switch and port of the array") \
+	X(LUN_DAMAGED, "lun-metadata-damaged", error, none, \
+	  "LVM's metadata of a storage is damaged, so no disk there can be made or grow", \
+	  "find what else writes to the LUN, then run 'hvcluster storage repair STORAGE'") \
+	X(LUN_VOLUMES, "lun-volumes-scarce", warning, none, \
+	  "a storage has nearly all the volumes that it can have, and then takes no new disk or snapshot", \
+	  "delete snapshots, empty the trash, or move disks to a further storage") \
 	X(NO_BALLOON, "balloon-missing", warning, none, \
 	  "memory_floor has no effect on a VM without a usable balloon, so the host may run out of memory", \
 	  "give the VM a virtio balloon, then stop and start it; or remove its memory_floor")

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from backups import write
-from labkit import PATIENCE, wait_until
+from labkit import PATIENCE, Cluster, wait_until
 from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, volumes, with_lun
 
 pytestmark = with_lun
@@ -136,6 +136,23 @@ def test_a_hanging_lvm_holds_up_changes_but_no_failover(san):
     wait_until(lambda: len(volumes(lab)) == 1, PATIENCE, "the late volume is removed", step=1)
 
 
+@pytest.mark.watchdog("1", 3000)
+def test_a_host_that_blocks_growth_is_drained_and_resets_itself(lab):
+    cluster = Cluster(lab)
+    cluster.wait_settled()
+    add_storage(cluster)
+    for name, host in ("db", "host1"), ("other", "host3"):
+        cluster.run("vm", "create", name, "--storage", "san", "--disk", "1G", "--memory", "32M", "--stopped", "--wait")
+        cluster.run("vm", "start", name, host, "--wait")
+    before = max(volumes(lab).values())
+    hanging = stop_in_lvm(lab, "host3", "before lvcreate", "head -c 3M /dev/zero >late")
+    write(lab, "db", 7, 0, length="30M")
+    wait_until(lambda: lab.guests().get("other") in (["host1"], ["host2"]), 2 * PATIENCE, "host3 is drained", step=1)
+    assert hanging.poll() is None and max(volumes(lab).values()) == before
+    wait_until(lambda: max(volumes(lab).values()) > before, 2 * PATIENCE, "the disk grows", step=2)
+    assert hanging.poll() is not None
+
+
 @pytest.mark.parametrize("moment", ["after lvcreate", "after lvextend", "before lvremove"])
 def test_a_host_dies_within_a_change(san, moment):
     lab = san.lab
@@ -186,7 +203,7 @@ def test_old_metadata_of_lvm_gives_no_extent_away(san):
     assert "cleaning" in sh(lab, "host2", "head -c 3M /dev/zero >second", check=False).stderr
     assert_intact(lab, "host2", sums)
     wait_until(lambda: "storage repair" in san.run("status", check=False).stdout, PATIENCE, "the status names the damage")
-    assert "is restored" in san.run("storage", "repair", "san", "--yes").stdout
+    assert "is restored" in san.run("storage", "repair", "san", "--yes").stderr
     assert_intact(lab, "host1", sums + put(lab, "host2", "second"))
     wait_until(lambda: "storage repair" not in san.run("status", check=False).stdout, PATIENCE, "the warning goes")
 

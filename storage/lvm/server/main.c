@@ -59,13 +59,21 @@ static bool is_replaced_and_idle(void)
 /* The probe names the LUN that it expects, and starts a new server if this one ends. */
 static bool status(const Hv__LunCall *call, Hv__LunReply *reply)
 {
+	static pthread_mutex_t reading = PTHREAD_MUTEX_INITIALIZER;
 	_cleanup_message_ Hv__LunAnswer *facts = log_try(LOG_REQUEST(LOOK));
+	bool ok;
 
 	if (call->verb == LUN_CALL(STATUS) && *call->wwid &&
 	    (strcmp(call->wwid, server.wwid) != 0 || is_replaced_and_idle()))
 		_exit(0);
+	/* Callers give up during an outage of the array, and must not each leave a thread behind. */
+	while (pthread_mutex_trylock(&reading) != 0)
+		if (!request_pause())
+			return false;
 	files_each(count_device, reply);
-	return admin_status(reply);
+	ok = admin_status(reply);
+	pthread_mutex_unlock(&reading);
+	return ok;
 }
 
 static void note_hold(struct file *f, void *any)
