@@ -4,6 +4,7 @@
 #include "cli/format.h"
 #include "cli/notice.h"
 #include "cli/stored.h"
+#include "fence/bmc_agent.h"
 #include "proto/redact.h"
 #include "cli/values.h"
 
@@ -219,11 +220,6 @@ static enum hv_rc read_map(struct cli *cli, struct device *d)
 		   : cli_fail(cli, HV_BAD_INPUT, "--map host1=3,host2=4", "--map names no host");
 }
 
-static const char *usual_proof(const char *agent)
-{
-	return strcmp(agent, "fence_sbd") == 0 ? "waited" : "seen";
-}
-
 static bool only_waits(const struct cli *cli, const char *usual)
 {
 	return value_is(cli->options.proof ? cli->options.proof : usual, "waited");
@@ -254,7 +250,7 @@ static enum hv_rc read_attributes(struct cli *cli, struct device *d)
 	if (o->map && read_map(cli, d) != HV_OK)
 		return HV_BAD_INPUT;
 	d->add.require_seen = value_is(o->require, "seen");
-	d->add.waited = only_waits(cli, usual_proof(o->agent));
+	d->add.waited = only_waits(cli, fence_agent_usual_proof(o->agent));
 	return HV_OK;
 }
 
@@ -384,7 +380,8 @@ static enum hv_rc change_device(struct cli *cli, const Hv__FenceDeviceInfo *old)
 	const struct options *o = &cli->options;
 	bool other_agent = o->agent && strcmp(o->agent, old->agent) != 0;
 
-	d.add.waited = only_waits(cli, other_agent ? usual_proof(o->agent) : old->proof);
+	d.add.waited =
+	    only_waits(cli, other_agent ? fence_agent_usual_proof(o->agent) : old->proof);
 	d.add.change = true;
 	d.add.node = old->node;
 	d.add.device = old->device;

@@ -442,7 +442,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_DELAY_RANDOM] = {"delay-random", 0, U32, FIELD(delay_random_s), 0, 3600, "TIME",
 		"and a random time of up to TIME (default 0)"},
 	[OPT_PROOF] = {"proof", 0, TEXT, FIELD(proof), 0, 0, "seen|waited",
-		"what its success means: it has seen the host off, or has waited long enough (default: waited for fence_sbd, else seen)"},
+		"what its success means: it has seen the host off, or has waited long enough (default: waited for fence_sbd, fence_scsi and the like, else seen)"},
 	[OPT_REQUIRE] = {"require", 0, TEXT, FIELD(require), 0, 0, "seen|any",
 		"seen: each device of its level must see the host off, or the level is no proof (default any)"},
 	[OPT_UNFENCE] = {"unfence", 0, FLAG, FIELD(unfence), 0, 0, NULL,

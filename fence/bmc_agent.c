@@ -40,3 +40,20 @@ bool fence_agent_switches_power(const char *agent)
 
 	return fence_agent_is_bmc(agent) || has_prefix(agent, prefixes, ARRAY_SIZE(prefixes));
 }
+
+bool fence_agent_cuts_storage(const char *agent)
+{
+	static const char *const agents[] = {"fence_scsi", "fence_mpath", "fence_brocade",
+					     "fence_cisco_mds", "fence_sanbox2"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(agents); i++)
+		if (strcmp(agent, agents[i]) == 0)
+			return true;
+	return false;
+}
+
+const char *fence_agent_usual_proof(const char *agent)
+{
+	return strcmp(agent, "fence_sbd") == 0 || fence_agent_cuts_storage(agent) ? "waited"
+										  : "seen";
+}

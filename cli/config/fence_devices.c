@@ -5,6 +5,7 @@
 #include "cli/config/left_out.h"
 #include "cli/notice.h"
 #include "cli/values.h"
+#include "fence/bmc_agent.h"
 #include "proto/redact.h"
 
 #include <string.h>
@@ -29,7 +30,7 @@ FIELDS_FUNCTION(device_fields, fields)
 
 static json_t *device_object(const Hv__FenceDeviceInfo *d, bool admin)
 {
-	const char *proof = value_is(d->agent, "fence_sbd") ? "waited" : "seen";
+	const char *proof = fence_agent_usual_proof(d->agent);
 	json_t *options = json_object(), *secrets = json_object();
 	json_t *object =
 	    json_pack("{so sI sI so so sI sI so so sb}", "agent", json_text(d->agent), "level",
@@ -51,7 +52,9 @@ static json_t *device_object(const Hv__FenceDeviceInfo *d, bool admin)
 					    o->key, json_text(o->value));
 	}
 	mark_usual(object, "proof", value_is(d->proof, proof));
-	default_set(object, "proof", json_string(proof));
+	/* A file of 0.18.0 leaves out the "seen" of fence_scsi, which a stored device keeps. */
+	default_set(object, "proof",
+		    json_string(fence_agent_cuts_storage(d->agent) ? d->proof : proof));
 	return object;
 }
 

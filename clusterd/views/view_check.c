@@ -10,6 +10,7 @@
 
 #include "base/plural.h"
 #include "clusterd/views/view_zone.h"
+#include "fence/bmc_agent.h"
 #include "proto/message.h"
 #include "resource/controller/nfs_client.h"
 #include "resource/placement/cpu_vendor.h"
@@ -126,6 +127,14 @@ static void add_device(struct findings *all, const struct view *v, const struct 
 			 n->name, n->name, d->name));
 }
 
+static bool is_only_cut_from_storage(const struct view *v, const struct node *n)
+{
+	for (size_t i = 0; i < n->n_devices; i++)
+		if (!fence_agent_cuts_storage(n->devices[i]->agent))
+			return false;
+	return n->n_devices && cluster_node_count(v->c) > 1;
+}
+
 static void add_fencing(struct findings *all, const struct view *v, const struct node *n)
 {
 	bool provable = cluster_watchdog_proves(v->c, n);
@@ -140,6 +149,13 @@ static void add_fencing(struct findings *all, const struct view *v, const struct
 		add(all, CHECK_FENCE_FAILS, n->name, hv_xstrdup("the host has failed its drill"),
 		    hv_xasprintf("remove the cause, then: hvcluster drill %s --by %s", n->name,
 				 node_drill_failures(n) & WAY_DEVICE ? "device" : "watchdog"));
+	if (is_only_cut_from_storage(v, n))
+		add(all, CHECK_FENCE_STORAGE_ONLY, n->name,
+		    hv_xasprintf(
+			"%s cuts the host off from a storage, and no fence device switches it off",
+			n->devices[0]->agent),
+		    hv_xstrdup("add the host's BMC to the same level; or remove the device and use "
+			       "watchdogs, with two hosts by 'hvcluster quorum disk add STORAGE'"));
 	if (!provable)
 		add(all, CHECK_FENCE_MISSING, n->name,
 		    hv_xstrdup(

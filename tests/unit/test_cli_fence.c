@@ -80,6 +80,8 @@ Test(cli_fence, fence_add_takes_a_map_of_nodes_delays_and_what_it_proves)
 
 	must_have(r->out, "fence device pdu: added\n");
 	runs(adds_sbd, "hvcluster fence add host1 sbd -a fence_sbd", 0);
+	runs(adds_sbd, "hvcluster fence add host1 san -a fence_scsi", 0);
+	runs(adds_sbd, "hvcluster fence add host1 san -a fence_mpath", 0);
 	must_have(runs(NULL, "hvcluster fence add host1 pdu --map host1=3 -a fence_apc", 2)->err,
 		  "--map names the hosts");
 	must_have(runs(NULL, "hvcluster fence add pdu --map host1 -a fence_apc", 7)->err,

@@ -97,14 +97,18 @@ Test(view_check, fence_devices)
 {
 	_cleanup_small_ struct small s = small_online();
 	struct node *n = (struct node *)cluster_node(s.c, 1);
-	struct fence_device d = {
-	    .name = "pdu", .said = SAID_OFF, .paths = {{.node = 2, .rc = HV_FAILED}}, .n_paths = 1};
+	struct fence_device d = {.name = "pdu",
+				 .agent = "fence_scsi",
+				 .said = SAID_OFF,
+				 .paths = {{.node = 2, .rc = HV_FAILED}},
+				 .n_paths = 1};
 
 	cr_expect(strstr(finding(&s, "fence-missing"), "fence add host1"));
 	n->devices[n->n_devices++] = &d;
 	cr_expect(strstr(finding(&s, "fence-wrong-host"), "hvcluster fence test host1 pdu"));
 	d.said = SAID_ON;
 	cr_expect(strstr(finding(&s, "fence-test-failed"), "from host2"));
+	cr_expect(strstr(finding(&s, "fence-storage-only"), "fence_scsi cuts the host off"));
 	n->n_devices = 0;
 }
 
