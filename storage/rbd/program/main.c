@@ -27,6 +27,7 @@ static const struct {
     {"date-object", object_date}, /* prints when it was written; 0: it is missing */
     {"put-object", object_put},
     {"remove-object", object_remove},
+    {"witness", object_witness},
     {"read", stream_read},
     {"upload", stream_upload},
     {"stored", stream_list}, /* the space, then "SIZE TIME NAME" of each ISO or disk image */

@@ -3,6 +3,7 @@
 #include "storage/rbd/program/rbd_volume.h"
 
 #include "proto/rbd_source.h"
+#include "storage/witness.h"
 
 #include <unistd.h>
 
@@ -118,4 +119,23 @@ void object_remove(const struct ceph *c)
 	int result = rados_remove(c->pool, object);
 
 	ceph_must(c, result == -ENOENT ? 0 : result, "delete");
+}
+
+/* librados has no cache, and reads from the primary OSD. */
+void object_witness(const struct ceph *c)
+{
+	_cleanup_free_ char *object = object_name(c);
+	struct witness_io io;
+
+	while (witness_io_next(&io)) {
+		int result;
+
+		if (io.block)
+			ceph_must(c,
+				  rados_write(c->pool, object, io.block, WITNESS_BLOCK, io.offset),
+				  "write");
+		result = rados_read(c->pool, object, io.all, WITNESS_BYTES, 0);
+		ceph_must(c, result == -ENOENT ? 0 : result, "read");
+		witness_io_answer(&io);
+	}
 }

@@ -71,6 +71,7 @@ void object_date(const struct ceph *c);
 void object_get(const struct ceph *c);
 void object_put(const struct ceph *c);
 void object_remove(const struct ceph *c);
+void object_witness(const struct ceph *c);
 struct listed {
 	const char *name;
 	uint64_t bytes;
