@@ -250,8 +250,8 @@ void check_after_setup(struct cli *cli)
 			cli_notice(
 			    cli, NOTICE_NO_FENCING,
 			    "neither of the two hosts can prove yet that the other is off. Join a "
-			    "third host, or add a witness ('hvcluster quorum device add') or fence "
-			    "devices ('hvcluster fence add')");
+			    "third host, or add a witness ('hvcluster quorum disk add' or 'quorum "
+			    "device add') or fence devices ('hvcluster fence add')");
 		if (!c.report->n_findings)
 			return;
 	}

@@ -33,6 +33,10 @@ static void show_votes(const struct out *o, const Hv__QuorumResponse *q)
 			   strcmp(q->device_state, "votes") == 0
 			       ? "given to this part"
 			       : "NOT GIVEN: can this host reach the witness?");
+	if (*q->disk)
+		out_printf(o, strcmp(q->disk_state, "failing") == 0 ? RED : PLAIN,
+			   "Disk witness %s: %s%s%s\n", q->disk, q->disk_state,
+			   *q->disk_text ? ", " : "", q->disk_text);
 	if (*q->device_zone)
 		out_printf(o, PLAIN, "The witness is in zone %s.\n", q->device_zone);
 	out_printf(o, q->may_lose ? PLAIN : RED, "The cluster %s.\n", q->may_lose_text);

@@ -21,6 +21,7 @@ static const struct {
 	{"migration_bandwidth", "RATE|off"},
 	{"migration_network", "IP/PREFIX"},
 	{"vm_folder", "FOLDER"},
+	{"disk_witness", "STORAGE"},
 	{"vm_storage", "STORAGE"},
 	{"backup_skip", "DISK,...|none"},
 	{"max_relocate,cpu_limit", "N|unlimited"},

@@ -30,7 +30,7 @@ const struct topic setting_topics[] = {
      "migration_, migrate_, stall_, drain_, maintenance_, node_shutdown, frozen_"},
     {"Fencing", "fence_, after_fence, quarantine"},
     {"Quorum and membership",
-     "quorum_, network_outage, startup_, join_, manager_, apart_, majority_"},
+     "quorum_, disk_witness, network_outage, startup_, join_, manager_, apart_, majority_"},
     {"Other", ""},
     {0},
 };

@@ -52,6 +52,7 @@
 #include "clusterd/watchdog/quorum_loss.h"
 #include "clusterd/watchdog/reset_note.h"
 #include "clusterd/watchlist.h"
+#include "clusterd/witness_acts.h"
 
 #define MAX_WARNINGS 3
 
@@ -110,6 +111,7 @@ struct clusterd {
 	struct feeder *feeder;
 	bool keeper_has_dog; /* seen before the lease was checked (watchdog_acts.c) */
 	struct lease_acts lease;
+	struct witness_acts witness;
 	/* The latest figures that fitted corosync's timeouts; those in use are the feeder's. */
 	struct timing timing;
 	uint64_t fed_us;

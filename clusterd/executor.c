@@ -519,6 +519,7 @@ uint64_t executor_reconcile(struct executor *e, const struct cluster *c, bool cu
 	/* Behind the barrier only fencing begins: other decisions made there may be discarded. */
 	bool vm_jobs = hypervisor_up && !barrier;
 
+	e->absence.won = e->ops.won ? e->ops.won(e->user) : 0;
 	absence_look(&e->absence, c, now_us);
 	if (!current)
 		return executor_wait_to_be_current(e, now_us);

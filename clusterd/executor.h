@@ -47,8 +47,10 @@ struct executor_ops {
 	/* As need_question(). NULL: the hosts have no files. */
 	bool (*question)(void *user, const struct cluster *c, const struct operation *op,
 			 Hv__NeedQuestion **ret);
-	/* Does the node still send probes, in the boot in which it was a member? NULL: no. */
+	/* Does the node still show life, in the boot in which it was a member? NULL: no. */
 	bool (*hears)(void *user, hv_node_id node);
+	/* The disk witness on which this node has won; 0 or NULL: none. */
+	uint32_t (*won)(void *user);
 };
 struct executor *executor_new(qb_loop_t *loop, hv_node_id self, const struct executor_ops *ops,
 			      void *user);

@@ -88,6 +88,8 @@ void clusterd_lease_writes(void *user, const struct rl_write *w)
 
 	if (grants_write(&d->lease.orders.lease, w))
 		clusterd_lease_publish(d);
+	if (binding_write(&d->lease.orders.binding, w, &d->lease.orders.lease))
+		clusterd_lease_publish(d);
 }
 
 /* ---- the report */
@@ -145,6 +147,7 @@ static bool listen_to_absent(struct clusterd *d)
 void clusterd_lease_look(struct clusterd *d)
 {
 	fresh_report(&d->lease);
+	clusterd_witness_look(d);
 	if (!driver_current(d->driver))
 		return;
 	grants_settle(&d->lease.orders.lease, driver_cluster(d->driver), driver_status(d->driver),
@@ -210,6 +213,7 @@ static void on_timer(void *user)
 		l->orders.lease.ready_us = boot_us();
 	l->orders.lease.uplink_lost = fitness_mirror_uplink_lost(d->fitness);
 	relay_shutdown(d);
+	clusterd_witness_work(d);
 	clusterd_lease_publish(d);
 	stalls = ring_stalls(d) && clusterd_lease_holds(d);
 	if (stalls)
@@ -328,6 +332,7 @@ void clusterd_lease_conditions(struct clusterd *d)
 	name_unheard_members(d);
 	name_dead_guests(d);
 	name_lossy_ways(d);
+	clusterd_witness_conditions(d);
 	condition_set(CONDITION_BAD_LINK, "", has_bad_link(l) ? "" : NULL);
 }
 
@@ -351,5 +356,6 @@ void clusterd_lease_stop(struct clusterd *d)
 {
 	if (d->lease.timer)
 		qb_loop_timer_del(d->loop, d->lease.timer);
+	clusterd_witness_stop(d);
 	board_close(steal_ptr(d->lease.board));
 }

@@ -250,7 +250,8 @@ static uint64_t last_fed_us(const struct clusterd *d)
 
 static bool keeper_feeds_on(const struct clusterd *d)
 {
-	return d->keeper_has_dog && clusterd_lease_holds(d) && !d->host_goes_down;
+	return d->keeper_has_dog &&
+	       (clusterd_lease_holds(d) || d->lease.orders.lease.witness_won) && !d->host_goes_down;
 }
 
 /* ---- start */
@@ -370,10 +371,14 @@ uint64_t clusterd_watch_look(struct clusterd *d)
 	d->lease.orders.lease.starves = roll_step_starves(d->roll_step);
 	may_feed = begin_feeding(d);
 	asks = share_device(d);
-	now = (struct feeder_now){.suspended_us = suspended_us(),
-				  .current = driver_current(d->driver),
-				  .starves = d->lease.orders.lease.starves || !may_feed,
-				  .heartbeat_back_us = driver_status(d->driver)->heartbeat_back_us};
+	now =
+	    (struct feeder_now){.suspended_us = suspended_us(),
+				.current = driver_current(d->driver),
+				.bound = d->lease.orders.binding.bound,
+				.offer = d->lease.orders.binding.offer,
+				.witnessed = lease_is_witnessed(&d->lease.orders.lease, boot_us()),
+				.starves = d->lease.orders.lease.starves || !may_feed,
+				.heartbeat_back_us = driver_status(d->driver)->heartbeat_back_us};
 	now.now_us = mono_us();
 	next_us = feeder_look(d->feeder, driver_cluster(d->driver), &now);
 	end_feeding(d);

@@ -382,7 +382,8 @@ static uint64_t guard_host(struct clusterd *d, const struct cluster *c, bool cur
 		clusterd_reset_if_ordered(d, c);
 	clusterd_lease_look(d);
 	at_us = clusterd_watch_look(d);
-	leased = current || clusterd_lease_holds(d);
+	leased = current || clusterd_lease_holds(d) ||
+		 lease_is_witnessed(&d->lease.orders.lease, boot_us());
 	return deadline_sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, leased, mono_us()));
 }
 
@@ -596,7 +597,8 @@ const struct executor_ops clusterd_executor_ops = {
     .wake = wake,
     .xml = vm_xml,
     .question = ask_need,
-    .hears = clusterd_lease_hears,
+    .hears = clusterd_host_lives,
+    .won = clusterd_witness_won,
 };
 const struct alert_service_ops clusterd_alert_ops = {.propose = propose_tick,
 						     .pending = pending,

@@ -249,6 +249,13 @@ unsigned lease_probe(const struct lease *l, const struct lease_orders *o, size_t
 
 /* ---- reading the report */
 
+bool lease_is_witnessed(const struct lease_orders *o, uint64_t now_us)
+{
+	return o->witness_won ||
+	       is_within(o->witness_from_us, ((uint64_t)o->lease_ms + o->outage_ms) * HV_US_PER_MS,
+			 now_us);
+}
+
 bool lease_holds(const struct lease_report *r, const struct lease_orders *o, uint64_t now_us)
 {
 	return o->on && is_within(r->from_us, o->lease_ms * HV_US_PER_MS, now_us);
@@ -258,6 +265,8 @@ bool lease_may_feed(const struct lease_report *r, const struct lease_orders *o, 
 {
 	uint64_t span_us = ((uint64_t)o->lease_ms + o->outage_ms) * HV_US_PER_MS;
 
+	if (lease_is_witnessed(o, now_us))
+		return !o->starves;
 	return !o->starves && (is_within(o->ring_from_us, span_us, now_us) ||
 			       (o->on && is_within(r->from_us, span_us, now_us)));
 }

@@ -47,6 +47,9 @@ struct lease_orders {
 	uint64_t ring_from_us; /* from when the ring's lease counts */
 	uint32_t lease_ms, outage_ms, timeout_ms;
 	bool starves; /* a drill waits for the reset */
+	/* the disk witness (witness.h) */
+	uint64_t witness_from_us;
+	bool witness_won;
 };
 
 struct lease_guests {
@@ -106,9 +109,11 @@ unsigned lease_probe(const struct lease *l, const struct lease_orders *o, size_t
 /* Does o->hosts[host] answer on corosync's links, although they lose probes? */
 bool lease_link_is_lossy(const struct lease *l, const struct lease_orders *o, size_t host);
 
+/* Does the disk witness allow feeding? */
+bool lease_is_witnessed(const struct lease_orders *o, uint64_t now_us);
 /* Is the direct lease valid? */
 bool lease_holds(const struct lease_report *r, const struct lease_orders *o, uint64_t now_us);
-/* May the watchdog be fed, by either lease or by network_outage_s? */
+/* May the watchdog be fed, by any lease or by network_outage_s? */
 bool lease_may_feed(const struct lease_report *r, const struct lease_orders *o, uint64_t now_us);
 /* Does a member say, right now, that this host is to power off? */
 bool lease_is_ordered_off(const struct lease_report *r, const struct lease_orders *o,

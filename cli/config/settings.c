@@ -47,6 +47,8 @@ static enum phase phase_of(const char *key, const json_t *section, const json_t 
 		return PHASE_SURVIVE;
 	if (value_is(key, "survive_zone") && flag_at(section, key))
 		return PHASE_SURVIVE;
+	if (value_is(key, "disk_witness") && *text_at(section, key))
+		return PHASE_NETWORKS;
 	return value_is(key, "vm_storage") && *text_at(section, key) ? PHASE_NETWORKS
 								     : PHASE_SETTINGS;
 }

@@ -62,6 +62,13 @@ COMMAND("quorum", "device", "add|set|remove [ADDRESS]", "add or remove a witness
 	"'add' needs an even number of hosts. 'remove' also works while the witness is down.\n"
 	"'set --zone' says in which zone the witness is.",
 	1, 2, OPTIONS(ACTS, OPT_CERTIFICATE, OPT_ZONE), SENDS_COMMAND(QUORUM_DEVICE), cmd_quorum_device, .waits = true, ANSWER(json_accepted))
+COMMAND("quorum", "disk", "add|remove [STORAGE]", "add or remove a disk witness: a storage that decides between two hosts",
+	"With it two hosts fail over without a BMC or a third machine. STORAGE is an NFS share, a Ceph pool or a\n"
+	"shared LUN. Both hosts must be online and have watchdogs, and neither may be a storage server.\n"
+	"'add' waits until each host reads what the other writes, and is undone if that fails. VMs keep running.\n"
+	"A host that loses the other host and the storage at once is reset. 'remove' also works while the storage\n"
+	"is down.",
+	1, 2, OPTIONS(OPT_JSON), SENDS_COMMAND(SETTING_SET), cmd_quorum_disk, ANSWER(quorum_response))
 COMMAND("quorum", "tune", "", "set corosync's timers on all hosts, so that lost packets reset no host",
 	"'init' sets them. Run this in an older or adopted cluster, and after adding or removing a link by hand.\n"
 	"All hosts get this host's corosync.conf with 'token_retransmits_before_loss_const: 20', or less for a\n"

@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <sys/un.h>
 
-#define LAYOUT 2 /* to be raised when the meaning of any byte changes */
+#define LAYOUT 3 /* to be raised when the meaning of any byte changes */
 
 /* A writer fills the slot that is not in use, and then counts up: a crash leaves the former one. */
 struct shared {

@@ -15,6 +15,7 @@
 #define HV_CLUSTERD_LEASE_BOARD_H
 
 #include "base/subnet.h"
+#include "clusterd/lease/binding.h"
 #include "clusterd/lease/probe_wire.h"
 #include "fence/lease.h"
 
@@ -27,6 +28,7 @@ struct keeper_orders {
 	struct ip_address addresses[HV_MAX_NODES]
 				   [BOARD_LINKS + 1]; /* as lease.hosts; family 0: none */
 	uint64_t device; /* names this opening of the watchdog; 0: the keeper is to close it */
+	struct binding binding; /* only for the next clusterd */
 };
 struct keeper_report {
 	struct lease_report lease;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/prepare_setting.h"
 
+#include "resource/controller/disk_witness.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/state/level.h"
 #include "resource/state/migration_link.h"
@@ -156,6 +157,15 @@ static void warn_of_limit(const struct cluster *c, const Hv__SettingSet *set,
 		    work, set->key);
 }
 
+/* Not a refusal: `apply` and a restore may name the witness before the second host has joined. */
+static void warn_of_witness(const struct cluster *c, const char *name, struct command_plan *plan)
+{
+	const char *why = *name ? disk_witness_obstacle(c, name) : NULL;
+
+	if (why)
+		plan->warning = hv_xasprintf("the disk witness is not used: %s", why);
+}
+
 static enum hv_rc check_migration_network(const struct cluster *c, const Hv__SettingSet *set,
 					  struct command_plan *plan)
 {
@@ -186,6 +196,8 @@ enum hv_rc prepare_setting_set(const struct cluster *c, const Hv__SettingSet *se
 		plan->warning =
 		    hv_xstrdup("admission control stays on for the loss of a zone or a host, "
 			       "until 'hvcluster settings set survive_zone=off'");
+	if (strcmp(set->key, DISK_WITNESS) == 0)
+		warn_of_witness(c, set->value, plan);
 	warn_of_limit(c, set, plan);
 	warn_of_time_apart(c, set->key, number, plan);
 	return check_migration_network(c, set, plan);

@@ -4,6 +4,7 @@
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/views/view_condition.h"
 #include "proto/message.h"
+#include "resource/controller/disk_witness.h"
 #include "resource/controller/list_change.h"
 #include "resource/forecast/protection.h"
 #include "resource/placement/copy_takeover.h"
@@ -51,14 +52,20 @@ static struct lack cluster_lack(const struct view *v, const Hv__StatusResponse *
 		return (struct lack){"the cluster is disarmed", "run 'hvcluster arm'"};
 	if (lack.why)
 		return lack;
+	if (s->fence_able < 2 && s->fence_hosts == 2 && !device &&
+	    *cluster_setting(v->c, DISK_WITNESS))
+		return quorum_lack(v).why
+			   ? quorum_lack(v)
+			   : (struct lack){"the disk witness is not ready, so a watchdog is no "
+					   "proof that its host is off",
+					   "see 'hvcluster quorum'"};
 	if (s->fence_able < 2 && s->fence_hosts == 2 && !device)
 		return (struct lack){
 		    "with two hosts and no witness a watchdog is no proof that the other host is "
 		    "off",
-		    "add a witness ('hvcluster quorum device add HOST'), a fence device such as "
-		    "the "
-		    "BMC for each host ('hvcluster help fence add'), or a third host ('hvcluster "
-		    "token')"};
+		    "add a witness ('hvcluster quorum device add HOST', or on shared storage "
+		    "'hvcluster quorum disk add STORAGE'), a fence device such as the BMC for each "
+		    "host ('hvcluster help fence add'), or a third host ('hvcluster token')"};
 	lack = quorum_lack(v);
 	if (!lack.why && s->fence_by_watchdog && list_distrusts_time(v->c))
 		return (struct lack){"a watchdog is no proof while the votes are being changed",

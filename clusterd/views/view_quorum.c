@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Votes, and what would become of the cluster if one more were lost. */
 #include "clusterd/requests/quorum_force.h"
+#include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_items.h"
 #include "clusterd/views/view_protection.h"
 #include "clusterd/views/view_zone.h"
 #include "fence/selfguard.h"
+#include "resource/controller/disk_witness.h"
 #include "resource/state/zone.h"
 
 #include <stdio.h>
@@ -161,6 +163,8 @@ bool view_outvotes_zone(const struct view *v, const char *zone, const hv_node_id
 			node_set_remove(&left, w.present.ids[i]);
 	for (size_t i = 0; i < count; i++)
 		node_set_remove(&left, lost[i]);
+	if (left.n < w.present.n && cluster_watchdogs_on(v->c) && disk_witness_is_in(v->c, zone))
+		return false;
 	return policy_of(v->c) == SELFGUARD_IGNORE ||
 	       forecast_quorate(&w.info, &w.nodes, &w.present, &left);
 }
@@ -322,6 +326,7 @@ enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unuse
 					   : w.info.device_has ? "silent"
 							       : "standby");
 	}
+	view_disk_witness(v, q);
 	q->may_lose = view_may_lose(v, &q->may_lose_text);
 	add_nodes(v, &w, q);
 	if (q->quorate)

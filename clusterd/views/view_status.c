@@ -2,6 +2,7 @@
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/views/view_condition.h"
+#include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_failover_note.h"
 #include "clusterd/views/view_guest.h"
 #include "clusterd/views/view_items.h"
@@ -251,6 +252,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 		    hv_xasprintf("hosts look at %u storages only, and the VMs of the others do not "
 				 "start: 'hvcluster storage add' a folder above many of them",
 				 HV_MAX_STORAGE));
+	add_warning(s, view_disk_witness_warning(v));
 	view_fence_warnings(v, MAX_WARNINGS, &s->warnings, &s->n_warnings);
 	for (size_t i = 0; i < cluster_node_count(v->c) && s->n_warnings < MAX_WARNINGS; i++) {
 		const struct node *n = cluster_node_at(v->c, i);

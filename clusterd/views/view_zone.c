@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "clusterd/views/view_condition.h"
 #include "proto/message.h"
+#include "resource/controller/disk_witness.h"
 #include "resource/forecast/protection.h"
 #include "resource/forecast/zone_loss.h"
 #include "resource/placement/proof_time.h"
@@ -47,6 +48,10 @@ struct lack view_zone_quorum(const struct view *v, const char *zone, bool at_bes
 
 	if (t.inside == t.all)
 		return (struct lack){"it has all hosts", "put hosts into another zone"};
+	if (t.inside && disk_witness_is_in(v->c, zone))
+		return (struct lack){
+		    "the disk witness fails with it, so the other host resets itself",
+		    "use a storage in a third place: 'hvcluster quorum disk add STORAGE'"};
 	if ((t.left || at_best) && view_outvotes_zone(v, zone, NULL, 0, at_best))
 		return (struct lack){0};
 	if (view_outvotes_zone(v, zone, NULL, 0, true))
@@ -79,7 +84,7 @@ static void judge_proof(const struct view *v, Hv__ZoneInfo *zone)
 		    (!n->vm_count && 2 * t.left > t.all) ||
 		    (proof_without_devices(v->c, n) && !(node_drill_failures(n) & WAY_WATCHDOG)))
 			continue;
-		if (n->both_go_on || (v->c->n_nodes == 2 && !has_witness(v)))
+		if (n->both_go_on || (v->c->n_nodes == 2 && !has_witness(v) && !n->witness))
 			remedy = "add a witness, so that watchdogs count: 'hvcluster quorum device "
 				 "add HOST'";
 		else if (n->watch.watchdog_ms)
@@ -114,7 +119,8 @@ static bool add_members(const struct view *v, Hv__ZoneInfo *zone)
 {
 	bool lives = false;
 
-	zone->witness = zone_same(v->c->list.device_zone, zone->name);
+	zone->witness =
+	    zone_same(v->c->list.device_zone, zone->name) || disk_witness_is_in(v->c, zone->name);
 	for (size_t i = 0; i < v->c->n_nodes; i++) {
 		const struct node *n = v->c->nodes[i];
 
@@ -248,6 +254,8 @@ static char *cut_text(const struct view *v)
 	second = view_outvotes_zone(v, sides[0], NULL, 0, false);
 	if (!first && !second)
 		return hv_xstrdup("A cut between the zones leaves neither with a quorum.");
+	if (first && second && v->c->nodes[0]->witness)
+		return hv_xstrdup("After a cut between the zones the disk witness lets one go on.");
 	if (first && second && (!has_witness(v) || v->c->nodes[0]->both_go_on))
 		return hv_xstrdup("After a cut between the zones each tries to fence the other.");
 	return hv_xasprintf("A cut between the zones is like the loss of zone %s: zone %s %s.",

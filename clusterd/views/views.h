@@ -60,6 +60,7 @@ struct view {
 	bool protection_fresh;
 	bool protection_recent; /* only VMs and loads have changed since, and it is being renewed */
 	bool protection_failed; /* the latest run has, so there is no forecast */
+	uint32_t witness;	/* the disk witness that this host offers to be bound to */
 };
 
 static inline bool view_hears(const struct view *v, hv_node_id node)

@@ -11,13 +11,15 @@ static struct absent *find(const struct absence *a, hv_node_id id)
 
 void absence_look(struct absence *a, const struct cluster *c, uint64_t now_us)
 {
-	struct absence now = {.count = 0};
+	struct absence now = {.won = a->won};
 
 	for (size_t i = 0; i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);
 		const struct absent *before = find(a, n->id);
 
 		if (!n->away_index || n->apart.leased)
+			continue;
+		if (n->witness && n->witness != a->won)
 			continue;
 		now.nodes[now.count] = (struct absent){n->id, n->away_index, now_us};
 		if (before && before->index == n->away_index)

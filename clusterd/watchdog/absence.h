@@ -6,6 +6,7 @@
  * cluster time: from the moment at which this node applied the entry that gave the other one up
  * (resource/controller/apart.h). The other's leases had begun before. A node that has just started,
  * or got the state as a snapshot, counts from that moment: later, never earlier.
+ * For a node that is bound to a disk witness, this node must also have won there (fence/witness.h).
  */
 #ifndef HV_CLUSTERD_WATCHDOG_ABSENCE_H
 #define HV_CLUSTERD_WATCHDOG_ABSENCE_H
@@ -18,6 +19,7 @@ struct absence {
 		uint64_t index, since_us;
 	} nodes[HV_MAX_NODES];
 	size_t count;
+	uint32_t won; /* set by the caller: binding_won() */
 };
 
 /*

@@ -23,6 +23,7 @@ struct feeder {
 	uint64_t leased_us; /* when the lease was last seen to be valid */
 	uint64_t fed_us, tried_us;
 	uint64_t mark;
+	uint32_t witness; /* to be reported */
 };
 
 /* The log has no figures of a device that is stopped. */
@@ -204,6 +205,11 @@ static bool in_flight(const struct feeder *f)
 	return f->mark && f->ops.pending(f->user, f->mark);
 }
 
+bool feeder_is_telling(const struct feeder *f)
+{
+	return in_flight(f);
+}
+
 static Hv__NodeWatchdog report(const struct feeder *f)
 {
 	Hv__NodeWatchdog w = HV__NODE_WATCHDOG__INIT;
@@ -214,7 +220,8 @@ static Hv__NodeWatchdog report(const struct feeder *f)
 		w.lease_ms = t.lease_ms;
 		w.device_ms = t.device_ms;
 		w.outage_ms = t.outage_ms;
-		w.both_go_on = f->cfg.both_go_on;
+		w.both_go_on = f->cfg.both_go_on && !f->witness;
+		w.witness = f->witness;
 	}
 	return w;
 }
@@ -225,7 +232,7 @@ static bool is_reported(const struct feeder *f, const struct node *n)
 
 	return n->watch.watchdog_ms == w.watchdog_ms && n->watch.lease_ms == w.lease_ms &&
 	       n->watch.device_ms == w.device_ms && n->watch.outage_ms == w.outage_ms &&
-	       n->both_go_on == w.both_go_on;
+	       n->both_go_on == w.both_go_on && n->witness == w.witness;
 }
 
 static void tell(struct feeder *f, const struct cluster *c, const struct node *n)
@@ -349,7 +356,7 @@ static uint64_t next_look_us(const struct feeder *f, uint64_t now_us)
 	return now_us + (wait_us < feed_every_us(f) ? wait_us : feed_every_us(f));
 }
 
-uint64_t feeder_look(struct feeder *f, const struct cluster *c, const struct feeder_now *now)
+static uint64_t look(struct feeder *f, const struct cluster *c, const struct feeder_now *now)
 {
 	const struct node *n = cluster_node(c, f->self);
 	struct selfguard_lease_input in = {.now_us = now->now_us,
@@ -402,4 +409,18 @@ uint64_t feeder_look(struct feeder *f, const struct cluster *c, const struct fee
 	if (f->stuck && !on)
 		feed(f, now);
 	return f->open || now->current ? next_look_us(f, now->now_us) : 0;
+}
+
+uint64_t feeder_look(struct feeder *f, const struct cluster *c, const struct feeder_now *now)
+{
+	struct feeder_now own = *now;
+
+	f->witness = now->offer;
+	if (now->bound && cluster_barrier(c))
+		own.current = false;
+	if (now->witnessed && f->open && !own.current) {
+		f->leased_us = now->now_us;
+		feed(f, now);
+	}
+	return look(f, c, &own);
 }

@@ -7,6 +7,8 @@
  *   - The device is opened and fed while the lease is valid (fence/selfguard.h) and this node
  *     is current: then the view of its epoch is committed, and the other nodes count a later loss
  *     from after that view.
+ *   - Behind a barrier, a node that is bound to a disk witness counts as not current. It feeds by
+ *     the witness's lease.
  *   - Feeding goes on for network_outage_s after the lease, current or not.
  *   - The figures follow that setting and corosync's token, in the order of fence/timing.h.
  *   - A restarted clusterd finds the device running. Opening feeds it once, so it is opened only if
@@ -61,6 +63,9 @@ struct feeder_now {
 	bool current;		       /* this node may act (driver_current()) */
 	uint64_t heartbeat_back_us;    /* rl_status() */
 	bool starves; /* a drill waits for the reset: nothing may feed the device */
+	/* the disk witness (clusterd/lease/binding.h) */
+	bool bound, witnessed; /* the latter: lease_is_witnessed() */
+	uint32_t offer;
 };
 
 struct feeder *feeder_new(const struct feeder_config *cfg, const struct feeder_ops *ops,
@@ -96,6 +101,8 @@ void feeder_retire(struct feeder *f, bool retire);
  */
 void feeder_give_up(struct feeder *f, const struct cluster *c);
 bool feeder_is_open(const struct feeder *f);
+/* May figures that were proposed still reach the log? */
+bool feeder_is_telling(const struct feeder *f);
 enum feeder_trouble {
 	FEEDER_WELL,
 	FEEDER_STUCK,  /* the device cannot be stopped */

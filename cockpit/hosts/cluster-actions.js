@@ -4,9 +4,10 @@ import { checkCluster } from "../check/index.js";
 import { act, confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { checkField } from "../lib/form.js";
+import { checkField, selectField } from "../lib/form.js";
 import { menu } from "../lib/menu.js";
-import { may, status } from "../lib/store.js";
+import { may, query, status } from "../lib/store.js";
+import { LISTS } from "../vms/choices.js";
 import { beginRoll } from "./roll.js";
 
 export function arm() {
@@ -84,6 +85,35 @@ function tuneTimers() {
     });
 }
 
+function addDiskWitness() {
+    const title = "Add a disk witness";
+    openDialog({
+        title,
+        label: "Add",
+        body: () => [
+            h("p", {}, "When the two hosts lose each other, this storage decides which one goes on. Both need a watchdog."),
+            selectField("storage", "Storage", LISTS.addedStorages.choices(),
+                { help: "An NFS share, a Ceph pool or a shared LUN that neither host serves." }),
+        ],
+        submit: (values) => submit(title, { verb: "quorum disk", args: ["add", String(values.storage ?? "")] }),
+    });
+}
+
+function removeDiskWitness() {
+    confirmAction({
+        title: "Remove the disk witness",
+        text: "Two hosts then fail over only with fence devices or a quorum device.",
+        label: "Remove",
+        command: { verb: "quorum disk", args: ["remove"] },
+    });
+}
+
+function diskWitnessItem() {
+    const quorum = query({ verb: "quorum" }).data;
+    if (quorum?.disk) return { label: "Remove the disk witness", danger: true, run: removeDiskWitness };
+    return quorum?.nodes.length === 2 && !quorum.device_state && { label: "Add a disk witness", run: addDiskWitness };
+}
+
 export function clusterMenu() {
     const armed = status().arm === "armed";
     const up = !status().site || status().site === "up";
@@ -91,6 +121,7 @@ export function clusterMenu() {
         may("check") && { label: "Check the cluster", run: checkCluster },
         may("roll") && { label: "Update the hosts", run: beginRoll, reason: !armed && "The cluster is disarmed" },
         may("quorum tune") && { label: "Set corosync's timers", run: tuneTimers },
+        may("quorum disk") && diskWitnessItem(),
         may("disarm") && armed && { label: "Disarm the cluster", danger: true, run: disarm },
         may("arm") && !armed && { label: "Arm the cluster", run: arm },
         may("startup") && !up && { label: "Start the site", run: startup },

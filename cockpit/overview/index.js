@@ -76,6 +76,8 @@ function failureCard() {
     return card("If a host fails", loaded(query({ verb: "quorum" }), (quorum) => [foldedList([
         ...protectionLines(),
         mayLoseText && iconText(mayLose ? "ok" : "warning", h("strong", {}, "Quorum"), h("p.muted", {}, mayLoseText)),
+        quorum.disk && iconText(quorum.disk_state === "ready" ? "ok" : "warning",
+            h("strong", {}, `Disk witness ${quorum.disk}: ${quorum.disk_state}`), h("p.muted", {}, prose(quorum.disk_text))),
         ...lossLines(quorum.losses),
     ].filter(Boolean)), h("ul.list", {}, h("li", {}, surviveLine()))]),
     may("what-if lose") && h("a", { href: href([]), onclick: whatIf }, "What if"));

@@ -81,6 +81,7 @@ export const SETTINGS = {
             "self-fence": "resets itself", "ignore": "goes on as with quorum",
         }],
         quorum_loss_grace_ms: ["Grace period without quorum"],
+        disk_witness: ["Storage that decides between two hosts"],
         network_outage_s: ["Ride out a network outage of", { 0: "off" }],
         majority_fences_at_once: ["A majority fences without waiting out an outage"],
         startup_grace_ms: ["Wait for missing hosts at startup"],

@@ -7,6 +7,7 @@
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 #include "resource/controller/admin_zone.h"
+#include "resource/controller/disk_witness.h"
 #include "resource/controller/storage_rules.h"
 #include "resource/controller/task/carry_stopped.h"
 #include "resource/placement/fitness.h"
@@ -337,6 +338,9 @@ struct answer admin_storage_remove(struct cluster *c, const char *actor,
 	if (!s)
 		return answer_no(HV_NOT_FOUND, ALL_STORAGES, "there is no storage '%s'",
 				 hv_name_valid(cmd->name) ? cmd->name : "?");
+	if (s == disk_witness_storage(c))
+		return answer_no(HV_REFUSED, "hvcluster quorum disk remove",
+				 "storage '%s' is the disk witness", s->name);
 	if (s->users && (!cmd->force || s->automatic || s->source))
 		return refuse_used(s);
 	a = check_local_vms(c, s, true);

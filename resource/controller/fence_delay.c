@@ -33,14 +33,10 @@ static bool matters_less(const struct side *a, const struct side *b)
 	return a->lowest > b->lowest;
 }
 
-static uint64_t duel_us(const struct cluster *c, const struct node *victim)
+bool fence_delay_yields(const struct cluster *c)
 {
 	struct side ours = {0}, theirs = {0};
-	uint32_t waited_ms = timing_patience_ms(c->tuning.network_outage_ms);
-	uint64_t drift_us = (TIMING_WORST_MS(waited_ms) - waited_ms) * HV_US_PER_MS;
 
-	if (!c->duel || !victim->barrier || victim->fence_attempt)
-		return 0;
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		const struct node *n = c->nodes[i];
 
@@ -49,7 +45,17 @@ static uint64_t duel_us(const struct cluster *c, const struct node *victim)
 		else if (n->barrier)
 			side_add(&theirs, n);
 	}
-	return matters_less(&ours, &theirs) ? c->tuning.fence_priority_delay_us + drift_us : 0;
+	return matters_less(&ours, &theirs);
+}
+
+static uint64_t duel_us(const struct cluster *c, const struct node *victim)
+{
+	uint32_t waited_ms = timing_patience_ms(c->tuning.network_outage_ms);
+	uint64_t drift_us = (TIMING_WORST_MS(waited_ms) - waited_ms) * HV_US_PER_MS;
+
+	if (!c->duel || !victim->barrier || victim->fence_attempt)
+		return 0;
+	return fence_delay_yields(c) ? c->tuning.fence_priority_delay_us + drift_us : 0;
 }
 
 static uint64_t random_us(const struct cluster *c, const struct node *victim,

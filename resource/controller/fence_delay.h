@@ -22,6 +22,8 @@
 
 #include "resource/state/cluster_priv.h"
 
+/* Do the members' VMs matter less than those of the hosts that the barrier waits for? */
+bool fence_delay_yields(const struct cluster *c);
 /* Before `d` is used against `victim`. *ret_why: what most of it is for, static. */
 uint64_t fence_delay_us(const struct cluster *c, const struct node *victim,
 			const struct fence_device *d, const char **ret_why);

@@ -64,7 +64,7 @@ static bool watchdogs_said(const struct cluster *c)
 {
 	for (size_t i = 0; i < c->n_nodes && list_two_node(c); i++)
 		if (node_is_member(c->nodes[i]) && c->nodes[i]->watch.watchdog_ms &&
-		    !c->nodes[i]->both_go_on)
+		    !c->nodes[i]->both_go_on && !c->nodes[i]->witness)
 			return false;
 	return true;
 }

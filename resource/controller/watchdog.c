@@ -23,6 +23,7 @@ static void forget(struct cluster *c, struct node *n)
 		return;
 	n->watch = (struct timing){0};
 	n->both_go_on = false;
+	n->witness = 0;
 	node_touch(c, n);
 }
 
@@ -47,6 +48,7 @@ void watchdog_said(struct cluster *c, const Hv__NodeWatchdog *ev)
 	n->watch = (struct timing){ev->watchdog_ms, ev->lease_ms, ev->device_ms,
 				   gate_open(c, GATE_NETWORK_OUTAGE) ? ev->outage_ms : 0};
 	n->both_go_on = ev->both_go_on;
+	n->witness = ev->watchdog_ms && gate_open(c, GATE_DISK_WITNESS) ? ev->witness : 0;
 	node_touch(c, n);
 	if (had != (n->watch.watchdog_ms != 0))
 		journal_why(c, SEV_NOTICE, "watchdog of", n->name, had ? "on" : "off",
@@ -143,7 +145,11 @@ char *cluster_watchdog_text(const struct cluster *c, const struct node *n)
 		    "proves nothing: %s",
 		    watchdog,
 		    n->n_devices ? "only its fence devices prove it off"
-				 : "add a quorum device or a fence device");
+				 : "it needs a working witness or a fence device");
+	if (n->witness)
+		return hv_xasprintf(
+		    "watchdog %s s, lease %s s: proven off %s s after the disk witness has decided",
+		    watchdog, lease, deadline);
 	if (n->watch.outage_ms)
 		return hv_xasprintf("watchdog %s s, lease %s s, rides out %u s without network: "
 				    "proven off %s s after its loss",

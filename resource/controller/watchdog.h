@@ -19,6 +19,7 @@
  *     in the same step, before any node can close its watchdog; the generation (even: in force)
  *     tells words of before from those of after;
  *   - if a part without quorum ceases to be active: with two_node and no witness both go on.
+ *     With a disk witness, time counts from when the executor has won there (fence/witness.h).
  *
  * Cluster time only says when to begin and what to print: it jumps when a node speaks whose clock
  * is ahead after an hour in which nothing was written.

@@ -2,6 +2,7 @@
 #include "resource/placement/proof_time.h"
 
 #include "base/text.h"
+#include "fence/witness.h"
 #include "resource/state/level.h"
 
 #define FORMER_PROOF_S 20 /* before GATE_PROOF_TIME: to notice the loss, and for the device */
@@ -34,6 +35,16 @@ static uint64_t notice_ms(const struct cluster *c, const struct tuning *t)
 	uint64_t ms = c->detect_ms + apart_ms(c, t);
 
 	return ms > grace_ms ? ms : grace_ms;
+}
+
+/* What a disk witness adds to notice_ms(): it breaks a tie after apart_grace_s. */
+static uint64_t tie_ms(const struct tuning *t)
+{
+	uint64_t us = WITNESS_YIELD_US + WITNESS_SLOW_US;
+
+	if (t->apart_limit_us && t->apart_limit_us < t->apart_grace_us)
+		us += t->apart_grace_us - t->apart_limit_us;
+	return us / HV_US_PER_MS;
 }
 
 static uint32_t delays_s(const struct node *n)
@@ -102,6 +113,8 @@ uint32_t proof_time_s(const struct cluster *c, hv_node_id host, const struct tun
 		ms = watchdog_ms(n, outage_ms);
 	else
 		ms = patience_ms + devices_ms(c, n);
+	if (n->witness)
+		ms += tie_ms(t);
 	if (c->n_nodes % 2 == 0 && n->n_devices) /* two halves may fence each other */
 		ms += c->tuning.fence_priority_delay_us / HV_US_PER_MS;
 	return delays_s(n) + (uint32_t)((notice_ms(c, t) + ms + COMMITS_MS + 999) / 1000);

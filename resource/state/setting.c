@@ -53,6 +53,10 @@ static const struct setting table[] = {
      {.max = 604800, .level = 18}},
     WORDS(disk_lock, "none", "none, lockd, sanlock",
 	  "the lock manager with which every host's libvirt must lock VM disks"),
+    {{"disk_witness", "",
+      "the storage that decides between two hosts, as 'quorum disk add' sets it: its name, or "
+      "empty"},
+     {.group = true, .level = 19}},
     NUMBER(drain_tries, "3", 1, 20,
 	   "rounds of failed migrations of a VM before a drain reports it as held"),
     WORDS(fence_lost, "needed", "needed, always",

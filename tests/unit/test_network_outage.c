@@ -61,9 +61,12 @@ static bool pending(void *user, uint64_t mark)
 static void look(bool current)
 {
 	now_us += SEC / 4;
-	feeder_look(
-	    f, w->c,
-	    &(struct feeder_now){now_us, suspended_us, current, current ? now_us : 0, starves});
+	feeder_look(f, w->c,
+		    &(struct feeder_now){.now_us = now_us,
+					 .suspended_us = suspended_us,
+					 .current = current,
+					 .heartbeat_back_us = current ? now_us : 0,
+					 .starves = starves});
 }
 
 static void commit(void)

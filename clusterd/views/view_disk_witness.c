@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/views/view_disk_witness.h"
+
+#include "proto/condition_list.h"
+#include "resource/controller/disk_witness.h"
+
+#include <string.h>
+
+/* A host that knows the cause goes before one that only misses its peer's writes. */
+static char *fault_text(const struct cluster *c, const char *name)
+{
+	_cleanup_free_ char *subject = hv_xasprintf(": %s: ", name);
+	char *text = NULL;
+
+	for (size_t i = 0; i < c->n_nodes; i++)
+		for (size_t k = 0; k < c->nodes[i]->n_conditions; k++) {
+			const struct condition *it = &c->nodes[i]->conditions[k];
+			const char *cause = strstr(it->text, subject);
+
+			if (!cause || strcmp(it->code, DISK_WITNESS_CODE) != 0 ||
+			    (text && !strstr(text, DISK_WITNESS_UNSHARED)))
+				continue;
+			free(text);
+			text =
+			    hv_xasprintf("on %s: %s", c->nodes[i]->name, cause + strlen(subject));
+		}
+	return text;
+}
+
+static char *standby_text(const struct cluster *c, const char *name)
+{
+	const char *obstacle = disk_witness_obstacle(c, name);
+
+	if (obstacle)
+		return hv_xstrdup(obstacle);
+	if (!cluster_watchdogs_on(c))
+		return hv_xstrdup("watchdogs are off while the cluster is disarmed or shut down, "
+				  "or has quorum_loss=ignore");
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (n->votes && n->away_index && !(n->barrier && n->witness))
+			return hv_xasprintf("%s is %s", n->name, node_state_name(n->state));
+		if (n->votes && !n->watch.watchdog_ms)
+			return hv_xasprintf("%s feeds no watchdog", n->name);
+	}
+	return NULL;
+}
+
+static bool binds_all(const struct cluster *c, uint32_t id)
+{
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (c->nodes[i]->votes && (!id || c->nodes[i]->witness != id))
+			return false;
+	return true;
+}
+
+static bool binds_a_member(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (c->nodes[i]->witness && !c->nodes[i]->away_index)
+			return true;
+	return false;
+}
+
+void view_disk_witness(const struct view *v, Hv__QuorumResponse *q)
+{
+	const char *name = cluster_setting(v->c, DISK_WITNESS), *state = "ready";
+	char *text;
+
+	if (!*name && binds_a_member(v->c))
+		q->disk_state = hv_xstrdup("ending");
+	if (!*name)
+		return;
+	text = standby_text(v->c, name);
+	if (text) {
+		state = "standby";
+	} else if (!binds_all(v->c, v->witness)) {
+		text = fault_text(v->c, name);
+		state = text ? "failing" : "starting";
+		text = text ? text : hv_xstrdup("the hosts wait to see each other's writes");
+	}
+	q->disk = hv_xstrdup(name);
+	q->disk_state = hv_xstrdup(state);
+	q->disk_text = text ? text : hv_xstrdup("");
+}
+
+char *view_disk_witness_warning(const struct view *v)
+{
+	const char *name = cluster_setting(v->c, DISK_WITNESS);
+	const char *why =
+	    *name && v->list && v->list->two_node ? disk_witness_obstacle(v->c, name) : NULL;
+
+	return why ? hv_xasprintf("the disk witness '%s' is not used: %s", name, why) : NULL;
+}

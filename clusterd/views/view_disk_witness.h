@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* view_disk_witness.h - the state of the disk witness, as all views tell it. */
+#ifndef HV_CLUSTERD_VIEWS_VIEW_DISK_WITNESS_H
+#define HV_CLUSTERD_VIEWS_VIEW_DISK_WITNESS_H
+
+#include "clusterd/views/views.h"
+
+/* Sets the fields `disk*`. After a removal the state is "ending" until no member is bound. */
+void view_disk_witness(const struct view *v, Hv__QuorumResponse *q);
+/* Why a witness that two hosts need is not used. Malloc'ed, or NULL. Its faults are conditions. */
+char *view_disk_witness_warning(const struct view *v);
+
+#endif

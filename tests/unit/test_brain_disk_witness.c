@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* When a storage may be the disk witness, and what the log keeps of it. */
+#include "resource/controller/disk_witness.h"
+#include "tests/unit/brain_world.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+static struct world *with_storage(struct world *w, char *kind)
+{
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	add.name = "nas";
+	add.kind = kind;
+	add.place = "/srv/nas";
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	command(w, &cmd);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	return w;
+}
+
+static void says_bound(struct world *w, hv_node_id id)
+{
+	Hv__NodeWatchdog m = HV__NODE_WATCHDOG__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	m.node = id;
+	m.incarnation_seen = node(w, id)->incarnation;
+	m.generation = cluster_watchdog_generation(w->c);
+	m.watchdog_ms = 5000;
+	m.lease_ms = 2000;
+	m.witness = 7;
+	ev.body_case = HV__EVENT__BODY_NODE_WATCHDOG;
+	ev.node_watchdog = &m;
+	step(w, &ev, id);
+}
+
+static void ends_refused(struct world *w, const char *words)
+{
+	const char *why = disk_witness_obstacle(w->c, "nas");
+
+	cr_assert(why && strstr(why, words), "%s", why ? why : "no obstacle");
+	world_free(w);
+}
+
+Test(brain_disk_witness, obstacles)
+{
+	struct world *w = with_storage(world_new(2), "folder");
+	Hv__FenceAdd scsi = fence_device("san", 2);
+
+	cr_assert_null(disk_witness_obstacle(w->c, "nas"));
+	scsi.agent = "fence_scsi";
+	fence_add_with(w, "host2", scsi);
+	ends_refused(w, "fence_scsi");
+	w = with_storage(world_new(2), "folder");
+	set(w, "fence_proof", "seen");
+	ends_refused(w, "fence_proof");
+	ends_refused(world_new(2), "no such storage");
+	ends_refused(with_storage(world_new(2), "local"), "no shared");
+	ends_refused(with_storage(world_new(3), "folder"), "exactly two");
+}
+
+Test(brain_disk_witness, it_needs_level_19)
+{
+	for (uint32_t level = 18; level <= 19; level++) {
+		struct world *w = with_storage(world_of_level(2, level), "folder");
+		Hv__SettingSet setting = HV__SETTING_SET__INIT;
+		Hv__Command cmd = HV__COMMAND__INIT;
+
+		setting.key = DISK_WITNESS;
+		setting.value = "nas";
+		cmd.body_case = HV__COMMAND__BODY_SETTING_SET;
+		cmd.setting_set = &setting;
+		command(w, &cmd);
+		says_bound(w, 2);
+		cr_assert_eq(disk_witness_storage(w->c) != NULL, level == 19);
+		cr_assert_eq(node(w, 2)->witness, level == 19 ? 7 : 0);
+		disarm(w, false);
+		cr_assert_eq(node(w, 2)->witness, 0);
+		world_free(w);
+	}
+}
