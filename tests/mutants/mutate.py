@@ -50,6 +50,8 @@ HUNTS: dict[str, list[str]] = {
     "halves": ["--probes", "--nodes", "4"],         # the same where half of the hosts may be quorate
     "lms": ["--probes", "--witness", "--nodes", "3"],   # and where a single host may be
     "marks": ["--marks"],           # and where a host is given up at the worst moments
+    "disk": ["--disk-witness"],     # two hosts and a disk witness
+    "ties": ["--disk-witness", "--duel"],           # the same with one fault at a time
     "mixed": ["--probes", "--upgrade"],             # and beside the release before it
     "growing": ["--probes", "--node-list", "--nodes", "3"],     # and while the node list changes
     "gray": ["--gray"],             # hosts that fail by halves

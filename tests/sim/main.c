@@ -69,6 +69,7 @@ static const char usage[] =
     "reset\n"
     "  --marks          a host that is heard is given up, and feeds its watchdog as late as it "
     "can\n"
+    "  --disk-witness   a storage decides between two hosts; with --duel exactly one must go on\n"
     "  --upgrade        hosts run two releases and change them; the upgrade is finished at some "
     "time\n"
     "  --node-list      hosts join and leave the cluster\n"
@@ -198,6 +199,8 @@ static bool parse_world(const char *word, struct options *o)
 		o->sim.calm = o->sim.lossy = o->sim.probes = o->sim.gray = true;
 	else if (strcmp(word, "--marks") == 0)
 		o->sim.calm = o->sim.probes = o->sim.marks = true;
+	else if (strcmp(word, "--disk-witness") == 0)
+		o->sim.probes = o->sim.disk_witness = true;
 	else if (strcmp(word, "--witness") == 0)
 		o->sim.witness = true;
 	else if (strcmp(word, "--upgrade") == 0)

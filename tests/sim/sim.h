@@ -523,36 +523,37 @@ struct sim_drop { /* a range of numbers of injections */
 };
 struct sim_options {
 	const struct mind_ops *mind;
-	bool storm, calm; /* each seed, not only some */
-	bool stacks;	  /* VMs that rules tie to each other in each seed (vms_stack.c) */
-	bool local;	  /* VMs have local disks (vms_local.h) */
-	bool readiness;	  /* their `after` rules wait (vms_readiness.c) */
-	bool tasks;	  /* administrators begin VM tasks (vms_task.h) */
-	bool snapshots;	  /* of this kind only (vms_images.h) */
-	bool ceph;	  /* on RBD images */
-	bool clones;	  /* and templates and clones (vms_task_clone.c) */
-	bool quotas;	  /* projects, whose quotas change (vms_quota.c) */
-	bool backups;	  /* jobs and commands back VMs up (vms_backup.h) */
-	bool fitness;	  /* hosts check definitions, and cannot start some (vms_fitness.h) */
-	bool devices;	  /* VMs ask for named devices (vms_units.h) */
-	bool site;	  /* the site is shut down, and comes back (vms_site.c) */
-	bool alerts;	  /* every host has alert programs (vms_alerts.c) */
-	bool rolls;	  /* administrators roll (vms_roll.h) */
-	bool balance;	  /* VMs are moved by their load (vms_load.h) */
-	bool lossy;	  /* nothing but lost messages and pauses below the token time */
-	bool duel;	  /* two hosts whose network is parted again and again, and nothing else */
-	bool witness;	  /* a quorum device whose vote moves; without a storm nothing else */
-	bool lease;	  /* network_outage_s and the token change */
-	bool probes;	  /* hosts run lease-keeper (vms_probes.c) */
-	bool gray;	  /* and fail only by halves (vms_gray.c) */
-	bool marks;	  /* or are given up at the worst moments (vms_marks.c) */
-	bool nfs;	  /* the storages are on NFS (vms_nfs.c) */
-	bool vendors;	  /* the hosts have processors of two (vms_vendors.h) */
-	bool upgrade;	  /* hosts run two releases, and change them (upgrade.c) */
-	bool forecast;	  /* a host is lost at the end, as the forecast has said (vms_forecast.c) */
-	bool zones;	  /* a zone in place of that host (vms_zones.c) */
-	bool lists;	  /* hosts join and leave (vms_list.c) */
-	size_t n_nodes;	  /* 0: as the seed has it */
+	bool storm, calm;  /* each seed, not only some */
+	bool stacks;	   /* VMs that rules tie to each other in each seed (vms_stack.c) */
+	bool local;	   /* VMs have local disks (vms_local.h) */
+	bool readiness;	   /* their `after` rules wait (vms_readiness.c) */
+	bool tasks;	   /* administrators begin VM tasks (vms_task.h) */
+	bool snapshots;	   /* of this kind only (vms_images.h) */
+	bool ceph;	   /* on RBD images */
+	bool clones;	   /* and templates and clones (vms_task_clone.c) */
+	bool quotas;	   /* projects, whose quotas change (vms_quota.c) */
+	bool backups;	   /* jobs and commands back VMs up (vms_backup.h) */
+	bool fitness;	   /* hosts check definitions, and cannot start some (vms_fitness.h) */
+	bool devices;	   /* VMs ask for named devices (vms_units.h) */
+	bool site;	   /* the site is shut down, and comes back (vms_site.c) */
+	bool alerts;	   /* every host has alert programs (vms_alerts.c) */
+	bool rolls;	   /* administrators roll (vms_roll.h) */
+	bool balance;	   /* VMs are moved by their load (vms_load.h) */
+	bool lossy;	   /* nothing but lost messages and pauses below the token time */
+	bool duel;	   /* two hosts whose network is parted again and again, and nothing else */
+	bool witness;	   /* a quorum device whose vote moves; without a storm nothing else */
+	bool lease;	   /* network_outage_s and the token change */
+	bool probes;	   /* hosts run lease-keeper (vms_probes.c) */
+	bool gray;	   /* and fail only by halves (vms_gray.c) */
+	bool marks;	   /* or are given up at the worst moments (vms_marks.c) */
+	bool disk_witness; /* two hosts, between which a storage decides (vms_disk_witness.c) */
+	bool nfs;	   /* the storages are on NFS (vms_nfs.c) */
+	bool vendors;	   /* the hosts have processors of two (vms_vendors.h) */
+	bool upgrade;	   /* hosts run two releases, and change them (upgrade.c) */
+	bool forecast;	/* a host is lost at the end, as the forecast has said (vms_forecast.c) */
+	bool zones;	/* a zone in place of that host (vms_zones.c) */
+	bool lists;	/* hosts join and leave (vms_list.c) */
+	size_t n_nodes; /* 0: as the seed has it */
 	unsigned n_vms;
 	unsigned days; /* of backup jobs, in place of all else (days.h); 0: none */
 	FILE *trace;

@@ -81,7 +81,7 @@ static void choose_cluster(struct sim *s, struct prng *r)
 		s->device = s->n % 2 == 0;
 		s->two_node = lms = false;
 	}
-	if (s->options->duel) {
+	if (s->options->duel || (s->options->disk_witness && !s->options->n_nodes)) {
 		s->n = 2;
 		s->two_node = true;
 		s->device = false;
@@ -246,7 +246,7 @@ void swarm_start(struct sim *s)
 	}
 	witness_start(s);
 	upgrade_start(s);
-	if (s->options->duel) {
+	if (s->options->duel && !s->options->disk_witness) {
 		sim_at(s, 20 * SEC, one_duel, NULL, 0);
 		return;
 	}

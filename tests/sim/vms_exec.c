@@ -4,6 +4,7 @@
 #include "resource/controller/list_change.h"
 #include "resource/controller/roll.h"
 #include "tests/sim/vms.h"
+#include "tests/sim/vms_probes.h"
 
 static struct job *job_find(struct mind *m, hv_op_id op)
 {
@@ -161,6 +162,8 @@ static void wait_for_time(struct mind *m, struct job *j, const struct operation 
 {
 	uint64_t at_us = absence_proof_us(&m->absence, m->c, op);
 
+	if (!op->cancel && at_us && mind_mono(m) >= at_us && !mind_witness_proves(m, op->victim))
+		at_us = mind_mono(m) + SEC;
 	if (op->cancel || (at_us && mind_mono(m) >= at_us)) {
 		j->done = true;
 		j->rc = op->cancel ? HV_CANCELLED : HV_OK;

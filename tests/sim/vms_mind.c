@@ -269,6 +269,7 @@ static bool vms_settled(struct mind *m)
 	if (current && !m->was_current)
 		intake_state_changed(m->intake, mind_mono(m), true);
 	m->was_current = current;
+	m->absence.won = mind_witness_won(m);
 	absence_look(&m->absence, m->c, mind_mono(m));
 	if (current && !vms_of(m->s)->mute[m->h->id - 1])
 		intake_definitions(m->intake, m->c, mind_mono(m));

@@ -267,6 +267,8 @@ static void tick(struct sim *s, struct host *h, uint64_t arg)
 		feed(s, h, k);
 		check_i6(s, h, k);
 	}
+	if (process_runs(h))
+		mind_witness_work(h->proc.mind);
 	if (process_runs(h) && (!mind_current(h->proc.mind) || has_news(h->proc.mind, k)))
 		mind_wake(h->proc.mind);
 }
@@ -291,15 +293,24 @@ void probes_power_off(struct sim *s, struct host *h)
 	if (s->options->gray)
 		gray_judge_power_off(s, h);
 	k->orders = (struct lease_orders){0};
+	k->binding = (struct binding){0};
 	k->lease.report = (struct lease_report){0};
 	probes_keeper_crashes(s, h);
+}
+
+bool probes_is_witnessed(struct sim *s, const struct host *h)
+{
+	const struct keeper *k = keeper_of(s, h);
+
+	return k && lease_is_witnessed(&k->orders, host_mono_us(s, h));
 }
 
 bool probes_lease_holds(struct sim *s, const struct host *h)
 {
 	const struct keeper *k = keeper_of(s, h);
 
-	return k && lease_holds(&k->lease.report, &k->orders, host_mono_us(s, h));
+	return probes_is_witnessed(s, h) ||
+	       (k && lease_holds(&k->lease.report, &k->orders, host_mono_us(s, h)));
 }
 
 bool probes_keeper_has_dog(struct sim *s, const struct host *h)
@@ -366,6 +377,7 @@ void mind_probes_look(struct mind *m)
 	struct keeper *k = keeper_for(m);
 	Hv__Event ev = HV__EVENT__INIT;
 
+	mind_witness_look(m);
 	if (!k || !mind_current(m))
 		return;
 	if (vms_host_works(m->h))
@@ -402,6 +414,7 @@ void mind_probes_writes(struct mind *m, const struct rl_write *w)
 	if (!k)
 		return;
 	check_undone(m, k, w);
+	binding_write(&k->binding, w, &k->orders);
 	if (!grants_write(&k->orders, w) || s->options->calm || s->healing)
 		return;
 	/* It may have acknowledged the mark by then, and not applied it. */
@@ -469,6 +482,8 @@ void probes_setup(struct sim *s)
 		all->hosts[i].lease.nonce = prng_next(chance(s));
 		sim_at(s, prng_range(chance(s), 1, LEASE_PROBE_US), tick, &s->hosts[i], 0);
 	}
+	if (s->options->disk_witness)
+		disk_witness_start(s);
 	if (s->options->gray)
 		gray_start(s);
 	else if (s->options->marks)

@@ -9,14 +9,32 @@
 #ifndef HV_TESTS_SIM_VMS_PROBES_H
 #define HV_TESTS_SIM_VMS_PROBES_H
 
+#include "clusterd/lease/binding.h"
 #include "fence/lease.h"
 #include "tests/sim/vms.h"
 
 #define LATE_PROBES 64
+#define WITNESS_STORAGES 2
+
+/* A host's way to the disk witness. */
+struct witness_round {
+	struct witness_write {
+		struct witness_reply *medium; /* NULL: none is under way */
+		struct witness_request request;
+	} write, late;
+	struct witness_reply reply, local;
+	uint64_t incarnation; /* of the clusterd that waits for the reply */
+	uint64_t began_us, reply_us, won_us, hangs_until_us;
+	unsigned fails_permille;
+	bool slow, unmounted;
+};
 
 struct keeper {
 	struct lease_orders orders; /* the board, which only a boot empties */
 	struct lease lease;
+	struct binding binding; /* on the board, too */
+	struct witness_round round;
+	uint64_t powers; /* when a story of vms_ties.c began */
 	uint64_t hangs_until_us;
 	bool has_dog;
 	bool locked;			/* stopped between its check and its feed */
@@ -30,6 +48,7 @@ struct probes {
 	struct keeper hosts[SIM_HOSTS];
 	bool second_network; /* which no partition parts */
 	bool only_rings_part;
+	struct witness_reply media[WITNESS_STORAGES];
 	Hv__Probe late[LATE_PROBES];
 	uint64_t n_late;
 	bool excused; /* a host without guests was given up, and has not been a member since */
@@ -40,6 +59,7 @@ void probes_heal(struct sim *s);
 void probes_power_off(struct sim *s, struct host *h); /* before its VMs are gone */
 void probes_keeper_crashes(struct sim *s, struct host *h);
 bool probes_lease_holds(struct sim *s, const struct host *h);
+bool probes_is_witnessed(struct sim *s, const struct host *h);
 bool probes_keeper_has_dog(struct sim *s, const struct host *h);
 bool probes_keeper_gives_dog(struct sim *s, const struct host *h);
 bool probes_keeper_has_lock(struct sim *s, const struct host *h);
@@ -49,6 +69,17 @@ void mind_probes_list(struct mind *m);
 void mind_probes_look(struct mind *m);
 void mind_probes_writes(struct mind *m, const struct rl_write *w);
 bool mind_probes_hears(struct mind *m, hv_node_id node);
+
+/* vms_disk_witness.c, vms_ties.c */
+void disk_witness_start(struct sim *s);
+void disk_witness_fault(struct sim *s, uint64_t for_us);
+void mind_witness_look(struct mind *m);
+void mind_witness_work(struct mind *m);
+void mind_witness_feeds(struct mind *m, struct feeder_now *now);
+uint32_t mind_witness_won(struct mind *m);
+/* At the victim's deadline. False: it still writes. */
+bool mind_witness_proves(struct mind *m, hv_node_id victim);
+void ties_start(struct sim *s);
 
 /* vms_gray.c */
 void gray_start(struct sim *s);

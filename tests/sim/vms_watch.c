@@ -149,6 +149,8 @@ static void check_lease(struct sim *s, const struct host *h)
 	struct timing t = vms_lease_longest(s);
 	uint64_t most_us = TIMING_WORST_MS(t.lease_ms + t.outage_ms) * MS;
 
+	if (probes_is_witnessed(s, h))
+		return;
 	if (h->stale_token)
 		most_us += (uint64_t)w->consensus_ms * MS;
 	if (r && r->stalled && s->now_us - r->stalled_us > most_us)
@@ -274,6 +276,7 @@ void mind_watch_look(struct mind *m)
 				 .heartbeat_back_us = rl_status(m->h->proc.log)->heartbeat_back_us};
 
 	d->locked = false;
+	mind_witness_feeds(m, &now);
 	if (m->feeder && !d->opened && probes_keeper_gives_dog(m->s, m->h)) {
 		feeder_adopt(m->feeder, &d->record, d->timeout_ms);
 		d->opened = true;
@@ -497,8 +500,9 @@ void vms_watch_setup(struct sim *s)
 	struct prng *r = chance(s);
 	struct timing t = {0};
 	bool on = prng_chance(r, lossy(s) ? 800 : 400), nothing_else = prng_chance(r, 600);
+	bool ties = s->options && s->options->disk_witness && s->options->duel;
 
-	if (s->options && (s->options->witness || s->options->marks))
+	if (s->options && (s->options->witness || s->options->marks || ties))
 		on = nothing_else = true;
 	if (s->options &&
 	    (s->options->lease || s->options->probes || (s->options->zones && s->seed % 8)))
@@ -511,7 +515,7 @@ void vms_watch_setup(struct sim *s)
 	/* The surviving zone must outlast a new ring, a witness that takes 3 s, and TILT. */
 	if (s->options->zones && !s->storm && t.watchdog_ms < 8000)
 		t.watchdog_ms = 8000;
-	if (lossy(s) || (s->options->zones && !s->storm))
+	if (lossy(s) || ties || (s->options->zones && !s->storm))
 		fit_to_ring(&t);
 	s->rings_apart = !s->options->calm;
 	for (size_t i = 0; i < s->n; i++) {
@@ -519,7 +523,7 @@ void vms_watch_setup(struct sim *s)
 
 		if (nothing_else)
 			vms_of(s)->n_devices[i] = 0;
-		if (prng_chance(r, 100))
+		if (prng_chance(r, 100) && !ties)
 			continue;
 		vms_watch_give(s, s->hosts[i].id, &t);
 		w->hosts[i].rate_ppm = ppm;
