@@ -161,18 +161,22 @@ def root_of(test):
     return debian() if test.get_closest_marker("machines") else ""
 
 
+def luns_of(test):
+    luns = test.get_closest_marker("luns")
+    return {"luns": luns.args[0], "lun_mib": luns.kwargs.get("mib", 16)} if luns else {}
+
+
 def own_lab(request):
     marker = request.node.get_closest_marker("hosts")
     alone = request.node.get_closest_marker("alone") or request.node.get_closest_marker("timing")
     bare = request.node.get_closest_marker("bare")
     dog = request.node.get_closest_marker("watchdog")
-    luns, sbd, locks = (request.node.get_closest_marker(name) for name in ("luns", "sbd", "locks"))
+    sbd, locks = (request.node.get_closest_marker(name) for name in ("sbd", "locks"))
     build = first_build(request)
     made = Lab(lab_name(), bindir="/nonexistent" if bare else build,
                witness=bool(request.node.get_closest_marker("witness")), quorum=quorum_of(request),
                env=SANITIZERS if sanitized() else "", watchdog=dog.args[0] if dog else "",
-               token=dog and dog.args[1] or alone and DETECTION_TOKEN, sbd=bool(sbd), luns=luns.args[0] if luns else 0,
-               lun_mib=luns.kwargs.get("mib", 16) if luns else 16,
+               token=dog and dog.args[1] or alone and DETECTION_TOKEN, sbd=bool(sbd), **luns_of(request.node),
                locks=locks.args[0] if locks else "", stock=bool(request.node.get_closest_marker("stock")),
                root=root_of(request.node), cpu_query=any(map(request.node.get_closest_marker, ("cpu_query", "timing"))))
     return running(made, marker.args[0] if marker else 3)
@@ -215,7 +219,7 @@ def sites(request):
     marker = request.node.get_closest_marker("site_hosts")
     with contextlib.ExitStack() as stack:
         yield Sites(*(stack.enter_context(running(Lab(f"{lab_name()}-{'ew'[i]}", bindir=first_build(request), site=i + 1,
-                                                      env=SANITIZERS if sanitized() else ""), hosts))
+                                                      env=SANITIZERS if sanitized() else "", **luns_of(request.node)), hosts))
                       for i, hosts in enumerate(marker.args if marker else (1, 1))))
 
 

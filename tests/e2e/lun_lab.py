@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A storage on the lab's LUNs, with real LVM. tests/lab/labmapper stands in for the device mapper."""
 
+import contextlib
+import os
 from pathlib import Path
 
 import pytest
@@ -39,6 +41,16 @@ def volumes(lab, host="host1"):
 def active(lab, host):
     """The files that are devices on this host."""
     return set(lab.exec(host, "find", DEVICES, "-type", "b", "-printf", "%P\n", check=False).stdout.split())
+
+
+def open_in_guests(lab, folder):
+    """What any QEMU has open below the folder."""
+    found = set()
+    for line in lab.run("guests").splitlines():
+        for descriptor in Path(f"/proc/{line.split()[2]}/fd").glob("*"):
+            with contextlib.suppress(FileNotFoundError):
+                found.add(os.readlink(descriptor))
+    return {path for path in found if path.startswith(folder)}
 
 
 def kill_server(lab, host):

@@ -1,17 +1,27 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster with a storage of each kind, and VMs whose disks are compared with what was written to them."""
+"""A cluster with a storage of each kind, and VMs whose disks are compared with what was written to them.
 
+STORAGES=shared,own,san leaves the other storages out, for a quick run of the tests of one kind.
+"""
+
+import contextlib
 import os
 import random
 
 import local_disks
+import lun_lab
 from backups import Backups, write
-from labkit import PATIENCE, wait_until
+from ceph_lab import Ceph
+from conftest import SANITIZERS, bindir, lab_name, running, sanitized
+from labkit import PATIENCE, Cluster, Lab, wait_until
 from moved_disks import contents, sources
+from new_vms import KEY
 
 MIB = 1 << 20
 SHARED = "/srv/vms/shared"
-PLACES = {"shared": f"{SHARED}/", "own": f"{local_disks.OWN}/", "ceph": "vms/"}     # {storage: how its disks' sources begin}
+# {storage: how its disks' sources begin}
+PLACES = {"shared": f"{SHARED}/", "own": f"{local_disks.OWN}/", "ceph": "vms/", "san": f"{lun_lab.PLACE}/"}
+PLACES = {name: place for name, place in PLACES.items() if name in os.environ.get("STORAGES", name).split(",")}
 
 
 class Storages:
@@ -23,12 +33,24 @@ class Storages:
         (self.lab.shared / "shared").mkdir()
         cluster.run("storage", "add", "shared", SHARED)
         local_disks.add_storage(cluster)
-        ceph.add_storage()
+        lun_lab.add_storage(cluster)
+        if ceph:
+            ceph.add_storage()
         self.backups = Backups(cluster)
+
+    @classmethod
+    @contextlib.contextmanager
+    def in_new_lab(cls, with_ceph="ceph" in PLACES):
+        with running(Lab(lab_name(), bindir=bindir(), env=SANITIZERS if sanitized() else "", luns=1, lun_mib=lun_lab.LUN_MIB), 2) as lab:
+            cluster = Cluster(lab)
+            cluster.protect()
+            (lab.shared / "key.pub").write_text(KEY)
+            yield cls(cluster, Ceph(cluster) if with_ceph else None)
 
     def everything(self):
         own = {f"{host}:{path}" for host in self.lab.hosts for path in local_disks.files(self.lab, host)}
-        return own | contents(self.lab, folders=SHARED) | self.ceph.objects()
+        files = contents(self.lab, folders=f"{SHARED} {lun_lab.PLACE}")
+        return own | files | set(lun_lab.volumes(self.lab)) | (self.ceph.objects() if self.ceph else set())
 
     def read(self, source):
         if not source.startswith("/"):
@@ -105,6 +127,7 @@ class Vm:
         """One storage for all disks, or one for each."""
         found = {target: source for target, source in sources(self.cluster, self.name).items() if target != "vdz"}
         assert set(found) == set(self.disks)
+        assert not lun_lab.open_in_guests(self.cluster.lab, lun_lab.PLACE), "a guest depends on lun-server"
         for (target, data), kind in zip(self.disks.items(), kinds * len(found)):
             assert found[target].startswith(PLACES[kind])
             same = self.storages.read(found[target]) == data       # pytest would print megabytes

@@ -9,9 +9,10 @@ import pytest
 
 from administrator import (backup_actions, firmware_actions, foreign_actions, host_copies, image_actions, move_actions,
                            replica_actions, template_actions, tuning_actions)
-from administrator import all_kinds, layers, local
+from administrator import all_kinds, layers, local, on_lun
 from administrator.administrator import Administrator
 from administrator.two_sites import TwoSites
+from lun_lab import with_lun
 from test_tls import allow_clear_text
 
 STEPS = 40
@@ -150,6 +151,15 @@ def test_disks_on_all_kinds_of_storage_lose_and_leave_nothing(cluster, ceph, see
     outcomes = admin.work(STEPS + 20, all_kinds.FIRST_ACTIONS, all_kinds.ACTIONS)
     print(sorted(outcomes.items()), admin.moves)
     assert {kind for move in admin.moves for kind in move} == set(all_kinds.PLACES)
+
+
+@with_lun
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("seed", seeds(1, 2))
+def test_disks_on_a_shared_lun_lose_and_leave_nothing(cluster, seed):
+    outcomes = on_lun.OnLun(cluster, seed).work(STEPS, on_lun.FIRST_ACTIONS, on_lun.ACTIONS)
+    print(sorted(outcomes.items()))
+    assert sum(count for (_, outcome), count in outcomes.items() if outcome == "done") > STEPS / 3
 
 
 @pytest.mark.site_hosts(2, 1)

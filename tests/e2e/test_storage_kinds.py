@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The same tests on a shared folder, a local storage and Ceph. They share a lab; after each its VMs are removed, and must leave nothing."""
+"""The same tests on each kind of storage. They share a lab; after each its VMs are removed, and must leave nothing."""
 
 import json
 import os
@@ -8,12 +8,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from ceph_lab import MONITOR, Ceph
-from conftest import SANITIZERS, bindir, lab_name, running, sanitized
+from ceph_lab import MONITOR
 from foreign_vms import small_ovf
-from labkit import PATIENCE, Cluster, Lab, wait_until
+from labkit import PATIENCE, wait_until
 from local_disks import refused
-from new_vms import KEY
 from storage_kinds import MIB, PLACES, SHARED, Storages, Vm
 from test_ceph_snapshots import Db
 
@@ -22,11 +20,8 @@ each_kind = pytest.mark.parametrize("kind", PLACES)
 
 @pytest.fixture(name="all_kinds", scope="module")
 def lab_with_all_kinds():
-    with running(Lab(lab_name(), bindir=bindir(), env=SANITIZERS if sanitized() else ""), 2) as lab:
-        cluster = Cluster(lab)
-        cluster.protect()
-        (lab.shared / "key.pub").write_text(KEY)
-        yield Storages(cluster, Ceph(cluster))
+    with Storages.in_new_lab() as storages:
+        yield storages
 
 
 @pytest.fixture(name="storages")

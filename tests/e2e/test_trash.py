@@ -1,15 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The trash on a shared folder, a local storage and Ceph. The tests share a lab; after each, an emptied trash must leave nothing."""
+"""The trash on each kind of storage. The tests share a lab; after each, an emptied trash must leave nothing."""
 
 import re
 
 import pytest
 
-from ceph_lab import Ceph
-from conftest import SANITIZERS, bindir, lab_name, running, sanitized
-from labkit import Cluster, Lab
 from local_disks import refused
-from new_vms import KEY
 from storage_kinds import PLACES, Storages
 
 each_kind = pytest.mark.parametrize("kind", PLACES)
@@ -30,11 +26,8 @@ class WithTrash(Storages):
 
 @pytest.fixture(name="all_kinds", scope="module")
 def lab_with_all_kinds():
-    with running(Lab(lab_name(), bindir=bindir(), env=SANITIZERS if sanitized() else ""), 2) as lab:
-        cluster = Cluster(lab)
-        cluster.protect()
-        (lab.shared / "key.pub").write_text(KEY)
-        yield WithTrash(cluster, Ceph(cluster))
+    with WithTrash.in_new_lab() as storages:
+        yield storages
 
 
 @pytest.fixture(name="storages")

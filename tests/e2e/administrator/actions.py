@@ -8,7 +8,7 @@ import json
 
 from labkit import PATIENCE, wait_until
 
-from .look import FOLDER, shared_path
+from .look import shared_path
 from .model import CELL, MIB, NVRAM, Disk, Loose, Snapshot, Vm
 
 NAMES = "ant", "bee", "cat", "dog"      # few, so that names are used again
@@ -56,7 +56,7 @@ def add_with(admin, name, disk, nvram=None, tpm=False):
                                       f"<source file='{disk.origin}'/><target dev='vda' bus='virtio'/></disk></devices>")
     vm = Vm(name, {"vda": disk}, tiny=ROM in text, state="running")
     if nvram == "shared":
-        vm.disks[NVRAM] = variables = Disk([0, 0], f"{FOLDER}/{admin.fresh('vars')}.fd")
+        vm.disks[NVRAM] = variables = Disk([0, 0], f"{admin.folder}/{admin.fresh('vars')}.fd")
         admin.shell(("truncate", "-s", 2 * CELL, variables.origin))
         text = text.replace("</loader>", f"</loader><nvram>{variables.origin}</nvram>")
     if nvram == "local":
@@ -74,7 +74,7 @@ def add_with(admin, name, disk, nvram=None, tpm=False):
 
 def add(admin):
     name, kind = free_name(admin), admin.pick(admin.formats)
-    disk = Disk([0] * MIB, f"{FOLDER}/{admin.fresh('disk')}.{kind}")
+    disk = Disk([0] * MIB, f"{admin.folder}/{admin.fresh('disk')}.{kind}")
     admin.shell(("qemu-img", "create", "-q", "-f", kind, disk.origin, "1M"))
     add_with(admin, name, disk, nvram=admin.pick([None, "shared", "local"]), tpm=admin.chance(0.25))
 
@@ -86,7 +86,7 @@ def add_linked_clone(admin):
     bases += [(disk, disk.cells, admin.sight.file(vm, target)) for vm in admin.model.vms if vm.state == "stopped"
               for target, disk in vm.real_disks()]
     name, (base, cells, file) = free_name(admin), admin.pick(bases)
-    disk = Disk(list(cells), f"{FOLDER}/{admin.fresh('linked')}.qcow2", base, file)
+    disk = Disk(list(cells), f"{admin.folder}/{admin.fresh('linked')}.qcow2", base, file)
     admin.shell(("qemu-img", "create", "-q", "-f", "qcow2", "-b", file, "-F", "qcow2" if file.endswith(".qcow2") else "raw", disk.origin))
     add_with(admin, name, disk)
 

@@ -12,6 +12,7 @@ from .model import CELL, NVRAM, Model
 
 class Administrator:
     reader = Images
+    folder = FOLDER         # of new VMs and disks
     formats = "qcow2", "qcow2", "raw"
     nvram_template, first_variables = NVRAM_TEMPLATE, (0, 0)
 
@@ -25,7 +26,7 @@ class Administrator:
         self.answer = ""        # to the latest attempt, on one line
         self.backups = None
         self.announced = []     # see compare()
-        self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", FOLDER), ("truncate", "-s", 2 * CELL, NVRAM_TEMPLATE))
+        self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", self.folder), ("truncate", "-s", 2 * CELL, NVRAM_TEMPLATE))
         for host in self.lab.hosts:
             self.lab.exec(host, "install", "-d", "-o", "tss", "-g", "tss", "/var/lib/swtpm-localca")
         self.sight = self.look()

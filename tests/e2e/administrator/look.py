@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from local_disks import OWN
+from lun_lab import PLACE
 
 from .model import CELL, NVRAM
 
@@ -29,7 +30,7 @@ def files_of(xml):
     found = {disk.find("target").get("dev"): disk.find("source").get("file") or f"rbd:{disk.find('source').get('name')}"
              for disk in domain.iterfind("devices/disk[@device='disk']")}
     nvram = domain.findtext("os/nvram")
-    return {**found, NVRAM: nvram} if nvram and nvram.startswith((FOLDER, OWN)) else found
+    return {**found, NVRAM: nvram} if nvram and nvram.startswith((FOLDER, OWN, PLACE)) else found
 
 
 def cells_of(data):

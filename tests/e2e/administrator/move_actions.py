@@ -28,9 +28,9 @@ def finish_move(admin, vm, word, away):
     return moved
 
 
-def disk_move(admin):
+def disk_move(admin, targets=tuple(TARGETS)):
     """layers.py moves disks with snapshots."""
-    model, vm, folder = admin.model, some_vm(admin, having=lambda vm: not vm.snapshots), admin.pick(TARGETS)
+    model, vm, folder = admin.model, some_vm(admin, having=lambda vm: not vm.snapshots), admin.pick(targets)
     away = [target for target in vm.disks if not admin.sight.file(vm, target).startswith(folder)]
     word = admin.pick(target for target in away if target != NVRAM)
     word, keep = "all" if admin.chance(0.4) else word, admin.chance(0.2)
