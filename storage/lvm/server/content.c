@@ -5,6 +5,11 @@
  */
 #include "storage/lvm/server/files.h"
 
+#include "storage/guest_path.h"
+
+#include <endian.h>
+
+#define BASE_OFFSET_AT 8 /* in a qcow2 header */
 #define STEP_MIN (16 * HV_MIB)
 #define STEP_PART 8
 #define CLUSTER_MAX (2 * HV_MIB)
@@ -135,6 +140,26 @@ static bool read_small(struct file *f, struct look *l, void *data, size_t *len, 
 	return true;
 }
 
+/* After a merge QEMU names the base's device in a header, and AppArmor may keep it from correcting that. */
+static bool show_base_as_file(struct look *l, char *data, size_t len, uint64_t at)
+{
+	char head[LUN_BLOCK + 1] = "";
+	uint64_t name_at;
+
+	if (at >= LUN_BLOCK)
+		return true;
+	if (!volume_read(l, head, LUN_BLOCK, 0))
+		return false;
+	memcpy(&name_at, head + BASE_OFFSET_AT, sizeof(name_at));
+	name_at = be64toh(name_at);
+	if (!text_starts(head, QCOW2_MAGIC) || name_at >= LUN_BLOCK ||
+	    !text_starts(head + name_at, LUN_DEVICES))
+		return true;
+	guest_paths_to_files(head + name_at);
+	memcpy(data, head + at, MIN(len, LUN_BLOCK - at));
+	return true;
+}
+
 bool content_read(struct file *f, void *data, size_t *len, uint64_t at)
 {
 	_cleanup_look_ struct look l = {0};
@@ -145,7 +170,8 @@ bool content_read(struct file *f, void *data, size_t *len, uint64_t at)
 		return true;
 	*len = at < l.length.bytes ? MIN(*len, l.length.bytes - at) : 0;
 	/* The extents may have gone to another volume meanwhile. */
-	return volume_read(&l, data, *len, at) && file_look(f, &l);
+	return volume_read(&l, data, *len, at) && show_base_as_file(&l, data, *len, at) &&
+	       file_look(f, &l);
 }
 
 bool content_measure(const struct look *l, struct image_use *ret)
