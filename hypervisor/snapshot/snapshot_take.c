@@ -120,10 +120,11 @@ static enum job_step take(struct step *s, Hv__SnapshotTask *d, const char *xml)
 	bool by_storage = snapshot_first_disk(d, true), ok;
 	_cleanup_free_ char *memory = memory_path(d);
 	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
+	_cleanup_(opening_done) struct opening overlays = *OPENING(s->job, s->v);
 	struct freeze *freeze;
 
-	if ((by_storage && !storages_are_ready(s, d)) ||
-	    !host_open_xml(OPENING(s->job, s->v), &request))
+	overlays.keeps_open = true; /* the freeze or the memory comes first */
+	if ((by_storage && !storages_are_ready(s, d)) || !host_open_xml(&overlays, &request))
 		return JOB_DONE;
 	freeze = d->memory ? NULL : freeze_begin(s->domain, s->task->freeze_timeout_s, &cause);
 	ok = (!by_storage || take_in_storages(s, d)) && take_in_qemu(s, d, memory, request);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/host.h"
 
+#include "base/file.h"
 #include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/xml/libvirt_doc.h"
 #include "proto/message.h"
@@ -132,6 +133,13 @@ bool host_open_xml(struct opening *o, char **xml)
 		*xml = tree_text(xmlDocGetRootElement(doc));
 	}
 	return o->rc == HV_OK;
+}
+
+void opening_done(struct opening *o)
+{
+	while (o->n_fds)
+		closep(&o->fds[--o->n_fds]);
+	free(steal_ptr(o->fds));
 }
 
 /* ---- a VM's life */

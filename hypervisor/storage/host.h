@@ -28,11 +28,12 @@ void host_ways_add(virConnectPtr v, const char *xml, Hv__RbdImage ***ways, size_
 void host_ways_clear(Hv__RbdImage ***ways, size_t *count);
 
 /*
- * For each XML that libvirt opens disks by: makes the volumes in it ready for QEMU until the job ends, and
+ * For each XML that libvirt opens disks by: makes the volumes in it ready for QEMU's next minute, and
  * names them as QEMU needs it. live_xml.h translates back. False: see `o`; its job has failed.
  */
 bool host_open_disks(struct opening *o, xmlNodePtr top);
 bool host_open_xml(struct opening *o, char **xml);
+void opening_done(struct opening *o);
 
 /*
  * Makes the volumes ready for a START whose VM is absent, and so runs nowhere. Uses job.state.

@@ -86,7 +86,11 @@ struct opening {
 	virConnectPtr v; /* NULL: no secrets are provided */
 	const char *uuid;
 	struct job *job; /* gets the progress and a failure; may be NULL */
+	bool
+	    keeps_open; /* until opening_done(), because libvirt may take minutes before it opens the disks */
 	/* The result: */
+	int *fds;
+	size_t n_fds;
 	bool changed;
 	enum hv_rc rc; /* HV_BUSY: another host has a volume */
 	char why[HV_TEXT_MAX];

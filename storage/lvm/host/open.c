@@ -6,10 +6,13 @@
 #include "base/text.h"
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/pool_place.h"
 #include "proto/message.h"
 #include "storage/guest_path.h"
 #include "storage/qemu_img.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #define LAYERS_MAX 200 /* libvirt's limit; a chain may be a circle */
@@ -80,6 +83,8 @@ static void name_device(struct opening *o, xmlNodePtr layer)
 	tree_set(layer, "source", "dev", device);
 	tree_set(layer, NULL, "type", "block");
 	o->changed = true;
+	if (o->keeps_open) /* an open device outlasts its pin */
+		MESSAGE_APPEND(o, fds, open(device, O_RDONLY | O_CLOEXEC));
 }
 
 /* ---- chains. libvirt would follow the headers into the folder, so each layer is named. */
@@ -133,6 +138,23 @@ static void follow_header(struct opening *o, xmlNodePtr layer)
 		refuse(o, rc, device_source(layer), "its storage does not answer");
 }
 
+/* QEMU would get the folder's file, and a device could not be translated back to this name. */
+static void refuse_other_name(struct opening *o, xmlNodePtr layer)
+{
+	const char *pool = tree_get(layer, "source", "pool"), *name = device_source(layer);
+	_cleanup_free_ char *folder = NULL, *path = NULL, *real = NULL, *why = NULL;
+
+	if (*pool)
+		pool_place(POOL_PLACE_DIR, pool, &folder);
+	path = folder ? path_join(folder, name) : hv_xstrdup(lun_layer_file(layer));
+	real = *path == '/' ? file_real_path(path) : NULL;
+	if (!real || !guest_path_differs(real))
+		return;
+	why = hv_xasprintf(
+	    "a file on a shared LUN cannot be used through a link or a pool: name it %s", real);
+	refuse(o, HV_IO, path, why);
+}
+
 /* True: the layer has become a device. */
 static bool open_layer(struct opening *o, xmlNodePtr layer, bool writes, bool with_base)
 {
@@ -142,7 +164,9 @@ static bool open_layer(struct opening *o, xmlNodePtr layer, bool writes, bool wi
 	    with_base && qcow2 && o->purpose == OPEN_HERE && !tree_child(layer, "backingStore");
 
 	if (!guest_path_differs(lun_layer_file(layer))) {
-		if (follows)
+		if (o->purpose == OPEN_HERE)
+			refuse_other_name(o, layer);
+		if (follows && o->rc == HV_OK)
 			follow_header(o, layer);
 		return false;
 	}
