@@ -2,6 +2,7 @@
 """Guests on a shared LUN: devices in place of files, thin growth, and faults. test_storage_kinds.py has what all kinds can do."""
 
 import contextlib
+import hashlib
 import json
 import os
 import re
@@ -220,7 +221,7 @@ def test_a_running_disk_grows_and_moves_with_more_data_than_a_new_volume_has(sto
     storages.lab.exec("host2", "qemu-io", "-r", "-U", "-c", "read -P 9 60M 140M", vm.disk)
 
 
-@pytest.mark.parametrize("base, top", [("san", "shared"), ("shared", "san")])
+@pytest.mark.parametrize("base, top", [("san", "shared"), ("shared", "san"), ("san", "own")])
 def test_a_chain_may_span_storages(storages, base, top):
     gold = storages.create("gold", base)
     gold.do("template")
@@ -232,6 +233,37 @@ def test_a_chain_may_span_storages(storages, base, top):
     vm.do("snapshot-create", "one")
     vm.write()
     vm.check(top)
+
+
+def test_a_header_that_names_a_device_is_read_and_merged(storages):
+    """As QEMU leaves it if it dies right after a merge."""
+    vm = storages.create("db", "san")
+    base = vm.source()
+    vm.do("snapshot-create", "one")
+    storages.lab.exec("host1", "qemu-img", "rebase", "-u", "-F", "qcow2", "-b", device_of(base), vm.source())
+    vm.run_and_write()
+    vm.do("snapshot-delete", "one")
+    vm.check("san")
+
+
+def test_a_clone_with_snapshots_moves_off_the_lun_of_its_template(storages):
+    gold = storages.create("gold", "san")
+    gold.do("template")
+    vm = gold.clone("web", "--storage", "san")
+    vm.do("start")
+    vm.do("snapshot-create", "one")
+    vm.write()
+    storages.cluster.run("disk", "move", "web", "vda", "shared", "--wait")
+    vm.do("stop", "--force")
+    vm.check("shared")
+
+
+def test_a_link_to_a_file_is_refused(storages):
+    cluster, lab, vm = storages.cluster, storages.lab, storages.create("db", "shared")
+    vm.do("start")
+    lab.exec("host1", "sh", "-ec", f"qemu-img create -f qcow2 {PLACE}/a.qcow2 1M; ln -s {PLACE}/a.qcow2 /srv/vms/link.qcow2")
+    refused(cluster, f"name it {PLACE}/a.qcow2", "disk", "attach", "db", "/srv/vms/link.qcow2")
+    cluster.run("disk", "attach", "db", f"{PLACE}/a.qcow2")
 
 
 def test_an_instant_restore_and_an_instant_import_fill_their_volumes(storages):
@@ -248,9 +280,10 @@ def test_an_instant_restore_and_an_instant_import_fill_their_volumes(storages):
     (lab.shared / "old/shop.raw").write_bytes(data)
     cluster.run("vm", "import", "/srv/vms/old/shop.raw", "--os", "linux", "--bios", "--memory", "32M", "--vcpus", "1", "--disk-bus",
                 "virtio", "--net", "none", "--storage", "san", "--instant", "--original-off", "--wait")
-    cluster.wait_settled()
     shop = Vm(storages, "shop", {"vda": data})
     shop.write()
+    wait_until(lambda: not open_in_guests(lab, "/srv/vms/old"), PATIENCE, "the disk has moved in")
+    cluster.wait_settled()
     shop.check("san")
 
 
@@ -259,14 +292,14 @@ def test_an_instant_restore_and_an_instant_import_fill_their_volumes(storages):
 def test_media_and_seeds_are_devices_on_any_host(storages):
     cluster, lab = storages.cluster, storages.lab
     for name, size in ("a.iso", 4 * MIB), ("b.iso", 2048):
-        (lab.shared / name).write_bytes(os.urandom(size))
-        cluster.run("image", "add", f"/srv/vms/{name}", "--storage", "san")
+        (lab.shared / name).write_bytes(data := os.urandom(size))
+        cluster.run("image", "add", f"/srv/vms/{name}", "--storage", "san", "--checksum", hashlib.sha256(data).hexdigest())
     web = storages.create("web", "san", "--cdrom", "san:a.iso", "--user", "anna", "--ssh-key", "/srv/vms/key.pub")
     db = storages.create("db", "shared", "--cdrom", "san:a.iso")
     web.do("start", "host1")
     db.do("start", "host2")
     cluster.run("media", "insert", "web", "san:b.iso", "--force")
-    cluster.run("vm", "cloud-init", "set", "web", "user=berta")
+    cluster.run("vm", "cloud-init", "set", "web", "--user", "berta")
     web.do("migrate", "host2")
     devices = {os.path.basename(path): path for path in open_in_guests(lab, DEVICES)}
     assert set(devices) == {"a.iso", "b.iso", "seed.iso", "vda.qcow2"}
@@ -366,4 +399,5 @@ def test_a_vm_on_a_lun_is_replicated(sites):
     assert not open_in_guests(east.lab, PLACE)
     east.power_off()
     west.run("replica", "failover", "db", "--yes", "--wait")
-    west.lab.exec("host1", "qemu-io", "-r", "-U", *(f"-cread -P {byte} {64 * byte}k 4k" for byte in range(1, 5)), sources(west, "db")["vda"])
+    reads = [f"-cread -P {byte} {64 * byte}k 4k" for byte in range(1, 5)]
+    west.lab.exec("host1", "qemu-io", "-r", "-U", *reads, sources(west, "db")["vda"])

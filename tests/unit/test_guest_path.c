@@ -4,16 +4,19 @@
 
 #include <criterion/criterion.h>
 
-#define CHAIN(type, source) \
-	"<disk type='block'><source dev='/dev/sdb'/></disk>" \
-	"<disk type='" type "' device='disk'><driver type='qcow2'/><source " source "san/top' index='2'/>" \
-	"<backingStore type='file'><source file='/srv/middle'/>" \
-	"<backingStore type='" type "'><format type='raw'/><source " source "san/base'/></backingStore></backingStore>" \
+#define CHAIN(type, source)                                                                        \
+	"<disk type='block'><source dev='/dev/sdb'/></disk>"                                       \
+	"<disk type='" type "' device='disk'><driver type='qcow2'/><source " source                \
+	"san/top' index='2'/>"                                                                     \
+	"<backingStore type='file'><source file='/srv/middle'/>"                                   \
+	"<backingStore type='" type "'><format type='raw'/><source " source                        \
+	"san/base'/></backingStore></backingStore>"                                                \
 	"<mirror type='" type "' job='copy'><source " source "other/top'/></mirror></disk>"
 
 Test(guest_path, only_files_of_a_lun_become_devices)
 {
-	_cleanup_free_ char *lun = guest_path_of(LUN_PLACES "san/a"), *file = guest_path_of("/srv/a");
+	_cleanup_free_ char *lun = guest_path_of(LUN_PLACES "san/a"),
+			    *file = guest_path_of("/srv/a");
 
 	cr_assert_str_eq(lun, LUN_DEVICES "san/a");
 	cr_assert_str_eq(file, "/srv/a");
