@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from drills.phases import processes
+
 LUN_MIB = 2048
 PLACE = "/var/lib/hvcluster-lun/san"
 DEVICES = "/run/hvcluster-lun/dev/san"
@@ -41,6 +43,11 @@ def volumes(lab, host="host1"):
 def active(lab, host):
     """The files that are devices on this host."""
     return set(lab.exec(host, "find", DEVICES, "-type", "b", "-printf", "%P\n", check=False).stdout.split())
+
+
+def mounted_on(lab, host, path=PLACE):
+    """A path within a host's mounts, as seen from here."""
+    return Path(f"/proc/{processes(lab, host, 'corosync')[0]}/root{path}")
 
 
 def open_in_guests(lab, folder):

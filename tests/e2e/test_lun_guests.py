@@ -14,7 +14,7 @@ from administrator.look import tpm_key_in
 from backups import write
 from labkit import PATIENCE, wait_until
 from local_disks import on_host, refused
-from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, open_in_guests, volumes, with_lun
+from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, mounted_on, open_in_guests, volumes, with_lun
 from moved_disks import Layered, Mover, sources
 from storage_kinds import MIB, SHARED, Storages, Vm
 
@@ -188,8 +188,8 @@ def test_a_long_chain_is_saved_and_merged(storages):
     vm.do("start")
     qemu = storages.lab.run("guests")
     vm.do("snapshot-delete", "s21")
-    storages.cluster.run("disk", "move", vm.name, "vda", "shared", "--wait")
-    storages.cluster.run("disk", "move", vm.name, "vda", "san", "--wait")
+    for storage in "shared", "san":
+        storages.cluster.run("disk", "move", vm.name, "vda", storage, "--wait")
     vm.check("san")
     assert storages.lab.run("guests") == qemu
 
@@ -308,7 +308,6 @@ def test_media_and_seeds_are_devices_on_any_host(storages):
         lab.exec("host2", "cmp", devices[name], f"/srv/vms/{name}")
         cluster.run("media", "eject", vm, "--force")
         cluster.run("image", "remove", f"san:{name}", "--yes")
-    lab.exec("host1", "rmdir", os.path.dirname(devices["a.iso"]).replace(DEVICES, PLACE))
 
 
 @pytest.mark.parametrize("chosen_by_libvirt", [False, True])
@@ -345,7 +344,7 @@ def lock_held(lab, host):
     lab.exec(host, "install", "/dev/stdin", "/run/lab/bin/lvm", stdin=script)
     with lab.start(host, "dd", "if=/dev/zero", f"of={PLACE}/large", "bs=8M", "count=1", "conv=fsync", "status=none"):
         try:
-            wait_until(on_host(lab, host, "/run/held").exists, PATIENCE, "LVM hangs")
+            wait_until(mounted_on(lab, host, "/run/held").exists, PATIENCE, "LVM hangs")
             yield
         finally:
             lab.exec(host, "rm", "-f", "/run/held")
@@ -362,7 +361,7 @@ def test_a_vm_with_uefi_and_tpm_fails_over_while_another_host_has_the_lock(no_kv
         return tpm_key_in(on_host(lab, host, f"/var/lib/libvirt/swtpm/{uuid}/tpm2/tpm2-00.permall"))
 
     def copy():
-        return b"".join(file.read_bytes() for file in on_host(lab, "host1", PLACE).glob(f"*/{uuid}.firmware"))
+        return b"".join(file.read_bytes() for file in mounted_on(lab, "host1").glob(f"*/{uuid}.firmware"))
     add_storage(cluster)
     lab.exec("host3", "install", "-d", "-o", "tss", "-g", "tss", "/var/lib/swtpm-localca")
     cluster.run("vm", "create", "db", "--storage", "san", "--disk", "1G", "--memory", "128M", "--uefi", "--tpm", "--stopped", "--wait")

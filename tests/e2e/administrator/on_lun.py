@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The administrator of a shared LUN. Disks also move to a shared folder and back."""
 
-from local_disks import on_host
-from lun_lab import DEVICES, PLACE, add_storage, open_in_guests
+from lun_lab import DEVICES, PLACE, add_storage, mounted_on, open_in_guests
 
 from . import actions, backup_actions, move_actions, template_actions
 from .look import FOLDER, Images, files_in
@@ -26,7 +25,7 @@ class OnLun(template_actions.WithTemplates):
         cluster.run("storage", "add", "site", FOLDER)
 
     def top(self):
-        return on_host(self.lab, self.cluster.host, PLACE)
+        return mounted_on(self.lab, self.cluster.host)
 
     def look(self):
         sight = super().look()
