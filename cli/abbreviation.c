@@ -118,7 +118,7 @@ static const struct {
 	{"storage add", "hosts nfs, key-file local monitors pool skip-host-check user, blocklist, zone, dry-run full-size lun no-format take-over yes"},
 	{"storage set", "blocklist hosts key-file monitors nfs no-blocklist skip-host-check user, zone, full-size thin"},
 	{"storage grow", "dry-run lun"},
-	{"storage repair", "from-copy yes"},
+	{"storage repair", "force from-copy yes"},
 	{"storage remove", "force"},
 	{"storage drain", "bandwidth dry-run force keep-old timeout to wait"},
 	{"device list", "all"},

@@ -160,6 +160,7 @@ enum option_id {
 	OPT_TAKE_OVER,
 	OPT_NO_FORMAT,
 	OPT_FROM_COPY,
+	OPT_REPAIR_FORCE,
 	OPT_LUN_DRY_RUN,
 	OPT_ONLY_HOSTS, /* storage add --hosts */
 	OPT_ZONE,

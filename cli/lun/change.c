@@ -98,6 +98,7 @@ enum hv_rc lun_change_call(struct lun_change *c, const char *host, Hv__LunCall__
 	request.storage = (char *)c->cli->args[0];
 	request.verb = verb;
 	request.wwid = (char *)wwid;
+	request.force = c->cli->options.force;
 	request.from_copy = c->cli->options.from_copy;
 	do {
 		host_replies_done(&c->reply);

@@ -53,7 +53,7 @@ COMMAND("storage", "grow", "STORAGE", "enlarge a storage on shared LUNs, by what
 COMMAND("storage", "repair", "STORAGE", "restore the damaged metadata of a storage on shared LUNs",
 	"Restores LVM's metadata from the copy in the storage's catalog. It also accepts a LUN that the array has rolled\n"
 	"back to a snapshot. The contents of disks are not changed.",
-	1, 1, OPTIONS(SHOWS, OPT_FROM_COPY, OPT_YES), SENDS_COMMAND(STORAGE_ADD), cmd_storage_repair, ANSWER(lun_storage))
+	1, 1, OPTIONS(SHOWS, OPT_FROM_COPY, OPT_REPAIR_FORCE, OPT_YES), SENDS_COMMAND(STORAGE_ADD), cmd_storage_repair, ANSWER(lun_storage))
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove, ANSWER(json_accepted))
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",

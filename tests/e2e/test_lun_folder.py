@@ -227,6 +227,32 @@ def test_a_damaged_copy_of_the_catalog_loses_nothing_and_an_old_one_is_refused(s
     assert sh(lab, "host1", "touch more", check=False).returncode
 
 
+@pytest.mark.hosts(2)
+def test_an_old_copy_of_the_catalog_needs_force_and_zeroes_nothing(san):
+    lab, copy = san.lab, "/var/lib/hvcluster/luns/san"
+    san.run("vm", "create", "db", "--storage", "san", "--disk", "64M", "--memory", "32M", "--stopped", "--wait")
+    sh(lab, "host1", "truncate -s 9M data.raw deleted; touch marker")
+    wait_until(lambda: not lab.exec("host1", "grep", "-q", "marker", copy, check=False).returncode, PATIENCE, "the copy has the files")
+    sh(lab, "host1", f"cp {copy} /root/old; rm deleted")
+    san.run("disk", "attach", "db", f"{PLACE}/data.raw", "format=raw")
+    san.run("vm", "start", "db", "--wait")
+    for disk in 0, 1:
+        write(lab, "db", 7, 0, disk=disk, length="9M")
+    san.run("vm", "stop", "db", "--force", "--wait")
+    wait_until(lambda: len(volumes(lab)) == 2, PATIENCE, "the deleted file's volume is gone", step=1)
+    san.wait_settled()
+    for at in TABLES:
+        overwrite(lab, at, bytes(4096))
+    wait_until(lambda: "is missing or damaged" in san.run("storage", "list", "--json").stdout, PATIENCE, "the storage fails")
+    lab.exec("host1", "cp", "/root/old", copy)
+    assert "--force" in san.run("storage", "repair", "san", "--from-copy", "--yes", check=False).stderr
+    san.run("storage", "repair", "san", "--from-copy", "--force", "--yes")
+    san.run("vm", "start", "db", "--wait")
+    san.run("disk", "resize", "db", "vdb", "20M")
+    sh(lab, "host1", "qemu-io -rU -c 'read -P 7 0 9M' db-*/vda.qcow2; test ! -e deleted;"
+                     "qemu-io -rU -f raw -c 'read -P 7 0 9M' -c 'read -P 0 9M 11M' data.raw")
+
+
 @pytest.mark.hosts(1)
 def test_a_stored_lun_of_format_1_opens(cluster):
     lab = cluster.lab

@@ -8,7 +8,7 @@
 #include <criterion/criterion.h>
 
 #define TIB (1024 * HV_GIB)
-#define PV "  734dd8-63f2-23a6-1dce-4a97-5de8-0d0000,480,"
+#define PV "  0fe588-99cf-b17f-4a7d-2b8f-0751-be0000,480,"
 #define OWN PV "0,16,0,catalog\n"
 
 /* Has the image "a" in volume 3, at extent 16, and the small file "s". */

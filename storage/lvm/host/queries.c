@@ -154,6 +154,7 @@ enum hv_rc query_lun_change(struct query *q, const Hv__LunChange *request, Hv__L
 		return query_fail(q, HV_BAD_INPUT, NULL, "the query is malformed");
 	call.verb = (Hv__LunCall__Verb)request->verb;
 	call.wwid = request->wwid;
+	call.force = request->force;
 	call.from_copy = request->from_copy;
 	done = lun_call(request->storage, &call, PATIENCE_MS, NULL, NULL);
 	if (done->rc != HV_OK)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What an administrator asks for. Each call can be repeated after a crash. */
-#include "storage/lvm/server/server.h"
+#include "storage/lvm/server/admin.h"
 
 #include "storage/lvm/luns.h"
 
@@ -35,8 +35,7 @@ bool admin_status(Hv__LunReply *reply)
 
 /* ---- one LUN */
 
-/* Our label may outlast somebody else's formatting. */
-static bool has_nothing_foreign(const char *wwid, const char *group, size_t lun)
+bool has_nothing_foreign(const char *wwid, const char *group, size_t lun)
 {
 	_cleanup_free_ char *device = NULL, *found = NULL, *uuid = survey_uuid(group, lun);
 	_cleanup_close_ int fd = member_open(wwid, &device);
@@ -55,7 +54,7 @@ static bool has_nothing_foreign(const char *wwid, const char *group, size_t lun)
 	return found != NULL;
 }
 
-static bool write_label(const char *wwid, const char *group, size_t lun, bool unfinished)
+bool write_label(const char *wwid, const char *group, size_t lun, bool unfinished)
 {
 	_cleanup_close_ int fd = member_open(wwid, NULL);
 	Hv__LunLabel label = HV__LUN_LABEL__INIT;
@@ -68,20 +67,13 @@ static bool write_label(const char *wwid, const char *group, size_t lun, bool un
 	       (lun_label_write(fd, &label) || refuse(EIO, "LUN %s cannot be written: %m", wwid));
 }
 
-struct found {
-	Hv__LunLabel *label; /* or NULL */
-	char *device;
-	uint64_t bytes;
-	int sector_bytes;
-};
-
-static void found_done(struct found *f)
+void found_done(struct found *f)
 {
 	message_freep(&f->label);
 	free(f->device);
 }
 
-static bool examine(const char *wwid, struct found *ret)
+bool examine(const char *wwid, struct found *ret)
 {
 	_cleanup_close_ int fd = member_open(wwid, &ret->device);
 
@@ -110,18 +102,44 @@ static bool is_free(const char *wwid, const struct found *f)
 	return !why || refuse(EMEDIUMTYPE, "LUN %s is not formatted, because %s", wwid, why);
 }
 
-/* `from`: --norestorefile, or --restorefile=PATH. LVM does not overwrite metadata that it cannot read. */
-static bool make_physical_volume(const struct change *c, size_t lun, const char *from)
+bool write_lvm_header(const Hv__LunMember *m, size_t len)
 {
-	_cleanup_free_ char *uuid = survey_uuid(c->t->group, lun), *device = NULL;
-	_cleanup_close_ int fd = member_open(c->t->luns[lun]->wwid, &device);
+	_cleanup_close_ int fd = member_open(m->wwid, NULL);
+	_cleanup_free_ void *blocks = blocks_new(HV_MIB);
 
-	if (fd < 0)
+	if (len)
+		memcpy(blocks, m->lvm_header.data, len);
+	return fd >= 0 && ((pwrite(fd, blocks, HV_MIB, 0) == HV_MIB && fdatasync(fd) == 0) ||
+			   refuse(EIO, "LUN %s cannot be written: %m", m->wwid));
+}
+
+/* Keeps the header for a repair: pvcreate refuses a LUN on which guests have devices. */
+static bool make_physical_volume(const struct change *c, size_t lun)
+{
+	Hv__LunMember *m = c->t->luns[lun];
+	_cleanup_free_ char *uuid = survey_uuid(c->t->group, lun), *device = NULL;
+	_cleanup_close_ int fd = member_open(m->wwid, &device);
+
+	if (fd < 0 || !write_lvm_header(m, 0) ||
+	    !LVM(c, "pvcreate", "--yes", "--metadatasize=127m", "--dataalignment=128m", "--uuid",
+		 uuid, "--norestorefile", device))
 		return false;
-	if (ioctl(fd, BLKZEROOUT, (uint64_t[]){0, HV_MIB}) != 0)
-		return refuse(EIO, "LUN %s cannot be written: %m", c->t->luns[lun]->wwid);
-	return LVM(c, "pvcreate", "--force", "--force", "--yes", "--metadatasize=127m",
-		   "--dataalignment=128m", "--uuid", uuid, from, device);
+	free(m->lvm_header.data);
+	m->lvm_header = (ProtobufCBinaryData){LVM_HEADER_BYTES, blocks_new(LVM_HEADER_BYTES)};
+	return pread(fd, m->lvm_header.data, roundup(LVM_HEADER_BYTES, LUN_BLOCK), 0) >=
+		   LVM_HEADER_BYTES ||
+	       refuse(EIO, "LUN %s cannot be read: %m", m->wwid);
+}
+
+bool adopt_wwid(Hv__LunCatalog *t)
+{
+	if (t->n_luns > 1 && strcmp(t->luns[0]->wwid, server.wwid) != 0)
+		return refuse(EMEDIUMTYPE,
+			      "LUN %s is a copy of %s, and a copy of a storage with several LUNs "
+			      "needs their former WWIDs",
+			      server.wwid, t->luns[0]->wwid);
+	message_set(&t->luns[0]->wwid, server.wwid);
+	return true;
 }
 
 static void add_member(Hv__LunCatalog *t, const char *wwid)
@@ -162,7 +180,7 @@ static bool make_group(struct change *c, const char *device)
 	_cleanup_free_ char *first = hv_xasprintf("%s:0+%u", device, c->t->own_extents);
 
 	return write_label(server.wwid, c->t->group, 0, true) && members_check(NULL) &&
-	       make_physical_volume(c, 0, "--norestorefile") &&
+	       make_physical_volume(c, 0) &&
 	       LVM(c, "vgcreate", "--physicalextentsize=4m", "--setautoactivation=n", c->t->group,
 		   device) &&
 	       LVM(c, "lvcreate", size, "--name", OWN_NAME, "--activate=n", "--zero=n",
@@ -197,8 +215,7 @@ bool admin_format(void)
 	return make_group(&c, f.device) && write_label(server.wwid, c.t->group, 0, false);
 }
 
-/* The log forgets its sizes, because the catalog may be older. */
-static bool reset_log(struct change *c)
+bool reset_log(struct change *c)
 {
 	const uint64_t serial = log_facts().serial;
 	_cleanup_message_ Hv__LunAnswer *answer = log_ask(LOG_REQUEST(RESET, .serial = serial));
@@ -221,13 +238,16 @@ bool admin_take_over(void)
 	    c.locked && members_check(NULL) ? catalog_read() : NULL;
 	const struct log_facts log = log_facts();
 
-	if (!old || !members_check(old->t) || !has_nothing_foreign(server.wwid, old->t->group, 0))
+	if (!old)
 		return false;
-	if (strcmp(old->t->cluster, log.cluster) == 0)
-		return true;
 	change_base(&c, old);
+	if (!adopt_wwid(c.t) || !members_check(c.t) ||
+	    !has_nothing_foreign(server.wwid, c.t->group, 0))
+		return false;
+	if (strcmp(c.t->cluster, log.cluster) == 0 &&
+	    strcmp(old->t->luns[0]->wwid, server.wwid) == 0)
+		return true;
 	message_set(&c.t->cluster, log.cluster);
-	message_set(&c.t->luns[0]->wwid, server.wwid); /* an array's replica has its own */
 	return reset_log(&c) &&
 	       member_transfer(NULL, 0, ZEROES, NULL, LUN_WITNESS_BYTES,
 			       LUN_WITNESS_AT - LUN_DATA_AT) &&
@@ -258,7 +278,7 @@ static bool claim(struct change *c, const char *wwid)
 	return write_label(wwid, c->t->group, c->t->n_luns - 1, true) && change_commit(c);
 }
 
-static bool extend_by(const struct change *c, size_t lun)
+static bool extend_by(struct change *c, size_t lun)
 {
 	_cleanup_free_ char *device = member_device(c->t, lun);
 	const Hv__LunMember *m = c->t->luns[lun];
@@ -268,9 +288,8 @@ static bool extend_by(const struct change *c, size_t lun)
 	if (m->extents)
 		return LVM(c, "pvresize", device);
 	return has_nothing_foreign(m->wwid, c->t->group, lun) &&
-	       write_label(m->wwid, c->t->group, lun, false) &&
-	       make_physical_volume(c, lun, "--norestorefile") &&
-	       LVM(c, "vgextend", c->t->group, device);
+	       write_label(m->wwid, c->t->group, lun, false) && make_physical_volume(c, lun) &&
+	       change_commit(c) && LVM(c, "vgextend", c->t->group, device);
 }
 
 bool admin_extend(const char *wwid)
@@ -284,125 +303,4 @@ bool admin_extend(const char *wwid)
 		if (!extend_by(&c, lun))
 			return false;
 	return lvm_commit(&c);
-}
-
-/* ---- repair */
-
-static bool restore_lvm(struct change *c, ProtobufCBinaryData text)
-{
-	_cleanup_free_ char *path = path_join(server.run_dir, "restored");
-	_cleanup_free_ char *option = hv_xasprintf("--restorefile=%s", path);
-
-	if (!file_replace(path, text.data, text.len,
-			  &(struct file_options){.flags = FILE_VOLATILE}))
-		return refuse(EIO, "cannot write %s: %m", path);
-	for (size_t lun = 0; lun < c->t->n_luns; lun++)
-		if (c->t->luns[lun]->extents && !make_physical_volume(c, lun, option))
-			return false;
-	return LVM(c, "vgcfgrestore", "--yes", "--file", path, c->t->group) && lvm_compare(c);
-}
-
-/* Nothing is written unless each LUN is still ours, or nobody's. */
-static bool may_repair(const Hv__LunCatalog *t)
-{
-	const struct log_facts log = log_facts();
-
-	if (strcmp(t->cluster, log.cluster) != 0)
-		return refuse(EMEDIUMTYPE, "LUN %s belongs to another cluster", server.wwid);
-	for (size_t lun = 0; lun < t->n_luns; lun++) {
-		_cleanup_(found_done) struct found f = {0};
-		const char *wwid = t->luns[lun]->wwid;
-
-		if (!examine(wwid, &f) || !has_nothing_foreign(wwid, t->group, lun))
-			return false;
-		if (f.label && (strcmp(f.label->group, t->group) != 0 || f.label->index != lun))
-			return refuse(EMEDIUMTYPE, "LUN %s belongs to another storage now", wwid);
-	}
-	return true;
-}
-
-static bool restore_labels(const Hv__LunCatalog *t)
-{
-	for (size_t lun = 0; lun < t->n_luns; lun++)
-		if (!write_label(t->luns[lun]->wwid, t->group, lun, false))
-			return false;
-	return members_check(t);
-}
-
-/* `text` belongs to the table. It is only used if LVM's own is of no use. */
-static bool mend_lvm(struct change *c, ProtobufCBinaryData text, Hv__LunReply *reply)
-{
-	_cleanup_message_ Hv__LunCatalog *before = message_copy(&c->t->base);
-
-	if (lvm_compare(c))
-		return true;
-	if (request.error != EUCLEAN)
-		return false;
-	if (!text.len)
-		return refuse(EUCLEAN,
-			      "LVM's metadata is damaged, and this host has no current copy of it: "
-			      "repeat the command with --from-copy, on each host in turn");
-	message_freep(&c->t);
-	c->t = steal_ptr(before);
-	if (!*reply->text)
-		message_set(&reply->text, "LVM's metadata is restored");
-	return restore_lvm(c, text);
-}
-
-static bool repair_from_copy(struct change *c, Hv__LunCatalogCopy *copy, Hv__LunReply *reply)
-{
-	const bool is_current = copy->catalog->serial >= log_facts().serial;
-
-	c->t = steal_ptr(copy->catalog);
-	/* One of these may have got its name after the copy, so none is removed. */
-	for (size_t i = c->t->n_volumes; !is_current && i--;)
-		if (table_is_unused(c->t, c->t->volumes[i]))
-			table_drop_volume(c->t, c->t->volumes[i]->number);
-	message_set(
-	    &reply->text,
-	    is_current
-		? "the catalog is restored; small files that were overwritten stay unreadable"
-		: "the catalog is restored from a copy that lacks the latest changes: check each "
-		  "VM");
-	/* Old metadata would give away what volumes have gained since. */
-	return reset_log(c) &&
-	       mend_lvm(c, is_current ? copy->lvm_metadata : (ProtobufCBinaryData){0}, reply);
-}
-
-/* A catalog that can be read counts, even an old one: it is as old as the data. */
-bool admin_repair(bool from_copy, Hv__LunReply *reply)
-{
-	_cleanup_change_ struct change c = {.locked = lock_take(FOR_WORK)};
-	_cleanup_message_ Hv__LunCatalogCopy *copy =
-	    c.locked && from_copy ? catalog_load_copy() : NULL;
-	_cleanup_catalog_ struct catalog *present = NULL;
-	_cleanup_free_ uint8_t *blob = NULL;
-	ProtobufCBinaryData text = {0};
-
-	if (!c.locked ||
-	    (from_copy && !(copy && may_repair(copy->catalog) && restore_labels(copy->catalog))))
-		return false;
-	present = catalog_read();
-	if (!present && request.error == EUCLEAN)
-		return copy ? repair_from_copy(&c, copy, reply)
-			    : refuse(EUCLEAN, "the catalog is damaged, too: repeat the command "
-					      "with --from-copy");
-	if (!present)
-		return false;
-	change_base(&c, present);
-	message_set(&c.t->luns[0]->wwid, server.wwid);
-	if (!may_repair(c.t) || !restore_labels(c.t))
-		return false;
-	if (c.t->serial < log_facts().serial) {
-		message_set(&reply->text, "the LUN lacks the cluster's latest changes, and now "
-					  "counts as it is: check each VM");
-		if (!reset_log(&c))
-			return false;
-	}
-	blob = blocks_new(c.t->lvm_metadata ? c.t->lvm_metadata->bytes : 0);
-	if (c.t->lvm_metadata && catalog_load_blob(c.t->lvm_metadata, blob))
-		text = (ProtobufCBinaryData){c.t->lvm_metadata->bytes, blob};
-	else if (copy && copy->catalog->serial == present->t->serial)
-		text = copy->lvm_metadata;
-	return mend_lvm(&c, text, reply);
 }

@@ -42,14 +42,16 @@ static bool covers(const struct flock *lock, off_t byte)
 	return lock->l_start <= byte && (!lock->l_len || byte - lock->l_start < lock->l_len);
 }
 
+/* In doubt the volume is in use. */
 static bool meets_hold(const struct file *f, const struct flock *lock)
 {
 	const bool any = covers(lock, QEMU_READS) || covers(lock, QEMU_BARS_WRITERS);
 	_cleanup_message_ Hv__LunAnswer *a = NULL;
 
-	if (any || covers(lock, QEMU_WRITES))
-		a = log_try(LOG_REQUEST(LOOK, .volume = f->number));
-	return a && a->others >= (any ? MODE(READ) : MODE(WRITE));
+	if (!f->capacity || !(any || covers(lock, QEMU_WRITES)))
+		return false;
+	a = log_try(LOG_REQUEST(LOOK, .volume = f->number));
+	return !a || a->others >= (any ? MODE(READ) : MODE(WRITE));
 }
 
 void byte_locks_test(const struct file *f, int own, struct flock *lock)

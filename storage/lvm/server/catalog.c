@@ -97,14 +97,32 @@ static struct catalog *read_both(void)
 	return copies[best];
 }
 
-struct catalog *catalog_read(void)
+static struct catalog *if_unchanged(void)
 {
 	_Alignas(LUN_BLOCK) uint8_t head[LUN_BLOCK];
-	struct catalog *c = transfer_copy(0, READS, head, sizeof(head)) ? from_cache(head) : NULL;
 
-	for (int i = 0;
-	     !c && i < READ_TRIES && (!i || (request.error == EUCLEAN && request_pause())); i++)
-		c = read_both();
+	return transfer_copy(0, READS, head, sizeof(head)) ? from_cache(head) : NULL;
+}
+
+/* One thread reads a new table for all. */
+static struct catalog *reload(void)
+{
+	static pthread_mutex_t turn = PTHREAD_MUTEX_INITIALIZER;
+	GUARD(&turn);
+	struct catalog *c = if_unchanged();
+
+	return c ? c : read_both();
+}
+
+struct catalog *catalog_read(void)
+{
+	struct catalog *c = if_unchanged();
+
+	for (int tries = 1; !c; tries++) {
+		c = reload();
+		if (!c && (tries == READ_TRIES || request.error != EUCLEAN || !request_pause()))
+			break;
+	}
 	return c;
 }
 

@@ -101,7 +101,7 @@ static bool move_to_volume(struct file *f)
 	_cleanup_change_ struct change c = {0};
 	Hv__LunEntry *e;
 
-	if (!change_begin(&c, FOR_WORK) || !lvm_allocate(&c, f->number, SMALL_MAX, 0))
+	if (!lvm_allocate(&c, FOR_WORK, f->number, SMALL_MAX, 0))
 		return false;
 	e = table_entry(c.t, f->number);
 	if (e->on_volume) /* by another host */
@@ -332,6 +332,11 @@ bool content_sync(struct file *f)
 	       (f->is_dirty ? store_entry(f) : members_flush()) && give_full_size(f, &l);
 }
 
+static bool is_sealed(const struct look *l, bool fills_volume)
+{
+	return l->length.fills_volume || (!fills_volume && l->length.valid == l->length.bytes);
+}
+
 /* qcow2 expects zeros in the rest of a file's last cluster. What was zeroed counts even if the caller gives up. */
 bool content_seal(struct file *f, struct look *l, bool fills_volume)
 {
@@ -341,10 +346,11 @@ bool content_seal(struct file *f, struct look *l, bool fills_volume)
 
 	if (!look_and_load(f, l) || !have_volume(f, l))
 		return false;
-	if (l->length.fills_volume || (!fills_volume && l->length.valid == l->length.bytes))
+	/* Another host may be sealing the same base. */
+	if (!is_sealed(l, fills_volume) && !hold_for_writing(f, l))
+		return file_look(f, l) && is_sealed(l, fills_volume);
+	if (is_sealed(l, fills_volume))
 		return true;
-	if (!hold_for_writing(f, l))
-		return false;
 	end = fills_volume ? roundup(MAX(l->length.bytes, 1), CLUSTER_MAX) : l->length.bytes;
 	if (!volume_grow(f, l, end, 0, FOR_WORK))
 		return false;
@@ -360,4 +366,26 @@ bool content_seal(struct file *f, struct look *l, bool fills_volume)
 	}
 	request = outcome;
 	return done && file_look(f, l);
+}
+
+/* The guest may be writing to its last sector. The file gets its new length only when all of that is zeroed. */
+bool content_extend(struct file *f, struct look *l, uint64_t bytes)
+{
+	uint64_t from;
+
+	if (!file_look(f, l) || !volume_grow(f, l, bytes, 0, FOR_WORK))
+		return false;
+	if (bytes <= l->length.bytes)
+		return true;
+	from = roundup(l->length.bytes, members_sector_bytes());
+	l->length.valid = roundup(from, LUN_BLOCK);
+	if (!volume_transfer(l->catalog->t, l->volume, ZEROES, NULL, l->length.valid - from,
+			     from) ||
+	    !volume_zero_until(l, bytes))
+		return false;
+	set_length(f, (struct length){.bytes = bytes, .valid = bytes});
+	if (store_entry(f))
+		return true;
+	content_forget(f);
+	return false;
 }

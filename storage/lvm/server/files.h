@@ -108,6 +108,8 @@ bool content_sync(struct file *f);
 void content_forget(struct file *f);
 /* Gives the file a volume in which all of it is written out, so that a device may show it. */
 bool content_seal(struct file *f, struct look *l, bool fills_volume);
+/* Of a sealed file that a guest has. */
+bool content_extend(struct file *f, struct look *l, uint64_t bytes);
 
 /* ---- volume_io.c */
 

@@ -208,12 +208,7 @@ static bool resize_raw(struct file *f, struct look *l, const Hv__LunCall *call)
 		return a != NULL;
 	if (a->others)
 		return refuse_while_shared(call);
-	if (volume_grow(f, l, call->disk_bytes, 0, FOR_WORK) &&
-	    content_truncate(f, MAX(call->disk_bytes, l->length.bytes)) &&
-	    content_seal(f, l, false))
-		return hold_and_map(f, l, MODE(WRITE), "");
-	content_forget(f);
-	return false;
+	return content_extend(f, l, call->disk_bytes) && hold_and_map(f, l, MODE(WRITE), "");
 }
 
 static bool enlarge_device(struct file *f, struct look *l, const Hv__LunCall *call)

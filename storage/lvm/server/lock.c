@@ -2,7 +2,10 @@
 /* One thread gets the lock from the log and returns it. The others only take turns while this host has it. */
 #include "storage/lvm/server/server.h"
 
+#include "base/thread.h"
+
 #define LOOK_MS 100
+#define PATHS_MS 10000
 #define LINGER_MS 30   /* changes come in bursts, and each new lock costs two entries of the log */
 #define SLICE_MS 500   /* then other hosts get their turn */
 #define QUEUE_MS 500   /* of one wait at clusterd */
@@ -18,7 +21,7 @@ static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static struct {
 	bool asked;   /* the log may count this host as holder or waiter */
 	bool granted; /* a thread may take it */
-	bool taken;
+	bool taken, is_reading;
 	unsigned waiting, guests_waiting, turns;
 	uint64_t granted_ms, given_ms;
 	uint64_t failing_ms; /* since when the log gives no answer; or 0 */
@@ -234,6 +237,28 @@ static bool acquire(void)
 	return false;
 }
 
+static void *read_luns(void *unused)
+{
+	members_await();
+	pthread_mutex_lock(&mutex);
+	lock.is_reading = false;
+	pthread_cond_broadcast(&changed);
+	pthread_mutex_unlock(&mutex);
+	return NULL;
+}
+
+/* A host without paths would hang with the lock, and be fenced. Until a thread has it, it can be returned. */
+static bool has_paths(void)
+{
+	const uint64_t until_ms = mono_ms() + PATHS_MS;
+
+	if (!lock.is_reading)
+		lock.is_reading = thread_start(read_luns, NULL);
+	while (lock.is_reading && mono_ms() < until_ms)
+		wait_ms(LOOK_MS);
+	return !lock.is_reading;
+}
+
 static void lend(void)
 {
 	lock.granted = true;
@@ -255,8 +280,8 @@ void *lock_keeper(void *unused)
 
 		while (!is_wanted())
 			pthread_cond_wait(&changed, &mutex);
-		lock.asked = true;
-		if (acquire())
+		lock.asked = has_paths();
+		if (lock.asked && acquire() && has_paths())
 			lend();
 		while (lock.asked)
 			lock.asked = !ask(LOG_REQUEST(UNLOCK, .serial = lock.serial), &has);

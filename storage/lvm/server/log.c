@@ -38,6 +38,12 @@ static void learn(const Hv__LunAnswer *answer)
 	facts.full_size = answer->full_size;
 }
 
+static bool gives_back(const Hv__LunRequest *r)
+{
+	return r->verb == VERB(SYNC) || r->verb == VERB(UNLOCK) ||
+	       (r->verb == VERB(HOLD) && r->mode == MODE(NONE));
+}
+
 static Hv__LunAnswer *exchange(struct line *line, Hv__LunRequest *r)
 {
 	const int ms = line == &changes ? COMMIT_MS : LOOK_MS + (int)r->wait_ms;
@@ -54,6 +60,8 @@ static Hv__LunAnswer *exchange(struct line *line, Hv__LunRequest *r)
 	outer.lun = r;
 	if (client_ask(&line->client, HV_IPC_NAME, &outer, ms, &response) != CLIENT_ANSWERED) {
 		request_note(ENOLCK, "clusterd does not answer");
+	} else if (response->rc == HV_NOT_FOUND && gives_back(r)) {
+		return MESSAGE_NEW(lun_answer); /* a removed storage has no claims */
 	} else if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_LUN) {
 		request_note(ENOLCK, "%s",
 			     *response->text ? response->text : hv_rc_text(response->rc));

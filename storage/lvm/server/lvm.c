@@ -126,6 +126,27 @@ bool lvm_commit(struct change *c)
 	return change_blob(c, &c->t->lvm_metadata, text, len) && change_commit(c);
 }
 
+bool lvm_adopt(Hv__LunCatalog **old)
+{
+	_cleanup_message_ Hv__LunCatalog *t = message_copy(&(*old)->base);
+	const size_t n_entries = t->n_entries;
+	bool ok;
+
+	for (size_t i = 0; i < t->n_volumes; i++)
+		table_clear_volume(t->volumes[i]);
+	t->n_entries = 1; /* the files are not judged yet */
+	ok = survey(t);
+	t->n_entries = n_entries;
+	if (!ok)
+		return false;
+	for (size_t i = 0; i < t->n_volumes; i++)
+		if (!t->volumes[i]->n_segments && !table_is_unused(t, t->volumes[i]))
+			table_drop_entry(t, t->volumes[i]->number);
+	message_freep(old);
+	*old = steal_ptr(t);
+	return true;
+}
+
 bool lvm_compare(struct change *c)
 {
 	_cleanup_free_ char *backup = backup_path(c);
@@ -154,14 +175,16 @@ static char *name_of(const struct change *c, uint64_t number)
 
 /* ---- removing */
 
-static bool seems_removable(const Hv__LunCatalog *t, const Hv__LunVolume *v)
+/* All hosts see an unused volume at once. With `if_idle`, one that has the lock is left to it. */
+static bool seems_removable(const Hv__LunCatalog *t, const Hv__LunVolume *v, bool if_idle)
 {
 	_cleanup_message_ Hv__LunAnswer *answer = NULL;
 
 	if (!table_is_unused(t, v) || file_is_known(v->number))
 		return false;
 	answer = log_try(LOG_REQUEST(LOOK, .volume = v->number));
-	return answer && answer->others == MODE(NONE);
+	return answer && answer->others == MODE(NONE) &&
+	       !(if_idle && *answer->lock_holder && !answer->has_lock);
 }
 
 static bool remove_volume(struct change *c, uint64_t number)
@@ -173,8 +196,7 @@ static bool remove_volume(struct change *c, uint64_t number)
 
 	if (!answer || answer->result != RESULT(GRANTED))
 		return answer != NULL;
-	while (v->n_segments)
-		message_freep(&v->segments[--v->n_segments]);
+	table_clear_volume(v);
 	if (!change_commit(c))
 		return false;
 	LVM(c, "lvremove", "--yes", name); /* fails if it was never made */
@@ -194,12 +216,14 @@ bool lvm_collect(const struct catalog *before)
 		const Hv__LunVolume *v = before->t->volumes[i];
 		_cleanup_change_ struct change c = {0};
 
-		if (!seems_removable(before->t, v))
+		if (!seems_removable(before->t, v, true))
 			continue;
 		if (!change_begin(&c, FOR_WORK))
 			return false;
 		v = table_volume(c.t, v->number);
-		if (v && table_is_unused(c.t, v) && !remove_volume(&c, v->number))
+		if (!v) /* another host is at it */
+			break;
+		if (table_is_unused(c.t, v) && !remove_volume(&c, v->number))
 			return false;
 	}
 	return true;
@@ -214,16 +238,15 @@ bool lvm_refuse_as_full(uint64_t bytes, uint64_t free_bytes)
 		      HV_SIZE_TEXT(free_bytes));
 }
 
+/* Removes one volume for each turn of the lock: a host that keeps it for long is fenced. */
 static bool make_room(struct change *c, uint64_t extents, bool is_new)
 {
-	for (size_t i = c->t->n_volumes; i--;) {
-		if (c->t->free_extents >= extents &&
-		    !(is_new && c->t->n_volumes == LUN_MAX_VOLUMES))
-			break;
-		if (seems_removable(c->t, c->t->volumes[i]) &&
-		    !remove_volume(c, c->t->volumes[i]->number))
-			return false;
-	}
+	const bool lacks =
+	    c->t->free_extents < extents || (is_new && c->t->n_volumes == LUN_MAX_VOLUMES);
+
+	for (size_t i = 0; lacks && i < c->t->n_volumes; i++)
+		if (seems_removable(c->t, c->t->volumes[i], false))
+			return remove_volume(c, c->t->volumes[i]->number) && refuse_plainly(EAGAIN);
 	return !is_new || c->t->n_volumes < LUN_MAX_VOLUMES ||
 	       refuse(EDQUOT,
 		      "storage %s has %d volumes, which is the limit: use a further storage",
@@ -255,7 +278,7 @@ static bool resize(struct change *c, uint64_t number, uint64_t extents)
 					     "--wipesignatures=n", c->t->group, NULL});
 }
 
-bool lvm_allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wanted)
+static bool allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wanted)
 {
 	struct request outcome = {0};
 
@@ -269,7 +292,7 @@ bool lvm_allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wa
 		uint64_t more = MAX(howmany(wanted, LUN_EXTENT_BYTES), has + lacks) - has;
 		bool resized;
 
-		if (!make_room(c, more, is_new))
+		if (!make_room(c, lacks, is_new))
 			return false;
 		if (lacks > c->t->free_extents)
 			return lvm_refuse_as_full(lacks * LUN_EXTENT_BYTES,
@@ -290,4 +313,15 @@ bool lvm_allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wa
 			return true;
 	}
 	return refuse(outcome.error, "%s", outcome.text);
+}
+
+bool lvm_allocate(struct change *c, enum urgency urgency, uint64_t number, uint64_t least,
+		  uint64_t wanted)
+{
+	while (!change_begin(c, urgency) || !allocate(c, number, least, wanted)) {
+		change_end(c);
+		if (request.error != EAGAIN)
+			return false;
+	}
+	return true;
 }

@@ -114,7 +114,7 @@ static bool carry_out(const Hv__LunCall *call, Hv__LunReply *reply)
 	case LUN_CALL(EXTEND):
 		return admin_extend(call->wwid) && status(call, reply);
 	case LUN_CALL(REPAIR):
-		return admin_repair(call->from_copy, reply) && status(call, reply);
+		return admin_repair(call->from_copy, call->force, reply) && status(call, reply);
 	case LUN_CALL(QUIT):
 		return quit();
 	default:

@@ -157,3 +157,13 @@ bool members_flush(void)
 			return refuse(EIO, "the array has not kept the data: %m");
 	return true;
 }
+
+void members_await(void)
+{
+	_Alignas(LUN_BLOCK) uint8_t block[LUN_BLOCK];
+
+	for (size_t lun = 0; lun < MAX_LUNS; lun++)
+		if (members[lun].fd &&
+		    pread(members[lun].fd, block, sizeof(block), LUN_DATA_AT) < 0)
+			return;
+}

@@ -80,6 +80,8 @@ enum transfer { READS, WRITES, ZEROES };
 bool member_transfer(const Hv__LunCatalog *t, size_t lun, enum transfer how, void *data,
 		     uint64_t len, uint64_t at);
 bool members_flush(void);
+/* Returns when each LUN has answered, or one has failed. */
+void members_await(void);
 
 /* ---- log.c */
 
@@ -173,22 +175,25 @@ bool lvm_run(const struct change *c, bool with_room, const char *const *words);
 bool lvm_commit(struct change *c);
 /* The same without an lvm_run() before it. */
 bool lvm_compare(struct change *c);
+/* For an old table: takes all extents from LVM, and drops the files whose volumes are gone. A failure changes nothing. */
+bool lvm_adopt(Hv__LunCatalog **t);
 /* Looks for such damage before a guest needs room. */
 bool lvm_scrub(const struct catalog *now);
 /* What was last found; malloc'ed, or NULL. */
 char *lvm_damage(void);
-/* Makes the volume, or lets it grow: to `wanted` bytes if there is ample room, and at least to `least`. */
-bool lvm_allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wanted);
+/* Begins the change. Makes the volume, or lets it grow: to `wanted` bytes if there is ample room, and at least to `least`. */
+bool lvm_allocate(struct change *c, enum urgency urgency, uint64_t number, uint64_t least,
+		  uint64_t wanted);
 bool lvm_refuse_as_full(uint64_t bytes, uint64_t free_bytes);
 /* Removes unused volumes that no host holds. */
 bool lvm_collect(const struct catalog *before);
 
-/* ---- admin.c: the calls of the same names */
+/* ---- admin.c and repair.c: the calls of the same names */
 
 bool admin_status(Hv__LunReply *reply);
 bool admin_format(void);
 bool admin_take_over(void);
 bool admin_extend(const char *wwid);
-bool admin_repair(bool from_copy, Hv__LunReply *reply);
+bool admin_repair(bool from_copy, bool force, Hv__LunReply *reply);
 
 #endif

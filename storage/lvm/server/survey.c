@@ -96,8 +96,7 @@ char *survey_merge(Hv__LunCatalog *t, char *report)
 	for (size_t i = 0; i < t->n_luns; i++)
 		t->luns[i]->extents = 0;
 	for (size_t i = 0; i < t->n_volumes; i++)
-		for (Hv__LunVolume *v = t->volumes[i]; v->n_segments;)
-			message_freep(&v->segments[--v->n_segments]);
+		table_clear_volume(t->volumes[i]);
 	for (char *line; (line = strsep(&report, "\n"));) {
 		struct row r;
 

@@ -302,3 +302,9 @@ void table_drop_volume(Hv__LunCatalog *t, uint64_t number)
 	message_freep(&t->volumes[i]);
 	memmove(t->volumes + i, t->volumes + i + 1, (--t->n_volumes - i) * sizeof(void *));
 }
+
+void table_clear_volume(Hv__LunVolume *v)
+{
+	while (v->n_segments)
+		message_freep(&v->segments[--v->n_segments]);
+}

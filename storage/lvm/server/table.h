@@ -54,6 +54,8 @@ void table_drop_entry(Hv__LunCatalog *t, uint64_t number);
 /* Without extents. There must be fewer than LUN_MAX_VOLUMES. */
 void table_add_volume(Hv__LunCatalog *t, uint64_t number);
 void table_drop_volume(Hv__LunCatalog *t, uint64_t number);
+/* Takes its extents away. */
+void table_clear_volume(Hv__LunVolume *v);
 /* A place that no blob of `t` uses, and that leaves `spare` bytes at the end. 0: there is none. */
 uint64_t table_blob_place(const Hv__LunCatalog *t, uint64_t bytes, uint64_t spare);
 

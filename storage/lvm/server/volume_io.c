@@ -77,22 +77,16 @@ bool volume_zero_until(struct look *l, uint64_t end)
 	return true;
 }
 
-static bool allocate(const struct file *f, uint64_t least, uint64_t wanted, enum urgency urgency)
-{
-	_cleanup_change_ struct change c = {0};
-
-	return change_begin(&c, urgency) && lvm_allocate(&c, f->number, least, wanted);
-}
-
 bool volume_grow(struct file *f, struct look *l, uint64_t least, uint64_t wanted,
 		 enum urgency urgency)
 {
 	const uint64_t capacity = table_capacity(l->volume);
 	const uint64_t free_bytes = table_free_bytes(l->catalog->t);
+	_cleanup_change_ struct change c = {0};
 
 	if (least > capacity + free_bytes)
 		return lvm_refuse_as_full(least - capacity, free_bytes);
 	if (MAX(least, wanted) <= capacity || !free_bytes)
 		return true;
-	return allocate(f, least, wanted, urgency) && file_look(f, l);
+	return lvm_allocate(&c, urgency, f->number, least, wanted) && file_look(f, l);
 }
