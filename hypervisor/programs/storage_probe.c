@@ -37,8 +37,8 @@
 
 #include "hypervisor/programs/overlay_scan.h"
 #include "hypervisor/storage/storage.h"
-#include "proto/lun_place.h"
 #include "proto/storage_kind.h"
+#include "storage/guest_path.h"
 #include "storage/lvm/attach.h"
 #include "storage/room.h"
 
@@ -105,8 +105,8 @@ static int probe_folder(const char *path, void *block)
 	_cleanup_free_ char *file = NULL;
 	int fd;
 
-	if (storage_lies_in(
-		path, LUN_PLACES)) /* a write would need its lock; a listing is never cached */
+	/* There a listing is never cached. */
+	if (guest_folder_has_lock(path))
 		return probe_list(path);
 	gethostname(host, sizeof(host) - 1);
 	file = hv_xasprintf("%s/.hvcluster-probe-%s", path, host);

@@ -144,6 +144,7 @@ static void order_reset(struct cluster *c, struct node *n, struct lun *l)
 			return;
 	if (member_fence_spares(c, n))
 		return;
+	fence_window_count(c, n);
 	l->holder_resets = true;
 	lun_touch(l);
 	journal_why(c, SEV_WARNING, "node", n->name, node_state_name(n->state), "to be fenced",

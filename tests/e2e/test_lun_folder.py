@@ -124,7 +124,7 @@ def test_a_hanging_lvm_holds_up_changes_but_no_failover(san):
             lab.start("host1", "mkdir", f"{PLACE}/waits") as waiter:
         try:
             kill_server(lab, "host2")
-            wait_until(lambda: "may still write" in san.run("storage", "list", "--json", check=False).stdout, PATIENCE, "no new server starts")
+            wait_until(lambda: "may still write" in san.run("storage", "list", "--json").stdout, PATIENCE, "no new server starts")
             lab.off("host3")
             wait_until(lambda: lab.guests().get("db") == ["host1"], PATIENCE, "db fails over")
             san.wait_running(["db"])

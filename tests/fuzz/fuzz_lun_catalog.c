@@ -36,9 +36,9 @@ static void try_catalog(const uint8_t *data, size_t size)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct growth g = {.capacity = LUN_EXTENT_BYTES, .storage_bytes = HV_GIB};
+	ProtobufCBinaryData input = {size, (uint8_t *)data};
 
-	hv_assert(
-	    growth_measure(read_input, &(ProtobufCBinaryData){size, (uint8_t *)data}, &g.image));
+	hv_assert(growth_measure(read_input, &input, &g.image));
 	if (g.image.cluster_bytes)
 		hv_assert(growth_wanted(&g) >= growth_least(&g) && growth_threshold(&g));
 	else if (size)

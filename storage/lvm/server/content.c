@@ -146,7 +146,8 @@ static bool show_base_as_file(struct look *l, char *data, size_t len, uint64_t a
 	char head[LUN_BLOCK + 1] = "";
 	uint64_t name_at;
 
-	if (at >= LUN_BLOCK)
+	/* A raw disk may begin with anything. */
+	if (at >= LUN_BLOCK || !l->length.fills_volume)
 		return true;
 	if (!volume_read(l, head, LUN_BLOCK, 0))
 		return false;
