@@ -23,9 +23,7 @@ Hv__HvTrash *trash_places(const struct cluster *c, hv_node_id host)
 	told->on = cluster_trash_days(c);
 	for (size_t i = 0; n && i < cluster_storage_count(c); i++) {
 		const struct storage *s = cluster_storage_at(c, i);
-		bool has_trash = *s->place == '/' ? storage_kind_has(s->kind, CAN_FOLDERS)
-						  : storage_kind_has(s->kind, NEEDS_OPEN) &&
-							s->source && *s->source;
+		bool has_trash = storage_kind_takes_volumes(s->kind, s->source && *s->source);
 
 		if (has_trash && storage_standing(s, n) != STANDING_EXCLUDED)
 			MESSAGE_APPEND(told, places, hv_xstrdup(s->place));

@@ -94,10 +94,6 @@ static inline bool image_is_listed(char *const *list, size_t count, const char *
 }
 
 /* A path, or "rbd:POOL/IMAGE". Malloc'ed. */
-static inline char *image_path_in(const char *place, const char *name)
-{
-	return hv_xasprintf("%s/%s%s", place,
-			    storage_at_has(place, NEEDS_OPEN) ? RBD_STORED_IMAGE : "", name);
-}
+char *image_path_in(const char *place, const char *name);
 
 #endif

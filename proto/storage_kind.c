@@ -2,6 +2,7 @@
 #include "proto/storage_kind.h"
 
 #include "base/text.h"
+#include "proto/image_name.h"
 #include "proto/volume_name.h"
 
 static const struct {
@@ -50,9 +51,39 @@ bool storage_at_has(const char *place, unsigned abilities)
 	return storage_kind_has(storage_kind_at(place), abilities);
 }
 
+bool storage_kind_takes_volumes(enum storage_kind kind, bool is_added)
+{
+	return storage_kind_has(kind, CAN_MAKE) && (is_added || !storage_kind_has(kind, NEEDS_KEY));
+}
+
+/* ---- names */
+
 static const char *prefix_of(const char *name)
 {
 	return storage_at_has(name, NEEDS_OPEN) ? rows[storage_kind_at(name)].prefix : "";
+}
+
+bool volume_name_is_whole(const char *name)
+{
+	return *name == '/' || *prefix_of(name);
+}
+
+char *volume_name_folder(const char *name)
+{
+	const char *end = strrchr(name, '/');
+
+	if (*prefix_of(name))
+		return NULL;
+	if (!end)
+		return hv_xstrdup(".");
+	while (end > name && end[-1] == '/')
+		end--;
+	return hv_xstrndup(name, end > name ? (size_t)(end - name) : 1);
+}
+
+char *volume_name_without_snapshot(const char *name)
+{
+	return hv_xstrndup(name, strcspn(name, storage_at_has(name, CAN_SNAPSHOT) ? "@" : ""));
 }
 
 const char *volume_name_bare(const char *name)
@@ -70,7 +101,10 @@ char *volume_name_place(const char *name)
 
 char *volume_name_of_stored(const char *stored)
 {
-	bool whole = *stored == '/' || storage_at_has(stored, NEEDS_OPEN);
+	return hv_xasprintf("%s%s", volume_name_is_whole(stored) ? "" : HV_RBD, stored);
+}
 
-	return hv_xasprintf("%s%s", whole ? "" : HV_RBD, stored);
+char *image_path_in(const char *place, const char *name)
+{
+	return hv_xasprintf("%s/%s%s", place, *prefix_of(place) ? RBD_STORED_IMAGE : "", name);
 }

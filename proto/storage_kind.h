@@ -27,9 +27,8 @@ enum storage_ability {
 	NEEDS_MOUNT = 1 << 7,	  /* hosts attach it, from a source */
 	NEEDS_OPEN = 1 << 8, /* a volume has no path: it is "PLACE/NAME", and is opened by a verb */
 	NEEDS_KEY = 1 << 9,
-	NEEDS_UNLOCK = 1 << 10, /* a dead host's lock on a volume stays until it is broken */
-	CAN_COPIES = 1 << 14,	/* it may keep replicas' copies, and a folder may keep backups */
-	NEEDS_HOLDS = 1 << 15,	/* it has no locks, so the log has them (resource/state/lun.h) */
+	CAN_COPIES = 1 << 14,  /* it may keep replicas' copies, and a folder may keep backups */
+	NEEDS_HOLDS = 1 << 15, /* it has no locks, so the log has them (resource/state/lun.h) */
 };
 #define AS_FOLDER (CAN_MAKE | CAN_FOLDERS | CAN_SMALL_FILES)
 
@@ -42,7 +41,7 @@ enum storage_ability {
 	X(POOL,   "pool",   "a pool of libvirt", HV_POOL, CAN_SHARE) \
 	X(NFS,    "nfs",    "NFS",               "",      CAN_SHARE | AS_FOLDER | CAN_COPIES | NEEDS_MOUNT) \
 	X(RBD,    "rbd",    "Ceph",              HV_RBD,  CAN_SHARE | CAN_MAKE | CAN_SNAPSHOT | CAN_CLONE | CAN_TRACK | \
-	                                                  CAN_SMALL_FILES | CAN_COPIES | NEEDS_OPEN | NEEDS_KEY | NEEDS_UNLOCK) \
+	                                                  CAN_SMALL_FILES | CAN_COPIES | NEEDS_OPEN | NEEDS_KEY) \
 	X(LOCAL,  "local",  "a local storage",   "",      AS_FOLDER | CAN_COPIES) \
 	X(LVM,    "lvm",    "a shared LUN",      "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT | NEEDS_HOLDS)
 /* clang-format on */
@@ -76,6 +75,8 @@ enum storage_kind storage_kind_at(const char *place);
 bool storage_kind_has(enum storage_kind kind, unsigned abilities);
 /* The same for storage_kind_at(), so not for CAN_SHARE and NEEDS_MOUNT. */
 bool storage_at_has(const char *place, unsigned abilities);
+/* Can the cluster make volumes there? Those without a path need the key that `storage add` brings. */
+bool storage_kind_takes_volumes(enum storage_kind kind, bool is_added);
 
 /* Is the path `folder`, or below it? "" contains every path. */
 static inline bool storage_lies_in(const char *path, const char *folder)

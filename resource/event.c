@@ -5,6 +5,7 @@
 #include "fence/fence_plan.h"
 #include "fence/timing.h"
 #include "proto/device_models.h"
+#include "proto/volume_name.h"
 #include "resource/controller/balance_step.h"
 #include "resource/controller/storage_drain.h"
 #include "resource/controller/load_report.h"
@@ -201,8 +202,7 @@ static bool vm_task_valid(const Hv__VmTask *t, const char **ret_why)
 	TRY(text_clean(t->summary, HV_TEXT_MAX), "task: bad summary");
 	TRY(t->n_claims <= TASK_CLAIMS_MAX, "task: too many files");
 	for (size_t i = 0; i < t->n_claims; i++)
-		TRY((t->claims[i][0] == '/' || storage_at_has(t->claims[i], NEEDS_OPEN)) &&
-			text_clean(t->claims[i], HV_OPTION_MAX),
+		TRY(volume_name_is_whole(t->claims[i]) && text_clean(t->claims[i], HV_OPTION_MAX),
 		    "task: a path is not absolute, too long or not printable");
 	return !t->create || vm_add_valid(t->create, ret_why);
 }

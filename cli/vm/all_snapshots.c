@@ -120,7 +120,7 @@ static json_t *row_of(const char *vm, const Hv__VmSnapshotInfo *s)
 		      "wall_ms", (json_int_t)s->wall_ms, "consistency", json_text(s->consistency));
 
 	for (size_t i = 0; i < s->n_disks; i++)
-		if (storage_at_has(s->disks[i]->file, NEEDS_OPEN))
+		if (storage_at_has(s->disks[i]->file, CAN_SNAPSHOT))
 			json_object_set_new(row, "bytes", json_null());
 	return row;
 }

@@ -7,6 +7,7 @@
 #include "clusterd/requests/rbd_use.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
+#include "proto/volume_name.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
@@ -149,7 +150,7 @@ static void add_file(Hv__NeedQuestion *need, const struct vm *vm, const char *pa
 {
 	Hv__KeptFile *file;
 
-	if (*path != '/' && !storage_at_has(path, NEEDS_OPEN))
+	if (!volume_name_is_whole(path))
 		return;
 	file = MESSAGE_NEW(kept_file);
 	message_set(&file->vm, vm->name);

@@ -7,6 +7,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/given_addresses.h"
 #include "proto/message.h"
+#include "proto/volume_name.h"
 #include "resource/state/vm_news.h"
 
 #include <ctype.h>
@@ -148,8 +149,7 @@ static void read_undefined(const struct vm *vm, struct kept_list *ret)
 	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
 		const char *path = vm->snapshots.files[i].path;
 		/* A revert would roll the image back, also a detached one. */
-		_cleanup_free_ char *disk =
-		    hv_xstrndup(path, strcspn(path, storage_at_has(path, CAN_SNAPSHOT) ? "@" : ""));
+		_cleanup_free_ char *disk = volume_name_without_snapshot(path);
 
 		kept_add_disk(disk, ret);
 	}

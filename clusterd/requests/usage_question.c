@@ -163,7 +163,7 @@ static void add_snapshot_file(Hv__UsageQuestion *q, const struct vm *vm,
 static bool lacks_overlays(const struct snapshot_tree *t, const struct vm_snapshot *s)
 {
 	for (size_t d = 0; d < s->n_disks; d++)
-		if (storage_at_has(snapshot_file_get(t, s->disks[d].file)->path, NEEDS_OPEN))
+		if (storage_at_has(snapshot_file_get(t, s->disks[d].file)->path, CAN_SNAPSHOT))
 			return true;
 	return false;
 }

@@ -10,6 +10,7 @@
 #include "hypervisor/xml/xpath.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 
 #include <inttypes.h>
 #include <libgen.h>
@@ -378,9 +379,12 @@ void needs_read(const Hv__CanRunQuery *q, xmlDocPtr doc, struct need_list *list)
 		add(&r, NEED_IO_URING, "");
 	for (size_t i = 0; i < q->n_files; i++)
 		add(&r, NEED_FILE, q->files[i]);
-	for (size_t i = 0; i < q->n_new_files; i++)
-		if (!storage_at_has(q->new_files[i], NEEDS_OPEN))
-			add_folder_of(&r, q->new_files[i], "");
+	for (size_t i = 0; i < q->n_new_files; i++) {
+		_cleanup_free_ char *folder = volume_name_folder(q->new_files[i]);
+
+		if (folder)
+			add_used(&r, NEED_FOLDER, folder, "");
+	}
 }
 
 void needs_read_next(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list)

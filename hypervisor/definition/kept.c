@@ -424,7 +424,7 @@ void kept_list_done(struct kept_list *list)
 
 char *kept_beside(const struct kept_list *list, const char *file)
 {
-	if (*file == '/' || storage_at_has(file, NEEDS_OPEN))
+	if (volume_name_is_whole(file))
 		return hv_xstrdup(file);
 	return hv_xasprintf("%s/%s", list->folder ? list->folder : KEPT_SPARE_FOLDER, file);
 }

@@ -3,6 +3,7 @@
 
 #include "proto/file_system.h"
 #include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -24,14 +25,14 @@ bool firmware_find_local(Hv__FirmwareFiles *files)
 	if (files->nvram_local || !*files->nvram || !*files->copy)
 		return false;
 	folder = path_folder(files->nvram);
-	disks = storage_at_has(files->copy, NEEDS_OPEN) ? hv_xstrdup("") : path_folder(files->copy);
+	disks = volume_name_folder(files->copy);
 	/* A link may lead to a shared file. */
 	if ((lstat(files->nvram, &here) == 0 && !S_ISREG(here.st_mode)) ||
 	    statfs(folder, &fs) != 0 || stat(folder, &here) != 0)
 		return false;
 	type = file_system_find((uint32_t)fs.f_type);
-	files->nvram_local =
-	    type && type->local && (stat(disks, &there) != 0 || here.st_dev != there.st_dev);
+	files->nvram_local = type && type->local &&
+			     (!disks || stat(disks, &there) != 0 || here.st_dev != there.st_dev);
 	return files->nvram_local;
 }
 

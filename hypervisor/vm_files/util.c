@@ -2,7 +2,7 @@
 #include "hypervisor/vm_files/util.h"
 
 #include "base/text.h"
-#include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +12,7 @@ char *path_folder(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
-	if (*path != '/' && !(slash && storage_at_has(path, NEEDS_OPEN)))
+	if (!slash || !volume_name_is_whole(path))
 		fail(HV_BAD_INPUT, "'%s' is not an absolute path", path);
 	return hv_xstrndup(path, slash > path ? (size_t)(slash - path) : 1);
 }

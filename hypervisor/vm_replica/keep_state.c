@@ -18,8 +18,7 @@ static const struct summed_kind state_file = {"hvcluster-replica ", 1, false};
 static bool is_valid(const Hv__KeptCopy *copy)
 {
 	KEPT_EACH (d, copy)
-		if (!hv_name_valid(d->name) ||
-		    (*d->path != '/' && !storage_at_has(d->path, NEEDS_OPEN)))
+		if (!hv_name_valid(d->name) || !volume_name_is_whole(d->path))
 			return false;
 	if (!copy->latest && (copy->applied || copy->sealed || copy->ahead || copy->lowering))
 		return false;

@@ -3,6 +3,7 @@
 
 #include "proto/rbd_source.h"
 #include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 #include "resource/state/state_fields.h"
 
 #include <string.h>
@@ -281,8 +282,7 @@ bool snapshot_place_valid(const char *path)
 	for (const char *p = path; *p; p++)
 		if ((unsigned char)*p < ' ')
 			return false;
-	return (*path == '/' || (storage_at_has(path, NEEDS_OPEN) && strchr(path, '/'))) &&
-	       strlen(path) <= HV_PATH_MAX;
+	return volume_name_is_whole(path) && strchr(path, '/') && strlen(path) <= HV_PATH_MAX;
 }
 
 bool snapshot_path_valid(const char *path)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "proto/volume_name.h"
 #include "resource/state/storage_list.h"
 
 static bool printable(const char *text)
@@ -17,8 +18,8 @@ bool storage_path_valid(const char *path)
 
 bool storage_place_valid(const char *place)
 {
-	return storage_path_valid(place) || (storage_at_has(place, NEEDS_OPEN) &&
-					     strlen(place) <= HV_PATH_MAX && printable(place));
+	return storage_path_valid(place) ||
+	       (volume_name_is_whole(place) && strlen(place) <= HV_PATH_MAX && printable(place));
 }
 
 bool storage_paths_valid(char *const *paths, size_t count)

@@ -7,7 +7,7 @@
 
 bool replica_fits_storage(const struct cluster *c, const struct storage *s)
 {
-	if (storage_kind_has(s->kind, NEEDS_OPEN | CAN_TRACK))
+	if (storage_kind_has(s->kind, CAN_TRACK))
 		return !s->automatic && gate_open(c, GATE_RBD_BACKUP);
 	return s->place[0] == '/' && storage_kind_has(s->kind, CAN_FOLDERS | CAN_COPIES);
 }
