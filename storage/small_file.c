@@ -20,6 +20,33 @@ bool small_file_write(const char *name, const void *data, size_t len, uint64_t v
 	return verbs_at(name)->put(name, (ProtobufCBinaryData){len, (uint8_t *)data}, version);
 }
 
+void small_file_overwrite(const char *name, const char *text)
+{
+	verbs_at(name)->overwrite(name, text);
+}
+
+void small_file_mark(const char *name)
+{
+	verbs_at(name)->mark(name);
+}
+
+void small_file_check_writable(const char *name, const char *purpose)
+{
+	if (verbs_at(name)->check_writable)
+		verbs_at(name)->check_writable(name, purpose);
+}
+
+bool small_files_are_apart(const char *a, const char *b)
+{
+	return verbs_at(a) != verbs_at(b) || verbs_at(a)->are_apart(a, b);
+}
+
+void small_file_await_change(const char *name, unsigned seconds)
+{
+	if (verbs_at(name)->await_change)
+		verbs_at(name)->await_change(name, seconds);
+}
+
 void small_file_delete(const char *name)
 {
 	verbs_at(name)->drop(name);

@@ -48,6 +48,11 @@ struct space trash_space(const char *place)
 	return volume_space(any);
 }
 
+struct trash_manner trash_manner_at(const char *place)
+{
+	return at(place)->manner;
+}
+
 /* ---- parts */
 
 static bool items_are_valid(const Hv__TrashPart *part)
@@ -180,6 +185,18 @@ bool trash_has(const Hv__TrashPart *part, size_t item)
 	_cleanup_free_ char *name = *part->items[item]->place ? trash_name(part, item) : NULL;
 
 	return name && trash_name_exists(name, part->items[item]->small);
+}
+
+bool trash_needs_base(const Hv__TrashPart *part, size_t item)
+{
+	const struct trash_verbs *kind = verbs_of(part->items[item]->name)->trash;
+
+	return !kind->needs_base || kind->needs_base(part, item);
+}
+
+bool trash_base_is_unchanged(const Hv__TrashItem *base)
+{
+	return verbs_of(base->name)->trash->base_is_unchanged(base);
 }
 
 void volume_set_aside(const char *name, const Hv__TrashPart *part, size_t item)

@@ -24,6 +24,13 @@ bool trash_describe(Hv__TrashItem *item);
 /* Also works when the storage is full. */
 struct space trash_space(const char *place);
 
+struct trash_manner {
+	uint64_t lag_min_ms;   /* until the storage's figures show a deletion */
+	uint64_t pause_min_ms; /* between looks at its room */
+	bool may_hide;	       /* what a host does not find may only be out of its sight */
+};
+struct trash_manner trash_manner_at(const char *place);
+
 /* Oldest first. A part that cannot be read has only its ID, its state and a `problem`. */
 Hv__TrashParts *trash_list(const char *place);
 /* NULL: the place has no such part. */
@@ -37,6 +44,10 @@ bool trash_mark(Hv__TrashPart *part, Hv__TrashPart__State state, uint64_t since_
 /* The item's name in the trash. Malloc'ed. */
 char *trash_name(const Hv__TrashPart *part, size_t item);
 bool trash_has(const Hv__TrashPart *part, size_t item);
+/* Do the item's bases decide whether its entry can come back? */
+bool trash_needs_base(const Hv__TrashPart *part, size_t item);
+/* Does this base outside of the trash still fit its overlay? */
+bool trash_base_is_unchanged(const Hv__TrashItem *base);
 /* Is there such a volume or small file? */
 bool trash_name_exists(const char *name, bool small);
 /* Both rename, and overwrite nothing. A storage's own snapshot is kept as a thin clone. A missing source is no error. */

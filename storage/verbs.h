@@ -4,6 +4,7 @@
 #define HV_STORAGE_VERBS_H
 
 #include "base/summed.h"
+#include "storage/resume.h"
 #include "storage/tracking.h"
 #include "storage/trash.h"
 #include "storage/volume.h"
@@ -23,9 +24,12 @@ struct tracking_verbs {
 };
 
 struct trash_verbs {
+	struct trash_manner manner;
 	char *(*place_for)(const char *name, char *const *places, size_t count);
 	bool (*describe)(Hv__TrashItem *item);
 	bool (*exists)(const char *volume);
+	bool (*base_is_unchanged)(const Hv__TrashItem *base);
+	bool (*needs_base)(const Hv__TrashPart *part, size_t item); /* NULL: always */
 	/* `id` may be NULL; otherwise other parts may be left out. */
 	Hv__TrashParts *(*list)(const char *place, const char *id);
 	void (*add)(const Hv__TrashPart *part, const Hv__TrashRecord *record);
@@ -68,10 +72,14 @@ struct storage_verbs {
 	bool (*has)(const char *name);
 	bool (*put)(const char *name, ProtobufCBinaryData data, uint64_t version);
 	void (*drop)(const char *name);
+	void (*overwrite)(const char *name, const char *text);
+	void (*mark)(const char *name);
+	bool (*are_apart)(const char *a, const char *b);
 	bool (*keeps_small_files)(const char *name); /* NULL: always */
 
 	const struct tracking_verbs *tracking; /* with CAN_TRACK */
 	const struct trash_verbs *trash;
+	const struct resume_verbs *resume;
 
 	/* With NEEDS_OPEN: */
 	char *(*list_images)(const char *place, stored_image_found *found, void *user,
@@ -83,6 +91,9 @@ struct storage_verbs {
 	bool (*has_measured)(const Hv__UsageQuestion *q, const Hv__KeptFile *kept);
 
 	/* NULL: there is nothing to do. */
+	void (*sync)(const char *place);
+	void (*check_writable)(const char *small_file, const char *purpose);
+	void (*await_change)(const char *small_file, unsigned seconds);
 	void (*check_learned)(const char *name);
 	void (*check_idle)(const char *name);
 	void (*check_unused)(const char *name);
@@ -94,6 +105,7 @@ struct storage_verbs {
 extern const struct storage_verbs folder_verbs, rbd_verbs;
 extern const struct tracking_verbs rbd_tracking;
 extern const struct trash_verbs folder_trash, rbd_trash;
+extern const struct resume_verbs folder_resume, rbd_resume;
 
 /* For a place or a small file, and for a volume. */
 const struct storage_verbs *verbs_at(const char *place);

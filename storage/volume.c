@@ -40,6 +40,11 @@ const struct storage_verbs *verbs_of(const char *name)
 	return verbs[kind_of(name)];
 }
 
+const struct resume_verbs *volume_resume_verbs(const char *name)
+{
+	return verbs_of(name)->resume;
+}
+
 struct volume volume_for_disk(const char *name)
 {
 	return (struct volume){name, verbs_of(name)->disk_format};
@@ -102,6 +107,12 @@ ProtobufCBinaryData volume_load(const char *name)
 struct space storage_space(const char *place)
 {
 	return verbs_at(place)->space(place);
+}
+
+void storage_sync(const char *place)
+{
+	if (verbs_at(place)->sync)
+		verbs_at(place)->sync(place);
 }
 
 struct space volume_space(const char *name)

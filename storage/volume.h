@@ -56,6 +56,8 @@ void volume_check_removable(const char *name);
 /* A small volume byte for byte. The caller frees `data`, which is NULL for a missing file. */
 ProtobufCBinaryData volume_load(const char *name);
 
+/* Makes the names that were added to a place, or deleted from it, durable. */
+void storage_sync(const char *place);
 struct space storage_space(const char *place);
 /* Of the storage that has the volume, or will have it. */
 struct space volume_space(const char *name);

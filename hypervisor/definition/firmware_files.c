@@ -63,9 +63,10 @@ const char *firmware_words(const Hv__FirmwareFiles *files)
 
 char *firmware_without_folder(const Hv__FirmwareFiles *files)
 {
+	_cleanup_free_ char *file = files ? kept_firmware_file(files->copy) : NULL;
+
 	if (!files || (!files->nvram_local && !*files->tpm) ||
-	    !(storage_lies_in(files->copy, KEPT_SPARE_FOLDER) ||
-	      storage_at_has(files->copy, NEEDS_OPEN)))
+	    !storage_lies_in(file, KEPT_SPARE_FOLDER))
 		return NULL;
 	return hv_xasprintf(
 	    "the VM has no disk file to keep its %s beside: a start on another host "

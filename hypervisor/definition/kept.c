@@ -446,6 +446,15 @@ char *kept_firmware_copy(const struct kept_list *list, const char *uuid)
 	return volume ? hv_xasprintf("%s/%s", volume, file) : kept_beside(list, file);
 }
 
+char *kept_firmware_file(const char *copy)
+{
+	const char *slash = strrchr(copy, '/');
+
+	if (!storage_at_has(copy, NEEDS_OPEN))
+		return hv_xstrdup(copy);
+	return path_join(KEPT_SPARE_FOLDER, slash ? slash + 1 : copy);
+}
+
 const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind)
 {
 	for (size_t i = 0; i < list->count; i++)

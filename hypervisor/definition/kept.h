@@ -101,6 +101,8 @@ char *kept_beside(const struct kept_list *list, const char *file);
  * "rbd:POOL/IMAGE/UUID.firmware", named after the first own image. Malloc'ed.
  */
 char *kept_firmware_copy(const struct kept_list *list, const char *uuid);
+/* Where that copy lies while only files can be kept: a path stays, others go to the spare folder. Malloc'ed. */
+char *kept_firmware_file(const char *copy);
 /* "POOL/IMAGE" of the first own disk on Ceph; or NULL. */
 const char *kept_first_image(const struct kept_list *list);
 /* The first of this kind, or NULL. */

@@ -2,68 +2,26 @@
 #include "hypervisor/vm_backup/checkpoint.h"
 
 #include "backup/repo/store.h"
-#include "base/clock.h"
 #include "base/file.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/message.h"
-#include "storage/qemu_img.h"
+#include "storage/resume.h"
 #include "storage/small_file.h"
-#include "storage/tracking.h"
 
 #include <inttypes.h>
 #include <nettle/base16.h>
 
 #define SUFFIX "." CHECKPOINT_NAME
 #define LOCK_WAIT_S 120 /* an NFS server keeps a dead host's locks for its lease of 90 s */
-#define LOCK_POLL_US 100000
-
-struct found {
-	char identity[HV_NAME_MAX + 1]; /* "": the volume is missing */
-	uint64_t length;		/* of a file, which only grows */
-};
-
-static bool is_file(struct volume v)
-{
-	return !volume_has(v.name, NEEDS_OPEN);
-}
 
 static char *name_of(struct volume v)
 {
-	return is_file(v) ? hv_xasprintf("%s" SUFFIX, v.name)
-			  : small_file_of(v.name, CHECKPOINT_NAME);
+	return volume_resume_verbs(v.name)->note_name(v.name, CHECKPOINT_NAME);
 }
 
-/* Only an open() makes NFS ask its server for the length. */
-static struct found find_file(const char *path)
+static struct volume_stamp find(struct volume v)
 {
-	_cleanup_close_ int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	struct found f = {0};
-	struct stat st;
-
-	if (fd < 0 && errno == ENOENT)
-		return f;
-	if (fd < 0 || fstat(fd, &st) != 0)
-		fail_errno("read", path);
-	snprintf(f.identity, sizeof(f.identity), "%ju", (uintmax_t)st.st_ino);
-	f.length = (uint64_t)st.st_size;
-	return f;
-}
-
-static struct found find_image(const char *name)
-{
-	struct volume_facts facts = {0};
-	enum hv_rc rc = volume_identify(name, &facts);
-	struct found f = {0};
-
-	if (rc != HV_OK && rc != HV_NOT_FOUND)
-		fail(HV_IO, "%s", volume_error(name));
-	memcpy(f.identity, facts.identity, sizeof(f.identity));
-	return f;
-}
-
-static struct found find(struct volume v)
-{
-	return is_file(v) ? find_file(v.name) : find_image(v.name);
+	return volume_resume_verbs(v.name)->stamp(v.name);
 }
 
 /*
@@ -71,7 +29,7 @@ static struct found find(struct volume v)
  * plan, the volume, and the disk's contents.
  */
 static char *text_of(const Hv__VmPlan *plan, const Hv__BasisDisk *d, struct volume v,
-		     struct found f, size_t next, const char *report)
+		     struct volume_stamp f, size_t next, const char *report)
 {
 	_cleanup_free_ char *facts =
 	    hv_xasprintf("%zu %" PRIu64 " %s %s %s %s", next, f.length, f.identity, v.name,
@@ -112,11 +70,11 @@ static Hv__Salvage *report_of(const char *hex)
 
 /* Returns the next segment. */
 static size_t load(const Hv__VmPlan *plan, const Hv__BasisDisk *d, struct volume v,
-		   struct found now, Hv__Salvage **ret_report)
+		   struct volume_stamp now, Hv__Salvage **ret_report)
 {
 	_cleanup_free_ char *name = name_of(v), *expected = NULL;
 	_cleanup_free_ char *text = (char *)small_file_read(name, NULL).data;
-	struct found then = now;
+	struct volume_stamp then = now;
 	size_t next;
 	char *rest;
 
@@ -132,46 +90,25 @@ static size_t load(const Hv__VmPlan *plan, const Hv__BasisDisk *d, struct volume
 	return next;
 }
 
-static bool is_locked(const char *path)
+static void beat(void)
 {
-	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	_cleanup_close_ int fd = file_open(path);
-
-	return fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-}
-
-/* Ceph needs no such wait: librbd takes over the lock of a dead writer. */
-static bool take_over_file(const Hv__BackupRun *run, struct volume v)
-{
-	uint64_t end_us =
-	    mono_us() + (run->patience_s ? run->patience_s : LOCK_WAIT_S) * HV_US_PER_S;
-	_cleanup_free_ char *why = NULL;
-	struct disk_image image;
-
-	for (; is_locked(v.name); usleep(LOCK_POLL_US)) {
-		if (mono_us() > end_us)
-			return false;
-		activity.beats++;
-	}
-	uncache_path(v.name);
-	return qemu_img_info(v.name, v.format, &image, &why) != HV_IO;
+	activity.beats++;
 }
 
 struct checkpoint checkpoint_resume(const Hv__BackupRun *run, const Hv__BasisDisk *d,
 				    struct volume v)
 {
-	const struct found f = find(v);
+	const struct resume_verbs *kind = volume_resume_verbs(v.name);
+	const struct volume_stamp f = find(v);
+	_cleanup_free_ char *name = name_of(v);
 	_cleanup_message_ Hv__Salvage *report = NULL;
 	size_t next = *f.identity ? load(run->plan, d, v, f, &report) : 0;
 
-	if (next && !is_file(v))
-		return (struct checkpoint){next, volume_used_bytes(v.name), steal_ptr(report)};
-	if (next && take_over_file(run, v))
-		return (struct checkpoint){next, f.length, steal_ptr(report)};
+	if (next && kind->take_over(v, run->patience_s ? run->patience_s : LOCK_WAIT_S, beat))
+		return (struct checkpoint){next, kind->used_bytes(v.name, &f), steal_ptr(report)};
 	if (*f.identity)
 		volume_discard(v.name, DELETE_SCRATCH);
-	if (is_file(v)) /* the next file may get the same inode */
-		checkpoint_delete(v);
+	kind->note_outdate(name);
 	return (struct checkpoint){0};
 }
 
@@ -179,8 +116,7 @@ void checkpoint_begin(struct volume v)
 {
 	_cleanup_free_ char *name = name_of(v);
 
-	if (is_file(v))
-		small_file_write(name, "", 0, 0);
+	volume_resume_verbs(v.name)->note_begin(name);
 }
 
 void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v, size_t next,
@@ -196,22 +132,14 @@ void checkpoint_delete(struct volume v)
 {
 	_cleanup_free_ char *name = name_of(v);
 
-	if (is_file(v) && !file_exists(name))
-		return;
-	small_file_delete(name);
-	if (is_file(v) && !sync_folder_of(name))
-		fail_errno("delete", name);
+	volume_resume_verbs(v.name)->note_delete(name);
 }
 
 bool checkpoint_exists(struct volume v)
 {
 	_cleanup_free_ char *name = name_of(v);
-	_cleanup_free_ uint8_t *text = NULL;
 
-	if (is_file(v))
-		return find_file(name).length;
-	text = small_file_read(name, NULL).data;
-	return text != NULL;
+	return volume_resume_verbs(v.name)->note_has_text(name);
 }
 
 void checkpoint_clear_others(const char *folder)

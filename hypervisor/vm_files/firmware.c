@@ -207,9 +207,9 @@ static Hv__FirmwareState *copy_read(const char *place, uint64_t *ret_version)
 /* A VM had its copy in the spare folder before its pool kept files. */
 static char *former_place(const Hv__FirmwareJob *job, const char *copy)
 {
-	_cleanup_free_ char *spare = firmware_spare_file(copy);
+	_cleanup_free_ char *spare = kept_firmware_file(copy);
 
-	if (!*job->former_copy && storage_at_has(copy, NEEDS_OPEN) && access(spare, F_OK) == 0)
+	if (!*job->former_copy && strcmp(spare, copy) != 0 && access(spare, F_OK) == 0)
 		return steal_ptr(spare);
 	return firmware_state_place(*copy ? job->former_copy : "");
 }
@@ -248,19 +248,6 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 	return k;
 }
 
-/* Two paths or mounts may lead to one folder. Files may be replaced between two looks, folders not. */
-static bool are_apart(const char *former, const char *copy)
-{
-	_cleanup_free_ char *from = NULL, *to = NULL;
-	struct stat a, b;
-
-	if (storage_at_has(former, NEEDS_OPEN) || storage_at_has(copy, NEEDS_OPEN))
-		return strcmp(former, copy) != 0;
-	from = path_folder(former);
-	to = path_folder(copy);
-	return stat(from, &a) == 0 && stat(to, &b) == 0 && a.st_ino != b.st_ino;
-}
-
 /* False: the copy no longer has `version` (small_file.h). */
 static bool keeper_save(const struct keeper *k, const Hv__FirmwareJob *job, uint64_t version)
 {
@@ -271,7 +258,7 @@ static bool keeper_save(const struct keeper *k, const Hv__FirmwareJob *job, uint
 	if (k->changed && !firmware_state_store(k->copy, k->state, version))
 		return false;
 	drop_marks(job);
-	if (*k->former && are_apart(k->former, k->copy) && small_file_exists(k->copy))
+	if (*k->former && small_files_are_apart(k->former, k->copy) && small_file_exists(k->copy))
 		small_file_delete(k->former);
 	if (k->first_time)
 		file_write(k->mark, job->state_dir, "offered\n", strlen("offered\n"));
@@ -324,16 +311,9 @@ static void wait_for_offers(const Hv__FirmwareJob *job)
 static void wait_for_last_host(const Hv__FirmwareJob *job)
 {
 	_cleanup_free_ char *place = firmware_state_place(job->files->copy);
-	uint64_t first = 0, version = 0;
 
-	if (!job->last_uncopied || !storage_at_has(place, NEEDS_OPEN))
-		return;
-	free(small_file_read(place, &first).data);
-	for (uint64_t end_s = firmware_now_s() + CATCH_UP_S; firmware_now_s() < end_s; sleep(1)) {
-		free(small_file_read(place, &version).data);
-		if (version != first)
-			return;
-	}
+	if (job->last_uncopied)
+		small_file_await_change(place, CATCH_UP_S);
 }
 
 /* A host of this release offers its files as soon as it is up, unless it says that it cannot. */
@@ -513,27 +493,20 @@ void firmware_former(const Hv__FirmwareJob *job)
 		firmware_snapshot(job);
 }
 
-static void check_writable(const char *path)
-{
-	_cleanup_free_ char *folder = path_folder(path);
-
-	if (access(folder, W_OK) != 0)
-		fail_errno("keep the snapshot's UEFI settings and TPM state in", folder);
-}
-
 void firmware_check(const Hv__FirmwareJob *job)
 {
+	const char *purpose = "keep the snapshot's UEFI settings and TPM state in";
 	_cleanup_message_ Hv__FirmwareState *then = firmware_state_read(job->snapshot);
 	_cleanup_message_ Hv__FirmwareState *now = then ? latest(job) : NULL;
 	const Hv__FirmwareFiles *files = job->files;
 	Hv__KeptFile *nvram;
 
-	if (now && !storage_at_has(files->copy, NEEDS_OPEN) && (files->nvram_local || *files->tpm))
-		check_writable(files->copy);
+	if (now && (files->nvram_local || *files->tpm))
+		small_file_check_writable(files->copy, purpose);
 	if (!*files->nvram || !firmware_part(then, HV__FIRMWARE_PART__KIND__NVRAM))
 		return;
 	if (!files->nvram_local)
-		check_writable(files->nvram);
+		small_file_check_writable(files->nvram, purpose);
 	if (!job->question)
 		return;
 	nvram = MESSAGE_NEW(kept_file);

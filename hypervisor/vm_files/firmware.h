@@ -36,8 +36,7 @@
 Hv__FirmwareState *firmware_state_read(const char *path);
 void firmware_state_write(const char *path, const Hv__FirmwareState *state);
 void firmware_state_delete(const char *path);
-/* The file that stands in for an object; and whichever of the two is written now. Malloc'ed. */
-char *firmware_spare_file(const char *object);
+/* The path or its kept_firmware_file(), whichever is written now. Malloc'ed. */
 char *firmware_state_place(const char *path);
 /* For such a place, with the version of small_file.h. */
 Hv__FirmwareState *firmware_state_load(const char *place, uint64_t *ret_version);

@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "base/summed.h"
-#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -59,23 +58,17 @@ bool firmware_state_store(const char *place, const Hv__FirmwareState *state, uin
 	return small_file_write(place, data, len, version);
 }
 
-char *firmware_spare_file(const char *object)
-{
-	return path_join(KEPT_SPARE_FOLDER, basename(object));
-}
-
 char *firmware_state_place(const char *path)
 {
-	return small_file_is_possible(path) ? hv_xstrdup(path) : firmware_spare_file(path);
+	return small_file_is_possible(path) ? hv_xstrdup(path) : kept_firmware_file(path);
 }
 
 Hv__FirmwareState *firmware_state_read(const char *path)
 {
-	_cleanup_free_ char *place = firmware_state_place(path), *spare = firmware_spare_file(path);
+	_cleanup_free_ char *place = firmware_state_place(path), *spare = kept_firmware_file(path);
 	Hv__FirmwareState *state = firmware_state_load(place, NULL);
 
-	return !state && storage_at_has(place, NEEDS_OPEN) ? firmware_state_load(spare, NULL)
-							   : state;
+	return !state && strcmp(place, spare) != 0 ? firmware_state_load(spare, NULL) : state;
 }
 
 void firmware_state_write(const char *path, const Hv__FirmwareState *state)

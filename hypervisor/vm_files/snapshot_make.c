@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes the files of a snapshot: overlays, and the file with the definition. */
-#include "proto/storage_kind.h"
 #include "storage/small_file.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/ids.h"
@@ -58,20 +57,7 @@ void snapshot_make_overlay(const Hv__SnapshotDisk *disk)
 
 void snapshot_write_definition(const Hv__SnapshotDefinition *file)
 {
-	int fd;
-
-	if (storage_at_has(file->path, NEEDS_OPEN)) {
-		small_file_write(file->path, file->xml, strlen(file->xml), 0);
-		return;
-	}
-	fd = open(file->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (fd < 0)
-		fail_errno("write", file->path);
-	file_write(fd, file->path, file->xml, strlen(file->xml));
-	if (ftruncate(fd, (off_t)strlen(file->xml)) != 0)
-		fail_errno("write", file->path);
-	file_finish(fd, file->path);
-	sync_with_folder(file->path);
+	small_file_overwrite(file->path, file->xml);
 }
 
 void snapshot_read_definition(Hv__SnapshotDefinition *file)

@@ -318,8 +318,7 @@ static void load(struct keeper *k)
  */
 static void sync_files(const struct keeper *k)
 {
-	if (!storage_at_has(k->home, NEEDS_OPEN))
-		path_sync(k->home);
+	storage_sync(k->home);
 	KEPT_EACH (d, k->copy)
 		for (enum level level = LEVEL_DISK; level <= LEVEL_ROUND; level++)
 			level_sync(k, d, level);

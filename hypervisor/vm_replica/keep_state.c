@@ -171,16 +171,10 @@ static void mark_in(const struct keeper *k, const char *folder, bool torn)
 
 	if (torn == small_file_exists(path))
 		return;
-	if (!torn) {
+	if (torn)
+		small_file_mark(path);
+	else
 		small_file_delete(path);
-		return;
-	}
-	if (storage_at_has(path, NEEDS_OPEN)) {
-		small_file_write(path, "\n", 1, 0);
-		return;
-	}
-	file_finish(file_create(path), path);
-	path_sync(folder);
 }
 
 void state_mark_torn(const struct keeper *k, bool torn)
@@ -205,6 +199,5 @@ void state_leave(const struct keeper *k, const char *folder)
 
 	small_file_delete(path);
 	mark_in(k, folder, false);
-	if (!storage_at_has(path, NEEDS_OPEN))
-		path_sync(folder);
+	storage_sync(folder);
 }

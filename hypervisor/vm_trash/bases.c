@@ -1,17 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* An overlay in the trash is of use only while the bases that it has outside are unchanged. */
 #include "hypervisor/vm_trash/vm_trash.h"
-#include "storage/volume.h"
-
-static bool is_unchanged(const Hv__TrashItem *item)
-{
-	Hv__TrashItem now = *item;
-
-	if (volume_has(item->name, NEEDS_OPEN)) /* the clone keeps its base's snapshot alive */
-		return trash_name_exists(item->name, false);
-	return trash_describe(&now) && now.file_bytes == item->file_bytes &&
-	       now.written_ns == item->written_ns;
-}
 
 /* Only a removed VM comes back at its former paths. */
 static void find_entry(const Hv__TrashPart *own, const Hv__TrashItem *base,
@@ -37,12 +26,12 @@ static struct base_fault check_base(const Hv__TrashPart *part, size_t n, bool wr
 	const Hv__TrashItem *base = part->items[n];
 	struct base_fault fault = {.base = base->name};
 
-	if ((!written && is_unchanged(base)) || trash_has(part, n))
+	if ((!written && trash_base_is_unchanged(base)) || trash_has(part, n))
 		return (struct base_fault){0};
 	if (written)
 		return fault;
 	find_entry(part, base, &fault);
-	if (is_unchanged(base))
+	if (trash_base_is_unchanged(base))
 		return (struct base_fault){0};
 	return fault;
 }
@@ -55,8 +44,7 @@ struct base_fault bases_check(const Hv__TrashPart *part, char *const *written, s
 	for (size_t i = 0; i < part->n_items; i++) {
 		size_t n = part->items[i]->wanted ? part->items[i]->base_item : 0;
 
-		/* Ceph deletes a clone in the trash together with its base. */
-		if (!n || (!volume_has(part->items[i]->name, NEEDS_OPEN) && !trash_has(part, i)))
+		if (!n || !trash_needs_base(part, i))
 			continue;
 		for (; n && !seen[n]; n = part->items[n - 1]->base_item) {
 			struct base_fault fault = check_base(

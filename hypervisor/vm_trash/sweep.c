@@ -11,13 +11,10 @@
 #include <poll.h>
 #include <sys/param.h>
 
-#define LAG_MS 20000 /* until a storage's figures show a deletion */
-#define REMOTE_LAG_MIN_MS 5000
+#define LAG_MS 20000		/* until a storage's figures show a deletion */
 #define TAKE_OVER_MS 60000	/* then any host finishes a deletion */
 #define WRITE_RATE (2 * HV_MIB) /* in a millisecond, by all guests together */
-#define PAUSE_MIN_MS 100
-#define REMOTE_PAUSE_MIN_MS 1000
-#define STAY_MS 5000 /* for a shorter pause the program stays */
+#define STAY_MS 5000		/* for a shorter pause the program stays */
 #define PAUSE_MAX_MS 60000
 #define SHOWN_MAX 5000
 
@@ -72,9 +69,7 @@ static bool free_room(const Hv__TrashJob *job, const char *place, struct space s
 	_cleanup_message_ Hv__TrashParts *all = room < wanted ? trash_list(place) : NULL;
 	_cleanup_free_ char *why = hv_xasprintf("the storage has only %s free", HV_SIZE_TEXT(room));
 	bool urgent = room < wanted - wanted / 4;
-	uint64_t lag_ms = !urgent			      ? LAG_MS
-			  : storage_at_has(place, NEEDS_OPEN) ? REMOTE_LAG_MIN_MS
-							      : 0;
+	uint64_t lag_ms = urgent ? trash_manner_at(place).lag_min_ms : LAG_MS;
 
 	for (size_t i = 0; all && lag_ms && i < all->n_parts; i++)
 		if (all->parts[i]->state == TRASH_STATE(GONE) &&
@@ -106,7 +101,7 @@ static bool is_lost(const Hv__TrashJob *job, const Hv__TrashPart *part, const ch
 	    texts_have(job->prepared, job->n_prepared, base))
 		return true;
 	return ((entry_is(part, TRASH_REVERTED) && !job->order) ||
-		storage_at_has(base, NEEDS_OPEN)) &&
+		!trash_manner_at(base).may_hide) &&
 	       strcmp(part->items[entry_item(part, base)]->place, part->place) == 0 &&
 	       !trash_name_exists(base, false);
 }
@@ -148,7 +143,7 @@ static void tidy(const Hv__TrashJob *job, Hv__TrashPart *part)
 static uint64_t pause_ms(const char *place, struct space s)
 {
 	uint64_t spare = s.free_bytes - MIN(s.free_bytes, room_for_trash(s));
-	uint64_t least = storage_at_has(place, NEEDS_OPEN) ? REMOTE_PAUSE_MIN_MS : PAUSE_MIN_MS;
+	uint64_t least = trash_manner_at(place).pause_min_ms;
 
 	if (!s.bytes)
 		return PAUSE_MAX_MS;

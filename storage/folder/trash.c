@@ -200,10 +200,21 @@ static void forget(const Hv__TrashPart *part)
 	file_delete(path, DELETE_TRASH);
 }
 
+static bool base_is_unchanged(const Hv__TrashItem *base)
+{
+	Hv__TrashItem now = *base;
+
+	return describe(&now) && now.file_bytes == base->file_bytes &&
+	       now.written_ns == base->written_ns;
+}
+
 const struct trash_verbs folder_trash = {
+    .manner = {.pause_min_ms = 100, .may_hide = true},
     .place_for = place_for,
     .describe = describe,
     .exists = file_exists,
+    .base_is_unchanged = base_is_unchanged,
+    .needs_base = trash_has,
     .list = list,
     .add = add,
     .mark = mark,

@@ -161,6 +161,55 @@ static bool put(const char *path, ProtobufCBinaryData data, uint64_t version)
 	return true;
 }
 
+static char *folder_of(const char *path)
+{
+	if (*path != '/')
+		fail(HV_BAD_INPUT, "'%s' is not an absolute path", path);
+	return path_parent(path);
+}
+
+static void finish_with_folder(int fd, const char *path)
+{
+	_cleanup_free_ char *folder = folder_of(path);
+
+	file_finish(fd, path);
+	path_sync(folder);
+}
+
+static void overwrite(const char *path, const char *text)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		fail_errno("write", path);
+	file_write(fd, path, text, strlen(text));
+	if (ftruncate(fd, (off_t)strlen(text)) != 0)
+		fail_errno("write", path);
+	finish_with_folder(fd, path);
+}
+
+static void mark(const char *path)
+{
+	finish_with_folder(file_create(path), path);
+}
+
+/* Two paths or mounts may lead to one folder. Files may be replaced between two looks, folders not. */
+static bool are_apart(const char *one, const char *other)
+{
+	_cleanup_free_ char *from = folder_of(one), *to = folder_of(other);
+	struct stat a, b;
+
+	return stat(from, &a) == 0 && stat(to, &b) == 0 && a.st_ino != b.st_ino;
+}
+
+static void check_writable(const char *path, const char *purpose)
+{
+	_cleanup_free_ char *folder = folder_of(path);
+
+	if (access(folder, W_OK) != 0)
+		fail_errno(purpose, folder);
+}
+
 const struct storage_verbs folder_verbs = {
     .disk_format = "qcow2",
     .space = space,
@@ -182,6 +231,12 @@ const struct storage_verbs folder_verbs = {
     .has = file_exists,
     .put = put,
     .drop = file_unlink,
+    .overwrite = overwrite,
+    .mark = mark,
+    .are_apart = are_apart,
     .trash = &folder_trash,
+    .resume = &folder_resume,
+    .sync = path_sync,
+    .check_writable = check_writable,
     .check_unused = check_unused,
 };

@@ -205,10 +205,19 @@ static void clear(const Hv__TrashPart *part)
 	small_file_delete(record);
 }
 
+/* The clone keeps its base's snapshot alive. */
+static bool base_is_unchanged(const Hv__TrashItem *base)
+{
+	return trash_name_exists(base->name, false);
+}
+
+/* Ceph deletes a clone in the trash together with its base, so a missing one needs its base too. */
 const struct trash_verbs rbd_trash = {
+    .manner = {.lag_min_ms = 5000, .pause_min_ms = 1000},
     .place_for = place_for,
     .describe = describe,
     .exists = exists,
+    .base_is_unchanged = base_is_unchanged,
     .list = list,
     .add = add,
     .mark = mark,

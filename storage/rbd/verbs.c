@@ -2,6 +2,7 @@
 /* Volumes that are images of Ceph, and small files that are its objects. rbd-volume does the work. */
 #include "storage/verbs.h"
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "proto/message.h"
@@ -311,6 +312,33 @@ static void drop(const char *name)
 		fail(HV_IO, "%s", why);
 }
 
+static void overwrite(const char *name, const char *text)
+{
+	put(name, (ProtobufCBinaryData){strlen(text), (uint8_t *)text}, 0);
+}
+
+static void mark(const char *name)
+{
+	overwrite(name, "\n");
+}
+
+static bool are_apart(const char *a, const char *b)
+{
+	return strcmp(a, b) != 0;
+}
+
+static void await_change(const char *name, unsigned seconds)
+{
+	uint64_t first = 0, version = 0;
+
+	free(get(name, &first).data);
+	for (uint64_t end_us = mono_us() + seconds * HV_US_PER_S; mono_us() < end_us; sleep(1)) {
+		free(get(name, &version).data);
+		if (version != first)
+			return;
+	}
+}
+
 static bool keeps_small_files(const char *name)
 {
 	_cleanup_message_ Hv__RbdPools *pools = rbd_pools_read();
@@ -341,8 +369,12 @@ const struct storage_verbs rbd_verbs = {
     .has = has,
     .put = put,
     .drop = drop,
+    .overwrite = overwrite,
+    .mark = mark,
+    .are_apart = are_apart,
     .tracking = &rbd_tracking,
     .trash = &rbd_trash,
+    .resume = &rbd_resume,
     .list_images = list_images,
     .keeps_files = rbd_pools_keep_files,
     .source = image_pool_source,
@@ -350,6 +382,7 @@ const struct storage_verbs rbd_verbs = {
     .measure = rbd_measure,
     .has_measured = rbd_is_measured,
     .keeps_small_files = keeps_small_files,
+    .await_change = await_change,
     .check_learned = check_learned,
     .check_idle = check_idle,
     .check_removable = check_removable,
