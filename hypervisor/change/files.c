@@ -139,11 +139,7 @@ static const char *format_of(xmlNodePtr disk)
 /* Is it a volume without a path that no QEMU has open, and whose size is the disk's? */
 static bool is_idle_image(const struct step *s, xmlNodePtr disk)
 {
-	xmlNodePtr source = tree_child(disk, "source");
-
-	return !s->domain && disk_has(disk, NEEDS_OPEN) && strcmp(format_of(disk), "raw") == 0 &&
-	       !tree_child(disk, "encryption") && !tree_child(source, "encryption") &&
-	       !tree_child(source, "slices");
+	return !s->domain && disk_is_raw_volume(disk);
 }
 
 /* False: the job has failed. */

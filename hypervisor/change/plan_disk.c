@@ -31,29 +31,6 @@ static bool is_block_device(const char *path)
 	return storage_kind_at(path) == STORAGE_KIND_DEVICE;
 }
 
-static bool set_source(struct plan *p, xmlNodePtr disk, const char *path, const char *format)
-{
-	if (storage_at_has(path, NEEDS_OPEN))
-		return plan_refuse(
-		    p, HV_BAD_INPUT,
-		    "%.200s is no file: an image on %s is for 'media insert' and 'vm create'", path,
-		    storage_kind_title(storage_kind_at(path)));
-	if (!xmlCheckUTF8(BAD_CAST path))
-		return plan_refuse(p, HV_BAD_INPUT, "the path '%.80s' is not UTF-8: rename it",
-				   path);
-	if (*path != '/' || strlen(path) > HV_PATH_MAX)
-		return plan_refuse(p, HV_BAD_INPUT,
-				   "'%.80s' is not an absolute path of at most %d bytes", path,
-				   HV_PATH_MAX);
-	tree_drop(tree_child(disk, "source"));
-	tree_drop(tree_child(disk, "backingStore"));
-	tree_set(disk, NULL, "type", is_block_device(path) ? "block" : "file");
-	tree_set(disk, "driver", "name", "qemu");
-	tree_set(disk, "driver", "type", format);
-	tree_set(disk, "source", is_block_device(path) ? "dev" : "file", path);
-	return true;
-}
-
 static bool has_scsi(xmlDocPtr doc)
 {
 	TREE_NAMED (n, tree_section(doc, "devices"), "controller") {
@@ -164,11 +141,8 @@ static bool set_image(struct plan *p, xmlNodePtr disk, const char *name)
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "'%.80s' is no image's name: give it without pool or snapshot",
 				   name);
-	if (!storage_at_has(p->change->rbd_place, NEEDS_OPEN))
-		return plan_refuse(p, HV_BAD_INPUT, "'%.80s' holds no images",
-				   p->change->rbd_place);
-	disk_set_volume(disk, p->change->rbd_place, p->change->rbd_source, name);
-	return true;
+	return disk_try_volume(disk, p->change->rbd_place, p->change->rbd_source, name,
+			       &p->verdict);
 }
 
 /* `file`: the change's new_file or old_file, or NULL. */
@@ -252,7 +226,7 @@ bool plan_disk_add(struct plan *p)
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "a block device is added with 'hvcluster disk attach'");
 	message_set(&p->change->new_file, file);
-	return set_source(p, disk, file, "qcow2") && complete_disk(p, disk);
+	return disk_try_path(disk, file, "qcow2", &p->verdict) && complete_disk(p, disk);
 }
 
 /* Never by the content, which a guest may have written. */
@@ -297,7 +271,8 @@ bool plan_disk_attach(struct plan *p)
 	if (strcmp(readonly, "on") == 0)
 		tree_add(disk, "readonly");
 	if (!*p->change->rbd_place)
-		return set_source(p, disk, p->change->source, format) && complete_disk(p, disk);
+		return disk_try_path(disk, p->change->source, format, &p->verdict) &&
+		       complete_disk(p, disk);
 	if (!set_image(p, disk, p->change->source))
 		return false;
 	tree_set(disk, "driver", "type", format);
@@ -410,7 +385,7 @@ bool plan_media_insert(struct plan *p)
 		return false;
 	drive = drive ? drive : plan_new_drive(p);
 	if (!drive || !*p->change->rbd_place)
-		return drive && set_source(p, drive, p->change->source, "raw");
+		return drive && disk_try_path(drive, p->change->source, "raw", &p->verdict);
 	medium_eject(drive);
 	if (!set_image(p, drive, basename(p->change->source)))
 		return false;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/start_files.h"
 
-#include "base/child.h"
 #include "hypervisor/backup/fill.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
@@ -11,13 +10,10 @@
 #include "hypervisor/snapshot/merge_flush.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/host.h"
-#include "hypervisor/storage/pool_place.h"
 #include "proto/message.h"
 
 #include <errno.h>
 #include <string.h>
-
-#define MEDIUM_PROBE_MS 5000
 
 /* Takes `text`. */
 static void warn(char **note, char *text)
@@ -62,32 +58,11 @@ static bool firmware_ready(struct job *j, char **note)
 	return j->rc == HV_OK;
 }
 
-/* NULL: the medium is there, or is on the network. Else what is wrong. */
-static char *fault_of(xmlNodePtr drive)
-{
-	_cleanup_free_ char *probe = child_program("storage-probe"), *folder = NULL, *path = NULL;
-	const char *pool = tree_get(drive, "source", "pool"), *source = device_source(drive);
-	char cause[128] = "";
-	int status;
-
-	if (disk_has(drive, NEEDS_OPEN))
-		return host_calls_of(disk_kind(drive))->medium_fault(drive);
-	if (*pool && !pool_place(POOL_PLACE_DIR, pool, &folder))
-		return hv_xasprintf("storage pool %s is not active", pool);
-	path = folder ? hv_xasprintf("%s/%s", folder, source) : hv_xstrdup(source);
-	if (*path != '/' || *tree_get(drive, "source", "protocol"))
-		return NULL;
-	status = child_ask((const char *const[]){probe, "--exists", path, NULL}, MEDIUM_PROBE_MS,
-			   cause, sizeof(cause));
-	if (status == CHILD_HANGS)
-		return hv_xasprintf("the storage of %s does not answer", path);
-	return status == 1 ? hv_xasprintf("%s %s", path, cause) : NULL;
-}
-
 static void eject_missing(xmlDocPtr doc, char **note)
 {
 	TREE_NAMED (n, tree_section(doc, "devices"), "disk") {
-		_cleanup_free_ char *fault = medium_is_spare(n) ? fault_of(n) : NULL;
+		_cleanup_free_ char *fault =
+		    medium_is_spare(n) ? host_disk_verbs(n)->medium_fault(n) : NULL;
 
 		if (!fault)
 			continue;

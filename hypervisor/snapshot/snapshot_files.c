@@ -7,6 +7,7 @@
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
+#include "hypervisor/snapshot/snapshot_keeping.h"
 #include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
@@ -350,11 +351,6 @@ enum job_step snapshot_switch_step(struct step *s)
 	return s->job->rc == HV_OK && said ? job_finish(s->job, HV_OK, "%s", said) : JOB_DONE;
 }
 
-static bool delete_file(struct job *j, const char *path, enum deletion reason)
-{
-	return file_call_delete(path, j, reason) || errno == ENOENT;
-}
-
 enum job_step snapshot_remove_step(struct step *s)
 {
 	const Hv__SnapshotTask *d = snapshot_data(s);
@@ -363,16 +359,10 @@ enum job_step snapshot_remove_step(struct step *s)
 	    d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT ? DELETE_OFFERED : DELETE_FOR_GOOD;
 
 	for (size_t i = 0; !s->state && i < d->n_files; i++) {
-		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, d->files[i]);
-		const char *suffix = strrchr(d->files[i], '.');
-		bool is_definition = suffix && strcmp(suffix, ".xml") == 0;
+		const struct snapshot_keeping *kind = snapshot_keeping_at(d->files[i]);
 
-		if (storage_at_has(d->files[i], NEEDS_OPEN))
-			continue;
-		if ((is_definition && !delete_file(s->job, firmware, reason)) ||
-		    !delete_file(s->job, d->files[i], reason))
-			return job_finish(s->job, HV_IO, "cannot remove %s: %s", d->files[i],
-					  strerror(errno));
+		if (kind->remove && !kind->remove(s->job, d->files[i], reason))
+			return JOB_DONE;
 	}
 	return snapshot_volumes_remove(s);
 }

@@ -9,6 +9,7 @@
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/job_lock.h"
 #include "hypervisor/running/memory_meter.h"
+#include "hypervisor/snapshot/snapshot_keeping.h"
 #include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/host.h"
@@ -44,25 +45,12 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 {
 	if (!snapshot_unpause(s))
 		return step_libvirt_failed(s, "resuming the VM");
-	if (storage_at_has(d->memory_file, NEEDS_OPEN))
-		return snapshot_volumes_store_memory(s);
-	/* libvirt marks the file as complete without a sync. */
-	if (d->memory && !file_call(FILE_SYNC, d->memory_file, NULL))
-		return job_finish(s->job, HV_IO, "cannot write %s: %s", d->memory_file,
-				  strerror(errno));
-	step_set_data(s, &d->base);
-	if (d->memory || d->frozen)
-		return step_done(s);
-	return job_finish(
-	    s->job, HV_OK,
-	    "the snapshot is crash-consistent, because the file systems were not frozen: %s",
-	    why_not_frozen);
+	return snapshot_keeping_at(d->memory_file)->finish_take(s, d, why_not_frozen);
 }
 
 static char *memory_path(const Hv__SnapshotTask *d)
 {
-	return storage_at_has(d->memory_file, NEEDS_OPEN) ? staging_file(d->memory_file)
-							  : hv_xstrdup(d->memory_file);
+	return snapshot_keeping_at(d->memory_file)->memory_path(d->memory_file);
 }
 
 /* Without the flag LIVE the guest is paused while its memory is written, which bounds the file. */
@@ -98,10 +86,11 @@ static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *
 /* An earlier hypervisord may have left the guest paused, with its memory written. */
 static bool storages_are_ready(struct step *s, const Hv__SnapshotTask *d)
 {
+	const struct snapshot_keeping *kind = snapshot_keeping_at(d->memory_file);
+
 	snapshot_unpause(s);
 	return snapshot_volumes_probe(s, d) &&
-	       (!storage_at_has(d->memory_file, NEEDS_OPEN) ||
-		staging_fits(s->job, s->domain, d->memory_file)) &&
+	       (!kind->book_memory || kind->book_memory(s->job, s->domain, d->memory_file)) &&
 	       activate_disks(s->job, s->domain, s->task->want_paused);
 }
 
@@ -174,9 +163,10 @@ static enum job_step look_and_take(struct step *s, Hv__SnapshotTask *d)
 enum job_step snapshot_take_step(struct step *s)
 {
 	Hv__SnapshotTask *d = snapshot_data(s);
+	const struct snapshot_keeping *kind = snapshot_keeping_at(d->memory_file);
 	enum job_step step = s->state ? snapshot_volumes_store_memory(s) : look_and_take(s, d);
 
-	if (step == JOB_DONE && storage_at_has(d->memory_file, NEEDS_OPEN))
-		staging_end(d->memory_file);
+	if (step == JOB_DONE && kind->release_memory)
+		kind->release_memory(d->memory_file);
 	return step;
 }

@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/job/job_program.h"
+#include "hypervisor/snapshot/snapshot_keeping.h"
 #include "proto/volume_name.h"
-#include "storage/memory_name.h"
 
 #define PAUSE_US (8 * HV_US_PER_S) /* below FREEZE_DEADLINE_S */
 
@@ -160,16 +160,9 @@ enum job_step snapshot_volumes_store_memory(struct step *s)
 static struct call start_remove(struct job *j, const Hv__SnapshotTask *d, size_t i)
 {
 	const char *file = d->files[i / 2];
-	_cleanup_free_ char *object = hv_xasprintf("%s%s", file, i % 2 ? "" : FIRMWARE_SUFFIX);
-	const struct call none = {0};
+	const struct snapshot_keeping *kind = snapshot_keeping_at(file);
 
-	if (!storage_at_has(file, NEEDS_OPEN))
-		return none;
-	if (strchr(file, '@'))
-		return i % 2 ? start_on(j, VOLUME_UNSNAPSHOT, file) : none;
-	if (memory_name_matches(file))
-		return i % 2 ? call_on(file, staging_delete(j, file)) : none;
-	return call_on(file, volume_call_start(j, VOLUME_REMOVE_SMALL_FILE, object, -1));
+	return call_on(file, kind->start_remove ? kind->start_remove(j, file, i % 2 == 0) : NULL);
 }
 
 enum job_step snapshot_volumes_remove(struct step *s)

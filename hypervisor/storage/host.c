@@ -11,7 +11,7 @@
 static const struct host_verbs no_verbs = {0};
 
 /* A row of STORAGE_KINDS without a line here does not compile. */
-#define VERBS_FOLDER no_verbs
+#define VERBS_FOLDER folder_host_verbs
 #define VERBS_DEVICE no_verbs
 #define VERBS_POOL pool_host_verbs
 #define VERBS_NFS no_verbs
@@ -41,6 +41,11 @@ const struct call_verbs *host_calls_of(enum storage_kind kind)
 const struct call_verbs *host_calls_at(const char *name)
 {
 	return host_calls_of(storage_kind_at(name));
+}
+
+const struct disk_verbs *host_disk_verbs(xmlNodePtr disk)
+{
+	return host_verbs_of(disk_kind(disk))->disks;
 }
 
 /* ---- storages */

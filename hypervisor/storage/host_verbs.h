@@ -69,9 +69,21 @@ struct call_verbs {
 
 	/* The rest blocks for some seconds. Does the storage take a write now, and has it room? False: the job has failed. */
 	bool (*check_writable)(struct job *j, const char *name, uint64_t bytes);
-	/* Malloc'ed, or NULL: why a drive's medium is missing, and as volume_outside_storage(). */
-	char *(*medium_fault)(xmlNodePtr drive);
+	/* As volume_outside_storage(). */
 	char *(*outside_storage)(Hv__RbdImage *way);
+};
+
+/* For each kind that disk_kind() gives. Worker threads; all members are set. */
+struct disk_verbs {
+	/* Why a drive's medium is missing; malloc'ed, or NULL. Blocks for some seconds. */
+	char *(*medium_fault)(xmlNodePtr drive);
+	/*
+ * Starts a program that tells the size of the disk, or of the storage's `snapshot` of it unless that is NULL.
+ * *ret is NULL if the disk cannot be reached. False: only QEMU knows.
+ */
+	bool (*start_measure)(virConnectPtr v, xmlNodePtr disk, const char *snapshot,
+			      struct program **ret);
+	uint64_t (*measured_bytes)(const char *output);
 };
 
 enum opening_purpose {
@@ -127,6 +139,7 @@ struct host_verbs {
 	void (*set_hosts)(const Hv__RbdHostsList *hosts);
 	const struct probe_verbs *probe;
 	const struct call_verbs *calls;
+	const struct disk_verbs *disks;
 	const struct guest_verbs *guests;
 
 	bool (*keeps_files)(const char *name);
@@ -144,7 +157,7 @@ struct host_verbs {
 	void (*tidy_replica)(const char *xml, const char *uuid);
 };
 
-extern const struct host_verbs lun_host_verbs, rbd_host_verbs;
+extern const struct host_verbs folder_host_verbs, lun_host_verbs, rbd_host_verbs;
 
 /* Never NULL, also for a kind that this release does not know. */
 const struct host_verbs *host_verbs_of(enum storage_kind kind);
@@ -152,5 +165,6 @@ const struct host_verbs *host_verbs_of(enum storage_kind kind);
 const struct call_verbs *host_calls_of(enum storage_kind kind);
 /* The same by a volume's whole name. */
 const struct call_verbs *host_calls_at(const char *name);
+const struct disk_verbs *host_disk_verbs(xmlNodePtr disk);
 
 #endif

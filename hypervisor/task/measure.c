@@ -11,9 +11,7 @@
 #include "proto/change.pb-c.h"
 #include "proto/new_files.h"
 #include "proto/volume_name.h"
-#include "storage/qemu_img.h"
-
-#include <jansson.h>
+#include "storage/program.h"
 
 #define MEASURE_US (20 * HV_US_PER_S) /* for each disk */
 
@@ -37,36 +35,25 @@ static bool succeeds(const struct gauge *g, struct program *p)
 	       !program_error(p);
 }
 
-static uint64_t bytes_of_file(const struct gauge *g, xmlNodePtr disk)
+/* The storage's own snapshot that the volume is about to be rolled back to; or NULL. */
+static const char *coming_snapshot(const struct gauge *g, const char *name)
 {
-	const char *format = tree_get(disk, "driver", "type");
-	_cleanup_program_ struct program *p =
-	    qemu_img_describe(device_source(disk), *format ? format : "raw");
-	json_auto_t *info = succeeds(g, p) ? json_loads(program_output(p), 0, NULL) : NULL;
+	const char *snapshot = NULL;
 
-	return (uint64_t)json_integer_value(json_object_get(info, "virtual-size"));
-}
-
-static uint64_t bytes_of_volume(const struct gauge *g, xmlNodePtr disk, const char *name)
-{
-	_cleanup_message_ Hv__RbdImage *way = host_way_to_disk(g->v, disk);
-	_cleanup_program_ struct program *p = NULL;
-
-	if (!way)
-		return 0;
 	for (size_t i = 0; g->revert && i < g->revert->n_disks; i++) {
 		const char *rest = text_after(g->revert->disks[i]->overlay, name);
 
 		if (rest && *rest == '@')
-			message_set(&way->snapshot, rest + 1);
+			snapshot = rest + 1;
 	}
-	p = host_calls_of(disk_kind(disk))->start_by_way(VOLUME_SIZE, way);
-	return succeeds(g, p) ? strtoull(program_output(p), NULL, 10) : 0;
+	return snapshot;
 }
 
 static uint64_t mib_of(const struct gauge *g, xmlNodePtr disk)
 {
 	_cleanup_free_ char *name = disk_path(disk);
+	const struct disk_verbs *kind = host_disk_verbs(disk);
+	_cleanup_program_ struct program *p = NULL;
 	virDomainBlockInfo info = {0};
 
 	if (g->change && strcmp(name, g->change->new_file) == 0)
@@ -77,10 +64,9 @@ static uint64_t mib_of(const struct gauge *g, xmlNodePtr disk)
 		if (strcmp(name, planned) == 0)
 			return new_file_disk_mib(g->files->files[i]);
 	}
-	if (disk_has(disk, NEEDS_OPEN))
-		return disk_mib_of(bytes_of_volume(g, disk, name));
-	if (*name == '/')
-		return disk_mib_of(bytes_of_file(g, disk));
+	if (kind->start_measure(g->v, disk, coming_snapshot(g, name), &p))
+		return disk_mib_of(p && succeeds(g, p) ? kind->measured_bytes(program_output(p))
+						       : 0);
 	return g->domain && virDomainGetBlockInfo(g->domain, device_key(disk), &info, 0) == 0
 		   ? disk_mib_of(info.capacity)
 		   : 0;

@@ -252,17 +252,6 @@ static bool is_unchanged(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 	       tree_equal(xmlDocGetRootElement(theirs), xmlDocGetRootElement(ours));
 }
 
-static void take_source(xmlNodePtr device, xmlNodePtr own)
-{
-	tree_drop_all(device, "source");
-	tree_set(device, NULL, "type", tree_get(own, NULL, "type"));
-	tree_copy_child(device, own, "source");
-	tree_copy_child(device, own, "backingStore");
-	tree_copy_child(device, own, "auth");
-	if (disk_has(own, NEEDS_OPEN))
-		tree_set(device, "driver", "type", "raw");
-}
-
 static void put_at(xmlNodePtr disk, const char *path)
 {
 	if (storage_at_has(path, NEEDS_OPEN))
@@ -278,7 +267,7 @@ static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
 	_cleanup_free_ char *seed = place_seed_path(a->folder, a->uuid);
 
 	if (d && own && is_at(own, d->path)) {
-		take_source(disk, own);
+		disk_take_source(disk, own);
 	} else if (d) {
 		put_at(disk, d->path);
 	} else if (tree_child(disk, "source")) {
@@ -343,7 +332,7 @@ char *definition_adopt(const struct arrival *a)
 		xmlNodePtr mine = fitting_nic(a, own, nic);
 
 		if (mine)
-			take_source(nic, mine);
+			disk_take_source(nic, mine);
 		else
 			connect_by_map(a, own, nic);
 	}

@@ -87,7 +87,7 @@ Test(rbd, each_kind_has_the_verbs_that_its_row_promises)
 		cr_assert(kind != STORAGE_KIND_RBD || (verbs->prepare_start && verbs->resumed));
 		cr_assert(!c || (verbs->way_to_disk && c->start && c->start_by_way && c->rc &&
 				 c->error && c->detach && c->watch && c->check_writable &&
-				 c->medium_fault && c->outside_storage));
+				 verbs->disks && c->outside_storage));
 	}
 }
 

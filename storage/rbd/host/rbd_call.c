@@ -9,6 +9,7 @@
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
 #include "storage/rbd/host/rbd_hosts.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "storage/rbd/pools.h"
 #include "storage/rbd/rbd_watch.h"
 #include "storage/room.h"
@@ -105,6 +106,28 @@ static char *medium_fault(xmlNodePtr drive)
 	return strstr(source, "/" RBD_STORED_IMAGE) ? fault_of(source) : NULL;
 }
 
+static bool start_measure(virConnectPtr v, xmlNodePtr disk, const char *snapshot,
+			  struct program **ret)
+{
+	_cleanup_message_ Hv__RbdImage *way = rbd_keys_image(v, disk);
+
+	if (way && snapshot)
+		message_set(&way->snapshot, snapshot);
+	*ret = way ? start_by_way(VOLUME_SIZE, way) : NULL;
+	return true;
+}
+
+static uint64_t measured_bytes(const char *output)
+{
+	return strtoull(output, NULL, 10);
+}
+
+const struct disk_verbs rbd_disks = {
+    .medium_fault = medium_fault,
+    .start_measure = start_measure,
+    .measured_bytes = measured_bytes,
+};
+
 const struct call_verbs rbd_calls = {
     .silent_text = "Ceph does not answer in time, or is full: see 'ceph health detail'",
     /* A call that the lock's holder carries out has no time limit of its own. */
@@ -116,6 +139,5 @@ const struct call_verbs rbd_calls = {
     .detach = rbd_program_detach,
     .watch = rbd_watch_poll,
     .check_writable = check_writable,
-    .medium_fault = medium_fault,
     .outside_storage = rbd_outside_storage,
 };

@@ -6,5 +6,6 @@
 #include "hypervisor/storage/host_verbs.h"
 
 extern const struct call_verbs rbd_calls;
+extern const struct disk_verbs rbd_disks;
 
 #endif

@@ -55,6 +55,7 @@ const struct host_verbs rbd_host_verbs = {
     .set_hosts = rbd_hosts_set,
     .probe = &probe,
     .calls = &rbd_calls,
+    .disks = &rbd_disks,
     .keeps_files = rbd_pools_keep_files,
     .way_to_storage = rbd_keys_pool,
     .way_to_disk = rbd_keys_image,
