@@ -99,8 +99,7 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 			disk = add_lost_disk(doc, answer->plan->xml, q->disks[i]);
 		check_replaceable(disk, q->disks[i]);
 		portable_set_source(disk, path, "qcow2");
-		if (*file->image)
-			volumes_attach(disk, file->image);
+		volumes_attach_new(disk, file);
 	}
 	for (size_t i = 0; i < files->n_files; i++) {
 		Hv__NewFile *file = files->files[i];
@@ -193,17 +192,13 @@ static void list_left_firmware(const Hv__VmPlan *plan, const struct kept_list *n
 		MESSAGE_APPEND(plan->files->replacement, old_files, steal_ptr(path));
 }
 
-/* As in Replacement.old_files; NULL: it stays. Only a storage's pool is the cluster's to delete from. */
+/* As in Replacement.old_files; NULL: it stays. */
 static char *old_name(const struct kept *k, bool drops_images)
 {
 	_cleanup_free_ char *name =
 	    k->image ? volume_name_of_stored(k->image) : hv_xstrdup(k->path);
-	bool goes =
-	    storage_at_has(name, NEEDS_OPEN)
-		? drops_images && (k->seed || k->use == KEPT_OWN) && storage_keeps_files(name)
-		: kept_dies_with_vm(k);
 
-	return goes ? steal_ptr(name) : NULL;
+	return volumes_verbs_at(name)->is_replaced(k, name, drops_images) ? steal_ptr(name) : NULL;
 }
 
 /* A file that the point itself names was left out of it, under whatever target it is now. */

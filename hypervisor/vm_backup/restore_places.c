@@ -265,7 +265,7 @@ static void move_disk(Hv__VmFiles *files, xmlNodePtr disk, const struct placed *
 	if (is_pool(d->place)) {
 		name = image_named_after(volume_name_bare(d->place), files->folder, d->disk);
 		message_set(&file->image, name);
-		volumes_attach(disk, name);
+		volumes_attach_new(disk, file);
 		return;
 	}
 	name = hv_xasprintf("%s/%s", d->place, basename(files->folder));

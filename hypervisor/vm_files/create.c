@@ -70,16 +70,6 @@ void create_check_size(const char *image, uint64_t image_bytes, uint64_t disk_by
 		     image, HV_SIZE_TEXT(image_bytes));
 }
 
-/* Returns its size; 0 for a compressed one. */
-static uint64_t check_image(const char *path, uint64_t disk_bytes)
-{
-	const struct foreign_image image = {.path = path, .name = path};
-	uint64_t bytes = foreign_image_bytes(&image);
-
-	create_check_size(path, bytes, disk_bytes);
-	return bytes;
-}
-
 static bool on_bus(const struct draft *d, const char *bus)
 {
 	return strcmp(d->bus, bus) == 0;
@@ -94,8 +84,8 @@ static void put_disk(struct draft *d, size_t index, uint64_t bytes)
 							      : "";
 	Hv__NewFile *file = files_add(d->files, HV__NEW_FILE__KIND__DISK, name, image);
 
-	if (*image && !storage_at_has(image, NEEDS_OPEN)) /* else when it is fetched */
-		file->source_bytes = check_image(image, bytes);
+	if (*image)
+		file->source_bytes = volumes_verbs_at(image)->check_image(image, bytes);
 	file->bytes = bytes;
 	fprintf(d->out,
 		"    <disk type='file' device='disk'>\n"
@@ -244,10 +234,10 @@ static char *with_hardware(const struct draft *d, const char *xml)
 	struct verdict v = {.rc = HV_OK};
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (storage_at_has(device_source(disk), NEEDS_OPEN))
-			volumes_attach(disk, device_source(disk));
-		else if (disk_is_own(disk))
+		if (disk_is_own(disk))
 			disk_driver_set_defaults(disk);
+		else if (*device_source(disk))
+			volumes_attach(disk, device_source(disk));
 	if (*spec->os)
 		hardware_set_os(doc, d->os);
 	if (spec->uefi || spec->secure_boot) {

@@ -198,7 +198,8 @@ void delete_files(const Hv__VmPlan *plan)
 	volumes_each_old(plan, remove_image);
 	for (size_t i = 0; i < plan->files->n_snapshot_files; i++)
 		if (*plan->files->snapshot_files[i] != '/')
-			volumes_drop(plan->files->snapshot_files[i], DELETE_OFFERED);
+			volumes_verbs_at(plan->files->snapshot_files[i])
+			    ->drop(plan->files->snapshot_files[i], plan->uuid, DELETE_OFFERED);
 	if (plan->files->n_old_images)
 		volumes_delete_firmware(plan);
 	leave_undo(plan); /* the VM may have been removed and added again */

@@ -10,22 +10,6 @@
 
 /* ---- the plan */
 
-/* The copy keeps the original's monitors, user and namespace. */
-static void put_beside(xmlNodePtr disk, xmlNodePtr original, const char *name)
-{
-	const char *from = disk_image(original);
-	_cleanup_free_ char *image =
-	    hv_xasprintf("%.*s/%s", (int)(strrchr(from, '/') - from), from, name);
-
-	portable_set_source(disk, NULL, "raw");
-	tree_set(disk, NULL, "type", "network");
-	TREE_EACH (n, original)
-		if (tree_is_element(n, "source") || tree_is_element(n, "auth"))
-			xmlAddNextSibling(tree_child(disk, "driver"),
-					  xmlDocCopyNode(n, disk->doc, 1));
-	tree_set(disk, "source", "name", image);
-}
-
 static void note_base(xmlDocPtr doc, const Hv__NewFile *file)
 {
 	const char *from =
@@ -49,13 +33,8 @@ void disk_copy_plan(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
 
 		if (file->kind != HV__NEW_FILE__KIND__DISK || !*file->source_format)
 			continue;
-		if (disk && disk_has(original, NEEDS_OPEN)) {
-			_cleanup_free_ char *name =
-			    volumes_new_name(files->folder, device_key(disk));
-
-			put_beside(disk, original, name);
-			message_set(&file->image, disk_image(disk));
-		}
+		if (disk)
+			volumes_place_copy(files, file, disk, original);
 		if (files->thin && (*file->image || volume_has(file->source, CAN_CLONE)))
 			note_base(doc, file);
 	}

@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/firmware.h"
 
 #include "hypervisor/vm_files/vm_files.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "proto/storage_kind.h"
 #include "storage/guest_path.h"
 
@@ -428,8 +429,6 @@ void firmware_blank(const Hv__FirmwareJob *job)
 
 void firmware_delete(const Hv__FirmwareJob *job)
 {
-	_cleanup_free_ char *folder =
-	    *job->files->copy == '/' ? path_folder(job->files->copy) : NULL;
 	struct stat st;
 	int mark = open_mark(job, &st);
 
@@ -440,10 +439,7 @@ void firmware_delete(const Hv__FirmwareJob *job)
 	drop_marks(job);
 	rmdir(job->files->tpm);
 	/* A late offer may have made the copy again, and so kept the VM's folder from going. */
-	if (storage_at_has(job->files->copy, NEEDS_OPEN))
-		firmware_state_delete(job->files->copy);
-	else if (unlink(job->files->copy) == 0 && folder && storage_is_vm_folder(folder))
-		rmdir(folder);
+	volumes_verbs_at(job->files->copy)->drop_firmware(job->files->copy);
 	if (mark >= 0)
 		close(mark);
 }

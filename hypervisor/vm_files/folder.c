@@ -3,6 +3,7 @@
 
 #include "hypervisor/backup/fill.h"
 #include "proto/storage_kind.h"
+#include "storage/volume.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -133,4 +134,26 @@ void folder_begin(const char *folder, const char *uuid)
 		fail_errno("create", folder);
 	folder_mark(folder, uuid, true);
 	path_sync(parent);
+}
+
+void folder_drop_file(const char *path, const char *uuid, enum deletion reason)
+{
+	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
+	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, path);
+
+	if (!folder || !file_exists(folder))
+		return;
+	volume_remove(path, reason);
+	file_delete(firmware, reason);		   /* a snapshot's definition has one */
+	folder_delete_replica_files(folder, uuid); /* of a time when the VM was a copy */
+	path_sync(folder);
+	folder_tidy(folder, uuid);
+}
+
+void folder_drop_firmware(const char *copy)
+{
+	_cleanup_free_ char *folder = *copy == '/' ? path_folder(copy) : NULL;
+
+	if (unlink(copy) == 0 && folder && storage_is_vm_folder(folder))
+		rmdir(folder);
 }

@@ -25,13 +25,11 @@ struct listing {
 /* ---- the VMs that have an image */
 
 /* Only a file of the same name is looked at, since the storage of others may hang. */
-static bool is_same(const Hv__KeptFile *kept, const char *path, const struct stat *st)
+static bool is_same_file(const Hv__KeptFile *kept, const char *path, const struct stat *st)
 {
 	_cleanup_free_ char *its = NULL;
 	struct stat other;
 
-	if (volume_has(path, NEEDS_OPEN))
-		return strcmp(kept->path, path) == 0;
 	if (strcmp(basename(kept->path), basename(path)) != 0)
 		return false;
 	its = *kept->pool ? pool_volume_path(kept->pool, kept->path) : hv_xstrdup(kept->path);
@@ -60,7 +58,7 @@ static bool add_users(const Hv__ImageQuestion *q, Hv__StoredImage *image, const 
 	bool written = false;
 
 	for (size_t i = 0; i < q->n_kept; i++) {
-		if (!is_same(q->kept[i], image->path, st))
+		if (!images_verbs_at(image->path)->is_same(q->kept[i], image->path, st))
 			continue;
 		add_user(image, q->kept[i]->vm);
 		written |= q->kept[i]->sole || q->kept[i]->shared;
@@ -200,6 +198,22 @@ static void add_volumes(struct listing *l)
 	s->writable &= !*s->error;
 }
 
+static bool is_same_volume(const Hv__KeptFile *kept, const char *name, const struct stat *st)
+{
+	return strcmp(kept->path, name) == 0;
+}
+
+/* ---- all storages */
+
+const struct images_verbs *images_verbs_at(const char *place)
+{
+	static const struct images_verbs files = {add_storage, is_same_file, images_remove_file};
+	static const struct images_verbs volumes = {add_volumes, is_same_volume,
+						    images_remove_volume};
+
+	return storage_at_has(place, NEEDS_OPEN) ? &volumes : &files;
+}
+
 static int by_id(const void *a, const void *b)
 {
 	return strcmp((*(Hv__StoredImage *const *)a)->id, (*(Hv__StoredImage *const *)b)->id);
@@ -218,7 +232,7 @@ Hv__ImageList *images_list(Hv__ImageQuestion *question)
 			continue;
 		}
 		MESSAGE_APPEND(l.list, storages, l.storage);
-		(storage_at_has(l.storage->folder, NEEDS_OPEN) ? add_volumes : add_storage)(&l);
+		images_verbs_at(l.storage->folder)->list(&l);
 	}
 	question->n_storages = 0;
 	if (l.list->n_images)

@@ -139,36 +139,12 @@ static int lock_alone(const Hv__StoredImage *image, const struct stat *st)
 	return fd;
 }
 
-/* The storage itself keeps an image that a QEMU has opened since the question was asked. */
-static void remove_volume(const Hv__ImageQuestion *question, const Hv__StoredImage *image)
+void images_remove_file(const Hv__ImageQuestion *question, const Hv__StoredImage *image)
 {
-	if (image->n_used_by)
-		fail(HV_REFUSED, "%s is used by VM %s", image->id, image->used_by[0]);
-	for (size_t i = 0; i < question->n_snapshots; i++)
-		check_snapshot(question->need, question->snapshots[i], image, NULL);
-	volume_check_removable(image->path);
-	volume_remove(image->path, DELETE_FOR_GOOD);
-}
-
-Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
-{
-	_cleanup_message_ Hv__ImageList *list = images_list(question);
 	_cleanup_free_ char *folder = NULL;
-	const Hv__StoredImage *image;
 	struct stat st;
 	int locked;
 
-	if (!*question->name || !question->need || question->need->n_files != 1)
-		fail(HV_PROTOCOL, "the question is incomplete");
-	if (list->n_storages && *list->storages[0]->error)
-		fail(HV_IO, "%s", list->storages[0]->error);
-	if (!list->n_images)
-		fail(HV_NOT_FOUND, "there is no such image");
-	image = list->images[0];
-	if (volume_has(image->path, NEEDS_OPEN)) {
-		remove_volume(question, image);
-		return list->images[--list->n_images];
-	}
 	if (stat(image->path, &st) != 0)
 		fail_errno("find", image->path);
 	message_set(&question->need->files[0], image->path); /* clusterd lacks a pool's folder */
@@ -182,5 +158,31 @@ Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
 	folder = path_folder(image->path);
 	path_sync(folder);
 	close(locked);
+}
+
+/* The storage itself keeps an image that a QEMU has opened since the question was asked. */
+void images_remove_volume(const Hv__ImageQuestion *question, const Hv__StoredImage *image)
+{
+	if (image->n_used_by)
+		fail(HV_REFUSED, "%s is used by VM %s", image->id, image->used_by[0]);
+	for (size_t i = 0; i < question->n_snapshots; i++)
+		check_snapshot(question->need, question->snapshots[i], image, NULL);
+	volume_check_removable(image->path);
+	volume_remove(image->path, DELETE_FOR_GOOD);
+}
+
+Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
+{
+	_cleanup_message_ Hv__ImageList *list = images_list(question);
+	const Hv__StoredImage *image;
+
+	if (!*question->name || !question->need || question->need->n_files != 1)
+		fail(HV_PROTOCOL, "the question is incomplete");
+	if (list->n_storages && *list->storages[0]->error)
+		fail(HV_IO, "%s", list->storages[0]->error);
+	if (!list->n_images)
+		fail(HV_NOT_FOUND, "there is no such image");
+	image = list->images[0];
+	images_verbs_at(image->path)->remove(question, image);
 	return list->images[--list->n_images];
 }

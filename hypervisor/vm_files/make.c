@@ -12,25 +12,17 @@
 
 #include <string.h>
 
-/*
- * The checks of a foreign image read a file, so one without a path is fetched first. The plan could know neither its
- * size nor that of a compressed one.
- */
+/* The plan could know neither the size of a fetched image nor that of a compressed one. */
 static void copy_image(const Hv__NewFile *file, const char *path)
 {
-	bool fetches = storage_at_has(file->source, NEEDS_OPEN);
 	_cleanup_free_ char *fetched = hv_xasprintf("%s.fetched", path);
 	const struct foreign_image image = {
-	    .path = fetches ? fetched : file->source, .name = file->source, .into = file->image};
-	uint64_t bytes;
+	    .path = volumes_verbs_at(file->source)->image_file(file->source, fetched),
+	    .name = file->source,
+	    .into = file->image};
+	uint64_t bytes = foreign_image_convert(&image, path, file->bytes);
 
-	if (fetches) {
-		progress_halve();
-		volume_fetch(file->source, fetched);
-		progress_next_half();
-	}
-	bytes = foreign_image_convert(&image, path, file->bytes);
-	if (fetches || foreign_image_is_compressed(&image))
+	if (image.path == fetched || foreign_image_is_compressed(&image))
 		create_check_size(file->source, bytes, file->bytes);
 	file_delete(fetched, DELETE_SCRATCH);
 }

@@ -263,7 +263,7 @@ static void drop(const Hv__DiskMoveJob *job)
 
 	check_unnamed(job, old);
 	if (has_path(old)) {
-		replace_drop_file(old, job->uuid, DELETE_COPIED);
+		folder_drop_file(old, job->uuid, DELETE_COPIED);
 		return;
 	}
 	volume_check_learned(old);

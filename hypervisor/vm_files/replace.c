@@ -97,22 +97,5 @@ void replace_drop(const Hv__VmPlan *plan)
 	const Hv__Replacement *r = plan->files->replacement;
 	const char *last = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "";
 
-	if (storage_at_has(last, NEEDS_OPEN))
-		volumes_drop(last, DELETE_OFFERED);
-	else
-		replace_drop_file(last, plan->uuid, DELETE_OFFERED);
-}
-
-void replace_drop_file(const char *path, const char *uuid, enum deletion reason)
-{
-	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
-	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, path);
-
-	if (!folder || !file_exists(folder))
-		return;
-	volume_remove(path, reason);
-	file_delete(firmware, reason);		   /* a snapshot's definition has one */
-	folder_delete_replica_files(folder, uuid); /* of a time when the VM was a copy */
-	path_sync(folder);
-	folder_tidy(folder, uuid);
+	volumes_verbs_at(last)->drop(last, plan->uuid, DELETE_OFFERED);
 }

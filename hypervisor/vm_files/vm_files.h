@@ -69,6 +69,9 @@ bool folder_has_only(const char *folder, const char *prefix);
 void folder_discard(const char *folder, const char *uuid, enum deletion reason);
 /* Removes the folder if it is this VM's, and empty. */
 void folder_tidy(const char *folder, const char *uuid);
+void folder_drop_file(const char *path, const char *uuid, enum deletion reason);
+/* Tries to delete the copy of the firmware state, and a VM's folder that held nothing else. */
+void folder_drop_firmware(const char *copy);
 /* The files of a copy's keeper (hypervisor/vm_replica/keep.h) begin with the UUID and this. */
 #define REPLICA_SUFFIX ".replica"
 #define REPLICA_TORN ".torn"
@@ -149,7 +152,6 @@ Hv__Remains *remains_find(const Hv__RemainsQuery *q);
 void replace_ready(const Hv__VmPlan *plan);
 /* Deletes the last of the old files, and its folder if that is the VM's and empty then. */
 void replace_drop(const Hv__VmPlan *plan);
-void replace_drop_file(const char *path, const char *uuid, enum deletion reason);
 
 /* ---- make.c, delete.c */
 void make_folder(const Hv__VmPlan *plan);

@@ -5,6 +5,7 @@
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/vm_backup/checkpoint.h"
+#include "hypervisor/vm_files/foreign_image.h"
 #include "proto/volume_name.h"
 #include "storage/copy.h"
 #include "storage/small_file.h"
@@ -39,13 +40,32 @@ void volumes_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *sp
 	}
 }
 
-void volumes_attach(xmlNodePtr disk, const char *name)
+/* The copy keeps the original's monitors, user and namespace. */
+static void put_beside(xmlNodePtr disk, xmlNodePtr original, const char *name)
 {
-	const char *slash = strchr(name, '/');
-	_cleanup_free_ char *source = storage_source(name), *place = volume_name_place(name);
-	_cleanup_free_ char *within = hv_xstrdup(slash ? slash + 1 : "");
+	const char *from = disk_image(original);
+	_cleanup_free_ char *image =
+	    hv_xasprintf("%.*s/%s", (int)(strrchr(from, '/') - from), from, name);
 
-	disk_set_volume(disk, place, source, within);
+	portable_set_source(disk, NULL, "raw");
+	tree_set(disk, NULL, "type", "network");
+	TREE_EACH (n, original)
+		if (tree_is_element(n, "source") || tree_is_element(n, "auth"))
+			xmlAddNextSibling(tree_child(disk, "driver"),
+					  xmlDocCopyNode(n, disk->doc, 1));
+	tree_set(disk, "source", "name", image);
+}
+
+void volumes_place_copy(const Hv__VmFiles *files, Hv__NewFile *file, xmlNodePtr disk,
+			xmlNodePtr original)
+{
+	_cleanup_free_ char *name = NULL;
+
+	if (!disk_has(original, NEEDS_OPEN))
+		return;
+	name = volumes_new_name(files->folder, device_key(disk));
+	put_beside(disk, original, name);
+	message_set(&file->image, disk_image(disk));
 }
 
 char *volumes_outside_storage(xmlNodePtr disk)
@@ -156,12 +176,105 @@ void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name))
 	}
 }
 
+/* ---- the verbs for files */
+
+static void attach_file(xmlNodePtr disk, const char *path)
+{
+	_cleanup_free_ char *copy = hv_xstrdup(path);
+
+	tree_set(disk, "source", "file", copy);
+}
+
+/* Returns its size; 0 for a compressed one. */
+static uint64_t check_image(const char *path, uint64_t disk_bytes)
+{
+	const struct foreign_image image = {.path = path, .name = path};
+	uint64_t bytes = foreign_image_bytes(&image);
+
+	create_check_size(path, bytes, disk_bytes);
+	return bytes;
+}
+
+static const char *image_itself(const char *path, const char *scratch)
+{
+	return path;
+}
+
+static bool file_is_replaced(const struct kept *k, const char *name, bool drops_images)
+{
+	return kept_dies_with_vm(k);
+}
+
+static const struct volumes_verbs for_files = {
+    .attach = attach_file,
+    .check_image = check_image,
+    .image_file = image_itself,
+    .is_replaced = file_is_replaced,
+    .drop = folder_drop_file,
+    .drop_firmware = folder_drop_firmware,
+};
+
+/* ---- the verbs for volumes */
+
+static void attach_volume(xmlNodePtr disk, const char *name)
+{
+	const char *slash = strchr(name, '/');
+	_cleanup_free_ char *source = storage_source(name), *place = volume_name_place(name);
+	_cleanup_free_ char *within = hv_xstrdup(slash ? slash + 1 : "");
+
+	disk_set_volume(disk, place, source, within);
+}
+
+static uint64_t check_when_fetched(const char *name, uint64_t disk_bytes)
+{
+	return 0;
+}
+
+static const char *fetch_image(const char *name, const char *scratch)
+{
+	progress_halve();
+	volume_fetch(name, scratch);
+	progress_next_half();
+	return scratch;
+}
+
+/* Only a storage's pool is the cluster's to delete from. */
+static bool volume_is_replaced(const struct kept *k, const char *name, bool drops_images)
+{
+	return drops_images && (k->seed || k->use == KEPT_OWN) && storage_keeps_files(name);
+}
+
 /* The name does not tell whether it is that of a volume, a snapshot or a small file. */
-void volumes_drop(const char *name, enum deletion reason)
+static void drop_volume(const char *name, const char *uuid, enum deletion reason)
 {
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, name);
 
 	volume_remove(name, reason);
 	small_file_delete(firmware);
 	small_file_delete(name);
+}
+
+static const struct volumes_verbs for_volumes = {
+    .attach = attach_volume,
+    .check_image = check_when_fetched,
+    .image_file = fetch_image,
+    .is_replaced = volume_is_replaced,
+    .drop = drop_volume,
+    .drop_firmware = firmware_state_delete,
+};
+
+const struct volumes_verbs *volumes_verbs_at(const char *name)
+{
+	return storage_at_has(name, NEEDS_OPEN) ? &for_volumes : &for_files;
+}
+
+void volumes_attach(xmlNodePtr disk, const char *name)
+{
+	volumes_verbs_at(name)->attach(disk, name);
+}
+
+void volumes_attach_new(xmlNodePtr disk, const Hv__NewFile *file)
+{
+	if (*file->image)
+		attach_volume(disk, file->image);
 }

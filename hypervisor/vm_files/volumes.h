@@ -10,8 +10,13 @@
 char *volumes_new_name(const char *folder, const char *part);
 /* Plans volumes for the new disks, if the spec asks for that; with files->pool also for the seed. */
 void volumes_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec);
-/* Puts a <disk> on a volume of a storage with NEEDS_OPEN. The name may be a text of that <disk>. */
+/* Plans the copy of a volume beside its original. That of a file stays in the VM's folder. */
+void volumes_place_copy(const Hv__VmFiles *files, Hv__NewFile *file, xmlNodePtr disk,
+			xmlNodePtr original);
+/* Puts a <disk> on a file, or on a volume by its whole name. The name may be a text of that <disk>. */
 void volumes_attach(xmlNodePtr disk, const char *name);
+/* Puts it on the volume that is planned for the file, if there is one. */
+void volumes_attach_new(xmlNodePtr disk, const Hv__NewFile *file);
 /* volume_outside_storage() for any <disk>. */
 char *volumes_outside_storage(xmlNodePtr disk);
 /* Where a new disk goes: to its volume, or else to `path` in the VM's folder. */
@@ -23,7 +28,20 @@ void volumes_delete_firmware(const Hv__VmPlan *plan);
 void volumes_undo(const Hv__VmPlan *plan);
 /* For the volumes that go with the VM. */
 void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name));
-/* Deletes a file of a snapshot, or a replaced one, that has no path. */
-void volumes_drop(const char *name, enum deletion reason);
+
+/* What a plan does in one way with a file, and in another with a volume. All members are set. */
+struct volumes_verbs {
+	void (*attach)(xmlNodePtr disk, const char *name);
+	/* Fails if a foreign image does not fit the disk. Returns its size; 0: only the copy will tell. */
+	uint64_t (*check_image)(const char *name, uint64_t disk_bytes);
+	/* The checks of a foreign image read a file: the image itself, or `scratch` with its bytes. */
+	const char *(*image_file)(const char *name, const char *scratch);
+	/* Does a restore in place delete it? */
+	bool (*is_replaced)(const struct kept *k, const char *name, bool drops_images);
+	/* Deletes a file of a snapshot, or a replaced one, with what lies beside it. */
+	void (*drop)(const char *name, const char *uuid, enum deletion reason);
+	void (*drop_firmware)(const char *copy);
+};
+const struct volumes_verbs *volumes_verbs_at(const char *name);
 
 #endif

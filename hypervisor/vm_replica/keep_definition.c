@@ -252,14 +252,6 @@ static bool is_unchanged(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 	       tree_equal(xmlDocGetRootElement(theirs), xmlDocGetRootElement(ours));
 }
 
-static void put_at(xmlNodePtr disk, const char *path)
-{
-	if (storage_at_has(path, NEEDS_OPEN))
-		volumes_attach(disk, path);
-	else
-		tree_set(disk, "source", "file", path);
-}
-
 /* The other site decides whether the guest writes, so only a drive gets this site's medium. */
 static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
 {
@@ -269,12 +261,12 @@ static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
 	if (d && own && is_at(own, d->path)) {
 		disk_take_source(disk, own);
 	} else if (d) {
-		put_at(disk, d->path);
+		volumes_attach(disk, d->path);
 	} else if (tree_child(disk, "source")) {
 		_cleanup_free_ char *path = disk_path(own);
 
-		put_at(disk,
-		       !a->moves && seed_belongs_to(device_source(own), a->uuid) ? path : seed);
+		volumes_attach(
+		    disk, !a->moves && seed_belongs_to(device_source(own), a->uuid) ? path : seed);
 	} else if (own && device_is_drive(own) && tree_child(own, "source")) {
 		xmlFreeNode(xmlReplaceNode(disk, xmlDocCopyNode(own, disk->doc, 1)));
 	}
