@@ -16,6 +16,7 @@
 
 #define KEEP_DISKS_MAX (2 * (size_t)FILES_MAX) /* with those that were removed while it is held */
 #define KEEP_BEAT_MS 30000		       /* between reports while a tool works */
+#define KEEP_TABLES_BYTES (4ULL << 20)	       /* for an image's tables and the state */
 
 enum level { LEVEL_DISK, LEVEL_LAYER, LEVEL_ROUND };
 
@@ -110,8 +111,6 @@ void disks_remove_gone(struct keeper *k);
 char *disks_own_file(xmlNodePtr disk);
 /* An unused path on the disk's storage. */
 char *disks_new_path(const struct keeper *k, const Hv__RoundDisk *disk);
-/* Deletes an empty folder of the VM. */
-void disks_tidy_folder(const struct keeper *k, const char *folder);
 
 /* ---- keep_damage.c: are the files as the keeper has left them? */
 /* Both note in the state what the files are like now. */
@@ -176,8 +175,6 @@ bool state_is_torn(const struct keeper *k);
 void state_leave(const struct keeper *k, const char *folder);
 
 /* ---- keep_layers.c: the image files */
-char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
-bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level,
 		  enum deletion reason);
 /* Makes the file and its name durable, if it exists. */
@@ -192,28 +189,71 @@ void level_merge(struct keeper *k, Hv__KeptDisk *d, enum level level);
 enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d);
 /* For QEMU: the file with all below it. */
 char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
-uint64_t level_allocated(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* Fails if `bytes` of the disk's blocks would take from the reserve. Returns room_credit(). */
 uint64_t level_take_room(const struct keeper *k, const Hv__KeptDisk *d, uint64_t bytes);
 /* Fails unless the storages have room to merge all overlays. */
 void levels_check_room(const struct keeper *k);
 
-/* ---- keep_pool.c: images of Ceph, whose paths are "rbd:POOL/IMAGE". The first three also take a file's. */
+/* ---- keep_verbs.c: a copy lies in a folder or in a pool. Names are malloc'ed. */
+struct keep_verbs {
+	char *(*disk_path)(const char *folder, const char *name);
+	char *(*seed_path)(const char *folder, const char *uuid);
+	char *(*nvram_path)(const char *folder);
+	char *(*overlay_path)(const struct keeper *k, const Hv__KeptDisk *d, const char *word);
+
+	bool (*exists)(const char *path, enum level level);
+	/* Also true if this host cannot tell. Takes any disk_path(). */
+	bool (*may_exist)(const Hv__KeepDuty *grant, const char *path);
+	/* Of one that exists. */
+	uint64_t (*bytes)(const char *path, enum level level);
+	uint64_t (*allocated)(const char *path, enum level level);
+	/* Unless it is `needed`, a pool is asked only now and then, and tells nothing in between. */
+	struct space (*space)(const char *path, bool needed);
+	/* Fails without room to merge the disk's overlays. *sum is 0 for the first disk, and the kind's own. */
+	void (*check_room)(const struct keeper *k, const Hv__KeptDisk *d, uint64_t *sum);
+
+	void (*make)(const struct keeper *k, const Hv__KeptDisk *d, enum level level,
+		     uint64_t bytes);
+	/* Durable. A missing one is no error. */
+	void (*remove)(const char *path, enum deletion reason);
+	/* A move's next file; and a disk or small file that a move has left. */
+	void (*discard)(const struct keeper *k, const char *path);
+	void (*discard_leftover)(const struct keeper *k, const char *path);
+
+	/* NULL: it is not needed, or not possible. */
+	void (*check_new)(const char *path);
+	void (*prepare)(const struct keeper *k, const char *path);
+	void (*before_merge)(const char *path);
+	void (*move)(const char *from, const char *to);
+	void (*remove_remains)(const char *path,
+			       enum deletion reason); /* of one that seems absent */
+	void (*check_tables)(const char *path);
+	void (*forget)(const char *path);
+};
+extern const struct keep_verbs keep_in_folder, keep_in_pool;
+const struct keep_verbs *keep_verbs_at(const char *path);
+
+char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+uint64_t level_allocated(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 bool disk_exists(const char *path);
-/* NULL: there is no such image. Of an overlay only `bytes` is known. */
-const struct volume_facts *pooled_look(const char *path, enum level level);
 /* After another program may have changed it. */
-void pooled_forget(const char *path);
-void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes);
-void pooled_delete(const char *path, enum deletion reason);
-/* Unless it is `needed`, the pool is asked only now and then, and tells nothing in between. */
-struct space pooled_space(const char *path, bool needed);
+void disk_forget(const char *path);
+void keep_need_room(const struct keeper *k, const char *path, struct space space, uint64_t bytes,
+		    const char *work);
+/* Waits for a tool, which must succeed. Frees `p`. */
+void keep_finish(struct program *p, const char *verb, const Hv__KeptDisk *d);
+
+/* ---- keep_folder.c */
+/* Deletes an empty folder of the VM. */
+void disks_tidy_folder(const struct keeper *k, const char *folder);
+
+/* ---- keep_pool.c: images of Ceph, whose paths are "rbd:POOL/IMAGE" */
+/* NULL: there is no such image. Of an overlay only `bytes` is known. */
+const struct volume_facts *pooled_look(const char *image, enum level level);
 void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed);
 
 /* ---- keep_places.c: folders, and the small files. A pool has no folders: there one only names images. */
-/* The path of a new disk, and of the seed. */
-char *place_disk_path(const char *folder, const char *name);
-char *place_seed_path(const char *folder, const char *uuid);
 /* The VM's folder on the granted storage of that name; "": the default. */
 char *place_folder(const Hv__KeepDuty *grant, const char *storage, const char *name,
 		   const char *link);

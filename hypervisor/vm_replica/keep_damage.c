@@ -35,14 +35,26 @@ static char *file_stamp(const char *path, bool only_inode)
 			    (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
 }
 
+/* A file has a size, a date and tables to judge it by. A raw image of a pool has only its stamp. */
+struct damage_verbs {
+	char *(*stamp)(const char *path, bool direct);
+	const char *(*find)(const struct keeper *k, const Hv__KeptDisk *d);
+	const char *(*find_in_tables)(struct keeper *k, const char *path); /* NULL: it has none */
+};
+static const struct damage_verbs *verbs_for(const Hv__KeptDisk *d);
+
+static char *pooled_stamp(const char *path, bool direct)
+{
+	const struct volume_facts *image = pooled_look(path, LEVEL_DISK);
+
+	return image ? hv_xasprintf("%s %" PRIu64, image->identity, direct ? 0 : image->written_s)
+		     : file_stamp(path, direct);
+}
+
 /* Only the identity for a disk that blocks are written to directly. */
 static char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d)
 {
-	const struct volume_facts *image = pooled_look(d->path, LEVEL_DISK);
-	bool direct = level_for_blocks(k, d) == LEVEL_DISK;
-
-	return image ? hv_xasprintf("%s %" PRIu64, image->identity, direct ? 0 : image->written_s)
-		     : file_stamp(d->path, direct);
+	return verbs_for(d)->stamp(d->path, level_for_blocks(k, d) == LEVEL_DISK);
 }
 
 static bool has_other_stamp(const struct keeper *k, const Hv__KeptDisk *d)
@@ -238,19 +250,31 @@ void damage_take_difference(const struct keeper *k, Hv__KeptDisk *d)
 		found(k, d->path, differs);
 }
 
-static const char *find_in_disk(const struct keeper *k, const Hv__KeptDisk *d)
+static const char *find_in_file(const struct keeper *k, const Hv__KeptDisk *d)
 {
-	if (!is_in_whole_round(k, d))
-		return NULL;
-	if (!storage_at_has(d->path, NEEDS_OPEN))
-		return found(k, d->path, image_damage(k->copy, d, d->path));
+	return image_damage(k->copy, d, d->path);
+}
+
+static const char *find_in_image(const struct keeper *k, const Hv__KeptDisk *d)
+{
 	if (!disk_exists(d->path))
-		return found(k, d->path, verdict_missing);
+		return verdict_missing;
 	if (!*d->stamp || k->copy->lowering || !has_other_stamp(k, d))
 		return NULL;
-	return found(k, d->path,
-		     k->copy->ahead || level_bytes(k, d, LEVEL_DISK) == d->bytes ? redated
-										 : changed);
+	return k->copy->ahead || level_bytes(k, d, LEVEL_DISK) == d->bytes ? redated : changed;
+}
+
+static const struct damage_verbs *verbs_for(const Hv__KeptDisk *d)
+{
+	static const struct damage_verbs file = {file_stamp, find_in_file, table_damage};
+	static const struct damage_verbs image = {pooled_stamp, find_in_image, NULL};
+
+	return storage_at_has(d->path, NEEDS_OPEN) ? &image : &file;
+}
+
+static const char *find_in_disk(const struct keeper *k, const Hv__KeptDisk *d)
+{
+	return is_in_whole_round(k, d) ? found(k, d->path, verbs_for(d)->find(k, d)) : NULL;
 }
 
 /* The copy then falls back to the round in its disks, also after a crash. */
@@ -280,14 +304,14 @@ static bool find_in_overlays(struct keeper *k, Hv__KeptDisk *d)
 
 static bool find_in_tables(struct keeper *k, Hv__KeptDisk *d, bool in_doubt)
 {
-	if (!is_in_whole_round(k, d) || storage_at_has(d->path, NEEDS_OPEN))
+	if (!is_in_whole_round(k, d) || !verbs_for(d)->find_in_tables)
 		return false;
 	if (is_merging(k->copy) && find_in_overlays(k, d))
 		return true;
 	/* A merge that has not shrunk the file is only repeated, so that a failover need not wait. */
 	if (*d->stamp && !in_doubt && !has_shrunk(k, d, LEVEL_DISK))
 		return false;
-	return found(k, d->path, table_damage(k, d->path));
+	return found(k, d->path, verbs_for(d)->find_in_tables(k, d->path));
 }
 
 /* Takes a new date into the stamp, since `in_doubt` is stored with it. */
@@ -327,7 +351,7 @@ static bool was_touched(const struct keeper *k, const Hv__KeptDisk *d)
 void copy_need_untouched(const struct keeper *k)
 {
 	KEPT_EACH (d, k->copy)
-		pooled_forget(d->path);
+		disk_forget(d->path);
 	KEPT_EACH (d, k->copy)
 		if (find_in_disk(k, d) || was_touched(k, d))
 			fail(HV_TRY_AGAIN,
@@ -395,9 +419,9 @@ void damage_clear(struct keeper *k, Hv__KeptDisk *d)
 	bool own = d->made || k->duty->keep->of_host;
 	const char *what;
 
-	if (!d->suspect || storage_at_has(d->path, NEEDS_OPEN))
+	if (!d->suspect || !verbs_for(d)->find_in_tables)
 		return;
-	what = table_damage(k, d->path);
+	what = verbs_for(d)->find_in_tables(k, d->path);
 	if (what == verdict_unreadable)
 		fail(HV_IO, "%s %s: repair its storage, or move it away", d->path, what);
 	if (what && what != verdict_missing && !own)

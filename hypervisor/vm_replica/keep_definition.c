@@ -211,17 +211,14 @@ static void connect_by_map(const struct arrival *a, xmlDocPtr own, xmlNodePtr ni
 /* Is this a disk of this site's that the rounds say nothing about? */
 static bool stays(const struct arrival *a, xmlNodePtr disk)
 {
-	const char *name = device_key(disk), *path = device_source(disk);
-	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL,
-			    *image = disk_path(disk);
+	const char *name = device_key(disk);
+	_cleanup_free_ char *path = disk_path(disk);
 
 	if (device_is_drive(disk) || copy_disk_named(a->copy, name) ||
 	    (disk_is_own(disk) && !is_skipped(a->grant, name)))
 		return false;
 	/* A disk that was left out before the first round was planned, and never made. */
-	if (disk_has(disk, NEEDS_OPEN) && storage_keeps_files(path))
-		return disk_exists(image);
-	return !folder || file_exists(path) || !place_is_mounted(a->grant, folder);
+	return keep_verbs_at(path)->may_exist(a->grant, path);
 }
 
 static xmlDocPtr without_networks(xmlDocPtr doc)
@@ -256,7 +253,7 @@ static bool is_unchanged(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
 {
 	const Hv__KeptDisk *d = in_round(a, disk);
-	_cleanup_free_ char *seed = place_seed_path(a->folder, a->uuid);
+	_cleanup_free_ char *seed = keep_verbs_at(a->folder)->seed_path(a->folder, a->uuid);
 
 	if (d && own && is_at(own, d->path)) {
 		disk_take_source(disk, own);
@@ -291,8 +288,7 @@ static void add_own_disk(xmlDocPtr doc, xmlNodePtr own)
 static void place_files(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(a->own, strlen(a->own));
-	_cleanup_free_ char *nvram =
-	    plan_nvram_path(a->folder, storage_at_has(a->folder, NEEDS_OPEN));
+	_cleanup_free_ char *nvram = keep_verbs_at(a->folder)->nvram_path(a->folder);
 	xmlNodePtr disk = tree_child(tree_section(doc, "devices"), "disk");
 
 	for (xmlNodePtr next; disk; disk = next) {
@@ -366,15 +362,14 @@ static char *plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant,
 
 	MESSAGE_APPEND(copy, disks, d);
 	d->name = hv_xstrdup(device_key(disk));
-	d->path = place_disk_path(folder, d->name);
+	d->path = keep_verbs_at(folder)->disk_path(folder, d->name);
 	d->bytes = 1; /* it is in the rounds, which will tell its size */
 	check_free(folder, offer->word->uuid);
 	if (strlen(d->path) > HV_PATH_MAX)
 		fail(HV_BAD_INPUT, "the paths of the VM's files would be longer than %d bytes",
 		     HV_PATH_MAX);
-	/* An image has no marker, and the other site chooses its name. */
-	if (storage_at_has(d->path, NEEDS_OPEN) && disk_exists(d->path))
-		fail(HV_EXISTS, "%s exists already: remove the replica, and add it again", d->path);
+	if (keep_verbs_at(d->path)->check_new)
+		keep_verbs_at(d->path)->check_new(d->path);
 	return folder;
 }
 

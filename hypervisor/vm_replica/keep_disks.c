@@ -28,12 +28,6 @@ Hv__KeptDisk *disks_add(Hv__KeptCopy *copy, const char *name, const char *path)
 	return d;
 }
 
-void disks_tidy_folder(const struct keeper *k, const char *folder)
-{
-	if (folder_belongs_to(folder, k->duty->uuid) && folder_is_empty(folder))
-		folder_discard(folder, k->duty->uuid, DELETE_NO_DATA);
-}
-
 static void remove_kept(struct keeper *k, size_t index)
 {
 	Hv__KeptCopy *copy = k->copy;
@@ -94,13 +88,13 @@ char *disks_own_file(xmlNodePtr disk)
 char *disks_new_path(const struct keeper *k, const Hv__RoundDisk *disk)
 {
 	_cleanup_free_ char *folder = place_new_folder(k, disk->place);
-	char *path = place_disk_path(folder, disk->name);
+	char *path = keep_verbs_at(folder)->disk_path(folder, disk->name);
 
 	for (unsigned i = 2; disk_exists(path); i++) {
 		_cleanup_free_ char *name = hv_xasprintf("%s-%u", disk->name, i);
 
 		free(path);
-		path = place_disk_path(folder, name);
+		path = keep_verbs_at(folder)->disk_path(folder, name);
 	}
 	return path;
 }

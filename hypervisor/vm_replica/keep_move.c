@@ -8,7 +8,6 @@
 #include "hypervisor/vm_replica/keep.h"
 
 #include "base/child.h"
-#include "hypervisor/vm_files/soundness.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
 #include "storage/innermost.h"
@@ -35,35 +34,9 @@ struct work {
 	enum level level; /* of the overlay that is merged */
 };
 
-static void delete_volume(const struct keeper *k, const char *path)
-{
-	_cleanup_free_ char *folder = path_folder(path);
-
-	if (storage_at_has(path, NEEDS_OPEN)) {
-		volume_discard(path, DELETE_COPIED);
-		return;
-	}
-	file_delete(path, DELETE_COPIED);
-	disks_tidy_folder(k, folder);
-}
-
 static void delete_next(const struct work *w)
 {
-	delete_volume(w->k, w->d->next_path);
-}
-
-static void advance_by_beat(void *unused)
-{
-	progress_advance();
-}
-
-/* Finds a file that was cut short meanwhile. The check ends by itself if it stalls. */
-static void check_tables(const char *path)
-{
-	progress_on_beat(advance_by_beat, NULL);
-	if (soundness_of_image(path, false))
-		fail(HV_CORRUPT, "%s has damaged tables: check its storage", path);
-	progress_on_beat(NULL, NULL);
+	keep_verbs_at(w->d->next_path)->discard(w->k, w->d->next_path);
 }
 
 /* HV_CORRUPT: the next file is of no use. */
@@ -72,7 +45,7 @@ static void check_next(const struct work *w)
 	const char *path = w->d->next_path;
 
 	place_prepare(w->k, path);
-	pooled_forget(path);
+	disk_forget(path);
 	if (!disk_exists(path) ||
 	    volume_bytes(volume_for_disk(path)) != level_bytes(w->k, w->d, LEVEL_DISK))
 		fail(HV_CORRUPT, "%s is missing or has another size, and is made again", path);
@@ -80,9 +53,11 @@ static void check_next(const struct work *w)
 
 static void check_whole(const struct work *w)
 {
+	const struct keep_verbs *kind = keep_verbs_at(w->d->next_path);
+
 	check_next(w);
-	if (!storage_at_has(w->d->next_path, NEEDS_OPEN))
-		check_tables(w->d->next_path);
+	if (kind->check_tables)
+		kind->check_tables(w->d->next_path);
 }
 
 static void copy_slice(const struct work *w)
@@ -167,7 +142,7 @@ static bool attempt(struct keeper *k, Hv__KeptDisk *d, void (*run)(const struct 
 	while (!(r = child_wait(c, KEEP_BEAT_MS)) && !k->duty->keep->close &&
 	       poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, 0) == 0)
 		keep_report(k);
-	pooled_forget(d->next_path);
+	disk_forget(d->next_path);
 	if (r && r->status == HV_OK)
 		return true;
 	if (r && r->status == HV_CORRUPT)
@@ -373,16 +348,9 @@ void move_inherit_leftovers(struct keeper *k, const Hv__KeptCopy *former)
 			MESSAGE_APPEND(k->copy, leftovers, hv_xstrdup(former->leftovers[i]));
 }
 
-/* In a pool the small files are objects whose names begin with the UUID. */
 static void delete_leftover(const struct work *w)
 {
-	const char *path = w->d->next_path;
-
-	if (storage_at_has(path, NEEDS_OPEN) &&
-	    strncmp(basename(path), w->k->duty->uuid, HV_UUID_LEN) == 0)
-		small_file_delete(path);
-	else
-		delete_next(w);
+	keep_verbs_at(w->d->next_path)->discard_leftover(w->k, w->d->next_path);
 }
 
 void move_delete_leftovers(struct keeper *k)

@@ -17,20 +17,6 @@ static char *folder_in(const char *parent, const char *name, const char *link)
 	return hv_xasprintf("%s/%s-%.8s" VM_FOLDER_SUFFIX, parent, name, sum);
 }
 
-char *place_disk_path(const char *folder, const char *name)
-{
-	return storage_at_has(folder, NEEDS_OPEN) ? image_named_after(folder, folder, name)
-						  : hv_xasprintf("%s/%s.qcow2", folder, name);
-}
-
-char *place_seed_path(const char *folder, const char *uuid)
-{
-	_cleanup_free_ char *name = hv_xasprintf("%s." SEED_NAME, uuid);
-
-	return storage_at_has(folder, NEEDS_OPEN) ? image_named_after(folder, folder, name)
-						  : path_join(folder, SEED_NAME);
-}
-
 const char *place_of(Hv__ReplicaMap *const *places, size_t count, const char *path)
 {
 	const Hv__ReplicaMap *found = INNERMOST_ITEM(path, places, count, from);
@@ -75,36 +61,10 @@ bool place_is_mounted(const Hv__KeepDuty *grant, const char *folder)
 	       place_is_mounted(grant, parent);
 }
 
-/* A folder that has the VM's marker or one of its disks cannot be a bare mount point. */
-static bool shows_the_vm(const struct keeper *k, const char *folder)
-{
-	_cleanup_kept_ struct kept_list kept = {0};
-
-	if (folder_belongs_to(folder, k->duty->uuid))
-		return true;
-	kept_read(k->duty->xml, strlen(k->duty->xml), &kept);
-	for (const struct kept *at = kept.at; at < kept.at + kept.count; at++) {
-		_cleanup_free_ char *its = *at->path == '/' ? path_folder(at->path) : NULL;
-
-		if (its && strcmp(its, folder) == 0 && file_exists(at->path))
-			return true;
-	}
-	return false;
-}
-
 void place_prepare(const struct keeper *k, const char *path)
 {
-	_cleanup_free_ char *folder = path_folder(path);
-	bool is_vm_folder = storage_is_vm_folder(folder);
-
-	if (storage_at_has(path, NEEDS_OPEN) || shows_the_vm(k, folder))
-		return;
-	if (!place_is_mounted(k->duty->keep, folder) || (!is_vm_folder && !file_exists(folder)))
-		fail(HV_NOT_FOUND, "the storage of %s is not mounted on this host", folder);
-	if (is_vm_folder && file_exists(folder) && !folder_is_empty(folder))
-		fail(HV_EXISTS, "%s is the folder of another VM", folder);
-	if (is_vm_folder)
-		folder_begin(folder, k->duty->uuid);
+	if (keep_verbs_at(path)->prepare)
+		keep_verbs_at(path)->prepare(k, path);
 }
 
 /* The VM's original site need not grant any storage. */
