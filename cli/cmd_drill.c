@@ -45,12 +45,7 @@ static Hv__VmSpec *spec_for(const Hv__StorageItem *s)
 	spec->vcpus = spec->max_vcpus = 1;
 	spec->disk_bytes = hv_xcalloc(1, sizeof(*spec->disk_bytes));
 	spec->disk_bytes[spec->n_disk_bytes++] = DISK_MIB * HV_MIB;
-	if (storage_at_has(s->place, NEEDS_OPEN)) {
-		message_set(&spec->rbd_place, s->place);
-		message_set(&spec->rbd_source, s->source);
-	} else {
-		message_set(&spec->parent_folder, s->place);
-	}
+	new_vm_set_storage(spec, s);
 	return spec;
 }
 
@@ -103,9 +98,9 @@ static bool is_shared_by(const Hv__StorageItem *s, const char *node)
 
 static bool takes_new_vms(const Hv__StorageItem *s)
 {
-	if (storage_at_has(s->place, NEEDS_OPEN | CAN_MAKE))
-		return !s->automatic;
-	return storage_at_has(s->place, CAN_FOLDERS) && !storage_is_vm_folder(s->place);
+	bool is_of_vm = storage_at_has(s->place, CAN_FOLDERS) && storage_is_vm_folder(s->place);
+
+	return new_vm_fits_storage(s) && !is_of_vm;
 }
 
 /* In a new cluster the folder for VMs is no storage yet. */

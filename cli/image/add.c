@@ -73,17 +73,6 @@ static enum hv_rc read_options(struct cli *cli, struct new_image *image)
 	return o->image_storage ? cli_check_name(cli, "storage", o->image_storage) : HV_OK;
 }
 
-static enum hv_rc check_for_pool(struct cli *cli, const char *name)
-{
-	if (strcmp(image_kind_of(name), "archive") == 0)
-		return cli_fail(cli, HV_REFUSED, "hvcluster vm import FILE",
-				"an archive cannot be kept on Ceph");
-	if (strpbrk(name, "@:"))
-		return cli_fail(cli, HV_BAD_INPUT, "--name NAME",
-				"the name of an image on Ceph cannot contain '@' or ':'");
-	return HV_OK;
-}
-
 static enum hv_rc check_place(struct cli *cli, const struct host_reply *host, const char *name)
 {
 	const Hv__ImageList *list = host->body;
@@ -102,7 +91,7 @@ static enum hv_rc check_place(struct cli *cli, const struct host_reply *host, co
 	if (strlen(path) > HV_PATH_MAX)
 		return cli_fail(cli, HV_BAD_INPUT, "a shorter name",
 				"the image's path would be longer than %d bytes", HV_PATH_MAX);
-	return !storage_at_has(path, NEEDS_OPEN) ? HV_OK : check_for_pool(cli, name);
+	return image_store_check(cli, s->folder, name);
 }
 
 /* Before the copy, so that a lost quorum does not throw away a long download. */
@@ -122,25 +111,6 @@ static enum hv_rc audit(struct cli *cli, const char *storage, const char *name)
 	return cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_COMMAND, &accepted);
 }
 
-/* Each host may have a folder of this name, so only the new file shows whether it is shared. */
-static char *warning_of_unshared(struct cli *cli, const char *folder, const char *path)
-{
-	_cleanup_replies_ struct host_replies hosts = {0};
-	_cleanup_free_ char *names = NULL;
-
-	cli_file_ask(cli, path, &hosts);
-	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
-		if (cli_file_is_missing(h->body) &&
-		    !cli_storage_excludes(cli, folder, h->node, NULL)) {
-			_cleanup_free_ char *before = names;
-
-			names = hv_xasprintf("%s%s%s", before ? before : "", before ? ", " : "",
-					     h->node);
-		}
-	return names ? hv_xasprintf("%s is not seen on %s, so VMs cannot use it there", path, names)
-		     : NULL;
-}
-
 /* The image is there, whatever the cluster answers now. */
 static void show_added(struct cli *cli, const struct host_replies *place,
 		       const struct new_image *image, const char *sha256)
@@ -158,8 +128,7 @@ static void show_added(struct cli *cli, const struct host_replies *place,
 	added->size_bytes = image->bytes;
 	added->modified_wall_ms =
 	    stat(added->path, &st) == 0 ? (uint64_t)st.st_mtime * 1000 : format_now_ms();
-	if (!storage_at_has(added->path, NEEDS_OPEN))
-		warning = warning_of_unshared(cli, s->folder, added->path);
+	warning = image_store_warning(cli, s->folder, added->path);
 	if (warning)
 		cli_notice(cli, NOTICE_IMAGE_DOUBT, "%s", warning);
 	if (cli->options.json)

@@ -4,10 +4,13 @@
 
 #include "base/clock.h"
 #include "base/size.h"
+#include "cli/file.h"
 #include "cli/image/source.h"
 #include "cli/image/upload.h"
 #include "cli/new_file.h"
 #include "cli/progress.h"
+#include "cli/query.h"
+#include "cli/storages.h"
 #include "proto/image_name.h"
 #include "storage/room.h"
 
@@ -24,8 +27,21 @@
 #define REPORT_BYTES HV_MIB	 /* the page sends more only after a report */
 #define REPORT_MS 250
 
+struct copy;
+/* An image is written into a folder, or uploaded into a pool. */
+struct writer {
+	enum hv_rc (*open)(struct copy *c, const char *path);
+	enum hv_rc (*measure)(struct copy *c, struct space *ret);
+	enum hv_rc (*write)(struct copy *c, size_t len);
+	enum hv_rc (*finish)(struct copy *c);
+	/* These may be NULL. */
+	enum hv_rc (*check_name)(struct cli *cli, const char *name);
+	char *(*warning)(struct cli *cli, const char *folder, const char *path);
+};
+
 struct copy {
 	struct cli *cli;
+	const struct writer *writer;
 	const struct new_image *image;
 	struct source source;
 	struct new_file made;
@@ -60,15 +76,13 @@ static enum hv_rc refuse(struct copy *c, enum hv_rc rc, const char *hint, char *
 	return rc;
 }
 
-static bool uploads(const struct copy *c)
+static enum hv_rc fail_to_upload(struct copy *c)
 {
-	return storage_at_has(c->image->folder, NEEDS_OPEN);
+	return refuse(c, HV_IO, "hvcluster storage list", hv_xstrdup(c->upload.error));
 }
 
 static enum hv_rc fail_to_write(struct copy *c)
 {
-	if (uploads(c))
-		return refuse(c, HV_IO, "hvcluster storage list", hv_xstrdup(c->upload.error));
 	if (errno == EEXIST)
 		return refuse(c, HV_EXISTS, "another name",
 			      hv_xstrdup("a file of that name exists already"));
@@ -79,11 +93,11 @@ static enum hv_rc fail_to_write(struct copy *c)
 /* Measures the room, and refuses if `bytes` more do not fit. */
 static enum hv_rc need_room(struct copy *c, uint64_t bytes)
 {
-	/* An upload is measured once, and `unsynced` only grows. Its receiver keeps the reserve. */
-	struct space space = {.bytes = c->image->pool_free, .free_bytes = c->image->pool_free};
+	struct space space = {0};
+	enum hv_rc rc = c->writer->measure(c, &space);
 
-	if (!uploads(c) && !path_space(c->image->folder, &space))
-		return fail_to_write(c);
+	if (rc != HV_OK)
+		return rc;
 	c->room = room_left(space);
 	if (bytes <= c->room)
 		return HV_OK;
@@ -128,8 +142,9 @@ static enum hv_rc begin(struct copy *c)
 	     gnutls_hash_init(&c->other, image->checksum.algorithm) != 0))
 		return refuse(c, HV_FAILED, "a checksum of SHA-256",
 			      hv_xstrdup("this host does not allow that kind of checksum"));
-	if (uploads(c) ? !upload_begin(&c->upload, path) : !new_file_open(&c->made, image->folder))
-		return fail_to_write(c);
+	rc = c->writer->open(c, path);
+	if (rc != HV_OK)
+		return rc;
 	c->total = image->bytes ? image->bytes : c->source.bytes;
 	return need_room(c, c->total > c->source.holes ? c->total - c->source.holes : 0);
 }
@@ -144,7 +159,7 @@ static enum hv_rc upload_chunk(struct copy *c, size_t len)
 	c->unsynced += is_zero(c, len) ? 0 : len;
 	if (c->unsynced > c->room)
 		return need_room(c, c->unsynced);
-	return upload_write(&c->upload, c->chunk, (uint32_t)len) ? HV_OK : fail_to_write(c);
+	return upload_write(&c->upload, c->chunk, (uint32_t)len) ? HV_OK : fail_to_upload(c);
 }
 
 /* Zeros become holes, so a raw disk takes no more room than its data. */
@@ -180,7 +195,7 @@ static enum hv_rc copy_all(struct copy *c)
 		gnutls_hash(c->sha256, c->chunk, len);
 		if (c->other)
 			gnutls_hash(c->other, c->chunk, len);
-		rc = (uploads(c) ? upload_chunk : write_chunk)(c, len);
+		rc = c->writer->write(c, len);
 		c->bytes += len;
 		if (rc == HV_OK && c->image->bytes && c->bytes > c->image->bytes)
 			rc = refuse(c, HV_BAD_INPUT, NULL,
@@ -238,9 +253,93 @@ static enum hv_rc publish(struct copy *c)
 	return HV_OK;
 }
 
+static enum hv_rc open_file(struct copy *c, const char *path)
+{
+	return new_file_open(&c->made, c->image->folder) ? HV_OK : fail_to_write(c);
+}
+
+static enum hv_rc measure_folder(struct copy *c, struct space *ret)
+{
+	return path_space(c->image->folder, ret) ? HV_OK : fail_to_write(c);
+}
+
+/* Each host may have a folder of this name, so only the new file shows whether it is shared. */
+static char *warning_of_unshared(struct cli *cli, const char *folder, const char *path)
+{
+	_cleanup_replies_ struct host_replies hosts = {0};
+	_cleanup_free_ char *names = NULL;
+
+	cli_file_ask(cli, path, &hosts);
+	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
+		if (cli_file_is_missing(h->body) &&
+		    !cli_storage_excludes(cli, folder, h->node, NULL)) {
+			_cleanup_free_ char *before = names;
+
+			names = hv_xasprintf("%s%s%s", before ? before : "", before ? ", " : "",
+					     h->node);
+		}
+	return names ? hv_xasprintf("%s is not seen on %s, so VMs cannot use it there", path, names)
+		     : NULL;
+}
+
+static enum hv_rc check_for_pool(struct cli *cli, const char *name)
+{
+	if (strcmp(image_kind_of(name), "archive") == 0)
+		return cli_fail(cli, HV_REFUSED, "hvcluster vm import FILE",
+				"an archive cannot be kept on Ceph");
+	if (strpbrk(name, "@:"))
+		return cli_fail(cli, HV_BAD_INPUT, "--name NAME",
+				"the name of an image on Ceph cannot contain '@' or ':'");
+	return HV_OK;
+}
+
+static enum hv_rc open_upload(struct copy *c, const char *path)
+{
+	return upload_begin(&c->upload, path) ? HV_OK : fail_to_upload(c);
+}
+
+/* An upload is measured once, and `unsynced` only grows. Its receiver keeps the reserve. */
+static enum hv_rc measure_pool(struct copy *c, struct space *ret)
+{
+	*ret = (struct space){.bytes = c->image->pool_free, .free_bytes = c->image->pool_free};
+	return HV_OK;
+}
+
+static enum hv_rc finish_upload(struct copy *c)
+{
+	return upload_finish(&c->upload) ? HV_OK : fail_to_upload(c);
+}
+
+static const struct writer *writer_at(const char *place)
+{
+	static const struct writer folder = {.open = open_file,
+					     .measure = measure_folder,
+					     .write = write_chunk,
+					     .finish = publish,
+					     .warning = warning_of_unshared};
+	static const struct writer pool = {.open = open_upload,
+					   .measure = measure_pool,
+					   .write = upload_chunk,
+					   .finish = finish_upload,
+					   .check_name = check_for_pool};
+
+	return storage_at_has(place, NEEDS_OPEN) ? &pool : &folder;
+}
+
+enum hv_rc image_store_check(struct cli *cli, const char *folder, const char *name)
+{
+	return writer_at(folder)->check_name ? writer_at(folder)->check_name(cli, name) : HV_OK;
+}
+
+char *image_store_warning(struct cli *cli, const char *folder, const char *path)
+{
+	return writer_at(folder)->warning ? writer_at(folder)->warning(cli, folder, path) : NULL;
+}
+
 enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum *ret_sha256)
 {
 	_cleanup_(copy_done) struct copy c = {.cli = cli,
+					      .writer = writer_at(image->folder),
 					      .image = image,
 					      .head = hv_xcalloc(IMAGE_HEAD_BYTES, 1),
 					      .chunk = hv_xcalloc(CHUNK_BYTES, 1)};
@@ -255,7 +354,5 @@ enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum
 	*ret_sha256 = sum_of(c.sha256, GNUTLS_DIG_SHA256);
 	rc = check(&c, ret_sha256);
 	image->bytes = c.bytes;
-	if (rc == HV_OK && uploads(&c))
-		return upload_finish(&c.upload) ? HV_OK : fail_to_write(&c);
-	return rc == HV_OK ? publish(&c) : rc;
+	return rc == HV_OK ? c.writer->finish(&c) : rc;
 }

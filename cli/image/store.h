@@ -14,7 +14,11 @@ struct new_image {
 	struct checksum checksum; /* that it must have, unless `hex` is empty */
 };
 
+/* Can the storage keep an image of this name? A failure is reported. */
+enum hv_rc image_store_check(struct cli *cli, const char *folder, const char *name);
 /* Shows its progress. A failure is reported. *ret_sha256 is the image's, and `bytes` becomes its size. */
 enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum *ret_sha256);
+/* Of hosts that do not see the stored image. Malloc'ed, or NULL. */
+char *image_store_warning(struct cli *cli, const char *folder, const char *path);
 
 #endif

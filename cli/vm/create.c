@@ -137,12 +137,11 @@ enum hv_rc new_vm_storage(struct cli *cli, Hv__VmSpec *spec)
 	if (storage_at_has(s->place, CAN_FOLDERS))
 		return cli->options.folder ? refuse_both(cli, "--storage with a folder", "--folder")
 					   : new_vm_path(cli, s->place, &spec->parent_folder);
-	if (!storage_at_has(s->place, NEEDS_OPEN | CAN_MAKE) || s->automatic)
+	if (!new_vm_fits_storage(s))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster storage list",
 				"storage %s is neither a folder nor a Ceph pool that was added",
 				name);
-	message_set(&spec->rbd_place, s->place);
-	message_set(&spec->rbd_source, s->source);
+	new_vm_set_storage(spec, s);
 	return HV_OK;
 }
 

@@ -49,17 +49,6 @@ enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field)
 	return HV_OK;
 }
 
-enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
-{
-	enum hv_rc rc = new_vm_image(cli, path, field);
-
-	if (rc == HV_OK && path && storage_at_has(*field, NEEDS_OPEN))
-		return cli_fail(cli, HV_BAD_INPUT, "a file, or 'hvcluster vm create --image'",
-				"%s is on %s, and cannot be used here", path,
-				storage_kind_title(storage_kind_at(*field)));
-	return rc;
-}
-
 enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field)
 {
 	_cleanup_free_ char *text = NULL, *why = NULL;
@@ -100,44 +89,6 @@ enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret)
 	return rc;
 }
 
-/*
- * False: the administrator has added no shared storage that takes new VMs, or several storages.
- * Storages with backups do not count.
- */
-static bool take_only_storage(struct cli *cli, Hv__VmSpec *spec)
-{
-	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	const Hv__StorageItem *only = NULL;
-
-	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
-	    HV_OK)
-		return false;
-	for (size_t i = 0; i < r->storage_list->n_storages; i++) {
-		const Hv__StorageItem *s = r->storage_list->storages[i];
-		bool pool = storage_at_has(s->place, NEEDS_OPEN | CAN_MAKE) && !spec->thin;
-
-		if (s->automatic || *s->backup_target ||
-		    !(pool || storage_at_has(s->place, CAN_FOLDERS)))
-			continue;
-		if (only)
-			return false;
-		only = s;
-	}
-	/* A VM that cannot fail over must be asked for. */
-	if (!only || !storage_kind_has(storage_kind_find(only->kind), CAN_SHARE) ||
-	    only->n_only_hosts == 1)
-		return false;
-	if (storage_at_has(only->place, CAN_FOLDERS)) {
-		message_set(&spec->parent_folder, only->place);
-	} else {
-		message_set(&spec->rbd_place, only->place);
-		message_set(&spec->rbd_source, only->source);
-	}
-	cli_notice(cli, NOTICE_UNDERSTOOD, "the VM goes to %s, the only storage", only->name);
-	return true;
-}
-
 static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 {
 	_cleanup_free_ char *usual = NULL;
@@ -148,7 +99,7 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 		return rc;
 	if ((!folder || !*folder) && (*spec->rbd_place || spec->keeps_pools))
 		return HV_OK; /* the host that plans the VM knows whether it needs one */
-	if (!folder && take_only_storage(cli, spec))
+	if (!folder && new_vm_take_only_storage(cli, spec))
 		return HV_OK;
 	if (!folder || !*folder)
 		return cli_fail(

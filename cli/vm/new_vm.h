@@ -54,6 +54,15 @@ enum hv_rc new_vm_disk_sizes(struct cli *cli, Hv__VmSpec *spec);
 enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, unsigned least,
 		      uint64_t *ret);
 
+/* place.c: can a VM's disks be made there? */
+bool new_vm_fits_storage(const Hv__StorageItem *s);
+void new_vm_set_storage(Hv__VmSpec *spec, const Hv__StorageItem *s);
+bool new_vm_take_only_storage(struct cli *cli, Hv__VmSpec *spec);
+/* For a clone of the VM in the first argument. */
+struct project_choice;
+enum hv_rc new_vm_clone_project(struct cli *cli, Hv__VmSpec *spec, struct project_choice *choice);
+enum hv_rc new_vm_clone_storage(struct cli *cli, Hv__VmSpec *spec);
+
 /* cloud_init.c: sets the user data from --cloud-init, or from --user, --ssh-key and --password-file. */
 enum hv_rc cloud_init_read(struct cli *cli, Hv__VmSpec *spec);
 bool cloud_init_is_given(const struct options *o);
