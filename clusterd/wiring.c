@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/clusterd_priv.h"
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/storage_drain_plan.h"
 
 #include "base/clock.h"
@@ -587,7 +588,7 @@ const struct intake_ops clusterd_intake_ops = {.propose = propose_plain,
 					       .look = look,
 					       .compare = vm_xml_compare,
 					       .media_places = vm_xml_media_places,
-					       .rbd_places = vm_xml_rbd_places};
+					       .rbd_places = rbd_places_of};
 const struct executor_ops clusterd_executor_ops = {
     .request = to_hypervisord,
     .propose = propose_result,

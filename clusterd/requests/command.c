@@ -4,6 +4,7 @@
 #include "clusterd/requests/backup_gates.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_drill.h"
 #include "clusterd/requests/prepare_reboot.h"
@@ -28,7 +29,6 @@
 #include "resource/controller/quota.h"
 #include "resource/controller/replica/query.h"
 #include "resource/controller/roll.h"
-#include "resource/controller/storage_rules.h"
 #include "resource/controller/vm_devices.h"
 #include "resource/placement/rule.h"
 #include "resource/state/command_list.h"
@@ -240,19 +240,11 @@ static enum hv_rc prepare_rule_add(const struct cluster *c, const Hv__RuleAdd *a
 static enum hv_rc prepare_storage_add(const struct cluster *c, const Hv__StorageAdd *add,
 				      struct command_plan *plan)
 {
-	enum storage_kind kind = storage_kind_find(add->kind);
+	const struct kind_verbs *kind = kind_verbs_of(storage_kind_find(add->kind));
 
 	if (*add->zone && !gate_open(c, GATE_ZONES))
 		return command_refuse_closed(c, GATE_ZONES, plan);
-	/* Older hosts cannot read a place that is no path, so the brain cannot be left to refuse it. */
-	if (!storage_kind_has(kind, NEEDS_OPEN))
-		return HV_OK;
-	if (!gate_open(c, storage_rules_gate(kind)))
-		return command_refuse_closed(c, storage_rules_gate(kind), plan);
-	if (add->blocklist && !gate_open(c, GATE_BLOCKLIST))
-		return command_refuse_closed(c, GATE_BLOCKLIST, plan);
-	command_plan_warn(plan, rbd_source_warning(c, add));
-	return HV_OK;
+	return kind->prepare_add ? kind->prepare_add(c, add, plan) : HV_OK;
 }
 
 static enum hv_rc prepare_backup_job(const struct cluster *c, const Hv__BackupJobAdd *add,

@@ -2,6 +2,7 @@
 #include "clusterd/requests/image_question.h"
 
 #include "clusterd/requests/backup_storage.h"
+#include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/rbd_use.h"
@@ -132,14 +133,8 @@ static enum hv_rc fail_no_storage(const struct cluster *c, const char *name, Hv_
 		return view_fail(r, HV_USAGE,
 				 "name a storage, or: hvcluster settings set vm_folder /srv/vms",
 				 "there is no default storage for images");
-	if (s && storage_kind_has(s->kind, NEEDS_OPEN | CAN_SMALL_FILES))
-		return view_fail(r, HV_REFUSED,
-				 s->automatic ? "hvcluster help storage add" : "hvcluster upgrade",
-				 "storage %s takes images once %s", name,
-				 s->automatic ? "its pool is added" : "the upgrade is finished");
 	if (s)
-		return view_fail(r, HV_BAD_INPUT, "hvcluster image list",
-				 "storage %s is a device, and images need a folder", name);
+		return kind_verbs_of(s->kind)->refuse_images(s, r);
 	return view_fail(r, HV_NOT_FOUND, "hvcluster image list", "there is no storage '%.64s'",
 			 name);
 }
@@ -242,15 +237,15 @@ static void add_snapshots(Hv__ImageQuestion *q, const struct vm *vm)
 static const struct node *plan_removal(const struct view *v, Hv__ImageQuestion *q,
 				       const struct node *host)
 {
-	size_t count = 0;
+	_cleanup_free_ Hv__KeptFile **files = NULL;
+	size_t count;
 
 	q->need = files_of_vms(v);
-	for (size_t i = 0; i < q->need->n_others; i++)
-		if (storage_at_has(q->need->others[i]->path, NEEDS_OPEN))
-			MESSAGE_APPEND(q, kept, q->need->others[i]);
-		else
-			q->need->others[count++] = q->need->others[i];
-	q->need->n_others = count;
+	files = steal_ptr(q->need->others);
+	count = q->need->n_others;
+	q->need->n_others = 0;
+	for (size_t i = 0; i < count; i++)
+		kind_verbs_at(files[i]->path)->add_image_user(q, files[i]);
 	message_set(&q->need->way_out, "the image stays while it is needed");
 	MESSAGE_APPEND(q->need, files, hv_xasprintf("%s/%s", q->storages[0]->folder, q->name));
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++)

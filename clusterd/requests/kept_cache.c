@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "clusterd/requests/kept_records.h"
+#include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/given_addresses.h"
@@ -137,8 +138,8 @@ static void read_replaced(const struct vm_task *t, struct kept_list *ret)
 	const Hv__Replacement *r = files ? files->replacement : NULL;
 
 	for (size_t i = 0; r && i < r->n_old_files; i++)
-		if (storage_at_has(r->old_files[i], NEEDS_OPEN))
-			kept_add_disk(r->old_files[i], ret);
+		if (kind_verbs_at(r->old_files[i])->keep_replaced)
+			kind_verbs_at(r->old_files[i])->keep_replaced(r->old_files[i], ret);
 }
 
 static void read_undefined(const struct vm *vm, struct kept_list *ret)

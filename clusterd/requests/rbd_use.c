@@ -26,6 +26,33 @@ bool rbd_keeps_files(const struct cluster *c, const char *name)
 	       gate_open(c, GATE_POOL_FILES) && rbd_storage_of(c, name);
 }
 
+static bool may_have_network_disk(const struct content *text)
+{
+	return text && memmem(text->data, text->len, "protocol", strlen("protocol"));
+}
+
+Hv__VmMediaPlaces *rbd_places_of(const struct vm *vm)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	struct domain_info info;
+	Hv__VmMediaPlaces *item;
+	size_t len;
+
+	if ((vm->n_storage && storage_at_has(vm->storage[vm->n_storage - 1], NEEDS_OPEN)) ||
+	    (!may_have_network_disk(vm->xml) && !may_have_network_disk(vm->changes)))
+		return NULL;
+	if (!vm_xml(vm, &xml, &len, &why) || domain_xml_parse(xml, len, &info, NULL) != HV_OK ||
+	    !info.n_storage || !storage_at_has(info.storage[info.n_storage - 1], NEEDS_OPEN))
+		return NULL;
+	item = MESSAGE_NEW(vm_media_places);
+	message_set(&item->uuid, vm->uuid);
+	item->definition = vm_definition(vm);
+	item->media_places = info.media_places;
+	for (size_t i = 0; i < info.n_storage; i++)
+		MESSAGE_APPEND(item, storage, hv_xstrdup(info.storage[i]));
+	return item;
+}
+
 /* ---- warnings */
 
 char *rbd_firmware_warning(const struct cluster *c, const char *xml)

@@ -12,6 +12,8 @@
 const struct storage *rbd_storage_of(const struct cluster *c, const char *image);
 /* Is "rbd:POOL/..." in a pool that may hold firmware state, seeds and stored images? */
 bool rbd_keeps_files(const struct cluster *c, const char *name);
+/* All places of the VM, if the state lacks its Ceph pools; else NULL. The caller frees. */
+Hv__VmMediaPlaces *rbd_places_of(const struct vm *vm);
 /* A warning if the VM's firmware state has neither a folder nor such a pool, else NULL. Malloc'ed. */
 char *rbd_firmware_warning(const struct cluster *c, const char *xml);
 

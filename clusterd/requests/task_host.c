@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/task_host.h"
 
+#include "clusterd/requests/kind_verbs.h"
 #include "proto/message.h"
 #include "proto/new_files.h"
 #include "resource/placement/local_disks.h"
@@ -133,10 +134,8 @@ static void warn_of_wait(const struct cluster *c, const struct vm *vm, struct co
 	const struct node *n = vm && vm->node ? cluster_node(c, vm->node) : any_host(c, &needs);
 	const struct storage *s = n ? lacking(c, &needs, n) : NULL;
 
-	if (s && storage_kind_has(s->kind, NEEDS_OPEN) && !plan->warning)
-		plan->warning =
-		    hv_xasprintf("this may wait, because storage '%s' cannot be used: %s", s->name,
-				 storage_standing_text(s, n));
+	if (s && kind_verbs_of(s->kind)->wait_warning && !plan->warning)
+		plan->warning = kind_verbs_of(s->kind)->wait_warning(s, n);
 }
 
 enum hv_rc prepare_vm_backup(const struct cluster *c, const Hv__VmBackup *backup,

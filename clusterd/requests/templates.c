@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/templates.h"
 
+#include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/originals.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
@@ -9,6 +10,7 @@
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "proto/vmfiles.pb-c.h"
+#include "proto/volume_name.h"
 #include "resource/state/level.h"
 
 #define CLONES_SHOWN 100 /* the main loop reads the XML of each */
@@ -76,9 +78,14 @@ enum hv_rc prepare_clone(const struct cluster *c, Hv__VmTask *task, struct comma
 	_cleanup_message_ Hv__VmFiles *files =
 	    message_unpack(&hv__vm_files__descriptor, task->data);
 
-	for (size_t i = 0; files && i < files->n_files; i++)
-		if (*files->files[i]->image || storage_at_has(files->files[i]->source, NEEDS_OPEN))
-			return check_gate(c, GATE_RBD_CLONES, plan);
+	for (size_t i = 0; files && i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		_cleanup_free_ char *to = *file->image ? volume_name_of_stored(file->image) : NULL;
+		const enum gate *gate = kind_verbs_at(to ? to : file->source)->clone_gate;
+
+		if (gate)
+			return check_gate(c, *gate, plan);
+	}
 	return files && (files->thin || files->live || *files->snapshot)
 		   ? check_gate(c, GATE_TEMPLATES, plan)
 		   : HV_OK;

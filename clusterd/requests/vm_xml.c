@@ -148,30 +148,3 @@ uint32_t vm_xml_media_places(const struct vm *vm)
 				bits |= 1U << i;
 	return bits;
 }
-
-static bool may_have_network_disk(const struct content *text)
-{
-	return text && memmem(text->data, text->len, "protocol", strlen("protocol"));
-}
-
-Hv__VmMediaPlaces *vm_xml_rbd_places(const struct vm *vm)
-{
-	_cleanup_free_ char *xml = NULL, *why = NULL;
-	struct domain_info info;
-	Hv__VmMediaPlaces *item;
-	size_t len;
-
-	if ((vm->n_storage && storage_at_has(vm->storage[vm->n_storage - 1], NEEDS_OPEN)) ||
-	    (!may_have_network_disk(vm->xml) && !may_have_network_disk(vm->changes)))
-		return NULL;
-	if (!vm_xml(vm, &xml, &len, &why) || domain_xml_parse(xml, len, &info, NULL) != HV_OK ||
-	    !info.n_storage || !storage_at_has(info.storage[info.n_storage - 1], NEEDS_OPEN))
-		return NULL;
-	item = MESSAGE_NEW(vm_media_places);
-	message_set(&item->uuid, vm->uuid);
-	item->definition = vm_definition(vm);
-	item->media_places = info.media_places;
-	for (size_t i = 0; i < info.n_storage; i++)
-		MESSAGE_APPEND(item, storage, hv_xstrdup(info.storage[i]));
-	return item;
-}

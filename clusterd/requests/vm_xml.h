@@ -20,7 +20,5 @@ Hv__VmDefinition *vm_xml_compare(const struct cluster *c, const struct vm *vm, c
 void vm_xml_end_conditions(const struct cluster *c, hv_node_id self);
 /* VmAdd.media_places for the places that the VM has now. */
 uint32_t vm_xml_media_places(const struct vm *vm);
-/* All places of the VM, if the state lacks its Ceph pools; else NULL. The caller frees. */
-Hv__VmMediaPlaces *vm_xml_rbd_places(const struct vm *vm);
 
 #endif

@@ -367,7 +367,7 @@ static void add_failing_pools(struct findings *all, const struct view *v)
 		for (size_t k = 0; node_is_member(n) && k < n->n_bad_storage; k++) {
 			const struct storage_fault *f = &n->bad_storage[k];
 
-			if (storage_at_has(f->path, NEEDS_OPEN))
+			if (storage_at_has(f->path, NEEDS_KEY))
 				add(all, f->hangs ? CHECK_STORAGE_HANGS : CHECK_STORAGE_MISSING,
 				    n->name,
 				    hv_xasprintf("%s cannot be used on %s: %s", f->path, n->name,
@@ -465,7 +465,7 @@ static bool plan_place(const struct view *v, const char *place, const char *vm, 
 	const struct storage *s = cluster_storage_of(v->c, place);
 	Hv__CheckStorage *storage;
 
-	if (storage_at_has(place, NEEDS_OPEN) || (s && !storage_kind_has(s->kind, CAN_SHARE)) ||
+	if (storage_at_has(place, NEEDS_KEY) || (s && !storage_kind_has(s->kind, CAN_SHARE)) ||
 	    planned(plan, place))
 		return true;
 	/* The markers of all hosts would queue for the lock. cli/lun/check.c judges it. */

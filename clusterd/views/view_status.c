@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/grants/sight.h"
+#include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_disk_witness.h"
@@ -83,32 +84,12 @@ static void add_full_storage(const struct view *v, Hv__StatusResponse *s)
 				 count - MAX_STORAGE));
 }
 
-/* NULL: no online host has anything to say of the pool. */
-static const char *pool_warning(const struct view *v, const struct storage *pool)
-{
-	bool degraded = false;
-
-	for (size_t i = 0; i < pool->n_sights; i++) {
-		const struct storage_sight *x = &pool->sights[i];
-		const struct node *n = cluster_node(v->c, x->node);
-
-		if (!x->works || !n || n->state != NODE_ONLINE)
-			continue;
-		if (x->text)
-			return x->text;
-		degraded |= x->redundancy > REDUNDANCY_FULL;
-	}
-	return degraded
-		   ? "Ceph is degraded, and may not bear the loss of a server: see 'ceph status'"
-		   : NULL;
-}
-
 static void add_pool_warnings(const struct view *v, Hv__StatusResponse *s)
 {
 	for (size_t i = 0, count = 0; i < cluster_storage_count(v->c); i++) {
 		const struct storage *pool = cluster_storage_at(v->c, i);
-		const char *text =
-		    storage_kind_has(pool->kind, NEEDS_OPEN) ? pool_warning(v, pool) : NULL;
+		const struct kind_verbs *kind = kind_verbs_of(pool->kind);
+		const char *text = kind->health_warning ? kind->health_warning(v->c, pool) : NULL;
 
 		if (storage_kind_has(pool->kind, NEEDS_KEY) && pool->automatic &&
 		    count++ < MAX_STORAGE)

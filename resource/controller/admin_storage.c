@@ -196,12 +196,13 @@ static struct answer check_vms(const struct cluster *c, const struct storage *ol
 		const struct vm *vm = c->vms.items[i];
 		const hv_node_id at[] = {vm->node, vm->target};
 
-		if (!storage_kind_has(s->kind, NEEDS_OPEN) && !same_source(c, old, s) &&
-		    (vm->node || vm_in_task(vm)) && has_place_in(vm, s->place))
-			return answer_no(
-			    HV_REFUSED, "stop the VMs that 'hvcluster storage PATH' lists",
-			    "VM '%s' is using %s, so what is mounted there cannot change", vm->name,
-			    s->place);
+		if (!same_source(c, old, s) && (vm->node || vm_in_task(vm)) &&
+		    has_place_in(vm, s->place)) {
+			struct answer a = storage_rules_check_new_source(s, vm);
+
+			if (a.rc != HV_OK)
+				return a;
+		}
 		for (size_t k = 0; k < ARRAY_SIZE(at); k++)
 			if (at[k] && !storage_is_for(s, node_name(c, at[k])) && would_use(c, vm, s))
 				return refuse_hosts(vm, s, node_name(c, at[k]));

@@ -190,20 +190,29 @@ struct answer storage_rules_check_claims(const struct cluster *c, const char *na
 
 /* ---- all kinds */
 
+static struct answer refuse_remount(const struct storage *s, const struct vm *vm)
+{
+	return answer_no(HV_REFUSED, "stop the VMs that 'hvcluster storage PATH' lists",
+			 "VM '%s' is using %s, so what is mounted there cannot change", vm->name,
+			 s->place);
+}
+
 /* A row of STORAGE_KINDS without its line here does not compile. */
-#define RULES_FOLDER GATE_STORAGES, check_plain, NULL
-#define RULES_DEVICE GATE_STORAGES, check_plain, NULL
-#define RULES_POOL GATE_STORAGES, check_plain, NULL
-#define RULES_NFS GATE_STORAGES, check_nfs, NULL
-#define RULES_RBD GATE_RBD, check_rbd, check_plain
-#define RULES_LOCAL GATE_LOCAL_STORAGE, check_local, NULL
-#define RULES_LVM GATE_LUN, check_lun, NULL
+#define RULES_FOLDER GATE_STORAGES, check_plain, NULL, refuse_remount
+#define RULES_DEVICE GATE_STORAGES, check_plain, NULL, refuse_remount
+#define RULES_POOL GATE_STORAGES, check_plain, NULL, refuse_remount
+#define RULES_NFS GATE_STORAGES, check_nfs, NULL, refuse_remount
+#define RULES_RBD GATE_RBD, check_rbd, check_plain, NULL
+#define RULES_LOCAL GATE_LOCAL_STORAGE, check_local, NULL, refuse_remount
+#define RULES_LVM GATE_LUN, check_lun, NULL, refuse_remount
 
 static const struct {
 	enum gate gate;
 	struct answer (*check)(const Hv__StorageAdd *cmd);
 	/* The refusal that old logs have from before the gate; NULL: the usual one. */
 	struct answer (*closed)(const Hv__StorageAdd *cmd);
+	/* NULL: a running VM does not notice another source. */
+	struct answer (*new_source)(const struct storage *s, const struct vm *vm);
 } rows[] = {
 #define X(NAME, ...) {RULES_##NAME},
     STORAGE_KINDS(X)
@@ -229,4 +238,9 @@ struct answer storage_rules_check(const struct cluster *c, enum storage_kind kin
 	for (size_t i = 0; a.rc == HV_OK && i < c->n_luns; i++)
 		a = check_against_lun(cluster_storage_by_name(c, c->luns[i].storage), kind, cmd);
 	return a;
+}
+
+struct answer storage_rules_check_new_source(const struct storage *s, const struct vm *vm)
+{
+	return rows[s->kind].new_source ? rows[s->kind].new_source(s, vm) : answer_ok(0);
 }
