@@ -6,6 +6,7 @@
 #include "hypervisor/storage/host.h"
 #include "proto/message.h"
 #include "proto/rbd_follow.h"
+#include "proto/volume_name.h"
 
 #include <criterion/criterion.h>
 
@@ -74,6 +75,22 @@ Test(rbd, a_disk_has_its_kind_by_protocol_and_not_by_name)
 	tree_set(disk, "source", "name", "/srv/db");
 	like_a_path = disk_volume(disk);
 	cr_assert_str_eq(like_a_path, "rbd:/srv/db");
+}
+
+Test(rbd, names_of_volumes_and_paths_are_taken_apart)
+{
+	_cleanup_free_ char *image = volume_name_without_snapshot("rbd:vms/db@old");
+	_cleanup_free_ char *file = volume_name_without_snapshot("/srv/db@old");
+	_cleanup_free_ char *folder = volume_name_folder("/srv//db"),
+			    *root = volume_name_folder("/db");
+
+	cr_assert_str_eq(image, "rbd:vms/db");
+	cr_assert_str_eq(file, "/srv/db@old");
+	cr_assert_str_eq(folder, "/srv");
+	cr_assert_str_eq(root, "/");
+	cr_assert_null(volume_name_folder(image));
+	cr_assert(volume_name_is_whole(image) && volume_name_is_whole(file));
+	cr_assert(!volume_name_is_whole("vms/db") && !volume_name_is_whole("pool:images/db"));
 }
 
 Test(rbd, each_kind_has_the_verbs_that_its_row_promises)
