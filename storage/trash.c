@@ -48,9 +48,9 @@ struct space trash_space(const char *place)
 	return volume_space(any);
 }
 
-struct trash_manner trash_manner_at(const char *place)
+struct trash_traits trash_traits_at(const char *place)
 {
-	return at(place)->manner;
+	return at(place)->traits;
 }
 
 /* ---- parts */

@@ -24,12 +24,12 @@ bool trash_describe(Hv__TrashItem *item);
 /* Also works when the storage is full. */
 struct space trash_space(const char *place);
 
-struct trash_manner {
+struct trash_traits {
 	uint64_t lag_min_ms;   /* until the storage's figures show a deletion */
 	uint64_t pause_min_ms; /* between looks at its room */
 	bool may_hide;	       /* what a host does not find may only be out of its sight */
 };
-struct trash_manner trash_manner_at(const char *place);
+struct trash_traits trash_traits_at(const char *place);
 
 /* Oldest first. A part that cannot be read has only its ID, its state and a `problem`. */
 Hv__TrashParts *trash_list(const char *place);

@@ -24,7 +24,7 @@ struct tracking_verbs {
 };
 
 struct trash_verbs {
-	struct trash_manner manner;
+	struct trash_traits traits;
 	char *(*place_for)(const char *name, char *const *places, size_t count);
 	bool (*describe)(Hv__TrashItem *item);
 	bool (*exists)(const char *volume);

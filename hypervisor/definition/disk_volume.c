@@ -107,15 +107,15 @@ bool disk_try_path(xmlNodePtr disk, const char *path, const char *format, struct
 	return true;
 }
 
-void disk_take_source(xmlNodePtr disk, xmlNodePtr from)
+void device_take_source(xmlNodePtr device, xmlNodePtr from)
 {
 	const char *format = kinds[disk_kind(from)].format;
 
-	tree_drop_all(disk, "source");
-	tree_set(disk, NULL, "type", tree_get(from, NULL, "type"));
-	tree_copy_child(disk, from, "source");
-	tree_copy_child(disk, from, "backingStore");
-	tree_copy_child(disk, from, "auth");
+	tree_drop_all(device, "source");
+	tree_set(device, NULL, "type", tree_get(from, NULL, "type"));
+	tree_copy_child(device, from, "source");
+	tree_copy_child(device, from, "backingStore");
+	tree_copy_child(device, from, "auth");
 	if (format)
-		tree_set(disk, "driver", "type", format);
+		tree_set(device, "driver", "type", format);
 }

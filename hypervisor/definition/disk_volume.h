@@ -26,7 +26,7 @@ struct verdict;
 bool disk_try_volume(xmlNodePtr disk, const char *place, const char *source, const char *name,
 		     struct verdict *v);
 bool disk_try_path(xmlNodePtr disk, const char *path, const char *format, struct verdict *v);
-/* Gives the disk the source of one in another definition. */
-void disk_take_source(xmlNodePtr disk, xmlNodePtr from);
+/* Gives a disk or an interface the source of one in another definition. */
+void device_take_source(xmlNodePtr device, xmlNodePtr from);
 
 #endif

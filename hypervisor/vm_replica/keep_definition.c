@@ -256,7 +256,7 @@ static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
 	_cleanup_free_ char *seed = keep_verbs_at(a->folder)->seed_path(a->folder, a->uuid);
 
 	if (d && own && is_at(own, d->path)) {
-		disk_take_source(disk, own);
+		device_take_source(disk, own);
 	} else if (d) {
 		volumes_attach(disk, d->path);
 	} else if (tree_child(disk, "source")) {
@@ -320,7 +320,7 @@ char *definition_adopt(const struct arrival *a)
 		xmlNodePtr mine = fitting_nic(a, own, nic);
 
 		if (mine)
-			disk_take_source(nic, mine);
+			device_take_source(nic, mine);
 		else
 			connect_by_map(a, own, nic);
 	}

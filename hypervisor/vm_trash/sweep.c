@@ -69,7 +69,7 @@ static bool free_room(const Hv__TrashJob *job, const char *place, struct space s
 	_cleanup_message_ Hv__TrashParts *all = room < wanted ? trash_list(place) : NULL;
 	_cleanup_free_ char *why = hv_xasprintf("the storage has only %s free", HV_SIZE_TEXT(room));
 	bool urgent = room < wanted - wanted / 4;
-	uint64_t lag_ms = urgent ? trash_manner_at(place).lag_min_ms : LAG_MS;
+	uint64_t lag_ms = urgent ? trash_traits_at(place).lag_min_ms : LAG_MS;
 
 	for (size_t i = 0; all && lag_ms && i < all->n_parts; i++)
 		if (all->parts[i]->state == TRASH_STATE(GONE) &&
@@ -101,7 +101,7 @@ static bool is_lost(const Hv__TrashJob *job, const Hv__TrashPart *part, const ch
 	    texts_have(job->prepared, job->n_prepared, base))
 		return true;
 	return ((entry_is(part, TRASH_REVERTED) && !job->order) ||
-		!trash_manner_at(base).may_hide) &&
+		!trash_traits_at(base).may_hide) &&
 	       strcmp(part->items[entry_item(part, base)]->place, part->place) == 0 &&
 	       !trash_name_exists(base, false);
 }
@@ -143,7 +143,7 @@ static void tidy(const Hv__TrashJob *job, Hv__TrashPart *part)
 static uint64_t pause_ms(const char *place, struct space s)
 {
 	uint64_t spare = s.free_bytes - MIN(s.free_bytes, room_for_trash(s));
-	uint64_t least = trash_manner_at(place).pause_min_ms;
+	uint64_t least = trash_traits_at(place).pause_min_ms;
 
 	if (!s.bytes)
 		return PAUSE_MAX_MS;

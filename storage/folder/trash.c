@@ -209,7 +209,7 @@ static bool base_is_unchanged(const Hv__TrashItem *base)
 }
 
 const struct trash_verbs folder_trash = {
-    .manner = {.pause_min_ms = 100, .may_hide = true},
+    .traits = {.pause_min_ms = 100, .may_hide = true},
     .place_for = place_for,
     .describe = describe,
     .exists = file_exists,

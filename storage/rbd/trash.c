@@ -213,7 +213,7 @@ static bool base_is_unchanged(const Hv__TrashItem *base)
 
 /* Ceph deletes a clone in the trash together with its base, so a missing one needs its base too. */
 const struct trash_verbs rbd_trash = {
-    .manner = {.lag_min_ms = 5000, .pause_min_ms = 1000},
+    .traits = {.lag_min_ms = 5000, .pause_min_ms = 1000},
     .place_for = place_for,
     .describe = describe,
     .exists = exists,
