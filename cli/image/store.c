@@ -328,12 +328,16 @@ static const struct writer *writer_at(const char *place)
 
 enum hv_rc image_store_check(struct cli *cli, const char *folder, const char *name)
 {
-	return writer_at(folder)->check_name ? writer_at(folder)->check_name(cli, name) : HV_OK;
+	const struct writer *w = writer_at(folder);
+
+	return w->check_name ? w->check_name(cli, name) : HV_OK;
 }
 
 char *image_store_warning(struct cli *cli, const char *folder, const char *path)
 {
-	return writer_at(folder)->warning ? writer_at(folder)->warning(cli, folder, path) : NULL;
+	const struct writer *w = writer_at(folder);
+
+	return w->warning ? w->warning(cli, folder, path) : NULL;
 }
 
 enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum *ret_sha256)

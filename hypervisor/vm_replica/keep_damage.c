@@ -304,14 +304,16 @@ static bool find_in_overlays(struct keeper *k, Hv__KeptDisk *d)
 
 static bool find_in_tables(struct keeper *k, Hv__KeptDisk *d, bool in_doubt)
 {
-	if (!is_in_whole_round(k, d) || !verbs_for(d)->find_in_tables)
+	const struct damage_verbs *kind = verbs_for(d);
+
+	if (!is_in_whole_round(k, d) || !kind->find_in_tables)
 		return false;
 	if (is_merging(k->copy) && find_in_overlays(k, d))
 		return true;
 	/* A merge that has not shrunk the file is only repeated, so that a failover need not wait. */
 	if (*d->stamp && !in_doubt && !has_shrunk(k, d, LEVEL_DISK))
 		return false;
-	return found(k, d->path, verbs_for(d)->find_in_tables(k, d->path));
+	return found(k, d->path, kind->find_in_tables(k, d->path));
 }
 
 /* Takes a new date into the stamp, since `in_doubt` is stored with it. */
@@ -416,12 +418,13 @@ static bool leads_elsewhere(const char *path)
 
 void damage_clear(struct keeper *k, Hv__KeptDisk *d)
 {
+	const struct damage_verbs *kind = verbs_for(d);
 	bool own = d->made || k->duty->keep->of_host;
 	const char *what;
 
-	if (!d->suspect || !verbs_for(d)->find_in_tables)
+	if (!d->suspect || !kind->find_in_tables)
 		return;
-	what = verbs_for(d)->find_in_tables(k, d->path);
+	what = kind->find_in_tables(k, d->path);
 	if (what == verdict_unreadable)
 		fail(HV_IO, "%s %s: repair its storage, or move it away", d->path, what);
 	if (what && what != verdict_missing && !own)
