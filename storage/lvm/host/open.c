@@ -13,6 +13,7 @@
 #include "storage/qemu_img.h"
 
 #include <fcntl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define LAYERS_MAX 200 /* libvirt's limit; a chain may be a circle */
@@ -50,6 +51,14 @@ Hv__LunReply *lun_call_for(const struct opening *o, Hv__LunCall *call)
 			o->job);
 }
 
+/* A start may take as long as start_timeout_s says before QEMU opens its disks. */
+static uint32_t pin_s(const struct job *j)
+{
+	const uint32_t ms = j && j->kind == HV_JOB_START ? MAX(j->timeout_ms, j->stall_ms) : 0;
+
+	return MAX(ms / 1000, LUN_PIN_S);
+}
+
 Hv__LunReply *lun_use(const struct opening *o, const char *file, bool qcow2, bool writes)
 {
 	Hv__LunCall call = HV__LUN_CALL__INIT;
@@ -59,7 +68,7 @@ Hv__LunReply *lun_use(const struct opening *o, const char *file, bool qcow2, boo
 	call.writes = writes;
 	call.qcow2 = qcow2;
 	call.arrives = o->purpose == OPEN_ARRIVAL;
-	call.pin_s = LUN_PIN_S;
+	call.pin_s = pin_s(o->job);
 	if (o->job)
 		atomic_store(&o->job->doing, "opening its volumes on the shared LUN");
 	lun_watch(o->uuid, file, true);
