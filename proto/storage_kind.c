@@ -70,15 +70,7 @@ bool volume_name_is_whole(const char *name)
 
 char *volume_name_folder(const char *name)
 {
-	const char *end = strrchr(name, '/');
-
-	if (*prefix_of(name))
-		return NULL;
-	if (!end)
-		return hv_xstrdup(".");
-	while (end > name && end[-1] == '/')
-		end--;
-	return hv_xstrndup(name, end > name ? (size_t)(end - name) : 1);
+	return *prefix_of(name) ? NULL : path_parent(name);
 }
 
 char *volume_name_without_snapshot(const char *name)
