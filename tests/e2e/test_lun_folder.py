@@ -12,11 +12,12 @@ import pytest
 
 from backups import write
 from labkit import PATIENCE, Cluster, wait_until
-from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, volumes, with_lun
+from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, volumes, with_lun, wwid
 
 pytestmark = with_lun
 MIB = 1 << 20
 TABLES = 136 * MIB, 144 * MIB
+HEARTBEAT = 132 * MIB + 1000 * 4096
 FIRST_VOLUME = 192 * MIB
 FORMER = b"a former tenant\n"
 # Stops before or after the verb that /run/stop-lvm names, for as long as that file exists.
@@ -30,6 +31,11 @@ stop "after $1"
 
 def sh(lab, host, script, **options):
     return lab.exec(host, "sh", "-ec", f"cd {PLACE}; {script}", **options)
+
+
+def peek(lab, at, length):
+    with open(lun_file(lab), "rb") as lun:
+        return os.pread(lun.fileno(), length, at)
 
 
 def overwrite(lab, at, data):
@@ -184,6 +190,8 @@ def test_a_guests_disk_is_neither_written_elsewhere_nor_given_away(san):
     for host in lab.hosts:
         assert "busy" in sh(lab, host, "echo mine >sparse.raw", check=False).stderr
         assert "lock" in sh(lab, host, "qemu-img check db-*/vda.qcow2", check=False).stderr
+    beat = peek(lab, HEARTBEAT, 16)
+    wait_until(lambda: peek(lab, HEARTBEAT, 16) != beat, PATIENCE, "another cluster would see the use")
     sh(lab, "host2", "rm sparse.raw")
     sums = put(lab, "host2", "next", 30)
     write(lab, "db", 7, 0, disk=1, length="9M")
@@ -211,8 +219,7 @@ def test_old_metadata_of_lvm_gives_no_extent_away(san):
 @pytest.mark.hosts(2)
 def test_a_damaged_copy_of_the_catalog_loses_nothing_and_an_old_one_is_refused(san):
     lab, sums = san.lab, ""
-    with open(lun_file(lab), "rb") as lun:
-        old = os.pread(lun.fileno(), MIB, TABLES[0])
+    old = peek(lab, TABLES[0], MIB)
     for at in TABLES:
         sums += put(lab, "host1", f"before{at}")
         overwrite(lab, at + 100, bytes(20))
@@ -254,10 +261,15 @@ def test_an_old_copy_of_the_catalog_needs_force_and_zeroes_nothing(san):
 
 
 @pytest.mark.hosts(1)
-def test_a_stored_lun_of_format_1_opens(cluster):
+def test_a_stored_lun_of_format_1_is_taken_over_once_it_is_silent(cluster):
     lab = cluster.lab
     sample = Path(__file__).parents[1] / "compat/format1.lun.xz"
     subprocess.run(f"xz -dc '{sample}' | dd of='{lun_file(lab)}' conv=notrunc,sparse,fsync bs=64k iflag=fullblock", shell=True, check=True)
+    beats = f"for i in $(seq 600); do dd if=/dev/urandom of=/dev/lun1 bs=4k count=1 seek={HEARTBEAT // 4096} oflag=direct; sleep 0.2"
+    with lab.start("host1", "sh", "-c", f"{beats}; test ! -e /run/off || exit; done", stderr=subprocess.DEVNULL):
+        refusal = cluster.run("storage", "add", "san", "--lun", wwid(), "--take-over", "--yes", check=False).stderr
+        lab.exec("host1", "touch", "/run/off")
+    assert "still uses" in refusal
     add_storage(cluster, "--take-over", "--yes")
     assert sh(lab, "host1", "cat s").stdout == "hi\n"
     sh(lab, "host1", "qemu-io -c 'write -P 7 0 9M' -c 'read -P 7 0 9M' a; qemu-img check a")

@@ -237,6 +237,7 @@ bool admin_take_over(void)
 	_cleanup_catalog_ struct catalog *old =
 	    c.locked && members_check(NULL) ? catalog_read() : NULL;
 	const struct log_facts log = log_facts();
+	_cleanup_catalog_ struct catalog *again = NULL;
 
 	if (!old)
 		return false;
@@ -248,6 +249,14 @@ bool admin_take_over(void)
 	    strcmp(old->t->luns[0]->wwid, server.wwid) == 0)
 		return true;
 	message_set(&c.t->cluster, log.cluster);
+	if (!heartbeat_check_silent())
+		return false;
+	again = catalog_read();
+	if (!again || again->t->serial != old->t->serial)
+		return again &&
+		       refuse(EMEDIUMTYPE,
+			      "the former cluster has just changed LUN %s: switch its hosts off",
+			      server.wwid);
 	return reset_log(&c) &&
 	       member_transfer(NULL, 0, ZEROES, NULL, LUN_WITNESS_BYTES,
 			       LUN_WITNESS_AT - LUN_DATA_AT) &&

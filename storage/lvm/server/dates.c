@@ -5,6 +5,8 @@
 #include <endian.h>
 #include <sys/sysmacros.h>
 
+#define BEAT_MS 2000
+#define SILENT_MS 8000
 #define STORE_MS 5000	  /* other hosts see a running guest's date so late */
 #define SECTORS_WRITTEN 6 /* the field of /sys/block/NAME/stat */
 
@@ -104,4 +106,40 @@ bool date_is_due(struct file *f)
 	GUARD(&f->view);
 
 	return !f->held || mono_ms() >= f->stored_ms + STORE_MS;
+}
+
+/* ---- the heartbeat: the block after the last date changes while any host holds a volume */
+
+static const Hv__LunVolume heartbeat = {.slot = LUN_MAX_VOLUMES};
+
+void heartbeat_write(void)
+{
+	static uint64_t written_ms;
+	_cleanup_free_ struct date *block = NULL;
+
+	if (mono_ms() < written_ms + BEAT_MS)
+		return;
+	block = blocks_new(sizeof(*block));
+	block->ns = htole64(wall_ns());
+	transfer(&heartbeat, WRITES, block);
+	written_ms = mono_ms();
+}
+
+bool heartbeat_check_silent(void)
+{
+	_cleanup_free_ struct date *first = blocks_new(sizeof(*first)),
+				   *now = blocks_new(sizeof(*now));
+
+	if (!transfer(&heartbeat, READS, first))
+		return false;
+	for (const uint64_t until_ms = mono_ms() + SILENT_MS; mono_ms() < until_ms;) {
+		if (!request_pause() || !transfer(&heartbeat, READS, now))
+			return false;
+		if (now->ns != first->ns)
+			return refuse(EMEDIUMTYPE,
+				      "a host of the former cluster still uses LUN %s: switch it "
+				      "off, or unmap the LUN from it",
+				      server.wwid);
+	}
+	return true;
 }

@@ -93,6 +93,9 @@ void date_watch(struct file *f);
 bool date_read(struct file *f, const struct look *l, uint64_t *ret_ns);
 bool date_store(struct file *f);
 bool date_is_due(struct file *f);
+/* Catches a mistaken word that the former cluster is off. Silence is no proof. */
+void heartbeat_write(void);
+bool heartbeat_check_silent(void);
 
 /* ---- content.c; all but the first two with `busy` */
 

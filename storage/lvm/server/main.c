@@ -160,6 +160,8 @@ static void *sweep(void *unused)
 static void keep_date(struct file *f, void *unused)
 {
 	date_watch(f);
+	if (f->held)
+		heartbeat_write();
 	if (date_is_due(f))
 		date_store(f);
 }

@@ -10,7 +10,8 @@
 const struct summed_kind table_kind = {"hvcluster-lun-catalog ", 1, true};
 const struct summed_kind table_copy_kind = {"hvcluster-lun-copy ", 1, true};
 
-_Static_assert(DATES_AT + (uint64_t)LUN_MAX_VOLUMES * LUN_BLOCK <= TABLES_AT, "the dates fit");
+_Static_assert(DATES_AT + (uint64_t)LUN_MAX_VOLUMES * LUN_BLOCK < TABLES_AT,
+	       "dates and heartbeat fit");
 
 /* ---- finding */
 
