@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/fence_job.h"
 
+#include "fence/bmc_agent.h"
+
 #include <string.h>
 
 #define DEFAULT_TIMEOUT_S 60
@@ -69,7 +71,8 @@ struct fence_job *fence_job_start(qb_loop_t *loop, const struct node *victim,
 	call.timeout_ms = (timeout_s ? timeout_s : DEFAULT_TIMEOUT_S) * 1000;
 	if (op->kind == OP_FENCE && !(op->flags & OP_F_POWER_ON)) {
 		call.action = "off";
-		call.waits = d->waited;
+		/* Agents that cut a storage have no "reboot", and can tell their status. */
+		call.waits = d->waited && !fence_agent_cuts_storage(d->agent);
 		call.asks_machine = d->same_uuid; /* other BMCs may be slow to refuse */
 		j->off = fence_off_start(loop, &call, on_done, j);
 		return j;

@@ -18,6 +18,7 @@
 #include "clusterd/requests/site_warning.h"
 #include "clusterd/requests/storage_drain_plan.h"
 #include "clusterd/requests/task_host.h"
+#include "fence/bmc_agent.h"
 #include "fence/fence_agent.h"
 #include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/changes.h"
@@ -123,6 +124,9 @@ static enum hv_rc prepare_fence_add(const struct cluster *c, Hv__FenceAdd *add,
 			     "the agent's own package, such as fence-agents-sbd";
 		return HV_NO_AGENT;
 	}
+	/* A host with 0.18.0 would tell a waiting device to reboot, which these agents refuse. */
+	if (!gate_open(c, GATE_DISK_WITNESS) && fence_agent_cuts_storage(add->agent))
+		add->waited = false;
 	set_secrets_apart(add);
 	return HV_OK;
 }

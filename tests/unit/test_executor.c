@@ -297,6 +297,8 @@ Test(executor, another_node_s_operations_are_left_alone)
 
 static char dir[64];
 static const char *dirs[] = {dir, NULL};
+static char *agent_name = "fence_t";
+static bool agent_waits;
 
 static void agent(const char *script)
 {
@@ -306,7 +308,7 @@ static void agent(const char *script)
 	snprintf(dir, sizeof(dir), "/tmp/hv-executor-XXXXXX");
 	cr_assert(mkdtemp(dir));
 	fence_agent_dirs = dirs;
-	snprintf(path, sizeof(path), "%s/fence_t", dir);
+	snprintf(path, sizeof(path), "%s/%s", dir, agent_name);
 	f = fopen(path, "w");
 	fprintf(f, "#!/bin/sh\nD=%s\n%s\n", dir, script);
 	fclose(f);
@@ -315,7 +317,7 @@ static void agent(const char *script)
 
 static void agent_gone(void)
 {
-	static const char *const names[] = {"fence_t", "seen"};
+	const char *const names[] = {agent_name, "seen"};
 	char path[128];
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
@@ -336,7 +338,8 @@ static void device(struct small *s, char *name)
 
 	add.node = "host2";
 	add.device = name;
-	add.agent = "fence_t";
+	add.agent = agent_name;
+	add.waited = agent_waits;
 	cmd.body_case = HV__COMMAND__BODY_FENCE_ADD;
 	cmd.fence_add = &add;
 	small_command(s, &cmd);
@@ -368,6 +371,22 @@ static const struct operation *fencing(struct small *s, unsigned devices)
 	if (devices > 1)
 		device(s, "pdu");
 	return host2_lost(s);
+}
+
+Test(executor, fence_scsi_is_told_off_although_it_counts_as_waited, .fini = agent_gone)
+{
+	struct notes n = {0};
+	_cleanup_executor_ struct executor *e = executor_of_host1(&n);
+	_cleanup_small_ struct small s = small_online();
+
+	agent_name = "fence_scsi";
+	agent_waits = true;
+	agent("case $(grep ^action=) in *=off) exit 0;; *=status) exit 2;; esac; exit 1");
+	fencing(&s, 1);
+	reconcile(e, &s, true);
+	qb_loop_run(n.loop);
+	reconcile(e, &s, true);
+	cr_assert_eq(n.fenced, 2);
 }
 
 Test(executor, the_last_device_s_success_is_the_proof, .fini = agent_gone)
