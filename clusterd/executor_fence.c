@@ -64,6 +64,14 @@ static void wait_for_watchdog(struct executor *e, struct job *j, const struct cl
 {
 	uint64_t at_us = absence_proof_us(&e->absence, c, op);
 
+	if (!j->began_us)
+		j->began_us = now_us;
+	if (absence_is_futile(&e->absence, c, op, now_us - j->began_us)) {
+		j->ended_us = now_us;
+		executor_job_done(j, HV_TIMEOUT, "the disk witness has not decided for this host",
+				  HV__OBSERVED__OBSERVED_UNKNOWN);
+		return;
+	}
 	/* Its watchdog has not fired, or it has a lease that a forced quorum cannot end. */
 	if (at_us && now_us >= at_us && e->ops.hears && e->ops.hears(e->user, op->victim))
 		at_us = now_us + HV_US_PER_S;

@@ -349,6 +349,7 @@ void clusterd_lease_start(struct clusterd *d)
 		l->orders.device = 0;
 	l->ring_worked_us = mono_us();
 	clusterd_lease_list(d);
+	clusterd_witness_start(d);
 	on_timer(d);
 }
 

@@ -53,15 +53,14 @@ static void child_failed(struct witness_acts *a, const char *why)
 	end_child(a);
 }
 
-static void start_child(struct clusterd *d, const struct storage *s)
+static void start_child(struct clusterd *d)
 {
 	struct witness_acts *a = &d->witness;
 	_cleanup_free_ char *path = helper_beside(d->options->hypervisord, "witness-io");
 	_cleanup_free_ char *name = hv_xasprintf("witness-%08x", a->id);
 	_cleanup_free_ char *lock = hv_xasprintf(BOARD_FOLDER "/%s", name);
-	const char *const argv[] = {
-	    path, storage_kind_name(s->kind), s->place, s->source ? s->source : "", name, lock,
-	    NULL};
+	const char *const argv[] = {path, a->note.kind, a->note.place, a->note.source,
+				    name, lock,		NULL};
 	int ends[2];
 
 	a->started_us = boot_us();
@@ -90,11 +89,16 @@ static void tend_child(struct clusterd *d)
 		child_failed(a, "it does not answer");
 	if (a->server)
 		end_child(a);
-	else if (!a->child && boot_us() - a->started_us >= START_AGAIN_US && wanted_id(d) == a->id)
-		start_child(d, disk_witness_storage(driver_cluster(d->driver)));
+	else if (!a->child && boot_us() - a->started_us >= START_AGAIN_US && a->note.id == a->id)
+		start_child(d);
 }
 
 /* ---- rounds */
+
+static struct witness *in_use(struct clusterd *d)
+{
+	return d->witness.watcher.id ? &d->witness.watcher : &d->lease.orders.binding.witness;
+}
 
 static void take_reply(struct witness_acts *a, struct witness *w)
 {
@@ -118,13 +122,30 @@ static void begin_round(struct clusterd *d)
 	struct witness_acts *a = &d->witness;
 	struct witness_request request;
 
-	if (!a->child || a->asked_us ||
-	    !witness_begin(&d->lease.orders.binding.witness, boot_us(), &request))
+	if (!a->child || a->asked_us || !witness_begin(in_use(d), boot_us(), &request))
 		return;
 	clusterd_lease_publish(d);
 	a->asked_us = boot_us();
 	/* This fails only if the child has ended, which the next look finds. */
 	send(a->socket, &request, sizeof(request), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+static void follow_binding(struct clusterd *d, const struct binding_now *now)
+{
+	const struct witness *w = &d->lease.orders.binding.witness;
+	struct witness_acts *a = &d->witness;
+
+	if (a->watcher.id && !now->current)
+		return;
+	if (now->id == w->id && (w->id || now->current) &&
+	    (a->note.id != w->id || a->note.peer != w->peer))
+		witness_note_set(&a->note, d->options->state_dir, w->id, w->peer,
+				 w->id ? disk_witness_storage(now->c) : NULL);
+	if (a->id == w->id && !a->watcher.id)
+		return;
+	end_child(a);
+	free(a->error);
+	*a = (struct witness_acts){.note = a->note, .id = w->id, .living = d->lease.heard};
 }
 
 void clusterd_witness_look(struct clusterd *d)
@@ -140,10 +161,7 @@ void clusterd_witness_look(struct clusterd *d)
 					.telling = d->feeder && feeder_is_telling(d->feeder)};
 
 	binding_look(&o->binding, &now, &o->lease);
-	if (d->witness.id == o->binding.witness.id)
-		return;
-	clusterd_witness_stop(d);
-	d->witness = (struct witness_acts){.id = o->binding.witness.id, .living = d->lease.heard};
+	follow_binding(d, &now);
 }
 
 /* Not while the hosts are parted, when the end of the rounds would reset this one. */
@@ -161,13 +179,13 @@ void clusterd_witness_work(struct clusterd *d)
 	struct witness_acts *a = &d->witness;
 	uint32_t offer = b->offer, won = binding_won(b);
 
-	take_reply(a, &b->witness);
+	take_reply(a, in_use(d));
 	clusterd_witness_look(d);
 	a->living = d->lease.heard;
 	if (!a->id)
 		return;
-	if (witness_sees_peer(&b->witness, boot_us()))
-		node_set_add(&a->living, b->witness.peer);
+	if (witness_sees_peer(in_use(d), boot_us()))
+		node_set_add(&a->living, in_use(d)->peer);
 	search_server(a, &b->witness);
 	tend_child(d);
 	begin_round(d);
@@ -231,8 +249,23 @@ void clusterd_witness_conditions(struct clusterd *d)
 		condition_set(CONDITION_DISK_WITNESS, s->name, fault);
 }
 
+/* ---- life */
+
+void clusterd_witness_start(struct clusterd *d)
+{
+	struct witness_acts *a = &d->witness;
+
+	a->note = witness_note_read(d->options->state_dir);
+	if (d->lease.orders.binding.witness.id)
+		return;
+	a->id = a->note.id;
+	a->watcher = (struct witness){
+	    .id = a->id, .self = d->list.self, .peer = a->note.peer, .only_reads = true};
+}
+
 void clusterd_witness_stop(struct clusterd *d)
 {
+	witness_note_done(&d->witness.note);
 	end_child(&d->witness);
 	free(steal_ptr(d->witness.error));
 }

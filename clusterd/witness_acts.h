@@ -4,10 +4,14 @@
 #define HV_CLUSTERD_WITNESS_ACTS_H
 
 #include "base/child.h"
+#include "clusterd/lease/witness_note.h"
+#include "fence/witness.h"
 #include "quorum/view.h"
 
 struct clusterd;
 struct witness_acts {
+	struct witness_note note;
+	struct witness watcher; /* from a boot until this host is a member: does the peer live? */
 	struct child *child;
 	int socket;	     /* to that child */
 	uint32_t id;	     /* of the witness that the rest is about */
@@ -20,6 +24,7 @@ struct witness_acts {
 	struct node_set living; /* hosts that are heard, or write to the witness */
 };
 
+void clusterd_witness_start(struct clusterd *d);
 void clusterd_witness_look(struct clusterd *d);	      /* after each turn */
 void clusterd_witness_work(struct clusterd *d);	      /* with each round of probes */
 void clusterd_witness_conditions(struct clusterd *d); /* once a second */

@@ -50,6 +50,7 @@ struct lease_orders {
 	/* the disk witness (witness.h) */
 	uint64_t witness_from_us;
 	bool witness_won;
+	bool witness_missed; /* this host is bound to it, and cannot read it */
 };
 
 struct lease_guests {

@@ -91,7 +91,7 @@ bool witness_begin(struct witness *w, uint64_t now_us, struct witness_request *r
 		return false;
 	w->began_us = now_us;
 	/* After a round without a reply, only a read tells whether its write has landed. */
-	w->writes = w->knows_count;
+	w->writes = w->knows_count && !w->only_reads;
 	w->knows_count = false;
 	ret->block = w->writes ? first_block(w, w->self) + (uint32_t)(r.count % OWN_BLOCKS)
 			       : WITNESS_NO_WRITE;

@@ -45,6 +45,7 @@ struct witness {
 	uint64_t parted_us; /* since when this host is behind a barrier; 0: it is not */
 	uint64_t lost_us;   /* since when the peer is to be proven off; 0: it is not */
 	uint64_t tie_us;
+	bool only_reads;
 
 	/* Read by the caller: */
 	uint64_t from_us; /* from when the lease counts */

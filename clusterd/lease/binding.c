@@ -5,11 +5,6 @@
 #include "resource/controller/disk_witness.h"
 #include "resource/controller/fence_delay.h"
 
-static bool is_present(const struct node *n)
-{
-	return n && !n->away_index;
-}
-
 static void take_witness(struct witness *w, const struct binding_now *now, hv_node_id self)
 {
 	const struct node *peer = disk_witness_peer(now->c, self);
@@ -39,17 +34,19 @@ static void rebind(struct binding *b, const struct binding_now *now, hv_node_id 
 {
 	const struct node *n = cluster_node(now->c, self);
 	struct witness *w = &b->witness;
-	bool together;
+	const struct node *peer;
+	bool together, pays;
 
 	if (!b->bound)
 		take_witness(w, now, self);
-	together = is_present(cluster_node(now->c, w->peer));
+	peer = cluster_node(now->c, w->peer);
+	together = peer && !peer->away_index;
 	if (together)
 		w->shared_epoch = now->epoch;
 	w->parted_us = w->lost_us = 0;
-	b->offer = together && now->two_node && now->id == w->id && witness_works(w, now->now_us)
-		       ? w->id
-		       : 0;
+	/* A host that could never prove its peer off would only risk its own reset. */
+	pays = together && peer->watch.watchdog_ms && now->two_node;
+	b->offer = pays && now->id == w->id && witness_works(w, now->now_us) ? w->id : 0;
 	if (b->offer)
 		b->bound = true;
 	else if (n && !n->witness && !now->telling)
@@ -76,6 +73,8 @@ void binding_look(struct binding *b, const struct binding_now *now, struct lease
 		o->witness_from_us = now->now_us;
 	else if (b->bound && now->two_node && w->from_us > o->witness_from_us)
 		o->witness_from_us = w->from_us;
+	o->witness_missed =
+	    b->bound && now->two_node && now->now_us > o->witness_from_us + WITNESS_SLOW_US;
 }
 
 bool binding_write(struct binding *b, const struct rl_write *w, struct lease_orders *o)

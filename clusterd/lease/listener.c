@@ -119,7 +119,8 @@ Hv__NodeHeard *listener_news(const struct cluster *c, const struct lease_orders 
 		if (!n->apart.leased || apart_listener(c, n) != o->self)
 			continue;
 		h = lease_heard(r, o, n->id, now_us);
-		if (apart_is_to_be_given_up(c, n))
+		/* Without the disk witness, the peer's grant is this host's only lease. */
+		if (apart_is_to_be_given_up(c, n) && !(h && o->witness_missed))
 			hearing = HV__HEARING__HEARING_GIVE_UP;
 		else if (h)
 			hearing = judge(n, h, h->link_us + o->heard_us > h->echoed_us, &text);

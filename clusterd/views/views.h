@@ -68,7 +68,9 @@ static inline bool view_hears(const struct view *v, hv_node_id node)
 	return v->heard && node_set_has(v->heard, node);
 }
 
-#define VIEW_STILL_HEARD "host '%s' still sends probes: it is not off, and its VMs may run"
+#define VIEW_STILL_HEARD                                                                           \
+	"host '%s' still sends probes, or writes to the disk witness: it is not off, and its VMs " \
+	"may run"
 
 /* view_status() and its like, one for each ANSWER row: `req` may be NULL where the request is
  * empty. */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/watchdog/absence.h"
 
+#include "fence/witness.h"
+#include "resource/state/cluster_priv.h"
+
 static struct absent *find(const struct absence *a, hv_node_id id)
 {
 	for (size_t i = 0; i < a->count; i++)
@@ -43,4 +46,13 @@ uint64_t absence_proof_us(const struct absence *a, const struct cluster *c,
 	if (!n || !away || !n->away_index || away->index != n->away_index)
 		return 0;
 	return away->since_us + op->wait_us;
+}
+
+bool absence_is_futile(const struct absence *a, const struct cluster *c, const struct operation *op,
+		       uint64_t waited_us)
+{
+	const struct node *n = cluster_node(c, op->victim);
+
+	return n && n->witness && n->witness != a->won &&
+	       waited_us > c->tuning.apart_grace_us + WITNESS_YIELD_US + WITNESS_FAILS_US;
 }

@@ -33,5 +33,8 @@ void absence_forget(struct absence *a);
  */
 uint64_t absence_proof_us(const struct absence *a, const struct cluster *c,
 			  const struct operation *op);
+/* Is it to fail, because even a tie on the disk witness would be over? Devices are then tried again. */
+bool absence_is_futile(const struct absence *a, const struct cluster *c, const struct operation *op,
+		       uint64_t waited_us);
 
 #endif

@@ -152,6 +152,9 @@ static void fence_begin(struct cluster *c, struct node *n, const char *device, b
 					  : WHY(NODE_LOST, .subject = n->name));
 	if (!by_time && time_counts(c, n)) /* a device may take longer than time itself */
 		n->deadline_us = cluster_watchdog_proof_us(c, n);
+	/* A disk witness may not have decided, so a later pass over the devices gets its time, too. */
+	if (!by_time && time_counts(c, n) && n->witness && n->deadline_us <= c->now_us)
+		n->deadline_us = c->now_us + watchdog_wait_us(c, n);
 	node_touch(c, n);
 }
 

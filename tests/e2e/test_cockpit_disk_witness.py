@@ -20,7 +20,10 @@ def test_it_is_added_shown_and_removed(lab: Lab, cluster: Cluster, tmp_path: Pat
     with CockpitServer(lab) as server, Page(server, cluster) as page:
         page.login(ADMINISTRATOR, server.password, administrative=True)
         page.wait_text("may lose 1 more host")
+        page.go("/hosts")
         page.do("Add a disk witness", {"Storage": "folder"}, MENU, "Add")
+        page.go("/")
         page.wait_text("Disk witness folder: ready")
+        page.go("/hosts")
         page.do("Remove the disk witness", menu=MENU, submit="Remove")
         assert not cluster.json("quorum")["disk"] and page.errors() == []

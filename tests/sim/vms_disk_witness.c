@@ -51,6 +51,10 @@ static void check_bound(const struct mind *m, const struct node *n)
 	const struct host *h = sim_host(m->s, n->id);
 	const struct binding *b = &keeper_of(m->s, n->id)->binding;
 
+	if (h != m->h && !vms_of(m->s)->watch.hosts[n->id - 1].there && !n->watch.watchdog_ms &&
+	    !cluster_barrier(m->c) && keeper_of(m->s, m->h->id)->binding.offer &&
+	    keeper_of(m->s, m->h->id)->binding.witness.peer == n->id)
+		sim_fail(m->s, "I11: host %u is bound, and its peer has no watchdog", m->h->id);
 	if (n->witness && (n->barrier || h == m->h) && h->proc.up &&
 	    h->proc.incarnation == n->incarnation && (!b->bound || b->witness.id != n->witness))
 		sim_fail(m->s, "I2: host %u is bound only in the log of node %u", n->id, m->h->id);

@@ -162,6 +162,13 @@ static void wait_for_time(struct mind *m, struct job *j, const struct operation 
 {
 	uint64_t at_us = absence_proof_us(&m->absence, m->c, op);
 
+	if (absence_is_futile(&m->absence, m->c, op, mind_mono(m) - j->began_us)) {
+		coverage_add(&m->s->result->coverage, "disk witness undecided", 1);
+		j->done = true;
+		j->rc = HV_TIMEOUT;
+		j->ended_us = mind_mono(m);
+		return;
+	}
 	if (!op->cancel && at_us && mind_mono(m) >= at_us && !mind_witness_proves(m, op->victim))
 		at_us = mind_mono(m) + SEC;
 	if (op->cancel || (at_us && mind_mono(m) >= at_us)) {

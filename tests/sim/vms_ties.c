@@ -11,7 +11,7 @@
 #define OUTAGE_US (30 * SEC)
 #define PAUSE_US (30 * SEC)
 
-enum story { POWER_CUT, PARTITION, NO_UPLINK, RACE, OUTAGE };
+enum story { POWER_CUT, PARTITION, NO_UPLINK, RACE, APART, OUTAGE };
 
 static void begin(struct sim *s, struct host *unused, uint64_t arg);
 
@@ -69,6 +69,26 @@ static void race(struct sim *s, struct host *unused, uint64_t arg)
 	}
 }
 
+static void end_apart(struct sim *s, struct host *h, uint64_t arg)
+{
+	if (s->healing)
+		return;
+	h->group = 0;
+	net_changed(s, true);
+	sim_at(s, OUTAGE_US, end, h, 2);
+}
+
+/* corosync and the storage lose their switch, and probes pass by another network. */
+static void stay_apart(struct sim *s, struct host *h)
+{
+	for (size_t i = 0; i < 2; i++)
+		keeper_of(s, &s->hosts[i])->round.hangs_until_us =
+		    s->now_us + DECIDED_US + 10 * SEC;
+	h->group = 1;
+	net_changed(s, false);
+	sim_at(s, DECIDED_US, end_apart, h, 0);
+}
+
 static void begin(struct sim *s, struct host *unused, uint64_t arg)
 {
 	struct prng *r = sim_stream(s, STREAM_FAULTS);
@@ -84,6 +104,10 @@ static void begin(struct sim *s, struct host *unused, uint64_t arg)
 				 i + 1);
 	}
 	sim_trace(s, "story %llu of host %u", (unsigned long long)story, h->id);
+	if (story == APART && vms_of(s)->probes->second_network) {
+		stay_apart(s, h);
+		return;
+	}
 	if (story == OUTAGE) {
 		disk_witness_fault(s, OUTAGE_US);
 		sim_at(s, OUTAGE_US, end, h, 2);

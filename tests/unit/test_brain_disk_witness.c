@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When a storage may be the disk witness, and what the log keeps of it. */
+#include "clusterd/watchdog/absence.h"
 #include "resource/controller/disk_witness.h"
 #include "tests/unit/brain_world.h"
 
@@ -81,4 +82,25 @@ Test(brain_disk_witness, it_needs_level_19)
 		cr_assert_eq(node(w, 2)->witness, 0);
 		world_free(w);
 	}
+}
+
+Test(brain_disk_witness, devices_are_tried_again_when_it_does_not_decide)
+{
+	struct world *w = world_with_web1(2, 2);
+	const struct operation *fence;
+
+	says_bound(w, 2);
+	view(w, "1", "", true);
+	fence_result(w, 2, HV_FAILED);
+	fence = op(w, node(w, 2)->fence_op);
+	cr_assert(fence->flags & OP_F_WATCHDOG);
+	cr_assert(!absence_is_futile(&(struct absence){0}, w->c, fence, 75 * HV_US_PER_S));
+	cr_assert(!absence_is_futile(&(struct absence){.won = 7}, w->c, fence, 85 * HV_US_PER_S));
+	cr_assert(absence_is_futile(&(struct absence){0}, w->c, fence, 85 * HV_US_PER_S));
+	tick(w, 85000);
+	fence_result(w, 2, HV_TIMEOUT);
+	tick(w, 60000);
+	tick(w, 5000);
+	cr_assert_str_eq(op(w, node(w, 2)->fence_op)->device, "bmc");
+	world_free(w);
 }

@@ -46,12 +46,11 @@ class Witness:
         wait_known(cluster)
         assert cluster.json("quorum", "disk", "add", medium)["disk_state"] == "ready"
 
-    def is_back(self, host, cluster):
+    def mount(self, host, cluster):
         """After that host's boot. No fstab mounts the folder."""
         if self.medium == "folder":
             device = self.lab.exec(cluster.host, "stat", "-c", "%Hd %Ld", FOLDER).stdout.strip()
             self.lab.exec(host, "sh", "-ec", f"mkdir -p {FOLDER}; mknod /dev/witness b {device}; mount -n /dev/witness {FOLDER}")
-        wait_state(cluster, "ready")
 
     def fail(self, hosts, fails):
         if self.medium == "ceph":
@@ -91,7 +90,8 @@ def test_outage_then_power_cut(drill, medium):
     with witness.outage(["host2"]):
         time.sleep(RESET_S)
     drill.on("host1")
-    witness.is_back("host1", cluster)
+    witness.mount("host1", cluster)
+    wait_state(cluster, "ready")
     assert not drill.lab.bitten("host2")
 
 
@@ -114,10 +114,28 @@ def test_partition(drill, medium):
     assert lab.bitten("host1")[0] - began > TIE_S and not lab.bitten("host2")
     assert_reset_before_starts(lab, moved, "host1")
     assert not cluster.json("quorum", host="host1")["active"]
+    witness.mount("host1", cluster)
+    if medium != "ceph":    # whose key a host gets only as a member
+        # No host has this name, so nothing is forced while the answer is awaited.
+        force = "quorum", "force", "--yes", "--off", "nobody"
+        wait_until(lambda: "host2" in cluster.run(*force, host="host1", check=False).stderr, 60, "host2 is seen to live", step=1)
     lab.run("undrop")
     cluster.wait_node("host1", "online")
-    witness.is_back("host1", cluster)
+    wait_state(cluster, "ready")
     drill.untouched(kept)
+
+
+def test_the_survivors_clusterd_restarts(drill):
+    """clusterd restarts before the disk witness has decided, with a snapshot that knows no witness: its VMs run on"""
+    Witness(drill, "folder")
+    wanted = drill.guests(1, on="host2", linux=0)
+    drill.cut("host1")
+    drill.signal("host2", "clusterd")
+    time.sleep(drill.detection + RESET_S)
+    assert not drill.lab.bitten("host2")
+    drill.on("host1", wait=False)
+    drill.all_online()
+    drill.untouched(wanted)
 
 
 @lun_lab.with_lun
