@@ -10,6 +10,7 @@
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/disk_map.h"
 #include "hypervisor/vm_files/snapshots.h"
+#include "storage/guest_path.h"
 #include "storage/qemu_img.h"
 #include "storage/room.h"
 
@@ -92,6 +93,21 @@ static uint64_t unflushed(const struct layer *l)
 	return bytes < by_length ? bytes : by_length;
 }
 
+/* An image that QEMU gets as a device has room to spare, in which unflushed writes do not show. */
+static bool has_spare_room(const struct layer *l)
+{
+	return guest_path_differs(l->file->path) && strcmp(l->file->format, "qcow2") == 0;
+}
+
+static uint64_t beyond_spare_room(const struct layer *base)
+{
+	struct map clusters = map_in_blocks(&base->map, base->subclusters ? SUBCLUSTERED_BYTES : 1);
+	uint64_t needed = map_bytes(&clusters) + map_tables(&clusters) * TABLE_BYTES + HV_MIB;
+
+	free(clusters.at);
+	return above(needed, base->bytes);
+}
+
 static uint64_t growth_by_maps(const Hv__SnapshotSurvey *s, struct layer *overlay,
 			       struct layer *base)
 {
@@ -106,8 +122,10 @@ static uint64_t growth_by_maps(const Hv__SnapshotSurvey *s, struct layer *overla
 	map_join(&base->map, &copied);
 	free(copied.at);
 	growth = map_bytes(&base->map) - bytes;
-	if (s->running && overlay->file->attached)
+	if (s->running && overlay->file->attached && !has_spare_room(overlay))
 		growth += unflushed(overlay);
+	if (growth && has_spare_room(base))
+		return beyond_spare_room(base);
 	/* Space that was reserved by fallocate() looks like a hole. */
 	limit = above(overlay->size, base->bytes);
 	if (growth && strcmp(base->file->format, "qcow2") == 0) {

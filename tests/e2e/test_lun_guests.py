@@ -47,6 +47,10 @@ def cannot_grow(cluster):
     return [it for it in cluster.status()["conditions"] if it["code"] == "disk-cannot-grow"]
 
 
+def fill_group(lab):
+    assert "No space left" in lab.exec("host2", "sh", "-c", f"! cat /dev/zero >{PLACE}/ballast", timeout=3 * PATIENCE).stderr
+
+
 class Writer:
     """A Linux guest on host1 that fills a thin disk from its start. Only a guest's own writes pause it."""
 
@@ -114,7 +118,7 @@ def test_a_thin_disk_grows_also_after_restarts_and_a_migration(storages):
 
 def test_a_full_group_pauses_the_guest_until_there_is_room(storages):
     cluster, lab, db = storages.cluster, storages.lab, Writer(storages)
-    assert "No space left" in lab.exec("host2", "sh", "-c", f"! cat /dev/zero >{PLACE}/ballast", timeout=3 * PATIENCE).stderr
+    fill_group(lab)
     db.begin(db.size() + 100)
     wait_until(lambda: "no space left" in cluster.run("status").stdout and cannot_grow(cluster), 2 * PATIENCE, "the pause, and its cause")
     assert db.file in str(cannot_grow(cluster)) and DEVICES not in str(cluster.status())
@@ -152,8 +156,11 @@ def test_a_migration_gives_way_to_growth(storages):
         said = command.communicate(timeout=2 * PATIENCE)[1]
     assert "cannot grow during a migration" in said + lab.run("logs", "host1", "clusterd")
     cluster.wait_settled()
-    [db.host] = lab.guests()["db"]
-    wait_until(lambda: db.size() > size, 30, "the volume grows")
+    if lab.guests()["db"] == ["host1"]:
+        cluster.run("vm", "migrate", "db", "host2", "--wait")
+    db.host = "host2"
+    assert db.size() > size + 3 * before, "the next try has more room"
+    lab.wait_agent("host2", "db")
     db.finish()
     db.verify()
 
@@ -176,6 +183,29 @@ def test_merges_grow_their_base_and_leave_files_in_the_headers(storages):
     vm.do("migrate", "host2")
     vm.do("snapshot-delete", "--all")
     assert vm.sum_of(vm.disk) == whole and active(lab, "host2") == {"db.qcow2"}
+
+
+def test_a_merge_that_fits_into_its_base_frees_a_full_group(storages):
+    cluster, lab = storages.cluster, storages.lab
+    vms = {}
+    for name, choice, mib in ("whole", "--full-size", 80), ("large", "--thin", 100), ("small", "--thin", 20):
+        cluster.run("storage", "set", "san", choice)
+        vms[name] = vm = Layered(cluster, name, folder=PLACE)
+        vm.do("start", "host1")
+        vm.do("snapshot-create", "one")
+        for at in range(0, mib, 20):
+            wait_until(lambda: device_mib(lab, "host1", vm.disk) > at + 24, PATIENCE, "the overlay has room")
+            vm.guest_does("host1", f"write -P 9 {at + 24}M 20M")
+    sums = {name: vm.sum_of(vm.disk) for name, vm in vms.items()}
+    fill_group(lab)
+    try:
+        refused(cluster, "make room", "vm", "snapshot-delete", "large", "one", "--wait")
+        for name in "small", "whole":
+            vms[name].do("snapshot-delete", "one")
+            lab.exec("host2", "sh", "-c", f"! cat /dev/zero >>{PLACE}/ballast")
+    finally:
+        lab.exec("host2", "rm", f"{PLACE}/ballast")
+    assert sums == {name: vm.sum_of(vm.disk) for name, vm in vms.items()}
 
 
 def test_a_long_chain_is_saved_and_merged(storages):

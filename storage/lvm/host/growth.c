@@ -76,17 +76,19 @@ static void grow_layer(struct look *l, xmlNodePtr layer)
 	_cleanup_message_ Hv__LunReply *reply = NULL;
 	const char *file = lun_layer_file(layer);
 	struct growth *g = l->g;
-	uint64_t used;
+	uint64_t used, usual;
 
 	if (!guest_path_differs(file) || !lun_layer_is_qcow2(layer) || g->rc == HV_TIMEOUT)
 		return;
 	used = written_end(l, node);
 	reply = ask_room(l->uuid, file, used, 0, g->limit_ms);
-	if (g->ahead && reply->rc == HV_OK && reply->threshold_bytes) {
-		uint64_t more = reply->bytes - reply->threshold_bytes;
-
+	usual = reply->rc == HV_OK && reply->threshold_bytes ? reply->bytes - reply->threshold_bytes
+							     : 0;
+	for (unsigned times = g->ahead; usual && times; times /= 2) {
 		message_freep(&reply);
-		reply = ask_room(l->uuid, file, used, more, g->limit_ms);
+		reply = ask_room(l->uuid, file, used, usual * times, g->limit_ms);
+		if (reply->rc != HV_NO_CAPACITY)
+			break;
 	}
 	used = MAX(used, reply->used_bytes);
 	g->volumes++;

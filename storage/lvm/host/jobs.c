@@ -2,12 +2,18 @@
 /* What the jobs of a running guest need of its volumes, before and after their call to libvirt. */
 #include "storage/lvm/host/lun_host.h"
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
+
+#include <poll.h>
+
+#define AHEAD_MS 6000
+#define AGAIN_MS 500
 
 /* ---- merges, copies, resizes */
 
@@ -150,6 +156,21 @@ void lun_job_ended(const struct job *j, struct conn *c)
 		lun_unpin(j->uuid, LUN_BRIEF_MS);
 }
 
+/* The target of the last try may still hold the volumes. */
+static void grow_ahead(const char *uuid, virDomainPtr d)
+{
+	const unsigned ahead = lun_departure_begins(uuid);
+
+	for (uint64_t end_ms = mono_ms() + AHEAD_MS; mono_ms() < end_ms; poll(NULL, 0, AGAIN_MS)) {
+		struct growth g = {.ahead = ahead, .limit_ms = AHEAD_MS};
+
+		lun_grow(d, &g);
+		if (g.rc != HV_BUSY)
+			break;
+	}
+	free(lun_departure_obstacle(uuid)); /* of that try */
+}
+
 /* Nothing grows while two hosts hold it. A guest that writes little also gets by without this growth. */
 bool lun_prepare_departure(const struct job *j, virDomainPtr d)
 {
@@ -158,7 +179,6 @@ bool lun_prepare_departure(const struct job *j, virDomainPtr d)
 	if (!xml || !strstr(xml, "<source file='" LUN_PLACES))
 		return false;
 	share_bases(j->uuid, d);
-	lun_grow(d, &(struct growth){.ahead = true, .limit_ms = 2 * LUN_BRIEF_MS});
-	free(lun_departure_obstacle(j->uuid)); /* of an earlier migration */
+	grow_ahead(j->uuid, d);
 	return true;
 }

@@ -42,7 +42,7 @@ bool lun_prepare_departure(const struct job *j, virDomainPtr d);
 /* ---- growth.c */
 struct growth {
 	const char *disk; /* NULL: all */
-	bool ahead;	  /* twice the usual room */
+	unsigned ahead;	  /* so many times the usual room, beside that */
 	unsigned limit_ms;
 	/* The result: */
 	unsigned volumes; /* that may grow */
@@ -64,6 +64,8 @@ enum disk_room lun_disk_room(virDomainPtr d, const char *disk);
 void lun_watch(const char *uuid, const char *file, bool pins);
 bool lun_is_watched(const char *uuid);
 void lun_unpin(const char *uuid, unsigned limit_ms);
+/* A migration begins. Returns its growth.ahead, which rises with each one that the guest has starved. */
+unsigned lun_departure_begins(const char *uuid);
 void lun_listen(virConnectPtr events);
 void lun_libvirt_up(struct conn *c);
 void lun_vm_changed(const char *uuid);

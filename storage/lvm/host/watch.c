@@ -20,6 +20,8 @@
 #define ROUND_MS 60000	 /* makes up for lost events */
 #define PASSING_MS 10000 /* a new server, or a migration's end, is no condition */
 #define LOOKS_MAX 4	 /* at a time, beside those that are urgent or slow */
+#define AHEAD_FACTOR 4
+#define AHEAD_MAX 4096
 
 struct guest {
 	struct guest *next;
@@ -29,6 +31,8 @@ struct guest {
 	uint64_t due_ms, pinned_until_ms, seen_ms;
 	uint64_t looking_ms; /* since when; 0: no look is under way */
 	bool urgent, starved;
+	bool has_starved; /* since its last migration began */
+	unsigned ahead;
 	/* The look's own: */
 	char name[HV_NAME_MAX + 1];
 	uint64_t failing_ms;
@@ -61,6 +65,7 @@ static struct guest *ensure(const char *uuid)
 		g = hv_xcalloc(1, sizeof(*g));
 		snprintf(g->uuid, sizeof(g->uuid), "%s", uuid);
 		g->due_ms = mono_ms() + SOON_MS;
+		g->ahead = 1;
 		g->next = watch.guests;
 		watch.guests = g;
 	}
@@ -133,6 +138,7 @@ static void *look(void *guest)
 	report(g, &growth);
 	pthread_mutex_lock(&watch.lock);
 	g->starved = growth.starved;
+	g->has_starved |= growth.starved;
 	g->looking_ms = 0;
 	look_in(g, growth.unarmed || mono_ms() < g->pinned_until_ms ? SOON_MS : ROUND_MS);
 	if (!growth.unarmed && (!g->n_storages || mono_ms() - g->seen_ms > 2ULL * ROUND_MS))
@@ -332,6 +338,21 @@ void lun_unpin(const char *uuid, unsigned limit_ms)
 	}
 }
 
+unsigned lun_departure_begins(const char *uuid)
+{
+	struct guest *g;
+	unsigned ahead;
+
+	pthread_mutex_lock(&watch.lock);
+	g = ensure(uuid);
+	if (g->has_starved && g->ahead < AHEAD_MAX)
+		g->ahead *= AHEAD_FACTOR;
+	g->has_starved = false;
+	ahead = g->ahead;
+	pthread_mutex_unlock(&watch.lock);
+	return ahead;
+}
+
 /* Tells of each look's finding once. */
 char *lun_departure_obstacle(const char *uuid)
 {
@@ -346,6 +367,6 @@ char *lun_departure_obstacle(const char *uuid)
 	}
 	pthread_mutex_unlock(&watch.lock);
 	return starved ? hv_xstrdup("the guest has nearly filled a thin volume, which cannot grow "
-				    "during a migration: migrate again when it writes less")
+				    "during a migration: the next try gets more room")
 		       : NULL;
 }
