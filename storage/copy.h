@@ -17,6 +17,8 @@ struct copy_options {
 	bool verify;	      /* the source will be deleted: read the copy back, and compare */
 	const char *foreign;  /* the user's name of a source from elsewhere, which may be damaged */
 };
+/* The `first_bytes` for a copy of this image byte for byte. */
+uint64_t volume_image_end(struct volume v);
 /*
  * Makes `to` anew from `from` and its bases. Asks for room before and meanwhile, reports progress, and
  * returns when the data is durable.

@@ -6,10 +6,8 @@
 #include "hypervisor/vm_files/layers.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/moved_volume.h"
-#include "storage/guest_path.h"
 #include "storage/qemu_img.h"
 
-#include <jansson.h>
 #include <unistd.h>
 
 static struct stat stat_of(const char *path)
@@ -87,25 +85,6 @@ static void put_in_place(const char *part, const char *path, const char *origina
 		fail_errno("rename", part);
 }
 
-/* An image that QEMU had as a device is followed by the data of former volumes. 0: all of it counts. */
-static uint64_t image_end(const Hv__MovedLayer *layer)
-{
-	_cleanup_program_ struct program *p = NULL;
-	json_auto_t *found = NULL;
-	json_int_t end;
-
-	if (strcmp(layer->format, "qcow2") != 0 || !guest_path_differs(layer->from))
-		return 0;
-	p = qemu_img_check_json(layer->from);
-	await_program(p);
-	found = json_loads(program_output(p), 0, NULL);
-	if (json_integer_value(json_object_get(found, "corruptions")) ||
-	    json_integer_value(json_object_get(found, "check-errors")))
-		return 0;
-	end = json_integer_value(json_object_get(found, "image-end-offset"));
-	return end < stat_of(layer->from).st_size ? (uint64_t)end : 0;
-}
-
 /* As a raw disk, which has whole sectors. */
 static void copy_bytes(const char *from, const char *to, struct copy_options options)
 {
@@ -146,7 +125,7 @@ static void copy_layer(const Hv__MovedVolume *v, const Hv__MovedLayer *layer,
 	if (is_converted(v, layer)) {
 		volume_copy(source_of(layer), volume_for_disk(part), options);
 	} else {
-		options.first_bytes = image_end(layer);
+		options.first_bytes = volume_image_end(source_of(layer));
 		copy_bytes(layer->from, part, options);
 		if (*layer->format)
 			name_base(v, layer, part);
