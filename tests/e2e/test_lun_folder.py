@@ -13,6 +13,7 @@ import pytest
 from backups import write
 from labkit import PATIENCE, Cluster, wait_until
 from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, volumes, with_lun, wwid
+from new_vms import KEY
 
 pytestmark = with_lun
 MIB = 1 << 20
@@ -123,8 +124,12 @@ def test_45_creates_from_three_hosts_give_45_volumes(san):
 
 def test_a_hanging_lvm_holds_up_changes_but_no_failover(san):
     lab = san.lab
-    san.run("vm", "create", "db", "--storage", "san", "--disk", "1G", "--memory", "32M", "--stopped", "--wait")
+    (lab.shared / "key.pub").write_text(KEY)
+    (lab.shared / "image.raw").write_bytes(bytes(MIB))
+    san.run("vm", "create", "db", "--storage", "san", "--image", "/srv/vms/image.raw", "--ssh-key", "/srv/vms/key.pub", "--memory", "32M",
+            "--stopped", "--wait")
     san.run("vm", "start", "db", "host3", "--wait")
+    san.run("vm", "cloud-init", "set", "db", "--user", "anna")
     write(lab, "db", 7, 64)
     with stop_in_lvm(lab, "host2", "before lvcreate", "head -c 3M /dev/zero >late"), \
             lab.start("host1", "mkdir", f"{PLACE}/waits") as waiter:
@@ -139,7 +144,7 @@ def test_a_hanging_lvm_holds_up_changes_but_no_failover(san):
         finally:
             lab.exec("host2", "rm", "/run/stop-lvm")
         assert waiter.wait(PATIENCE) == 0
-    wait_until(lambda: len(volumes(lab)) == 1, PATIENCE, "the late volume is removed", step=1)
+    wait_until(lambda: len(volumes(lab)) == 2, PATIENCE, "the late volume is removed", step=1)
 
 
 @pytest.mark.watchdog("1", 3000)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A file's data, as programs see it in the folder. A small file is changed in memory, and stored whole at a sync.
- * It gets a volume when it outgrows SMALL_MAX, turns out to be a qcow2 image, or is given to a guest.
+ * It gets a volume when it outgrows SMALL_MAX, turns out to be a qcow2 or ISO image, or is given to a guest.
  */
 #include "storage/lvm/server/files.h"
 
@@ -10,6 +10,8 @@
 #include <endian.h>
 
 #define BASE_OFFSET_AT 8 /* in a qcow2 header */
+#define ISO_MAGIC "CD001"
+#define ISO_MAGIC_AT 32769
 #define STEP_MIN (16 * HV_MIB)
 #define STEP_PART 8
 #define CLUSTER_MAX (2 * HV_MIB)
@@ -313,10 +315,16 @@ static bool give_full_size(struct file *f, struct look *l)
 	       volume_grow(f, l, growth_least(&g), growth_wanted(&g), FOR_WORK);
 }
 
+static bool has_magic(const struct file *f, const char *magic, size_t at)
+{
+	return f->small_bytes >= at + strlen(magic) &&
+	       memcmp(f->small + at, magic, strlen(magic)) == 0;
+}
+
+/* A seed is replaced while its guest runs, and the next start may be a failover. */
 static bool is_image(const struct file *f)
 {
-	return f->small_bytes >= strlen(QCOW2_MAGIC) &&
-	       memcmp(f->small, QCOW2_MAGIC, strlen(QCOW2_MAGIC)) == 0;
+	return has_magic(f, QCOW2_MAGIC, 0) || has_magic(f, ISO_MAGIC, ISO_MAGIC_AT);
 }
 
 bool content_sync(struct file *f)
