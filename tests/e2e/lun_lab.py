@@ -27,16 +27,16 @@ def add_storage(cluster, *options):
     return cluster.run("storage", "add", "san", "--lun", wwid(), *options)
 
 
-def lvm(lab, verb, *words, host="host1"):
+def lvm(lab, verb, *words, host="host1", devices=""):
     """LVM's own view, without the product."""
-    devices = ",".join(lab.exec(host, "sh", "-c", "echo /dev/lun?").stdout.split())
+    devices = devices or ",".join(lab.exec(host, "sh", "-c", "echo /dev/lun?").stdout.split())
     config = 'global{activation=0 system_id_source="lvmlocal"} local{system_id="hvcluster"} backup{backup=0 archive=0}'
     return lab.exec(host, "lvm", verb, "--devices", devices, "--driverloaded", "n", "--config", config, *words).stdout
 
 
-def volumes(lab, host="host1"):
+def volumes(lab, host="host1", devices=""):
     """{name: bytes}. A file's volume is "v" and its inode number."""
-    lines = lvm(lab, "lvs", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host).splitlines()
+    lines = lvm(lab, "lvs", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host, devices=devices).splitlines()
     return {name: int(size) for name, size in map(str.split, lines) if name != "catalog"}
 
 

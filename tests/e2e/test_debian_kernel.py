@@ -1,6 +1,7 @@
 """Emulated machines with Debian's own kernel: AppArmor confines QEMU, cgroups limit it, and its disks are on NFS."""
 
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -27,6 +28,11 @@ class Site:
     def run(self, *words, **kwargs):
         print("hvcluster", *words, flush=True)
         return self.cluster.run(*words, timeout=SLOW, **kwargs)
+
+    def on_each(self, work):
+        """Calls work(host) for all hosts at once."""
+        with ThreadPoolExecutor() as pool:
+            return list(pool.map(work, self.lab.hosts))
 
     def host(self):
         [host] = self.lab.guests()[VM]
@@ -59,19 +65,22 @@ class Site:
 
 def set_up(site, token_ms=TOKEN_MS):
     lab, cluster = site.lab, site.cluster
-    for host in lab.hosts:
+
+    def prepare(host):
+        site.sh(host, "echo Optimize=no-expr-simplify >>/etc/apparmor/parser.conf")     # halves the time for a profile
         lab.install(host, *packages().glob("hvcluster_*.deb"), timeout=SLOW)
         site.sh(host, "virsh capabilities >/dev/null")      # the first time takes longer than `join` waits
         site.sh(host, "ip link add br7 up type bridge; ip link add link eth0 name eth0.7 up master br7 type vlan id 7")
+    site.on_each(prepare)
     site.run("init", "lab", "--yes", "--address", "10.77.0.1", "--watchdog", "none")
     # By default an idle token goes round 30 times after each message, which takes a third of an emulated core.
     timers = f"token: {token_ms}\\n    seqno_unchanged_const: 2"
     site.sh("host1", f"sed -i 's/token: .*/{timers}/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
     site.run("set", "manager_grace_ms", "300000")
     site.run("set", "start_timeout_s", str(SLOW))       # AppArmor's parser is slow by emulation
-    if "host2" in lab.hosts:
-        site.run("join", "10.77.0.1", cluster.json("token")["token"], "--yes", "--address", "10.77.0.2", "--watchdog", "none", host="host2")
-        cluster.wait_node("host2", "online", SLOW)
+    for i, host in enumerate(lab.hosts[1:], 2):
+        site.run("join", "10.77.0.1", cluster.json("token")["token"], "--yes", "--address", f"10.77.0.{i}", "--watchdog", "none", host=host)
+        cluster.wait_node(host, "online", SLOW)
 
 
 def create_on_mounted_storage(site, server="10.77.1.201", version="4.2"):
