@@ -7,6 +7,7 @@
 #include "hypervisor/programs/file_rights.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/image.h"
+#include "storage/lvm/luns.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -47,6 +48,8 @@ static char *lack_file(const struct qemu_user *user, const char *path, bool writ
 		obstacle = path_missing(path);
 		qemu_user_leave();
 	}
+	if (!obstacle)
+		obstacle = lun_guest_obstacle(path);
 	return obstacle || !(user || writes) ? obstacle : file_rights_lack(user, path, writes);
 }
 

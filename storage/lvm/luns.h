@@ -4,6 +4,7 @@
 #define HV_STORAGE_LVM_LUNS_H
 
 #include "base/base.h"
+#include "proto/lun_place.h"
 #include "proto/lunlist.pb-c.h"
 
 /* From sysfs alone; paths.h and lun-inspect know more. The caller frees. */
@@ -16,5 +17,10 @@ size_t lun_working_paths(const Hv__SeenLun *lun);
 char *lun_device(const char *wwid, char **ret_why);
 /* Why this device must not be formatted: a signature, or a use by this host. Malloc'ed, or NULL. May hang with the LUN. */
 char *lun_obstacle(const char *device);
+
+/* With a WWID, a link to the name of the storage that this host serves from that LUN. */
+#define LUN_MEMBERS LUN_RUN ".members/"
+/* Why no guest may get this device, as "is ..."; malloc'ed, or NULL. Reads no LUN. */
+char *lun_guest_obstacle(const char *device);
 
 #endif

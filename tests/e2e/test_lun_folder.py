@@ -195,6 +195,9 @@ def test_a_guests_disk_is_neither_written_elsewhere_nor_given_away(san):
     for host in lab.hosts:
         assert "busy" in sh(lab, host, "echo mine >sparse.raw", check=False).stderr
         assert "lock" in sh(lab, host, "qemu-img check db-*/vda.qcow2", check=False).stderr
+    for device, *more in ["/dev/lun1"], [f"/dev/disk/by-id/scsi-{wwid()}", "--skip-host-check"]:
+        refused = san.run("disk", "attach", "db", device, *more, check=False)
+        assert refused.returncode and "is a LUN of storage san" in refused.stderr
     beat = peek(lab, HEARTBEAT, 16)
     wait_until(lambda: peek(lab, HEARTBEAT, 16) != beat, PATIENCE, "another cluster would see the use")
     sh(lab, "host2", "rm sparse.raw")

@@ -10,6 +10,7 @@
 #include "hypervisor/storage/pool_place.h"
 #include "proto/message.h"
 #include "storage/guest_path.h"
+#include "storage/lvm/luns.h"
 #include "storage/qemu_img.h"
 
 #include <fcntl.h>
@@ -147,16 +148,23 @@ static void follow_header(struct opening *o, xmlNodePtr layer)
 		refuse(o, rc, device_source(layer), "its storage does not answer");
 }
 
-/* QEMU would get the folder's file, and a device could not be translated back to this name. */
+/* Refuses a storage's own LUN, and links: QEMU would get the folder's file, and a device could not be translated back to this name. */
 static void refuse_other_name(struct opening *o, xmlNodePtr layer)
 {
 	const char *pool = tree_get(layer, "source", "pool"), *name = device_source(layer);
-	_cleanup_free_ char *folder = NULL, *path = NULL, *real = NULL, *why = NULL;
+	_cleanup_free_ char *folder = NULL, *path = NULL, *real = NULL, *member = NULL, *why = NULL;
 
 	if (*pool)
 		pool_place(POOL_PLACE_DIR, pool, &folder);
-	path = folder ? path_join(folder, name) : hv_xstrdup(lun_layer_file(layer));
+	path = folder ? path_join(folder, name)
+		      : hv_xstrdup(tree_is(layer, NULL, "type", "network") ? "" : name);
 	real = *path == '/' ? file_real_path(path) : NULL;
+	member = real && text_starts(real, "/dev/") ? lun_guest_obstacle(real) : NULL;
+	if (member) {
+		why = hv_xasprintf("%s %s", path, member);
+		refuse(o, HV_IO, path, why);
+		return;
+	}
 	if (!real || !guest_path_differs(real))
 		return;
 	why = hv_xasprintf(
