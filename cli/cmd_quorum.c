@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Votes and what each loss would mean; the override when a majority is gone for good; the timers. */
 #include "base/plural.h"
+#include "base/text.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/notice.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -39,7 +41,11 @@ static void show_votes(const struct out *o, const Hv__QuorumResponse *q)
 			   *q->disk_text ? ", " : "", q->disk_text);
 	if (*q->device_zone)
 		out_printf(o, PLAIN, "The witness is in zone %s.\n", q->device_zone);
-	out_printf(o, q->may_lose ? PLAIN : RED, "The cluster %s.\n", q->may_lose_text);
+	if (text_starts(q->may_lose_text, "may ") || text_starts(q->may_lose_text, "has "))
+		out_printf(o, q->may_lose ? PLAIN : RED, "The cluster %s.\n", q->may_lose_text);
+	else if (*q->may_lose_text) /* it has its own subject */
+		out_printf(o, RED, "%c%s.\n", toupper((unsigned char)*q->may_lose_text),
+			   q->may_lose_text + 1);
 }
 
 static void show_voters(const struct out *o, const Hv__QuorumResponse *q)

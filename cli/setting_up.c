@@ -7,6 +7,7 @@
 #include "cli/show_protection.h"
 #include "pki/files.h"
 #include "pki/nodes.h"
+#include "proto/storage_kind.h"
 #include "setup/address.h"
 #include "setup/host.h"
 
@@ -338,6 +339,21 @@ enum hv_rc setup_await(struct cli *cli)
 
 /* ---------------------------------------------------------------- afterwards */
 
+static bool has_shared_storage(struct cli *cli)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
+	    HV_OK)
+		return false;
+	for (size_t i = 0; i < r->storage_list->n_storages; i++)
+		if (storage_kind_has(storage_kind_find(r->storage_list->storages[i]->kind),
+				     CAN_SHARE))
+			return true;
+	return false;
+}
+
 void setup_say_protection(struct cli *cli, bool wait)
 {
 	_cleanup_await_ struct await a = while_starting(cli, AWAIT_MS);
@@ -351,10 +367,12 @@ void setup_say_protection(struct cli *cli, bool wait)
 		show_protection(&cli->out, now);
 	if (now && now->vms_protected && !now->vms)
 		out_printf(&cli->out, PLAIN,
-			   "Before the first VM, set up:\n"
-			   "  shared storage: hvcluster help storage add\n"
+			   "Before the first VM, set up:\n%s"
 			   "  backups:        hvcluster help backups target add\n"
-			   "  alerts:         hvcluster help alert\n");
+			   "  alerts:         hvcluster help alert\n",
+			   has_shared_storage(cli)
+			       ? ""
+			       : "  shared storage: hvcluster help storage add\n");
 }
 
 void setup_offer_bmc(struct cli *cli, const struct member *m)

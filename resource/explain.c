@@ -57,7 +57,7 @@ static void add_watchdog(struct lines *l, const struct cluster *c, const struct 
 
 	if (!text || !cluster_watchdog_proves(c, n))
 		return;
-	if (at_us > c->now_us)
+	if (at_us > c->now_us && !n->witness)
 		add(l, hv_xasprintf("%s: %s; that is in %llu ms", n->name, text,
 				    (unsigned long long)((at_us - c->now_us) / HV_US_PER_MS)));
 	else

@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/views/view_apart.h"
+#include "clusterd/views/view_disk_witness.h"
 #include "base/clock.h"
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/command.h"
@@ -232,6 +233,7 @@ static void refuse_behind_barrier(struct control *ctl, uint64_t client, const st
 				  const Hv__Command *cmd)
 {
 	_cleanup_free_ char *spared = view_apart_barrier(v->c);
+	_cleanup_free_ char *tie = view_disk_witness_tie(v);
 
 	if (spared)
 		control_refuse(ctl, client, v, HV_REFUSED,
@@ -239,6 +241,8 @@ static void refuse_behind_barrier(struct control *ctl, uint64_t client, const st
 				   ? "if that cannot wait: systemctl poweroff, on all hosts at once"
 				   : "hvcluster status",
 			       spared);
+	else if (tie)
+		control_refuse(ctl, client, v, HV_REFUSED, "hvcluster quorum", tie);
 	else
 		control_refuse(
 		    ctl, client, v, HV_REFUSED,

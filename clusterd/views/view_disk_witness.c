@@ -63,6 +63,23 @@ static bool binds_a_member(const struct cluster *c)
 	return false;
 }
 
+char *view_disk_witness_tie(const struct view *v)
+{
+	const struct node *n = disk_witness_peer(v->c, v->self);
+	_cleanup_free_ char *when = NULL;
+	uint64_t due_us;
+
+	if (!n || !n->witness || !disk_witness_is_to_decide(v->c, n) || !view_hears(v, n->id))
+		return NULL;
+	due_us = n->away_us + v->c->tuning.apart_grace_us;
+	if (due_us > v->now_us)
+		when = hv_xasprintf("in about %llu s",
+				    (unsigned long long)((due_us - v->now_us) / HV_US_PER_S + 1));
+	return hv_xasprintf("%s is cut off, but alive: the disk witness decides %s which host goes "
+			    "on, and the other is reset; check the network between them",
+			    n->name, when ? when : "now");
+}
+
 void view_disk_witness(const struct view *v, Hv__QuorumResponse *q)
 {
 	const char *name = cluster_setting(v->c, DISK_WITNESS), *state = "ready";
@@ -79,6 +96,8 @@ void view_disk_witness(const struct view *v, Hv__QuorumResponse *q)
 		text = fault_text(v->c, name);
 		state = text ? "failing" : "starting";
 		text = text ? text : hv_xstrdup("the hosts wait to see each other's writes");
+	} else {
+		text = view_disk_witness_tie(v);
 	}
 	q->disk = hv_xstrdup(name);
 	q->disk_state = hv_xstrdup(state);

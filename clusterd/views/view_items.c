@@ -101,7 +101,8 @@ static void watchdog_info(const struct view *v, Hv__NodeInfo *i, const struct no
 	i->lease_ms = n->watch.lease_ms;
 	i->outage_ms = n->watch.outage_ms;
 	i->watchdog = view_str(text ? text : "");
-	if (proof_us > v->now_us && n->state != NODE_OFFLINE)
+	/* With a disk witness, time counts from its decision, which is not in the log. */
+	if (proof_us > v->now_us && n->state != NODE_OFFLINE && !n->witness)
 		i->proof_in_ms = (proof_us - v->now_us) / HV_US_PER_MS;
 }
 

@@ -206,7 +206,8 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 			   hv_xasprintf("THE CLUSTER IS %s: nothing is fenced, started, stopped or "
 					"moved before 'hvcluster arm'",
 					cluster_arm(v->c) == ARMING ? "BEING ARMED" : "DISARMED"));
-	if (v->current && cluster_barrier(v->c) && !add_warning(s, view_apart_barrier(v->c)))
+	if (v->current && cluster_barrier(v->c) && !add_warning(s, view_apart_barrier(v->c)) &&
+	    !add_warning(s, view_disk_witness_tie(v)))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("without a majority of the hosts nothing begins before the "
 				      "lost hosts are proven off; if their fencing fails, check "

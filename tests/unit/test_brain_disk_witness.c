@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When a storage may be the disk witness, and what the log keeps of it. */
+#include "clusterd/views/view_disk_witness.h"
 #include "clusterd/watchdog/absence.h"
 #include "resource/controller/disk_witness.h"
 #include "tests/unit/brain_world.h"
@@ -102,5 +103,24 @@ Test(brain_disk_witness, devices_are_tried_again_when_it_does_not_decide)
 	tick(w, 60000);
 	tick(w, 5000);
 	cr_assert_str_eq(op(w, node(w, 2)->fence_op)->device, "bmc");
+	world_free(w);
+}
+
+Test(brain_disk_witness, a_tie_is_told_while_the_peer_lives)
+{
+	struct world *w = world_with_web1(2, 2);
+	_cleanup_free_ char *text = NULL;
+	struct node_set living = {0};
+	struct view v = {.self = 1, .heard = &living};
+
+	says_bound(w, 2);
+	view(w, "1", "", true);
+	v.c = w->c;
+	v.now_us = node(w, 2)->away_us + 20500 * HV_US_PER_MS;
+	cr_assert_null(view_disk_witness_tie(&v));
+	node_set_add(&living, 2);
+	text = view_disk_witness_tie(&v);
+	cr_assert(text && strstr(text, "host2 is cut off, but alive") &&
+		  strstr(text, "about 40 s"));
 	world_free(w);
 }

@@ -110,7 +110,11 @@ def test_partition(drill, medium):
     lab.run("drop", "host2", "host1")
     wait_until(lambda: cluster.nodes()["host1"]["state"] == "fencing", 60, "host1 is lost")
     assert "switch it off first" in cluster.run("fence", "confirm", "host1", "--yes", check=False).stderr
+    status = cluster.run("status").stdout
+    assert "but alive" in status and "fence confirm" not in status
+    assert "but alive" in cluster.json("quorum")["disk_text"] and not cluster.nodes()["host1"]["proof_in_ms"]
     drill.speak(moved, elsewhere_than=["host1"])
+    assert "needs a working witness" not in cluster.run("status").stdout
     assert lab.bitten("host1")[0] - began > TIE_S and not lab.bitten("host2")
     assert_reset_before_starts(lab, moved, "host1")
     assert not cluster.json("quorum", host="host1")["active"]
