@@ -9,6 +9,7 @@
 #include "base/stall.h"
 #include "base/utf8.h"
 #include "proto/ids.h"
+#include "storage/lvm/failure.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -158,6 +159,16 @@ static void check_flush(struct program *p, const struct child_result *r)
 	p->status = HV_IO;
 }
 
+static void explain_error(struct program *p)
+{
+	char *text = p->error ? lun_failure_text(p->argv, p->error) : NULL;
+
+	if (!text)
+		return;
+	free(p->error);
+	p->error = text;
+}
+
 static void conclude(struct program *p, const struct child_result *r)
 {
 	p->status = r->end == CHILD_EXITED ? r->code : -1;
@@ -167,6 +178,8 @@ static void conclude(struct program *p, const struct child_result *r)
 		p->error = error_text(p, r);
 	else
 		check_flush(p, r);
+	if (r->end == CHILD_EXITED)
+		explain_error(p);
 	atomic_store(&p->done, true);
 	eventfd_write(p->ended, 1);
 }
