@@ -77,18 +77,42 @@ enum hv_rc location_read(struct cli *cli, const char *word, char **ret)
 			"'%.200s' is neither an absolute path, nor a storage, nor a bucket", word);
 }
 
+/* The result lies in *ret_list. NULL: none, or not known. */
+static const Hv__StorageItem *storage_of(struct cli *cli, const char *location,
+					 Hv__ControlResponse **ret_list)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	const Hv__StorageListResponse *list;
+
+	if (location_is_s3(location) ||
+	    cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base,
+				 ret_list) != HV_OK)
+		return NULL;
+	list = (*ret_list)->storage_list;
+	return INNERMOST_ITEM(location, list->storages, list->n_storages, place);
+}
+
+enum hv_rc location_check_storage(struct cli *cli, const char *location)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__StorageItem *s = storage_of(cli, location, &r);
+	enum storage_kind kind;
+
+	if (!s)
+		return HV_OK;
+	kind = storage_kind_find(s->kind);
+	if (!storage_kind_has(kind, CAN_FOLDERS) || storage_kind_has(kind, CAN_COPIES))
+		return HV_OK;
+	return cli_fail(cli, HV_REFUSED, "a folder elsewhere, NFS or S3",
+			"storage '%s' is %s, which cannot keep backups", s->name,
+			storage_kind_title(kind));
+}
+
 char *location_warning(struct cli *cli, const char *location)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
-	const Hv__StorageItem *inner = NULL;
+	const Hv__StorageItem *inner = storage_of(cli, location, &r);
 
-	if (location_is_s3(location) ||
-	    cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
-		HV_OK)
-		return hv_xstrdup("");
-	inner =
-	    INNERMOST_ITEM(location, r->storage_list->storages, r->storage_list->n_storages, place);
 	if (!inner || !inner->vms)
 		return hv_xstrdup("");
 	return hv_xasprintf(

@@ -10,5 +10,7 @@ enum hv_rc location_read(struct cli *cli, const char *word, char **ret);
 bool location_is_s3(const char *location);
 /* Says why the location is at risk together with VMs; "" if it is not. The caller frees. */
 char *location_warning(struct cli *cli, const char *location);
+/* Refuses a storage that cannot keep backups, as the cluster would after the target is made. */
+enum hv_rc location_check_storage(struct cli *cli, const char *location);
 
 #endif

@@ -539,6 +539,8 @@ static enum hv_rc put_target(struct cli *cli, const char *location)
 	if (rc == HV_OK)
 		rc = usage_read_settings(cli, a.former, &a.body);
 	if (rc == HV_OK)
+		rc = location_check_storage(cli, a.location);
+	if (rc == HV_OK)
 		rc = read_secrets(cli, &a);
 	if (rc != HV_OK)
 		return rc;
