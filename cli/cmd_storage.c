@@ -169,8 +169,8 @@ enum hv_rc cmd_storage_set(struct cli *cli)
 		rc = change_source(cli, add);
 	if (rc == HV_OK)
 		rc = send_storage(cli, command, "changed");
-	if (rc == HV_OK && cli->options.thin)
-		lun_tell_of_thin(cli, add);
+	if (rc == HV_OK && (cli->options.thin || cli->options.full_size))
+		lun_tell_of_volumes(cli, add);
 	if (rc == HV_OK && add->n_hosts == 1)
 		cli_notice(cli, NOTICE_NO_FAILOVER,
 			   "only %s has this storage, so its VMs cannot fail over", add->hosts[0]);

@@ -426,7 +426,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_NETWORK_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"forget the name of an existing bridge although VMs use it; they stay on the bridge"},
 	[OPT_STORAGE_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
-		"also if VMs have files in it: their folders become storages by themselves"},
+		"also if VMs have files in it, whose folders become storages; not for NFS, Ceph or a LUN"},
 	[OPT_IMAGE_STORAGE] = {"storage", 0, TEXT, FIELD(image_storage), 0, 0, "STORAGE",
 		"put the image into this storage (default: vm_storage, that of vm_folder, or the only one)"},
 	[OPT_IMAGE_NAME] = {"name", 0, TEXT, FIELD(name), 0, 0, "NAME",

@@ -17,9 +17,13 @@ bool lun_is_kind(const char *kind)
 	return storage_kind_find(kind) == STORAGE_KIND_LVM;
 }
 
-void lun_tell_of_thin(struct cli *cli, const Hv__StorageAdd *add)
+void lun_tell_of_volumes(struct cli *cli, const Hv__StorageAdd *add)
 {
-	if (!add->full_size)
+	if (add->full_size)
+		cli_notice(cli, NOTICE_UNDERSTOOD,
+			   "with full-size volumes, each snapshot and each clone takes the whole "
+			   "size of its disk, too");
+	else
 		cli_notice(cli, NOTICE_THIN_VOLUMES,
 			   "thin volumes do not grow without quorum, and a guest that needs room "
 			   "is paused until it returns; "
@@ -135,7 +139,7 @@ static enum hv_rc attach(struct lun_change *c, Hv__StorageAdd *add, const struct
 	if (rc != HV_OK)
 		return rc;
 	lun_change_tell(c);
-	lun_tell_of_thin(c->cli, add);
+	lun_tell_of_volumes(c->cli, add);
 	return HV_OK;
 }
 

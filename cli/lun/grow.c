@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/fault.h"
 #include "cli/lun/change.h"
+#include "cli/storages.h"
 #include "proto/message.h"
 #include "storage/lvm/wwid.h"
 
@@ -26,10 +27,22 @@ static enum hv_rc add_further(struct cli *cli, Hv__StorageAdd *add, const Hv__Li
 	return lun_check_free(cli, lun);
 }
 
+/* 0: not known. */
+static uint64_t present_bytes(struct cli *cli, const char *name)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	if (cli_storages(cli, name, true, &r) != HV_OK || !r->storage_list->n_storages)
+		return 0;
+	return r->storage_list->storages[0]->size_bytes;
+}
+
 static enum hv_rc extend(struct lun_change *c, Hv__StorageAdd *add, const char *host,
 			 const char *wwid)
 {
+	uint64_t former_bytes = present_bytes(c->cli, add->name);
 	enum hv_rc rc = lun_change_commit(c, add, NULL);
+	const Hv__LunStorage *grown;
 
 	if (rc != HV_OK)
 		return rc;
@@ -37,6 +50,10 @@ static enum hv_rc extend(struct lun_change *c, Hv__StorageAdd *add, const char *
 		lun_change_step(c, "adding LUN %s", wwid);
 	if (lun_change_call(c, host, LUN_CALL(EXTEND), wwid) != HV_OK)
 		return *wwid ? lun_change_undo(c, add, wwid) : cli_query_report(c->cli, &c->reply);
+	grown = c->reply.at[0].body;
+	if (!*wwid && grown->size_bytes == former_bytes)
+		lun_change_step(c, "not grown, because no LUN has new room: enlarge one on the "
+				   "array, or add one with --lun");
 	return lun_change_finish(c, add);
 }
 

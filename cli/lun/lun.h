@@ -10,8 +10,8 @@
 bool lun_is_kind(const char *kind);
 /* `storage add --lun`. `add` has the name, hosts and zone of the command line. */
 enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add);
-/* Says what thin volumes depend on, if the storage has them. */
-void lun_tell_of_thin(struct cli *cli, const Hv__StorageAdd *add);
+/* Says what thin volumes depend on, or what full-size ones cost. */
+void lun_tell_of_volumes(struct cli *cli, const Hv__StorageAdd *add);
 /* Says how a storage that was only recorded gets its LUN. */
 void lun_tell_of_untouched(struct cli *cli, const Hv__StorageAdd *add);
 

@@ -125,6 +125,28 @@ def test_different_luns_under_one_name(lab, cluster):
     assert states(cluster) == ["storage", "free", "differs"]
 
 
+def test_answers_name_cause_and_next_step(lab, cluster):
+    assert "each snapshot" in str(cluster.json(*ADD, "--full-size")["notices"])
+    assert "not grown" in cluster.run("storage", "grow", "san").stdout
+    refused(cluster, "cannot keep backups", "backups", "target", "add", "safe", "san")
+    assert "backups" not in lab.exec("host1", "ls", PLACE).stdout
+    refused(cluster, "storage grow san", "vm", "create", "big", "--memory", "64M", "--disk", "100G", "--storage", "san", "--wait")
+
+
+def test_a_new_image_removes_what_a_power_cut_has_left(lab, cluster):
+    def add_image(name):
+        lab.exec("host1", "qemu-img", "create", "-f", "qcow2", f"/srv/vms/{name}", "8M")
+        cluster.run("image", "add", f"/srv/vms/{name}", "--storage", "san", host="host1")
+
+    cluster.run(*ADD)
+    add_image("one.qcow2")
+    left = lab.exec("host1", "find", PLACE, "-name", "one.qcow2", "-printf", "%h").stdout + "/.hvcluster-unfinished-"
+    assert left.startswith(PLACE)
+    lab.exec("host2", "sh", "-ec", f"head -c 3M /dev/urandom | tee {left}old >{left}new; touch -d '1 hour ago' {left}old")
+    add_image("two.qcow2")
+    assert lab.exec("host1", "sh", "-c", f"ls {left}*").stdout.split() == [left + "new"]
+
+
 def test_growth_and_a_lost_path(lab, cluster):
     assert "thin-volumes" in [notice["code"] for notice in cluster.json(*ADD)["notices"]]
     data = write_data(lab)
