@@ -112,3 +112,15 @@ char *view_disk_witness_warning(const struct view *v)
 
 	return why ? hv_xasprintf("the disk witness '%s' is not used: %s", name, why) : NULL;
 }
+
+char *view_watchdog_text(const struct view *v, const struct node *n)
+{
+	const struct storage *s = disk_witness_storage(v->c);
+	const struct node *peer = disk_witness_peer(v->c, n->id);
+
+	if (!n->watch.watchdog_ms || !n->both_go_on || !peer || !peer->away_index || !s ||
+	    disk_witness_obstacle(v->c, s->name))
+		return cluster_watchdog_text(v->c, n);
+	return hv_xasprintf("watchdog %g s; the disk witness is on standby until %s is back",
+			    n->watch.watchdog_ms / 1000.0, peer->name);
+}

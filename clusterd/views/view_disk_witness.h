@@ -11,5 +11,7 @@ void view_disk_witness(const struct view *v, Hv__QuorumResponse *q);
 char *view_disk_witness_warning(const struct view *v);
 /* That both hosts live without each other, and when the witness decides. Malloc'ed, or NULL. */
 char *view_disk_witness_tie(const struct view *v);
+/* As cluster_watchdog_text(), but a host that has gone on alone is not told to get a witness. */
+char *view_watchdog_text(const struct view *v, const struct node *n);
 
 #endif

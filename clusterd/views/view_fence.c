@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Whether the nodes can be fenced, and what keeps them from it. */
+#include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_items.h"
 
 #include "base/plural.h"
@@ -253,7 +254,7 @@ static void warn_node(const struct view *v, const struct node *n, char ***list, 
 	for (size_t i = 0; i < n->n_devices; i++)
 		warn_device(v, n, n->devices[i], list, count);
 	if (n->both_go_on && !n->n_devices) {
-		_cleanup_free_ char *text = cluster_watchdog_text(v->c, n);
+		_cleanup_free_ char *text = view_watchdog_text(v, n);
 
 		warn(list, count, hv_xasprintf("host %s: %s", n->name, text ? text : ""));
 	}

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_guest.h"
 #include "clusterd/views/view_items.h"
 #include "clusterd/grants/sight.h"
@@ -94,7 +95,7 @@ static char *vm_reason_text(const struct cluster *c, const struct vm *vm)
 
 static void watchdog_info(const struct view *v, Hv__NodeInfo *i, const struct node *n)
 {
-	_cleanup_free_ char *text = cluster_watchdog_text(v->c, n);
+	_cleanup_free_ char *text = view_watchdog_text(v, n);
 	uint64_t proof_us = cluster_watchdog_proof_us(v->c, n);
 
 	i->watchdog_ms = n->watch.watchdog_ms;

@@ -2,6 +2,7 @@
 /* Lists: page after page, each as long as an answer may be. */
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/kept_cache.h"
+#include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_items.h"
 #include "clusterd/views/view_protection.h"
 
@@ -102,7 +103,7 @@ enum hv_rc view_settings(const struct view *v, const Hv__SettingsRequest *req,
 
 static void add_watchdog(const struct view *v, const struct node *n, Hv__FenceListResponse *list)
 {
-	_cleanup_free_ char *text = cluster_watchdog_text(v->c, n);
+	_cleanup_free_ char *text = view_watchdog_text(v, n);
 
 	if (text)
 		list->watchdogs[list->n_watchdogs++] =

@@ -3,7 +3,6 @@
 
 #include "fence/fence_plan.h"
 #include "resource/controller/arm.h"
-#include "resource/controller/disk_witness.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 
@@ -137,16 +136,9 @@ char *cluster_watchdog_text(const struct cluster *c, const struct node *n)
 	_cleanup_free_ char *watchdog = seconds(n->watch.watchdog_ms);
 	_cleanup_free_ char *lease = seconds(n->watch.lease_ms);
 	_cleanup_free_ char *deadline = seconds(watchdog_wait_us(c, n) / HV_US_PER_MS);
-	const struct storage *witness = disk_witness_storage(c);
-	const struct node *peer = disk_witness_peer(c, n->id);
 
 	if (!n->watch.watchdog_ms)
 		return NULL;
-	if (n->both_go_on && peer && peer->away_index && witness &&
-	    !disk_witness_obstacle(c, witness->name))
-		return hv_xasprintf(
-		    "watchdog %s s; the disk witness is on standby until %s is back", watchdog,
-		    peer->name);
 	if (n->both_go_on)
 		return hv_xasprintf(
 		    "watchdog %s s; with two_node both hosts go on without each other, so time "

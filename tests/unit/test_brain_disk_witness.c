@@ -124,3 +124,19 @@ Test(brain_disk_witness, a_tie_is_told_while_the_peer_lives)
 		  strstr(text, "about 40 s"));
 	world_free(w);
 }
+
+Test(brain_disk_witness, the_survivor_is_not_told_to_get_one)
+{
+	struct world *w = with_storage(world_new(2), "folder");
+	_cleanup_free_ char *text = NULL;
+	struct node alone;
+
+	set(w, DISK_WITNESS, "nas");
+	says_bound(w, 1);
+	view(w, "1", "", true);
+	alone = *node(w, 1);
+	alone.both_go_on = true;
+	text = view_watchdog_text(&(struct view){.c = w->c}, &alone);
+	cr_assert_str_eq(text, "watchdog 5 s; the disk witness is on standby until host2 is back");
+	world_free(w);
+}
