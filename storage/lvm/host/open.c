@@ -17,6 +17,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#define NEW_SERVER_MS 6000 /* the next probe starts one */
+#define RETRY_US 200000
 #define LAYERS_MAX 200 /* libvirt's limit; a chain may be a circle */
 
 const char *lun_layer_file(xmlNodePtr layer)
@@ -46,10 +48,17 @@ static void advanced(void *job)
 Hv__LunReply *lun_call_for(const struct opening *o, Hv__LunCall *call)
 {
 	_cleanup_free_ char *storage = lun_storage_of(call->path);
+	const uint64_t until_ms = mono_ms() + NEW_SERVER_MS;
 
 	call->vm = (char *)o->uuid;
-	return lun_call(storage ? storage : "", call, LUN_PATIENCE_MS, o->job ? advanced : NULL,
-			o->job);
+	for (;; usleep(RETRY_US)) {
+		_cleanup_message_ Hv__LunReply *reply =
+		    lun_call(storage ? storage : "", call, LUN_PATIENCE_MS,
+			     o->job ? advanced : NULL, o->job);
+
+		if (reply->rc != HV_NO_DAEMON || mono_ms() >= until_ms)
+			return steal_ptr(reply);
+	}
 }
 
 /* A start may take as long as start_timeout_s says before QEMU opens its disks. */
