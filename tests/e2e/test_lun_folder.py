@@ -183,6 +183,7 @@ def test_a_host_dies_within_a_change(san, moment):
 
 
 @pytest.mark.hosts(2)
+@pytest.mark.telling
 def test_a_guests_disk_is_neither_written_elsewhere_nor_given_away(san):
     lab = san.lab
     sh(lab, "host2", "echo new >sparse.raw; truncate -s 9M sparse.raw")
