@@ -56,6 +56,9 @@ include tests/tests.am
 EXTRA_DIST += debian/changelog debian/control debian/copyright debian/hvcluster-doc.docs debian/hvcluster.default \
 	debian/hvcluster.install debian/hvcluster.postinst debian/hvcluster.postrm debian/hvcluster.prerm debian/rules \
 	debian/needrestart/hvcluster.conf debian/source/format .ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md demo doc
+# Automake repeats a source for each program, and passes the list in one argument, which may have 128 KiB.
+override DISTFILES = $(sort $(DIST_COMMON) $(DIST_SOURCES) $(EXTRA_DIST))
+
 # ./check has the name of a target, which would be made if it stood in EXTRA_DIST.
 dist-hook:
 	cp -p $(srcdir)/check $(distdir)/check
