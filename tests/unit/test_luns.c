@@ -182,7 +182,7 @@ static void expect_condition(const char *script, const char *part)
 
 Test(luns, a_lost_path_is_a_condition)
 {
-	Hv__StorageAdd san = {.kind = "lvm", .source = WWID};
+	Hv__StorageAdd san = {.kind = "lvm", .place = LUN_PLACES "san", .source = WWID};
 
 	path_watch_configure(
 	    &(Hv__HvStorages){.n_storages = 1, .storages = &(Hv__StorageAdd *){&san}});
