@@ -25,12 +25,12 @@ def prepare(lab: Lab, cluster: Cluster, names: list[str]) -> None:
 
 
 def gather(lab: Lab, cluster: Cluster, host: str) -> None:
-    """Every VM onto one host."""
+    """Every started VM onto one host."""
     others = [name for name in lab.hosts if name != host]
     for name in others:
         cluster.run("node", "drain", name, "--wait")
     wait_until(lambda: all(vm["node"] == host and vm["state"] == "running"
-                           for vm in cluster.vms().values()), 60, f"every VM on {host}")
+                           for vm in cluster.vms().values() if vm["state"] != "stopped"), 60, f"every VM on {host}")
     for name in others:
         cluster.run("node", "resume", name)
 
