@@ -3,7 +3,7 @@
 
 #define OWN_BLOCKS (WITNESS_BLOCKS / 2)
 
-/* One host's blocks. */
+/* The records in one host's blocks. */
 struct side {
 	struct witness_record newest; /* count 0: there is none */
 	uint64_t marks[OWN_BLOCKS];

@@ -8,7 +8,7 @@
  *
  *     bound in the log, or in a proposal that may still get there  =>  bound on the host
  *
- * That one rule also covers another storage, a third host and a quorum device. Behind a barrier
+ * The rule above also covers another storage, a third host and a quorum device. Behind a barrier
  * nothing changes. The caller publishes the binding and the orders before it lets the log go on.
  */
 #ifndef HV_CLUSTERD_LEASE_BINDING_H

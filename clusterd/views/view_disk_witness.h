@@ -9,7 +9,7 @@
 void view_disk_witness(const struct view *v, Hv__QuorumResponse *q);
 /* Why a witness that two hosts need is not used. Malloc'ed, or NULL. Its faults are conditions. */
 char *view_disk_witness_warning(const struct view *v);
-/* That both hosts live without each other, and when the witness decides. Malloc'ed, or NULL. */
+/* The warning that both hosts live apart, with the time of the decision. Malloc'ed, or NULL. */
 char *view_disk_witness_tie(const struct view *v);
 /* As cluster_watchdog_text(), but a host that has gone on alone is not told to get a witness. */
 char *view_watchdog_text(const struct view *v, const struct node *n);

@@ -105,7 +105,7 @@ static int probe_folder(const char *path, void *block)
 	_cleanup_free_ char *file = NULL;
 	int fd;
 
-	/* There a listing is never cached. */
+	/* A write to a shared LUN would wait for its lock, and a listing there is never cached. */
 	if (guest_folder_has_lock(path))
 		return probe_list(path);
 	gethostname(host, sizeof(host) - 1);

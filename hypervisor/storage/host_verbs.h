@@ -109,7 +109,7 @@ struct opening {
 };
 #define OPENING(j, libvirt) (&(struct opening){.v = (libvirt), .uuid = (j)->uuid, .job = (j)})
 
-/* What QEMU is about to write to a file, beside its guest's writes. */
+/* A merge, copy or resize that QEMU is about to write to a file. */
 struct coming_writes {
 	const char *path, *format;
 	uint64_t disk_bytes; /* the size that the file's disk gets; 0: its own, or that of `from` */

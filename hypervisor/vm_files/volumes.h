@@ -29,7 +29,7 @@ void volumes_undo(const Hv__VmPlan *plan);
 /* For the volumes that go with the VM. */
 void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name));
 
-/* What a plan does in one way with a file, and in another with a volume. All members are set. */
+/* A plan's steps that differ between files and volumes. All members are set. */
 struct volumes_verbs {
 	void (*attach)(xmlNodePtr disk, const char *name);
 	/* Fails if a foreign image does not fit the disk. Returns its size; 0: only the copy will tell. */

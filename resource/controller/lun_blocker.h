@@ -19,7 +19,7 @@
 
 /* Starts or stops the holder's time. */
 void lun_blocker_clock(const struct cluster *c, struct lun *l, uint64_t now_us);
-/* Nobody could give a lock back without a quorum. */
+/* Restarts each holder's time, since a lock cannot be returned without a quorum. */
 void lun_blockers_see_view(struct cluster *c);
 /* Is a host marked that blocks no more? */
 bool lun_blocker_has_yielded(const struct cluster *c);

@@ -3,7 +3,7 @@
  * member_fence.h - may the cluster fence a living member that no administrator has named?
  *
  * PURE. It wants to for storage_loss=fence, on_stop_failure=fence, join_timeout_ms and a LUN's lock.
- * That costs working guests, so the host is *spared* if the others would have no quorum, or if the
+ * A fence costs working guests, so the host is *spared* if the others would have no quorum, or if the
  * brake holds (fence_window.h). A spared host stays a member, and the wish is not kept: the caller
  * asks again when it has fresh evidence.
  *

@@ -104,7 +104,7 @@ static bool has_wwid(const char *list, const char *wwid)
 	return list != NULL;
 }
 
-/* It becomes a part of paths and of programs' arguments. The characters are those that udev keeps. */
+/* A WWID becomes a part of paths and of programs' arguments. The characters are those that udev keeps. */
 static bool wwid_valid(const char *wwid)
 {
 	size_t length = wwid_length(wwid);

@@ -37,7 +37,7 @@ static uint64_t notice_ms(const struct cluster *c, const struct tuning *t)
 	return ms > grace_ms ? ms : grace_ms;
 }
 
-/* What a disk witness adds to notice_ms(): it breaks a tie after apart_grace_s. */
+/* The time that a disk witness adds to notice_ms(): it breaks a tie after apart_grace_s. */
 static uint64_t tie_ms(const struct tuning *t)
 {
 	uint64_t us = WITNESS_YIELD_US + WITNESS_SLOW_US;
