@@ -549,6 +549,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 	case HV__HV_REQUEST__BODY_ACTIONS:
 		archive_take(r);
 		break;
+	case HV__HV_REQUEST__BODY_FIREWALL:
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");

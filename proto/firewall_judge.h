@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* firewall_judge.h - whether one end reaches another, as the kernel decides it. Pure. */
+#ifndef HV_PROTO_FIREWALL_JUDGE_H
+#define HV_PROTO_FIREWALL_JUDGE_H
+
+#include "proto/filter.pb-c.h"
+#include "proto/firewall_rule.h"
+
+#define FIREWALL_CLIENT_PORT 50000 /* Linux and Windows both choose ports around it */
+#define FIREWALL_STEPS_MAX 10
+#define FIREWALL_BRIDGE_PEER "bridge:"
+
+struct firewall_end {
+	const Hv__FilterPort *port; /* NULL: it is not filtered */
+	const char *mac;	    /* NULL: the other end does not see it, as behind a router */
+	struct ip_address address;  /* family 0: not known, so that no network of a rule has it */
+};
+
+struct firewall_question {
+	struct firewall_end client, server;
+	int family;
+	unsigned protocol; /* a number of IP, or PROTOCOL_PING */
+	uint16_t port;
+};
+
+/* From FIREWALL_DENIED on the packet is dropped. */
+enum firewall_cause {
+	FIREWALL_ALLOWED,
+	FIREWALL_DENIED,
+	FIREWALL_NO_RULE,
+	FIREWALL_CLOSED,
+	FIREWALL_FOREIGN_ADDRESS,
+};
+
+struct firewall_step {
+	enum firewall_cause cause;
+	bool at_server, of_answer;
+	bool of_project;	  /* the project's groups have decided, not the administrators' */
+	const char *group, *rule; /* in the policy; NULL: no rule has decided */
+};
+
+struct firewall_verdict {
+	bool reaches;
+	bool depends_on_address; /* a rule with a network was skipped for an unknown address */
+	struct firewall_step
+	    steps[FIREWALL_STEPS_MAX]; /* only the last may drop; none: all is open */
+	size_t n_steps;
+};
+
+/* Follows the first packet of a connection, and its answer. */
+struct firewall_verdict firewall_judge(const Hv__FilterPolicy *policy,
+				       const struct firewall_question *q);
+/* NULL: the policy lacks it. */
+const Hv__FilterPeer *firewall_peer(const Hv__FilterPolicy *policy, const char *name);
+/* The port of one of the VM's NICs, without a tap. `vm` may be NULL. The caller frees. */
+Hv__FilterPort *firewall_port_of(const Hv__FilterVm *vm, const char *mac, const char *bridge);
+
+#endif
