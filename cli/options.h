@@ -177,6 +177,11 @@ enum option_id {
 	OPT_NETWORK_BRIDGE, /* network add --bridge */
 	OPT_VLAN,
 	OPT_UPLINKS,
+	OPT_PRIVATE,
+	OPT_MTU,
+	OPT_NETWORK_PROJECT,
+	OPT_MAX_NETWORKS,
+	OPT_TEST_NETS,
 	OPT_NETWORK_SKIP_HOSTS, /* network add --skip-host-check */
 	OPT_NETWORK_FORCE,	/* network remove --force */
 	OPT_DEVICE_MODEL,
@@ -479,7 +484,9 @@ struct options {
 	const char *nfs, *only_hosts, *zone, *lun;
 	const char *monitors, *pool, *key_file, *new_storage;
 	const char *bridge;
-	uint32_t vlan;
+	uint32_t vlan, mtu;
+	bool is_private;
+	const char *max_networks;
 	struct option_list uplinks;
 	const char *device_model;
 	bool all_devices;

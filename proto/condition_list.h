@@ -132,6 +132,12 @@
 	X(MIGRATION_PATH, "migration-path-lost", warning, none, \
 	  "a host cannot be reached in the migration network, so replication to it, and perhaps migration, shares corosync's link", \
 	  "repair that network and allow TCP port 5420 there, or change migration_network") \
+	X(UNDERLAY_SHARED, "private-network-on-corosync", warning, none, \
+	  "private networks run over corosync's only link, so guests' traffic can get a healthy host fenced", \
+	  "give the hosts a second network, and name it: 'hvcluster settings set migration_network SUBNET'") \
+	X(UNDERLAY_MTU, "private-network-mtu", warning, none, \
+	  "a private network's largest packets do not fit the link between the hosts", \
+	  "raise that link's MTU; or run 'hvcluster network set NETWORK --mtu N', and restart its VMs") \
 	X(UPLINK_LOST, "uplink-lost", error, none, \
 	  "a running VM cannot reach its network", \
 	  "repair the link; 'hvcluster vm explain VM' says whether the VM moves") \

@@ -197,6 +197,7 @@
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \
 	X(CPU_VENDOR, 19, "a guest's memory stays with processors of one vendor")                  \
 	X(NETWORKS, 13, "named networks")                                                          \
+	X(PRIVATE_NETWORKS, 19, "private networks")                                                \
 	X(PLAIN_WORDS, 19, "reasons use the usual terms, and shorten long lists of hosts")         \
 	X(LUN, 19, "storages on shared LUNs")                                                      \
 	X(TRASH, 19, "the trash")                                                                  \

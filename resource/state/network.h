@@ -3,8 +3,9 @@
  * network.h - the named networks of the cluster.
  *
  * PURE. A network is a name for a bridge: one that the hosts have, or one that they make for a VLAN
- * (hypervisor/network/networks.h). A VM's definition names only the bridge. Hosts say for each VM
- * whether they have its bridges (placement/fitness.h), and placement and protection go by that.
+ * or a private network (hypervisor/network/networks.h). A VM's definition names only the bridge. Hosts
+ * say for each VM whether they have its bridges (placement/fitness.h), and placement and protection go
+ * by that.
  */
 #ifndef HV_RESOURCE_STATE_NETWORK_H
 #define HV_RESOURCE_STATE_NETWORK_H
@@ -21,12 +22,15 @@ struct host_uplink {
 
 struct network {
 	char *name, *bridge;
-	uint32_t vlan; /* 0: the hosts have the bridge already */
+	uint32_t vlan; /* 0: it is no VLAN */
 	char *uplink;  /* of the hosts that have none of their own; may be "" */
 	struct host_uplink *host_uplinks;
 	size_t n_host_uplinks;
 	char **hosts; /* names of the only hosts that have it; none: all */
 	size_t n_hosts;
+	uint32_t vni; /* its id in VXLAN; 0: it is not private */
+	uint32_t mtu;
+	char *project; /* whose own it is; NULL: the administrators' */
 };
 
 struct cluster;
@@ -37,6 +41,11 @@ const struct network *cluster_network_on(const struct cluster *c, const char *br
 uint64_t cluster_networks_hash(const struct cluster *c);
 /* The bridge of the network with this name; else `word` itself. */
 const char *network_resolve(const struct cluster *c, const char *word);
+struct project;
+bool network_belongs_to(const struct network *net, const struct project *p);
+size_t project_network_count(const struct cluster *c, const struct project *p);
+/* Is the network the project's own, or in its list? Either may be NULL. */
+bool project_may_use(const struct project *p, const struct network *net);
 
 /* What is wrong with the request by itself; NULL: nothing. Static. */
 const char *network_add_fault(const Hv__NetworkAdd *add);

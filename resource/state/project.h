@@ -26,6 +26,7 @@ struct project_amounts {
 struct project {
 	char *name, *description;
 	struct project_amounts quota;
+	uint32_t max_networks; /* private ones of its own (network.h); binds only owners */
 	char **networks, **storages, **images, **backup_targets, **tags; /* as in ProjectInfo */
 	size_t n_networks, n_storages, n_images, n_backup_targets, n_tags;
 	char **templates; /* UUIDs */
