@@ -14,6 +14,7 @@
 	X(ZONE_AT_RISK, "zone-at-risk", warning, "the cluster would not outlive the loss of a zone") \
 	X(REPLACED, "replaced", warning, "a replaced object has lost VMs, hosts or tags") \
 	X(ABOVE_QUOTA, "above-quota", warning, "a project uses more than its quota") \
+	X(NOT_LIMITED, "not-limited", warning, "some VMs do not have their project's limits") \
 	X(NO_FAILOVER, "no-failover", warning, "only one host has a storage, network or file") \
 	X(NOT_CHECKED, "not-checked", warning, "a host did not answer, or a check could not be made") \
 	X(STALE, "stale", warning, "the answering host is in no active cluster") \

@@ -208,6 +208,13 @@ enum option_id {
 	OPT_PROJECT_IMAGES,
 	OPT_PROJECT_TARGETS,
 	OPT_PROJECT_TAGS,
+	OPT_LIMIT_IOPS,
+	OPT_LIMIT_THROUGHPUT,
+	OPT_LIMIT_INBOUND,
+	OPT_LIMIT_OUTBOUND,
+	OPT_LIMIT_CPU_WEIGHT,
+	OPT_LIMIT_CPU_LIMIT,
+	OPT_LIMIT_FORCE,
 	OPT_PROJECT_DEVICES,
 	OPT_RULE_VMS,
 	OPT_RULE_HOSTS,
@@ -493,6 +500,9 @@ struct options {
 	struct option_list project_devices;
 	const char *image_storage, *image_size, *checksum;
 	bool progress;
+	struct {
+		const char *iops, *throughput, *inbound, *outbound, *cpu_weight, *cpu_limit;
+	} limits;
 	const char *quota_vms, *quota_vcpus, *quota_memory, *quota_disk, *quota_snapshots;
 	const char *quota_snapshot_data, *quota_backups;
 	bool exact, any_cluster, any_project;

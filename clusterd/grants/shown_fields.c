@@ -190,6 +190,7 @@ static const struct sieve_row rows[] = {
 
 	ROW(project_list_response, "projects,more", NULL),
 	ROW(project_info, "*", of_project),
+	ROW(project_limits, "*", NULL),
 	ROW(project_amounts, "*", NULL),
 	ROW(tag_list_response, "tags,more", NULL),
 	ROW(tag_info, "name,vms,names", of_tag),

@@ -190,6 +190,7 @@
 	X(PASSWORDS, 19, "users with a password, and an LDAP directory")                           \
 	X(PROJECTS, 18, "projects and grants")                                                     \
 	X(DATA_QUOTAS, 19, "quotas for backups and for the data of snapshots")                     \
+	X(PROJECT_LIMITS, 19, "a project's limits for disks, interfaces and CPU time")             \
 	X(WHOLE_REMOVAL, 19, "removing a VM together with its snapshots and its replica")          \
 	X(TIMERS, 19, "'quorum tune'")                                                             \
 	X(DIRECT_LEASE, 19, "a host that is still heard keeps its VMs")                            \

@@ -23,6 +23,10 @@ struct project_amounts {
 	uint64_t snapshot_mib, backup_mib;
 };
 
+struct project_limits { /* as ProjectLimits */
+	uint64_t iops, throughput, inbound, outbound, cpu_weight, cpu_limit;
+};
+
 struct project {
 	char *name, *description;
 	struct project_amounts quota;
@@ -33,6 +37,7 @@ struct project {
 	size_t n_templates;
 	char **devices; /* as in ProjectInfo */
 	size_t n_devices;
+	struct project_limits limits;
 	bool above_backups; /* its quota of them, as the latest alert has it */
 };
 

@@ -30,6 +30,18 @@ static const struct field project_quota_fields[] = {
 TABLE(project_quota, "a quota is damaged");
 #undef OF
 
+#define OF struct project_limits
+static const struct field project_limits_fields[] = {
+	NUMBER(1, iops),
+	NUMBER(2, throughput),
+	NUMBER(3, inbound),
+	NUMBER(4, outbound),
+	NUMBER(5, cpu_weight),
+	NUMBER(6, cpu_limit),
+};
+TABLE(project_limits, "a project's limits are damaged");
+#undef OF
+
 #define OF struct project
 static const struct field project_fields[] = {
 	NAME(1, name),
@@ -43,6 +55,7 @@ static const struct field project_fields[] = {
 	TEXTS(9, templates, PROJECT_LIST_MAX),
 	NUMBER(10, above_backups),
 	TEXTS(11, devices, PROJECT_LIST_MAX),
+	RECORD(12, limits, project_limits),
 };
 TABLE(project, "a project is damaged");
 #undef OF

@@ -93,6 +93,7 @@
 	X(copy_holder)                                                                             \
 	X(project_amounts)                                                                         \
 	X(project_quota)                                                                           \
+	X(project_limits)                                                                          \
 	X(project)                                                                                 \
 	X(former_vm)                                                                               \
 	X(grant)                                                                                   \
