@@ -26,7 +26,6 @@ static const struct row {
     CONDITION_LIST(X)
 #undef X
 };
-_Static_assert(ARRAY_SIZE(rows) <= HV_MAX_CONDITIONS, "a host must be able to report every row");
 
 struct subject {
 	struct subject *next; /* ascending name */

@@ -25,12 +25,19 @@ static void take(struct condition_slot *s, const Hv__Condition *it, uint64_t now
 	s->ended = false;
 }
 
+/* The table has more rows than a host may report, so an ended condition gives up its slot. */
 static void add(struct condition_mirror *m, const Hv__Condition *it, uint64_t now_us)
 {
-	if (m->n_slots == HV_MAX_CONDITIONS)
+	size_t at = m->n_slots;
+
+	for (size_t i = 0; at == HV_MAX_CONDITIONS && i < m->n_slots; i++)
+		if (m->slots[i].ended)
+			at = i;
+	if (at == HV_MAX_CONDITIONS)
 		return;
-	m->slots[m->n_slots].hold_us = CONDITION_HOLD_US;
-	take(&m->slots[m->n_slots++], it, now_us);
+	m->n_slots += at == m->n_slots;
+	m->slots[at].hold_us = CONDITION_HOLD_US;
+	take(&m->slots[at], it, now_us);
 }
 
 static void begin_again(struct condition_slot *s, const Hv__Condition *it, uint64_t now_us)

@@ -45,7 +45,7 @@ typedef uint64_t hv_op_id;
 #define HV_MAX_OVERLAYS 32	  /* of one VM's disks, that are looked at before its start */
 #define HV_PATH_MAX 255		  /* of such a folder or device */
 
-#define HV_MAX_CONDITIONS 64	/* of a host: one for each row of condition_list.h */
+#define HV_MAX_CONDITIONS 64	/* that a host reports at a time */
 #define HV_MAX_CONDITION_VMS 64 /* that one condition names; with more it is the whole host's */
 #define HV_NAME_MAX 63		/* ^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$ : node, VM and device names */
 #define HV_UUID_LEN 36
