@@ -21,6 +21,7 @@
 #include "hypervisor/compat/fitness_watch.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/conn.h"
+#include "hypervisor/firewall/firewall.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/guest/guest_health.h"
 #include "hypervisor/guest/guest_marks.h"
@@ -550,6 +551,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		archive_take(r);
 		break;
 	case HV__HV_REQUEST__BODY_FIREWALL:
+		firewall_want(r->firewall);
+		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");
@@ -628,6 +631,7 @@ static const char *compose(struct hypervisord *h)
 	h->setup = setup_new(h->loop, h->pool, on_setup, h);
 	add_signals(h);
 	open_register(h);
+	firewall_init(h->opt.run_dir);
 	migrate_init(wake_from_thread);
 	via_copy_init(h->opt.uri, h->opt.run_dir);
 	vm_files_init(h->opt.state_dir);

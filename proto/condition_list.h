@@ -212,6 +212,18 @@
 	X(DEVICE_LOST, "device-lost", warning, guests, \
 	  "a VM has lost a named device, and needs a restart to get it back", \
 	  "plug the unit in if it is missing, then run 'hvcluster vm restart VM'") \
+	X(FIREWALL_UNLOADED, "firewall-unloaded", error, none, \
+	  "the firewall's present rules are not in force, so the host takes no filtered VM", \
+	  "remove the cause, or drain the host; it tries again by itself") \
+	X(FIREWALL_WAS_OPEN, "firewall-was-open", warning, none, \
+	  "guests were not filtered for a while, because nftables was flushed while firewall-keeper did not work", \
+	  "look for unwanted connections in the host's guests; the condition ends after an hour") \
+	X(FIREWALL_SAVED, "firewall-saved", warning, none, \
+	  "the host's saved nftables rules name the cluster's tables, so they no longer load", \
+	  "delete the tables hvcluster and hvcluster_owned from the file") \
+	X(UNFILTERED, "nic-unfiltered", error, guests, \
+	  "a VM runs with a NIC that its firewall groups and guards do not filter", \
+	  "remove the NIC or put it on a Linux bridge, then stop and start the VM") \
 	X(TRASH_STUCK, "trash-stuck", warning, none, \
 	  "the trash of a storage cannot be emptied, so its room does not come back", \
 	  "mend what the text names; the host tries again by itself") \

@@ -65,6 +65,7 @@ bool plan_media_insert(struct plan *p);
 bool plan_media_eject(struct plan *p);
 #define MAC_FAULT "'%.64s' is not a unicast MAC address such as 52:54:00:12:34:56"
 bool mac_is_unicast(const char *mac);
+void plan_give_mac(xmlNodePtr nic); /* a random one */
 bool plan_nic_add(struct plan *p);
 bool plan_nic_remove(struct plan *p);
 bool plan_nic_set(struct plan *p);

@@ -35,7 +35,7 @@ bool mac_is_unicast(const char *mac)
 	return !mac[17] && strtoul(mac, NULL, 16) % 2 == 0;
 }
 
-static void give_mac(xmlNodePtr nic)
+void plan_give_mac(xmlNodePtr nic)
 {
 	uint32_t bits = plan_random24();
 	_cleanup_free_ char *mac =
@@ -106,7 +106,7 @@ bool plan_nic_add(struct plan *p)
 	if (mac)
 		tree_set(nic, "mac", "address", mac);
 	else
-		give_mac(nic);
+		plan_give_mac(nic);
 	tree_set(nic, "model", "type", model);
 	plan_note(p, "%s is on %s", device_key(nic), p->change->source);
 	return connect_to(p, nic, p->change->source) && set_link(p, nic);
@@ -172,7 +172,7 @@ bool plan_nic_addresses(struct plan *p, xmlDocPtr old)
 	}
 	TREE_EACH (n, tree_section(p->doc, "devices")) {
 		if (lacks_mac(n))
-			give_mac(n);
+			plan_give_mac(n);
 	}
 	return true;
 }
