@@ -3,6 +3,7 @@
 
 #include "base/frame_io.h"
 #include "base/thread.h"
+#include "base/unix_listen.h"
 #include "hypervisor/query/query.h"
 
 #include <semaphore.h>
@@ -10,7 +11,6 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #define REQUEST_MS 10000
@@ -151,16 +151,10 @@ static void *accept_calls(void *arg _unused_)
 
 bool query_server_start(const char *run_dir, struct mailbox *mailbox, struct conn *conn)
 {
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	_cleanup_free_ char *path = hv_xasprintf("%s/" QUERY_SOCKET, run_dir);
 
 	server.mailbox = mailbox;
 	server.conn = conn;
-	server.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s/" QUERY_SOCKET, run_dir);
-	unlink(address.sun_path);
-	/* No client can connect before listen(), and by then the mode is set. */
-	return server.fd >= 0 &&
-	       bind(server.fd, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
-	       chmod(address.sun_path, 0600) == 0 && listen(server.fd, QUERY_MAX_CALLS) == 0 &&
-	       thread_start(accept_calls, NULL);
+	server.fd = unix_listen(path, 0);
+	return server.fd >= 0 && thread_start(accept_calls, NULL);
 }

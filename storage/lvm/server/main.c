@@ -9,11 +9,11 @@
 
 #include "base/frame_io.h"
 #include "base/thread.h"
+#include "base/unix_listen.h"
 #include "proto/rc.h"
 
 #include <sys/mount.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #define SWEEP_US 300000
 #define CHORES_US 500000
@@ -217,19 +217,15 @@ static bool mount_devices(void)
 	       refuse(EIO, LUN_DEVICES " cannot be mounted: %m");
 }
 
-static bool listen_on(int fd)
+static bool listen_on(int *ret_fd)
 {
 	_cleanup_free_ char *path = lun_socket(server.name);
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
-	unlink(path);
-	return (bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
-		listen(fd, SOMAXCONN) == 0) ||
-	       refuse(EIO, "cannot listen on %s: %m", path);
+	*ret_fd = unix_listen(path, 0);
+	return *ret_fd >= 0 || refuse(EIO, "cannot listen on %s: %m", path);
 }
 
-static bool start(int listener)
+static bool start(int *ret_listener)
 {
 	_cleanup_message_ Hv__LunAnswer *facts = NULL;
 	const uint64_t until_ms = mono_ms() + 1000;
@@ -245,7 +241,7 @@ static bool start(int listener)
 		    "its former server, or an lvm of that, has not ended yet, and may still write");
 	facts = log_try(LOG_REQUEST(LOOK));
 	if (!mount_devices() || !lvm_prepare() || !devices_inherit() || !folder_mount() ||
-	    !listen_on(listener))
+	    !listen_on(ret_listener))
 		return false;
 	return (thread_start(lock_keeper, NULL) && thread_start(sweep, NULL) &&
 		thread_start(keep_records, NULL) && thread_start(tidy, NULL)) ||
@@ -254,7 +250,7 @@ static bool start(int listener)
 
 int main(int argc, char **argv)
 {
-	int listener;
+	int listener = -1;
 
 	if (argc != 3 || !hv_name_valid(argv[1])) {
 		fprintf(stderr, "usage: lun-server NAME WWID   (storage-probe starts it)\n");
@@ -267,8 +263,7 @@ int main(int argc, char **argv)
 	server.wwid = argv[2];
 	server.place = hv_xasprintf(LUN_PLACES "%s", server.name);
 	server.run_dir = hv_xasprintf(LUN_RUN "%s.server", server.name);
-	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (chdir("/") != 0 || !start(listener)) {
+	if (chdir("/") != 0 || !start(&listener)) {
 		dprintf(STDOUT_FILENO, "%s", request.text);
 		_exit(1);
 	}
