@@ -178,6 +178,8 @@ static bool passes(const struct passage *p)
 		return note(p, (struct firewall_step){.cause = FIREWALL_FOREIGN_ADDRESS});
 	if (!passes_rules(p, FIREWALL_DENIED, false) || !passes_rules(p, FIREWALL_DENIED, true))
 		return false;
+	if (protocol == IPPROTO_IGMP && p->q->family == AF_INET)
+		return true;
 	if (p->is_answer &&
 	    (protocol == IPPROTO_TCP || protocol == IPPROTO_UDP || protocol == PROTOCOL_PING))
 		return true;
