@@ -51,6 +51,11 @@ static const struct {
 	{"vm clone", "dry-run folder force net network-config start timeout wait, dns dns-search gateway ip notes "
 		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus,"
 		" storage, mac origin, project"},
+	{"firewall list", "vm"},
+	{"firewall add", "allow deny description dry-run project tag vm"},
+	{"firewall set", "allow deny description dry-run project remove-allow remove-deny remove-project remove-tag remove-vm replace tag vm"},
+	{"firewall remove", "force"},
+	{"firewall explain", "from to"},
 	{"project add", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template,"
 		" max-backup-data max-snapshot-data, device, dry-run"},
 	{"project set", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template,"

@@ -222,6 +222,9 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 	show_vm_protection(o, vm);
 	show_task(o, r);
 	show_attributes(o, r);
+	show_names(o, "firewall groups:", r->firewall_groups, r->n_firewall_groups, false);
+	if (*r->firewall_problem)
+		out_printf(o, RED, "  %s\n", r->firewall_problem);
 	show_changed(o, r);
 	show_guest(o, r);
 	if (vm->attempts)

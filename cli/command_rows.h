@@ -28,6 +28,7 @@
 #include "cli/rows/vms.h"
 #include "cli/rows/devices.h"
 #include "cli/rows/resources.h"
+#include "cli/rows/firewall.h"
 #include "cli/rows/secure_boot.h"
 #include "cli/rows/backups.h"
 #include "cli/rows/replicas.h"

@@ -54,6 +54,7 @@ const struct counterpart foreign_nouns[] = {
 	{"pvesm|ceph|pveceph|nfs|storages|pool|pools|datastore|datastores|clustersharedvolume|storagepool", "storage"},
 	{"storage pool|pools", "storage"},
 	{"net|nets|networks|bridge|bridges|vlan|vlans|sdn|switch|iface|vmswitch|clusternetwork", "network"},
+	{"fw|firewalls|acl|nwfilter|secgroup|security-group|ipset", "firewall"},
 	{"iso|isos|images|img", "image"},
 	{"disks|drive|vol|volume|volumes|vhd|vmharddiskdrive", "disk"},
 	{"nics|interface|interfaces|vmnetworkadapter", "nic"},

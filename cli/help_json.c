@@ -55,7 +55,7 @@ static json_t *options_of(const struct command *c)
 			continue;
 		option = json_pack("{ss ss ss sb}", "name", row->name, "letter", letter, "help",
 				   row->help, "repeats", row->kind == LIST);
-		if (row->max)
+		if (row->max && row->kind != LIST)
 			json_object_update_new(option,
 					       json_pack("{sI sI}", "min", (json_int_t)row->min,
 							 "max", (json_int_t)row->max));

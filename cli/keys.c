@@ -5,6 +5,7 @@
 #include "cli/commands.h"
 #include "cli/format.h"
 #include "cli/types.h"
+#include "proto/firewall_rule.h"
 #include "proto/resource_keys.h"
 #include "proto/tags.h"
 #include "resource/controller/vm_attribute.h"
@@ -32,6 +33,9 @@ static const struct {
 	{"memory,max_memory", "SIZE"},
 	{"hugepages", "PAGES"},
 	{"devices", "TEXT"},
+	{"firewall", "FIREWALL_GROUP,...|none"},
+	{"guard", "GUARDS"},
+	{"nic_guards", "TEXT"},
 	{"vcpus,max_vcpus,drives", "N"},
 	{"cpu_weight,io_weight", "N|default"},
 	{"os", "linux|windows|other"},
@@ -58,6 +62,8 @@ static const struct key device_keys[] = {
 	{"link", "whether the cable is plugged in: up, down", "up|down"},
 	{"inbound", "the most bytes a second to the guest, or unlimited", "RATE|unlimited"},
 	{"outbound", "the most bytes a second from the guest, or unlimited", "RATE|unlimited"},
+	{"guard", "this interface's guards: " GUARDS_FORM "; vm: those of the VM", "GUARDS"},
+	{"addresses", "the guest's IP addresses or networks, with commas, or none", "TEXT"},
 };
 
 static const struct {

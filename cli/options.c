@@ -58,7 +58,7 @@ static enum hv_rc store(struct options *o, const struct option_row *row, const c
 			*(int32_t *)field = (int32_t)n;
 		return HV_OK;
 	case LIST:
-		if (list->count == ARRAY_SIZE(list->items)) {
+		if (list->count == (row->max ? ARRAY_SIZE(list->items) : HV_MAX_DEVICE_OPTIONS)) {
 			*ret_why = hv_xasprintf("--%s may be given %zu times at most", row->name,
 						list->count);
 			return HV_BAD_INPUT;

@@ -184,6 +184,22 @@ enum option_id {
 	OPT_TEST_NETS,
 	OPT_NETWORK_SKIP_HOSTS, /* network add --skip-host-check */
 	OPT_NETWORK_FORCE,	/* network remove --force */
+	OPT_FIREWALL_VMS,
+	OPT_FIREWALL_TAGS,
+	OPT_FIREWALL_PROJECTS,
+	OPT_FIREWALL_ALLOW,
+	OPT_FIREWALL_DENY,
+	OPT_FIREWALL_NO_VMS,
+	OPT_FIREWALL_NO_TAGS,
+	OPT_FIREWALL_NO_PROJECTS,
+	OPT_FIREWALL_NO_ALLOW,
+	OPT_FIREWALL_NO_DENY,
+	OPT_FIREWALL_REPLACE,
+	OPT_FIREWALL_DESCRIPTION,
+	OPT_FIREWALL_FORCE,
+	OPT_FIREWALL_OF_VM,
+	OPT_FIREWALL_FROM,
+	OPT_FIREWALL_TO,
 	OPT_DEVICE_MODEL,
 	OPT_DEVICE_SKIP_HOSTS,
 	OPT_DEVICE_ALL,
@@ -438,9 +454,10 @@ bool options_have(const enum option_id *list, enum option_id id);
 /* Do help and completion show the option? They leave out former names. */
 bool options_show(const enum option_id *list, enum option_id id);
 
-/* Values given more than once. */
+/* Values given more than once: HV_MAX_DEVICE_OPTIONS at most, but for the rules of a firewall group. */
+#define OPTION_LIST_MAX 100
 struct option_list {
-	const char *items[HV_MAX_DEVICE_OPTIONS];
+	const char *items[OPTION_LIST_MAX];
 	size_t count;
 };
 
@@ -495,6 +512,7 @@ struct options {
 	bool is_private;
 	const char *max_networks;
 	struct option_list uplinks;
+	struct option_list allow, deny, projects, removed_allow, removed_deny, removed_projects;
 	const char *device_model;
 	bool all_devices;
 	struct option_list project_devices;

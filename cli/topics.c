@@ -8,7 +8,7 @@ const struct topic command_topics[] = {
     {"cluster", "init, token, join, host, settings, export, apply, config, pki"},
     {"vms", "vm, template, tag, secure-boot"},
     {"devices", "disk, nic, media"},
-    {"resources", "storage, network, device, image, trash, cpu"},
+    {"resources", "storage, network, firewall, device, image, trash, cpu"},
     {"recovery", "backups, recover, replica, site"},
     {"placement", "rule, what-if, balance"},
     {"fencing", "fence, quorum, drill"},
@@ -20,7 +20,7 @@ const struct topic command_topics[] = {
 
 /* cockpit/settings/words.js has these topics, too. */
 const struct topic setting_topics[] = {
-    {"Access", "viewers, operators, guest_admins"},
+    {"Access", "viewers, operators, guest_admins, project_"},
     {"Incidents", "incident_"},
     {"Storage and backups",
      "vm_, storage_, nfs_, uplink_, disk_, trash_, snapshot_, copy_, last_round_, backup_"},

@@ -9,6 +9,7 @@
 #include "resource/controller/backup/waiting.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/backup_host.h"
+#include "resource/state/firewall.h"
 #include "resource/state/level.h"
 
 static void add_attribute(Hv__BackupWork *w, const char *key, const char *value)
@@ -36,13 +37,16 @@ static void add_vm(const struct cluster *c, const struct vm *vm, Hv__BackupWork 
 {
 	_cleanup_message_ Hv__VmAttributes *attributes = task_attributes(vm);
 	_cleanup_free_ char *skip = vm->backup.skip ? hv_xstrdup(vm->backup.skip) : NULL;
+	_cleanup_free_ char *groups = firewall_carried(c, vm);
 
 	w->want_paused = vm->want_paused || vm->state == VM_PAUSED;
 	w->freeze_timeout_s = vm_freeze_timeout_s(vm);
 	for (char *rest = skip; rest;)
 		MESSAGE_APPEND(w, skipped_disks, hv_xstrdup(strsep(&rest, ",")));
 	for (size_t i = 0; i < attributes->n_keys; i++)
-		add_attribute(w, attributes->keys[i], attributes->values[i]);
+		if (strcmp(attributes->keys[i], "firewall") != 0)
+			add_attribute(w, attributes->keys[i], attributes->values[i]);
+	add_attribute(w, "firewall", groups);
 	add_attribute(w, "tags", vm->tags);
 	add_attribute(w, "notes", vm->notes);
 	add_facts(c, vm, w);

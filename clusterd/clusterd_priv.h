@@ -15,6 +15,7 @@
 #include "clusterd/archive/feed.h"
 #include "clusterd/backup_dates.h"
 #include "clusterd/balancer.h"
+#include "clusterd/firewall/mirror.h"
 #include "clusterd/original_mover.h"
 #include "clusterd/storage_drainer.h"
 #include "clusterd/base_sweep.h"
@@ -72,6 +73,7 @@ struct clusterd {
 	struct intake *intake;
 	struct executor *executor;
 	struct firmware_list firmware;
+	struct firewall_mirror firewall;
 	struct alert_service *alerts;
 	struct protection_keeper *protection;
 	struct protection_alarm protection_alarm;

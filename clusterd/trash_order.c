@@ -10,6 +10,7 @@
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/task/trash.h"
 #include "resource/placement/storage.h"
+#include "resource/state/firewall.h"
 #include "resource/state/state_fields.h"
 
 #include <inttypes.h>
@@ -51,10 +52,15 @@ static Hv__TrashOrder *order_of(const struct cluster *c, const struct vm *vm, hv
 	r->is_copy = vm_is_replica_copy(vm);
 	r->attributes = MESSAGE_NEW(backup_source);
 	for (size_t i = 0; i < vm_attribute_count(); i++) {
-		if (!vm_attribute_in_backup(vm, i))
+		char *groups = strcmp(vm_attribute_at(i)->key, "firewall") == 0
+				   ? firewall_carried(c, vm)
+				   : NULL;
+
+		if (!groups && !vm_attribute_in_backup(vm, i))
 			continue;
 		MESSAGE_APPEND(r->attributes, attribute_keys, hv_xstrdup(vm_attribute_at(i)->key));
-		MESSAGE_APPEND(r->attributes, attribute_values, vm_attribute_text(vm, i));
+		MESSAGE_APPEND(r->attributes, attribute_values,
+			       groups ? groups : vm_attribute_text(vm, i));
 	}
 	return order;
 }

@@ -410,6 +410,7 @@ static void on_settled(void *user)
 		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
 		watchlist_send_networks(d->watchlist, c, driver_self(d->driver));
 		watchlist_send_devices(d->watchlist, c, driver_self(d->driver));
+		firewall_mirror_send(&d->firewall, c, kept_cache_main(), to_hypervisord, d);
 	}
 	if (hv_client_up(d->hv))
 		watchlist_send_rbd_hosts(d->watchlist, c, current);
@@ -441,7 +442,9 @@ static void on_settled(void *user)
 	at_us = deadline_sooner(at_us, clusterd_protection_look(d));
 	at_us = deadline_sooner(at_us, guard_host(d, c, current));
 	at_us = deadline_sooner(at_us, clusterd_archive_look(d));
-	if (current && !kept_cache_fill(kept_cache_main(), c))
+	if (current &&
+	    (!kept_cache_fill(kept_cache_main(), c) ||
+	     (hv_client_up(d->hv) && firewall_mirror_lags(&d->firewall, kept_cache_main()))))
 		at_us = deadline_sooner(at_us, mono_us() + INDEX_PAUSE_US);
 	arm_due(d, at_us);
 	control_set_current(d->control, current);

@@ -45,6 +45,9 @@
 	X(WATCHDOG_UNSAFE, "watchdog-unsafe", error, cluster, \
 	  "the watchdog's lease does not fit corosync's timeouts, so the loss of one host may reset healthy hosts", \
 	  "run 'hvcluster disarm', restore the former token in corosync.conf, then run 'hvcluster arm'") \
+	X(FIREWALL_TOO_LARGE, "firewall-too-large", error, none, \
+	  "the firewall groups and their peers are too large for the hosts, so some VMs pass no packet", \
+	  "replace rules that name large tags, projects or groups by rules with networks") \
 	X(WATCHDOG_UNFED, "watchdog-unfed", error, host, \
 	  "the watchdog cannot be fed, so it may reset the host, or may have stopped", \
 	  "drain the host, and look for the watchdog's driver in 'journalctl -k' there") \

@@ -14,11 +14,13 @@
 	X(STATUS, VIEWER) X(VM_LIST, VIEWER) X(VM_SHOW, VIEWER) X(DISK_LIST, VIEWER) X(NIC_LIST, VIEWER) X(VM_HISTORY, VIEWER) \
 	X(VM_SNAPSHOTS, VIEWER) X(AVAILABILITY, VIEWER) X(TAG_LIST, VIEWER) X(STORAGE_LIST, VIEWER) X(NETWORK_LIST, VIEWER) \
 	X(BACKUP_TARGETS, VIEWER) X(BACKUP_STATUS, VIEWER) X(PROJECT_LIST, VIEWER) X(ACCESS_SELF, VIEWER) X(OP, VIEWER) \
-	X(EVENTS, VIEWER) X(SETTINGS, VIEWER) X(PROTECTION_LOST, OPERATOR) X(CPU, OWNER)
+	X(EVENTS, VIEWER) X(SETTINGS, VIEWER) X(PROTECTION_LOST, OPERATOR) X(CPU, OWNER) \
+	X(FIREWALL_LIST, VIEWER) X(FIREWALL_EXPLAIN, VIEWER) X(FIREWALL_TRY, OWNER)
 
 /* VM_REMOVE is listed for the row of `vm remove`, which sends an owner's removal as a task. */
 #define GRANTED_COMMANDS(X) \
 	X(VM_START, OPERATOR) X(VM_STOP, OPERATOR) X(VM_SAVE, OPERATOR) X(VM_PAUSE, OPERATOR) X(VM_RESUME, OPERATOR) \
+	X(FIREWALL_SET, OWNER) X(FIREWALL_REMOVE, OWNER) \
 	X(VM_RESET, OPERATOR) X(VM_REBOOT, OPERATOR) X(VM_RESTART, OPERATOR) X(VM_BACKUP, OPERATOR) \
 	X(VM_SET, OWNER) X(VM_TASK, OWNER) X(VM_REMOVE, OWNER) X(OP_CANCEL, OWNER)
 
@@ -28,7 +30,7 @@
 	X(GUEST_TIME_SYNC, OPERATOR) X(SCREENSHOT, OPERATOR) X(CONSOLE_WATCH, OPERATOR) X(START_CHECK, OPERATOR) \
 	X(GUEST_EXEC, OWNER) X(CONSOLE_WRITE, OWNER) X(DISPLAY_CHECK, OWNER) X(DISPLAY, OWNER) X(SEND_KEYS, OWNER) \
 	X(VM_PLAN, OWNER) X(CAN_RUN, OWNER) X(BACKUP_PLAN, OWNER) X(BACKUP_FILES, OWNER) \
-	X(TRASH_LIST, VIEWER) X(TRASH_PLAN, OWNER) X(TRASH_EMPTY, OWNER)
+	X(FIREWALL, VIEWER) X(TRASH_LIST, VIEWER) X(TRASH_PLAN, OWNER) X(TRASH_EMPTY, OWNER)
 /* clang-format on */
 
 #define GRANTED_GRACE_MAX_S 600 /* a drain waits for a VM that shuts down */
@@ -40,7 +42,8 @@ static inline bool granted_key(const char *key)
 {
 	return tags_have(
 	    "memory,max_memory,vcpus,max_vcpus,os,firmware,secure_boot,tpm,boot,drives,"
-	    "devices,notes,tags,tags+,tags-,freeze,freeze_timeout_s,guest_panic,guest_shutdown,"
+	    "devices,firewall,notes,tags,tags+,tags-,freeze,freeze_timeout_s,guest_panic,guest_"
+	    "shutdown,"
 	    "guest_watchdog,heartbeat_s,heartbeat_idle_s,heartbeat_uptime_s,io_error,"
 	    "reset_limit,reset_window_s,storage,target,bus,network,bridge,model,link",
 	    key);

@@ -44,6 +44,9 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(STORAGE_LIST,    storage_list,    StorageListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(STORAGE_DRAIN,   storage_drain,   StorageDrainRequest, ANY_NODE, VIEWER) \
 	ANSWER(NETWORK_LIST,    network_list,    NetworkListRequest, ANY_NODE,  VIEWER) \
+	ANSWER(FIREWALL_LIST,   firewall_list,   FirewallListRequest, ANY_NODE, VIEWER) \
+	ANSWER(FIREWALL_EXPLAIN, firewall_explain, FirewallExplainRequest, ANY_NODE, VIEWER) \
+	ANSWER(FIREWALL_TRY,    firewall_try,    FirewallSet,      ANY_NODE,    ADMIN) \
 	ANSWER(NAMED_DEVICES,   named_devices,   NamedDeviceRequest, ANY_NODE,  VIEWER) \
 	ANSWER(CHECK,           check,           CheckRequest,     ANY_NODE,    ADMIN) \
 	ANSWER(SECURE_BOOT,     secure_boot,     SecureBootRequest, ANY_NODE,   VIEWER) \

@@ -9,6 +9,7 @@
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/firewall.h"
 #include "resource/state/format1.h"
 #include "resource/state/journal.h"
 #include "resource/state/lun.h"
@@ -370,6 +371,7 @@ static void derive(struct cluster *c)
 	rules_look(c);
 	forget_step(c);
 	projects_touch(c);
+	firewall_changed(c);
 	digest_update(c);
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/requests/exec_words.h"
 #include "proto/ids.h"
 #include "proto/redact.h"
+#include "resource/state/firewall.h"
 #include "resource/state/login.h"
 
 #include <string.h>
@@ -22,7 +23,7 @@ static const struct {
 	{"site token add", "site token"}, {"site shutdown", "shutdown"}, {"site startup", "startup"},
 	{"replica restore", "replica failover"}, {"site add", "site pair"}, {"image change", "image add"},
 	{"vm move", "disk move"}, {"vm resize", "disk resize"}, {"vm delete", "vm remove"}, {"vm replace", "vm restore"},
-	{"vm untrash", "trash restore"}, {"failover acknowledge", "report acknowledge"},
+	{"nic guard", "nic set"}, {"vm untrash", "trash restore"}, {"failover acknowledge", "report acknowledge"},
 	{"boot certificate add", "secure-boot add"}, {"boot certificate remove", "secure-boot remove"},
 };
 
@@ -31,6 +32,7 @@ static const char *const shown_fields[] = {
 	"name", "project", "given", "node", "device", "site", "storage", "to", "place", "key", "value", "what", "summary", "reason",
 	"target", "point", "job", "vms", "nodes", "attributes", "force", "stop_first", "full", "reboot",
 	"cancel", "dry_run", "skip", "witness", "fields", "min_severity", "incidents", "hosts", "who", "role", "purge", "zone",
+	"nic", "guard", "added", "removed",
 };
 /* clang-format on */
 
@@ -96,6 +98,8 @@ static const char *variant_of(const Hv__Command *cmd)
 							: "backups job resume";
 	if (body == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->change)
 		return "fence set";
+	if (body == HV__COMMAND__BODY_FIREWALL_SET && cmd->firewall_set->adds)
+		return "firewall add";
 	if (body == HV__COMMAND__BODY_PROJECT_SET && cmd->project_set->adds)
 		return "project add";
 	if (body == HV__COMMAND__BODY_PROJECT_ASSIGN && !*cmd->project_assign->project)
@@ -145,6 +149,16 @@ static void put(struct buffer *out, const char *key, const char *text)
 		buffer_join(out, ", ", "%s%s%s", key, *key ? "=" : "", text);
 }
 
+static void put_parts(struct buffer *out, const char *verb, const Hv__FirewallParts *parts)
+{
+#define X(list)                                                                                    \
+	for (size_t i = 0; i < parts->n_##list; i++)                                               \
+		buffer_join(out, ", ", "%s " #list " %s", verb, parts->list[i]);
+	FIREWALL_LISTS(X)
+	X(vms)
+#undef X
+}
+
 static void put_message(struct buffer *out, const ProtobufCMessage *m)
 {
 	/* A password in notes must be gone when the notes are changed. */
@@ -170,6 +184,8 @@ static void put_field(struct buffer *out, const ProtobufCMessage *m,
 	for (size_t i = 0; i < count; i++)
 		if (f->type == PROTOBUF_C_TYPE_STRING && items[i] != w->vm && items[i] != w->node)
 			put(out, "", items[i]);
+		else if (f->descriptor == &hv__firewall_parts__descriptor && items[i])
+			put_parts(out, f->name, items[i]);
 		else if (f->type == PROTOBUF_C_TYPE_MESSAGE && items[i])
 			put_message(out, items[i]);
 }

@@ -8,6 +8,7 @@
 #include "proto/change.pb-c.h"
 #include "proto/granted.h"
 #include "proto/message.h"
+#include "resource/controller/firewall/firewall.h"
 #include "resource/controller/task/trash.h"
 
 #define TASK_FIELDS "name,kind,data,summary,purge"
@@ -55,8 +56,10 @@ static char *brought_tags(const struct vm *original, const Hv__BackupSource *poi
 }
 
 /* The owner has not asked for the tags that come along, so they are no cause for a refusal. Returns a warning. */
-static char *drop_tags(const struct project *p, const char *brought, Hv__VmAdd *add)
+static char *drop_tags(const struct cluster *c, const struct vm *source, const char *brought,
+		       Hv__VmAdd *add)
 {
+	const struct project *p = cluster_project(c, add->project);
 	_cleanup_free_ char *dropped = NULL;
 
 	for (size_t i = 0; i < add->n_attributes; i++) {
@@ -66,7 +69,10 @@ static char *drop_tags(const struct project *p, const char *brought, Hv__VmAdd *
 		_cleanup_free_ char *rest = NULL;
 
 		EACH_TAG (tag, tags) {
-			if (tags_have(brought, tag) && !project_lists(p, tags, tag)) {
+			if (tags_have(brought, tag) &&
+			    (!project_lists(p, tags, tag) ||
+			     (!tags_have(source->tags, tag) &&
+			      firewall_tag_user(c, tag, FIREWALL_ANY_USE)))) {
 				_cleanup_free_ char *fewer = dropped;
 
 				dropped = tags_union(fewer, tag);
@@ -98,10 +104,12 @@ static char *complete_new_vm(const struct cluster *c, Hv__VmTask *task, const Hv
 {
 	_cleanup_free_ char *uuid = former_uuid(files);
 	const struct project *former = uuid ? project_of_uuid(c, uuid) : NULL;
+	_cleanup_draft_ struct vm source = {0};
 
 	if (!*task->create->project && former)
 		message_set(&task->create->project, former->name);
-	return drop_tags(cluster_project(c, task->create->project),
+	firewall_draft_source(c, task, &source);
+	return drop_tags(c, &source,
 			 files->from_trash.len
 			     ? files->tags
 			     : brought_tags(cluster_vm_by_name(c, task->other), files->backup),

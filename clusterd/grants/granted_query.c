@@ -145,6 +145,7 @@ static struct answer check_body(const struct view *v, const Hv__QueryRequest *re
 	case HV_QUERY_IMAGE_LIST:
 		return check_images(v, body);
 	case HV_QUERY_NETWORKS:
+	case HV_QUERY_FIREWALL:
 	case HV_QUERY_ADDRESSES:
 	case HV_QUERY_STORAGE_SPACE:
 		return granted_fields(body, "");

@@ -3,6 +3,7 @@
 #include "clusterd/grants/granted.h"
 #include "proto/message.h"
 #include "proto/sieve.h"
+#include "resource/controller/firewall/firewall.h"
 
 struct answer granted_fields(const void *message, const char *fields)
 {
@@ -33,6 +34,16 @@ static struct answer check_listed(const char *what, const char *name, bool seen)
 			      : answer_no(HV_NOT_FOUND, hint, "there is no %s '%.64s'", what, name);
 }
 
+static struct answer check_both_ends(const struct view *v, const Hv__FirewallExplainRequest *req)
+{
+	struct answer a = grant_check_vm(v->rights, req->vm, VIEWER);
+	struct ip_address address;
+
+	return a.rc != HV_OK || ip_read(req->other, &address)
+		   ? a
+		   : grant_check_vm(v->rights, req->other, VIEWER);
+}
+
 struct answer granted_request(const struct view *v, Hv__ControlRequest *req, enum role needed)
 {
 	switch ((int)req->body_case) {
@@ -61,6 +72,12 @@ struct answer granted_request(const struct view *v, Hv__ControlRequest *req, enu
 	case HV__CONTROL_REQUEST__BODY_NETWORK_LIST:
 		return check_listed("network", req->network_list->network,
 				    sight_has_network(v, req->network_list->network));
+	case HV__CONTROL_REQUEST__BODY_FIREWALL_LIST:
+		return check_optional_vm(v, req->firewall_list->vm);
+	case HV__CONTROL_REQUEST__BODY_FIREWALL_EXPLAIN:
+		return check_both_ends(v, req->firewall_explain);
+	case HV__CONTROL_REQUEST__BODY_FIREWALL_TRY:
+		return firewall_grant_group(v->rights, req->firewall_try->name, req->firewall_try);
 	case HV__CONTROL_REQUEST__BODY_OP:
 		if (sight_has_op(v, cluster_op(v->c, req->op->id)))
 			return answer_ok(0);

@@ -6,6 +6,7 @@
 #include "clusterd/grants/sight.h"
 #include "proto/message.h"
 #include "proto/sieve.h"
+#include "resource/state/firewall.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -117,6 +118,50 @@ static bool of_project(const void *user, void *item)
 	return rights_know_project(v->rights, cluster_project(v->c, text_of(item, "name")));
 }
 
+/* An administrators' rule may name another project. */
+static void hide_project(const struct view *v, char **text)
+{
+	const char *at = strstr(*text, "=project:");
+	const char *name = at ? at + strlen("=project:") : "";
+	_cleanup_free_ char *project = hv_xstrndup(name, strcspn(name, ", ")), *shown = NULL;
+
+	if (!at || rights_know_project(v->rights, cluster_project(v->c, project)))
+		return;
+	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
+	message_set(text, shown);
+}
+
+static bool of_firewall_group(const void *user, void *item)
+{
+	const struct view *v = user;
+	Hv__FirewallGroupInfo *info = item;
+	const struct firewall_group *g = cluster_firewall_group(v->c, info->name);
+	size_t kept = 0;
+
+	keep_known(v, info->names, &info->n_names);
+	keep_known(v, info->named, &info->n_named);
+	for (size_t i = 0; i < info->n_projects; i++)
+		if (rights_know_project(v->rights, cluster_project(v->c, info->projects[i])))
+			info->projects[kept++] = info->projects[i];
+		else
+			free(info->projects[i]);
+	info->n_projects = kept;
+	for (size_t i = 0; i < info->n_allow; i++)
+		hide_project(v, &info->allow[i]);
+	for (size_t i = 0; i < info->n_deny; i++)
+		hide_project(v, &info->deny[i]);
+	return g && (info->n_names || sight_has_firewall_group(v, g));
+}
+
+static bool of_firewall_step(const void *v, void *item)
+{
+	Hv__FirewallStep *step = item;
+
+	hide_project(v, &step->rule);
+	hide_project(v, &step->text);
+	return true;
+}
+
 /* The sentences are written anew, because they sum up all VMs. */
 static bool of_loss(const void *v, void *item)
 {
@@ -144,7 +189,7 @@ static const struct sieve_row rows[] = {
 	ROW(vm_list_response, "vms,more", NULL),
 	ROW(vm_show_response, "vm,xml,events,stop_timeout_s,attributes,lock,notes,resets,reset_held,reset_wall_ms,changed,resources,"
 		"backup,task,next_mem_mib,next_vcpus,changed_attributes,drives,nics,firmware,secure_boot,tpm,boot_order,os,machine,cpu,hugepages,"
-		"given_addresses,origin,has_run,restored,provisional,tests_replica,templates,thin_clones", of_shown_vm),
+		"given_addresses,origin,has_run,restored,provisional,tests_replica,templates,thin_clones,firewall_groups,firewall_problem", of_shown_vm),
 	ROW(key_value, "*", NULL),
 	ROW(vm_resources, "*", NULL),
 	ROW(task_info, "kind,step,node,op,~summary,undoing,permille", NULL),
@@ -200,6 +245,12 @@ static const struct sieve_row rows[] = {
 	ROW(network_list_response, "networks,more", NULL),
 	ROW(network_item, "name,kind,bridge,vlan,only_hosts,hosts,vms", of_network),
 	ROW(network_host, "node,usable,state", NULL),
+	ROW(firewall_list_response, "groups,more,upgrading", NULL),
+	ROW(firewall_group_info, "name,project,description,allow,deny,tags,projects,vms,names,named,editable", of_firewall_group),
+	ROW(firewall_tried, "~warning", NULL),
+	ROW(firewall_explain_response, "*", NULL),
+	ROW(firewall_path, "*", NULL),
+	ROW(firewall_step, "*", of_firewall_step),
 	ROW(settings_response, "settings", NULL),
 	ROW(setting_info, "key,value", of_setting),
 	ROW(cpu_response, "model,xml", NULL),

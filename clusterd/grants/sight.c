@@ -3,6 +3,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/grant_check.h"
+#include "resource/state/firewall.h"
 
 #include <ctype.h>
 
@@ -52,6 +53,19 @@ bool sight_has_target(const struct view *v, const char *name)
 		if (grant_target_has(cluster_vm_at(v->c, i), name) &&
 		    sight_has_vm(v, cluster_vm_at(v->c, i)))
 			return true;
+	return !view_is_member(v);
+}
+
+bool sight_has_firewall_group(const struct view *v, const struct firewall_group *g)
+{
+	for (size_t i = 0; view_is_member(v) && i < v->rights->n_projects; i++) {
+		const char *project = v->rights->projects[i]->name;
+
+		if (rights_on_project(v->rights, project) != NO_ROLE &&
+		    (firewall_belongs_to(g->name, project) ||
+		     texts_have(g->projects, g->n_projects, project)))
+			return true;
+	}
 	return !view_is_member(v);
 }
 
@@ -138,5 +152,8 @@ Hv__Sight *sight_message(const struct view *v, bool with_names)
 		qsort(s->uuids, s->n_uuids, sizeof(char *), by_text);
 	for (size_t i = 0; i < v->rights->n_projects; i++)
 		add_project(v->c, v->rights->projects[i], s);
+	for (size_t i = 0; i < v->rights->n_projects; i++)
+		if (rights_on_project(v->rights, v->rights->projects[i]->name) != NO_ROLE)
+			MESSAGE_APPEND(s, projects, hv_xstrdup(v->rights->projects[i]->name));
 	return s;
 }

@@ -20,6 +20,8 @@ bool sight_has_op(const struct view *v, const struct operation *op);
 bool sight_has_storage(const struct view *v, const char *name);
 bool sight_has_network(const struct view *v, const char *name);
 bool sight_has_target(const struct view *v, const char *name);
+/* Is the group one of his projects', or does it select one? He also sees those of his VMs. */
+bool sight_has_firewall_group(const struct view *v, const struct firewall_group *g);
 /* Is this word of a sentence the name of another's VM? `view` is a struct view. */
 bool sight_hides_word(const void *view, const char *word);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/command.h"
 
+#include "clusterd/firewall/prepare.h"
 #include "clusterd/requests/backup_gates.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
@@ -463,6 +464,8 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 	if (closed != GATE_NONE)
 		return command_refuse_closed(c, closed, ret);
 	rc = prepare_body(c, cmd, ret);
+	if (rc == HV_OK)
+		rc = prepare_firewall_of_vms(c, cmd, ret);
 	if (rc == HV_OK) {
 		command_plan_warn(ret, quota_devices_warning(c, cmd));
 		command_plan_warn(ret, zone_case_warning(c, cmd));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/definition_check.h"
 
+#include "clusterd/firewall/prepare.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/originals.h"
@@ -53,6 +54,8 @@ static bool refuses_change(const struct cluster *c, const struct new_definition 
 	kept_read(d->xml, strlen(d->xml), &kept);
 	if (vm_copy_host(d->vm) && (!d->may_end_copy || has_local_disk(c, &kept)) &&
 	    prepare_copy_definition(c, d->xml, plan) != HV_OK)
+		return true;
+	if (firewall_check_definition(c, d->vm, d->xml, plan) != HV_OK)
 		return true;
 	if (refuses(plan, attribute_broken(attributes, d->present, d->xml),
 		    "'hvcluster vm set' for that attribute first"))

@@ -22,6 +22,7 @@ struct kept_vm {
 	struct kept_list list, held;
 	size_t n_defined; /* the rest of `held` is of its task and its snapshots */
 	struct xpath_values bridges, macs, addresses;
+	struct vm_nics nics;
 	struct use **uses;
 	size_t n_uses;
 	ProtobufCBinaryData record;
@@ -170,6 +171,7 @@ static void forget_definition(struct kept_vm *e)
 	xpath_values_done(&e->bridges);
 	xpath_values_done(&e->macs);
 	xpath_values_done(&e->addresses);
+	vm_nics_done(&e->nics);
 }
 
 static void read_definition(struct kept_vm *e, const struct vm *vm)
@@ -191,6 +193,7 @@ static void read_definition(struct kept_vm *e, const struct vm *vm)
 	e->n_defined = e->held.count;
 	e->bridges = xpath_all(doc, XPATH_BRIDGES);
 	e->addresses = given_addresses_of(doc);
+	e->nics = vm_nics_of(doc);
 	e->macs = xpath_all(doc, "/domain/devices/interface/mac/@address");
 	for (size_t i = 0; i < e->macs.count; i++)
 		for (char *p = e->macs.at[i]; *p; p++)
@@ -232,8 +235,10 @@ static bool read_vm(struct kept_cache *cache, const struct vm *vm)
 	if (parses || vm->task || vm->snapshots.n_files || e->held.count > e->n_defined) {
 		drop_uses(cache, e);
 		text_set(&e->name, vm->name);
+		cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid);
 		if (parses)
 			read_definition(e, vm);
+		cache->nics_stamp += vm_nics_hash(&e->nics, e->uuid);
 		kept_list_cut(&e->held, e->n_defined);
 		read_undefined(vm, &e->held);
 		add_uses(cache, e);
@@ -250,6 +255,7 @@ static void forget_vm(struct kept_cache *cache, struct kept_vm *e)
 		renew_record(cache, e, NULL);
 	drop_uses(cache, e);
 	set_remove(&cache->vms, e);
+	cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid);
 	forget_definition(e);
 	free(e->record.data);
 	free(e->name);
@@ -335,6 +341,14 @@ const struct xpath_values *kept_cache_macs(const struct kept_cache *cache, const
 const struct xpath_values *kept_cache_addresses(const struct kept_cache *cache, const struct vm *vm)
 {
 	return &entry_of(cache, vm->uuid)->addresses;
+}
+
+const struct vm_nics *kept_cache_nics(const struct kept_cache *cache, const struct vm *vm)
+{
+	static const struct vm_nics none;
+	const struct kept_vm *e = entry_of(cache, vm->uuid);
+
+	return e ? &e->nics : &none;
 }
 
 char *kept_cache_records(struct kept_cache *cache, uint64_t *ret_bytes)

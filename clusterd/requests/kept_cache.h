@@ -8,6 +8,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_KEPT_CACHE_H
 #define HV_CLUSTERD_REQUESTS_KEPT_CACHE_H
 
+#include "clusterd/firewall/vm_nics.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/xml/xpath.h"
 #include "resource/state/cluster.h"
@@ -19,6 +20,7 @@ struct kept_cache {
 	struct set uses; /* by key, then by the VM's name */
 	uint64_t stamp;	 /* vm_news_stamp() of the state that was read in full */
 	bool whole;
+	uint64_t nics_stamp; /* changes with the NICs of any VM that was read */
 	struct kept_records *records;
 };
 
@@ -33,6 +35,8 @@ const struct xpath_values *kept_cache_bridges(const struct kept_cache *cache, co
 const struct xpath_values *kept_cache_macs(const struct kept_cache *cache, const struct vm *vm);
 const struct xpath_values *kept_cache_addresses(const struct kept_cache *cache,
 						const struct vm *vm);
+/* At any time; a VM that has not been read has none. */
+const struct vm_nics *kept_cache_nics(const struct kept_cache *cache, const struct vm *vm);
 /* For one VM, at once. Borrowed until the next read or fill. */
 const struct kept_list *kept_cache_read(struct kept_cache *cache, const struct cluster *c,
 					const struct vm *vm);

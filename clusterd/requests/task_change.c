@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plans the task "change", and checks the new definition against the other VMs. */
+#include "clusterd/firewall/prepare.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
@@ -166,6 +167,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (strcmp(change->verb, "vm edit") == 0)
 		machine_type_pin(c, &change->xml, xml);
 	network_resolve_change(c, change);
+	nic_guard_take_settings(vm, change, task);
 	resolve_folder(c, vm, change);
 	rc = rbd_resolve_change(c, change, xml, plan);
 	if (rc != HV_OK)
@@ -181,6 +183,8 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 							       .present = xml,
 							       .clash_hint = CLASH_HINT},
 				      plan);
+	if (rc == HV_OK)
+		rc = prepare_task_guard(c, task, change->xml, plan);
 	if (rc != HV_OK)
 		return rc;
 	claim_disks(c, task, xml, change);

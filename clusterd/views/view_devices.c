@@ -4,6 +4,7 @@
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/vm_xml.h"
 #include "clusterd/views/cpu_loss.h"
+#include "clusterd/views/view_firewall.h"
 #include "clusterd/views/view_items.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/given_addresses.h"
@@ -77,7 +78,8 @@ static Hv__DiskInfo *disk_info(const struct cluster *c, xmlNodePtr n, const stru
 	return d;
 }
 
-static Hv__NicInfo *nic_info(const struct cluster *c, xmlNodePtr n, size_t number)
+static Hv__NicInfo *nic_info(const struct cluster *c, const struct vm *vm, xmlNodePtr n,
+			     size_t number)
 {
 	const struct network *net = cluster_network_on(c, tree_get(n, "source", "bridge"));
 	Hv__NicInfo *nic = MESSAGE_NEW(nic_info);
@@ -95,6 +97,7 @@ static Hv__NicInfo *nic_info(const struct cluster *c, xmlNodePtr n, size_t numbe
 	nic->outbound = strtoull(tree_get(bandwidth, "outbound", "average"), NULL, 10) * 1024;
 	add_limit(&nic->limits, "inbound", nic->inbound, true);
 	add_limit(&nic->limits, "outbound", nic->outbound, true);
+	view_nic_guard(vm, nic);
 	return nic;
 }
 
@@ -135,7 +138,7 @@ enum hv_rc view_nic_list(const struct view *v, const Hv__DeviceListRequest *req,
 	TREE_EACH (n, tree_section(doc, "devices")) {
 		if (tree_is_element(n, "interface"))
 			view_add(&budget, &r->nic_list->nics, &r->nic_list->n_nics,
-				 nic_info(v->c, n, r->nic_list->n_nics + 1));
+				 nic_info(v->c, vm, n, r->nic_list->n_nics + 1));
 	}
 	return HV_OK;
 }
@@ -223,5 +226,5 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 	TREE_NAMED (n, devices, "disk")
 		view_add(b, &show->drives, &show->n_drives, disk_info(v->c, n, &kept));
 	TREE_NAMED (n, devices, "interface")
-		view_add(b, &show->nics, &show->n_nics, nic_info(v->c, n, show->n_nics + 1));
+		view_add(b, &show->nics, &show->n_nics, nic_info(v->c, vm, n, show->n_nics + 1));
 }

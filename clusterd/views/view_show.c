@@ -5,6 +5,7 @@
 #include "clusterd/requests/originals.h"
 #include "clusterd/requests/templates.h"
 #include "clusterd/views/view_condition.h"
+#include "clusterd/views/view_firewall.h"
 #include "clusterd/views/view_guest.h"
 #include "clusterd/views/view_items.h"
 #include "clusterd/views/view_protection.h"
@@ -199,6 +200,7 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	originals_show(vm, show);
 	budget.left -= (show->n_templates + show->n_thin_clones) * (HV_NAME_MAX + 4);
 	show->task = vm->task ? view_task_info(v, vm->task) : NULL;
+	view_vm_firewall(v, vm, &budget, show);
 	view_vm_hardware(v, vm, &budget, show);
 	show->backup = cluster_backup_target_count(v->c) ? view_vm_backups(v, vm) : NULL;
 	show->replica = view_replica_info(v, vm);

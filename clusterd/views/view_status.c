@@ -5,6 +5,7 @@
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_failover_note.h"
+#include "clusterd/views/view_firewall.h"
 #include "clusterd/views/view_guest.h"
 #include "clusterd/views/view_items.h"
 #include "clusterd/views/view_protection.h"
@@ -429,6 +430,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	view_backup_summary(v, s);
 	view_replica_summary(v, s);
 	view_tag_warnings(v, s);
+	view_firewall_warnings(v, s);
 	view_ended_ops(v, &budget, s);
 	s->health = view_is_member(v) ? NULL : view_health(v, s);
 	return HV_OK;

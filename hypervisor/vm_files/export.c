@@ -85,6 +85,11 @@ static char *manifest_text(const Hv__VmFiles *files, int format, const char *id)
 		json_object_set_new(manifest, "tags", json_string(files->tags));
 	if (*files->notes)
 		json_object_set_new(manifest, "notes", json_string(files->notes));
+	if (files->firewall)
+		json_object_set_new(manifest, "firewall",
+				    json_pack("{ss ss ss}", "groups", files->firewall->groups,
+					      "guard", files->firewall->guard, "nics",
+					      files->firewall->nics));
 	text = json_dumps(manifest, 0);
 	hv_assert(text);
 	return hv_xasprintf("%s\n", text);

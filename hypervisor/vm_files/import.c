@@ -68,14 +68,29 @@ char *import_definition(const char *archive)
 	return xml;
 }
 
+/* The brain checks the values, and closes the VM if it cannot read one. */
+static void take_firewall_text(const json_t *firewall, const char *key, char **field)
+{
+	const char *text = json_string_value(json_object_get(firewall, key));
+
+	message_set(field, text ? text : "?");
+}
+
 void import_labels(const char *archive, Hv__VmPlan *plan)
 {
 	json_auto_t *manifest = read_manifest(archive);
 	const char *tags = json_string_value(json_object_get(manifest, "tags"));
 	const char *notes = json_string_value(json_object_get(manifest, "notes"));
+	const json_t *firewall = json_object_get(manifest, "firewall");
 
 	message_set(&plan->tags, tags ? tags : "");
 	message_set(&plan->notes, notes ? notes : "");
+	if (!firewall)
+		return;
+	plan->files->firewall = MESSAGE_NEW(exported_firewall);
+	take_firewall_text(firewall, "groups", &plan->files->firewall->groups);
+	take_firewall_text(firewall, "guard", &plan->files->firewall->guard);
+	take_firewall_text(firewall, "nics", &plan->files->firewall->nics);
 }
 
 /* Each member's SHA-256 in hexadecimal, and the text of SHA256SUMS. NULL: not read yet. */

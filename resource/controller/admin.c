@@ -6,6 +6,7 @@
 #include "resource/controller/apart.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/conflicts.h"
+#include "resource/controller/firewall/firewall.h"
 #include "resource/controller/grant_check.h"
 #include "resource/controller/no_change.h"
 #include "resource/controller/quota.h"
@@ -98,6 +99,19 @@ static bool helps(const struct cluster *c, const Hv__Command *cmd)
 	return false;
 }
 
+static const Hv__NicGuard *guard_of_task(const struct cluster *c, const Hv__Command *cmd)
+{
+	return cmd->body_case == HV__COMMAND__BODY_VM_TASK && gate_open(c, GATE_FIREWALL) &&
+		       strcmp(cmd->vm_task->kind, "change") == 0
+		   ? cmd->vm_task->nic_guard
+		   : NULL;
+}
+
+static const char *actor_of(const Hv__Command *cmd)
+{
+	return *cmd->actor ? cmd->actor : "an administrator";
+}
+
 static struct answer own_check(struct cluster *c, const Hv__Command *cmd)
 {
 	if (cmd->body_case == HV__COMMAND__BODY_VM_START)
@@ -110,12 +124,16 @@ static struct answer own_check(struct cluster *c, const Hv__Command *cmd)
 		return admin_vm_backup_check(c, cmd->vm_backup);
 	if (cmd->body_case == HV__COMMAND__BODY_REPLICA_ADD)
 		return admin_replica_add_check(c, cmd->replica_add);
+	if (cmd->body_case == HV__COMMAND__BODY_NIC_GUARD)
+		return nic_guard_check(c, cmd->nic_guard);
+	if (guard_of_task(c, cmd))
+		return nic_guard_check(c, guard_of_task(c, cmd));
 	return answer_ok(0);
 }
 
 static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 {
-	const char *actor = *cmd->actor ? cmd->actor : "an administrator";
+	const char *actor = actor_of(cmd);
 	struct answer refusal = grant_check(c, cmd);
 
 	if (refusal.rc == HV_OK)
@@ -144,8 +162,15 @@ static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd)
 {
 	bool takes_room = admission_concerns(c, cmd);
+	_cleanup_draft_ struct vm draft = {0};
+	/* The draft comes first, because the command ends the record of a former VM. */
+	bool adds_vm = gate_open(c, GATE_FIREWALL) && firewall_draft_new(c, cmd, &draft);
 	struct answer a = dispatch(c, cmd);
 
+	if (a.rc == HV_OK && adds_vm)
+		firewall_arrive(c, &draft);
+	if (a.rc == HV_OK && guard_of_task(c, cmd))
+		admin_nic_guard(c, actor_of(cmd), guard_of_task(c, cmd));
 	if (a.rc == HV_OK) {
 		quota_reserve(c, cmd);
 		grant_settle(c, cmd);

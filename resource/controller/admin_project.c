@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "proto/tags.h"
+#include "resource/controller/firewall/firewall.h"
 #include "resource/controller/quota.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/vm_devices.h"
@@ -242,6 +243,7 @@ struct answer admin_project_remove(struct cluster *c, const char *actor,
 {
 	const struct project *p = cluster_project(c, cmd->name);
 	struct projects *all;
+	struct answer a;
 
 	if (!p)
 		return answer_no_project(cmd->name);
@@ -251,6 +253,9 @@ struct answer admin_project_remove(struct cluster *c, const char *actor,
 					 "remove them, or 'hvcluster project release VM...'",
 					 "project '%s' still has VMs, such as '%s'", p->name,
 					 cluster_vm_at(c, i)->name);
+	a = firewall_forget_project(c, p->name);
+	if (a.rc != HV_OK)
+		return a;
 	journal_why(c, SEV_NOTICE, "project", p->name, "", "removed", WHY(ADMIN, .subject = actor));
 	grants_forget(c, NULL, p->name);
 	former_vms_forget(c, p->name);
@@ -288,10 +293,14 @@ struct answer admin_project_assign(struct cluster *c, const char *actor,
 		_cleanup_free_ char *what =
 		    hv_xasprintf("project=%s", *cmd->project ? cmd->project : "none");
 		struct vm *vm = vm_find_name(c, cmd->vms[i]);
+		_cleanup_draft_ struct vm draft = {0};
 
 		if (!is_in(vm, cmd->project))
 			journal_why(c, SEV_NOTICE, "vm", vm->name, "set", what,
 				    WHY(ADMIN, .subject = actor));
+		firewall_draft_assign(c, vm, cmd, &draft);
+		firewall_note_left(c, vm, &draft);
+		firewall_store(c, vm, &draft.firewall);
 		text_set_optional(&vm->project, cmd->project);
 		quota_set_disks(vm, cmd->n_disks ? cmd->disks[i] : NULL);
 		quota_set_snapshots(c, vm, cmd->n_disks ? cmd->disks[i] : NULL);

@@ -2,6 +2,7 @@
 /* Attributes of VMs: administrators' requests. */
 #include "resource/controller/admin.h"
 #include "resource/controller/admin_check.h"
+#include "resource/controller/firewall/firewall.h"
 #include "resource/controller/memory_bounds.h"
 #include "resource/controller/tagging.h"
 #include "resource/controller/vm_attribute.h"
@@ -39,7 +40,7 @@ static void set_pair(struct cluster *c, const char *actor, struct vm *vm, const 
 		return;
 	/* Notes stay out of events, which reach the system's log. */
 	what = attribute_is_label(kv->key) ? hv_xstrdup(kv->key)
-					   : hv_xasprintf("%s=%s", kv->key, kv->value);
+					   : hv_xasprintf("%s=%.400s", kv->key, kv->value);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "set", what, WHY(ADMIN, .subject = actor));
 }
 
@@ -58,6 +59,7 @@ static void set_tags(struct cluster *c, const char *actor, struct vm *vm, const 
 struct answer admin_vm_set_check(struct cluster *c, const Hv__VmSet *cmd)
 {
 	struct vm *vm = vm_find_name(c, cmd->name);
+	_cleanup_draft_ struct vm draft = {0};
 	struct answer a;
 
 	if (!vm)
@@ -69,13 +71,17 @@ struct answer admin_vm_set_check(struct cluster *c, const Hv__VmSet *cmd)
 		a = vm_devices_check(c, vm, cmd);
 	if (a.rc == HV_OK)
 		a = tagging_check(c, vm, cmd->attributes, cmd->n_attributes);
-	return a;
+	firewall_draft_set(vm, cmd, &draft);
+	return a.rc == HV_OK ? firewall_check_named(c, vm, &draft) : a;
 }
 
 struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet *cmd)
 {
 	struct vm *vm = vm_find_name(c, cmd->name);
+	_cleanup_draft_ struct vm draft = {0};
 
+	firewall_draft_set(vm, cmd, &draft);
+	firewall_note_left(c, vm, &draft);
 	if (vm_devices_end_live_migration(vm, cmd))
 		set_pair(c, actor, vm, &(Hv__KeyValue){.key = "live_migration", .value = "off"});
 	for (size_t i = 0; i < cmd->n_attributes; i++)

@@ -4,6 +4,7 @@
 #include "proto/granted.h"
 #include "proto/sieve.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/firewall/firewall.h"
 #include "resource/controller/tagging.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/vm_attribute.h"
@@ -203,6 +204,7 @@ struct answer grant_check(const struct cluster *c, const Hv__Command *cmd)
 					  .command = cmd->body_case};
 	_cleanup_rights_ struct rights r = {0};
 	const struct access_token *token;
+	struct answer a;
 
 	if (!cmd->grantee || !*cmd->grantee)
 		return answer_ok(0);
@@ -212,11 +214,15 @@ struct answer grant_check(const struct cluster *c, const Hv__Command *cmd)
 	if (role_granted(&kind) == ADMIN)
 		return answer_not_granted("this command");
 	rights_init(&r, c, token);
-	if (cmd->body_case == HV__COMMAND__BODY_VM_TASK)
-		return check_task(&r, cmd->vm_task);
+	if (cmd->body_case == HV__COMMAND__BODY_FIREWALL_SET)
+		return firewall_grant_group(&r, cmd->firewall_set->name, cmd->firewall_set);
+	if (cmd->body_case == HV__COMMAND__BODY_FIREWALL_REMOVE)
+		return firewall_grant_group(&r, cmd->firewall_remove->name, NULL);
 	if (cmd->body_case == HV__COMMAND__BODY_OP_CANCEL)
 		return check_cancel(&r, cmd->op_cancel->op);
-	return check_on_vm(&r, cmd, role_granted(&kind));
+	a = cmd->body_case == HV__COMMAND__BODY_VM_TASK ? check_task(&r, cmd->vm_task)
+							: check_on_vm(&r, cmd, role_granted(&kind));
+	return a.rc == HV_OK && gate_open(c, GATE_FIREWALL) ? firewall_grant_vm(c, cmd) : a;
 }
 
 void grant_settle(struct cluster *c, const Hv__Command *cmd)

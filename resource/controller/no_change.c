@@ -166,6 +166,8 @@ bool command_made_no_change(const struct cluster *c, const Hv__Command *cmd, uin
 		return power_on_is_needless(cluster_node_by_name(c, cmd->node_power_on->node));
 	case HV__COMMAND__BODY_VM_SET:
 	case HV__COMMAND__BODY_PROJECT_ASSIGN:
+	case HV__COMMAND__BODY_FIREWALL_SET:
+	case HV__COMMAND__BODY_NIC_GUARD:
 	case HV__COMMAND__BODY_GRANT_SET:
 	case HV__COMMAND__BODY_BOOT_CERTIFICATE_ADD:
 	case HV__COMMAND__BODY_VM_LOCK:

@@ -7,6 +7,7 @@
 #include "resource/controller/guest_health.h"
 #include "resource/controller/tagging.h"
 #include "resource/controller/vm_machine.h"
+#include "resource/state/firewall.h"
 #include "resource/state/guest_facts.h"
 #include "resource/state/level.h"
 #include "resource/state/value.h"
@@ -188,6 +189,29 @@ static bool set_tags(struct cluster *c, struct vm *vm, const char *key, const ch
 	return vm_set_tags(c, vm, list);
 }
 
+static bool set_firewall(struct cluster *c, struct vm *vm, const char *key, const char *value)
+{
+	const uint64_t before = firewall_vm_hash(vm);
+
+	vm_firewall_put(&vm->firewall, key, value);
+	vm_touch(c, vm);
+	return firewall_vm_hash(vm) != before;
+}
+
+/* An empty value is refused, because an unset variable of a script must not open a VM. */
+#define FIREWALL(member, none)                                                                     \
+	static bool member##_valid(const char *value)                                              \
+	{                                                                                          \
+		return *value &&                                                                   \
+		       vm_firewall_valid(&(struct vm_firewall){.member = (char *)value});          \
+	}                                                                                          \
+	static const struct text_kind member##_text = {offsetof(struct vm, firewall.member), none, \
+						       member##_valid, set_firewall}
+
+FIREWALL(groups, "none");
+FIREWALL(guard, "off");
+FIREWALL(nics, "none");
+
 static const struct text_kind disks_text = {offsetof(struct vm, backup.skip), "none", disks_valid,
 					    set_disks};
 static const struct text_kind devices_text = {offsetof(struct vm, devices), "none",
@@ -215,12 +239,18 @@ static const struct attribute table[] = {
      .text = &devices_text},
     SWITCH(failback,
 	   "the VM goes back to a host that its rules prefer, when that host is available again"),
+    {{"firewall", "firewall groups beside those that select the VM, such as db,team:web, or none"},
+     {.level = 19},
+     .text = &groups_text},
     ROW(freeze, "the guest's agent freezes its file systems for snapshots and backups: on, off",
 	.words = "on, off", .level = 10),
     ROW(freeze_timeout_s,
 	"how long the guest may take to freeze its file systems, 0: 10 s, Windows 60 s: 0, or 10 "
 	"to 90",
 	.max = 90, .least_but_0 = 10, .level = 5),
+    {{"guard", "keeps the guest from posing as another machine: " GUARDS_FORM},
+     {.level = 19},
+     .text = &guard_text},
     WORDS(guest_panic, "report, reset",
 	  "a guest that panics (pvpanic, on_crash preserve) is shown, or reset"),
     ROW(guest_shutdown,
@@ -255,6 +285,10 @@ static const struct attribute table[] = {
     ROW(memory_priority,
 	"for memory_floor: guests of higher priority grow first and shrink last: -100 to 100",
 	.min = -100, .max = 100, .level = 4),
+    {{"nic_guards", "what 'nic set' has stored for single NICs: MAC guard=on addresses=10.0.7.4; "
+		    "MAC ..., or none"},
+     {.level = 19},
+     .text = &nics_text},
     {{"notes", "text for people, of up to 8192 bytes; see also 'hvcluster vm notes'"},
      {.level = 13},
      .text = &notes_text},

@@ -4,6 +4,7 @@
 #include "resource/state/cluster_priv.h"
 #include "fence/fence_plan.h"
 #include "resource/state/device.h"
+#include "resource/state/firewall.h"
 #include "resource/state/lun.h"
 #include "resource/state/network.h"
 #include "resource/state/snapshot_vms.h"
@@ -149,6 +150,7 @@ void cluster_free(struct cluster *c)
 	free(c->list.device_zone);
 	record_clear(&record_api, &c->api);
 	record_clear(&record_projects, &c->projects);
+	firewall_done(c);
 	free(c->groups);
 	storages_done(c);
 	boot_certificates_done(c);

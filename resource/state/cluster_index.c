@@ -224,6 +224,7 @@ void vm_delete(struct cluster *c, struct vm *vm)
 	vm_news_note(c, vm, 0);
 	c->digest -= vm->hash;
 	c->inventory -= vm->inventory_hash;
+	c->firewall.vms_hash -= vm->firewall_hash;
 	if (c->n_gone == c->cap_gone) {
 		c->cap_gone = c->cap_gone ? c->cap_gone * 2 : 8;
 		c->gone = hv_xrealloc(c->gone, c->cap_gone, sizeof(*c->gone));

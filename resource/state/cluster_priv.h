@@ -115,6 +115,7 @@ struct cluster {
 	struct boot_certificate *boot_certificates; /* (boot_certificate.h), ascending name */
 	size_t n_boot_certificates;
 	struct projects projects;
+	struct firewall firewall;
 	uint64_t identity; /* marks its LUNs; 0: it never had one */
 	struct lun *luns;  /* (lun.h), oldest first */
 	size_t n_luns;

@@ -6,6 +6,7 @@
  * change differently agree.
  */
 #include "resource/state/cluster_priv.h"
+#include "resource/state/firewall.h"
 #include "resource/state/lun.h"
 #include "resource/state/snapshot_vms.h"
 #include "resource/state/state_fields.h"
@@ -94,6 +95,11 @@ static uint64_t hash_projects(const struct cluster *c)
 	return record_hash(0, &record_projects, &c->projects);
 }
 
+static uint64_t hash_firewall(const struct cluster *c)
+{
+	return record_hash(0, &record_firewall, &c->firewall);
+}
+
 static uint64_t hash_lun(const struct lun *l)
 {
 	return record_hash(SEED_LUN, &record_lun, l);
@@ -126,6 +132,9 @@ static void renew_vm(struct cluster *c, struct vm *vm)
 	vm->forecast_hash = vm->replica || vm->copy ? vm_hash_for_forecast(vm) : vm->hash;
 	c->inventory += inventory - vm->inventory_hash;
 	vm->inventory_hash = inventory;
+	c->firewall.vms_hash -= vm->firewall_hash;
+	vm->firewall_hash = firewall_vm_hash(vm);
+	c->firewall.vms_hash += vm->firewall_hash;
 }
 
 void digest_update(struct cluster *c)
@@ -161,6 +170,9 @@ void digest_update(struct cluster *c)
 	if (c->projects.touched)
 		renew(c, &c->projects.hash, hash_projects(c));
 	c->projects.touched = false;
+	if (c->firewall.touched)
+		renew(c, &c->firewall.hash, hash_firewall(c));
+	c->firewall.touched = false;
 	renew(c, &c->luns_hash, hash_luns_cached(c));
 	c->n_touched_vms = c->n_touched_ops = 0;
 	c->globals_hash = hash_globals(c);
@@ -168,7 +180,7 @@ void digest_update(struct cluster *c)
 
 uint64_t digest_full(const struct cluster *c)
 {
-	uint64_t sum = hash_globals(c) + hash_projects(c);
+	uint64_t sum = hash_globals(c) + hash_projects(c) + hash_firewall(c);
 
 	for (size_t i = 0; i < c->vms.count; i++)
 		sum += hash_vm(c->vms.items[i]);

@@ -2,6 +2,8 @@
 /* The records of projects' removed VMs (project.h). */
 #include "base/text.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/firewall.h"
+#include "resource/state/level.h"
 #include "resource/state/state_fields.h"
 
 static void drop(struct cluster *c, const struct former_vm *former)
@@ -70,6 +72,10 @@ void former_vm_add(struct cluster *c, const struct vm *vm)
 	former->index = c->index;
 	former->disk_mib = vm->disk_mib;
 	former->has_backups = vm->had_backups || vm->backup.n_records;
+	if (!gate_open(c, GATE_FIREWALL))
+		return;
+	vm_firewall_copy(&former->firewall, &vm->firewall);
+	text_set_optional(&former->tags, vm->tags);
 }
 
 void former_vm_return(struct cluster *c, struct vm *vm)

@@ -202,6 +202,7 @@
 	X(PLAIN_WORDS, 19, "reasons use the usual terms, and shorten long lists of hosts")         \
 	X(LUN, 19, "storages on shared LUNs")                                                      \
 	X(TRASH, 19, "the trash")                                                                  \
+	X(FIREWALL, 19, "the firewall")                                                            \
 	X(STORAGE_FULL, 19, "a VM that a full storage has paused goes on when there is room")      \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \

@@ -3,6 +3,7 @@
 #ifndef HV_RESOURCE_STATE_PROJECT_H
 #define HV_RESOURCE_STATE_PROJECT_H
 
+#include "resource/state/firewall_types.h"
 #include "resource/state/grant.h"
 
 #define PROJECTS_MAX 1024
@@ -47,6 +48,9 @@ struct former_vm {
 	uint64_t index; /* of the log, at its removal */
 	uint64_t disk_mib;
 	bool has_backups;
+	/* An owner gets the VM back with these, whatever its backup has: */
+	struct vm_firewall firewall;
+	char *tags;
 };
 
 struct projects {

@@ -69,6 +69,8 @@ static const struct field former_vm_fields[] = {
 	NUMBER(4, index),
 	NUMBER(5, disk_mib),
 	NUMBER(6, has_backups),
+	RECORD(4001, firewall, vm_firewall),
+	TEXT(4002, tags),
 };
 TABLE(former_vm, "a removed VM of a project is damaged");
 #undef OF

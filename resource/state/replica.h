@@ -86,6 +86,7 @@ struct peer_site {
 	bool ended;	    /* by the other site */
 	uint64_t forget_us; /* not 0: ended here; the other site is told so until then */
 	uint32_t without_room;
+	bool filters;		 /* it has the firewall */
 	uint64_t rules_hash;	 /* of the rules that it has sent, as far as they applied */
 	struct site_note *notes; /* ascending uuid */
 	size_t n_notes;

@@ -85,6 +85,7 @@ static const struct field peer_site_fields[] = {
 	OWNED(17, notes, site_note, SITE_NOTES_MAX),
 	NUMBER(18, paired_index),
 	OWNED(1420, tags, site_tag, SITE_TAGS_MAX),
+	NUMBER(4001, filters),
 };
 TABLE(peer_site, "another site is damaged");
 #undef OF

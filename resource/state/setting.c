@@ -136,6 +136,8 @@ static const struct setting table[] = {
 	  "VMs (count), most room left (capacity), least room left (pack), least measured use "
 	  "of CPU and memory (load)"),
     SWITCH(preemption, "off", "a VM that fits on no host evicts VMs of lower priority"),
+    {{"project_guards", "on", "a VM gets guard=on when it joins a project: off, on"},
+     {.words = "off, on", .level = 19}},
     NUMBER(quarantine_fences, "3", 0, 8,
 	   "a host that is fenced this many times within an hour gets no VMs for quarantine_s, 0: "
 	   "no such limit"),
@@ -257,6 +259,7 @@ static const struct {
     {"incident_alerts", "off", GATE_INCIDENTS},
     {"majority_fences_at_once", "off", GATE_DIRECT_LEASE},
     {"node_shutdown", "conditional", GATE_SITE},
+    {"project_guards", "off", GATE_FIREWALL},
     {"storage_full", "wait", GATE_STORAGE_FULL},
     {"trash_days", "0", GATE_TRASH},
     {"uplink_loss", "stay", GATE_UPLINK_LOSS},

@@ -404,6 +404,7 @@ static const struct field cluster_fields[] = {
 	NUMBER(3416, failovers_unseen),
 	NUMBER(3600, identity),
 	OWNED(3601, luns, lun, HV_MAX_STORAGE, .flags = FIELD_HASHED),
+	SIZED(4001, firewall, RECORD, .record = &record_firewall, .flags = FIELD_HASHED),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

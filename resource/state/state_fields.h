@@ -98,6 +98,9 @@
 	X(former_vm)                                                                               \
 	X(grant)                                                                                   \
 	X(projects)                                                                                \
+	X(vm_firewall)                                                                             \
+	X(firewall_group)                                                                          \
+	X(firewall)                                                                                \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
 	X(access_token)                                                                            \

@@ -6,6 +6,7 @@
 #include "proto/image.h"
 #include "resource/state/backup.h"
 #include "resource/state/downtime.h"
+#include "resource/state/firewall_types.h"
 #include "resource/state/guest.h"
 #include "resource/state/host_copy.h"
 #include "resource/state/node.h"
@@ -164,6 +165,7 @@ struct vm {
 	uint64_t disk_mib;   /* in a project: its disks together (quota.h) */
 	bool disks_measured; /* `disk_mib` has all of them */
 	bool had_backups;    /* when it was a project's former VM */
+	struct vm_firewall firewall;
 	struct reason reason;
 	/* derived, rebuilt on decode, never encoded: */
 	hv_op_id request;   /* the VM_REQUEST in progress, 0 none */
@@ -172,7 +174,7 @@ struct vm {
 	struct rule **rules; /* those that name it, ascending name */
 	size_t n_rules;
 	struct vm_group *group; /* hard together rules tie it to these; NULL none */
-	uint64_t hash, inventory_hash;
+	uint64_t hash, inventory_hash, firewall_hash;
 	uint64_t
 	    forecast_hash; /* without the figures of its replica, which change with each round */
 	bool uneasy;	   /* its rules want it elsewhere, or not to run now (rule.h) */

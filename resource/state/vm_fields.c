@@ -198,6 +198,7 @@ static const struct field vm_fields[] = {
 	NUMBER(3300, was_replicated),
 	TEXT(3301, saved.cpu_vendor),
 	NUMBER(3560, template_id),
+	RECORD(4001, firewall, vm_firewall),
 };
 static bool vm_valid(const void *item)
 {

@@ -4,6 +4,8 @@
 #include "base/plan_seal.h"
 #include "base/text.h"
 #include "proto/control.pb-c.h"
+#include "proto/filter.pb-c.h"
+#include "proto/firewall_rule.h"
 #include "proto/ids.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
@@ -70,6 +72,15 @@ static bool of_network(const void *user, void *item)
 	return texts_have(s->networks, s->n_networks, ((Hv__NetworkSight *)item)->name);
 }
 
+/* The counters of the administrators' groups tell of other projects' traffic. */
+static bool of_rule_count(const void *user, void *item)
+{
+	const Hv__Sight *s = user;
+	_cleanup_free_ char *project = firewall_group_project(((Hv__FilterRuleCount *)item)->group);
+
+	return project && texts_have(s->projects, s->n_projects, project);
+}
+
 /* A sentence about a repository begins with its UUID. */
 static bool of_points(const void *user, void *item)
 {
@@ -115,6 +126,9 @@ static const struct sieve_row rows[] = {
 	ROW(storage_space, "*", of_space),
 	ROW(host_networks, "sights", NULL),
 	ROW(network_sight, "name,problem,mtu", of_network),
+	ROW(filter_counts, "rules,ports", NULL),
+	ROW(filter_rule_count, "*", of_rule_count),
+	ROW(filter_port_count, "*", by_uuid),
 	ROW(backup_list, "points,more,unreadable", of_points),
 	ROW(backup_point, "*", by_uuid),
 	ROW(trash_list, "entries", NULL),

@@ -6,6 +6,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/copy_doubt.h"
+#include "resource/state/firewall.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
@@ -58,6 +59,10 @@ static struct answer check_other_site(const struct cluster *c, const struct vm *
 		return answer_no(
 		    HV_REFUSED, LIST,
 		    "the replica of VM '%s' is behind, so the VM would be down for long", vm->name);
+	if (firewall_is_lost_at_site(c, vm))
+		return answer_no(
+		    HV_REFUSED, "upgrade that site, or take the VM's groups and guards away",
+		    "site %s has no firewall, so VM '%s' would run open there", s->name, vm->name);
 	if (starts && r->their_problem && !r->their_round)
 		return answer_no(HV_NO_CAPACITY, "change that there, or give --stopped",
 				 "VM '%s' could not start at site %s: %s", vm->name, s->name,

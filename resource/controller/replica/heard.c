@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds the changes in another site's answer, and stores them. */
 #include "proto/message.h"
+#include "resource/controller/firewall/firewall.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/controller/tagging.h"
@@ -48,6 +49,7 @@ static bool head_is_new(const struct cluster *c, const struct peer_site *s,
 	return s->problem || !same_text(s->cluster, word->cluster) ||
 	       !same_text(s->version, word->version) || !same_hosts(s, word) ||
 	       s->ended != word->ended || s->without_room != word->without_room ||
+	       s->filters != (word->filters && gate_open(c, GATE_FIREWALL)) ||
 	       s->rules_hash != replica_rules_hash(c, s, word);
 }
 
@@ -176,7 +178,7 @@ static void follow_attributes(struct cluster *c, struct vm *vm, const Hv__Replic
 		for (size_t k = 0; k < word->n_attribute_keys; k++)
 			if (strcmp(word->attribute_keys[k], key) == 0)
 				value = word->attribute_values[k];
-		if (value && replica_attribute_follows(key) &&
+		if (value && replica_attribute_follows(key) && !attribute_is_firewall(key) &&
 		    vm_attribute_level(key) <= c->feature)
 			vm_attribute_set(c, vm, key, value);
 	}
@@ -197,6 +199,7 @@ static void follow_source(struct cluster *c, struct vm *vm, const Hv__ReplicaWor
 	text_set_optional(&r->lacking_disks, word->lacking_disks);
 	text_set_optional(&r->copied_disks, NULL);
 	follow_attributes(c, vm, word);
+	firewall_follow(c, vm, word);
 	if (vm->node || vm_find_name(c, word->name))
 		return;
 	journal(c, SEV_NOTICE, "vm", word->name, vm->name, "renamed", "as at the other site");
@@ -280,6 +283,7 @@ static void hear_head(struct cluster *c, struct peer_site *s, const Hv__SiteWord
 	s->told = false;
 	s->ended = word->ended;
 	s->without_room = word->without_room;
+	s->filters = word->filters && gate_open(c, GATE_FIREWALL);
 	s->heard_index = c->index;
 	text_set_optional(&s->problem, NULL);
 	text_set_optional(&s->cluster, word->cluster);

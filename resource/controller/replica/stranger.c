@@ -6,6 +6,7 @@
 #include "proto/tags.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_attribute.h"
+#include "resource/state/firewall.h"
 #include "resource/state/level.h"
 #include "resource/state/record.h"
 
@@ -65,6 +66,8 @@ bool replica_attribute_follows(const char *key)
 
 static size_t longest_value(const char *key)
 {
+	if (attribute_is_firewall(key))
+		return FIREWALL_TEXT_MAX;
 	return strcmp(key, "notes") == 0  ? NOTES_MAX
 	       : strcmp(key, "tags") == 0 ? TAGS_MAX
 					  : HV_NAME_MAX;
@@ -77,14 +80,16 @@ static void add_attributes(const struct cluster *c, Hv__ReplicaWord *clean,
 	for (size_t i = 0; i < word->n_attribute_keys && i < word->n_attribute_values; i++) {
 		const char *key = word->attribute_keys[i], *value = word->attribute_values[i];
 		const char *help;
+		bool readable = strlen(value) <= longest_value(key) &&
+				vm_attribute_check(key, value, &help) == HV_OK;
 
-		if (strlen(value) > longest_value(key) ||
-		    vm_attribute_check(key, value, &help) != HV_OK ||
+		/* firewall_follow() closes the VM for an unreadable value. */
+		if ((!readable && !attribute_is_firewall(key)) ||
 		    vm_attribute_level(key) > c->feature || !replica_attribute_follows(key) ||
 		    texts_have(clean->attribute_keys, clean->n_attribute_keys, key))
 			continue;
 		MESSAGE_APPEND(clean, attribute_keys, hv_xstrdup(key));
-		MESSAGE_APPEND(clean, attribute_values, hv_xstrdup(value));
+		MESSAGE_APPEND(clean, attribute_values, hv_xstrdup(readable ? value : "?"));
 	}
 }
 
@@ -205,6 +210,7 @@ Hv__SiteWord *site_word_clean(const Hv__SiteWord *word)
 	clean->version = stranger_text(word->version, HV_NAME_MAX);
 	clean->without_room = word->without_room < REPLICAS_MAX ? word->without_room : REPLICAS_MAX;
 	clean->ended = word->ended;
+	clean->filters = word->filters;
 	clean->more = word->more;
 	for (size_t i = 0; i < word->n_hosts && clean->n_hosts < HV_MAX_NODES; i++)
 		if (hv_name_valid(word->hosts[i]->name))

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* This site's word and its offers to another site. */
 #include "proto/message.h"
+#include "proto/tags.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/state/firewall.h"
 #include "resource/state/network.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/controller/tagging.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/level.h"
 
-#define PAGE_BYTES 65536   /* of VMs; with hosts and rules a page fits in one frame */
-#define NOTES_BYTES 524288 /* of all VMs: a site reads only so many pages */
+#define PAGE_BYTES 65536      /* of VMs; with hosts and rules a page fits in one frame */
+#define NOTES_BYTES 524288    /* of all VMs: a site reads only so many pages */
+#define FIREWALL_BYTES 262144 /* likewise, for each attribute of the firewall */
+#define UNFILTERED "This VM has a firewall, and runs OPEN at a site older than 0.19.\n"
 
 bool sites_listen(const struct cluster *c)
 {
@@ -49,12 +53,33 @@ static Hv__ReplicaWord *word_of_note(const struct site_note *note)
 	return word;
 }
 
-/* Other attributes are left out at their defaults, but a label that is left out stays as it is. */
+/* Other attributes are left out at their defaults, but labels and groups that are left out stay as they are. */
 static bool is_said(const struct cluster *c, const char *key, const char *value, const char *usual)
 {
+	if (strcmp(key, "firewall") == 0)
+		return gate_open(c, GATE_FIREWALL);
 	if (attribute_is_label(key))
 		return gate_open(c, GATE_TAGS) && strlen(value) <= NOTES_BYTES / c->sites.vms.count;
 	return replica_attribute_follows(key) && strcmp(value, usual) != 0;
+}
+
+/* The other site cannot read "?", and closes the VM. */
+static char *value_of(const struct cluster *c, const struct vm *vm, size_t i)
+{
+	const char *key = vm_attribute_at(i)->key;
+	char *value = strcmp(key, "firewall") == 0 ? firewall_carried(c, vm) : NULL;
+
+	if (!value)
+		value = vm_attribute_text(vm, i);
+	if (strcmp(key, "notes") == 0 && firewall_is_lost_at_site(c, vm) &&
+	    !text_starts(value, UNFILTERED) && strlen(value) + strlen(UNFILTERED) <= NOTES_MAX) {
+		_cleanup_free_ char *notes = value;
+
+		value = hv_xasprintf(UNFILTERED "%s", notes);
+	}
+	if (attribute_is_firewall(key) && strlen(value) > FIREWALL_BYTES / c->sites.vms.count)
+		text_set(&value, "?");
+	return value;
 }
 
 static void add_attributes(const struct cluster *c, Hv__ReplicaWord *word, const struct vm *vm)
@@ -63,7 +88,7 @@ static void add_attributes(const struct cluster *c, Hv__ReplicaWord *word, const
 
 	for (size_t i = 0; i < vm_attribute_count(); i++) {
 		const char *key = vm_attribute_at(i)->key;
-		_cleanup_free_ char *value = vm_attribute_text(vm, i);
+		_cleanup_free_ char *value = value_of(c, vm, i);
 		_cleanup_free_ char *usual = vm_attribute_text(standard, i);
 
 		if (!is_said(c, key, value, usual))
@@ -84,6 +109,18 @@ static const char *start_obstacle(const struct cluster *c, const struct vm *vm)
 	if (vm_in_task(vm))
 		return "its replica is being cloned or exported";
 	return obstacle ? obstacle : "";
+}
+
+static void add_lacking_group(const struct cluster *c, const struct vm *vm, Hv__ReplicaWord *word)
+{
+	_cleanup_free_ char *group = firewall_first_lacking(c, vm);
+	_cleanup_free_ char *text =
+	    group
+		? hv_xasprintf("it lacks firewall group %s there, and would pass no packet", group)
+		: NULL;
+
+	if (text)
+		message_set(&word->problem, text);
 }
 
 static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
@@ -110,6 +147,11 @@ static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
 		message_set(&word->problem, r->refusal);
 	else if (r->role == ROLE(COPY) && !r->round)
 		message_set(&word->problem, start_obstacle(c, vm));
+	if (!*word->problem && r->role == ROLE(COPY) && !r->round && r->whole)
+		add_lacking_group(c, vm, word);
+	/* A failover at such a site leaves the VM stopped, and its notes say why. */
+	if (firewall_is_lost_at_site(c, vm))
+		word->started = false;
 	if (role_sends(r->role) || word->given_round) {
 		word->settings = replica_settings_message(&r->settings, false);
 		message_set(&word->lacking_disks, r->lacking_disks ? r->lacking_disks : "");
@@ -148,6 +190,7 @@ static void add_head(const struct cluster *c, const struct peer_site *s, Hv__Sit
 		MESSAGE_APPEND(word, hosts, host);
 	}
 	word->ended = s->forget_us != 0;
+	word->filters = gate_open(c, GATE_FIREWALL);
 	word->without_room = replica_count_without_room(c, s);
 }
 

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* prepare.h - the firewall's checks that need VMs' definitions, and its warnings. */
+#ifndef HV_CLUSTERD_FIREWALL_PREPARE_H
+#define HV_CLUSTERD_FIREWALL_PREPARE_H
+
+#include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/kept_cache.h"
+#include "proto/change.pb-c.h"
+
+/* ---- prepare_group.c */
+enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *set,
+				struct command_plan *plan);
+enum hv_rc prepare_firewall_remove(const struct cluster *c, const Hv__FirewallRemove *remove,
+				   struct command_plan *plan);
+
+/* ---- prepare_guard.c */
+enum hv_rc prepare_nic_guard(const struct cluster *c, Hv__NicGuard *guard,
+			     struct command_plan *plan);
+/* Moves the settings guard= and addresses= from the change to its task, before the change is planned. */
+void nic_guard_take_settings(const struct vm *vm, Hv__VmChange *change, Hv__VmTask *task);
+/* Completes task->nic_guard, if there is one, from the planned definition. */
+enum hv_rc prepare_task_guard(const struct cluster *c, Hv__VmTask *task, const char *xml,
+			      struct command_plan *plan);
+
+/* ---- prepare_vm.c */
+/* For any prepared command, if it adds or exports a VM, or changes its groups or guards. */
+enum hv_rc prepare_firewall_of_vms(const struct cluster *c, Hv__Command *cmd,
+				   struct command_plan *plan);
+/* Refuses a filtered VM, which may be a draft, if this definition has a NIC that cannot be filtered. */
+enum hv_rc firewall_check_definition(const struct cluster *c, const struct vm *vm, const char *xml,
+				     struct command_plan *plan);
+enum hv_rc firewall_refuse_nics(const char *vm, const struct vm_nics *nics,
+				struct command_plan *plan);
+/* Reads all definitions first, if clusterd has not done so yet. */
+const struct vm_nics *firewall_nics_of(const struct cluster *c, const struct vm *vm);
+/* Has the VM no rule that lets a connection in? `planned` counts in place of its namesake, and may be NULL. */
+bool firewall_admits_nothing(const struct cluster *c, const struct vm *vm,
+			     const struct firewall_group *planned);
+/* Why the VM, which may be a draft, is closed, with the way out; or NULL. The caller frees. */
+char *firewall_closed_text(const struct cluster *c, const struct vm *vm);
+
+#endif

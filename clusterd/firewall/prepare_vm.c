@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The firewall's refusals and warnings for commands about VMs. */
+#include "clusterd/firewall/prepare.h"
+#include "proto/message.h"
+#include "resource/controller/firewall/firewall.h"
+
+#define IS(body) (cmd->body_case == HV__COMMAND__BODY_##body)
+
+const struct vm_nics *firewall_nics_of(const struct cluster *c, const struct vm *vm)
+{
+	while (!kept_cache_fill(kept_cache_main(), c))
+		continue;
+	return kept_cache_nics(kept_cache_main(), vm);
+}
+
+enum hv_rc firewall_refuse_nics(const char *vm, const struct vm_nics *nics,
+				struct command_plan *plan)
+{
+	if (!nics->obstacle)
+		return HV_OK;
+	plan->text = hv_xasprintf("VM '%s' would have a firewall group or guards, but %s", vm,
+				  nics->obstacle);
+	plan->hint = "put that NIC on a bridge, or do without groups and guards; in a project the "
+		     "setting project_guards gives guards";
+	return HV_REFUSED;
+}
+
+enum hv_rc firewall_check_definition(const struct cluster *c, const struct vm *vm, const char *xml,
+				     struct command_plan *plan)
+{
+	_cleanup_doc_ xmlDocPtr doc = firewall_filters(c, vm) ? tree_read(xml) : NULL;
+	_cleanup_vm_nics_ struct vm_nics nics = vm_nics_of(doc);
+
+	return firewall_refuse_nics(vm->name, &nics, plan);
+}
+
+static bool lets_in(const struct firewall_group *g)
+{
+	for (size_t i = 0; i < g->n_allow; i++) {
+		struct firewall_rule rule;
+		_cleanup_free_ char *fault = firewall_rule_read(g->allow[i], &rule);
+
+		if (!fault && !rule.outgoing)
+			return true;
+	}
+	return false;
+}
+
+bool firewall_admits_nothing(const struct cluster *c, const struct vm *vm,
+			     const struct firewall_group *planned)
+{
+	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
+	bool binds[2] = {0}, opens[2] = {0}; /* the project's groups, and the administrators' */
+
+	if (planned)
+		name_list_add(&groups, planned->name);
+	for (size_t i = 0; i < groups.count; i++) {
+		const struct firewall_group *g = planned && strcmp(planned->name, groups.at[i]) == 0
+						     ? planned
+						     : cluster_firewall_group(c, groups.at[i]);
+		const bool side = firewall_belongs_to(groups.at[i], NULL);
+
+		binds[side] = true;
+		opens[side] = opens[side] || (g && lets_in(g));
+	}
+	return binds[0] != opens[0] || binds[1] != opens[1];
+}
+
+char *firewall_closed_text(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_free_ char *group = firewall_first_lacking(c, vm);
+	_cleanup_free_ char *project = group ? firewall_group_project(group) : NULL;
+	const char *effect =
+	    vm_is_replica_copy(vm) ? "would pass no packet after a failover" : "passes no packet";
+	struct buffer text = {0};
+
+	if (!group)
+		return NULL;
+	if (strcmp(group, FIREWALL_UNKNOWN) == 0)
+		return hv_xasprintf(
+		    "VM %s %s, because its groups or guards were too long or unreadable: give them "
+		    "again with 'hvcluster vm set %s firewall=...'",
+		    vm->name, effect, vm->name);
+	buffer_printf(&text, "VM %s %s, because it lacks firewall group %s: run", vm->name, effect,
+		      group);
+	if (project && !firewall_belongs_to(group, vm->project))
+		buffer_printf(&text, " 'hvcluster project assign %s %s'", project, vm->name);
+	else
+		buffer_printf(&text, " 'hvcluster firewall add %s --allow ...'", group);
+	if (!vm_is_replica_copy(vm))
+		buffer_printf(&text,
+			      ", or name other groups with 'hvcluster vm set %s firewall=...'",
+			      vm->name);
+	return text.data;
+}
+
+/* ---- a VM that exists */
+
+static enum hv_rc check_change(const struct cluster *c, const struct vm *vm, const struct vm *draft,
+			       struct command_plan *plan)
+{
+	_cleanup_free_ char *left = firewall_left(c, vm, draft), *kept = firewall_carried(c, draft);
+
+	if (left)
+		command_plan_warn(plan,
+				  hv_xasprintf("VM %s leaves firewall group %.200s%s", vm->name,
+					       left, kept ? "" : ", and is OPEN now"));
+	if (vm->node && firewall_admits_nothing(c, draft, NULL) &&
+	    !firewall_admits_nothing(c, vm, NULL))
+		command_plan_warn(
+		    plan,
+		    hv_xasprintf(
+			"VM %s accepts no new connection now, because no firewall rule allows one",
+			vm->name));
+	if (!firewall_filters(c, draft) || firewall_filters(c, vm))
+		return HV_OK;
+	if (vm->devices)
+		command_plan_warn(plan,
+				  hv_xasprintf("if a named device of VM %s is a network adapter, "
+					       "the firewall does not see its packets",
+					       vm->name));
+	return firewall_refuse_nics(vm->name, firewall_nics_of(c, vm), plan);
+}
+
+static enum hv_rc check_set(const struct cluster *c, const Hv__VmSet *set,
+			    struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(c, set->name);
+	_cleanup_draft_ struct vm draft = {0};
+
+	if (!vm)
+		return HV_OK;
+	firewall_draft_set(vm, set, &draft);
+	for (size_t i = 0; i < set->n_attributes; i++)
+		if (strcmp(set->attributes[i]->key, "guard") == 0 && draft.firewall.nics &&
+		    strstr(draft.firewall.nics, "guard="))
+			command_plan_warn(
+			    plan,
+			    hv_xasprintf("NICs with guards of their own keep them, until "
+					 "'hvcluster nic set %s NIC guard=" NIC_GUARD_OF_VM "'",
+					 vm->name));
+	return check_change(c, vm, &draft, plan);
+}
+
+static enum hv_rc check_assign(const struct cluster *c, const Hv__ProjectAssign *assign,
+			       struct command_plan *plan)
+{
+	_cleanup_buffer_ struct buffer guarded = {0};
+	enum hv_rc rc = HV_OK;
+
+	for (size_t i = 0; rc == HV_OK && i < assign->n_vms; i++) {
+		const struct vm *vm = cluster_vm_by_name(c, assign->vms[i]);
+		_cleanup_draft_ struct vm draft = {0};
+
+		if (!vm)
+			continue;
+		firewall_draft_assign(c, vm, assign, &draft);
+		if (draft.firewall.guard && !vm->firewall.guard && firewall_nics_of(c, vm)->count)
+			buffer_join(&guarded, ", ", "%s", vm->name);
+		rc = check_change(c, vm, &draft, plan);
+	}
+	if (guarded.len)
+		command_plan_warn(
+		    plan,
+		    hv_xasprintf("guards are on now for %s: a router, a DHCP server or a host of "
+				 "nested guests needs 'hvcluster vm set VM guard=...'",
+				 guarded.data));
+	return rc;
+}
+
+static void fill_export(const struct cluster *c, Hv__VmTask *task)
+{
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	_cleanup_message_ Hv__VmFiles *files =
+	    message_unpack(&hv__vm_files__descriptor, task->data);
+	_cleanup_free_ char *groups = vm ? firewall_carried(c, vm) : NULL;
+
+	if (!vm || !files || !firewall_filters(c, vm))
+		return;
+	message_freep(&files->firewall);
+	files->firewall = MESSAGE_NEW(exported_firewall);
+	message_set(&files->firewall->groups, groups ? groups : "");
+	message_set(&files->firewall->guard, vm->firewall.guard ? vm->firewall.guard : "");
+	message_set(&files->firewall->nics, vm->firewall.nics ? vm->firewall.nics : "");
+	free(task->data.data);
+	task->data = message_pack(&files->base);
+}
+
+/* ---- a new VM */
+
+static void warn_of_copy(const struct cluster *c, const Hv__VmTask *task, const struct vm *draft,
+			 struct command_plan *plan)
+{
+	_cleanup_draft_ struct vm source = {0};
+	_cleanup_free_ char *left = NULL;
+
+	if (!firewall_draft_source(c, task, &source) || source.is_template)
+		return;
+	left = firewall_left(c, &source, draft);
+	if (left)
+		command_plan_warn(
+		    plan, hv_xasprintf("VM %s is not in firewall group %.200s, as its original is",
+				       draft->name, left));
+	if (source.firewall.nics && task->new_uuid && !task->tests_replica)
+		command_plan_warn(
+		    plan, hv_xasprintf("each new NIC has the guards%s of all the original's NICs, "
+				       "until an administrator uses 'nic set'",
+				       draft->firewall.nics ? " and addresses" : ""));
+}
+
+static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, const struct vm *draft,
+			    struct command_plan *plan)
+{
+	const Hv__VmAdd *add = IS(VM_ADD) ? cmd->vm_add : cmd->vm_task->create;
+
+	if (!gate_open(c, GATE_FIREWALL))
+		return firewall_filters(c, draft) || draft->firewall.nics
+			   ? command_refuse_closed(c, GATE_FIREWALL, plan)
+			   : HV_OK;
+	if (add->restored) /* its groups and its project follow */
+		return HV_OK;
+	command_plan_warn(plan, firewall_closed_text(c, draft));
+	if (IS(VM_TASK))
+		warn_of_copy(c, cmd->vm_task, draft, plan);
+	return firewall_check_definition(c, draft, add->xml, plan);
+}
+
+enum hv_rc prepare_firewall_of_vms(const struct cluster *c, Hv__Command *cmd,
+				   struct command_plan *plan)
+{
+	_cleanup_draft_ struct vm draft = {0};
+
+	if (firewall_draft_new(c, cmd, &draft))
+		return check_new(c, cmd, &draft, plan);
+	for (size_t i = 0;
+	     IS(VM_SET) && !gate_open(c, GATE_FIREWALL) && i < cmd->vm_set->n_attributes; i++)
+		if (attribute_is_firewall(cmd->vm_set->attributes[i]->key))
+			return command_refuse_closed(c, GATE_FIREWALL, plan);
+	if (IS(VM_SET))
+		return check_set(c, cmd->vm_set, plan);
+	if (IS(VM_TASK) && strcmp(cmd->vm_task->kind, "export") == 0)
+		fill_export(c, cmd->vm_task);
+	return IS(PROJECT_ASSIGN) ? check_assign(c, cmd->project_assign, plan) : HV_OK;
+}

@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* firewall explain: judges each pair of NICs and addresses by the message that the hosts get. */
+#include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/prepare.h"
+#include "clusterd/views/view_items.h"
+#include "proto/firewall_judge.h"
+#include "proto/message.h"
+#include "resource/state/firewall.h"
+#include "resource/state/network.h"
+
+#include <netinet/in.h>
+
+#define HELP "hvcluster help firewall explain"
+#define PATHS_MAX 64
+
+/* A VM, or a machine outside, which counts as one NIC without a bridge. */
+struct party {
+	const char *name;
+	const struct vm *vm;
+	const struct vm_nics *nics;
+};
+
+/* One NIC of a party. */
+struct end {
+	const struct party *party;
+	const struct vm_nic *nic;
+	Hv__FilterPort *port;
+	struct name_list addresses; /* of the question's family; "" if none is known */
+};
+
+struct inquiry {
+	const struct cluster *c;
+	const Hv__HvFirewall *firewall;
+	struct party client, server;
+	struct firewall_question q;
+	struct view_budget budget;
+	bool cut;
+	Hv__FirewallExplainResponse *out;
+};
+
+/* ---- the ends */
+
+static void add_addresses(struct end *e, int family, char *const *texts, size_t count)
+{
+	struct ip_address one;
+
+	for (size_t i = 0; i < count; i++)
+		if (ip_read(texts[i], &one) && one.family == family)
+			name_list_add(&e->addresses, texts[i]);
+}
+
+/* The addresses of cloud-init count if no others are known, and the VM has one NIC. */
+static struct end end_of(const struct inquiry *in, const struct party *p, size_t nic)
+{
+	_cleanup_nic_guards_ struct nic_guards guards = {0};
+	struct end e = {.party = p, .nic = &p->nics->at[nic]};
+	const struct xpath_values *given;
+	const struct name_list *listed;
+
+	if (!p->vm) {
+		add_addresses(&e, in->q.family, (char *const *)&p->name, 1);
+		return e;
+	}
+	for (size_t i = 0; !e.port && i < in->firewall->n_vms; i++)
+		if (strcmp(in->firewall->vms[i]->uuid, p->vm->uuid) == 0)
+			e.port = firewall_port_of(in->firewall->vms[i], e.nic->mac, e.nic->bridge);
+	nic_guards_read(&p->vm->firewall, &guards);
+	listed = &nic_guards_get(&guards, e.nic->mac)->addresses;
+	given = kept_cache_addresses(kept_cache_main(), p->vm);
+	add_addresses(&e, in->q.family, listed->at, listed->count);
+	if (!e.addresses.count && p->nics->count == 1)
+		add_addresses(&e, in->q.family, given->at, given->count);
+	if (!e.addresses.count)
+		name_list_add(&e.addresses, "");
+	return e;
+}
+
+static void end_done(struct end *e)
+{
+	message_freep(&e->port);
+	name_list_done(&e->addresses);
+}
+
+/* ---- one path */
+
+static char *step_text(const struct firewall_step *s, const char *vm)
+{
+	const char *packet = s->of_answer ? "the answer" : "it";
+	const char *way = s->at_server != s->of_answer ? "in" : "out";
+
+	switch (s->cause) {
+	case FIREWALL_ALLOWED:
+		return hv_xasprintf("%s lets %s %s: group %s allows %s", vm, packet, way, s->group,
+				    s->rule);
+	case FIREWALL_DENIED:
+		return hv_xasprintf("%s does not let %s %s: group %s denies %s", vm, packet, way,
+				    s->group, s->rule);
+	case FIREWALL_NO_RULE:
+		return hv_xasprintf("%s does not let %s %s: no rule of %s groups allows it", vm,
+				    packet, way,
+				    s->of_project ? "the project's" : "the administrators'");
+	case FIREWALL_CLOSED:
+		return hv_xasprintf("%s passes no packet, because it lacks one of its groups", vm);
+	case FIREWALL_FOREIGN_ADDRESS:
+		break;
+	}
+	return hv_xasprintf("%s does not let %s out: its guard allows no such address", vm, packet);
+}
+
+/* Takes `text`. */
+static void add_step(Hv__FirewallPath *path, const struct firewall_step *s, const char *cause,
+		     char *text)
+{
+	Hv__FirewallStep *step = MESSAGE_NEW(firewall_step);
+
+	step->side = view_str(s->at_server ? "server" : "client");
+	step->cause = view_str(cause);
+	step->group = view_str(s->group);
+	step->rule = view_str(s->rule);
+	step->text = text;
+	MESSAGE_APPEND(path, steps, step);
+}
+
+/* Only a VM with a NIC on another network can route for a private one. */
+static bool is_cut_off(const struct cluster *c, const struct end *e)
+{
+	const struct network *net = cluster_network_on(c, e->nic->bridge);
+
+	for (size_t i = 0; net && net->vni && i < cluster_vm_count(c); i++) {
+		const struct vm_nics *nics = firewall_nics_of(c, cluster_vm_at(c, i));
+		size_t inside = 0;
+
+		for (size_t k = 0; k < nics->count; k++)
+			inside += strcmp(nics->at[k].bridge, net->bridge) == 0;
+		if (inside && inside < nics->count)
+			return false;
+	}
+	return net && net->vni;
+}
+
+static struct firewall_end judged_end(const struct end *e, const char *address, bool routed)
+{
+	struct firewall_end end = {.port = e->port,
+				   .mac = routed || !*e->nic->mac ? NULL : e->nic->mac};
+
+	if (*address)
+		ip_read(address, &end.address);
+	return end;
+}
+
+static void judge(struct inquiry *in, const struct end *client, const struct end *server,
+		  Hv__FirewallPath *path)
+{
+	static const char *const causes[] = {"allowed", "denied", "no-rule", "closed",
+					     "foreign-address"};
+	struct firewall_verdict verdict;
+
+	in->q.client = judged_end(client, path->client_address, path->routed);
+	in->q.server = judged_end(server, path->server_address, path->routed);
+	verdict = firewall_judge(in->firewall->policy, &in->q);
+	path->reaches = verdict.reaches;
+	path->depends_on_address = verdict.depends_on_address;
+	for (const struct firewall_step *s = verdict.steps; s < verdict.steps + verdict.n_steps;
+	     s++)
+		add_step(path, s, causes[s->cause],
+			 step_text(s, (s->at_server ? server : client)->party->name));
+}
+
+/* ---- all paths */
+
+static void add_paths(struct inquiry *in, size_t client_nic, size_t server_nic, bool routed)
+{
+	_cleanup_(end_done) struct end client = end_of(in, &in->client, client_nic);
+	_cleanup_(end_done) struct end server = end_of(in, &in->server, server_nic);
+	const struct end *alone = !routed		       ? NULL
+				  : is_cut_off(in->c, &client) ? &client
+				  : is_cut_off(in->c, &server) ? &server
+							       : NULL;
+
+	for (size_t i = 0; i < client.addresses.count * server.addresses.count && !in->cut; i++) {
+		Hv__FirewallPath *path = MESSAGE_NEW(firewall_path);
+
+		path->family = view_str(in->q.family == AF_INET ? "IPv4" : "IPv6");
+		path->client_mac = view_str(client.nic->mac);
+		path->server_mac = view_str(server.nic->mac);
+		path->client_address = view_str(client.addresses.at[i / server.addresses.count]);
+		path->server_address = view_str(server.addresses.at[i % server.addresses.count]);
+		path->routed = routed;
+		if (alone)
+			add_step(
+			    path, &(struct firewall_step){.at_server = alone == &server},
+			    "no-router",
+			    hv_xasprintf(
+				"%s is on a private network that no VM connects with another one",
+				alone->party->name));
+		else
+			judge(in, &client, &server, path);
+		in->out->reaches |= path->reaches;
+		in->cut = !view_add(&in->budget, &in->out->paths, &in->out->n_paths, path) ||
+			  in->out->n_paths == PATHS_MAX;
+	}
+}
+
+static void add_pairs(struct inquiry *in, bool routed)
+{
+	const struct vm_nics *from = in->client.nics, *to = in->server.nics;
+
+	for (size_t i = 0; i < from->count * to->count && !in->cut; i++) {
+		const size_t a = i / to->count, b = i % to->count;
+
+		if (routed != (in->client.vm && in->server.vm &&
+			       strcmp(from->at[a].bridge, to->at[b].bridge) != 0))
+			continue;
+		in->q.family = AF_INET;
+		add_paths(in, a, b, routed);
+		in->q.family = AF_INET6;
+		add_paths(in, a, b, routed);
+	}
+}
+
+/* VMs that share a network are taken to talk on that one. */
+static void explain(struct inquiry *in)
+{
+	Hv__FirewallExplainResponse *out = in->out;
+
+	out->client = view_str(in->client.name);
+	out->server = view_str(in->server.name);
+	add_pairs(in, false);
+	if (!out->n_paths)
+		add_pairs(in, true);
+	if (!out->n_paths)
+		MESSAGE_APPEND(out, notes,
+			       hv_xasprintf("%s has no network interface.",
+					    in->client.nics->count ? out->server : out->client));
+	else if (out->paths[0]->routed)
+		MESSAGE_APPEND(out, notes,
+			       view_str("The VMs share no network, so they need a router, which is "
+					"not judged here. Behind it, tag:, project: and group: "
+					"match only NICs that have addresses=."));
+	if (in->cut)
+		MESSAGE_APPEND(out, notes,
+			       view_str("There are more paths, which were not judged."));
+}
+
+static char *read_service(const char *text, struct firewall_question *q)
+{
+	struct firewall_rule r;
+	char *fault = firewall_rule_read(text, &r);
+	const bool has_ports = r.protocol == IPPROTO_TCP || r.protocol == IPPROTO_UDP;
+
+	if (fault)
+		return fault;
+	if (strchr(text, ',') || r.protocol == PROTOCOL_ANY || r.n_ports != has_ports ||
+	    r.ports[0].first != r.ports[0].last)
+		return hv_xasprintf("'%s' is not one service, such as tcp/5432, udp/53 or ping",
+				    text);
+	q->protocol = r.protocol == PROTOCOL_ICMP || r.protocol == IPPROTO_ICMP ||
+			      r.protocol == IPPROTO_ICMPV6
+			  ? PROTOCOL_PING
+			  : r.protocol;
+	q->port = r.ports[0].first;
+	return NULL;
+}
+
+static struct party party_of(const struct cluster *c, const char *word, bool may_be_address)
+{
+	static struct vm_nic nowhere = {"", ""};
+	static const struct vm_nics outside = {.at = &nowhere, .count = 1};
+	const struct vm *vm = cluster_vm_by_name(c, word);
+	struct ip_address address;
+
+	if (may_be_address && ip_read(word, &address))
+		return (struct party){word, NULL, &outside};
+	return (struct party){word, vm, vm ? firewall_nics_of(c, vm) : NULL};
+}
+
+enum hv_rc view_firewall_explain(const struct view *v, const Hv__FirewallExplainRequest *req,
+				 Hv__ControlResponse *r)
+{
+	const struct party own = party_of(v->c, req->vm, false),
+			   other = party_of(v->c, req->other, true);
+	struct inquiry in = {.c = v->c,
+			     .client = req->outgoing ? own : other,
+			     .server = req->outgoing ? other : own,
+			     .budget = {.left = VIEW_BYTES}};
+	_cleanup_free_ char *fault = read_service(req->service, &in.q);
+	_cleanup_message_ Hv__HvFirewall *firewall = NULL;
+
+	if (!own.nics || !other.nics)
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
+				 own.nics ? other.name : own.name);
+	if (fault || own.vm == other.vm)
+		return view_fail(r, HV_BAD_INPUT, HELP, "%s",
+				 fault ? fault : "a guest's packets to itself meet no firewall");
+	in.firewall = firewall = firewall_message(v->c, kept_cache_main());
+	firewall_message_fit(v->c, firewall, FIREWALL_MESSAGE_MAX);
+	r->body_case = HV__CONTROL_RESPONSE__BODY_FIREWALL_EXPLAIN;
+	r->firewall_explain = in.out = MESSAGE_NEW(firewall_explain_response);
+	in.out->service = view_str(req->service);
+	explain(&in);
+	return HV_OK;
+}

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks `firewall add` and `firewall set`, and plans the group. */
+#include "proto/tags.h"
+#include "resource/controller/admin.h"
+#include "resource/controller/conflicts.h"
+#include "resource/controller/firewall/firewall.h"
+
+#define HELP "hvcluster help firewall add"
+#define PARTS_MAX 1024 /* of a command; far above what a group takes */
+
+struct answer answer_no_firewall_group(const char *name)
+{
+	return answer_no(HV_NOT_FOUND, FIREWALL_LIST_HINT, "there is no firewall group '%s'",
+			 firewall_group_name_valid(name) ? name : "?");
+}
+
+static const char *shown(const char *text)
+{
+	return strlen(text) <= FIREWALL_RULE_MAX && notes_valid(text) && !strchr(text, '\n')
+		   ? text
+		   : "...";
+}
+
+static struct answer check_rule(const char *project, const char *option, const char *text)
+{
+	struct firewall_rule rule;
+	_cleanup_free_ char *fault = firewall_rule_read(text, &rule);
+
+	if (fault)
+		return answer_no(HV_BAD_INPUT, HELP, "--%s %s: %s", option, shown(text), fault);
+	if (!project && rule.peer == PEER_GROUP && !firewall_belongs_to(rule.name, NULL))
+		return answer_no(HV_BAD_INPUT, "project:PROJECT or tag:TAG in its place",
+				 "--%s %s: the administrators' rules cannot name a project's "
+				 "group, because owners choose its VMs",
+				 option, text);
+	if (project && ((rule.peer == PEER_PROJECT && strcmp(rule.name, project) != 0) ||
+			(rule.peer == PEER_GROUP && !firewall_belongs_to(rule.name, NULL) &&
+			 !firewall_belongs_to(rule.name, project))))
+		return answer_no(HV_BAD_INPUT, "an address or a network in its place",
+				 "--%s %s: a group of project %s names only that project's VMs",
+				 option, text, project);
+	return answer_ok(0);
+}
+
+static struct answer check_added(const struct cluster *c, const char *project,
+				 const Hv__FirewallParts *p)
+{
+	struct answer a = answer_ok(0);
+
+	for (size_t i = 0; i < p->n_tags; i++)
+		if (!*p->tags[i] || strchr(p->tags[i], ',') || !tags_valid(p->tags[i]))
+			return answer_no(HV_BAD_INPUT, HELP, "--tag '%s': " TAG_FORM,
+					 shown(p->tags[i]));
+	for (size_t i = 0; i < p->n_projects; i++) {
+		if (project && strcmp(p->projects[i], project) != 0)
+			return answer_no(
+			    HV_BAD_INPUT, HELP,
+			    "--project: a group of project %s applies only to that project's VMs",
+			    project);
+		if (!cluster_project(c, p->projects[i]))
+			return answer_no_project(p->projects[i]);
+	}
+	for (size_t i = 0; a.rc == HV_OK && i < p->n_allow; i++)
+		a = check_rule(project, "allow", p->allow[i]);
+	for (size_t i = 0; a.rc == HV_OK && i < p->n_deny; i++)
+		a = check_rule(project, "deny", p->deny[i]);
+	return a;
+}
+
+static struct answer check_vm(const struct cluster *c, const char *group, const char *name,
+			      bool joins)
+{
+	const struct vm *vm = cluster_vm_by_name(c, name);
+	_cleanup_name_list_ struct name_list named =
+	    name_list_read(vm ? vm->firewall.groups : NULL);
+
+	if (!vm)
+		return answer_no_vm(shown(name));
+	if (!joins && !name_list_has(&named, group))
+		return answer_no(HV_NOT_FOUND,
+				 "--remove-tag or --remove-project, if those select it",
+				 "--remove-vm: VM '%s' does not name the group", name);
+	if (joins && !firewall_belongs_to(group, NULL) && !firewall_belongs_to(group, vm->project))
+		return answer_no(HV_REFUSED, "hvcluster project assign",
+				 "--vm: VM '%s' is not in the project of group %s", name, group);
+	if (joins && !name_list_has(&named, group) && named.count >= FIREWALL_VM_GROUPS_MAX)
+		return answer_no(HV_LIMIT, "a tag that selects it",
+				 "--vm: VM '%s' names the maximum of %d groups", name,
+				 FIREWALL_VM_GROUPS_MAX);
+	return conflicts_check_vm(c, vm, DOES(SET), CONFLICTS_ALL);
+}
+
+/* A rule can be removed without its comment. */
+static bool is_meant(const char *item, const char *typed)
+{
+	const char *rest = text_after(item, typed);
+
+	return rest &&
+	       (!*rest || (*rest == ',' && text_starts(rest + strspn(rest, ", "), "comment=")));
+}
+
+static struct answer remove_items(char **list, size_t *count, char *const *typed, size_t n,
+				  const char *option)
+{
+	for (size_t i = 0; i < n; i++) {
+		const bool exact = texts_have(list, *count, typed[i]);
+		size_t at = 0;
+
+		while (at < *count &&
+		       (exact ? strcmp(list[at], typed[i]) != 0 : !is_meant(list[at], typed[i])))
+			at++;
+		if (at == *count)
+			return answer_no(HV_NOT_FOUND, "write it as 'hvcluster firewall show' does",
+					 "--remove-%s: the group has no '%s'", option,
+					 shown(typed[i]));
+		free(list[at]);
+		memmove(list + at, list + at + 1, (--*count - at) * sizeof(*list));
+	}
+	return answer_ok(0);
+}
+
+static void add_items(char ***list, size_t *count, char *const *typed, size_t n)
+{
+	for (size_t i = 0; i < n && *count < PARTS_MAX; i++) {
+		if (texts_have(*list, *count, typed[i]))
+			continue;
+		*list = hv_xrealloc(*list, *count + 1, sizeof(**list));
+		(*list)[(*count)++] = hv_xstrdup(typed[i]);
+	}
+}
+
+static struct answer remove_parts(const struct cluster *c, struct firewall_group *g,
+				  const Hv__FirewallParts *p)
+{
+	struct answer a = remove_items(g->allow, &g->n_allow, p->allow, p->n_allow, "allow");
+
+	if (a.rc == HV_OK)
+		a = remove_items(g->deny, &g->n_deny, p->deny, p->n_deny, "deny");
+	if (a.rc == HV_OK)
+		a = remove_items(g->tags, &g->n_tags, p->tags, p->n_tags, "tag");
+	if (a.rc == HV_OK)
+		a = remove_items(g->projects, &g->n_projects, p->projects, p->n_projects,
+				 "project");
+	for (size_t i = 0; a.rc == HV_OK && i < p->n_vms; i++)
+		a = check_vm(c, g->name, p->vms[i], false);
+	return a;
+}
+
+static struct answer add_parts(const struct cluster *c, const char *project,
+			       struct firewall_group *g, const Hv__FirewallParts *p)
+{
+	struct answer a = check_added(c, project, p);
+
+	for (size_t i = 0; a.rc == HV_OK && i < p->n_vms; i++)
+		a = check_vm(c, g->name, p->vms[i], true);
+#define X(list) add_items(&g->list, &g->n_##list, p->list, p->n_##list);
+	FIREWALL_LISTS(X)
+#undef X
+	return a;
+}
+
+/* The projects together leave a quarter to the administrators. */
+static struct answer check_limits(const struct cluster *c, const char *project,
+				  const struct firewall_group *g)
+{
+	struct {
+		const char *who;
+		size_t max_groups, max_rules, groups, rules;
+	} shares[] = {
+	    {"the cluster", FIREWALL_GROUPS_MAX, FIREWALL_RULES_MAX, 0, 0},
+	    {"all projects together", FIREWALL_GROUPS_MAX / 4 * 3, FIREWALL_RULES_MAX / 4 * 3, 0,
+	     0},
+	    {"a project", FIREWALL_PROJECT_GROUPS_MAX, FIREWALL_PROJECT_RULES_MAX, 0, 0},
+	};
+
+	if (g->n_allow + g->n_deny > FIREWALL_GROUP_RULES_MAX ||
+	    g->n_tags > FIREWALL_SELECTORS_MAX || g->n_projects > FIREWALL_SELECTORS_MAX)
+		return answer_no(HV_LIMIT, "a second group",
+				 "a group has at most %d rules, %d tags and as many projects",
+				 FIREWALL_GROUP_RULES_MAX, FIREWALL_SELECTORS_MAX);
+	for (size_t i = 0; i < c->firewall.n_groups; i++) {
+		const struct firewall_group *other = &c->firewall.groups[i];
+		const bool counts[] = {true, !firewall_belongs_to(other->name, NULL),
+				       firewall_belongs_to(other->name, project)};
+
+		for (size_t k = 0; k < ARRAY_SIZE(shares) && strcmp(other->name, g->name) != 0;
+		     k++) {
+			shares[k].groups += counts[k];
+			shares[k].rules += counts[k] * (other->n_allow + other->n_deny);
+		}
+	}
+	for (size_t k = 0; k < (project ? ARRAY_SIZE(shares) : 1); k++)
+		if (shares[k].groups >= shares[k].max_groups ||
+		    shares[k].rules + g->n_allow + g->n_deny > shares[k].max_rules)
+			return answer_no(HV_LIMIT, FIREWALL_LIST_HINT,
+					 "%s can have at most %zu firewall groups with %zu rules",
+					 shares[k].who, shares[k].max_groups, shares[k].max_rules);
+	return answer_ok(0);
+}
+
+struct answer firewall_set_plan(const struct cluster *c, const Hv__FirewallSet *cmd,
+				struct firewall_group *ret)
+{
+	const struct firewall_group *old = cluster_firewall_group(c, cmd->name);
+	_cleanup_free_ char *project = firewall_group_project(cmd->name);
+	struct answer a = answer_ok(0);
+
+	if (!firewall_group_name_valid(cmd->name) || strcmp(cmd->name, FIREWALL_UNKNOWN) == 0)
+		return answer_no(
+		    HV_BAD_INPUT,
+		    "NAME or PROJECT:NAME, each of up to 63 letters, digits, '.', '_' and '-'",
+		    "a firewall group cannot be called '%s'", shown(cmd->name));
+	if (!old && !cmd->adds)
+		return answer_no_firewall_group(cmd->name);
+	if (old && cmd->adds && !cmd->replaces)
+		return answer_no(HV_EXISTS, "hvcluster help firewall set",
+				 "there is a firewall group '%s' already", cmd->name);
+	if (project && !cluster_project(c, project))
+		return answer_no_project(project);
+	if (strlen(cmd->description) > FIREWALL_DESCRIPTION_MAX ||
+	    shown(cmd->description) != cmd->description)
+		return answer_no(HV_BAD_INPUT, "a shorter --description",
+				 "a description is one line of at most %d bytes",
+				 FIREWALL_DESCRIPTION_MAX);
+	ret->name = hv_xstrdup(cmd->name);
+	ret->description = hv_xstrdup(old && !cmd->describes ? old->description : cmd->description);
+#define X(list) texts_set(&ret->list, &ret->n_##list, old->list, old->n_##list);
+	if (old && !cmd->replaces) {
+		FIREWALL_LISTS(X)
+	}
+#undef X
+	if (cmd->removed)
+		a = remove_parts(c, ret, cmd->removed);
+	if (a.rc == HV_OK && cmd->added)
+		a = add_parts(c, project, ret, cmd->added);
+	return a.rc == HV_OK ? check_limits(c, project, ret) : a;
+}

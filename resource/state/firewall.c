@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/state/firewall.h"
+
+#include "base/sorted.h"
+#include "proto/message.h"
+#include "proto/tags.h"
+#include "resource/state/cluster_priv.h"
+#include "resource/state/state_fields.h"
+
+const struct firewall *cluster_firewall(const struct cluster *c)
+{
+	return &c->firewall;
+}
+
+const struct firewall_group *cluster_firewall_group(const struct cluster *c, const char *name)
+{
+	const struct firewall *f = &c->firewall;
+	size_t at = LOWER_BOUND(i, f->n_groups, strcmp(f->groups[i].name, name) < 0);
+
+	return at < f->n_groups && strcmp(f->groups[at].name, name) == 0 ? &f->groups[at] : NULL;
+}
+
+bool firewall_belongs_to(const char *group, const char *project)
+{
+	return project ? text_starts(group, project) && group[strlen(project)] == ':'
+		       : !strchr(group, ':');
+}
+
+Hv__FirewallSet *firewall_command(const struct firewall_group *g)
+{
+	Hv__FirewallSet *set = MESSAGE_NEW(firewall_set);
+
+	message_set(&set->name, g->name);
+	message_set(&set->description, g->description);
+	set->adds = set->replaces = set->describes = true;
+	set->added = MESSAGE_NEW(firewall_parts);
+#define X(list) texts_set(&set->added->list, &set->added->n_##list, g->list, g->n_##list);
+	FIREWALL_LISTS(X)
+#undef X
+	return set;
+}
+
+/* ---- the index */
+
+static int by_key(const void *a, const void *b)
+{
+	const struct firewall_use *x = a, *y = b;
+	int order = strcmp(x->key, y->key);
+
+	if (order || x->how != y->how)
+		return order ? order : (int)x->how - (int)y->how;
+	return strcmp(x->group->name, y->group->name);
+}
+
+static char *key_new(const char *project, const char *kind, const char *name)
+{
+	return hv_xasprintf("%s%s%s:%s", project ? project : "", project ? "/" : "", kind, name);
+}
+
+/* Takes `key`, which may be NULL. */
+static void add_use(struct firewall *f, const struct firewall_group *g, char *key, unsigned how)
+{
+	const struct firewall_use use = {key, g, how};
+
+	if (key)
+		set_append(&f->uses, hv_xmemdup(&use, sizeof(use)));
+}
+
+static char *peer_of(const struct firewall_group *g, const char *text)
+{
+	struct firewall_rule rule;
+	_cleanup_free_ char *fault = firewall_rule_read(text, &rule);
+
+	return fault ? NULL : firewall_peer_name(g->name, &rule);
+}
+
+static void forget_uses(struct firewall *f)
+{
+	for (size_t i = 0; i < f->uses.count; i++) {
+		free(((struct firewall_use *)f->uses.items[i])->key);
+		free(f->uses.items[i]);
+	}
+	set_done(&f->uses);
+}
+
+void firewall_changed(struct cluster *c)
+{
+	struct firewall *f = &c->firewall;
+
+	forget_uses(f);
+	set_init(&f->uses, by_key);
+	for (size_t i = 0; i < f->n_groups; i++) {
+		const struct firewall_group *g = &f->groups[i];
+		_cleanup_free_ char *project = firewall_group_project(g->name);
+
+		for (size_t k = 0; k < g->n_tags; k++)
+			add_use(f, g, key_new(project, "tag", g->tags[k]), FIREWALL_SELECTS);
+		for (size_t k = 0; k < g->n_projects; k++)
+			add_use(f, g, key_new(project, "project", g->projects[k]),
+				FIREWALL_SELECTS);
+		for (size_t k = 0; k < g->n_allow; k++)
+			add_use(f, g, peer_of(g, g->allow[k]), FIREWALL_ALLOWS);
+		for (size_t k = 0; k < g->n_deny; k++)
+			add_use(f, g, peer_of(g, g->deny[k]), FIREWALL_DENIES);
+	}
+	set_sort(&f->uses); /* equal items do no harm */
+	f->touched = true;
+}
+
+void firewall_done(struct cluster *c)
+{
+	forget_uses(&c->firewall);
+	record_clear(&record_firewall, &c->firewall);
+}
+
+/* The n-th use of the key; selectors come first. NULL: there are no more. */
+static const struct firewall_use *use_at(const struct cluster *c, const char *key, size_t n)
+{
+	const struct set *uses = &c->firewall.uses;
+	size_t at = set_lower(uses, &(struct firewall_use){.key = (char *)key}) + n;
+	const struct firewall_use *use = at < uses->count ? uses->items[at] : NULL;
+
+	return use && strcmp(use->key, key) == 0 ? use : NULL;
+}
+
+const struct firewall_group *firewall_user_of(const struct cluster *c, const char *key,
+					      unsigned how)
+{
+	const struct firewall_use *use;
+
+	for (size_t n = 0; (use = use_at(c, key, n)); n++)
+		if (use->how & how)
+			return use->group;
+	return NULL;
+}
+
+const struct firewall_group *firewall_tag_user(const struct cluster *c, const char *tag,
+					       unsigned how)
+{
+	_cleanup_free_ char *key = key_new(NULL, "tag", tag);
+
+	return firewall_user_of(c, key, how);
+}
+
+/* ---- a VM */
+
+static void add_keys(struct name_list *keys, const struct vm *vm, const char *kind,
+		     const char *name)
+{
+	_cleanup_free_ char *key = key_new(vm->project, kind, name);
+
+	name_list_add(keys, key);
+	if (vm->project)
+		name_list_add(keys, key + strlen(vm->project) + 1);
+}
+
+static bool may_apply(const char *group, const struct vm *vm)
+{
+	return firewall_belongs_to(group, NULL) || firewall_belongs_to(group, vm->project);
+}
+
+struct name_list firewall_keys_of(const struct vm *vm, const struct name_list *groups)
+{
+	struct name_list keys = {0};
+
+	EACH_TAG (tag, vm->tags)
+		add_keys(&keys, vm, "tag", tag);
+	if (vm->project)
+		add_keys(&keys, vm, "project", vm->project);
+	for (size_t i = 0; i < groups->count; i++)
+		if (may_apply(groups->at[i], vm))
+			add_keys(&keys, vm, "group", groups->at[i]);
+	return keys;
+}
+
+struct name_list firewall_groups_of(const struct cluster *c, const struct vm *vm)
+{
+	struct name_list groups = name_list_read(vm->firewall.groups);
+	_cleanup_name_list_ struct name_list keys = {0};
+	const struct firewall_use *use;
+
+	if (c->firewall.uses.count)
+		keys = firewall_keys_of(vm, &(struct name_list){0});
+	for (size_t i = 0; i < keys.count; i++)
+		for (size_t n = 0; (use = use_at(c, keys.at[i], n)) && use->how == FIREWALL_SELECTS;
+		     n++)
+			name_list_add(&groups, use->group->name);
+	return groups;
+}
+
+bool firewall_selects(const struct firewall_group *g, const struct vm *vm)
+{
+	if (!g || !may_apply(g->name, vm))
+		return false;
+	EACH_TAG (tag, vm->tags)
+		if (texts_have(g->tags, g->n_tags, tag))
+			return true;
+	return vm->project && texts_have(g->projects, g->n_projects, vm->project);
+}
+
+bool firewall_is_named(const char *group, const struct vm *vm)
+{
+	_cleanup_name_list_ struct name_list named = name_list_read(vm->firewall.groups);
+
+	return name_list_has(&named, group);
+}
+
+bool firewall_has_vm(const struct firewall_group *g, const struct vm *vm)
+{
+	return g && may_apply(g->name, vm) &&
+	       (firewall_selects(g, vm) || firewall_is_named(g->name, vm));
+}
+
+bool firewall_lacks(const struct cluster *c, const struct vm *vm, const char *group)
+{
+	return !cluster_firewall_group(c, group) || !may_apply(group, vm);
+}
+
+char *firewall_first_lacking(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_name_list_ struct name_list named = name_list_read(vm->firewall.groups);
+
+	for (size_t i = 0; i < named.count; i++)
+		if (firewall_lacks(c, vm, named.at[i]))
+			return hv_xstrdup(named.at[i]);
+	return NULL;
+}
+
+bool firewall_filters(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
+	_cleanup_nic_guards_ struct nic_guards nics = {0};
+
+	nic_guards_read(&vm->firewall, &nics);
+	return groups.count || nics.other.guards;
+}
+
+bool firewall_is_lost_at_site(const struct cluster *c, const struct vm *vm)
+{
+	const struct peer_site *s = vm_replica(vm) && !vm_is_replica_copy(vm)
+					? cluster_peer_site_by_ca(c, vm->replica->ca)
+					: NULL;
+
+	return s && s->version && !s->filters && firewall_filters(c, vm);
+}
+
+char *firewall_carried(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
+	struct vm_firewall f = {0};
+
+	vm_firewall_set_groups(&f, &groups);
+	return f.groups;
+}
+
+uint64_t firewall_vm_hash(const struct vm *vm)
+{
+	const char *const texts[] = {vm->tags, vm->project, vm->firewall.groups, vm->firewall.guard,
+				     vm->firewall.nics};
+	uint64_t h = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		if (texts[i])
+			h = record_hash_bytes(record_mix(h, i + 1), texts[i], strlen(texts[i]));
+	return h ? record_hash_bytes(h, vm->uuid, HV_UUID_LEN) : 0;
+}
