@@ -6,8 +6,12 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <linux/ethtool.h>
 #include <linux/rtnetlink.h>
+#include <linux/sockios.h>
+#include <net/if.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -190,4 +194,19 @@ bool host_links_watch_clear(int fd)
 	while (recv(fd, &byte, 1, 0) >= 0 || errno == ENOBUFS)
 		changed = true;
 	return changed;
+}
+
+char *host_link_driver(const char *name)
+{
+	struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
+	struct ifreq request = {.ifr_data = (char *)&info};
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool known;
+
+	if (fd < 0)
+		return NULL;
+	snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", name);
+	known = ioctl(fd, SIOCETHTOOL, &request) == 0;
+	close(fd);
+	return known ? hv_xstrdup(info.driver) : NULL;
 }

@@ -42,6 +42,9 @@ const struct host_link *host_link_named(const struct host_links *links, const ch
 char **host_link_addresses(const struct host_links *links, const struct host_link *link,
 			   size_t *ret_count);
 
+/* Asks the kernel directly. NULL: there is no such interface, or it does not tell. The caller frees. */
+char *host_link_driver(const char *name);
+
 /* These return NULL, or the cause of the failure, which the caller frees. */
 char *host_links_read(struct host_links *ret);
 char *host_links_change(const char *const argv[]);

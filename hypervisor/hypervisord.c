@@ -22,6 +22,7 @@
 #include "hypervisor/compat/target.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/firewall/firewall.h"
+#include "hypervisor/firewall/survey.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/guest/guest_health.h"
 #include "hypervisor/guest/guest_marks.h"
@@ -169,6 +170,7 @@ static void on_symptoms_timer(void *data)
 	qb_loop_timer_handle t;
 
 	symptoms_look(&h->symptoms, !h->told || h->told_ok, mono_ms());
+	filter_survey_check();
 	storage_raise_read_only(h->storage, fitness_watch_table(h->fitness));
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, SYMPTOMS_EVERY_MS * 1000000ULL, h,
 			  on_symptoms_timer, &t);
@@ -215,6 +217,7 @@ static void on_inventory_timer(void *data)
 
 	if (h->connected)
 		refresh_all(h->refresh, false);
+	filter_survey_soon(h->conn, NULL); /* `virsh update-device` sends no event */
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, INVENTORY_EVERY_MS * 1000000ULL, h,
 			  on_inventory_timer, &t);
 }
@@ -253,6 +256,7 @@ static void on_up(void *user)
 	refresh_all(h->refresh, true);
 	backup_libvirt_up(h->conn);
 	host_libvirt_up(h->conn);
+	filter_survey_soon(h->conn, NULL);
 	job_wake(h->jobs, NULL);
 	setup_read_cpu(h->setup, h->conn);
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, INVENTORY_AFTER_UP_MS * 1000000ULL, h, on_settled,
@@ -286,6 +290,10 @@ static void on_event(const struct domain_event *ev, void *user)
 	host_vm_changed(ev->uuid);
 	if (ev->devices)
 		devices_soon(h->devices);
+	if (gone)
+		condition_clear(CONDITION_UNFILTERED, ev->name);
+	else if (ev->known || ev->devices)
+		filter_survey_soon(h->conn, ev->uuid);
 	if (ev->guest == GUEST_EVENT_REBOOTED)
 		job_guest_booted(h->jobs, ev->uuid);
 	if (gone || ev->guest == GUEST_EVENT_REBOOTED)
@@ -371,6 +379,9 @@ static void on_answer(const struct job *j, void *user)
 		guest_health_reset_ended(h->guest_health, j->uuid, j->rc == HV_OK);
 	if (job_kind_has(j->kind, JOB_OF_TASK))
 		devices_outdated(h->devices, j->uuid);
+	if (job_kind_has(j->kind,
+			 JOB_OF_TASK)) /* a NIC may have got another bridge, or failed to */
+		filter_survey_soon(h->conn, j->uuid);
 	tell_result(h->link, j, observed, text);
 	qb_log(j->rc == HV_OK ? LOG_INFO : LOG_WARNING, "job %llu, VM %s: %s%s%s",
 	       (unsigned long long)j->id, j->name[0] ? j->name : j->uuid, hv_rc_text(j->rc),
@@ -487,6 +498,13 @@ static void take_job(struct hypervisord *h, const Hv__HvJob *job)
 	job_submit(h->jobs, job);
 }
 
+static void take_firewall(struct hypervisord *h, const Hv__HvFirewall *wanted)
+{
+	firewall_want(wanted);
+	filter_survey_soon(h->conn, NULL);
+	fitness_watch_firewall_changed(h->fitness);
+}
+
 static void on_request(const Hv__HvRequest *r, void *user)
 {
 	struct hypervisord *h = user;
@@ -551,7 +569,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		archive_take(r);
 		break;
 	case HV__HV_REQUEST__BODY_FIREWALL:
-		firewall_want(r->firewall);
+		take_firewall(h, r->firewall);
 		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
@@ -667,6 +685,16 @@ static const char *compose(struct hypervisord *h)
 	return h->conn ? NULL : "the thread of the connection";
 }
 
+static int remove_firewall(const char *run_dir)
+{
+	_cleanup_free_ char *why = firewall_remove(run_dir);
+
+	if (why)
+		fprintf(stderr, "hypervisord: the firewall's tables stay until the next boot: %s\n",
+			why);
+	return why != NULL;
+}
+
 int main(int argc, char **argv)
 {
 	struct hypervisord *h = hv_xcalloc(1, sizeof(*h));
@@ -674,6 +702,8 @@ int main(int argc, char **argv)
 
 	the_one = h;
 	options_parse(&h->opt, argc, argv);
+	if (h->opt.removes_firewall)
+		return remove_firewall(h->opt.run_dir);
 	mallopt(M_ARENA_MAX, 2); /* threads that mostly wait need no heaps of their own */
 	host_storage_init(h->opt.run_dir);
 	target_relay_export();

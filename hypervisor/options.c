@@ -54,6 +54,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case 's':
 		o->state_dir = arg;
 		return 0;
+	case 'F':
+		o->removes_firewall = true;
+		return 0;
 	case 'l':
 		for (int i = 0; i < (int)ARRAY_SIZE(levels); i++)
 			if (strcmp(arg, levels[i]) == 0) {
@@ -63,7 +66,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		argp_error(state, "--log-level must be err, warning, notice, info or debug");
 		return 0;
 	case ARGP_KEY_END:
-		if (o->fd < 0)
+		if (o->fd < 0 && !o->removes_firewall)
 			argp_error(state, "--fd is missing: hypervisord is started by clusterd");
 		return 0;
 	default:
@@ -80,6 +83,8 @@ static const struct argp_option option_table[] = {
     {"run-dir", 'd', "DIR", 0, "Where starts under way are noted (" HV_RUN_DIR ")", 0},
     {"state-dir", 's', "DIR", 0, "Where the list of the cluster's VMs is (" HV_STATE_DIR ")", 0},
     {"log-level", 'l', "LEVEL", 0, "err, warning, notice, info (default) or debug", 0},
+    {"remove-firewall", 'F', NULL, 0, "Only remove the firewall's tables, which opens all guests",
+     0},
     {0},
 };
 static const struct argp argp = {

@@ -4,6 +4,7 @@
 #ifndef HV_HYPERVISOR_OPTIONS_H
 #define HV_HYPERVISOR_OPTIONS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct options {
@@ -13,6 +14,7 @@ struct options {
 	uint32_t stats_ms;		       /* 0: the default */
 	unsigned workers;		       /* 1 to 64 */
 	uint64_t reserve_mib;		       /* 0: calculated from the host's memory (health.h) */
+	bool removes_firewall;
 };
 
 /* Fills in defaults, too. Ends the program with a message if the command line is wrong. */

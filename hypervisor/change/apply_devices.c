@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/host_devices.h"
+#include "hypervisor/firewall/admit.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/storage/host.h"
 
@@ -103,7 +104,9 @@ static char *tuned_text(const struct step *s, xmlNodePtr device)
 
 	if (tree_is_element(copy, "disk"))
 		disk_tuning_apply(copy);
-	text = host_open_disks(OPENING(s->job, s->v), copy) ? tree_text(copy) : NULL;
+	text = admit_nics(s->job, s->v, copy) && host_open_disks(OPENING(s->job, s->v), copy)
+		   ? tree_text(copy)
+		   : NULL;
 	xmlFreeNode(copy);
 	return text;
 }
@@ -212,12 +215,18 @@ static bool change_limits(const struct apply *a, xmlNodePtr old, xmlNodePtr new)
 	return ok;
 }
 
-static bool change_nic(const struct apply *a, xmlNodePtr live, xmlNodePtr new)
+/* False: the job has failed. */
+static bool change_nic(struct apply *a, xmlNodePtr live, xmlNodePtr new, bool moved)
 {
 	copy_source(live, new);
 	tree_copy_child(live, new, "link");
 	tree_copy_child(live, new, "bandwidth");
-	return update(a, live);
+	if (moved && !admit_new_source(a->step->job, a->step->v, live))
+		return false;
+	if (update(a, live))
+		return true;
+	apply_failed(a, "%s cannot be changed", device_key(new));
+	return false;
 }
 
 enum apply_result apply_update(struct apply *a)
@@ -237,7 +246,9 @@ enum apply_result apply_update(struct apply *a)
 			continue;
 		if (medium && !is_attached(a->live, n) && !change_medium(a, live, n))
 			return APPLY_FAILED;
-		if ((nic && !change_nic(a, live, n)) || (limits && !change_limits(a, old, n)))
+		if (nic && !change_nic(a, live, n, moved))
+			return APPLY_FAILED;
+		if (limits && !change_limits(a, old, n))
 			return apply_failed(a, "%s cannot be changed", key);
 		apply_say(a->now, "%s changed", key);
 	}

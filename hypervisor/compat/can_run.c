@@ -4,6 +4,8 @@
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/firewall/firewall.h"
+#include "hypervisor/firewall/need.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/message.h"
@@ -85,7 +87,7 @@ static void waive_links(xmlDocPtr doc, struct need_list *needs)
 
 void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 {
-	_cleanup_free_ char *xml = NULL, *note = NULL, *why = NULL, *guest = NULL;
+	_cleanup_free_ char *xml = NULL, *note = NULL, *why = NULL, *guest = NULL, *uuid = NULL;
 	_cleanup_needs_ struct need_list needs = {0};
 	_cleanup_doc_ xmlDocPtr doc = NULL;
 
@@ -101,6 +103,9 @@ void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 		needs_add(&needs, NEED_DEFINITION, xml);
 	else
 		needs_read(q, doc, &needs);
+	uuid = q->definition_only ? NULL : xpath_first(doc, "/domain/uuid");
+	if (uuid && firewall_filters(uuid))
+		firewall_needs_read(doc, &needs);
 	needs_probe(v, &needs);
 	if (q->running)
 		waive_links(doc, &needs);

@@ -51,7 +51,8 @@ struct fitness_table {
 	struct vm_queue vms;
 	size_t n_paths, n_definitions;
 	struct fitness_probe probes[FITNESS_LANES];
-	bool news; /* a verdict may have changed */
+	bool (*is_filtered)(const char *uuid); /* NULL: no VM is */
+	bool news;			       /* a verdict may have changed */
 };
 
 static int need_cmp(const void *a, const void *b)
@@ -164,6 +165,12 @@ void fitness_table_set(struct fitness_table *t, struct fitness_vm *given, uint64
 	t->news = true;
 }
 
+void fitness_table_set_filtered(struct fitness_table *t, bool (*is_filtered)(const char *uuid))
+{
+	t->is_filtered = is_filtered;
+	t->news = true;
+}
+
 bool fitness_table_has(const struct fitness_table *t, const char *uuid)
 {
 	return find(uuid, &t->vms_by_uuid, uuid_cmp);
@@ -188,7 +195,8 @@ bool fitness_table_writes_to(const struct fitness_table *t, const char *place)
  * False: no verdict yet. One obstacle is enough for it. libvirt's objection counts only if nothing
  * else is unmet, because it would mostly repeat that in other words.
  */
-static bool judge(const struct checked *vm, char text[HV_OBSTACLE_MAX + 1])
+static bool judge(const struct fitness_table *t, const struct checked *vm,
+		  char text[HV_OBSTACLE_MAX + 1])
 {
 	bool all = true;
 
@@ -200,6 +208,8 @@ static bool judge(const struct checked *vm, char text[HV_OBSTACLE_MAX + 1])
 		    s->need.kind == NEED_SERVERS ? !s->probed_us : s->probed_us < vm->since_us;
 		size_t len = strlen(text);
 
+		if (s->need.kind == NEED_FIREWALL && !(t->is_filtered && t->is_filtered(vm->uuid)))
+			continue;
 		/* Servers and definitions may take long, and must not hold back another obstacle. */
 		if (old && !s->pause_us && s->need.kind != NEED_SERVERS &&
 		    s->need.kind != NEED_DEFINITION)
@@ -247,7 +257,7 @@ size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t m
 		if (count == most)
 			return count;
 		release_accepted(t, vm);
-		if (!models || !judge(vm, text) ||
+		if (!models || !judge(t, vm, text) ||
 		    (vm->told && !learned && strcmp(text, vm->verdict->obstacle) == 0))
 			continue;
 		message_set(&vm->verdict->obstacle, text);
@@ -265,11 +275,11 @@ size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t m
 /*
  * A failed switch cuts off several hosts at once. Each must have told that within UPLINK_PATIENCE_US, or
  * the others send it their VMs. So bridges always have the short period. So have devices, which
- * any start may take.
+ * any start may take, and the firewall.
  */
 static uint64_t period_us(const struct fitness_table *t, const struct need *n)
 {
-	bool often = n->kind == NEED_BRIDGE || n->kind == NEED_PASSED ||
+	bool often = n->kind == NEED_BRIDGE || n->kind == NEED_PASSED || n->kind == NEED_FIREWALL ||
 		     (n->obstacle && n->kind != NEED_DEFINITION);
 	uint64_t least = often ? FITNESS_UNMET_US : FITNESS_MET_US;
 	uint64_t spread = need_is_path(n->kind)	       ? t->n_paths * US_A_PATH

@@ -11,6 +11,8 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/huge_pages.h"
 #include "hypervisor/definition/places.h"
+#include "hypervisor/firewall/firewall.h"
+#include "hypervisor/firewall/need.h"
 #include "hypervisor/tell.h"
 #include "proto/message.h"
 
@@ -96,6 +98,7 @@ static void parse(const Hv__HvDefinition *d, struct fitness_vm *vm)
 	kept_read_doc(doc, &kept);
 	(d->has_copy ? needs_read_next_on_copy : needs_read_next)(doc, &kept, &vm->needs);
 	vm->verdict->has_devices = host_devices_need(doc, d->devices, &vm->needs);
+	firewall_needs_read(doc, &vm->needs);
 	needs_read_repository(d->repository, &vm->needs);
 	needs_add(&vm->needs, NEED_DEFINITION, xml);
 	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {
@@ -146,6 +149,11 @@ void fitness_watch_take(struct fitness_watch *w, const Hv__HvDefinitions *batch)
 	work->vms = hv_xcalloc(batch->n_vms + 1, sizeof(*work->vms));
 	if (!thread_start(run_parse, work))
 		run_parse(work); /* parsing does not block */
+}
+
+void fitness_watch_firewall_changed(struct fitness_watch *w)
+{
+	fitness_table_set_filtered(w->table, firewall_filters);
 }
 
 const struct fitness_table *fitness_watch_table(const struct fitness_watch *w)

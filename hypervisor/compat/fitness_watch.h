@@ -24,6 +24,8 @@ struct fitness_watch;
 struct fitness_watch *fitness_watch_new(qb_loop_t *loop, struct mailbox *mailbox, struct conn *conn,
 					struct link *link);
 void fitness_watch_take(struct fitness_watch *w, const Hv__HvDefinitions *batch);
+/* A VM becomes filtered without a new definition. */
+void fitness_watch_firewall_changed(struct fitness_watch *w);
 const struct fitness_table *fitness_watch_table(const struct fitness_watch *w);
 
 #endif

@@ -34,6 +34,7 @@
 	X(INTERFACE,  "network",    "network interface") \
 	X(NETWORK,    "network",    "network") \
 	X(FILTER,     "network",    "network filter") \
+	X(FIREWALL,   "network",    "")                  /* firewall/need.h */ \
 	X(ADDRESS,    "network",    "address")           /* on which the display listens */ \
 	X(SECRET,     "file",       "secret")            /* its UUID, or with a `use` its usage */ \
 	X(RBD_KEY,    "file",       "secret")            /* lines: pool, user, UUID, usage */ \

@@ -3,8 +3,10 @@
 #include "hypervisor/compat/needs.h"
 
 #include "base/child.h"
+#include "base/host_links.h"
 #include "base/text.h"
 #include "hypervisor/compat/host_devices.h"
+#include "hypervisor/firewall/need.h"
 #include "proto/phrases.h"
 #include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/compat/host_cpu.h"
@@ -20,13 +22,10 @@
 #include <errno.h>
 #include <glob.h>
 #include <ifaddrs.h>
-#include <linux/ethtool.h>
-#include <linux/sockios.h>
 #include <mntent.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #define PATHS_MS 8000
@@ -188,18 +187,10 @@ static bool has_interface(const char *name)
 /* False also if the driver is unknown. A bridge of Open vSwitch with DPDK is a tap. */
 static bool is_no_bridge(const char *name)
 {
-	struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
-	struct ifreq request = {.ifr_data = (char *)&info};
-	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool known;
+	_cleanup_free_ char *driver = host_link_driver(name);
 
-	if (fd < 0)
-		return false;
-	snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", name);
-	known = ioctl(fd, SIOCETHTOOL, &request) == 0;
-	close(fd);
-	return known && strcmp(info.driver, "bridge") != 0 &&
-	       strcmp(info.driver, "openvswitch") != 0 && strcmp(info.driver, "tun") != 0;
+	return driver && strcmp(driver, "bridge") != 0 && strcmp(driver, "openvswitch") != 0 &&
+	       strcmp(driver, "tun") != 0;
 }
 
 static char *lack_bridge(const struct need *n)
@@ -514,6 +505,8 @@ static char *lack(virConnectPtr v, const struct need *n)
 		return lack_network(v, n);
 	case NEED_FILTER:
 		return lack_filter(v, n);
+	case NEED_FIREWALL:
+		return firewall_need_lack(v, n);
 	case NEED_ADDRESS:
 		return lack_if(!has_address(n->value), n, "of the VM's display is not this host's");
 	case NEED_SECRET:

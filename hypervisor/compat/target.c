@@ -6,6 +6,8 @@
 #include "base/relay_spawn.h"
 #include "hypervisor/compat/host_devices.h"
 #include "hypervisor/compat/named_devices.h"
+#include "hypervisor/firewall/admit.h"
+#include "hypervisor/firewall/firewall.h"
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/staging.h"
 #include "hypervisor/compat/can_run.h"
@@ -200,7 +202,8 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 	_cleanup_domain_ virDomainPtr d = NULL;
 	_cleanup_free_ char *why = NULL;
 	char *node = j->target_name;
-	bool asks = j->check_target || j->n_places, opens;
+	const bool filtered = ret_carry && firewall_filters(j->uuid);
+	bool asks = j->check_target || j->n_places || filtered, opens;
 
 	d = asks || ret_carry ? virDomainLookupByUUIDString(v, j->uuid) : NULL;
 	opens = d && ret_carry && host_prepare_departure(j, d);
@@ -214,6 +217,7 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 	if (needs->carry) /* not in the source's record, whose files are no links */
 		needs->carry->via_copy = via_copy;
 	message_set(&needs->arrives, opens ? j->uuid : "");
+	needs->filtered = filtered;
 	if (!why)
 		ask_nodes(needs, &node, 1, &j->cancel, answer);
 	if (atomic_load(&j->cancel))
@@ -225,6 +229,9 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 			   answer->targets[0]->unchecked);
 	else if (opens && *answer->targets[0]->unchecked)
 		job_finish(j, HV_FAILED, "%s cannot open the disks: %s", node,
+			   answer->targets[0]->unchecked);
+	else if (filtered && *answer->targets[0]->unchecked)
+		job_finish(j, HV_FAILED, "%s cannot load the firewall's rules: %s", node,
 			   answer->targets[0]->unchecked);
 	else if (needs->running && needs->devices && *answer->targets[0]->unchecked)
 		job_finish(j, HV_FAILED, "%s cannot check the passed-through devices: %s", node,
@@ -280,6 +287,19 @@ static enum hv_rc open_for_arrival(struct query *q, const Hv__CanRunQuery *reque
 		   : query_fail(q, o.rc, NULL, "%s", o.why);
 }
 
+/* Takes `text`, which may be NULL. */
+static void add_obstacle(Hv__CanRunAnswer *reply, const char *kind, char *text)
+{
+	Hv__Obstacle *obstacle;
+
+	if (!text)
+		return;
+	obstacle = MESSAGE_NEW(obstacle);
+	message_set(&obstacle->kind, kind);
+	obstacle->text = text;
+	MESSAGE_APPEND(reply, obstacles, obstacle);
+}
+
 enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)
 {
 	virConnectPtr v = query_libvirt(q);
@@ -287,6 +307,8 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 	if (!v)
 		return HV_HYPERVISOR_DOWN;
 	can_run(v, request, reply);
+	if (request->filtered && !reply->n_obstacles)
+		add_obstacle(reply, "network", admit_arrival(v, request->xml));
 	if (request->running && !request->carry && !request->dry_run && !reply->n_obstacles)
 		provide_nvram(request->xml);
 	return *request->arrives && !reply->n_obstacles ? open_for_arrival(q, request) : HV_OK;
@@ -294,7 +316,6 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 
 enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)
 {
-	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc;
 
 	if (!request->carry)
@@ -304,14 +325,9 @@ enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanR
 		return rc;
 	if (query_abandoned(q))
 		return query_fail(q, HV_CANCELLED, NULL, "the source has given up");
-	why = carry_receive(request->carry);
-	if (why) {
-		MESSAGE_APPEND(reply, obstacles, MESSAGE_NEW(obstacle));
-		message_set(&reply->obstacles[0]->kind, "file");
-		message_set(&reply->obstacles[0]->text, why);
-	} else if (request->running && request->carry->migration) {
+	add_obstacle(reply, "file", carry_receive(request->carry));
+	if (!reply->n_obstacles && request->running && request->carry->migration)
 		provide_nvram(request->xml); /* its copy may have come only now */
-	}
 	return HV_OK;
 }
 

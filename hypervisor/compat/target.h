@@ -3,7 +3,8 @@
  * target.h - asks the target of a move whether it can run the VM (can_run.h), from the VM's host.
  *
  * A target that does not answer is no obstacle: its query port may be closed while migrations work.
- * Only a VM with local disks needs the answer (migration/carry.h), and one whose disks the target must open first.
+ * Only a VM with local disks needs the answer (migration/carry.h), one whose disks the target must open first,
+ * and a filtered one.
  */
 #ifndef HV_HYPERVISOR_COMPAT_TARGET_H
 #define HV_HYPERVISOR_COMPAT_TARGET_H

@@ -2,6 +2,7 @@
 #include "hypervisor/definition/changes.h"
 
 #include "hypervisor/definition/disk_driver.h"
+#include "hypervisor/definition/filtered_nic.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/migration/owner_label.h"
 #include "hypervisor/definition/machine.h"
@@ -86,6 +87,7 @@ static xmlNodePtr copy_device(xmlNodePtr n, xmlDocPtr to)
 		tree_drop_all(copy, running[i]);
 	if (tree_child(copy, "source"))
 		xmlUnsetProp(tree_child(copy, "source"), (const xmlChar *)"index");
+	nic_drop_filter_tap(copy);
 	drop_blanks(copy);
 	return copy;
 }

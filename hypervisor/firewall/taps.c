@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/firewall/taps.h"
 
-#include "base/file.h"
+#include "base/host_links.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "hypervisor/change/plan.h"
@@ -12,12 +12,12 @@
 #include "proto/firewall_rule.h"
 #include "proto/message.h"
 
+#include <errno.h>
 #include <net/ethernet.h>
 #include <net/if.h>
 #include <netinet/ether.h>
 
 #define MAC_SIZE sizeof("52:54:00:00:00:00")
-#define INTERFACES "/sys/class/net/"
 
 /* As live XML has it: libvirt also takes capitals and single digits. "": it is malformed. */
 static const char *mac_of(xmlNodePtr nic, char ret[MAC_SIZE])
@@ -52,15 +52,11 @@ void tap_name(xmlNodePtr nic, const char *uuid)
 	tree_set(nic, "target", "dev", name);
 }
 
-/* if_nametoindex() would run modprobe for a name that does not exist. */
 uint32_t tap_index(const char *name)
 {
-	_cleanup_free_ char *path = hv_xasprintf(INTERFACES "%s/ifindex", name);
-	char text[16];
+	const uint32_t index = if_nametoindex(name);
 
-	if (file_peek(path, text, sizeof(text)) > 0)
-		return (uint32_t)strtoul(text, NULL, 10);
-	return errno == ENOENT ? 0 : TAP_INDEX_UNKNOWN;
+	return index || errno == ENODEV ? index : TAP_INDEX_UNKNOWN;
 }
 
 static char *bridge_of_network(virConnectPtr v, const char *name, char **ret_why)
@@ -85,10 +81,9 @@ char *tap_bridge(virConnectPtr v, const char *network, const char *bridge, char 
 {
 	_cleanup_free_ char *name =
 	    *network ? bridge_of_network(v, network, ret_why) : hv_xstrdup(bridge);
-	_cleanup_free_ char *mark = name ? hv_xasprintf(INTERFACES "%s/bridge", name) : NULL;
+	_cleanup_free_ char *driver = name ? host_link_driver(name) : NULL;
 
-	if (!name || !tap_index(name) ||
-	    access(mark, F_OK) == 0) /* libvirt reports a missing one */
+	if (!driver || strcmp(driver, "bridge") == 0) /* libvirt reports a missing one */
 		return steal_ptr(name);
 	*ret_why = hv_xasprintf("%s is no Linux bridge, which the firewall needs", name);
 	return NULL;
@@ -102,7 +97,7 @@ Hv__FilterTap *tap_of(virConnectPtr v, xmlNodePtr nic, const char *uuid, char **
 	char mac[MAC_SIZE];
 
 	*ret_why = nic_filter_obstacle_of(nic);
-	if (*ret_why)
+	if (*ret_why || !*name)
 		return NULL;
 	/* The keeper would refuse the whole plan for one such port. */
 	if (!mac_is_unicast(mac_of(nic, mac)))

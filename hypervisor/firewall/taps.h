@@ -17,7 +17,10 @@ uint32_t tap_index(const char *name);
  * *ret_why. The caller frees either. Blocks.
  */
 char *tap_bridge(virConnectPtr v, const char *network, const char *bridge, char **ret_why);
-/* The same for the NIC's whole tap. `v` is NULL for a NIC of live XML, which names its bridge. */
+/*
+ * The same for the NIC's whole tap. `v` is NULL for a NIC of live XML, which names its bridge. Both are
+ * NULL while libvirt has not named the tap.
+ */
 Hv__FilterTap *tap_of(virConnectPtr v, xmlNodePtr nic, const char *uuid, char **ret_why);
 
 #endif

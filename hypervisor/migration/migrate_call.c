@@ -2,6 +2,8 @@
 #include "hypervisor/migration/migrate_call.h"
 
 #include "base/clock.h"
+#include "hypervisor/firewall/admit.h"
+#include "hypervisor/firewall/firewall.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/handover.h"
 #include "hypervisor/migration/migrate.h"
@@ -270,7 +272,7 @@ static bool choose_channels(struct call *call, struct job *j, virDomainPtr d, bo
 {
 	_cleanup_free_ char *xml = NULL;
 	struct opening there = {.purpose = OPEN_ELSEWHERE};
-	bool tls12;
+	bool tls12, renamed;
 
 	call->channels = single ? 0 : channels_count(d, j->terms);
 	if (call->channels)
@@ -281,9 +283,11 @@ static bool choose_channels(struct call *call, struct job *j, virDomainPtr d, bo
 	xml = live_xml(d, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
 	/* The target opens the disks again, and has only the storage's present key. */
 	host_open_xml(&there, &xml);
+	renamed = admit_name_for_target(j->uuid, &xml);
 	call->target_xml = channels_target_xml(xml, tls12 ? j->terms->target_tls12_file : "");
-	if (!tls12 || call->target_xml || (xml && strstr(xml, j->terms->target_tls12_file))) {
-		if (there.changed && !call->target_xml)
+	if (xml ? !tls12 || call->target_xml || strstr(xml, j->terms->target_tls12_file)
+		: !tls12 && !firewall_filters(j->uuid)) {
+		if ((there.changed || renamed) && !call->target_xml)
 			call->target_xml = steal_ptr(xml);
 		return true;
 	}

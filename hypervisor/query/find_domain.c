@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds a domain by name, for `vm adopt`. */
 #include "hypervisor/compat/named_devices.h"
+#include "hypervisor/definition/filtered_nic.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/xml/live_xml.h"
@@ -23,6 +24,7 @@ enum hv_rc query_find_domain(struct query *q, const Hv__DomainQuery *request,
 	if (!xml)
 		return query_fail(q, HV_HYPERVISOR, NULL, "%s", conn_error());
 	named_devices_strip(&xml);
+	nic_drop_filter_taps(&xml);
 	reply->xml = channels_target_xml(xml, "");
 	if (!reply->xml)
 		reply->xml = steal_ptr(xml);

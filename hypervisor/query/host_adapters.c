@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "base/host_links.h"
 #include "base/text.h"
+#include "hypervisor/definition/filtered_nic.h"
 #include "hypervisor/query/query.h"
 
 #include <limits.h>
@@ -36,7 +37,8 @@ static void read_hardware(Hv__HostAdapter *a)
 static bool is_guests(const struct host_link *l)
 {
 	return strcmp(l->kind, "macvtap") == 0 ||
-	       (strcmp(l->kind, "tun") == 0 && (*l->master || text_starts(l->name, "vnet")));
+	       (strcmp(l->kind, "tun") == 0 &&
+		(*l->master || text_starts(l->name, "vnet") || nic_is_filter_tap(l->name)));
 }
 
 static Hv__HostAdapter *adapter_of(const struct host_links *links, const struct host_link *l)

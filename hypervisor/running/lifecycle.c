@@ -8,6 +8,8 @@
 #include "hypervisor/compat/named_devices.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/firewall/admit.h"
+#include "hypervisor/firewall/survey.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/network/networks.h"
@@ -230,7 +232,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	bool exists, lost;
 
 	if (start_xml(j, &xml, &note) != HV_OK || !host_ready(j, v, xml) ||
-	    !start_files_ready(j, &xml, &note) ||
+	    !start_files_ready(j, &xml, &note) || (!*j->memory_file && !admit_xml(j, v, &xml)) ||
 	    (!*j->memory_file && !host_open_xml(OPENING(j, v), &xml)) ||
 	    !units_ready(j, v, &xml, &claim))
 		return JOB_DONE;
@@ -574,10 +576,12 @@ static enum job_step switch_vcpus(struct job *j, virConnectPtr v, const struct s
 
 static enum job_step resume_step(struct job *j, virConnectPtr v, struct sight *s)
 {
-	enum job_step step = switch_vcpus(j, v, s, HV__OBSERVED__OBSERVED_PAUSED, activate_resume,
-					  "virDomainResume");
 	_cleanup_domain_ virDomainPtr d = NULL;
+	enum job_step step;
 
+	filter_survey_before_resume(v, j->uuid);
+	step = switch_vcpus(j, v, s, HV__OBSERVED__OBSERVED_PAUSED, activate_resume,
+			    "virDomainResume");
 	if (step != JOB_DONE || j->rc != HV_OK)
 		return step;
 	d = lookup(v, j);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
 #include "hypervisor/definition/originals.h"
+#include "hypervisor/firewall/admit.h"
 #include "hypervisor/migration/owner_label.h"
 #include "hypervisor/move/moved_since.h"
 #include "hypervisor/running/disk_tuning.h"
@@ -115,7 +116,8 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 	owner_label_drop_all(saved, defined);
 	use_originals(saved, defined);
 	disk_tuning_apply_all(saved);
-	if (!foreign && !host_open_disks(OPENING(j, v), xmlDocGetRootElement(saved))) {
+	if (!foreign && (!admit_nics(j, v, xmlDocGetRootElement(saved)) ||
+			 !host_open_disks(OPENING(j, v), xmlDocGetRootElement(saved)))) {
 		*ret_why = hv_xstrdup(j->text);
 		return NULL;
 	}

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "hypervisor/definition/filtered_nic.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -88,7 +89,8 @@ static void read_network(struct readings *r)
 		const char *name = strsep(&numbers, ":");
 		bool adapter;
 
-		if (!numbers || strcmp(name, "lo") == 0 || strncmp(name, "vnet", 4) == 0)
+		if (!numbers || strcmp(name, "lo") == 0 || strncmp(name, "vnet", 4) == 0 ||
+		    nic_is_filter_tap(name))
 			continue;
 		parse_numbers(numbers, column, COLUMNS);
 		adapter = is_adapter(name);
