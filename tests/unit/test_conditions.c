@@ -253,6 +253,7 @@ Test(conditions, all_rows_on_all_hosts_fit_and_are_in_the_manual)
 	static char manual[65536], cause[2000];
 	struct world *w = serve(world_new(8));
 	_cleanup_free_ char *last = NULL;
+	Hv__Conditions part;
 	size_t hosts;
 	_cleanup_message_ Hv__Conditions *all = NULL;
 	FILE *f = fopen(MANUAL, "r");
@@ -270,11 +271,28 @@ Test(conditions, all_rows_on_all_hosts_fit_and_are_in_the_manual)
 	SETUP_CONDITION_LIST(X)
 #undef X
 	all = conditions_raised();
-	hosts = 256 / all->n_items; /* the status lists 256 conditions */
+	part = *all;
+	part.n_items = HV_MAX_CONDITIONS;
+	cr_assert(node_conditions_valid(&part));
+	part.items += all->n_items - part.n_items;
+	hosts = 256 / part.n_items; /* the status lists 256 conditions */
 	for (hv_node_id id = 1; id <= hosts; id++)
-		tell(w, id, all);
+		tell(w, id, &part);
 	last = hv_xasprintf("host host1 and %zu more: balloon-missing", hosts - 1);
 	must_have(ask("status")->out, last);
+	world_free(w);
+}
+
+Test(conditions, more_rows_than_a_report_holds_are_told_in_turn)
+{
+	struct world *w = protected_world();
+
+	for (enum condition_id id = 0; id <= HV_MAX_CONDITIONS; id++) {
+		condition_set(id, "web1", "");
+		cr_assert_eq(run_for(w, 1), 1, "row %u", id);
+		condition_clear(id, NULL);
+		run_for(w, 15);
+	}
 	world_free(w);
 }
 

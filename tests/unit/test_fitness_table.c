@@ -233,3 +233,25 @@ Test(fitness_table, silent_servers_hold_up_no_other_probe)
 	define(100, "/srv");
 	cr_assert(after(0) == 1 && news[0]->serial == 100);
 }
+
+static bool is_first(const char *uuid)
+{
+	return uuid[HV_UUID_LEN - 1] == '1';
+}
+
+Test(fitness_table, the_firewall_counts_only_while_a_vm_is_filtered)
+{
+	for (unsigned number = 1; number <= 2; number++) {
+		struct fitness_vm vm = {.verdict = MESSAGE_NEW(hv_verdict)};
+
+		vm.verdict->uuid = hv_xasprintf("00000000-0000-4000-8000-%012u", number);
+		needs_add(&vm.needs, NEED_FIREWALL, "rules");
+		fitness_table_set(t, &vm, ++now_us);
+		needs_done(&vm.needs);
+	}
+	missing = "rules";
+	cr_assert(after(0) == 2 && !*news[0]->obstacle && !*news[1]->obstacle);
+	fitness_table_set_filtered(t, is_first);
+	cr_assert(after(0) == 1 && is_first(news[0]->uuid));
+	cr_assert_str_eq(news[0]->obstacle, "no rules");
+}
