@@ -498,6 +498,18 @@ static void take_job(struct hypervisord *h, const Hv__HvJob *job)
 	job_submit(h->jobs, job);
 }
 
+static void take_guests(struct hypervisord *h, const Hv__HvGuests *guests)
+{
+	guest_health_want(h->guest_health, guests);
+	guest_health_facts(h->guest_health, h->facts, false);
+}
+
+static void take_storages(struct hypervisord *h, const Hv__HvStorages *storages)
+{
+	storage_watch(h->storage, storages);
+	firmware_watch_pools();
+}
+
 static void take_firewall(struct hypervisord *h, const Hv__HvFirewall *wanted)
 {
 	firewall_want(wanted);
@@ -529,8 +541,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		steering_configure(r->memory);
 		break;
 	case HV__HV_REQUEST__BODY_STORAGES:
-		storage_watch(h->storage, r->storages);
-		firmware_watch_pools();
+		take_storages(h, r->storages);
 		break;
 	case HV__HV_REQUEST__BODY_RBD_HOSTS:
 		storage_watch_hosts(h->storage, r->rbd_hosts);
@@ -545,8 +556,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		permit_arrivals(h, r->incoming);
 		break;
 	case HV__HV_REQUEST__BODY_GUESTS:
-		guest_health_want(h->guest_health, r->guests);
-		guest_health_facts(h->guest_health, h->facts, false);
+		take_guests(h, r->guests);
 		break;
 	case HV__HV_REQUEST__BODY_FIRMWARE:
 		firmware_watch(r->firmware);
