@@ -19,7 +19,11 @@ def add(lab: Lab, cluster: Cluster, paths: list[str], stopped: bool = False) -> 
 def prepare(lab: Lab, cluster: Cluster, names: list[str]) -> None:
     add(lab, cluster, lab.mkguest(*names, tiny=True))
     cluster.wait_running(names)
-    # Nothing but the fail-over shall happen: no brake after several fences, and no VM on its way home from a drain.
+    only_fail_over(cluster)
+
+
+def only_fail_over(cluster: Cluster) -> None:
+    """No brake after several fences, and no VM on its way home from a drain."""
     for setting in ("fence_window_s=0", "quarantine_fences=0", "maintenance_return=off"):
         cluster.run("set", *setting.split("="))
 
