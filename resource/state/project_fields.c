@@ -55,8 +55,8 @@ static const struct field project_fields[] = {
 	TEXTS(9, templates, PROJECT_LIST_MAX),
 	NUMBER(10, above_backups),
 	TEXTS(11, devices, PROJECT_LIST_MAX),
-	NUMBER(4200, max_networks),
 	RECORD(12, limits, project_limits),
+	NUMBER(4200, max_networks),
 };
 TABLE(project, "a project is damaged");
 #undef OF
