@@ -57,9 +57,10 @@ static const struct {
 	{"firewall remove", "force"},
 	{"firewall explain", "from to"},
 	{"project add", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template,"
-		" max-backup-data max-snapshot-data, device, dry-run"},
+		" max-backup-data max-snapshot-data, device, dry-run, cpu-limit cpu-weight force inbound iops outbound throughput"},
 	{"project set", "description image max-disk max-memory max-snapshots max-vcpus max-vms network storage tag target template,"
-		" max-backup-data max-snapshot-data, device, dry-run"},
+		" max-backup-data max-snapshot-data, device, dry-run, cpu-limit cpu-weight force inbound iops outbound throughput"},
+	{"project enforce", "skip-host-check timeout wait"},
 	{"vm template", "timeout wait"},
 	{"vm untemplate", "timeout wait"},
 	{"vm rename", "timeout wait"},

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "fence/fence_plan.h"
 #include "proto/message.h"
+#include "proto/project_limits.h"
 #include "proto/role.h"
 #include "resource/placement/backup_host.h"
 #include "resource/placement/local_disks.h"
@@ -231,6 +232,14 @@ Hv__Command *backup_project(const struct cluster *c, const struct project *p)
 	if (p->n_devices) {
 		X(devices)
 	}
+#undef X
+#define X(key, least, most)                                                                        \
+	if (p->limits.key) {                                                                       \
+		set->limits = set->limits ? set->limits : MESSAGE_NEW(project_limits);             \
+		set->limits->key = p->limits.key;                                                  \
+		APPEND(set, given, hv_xstrdup(#key));                                              \
+	}
+	PROJECT_LIMITS(X)
 #undef X
 	for (size_t i = 0; i < p->n_templates; i++)
 		if (cluster_vm(c, p->templates[i]))

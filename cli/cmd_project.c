@@ -7,6 +7,7 @@
 #include "cli/format.h"
 #include "cli/image/lookup.h"
 #include "cli/notice.h"
+#include "cli/project_limits.h"
 #include "cli/projects.h"
 #include "cli/values.h"
 #include "proto/device_names.h"
@@ -149,6 +150,7 @@ static void warn_of_excess(struct cli *cli, const Hv__Command *command)
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 
 	query.name = (char *)cli->args[0];
+	query.checks_limits = true;
 	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_PROJECT_LIST, &query.base, &r) !=
 		HV_OK ||
 	    !r->project_list->n_projects)
@@ -164,6 +166,7 @@ static void warn_of_excess(struct cli *cli, const Hv__Command *command)
 				       ? "jobs go on, but 'vm backup' is refused"
 				       : "its VMs go on, but get no more");
 	}
+	project_limits_warn(cli, r->project_list->projects[0]);
 	warn_of_units(cli, r->project_list->projects[0]);
 	if (cli->options.templates.count || cli->options.nets.count)
 		warn_of_templates(cli, r->project_list->projects[0]);
@@ -301,6 +304,8 @@ static enum hv_rc send_values(struct cli *cli, bool adds)
 	read_list(set, "devices", &o->project_devices, &set->devices, &set->n_devices);
 	for (size_t i = 0; rc == HV_OK && i < set->n_images; i++)
 		rc = check_image(cli, set->images[i]);
+	if (rc == HV_OK)
+		rc = project_limits_read(cli, set);
 	if (!adds && !set->n_given)
 		return cli_fail(cli, HV_USAGE, "hvcluster help project set",
 				"no option says what to change");
@@ -408,6 +413,14 @@ static void show_table(struct cli *cli, const Hv__ProjectListResponse *list)
 		table_cell(&t, PLAIN, "%s", p->description);
 	}
 	table_print(&t, &cli->out);
+	for (size_t i = 0; i < list->n_projects; i++) {
+		_cleanup_free_ char *limits = project_limits_text(list->projects[i]);
+
+		if (limits)
+			out_printf(&cli->out, PLAIN,
+				   "%s: limits for each disk, interface and VM: %s\n",
+				   list->projects[i]->name, limits);
+	}
 	for (size_t i = 0; i < list->n_projects; i++)
 		if (list->projects[i]->unmeasured_vms)
 			out_printf(&cli->out, YELLOW,
@@ -445,7 +458,7 @@ enum hv_rc cmd_project_list(struct cli *cli)
 	Hv__ProjectListRequest all = HV__PROJECT_LIST_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	enum hv_rc rc =
-	    cli->n_args ? project_ask(cli, cli->args[0], &r)
+	    cli->n_args ? project_ask_with_limits(cli, cli->args[0], &r)
 			: cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_PROJECT_LIST, &all.base, &r);
 
 	if (rc != HV_OK)
@@ -456,7 +469,9 @@ enum hv_rc cmd_project_list(struct cli *cli)
 	}
 	show_stale(cli, r);
 	show_table(cli, r->project_list);
-	if (cli->n_args)
+	if (cli->n_args) {
 		show_lists(&cli->out, r->project_list->projects[0]);
+		project_limits_warn(cli, r->project_list->projects[0]);
+	}
 	return HV_OK;
 }

@@ -10,18 +10,30 @@
 
 #define ALL_PROJECTS "hvcluster project list"
 
-enum hv_rc project_ask(struct cli *cli, const char *name, Hv__ControlResponse **ret)
+static enum hv_rc ask(struct cli *cli, const char *name, bool checks_limits,
+		      Hv__ControlResponse **ret)
 {
 	Hv__ProjectListRequest query = HV__PROJECT_LIST_REQUEST__INIT;
 	enum hv_rc rc = cli_check_name(cli, "project", name);
 
 	query.name = (char *)name;
+	query.checks_limits = checks_limits;
 	if (rc == HV_OK)
 		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_PROJECT_LIST, &query.base, ret);
 	if (rc != HV_OK || (*ret)->project_list->n_projects)
 		return rc;
 	cli_fail(cli, HV_NOT_FOUND, ALL_PROJECTS, "there is no project '%s'", name);
 	return HV_NOT_FOUND;
+}
+
+enum hv_rc project_ask(struct cli *cli, const char *name, Hv__ControlResponse **ret)
+{
+	return ask(cli, name, false, ret);
+}
+
+enum hv_rc project_ask_with_limits(struct cli *cli, const char *name, Hv__ControlResponse **ret)
+{
+	return ask(cli, name, true, ret);
 }
 
 /* ---- defaults */

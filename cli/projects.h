@@ -7,6 +7,8 @@
 
 /* HV_OK: the answer's list has that project alone. */
 enum hv_rc project_ask(struct cli *cli, const char *name, Hv__ControlResponse **ret);
+/* The same with `unenforced_vms`, for which clusterd reads the XML of all its VMs. */
+enum hv_rc project_ask_with_limits(struct cli *cli, const char *name, Hv__ControlResponse **ret);
 
 /* Owns the defaults that project_choose() has put into the options. Initialise with {0}. */
 struct project_choice {

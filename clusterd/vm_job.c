@@ -2,6 +2,7 @@
 #include "clusterd/vm_job.h"
 
 #include "clusterd/backup_work.h"
+#include "clusterd/requests/project_limits.h"
 #include "clusterd/trash.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
@@ -123,6 +124,7 @@ static Hv__ProjectReach *reach_of(const struct cluster *c, const struct project 
 			MESSAGE_APPEND(reach, images,
 				       image_path_in(s->place, p->images[i] + len + 1));
 	}
+	reach->limits = project_limits_of(c, p);
 	return reach;
 }
 

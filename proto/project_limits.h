@@ -3,6 +3,9 @@
 #ifndef HV_PROTO_PROJECT_LIMITS_H
 #define HV_PROTO_PROJECT_LIMITS_H
 
+#define LIMITS_NAMESPACE "urn:hvcluster:limits" /* of the note in a definition */
+#define UNENFORCED_VMS_MAX 1000			/* so many names fit into an answer */
+
 /* clang-format off */
 /* The key of `disk set`, `nic set` or `vm set`, and its range. The value 0 means no limit. */
 #define PROJECT_LIMITS(X) \

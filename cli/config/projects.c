@@ -23,6 +23,12 @@ static const struct config_field fields[] = {
 	{"backup_targets", OPT_PROJECT_TARGETS, SHAPE_LIST, NAMES, .none = "none", .names = "backup_targets", .help = "the backup targets that owners may use"},
 	{"tags", OPT_PROJECT_TAGS, SHAPE_LIST, NAMES | FIELD_LOWER_CASE, .none = "none", .help = "the tags that owners may give"},
 	{"devices", OPT_PROJECT_DEVICES, SHAPE_LIST, NAMES, .none = "none", .help = "the named devices that owners may use; NAME:N is a quota of N units"},
+	{"iops", OPT_LIMIT_IOPS, .preset = "unlimited"},
+	{"throughput", OPT_LIMIT_THROUGHPUT, .preset = "unlimited"},
+	{"inbound", OPT_LIMIT_INBOUND, .preset = "unlimited"},
+	{"outbound", OPT_LIMIT_OUTBOUND, .preset = "unlimited"},
+	{"cpu_weight", OPT_LIMIT_CPU_WEIGHT, .preset = "default"},
+	{"cpu_limit", OPT_LIMIT_CPU_LIMIT, .preset = "unlimited"},
 	{0},
 };
 /* clang-format on */
@@ -33,6 +39,19 @@ static json_t *limit_of(uint64_t limit, bool in_mib)
 	if (limit == QUOTA_UNLIMITED)
 		return json_string("unlimited");
 	return in_mib ? value_of_size(limit * HV_MIB) : json_integer((json_int_t)limit);
+}
+
+static void put_limits(json_t *object, const Hv__ProjectLimits *l)
+{
+#define PUT(key, value_of, none)                                                                   \
+	json_object_set_new(object, #key, l->key ? value_of(l->key) : json_string(none))
+	PUT(iops, json_integer, "unlimited");
+	PUT(throughput, value_of_size, "unlimited");
+	PUT(inbound, value_of_size, "unlimited");
+	PUT(outbound, value_of_size, "unlimited");
+	PUT(cpu_weight, json_integer, "default");
+	PUT(cpu_limit, json_integer, "unlimited");
+#undef PUT
 }
 
 static json_t *project_object(const Hv__ProjectInfo *p)
@@ -52,6 +71,8 @@ static json_t *project_object(const Hv__ProjectInfo *p)
 	PUT(tags);
 	PUT(devices);
 #undef PUT
+	if (p->limits)
+		put_limits(object, p->limits);
 	if (!q)
 		return object;
 	json_object_set_new(object, "max_vms", limit_of(q->vms, false));

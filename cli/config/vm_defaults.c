@@ -5,6 +5,7 @@
 #include "cli/values.h"
 #include "proto/granted.h"
 #include "proto/guest_os.h"
+#include "proto/project_limits.h"
 
 #define MAXIMA "max_memory,max_vcpus"
 #define FIRMWARE "firmware,secure_boot,tpm"
@@ -99,6 +100,24 @@ static bool has_named_devices(const json_t *vm)
 	return *text_at(vm, "devices") && !is_at(vm, "devices", "none");
 }
 
+/* A file that does not name a project's limits does not lift them. */
+static void keep_limits(json_t *have)
+{
+	const char *target;
+	json_t *part;
+	size_t i;
+
+	set_unknown(have, "cpu_weight,cpu_limit");
+	json_object_foreach(json_object_get(have, "disks"), target, part)
+	{
+		set_unknown(part, "iops,throughput");
+	}
+	json_array_foreach(json_object_get(have, "nics"), i, part)
+	{
+		set_unknown(part, "inbound,outbound");
+	}
+}
+
 void vm_defaults(const json_t *want, json_t *have, const json_t *source)
 {
 	if (*vm_defaults_source(want, have))
@@ -110,6 +129,8 @@ void vm_defaults(const json_t *want, json_t *have, const json_t *source)
 	else
 		set_unknown(have, HARDWARE "," RESETS);
 	set_unknown(have, "hugepages"); /* exports of 0.18.0 lack the key */
+	if (*text_at(have, ".role") || strstr(text_at(have, "xml"), LIMITS_NAMESPACE))
+		keep_limits(have);
 	/* A VM's first device turns it off. A clone that inherits devices inherits this, too. */
 	if (has_named_devices(want) && !has_named_devices(source))
 		default_set(have, "live_migration", json_false());

@@ -40,6 +40,7 @@ struct bulk {
 	struct item *items;
 	size_t count;
 	json_t *skipped;
+	enum hv_rc (*run)(struct cli *cli); /* for one VM */
 };
 
 static void bulk_done(struct bulk *b)
@@ -312,7 +313,7 @@ static void send_one(struct bulk *b, struct item *item, bool waits)
 	cli->options.wait = cli->command->waits;
 	item->result = json_pack("{so}", "name", json_text(item->vm->name));
 	capture_begin(cli, &capture);
-	item->rc = cli->command->run(cli);
+	item->rc = b->run(cli);
 	capture_end(cli, &capture, item->result);
 	if (item->rc != HV_OK || cli->options.json)
 		return;
@@ -480,7 +481,7 @@ static enum hv_rc take_node(struct bulk *b)
 enum hv_rc bulk_run(struct cli *cli)
 {
 	_cleanup_(bulk_done) struct bulk b = {cli, &cli->command->many, words_of(cli->command),
-					      .skipped = json_array()};
+					      .skipped = json_array(), .run = cli->command->run};
 	_cleanup_free_ char *title = command_title(cli->command),
 			    *hint = hv_xasprintf("hvcluster help %s", title);
 	enum hv_rc rc = take_node(&b);
@@ -495,6 +496,22 @@ enum hv_rc bulk_run(struct cli *cli)
 	for (size_t i = selects(cli) ? 0 : 1; b.words == THEN_MORE && i < cli->n_args; i++)
 		b.more[b.n_more++] = cli->args[i];
 	rc = confirm_all(&b);
+	if (rc != HV_OK)
+		return rc;
+	run_all(&b);
+	return report(&b);
+}
+
+enum hv_rc bulk_run_each(struct cli *cli, char *const *vms, size_t count, const char *done,
+			 enum hv_rc (*run)(struct cli *cli))
+{
+	const struct bulk_verb verb = {.done = done};
+	_cleanup_(bulk_done) struct bulk b = {cli, &verb, .skipped = json_array(), .run = run};
+	enum hv_rc rc = list_current(cli, &b.list);
+
+	b.items = hv_xcalloc(count + 1, sizeof(*b.items));
+	for (size_t i = 0; rc == HV_OK && i < count; i++)
+		rc = choose_named(&b, vms[i]);
 	if (rc != HV_OK)
 		return rc;
 	run_all(&b);

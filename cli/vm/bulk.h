@@ -14,6 +14,9 @@
 bool bulk_is_wanted(struct cli *cli);
 /* Returns the first failure. */
 enum hv_rc bulk_run(struct cli *cli);
+/* The same for a command that chooses its VMs itself. `run` finds each as the first word. */
+enum hv_rc bulk_run_each(struct cli *cli, char *const *vms, size_t count, const char *done,
+			 enum hv_rc (*run)(struct cli *cli));
 /* `replica handover --tag` and `failover --tag`, which run once with all of their VMs. */
 enum hv_rc bulk_run_switch(struct cli *cli);
 

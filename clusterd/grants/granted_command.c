@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The data of an owner's tasks. Roles, tags and attributes are judged by grant_check(). */
 #include "base/plan_seal.h"
+#include "base/text.h"
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/project_limits.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/limits.h"
 #include "proto/change.pb-c.h"
 #include "proto/granted.h"
 #include "proto/message.h"
@@ -258,6 +261,30 @@ static struct answer check_data(const struct cluster *c, const struct task_kind 
 	return granted_fields(data, kind == &task_delete ? "stop_first" : "");
 }
 
+/* `data` is a sealed plan or a change. A revert is capped by its host, which reads the definition. */
+static void bind_limits(const struct cluster *c, Hv__VmTask *task, ProtobufCMessage *data)
+{
+	const struct vm *vm = cluster_vm_by_name(c, task->create ? task->other : task->name);
+	_cleanup_message_ Hv__ProjectLimits *limits = project_limits_of(
+	    c, cluster_project(c, task->create ? task->create->project : vm->project));
+
+	if (!limits)
+		return;
+	if (data->descriptor == &hv__vm_files__descriptor) {
+		Hv__VmFiles *files = (Hv__VmFiles *)data;
+		_cleanup_free_ char *uuid = former_uuid(files);
+		_cleanup_free_ char *present =
+		    granted_xml_of(!vm && uuid ? cluster_vm(c, uuid) : vm);
+
+		limits_cap_text(task->create ? &task->create->xml : &files->replacement->xml,
+				present, limits);
+	} else if (!text_starts(((Hv__VmChange *)data)->verb, "media ")) {
+		((Hv__VmChange *)data)->limits = steal_ptr(limits);
+	}
+	free(task->data.data);
+	task->data = message_pack(data);
+}
+
 static struct answer check_task(const struct cluster *c, Hv__Command *cmd, char **ret_warning)
 {
 	Hv__VmTask *task = cmd->vm_task;
@@ -281,8 +308,11 @@ static struct answer check_task(const struct cluster *c, Hv__Command *cmd, char 
 		a = grant_check(c, cmd);
 	if (a.rc != HV_OK)
 		return a;
-	return planned ? check_plan(c, cmd, data)
-		       : check_data(c, kind, cluster_vm_by_name(c, task->name), data);
+	a = planned ? check_plan(c, cmd, data)
+		    : check_data(c, kind, cluster_vm_by_name(c, task->name), data);
+	if (a.rc == HV_OK && data && (planned || kind == &task_change))
+		bind_limits(c, task, data);
+	return a;
 }
 
 enum hv_rc granted_prepare(const struct cluster *c, Hv__Command *cmd, struct command_plan *ret)

@@ -6,6 +6,7 @@
 #include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/prepare_tags.h"
+#include "clusterd/requests/project_limits.h"
 #include "clusterd/requests/task_prepare.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -214,6 +215,11 @@ static enum hv_rc prepare_new_vm(const struct cluster *c, Hv__VmAdd *add, bool c
 	plan->object = hv_xstrdup(info.name);
 	plan->hint = NULL;
 	rc = check_new(c, add, &info, plan);
+	command_plan_warn(plan,
+			  project_limits_warning(c,
+						 *add->project ? cluster_project(c, add->project)
+							       : project_of_uuid(c, add->uuid),
+						 add->xml));
 	command_plan_warn(plan, tags_add_warning(c, add, comes_back));
 	return rc == HV_OK ? judge_live_migration(c, add, &info, plan) : rc;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plans the task "change", and checks the new definition against the other VMs. */
+#include "base/text.h"
 #include "clusterd/firewall/prepare.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
@@ -7,6 +8,7 @@
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/network_use.h"
 #include "clusterd/requests/originals.h"
+#include "clusterd/requests/project_limits.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
@@ -166,6 +168,10 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	change->dynamic_memory = vm->memory_floor_mib != 0;
 	if (strcmp(change->verb, "vm edit") == 0)
 		machine_type_pin(c, &change->xml, xml);
+	if (change->limits) {
+		message_freep(&change->limits);
+		change->limits = project_limits_of(c, cluster_project(c, vm->project));
+	}
 	network_resolve_change(c, change);
 	nic_guard_take_settings(vm, change, task);
 	resolve_folder(c, vm, change);
@@ -188,6 +194,9 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (rc != HV_OK)
 		return rc;
 	claim_disks(c, task, xml, change);
+	if (!text_starts(change->verb, "media "))
+		command_plan_warn(
+		    plan, project_limits_warning(c, cluster_project(c, vm->project), change->xml));
 	command_plan_warn(plan, pages_warning(c, vm, change));
 	command_plan_warn(plan, change_firmware_warning(xml, change->xml));
 	if (strcmp(change->verb, "disk remove") == 0)

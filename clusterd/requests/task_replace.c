@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Checks the definition that a restore in place gives its VM, as that of an edit is checked. */
+#include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
+#include "clusterd/requests/project_limits.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -35,6 +37,7 @@ static enum hv_rc check_definition(const struct cluster *c, const struct vm *vm,
 		    hv_xasprintf("the restore point's definition is not that of VM '%s'", vm->name);
 		return HV_BAD_INPUT;
 	}
+	command_plan_warn(plan, project_limits_warning(c, cluster_project(c, vm->project), r->xml));
 	r->mem_mib = info.mem_mib;
 	return definition_check(c, &d, plan);
 }

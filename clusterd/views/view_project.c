@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The projects, with their quotas and their use. */
 #include "base/text.h"
+#include "clusterd/grants/granted.h"
+#include "clusterd/requests/project_limits.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
+#include "proto/project_limits.h"
 #include "resource/controller/backup/project_quota.h"
 #include "resource/controller/quota.h"
+#include "resource/controller/replica/query.h"
 #include "resource/controller/vm_devices.h"
 #include "resource/state/level.h"
 #include "resource/state/rights.h"
@@ -48,8 +52,25 @@ static Hv__ProjectAmounts *amounts_of(const struct project_amounts *a)
 	return m;
 }
 
+/* Templates and replicas do not run, and cannot be changed. */
+static void add_unenforced(const struct cluster *c, const struct project *p, Hv__ProjectInfo *info)
+{
+	for (size_t i = 0; i < cluster_vm_count(c) && info->n_unenforced_vms < UNENFORCED_VMS_MAX;
+	     i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+		_cleanup_free_ char *xml = NULL;
+
+		if (cluster_project(c, vm->project) != p || vm->is_template ||
+		    vm_is_replica_copy(vm))
+			continue;
+		xml = granted_xml_of(vm);
+		if (project_limits_differ(c, p, xml))
+			MESSAGE_APPEND(info, unenforced_vms, hv_xstrdup(vm->name));
+	}
+}
+
 static Hv__ProjectInfo *info_of(const struct view *v, const struct project *p,
-				const struct tally *tally)
+				const struct tally *tally, bool checks_limits)
 {
 	Hv__ProjectInfo *info = MESSAGE_NEW(project_info);
 	enum role role = v->rights ? rights_on_project(v->rights, p->name) : v->role;
@@ -57,6 +78,9 @@ static Hv__ProjectInfo *info_of(const struct view *v, const struct project *p,
 	message_set(&info->name, p->name);
 	message_set(&info->description, p->description);
 	message_set(&info->role, role_name(role));
+	info->limits = project_limits_of(v->c, p);
+	if (checks_limits && role != NO_ROLE)
+		add_unenforced(v->c, p, info);
 	/* The use tells of the project's other VMs. An owner meets it in refusals anyway. */
 	if (role != NO_ROLE || !v->rights || v->rights->best >= OWNER) {
 		info->quota = amounts_of(&p->quota);
@@ -100,8 +124,9 @@ enum hv_rc view_project_list(const struct view *v, const Hv__ProjectListRequest 
 		    (*req->name && strcmp(p->name, req->name) != 0) ||
 		    (v->rights && !rights_know_project(v->rights, p)))
 			continue;
-		list->more = !view_add(&budget, &list->projects, &list->n_projects,
-				       info_of(v, p, &tallies[i]));
+		list->more =
+		    !view_add(&budget, &list->projects, &list->n_projects,
+			      info_of(v, p, &tallies[i], *req->name && req->checks_limits));
 	}
 	return HV_OK;
 }

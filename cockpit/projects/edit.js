@@ -14,6 +14,7 @@ import { LIST } from "../vms/actions/lifecycle.js";
 import { assign } from "../vms/actions/projects.js";
 import { LISTS } from "../vms/choices.js";
 import { tagField, tagsOf } from "../vms/labels.js";
+import { LIMITS, LIMITS_TITLE, limitValue } from "./limits.js";
 import { NO_PROJECT } from "./list.js";
 import { QUOTAS } from "./quota.js";
 
@@ -72,6 +73,9 @@ function fields(project, values, remarks) {
         h("div", {}, h("h3", {}, "Quota"), h("small", {}, "Stopped VMs count too. Write sizes as 64G or 2T.")),
         h("div.quota", {}, QUOTAS.map((kind) =>
             textField(kind.option, kind.label, { value: limitWord(project, kind), placeholder: "No limit" }))),
+        h("div", {}, h("h3", {}, LIMITS_TITLE), h("small", {}, "Rates are bytes a second, such as 100M. A CPU limit of 100 is one CPU.")),
+        h("div.quota", {}, LIMITS.map((kind) =>
+            textField(kind.option, kind.label, { value: limitValue(project, kind), placeholder: "No limit" }))),
         h("div", {}, h("h3", {}, "Its owners may use"), h("small", {}, "A VM keeps what it has. Guests on one network reach each other.")),
         h("div.fields", {}, ALLOWANCES.map((list) => allowanceField(project, list)),
             storages.length > 1 && selectField("first", "Storage for new VMs", storages, { value: project.storages[0] })),
@@ -89,6 +93,7 @@ function changes(project, values) {
     const all = [
         ["description", project.description || EMPTY, values.description?.trim() || EMPTY],
         ...QUOTAS.map((kind) => [kind.option, limitWord(project, kind) || "unlimited", values[kind.option]?.trim() || "unlimited"]),
+        ...LIMITS.map((kind) => [kind.option, limitValue(project, kind) || kind.none, values[kind.option]?.trim() || kind.none]),
         ...ALLOWANCES.map(({ key, option }) => [option, list(project[key]), list([...first(option), ...picked(values, option)])]),
         ["tag", list(project.tags), list(tagsOf(values.tags))],
         ["device", list(project.devices), list((values.devices ?? "").split(LIST).filter(Boolean))],

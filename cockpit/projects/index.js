@@ -11,6 +11,7 @@ import { release } from "../vms/actions/projects.js";
 import { actionItem } from "../vms/perform.js";
 import { ALLOWANCES, assignVms, editProject, itemLabel, removeProject } from "./edit.js";
 import { grantsCard } from "./grants.js";
+import { limitsCard } from "./limits.js";
 import { projectList } from "./list.js";
 import { QUOTAS, quotaMeter, quotaView } from "./quota.js";
 
@@ -71,6 +72,7 @@ function projectPage(project) {
             projectItems(project).map((item) => itemButton(item))),
         card("Quota", h("div.stack", {}, quotaView(project), unmeasured > 0 &&
             iconText("warning", `Some disks of ${count(unmeasured, "VM")} are not counted. Assigning a VM again measures its disks.`))),
+        project.limits && limitsCard(project),
         h("div.columns", {},
             vmsCard(name),
             card("Its owners may use",

@@ -7,7 +7,7 @@ import { query } from "../lib/store.js";
 /**
  * @typedef {Record<ListKey, string[]> & {
  *   name: string, description: string, role: string, quota: Record<Amount, number | null> | null, used: Record<Amount, number> | null,
- *   unmeasured_vms?: number
+ *   unmeasured_vms?: number, limits?: Record<string, number> | null
  * }} Project
  */
 

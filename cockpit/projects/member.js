@@ -5,6 +5,7 @@ import { route } from "../lib/router.js";
 import { isMember, may, status } from "../lib/store.js";
 import { alertBox, badge, button, card } from "../lib/widgets.js";
 import { createVm } from "../vms/create.js";
+import { LIMITS_TITLE, limitsText } from "./limits.js";
 import { projects } from "./list.js";
 import { quotaView } from "./quota.js";
 
@@ -17,6 +18,7 @@ function projectCard(project) {
     return card(`Project ${name}`, h("div.stack", {},
         description && h("p.muted", {}, description),
         quotaView(project),
+        limitsText(project) && h("p.muted", {}, `${LIMITS_TITLE}. ${limitsText(project)}`),
         templates.length > 0 && may("vm clone", project) && h("div.row", {}, "Templates:", templates.map((template) =>
             button(`Clone ${template}`, () => createVm(template, name), "link")))),
     badge("neutral", role === "none" ? "some of its VMs" : role));

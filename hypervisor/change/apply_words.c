@@ -2,6 +2,8 @@
 /* Says which parts of a change apply now, and which at the next start. */
 #include "hypervisor/change/apply.h"
 
+#include "hypervisor/definition/limits.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -50,6 +52,7 @@ static xmlDocPtr rest_of(xmlDocPtr doc, xmlDocPtr other)
 
 	for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
 		tree_drop(tree_child(root, sections[i]));
+	limits_drop_note(rest);
 	tree_set_tuning(root, "cputune", "shares", 0);
 	tree_set_tuning(root, "cputune", "global_quota", 0);
 	tree_set_tuning(root, "blkiotune", "weight", 0);

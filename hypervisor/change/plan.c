@@ -4,6 +4,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/given_addresses.h"
+#include "hypervisor/definition/limits.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
 #include "proto/secure_boot.h"
@@ -73,6 +74,13 @@ static bool plan_verb(struct plan *p)
 		if (strcmp(verbs[i].verb, p->change->verb) == 0)
 			return plan_keys(p, verbs[i].keys) && verbs[i].plan(p);
 	return plan_refuse(p, HV_BAD_INPUT, "there is no change '%.64s'", p->change->verb);
+}
+
+static bool plan_limits(struct plan *p, xmlDocPtr old)
+{
+	if (p->change->limits)
+		limits_cap(p->doc, old, p->change->limits);
+	return true;
 }
 
 bool change_is_current(const Hv__VmChange *change, const char *xml)
@@ -201,8 +209,8 @@ enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char
 	p.doc = tree_read(xml);
 	if (!change_is_current(change, xml))
 		plan_refuse(&p, HV_REFUSED, CHANGE_STALE);
-	else if (plan_verb(&p) && plan_nic_addresses(&p, old) && check_devices(&p, old) &&
-		 check_plugs(&p, old) && finish(&p, &info) && is_edit(&p))
+	else if (plan_verb(&p) && plan_limits(&p, old) && plan_nic_addresses(&p, old) &&
+		 check_devices(&p, old) && check_plugs(&p, old) && finish(&p, &info) && is_edit(&p))
 		plan_check_firmware(&p, old);
 	change->accepts_loss = false; /* not for the log */
 	xmlFreeDoc(p.doc);

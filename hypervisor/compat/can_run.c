@@ -3,6 +3,7 @@
 
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/compat/needs.h"
+#include "hypervisor/compat/shaping.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/firewall/firewall.h"
 #include "hypervisor/firewall/need.h"
@@ -110,4 +111,7 @@ void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 	if (q->running)
 		waive_links(doc, &needs);
 	add_unmet(ret, &needs, guest);
+	why = q->tries_shaping ? shaping_obstacle(doc) : NULL;
+	if (why)
+		add(ret, need_topic(NEED_PROGRAM), "%s", why);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
+#include "hypervisor/definition/limits.h"
 #include "hypervisor/definition/originals.h"
 #include "hypervisor/firewall/admit.h"
 #include "hypervisor/migration/owner_label.h"
@@ -111,6 +112,7 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 
 	if (strchr(j->memory_file, '/')) { /* a snapshot's */
 		use_disks(saved, defined);
+		limits_copy(saved, defined);
 		moved_since_take_nvram(saved, defined);
 	}
 	owner_label_drop_all(saved, defined);

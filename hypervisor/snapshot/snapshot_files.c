@@ -7,6 +7,7 @@
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
+#include "hypervisor/definition/limits.h"
 #include "hypervisor/snapshot/snapshot_keeping.h"
 #include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
@@ -159,6 +160,8 @@ static void revert_xml(const struct step *s, Hv__SnapshotTask *d, const char *th
 
 	/* Also with memory, whose restore gets an ID from libvirt: the VM may boot instead. */
 	ret->xml = whole ? snapshot_xml_next_generation(whole) : NULL;
+	if (s->task->reach && s->task->reach->limits)
+		limits_cap_text(&ret->xml, s->xml, s->task->reach->limits);
 }
 
 static bool attributes_hold(struct step *s, const Hv__SnapshotTask *d, const char *xml)

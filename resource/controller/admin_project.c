@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 
 #include "base/text.h"
+#include "proto/project_limits.h"
 #include "proto/tags.h"
 #include "resource/controller/firewall/firewall.h"
 #include "resource/controller/quota.h"
@@ -138,6 +139,18 @@ static bool limit_valid(uint64_t limit)
 	return limit <= INT64_MAX || limit == QUOTA_UNLIMITED;
 }
 
+static size_t count_valid_limits(const Hv__ProjectSet *cmd)
+{
+	const Hv__ProjectLimits *l = cmd->limits;
+	size_t count = 0;
+
+#define X(key, least, most)                                                                        \
+	count += l && is_given(cmd, #key) && (!l->key || (l->key >= (least) && l->key <= (most)));
+	PROJECT_LIMITS(X)
+#undef X
+	return count;
+}
+
 static struct answer check_values(const struct cluster *c, const Hv__ProjectSet *cmd)
 {
 	size_t known = is_given(cmd, "description");
@@ -153,6 +166,8 @@ static struct answer check_values(const struct cluster *c, const Hv__ProjectSet 
 	PROJECT_LISTS(X)
 #undef X
 	known += gate_open(c, GATE_STOCK) && is_given(cmd, "devices");
+	if (gate_open(c, GATE_PROJECT_LIMITS))
+		known += count_valid_limits(cmd);
 	if (known != cmd->n_given)
 		return answer_no(HV_BAD_INPUT, HELP, "the request for a project is malformed");
 	if (strlen(cmd->description) > PROJECT_DESCRIPTION_MAX || !notes_valid(cmd->description) ||
@@ -223,6 +238,11 @@ struct answer admin_project_set(struct cluster *c, const char *actor, const Hv__
 	if (is_given(cmd, #list))                                                                  \
 		texts_set(&p->list, &p->n_##list, cmd->list, cmd->n_##list);
 	PROJECT_ALL_LISTS(X)
+#undef X
+#define X(key, least, most)                                                                        \
+	if (is_given(cmd, #key))                                                                   \
+		p->limits.key = cmd->limits->key;
+	PROJECT_LIMITS(X)
 #undef X
 	for (size_t i = 0; is_given(cmd, "templates") && i < p->n_templates; i++)
 		text_set(&p->templates[i], cluster_vm_by_name(c, cmd->templates[i])->uuid);

@@ -24,6 +24,7 @@ static enum hv_rc send_command(Hv__Command *cmd)
 static enum hv_rc put(char *name, char *field, uint64_t limit, char *item)
 {
 	Hv__ProjectAmounts quota = HV__PROJECT_AMOUNTS__INIT;
+	Hv__ProjectLimits limits = HV__PROJECT_LIMITS__INIT;
 	Hv__ProjectSet m = HV__PROJECT_SET__INIT;
 
 	quota.vms = quota.vcpus = quota.memory_mib = quota.disk_mib = quota.snapshots = limit;
@@ -33,6 +34,8 @@ static enum hv_rc put(char *name, char *field, uint64_t limit, char *item)
 	m.given = &field;
 	m.n_given = 1;
 	m.quota = &quota;
+	limits.iops = limits.cpu_weight = limit;
+	m.limits = &limits;
 #define X(list)                                                                                    \
 	m.list = &item;                                                                            \
 	m.n_##list = strcmp(field, #list) == 0;
@@ -207,6 +210,30 @@ Test(projects, a_project_of_level_18_has_no_limits_for_data)
 	cr_expect_eq(cluster_project(copy, "red")->quota.backup_mib, QUOTA_UNLIMITED);
 	cluster_free(copy);
 	image_unref(image);
+}
+
+Test(projects, limits_wait_for_their_gate)
+{
+	w = world_of_level(3, gate_level(GATE_PROJECT_LIMITS) - 1);
+	limit("vms", 500);
+
+	cr_expect_eq(put("red", "iops", 500, NULL), HV_BAD_INPUT);
+
+	cr_expect_eq(cluster_project(w->c, "red")->limits.iops, 0);
+}
+
+Test(projects, limits_change_singly_and_within_their_range)
+{
+	w = world_of_level(3, gate_level(GATE_PROJECT_LIMITS));
+	limit("iops", 500);
+	limit("cpu_weight", 50);
+
+	limit("iops", 0);
+	cr_expect_eq(put("red", "cpu_weight", 1, NULL), HV_BAD_INPUT);
+	cr_expect_eq(put("red", "cpu_weight", 10001, NULL), HV_BAD_INPUT);
+
+	cr_expect_eq(cluster_project(w->c, "red")->limits.iops, 0);
+	cr_expect_eq(cluster_project(w->c, "red")->limits.cpu_weight, 50);
 }
 
 Test(projects, bad_requests_change_nothing)
