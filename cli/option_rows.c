@@ -398,7 +398,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_FROM_COPY] = {"from-copy", 0, FLAG, FIELD(from_copy), 0, 0, NULL,
 		"also restore the catalog, from this host's copy; the storage's VMs must be stopped"},
 	[OPT_REPAIR_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
-		"with --from-copy: also if that copy lacks the latest changes"},
+		"also from a copy that lacks the latest changes, and over unknown data"},
 	[OPT_LUN_DRY_RUN] = {"dry-run", 0, FLAG, FIELD(dry_run), 0, 0, NULL,
 		"LUN: only check it"},
 	[OPT_ONLY_HOSTS] = {"hosts", 0, TEXT, FIELD(only_hosts), 0, 0, "HOST,...",

@@ -28,6 +28,18 @@ Hv__LunLabel *lun_label_read(int fd)
 	return label;
 }
 
+bool lun_label_is_blank(int fd)
+{
+	static const uint8_t zeros[LUN_BLOCK];
+	_Alignas(LUN_BLOCK) uint8_t block[LUN_BLOCK];
+
+	for (size_t i = 0; i < ARRAY_SIZE(copies); i++)
+		if (pread(fd, block, sizeof(block), copies[i]) != sizeof(block) ||
+		    memcmp(block, zeros, sizeof(block)) != 0)
+			return false;
+	return true;
+}
+
 bool lun_label_write(int fd, const Hv__LunLabel *label)
 {
 	_Alignas(LUN_BLOCK) uint8_t block[LUN_BLOCK] = {0};

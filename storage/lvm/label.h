@@ -20,6 +20,8 @@
 
 /* `fd` should have O_DIRECT. The caller frees. NULL: errno, which is ENODATA for a LUN without a label. */
 Hv__LunLabel *lun_label_read(int fd);
+/* Has nothing but zeros taken the place of the label? */
+bool lun_label_is_blank(int fd);
 /* Durable. False: errno. */
 bool lun_label_write(int fd, const Hv__LunLabel *label);
 

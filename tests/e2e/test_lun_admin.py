@@ -224,6 +224,17 @@ def test_repair_after_damage(lab, cluster):
     refused(cluster, "--yes", "storage", "repair", "san", "--from-copy")
     cluster.run("storage", "repair", "san", "--from-copy", "--yes")
     assert volumes(lab).keys() == before and checksum(lab) == data
+    wait_until(lambda: lab.exec("host1", "od", "-An", f"{PLACE}/.hvcluster-storage").stdout, PATIENCE, "the storage has a new marker")
+    lab.exec("host1", "touch", f"{PLACE}/latest")
+    wait_until(lambda: not lab.exec("host1", "grep", "-q", "latest", "/var/lib/hvcluster/luns/san", check=False).returncode, PATIENCE,
+               "the host's copy is current")
+
+    overwrite(lab, 0, b"x" * (150 * MIB))
+    refused(cluster, "unknown data", "storage", "repair", "san", "--from-copy", "--yes")
+    with lun_file(lab).open("rb") as file:
+        assert file.read(132 * MIB).count(b"x") == 132 * MIB
+    cluster.run("storage", "repair", "san", "--from-copy", "--force", "--yes")
+    assert volumes(lab).keys() == before and checksum(lab) == data
 
 
 def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):

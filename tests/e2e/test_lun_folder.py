@@ -17,6 +17,7 @@ from new_vms import KEY
 
 pytestmark = with_lun
 MIB = 1 << 20
+LABELS = 128 * MIB
 TABLES = 136 * MIB, 144 * MIB
 HEARTBEAT = 132 * MIB + 1000 * 4096
 FIRST_VOLUME = 192 * MIB
@@ -261,7 +262,10 @@ def test_an_old_copy_of_the_catalog_needs_force_and_zeroes_nothing(san):
         overwrite(lab, at, bytes(4096))
     wait_until(lambda: "is missing or damaged" in san.run("storage", "list", "--json").stdout, PATIENCE, "the storage fails")
     lab.exec("host1", "cp", "/root/old", copy)
-    assert "--force" in san.run("storage", "repair", "san", "--from-copy", "--yes", check=False).stderr
+    for labels in peek(lab, LABELS, 3 * MIB), bytes(3 * MIB):
+        overwrite(lab, LABELS, labels)
+        assert "--force" in san.run("storage", "repair", "san", "--from-copy", "--yes", check=False).stderr
+        assert peek(lab, LABELS, 3 * MIB) == labels
     san.run("storage", "repair", "san", "--from-copy", "--force", "--yes")
     san.run("vm", "start", "db", "--wait")
     san.run("disk", "resize", "db", "vdb", "20M")

@@ -38,7 +38,7 @@ static bool measure(const Hv__LunCall *call, const struct look *l, struct growth
 	*ret = (struct growth){.capacity = table_capacity(l->volume),
 			       .more_bytes = call->more_bytes,
 			       .storage_bytes = table_bytes(l->catalog->t),
-			       .full_size = log_facts().full_size && !call->thin};
+			       .full_size = log_facts().full_size};
 	if (!content_measure(l, &ret->image))
 		return false;
 	if (!ret->image.cluster_bytes)

@@ -2,6 +2,8 @@
 /* `storage repair`. It writes labels, LVM's metadata and the catalog, and never a volume. */
 #include "storage/lvm/server/admin.h"
 
+#include "proto/storage_kind.h"
+
 static bool restore_lvm(struct change *c, ProtobufCBinaryData text)
 {
 	_cleanup_free_ char *path = path_join(server.run_dir, "restored");
@@ -16,8 +18,34 @@ static bool restore_lvm(struct change *c, ProtobufCBinaryData text)
 	return LVM(c, "vgcfgrestore", "--yes", "--file", path, c->t->group) && lvm_compare(c);
 }
 
+static bool refuse_old_copy(void)
+{
+	return refuse(EMEDIUMTYPE,
+		      "this host's copy of the catalog may lack the latest changes: repeat the "
+		      "command on the other hosts, and add --force only if none has a better one");
+}
+
+static bool is_current(const Hv__LunCatalog *t)
+{
+	const uint64_t serial = log_facts().serial;
+
+	return serial && t->serial >= serial;
+}
+
+/* A database or an encrypted disk may have got the LUN, and have no signature. */
+static bool may_label(const char *wwid)
+{
+	_cleanup_close_ int fd = member_open(wwid, NULL);
+
+	return fd >= 0 && (lun_label_is_blank(fd) ||
+			   refuse(EMEDIUMTYPE,
+				  "LUN %s has unknown data in place of its label: if no other "
+				  "server uses it now, add --force to overwrite that",
+				  wwid));
+}
+
 /* Nothing is written unless each LUN is still ours, or nobody's. */
-static bool may_repair(const Hv__LunCatalog *t)
+static bool may_repair(const Hv__LunCatalog *t, bool force)
 {
 	const struct log_facts log = log_facts();
 
@@ -31,6 +59,11 @@ static bool may_repair(const Hv__LunCatalog *t)
 			return false;
 		if (f.label && (strcmp(f.label->group, t->group) != 0 || f.label->index != lun))
 			return refuse(EMEDIUMTYPE, "LUN %s belongs to another storage now", wwid);
+		/* Without the first label the LUN's own catalog cannot be read. */
+		if (!f.label && !force && lun == 0 && !is_current(t))
+			return refuse_old_copy();
+		if (!f.label && !force && !may_label(wwid))
+			return false;
 	}
 	return true;
 }
@@ -84,25 +117,32 @@ static bool distrust(Hv__LunCatalog *t)
 	return true;
 }
 
+/* Hosts refuse a storage whose marker cannot be read, and write an empty one anew. */
+static bool mend_marker(struct change *c)
+{
+	Hv__LunEntry *e = table_resolve(c->t, "/" STORAGE_MARKER_FILE);
+	_cleanup_free_ void *data = e && e->blob ? blocks_new(e->blob->bytes) : NULL;
+
+	if (!data || catalog_load_blob(e->blob, data))
+		return true;
+	e->bytes = 0;
+	return request.error == EUCLEAN && change_blob(c, &e->blob, "", 0) && change_commit(c);
+}
+
 static bool repair_from_copy(struct change *c, Hv__LunCatalogCopy *copy, bool force,
 			     Hv__LunReply *reply)
 {
-	const uint64_t serial = log_facts().serial;
-	const bool is_current = serial && copy->catalog->serial >= serial;
+	const bool current = is_current(copy->catalog);
 
-	if (!is_current && !force)
-		return refuse(EMEDIUMTYPE,
-			      "this host's copy of the catalog may lack the latest changes: repeat "
-			      "the command on the "
-			      "other hosts, and add --force only if none has a better one");
+	if (!current && !force)
+		return refuse_old_copy();
 	c->t = steal_ptr(copy->catalog);
 	message_set(
 	    &reply->text,
-	    is_current
-		? "the catalog is restored; small files that were overwritten stay unreadable"
-		: "the catalog is restored from a copy that may lack the latest changes: check "
-		  "each VM");
-	if (is_current)
+	    current ? "the catalog is restored; small files that were overwritten stay unreadable"
+		    : "the catalog is restored from a copy that may lack the latest changes: check "
+		      "each VM");
+	if (current)
 		return reset_log(c) && mend_lvm(c, copy->lvm_metadata, reply);
 	/* LVM knows what volumes have gained and lost since, so its metadata stays if it can be read. */
 	if (!reset_log(c) || !lvm_adopt(&c->t))
@@ -120,18 +160,18 @@ bool admin_repair(bool from_copy, bool force, Hv__LunReply *reply)
 	_cleanup_free_ uint8_t *blob = NULL;
 	ProtobufCBinaryData text = {0};
 
-	if (!c.locked ||
-	    (from_copy && !(copy && may_repair(copy->catalog) && restore_labels(copy->catalog))))
+	if (!c.locked || (from_copy && !(copy && may_repair(copy->catalog, force) &&
+					 restore_labels(copy->catalog))))
 		return false;
 	present = catalog_read();
 	if (!present && request.error == EUCLEAN)
-		return copy ? repair_from_copy(&c, copy, force, reply)
+		return copy ? repair_from_copy(&c, copy, force, reply) && mend_marker(&c)
 			    : refuse(EUCLEAN, "the catalog is damaged, too: repeat the command "
 					      "with --from-copy");
 	if (!present)
 		return false;
 	change_base(&c, present);
-	if (!adopt_wwid(c.t) || !may_repair(c.t) || !restore_labels(c.t))
+	if (!adopt_wwid(c.t) || !may_repair(c.t, force) || !restore_labels(c.t))
 		return false;
 	if (c.t->serial < log_facts().serial) {
 		message_set(&reply->text, "the LUN lacks the cluster's latest changes, and now "
@@ -144,5 +184,5 @@ bool admin_repair(bool from_copy, bool force, Hv__LunReply *reply)
 		text = (ProtobufCBinaryData){c.t->lvm_metadata->bytes, blob};
 	else if (copy && copy->catalog->serial == present->t->serial)
 		text = copy->lvm_metadata;
-	return mend_lvm(&c, text, reply);
+	return mend_lvm(&c, text, reply) && mend_marker(&c);
 }
