@@ -25,7 +25,7 @@ bool guest_path_differs(const char *file)
 
 bool guest_folder_has_lock(const char *file)
 {
-	return text_starts(file, LUN_PLACES);
+	return guest_path_differs(file);
 }
 
 char *guest_paths_to_files(char *text)

@@ -17,7 +17,7 @@
 #include "hypervisor/storage/save_path.h"
 
 /* ---- save_file.c. `xml` is the VM's definition. */
-/* Failures are ignored, and Ceph is not waited for. */
+/* Failures are ignored, and neither Ceph nor a LUN's lock is waited for. */
 void save_delete_leftover(struct job *j);
 /* Deletes the staging file if the START has ended. Returns `step`. */
 enum job_step save_after_start(const struct job *j, enum job_step step);

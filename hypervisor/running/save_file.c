@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
+#include "base/thread.h"
 #include "hypervisor/definition/limits.h"
 #include "hypervisor/definition/originals.h"
 #include "hypervisor/firewall/admit.h"
@@ -15,6 +16,7 @@
 #include "hypervisor/xml/live_xml.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/compat.pb-c.h"
+#include "storage/guest_path.h"
 
 #include <errno.h>
 #include <string.h>
@@ -28,14 +30,26 @@ static bool save_delete(const void *xml, size_t len, const char *file, enum dele
 	return file_call_delete(path, NULL, reason) || errno == ENOENT;
 }
 
+static void *delete_scratch(void *path)
+{
+	file_call_delete(path, NULL, DELETE_SCRATCH);
+	free(path);
+	return NULL;
+}
+
+/* No later save has the same name, so the deletion may come late. */
 void save_delete_leftover(struct job *j)
 {
 	_cleanup_free_ char *image = staging_volume(j, j->leftover);
+	char *path;
 
-	if (image)
+	if (image) {
 		host_calls_at(image)->detach(staging_delete(j, image));
-	else
-		save_delete(j->xml, j->xml_len, j->leftover, DELETE_SCRATCH);
+		return;
+	}
+	path = save_path(j->xml, j->xml_len, j->leftover);
+	if (!guest_folder_has_lock(path) || !thread_start(delete_scratch, path))
+		delete_scratch(path);
 }
 
 enum job_step save_after_start(const struct job *j, enum job_step step)

@@ -386,6 +386,19 @@ def no_kvm(monkeypatch):
 
 
 @with_lun
+def test_a_start_does_not_wait_for_the_lock_to_delete_saved_memory(lab, cluster):
+    def saved():
+        return list(mounted_on(lab, "host1").glob("*/*.save"))
+    add_storage(cluster)
+    cluster.run("vm", "create", "db", "--storage", "san", "--disk", "64M", "--memory", "32M", "--wait")
+    cluster.run("vm", "save", "db", "--wait")
+    with lock_held(lab, "host2"):
+        cluster.run("vm", "start", "db", "host1", "--wait")
+        assert saved()
+    wait_until(lambda: not saved(), PATIENCE, "the memory file is deleted")
+
+
+@with_lun
 def test_a_vm_with_uefi_and_tpm_fails_over_while_another_host_has_the_lock(no_kvm, lab, cluster):
     def tpm_key(host):
         return tpm_key_in(on_host(lab, host, f"/var/lib/libvirt/swtpm/{uuid}/tpm2/tpm2-00.permall"))

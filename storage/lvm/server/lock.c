@@ -108,9 +108,23 @@ static bool may_wait(enum urgency urgency, uint64_t since_ms)
 	return true;
 }
 
+/* A queue that moves is progress for those who wait in it. */
+static void tell_progress(uint64_t *told)
+{
+	const uint64_t mark = log_facts().serial + lock.given_ms;
+
+	if (mark == *told)
+		return;
+	*told = mark;
+	pthread_mutex_unlock(&mutex);
+	request_advanced();
+	pthread_mutex_lock(&mutex);
+}
+
 static bool await_turn(enum urgency urgency)
 {
 	const uint64_t since_ms = mono_ms();
+	uint64_t told = 0;
 	bool ok = true;
 
 	lock.waiting++;
@@ -118,6 +132,7 @@ static bool await_turn(enum urgency urgency)
 	pthread_cond_broadcast(&changed);
 	while (ok && !is_free_for(urgency) && (ok = may_wait(urgency, since_ms))) {
 		wait_ms(LOOK_MS);
+		tell_progress(&told);
 		ok = request_goes_on();
 	}
 	lock.waiting--;
