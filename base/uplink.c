@@ -61,6 +61,10 @@ static struct way way_below(const struct search *s, const struct host_link *link
 
 	if (is_kind(link, "bridge") || is_kind(link, "bond") || is_kind(link, "team"))
 		return best_port(s, link);
+	if (link->own && link->vni) {
+		beyond = host_link_with(s->links, link->tunnel_from);
+		return (struct way){END_ADAPTER, beyond ? follow(s, beyond).broken : link};
+	}
 	if (!is_kind(link, "veth"))
 		return parent ? follow(s, parent) : (struct way){END_ADAPTER, NULL};
 	beyond = parent ? host_link_named(s->links, parent->master) : NULL;

@@ -4,6 +4,7 @@
  *
  * Its own carrier does not tell: a bridge keeps it while it has a guest, and a bond without miimon always.
  * So ports, members and parents are followed down to the adapters, of which one must have a link.
+ * A private network's VXLAN port leads to the interface that has its local address.
  */
 #ifndef HV_BASE_UPLINK_H
 #define HV_BASE_UPLINK_H

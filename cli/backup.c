@@ -149,6 +149,14 @@ Hv__Command *backup_network(const struct network *net)
 	return cmd;
 }
 
+/* A project comes after the networks that it lists, and before its own. */
+static void add_networks(Hv__Backup *b, const struct cluster *c, bool of_projects)
+{
+	for (size_t i = 0; i < cluster_network_count(c); i++)
+		if ((cluster_network_at(c, i)->project != NULL) == of_projects)
+			APPEND(b, commands, backup_network(cluster_network_at(c, i)));
+}
+
 Hv__Command *backup_named_device(const struct named_device *d)
 {
 	Hv__Command *cmd = message_of_type(&hv__command__descriptor);
@@ -212,6 +220,9 @@ Hv__Command *backup_project(const struct cluster *c, const struct project *p)
 	set->adds = true;
 	set->description = hv_xstrdup(p->description);
 	APPEND(set, given, hv_xstrdup("description"));
+	set->max_networks = p->max_networks;
+	if (p->max_networks)
+		APPEND(set, given, hv_xstrdup("max_networks"));
 	set->quota = MESSAGE_NEW(project_amounts);
 #define X(amount)                                                                                  \
 	set->quota->amount = p->quota.amount;                                                      \
@@ -554,8 +565,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 		if (!cluster_storage_at(c, i)->automatic) /* those come back with their VMs */
 			APPEND(b, commands, backup_storage(cluster_storage_at(c, i)));
 	add_boot_certificates(b, c);
-	for (size_t i = 0; i < cluster_network_count(c); i++)
-		APPEND(b, commands, backup_network(cluster_network_at(c, i)));
+	add_networks(b, c, false);
 	for (size_t i = 0; i < cluster_device_count(c); i++)
 		APPEND(b, commands, backup_named_device(cluster_device_at(c, i)));
 	for (size_t i = 0; i < cluster_alerts(c)->n_programs; i++)
@@ -574,6 +584,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
 		APPEND(b, commands, backup_of_job(c, cluster_backup_job_at(c, i)));
 	add_rights(b, c);
+	add_networks(b, c, true);
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (vm_replica(cluster_vm_at(c, i)))
 			add_replica(b, cluster_vm_at(c, i));

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/notice.h"
 #include "cli/pause.h"
+#include "cli/projects.h"
 #include "cli/query.h"
 #include "cli/stored.h"
 #include "proto/message.h"
@@ -15,6 +16,9 @@
 
 #define HELP "hvcluster help network add"
 #define ALL_NETWORKS "hvcluster network list"
+#define SHARED_LINK                                                                                \
+	"private networks run over corosync's only link, so guests' traffic can get a healthy "    \
+	"host fenced: give the hosts a second network, and set migration_network"
 #define NEWS_TRIES 10 /* a host hears of a network a moment after the one that has answered */
 #define NEWS_PAUSE_MS 200
 
@@ -64,6 +68,18 @@ static enum hv_rc read_uplinks(struct cli *cli, Hv__NetworkAdd *add, bool replac
 	return fault ? cli_fail(cli, HV_BAD_INPUT, HELP, "%s", fault) : HV_OK;
 }
 
+/* An owner's network is called PROJECT.NAME. */
+static char *project_of(const struct cli *cli)
+{
+	const char *name = cli->args[0], *dot = strrchr(name, '.');
+
+	if (cli->options.project)
+		return hv_xstrdup(cli->options.project);
+	return hv_xstrndup(name, dot && cli->options.is_private && project_binds_caller(cli)
+				     ? (size_t)(dot - name)
+				     : 0);
+}
+
 static enum hv_rc read_request(struct cli *cli, Hv__NetworkAdd *add)
 {
 	const struct options *o = &cli->options;
@@ -72,6 +88,9 @@ static enum hv_rc read_request(struct cli *cli, Hv__NetworkAdd *add)
 	add->name = hv_xstrdup(cli->args[0]);
 	add->bridge = hv_xstrdup(o->bridge ? o->bridge : "");
 	add->vlan = o->vlan;
+	add->is_private = o->is_private;
+	add->project = project_of(cli);
+	add->mtu = o->mtu;
 	for (char *rest = hosts; rest;)
 		MESSAGE_APPEND(add, hosts, hv_xstrdup(strsep(&rest, ",")));
 	return read_uplinks(cli, add, false);
@@ -92,6 +111,15 @@ static enum hv_rc check_node_names(struct cli *cli, const Hv__NetworkAdd *add,
 					"there is no host '%s'", name);
 	}
 	return HV_OK;
+}
+
+static const char *remedy_for_lacks(const Hv__NetworkAdd *add)
+{
+	if (add->is_private)
+		return "repair these hosts, or --skip-host-check";
+	return add->vlan ? "--uplink HOST=INTERFACE for a host that differs, --hosts for only some "
+			   "hosts, or --skip-host-check"
+			 : "--hosts for only some hosts, or --skip-host-check";
 }
 
 /* A host that is away judges the network when it is back, and takes nothing over either. */
@@ -122,12 +150,7 @@ static enum hv_rc check_hosts(struct cli *cli, Hv__NetworkAdd *add)
 				ALL_NETWORKS " shows the hosts' bridges and uplinks", "%s",
 				conflicts.data);
 	if (lacks.len && !cli->options.skip_host_check)
-		return cli_fail(cli, HV_REFUSED,
-				add->vlan
-				    ? "--uplink HOST=INTERFACE for a host that differs, --hosts "
-				      "for only some hosts, or --skip-host-check"
-				    : "--hosts for only some hosts, or --skip-host-check",
-				"%s", lacks.data);
+		return cli_fail(cli, HV_REFUSED, remedy_for_lacks(add), "%s", lacks.data);
 	return rc;
 }
 
@@ -168,6 +191,8 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 	}
 	if (*net->warning)
 		cli_notice(cli, NOTICE_NETWORK_FAULT, "%s", net->warning);
+	if (net->shares_corosync_link)
+		cli_notice(cli, NOTICE_NETWORK_FAULT, SHARED_LINK);
 	if (lacking && lacking == meant) {
 		cli_notice(cli, NOTICE_NETWORK_FAULT,
 			   "no host has network %s, so no VM can start on it: fix the hosts, or "
@@ -196,7 +221,9 @@ enum hv_rc cmd_network_add(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = read_request(cli, add);
-	if (rc == HV_OK)
+	if (rc == HV_OK && add->is_private && !add->mtu)
+		add->mtu = networks_default_mtu(cli, add->name);
+	if (rc == HV_OK && !project_binds_caller(cli))
 		rc = check_hosts(cli, add);
 	if (rc != HV_OK)
 		return rc;
@@ -217,6 +244,7 @@ enum hv_rc cmd_network_set(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	add = command->network_add;
+	add->mtu = cli->options.mtu ? cli->options.mtu : add->mtu;
 	rc = stored_set_hosts(cli, &add->hosts, &add->n_hosts);
 	if (rc == HV_OK)
 		rc = read_uplinks(cli, add, true);
@@ -224,6 +252,9 @@ enum hv_rc cmd_network_set(struct cli *cli)
 		rc = check_hosts(cli, add);
 	if (rc == HV_OK)
 		rc = network_send(cli, command, "changed");
+	if (rc == HV_OK && cli->options.mtu)
+		cli_notice(cli, NOTICE_COMMAND_WARNING,
+			   "running and saved guests keep their MTU until their VMs are restarted");
 	if (rc == HV_OK)
 		warn_of_hosts(cli, add->name);
 	return rc;
@@ -248,6 +279,8 @@ static void list_row(struct table *t, const Hv__NetworkItem *net)
 {
 	_cleanup_buffer_ struct buffer uplinks = {0}, with = {0}, without = {0};
 
+	if (net->mtu)
+		buffer_join(&uplinks, "", "%s", "(private)");
 	if (*net->uplink)
 		buffer_join(&uplinks, "", "%s", net->uplink);
 	for (size_t i = 0; i < net->n_host_uplinks; i++) {
@@ -296,6 +329,10 @@ static void show_remarks(struct cli *cli, const Hv__NetworkItem *net)
 		if (!has_node(net, net->only_hosts[i]))
 			out_printf(&cli->out, YELLOW, "%s is for %s, which is not in the cluster\n",
 				   net->name, net->only_hosts[i]);
+	if (cli->args[0] && net->mtu)
+		out_printf(&cli->out, PLAIN, "\nPrivate%s%s, MTU %u%s%s\n",
+			   *net->project ? " to project " : "", net->project, net->mtu,
+			   *net->underlay ? ", over " : "", net->underlay);
 	if (cli->args[0] && *names)
 		out_printf(&cli->out, PLAIN, "\nUsed by %s%s\n", names,
 			   net->vms > net->n_names ? " and more" : "");

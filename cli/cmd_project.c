@@ -14,6 +14,7 @@
 #include "proto/message.h"
 #include "proto/new_files.h"
 #include "proto/tags.h"
+#include "resource/state/network.h"
 #include "resource/state/project.h"
 
 #include <inttypes.h>
@@ -87,7 +88,8 @@ static Hv__ControlResponse *unlisted_networks(struct cli *cli, const Hv__Project
 	for (size_t i = 0; i < r->vm_show->n_nics; i++) {
 		const Hv__NicInfo *nic = r->vm_show->nics[i];
 
-		if (!texts_have(p->networks, p->n_networks, nic->network))
+		if (!texts_have(p->networks, p->n_networks, nic->network) &&
+		    !texts_have(p->own_networks, p->n_own_networks, nic->network))
 			buffer_join(list, ", ", "network %s",
 				    *nic->network ? nic->network : nic->source);
 	}
@@ -106,7 +108,7 @@ static void warn_of_templates(struct cli *cli, const Hv__ProjectInfo *p)
 			cli_notice(cli, NOTICE_COMMAND_WARNING,
 				   "template %s is on %s, which project %s does not list: %s",
 				   p->templates[i], lacking.data, cli->args[0],
-				   p->n_networks
+				   p->n_networks || p->n_own_networks
 				       ? "its owners must choose another network for each clone"
 				       : "its owners cannot clone it until the project has a named "
 					 "network");
@@ -218,6 +220,19 @@ static enum hv_rc read_limit(struct cli *cli, const struct amount *a, Hv__Projec
 	return HV_OK;
 }
 
+static enum hv_rc read_max_networks(struct cli *cli, Hv__ProjectSet *set)
+{
+	int64_t number = 0;
+
+	if (!hv_parse_number(cli->options.max_networks, 0, NETWORKS_MAX, &number))
+		return cli_fail(cli, HV_BAD_INPUT, HELP,
+				"--max-networks takes a number from 0 to %d, not '%.40s'",
+				NETWORKS_MAX, cli->options.max_networks);
+	MESSAGE_APPEND(set, given, hv_xstrdup("max_networks"));
+	set->max_networks = (uint32_t)number;
+	return HV_OK;
+}
+
 static void read_list(Hv__ProjectSet *set, const char *field, const struct option_list *typed,
 		      char ***items, size_t *count)
 {
@@ -295,6 +310,8 @@ static enum hv_rc send_values(struct cli *cli, bool adds)
 	}
 	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(amounts); i++)
 		rc = read_limit(cli, &amounts[i], set);
+	if (rc == HV_OK && o->max_networks)
+		rc = read_max_networks(cli, set);
 	read_list(set, "networks", &o->nets, &set->networks, &set->n_networks);
 	read_list(set, "storages", &o->granted_storages, &set->storages, &set->n_storages);
 	read_list(set, "templates", &o->templates, &set->templates, &set->n_templates);
@@ -442,6 +459,12 @@ static void show_lists(const struct out *o, const Hv__ProjectInfo *p)
 {
 	out_printf(o, PLAIN, "\nIts owners may use:\n");
 	show_list(o, "networks", p->networks, p->n_networks);
+	if (p->n_own_networks || p->max_networks) {
+		_cleanup_free_ char *title =
+		    hv_xasprintf("its private networks (quota %u)", p->max_networks);
+
+		show_list(o, title, p->own_networks, p->n_own_networks);
+	}
 	show_list(o, "storages", p->storages, p->n_storages);
 	show_list(o, "templates", p->templates, p->n_templates);
 	show_list(o, "images", p->images, p->n_images);

@@ -4,11 +4,15 @@
 #include "base/clock.h"
 #include "cli/query.h"
 #include "proto/message.h"
+#include "proto/network_name.h"
 
 #include <string.h>
 
 #define HOSTS_MS 5000 /* a silent host must not hold up the list */
 #define READING_MS 20000
+
+static const struct host_query all_hosts = {
+    .kind = HV_QUERY_NETWORKS, .all = true, .quiet = true, .timeout_ms = HOSTS_MS};
 
 /* clusterd reads only a few definitions for each request. */
 static void await_definitions(struct cli *cli, Hv__NetworkListRequest *query)
@@ -57,6 +61,12 @@ static void take_sight(Hv__NetworkItem *net, const struct host_reply *from)
 		host->usable = !*seen->sights[i]->problem;
 		message_set(&host->state, host->usable ? "ready" : "lacking");
 		message_set(&host->text, seen->sights[i]->problem);
+		if (*seen->sights[i]->warning && !*net->warning) {
+			_cleanup_free_ char *text =
+			    hv_xasprintf("on %s: %s", from->node, seen->sights[i]->warning);
+
+			message_set(&net->warning, text);
+		}
 	}
 }
 
@@ -100,11 +110,9 @@ static Hv__HostInterface *listed(Hv__NetworkListResponse *list, const Hv__HostIn
 
 void networks_ask_hosts(struct cli *cli, Hv__NetworkListResponse *list)
 {
-	const struct host_query query = {
-	    .kind = HV_QUERY_NETWORKS, .all = true, .quiet = true, .timeout_ms = HOSTS_MS};
 	_cleanup_replies_ struct host_replies replies = {0};
 
-	if (cli_query(cli, &query, &replies) != HV_OK)
+	if (cli_query(cli, &all_hosts, &replies) != HV_OK)
 		return;
 	for (const struct host_reply *r = replies.at; r < replies.at + replies.count; r++) {
 		const Hv__HostNetworks *seen = r->body;
@@ -118,5 +126,28 @@ void networks_ask_hosts(struct cli *cli, Hv__NetworkListResponse *list)
 		}
 	}
 	for (size_t i = 0; i < list->n_networks; i++)
-		compare_mtus(list->networks[i]);
+		if (!list->networks[i]->mtu)
+			compare_mtus(list->networks[i]);
+}
+
+/* The default stays at 1500 also with jumbo frames, because only virtio can tell a guest of more. */
+uint32_t networks_default_mtu(struct cli *cli, const char *name)
+{
+	_cleanup_replies_ struct host_replies replies = {0};
+	uint32_t mtu = 0;
+
+	if (cli_query(cli, &all_hosts, &replies) != HV_OK)
+		return 0;
+	for (size_t i = 0; i < replies.count; i++) {
+		const Hv__HostNetworks *seen = replies.at[i].body;
+
+		for (size_t k = 0; seen && k < seen->n_sights; k++)
+			if (strcmp(seen->sights[k]->name, name) == 0)
+				return 0;
+		if (seen && seen->private_mtu && (!mtu || seen->private_mtu < mtu))
+			mtu = seen->private_mtu;
+	}
+	if (mtu && mtu < PRIVATE_MTU_MIN)
+		return PRIVATE_MTU_MIN;
+	return mtu < ETHERNET_MTU ? mtu : ETHERNET_MTU;
 }

@@ -434,7 +434,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_VLAN] = {"vlan", 0, U32, FIELD(vlan), 1, 4094, "N",
 		"the network is this VLAN, for which each host makes a bridge"},
 	[OPT_UPLINKS] = {"uplink", 0, LIST, FIELD(uplinks), 0, 0, "[HOST=]INTERFACE",
-		"the adapter or bond that carries the VLAN, on all hosts or on HOST; may be repeated"},
+		"the adapter, bond or VLAN-aware bridge that carries the VLAN, on all hosts or on HOST; may be repeated"},
 	[OPT_PRIVATE] = {"private", 0, FLAG, FIELD(is_private), 0, 0, NULL,
 		"the network joins only its VMs, on all hosts, and needs nothing of the switches"},
 	[OPT_MTU] = {"mtu", 0, U32, FIELD(mtu), 1280, 9000, "N",

@@ -193,6 +193,8 @@ static void plan_network(struct planner *p, Hv__Command *cmd)
 		compare(step, backup_network(named));
 	else if (there)
 		decide(step, RESTORE_KEEP, "is called %s now", there->name);
+	else if (add->is_private)
+		decide(step, RESTORE_ADD, "private");
 	else if (add->vlan)
 		decide(step, RESTORE_ADD, "VLAN %u", add->vlan);
 	else

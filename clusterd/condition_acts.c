@@ -6,6 +6,7 @@
 #include "base/condition.h"
 #include "clusterd/requests/token_expiry.h"
 #include "clusterd/requests/vm_xml.h"
+#include "clusterd/underlay.h"
 #include "clusterd/views/views.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
@@ -90,6 +91,15 @@ static void poll_tokens(const struct clusterd *d)
 			  driver_status(d->driver)->coordinator == d->list.self);
 }
 
+static void poll_underlay(const struct clusterd *d)
+{
+	const struct cluster *c = driver_cluster(d->driver);
+	bool warns = driver_status(d->driver)->coordinator == d->list.self &&
+		     underlay_guest_mtu(c) && underlay_is_only_link(c, &d->list);
+
+	condition_set(CONDITION_UNDERLAY_SHARED, "", warns ? "" : NULL);
+}
+
 /* For the parts that cannot raise or clear their rows themselves. */
 static void poll_parts(struct clusterd *d)
 {
@@ -107,6 +117,7 @@ static void poll_parts(struct clusterd *d)
 		     driver_status(d->driver)->coordinator == d->list.self);
 	poll_tokens(d);
 	poll_pair(d);
+	poll_underlay(d);
 	clusterd_watch_conditions(d);
 	clusterd_lease_conditions(d);
 	api_service_look(d->api, driver_cluster(d->driver), d->list.self,

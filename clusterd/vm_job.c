@@ -109,10 +109,10 @@ static Hv__ProjectReach *reach_of(const struct cluster *c, const struct project 
 {
 	Hv__ProjectReach *reach = MESSAGE_NEW(project_reach);
 
-	for (size_t i = 0; p && i < p->n_networks; i++) {
-		const struct network *net = cluster_network(c, p->networks[i]);
+	for (size_t i = 0; i < cluster_network_count(c); i++) {
+		const struct network *net = cluster_network_at(c, i);
 
-		if (net)
+		if (project_may_use(p, net))
 			MESSAGE_APPEND(reach, bridges, hv_xstrdup(net->bridge));
 	}
 	for (size_t i = 0; p && i < p->n_images; i++) {

@@ -3,11 +3,13 @@
 
 #include "base/text.h"
 #include "clusterd/rbd_hosts.h"
+#include "clusterd/underlay.h"
 #include "proto/message.h"
 #include "resource/placement/readiness.h"
 #include "resource/state/device.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
+#include "resource/state/record.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,6 +41,7 @@ struct watchlist {
 	bool storages_wait;  /* the VMs have been compared, but not their storage */
 	uint64_t compare_us; /* when to compare the whole list; 0: nothing has changed */
 	uint64_t renew_us;
+	struct underlay_memory underlay;
 	uint64_t networks_hash, devices_hash; /* of those that were sent; 0: none were */
 	ProtobufCBinaryData rbd_hosts;	      /* as sent */
 };
@@ -345,20 +348,34 @@ static void send_incoming(struct watchlist *w, const struct cluster *c, hv_node_
 	w->renew_us = now_us + WATCHLIST_RENEW_US;
 }
 
-void watchlist_send_networks(struct watchlist *w, const struct cluster *c, hv_node_id self)
+static uint64_t networks_hash(const struct cluster *c, const Hv__Underlay *u)
 {
-	const struct node *n = cluster_node(c, self);
+	uint64_t hash = record_hash_bytes(cluster_networks_hash(c), u->name, strlen(u->name) + 1);
+
+	for (size_t i = 0; i < u->n_peers; i++)
+		hash = record_hash_bytes(hash, u->peers[i], strlen(u->peers[i]) + 1);
+	return record_hash_bytes(hash, u->address, strlen(u->address) + 1) | 1;
+}
+
+void watchlist_send_networks(struct watchlist *w, const struct cluster *c,
+			     const struct nodelist *list)
+{
+	const struct node *n = cluster_node(c, list->self);
+	_cleanup_message_ Hv__Underlay *underlay = underlay_describe(&w->underlay, c, list);
 	_cleanup_message_ Hv__HvNetworks *body = NULL;
 	Hv__HvRequest req = HV__HV_REQUEST__INIT;
-	uint64_t hash = cluster_networks_hash(c) | 1;
+	uint64_t hash = networks_hash(c, underlay);
 
 	if (!n || hash == w->networks_hash)
 		return;
 	w->networks_hash = hash;
 	body = MESSAGE_NEW(hv_networks);
 	body->node = hv_xstrdup(n->name);
-	for (size_t i = 0; i < cluster_network_count(c); i++)
+	body->underlay = steal_ptr(underlay);
+	for (size_t i = 0; i < cluster_network_count(c); i++) {
 		MESSAGE_APPEND(body, networks, network_command(cluster_network_at(c, i)));
+		body->networks[i]->vni = cluster_network_at(c, i)->vni;
+	}
 	req.body_case = HV__HV_REQUEST__BODY_NETWORKS;
 	req.networks = body;
 	w->ops.request(w->user, &req);

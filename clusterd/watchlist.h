@@ -21,13 +21,15 @@ struct watchlist_ops {
 	void (*request)(void *user, const Hv__HvRequest *req);
 };
 
+struct nodelist;
 struct watchlist;
 struct watchlist *watchlist_new(const struct watchlist_ops *ops, void *user);
 void watchlist_free(struct watchlist *w);
 /* Another hypervisord has started: it knows nothing yet. */
 void watchlist_forget(struct watchlist *w);
 /* The named networks. Call before jobs are sent, because a start needs its bridges. */
-void watchlist_send_networks(struct watchlist *w, const struct cluster *c, hv_node_id self);
+void watchlist_send_networks(struct watchlist *w, const struct cluster *c,
+			     const struct nodelist *list);
 /* The named devices, likewise. */
 void watchlist_send_devices(struct watchlist *w, const struct cluster *c, hv_node_id self);
 /* The hosts in each Ceph pool. Call also when the state is not `current`. */

@@ -408,7 +408,7 @@ static void on_settled(void *user)
 		intake_definitions(d->intake, c, mono_us());
 	if (current && hv_client_up(d->hv)) { /* first: a start needs memory and bridges */
 		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
-		watchlist_send_networks(d->watchlist, c, driver_self(d->driver));
+		watchlist_send_networks(d->watchlist, c, &d->list);
 		watchlist_send_devices(d->watchlist, c, driver_self(d->driver));
 		firewall_mirror_send(&d->firewall, c, kept_cache_main(), to_hypervisord, d);
 	}

@@ -43,6 +43,27 @@ static inline char *network_own_bridge(const char *name)
 	return hv_xasprintf("hv-%.7s-%04x", name, hash);
 }
 
+/*
+ * A private network's bridge is this prefix and 12 hex digits, which no later network gets. So a VM, a
+ * snapshot or a backup that names a removed network, or another cluster's, reaches nobody.
+ */
+#define PRIVATE_BRIDGE_PREFIX "hvp"
+#define PRIVATE_MTU_MIN 1280  /* IPv6 needs that much */
+#define PRIVATE_MTU_SAFE 1430 /* fits plain Ethernet, also over IPv6 */
+#define PRIVATE_MTU_MAX 9000
+#define ETHERNET_MTU 1500
+/* This VXLAN interface is in no bridge, and only learns who has sent to it (setup/check/probe_tunnel.c). */
+#define TUNNEL_PROBE_PORT "hvx-probe"
+#define TUNNEL_PROBE_VNI 0xffffff /* the highest */
+
+static inline bool network_bridge_is_private(const char *bridge)
+{
+	const char *digits = text_after(bridge, PRIVATE_BRIDGE_PREFIX);
+
+	return digits && strlen(bridge) == INTERFACE_NAME_MAX &&
+	       !digits[strspn(digits, "0123456789abcdef")];
+}
+
 /* The bridge of the VMs' definitions. The caller frees. */
 static inline char *network_bridge_of(const Hv__NetworkAdd *net)
 {

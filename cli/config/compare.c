@@ -174,7 +174,8 @@ static bool is_twin(const struct kind *kind, const json_t *want, const json_t *o
 		if (wanted ? !field_same(f, its, wanted) : !field_is_preset(f, its))
 			return false;
 	}
-	return !*text_at(other, ".foreign");
+	/* Private networks differ only in their names. */
+	return !*text_at(other, ".foreign") && !flag_at(other, "private");
 }
 
 /* A new name in the file would add the object a second time, before --prune removes the first. */

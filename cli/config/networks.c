@@ -9,6 +9,9 @@ static const struct config_field fields[] = {
 	{"uplinks", OPT_UPLINKS, SHAPE_LIST, FIELD_SET | FIELD_NO_DEFAULT,
 	 .help = "the adapter or bond that carries the VLAN, and HOST=INTERFACE for each host that differs"},
 	{"hosts", OPT_ONLY_HOSTS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .none = "all"},
+	{"private", OPT_PRIVATE, .flags = FIELD_FIXED},
+	{"project", OPT_NETWORK_PROJECT, .flags = FIELD_FIXED, .names = "projects"},
+	{"mtu", OPT_MTU, .flags = FIELD_NO_DEFAULT},
 	{0},
 };
 /* clang-format on */
@@ -24,8 +27,10 @@ static json_t *network_object(const Hv__NetworkItem *net)
 		json_array_append_new(uplinks, json_sprintf("%s=%s", net->host_uplinks[i]->node,
 							    net->host_uplinks[i]->uplink));
 	value_sort(uplinks);
-	return json_pack("{so sI so so so}", "bridge", json_text(net->vlan ? "" : net->bridge),
-			 "vlan", (json_int_t)net->vlan, "uplinks", uplinks, "hosts",
+	return json_pack("{sb so sI so sI so so so}", "private", net->mtu != 0, "project",
+			 json_text(net->project), "mtu", (json_int_t)net->mtu, "bridge",
+			 json_text(net->vlan || net->mtu ? "" : net->bridge), "vlan",
+			 (json_int_t)net->vlan, "uplinks", uplinks, "hosts",
 			 value_of_names(net->only_hosts, net->n_only_hosts), ".vms",
 			 value_of_names(net->names, net->n_names));
 }
@@ -47,14 +52,18 @@ static enum hv_rc fetch_networks(struct present *p, const char *name, json_t *in
 
 static enum hv_rc check_network(struct plan *plan, json_t *want, const json_t *have)
 {
-	if (!have && !*text_at(want, "bridge") == !number_at(want, "vlan"))
+	if (!have && (*text_at(want, "bridge") != 0) + (number_at(want, "vlan") != 0) +
+			     flag_at(want, "private") !=
+			 1)
 		return plan_refuse(plan, HV_BAD_INPUT, "hvcluster help network add",
-				   "it needs either 'bridge' or 'vlan'");
+				   "it needs either 'bridge' or 'vlan', or 'private'");
 	return HV_OK;
 }
 
 static void add_network(struct plan *plan, json_t *want)
 {
+	if (*text_at(want, "project"))
+		plan->phase = PHASE_PROJECT_NETWORKS;
 	step_options(step_add(plan, ACTION_ADD, "network add", plan->name), fields, want, true);
 }
 

@@ -16,6 +16,7 @@ static const struct config_field fields[] = {
 	{"max_snapshots", OPT_QUOTA_SNAPSHOTS, .preset = "unlimited"},
 	{"max_snapshot_data", OPT_QUOTA_SNAPSHOT_DATA, .flags = FIELD_MIB | FIELD_ZERO, .preset = "unlimited"},
 	{"max_backup_data", OPT_QUOTA_BACKUPS, .flags = FIELD_MIB | FIELD_ZERO, .preset = "unlimited"},
+	{"max_networks", OPT_MAX_NETWORKS, .preset = "0"},
 	{"networks", OPT_PROJECT_NETWORKS, SHAPE_LIST, NAMES, .none = "none", .names = "networks", .help = "the networks that owners may use"},
 	{"storages", OPT_PROJECT_STORAGES, SHAPE_LIST, FIELD_COMMAS, .none = "none", .names = "storages", .help = "the storages for new disks; the first is the default"},
 	{"templates", OPT_PROJECT_TEMPLATES, SHAPE_LIST, NAMES, .none = "none", .names = "vms", .help = "the templates that owners may clone"},
@@ -82,6 +83,7 @@ static json_t *project_object(const Hv__ProjectInfo *p)
 	json_object_set_new(object, "max_snapshots", limit_of(q->snapshots, false));
 	if (!p->counts_data)
 		return object;
+	json_object_set_new(object, "max_networks", json_integer(p->max_networks));
 	json_object_set_new(object, "max_snapshot_data", limit_of(q->snapshot_mib, true));
 	json_object_set_new(object, "max_backup_data", limit_of(q->backup_mib, true));
 	return object;

@@ -87,14 +87,15 @@ static void rehearse_step(struct placing *p, struct restore_step *step)
 
 /* ---- one VM */
 
-/* Hosts make the bridge of a VLAN when its network is added. */
+/* Hosts make the bridge of a VLAN or a private network when it is added. */
 static bool will_pass(const struct recovery *r, const Hv__Obstacle *o)
 {
 	for (size_t i = 0; i < r->config.n_steps; i++) {
 		const Hv__Command *cmd = r->config.steps[i].command;
 
 		if (r->config.steps[i].action == RESTORE_ADD && IS_COMMAND(cmd, NETWORK_ADD) &&
-		    cmd->network_add->vlan && strstr(o->text, cmd->network_add->bridge))
+		    (cmd->network_add->vlan || cmd->network_add->is_private) &&
+		    strstr(o->text, cmd->network_add->bridge))
 			return true;
 	}
 	return !*o->kind || !tags_have("cpu,device,excluded,machine,network", o->kind);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* replica test: a clone of the copy that reaches no network. */
+/* replica test: a clone of the copy that reaches no network, or only private ones. */
 #include "base/text.h"
 #include "cli/backups/lookup.h"
 #include "cli/replica/replicas.h"
@@ -70,9 +70,10 @@ static enum hv_rc begin_test(struct cli *cli, const Hv__ReplicaInfo *r)
 	cli->options.folder = NULL;
 	if (rc == HV_OK && !cli->options.json)
 		out_printf(&cli->out, DIM,
-			   "  it has no network; look at it: hvcluster vm console %s (or vm "
+			   "  it has %s; look at it: hvcluster vm console %s (or vm "
 			   "screenshot, vm info, vm exec)\n"
 			   "  end the test: hvcluster replica test %s --end\n",
+			   cli->options.nets.count ? "only the networks of --net" : "no network",
 			   spec->name, r->name);
 	return rc;
 }

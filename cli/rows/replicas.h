@@ -70,8 +70,9 @@ COMMAND("replica", "remove", "VM", "end the replication of a VM; a replica on a 
 	"With --tag no more VMs are replicated for that tag. Those that are replicated already stay so.",
 	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG, OPT_COPY_FORCE, OPT_PURGE), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove, ANSWER(json_accepted))
 COMMAND("replica", "test", "VM", "start a clone of a replica without network, while replication goes on",
-	"Run it at the site that keeps the replica. The clone is called VM-test, and lies beside the replica.",
-	1, 1, OPTIONS(ACTS, OPT_END, OPT_PURGE, OPT_FOLDER, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_replica_test, ANSWER(json_accepted))
+	"Run it at the site that keeps the replica. The clone is called VM-test, and lies beside the replica.\n"
+	"Clones that get the same private network with --net reach each other.",
+	1, 1, OPTIONS(ACTS, OPT_END, OPT_TEST_NETS, OPT_PURGE, OPT_FOLDER, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_replica_test, ANSWER(json_accepted))
 COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the other site, and lose nothing",
 	"Run it at the site that runs the VMs. They are shut down, their last changes are sent, and they start there\n"
 	"in the order of their rules. Then they are replicated to this site.",

@@ -233,6 +233,11 @@ static const char *find_network(const struct import *im, const Hv__NetworkListRe
 	for (size_t i = 0; i < list->n_networks; i++) {
 		const Hv__NetworkItem *net = list->networks[i];
 
+		if (*net->project) /* an owner may have chosen its name */
+			continue;
+		if (*nic->vlan && has_vlan_of(net, nic) && *net->uplink &&
+		    strcmp(net->uplink, nic->network) == 0)
+			return net->name; /* bridge=vmbr0,tag=20 */
 		if (*nic->vlan ? has_vlan_of(net, nic) : strcasecmp(net->name, nic->network) == 0) {
 			found = net->name;
 			count++;
@@ -263,7 +268,12 @@ static void choose_network(struct import *im, const Hv__NetworkListResponse *lis
 	const Hv__ForeignNic *nic = im->vm->nics[i];
 	const char *network = i < words->count ? words->items[i] : find_network(im, list, nic);
 
-	if (!network && *nic->vlan)
+	if (!network && *nic->vlan && foreign_is_from(im->vm, FOREIGN_PROXMOX))
+		import_need(im, "--net NETWORK",
+			    "NIC %zu was in VLAN %.20s of '%.80s', and needs a network with this "
+			    "VLAN ('hvcluster network add NAME --vlan %.20s --uplink %.15s')",
+			    i + 1, nic->vlan, nic->network, nic->vlan, nic->network);
+	else if (!network && *nic->vlan)
 		import_need(im, "--net NETWORK",
 			    "NIC %zu was in VLAN %.20s of '%.80s', and needs a network with this "
 			    "VLAN ('hvcluster network add')",

@@ -5,6 +5,7 @@
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/network_use.h"
 #include "clusterd/requests/project_limits.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/limits.h"
@@ -13,6 +14,7 @@
 #include "proto/message.h"
 #include "resource/controller/firewall/firewall.h"
 #include "resource/controller/task/trash.h"
+#include "resource/state/network.h"
 
 #define TASK_FIELDS "name,kind,data,summary,purge"
 #define UUID_AS_NAME "a UUID as a name" /* commands for backups would mistake it for another VM */
@@ -187,11 +189,13 @@ static bool is_own_disk(const struct vm *vm, const char *target, bool if_missing
 	return disk && tree_is_element(disk, "disk") ? disk_is_own(disk) : if_missing;
 }
 
-static struct answer check_setting(const struct project *p, const Hv__KeyValue *s)
+static struct answer check_setting(const struct cluster *c, const struct project *p,
+				   const Hv__KeyValue *s)
 {
 	if (!granted_key(s->key))
 		return answer_not_granted("the key %.64s", s->key);
-	if (tags_have("network,bridge", s->key) && !project_lists(p, networks, s->value))
+	if (tags_have("network,bridge", s->key) &&
+	    !project_may_use(p, cluster_network(c, s->value)))
 		return answer_not_listed(p, "network", s->value);
 	if (strcmp(s->key, "storage") == 0 && !project_lists(p, storages, s->value))
 		return answer_not_listed(p, "storage", s->value);
@@ -206,12 +210,13 @@ static struct answer check_change(const struct cluster *c, const struct vm *vm,
 	    granted_fields(change, "verb,device,source,settings,delete_file,force,skip_hosts");
 
 	for (size_t i = 0; a.rc == HV_OK && i < change->n_settings; i++)
-		a = check_setting(p, change->settings[i]);
+		a = check_setting(c, p, change->settings[i]);
 	if (a.rc != HV_OK)
 		return a;
 	if (!tags_have(CHANGES, change->verb))
 		return answer_not_granted("'%.40s'", change->verb);
-	if (strcmp(change->verb, "nic add") == 0 && !project_lists(p, networks, change->source))
+	if (strcmp(change->verb, "nic add") == 0 &&
+	    !project_may_use(p, cluster_network(c, change->source)))
 		return answer_not_listed(p, "network", change->source);
 	if (strcmp(change->verb, "media insert") == 0 && !granted_image(c, p, change->source))
 		return answer_not_listed(p, "image", change->source);
@@ -324,6 +329,10 @@ enum hv_rc granted_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 
 	if (rc == HV_OK && is_task && task_kind_find(cmd->vm_task->kind) == &task_change)
 		a = check_planned_change(c, cmd->vm_task);
+	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_NETWORK_ADD &&
+	    network_name_is_used(c, cmd->network_add->name))
+		a = answer_no(HV_EXISTS, "another name", "the name '%.64s' is taken",
+			      cmd->network_add->name);
 	command_plan_warn(ret, steal_ptr(warning));
 	if (a.rc == HV_OK)
 		return rc;

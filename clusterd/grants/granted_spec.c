@@ -7,6 +7,7 @@
 #include "clusterd/grants/granted.h"
 #include "proto/message.h"
 #include "resource/state/cluster_cpu.h"
+#include "resource/state/network.h"
 
 #define PLACE_FIELDS                                                                               \
 	"name,parent_folder,rbd_place,rbd_source,keeps_pools,networks,link_down,source_xml"
@@ -41,7 +42,7 @@ static struct answer check_image(const struct rights *r, const char *path)
 static bool is_own_network(const struct rights *r, const char *name)
 {
 	for (size_t i = 0; i < r->n_projects; i++)
-		if (project_lists(r->projects[i], networks, name))
+		if (project_may_use(r->projects[i], cluster_network(r->c, name)))
 			return true;
 	return false;
 }

@@ -100,18 +100,15 @@ static struct answer check_interface(const struct use *u, xmlNodePtr nic)
 {
 	const char *bridge = device_source(nic);
 
-	for (size_t i = 0; u->p && i < u->p->n_networks; i++) {
-		const struct network *net = cluster_network(u->c, u->p->networks[i]);
-
-		if (net && strcmp(net->bridge, host_use_bridge(nic)) == 0)
-			return answer_ok(0);
-	}
+	if (project_may_use(u->p, cluster_network_on(u->c, host_use_bridge(nic))))
+		return answer_ok(0);
 	if (u->replaced && host_use_in_model(u->model, nic))
 		return answer_ok(0);
 	return answer_no(
 	    HV_NOT_PERMITTED,
-	    u->p && u->p->n_networks ? "--net NETWORK for each interface; hvcluster network list"
-				     : "ask an administrator to give the project a network",
+	    u->p && (u->p->n_networks || project_network_count(u->c, u->p))
+		? "--net NETWORK for each interface; hvcluster network list"
+		: "ask an administrator to give the project a network",
 	    "the VM would have an interface on '%.64s', which is no network of its project",
 	    *bridge ? bridge : tree_get(nic, NULL, "type"));
 }

@@ -243,7 +243,7 @@ static const struct sieve_row rows[] = {
 	ROW(storage_item, "name,kind,place,automatic,shared,only_hosts,hosts,nearly_full,vms,running", of_storage),
 	ROW(storage_host, "node,usable,state", NULL),
 	ROW(network_list_response, "networks,more", NULL),
-	ROW(network_item, "name,kind,bridge,vlan,only_hosts,hosts,vms", of_network),
+	ROW(network_item, "name,kind,bridge,vlan,only_hosts,hosts,vms,project,mtu", of_network),
 	ROW(network_host, "node,usable,state", NULL),
 	ROW(firewall_list_response, "groups,more,upgrading", NULL),
 	ROW(firewall_group_info, "name,project,description,allow,deny,tags,projects,vms,names,named,editable", of_firewall_group),

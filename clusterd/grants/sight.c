@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "resource/controller/grant_check.h"
 #include "resource/state/firewall.h"
+#include "resource/state/network.h"
 
 #include <ctype.h>
 
@@ -38,7 +39,7 @@ bool sight_has_storage(const struct view *v, const char *name)
 bool sight_has_network(const struct view *v, const char *name)
 {
 	for (size_t i = 0; view_is_member(v) && i < v->rights->n_projects; i++)
-		if (project_lists(v->rights->projects[i], networks, name))
+		if (project_may_use(v->rights->projects[i], cluster_network(v->c, name)))
 			return true;
 	return !view_is_member(v);
 }
@@ -113,8 +114,9 @@ static void add_project(const struct cluster *c, const struct project *p, Hv__Si
 {
 	for (size_t i = 0; i < p->n_images; i++)
 		MESSAGE_APPEND(s, images, hv_xstrdup(p->images[i]));
-	for (size_t i = 0; i < p->n_networks; i++)
-		MESSAGE_APPEND(s, networks, hv_xstrdup(p->networks[i]));
+	for (size_t i = 0; i < cluster_network_count(c); i++)
+		if (project_may_use(p, cluster_network_at(c, i)))
+			MESSAGE_APPEND(s, networks, hv_xstrdup(cluster_network_at(c, i)->name));
 	for (size_t i = 0; i < p->n_storages; i++) {
 		const struct storage *storage = cluster_storage_by_name(c, p->storages[i]);
 

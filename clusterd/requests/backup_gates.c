@@ -79,6 +79,10 @@ static enum gate gate_of(const Hv__Command *cmd)
 		return GATE_STOCK;
 	if (IS(PROJECT_SET) && cmd->project_set->limits)
 		return GATE_PROJECT_LIMITS;
+	if ((IS(NETWORK_ADD) && cmd->network_add->is_private) ||
+	    (IS(PROJECT_SET) &&
+	     texts_have(cmd->project_set->given, cmd->project_set->n_given, "max_networks")))
+		return GATE_PRIVATE_NETWORKS;
 	if (IS(BACKUP_JOB_REMOVE) && cmd->backup_job_remove->expires)
 		return GATE_JOB_EXPIRY;
 	if (IS(VM_BACKUP) && cmd->vm_backup->full)

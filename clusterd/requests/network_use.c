@@ -45,7 +45,7 @@ void network_resolve_change(const struct cluster *c, Hv__VmChange *change)
 	}
 }
 
-/* ---- network remove */
+/* ---- which VMs use a network */
 
 static bool has_word(const struct content *text, const char *word)
 {
@@ -73,6 +73,14 @@ static bool is_mapped(const struct vm *vm, const char *name)
 	return false;
 }
 
+bool network_name_is_used(const struct cluster *c, const char *name)
+{
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		if (is_on(cluster_vm_at(c, i), name))
+			return true;
+	return false;
+}
+
 enum hv_rc prepare_network_remove(const struct cluster *c, const Hv__NetworkRemove *remove,
 				  struct command_plan *plan)
 {
@@ -80,7 +88,7 @@ enum hv_rc prepare_network_remove(const struct cluster *c, const Hv__NetworkRemo
 
 	for (size_t i = 0; net && i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
-		bool may_stay = !net->vlan && !is_mapped(vm, net->name);
+		bool may_stay = !net->vlan && !net->vni && !is_mapped(vm, net->name);
 
 		if ((may_stay && remove->force) || !is_on(vm, net->bridge))
 			continue;

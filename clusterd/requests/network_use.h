@@ -12,6 +12,8 @@ void network_resolve_query(const struct cluster *c, Hv__Query *query);
 /* For `nic add` and `nic set`. */
 void network_resolve_change(const struct cluster *c, Hv__VmChange *change);
 
+/* Does a VM's definition have this word as a bridge? */
+bool network_name_is_used(const struct cluster *c, const char *name);
 /* Refuses while a VM uses the network. */
 enum hv_rc prepare_network_remove(const struct cluster *c, const Hv__NetworkRemove *remove,
 				  struct command_plan *plan);

@@ -3,6 +3,7 @@
  * clusterd's part of `hvcluster check`: the findings that follow from the replicated state, and the
  * plan of what the hosts are to measure (setup/check/survey.h).
  */
+#include "clusterd/underlay.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/cpu_loss.h"
 #include "clusterd/views/view_items.h"
@@ -428,9 +429,11 @@ static void list_lock_releases(const struct view *v, Hv__CheckResponse *check)
 static void plan_nodes(const struct view *v, Hv__CheckPlan *plan)
 {
 	plan->self = HV_MAX_NODES;
+	plan->tunnel_mtu = underlay_guest_mtu(v->c);
 	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
 		const struct node *n = cluster_node_at(v->c, i);
 		const char *address = plan->tls ? n->setup.tls_address : n->setup.tcp_address;
+		_cleanup_free_ char *tunnel = underlay_address(v->c, v->list, n->id);
 		Hv__CheckNode *node;
 
 		if (!n->configured)
@@ -447,6 +450,7 @@ static void plan_nodes(const struct view *v, Hv__CheckPlan *plan)
 		node->own_network = node->migration_address != NULL;
 		if (!node->migration_address)
 			node->migration_address = view_str(n->setup.memory_address);
+		node->tunnel_address = view_str(tunnel);
 		MESSAGE_APPEND(plan, nodes, node);
 	}
 }

@@ -4,6 +4,7 @@
 
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/kept_cache.h"
+#include "clusterd/underlay.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
 #include "resource/state/level.h"
@@ -12,16 +13,23 @@
 #define NETWORK_PAGE 32
 #define NETWORK_NAMES 20 /* VMs that are named with each */
 
-static Hv__NetworkItem *list_item(const struct cluster *c, const struct network *net)
+static Hv__NetworkItem *list_item(const struct view *v, const struct network *net)
 {
+	const struct cluster *c = v->c;
 	_cleanup_message_ Hv__NetworkAdd *add = network_command(net);
 	Hv__NetworkItem *item = MESSAGE_NEW(network_item);
 
 	item->name = view_str(net->name);
-	item->kind = view_str(net->vlan ? "vlan" : "bridge");
+	item->kind = view_str(net->vni ? "private" : net->vlan ? "vlan" : "bridge");
 	item->bridge = view_str(net->bridge);
 	item->vlan = net->vlan;
 	item->uplink = view_str(net->uplink);
+	if (net->vni) {
+		item->project = view_str(add->project);
+		item->mtu = net->mtu;
+		item->underlay = underlay_name(c, v->list);
+		item->shares_corosync_link = underlay_is_only_link(c, v->list);
+	}
 	texts_set(&item->only_hosts, &item->n_only_hosts, net->hosts, net->n_hosts);
 	for (size_t i = 0; i < add->n_host_uplinks; i++)
 		MESSAGE_APPEND(item, host_uplinks, add->host_uplinks[i]);
@@ -70,7 +78,7 @@ enum hv_rc view_network_list(const struct view *v, const Hv__NetworkListRequest 
 			continue;
 		if (*req->network ? strcmp(net->name, req->network) == 0
 				  : strcmp(net->name, req->after) > 0)
-			page[n++] = list_item(v->c, net);
+			page[n++] = list_item(v, net);
 	}
 	for (size_t i = 0; n && v->kept && i < cluster_vm_count(v->c); i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);

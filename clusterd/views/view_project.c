@@ -11,6 +11,7 @@
 #include "resource/controller/replica/query.h"
 #include "resource/controller/vm_devices.h"
 #include "resource/state/level.h"
+#include "resource/state/network.h"
 #include "resource/state/rights.h"
 
 struct tally {
@@ -92,6 +93,11 @@ static Hv__ProjectInfo *info_of(const struct view *v, const struct project *p,
 #define X(list) texts_set(&info->list, &info->n_##list, p->list, p->n_##list);
 	PROJECT_ALL_LISTS(X)
 #undef X
+	info->max_networks = p->max_networks;
+	for (size_t i = 0; i < cluster_network_count(v->c); i++)
+		if (network_belongs_to(cluster_network_at(v->c, i), p))
+			MESSAGE_APPEND(info, own_networks,
+				       hv_xstrdup(cluster_network_at(v->c, i)->name));
 	for (size_t i = 0; info->used && i < p->n_devices; i++) {
 		_cleanup_free_ char *name = hv_xstrndup(p->devices[i], strcspn(p->devices[i], ":"));
 

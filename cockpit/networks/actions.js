@@ -7,14 +7,18 @@ import { checkField, selectField, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
 import { may, status } from "../lib/store.js";
+import { projects } from "../projects/list.js";
 import { networkList } from "./choices.js";
 
 /** @typedef {import("./choices.js").Network} Network */
 /** @typedef {import("./choices.js").HostInterface} HostInterface */
 /** @typedef {import("../lib/dialog.js").Values} Values */
 
-const KINDS = [["vlan", "A VLAN, for which each host makes a bridge"], ["bridge", "A bridge that the hosts have"]];
+const KINDS = [["vlan", "A VLAN, for which each host makes a bridge"], ["bridge", "A bridge that the hosts have"],
+    ["private", "A private network, only between its VMs"]];
 
+/** @param {Values} values @param {Network} [network] */
+const isPrivate = (values, network) => (network?.kind ?? values.kind) === "private";
 const hostNames = () => status().nodes.map(({ name }) => name);
 const chosenHosts = (/** @type {Values} */ values) => hostNames().filter((name) => values[`host:${name}`]);
 
@@ -41,7 +45,7 @@ function hostUplinkField(host, network) {
 
 /** @param {Values} values @param {Network} [network] */
 function vlanFields(values, network) {
-    const help = "The adapter or bond whose switch port carries the VLAN tagged. Its addresses stay as they are.";
+    const help = "The adapter, bond or VLAN-aware bridge that carries the VLAN tagged. Its addresses stay as they are.";
     const id = { type: "number", required: true, readonly: Boolean(network), value: network && String(network.vlan) };
     return [
         textField("vlan", "VLAN ID", id),
@@ -51,13 +55,24 @@ function vlanFields(values, network) {
     ];
 }
 
+/** @param {Network} [network] */
+function privateFields(network) {
+    const help = network ? "Running guests keep theirs until their VMs are restarted." : "By default what fits between the hosts.";
+    return [
+        !network && selectField("project", "Project", [["", "None"], ...projects().map(({ name }) => name)]),
+        textField("mtu", "MTU", { type: "number", value: network && String(network.mtu), help }),
+    ];
+}
+
 /** @param {Values} values @param {Network} [network] */
 function fields(values, network) {
+    const first = !network && [textField("name", "Name", { required: true }), selectField("kind", "Kind", KINDS)];
+    if (isPrivate(values, network)) return [first, privateFields(network)];
     const bridges = interfaceChoices(({ kind, network: name }) => kind === "bridge" && !name, "Choose");
     const isChosen = (/** @type {string} */ host) => !network?.only_hosts.length || network.only_hosts.includes(host);
     const isVlan = (network?.kind ?? values.kind) !== "bridge";
     return [
-        !network && [textField("name", "Name", { required: true }), selectField("kind", "Kind", KINDS)],
+        first,
         isVlan ? vlanFields(values, network) : !network && selectField("bridge", "Bridge", bridges, { required: true }),
         h("fieldset.field", { key: "hosts", "data-arg": "--hosts" }, h("legend", {}, "Hosts"),
             hostNames().map((host) => checkField(`host:${host}`, host, { checked: isChosen(host) }))),
@@ -67,6 +82,7 @@ function fields(values, network) {
 
 /** @param {Values} values @param {Network} [network] */
 function optionsOf(values, network) {
+    if (isPrivate(values, network)) return { private: true, project: network?.project ?? values.project, mtu: values.mtu };
     const hosts = chosenHosts(values);
     const own = hosts.filter((host) => values[`uplink:${host}`]).map((host) => `${host}=${values[`uplink:${host}`]}`);
     return {
@@ -85,9 +101,19 @@ export function editNetwork(network) {
         title,
         label: network ? "Save" : "Add",
         body: (values) => fields(values, network),
-        ready: (values) => chosenHosts(values).length > 0,
+        ready: (values) => isPrivate(values, network) || chosenHosts(values).length > 0,
         submit: (values) =>
             submit(title, { verb: "network add", args: [network?.name ?? values.name.trim()], options: optionsOf(values, network) }),
+    });
+}
+
+/** @param {string} name */
+export function removePrivateNetwork(name) {
+    confirmAction({
+        title: `Remove network ${name}`,
+        text: "No VM may be on the network. Snapshots and backups that have it will not join a new network of this name.",
+        label: "Remove",
+        command: { verb: "network remove", args: [name] },
     });
 }
 
@@ -103,10 +129,11 @@ function removeNetwork({ name, vlan, bridge, vms }) {
     });
 }
 
-/** @param {Network} network */
+/** Only administrators may run `network set`; owners have own.js. @param {Network} network */
 export function networkMenu(network) {
+    const remove = () => (network.kind === "private" ? removePrivateNetwork(network.name) : removeNetwork(network));
     return menu(`Actions for ${network.name}`, [
-        may("network add") && { label: "Edit", run: () => editNetwork(network) },
-        may("network remove") && { label: "Remove", danger: true, run: () => removeNetwork(network) },
+        may("network set") && { label: "Edit", run: () => editNetwork(network) },
+        may("network set") && { label: "Remove", danger: true, run: remove },
     ]);
 }

@@ -5,7 +5,8 @@ import { query } from "../lib/store.js";
 /** @typedef {{node: string, usable: boolean, state: "ready" | "lacking" | "excluded" | "unknown", text: string}} NetworkHost */
 /**
  * @typedef {{
- *   name: string, kind: "bridge" | "vlan", bridge: string, vlan: number, uplink: string, host_uplinks: {node: string, uplink: string}[],
+ *   name: string, kind: "bridge" | "vlan" | "private", bridge: string, vlan: number, uplink: string,
+ *   host_uplinks: {node: string, uplink: string}[], project: string, mtu: number, underlay: string, shares_corosync_link: boolean,
  *   only_hosts: string[], vms: number, names: string[], hosts: NetworkHost[], warning: string
  * }} Network
  */
@@ -18,7 +19,8 @@ export function networkList() {
 }
 
 /** @param {Network} network */
-export function networkKind({ vlan, bridge }) {
+export function networkKind({ kind, project, vlan, bridge }) {
+    if (kind === "private") return project ? `private to ${project}` : "private";
     return vlan ? `VLAN ${vlan}` : `bridge ${bridge}`;
 }
 

@@ -4,7 +4,7 @@ import { h } from "../lib/dom.js";
 import { href } from "../lib/router.js";
 import { may } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { badge, button, card, loaded } from "../lib/widgets.js";
+import { badge, button, card, iconText, loaded } from "../lib/widgets.js";
 import { editNetwork, networkMenu } from "./actions.js";
 import { networkKind, networkList } from "./choices.js";
 
@@ -23,7 +23,8 @@ function stateCell({ hosts, only_hosts: only }) {
 }
 
 /** @param {Network} network */
-function uplinkCell({ uplink, host_uplinks: own }) {
+function uplinkCell({ uplink, host_uplinks: own, underlay, mtu, shares_corosync_link: shares }) {
+    if (underlay) return [shares ? badge("warning", "corosync's only link") : underlay, h("div.muted", {}, `MTU ${mtu}`)];
     return [uplink, own.map(({ node, uplink: name }) => h("div.muted", { key: node }, `${node}: ${name}`))];
 }
 
@@ -38,7 +39,7 @@ const COLUMNS = [
     { title: "Network", sort: ({ name }) => name, cell: ({ name }) => h("strong", {}, name) },
     { title: "Kind", sort: ({ vlan }) => vlan, cell: networkKind },
     { title: "Uplink", class: "wide-only", cell: uplinkCell },
-    { title: "State", cell: (network) => [stateCell(network), network.warning && h("div", {}, badge("warning", network.warning))] },
+    { title: "State", cell: (network) => [stateCell(network), network.warning && h("div", {}, iconText("warning", network.warning))] },
     { title: "VMs", class: "wide-only", sort: ({ vms }) => vms, cell: vmsCell },
     { title: "Actions", class: "actions", cell: networkMenu },
 ];
@@ -46,11 +47,11 @@ const COLUMNS = [
 /** @param {import("./choices.js").Networks} answer */
 function networkTable({ networks, upgrading }) {
     const empty = upgrading ? "Networks can be named when the upgrade is finished."
-        : "No named networks. Name a bridge of the hosts, or add a VLAN.";
+        : "No named networks. Name a bridge of the hosts, or add a VLAN or a private network.";
     return table({ label: "Networks", columns: COLUMNS, rows: networks, key: ({ name }) => name, empty });
 }
 
 export function networksPage() {
     return card("Networks", loaded(networkList(), networkTable),
-        may("network add") && button("Add network", () => editNetwork(), "primary"));
+        may("network set") && button("Add network", () => editNetwork(), "primary"));
 }

@@ -33,7 +33,8 @@ function imageNames() {
 
 /** What a project may use, except tags, which are typed. @type {Allowance[]} */
 export const ALLOWANCES = [
-    { key: "networks", label: "Networks", option: "network", names: () => networkList().data?.networks.map(({ name }) => name) ?? [] },
+    { key: "networks", label: "Networks", option: "network",
+        names: () => networkList().data?.networks.filter(({ project }) => !project).map(({ name }) => name) ?? [] },
     { key: "storages", label: "Storages", option: "storage", names: () => namesIn("addedStorages") },
     { key: "templates", label: "Templates", option: "template", names: () => namesIn("templates") },
     { key: "images", label: "Images", option: "image", names: imageNames },
@@ -80,6 +81,8 @@ function fields(project, values, remarks) {
         h("div.fields", {}, ALLOWANCES.map((list) => allowanceField(project, list)),
             storages.length > 1 && selectField("first", "Storage for new VMs", storages, { value: project.storages[0] })),
         remarks,
+        textField("max-networks", "Private networks",
+            { type: "number", value: String(project.max_networks), help: "Owners may add so many of their own." }),
         textField("devices", "Named devices",
             { value: project.devices.join(", "), arg: "--device", help: "a100:2 limits all its VMs to two units." }),
         tagField("Tags", values, { value: project.tags.join(", "), help: "A tag can join a VM to backup jobs, rules and replications." }),
@@ -95,6 +98,7 @@ function changes(project, values) {
         ...QUOTAS.map((kind) => [kind.option, limitWord(project, kind) || "unlimited", values[kind.option]?.trim() || "unlimited"]),
         ...LIMITS.map((kind) => [kind.option, limitValue(project, kind) || kind.none, values[kind.option]?.trim() || kind.none]),
         ...ALLOWANCES.map(({ key, option }) => [option, list(project[key]), list([...first(option), ...picked(values, option)])]),
+        ["max-networks", String(project.max_networks), values["max-networks"] || "0"],
         ["tag", list(project.tags), list(tagsOf(values.tags))],
         ["device", list(project.devices), list((values.devices ?? "").split(LIST).filter(Boolean))],
     ];

@@ -77,7 +77,7 @@ function projectPage(project) {
             vmsCard(name),
             card("Its owners may use",
                 facts([...ALLOWANCES.map(({ key, label }) => row(label, project[key])), row("Tags", project.tags),
-                    row("Named devices", project.devices)]))),
+                    row("Private networks", project.own_networks), row("Named devices", project.devices)]))),
         grantsCard({ project: name }, (grant) => grant.project === name),
     ];
 }

@@ -7,14 +7,14 @@ import { query } from "../lib/store.js";
 /**
  * @typedef {Record<ListKey, string[]> & {
  *   name: string, description: string, role: string, quota: Record<Amount, number | null> | null, used: Record<Amount, number> | null,
- *   unmeasured_vms?: number, limits?: Record<string, number> | null
+ *   own_networks: string[], max_networks: number, unmeasured_vms?: number, limits?: Record<string, number> | null
  * }} Project
  */
 
 /** @type {Project} */
 export const NO_PROJECT = {
     name: "", description: "", role: "none", quota: null, used: null,
-    networks: [], storages: [], templates: [], images: [], backup_targets: [], tags: [], devices: [],
+    networks: [], storages: [], templates: [], images: [], backup_targets: [], tags: [], devices: [], own_networks: [], max_networks: 0,
 };
 
 /** @returns {import("../lib/store.js").Answer<{projects: Project[]}>} */

@@ -4,6 +4,7 @@ import { h } from "../lib/dom.js";
 import { route } from "../lib/router.js";
 import { isMember, may, status } from "../lib/store.js";
 import { alertBox, badge, button, card } from "../lib/widgets.js";
+import { ownNetworks } from "../networks/own.js";
 import { createVm } from "../vms/create.js";
 import { LIMITS_TITLE, limitsText } from "./limits.js";
 import { projects } from "./list.js";
@@ -19,6 +20,7 @@ function projectCard(project) {
         description && h("p.muted", {}, description),
         quotaView(project),
         limitsText(project) && h("p.muted", {}, `${LIMITS_TITLE}. ${limitsText(project)}`),
+        ownNetworks(project),
         templates.length > 0 && may("vm clone", project) && h("div.row", {}, "Templates:", templates.map((template) =>
             button(`Clone ${template}`, () => createVm(template, name), "link")))),
     badge("neutral", role === "none" ? "some of its VMs" : role));

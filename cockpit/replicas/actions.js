@@ -3,9 +3,10 @@
 import { act, confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { checkField, textField } from "../lib/form.js";
+import { checkField, selectField, textField } from "../lib/form.js";
 import { may, query, status } from "../lib/store.js";
 import { loaded, prose } from "../lib/widgets.js";
+import { networkList } from "../networks/choices.js";
 import { purgeField } from "../trash/parts.js";
 import { AGE_MS } from "./parts.js";
 import { editReplica, moveHostCopy } from "./settings.js";
@@ -150,6 +151,19 @@ function remove({ name, site }) {
     });
 }
 
+/** @param {Subject} subject */
+function testOnNetwork(subject) {
+    const title = `Test failover: ${subject.title}`;
+    const names = () => networkList().data?.networks.filter(({ kind }) => kind === "private").map(({ name }) => name) ?? [];
+    const help = "For the clone's first NIC. Clones on one network reach each other, with their originals' addresses.";
+    openDialog({
+        title,
+        label: "Start",
+        body: () => selectField("net", "Private network", [["", "Choose"], ...names()], { required: true, help }),
+        submit: ({ net }) => submit(title, commandOf("test", subject, { net })),
+    });
+}
+
 /** @param {Replica} replica */
 export function replicaItems(replica) {
     const { name, role, whole, settings, test_vm: testVm } = replica;
@@ -167,6 +181,8 @@ export function replicaItems(replica) {
         testVm
             ? item("End the test", commandOf("test", subject, { end: true }), false)
             : Boolean(replica.site) && item("Test failover", commandOf("test", subject), untestable),
+        !testVm && Boolean(replica.site) && may("replica test") &&
+            { label: "Test on a private network", reason: untestable, run: () => testOnNetwork(subject) },
         ...(replica.site ? switchItems(subject, [replica]) : hostItems(replica)),
         may("replica remove") && { label: "End replication", danger: true, run: () => remove(replica) },
     ];

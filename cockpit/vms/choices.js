@@ -74,6 +74,7 @@ export const LISTS = {
     namedStorages: { choices: storages, ofProject: (project) => plain(project.storages) },
     addedStorages: { choices: () => storagesThat(({ kind, automatic }) => !automatic && !["device", "pool"].includes(kind)) },
     pools: { choices: cephPools },
-    networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt", ofProject: (project) => plain(project.networks) },
+    networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt",
+        ofProject: (project) => plain([...project.networks, ...project.own_networks]) },
     projects: { choices: () => plain(projects().map(({ name }) => name)), ofProject: () => plain(ownedProjects().map(({ name }) => name)) },
 };

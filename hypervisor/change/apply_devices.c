@@ -4,6 +4,7 @@
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/host_devices.h"
 #include "hypervisor/firewall/admit.h"
+#include "hypervisor/network/private_nic.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/storage/host.h"
 
@@ -21,6 +22,21 @@ static char *card_obstacle(const struct apply *a)
 	return NULL;
 }
 
+/* False: the job has failed. */
+static bool nics_can_move(const struct apply *a)
+{
+	TREE_NAMED (n, tree_section(a->new, "devices"), "interface") {
+		xmlNodePtr live = device_find(a->live, device_key(n));
+		_cleanup_free_ char *obstacle = live ? private_nic_move_obstacle(live, n) : NULL;
+
+		if (obstacle) {
+			job_finish(a->step->job, HV_REFUSED, "%s", obstacle);
+			return false;
+		}
+	}
+	return true;
+}
+
 enum apply_result apply_check_plugs(struct apply *a)
 {
 	_cleanup_free_ char *obstacle = card_obstacle(a);
@@ -30,6 +46,8 @@ enum apply_result apply_check_plugs(struct apply *a)
 		job_finish(a->step->job, HV_REFUSED, "%s: free it, or name another one", obstacle);
 		return APPLY_FAILED;
 	}
+	if (!nics_can_move(a))
+		return APPLY_FAILED;
 	TREE_EACH (n, tree_section(a->live, "devices")) {
 		if (!device_leaves(a, n) ||
 		    a->step->job->observed == HV__OBSERVED__OBSERVED_RUNNING)
@@ -104,6 +122,7 @@ static char *tuned_text(const struct step *s, xmlNodePtr device)
 
 	if (tree_is_element(copy, "disk"))
 		disk_tuning_apply(copy);
+	private_nic_set_mtu(copy);
 	text = admit_nics(s->job, s->v, copy) && host_open_disks(OPENING(s->job, s->v), copy)
 		   ? tree_text(copy)
 		   : NULL;
@@ -139,6 +158,7 @@ static enum apply_result attach_all(struct apply *a, bool before_unplugging)
 		if (!is_attached(a->live, n) && !attach(a, n))
 			return APPLY_FAILED;
 		a->plugged = true;
+		private_nic_announce(n);
 		apply_say(a->now, "%s attached", device_key(n));
 	}
 	return APPLY_DONE;
@@ -250,6 +270,7 @@ enum apply_result apply_update(struct apply *a)
 			return APPLY_FAILED;
 		if (limits && !change_limits(a, old, n))
 			return apply_failed(a, "%s cannot be changed", key);
+		private_nic_announce(n);
 		apply_say(a->now, "%s changed", key);
 	}
 	return APPLY_DONE;

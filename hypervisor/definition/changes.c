@@ -6,6 +6,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/migration/owner_label.h"
 #include "hypervisor/definition/machine.h"
+#include "proto/network_name.h"
 
 #include <string.h>
 #include <strings.h>
@@ -88,6 +89,8 @@ static xmlNodePtr copy_device(xmlNodePtr n, xmlDocPtr to)
 	if (tree_child(copy, "source"))
 		xmlUnsetProp(tree_child(copy, "source"), (const xmlChar *)"index");
 	nic_drop_filter_tap(copy);
+	if (network_bridge_is_private(tree_get(copy, "source", "bridge")))
+		tree_drop_all(copy, "mtu"); /* each start takes it from the network */
 	drop_blanks(copy);
 	return copy;
 }

@@ -7,6 +7,9 @@
 
 #include <stdarg.h>
 
+#define VXLAN_HEADERS_IPV4 50 /* IP, UDP, VXLAN, and the guest's Ethernet */
+#define VXLAN_HEADERS_IPV6 70
+
 enum grade { LACKING, CONFLICT };
 
 /* Only the first problem counts. */
@@ -29,6 +32,8 @@ static bool is_bridge(const struct host_link *link)
 
 char *network_port_of(const char *bridge)
 {
+	if (network_bridge_is_private(bridge))
+		return hv_xasprintf("hvx%s", bridge + strlen(PRIVATE_BRIDGE_PREFIX));
 	return hv_xasprintf("hv.%s", bridge + strlen("hv-"));
 }
 
@@ -97,17 +102,38 @@ static void judge_uplink(const struct host_links *links, const struct host_link 
 			 Hv__NetworkSight *s)
 {
 	const struct host_link *master = host_link_named(links, uplink->master);
-	const struct host_link *filter = master && master->filters_vlans ? master : uplink;
 
 	if (!uplink->ethernet || uplink->own)
 		found(s, CONFLICT, "%s cannot carry a VLAN", uplink->name);
 	if (master && !is_bridge(master) && strcmp(master->kind, "vrf") != 0)
 		found(s, CONFLICT, "uplink %s is a member of %s (%s)", uplink->name, master->name,
 		      master->kind);
-	/* The host's own address may be in any VLAN of such a bridge. */
-	if (filter->filters_vlans)
-		found(s, CONFLICT, "the VLANs of %s belong to the VLAN-aware bridge %s",
-		      uplink->name, filter->name);
+	/* The VLAN would be taken from the bridge's own guests, and perhaps from the host. */
+	if (master && master->filters_vlans)
+		found(s, CONFLICT,
+		      "the VLANs of %s belong to the VLAN-aware bridge %s, so give '--uplink %s'",
+		      uplink->name, master->name, master->name);
+}
+
+/* Proxmox VE joins its containers, and its guests' firewall bridges, by veth pairs of these names. */
+static bool leads_to_guest(const struct host_link *port)
+{
+	return strcmp(port->kind, "tun") == 0 || text_starts(port->name, "veth") ||
+	       text_starts(port->name, "fwpr");
+}
+
+static void judge_aware_bridge(const struct host_links *links, const struct host_link *bridge,
+			       uint32_t vlan, Hv__NetworkSight *s)
+{
+	if (host_link_vlan_use(links, bridge->name, vlan) == VLAN_UNTAGGED)
+		found(s, CONFLICT, "VLAN %u is the host's own, untagged one on %s", vlan,
+		      bridge->name);
+	for (const struct host_link *l = links->at; l < links->at + links->count; l++)
+		if (strcmp(l->master, bridge->name) == 0 && !leads_to_guest(l) &&
+		    host_link_vlan_use(links, l->name, vlan) != VLAN_ABSENT)
+			return;
+	found(s, LACKING, "no port of the VLAN-aware bridge %s carries VLAN %u (bridge-vids)",
+	      bridge->name, vlan);
 }
 
 static void judge_vlan(const struct host_links *links, const Hv__NetworkAdd *net, const char *node,
@@ -133,6 +159,8 @@ static void judge_vlan(const struct host_links *links, const Hv__NetworkAdd *net
 		found(s, LACKING, "uplink %s does not exist", name);
 	else
 		judge_uplink(links, uplink, s);
+	if (uplink && uplink->filters_vlans)
+		judge_aware_bridge(links, uplink, net->vlan, s);
 	if (uplink && !uplink->up)
 		found(s, LACKING, "uplink %s is down", name);
 }
@@ -150,12 +178,12 @@ Hv__NetworkSight *network_judge(const struct host_links *links, const Hv__Networ
 	const struct host_link *link = bridge_or_uplink(links, net, node);
 
 	s->name = hv_xstrdup(net->name);
-	s->mtu = link ? link->mtu : 0;
+	s->mtu = link && !net->is_private ? link->mtu : net->mtu;
 	if (!network_is_for(net, node))
 		found(s, LACKING, "it is only for other hosts");
 	else if (net->vlan)
 		judge_vlan(links, net, node, s);
-	else
+	else if (!net->is_private)
 		judge_bridge(links, net->bridge, s);
 	return s;
 }
@@ -201,9 +229,42 @@ char *bridge_guest_fault(const struct host_links *links, const char *name)
 	if (!bridge->up)
 		return hv_xasprintf("bridge %s is down", name);
 	fault = uplink_fault(links, name);
-	if (fault || !bridge->own || strncmp(name, "hv-", strlen("hv-")) != 0)
+	if (fault || !bridge->own || !(text_starts(name, "hv-") || network_bridge_is_private(name)))
 		return fault;
 	port = network_port_of(name);
 	return host_link_named(links, port) ? NULL
 					    : hv_xasprintf("bridge %s has lost its uplink", name);
+}
+
+/* ---- the underlay of private networks */
+
+uint32_t underlay_room(const struct host_links *links, const Hv__Underlay *u)
+{
+	const struct host_link *link = u ? host_link_with(links, u->address) : NULL;
+	uint32_t headers =
+	    link && strchr(u->address, ':') ? VXLAN_HEADERS_IPV6 : VXLAN_HEADERS_IPV4;
+
+	return link && link->mtu > headers ? link->mtu - headers : 0;
+}
+
+char *underlay_fault(const struct host_links *links, const Hv__Underlay *u)
+{
+	const struct host_link *link = u ? host_link_with(links, u->address) : NULL;
+
+	if (!link)
+		return hv_xasprintf("the host has no address with a link in %s",
+				    u ? u->name : "the cluster");
+	if (texts_have(u->peers, u->n_peers, u->address))
+		return hv_xasprintf("another host also has the address %s in %s", u->address,
+				    u->name);
+	return uplink_fault(links, link->name);
+}
+
+char *underlay_mtu_fault(const struct host_links *links, const Hv__Underlay *u, uint32_t mtu)
+{
+	uint32_t room = underlay_room(links, u);
+
+	return room && room < mtu
+		   ? hv_xasprintf("its MTU is %u, and %s has room for %u", mtu, u->name, room)
+		   : NULL;
 }

@@ -24,7 +24,14 @@ char *bridge_link_fault(const struct host_links *links, const char *bridge);
 char *bridge_guest_fault(const struct host_links *links, const char *name);
 /* Has somebody given this interface of ours an address, an interface on top, or another bridge? */
 bool network_link_is_hosts(const struct host_links *links, const char *name);
-/* The VLAN interface in the bridge that hosts make: "hv.dmz" for "hv-dmz". The caller frees. */
+/* The VLAN or VXLAN port of a bridge that hosts make: "hv.dmz" for "hv-dmz". The caller frees. */
 char *network_port_of(const char *bridge);
+
+/* ---- the underlay of private networks; `u` may be NULL */
+/* The largest packet of a guest that fits this host's link; 0: not known. */
+uint32_t underlay_room(const struct host_links *links, const Hv__Underlay *u);
+/* These say why it leads nowhere, and why `mtu` is too large; or NULL. The caller frees. */
+char *underlay_fault(const struct host_links *links, const Hv__Underlay *u);
+char *underlay_mtu_fault(const struct host_links *links, const Hv__Underlay *u, uint32_t mtu);
 
 #endif

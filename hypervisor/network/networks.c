@@ -2,13 +2,15 @@
 #include "hypervisor/network/networks.h"
 
 #include "base/clock.h"
+#include "base/condition.h"
 #include "base/thread.h"
 #include "hypervisor/network/guest_ports.h"
 #include "hypervisor/network/network_judge.h"
+#include "hypervisor/network/private_bridge.h"
 #include "hypervisor/network/vlan_bridge.h"
-#include "hypervisor/query/query.h"
 #include "hypervisor/tell.h"
 #include "hypervisor/xml/xpath.h"
+#include "proto/message.h"
 #include "proto/network_name.h"
 #include "proto/phrases.h"
 
@@ -17,7 +19,6 @@
 
 #define FRESH_US HV_US_PER_S /* many VMs that start together share a pass */
 #define SETTLE_MS 500	     /* ifup and a VM's start are many changes */
-#define INTERFACES_MAX 256
 
 /* From the main loop, which must never wait for a pass. */
 static struct {
@@ -81,7 +82,7 @@ static bool remove_former(const struct host_links *links)
 		_cleanup_free_ char *bridge = NULL;
 		Hv__NetworkAdd *const *net;
 
-		if (!l->own || strncmp(l->name, "hv", 2) != 0 || !l->name[2])
+		if (!l->own || !(text_starts(l->name, "hv-") || text_starts(l->name, "hv.")))
 			continue;
 		bridge = hv_xasprintf("hv-%s", l->name + strlen("hv-"));
 		net = wanted_on(bridge);
@@ -114,6 +115,44 @@ static Hv__NetworkSight *keep(const struct host_links *links, const Hv__NetworkA
 	if (failure)
 		message_set(&sight->problem, failure);
 	return sight;
+}
+
+static Hv__NetworkSight *judge_private(const Hv__NetworkAdd *net, const char *failure,
+				       bool *ret_unlinked)
+{
+	const Hv__Underlay *underlay = keeper.wanted->underlay;
+	Hv__NetworkSight *sight = network_judge(&keeper.links, net, keeper.wanted->node);
+	_cleanup_free_ char *no_link = underlay_fault(&keeper.links, underlay);
+	_cleanup_free_ char *too_large = underlay_mtu_fault(&keeper.links, underlay, net->mtu);
+
+	if (!private_bridge_is_ready(&keeper.links, keeper.wanted, net)) {
+		message_set(&sight->problem, failure ? failure : "its interfaces are being made");
+	} else if (no_link) {
+		message_set(&sight->problem, no_link);
+		*ret_unlinked = true;
+	}
+	message_set(&sight->warning, too_large ? too_large : "");
+	return sight;
+}
+
+static void keep_all(void)
+{
+	_cleanup_free_ char *failure = private_bridges_keep(&keeper.links, keeper.wanted);
+	_cleanup_free_ char *too_large = NULL;
+
+	keeper.has_leftovers |= failure != NULL;
+	keeper.seen = MESSAGE_NEW(host_networks);
+	for (size_t i = 0; i < keeper.wanted->n_networks; i++) {
+		const Hv__NetworkAdd *net = keeper.wanted->networks[i];
+		Hv__NetworkSight *sight = net->is_private
+					      ? judge_private(net, failure, &keeper.unlinked[i])
+					      : keep(&keeper.links, net, &keeper.unlinked[i]);
+
+		if (*sight->warning && !too_large)
+			too_large = hv_xasprintf("network %s: %s", net->name, sight->warning);
+		MESSAGE_APPEND(keeper.seen, sights, sight);
+	}
+	condition_set(CONDITION_UNDERLAY_MTU, "", too_large);
 }
 
 static char *lacking_text(void)
@@ -165,12 +204,11 @@ static void pass(void)
 	host_links_done(&keeper.links);
 	keeper.links = links;
 	message_freep(&keeper.seen);
-	keeper.seen = failure ? NULL : MESSAGE_NEW(host_networks);
+	keeper.seen = NULL;
 	free(keeper.unlinked);
 	keeper.unlinked = hv_xcalloc(count + 1, sizeof(*keeper.unlinked));
-	for (size_t i = 0; !failure && i < count; i++)
-		MESSAGE_APPEND(keeper.seen, sights,
-			       keep(&links, keeper.wanted->networks[i], &keeper.unlinked[i]));
+	if (!failure)
+		keep_all();
 	keeper.seen_us = mono_us();
 	free(keeper.lacking);
 	keeper.lacking = failure ? NULL : lacking_text();
@@ -253,14 +291,10 @@ void networks_init(struct mailbox *mailbox, struct conn *conn, struct link *link
 
 void networks_want(const Hv__HvNetworks *networks)
 {
-	ProtobufCBinaryData packed = message_pack(&networks->base);
-
 	pthread_mutex_lock(&inbox.lock);
 	message_freep(&inbox.news);
-	inbox.news = message_unpack(&hv__hv_networks__descriptor, packed);
-	hv_assert(inbox.news);
+	inbox.news = message_copy(&networks->base);
 	pthread_mutex_unlock(&inbox.lock);
-	free(packed.data);
 	eventfd_write(inbox.wake, 1);
 	if (!inbox.has_thread)
 		inbox.has_thread = thread_start(run, NULL);
@@ -296,7 +330,11 @@ static char *obstacle_of(const char *bridge, bool needs_link)
 	if (sight && *sight->problem &&
 	    (needs_link || !keeper.unlinked[net - keeper.wanted->networks]))
 		obstacle = hv_xasprintf("network %s: %s", sight->name, sight->problem);
-	if (!net && needs_link)
+	if (!net && keeper.wanted && network_bridge_is_private(bridge))
+		obstacle = hv_xasprintf(
+		    "the private network of bridge %s was removed, or is another cluster's",
+		    bridge);
+	else if (!net && needs_link)
 		obstacle = unnamed_link_fault(bridge);
 	pthread_mutex_unlock(&keeper.lock);
 	return obstacle;
@@ -352,83 +390,32 @@ char *networks_advice(const char *name)
 	    "the definition must name network %s by its bridge, %s ('nic set' does)", name, bridge);
 }
 
-/* NULL: the interface is of no use for a network. */
-static const char *kind_shown(const struct host_links *links, const struct host_link *l)
+uint32_t networks_private_mtu(const char *bridge)
 {
-	const struct host_link *master = host_link_named(links, l->master);
+	Hv__NetworkAdd *const *net;
+	uint32_t mtu;
 
-	if (l->own || !l->ethernet || (master && strcmp(master->kind, "bridge") != 0))
-		return NULL;
-	if (strcmp(l->kind, "bridge") == 0 || strcmp(l->kind, "bond") == 0 || l->vlan)
-		return l->kind;
-	return !*l->kind || (!master && strcmp(l->kind, "veth") == 0) ? "adapter" : NULL;
-}
-
-static void add_interfaces(const struct host_links *links, Hv__HostNetworks *reply)
-{
-	for (size_t i = 0; i < links->count && reply->n_interfaces < INTERFACES_MAX; i++) {
-		const char *kind = kind_shown(links, &links->at[i]);
-		Hv__HostInterface *item;
-
-		if (!kind || !hv_name_valid(links->at[i].name))
-			continue;
-		item = MESSAGE_NEW(host_interface);
-		item->name = hv_xstrdup(links->at[i].name);
-		item->kind = hv_xstrdup(kind);
-		MESSAGE_APPEND(reply, interfaces, item);
-	}
-}
-
-static Hv__NetworkSight *judge_planned(const struct host_links *links, const Hv__NetworkAdd *net)
-{
-	Hv__NetworkSight *sight = network_judge_planned(links, net, keeper.wanted->node);
-	_cleanup_free_ char *lack =
-	    net->vlan && !*sight->problem && network_is_for(net, keeper.wanted->node)
-		? vlan_kernel_lack()
-		: NULL;
-
-	if (lack)
-		message_set(&sight->problem, lack);
-	return sight;
-}
-
-static enum hv_rc answer(struct query *q, const Hv__NetworkAdd *planned, Hv__HostNetworks *reply)
-{
-	_cleanup_links_ struct host_links links = {0};
-	_cleanup_free_ char *failure = NULL;
-
-	take_news();
-	if (!keeper.wanted)
-		return query_fail(q, HV_TRY_AGAIN, NULL, "it has not joined the cluster yet");
-	pass();
-	failure = host_links_read(&links);
-	if (failure)
-		return query_fail(q, HV_FAILED, NULL, "%s", failure);
-	add_interfaces(&links, reply);
-	if (planned) {
-		MESSAGE_APPEND(reply, sights, judge_planned(&links, planned));
-		return HV_OK;
-	}
-	for (size_t i = 0; keeper.seen && i < keeper.seen->n_sights; i++) {
-		Hv__NetworkSight *sight = MESSAGE_NEW(network_sight);
-
-		sight->name = hv_xstrdup(keeper.seen->sights[i]->name);
-		sight->problem = hv_xstrdup(keeper.seen->sights[i]->problem);
-		sight->conflict = keeper.seen->sights[i]->conflict;
-		sight->mtu = keeper.seen->sights[i]->mtu;
-		MESSAGE_APPEND(reply, sights, sight);
-	}
-	return HV_OK;
-}
-
-enum hv_rc query_networks(struct query *q, const Hv__NetworkQuery *request, Hv__HostNetworks *reply)
-{
-	enum hv_rc rc;
-
-	if (request->planned && !hv_name_valid(request->planned->name))
-		return query_fail(q, HV_BAD_INPUT, NULL, "that is no name for a network");
 	pthread_mutex_lock(&keeper.lock);
-	rc = answer(q, request->planned, reply);
+	take_news();
+	net = wanted_on(bridge);
+	mtu = net ? (*net)->mtu : 0;
+	if (net && !keeper.seen_us) /* a new network's bridge is about to be used */
+		pass();
 	pthread_mutex_unlock(&keeper.lock);
-	return rc;
+	return mtu;
+}
+
+Hv__HvNetworks *networks_look(Hv__HostNetworks **ret_seen)
+{
+	Hv__HvNetworks *wanted = NULL;
+
+	pthread_mutex_lock(&keeper.lock);
+	take_news();
+	if (keeper.wanted) {
+		pass();
+		wanted = message_copy(&keeper.wanted->base);
+		*ret_seen = keeper.seen ? message_copy(&keeper.seen->base) : NULL;
+	}
+	pthread_mutex_unlock(&keeper.lock);
+	return wanted;
 }

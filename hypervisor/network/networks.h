@@ -39,5 +39,9 @@ bool networks_lack_only_link(const char *bridge);
 bool networks_exclude(const char *bridge);
 /* For a definition that has a network's name in place of its bridge. NULL: no network has this name. */
 char *networks_advice(const char *name);
+/* For the guests of the private network with this bridge; 0: there is none. */
+uint32_t networks_private_mtu(const char *bridge);
+/* Runs a pass. Returns the networks, and a sight of each unless ip has failed. NULL: clusterd has not named them. */
+Hv__HvNetworks *networks_look(Hv__HostNetworks **ret_seen);
 
 #endif

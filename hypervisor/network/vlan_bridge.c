@@ -2,43 +2,12 @@
 #include "hypervisor/network/vlan_bridge.h"
 
 #include "hypervisor/network/network_judge.h"
+#include "hypervisor/network/own_link.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
-/* The first two also hold when somebody writes net.ipv6.conf.all.disable_ipv6 again. */
-static const struct {
-	const char *family, *key, *value;
-} no_ip[] = {
-    {"ipv6", "accept_ra", "0"},	 {"ipv6", "addr_gen_mode", "1"}, {"ipv6", "disable_ipv6", "1"},
-    {"ipv4", "arp_ignore", "8"}, /* else the host answers for the addresses of its other interfaces */
-    {"ipv4", "rp_filter", "1"}, /* on an interface without an address this drops all packets */
-};
-
-static char *switch_ip_off(const char *name)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(no_ip); i++) {
-		_cleanup_free_ char *path = hv_xasprintf("/proc/sys/net/%s/conf/%s/%s",
-							 no_ip[i].family, name, no_ip[i].key);
-		int fd = open(path, O_WRONLY | O_CLOEXEC);
-		int err = fd < 0 || write(fd, no_ip[i].value, 1) != 1 ? errno : 0;
-
-		if (fd >= 0)
-			close(fd);
-		if (err && err != ENOENT) /* a kernel without IPv6 */
-			return hv_xasprintf("%s cannot be written: %s", path, strerror(err));
-	}
-	return NULL;
-}
-
-static const struct host_link *own_link(const struct host_links *links, const char *name)
-{
-	const struct host_link *link = host_link_named(links, name);
-
-	return link && link->own ? link : NULL;
-}
+/* The alias of a VLAN interface whose id the VLAN-aware bridge below did not have before. */
+#define ADDED_ID "hvcluster has added this VLAN to the bridge"
 
 static bool host_uses(const struct host_links *links, const char *bridge, const char *port)
 {
@@ -52,7 +21,7 @@ static char *bring_up(const struct host_link *link, const char *name)
 
 	if (link && link->up)
 		return NULL;
-	failure = link && *link->address ? NULL : switch_ip_off(name);
+	failure = link && *link->address ? NULL : own_link_switch_ip_off(name);
 	return failure ? failure : IP_LINK("set", "dev", name, "up");
 }
 
@@ -84,6 +53,30 @@ static char *add_port(const char *port, uint32_t vlan, const char *uplink)
 		       : NULL;
 }
 
+/* A VLAN-aware bridge passes up only the VLANs that it is a member of. The mark comes first, for a crash. */
+static char *join_vlan(const struct host_links *links, const char *port, uint32_t vlan,
+		       const struct host_link *parent)
+{
+	_cleanup_free_ char *id = hv_xasprintf("%u", vlan);
+	char *failure;
+
+	if (!parent->filters_vlans || host_link_vlan_use(links, parent->name, vlan) != VLAN_ABSENT)
+		return NULL;
+	failure = IP_LINK("set", "dev", port, "alias", ADDED_ID);
+	return failure ? failure : BRIDGE_VLAN("add", "dev", parent->name, "vid", id, "self");
+}
+
+/* An id that has become untagged is the host's by now. */
+static char *delete_port(const struct host_links *links, const struct host_link *port)
+{
+	_cleanup_free_ char *id = hv_xasprintf("%u", port->vlan);
+
+	if (strcmp(port->alias, ADDED_ID) == 0 &&
+	    host_link_vlan_use(links, port->parent, port->vlan) == VLAN_TAGGED)
+		free(BRIDGE_VLAN("delete", "dev", port->parent, "vid", id, "self"));
+	return IP_LINK("delete", "dev", port->name);
+}
+
 char *vlan_bridge_make(const struct host_links *links, const char *bridge, uint32_t vlan,
 		       const char *uplink)
 {
@@ -98,11 +91,13 @@ char *vlan_bridge_make(const struct host_links *links, const char *bridge, uint3
 		if (host_uses(links, bridge, port))
 			return hv_xasprintf("the host itself uses %s, on VLAN %u of %s", bridge,
 					    has_port->vlan, has_port->parent);
-		failure = IP_LINK("delete", "dev", port);
+		failure = delete_port(links, has_port);
 		has_port = NULL;
 	}
 	if (!failure && !has_port)
 		failure = add_port(port, vlan, parent->name);
+	if (!failure)
+		failure = join_vlan(links, port, vlan, parent);
 	/* The kernel lowers a VLAN's MTU with the uplink's, but never raises it. */
 	if (!failure && has_port && has_port->mtu < parent->mtu && !host_uses(links, bridge, port))
 		free(IP_LINK("set", "dev", port, "mtu", mtu));
@@ -118,9 +113,10 @@ char *vlan_bridge_make(const struct host_links *links, const char *bridge, uint3
 void vlan_bridge_disconnect(const struct host_links *links, const char *bridge)
 {
 	_cleanup_free_ char *port = network_port_of(bridge);
+	const struct host_link *has_port = own_link(links, port);
 
-	if (own_link(links, port) && !host_uses(links, bridge, port))
-		free(IP_LINK("delete", "dev", port));
+	if (has_port && !host_uses(links, bridge, port))
+		free(delete_port(links, has_port));
 }
 
 bool vlan_bridge_remove(const struct host_links *links, const char *bridge)
@@ -135,7 +131,7 @@ bool vlan_bridge_remove(const struct host_links *links, const char *bridge)
 		if (!l->own && strcmp(l->master, bridge) == 0)
 			return false;
 	if (has_port)
-		free(IP_LINK("delete", "dev", port));
+		free(delete_port(links, has_port));
 	if (has_bridge)
 		free(IP_LINK("delete", "dev", bridge));
 	return has_bridge || has_port;

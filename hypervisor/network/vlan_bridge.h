@@ -7,6 +7,7 @@
  *
  * Only interfaces in OWN_LINK_GROUP are changed, and none is removed that the host itself has come
  * to use. IP is switched off on both before they come up, so guests cannot reach the host by them.
+ * An uplink that is a VLAN-aware bridge is made a member of the VLAN for as long as the network exists.
  */
 #ifndef HV_HYPERVISOR_NETWORK_VLAN_BRIDGE_H
 #define HV_HYPERVISOR_NETWORK_VLAN_BRIDGE_H

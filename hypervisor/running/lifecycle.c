@@ -13,6 +13,7 @@
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/network/networks.h"
+#include "hypervisor/network/private_nic.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
 #include "hypervisor/running/domain_log.h"
@@ -236,6 +237,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	    (!*j->memory_file && !host_open_xml(OPENING(j, v), &xml)) ||
 	    !units_ready(j, v, &xml, &claim))
 		return JOB_DONE;
+	private_nics_set_mtu(&xml);
 	start_register_begin(j->uuid);
 	doing(j, *j->memory_file ? "virDomainRestoreFlags" : "virDomainCreateXML");
 	j->began_us = mono_us();
@@ -259,6 +261,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 		observe(v, j->uuid, &s);
 		return create_failed(j, &s, text);
 	}
+	private_nics_announce(xml);
 	observe_domain(d, &s);
 	j->observed = s.observed;
 	devices_tell_now(d);
@@ -299,7 +302,9 @@ static enum job_step start_unknown(struct job *j, virConnectPtr v, const struct 
 static enum job_step runs_already(struct job *j, virConnectPtr v, const struct sight *s)
 {
 	_cleanup_domain_ virDomainPtr d = lookup(v, j);
+	_cleanup_free_ char *xml = j->xml ? hv_xstrndup((const char *)j->xml, j->xml_len) : NULL;
 
+	private_nics_announce(xml);
 	if (d)
 		devices_tell_now(d);
 	undefine_running(v, j, s);

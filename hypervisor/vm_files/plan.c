@@ -105,11 +105,13 @@ static void unplug(xmlNodePtr interface)
 }
 
 /* The guest is to take itself for the original, so it must reach neither its networks nor its shared disks. */
-static void isolate(xmlDocPtr doc, Hv__VmFiles *files)
+static void isolate(xmlDocPtr doc, Hv__VmFiles *files, size_t connected)
 {
+	size_t nics = 0;
+
 	for (xmlNodePtr n = xmlFirstElementChild(tree_section(doc, "devices")), next; n; n = next) {
 		next = xmlNextElementSibling(n);
-		if (tree_is_element(n, "interface"))
+		if (tree_is_element(n, "interface") && ++nics > connected)
 			unplug(n);
 		else if (tree_is_element(n, "hostdev") || tree_is_element(n, "filesystem") ||
 			 (tree_is_element(n, "disk") && disk_use(n) == KEPT_SHARED))
@@ -221,6 +223,11 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 		fail(HV_BAD_INPUT,
 		     "--ip and --network-config need a VM that was created with cloud-init; a "
 		     "clone gets it with --user, --ssh-key or --cloud-init");
+	for (size_t i = 0; spec->isolated && i < spec->n_networks; i++)
+		if (!network_bridge_is_private(spec->networks[i]))
+			fail(HV_BAD_INPUT,
+			     "a test has the original's addresses, so --net must be a private "
+			     "network: 'hvcluster network add NAME --private'");
 	connect_interfaces(doc, spec);
 	if (*spec->archive && !spec->foreign && !spec->trust)
 		untrusted_check_xml(doc, "read " EXPORT_XML
@@ -228,7 +235,7 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 	if (*spec->name)
 		plan_give_identity(doc, spec);
 	if (spec->isolated)
-		isolate(doc, plan->files);
+		isolate(doc, plan->files, spec->n_networks);
 	hardware_next_generation(doc);
 	name_plan(plan, doc, choose_parent(plan->files, spec), spec->isolated);
 	volumes_place_disks(plan->files, doc, spec);

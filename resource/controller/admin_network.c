@@ -8,13 +8,17 @@
 #include "proto/message.h"
 #include "proto/network_name.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/network.h"
 
 #define ALL_NETWORKS "hvcluster network list"
 
-static char *description(uint32_t vlan, const char *bridge)
+static char *description(const struct network *net)
 {
-	return vlan ? hv_xasprintf("VLAN %u", vlan) : hv_xasprintf("bridge %s", bridge);
+	if (net->vni)
+		return hv_xasprintf("private on %s", net->bridge);
+	return net->vlan ? hv_xasprintf("VLAN %u", net->vlan)
+			 : hv_xasprintf("bridge %s", net->bridge);
 }
 
 static bool share_uplink_on(const Hv__NetworkAdd *a, const Hv__NetworkAdd *b, const char *node)
@@ -49,15 +53,28 @@ static struct answer check_other(const struct cluster *c, const Hv__NetworkAdd *
 	return answer_ok(0);
 }
 
+static bool is_same(const struct network *old, const Hv__NetworkAdd *cmd, const char *bridge)
+{
+	if (!cmd->is_private)
+		return !old->vni && old->vlan == cmd->vlan && strcmp(old->bridge, bridge) == 0;
+	return old->vni && strcmp(old->project ? old->project : "", cmd->project) == 0 &&
+	       (!*bridge || strcmp(old->bridge, bridge) == 0);
+}
+
 static struct answer check_add(const struct cluster *c, const Hv__NetworkAdd *cmd)
 {
 	const struct network *old = cluster_network(c, cmd->name);
 	_cleanup_free_ char *bridge = network_bridge_of(cmd);
-	_cleanup_free_ char *is = old ? description(old->vlan, old->bridge) : NULL;
+	_cleanup_free_ char *is = old ? description(old) : NULL;
 	struct answer a = answer_ok(0);
 
+	if (cmd->is_private && !gate_open(c, GATE_PRIVATE_NETWORKS))
+		return answer_no(HV_BAD_INPUT, "hvcluster upgrade finish",
+				 "the cluster's level has no private networks");
+	if (*cmd->project && !cluster_project(c, cmd->project))
+		return answer_no_project(cmd->project);
 	/* Running VMs would be on another network at once. */
-	if (old && (old->vlan != cmd->vlan || strcmp(old->bridge, bridge) != 0))
+	if (old && !is_same(old, cmd, bridge))
 		return answer_no(HV_EXISTS, "another name; or 'hvcluster network remove' first",
 				 "there is a network '%s' already: %s", old->name, is);
 	if (!old && c->n_networks >= NETWORKS_MAX)
@@ -74,14 +91,15 @@ struct answer admin_network_add(struct cluster *c, const char *actor, const Hv__
 	const char *fault = network_add_fault(cmd);
 	struct answer a = fault ? answer_no(HV_BAD_INPUT, "hvcluster help network add", "%s", fault)
 				: check_add(c, cmd);
+	bool exists = cluster_network(c, cmd->name);
 	_cleanup_free_ char *is = NULL;
 
 	if (a.rc != HV_OK)
 		return a;
-	is = description(cmd->vlan, cmd->bridge);
-	journal_why(c, SEV_NOTICE, "network", cmd->name, cluster_network(c, cmd->name) ? is : "new",
-		    is, WHY(ADMIN, .subject = actor));
 	network_put(c, cmd);
+	is = description(cluster_network(c, cmd->name));
+	journal_why(c, SEV_NOTICE, "network", cmd->name, exists ? is : "new", is,
+		    WHY(ADMIN, .subject = actor));
 	return a;
 }
 
@@ -94,7 +112,7 @@ struct answer admin_network_remove(struct cluster *c, const char *actor,
 	if (!net)
 		return answer_no(HV_NOT_FOUND, ALL_NETWORKS, "there is no network '%s'",
 				 hv_name_valid(cmd->name) ? cmd->name : "?");
-	was = description(net->vlan, net->bridge);
+	was = description(net);
 	journal_why(c, SEV_NOTICE, "network", net->name, was, "removed",
 		    WHY(ADMIN, .subject = actor));
 	projects_forget_network(c, net->name);

@@ -32,7 +32,16 @@ struct answer answer_no_project(const char *name)
 
 static struct answer check_in_networks(const struct cluster *c, const char *name)
 {
-	if (!cluster_network(c, name))
+	const struct network *net = cluster_network(c, name);
+
+	if (net && net->project)
+		return answer_no(
+		    HV_REFUSED,
+		    "leave it out; projects can share a network that was added without --project",
+		    "network '%s' belongs to project %s, which alone may use it, and need not list "
+		    "it",
+		    name, net->project);
+	if (!net)
 		return answer_no(HV_NOT_FOUND, "hvcluster network list", "there is no network '%s'",
 				 shown(name));
 	return answer_ok(0);
@@ -168,6 +177,8 @@ static struct answer check_values(const struct cluster *c, const Hv__ProjectSet 
 	known += gate_open(c, GATE_STOCK) && is_given(cmd, "devices");
 	if (gate_open(c, GATE_PROJECT_LIMITS))
 		known += count_valid_limits(cmd);
+	known += gate_open(c, GATE_PRIVATE_NETWORKS) && is_given(cmd, "max_networks") &&
+		 cmd->max_networks <= NETWORKS_MAX;
 	if (known != cmd->n_given)
 		return answer_no(HV_BAD_INPUT, HELP, "the request for a project is malformed");
 	if (strlen(cmd->description) > PROJECT_DESCRIPTION_MAX || !notes_valid(cmd->description) ||
@@ -229,6 +240,8 @@ struct answer admin_project_set(struct cluster *c, const char *actor, const Hv__
 	p = project_make(c, cmd->name);
 	if (is_given(cmd, "description"))
 		text_set(&p->description, cmd->description);
+	if (is_given(cmd, "max_networks"))
+		p->max_networks = cmd->max_networks;
 #define X(amount)                                                                                  \
 	if (is_given(cmd, #amount))                                                                \
 		p->quota.amount = cmd->quota->amount;
@@ -267,6 +280,11 @@ struct answer admin_project_remove(struct cluster *c, const char *actor,
 
 	if (!p)
 		return answer_no_project(cmd->name);
+	for (size_t i = 0; i < c->n_networks; i++)
+		if (network_belongs_to(&c->networks[i], p))
+			return answer_no(HV_REFUSED, "'hvcluster network remove' first",
+					 "project '%s' still has networks, such as '%s'", p->name,
+					 c->networks[i].name);
 	for (size_t i = 0; i < c->vms.count; i++)
 		if (is_in(cluster_vm_at(c, i), p->name))
 			return answer_no(HV_REFUSED,

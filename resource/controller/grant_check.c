@@ -5,6 +5,7 @@
 #include "proto/sieve.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/firewall/firewall.h"
+#include "resource/controller/grant_network.h"
 #include "resource/controller/tagging.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/vm_attribute.h"
@@ -218,6 +219,9 @@ struct answer grant_check(const struct cluster *c, const Hv__Command *cmd)
 		return firewall_grant_group(&r, cmd->firewall_set->name, cmd->firewall_set);
 	if (cmd->body_case == HV__COMMAND__BODY_FIREWALL_REMOVE)
 		return firewall_grant_group(&r, cmd->firewall_remove->name, NULL);
+	if (cmd->body_case == HV__COMMAND__BODY_NETWORK_ADD ||
+	    cmd->body_case == HV__COMMAND__BODY_NETWORK_REMOVE)
+		return grant_check_network(&r, cmd);
 	if (cmd->body_case == HV__COMMAND__BODY_OP_CANCEL)
 		return check_cancel(&r, cmd->op_cancel->op);
 	a = cmd->body_case == HV__COMMAND__BODY_VM_TASK ? check_task(&r, cmd->vm_task)

@@ -24,6 +24,9 @@ static const struct field network_fields[] = {
 	NAME(4, uplink),
 	OWNED(5, host_uplinks, host_uplink, HV_MAX_NODES),
 	TEXTS(6, hosts, HV_MAX_NODES),
+	UPTO(4200, vni, TUNNEL_PROBE_VNI - 1),
+	UPTO(4201, mtu, PRIVATE_MTU_MAX),
+	TEXT(4202, project),
 };
 TABLE(network, "a network is damaged");
 #undef OF
@@ -71,6 +74,27 @@ const char *network_resolve(const struct cluster *c, const char *word)
 	return net ? net->bridge : word;
 }
 
+bool network_belongs_to(const struct network *net, const struct project *p)
+{
+	return net->project && strcmp(net->project, p->name) == 0;
+}
+
+size_t project_network_count(const struct cluster *c, const struct project *p)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < c->n_networks; i++)
+		count += network_belongs_to(&c->networks[i], p);
+	return count;
+}
+
+bool project_may_use(const struct project *p, const struct network *net)
+{
+	return p && net &&
+	       (network_belongs_to(net, p) ||
+		project_list_has(p->networks, p->n_networks, net->name));
+}
+
 /* ---- the command */
 
 #define INTERFACE_RULE "letters, digits, '.', '_' and '-', at most 15"
@@ -100,19 +124,37 @@ static const char *uplinks_fault(const Hv__NetworkAdd *add)
 	return NULL;
 }
 
+static const char *private_fault(const Hv__NetworkAdd *add)
+{
+	if (add->vlan || *add->uplink || add->n_host_uplinks || add->n_hosts)
+		return "a private network is on all hosts, and takes no --vlan, --uplink or "
+		       "--hosts";
+	if (*add->bridge && !network_bridge_is_private(add->bridge))
+		return "with --private, --bridge is that of a former private "
+		       "network: " PRIVATE_BRIDGE_PREFIX " and 12 hex digits";
+	if (add->mtu && (add->mtu < PRIVATE_MTU_MIN || add->mtu > PRIVATE_MTU_MAX))
+		return "a private network's MTU is from 1280 to 9000";
+	return NULL;
+}
+
 const char *network_add_fault(const Hv__NetworkAdd *add)
 {
 	if (!hv_name_valid(add->name))
 		return "a network's name has letters, digits, '.', '_' and '-', at most 63";
 	if (strcmp(add->name, "none") == 0)
 		return "a network cannot be called none, because '--net none' means no network";
+	if (add->is_private)
+		return private_fault(add);
+	if (*add->project || add->mtu)
+		return "--project and --mtu are only for a network with --private";
 	if (add->n_hosts > HV_MAX_NODES || add->n_host_uplinks > HV_MAX_NODES)
 		return "more hosts are named than a cluster can have";
 	for (size_t i = 0; i < add->n_hosts; i++)
 		if (!hv_name_valid(add->hosts[i]) || texts_have(add->hosts, i, add->hosts[i]))
 			return "--hosts takes names of hosts, each once, with commas between them";
 	if (*add->bridge ? add->vlan || *add->uplink || add->n_host_uplinks : !add->vlan)
-		return "a network is either --bridge BRIDGE, or --vlan ID with --uplink INTERFACE";
+		return "a network is either --bridge BRIDGE, or --vlan ID with --uplink INTERFACE, "
+		       "or --private";
 	if (*add->bridge)
 		return interface_valid(add->bridge) ? NULL : "a bridge's name has " INTERFACE_RULE;
 	return add->vlan > VLAN_ID_MAX ? "a VLAN's id is from 1 to 4094" : uplinks_fault(add);
@@ -125,6 +167,9 @@ Hv__NetworkAdd *network_command(const struct network *net)
 	add->name = hv_xstrdup(net->name);
 	add->bridge = hv_xstrdup(net->vlan ? "" : net->bridge);
 	add->vlan = net->vlan;
+	add->is_private = net->vni != 0;
+	add->project = hv_xstrdup(net->project ? net->project : "");
+	add->mtu = net->mtu;
 	add->uplink = hv_xstrdup(net->uplink);
 	for (size_t i = 0; i < net->n_host_uplinks; i++) {
 		Hv__HostUplink *own = MESSAGE_NEW(host_uplink);
@@ -144,12 +189,47 @@ void network_delete(struct cluster *c, const struct network *net)
 	record_list_remove(c->networks, &c->n_networks, &record_network, (struct network *)net);
 }
 
+static bool vni_is_taken(const struct cluster *c, uint32_t vni)
+{
+	for (size_t i = 0; i < c->n_networks; i++)
+		if (c->networks[i].vni == vni)
+			return true;
+	return false;
+}
+
+/*
+ * The id follows the log's index, so it returns only after 16 million entries, and a host that has missed
+ * a removal mixes no two networks. The time's hash tells the bridge from those of other clusters.
+ */
+static void make_private(const struct cluster *c, struct network *net, const Hv__NetworkAdd *add)
+{
+	uint32_t salt = (uint32_t)((cluster_now_us(c) * UINT64_C(0x9e3779b97f4a7c15)) >> 40);
+	_cleanup_free_ char *bridge = NULL;
+	uint64_t index = c->index;
+	uint32_t vni;
+
+	do {
+		vni = (uint32_t)(index++ % (TUNNEL_PROBE_VNI - 1)) + 1;
+		free(bridge);
+		bridge = hv_xasprintf(PRIVATE_BRIDGE_PREFIX "%06x%06x", salt, vni);
+	} while (vni_is_taken(c, vni) || cluster_network_on(c, bridge));
+	net->vni = vni;
+	net->mtu = add->mtu ? add->mtu : PRIVATE_MTU_SAFE;
+	text_set_optional(&net->project, add->project);
+	if (!*add->bridge)
+		text_set(&net->bridge, bridge);
+}
+
 void network_put(struct cluster *c, const Hv__NetworkAdd *add)
 {
 	const struct network *old = cluster_network(c, add->name);
 	struct network *net;
 	size_t at = 0;
 
+	if (old && old->vni) {
+		c->networks[old - c->networks].mtu = add->mtu ? add->mtu : old->mtu;
+		return;
+	}
 	if (old)
 		network_delete(c, old);
 	while (at < c->n_networks && strcmp(c->networks[at].name, add->name) < 0)
@@ -167,6 +247,8 @@ void network_put(struct cluster *c, const Hv__NetworkAdd *add)
 		own->uplink = hv_xstrdup(add->host_uplinks[i]->uplink);
 	}
 	texts_set(&net->hosts, &net->n_hosts, add->hosts, add->n_hosts);
+	if (add->is_private)
+		make_private(c, net, add);
 }
 
 void networks_replace_host(struct cluster *c, const char *from, const char *to)

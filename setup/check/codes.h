@@ -28,6 +28,8 @@
 	X(PORT_MIGRATION, "port-migration", error, "Live migrations to the host begin and then time out.") \
 	X(MTU_DIFFERS, "mtu-differs", warning, "Large packets may be dropped between the hosts.") \
 	X(MTU_PATH, "mtu-path", error, "Migrations and storage traffic stall, although ping works.") \
+	X(PORT_TUNNEL, "port-private-network", error, "Guests of private networks on these hosts do not reach each other.") \
+	X(MTU_TUNNEL, "mtu-private-network", error, "Connections in private networks stall, although ping works.") \
 	X(LOSS, "packet-loss", warning, "corosync may lose a healthy host, which is then fenced.") \
 	X(LINK_DOWN, LINK_DOWN_CODE, error, "When its last link fails, a host is fenced.") \
 	X(TIMERS, "corosync-timers", warning, "Packet loss on one host's cable can reset all hosts.") \

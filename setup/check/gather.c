@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "proto/ipc.h"
+#include "proto/network_name.h"
 #include "setup/check/codes.h"
 #include "setup/check/parallel.h"
 #include "setup/check/probe.h"
@@ -25,6 +26,7 @@ static bool node_valid(const Hv__CheckNode *n)
 			return false;
 	return hv_name_valid(n->name) && n->n_links <= RING_LINKS &&
 	       strlen(n->libvirt_address) <= HV_NAME_MAX &&
+	       strlen(n->tunnel_address) <= HV_NAME_MAX &&
 	       strlen(n->migration_address) <= HV_NAME_MAX && n->migration_port <= UINT16_MAX;
 }
 
@@ -44,6 +46,7 @@ bool gather_plan_valid(const Hv__CheckPlan *plan)
 {
 	bool valid = plan->n_nodes <= HV_MAX_NODES && plan->n_storage <= CHECK_STORAGE_MAX &&
 		     (!plan->run || plan->self < plan->n_nodes) &&
+		     plan->tunnel_mtu <= PRIVATE_MTU_MAX &&
 		     (unsigned)plan->round <= HV__CHECK_ROUND__CHECK_ROUND_CLEAN;
 
 	for (size_t i = 0; valid && i < plan->n_nodes; i++)
@@ -111,6 +114,16 @@ static void start_own(struct parallel *p, const Hv__CheckPlan *plan, Hv__HostFac
 	parallel_start(p, &f->corosync, probe_corosync, plan);
 }
 
+static void start_tunnel(struct parallel *p, const Hv__CheckPlan *plan, Hv__HostFacts *f)
+{
+	if (!plan->run || !plan->tunnel_mtu || !*plan->nodes[plan->self]->tunnel_address ||
+	    plan->round == HV__CHECK_ROUND__CHECK_ROUND_CLEAN)
+		return;
+	f->tunnel = MESSAGE_NEW(tunnel_facts);
+	f->tunnel->error = hv_xstrdup(PARALLEL_NO_ANSWER);
+	parallel_start(p, &f->tunnel, probe_tunnel, plan);
+}
+
 static void start_port(struct parallel *p, Hv__PortFacts **slot, const char *address, uint32_t port,
 		       void (*probe)(void *, const void *))
 {
@@ -168,6 +181,7 @@ Hv__HostFacts *gather_facts(const Hv__CheckPlan *plan)
 
 	f->began_wall_ms = wall_ms();
 	start_storage(&p, plan, f);
+	start_tunnel(&p, plan, f);
 	if (plan->round == HV__CHECK_ROUND__CHECK_ROUND_OWN)
 		start_own(&p, plan, f);
 	if (plan->round == HV__CHECK_ROUND__CHECK_ROUND_PEERS)

@@ -2,6 +2,8 @@
 /* Findings about the way from each host to each: names, ports, TLS, MTU and loss. */
 #include "setup/check/judge_priv.h"
 
+#include "proto/firewall_rule.h"
+
 #include <string.h>
 
 struct pair {
@@ -130,6 +132,36 @@ static void judge_ping(const struct pair *p, size_t network)
 			    "set INTERFACE mtu VALUE");
 }
 
+static void judge_tunnel(const struct pair *p)
+{
+	const Hv__HostFacts *from = p->survey->own[p->from_index],
+			    *to = p->survey->peers[p->facts->node];
+	const Hv__CheckPlan *plan = p->survey->plan;
+	const char *address = plan->nodes[p->facts->node]->tunnel_address;
+	uint32_t sender = 1U << p->from_index;
+
+	if (!from || !from->tunnel || !to || !to->tunnel)
+		return;
+	if (*from->tunnel->error || *to->tunnel->error)
+		finding_fix(PAIR_ADD(p, CHECK_INCOMPLETE,
+				     "the private networks' way to %s was not tested: %s", address,
+				     *to->tunnel->error ? to->tunnel->error : from->tunnel->error),
+			    "hvcluster network list");
+	else if (!(to->tunnel->small_seen & sender))
+		finding_fix(
+		    PAIR_ADD(p, CHECK_PORT_TUNNEL, "nothing arrives at UDP port %u of %s",
+			     TUNNEL_PORT, address),
+		    "on %s: allow the port for the other hosts in the firewall (nft list ruleset)",
+		    p->to);
+	else if (!(to->tunnel->large_seen & sender))
+		finding_fix(
+		    PAIR_ADD(p, CHECK_MTU_TUNNEL,
+			     "guests' packets of %u bytes to %s are lost, and small ones arrive",
+			     plan->tunnel_mtu, address),
+		    "raise the MTU of the hosts' links and switch ports, or lower the guests': "
+		    "hvcluster network set NETWORK --mtu N");
+}
+
 void judge_network(const struct survey *s, Hv__CheckReport *r)
 {
 	for (size_t i = 0; i < s->plan->n_nodes; i++)
@@ -145,6 +177,7 @@ void judge_network(const struct survey *s, Hv__CheckReport *r)
 			p.to = node_name(s, p.facts->node);
 			judge_name(&p);
 			judge_ports(&p);
+			judge_tunnel(&p);
 			for (size_t network = 0; network < p.facts->n_pings; network++)
 				judge_ping(&p, network);
 		}

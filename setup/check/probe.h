@@ -11,6 +11,8 @@
 
 void probe_system(void *system_facts, const void *unused);
 void probe_corosync(void *corosync_facts, const void *plan);
+/* Sends in the round OWN, and finds in the round PEERS what has arrived. */
+void probe_tunnel(void *tunnel_facts, const void *check_plan);
 /* `path`, and `sample` if one is to be looked for, are filled in by the caller. */
 void probe_storage(void *storage_facts, const void *plan);
 

@@ -124,7 +124,7 @@ static const struct sieve_row rows[] = {
 	ROW(image_storage, "name,is_default,error,local", of_image_storage),
 	ROW(host_space, "storages", NULL),
 	ROW(storage_space, "*", of_space),
-	ROW(host_networks, "sights", NULL),
+	ROW(host_networks, "sights,private_mtu", NULL),
 	ROW(network_sight, "name,problem,mtu", of_network),
 	ROW(filter_counts, "rules,ports", NULL),
 	ROW(filter_rule_count, "*", of_rule_count),

@@ -40,6 +40,18 @@ def add_a_vlan(page: Browser) -> None:
     page.wait_text("VLAN 20", "table", "Networks")
 
 
+def add_and_change_a_private_network(page: Browser) -> None:
+    page.click("button", "Add network")
+    page.fill("Name", "backend")
+    page.fill("Kind", "A private network, only between its VMs")
+    submit(page, "Add")
+    page.wait_text("MTU 1450", "table", "Networks")
+    choose(page, "backend", "Edit")
+    page.fill("MTU", "1400")
+    submit(page, "Save")
+    page.wait_text("MTU 1400", "table", "Networks")
+
+
 def test_networks(lab: Lab) -> None:
     cluster = Cluster(lab)
     lab.exec("host1", "ip", "link", "add", "br7", "up", "type", "bridge")
@@ -54,4 +66,5 @@ def test_networks(lab: Lab) -> None:
         choose(page, "dmz", "Remove")
         submit(page, "Remove")
         page.wait_no_text("VLAN 20", "table", "Networks")
+        add_and_change_a_private_network(page)
         assert not page.errors()

@@ -35,7 +35,7 @@ class Site:
         return {link["ifname"]: [a["local"] for a in link["addr_info"]] for link in json.loads(self.sh(host, "ip -json address"))}
 
 
-def one_host_gets_the_networks(site: Site) -> None:
+def found_cluster(site: Site) -> None:
     for host in site.lab.hosts:
         site.lab.install(host, *packages().glob("hvcluster_*.deb"), timeout=SLOW)
         site.sh(host, "virsh capabilities >/dev/null")      # the first time takes longer than `join` waits
@@ -45,6 +45,9 @@ def one_host_gets_the_networks(site: Site) -> None:
     site.sh("host1", f"sed -i 's/token: .*/{timers}/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
     site.run("set", "manager_grace_ms", "300000")
     site.run("set", "start_timeout_s", str(SLOW))       # AppArmor's parser is slow by emulation
+
+
+def one_host_gets_the_networks(site: Site) -> None:
     site.sh("host1", "ip link add link eth0 name eth0.9 type vlan id 9; ip address add 10.77.9.1/24 dev eth0.9")
     before = site.addresses("host1")
     site.refused("in use by eth0.9, with the host's address 10.77.9.1", "network", "add", "own", "--vlan", "9", "--uplink", "eth0")
@@ -86,6 +89,7 @@ def a_host_makes_again_what_it_has_lost(site: Site, talkers: Talkers) -> None:
 
 def test_guests_on_vlans(lab: Lab) -> None:
     site = Site(lab)
+    found_cluster(site)
     one_host_gets_the_networks(site)
     talkers = guests_hear_only_their_vlan(site)
     a_host_makes_again_what_it_has_lost(site, talkers)
@@ -95,3 +99,39 @@ def test_guests_on_vlans(lab: Lab) -> None:
         wait_until(lambda: sorted(name for name in site.addresses(host) if name.startswith("hv")) == ["hv-red", "hv.red"], SLOW,
                    f"{host} has removed the other VLAN", step=3)
     talkers.expect(a=["b", "c"], b=["a", "c"], c=["a", "b"])
+
+
+# The namespace "switch" is at the cable's far end, and "guest" stands for a VM.
+AWARE_BRIDGE = """ip netns add switch; ip netns add guest
+    ip link add vmbr0 up type bridge vlan_filtering 1; ip address add 192.0.2.1/24 dev vmbr0
+    ip link add cable up master vmbr0 type veth peer name port netns switch
+    bridge vlan add dev cable vid 2-100; bridge vlan add dev vmbr0 vid 30 self
+    ip -n switch link set port up; ip -n switch link add link port name port.20 up type vlan id 20
+    ip -n switch address add 192.0.2.2/24 dev port; ip -n switch address add 198.51.100.2/24 dev port.20"""
+GUEST = """ip link add veth0 up master hv-dmz type veth peer name eth0 netns guest
+    ip -n guest link set eth0 up; ip -n guest address add 198.51.100.3/24 dev eth0"""
+
+
+@pytest.mark.hosts(1)
+def test_a_vlan_aware_bridge(lab: Lab) -> None:
+    def own_vlans() -> list[int]:
+        return [item["vlan"] for item in json.loads(site.sh("host1", "bridge -json vlan show dev vmbr0"))[0]["vlans"]]
+
+    def answers(address: str, prefix: str = "") -> bool:
+        return "refused" in site.sh("host1", f"{prefix} bash -c ': </dev/tcp/{address}/9' 2>&1 || true")
+
+    site = Site(lab)
+    found_cluster(site)
+    site.sh("host1", AWARE_BRIDGE)
+    for text, vlan, uplink in ("the host's own", "1", "vmbr0"), ("no port", "200", "vmbr0"), ("--uplink vmbr0", "20", "cable"):
+        site.refused(text, "network", "add", "dmz", "--vlan", vlan, "--uplink", uplink)
+    site.run("network", "add", "dmz", "--vlan", "20", "--uplink", "vmbr0")
+    site.run("network", "add", "old", "--vlan", "30", "--uplink", "vmbr0")
+    site.sh("host1", GUEST)
+    assert answers("198.51.100.2", "ip netns exec guest") and answers("192.0.2.2")
+    site.sh("host1", "bridge vlan delete dev vmbr0 vid 20 self; ip link delete veth0")     # ifreload takes the id away
+    wait_until(lambda: own_vlans() == [1, 20, 30], SLOW, "the id is back", step=3)
+    site.run("network", "remove", "dmz")
+    site.run("network", "remove", "old")
+    wait_until(lambda: not any(name.startswith("hv") for name in site.addresses("host1")), SLOW, "the interfaces are gone", step=3)
+    assert own_vlans() == [1, 30] and answers("192.0.2.2")

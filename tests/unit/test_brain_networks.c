@@ -3,6 +3,7 @@
 #include "resource/state/network.h"
 
 #include "proto/message.h"
+#include "proto/network_name.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -121,6 +122,93 @@ Test(brain_networks, a_cluster_of_level_12_has_none)
 	struct world *w = world_of_level(3, 12);
 
 	cr_expect_neq(add(w, "lan", 0, "br0"), HV_OK);
+	cr_expect_eq(cluster_network_count(w->c), 0);
+	world_free(w);
+}
+
+/* ---- private networks */
+
+static enum hv_rc add_private(struct world *w, char *name, char *project, char *bridge)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__NetworkAdd m = HV__NETWORK_ADD__INIT;
+
+	m.name = name;
+	m.is_private = true;
+	m.project = project;
+	m.bridge = bridge;
+	cmd.body_case = HV__COMMAND__BODY_NETWORK_ADD;
+	cmd.network_add = &m;
+	command(w, &cmd);
+	return w->rc;
+}
+
+/* `field` is "max_networks", or "networks", which then lists lan. */
+static enum hv_rc add_project_with(struct world *w, char *name, char *field)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__ProjectSet m = HV__PROJECT_SET__INIT;
+
+	m.name = name;
+	m.adds = true;
+	m.given = &field;
+	m.n_given = m.max_networks = 1;
+	m.networks = (char *[]){"lan"};
+	m.n_networks = strcmp(field, "networks") == 0;
+	cmd.body_case = HV__COMMAND__BODY_PROJECT_SET;
+	cmd.project_set = &m;
+	command(w, &cmd);
+	return w->rc;
+}
+
+Test(brain_networks, a_namesake_gets_neither_the_bridge_nor_the_id_of_a_private_network)
+{
+	struct world *w = world_new(3);
+	_cleanup_free_ char *bridge = NULL;
+	uint32_t vni;
+
+	cr_assert_eq(add_private(w, "lan", "", ""), HV_OK);
+	bridge = hv_xstrdup(network_resolve(w->c, "lan"));
+	vni = cluster_network(w->c, "lan")->vni;
+	cr_expect(network_bridge_is_private(bridge));
+	cr_expect_eq(add_private(w, "lan", "", ""), HV_OK);
+	cr_expect_eq(cluster_network_on(w->c, bridge)->vni, vni);
+	cr_expect_eq(add_private(w, "twin", "", bridge), HV_EXISTS);
+	cr_expect_eq(add(w, "lan", 0, bridge), HV_EXISTS);
+
+	drop(w, "lan");
+	add_private(w, "lan", "", "");
+
+	cr_expect_null(cluster_network_on(w->c, bridge));
+	cr_expect_neq(cluster_network(w->c, "lan")->vni, vni);
+	cr_expect_eq(add_private(w, "back", "", "br0"), HV_BAD_INPUT);
+	cr_expect_eq(add_private(w, "back", "", bridge), HV_OK);
+	cr_expect_str_eq(network_resolve(w->c, "back"), bridge);
+	world_free(w);
+}
+
+Test(brain_networks, a_projects_own_network_is_no_other_projects)
+{
+	struct world *w = world_new(3);
+
+	cr_expect_eq(add_private(w, "lan", "red", ""), HV_NOT_FOUND);
+	cr_assert_eq(add_project_with(w, "red", "max_networks"), HV_OK);
+	cr_assert_eq(add_private(w, "lan", "red", ""), HV_OK);
+
+	cr_expect_eq(add_project_with(w, "blue", "networks"), HV_REFUSED);
+	cr_assert_eq(add_project_with(w, "blue", "max_networks"), HV_OK);
+	cr_expect_eq(add_private(w, "lan", "blue", ""), HV_EXISTS);
+	cr_expect(project_may_use(cluster_project(w->c, "red"), cluster_network(w->c, "lan")));
+	cr_expect_not(project_may_use(cluster_project(w->c, "blue"), cluster_network(w->c, "lan")));
+	world_free(w);
+}
+
+Test(brain_networks, a_cluster_of_level_18_has_no_private_ones)
+{
+	struct world *w = world_of_level(3, 18);
+
+	cr_expect_eq(add_private(w, "lan", "", ""), HV_BAD_INPUT);
+	cr_expect_eq(add_project_with(w, "red", "max_networks"), HV_BAD_INPUT);
 	cr_expect_eq(cluster_network_count(w->c), 0);
 	world_free(w);
 }

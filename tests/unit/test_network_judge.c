@@ -8,6 +8,7 @@
 #include "proto/network_name.h"
 
 #include <criterion/criterion.h>
+#include <jansson.h>
 
 /* clang-format off */
 #define LINK(name, more) "{'ifname':'" name "','flags':['BROADCAST','UP'],'link_type':'ether'" more "}"
@@ -30,6 +31,8 @@ static const char host[] = "["
 	LINK("bond0", KIND("bond", "")) ","
 	LINK("eno4", MASTER("aware")) ","
 	LINK("aware", KIND("bridge", "'vlan_filtering':1")) ","
+	LINK("aware.9", VLAN("aware", 9) ADDRESS("10.0.9.1")) ","
+	LINK("tap100i0", KIND("tun", "") MASTER("aware")) ","
 	"{'ifname':'eno5','flags':['BROADCAST'],'link_type':'ether'},"
 	LINK("hv-taken", BRIDGE) ","
 	LINK("hv.moved", VLAN("eno2", 50) MASTER("br40") OWN) ","
@@ -61,7 +64,10 @@ static const struct {
 	{"new", "br0", 40, true, "in use by eno1.40"},
 	{"new", "eno3", 5, true, "uplink eno3 is a member of bond0"},
 	{"new", "eno4", 5, true, "belong to the VLAN-aware bridge aware"},
-	{"new", "aware", 5, true, "belong to the VLAN-aware bridge aware"},
+	{"new", "aware", 100, false, ""},
+	{"new", "aware", 1, true, "VLAN 1 is the host's own"},
+	{"new", "aware", 9, true, "in use by aware.9, with the host's address"},
+	{"new", "aware", 101, false, "no port of the VLAN-aware bridge aware carries VLAN 101"},
 	{"new", "lo", 5, true, "lo cannot carry a VLAN"},
 	{"new", "hv-dmz", 5, true, "hv-dmz cannot carry a VLAN"},
 	{"new", "eno5", 5, false, "uplink eno5 is down"},
@@ -85,6 +91,10 @@ Test(network_judge, nothing_is_taken_from_the_host)
 	_cleanup_links_ struct host_links links = {0};
 
 	read_host(host, &links);
+	links.vlans =
+	    json_pack("[{ss s[{si s[s]}]} {ss s[{si si}]} {ss s[{si}]}]", "ifname", "aware",
+		      "vlans", "vlan", 1, "flags", "PVID", "ifname", "eno4", "vlans", "vlan", 2,
+		      "vlanEnd", 100, "ifname", "tap100i0", "vlans", "vlan", 101);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		Hv__NetworkAdd net = HV__NETWORK_ADD__INIT;
 		_cleanup_message_ Hv__NetworkSight *s = NULL;
@@ -280,4 +290,31 @@ Test(network_judge, the_names_of_own_bridges_never_change)
 
 	cr_expect_str_eq(fits, "hv-twelve-chars");
 	cr_expect_str_eq(cut, "hv-product-ef04");
+}
+
+/* clang-format off */
+static const char tunnels[] = "["
+	"{'ifname':'eno1','flags':['UP','NO-CARRIER'],'mtu':1500" ADDRESS("10.0.0.1") "},"
+	LINK("eno2", ",'mtu':9000" ADDRESS("fd00::1")) ","
+	LINK("hvp000000000001", BRIDGE OWN) ","
+	LINK("hvx000000000001", KIND("vxlan", "'id':1,'local':'10.0.0.1'") MASTER("hvp000000000001") OWN) ","
+	LINK("hvp000000000002", BRIDGE OWN) ","
+	LINK("hvx000000000002", KIND("vxlan", "'id':2,'local6':'fd00::1'") MASTER("hvp000000000002") OWN) "]";
+/* clang-format on */
+
+Test(network_judge, a_private_network_has_the_link_and_the_room_of_its_underlay)
+{
+	_cleanup_links_ struct host_links links = {0};
+	_cleanup_free_ char *unplugged = NULL;
+	Hv__Underlay u = HV__UNDERLAY__INIT;
+
+	read_host(tunnels, &links);
+	unplugged = bridge_guest_fault(&links, "hvp000000000001");
+	cr_expect_str_eq(unplugged, "uplink eno1 has no link");
+	cr_expect_null(bridge_guest_fault(&links, "hvp000000000002"));
+	cr_expect_eq(underlay_room(&links, &u), 0);
+	u.address = "10.0.0.1";
+	cr_expect_eq(underlay_room(&links, &u), 1450);
+	u.address = "fd00::1";
+	cr_expect_eq(underlay_room(&links, &u), 8930);
 }
