@@ -153,5 +153,5 @@ def test_no_connection_reaches_a_closed_port(lab: Lab, cluster: Cluster, tmp_pat
         lab.off("host3")
         probe.expect_filtered("failover")
 
-        cluster.run("vm", "set", "web", "firewall=")
+        cluster.run("vm", "set", "web", "firewall=none")
         wait_until(lambda: set(MACS) <= set(probe.connected), PATIENCE, "the same probe connects without the group")
