@@ -72,7 +72,7 @@ static enum hv_rc check_members(const struct cluster *c, const struct firewall_g
 
 		if (!nics)
 			continue;
-		if (nics->obstacle && !firewall_filters(c, vm))
+		if (nics->obstacle && !firewall_binds(c, vm))
 			return firewall_refuse_nics(vm->name, nics, plan);
 		for (size_t k = 0; k < nics->count; k++)
 			name_list_add(bridges, nics->at[k].bridge);

@@ -88,7 +88,7 @@ static enum hv_rc complete(const struct cluster *c, const struct vm *vm,
 	fault = nic_guards_change(&draft.firewall, guard);
 	if (!fault)
 		warn_of_addresses(c, &draft, nic, plan);
-	return firewall_filters(c, &draft) ? firewall_refuse_nics(vm->name, planned, plan) : HV_OK;
+	return firewall_binds(c, &draft) ? firewall_refuse_nics(vm->name, planned, plan) : HV_OK;
 }
 
 enum hv_rc prepare_nic_guard(const struct cluster *c, Hv__NicGuard *guard,

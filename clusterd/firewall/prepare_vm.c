@@ -28,7 +28,7 @@ enum hv_rc firewall_refuse_nics(const char *vm, const struct vm_nics *nics,
 enum hv_rc firewall_check_definition(const struct cluster *c, const struct vm *vm, const char *xml,
 				     struct command_plan *plan)
 {
-	_cleanup_doc_ xmlDocPtr doc = firewall_filters(c, vm) ? tree_read(xml) : NULL;
+	_cleanup_doc_ xmlDocPtr doc = firewall_binds(c, vm) ? tree_read(xml) : NULL;
 	_cleanup_vm_nics_ struct vm_nics nics = vm_nics_of(doc);
 
 	return firewall_refuse_nics(vm->name, &nics, plan);
@@ -112,7 +112,7 @@ static enum hv_rc check_change(const struct cluster *c, const struct vm *vm, con
 		    hv_xasprintf(
 			"VM %s accepts no new connection now, because no firewall rule allows one",
 			vm->name));
-	if (!firewall_filters(c, draft) || firewall_filters(c, vm))
+	if (!firewall_binds(c, draft) || firewall_filters(c, vm))
 		return HV_OK;
 	if (vm->devices)
 		command_plan_warn(plan,
@@ -175,7 +175,7 @@ static void fill_export(const struct cluster *c, Hv__VmTask *task)
 	    message_unpack(&hv__vm_files__descriptor, task->data);
 	_cleanup_free_ char *groups = vm ? firewall_carried(c, vm) : NULL;
 
-	if (!vm || !files || !firewall_filters(c, vm))
+	if (!vm || !files || !firewall_binds(c, vm))
 		return;
 	message_freep(&files->firewall);
 	files->firewall = MESSAGE_NEW(exported_firewall);
@@ -214,7 +214,7 @@ static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, con
 	const Hv__VmAdd *add = IS(VM_ADD) ? cmd->vm_add : cmd->vm_task->create;
 
 	if (!gate_open(c, GATE_FIREWALL))
-		return firewall_filters(c, draft) || draft->firewall.nics
+		return firewall_binds(c, draft) || draft->firewall.nics
 			   ? command_refuse_closed(c, GATE_FIREWALL, plan)
 			   : HV_OK;
 	if (add->restored) /* its groups and its project follow */

@@ -226,7 +226,7 @@ char *firewall_first_lacking(const struct cluster *c, const struct vm *vm)
 	return NULL;
 }
 
-bool firewall_filters(const struct cluster *c, const struct vm *vm)
+bool firewall_binds(const struct cluster *c, const struct vm *vm)
 {
 	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
 	_cleanup_nic_guards_ struct nic_guards nics = {0};
@@ -241,7 +241,7 @@ bool firewall_is_lost_at_site(const struct cluster *c, const struct vm *vm)
 					? cluster_peer_site_by_ca(c, vm->replica->ca)
 					: NULL;
 
-	return s && s->version && !s->filters && firewall_filters(c, vm);
+	return s && s->version && !s->filters && firewall_binds(c, vm);
 }
 
 char *firewall_carried(const struct cluster *c, const struct vm *vm)

@@ -66,7 +66,7 @@ bool firewall_has_vm(const struct firewall_group *g, const struct vm *vm);
 bool firewall_lacks(const struct cluster *c, const struct vm *vm, const char *group);
 /* The first group that it lacks, or NULL. The caller frees. */
 char *firewall_first_lacking(const struct cluster *c, const struct vm *vm);
-bool firewall_filters(const struct cluster *c, const struct vm *vm);
+bool firewall_binds(const struct cluster *c, const struct vm *vm);
 /* Is this real VM filtered, and replicated to a site that has no firewall? */
 bool firewall_is_lost_at_site(const struct cluster *c, const struct vm *vm);
 /* The attribute firewall for a backup or another site: with the groups that select it. NULL: none. The caller frees. */
