@@ -112,7 +112,7 @@ static enum hv_rc check_change(const struct cluster *c, const struct vm *vm, con
 		    hv_xasprintf(
 			"VM %s accepts no new connection now, because no firewall rule allows one",
 			vm->name));
-	if (!firewall_binds(c, draft) || firewall_filters(c, vm))
+	if (!firewall_binds(c, draft) || firewall_binds(c, vm))
 		return HV_OK;
 	if (vm->devices)
 		command_plan_warn(plan,
