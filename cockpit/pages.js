@@ -36,6 +36,7 @@ function lazy(load) {
 }
 
 const VM_TAB_HELP = {
+    firewall: "doc/guide/firewall.md",
     snapshots: "doc/guide/vms.md#snapshots",
     backups: "doc/guide/backups.md",
     replica: "doc/guide/replicas.md",
@@ -58,6 +59,8 @@ const PAGES = [
         load: lazy(async () => (await import("./storage/index.js")).storagesPage) },
     { group: "Resources", path: "networks", title: "Networks", icon: "network", help: "doc/guide/networks.md",
         load: lazy(async () => (await import("./networks/index.js")).networksPage) },
+    { group: "Resources", path: "firewall", title: "Firewall", icon: "firewall", help: "doc/guide/firewall.md",
+        load: lazy(async () => (await import("./firewall/index.js")).firewallPage) },
     { group: "Resources", path: "devices", title: "Devices", icon: "device", help: "doc/reference/devices.md",
         load: lazy(async () => (await import("./devices/index.js")).devicesPage) },
 

@@ -14,7 +14,7 @@ const PAGES = {
     backups: ["backups", "Backups"], trash: ["trash", "Trash"], replica: ["replicas", "Replicas"], site: ["replicas", "Replicas"],
     project: ["projects", "Projects"], rule: ["rules", "Rules"], op: ["tasks", "History"], events: ["events", "Events"],
     settings: ["settings", "Settings"], alert: ["alerts", "Alerts"], access: ["access", "Users and API"], api: ["access", "Users and API"],
-    check: ["check", "Check"], status: ["", "Overview"],
+    firewall: ["firewall", "Firewall"], check: ["check", "Check"], status: ["", "Overview"],
 };
 /** The tab of a VM's page. @type {Record<string, string>} */
 const TABS = { disk: "hardware", nic: "hardware", media: "hardware", snapshot: "snapshots", "cloud-init": "hardware" };

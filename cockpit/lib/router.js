@@ -4,17 +4,17 @@ import { isMember } from "./store.js";
 
 /** @typedef {{path: string[], params: Record<string, string>}} Route */
 
-const MEMBER_PAGES = ["vms", "backups", "snapshots", "trash", "tasks", "events", "screen"];
+const MEMBER_PAGES = ["vms", "firewall", "backups", "snapshots", "trash", "tasks", "events", "screen"];
 
 /** Whether the user has this page. @param {string} page the first part of a path */
 export function reachable(page) {
     return !isMember() || MEMBER_PAGES.includes(page);
 }
 
-/** Names of hosts and VMs need no escaping, so the path is not decoded. @returns {Route} */
+/** Of all names only PROJECT:NAME of a firewall group is escaped, so nothing else is decoded. @returns {Route} */
 export function route() {
     const [path, search] = location.hash.slice(1).split("?");
-    return { path: path.split("/").filter(Boolean), params: Object.fromEntries(new URLSearchParams(search)) };
+    return { path: path.replace(/%3A/gi, ":").split("/").filter(Boolean), params: Object.fromEntries(new URLSearchParams(search)) };
 }
 
 /** @param {string[]} path @param {Record<string, string>} [params] empty values are left out */

@@ -26,19 +26,23 @@ const vmResults = memo((/** @type {import("../vms/live.js").LiveVm[]} */ vms, /*
     }).sort(bestFirst);
 });
 
-/** @type {{kind: string, verb: string, list: string, link: (name: string) => string, note: (item: any) => string}[]} */
+/**
+ * @type {{kind: string, verb: string, list: string, link: (name: string) => string, note: (item: any) => string, ofMembers?: boolean}[]}
+ */
 const LISTS = [
     { kind: "Project", verb: "project list", list: "projects", link: (name) => href(["projects", name]), note: (item) => item.description },
     { kind: "Storage", verb: "storage list", list: "storages", link: (name) => href(["storage", name]), note: (item) => item.place },
     { kind: "Network", verb: "network list", list: "networks", link: () => href(["networks"]), note: (item) => item.bridge },
+    { kind: "Firewall group", verb: "firewall list", list: "groups", link: (name) => href(["firewall", name]),
+        note: (item) => item.description, ofMembers: true },
     { kind: "Device", verb: "device list", list: "devices", link: () => href(["devices"]), note: (item) => item.model },
     { kind: "Backup job", verb: "backups jobs", list: "jobs", link: () => href(["backups"]), note: (item) => item.schedule },
     { kind: "Backup target", verb: "backups targets", list: "targets", link: (name) => href(["backups", name]), note: (t) => t.location },
     { kind: "Rule", verb: "rule list", list: "rules", link: (name) => href(["rules"], { search: name }), note: () => "" },
 ];
 
-/** A member has no pages for these objects. */
-const lists = () => (isMember() ? [] : LISTS);
+/** A member has no pages for most of these objects. */
+const lists = () => LISTS.filter(({ ofMembers }) => ofMembers || !isMember());
 
 /** @param {Page[]} pages @returns {Place[]} */
 function otherPlaces(pages) {

@@ -7,6 +7,7 @@ export const SETTINGS = {
         viewers: ["Read-only group"],
         operators: ["Operators' group (runs VMs, drains hosts)"],
         guest_admins: ["Guest administrators' group"],
+        project_guards: ["Guard the interfaces of VMs that join a project", { on: "yes", off: "no" }],
     },
     "Incidents": {
         incident_alerts: ["Default for mail and chat when a host fails", { on: "a message and a summary", off: "each step" }],
@@ -127,6 +128,11 @@ export const ATTRIBUTES = {
         heartbeat_uptime_s: ["…and the VM has run for"],
         reset_limit: ["Resets before the guest is left alone"],
         reset_window_s: ["Resets are counted over"],
+    },
+    "Firewall": {
+        firewall: ["Groups that the VM names"],
+        guard: ["Guards against posing as another machine", { on: "all", off: "none" }],
+        nic_guards: ["Guards and addresses of single interfaces"],
     },
     "Dynamic memory": {
         memory_floor: ["Guaranteed memory"],

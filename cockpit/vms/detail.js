@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page of one VM: its heading, actions and tabs.
 import { h } from "../lib/dom.js";
+import { withLinks } from "../lib/hints.js";
 import { itemButton, menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { permitted, query } from "../lib/store.js";
@@ -13,6 +14,7 @@ import { actionButton } from "./perform.js";
 import { backupsTab } from "./tabs/backups.js";
 import { consoleTab } from "./tabs/console.js";
 import { downtimeTab } from "./tabs/downtime.js";
+import { firewallTab } from "./tabs/firewall.js";
 import { guestTab } from "./tabs/guest.js";
 import { hardwareTab } from "./tabs/hardware.js";
 import { policyTab } from "./tabs/policy.js";
@@ -30,6 +32,7 @@ const TABS = [
     { group: "Console", id: "screen", label: "Screen", view: screenTab, permission: "vm screenshot" },
     { group: "Console", id: "console", label: "Serial console", view: consoleTab, permission: "vm console --read-only" },
     { group: "Hardware", id: "hardware", label: "Hardware", view: hardwareTab },
+    { group: "Firewall", id: "firewall", label: "Firewall", view: firewallTab, permission: "firewall list" },
     { group: "Snapshots", id: "snapshots", label: "Snapshots", view: snapshotsTab },
     { group: "Protection", id: "backups", label: "Backups", view: backupsTab },
     { group: "Protection", id: "replica", label: "Replica", view: replicaTab, permission: "replica list" },
@@ -83,6 +86,7 @@ export function vmDetail(name, tabId) {
         tabRows(name, tabs, current),
         details.vm.guest_text && alertBox("warning", ["off", "ok"].includes(details.vm.guest) ? "Guest" : `Guest: ${details.vm.guest}`,
             prose(details.vm.guest_text)),
+        details.firewall_problem && alertBox("error", "Firewall", h("p.note", {}, withLinks(details.firewall_problem))),
         h("div.stack", { key: current.id }, current.view(details)),
     ]));
 }

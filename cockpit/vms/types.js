@@ -26,7 +26,8 @@
  *   statistics: Statistics | null, statistics_error: string, changed: string[], next_mem_mib: number, next_vcpus: number,
  *   task: {summary: string, step: string, undoing: boolean, permille: number} | null, reset_wall_ms: number, evidence: string,
  *   evidence_node: string, backup: import("../backups/types.js").VmBackups | null, replica: import("../replicas/types.js").Replica | null,
- *   hugepages: string, notes: string, given_addresses: string[], cpu: string, cpu_loss: string
+ *   hugepages: string, notes: string, given_addresses: string[], cpu: string, cpu_loss: string, firewall_groups: string[],
+ *   firewall_problem: string
  * }} Details
  */
 
@@ -47,7 +48,7 @@
 /**
  * @typedef {{
  *   mac: string, type: string, source: string, model: string, link: string, limits: string, inbound: number, outbound: number,
- *   network: string
+ *   network: string, guard: string, addresses: string[]
  * }} Nic
  */
 

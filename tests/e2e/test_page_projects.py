@@ -180,7 +180,7 @@ def test_an_administrator(cluster, api):
 def clone_and_use_the_screen(lab, page):
     page.wait_text("You have no VMs yet.")
     links = page.all("link", within=page.find("navigation"))
-    assert [link.text for link in links] == ["VMs", "Backups", "Snapshots", "Trash", "History", "Events"]
+    assert [link.text for link in links] == ["VMs", "Firewall", "Backups", "Snapshots", "Trash", "History", "Events"]
     page.press("Clone gold")
     page.expect_choices("Project", "", "web")
     page.expect_choices("Network", "", "team-lan")
@@ -248,14 +248,15 @@ def look_everywhere(page):
     page.do("Add disk", {"Size": "8M"})
     page.do("Delete", menu="Actions for vdb")
     page.wait_no_text("vdb", "table", "Disks")
-    assert page.text("navigation", "VM").split() == ["Summary", "Console", "Hardware", "Snapshots", "Backups", "Monitor", "Policy"]
-    tabs = "summary", "screen", "console", "snapshots", "backups", "hardware", "guest", "downtime", "policy"
-    for route in "/backups", "/trash", "/tasks", "/events", *(f"/vms/third/{tab}" for tab in tabs):
+    assert page.text("navigation", "VM").split() == \
+        ["Summary", "Console", "Hardware", "Firewall", "Snapshots", "Backups", "Monitor", "Policy"]
+    tabs = "summary", "screen", "console", "snapshots", "backups", "hardware", "firewall", "guest", "downtime", "policy"
+    for route in "/firewall", "/backups", "/trash", "/tasks", "/events", *(f"/vms/third/{tab}" for tab in tabs):
         page.visit(route)
         assert "Your role does not" not in page.text() and not page.script("return document.querySelector('.alert.tone-error')"), route
         linked = page.script("return [...document.links].filter(link => link.hash.startsWith('#/'))"
                              ".map(link => link.hash.split(/[/?]/)[1])")
-        assert set(linked) <= {"vms", "backups", "snapshots", "trash", "tasks", "events"}, route
+        assert set(linked) <= {"vms", "firewall", "backups", "snapshots", "trash", "tasks", "events"}, route
         if route in ("/backups", "/vms/third/summary", "/vms/third/policy"):
             judge_looks(page, "member" + route.replace("/", "-"))
     search(page, FOREIGN[:-1], ())

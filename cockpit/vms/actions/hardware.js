@@ -35,6 +35,12 @@ const LINK = [
     { arg: "outbound=", label: "Outbound limit", help: RATE },
 ];
 
+/** The VM's tab Firewall changes these alone. Here they take effect together with the interface's new network. @type {Field[]} */
+const GUARDS = [
+    { arg: "guard=", label: "Guards", help: "on, off, vm for those of the VM, or some such as on,-dhcp.", advanced: true },
+    { arg: "addresses=", label: "Addresses", help: "The guest's IP addresses or networks, with commas, or none.", advanced: true },
+];
+
 /** @type {Omit<import("./action.js").Field, "arg">} */
 export const CEPH_POOL = { label: "Ceph pool", list: "pools", placeholder: "None", needsChoices: true };
 /** @type {Field} */
@@ -217,6 +223,7 @@ export const addNic = {
         { arg: "model=", label: "Model", from: "nic add", placeholder: "Automatic" },
         { arg: "mac=", label: "MAC address", placeholder: "Random" },
         ...advanced(LINK),
+        ...GUARDS,
         SKIP_HOST_CHECK,
     ],
 };
@@ -229,6 +236,7 @@ export const editNic = {
         { arg: "network=", label: "Network", list: "networks" },
         ...LINK,
         { arg: "model=", label: "Model", from: "nic set", placeholder: "Unchanged", help: "Only of a stopped VM.", advanced: true },
+        ...GUARDS.map((field) => ({ ...field, placeholder: "Unchanged" })),
         SKIP_HOST_CHECK,
     ],
 };

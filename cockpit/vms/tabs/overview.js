@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A VM's first card: how to reach it, what it is made of, and how safe it is.
 import { backupBadge } from "../../backups/parts.js";
+import { groupLink } from "../../firewall/parts.js";
 import { h } from "../../lib/dom.js";
 import { reasonAndRemedy } from "../../lib/forecast.js";
 import { bytes, count, mib } from "../../lib/format.js";
 import { href } from "../../lib/router.js";
 import { isMember } from "../../lib/store.js";
-import { ago, card, facts, iconText, projectLink } from "../../lib/widgets.js";
+import { ago, card, commaList, facts, iconText, projectLink } from "../../lib/widgets.js";
 import { stateWords } from "../actions/action.js";
 import { systems } from "../choices.js";
 import { bootWords } from "./hardware.js";
@@ -86,6 +87,7 @@ export function overviewCard(details) {
         ["Thin clone of", isMember() ? details.templates.join(", ") : vmLinks(details.templates)],
         ["Thin clones", vmLinks(details.thin_clones, details.more_thin_clones)],
         ["Network", nics.length > 0 && nics.map((nic) => h("div", {}, nic.network || nic.source || nic.type, muted(` · ${nic.mac}`)))],
+        ["Firewall", details.firewall_groups.length > 0 && commaList(details.firewall_groups.map(groupLink))],
         ["Backup", backupView(details)],
         ["Protection", protectionView(details)],
     ]), h("a", { href: href(["vms", vm.name, "hardware"]) }, "All hardware"));

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The rules of one group: their table, and the dialogs for a single rule.
+import { confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { selectField, textField } from "../lib/form.js";
+import { menu } from "../lib/menu.js";
+import { table } from "../lib/table.js";
+import { badge, button, card } from "../lib/widgets.js";
+import { mayChange } from "./group-dialog.js";
+import { packetsView, uncountedView } from "./parts.js";
+
+/** @typedef {import("./types.js").Group} Group */
+/** @typedef {import("../lib/dialog.js").Values} Values */
+/**
+ * @typedef {{
+ *   action: import("./types.js").Action, text: string, service: string, way: string, peer: string, comment: string, packets?: number
+ * }} Rule
+ */
+
+/** Only cuts a stored rule into its parts (proto/firewall_rule.h). The cluster alone judges what is typed. */
+const PARTS = /^(.*?)(?:, *(from|to)=([^,]*))?(?:, *comment=(.*))?$/s;
+
+/** Those that deny come first, as they are judged. @param {Group} group @returns {Rule[]} */
+function rulesOf(group) {
+    return /** @type {const} */ (["deny", "allow"]).flatMap((action) => group[action].map((text) => {
+        const [, service, way = "from", peer = "", comment = ""] = PARTS.exec(text) ?? [];
+        const packets = group.counts.find((count) => count.action === action && count.rule === text)?.packets;
+        return { action, text, service, way, peer, comment, packets };
+    }));
+}
+
+/** @param {Values} values */
+function textOf({ services = "", way, peer = "", comment = "" }) {
+    const other = peer.trim() || (way === "to" && "any");
+    return [services.trim(), other && `${way}=${other}`, comment.trim() && `comment=${comment.trim()}`].filter(Boolean).join();
+}
+
+/** The command takes the rule as one value, so its errors stand below all of the parts. @param {Values} values @param {Rule} [rule] */
+function ruleFields({ way = "from" }, rule) {
+    const plain = { autocapitalize: "off" };
+    return h("fieldset.field", { "data-arg": "--allow --deny" }, h("legend", { hidden: true }, "Rule"), h("div.stack", {},
+        h("div.fields", {},
+            selectField("action", "Action", [["allow", "Allow"], ["deny", "Deny"]], { value: rule?.action }),
+            selectField("way", "Direction", [["from", "Incoming"], ["to", "Outgoing"]], { value: rule?.way })),
+        textField("services", "Protocol and ports", { ...plain, required: true, value: rule?.service,
+            help: "As tcp/22, udp/53,123, tcp/8000-8100, ping, icmp, ip/NUMBER or any." }),
+        textField("peer", way === "to" ? "Destination" : "Source", { ...plain, value: rule?.peer, placeholder: "any",
+            help: "An address, a network such as 10.0.5.0/24, tag:TAG, project:PROJECT or group:GROUP." }),
+        textField("comment", "Comment", { value: rule?.comment })));
+}
+
+/** @param {Values} values @param {Group} group */
+function consequence({ action, way }, group) {
+    if (action === "deny") return "It drops packets whatever any group allows, also of open connections.";
+    const isFirst = way === "to" && !rulesOf(group).some((rule) => rule.action === "allow" && rule.way === "to");
+    return isFirst && "With this first outgoing rule, the group's VMs can connect only to what a rule allows.";
+}
+
+/** @param {Group} group @param {Rule} [rule] the one to replace */
+function ruleDialog(group, rule) {
+    const title = `${rule ? "Edit" : "Add"} rule: ${group.name}`;
+    const ready = (/** @type {Values} */ values) => values.action !== rule?.action || textOf(values) !== rule?.text;
+    const command = (/** @type {Values} */ values) => ({
+        verb: "firewall set",
+        args: [group.name],
+        options: { ...rule && { [`remove-${rule.action}`]: rule.text }, [values.action]: textOf(values) },
+    });
+    openDialog({
+        title,
+        label: rule ? "Save" : "Add",
+        check: (values, complete) => complete && ready(values) && command(values),
+        body: (values, tried) => [
+            ruleFields(values, rule),
+            consequence(values, group) && h("p", {}, consequence(values, group)),
+            tried.remarksView(),
+        ],
+        ready,
+        submit: (values) => submit(title, command(values)),
+    });
+}
+
+/** @param {Group} group @param {Rule} rule */
+function removeRule(group, { action, text, way }) {
+    const isLast = way === "to" && rulesOf(group).filter((rule) => rule.action === "allow" && rule.way === "to").length === 1;
+    const allowed = isLast ? "Without an outgoing rule, the group lets its VMs connect to anything." : "Open connections go on.";
+    confirmAction({
+        title: `Remove rule: ${group.name}`,
+        text: [`The group no longer ${action === "allow" ? "allows" : "denies"} `, h("code", {}, text), ". ",
+            action === "allow" && allowed],
+        label: "Remove",
+        command: { verb: "firewall set", args: [group.name], options: { [`remove-${action}`]: text } },
+    });
+}
+
+/** @param {Group} group @returns {import("../lib/table.js").Column<Rule>[]} */
+function columns(group) {
+    const actions = (/** @type {Rule} */ rule) => mayChange(group) && menu(`Actions for ${rule.action} ${rule.text}`, [
+        { label: "Edit", run: () => ruleDialog(group, rule) },
+        { label: "Remove", danger: true, run: () => removeRule(group, rule) },
+    ]);
+    return [
+        { title: "Action", cell: ({ action }) => badge(action === "allow" ? "ok" : "error", action) },
+        { title: "Service", cell: ({ service }) => h("strong", {}, service) },
+        { title: "Peer", cell: ({ way, peer }) => `${way} ${peer || "any"}` },
+        { title: "Comment", cell: ({ comment }) => comment },
+        { title: "Packets", class: "number", cell: ({ packets }) => packetsView(packets) },
+        { title: "Actions", class: "actions", cell: actions },
+    ];
+}
+
+/** @param {import("./types.js").Groups} answer of `firewall show` */
+export function rulesCard(answer) {
+    const [group] = answer.groups;
+    const rows = rulesOf(group);
+    const empty = "The group has no rules, and so lets no connection in.";
+    return card("Rules", [
+        // A member may see two rules as the same text, because the names of other projects are hidden.
+        table({ label: "Rules of the group", columns: columns(group), rows, key: (rule) => rows.indexOf(rule), empty }),
+        uncountedView(answer),
+    ], mayChange(group) && button("Add rule", () => ruleDialog(group), "primary"));
+}
