@@ -15,10 +15,10 @@ from test_cockpit_vms import MARKUP, Page
 
 pytestmark = pytest.mark.hosts(2)
 SEARCH = "Search the cluster"
-VM_TABS = ("summary", "screen", "snapshots", "backups", "hardware", "downtime", "policy", "access")
+VM_TABS = ("summary", "screen", "snapshots", "backups", "hardware", "firewall", "downtime", "policy", "access")
 ROUTES = ("/", "/vms", "/hosts", "/hosts/host2", "/storage", "/networks", "/backups", "/backups/nas", "/replicas", "/rules", "/events",
           "/failovers", "/check", "/settings", "/tasks", "/projects", "/trash", "/snapshots", "/devices", "/alerts", "/access",
-          "/screen/shop", *(f"/vms/shop/{tab}" for tab in VM_TABS))
+          "/firewall", "/firewall/web", "/screen/shop", *(f"/vms/shop/{tab}" for tab in VM_TABS))
 OVERLAPS = """
 const box = document.querySelector(".toasts").getBoundingClientRect();
 return [...document.querySelectorAll("main button, header a")].filter((control) => {
@@ -40,6 +40,7 @@ def populate(lab, cluster):
     cluster.run("vm", "create", "gold", *small, *cloud, "--ip", "192.0.2.100/24", "--stopped")
     cluster.run("vm", "template", "gold", "--wait")
     cluster.run("network", "add", "lan", "--bridge", "br0")
+    cluster.run("firewall", "add", "web", "--allow", "tcp/80,443")
     (lab.shared / "backups").mkdir()
     cluster.run("backups", "target", "add", "nas", "/srv/vms/backups")
     cluster.run("backups", "job", "add", "nightly", "--tag", "production", "--schedule", "daily", "--target", "nas")
