@@ -9,15 +9,14 @@
 
 from __future__ import annotations
 
-import ctypes
 import re
 import socket
 import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
-from typing import IO, Any
+from contextlib import AbstractContextManager
+from typing import Any
 
 from labkit import wait_until
+from netns import inside
 from web_client import Client
 
 ADDRESS = "10.77.1.50"  # free on the mgmt network, for the cluster's address
@@ -26,11 +25,6 @@ ADDRESS = "10.77.1.50"  # free on the mgmt network, for the cluster's address
 def address_of(where: str) -> str:
     """Of a host's name; an address stays."""
     return re.sub(r"^host", "10.77.1.", where)
-
-
-def enter(namespace: IO[bytes]) -> None:
-    if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0) != 0:
-        raise OSError(ctypes.get_errno(), f"cannot enter {namespace.name}")
 
 
 class Api:
@@ -49,15 +43,9 @@ class Api:
     def token(self, name: str, role: str = "administrator", *options: str) -> str:
         return str(re.findall(r"hvt_[0-9a-f]{64}", self.cluster.run("access", "token", "add", name, "--role", role, *options).stdout)[0])
 
-    @contextmanager
-    def inside(self) -> Iterator[None]:
+    def inside(self) -> AbstractContextManager[None]:
         """Meanwhile this thread, and what it starts, is in the network that reaches the hosts."""
-        with open("/proc/thread-self/ns/net", "rb") as own, open(self.network, "rb") as switch:
-            enter(switch)
-            try:
-                yield
-            finally:
-                enter(own)
+        return inside(self.network)
 
     def dial(self, where: str = "host1", timeout: float = 120) -> socket.socket:
         with self.inside():

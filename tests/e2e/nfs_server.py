@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from labkit import wait_until
-from s3_server import inside
+from netns import inside
 
 ADDRESS = "127.0.0.1", 2049
 # Without CAP_SYS_RESOURCE version 6 needs Allow_Set_Io_Flusher_Fail. Version 4 only warns of that key.

@@ -3,7 +3,6 @@
 The programs are conda-forge's, which micromamba installs into the machine's cache once. A `weed` in PATH comes first.
 """
 
-import ctypes
 import hashlib
 import json
 import os
@@ -17,9 +16,9 @@ from contextlib import contextmanager, suppress
 import pytest
 
 from labkit import wait_until
+from netns import inside
 from releases import CACHE, alone
 
-CLONE_NEWNET = 0x40000000
 BUCKET = "backups"
 MASTER = "127.0.0.1:9333"
 PORTS = {"http": 8333, "https": 8443}
@@ -54,18 +53,6 @@ def installed(name, *packages):
 
 def find_weed():
     return shutil.which("weed") or installed("seaweedfs", "seaweedfs") / "weed"
-
-
-@contextmanager
-def inside(namespace):
-    """Meanwhile this thread's new sockets and programs are in that network namespace."""
-    libc = ctypes.CDLL(None)
-    with open("/proc/thread-self/ns/net", "rb") as here, open(namespace, "rb") as there:
-        assert libc.setns(there.fileno(), CLONE_NEWNET) == 0
-        try:
-            yield
-        finally:
-            assert libc.setns(here.fileno(), CLONE_NEWNET) == 0
 
 
 def in_background(function, *arguments):

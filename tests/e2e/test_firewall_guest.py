@@ -13,7 +13,7 @@ from pathlib import Path
 
 from filtered import BOTH, replace_keeper, tables, taps, wire
 from labkit import PATIENCE, Cluster, Lab, wait_until
-from s3_server import inside
+from netns import inside
 
 FIRST, SECOND = "10.9.0.2", "10.9.1.2"
 MACS = {FIRST: "52:54:00:09:00:02", SECOND: "52:54:00:09:01:02"}

@@ -1,49 +1,31 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Private networks: VXLAN between the lab's hosts."""
 
-import ctypes
 import json
 import os
 import select
 import socket
 import subprocess
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
 from typing import Any
 
 import pytest
 
-from api import Api, enter
+from api import Api
 from labkit import PATIENCE, Cluster, Lab, wait_until
+from netns import inside
 from sites import Sites
 from talkers import Talkers
 
 PORT = 5422
 EXPERIMENT = b"\x88\xb6"    # the type of our own frames
 QUIET = "52:54:00:00:07:07"
-CLONE_NEWNET, ETH_P_ALL = 0x40000000, 3
+ETH_P_ALL = 3
 
 
 @pytest.fixture(autouse=True)
 def no_kvm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("LAB_NO_KVM", "1")
-
-
-@contextmanager
-def inside(namespace: Path | None) -> Iterator[None]:
-    """Meanwhile this thread is in that network namespace, or with None in a new one."""
-    with open("/proc/thread-self/ns/net", "rb") as own:
-        if namespace:
-            with open(namespace, "rb") as other:
-                enter(other)
-        else:
-            assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
-        try:
-            yield
-        finally:
-            enter(own)
 
 
 def wire(interface: str) -> socket.socket:
@@ -104,7 +86,7 @@ def own_links(lab: Lab, host: str) -> list[Any]:
 
 def findings(cluster: Cluster) -> set[tuple[str, str]]:
     found = json.loads(cluster.run("check", "--json", check=False).stdout)["findings"]
-    assert not [f for f in found if "private networks' way" in f["text"]]
+    assert not [f for f in found if "private networks' way" in f["text"] or "only this host" in f["text"]]
     return {(f["code"], f["node"]) for f in found if f["code"].endswith("-private-network")}
 
 
@@ -170,6 +152,7 @@ def test_a_silent_guest_and_its_mtu(lab: Lab, cluster: Cluster) -> None:
     assert network(cluster, "lan")["mtu"] == 1450 and group[0].reaches(group[1], 1450)
     assert any(group[0].reaches(group[1], 1500) for _ in range(2))      # the first one earns a "packet too big"
     start_quiet(lab, cluster, "host2")
+    lab.exec("host2", "ln", "-s", "/srv/vms", "/var/lib/hvcluster/saved")
     run(cluster, "network set lan --mtu 1400", "vm save quiet --wait", "vm start quiet host2 --wait", "vm migrate quiet host3 --wait")
     assert "<mtu size='1450'/>" in live_xml(lab) and "<mtu" not in cluster.json("vm", "show", "quiet", "--xml")["xml"]
     run(cluster, "network add other --private --mtu 1300")
@@ -188,7 +171,7 @@ def test_a_silent_guest_and_its_mtu(lab: Lab, cluster: Cluster) -> None:
         assert frame in received(tap), station.address
     assert "<mtu size='1400'/>" in xml
 
-    run(cluster, "host remove host3 --yes --wait")
+    run(cluster, "host remove host3 --wait")
     wait_until(lambda: "10.77.0.3" not in lab.exec("host1", "bridge", "fdb").stdout, PATIENCE, "host3 is no peer")
     wait_joined(group[:2])
 
@@ -197,7 +180,7 @@ def test_a_silent_guest_and_its_mtu(lab: Lab, cluster: Cluster) -> None:
 def test_the_underlay_changes_and_fails(lab: Lab, cluster: Cluster) -> None:
     for host in lab.hosts:
         lab.exec(host, "sh", "-ec", f"echo 0 >/proc/sys/net/ipv6/conf/eth1/disable_ipv6; ip addr add fd77::{host[-1]}/64 dev eth1 nodad")
-    run(cluster, "network add lan --private")
+    run(cluster, "network add lan --private", "pki init", "token")      # hosts answer checks once there is a token
     group = stations(lab, cluster, "lan")
     wait_joined(group)
     assert not findings(cluster)
