@@ -18,7 +18,7 @@ def taps(lab: Lab, host: str, vm: str) -> list[str]:
 
 
 def rules(lab: Lab, host: str) -> str:
-    return str(lab.exec(host, "nft", "--terse", "list", "table", "bridge", "hvcluster_owned", check=False).stdout)
+    return str(lab.exec(host, "nft", "list", "table", "bridge", "hvcluster_owned", check=False).stdout)
 
 
 def keeper(lab: Lab, host: str) -> str:
@@ -42,7 +42,8 @@ def wire(lab: Lab) -> None:
 
     def ip_link(words: str) -> None:
         subprocess.run(["ip", "-n", switch, "link", *words.split()], check=True)
-    ip_link("add guests up type bridge ageing_time 0")
+    # A bridge takes another address when a port goes, and then forgets its neighbours.
+    ip_link("add guests address 02:00:00:00:09:01 up type bridge ageing_time 0")
     for host in lab.hosts:
         ip_link(f"add to-{host} up master guests type veth peer name cable netns {lab.network_of(host).name}")
         lab.exec(host, "sh", "-ec", "ip link add br0 up type bridge ageing_time 0; ip link set cable master br0 up")

@@ -2,6 +2,7 @@
 """A Linux guest is probed without pause through all that makes a tap or takes rules away."""
 
 import contextlib
+import errno
 import socket
 import subprocess
 import threading
@@ -65,9 +66,10 @@ class Probe:
             attempt.close()
 
     def judge(self, attempt: socket.socket) -> None:
-        """A refusal, too, shows that the guest has got the packet."""
+        """Only silence is right: a refusal shows that the guest has got the packet, and another error that none was sent."""
         with attempt, contextlib.suppress(OSError):
-            self.connected["refused" if attempt.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) else attempt.getpeername()[0]] += 1
+            error = attempt.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
+            self.connected[errno.errorcode[error] if error else attempt.getpeername()[0]] += 1
         self.judged += 1
 
     @contextlib.contextmanager
