@@ -11,6 +11,7 @@ from labkit import PATIENCE, Cluster, Lab, wait_until
 NIC = ("<interface type='bridge'><mac address='{mac}'/><source bridge='unconnected'/><model type='rtl8139'/><rom enabled='no'/>"
        "<address type='pci' bus='0' slot='5'/></interface>")
 NUMBER = 0x100e     # where a guest counts its frames
+RARP = 0x0100       # what QEMU's announcement after a migration has in place of a number
 ROUNDS = 6          # of frames from each neighbour, during which nobody else may be heard
 
 
@@ -49,7 +50,7 @@ class Talkers:
     def heard(self, name: str, after: dict[str, int]) -> list[str]:
         """The senders of the frames with numbers above `after`. A stranger's frames all count, under its MAC address."""
         frames = [(self.names.get(mac, mac), int(number, 16)) for mac, number in re.findall(r"heard (\w{12}) (\w{4})\n", self.log(name))]
-        return [sender for sender, number in frames if number > after.get(sender, -1)]
+        return [sender for sender, number in frames if number > after.get(sender, -1) and (number != RARP or sender not in after)]
 
     def wait_for_log(self, name: str) -> None:
         """Until the log has all that the guest has received by now. It also shows that a guest which hears nobody is alive."""

@@ -40,12 +40,13 @@ def test_a_running_vm_becomes_filtered_and_unfiltered(lab: Lab, cluster: Cluster
     talkers.start("b", "br0", "host2")
     assert has_nothing(lab)
     cluster.run("vm", "set", "a", "guard=on")
-    wait_port(lab, "host1", "vnet0")
+    [first] = taps(lab, "host1", "a")
+    wait_port(lab, "host1", first)
     talkers.expect(a=["b"], b=[])
     cluster.run("vm", "migrate", "a", "host2", "--wait")
     [tap] = taps(lab, "host2", "a")
-    assert tap.startswith("hvt")
-    wait_port(lab, "host1", "vnet0", present=False)
+    assert first.startswith("vnet") and tap.startswith("hvt")
+    wait_port(lab, "host1", first, present=False)
     talkers.expect(a=["b"], b=[])
 
     cluster.run("vm", "set", "a", "guard=off")
@@ -120,7 +121,7 @@ def test_nics_of_all_kinds(lab: Lab, cluster: Cluster) -> None:
     cluster.run("nic", "set", "db", "1", "bridge=br1")
     assert "is no Linux bridge" in cluster.run("nic", "add", "db", "network:direct", "--skip-host-check", check=False).stderr
     lab.exec("host1", "virsh", "attach-interface", "db", "bridge", "br0", "--model", "virtio")
-    wait_port(lab, "host1", "vnet0")
+    wait_port(lab, "host1", taps(lab, "host1", "db")[2])
 
     cluster.run("vm", "migrate", "db", "host2", "--wait")
     arrived = taps(lab, "host2", "db")
