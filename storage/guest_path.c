@@ -2,6 +2,7 @@
 #include "storage/guest_path.h"
 
 #include "base/text.h"
+#include "base/thread.h"
 #include "proto/lun_place.h"
 
 _Static_assert(sizeof(LUN_PLACES) == sizeof(LUN_DEVICES), "paths are translated in place");
@@ -26,6 +27,12 @@ bool guest_path_differs(const char *file)
 bool guest_folder_has_lock(const char *file)
 {
 	return guest_path_differs(file);
+}
+
+void guest_folder_write(char *file, void *(*work)(void *file))
+{
+	if (!guest_folder_has_lock(file) || !thread_start(work, file))
+		work(file);
 }
 
 char *guest_paths_to_files(char *text)

@@ -14,5 +14,7 @@ char *guest_paths_to_files(char *text);
 char *guest_xml_to_files(char *xml);
 /* Does a write beside this file wait for a lock of the cluster, which a failover must not do? */
 bool guest_folder_has_lock(const char *file);
+/* Calls `work` with the file: in a thread of its own if it would wait for that lock, else at once. */
+void guest_folder_write(char *file, void *(*work)(void *file));
 
 #endif

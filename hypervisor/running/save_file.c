@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
-#include "base/thread.h"
 #include "hypervisor/definition/limits.h"
 #include "hypervisor/definition/originals.h"
 #include "hypervisor/firewall/admit.h"
@@ -41,15 +40,11 @@ static void *delete_scratch(void *path)
 void save_delete_leftover(struct job *j)
 {
 	_cleanup_free_ char *image = staging_volume(j, j->leftover);
-	char *path;
 
-	if (image) {
+	if (image)
 		host_calls_at(image)->detach(staging_delete(j, image));
-		return;
-	}
-	path = save_path(j->xml, j->xml_len, j->leftover);
-	if (!guest_folder_has_lock(path) || !thread_start(delete_scratch, path))
-		delete_scratch(path);
+	else
+		guest_folder_write(save_path(j->xml, j->xml_len, j->leftover), delete_scratch);
 }
 
 enum job_step save_after_start(const struct job *j, enum job_step step)
