@@ -6,7 +6,7 @@
 #include "base/condition.h"
 #include "clusterd/requests/token_expiry.h"
 #include "clusterd/requests/vm_xml.h"
-#include "clusterd/underlay.h"
+#include "clusterd/requests/underlay.h"
 #include "clusterd/views/views.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"

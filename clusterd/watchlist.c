@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "clusterd/rbd_hosts.h"
-#include "clusterd/underlay.h"
+#include "clusterd/requests/underlay.h"
 #include "proto/message.h"
 #include "resource/placement/readiness.h"
 #include "resource/state/device.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/underlay.h"
+#include "clusterd/requests/underlay.h"
 
 #include "proto/message.h"
 #include "resource/state/migration_link.h"

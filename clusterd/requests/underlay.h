@@ -8,8 +8,8 @@
  *
  * `list` may be NULL. The caller frees what is returned.
  */
-#ifndef HV_CLUSTERD_UNDERLAY_H
-#define HV_CLUSTERD_UNDERLAY_H
+#ifndef HV_CLUSTERD_REQUESTS_UNDERLAY_H
+#define HV_CLUSTERD_REQUESTS_UNDERLAY_H
 
 #include "proto/network.pb-c.h"
 #include "quorum/nodelist.h"

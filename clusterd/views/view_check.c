@@ -3,7 +3,7 @@
  * clusterd's part of `hvcluster check`: the findings that follow from the replicated state, and the
  * plan of what the hosts are to measure (setup/check/survey.h).
  */
-#include "clusterd/underlay.h"
+#include "clusterd/requests/underlay.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/cpu_loss.h"
 #include "clusterd/views/view_items.h"

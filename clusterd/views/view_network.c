@@ -4,7 +4,7 @@
 
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/kept_cache.h"
-#include "clusterd/underlay.h"
+#include "clusterd/requests/underlay.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
 #include "resource/state/level.h"

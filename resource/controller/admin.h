@@ -27,7 +27,6 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 /* The largest node's memory; 0 when not every node has told its size. */
 uint64_t largest_node_mib(const struct cluster *c);
 struct answer answer_no_more_storages(void);
-struct answer answer_no_project(const char *name);
 /* Cancels a VM_REQUEST. */
 struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct operation *op);
 struct answer admin_balance_cancel(struct cluster *c, const char *actor, struct operation *op);

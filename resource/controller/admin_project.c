@@ -23,11 +23,6 @@ static const char *shown(const char *name)
 	return hv_name_valid(name) ? name : "?";
 }
 
-struct answer answer_no_project(const char *name)
-{
-	return answer_no(HV_NOT_FOUND, ALL_PROJECTS, "there is no project '%s'", shown(name));
-}
-
 /* ---- the items of the lists */
 
 static struct answer check_in_networks(const struct cluster *c, const char *name)

@@ -26,6 +26,12 @@ struct answer answer_no(enum hv_rc rc, const char *hint, const char *fmt, ...)
 	    .rc = rc, .text = hv_xstrdup(text), .hint = hint ? hv_xstrdup(hint) : NULL};
 }
 
+struct answer answer_no_project(const char *name)
+{
+	return answer_no(HV_NOT_FOUND, "hvcluster project list", "there is no project '%s'",
+			 hv_name_valid(name) ? name : "?");
+}
+
 struct answer answer_no_vm(const char *name)
 {
 	if (!hv_name_valid(name))

@@ -16,6 +16,7 @@ struct answer answer_ok(hv_op_id op);
 struct answer answer_no(enum hv_rc rc, const char *hint, const char *fmt, ...) _printf_(3, 4);
 struct answer answer_no_vm(const char *name);
 struct answer answer_no_node(const char *name);
+struct answer answer_no_project(const char *name);
 struct answer answer_held(const struct vm *vm);		  /* see vm_held() */
 struct answer answer_disks_in_doubt(const struct vm *vm); /* see overlay.h */
 struct answer answer_copy_in_doubt(const struct vm *vm);  /* see copy_doubt.h */

@@ -203,7 +203,7 @@ static bool vni_is_taken(const struct cluster *c, uint32_t vni)
  */
 static void make_private(const struct cluster *c, struct network *net, const Hv__NetworkAdd *add)
 {
-	uint32_t salt = (uint32_t)((cluster_now_us(c) * UINT64_C(0x9e3779b97f4a7c15)) >> 40);
+	uint32_t salt = (uint32_t)((c->now_us * UINT64_C(0x9e3779b97f4a7c15)) >> 40);
 	_cleanup_free_ char *bridge = NULL;
 	uint64_t index = c->index;
 	uint32_t vni;

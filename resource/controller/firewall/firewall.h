@@ -18,7 +18,6 @@
 /* Checks the command, and makes the group as it would be. `ret` must be freed in any case. */
 struct answer firewall_set_plan(const struct cluster *c, const Hv__FirewallSet *cmd,
 				struct firewall_group *ret);
-struct answer answer_no_firewall_group(const char *name);
 
 /* ---- admin_group.c */
 /* Refuses a project that an administrators' rule names. Else its groups and selectors go. */
@@ -36,6 +35,7 @@ void firewall_draft_done(struct vm *draft);
 #define _cleanup_draft_ _cleanup_(firewall_draft_done)
 bool firewall_guards_projects(const struct cluster *c);
 void firewall_drop_groups_of(struct vm_firewall *f, const char *project);
+struct answer answer_no_firewall_group(const char *name);
 /* Checks the groups that a VM would newly name. */
 struct answer firewall_check_named(const struct cluster *c, const struct vm *vm,
 				   const struct vm *draft);

@@ -8,12 +8,6 @@
 #define HELP "hvcluster help firewall add"
 #define PARTS_MAX 1024 /* of a command; far above what a group takes */
 
-struct answer answer_no_firewall_group(const char *name)
-{
-	return answer_no(HV_NOT_FOUND, FIREWALL_LIST_HINT, "there is no firewall group '%s'",
-			 firewall_group_name_valid(name) ? name : "?");
-}
-
 static const char *shown(const char *text)
 {
 	return strlen(text) <= FIREWALL_RULE_MAX && notes_valid(text) && !strchr(text, '\n')

@@ -65,6 +65,12 @@ void firewall_draft_assign(const struct cluster *c, const struct vm *vm,
 		vm_firewall_put(&ret->firewall, "guard", "on");
 }
 
+struct answer answer_no_firewall_group(const char *name)
+{
+	return answer_no(HV_NOT_FOUND, FIREWALL_LIST_HINT, "there is no firewall group '%s'",
+			 firewall_group_name_valid(name) ? name : "?");
+}
+
 struct answer firewall_check_named(const struct cluster *c, const struct vm *vm,
 				   const struct vm *draft)
 {

@@ -5,6 +5,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/tagging.h"
+#include "resource/controller/task/trash.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/fitness.h"
 #include "resource/state/level.h"
@@ -23,6 +24,18 @@ void *task_data(const struct vm *vm, const ProtobufCMessageDescriptor *type)
 void task_data_freep(void *message)
 {
 	protobuf_c_message_free_unpacked(*(void **)message, NULL);
+}
+
+Hv__TrashReturn *untrash_way(const Hv__VmFiles *files)
+{
+	_cleanup_message_ Hv__TrashReturn *back =
+	    message_unpack(&hv__trash_return__descriptor, files->from_trash);
+	const Hv__BackupSource *a = back && back->record ? back->record->attributes : NULL;
+
+	return a && a->n_attribute_keys == a->n_attribute_values && trash_id_valid(back->id) &&
+		       hv_uuid_valid(back->uuid)
+		   ? steal_ptr(back)
+		   : NULL;
 }
 
 void task_set_data(struct vm *vm, const ProtobufCMessage *data)

@@ -12,9 +12,11 @@
 void trash_take_remark(const struct cluster *c, struct vm *vm, const char *remark);
 void trash_end_answer(const struct cluster *c, struct vm *vm);
 
-/* ---- untrash.c */
-/* NULL: the files are no sound plan of that task. The caller frees. */
+/* ---- task_data.c */
+/* NULL: the files are no sound plan of the task "untrash". The caller frees. */
 Hv__TrashReturn *untrash_way(const Hv__VmFiles *files);
+
+/* ---- untrash.c */
 /* The VM that is coming back from this entry, or NULL. */
 const struct vm *untrash_vm_of(const struct cluster *c, const char *id);
 /* Refuses while the VM's task may still be filling one of its entries. */

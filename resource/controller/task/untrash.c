@@ -25,18 +25,6 @@ static const struct task_step steps[] = {
     {END, STEP_ON_NAMED_HOST, .on_error = END, .timeout_s = STEP_LONG_S},
 };
 
-Hv__TrashReturn *untrash_way(const Hv__VmFiles *files)
-{
-	_cleanup_message_ Hv__TrashReturn *back =
-	    message_unpack(&hv__trash_return__descriptor, files->from_trash);
-	const Hv__BackupSource *a = back && back->record ? back->record->attributes : NULL;
-
-	return a && a->n_attribute_keys == a->n_attribute_values && trash_id_valid(back->id) &&
-		       hv_uuid_valid(back->uuid)
-		   ? steal_ptr(back)
-		   : NULL;
-}
-
 static Hv__TrashReturn *way_of(const struct vm *vm)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
