@@ -61,7 +61,7 @@ static const struct type types[] = {
 	TYPE("WHEN", CHOICE, VIEWER, "when to use colours", .offers = "auto|always|never"),
 	TYPE("KIND", CHOICE, VIEWER, "the kind of a rule", .offers = "hosts|ban|together|apart|follow|after", .former = "nodes"),
 	TYPE("SECTION", CHOICE, VIEWER, "a kind of object in the file of 'export' and 'apply'",
-		.offers = "settings|fence_devices|zones|storages|networks|devices|alerts|projects|vms|rules|backup_targets|backup_jobs|replicas|grants|boot_certificates"),
+		.offers = "settings|fence_devices|zones|storages|networks|devices|alerts|projects|firewall_groups|vms|rules|backup_targets|backup_jobs|replicas|grants|boot_certificates"),
 	TYPE("ROLE", CHOICE, VIEWER, "what a grant allows", .offers = "viewer|operator|owner|administrator"),
 	TYPE("MODEL", CHOICE, VIEWER, "the model of a network interface", .offers = "virtio|e1000e|e1000|rtl8139|vmxnet3"),
 	TYPE("PAGES", CHOICE, VIEWER, "the size of huge pages", .offers = "off|on|2M|1G"),

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/config/compare.h"
+#include "cli/config/firewall.h"
 #include "cli/config/identity.h"
 #include "cli/config/left_out.h"
 #include "cli/config/references.h"
@@ -315,6 +316,8 @@ enum hv_rc cmd_apply(struct cli *cli)
 		rc = references_check_pruned(&plan);
 	if (rc == HV_OK)
 		rc = identity_check_vms(&plan);
+	if (rc == HV_OK)
+		rc = firewall_check_plan(&plan);
 	if (rc == HV_OK)
 		left_out_tell(&plan);
 	if (rc == HV_OK)

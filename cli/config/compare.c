@@ -132,7 +132,8 @@ static void prune_or_name(struct plan *plan, const json_t *section, json_t *pres
 		const json_t *have = json_object_get(present, plan->name);
 		struct step *step;
 
-		if (json_object_get(section, plan->name) || *text_at(have, ".foreign"))
+		if (json_object_get(section, plan->name) || *text_at(have, ".foreign") ||
+		    flag_at(have, ".readonly"))
 			continue;
 		if (!plan->prunes_objects ||
 		    (plan->kind->spares && plan->kind->spares(plan, have))) {

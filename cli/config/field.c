@@ -137,6 +137,8 @@ json_t *field_read(const struct config_field *f, const char *text, char **ret_wh
 	const char *help = "";
 	json_auto_t *value = NULL;
 
+	if (f->read)
+		return f->read(text, ret_why);
 	if (value_is(text, f->none ? f->none : "") && !f->preset && f->none)
 		return json_string("");
 	value = read_by_form(f, !*text && f->preset ? f->preset : text, ret_why);
@@ -259,6 +261,32 @@ json_t *value_of_names(char *const *names, size_t count)
 		json_array_append_new(list, json_text(names[i]));
 	value_sort(list);
 	return list;
+}
+
+bool value_has(const json_t *list, const char *item)
+{
+	for (size_t i = 0; text_in(list, i); i++)
+		if (strcmp(text_in(list, i), item) == 0)
+			return true;
+	return false;
+}
+
+static json_t *append_missing(json_t *to, const json_t *from, const json_t *unwanted)
+{
+	for (size_t i = 0; text_in(from, i); i++)
+		if (!value_has(to, text_in(from, i)) && !value_has(unwanted, text_in(from, i)))
+			json_array_append(to, json_array_get(from, i));
+	return to;
+}
+
+json_t *value_union(const json_t *list, const json_t *more)
+{
+	return append_missing(value_without(list, NULL), more, NULL);
+}
+
+json_t *value_without(const json_t *list, const json_t *unwanted)
+{
+	return append_missing(json_array(), list, unwanted);
 }
 
 json_t *sorted_keys(json_t *map)

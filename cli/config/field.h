@@ -56,6 +56,8 @@ struct config_field {
 	const char *names;	 /* "hosts", or the section whose objects its values or keys name */
 	const struct config_field *members;
 	enum hv_rc (*check)(const char *key, const char *value, const char **ret_help);
+	/* As field_read(), for a value that its form does not describe. */
+	json_t *(*read)(const char *text, char **ret_why);
 };
 #define EACH_FIELD(f, fields) for (const struct config_field *f = (fields); f->name; f++)
 
@@ -77,6 +79,10 @@ char *value_word(const json_t *value);
 json_t *value_of_size(uint64_t bytes);
 json_t *value_of_names(char *const *names, size_t count); /* a set */
 void value_sort(json_t *list);				  /* of strings; drops duplicates */
+/* For lists of strings, which may be NULL. The results keep the order, and have each item once. */
+bool value_has(const json_t *list, const char *item);
+json_t *value_union(const json_t *list, const json_t *more);
+json_t *value_without(const json_t *list, const json_t *unwanted);
 /* The keys of a map as a sorted list. */
 json_t *sorted_keys(json_t *map);
 /* Without white space at its end. */

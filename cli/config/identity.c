@@ -5,6 +5,7 @@
 #include "cli/config/vm.h"
 #include "cli/notice.h"
 #include "cli/values.h"
+#include "proto/firewall_rule.h"
 
 #include <string.h>
 
@@ -37,12 +38,28 @@ bool identity_is_new(const struct plan *plan, const struct kind *kind, const cha
 	return false;
 }
 
+/* A firewall group would filter the VMs that the cluster has. */
+static bool selects_others(const struct plan *plan, const json_t *want)
+{
+	_cleanup_free_ char *owner = firewall_group_project(plan->name);
+	const json_t *projects = json_object_get(want, "projects");
+
+	if (owner && identity_is_new(plan, &kind_projects, owner))
+		return false;
+	for (size_t i = 0; text_in(projects, i); i++)
+		if (!identity_is_new(plan, &kind_projects, text_in(projects, i)))
+			return true;
+	return vm_tags_are_used(plan->present, json_object_get(want, "tags"));
+}
+
 /* A rule may move or stop a VM, and a job would back it up. The other cluster's fence device would switch off the wrong host. */
 static bool changes_others(const struct plan *plan, const json_t *want)
 {
 	bool selects = plan->kind == &kind_rules || plan->kind == &kind_backup_jobs;
 	const json_t *vms = selects ? json_object_get(want, "vms") : NULL;
 
+	if (plan->kind == &kind_firewall_groups)
+		return selects_others(plan, want);
 	for (size_t i = 0; text_in(vms, i); i++)
 		if (!identity_is_new(plan, &kind_vms, text_in(vms, i)))
 			return true;

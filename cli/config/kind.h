@@ -10,7 +10,8 @@
  *   .default   such defaults, for --exact; null: it is not known
  *   .empty     of a wanted object, and of the file: the lists and maps that have no value
  *   .foreign   why the object is not this cluster's to export, change or prune
- *   .vms       of a storage, network or device: the first VMs that use it
+ *   .readonly  the caller sees it, but may not change it, so --prune leaves it alone
+ *   .vms       of a storage, network, device or firewall group: the first VMs that use it
  */
 #ifndef HV_CLI_CONFIG_KIND_H
 #define HV_CLI_CONFIG_KIND_H
@@ -47,7 +48,8 @@ struct kind {
 
 extern const struct kind kind_settings, kind_fence_devices, kind_zones, kind_storages,
     kind_networks, kind_devices, kind_alerts, kind_vms, kind_rules, kind_backup_targets,
-    kind_backup_jobs, kind_replicas, kind_projects, kind_grants, kind_boot_certificates;
+    kind_backup_jobs, kind_replicas, kind_projects, kind_grants, kind_boot_certificates,
+    kind_firewall_groups;
 
 /* In the order of the document. NULL: there are no more, or there is no such kind. */
 const struct kind *kind_at(size_t i);

@@ -87,6 +87,8 @@ void plan_splice(struct plan *plan, size_t first, size_t count, struct plan *oth
 		plan->steps[first + i] = other->steps[i];
 	plan->count = first + other->count + rest;
 	other->count = 0;
+	for (size_t i = first; i < plan->count; i++)
+		plan->steps[i]->number = i;
 }
 
 /* ---- making a step */

@@ -14,6 +14,7 @@ enum phase {
 	PHASE_ALERTS,
 	PHASE_PROJECTS,
 	PHASE_PROJECT_NETWORKS,
+	PHASE_GROUPS,	    /* of the firewall; firewall.h explains the order */
 	PHASE_REMOVE_USERS, /* of VMs: rules, jobs, replicas */
 	PHASE_MANAGE,
 	PHASE_STOPS,
@@ -23,6 +24,7 @@ enum phase {
 	PHASE_JOBS,
 	PHASE_GRANTS, /* and the projects' templates and targets */
 	PHASE_REMOVE_VMS,
+	PHASE_LEAVE_GROUPS,
 	PHASE_REPLICAS,
 	PHASE_STARTS,
 	PHASE_REMOVE_REST,

@@ -2,6 +2,7 @@
 #include "cli/config/references.h"
 
 #include "cli/config/vm.h"
+#include "proto/firewall_rule.h"
 
 #include <string.h>
 
@@ -12,7 +13,8 @@ static void add_name(json_t *names, const char *sort, const char *word)
 	/* A rule's host may have "=PRIORITY". */
 	_cleanup_free_ char *name = hv_xstrndup(word, strcspn(word, "="));
 
-	if (hv_name_valid(name))
+	if (kind_find(sort) == &kind_firewall_groups ? firewall_group_name_valid(name)
+						     : hv_name_valid(name))
 		json_object_set_new(map_at(names, sort), name, json_true());
 }
 
@@ -46,6 +48,16 @@ static void collect(const struct config_field *fields, const json_t *object, boo
 	}
 }
 
+void references_add(struct plan *plan, const char *sort, const char *name, bool may_lack)
+{
+	if (!plan->references)
+		plan->references = json_array();
+	json_array_append_new(plan->references,
+			      json_pack("{ss ss ss ss sb}", "kind", plan->kind->name, "object",
+					plan->name, "sort", sort, "name", name, "has_it",
+					may_lack));
+}
+
 void references_note(struct plan *plan, const json_t *want, const json_t *have)
 {
 	json_auto_t *wanted = json_object(), *present = json_object();
@@ -56,17 +68,12 @@ void references_note(struct plan *plan, const json_t *want, const json_t *have)
 	collect(plan->kind->fields(), have, false, present);
 	if (plan->kind->named_by_vm)
 		add_name(wanted, kind_vms.name, plan->name);
-	if (!plan->references)
-		plan->references = json_array();
 	json_object_foreach(wanted, sort, names)
 	{
 		json_object_foreach(names, name, item)
 		{
-			json_array_append_new(
-			    plan->references,
-			    json_pack("{ss ss ss ss sb}", "kind", plan->kind->name, "object",
-				      plan->name, "sort", sort, "name", name, "has_it",
-				      flag_at(json_object_get(present, sort), name)));
+			references_add(plan, sort, name,
+				       flag_at(json_object_get(present, sort), name));
 		}
 	}
 }

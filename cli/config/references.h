@@ -12,6 +12,8 @@
 
 /* Collects the objects that plan->name refers to in the file. `have` is NULL if it is new. */
 void references_note(struct plan *plan, const json_t *want, const json_t *have);
+/* Notes one that no key has. With `may_lack` it need not exist, but must not be pruned. */
+void references_add(struct plan *plan, const char *sort, const char *name, bool may_lack);
 /* Each of those must exist after the plan. A refusal is reported. */
 enum hv_rc references_check(struct plan *plan);
 /* in_use.c: a pruned object must have no user left. A refusal is reported. */

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps that change a VM: `vm set`, its devices, and whether it is a template. */
+#include "base/text.h"
+#include "cli/config/firewall.h"
 #include "cli/config/vm.h"
 #include "proto/tags.h"
 
@@ -107,14 +109,52 @@ static void plan_project(struct plan *plan, const char *project)
 		step_add(plan, ACTION_CHANGE, "project release", plan->name);
 }
 
+/* A VM may get guards when it joins a project, but not before the cluster's upgrade is finished. */
+static bool has_guards(const struct plan *plan)
+{
+	bool known = true;
+
+	if (plan->present)
+		present_has(plan->present, GATE_FIREWALL, &known);
+	return known;
+}
+
+/* Step `first` has set `gains` ahead of the VM's other steps. It stays only if one of those could open the VM. */
+static void settle_gains(struct plan *plan, size_t first, json_t *gains, json_t *changed)
+{
+	bool needed = false;
+	const char *key;
+	json_t *value;
+
+	for (size_t i = first; i < plan->count; i++)
+		needed |= text_starts(plan->steps[i]->title, "project ") ||
+			  text_starts(plan->steps[i]->title, "nic ");
+	if (!needed) {
+		plan_splice(plan, first, 1, &(struct plan){0});
+		return;
+	}
+	json_object_foreach(gains, key, value)
+	{
+		if (json_equal(value, json_object_get(changed, key)))
+			json_object_del(changed, key);
+	}
+}
+
 enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have)
 {
 	json_auto_t *changed = compare_keys(vm_fields(), want, have);
 	const json_t *is_template = json_object_get(changed, "is_template");
 	enum hv_rc rc =
 	    json_is_true(is_template) ? vm_need_stopped(plan, have, "is_template") : HV_OK;
+	json_auto_t *gains =
+	    flag_at(have, ".active") ? vm_firewall_gains(plan, changed, have) : NULL;
+	json_auto_t *early = json_copy(gains);
+	const size_t first = plan->count;
 
-	if (json_object_get(changed, "project")) /* first, so that its new quota counts */
+	put_keys(plan, early, want, have, FIELD_ATTRIBUTE, VM_FIREWALL_KEYS);
+	if (*text_at(changed, "project") && is_at(want, "guard", "off") && has_guards(plan))
+		keep_with(changed, want, "project", "guard");
+	if (json_object_get(changed, "project")) /* before the rest, so that its new quota counts */
 		plan_project(plan, text_at(changed, "project"));
 	if (flag_at(changed, "managed")) { /* the cluster changes and stops only a managed VM */
 		put_keys(plan, changed, want, have, FIELD_ATTRIBUTE, "managed");
@@ -125,6 +165,10 @@ enum hv_rc vm_plan_changes(struct plan *plan, json_t *want, json_t *have)
 		step_add(plan, ACTION_CHANGE, "vm untemplate", plan->name);
 	if (rc == HV_OK)
 		rc = plan_hardware(plan, changed, want, have);
+	if (json_object_size(gains))
+		settle_gains(plan, first, gains, changed);
+	if (json_object_get(changed, "firewall") || json_object_get(changed, "guard"))
+		put_keys(plan, changed, want, have, FIELD_ATTRIBUTE, VM_FIREWALL_KEYS);
 	put_keys(plan, changed, want, have, FIELD_ATTRIBUTE, NULL);
 	if (json_is_true(is_template))
 		step_add(plan, ACTION_CHANGE, "vm template", plan->name);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The defaults of a VM's keys (defaults.h), which depend on how its entry would make it. */
 #include "cli/config/defaults.h"
+#include "cli/config/firewall.h"
 #include "cli/config/vm.h"
 #include "cli/values.h"
 #include "proto/granted.h"
@@ -128,6 +129,7 @@ void vm_defaults(const json_t *want, json_t *have, const json_t *source)
 		as_created(want, have);
 	else
 		set_unknown(have, HARDWARE "," RESETS);
+	vm_firewall_defaults(have, source);
 	set_unknown(have, "hugepages"); /* exports of 0.18.0 lack the key */
 	if (*text_at(have, ".role") || strstr(text_at(have, "xml"), LIMITS_NAMESPACE))
 		keep_limits(have);

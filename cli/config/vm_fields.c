@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The keys of a VM: those of `vm create` and `vm clone` from this table, and all of `vm set`. */
+#include "cli/config/firewall.h"
 #include "cli/config/vm.h"
 #include "cli/keys.h"
 #include "cli/vm/change.h"
@@ -27,6 +28,9 @@ const struct config_field nic_fields[] = {
 	{"link", .form = "up|down", .preset = "up", .help = "whether the cable is plugged in"},
 	{"inbound", .form = "RATE|unlimited", .preset = "unlimited", .help = "the most bytes a second to the guest"},
 	{"outbound", .form = "RATE|unlimited", .preset = "unlimited", .help = "the most bytes a second from the guest"},
+	{"guard", .form = "GUARDS", .preset = "vm", .read = nic_guard_read, .help = "its own guards, or vm for those of the VM"},
+	{"addresses", .shape = SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET, .form = "TEXT", .none = "none", .read = nic_address_read,
+	 .help = "the IP addresses and networks that the guest may use on it"},
 	{0},
 };
 
@@ -48,6 +52,8 @@ static const struct config_field rows[] = {
 	{"memory_floor", .flags = FIELD_MIB},
 	{"memory_ceiling", .flags = FIELD_MIB},
 	{"tags", OPT_NEW_TAGS, SHAPE_LIST, FIELD_ALWAYS | FIELD_COMMAS | FIELD_SET | FIELD_LOWER_CASE, .none = "none"},
+	{"firewall", .shape = SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET, .none = "none", .names = "firewall_groups"},
+	{"guard", .read = guards_read},
 	{"notes", .option = OPT_NOTES},
 
 	{"state", .flags = FIELD_ALWAYS, .form = "running|stopped", .help = "the VM's desired state; a new one runs by default"},
@@ -85,7 +91,7 @@ static void describe_attribute(struct config_field *f)
 
 	f->flags |= FIELD_ATTRIBUTE;
 	f->check = vm_attribute_check;
-	for (size_t i = 0; f->option == NO_OPTION && i < vm_attribute_count(); i++)
+	for (size_t i = 0; f->option == NO_OPTION && !f->none && i < vm_attribute_count(); i++)
 		if (strcmp(vm_attribute_at(i)->key, f->name) == 0)
 			f->preset = vm_attribute_text(fresh, i); /* lives as long as the table */
 	vm_free(fresh);
@@ -105,6 +111,8 @@ const struct config_field *vm_fields(void)
 		_cleanup_free_ char *word = hv_xasprintf("%s=", keys[i].name);
 
 		hv_assert(i < KEYS_MAX);
+		if (strcmp(keys[i].name, "nic_guards") == 0) /* the entries of `nics` have these */
+			continue;
 		f = f ? f : &fields[count++];
 		f->name = keys[i].name;
 		f->form = keys[i].form;

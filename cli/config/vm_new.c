@@ -258,8 +258,12 @@ static enum hv_rc plan_with_new_disks(struct plan *plan, const json_t *want, con
 				   "no VM has its UUID, and only its xml can bring it back");
 	if (rc != HV_OK)
 		return rc;
-	return source ? plan_clone(plan, want, source, forecast)
-		      : plan_create(plan, want, forecast);
+	rc = source ? plan_clone(plan, want, source, forecast) : plan_create(plan, want, forecast);
+	/* As the setting project_guards does by default. An owner could take no step for it. */
+	if ((*text_at(want, "project") || (plan->present && !plan->present->admin)) &&
+	    (!*text_at(forecast, "guard") || is_at(forecast, "guard", "off")))
+		json_object_set_new(forecast, "guard", json_string("on"));
+	return rc;
 }
 
 enum hv_rc vm_plan_new(struct plan *plan, json_t *want, const json_t *source, json_t **ret)

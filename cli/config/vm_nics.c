@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps for a VM's network interfaces. */
 #include "cli/config/defaults.h"
+#include "cli/config/firewall.h"
 #include "cli/config/left_out.h"
 #include "cli/config/vm.h"
 #include "cli/notice.h"
 #include "proto/tags.h"
 
 #define SETTINGS "model,link,inbound,outbound"
+#define GUARDS "guard,addresses"
 #define NONE SIZE_MAX
 
 /* ---- which interface an entry means */
@@ -107,7 +109,19 @@ static struct step *nic_step(struct plan *plan, enum step_action action, const c
 	return step;
 }
 
-static enum hv_rc add_nic(struct plan *plan, const json_t *nic)
+/* `value` NULL: the default. */
+static void put_key(struct step *step, const char *key, const json_t *value)
+{
+	const struct config_field *f = field_find(nic_fields, key);
+
+	if ((f->none || f->preset) && field_is_preset(f, value))
+		step_word(step, "%s=%s", key, f->none ? f->none : f->preset);
+	else
+		step_pair(step, key, value);
+}
+
+/* Beside NICs with guards of their own, a new one would get all their guards and addresses. */
+static enum hv_rc add_nic(struct plan *plan, const json_t *nic, bool beside_guards)
 {
 	struct step *step = step_add(plan, ACTION_ADD, "nic add", plan->name);
 
@@ -118,6 +132,11 @@ static enum hv_rc add_nic(struct plan *plan, const json_t *nic)
 	EACH_TAG (key, "mac," SETTINGS)
 		if (!field_is_preset(field_find(nic_fields, key), json_object_get(nic, key)))
 			step_pair(step, key, json_object_get(nic, key));
+	EACH_TAG (key, GUARDS)
+		if (!field_is_preset(field_find(nic_fields, key), json_object_get(nic, key)))
+			put_key(step, key, json_object_get(nic, key));
+		else if (beside_guards)
+			put_key(step, key, NULL);
 	return HV_OK;
 }
 
@@ -127,11 +146,11 @@ static enum hv_rc change_nic(struct plan *plan, const json_t *nic, const json_t 
 	json_auto_t *changed = changed_keys(nic, now);
 	struct step *step = NULL;
 
-	EACH_TAG (key, "network," SETTINGS) {
+	EACH_TAG (key, "network," SETTINGS "," GUARDS) {
 		if (!json_object_get(changed, key))
 			continue;
 		step = step ? step : nic_step(plan, ACTION_CHANGE, "nic set", present, i);
-		step_pair(step, key, json_object_get(changed, key));
+		put_key(step, key, json_object_get(changed, key));
 	}
 	return json_object_get(changed, "model")
 		   ? vm_need_stopped(plan, have, "an interface's model")
@@ -164,6 +183,8 @@ enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *hav
 	const size_t count = json_array_size(wanted);
 	_cleanup_free_ bool *taken = hv_xcalloc(json_array_size(present) + 1, sizeof(*taken));
 	_cleanup_free_ size_t *match = hv_xcalloc(count + 1, sizeof(*match));
+	const bool guarded =
+	    !*text_at(have, ".role") && (nics_have_guards(wanted) || nics_have_guards(present));
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; i < count; i++)
@@ -179,7 +200,8 @@ enum hv_rc vm_plan_nics(struct plan *plan, const json_t *want, const json_t *hav
 		if (!flag_at(have, ".new"))
 			defaults_compare(plan, nic_fields, nic, json_array_get(present, match[i]),
 					 part);
-		rc = match[i] == NONE ? add_nic(plan, nic) : change_nic(plan, nic, have, match[i]);
+		rc = match[i] == NONE ? add_nic(plan, nic, guarded)
+				      : change_nic(plan, nic, have, match[i]);
 	}
 	for (size_t i = 0; vm_misses_list(plan, want, have, "nics") && i < json_array_size(present);
 	     i++)

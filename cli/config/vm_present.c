@@ -2,6 +2,7 @@
 /* Reads VMs from the cluster: `vm show` has all but the sizes of disks, which a host measures. */
 #include "base/size.h"
 #include "base/text.h"
+#include "cli/config/firewall.h"
 #include "cli/config/origin.h"
 #include "cli/config/vm.h"
 #include "cli/format.h"
@@ -253,6 +254,7 @@ static json_t *vm_object(const Hv__VmShowResponse *r)
 	if (*text_at(vm, "devices") && !is_at(vm, "devices", "none"))
 		mark_usual(vm, "live_migration", false);
 	add_devices(r, vm);
+	vm_firewall_read(r, vm);
 	origin_read(r->origin, r->xml, vm);
 	add_circumstances(r, vm);
 	if (*r->xml)

@@ -11,6 +11,7 @@
 #include "cli/keys.h"
 #include "cli/option_rows.h"
 #include "cli/values.h"
+#include "proto/firewall_rule.h"
 #include "proto/tags.h"
 #include "resource/controller/admin_grant.h"
 
@@ -292,6 +293,8 @@ static bool is_name_of(const struct kind *kind, const char *name)
 	const char *colon = strchr(name, ':');
 	_cleanup_free_ char *host = hv_xstrndup(name, strcspn(name, ":"));
 
+	if (kind == &kind_firewall_groups)
+		return firewall_group_name_valid(name);
 	if (kind != &kind_fence_devices)
 		return hv_name_valid(name);
 	return colon && hv_name_valid(host) && hv_name_valid(colon + 1);
@@ -319,7 +322,10 @@ static json_t *read_section(struct reader *r, const struct place *above, const s
 			    r, &at,
 			    "the name of a %s has %sup to 63 letters, digits, '.', '_' and '-'",
 			    kind->noun,
-			    kind == &kind_fence_devices ? "the form HOST:DEVICE, each with " : "");
+			    kind == &kind_fence_devices ? "the form HOST:DEVICE, each with "
+			    : kind == &kind_firewall_groups
+				? "the form NAME or PROJECT:NAME, each with "
+				: "");
 		if (json_object_set_new(section, name,
 					read_object(r, &at, kind->fields(), object)) != 0)
 			return NULL;

@@ -60,6 +60,11 @@ projects:
     max_memory: 1G
     max_vms: 3
     templates: [gold]
+firewall_groups:
+  db:
+    allow: ["tcp/5432,from=tag:app", ping]
+    deny: ["any,to=10.0.0.0/8"]
+    tags: [db]
 vms:
   "007":
     disks:

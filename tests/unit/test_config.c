@@ -415,6 +415,51 @@ Test(config, projects_and_their_vms)
 	cr_assert_null(wish_of("grants: {'user:alice': {vms: {a: administrator}}}"));
 }
 
+Test(config, a_bad_firewall_rule_names_its_place)
+{
+	assert_refused("firewall_groups:\n  db:\n    allow:\n    - ping\n    - tcp/70000\n",
+		       "line 3: firewall_groups.db.allow: rule 'tcp/70000': ");
+	assert_refused("firewall_groups: {db: {allow: [tcp/22,from=10.0.0.1]}}", "needs quotes");
+	assert_refused("firewall_groups: {'a:b:c': {}}", "PROJECT:NAME");
+	assert_refused("vms: {a: {guard: -dhcp}}", "vms.a.guard: '-dhcp' is not");
+	assert_refused("vms: {a: {nics: [{addresses: 10.0.0.300}]}}", "10.0.0.300");
+}
+
+Test(config, a_firewall_group_gains_vms_first_and_loses_them_last)
+{
+	const char *db = "tags: [a], allow: [ping], description: old";
+
+	PLANS(firewall_groups, NULL, "tags: 'B,a', allow: ['tcp/80,443', ping, ping]", 0,
+	      "firewall add a --tag=a,b --allow=tcp/80,443 --allow=ping");
+	PLANS(firewall_groups, db, "allow: [ping, ping]", 0, "");
+	PLANS(firewall_groups, db, "tags: [b]", 0,
+	      "firewall set a --replace --tag=a,b --allow=ping; firewall set a --remove-tag=a");
+	PLANS(firewall_groups, db, "tags: []", 0, "firewall set a --remove-tag=a");
+	PLANS(firewall_groups, db, "deny: [any]", EXACT,
+	      "firewall set a --replace --description= --tag=a --deny=any; firewall set a "
+	      "--remove-tag=a");
+}
+
+Test(config, a_running_vm_gains_groups_and_guards_before_it_loses_any)
+{
+	const char *db = "project: p, firewall: [old], guard: mac, tags: [x], nics: [lan]";
+
+	PLANS(vms, db,
+	      "firewall: old, guard: 'mac,dhcp,-dhcp', nics: [{guard: vm, addresses: none}]", RUNS,
+	      "");
+	PLANS(vms, db, "firewall: [new], tags: [y], priority: 1", RUNS,
+	      "vm set a tags=y firewall=new; vm set a priority=1");
+	PLANS(vms, db, "project: q, firewall: [new, 'q:own']", RUNS,
+	      "vm set a firewall=new,old; project assign q a; vm set a firewall=new,q:own");
+	PLANS(vms, db, "guard: true, nics: [lan, dmz]", RUNS, "vm set a guard=on; nic add a dmz");
+	PLANS(vms, db, "guard: false, nics: [{guard: on, addresses: 10.0.0.1}, dmz]", RUNS,
+	      "nic set a 1 guard=on addresses=10.0.0.1; nic add a dmz guard=vm addresses=none; vm "
+	      "set a guard=off");
+	PLANS(vms, db, "firewall: none", RUNS, "vm set a firewall=none");
+	PLANS(vms, "guard: off", "project: q, guard: off", 0,
+	      "project assign q a; vm set a guard=off");
+}
+
 /* ---- stored forms */
 
 static bool is_made_with(const json_t *have, const char *keys)
