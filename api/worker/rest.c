@@ -195,7 +195,7 @@ static unsigned status_of_success(struct request *r, const json_t *document)
 	    !json_is_true(json_object_get(document, "changed")) ||
 	    json_is_true(json_object_get(document, "replaced")))
 		return 200;
-	if (r->route->noun->kind && name && hv_name_valid(name))
+	if (r->route->noun->kind && name && route_item_is_valid(r->route, name))
 		call_add_header(r->call, "location", "/v1/%s/%s", r->route->path, name);
 	return 201;
 }

@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/gate.h"
+#include "proto/firewall_rule.h"
+#include "proto/tags.h"
 
 #include <jansson.h>
 
@@ -22,7 +24,7 @@ static const struct noun nouns[] = {
 	{"host", .path = "hosts", "host", "nodes", "name"},
 	{"storage", .path = "storages", "storage", "storages", "name", "storages"},
 	{"network", .path = "networks", "network", "networks", "name", "networks"},
-	{"firewall", .path = "firewall-groups", "firewall_group", "groups", "name"},
+	{"firewall", .path = "firewall-groups", "firewall_group", "groups", "name", "firewall_groups"},
 	{"device", .path = "devices", "named_device", "devices", "name", "devices"},
 	{"image", .path = "images", "image", "images", "id", .elements = true},
 	{"trash", .path = "trash", "entry", "entries", "id"},
@@ -230,6 +232,12 @@ bool route_has_word(const struct route *route, const char *name)
 	return strstr(route->path, mark) != NULL;
 }
 
+bool route_item_is_valid(const struct route *route, const char *name)
+{
+	return strcmp(route->noun->kind, "firewall_groups") == 0 ? firewall_group_name_valid(name)
+								 : hv_name_valid(name);
+}
+
 bool route_is_verb(const struct route *route, const char *verb)
 {
 	const char *space = strrchr(route->command->name, ' ');
@@ -246,10 +254,11 @@ bool route_is_socket(const struct route *route)
 const struct request_kind *route_request(const struct route *route)
 {
 	static const struct request_kind applies = {SENDS_COMMAND(VM_ADD)};
-	static const struct request_kind applies_vm = {SENDS_COMMAND(VM_TASK)}; /* owners may */
+	static const struct request_kind applies_own = {SENDS_COMMAND(VM_TASK)}; /* owners may */
 	const struct command *c = route->command;
 
 	if (route->object && strcmp(route->method, "GET") != 0)
-		return strcmp(route->noun->kind, "vms") == 0 ? &applies_vm : &applies;
+		return tags_have("vms,firewall_groups", route->noun->kind) ? &applies_own
+									   : &applies;
 	return c->bare.request && strcmp(route->method, "GET") == 0 ? &c->bare : &c->sends;
 }

@@ -37,6 +37,8 @@ const struct route *route_at(size_t i);
 bool route_matches(const struct route *route, char *const *segments, size_t count,
 		   struct json_t *values);
 bool route_has_word(const struct route *route, const char *name);
+/* For a route whose noun has a `kind`: may an object of that have this name? */
+bool route_item_is_valid(const struct route *route, const char *name);
 /* Is the command's last word this one? */
 bool route_is_verb(const struct route *route, const char *verb);
 /* A console or a screen: its standard streams are a WebSocket. */

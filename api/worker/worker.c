@@ -106,7 +106,7 @@ static void answer_route(struct call *call, const struct route *route, json_t *v
 	if (fault || !has_right_protocol(call, route_is_socket(route)))
 		return;
 	/* "a,b" would be two VMs for the command. */
-	if ((vm && !hv_name_valid(vm)) || (item && !hv_name_valid(item)))
+	if ((vm && !hv_name_valid(vm)) || (item && !route_item_is_valid(route, item)))
 		call_refuse(call, 0,
 			    strcmp(route->method, "PUT") == 0 ? HV_BAD_INPUT : HV_NOT_FOUND,
 			    "letters, digits, '.', '_' and '-', at most 63",
