@@ -12,6 +12,7 @@
 #include "resource/state/api.h"
 #include "resource/state/device.h"
 #include "resource/state/boot_certificate.h"
+#include "resource/state/firewall.h"
 #include "resource/state/login_directory.h"
 #include "resource/state/login_user.h"
 #include "resource/state/network.h"
@@ -155,6 +156,29 @@ static void add_networks(Hv__Backup *b, const struct cluster *c, bool of_project
 	for (size_t i = 0; i < cluster_network_count(c); i++)
 		if ((cluster_network_at(c, i)->project != NULL) == of_projects)
 			APPEND(b, commands, backup_network(cluster_network_at(c, i)));
+}
+
+Hv__Command *backup_firewall_group(const struct firewall_group *g)
+{
+	Hv__Command *cmd = message_of_type(&hv__command__descriptor);
+
+	cmd->body_case = HV__COMMAND__BODY_FIREWALL_SET;
+	cmd->firewall_set = firewall_command(g);
+	cmd->firewall_set->replaces = false;
+	return cmd;
+}
+
+/* A group comes before the VMs, or if it needs a project, before any VM joins that. */
+static void add_firewall_groups(Hv__Backup *b, const struct cluster *c, bool of_projects)
+{
+	const struct firewall *all = cluster_firewall(c);
+
+	for (size_t i = 0; i < all->n_groups; i++) {
+		const struct firewall_group *g = &all->groups[i];
+
+		if ((g->n_projects || !firewall_belongs_to(g->name, NULL)) == of_projects)
+			APPEND(b, commands, backup_firewall_group(g));
+	}
 }
 
 Hv__Command *backup_named_device(const struct named_device *d)
@@ -484,6 +508,7 @@ static void add_rights(Hv__Backup *b, const struct cluster *c)
 		APPEND(b, commands, backup_directory(&api->directory));
 	for (size_t i = 0; i < all->n_items; i++)
 		APPEND(b, commands, backup_project(c, &all->items[i]));
+	add_firewall_groups(b, c, true);
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (cluster_vm_at(c, i)->project && is_complete(cluster_vm_at(c, i)))
 			add_membership(b, cluster_vm_at(c, i));
@@ -572,6 +597,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 		if (cluster_alerts(c)->programs[i].receiver.kind)
 			APPEND(b, commands,
 			       backup_receiver(c, cluster_alerts(c)->programs[i].name));
+	add_firewall_groups(b, c, false);
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (is_complete(cluster_vm_at(c, i)))
 			add_vm(b, c, cluster_vm_at(c, i));

@@ -26,6 +26,8 @@ Hv__Command *backup_storage(const struct storage *s);
 Hv__Command *backup_receiver(const struct cluster *c, const char *name);
 struct network;
 Hv__Command *backup_network(const struct network *net);
+struct firewall_group;
+Hv__Command *backup_firewall_group(const struct firewall_group *g);
 struct named_device;
 Hv__Command *backup_named_device(const struct named_device *d);
 Hv__Command *backup_device(const struct node *n, const struct fence_device *d);

@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/summed.h"
 #include "base/text.h"
+#include "proto/firewall_rule.h"
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/controller/admin_grant.h"
@@ -104,6 +105,12 @@ static bool is_about_rights(const Hv__Command *cmd)
 	       (!*grant->vm || hv_uuid_valid(grant->vm));
 }
 
+static bool is_new_group(const Hv__FirewallSet *set)
+{
+	return firewall_group_name_valid(set->name) && set->adds && !set->replaces && set->added &&
+	       !set->added->n_vms && !set->removed;
+}
+
 static bool is_restorable(Hv__Command *cmd)
 {
 	Hv__Command__BodyCase kind = cmd->body_case;
@@ -123,6 +130,7 @@ static bool is_restorable(Hv__Command *cmd)
 		boot_certificate_add_is_valid(cmd->boot_certificate_add)) ||
 	       (kind == HV__COMMAND__BODY_ALERT_ADD && !alert_add_fault(cmd->alert_add)) ||
 	       (kind == HV__COMMAND__BODY_NETWORK_ADD && !network_add_fault(cmd->network_add)) ||
+	       (kind == HV__COMMAND__BODY_FIREWALL_SET && is_new_group(cmd->firewall_set)) ||
 	       (kind == HV__COMMAND__BODY_DEVICE_ADD && !named_device_fault(cmd->device_add)) ||
 	       (kind == HV__COMMAND__BODY_BACKUP_TARGET_ADD && cmd->backup_target_add->target &&
 		hv_name_valid(cmd->backup_target_add->target->name)) ||

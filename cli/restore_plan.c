@@ -393,6 +393,8 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_receiver(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_BOOT_CERTIFICATE_ADD && all)
 			plan_boot_certificate(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_FIREWALL_SET && all)
+			restore_plan_group(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_VM_ADD && is_selected(&p, cmd->vm_add->name))
 			restore_plan_vm(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_RULE_ADD)

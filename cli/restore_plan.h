@@ -10,6 +10,7 @@
 #define HV_CLI_RESTORE_PLAN_H
 
 #include "cli/backup.h"
+#include "resource/state/name_list.h"
 
 enum restore_action {
 	RESTORE_PRESENT, /* the cluster has the same */
@@ -60,6 +61,17 @@ size_t restore_plan_count(const struct restore_plan *plan, enum restore_action a
 char *restore_missing_hosts(const Hv__Backup *b, const struct cluster *c, const char *off);
 /* The command that replicates as before. The caller frees. */
 char *restore_replica_command(const Hv__ReplicaAdd *add);
+
+/* ---- a saved VM (restore_plan_firewall.c) */
+/* NULL: it is at its default. */
+const char *restore_attribute(const Hv__VmAdd *add, const char *key);
+void restore_set_attribute(Hv__VmAdd *add, const char *key, const char *value);
+/* Adds the group to its attribute firewall. */
+void restore_name_group(Hv__VmAdd *add, const char *group);
+/* The backup's firewall groups that select it by tag or project. */
+struct name_list restore_selecting_groups(const Hv__Backup *b, const Hv__VmAdd *add);
+/* In the remark of its step. The group's name follows. */
+#define RESTORE_CLOSED "passes no packet, because it lacks firewall group "
 
 /* Begins the name of a run of `recover`. The time of the lost cluster's last configuration follows. */
 #define RECOVERY_RUN "recovery-"

@@ -2,6 +2,7 @@
 /* Plans the restore of projects, of their VMs' membership, of users, the directory and grants. */
 #include "cli/restore_planner.h"
 
+#include "resource/state/level.h"
 #include "resource/state/login.h"
 #include "resource/state/login_user.h"
 #include "resource/state/network.h"
@@ -114,6 +115,7 @@ static void plan_membership(struct planner *p, Hv__Command *cmd)
 
 	if (!uuid)
 		return;
+	cmd->project_assign->restored = gate_open(p->c, GATE_FIREWALL); /* it gets no new guards */
 	step = step_new(p, cmd, hv_xasprintf("project of vm %s", name));
 	if (now && strcmp(now->name, saved) != 0)
 		decide(step, RESTORE_KEEP, "is %s, and %s in the backup", now->name, saved);

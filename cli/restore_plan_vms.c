@@ -145,6 +145,8 @@ void restore_plan_vm(struct planner *p, Hv__Command *cmd)
 	if (vm == named && (!vm || (vm->restored && !vm->removing)) &&
 	    !skip_for_local_disks(p, step))
 		json_object_set_new(p->restored, add->name, json_string(add->uuid));
+	if (step->action == RESTORE_ADD)
+		restore_keep_groups(p, step);
 	if (vm && vm == named && is_refilled(vm))
 		set_put(p->refilled, add->name);
 }

@@ -114,6 +114,11 @@ void restore_plan_start(struct planner *p, Hv__Command *cmd);
 void restore_plan_replica(struct planner *p, Hv__Command *cmd);
 void restore_plan_replicated_tag(struct planner *p, Hv__Command *cmd);
 
+/* ---- restore_plan_firewall.c */
+void restore_plan_group(struct planner *p, Hv__Command *cmd);
+/* The step's VM names each saved group that would no longer select it, and so is closed if that is missing. */
+void restore_keep_groups(struct planner *p, struct restore_step *step);
+
 /* ---- restore_plan_projects.c. Ignores a command that is not about projects, users or grants. */
 void restore_plan_rights(struct planner *p, Hv__Command *cmd);
 

@@ -72,6 +72,22 @@ static bool binds(const Hv__RuleAdd *rule)
 		   : rule->hard || rule->kind != HV__RULE_KIND__RULE_NODES;
 }
 
+/* Without this command a group would not select the VM. One that it names closes it by itself. */
+static void hold_if_open(struct recovery *r, const Hv__Command *cmd, struct recovered_vm *vm)
+{
+	const bool joins =
+	    IS_COMMAND(cmd, PROJECT_ASSIGN) && strcmp(cmd->project_assign->vms[0], vm->name) == 0;
+	_cleanup_name_list_ struct name_list groups = {0};
+
+	if (joins || IS_COMMAND(cmd, FIREWALL_SET))
+		groups = restore_selecting_groups(r->backup, vm->add);
+	if (joins && groups.count)
+		recovered_hold(r, vm, NULL, "without its project it may lack a firewall group");
+	else if (!joins && groups.count && name_list_has(&groups, cmd->firewall_set->name))
+		recovered_hold(r, vm, NULL, "it would lack firewall group %s",
+			       cmd->firewall_set->name);
+}
+
 static char *command_for(const struct restore_step *step)
 {
 	static const struct {
@@ -80,6 +96,7 @@ static char *command_for(const struct restore_step *step)
 		    {"fence level", "fence level"},
 		    {"storage", "storage add"},
 		    {"network", "network add"},
+		    {"firewall group", "firewall set"},
 		    {"device", "device add"},
 		    {"alert", "alert add"},
 		    {"rule", "rule add"},
@@ -115,6 +132,8 @@ void recovery_loses_step(struct recovery *r, const struct restore_step *step, co
 		if (IS_COMMAND(cmd, RULE_ADD) && vm->add && binds(cmd->rule_add) &&
 		    is_member(cmd->rule_add, vm))
 			recovered_hold(r, vm, NULL, "it would lack rule %s", cmd->rule_add->name);
+		if (vm->add)
+			hold_if_open(r, cmd, vm);
 	}
 }
 

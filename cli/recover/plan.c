@@ -95,6 +95,9 @@ static void plan_configuration(struct recovery *r)
 		    (step->action == RESTORE_KEEP && !IS_COMMAND(step->command, VM_ADD)) ||
 		    (step->action == RESTORE_ADD && strstr(step->remark, ", without ")))
 			recovery_loses_step(r, step, step->remark);
+		if (strstr(step->remark, RESTORE_CLOSED))
+			recovery_loses(r, step->object, "hvcluster firewall add", "%s",
+				       strstr(step->remark, RESTORE_CLOSED));
 	}
 }
 

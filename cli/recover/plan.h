@@ -35,6 +35,7 @@ struct recovered_vm {
 	Hv__VmAdd *add;		  /* in the plan's backup; NULL with RECOVER_SKIP */
 	struct stored_vm *stored; /* NULL: the target has no point of it */
 	bool is_wanted;		  /* it was the cluster's at the end */
+	bool is_late;		  /* only its point has its definition */
 	bool is_template;
 	bool ran;  /* and has not been started here yet */
 	bool held; /* it must not start; a loss says why */

@@ -8,6 +8,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/placement/local_disks.h"
+#include "resource/state/firewall.h"
 
 static struct recovered_vm *add_vm(struct recovery *r, const char *name, const char *uuid)
 {
@@ -55,7 +56,8 @@ static Hv__VmAdd *definition_of_point(const struct recovered_vm *vm)
 	for (size_t i = 0; i < point->n_attribute_keys && i < point->n_attribute_values; i++) {
 		Hv__KeyValue *kv;
 
-		if (vm_attribute_check(point->attribute_keys[i], point->attribute_values[i],
+		if (attribute_is_firewall(point->attribute_keys[i]) || /* take_firewall() */
+		    vm_attribute_check(point->attribute_keys[i], point->attribute_values[i],
 				       &help) != HV_OK)
 			continue;
 		kv = MESSAGE_NEW(key_value);
@@ -122,6 +124,7 @@ static void add_late(struct recovery *r, struct recovered_vm *vm)
 		return;
 	}
 	take_definition(vm, definition_of_point(vm));
+	vm->is_late = true;
 	add_command(r, HV__COMMAND__BODY_VM_ADD)->vm_add = vm->add;
 	project = stored_fact(vm->stored, POINT_PROJECT);
 	if (project)
@@ -183,6 +186,34 @@ void recovery_list_vms(struct recovery *r)
 					"the target has neither its definition nor its disks");
 	}
 	qsort(r->vms, r->n_vms, sizeof(*r->vms), by_name);
+}
+
+/* ---- its firewall */
+
+/* A point that is newer than the configuration adds its groups and guards. What it lacks is kept. */
+static void take_firewall(struct recovery *r, struct recovered_vm *vm)
+{
+	const Hv__BackupSource *point = vm->stored->contents->source;
+	_cleanup_name_list_ struct name_list selecting =
+	    restore_selecting_groups(r->backup, vm->add);
+
+	for (size_t i = 0; i < point->n_attribute_keys && i < point->n_attribute_values; i++) {
+		const char *key = point->attribute_keys[i], *value = point->attribute_values[i],
+			   *help;
+		_cleanup_name_list_ struct name_list groups = {0};
+
+		if (!attribute_is_firewall(key) || !*value)
+			continue;
+		if (vm_attribute_check(key, value, &help) != HV_OK)
+			restore_name_group(vm->add, FIREWALL_UNKNOWN);
+		else if (strcmp(key, "firewall") != 0)
+			restore_set_attribute(vm->add, key, value);
+		else
+			groups = name_list_read(value);
+		for (size_t k = 0; k < groups.count; k++)
+			if (!name_list_has(&selecting, groups.at[k]))
+				restore_name_group(vm->add, groups.at[k]);
+	}
 }
 
 /* ---- did it run? */
@@ -266,6 +297,9 @@ void recovered_read(struct recovery *r, struct recovered_vm *vm)
 
 	if (vm->stored)
 		inventory_read_vm(r->cli, r->source, vm->stored);
+	if (vm->stored && vm->stored->contents &&
+	    (vm->is_late || point_wall_ms(vm->stored->point) > r->backup->wall_ms))
+		take_firewall(r, vm);
 	read_start(r, vm, &site);
 	if (now && !r->cli->options.if_lost &&
 	    (now->downtime.number || now->node || now->intent == INTENT_STARTED))

@@ -5,6 +5,7 @@
 #include "clusterd/requests/backup_readers.h"
 #include "proto/message.h"
 #include "resource/placement/backup_host.h"
+#include "resource/state/firewall.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 #include "tests/unit/cli_harness.h"
@@ -251,6 +252,96 @@ Test(backup, a_vm_that_fills_is_not_restored_without_its_target)
 	restore(fresh, path, (struct restore_options){.vms = (const char *[]){"web1"}, .n_vms = 1},
 		SIZE_MAX);
 	cr_assert_null(cluster_vm_by_name(fresh->c, "web1"));
+}
+
+/* ---- the firewall */
+
+static void add_group(struct world *w, const char *name, const char *tag, const char *project)
+{
+	struct firewall_group g = {(char *)name,
+				   "",
+				   .allow = (char *[]){"tcp/22,from=10.0.5.0/24"},
+				   .tags = (char *[]){(char *)tag},
+				   .projects = (char *[]){(char *)project},
+				   .n_allow = 1,
+				   .n_tags = tag != NULL,
+				   .n_projects = project != NULL};
+	_cleanup_message_ Hv__Command *cmd = backup_firewall_group(&g);
+	Hv__Command sent = *cmd;
+
+	command(w, &sent);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+/* The cluster of tests/compat/level19.backup. */
+static void save_with_groups(void)
+{
+	Hv__ProjectSet team = HV__PROJECT_SET__INIT;
+	Hv__ProjectAssign assign = HV__PROJECT_ASSIGN__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	team.name = assign.project = "team";
+	team.adds = true;
+	cmd.body_case = HV__COMMAND__BODY_PROJECT_SET;
+	cmd.project_set = &team;
+	command(old, &cmd);
+	assign.vms = (char *[]){"web2"};
+	assign.n_vms = 1;
+	cmd.body_case = HV__COMMAND__BODY_PROJECT_ASSIGN;
+	cmd.project_assign = &assign;
+	command(old, &cmd);
+	add_group(old, "front", "web", NULL);
+	add_group(old, "base", NULL, "team");
+	add_group(old, "team:own", NULL, NULL);
+	vm_set(old, "web1", "tags", "web");
+	vm_set(old, "web1", "nic_guards", "52:54:00:00:00:01 guard=on addresses=10.0.7.4");
+	vm_set(old, "web2", "firewall", "team:own");
+	vm_set(old, "web2", "guard", "off");
+	save(backup_of(old->c, "demo", 1700000000000));
+}
+
+static void assert_groups(const char *name, const char *groups, const char *lacking)
+{
+	_cleanup_free_ char *has = firewall_carried(fresh->c, vm(fresh, name));
+	_cleanup_free_ char *lacks = firewall_first_lacking(fresh->c, vm(fresh, name));
+
+	cr_assert_str_eq(has ? has : "", groups);
+	cr_assert_str_eq(lacks ? lacks : "", lacking);
+}
+
+Test(backup, a_file_with_firewall_groups_is_restored)
+{
+	restore(fresh, SAMPLES "level19.backup", everything, SIZE_MAX);
+	assert_groups("web1", "front", "");
+	assert_groups("web2", "base,team:own", "");
+	assert_groups("web3", "", "");
+	cr_assert(!vm(fresh, "web1")->firewall.groups && !vm(fresh, "web2")->firewall.guard);
+	cr_assert(strstr(vm(fresh, "web1")->firewall.nics, "addresses=10.0.7.4"));
+	cr_assert_str_eq(cluster_firewall_group(fresh->c, "base")->allow[0],
+			 "tcp/22,from=10.0.5.0/24");
+}
+
+Test(backup, a_restore_that_is_interrupted_leaves_no_vm_open)
+{
+	save_with_groups();
+	while (restore(fresh, path, (struct restore_options){0}, 1)) {
+		if (cluster_vm_by_name(fresh->c, "web1"))
+			assert_groups("web1", "front", "");
+		if (cluster_vm_by_name(fresh->c, "web2") && vm(fresh, "web2")->project)
+			assert_groups("web2", "base,team:own", "");
+	}
+	assert_groups("web2", "base,team:own", "");
+}
+
+Test(backup, a_vm_names_the_groups_that_no_longer_select_it)
+{
+	save_with_groups();
+	add_group(fresh, "front", "other", NULL);
+	restore(fresh, path,
+		(struct restore_options){.vms = (const char *[]){"web1", "web2"}, .n_vms = 2},
+		SIZE_MAX);
+	assert_groups("web1", "front", "");
+	assert_groups("web2", "base,team:own", "base");
 }
 
 /* The setting would refuse rules and VMs that the cluster had accepted before it was set. */

@@ -23,7 +23,7 @@ static Hv__BackupList *points;
 static json_t *plan;
 static Hv__Remnant__State disks = HV__REMNANT__STATE__MISSING;
 static uint64_t free_gib = 900;
-static const char *site_in_points, *failing_host;
+static const char *site_in_points, *groups_in_points, *failing_host;
 
 static Hv__BackupPoint *point_of(const char *name, int after_s)
 {
@@ -47,6 +47,10 @@ static void describe(const Hv__BackupQuery *q, Hv__BackupInventory *answer)
 	MESSAGE_APPEND(answer, disks, MESSAGE_NEW(backup_disk));
 	message_set(&answer->disks[0]->name, "vda");
 	answer->disks[0]->bytes = (q->measures ? 100 : 500) * GIB;
+	if (groups_in_points) {
+		MESSAGE_APPEND(answer->source, attribute_keys, hv_xstrdup("firewall"));
+		MESSAGE_APPEND(answer->source, attribute_values, hv_xstrdup(groups_in_points));
+	}
 	if (!site_in_points)
 		return;
 	MESSAGE_APPEND(answer->source, attribute_keys, hv_xstrdup(POINT_SITE));
@@ -248,6 +252,22 @@ Test(cli_recover, a_vm_that_no_host_can_hold_is_named)
 	plans("", HV_OK);
 	expect_vm("big", "skip", NULL);
 	expect_loss("vm big", "the largest host has 8192 MiB");
+}
+
+Test(cli_recover, a_firewall_group_that_only_a_later_point_knows_closes_its_vm)
+{
+	had("web", 1024, 0);
+	had("earlier", 1024, 0);
+	points->points[0]->time_s += 60;
+	MESSAGE_APPEND(points, points, point_of("late", 60));
+	groups_in_points = "new";
+	plans("", HV_OK);
+	expect_loss("vm web", "lacks firewall group new");
+	expect_loss("vm late", "lacks firewall group new");
+	expect_vm("earlier", "restore", "");
+	groups_in_points = "of a later release!";
+	plans("", HV_OK);
+	expect_loss("vm late", "passes no packet");
 }
 
 Test(cli_recover, rules_follow_their_hosts)
