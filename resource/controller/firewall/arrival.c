@@ -106,7 +106,7 @@ static void bind_to_source(const struct cluster *c, const struct vm *source, str
 	}
 }
 
-static bool has_entry_in(const struct nic_guards *nics, const char *xml)
+bool firewall_has_entry_in(const struct nic_guards *nics, const char *xml)
 {
 	for (; nics->count && *xml; xml++)
 		if (nic_guards_get(nics, xml) != &nics->other)
@@ -120,7 +120,7 @@ static void fold_entries(struct vm_firewall *f, const char *xml)
 	_cleanup_nic_guards_ struct nic_guards nics = {0};
 	_cleanup_free_ char *guards = NULL;
 
-	if (!nic_guards_read(f, &nics) || has_entry_in(&nics, xml))
+	if (!nic_guards_read(f, &nics) || firewall_has_entry_in(&nics, xml))
 		return;
 	guards = firewall_guards_text(nics.other.guards);
 	vm_firewall_put(f, "guard", guards);
@@ -174,11 +174,15 @@ bool firewall_draft_new(const struct cluster *c, const Hv__Command *cmd, struct 
 		vm_firewall_copy(&ret->firewall, &former->firewall);
 	for (size_t i = 0; add->restored && i < add->n_attributes; i++)
 		vm_firewall_put(&ret->firewall, add->attributes[i]->key, add->attributes[i]->value);
-	if (!ret->project || add->restored ||
-	    (former && strcmp(former->project, ret->project) == 0))
+	if (!ret->project || add->restored)
 		return true;
-	if (firewall_guards_projects(c) && !(keeps_guard && ret->firewall.guard))
+	if (former && strcmp(former->project, ret->project) == 0) {
+		/* Its backup may be older than its guards. */
+		if (!ret->firewall.guard && former->firewall.guard)
+			vm_firewall_put(&ret->firewall, "guard", former->firewall.guard);
+	} else if (firewall_guards_projects(c) && !(keeps_guard && ret->firewall.guard)) {
 		vm_firewall_put(&ret->firewall, "guard", "on");
+	}
 	return true;
 }
 

@@ -50,6 +50,8 @@ void firewall_store(struct cluster *c, struct vm *vm, const struct vm_firewall *
 bool firewall_draft_source(const struct cluster *c, const Hv__VmTask *task, struct vm *ret);
 /* The VM that the command adds. False: it adds none. */
 bool firewall_draft_new(const struct cluster *c, const Hv__Command *cmd, struct vm *ret);
+/* Has the definition a MAC address with an entry of its own? */
+bool firewall_has_entry_in(const struct nic_guards *nics, const char *xml);
 void firewall_arrive(struct cluster *c, const struct vm *draft);
 /* A replica takes the groups and guards of its source. */
 void firewall_follow(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word);

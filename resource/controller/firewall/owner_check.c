@@ -8,6 +8,8 @@
 #include "resource/controller/firewall/firewall.h"
 #include "resource/controller/grant_check.h"
 
+#define MOVES_NIC "this, because it may bring a NIC with fewer guards onto another network"
+
 static struct answer check_vms(const struct rights *r, const Hv__FirewallParts *p)
 {
 	struct answer a = answer_ok(0);
@@ -79,6 +81,21 @@ static struct answer check_set(const struct cluster *c, const Hv__VmSet *cmd)
 	return a.rc == HV_OK ? check_tags(c, draft.tags, vm->tags) : a;
 }
 
+/* Without a source, the draft has what a backup says, and an administrator may have taken that away since. */
+static struct answer check_brought(const struct vm *draft, bool has_source, const char *xml)
+{
+	_cleanup_name_list_ struct name_list named = name_list_read(draft->firewall.groups);
+	_cleanup_nic_guards_ struct nic_guards nics = {0};
+
+	if (!has_source && (only_in(&named, &(struct name_list){0}) || draft->firewall.nics))
+		return answer_not_granted(
+		    "this restore, because the cluster no longer knows the VM's firewall");
+	nic_guards_read(&draft->firewall, &nics);
+	return nic_guards_differ(&nics) && firewall_has_entry_in(&nics, xml)
+		   ? answer_not_granted(MOVES_NIC)
+		   : answer_ok(0);
+}
+
 /* In another project a copy would get the groups of both, and pass more than a VM of either. */
 static struct answer check_new(const struct cluster *c, const Hv__Command *cmd)
 {
@@ -86,8 +103,9 @@ static struct answer check_new(const struct cluster *c, const Hv__Command *cmd)
 	_cleanup_draft_ struct vm draft = {0};
 	_cleanup_name_list_ struct name_list had = {0};
 	_cleanup_name_list_ struct name_list gets = {0};
+	const bool has_source = firewall_draft_source(c, cmd->vm_task, &source);
+	struct answer a;
 
-	firewall_draft_source(c, cmd->vm_task, &source);
 	firewall_draft_new(c, cmd, &draft);
 	had = firewall_groups_of(c, &source);
 	gets = firewall_groups_of(c, &(struct vm){.project = draft.project});
@@ -96,7 +114,8 @@ static struct answer check_new(const struct cluster *c, const Hv__Command *cmd)
 	if (strlen(draft.tags) > TAGS_MAX && source.tags)
 		return answer_no(HV_LIMIT, "fewer or shorter tags",
 				 "the VM's tags would have more than %u characters", TAGS_MAX);
-	return check_tags(c, draft.tags, source.tags);
+	a = check_brought(&draft, has_source, cmd->vm_task->create->xml);
+	return a.rc == HV_OK ? check_tags(c, draft.tags, source.tags) : a;
 }
 
 static bool changes_network(const Hv__VmTask *task)
@@ -130,8 +149,7 @@ static struct answer check_task(const struct cluster *c, const Hv__VmTask *task)
 
 	nic_guards_read(&cluster_vm_by_name(c, task->name)->firewall, &nics);
 	if (nic_guards_differ(&nics) && (changes_network(task) || goes_back(task)))
-		return answer_not_granted(
-		    "this, because it may bring a NIC with fewer guards onto another network");
+		return answer_not_granted(MOVES_NIC);
 	return answer_ok(0);
 }
 
