@@ -42,14 +42,19 @@ Hv__FirewallSet *firewall_command(const struct firewall_group *g)
 
 /* ---- the index */
 
+static int order_of(const struct firewall_use *use, const char *key, unsigned how)
+{
+	int order = strcmp(use->key, key);
+
+	return order ? order : (int)use->how - (int)how;
+}
+
 static int by_key(const void *a, const void *b)
 {
 	const struct firewall_use *x = a, *y = b;
-	int order = strcmp(x->key, y->key);
+	int order = order_of(x, y->key, y->how);
 
-	if (order || x->how != y->how)
-		return order ? order : (int)x->how - (int)y->how;
-	return strcmp(x->group->name, y->group->name);
+	return order ? order : strcmp(x->group->name, y->group->name);
 }
 
 static char *key_new(const char *project, const char *kind, const char *name)
@@ -113,25 +118,25 @@ void firewall_done(struct cluster *c)
 	record_clear(&record_firewall, &c->firewall);
 }
 
-/* The n-th use of the key; selectors come first. NULL: there are no more. */
-static const struct firewall_use *use_at(const struct cluster *c, const char *key, size_t n)
+/* The n-th group that uses the key in this one way; NULL: there are no more. Thousands of rules may share a key. */
+static const struct firewall_group *user_at(const struct cluster *c, const char *key, unsigned how,
+					    size_t n)
 {
 	const struct set *uses = &c->firewall.uses;
-	size_t at = set_lower(uses, &(struct firewall_use){.key = (char *)key}) + n;
+	size_t at = LOWER_BOUND(i, uses->count, order_of(uses->items[i], key, how) < 0) + n;
 	const struct firewall_use *use = at < uses->count ? uses->items[at] : NULL;
 
-	return use && strcmp(use->key, key) == 0 ? use : NULL;
+	return use && order_of(use, key, how) == 0 ? use->group : NULL;
 }
 
 const struct firewall_group *firewall_user_of(const struct cluster *c, const char *key,
 					      unsigned how)
 {
-	const struct firewall_use *use;
+	const struct firewall_group *g = NULL;
 
-	for (size_t n = 0; (use = use_at(c, key, n)); n++)
-		if (use->how & how)
-			return use->group;
-	return NULL;
+	for (unsigned one = FIREWALL_SELECTS; !g && one <= how; one <<= 1)
+		g = how & one ? user_at(c, key, one, 0) : NULL;
+	return g;
 }
 
 const struct firewall_group *firewall_tag_user(const struct cluster *c, const char *tag,
@@ -177,14 +182,13 @@ struct name_list firewall_groups_of(const struct cluster *c, const struct vm *vm
 {
 	struct name_list groups = name_list_read(vm->firewall.groups);
 	_cleanup_name_list_ struct name_list keys = {0};
-	const struct firewall_use *use;
+	const struct firewall_group *g;
 
 	if (c->firewall.uses.count)
 		keys = firewall_keys_of(vm, &(struct name_list){0});
 	for (size_t i = 0; i < keys.count; i++)
-		for (size_t n = 0; (use = use_at(c, keys.at[i], n)) && use->how == FIREWALL_SELECTS;
-		     n++)
-			name_list_add(&groups, use->group->name);
+		for (size_t n = 0; (g = user_at(c, keys.at[i], FIREWALL_SELECTS, n)); n++)
+			name_list_add(&groups, g->name);
 	return groups;
 }
 
