@@ -263,7 +263,8 @@ struct command_words command_words_of(const Hv__Command *cmd)
 	if (cmd->body_case == HV__COMMAND__BODY_REPLICA_RESTORE && cmd->replica_restore->replace)
 		body = &cmd->replica_restore->replace->base;
 	if (text_starts(w.action, "vm ") || body->descriptor == &hv__vm_task__descriptor ||
-	    cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP)
+	    cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP ||
+	    cmd->body_case == HV__COMMAND__BODY_NIC_GUARD)
 		w.vm = text_field(body, "name");
 	else
 		w.vm = text_field(body, "vm");

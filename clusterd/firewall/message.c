@@ -44,7 +44,10 @@ static void add_to_peer(struct set *peers, char *name, const char *mac,
 		MESSAGE_APPEND(peer, addresses, hv_xstrdup(addresses->at[i]));
 }
 
-/* The addresses that a NIC without an entry may use are other NICs', and do not stand for it. */
+/*
+ * The addresses that a NIC without an entry may use are other NICs'. They stand for it only where a
+ * rule denies, or an owner would escape that rule by replacing the NIC (F5).
+ */
 static void add_nic(const struct cluster *c, struct set *peers, const struct name_list *keys,
 		    const struct vm_nic *nic, const struct nic_guards *guards)
 {
@@ -56,7 +59,9 @@ static void add_nic(const struct cluster *c, struct set *peers, const struct nam
 	if (bridge)
 		add_to_peer(peers, bridge, "", &addresses);
 	for (size_t i = 0; i < keys->count; i++)
-		if (firewall_user_of(c, keys->at[i], FIREWALL_ALLOWS | FIREWALL_DENIES))
+		if (firewall_user_of(c, keys->at[i], FIREWALL_DENIES))
+			add_to_peer(peers, keys->at[i], nic->mac, &entry->addresses);
+		else if (firewall_user_of(c, keys->at[i], FIREWALL_ALLOWS))
 			add_to_peer(peers, keys->at[i], nic->mac, &addresses);
 }
 

@@ -9,16 +9,33 @@ static size_t size_of(const void *message)
 	return protobuf_c_message_get_packed_size(message);
 }
 
+/*
+ * The bytes of the peer at *at, which then moves on. A project's peers stand together and count as one,
+ * so that many small ones do not push out the administrators'.
+ */
+static size_t take_share(const Hv__FilterPolicy *policy, size_t *at)
+{
+	const char *name = policy->peers[*at]->name, *slash = strchr(name, '/');
+	size_t bytes = size_of(policy->peers[(*at)++]);
+
+	while (slash && *at < policy->n_peers &&
+	       strncmp(policy->peers[*at]->name, name, (size_t)(slash - name) + 1) == 0)
+		bytes += size_of(policy->peers[(*at)++]);
+	return bytes;
+}
+
 /* Marks the groups whose rules name a peer that goes. */
 static void drop_peers(const struct firewall *all, Hv__FilterPolicy *policy, size_t above,
 		       bool *broken)
 {
-	size_t kept = 0;
+	size_t kept = 0, next = 0, bytes = 0;
 
 	for (size_t i = 0; i < policy->n_peers; i++) {
 		Hv__FilterPeer *peer = policy->peers[i];
 
-		if (size_of(peer) <= above) {
+		if (i == next)
+			bytes = take_share(policy, &next);
+		if (bytes <= above) {
 			policy->peers[kept++] = peer;
 			continue;
 		}

@@ -73,6 +73,25 @@ static bool has_foreign_origin(const struct view *v, const char *origin)
 	return name && vm_named(v, name) && !sight_knows_vm(v, vm_named(v, name));
 }
 
+/* Of an offered template a member learns only the administrators' groups, which its clones get. */
+static void hide_groups(Hv__KeyValue *const *attributes, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		Hv__KeyValue *pair = attributes[i];
+		_cleanup_name_list_ struct name_list groups = {0};
+		_cleanup_free_ char *text = NULL;
+
+		if (strcmp(pair->key, "firewall") != 0)
+			continue;
+		groups = name_list_read(pair->value);
+		for (size_t k = groups.count; k-- > 0;)
+			if (!firewall_belongs_to(groups.at[k], NULL))
+				name_list_remove(&groups, groups.at[k]);
+		text = name_list_text(&groups);
+		message_set(&pair->value, text ? text : "none");
+	}
+}
+
 static bool of_shown_vm(const void *v, void *item)
 {
 	Hv__VmShowResponse *show = item;
@@ -81,6 +100,11 @@ static bool of_shown_vm(const void *v, void *item)
 		message_set(&show->origin, "");
 	keep_known(v, show->templates, &show->n_templates);
 	keep_known(v, show->thin_clones, &show->n_thin_clones);
+	if (show->vm && !by_name(v, show->vm)) {
+		message_set(&show->firewall_problem, "");
+		hide_groups(show->attributes, show->n_attributes);
+		hide_groups(show->changed_attributes, show->n_changed_attributes);
+	}
 	return show->vm && of_vm(v, show->vm);
 }
 
