@@ -49,6 +49,7 @@ static const char usage[] =
     "  --ceph           --snapshots, with one or both disks of each VM on Ceph\n"
     "  --clones         --snapshots, with templates and with clones of all kinds\n"
     "  --quotas         projects with tight quotas, alone or beside --tasks or --clones\n"
+    "  --firewall       --quotas, with firewall groups, guards, private networks and an owner\n"
     "  --devices        VMs ask for named devices and huge pages: none may be given twice\n"
     "  --fitness        hosts cannot start some VMs, and say so, late or wrongly\n"
     "  --site           the site is shut down by command and by systemd, and comes back\n"
@@ -141,6 +142,26 @@ static void keep_flag(struct options *o, const char *word, const char *value)
 		 value ? value : "");
 }
 
+/* The options for leases and witnesses. */
+static bool parse_fencing(const char *word, struct options *o)
+{
+	if (strcmp(word, "--lease") == 0)
+		o->sim.lease = true;
+	else if (strcmp(word, "--probes") == 0)
+		o->sim.probes = true;
+	else if (strcmp(word, "--gray") == 0)
+		o->sim.calm = o->sim.lossy = o->sim.probes = o->sim.gray = true;
+	else if (strcmp(word, "--marks") == 0)
+		o->sim.calm = o->sim.probes = o->sim.marks = true;
+	else if (strcmp(word, "--disk-witness") == 0)
+		o->sim.probes = o->sim.disk_witness = true;
+	else if (strcmp(word, "--witness") == 0)
+		o->sim.witness = true;
+	else
+		return false;
+	return true;
+}
+
 static bool parse_world(const char *word, struct options *o)
 {
 	if (strcmp(word, "--log") == 0)
@@ -167,6 +188,8 @@ static bool parse_world(const char *word, struct options *o)
 		o->sim.tasks = o->sim.snapshots = o->sim.ceph = true;
 	else if (strcmp(word, "--quotas") == 0)
 		o->sim.quotas = true;
+	else if (strcmp(word, "--firewall") == 0)
+		o->sim.quotas = o->sim.firewall = true;
 	else if (strcmp(word, "--clones") == 0)
 		o->sim.tasks = o->sim.snapshots = o->sim.clones = true;
 	else if (strcmp(word, "--devices") == 0)
@@ -191,24 +214,12 @@ static bool parse_world(const char *word, struct options *o)
 		o->sim.nfs = true;
 	else if (strcmp(word, "--vendors") == 0)
 		o->sim.vendors = true;
-	else if (strcmp(word, "--lease") == 0)
-		o->sim.lease = true;
-	else if (strcmp(word, "--probes") == 0)
-		o->sim.probes = true;
-	else if (strcmp(word, "--gray") == 0)
-		o->sim.calm = o->sim.lossy = o->sim.probes = o->sim.gray = true;
-	else if (strcmp(word, "--marks") == 0)
-		o->sim.calm = o->sim.probes = o->sim.marks = true;
-	else if (strcmp(word, "--disk-witness") == 0)
-		o->sim.probes = o->sim.disk_witness = true;
-	else if (strcmp(word, "--witness") == 0)
-		o->sim.witness = true;
 	else if (strcmp(word, "--upgrade") == 0)
 		o->sim.upgrade = true;
 	else if (strcmp(word, "--node-list") == 0)
 		o->sim.lists = true;
 	else
-		return false;
+		return parse_fencing(word, o);
 	return true;
 }
 

@@ -93,6 +93,7 @@ enum sim_stream {
 	STREAM_QUOTAS,	   /* projects */
 	STREAM_PROBES,	   /* of the direct lease */
 	STREAM_UNITS,	   /* named devices */
+	STREAM_FIREWALL,   /* groups, guards and private networks */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);
@@ -532,6 +533,7 @@ struct sim_options {
 	bool ceph;	   /* on RBD images */
 	bool clones;	   /* and templates and clones (vms_task_clone.c) */
 	bool quotas;	   /* projects, whose quotas change (vms_quota.c) */
+	bool firewall;	   /* groups, guards and private networks change (vms_firewall.c) */
 	bool backups;	   /* jobs and commands back VMs up (vms_backup.h) */
 	bool fitness;	   /* hosts check definitions, and cannot start some (vms_fitness.h) */
 	bool devices;	   /* VMs ask for named devices (vms_units.h) */

@@ -293,6 +293,11 @@ void vms_quota_measure(const struct vm *vm, Hv__StepResult *result);
 struct quota_uses vms_quota_before(const struct mind *m);
 void vms_quota_after(struct mind *m, const Hv__Event *ev, const struct quota_uses *before);
 
+/* ---- vms_firewall.c */
+void vms_firewall_ask(struct sim *s);
+/* A hash of what the event must not change, if it is an owner's command; else 0. `ev` may be NULL. */
+uint64_t vms_firewall_bonds(const struct cluster *c, const Hv__Event *ev);
+
 /* ---- vms_secure_boot.c */
 void vms_secure_boot_wish(struct sim *s, struct host *h);
 

@@ -188,12 +188,15 @@ static void vms_apply(struct mind *m, const struct rl_entry *e)
 	Hv__Event nothing = HV__EVENT__INIT;
 	_cleanup_free_ char *before = vms_garbage_before(m, e->index, ev);
 	const struct quota_uses uses = vms_quota_before(m);
+	const uint64_t bonds = vms_firewall_bonds(m->c, ev);
 
 	vms_check_before(m, e->index);
 	vms_backup_before(m, e->index, ev ? ev : &nothing);
 	brain_step(m->c, e->index, ev ? ev : &nothing, &m->actions);
 	vms_backup_after(m, e->index);
 	vms_quota_after(m, ev ? ev : &nothing, &uses);
+	if (vms_firewall_bonds(m->c, ev) != bonds)
+		sim_fail(m->s, "F5: an owner has changed a VM's guards or administrators' groups");
 	vms_garbage_after(m, e->index, before);
 	cluster_time_applied(&m->time, cluster_now_us(m->c), mind_mono(m));
 	vms_check_step(m, e->index, ev ? ev : &nothing);
@@ -373,6 +376,7 @@ static void chance(struct sim *s, struct host *h, uint64_t arg)
 	vms_task_ask(s);
 	vms_backup_ask(s);
 	vms_quota_ask(s);
+	vms_firewall_ask(s);
 	sim_at(s,
 	       prng_range(sim_stream(s, STREAM_ADMIN), 10 * MS, 400 * MS) * s->swarm.pace *
 		   (lossy(s) ? 3 : 1),
