@@ -126,7 +126,7 @@ def test_an_owners_vm_from_its_clone_to_its_restore(estate):
 
 VALUES = {"HOST": "host1", "STORAGE": "new", "NETWORK": "lan", "IMAGE": "new:tools.iso", "TAG": "web", "DISK": "vda", "NIC": "1",
           "SIZE": "8M", "TARGET": "nas", "PROJECT": "red", "KEY": "notes=x", "SETTING": "link=up", "NAME": "base", "ID": "1",
-          "ROLE": "owner", "WHO": "token:owner", "OUTPUT": "-", "FILE": "-", "GUEST_PATH": "/"}
+          "ROLE": "owner", "WHO": "token:owner", "OUTPUT": "-", "FILE": "-", "GUEST_PATH": "/", "FIREWALL_GROUP": "db", "SERVICE": "ping"}
 
 
 def lines_of(row):
@@ -138,6 +138,10 @@ def lines_of(row):
     tails = [words[:row["min_words"]]]
     if "{}" in words[row["min_words"]:]:
         tails.append(words[:words.index("{}", row["min_words"]) + 1])
+    if row["name"] == "firewall explain":
+        tails = [[*words, "--from", "192.0.2.1"], ["mine", "ping", "--to", "{}"]]
+    if row["name"] in ("firewall add", "firewall set"):
+        tails.append(["red:web", "--vm", "{}"])
     if "vm" in options:
         tails.append([*tails[0], "--vm", "{}"])
     for selection in (["--all"], ["--tag", "web"]):
@@ -153,7 +157,9 @@ def without_name(answer, name):
 def test_every_row_with_every_role_beside_a_foreign_vm(estate):
     cluster = estate.cluster
     estate.run("vm clone base mine --project red --tag web --wait", "vm backup mine --wait", "vm set mine stop_timeout_s=1",
-               f"vm start {FOREIGN} --wait", f"vm pause {FOREIGN} --wait", f"rule add apart apart mine,{FOREIGN}", "vm start mine")
+               f"vm start {FOREIGN} --wait", f"vm pause {FOREIGN} --wait", f"rule add apart apart mine,{FOREIGN}", "vm start mine",
+               f"firewall add db --tag web --project {MARK} --allow ping,from=project:{MARK}", f"firewall add {MARK}:db --vm {FOREIGN}",
+               f"firewall add {MARK} --vm {FOREIGN}", "firewall add red:web")
     members = [Member(estate, "nobody", "none"), Member(estate, "single", "owner", "--vm mine"),
                *(Member(estate, role, role, "--project red") for role in ("viewer", "operator", "owner"))]
     # The removal comes last, so that the other rows meet his own VM.
