@@ -61,7 +61,7 @@ static void wish_group(struct wish *q)
 	FIREWALL_LISTS(X)
 	X(vms)
 #undef X
-	set.name = PICK(q->r, GROUPS);
+	set.name = q->by_owner ? PICK(q->r, GROUPS) : PICK(q->r, GROUPS, "db", "web");
 	set.adds = !cluster_firewall_group(q->h->proc.mind->c, set.name);
 	set.replaces = prng_chance(q->r, 150);
 	*(prng_chance(q->r, 750) ? &set.added : &set.removed) = &parts;
@@ -119,7 +119,7 @@ static void wish_network(const struct wish *q)
 		ASK(q, "network remove", NETWORK_REMOVE, &gone);
 }
 
-/* The grant and the list of tags end with the project, so they are given again and again. */
+/* The grant and the list of tags end with the project, so they may be given more than once. */
 static void wish_owner(struct wish *q)
 {
 	Hv__AccessTokenAdd token = HV__ACCESS_TOKEN_ADD__INIT;
@@ -195,6 +195,22 @@ uint64_t vms_firewall_bonds(const struct cluster *c, const Hv__Event *ev)
 	return h;
 }
 
+/* Mostly one that exists, and for the owner one of his own. */
+static char *choose_vm(const struct wish *q)
+{
+	char *name = NULL;
+
+	for (int i = 0; i < 8; i++) {
+		const struct vm *vm;
+
+		name = vms_of(q->s)->name[prng_range(q->r, 0, vms_of(q->s)->max_vms - 1)];
+		vm = cluster_vm_by_name(q->h->proc.mind->c, name);
+		if (vm && (!q->by_owner || (vm->project && strcmp(vm->project, "red") == 0)))
+			break;
+	}
+	return name;
+}
+
 void vms_firewall_ask(struct sim *s)
 {
 	struct wish q = {s, s->options->firewall ? admin_host(s) : NULL,
@@ -204,18 +220,18 @@ void vms_firewall_ask(struct sim *s)
 	if (!q.h)
 		return;
 	check(s, q.h->proc.mind->c);
-	q.vm = vms_of(s)->name[prng_range(q.r, 0, vms_of(s)->max_vms - 1)];
-	q.by_owner = prng_chance(q.r, 400);
-	if (x < 25)
-		wish_group(&q);
-	else if (x < 29)
-		wish_no_group(&q);
-	else if (x < 65)
-		wish_attribute(&q);
-	else if (x < 73)
-		wish_guard(&q);
-	else if (x < 81)
-		wish_network(&q);
-	else if (x < 87)
+	q.by_owner = prng_chance(q.r, 500);
+	q.vm = choose_vm(&q);
+	if (q.by_owner && !cluster_projects(q.h->proc.mind->c)->n_grants)
 		wish_owner(&q);
+	else if (x < 30)
+		wish_group(&q);
+	else if (x < 33)
+		wish_no_group(&q);
+	else if (x < 80)
+		wish_attribute(&q);
+	else if (x < 90)
+		wish_guard(&q);
+	else
+		wish_network(&q);
 }
