@@ -671,6 +671,15 @@ Test(backup, after_a_refused_step_the_rest_is_restored_and_nothing_starts)
 	cr_assert_eq(cluster_vms_in_state(fresh->c, VM_STOPPED), 4);
 }
 
+Test(backup, firewall_groups_are_refused_before_the_upgrade_is_finished)
+{
+	save_with_groups();
+	world_free(fresh);
+	fresh = world_of_level(3, gate_level(GATE_FIREWALL) - 1);
+	must_have(typed("restore", ACCEPTED "--yes", 4)->err, "finish its upgrade first");
+	cr_assert_eq(commands, 0);
+}
+
 /* Makes the state's record larger than one answer. */
 static void add_large_devices(struct world *w)
 {
