@@ -16,6 +16,7 @@
 #include "clusterd/restore_service.h"
 #include "hypervisor/job/job_kind.h"
 #include "resource/state/migration_link.h"
+#include "storage/lvm/luns.h"
 
 #define INDEX_PAUSE_US (10 * HV_US_PER_MS) /* between two batches of definitions */
 
@@ -388,6 +389,19 @@ static uint64_t guard_host(struct clusterd *d, const struct cluster *c, bool cur
 	return deadline_sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, leased, mono_us()));
 }
 
+static void note_luns(const struct cluster *c)
+{
+	const size_t count = cluster_storage_count(c);
+	_cleanup_free_ struct lun_user *all = hv_xcalloc(count + 1, sizeof(*all));
+
+	for (size_t i = 0; i < count; i++) {
+		const struct storage *s = cluster_storage_at(c, i);
+
+		all[i] = (struct lun_user){s->name, s->place, s->source};
+	}
+	lun_members_note(all, count);
+}
+
 static void on_settled(void *user)
 {
 	struct clusterd *d = user;
@@ -404,8 +418,10 @@ static void on_settled(void *user)
 		d->stuck_us = 0;
 	else if (!d->stuck_us)
 		d->stuck_us = mono_us();
-	if (current)
+	if (current) {
 		intake_definitions(d->intake, c, mono_us());
+		note_luns(c);
+	}
 	if (current && hv_client_up(d->hv)) { /* first: a start needs memory and bridges */
 		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
 		watchlist_send_networks(d->watchlist, c, &d->list);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/lvm/luns.h"
 
-#include "base/file.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "proto/message.h"
@@ -143,24 +142,4 @@ size_t lun_working_paths(const Hv__SeenLun *lun)
 	for (size_t i = 0; i < lun->n_paths; i++)
 		count += lun->paths[i]->works;
 	return count;
-}
-
-char *lun_guest_obstacle(const char *device)
-{
-	_cleanup_message_ Hv__HostLuns *all = NULL;
-	char storage[HV_NAME_MAX + 1] = "";
-	_cleanup_free_ char *link = NULL;
-	const Hv__SeenLun *lun;
-	struct stat st;
-
-	if (access(LUN_MEMBERS, F_OK) != 0 || stat(device, &st) != 0 || !S_ISBLK(st.st_mode))
-		return NULL;
-	all = luns_list();
-	lun = luns_find(all, device);
-	link = lun ? hv_xasprintf(LUN_MEMBERS "%s", lun->wwid) : NULL;
-	if (!link || readlink(link, storage, sizeof(storage) - 1) <= 0)
-		return NULL;
-	return hv_xasprintf("is a LUN of storage %s, with other VMs' disks on it: use 'hvcluster "
-			    "disk add' with storage=%s",
-			    storage, storage);
 }

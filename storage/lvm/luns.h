@@ -4,7 +4,6 @@
 #define HV_STORAGE_LVM_LUNS_H
 
 #include "base/base.h"
-#include "proto/lun_place.h"
 #include "proto/lunlist.pb-c.h"
 
 /* From sysfs alone; paths.h and lun-inspect know more. The caller frees. */
@@ -18,8 +17,12 @@ char *lun_device(const char *wwid, char **ret_why);
 /* Why this device must not be formatted: a signature, or a use by this host. Malloc'ed, or NULL. May hang with the LUN. */
 char *lun_obstacle(const char *device);
 
-/* With a WWID, a link to the name of the storage that this host serves from that LUN. */
-#define LUN_MEMBERS LUN_RUN ".members/"
+/* ---- reserved.c: the LUNs of all storages, also of those that are only for other hosts */
+struct lun_user {
+	const char *storage, *place, *source;
+};
+/* clusterd notes all storages here before each job. It costs nothing unless their LUNs have changed. */
+void lun_members_note(const struct lun_user *all, size_t count);
 /* Why no guest may get this device, as "is ..."; malloc'ed, or NULL. Reads no LUN. */
 char *lun_guest_obstacle(const char *device);
 

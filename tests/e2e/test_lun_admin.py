@@ -210,6 +210,15 @@ def test_only_the_word_formats_or_takes_over(lab, cluster):
     assert san(cluster)["full_size"] and checksum(lab) == data
 
 
+def test_a_host_without_the_storage_gives_its_lun_to_no_guest(lab, cluster):
+    add_storage(cluster, "--hosts", "host2")
+    cluster.run("vm", "add", *lab.mkguest("web", tiny=True), "--stopped")
+    cluster.run("vm", "start", "web", "host1", "--wait")
+    refused(cluster, "is a LUN of storage san", "disk", "attach", "web", "/dev/lun1", "--skip-host-check")
+    cluster.run("storage", "remove", "san")
+    cluster.run("disk", "attach", "web", "/dev/lun1", "--skip-host-check")
+
+
 def test_repair_after_damage(lab, cluster):
     add_storage(cluster)
     data, before = write_data(lab), volumes(lab).keys()

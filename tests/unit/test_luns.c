@@ -6,6 +6,7 @@
 #include "base/remove_tree.h"
 #include "base/text.h"
 #include "cli/lun/lun.h"
+#include "proto/lun_place.h"
 #include "setup/check/report.h"
 #include "storage/lvm/host/path_watch.h"
 #include "storage/lvm/paths.h"

@@ -90,7 +90,6 @@ static bool quit(void)
 	files_each(note_hold, &holds);
 	if (holds || !lock_is_idle())
 		return refuse(EBUSY, "storage %s is still in use on this host", server.name);
-	members_forget();
 	_exit(0);
 }
 

@@ -91,36 +91,13 @@ static bool keep(struct member *m, int fd, const char *device)
 	return true;
 }
 
-static bool announce(const char *wwid)
-{
-	_cleanup_free_ char *link = hv_xasprintf(LUN_MEMBERS "%s", wwid);
-
-	mkdir(LUN_MEMBERS, 0700);
-	return symlink(server.name, link) == 0 || errno == EEXIST ||
-	       refuse(EIO, "cannot make %s: %m", link);
-}
-
-void members_forget(void)
-{
-	_cleanup_closedir_ DIR *dir = opendir(LUN_MEMBERS);
-
-	for (const struct dirent *e; dir && (e = readdir(dir));) {
-		char storage[HV_NAME_MAX + 1] = "";
-
-		if (readlinkat(dirfd(dir), e->d_name, storage, sizeof(storage) - 1) > 0 &&
-		    strcmp(storage, server.name) == 0)
-			unlinkat(dirfd(dir), e->d_name, 0);
-	}
-}
-
 /* Looks read-only, because udev examines a device whenever a writer closes it. */
 static bool find(const Hv__LunCatalog *t, size_t lun)
 {
 	_cleanup_free_ char *device = NULL;
 	_cleanup_close_ int fd = open_as(wwid_of(t, lun), O_RDONLY, &device);
 
-	return fd >= 0 && is_expected(fd, t, lun) && keep(&members[lun], fd, device) &&
-	       announce(wwid_of(t, lun));
+	return fd >= 0 && is_expected(fd, t, lun) && keep(&members[lun], fd, device);
 }
 
 bool members_check(const Hv__LunCatalog *t)

@@ -74,8 +74,6 @@ int member_open(const char *wwid, char **ret_device);
 bool members_check(const Hv__LunCatalog *t);
 /* Malloc'ed. */
 char *member_device(const Hv__LunCatalog *t, size_t lun);
-/* After the storage's removal, guests may get its LUNs. */
-void members_forget(void);
 unsigned members_sector_bytes(void);
 enum transfer { READS, WRITES, ZEROES };
 /* Whole blocks; `at` counts from the first extent. `t` may be NULL for the first LUN. */
