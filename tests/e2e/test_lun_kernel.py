@@ -71,6 +71,14 @@ class San(Site):
         self.run("vm", "create", VM, "--memory", "32M", "--disk", numberer.DISK, "--image", "/srv/vms/numberer.img", "--wait")
         self.guest.listen(self.host())
 
+    def migrate(self, target):
+        """An emulated libvirt may need more than the target's 30 s for its first look at a guest. Nothing has moved then."""
+        def moved():
+            done = self.run("vm", "migrate", VM, target, "--wait", check=False)
+            assert not done.returncode or "cannot open the disks: no answer" in done.stderr, done.stderr
+            return not done.returncode
+        wait(moved, "the migration")
+
     def other(self, host):
         return min(set(self.lab.hosts) - {host})
 
@@ -141,7 +149,7 @@ def a_snapshot_migrates_and_merges(san):
     target = san.other(source)
     san.run("vm", "snapshot-create", VM, "one", "--wait")
     san.guest.writes()
-    san.run("vm", "migrate", VM, target, "--wait")
+    san.migrate(target)
     san.guest.listen(target)
     wait(lambda: "hvcluster" not in san.sh(source, "dmsetup ls"), "the source has no device")
     base = originals[0].replace(PLACE, DEVICES)
