@@ -315,7 +315,7 @@ static struct answer check_task(const struct cluster *c, Hv__Command *cmd, char 
 		return a;
 	a = planned ? check_plan(c, cmd, data)
 		    : check_data(c, kind, cluster_vm_by_name(c, task->name), data);
-	if (a.rc == HV_OK && data && (planned || kind == &task_change))
+	if (a.rc == HV_OK && (planned || kind == &task_change))
 		bind_limits(c, task, data);
 	return a;
 }

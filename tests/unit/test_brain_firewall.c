@@ -116,15 +116,16 @@ static enum hv_rc make(char *kind, Hv__VmAdd *add, char *tags, char *original, H
 {
 	Hv__KeyValue pair = HV__KEY_VALUE__INIT, *list = &pair;
 	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmAdd tagged = *add;
 
 	pair.key = "tags";
 	pair.value = tags;
-	add->attributes = &list;
-	add->n_attributes = *tags != '\0';
+	tagged.attributes = &list;
+	tagged.n_attributes = *tags != '\0';
 	task.kind = kind;
 	task.name = add->name;
 	task.other = original;
-	task.create = add;
+	task.create = &tagged;
 	task.new_uuid = !files->keeps_identity;
 	return run_task(&task, &files->base);
 }
@@ -651,8 +652,8 @@ Test(owners, a_template_gives_its_own_groups_and_guards_but_not_its_projects)
 
 Test(owners, a_restore_and_the_trash_bring_what_the_vm_had_last)
 {
-	char *const *old =
-	    ATTRIBUTES("firewall", "wide,red:web", "nic_guards", MAC("02") " guard=off");
+	char *const lifted = MAC("02") " guard=off";
+	char *const *old = ATTRIBUTES("firewall", "wide,red:web", "nic_guards", lifted);
 
 	put("a", "tags", "db");
 	firewall("add db tag=db");
