@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from filtered import BOTH, replace_keeper, tables, taps, wire
+from filtered import BOTH, keeper, tables, taps, wait_new_keeper, wire
 from labkit import PATIENCE, Cluster, Lab, wait_until
 from netns import inside
 
@@ -125,8 +125,14 @@ def lose_parts(lab: Lab, cluster: Cluster, probe: Probe, host: str) -> None:
     lab.exec(host, "nft", "flush", "ruleset")
     wait_until(lambda: tables(lab, host) == BOTH, PATIENCE, "the plain table is back")
     probe.expect_filtered("killed hypervisord")
-    replace_keeper(lab, host)
+    former = keeper(lab, host)
+    lab.signal(host, "hypervisord", "STOP")
+    lab.exec(host, "kill", "-KILL", former)
+    wait_until(lambda: tables(lab, host) == {"hvcluster"}, PATIENCE, "only the plain table is left")
     probe.expect_filtered("killed keeper")
+    lab.signal(host, "hypervisord", "CONT")
+    wait_new_keeper(lab, host, former)
+    probe.expect_filtered("new keeper")
     cluster.wait_settled()
 
 

@@ -8,6 +8,7 @@
 
 /* A set without a size takes no memory while it is empty, and the kernel limits it to 65,535. */
 #define FLOWS " . inet_service . inet_service; flags dynamic,timeout; timeout 180s"
+#define JUDGED "0x68766677" /* a packet's mark, on its way from the owned table to the plain one */
 #define EXTENSIONS "0, 43, 44, 60" /* the headers of IPv6 that the kernel looks behind */
 
 static void append(struct buffer *to, const struct buffer *rules)
@@ -190,9 +191,23 @@ static void add_drop(struct ruleset *table, const char *name, const char *tap)
 	ruleset_add(table, OBJECT_CHAIN, name, "", rules);
 }
 
+/*
+ * Spares a filtered tap's packet the second table, which halves the cost. Without the owned table nothing
+ * is marked, and the plain one judges. A packet that somebody else has marked is judged by both.
+ */
+static void judge_once(const char *tap, struct buffer *rules)
+{
+	buffer_printf(rules,
+		      ONLY_OWNED "%s \"" FIREWALL_TAP_PREFIX "*\" meta mark 0 meta mark set " JUDGED
+				 "\n",
+		      tap);
+	buffer_printf(rules, ONLY_PLAIN "meta mark " JUDGED " meta mark set 0 accept\n");
+}
+
 static void add_filter(struct rendering *r, const Hv__FilterPlan *plan, struct buffer *from_ports)
 {
 	struct ruleset *table = &r->tables[TABLE_BRIDGE];
+	_cleanup_buffer_ struct buffer to_ports = {0};
 
 	add_drop(table, "dropped_in", "oifname");
 	add_drop(table, "dropped_out", "iifname");
@@ -201,8 +216,10 @@ static void add_filter(struct rendering *r, const Hv__FilterPlan *plan, struct b
 	ruleset_add(table, OBJECT_MAP, "received", "type ifname : verdict", "");
 	buffer_printf(from_ports,
 		      "iifname vmap @sent\niifname \"" FIREWALL_TAP_PREFIX "*\" drop\n");
-	ruleset_add(table, OBJECT_CHAIN, "to_port", "postrouting",
-		    "oifname vmap @received\noifname \"" FIREWALL_TAP_PREFIX "*\" drop\n");
+	judge_once("oifname", &to_ports);
+	buffer_printf(&to_ports,
+		      "oifname vmap @received\noifname \"" FIREWALL_TAP_PREFIX "*\" drop\n");
+	ruleset_add(table, OBJECT_CHAIN, "to_port", "postrouting", to_ports.data);
 	for (size_t i = 0; i < plan->n_ports; i++)
 		if (port_is_valid(plan->policy, plan->ports[i]))
 			add_port(r, plan->policy, plan->ports[i]);
@@ -214,11 +231,14 @@ static void add_filter(struct rendering *r, const Hv__FilterPlan *plan, struct b
 struct rendering render_plan(const Hv__FilterPlan *plan)
 {
 	struct rendering r = {.counts = MESSAGE_NEW(filter_counts)};
+	const bool filters = plan->filters || plan->n_ports;
 	_cleanup_buffer_ struct buffer from_ports = {0};
 
+	if (filters)
+		judge_once("iifname", &from_ports);
 	if (plan->n_tunnel_hosts)
 		render_tunnel(&r, plan, &from_ports);
-	if (plan->filters || plan->n_ports)
+	if (filters)
 		add_filter(&r, plan, &from_ports);
 	if (!from_ports.len)
 		return r;

@@ -116,16 +116,22 @@ static void declare(const struct object *o, const char *table, int priority, str
 	buffer_printf(out, "\n");
 }
 
-static void write_rules(const struct object *chain, const char *table, struct buffer *out)
+static void write_rules(const struct object *chain, const struct nft_table *t, struct buffer *out)
 {
-	for (const char *rule = chain->body, *end; (end = strchr(rule, '\n')); rule = end + 1)
-		buffer_printf(out, "add rule %s %s %.*s\n", table, chain->name, (int)(end - rule),
-			      rule);
+	for (const char *line = chain->body, *end; (end = strchr(line, '\n')); line = end + 1) {
+		const char *rule = *line == '[' ? text_after(line, t->variant) : line;
+
+		if (rule)
+			buffer_printf(out, "add rule %s %s %.*s\n", t->name, chain->name,
+				      (int)(end - rule), rule);
+	}
 }
 
-void ruleset_write_change(const struct ruleset *from, const struct ruleset *to, const char *table,
-			  int priority, struct buffer *commands)
+void ruleset_write_change(const struct ruleset *from, const struct ruleset *to,
+			  const struct nft_table *t, struct buffer *commands)
 {
+	const char *table = t->name;
+
 	write_elements(from, to, false, table, commands);
 	for (size_t i = 0; i < from->count; i++)
 		if (differs(from->at[i], OBJECT_CHAIN, to))
@@ -136,9 +142,9 @@ void ruleset_write_change(const struct ruleset *from, const struct ruleset *to, 
 				      table, from->at[i]->name);
 	for (size_t i = 0; i < to->count; i++)
 		if (to->at[i]->kind != OBJECT_ELEMENT && !like(from, to->at[i]))
-			declare(to->at[i], table, priority, commands);
+			declare(to->at[i], table, t->priority, commands);
 	for (size_t i = 0; i < to->count; i++)
 		if (differs(to->at[i], OBJECT_CHAIN, from))
-			write_rules(to->at[i], table, commands);
+			write_rules(to->at[i], t, commands);
 	write_elements(to, from, true, table, commands);
 }

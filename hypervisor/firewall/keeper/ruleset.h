@@ -16,6 +16,16 @@ struct object {
 	uint64_t *packets; /* where a counter is reported */
 };
 
+/* A rule that begins with one of these is only for that one of the two tables. */
+#define ONLY_OWNED "[owned] "
+#define ONLY_PLAIN "[plain] "
+
+struct nft_table {
+	const char *name;    /* with its family */
+	const char *variant; /* ONLY_OWNED or ONLY_PLAIN */
+	int priority;	     /* of the chains whose head names a hook */
+};
+
 /* Begins zeroed. */
 struct ruleset {
 	struct object **at; /* sorted */
@@ -31,9 +41,8 @@ struct object *ruleset_find(const struct ruleset *r, enum object_kind kind, cons
 char *object_name(const char *prefix, const char *text);
 /* Adds a chain that is named by its rules, so that NICs share it. Empties `rules`, and returns the name. */
 const char *ruleset_share(struct ruleset *r, const char *prefix, struct buffer *rules);
-/* `table` is family and name. A chain whose head names a hook gets `priority`. */
-void ruleset_write_change(const struct ruleset *from, const struct ruleset *to, const char *table,
-			  int priority, struct buffer *commands);
+void ruleset_write_change(const struct ruleset *from, const struct ruleset *to,
+			  const struct nft_table *t, struct buffer *commands);
 void ruleset_done(struct ruleset *r);
 
 #endif

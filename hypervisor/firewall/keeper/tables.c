@@ -112,7 +112,10 @@ static void write_table(int family, bool owned, const struct ruleset *to, struct
 				      owned ? " { flags owner; }" : "");
 		from = &nothing;
 	}
-	ruleset_write_change(from, to, table, owned ? OWNED_PRIORITY : PLAIN_PRIORITY, out);
+	ruleset_write_change(from, to,
+			     owned ? &(struct nft_table){table, ONLY_OWNED, OWNED_PRIORITY}
+				   : &(struct nft_table){table, ONLY_PLAIN, PLAIN_PRIORITY},
+			     out);
 }
 
 static char *change_once(const struct rendering *to)
