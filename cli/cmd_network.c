@@ -16,6 +16,7 @@
 
 #define HELP "hvcluster help network add"
 #define ALL_NETWORKS "hvcluster network list"
+#define FORMER_MTU "running and saved guests keep their MTU until their VMs are restarted"
 #define SHARED_LINK                                                                                \
 	"private networks run over corosync's only link, so guests' traffic can get a healthy "    \
 	"host fenced: give the hosts a second network, and set migration_network"
@@ -218,11 +219,13 @@ enum hv_rc cmd_network_add(struct cli *cli)
 	_cleanup_message_ Hv__NetworkAdd *add = MESSAGE_NEW(network_add);
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "network", cli->args[0]);
+	uint32_t mtu_if_new = 0;
 
 	if (rc == HV_OK)
 		rc = read_request(cli, add);
-	if (rc == HV_OK && add->is_private && !add->mtu)
-		add->mtu = networks_default_mtu(cli, add->name);
+	if (rc == HV_OK && add->is_private)
+		mtu_if_new = networks_default_mtu(cli, add->name);
+	add->mtu = add->mtu ? add->mtu : mtu_if_new;
 	if (rc == HV_OK && !project_binds_caller(cli))
 		rc = check_hosts(cli, add);
 	if (rc != HV_OK)
@@ -230,6 +233,8 @@ enum hv_rc cmd_network_add(struct cli *cli)
 	command.body_case = HV__COMMAND__BODY_NETWORK_ADD;
 	command.network_add = add;
 	rc = network_send(cli, &command, "added");
+	if (rc == HV_OK && cli->options.mtu && !mtu_if_new)
+		cli_notice(cli, NOTICE_COMMAND_WARNING, FORMER_MTU);
 	if (rc == HV_OK)
 		warn_of_hosts(cli, add->name);
 	return rc;
@@ -253,8 +258,7 @@ enum hv_rc cmd_network_set(struct cli *cli)
 	if (rc == HV_OK)
 		rc = network_send(cli, command, "changed");
 	if (rc == HV_OK && cli->options.mtu)
-		cli_notice(cli, NOTICE_COMMAND_WARNING,
-			   "running and saved guests keep their MTU until their VMs are restarted");
+		cli_notice(cli, NOTICE_COMMAND_WARNING, FORMER_MTU);
 	if (rc == HV_OK)
 		warn_of_hosts(cli, add->name);
 	return rc;

@@ -148,6 +148,17 @@ static char *read_peer(const char *text, struct firewall_rule *r)
 	return firewall_subnet_read(text, &r->subnet, &r->prefix);
 }
 
+/* A peer behind comment= would be mere text, and the rule would let everybody in. */
+static char *check_comment(const char *text)
+{
+	for (const char *at = text; (at = strpbrk(at, ", ")); at++)
+		if (text_starts(at + 1, "from=") || text_starts(at + 1, "to="))
+			return hv_xasprintf(
+			    "'%s' must stand before comment=, which takes the rest of the rule",
+			    at + 1);
+	return NULL;
+}
+
 char *firewall_rule_read(const char *text, struct firewall_rule *ret)
 {
 	_cleanup_free_ char *copy = hv_xstrdup(text);
@@ -164,7 +175,7 @@ char *firewall_rule_read(const char *text, struct firewall_rule *ret)
 		const char *from = text_after(part, "from="), *to = text_after(part, "to=");
 
 		if (text_starts(part, "comment="))
-			break;
+			return has_peer ? NULL : check_comment(text + (part - copy));
 		if (has_peer)
 			return hv_xasprintf("'%s' needs a rule of its own: only comment= may "
 					    "follow from= or to=",

@@ -33,6 +33,8 @@ enum hv_rc firewall_refuse_nics(const char *vm, const struct vm_nics *nics,
 				struct command_plan *plan);
 /* Reads all definitions first, if clusterd has not done so yet. */
 const struct vm_nics *firewall_nics_of(const struct cluster *c, const struct vm *vm);
+/* Has the group, which may be NULL, an allowing rule in this direction? */
+bool firewall_allows_any(const struct firewall_group *g, bool outgoing);
 /* Has the VM no rule that lets a connection in? `planned` counts in place of its namesake, and may be NULL. */
 bool firewall_admits_nothing(const struct cluster *c, const struct vm *vm,
 			     const struct firewall_group *planned);

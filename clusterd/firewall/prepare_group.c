@@ -64,7 +64,10 @@ static enum hv_rc check_members(const struct cluster *c, const struct firewall_g
 				struct command_plan *plan)
 {
 	const bool lets_nothing_in = firewall_admits_nothing(c, &(struct vm){0}, g);
-	struct some_vms closed = {0};
+	const struct firewall_group *old = cluster_firewall_group(c, g->name);
+	const bool limits_out = firewall_allows_any(g, true),
+		   limited_out = firewall_allows_any(old, true);
+	struct some_vms closed = {0}, stopped = {0}, kept_in = {0};
 
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
@@ -76,11 +79,15 @@ static enum hv_rc check_members(const struct cluster *c, const struct firewall_g
 			return firewall_refuse_nics(vm->name, nics, plan);
 		for (size_t k = 0; k < nics->count; k++)
 			name_list_add(bridges, nics->at[k].bridge);
-		count_if(&closed, vm,
-			 lets_nothing_in && vm->node && firewall_admits_nothing(c, vm, g) &&
+		count_if(vm->node ? &closed : &stopped, vm,
+			 lets_nothing_in && firewall_admits_nothing(c, vm, g) &&
 			     !firewall_admits_nothing(c, vm, NULL));
+		count_if(&kept_in, vm, limits_out && !(limited_out && firewall_has_vm(old, vm)));
 	}
 	warn_of(&closed, "running VMs accept no new connection, because no rule allows one", plan);
+	warn_of(&stopped, "stopped VMs will accept no connection, because no rule allows one",
+		plan);
+	warn_of(&kept_in, "VMs can connect only to what a rule with to= allows", plan);
 	return HV_OK;
 }
 

@@ -34,13 +34,13 @@ enum hv_rc firewall_check_definition(const struct cluster *c, const struct vm *v
 	return firewall_refuse_nics(vm->name, &nics, plan);
 }
 
-static bool lets_in(const struct firewall_group *g)
+bool firewall_allows_any(const struct firewall_group *g, bool outgoing)
 {
-	for (size_t i = 0; i < g->n_allow; i++) {
+	for (size_t i = 0; g && i < g->n_allow; i++) {
 		struct firewall_rule rule;
 		_cleanup_free_ char *fault = firewall_rule_read(g->allow[i], &rule);
 
-		if (!fault && !rule.outgoing)
+		if (!fault && rule.outgoing == outgoing)
 			return true;
 	}
 	return false;
@@ -61,7 +61,7 @@ bool firewall_admits_nothing(const struct cluster *c, const struct vm *vm,
 		const bool side = firewall_belongs_to(groups.at[i], NULL);
 
 		binds[side] = true;
-		opens[side] = opens[side] || (g && lets_in(g));
+		opens[side] = opens[side] || firewall_allows_any(g, false);
 	}
 	return binds[0] != opens[0] || binds[1] != opens[1];
 }
@@ -202,10 +202,10 @@ static void warn_of_copy(const struct cluster *c, const Hv__VmTask *task, const 
 		    plan, hv_xasprintf("VM %s is not in firewall group %.200s, as its original is",
 				       draft->name, left));
 	if (source.firewall.nics && task->new_uuid && !task->tests_replica)
-		command_plan_warn(
-		    plan, hv_xasprintf("each new NIC has the guards%s of all the original's NICs, "
-				       "until an administrator uses 'nic set'",
-				       draft->firewall.nics ? " and addresses" : ""));
+		command_plan_warn(plan, hv_xasprintf("each new NIC has the guards of all the "
+						     "original's NICs, and %s their addresses=, "
+						     "until an administrator uses 'nic set'",
+						     draft->firewall.nics ? "all of" : "none of"));
 }
 
 static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, const struct vm *draft,

@@ -218,6 +218,21 @@ static void add_pairs(struct inquiry *in, bool routed)
 	}
 }
 
+/* What real packets may do that the question does not tell. */
+static void note_exceptions(const struct inquiry *in)
+{
+	const unsigned port = in->q.protocol == IPPROTO_UDP ? in->q.port : 0;
+
+	if (port == 67 || port == 68 || port == 546 || port == 547)
+		MESSAGE_APPEND(in->out, notes,
+			       view_str("A DHCP client's own packets need no rule. This judges "
+					"those of another program."));
+	if ((!in->client.vm || !in->server.vm) && firewall_needs_nics(in->c))
+		MESSAGE_APPEND(in->out, notes,
+			       view_str("If the address is a VM's, ask with its name: tag:, "
+					"project: and group: also know a VM by its MAC address."));
+}
+
 /* VMs that share a network are taken to talk on that one. */
 static void explain(struct inquiry *in)
 {
@@ -237,6 +252,8 @@ static void explain(struct inquiry *in)
 			       view_str("The VMs share no network, so they need a router, which is "
 					"not judged here. Behind it, tag:, project: and group: "
 					"match only NICs that have addresses=."));
+	if (!out->reaches)
+		note_exceptions(in);
 	if (in->cut)
 		MESSAGE_APPEND(out, notes,
 			       view_str("There are more paths, which were not judged."));

@@ -155,7 +155,8 @@ def test_a_silent_guest_and_its_mtu(lab: Lab, cluster: Cluster) -> None:
     lab.exec("host2", "ln", "-s", "/srv/vms", "/var/lib/hvcluster/saved")
     run(cluster, "network set lan --mtu 1400", "vm save quiet --wait", "vm start quiet host2 --wait", "vm migrate quiet host3 --wait")
     assert "<mtu size='1450'/>" in live_xml(lab) and "<mtu" not in cluster.json("vm", "show", "quiet", "--xml")["xml"]
-    run(cluster, "network add other --private --mtu 1300")
+    assert "keep their MTU" not in run(cluster, "network add other --private --mtu 1350")
+    assert "keep their MTU" in run(cluster, "network add other --private --mtu 1300")
     assert "needs another MTU" in cluster.run("nic", "set", "quiet", "1", "network=other", "--wait", check=False).stderr
     for host in "host1", "host2":
         wait_until(lambda: f"{QUIET} dev hvx{bridge[3:]} dst 10.77.0.3" in lab.exec(host, "bridge", "fdb").stdout, PATIENCE, "its place")

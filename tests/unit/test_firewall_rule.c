@@ -41,6 +41,8 @@ Test(firewall_rule, a_fault_quotes_its_part)
 	    {"tcp/22,from=10.0.5.7/24", "write 10.0.5.7,"},
 	    {"tcp/22,from=tag:a;b", "'a;b' is no tag"},
 	    {"tcp/22,from=any,to=any", "'to=any' needs a rule of its own"},
+	    {"tcp/22,comment=office,from=10.0.5.1", "'from=10.0.5.1' must stand before"},
+	    {"tcp/22, comment=a, b to=any", "'to=any' must stand before"},
 	    {"tcp/22,comment=a\nb", "one line"},
 	};
 
