@@ -17,8 +17,9 @@ SLOW = 1800     # seconds
 
 def test_200_sets_of_rules_agree_with_debians_kernel(lab):
     subprocess.run([TOP / "tests/build-ordinary", PROGRAM], check=True)
-    subprocess.run(["install", TOP / "build" / PROGRAM, lab.shared], check=True)
+    # The machines have only libnftables, like a host that needs no more.
+    subprocess.run(["install", TOP / "build" / PROGRAM, "/usr/sbin/nft", lab.shared], check=True)
     lab.install("host1", *packages().glob("hvcluster_*.deb"), timeout=SLOW)     # for its libraries
-    said = lab.exec("host1", "sh", "-ec", "uname -r; /srv/vms/firewall_kernel --vlans", timeout=SLOW).stdout
+    said = lab.exec("host1", "sh", "-ec", "uname -r; PATH=$PATH:/srv/vms firewall_kernel --vlans", timeout=SLOW).stdout
     print(said)
     assert "200 sets agree" in said

@@ -30,7 +30,9 @@ void command(const char *fmt, ...)
 	va_end(ap);
 	for (size_t i = 0; rest && i + 1 < ARRAY_SIZE(words); i++)
 		words[i] = strsep(&rest, " ");
-	hv_assert(child_run(&(struct child_spec){.argv = words}) == 0);
+	fflush(stdout);
+	if (child_run(&(struct child_spec){.argv = words}) != 0)
+		hv_panic(__FILE__, __LINE__, fmt);
 }
 
 static void set_sysctl(const char *path, const char *value)
