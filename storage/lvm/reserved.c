@@ -9,7 +9,7 @@
 #include "storage/lvm/wwid.h"
 
 /* Each line has a storage's name and its source. Without storages on LUNs there is no such file. */
-#define MEMBERS "/run/hvcluster-lun.members"
+#define MEMBERS LUN_RUN ".members"
 #define MEMBERS_MAX (1 << 20)
 
 void lun_members_note(const struct lun_user *all, size_t count)
@@ -22,6 +22,8 @@ void lun_members_note(const struct lun_user *all, size_t count)
 			buffer_printf(&lines, "%s %s\n", all[i].storage, all[i].source);
 	if (noted && strcmp(noted, lines.len ? lines.data : "") == 0)
 		return;
+	if (lines.len) /* hypervisord looks at a guest's disks only where this folder exists */
+		folders_make(LUN_RUN);
 	if (lines.len ? file_replace(MEMBERS, lines.data, lines.len,
 				     &(struct file_options){.flags = FILE_VOLATILE})
 		      : unlink(MEMBERS) == 0 || errno == ENOENT)
