@@ -201,7 +201,9 @@ static bool set_another_attribute(struct world *w, const struct vm_attribute_inf
 		if (vm_attribute_check(attribute->key, word, &help) == HV_OK &&
 		    vm_attribute_set(w->c, vm_find_name(w->c, "a"), attribute->key, word))
 			return true;
-	return false;
+	return strcmp(attribute->key, "nic_guards") == 0 && /* its values have several words */
+	       vm_attribute_set(w->c, vm_find_name(w->c, "a"), attribute->key,
+				"52:54:00:00:00:01 guard=on");
 }
 
 static char *attributes(const struct cluster *c)
