@@ -185,7 +185,7 @@ Test(original, an_overlay_lies_on_each_format_that_is_one_file)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_message_ Hv__VmPlan *plan =
-		    (shell(cases[i].script), import(cases[i].file));
+		    (shell(cases[i].script), shell("chmod a+r *"), import(cases[i].file));
 		_cleanup_message_ Hv__VmPlan *run = NULL;
 		_cleanup_free_ char *compare = NULL, *format = NULL;
 

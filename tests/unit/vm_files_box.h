@@ -10,7 +10,6 @@
 #include <criterion/criterion.h>
 #include <nettle/base16.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 static char folder[] = "/tmp/test_vm_files.XXXXXX";
@@ -71,8 +70,7 @@ static inline Hv__VmPlan *box_make(Hv__VmSpec *spec)
 
 static inline void box_enter(const char *script)
 {
-	/* Where QEMU has a user of its own, that must be able to read originals. */
-	cr_assert(mkdtemp(folder) && chmod(folder, 0755) == 0 && chdir(folder) == 0);
+	cr_assert(mkdtemp(folder) && chdir(folder) == 0);
 	shell(script);
 }
 
