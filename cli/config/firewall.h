@@ -28,7 +28,7 @@ json_t *nic_address_read(const char *text, char **ret_why);
 void vm_firewall_read(const Hv__VmShowResponse *r, json_t *vm);
 /* Corrects the defaults (vm_defaults.c) that a clone or a project gives. */
 void vm_firewall_defaults(json_t *have, const json_t *source);
-/* Those of VM_FIREWALL_KEYS that the VM gains something in, each with what it has and what it gains. */
+/* The keys of VM_FIREWALL_KEYS that get further values, each with its present and its new values together. */
 json_t *vm_firewall_gains(const struct plan *plan, const json_t *changed, const json_t *have);
 /* Has an interface of the list a guard or addresses of its own? */
 bool nics_have_guards(const json_t *nics);

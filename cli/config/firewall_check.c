@@ -13,7 +13,7 @@
 struct model {
 	struct plan *plan;
 	json_t *groups; /* present objects by name */
-	/* Those that a step concerns, by their names in the file. .opened is the step that took the last group. */
+	/* The VMs that a step concerns, by their names in the file. .opened is the step that took the last group. */
 	json_t *vms;
 };
 

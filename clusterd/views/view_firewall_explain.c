@@ -218,7 +218,7 @@ static void add_pairs(struct inquiry *in, bool routed)
 	}
 }
 
-/* What real packets may do that the question does not tell. */
+/* Notes the two cases in which a real packet passes although the verdict is no. */
 static void note_exceptions(const struct inquiry *in)
 {
 	const unsigned port = in->q.protocol == IPPROTO_UDP ? in->q.port : 0;
