@@ -9,7 +9,7 @@
 #include "storage/lvm/wwid.h"
 
 /* Each line has a storage's name and its source. Without storages on LUNs there is no such file. */
-#define MEMBERS LUN_RUN ".members"
+#define MEMBERS LUN_RUN ".reserved"
 #define MEMBERS_MAX (1 << 20)
 
 void lun_members_note(const struct lun_user *all, size_t count)
