@@ -1,6 +1,6 @@
 dnl SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.71])
-AC_INIT([hvcluster], [0.19.0], [], [hvcluster])
+AC_INIT([hvcluster], [0.20.0], [], [hvcluster])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_SRCDIR([proto/log.proto])
 AC_CONFIG_HEADERS([config.h])

@@ -26,7 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HV_LEVEL 19 /* the highest that this program speaks */
+#define HV_LEVEL 20 /* the highest that this program speaks */
 
 /* name, level, what changes */
 #define GATE_LIST(X)                                                                               \

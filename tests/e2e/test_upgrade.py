@@ -197,7 +197,8 @@ FORMER_RELEASES = [pytest.param(3, marks=pytest.mark.former(LEVEL_3)),
                    pytest.param(15, marks=pytest.mark.former("ac644b6")),
                    pytest.param(16, marks=pytest.mark.former("b06dc88")),
                    pytest.param(17, marks=pytest.mark.former("3164d1d8")),
-                   pytest.param(18, marks=[pytest.mark.former("6470ec11"), pytest.mark.telling])]
+                   pytest.param(18, marks=pytest.mark.former("6470ec11")),
+                   pytest.param(19, marks=[pytest.mark.former("22d5769c"), pytest.mark.telling])]
 
 
 def assert_tasks_wait(cluster, name):
