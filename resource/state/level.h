@@ -151,6 +151,7 @@
 	X(COPY_KEPT, 17, "a replica or old disks that are still needed are reported")              \
 	X(NEW_VM_STOP, 13, "'vm stop' calls off the start of a VM that is being made")             \
 	X(VM_RESTART, 18, "the command 'vm restart'")                                              \
+	X(RESTART_ROOM, 20, "a VM keeps its room and devices while it waits for a restart")        \
 	X(AWAITS_START, 18, "'vm reboot' warns of changes that wait for a start")                  \
 	X(RUNS_ON, 18, "a VM that a task pauses for a moment keeps its uptime")                    \
 	X(PLAIN_CAUSES, 18, "sentences that say why no host takes a VM")                           \
@@ -160,6 +161,7 @@
 	X(SECURE_BOOT, 19, "certificates for Secure Boot")                                         \
 	X(STALL, 18, "no time limit for work that makes progress")                                 \
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \
+	X(NEWEST_CHAIN, 20, "each disk gets its newest whole chain of overlays")                   \
 	X(RBD, 15, "Ceph as a storage")                                                            \
 	X(INSTANT_IMPORT, 19, "'vm import --instant', and 'disk add' with an image")               \
 	X(STORAGE_DRAIN, 18, "'storage drain'")                                                    \
@@ -193,9 +195,12 @@
 	X(PROJECT_LIMITS, 19, "a project's limits for disks, interfaces and CPU time")             \
 	X(WHOLE_REMOVAL, 19, "removing a VM together with its snapshots and its replica")          \
 	X(TIMERS, 19, "'quorum tune'")                                                             \
+	X(HUNG_HOST, 20, "a host whose guests' storage hangs is given up")                         \
 	X(DIRECT_LEASE, 19, "a host that is still heard keeps its VMs")                            \
+	X(HEARD_OWNER, 20, "no start elsewhere while a host that is heard may run the VM")         \
 	X(DISK_WITNESS, 19, "the disk witness")                                                    \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \
+	X(LAST_HOST, 20, "the last host goes on after a restart of its services")                  \
 	X(CPU_VENDOR, 19, "a guest's memory stays with processors of one vendor")                  \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(PRIVATE_NETWORKS, 19, "private networks")                                                \
