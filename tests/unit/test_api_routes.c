@@ -9,6 +9,7 @@
 #include "cli/commands.h"
 #include "cli/document.h"
 #include "cli/gate.h"
+#include "tests/unit/released_lists.h"
 
 #include <criterion/criterion.h>
 #include <jansson.h>
@@ -230,24 +231,23 @@ Test(api_routes, the_description_has_each_route_once)
 }
 
 /* Each line has a method, a path, and the route's parameters. Programs use them, so none may go. */
+static void check_line(char *line, void *values)
+{
+	_cleanup_(parameters_done) struct parameters all = {0};
+	const char *method = strsep(&line, " "), *where = strsep(&line, " ");
+	const struct route *route = where ? find(method, where, values) : NULL;
+
+	if (!*method)
+		return;
+	cr_assert(route && strcmp(route->path, where) == 0, "%s %s", method, where);
+	parameters_of(route, &all);
+	for (const char *name; (name = strsep(&line, " "));)
+		cr_assert_not_null(parameter_find(&all, name), "%s %s: %s", method, where, name);
+}
+
 Test(api_routes, each_stored_route_still_takes_its_parameters)
 {
-	_cleanup_free_ char *path = path_join(getenv("srcdir"), "tests/compat/routes-0.18.0");
-	_cleanup_free_ char *text = file_load(path, 1 << 20, NULL);
 	json_auto_t *values = json_object();
-	size_t count = 0;
 
-	cr_assert_not_null(text, "%s", path);
-	for (char *lines = text, *line; (line = strsep(&lines, "\n")) && *line; count++) {
-		_cleanup_(parameters_done) struct parameters all = {0};
-		const char *method = strsep(&line, " "), *where = strsep(&line, " ");
-		const struct route *route = find(method, where, values);
-
-		cr_assert(route && strcmp(route->path, where) == 0, "%s %s", method, where);
-		parameters_of(route, &all);
-		for (const char *name; (name = strsep(&line, " "));)
-			cr_assert_not_null(parameter_find(&all, name), "%s %s: %s", method, where,
-					   name);
-	}
-	cr_assert_gt(count, 200);
+	each_released_line("routes", 200, check_line, values);
 }

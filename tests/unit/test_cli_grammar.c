@@ -9,6 +9,7 @@
 #include "cli/types.h"
 #include "clusterd/requests/backup_readers.h"
 #include "tests/unit/cli_backup_hosts.h"
+#include "tests/unit/released_lists.h"
 
 #define KEY "AQAAAAAAAAAAABAAaaaaaaaaaaaaaaaaaaaaaa=="
 
@@ -32,10 +33,11 @@ static void assert_still_there(char *line)
 
 	cr_assert(c && used == n, "%s", former);
 	title = command_title(c);
-	cr_expect_str_eq(command_former_title(c) ? command_former_title(c) : title, former);
+	if (strcmp(title, former) != 0)
+		cr_expect_str_eq(command_former_title(c) ? command_former_title(c) : title, former);
 	cr_expect(c->min_args <= strtoul(strsep(&line, "|"), NULL, 10), "%s", former);
 	cr_expect(c->max_args >= strtoul(strsep(&line, "|"), NULL, 10), "%s", former);
-	for (char *option; (option = strsep(&line, " \n")) && *option;) {
+	for (char *option; (option = strsep(&line, " ")) && *option;) {
 		_cleanup_free_ char *why = NULL;
 		struct options o = {0};
 		enum hv_rc rc = options_parse(&o, title, c->options, 2,
@@ -45,18 +47,15 @@ static void assert_still_there(char *line)
 	}
 }
 
-Test(cli_grammar, each_command_of_0_17_is_found_and_takes_its_words_and_options)
+static void check_line(char *line, void *user)
 {
-	_cleanup_free_ char *path = path_join(getenv("srcdir"), "tests/compat/commands-0.17.0");
-	FILE *f = fopen(path, "r");
-	unsigned lines = 0;
+	if (*line)
+		assert_still_there(line);
+}
 
-	cr_assert(f, "%s", path);
-	for (char line[1024]; fgets(line, sizeof(line), f); lines++)
-		if (*line != '#')
-			assert_still_there(line);
-	fclose(f);
-	cr_assert_gt(lines, 150);
+Test(cli_grammar, each_released_command_is_found_and_takes_its_words_and_options)
+{
+	each_released_line("commands", 150, check_line, NULL);
 }
 
 /* "": there is no hint. */

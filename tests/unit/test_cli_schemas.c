@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/schema.h"
+#include "tests/unit/released_lists.h"
 
 #include <criterion/criterion.h>
 #include <jansson.h>
@@ -72,26 +73,27 @@ static void expect_keys(json_t *by_title, char *line, const json_t *named)
 	}
 }
 
-Test(cli_schemas, each_key_of_0_17_is_still_there)
+struct paragraph {
+	json_t *named, *by_title;
+};
+
+static void check_line(char *line, void *user)
 {
-	_cleanup_free_ char *path =
-	    hv_xasprintf("%s/tests/compat/json-keys-0.17.0", getenv("srcdir"));
+	const struct paragraph *p = user;
+
+	if (!*line)
+		json_object_clear(p->by_title);
+	else if (text_starts(line, "$ "))
+		json_object_set_new(p->by_title, line + 2, schema_of_title(line + 2, p->named));
+	else
+		expect_keys(p->by_title, line, p->named);
+}
+
+Test(cli_schemas, each_released_key_is_still_there)
+{
 	json_auto_t *named = json_object(), *by_title = json_object();
 	json_auto_t *list = schema_of_title("vm list", named);
-	FILE *f = fopen(path, "r");
-	unsigned lines = 0;
 
-	cr_assert(f, "%s", path);
 	cr_expect_not(has_path(list, ".vms[].nothing", named));
-	for (char line[256]; fgets(line, sizeof(line), f); lines++) {
-		line[strcspn(line, "\n")] = '\0';
-		if (!*line)
-			json_object_clear(by_title);
-		else if (text_starts(line, "$ "))
-			json_object_set_new(by_title, line + 2, schema_of_title(line + 2, named));
-		else if (*line != '#')
-			expect_keys(by_title, line, named);
-	}
-	fclose(f);
-	cr_assert_gt(lines, 400);
+	each_released_line("json-keys", 400, check_line, &(struct paragraph){named, by_title});
 }
