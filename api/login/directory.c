@@ -15,13 +15,15 @@
 #define DOWN_HINT "later, or log in as a user of the cluster or with an access token"
 #define NESTING_MAX 8
 #define MEMBERS_A_SEARCH 50
+#define SECURITY_GROUP 0x80000000 /* in groupType, which is a signed number of 32 bits */
 
 struct search {
 	const Hv__LoginDirectory *d;
 	struct ldap_link link;
 	char **dns; /* the user's, then those of the groups that were found */
 	size_t n_dns;
-	char *name; /* the user's, as the directory spells it */
+	char *name;	       /* the user's, as the directory spells it */
+	struct berval **token; /* the SIDs of the user's groups in a domain; NULL: not known */
 	Hv__LoginResult *result;
 };
 
@@ -32,6 +34,7 @@ static void search_done(struct search *s)
 		free(s->dns[i]);
 	free(s->dns);
 	free(s->name);
+	ldap_value_free_len(s->token);
 }
 
 static void answer_freep(LDAPMessage **answer)
@@ -142,8 +145,8 @@ static bool find_user(struct search *s, const char *typed, bool tells_why)
 {
 	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
 	_cleanup_free_ char *filter = user_filter(s, typed);
-	int rc = link_search(&s->link, s->d->base_dn, LDAP_SCOPE_SUBTREE, filter, user_attribute(s),
-			     2, &answer);
+	int rc = link_search(&s->link, s->d->base_dn, LDAP_SCOPE_SUBTREE, filter,
+			     ATTRIBUTES(user_attribute(s)), 2, &answer);
 	LDAPMessage *entry;
 
 	if (rc != LDAP_SUCCESS && rc != LDAP_SIZELIMIT_EXCEEDED)
@@ -199,6 +202,40 @@ static char *member_filter(const struct search *s, size_t from, size_t to)
 	return buffer_take(&filter);
 }
 
+/* The controller computes tokenGroups only in a search for one entry, and hides it from some accounts. */
+static bool read_token(struct search *s)
+{
+	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
+	int rc = link_search(&s->link, s->dns[0], LDAP_SCOPE_BASE, "(objectClass=*)",
+			     ATTRIBUTES("tokenGroups"), 1, &answer);
+	LDAPMessage *entry = rc == LDAP_SUCCESS ? ldap_first_entry(s->link.ld, answer) : NULL;
+
+	if (entry)
+		s->token = ldap_get_values_len(s->link.ld, entry, "tokenGroups");
+	return rc >= 0 || explain(s, "for the groups of", s->dns[0]);
+}
+
+static bool token_lacks(const struct search *s, LDAPMessage *group)
+{
+	struct berval **sid = s->token ? ldap_get_values_len(s->link.ld, group, "objectSid") : NULL;
+	bool lacks = sid && *sid;
+
+	for (size_t i = 0; lacks && s->token[i]; i++)
+		lacks = s->token[i]->bv_len != (*sid)->bv_len ||
+			memcmp(s->token[i]->bv_val, (*sid)->bv_val, (*sid)->bv_len) != 0;
+	ldap_value_free_len(sid);
+	return lacks;
+}
+
+static bool is_distribution_group(const struct search *s, LDAPMessage *group)
+{
+	_cleanup_free_ char *text = is_ad(s) ? name_in(s, group, "groupType", NULL) : NULL;
+	int64_t type;
+
+	return text && hv_parse_number(text, INT32_MIN, UINT32_MAX, &type) &&
+	       !(type & SECURITY_GROUP);
+}
+
 /* The groups that have one of these DNs as a member. In a domain only sAMAccountName is unique. */
 static bool add_groups_of(struct search *s, size_t from, size_t to)
 {
@@ -206,23 +243,33 @@ static bool add_groups_of(struct search *s, size_t from, size_t to)
 	_cleanup_free_ char *filter = member_filter(s, from, to);
 	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
 
-	if (link_search(&s->link, group_base(s), LDAP_SCOPE_SUBTREE, filter, attribute,
+	if (link_search(&s->link, group_base(s), LDAP_SCOPE_SUBTREE, filter,
+			is_ad(s) ? ATTRIBUTES(attribute, "objectSid", "groupType")
+				 : ATTRIBUTES(attribute),
 			CLAIM_GROUPS_MAX, &answer) != LDAP_SUCCESS)
 		return explain(s, "for groups below", group_base(s));
 	for (LDAPMessage *e = ldap_first_entry(s->link.ld, answer); e;
 	     e = ldap_next_entry(s->link.ld, e)) {
-		_cleanup_free_ char *name = add_dn(s, e) ? name_in(s, e, attribute, NULL) : NULL;
+		_cleanup_free_ char *name = NULL;
 
+		/* Without the token, the groups that contain a mailing list must not be reached. */
+		if ((!s->token && is_distribution_group(s, e)) || !add_dn(s, e) ||
+		    token_lacks(s, e))
+			continue;
+		name = name_in(s, e, attribute, NULL);
 		if (name && !login_add_group(s->result, name))
 			return false;
 	}
 	return true;
 }
 
+/* The token only takes groups away: it also has the primary group, and those outside --group-base. */
 static bool add_groups(struct search *s)
 {
 	size_t from = 0;
 
+	if (is_ad(s) && !read_token(s))
+		return false;
 	for (int depth = 0; depth < NESTING_MAX && from < s->n_dns; depth++) {
 		for (size_t end = s->n_dns, to; from < end; from = to) {
 			to = end - from > MEMBERS_A_SEARCH ? from + MEMBERS_A_SEARCH : end;
@@ -237,8 +284,8 @@ static bool has_entry(struct search *s, const char *dn)
 {
 	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
 
-	return link_search(&s->link, dn, LDAP_SCOPE_BASE, "(objectClass=*)", LDAP_NO_ATTRS, 1,
-			   &answer) == LDAP_SUCCESS ||
+	return link_search(&s->link, dn, LDAP_SCOPE_BASE, "(objectClass=*)",
+			   ATTRIBUTES(LDAP_NO_ATTRS), 1, &answer) == LDAP_SUCCESS ||
 	       explain(s, "for", dn);
 }
 
@@ -248,8 +295,8 @@ static bool takes_filter(struct search *s)
 	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
 	_cleanup_free_ char *filter = user_filter(s, "x");
 
-	return link_search(&s->link, s->d->base_dn, LDAP_SCOPE_BASE, filter, LDAP_NO_ATTRS, 1,
-			   &answer) == LDAP_SUCCESS ||
+	return link_search(&s->link, s->d->base_dn, LDAP_SCOPE_BASE, filter,
+			   ATTRIBUTES(LDAP_NO_ATTRS), 1, &answer) == LDAP_SUCCESS ||
 	       explain(s, "with", filter);
 }
 

@@ -169,13 +169,12 @@ int link_bind(struct ldap_link *l, const char *dn, const char *password)
 }
 
 int link_search(struct ldap_link *l, const char *base, int scope, const char *filter,
-		const char *attribute, int most, LDAPMessage **ret)
+		const char *const *attributes, int most, LDAPMessage **ret)
 {
 	struct timeval limit = {.tv_sec = LINK_STEP_S};
-	char *attributes[] = {(char *)attribute, NULL};
 
 	*ret = NULL;
 	return note(l, "the search",
-		    ldap_search_ext_s(l->ld, base, scope, filter, attributes, 0, NULL, NULL, &limit,
-				      most, ret));
+		    ldap_search_ext_s(l->ld, base, scope, filter, (char **)attributes, 0, NULL,
+				      NULL, &limit, most, ret));
 }

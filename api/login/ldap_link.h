@@ -19,8 +19,9 @@ bool link_open(struct ldap_link *l, const char *url, const char *ca);
 void link_done(struct ldap_link *l);
 /* These return LDAP's result code. A bind without a password is refused: it would be anonymous. */
 int link_bind(struct ldap_link *l, const char *dn, const char *password);
+#define ATTRIBUTES(...) ((const char *const[]){__VA_ARGS__, NULL})
 /* The caller frees *ret with ldap_msgfree(), also after a failure. */
 int link_search(struct ldap_link *l, const char *base, int scope, const char *filter,
-		const char *attribute, int most, LDAPMessage **ret);
+		const char *const *attributes, int most, LDAPMessage **ret);
 
 #endif

@@ -23,6 +23,9 @@ include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/nis.schema
 attributetype (1.2.840.113556.1.4.221 NAME 'sAMAccountName' SUP name)
 attributetype (1.2.840.113556.1.4.656 NAME 'userPrincipalName' SUP name)
+attributetype (1.2.840.113556.1.4.750 NAME 'groupType' SYNTAX 1.3.6.1.4.1.1466.115.121.1.27)
+attributetype (1.2.840.113556.1.4.146 NAME 'objectSid' SYNTAX 1.3.6.1.4.1.1466.115.121.1.40)
+attributetype (1.2.840.113556.1.4.1301 NAME 'tokenGroups' EQUALITY octetStringMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.40)
 objectclass (1.2.840.113556.1.5.9 NAME 'user' AUXILIARY)
 objectclass (1.2.840.113556.1.3.30 NAME 'computer' AUXILIARY)
 moduleload /usr/lib/ldap/back_mdb.la
@@ -47,6 +50,15 @@ def person(cn: str, uid: str, *lines: str) -> str:
     return entry(f"cn={cn}", "person", "sn: x", f"uid: {uid}", f"userPassword: {PASSWORD}", *lines)
 
 
+def domain_user(name: str, *token: str) -> str:
+    return person(name, name, "objectClass: user", f"sAMAccountName: {name}", *(f"tokenGroups: sid-{group}" for group in token))
+
+
+def domain_group(name: str, *members: str, security: bool = True) -> str:
+    return entry(f"cn={name}", "groupOfNames", f"sAMAccountName: {name}", f"objectSid: sid-{name}",
+                 f"groupType: {-0x7ffffffe if security else 8}", *(f"member: cn={member},{BASE}" for member in members))
+
+
 ENTRIES = "".join((
     f"dn: {BASE}\nobjectClass: domain\n\n",
     entry("cn=reader", "person", "sn: x", f"userPassword: {READER_PASSWORD}"),
@@ -54,6 +66,10 @@ ENTRIES = "".join((
     person("Star", "st*r)"), person("Bob", "bob"), person("Twin 1", "twin"), person("Twin 2", "twin"),
     entry("cn=Büro Süd", "groupOfNames", f"member: cn=Alice (IT),{BASE}", f"member: cn=staff,{BASE}", "sAMAccountName: south"),
     entry("cn=staff", "groupOfNames", f"member: cn=Büro Süd,{BASE}", "sAMAccountName: all-staff"),
+    # `everybody` is the primary group. The reader does not get the token of `hidden`.
+    domain_user("listed", "everybody", "printers"), domain_user("direct", "everybody", "printers", "admins"), domain_user("hidden"),
+    domain_group("news", "listed", "hidden", security=False), domain_group("admins", "news", "direct"),
+    domain_group("printers", "news", "everybody"), domain_group("everybody", "reader"), domain_group("team", "hidden"),
     entry("cn=unix", "posixGroup", "gidNumber: 5000", "memberUid: st*r)")))
 
 

@@ -159,6 +159,21 @@ def test_users_and_groups_of_a_directory(lab, cluster):
 
 
 @pytest.mark.hosts(1)
+def test_a_mailing_list_gives_no_role_in_a_domain(lab, cluster):
+    def groups(user):
+        return {name.removeprefix("ldap-group:") for name in cluster.json("access", "directory", "lookup", user)["groups"]}
+
+    api = Api(cluster)
+    cluster.run("access", "grant", "add", "ldap-group:admins", "administrator", "--cluster")
+    with Directory(api) as directory:
+        directory.set()
+        assert groups("listed") == {"news", "admins", "printers"}, "plain LDAP knows no mailing lists"
+        directory.set(kind="ad")
+        assert (groups("listed"), groups("direct"), groups("hidden")) == ({"printers"}, {"admins"}, {"team"})
+        assert [send(api, user, PASSWORD, source="ldap").status for user in ("direct", "listed", "hidden")] == [200, 403, 403]
+
+
+@pytest.mark.hosts(1)
 def test_a_bad_directory_gives_the_cause(lab, cluster):
     api = Api(cluster)
     password = cluster.json("access", "user", "add", "root", "--role", "administrator")["password"]
