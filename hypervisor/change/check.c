@@ -6,6 +6,7 @@
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/compat/qemu_command.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
@@ -36,7 +37,7 @@ char *change_objection(virConnectPtr v, const char *xml)
 	if (domain_xml_prepare(xml, strlen(xml), host_has_kvm(), &prepared, &note, &why) != HV_OK)
 		return why;
 	host_open_xml(&(struct opening){.purpose = OPEN_CHECK, .v = v}, &prepared);
-	command = virConnectDomainXMLToNative(v, "qemu-argv", prepared, 0);
+	command = qemu_command_of(v, prepared);
 	return command ? NULL : hv_xstrdup(conn_error());
 }
 

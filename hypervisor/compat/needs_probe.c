@@ -6,6 +6,7 @@
 #include "base/host_links.h"
 #include "base/text.h"
 #include "hypervisor/compat/host_devices.h"
+#include "hypervisor/compat/qemu_command.h"
 #include "hypervisor/firewall/need.h"
 #include "proto/phrases.h"
 #include "storage/rbd/host/rbd_keys.h"
@@ -470,7 +471,7 @@ static char *lack_of_machine(virConnectPtr v, const struct need *n)
  */
 static char *lack_support(virConnectPtr v, const char *xml)
 {
-	_cleanup_free_ char *command = virConnectDomainXMLToNative(v, "qemu-argv", xml, 0);
+	_cleanup_free_ char *command = qemu_command_of(v, xml);
 	int code = virGetLastErrorCode();
 	/* The parser also uses codes such as "internal error". */
 	bool of_parser = virGetLastErrorDomain() == VIR_FROM_DOMAIN;

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from labkit import PATIENCE, Cluster, wait_until
+from labkit import PATIENCE, Cluster, LabError, wait_until
 
 pytestmark = pytest.mark.hosts(3)
 
@@ -94,3 +94,34 @@ def test_a_network_without_its_bridge(lab, cluster):
     wait_protection(cluster, "web", "unprotected", "host2, host3: libvirt's network lan needs br7")
     lab.exec("host3", "ip", "link", "add", "br7", "type", "bridge")
     wait_protection(cluster, "web", "protected")
+
+
+@pytest.mark.hosts(1)
+def test_a_check_makes_no_tap_and_runs_no_script(lab):
+    def next_index():
+        """The kernel numbers network devices in the order of their making."""
+        shown = lab.exec("host1", "sh", "-ec", "ip link add mark type bridge; ip -o link show mark; ip link del mark").stdout
+        return int(shown.split(":")[0])
+
+    cluster = Cluster(lab)
+    script = lab.shared / "ifup"
+    script.write_text("#!/bin/sh\ntouch /srv/vms/ifup-ran\n")
+    script.chmod(0o755)
+    lab.exec("host1", "ip", "link", "add", "br7", "up", "type", "bridge")
+    before = next_index()
+    nics = NIC + "".join(f"<interface type='{kind}'>{more}<model type='virtio'/></interface>"
+                         for kind, more in (("ethernet", "<script path='/srv/vms/ifup'/>"), ("user", "")))
+    add(lab, cluster, "routed", nics, start=False)
+    cluster.run("nic", "add", "routed", "br7", "--wait")
+    cluster.run("vm", "set", "routed", "memory=32M", "--wait")
+
+    # libvirt still judges the NICs, and what it finds only after their validation.
+    two_listeners = "<graphics type='vnc'><listen type='address'/><listen type='address'/></graphics>"
+    for name, fault, cause in (("nic", "<interface type='user'><teaming type='transient' persistent='ua-x'/></interface>", "teaming"),
+                               ("display", two_listeners, "listen"),
+                               ("line", "<shmem name='m'><model type='ivshmem-plain'/><size unit='M'>3</size></shmem>", "power of two")):
+        with pytest.raises(LabError, match=f"libvirt refuses.*{cause}"):
+            add(lab, cluster, name, nics + fault, start=False)
+    assert next_index() == before + 1 and not (lab.shared / "ifup-ran").exists()
+    cluster.run("vm", "start", "routed", "--wait")
+    assert (lab.shared / "ifup-ran").exists()

@@ -2,6 +2,7 @@
 /* libvirt makes a missing NVRAM only as a file, and QEMU must get a device. */
 #include "storage/lvm/host/lun_host.h"
 
+#include "hypervisor/compat/qemu_command.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "proto/message.h"
@@ -14,7 +15,7 @@
 /* QEMU's command line tells which firmware libvirt chooses, and its descriptor has the template. */
 static char *chosen_template(virConnectPtr v, const char *xml)
 {
-	_cleanup_free_ char *command = virConnectDomainXMLToNative(v, "qemu-argv", xml, 0);
+	_cleanup_free_ char *command = qemu_command_of(v, xml);
 	char *template = NULL;
 	glob_t found;
 
