@@ -258,7 +258,7 @@ static void on_up(void *user)
 	host_libvirt_up(h->conn);
 	filter_survey_soon(h->conn, NULL);
 	job_wake(h->jobs, NULL);
-	setup_read_cpu(h->setup, h->conn);
+	setup_libvirt_up(h->setup, h->conn);
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, INVENTORY_AFTER_UP_MS * 1000000ULL, h, on_settled,
 			  &t);
 }
@@ -270,6 +270,7 @@ static void on_down(const char *why, void *user)
 	if (h->connected)
 		h->down_since_us = mono_us();
 	h->connected = false;
+	setup_libvirt_down(h->setup);
 	snprintf(h->down_why, sizeof(h->down_why), "%s", why);
 	qb_log(LOG_NOTICE, "no connection to libvirt: %s", why);
 }

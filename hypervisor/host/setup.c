@@ -208,7 +208,7 @@ static bool has_tls_socket(const char *root)
 }
 
 /*
- * Reports nothing if libvirtd does not run. Certificates come first, because libvirtd would not
+ * Reports nothing until libvirtd runs and has answered. Certificates come first, because libvirtd would not
  * start with a TLS socket without them.
  */
 static void look_at_listener(const struct setup_place *place, const char *listeners,
@@ -217,7 +217,8 @@ static void look_at_listener(const struct setup_place *place, const char *listen
 	static const char silent[] = "libvirtd takes no connections by TLS (port 16514), so no VM "
 				     "can move here live; ";
 
-	if ((!listens(place, "/run/libvirt/libvirt-sock") &&
+	if (place->starting ||
+	    (!listens(place, "/run/libvirt/libvirt-sock") &&
 	     !listens(place, "/var/run/libvirt/libvirt-sock")) ||
 	    addresses_listens(listeners, "", ADDRESSES_TLS_PORT))
 		return;
@@ -280,7 +281,7 @@ static void look_at_lockd(const struct setup_place *place, struct setup_seen *s)
 {
 	char word[256];
 
-	if (!listens(place, "/run/libvirt/virtlockd-sock") &&
+	if (!place->starting && !listens(place, "/run/libvirt/virtlockd-sock") &&
 	    !listens(place, "/var/run/libvirt/virtlockd-sock"))
 		SAY(s->disk_lock_text,
 		    "virtlockd does not run: nothing " PHRASE_NO_STARTS ", and "
@@ -296,7 +297,7 @@ static void look_at_lockd(const struct setup_place *place, struct setup_seen *s)
 
 static void look_at_sanlock(const struct setup_place *place, struct setup_seen *s)
 {
-	if (!listens(place, "/run/sanlock/sanlock.sock") &&
+	if (!place->starting && !listens(place, "/run/sanlock/sanlock.sock") &&
 	    !listens(place, "/var/run/sanlock/sanlock.sock"))
 		SAY(s->disk_lock_text, "sanlock does not run: nothing " PHRASE_NO_STARTS "; "
 				       "systemctl enable --now wdmd sanlock");
@@ -342,6 +343,10 @@ struct setup {
 	void *user;
 	struct setup_seen seen, told;
 	bool ever;
+	qb_loop_timer_handle timer;
+	bool looking, libvirt_up;
+	bool starting; /* for the look that runs */
+	bool outdated; /* libvirtd has come or gone during that look */
 	/* A task of its own, because libvirt may hang. */
 	struct pool_task cpu_task;
 	struct conn *conn;
@@ -375,7 +380,8 @@ static void look_run(struct pool_task *task)
 					 .hook = hook,
 					 .host = host,
 					 .known = addresses_known,
-					 .now_s = pki_now_s()},
+					 .now_s = pki_now_s(),
+					 .starting = s->starting},
 		   &s->seen);
 }
 
@@ -383,6 +389,9 @@ static void look_again(void *data)
 {
 	struct setup *s = data;
 
+	s->looking = true;
+	s->outdated = false;
+	s->starting = !s->libvirt_up;
 	pool_submit(s->pool, &s->task);
 }
 
@@ -411,14 +420,30 @@ static void cpu_done(struct pool_task *task)
 		s->changed(&s->told, s->user);
 }
 
-void setup_read_cpu(struct setup *s, struct conn *conn)
+static void read_cpu(struct setup *s)
 {
 	if (s->cpu_busy)
 		return;
 	s->cpu_busy = true;
-	s->conn = conn;
 	s->cpu_task = (struct pool_task){.run = cpu_run, .done = cpu_done};
 	pool_submit(s->pool, &s->cpu_task);
+}
+
+void setup_libvirt_up(struct setup *s, struct conn *conn)
+{
+	s->conn = conn;
+	s->libvirt_up = s->outdated = true;
+	read_cpu(s);
+	if (s->looking)
+		return;
+	qb_loop_timer_del(s->loop, s->timer);
+	look_again(s);
+}
+
+void setup_libvirt_down(struct setup *s)
+{
+	s->outdated |= s->libvirt_up;
+	s->libvirt_up = false;
 }
 
 void setup_take_uncopied(const struct firmware_uncopied *uncopied, void *setup)
@@ -442,10 +467,14 @@ void setup_take_networks(const char *lacking, void *setup)
 static void look_done(struct pool_task *task)
 {
 	struct setup *s = (struct setup *)task;
-	qb_loop_timer_handle timer;
 
+	/* The first look is told in any case, because libvirtd may come and go for ever. */
+	if (s->outdated && s->ever) {
+		look_again(s);
+		return;
+	}
 	if (s->conn && !s->cpu_busy && !s->cpu_known)
-		setup_read_cpu(s, s->conn);
+		read_cpu(s);
 	s->seen.cpu = s->told.cpu;
 	s->seen.uncopied = s->told.uncopied;
 	memcpy(s->seen.lacking_networks, s->told.lacking_networks,
@@ -455,7 +484,9 @@ static void look_done(struct pool_task *task)
 		s->ever = true;
 		s->changed(&s->told, s->user);
 	}
-	qb_loop_timer_add(s->loop, QB_LOOP_LOW, SETUP_EVERY_MS * 1000000ULL, s, look_again, &timer);
+	s->looking = false;
+	qb_loop_timer_add(s->loop, QB_LOOP_LOW, s->outdated ? 0 : SETUP_EVERY_MS * 1000000ULL, s,
+			  look_again, &s->timer);
 }
 
 struct setup *setup_new(qb_loop_t *loop, struct pool *pool,

@@ -2,13 +2,14 @@
 /*
  * setup.h - faults in this host's own configuration, for an administrator.
  *
- * Looked at every SETUP_EVERY_MS by a worker, without libvirt, and told when it has changed:
+ * Looked at by a worker, without libvirt, every SETUP_EVERY_MS and after each new connection to
+ * libvirtd. Told when it has changed:
  *
  *   hook         Is qemu-hook among libvirt's hooks, and was libvirtd started after it came? It
  *                looks for hooks when it starts. Does AppArmor let libvirtd run it? Without the
  *                hook nobody refuses a copy started by hand.
  *   certificate  What pki_fault() says, or that it ends within PKI_EXPIRES_SOON_S.
- *   listener     libvirtd takes no connections by TLS, though it runs and has its certificates.
+ *   listener     libvirtd takes no connections by TLS, though it answers and has its certificates.
  *   at           Where the other hosts reach this one (addresses.h), and by which UUID libvirt
  *                knows it.
  *   unknown_names  Nodes of corosync.conf whose names lead nowhere from here.
@@ -51,6 +52,8 @@ struct setup_place {
 	const char *host; /* the node's name, for which the certificates are */
 	bool (*known)(const char *name); /* addresses_known() */
 	uint64_t now_s;			 /* CLOCK_REALTIME */
+	/* libvirtd has not answered yet, so it and the lock manager may still be opening their sockets. */
+	bool starting;
 };
 /* May block on a disk. */
 void setup_look(const struct setup_place *place, struct setup_seen *ret);
@@ -59,8 +62,9 @@ struct setup;
 /* `changed` is called from the main loop, first after the first look. Borrows all arguments. */
 struct setup *setup_new(qb_loop_t *loop, struct pool *pool,
 			void (*changed)(const struct setup_seen *seen, void *user), void *user);
-/* Reads the host's CPU. Call after each new connection to libvirt. */
-void setup_read_cpu(struct setup *s, struct conn *conn);
+/* Reads the host's CPU, and looks again. Call after each new connection to libvirt. */
+void setup_libvirt_up(struct setup *s, struct conn *conn);
+void setup_libvirt_down(struct setup *s);
 /* For firmware_watch_init(). */
 void setup_take_uncopied(const struct firmware_uncopied *uncopied, void *setup);
 /* For networks_init(). */

@@ -71,6 +71,8 @@ static bool is_known(const char *name)
 	return !strstr(unknown, name);
 }
 
+static bool starting;
+
 static void look_at(uint64_t now_s)
 {
 	struct setup_place place = {.root = root,
@@ -78,7 +80,8 @@ static void look_at(uint64_t now_s)
 				    .hook = hook_path,
 				    .host = "host1",
 				    .known = is_known,
-				    .now_s = now_s};
+				    .now_s = now_s,
+				    .starting = starting};
 
 	setup_look(&place, &seen);
 }
@@ -378,6 +381,22 @@ Test(setup, a_libvirtd_that_takes_no_migrations_is_said_with_what_opens_its_port
 	file("/net/unix", "Num RefCount Protocol Flags Type St Inode Path\n");
 	look();
 	cr_assert_str_eq(seen.listener, "", "there is no libvirtd to ask");
+}
+
+Test(setup, no_socket_is_missed_before_libvirtd_has_answered)
+{
+	corosync_conf();
+	certificate(NULL, 0);
+	file("/etc/libvirt/qemu.conf", "lock_manager = \"lockd\"\n");
+	file("/etc/libvirt/qemu-lockd.conf", "file_lockspace_dir = \"/srv/locks\"\n");
+	file("/net/unix", "Num RefCount Protocol Flags Type St Inode Path\n" LIBVIRTD);
+	file("/net/tcp", TCP_HEAD);
+	starting = true;
+	look();
+	cr_assert(!*seen.listener && !*seen.disk_lock_text, "%s", seen.disk_lock_text);
+	starting = false;
+	look();
+	cr_assert(*seen.listener && strstr(seen.disk_lock_text, "virtlockd does not run"));
 }
 
 Test(setup, qemu_conf_chooses_the_network_for_migrations)
