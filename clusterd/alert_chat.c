@@ -5,6 +5,7 @@
 
 #define SHORTENED "\n(shortened; see 'hvcluster events')"
 #define NO_WIDTH "\xe2\x80\x8b" /* U+200B, which breaks a word up without being seen */
+#define ERROR_CODE_MAX 64
 #define LINES_MAX 40
 #define FOOTER_MAX 160
 
@@ -94,7 +95,7 @@ static json_t *add_run(json_t *blocks, const char *text, const char *spacing)
 	return run;
 }
 
-/* A workflow accepts any JSON, and shows only an Adaptive Card. */
+/* A workflow shows only an Adaptive Card. Some refuse an attachment that lacks contentUrl, which is null. */
 static void post_teams(struct message *m, struct chat_post *post)
 {
 	static const char *const colours[] = {"Default", "Warning", "Attention"};
@@ -109,10 +110,12 @@ static void post_teams(struct message *m, struct chat_post *post)
 		spacing = *line ? "None" : "Default";
 	}
 	json_object_set_new(add_run(blocks, m->footer.data, "Default"), "isSubtle", json_true());
-	card = json_pack("{ss ss s{ss} so}", "type", "AdaptiveCard", "version", "1.2", "msteams",
-			 "width", "Full", "body", blocks);
-	set_json(post, json_pack("{ss s[{ss so}]}", "type", "message", "attachments", "contentType",
-				 "application/vnd.microsoft.card.adaptive", "content", card));
+	card = json_pack(
+	    "{ss ss ss s{ss} so}", "$schema", "http://adaptivecards.io/schemas/adaptive-card.json",
+	    "type", "AdaptiveCard", "version", "1.2", "msteams", "width", "Full", "body", blocks);
+	set_json(post, json_pack("{ss s[{ss sn so}]}", "type", "message", "attachments",
+				 "contentType", "application/vnd.microsoft.card.adaptive",
+				 "contentUrl", "content", card));
 }
 
 static void post_slack(struct message *m, struct chat_post *post)
@@ -201,4 +204,20 @@ void chat_post_done(struct chat_post *post)
 {
 	free(post->headers);
 	free(post->body);
+}
+
+/* Teams has {"error": {"code": WORD}}, Discord and ntfy {"code": NUMBER}, and Slack only the word. */
+char *chat_error_code(const char *format, const char *answer)
+{
+	static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_";
+	json_auto_t *document = json_loads(answer, 0, NULL);
+	const json_t *error = json_object_get(document, "error");
+	const json_t *code = json_object_get(json_is_object(error) ? error : document, "code");
+	const char *word = strcmp(format, "slack") == 0 ? answer : json_string_value(code);
+
+	if (json_is_integer(code))
+		return hv_xasprintf("%lld", (long long)json_integer_value(code));
+	return word && *word && !word[strspn(word, letters)] && strlen(word) <= ERROR_CODE_MAX
+		   ? hv_xstrdup(word)
+		   : NULL;
 }

@@ -17,8 +17,9 @@
 #include <unistd.h>
 
 #define INPUT_MAX (1 << 19) /* an incident's summary can have 100 KiB */
-#define TIMEOUT_S 25L	    /* below ALERT_TIMEOUT_MS, so that the cause is told */
-#define SECRET_PART 8	    /* a reply that has so many bytes of a secret is withheld */
+#define ANSWER_MAX 8192
+#define TIMEOUT_S 25L /* below ALERT_TIMEOUT_MS, so that the cause is told */
+#define SECRET_PART 8 /* a reply that has so many bytes of a secret is withheld */
 /* curl would prefer GSSAPI, which Exchange offers, and fail for lack of a Kerberos ticket. */
 #define PASSWORD_LOGINS                                                                            \
 	"AUTH=PLAIN;AUTH=LOGIN;AUTH=NTLM;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=SCRAM-SHA-1;AUTH="     \
@@ -206,10 +207,28 @@ static bool send_mail(struct job *j)
 	return sent;
 }
 
-/* An error page often quotes the path. */
-static size_t drop_body(char *data, size_t size, size_t count, void *user)
+static size_t keep_answer(char *data, size_t size, size_t count, void *answer)
 {
+	if (((struct buffer *)answer)->len < ANSWER_MAX)
+		buffer_add(answer, data, size * count);
 	return size * count;
+}
+
+/* An error page often quotes the path, so only a code is told, and none with a part of a secret. */
+static void tell_refusal(const struct job *j, long status, const char *answer)
+{
+	_cleanup_free_ char *code = answer ? chat_error_code(j->kind, answer) : NULL;
+	bool withheld = !code || quotes(code, j->url);
+
+	for (const struct curl_slist *header = j->list; header && !withheld;
+	     header = header->next) {
+		const char *colon = header->data + strcspn(header->data, ":");
+
+		withheld = quotes(code, colon + strspn(colon, ": "));
+	}
+	printf("%s has answered with HTTP status %ld", j->server, status);
+	if (!withheld)
+		printf(" and the error code %s", code);
 }
 
 /* The receiver's own headers are added first, and win. */
@@ -228,6 +247,7 @@ static void add_headers(struct job *j, char *lines, bool own)
 static bool post(struct job *j, const struct chat_post *what)
 {
 	_cleanup_free_ char *type = hv_xasprintf("Content-Type: %s", what->content_type);
+	_cleanup_buffer_ struct buffer answer = {0};
 	long status = 0;
 
 	add_headers(j, j->headers, true);
@@ -238,13 +258,14 @@ static bool post(struct job *j, const struct chat_post *what)
 	curl_easy_setopt(j->curl, CURLOPT_USERAGENT, "hvcluster");
 	curl_easy_setopt(j->curl, CURLOPT_HTTPHEADER, j->list);
 	curl_easy_setopt(j->curl, CURLOPT_POSTFIELDS, what->body);
-	curl_easy_setopt(j->curl, CURLOPT_WRITEFUNCTION, drop_body);
+	curl_easy_setopt(j->curl, CURLOPT_WRITEFUNCTION, keep_answer);
+	curl_easy_setopt(j->curl, CURLOPT_WRITEDATA, &answer);
 	if (!perform(j))
 		return false;
 	curl_easy_getinfo(j->curl, CURLINFO_RESPONSE_CODE, &status);
 	if (status / 100 == 2)
 		return true;
-	printf("%s has answered with HTTP status %ld", j->server, status);
+	tell_refusal(j, status, answer.data);
 	return false;
 }
 

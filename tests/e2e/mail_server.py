@@ -49,9 +49,11 @@ class Webhook(BaseHTTPRequestHandler):
         known = self.path == f"/{PASSWORD}" and self.headers["X-Token"] == PASSWORD
         if known:
             record("post", body)
+        answer = b"" if known else f'{{"error": {{"code": "{self.headers["X-Token"] or "Missing"}"}}}}'.encode()
         self.send_response(204 if known else 403)
-        self.send_header("Content-Length", "0")
+        self.send_header("Content-Length", str(len(answer)))
         self.end_headers()
+        self.wfile.write(answer)
 
 
 def login(_server: Any, _session: Any, _envelope: Any, _mechanism: str, data: Any) -> AuthResult:

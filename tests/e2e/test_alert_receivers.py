@@ -94,7 +94,9 @@ def test_mail_and_webhook(lab: Lab, cluster: Cluster) -> None:
         try_mail(lab, inbox)
         url, ca = f"https://localhost/{SECRET}", (inbox / "cert.pem").read_text()
         assert "not trusted" in result_after(lab, "webhook", url)
-        assert "HTTP status 403" in result_after(lab, "webhook --ca-file -", f"{url}\n{ca}")
+        assert "HTTP status 403 and the error code Missing" in result_after(lab, "webhook --ca-file -", f"{url}\n{ca}")
+        echoed = result_after(lab, "webhook --ca-file - --headers-file -", f"{url}\nX-Token: outdated\n{ca}")
+        assert "HTTP status 403" in echoed and "outdated" not in echoed
         assert "delivered" in result_after(lab, "webhook --ca-file - --headers-file -", f"{url}\nX-Token: {SECRET}\n{ca}")
         assert [json.loads(path.read_text())["kind"] for path in inbox.glob("*.post")] == ["test"] and len(mails(inbox)) == 3
         try_odd_text(lab, inbox)

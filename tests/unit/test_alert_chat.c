@@ -60,6 +60,39 @@ Test(alert_chat, teams_gets_a_card_without_markdown)
 	cr_assert_null(strstr(post.body, "{{"));
 }
 
+Test(alert_chat, a_card_has_the_keys_that_a_workflows_schema_requires)
+{
+	const char *schema = "";
+
+	format("teams", "lab", "one");
+	cr_assert_eq(json_unpack(sent, "{s[{sn s{ss}}]}", "attachments", "contentUrl", "content",
+				 "$schema", &schema),
+		     0);
+	assert_has(schema, "adaptive-card.json");
+}
+
+Test(alert_chat, of_a_refusal_only_the_code_is_told)
+{
+	static const char *const cases[][3] = {
+	    {"teams", "{\"error\": {\"code\": \"TriggerInputSchemaMismatch\"}}",
+	     "TriggerInputSchemaMismatch"},
+	    {"discord", "{\"message\": \"Unknown Webhook\", \"code\": 10015}", "10015"},
+	    {"ntfy", "{\"code\": 40301, \"error\": \"forbidden\"}", "40301"},
+	    {"slack", "invalid_payload", "invalid_payload"},
+	    {"slack", "<html>/services/T1/B2/x</html>", ""},
+	    {"teams", "{\"error\": {\"code\": \"no /workflows/1 here\"}}", ""},
+	    {"webhook", "word", ""},
+	    {"teams", "[1]", ""},
+	    {"slack", "", ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_free_ char *code = chat_error_code(cases[i][0], cases[i][1]);
+
+		cr_expect_str_eq(code ? code : "", cases[i][2]);
+	}
+}
+
 Test(alert_chat, slack_and_discord_get_no_markup_and_no_mention)
 {
 	format("slack", "lab", MARKUP);
