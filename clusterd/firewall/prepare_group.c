@@ -1,30 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Refuses a group for a VM that cannot be filtered, and warns of what its change does to VMs. */
+#include "clusterd/firewall/openings.h"
 #include "clusterd/firewall/prepare.h"
 #include "proto/tags.h"
 #include "resource/controller/firewall/firewall.h"
 
 #define PEERS_TOLD 5
-
-struct some_vms {
-	const char *first;
-	size_t count;
-};
-
-static void count_if(struct some_vms *some, const struct vm *vm, bool counts)
-{
-	if (counts && !some->count++)
-		some->first = vm->name;
-}
-
-static void warn_of(const struct some_vms *some, const char *what, struct command_plan *plan)
-{
-	if (some->count > 1)
-		command_plan_warn(
-		    plan, hv_xasprintf("%s: %s and %zu more", what, some->first, some->count - 1));
-	else if (some->count)
-		command_plan_warn(plan, hv_xasprintf("%s: %s", what, some->first));
-}
 
 /* `g` is the planned group; NULL: it is removed. */
 static bool will_have(const struct firewall_group *g, const Hv__FirewallSet *set,
@@ -52,10 +33,36 @@ static void warn_of_leavers(const struct cluster *c, const struct firewall_group
 		if (!firewall_has_vm(old, vm) || will_have(g, set, vm) || vm_is_replica_copy(vm))
 			continue;
 		groups = firewall_groups_of(c, vm);
-		count_if(groups.count == 1 ? &open : &others, vm, true);
+		some_vms_add_if(groups.count == 1 ? &open : &others, vm->name, true);
 	}
-	warn_of(&open, "VMs leave their last firewall group, and are OPEN", plan);
-	warn_of(&others, "VMs leave the group, and keep their other ones", plan);
+	some_vms_warn(&open, "VMs leave their last firewall group, and are OPEN", plan);
+	some_vms_warn(&others, "VMs leave the group, and keep their other ones", plan);
+}
+
+static void warn_of_openings(const struct cluster *c, const char *name,
+			     const struct firewall_group *g, const Hv__FirewallSet *set,
+			     struct command_plan *plan)
+{
+	const struct firewall_group *old = cluster_firewall_group(c, name);
+	struct openings openings = {.c = c, .planned = g};
+
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+		const bool member = will_have(g, set, vm);
+		_cleanup_name_list_ struct name_list before = {0};
+		_cleanup_name_list_ struct name_list after = {0};
+
+		if (!member && (!firewall_has_vm(old, vm) || vm_is_replica_copy(vm)))
+			continue;
+		before = firewall_groups_of(c, vm);
+		after = firewall_groups_of(c, vm);
+		if (member)
+			name_list_add(&after, name);
+		else
+			name_list_remove(&after, name);
+		openings_add(&openings, vm->name, &before, &after);
+	}
+	openings_warn(&openings, plan);
 }
 
 /* Also collects the bridges of the group's VMs. */
@@ -68,27 +75,30 @@ static enum hv_rc check_members(const struct cluster *c, const struct firewall_g
 	const bool limits_out = firewall_allows_any(g, true),
 		   limited_out = firewall_allows_any(old, true);
 	struct some_vms closed = {0}, stopped = {0}, kept_in = {0};
+	enum hv_rc rc = HV_OK;
 
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+	for (size_t i = 0; rc == HV_OK && i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
 		const struct vm_nics *nics = will_have(g, set, vm) ? firewall_nics_of(c, vm) : NULL;
 
 		if (!nics)
 			continue;
 		if (nics->obstacle && !firewall_binds(c, vm))
-			return firewall_refuse_nics(vm->name, nics, plan);
+			rc = firewall_refuse_nics(vm->name, nics, plan);
 		for (size_t k = 0; k < nics->count; k++)
 			name_list_add(bridges, nics->at[k].bridge);
-		count_if(vm->node ? &closed : &stopped, vm,
-			 lets_nothing_in && firewall_admits_nothing(c, vm, g) &&
-			     !firewall_admits_nothing(c, vm, NULL));
-		count_if(&kept_in, vm, limits_out && !(limited_out && firewall_has_vm(old, vm)));
+		some_vms_add_if(vm->node ? &closed : &stopped, vm->name,
+				lets_nothing_in && firewall_admits_nothing(c, vm, g) &&
+				    !firewall_admits_nothing(c, vm, NULL));
+		some_vms_add_if(&kept_in, vm->name,
+				limits_out && !(limited_out && firewall_has_vm(old, vm)));
 	}
-	warn_of(&closed, "running VMs accept no new connection, because no rule allows one", plan);
-	warn_of(&stopped, "stopped VMs will accept no connection, because no rule allows one",
-		plan);
-	warn_of(&kept_in, "VMs can connect only to what a rule with to= allows", plan);
-	return HV_OK;
+	some_vms_warn(&closed, "running VMs accept no new connection, because no rule allows one",
+		      plan);
+	some_vms_warn(&stopped, "stopped VMs will accept no connection, because no rule allows one",
+		      plan);
+	some_vms_warn(&kept_in, "VMs can connect only to what a rule with to= allows", plan);
+	return rc;
 }
 
 /* ---- the peers that new rules name, and new selectors */
@@ -145,7 +155,7 @@ static void warn_of_peer(struct peer_look *l, const char *text, struct command_p
 		if (!is_peer(l, &r, vm))
 			continue;
 		any = true;
-		count_if(&hidden, vm, is_hidden_by_router(l, vm));
+		some_vms_add_if(&hidden, vm->name, is_hidden_by_router(l, vm));
 	}
 	l->told += !any || hidden.count;
 	if (!any)
@@ -156,7 +166,7 @@ static void warn_of_peer(struct peer_look *l, const char *text, struct command_p
 				 lacks[r.peer], r.name));
 	what = hv_xasprintf(
 	    "%s does not match VMs behind a router, until 'nic set' gives them addresses=", name);
-	warn_of(&hidden, what, plan);
+	some_vms_warn(&hidden, what, plan);
 }
 
 static void warn_of_peers(struct peer_look *l, const Hv__FirewallParts *added,
@@ -185,6 +195,7 @@ enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *
 		plan->hint = plan->own_hint = a.hint;
 		return a.rc;
 	}
+	warn_of_openings(c, set->name, &g, set, plan);
 	a.rc = check_members(c, &g, set, &look.bridges, plan);
 	warn_of_leavers(c, cluster_firewall_group(c, set->name), &g, set, plan);
 	if (set->added)
@@ -197,6 +208,7 @@ enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *
 enum hv_rc prepare_firewall_remove(const struct cluster *c, const Hv__FirewallRemove *remove,
 				   struct command_plan *plan)
 {
+	warn_of_openings(c, remove->name, NULL, NULL, plan);
 	warn_of_leavers(c, cluster_firewall_group(c, remove->name), NULL, NULL, plan);
 	return HV_OK;
 }

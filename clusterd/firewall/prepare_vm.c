@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The firewall's refusals and warnings for commands about VMs. */
+#include "clusterd/firewall/openings.h"
 #include "clusterd/firewall/prepare.h"
 #include "proto/message.h"
 #include "resource/controller/firewall/firewall.h"
@@ -94,6 +95,16 @@ char *firewall_closed_text(const struct cluster *c, const struct vm *vm)
 	return text.data;
 }
 
+/* `vm` NULL: it is new. */
+static void warn_of_opening(const struct cluster *c, const struct vm *vm, const struct vm *draft,
+			    struct command_plan *plan)
+{
+	struct openings openings = {.c = c};
+
+	openings_add_draft(&openings, vm, draft);
+	openings_warn(&openings, plan);
+}
+
 /* ---- a VM that exists */
 
 static enum hv_rc check_change(const struct cluster *c, const struct vm *vm, const struct vm *draft,
@@ -139,6 +150,7 @@ static enum hv_rc check_set(const struct cluster *c, const Hv__VmSet *set,
 			    hv_xasprintf("NICs with guards of their own keep them, until "
 					 "'hvcluster nic set %s NIC guard=" NIC_GUARD_OF_VM "'",
 					 vm->name));
+	warn_of_opening(c, vm, &draft, plan);
 	return check_change(c, vm, &draft, plan);
 }
 
@@ -146,6 +158,7 @@ static enum hv_rc check_assign(const struct cluster *c, const Hv__ProjectAssign 
 			       struct command_plan *plan)
 {
 	_cleanup_buffer_ struct buffer guarded = {0};
+	struct openings openings = {.c = c};
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; rc == HV_OK && i < assign->n_vms; i++) {
@@ -157,8 +170,10 @@ static enum hv_rc check_assign(const struct cluster *c, const Hv__ProjectAssign 
 		firewall_draft_assign(c, vm, assign, &draft);
 		if (draft.firewall.guard && !vm->firewall.guard && firewall_nics_of(c, vm)->count)
 			buffer_join(&guarded, ", ", "%s", vm->name);
+		openings_add_draft(&openings, vm, &draft);
 		rc = check_change(c, vm, &draft, plan);
 	}
+	openings_warn(&openings, plan);
 	if (guarded.len)
 		command_plan_warn(
 		    plan,
@@ -220,6 +235,7 @@ static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, con
 	if (add->restored) /* its groups and its project follow */
 		return HV_OK;
 	command_plan_warn(plan, firewall_closed_text(c, draft));
+	warn_of_opening(c, NULL, draft, plan);
 	if (IS(VM_TASK))
 		warn_of_copy(c, cmd->vm_task, draft, plan);
 	return firewall_check_definition(c, draft, add->xml, plan);

@@ -2,6 +2,7 @@
 /* The firewall in clusterd: its views, what members see of them, its warnings, and the message for hypervisord. */
 #include "clusterd/archive/command_words.h"
 #include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/prepare.h"
 #include "clusterd/grants/granted.h"
 #include "proto/firewall_judge.h"
 #include "tests/unit/firewall_world.h"
@@ -365,10 +366,111 @@ Test(prepare, a_change_warns_of_vms_that_it_opens_or_shuts)
 	firewall("add db tag=db allow=ping");
 
 	must(try_group("set db -tag=db"));
-	cr_expect(strstr(r->firewall_try->warning, "are OPEN: db1 and 1 more"));
+	cr_expect(strstr(r->firewall_try->warning, "are OPEN: db1, " THEIRS));
 	must(try_group("add web vm=web1"));
 	cr_expect(strstr(r->firewall_try->warning, "no rule allows one: web1"));
 	cr_expect_null(cluster_firewall_group(w->c, "web"));
+}
+
+#define TO_ALL "VMs become OPEN to everybody, on all or nearly all ports: "
+#define TO_PEERS "VMs open all or nearly all ports to further peers: "
+#define OUTWARDS "VMs are no longer limited in where they connect: "
+#define STAY "allows all or nearly all ports: "
+
+/* `wanted` NULL: no VM opens. */
+static void expect_opened(const char *warning, const char *wanted)
+{
+	const char *text = warning ? warning : "", *at = wanted ? strstr(text, wanted) : NULL;
+
+	if (wanted)
+		cr_expect(at && strchr(";", at[strlen(wanted)]), "'%s' lacks '%s'", text, wanted);
+	else
+		cr_expect(!strstr(text, "all ports") && !strstr(text, OUTWARDS), "%s", text);
+}
+
+static void expect_group_opens(const char *line, const char *wanted)
+{
+	must(try_group(line));
+	expect_opened(r->firewall_try->warning, wanted);
+}
+
+static void expect_command_opens(unsigned body_case, void *body, const char *wanted)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	cmd.body_case = body_case;
+	cmd.vm_start = body; /* of a union */
+	must(body_case == HV__COMMAND__BODY_FIREWALL_REMOVE
+		 ? prepare_firewall_remove(w->c, body, &plan)
+		 : prepare_firewall_of_vms(w->c, &cmd, &plan));
+	expect_opened(plan.warning, wanted);
+}
+
+static void expect_tags_open(char *name, char *tags, const char *wanted)
+{
+	Hv__KeyValue pair = {.key = "tags", .value = tags}, *list = &pair;
+	Hv__VmSet set = {.name = name, .attributes = &list, .n_attributes = 1};
+
+	expect_command_opens(HV__COMMAND__BODY_VM_SET, &set, wanted);
+}
+
+Test(prepare, a_rule_for_all_ports_names_the_vms_that_it_opens)
+{
+	must(firewall("add db tag=db allow=tcp/5432"));
+
+	expect_group_opens("add no-mail project=red allow=any deny=tcp/25,to=any", TO_ALL "db1");
+	expect_group_opens("add no-mail project=red deny=tcp/25,to=any", NULL);
+	expect_group_opens("add no-mail tag=db allow=tcp/1-24,26-65535", TO_ALL "db1, " THEIRS);
+	expect_group_opens("set db allow=udp,from=::/0", TO_ALL "db1, " THEIRS);
+	expect_group_opens("add lan vm=db1 allow=any,from=10.0.0.0/8", TO_PEERS "db1");
+	expect_group_opens("set db allow=tcp/22", NULL);
+	expect_group_opens("add red:all vm=db1 allow=any", NULL); /* it can only narrow */
+	expect_group_opens("add red:lan vm=db1 allow=any,from=10.0.0.0/8", NULL);
+	must(firewall("set db allow=any,from=10.0.0.0/8"));
+	expect_group_opens("set db allow=ping", NULL);
+	must(firewall("set db allow=any deny=any"));
+	expect_group_opens("set db -deny=any", TO_ALL "db1, " THEIRS);
+}
+
+Test(prepare, a_vm_that_joins_a_group_for_all_ports_is_named)
+{
+	Hv__ProjectAssign to_red = {.project = "red", .vms = (char *[]){THEIRS}, .n_vms = 1};
+
+	must(firewall("add db tag=db allow=tcp/5432"));
+	must(firewall("add no-mail project=red tag=web allow=any deny=tcp/25,to=any"));
+
+	expect_group_opens("set no-mail vm=" THEIRS, TO_ALL THEIRS);
+	expect_tags_open(THEIRS, "db,web", TO_ALL THEIRS);
+	expect_tags_open(THEIRS, "db,app", NULL);
+	expect_command_opens(HV__COMMAND__BODY_PROJECT_ASSIGN, &to_red, TO_ALL THEIRS);
+}
+
+Test(prepare, a_narrow_group_that_another_one_voids_is_told)
+{
+	must(firewall("add no-mail project=red allow=any deny=tcp/25,to=any"));
+	expect_group_opens("add db tag=db allow=tcp/5432", STAY "db1");
+	must(firewall("add db tag=db allow=tcp/5432"));
+	expect_tags_open("app1", "db", STAY "app1");
+	expect_group_opens("set db allow=ping", NULL);
+	must(firewall("set db project=red"));
+	expect_command_opens(HV__COMMAND__BODY_VM_ADD, described("new", "red", NIC("04", "br0")),
+			     STAY "new");
+}
+
+Test(prepare, a_vm_that_keeps_a_group_and_loses_its_limits_is_named)
+{
+	Hv__FirewallRemove db = {.name = "db", .force = true};
+
+	must(firewall("add db tag=db allow=tcp/5432 allow=udp/53,to=10.0.0.2"));
+	must(firewall("add no-mail project=red deny=tcp/25,to=any"));
+	expect_group_opens("set db -allow=udp/53,to=10.0.0.2", OUTWARDS "db1, " THEIRS);
+	expect_group_opens("set db -tag=db", OUTWARDS "db1");
+	expect_tags_open("db1", "app", OUTWARDS "db1");
+	expect_command_opens(HV__COMMAND__BODY_FIREWALL_REMOVE, &db, OUTWARDS "db1");
+
+	must(firewall("add blue:all vm=" THEIRS " allow=any"));
+	expect_command_opens(HV__COMMAND__BODY_FIREWALL_REMOVE, &db, TO_ALL THEIRS);
 }
 
 /* ---- the message for hypervisord */
