@@ -112,6 +112,7 @@ struct clusterd {
 	struct watchdog *dog; /* NULL: none is configured */
 	struct feeder *feeder;
 	bool keeper_has_dog; /* seen before the lease was checked (watchdog_acts.c) */
+	uint64_t linked_dog; /* the opening that lease-keeper has a link to */
 	struct lease_acts lease;
 	struct witness_acts witness;
 	/* The latest figures that fitted corosync's timeouts; those in use are the feeder's. */

@@ -76,7 +76,7 @@ static void poll_pair(struct clusterd *d)
 	const char *cause = d->list.device_ms ? "the witness gives no vote" : "two_node is off";
 	hv_node_id peer = peer_of_pair(&d->list);
 
-	if (!peer || view_keeps_quorum(&v, &peer, 1))
+	if (!peer || v.status->leads_alone || view_keeps_quorum(&v, &peer, 1))
 		d->needs_both_s = 0;
 	else if (driver_current(d->driver) && cluster_host_list(v.c)->change == LIST_STILL)
 		d->needs_both_s++;

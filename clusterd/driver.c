@@ -72,7 +72,7 @@ static void feed_votes(struct driver *d)
 	selfguard_quorum(d->ignoring ? SELFGUARD_IGNORE : SELFGUARD_FREEZE, &in.quorate,
 			 &in.quorum);
 	if (!d->closing)
-		d->ops.votes(d->user, in.ring, in.quorate);
+		d->ops.votes(d->user, in.ring, in.quorate || rl_status(d->log)->leads_alone);
 	feed(d, &in);
 }
 
@@ -461,6 +461,8 @@ static void make_log(struct driver *d, const struct nodelist *list)
 	static const struct proposer_ops proposer_ops = {.propose = propose, .dropped = dropped};
 
 	cfg.n_nodes = node_cfg(list, cfg.nodes);
+	if (d->ops.was_alone)
+		cfg.alone = d->ops.was_alone(d->user);
 	d->proposer = proposer_new(list->self, cfg.incarnation, &proposer_ops, d);
 	d->log = rl_new(&cfg, log_store_boot(d->store), snapshot, d);
 	log_store_boot_done(d->store);

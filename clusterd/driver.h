@@ -43,6 +43,7 @@ struct driver_ops {
 	/* Before the store gets this write, and so before the log acknowledges it. */
 	void (*writes)(void *user, const struct rl_write *w);
 	bool (*hears)(void *user, hv_node_id node); /* as rl_config */
+	struct rl_alone (*was_alone)(void *user);   /* for rl_config; may be NULL */
 	/* This process cannot go on; the text says why and what to do. */
 	void (*fatal)(void *user, enum hv_rc rc, const char *text);
 };
@@ -85,6 +86,8 @@ const struct vote_info *driver_votes(const struct driver *d);
  */
 enum hv_rc driver_force(struct driver *d, char **ret_text);
 void driver_retire(struct driver *d); /* as rl_retire() */
+/* As rl_lead_alone(). False: the log has refused. */
+bool driver_lead_alone(struct driver *d, hv_node_id peer);
 /* A fault of the log store that an administrator must know, or NULL. */
 const char *driver_store_warning(const struct driver *d);
 /* How often this node's state differed from the majority's. */

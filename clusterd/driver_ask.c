@@ -106,6 +106,12 @@ void driver_retire(struct driver *d)
 	rl_retire(d->log);
 }
 
+bool driver_lead_alone(struct driver *d, hv_node_id peer)
+{
+	rl_lead_alone(d->log, peer);
+	return rl_status(d->log)->leads_alone;
+}
+
 enum hv_rc driver_force(struct driver *d, char **ret_text)
 {
 	const struct rl_status *s = rl_status(d->log);

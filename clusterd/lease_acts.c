@@ -86,6 +86,7 @@ void clusterd_lease_writes(void *user, const struct rl_write *w)
 {
 	struct clusterd *d = user;
 
+	clusterd_last_host_writes(d);
 	if (grants_write(&d->lease.orders.lease, w))
 		clusterd_lease_publish(d);
 	if (binding_write(&d->lease.orders.binding, w, &d->lease.orders.lease))
@@ -147,6 +148,7 @@ static bool listen_to_absent(struct clusterd *d)
 void clusterd_lease_look(struct clusterd *d)
 {
 	fresh_report(&d->lease);
+	clusterd_last_host_look(d);
 	clusterd_witness_look(d);
 	if (!driver_current(d->driver))
 		return;
@@ -333,6 +335,7 @@ void clusterd_lease_conditions(struct clusterd *d)
 	name_dead_guests(d);
 	name_lossy_ways(d);
 	clusterd_witness_conditions(d);
+	clusterd_last_host_conditions(d);
 	condition_set(CONDITION_BAD_LINK, "", has_bad_link(l) ? "" : NULL);
 }
 

@@ -13,7 +13,8 @@ struct lease_acts {
 	struct board *board; /* NULL: it cannot be made */
 	struct keeper_orders orders;
 	struct keeper_report report;
-	int board_error, key_error;
+	int board_error, key_error, note_error;
+	struct rl_alone note; /* in /run (last_host_acts.c) */
 	struct node_set heard;
 	uint64_t mark;
 	uint64_t ring_worked_us;
@@ -33,5 +34,13 @@ bool clusterd_lease_holds(const struct clusterd *d);
 /* As driver_ops; `user` is the struct clusterd. */
 void clusterd_lease_writes(void *user, const struct rl_write *w);
 bool clusterd_lease_hears(void *user, hv_node_id node);
+
+/* last_host_acts.c */
+struct rl_alone clusterd_last_host_found(void *user); /* as driver_ops */
+void clusterd_last_host_writes(struct clusterd *d);
+void clusterd_last_host_look(struct clusterd *d);
+void clusterd_last_host_conditions(struct clusterd *d);
+/* Would the next clusterd go on alone? */
+bool clusterd_last_host_restarts(const struct clusterd *d);
 
 #endif

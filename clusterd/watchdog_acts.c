@@ -75,6 +75,15 @@ static void note_fed(struct clusterd *d)
 /* 0: lease-keeper is to let go of the device. */
 static void order_device(struct clusterd *d, uint64_t device)
 {
+	const struct board *b = d->lease.board;
+
+	if (b && !device) {
+		board_link_device(b, d->lease.orders.device, NULL);
+		d->linked_dog = 0;
+	} else if (b && device != d->linked_dog &&
+		   board_link_device(b, device, watchdog_path(d->dog))) {
+		d->linked_dog = device;
+	}
 	d->lease.orders.device = device;
 	clusterd_lease_publish(d);
 }
@@ -250,8 +259,8 @@ static uint64_t last_fed_us(const struct clusterd *d)
 
 static bool keeper_feeds_on(const struct clusterd *d)
 {
-	return d->keeper_has_dog &&
-	       (clusterd_lease_holds(d) || d->lease.orders.lease.witness_won) && !d->host_goes_down;
+	return d->keeper_has_dog && (clusterd_lease_holds(d) || d->lease.orders.lease.unrivalled) &&
+	       !d->host_goes_down;
 }
 
 /* ---- start */
@@ -413,10 +422,10 @@ static void end_armed(struct clusterd *d, const char *why)
 	if (going_down_is_over(d->going_down) && !may_hold_vms(d, true))
 		feeder_give_up(d->feeder, driver_cluster(d->driver));
 	if (feeder_is_open(d->feeder) && keeper_feeds_on(d))
-		log_warning("the watchdog stays armed (%s): lease-keeper feeds it while a majority "
-			    "hears this host and has not given it up. A restart of hvcluster-lease "
-			    "resets this host until clusterd is a member again",
-			    why);
+		log_warning(
+		    "the watchdog stays armed (%s): lease-keeper feeds it while a majority "
+		    "hears this host and has not given it up, or no other host can take over",
+		    why);
 	else if (feeder_is_open(d->feeder))
 		log_warning(
 		    "the watchdog stays armed (%s): this host is reset in %u s unless clusterd is "

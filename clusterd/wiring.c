@@ -600,6 +600,7 @@ const struct driver_ops clusterd_driver_ops = {
     .stalled = on_stalled,
     .writes = clusterd_lease_writes,
     .hears = clusterd_lease_hears,
+    .was_alone = clusterd_last_host_found,
     .fatal = on_fatal,
 };
 const struct intake_ops clusterd_intake_ops = {.propose = propose_plain,

@@ -157,6 +157,7 @@ void clusterd_witness_look(struct clusterd *d)
 					.id = wanted_id(d),
 					.current = driver_current(d->driver),
 					.two_node = d->list.two_node,
+					.alone = driver_status(d->driver)->alone.epoch,
 					.ready = driver_corosync_up(d->driver),
 					.telling = d->feeder && feeder_is_telling(d->feeder)};
 

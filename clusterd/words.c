@@ -142,6 +142,7 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 			     .self = driver_self(d->driver),
 			     .current = driver_current(d->driver),
 			     .out_of_touch = is_out_of_touch(driver_status(d->driver)),
+			     .last_host = clusterd_last_host_restarts(d),
 			     .now_us = driver_now_us(d->driver),
 			     .cluster_name = d->list.cluster,
 			     .boot_id = d->boot_id,

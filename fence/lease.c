@@ -251,7 +251,7 @@ unsigned lease_probe(const struct lease *l, const struct lease_orders *o, size_t
 
 bool lease_is_witnessed(const struct lease_orders *o, uint64_t now_us)
 {
-	return o->witness_won ||
+	return o->unrivalled ||
 	       is_within(o->witness_from_us, ((uint64_t)o->lease_ms + o->outage_ms) * HV_US_PER_MS,
 			 now_us);
 }

@@ -49,7 +49,7 @@ struct lease_orders {
 	bool starves; /* a drill waits for the reset */
 	/* the disk witness (witness.h) */
 	uint64_t witness_from_us;
-	bool witness_won;
+	bool unrivalled; /* this host has won there, or is the last of two: it feeds without end */
 	bool witness_missed; /* this host is bound to it, and cannot read it */
 };
 
@@ -110,7 +110,7 @@ unsigned lease_probe(const struct lease *l, const struct lease_orders *o, size_t
 /* Does o->hosts[host] answer on corosync's links, although they lose probes? */
 bool lease_link_is_lossy(const struct lease *l, const struct lease_orders *o, size_t host);
 
-/* Does the disk witness allow feeding? */
+/* Is feeding allowed by the disk witness, or because the only peer cannot take over? */
 bool lease_is_witnessed(const struct lease_orders *o, uint64_t now_us);
 /* Is the direct lease valid? */
 bool lease_holds(const struct lease_report *r, const struct lease_orders *o, uint64_t now_us);

@@ -75,6 +75,9 @@
 	X(DISK_WITNESS, DISK_WITNESS_CODE, warning, none, \
 	  "the disk witness does not work, so only a fence device can prove a host off", \
 	  "see 'hvcluster quorum' and 'hvcluster storage list'; it counts again by itself when both hosts can write to it") \
+	X(LAST_HOST, "last-host-needs-services", warning, none, \
+	  "the host is the only member, and a restart of clusterd or corosync would stop all decisions, and may get it reset", \
+	  "bring another host back before you restart or update them") \
 	X(RESET_FAILED, "reset-failed", error, none, \
 	  "the host had to reset itself, and could not", \
 	  "reset the host by hand") \

@@ -12,6 +12,7 @@ static void promise_write(struct replog *log, uint64_t number)
 	struct rl_write w = {.set_promised = true, .promised = number};
 
 	log->promised = number;
+	alone_promises(log);
 	log->ep.promise_write = rl_write(log, &w, 1, 0);
 	log->ep.promise_sent = false;
 }
@@ -105,6 +106,9 @@ static bool acceptable(const struct replog *log, const Hv__Activate *m, bool was
 	hello_own_point(log, &own);
 	if (!p || p->incarnation != log->incarnation || (log->disk_failed && !p->learner) ||
 	    told_no(log))
+		return false;
+	/* A lone epoch without a barrier is late if the peer has got a promise since. */
+	if (m->minority && !m->n_lost && !alone_leads(log))
 		return false;
 	if (p->follows)
 		return was_active;

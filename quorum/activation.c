@@ -202,6 +202,8 @@ static void activate_send(struct replog *log, const struct activation *a)
 	m.again = a->again;
 	m.prev = a->again ? &prev : NULL;
 	m.minority = lost.n && !epoch_is_whole(votes, total);
+	if (a->members.n == 1 && alone_leads(log))
+		m.n_lost = 0; /* the latest proof still holds */
 	/*
 	 * A majority of all votes is needed even if some members have lost their store. Otherwise
 	 * the others could commit entries that such a member and the nodes outside both lack.

@@ -101,6 +101,7 @@ void commit_durable(struct replog *log)
 	if (log->durable_index < ep->first_index || log->durable_index <= ep->acked)
 		return;
 	ack_send(log);
+	log->peer_unseen = log->peer_unseen && ep->members.n == 1;
 	if (!ep->minority && !log->caught_up && !log->retired)
 		log->caught_up = log->status_dirty = true;
 }

@@ -254,26 +254,23 @@ static void confchg(struct replog *log, const struct rl_input *in)
 	log->view = view;
 	log->ring_members = ring_members;
 	log->detected_us = log->now_us;
+	alone_count_votes(log);
 	doubt_caught_up(log);
 	hello_view(log);
 }
 
-static void quorum_answer(struct replog *log, const struct rl_input *in)
+static void follow_votes(struct replog *log)
 {
-	bool was = rl_quorate(log);
-	bool changed =
-	    in->quorum != log->votes.quorum || in->device_votes != log->votes.device_votes;
+	uint32_t quorum = log->votes.quorum, device_votes = log->votes.device_votes;
+	bool was = rl_quorate(log), changed;
 
-	log->votes.known = true;
-	log->votes.quorate = in->quorate;
-	log->votes.ring = in->ring;
-	log->votes.quorum = in->quorum;
-	log->votes.device_votes = in->device_votes;
+	alone_count_votes(log);
+	changed = quorum != log->votes.quorum || device_votes != log->votes.device_votes;
 	log->status_dirty = true;
 	doubt_caught_up(log);
-	if (!in->quorate && !log->no_quorum_us)
+	if (!log->votes.quorate && !log->no_quorum_us)
 		log->no_quorum_us = log->now_us;
-	if (!in->quorate) {
+	if (!log->votes.quorate) {
 		hello_leave_epoch(log);
 	} else if (log->ep.active) {
 		log->want_again = log->want_again || changed;
@@ -282,6 +279,16 @@ static void quorum_answer(struct replog *log, const struct rl_input *in)
 			hello_send(log);
 		activation_try(log);
 	}
+}
+
+static void quorum_answer(struct replog *log, const struct rl_input *in)
+{
+	log->told.known = true;
+	log->told.quorate = in->quorate;
+	log->told.ring = in->ring;
+	log->told.quorum = in->quorum;
+	log->told.device_votes = in->device_votes;
+	follow_votes(log);
 }
 
 static void durable(struct replog *log, uint64_t write)
@@ -315,6 +322,8 @@ static void nodes_changed(struct replog *log, const struct rl_input *in)
 			log->peers[kept++] = log->peers[i];
 	log->n_peers = kept;
 	log->want_again = log->status_dirty = true;
+	if (alone_ends_by_list(log) && log->told.known)
+		follow_votes(log);
 	activation_try(log);
 }
 
@@ -370,7 +379,7 @@ static void handle(struct replog *log, const struct rl_input *in)
 		break;
 	case RL_IN_DISCONNECT:
 		leave_view(log);
-		log->votes.known = false;
+		log->votes.known = log->told.known = false;
 		if (!log->no_quorum_us)
 			log->no_quorum_us = log->now_us;
 		break;
@@ -407,7 +416,7 @@ bool rl_next_output(struct replog *log, struct rl_output *ret_out)
 void rl_force(struct replog *log, uint64_t now_us)
 {
 	log->caught_up = !log->retired;
-	log->needs_state = false;
+	log->needs_state = log->peer_unseen = false;
 	log->status_dirty = true;
 	if (log->in_view && !log->ep.active)
 		hello_send(log);
@@ -441,6 +450,7 @@ struct replog *rl_new(const struct rl_config *cfg, const struct rl_boot *boot, r
 		log->needs_state = boot->damaged;
 		log->promised = boot->promised;
 	}
+	alone_resume(log);
 	log->durable_index = entries_last_index(&log->log);
 	log->commit_index = log->applied_index = log->log.base_index;
 	if (log->log.base_index)
@@ -533,6 +543,9 @@ const struct rl_status *rl_status(const struct replog *log)
 	s->pending = log->n_pending;
 	s->caught_up = log->caught_up;
 	s->needs_state = log->needs_state;
+	s->alone = log->alone;
+	s->leads_alone = alone_leads(log);
+	s->peer_unseen = log->peer_unseen;
 	s->refused = log->refused;
 	s->too_old = too_old(log) ? log->level : 0;
 	return s;

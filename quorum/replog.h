@@ -89,6 +89,12 @@ struct rl_node_cfg {
 	hv_node_id id;
 	uint32_t votes;
 };
+/* The last of two nodes, whose peer cannot lead (rl_lead_alone()). All 0: it is not that. */
+struct rl_alone {
+	uint64_t epoch;	   /* the number of the one whose barrier was lifted */
+	uint64_t promised; /* the latest number promised since */
+	hv_node_id peer;
+};
 struct rl_config {
 	hv_node_id self;
 	uint64_t incarnation; /* of this process start: a durable counter, which only rises */
@@ -103,6 +109,7 @@ struct rl_config {
 	size_t ahead_bytes;	 /* contents that are sent or written at a time, 0: no matter */
 	size_t max_pending;	 /* proposals in flight */
 	size_t apply_at_once;	 /* entries that one input may have applied, 0: no matter */
+	struct rl_alone alone;	 /* as the process before has left it, in this boot */
 	/* Can the driver install this state, of another member, at once? Asked again with each tick
 	 * until it can; it may read it in a thread meanwhile. NULL: it always can. */
 	bool (*has_read)(void *user, struct image *image);
@@ -226,7 +233,10 @@ struct rl_status {
 	bool caught_up;	  /* since this start: may lead a reduced-quorum epoch */
 	bool needs_state; /* our store was damaged or our state diverged, and no donor has helped
 			     yet */
-	uint64_t refused; /* peer messages that were malformed */
+	struct rl_alone alone; /* the driver keeps it for the next process, before each write */
+	bool leads_alone;      /* by `alone`, and with the log that it was for */
+	bool peer_unseen;      /* an epoch with others was promised, and none acknowledged since */
+	uint64_t refused;      /* peer messages that were malformed */
 	uint32_t too_old; /* the cluster's level, which we do not speak: nothing is done any more;
 			     0: we do */
 	/* When (now_us) the latest of our heartbeats was sent that has come back in this epoch; 0:
@@ -287,6 +297,12 @@ void rl_force(struct replog *log, uint64_t now_us);
  * as not caught up, and so leads no epoch with a reduced quorum.
  */
 void rl_retire(struct replog *log);
+/*
+ * The driver's word that `peer`, the other of two nodes, is not caught up: its boot has ended, or it
+ * has said goodbye. Until this node promises an epoch with it, lone epochs then need no quorum and have
+ * no barrier. Does nothing unless this node is the only member, with no barrier left.
+ */
+void rl_lead_alone(struct replog *log, hv_node_id peer);
 const struct rl_status *rl_status(const struct replog *log);
 /* May its owner act? The epoch is active, and the state has all that was committed: `applied` is the
  * epoch of the latest entry in it. */

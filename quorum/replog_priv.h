@@ -8,6 +8,7 @@
  *   hello.c       what a node says of its log when it looks for an epoch
  *   activation.c  who activates an epoch, when, with whom; leaving out and taking in
  *   accept.c      an activate is delivered: follow it or not; promises; the first entry
+ *   alone.c       the last of two nodes goes on without votes and proofs
  *   commit.c      append, durable, ack, commit, apply; digests; who is silent
  *   compact.c     the state becomes the log's new base
  *   catchup.c     how a laggard gets what it lacks
@@ -181,8 +182,8 @@ struct replog {
 		bool known, quorate;
 		struct rl_ring ring;
 		uint32_t quorum, device_votes;
-	} votes;
-	bool worked; /* this node was in an epoch that has committed something */
+	} told, votes; /* by votequorum, and as they count (alone_count_votes()) */
+	bool worked;   /* this node was in an epoch that has committed something */
 	/*
 	 * Since when there is no quorum, no corosync or a stall; 0: this node works, or has not
 	 * worked yet.
@@ -202,6 +203,8 @@ struct replog {
 	struct giving giving;
 	uint64_t transfers;
 	bool caught_up, live, needs_state, disk_failed;
+	struct rl_alone alone;
+	bool peer_unseen;
 	bool retired; /* rl_retire() */
 	bool stalled; /* this node's disk does not take the log, as it has told the others */
 
@@ -269,6 +272,13 @@ void activation_again(
 void accept_activate(struct replog *log, hv_node_id sender, const Hv__Activate *m);
 void accept_promise(struct replog *log, hv_node_id sender, const Hv__Promise *m);
 void accept_durable(struct replog *log);
+
+/* alone.c */
+void alone_resume(struct replog *log);
+bool alone_leads(const struct replog *log);
+void alone_promises(struct replog *log); /* the epoch in log->ep */
+bool alone_ends_by_list(struct replog *log);
+void alone_count_votes(struct replog *log); /* after a new answer or view */
 
 /* commit.c */
 struct member *commit_member(struct replog *log, hv_node_id id);

@@ -68,8 +68,8 @@ void binding_look(struct binding *b, const struct binding_now *now, struct lease
 	else
 		rebind(b, now, o->self);
 	/* Without two_node the others may count a deadline without any mark. */
-	o->witness_won = w->won && now->two_node;
-	if (o->witness_won)
+	o->unrivalled = now->alone || (w->won && now->two_node);
+	if (o->unrivalled)
 		o->witness_from_us = now->now_us;
 	else if (b->bound && now->two_node && w->from_us > o->witness_from_us)
 		o->witness_from_us = w->from_us;
@@ -87,7 +87,7 @@ bool binding_write(struct binding *b, const struct rl_write *w, struct lease_ord
 		if (!ev || ev->body_case != HV__EVENT__BODY_VIEW || ev->view->n_members < 2)
 			continue;
 		witness_reunite(&b->witness);
-		o->witness_won = false;
+		o->unrivalled = false;
 		return true;
 	}
 	return false;

@@ -31,6 +31,7 @@ struct binding_now {
 	uint32_t id;   /* of the witness that the state names; 0: none, or it cannot be used */
 	bool current;  /* driver_current() */
 	bool two_node; /* in this host's corosync */
+	bool alone;    /* rl_status() has this host as the last of two (last_host.h) */
 	bool ready;    /* that corosync runs */
 	bool telling;  /* feeder_is_telling() */
 };

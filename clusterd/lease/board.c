@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "proto/ipc.h"
 
+#include <inttypes.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -20,6 +21,7 @@ struct shared {
 };
 
 struct board {
+	char *folder;
 	int fd, socket;
 	struct sockaddr_un other;
 	struct shared *shared;
@@ -83,6 +85,7 @@ struct board *board_open(const char *folder, enum board_side side)
 	bool mapped;
 	int error;
 
+	b->folder = hv_xstrdup(folder);
 	b->fd = b->socket = -1;
 	mkdir(folder, 0700);
 	if (side == BOARD_KEEPER)
@@ -107,6 +110,7 @@ void board_close(struct board *b)
 		munmap(b->shared, sizeof(*b->shared));
 	closep(&b->socket);
 	closep(&b->fd);
+	free(b->folder);
 	free(b);
 }
 
@@ -217,6 +221,27 @@ bool board_receive_device(struct board *b, uint64_t *ret_device, int *ret_fd)
 	if (attachment.header.cmsg_type == SCM_RIGHTS)
 		memcpy(ret_fd, CMSG_DATA(&attachment.header), sizeof(*ret_fd));
 	return true;
+}
+
+static char *link_path(const struct board *b, uint64_t device)
+{
+	return hv_xasprintf("%s/watchdog-%" PRIu64, b->folder, device);
+}
+
+bool board_link_device(const struct board *b, uint64_t device, const char *path)
+{
+	_cleanup_free_ char *link = link_path(b, device);
+
+	if (!path)
+		return unlink(link) == 0 || errno == ENOENT;
+	return symlink(path, link) == 0 || errno == EEXIST;
+}
+
+int board_open_device(const struct board *b, uint64_t device)
+{
+	_cleanup_free_ char *link = link_path(b, device);
+
+	return open(link, O_WRONLY | O_CLOEXEC);
 }
 
 int board_socket(const struct board *b)

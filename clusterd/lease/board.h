@@ -9,7 +9,8 @@
  * clusterd makes the file. It replaces one of another layout; the keeper of that one finds it
  * deleted, and grants nothing more.
  *
- * A watchdog can be opened only once, so the two pass its descriptor over datagram sockets.
+ * A watchdog can be opened only once, so the two pass its descriptor over datagram sockets. A keeper
+ * that starts while no clusterd has it opens it by a link, which exists while the device runs.
  */
 #ifndef HV_CLUSTERD_LEASE_BOARD_H
 #define HV_CLUSTERD_LEASE_BOARD_H
@@ -62,6 +63,10 @@ bool board_other_holds(const struct board *b, enum board_lock lock);
 void board_send_device(struct board *b, uint64_t device, int fd);
 /* False: no message waits. *ret_fd is the caller's, or -1. */
 bool board_receive_device(struct board *b, uint64_t *ret_device, int *ret_fd);
+/* Makes the link for this opening of the device; `path` NULL removes it. False: errno. */
+bool board_link_device(const struct board *b, uint64_t device, const char *path);
+/* Feeds the device, as every opening does. -1: somebody has it, or it is stopped. */
+int board_open_device(const struct board *b, uint64_t device);
 int board_socket(const struct board *b); /* to be polled */
 
 #endif

@@ -55,17 +55,31 @@ void keeper_exchange_device(struct keeper *k)
 	}
 }
 
+/* After a restart of this process while no clusterd could pass the device on. */
+static void open_device(struct keeper *k)
+{
+	if (!lease_may_feed(&k->lease.report, &k->orders.lease, boot_us()))
+		return;
+	k->dog = board_open_device(k->board, k->orders.device);
+	k->device = k->orders.device;
+	if (k->dog >= 0)
+		board_try_lock(k->board, BOARD_DEVICE);
+}
+
 static void feed(struct keeper *k)
 {
 	uint64_t every_us = k->orders.lease.timeout_ms * HV_US_PER_MS / TIMING_FEEDS, now_us;
+	bool has_work = k->dog >= 0 || (k->orders.device && k->orders.lease.on);
 	int unused = 0;
 
 	if (every_us > FEED_LONGEST_US)
 		every_us = FEED_LONGEST_US;
-	if (k->dog < 0 || boot_us() + LEASE_PROBE_US / 2 < k->report.fed_us + every_us ||
+	if (!has_work || boot_us() + LEASE_PROBE_US / 2 < k->report.fed_us + every_us ||
 	    !board_try_lock(k->board, BOARD_FEEDING))
 		return;
 	close_if_ordered(k);
+	if (k->dog < 0)
+		open_device(k);
 	now_us = boot_us();
 	if (k->dog >= 0 && lease_may_feed(&k->lease.report, &k->orders.lease, now_us) &&
 	    ioctl(k->dog, WDIOC_KEEPALIVE, &unused) == 0)

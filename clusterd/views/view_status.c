@@ -351,6 +351,7 @@ static void add_log(const struct view *v, Hv__StatusResponse *s)
 
 	s->quorate = st->quorate;
 	s->active = v->current;
+	s->last_host = v->last_host;
 	s->epoch = hv_xasprintf("%" PRIu64 "/%u", st->epoch.number, st->epoch.node);
 	s->applied = cluster_index(v->c);
 	s->committed = st->commit_index;

@@ -273,6 +273,11 @@ enum hv_rc watchdog_open(struct watchdog *w, uint32_t timeout_s, uint32_t *ret_m
 	return rc;
 }
 
+const char *watchdog_path(const struct watchdog *w)
+{
+	return w->path;
+}
+
 int watchdog_descriptor(const struct watchdog *w)
 {
 	return w->fd;

@@ -43,6 +43,7 @@ enum hv_rc watchdog_check(struct watchdog *w, char **ret_text);
 enum hv_rc watchdog_open(struct watchdog *w, uint32_t timeout_s, uint32_t *ret_ms, char **ret_text);
 /* Sets the open device's timeout, which feeds it. Returns what it reads back, in ms; 0: nothing. */
 uint32_t watchdog_retime(struct watchdog *w, uint32_t timeout_s);
+const char *watchdog_path(const struct watchdog *w); /* as of the latest check */
 /* The open device, to be shared with lease-keeper. */
 int watchdog_descriptor(const struct watchdog *w);
 /* Takes a device that runs already, and does not feed it. Returns its timeout in ms; 0: `fd` is closed. */

@@ -7,7 +7,7 @@
 
 /*
  * votequorum decides who may work, and its answer for an earlier ring says nothing of this one. (A
- * scenario may tell a node to go on without.)
+ * scenario may tell a node to go on without, and vms_last_host.c judges the last of two.)
  */
 static void check_worked(struct sim *s, struct host *h, const struct rl_status *st)
 {
@@ -20,7 +20,7 @@ static void check_worked(struct sim *s, struct host *h, const struct rl_status *
 	p->worked = st->epoch;
 	for (size_t i = 0; i < ARRAY_SIZE(p->answers); i++)
 		yes |= p->answers[i].ring == p->view_ring && p->answers[i].quorate;
-	if (!yes)
+	if (!yes && !st->leads_alone)
 		sim_fail(s, "I6: node %u is at work in epoch %llu, and its ring is not quorate",
 			 h->id, (unsigned long long)st->epoch.number);
 }
@@ -46,7 +46,8 @@ static void check_told_no(struct sim *s, const struct host *h, const struct rl_s
 
 	if (st->phase != RL_ACTIVATING && st->phase != RL_SYNCING && st->phase != RL_ACTIVE)
 		return;
-	if (last->ring == h->proc.view_ring && !last->quorate && !s->scenario && !s->forced)
+	if (last->ring == h->proc.view_ring && !last->quorate && !s->scenario && !s->forced &&
+	    !st->leads_alone)
 		sim_fail(s, "I6: node %u is in epoch %llu, and its ring is not quorate", h->id,
 			 (unsigned long long)st->epoch.number);
 }

@@ -231,7 +231,8 @@ static void votes_in(struct sim *s, struct host *h, const struct item *it)
 		s->mind->told_votes(h->proc.mind, &in.quorate, &in.quorum);
 	h->proc.told_quorate = in.quorate;
 	note_outage(s);
-	ringwatch_votes(&h->proc.watch, host_mono_us(s, h), it->ring, in.quorate);
+	ringwatch_votes(&h->proc.watch, host_mono_us(s, h), it->ring,
+			in.quorate || rl_status(h->proc.log)->leads_alone);
 	process_feed(s, h, &in);
 }
 
@@ -411,6 +412,8 @@ static void config(struct sim *s, struct host *h, struct rl_config *cfg)
 	cfg->apply_at_once = s->apply_at_once;
 	cfg->max_pending = SIM_MAX_PENDING;
 	cfg->hears = hears;
+	if (s->mind->was_alone)
+		cfg->alone = s->mind->was_alone(h->proc.mind);
 	if (s->seed % 2)
 		cfg->has_read = has_read;
 }

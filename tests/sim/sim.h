@@ -194,7 +194,8 @@ struct mind_ops {
 	void (*status)(struct mind *m, const struct rl_status *st); /* the log's status changed */
 	/* What the log is told of votequorum's answer (setting quorum_loss); NULL: as it is. */
 	void (*told_votes)(struct mind *m, bool *quorate, uint32_t *quorum);
-	/* The direct lease; both may be NULL. */
+	/* The direct lease; all three may be NULL. */
+	struct rl_alone (*was_alone)(struct mind *m);
 	void (*writes)(struct mind *m, const struct rl_write *w);
 	bool (*hears)(struct mind *m, hv_node_id node);
 	bool (*settled)(

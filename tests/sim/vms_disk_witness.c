@@ -89,7 +89,7 @@ static uint32_t wanted_id(const struct cluster *c)
 
 void mind_witness_look(struct mind *m)
 {
-	struct keeper *k = keeper_for(m->s, m->h);
+	struct keeper *k = vms_of(m->s)->probes ? keeper_of(m->s, m->h->id) : NULL;
 	uint32_t id;
 
 	if (!k)
@@ -102,12 +102,14 @@ void mind_witness_look(struct mind *m)
 					   .id = wanted_id(m->c),
 					   .current = mind_current(m),
 					   .two_node = list_two_nodes(m->s, m->h),
+					   .alone = rl_status(m->h->proc.log)->alone.epoch,
 					   .ready = m->h->ring != NULL,
 					   .telling = m->feeder && feeder_is_telling(m->feeder)},
 		     &k->orders);
 	if (id != k->binding.witness.id)
 		k->round.incarnation = 0;
-	for (size_t i = 0; vms_host_works(m->h) && i < cluster_node_count(m->c); i++)
+	for (size_t i = 0;
+	     keeper_for(m->s, m->h) && vms_host_works(m->h) && i < cluster_node_count(m->c); i++)
 		if (cluster_node_at(m->c, i)->id <= m->s->n)
 			check_bound(m, cluster_node_at(m->c, i));
 }
@@ -123,11 +125,11 @@ void mind_witness_feeds(struct mind *m, struct feeder_now *now)
 {
 	const struct keeper *k = keeper_for(m->s, m->h);
 
+	now->witnessed = probes_is_witnessed(m->s, m->h);
 	if (!k)
 		return;
 	now->bound = k->binding.bound;
 	now->offer = k->binding.offer;
-	now->witnessed = probes_is_witnessed(m->s, m->h);
 }
 
 /* ---- rounds */

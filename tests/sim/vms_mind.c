@@ -500,6 +500,7 @@ const struct mind_ops vms_mind = {
     .level = vms_level,
     .status = vms_status,
     .told_votes = mind_told_votes,
+    .was_alone = mind_last_host_found,
     .writes = mind_probes_writes,
     .hears = mind_probes_hears,
     .settled = vms_settled,

@@ -225,9 +225,11 @@ static bool stops_before_feed(struct sim *s, const struct host *h, const struct 
 static void feed(struct sim *s, struct host *h, struct keeper *k)
 {
 	const struct watchdog *d = dog_of(s, h);
+	bool is_given = d->opened && process_runs(h);
+	bool opens = !d->opened && h->speaks >= gate_level(GATE_LAST_HOST) &&
+		     lease_may_feed(&k->lease.report, &k->orders, host_mono_us(s, h));
 
-	k->has_dog =
-	    d->record.from_us && (k->has_dog || (d->opened && process_runs(h) && k->orders.on));
+	k->has_dog = d->record.from_us && (k->has_dog || ((is_given || opens) && k->orders.on));
 	k->orders.ring_from_us = d->record.from_us;
 	k->orders.outage_ms = d->record.outage_ms;
 	k->orders.lease_ms =
@@ -266,6 +268,7 @@ static void tick(struct sim *s, struct host *h, uint64_t arg)
 		send_all(s, h, k);
 		feed(s, h, k);
 		check_i6(s, h, k);
+		last_host_check(s, h);
 	}
 	if (process_runs(h))
 		mind_witness_work(h->proc.mind);
@@ -294,6 +297,7 @@ void probes_power_off(struct sim *s, struct host *h)
 		gray_judge_power_off(s, h);
 	k->orders = (struct lease_orders){0};
 	k->binding = (struct binding){0};
+	k->note = (struct rl_alone){0};
 	k->lease.report = (struct lease_report){0};
 	probes_keeper_crashes(s, h);
 }
@@ -377,6 +381,7 @@ void mind_probes_look(struct mind *m)
 	struct keeper *k = keeper_for(m);
 	Hv__Event ev = HV__EVENT__INIT;
 
+	mind_last_host_look(m);
 	mind_witness_look(m);
 	if (!k || !mind_current(m))
 		return;
@@ -414,6 +419,7 @@ void mind_probes_writes(struct mind *m, const struct rl_write *w)
 	if (!k)
 		return;
 	check_undone(m, k, w);
+	mind_last_host_writes(m);
 	binding_write(&k->binding, w, &k->orders);
 	if (!grants_write(&k->orders, w) || s->options->calm || s->healing)
 		return;

@@ -33,6 +33,7 @@ struct keeper {
 	struct lease_orders orders; /* the board, which only a boot empties */
 	struct lease lease;
 	struct binding binding; /* on the board, too */
+	struct rl_alone note;	/* beside it */
 	struct witness_round round;
 	uint64_t powers; /* when a story of vms_ties.c began */
 	uint64_t hangs_until_us;
@@ -80,6 +81,13 @@ uint32_t mind_witness_won(struct mind *m);
 /* At the victim's deadline. False: it still writes. */
 bool mind_witness_proves(struct mind *m, hv_node_id victim);
 void ties_start(struct sim *s);
+
+/* vms_last_host.c */
+struct rl_alone mind_last_host_found(struct mind *m);
+void mind_last_host_writes(struct mind *m);
+void mind_last_host_look(struct mind *m);
+bool last_host_feeds(struct sim *s, const struct host *h);
+void last_host_check(struct sim *s, const struct host *h);
 
 /* vms_gray.c */
 void gray_start(struct sim *s);

@@ -192,6 +192,7 @@ static void carry_out(struct rack *r, struct rack_node *node)
 			break;
 		case RL_OUT_WRITE:
 			node->writes++;
+			node->note = rl_status(node->log)->alone;
 			/* A stuck disk is for good here: what it was given is lost. */
 			if (!node->disk_stuck)
 				write_done(node, out.write);
@@ -245,6 +246,7 @@ void rack_boot(struct rack *r, hv_node_id id)
 	cfg.snapshot_bytes = r->snapshot_bytes;
 	cfg.ahead_bytes = r->ahead_bytes;
 	cfg.max_pending = 1000;
+	cfg.alone = node->note;
 	for (size_t i = 0; i < node->n_disk; i++)
 		entries[i] = node->disk[i].entry;
 	boot.base_epoch = node->base_epoch;

@@ -40,7 +40,8 @@ struct rack_node {
 	uint32_t speaks;      /* level of its program; 0: 1 */
 	uint32_t state_level; /* the cluster's level, as its state has it; 0: not said */
 	bool damaged;
-	uint64_t behind_us; /* so much later is it than this node knows */
+	struct rl_alone note; /* for its next process */
+	uint64_t behind_us;   /* so much later is it than this node knows */
 	/* what the view that it applied last says of the time, and of when it was seen to change */
 	uint64_t view_us, detected_us;
 	uint32_t outage_ms;

@@ -147,3 +147,22 @@ Test(keeper, a_device_that_is_stopped_within_a_round_is_not_fed)
 	keeper_round(&keeper);
 	cr_assert(feeds == 0 && !board_other_holds(clusterd, BOARD_DEVICE));
 }
+
+Test(keeper, a_new_keeper_opens_a_running_device_only_with_a_lease)
+{
+	close(keeper.dog);
+	keeper.dog = -1;
+	board_unlock(keeper.board, BOARD_DEVICE);
+	cr_assert(board_link_device(clusterd, orders.device, "/dev/null"));
+	keeper_round(&keeper);
+	cr_assert_lt(keeper.dog, 0);
+
+	cr_assert(board_link_device(clusterd, orders.device, NULL));
+	renew_lease();
+	keeper_round(&keeper);
+	cr_assert_lt(keeper.dog, 0, "it would start a device that clusterd has stopped");
+
+	cr_assert(board_link_device(clusterd, orders.device, "/dev/null"));
+	keeper_round(&keeper);
+	cr_assert(feeds == 1 && board_other_holds(clusterd, BOARD_DEVICE));
+}
