@@ -55,7 +55,8 @@ include tests/tests.am
 # make lint names the files that the release lacks.
 EXTRA_DIST += debian/changelog debian/control debian/copyright debian/hvcluster-doc.docs debian/hvcluster.default \
 	debian/hvcluster.install debian/hvcluster.postinst debian/hvcluster.postrm debian/hvcluster.prerm debian/rules \
-	debian/needrestart/hvcluster.conf debian/source/format .ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md demo doc
+	debian/needrestart/clusterd.service debian/needrestart/hvcluster.conf \
+	debian/source/format .ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md demo doc
 # Automake repeats a source for each program, and passes the list in one argument, which may have 128 KiB.
 override DISTFILES = $(sort $(DIST_COMMON) $(DIST_SOURCES) $(EXTRA_DIST))
 

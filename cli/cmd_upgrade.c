@@ -140,6 +140,25 @@ static unsigned installed_level(pid_t pid)
 	return word ? (unsigned)strtoul(word + strlen(", level "), NULL, 10) : 1;
 }
 
+/*
+ * A clusterd that has just started does not lead without a majority, unless the one before has left
+ * it the note of a last host. Release 0.19.0 and older leave none.
+ */
+static bool would_not_come_back(const Hv__StatusResponse *s)
+{
+	uint32_t votes = 0, total = 0, members = 0;
+
+	for (size_t i = 0; i < s->n_nodes; i++) {
+		const Hv__NodeInfo *n = s->nodes[i];
+		bool member = strcmp(n->state, "online") == 0 || strcmp(n->state, "joining") == 0;
+
+		members += member;
+		votes += member ? n->votes : 0;
+		total += n->votes;
+	}
+	return s->active && !s->last_host && members == 1 && 2 * votes <= total && total;
+}
+
 static enum hv_rc check(struct cli *cli, const Hv__StatusResponse *s, pid_t pid)
 {
 	unsigned installed = installed_level(pid);
@@ -153,6 +172,13 @@ static enum hv_rc check(struct cli *cli, const Hv__StatusResponse *s, pid_t pid)
 				"the installed clusterd speaks level %u, and the cluster has level "
 				"%u: it could not take part, and this host would be fenced",
 				installed, s->feature);
+	if (would_not_come_back(s))
+		return cli_fail(
+		    cli, HV_REFUSED, "bring another host back; then the same command again",
+		    "this host is the only member, and its clusterd (%s) would not come "
+		    "back as the cluster: the VMs could be reset, and would stay down. "
+		    "Nothing was restarted",
+		    s->version);
 	return s->level ? HV_OK : check_former(cli, s);
 }
 
