@@ -188,7 +188,10 @@ enum hv_rc cli_delete_vm(struct cli *cli);
  */
 enum hv_rc cli_wait_op(struct cli *cli, uint64_t op, const struct request_words *words,
 		       Hv__ControlResponse **ret);
-/* The same, but the caller tells the result: HV_OK also if the operation has failed. */
+/* cmd_host.c: cli_wait_op() for `fence host`. A host that has booted again counts as fenced. */
+enum hv_rc cli_wait_fence(struct cli *cli, uint64_t op, const struct request_words *words,
+			  Hv__ControlResponse **ret);
+/* As cli_wait_op(), but the caller tells the result: HV_OK also if the operation has failed. */
 enum hv_rc cli_follow_op(struct cli *cli, uint64_t op, const struct request_words *words,
 			 Hv__ControlResponse **ret);
 
@@ -231,6 +234,8 @@ void show_stale(struct cli *cli, const Hv__ControlResponse *response);
 char *op_title(const Hv__OpInfo *op);
 /* Everything unusual about a node, or "". The caller frees. */
 char *node_remark(const Hv__NodeInfo *n);
+/* A host's state for people, who call manager-down "apart". */
+const char *node_state_word(const Hv__NodeInfo *n);
 /* permitted.c: the commands that the user who asked may run, as a JSON array. */
 struct json_t *permitted_commands(const Hv__StatusResponse *s);
 

@@ -62,7 +62,10 @@ static void show_voters(const struct out *o, const Hv__QuorumResponse *q)
 				loss = q->losses[k];
 		table_cell(&t, PLAIN, "%s", n->name);
 		table_cell(&t, PLAIN, "%u", n->votes);
-		table_cell(&t, n->present ? PLAIN : RED, "%s", n->present ? "yes" : "no");
+		table_cell(&t, n->present ? PLAIN : RED, "%s",
+			   n->present ? "yes"
+			   : n->apart ? "apart"
+				      : "no");
 		table_cell(&t, loss && !loss->quorate ? RED : PLAIN, "%s", loss ? loss->text : "-");
 	}
 	for (size_t k = 0; k < q->n_losses; k++) {
@@ -74,6 +77,19 @@ static void show_voters(const struct out *o, const Hv__QuorumResponse *q)
 		table_cell(&t, q->losses[k]->quorate ? PLAIN : RED, "%s", q->losses[k]->text);
 	}
 	table_print(&t, o);
+}
+
+static void show_way_out(const struct out *o, const Hv__QuorumResponse *q)
+{
+	if (q->step || q->can_force)
+		fputc('\n', o->file);
+	if (*q->waiting_text)
+		out_printf(o, PLAIN, "This host decides nothing. %s\n", q->waiting_text);
+	if (q->step)
+		out_printf(o, PLAIN, "  try: %s\n", q->step->text);
+	if (q->can_force && !q->ran_last)
+		out_printf(o, PLAIN,
+			   "If the missing hosts are gone for good: hvcluster help quorum force\n");
 }
 
 enum hv_rc cmd_quorum(struct cli *cli)
@@ -92,10 +108,7 @@ enum hv_rc cmd_quorum(struct cli *cli)
 	show_votes(&cli->out, q);
 	fputc('\n', cli->out.file);
 	show_voters(&cli->out, q);
-	if (q->can_force)
-		out_printf(
-		    &cli->out, PLAIN,
-		    "\nIf the missing hosts are gone for good: hvcluster help quorum force\n");
+	show_way_out(&cli->out, q);
 	return HV_OK;
 }
 
@@ -109,6 +122,8 @@ static void say_risk(struct cli *cli, const Hv__QuorumResponse *q)
 	out_printf(o, RED,
 		   "This part of the cluster has no quorum. You are about to make it go on without "
 		   "one.\n");
+	if (*q->waiting_text)
+		out_printf(o, PLAIN, "%s\n", q->waiting_text);
 	if (q->n_missing)
 		out_printf(
 		    o, PLAIN,
@@ -187,10 +202,8 @@ static enum hv_rc send_force(struct cli *cli, char **off, size_t n)
 	else
 		out_printf(
 		    &cli->out, PLAIN,
-		    "The cluster goes on. Hosts that are gone for good: take them out of "
-		    "corosync.conf on all that are left,\n"
-		    "then 'corosync-cfgtool -R'; until then a restart of corosync asks for "
-		    "this again.\n"
+		    "The cluster goes on. Remove each host that is gone for good: hvcluster host "
+		    "remove HOST\n"
 		    "Should they come back: switch them on one by one, each when the one before "
 		    "is online. Enough of them that see each\n"
 		    "other before they see this part go on with what they knew, and what is "

@@ -138,6 +138,10 @@ static void show_report(const struct out *o, const Hv__FailoverReport *r)
 	out_printf(o, BOLD, "Failover %" PRIu64 ": %s was lost", r->id, r->victim);
 	out_printf(o, PLAIN, " at %s (%s), %s\n", format_moment(moment, r->wall_ms, now),
 		   format_ago(ago, r->wall_ms, now), r->done ? "over" : "not over yet");
+	if (r->undecided_ms)
+		out_printf(o, PLAIN,
+			   "  nothing could be decided for %s; the times count from then\n",
+			   format_duration(moment, r->undecided_ms));
 	if (*r->proof)
 		out_printf(o, PLAIN, "  proof that it was off: %s\n", r->proof);
 	fputc('\n', o->file);

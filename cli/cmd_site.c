@@ -2,6 +2,7 @@
 /* The shutdown of all hosts, and the start after it. */
 #include "cli/await.h"
 #include "cli/confirm.h"
+#include "cli/fault.h"
 #include "cli/notice.h"
 #include "cli/vm/bulk.h"
 
@@ -26,6 +27,21 @@ static void put_names(struct cli *cli, const char *heading, const json_t *names)
 	out_printf(&cli->out, PLAIN, "\n");
 }
 
+static void warn_of_apart_host(struct cli *cli, const Hv__StatusResponse *s, const Hv__NodeInfo *n)
+{
+	if (s->active && !s->deciding) {
+		cli_obstacle(cli, "if that cannot wait: systemctl poweroff, on all hosts at once",
+			     "the shutdown would be refused: nothing is decided while %s is apart",
+			     n->name);
+		cli->exit_status = hv_rc_exit_status(HV_REFUSED);
+	} else if (n->vms) {
+		cli_notice(cli, NOTICE_COMMAND_WARNING,
+			   "%s is apart. Unless clusterd runs there, its guests are not shut down, "
+			   "and its watchdog resets it",
+			   n->name);
+	}
+}
+
 static enum hv_rc shutdown_dry_run(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *status = NULL, *list = NULL;
@@ -41,6 +57,9 @@ static enum hv_rc shutdown_dry_run(struct cli *cli)
 			json_array_append_new(vms, json_text(list->vm_list->vms[i]->name));
 	for (size_t i = 0; i < status->status->n_nodes; i++)
 		json_array_append_new(nodes, json_text(status->status->nodes[i]->name));
+	for (size_t i = 0; i < status->status->n_nodes; i++)
+		if (status->status->nodes[i]->apart)
+			warn_of_apart_host(cli, status->status, status->status->nodes[i]);
 	if (cli->options.json) {
 		json_show(cli, list, json_pack("{sO sO}", "vms", vms, "nodes", nodes), false);
 		return HV_OK;

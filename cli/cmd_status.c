@@ -28,7 +28,7 @@ static void show_cluster(const struct out *o, const Hv__ControlResponse *respons
 		   plural(s->votes_total), s->votes_needed);
 	if (*s->coordinator)
 		out_printf(o, PLAIN, ", coordinator %s", s->coordinator);
-	if (s->quorate && *s->may_lose_text)
+	if (s->quorate && s->active && *s->may_lose_text)
 		out_printf(o, s->may_lose ? PLAIN : YELLOW, "; %s", s->may_lose_text);
 	fputc('\n', o->file);
 	out_printf(o, PLAIN, "Asked %s: ", *response->node ? response->node : "this host");
@@ -41,6 +41,10 @@ static void show_cluster(const struct out *o, const Hv__ControlResponse *respons
 		out_printf(o, YELLOW,
 			   "This host has not been part of a quorum since clusterd started, so it "
 			   "does not know the cluster's hosts and VMs yet.\n");
+	else if (s->state_age_ms >= 1000)
+		out_printf(o, YELLOW,
+			   "What this host cannot see by itself is %s old, and may have changed.\n",
+			   format_duration((char[FORMAT_LEN]){0}, s->state_age_ms / 1000 * 1000));
 	else if (!s->active || response->stale)
 		out_printf(o, YELLOW, "What follows is what this host knew last; it may be old.\n");
 }
@@ -48,11 +52,12 @@ static void show_cluster(const struct out *o, const Hv__ControlResponse *respons
 static void show_health(const struct out *o, const Hv__Health *h)
 {
 	enum colour colour = strcmp(h->severity, "error") == 0 ? RED : YELLOW;
+	const char *step = h->step ? h->step->text : h->command;
 
 	out_printf(o, PLAIN, "Health: ");
 	out_printf(o, strcmp(h->severity, "ok") == 0 ? GREEN : colour, "%s\n", h->text);
-	if (*h->command)
-		out_printf(o, PLAIN, "  try: %s\n", h->command);
+	if (*step)
+		out_printf(o, PLAIN, "  try: %s\n", step);
 }
 
 static void show_failovers(const struct out *o, const Hv__StatusResponse *s)

@@ -19,10 +19,25 @@
 
 void show_stale(struct cli *cli, const Hv__ControlResponse *response)
 {
+	char age[FORMAT_LEN];
+	bool dated = response->state_age_ms >= 1000;
+
 	if (response->stale)
 		cli_notice(cli, NOTICE_STALE,
-			   "%s is not part of an active cluster now: this may be old",
-			   *response->node ? response->node : "this host");
+			   "%s is not part of an active cluster now: this may be old%s%s",
+			   *response->node ? response->node : "this host",
+			   dated ? ", by up to " : "",
+			   dated ? format_duration(age, response->state_age_ms / 1000 * 1000) : "");
+}
+
+static const char *state_word(const char *state)
+{
+	return strcmp(state, "manager-down") == 0 ? "apart" : state;
+}
+
+const char *node_state_word(const Hv__NodeInfo *n)
+{
+	return n->apart ? "apart" : state_word(n->state);
 }
 
 static void node_load(struct table *t, const Hv__NodeInfo *n)
@@ -121,9 +136,9 @@ void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned 
 			   node->coordinator ? " *" : "");
 		table_cell(&t,
 			   node->quarantined || node->log_lost ? RED
-			   : active && !*node->leaving	       ? colour_of_state(node->state)
-							       : YELLOW,
-			   "%s%s%s%s%s%s%s", node->state, active ? "" : ", ",
+			   : active && !*node->leaving ? colour_of_state(node_state_word(node))
+						       : YELLOW,
+			   "%s%s%s%s%s%s%s", node_state_word(node), active ? "" : ", ",
 			   active ? "" : node->admin, *node->leaving ? ", " : "", node->leaving,
 			   node->quarantined ? ", quarantined" : "",
 			   strcmp(node->list_change, "join") == 0    ? ", joins"
@@ -318,9 +333,9 @@ static void show_event(const struct out *o, const Hv__EventInfo *e, size_t colum
 	bool intent = strncmp(object, "vm ", 3) == 0 &&
 		      (strcmp(e->from, "started") == 0 || strcmp(e->to, "started") == 0);
 
-	moved = *e->from && *e->to
-		    ? hv_xasprintf("%s%s -> %s", intent ? "goal: " : "", e->from, e->to)
-		    : hv_xasprintf("%s%s", e->from, e->to);
+	moved = *e->from && *e->to ? hv_xasprintf("%s%s -> %s", intent ? "goal: " : "",
+						  state_word(e->from), state_word(e->to))
+				   : hv_xasprintf("%s%s", state_word(e->from), state_word(e->to));
 	out_printf(o, DIM, "%s", format_moment(moment, e->wall_ms, format_now_ms()));
 	fprintf(o->file, "  %s%*s  ", object, width < column ? (int)(column - width) : 0, "");
 	out_printf(o, severity_colour(e->severity), *cause ? "%-24s" : "%s", moved);

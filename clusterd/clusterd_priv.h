@@ -54,6 +54,7 @@
 #include "clusterd/watchdog/reset_note.h"
 #include "clusterd/watchlist.h"
 #include "clusterd/witness_acts.h"
+#include "fence/grant_note.h"
 
 #define MAX_WARNINGS 3
 
@@ -123,6 +124,9 @@ struct clusterd {
 	qb_loop_timer_handle leave_late;
 	struct quorum_force force;
 	uint64_t stuck_us;	      /* since when no node could act; 0: one can */
+	struct node_set last_members; /* as in struct seen; none: this process has had no epoch */
+	struct absences absences;
+	struct grant_note grants;     /* as read within the last second */
 	struct farewell *farewell;    /* NULL until this process is told to stop */
 	qb_loop_timer_handle goodbye; /* waits until the cluster knows that this node ends; 0: no */
 	struct ticker ticker;
@@ -173,6 +177,11 @@ bool clusterd_sees_vms(void *user);
 /* going_down_acts.c */
 extern const struct going_down_ops clusterd_going_down_ops;
 void clusterd_farewell_known(void *user, enum node_leaving leaving);
+
+/* seen_acts.c */
+struct seen clusterd_seen(const struct clusterd *d);
+void clusterd_seen_look(struct clusterd *d);	   /* after each turn */
+void clusterd_seen_conditions(struct clusterd *d); /* once a second */
 
 /* words.c: why this node is not current (NULL: it is); control_ops.view. */
 const char *clusterd_local_reason(struct clusterd *d);

@@ -71,7 +71,7 @@ static void poll_pair(struct clusterd *d)
 {
 	const struct view v = {.c = driver_cluster(d->driver),
 			       .status = driver_status(d->driver),
-			       .votes = driver_votes(d->driver),
+			       .seen.votes = driver_votes(d->driver),
 			       .list = &d->list};
 	const char *cause = d->list.device_ms ? "the witness gives no vote" : "two_node is off";
 	hv_node_id peer = peer_of_pair(&d->list);
@@ -120,6 +120,7 @@ static void poll_parts(struct clusterd *d)
 	poll_underlay(d);
 	clusterd_watch_conditions(d);
 	clusterd_lease_conditions(d);
+	clusterd_seen_conditions(d);
 	api_service_look(d->api, driver_cluster(d->driver), d->list.self,
 			 driver_current(d->driver));
 }

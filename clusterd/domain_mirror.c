@@ -44,6 +44,14 @@ bool domain_mirror_has(struct domain_mirror *m, const char *uuid)
 	return item && item->observed != HV__OBSERVED__OBSERVED_ABSENT;
 }
 
+Hv__Observed domain_mirror_observed(const struct domain_mirror *m, const char *uuid)
+{
+	size_t i = position(m, uuid);
+
+	return i < m->count && strcmp(m->items[i].uuid, uuid) == 0 ? m->items[i].observed
+								   : HV__OBSERVED__OBSERVED_ABSENT;
+}
+
 struct mirror_item *domain_mirror_add_absent(struct domain_mirror *m, const char *uuid)
 {
 	size_t i = position(m, uuid);

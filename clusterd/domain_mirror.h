@@ -39,6 +39,7 @@ void domain_mirror_set(struct domain_mirror *m, const Hv__DomainSeen *seen);
 /* NULL: the domain is absent, and nothing else is known. Valid until the mirror changes. */
 struct mirror_item *domain_mirror_find(struct domain_mirror *m, const char *uuid);
 bool domain_mirror_has(struct domain_mirror *m, const char *uuid); /* it is not absent */
+Hv__Observed domain_mirror_observed(const struct domain_mirror *m, const char *uuid);
 /*
  * Adds an entry for an absent domain, to remember what the cluster was told. There must be none
  * yet.

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "clusterd/process/logging.h"
+#include "clusterd/views/seen.h"
 #include "clusterd/watchdog/quorum_loss.h"
 #include "resource/state/level.h"
 
@@ -59,6 +60,9 @@ static void on_confchg(void *user, struct rl_ring ring, const hv_node_id *member
 
 	log_info("corosync: ring %u/%llu, %zu of %zu hosts in the group", ring.node,
 		 (unsigned long long)ring.seq, n_members, n_ring_members);
+	node_set_from(&d->group, members, n_members);
+	for (size_t i = 0; i < d->group.n; i++)
+		d->spoke_us[i] = mono_us();
 	if (!d->closing)
 		d->ops.ring(d->user, ring, ring_members, n_ring_members);
 	feed(d, &in);
@@ -109,8 +113,12 @@ static void look_at_policy(struct driver *d)
 static void on_deliver(void *user, hv_node_id sender, const uint8_t *data, size_t len)
 {
 	struct rl_input in = {.kind = RL_IN_DELIVER, .sender = sender, .data = data, .len = len};
+	struct driver *d = user;
 
-	feed(user, &in);
+	for (size_t i = 0; i < d->group.n; i++)
+		if (d->group.ids[i] == sender)
+			d->spoke_us[i] = mono_us();
+	feed(d, &in);
 }
 
 static void on_down(void *user, const char *why)
@@ -465,6 +473,7 @@ static void make_log(struct driver *d, const struct nodelist *list)
 		cfg.alone = d->ops.was_alone(d->user);
 	d->proposer = proposer_new(list->self, cfg.incarnation, &proposer_ops, d);
 	d->log = rl_new(&cfg, log_store_boot(d->store), snapshot, d);
+	seen_last_members(log_store_boot(d->store), &d->boot_members);
 	log_store_boot_done(d->store);
 	d->phase = rl_status(d->log)->phase;
 }

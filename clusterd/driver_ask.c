@@ -127,6 +127,19 @@ enum hv_rc driver_force(struct driver *d, char **ret_text)
 	return rc;
 }
 
+void driver_silent(const struct driver *d, uint64_t span_us, struct node_set *ret)
+{
+	ret->n = 0;
+	for (size_t i = 0; i < d->group.n; i++)
+		if (mono_us() - d->spoke_us[i] > span_us)
+			node_set_add(ret, d->group.ids[i]);
+}
+
+const struct node_set *driver_boot_members(const struct driver *d)
+{
+	return &d->boot_members;
+}
+
 const char *driver_store_warning(const struct driver *d)
 {
 	return d->store_warning;

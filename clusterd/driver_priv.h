@@ -46,6 +46,8 @@ struct driver {
 	bool ignoring;	       /* quorum_loss=ignore is in force */
 	bool forcing;	       /* quorum force: the log is told as soon as votequorum agrees */
 	unsigned divergences;
+	struct node_set group, boot_members;
+	uint64_t spoke_us[HV_MAX_NODES]; /* as `group`: its latest message, or the group's change */
 	bool turning, unsettled, closing, must_leave;
 	enum rl_phase phase; /* the phase that was logged last */
 	struct rl_epoch epoch;

@@ -275,6 +275,11 @@ const struct domain_mirror *intake_mirror(const struct intake *in)
 	return in->mirror;
 }
 
+const struct domain_mirror *intake_live_mirror(const struct intake *in)
+{
+	return in->inventory_known && in->health_ok ? in->mirror : NULL;
+}
+
 bool intake_health_ok(const struct intake *in, const char **ret_why)
 {
 	*ret_why = in->health_text;

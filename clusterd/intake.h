@@ -101,6 +101,8 @@ void intake_storage(struct intake *in, const Hv__HvStorage *storage);
 /* Has hypervisord reported a domain of that uuid, running or not? */
 bool intake_has(const struct intake *in, const char *uuid);
 const struct domain_mirror *intake_mirror(const struct intake *in);
+/* The same; NULL while hypervisord cannot keep it up to date. */
+const struct domain_mirror *intake_live_mirror(const struct intake *in);
 
 /* For status: does the hypervisor layer work, and if not, why? */
 bool intake_health_ok(const struct intake *in, const char **ret_why);

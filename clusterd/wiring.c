@@ -418,6 +418,7 @@ static void on_settled(void *user)
 		d->stuck_us = 0;
 	else if (!d->stuck_us)
 		d->stuck_us = mono_us();
+	clusterd_seen_look(d);
 	if (current) {
 		intake_definitions(d->intake, c, mono_us());
 		note_luns(c);

@@ -2,6 +2,7 @@
 #include "clusterd/clusterd_priv.h"
 
 #include "base/clock.h"
+#include "clusterd/views/view_now.h"
 #include "quorum/view.h"
 #include "resource/state/level.h"
 
@@ -31,10 +32,13 @@ static const char *too_old(struct clusterd *d, uint32_t level)
 static bool awaited(struct clusterd *d)
 {
 	const struct rl_status *s = driver_status(d->driver);
-	struct node_set group;
+	struct node_set group, silent;
 	int n = 0;
 
 	node_set_from(&group, s->view, s->n_view);
+	driver_silent(d->driver, SEEN_SETTLED_MS * HV_US_PER_MS, &silent);
+	for (size_t i = 0; !node_set_has(&silent, d->list.self) && i < silent.n; i++)
+		node_set_remove(&group, silent.ids[i]);
 	for (size_t i = 0; i < d->list.n_nodes; i++) {
 		const struct nodelist_node *node = &d->list.nodes[i];
 		struct node_set ring;
@@ -51,9 +55,25 @@ static bool awaited(struct clusterd *d)
 	return n;
 }
 
+static const char *lacks_votes(struct clusterd *d)
+{
+	const struct view v = {.c = driver_cluster(d->driver),
+			       .status = driver_status(d->driver),
+			       .self = driver_self(d->driver),
+			       .list = &d->list,
+			       .seen = clusterd_seen(d)};
+	struct vote_count votes = view_votes(&v);
+
+	if (v.seen.votes->wait_for_all && votes.present >= v.status->votes_needed)
+		return "after a start or a loss of quorum corosync waits until all hosts are there "
+		       "(wait_for_all)";
+	snprintf(d->reason, sizeof(d->reason), "this host sees %u of %u votes, %u are needed",
+		 votes.present, votes.total, v.status->votes_needed);
+	return d->reason;
+}
+
 const char *clusterd_local_reason(struct clusterd *d)
 {
-	struct vote_count votes;
 	const struct rl_status *s = driver_status(d->driver);
 
 	if (driver_current(d->driver))
@@ -70,21 +90,16 @@ const char *clusterd_local_reason(struct clusterd *d)
 	case RL_DOWN:
 		return "this host is joining corosync's group";
 	case RL_NO_QUORUM:
-		votes = view_count_votes(s, driver_votes(d->driver));
-		if (driver_votes(d->driver)->wait_for_all && votes.present >= s->votes_needed)
-			return "after a start or a loss of quorum corosync waits until all hosts "
-			       "are there (wait_for_all); if one is gone for good: hvcluster "
-			       "help quorum force";
-		snprintf(d->reason, sizeof(d->reason),
-			 "this host sees %u of %u votes, %u are needed", votes.present, votes.total,
-			 s->votes_needed);
-		return d->reason;
+		return lacks_votes(d);
 	case RL_HELLO:
 		if (s->needs_state)
 			return "this host's log was lost, and it waits for a member that has one";
-		return awaited(d) ? d->reason
-				  : "the members are comparing their logs; if that lasts, corosync "
-				    "hangs or misses packets, or most logs cannot be written";
+		if (awaited(d))
+			return d->reason;
+		return !s->caught_up && 2 * s->votes <= s->votes_total
+			   ? "this host may have missed decisions, and waits for more hosts"
+			   : "the members are comparing their logs; if that lasts, corosync "
+			     "hangs or misses packets, or most logs cannot be written";
 	case RL_ACTIVATING:
 		return "the members are agreeing on a new epoch";
 	case RL_SYNCING:
@@ -147,11 +162,8 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 			     .cluster_name = d->list.cluster,
 			     .boot_id = d->boot_id,
 			     .list = &d->list,
-			     .heard = &d->witness.living,
+			     .seen = clusterd_seen(d),
 			     .witness = d->lease.orders.binding.offer,
-			     .probes = &d->lease.report.lease,
-			     .votes = driver_votes(d->driver),
-			     .stuck_ms = d->stuck_us ? (mono_us() - d->stuck_us) / HV_US_PER_MS : 0,
 			     .turns = loop_watch_turns(),
 			     .local_reason = clusterd_local_reason(d),
 			     .conditions = &d->conditions.present,

@@ -38,6 +38,9 @@
 #define NEEDS_BOTH_CODE "quorum-needs-both"
 /* `quorum` shows its cause. */
 #define DISK_WITNESS_CODE "disk-witness"
+/* The forecast of a loss counts these (clusterd/views/view_loss.h). */
+#define PROBES_LOST_CODE "probes-lost"
+#define LEASE_REFUSED_CODE "lease-refused"
 
 /* clang-format off */
 #define CONDITION_LIST(X) \
@@ -57,9 +60,12 @@
 	X(WATCHDOG_STUCK, "watchdog-stuck", warning, none, \
 	  "the watchdog device cannot be stopped, so the host is reset when clusterd ends", \
 	  "keep clusterd running, or load the driver without nowayout") \
-	X(PROBES_LOST, "probes-lost", warning, none, \
+	X(PROBES_LOST, PROBES_LOST_CODE, warning, none, \
 	  "the host does not exchange probes with all others, so a fault of corosync or clusterd may cost its VMs a restart", \
 	  "allow UDP port 5420 between the hosts, and see 'systemctl status hvcluster-lease' on both ends") \
+	X(LEASE_REFUSED, LEASE_REFUSED_CODE, warning, none, \
+	  "a host that is apart grants this one no lease, so the loss of a third host may reset both", \
+	  "bring the host that is apart back into the cluster; 'hvcluster status' says how") \
 	X(BAD_LINK, BAD_LINK_CODE, error, none, \
 	  "the host loses packets with all other hosts, and leaves the ring if that stalls them", \
 	  "check its cable, network adapter and switch port; the condition ends after a minute without loss") \

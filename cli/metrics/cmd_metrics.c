@@ -21,6 +21,7 @@
 #define ROLL_LEVEL 7
 #define PROJECT_LEVEL 18
 #define DEVICE_LEVEL 19
+#define DECIDING_LEVEL 20
 
 struct answers {
 	enum client_result result; /* of the latest request */
@@ -146,6 +147,10 @@ static void put_metrics(FILE *file, const struct answers *a)
 	exposition_begin(&e, "info", "Name and release of this host.");
 	exposition_sample(&e, LABELS("node", a->status->node, "version", s->version), 1);
 	exposition_single(&e, "quorate", s->quorate, "Whether this host has a quorum.");
+	if (s->level >= DECIDING_LEVEL)
+		exposition_single(
+		    &e, "deciding", s->deciding,
+		    "Whether this host is active, and no absent host holds up all decisions.");
 	put_certificates(&e);
 	/* Old state would contradict the other hosts, and an older clusterd lacks many figures. */
 	if (!a->complete || !s->health)

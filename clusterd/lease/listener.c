@@ -42,7 +42,7 @@ bool listener_misses(const struct cluster *c, const struct lease_report *r, cons
 {
 	const struct node *n = cluster_node(c, vm->node);
 
-	if (!n || !node_is_spared(n) || (vm->state != VM_RUNNING && vm->state != VM_PAUSED))
+	if (!n || (vm->state != VM_RUNNING && vm->state != VM_PAUSED))
 		return false;
 	for (size_t i = 0; i < HV_MAX_NODES; i++)
 		if (r->hosts[i].id == n->id)

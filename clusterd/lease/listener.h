@@ -14,7 +14,7 @@
 /* The next thing to propose, as an RL_FENCE without a node; NULL: nothing. The caller frees. */
 Hv__NodeHeard *listener_news(const struct cluster *c, const struct lease_orders *o,
 			     const struct lease_report *r, uint64_t now_us);
-/* Is the VM to run on a host that is apart, whose latest probe says that it does not? */
+/* Is the VM to run on a host whose latest probe says that it does not? */
 bool listener_misses(const struct cluster *c, const struct lease_report *r, const struct vm *vm);
 
 #endif

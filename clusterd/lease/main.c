@@ -8,6 +8,7 @@
  */
 #include "base/clock.h"
 #include "clusterd/lease/keeper.h"
+#include "fence/grant_note.h"
 
 #include <poll.h>
 #include <sched.h>
@@ -59,6 +60,7 @@ int main(int argc, char **argv)
 	k.lease.report = k.report.lease;
 	for (;;) {
 		keeper_round(&k);
+		grant_note_write(BOARD_FOLDER, grant_note_of(&k.lease, &k.orders.lease));
 		wait_for_next_round(&k);
 	}
 }

@@ -157,7 +157,7 @@ static bool has_votes(struct control *ctl, uint64_t client, const struct view *v
 
 	if (node_is_member(n)) /* a dead host may always be removed */
 		wanted = v->c->tuning.survive;
-	if (!wanted || !v->list || !v->votes || !v->votes->known)
+	if (!wanted || !v->list || !v->seen.votes || !v->seen.votes->known)
 		return true;
 	most = view_may_lose_at_best(v, n ? n->id : 0);
 	if (wanted <= most)
@@ -177,7 +177,7 @@ static bool zones_have_votes(struct control *ctl, uint64_t client, const struct 
 			     const Hv__Command *cmd)
 {
 	if (!admission_is_setting(cmd) || !admission_asks_for_zones(cmd->setting_set) ||
-	    !v->votes || !v->votes->known)
+	    !v->seen.votes || !v->seen.votes->known)
 		return true;
 	for (const char *zone = NULL; (zone = zone_after(v->c, zone));) {
 		struct lack lack = view_zone_quorum(v, zone, true);

@@ -3,6 +3,7 @@
 
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/command.h"
+#include "clusterd/views/view_now.h"
 #include "quorum/view.h"
 
 #include <string.h>
@@ -32,26 +33,13 @@ void quorum_force_missing(const struct view *v, struct node_set *ret)
 	struct node_set seen;
 
 	ret->n = 0;
-	node_set_from(&seen, v->status->view, v->status->n_view);
+	view_working(v, &seen);
 	for (size_t i = 0; v->list && i < v->list->n_nodes; i++)
 		if (!node_set_has(&seen, v->list->nodes[i].id))
 			node_set_add(ret, v->list->nodes[i].id);
 }
 
-/* A missing node that corosync sees: it runs another release, or its clusterd does not run. */
-static const struct nodelist_node *one_up(const struct view *v, const struct node_set *missing)
-{
-	struct node_set ring;
-
-	node_set_from(&ring, v->status->ring, v->status->n_ring);
-	for (size_t i = 0; v->list && i < v->list->n_nodes; i++)
-		if (node_set_has(missing, v->list->nodes[i].id) &&
-		    node_set_has(&ring, v->list->nodes[i].id))
-			return &v->list->nodes[i];
-	return NULL;
-}
-
-const char *quorum_force_refusal(const struct view *v)
+static const char *own_obstacle(const struct view *v)
 {
 	const struct rl_status *s = v->status;
 
@@ -75,8 +63,29 @@ const char *quorum_force_refusal(const struct view *v)
 		return "this host's log is lost: force a host that still has one";
 	if (!s->last_index)
 		return "this host has never been part of a cluster: there is nothing to go on with";
-	if (v->stuck_ms < QUORUM_FORCE_AFTER_MS)
+	if (v->seen.stuck_ms < QUORUM_FORCE_AFTER_MS)
 		return "the hosts have been looking for each other for less than 10 seconds: wait";
+	return NULL;
+}
+
+char *quorum_force_refusal(const struct view *v)
+{
+	const char *own = own_obstacle(v);
+	struct node_set missing;
+
+	if (own)
+		return hv_xstrdup(own);
+	quorum_force_missing(v, &missing);
+	for (size_t i = 0; i < missing.n; i++) {
+		const char *name = quorum_force_name(v, missing.ids[i]);
+
+		if (node_set_has(&v->seen.ring, missing.ids[i]))
+			return hv_xasprintf("corosync sees host '%s': it is not off, and waits for "
+					    "its clusterd, or for its upgrade",
+					    name);
+		if (view_hears(v, missing.ids[i]))
+			return hv_xasprintf(VIEW_STILL_HEARD, name);
+	}
 	return NULL;
 }
 
@@ -91,19 +100,8 @@ static enum hv_rc check_names(const struct view *v, const Hv__QuorumForceRequest
 			      struct node_set *missing, char **ret_text)
 {
 	struct node_set named = {.n = 0};
-	const struct nodelist_node *up;
 
 	quorum_force_missing(v, missing);
-	up = one_up(v, missing);
-	if (up)
-		return refuse(ret_text, hv_xasprintf("corosync sees host '%s': it is not off, and "
-						     "waits for its clusterd, or for its upgrade",
-						     up->name));
-	for (size_t i = 0; i < missing->n; i++)
-		if (view_hears(v, missing->ids[i]))
-			return refuse(
-			    ret_text,
-			    hv_xasprintf(VIEW_STILL_HEARD, quorum_force_name(v, missing->ids[i])));
 	for (size_t i = 0; i < req->n_off; i++) {
 		const struct nodelist_node *n = node_named(v, req->off[i]);
 
@@ -130,13 +128,13 @@ enum hv_rc quorum_force_begin(struct quorum_force *f, const struct view *v,
 			      const Hv__QuorumForceRequest *req, const struct quorum_force_ops *ops,
 			      void *user, char **ret_text, const char **ret_hint)
 {
-	const char *why = quorum_force_refusal(v);
+	char *why = quorum_force_refusal(v);
 	struct node_set missing;
 	enum hv_rc rc;
 
 	*ret_hint = "hvcluster quorum";
 	if (why)
-		return refuse(ret_text, hv_xstrdup(why));
+		return refuse(ret_text, why);
 	rc = check_names(v, req, &missing, ret_text);
 	if (rc != HV_OK)
 		return rc;

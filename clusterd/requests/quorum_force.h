@@ -33,11 +33,11 @@ struct quorum_force {
 	uint64_t marks[HV_MAX_NODES];
 	size_t n_off;
 };
-/* Configured nodes that this one does not see. */
+/* Configured nodes whose clusterd does not work with this one. */
 void quorum_force_missing(const struct view *v, struct node_set *ret);
 const char *quorum_force_name(const struct view *v, hv_node_id id);
-/* Why the command is refused on this node now; NULL: it is not. Static. */
-const char *quorum_force_refusal(const struct view *v);
+/* Why the command is refused on this node now; NULL: it is not. The caller frees. */
+char *quorum_force_refusal(const struct view *v);
 /* *ret_text (malloc'ed) and *ret_hint of a refusal. */
 enum hv_rc quorum_force_begin(struct quorum_force *f, const struct view *v,
 			      const Hv__QuorumForceRequest *req, const struct quorum_force_ops *ops,

@@ -7,6 +7,7 @@
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_items.h"
+#include "clusterd/views/view_loss.h"
 #include "clusterd/views/view_protection.h"
 #include "clusterd/views/view_zone.h"
 #include "fence/fence_plan.h"
@@ -20,6 +21,7 @@
 #include "resource/state/zone.h"
 
 #define ALL_DOWN "No host is left: all VMs are down."
+#define NO_MEMBER "QUORUM IS LOST: nothing is begun, because no member is left"
 
 #define PROTECTION_WORK_MAX                                                                        \
 	16000 /* VMs times hosts: above it protection takes too long to wait for */
@@ -35,16 +37,13 @@ static bool is_lost(const Hv__ForecastWhatIf *q, hv_node_id node)
 }
 
 /* The brain does not decide what hosts do without quorum, so the forecast is told. */
-static void lose_the_rest(const struct view *v, Hv__ForecastWhatIf *q)
+static void lose_the_rest(const struct view *v, const struct aftermath *a, Hv__ForecastWhatIf *q)
 {
-	if (view_keeps_lease(v, q->lose, q->n_lose))
-		return;
-	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
-		const struct node *n = cluster_node_at(v->c, i);
-
-		if (!is_lost(q, n->id) && view_vms_end_without_quorum(v, n))
-			q->lose[q->n_lose++] = n->id;
-	}
+	for (size_t i = 0; i < a->resets.n; i++)
+		q->lose[q->n_lose++] = a->resets.ids[i];
+	for (size_t i = 0; i < a->stops.n; i++)
+		q->lose[q->n_lose++] = a->stops.ids[i];
+	q->quorum_text = view_aftermath_text(v, a);
 }
 
 static bool are_all_lost(const struct view *v, const Hv__ForecastWhatIf *q)
@@ -72,13 +71,15 @@ static void lose_zone(const struct view *v, const char *zone, Hv__ForecastWhatIf
 static enum hv_rc take_lost(const struct view *v, const Hv__WhatIfRequest *req,
 			    Hv__ForecastWhatIf *q, Hv__ControlResponse *r)
 {
+	struct aftermath after;
+
 	q->lose = hv_xcalloc(HV_MAX_NODES, sizeof(*q->lose));
 	for (size_t i = 0; i < req->n_lose; i++) {
 		const struct node *n = cluster_node_by_name(v->c, req->lose[i]);
 
 		if (!n)
 			return view_no_node(r, req->lose[i]);
-		if (n->state == NODE_OFFLINE)
+		if (n->state == NODE_OFFLINE && !n->apart.leased)
 			return view_fail(r, HV_REFUSED, "hvcluster host list",
 					 "%s is offline already", n->name);
 		if (is_lost(q, n->id))
@@ -90,9 +91,10 @@ static enum hv_rc take_lost(const struct view *v, const Hv__WhatIfRequest *req,
 				 req->zone);
 	lose_zone(v, req->zone, q);
 	q->loses_all = are_all_lost(v, q);
-	q->keeps_quorum = view_outvotes_zone(v, q->zone, q->lose, q->n_lose, false);
+	after = view_aftermath(v, q->zone, q->lose, q->n_lose);
+	q->keeps_quorum = after.quorate;
 	if (!q->keeps_quorum)
-		lose_the_rest(v, q);
+		lose_the_rest(v, &after, q);
 	q->detect_us = v->list ? (v->list->token_ms + v->list->consensus_ms) * HV_US_PER_MS : 0;
 	return HV_OK;
 }
@@ -346,6 +348,20 @@ static void judge_survive(const struct image *state, const Hv__Event *ev, struct
 	w->hint = verdict.hint;
 }
 
+static void prepend_note(Hv__WhatIfResponse *answer, const char *text)
+{
+	_cleanup_free_ char *both = NULL;
+
+	if (!text || !*text)
+		return;
+	both = hv_xasprintf("%s%s%s", text,
+			    !*answer->note	   ? ""
+			    : text_ends(text, ".") ? " "
+						   : ". ",
+			    answer->note);
+	message_set(&answer->note, both);
+}
+
 /* A question about something that does not exist is the user's mistake; other refusals are answers. */
 static bool is_mistake(enum hv_rc rc)
 {
@@ -386,8 +402,6 @@ Hv__ControlResponse *what_if_request_run(const Hv__ForecastWhatIf *q, const stru
 	answer->hint = view_str(w->hint);
 	answer->quorum_lost = w->quorum_lost;
 	answer->duration_ms = w->duration_us / HV_US_PER_MS;
-	if (q->loses_all)
-		answer->note = view_str(ALL_DOWN);
 	answer->measured = w->measured;
 	answer->zone = view_str(q->zone);
 	answer->fences = fences_of(w);
@@ -398,6 +412,10 @@ Hv__ControlResponse *what_if_request_run(const Hv__ForecastWhatIf *q, const stru
 	if ((*q->storage || *q->zone) && !q->loses_all && answer->vms_stuck)
 		answer->note = view_str("VMs that cannot leave lose access to their disks: they "
 					"hang, pause or get I/O errors until the storage is back.");
+	if (q->loses_all)
+		answer->note = view_str(ALL_DOWN);
+	else if (w->quorum_lost)
+		prepend_note(answer, *q->quorum_text ? q->quorum_text : NO_MEMBER);
 	if (q->with_protection && w->rc == HV_OK)
 		add_protection(state, w, &budget, answer);
 	what_if_free(w);
@@ -406,33 +424,21 @@ Hv__ControlResponse *what_if_request_run(const Hv__ForecastWhatIf *q, const stru
 
 /* ---- the answer, in clusterd */
 
-/* NULL: the cluster acts as usual. */
-static char *standstill_text(const struct view *v, const Hv__WhatIfResponse *answer)
+/* Takes the note of a lost quorum out of the answer. NULL: the cluster acts as usual. */
+static char *standstill_text(const struct view *v, Hv__WhatIfResponse *answer)
 {
-	if (strcmp(answer->note, ALL_DOWN) == 0)
-		return NULL;
-	if (answer->quorum_lost)
-		return view_quorum_loss_text(v);
+	if (answer->quorum_lost) {
+		char *text = hv_xstrdup(answer->note);
+
+		message_set(&answer->note, "");
+		return text;
+	}
 	if (site_text(v->c))
 		return view_str("The site is shut down: nothing is fenced or started.");
 	if (cluster_arm(v->c) != ARMED)
 		return view_str("The cluster is disarmed: nothing is fenced, started or "
 				"moved before 'hvcluster arm'.");
 	return NULL;
-}
-
-static void prepend_note(Hv__WhatIfResponse *answer, const char *text)
-{
-	_cleanup_free_ char *both = NULL;
-
-	if (!text || !*text)
-		return;
-	both = hv_xasprintf("%s%s%s", text,
-			    !*answer->note	   ? ""
-			    : text_ends(text, ".") ? " "
-						   : ". ",
-			    answer->note);
-	message_set(&answer->note, both);
 }
 
 void what_if_request_finish(const struct view *v, Hv__WhatIfResponse *answer)

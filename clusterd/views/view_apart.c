@@ -4,7 +4,7 @@
 static char *waits_for(const struct node *n, const char *what)
 {
 	return hv_xasprintf(
-	    "%s while %s has left the cluster but is still heard: bring %s back "
+	    "%s while %s is apart: bring %s back "
 	    "there, or run 'hvcluster fence host %s', which restarts all of its VMs",
 	    what, n->name, n->in_ring ? "clusterd" : "corosync and clusterd", n->name);
 }

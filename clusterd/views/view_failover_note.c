@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/views/view_failover_note.h"
 
+#include "clusterd/views/view_now.h"
 #include "proto/message.h"
 #include "resource/state/failover.h"
 
@@ -28,7 +29,7 @@ static Hv__FailoverNote *note_of(const struct view *v, const struct failover *f)
 
 	n->id = f->id;
 	n->node = view_str(f->victim_name ? f->victim_name : view_node_name(v, f->victim));
-	n->wall_ms = f->wall_ms;
+	n->wall_ms = f->wall_ms - view_failover_delay_us(v, f) / HV_US_PER_MS;
 	n->vms = (uint32_t)f->n_vms;
 	for (size_t i = 0; i < f->n_vms; i++) {
 		n->restarted += f->vms[i].running_us != 0;

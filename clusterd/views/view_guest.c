@@ -4,12 +4,22 @@
 #include "base/text.h"
 #include "clusterd/lease/listener.h"
 #include "clusterd/views/view_condition.h"
+#include "clusterd/views/view_now.h"
 #include "resource/controller/storage_loss.h"
 
 static const struct symptom dead = {
     QEMU_DEAD_CODE, "its QEMU has ended, and libvirt on its host does not answer", .fails = true};
 static const struct symptom dead_apart = {
     QEMU_DEAD_CODE, "its QEMU has ended or stands still, and its host is apart", .fails = true};
+static const struct symptom dead_here = {
+    QEMU_DEAD_CODE, "it does not run on this host, and the cluster decides nothing now",
+    .fails = true};
+static const struct symptom dead_there = {
+    QEMU_DEAD_CODE, "its host's probes say that it does not run there", .fails = true};
+static const struct symptom unseen = {"unknown", "its host is neither seen nor heard from here",
+				      .fails = true};
+static const struct symptom paused_here = {
+    "paused", "it is paused, and the cluster decides nothing now", .fails = true};
 static const struct symptom starved = {
     "storage-hangs", "a storage that it uses does not answer on its host", .fails = true};
 /* Worst first. */
@@ -31,14 +41,35 @@ static bool names(const struct view *v, const struct node *n, const struct sympt
 	return false;
 }
 
+/* Otherwise the intake reports a change within milliseconds. */
+static Hv__Observed observed_here(const struct view *v, const struct vm *vm)
+{
+	if (vm->node != v->self || !v->seen.guests || view_decides(v))
+		return HV__OBSERVED__OBSERVED_UNKNOWN;
+	return v->seen.observed(v->seen.guests, vm->uuid);
+}
+
+static bool probes_miss(const struct view *v, const struct vm *vm)
+{
+	return v->seen.probes && node_set_has(&v->seen.probed, vm->node) &&
+	       listener_misses(v->c, v->seen.probes, vm);
+}
+
 static const struct symptom *death_of(const struct view *v, const struct vm *vm)
 {
 	const struct node *n = cluster_node(v->c, vm->node);
 
+	if (n && view_is_stalled(v) && view_node_state(v, n) == NODE_LOST &&
+	    vm->state != VM_RECOVERING && vm->state != VM_FROZEN)
+		return &unseen;
 	if (!n || (vm->state != VM_RUNNING && vm->state != VM_PAUSED))
 		return NULL;
-	if (v->probes && view_hears(v, n->id) && listener_misses(v->c, v->probes, vm))
+	if (observed_here(v, vm) == HV__OBSERVED__OBSERVED_ABSENT)
+		return &dead_here;
+	if (v->current && node_is_spared(n) && probes_miss(v, vm))
 		return &dead_apart;
+	if (view_is_stalled(v) && probes_miss(v, vm))
+		return &dead_there;
 	/* The condition outlasts its cause by some seconds, in which the VM may run again. */
 	return !n->hypervisor_ok && names(v, n, &dead, vm) ? &dead : NULL;
 }
@@ -48,9 +79,18 @@ bool view_vm_is_dead(const struct view *v, const struct vm *vm)
 	return death_of(v, vm) != NULL;
 }
 
+static bool is_paused_here(const struct view *v, const struct vm *vm)
+{
+	return vm->state == VM_RUNNING && observed_here(v, vm) == HV__OBSERVED__OBSERVED_PAUSED;
+}
+
 enum vm_state view_vm_state(const struct view *v, const struct vm *vm)
 {
-	return view_vm_is_dead(v, vm) ? VM_CHECKING : vm->state;
+	const struct symptom *death = death_of(v, vm);
+
+	if (death)
+		return death == &unseen ? VM_RECOVERING : VM_CHECKING;
+	return is_paused_here(v, vm) ? VM_PAUSED : vm->state;
 }
 
 static const struct symptom *find(const struct view *v, const struct vm *vm, bool only_failures)
@@ -60,6 +100,8 @@ static const struct symptom *find(const struct view *v, const struct vm *vm, boo
 
 	if (death)
 		return death;
+	if (is_paused_here(v, vm))
+		return &paused_here;
 	if (vm->state == VM_RUNNING && own && storage_hangs(vm, own, false))
 		return &starved;
 	/* In other states the VM's reason says more. */
@@ -85,4 +127,11 @@ const struct symptom *view_symptom(const struct view *v, const struct vm *vm)
 bool view_guest_fails(const struct view *v, const struct vm *vm)
 {
 	return find(v, vm, true) != NULL;
+}
+
+const char *view_why_immobile(const struct view *v, const struct vm *vm)
+{
+	const struct symptom *frozen = &others[0];
+
+	return names(v, cluster_node(v->c, vm->node), frozen, vm) ? frozen->text : NULL;
 }

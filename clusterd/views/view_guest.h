@@ -14,7 +14,12 @@ struct symptom {
 /* NULL: none. */
 const struct symptom *view_symptom(const struct view *v, const struct vm *vm);
 bool view_guest_fails(const struct view *v, const struct vm *vm);
-/* A VM whose QEMU is dead is shown as "checking" until libvirt says what became of it. */
+/* Why its QEMU can be neither migrated nor shut down, in whatever state; static, or NULL. */
+const char *view_why_immobile(const struct view *v, const struct vm *vm);
+/*
+ * The log has the VM on its host, and this host knows better. It is shown as "checking" if its QEMU
+ * is gone, and as "recovering" if its host is.
+ */
 bool view_vm_is_dead(const struct view *v, const struct vm *vm);
 enum vm_state view_vm_state(const struct view *v, const struct vm *vm);
 

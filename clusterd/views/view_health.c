@@ -4,6 +4,8 @@
 
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_guest.h"
+#include "clusterd/views/view_now.h"
+#include "clusterd/views/view_step.h"
 #include "proto/message.h"
 #include "resource/controller/nfs_release.h"
 #include "resource/state/roll.h"
@@ -37,30 +39,36 @@ bool view_vm_needs_attention(const struct vm *vm)
 	return vm->intent == INTENT_STARTED ? !up && !first_try : vm->state != VM_STOPPED;
 }
 
-/* Worst first. The problem's object, if it has one, is the command's argument. */
+/*
+ * Worst first. The problem's object, if it has one, is the command's argument. The step is the usual
+ * one, for the host that is the object; next_step() knows the others.
+ */
 /* clang-format off */
 #define PROBLEM_LIST(X) \
-	X(NO_QUORUM,       "no-quorum",       "error",   "quorum") \
-	X(INACTIVE,        "inactive",        "error",   "quorum") \
-	X(FENCING_FAILED,  "fencing-failed",  "error",   "fence confirm") \
-	X(SITE_DOWN,       "site-down",       "warning", "") \
-	X(SITE_HELD,       "site-held",       "warning", "startup") \
-	X(LOST_DISARMED,   "lost-disarmed",   "error",   "arm") \
-	X(NODE_LOST,       "node-lost",       "error",   "node show") \
-	X(VM_DOWN,         "vm-down",         "error",   "vm explain") \
-	X(NODE_FAULT,      "node-fault",      "error",   "node show") \
-	X(STORAGE,         "storage",         "error",   "storage") \
-	X(CONDITION,       "condition",       "error",   "node show") \
-	X(DISARMED,        "disarmed",        "warning", "arm") \
-	X(NODE_OFFLINE,    "node-offline",    "warning", "node show") \
-	X(REBOOTS,         "node-offline",    "warning", "roll status") \
-	X(QUARANTINED,     "quarantined",     "warning", "node release") \
-	X(UNPROTECTED,     "unprotected",     "warning", "check") \
-	X(DRAINING,        "draining",        "warning", "node show") \
-	X(DRAINED,         "drained",         "warning", "node resume") \
-	X(ROLLED,          "drained",         "warning", "roll status") \
-	X(WARNINGS,        "warnings",        "warning", "") \
-	X(NONE,            "ok",              "ok",      "")
+	X(NO_QUORUM,       "no-quorum",       "error",   "quorum",        NEXT_LOOK) \
+	X(INACTIVE,        "inactive",        "error",   "quorum",        NEXT_LOOK) \
+	X(FENCING_FAILED,  "fencing-failed",  "error",   "fence confirm", NEXT_CONFIRM) \
+	X(SITE_DOWN,       "site-down",       "warning", "",              NEXT_WAIT) \
+	X(SITE_HELD,       "site-held",       "warning", "startup",       NEXT_STARTUP) \
+	X(LOST_DISARMED,   "lost-disarmed",   "error",   "arm",           NEXT_ARM) \
+	X(NODE_LOST,       "node-lost",       "error",   "node show",     NEXT_WAIT) \
+	X(VM_DOWN,         "vm-down",         "error",   "vm explain",    NEXT_LOOK) \
+	X(APART,           "node-fault",      "error",   "node show",     NEXT_LOOK) \
+	X(NO_LIBVIRT,      "node-fault",      "error",   "node show",     NEXT_LIBVIRTD) \
+	X(NODE_FAULT,      "node-fault",      "error",   "node show",     NEXT_LOOK) \
+	X(NO_LOG,          "node-fault",      "error",   "node show",     NEXT_DISK) \
+	X(STORAGE,         "storage",         "error",   "storage",       NEXT_LOOK) \
+	X(CONDITION,       "condition",       "error",   "node show",     NEXT_LOOK) \
+	X(DISARMED,        "disarmed",        "warning", "arm",           NEXT_ARM) \
+	X(NODE_OFFLINE,    "node-offline",    "warning", "node show",     NEXT_BRING_BACK) \
+	X(REBOOTS,         "node-offline",    "warning", "roll status",   NEXT_WAIT) \
+	X(QUARANTINED,     "quarantined",     "warning", "node release",  NEXT_RELEASE) \
+	X(UNPROTECTED,     "unprotected",     "warning", "check",         NEXT_LOOK) \
+	X(DRAINING,        "draining",        "warning", "node show",     NEXT_WAIT) \
+	X(DRAINED,         "drained",         "warning", "node resume",   NEXT_RESUME) \
+	X(ROLLED,          "drained",         "warning", "roll status",   NEXT_WAIT) \
+	X(WARNINGS,        "warnings",        "warning", "",              NEXT_NONE) \
+	X(NONE,            "ok",              "ok",      "",              NEXT_NONE)
 /* clang-format on */
 
 enum problem {
@@ -71,6 +79,7 @@ enum problem {
 
 static const struct {
 	const char *code, *severity, *command;
+	enum next_code step;
 } problems[] = {
 #define X(name, ...) {__VA_ARGS__},
     PROBLEM_LIST(X)
@@ -148,7 +157,7 @@ static void check_online_node(const struct cluster *c, const struct node *n, str
 	const struct operation *release = nfs_release_holding(c, n);
 
 	if (!n->hypervisor_ok)
-		found(w, PROBLEM_NODE_FAULT, name, "libvirt on %s does not answer.", name);
+		found(w, PROBLEM_NO_LIBVIRT, name, "libvirt on %s does not answer.", name);
 	if (release)
 		found(w, PROBLEM_NODE_FAULT, name,
 		      "Host %s gets no VMs until %s has released its former NFS locks, or is "
@@ -159,7 +168,7 @@ static void check_online_node(const struct cluster *c, const struct node *n, str
 		      "Host %s gets no VMs for one NFS lease: the release of its locks has failed.",
 		      name);
 	if (n->log_lost_us)
-		found(w, PROBLEM_NODE_FAULT, name, "Host %s cannot write the cluster's log.", name);
+		found(w, PROBLEM_NO_LOG, name, "Host %s cannot write the cluster's log.", name);
 	if (view_storage_trouble(c, n, 1, &bad))
 		found(w, PROBLEM_STORAGE, "", "Storage %s cannot be used on %s.", bad.place,
 		      fails_on_others(c, n, bad.place) ? "several hosts" : name);
@@ -175,21 +184,25 @@ static void check_online_node(const struct cluster *c, const struct node *n, str
 		found(w, PROBLEM_DRAINED, name, "Host %s is drained and gets no VMs.", name);
 }
 
+static void check_apart_node(const struct view *v, const struct node *n, struct worst *w)
+{
+	const char *guests = node_is_spared(n) ? n->reason.text : NULL;
+
+	found(w, PROBLEM_APART, n->name, "Host %s is apart, because %s%s%s.%s", n->name,
+	      n->in_ring || !n->apart.leased ? "its clusterd does not answer"
+					     : "it has left corosync's ring",
+	      guests ? ": " : "", guests ? guests : "",
+	      n->barrier ? " Nothing is decided until it is back or fenced." : "");
+}
+
 static void check_node(const struct view *v, const struct node *n, struct worst *w)
 {
 	const struct roll *r = cluster_roll(v->c);
 
 	if (n->state == NODE_ONLINE)
 		check_online_node(v->c, n, w);
-	else if (node_is_spared(n))
-		found(w, PROBLEM_NODE_FAULT, n->name,
-		      n->in_ring ? "clusterd on %s does not answer: %s. Restart clusterd there, or "
-				   "fence the host."
-				 : "Host %s has left corosync's ring, but is still heard: %s. "
-				   "Check its corosync and its cable, or fence it.",
-		      n->name, n->reason.text ? n->reason.text : "it is spared");
 	else if (n->state == NODE_MANAGER_DOWN)
-		found(w, PROBLEM_NODE_FAULT, n->name, "clusterd on %s does not answer.", n->name);
+		check_apart_node(v, n, w);
 	else if (n->state != NODE_OFFLINE && view_node_failed(n))
 		check_lost_node(v, n, w);
 	else if (has_its_turn(r, n) && !r->drill.order)
@@ -197,7 +210,9 @@ static void check_node(const struct view *v, const struct node *n, struct worst 
 		      n->name, r->at + 1, r->n_hosts);
 	else if (n->configured)
 		found(w, PROBLEM_NODE_OFFLINE, n->name, "Host %s is %s.", n->name,
-		      n->state == NODE_JOINING ? "joining" : "offline");
+		      n->state == NODE_JOINING ? "joining"
+		      : view_is_apart(v, n)    ? "apart, and has no VMs"
+					       : "offline");
 }
 
 static void check_vms(const struct view *v, uint32_t down, struct worst *w)
@@ -216,14 +231,28 @@ static void check_vms(const struct view *v, uint32_t down, struct worst *w)
 	}
 }
 
+static void check_membership(const struct view *v, const Hv__StatusResponse *s, struct worst *w)
+{
+	_cleanup_free_ char *waiting = view_waiting_text(v);
+	const char *space = waiting ? " " : "", *whom = waiting ? waiting : "";
+
+	if (view_is_stalled(v) && view_self_is_apart(v))
+		found(w, s->quorate ? PROBLEM_INACTIVE : PROBLEM_NO_QUORUM, "",
+		      "This host is apart: the cluster may go on without it.");
+	else if (!s->quorate && s->votes < s->votes_needed)
+		found(w, PROBLEM_NO_QUORUM, "",
+		      "This host has no quorum: it sees %u of the %u votes needed.%s%s", s->votes,
+		      s->votes_needed, space, whom);
+	else if (!s->quorate)
+		found(w, PROBLEM_NO_QUORUM, "", "This host has no quorum.%s%s", space, whom);
+	else if (!s->active)
+		found(w, PROBLEM_INACTIVE, "", "This host does not take part in the cluster.%s%s",
+		      space, whom);
+}
+
 static void check_cluster(const struct view *v, const Hv__StatusResponse *s, struct worst *w)
 {
-	if (!s->quorate)
-		found(w, PROBLEM_NO_QUORUM, "",
-		      "This host has no quorum: it sees %u of the %u votes needed.", s->votes,
-		      s->votes_needed);
-	if (!s->active)
-		found(w, PROBLEM_INACTIVE, "", "This host does not take part in the cluster.");
+	check_membership(v, s, w);
 	if (cluster_site(v->c)->phase == SITE_HELD)
 		found(w, PROBLEM_SITE_HELD, "",
 		      "The site was shut down, and its VMs wait to be started.");
@@ -253,6 +282,41 @@ static bool has_lasted(const struct cluster *c, const Hv__Condition *it)
 	return !setup_condition_has_code(it->code) || (n && node_has_condition(n, it->code));
 }
 
+/* The host that is apart, and that keeps the VM down; NULL: none. */
+static const struct node *apart_holding(const struct view *v, const struct vm *vm)
+{
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		if (n->state == NODE_MANAGER_DOWN && (n->barrier || n->id == vm->node))
+			return n;
+	}
+	return NULL;
+}
+
+static struct next_step next_step(const struct view *v, const struct worst *w)
+{
+	const struct vm *vm =
+	    w->problem == PROBLEM_VM_DOWN ? cluster_vm_by_name(v->c, w->object) : NULL;
+	const struct node *n = vm ? apart_holding(v, vm) : cluster_node_by_name(v->c, w->object);
+	struct next_step usual = {problems[w->problem].step, n ? n->id : 0};
+
+	if (!v->current)
+		return view_step_to_rejoin(v);
+	if (!n || w->problem == PROBLEM_FENCING_FAILED)
+		return usual;
+	if (view_is_apart(v, n))
+		return view_step_for_apart(v, n->id);
+	if (n->state == NODE_JOINING && w->problem == PROBLEM_NODE_OFFLINE)
+		usual.code = NEXT_WAIT;
+	else if (w->problem == PROBLEM_NODE_LOST && n->braked)
+		usual.code = NEXT_FENCE;
+	else if (w->problem == PROBLEM_NODE_LOST && view_hears(v, n->id) && n->witness &&
+		 !node_set_has(&v->seen.probed, n->id))
+		usual.code = NEXT_NETWORK; /* before the disk witness decides the tie */
+	return usual;
+}
+
 Hv__Health *view_health(const struct view *v, const Hv__StatusResponse *s)
 {
 	Hv__Health *health = MESSAGE_NEW(health);
@@ -279,5 +343,6 @@ Hv__Health *view_health(const struct view *v, const Hv__StatusResponse *s)
 	else if (*health->verb)
 		health->command =
 		    hv_xasprintf("hvcluster %s%s%s", health->verb, *w.object ? " " : "", w.object);
+	health->step = view_step(v, next_step(v, &w), health->command);
 	return health;
 }

@@ -4,6 +4,7 @@
 #include "clusterd/views/view_items.h"
 #include "clusterd/grants/sight.h"
 #include "clusterd/views/view_condition.h"
+#include "clusterd/views/view_now.h"
 #include "clusterd/views/view_protection.h"
 
 #include "clusterd/views/view_restore_list.h"
@@ -163,6 +164,29 @@ static void failure_info(const struct view *v, Hv__NodeInfo *i, const struct nod
 	}
 }
 
+/* 0: the host has not vanished, or it is not known when. */
+static uint64_t vanished_wall_ms(const struct view *v, hv_node_id id)
+{
+	const struct absence *it = absences_find(v->seen.absences, id);
+
+	return it && !it->resumed_us ? view_wall_of(v, it->from_us) : 0;
+}
+
+static void correct_node_info(const struct view *v, Hv__NodeInfo *i, const struct node *n)
+{
+	const char *correction = view_node_correction(v, n);
+	enum node_state state = view_node_state(v, n);
+
+	i->apart = view_is_apart(v, n);
+	if (!correction)
+		return;
+	i->logged_state = i->state;
+	i->state = view_str(node_state_name(state));
+	message_set(&i->reason, correction);
+	i->since_wall_ms = vanished_wall_ms(v, n->id);
+	i->failed |= state == NODE_LOST && n->leaving == NODE_STAYS && n->admin != NODE_MAINTENANCE;
+}
+
 Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
 {
 	Hv__NodeInfo *i = hv_xcalloc(1, sizeof(*i));
@@ -210,6 +234,7 @@ Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
 		i->list_change = view_str(list_change_name(cluster_host_list(v->c)->change));
 	for (size_t k = 0; n->state == NODE_ONLINE && k < n->n_devices; k++)
 		i->unfencing |= n->devices[k]->unfence && !n->devices[k]->unfenced;
+	correct_node_info(v, i, n);
 	return i;
 }
 
@@ -242,12 +267,12 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	Hv__VmInfo *i = hv_xcalloc(1, sizeof(*i));
 	const char *doubt = v->current && !v->out_of_touch ? vm_off_doubt(v->c, vm)
 							   : "this host's state may be old";
+	enum vm_state state = view_vm_state(v, vm);
 
 	hv__vm_info__init(i);
 	i->name = view_str(vm->name);
 	i->uuid = view_str(vm->uuid);
-	i->state =
-	    view_str(view_vm_is_dead(v, vm) ? vm_state_name(VM_CHECKING) : vm_state_shown(vm));
+	i->state = view_str(state != vm->state ? vm_state_name(state) : vm_state_shown(vm));
 	i->project = view_str(vm->project);
 	if (v->rights && v->rights->best != NO_ROLE)
 		i->role = view_str(role_name(rights_on_vm(v->rights, vm)));
@@ -259,6 +284,8 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->priority = vm->priority;
 	i->since_wall_ms = view_wall_of(
 	    v, vm->state == VM_RUNNING && vm->ran_since_us ? vm->ran_since_us : vm->since_us);
+	if (state != vm->state)
+		i->since_wall_ms = vanished_wall_ms(v, vm->node);
 	i->booted_wall_ms = vm->node ? view_wall_of(v, vm->guest.booted_us) : 0;
 	i->proven_off = !doubt;
 	i->off_doubt = view_str(vm->intent == INTENT_STOPPED ? doubt : NULL);

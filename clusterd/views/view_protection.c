@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/views/view_condition.h"
+#include "clusterd/views/view_guest.h"
 #include "proto/message.h"
 #include "resource/controller/disk_witness.h"
 #include "resource/controller/list_change.h"
@@ -28,7 +29,7 @@ static struct lack quorum_lack(const struct view *v)
 
 	if (view_may_lose(v, &text))
 		return (struct lack){0};
-	if (device && v->votes && v->votes->device_has && !v->votes->device_votes)
+	if (device && v->seen.votes && v->seen.votes->device_has && !v->seen.votes->device_votes)
 		return (struct lack){"the witness gives no vote",
 				     "check corosync-qnetd there, and corosync-qdevice here"};
 	return (struct lack){"the cluster cannot lose another host", "see 'hvcluster quorum'"};
@@ -38,6 +39,7 @@ static struct lack quorum_lack(const struct view *v)
 static struct lack cluster_lack(const struct view *v, const Hv__StatusResponse *s)
 {
 	bool device = v->list && v->list->device_ms;
+	const struct node *peer = disk_witness_peer(v->c, v->self);
 	struct lack lack = view_cluster_condition(v);
 
 	if (!v->current)
@@ -52,6 +54,9 @@ static struct lack cluster_lack(const struct view *v, const Hv__StatusResponse *
 		return (struct lack){"the cluster is disarmed", "run 'hvcluster arm'"};
 	if (lack.why)
 		return lack;
+	if (s->fence_hosts == 2 && peer && peer->away_index)
+		return (struct lack){"the other host is away, so none could take the VMs over",
+				     "bring it back: see 'hvcluster status'"};
 	if (s->fence_able < 2 && s->fence_hosts == 2 && !device &&
 	    *cluster_setting(v->c, DISK_WITNESS))
 		return quorum_lack(v).why
@@ -97,6 +102,10 @@ static struct lack own_lack(const struct vm *vm, const struct node *n, bool fenc
 	if (!vm->managed)
 		return (struct lack){"is not managed, so the cluster would not restart it",
 				     "set its attribute: 'hvcluster vm set VM managed=on'"};
+	if (n->state == NODE_MANAGER_DOWN)
+		return (struct lack){
+		    "is on a host that is apart, so nothing would restart it there",
+		    "bring that host back: see 'hvcluster status'"};
 	if (node_drill_failures(n) && (!n->n_devices || (n->drill_failures & WAY_DEVICE)) &&
 	    (!n->watch.watchdog_ms || n->both_go_on || (n->drill_failures & WAY_WATCHDOG)))
 		return (struct lack){"is on a host that has failed its drill",
@@ -131,7 +140,7 @@ static enum verdict judge(const struct protection_basis *basis, const struct vm 
 	const struct unprotected_vm *found;
 
 	*ret = (struct named_lack){.vm = vm, .lead = ""};
-	if (!is_up(vm))
+	if (!is_up(vm) || view_vm_is_dead(v, vm))
 		return NOT_RUNNING;
 	ret->lack = basis->cluster.why ? basis->cluster : own_lack(vm, n, fenceable);
 	if (ret->lack.why)
@@ -285,10 +294,15 @@ Hv__Unprotected *view_unprotected(const char *vm, const char *node, struct lack 
 
 /* ---- one host */
 
-static bool has_online_peer(const struct cluster *c, const struct node *n)
+static bool may_run_vms(const struct node *n)
+{
+	return n->state == NODE_ONLINE || n->state == NODE_MANAGER_DOWN;
+}
+
+static bool has_running_peer(const struct cluster *c, const struct node *n)
 {
 	for (size_t i = 0; i < cluster_node_count(c); i++)
-		if (cluster_node_at(c, i) != n && cluster_node_at(c, i)->state == NODE_ONLINE)
+		if (cluster_node_at(c, i) != n && may_run_vms(cluster_node_at(c, i)))
 			return true;
 	return false;
 }
@@ -299,7 +313,7 @@ char *view_capacity_text(const struct view *v, const struct node *n)
 	uint64_t left_mib = 0;
 	size_t left = 0;
 
-	if (!v->protection || n->state != NODE_ONLINE || !has_online_peer(v->c, n))
+	if (!v->protection || !may_run_vms(n) || !has_running_peer(v->c, n))
 		return NULL;
 	for (size_t i = 0; i < v->protection->n_vms; i++) {
 		const struct unprotected_vm *found = &v->protection->vms[i];

@@ -3,9 +3,11 @@
 #include "clusterd/requests/quorum_force.h"
 #include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_items.h"
+#include "clusterd/views/view_loss.h"
+#include "clusterd/views/view_now.h"
 #include "clusterd/views/view_protection.h"
+#include "clusterd/views/view_step.h"
 #include "clusterd/views/view_zone.h"
-#include "fence/selfguard.h"
 #include "resource/controller/disk_witness.h"
 #include "resource/state/zone.h"
 
@@ -23,12 +25,12 @@ struct voters {
 static void voters_of(const struct view *v, struct voters *ret)
 {
 	memset(ret, 0, sizeof(*ret));
-	if (v->votes)
-		ret->info = *v->votes;
+	if (v->seen.votes)
+		ret->info = *v->seen.votes;
 	for (size_t i = 0; v->list && i < v->list->n_nodes; i++)
 		ret->nodes.nodes[ret->nodes.n++] = (struct rl_node_cfg){
 		    .id = v->list->nodes[i].id, .votes = v->list->nodes[i].votes};
-	node_set_from(&ret->present, v->status->view, v->status->n_view);
+	view_working(v, &ret->present);
 	ret->holders = ret->present;
 	for (size_t i = 0; i < v->status->n_learners; i++)
 		node_set_remove(&ret->holders, v->status->learners[i]);
@@ -44,8 +46,10 @@ static char *lose_text(const struct view *v, const struct voters *w, unsigned ma
 		return hv_xstrdup("has no quorum: " VIEW_NO_VOTEQUORUM);
 	if (!w->info.known)
 		return hv_xstrdup("votequorum has not said yet");
-	if (!v->status->quorate)
+	if (!view_votes(v).quorate)
 		return hv_xstrdup("quorum is lost");
+	if (!v->current)
+		return hv_xstrdup("nothing is decided with this host");
 	if (w->info.two_node && may)
 		return hv_xstrdup(
 		    "may lose 1 more host, but then begins nothing before that host is proven off");
@@ -60,7 +64,11 @@ uint32_t view_may_lose(const struct view *v, char **ret_text)
 	unsigned may;
 
 	voters_of(v, &w);
-	may = v->status->quorate ? forecast_may_lose(&w.info, &w.nodes, &w.holders) : 0;
+	may =
+	    v->current && v->status->quorate ? forecast_may_lose(&w.info, &w.nodes, &w.holders) : 0;
+	/* One of two may need more than votes. */
+	for (size_t i = 0; may && w.nodes.n == 2 && i < w.present.n; i++)
+		may = view_aftermath(v, NULL, &w.present.ids[i], 1).quorate ? may : 0;
 	*ret_text = lose_text(v, &w, may);
 	return may;
 }
@@ -84,68 +92,6 @@ uint32_t view_may_lose_at_best(const struct view *v, hv_node_id without)
 
 /* ---- what each loss would mean */
 
-static enum selfguard_policy policy_of(const struct cluster *c)
-{
-	uint64_t grace_us;
-	enum selfguard_policy policy = (enum selfguard_policy)cluster_quorum_loss(c, &grace_us);
-
-	return cluster_arm(c) == ARMED || policy == SELFGUARD_IGNORE ? policy : SELFGUARD_FREEZE;
-}
-
-static bool has_watchdog(const struct cluster *c, const struct node *n)
-{
-	return cluster_watchdogs_on(c) && n->watch.watchdog_ms;
-}
-
-bool view_vms_end_without_quorum(const struct view *v, const struct node *n)
-{
-	return policy_of(v->c) == SELFGUARD_STOP || policy_of(v->c) == SELFGUARD_SELF_FENCE ||
-	       has_watchdog(v->c, n);
-}
-
-bool view_keeps_lease(const struct view *v, const hv_node_id *lost, size_t count)
-{
-	uint64_t all = 0, left = 0;
-	bool any_apart = false;
-
-	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
-		const struct node *n = cluster_node_at(v->c, i);
-		bool stays = !n->away_index || node_is_spared(n);
-
-		for (size_t k = 0; k < count; k++)
-			stays &= lost[k] != n->id;
-		all += n->votes;
-		left += stays ? n->votes : 0;
-		any_apart |= stays && node_is_spared(n);
-	}
-	return any_apart && 2 * left > all;
-}
-
-static const char *without_quorum(const struct cluster *c)
-{
-	enum selfguard_policy policy = policy_of(c);
-
-	if (policy == SELFGUARD_IGNORE)
-		return "the cluster goes on without it (quorum_loss=ignore)";
-	if (policy == SELFGUARD_SELF_FENCE)
-		return "nothing is begun, and hosts with VMs reset themselves";
-	for (size_t i = 0; i < cluster_node_count(c); i++)
-		if (has_watchdog(c, cluster_node_at(c, i)))
-			return "nothing is begun, and hosts with a watchdog reset themselves";
-	if (policy == SELFGUARD_STOP)
-		return "nothing is begun, and VMs are shut down";
-	return "nothing is begun, and VMs go on running";
-}
-
-char *view_quorum_loss_text(const struct view *v)
-{
-	return hv_xasprintf(
-	    "QUORUM IS LOST: %s%s", without_quorum(v->c),
-	    view_keeps_lease(v, NULL, 0)
-		? "; but no VM ends while most hosts, those apart included, hear each other"
-		: "");
-}
-
 bool view_outvotes_zone(const struct view *v, const char *zone, const hv_node_id *lost,
 			size_t count, bool at_best)
 {
@@ -153,6 +99,7 @@ bool view_outvotes_zone(const struct view *v, const char *zone, const hv_node_id
 	struct voters w;
 
 	voters_of(v, &w);
+	w.present = w.holders;
 	for (size_t i = 0; at_best && i < w.nodes.n; i++)
 		node_set_add(&w.present, w.nodes.nodes[i].id);
 	w.info.device_votes =
@@ -165,8 +112,7 @@ bool view_outvotes_zone(const struct view *v, const char *zone, const hv_node_id
 		node_set_remove(&left, lost[i]);
 	if (left.n < w.present.n && cluster_watchdogs_on(v->c) && disk_witness_is_in(v->c, zone))
 		return false;
-	return policy_of(v->c) == SELFGUARD_IGNORE ||
-	       forecast_quorate(&w.info, &w.nodes, &w.present, &left);
+	return view_ignores_quorum(v) || forecast_quorate(&w.info, &w.nodes, &w.present, &left);
 }
 
 bool view_keeps_quorum(const struct view *v, const hv_node_id *lost, size_t count)
@@ -180,8 +126,6 @@ static char *loss_text(const struct view *v, const struct node *n, const struct 
 				 ? ""
 				 : "; it has no fence device: 'hvcluster fence confirm' is needed";
 
-	if (!f->quorate)
-		return view_quorum_loss_text(v);
 	if (f->minority)
 		return hv_xasprintf("goes on, but begins nothing before %s is proven off%s",
 				    n->name, device);
@@ -236,19 +180,23 @@ static void add_device_loss(const struct view *v, const struct voters *w, Hv__Qu
 	add_loss(v, q, NULL, &f,
 		 f.quorate ? hv_xasprintf("goes on, and may then lose %u host%s", may,
 					  may == 1 ? "" : "s")
-			   : view_quorum_loss_text(v));
+			   : view_device_loss_text(v));
 }
 
 static void add_losses(const struct view *v, const struct voters *w, Hv__QuorumResponse *q)
 {
-	for (size_t i = 0; i < w->present.n; i++) {
-		const struct node *n = cluster_node(v->c, w->present.ids[i]);
+	for (size_t i = 0; i < w->nodes.n; i++) {
+		const struct node *n = cluster_node(v->c, w->nodes.nodes[i].id);
+		struct aftermath after;
 		struct forecast f;
 
-		if (!n)
+		if (!n || (!node_set_has(&w->present, n->id) && !view_is_apart(v, n)))
 			continue;
 		f = forecast_loss(&w->info, &w->nodes, &w->holders, n->id);
-		add_loss(v, q, n, &f, loss_text(v, n, &f));
+		after = view_aftermath(v, NULL, &n->id, 1);
+		f.quorate = after.quorate;
+		add_loss(v, q, n, &f,
+			 f.quorate ? loss_text(v, n, &f) : view_aftermath_text(v, &after));
 	}
 	add_device_loss(v, w, q);
 }
@@ -257,23 +205,29 @@ static void add_nodes(const struct view *v, const struct voters *w, Hv__QuorumRe
 {
 	q->nodes = hv_xcalloc(w->nodes.n ? w->nodes.n : 1, sizeof(*q->nodes));
 	for (size_t i = 0; i < w->nodes.n; i++) {
+		const struct node *known = cluster_node(v->c, w->nodes.nodes[i].id);
 		Hv__QuorumNode *n = hv_xcalloc(1, sizeof(*n));
 
 		hv__quorum_node__init(n);
 		n->name = view_str(quorum_force_name(v, w->nodes.nodes[i].id));
 		n->votes = w->nodes.nodes[i].votes;
 		n->present = node_set_has(&w->present, w->nodes.nodes[i].id);
+		n->apart = !n->present &&
+			   (known ? view_is_apart(v, known) : view_hears(v, w->nodes.nodes[i].id));
 		q->nodes[q->n_nodes++] = n;
 	}
 }
 
 static void add_force(const struct view *v, Hv__QuorumResponse *q)
 {
-	const char *why = quorum_force_refusal(v);
+	_cleanup_free_ char *why = quorum_force_refusal(v), *waiting = view_waiting_text(v);
 	struct node_set missing;
 
 	q->can_force = !why;
 	q->force_text = view_str(why);
+	q->waiting_text = view_str(waiting);
+	q->ran_last = !v->current && view_ran_last(v);
+	q->step = v->current ? NULL : view_step(v, view_step_to_rejoin(v), "hvcluster status");
 	quorum_force_missing(v, &missing);
 	q->missing = hv_xcalloc(missing.n ? missing.n : 1, sizeof(*q->missing));
 	for (size_t i = 0; i < missing.n; i++)
@@ -291,17 +245,6 @@ static char *mode_text(const struct vote_info *i)
 			    i->auto_tie_breaker ? ", auto_tie_breaker" : "");
 }
 
-struct vote_count view_count_votes(const struct rl_status *status, const struct vote_info *info)
-{
-	struct vote_count count = {status->votes, status->votes_total};
-
-	if (info) {
-		count.present += info->device_votes ? info->device_has : 0;
-		count.total += info->device_has;
-	}
-	return count;
-}
-
 enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unused_,
 		       Hv__ControlResponse *r)
 {
@@ -312,9 +255,9 @@ enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unuse
 	r->body_case = HV__CONTROL_RESPONSE__BODY_QUORUM;
 	r->quorum = q;
 	voters_of(v, &w);
-	q->quorate = v->status->quorate;
+	q->quorate = view_votes(v).quorate;
 	q->active = v->current;
-	q->votes = view_count_votes(v->status, v->votes).present;
+	q->votes = view_votes(v).present;
 	q->votes_needed = v->status->votes_needed;
 	q->votes_expected = w.info.expected;
 	q->mode = mode_text(&w.info);
@@ -329,7 +272,7 @@ enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unuse
 	view_disk_witness(v, q);
 	q->may_lose = view_may_lose(v, &q->may_lose_text);
 	add_nodes(v, &w, q);
-	if (q->quorate)
+	if (q->quorate && q->active)
 		add_losses(v, &w, q);
 	add_force(v, q);
 	return HV_OK;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/views/view_items.h"
+#include "clusterd/views/view_now.h"
 
 #include "clusterd/grants/sight.h"
 #include "resource/state/failover.h"
@@ -156,7 +157,8 @@ static void fill_report(const struct view *v, const struct failover *f, Hv__Fail
 
 	rep->id = f->id;
 	rep->victim = f->victim_name ? view_str(f->victim_name) : name_or_number(v, f->victim);
-	rep->wall_ms = f->wall_ms;
+	rep->undecided_ms = view_failover_delay_us(v, f) / HV_US_PER_MS;
+	rep->wall_ms = f->wall_ms - rep->undecided_ms;
 	rep->view_us = since_detected(f, f->view_us);
 	rep->fence_began_us = since_detected(f, f->fence_began_us);
 	rep->fence_ended_us = since_detected(f, f->fence_ended_us);

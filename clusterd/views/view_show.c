@@ -289,6 +289,15 @@ enum hv_rc view_node_show(const struct view *v, const Hv__NodeShowRequest *req,
 	return HV_OK;
 }
 
+/* A new VM is not started before each host has said that it does not run it. */
+static bool is_asked_for(const struct vm *vm, const struct node *n)
+{
+	for (size_t i = 0; vm && i < vm->n_sought; i++)
+		if (vm->sought[i] == n->id)
+			return true;
+	return false;
+}
+
 /* The host that is apart, and that the operation needs; NULL: none. */
 static const struct node *awaited_apart(const struct cluster *c, const struct operation *op)
 {
@@ -297,12 +306,27 @@ static const struct node *awaited_apart(const struct cluster *c, const struct op
 	for (size_t i = 0; op->state == OP_RUNNING && i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);
 
+		if (n->state == NODE_MANAGER_DOWN && is_asked_for(vm, n))
+			return n;
 		if (node_is_spared(n) &&
 		    (n->id == op->node || n->drain_op == op->id || n->leaving_op == op->id ||
 		     (!op->node && vm && vm->node == n->id)))
 			return n;
 	}
 	return NULL;
+}
+
+/* The brain takes such a guest's migration for one that is under way. */
+static void add_failing_guests(const struct view *v, const struct node *n, size_t most,
+			       Hv__OpInfo *info)
+{
+	for (size_t i = 0; i < n->owned.count && info->n_held_by < most; i++) {
+		const struct vm *vm = n->owned.items[i];
+		const char *why = view_why_immobile(v, vm);
+
+		if (why)
+			MESSAGE_APPEND(info, held_by, hv_xasprintf("vm %s: %s", vm->name, why));
+	}
 }
 
 void view_held_by(const struct view *v, const struct operation *op, size_t most, Hv__OpInfo *info)
@@ -326,6 +350,7 @@ void view_held_by(const struct view *v, const struct operation *op, size_t most,
 		while (count > most)
 			free(lines[--count]);
 		view_take_strings(lines, count, &info->held_by, &info->n_held_by);
+		add_failing_guests(v, n, most, info);
 		return;
 	}
 }

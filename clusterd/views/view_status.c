@@ -8,6 +8,7 @@
 #include "clusterd/views/view_firewall.h"
 #include "clusterd/views/view_guest.h"
 #include "clusterd/views/view_items.h"
+#include "clusterd/views/view_now.h"
 #include "clusterd/views/view_protection.h"
 
 #include "clusterd/views/view_apart.h"
@@ -348,18 +349,21 @@ static void add_ops(const struct view *v, struct view_budget *b, Hv__StatusRespo
 static void add_log(const struct view *v, Hv__StatusResponse *s)
 {
 	const struct rl_status *st = v->status;
+	struct vote_count votes = view_votes(v);
 
-	s->quorate = st->quorate;
+	s->quorate = votes.quorate;
 	s->active = v->current;
 	s->last_host = v->last_host;
+	s->deciding = view_decides(v);
+	s->state_age_ms = v->seen.state_age_ms;
 	s->epoch = hv_xasprintf("%" PRIu64 "/%u", st->epoch.number, st->epoch.node);
 	s->applied = cluster_index(v->c);
 	s->committed = st->commit_index;
 	s->digest = hv_xasprintf("%016" PRIx64, cluster_digest(v->c));
 	s->coordinator = view_str(view_node_name(v, st->coordinator));
-	s->votes = view_count_votes(st, v->votes).present;
+	s->votes = votes.present;
 	s->votes_needed = st->votes_needed;
-	s->votes_total = view_count_votes(st, v->votes).total;
+	s->votes_total = votes.total;
 	s->feature = cluster_feature(v->c);
 }
 

@@ -10,11 +10,10 @@
 
 static bool is_up_outside(const struct view *v, hv_node_id id)
 {
-	struct node_set ring, group;
+	struct node_set group;
 
-	node_set_from(&ring, v->status->ring, v->status->n_ring);
 	node_set_from(&group, v->status->view, v->status->n_view);
-	return node_set_has(&ring, id) && !node_set_has(&group, id);
+	return node_set_has(&v->seen.ring, id) && !node_set_has(&group, id);
 }
 
 void view_awaited(const struct view *v, char ***ret_names, size_t *ret_count)

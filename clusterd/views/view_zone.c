@@ -17,7 +17,7 @@
 
 static bool has_witness(const struct view *v)
 {
-	return (v->votes && v->votes->device) || (v->list && v->list->device_ms);
+	return (v->seen.votes && v->seen.votes->device) || (v->list && v->list->device_ms);
 }
 
 /* ---- quorum and proof */

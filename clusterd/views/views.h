@@ -12,6 +12,7 @@
 
 #include "clusterd/process/loop_watch.h"
 #include "clusterd/requests/progress.h"
+#include "clusterd/views/seen.h"
 #include "proto/request_list.h"
 #include "proto/control.pb-c.h"
 #include "quorum/forecast.h"
@@ -45,13 +46,10 @@ struct view {
 	const char *boot_id; /* of this host */
 	/* corosync's node list; NULL: not known. The state may be older. */
 	const struct nodelist *list;
-	const struct node_set *heard;	   /* by their probes; NULL: none */
-	const struct lease_report *probes; /* what those hosts say */
-	const struct vote_info *votes;	   /* NULL: not known */
-	const struct loop_turns *turns;	   /* of this daemon's loop; NULL: not measured */
-	uint64_t stuck_ms;		   /* for how long no node could act */
-	const char *local_reason;	   /* why this node is not current; NULL: it is */
-	const char *const *warnings;	   /* of this node; those of the cluster are added */
+	struct seen seen;
+	const struct loop_turns *turns; /* of this daemon's loop; NULL: not measured */
+	const char *local_reason;	/* why this node is not current; NULL: it is */
+	const char *const *warnings;	/* of this node; those of the cluster are added */
 	size_t n_warnings;
 	/* This node's, which the state lacks during an upgrade or without quorum; NULL: not known. */
 	const Hv__Conditions *conditions;
@@ -66,7 +64,7 @@ struct view {
 
 static inline bool view_hears(const struct view *v, hv_node_id node)
 {
-	return v->heard && node_set_has(v->heard, node);
+	return node_set_has(&v->seen.heard, node);
 }
 
 #define VIEW_STILL_HEARD                                                                           \
@@ -83,22 +81,11 @@ REQUEST_LIST(VIEW, NO_VIEW)
 #undef NO_VIEW
 enum hv_rc view_op(const struct view *v, hv_op_id id, Hv__ControlResponse *r);
 enum hv_rc view_events(const struct view *v, const Hv__EventsRequest *req, Hv__ControlResponse *r);
-/* The log counts only the hosts' votes; these include the witness's. `info` may be NULL. */
-struct vote_count {
-	uint32_t present, total;
-};
-struct vote_count view_count_votes(const struct rl_status *status, const struct vote_info *info);
 /* How many nodes may be lost, whichever they are; *ret_text is the sentence (malloc'ed). */
 uint32_t view_may_lose(const struct view *v, char **ret_text);
 /* Would the others go on if these nodes were lost at once? */
 bool view_keeps_quorum(const struct view *v, const hv_node_id *lost, size_t count);
-/* Would hosts that are apart keep the direct lease for the rest? */
-bool view_keeps_lease(const struct view *v, const hv_node_id *lost, size_t count);
-/* Would the host reset itself, or shut its VMs down? */
-bool view_vms_end_without_quorum(const struct view *v, const struct node *n);
-/* The cluster's behaviour without a quorum, as a sentence (malloc'ed). */
-char *view_quorum_loss_text(const struct view *v);
-/* The same if all nodes were up and a witness voted; `without`: a node that is removed, or 0. */
+/* view_may_lose() if all nodes were up and a witness voted; `without`: a node that is removed, or 0. */
 uint32_t view_may_lose_at_best(const struct view *v, hv_node_id without);
 
 /*

@@ -61,7 +61,7 @@ static bool fill_view(void *user, struct view *ret, enum hv_rc *ret_rc, const ch
 			     .now_us = rack->now_us,
 			     .cluster_name = "rack",
 			     .list = &list,
-			     .votes = &votes};
+			     .seen.votes = &votes};
 	return true;
 }
 

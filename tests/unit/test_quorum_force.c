@@ -60,10 +60,10 @@ static struct view *lost_quorum(struct small *s)
 	view = (struct view){.c = s->c,
 			     .status = &status,
 			     .list = &list,
-			     .votes = &votes,
+			     .seen.votes = &votes,
 			     .self = 1,
 			     .actor = "root@host1",
-			     .stuck_ms = QUORUM_FORCE_AFTER_MS,
+			     .seen.stuck_ms = QUORUM_FORCE_AFTER_MS,
 			     .now_us = s->at_us,
 			     .cluster_name = "demo"};
 	return &view;
@@ -93,9 +93,9 @@ Test(force, refused_where_it_is_not_needed_or_not_safe)
 	v->current = true;
 	cr_assert_eq(ask(&s, "host2", "active cluster"), HV_REFUSED);
 	v->current = false;
-	v->stuck_ms = QUORUM_FORCE_AFTER_MS - 1;
+	v->seen.stuck_ms = QUORUM_FORCE_AFTER_MS - 1;
 	cr_assert_eq(ask(&s, "host2", "10 seconds"), HV_REFUSED);
-	v->stuck_ms = QUORUM_FORCE_AFTER_MS;
+	v->seen.stuck_ms = QUORUM_FORCE_AFTER_MS;
 	for (int phase = RL_DOWN; phase <= RL_LEFT_OUT; phase++) {
 		status.phase = (enum rl_phase)phase;
 		if (phase != RL_NO_QUORUM && phase != RL_HELLO)

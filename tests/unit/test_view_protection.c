@@ -149,7 +149,7 @@ Test(what_if_command, a_host_that_is_apart_keeps_the_lease_for_the_rest)
 	w->heard = "3";
 	view(w, "12", "", false);
 	served_votes.quorum = 3;
-	must_have(ask("what-if lose host1")->out, "no VM ends while most hosts");
+	must_have(ask("what-if lose host1")->out, "host2 and host3 keep their VMs");
 	must_lack(ask("what-if lose host1")->out, "3 VMs would stay down");
 	must_have(ask("what-if lose host1 host2")->out, "3 VMs would stay down");
 }
@@ -157,7 +157,7 @@ Test(what_if_command, a_host_that_is_apart_keeps_the_lease_for_the_rest)
 Test(what_if_command, hosts_that_reset_themselves_without_quorum_lose_their_vms_too)
 {
 	watchdog(w, 3, true);
-	must_have(ask("what-if lose host1 host2")->out, "hosts with a watchdog reset themselves");
+	must_have(ask("what-if lose host1 host2")->out, "host3 resets itself");
 	must_have(ask("what-if lose host1 host2")->out, "3 VMs would stay down");
 	watchdog(w, 3, false);
 	set(w, "quorum_loss", "stop");

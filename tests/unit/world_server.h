@@ -14,6 +14,8 @@
 static struct world *served;
 static struct rl_status served_log = {.phase = RL_ACTIVE, .coordinator = 1, .quorate = true};
 static struct vote_info served_votes;
+static struct seen served_seen = {.votes = &served_votes};
+static bool served_inactive; /* although corosync has a quorum */
 static struct nodelist served_list;
 static const char *served_name = "lab";
 static bool served_outdated;  /* the forecast of protection */
@@ -28,6 +30,7 @@ static inline struct world *serve(struct world *w)
 	for (hv_node_id id = 1; id <= served_log.votes; id++) {
 		served_log.view[served_log.n_view++] = id;
 		served_list.nodes[served_list.n_nodes].id = id;
+		snprintf(served_list.nodes[served_list.n_nodes].name, HV_NAME_MAX, "host%u", id);
 		served_list.nodes[served_list.n_nodes++].votes = 1;
 	}
 	return served = w;
@@ -63,12 +66,12 @@ static inline struct view served_view(void)
 	return (struct view){.c = served->c,
 			     .status = &served_log,
 			     .progress = &progress,
-			     .votes = &served_votes,
+			     .seen = served_seen,
 			     .list = &served_list,
 			     .kept = &kept,
 			     .self = 1,
 			     .role = ADMIN,
-			     .current = served_log.quorate,
+			     .current = served_log.quorate && !served_inactive,
 			     .now_us = served->now_us,
 			     .cluster_name = served_name};
 }
@@ -118,6 +121,7 @@ static inline enum server_act answer_from_world(const Hv__ControlRequest *reques
 	response = MESSAGE_NEW(control_response);
 	response->node = hv_xstrdup("host1");
 	response->stale = !v.current;
+	response->state_age_ms = v.seen.state_age_ms;
 	if (request->body_case == HV__CONTROL_REQUEST__BODY_WHAT_IF)
 		answer_what_if(&v, request->what_if, &response);
 #define ANSWER(body, name, ...)                                                                    \

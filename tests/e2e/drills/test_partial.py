@@ -247,3 +247,25 @@ def test_a_fence_that_nothing_can_prove_is_no_success(drill):
     done = drill.cluster.run("fence", "host", "host2", "--yes", "--wait", check=False)
     assert done.returncode == 1 and "not proven off" in done.stderr
     wait_until(lambda: len(drill.boots(wanted[1])) == 2, SETTLE, "the guest has booted again")
+
+
+def test_status_tells_what_it_sees_without_the_log(drill):
+    """clusterd is stopped on one host, and a second one loses its power: status names both, and its step brings the cluster back"""
+    cluster, lab, wanted = drill.cluster, drill.lab, guarded_guests(drill)
+    lab.end_service("host3", "clusterd")
+    wait_said(drill, "Host host3 is apart")
+    assert "host1 and host3 keep their VMs" in " ".join(cluster.run("what-if", "lose", "host2").stdout.split())
+    drill.expected.partial.struck.add(wanted[1])
+    drill.cut("host2")
+    wait_until(lambda: cluster.status()["state_age_ms"] > 8000, 60, "decisions have stopped for a while")
+    status = cluster.status()
+    assert not status["quorate"] and not status["deciding"] and cluster.nodes()["host2"]["state"] == "lost"
+    assert [cluster.vms()[vm]["state"] for vm in wanted] == ["running", "recovering", "running"]
+    assert not cluster.json("quorum")["can_force"]
+    step = status["health"]["step"]
+    assert (step["code"], step["node"]) == ("restart-clusterd", "host3")
+    lab.allow_restart("host3", "clusterd")
+    drill.speak([wanted[1]], elsewhere_than=["host2"])
+    assert cluster.json("report", "failover")["undecided_ms"] >= 5000
+    lab.on("host2")
+    wait_recovered(drill, wanted)

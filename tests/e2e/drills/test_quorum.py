@@ -78,6 +78,13 @@ def test_one_of_two_hosts_that_were_both_down(drill):
     wait_until(lambda: cluster.run("quorum", check=False).returncode == 0 and
                cluster.json("quorum")["can_force"], 120, "somebody may force it")
     assert not any(drill.where(vm) for vm in wanted)
+    assert not cluster.json("quorum")["ran_last"] and cluster.status()["health"]["step"]["code"] == "bring-back"
+    force(cluster, "host2")
+    drill.speak(wanted)
+    drill.cut("host1")
+    lab.on("host1")
+    wait_until(lambda: "By its own log it ran last" in cluster.run("status", check=False).stdout, 120, "host1 knows that it ran last")
+    wait_until(lambda: cluster.status()["health"]["step"]["code"] == "force-quorum", 60, "status advises force")
     force(cluster, "host2")
     drill.speak(wanted)
     lab.on("host2")

@@ -42,8 +42,9 @@ def quorate_again(lab, host, began):
 def test_power_cut_of_either_host(pair, drill, victim):
     """two hosts and a witness: power cut of one, and back"""
     other = "host2" if victim == "host1" else "host1"
+    wait_until(lambda: drill.cluster.json("quorum", host=other)["may_lose"] == 1, 60, "both hosts have the witness's vote")
     report = drill.cluster.json("quorum", host=other)
-    assert report["mode"] == "device" and report["votes"] == 3 and report["may_lose"] == 1
+    assert report["mode"] == "device" and report["votes"] == 3
     drill.cluster.host = other
     began = time.time()
     drill.cut(victim)
@@ -68,8 +69,8 @@ def test_loss_of_the_witness_stops_nothing(pair, drill):
     drill.untouched(pair.pair)
     lab.on(lab.witness)
     wait_until(lambda: votes(cluster, "host1")["device_state"] == "votes", 90, "the device's vote")
-    assert cluster.status()["may_lose"] == 1
     wait_conditions(cluster, set())
+    assert cluster.status()["may_lose"] == 1
 
 
 @pytest.mark.telling
