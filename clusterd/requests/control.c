@@ -55,6 +55,7 @@ void control_respond(struct control *ctl, uint64_t client, const struct view *v,
 
 	r->rc = rc;
 	r->stale = v && !v->current;
+	r->state_age_ms = v ? v->seen.state_age_ms : 0;
 	r->wall_ms = v && v->current ? calendar_date_ms(v->c, v->now_us) : 0;
 	if (v && r->node == protobuf_c_empty_string) {
 		const struct node *n = cluster_node(v->c, v->self);
@@ -626,6 +627,13 @@ static const struct request_row *request_row(Hv__ControlRequest__BodyCase body)
 		if (requests[i].body == body)
 			return &requests[i];
 	return NULL;
+}
+
+bool control_needs_cluster(const Hv__ControlRequest *req)
+{
+	const struct request_row *row = request_row(req->body_case);
+
+	return row && row->node == ACTIVE_NODE;
 }
 
 void control_handle(struct control *ctl, uint64_t client, const struct view *v,

@@ -30,6 +30,8 @@
  * long from then on, so that a healthy cluster neither refuses them nor reports a loss of quorum.
  */
 #define CONTROL_EPOCH_CHANGE_MS 1000
+/* Commands wait this long if the votes are there: a disk may stall. The client waits 10 s. */
+#define CONTROL_QUORATE_CHANGE_MS 8000
 #define CONTROL_PROTECTION_MS 1500 /* a request waits so long at most for a fresh forecast */
 #define CONTROL_WAIT_MAX_MS 60000
 /* Root's clients that have waited for events or for an operation keep their connection: so many at

@@ -4,6 +4,7 @@
 #include "clusterd/grants/granted.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/views/view_now.h"
 #include "proto/message.h"
 
 #define RETRY_MS 4
@@ -92,8 +93,19 @@ static void refuse_role(struct control *ctl, uint64_t client, const struct view 
 void control_set_current(struct control *ctl, bool current)
 {
 	if (ctl->was_current && !current)
-		ctl->hold_until_us = mono_us() + CONTROL_EPOCH_CHANGE_MS * HV_US_PER_MS;
+		ctl->inactive_us = mono_us();
 	ctl->was_current = current;
+}
+
+static bool awaits_epoch(const struct held_request *held, const struct view *v)
+{
+	uint64_t since_us = held->ctl->inactive_us, wait_ms = CONTROL_EPOCH_CHANGE_MS;
+
+	if (v->current || !since_us)
+		return false;
+	if (control_needs_cluster(held->req) && view_votes(v).quorate)
+		wait_ms = CONTROL_QUORATE_CHANGE_MS;
+	return mono_us() < since_us + wait_ms * HV_US_PER_MS;
 }
 
 static bool shows_protection(const Hv__ControlRequest *req)
@@ -150,7 +162,7 @@ static bool dispatch(struct held_request *held)
 	if (!control_view(ctl, held->client, &v))
 		return true;
 	control_set_current(ctl, v.current);
-	if (!v.current && mono_us() < ctl->hold_until_us)
+	if (awaits_epoch(held, &v))
 		return false;
 	if (!access_is_by_token(held->peer, held->req)) {
 		v.role = access_role(v.c, held->peer, &held->names);

@@ -27,7 +27,7 @@ struct control {
 	uint64_t next_request;
 	struct qb_list_head held;
 	bool was_current;
-	uint64_t hold_until_us; /* requests wait for the next epoch until then */
+	uint64_t inactive_us; /* when this host last ceased to be current; 0: never */
 	struct backup_readers backup_readers;
 	struct client_query *queries;
 	struct forecaster *forecaster; /* NULL: not needed yet */
@@ -55,6 +55,8 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 /* The same, and proposes it. `warning` may be NULL. */
 bool control_propose(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     const char *warning);
+/* Is the request refused on a host that is not current? */
+bool control_needs_cluster(const Hv__ControlRequest *req);
 /* Runs the handler of a request that the client's role allows. */
 void control_handle(struct control *ctl, uint64_t client, const struct view *v,
 		    Hv__ControlRequest *req);

@@ -278,6 +278,31 @@ Test(control, a_lasting_loss_of_quorum_delays_requests_only_once)
 	desk_close(&d);
 }
 
+static void end_the_change(void *user)
+{
+	struct desk *d = user;
+
+	cr_assert_eq(d->answers, 1, "the command was refused");
+	d->current = true;
+}
+
+Test(control, a_command_waits_for_a_slow_epoch_while_the_votes_are_there)
+{
+	struct desk d;
+
+	status.quorate = true;
+	desk_open(&d, true);
+	ask_status(&d);
+	d.current = false;
+	ask_empty(&d, protobuf_c_message_descriptor_get_field_by_name(
+			  &hv__control_request__descriptor, "command"));
+	qb_loop_timer_add(d.loop, QB_LOOP_MED, 2000 * HV_US_PER_MS * CONTROL_EPOCH_CHANGE_MS, &d,
+			  end_the_change, NULL);
+	qb_loop_run(d.loop);
+	cr_assert(d.current && d.last->rc != HV_NO_QUORUM);
+	desk_close(&d);
+}
+
 Test(control, a_client_that_leaves_during_an_epoch_change_gets_no_answer)
 {
 	struct desk d;
