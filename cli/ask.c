@@ -266,7 +266,9 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 					"%s: %s, and its VMs may still run", named.subject,
 					named.done);
 	}
-	if (cli->options.wait && r->op)
+	if (cli->options.wait && r->op && command->body_case == HV__COMMAND__BODY_NODE_FENCE)
+		rc = cli_wait_fence(cli, r->op, &named, &ended);
+	else if (cli->options.wait && r->op)
 		rc = cli_wait_op(cli, r->op, &named, &ended);
 	else if (!cli->options.json)
 		show_accepted(cli, r->op, &named);

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts that go down on purpose or by force, and hands off the whole cluster. */
 #include "base/child.h"
-#include "cli/cli.h"
+#include "cli/await.h"
 #include "cli/document.h"
 #include "cli/format.h"
+#include "proto/message.h"
 
 #include <string.h>
+
+#define JOINS_MS 15000 /* a host reports within 5 s, even if its libvirt is silent */
 
 /* Is the node this host? --execute works only there. */
 static enum hv_rc check_local(struct cli *cli)
@@ -61,6 +64,48 @@ enum hv_rc cmd_node_shutdown(struct cli *cli)
 enum hv_rc cmd_node_reboot(struct cli *cli)
 {
 	return announce(cli, true);
+}
+
+/* A host tells its boot when it has joined. */
+static bool has_booted_since(struct cli *cli, const char *boot_id)
+{
+	_cleanup_await_ struct await a = {.cli = cli, .limit_ms = JOINS_MS};
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__NodeShowRequest query = HV__NODE_SHOW_REQUEST__INIT;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_NODE_SHOW;
+	request.node_show = &query;
+	query.name = (char *)cli->args[0];
+	while (cli_await(&a, &request) && a.answer->node_show->node) {
+		const Hv__NodeInfo *n = a.answer->node_show->node;
+
+		if (strcmp(n->state, "joining") != 0)
+			return *boot_id && strcmp(n->boot_id, boot_id) != 0;
+	}
+	return false;
+}
+
+enum hv_rc cli_wait_fence(struct cli *cli, uint64_t op, const struct request_words *words,
+			  Hv__ControlResponse **ret)
+{
+	_cleanup_response_ Hv__ControlResponse *before = NULL, *ended = NULL;
+	enum hv_rc rc = cli_ask_node(cli, &before);
+
+	if (rc == HV_OK)
+		rc = cli_follow_op(cli, op, words, &ended);
+	if (rc != HV_OK)
+		return rc;
+	if (ended->op->rc != HV_CANCELLED ||
+	    !has_booted_since(cli, before->node_show->node->boot_id))
+		return cli_wait_op(cli, op, words, ret);
+	ended->op->rc = HV_OK;
+	message_set(&ended->op->state, "done");
+	message_set(&ended->op->text, "it was reset, and has booted again");
+	if (!cli->options.json)
+		out_printf(&cli->out, PLAIN, "%s: %s: %s\n", words->subject, words->done,
+			   ended->op->text);
+	*ret = steal_ptr(ended);
+	return HV_OK;
 }
 
 enum hv_rc cmd_fence_node(struct cli *cli)

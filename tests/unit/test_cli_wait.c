@@ -63,6 +63,37 @@ Test(cli_wait, wait_as_json_is_one_document)
 	json_decref(s);
 }
 
+static const char *boot_after_fence;
+
+/* The fence is called off, because the host is back: at first joining, then online. */
+static enum server_act comes_back_early(const Hv__ControlRequest *request, unsigned n,
+					Hv__ControlResponse *ret)
+{
+	static Hv__NodeShowResponse show = HV__NODE_SHOW_RESPONSE__INIT;
+	static Hv__NodeInfo host = HV__NODE_INFO__INIT;
+
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
+		return accept_op(ret, 4096);
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_OP)
+		return give_op(ret, 1, 1, HV_CANCELLED, "");
+	host.state = S(n == 2 ? "fencing" : n == 4 ? "joining" : "online");
+	host.boot_id = S(n <= 4 ? "first" : boot_after_fence);
+	show.node = &host;
+	ret->body_case = HV__CONTROL_RESPONSE__BODY_NODE_SHOW;
+	ret->node_show = &show;
+	return SERVER_ANSWER;
+}
+
+Test(cli_wait, a_host_that_is_back_early_counts_as_fenced_only_in_another_boot)
+{
+	const char *line = "hvcluster fence host host2 --yes --wait";
+
+	boot_after_fence = "second";
+	must_have(runs(comes_back_early, line, 0)->out, "host host2: fenced: it was reset");
+	boot_after_fence = "first";
+	must_have(runs(comes_back_early, line, hv_rc_exit_status(HV_CANCELLED))->err, "not fenced");
+}
+
 static enum server_act drains_never(const Hv__ControlRequest *request, unsigned n,
 				    Hv__ControlResponse *ret)
 {
