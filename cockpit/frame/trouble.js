@@ -36,9 +36,11 @@ function inactiveView(status) {
     /** @type {import("../lib/types.js").Quorum | null} */
     const quorum = query({ verb: "quorum" }, { everyMs: 5000 }).data;
     const votes = `${status.votes} of ${status.votes_total} votes, ${status.votes_needed} needed`;
+    const old = status.state_age_ms ? `is ${age(status.state_age_ms)} old` : "may be old";
     return alertBox("error", status.quorate ? `${status.answered_by} is not active in the cluster` : `No quorum: ${votes}`, [
         h("p", {}, prose(status.local_reason), Boolean(quorum?.missing.length) && `; missing: ${quorum?.missing.join(", ")}`),
-        h("p", {}, `The state below is what ${status.answered_by} knew last, and may be old. Nothing can be changed from this host now.`),
+        h("p", {}, `What ${status.answered_by} cannot see by itself ${old}. Nothing can be changed from this host now.`),
+        status.health?.step && h("p", {}, "Next step: ", prose(status.health.step.text)),
     ], quorum?.can_force && status.permitted.includes("quorum force") && button("Force quorum", () => forceQuorum(quorum.missing)));
 }
 

@@ -7,6 +7,7 @@ import { selectField, textField } from "../lib/form.js";
 import { itemButton, menu } from "../lib/menu.js";
 import { may } from "../lib/store.js";
 import { toast } from "../lib/toasts.js";
+import { hostState } from "../lib/widgets.js";
 import { changeZone } from "../lib/zone.js";
 import { drain } from "./drain.js";
 import { confirmOff, fenceNow, powerOn, setProof, showPower, testFencing } from "./fence-actions.js";
@@ -75,7 +76,7 @@ export function hostButton(host) {
 
 /** @param {Host} host */
 export function rebootItem(host) {
-    const reason = host.state !== "online" && `The host is ${host.state}`;
+    const reason = host.state !== "online" && `The host is ${hostState(host)}`;
     return may("node reboot") && { label: "Reboot", run: () => reboot(host), reason };
 }
 

@@ -9,7 +9,7 @@ import { itemButton } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { permitted, query, status } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { ago, alertBox, card, empty, facts, loaded, pageHeader, prose, stateBadge, vmLink } from "../lib/widgets.js";
+import { ago, alertBox, card, empty, facts, hostState, loaded, pageHeader, prose, stateBadge, vmLink } from "../lib/widgets.js";
 import { actionsCard } from "../tasks/history.js";
 import { hostButton, hostMenu, rebootItem } from "./actions.js";
 import { factsCard } from "./facts.js";
@@ -34,7 +34,7 @@ const VM_COLUMNS = [
 /** @param {Host} host */
 function detailsCard(host) {
     return card("Details", facts([
-        ["State", [host.state, host.since_wall_ms > 0 && ", changed ", ago(host.since_wall_ms)]],
+        ["State", [hostState(host), host.since_wall_ms > 0 && ", changed ", ago(host.since_wall_ms)]],
         ["Remark", host.remark],
         ["Zone", host.zone],
         ["Memory assigned", `${mib(host.mem_used_mib)} of ${mib(host.mem_mib)}`],

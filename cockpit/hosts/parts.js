@@ -2,7 +2,7 @@
 // A host's state and load, for the overview and the pages of hosts.
 import { mib, percent } from "../lib/format.js";
 import { query } from "../lib/store.js";
-import { badge, iconText, meter, stateBadge, stateTone } from "../lib/widgets.js";
+import { badge, hostState, iconText, meter, stateBadge, stateTone } from "../lib/widgets.js";
 
 /** @typedef {import("../lib/types.js").Host} Host */
 
@@ -17,14 +17,14 @@ function restrictions(host) {
 
 /** @param {Host} host */
 export function hostTone(host) {
-    if (host.state !== "online") return stateTone(host.state);
+    if (host.state !== "online") return stateTone(hostState(host));
     if (!host.hypervisor_ok || host.log_lost) return "error";
     return restrictions(host).length ? "warning" : "ok";
 }
 
 /** @param {Host} host */
 export function hostBadges(host) {
-    return [stateBadge(host.state), restrictions(host).map((word) => badge("warning", word))];
+    return [stateBadge(hostState(host)), restrictions(host).map((word) => badge("warning", word))];
 }
 
 /** @param {Host} host */

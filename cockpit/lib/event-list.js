@@ -2,7 +2,7 @@
 // Events as a list, in the words of `hvcluster events`.
 import { h } from "./dom.js";
 import { dateTime, moment, userText } from "./format.js";
-import { empty, hostLink, iconText, prose, vmLink } from "./widgets.js";
+import { empty, hostLink, iconText, prose, stateWord, vmLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 
@@ -22,7 +22,7 @@ function eventView(event) {
     const { id, wall_ms: wallMs, kind, from, to, cause, severity } = event;
     // "started" is only ever a desired state.
     const goal = kind === "vm" && [from, to].includes("started") ? "desired state: " : "";
-    const change = goal + [from, to].filter(Boolean).join(" → ");
+    const change = goal + [from, to].filter(Boolean).map(stateWord).join(" → ");
     return h("li", { key: id },
         h("time.muted", { title: dateTime(wallMs) }, moment(wallMs)),
         h("span", {}, objectView(event)),

@@ -11,7 +11,7 @@
  *   mem_mib: number, mem_used_mib: number, cpus: number, vcpus_used: number, fence_devices: number, since_wall_ms: number,
  *   proof_in_ms: number, watchdog_ms: number, self: boolean, coordinator: boolean, hypervisor_ok: boolean, quarantined: boolean,
  *   drill: string, drill_wall_ms: number,
- *   log_lost: boolean, unfencing: boolean, setup: string[], bad_storage: string[]
+ *   apart: boolean, log_lost: boolean, unfencing: boolean, setup: string[], bad_storage: string[]
  * }} Host
  */
 
@@ -46,12 +46,18 @@
 
 /** @typedef {{id: number, node: string, wall_ms: number, severity: "warning" | "error", text: string}} FailoverNote */
 
-/** @typedef {{severity: "ok" | "warning" | "error", text: string, command: string, verb: string, object: string}} Health */
+/** @typedef {{code: string, node: string, text: string}} NextStep */
+
+/**
+ * @typedef {{
+ *   severity: "ok" | "warning" | "error", text: string, command: string, verb: string, object: string, step: NextStep | null
+ * }} Health
+ */
 
 /**
  * @typedef {{
  *   cluster: string, answered_by: string, role: string, arm: string, site: string, local_reason: string, may_lose_text: string,
- *   zones: Zone[], zone_notes: string[],
+ *   zones: Zone[], zone_notes: string[], state_age_ms: number,
  *   unprotected_reason: string, stale: boolean, quorate: boolean, active: boolean, guest_admin: boolean, vms_protected: boolean,
  *   votes: number, votes_needed: number, votes_total: number, may_lose: number, vms: number, ops_total: number,
  *   backups: BackupSummary | null, replicas: import("../replicas/types.js").Summary | null,

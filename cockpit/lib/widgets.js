@@ -15,8 +15,18 @@ const STATE_TONES = {
     running: "ok", online: "ok", done: "ok",
     stopped: "neutral", saved: "neutral", template: "neutral", offline: "neutral",
     lost: "error", fencing: "error", failed: "error", blocked: "error",
-    recovering: "warning", paused: "warning", frozen: "warning", "manager-down": "warning",
+    recovering: "warning", paused: "warning", frozen: "warning", apart: "warning",
 };
+
+/** A state for people, who call manager-down "apart". @param {string} state */
+export function stateWord(state) {
+    return state === "manager-down" ? "apart" : state;
+}
+
+/** A host without VMs is apart, too, although its state is offline. @param {import("./types.js").Host} host */
+export function hostState({ apart, state }) {
+    return apart ? "apart" : stateWord(state);
+}
 
 /** @param {string} state of a host or VM */
 export function stateTone(state) {

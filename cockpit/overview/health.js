@@ -19,6 +19,11 @@ function linkButton(label, path) {
     return h("a.button.secondary", { href: href(path) }, label);
 }
 
+/** @param {Health} health */
+function nextStep({ step, command }) {
+    return step && step.text !== command ? h("span", {}, "Next step: ", prose(step.text)) : command && h("code", {}, command);
+}
+
 /** The button for a command that the cluster suggests. The command's text is never run. @param {Health} health */
 function remedy({ verb, object: name }) {
     switch (verb) {
@@ -71,7 +76,7 @@ export function healthView() {
         health && h(`div.health.tone-${health.severity}`, {},
             icon(health.severity),
             h("p", { role: "status" }, prose(health.text)),
-            health.command && h("div.row", {}, h("code", {}, health.command), remedy(health))),
+            (health.step || health.command) && h("div.row", {}, nextStep(health), remedy(health))),
         figures(),
         fragile && h("p.card-body.muted", {}, "A switch's reboot would reset all hosts. ",
             h("a", { href: href(["settings"]) }, "Name a network for migrations, or an outage to ride out")),

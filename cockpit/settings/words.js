@@ -88,8 +88,8 @@ export const SETTINGS = {
         startup_grace_ms: ["Wait for missing hosts at startup"],
         join_timeout_ms: ["Wait for the report of a joining host"],
         manager_grace_ms: ["Wait for a host's clusterd"],
-        apart_grace_s: ["Delay fencing of a host that is still heard, if no guest is alive"],
-        apart_limit_s: ["Delay fencing of a host that is still heard, at most", { 0: "no limit" }],
+        apart_grace_s: ["Delay fencing of a host that is apart, if no guest is alive"],
+        apart_limit_s: ["Delay fencing of a host that is apart, at most", { 0: "no limit" }],
     },
 };
 
