@@ -120,7 +120,7 @@ static struct answer refuse_out_of_reach(const struct node *n)
 	if (n->state == NODE_OFFLINE && !n->in_ring)
 		return answer_no(HV_TRY_AGAIN,
 				 "start corosync and clusterd there, or switch it off",
-				 "host '%s' has left corosync's ring, but is still heard: it could "
+				 "host '%s' is apart, outside of corosync's ring: it could "
 				 "not get the new node list",
 				 n->name);
 	if (n->state == NODE_OFFLINE) {

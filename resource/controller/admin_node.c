@@ -390,7 +390,7 @@ struct answer admin_fence_confirm(struct cluster *c, const char *actor, const Hv
 				 "host '%s' is a member of the cluster: it is not off", n->name);
 	if (node_is_spared(n))
 		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "host '%s' is still heard: it is not off", n->name);
+				 "host '%s' is apart: it is not off", n->name);
 	if (n->state == NODE_MANAGER_DOWN)
 		return answer_no(HV_REFUSED, "hvcluster host list",
 				 "corosync still sees host '%s': it is not off", n->name);

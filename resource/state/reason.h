@@ -42,9 +42,9 @@
 	X(21, FENCED, "host %s was fenced: %t")                                                    \
 	X(22, CONFIRMED, "the administrator confirmed that host %s is off")                        \
 	X(23, MANAGER_DOWN, "clusterd on %s does not answer")                                      \
-	X(3200, APART, "host %s has left corosync's ring, but is still heard: %t")                 \
-	X(3201, HEARD_ONLY, "clusterd on %s does not answer, but the host is still heard: %t")     \
-	X(3202, HOST_GIVEN_UP, "host %s is still heard, but is given up: %t")                      \
+	X(3200, APART, "host %s is apart, outside of corosync's ring: %t")                         \
+	X(3201, HEARD_ONLY, "host %s is apart, and its clusterd does not answer: %t")              \
+	X(3202, HOST_GIVEN_UP, "host %s was apart, and is given up: %t")                           \
 	X(3203, BAD_LINK, "host %s loses packets with all other hosts")                            \
 	X(24, MANAGER_GRACE_OVER, "clusterd on %s did not come back in time")                      \
 	X(25, HYPERVISOR_DOWN, "libvirt on %s does not answer: %t")                                \

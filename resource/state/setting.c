@@ -37,11 +37,11 @@ struct setting {
 static const struct setting table[] = {
     SWITCH(after_fence, "off", "leave a fenced host off, or power it on again"),
     {{"apart_grace_s", "60",
-      "how long a host that has left the cluster but is still heard is spared without a living "
+      "how long a host may be apart without a living "
       "guest, or without corosync's networks: 5 to 86400"},
      {.min = 5, .max = 86400, .level = 19}},
     {{"apart_limit_s", "0",
-      "the longest that a host that has left the cluster but is still heard is spared, even if its "
+      "the longest that a host may be apart before it is fenced, even if its "
       "guests work, 0: no limit: 0 to 604800"},
      {.max = 604800, .level = 19}},
     {{"backup_parallel", "2", "how many backups a host works on at a time: 1 to 64"},
@@ -100,7 +100,7 @@ static const struct setting table[] = {
      {.words = "off, on", .level = 19}},
     NUMBER(manager_grace_ms, "10000", 0, 3600000,
 	   "how long clusterd on a host may be gone while corosync still sees the host, before it "
-	   "is fenced, unless it is spared (apart_limit_s)"),
+	   "is fenced, unless its probes are heard (apart_limit_s)"),
     NUMBER(migrate_parallel, "2", 1, 64, "how many migrations a host takes part in at a time"),
     {{"migration_bandwidth", "off",
       "the most that one migration sends in a second: a size with a unit, 1M to 1T, or off"},

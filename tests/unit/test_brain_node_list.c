@@ -399,9 +399,9 @@ Test(brain_node_list, an_empty_host_that_is_heard_is_not_off)
 	view(w, "123", "", false);
 	assert_node(w, 4, NODE_OFFLINE);
 	node_remove(w, "host4");
-	assert_refused(w, HV_TRY_AGAIN, "still heard");
+	assert_refused(w, HV_TRY_AGAIN, "is apart");
 	join(w, "host5");
-	assert_refused(w, HV_TRY_AGAIN, "still heard");
+	assert_refused(w, HV_TRY_AGAIN, "is apart");
 	w->heard = NULL;
 	view(w, "123", "", false);
 	node_remove(w, "host4");
