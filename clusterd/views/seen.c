@@ -46,7 +46,7 @@ void seen_last_members(const struct rl_boot *boot, struct node_set *ret)
 
 /* ---- absences */
 
-const struct absence *absences_find(const struct absences *a, hv_node_id id)
+const struct vanished *absences_find(const struct absences *a, hv_node_id id)
 {
 	for (size_t i = 0; a && i < a->count; i++)
 		if (a->hosts[i].id == id)
@@ -56,7 +56,7 @@ const struct absence *absences_find(const struct absences *a, hv_node_id id)
 
 static void forget(struct absences *a, hv_node_id id)
 {
-	const struct absence *found = absences_find(a, id);
+	const struct vanished *found = absences_find(a, id);
 
 	if (found) {
 		a->count--;
@@ -75,10 +75,10 @@ void absences_look(struct absences *a, const struct seen *s, bool current, uint6
 			continue;
 		forget(a, a->present.ids[i]);
 		if (a->count < HV_MAX_NODES)
-			a->hosts[a->count++] = (struct absence){a->present.ids[i], now_us, 0};
+			a->hosts[a->count++] = (struct vanished){a->present.ids[i], now_us, 0};
 	}
 	for (size_t i = a->count; i-- > 0;) {
-		struct absence *it = &a->hosts[i];
+		struct vanished *it = &a->hosts[i];
 
 		if (!it->resumed_us && node_set_has(&present, it->id))
 			forget(a, it->id);

@@ -20,7 +20,7 @@
 struct absences {
 	struct node_set present; /* at the latest look */
 	size_t count;
-	struct absence {
+	struct vanished {
 		hv_node_id id;
 		uint64_t from_us;
 		uint64_t resumed_us; /* when decisions went on without the host; 0: they have not */
@@ -62,6 +62,6 @@ void seen_last_members(const struct rl_boot *boot, struct node_set *ret);
 /* After each change of the ring, of the hosts that are heard, or of `current`. */
 void absences_look(struct absences *a, const struct seen *s, bool current, uint64_t now_us);
 /* The host's latest absence; NULL: none is known. `a` may be NULL. */
-const struct absence *absences_find(const struct absences *a, hv_node_id id);
+const struct vanished *absences_find(const struct absences *a, hv_node_id id);
 
 #endif

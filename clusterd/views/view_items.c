@@ -167,7 +167,7 @@ static void failure_info(const struct view *v, Hv__NodeInfo *i, const struct nod
 /* 0: the host has not vanished, or it is not known when. */
 static uint64_t vanished_wall_ms(const struct view *v, hv_node_id id)
 {
-	const struct absence *it = absences_find(v->seen.absences, id);
+	const struct vanished *it = absences_find(v->seen.absences, id);
 
 	return it && !it->resumed_us ? view_wall_of(v, it->from_us) : 0;
 }

@@ -145,7 +145,7 @@ bool view_ran_last(const struct view *v)
 
 uint64_t view_failover_delay_us(const struct view *v, const struct failover *f)
 {
-	const struct absence *it = absences_find(v->seen.absences, f->victim);
+	const struct vanished *it = absences_find(v->seen.absences, f->victim);
 
 	if (!it || !it->resumed_us || f->detected_us + RESUMED_US < it->resumed_us ||
 	    f->detected_us > it->resumed_us + RESUMED_US ||

@@ -110,6 +110,8 @@ bool view_outvotes_zone(const struct view *v, const char *zone, const hv_node_id
 			node_set_remove(&left, w.present.ids[i]);
 	for (size_t i = 0; i < count; i++)
 		node_set_remove(&left, lost[i]);
+	if (v->status->leads_alone)
+		return node_set_has(&left, v->self);
 	if (left.n < w.present.n && cluster_watchdogs_on(v->c) && disk_witness_is_in(v->c, zone))
 		return false;
 	return view_ignores_quorum(v) || forecast_quorate(&w.info, &w.nodes, &w.present, &left);
@@ -175,6 +177,7 @@ static void add_device_loss(const struct view *v, const struct voters *w, Hv__Qu
 
 	if (!w->info.device_votes)
 		return;
+	f.quorate |= v->status->leads_alone;
 	without.info.device_votes = false;
 	may = forecast_may_lose(&without.info, &w->nodes, &w->holders);
 	add_loss(v, q, NULL, &f,

@@ -196,6 +196,15 @@ static void add_long_locks(const struct view *v, Hv__StatusResponse *s)
 	}
 }
 
+static char *lone_warning(const struct view *v)
+{
+	if (!view_decides(v) || v->status->n_members != 1 || !v->status->minority)
+		return NULL;
+	return hv_xasprintf("%s is the only member: after a reboot it starts no VM until another "
+			    "host is back, or 'hvcluster quorum force'",
+			    view_node_name(v, v->self));
+}
+
 static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 {
 	char *list = list_text(v->c), *roll = view_roll_warning(v);
@@ -214,6 +223,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 			   hv_xstrdup("without a majority of the hosts nothing begins before the "
 				      "lost hosts are proven off; if their fencing fails, check "
 				      "that they are off and run 'hvcluster fence confirm HOST'"));
+	add_warning(s, lone_warning(v));
 	if (roll)
 		add_string(&s->warnings, &s->n_warnings, roll);
 	if (list)

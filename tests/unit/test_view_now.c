@@ -605,6 +605,27 @@ Test(view_now, the_other_of_two_may_lack_the_vote_of_the_witness)
 	must_have(ask("status --json")->out, "\"may_lose\": 0");
 }
 
+Test(view_now, the_last_host_outlives_its_witness_and_warns_of_its_reboot)
+{
+	begin(2);
+	served_votes = (struct vote_info){.known = true,
+					  .expected = 3,
+					  .quorum = 2,
+					  .device = true,
+					  .device_votes = true,
+					  .device_has = 1};
+	view(w, "1", "", true);
+	fence_result(w, 2, HV_OK);
+	fates[2] = OFF;
+	see();
+	served_log.quorate = served_log.minority = true;
+	served_log.n_members = 1;
+	must_have(ask("status")->out, "after a reboot it starts no VM");
+	must_have(ask("quorum")->out, "host1 resets itself");
+	served_log.leads_alone = true;
+	must_lack(ask("quorum")->out, "resets itself");
+}
+
 Test(view_now, the_keeper_tells_its_refusers_by_a_file)
 {
 	char folder[] = "/tmp/hvcluster-grants-XXXXXX";
