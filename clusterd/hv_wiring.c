@@ -85,7 +85,7 @@ static void on_hv_message(void *user, const Hv__HvMessage *msg)
 		intake_health(d->intake, msg->health, mono_us());
 		break;
 	case HV__HV_MESSAGE__BODY_STORAGE:
-		intake_storage(d->intake, msg->storage);
+		intake_storage(d->intake, msg->storage, mono_us());
 		break;
 	case HV__HV_MESSAGE__BODY_GUEST:
 		intake_guest(d->intake, msg->guest);

@@ -241,9 +241,15 @@ void intake_health(struct intake *in, const Hv__HvHealth *health, uint64_t now_u
 	}
 }
 
-void intake_storage(struct intake *in, const Hv__HvStorage *storage)
+void intake_storage(struct intake *in, const Hv__HvStorage *storage, uint64_t now_us)
 {
-	storage_told_take(&in->storage, storage);
+	storage_told_take(&in->storage, storage, now_us);
+}
+
+bool intake_reaches(const struct intake *in, const struct cluster *c, const struct vm *vm,
+		    uint64_t now_us)
+{
+	return in->health_ok && storage_told_reaches(&in->storage, c, vm, now_us);
 }
 
 void intake_setup(struct intake *in, const Hv__HostSetup *setup)

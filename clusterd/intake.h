@@ -97,7 +97,10 @@ uint64_t intake_next_us(const struct intake *in);
 
 /* Faults of this host's configuration and storage. */
 void intake_setup(struct intake *in, const Hv__HostSetup *setup);
-void intake_storage(struct intake *in, const Hv__HvStorage *storage);
+void intake_storage(struct intake *in, const Hv__HvStorage *storage, uint64_t now_us);
+/* storage_told_reaches(), while the hypervisor layer works. */
+bool intake_reaches(const struct intake *in, const struct cluster *c, const struct vm *vm,
+		    uint64_t now_us);
 /* Has hypervisord reported a domain of that uuid, running or not? */
 bool intake_has(const struct intake *in, const char *uuid);
 const struct domain_mirror *intake_mirror(const struct intake *in);

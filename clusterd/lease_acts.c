@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "clusterd/lease/grants.h"
 #include "clusterd/lease/listener.h"
+#include "clusterd/probe_acts.h"
 #include "proto/message.h"
 #include "resource/controller/apart.h"
 #include "resource/state/level.h"
@@ -136,7 +137,8 @@ static bool listen_to_absent(struct clusterd *d)
 
 	if (!driver_current(d->driver) || (l->mark && driver_pending(d->driver, l->mark)))
 		return false;
-	news = listener_news(driver_cluster(d->driver), &l->orders.lease, fresh_report(l), now_us);
+	news = listener_news(driver_cluster(d->driver), &l->orders.lease, fresh_report(l),
+			     clusterd_probe_sight(d), now_us);
 	if (!news)
 		return false;
 	ev.body_case = HV__EVENT__BODY_NODE_HEARD;
@@ -334,6 +336,7 @@ void clusterd_lease_conditions(struct clusterd *d)
 	name_unheard_members(d);
 	name_dead_guests(d);
 	name_lossy_ways(d);
+	clusterd_probe_conditions(d);
 	clusterd_witness_conditions(d);
 	clusterd_last_host_conditions(d);
 	condition_set(CONDITION_BAD_LINK, "", has_bad_link(l) ? "" : NULL);

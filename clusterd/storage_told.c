@@ -3,6 +3,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/nfs_client.h"
+#include "resource/controller/storage_loss.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
 
@@ -54,15 +55,45 @@ void storage_told_done(struct storage_told *t)
 	for (size_t i = 0; i < t->n_sights; i++)
 		hv__storage_sight__free_unpacked(t->sights[i], NULL);
 	free(t->sights);
+	for (size_t i = 0; i < t->n_returns; i++)
+		free(t->returns[i].path);
+	free(t->returns);
 	*t = (struct storage_told){.known = false};
 }
 
-void storage_told_take(struct storage_told *t, const Hv__HvStorage *said)
+static bool is_among(const char *path, Hv__StorageSeen *const *bad, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(bad[i]->path, path) == 0)
+			return true;
+	return false;
+}
+
+/* Keeps only the returns: those within their grace, and the faults that `said` no longer has. */
+static void begin_anew(struct storage_told *t, const Hv__HvStorage *said, uint64_t now_us)
+{
+	struct storage_return *returns = hv_xcalloc(t->n_returns + t->n_bad + 1, sizeof(*returns));
+	size_t count = 0;
+
+	for (size_t i = 0; i < t->n_returns; i++) {
+		if (now_us >= t->returns[i].at_us + STORAGE_GRACE_US)
+			continue;
+		returns[count++] = t->returns[i];
+		t->returns[i].path = NULL;
+	}
+	for (size_t i = 0; i < t->n_bad; i++)
+		if (!is_among(t->bad[i]->path, said->bad, said->n_bad))
+			returns[count++] =
+			    (struct storage_return){hv_xstrdup(t->bad[i]->path), now_us};
+	storage_told_done(t);
+	*t = (struct storage_told){.known = true, .returns = returns, .n_returns = count};
+}
+
+void storage_told_take(struct storage_told *t, const Hv__HvStorage *said, uint64_t now_us)
 {
 	size_t room = EVENT_ROOM;
 
-	storage_told_done(t);
-	t->known = true;
+	begin_anew(t, said, now_us);
 	t->sights = hv_xcalloc(said->n_sights + 1, sizeof(*t->sights));
 	for (t->n_sights = 0; t->n_sights < said->n_sights; t->n_sights++)
 		t->sights[t->n_sights] = copy_sight(said->sights[t->n_sights]);
@@ -156,4 +187,33 @@ bool storage_told_all(const struct storage_told *t, const struct cluster *c, con
 	for (size_t i = 0; i < cluster_storage_count(c); i++)
 		count += storage_is_for(cluster_storage_at(c, i), n->name);
 	return t->n_sights >= count;
+}
+
+struct look {
+	const struct storage_told *told;
+	uint64_t now_us;
+};
+
+static bool has_worked(const struct storage *s, const char *place, const void *user)
+{
+	const struct look *look = user;
+	const struct storage_told *t = look->told;
+
+	for (size_t i = 0; i < t->n_bad; i++)
+		if (storage_lies_in(place, t->bad[i]->path))
+			return false;
+	for (size_t i = 0; i < t->n_returns; i++)
+		if (storage_lies_in(place, t->returns[i].path) &&
+		    look->now_us < t->returns[i].at_us + STORAGE_GRACE_US)
+			return false;
+	for (size_t i = 0; i < t->n_sights; i++)
+		if (strcmp(t->sights[i]->place, s->place) == 0)
+			return s->marker && t->sights[i]->marker == s->marker;
+	return false;
+}
+
+bool storage_told_reaches(const struct storage_told *t, const struct cluster *c,
+			  const struct vm *vm, uint64_t now_us)
+{
+	return storage_disks_pass(c, vm, has_worked, &(struct look){t, now_us});
 }

@@ -307,3 +307,39 @@ void lease_guests_add_paused(struct lease_guests *g, const char *name)
 {
 	add_guest(g, ~lease_name_sum(name));
 }
+
+void lease_guests_join(const struct lease_guests groups[LEASE_DISKS_COUNT],
+		       struct lease_guests *ret)
+{
+	uint32_t some = groups[LEASE_SOME_HANG].living, all = groups[LEASE_ALL_HANG].living;
+
+	*ret = (struct lease_guests){0};
+	for (size_t i = 0; i < LEASE_DISKS_COUNT; i++) {
+		for (size_t k = 0; k < groups[i].count; k++)
+			add_guest(ret, groups[i].names[k]);
+		ret->living += groups[i].living - groups[i].count;
+	}
+	if (some + all == 0 || ret->living + 2 > LEASE_GUESTS)
+		return;
+	ret->names[ret->count++] = some;
+	ret->names[ret->count++] = all;
+}
+
+enum lease_disks lease_guest_disks(const struct lease_guests *g, const char *name)
+{
+	uint32_t sum = lease_name_sum(name);
+	uint64_t some, all;
+
+	if (g->count != (uint64_t)g->living + 2)
+		return LEASE_NONE_HANG;
+	some = g->names[g->living];
+	all = g->names[g->living + 1];
+	for (size_t i = 0; some + all <= g->living && i < g->living; i++) {
+		if (g->names[i] != sum)
+			continue;
+		if (i + all >= g->living)
+			return LEASE_ALL_HANG;
+		return i + all + some >= g->living ? LEASE_SOME_HANG : LEASE_NONE_HANG;
+	}
+	return LEASE_NONE_HANG;
+}

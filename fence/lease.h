@@ -53,6 +53,13 @@ struct lease_orders {
 	bool witness_missed; /* this host is bound to it, and cannot read it */
 };
 
+/* How many of a guest's disks have stopped answering. Without evidence: none. */
+enum lease_disks { LEASE_NONE_HANG, LEASE_SOME_HANG, LEASE_ALL_HANG, LEASE_DISKS_COUNT };
+
+/*
+ * If disks hang, `names` is sorted by lease_disks, and ends with the sizes of the last two groups.
+ * `count` is then `living` + 2. Up to 0.19.0 a host takes these for names, so all guests live for it.
+ */
 struct lease_guests {
 	uint32_t living, count;	      /* count: of `names` */
 	uint32_t names[LEASE_GUESTS]; /* lease_name_sum(); its complement for a paused guest */
@@ -125,5 +132,9 @@ const struct lease_heard *lease_heard(const struct lease_report *r, const struct
 uint32_t lease_name_sum(const char *name);
 void lease_guests_add(struct lease_guests *g, const char *name);
 void lease_guests_add_paused(struct lease_guests *g, const char *name);
+/* One list of these. If it is too long, it does not tell whose disks hang. */
+void lease_guests_join(const struct lease_guests groups[LEASE_DISKS_COUNT],
+		       struct lease_guests *ret);
+enum lease_disks lease_guest_disks(const struct lease_guests *g, const char *name);
 
 #endif

@@ -75,6 +75,12 @@
 	X(DEAD_APART, "vm-dead-apart", error, none, \
 	  "a VM does not run, and is not started again while its host is apart", \
 	  "bring that host back into the cluster, or run 'hvcluster fence host HOST', which restarts all of its VMs") \
+	X(HUNG_APART, "storage-hangs-apart", error, guests, \
+	  "a VM's disk does not answer on its host, which is apart", \
+	  "repair that host's way to the storage, or run 'hvcluster fence host HOST', which restarts all of its VMs") \
+	X(SMALL_MTU, "mtu-too-small", error, none, \
+	  "large packets are lost on a link of corosync, which stalls decisions until corosync has adapted", \
+	  "give that switch port, and the network adapters of all hosts on the link, the same MTU") \
 	X(NEEDS_BOTH, NEEDS_BOTH_CODE, warning, none, \
 	  "the host would have no quorum without the other one, so it cannot take over", \
 	  "check corosync-qnetd on the witness and corosync-qdevice on the host, or add a witness with 'hvcluster quorum device add HOST'") \

@@ -11,6 +11,7 @@
 #include <linux/watchdog.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 
 #define RECEIVED_MAX 4096 /* in a round: a flood must not take a core at real-time priority */
 #define FEED_LONGEST_US HV_US_PER_S
@@ -93,9 +94,10 @@ static void feed(struct keeper *k)
 static void count_guests(struct keeper *k)
 {
 	_cleanup_closedir_ DIR *folder = opendir(QEMU_PID_FOLDER);
+	struct lease_guests groups[LEASE_DISKS_COUNT] = {0};
 
 	k->counted_us = boot_us();
-	k->guests.living = k->guests.count = 0;
+	disk_reader_begin(&k->reader, k->counted_us);
 	for (struct dirent *entry; folder && (entry = readdir(folder));) {
 		char *dot = strrchr(entry->d_name, '.');
 		pid_t pid;
@@ -107,26 +109,57 @@ static void count_guests(struct keeper *k)
 		if (!pid || proc_is_ending(pid) || proc_is_stopped(pid))
 			continue;
 		if (qemu_proc_is_paused(entry->d_name))
-			lease_guests_add_paused(&k->guests, entry->d_name);
+			lease_guests_add_paused(&groups[LEASE_NONE_HANG], entry->d_name);
 		else
-			lease_guests_add(&k->guests, entry->d_name);
+			lease_guests_add(&groups[disk_reader_add(&k->reader, entry->d_name, pid)],
+					 entry->d_name);
 	}
+	disk_reader_ask(&k->reader);
+	lease_guests_join(groups, &k->guests);
 }
 
 static void receive(struct keeper *k)
 {
-	uint8_t data[PROBE_BYTES_MAX];
+	uint8_t data[PROBE_LARGE_MAX];
 
-	for (unsigned i = 0; i < RECEIVED_MAX; i++) {
+	for (size_t i = 0; i < RECEIVED_MAX; i++) {
 		ssize_t len = probe_port_receive(&k->port, data, sizeof(data));
 		_cleanup_message_ Hv__Probe *p = NULL;
 
 		if (len < 0)
 			return;
+		i += (size_t)len / (PROBE_BYTES_MAX + 1); /* a large one costs as much as several */
 		p = probe_open(&k->orders.key, data, (size_t)len);
-		if (p)
+		if (!p)
+			continue;
+		large_probes_receive(&k->large, &k->orders.lease, p, boot_us());
+		if (!p->padding.len)
 			lease_receive(&k->lease, &k->orders.lease, p, boot_us());
 	}
+}
+
+/* Returns the size of the packet; 0: none was sent. */
+static uint32_t send_large(struct keeper *k, size_t host, uint32_t link)
+{
+	const struct ip_address *to = &k->orders.addresses[host][link];
+	const struct lease_orders *o = &k->orders.lease;
+	uint32_t headers = to->family == AF_INET6 ? 48 : 28;
+	Hv__Probe p = HV__PROBE__INIT;
+	uint8_t data[PROBE_LARGE_MAX];
+
+	if (!to->family || !lease_heard(&k->lease.report, o, o->hosts[host].id, boot_us()))
+		return 0;
+	p.from = o->self;
+	p.to = o->hosts[host].id;
+	p.link = link;
+	p.mtu = probe_port_mtu(to);
+	if (p.mtu > sizeof(data))
+		p.mtu = sizeof(data);
+	if (p.mtu <= PROBE_BYTES_MAX + headers)
+		return 0;
+	probe_seal_large(&k->orders.key, &p, p.mtu - headers, data);
+	probe_port_send(&k->port, to, false, data, p.mtu - headers);
+	return p.mtu;
 }
 
 static void send_to(struct keeper *k, size_t host)
@@ -137,15 +170,19 @@ static void send_to(struct keeper *k, size_t host)
 	uint8_t data[PROBE_BYTES_MAX];
 
 	for (unsigned copy = 0; copy < copies; copy++)
-		for (size_t i = 0; i <= BOARD_LINKS; i++) {
+		for (uint32_t i = 0; i <= BOARD_LINKS; i++) {
 			const struct ip_address *to = &k->orders.addresses[host][i];
 
 			p.repeated = copy > 0;
 			p.other_network = i == BOARD_LINKS;
+			p.link = i;
+			p.mtu = p.other_network ? 0 : k->mtus[host][i];
 			if (to->family)
 				probe_port_send(&k->port, to, lossy && !p.other_network, data,
 						probe_seal(&k->orders.key, &p, data));
 		}
+	for (uint32_t i = 0; copies && k->lease.number % LARGE_EVERY == 0 && i < BOARD_LINKS; i++)
+		k->mtus[host][i] = send_large(k, host, i);
 }
 
 void keeper_round(struct keeper *k)
@@ -167,4 +204,5 @@ void keeper_round(struct keeper *k)
 	feed(k);
 	k->report.lease = k->lease.report;
 	board_tell(k->board, &k->report);
+	large_probes_tell(&k->large, k->folder, boot_us());
 }

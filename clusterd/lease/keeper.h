@@ -4,9 +4,12 @@
 #define HV_CLUSTERD_LEASE_KEEPER_H
 
 #include "clusterd/lease/board.h"
+#include "clusterd/lease/disk_reader.h"
+#include "clusterd/lease/large_probes.h"
 #include "clusterd/lease/probe_port.h"
 
 struct keeper {
+	const char *folder; /* of the board */
 	struct board *board;
 	struct keeper_orders orders;
 	struct keeper_report report;
@@ -14,6 +17,10 @@ struct keeper {
 	struct probe_port port;
 	struct lease_guests guests;
 	uint64_t counted_us;
+	struct disk_reader reader;
+	struct large_probes large;
+	uint32_t mtus[HV_MAX_NODES]
+		     [BOARD_LINKS]; /* of the latest large probes, as orders.addresses */
 	int dog;
 	uint64_t device; /* which opening `dog` is */
 };

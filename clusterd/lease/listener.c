@@ -3,15 +3,18 @@
 
 #include "proto/message.h"
 #include "resource/controller/apart.h"
+#include "resource/placement/storage.h"
+#include "resource/state/level.h"
 
 #include <stdio.h>
 
 #define NAMED 4 /* dead guests */
 #define PAUSED " (paused)"
+#define HUNG " (its storage hangs)"
 
 struct census {
 	size_t living, dead;
-	char names[NAMED * (HV_NAME_MAX + sizeof(", " PAUSED)) + 1];
+	char names[NAMED * (HV_NAME_MAX + sizeof(", " HUNG)) + 1];
 };
 
 static bool has_sum(const struct lease_guests *g, uint32_t sum)
@@ -38,31 +41,61 @@ static bool lives(const struct lease_guests *g, const struct vm *vm)
 	return has_sum(g, lease_name_sum(vm->name)) || g->living > g->count;
 }
 
-bool listener_misses(const struct cluster *c, const struct lease_report *r, const struct vm *vm)
+/* What the VM's host says, if it was asked and the VM is to run there; else NULL. */
+static const struct lease_guests *guests_beside(const struct cluster *c,
+						const struct lease_report *r, const struct vm *vm)
 {
 	const struct node *n = cluster_node(c, vm->node);
 
 	if (!n || (vm->state != VM_RUNNING && vm->state != VM_PAUSED))
-		return false;
+		return NULL;
 	for (size_t i = 0; i < HV_MAX_NODES; i++)
 		if (r->hosts[i].id == n->id)
-			return r->hosts[i].guests_known && !lives(&r->hosts[i].guests, vm);
-	return false;
+			return r->hosts[i].guests_known ? &r->hosts[i].guests : NULL;
+	return NULL;
 }
 
-static struct census census_of(const struct node *n, const struct lease_guests *g)
+bool listener_misses(const struct cluster *c, const struct lease_report *r, const struct vm *vm)
+{
+	const struct lease_guests *g = guests_beside(c, r, vm);
+
+	return g && !lives(g, vm);
+}
+
+bool listener_finds_hanging(const struct cluster *c, const struct lease_report *r,
+			    const struct vm *vm)
+{
+	const struct lease_guests *g = guests_beside(c, r, vm);
+
+	return g && lease_guest_disks(g, vm->name) != LEASE_NONE_HANG;
+}
+
+static bool is_hung(const struct cluster *c, const struct node *n, const struct lease_guests *g,
+		    const struct vm *vm, struct listener_sight own)
+{
+	if (!gate_open(c, GATE_HUNG_HOST) || lease_guest_disks(g, vm->name) != LEASE_ALL_HANG)
+		return false;
+	if (cluster_barrier(c))
+		return own.reaches(own.user, vm);
+	return c->now_us >= n->storage_grace_us && storage_is_reached(c, vm);
+}
+
+static struct census census_of(const struct cluster *c, const struct node *n,
+			       const struct lease_guests *g, struct listener_sight own)
 {
 	struct census all = {0};
 
 	for (size_t i = 0; i < n->owned.count; i++) {
 		const struct vm *vm = n->owned.items[i];
+		bool hung = is_hung(c, n, g, vm, own);
+		const char *how = is_paused(g, vm) ? PAUSED : hung ? HUNG : "";
 		size_t len = strlen(all.names);
 
-		if (lives(g, vm))
+		if (lives(g, vm) && !hung)
 			all.living++;
 		else if (vm->intent == INTENT_STARTED && all.dead++ < NAMED)
 			snprintf(all.names + len, sizeof(all.names) - len, "%s%s%s",
-				 len ? ", " : "", vm->name, is_paused(g, vm) ? PAUSED : "");
+				 len ? ", " : "", vm->name, how);
 	}
 	return all;
 }
@@ -85,14 +118,14 @@ static char *census_text(const struct census *all, const char *link)
 }
 
 /* HEARING_NONE: the host has yet to answer. */
-static Hv__Hearing judge(const struct node *n, const struct lease_heard *h, bool on_link,
-			 char **ret_text)
+static Hv__Hearing judge(const struct cluster *c, const struct node *n, const struct lease_heard *h,
+			 struct listener_sight own, bool on_link, char **ret_text)
 {
 	struct census all;
 
 	if (!h->guests_known)
 		return HV__HEARING__HEARING_NONE;
-	all = census_of(n, &h->guests);
+	all = census_of(c, n, &h->guests, own);
 	*ret_text = census_text(&all, link_text(h, on_link));
 	if (on_link)
 		return all.living ? HV__HEARING__HEARING_WORKS : HV__HEARING__HEARING_IDLE;
@@ -107,7 +140,8 @@ static bool is_known(const struct node *n, Hv__Hearing hearing, const char *text
 }
 
 Hv__NodeHeard *listener_news(const struct cluster *c, const struct lease_orders *o,
-			     const struct lease_report *r, uint64_t now_us)
+			     const struct lease_report *r, struct listener_sight own,
+			     uint64_t now_us)
 {
 	for (size_t i = 0; i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);
@@ -123,7 +157,8 @@ Hv__NodeHeard *listener_news(const struct cluster *c, const struct lease_orders 
 		if (apart_is_to_be_given_up(c, n) && !(h && o->witness_missed))
 			hearing = HV__HEARING__HEARING_GIVE_UP;
 		else if (h)
-			hearing = judge(n, h, h->link_us + o->heard_us > h->echoed_us, &text);
+			hearing =
+			    judge(c, n, h, own, h->link_us + o->heard_us > h->echoed_us, &text);
 		if (!hearing || is_known(n, hearing, text))
 			continue;
 		news = MESSAGE_NEW(node_heard);

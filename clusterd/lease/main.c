@@ -4,11 +4,12 @@
  *
  * A service of its own, so that it outlives clusterd. It has neither the log nor the brain, and
  * once it runs it touches only /run and /proc. clusterd reports its faults, because even a line for
- * the journal can block.
+ * the journal can block. Guests' disks are read by its child (disk_reader.h).
  */
 #include "base/clock.h"
 #include "clusterd/lease/keeper.h"
 #include "fence/grant_note.h"
+#include "hypervisor/running/qemu_proc.h"
 
 #include <poll.h>
 #include <sched.h>
@@ -40,9 +41,20 @@ static void outrank_guests(void)
 		perror("lease-keeper: its priority cannot be raised, so load may stall it");
 }
 
+/* A mapping would keep the board's locks alive in a reader that outlasts this process. */
+static void leave_board(void *board)
+{
+	board_close(board);
+}
+
 int main(int argc, char **argv)
 {
-	static struct keeper k = {.port = PROBE_PORT_CLOSED, .dog = -1};
+	static struct keeper k = {.folder = BOARD_FOLDER,
+				  .port = PROBE_PORT_CLOSED,
+				  .dog = -1,
+				  .reader = {.status_folder = QEMU_PID_FOLDER,
+					     .lock_folder = BOARD_FOLDER,
+					     .hang_us = DISK_HANG_US}};
 
 	if (argc > 1) {
 		fputs("usage: lease-keeper\nhvcluster-lease.service runs it; see clusterd(8).\n",
@@ -61,6 +73,7 @@ int main(int argc, char **argv)
 	for (;;) {
 		keeper_round(&k);
 		grant_note_write(BOARD_FOLDER, grant_note_of(&k.lease, &k.orders.lease));
+		disk_reader_keep(&k.reader, leave_board, k.board);
 		wait_for_next_round(&k);
 	}
 }

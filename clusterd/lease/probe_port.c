@@ -85,6 +85,19 @@ void probe_port_send(const struct probe_port *p, const struct ip_address *to, bo
 	       sizeof(a));
 }
 
+uint32_t probe_port_mtu(const struct ip_address *to)
+{
+	_cleanup_close_ int fd = socket(to->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool v6 = to->family == AF_INET6;
+	union address a = address_of(to);
+	int mtu = 0;
+
+	if (fd >= 0 && connect(fd, &a.any, sizeof(a)) == 0)
+		getsockopt(fd, v6 ? IPPROTO_IPV6 : IPPROTO_IP, v6 ? IPV6_MTU : IP_MTU, &mtu,
+			   &(socklen_t){sizeof(mtu)});
+	return (uint32_t)mtu;
+}
+
 ssize_t probe_port_receive(const struct probe_port *p, void *data, size_t size)
 {
 	ssize_t len = recv(p->fds[0], data, size, 0);

@@ -21,6 +21,8 @@ void probe_port_close(struct probe_port *p);
  */
 void probe_port_send(const struct probe_port *p, const struct ip_address *to, bool answers,
 		     const void *data, size_t len);
+/* The MTU of this host's route to that address; 0: there is none. */
+uint32_t probe_port_mtu(const struct ip_address *to);
 /* -1: nothing waits. */
 ssize_t probe_port_receive(const struct probe_port *p, void *data, size_t size);
 

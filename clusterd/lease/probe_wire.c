@@ -36,11 +36,25 @@ size_t probe_seal(const struct probe_key *key, const Hv__Probe *p, uint8_t ret[P
 	return probe_sign(key, ret, hv__probe__pack(p, ret));
 }
 
+void probe_seal_large(const struct probe_key *key, const Hv__Probe *p, size_t len,
+		      uint8_t ret[PROBE_LARGE_MAX])
+{
+	static uint8_t zeros[PROBE_LARGE_MAX];
+	Hv__Probe large = *p;
+
+	hv_assert(len > PROBE_BYTES_MAX && len <= PROBE_LARGE_MAX && !p->n_guests);
+	/* The field's own length takes two bytes, before and after the correction. */
+	large.padding = (ProtobufCBinaryData){PROBE_BYTES_MAX / 2, zeros};
+	large.padding.len += len - PROBE_MAC_BYTES - hv__probe__get_packed_size(&large);
+	hv_assert(hv__probe__get_packed_size(&large) + PROBE_MAC_BYTES == len);
+	probe_sign(key, ret, hv__probe__pack(&large, ret));
+}
+
 Hv__Probe *probe_open(const struct probe_key *key, const uint8_t *data, size_t len)
 {
 	uint8_t mac[PROBE_MAC_BYTES];
 
-	if (len < sizeof(mac) || len > PROBE_BYTES_MAX)
+	if (len < sizeof(mac) || len > PROBE_LARGE_MAX)
 		return NULL;
 	len -= sizeof(mac);
 	mac_of(key->bytes, sizeof(key->bytes), data, len, mac);

@@ -13,20 +13,34 @@
 #include "resource/state/storage_list.h"
 #include "resource/controller/vm_machine.h"
 
-/* An NFS client tries again after up to a minute, and then a probe has to notice. */
-#define GRACE_US (75 * HV_US_PER_S)
-
 /* ---- a node tells */
+
+/* A host that is apart cannot tell its faults, so each storage of its VMs may have one. */
+static bool may_fail_unsaid(const struct cluster *c, const struct node *n, const char *path)
+{
+	if (!gate_open(c, GATE_HUNG_HOST) || !node_is_spared(n))
+		return false;
+	for (size_t i = 0; i < n->owned.count; i++) {
+		const struct vm *vm = n->owned.items[i];
+
+		for (size_t k = 0; k < vm->n_storage; k++)
+			if (storage_lies_in(vm->storage[k], path))
+				return true;
+	}
+	return false;
+}
 
 /* Of the other nodes on which that storage fails; NULL: any storage. */
 static void renew_grace(struct cluster *c, const struct node *but, const char *path)
 {
 	for (size_t i = 0; i < c->n_nodes && gate_open(c, GATE_MEMBER_FENCE); i++) {
 		struct node *n = c->nodes[i];
+		bool fails = path ? storage_fault_at(n, path) || may_fail_unsaid(c, n, path)
+				  : n->n_bad_storage;
 
-		if (n == but || (path ? !storage_fault_at(n, path) : !n->n_bad_storage))
+		if (n == but || !fails)
 			continue;
-		n->storage_grace_us = c->now_us + GRACE_US;
+		n->storage_grace_us = c->now_us + STORAGE_GRACE_US;
 		node_touch(c, n);
 	}
 }
@@ -211,7 +225,8 @@ void storage_fence(struct cluster *c)
 
 uint64_t storage_deadline_us(const struct cluster *c, const struct node *n)
 {
-	bool waits = c->tuning.storage_loss == STORAGE_FENCE_NODE && n->n_bad_storage;
+	bool waits = (c->tuning.storage_loss == STORAGE_FENCE_NODE && n->n_bad_storage) ||
+		     (gate_open(c, GATE_HUNG_HOST) && node_is_spared(n));
 
 	return waits && n->storage_grace_us > c->now_us ? n->storage_grace_us : 0;
 }

@@ -11,12 +11,16 @@
  * With storage_loss=stay all stay. A node is fenced for it only with storage_loss=fence: when it
  * has hung for a minute, or a VM has failed to leave drain_tries times; and another node could run
  * the VM. A storage that was away for all returns to one host first, so each return gives the others
- * a *grace*, in which they are not fenced. member_fence.h has the last word.
+ * a *grace*, in which they are not fenced. member_fence.h has the last word. The guests of a host
+ * that is apart do not count as hung in its grace (clusterd/lease/listener.h).
  */
 #ifndef HV_RESOURCE_CONTROLLER_STORAGE_LOSS_H
 #define HV_RESOURCE_CONTROLLER_STORAGE_LOSS_H
 
 #include "resource/state/cluster_priv.h"
+
+/* An NFS client tries again after up to a minute, and then a probe has to notice. */
+#define STORAGE_GRACE_US (75 * HV_US_PER_S)
 
 /* A node has told which storage fails there: kept, with an event for each change. */
 void storage_seen(struct cluster *c, struct node *n, Hv__StorageSeen *const *list, size_t count);

@@ -238,3 +238,37 @@ bool storage_awaited(const struct cluster *c, const struct vm *vm, const struct 
 		found = placement_counts(vm->group->vms[i]) && awaits(c, vm->group->vms[i], n);
 	return found;
 }
+
+bool storage_disks_pass(const struct cluster *c, const struct vm *vm, storage_test *test,
+			const void *user)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
+
+		if (vm->media_places & 1U << i)
+			continue;
+		if (!s || !test(s, vm->storage[i], user))
+			return false;
+		any = true;
+	}
+	return any && !local_place(c, vm);
+}
+
+static bool is_shown_by(const struct storage *s, const char *place, const void *node)
+{
+	return storage_standing(s, node) == STANDING_SHOWN && !storage_fault_at(node, place);
+}
+
+bool storage_is_reached(const struct cluster *c, const struct vm *vm)
+{
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (n->state == NODE_ONLINE && n->hypervisor_ok &&
+		    storage_disks_pass(c, vm, is_shown_by, n))
+			return true;
+	}
+	return false;
+}

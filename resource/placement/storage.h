@@ -57,6 +57,12 @@ const struct storage *storage_lacking_files(const struct cluster *c, char *const
 					    size_t count, const struct node *n);
 /* Is it not known yet whether the node has a storage of the VM or its group? */
 bool storage_awaited(const struct cluster *c, const struct vm *vm, const struct node *n);
+/* Does each place of the VM's disks pass the test? False if it has local disks, or none. */
+typedef bool storage_test(const struct storage *s, const char *place, const void *user);
+bool storage_disks_pass(const struct cluster *c, const struct vm *vm, storage_test *test,
+			const void *user);
+/* Has one online host shown them all? */
+bool storage_is_reached(const struct cluster *c, const struct vm *vm);
 
 /* A fault at a place of the VM; NULL: none. */
 const struct storage_fault *storage_fault_of(const struct vm *vm, const struct node *n);

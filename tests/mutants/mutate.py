@@ -18,8 +18,8 @@ The lines with a space or a minus must stand in the file exactly once: add lines
 several places, each with a `file` line. A line with `#` is a comment. HUNT is a row of HUNTS or TEST_HUNTS below. Whoever
 changes a line that a mutant needs changes it in the list, too.
 
-The optional `model` line names the search of tests/model/run that has the same flaw. Each flaw of the lease's model, and of
-the last host's note, needs a mutant.
+The optional `model` line names the search of tests/model/run that has the same flaw. Each flaw of lease.pml and hung.pml, and
+of the last host's note, needs a mutant.
 """
 import argparse
 import os
@@ -57,6 +57,7 @@ HUNTS: dict[str, list[str]] = {
     "mixed": ["--probes", "--upgrade"],             # and beside the release before it
     "growing": ["--probes", "--node-list", "--nodes", "3"],     # and while the node list changes
     "gray": ["--gray"],             # hosts that fail by halves
+    "hung": ["--hung"],             # storages hang on a host that is apart
     "nfs": ["--nfs"],               # releases of NFS locks
     "witness": ["--witness"],       # two hosts and a quorum device whose vote moves
 }
@@ -67,7 +68,9 @@ HUNTS.update({f"witness{n}": ["--log", "--storm", "--nodes", str(n), "--witness"
 TEST_HUNTS = {
     "keeper": ["tests/sim/keeper-mutants", "--jobs=1"],
     "alone": ["tests/sim/alone-mutants", "--jobs=1"],
+    "join": ["tests/sim/join-mutants", "--jobs=1"],
     "brake": ["tests/sim/hvsim-mutants", "scenario", f"{HERE}/../scenarios/brake-holds-second-host.json"],
+    "returned": ["tests/sim/hvsim-mutants", "scenario", f"{HERE}/../scenarios/brake-not-for-one-that-is-back.json"],
 }
 
 
@@ -152,7 +155,7 @@ def check_flaws(mutants: list[Mutant]) -> None:
         if m.flaw and m.flaw not in planted:
             raise Misfit(f"mutant {m.name}: tests/model/run has no flaw '{m.flaw}'; its --flaws lists them")
     for flaw in planted:
-        if flaw.startswith(("lease:", "alone: note")) and all(m.flaw != flaw for m in mutants):
+        if flaw.startswith(("lease:", "hung:", "alone: note")) and all(m.flaw != flaw for m in mutants):
             raise Misfit(f"a flaw of tests/model has no mutant. Add one to {flaw.split(':')[0]}.list, with the line 'model {flaw}'")
 
 

@@ -68,6 +68,8 @@ static const char usage[] =
     "  --probes         hosts have the direct lease; probes are lost, late and repeated\n"
     "  --gray           rings stall and split, daemons and logs fail: no working host may be "
     "reset\n"
+    "  --hung           storages hang on a host that is apart: it is spared only while a guest can "
+    "work\n"
     "  --marks          a host that is heard is given up, and feeds its watchdog as late as it "
     "can\n"
     "  --disk-witness   a storage decides between two hosts; with --duel exactly one must go on\n"
@@ -151,6 +153,8 @@ static bool parse_fencing(const char *word, struct options *o)
 		o->sim.probes = true;
 	else if (strcmp(word, "--gray") == 0)
 		o->sim.calm = o->sim.lossy = o->sim.probes = o->sim.gray = true;
+	else if (strcmp(word, "--hung") == 0)
+		o->sim.calm = o->sim.lossy = o->sim.probes = o->sim.gray = o->sim.hung = true;
 	else if (strcmp(word, "--marks") == 0)
 		o->sim.calm = o->sim.probes = o->sim.marks = true;
 	else if (strcmp(word, "--disk-witness") == 0)

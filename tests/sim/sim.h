@@ -358,6 +358,7 @@ struct sim {
 	struct check *check;
 	void *mind_world;	       /* of the mind: clients, VMs */
 	struct scenario_run *scenario; /* a scenario file is played, NULL: a seed */
+	bool ignores_quorum;	       /* a scenario has quorum_loss=ignore */
 	bool no_votes;		       /* votequorum says that nobody is quorate */
 };
 
@@ -548,6 +549,7 @@ struct sim_options {
 	bool lease;	   /* network_outage_s and the token change */
 	bool probes;	   /* hosts run lease-keeper (vms_probes.c) */
 	bool gray;	   /* and fail only by halves (vms_gray.c) */
+	bool hung;	   /* or their storage hangs while they are apart (vms_hung.c) */
 	bool marks;	   /* or are given up at the worst moments (vms_marks.c) */
 	bool disk_witness; /* two hosts, between which a storage decides (vms_disk_witness.c) */
 	bool nfs;	   /* the storages are on NFS (vms_nfs.c) */

@@ -77,15 +77,25 @@ static void send_one(struct sim *s, const struct host *from, Hv__Probe p)
 	       all->n_late % LATE_PROBES);
 }
 
+static void count_guests(struct sim *s, const struct host *h, const struct keeper *k,
+			 struct lease_guests *ret)
+{
+	struct lease_guests groups[LEASE_DISKS_COUNT] = {0};
+
+	for (int vm = 0; vm < VMS; vm++)
+		if (vms_dom(s, h->id, vm)->state == DOM_RUNNING)
+			lease_guests_add(&groups[hung_disks_of(s, k, vm)], vms_of(s)->name[vm]);
+		else if (vms_dom(s, h->id, vm)->state == DOM_PAUSED)
+			lease_guests_add(&groups[LEASE_NONE_HANG], vms_of(s)->name[vm]);
+	lease_guests_join(groups, ret);
+}
+
 static void send_all(struct sim *s, struct host *h, const struct keeper *k)
 {
 	struct lease_guests guests = {0};
 
 	if (lease_is_asked(&k->lease, &k->orders))
-		for (int vm = 0; vm < VMS; vm++)
-			if (vms_dom(s, h->id, vm)->state == DOM_RUNNING ||
-			    vms_dom(s, h->id, vm)->state == DOM_PAUSED)
-				lease_guests_add(&guests, vms_of(s)->name[vm]);
+		count_guests(s, h, k, &guests);
 	for (size_t i = 0; i < k->orders.n_hosts; i++) {
 		Hv__Probe p = HV__PROBE__INIT;
 
@@ -246,10 +256,22 @@ static void feed(struct sim *s, struct host *h, struct keeper *k)
 	before_reset(s, h, feed_late);
 }
 
+static bool reaches(void *user, const struct vm *vm)
+{
+	struct mind *m = user;
+
+	return intake_reaches(m->intake, m->c, vm, mind_mono(m));
+}
+
+static Hv__NodeHeard *news_of(struct mind *m, const struct keeper *k)
+{
+	return listener_news(m->c, &k->orders, &k->lease.report,
+			     (struct listener_sight){reaches, m}, mind_mono(m));
+}
+
 static bool has_news(struct mind *m, const struct keeper *k)
 {
-	_cleanup_message_ Hv__NodeHeard *news =
-	    listener_news(m->c, &k->orders, &k->lease.report, mind_mono(m));
+	_cleanup_message_ Hv__NodeHeard *news = news_of(m, k);
 
 	return news;
 }
@@ -265,6 +287,7 @@ static void tick(struct sim *s, struct host *h, uint64_t arg)
 		lease_tick(&k->lease, &k->orders, host_mono_us(s, h));
 		if (k->lease.report.from_us != from_us)
 			check_new_lease(s, h, k);
+		hung_reader_looks(s, h, k);
 		send_all(s, h, k);
 		feed(s, h, k);
 		check_i6(s, h, k);
@@ -293,7 +316,9 @@ void probes_power_off(struct sim *s, struct host *h)
 
 	if (!k)
 		return;
-	if (s->options->gray)
+	if (s->options->hung)
+		hung_judge_end(s, h);
+	else if (s->options->gray)
 		gray_judge_power_off(s, h);
 	k->orders = (struct lease_orders){0};
 	k->binding = (struct binding){0};
@@ -391,7 +416,7 @@ void mind_probes_look(struct mind *m)
 	for (size_t i = 0; vms_host_works(m->h) && i < cluster_node_count(m->c); i++)
 		check_grants(m->s, m, cluster_node_at(m->c, i));
 	if (!proposer_pending(m->proposer, m->heard_mark))
-		news = listener_news(m->c, &k->orders, &k->lease.report, mind_mono(m));
+		news = news_of(m, k);
 	if (!news)
 		return;
 	sim_trace(m->s, "node %u of host %u: hearing %d %s", m->h->id, news->node, news->hearing,
@@ -490,7 +515,9 @@ void probes_setup(struct sim *s)
 	}
 	if (s->options->disk_witness)
 		disk_witness_start(s);
-	if (s->options->gray)
+	if (s->options->hung)
+		hung_start(s);
+	else if (s->options->gray)
 		gray_start(s);
 	else if (s->options->marks)
 		marks_start(s);

@@ -43,6 +43,7 @@ struct keeper {
 	uint32_t deaf_to;		/* bits of node ids */
 	uint64_t worked_us;		/* its host was last seen as a working member */
 	uint64_t granted_us[SIM_HOSTS]; /* when each host's latest grant came, by its own clock */
+	uint64_t answered_us[STORAGES]; /* when its reader last had no read that waits */
 	struct rl_entry granted_by;	/* the last applied entry when it last gave a grant back */
 };
 struct probes {
@@ -92,6 +93,12 @@ void last_host_check(struct sim *s, const struct host *h);
 /* vms_gray.c */
 void gray_start(struct sim *s);
 void gray_judge_power_off(struct sim *s, const struct host *h);
+
+/* vms_hung.c */
+void hung_start(struct sim *s);
+void hung_judge_end(struct sim *s, const struct host *h); /* it is given up, or goes off */
+void hung_reader_looks(struct sim *s, const struct host *h, struct keeper *k);
+enum lease_disks hung_disks_of(const struct sim *s, const struct keeper *k, int vm);
 
 /* vms_marks.c */
 void marks_start(struct sim *s);

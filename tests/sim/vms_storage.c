@@ -79,7 +79,7 @@ void vms_storage_tell(struct mind *m)
 		list[body.n_bad++] = &seen[i];
 	}
 	show_each(m, &body, sights, shown);
-	intake_storage(m->intake, &body);
+	intake_storage(m->intake, &body, mind_mono(m));
 	setup_tell(m, y);
 }
 

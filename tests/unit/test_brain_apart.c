@@ -7,7 +7,7 @@
 #include "proto/condition_list.h"
 #include "proto/message.h"
 #include "resource/controller/apart.h"
-#include "tests/unit/brain_world.h"
+#include "tests/unit/brain_folders.h"
 
 #include <criterion/criterion.h>
 
@@ -16,6 +16,7 @@
 
 static struct world *w;
 static struct lease_report reports[6]; /* by node id */
+static bool listener_reaches;
 
 static void done(void)
 {
@@ -35,13 +36,19 @@ static struct lease_heard *hears(hv_node_id listener, const char *guest)
 	return h;
 }
 
+static bool reaches(void *user, const struct vm *vm)
+{
+	return listener_reaches;
+}
+
 static void listen_until_quiet(void)
 {
 	for (unsigned turn = 0; turn < 20; turn++) {
 		struct lease_orders o = {
 		    .self = apart_listener(w->c, node(w, 3)), .on = true, .heard_us = HEARD_US};
 		_cleanup_message_ Hv__NodeHeard *news =
-		    listener_news(w->c, &o, &reports[o.self], NOW_US);
+		    listener_news(w->c, &o, &reports[o.self],
+				  (struct listener_sight){.reaches = reaches}, NOW_US);
 		Hv__Event ev = HV__EVENT__INIT;
 
 		if (!news)
@@ -137,6 +144,107 @@ Test(apart, a_guest_that_an_administrator_has_paused_spares_its_host)
 	listen_until_quiet();
 	tick(w, 60100);
 	assert_node(w, 3, NODE_MANAGER_DOWN);
+}
+
+static void shows_san(hv_node_id id, uint64_t marker)
+{
+	_cleanup_free_ char *boot = hv_xstrdup(node(w, id)->boot_id);
+	Hv__StorageSight sight = HV__STORAGE_SIGHT__INIT, *list = &sight;
+	Hv__StorageShown shown = HV__STORAGE_SHOWN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	sight.place = "/srv/san";
+	sight.marker = marker;
+	sight.remote = true;
+	shown.boot_id = boot;
+	shown.n_sights = 1;
+	shown.sights = &list;
+	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
+	ev.storage_shown = &shown;
+	step(w, &ev, id);
+}
+
+/* The only guest of host3 has its disks on a storage that all hosts have shown. */
+static void part_with_disks(uint32_t level, enum lease_disks disks)
+{
+	struct lease_guests groups[LEASE_DISKS_COUNT] = {0};
+
+	w = world_of_level(3, level);
+	vm_add_on_storage(w, "db", "/srv/san", false);
+	for (hv_node_id id = 1; id <= 3; id++)
+		shows_san(id, 7);
+	vm_start(w, "db", "host3");
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+	w->heard = "3";
+	view(w, "12", "", false);
+	lease_guests_add(&groups[disks], "db");
+	lease_guests_join(groups, &hears(1, NULL)->guests);
+}
+
+static enum node_state after(unsigned seconds)
+{
+	for (; seconds && node(w, 3)->state == NODE_MANAGER_DOWN; seconds--) {
+		listen_until_quiet();
+		tick(w, 1000);
+	}
+	return node(w, 3)->state;
+}
+
+Test(apart, a_hung_guest_is_named_and_spares_nothing)
+{
+	part_with_disks(20, LEASE_ALL_HANG);
+	cr_assert_eq(after(59), NODE_MANAGER_DOWN);
+	cr_assert(strstr(node(w, 3)->reason.text, "not running: db (its storage hangs)"));
+	cr_assert(listener_finds_hanging(w->c, &reports[1], vm(w, "db")));
+	cr_assert_eq(after(2), NODE_FENCING);
+	cr_assert_eq(running_count(w, OP_VM_START), 0);
+}
+
+Test(apart, a_hung_guest_lives_at_level_19)
+{
+	part_with_disks(19, LEASE_ALL_HANG);
+	cr_assert_eq(after(200), NODE_MANAGER_DOWN);
+	storage_as(w, 1, "/srv/san", true, true);
+	storage_as(w, 1, "", false, false);
+	cr_assert_eq(node(w, 3)->storage_grace_us, 0);
+}
+
+Test(apart, a_guest_with_a_working_disk_is_named_and_spares_its_host)
+{
+	part_with_disks(20, LEASE_SOME_HANG);
+	cr_assert_eq(after(200), NODE_MANAGER_DOWN);
+	cr_assert(listener_finds_hanging(w->c, &reports[1], vm(w, "db")));
+}
+
+Test(apart, a_member_without_hypervisord_or_with_a_bare_mount_point_reaches_nothing)
+{
+	part_with_disks(20, LEASE_ALL_HANG);
+	health(w, 1, false);
+	shows_san(2, 8);
+	cr_assert_eq(after(200), NODE_MANAGER_DOWN);
+}
+
+Test(apart, behind_a_barrier_only_the_listeners_own_sight_counts)
+{
+	part_with_disks(20, LEASE_ALL_HANG);
+	view(w, "12", "", true);
+	cr_assert(cluster_barrier(w->c));
+	cr_assert_eq(after(200), NODE_MANAGER_DOWN);
+	listener_reaches = true;
+	cr_assert_eq(after(62), NODE_FENCING);
+}
+
+Test(apart, a_storage_that_was_away_for_all_gets_time_to_return)
+{
+	part_with_disks(20, LEASE_ALL_HANG);
+	storage_as(w, 1, "/srv/san", true, true);
+	storage_as(w, 2, "/srv/san", true, true);
+	cr_assert_eq(after(200), NODE_MANAGER_DOWN);
+	storage_as(w, 2, "", false, false);
+	cr_assert_leq(brain_next_deadline_us(w->c), node(w, 3)->storage_grace_us);
+	cr_assert_eq(after(75 + 59), NODE_MANAGER_DOWN);
+	cr_assert_eq(after(3), NODE_FENCING);
 }
 
 Test(apart, one_member_that_hears_it_is_enough)

@@ -230,3 +230,35 @@ Test(lease, a_probe_of_format_1_opens)
 	cr_assert(p->nonce == 9 && p->number == 3 && p->echo_nonce == 5 && p->echo_number == 1);
 	cr_assert(p->n_guests == 1 && p->guests[0] == lease_name_sum("123456789"));
 }
+
+static void join_guests(unsigned working, unsigned hung)
+{
+	struct lease_guests groups[LEASE_DISKS_COUNT] = {0};
+
+	for (unsigned i = 0; i < working + hung; i++) {
+		_cleanup_free_ char *name = hv_xasprintf("vm%u", i);
+
+		lease_guests_add(&groups[i < hung ? LEASE_ALL_HANG : LEASE_NONE_HANG], name);
+	}
+	lease_guests_add(&groups[LEASE_SOME_HANG], "half");
+	lease_guests_join(groups, &guests);
+}
+
+Test(lease, the_names_of_guests_tell_whose_disks_hang_if_all_fit)
+{
+	join_guests(1, LEASE_GUESTS - 4);
+	cr_assert_eq(guests.living, LEASE_GUESTS - 2);
+	cr_assert_eq(lease_guest_disks(&guests, "vm0"), LEASE_ALL_HANG);
+	cr_assert_eq(lease_guest_disks(&guests, "vm251"), LEASE_ALL_HANG);
+	cr_assert_eq(lease_guest_disks(&guests, "vm252"), LEASE_NONE_HANG);
+	cr_assert_eq(lease_guest_disks(&guests, "half"), LEASE_SOME_HANG);
+	cr_assert_eq(lease_guest_disks(&guests, "other"), LEASE_NONE_HANG);
+	guests.names[guests.count - 1] = UINT32_MAX;
+	cr_assert_eq(lease_guest_disks(&guests, "vm0"), LEASE_NONE_HANG);
+
+	for (unsigned hung = LEASE_GUESTS - 3; hung < LEASE_GUESTS + 3; hung++) {
+		join_guests(1, hung);
+		cr_assert_eq(guests.living, hung + 2);
+		cr_assert_eq(lease_guest_disks(&guests, "vm0"), LEASE_NONE_HANG);
+	}
+}

@@ -12,7 +12,7 @@
 
 static char folder[] = "/tmp/hv-keeper-XXXXXX";
 static struct board *clusterd;
-static struct keeper keeper = {.dog = -1, .lease.nonce = 1};
+static struct keeper keeper = {.folder = folder, .dog = -1, .lease.nonce = 1};
 static struct keeper_orders orders = {
     .lease = {.self = 1,
 	      .on = true,
@@ -25,7 +25,8 @@ static struct keeper_orders orders = {
 static void (*meanwhile)(void); /* what clusterd does while the keeper is stopped at its port */
 static uint64_t waiting;	/* the number of host 2's next probe; 0: none */
 static uint64_t echoed, granted;
-static unsigned feeds;
+static unsigned feeds, larges;
+static uint32_t peers_mtu, announced;
 
 int probe_port_open(struct probe_port *p)
 {
@@ -34,6 +35,11 @@ int probe_port_open(struct probe_port *p)
 
 void probe_port_close(struct probe_port *p)
 {
+}
+
+uint32_t probe_port_mtu(const struct ip_address *to)
+{
+	return 9000;
 }
 
 ssize_t probe_port_receive(const struct probe_port *p, void *data, size_t size)
@@ -48,6 +54,9 @@ ssize_t probe_port_receive(const struct probe_port *p, void *data, size_t size)
 	probe.to = 1;
 	probe.nonce = 2;
 	probe.number = waiting;
+	probe.echo_nonce = keeper.lease.nonce;
+	probe.echo_number = keeper.lease.number;
+	probe.mtu = peers_mtu;
 	waiting = 0;
 	return (ssize_t)probe_seal(&orders.key, &probe, data);
 }
@@ -58,6 +67,12 @@ void probe_port_send(const struct probe_port *p, const struct ip_address *to, bo
 	_cleanup_message_ Hv__Probe *probe = probe_open(&orders.key, data, len);
 
 	hv_assert(probe);
+	if (probe->padding.len) {
+		cr_assert_eq(len, 9000 - 28);
+		larges++;
+		return;
+	}
+	announced = probe->mtu;
 	echoed = probe->echo_number;
 	if (probe->grants)
 		granted = echoed;
@@ -165,4 +180,54 @@ Test(keeper, a_new_keeper_opens_a_running_device_only_with_a_lease)
 	cr_assert(board_link_device(clusterd, orders.device, "/dev/null"));
 	keeper_round(&keeper);
 	cr_assert(feeds == 1 && board_other_holds(clusterd, BOARD_DEVICE));
+}
+
+static void hear_host_2(unsigned rounds)
+{
+	orders.lease.heard_us = 3600 * HV_US_PER_S;
+	orders.lease.list = 7;
+	board_order(clusterd, &orders);
+	for (; rounds; rounds--) {
+		waiting = keeper.lease.number + 1;
+		keeper_round(&keeper);
+	}
+}
+
+Test(keeper, sends_large_probes_and_misses_only_those_that_are_announced)
+{
+	struct large_verdicts v;
+
+	hear_host_2(2 * LARGE_MISSED);
+	cr_assert(larges == 2 * LARGE_MISSED / LARGE_EVERY && announced == 9000);
+	large_probes_read(folder, &v);
+	cr_assert_eq(v.count, 0, "a keeper of 0.19.0 sends none");
+
+	peers_mtu = 1500;
+	hear_host_2(LARGE_MISSED - 1);
+	large_probes_read(folder, &v);
+	cr_assert_eq(v.count, 0);
+	hear_host_2(1);
+	large_probes_read(folder, &v);
+	cr_assert(v.count == 1 && v.ways[0].from == 2 && v.ways[0].mtu == 1500 && v.ways[0].lost);
+
+	large_probes_receive(&keeper.large, &orders.lease,
+			     &(Hv__Probe){.from = 2, .to = 1, .mtu = 1500, .padding.len = 1},
+			     boot_us());
+	hear_host_2(1);
+	large_probes_read(folder, &v);
+	cr_assert(v.count == 1 && !v.ways[0].lost);
+}
+
+Test(keeper, the_port_that_all_lossy_ways_share_is_blamed)
+{
+	struct large_verdicts v = {{{2, 0, 9000, true}, {3, 1, 9000, false}, {3, 0, 9000, false}},
+				   2};
+
+	cr_assert_eq(large_probes_blame(&v, v.ways, 1), 0);
+	v.count++;
+	cr_assert_eq(large_probes_blame(&v, v.ways, 1), 2);
+	v.ways[2].mtu = 1500;
+	cr_assert_eq(large_probes_blame(&v, v.ways, 1), 0);
+	v.ways[2].lost = true;
+	cr_assert_eq(large_probes_blame(&v, v.ways, 1), 1);
 }

@@ -41,7 +41,7 @@ static bool measures(hv_node_id id, uint64_t marker, uint32_t percent)
 	sight.used_percent = percent;
 	said.sights = list;
 	said.n_sights = 1;
-	storage_told_take(&told[id], &said);
+	storage_told_take(&told[id], &said, 0);
 	return propose(id);
 }
 

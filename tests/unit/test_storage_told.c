@@ -22,7 +22,7 @@ static void many_fail(struct storage_told *t, size_t count, const char *text)
 	}
 	storage.bad = list;
 	storage.n_bad = count;
-	storage_told_take(t, &storage);
+	storage_told_take(t, &storage, 0);
 	for (size_t i = 0; i < count; i++)
 		free(seen[i].path);
 }
@@ -105,7 +105,7 @@ static void sees(struct storage_told *t, size_t count, uint64_t marker, bool emp
 		sight->empty = empty;
 		MESSAGE_APPEND(storage, sights, sight);
 	}
-	storage_told_take(t, storage);
+	storage_told_take(t, storage, 0);
 }
 
 static void add_storages(struct small *s, size_t count)

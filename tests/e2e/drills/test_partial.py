@@ -134,10 +134,12 @@ def lose_packets(drill, where, percent):
 
 
 def test_a_port_loses_large_packets(drill):
-    """one host's switch port gets a smaller MTU: corosync finds that out by itself"""
+    """one host's switch port gets a smaller MTU: 'status' names it, and corosync adapts by itself"""
     lab, wanted = drill.lab, guarded_guests(drill)
     lab.run("lossy", "host3", 100, 1000)
     drill.cluster.run("vm", "add", *lab.mkguest("large"), "--stopped", check=False)
+    wait_until(lambda: re.search(r"host3\W+its port on link 0 drops", " ".join(drill.cluster.run("status", check=False).stdout.split())),
+               60, "status names the port", step=1)
     time.sleep(LASTS_S)
     wait_recovered(drill, wanted)
 
