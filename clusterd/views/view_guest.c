@@ -49,10 +49,14 @@ static Hv__Observed observed_here(const struct view *v, const struct vm *vm)
 	return v->seen.observed(v->seen.guests, vm->uuid);
 }
 
+static bool is_probed(const struct view *v, const struct vm *vm)
+{
+	return v->seen.probes && node_set_has(&v->seen.probed, vm->node);
+}
+
 static bool probes_miss(const struct view *v, const struct vm *vm)
 {
-	return v->seen.probes && node_set_has(&v->seen.probed, vm->node) &&
-	       listener_misses(v->c, v->seen.probes, vm);
+	return is_probed(v, vm) && listener_misses(v->c, v->seen.probes, vm);
 }
 
 static const struct symptom *death_of(const struct view *v, const struct vm *vm)
@@ -103,6 +107,8 @@ static const struct symptom *find(const struct view *v, const struct vm *vm, boo
 	if (is_paused_here(v, vm))
 		return &paused_here;
 	if (vm->state == VM_RUNNING && own && storage_hangs(vm, own, false))
+		return &starved;
+	if (is_probed(v, vm) && listener_finds_hanging(v->c, v->seen.probes, vm))
 		return &starved;
 	/* In other states the VM's reason says more. */
 	for (size_t i = 0; vm->state == VM_RUNNING && i < ARRAY_SIZE(others); i++) {
