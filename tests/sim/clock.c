@@ -101,7 +101,7 @@ struct host *sim_host(struct sim *s, hv_node_id id)
 
 bool sim_minority_possible(const struct sim *s)
 {
-	return s->two_node || s->device || s->no_votes || s->forced;
+	return s->two_node || s->device || s->no_votes || s->forced || s->ignores_quorum;
 }
 
 bool sim_is_gone(const struct sim *s, hv_node_id id)

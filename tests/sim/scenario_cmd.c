@@ -20,7 +20,10 @@ static struct host *answering(struct scenario_run *r, bool behind_barrier)
 
 size_t cmd_send(struct scenario_run *r, Hv__Command *cmd, hv_node_id confirmed)
 {
-	struct host *h = answering(r, confirmed != 0);
+	/* As clusterd lets these two pass a barrier. */
+	bool fences =
+	    confirmed || (cmd->body_case == HV__COMMAND__BODY_NODE_FENCE && !answering(r, false));
+	struct host *h = answering(r, fences);
 	Hv__Event ev = HV__EVENT__INIT;
 
 	if (!h)
@@ -34,7 +37,7 @@ size_t cmd_send(struct scenario_run *r, Hv__Command *cmd, hv_node_id confirmed)
 	cmd->actor = "root@scenario";
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
-	if (!mind_propose(h->proc.mind, &ev, confirmed ? RL_FENCE : RL_COMMAND, confirmed))
+	if (!mind_propose(h->proc.mind, &ev, fences ? RL_FENCE : RL_COMMAND, confirmed))
 		return NO_REQUEST;
 	mind_wake(h->proc.mind);
 	return r->n_requests - 1;

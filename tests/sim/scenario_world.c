@@ -120,6 +120,8 @@ static void build_rack(struct scenario_run *r)
 		s->n = SIM_HOSTS;
 	s->two_node = !sc->decision && s->n == 2;
 	s->wait_for_all = s->two_node;
+	s->ignores_quorum = !sc->decision && sc->settings.quorum_loss &&
+			    strcmp(sc->settings.quorum_loss, "ignore") == 0;
 	streams_start(s);
 	for (unsigned i = 0; i < STREAM_COUNT; i++)
 		s->streams[i].calm = true;

@@ -289,6 +289,21 @@ void list_job(struct mind *m, const struct operation *op)
 	sim_at(m->s, prng_range(chance(m->s), 5 * MS, 900 * MS), job_over, m->h, op->id);
 }
 
+/* Otherwise corosync would run with two lists in one ring. */
+static void check_files(const struct mind *m, uint64_t index)
+{
+	for (size_t i = 0; i < cluster_node_count(m->c); i++) {
+		const struct node *n = cluster_node_at(m->c, i);
+
+		if (n->listed && n->state == NODE_ONLINE &&
+		    sim_host(m->s, n->id)->file.version < cluster_host_list(m->c)->version)
+			sim_fail(
+			    m->s,
+			    "node %u, entry %llu: corosync is to read a list that host %u lacks",
+			    m->h->id, (unsigned long long)index, n->id);
+	}
+}
+
 /* Nothing depends on a host that joins or leaves, so nobody fences it but for a reduced quorum. */
 void list_begun(const struct mind *m, uint64_t index, const struct operation *op)
 {
@@ -299,6 +314,8 @@ void list_begun(const struct mind *m, uint64_t index, const struct operation *op
 	    !n->owned.count && !n->stale_ops)
 		sim_fail(m->s, "node %u, entry %llu: node %u is fenced for joining or leaving",
 			 m->h->id, (unsigned long long)index, n->id);
+	if (m->s->options->lists && op->kind == OP_RING_RELOAD && op->state == OP_RUNNING)
+		check_files(m, index);
 }
 
 /* ---- administrators, and new hosts */
@@ -416,8 +433,9 @@ static const char *to_replace(const struct cluster *c)
 }
 
 /* The host that may start does; one that the state has dropped is gone. */
-static void follow(struct sim *s, const struct cluster *c)
+static void follow(struct sim *s, const struct host *by)
 {
+	const struct cluster *c = by->proc.mind->c;
 	const struct host_list *l = cluster_host_list(c);
 
 	if (cluster_index(c) < s->list_index) /* another one knows more */
@@ -431,6 +449,8 @@ static void follow(struct sim *s, const struct cluster *c)
 		if (l->base && !sim_is_gone(s, h->id) && (!n || !n->listed) &&
 		    l->change == LIST_STILL)
 			leave(s, h, 0);
+		if (!by->proc.up) /* it has left, and `c` with it */
+			return;
 		if (n && n->never_online && !h->powers && l->node == h->id &&
 		    l->phase == PHASE_LISTED) {
 			h->file = wanted(c);
@@ -508,7 +528,7 @@ static void look(struct sim *s, struct host *unused, uint64_t arg)
 			fetch(s, &s->hosts[i]);
 	if (!h)
 		return;
-	follow(s, h->proc.mind->c);
+	follow(s, h);
 	if (!process_runs(h) || s->healing || s->now_us < 15 * SEC ||
 	    rl_status(h->proc.log)->barrier)
 		return;
