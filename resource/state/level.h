@@ -88,8 +88,10 @@
 	X(NETWORK_OUTAGE, 18, "an outage of the network is ridden out")                            \
 	X(UNCLEAN_ENDS, 18, "events for guests that are switched off, and hosts that are reset")   \
 	X(HOST_DEVICES, 19, "the models of passed-through devices are recorded")                   \
+	X(START_MODELS, 20, "a start records the models of the VM's devices")                      \
 	X(STOCK, 19, "named devices, and huge pages by size")                                      \
 	X(FITNESS, 7, "hosts report whether they can start each VM")                               \
+	X(START_FAULTS, 20, "the hosts' verdicts on a VM have codes")                              \
 	X(RESERVATION, 7, "a failover chooses the hosts of all its VMs at once")                   \
 	X(READINESS, 7, "an 'after' rule that waits for an agent or a delay")                      \
 	X(CALENDAR, 7, "the date follows most hosts' clocks, and may go back")                     \

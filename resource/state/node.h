@@ -243,6 +243,8 @@ struct node {
 	uint64_t origin_ms; /* by its own clock (calendar.h); 0: not known */
 	bool clock_wrong;
 	struct apart apart;
+	/* The entry that removed a VM of this node, which may not know that (whereabouts.h); 0: none. */
+	uint64_t disowned_index;
 	bool bad_link;	    /* it has that condition, so VMs migrate away and not to it */
 	bool blocks_growth; /* its VMs leave, and it is to be fenced (lun_blocker.h) */
 	/* as a client of NFS (nfs_release.h) */

@@ -234,6 +234,7 @@ static const struct field node_fields[] = {
 	TEXT(3220, zone),
 	NUMBER(3600, blocks_growth),
 	NUMBER(3900, witness),
+	NUMBER(4050, disowned_index),
 };
 static bool node_valid(const void *item)
 {

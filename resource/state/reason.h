@@ -117,6 +117,10 @@
 	  "VM, 'hvcluster vm start %t --force'")                                                   \
 	X(232, FOUND, "found running on %s: it is left running")                                   \
 	X(233, SOUGHT_NO_MORE, "as requested, without an answer from host %s")                     \
+	X(4050, SOUGHT_OWNER,                                                                      \
+	  "host %s owned a VM that was removed, and may still run or restart it: this VM waits "   \
+	  "for its answer. Bring the host back; or switch it off, and run 'hvcluster fence "       \
+	  "confirm %s'")                                                                           \
 	X(100, GUEST_LOST,                                                                         \
 	  "the guest agent has not answered for %n s, and the guest did no I/O: %t")               \
 	X(101, GUEST_PANICKED, "the guest panicked on %s: %t")                                     \
