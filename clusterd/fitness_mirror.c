@@ -8,6 +8,7 @@
 #include "proto/device_models.h"
 #include "proto/message.h"
 #include "proto/phrases.h"
+#include "proto/start_faults.h"
 #include "resource/controller/arm.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
@@ -30,6 +31,7 @@ struct item {
 	/* The verdict: */
 	char *obstacle; /* NULL: none has come */
 	char *models;	/* NULL: the definition names no device of the host */
+	uint64_t faults;
 	uint32_t page_kib;
 	char **disk_places;
 	size_t n_disk_places;
@@ -143,6 +145,7 @@ void fitness_mirror_take(struct fitness_mirror *m, const Hv__HvFitness *news)
 		forget_verdict(it);
 		it->obstacle = hv_xstrndup(v->obstacle, HV_OBSTACLE_MAX);
 		hv_text_flatten(it->obstacle);
+		it->faults = v->faults;
 		it->models = v->has_devices ? hv_xstrndup(v->models, DEVICE_MODELS_MAX) : NULL;
 		it->page_kib = v->page_kib <= HV_PAGE_KIB_MAX ? v->page_kib : 0;
 		it->disk_places = hv_xcalloc(v->n_disk_places + 1, sizeof(char *));
@@ -316,19 +319,23 @@ static void doubt(struct fitness_mirror *m, const struct cluster *c, const struc
 		m->doubt_us = it->doubt_us;
 }
 
-static void compare(struct fitness_mirror *m, const struct node *n, const struct vm *vm,
-		    const struct item *it, const char *obstacle)
+static void compare(struct fitness_mirror *m, const struct cluster *c, const struct node *n,
+		    const struct vm *vm, const struct item *it)
 {
-	const char *known = vm_verdict(vm, n);
+	const char *known = vm_verdict(vm, n), *obstacle = obstacle_of(c, n, it);
+	uint64_t faults =
+	    *obstacle && gate_open(c, GATE_START_FAULTS) ? START_FAULT_ANY | it->faults : 0;
+	bool same = known && strcmp(known, obstacle) == 0 && vm_verdict_faults(vm, n) == faults;
 	Hv__VmFitness *v = &m->verdicts[m->n_verdicts];
 
-	if (it->withdrawn ? !known : known && strcmp(known, obstacle) == 0)
+	if (it->withdrawn ? !known : same)
 		return;
 	hv__vm_fitness__init(v);
 	v->uuid = hv_xstrdup(vm->uuid);
 	v->definition = it->definition;
 	v->obstacle = hv_xstrdup(it->withdrawn ? "" : obstacle);
 	v->withdrawn = it->withdrawn;
+	v->faults = faults;
 	for (size_t i = 0; i < vm->n_storage; i++)
 		for (size_t k = 0; k < it->n_disk_places; k++)
 			if (strcmp(vm->storage[i], it->disk_places[k]) == 0)
@@ -423,7 +430,7 @@ static bool look_at_some(struct fitness_mirror *m, const struct cluster *c, cons
 		if (!it->obstacle || (it->in_flux && *it->obstacle))
 			continue;
 		doubt(m, c, n, vm, it, now_us);
-		compare(m, n, vm, it, obstacle_of(c, n, it));
+		compare(m, c, n, vm, it);
 		if (gate_open(c, GATE_HOST_DEVICES))
 			compare_devices(m, it);
 		if (gate_open(c, GATE_STOCK))

@@ -5,7 +5,7 @@
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/originals.h"
 #include "clusterd/requests/prepare_vm_add.h"
-#include "hypervisor/definition/original_stamp.h"
+#include "clusterd/requests/verdict.h"
 #include "hypervisor/definition/originals.h"
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
@@ -70,7 +70,7 @@ static uint64_t pause_after_us(const struct operation *op)
 		return SETTLE_US;
 	if (op->rc == HV_OK)
 		return 0;
-	return op->text && strstr(op->text, ORIGINAL_CHANGED) ? REFUSED_US : ORIGINAL_RETRY_US;
+	return op->rc == HV_CORRUPT ? REFUSED_US : ORIGINAL_RETRY_US;
 }
 
 static void take_result(const struct cluster *c, struct original_try *t, uint64_t now_us)
@@ -97,7 +97,7 @@ static void take_verdict(const struct cluster *c, const struct vm *vm, struct or
 
 	if (!verdict)
 		return;
-	t->changed = strstr(verdict, ORIGINAL_CHANGED) != NULL;
+	t->changed = host && verdict_has_changed_original(vm, host);
 	if (t->changed || was_changed) {
 		condition_set(CONDITION_ORIGINAL_ALTERED, t->name, t->changed ? verdict : NULL);
 		/* A move that has failed had this cause, or is tried again. */

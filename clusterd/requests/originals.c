@@ -6,8 +6,8 @@
 #include "clusterd/requests/disk_move_plan.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
+#include "clusterd/requests/verdict.h"
 #include "hypervisor/definition/kept.h"
-#include "hypervisor/definition/original_stamp.h"
 #include "hypervisor/definition/originals.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
@@ -66,15 +66,13 @@ enum hv_rc originals_refuse_edit(const struct vm *vm, const char *xml, struct co
 
 /* The host's cause; NULL: it reads the file, or has not looked yet. */
 static const char *unreadable_on(const struct cluster *c, const struct vm *vm, const struct node *n,
-				 const char *file)
+				 size_t nth, const char *file)
 {
-	const char *why = NULL, *place = storage_lacking(c, vm, n, &why),
-		   *verdict = vm_verdict(vm, n);
+	const char *why = NULL, *place = storage_lacking(c, vm, n, &why);
 
 	if (place && storage_lies_in(file, place))
 		return why ? why : "its storage cannot be used";
-	return verdict && strstr(verdict, file) && !strstr(verdict, ORIGINAL_CHANGED) ? verdict
-										      : NULL;
+	return verdict_lacks_original(vm, n, nth, file) ? vm_verdict(vm, n) : NULL;
 }
 
 char *originals_out_of_reach(const struct cluster *c, const struct vm *vm)
@@ -84,18 +82,20 @@ char *originals_out_of_reach(const struct cluster *c, const struct vm *vm)
 	    own && (vm->fitness.n_unfit || storage_lacking(c, vm, own, NULL))
 		? originals_definition(vm)
 		: NULL;
+	size_t nth = 0;
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
 		const char *file = original_of(disk).file;
-		const char *why = file ? unreadable_on(c, vm, own, file) : NULL;
+		const char *why = file ? unreadable_on(c, vm, own, nth, file) : NULL;
 
 		for (size_t i = 0; why && i < cluster_node_count(c); i++)
 			if (node_reachable(cluster_node_at(c, i)) &&
-			    !unreadable_on(c, vm, cluster_node_at(c, i), file))
+			    !unreadable_on(c, vm, cluster_node_at(c, i), nth, file))
 				why = NULL;
 		if (why)
 			return strstr(why, file) ? hv_xstrdup(why)
 						 : hv_xasprintf("%s: %s", file, why);
+		nth += file != NULL;
 	}
 	return NULL;
 }

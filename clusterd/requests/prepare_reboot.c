@@ -3,11 +3,9 @@
 
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/originals.h"
-#include "hypervisor/definition/missing_file.h"
+#include "clusterd/requests/verdict.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/fitness.h"
-
-#include <string.h>
 
 enum hv_rc prepare_vm_reboot(const struct cluster *c, const Hv__VmReboot *reboot,
 			     struct command_plan *plan)
@@ -26,15 +24,14 @@ enum hv_rc prepare_vm_reboot(const struct cluster *c, const Hv__VmReboot *reboot
 static const char *missing_file(const struct cluster *c, const struct vm *vm)
 {
 	const struct node *own = vm && vm_is_up(vm) ? cluster_node(c, vm->node) : NULL;
-	const char *verdict = own ? vm_verdict(vm, own) : NULL;
 
-	if (!verdict || !strstr(verdict, FILE_MISSING))
+	if (!own || !verdict_misses(vm, own))
 		return NULL;
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		if (node_reachable(cluster_node_at(c, i)) &&
 		    fitness_of(c, vm, cluster_node_at(c, i), NULL) == FITNESS_FIT)
 			return NULL;
-	return verdict;
+	return vm_verdict(vm, own);
 }
 
 enum hv_rc prepare_vm_restart(const struct cluster *c, const Hv__VmRestart *restart,

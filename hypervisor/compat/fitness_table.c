@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "hypervisor/definition/places.h"
 #include "proto/message.h"
+#include "proto/start_faults.h"
 #include "proto/storage_kind.h"
 
 #include <search.h>
@@ -36,6 +37,7 @@ struct checked {
 	char uuid[HV_UUID_LEN + 1];
 	Hv__HvVerdict *verdict;
 	struct shared **needs;
+	uint64_t *originals; /* `original` of each need, which VMs do not share */
 	size_t n_needs;
 	uint64_t since_us;
 	bool unreadable, told, wants_kvm;
@@ -139,6 +141,7 @@ static void drop(struct fitness_table *t, struct checked *vm)
 	TAILQ_REMOVE(&t->vms, vm, link);
 	message_freep(&vm->verdict);
 	free(vm->needs);
+	free(vm->originals);
 	free(vm);
 }
 
@@ -158,8 +161,11 @@ void fitness_table_set(struct fitness_table *t, struct fitness_vm *given, uint64
 	vm->wants_kvm = given->wants_kvm;
 	vm->since_us = now_us;
 	vm->needs = hv_xcalloc(given->needs.count + 1, sizeof(*vm->needs));
-	for (; vm->n_needs < given->needs.count; vm->n_needs++)
+	vm->originals = hv_xcalloc(given->needs.count + 1, sizeof(*vm->originals));
+	for (; vm->n_needs < given->needs.count; vm->n_needs++) {
 		vm->needs[vm->n_needs] = want(t, &given->needs.at[vm->n_needs], now_us);
+		vm->originals[vm->n_needs] = given->needs.at[vm->n_needs].original;
+	}
 	hv_assert(tsearch(vm, &t->vms_by_uuid, uuid_cmp));
 	TAILQ_INSERT_TAIL(&t->vms, vm, link);
 	t->news = true;
@@ -225,6 +231,23 @@ static bool judge(const struct fitness_table *t, const struct checked *vm,
 	return all || *text;
 }
 
+/* Of all unmet needs, also those for which the sentence has no room. */
+static uint64_t faults_of(const struct checked *vm)
+{
+	uint64_t faults = 0;
+
+	for (size_t i = 0; i < vm->n_needs; i++) {
+		const struct shared *s = vm->needs[i];
+
+		if (!s->need.obstacle || s->probed_us < vm->since_us)
+			continue;
+		faults |= s->need.faults;
+		if (s->need.faults != START_FAULT_CHANGED)
+			faults |= vm->originals[i];
+	}
+	return faults;
+}
+
 /* A definition that libvirt has accepted is not kept: thousands would take too much memory. */
 static void release_accepted(struct fitness_table *t, struct checked *vm)
 {
@@ -258,9 +281,11 @@ size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t m
 			return count;
 		release_accepted(t, vm);
 		if (!models || !judge(t, vm, text) ||
-		    (vm->told && !learned && strcmp(text, vm->verdict->obstacle) == 0))
+		    (vm->told && !learned && faults_of(vm) == vm->verdict->faults &&
+		     strcmp(text, vm->verdict->obstacle) == 0))
 			continue;
 		message_set(&vm->verdict->obstacle, text);
+		vm->verdict->faults = faults_of(vm);
 		if (learned)
 			message_set(&vm->verdict->models, models);
 		vm->told = true;
@@ -354,6 +379,7 @@ static void take_answer(struct fitness_table *t, struct shared *s, struct need *
 		   strcmp(before, answer->obstacle ? answer->obstacle : "") != 0;
 	free(s->need.obstacle);
 	s->need.obstacle = steal_ptr(answer->obstacle);
+	s->need.faults = answer->faults;
 	t->news |= answer->models && s->need.models && strcmp(answer->models, s->need.models) != 0;
 	free(s->need.models);
 	s->need.models = steal_ptr(answer->models);

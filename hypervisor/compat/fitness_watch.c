@@ -97,6 +97,7 @@ static void parse(const Hv__HvDefinition *d, struct fitness_vm *vm)
 	vm->verdict->page_kib = domain_page_kib(doc);
 	kept_read_doc(doc, &kept);
 	(d->has_copy ? needs_read_next_on_copy : needs_read_next)(doc, &kept, &vm->needs);
+	needs_mark_originals(doc, &vm->needs);
 	vm->verdict->has_devices = host_devices_need(doc, d->devices, &vm->needs);
 	firewall_needs_read(doc, &vm->needs);
 	needs_read_repository(d->repository, &vm->needs);

@@ -63,11 +63,13 @@ enum need_kind {
 struct need {
 	enum need_kind kind;
 	char *value;
-	char *use; /* of a path: file_use.h; of a secret: its type; else "" */
+	char *use;	   /* of a path: file_use.h; of a secret: its type; else "" */
+	uint64_t original; /* of a file that is one: its start_fault_original() */
 	/* Of the latest probe: */
-	bool answered;	/* false: libvirt or the storage did not */
-	char *obstacle; /* NULL: the host has it */
-	char *models;	/* of NEED_PASSED: HvVerdict.models */
+	bool answered;	 /* false: libvirt or the storage did not */
+	char *obstacle;	 /* NULL: the host has it */
+	uint64_t faults; /* what is known of the obstacle, as from path_lack() */
+	char *models;	 /* of NEED_PASSED: HvVerdict.models */
 };
 struct need_list {
 	struct need *at;
@@ -91,6 +93,8 @@ void needs_read(const Hv__CanRunQuery *q, xmlDocPtr doc, struct need_list *list)
 void needs_read_next(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list);
 /* The same without the VM's own files, which its replica on this host brings. */
 void needs_read_next_on_copy(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list);
+/* Sets `original` of the needs that were read from this definition. */
+void needs_mark_originals(xmlDocPtr doc, struct need_list *list);
 
 /* ---- needs_remote.c */
 /* Adds the needs of network disks. `next`: as for needs_read_next(). */

@@ -18,6 +18,7 @@
 #include "hypervisor/xml/libvirt_doc.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/message.h"
+#include "proto/start_faults.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -53,6 +54,12 @@ static char *lack_if(bool lacks, const struct need *n, const char *how)
 	return lacks ? hv_xasprintf("%s %s %s", kinds[n->kind].noun, n->value, how) : NULL;
 }
 
+static char *lack_missing(struct need *n, const char *advice)
+{
+	n->faults = START_FAULT_MISSING;
+	return hv_xasprintf("%s %s does not exist%s", kinds[n->kind].noun, n->value, advice);
+}
+
 /* ---- paths */
 
 /* NULL: a volume that is no file here. */
@@ -64,10 +71,10 @@ static char *path_of(const struct need *n)
 				      : hv_xstrdup(n->value);
 }
 
-/* storage-probe prints a line for each path, which is empty if all is well. */
+/* storage-probe prints a line for each path, which has only the number 0 if all is well. */
 static void probe_paths(struct need_list *list)
 {
-	const size_t size = list->count * HV_TEXT_MAX + 1;
+	const size_t size = list->count * (HV_TEXT_MAX + sizeof("255 ")) + 1;
 	_cleanup_free_ char **argv = hv_xcalloc(2 * list->count + 3, sizeof(*argv));
 	_cleanup_free_ struct need **asked = hv_xcalloc(list->count + 1, sizeof(*asked));
 	_cleanup_free_ char *probe = child_program("storage-probe"), *out = hv_xcalloc(1, size);
@@ -75,7 +82,7 @@ static void probe_paths(struct need_list *list)
 	size_t count = 0;
 
 	argv[0] = probe;
-	argv[1] = (char *)"--have";
+	argv[1] = (char *)"--faults";
 	for (struct need *n = list->at; n < list->at + list->count; n++) {
 		char *path = need_is_path(n->kind) ? path_of(n) : NULL;
 
@@ -91,6 +98,8 @@ static void probe_paths(struct need_list *list)
 	for (size_t i = 0; i < count && (end = strchr(line, '\n')); i++, line = end + 1) {
 		*end = '\0';
 		asked[i]->answered = true;
+		asked[i]->faults = strtoull(line, &line, 10);
+		line += *line == ' ';
 		asked[i]->obstacle = lack_if(*line, asked[i], line);
 	}
 	for (size_t i = 0; i < count; i++)
@@ -149,13 +158,13 @@ static char *lack_hugetlbfs(const char *size)
 				    *size ? " with " : "", *size ? option : "");
 }
 
-static char *lack_pci(const struct need *n)
+static char *lack_pci(struct need *n)
 {
 	_cleanup_free_ char *device = hv_xasprintf("/sys/bus/pci/devices/%s", n->value);
 	_cleanup_free_ char *group = hv_xasprintf("%s/iommu_group", device);
 
 	if (access(device, F_OK) != 0)
-		return lack_if(true, n, "does not exist");
+		return lack_missing(n, "");
 	if (access(group, F_OK) != 0)
 		return lack_if(true, n, "cannot be passed through: the IOMMU is off");
 	return lack_if(*n->use && !device_has_vfio(device), n,
@@ -194,7 +203,7 @@ static bool is_no_bridge(const char *name)
 	       strcmp(driver, "tun") != 0;
 }
 
-static char *lack_bridge(const struct need *n)
+static char *lack_bridge(struct need *n)
 {
 	char *obstacle = networks_obstacle(n->value);
 
@@ -206,8 +215,8 @@ static char *lack_bridge(const struct need *n)
 	obstacle = networks_advice(n->value);
 	/* A snapshot, an export or a backup may name a VLAN that was removed, or is another cluster's. */
 	if (!obstacle && strncmp(n->value, "hv-", strlen("hv-")) == 0)
-		return lack_if(true, n, "does not exist ('hvcluster network add' its VLAN)");
-	return obstacle ? obstacle : lack_if(true, n, "does not exist");
+		return lack_missing(n, " ('hvcluster network add' its VLAN)");
+	return obstacle ? obstacle : lack_missing(n, "");
 }
 
 /* Names, wildcards and loopback addresses count as the host's. */
@@ -259,7 +268,7 @@ static char *lack_object(const struct need *n, int code)
 }
 
 /* A network on a bridge or interface of the host is active even if that does not exist. */
-static char *lack_uplink(const struct need *n, const char *xml)
+static char *lack_uplink(struct need *n, const char *xml)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	_cleanup_values_ struct xpath_values names = xpath_all(
@@ -270,12 +279,14 @@ static char *lack_uplink(const struct need *n, const char *xml)
 	for (size_t i = 0; i < names.count; i++)
 		if (has_interface(names.at[i]))
 			return NULL;
-	return names.count ? hv_xasprintf("libvirt's network %s needs %s, which does not exist",
-					  n->value, names.at[0])
-			   : NULL;
+	if (!names.count)
+		return NULL;
+	n->faults = START_FAULT_MISSING;
+	return hv_xasprintf("libvirt's network %s needs %s, which does not exist", n->value,
+			    names.at[0]);
 }
 
-static char *lack_network(virConnectPtr v, const struct need *n)
+static char *lack_network(virConnectPtr v, struct need *n)
 {
 	virNetworkPtr network = virNetworkLookupByName(v, n->value);
 	_cleanup_free_ char *xml = NULL;
@@ -485,7 +496,7 @@ static char *lack_support(virConnectPtr v, const char *xml)
 	return hv_xasprintf(PHRASE_BAD_DEFINITION " the definition: %s", conn_error());
 }
 
-static char *lack(virConnectPtr v, const struct need *n)
+static char *lack(virConnectPtr v, struct need *n)
 {
 	switch ((int)n->kind) {
 	case NEED_POOL:
@@ -501,7 +512,7 @@ static char *lack(virConnectPtr v, const struct need *n)
 	case NEED_BRIDGE:
 		return lack_bridge(n);
 	case NEED_INTERFACE:
-		return lack_if(!has_interface(n->value), n, "does not exist");
+		return has_interface(n->value) ? NULL : lack_missing(n, "");
 	case NEED_NETWORK:
 		return lack_network(v, n);
 	case NEED_FILTER:

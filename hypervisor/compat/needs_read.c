@@ -9,6 +9,7 @@
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/message.h"
+#include "proto/start_faults.h"
 #include "proto/storage_kind.h"
 #include "proto/volume_name.h"
 
@@ -49,6 +50,20 @@ void needs_done(struct need_list *list)
 	}
 	free(list->at);
 	*list = (struct need_list){0};
+}
+
+void needs_mark_originals(xmlDocPtr doc, struct need_list *list)
+{
+	size_t nth = 0;
+
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		const char *file = original_of(disk).file;
+
+		for (size_t i = 0; file && i < list->count; i++)
+			if (strcmp(list->at[i].value, file) == 0)
+				list->at[i].original |= start_fault_original(nth);
+		nth += file != NULL;
+	}
 }
 
 /* A new folder stands for the files in it. */

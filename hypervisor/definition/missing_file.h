@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_DEFINITION_MISSING_FILE_H
 #define HV_HYPERVISOR_DEFINITION_MISSING_FILE_H
 
-/* Follows the file's name. clusterd looks for it in the hosts' verdicts. */
+/* Follows the file's name. clusterd/requests/verdict.c looks for it in verdicts without codes. */
 #define FILE_MISSING "does not exist"
 
 #endif

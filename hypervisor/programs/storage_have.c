@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* storage-probe --have: can a VM's start use a path, and the files that its image names? */
+/* storage-probe --faults: can a VM's start use a path, and the files that its image names? */
 #include "hypervisor/programs/storage_probe.h"
 
 #include "hypervisor/definition/missing_file.h"
@@ -7,6 +7,7 @@
 #include "hypervisor/programs/file_rights.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/image.h"
+#include "proto/start_faults.h"
 #include "storage/lvm/luns.h"
 
 #include <fcntl.h>
@@ -17,6 +18,7 @@
 struct use {
 	const struct qemu_user *user; /* NULL: QEMU does not open the path */
 	bool writes, image, chain;
+	uint64_t *faults;
 };
 
 /* The other files that an image's header names. */
@@ -32,24 +34,37 @@ static void links_done(struct links *links)
 }
 
 /* A path that root may not look at (NFS with root_squash) may still be open to QEMU. */
-char *path_missing(const char *path)
+static int path_error(const char *path)
 {
-	if (faccessat(AT_FDCWD, path, F_OK, AT_EACCESS) == 0 || errno == EACCES)
-		return NULL;
-	return errno == ENOENT ? hv_xstrdup(FILE_MISSING)
-			       : hv_xasprintf("cannot be used: %s", strerror(errno));
+	return faccessat(AT_FDCWD, path, F_OK, AT_EACCESS) == 0 || errno == EACCES ? 0 : errno;
 }
 
-static char *lack_file(const struct qemu_user *user, const char *path, bool writes)
+static char *error_words(int error)
 {
-	char *obstacle = path_missing(path);
+	return error == ENOENT ? hv_xstrdup(FILE_MISSING)
+			       : hv_xasprintf("cannot be used: %s", strerror(error));
+}
 
-	if (!obstacle && qemu_user_become(user)) {
-		obstacle = path_missing(path);
+char *path_missing(const char *path)
+{
+	int error = path_error(path);
+
+	return error ? error_words(error) : NULL;
+}
+
+static char *lack_file(const struct use *use, const char *path, bool writes)
+{
+	const struct qemu_user *user = use->user;
+	int error = path_error(path);
+	char *obstacle;
+
+	if (!error && qemu_user_become(user)) {
+		error = path_error(path);
 		qemu_user_leave();
 	}
-	if (!obstacle)
-		obstacle = lun_guest_obstacle(path);
+	if (error == ENOENT)
+		*use->faults |= START_FAULT_MISSING;
+	obstacle = error ? error_words(error) : lun_guest_obstacle(path);
 	return obstacle || !(user || writes) ? obstacle : file_rights_lack(user, path, writes);
 }
 
@@ -82,7 +97,7 @@ static struct links links_of(const struct qemu_user *user, const char *path)
 
 static char *lack_linked(const struct use *use, const char *relation, const char *path, bool writes)
 {
-	_cleanup_free_ char *how = path ? lack_file(use->user, path, writes) : NULL;
+	_cleanup_free_ char *how = path ? lack_file(use, path, writes) : NULL;
 
 	return how ? hv_xasprintf("%s %.200s, which %s", relation, path, how) : NULL;
 }
@@ -117,7 +132,7 @@ static char *lack_in_chain(const struct use *use, const char *top)
 }
 
 /* `stamp` is as after USE_STAMP. */
-static char *lack_stamp(const char *path, const char *stamp)
+static bool has_changed(const char *path, const char *stamp)
 {
 	char *rest;
 	uint64_t bytes = strtoull(stamp, &rest, 10);
@@ -129,7 +144,7 @@ static char *lack_stamp(const char *path, const char *stamp)
 
 	if (fd >= 0)
 		close(fd);
-	return changed ? hv_xstrdup(ORIGINAL_CHANGED) : NULL;
+	return changed;
 }
 
 static bool has_letter(const char *use, const char *letter)
@@ -137,22 +152,32 @@ static bool has_letter(const char *use, const char *letter)
 	return memchr(use, *letter, strcspn(use, USE_AS));
 }
 
-char *path_lack(const char *root, const char *letters, const char *path)
+char *path_lack(const char *root, const char *letters, const char *path, uint64_t *ret_faults)
 {
 	const char *label = strstr(letters, USE_AS);
 	struct qemu_user user = {0};
 	const struct use use = {.user = has_letter(letters, USE_QEMU) ? &user : NULL,
 				.writes = has_letter(letters, USE_WRITE),
 				.image = has_letter(letters, USE_IMAGE),
-				.chain = has_letter(letters, USE_CHAIN)};
-	char *obstacle;
+				.chain = has_letter(letters, USE_CHAIN),
+				.faults = ret_faults};
+	_cleanup_free_ char *obstacle = NULL;
 
+	*ret_faults = 0;
 	if (use.user) {
 		qemu_user_read(root, label ? label + 1 : NULL, &user);
 		user.gets_files &= !has_letter(letters, USE_OWNER);
 	}
-	obstacle = lack_file(use.user, path, use.writes);
-	if (!obstacle && has_letter(letters, USE_STAMP))
-		obstacle = lack_stamp(path, strstr(letters, USE_STAMP) + 1);
-	return obstacle || !use.image ? obstacle : lack_in_chain(&use, path);
+	obstacle = lack_file(&use, path, use.writes);
+	if (!obstacle && has_letter(letters, USE_STAMP) &&
+	    has_changed(path, strstr(letters, USE_STAMP) + 1))
+		*ret_faults |= START_FAULT_CHANGED;
+	if (!obstacle && use.image)
+		obstacle = lack_in_chain(&use, path);
+	if (obstacle)
+		*ret_faults |= START_FAULT_ANY;
+	if (!(*ret_faults & START_FAULT_CHANGED))
+		return steal_ptr(obstacle);
+	return hv_xasprintf(ORIGINAL_CHANGED "%s%s", obstacle ? ", and " : "",
+			    obstacle ? obstacle : "");
 }

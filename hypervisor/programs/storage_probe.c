@@ -23,8 +23,9 @@
  *
  * storage-probe --exists PATH - is it there? Nothing is read or written.
  *
- * storage-probe --have USE PATH... - can a VM use them so (file_use.h)? A line for each, which is
- * empty if it can. Headers of images are read, without a lock.
+ * storage-probe --faults USE PATH... - can a VM use them so (file_use.h)? A line for each: the number
+ * of proto/start_faults.h, a space, and the obstacle if there is one. Headers of images are read,
+ * without a lock. --have omits number and space, for a hypervisord of 0.19.0 that outlives its package.
  *
  * storage-probe --resolve PATH - prints it with its links resolved.
  *
@@ -180,11 +181,14 @@ static int probe_exists(const char *path)
 	return obstacle != NULL;
 }
 
-static int probe_many(int argc, char **argv)
+static int probe_many(int argc, char **argv, bool with_faults)
 {
 	for (int i = 0; i + 1 < argc; i += 2) {
-		_cleanup_free_ char *obstacle = path_lack("", argv[i], argv[i + 1]);
+		uint64_t faults;
+		_cleanup_free_ char *obstacle = path_lack("", argv[i], argv[i + 1], &faults);
 
+		if (with_faults)
+			printf("%u ", (unsigned)faults);
 		if (obstacle)
 			hv_text_flatten(obstacle);
 		printf("%.*s\n", HV_TEXT_MAX - 1, obstacle ? obstacle : "");
@@ -295,8 +299,10 @@ int main(int argc, char **argv)
 		return find_overlays(argc - 2, argv + 2);
 	if (argc > 1 && strcmp(argv[1], "--locked") == 0)
 		return print_locked(argc - 2, argv + 2);
+	if (argc > 1 && strcmp(argv[1], "--faults") == 0)
+		return probe_many(argc - 2, argv + 2, true);
 	if (argc > 1 && strcmp(argv[1], "--have") == 0)
-		return probe_many(argc - 2, argv + 2);
+		return probe_many(argc - 2, argv + 2, false);
 	if (strcmp(what, "--exists") == 0)
 		return probe_exists(argv[2]);
 	if (strcmp(what, "--space") == 0)

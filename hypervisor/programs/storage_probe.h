@@ -5,6 +5,8 @@
 
 #include "storage/probe.h"
 
+#include <stdint.h>
+
 /* storage_calls.c: prints "ERRNO VALUE". */
 int call_on_file(const char *word, const char *path);
 /* 1 if anybody has locked a part of the file, else 0, or -errno. `flags` are for open(). */
@@ -12,8 +14,11 @@ int path_locked(const char *path, int flags);
 
 /* storage_have.c: the end of a sentence about the path, malloc'ed; NULL: no obstacle. */
 char *path_missing(const char *path);
-/* `letters`: file_use.h. qemu.conf is read below `root`. */
-char *path_lack(const char *root, const char *letters, const char *path);
+/*
+ * `letters`: file_use.h. qemu.conf is read below `root`. *ret_faults: proto/start_faults.h, and only
+ * START_FAULT_CHANGED for a changed original that is otherwise sound.
+ */
+char *path_lack(const char *root, const char *letters, const char *path, uint64_t *ret_faults);
 
 /* storage_locks.c: prints nothing unless the place is on NFS. */
 void nfs_print_sight(const char *place);

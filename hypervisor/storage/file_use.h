@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * file_use.h - how a VM's start uses a path, as `storage-probe --have` is told: any of these letters,
+ * file_use.h - how a VM's start uses a path, as `storage-probe --faults` is told: any of these letters,
  * and last USE_AS with "USER:GROUP" if the definition names QEMU's user. "": it only has to exist.
  */
 #ifndef HV_HYPERVISOR_STORAGE_FILE_USE_H

@@ -19,16 +19,32 @@ uint64_t vm_definition(const struct vm *vm)
 	return name_of(vm->xml) + 3 * name_of(vm->changes);
 }
 
-const char *vm_verdict(const struct vm *vm, const struct node *n)
+/* NULL: the host has not checked the present definition. */
+static const struct unfit_hosts *verdict_of(const struct vm *vm, const struct node *n)
 {
+	static const struct unfit_hosts fit = {.obstacle = (char *)""};
 	const struct vm_fitness *f = &vm->fitness;
 
 	if (!(f->checked & n->fitness_bit) || f->definition != vm_definition(vm))
 		return NULL;
 	for (size_t i = 0; i < f->n_unfit; i++)
 		if (f->unfit[i].hosts & n->fitness_bit)
-			return f->unfit[i].obstacle;
-	return "";
+			return &f->unfit[i];
+	return &fit;
+}
+
+const char *vm_verdict(const struct vm *vm, const struct node *n)
+{
+	const struct unfit_hosts *verdict = verdict_of(vm, n);
+
+	return verdict ? verdict->obstacle : NULL;
+}
+
+uint64_t vm_verdict_faults(const struct vm *vm, const struct node *n)
+{
+	const struct unfit_hosts *verdict = verdict_of(vm, n);
+
+	return verdict ? verdict->faults : 0;
 }
 
 static void forget(struct vm_fitness *f, uint32_t hosts)
@@ -46,15 +62,17 @@ static void forget(struct vm_fitness *f, uint32_t hosts)
 	f->n_unfit = kept;
 }
 
-static void add_unfit(struct vm_fitness *f, uint32_t host, const char *obstacle)
+static void add_unfit(struct vm_fitness *f, uint32_t host, const char *obstacle, uint64_t faults)
 {
 	size_t i = 0;
 
-	while (i < f->n_unfit && strcmp(f->unfit[i].obstacle, obstacle) != 0)
+	while (i < f->n_unfit &&
+	       (f->unfit[i].faults != faults || strcmp(f->unfit[i].obstacle, obstacle) != 0))
 		i++;
 	if (i == f->n_unfit) {
 		f->unfit = hv_xrealloc(f->unfit, ++f->n_unfit, sizeof(*f->unfit));
-		f->unfit[i] = (struct unfit_hosts){.obstacle = hv_xstrdup(obstacle)};
+		f->unfit[i] =
+		    (struct unfit_hosts){.obstacle = hv_xstrdup(obstacle), .faults = faults};
 	}
 	f->unfit[i].hosts |= host;
 }
@@ -72,7 +90,8 @@ static uint32_t bit_of(struct cluster *c, struct node *n)
 	return n->fitness_bit;
 }
 
-void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char *obstacle)
+void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char *obstacle,
+		    uint64_t faults)
 {
 	struct vm_fitness *f = &vm->fitness;
 	uint32_t host = bit_of(c, n);
@@ -86,7 +105,7 @@ void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char
 	if (obstacle)
 		f->checked |= host;
 	if (obstacle && *obstacle)
-		add_unfit(f, host, obstacle);
+		add_unfit(f, host, obstacle, faults);
 	vm_touch(c, vm);
 }
 

@@ -13,7 +13,8 @@
 
 struct unfit_hosts {
 	uint32_t hosts;
-	char *obstacle; /* "bridge br7 does not exist" */
+	char *obstacle;	 /* "bridge br7 does not exist" */
+	uint64_t faults; /* proto/start_faults.h */
 };
 
 struct vm_fitness {
@@ -43,8 +44,11 @@ struct vm;
 uint64_t vm_definition(const struct vm *vm);
 /* The host's obstacle; "": it has none; NULL: it has not checked the present definition. */
 const char *vm_verdict(const struct vm *vm, const struct node *n);
+/* The codes of that obstacle; 0: there is none, or it came without codes. */
+uint64_t vm_verdict_faults(const struct vm *vm, const struct node *n);
 /* Of the present definition; `obstacle` as above. */
-void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char *obstacle);
+void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char *obstacle,
+		    uint64_t faults);
 void verdicts_forget_node(struct cluster *c, struct node *n);
 /* The verdicts were about the former models, and end with them. */
 void vm_set_devices(struct cluster *c, struct vm *vm, const char *models);
