@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/executor_priv.h"
 
+#include "base/text.h"
 #include "clusterd/backup_work.h"
 #include "clusterd/device_terms.h"
 #include "clusterd/move_job.h"
@@ -40,6 +41,7 @@ static void job_free(struct job *j)
 	host_control_cancel(j->release);
 	free(j->text);
 	free(j->evidence);
+	free(j->device_models);
 	overlay_keep(&j->found, NULL);
 	free(j);
 }
@@ -344,6 +346,7 @@ void executor_result(struct executor *e, const Hv__HvResult *r)
 	j->evidence = *r->evidence ? hv_xstrndup(r->evidence, HV_PATH_MAX) : NULL;
 	if (j->evidence)
 		hv_text_flatten(j->evidence);
+	text_set(&j->device_models, r->device_models);
 	overlay_keep(&j->found, r);
 	executor_job_done(j, (enum hv_rc)r->rc, r->text, r->observed);
 	log_info("op %llu: %s: %s%s%s", (unsigned long long)j->id, op_kind_name(j->kind),
@@ -392,6 +395,8 @@ static void propose_result(struct executor *e, const struct cluster *c, struct j
 	r.machine = j->machine;
 	if (j->evidence)
 		r.evidence = j->evidence;
+	if (j->device_models)
+		r.device_models = j->device_models;
 	if (op && op->vm && j->observed == HV__OBSERVED__OBSERVED_ABSENT)
 		r.cause = e->ops.cause(e->user, op->vm, j->cause);
 	r.began_us = j->began_us ? e->ops.time_at(e->user, j->began_us) : 0;

@@ -25,6 +25,7 @@ struct job {
 	enum hv_rc rc;
 	char *text;
 	char *evidence;	     /* RESET: folder of the evidence; NULL: none */
+	char *device_models; /* START: as in HvResult; NULL: none */
 	Hv__HvResult *found; /* overlays that START found, or a STEP's changes; NULL: none */
 	Hv__Observed observed;
 	Hv__Power power;  /* the host's power state before, as the fence device reported it */

@@ -246,6 +246,8 @@ void tell_result(struct link *l, const struct job *j, Hv__Observed observed, con
 	r.paused_us = j->paused_us;
 	r.link_bytes_per_s = j->link_bytes_per_s;
 	r.evidence = (char *)j->evidence;
+	if (observed == HV__OBSERVED__OBSERVED_RUNNING && j->device_models)
+		r.device_models = j->device_models;
 	r.step = j->changes;
 	r.overlays = j->found;
 	r.n_overlays = j->n_found;

@@ -124,6 +124,7 @@ static bool result_valid(const Hv__OpResult *r, const char **ret_why)
 	TRY(text_clean(r->evidence, HV_PATH_MAX), "result: bad path of the evidence");
 	TRY(text_clean(r->machine, HV_UUID_LEN), "result: bad UUID of a machine");
 	TRY(text_fits(r->output, ROLL_OUTPUT_MAX), "result: too much output");
+	TRY(text_clean(r->device_models, DEVICE_MODELS_MAX), "result: bad models of devices");
 	TRY(overlays_valid(r->overlays, r->n_overlays), "result: bad list of overlays");
 	return !r->step || step_valid(r->step, ret_why);
 }

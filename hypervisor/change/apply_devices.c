@@ -17,7 +17,7 @@ static char *card_obstacle(const struct apply *a)
 {
 	TREE_EACH (n, tree_section(a->new, "devices")) {
 		if (device_arrives(a, n) && host_device_is_passed(n))
-			return host_devices_forbid_start(a->step->v, a->change->xml, NULL);
+			return host_devices_forbid_start(a->step->v, a->change->xml, NULL, NULL);
 	}
 	return NULL;
 }

@@ -139,17 +139,24 @@ static char *use_fault(const struct check *c, const char *folder)
 	return fault;
 }
 
+static void note_model(struct check *c, const char *address, const char *model)
+{
+	if (*model && c->models.len + strlen(address) + strlen(model) + 2 < DEVICE_MODELS_MAX)
+		buffer_join(&c->models, " ", "%s=%s", address, model);
+}
+
 static char *check_device(struct check *c, const char *address)
 {
 	_cleanup_free_ char *model = copy_model(c->wanted, address), *title = device_title(address);
-	_cleanup_free_ char *folder = device_folder(address), *fault = NULL;
+	_cleanup_free_ char *folder = device_folder(address), *fault = NULL, *taken = NULL;
 
 	if (folder && !*model && device_is_held_by(c->users, folder, c->uuid)) {
 		free(model);
 		model = device_model(address, folder);
 	}
-	if (*model && c->models.len + strlen(address) + strlen(model) + 2 < DEVICE_MODELS_MAX)
-		buffer_join(&c->models, " ", "%s=%s", address, model);
+	if (folder && !*model && c->starts)
+		taken = device_model(address, folder);
+	note_model(c, address, taken ? taken : model);
 	if (!folder)
 		return NULL;
 	fault = model_fault(c, address, folder, model);
@@ -183,11 +190,18 @@ char *host_devices_lack(struct device_users *users, struct need *n)
 	return check_all(users, n, false);
 }
 
-char *host_devices_forbid_start(virConnectPtr v, const char *xml, const Hv__DeviceTerms *terms)
+char *host_devices_forbid_start(virConnectPtr v, const char *xml, const Hv__DeviceTerms *terms,
+				char **ret_models)
 {
 	_cleanup_(device_users_done) struct device_users users = {.v = v};
 	_cleanup_needs_ struct need_list needs = {0};
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+	char *obstacle;
 
-	return host_devices_need(doc, terms, &needs) ? check_all(&users, needs.at, true) : NULL;
+	if (!host_devices_need(doc, terms, &needs))
+		return NULL;
+	obstacle = check_all(&users, needs.at, true);
+	if (!obstacle && ret_models)
+		text_set(ret_models, needs.at->models);
+	return obstacle;
 }

@@ -4,8 +4,9 @@
  *
  * libvirt takes whatever is at an address, even the host's own network adapter. So a device must be of
  * the model that the VM has run with, and neither the host nor another guest may use it or a member of
- * its IOMMU group. A model is learned only from a guest that has the device; until then DeviceTerms
- * decides. A missing device is left to other needs, because a hook of libvirt may make it.
+ * its IOMMU group. A model is learned from the start that gives the device, or from a guest that has it;
+ * until then DeviceTerms decides. A missing device is left to other needs, because a hook of libvirt
+ * may make it.
  *
  * Terms may be NULL: then any model will do. Obstacles are malloc'ed, or NULL. Blocks.
  */
@@ -22,8 +23,12 @@
 bool host_devices_need(xmlDocPtr doc, const Hv__DeviceTerms *terms, struct need_list *list);
 /* Also sets n->models. */
 char *host_devices_lack(struct device_users *users, struct need *n);
-/* For the moment before each start: a verdict may be old, and unfit hosts are tried, too. */
-char *host_devices_forbid_start(virConnectPtr v, const char *xml, const Hv__DeviceTerms *terms);
+/*
+ * For the moment before each start: a verdict may be old, and unfit hosts are tried, too. Without an
+ * obstacle, *ret_models is replaced by the models that the VM gets, if any. `ret_models` may be NULL.
+ */
+char *host_devices_forbid_start(virConnectPtr v, const char *xml, const Hv__DeviceTerms *terms,
+				char **ret_models);
 /* Terms that ask another host for the models that this one has; NULL: the VM has no such device. */
 Hv__DeviceTerms *host_devices_as_here(const char *xml);
 

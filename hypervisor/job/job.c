@@ -77,6 +77,7 @@ static void job_freep(struct job **j)
 	free((*j)->memory_file);
 	free((*j)->leftover);
 	free((*j)->last_host);
+	free((*j)->device_models);
 	free_texts((*j)->overlays);
 	free_texts((*j)->places);
 	job_forget_found(*j);

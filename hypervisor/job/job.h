@@ -122,6 +122,7 @@ struct job {
 	uint64_t began_us, ended_us;
 	uint64_t paused_us, link_bytes_per_s; /* MIGRATE: as in HvResult */
 	char evidence[HV_PATH_MAX + 1];	      /* RESET: folder of the evidence */
+	char *device_models;		      /* START: as in HvResult; NULL: none */
 
 	/* Used by the main loop. */
 	uint32_t attempt;

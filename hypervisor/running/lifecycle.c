@@ -197,27 +197,28 @@ static enum job_step create_failed(struct job *j, const struct sight *s, const c
 	return JOB_DONE;
 }
 
-/* libvirt would start the VM on a bridge that has lost its VLAN, and take any device from the host. */
-static bool host_ready(struct job *j, virConnectPtr v, const char *xml)
+/* libvirt would start the VM on a bridge that has lost its VLAN. */
+static bool networks_ready(struct job *j, const char *xml)
 {
 	_cleanup_free_ char *obstacle = networks_obstacle_of_vm(xml);
 
-	if (!obstacle)
-		obstacle = host_devices_forbid_start(v, xml, j->devices);
 	if (obstacle)
 		job_finish(j, HV_HYPERVISOR, "%s", obstacle);
 	return !obstacle;
 }
 
-/* The last step before the start, so that the verdict is fresh and no stored file gets an address. */
-static bool units_ready(struct job *j, virConnectPtr v, char **xml, struct unit_claim *claim)
+/*
+ * libvirt would take any device from the host. This is the last step before the start, so that the
+ * check is fresh and no stored file gets a unit's address.
+ */
+static bool devices_ready(struct job *j, virConnectPtr v, char **xml, struct unit_claim *claim)
 {
 	_cleanup_free_ char *obstacle = NULL;
 
-	if (!j->devices || !*j->devices->named || *j->memory_file)
-		return true;
-	doing(j, "looking for free devices");
-	obstacle = named_devices_pick(v, j->devices->named, xml, claim);
+	doing(j, "looking at the host's devices");
+	obstacle = host_devices_forbid_start(v, *xml, j->devices, &j->device_models);
+	if (!obstacle && j->devices && *j->devices->named && !*j->memory_file)
+		obstacle = named_devices_pick(v, j->devices->named, xml, claim);
 	if (obstacle)
 		job_finish(j, HV_HYPERVISOR, "%s", obstacle);
 	return !obstacle;
@@ -232,10 +233,10 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	struct sight s;
 	bool exists, lost;
 
-	if (start_xml(j, &xml, &note) != HV_OK || !host_ready(j, v, xml) ||
+	if (start_xml(j, &xml, &note) != HV_OK || !networks_ready(j, xml) ||
 	    !start_files_ready(j, &xml, &note) || (!*j->memory_file && !admit_xml(j, v, &xml)) ||
 	    (!*j->memory_file && !host_open_xml(OPENING(j, v), &xml)) ||
-	    !units_ready(j, v, &xml, &claim))
+	    !devices_ready(j, v, &xml, &claim))
 		return JOB_DONE;
 	private_nics_set_mtu(&xml);
 	start_register_begin(j->uuid);

@@ -93,6 +93,9 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 	}
 	switch (res->observed) {
 	case HV__OBSERVED__OBSERVED_RUNNING:
+		/* The guest may end before a verdict has the models, and would then take any device. */
+		if (*res->device_models && gate_open(c, GATE_START_MODELS))
+			vm_set_devices(c, vm, res->device_models);
 		vm_running(c, vm, why_started(c, vm, res->text));
 		tell_warning(c, vm, res->text);
 		return;

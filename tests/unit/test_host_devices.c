@@ -83,7 +83,7 @@ static void expect(const char *xml, const char *words)
 
 static bool may_start(const char *xml)
 {
-	_cleanup_free_ char *obstacle = host_devices_forbid_start(v, xml, &terms);
+	_cleanup_free_ char *obstacle = host_devices_forbid_start(v, xml, &terms, NULL);
 
 	return !obstacle;
 }
@@ -93,6 +93,19 @@ static void run_guest(const char *xml)
 	_cleanup_domain_ virDomainPtr d = virDomainCreateXML(v, xml, 0);
 
 	cr_assert(d);
+}
+
+Test(host_devices, the_first_start_tells_the_model_before_any_verdict)
+{
+	_cleanup_free_ char *models = NULL;
+
+	terms.models = "";
+	terms.unknown = HV__DEVICE_TERMS__UNKNOWN__TAKE;
+	cr_assert_null(host_devices_forbid_start(v, RENDER, &terms, &models));
+	cr_assert_str_eq(models, CARD);
+	terms.models = models;
+	sh("echo 0x010400 >$c/class");
+	cr_assert(!may_start(RENDER), "a disk controller has got the address");
 }
 
 Test(host_devices, the_model_must_match_however_the_card_is_named)
