@@ -2,6 +2,7 @@
 #include "clusterd/driver_priv.h"
 
 #include "base/clock.h"
+#include "clusterd/op_result.h"
 #include "clusterd/process/logging.h"
 #include "proto/message.h"
 
@@ -10,6 +11,7 @@ uint64_t driver_propose(struct driver *d, const Hv__Event *ev, enum rl_entry_typ
 {
 	const char *why = NULL;
 	Hv__Event checked = *ev;
+	struct op_failure failure;
 
 	/*
 	 * Behind a barrier the log would refuse the event: its owner looks again when the barrier
@@ -19,11 +21,16 @@ uint64_t driver_propose(struct driver *d, const Hv__Event *ev, enum rl_entry_typ
 		return 0;
 	checked.proposer = d->self;
 	checked.at_us = driver_now_us(d);
+	if (op_result_is_unreadable(&checked, &failure)) {
+		log_error("op %llu fails: %s", (unsigned long long)failure.result.op, failure.text);
+		checked.op_result = &failure.result;
+		fenced = 0;
+	}
 	if (!event_valid(&checked, &why)) {
 		log_error("internal: an event of ours is malformed and not proposed: %s", why);
 		return 0;
 	}
-	return proposer_put(d->proposer, ev, type, fenced);
+	return proposer_put(d->proposer, &checked, type, fenced);
 }
 
 bool driver_pending(const struct driver *d, uint64_t mark)

@@ -2,6 +2,10 @@
 #include "clusterd/overlay_facts.h"
 
 #include "base/base.h"
+#include "base/text.h"
+#include "proto/message.h"
+#include "resource/state/level.h"
+#include "resource/state/overlay_list.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,7 +43,8 @@ char **overlay_wishes(const struct cluster *c, const struct vm *vm, Hv__HvJob *j
 {
 	job->find_overlays = vm->find_overlays;
 	job->overlays = vm->overlays;
-	job->n_overlays = vm->n_overlays;
+	job->n_overlays =
+	    texts_have(vm->overlays, vm->n_overlays, OVERLAY_LATEST) ? 0 : vm->n_overlays;
 	if (!vm->find_overlays)
 		return NULL;
 	return job->places = overlay_places(c, &job->n_places);
@@ -109,6 +114,53 @@ static const char *user_of(const struct cluster *c, const char *vm, const char *
 	return NULL;
 }
 
+/* NULL: no overlay lies on this one, or several do. */
+static Hv__Overlay *only_above(const Hv__HvResult *r, const Hv__Overlay *o)
+{
+	Hv__Overlay *above = NULL;
+
+	for (size_t i = 0; i < r->n_overlays; i++) {
+		if (strcmp(r->overlays[i]->lies_on, o->path) != 0)
+			continue;
+		if (above)
+			return NULL;
+		above = r->overlays[i];
+	}
+	return above != o ? above : NULL;
+}
+
+/* A link of a chain that raises no question, and that nobody names, is reported as part of the next. */
+static bool fold_link(const struct vm *vm, Hv__HvResult *r, const Hv__Overlay *o)
+{
+	Hv__Overlay *above = only_above(r, o);
+	bool in_order = above && (!o->has_data || o->base_written_us <= o->written_us) &&
+			(!above->has_data || o->written_us <= above->written_us);
+
+	if (!above || !(in_order || vm->restored) || *o->used_by ||
+	    texts_have(vm->overlays, vm->n_overlays, o->path) ||
+	    snapshot_file_find(&vm->snapshots, o->path))
+		return false;
+	message_set(&above->lies_on, o->lies_on);
+	above->base_is_device = o->base_is_device;
+	above->base_written_us = o->base_written_us;
+	above->created_us = o->created_us;
+	if (!above->has_data)
+		above->written_us = o->written_us;
+	above->has_data |= o->has_data;
+	return true;
+}
+
+/* Several disks with many snapshots have more overlays than an event takes. */
+static void fold_chains(const struct vm *vm, Hv__HvResult *r)
+{
+	for (size_t i = r->n_overlays; i-- > 0 && r->n_overlays > HV_MAX_OVERLAYS;) {
+		if (!fold_link(vm, r, r->overlays[i]))
+			continue;
+		hv__overlay__free_unpacked(r->overlays[i], NULL);
+		r->overlays[i] = r->overlays[--r->n_overlays];
+	}
+}
+
 void overlay_report(const struct cluster *c, const char *vm, Hv__HvResult *kept, Hv__OpResult *ret)
 {
 	for (size_t i = 0; i < kept->n_overlays; i++) {
@@ -119,6 +171,8 @@ void overlay_report(const struct cluster *c, const char *vm, Hv__HvResult *kept,
 			free(o->used_by);
 		o->used_by = hv_xstrdup(user ? user : "");
 	}
+	if (cluster_vm(c, vm) && gate_open(c, GATE_NEWEST_CHAIN))
+		fold_chains(cluster_vm(c, vm), kept);
 	ret->overlays = kept->overlays;
-	ret->n_overlays = kept->n_overlays;
+	ret->n_overlays = kept->n_overlays <= HV_MAX_OVERLAYS ? kept->n_overlays : 0;
 }

@@ -15,7 +15,10 @@ char **overlay_places(const struct cluster *c, size_t *ret_count);
 char **overlay_wishes(const struct cluster *c, const struct vm *vm, Hv__HvJob *job);
 /* Keeps the overlays of an answer in the place of what was kept; none, or NULL: nothing. */
 void overlay_keep(Hv__HvResult **kept, const Hv__HvResult *r);
-/* Puts them into the result that is proposed, each with the other VM that has it as a disk. */
+/*
+ * Puts them into the result that is proposed, each with the other VM that has it as a disk. Long chains
+ * are shortened. If there are still too many, the result has none.
+ */
 void overlay_report(const struct cluster *c, const char *vm, Hv__HvResult *kept, Hv__OpResult *ret);
 
 #endif

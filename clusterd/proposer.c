@@ -68,7 +68,7 @@ uint64_t proposer_put(struct proposer *p, const Hv__Event *ev, enum rl_entry_typ
 	item = &p->items[p->count];
 	*item = (struct proposal){.mark = p->next_mark, .type = type, .fenced = fenced};
 	item->len = hv__event__get_packed_size(&body);
-	if (item->len > HV_EVENT_MAX - 128)
+	if (item->len > PROPOSER_EVENT_MAX)
 		return 0;
 	item->body = hv_xcalloc(1, item->len);
 	hv__event__pack(&body, item->body);

@@ -21,6 +21,7 @@
 
 #define PROPOSER_MAX                                                                               \
 	4096 /* proposals waiting or in flight; commands are refused above half of it */
+#define PROPOSER_EVENT_MAX (HV_EVENT_MAX - 128) /* packed; the rest is for the stamp */
 
 struct proposer;
 struct proposer_ops {

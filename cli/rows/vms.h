@@ -97,10 +97,10 @@ COMMAND("vm", "start", "VM [HOST]", "start a VM, and keep it running",
 DESTROYS("vm", "overlay", "VM PATH...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
-	"it, the VM is not started before this command. With PATH the VM starts with that overlay, with\n"
-	"'none' with the disks that the cluster knows. 'latest' in place of the files takes, among the\n"
-	"branches of its snapshots, the one of each disk that was written last.\n"
-	"A single overlay that was written after its base is used without this command.",
+	"it, the VM is not started before this command. Give a PATH for each disk in doubt: the top of a\n"
+	"chain of overlays, or the disk's own file. With 'none' the VM starts with the disks that the cluster\n"
+	"knows. 'latest' in place of the files takes the chain or branch of each disk that was written last.\n"
+	"A disk's only chain is used without this command if each file was written after its base.",
 	2, 1 + HV_MAX_OVERLAYS, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay,
 	ANSWER(json_accepted))
 COMMAND("vm", "stop", "VM...", "shut a VM down, and keep it stopped",

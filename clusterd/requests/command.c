@@ -277,7 +277,7 @@ static enum hv_rc prepare_vm_overlay(const struct cluster *c, const Hv__VmOverla
 		plan->text = clash_files(c, vm->uuid, overlay->files, overlay->n_files);
 	else if (!gate_open(c, GATE_LATEST_BRANCH))
 		return command_refuse_closed(c, GATE_LATEST_BRANCH, plan);
-	else if (!vm->compare_snapshots)
+	else if (!vm->compare_snapshots && !gate_open(c, GATE_NEWEST_CHAIN))
 		plan->text =
 		    hv_xasprintf("VM '%s' has no branches of snapshots to choose from", vm->name);
 	if (!plan->text)

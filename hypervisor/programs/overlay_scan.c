@@ -12,7 +12,8 @@
 #include <unistd.h>
 
 struct image {
-	char *path;
+	char *path, *base_path;
+	bool named; /* as a place, or as a base of one */
 	struct identity self, base;
 	uint64_t written_us, created_us, base_written_us;
 	bool has_data;
@@ -52,16 +53,29 @@ static bool read_overlay(int fd, const char *path, struct image *ret)
 	ret->base_written_us = usec(st.st_mtim.tv_sec, (uint32_t)st.st_mtim.tv_nsec);
 	ret->has_data = image_has_data(fd);
 	ret->created_us = created_us(fd);
+	ret->base_path = steal_ptr(base);
 	return true;
 }
 
-static void look_at(struct scan *s, const char *path)
+/* Two names in a folder stay two overlays, because another VM may use the file by either. */
+static bool is_listed(const struct scan *s, const struct stat *st, bool named)
 {
-	struct image image = {0};
+	const struct identity file = identity_of(st);
+
+	for (size_t i = 0; i < s->count && (named || s->images[i].named); i++)
+		if (identity_compare(&s->images[i].self, &file) == 0)
+			return true;
+	return false;
+}
+
+static void look_at(struct scan *s, const char *path, bool named)
+{
+	struct image image = {.named = named};
 	struct stat st;
 	int fd;
 
-	if (stat(path, &st) != 0 || (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)))
+	if (stat(path, &st) != 0 || (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)) ||
+	    is_listed(s, &st, named))
 		return;
 	fd = image_open(path, &st);
 	if (fd < 0)
@@ -90,7 +104,7 @@ static bool look_in(struct scan *s, const char *place)
 	if (stat(place, &st) != 0)
 		return errno == ENOENT;
 	if (!S_ISDIR(st.st_mode)) {
-		look_at(s, place);
+		look_at(s, place, true);
 		return true;
 	}
 	fd = image_open(place, &st);
@@ -103,7 +117,7 @@ static bool look_in(struct scan *s, const char *place)
 		_cleanup_free_ char *path = hv_xasprintf("%s/%s", place, entry->d_name);
 
 		if (entry->d_type != DT_DIR)
-			look_at(s, path);
+			look_at(s, path, false);
 		errno = 0;
 	}
 	closedir(d);
@@ -111,6 +125,14 @@ static bool look_in(struct scan *s, const char *place)
 }
 
 /* ---- what lies on what */
+
+/* The files between a named overlay and its disk may be anywhere. */
+static void follow_bases(struct scan *s)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (s->images[i].named)
+			look_at(s, s->images[i].base_path, true);
+}
 
 static void find_bases(struct scan *s, char *const *disks, size_t n_disks)
 {
@@ -158,8 +180,10 @@ bool overlay_scan(char *const *disks, size_t n_disks, char *const *places, size_
 		if (!ok)
 			fprintf(out, "%s: %s\n", places[i], strerror(errno));
 	}
-	if (ok)
+	if (ok) {
+		follow_bases(&s);
 		find_bases(&s, disks, n_disks);
+	}
 	for (size_t i = 0; i < s.count; i++)
 		make_printable(s.images[i].path);
 	for (size_t i = 0; i < s.count; i++) {
@@ -171,7 +195,11 @@ bool overlay_scan(char *const *disks, size_t n_disks, char *const *places, size_
 				(unsigned long long)m->created_us,
 				(unsigned long long)m->base_written_us, m->has_data, m->base.device,
 				m->path, m->lies_on);
-		free(m->path);
+	}
+	/* Only now: `lies_on` is the path of another image. */
+	for (size_t i = 0; i < s.count; i++) {
+		free(s.images[i].path);
+		free(s.images[i].base_path);
 	}
 	free(s.images);
 	return ok;

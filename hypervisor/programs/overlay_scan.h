@@ -14,14 +14,14 @@
 #include <stdio.h>
 
 /*
- * Looks at each of `places` (a folder: at each file in it) and prints a line for every overlay that
- * lies on one of `disks`, or on another such overlay:
+ * Looks at each of `places` (a folder: at each file in it; a file: at its bases, too), and prints a
+ * line for every overlay that lies on one of `disks`, or on another such overlay:
  *
  *   WRITTEN CREATED BASE-WRITTEN HAS-DATA BASE-IS-DEVICE <tab> PATH <tab> BASE
  *
  * Times are microseconds since 1970 by the clock of the storage; CREATED is 0 where the file system
  * does not tell. BASE is the disk as it was given, or the PATH of the overlay below. False: a place
- * cannot be looked at, and `out` has the reason instead.
+ * cannot be looked at, and `out` has the reason instead. Files come before folders in `places`.
  */
 bool overlay_scan(char *const *disks, size_t n_disks, char *const *places, size_t n_places,
 		  FILE *out);

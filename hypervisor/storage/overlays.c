@@ -2,6 +2,7 @@
 #include "hypervisor/storage/overlays.h"
 
 #include "base/child.h"
+#include "base/text.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/storage_kind.h"
@@ -11,7 +12,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define SAID_MAX (64 * 1024)
+#define FOUND_MAX 400 /* 16 disks of 25 layers */
+#define SAID_MAX (256 * 1024)
 
 struct texts {
 	char **items;
@@ -75,7 +77,7 @@ static bool take_lines(struct job *j, char *said)
 			return false;
 		j->found = hv_xrealloc(j->found, j->n_found + 1, sizeof(*j->found));
 		j->found[j->n_found++] = o;
-		if (j->n_found > HV_MAX_OVERLAYS || strlen(o->path) > HV_PATH_MAX ||
+		if (j->n_found > FOUND_MAX || strlen(o->path) > HV_PATH_MAX ||
 		    strlen(o->lies_on) > HV_PATH_MAX)
 			return false;
 	}
@@ -106,7 +108,7 @@ static bool look(struct job *j, const struct texts *disks, const struct texts *p
 	if (status == 0)
 		job_finish(j, HV_HELD,
 			   "more than %d overlays lie on its disks, or one with a long name",
-			   HV_MAX_OVERLAYS);
+			   FOUND_MAX);
 	else
 		job_finish(j, HV_IO, "overlays of its disks cannot be looked for: %s",
 			   status == CHILD_HANGS ? "its storage does not answer" : said);
@@ -147,13 +149,21 @@ static const Hv__Overlay *found_of(const struct job *j, const char *path)
 	return NULL;
 }
 
+/* A disk that is named itself stays as it is. */
 static bool put_on(struct job *j, const char *path)
 {
 	const Hv__Overlay *o = found_of(j, path);
+	_cleanup_texts_ struct texts disks = {0};
 	_cleanup_free_ char *why = NULL;
 	char *xml;
 	size_t len;
 
+	disks.n = definition_disks(j->xml, j->xml_len, &disks.items);
+	if (texts_have(disks.items, disks.n, path))
+		return true;
+	for (size_t i = 0; o && i < j->n_found && !texts_have(disks.items, disks.n, o->lies_on);
+	     i++)
+		o = found_of(j, o->lies_on);
 	if (!o) {
 		job_finish(j, HV_HELD, "%s is no overlay of a disk of this VM", path);
 		return false;
@@ -178,10 +188,10 @@ bool overlays_settle(struct job *j)
 		return true;
 	job_forget_found(j);
 	disks.n = definition_disks(j->xml, j->xml_len, &disks.items);
-	if (j->find_overlays)
-		places_of(j, &disks, &places);
 	for (size_t i = 0; i < j->n_overlays; i++)
 		texts_add(&places, hv_xstrdup(j->overlays[i]));
+	if (j->find_overlays)
+		places_of(j, &disks, &places);
 	if (!disks.n || !places.n)
 		return true;
 	if (!look(j, &disks, &places))

@@ -6,7 +6,7 @@
  *
  *   job.find_overlays   finds overlays on the VM's disks. If there are any, nothing is started: the
  *                       job ends with HV_HELD and job.found, and the cluster decides.
- *   job.overlays        what was decided: these are put on the disks on which they lie.
+ *   job.overlays        what was decided: these are put on the disks at the bottom of their chains.
  *
  * Looked for are the folders of the VM's own disks; for a disk that is a device job.places.
  */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/overlay.h"
 
+#include "base/text.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/storage.h"
@@ -11,25 +12,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#define ADVICE_ROOM 200 /* for the rest of the reason's sentence in an answer */
+
 enum verdict { IGNORED, USED, DOUBTFUL };
 
-/* ---- one overlay */
-
-/* Is the overlay another VM's disk, or below one? */
-static bool is_of_others(const Hv__OpResult *res, const Hv__Overlay *o)
-{
-	for (size_t depth = 0; o && depth <= res->n_overlays; depth++) {
-		const Hv__Overlay *above = NULL;
-
-		if (*o->used_by)
-			return true;
-		for (size_t i = 0; i < res->n_overlays && !above; i++)
-			if (strcmp(res->overlays[i]->lies_on, o->path) == 0)
-				above = res->overlays[i];
-		o = above;
-	}
-	return false;
-}
+/* ---- one overlay, before GATE_NEWEST_CHAIN */
 
 static bool is_covered(const Hv__OpResult *res, const Hv__Overlay *o)
 {
@@ -59,31 +46,26 @@ static bool has_rival(const Hv__OpResult *res, const Hv__Overlay *o)
 
 static enum verdict judge(const Hv__OpResult *res, const Hv__Overlay *o, const char **ret_why)
 {
-	if (is_of_others(res, o) || is_left(o))
+	if (overlay_is_of_others(res, o) || is_left(o))
 		return IGNORED;
 	*ret_why = "another overlay lies on it";
 	if (is_covered(res, o))
 		return DOUBTFUL;
 	if (!o->has_data)
 		return IGNORED;
-	*ret_why = "its base is a device, which does not tell when it was written";
-	if (o->base_is_device)
+	*ret_why = overlay_time_doubt(o, o->written_us);
+	if (*ret_why)
 		return DOUBTFUL;
-	*ret_why = "its base was written after it";
-	if (o->base_written_us > o->written_us)
-		return DOUBTFUL;
-	*ret_why = "it was made long before its base was written for the last time";
-	if (o->created_us && o->base_written_us > o->created_us + OVERLAY_LEFT_US)
-		return DOUBTFUL;
-	*ret_why = "its base has other overlays, too";
+	*ret_why = OVERLAY_HAS_RIVALS;
 	return has_rival(res, o) ? DOUBTFUL : USED;
 }
 
 static enum verdict judge_restored(const Hv__OpResult *res, const Hv__Overlay *o,
 				   const char **ret_why)
 {
-	*ret_why = "the backup that the VM was restored from does not know it";
-	return !is_of_others(res, o) && (o->has_data || is_covered(res, o)) ? DOUBTFUL : IGNORED;
+	*ret_why = OVERLAY_UNKNOWN_TO_BACKUP;
+	return !overlay_is_of_others(res, o) && (o->has_data || is_covered(res, o)) ? DOUBTFUL
+										    : IGNORED;
 }
 
 static bool lies_on_disk(const Hv__OpResult *res, const Hv__Overlay *o)
@@ -96,12 +78,15 @@ static bool lies_on_disk(const Hv__OpResult *res, const Hv__Overlay *o)
 
 /* ---- what becomes of the VM */
 
-static void hold(struct cluster *c, struct vm *vm, const char *text)
+/* `unlisted`: the search has ended without a list, and would do so again. */
+static void hold(struct cluster *c, struct vm *vm, const char *text, bool unlisted)
 {
 	overlays_forget(vm);
 	vm->find_overlays = true;
 	if (vm->state == VM_PENDING)
-		vm_give_up(c, vm, WHY(OVERLAY_HELD, .subject = vm->name, .text = text));
+		vm_give_up(
+		    c, vm,
+		    WHY(OVERLAY_HELD, .subject = vm->name, .text = text, .number = unlisted));
 }
 
 static void choose(struct vm *vm, const char *path)
@@ -110,16 +95,15 @@ static void choose(struct vm *vm, const char *path)
 	vm->overlays[vm->n_overlays++] = hv_xstrdup(path);
 }
 
-void overlay_found(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
+static char *doubt_text(const char *overlay, const char *disk, const char *why)
 {
-	hv_node_id node = vm->node;
+	return hv_xasprintf("%s lies on its disk %s, and %s", overlay, disk, why);
+}
 
+/* Before GATE_NEWEST_CHAIN. Returns the first doubt, or NULL. */
+static char *choose_single(struct vm *vm, const Hv__OpResult *res)
+{
 	overlays_forget(vm);
-	vm_absent(c, vm, why_same(&vm->reason));
-	if (!res->n_overlays) {
-		hold(c, vm, res->text);
-		return;
-	}
 	for (size_t i = 0; i < res->n_overlays; i++) {
 		const Hv__Overlay *o = res->overlays[i];
 		const char *why = "";
@@ -130,25 +114,117 @@ void overlay_found(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
 			continue;
 		if (lies_on_disk(res, o))
 			v = vm->restored ? judge_restored(res, o, &why) : judge(res, o, &why);
-		if (v == DOUBTFUL) {
-			_cleanup_free_ char *text = hv_xasprintf("%s lies on its disk %s, and %s",
-								 o->path, o->lies_on, why);
-
-			hold(c, vm, text);
-			return;
-		}
+		if (v == DOUBTFUL)
+			return doubt_text(o->path, o->lies_on, why);
 		if (v == USED)
 			choose(vm, o->path);
+	}
+	return NULL;
+}
+
+/* True for one overlay of each disk. */
+static bool is_first_on_disk(const Hv__OpResult *res, size_t nth)
+{
+	for (size_t i = 0; i < nth; i++)
+		if (strcmp(res->overlays[i]->lies_on, res->overlays[nth]->lies_on) == 0)
+			return false;
+	return lies_on_disk(res, res->overlays[nth]);
+}
+
+/* Has an administrator named the disk itself, or an overlay on it? */
+static bool is_decided(const struct vm *vm, const Hv__OpResult *res, const char *disk)
+{
+	for (size_t i = 0; i < vm->n_overlays; i++) {
+		const char *below = overlay_disk_of(res, vm->overlays[i]);
+
+		if (strcmp(below ? below : vm->overlays[i], disk) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Adds the files of all disks to the first doubt, if they fit. */
+static char *advice_text(const struct vm *vm, const char *doubt)
+{
+	_cleanup_buffer_ struct buffer files = {0};
+	char *text;
+
+	for (size_t i = 0; i < vm->n_overlays; i++)
+		buffer_join(&files, " ", "%s", vm->overlays[i]);
+	if (vm->n_overlays == 1)
+		return hv_xstrdup(doubt);
+	text = hv_xasprintf("%s. FILE is one for each disk: %s", doubt, files.data);
+	if (strlen(text) <= HV_TEXT_MAX - ADVICE_ROOM)
+		return text;
+	free(text);
+	return hv_xasprintf(
+	    "%zu disks have overlays, and 'latest' as FILE takes the newest of each; %s",
+	    vm->n_overlays, doubt);
+}
+
+/* Adds a file for each disk that the administrator has not decided. Returns the doubt, or NULL. */
+static char *choose_chains(struct vm *vm, const Hv__OpResult *res)
+{
+	bool latest =
+	    vm->overlays_named && texts_have(vm->overlays, vm->n_overlays, OVERLAY_LATEST);
+	_cleanup_free_ char *doubt = NULL;
+
+	if (latest || !vm->overlays_named)
+		overlays_forget(vm);
+	for (size_t i = 0; i < res->n_overlays; i++) {
+		const char *disk = res->overlays[i]->lies_on;
+		struct overlay_chain chain;
+
+		if (!is_first_on_disk(res, i) || is_decided(vm, res, disk))
+			continue;
+		chain = overlay_chain_of(vm, res, disk);
+		if (chain.top && vm->n_overlays == HV_MAX_OVERLAYS)
+			return hv_xstrdup("too many files were named");
+		if (chain.top)
+			choose(vm, chain.top);
+		if (chain.doubt && !latest && !doubt)
+			doubt = doubt_text(chain.top, disk, chain.doubt);
+	}
+	return doubt ? advice_text(vm, doubt) : NULL;
+}
+
+void overlay_found(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
+{
+	bool chains = gate_open(c, GATE_NEWEST_CHAIN);
+	_cleanup_free_ char *doubt = NULL;
+	hv_node_id node = vm->node;
+
+	vm_absent(c, vm, why_same(&vm->reason));
+	/* Without a search the host has refused a chosen file. */
+	if (!res->n_overlays || (chains && !vm->find_overlays)) {
+		hold(c, vm, res->text, chains && vm->find_overlays);
+		return;
+	}
+	doubt = (chains ? choose_chains : choose_single)(vm, res);
+	if (doubt) {
+		hold(c, vm, doubt, false);
+		return;
 	}
 	vm->find_overlays = false;
 	if (vm->state == VM_PENDING)
 		vm->prefer = node;
 	for (size_t i = 0; i < vm->n_overlays; i++)
-		journal_why(c, SEV_WARNING, "vm", vm->name, "devices", "overlay",
-			    WHY(OVERLAY_USED, .text = vm->overlays[i]));
+		if (overlay_disk_of(res, vm->overlays[i]) || !chains)
+			journal_why(c, SEV_WARNING, "vm", vm->name, "devices", "overlay",
+				    WHY(OVERLAY_USED, .text = vm->overlays[i]));
 }
 
 /* ---- vm overlay */
+
+/* The files may leave out a disk that has overlays, too. The comparison of snapshots asks by itself. */
+static bool searches_again(const struct cluster *c, const struct vm *vm, const Hv__VmOverlay *cmd)
+{
+	bool unlisted = vm->reason.code == REASON_OVERLAY_HELD && vm->reason.number;
+
+	if (!gate_open(c, GATE_NEWEST_CHAIN) || !cmd->n_files || vm->compare_snapshots)
+		return false;
+	return !unlisted || texts_have(cmd->files, cmd->n_files, OVERLAY_LATEST);
+}
 
 struct answer admin_vm_overlay(struct cluster *c, const char *actor, const Hv__VmOverlay *cmd)
 {
@@ -163,7 +239,8 @@ struct answer admin_vm_overlay(struct cluster *c, const char *actor, const Hv__V
 	overlays_forget(vm);
 	for (size_t i = 0; i < cmd->n_files; i++)
 		choose(vm, cmd->files[i]);
-	vm->find_overlays = false;
+	vm->find_overlays = searches_again(c, vm, cmd);
+	vm->overlays_named = vm->find_overlays;
 	vm_forget_failures(c, vm);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "devices", cmd->n_files ? "overlay" : "as known",
 		    WHY(ADMIN, .subject = actor));

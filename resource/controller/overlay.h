@@ -6,14 +6,15 @@
  * taken after its last report only the overlay tells: a file that names the VM's disk as its base, in
  * which is what the guest has written since. So the first start after the loss of a host looks for
  * overlays (vm->find_overlays). Where there are any nothing is started; the result has them, and one
- * of these is decided here:
+ * of these is decided here for each disk:
  *
- *   use      the only overlay of the disk, written after the disk was written for the last time
+ *   use      the top of the disk's only chain, if each file was written after the one below it
  *   ignore   overlays that say nothing new: empty ones, the disks of other VMs, and those that the
  *            disk was written OVERLAY_LEFT_US after: the VM was on the disk itself then, so they were
  *            merged into it, or are clones of it
  *   hold     in all other cases, and where the disk is a device, whose times say nothing. The VM is
- *            FAILED until `vm overlay` decides.
+ *            FAILED until `vm overlay` decides. The search is then repeated, and holds the VM again
+ *            if a disk in doubt has got no file.
  *
  * All times are of the storage's own clock.
  *
@@ -25,9 +26,8 @@
 #ifndef HV_RESOURCE_CONTROLLER_OVERLAY_H
 #define HV_RESOURCE_CONTROLLER_OVERLAY_H
 
+#include "resource/controller/overlay_chain.h"
 #include "resource/state/cluster_priv.h"
-
-#define OVERLAY_LEFT_US (300 * HV_US_PER_S)
 
 /* The VM's start was held (HV_HELD), and the VM is absent. */
 void overlay_found(struct cluster *c, struct vm *vm, const Hv__OpResult *res);

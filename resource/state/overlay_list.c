@@ -13,6 +13,7 @@ void overlay_doubt(struct cluster *c, struct vm *vm)
 	if (vm->task && (vm->task->flags & TASK_OWNS_DISKS))
 		return;
 	vm->find_overlays = true;
+	vm->overlays_named = false; /* the VM may have run on them, and got more */
 	vm_touch(c, vm);
 }
 
@@ -23,6 +24,7 @@ void overlays_forget(struct vm *vm)
 	free(vm->overlays);
 	vm->overlays = NULL;
 	vm->n_overlays = 0;
+	vm->overlays_named = false;
 }
 
 void overlays_forget_attached(struct vm *vm)

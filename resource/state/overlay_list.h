@@ -5,7 +5,7 @@
 
 #include "resource/state/cluster_priv.h"
 
-/* In place of files: of each disk the branch that was written last (task/snapshot_compare.c). */
+/* In place of files: of each disk the branch or chain that was written last. */
 #define OVERLAY_LATEST "/"
 
 /* The VM's owner was lost, and the VM is proven absent: its next start looks for overlays. */

@@ -65,6 +65,7 @@ struct vm {
 	bool removing;		/* is deleted once stopped */
 	bool arriving;		/* to be resumed by its owner when it is found paused there */
 	bool find_overlays;	/* before its next start: its host was lost (overlay.h) */
+	bool overlays_named;	/* by an administrator: that search is only for the other disks */
 	bool restored;		/* from a backup, and has not run since (overlay.h) */
 	bool compare_snapshots; /* before its next start (task/snapshot_compare.h) */
 	bool is_template;	/* never starts, and its disks do not change (task/template.c) */

@@ -200,6 +200,7 @@ static const struct field vm_fields[] = {
 	TEXT(3301, saved.cpu_vendor),
 	NUMBER(3560, template_id),
 	RECORD(4001, firewall, vm_firewall),
+	NUMBER(4050, overlays_named),
 };
 static bool vm_valid(const void *item)
 {

@@ -91,6 +91,22 @@ def test_a_disk_that_was_moved_and_a_medium_that_was_ejected(lab, cluster):
     assert disks(lab, cluster.vms()["db"]["node"]) == {"vda": MOVED, "sdc": "-"}
 
 
+def test_a_chain_of_unreported_overlays_is_used_whole(lab, cluster):
+    cluster.run("vm", "add", *lab.mkguest("db"), "--wait")
+    wait_until(lambda: len(lab.beats("db")) > 3, PATIENCE, "db speaks")
+    host = cluster.vms()["db"]["node"]
+    cluster.host = next(other for other in lab.hosts if other != host)
+    allow_slow_restarts(cluster)
+    lab.signal(host, "clusterd", "STOP")
+    for file in OVERLAY, MOVED:
+        snapshot(lab, host, file)
+        before = len(lab.beats("db"))
+        wait_until(lambda: len(lab.beats("db")) > before + 2, PATIENCE, "db writes to its overlay")
+    lab.off(host)
+    wait_until(lambda: set(lab.guests().get("db", [])) - {host}, PATIENCE, "db runs elsewhere")
+    assert disks(lab, cluster.wait_running(["db"])["db"]["node"])["vda"] == MOVED
+
+
 def test_in_doubt_the_vm_is_held_until_somebody_decides(lab, cluster):
     """Two overlays that its host had no time to report: none is taken for the right one."""
     cluster.run("vm", "add", *lab.mkguest("db"), "--wait")

@@ -4,6 +4,7 @@
 
 #include "resource/controller/overlay.h"
 #include "resource/state/level.h"
+#include "resource/state/overlay_list.h"
 
 #include <criterion/criterion.h>
 
@@ -26,15 +27,21 @@ static Hv__Overlay overlay(const char *path, const char *lies_on)
 }
 
 /* web1 ran on host1, which is off; it is to be started elsewhere. */
-static struct world *lost(void)
+static struct world *lost_at(uint32_t level)
 {
-	struct world *w = world_with_web1(3, 1);
+	struct world *w = world_of_level(3, level);
 
+	running_vm(w, "web1", 1);
 	view(w, "23", "", false);
 	fence_result(w, 1, HV_OK);
 	cr_assert_eq(vm(w, "web1")->state, VM_STARTING);
 	cr_assert(vm(w, "web1")->find_overlays);
 	return w;
+}
+
+static struct world *lost(void)
+{
+	return lost_at(HV_LEVEL);
 }
 
 /* The VM's start found these. */
@@ -192,7 +199,7 @@ Test(brain_overlay, in_doubt_the_vm_is_held)
 
 	found(w, two, 2);
 	assert_held(w, "its base has other overlays");
-	w = lost();
+	w = lost_at(gate_level(GATE_NEWEST_CHAIN) - 1);
 	found(w, chain, 2);
 	assert_held(w, "another overlay lies on it");
 	w = lost();
@@ -232,6 +239,8 @@ Test(brain_overlay, an_administrator_decides)
 		found(w, two, 2);
 		decide(w, with ? SNAPSHOT : NULL);
 		cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+		if (with)
+			found(w, two, 2);
 		assert_starts_with(w, with ? SNAPSHOT : NULL);
 	}
 }
@@ -266,4 +275,135 @@ Test(brain_overlay, a_host_of_the_former_release_does_not_look)
 	cr_assert_eq(vm(w, "web1")->state, VM_STARTING);
 	cr_assert(!vm(w, "web1")->find_overlays);
 	world_free(w);
+}
+
+/* ---- chains, and several disks */
+
+#define DISK2 "/srv/data.img"
+#define TOP "/srv/web1.top"
+
+static Hv__Overlay later(const char *path, const Hv__Overlay *base)
+{
+	Hv__Overlay o = overlay(path, base->path);
+
+	o.base_written_us = o.created_us = base->written_us;
+	o.written_us = base->written_us + HV_US_PER_S;
+	return o;
+}
+
+Test(brain_overlay, the_top_of_the_only_chain_is_used)
+{
+	Hv__Overlay first = overlay(SNAPSHOT, DISK), top = later(TOP, &first);
+	Hv__Overlay list[] = {later("/srv/empty", &top), top, first};
+
+	list[0].has_data = false;
+	for (int empty = 0; empty < 2; empty++) {
+		struct world *w = lost();
+
+		list[2].has_data = !empty;
+		found(w, list, 3);
+		assert_starts_with(w, TOP);
+	}
+}
+
+Test(brain_overlay, a_doubt_anywhere_in_the_chain_holds_it)
+{
+	Hv__Overlay first = overlay(SNAPSHOT, DISK);
+	Hv__Overlay list[] = {first, later(TOP, &first), later("/srv/rival", &first)};
+	struct world *w = lost();
+
+	list[1].written_us++;
+	found(w, list, 3);
+	assert_held(w, TOP " lies on its disk " DISK ", and its base has other overlays");
+	/* The first was being merged, while the guest wrote to the top. */
+	w = lost();
+	list[0].base_written_us = list[1].written_us = first.written_us + DAY;
+	found(w, list, 2);
+	assert_held(w, "its base was written after it");
+}
+
+Test(brain_overlay, a_choice_ends_with_the_host_that_was_to_start_it)
+{
+	Hv__Overlay first = overlay(SNAPSHOT, DISK), list[] = {first, later(TOP, &first)};
+	struct world *w = lost();
+	hv_node_id host;
+
+	found(w, list, 1);
+	host = vm(w, "web1")->node;
+	rebooted(w, host);
+	view(w, "23", "", false);
+	report(w, host, "");
+	cr_assert(vm(w, "web1")->find_overlays);
+	found(w, list, 2);
+	assert_starts_with(w, TOP);
+}
+
+Test(brain_overlay, a_list_with_a_loop_ends)
+{
+	Hv__Overlay list[] = {overlay(SNAPSHOT, DISK), overlay(SNAPSHOT, SNAPSHOT),
+			      overlay(TOP, TOP)};
+	struct world *w = lost();
+
+	found(w, list, 3);
+	assert_starts_with(w, SNAPSHOT);
+}
+
+static void found_on_two_disks(struct world *w)
+{
+	Hv__Overlay first = overlay(SNAPSHOT, DISK);
+	Hv__Overlay list[] = {first, overlay("/srv/data.snap", DISK2), later(TOP, &first)};
+
+	found(w, list, 3);
+}
+
+Test(brain_overlay, a_file_for_one_disk_does_not_revert_the_other)
+{
+	struct world *w = restored(HV_LEVEL);
+
+	found_on_two_disks(w);
+	cr_assert(strstr(vm(w, "web1")->reason.text, TOP " /srv/data.snap"));
+	decide(w, TOP);
+	found_on_two_disks(w);
+	assert_held(w, "/srv/data.snap lies on its disk " DISK2);
+}
+
+Test(brain_overlay, latest_gives_each_disk_its_newest_chain)
+{
+	struct world *w = restored(HV_LEVEL);
+
+	found_on_two_disks(w);
+	decide(w, OVERLAY_LATEST);
+	found_on_two_disks(w);
+	cr_assert(vm(w, "web1")->state == VM_STARTING && vm(w, "web1")->n_overlays == 2);
+	cr_assert_str_eq(vm(w, "web1")->overlays[0], TOP);
+	cr_assert_str_eq(vm(w, "web1")->overlays[1], "/srv/data.snap");
+	world_free(w);
+}
+
+Test(brain_overlay, a_disk_can_be_named_itself)
+{
+	struct world *w = restored(HV_LEVEL);
+
+	found_one(w, overlay(SNAPSHOT, DISK));
+	decide(w, DISK);
+	found_one(w, overlay(SNAPSHOT, DISK));
+	assert_starts_with(w, DISK);
+}
+
+Test(brain_overlay, a_search_that_gives_no_list_is_not_repeated)
+{
+	struct world *w = lost();
+
+	found(w, NULL, 0);
+	decide(w, SNAPSHOT);
+	assert_starts_with(w, SNAPSHOT);
+}
+
+Test(brain_overlay, level_19_takes_the_files_without_a_search)
+{
+	struct world *w = restored(gate_level(GATE_NEWEST_CHAIN) - 1);
+
+	found_on_two_disks(w);
+	decide(w, SNAPSHOT);
+	assert_starts_with(w, SNAPSHOT);
 }

@@ -80,6 +80,49 @@ Test(overlay_scan, an_overlay_of_the_disk_is_found, .init = go_to_new_folder, .f
 	}
 }
 
+/* All lines about overlays on ./disk. The caller frees. */
+static char *scan_all(char *const *places, size_t count)
+{
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&text, &len);
+
+	cr_assert(overlay_scan((char *[]){(char *)"disk"}, 1, places, count, out));
+	fclose(out);
+	return text;
+}
+
+Test(overlay_scan, a_chain_is_found_in_either_order_of_its_files, .init = go_to_new_folder,
+     .fini = leave)
+{
+	static const char *const names[] = {"snap", "top"};
+
+	for (size_t i = 0; i < 2; i++) {
+		_cleanup_free_ char *line = hv_xasprintf("\t./%s\t./%s\n", names[!i], names[i]),
+				    *text = NULL;
+
+		write_overlay(names[i], "disk", true);
+		write_overlay(names[!i], names[i], true);
+		text = scan_all((char *[]){(char *)"."}, 1);
+		cr_assert(strstr(text, line), "%s", text);
+	}
+}
+
+Test(overlay_scan, a_named_file_brings_its_chain_and_is_listed_once, .init = go_to_new_folder,
+     .fini = leave)
+{
+	write_overlay("snap", "disk", true);
+	write_overlay("top", "snap", true);
+	for (size_t places = 1; places <= 2; places++) {
+		_cleanup_free_ char *text =
+		    scan_all((char *[]){(char *)"./top", (char *)"."}, places);
+		const char *second = strchr(text, '\n') + 1;
+
+		cr_assert(strstr(text, "\t./top\t") && strstr(second, "snap\tdisk\n"), "%s", text);
+		cr_assert_str_eq(strchr(second, '\n'), "\n");
+	}
+}
+
 Test(overlay_scan, other_files_are_not, .init = go_to_new_folder, .fini = leave)
 {
 	char said[256];
