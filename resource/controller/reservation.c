@@ -93,30 +93,36 @@ static bool is_in_service(const struct node *n)
 	return node_reachable(n) && node_takes_vms(n);
 }
 
+static bool is_for_pause(const struct cluster *c, const struct vm *vm)
+{
+	return vm->reserved && vm->retry_us && !vm->recover_from && gate_open(c, GATE_RESTART_ROOM);
+}
+
 static bool is_for_restart(const struct cluster *c, const struct vm *vm)
 {
+	if (is_for_pause(c, vm))
+		return true;
 	return vm->reserved && vm->reserved == vm->prefer && !vm->recover_from &&
-	       (vm->task ||
+	       (vm->task || (vm->restarts && gate_open(c, GATE_RESTART_ROOM)) ||
 		(vm->request && op_request(cluster_op(c, vm->request)) == REQ_RESTART)) &&
 	       gate_open(c, GATE_STOCK);
 }
 
-/* A task may take hours, so its VM is in no queue of starts. */
-static bool is_for_task(const struct cluster *c, const struct vm *vm)
+/* A task may take hours, and a pause minutes, so such a VM is in no queue of starts. */
+static bool is_queued(const struct cluster *c, const struct vm *vm)
 {
-	return vm->task && is_for_restart(c, vm);
+	return !is_for_pause(c, vm) && !(vm->task && is_for_restart(c, vm));
 }
 
 bool reservations_queued(const struct cluster *c, const struct node *n)
 {
-	size_t count = n ? n->reservations : c->reserving.count;
+	for (size_t i = 0; (!n || n->reservations) && i < c->reserving.count; i++) {
+		const struct vm *vm = c->reserving.items[i];
 
-	for (size_t i = 0; count && i + count <= c->tasks.count; i++) {
-		const struct vm *vm = c->tasks.items[i];
-
-		count -= is_for_task(c, vm) && (!n || vm->reserved == n->id);
+		if ((!n || vm->reserved == n->id) && is_queued(c, vm))
+			return true;
 	}
-	return count > 0;
+	return false;
 }
 
 struct set reservations_renew(struct cluster *c)
@@ -220,6 +226,16 @@ void reservation_for_restart(struct cluster *c, struct vm *vm, hv_node_id node)
 		vm_set_reserved(c, vm, node);
 }
 
+void reservation_for_pause(struct cluster *c, struct vm *vm)
+{
+	if (!gate_open(c, GATE_RESTART_ROOM) || vm->recover_from)
+		return;
+	if (vm->prefer)
+		reservation_for_restart(c, vm, vm->prefer);
+	else if (c->arm == ARMED && wants_room(vm) && needs_will_run(vm))
+		vm_set_reserved(c, vm, placement_pick_queue(c, vm));
+}
+
 void reservation_resized(struct cluster *c, struct vm *vm)
 {
 	const struct node *n = cluster_node(c, vm->reserved);
@@ -270,7 +286,7 @@ static bool drop(struct cluster *c, hv_node_id node)
 	for (size_t i = before; i-- > 0;) {
 		struct vm *vm = c->reserving.items[i];
 
-		if (node ? vm->reserved == node && !is_for_task(c, vm) : !holds(c, vm))
+		if (node ? vm->reserved == node && is_queued(c, vm) : !holds(c, vm))
 			vm_set_reserved(c, vm, 0);
 	}
 	return c->reserving.count < before;

@@ -14,7 +14,8 @@
  * ended, or has taken too long. A VM that has claimed a host by preemption (vm->prefer) does not wait
  * for that: it gets the host as soon as the room is free.
  *
- * A VM that is only restarted reserves its own room, or a waiting VM would take it.
+ * A VM that is only restarted reserves its own room, or a waiting VM would take it. It keeps the room
+ * through the pause that follows repeated crashes, or a start that is to be tried there again.
  */
 #ifndef HV_RESOURCE_CONTROLLER_RESERVATION_H
 #define HV_RESOURCE_CONTROLLER_RESERVATION_H
@@ -47,9 +48,11 @@ bool reservation_make(struct cluster *c, struct vm *vm, const struct tied_vms *t
 void reservation_keep(struct cluster *c, struct vm *vm, hv_node_id node);
 /* The VM has ended on `node`. It keeps its room if it is to start there again, and still fits. */
 void reservation_for_restart(struct cluster *c, struct vm *vm, hv_node_id node);
+/* The VM's next start waits for retry_us. It keeps its room, or gets some where it is to go. */
+void reservation_for_pause(struct cluster *c, struct vm *vm);
 /* Ends the VM's reservation if its new size does not fit there. */
 void reservation_resized(struct cluster *c, struct vm *vm);
-/* Is there a reservation, other than for a task's restart? `n` NULL: on any host. */
+/* Is there a reservation, other than for a task's restart or a pause? `n` NULL: on any host. */
 bool reservations_queued(const struct cluster *c, const struct node *n);
 /* The VM must not lose the remaining room to VMs of lower priority that are still queued. */
 void reservation_start_failed(struct cluster *c, const struct vm *vm);

@@ -58,6 +58,7 @@ void vm_start_failed(struct cluster *c, struct vm *vm, const char *text)
 		vm_set_retry(c, vm,
 			     c->now_us + backoff_us(c->tuning.start_retry_us,
 						    c->tuning.start_retry_max_us, vm->local_tries));
+		reservation_for_pause(c, vm);
 	} else if (elsewhere) {
 		if (vm->relocations < UINT32_MAX)
 			vm->relocations++;

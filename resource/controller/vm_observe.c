@@ -116,13 +116,15 @@ static void owner_lost_it(struct cluster *c, struct vm *vm, struct why gone)
 		vm->prefer = node; /* it is no worse than any other, and has been its place */
 	if (ran && crashed)
 		vm_crashed_again(c, vm, node);
-	if (ran && vm->state == VM_PENDING && vm->restarts > 1)
+	if (ran && vm->state == VM_PENDING && vm->restarts > 1) {
 		vm_set_retry(c, vm,
 			     c->now_us + backoff_us(c->tuning.start_retry_us,
 						    c->tuning.start_retry_max_us,
 						    vm->restarts - 1));
-	else if (ran)
+		reservation_for_pause(c, vm);
+	} else if (ran) {
 		reservation_for_restart(c, vm, node);
+	}
 }
 
 void vm_owner_says(struct cluster *c, struct vm *vm, Hv__Observed observed, struct why gone)

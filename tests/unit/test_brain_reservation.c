@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A failover chooses the hosts of all its VMs at once. */
 #include "resource/controller/reservation.h"
+#include "resource/state/level.h"
 #include "tests/unit/brain_rules.h"
 
 static const char *const four[] = {"a", "b", "c", "d"};
@@ -233,5 +234,89 @@ Test(reservation, a_vm_that_awaits_its_turn_claims_room_by_its_rank)
 	all_succeed(w);
 	assert_vm(w, "db", VM_RUNNING, 1);
 	cr_assert_eq(vm(w, "app")->state, VM_RUNNING);
+	world_free(w);
+}
+
+/* ---- the pause before a restart */
+
+/* "render" fills host1, and "batch" waits for that room. render has ended for the second time. */
+static struct world *pausing(uint32_t level)
+{
+	struct world *w = world_of_level(3, level);
+
+	large_vm(w, "render", 0, "host1");
+	large_vm(w, "full", 0, "host2");
+	large_vm(w, "other", 5, "host3");
+	vm_add(w, "batch", 7000, 0, true);
+	observed(w, 1, "render", ABSENT, HV__CAUSE__CAUSE_CRASHED);
+	all_succeed(w);
+	observed(w, 1, "render", ABSENT, HV__CAUSE__CAUSE_GUEST_SHUTDOWN);
+	cr_assert(vm(w, "render")->retry_us);
+	return w;
+}
+
+Test(reservation, a_vm_keeps_its_room_through_the_pause)
+{
+	struct world *w = pausing(HV_LEVEL);
+
+	assert_vm(w, "batch", VM_BLOCKED, 0);
+	cr_assert(!reservations_queued(w->c, NULL), "nothing else waits for the pause");
+	tick_due(w);
+	assert_vm(w, "render", VM_STARTING, 1);
+	world_free(w);
+}
+
+Test(reservation, level_19_gives_that_room_away)
+{
+	struct world *w = pausing(gate_level(GATE_RESTART_ROOM) - 1);
+
+	assert_vm(w, "batch", VM_STARTING, 1);
+	world_free(w);
+}
+
+Test(reservation, a_failover_does_not_take_the_room_of_a_pause)
+{
+	struct world *w = pausing(HV_LEVEL);
+
+	lose(w, 3, "12");
+	assert_vm(w, "other", VM_BLOCKED, 0);
+	cr_assert_eq(vm(w, "render")->reserved, 1);
+	world_free(w);
+}
+
+Test(reservation, a_stop_during_the_pause_frees_the_room)
+{
+	struct world *w = pausing(HV_LEVEL);
+
+	vm_stop(w, "render", false);
+	assert_vm(w, "batch", VM_STARTING, 1);
+	world_free(w);
+}
+
+Test(reservation, a_start_that_is_tried_again_keeps_its_room)
+{
+	struct world *w = pausing(HV_LEVEL);
+
+	vm_set(w, "render", "start_retries", "1");
+	tick_due(w);
+	result(w, "render", HV_FAILED, ABSENT);
+	assert_vm(w, "batch", VM_BLOCKED, 0);
+	cr_assert_eq(vm(w, "render")->reserved, 1);
+	world_free(w);
+}
+
+Test(reservation, a_vm_that_leaves_for_its_crashes_gets_room_on_its_next_host)
+{
+	struct world *w = world_new(2);
+
+	large_vm(w, "render", 0, "host1");
+	vm_set(w, "render", "restart_limit", "1");
+	for (int i = 0; i < 2; i++) {
+		all_succeed(w);
+		observed(w, 1, "render", ABSENT, HV__CAUSE__CAUSE_CRASHED);
+	}
+	cr_assert_eq(vm(w, "render")->reserved, 2);
+	tick_due(w);
+	assert_vm(w, "render", VM_STARTING, 2);
 	world_free(w);
 }
