@@ -8,6 +8,7 @@
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/requests/forced_start.h"
 #include "clusterd/views/view_guest.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
@@ -267,6 +268,8 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 		rc = refuse_if_heard(v, cmd->fence_confirm->node, ret);
 	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_VM_START)
 		rc = refuse_if_dead(v, cmd->vm_start->name, ret);
+	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_VM_START)
+		rc = forced_start_check(v, cmd->vm_start, ret);
 	command_plan_warn(ret, view_apart_unreached(v->c, cmd));
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;

@@ -20,6 +20,7 @@
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
+#include "resource/state/sought.h"
 
 #include <stdio.h>
 
@@ -114,6 +115,23 @@ static struct answer find_ours(struct cluster *c, const char *name, struct vm **
 	return answer_ok(0);
 }
 
+/* A former owner that can answer does so within the start's wait. */
+static struct answer check_forced_start(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = sought_former_owner(c, vm);
+	char hint[256];
+
+	if (!n || node_reachable(n))
+		return answer_ok(0);
+	snprintf(hint, sizeof(hint),
+		 "bring the host back; or switch it off, and: hvcluster fence confirm %s", n->name);
+	return answer_no(
+	    HV_REFUSED, hint,
+	    "VM '%s' could run twice: %s owned a VM that was removed, and may still run "
+	    "or restart it",
+	    vm->name, n->name);
+}
+
 struct answer admin_vm_start_check(const struct cluster *c, const Hv__VmStart *cmd)
 {
 	const struct vm *vm = cluster_vm_by_name(c, cmd->name);
@@ -171,6 +189,8 @@ struct answer admin_vm_start(struct cluster *c, const char *actor, const Hv__VmS
 	hv_node_id node = 0;
 	char hint[128];
 
+	if (a.rc == HV_OK && cmd->force)
+		a = check_forced_start(c, vm);
 	if (a.rc != HV_OK)
 		return a;
 	if (*cmd->node) {

@@ -203,6 +203,7 @@ static void vm_settle_removed(struct cluster *c, struct vm *vm)
 		    asked ? why_same(&vm->reason) : WHY(TASK_ENDED));
 	expiry = backup_removed_add(c, vm);
 	request_end(c, vm, HV_OK, expiry);
+	whereabouts_disown(c, vm);
 	vm_delete(c, vm);
 }
 

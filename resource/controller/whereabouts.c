@@ -62,12 +62,36 @@ static void answered(struct cluster *c, struct vm *vm, hv_node_id node)
 	vm_sought_changed(c, vm);
 }
 
+void whereabouts_disown(struct cluster *c, const struct vm *vm)
+{
+	struct node *n = node_get(c, vm->node);
+
+	if (!n || !gate_open(c, GATE_HEARD_OWNER))
+		return;
+	n->disowned_index = c->index;
+	node_touch(c, n);
+}
+
+/* The node knows of all removals up to this entry. */
+static void has_learned(struct cluster *c, hv_node_id node, uint64_t index)
+{
+	struct node *n = node_get(c, node);
+
+	if (!n->disowned_index || index < n->disowned_index)
+		return;
+	n->disowned_index = 0;
+	node_touch(c, n);
+	for (size_t i = 0; i < c->sought.count; i++)
+		vm_dirty(c, c->sought.items[i]);
+}
+
 void whereabouts_absent(struct cluster *c, const Hv__VmsAbsent *ev)
 {
 	const struct node *n = node_get(c, ev->node);
 
 	if (!n || n->state != NODE_ONLINE)
 		return;
+	has_learned(c, n->id, ev->looked);
 	for (size_t i = 0; i < ev->n_uuids; i++) {
 		struct vm *vm = vm_get(c, ev->uuids[i]);
 
@@ -161,6 +185,7 @@ static void went_off(struct cluster *c, struct vm *vm, hv_node_id node)
 
 void whereabouts_rebooted(struct cluster *c, const struct node *n)
 {
+	has_learned(c, n->id, c->index);
 	if (c->sought.count)
 		each_sought(c, n, ended);
 }
@@ -177,6 +202,7 @@ void whereabouts_node(struct cluster *c, const struct node *n)
 
 void whereabouts_node_off(struct cluster *c, const struct node *n)
 {
+	has_learned(c, n->id, c->index);
 	if (c->sought.count)
 		each_sought(c, n, went_off);
 }
@@ -202,8 +228,12 @@ void whereabouts_settle(struct cluster *c, struct vm *vm)
 {
 	bool forced = vm->sought_wish == SOUGHT_FORCED;
 	uint64_t until_us = vm->sought_us + WHEREABOUTS_PATIENCE_US;
-	const struct node *n = sought_slowest(c, vm);
+	const struct node *n = sought_slowest(c, vm), *owner = sought_former_owner(c, vm);
 
+	if (owner && (forced || !node_reachable(owner))) {
+		vm_reason(c, vm, WHY(SOUGHT_OWNER, .subject = owner->name));
+		return;
+	}
 	if (forced && c->now_us >= until_us) {
 		journal_why(c, SEV_WARNING, "vm", vm->name, "looked for", "not looked for",
 			    WHY(SOUGHT_NO_MORE, .subject = n->name));

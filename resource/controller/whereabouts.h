@@ -12,6 +12,9 @@
  *   - A host that is away, or whose libvirt hangs, has not answered. Proof that it is off is an
  *     answer. No host is fenced for this question alone.
  *   - 'vm start --force' gives the other hosts WHEREABOUTS_PATIENCE_US, then starts the VM.
+ *   - That never passes over a *former owner*: a host whose VM was removed, and which has not shown
+ *     since that it knows. It may restart that guest in place (clusterd/own_guests.h), so a guest that
+ *     is missing there proves nothing. The new VM may be the same one under another name and UUID.
  *
  * A host that never joined counts as one that is away. One that went down as announced is off.
  */
@@ -29,6 +32,8 @@ void whereabouts_wish(struct cluster *c, struct vm *vm, enum sought_wish wish);
 /* Says why a PENDING VM still waits; ends the search when 'vm start --force' has waited enough. */
 void whereabouts_settle(struct cluster *c, struct vm *vm);
 
+/* The VM is about to be deleted, perhaps while it has an owner. */
+void whereabouts_disown(struct cluster *c, const struct vm *vm);
 void whereabouts_absent(struct cluster *c, const Hv__VmsAbsent *ev);
 /* A node tells what it has of a VM. False: the search for that VM is over, others decide. */
 bool whereabouts_seen(struct cluster *c, struct vm *vm, hv_node_id node, Hv__Observed observed);

@@ -39,6 +39,17 @@ const struct node *sought_slowest(const struct cluster *c, const struct vm *vm)
 	return found;
 }
 
+const struct node *sought_former_owner(const struct cluster *c, const struct vm *vm)
+{
+	for (size_t i = 0; i < vm->n_sought; i++) {
+		const struct node *n = cluster_node(c, vm->sought[i]);
+
+		if (n && n->disowned_index)
+			return n;
+	}
+	return NULL;
+}
+
 bool whereabouts_stuck(const struct cluster *c, const struct vm *vm)
 {
 	return vm->n_sought && !can_answer(sought_slowest(c, vm));

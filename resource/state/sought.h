@@ -17,6 +17,8 @@ bool whereabouts_doubtful(const struct node *n);
 bool sought_needs_person(const struct node *n);
 /* The host whose answer will take longest. */
 const struct node *sought_slowest(const struct cluster *c, const struct vm *vm);
+/* A former owner (whereabouts.h) that is still to answer; NULL: none. */
+const struct node *sought_former_owner(const struct cluster *c, const struct vm *vm);
 /* A host that is still to answer cannot do so now. */
 bool whereabouts_stuck(const struct cluster *c, const struct vm *vm);
 

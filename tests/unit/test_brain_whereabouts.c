@@ -2,6 +2,7 @@
 /* A new VM may run already: it is looked for, adopted, and not started before. */
 #include "resource/controller/whereabouts.h"
 
+#include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -340,6 +341,67 @@ Test(brain_whereabouts, hosts_of_an_earlier_release_cannot_answer_and_are_not_as
 		report(w, id, "");
 	w->silent = true;
 	vm_add(w, "shop", 512, 0, true);
+	cr_assert_eq(vm(w, "shop")->state, VM_STARTING);
+	world_free(w);
+}
+
+/* ---- a former owner */
+
+/* db is taken from host3, which `apart` has left before, and is added again. */
+static struct world *added_again(uint32_t level, bool apart)
+{
+	struct world *w = world_of_level(3, level);
+
+	running_vm(w, "db", 3);
+	running_vm(w, "web", 3);
+	w->silent = true;
+	w->heard = "3";
+	if (apart)
+		view(w, "12", "", false);
+	vm_set(w, "db", "managed", "off");
+	vm_remove(w, "db", false);
+	cr_assert_null(vm(w, "db"));
+	add_and_wait_for_host3(w);
+	tick(w, 3000);
+	vm_force_start(w, "shop");
+	return w;
+}
+
+Test(brain_whereabouts, a_forced_start_waits_for_a_former_owner_that_is_apart)
+{
+	struct world *w = added_again(HV_LEVEL, true);
+
+	cr_assert_eq(w->rc, HV_REFUSED);
+	assert_why(w, "shop", "host3 owned a VM that was removed");
+	node_fence(w, "host3");
+	fence_result(w, 3, HV_OK);
+	cr_assert_eq(vm(w, "shop")->state, VM_STARTING);
+	cr_assert_eq(node(w, 3)->disowned_index, 0);
+	world_free(w);
+}
+
+Test(brain_whereabouts, a_member_may_not_have_applied_the_removal_either)
+{
+	struct world *w = added_again(HV_LEVEL, false);
+	Hv__VmsAbsent old = HV__VMS_ABSENT__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	old.node = 3;
+	old.looked = node(w, 3)->disowned_index - 1;
+	ev.body_case = HV__EVENT__BODY_VMS_ABSENT;
+	ev.vms_absent = &old;
+	step(w, &ev, 3);
+	tick(w, 60000);
+	assert_vm(w, "shop", VM_PENDING, 0);
+	absent_on(w, 3, "web"); /* any answer after the removal shows that it knows */
+	cr_assert_eq(vm(w, "shop")->state, VM_STARTING);
+	world_free(w);
+}
+
+Test(brain_whereabouts, level_19_knows_no_former_owners)
+{
+	struct world *w = added_again(gate_level(GATE_HEARD_OWNER) - 1, true);
+
 	cr_assert_eq(vm(w, "shop")->state, VM_STARTING);
 	world_free(w);
 }
