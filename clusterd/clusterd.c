@@ -311,6 +311,7 @@ static enum hv_rc start(struct clusterd *d)
 	read_boot_id(d->boot_id, sizeof(d->boot_id));
 	d->intake = intake_new(d->boot_id, &clusterd_intake_ops, d);
 	intake_set_version(d->intake, HV_VERSION);
+	d->own_guests = own_guests_new(d->intake, &clusterd_own_guests_ops, d);
 	d->hold = corosync_hold_new(
 	    d->loop, &(struct corosync_hold_config){.program = d->options->corosync_control,
 						    .state_dir = d->options->state_dir,
@@ -368,6 +369,7 @@ static void stop(struct clusterd *d)
 	corosync_hold_free(d->hold);
 	quorum_force_done(&d->force);
 	hv_client_free(d->hv);
+	own_guests_free(d->own_guests);
 	intake_free(d->intake);
 	watchlist_free(d->watchlist);
 	fitness_mirror_free(d->fitness);

@@ -17,6 +17,7 @@
 #include "clusterd/balancer.h"
 #include "clusterd/firewall/mirror.h"
 #include "clusterd/original_mover.h"
+#include "clusterd/own_guests.h"
 #include "clusterd/storage_drainer.h"
 #include "clusterd/base_sweep.h"
 #include "clusterd/clusterd.h"
@@ -99,6 +100,7 @@ struct clusterd {
 	struct backup_dates backup_dates;
 	struct replica_service *replicas;
 	struct quorum_loss *quorum_loss;
+	struct own_guests *own_guests;
 	struct going_down *going_down;
 	struct host_control *power_off; /* while host-control runs for that */
 	bool host_goes_down;		/* systemd reboots it or powers it off */
@@ -173,6 +175,11 @@ bool clusterd_protection_ask(void *user, struct view *v, uint64_t *ticket);
 void clusterd_stop_vm(struct clusterd *d, const struct vm *vm, hv_op_id id, uint32_t timeout_s);
 bool clusterd_has_vm(void *user, const char *uuid);
 bool clusterd_sees_vms(void *user);
+
+/* own_guests_acts.c */
+extern const struct own_guests_ops clusterd_own_guests_ops;
+uint64_t clusterd_own_guests_look(struct clusterd *d); /* when to look again */
+void clusterd_own_guests_result(struct clusterd *d, const Hv__HvResult *r);
 
 /* going_down_acts.c */
 extern const struct going_down_ops clusterd_going_down_ops;

@@ -167,6 +167,17 @@ static bool same(const struct item *it, const struct vm *vm)
 			      (!len || memcmp(it->found->changes, vm->changes->data, len) == 0));
 }
 
+bool definition_mirror_agrees(struct definition_mirror *m, const struct cluster *c,
+			      const struct vm *vm, hv_node_id self)
+{
+	struct item *it = find(m, vm->uuid);
+	unsigned budget = 1;
+
+	if (!it || !know_run(it, vm, self))
+		return false;
+	return it->epoch <= vm->defined_epoch || (compare(m, c, it, vm, &budget) && same(it, vm));
+}
+
 static uint64_t propose(struct definition_mirror *m, struct item *it, hv_node_id self,
 			uint64_t now_us)
 {

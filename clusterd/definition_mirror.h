@@ -38,6 +38,9 @@ void definition_mirror_ended(struct definition_mirror *m, const char *uuid);
 void definition_mirror_forget(struct definition_mirror *m, const char *uuid);
 /* hypervisord is gone: the next one reports all devices again. */
 void definition_mirror_gone(struct definition_mirror *m);
+/* Are the devices of the VM's latest run here known, and without a difference to propose? */
+bool definition_mirror_agrees(struct definition_mirror *m, const struct cluster *c,
+			      const struct vm *vm, hv_node_id self);
 /* Returns when to call again even if nothing happens, 0: never. */
 uint64_t definition_mirror_reconcile(struct definition_mirror *m, const struct cluster *c,
 				     hv_node_id self, uint64_t now_us);

@@ -10,6 +10,7 @@
 struct domain_mirror {
 	struct mirror_item *items; /* ascending uuid */
 	size_t count, cap;
+	bool any_unreported;
 };
 
 struct domain_mirror *domain_mirror_new(void)
@@ -37,11 +38,23 @@ struct mirror_item *domain_mirror_find(struct domain_mirror *m, const char *uuid
 	return i < m->count && strcmp(m->items[i].uuid, uuid) == 0 ? &m->items[i] : NULL;
 }
 
+static bool is_absent(const struct mirror_item *item)
+{
+	return item->observed == HV__OBSERVED__OBSERVED_ABSENT && !item->restarting;
+}
+
+void domain_mirror_may_report(struct domain_mirror *m)
+{
+	for (size_t i = 0; m->any_unreported && i < m->count; i++)
+		m->items[i].unreported = false;
+	m->any_unreported = false;
+}
+
 bool domain_mirror_has(struct domain_mirror *m, const char *uuid)
 {
 	const struct mirror_item *item = domain_mirror_find(m, uuid);
 
-	return item && item->observed != HV__OBSERVED__OBSERVED_ABSENT;
+	return item && !is_absent(item);
 }
 
 Hv__Observed domain_mirror_observed(const struct domain_mirror *m, const char *uuid)
@@ -75,7 +88,11 @@ void domain_mirror_set(struct domain_mirror *m, const Hv__DomainSeen *seen)
 	if (!item)
 		item = domain_mirror_add_absent(m, seen->uuid);
 	if (item->observed == HV__OBSERVED__OBSERVED_ABSENT && seen->observed != item->observed)
-		item->stopped_here = false; /* another run */
+		item->stopped_here = item->unreported = false; /* another run */
+	if (seen->observed == HV__OBSERVED__OBSERVED_ABSENT && item->ran)
+		item->unreported = m->any_unreported = true;
+	item->ran = seen->observed == HV__OBSERVED__OBSERVED_RUNNING ||
+		    (item->ran && seen->observed != HV__OBSERVED__OBSERVED_ABSENT);
 	item->observed =
 	    protobuf_c_enum_descriptor_get_value(&hv__observed__descriptor, (int)seen->observed)
 		? seen->observed
@@ -112,6 +129,7 @@ void domain_mirror_replace(struct domain_mirror *m, Hv__DomainSeen *const *domai
 		}
 		m->items[i].observed = HV__OBSERVED__OBSERVED_ABSENT;
 		m->items[i].cause = HV__CAUSE__CAUSE_NONE;
+		m->items[i].ran = false;
 	}
 }
 
@@ -120,7 +138,7 @@ void domain_mirror_forget_absent(struct domain_mirror *m)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < m->count; i++) {
-		if (m->items[i].observed == HV__OBSERVED__OBSERVED_ABSENT && !m->items[i].told &&
+		if (is_absent(&m->items[i]) && !m->items[i].told && !m->items[i].unreported &&
 		    m->items[i].cause != HV__CAUSE__CAUSE_MIGRATED && !m->items[i].stopped_here)
 			continue;
 		if (kept != i)
@@ -138,12 +156,13 @@ size_t domain_mirror_present(const struct domain_mirror *m, Hv__DomainSeen **ret
 	size_t n = 0;
 
 	for (size_t i = 0; i < m->count; i++) {
-		if (m->items[i].observed == HV__OBSERVED__OBSERVED_ABSENT)
+		if (is_absent(&m->items[i]))
 			continue;
 		hv__domain_seen__init(&items[n]);
 		items[n].uuid = m->items[i].uuid;
 		items[n].name = m->items[i].name;
-		items[n].observed = m->items[i].observed;
+		items[n].observed =
+		    m->items[i].restarting ? HV__OBSERVED__OBSERVED_UNKNOWN : m->items[i].observed;
 		items[n].cause = m->items[i].cause;
 		list[n] = &items[n];
 		n++;

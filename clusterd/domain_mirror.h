@@ -21,6 +21,9 @@ struct mirror_item {
 	/* The next inventory may be older than the start: a VM that it lacks may exist. */
 	bool starting;
 	bool stopped_here; /* this host has told the run to stop, without an operation */
+	bool ran;	   /* seen running since it was last absent */
+	bool unreported;   /* the run has ended since domain_mirror_may_report() */
+	bool restarting; /* a start without an operation is under way, so absence proves nothing */
 	/* the proposal in flight, and what the cluster was told last */
 	uint64_t mark;
 	bool told;
@@ -38,8 +41,10 @@ void domain_mirror_replace(struct domain_mirror *m, Hv__DomainSeen *const *domai
 void domain_mirror_set(struct domain_mirror *m, const Hv__DomainSeen *seen);
 /* NULL: the domain is absent, and nothing else is known. Valid until the mirror changes. */
 struct mirror_item *domain_mirror_find(struct domain_mirror *m, const char *uuid);
-bool domain_mirror_has(struct domain_mirror *m, const char *uuid); /* it is not absent */
+bool domain_mirror_has(struct domain_mirror *m, const char *uuid); /* not absent, or restarting */
 Hv__Observed domain_mirror_observed(const struct domain_mirror *m, const char *uuid);
+/* Any end so far may reach the log. */
+void domain_mirror_may_report(struct domain_mirror *m);
 /*
  * Adds an entry for an absent domain, to remember what the cluster was told. There must be none
  * yet.
@@ -47,7 +52,7 @@ Hv__Observed domain_mirror_observed(const struct domain_mirror *m, const char *u
 struct mirror_item *domain_mirror_add_absent(struct domain_mirror *m, const char *uuid);
 /*
  * Drops absent domains of which the cluster was told nothing. Those that were migrated away or
- * stopped here stay: intake_cause() asks for them later.
+ * stopped here stay, because intake_cause() asks for them later, and so do those for own_guests.h.
  */
 void domain_mirror_forget_absent(struct domain_mirror *m);
 /* All that are not absent, for a report. The caller frees both arrays; the strings are the

@@ -77,6 +77,11 @@ void going_down_order(struct going_down *g)
 	g->ordered = true;
 }
 
+bool going_down_has_begun(const struct going_down *g)
+{
+	return g && (g->leaving != NODE_STAYS || g->ordered);
+}
+
 bool going_down_is_over(const struct going_down *g)
 {
 	return g && g->over;

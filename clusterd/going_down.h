@@ -59,6 +59,8 @@ uint64_t going_down_look(struct going_down *g, const struct cluster *c, bool cur
 /* The remainder of an operation on any host has shrunk. Counts if VMs of a going host may wait for it. */
 void going_down_advanced(struct going_down *g, const struct cluster *c, hv_op_id id,
 			 uint64_t now_us);
+/* Has systemd or a probe said that this host goes down? `g` may be NULL. */
+bool going_down_has_begun(const struct going_down *g);
 /* Has over() been called? */
 bool going_down_is_over(const struct going_down *g);
 

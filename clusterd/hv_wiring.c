@@ -32,6 +32,7 @@ static void on_hv_down(void *user, const char *why)
 {
 	struct clusterd *d = user;
 
+	own_guests_hypervisor_gone(d->own_guests);
 	intake_hypervisor_gone(d->intake, why, mono_us());
 	wake(d);
 }
@@ -55,6 +56,7 @@ static void on_result(struct clusterd *d, const Hv__HvResult *r)
 	const struct operation *op =
 	    d->driver ? cluster_op(driver_cluster(d->driver), r->id) : NULL;
 
+	clusterd_own_guests_result(d, r);
 	if (!op)
 		return;
 	executor_result(d->executor, r);

@@ -201,6 +201,39 @@ void intake_stopping(struct intake *in, const char *uuid)
 		item->stopped_here = true;
 }
 
+void intake_may_report(struct intake *in)
+{
+	domain_mirror_may_report(in->mirror);
+}
+
+static bool is_crash(Hv__Cause cause)
+{
+	return cause == HV__CAUSE__CAUSE_CRASHED || cause == HV__CAUSE__CAUSE_FAILED ||
+	       cause == HV__CAUSE__CAUSE_WATCHDOG;
+}
+
+bool intake_crash_is_unreported(const struct intake *in, const char *uuid)
+{
+	const struct mirror_item *item = domain_mirror_find(in->mirror, uuid);
+
+	return in->inventory_known && item && item->unreported && !item->stopped_here &&
+	       is_crash(item->cause);
+}
+
+bool intake_devices_are_known(struct intake *in, const struct cluster *c, const struct vm *vm)
+{
+	return !in->definitions || definition_mirror_agrees(in->definitions, c, vm, in->self);
+}
+
+void intake_restarting(struct intake *in, const char *uuid, bool under_way)
+{
+	struct mirror_item *item = domain_mirror_find(in->mirror, uuid);
+
+	hv_assert(item);
+	item->restarting = under_way;
+	in->compare_now = true;
+}
+
 static bool has_obeyed(const struct mirror_item *item, Hv__Cause cause)
 {
 	return item && item->stopped_here && cause == HV__CAUSE__CAUSE_GUEST_SHUTDOWN;
@@ -506,7 +539,7 @@ static void reconcile_vm(struct intake *in, const struct cluster *c, const struc
 		return;
 	if (!item)
 		item = domain_mirror_add_absent(in->mirror, vm->uuid);
-	if (in_flight(in, item->mark))
+	if (in_flight(in, item->mark) || item->restarting)
 		return;
 	/*
 	 * The cluster was told "unknown", and now the VM's state is known: tell it, even if it

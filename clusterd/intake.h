@@ -82,6 +82,15 @@ void intake_observed(struct intake *in, const char *uuid, Hv__Observed observed)
 /* Why an absent VM is gone, for a job's result: by what the job has `said`, else by an event. */
 Hv__Cause intake_cause(const struct intake *in, const char *uuid, Hv__Cause said);
 
+/* For own_guests.h. From now on, the end of any guest so far may reach the log. */
+void intake_may_report(struct intake *in);
+/* Has the guest crashed since then, without having been told to stop? */
+bool intake_crash_is_unreported(const struct intake *in, const char *uuid);
+/* Would the VM's next start have the disks and interfaces that its guest had last? */
+bool intake_devices_are_known(struct intake *in, const struct cluster *c, const struct vm *vm);
+/* After intake_starting(), for a start without an operation: until its end the VM is not absent. */
+void intake_restarting(struct intake *in, const char *uuid, bool under_way);
+
 /* The state changed: VMs are compared soon. `all`: it was replaced. */
 void intake_state_changed(struct intake *in, uint64_t now_us, bool all);
 /*

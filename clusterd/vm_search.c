@@ -18,13 +18,6 @@ static bool waits_for(const struct vm *vm, hv_node_id self)
 	return false;
 }
 
-static bool runs(struct domain_mirror *domains, const struct vm *vm)
-{
-	const struct mirror_item *item = domain_mirror_find(domains, vm->uuid);
-
-	return item && item->observed != HV__OBSERVED__OBSERVED_ABSENT;
-}
-
 static uint64_t ask_libvirt(struct vm_search *s, const struct cluster *c, uint64_t now_us)
 {
 	bool answered = s->asked <= s->answered;
@@ -71,7 +64,7 @@ uint64_t vm_search_reconcile(struct vm_search *s, const struct cluster *c, hv_no
 			continue;
 		if (vm->sought_index > s->answered)
 			ask = true;
-		else if (!runs(domains, vm))
+		else if (!domain_mirror_has(domains, vm->uuid))
 			absent[n++] = vm->uuid;
 	}
 	if (n && !(s->mark && s->ops.pending(s->user, s->mark)))

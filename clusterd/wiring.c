@@ -432,6 +432,7 @@ static void on_settled(void *user)
 	if (hv_client_up(d->hv))
 		watchlist_send_rbd_hosts(d->watchlist, c, current);
 	at_us = reconcile_replicas(d, current); /* before jobs: a sender gives way to them */
+	at_us = deadline_sooner(at_us, clusterd_own_guests_look(d));
 	at_us = deadline_sooner(
 	    at_us, executor_reconcile(d->executor, c, current, hv_client_up(d->hv), mono_us()));
 	list_keeper_look(d->list_keeper, c, current);

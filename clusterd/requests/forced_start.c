@@ -7,8 +7,8 @@
 /* NULL: this host has no fresh and whole list of that host's guests. */
 static const struct lease_guests *guests_of(const struct view *v, hv_node_id id)
 {
-	for (size_t i = 0; v->probes && view_hears(v, id) && i < HV_MAX_NODES; i++) {
-		const struct lease_heard *h = &v->probes->hosts[i];
+	for (size_t i = 0; v->seen.probes && view_hears(v, id) && i < HV_MAX_NODES; i++) {
+		const struct lease_heard *h = &v->seen.probes->hosts[i];
 
 		if (h->id == id && h->guests_known && h->guests.living <= h->guests.count &&
 		    h->guests.count < LEASE_GUESTS)

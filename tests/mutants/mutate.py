@@ -18,8 +18,8 @@ The lines with a space or a minus must stand in the file exactly once: add lines
 several places, each with a `file` line. A line with `#` is a comment. HUNT is a row of HUNTS or TEST_HUNTS below. Whoever
 changes a line that a mutant needs changes it in the list, too.
 
-The optional `model` line names the search of tests/model/run that has the same flaw. Each flaw of lease.pml and hung.pml, and
-of the last host's note, needs a mutant.
+The optional `model` line names the search of tests/model/run that has the same flaw. Each flaw of lease.pml, hung.pml and
+restart.pml, and of the last host's note, needs a mutant.
 """
 import argparse
 import os
@@ -67,8 +67,7 @@ HUNTS.update({f"witness{n}": ["--log", "--storm", "--nodes", str(n), "--witness"
 # Tests that must fail with the mutant: for code that the simulator does not run, and for what few seeds reach.
 TEST_HUNTS = {
     "keeper": ["tests/sim/keeper-mutants", "--jobs=1"],
-    "alone": ["tests/sim/alone-mutants", "--jobs=1"],
-    "join": ["tests/sim/join-mutants", "--jobs=1"],
+    "units": ["tests/sim/unit-mutants", "--jobs=1"],
     "brake": ["tests/sim/hvsim-mutants", "scenario", f"{HERE}/../scenarios/brake-holds-second-host.json"],
     "returned": ["tests/sim/hvsim-mutants", "scenario", f"{HERE}/../scenarios/brake-not-for-one-that-is-back.json"],
 }
@@ -155,8 +154,8 @@ def check_flaws(mutants: list[Mutant]) -> None:
         if m.flaw and m.flaw not in planted:
             raise Misfit(f"mutant {m.name}: tests/model/run has no flaw '{m.flaw}'; its --flaws lists them")
     for flaw in planted:
-        if flaw.startswith(("lease:", "hung:", "alone: note")) and all(m.flaw != flaw for m in mutants):
-            raise Misfit(f"a flaw of tests/model has no mutant. Add one to {flaw.split(':')[0]}.list, with the line 'model {flaw}'")
+        if flaw.startswith(("lease:", "hung:", "restart:", "alone: note")) and all(m.flaw != flaw for m in mutants):
+            raise Misfit(f"a flaw of a model has no mutant. Add one to a list, with the line 'model {flaw}'")
 
 
 def put(source: Source, mutant: Mutant, place: Place) -> None:

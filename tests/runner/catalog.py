@@ -40,7 +40,7 @@ LONG_PROGRAMS = {"integration/cpu_models"}
 USUAL_RELEASES = {"dd12675", "1632118", re.findall(r"^\| \d+ \| [\d.]+ \| (\w{7,}) \|$", (TOP / "HACKING.md").read_text(), re.M)[-1]}
 # tests/sim/seeds has the first hundred.
 SEEDS, SEEDS_A_TEST = range(101, 2001), 100
-MUTATED = ("tests/sim/hvsim-mutants", "tests/sim/keeper-mutants", "tests/sim/alone-mutants", "tests/sim/join-mutants")
+MUTATED = ("tests/sim/hvsim-mutants", "tests/sim/keeper-mutants", "tests/sim/unit-mutants")
 
 
 class CatalogError(Exception):

@@ -77,6 +77,7 @@ bool mind_has_vm(void *mind, const char *uuid);
 bool mind_sees_vms(void *mind);
 void mind_guard_start(struct mind *m);
 void vms_guard_setup(struct sim *s);
+void mind_own_guests_look(struct mind *m);
 void mind_guard_look(struct mind *m); /* when all is settled */
 void mind_told_votes(struct mind *m, bool *quorate, uint32_t *quorum);
 

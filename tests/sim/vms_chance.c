@@ -152,6 +152,8 @@ static void hvd_ends(struct sim *s, struct host *h, int k, uint64_t ms)
 	y->hvd_down = true;
 	y->bad = false;
 	vms_hypervisord_ends(s, h);
+	if (h->proc.up)
+		own_guests_hypervisor_gone(h->proc.mind->own_guests);
 	layer_bad(s, h, h->powers);
 	sim_at(s, 50 * MS + ms / 8 * MS, hvd_well, h, 0);
 }

@@ -224,6 +224,7 @@ void exec_result(struct mind *m, const struct call *call, const struct outcome *
 {
 	struct job *j = job_find(m, call->op);
 
+	own_guests_result(m->own_guests, call->op, out->observed, mind_mono(m));
 	if (!j || j->attempt != call->attempt || j->done)
 		return;
 	j->done = true;

@@ -71,9 +71,52 @@ static const struct quorum_loss_ops ops = {.stop = mind_stop_alone,
 					   .has_vm = mind_has_vm,
 					   .sees_vms = mind_sees_vms};
 
+static bool restart(void *mind, const struct vm *vm, Hv__HvJob job)
+{
+	struct mind *m = mind;
+	struct operation op = {.id = job.id,
+			       .kind = OP_VM_START,
+			       .state = OP_RUNNING,
+			       .vm = vm->uuid,
+			       .node = m->h->id,
+			       .attempt = job.attempt,
+			       .timeout_s = job.timeout_ms / 1000};
+
+	coverage_add(&m->s->result->coverage, "restart in place", 1);
+	vms_call(m, &op);
+	vms_dom(m->s, m->h->id, vms_find(m->s, vm->uuid))->finds_overlays = job.find_overlays;
+	return true;
+}
+
+static void cancel_restart(void *mind, hv_op_id job)
+{
+	struct mind *m = mind;
+
+	vms_cancel(m->s, m->h, job);
+}
+
 void mind_guard_start(struct mind *m)
 {
+	static const struct own_guests_ops own_ops = {restart, cancel_restart};
+
 	m->guard = quorum_loss_new(&ops, m);
+	m->own_guests = own_guests_new(m->intake, &own_ops, m);
+}
+
+void mind_own_guests_look(struct mind *m)
+{
+	const struct own_guests_now now = {
+	    .c = m->c,
+	    .self = m->h->id,
+	    .incarnation = m->h->proc.incarnation,
+	    .now_us = mind_mono(m),
+	    .current = mind_current(m),
+	    .barrier = rl_status(m->h->proc.log)->barrier,
+	    .leased = mind_current(m) || probes_lease_holds(m->s, m->h),
+	    .going_down = going_down_has_begun(m->site.going),
+	    .hypervisor_up = !vms_of(m->s)->hyper[m->h->id - 1].hvd_down};
+
+	m->own_guests_due_us = own_guests_look(m->own_guests, &now);
 }
 
 static void votes_again(struct sim *s, struct host *h, uint64_t incarnation)

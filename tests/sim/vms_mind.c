@@ -143,6 +143,7 @@ static void vms_free(struct mind *m)
 	if (m->h->power)
 		vms_hypervisord_ends(m->s, m->h);
 	quorum_loss_free(m->guard);
+	own_guests_free(m->own_guests);
 	vms_watch_process_gone(m->s, m->h);
 	feeder_free(m->feeder);
 	going_down_free(m->site.going);
@@ -276,6 +277,7 @@ static bool vms_settled(struct mind *m)
 	absence_look(&m->absence, m->c, mind_mono(m));
 	if (current && !vms_of(m->s)->mute[m->h->id - 1])
 		intake_definitions(m->intake, m->c, mind_mono(m));
+	mind_own_guests_look(m);
 	exec_reconcile(m);
 	mind_site_look(m);
 	m->due_us = 0;
@@ -330,6 +332,8 @@ static uint64_t vms_next(struct mind *m)
 		at = earlier(at, host_when_us(m->s, m->h, m->fitness.due_us));
 	if (m->guard_due_us)
 		at = earlier(at, host_when_us(m->s, m->h, m->guard_due_us));
+	if (m->own_guests_due_us)
+		at = earlier(at, host_when_us(m->s, m->h, m->own_guests_due_us));
 	if (m->feeder_due_us)
 		at = earlier(at, host_when_us(m->s, m->h, m->feeder_due_us));
 	if (m->site.due_us)
@@ -351,6 +355,7 @@ static void vms_poll(struct mind *m)
 	if ((next && mind_mono(m) >= next) ||
 	    (m->fitness.due_us && mind_mono(m) >= m->fitness.due_us) ||
 	    (m->guard_due_us && mind_mono(m) >= m->guard_due_us) ||
+	    (m->own_guests_due_us && mind_mono(m) >= m->own_guests_due_us) ||
 	    (m->site.due_us && mind_mono(m) >= m->site.due_us) ||
 	    (m->proof_due_us && mind_mono(m) >= m->proof_due_us) ||
 	    (m->due_us && mind_cluster_us(m) >= m->due_us))

@@ -13,6 +13,7 @@
 #include "clusterd/watchdog/absence.h"
 #include "clusterd/watchdog/feeder.h"
 #include "clusterd/watchdog/quorum_loss.h"
+#include "clusterd/own_guests.h"
 #include "proto/unpack.h"
 #include "resource/brain.h"
 #include "tests/sim/sim.h"
@@ -313,9 +314,11 @@ struct mind {
 	bool was_current, unsettled, inventory_sent;
 	uint64_t due_us; /* cluster time */
 	struct quorum_loss *guard;
-	uint64_t lost_us;      /* since when it does not work; 0: it does */
-	uint64_t guard_due_us; /* host's clock */
-	struct feeder *feeder; /* NULL: no watchdog */
+	struct own_guests *own_guests;
+	uint64_t own_guests_due_us; /* host's clock */
+	uint64_t lost_us;	    /* since when it does not work; 0: it does */
+	uint64_t guard_due_us;	    /* host's clock */
+	struct feeder *feeder;	    /* NULL: no watchdog */
 	uint64_t feeder_due_us;
 	struct absence absence;
 	uint64_t heard_mark;

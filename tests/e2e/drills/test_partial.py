@@ -210,9 +210,10 @@ def test_a_shutdown_reaches_a_host_that_is_apart(drill):
 
 @pytest.mark.unprotected
 def test_a_host_whose_last_guest_dies_is_given_up(drill):
-    """watchdogs only: corosync is stopped, and then the host's only guest dies: it is named, and comes back"""
+    """watchdogs only: corosync is stopped, and then the host's only guest dies for good: it is named, and comes back"""
     drill.set(apart_grace_s=10)
     *others, victim = guarded_guests(drill)
+    drill.cluster.run("vm", "set", victim, "restart_limit=0")
     drill.lab.end_service("host3", "corosync")
     wait_said(drill, "1 of its VMs runs on")
     drill.must_fence("host3")
