@@ -7,7 +7,9 @@
 /* NULL: this host has no fresh and whole list of that host's guests. */
 static const struct lease_guests *guests_of(const struct view *v, hv_node_id id)
 {
-	for (size_t i = 0; v->seen.probes && view_hears(v, id) && i < HV_MAX_NODES; i++) {
+	if (!v->seen.probes || !node_set_has(&v->seen.probed, id))
+		return NULL;
+	for (size_t i = 0; i < HV_MAX_NODES; i++) {
 		const struct lease_heard *h = &v->seen.probes->hosts[i];
 
 		if (h->id == id && h->guests_known && h->guests.living <= h->guests.count &&

@@ -110,15 +110,14 @@ Test(brain_disk_witness, a_tie_is_told_while_the_peer_lives)
 {
 	struct world *w = world_with_web1(2, 2);
 	_cleanup_free_ char *text = NULL;
-	struct node_set living = {0};
-	struct view v = {.self = 1, .heard = &living};
+	struct view v = {.self = 1};
 
 	says_bound(w, 2);
 	view(w, "1", "", true);
 	v.c = w->c;
 	v.now_us = node(w, 2)->away_us + 20500 * HV_US_PER_MS;
 	cr_assert_null(view_disk_witness_tie(&v));
-	node_set_add(&living, 2);
+	node_set_add(&v.seen.heard, 2);
 	text = view_disk_witness_tie(&v);
 	cr_assert(text && strstr(text, "host2 is cut off, but alive") &&
 		  strstr(text, "about 40 s"));

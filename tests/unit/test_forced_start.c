@@ -23,8 +23,7 @@ static void check_level(uint32_t level)
 	static struct lease_report probes;
 	struct lease_heard *h = &probes.hosts[2];
 	struct world *w = world_of_level(3, level);
-	struct node_set heard = {0};
-	struct view v = {.heard = &heard, .probes = &probes};
+	struct view v = {.seen.probes = &probes};
 
 	running_vm(w, "web", 3);
 	w->heard = "3";
@@ -34,8 +33,10 @@ static void check_level(uint32_t level)
 	*h = (struct lease_heard){.id = 3, .guests_known = true};
 	cr_assert(is_refused(&v, true), "only another member hears it");
 	cr_assert(!is_refused(&v, false));
-	node_set_add(&heard, 3);
+	node_set_add(&v.seen.heard, 3);
 	lease_guests_add(&h->guests, "web");
+	cr_assert(is_refused(&v, true), "heard by the disk witness alone, so the list is old");
+	node_set_add(&v.seen.probed, 3);
 	cr_assert(!is_refused(&v, true));
 	h->guests_known = false;
 	cr_assert(is_refused(&v, true));
