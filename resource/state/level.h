@@ -202,7 +202,6 @@
 	X(HEARD_OWNER, 20, "no start elsewhere while a host that is heard may run the VM")         \
 	X(DISK_WITNESS, 19, "the disk witness")                                                    \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \
-	X(LAST_HOST, 20, "the last host goes on after a restart of its services")                  \
 	X(CPU_VENDOR, 19, "a guest's memory stays with processors of one vendor")                  \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(PRIVATE_NETWORKS, 19, "private networks")                                                \

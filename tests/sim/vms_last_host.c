@@ -7,14 +7,13 @@
 #include "tests/sim/vms_probes.h"
 
 #include "clusterd/lease/last_host.h"
-#include "resource/state/level.h"
 
 /* NULL also for a clusterd of a former release, which leaves the note as it is. */
 static struct keeper *keeper_for(const struct mind *m)
 {
 	struct probes *all = vms_of(m->s)->probes;
 
-	return all && m->h->speaks >= gate_level(GATE_LAST_HOST) ? &all->hosts[m->h->id - 1] : NULL;
+	return all && m->h->speaks >= LAST_HOST_SPEAKS ? &all->hosts[m->h->id - 1] : NULL;
 }
 
 struct rl_alone mind_last_host_found(struct mind *m)

@@ -236,7 +236,7 @@ static void feed(struct sim *s, struct host *h, struct keeper *k)
 {
 	const struct watchdog *d = dog_of(s, h);
 	bool is_given = d->opened && process_runs(h);
-	bool opens = !d->opened && h->speaks >= gate_level(GATE_LAST_HOST) &&
+	bool opens = !d->opened && h->speaks >= LAST_HOST_SPEAKS &&
 		     lease_may_feed(&k->lease.report, &k->orders, host_mono_us(s, h));
 
 	k->has_dog = d->record.from_us && (k->has_dog || ((is_given || opens) && k->orders.on));

@@ -15,6 +15,7 @@
 
 #define LATE_PROBES 64
 #define WITNESS_STORAGES 2
+#define LAST_HOST_SPEAKS 20 /* former releases keep no note, and their keeper opens no device */
 
 /* A host's way to the disk witness. */
 struct witness_round {
