@@ -95,7 +95,7 @@ int main(void)
 	_cleanup_free_ char *why = NULL, *ca = NULL;
 	const char *list[HV_MAX_NODES];
 	struct join_members members = {.root = "", .n_list = 1};
-	struct ring_conf conf = {0};
+	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
 	struct pki_uses uses;
 	char *text = NULL;
 	size_t n;
@@ -114,7 +114,6 @@ int main(void)
 		members.list = &list[i];
 		text = ask_for_newer(&members, &conf);
 	}
-	ring_conf_done(&conf);
 	if (!text)
 		return 1;
 	if (put(text, &former, &why) != HV_OK)
