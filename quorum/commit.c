@@ -373,7 +373,10 @@ bool commit_silent(const struct replog *log, const struct member *m)
 	return !m->learner && log->now_us - m->lag_us > patience * (m->synced ? 1 : SYNC_PATIENCE);
 }
 
-/* Does this node still hear enough members to commit anything? */
+/*
+ * Does this node still hear enough members to commit anything? An only member must hear itself: no
+ * silent peer would show that its corosync hangs.
+ */
 static bool hears_enough(const struct replog *log)
 {
 	uint32_t votes = 0;
@@ -381,7 +384,8 @@ static bool hears_enough(const struct replog *log)
 	for (size_t i = 0; i < log->ep.members.n; i++) {
 		const struct member *m = &log->ep.m[i];
 
-		if (m->id == log->self || log->now_us - m->heard_us <= 2 * log->cfg.ack_timeout_us)
+		if ((m->id == log->self && log->ep.members.n > 1) ||
+		    log->now_us - m->heard_us <= 2 * log->cfg.ack_timeout_us)
 			votes += m->votes;
 	}
 	return vote_rule_met(&log->ep.rule, votes);

@@ -33,10 +33,11 @@ static void due_members(const struct replog *log, struct due *d)
 	for (size_t i = 0; i < log->ep.members.n; i++) {
 		const struct member *m = &log->ep.m[i];
 
+		if (m->id != log->self || log->ep.members.n == 1)
+			due_at(d, m->heard_us + 2 * patience + 1);
 		if (m->id == log->self)
 			continue;
 		due_at(d, m->heard_us + patience + 1);
-		due_at(d, m->heard_us + 2 * patience + 1);
 		if (!m->learner && m->acked < entries_last_index(&log->log))
 			due_at(d, m->lag_us + patience * (m->synced ? 1 : SYNC_PATIENCE) + 1);
 	}

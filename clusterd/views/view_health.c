@@ -237,8 +237,10 @@ static void check_membership(const struct view *v, const Hv__StatusResponse *s, 
 	const char *space = waiting ? " " : "", *whom = waiting ? waiting : "";
 
 	if (view_is_stalled(v) && view_self_is_apart(v))
-		found(w, s->quorate ? PROBLEM_INACTIVE : PROBLEM_NO_QUORUM, "",
-		      "This host is apart: the cluster may go on without it.");
+		found(w, s->quorate ? PROBLEM_INACTIVE : PROBLEM_NO_QUORUM, "", "%s",
+		      v->status->leads_alone
+			  ? "Nothing is decided: corosync does not work on this, the last host."
+			  : "This host is apart: the cluster may go on without it.");
 	else if (!s->quorate && s->votes < s->votes_needed)
 		found(w, PROBLEM_NO_QUORUM, "",
 		      "This host has no quorum: it sees %u of the %u votes needed.%s%s", s->votes,

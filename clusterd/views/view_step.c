@@ -51,9 +51,12 @@ static enum next_code own_fault(const struct view *v)
 		return NEXT_COROSYNC;
 	if (s->phase != RL_NO_QUORUM && s->phase != RL_HELLO)
 		return NEXT_WAIT;
-	if (view_self_is_apart(v))
-		return v->seen.on_links.n ? NEXT_COROSYNC : NEXT_NETWORK;
-	return NEXT_NONE;
+	if (!view_self_is_apart(v))
+		return NEXT_NONE;
+	/* A ring of one needs no network. */
+	if (v->seen.on_links.n || (v->seen.ring.n == 1 && !v->seen.probed.n))
+		return NEXT_COROSYNC;
+	return NEXT_NETWORK;
 }
 
 /* A host that was caught up can lead with half of the votes and the witness's. */
@@ -129,16 +132,20 @@ Hv__NextStep *view_step(const struct view *v, struct next_step step, const char 
 
 static void add_last_run(const struct view *v, const char *peer, struct buffer *text)
 {
+	_cleanup_free_ char *refusal = quorum_force_refusal(v);
 	struct node_set last;
 
 	view_last_members(v, &last);
 	if (view_ran_last(v))
 		buffer_printf(text, " By its own log it ran last, after %s had left.", peer);
-	else if (last.n > 1 && !v->status->needs_state)
-		buffer_printf(text,
-			      " By its own log it did not run last alone: %s may have gone on, and "
-			      "have newer decisions.",
-			      peer);
+	if (last.n < 2 || v->status->needs_state)
+		return;
+	buffer_printf(text,
+		      " By its own log it did not run last alone: %s may have gone on, and have "
+		      "newer decisions.",
+		      peer);
+	if (!refusal)
+		buffer_printf(text, " If %s is off for good, run 'hvcluster quorum force'.", peer);
 }
 
 char *view_waiting_text(const struct view *v)

@@ -91,6 +91,19 @@ Test(last_node, needs_no_votes)
 	cr_assert(decides());
 }
 
+Test(last_node, notices_that_its_corosync_hangs_and_goes_on_afterwards)
+{
+	last_of_two();
+	for (int i = 0; i < 30; i++) {
+		r.now_us += 100000;
+		rack_input(&r, 1, &(struct rl_input){.kind = RL_IN_TICK});
+	}
+	cr_assert_eq(status(1)->phase, RL_HELLO);
+	cr_assert(status(1)->leads_alone);
+	rack_pass(&r, 3000000);
+	cr_assert(decides());
+}
+
 Test(last_node, two_nodes_without_votes_do_nothing)
 {
 	last_of_two();

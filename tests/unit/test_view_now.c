@@ -283,6 +283,7 @@ Test(view_now, a_host_that_left_first_waits_for_its_peer)
 {
 	boot_alone((hv_node_id[]){1, 2}, 2);
 	must_have(ask("status")->out, "host2 may have gone on");
+	must_have(ask("status")->out, "off for good");
 	must_have(ask("status")->out, "try: switch host2 on");
 }
 
@@ -624,6 +625,20 @@ Test(view_now, the_last_host_outlives_its_witness_and_warns_of_its_reboot)
 	must_have(ask("quorum")->out, "host1 resets itself");
 	served_log.leads_alone = true;
 	must_lack(ask("quorum")->out, "resets itself");
+}
+
+Test(view_now, the_last_host_blames_its_own_corosync_if_it_does_not_hear_itself)
+{
+	begin(2);
+	view(w, "1", "", true);
+	fence_result(w, 2, HV_OK);
+	fates[1] = HUNG_CLUSTERD;
+	fates[2] = OFF;
+	stall();
+	served_log.phase = RL_HELLO;
+	served_log.leads_alone = true;
+	must_have(ask("status --json")->out, "\"restart-corosync\"");
+	must_lack(ask("status")->out, "may go on without it");
 }
 
 Test(view_now, the_keeper_tells_its_refusers_by_a_file)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """One of two hosts is away for repair, and its BMC is dead. Each next event meets the host that is left."""
 
+import json
 import time
 
 import pytest
@@ -65,6 +66,16 @@ def hang(lab, program):
     lab.signal("host1", program, "KILL")
 
 
+def hang_corosync(lab):
+    def step():
+        answer = lab.exec("host1", "hvcluster", "status", "--json", check=False)
+        return json.loads(answer.stdout)["health"].get("step") or {}
+
+    lab.signal("host1", "corosync", "STOP")
+    wait_until(lambda: step().get("code") == "restart-corosync", 60, "status names corosync")
+    hang(lab, "corosync")
+
+
 def restart_corosync(lab):
     """As its package does."""
     lab.exec("host1", "corosync-cfgtool", "-H", "--force")
@@ -82,6 +93,7 @@ EVENTS = {
     "corosync is restarted": restart_corosync,
     "clusterd and corosync crash, and stay down": lambda lab: stay_down(lab, "clusterd", "corosync"),
     "clusterd hangs": lambda lab: hang(lab, "clusterd"),
+    "corosync hangs": hang_corosync,
     "lease-keeper crashes": lambda lab: lab.signal("host1", "lease-keeper"),
     "lease-keeper is restarted without clusterd": restart_keeper_alone,
     "libvirtd crashes": lambda lab: lab.signal("host1", "libvirtd"),
