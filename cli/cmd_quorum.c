@@ -206,8 +206,8 @@ static enum hv_rc send_force(struct cli *cli, char **off, size_t n)
 		    "remove HOST\n"
 		    "Should they come back: switch them on one by one, each when the one before "
 		    "is online. Enough of them that see each\n"
-		    "other before they see this part go on with what they knew, and what is "
-		    "decided now is lost.\n");
+		    "other before they see this part go on with what they knew, and "
+		    "start the VMs a second time.\n");
 	return HV_OK;
 }
 
@@ -227,6 +227,8 @@ enum hv_rc cmd_quorum_force(struct cli *cli)
 		return cli_fail(cli, HV_REFUSED, "hvcluster quorum; hvcluster status", "%s",
 				*q->force_text ? q->force_text : "there is no need for it here");
 	if (cli->options.yes) {
+		if (!q->ran_last && *q->waiting_text)
+			cli_notice(cli, NOTICE_STALE, "%s", q->waiting_text);
 		buf = hv_xstrdup(cli->options.off ? cli->options.off : "");
 		n = split_names(buf, off);
 		return send_force(cli, off, n);

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define MISSED_EPOCHS_MAX 1000000 /* counts only if the clock is wrong */
+
 /* ---- helpers of all files */
 
 bool rl_ring_equal(const struct rl_ring *a, const struct rl_ring *b)
@@ -413,8 +415,21 @@ bool rl_next_output(struct replog *log, struct rl_output *ret_out)
 	return outbox_take(&log->out, ret_out);
 }
 
+/*
+ * The absent nodes may have had epochs that this one has missed. The forced epoch must outrank them,
+ * or a node that returns would bring back its log. By the clock, the later of two forced logs counts.
+ */
+static void outrank_absent_nodes(struct replog *log)
+{
+	uint64_t by_count = log->promised + MISSED_EPOCHS_MAX, by_clock = log->wall_ms / 1000;
+
+	log->promised = by_count > by_clock ? by_count : by_clock;
+}
+
 void rl_force(struct replog *log, uint64_t now_us)
 {
+	if (!log->ep.active)
+		outrank_absent_nodes(log);
 	log->caught_up = !log->retired;
 	log->needs_state = log->peer_unseen = false;
 	log->status_dirty = true;

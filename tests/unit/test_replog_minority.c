@@ -130,6 +130,66 @@ Test(replog_minority, a_rebooted_node_with_an_old_disk_does_not_lead_alone, .fin
 	cr_assert_eq(status(1)->barrier, 1);
 }
 
+static void decide_alone(hv_node_id id, const char *text)
+{
+	cr_assert_eq(rack_fenced(&r, id, 3 - id), HV_OK);
+	rack_settle(&r);
+	cr_assert_eq(rack_propose(&r, id, text), HV_OK);
+	rack_settle(&r);
+}
+
+/* The other node has had so many epochs that this one has missed. */
+static void force_after_missing(unsigned epochs)
+{
+	start(2);
+	r.two_node = true;
+	rack_view(&r, 1, 2, 0);
+	rack_settle(&r);
+	rack_crash(&r, 2);
+	for (unsigned i = 0; i < epochs; i++) {
+		rack_view(&r, 1, 0);
+		rack_settle(&r);
+		decide_alone(1, "a");
+	}
+	rack_crash(&r, 1);
+	rack_boot(&r, 2);
+	rack_view(&r, 2, 0);
+	rack_force(&r, 2);
+	rack_pass(&r, 500000);
+	decide_alone(2, "b");
+}
+
+Test(replog_minority, a_forced_log_outranks_that_of_a_node_that_returns, .fini = cleanup)
+{
+	force_after_missing(5);
+	rack_boot(&r, 1);
+	rack_view(&r, 1, 2, 0);
+	rack_pass(&r, 500000);
+	cr_assert_str_eq(rack_node(&r, 1)->text, "b ");
+	cr_assert_str_eq(rack_node(&r, 2)->text, "b ");
+}
+
+Test(replog_minority, of_two_forced_logs_the_later_one_counts, .fini = cleanup)
+{
+	force_after_missing(1);
+	for (unsigned i = 0; i < 5; i++) {
+		rack_view(&r, 2, 0);
+		rack_settle(&r);
+		decide_alone(2, "b");
+	}
+	rack_crash(&r, 2);
+	rack_boot(&r, 1);
+	rack_view(&r, 1, 0);
+	rack_input(&r, 1, &(struct rl_input){.kind = RL_IN_TICK, .wall_ms = 1800000000000});
+	rack_force(&r, 1);
+	rack_pass(&r, 500000);
+	decide_alone(1, "c");
+	rack_boot(&r, 2);
+	rack_view(&r, 1, 2, 0);
+	rack_pass(&r, 500000);
+	cr_assert_str_eq(rack_node(&r, 2)->text, "a c ");
+}
+
 Test(replog_minority, what_a_discarded_lineage_applied_is_undone, .fini = cleanup)
 {
 	start(2);
