@@ -24,8 +24,11 @@ static enum hv_rc ask_quorum(struct cli *cli, Hv__ControlResponse **ret)
 static void show_votes(const struct out *o, const Hv__QuorumResponse *q)
 {
 	out_printf(o, q->quorate ? GREEN : RED, "%s", q->quorate ? "Quorate" : "NOT QUORATE");
-	out_printf(o, PLAIN, ": %u of %u vote%s, %u needed; mode %s\n", q->votes, q->votes_expected,
-		   plural(q->votes_expected), q->votes_needed, q->mode);
+	out_printf(o, PLAIN, ": %u of %u vote%s", q->votes, q->votes_expected,
+		   plural(q->votes_expected));
+	if (q->quorate || q->votes < q->votes_needed)
+		out_printf(o, PLAIN, ", %u needed", q->votes_needed);
+	out_printf(o, PLAIN, "; mode %s\n", q->mode);
 	if (strcmp(q->device_state, "standby") == 0)
 		out_printf(o, PLAIN, "Quorum device: no vote while the number of hosts is odd\n");
 	else if (*q->device)

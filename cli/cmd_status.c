@@ -24,8 +24,10 @@ static void show_cluster(const struct out *o, const Hv__ControlResponse *respons
 		out_printf(o, GREEN, "quorate");
 	else
 		out_printf(o, RED, "NOT QUORATE");
-	out_printf(o, PLAIN, " (%u of %u vote%s, %u needed)", s->votes, s->votes_total,
-		   plural(s->votes_total), s->votes_needed);
+	out_printf(o, PLAIN, " (%u of %u vote%s", s->votes, s->votes_total, plural(s->votes_total));
+	if (s->quorate || s->votes < s->votes_needed)
+		out_printf(o, PLAIN, ", %u needed", s->votes_needed);
+	fputc(')', o->file);
 	if (*s->coordinator)
 		out_printf(o, PLAIN, ", coordinator %s", s->coordinator);
 	if (s->quorate && s->active && *s->may_lose_text)

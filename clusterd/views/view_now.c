@@ -57,6 +57,9 @@ struct vote_count view_votes(const struct view *v)
 	}
 	/* corosync also counts the hosts whose clusterd is gone. */
 	count.quorate &= v->current || count.present >= s->votes_needed;
+	/* With two_node corosync calls one host quorate, also if that may have missed decisions. */
+	if (view_is_stalled(v) && !s->caught_up && 2 * s->votes <= s->votes_total)
+		count.quorate = false;
 	return count;
 }
 

@@ -255,7 +255,8 @@ void remedy_lost_storage(const struct cluster *c, const char *zone, const struct
 void remedy_no_quorum(struct what_if_vm *ret)
 {
 	ret->why = hv_xstrdup("the other hosts have no quorum");
-	ret->remedy = hv_xstrdup("add a host or a witness: see 'hvcluster quorum'");
+	ret->remedy = hv_xstrdup(
+	    "bring absent hosts back, or add a host or a witness: see 'hvcluster quorum'");
 }
 
 bool remedy_stuck(const struct cluster *c, const struct vm *vm, struct what_if_vm *ret)

@@ -287,6 +287,16 @@ Test(view_now, a_host_that_left_first_waits_for_its_peer)
 	must_have(ask("status")->out, "try: switch host2 on");
 }
 
+Test(view_now, one_of_two_that_may_have_missed_decisions_is_not_quorate)
+{
+	boot_alone((hv_node_id[]){1, 2}, 2);
+	served_log.quorate = true;
+	served_log.caught_up = false;
+	served_log.phase = RL_HELLO;
+	served_log.votes_needed = 1;
+	must_have(ask("status")->out, "NOT QUORATE (1 of 2 votes)\n");
+}
+
 /* A view of host1 with or without host2, or a proof that host2 is off. */
 static struct rl_entry entry_of(char kind, uint64_t epoch, uint64_t index, uint8_t *data)
 {
