@@ -56,7 +56,7 @@ static struct lack cluster_lack(const struct view *v, const Hv__StatusResponse *
 		return lack;
 	if (s->fence_hosts == 2 && peer && peer->away_index)
 		return (struct lack){"the other host is away, so none could take the VMs over",
-				     "bring it back: see 'hvcluster status'"};
+				     "bring it back"};
 	if (s->fence_able < 2 && s->fence_hosts == 2 && !device &&
 	    *cluster_setting(v->c, DISK_WITNESS))
 		return quorum_lack(v).why
