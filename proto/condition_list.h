@@ -73,7 +73,7 @@
 	  "packets to or from another host are lost, and no single host is to blame", \
 	  "check the cables and network adapters of both, and the switch") \
 	X(DEAD_APART, "vm-dead-apart", error, none, \
-	  "a VM does not run, and is not started again while its host is apart", \
+	  "a VM does not run, and no other host can start it while its own is apart", \
 	  "bring that host back into the cluster, or run 'hvcluster fence host HOST', which restarts all of its VMs") \
 	X(HUNG_APART, "storage-hangs-apart", error, guests, \
 	  "a VM's disk does not answer on its host, which is apart", \
