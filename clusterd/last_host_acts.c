@@ -87,9 +87,18 @@ void clusterd_last_host_look(struct clusterd *d)
 	keep_note(d);
 }
 
+/* No peer misses the probes of a lease-keeper that hangs here. */
+static bool lacks_feeder(const struct lease_acts *l)
+{
+	return l->orders.device && !clusterd_keeper_runs(l);
+}
+
 bool clusterd_last_host_restarts(const struct clusterd *d)
 {
-	return driver_status(d->driver)->leads_alone && d->lease.board && !d->lease.note_error;
+	const struct lease_acts *l = &d->lease;
+
+	return driver_status(d->driver)->leads_alone && l->board && !l->note_error &&
+	       !lacks_feeder(l);
 }
 
 static const char *cause_of(enum last_host verdict)
@@ -123,6 +132,9 @@ void clusterd_last_host_conditions(struct clusterd *d)
 		condition_set(CONDITION_LAST_HOST, "", cause_of(judge(d, &peer)));
 	else if (clusterd_last_host_restarts(d))
 		condition_clear(CONDITION_LAST_HOST, NULL);
+	else if (l->board && lacks_feeder(l))
+		condition_set(CONDITION_LAST_HOST, "",
+			      "lease-keeper does not work: systemctl restart hvcluster-lease");
 	else
 		condition_raise(CONDITION_LAST_HOST, "", BOARD_FOLDER " cannot be written: %s",
 				strerror(l->board ? l->note_error : l->board_error));

@@ -117,14 +117,14 @@ bool clusterd_lease_holds(const struct clusterd *d)
 	return lease_holds(&d->lease.report.lease, &d->lease.orders.lease, boot_us());
 }
 
-static bool keeper_runs(const struct lease_acts *l)
+bool clusterd_keeper_runs(const struct lease_acts *l)
 {
 	return l->report.lease.at_us && boot_us() - l->report.lease.at_us < REPORT_STALE_US;
 }
 
 static bool has_bad_link(const struct lease_acts *l)
 {
-	return keeper_runs(l) && l->orders.lease.on && l->report.lease.bad_link;
+	return clusterd_keeper_runs(l) && l->orders.lease.on && l->report.lease.bad_link;
 }
 
 /* True: something was proposed. */
@@ -241,7 +241,7 @@ static char *why_unheard(const struct clusterd *d)
 	if (l->key_error)
 		return hv_xasprintf("%s cannot be read: %s", d->list.keyfile,
 				    strerror(l->key_error));
-	if (!keeper_runs(l))
+	if (!clusterd_keeper_runs(l))
 		return hv_xstrdup("lease-keeper does not run");
 	if (l->report.port_error)
 		return hv_xasprintf("the port cannot be opened: %s",

@@ -31,6 +31,7 @@ void clusterd_lease_look(struct clusterd *d);	    /* after each turn */
 void clusterd_lease_conditions(struct clusterd *d); /* once a second */
 void clusterd_lease_publish(struct clusterd *d);    /* the orders have changed */
 bool clusterd_lease_holds(const struct clusterd *d);
+bool clusterd_keeper_runs(const struct lease_acts *l); /* and does not hang */
 /* As driver_ops; `user` is the struct clusterd. */
 void clusterd_lease_writes(void *user, const struct rl_write *w);
 bool clusterd_lease_hears(void *user, hv_node_id node);

@@ -76,6 +76,13 @@ def hang_corosync(lab):
     hang(lab, "corosync")
 
 
+def hang_keeper(lab):
+    lab.signal("host1", "lease-keeper", "STOP")
+    wait_until(lambda: "lease-keeper does not work" in lab.exec("host1", "hvcluster", "status", check=False).stdout, 60, "the warning")
+    assert lab.exec("host1", "hvcluster", "upgrade", "restart", check=False).returncode != 0
+    lab.signal("host1", "lease-keeper")
+
+
 def restart_corosync(lab):
     """As its package does."""
     lab.exec("host1", "corosync-cfgtool", "-H", "--force")
@@ -94,6 +101,7 @@ EVENTS = {
     "clusterd and corosync crash, and stay down": lambda lab: stay_down(lab, "clusterd", "corosync"),
     "clusterd hangs": lambda lab: hang(lab, "clusterd"),
     "corosync hangs": hang_corosync,
+    "lease-keeper hangs": hang_keeper,
     "lease-keeper crashes": lambda lab: lab.signal("host1", "lease-keeper"),
     "lease-keeper is restarted without clusterd": restart_keeper_alone,
     "libvirtd crashes": lambda lab: lab.signal("host1", "libvirtd"),
