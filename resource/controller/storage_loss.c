@@ -35,10 +35,11 @@ static void renew_grace(struct cluster *c, const struct node *but, const char *p
 {
 	for (size_t i = 0; i < c->n_nodes && gate_open(c, GATE_MEMBER_FENCE); i++) {
 		struct node *n = c->nodes[i];
-		bool fails = path ? storage_fault_at(n, path) || may_fail_unsaid(c, n, path)
-				  : n->n_bad_storage;
 
-		if (n == but || !fails)
+		if (n == but)
+			continue;
+		if (path ? !storage_fault_at(n, path) && !may_fail_unsaid(c, n, path)
+			 : !n->n_bad_storage)
 			continue;
 		n->storage_grace_us = c->now_us + STORAGE_GRACE_US;
 		node_touch(c, n);
