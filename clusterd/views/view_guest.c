@@ -18,6 +18,9 @@ static const struct symptom dead_there = {
     QEMU_DEAD_CODE, "its host's probes say that it does not run there", .fails = true};
 static const struct symptom unseen = {"unknown", "its host is neither seen nor heard from here",
 				      .fails = true};
+static const struct symptom unheard = {
+    "unknown", "its host sends no probes, as after a boot, and the cluster decides nothing now",
+    .fails = true};
 static const struct symptom paused_here = {
     "paused", "it is paused, and the cluster decides nothing now", .fails = true};
 static const struct symptom starved = {
@@ -74,6 +77,8 @@ static const struct symptom *death_of(const struct view *v, const struct vm *vm)
 		return &dead_apart;
 	if (view_is_stalled(v) && probes_miss(v, vm))
 		return &dead_there;
+	if (view_is_stalled(v) && v->seen.probes && n->id != v->self && !view_hears(v, n->id))
+		return &unheard;
 	/* The condition outlasts its cause by some seconds, in which the VM may run again. */
 	return !n->hypervisor_ok && names(v, n, &dead, vm) ? &dead : NULL;
 }

@@ -296,6 +296,29 @@ static const struct node *apart_holding(const struct view *v, const struct vm *v
 	return NULL;
 }
 
+/* `arm` is refused behind a barrier, which only the return of a lost host or its proof lifts. */
+static struct next_step step_to_arm(const struct view *v)
+{
+	for (size_t i = 0; i < cluster_node_count(v->c); i++)
+		if (cluster_node_at(v->c, i)->barrier)
+			return (struct next_step){NEXT_BRING_BACK, cluster_node_at(v->c, i)->id};
+	return (struct next_step){NEXT_ARM, 0};
+}
+
+/* A host without libvirt can neither start a VM nor say what became of it. */
+static struct next_step step_for_vm(const struct view *v)
+{
+	if (cluster_arm(v->c) != ARMED && cluster_arm(v->c) != ARMING)
+		return step_to_arm(v);
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		if (n->state == NODE_ONLINE && !n->hypervisor_ok)
+			return (struct next_step){NEXT_LIBVIRTD, n->id};
+	}
+	return (struct next_step){NEXT_LOOK, 0};
+}
+
 static struct next_step next_step(const struct view *v, const struct worst *w)
 {
 	const struct vm *vm =
@@ -305,6 +328,10 @@ static struct next_step next_step(const struct view *v, const struct worst *w)
 
 	if (!v->current)
 		return view_step_to_rejoin(v);
+	if (usual.code == NEXT_ARM)
+		return step_to_arm(v);
+	if (vm && !n)
+		return step_for_vm(v);
 	if (!n || w->problem == PROBLEM_FENCING_FAILED)
 		return usual;
 	if (view_is_apart(v, n))

@@ -4,6 +4,17 @@
 /* A failover that begins later than this after the return of decisions has another cause. */
 #define RESUMED_US (10 * HV_US_PER_S)
 
+bool view_corosync_hangs(const struct view *v)
+{
+	return node_set_has(&v->seen.silent, v->self) && !v->current;
+}
+
+/* A corosync that hangs still names the hosts of its last ring. */
+static bool in_ring(const struct view *v, hv_node_id id)
+{
+	return node_set_has(&v->seen.ring, id) && !view_corosync_hangs(v);
+}
+
 bool view_decides(const struct view *v)
 {
 	return v->current && !cluster_barrier(v->c);
@@ -60,6 +71,7 @@ struct vote_count view_votes(const struct view *v)
 	/* With two_node corosync calls one host quorate, also if that may have missed decisions. */
 	if (view_is_stalled(v) && !s->caught_up && 2 * s->votes <= s->votes_total)
 		count.quorate = false;
+	count.quorate &= !view_corosync_hangs(v);
 	return count;
 }
 
@@ -91,7 +103,7 @@ enum node_state view_node_state(const struct view *v, const struct node *n)
 		return member ? n->state : NODE_JOINING;
 	if (view_hears(v, n->id) && view_self_is_apart(v) && member)
 		return n->state;
-	if (view_hears(v, n->id) || node_set_has(&v->seen.ring, n->id))
+	if (view_hears(v, n->id) || in_ring(v, n->id))
 		return n->state == NODE_OFFLINE ? NODE_OFFLINE : NODE_MANAGER_DOWN;
 	return n->state == NODE_OFFLINE ? NODE_OFFLINE : NODE_LOST;
 }
@@ -119,7 +131,7 @@ bool view_is_apart(const struct view *v, const struct node *n)
 	if (state != NODE_OFFLINE)
 		return state == NODE_MANAGER_DOWN;
 	if (view_is_stalled(v))
-		return view_hears(v, n->id) || node_set_has(&v->seen.ring, n->id);
+		return view_hears(v, n->id) || in_ring(v, n->id);
 	return n->apart.leased;
 }
 

@@ -5,6 +5,8 @@
 
 #include "clusterd/views/views.h"
 
+/* Has this host left the log because its own messages do not return? */
+bool view_corosync_hangs(const struct view *v);
 /* Does the cluster act, with this host? Behind a barrier it does not. */
 bool view_decides(const struct view *v);
 /* Has this host been without the log for longer than a change of the members takes? */

@@ -53,8 +53,9 @@ static enum next_code own_fault(const struct view *v)
 		return NEXT_WAIT;
 	if (!view_self_is_apart(v))
 		return NEXT_NONE;
-	/* A ring of one needs no network. */
-	if (v->seen.on_links.n || (v->seen.ring.n == 1 && !v->seen.probed.n))
+	/* A ring of one needs no network, and a corosync without one still returns messages. */
+	if (v->seen.on_links.n || view_corosync_hangs(v) ||
+	    (v->seen.ring.n == 1 && !v->seen.probed.n))
 		return NEXT_COROSYNC;
 	return NEXT_NETWORK;
 }

@@ -16,7 +16,7 @@
 	X(NONE,       "",                 NULL) \
 	X(LOOK,       "look",             NULL) \
 	X(WAIT,       "wait",             NULL) \
-	X(ARM,        "arm",              NULL) \
+	X(ARM,        "arm",              "hvcluster arm") \
 	X(STARTUP,    "startup",          NULL) \
 	X(RESUME,     "resume",           NULL) \
 	X(RELEASE,    "release",          NULL) \

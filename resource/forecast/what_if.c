@@ -164,6 +164,23 @@ static bool is_lost(const struct what_if_question *q, hv_node_id node)
 	return false;
 }
 
+/* A host that is apart reports no fault, so the rehearsal's state does not show it. */
+static bool loses_storage_while_apart(const struct inquiry *in, const struct vm *vm)
+{
+	const struct what_if_question *q = in->q;
+
+	if (!q->storage || (q->storage_node && q->storage_node != vm->node) ||
+	    cluster_node(in->r.c, vm->node)->state != NODE_MANAGER_DOWN)
+		return false;
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const struct storage *s = cluster_storage_of(in->r.c, vm->storage[i]);
+
+		if (strcmp(s ? s->place : vm->storage[i], q->storage) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* False: nothing changes for the VM. */
 static bool judge(struct inquiry *in, const struct vm *vm, struct what_if_vm *ret)
 {
@@ -190,6 +207,11 @@ static bool judge(struct inquiry *in, const struct vm *vm, struct what_if_vm *re
 	} else if (!t->troubled && remedy_stuck(c, vm, ret)) {
 		ret->change = WHAT_IF_STUCK;
 		remedy_lost_storage(c, in->q->zone, vm, ret);
+	} else if (!t->troubled && loses_storage_while_apart(in, vm)) {
+		ret->change = WHAT_IF_STUCK;
+		ret->why =
+		    hv_xstrdup("its storage fails, and it cannot leave a host that is apart");
+		ret->remedy = hv_xstrdup("bring that host back: see 'hvcluster status'");
 	} else if (t->started) {
 		_cleanup_free_ char *snapshots = copy_lacks_snapshots(t->snapshots);
 

@@ -166,6 +166,11 @@ Test(view_health, what_if_the_storage_fails)
 	must_have(ask("what-if storage-loss " VMS " host2")->out, "No VM would");
 	must_have(ask("what-if storage-loss " VMS)->out, "1 VM could not leave");
 	must_have(ask("what-if storage-loss " VMS)->out, "lose access to their disks");
+	w->heard = "1";
+	view(w, "23", "1", false);
+	must_have(ask("what-if storage-loss " VMS " host1")->out,
+		  "cannot leave a host that is apart");
+	must_have(ask("what-if storage-loss " VMS " host2")->out, "No VM would");
 	world_free(w);
 }
 

@@ -255,6 +255,54 @@ Test(view_now, a_host_without_corosync_is_the_one_that_is_apart)
 	cr_assert_str_eq(r->status->health->step->text, "on host1: systemctl restart corosync");
 }
 
+Test(view_now, a_host_whose_corosync_hangs_is_not_quorate)
+{
+	begin(2);
+	served_log.votes_needed = 1;
+	fates[1] = HUNG_CLUSTERD;
+	stall();
+	must_have(ask("status")->out, "NOT QUORATE");
+	served_seen.on_links.n = 0;
+	must_have(ask("status")->out, "try: on host1: systemctl restart corosync");
+}
+
+Test(view_now, a_stalled_host_does_not_vouch_for_the_vms_of_one_that_has_booted)
+{
+	begin(4);
+	fates[3] = fates[4] = OFF;
+	stall();
+	must_have(ask("vm show vm2 --json")->out, "\"state\": \"running\"");
+	served_seen.heard.n = served_seen.probed.n = 0;
+	must_have(ask("vm show vm2 --json")->out, "\"state\": \"checking\"");
+}
+
+Test(view_now, a_disarmed_cluster_is_told_to_arm_only_if_it_can)
+{
+	begin(2);
+	disarm(w, false);
+	see();
+	must_have(ask("status --json")->out, "\"code\": \"arm\"");
+	view(w, "1", "", true);
+	fates[2] = OFF;
+	see();
+	served_log.quorate = true;
+	must_have(ask("status")->out, "try: switch host2 on");
+}
+
+Test(view_now, the_step_for_a_vm_that_is_down_removes_what_holds_it)
+{
+	begin(3);
+	view(w, "12", "", false);
+	fence_confirm(w, "host3");
+	fates[3] = OFF;
+	see();
+	must_have(ask("status")->out, "try: hvcluster vm explain vm3");
+	health(w, 2, false);
+	must_have(ask("status")->out, "try: on host2: systemctl restart libvirtd");
+	disarm(w, false);
+	must_have(ask("status")->out, "try: hvcluster arm");
+}
+
 /* ---- one of two, after a boot */
 
 static void boot_alone(const hv_node_id *last_members, size_t count)
