@@ -68,6 +68,7 @@ HUNTS.update({f"witness{n}": ["--log", "--storm", "--nodes", str(n), "--witness"
 TEST_HUNTS = {
     "keeper": ["tests/sim/keeper-mutants", "--jobs=1"],
     "units": ["tests/sim/unit-mutants", "--jobs=1"],
+    "law": ["tests/sim/hvsim-mutants", "law", "bmc/fenced:2/clusterd-crash:1"],
     "brake": ["tests/sim/hvsim-mutants", "scenario", f"{HERE}/../scenarios/brake-holds-second-host.json"],
     "returned": ["tests/sim/hvsim-mutants", "scenario", f"{HERE}/../scenarios/brake-not-for-one-that-is-back.json"],
 }

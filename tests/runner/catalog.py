@@ -27,6 +27,7 @@ SHORT_STACKS = {"ASAN_OPTIONS": "malloc_context_size=2"}
 DETERMINISTIC = ("tests/sim/", "tests/unit/test_brain_")
 # The plain part of a dear test, as its variables and words. All of it runs in turn, as NAME-long.
 PLAIN_PART: dict[str, tuple[dict[str, str], tuple[str, ...]]] = {
+    "sim/law": ({"LAW_EVERY": "11", "LAW_SEQUENCES": "40"}, ()),
     "sim/seeds": ({"SEEDS_DIVISOR": "8"}, ()),
     "unit/test_brain_drill": ({}, ("--filter", "drill/!(it_ends_and_cleans_up_*)")),
     "unit/test_brain_fill": ({}, ("--filter", "brain_fill/!(a_full_task_table_*)")),
@@ -133,7 +134,10 @@ def simulator() -> list[Test]:
             for numbers, short in (("1..2", True), ("3..200", False))]
     lun = Test("sim/lun-1..2000", Pool.IDLE, ("tests/sim/hvsim", "lun", "--seeds", "1..2000"), False,
                (BUILD_OF[ORDINARY],), ORDINARY, inputs=(f"{ORDINARY}/tests/sim/hvsim",))
-    return seeds + days + [lun] + mutants
+    law = [Test(f"sim/law-{first}..{first + 499}", Pool.IDLE, ("tests/sim/hvsim", "law", "--seed", str(first), "--sequences", "500"), False,
+                (BUILD_OF[ORDINARY],), ORDINARY, inputs=(f"{ORDINARY}/tests/sim/hvsim",))
+           for first in range(1, 2001, 500)]
+    return seeds + days + [lun] + law + mutants
 
 
 def others() -> list[Test]:

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvsim: the command line of the simulator. */
 #include "tests/sim/days.h"
+#include "tests/sim/law.h"
 #include "tests/sim/lun.h"
 #include "tests/sim/mutant.h"
 #include "tests/sim/runner.h"
@@ -22,6 +23,7 @@ static const char usage[] =
     "       hvsim sites SEED | --seeds A..B\n"
     "       hvsim lun SEED | --seeds A..B\n"
     "       hvsim scenario [--trace] FILE...\n"
+    "       hvsim law --help\n"
     "\n"
     "Runs the shipped log and brain in a simulated rack. Each seed is one run with its own "
     "cluster, load\n"
@@ -349,6 +351,8 @@ int main(int argc, char **argv)
 	mallopt(M_MMAP_THRESHOLD, 64 << 20);
 	if (argc > 1 && strcmp(argv[1], "scenario") == 0)
 		return scenario_main(argc - 2, argv + 2);
+	if (argc > 1 && strcmp(argv[1], "law") == 0)
+		return law_main(argc - 2, argv + 2);
 	if (!parse(argc, argv, &o) || !complete(&o))
 		fputs(usage, stderr);
 	else if (strcmp(o.command, "run") == 0)

@@ -25,6 +25,7 @@
  *   plain.c   a trivial state machine as the mind: for the log alone
  *   vms_*.c   the real brain with hypervisors, fence devices and administrators around it (vms.h)
  *   days*.c   hvsim run --days: months of backup jobs (days.h)
+ *   law*.c    hvsim law: each standing state with each next event (law.h)
  *   world.c   one run from boot to verdict
  *   trace.c   one line an event
  *   runner.c  many seeds in several processes (runner.h)
@@ -293,6 +294,7 @@ struct host {
 	uint64_t quorate_us;	      /* when it was last seen not to wait for a quorum */
 	uint32_t speaks;	      /* the level of its program; 0: it has not been started */
 	bool left_behind;	      /* has heard that this was too low: gets the new release */
+	bool stays_former;	      /* its clusterd is of the latest release (law.h) */
 	struct disk disk;
 };
 
@@ -560,7 +562,8 @@ struct sim_options {
 	bool lists;	/* hosts join and leave (vms_list.c) */
 	size_t n_nodes; /* 0: as the seed has it */
 	unsigned n_vms;
-	unsigned days; /* of backup jobs, in place of all else (days.h); 0: none */
+	unsigned days;		    /* of backup jobs, in place of all else (days.h); 0: none */
+	const struct law_plan *law; /* in place of all else (law.h); NULL: none */
 	FILE *trace;
 	const struct sim_drop *drop; /* what is left out */
 	size_t n_drop;
@@ -580,6 +583,11 @@ struct sim_result {
 	uint32_t injections; /* how many, with those that were left out */
 	struct coverage coverage;
 };
+/* A scenario or the law says what happens: no fault and no command comes by chance. */
+static inline bool sim_is_scripted(const struct sim *s)
+{
+	return s->scenario || s->options->law;
+}
 /* true: nothing was wrong. */
 bool sim_run(uint64_t seed, const struct sim_options *o, struct sim_result *ret);
 /* The parts of a run: a rack without power; and its end. */

@@ -19,7 +19,7 @@ uint32_t upgrade_speaks(struct sim *s, struct host *h)
 	uint32_t next = s->options->probes ? HV_LEVEL : HV_LEVEL + 1;
 
 	if (!s->options->upgrade)
-		return HV_LEVEL;
+		return HV_LEVEL - h->stays_former;
 	if (h->left_behind || s->healing)
 		return next;
 	return h->speaks && prng_chance(r, 650) ? next : former;

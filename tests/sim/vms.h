@@ -139,6 +139,7 @@ void vms_check_takeover(struct sim *s, hv_node_id host, int k);
 void vms_proven(struct sim *s, hv_node_id host); /* what ran there is known to be over */
 void vms_tell(struct sim *s, struct host *h, int k, Hv__Cause cause);
 void vms_inventory(struct mind *m);
+void vms_tell_health(struct mind *m);
 void vms_looked(struct mind *m, uint64_t number); /* the same, as an answer */
 bool vms_layer_well(struct sim *s, hv_node_id host);
 void vms_power_off(struct sim *s, struct host *h);
@@ -186,6 +187,7 @@ void vms_chance_setup(struct sim *s);
 void vms_chance_step(struct sim *s);
 void vms_chance_start(struct sim *s, struct host *h);	     /* it begins to start a VM */
 void vms_libvirt(struct sim *s, struct host *h, bool hangs); /* scenarios */
+void vms_libvirt_restarts(struct sim *s, struct host *h, uint64_t down_ms);
 void vms_chance_heal(struct sim *s);
 
 /* ---- vms_admin.c */

@@ -61,7 +61,11 @@ static void layer_bad(struct sim *s, struct host *h, uint64_t arg)
 		return;
 	if (process_runs(h)) {
 		y->bad = true;
-		intake_hypervisor_gone(h->proc.mind->intake, "simulated", mind_mono(h->proc.mind));
+		if (s->options->law) /* hypervisord outlives libvirtd */
+			vms_tell_health(h->proc.mind);
+		else
+			intake_hypervisor_gone(h->proc.mind->intake, "simulated",
+					       mind_mono(h->proc.mind));
 		mind_wake(h->proc.mind);
 	} else {
 		sim_at(s, SEC, layer_bad, h, arg);
@@ -130,6 +134,11 @@ void vms_libvirt(struct sim *s, struct host *h, bool hangs)
 		libvirt_hangs(s, h, 0, 100000000);
 	else
 		libvirt_well(s, h, 0);
+}
+
+void vms_libvirt_restarts(struct sim *s, struct host *h, uint64_t down_ms)
+{
+	libvirt_ends(s, h, 0, 8 * down_ms);
 }
 
 static void hvd_well(struct sim *s, struct host *h, uint64_t arg)

@@ -73,7 +73,7 @@ void vms_crash_setup(struct sim *s)
 	bool on = prng_chance(chance(s), 400);
 	unsigned weight = (unsigned)prng_range(chance(s), 5, 60);
 
-	if (!s->scenario && !s->options->duel && !s->options->lossy)
+	if (!sim_is_scripted(s) && !s->options->duel && !s->options->lossy)
 		vms_of(s)->endings = on ? weight : 0;
 }
 

@@ -114,7 +114,7 @@ void vms_devices_setup(struct sim *s)
 {
 	struct prng *r = sim_stream(s, STREAM_DEVICES);
 
-	if (s->scenario || s->options->lossy || s->options->duel)
+	if (sim_is_scripted(s) || s->options->lossy || s->options->duel)
 		return;
 	look_from_now_on(s, (unsigned)prng_range(r, 1, 80));
 }

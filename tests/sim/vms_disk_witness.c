@@ -299,8 +299,16 @@ static void one_fault(struct sim *s, struct host *unused, uint64_t arg)
 		       60 * SEC);
 }
 
+void disk_witness_add(struct sim *s, struct host *h)
+{
+	add_storage(s, h, names[0]);
+	admin_set(s, h, DISK_WITNESS, names[0]);
+}
+
 void disk_witness_start(struct sim *s)
 {
+	if (sim_is_scripted(s))
+		return;
 	sim_at(s, 2 * SEC, administer, NULL, 0);
 	if (s->options->duel)
 		ties_start(s);

@@ -87,8 +87,8 @@ static enum uuids uuids_of(const struct sim *s)
 	struct prng r;
 
 	prng_seed(&r, s->seed ^ 0x771d);
-	return s->scenario ? UUIDS_NONE
-			   : (enum uuids)prng_range(&r, UUIDS_NONE, UUIDS_HIDDEN_TWINS);
+	return sim_is_scripted(s) ? UUIDS_NONE
+				  : (enum uuids)prng_range(&r, UUIDS_NONE, UUIDS_HIDDEN_TWINS);
 }
 
 char *vms_fence_uuid(const struct sim *s, hv_node_id host)
@@ -250,7 +250,7 @@ static void switch_off(struct sim *s, struct host *h, struct host *victim)
 	w->fencing = false;
 	vms_note(s, VMS_FENCED, -1, victim->id, h->id, true);
 	brakes_switched_off(s, victim->id, h->id);
-	if (!s->scenario)
+	if (!sim_is_scripted(s))
 		sim_at(s, back, on_again, victim, 0);
 }
 

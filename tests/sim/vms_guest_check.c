@@ -22,7 +22,7 @@ void vms_guest_setup(struct sim *s)
 {
 	struct vms_world *w = vms_of(s);
 
-	if (s->scenario || s->options->duel || s->options->lossy)
+	if (sim_is_scripted(s) || s->options->duel || s->options->lossy)
 		return;
 	w->guests = prng_chance(chance(s), 500) ? (unsigned)prng_range(chance(s), 50, 300) : 0;
 	for (int k = 0; k < VMS; k++) {

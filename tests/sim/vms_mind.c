@@ -430,7 +430,7 @@ static void vms_start(struct sim *s)
 	vms_forecast_setup(s);
 	vms_site_setup(s);
 	vms_backup_setup(s);
-	if (!s->scenario)
+	if (!sim_is_scripted(s))
 		sim_at(s, 3 * SEC, chance, NULL, 0);
 }
 

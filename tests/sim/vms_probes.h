@@ -75,6 +75,7 @@ bool mind_probes_hears(struct mind *m, hv_node_id node);
 
 /* vms_disk_witness.c, vms_ties.c */
 void disk_witness_start(struct sim *s);
+void disk_witness_add(struct sim *s, struct host *h); /* by commands on `h` */
 void disk_witness_fault(struct sim *s, uint64_t for_us);
 void mind_witness_look(struct mind *m);
 void mind_witness_work(struct mind *m);

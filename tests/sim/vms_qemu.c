@@ -261,7 +261,7 @@ void vms_power_off(struct sim *s, struct host *h)
 
 /* ---- what a process is told of everything */
 
-static void health(struct mind *m)
+void vms_tell_health(struct mind *m)
 {
 	struct vms_world *w = vms_of(m->s);
 	Hv__HvHealth health = HV__HV_HEALTH__INIT;
@@ -313,6 +313,6 @@ void vms_looked(struct mind *m, uint64_t number)
 	m->inventory_sent = true;
 	memset(m->devices_told, 0, sizeof(m->devices_told));
 	w->hyper[m->h->id - 1].bad = false;
-	health(m);
+	vms_tell_health(m);
 	vms_guests_anew(m);
 }

@@ -28,7 +28,7 @@ void vms_room_setup(struct sim *s)
 {
 	struct prng *r = sim_stream(s, STREAM_MEMORY);
 
-	if (s->scenario || s->options->duel || s->options->lossy || !prng_chance(r, 200))
+	if (sim_is_scripted(s) || s->options->duel || s->options->lossy || !prng_chance(r, 200))
 		return;
 	for (unsigned i = 0; i < 2 * vms_of(s)->max_vms; i++) {
 		uint64_t at_us = prng_range(r, 5 * SEC, 120 * SEC);

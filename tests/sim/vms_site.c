@@ -71,7 +71,7 @@ static void clusterd_ends(struct sim *s, struct host *h, uint64_t incarnation)
 	       h->powers);
 }
 
-static void systemd_stops(struct sim *s, struct host *h, uint64_t reboot)
+void vms_site_systemd_stops(struct sim *s, struct host *h, uint64_t reboot)
 {
 	struct mind *m = process_runs(h) ? h->proc.mind : NULL;
 
@@ -111,18 +111,15 @@ static void power_off(void *user)
 
 	if (vms_of(m->s)->site.order_us < m->h->powered_us)
 		sim_fail(m->s, "I3: host %u follows an order from before its boot", m->h->id);
-	sim_at(m->s, prng_range(chance(m->s), 10 * MS, SEC), systemd_stops, m->h, false);
+	sim_at(m->s, prng_range(chance(m->s), 10 * MS, SEC), vms_site_systemd_stops, m->h, false);
 }
 
-static void over(void *user)
+void mind_site_goodbye(struct mind *m)
 {
-	struct mind *m = user;
 	const struct node *n = cluster_node(m->c, m->h->id);
 	Hv__Event ev = HV__EVENT__INIT;
 	Hv__NodeGoodbye bye = HV__NODE_GOODBYE__INIT;
 
-	sim_at(m->s, prng_range(chance(m->s), 20 * MS, SEC), clusterd_ends, m->h,
-	       m->h->proc.incarnation);
 	if (!mind_current(m) || !n || !node_may_say_goodbye(n) || n->vm_count)
 		return;
 	bye.node = n->id;
@@ -130,6 +127,15 @@ static void over(void *user)
 	ev.body_case = HV__EVENT__BODY_NODE_GOODBYE;
 	ev.node_goodbye = &bye;
 	propose(m, &ev);
+}
+
+static void over(void *user)
+{
+	struct mind *m = user;
+
+	sim_at(m->s, prng_range(chance(m->s), 20 * MS, SEC), clusterd_ends, m->h,
+	       m->h->proc.incarnation);
+	mind_site_goodbye(m);
 }
 
 void mind_site_start(struct mind *m, const char *boot_id)
@@ -250,17 +256,17 @@ static void one_shutdown(struct sim *s, struct host *unused, uint64_t arg)
 		shutdown_at(s, h, variant);
 		sim_at(s, prng_range(&r, 10 * MS, 5 * SEC), startup_at, h, 0);
 	} else if (what >= 50 && what < 65 && sim_inject(s, "site: poweroff at once")) {
-		on_each(s, &r, SEC, systemd_stops, variant);
+		on_each(s, &r, SEC, vms_site_systemd_stops, variant);
 	} else if (what >= 65 && what < 85 && sim_inject(s, "site: poweroff in turn")) {
-		on_each(s, &r, 30 * SEC, systemd_stops, variant);
+		on_each(s, &r, 30 * SEC, vms_site_systemd_stops, variant);
 	} else if (what >= 85 && sim_inject(s, "site: one host reboots")) {
-		systemd_stops(s, h, true);
+		vms_site_systemd_stops(s, h, true);
 	}
 }
 
 void vms_site_setup(struct sim *s)
 {
-	if (!s->options->site)
+	if (!s->options->site || sim_is_scripted(s))
 		return;
 	sim_at(s, prng_range(chance(s), 5 * SEC, 30 * SEC), one_shutdown, NULL, 0);
 	sim_at(s, STARTUP_EVERY_US, look_after, NULL, 0);

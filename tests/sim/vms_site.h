@@ -19,11 +19,13 @@ struct site_world {
 /* Shutdowns are all that happens to hosts and their network. */
 static inline bool vms_site_is_calm(const struct sim *s)
 {
-	return s->options->site && s->options->calm && !s->options->witness;
+	return s->options->site && s->options->calm && !s->options->witness && !s->options->law;
 }
 
 struct mind;
 void vms_site_setup(struct sim *s);
+void vms_site_systemd_stops(struct sim *s, struct host *h, uint64_t reboot);
+void mind_site_goodbye(struct mind *m); /* as clusterd that is told to end */
 void mind_site_start(struct mind *m, const char *boot_id);
 void mind_site_applied(struct mind *m, uint64_t index, const Hv__Event *ev);
 void mind_site_look(struct mind *m); /* when all is settled */

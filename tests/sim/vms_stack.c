@@ -95,7 +95,7 @@ void vms_stack_setup(struct sim *s)
 	struct prng *r = sim_stream(s, STREAM_STACK);
 	uint64_t many = prng_chance(r, 200) ? prng_range(r, 1, 4) : 0;
 
-	if (s->scenario || s->options->duel || s->options->lossy)
+	if (sim_is_scripted(s) || s->options->duel || s->options->lossy)
 		return;
 	if (s->options->stacks)
 		many = 4;

@@ -507,7 +507,7 @@ void vms_watch_setup(struct sim *s)
 	if (s->options &&
 	    (s->options->lease || s->options->probes || (s->options->zones && s->seed % 8)))
 		on = true;
-	if (s->scenario || !on)
+	if (sim_is_scripted(s) || !on)
 		return;
 	t.watchdog_ms = s->storm ? 1000 : timeouts[prng_range(r, 0, 3)];
 	t.lease_ms = s->storm ? 300 : leases[prng_range(r, 0, 2)];

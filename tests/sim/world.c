@@ -2,6 +2,7 @@
 /* One run: boot, faults, healing, quiet, verdict. */
 #include "tests/sim/days.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/law.h"
 
 #include <string.h>
 
@@ -79,6 +80,8 @@ bool sim_run(uint64_t seed, const struct sim_options *o, struct sim_result *ret)
 	memset(ret, 0, sizeof(*ret));
 	if (o->days)
 		return days_run(seed, o, ret);
+	if (o->law)
+		return law_run(seed, o, ret);
 	s.options = o;
 	s.result = ret;
 	streams_start(&s);

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Open faults: where the product breaks the law (law.h), and could be mended. They are no exceptions.
+ * A case that meets one ends there and is counted under its name. The case in each comment fails alone.
+ */
+#include "tests/sim/law_priv.h"
+
+#include <string.h>
+
+static bool forecast_was_outdated(struct law *l)
+{
+	LAW_EACH_HOST (l, h)
+		if (h->power && (!vms_layer_well(&l->s, h->id) || law_host(l, h)->storage_bad_us))
+			return l->asked_behind_barrier;
+	return false;
+}
+
+static bool last_host_had_hung_keeper(struct law *l)
+{
+	LAW_EACH_HOST (l, h)
+		if (law_host(l, h)->was_reset && law_host(l, h)->was_last_without_keeper)
+			return true;
+	return false;
+}
+
+static const struct open_fault {
+	const char *name, *check;
+	bool (*holds)(struct law *l);
+} open_faults[] = {
+    /* Behind a barrier the state learns of no fault of libvirt or a storage, and what-if reads only the
+     * state: disk/no-corosync:1/libvirtd-hang:2/fenced:1 */
+    {"OPEN: what-if behind a barrier", "G4", forecast_was_outdated},
+    /* Only a missing peer's probes show a hung lease-keeper, and the last host expects none. It is reset
+     * when its clusterd ends: bmc/fenced:1/keeper-hang:2/clusterd-crash:2 */
+    {"OPEN: last host, keeper hung", "G1", last_host_had_hung_keeper},
+};
+
+const char *law_open_fault(struct law *l)
+{
+	for (const struct open_fault *f = open_faults; f < open_faults + ARRAY_SIZE(open_faults);
+	     f++)
+		if (strncmp(l->s.result->failure, f->check, strlen(f->check)) == 0 && f->holds(l))
+			return f->name;
+	return NULL;
+}
