@@ -46,6 +46,7 @@ static void take_step(struct law *l, const struct law_step *step)
 	_cleanup_message_ Hv__ControlResponse *forecast = NULL;
 	struct law_before before;
 
+	l->step = step;
 	law_look_before(l, &before);
 	forecast = law_ask_what_if(l, step);
 	sim_trace(&l->s, "STEP %s:%u", step->kind->name, step->host);
@@ -112,8 +113,8 @@ static void continue_sequence(struct law *l, struct prng *r)
 
 		if ((step.kind->flags & STEP_AT_BOOT) || !applies(l, &step))
 			continue;
-		l->c.steps[l->c.n_steps++] = step;
-		take_step(l, &step);
+		l->c.steps[l->c.n_steps] = step;
+		take_step(l, &l->c.steps[l->c.n_steps++]);
 	}
 }
 

@@ -88,10 +88,10 @@ static const struct exception {
 	bool (*holds)(struct law *l, const struct host *h);
 	unsigned warnings;
 } exceptions[] = {
-    /* The host cannot tell dead hosts from a majority that takes its guests over. */
-    {"exception: half of the hosts are gone", lacks_majority, WARNS_NO_SPARE | WARNS_PROBES_LOST},
     /* Nothing is left that could tell the other hosts of its guests, or feed its watchdog. */
     {"exception: apart without keeper", lacks_both_feeders, WARNS_APART | WARNS_PROBES_LOST},
+    /* The host cannot tell dead hosts from a majority that takes its guests over. */
+    {"exception: half of the hosts are gone", lacks_majority, WARNS_NO_SPARE | WARNS_PROBES_LOST},
 };
 
 void law_note_lacks(struct law *l, const struct host *h)
@@ -157,7 +157,8 @@ static bool is_half_upgraded(const struct law *l)
 
 static void check_crashed(struct law *l, const struct law_before *b, struct host *h)
 {
-	if (!b->deciding[h->id - 1] && is_half_upgraded(l))
+	/* A clusterd that has never had the present state may have an old definition. */
+	if (!b->deciding[h->id - 1] && (is_half_upgraded(l) || !law_host(l, h)->daemon.has_decided))
 		return;
 	if (!b->works_on[l->crashed] || l->disarmed || !process_runs(h) ||
 	    !vms_layer_well(&l->s, h->id) || law_host(l, h)->lacked || law_host(l, h)->cut)

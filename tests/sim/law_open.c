@@ -23,6 +23,18 @@ static bool last_host_had_hung_keeper(struct law *l)
 	return false;
 }
 
+static bool cut_just_after_return(struct law *l)
+{
+	return l->c.cluster->disk_witness && law_follows_return(l) &&
+	       l->hosts[l->step->host - 1].cut;
+}
+
+static bool heard_only_on_disk_witness(struct law *l)
+{
+	return l->c.cluster->disk_witness && l->s.hosts[0].power && l->s.hosts[1].power &&
+	       (!law_keeper_runs(l, &l->s.hosts[0]) || !law_keeper_runs(l, &l->s.hosts[1]));
+}
+
 static const struct open_fault {
 	const char *name, *check;
 	bool (*holds)(struct law *l);
@@ -33,6 +45,12 @@ static const struct open_fault {
     /* Only a missing peer's probes show a hung lease-keeper, and the last host expects none. It is reset
      * when its clusterd ends: bmc/fenced:1/keeper-hang:2/clusterd-crash:2 */
     {"OPEN: last host, keeper hung", "G1", last_host_had_hung_keeper},
+    /* For a moment after a return only one host can use the disk witness, and it wins the tie even
+     * without uplink and guests: disk/just-back:2/cable:2 */
+    {"OPEN: tie just after a return", "G1", cut_just_after_return},
+    /* A peer that is heard only on the disk witness is taken for a fault of the network:
+     * disk@607/no-corosync:2/clusterd-crash:1/guest-crash:2/no-corosync:1/keeper-hang:2 */
+    {"OPEN: advice without probes", "G5", heard_only_on_disk_witness},
 };
 
 const char *law_open_fault(struct law *l)

@@ -97,6 +97,7 @@ struct law_before {
 /* What clusterd keeps for its views. */
 struct law_daemon {
 	uint64_t incarnation, mark;
+	bool has_decided; /* since its start */
 	struct node_set last_members;
 	struct quorum_force force;
 	unsigned unheard_s[LAW_HOSTS], needs_both_s, unwitnessed_s;
@@ -117,6 +118,7 @@ struct law {
 	struct sim_options options;
 	struct law_case c;
 	struct law_host hosts[LAW_HOSTS];
+	const struct law_step *step; /* in `c`: the latest that has begun */
 	int n_vms;
 	int crashed; /* the guest that this step has crashed; -1: none */
 	bool witness_lost, disarmed;
@@ -136,6 +138,11 @@ static inline struct law_host *law_host(struct law *l, const struct host *h)
 static inline struct keeper *law_keeper(struct law *l, const struct host *h)
 {
 	return &vms_of(&l->s)->probes->hosts[h->id - 1];
+}
+
+static inline bool law_follows_return(const struct law *l)
+{
+	return l->step && l->step > l->c.steps && (l->step[-1].kind->flags & STEP_IS_FRESH);
 }
 
 #define LAW_EACH_HOST(l, h) for (struct host *h = (l)->s.hosts; h < (l)->s.hosts + (l)->s.n; h++)

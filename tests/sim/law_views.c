@@ -255,6 +255,7 @@ void law_daemon_look(struct law *l, struct host *h)
 		orders->hosts[i].absent = true;
 	if (!view.v.current)
 		return;
+	d->has_decided |= !status->barrier;
 	if (!status->barrier)
 		node_set_from(&d->last_members, status->members, status->n_members);
 	if (status->n_members == l->s.n)

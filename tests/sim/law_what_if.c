@@ -71,6 +71,10 @@ static bool is_right(struct law *l, const struct law_before *b, const Hv__WhatIf
 {
 	bool stopped = law_stopped_on(l, b, vm), works = law_works_on(l, vm);
 
+	/* The forecast does not count on a host that is still joining. */
+	if (law_follows_return(l) && works &&
+	    (strcmp(change, "down") == 0 || strcmp(change, "stuck") == 0))
+		return true;
 	if (strcmp(change, "down") == 0)
 		return !works || (stopped && said->quorum_lost);
 	if (strcmp(change, "stuck") == 0)
