@@ -35,7 +35,7 @@ static struct side side_of(const struct witness *w, const struct witness_reply *
 /* ---- whether to mark */
 
 /* Both hosts compare the same two records, so they agree even where their logs differ. */
-static bool is_better(const struct witness *w)
+bool witness_is_better(const struct witness *w)
 {
 	uint32_t differ = w->flags ^ w->theirs.flags;
 
@@ -56,7 +56,7 @@ static bool is_time_to_mark(const struct witness *w)
 		return true;
 	if (due_us < w->lost_us)
 		due_us = w->lost_us;
-	return w->began_us >= due_us + (is_better(w) ? 0 : WITNESS_YIELD_US);
+	return w->began_us >= due_us + (witness_is_better(w) ? 0 : WITNESS_YIELD_US);
 }
 
 static void watch_peer(struct witness *w, const struct witness_record *r, uint64_t now_us)

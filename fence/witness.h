@@ -70,6 +70,8 @@ void witness_end(struct witness *w, const struct witness_reply *reply, uint64_t 
 /* Before a view with the peer is written to the log. */
 void witness_reunite(struct witness *w);
 
+/* Would this host win a tie? */
+bool witness_is_better(const struct witness *w);
 /* Does each host read what the other one writes, in good time? */
 bool witness_works(const struct witness *w, uint64_t now_us);
 /* Does the peer still write, in a boot in which it was a member? */

@@ -41,6 +41,7 @@
 /* The forecast of a loss counts these (clusterd/views/view_loss.h). */
 #define PROBES_LOST_CODE "probes-lost"
 #define LEASE_REFUSED_CODE "lease-refused"
+#define LAST_HOST_CODE "last-host-needs-services"
 
 /* clang-format off */
 #define CONDITION_LIST(X) \
@@ -87,7 +88,7 @@
 	X(DISK_WITNESS, DISK_WITNESS_CODE, warning, none, \
 	  "the disk witness does not work, so only a fence device can prove a host off", \
 	  "see 'hvcluster quorum' and 'hvcluster storage list'; it counts again by itself when both hosts can write to it") \
-	X(LAST_HOST, "last-host-needs-services", warning, none, \
+	X(LAST_HOST, LAST_HOST_CODE, warning, none, \
 	  "the host is the only member, and a restart of clusterd or corosync would stop all decisions, and may get it reset", \
 	  "bring another host back before you restart or update them") \
 	X(RESET_FAILED, "reset-failed", error, none, \

@@ -5,6 +5,8 @@
 #include "resource/controller/disk_witness.h"
 #include "resource/controller/fence_delay.h"
 
+#define NO_TIE_US (UINT64_MAX / 2)
+
 static void take_witness(struct witness *w, const struct binding_now *now, hv_node_id self)
 {
 	const struct node *peer = disk_witness_peer(now->c, self);
@@ -16,6 +18,7 @@ static void take_witness(struct witness *w, const struct binding_now *now, hv_no
 
 static void follow_barrier(struct witness *w, const struct binding_now *now)
 {
+	const struct node *own = cluster_node(now->c, w->self);
 	const struct node *peer = cluster_node(now->c, w->peer);
 
 	w->lone_epoch = now->epoch;
@@ -28,6 +31,9 @@ static void follow_barrier(struct witness *w, const struct binding_now *now)
 		w->lost_us = now->now_us;
 	if (fence_delay_yields(now->c))
 		w->flags |= WITNESS_YIELDS;
+	/* The better host cannot mark one that is not bound yet, and must not lose for that. */
+	if (own && own->witness != w->id && !witness_is_better(w))
+		w->tie_us = NO_TIE_US;
 }
 
 static void rebind(struct binding *b, const struct binding_now *now, hv_node_id self)

@@ -16,9 +16,12 @@ static unsigned warnings_in(const Hv__StatusResponse *s, const struct host *abou
 		if (s->nodes[i]->id == about->id &&
 		    (s->nodes[i]->apart || strcmp(s->nodes[i]->state, "lost") == 0))
 			found |= WARNS_APART;
-	for (size_t i = 0; i < s->n_conditions; i++)
-		found |=
-		    strcmp(s->conditions[i]->code, PROBES_LOST_CODE) == 0 ? WARNS_PROBES_LOST : 0;
+	for (size_t i = 0; i < s->n_conditions; i++) {
+		const char *code = s->conditions[i]->code;
+
+		found |= strcmp(code, PROBES_LOST_CODE) == 0 ? WARNS_PROBES_LOST : 0;
+		found |= strcmp(code, LAST_HOST_CODE) == 0 ? WARNS_LAST_HOST : 0;
+	}
 	return found;
 }
 
@@ -34,8 +37,6 @@ void law_look_before(struct law *l, struct law_before *ret)
 
 		law_host(l, h)->failed = law_host(l, h)->cut;
 		law_host(l, h)->lacked = 0;
-		law_host(l, h)->was_last_without_keeper =
-		    law_host(l, h)->is_last && !law_keeper_runs(l, h);
 		law_host(l, h)->lost_storage = law_host(l, h)->was_reset = false;
 		if (!process_runs(h)) {
 			ret->warnings[h->id - 1] |= WARNS_APART;
@@ -89,7 +90,8 @@ static const struct exception {
 	unsigned warnings;
 } exceptions[] = {
     /* Nothing is left that could tell the other hosts of its guests, or feed its watchdog. */
-    {"exception: apart without keeper", lacks_both_feeders, WARNS_APART | WARNS_PROBES_LOST},
+    {"exception: apart without keeper", lacks_both_feeders,
+     WARNS_APART | WARNS_PROBES_LOST | WARNS_LAST_HOST},
     /* The host cannot tell dead hosts from a majority that takes its guests over. */
     {"exception: half of the hosts are gone", lacks_majority, WARNS_NO_SPARE | WARNS_PROBES_LOST},
 };

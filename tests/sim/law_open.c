@@ -15,20 +15,6 @@ static bool forecast_was_outdated(struct law *l)
 	return false;
 }
 
-static bool last_host_had_hung_keeper(struct law *l)
-{
-	LAW_EACH_HOST (l, h)
-		if (law_host(l, h)->was_reset && law_host(l, h)->was_last_without_keeper)
-			return true;
-	return false;
-}
-
-static bool cut_just_after_return(struct law *l)
-{
-	return l->c.cluster->disk_witness && law_follows_return(l) &&
-	       l->hosts[l->step->host - 1].cut;
-}
-
 static bool heard_only_on_disk_witness(struct law *l)
 {
 	return l->c.cluster->disk_witness && l->s.hosts[0].power && l->s.hosts[1].power &&
@@ -42,12 +28,6 @@ static const struct open_fault {
     /* Behind a barrier the state learns of no fault of libvirt or a storage, and what-if reads only the
      * state: disk/no-corosync:1/libvirtd-hang:2/fenced:1 */
     {"OPEN: what-if behind a barrier", "G4", forecast_was_outdated},
-    /* Only a missing peer's probes show a hung lease-keeper, and the last host expects none. It is reset
-     * when its clusterd ends: bmc/fenced:1/keeper-hang:2/clusterd-crash:2 */
-    {"OPEN: last host, keeper hung", "G1", last_host_had_hung_keeper},
-    /* For a moment after a return only one host can use the disk witness, and it wins the tie even
-     * without uplink and guests: disk/just-back:2/cable:2 */
-    {"OPEN: tie just after a return", "G1", cut_just_after_return},
     /* A peer that is heard only on the disk witness is taken for a fault of the network:
      * disk@607/no-corosync:2/clusterd-crash:1/guest-crash:2/no-corosync:1/keeper-hang:2 */
     {"OPEN: advice without probes", "G5", heard_only_on_disk_witness},

@@ -84,6 +84,7 @@ enum law_warning {
 	WARNS_NO_SPARE = 1 << 0, /* may_lose is 0 on every host */
 	WARNS_APART = 1 << 1,	 /* or lost, or `status` gets no answer there */
 	WARNS_PROBES_LOST = 1 << 2,
+	WARNS_LAST_HOST = 1 << 3,
 };
 /* The moment before a step. */
 struct law_before {
@@ -107,8 +108,7 @@ struct law_host {
 	bool failed, lost_storage, was_reset; /* in this step */
 	unsigned lacked; /* bits of the exceptions that have held in this step */
 	bool is_last;	 /* of two: it has run all guests alone since the other went off */
-	bool was_last_without_keeper; /* before this step */
-	bool has_joined;	      /* since its boot; before that it sends no probes */
+	bool has_joined; /* since its boot; before that it sends no probes */
 	bool cut;
 	uint64_t storage_bad_us;
 	struct law_daemon daemon;

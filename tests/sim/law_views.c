@@ -166,6 +166,7 @@ static void tell_conditions(struct law *l, struct host *h, const struct view *v)
 		bool holds;
 	} all[] = {{PROBES_LOST_CODE, misses_probes(l, h, v)},
 		   {LEASE_REFUSED_CODE, is_refused(v) && !h->stays_former},
+		   {LAST_HOST_CODE, v->status->leads_alone && !law_keeper_runs(l, h)},
 		   {NEEDS_BOTH_CODE, needs_both(l, h, v)},
 		   {DISK_WITNESS_CODE,
 		    lasts(&d->unwitnessed_s, l->witness_lost && !l->s.device, UNWITNESSED_S)}};
