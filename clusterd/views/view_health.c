@@ -305,6 +305,22 @@ static struct next_step step_to_arm(const struct view *v)
 	return (struct next_step){NEXT_ARM, 0};
 }
 
+/* NEXT_LOOK: a member takes VMs. */
+static struct next_step step_to_resume(const struct view *v)
+{
+	struct next_step step = {NEXT_LOOK, 0};
+
+	for (size_t i = cluster_node_count(v->c); i-- > 0;) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		if (n->state == NODE_ONLINE && n->admin == NODE_ACTIVE)
+			return (struct next_step){NEXT_LOOK, 0};
+		if (n->state == NODE_ONLINE)
+			step = (struct next_step){NEXT_RESUME, n->id};
+	}
+	return step;
+}
+
 /* A host without libvirt can neither start a VM nor say what became of it. */
 static struct next_step step_for_vm(const struct view *v)
 {
@@ -316,7 +332,7 @@ static struct next_step step_for_vm(const struct view *v)
 		if (n->state == NODE_ONLINE && !n->hypervisor_ok)
 			return (struct next_step){NEXT_LIBVIRTD, n->id};
 	}
-	return (struct next_step){NEXT_LOOK, 0};
+	return step_to_resume(v);
 }
 
 static struct next_step next_step(const struct view *v, const struct worst *w)

@@ -18,7 +18,7 @@
 	X(WAIT,       "wait",             NULL) \
 	X(ARM,        "arm",              "hvcluster arm") \
 	X(STARTUP,    "startup",          NULL) \
-	X(RESUME,     "resume",           NULL) \
+	X(RESUME,     "resume",           "hvcluster host resume @") \
 	X(RELEASE,    "release",          NULL) \
 	X(CLUSTERD,   "restart-clusterd", "on @: systemctl restart clusterd") \
 	X(COROSYNC,   "restart-corosync", "on @: systemctl restart corosync") \

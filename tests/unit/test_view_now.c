@@ -303,6 +303,18 @@ Test(view_now, the_step_for_a_vm_that_is_down_removes_what_holds_it)
 	must_have(ask("status")->out, "try: hvcluster arm");
 }
 
+Test(view_now, a_vm_without_a_host_that_takes_it_gets_a_drained_one_resumed)
+{
+	begin(3);
+	view(w, "12", "", false);
+	node_drain(w, "host1");
+	node_drain(w, "host2");
+	fence_confirm(w, "host3");
+	fates[3] = OFF;
+	see();
+	must_have(ask("status")->out, "try: hvcluster host resume host1");
+}
+
 /* ---- one of two, after a boot */
 
 static void boot_alone(const hv_node_id *last_members, size_t count)
