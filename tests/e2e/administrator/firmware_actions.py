@@ -7,7 +7,7 @@ from new_vms import boot_certificate
 
 from . import actions, backup_actions
 from .actions import ROM, edit_with, some_vm
-from .look import files_of, shared_path
+from .look import FOLDER, files_of, shared_path
 from .model import CELL, NVRAM, Disk
 
 
@@ -85,7 +85,7 @@ def drop_by_edit(admin):
 
 
 def add_with_nvram(admin):
-    disk = Disk([0] * actions.MIB, f"{actions.FOLDER}/{admin.fresh('disk')}.qcow2")
+    disk = Disk([0] * actions.MIB, f"{FOLDER}/{admin.fresh('disk')}.qcow2")
     admin.shell(("qemu-img", "create", "-q", "-f", "qcow2", disk.origin, "1M"))
     actions.add_with(admin, actions.free_name(admin), disk, nvram="shared")
 
