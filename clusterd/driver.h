@@ -77,7 +77,7 @@ bool driver_current(const struct driver *d);
 bool driver_corosync_up(const struct driver *d);
 /* When this node's latest message came back through the ring; CLOCK_MONOTONIC. */
 uint64_t driver_self_delivered_us(const struct driver *d);
-/* Those of the group that have sent nothing for `span_us`, since they joined it or this host did. */
+/* The hosts in corosync's group that have sent nothing for `span_us`. A change of the group counts as a message. */
 void driver_silent(const struct driver *d, uint64_t span_us, struct node_set *ret);
 /* As seen_last_members(), of the log that this process has found. */
 const struct node_set *driver_boot_members(const struct driver *d);

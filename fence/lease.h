@@ -132,7 +132,7 @@ const struct lease_heard *lease_heard(const struct lease_report *r, const struct
 uint32_t lease_name_sum(const char *name);
 void lease_guests_add(struct lease_guests *g, const char *name);
 void lease_guests_add_paused(struct lease_guests *g, const char *name);
-/* One list of these. If it is too long, it does not tell whose disks hang. */
+/* Joins the groups into one list. A list that is too long does not tell whose disks hang. */
 void lease_guests_join(const struct lease_guests groups[LEASE_DISKS_COUNT],
 		       struct lease_guests *ret);
 enum lease_disks lease_guest_disks(const struct lease_guests *g, const char *name);

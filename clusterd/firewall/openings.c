@@ -12,7 +12,7 @@
 enum { INCOMING, OUTGOING };
 enum { TCP4 = 1, TCP6 = 2, UDP4 = 4, UDP6 = 8, ALL_TRAFFIC = 15 };
 
-/* What a group's rules of one direction say about whole protocols. */
+/* The whole protocols that a group's rules of one direction allow or deny. */
 struct way_reach {
 	unsigned to_all, to_peers; /* allowed on all ports: for everybody, or for some */
 	unsigned to_new_peers;	   /* by rules that the stored group lacks */

@@ -28,7 +28,7 @@ enum last_host {
 /* For a host that is current. With LAST_HOST_SURE, *ret_peer is for rl_lead_alone(). */
 enum last_host last_host_judge(const struct cluster *c, const struct rl_status *s,
 			       hv_node_id *ret_peer);
-/* What rl_config gets of the note that a process finds. */
+/* The note that a new process has found, for rl_config; all 0 without its flag in the orders. */
 struct rl_alone last_host_found(const struct rl_alone *note, const struct lease_orders *o);
 /* Before each write goes to the disk. True: the orders have changed. */
 bool last_host_write(const struct rl_status *s, const struct binding *b, struct lease_orders *o);

@@ -41,7 +41,7 @@ static bool lives(const struct lease_guests *g, const struct vm *vm)
 	return has_sum(g, lease_name_sum(vm->name)) || g->living > g->count;
 }
 
-/* What the VM's host says, if it was asked and the VM is to run there; else NULL. */
+/* The guests that the VM's host names; NULL: it was not asked, or the VM is not to run there. */
 static const struct lease_guests *guests_beside(const struct cluster *c,
 						const struct lease_report *r, const struct vm *vm)
 {

@@ -66,7 +66,7 @@ uint32_t view_may_lose(const struct view *v, char **ret_text)
 	voters_of(v, &w);
 	may =
 	    v->current && v->status->quorate ? forecast_may_lose(&w.info, &w.nodes, &w.holders) : 0;
-	/* One of two may need more than votes. */
+	/* The survivor of two hosts may also need its witness. */
 	for (size_t i = 0; may && w.nodes.n == 2 && i < w.present.n; i++)
 		may = view_aftermath(v, NULL, &w.present.ids[i], 1).quorate ? may : 0;
 	*ret_text = lose_text(v, &w, may);

@@ -70,7 +70,7 @@ static bool lacks_only_the_witness(const struct view *v)
 	       view_votes(v).present + 1 == v->status->votes_needed && v->list->n_nodes % 2 == 0;
 }
 
-/* One that was a member last is likelier to start than one that has long been in repair. */
+/* A host that was a member last is likelier to start than one that has long been in repair. */
 static hv_node_id first_to_bring_back(const struct view *v, const struct node_set *missing)
 {
 	struct node_set last;

@@ -51,7 +51,7 @@ struct next_step view_step_for_apart(const struct view *v, hv_node_id id);
 /* `command` (may be "") is the text of a step that has no order of its own. */
 Hv__NextStep *view_step(const struct view *v, struct next_step step, const char *command);
 
-/* Whom a stalled host waits for, and whether it ran last, in sentences; NULL: nobody. The caller frees. */
+/* Sentences on the hosts that a stalled one waits for, and whether it ran last; NULL: none. The caller frees. */
 char *view_waiting_text(const struct view *v);
 
 #endif

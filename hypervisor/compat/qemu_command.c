@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * While libvirt writes a command line, it makes a tap for each NIC of any type, and runs the NIC's script.
- * So a definition with such devices is sent twice: whole, with a fault that ends the call after the
+ * A definition with such devices is thus sent twice: whole, with a fault that ends the call after the
  * validation, and then without these devices.
  */
 #include "hypervisor/compat/qemu_command.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One case of the law (law.h): its steps, the checks around each, and the advice at the end. */
+/* Runs a case of the law (law.h): its steps, the checks around each, and the advice at the end. */
 #include "tests/sim/law_priv.h"
 
 #include <string.h>
