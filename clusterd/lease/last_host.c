@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/lease/last_host.h"
 
-#include "fence/bmc_agent.h"
 #include "resource/controller/disk_witness.h"
 #include "resource/state/level.h"
 
@@ -19,12 +18,12 @@ static const struct operation *latest_proof(const struct cluster *c, const struc
 	return NULL;
 }
 
-static bool ends_boot(const struct node *n, const char *device)
+/* The device may have been changed since the proof, which tells its kind from level 20 on. */
+static bool ends_boot(const struct node *n, const struct operation *proof)
 {
-	for (size_t i = 0; i < n->n_devices; i++)
-		if (strcmp(n->devices[i]->name, device) == 0)
-			return !n->devices[i]->unfence &&
-			       !fence_agent_cuts_storage(n->devices[i]->agent);
+	for (size_t i = 0; i < n->n_devices && !(proof->flags & OP_F_RUNS_ON); i++)
+		if (strcmp(n->devices[i]->name, proof->device) == 0)
+			return !fence_device_leaves_running(n->devices[i]);
 	return false;
 }
 
@@ -37,7 +36,7 @@ static enum last_host judge_proof(const struct cluster *c, const struct rl_statu
 		return LAST_HOST_SURE;
 	if (proof && (proof->flags & OP_F_VACANT))
 		return s->peer_unseen ? LAST_HOST_PEER_UNSEEN : LAST_HOST_SURE;
-	if (proof && ((proof->flags & OP_F_WATCHDOG) || ends_boot(peer, proof->device)))
+	if (proof && ((proof->flags & OP_F_WATCHDOG) || ends_boot(peer, proof)))
 		return LAST_HOST_SURE;
 	return LAST_HOST_PEER_RUNS;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/disk_witness.h"
 
-#include "fence/bmc_agent.h"
 #include "fence/fence_plan.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/drill.h"
@@ -43,7 +42,7 @@ static const char *host_obstacle(const struct cluster *c, const struct node *n,
 		return "fence_proof or 'fence level' accepts no watchdog as a proof";
 	/* A host that such a device has fenced runs on, and could still win on the witness. */
 	for (size_t i = 0; i < n->n_devices; i++)
-		if (n->devices[i]->unfence || fence_agent_cuts_storage(n->devices[i]->agent))
+		if (fence_device_leaves_running(n->devices[i]))
 			return "a fence device that leaves its host running, such as fence_scsi, "
 			       "could choose the other host";
 	return NULL;

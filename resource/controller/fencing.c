@@ -498,6 +498,8 @@ void fencing_result(struct cluster *c, struct operation *op, const Hv__OpResult 
 		power_on_result(c, op, res);
 		return;
 	}
+	if (d && fence_device_leaves_running(d) && gate_open(c, GATE_PROOF_KIND))
+		op->flags |= OP_F_RUNS_ON;
 	op_end(c, op, res->rc, res->text);
 	if (!current)
 		return; /* power on, or called off: of no consequence */

@@ -2,6 +2,7 @@
 /* The state's life cycle and what everyone may ask of it. */
 #include "resource/state/boot_certificate.h"
 #include "resource/state/cluster_priv.h"
+#include "fence/bmc_agent.h"
 #include "fence/fence_plan.h"
 #include "resource/state/device.h"
 #include "resource/state/firewall.h"
@@ -334,6 +335,11 @@ struct fence_device *node_next_unfence(const struct node *n)
 		if (n->devices[i]->unfence && !n->devices[i]->unfenced)
 			return n->devices[i];
 	return NULL;
+}
+
+bool fence_device_leaves_running(const struct fence_device *d)
+{
+	return d->unfence || fence_agent_cuts_storage(d->agent);
 }
 
 bool node_unfenced(const struct node *n)

@@ -90,9 +90,10 @@ enum { REQ_COUNT = VM_REQUEST_LIST(X) };
 #define OP_F_ASKED 0x4000000   /* FENCE, POWER_ON: for an administrator (power_on.h) */
 #define OP_F_BALANCE 0x8000000 /* VM_REQUEST to migrate: a step of balance */
 #define OP_F_POINT 0x20000000  /* BACKUP: its point is made, whatever a later check finds */
-#define OP_F_CROSS 0x1000000  /* VM_REQUEST: a forced move or start, to any vendor (cpu_vendor.h) */
-#define OP_F_WATCHDOG 0x10000 /* FENCE: no agent; wait for wait_us since the victim left */
-#define OP_RESET_SHIFT 20     /* VM_RESET: enum reset_if, 2 bits */
+#define OP_F_CROSS 0x1000000 /* VM_REQUEST: a forced move or start, to any vendor (cpu_vendor.h) */
+#define OP_F_RUNS_ON 0x40000000 /* FENCE: its device has only cut the victim off from the storage */
+#define OP_F_WATCHDOG 0x10000	/* FENCE: no agent; wait for wait_us since the victim left */
+#define OP_RESET_SHIFT 20	/* VM_RESET: enum reset_if, 2 bits */
 #define OP_F_RESET(i) ((uint32_t)(i) << OP_RESET_SHIFT)
 /* Why a guest is reset, and what its host makes sure of right before: as HvResetIf. */
 enum reset_if { RESET_ASKED, RESET_LOST, RESET_PANICKED, RESET_WATCHDOG };

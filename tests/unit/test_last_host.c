@@ -274,6 +274,20 @@ Test(last_host, a_peer_that_is_only_cut_off_from_the_storage_may_lead)
 	world_free(w);
 }
 
+Test(last_host, a_bmc_that_gets_the_name_of_the_storage_fence_proves_nothing_afterwards)
+{
+	struct world *w = with_scsi(2);
+
+	view(w, "1", "", true);
+	fence_result(w, 2, HV_FAILED);
+	fence_result(w, 2, HV_OK);
+	fence_remove(w, "host2", "san");
+	fence_add_with(w, "host2", fence_device("san", 2));
+	cr_assert_eq(node(w, 2)->n_devices, 2);
+	cr_assert_eq(verdict(w, false), LAST_HOST_PEER_RUNS);
+	world_free(w);
+}
+
 Test(last_host, a_goodbye_counts_until_the_peer_gets_a_promise)
 {
 	struct world *w = world_new(2);
