@@ -295,27 +295,6 @@ static void name_lossy_ways(struct clusterd *d)
 	}
 }
 
-/* By the listener alone, so that there is one alert. */
-static void name_dead_guests(struct clusterd *d)
-{
-	const struct cluster *c = driver_cluster(d->driver);
-
-	condition_clear(CONDITION_DEAD_APART, NULL);
-	for (size_t i = 0; driver_current(d->driver) && i < cluster_node_count(c); i++) {
-		const struct node *n = cluster_node_at(c, i);
-
-		if (!node_is_spared(n) || n->off_order || !node_set_has(&d->lease.heard, n->id) ||
-		    apart_listener(c, n) != d->list.self)
-			continue;
-		for (size_t k = 0; k < n->owned.count; k++) {
-			const struct vm *vm = n->owned.items[k];
-
-			if (listener_misses(c, &d->lease.report.lease, vm))
-				condition_raise(CONDITION_DEAD_APART, vm->name, "on %s", n->name);
-		}
-	}
-}
-
 static void open_board(struct lease_acts *l)
 {
 	board_close(l->board);
@@ -334,7 +313,6 @@ void clusterd_lease_conditions(struct clusterd *d)
 	if (driver_current(d->driver))
 		follow_migration_network(d);
 	name_unheard_members(d);
-	name_dead_guests(d);
 	name_lossy_ways(d);
 	clusterd_probe_conditions(d);
 	clusterd_witness_conditions(d);

@@ -20,10 +20,11 @@ struct listener_sight clusterd_probe_sight(struct clusterd *d)
 }
 
 /* By the listener alone, so that there is one alert. */
-static void name_hanging_guests(struct clusterd *d)
+static void name_ailing_guests(struct clusterd *d)
 {
 	const struct cluster *c = driver_cluster(d->driver);
 
+	condition_clear(CONDITION_DEAD_APART, NULL);
 	condition_clear(CONDITION_HUNG_APART, NULL);
 	for (size_t i = 0; driver_current(d->driver) && i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);
@@ -34,6 +35,8 @@ static void name_hanging_guests(struct clusterd *d)
 		for (size_t k = 0; k < n->owned.count; k++) {
 			const struct vm *vm = n->owned.items[k];
 
+			if (!n->off_order && listener_misses(c, &d->lease.report.lease, vm))
+				condition_raise(CONDITION_DEAD_APART, vm->name, "on %s", n->name);
 			if (listener_finds_hanging(c, &d->lease.report.lease, vm))
 				condition_raise(CONDITION_HUNG_APART, vm->name, "on %s", n->name);
 		}
@@ -70,6 +73,6 @@ static void name_small_ports(struct clusterd *d)
 
 void clusterd_probe_conditions(struct clusterd *d)
 {
-	name_hanging_guests(d);
+	name_ailing_guests(d);
 	name_small_ports(d);
 }

@@ -325,6 +325,24 @@ void lease_guests_join(const struct lease_guests groups[LEASE_DISKS_COUNT],
 	ret->names[ret->count++] = all;
 }
 
+static bool has_sum(const struct lease_guests *g, uint32_t sum)
+{
+	for (size_t i = 0; i < g->count; i++)
+		if (g->names[i] == sum)
+			return true;
+	return false;
+}
+
+bool lease_guests_have(const struct lease_guests *g, const char *name)
+{
+	return has_sum(g, lease_name_sum(name));
+}
+
+bool lease_guests_have_paused(const struct lease_guests *g, const char *name)
+{
+	return has_sum(g, ~lease_name_sum(name));
+}
+
 enum lease_disks lease_guest_disks(const struct lease_guests *g, const char *name)
 {
 	uint32_t sum = lease_name_sum(name);

@@ -135,6 +135,8 @@ void lease_guests_add_paused(struct lease_guests *g, const char *name);
 /* Joins the groups into one list. A list that is too long does not tell whose disks hang. */
 void lease_guests_join(const struct lease_guests groups[LEASE_DISKS_COUNT],
 		       struct lease_guests *ret);
+bool lease_guests_have(const struct lease_guests *g, const char *name);
+bool lease_guests_have_paused(const struct lease_guests *g, const char *name);
 enum lease_disks lease_guest_disks(const struct lease_guests *g, const char *name);
 
 #endif

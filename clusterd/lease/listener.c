@@ -17,28 +17,15 @@ struct census {
 	char names[NAMED * (HV_NAME_MAX + sizeof(", " HUNG)) + 1];
 };
 
-static bool has_sum(const struct lease_guests *g, uint32_t sum)
-{
-	for (size_t i = 0; i < g->count; i++)
-		if (g->names[i] == sum)
-			return true;
-	return false;
-}
-
-static bool is_paused(const struct lease_guests *g, const struct vm *vm)
-{
-	return has_sum(g, ~lease_name_sum(vm->name));
-}
-
 /*
  * A guest that the cluster has paused, or has left paused, has its memory to lose. A guest whose
  * name may not have fitted into the probe is taken to live.
  */
 static bool lives(const struct lease_guests *g, const struct vm *vm)
 {
-	if (is_paused(g, vm))
+	if (lease_guests_have_paused(g, vm->name))
 		return vm->want_paused || (vm->state == VM_PAUSED && !vm->arriving);
-	return has_sum(g, lease_name_sum(vm->name)) || g->living > g->count;
+	return lease_guests_have(g, vm->name) || g->living > g->count;
 }
 
 /* The guests that the VM's host names; NULL: it was not asked, or the VM is not to run there. */
@@ -88,7 +75,7 @@ static struct census census_of(const struct cluster *c, const struct node *n,
 	for (size_t i = 0; i < n->owned.count; i++) {
 		const struct vm *vm = n->owned.items[i];
 		bool hung = is_hung(c, n, g, vm, own);
-		const char *how = is_paused(g, vm) ? PAUSED : hung ? HUNG : "";
+		const char *how = lease_guests_have_paused(g, vm->name) ? PAUSED : hung ? HUNG : "";
 		size_t len = strlen(all.names);
 
 		if (lives(g, vm) && !hung)

@@ -19,16 +19,6 @@ static const struct lease_guests *guests_of(const struct view *v, hv_node_id id)
 	return NULL;
 }
 
-static bool names(const struct lease_guests *g, const char *name)
-{
-	uint32_t sum = lease_name_sum(name);
-
-	for (size_t i = 0; i < g->count; i++)
-		if (g->names[i] == sum || g->names[i] == ~sum)
-			return true;
-	return false;
-}
-
 enum hv_rc forced_start_check(const struct view *v, const Hv__VmStart *start,
 			      struct command_plan *plan)
 {
@@ -41,7 +31,7 @@ enum hv_rc forced_start_check(const struct view *v, const Hv__VmStart *start,
 		if (!n || !n->away_index || !(n->apart.leased || view_hears(v, n->id)))
 			continue;
 		g = guests_of(v, n->id);
-		if (g && !names(g, vm->name))
+		if (g && !lease_guests_have(g, vm->name) && !lease_guests_have_paused(g, vm->name))
 			continue;
 		plan->text = hv_xasprintf("VM '%s' could run twice: %s is apart, and its probes %s",
 					  vm->name, n->name,
