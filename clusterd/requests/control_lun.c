@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests of this host's lun-server (proto/lun.proto). */
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/views/view_now.h"
 #include "proto/message.h"
 #include "resource/state/lun.h"
 
@@ -12,6 +13,8 @@ Hv__ControlResponse *control_lun_look(const struct view *v, const char *storage,
 	if (l) {
 		r->body_case = HV__CONTROL_RESPONSE__BODY_LUN;
 		r->lun = lun_describe(v->c, l, v->self, v->boot_id, volume);
+		if (!view_decides(v)) /* any change would have to wait */
+			r->lun->result = HV__LUN_ANSWER__RESULT__QUEUED;
 	} else if (v->current) {
 		r->rc = view_fail(r, HV_NOT_FOUND, "hvcluster storage list",
 				  "there is no storage '%s' on a shared LUN",

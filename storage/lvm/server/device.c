@@ -281,18 +281,26 @@ static void remove_device(struct file *f)
 }
 
 /* QEMU's locks show without a program that most devices are open. */
+static bool is_unused(struct file *f)
+{
+	return f->mapped && !is_pinned(f) && !byte_is_locked(device_open(f), 0, 0);
+}
+
 void device_sweep(struct file *f)
 {
-	if (f->mapped && !is_pinned(f) && !byte_is_locked(device_open(f), 0, 0))
+	if (is_unused(f))
 		remove_device(f);
 	file_release(f);
 }
 
+/* While nothing is decided a hold cannot be returned, and a crashed guest may need its device again. */
 static void sweep_if_free(struct file *f, void *unused)
 {
 	if (pthread_mutex_trylock(&f->busy) != 0)
 		return;
-	device_sweep(f);
+	if (is_unused(f) && !log_is_stalled(f->number, NULL))
+		remove_device(f);
+	file_release(f);
 	pthread_mutex_unlock(&f->busy);
 }
 

@@ -140,7 +140,7 @@ int device_open(const struct file *f);
 void device_pin(struct file *f, const char *vm, uint32_t seconds);
 /* Removes a device that is neither open nor pinned, and lowers the hold. */
 void device_sweep(struct file *f);
-/* The same for each file that is not busy. */
+/* The same for each file that is not busy. Devices stay while the log is stalled. */
 void devices_sweep(void);
 /* The number of the file whose device has this path; or 0. */
 uint64_t device_at(const char *within);

@@ -107,15 +107,29 @@ static bool prepare(struct file *f, struct look *l, const Hv__LunCall *call)
 	       content_seal(f, l, true);
 }
 
+/*
+ * A hold is returned only after its device is gone. So the device proves the hold without the log, and no
+ * other host has written to the volume or grown it. Only a migration gives a second host a hold for writing.
+ */
+static bool is_usable_without_log(const struct file *f, Hv__LunMode mode, const Hv__LunCall *call)
+{
+	Hv__LunMode others;
+
+	return f->mapped >= mode && !f->is_doubtful && !call->arrives &&
+	       log_is_stalled(f->number, &others) && others != MODE(WRITE);
+}
+
 static bool activate(struct file *f, struct look *l, const Hv__LunCall *call)
 {
+	const Hv__LunMode mode = call->writes ? MODE(WRITE) : MODE(READ);
 	GUARD(&f->busy);
 
 	if (!await_programs(f, call) || !prepare(f, l, call) || !request_goes_on())
 		return false;
-	if (!hold_and_map(f, l, MAX(call->writes ? MODE(WRITE) : MODE(READ), f->mapped),
-			  call->arrives ? call->vm : "") ||
-	    !device_link(f, l, within(call)))
+	if (!is_usable_without_log(f, mode, call) &&
+	    !hold_and_map(f, l, MAX(mode, f->mapped), call->arrives ? call->vm : ""))
+		return false;
+	if (!device_link(f, l, within(call)))
 		return false;
 	device_pin(f, call->vm, MAX(call->pin_s, 1));
 	file_release(f);

@@ -124,3 +124,14 @@ Hv__LunAnswer *log_ask(Hv__LunRequest *r)
 	while (!answer && mono_ms() < until_ms && request_pause());
 	return answer;
 }
+
+bool log_is_stalled(uint64_t volume, Hv__LunMode *ret_others)
+{
+	_cleanup_message_ Hv__LunAnswer *a = log_try(LOG_REQUEST(LOOK, .volume = volume));
+
+	if (!a || a->result != RESULT(QUEUED))
+		return false;
+	if (ret_others)
+		*ret_others = a->others;
+	return true;
+}

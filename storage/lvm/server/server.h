@@ -109,6 +109,8 @@ bool log_sync(void);
 Hv__LunAnswer *log_try(Hv__LunRequest *r);
 /* Tries for NO_QUORUM_MS. */
 Hv__LunAnswer *log_ask(Hv__LunRequest *r);
+/* Does clusterd say that nothing can be decided? `ret_others` is from its last state, and may be NULL. */
+bool log_is_stalled(uint64_t volume, Hv__LunMode *ret_others);
 
 /* ---- lock.c: the storage's lock, which this host's threads take in turn */
 
