@@ -24,6 +24,7 @@ struct mirror_item {
 	bool ran;	   /* seen running since it was last absent */
 	bool unreported;   /* the run has ended since domain_mirror_may_report() */
 	bool restarting; /* a start without an operation is under way, so absence proves nothing */
+	bool restarted;	 /* such a start has succeeded, and the cluster has yet to be told */
 	/* the proposal in flight, and what the cluster was told last */
 	uint64_t mark;
 	bool told;

@@ -234,6 +234,11 @@ void intake_restarting(struct intake *in, const char *uuid, bool under_way)
 	in->compare_now = true;
 }
 
+void intake_restarted(struct intake *in, const char *uuid)
+{
+	domain_mirror_find(in->mirror, uuid)->restarted = true;
+}
+
 static bool has_obeyed(const struct mirror_item *item, Hv__Cause cause)
 {
 	return item && item->stopped_here && cause == HV__CAUSE__CAUSE_GUEST_SHUTDOWN;
@@ -512,6 +517,8 @@ static void propose_observed(struct intake *in, const struct cluster *c, struct 
 	if (item->stopped_here && item->cause == HV__CAUSE__CAUSE_DESTROYED &&
 	    gate_open(c, GATE_UNCLEAN_ENDS))
 		seen.cause = HV__CAUSE__CAUSE_SWITCHED_OFF;
+	if (item->restarted)
+		seen.cause = HV__CAUSE__CAUSE_CRASHED;
 	body.node = in->self;
 	body.domain = &seen;
 	ev.body_case = HV__EVENT__BODY_VM_OBSERVED;
@@ -521,6 +528,7 @@ static void propose_observed(struct intake *in, const struct cluster *c, struct 
 		in->compare_now = true; /* propose again at the next call */
 		return;
 	}
+	item->restarted = false;
 	item->told = true;
 	item->told_observed = item->observed;
 	item->told_epoch = vm->epoch;
@@ -535,12 +543,19 @@ static void reconcile_vm(struct intake *in, const struct cluster *c, const struc
 	struct mirror_item *item = domain_mirror_find(in->mirror, vm->uuid);
 	bool unsaid;
 
+	/* A report that came later could be taken for the start of a later change. */
+	if (item && (item->observed != HV__OBSERVED__OBSERVED_RUNNING || belief != BELIEF_RUNNING))
+		item->restarted = false;
 	if (belief == BELIEF_NONE || (!item && belief == BELIEF_ABSENT))
 		return;
 	if (!item)
 		item = domain_mirror_add_absent(in->mirror, vm->uuid);
 	if (in_flight(in, item->mark) || item->restarting)
 		return;
+	if (item->restarted) {
+		propose_observed(in, c, item, vm, now_us);
+		return;
+	}
 	/*
 	 * The cluster was told "unknown", and now the VM's state is known: tell it, even if it
 	 * agrees.

@@ -90,6 +90,8 @@ bool intake_crash_is_unreported(const struct intake *in, const char *uuid);
 bool intake_devices_are_known(struct intake *in, const struct cluster *c, const struct vm *vm);
 /* After intake_starting(), for a start without an operation: until its end the VM is not absent. */
 void intake_restarting(struct intake *in, const char *uuid, bool under_way);
+/* Such a start has succeeded. That is reported once: as running, with a crash as the cause. */
+void intake_restarted(struct intake *in, const char *uuid);
 
 /* The state changed: VMs are compared soon. `all`: it was replaced. */
 void intake_state_changed(struct intake *in, uint64_t now_us, bool all);

@@ -3,10 +3,11 @@
 
 #include "base/deadline.h"
 #include "hypervisor/job/job_kind.h"
+#include "resource/controller/replica/query.h"
 #include "resource/controller/vm_machine.h"
-#include "resource/placement/storage.h"
 #include "resource/state/level.h"
 #include "resource/state/lun.h"
+#include "resource/state/storage.h"
 
 #include <string.h>
 
@@ -74,18 +75,35 @@ static const struct node *host_if_able(const struct own_guests *g, const struct 
 static bool is_idle(const struct cluster *c, const struct vm *vm)
 {
 	return vm->state == VM_RUNNING && !vm->op && !vm->stale_ops && !vm->want_paused &&
-	       !vm_held(vm) && !cluster_backup_run(c, vm->uuid);
+	       !vm_held(vm) && !vm_start_barred(vm) && !cluster_backup_run(c, vm->uuid);
 }
 
-static bool start_needs_log(const struct cluster *c, const struct vm *vm)
+static bool uses_lun(const struct cluster *c, const struct vm *vm)
 {
 	for (size_t i = 0; i < vm->n_storage; i++) {
-		const struct storage *s = storage_of_path(c, vm->storage[i]);
+		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
 
 		if (s && cluster_lun(c, s->name))
 			return true;
 	}
-	return vm->replica || vm->copy || vm->awaits_start || vm->next_size.mem_mib;
+	return false;
+}
+
+static bool outgrows_its_room(const struct vm *vm)
+{
+	const struct vm_size *next = &vm->next_size;
+
+	return next->mem_mib && (next->mem_mib > vm->mem_mib || next->vcpus > vm->vcpus ||
+				 next->pages != vm->pages || next->page_kib != vm->page_kib);
+}
+
+enum restart_need own_guests_need(const struct cluster *c, const struct vm *vm)
+{
+	if (vm->replica && replica_waits_after_outage(c, vm->replica))
+		return RESTART_NEEDS_SITE;
+	if (outgrows_its_room(vm))
+		return RESTART_NEEDS_ROOM;
+	return vm->awaits_start && uses_lun(c, vm) ? RESTART_NEEDS_HOLDS : RESTART_NEEDS_NOTHING;
 }
 
 static bool may_restart(struct own_guests *g, const struct cluster *c, const struct vm *vm)
@@ -94,7 +112,7 @@ static bool may_restart(struct own_guests *g, const struct cluster *c, const str
 		return false;
 	if (!is_idle(c, vm))
 		return false;
-	return vm->intent == INTENT_STARTED && !start_needs_log(c, vm) &&
+	return vm->intent == INTENT_STARTED && own_guests_need(c, vm) == RESTART_NEEDS_NOTHING &&
 	       intake_devices_are_known(g->intake, c, vm);
 }
 
@@ -227,6 +245,8 @@ const char *own_guests_result(struct own_guests *g, hv_op_id job, Hv__Observed o
 			continue;
 		r->started_us = now_us;
 		intake_observed(g->intake, r->uuid, observed);
+		if (observed == HV__OBSERVED__OBSERVED_RUNNING)
+			intake_restarted(g->intake, r->uuid);
 		end(g, r);
 		return r->uuid;
 	}

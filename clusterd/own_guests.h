@@ -14,10 +14,12 @@
  *   - the guest had the disks and interfaces that the state has, and the start finds no overlay.
  *
  * Until the job has ended, the guest is not reported as absent. Afterwards the ordinary intake reports
- * what is there. A VM gets restart_limit restarts in a row, and none after a start that has failed.
+ * what is there, and that it was restarted. A VM gets restart_limit restarts in a row, and none after
+ * a start that has failed.
  *
- * A VM stays down if its start needs the log: for the holds of a LUN, for a replica, which must learn
- * of each new run, or for a change that waits for the next start.
+ * The job is an ordinary start. So it ends a replica's sender, and the next one compares the disks,
+ * because QEMU's bitmaps were lost in the crash. lun-server keeps the guest's devices and their holds.
+ * A change that waits is applied. If the report is lost, the log goes on counting the former size.
  */
 #ifndef HV_CLUSTERD_OWN_GUESTS_H
 #define HV_CLUSTERD_OWN_GUESTS_H
@@ -27,6 +29,16 @@
 #define OWN_GUESTS_JOB 0xa000000000000000ULL /* in the ids of its jobs */
 /* A mere change of membership is over by then, and the brain decides. */
 #define OWN_GUESTS_PATIENCE_US (3 * HV_US_PER_S)
+
+/* What a VM's start needs from the log, so that it is not restarted in place. */
+enum restart_need {
+	RESTART_NEEDS_NOTHING,
+	RESTART_NEEDS_SITE,  /* the word of its replica's site, which may have taken it over */
+	RESTART_NEEDS_ROOM,  /* for a size that waits; the host may have none */
+	RESTART_NEEDS_HOLDS, /* on a LUN: a change that waits may bring another volume */
+	RESTART_NEED_COUNT,
+};
+enum restart_need own_guests_need(const struct cluster *c, const struct vm *vm);
 
 struct own_guests_ops {
 	/* Adds the VM's definition, calls intake_starting(), and sends the job. False: that has failed. */

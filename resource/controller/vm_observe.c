@@ -8,6 +8,7 @@
 #include "resource/controller/switched_off.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
+#include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/overlay_list.h"
@@ -248,6 +249,23 @@ static struct why why_gone(struct cluster *c, const struct vm *vm, const Hv__Dom
 	return WHY(GONE, .subject = owner);
 }
 
+/* clusterd/own_guests.h. The result of a task's step may have both values for other reasons. */
+static void note_restart(struct cluster *c, struct vm *vm, const Hv__DomainSeen *d)
+{
+	_cleanup_free_ char *cause = NULL;
+
+	if (d->observed != HV__OBSERVED__OBSERVED_RUNNING || d->cause != HV__CAUSE__CAUSE_CRASHED ||
+	    vm->task || !gate_open(c, GATE_HEARD_OWNER))
+		return;
+	cause = hv_xasprintf("it crashed while nothing could be decided, and %s restarted it",
+			     node_name(c, vm->node));
+	journal(c, SEV_WARNING, "vm", vm->name, "crashed", "restarted in place", cause);
+	if (vm->next_size.mem_mib)
+		vm_set_size(c, vm, vm->next_size);
+	vm->awaits_start = false;
+	vm_touch(c, vm);
+}
+
 void vm_observed(struct cluster *c, const Hv__VmObserved *ev)
 {
 	const struct node *n = node_get(c, ev->node);
@@ -257,6 +275,8 @@ void vm_observed(struct cluster *c, const Hv__VmObserved *ev)
 	 * say. */
 	if (!vm || !n || n->state != NODE_ONLINE)
 		return;
+	if (vm->node == n->id)
+		note_restart(c, vm, ev->domain);
 	if (vm->node != n->id)
 		vm_copy_seen(c, vm, n->id, ev->domain->observed);
 	else if (!vm_guest_left(c, vm, ev->domain->observed, ev->domain->cause))

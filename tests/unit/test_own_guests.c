@@ -2,16 +2,12 @@
 /* host1 runs web1, and restarts it in place while nothing can be decided. */
 #include "clusterd/own_guests.h"
 
-#include "proto/message.h"
+#include "proto/lun_place.h"
 #include "resource/state/cluster_priv.h"
-#include "resource/state/level.h"
-#include "tests/unit/brain_world.h"
-
-#include <criterion/criterion.h>
+#include "tests/unit/replica_world.h"
 
 #define CRASHED HV__CAUSE__CAUSE_CRASHED
 
-static struct world *w;
 static struct intake *in;
 static struct own_guests *g;
 static struct own_guests_now now;
@@ -108,13 +104,12 @@ static void hypervisord_reports(void)
 	has_devices("as defined");
 }
 
-static void begin(uint32_t level)
+/* web1 runs in `w`. */
+static void attach(void)
 {
 	static const struct intake_ops ops = {
 	    .propose = commit, .pending = pending, .look = ask_libvirt, .compare = compare};
 
-	w = world_of_level(3, level);
-	running_vm(w, "web1", 1);
 	now = (struct own_guests_now){.self = 1,
 				      .incarnation = w->incarnation[1],
 				      .current = true,
@@ -127,6 +122,13 @@ static void begin(uint32_t level)
 	turn();
 	assert_vm(w, "web1", VM_RUNNING, 1);
 	now.current = false;
+}
+
+static void begin(uint32_t level)
+{
+	w = world_of_level(3, level);
+	running_vm(w, "web1", 1);
+	attach();
 }
 
 static void setup(void)
@@ -163,6 +165,70 @@ static void assert_stays_down(void)
 	cr_assert_eq(starts_within(60), 0);
 }
 
+static bool is_journalled(void)
+{
+	return journal_has(w, "vm web1", "crashed", "restarted in place");
+}
+
+/* As a change of the running VM leaves it. */
+static void change_waits(struct vm_size size)
+{
+	struct vm *v = vm_find_name(w->c, "web1");
+
+	v->awaits_start = true;
+	v->next_size = size;
+	vm_touch(w->c, v);
+	digest_update(w->c);
+}
+
+static struct vm_size size_plus(int mem_mib, int vcpus)
+{
+	return (struct vm_size){.mem_mib = (uint32_t)((int)vm(w, "web1")->mem_mib + mem_mib),
+				.vcpus = (uint32_t)((int)vm(w, "web1")->vcpus + vcpus)};
+}
+
+static void begin_on_a_lun(void)
+{
+	Hv__StorageAdd san = HV__STORAGE_ADD__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	teardown();
+	w = world_new(3);
+	san.name = "san";
+	san.kind = "lvm";
+	san.place = LUN_PLACES "san";
+	san.source = "36001405aa";
+	SEND(STORAGE_ADD, storage_add, san);
+	assert_ok();
+	add.name = "web1";
+	add.uuid = (char *)uuid_of("web1");
+	add.xml = "<domain/>";
+	add.mem_mib = 512;
+	add.vcpus = 1;
+	add.storage = &san.place;
+	add.n_storage = 1;
+	SEND(VM_ADD, vm_add, add);
+	vm_start(w, "web1", "host1");
+	all_succeed(w);
+	attach();
+}
+
+static void begin_replicated(bool starts_unasked)
+{
+	Hv__ReplicaSettings settings = HV__REPLICA_SETTINGS__INIT;
+
+	teardown();
+	with_sites();
+	running_vm(AT(east), "web1", 1);
+	settings.starts_unasked = starts_unasked;
+	replica_add("web1", &settings);
+	assert_ok();
+	sites_talk();
+	world_free(west);
+	AT(east);
+	attach();
+}
+
 Test(own_guests, a_crashed_guest_is_restarted_and_the_cluster_finds_it_running)
 {
 	uint64_t epoch = vm(w, "web1")->epoch;
@@ -176,6 +242,10 @@ Test(own_guests, a_crashed_guest_is_restarted_and_the_cluster_finds_it_running)
 	cr_assert_eq(starts_within(20), 0);
 	assert_vm(w, "web1", VM_RUNNING, 1);
 	cr_assert_eq(vm(w, "web1")->epoch, epoch);
+	cr_assert(is_journalled());
+	epoch = w->index;
+	starts_within(60);
+	cr_assert_eq(w->index, epoch, "the restart is reported once");
 }
 
 Test(own_guests, a_barrier_stops_decisions_too)
@@ -234,10 +304,74 @@ Test(own_guests, a_locked_vm_stays_down)
 	assert_stays_down();
 }
 
-Test(own_guests, a_change_that_waits_needs_the_log)
+Test(own_guests, a_change_that_waits_is_applied_and_the_log_learns_it)
 {
-	vm_find_name(w->c, "web1")->awaits_start = true;
+	const struct vm_size smaller = size_plus(-128, 0);
+
+	change_waits(smaller);
+	crash_and_restart();
+	start_succeeds();
+	now.current = true;
+	turn();
+	assert_vm(w, "web1", VM_RUNNING, 1);
+	cr_assert(!vm(w, "web1")->awaits_start && !vm(w, "web1")->next_size.mem_mib);
+	cr_assert_eq(vm(w, "web1")->mem_mib, smaller.mem_mib);
+}
+
+Test(own_guests, a_late_report_applies_no_later_change)
+{
+	crash_and_restart();
+	start_succeeds();
+	guest_is(PAUSED, HV__CAUSE__CAUSE_NONE);
+	now.current = true;
+	turn();
+	change_waits(size_plus(-128, 0));
+	guest_is(RUNNING, HV__CAUSE__CAUSE_NONE);
+	turn();
+	assert_vm(w, "web1", VM_RUNNING, 1);
+	cr_assert(vm(w, "web1")->awaits_start);
+}
+
+Test(own_guests, level_19_knows_no_report_of_a_restart)
+{
+	teardown();
+	begin(19);
+	observed(w, 1, "web1", RUNNING, CRASHED);
+	cr_assert_not(is_journalled());
+}
+
+Test(own_guests, a_larger_size_needs_room)
+{
+	struct vm_size huge_pages = size_plus(0, 0);
+
+	change_waits(size_plus(1, 0));
 	assert_stays_down();
+	change_waits(size_plus(-128, 1));
+	assert_stays_down();
+	huge_pages.pages = vm(w, "web1")->pages + 1;
+	change_waits(huge_pages);
+	assert_stays_down();
+}
+
+Test(own_guests, a_vm_on_a_lun_is_restarted_unless_a_change_waits)
+{
+	begin_on_a_lun();
+	crash_and_restart();
+	start_succeeds();
+	change_waits((struct vm_size){0});
+	assert_stays_down();
+}
+
+Test(own_guests, another_site_may_have_taken_the_vm_over)
+{
+	begin_replicated(false);
+	assert_stays_down();
+}
+
+Test(own_guests, a_source_that_never_waits_is_restarted)
+{
+	begin_replicated(true);
+	crash_and_restart();
 }
 
 Test(own_guests, a_disarmed_cluster_restarts_nothing)

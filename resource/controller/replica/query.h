@@ -45,6 +45,8 @@ const char *replica_tag_obstacle(const struct cluster *c, const struct vm *vm,
 				 const struct peer_site *s);
 
 /* ---- for each host */
+/* Does the VM's start need the other site's word, once this site may have missed a failover? */
+bool replica_waits_after_outage(const struct cluster *c, const struct vm_replica *r);
 /* The VMs for which a host may have a duty. */
 size_t replica_vm_count(const struct cluster *c);
 const struct vm *replica_vm_at(const struct cluster *c, size_t i);

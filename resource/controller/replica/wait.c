@@ -23,12 +23,15 @@ void replica_set_waits(struct cluster *c, struct vm *vm, bool waits)
 		vm_hold_changed(c, vm);
 }
 
+bool replica_waits_after_outage(const struct cluster *c, const struct vm_replica *r)
+{
+	return (role_sends(r->role) || r->role == ROLE(TAKING_OVER)) && !r->offered &&
+	       !r->settings.starts_unasked && site_is_paired(cluster_peer_site_by_ca(c, r->ca));
+}
+
 static void begin_wait(struct cluster *c, struct vm *vm)
 {
-	const struct vm_replica *r = vm->replica;
-
-	if ((!role_sends(r->role) && r->role != ROLE(TAKING_OVER)) || r->offered ||
-	    r->settings.starts_unasked || !site_is_paired(peer_site_of(c, r)))
+	if (!replica_waits_after_outage(c, vm->replica))
 		return;
 	replica_set_waits(c, vm, true);
 	if (vm->state == VM_STARTING && vm->op)
