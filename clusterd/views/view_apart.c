@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/views/view_apart.h"
 
+#include "clusterd/views/view_now.h"
+
 static char *waits_for(const struct node *n, const char *what)
 {
 	return hv_xasprintf(
@@ -27,12 +29,32 @@ char *view_apart_barrier(const struct cluster *c)
 	return NULL;
 }
 
-/* Only the source can say that the guest has left, and only the owner resumes it. */
-char *view_apart_migration(const struct cluster *c, const struct vm *vm)
+/*
+ * A guest that its source lacks may have run on there and crashed, which leaves the target's copy older
+ * than the disks. So only the source can say that the guest has left, and only the log tells the target.
+ */
+char *view_apart_migration(const struct view *v, const struct vm *vm)
 {
-	if (!vm->target && vm->state != VM_RESUMING)
+	const struct node *owner = cluster_node(v->c, vm->node);
+
+	if (!owner || (!vm->target && vm->state != VM_RESUMING && !vm->arriving))
 		return NULL;
-	return vm_waits_for(cluster_node(c, vm->node), vm, "may stay paused");
+	if (view_is_stalled(v))
+		return hv_xasprintf(
+		    "VM %s may stay paused until this host takes part in the cluster "
+		    "again, because it was being migrated or resumed",
+		    vm->name);
+	if (!vm->target)
+		return vm_waits_for(
+		    owner, vm, "may stay paused, because its host cannot be told to resume it,");
+	if (node_is_spared(owner))
+		return vm_waits_for(
+		    owner, vm,
+		    "may stay paused, because only its source knows how its migration has ended,");
+	if (!cluster_barrier(v->c))
+		return NULL;
+	return vm_waits_for(cluster_node(v->c, vm->target), vm,
+			    "may stay paused, because the end of its migration cannot be decided,");
 }
 
 char *view_apart_copy(const struct cluster *c, const struct vm *vm, hv_node_id copy_on)

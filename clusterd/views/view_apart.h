@@ -3,12 +3,11 @@
 #ifndef HV_CLUSTERD_VIEWS_VIEW_APART_H
 #define HV_CLUSTERD_VIEWS_VIEW_APART_H
 
-#include "proto/log.pb-c.h"
-#include "resource/state/cluster.h"
+#include "clusterd/views/views.h"
 
 /* Each returns a sentence, which the caller frees, or NULL if no spared host is the cause. */
 char *view_apart_barrier(const struct cluster *c);
-char *view_apart_migration(const struct cluster *c, const struct vm *vm);
+char *view_apart_migration(const struct view *v, const struct vm *vm); /* also on a stalled host */
 char *view_apart_copy(const struct cluster *c, const struct vm *vm, hv_node_id copy_on);
 char *view_apart_deadline(const struct node *n, uint64_t now_us);
 /* The warning of a command that a host cannot follow while it is apart. */

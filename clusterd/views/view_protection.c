@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/views/view_protection.h"
 
+#include "clusterd/own_guests.h"
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_guest.h"
@@ -96,16 +97,25 @@ static bool is_up(const struct vm *vm)
 	       vm->state != VM_STOPPING && vm->state != VM_RECOVERING && vm->state != VM_FROZEN;
 }
 
+/* A host that is apart although corosync sees it has no working clusterd. */
+static const char *apart_lack(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	if (n->in_ring || !gate_open(c, GATE_HEARD_OWNER) ||
+	    own_guests_need(c, vm) != RESTART_NEEDS_NOTHING)
+		return "is on a host that is apart, so nothing would restart it there";
+	return "is on a host that is apart, which restarts it only if clusterd runs there";
+}
+
 /* The reasons of a VM's own complete the words "VM web1", but for those of the forecast. */
-static struct lack own_lack(const struct vm *vm, const struct node *n, bool fenceable)
+static struct lack own_lack(const struct cluster *c, const struct vm *vm, const struct node *n,
+			    bool fenceable)
 {
 	if (!vm->managed)
 		return (struct lack){"is not managed, so the cluster would not restart it",
 				     "set its attribute: 'hvcluster vm set VM managed=on'"};
 	if (n->state == NODE_MANAGER_DOWN)
-		return (struct lack){
-		    "is on a host that is apart, so nothing would restart it there",
-		    "bring that host back: see 'hvcluster status'"};
+		return (struct lack){apart_lack(c, vm, n),
+				     "bring that host back: see 'hvcluster status'"};
 	if (node_drill_failures(n) && (!n->n_devices || (n->drill_failures & WAY_DEVICE)) &&
 	    (!n->watch.watchdog_ms || n->both_go_on || (n->drill_failures & WAY_WATCHDOG)))
 		return (struct lack){"is on a host that has failed its drill",
@@ -142,7 +152,7 @@ static enum verdict judge(const struct protection_basis *basis, const struct vm 
 	*ret = (struct named_lack){.vm = vm, .lead = ""};
 	if (!is_up(vm) || view_vm_is_dead(v, vm))
 		return NOT_RUNNING;
-	ret->lack = basis->cluster.why ? basis->cluster : own_lack(vm, n, fenceable);
+	ret->lack = basis->cluster.why ? basis->cluster : own_lack(v->c, vm, n, fenceable);
 	if (ret->lack.why)
 		return UNPROTECTED;
 	ret->lack = view_vm_condition(v, n, vm);

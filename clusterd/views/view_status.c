@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/grants/sight.h"
+#include "clusterd/own_guests.h"
 #include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/views/view_condition.h"
@@ -302,7 +303,7 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 		s->vms++;
 		if (vm->ails && s->n_warnings < MAX_WARNINGS)
 			add_guest(v, vm, s);
-		add_warning(s, view_apart_migration(v->c, vm));
+		add_warning(s, view_apart_migration(v, vm));
 		if (vm->seen_on)
 			add_copy(v, vm, vm->seen_on,
 				 "was seen, and the cluster asks the VM's own host", s);
@@ -314,6 +315,53 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 		if (s->attention_total++ < MAX_ATTENTION)
 			view_add(b, &s->attention, &s->n_attention, view_judged_vm(&basis, vm));
 	}
+}
+
+/* Has the VM's host stopped deciding, or would it with the loss of one more host? */
+static bool may_be_left_alone(const struct view *v, const Hv__StatusResponse *s,
+			      const struct vm *vm)
+{
+	if (!view_decides(v) || node_is_spared(cluster_node(v->c, vm->node)))
+		return true;
+	return !s->may_lose && v->status->n_view > 1;
+}
+
+static void add_restart_need(const struct view *v, enum restart_need need, Hv__StatusResponse *s)
+{
+	static const char *const texts[RESTART_NEED_COUNT] = {
+	    [RESTART_NEEDS_SITE] = "its replica's site may have taken it over; see "
+				   "--after-outage in 'hvcluster help replica set'",
+	    [RESTART_NEEDS_ROOM] = "its next start needs more room; 'hvcluster vm restart' applies "
+				   "that change",
+	    [RESTART_NEEDS_HOLDS] = "it is on a shared LUN, and a change waits for its next start; "
+				    "'hvcluster vm restart' applies that change",
+	};
+	const struct vm *first = NULL;
+	char more[48] = "";
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
+		const struct vm *vm = cluster_vm_at(v->c, i);
+
+		if (vm->state == VM_RUNNING && vm->managed && may_be_left_alone(v, s, vm) &&
+		    own_guests_need(v->c, vm) == need && sight_has_vm(v, vm) && !count++)
+			first = vm;
+	}
+	if (count > 1)
+		snprintf(more, sizeof(more), " (like %zu more)", count - 1);
+	if (first)
+		add_warning(s, hv_xasprintf("VM %s%s stays down after a crash while nothing can be "
+					    "decided: %s",
+					    first->name, more, texts[need]));
+}
+
+/* Before the gate no VM is restarted in place. */
+static void add_restart_needs(const struct view *v, Hv__StatusResponse *s)
+{
+	if (!gate_open(v->c, GATE_HEARD_OWNER))
+		return;
+	for (enum restart_need need = RESTART_NEEDS_NOTHING + 1; need < RESTART_NEED_COUNT; need++)
+		add_restart_need(v, need, s);
 }
 
 static void add_counts(const struct view *v, Hv__StatusResponse *s)
@@ -439,6 +487,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	add_counts(v, s);
 	add_ops(v, &budget, s);
 	add_vms(v, &budget, s);
+	add_restart_needs(v, s);
 	view_protection(v, &budget, s);
 	view_zones(v, &budget, s);
 	view_snapshot_summary(v, s);

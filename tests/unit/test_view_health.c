@@ -55,7 +55,7 @@ Test(view_health, names_a_vm_whose_source_is_apart)
 	struct world *w = migrating(3, "host1");
 
 	view(w, "12", "", false);
-	expect_waiting_for_host3(w, "VM web1 may stay paused");
+	expect_waiting_for_host3(w, "VM web1 may stay paused, because only its source");
 }
 
 Test(view_health, names_a_vm_that_has_arrived_on_a_host_that_is_apart)
@@ -64,7 +64,7 @@ Test(view_health, names_a_vm_that_has_arrived_on_a_host_that_is_apart)
 
 	view(w, "12", "", false);
 	result(w, "web1", HV_OK, ABSENT);
-	expect_waiting_for_host3(w, "VM web1 may stay paused");
+	expect_waiting_for_host3(w, "VM web1 may stay paused, because its host cannot");
 }
 
 Test(view_health, names_a_vm_with_a_surplus_copy_on_a_host_that_is_apart)

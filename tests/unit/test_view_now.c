@@ -5,6 +5,7 @@
 #include "fence/grant_note.h"
 #include "proto/condition_list.h"
 #include "resource/controller/node_condition.h"
+#include "resource/state/cluster_priv.h"
 #include "tests/unit/world_server.h"
 
 #include <unistd.h>
@@ -445,6 +446,61 @@ Test(view_now, a_hung_clusterd_has_no_vote_and_its_vms_no_protection)
 	must_have(ask("status")->out, "host5  is on a host that is apart");
 	must_have(ask("shutdown --dry-run")->err, "host5 is apart. Unless");
 	must_have(ask("host show host5")->out, "online -> apart");
+}
+
+#define STAYS_DOWN "stays down after a crash while nothing can be decided"
+
+static void awaits_more_memory(const char *name)
+{
+	struct vm *v = vm_find_name(w->c, name);
+
+	v->next_size = (struct vm_size){.mem_mib = (uint32_t)v->mem_mib + 1, .vcpus = v->vcpus};
+	vm_touch(w->c, v);
+	digest_update(w->c);
+}
+
+Test(view_now, a_vm_that_is_not_restarted_in_place_is_named_one_loss_before)
+{
+	begin(3);
+	see();
+	awaits_more_memory("vm1");
+	awaits_more_memory("vm2");
+	must_lack(ask("status --json")->out, STAYS_DOWN);
+	set_apart(3, "12", NO_CLUSTERD);
+	must_have(ask("status --json")->out,
+		  "VM vm1 (like 1 more) " STAYS_DOWN ": its next start needs more room");
+	fates[2] = OFF;
+	stall();
+	must_have(ask("status --json")->out, "VM vm1 (like 1 more) " STAYS_DOWN);
+}
+
+Test(view_now, a_host_without_corosync_restarts_most_of_its_vms)
+{
+	begin(5);
+	awaits_more_memory("vm1");
+	set_apart(5, "1234", NO_COROSYNC);
+	must_have(ask("status --json")->out, "restarts it only if clusterd runs there");
+	must_lack(ask("status --json")->out, STAYS_DOWN);
+	awaits_more_memory("vm5");
+	must_have(ask("status --json")->out, "nothing would restart it there");
+	must_have(ask("status --json")->out, "VM vm5 " STAYS_DOWN);
+}
+
+Test(view_now, a_migration_to_the_other_of_two_may_leave_its_guest_paused)
+{
+	begin(2);
+	vm_migrate(w, "vm1", "host2");
+	set_apart(2, "1", NO_CLUSTERD);
+	must_have(ask("status --json")->out, "VM vm1 may stay paused, because the end of its");
+}
+
+Test(view_now, a_stalled_host_names_a_migration_that_may_leave_its_guest_paused)
+{
+	begin(3);
+	vm_migrate(w, "vm1", "host2");
+	fates[2] = fates[3] = OFF;
+	stall();
+	must_have(ask("status --json")->out, "VM vm1 may stay paused until this host takes part");
 }
 
 Test(view_now, the_capacity_warning_counts_a_host_that_is_apart)
