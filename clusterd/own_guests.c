@@ -3,11 +3,9 @@
 
 #include "base/deadline.h"
 #include "hypervisor/job/job_kind.h"
-#include "resource/controller/replica/query.h"
+#include "resource/controller/restart_need.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/level.h"
-#include "resource/state/lun.h"
-#include "resource/state/storage.h"
 
 #include <string.h>
 
@@ -78,41 +76,13 @@ static bool is_idle(const struct cluster *c, const struct vm *vm)
 	       !vm_held(vm) && !vm_start_barred(vm) && !cluster_backup_run(c, vm->uuid);
 }
 
-static bool uses_lun(const struct cluster *c, const struct vm *vm)
-{
-	for (size_t i = 0; i < vm->n_storage; i++) {
-		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
-
-		if (s && cluster_lun(c, s->name))
-			return true;
-	}
-	return false;
-}
-
-static bool outgrows_its_room(const struct vm *vm)
-{
-	const struct vm_size *next = &vm->next_size;
-
-	return next->mem_mib && (next->mem_mib > vm->mem_mib || next->vcpus > vm->vcpus ||
-				 next->pages != vm->pages || next->page_kib != vm->page_kib);
-}
-
-enum restart_need own_guests_need(const struct cluster *c, const struct vm *vm)
-{
-	if (vm->replica && replica_waits_after_outage(c, vm->replica))
-		return RESTART_NEEDS_SITE;
-	if (outgrows_its_room(vm))
-		return RESTART_NEEDS_ROOM;
-	return vm->awaits_start && uses_lun(c, vm) ? RESTART_NEEDS_HOLDS : RESTART_NEEDS_NOTHING;
-}
-
 static bool may_restart(struct own_guests *g, const struct cluster *c, const struct vm *vm)
 {
 	if (!intake_crash_is_unreported(g->intake, vm->uuid))
 		return false;
 	if (!is_idle(c, vm))
 		return false;
-	return vm->intent == INTENT_STARTED && own_guests_need(c, vm) == RESTART_NEEDS_NOTHING &&
+	return vm->intent == INTENT_STARTED && vm_restart_need(c, vm) == RESTART_NEEDS_NOTHING &&
 	       intake_devices_are_known(g->intake, c, vm);
 }
 

@@ -11,6 +11,7 @@
  *   - that state has the VM running here, and no operation, task or backup of it;
  *   - the guest has crashed since this host could last propose. An earlier end may have been
  *     committed unseen;
+ *   - its start needs nothing from the log (resource/controller/restart_need.h);
  *   - the guest had the disks and interfaces that the state has, and the start finds no overlay.
  *
  * Until the job has ended, the guest is not reported as absent. Afterwards the ordinary intake reports
@@ -29,16 +30,6 @@
 #define OWN_GUESTS_JOB 0xa000000000000000ULL /* in the ids of its jobs */
 /* A mere change of membership is over by then, and the brain decides. */
 #define OWN_GUESTS_PATIENCE_US (3 * HV_US_PER_S)
-
-/* What a VM's start needs from the log, so that it is not restarted in place. */
-enum restart_need {
-	RESTART_NEEDS_NOTHING,
-	RESTART_NEEDS_SITE,  /* the word of its replica's site, which may have taken it over */
-	RESTART_NEEDS_ROOM,  /* for a size that waits; the host may have none */
-	RESTART_NEEDS_HOLDS, /* on a LUN: a change that waits may bring another volume */
-	RESTART_NEED_COUNT,
-};
-enum restart_need own_guests_need(const struct cluster *c, const struct vm *vm);
 
 struct own_guests_ops {
 	/* Adds the VM's definition, calls intake_starting(), and sends the job. False: that has failed. */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/views/view_protection.h"
 
-#include "clusterd/own_guests.h"
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_guest.h"
 #include "proto/message.h"
 #include "resource/controller/disk_witness.h"
 #include "resource/controller/list_change.h"
+#include "resource/controller/restart_need.h"
 #include "resource/forecast/protection.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
@@ -101,7 +101,7 @@ static bool is_up(const struct vm *vm)
 static const char *apart_lack(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	if (n->in_ring || !gate_open(c, GATE_HEARD_OWNER) ||
-	    own_guests_need(c, vm) != RESTART_NEEDS_NOTHING)
+	    vm_restart_need(c, vm) != RESTART_NEEDS_NOTHING)
 		return "is on a host that is apart, so nothing would restart it there";
 	return "is on a host that is apart, which restarts it only if clusterd runs there";
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/grants/sight.h"
-#include "clusterd/own_guests.h"
 #include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/views/view_condition.h"
@@ -20,6 +19,7 @@
 #include "resource/controller/calendar.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/list_change.h"
+#include "resource/controller/restart_need.h"
 #include "resource/forecast/protection.h"
 #include "resource/state/api.h"
 #include "resource/state/level.h"
@@ -344,7 +344,7 @@ static void add_restart_need(const struct view *v, enum restart_need need, Hv__S
 		const struct vm *vm = cluster_vm_at(v->c, i);
 
 		if (vm->state == VM_RUNNING && vm->managed && may_be_left_alone(v, s, vm) &&
-		    own_guests_need(v->c, vm) == need && sight_has_vm(v, vm) && !count++)
+		    vm_restart_need(v->c, vm) == need && sight_has_vm(v, vm) && !count++)
 			first = vm;
 	}
 	if (count > 1)
