@@ -290,6 +290,15 @@ bool intake_reaches(const struct intake *in, const struct cluster *c, const stru
 	return in->health_ok && storage_told_reaches(&in->storage, c, vm, now_us);
 }
 
+const char *intake_storage_news(const struct intake *in, const struct cluster *c)
+{
+	const struct node *n = cluster_node(c, in->self);
+
+	if (!n || storage_told_same(&in->storage, c, n))
+		return NULL;
+	return in->storage.n_bad ? in->storage.bad[0]->path : "";
+}
+
 void intake_setup(struct intake *in, const Hv__HostSetup *setup)
 {
 	if (in->setup)

@@ -112,6 +112,8 @@ void intake_storage(struct intake *in, const Hv__HvStorage *storage, uint64_t no
 /* storage_told_reaches(), while the hypervisor layer works. */
 bool intake_reaches(const struct intake *in, const struct cluster *c, const struct vm *vm,
 		    uint64_t now_us);
+/* NULL: the state has this host's faults of storage. Else the path of the first one; "": all have ended. */
+const char *intake_storage_news(const struct intake *in, const struct cluster *c);
 /* Has hypervisord reported a domain of that uuid, running or not? */
 bool intake_has(const struct intake *in, const char *uuid);
 const struct domain_mirror *intake_mirror(const struct intake *in);

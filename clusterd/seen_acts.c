@@ -29,6 +29,7 @@ struct seen clusterd_seen(const struct clusterd *d)
 			 .heard = d->witness.living,
 			 .guests = intake_live_mirror(d->intake),
 			 .observed = observed_in,
+			 .storage_news = intake_storage_news(d->intake, driver_cluster(d->driver)),
 			 .stuck_ms = d->stuck_us ? (mono_us() - d->stuck_us) / HV_US_PER_MS : 0,
 			 .last_members =
 			     d->last_members.n ? d->last_members : *driver_boot_members(d->driver),

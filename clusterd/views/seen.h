@@ -45,6 +45,7 @@ struct seen {
 	/* hypervisord's latest word on a guest of this host */
 	const void *guests; /* NULL: it cannot tell */
 	Hv__Observed (*observed)(const void *guests, const char *uuid);
+	const char *storage_news; /* intake_storage_news() */
 
 	/* the log */
 	uint64_t stuck_ms;     /* since this host could act; 0: it can */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/views/view_condition.h"
 
+#include "clusterd/views/view_apart.h"
+#include "clusterd/views/view_now.h"
 #include "proto/message.h"
 
 #include <string.h>
@@ -8,6 +10,7 @@
 /* The conditions of 32 hosts must leave room for the rest of a status. */
 #define WORDED_BYTES 16384
 #define LISTED_MAX 256
+#define DOUBT "DO NOT RELY ON THIS FORECAST: "
 
 bool view_condition_at(const struct view *v, const struct node *n, size_t i, Hv__Condition *ret)
 {
@@ -85,11 +88,16 @@ struct lack view_vm_condition(const struct view *v, const struct node *n, const 
 char *view_forecast_doubt(const struct view *v)
 {
 	bool of_cluster = view_cluster_condition(v).why != NULL;
+	_cleanup_free_ char *unrecorded = view_unrecorded(v);
 
+	if (unrecorded && !of_cluster)
+		return hv_xasprintf(DOUBT "%s, which the cluster cannot record until the missing "
+					  "hosts are back or proven off.",
+				    unrecorded);
 	for (struct condition_walk w = {0}; view_next_condition(v, &w);)
 		if (of_cluster ? unprotects(&w.it, "cluster") : !unprotects(&w.it, "none"))
-			return hv_xasprintf("DO NOT RELY ON THIS FORECAST: on %s %s; %s.",
-					    w.it.node, w.it.text, w.it.remedy);
+			return hv_xasprintf(DOUBT "on %s %s; %s.", w.it.node, w.it.text,
+					    w.it.remedy);
 	return NULL;
 }
 

@@ -25,7 +25,7 @@ bool view_next_condition(const struct view *v, struct condition_walk *w);
 /* A condition that takes the protection of all VMs away; of this VM on its host `n`. */
 struct lack view_cluster_condition(const struct view *v);
 struct lack view_vm_condition(const struct view *v, const struct node *n, const struct vm *vm);
-/* Why a forecast may not come true; NULL: no condition takes protection away. The caller frees. */
+/* Why a forecast may not come true, by a condition or view_unrecorded(). NULL: no doubt. The caller frees. */
 char *view_forecast_doubt(const struct view *v);
 
 /* Errors first. `only` NULL: of all hosts. */

@@ -356,9 +356,8 @@ static struct next_step next_step(const struct view *v, const struct worst *w)
 		usual.code = NEXT_WAIT;
 	else if (w->problem == PROBLEM_NODE_LOST && n->braked)
 		usual.code = NEXT_FENCE;
-	else if (w->problem == PROBLEM_NODE_LOST && view_hears(v, n->id) && n->witness &&
-		 !node_set_has(&v->seen.probed, n->id))
-		usual.code = NEXT_NETWORK; /* before the disk witness decides the tie */
+	else if (w->problem == PROBLEM_NODE_LOST && n->witness && view_hears_only_on_disk(v, n->id))
+		usual.code = NEXT_RECONNECT; /* before the disk witness decides the tie */
 	return usual;
 }
 

@@ -135,6 +135,25 @@ bool view_is_apart(const struct view *v, const struct node *n)
 	return n->apart.leased;
 }
 
+char *view_unrecorded(const struct view *v)
+{
+	const struct node *self = cluster_node(v->c, v->self);
+	const char *storage = v->seen.storage_news;
+
+	if (!self || !cluster_barrier(v->c))
+		return NULL;
+	if (v->seen.observed && (v->seen.guests != NULL) != self->hypervisor_ok)
+		return hv_xasprintf("libvirt on %s %s", self->name,
+				    v->seen.guests ? "answers again" : "does not answer");
+	if (storage)
+		return *storage
+			   ? hv_xasprintf("storage %s cannot be used on %s", storage, self->name)
+			   : hv_xasprintf("the storages on %s work again", self->name);
+	if (v->status->n_members > 1)
+		return hv_xstrdup("libvirt or a storage may have failed on another member");
+	return NULL;
+}
+
 /* ---- the past */
 
 void view_last_members(const struct view *v, struct node_set *ret)

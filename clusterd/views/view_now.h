@@ -29,6 +29,9 @@ bool view_is_apart(const struct view *v, const struct node *n);
 /* Is this host the one that has dropped out, while the others may go on? */
 bool view_self_is_apart(const struct view *v);
 
+/* Behind a barrier the log takes no reports: what its state lacks, or may. NULL: nothing. The caller frees. */
+char *view_unrecorded(const struct view *v);
+
 /* The members of the last effective epoch in this host's log. */
 void view_last_members(const struct view *v, struct node_set *ret);
 /* Is this one of two hosts, and was that epoch its own alone? */

@@ -15,6 +15,11 @@ static const struct {
 #undef X
 };
 
+bool view_hears_only_on_disk(const struct view *v, hv_node_id id)
+{
+	return view_hears(v, id) && !node_set_has(&v->seen.probed, id);
+}
+
 struct next_step view_step_for_apart(const struct view *v, hv_node_id id)
 {
 	const struct node *n = cluster_node(v->c, id);
@@ -25,6 +30,8 @@ struct next_step view_step_for_apart(const struct view *v, hv_node_id id)
 		bad_link |= probes->hosts[i].id == id && probes->hosts[i].bad_link;
 	if (node_set_has(&v->seen.ring, id) || (v->current && n && n->in_ring))
 		return (struct next_step){NEXT_CLUSTERD, id};
+	if (view_hears_only_on_disk(v, id))
+		return (struct next_step){NEXT_RECONNECT, id};
 	if (bad_link || (view_hears(v, id) && !node_set_has(&v->seen.on_links, id)))
 		return (struct next_step){NEXT_NETWORK, id};
 	return (struct next_step){NEXT_COROSYNC, id};

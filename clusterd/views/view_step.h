@@ -26,6 +26,7 @@
 	X(UPGRADE,    "upgrade",          "on @: install the other hosts' release, and restart clusterd") \
 	X(DISK,       "repair-disk",      "on @: repair the disk of /var/lib/hvcluster or make room there, and restart clusterd") \
 	X(NETWORK,    "repair-network",   "repair the network of corosync's links to @") \
+	X(RECONNECT,  "reconnect",        "repair the network of corosync's links to @; if it has no fault, on @: systemctl restart corosync hvcluster-lease") \
 	X(WITNESS,    "repair-witness",   "start corosync-qnetd on the witness and corosync-qdevice on @, or repair the network between them") \
 	X(BRING_BACK, "bring-back",       "switch @ on; if it runs, check its network, corosync and clusterd") \
 	X(FENCE,      "fence",            "if @ is really dead: hvcluster fence host @ --yes") \
@@ -46,6 +47,8 @@ struct next_step {
 
 /* For a host that is not current. */
 struct next_step view_step_to_rejoin(const struct view *v);
+/* Without probes, a cut network and a stopped corosync look the same. */
+bool view_hears_only_on_disk(const struct view *v, hv_node_id id);
 /* For another host that is apart. */
 struct next_step view_step_for_apart(const struct view *v, hv_node_id id);
 /* `command` (may be "") is the text of a step that has no order of its own. */

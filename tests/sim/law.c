@@ -120,15 +120,9 @@ static void continue_sequence(struct law *l, struct prng *r)
 
 static void report_failure(struct law *l, struct sim_result *result)
 {
-	const char *open = l->options.law->strict ? NULL : law_open_fault(l);
 	_cleanup_free_ char *failure = hv_xstrdup(result->failure);
 	char name[LAW_NAME_MAX];
 
-	if (open) {
-		coverage_add(&result->coverage, open, 1);
-		result->failure[0] = 0;
-		return;
-	}
 	law_case_name(&l->c, name);
 	snprintf(result->failure, sizeof(result->failure), "%s: %s", name, failure);
 }

@@ -10,7 +10,7 @@
  * G2 the cluster mends by itself what it has promised to: a crashed guest, a protected guest whose host
  *    is lost, and its decisions after the restart of a daemon.
  * G3 `status` on every host agrees with the truth a minute after the step.
- * G4 `what-if` was right about a lost host and a failed storage.
+ * G4 `what-if` was right about a lost host and a failed storage, or has said why it cannot know.
  * G5 all guests work when the advice of `status` has been followed, by its codes.
  *
  * The truth is the rack's: power, cables, processes and QEMUs.

@@ -48,6 +48,16 @@ static void repair_network(struct law *l, struct host *at, struct host *h)
 	law_cable(l, h, false);
 }
 
+static void reconnect(struct law *l, struct host *at, struct host *h)
+{
+	if (law_host(l, at)->cut || law_host(l, h)->cut) {
+		repair_network(l, at, h);
+	} else if (h->power) {
+		law_restart_corosync(l, h);
+		law_restart_keeper(l, h);
+	}
+}
+
 static void repair_witness(struct law *l, struct host *at, struct host *h)
 {
 	law_cable(l, h, false);
@@ -104,6 +114,7 @@ static const struct advice {
     ROW("restart-corosync", restart_corosync),
     ROW("restart-libvirtd", restart_libvirtd),
     ROW("repair-network", repair_network),
+    ROW("reconnect", reconnect),
     ROW("repair-witness", repair_witness),
     ROW("bring-back", bring_back),
     ROW("fence", fence),

@@ -13,14 +13,13 @@ static const char usage[] =
     "\n"
     "  --seed N         of the pairs, whose state it moves to another host; or the first sequence\n"
     "  --every N        only one of N pairs\n"
-    "  --strict         open faults (law_open.c) fail, as they do in a named case\n"
     "  --jobs N         processes\n"
     "  --mutant NAME    with this bug (only hvsim-mutants has them)\n";
 
 struct arguments {
 	int64_t seed, every, jobs, sequences;
 	const char *name;
-	bool trace, strict;
+	bool trace;
 };
 
 /* ---- names: CLUSTER[@SEED]/STEP:HOST/... */
@@ -137,8 +136,6 @@ static bool parse(int argc, char **argv, struct arguments *q)
 	for (int i = 0; i < argc; i++) {
 		if (strcmp(argv[i], "--trace") == 0)
 			q->trace = true;
-		else if (strcmp(argv[i], "--strict") == 0)
-			q->strict = true;
 		else if (argv[i][0] != '-' && !q->name)
 			q->name = argv[i];
 		else if (i + 1 < argc && parse_value(argv[i], argv[i + 1], q))
@@ -151,7 +148,7 @@ static bool parse(int argc, char **argv, struct arguments *q)
 
 static int run_cases(const struct arguments *q, const struct law_case *cases, size_t count)
 {
-	const struct law_plan plan = {cases, .strict = q->strict || q->name};
+	const struct law_plan plan = {cases};
 	const struct sim_options o = {.law = &plan, .trace = q->trace ? stdout : NULL};
 	uint64_t first = cases ? 1 : (uint64_t)q->seed;
 	struct totals t = {0};

@@ -11,7 +11,6 @@
  *   law_status.c   G3
  *   law_what_if.c  G4
  *   law_advice.c   G5
- *   law_open.c     faults of the product that the law finds, and that are not mended yet
  */
 #ifndef HV_TESTS_SIM_LAW_PRIV_H
 #define HV_TESTS_SIM_LAW_PRIV_H
@@ -76,7 +75,6 @@ struct law_case {
 };
 struct law_plan {
 	const struct law_case *cases; /* by number, from 1; NULL: the number seeds a sequence */
-	bool strict;		      /* open faults fail, too */
 };
 
 /* What `status` has warned of, on the hosts that could be asked. */
@@ -122,7 +120,7 @@ struct law {
 	int n_vms;
 	int crashed; /* the guest that this step has crashed; -1: none */
 	bool witness_lost, disarmed;
-	bool asked_behind_barrier; /* the latest what-if */
+	bool doubted; /* the latest what-if has named a fault that the state lacks, or its end */
 };
 
 static inline struct law *law_of(struct sim *s)
@@ -202,8 +200,5 @@ void law_check_what_if(struct law *l, const struct law_before *b, const Hv__What
 
 /* law_advice.c */
 void law_follow_advice(struct law *l);
-
-/* law_open.c: the open fault by which the case has just failed; static. NULL: none. */
-const char *law_open_fault(struct law *l);
 
 #endif

@@ -51,6 +51,7 @@ static struct seen seen_by(struct law *l, struct host *h)
 	struct seen seen = {.corosync_held = h->held,
 			    .guests = intake_live_mirror(m->intake),
 			    .observed = observed_in,
+			    .storage_news = intake_storage_news(m->intake, m->c),
 			    .stuck_ms = m->lost_us ? (l->s.now_us - m->lost_us) / MS : 0,
 			    .last_members = law_host(l, h)->daemon.last_members};
 

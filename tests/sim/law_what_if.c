@@ -3,8 +3,19 @@
 #include "tests/sim/law_priv.h"
 
 #include "clusterd/requests/what_if_request.h"
+#include "clusterd/views/view_now.h"
 
 #include <string.h>
+
+/* A doubt excuses the forecast only if the rack bears it out. */
+static bool doubts_rightly(struct law *l, struct host *at, const struct view *v)
+{
+	_cleanup_free_ char *unrecorded = view_unrecorded(v);
+	const struct node *self = cluster_node(v->c, at->id);
+
+	return unrecorded && (self->hypervisor_ok != vms_layer_well(&l->s, at->id) ||
+			      (self->n_bad_storage != 0) != (law_host(l, at)->storage_bad_us != 0));
+}
 
 static Hv__ControlResponse *ask(struct law *l, struct host *at, Hv__WhatIfRequest *request)
 {
@@ -19,7 +30,7 @@ static Hv__ControlResponse *ask(struct law *l, struct host *at, Hv__WhatIfReques
 		sim_trace(&l->s, "what-if on %s is refused: %s", at->name, refusal->text);
 		return NULL;
 	}
-	l->asked_behind_barrier = view.v.status->barrier;
+	l->doubted = doubts_rightly(l, at, &view.v);
 	image = brain_encode(view.v.c);
 	r = what_if_request_run(question, image);
 	image_unref(image);
@@ -71,6 +82,8 @@ static bool is_right(struct law *l, const struct law_before *b, const Hv__WhatIf
 {
 	bool stopped = law_stopped_on(l, b, vm), works = law_works_on(l, vm);
 
+	if (l->doubted && strcmp(change, "untouched") != 0)
+		return true;
 	/* The forecast does not count on a host that is still joining. */
 	if (law_follows_return(l) && works &&
 	    (strcmp(change, "down") == 0 || strcmp(change, "stuck") == 0))
@@ -87,6 +100,8 @@ static bool is_right(struct law *l, const struct law_before *b, const Hv__WhatIf
 void law_check_what_if(struct law *l, const struct law_before *b, const Hv__WhatIfResponse *said)
 {
 	coverage_add(&l->s.result->coverage, "checked: what-if", 1);
+	if (l->doubted)
+		coverage_add(&l->s.result->coverage, "what-if that doubts itself", 1);
 	for (int vm = 0; vm < l->n_vms; vm++) {
 		const char *change = change_of(said, vms_of(&l->s)->name[vm]);
 

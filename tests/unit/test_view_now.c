@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The views of a degraded cluster on host1, compared with the truth that the test has set up. */
+#include "base/condition.h"
 #include "clusterd/views/view_loss.h"
 #include "clusterd/views/view_now.h"
 #include "fence/grant_note.h"
@@ -277,6 +278,18 @@ Test(view_now, a_stalled_host_does_not_vouch_for_the_vms_of_one_that_has_booted)
 	must_have(ask("vm show vm2 --json")->out, "\"state\": \"checking\"");
 }
 
+Test(view_now, a_host_that_is_heard_only_on_the_disk_witness_may_lack_its_corosync)
+{
+	begin(2);
+	fates[2] = NO_COROSYNC;
+	stall();
+	served_seen.on_links.n = 0;
+	must_have(ask("status --json")->out, "\"repair-network\"");
+	served_seen.probed.n = 0;
+	must_have(ask("status --json")->out, "\"reconnect\"");
+	must_have(ask("status")->out, "on host2: systemctl restart corosync hvcluster-lease");
+}
+
 Test(view_now, a_disarmed_cluster_is_told_to_arm_only_if_it_can)
 {
 	begin(2);
@@ -433,6 +446,30 @@ Test(view_now, a_dead_guest_is_named_while_the_other_of_two_is_apart)
 	    runs(answer_from_world, "hvcluster shutdown --dry-run", hv_rc_exit_status(HV_REFUSED))
 		->err,
 	    "host2 is apart");
+}
+
+Test(view_now, what_if_names_the_faults_that_a_barrier_keeps_from_the_state)
+{
+	begin(2);
+	set_apart(2, "1", NO_COROSYNC);
+	must_lack(ask("what-if lose host2")->out, "DO NOT RELY");
+	served_seen.storage_news = "";
+	must_have(ask("what-if lose host2")->out, "FORECAST: the storages on host1 work again");
+	served_seen.storage_news = "/srv/a";
+	must_have(ask("what-if lose host2")->out, "FORECAST: storage /srv/a cannot be used on");
+	served_seen.guests = NULL;
+	must_have(ask("what-if lose host2")->out, "FORECAST: libvirt on host1 does not answer");
+}
+
+Test(view_now, what_if_behind_a_barrier_does_not_vouch_for_other_members)
+{
+	begin(4);
+	served_log.n_members = 4;
+	see();
+	must_lack(ask("what-if lose host2")->out, "DO NOT RELY");
+	view(w, "12", "", true);
+	served_log.n_members = 2;
+	must_have(ask("what-if lose host2")->out, "may have failed on another member");
 }
 
 Test(view_now, a_hung_clusterd_has_no_vote_and_its_vms_no_protection)
