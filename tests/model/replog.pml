@@ -17,7 +17,8 @@
  *   EPOCHS VIEWS CRASHES TIMEOUTS COMMANDS FENCES    how many of each at most, after the start
  *   AGAIN        epochs may follow each other within a view (leaving out, taking in)
  *   PLAN         which three views there are, a digit each, the first one lowest: a narrower search
- *   REACH        1..3: claims that something good is never reached, so that spin shows that it is
+ *   FORCE        one `quorum force` (N=2, and EPOCHS at most 4: an epoch's number has three bits)
+ *   REACH        1..4: claims that something good is never reached, so that spin shows that it is
  */
 #ifndef N
 #define N 3
@@ -654,6 +655,28 @@ inline fence(n)
 	send(n, EN(node[n].ep, FENCE))
 }
 
+/* ---- rl_force: the administrator knows that the other one is off, and gives up what had effect */
+
+#ifdef FORCE
+bit forced;
+#ifdef NO_LEAP
+#define LEAP 0
+#else
+#define LEAP (EPOCHS - 1) /* outrank_absent_nodes: as many epochs as the node can have missed */
+#endif
+#define CAN_FORCE(n)                                                                               \
+	(!forced && epochs < EPOCHS && node[n].up && node[n].view == (1 << n) &&                   \
+	 node[n].ep == 0 && !node[n].caught && !node[1 - n].up)
+inline force(n)
+{
+	forced = 1;
+	truth = 0;
+	node[n].prom = node[n].prom + LEAP;
+	node[n].caught = 1;
+	hello(n)
+}
+#endif
+
 /* ---- faults */
 
 inline down(m)
@@ -792,6 +815,11 @@ inline regroup(g)
 #elif defined(REACH) && REACH == 3
 /* A crash loses an entry, and yet a later epoch has effect. */
 #define REACHED (crashes == CRASHES && LAST(truth) == EPOCHS && LEN(truth) >= 2)
+#elif defined(REACH) && REACH == 4
+/* Node 1 returns, and takes the log in which the forced node 0 has lifted its barrier. */
+#define REACHED                                                                                    \
+	(forced && LAST(truth) == EPOCHS && ((truth >> 5) & 3) == FENCE &&                         \
+	 epoch[LAST(truth >> 5)].owner == 0 && truth == node[1].disk)
 #else
 #define REACHED 0
 #endif
@@ -859,6 +887,10 @@ end:	do
 	LEADS(1, 2)
 	EVENTS_TWO(0)
 	EVENTS_TWO(1)
+#endif
+#ifdef FORCE
+	:: d_step { CAN_FORCE(0) -> printf("0 is forced\n"); force(0) }
+	:: d_step { CAN_FORCE(1) -> printf("1 is forced\n"); force(1) }
 #endif
 #ifdef AGAIN
 	GOES_ON(0, 3)

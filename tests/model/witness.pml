@@ -12,6 +12,8 @@
  * With TIE both hosts do a round in each tick, and learn of the partition up to SKEW ticks apart.
  *   one_goes_on     in the end one host has won and lives, and the other is reset
  *   better_goes_on  which is the better one, if they have learned of it within a tick
+ *   UNBOUND         one host is not bound yet (clusterd/lease/binding.c): its ring feeds it, and it cannot be marked.
+ *                   The better host must still live on, and it wins if it can mark.
  *
  * Other names are planted flaws: see `run`.
  */
@@ -37,8 +39,19 @@ bit no_later_lease, cleared, one_goes_on, better_goes_on, not_reached;
 #endif
 byte now, parted[2], life[2] = LIFE;
 bit better, done[2], withdrawn;
+#ifdef UNBOUND
+bit unbound;
+#define BOUND(p) (p != unbound)
+#else
+#define BOUND(p) true
+#endif
+#ifdef WORSE_TIES
+#define MAY_MARK(p) BOUND(Q(p))
+#else
+#define MAY_MARK(p) (BOUND(Q(p)) && (BOUND(p) || p == better))
+#endif
 #define MAY_BEGIN(p) (life[p] && !done[p])
-#define LEASE(p) life[p] = LIFE; mark[p] = (now >= parted[p] + DUE + (p == better -> 0 : YIELD) -> 1 : mark[p])
+#define LEASE(p) life[p] = LIFE; mark[p] = (MAY_MARK(p) && now >= parted[p] + DUE + (p == better -> 0 : YIELD) -> 1 : mark[p])
 #define ENDED(p) done[p] = 1
 #define WITHDRAWN withdrawn = withdrawn || mark[1]
 #else
@@ -94,10 +107,13 @@ inline end_round(p)
 	:: d_step { phase[p] == ENDS -> end_round(p) }
 
 #ifdef TIE
-#define AGE(p) done[p] = 0; life[p] = life[p] - (life[p] && !won[p])
+#define AGE(p) done[p] = 0; life[p] = life[p] - (life[p] && !won[p] && BOUND(p))
 active proctype world()
 {
 	if :: better = 0 :: better = 1 fi;
+#ifdef UNBOUND
+	if :: unbound = 0 :: unbound = 1 fi;
+#endif
 	do
 	:: parted[0] < SKEW && !parted[1] -> parted[0]++
 	:: parted[1] < SKEW && !parted[0] -> parted[1]++
@@ -109,8 +125,12 @@ active proctype world()
 	:: d_step { now < END && !MAY_BEGIN(0) && !MAY_BEGIN(1) -> now++; AGE(0); AGE(1) }
 	:: now == END -> break
 	od;
+#ifdef UNBOUND
+	CLAIM(better_goes_on, life[better] && !won[Q(better)] && won[better] == (better == unbound));
+#else
 	CLAIM(one_goes_on, won[0] != won[1] && won[0] == (life[0] > 0) && won[1] == (life[1] > 0));
 	CLAIM(better_goes_on, won[better] || parted[better] > 1);
+#endif
 #ifdef REACH
 	CLAIM(not_reached, !withdrawn)
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When a storage may be the disk witness, and what the log keeps of it. */
+#include "clusterd/lease/binding.h"
 #include "clusterd/views/view_disk_witness.h"
 #include "clusterd/watchdog/absence.h"
 #include "resource/controller/disk_witness.h"
@@ -104,6 +105,52 @@ Test(brain_disk_witness, devices_are_tried_again_when_it_does_not_decide)
 	tick(w, 5000);
 	cr_assert_str_eq(op(w, node(w, 2)->fence_op)->device, "bmc");
 	world_free(w);
+}
+
+static void do_round(struct witness *side, struct witness_reply *medium, uint64_t now_us)
+{
+	struct witness_request request;
+
+	cr_assert(witness_begin(side, now_us, &request));
+	if (request.block != WITNESS_NO_WRITE)
+		memcpy(medium->records[request.block], request.record, WITNESS_RECORD);
+	witness_end(side, medium, now_us);
+}
+
+/* Host1 has lost host2, which is bound, and writes for `peer_s`. The worse host lacks its uplink. */
+static bool wins(bool bound, bool better, uint64_t peer_s)
+{
+	struct world *w = world_with_web1(2, 2);
+	struct witness peer = {.id = 7, .self = 2, .peer = 1, .flags = WITNESS_READY};
+	struct lease_orders orders = {.self = 1, .uplink_lost = !better};
+	struct binding_now now = {
+	    .epoch = 2, .id = 7, .current = true, .two_node = true, .ready = true};
+	struct witness_reply medium = {0};
+	struct binding b = {0};
+
+	peer.flags |= better ? WITNESS_UPLINK_LOST : 0;
+	says_bound(w, 2);
+	if (bound)
+		says_bound(w, 1);
+	view(w, "1", "", true);
+	now.c = w->c;
+	for (uint64_t s = 1; s <= 600; s++) {
+		now.now_us = s * HV_US_PER_S;
+		if (s <= peer_s)
+			do_round(&peer, &medium, now.now_us);
+		binding_look(&b, &now, &orders);
+		do_round(&b.witness, &medium, now.now_us);
+	}
+	world_free(w);
+	return binding_won(&b) != 0;
+}
+
+Test(brain_disk_witness, an_unbound_host_wins_no_tie_as_the_worse_one)
+{
+	cr_assert_not(wins(false, false, 600));
+	cr_assert(wins(false, true, 600));
+	cr_assert(wins(true, false, 600), "the better host could have marked a bound one");
+	cr_assert(wins(false, false, 10), "a peer whose count stands is no tie");
 }
 
 Test(brain_disk_witness, a_tie_is_told_while_the_peer_lives)
