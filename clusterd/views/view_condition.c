@@ -21,7 +21,7 @@ bool view_condition_at(const struct view *v, const struct node *n, size_t i, Hv_
 	if (own ? i >= v->conditions->n_items : !up || i >= n->n_conditions)
 		return false;
 	*ret = own ? *v->conditions->items[i] : node_condition_at(n, i);
-	ret->node = n->name;
+	ret->node = view_apart_subject(v->c, n, ret->code)->name;
 	return true;
 }
 

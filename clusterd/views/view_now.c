@@ -65,6 +65,9 @@ struct vote_count view_votes(const struct view *v)
 	if (info) {
 		count.present += info->device_votes ? info->device_has : 0;
 		count.total += info->device_has;
+		/* corosync also expects the vote of a witness whose client does not run. */
+		if (count.total < info->expected)
+			count.total = info->expected;
 	}
 	/* corosync also counts the hosts whose clusterd is gone. */
 	count.quorate &= v->current || count.present >= s->votes_needed;

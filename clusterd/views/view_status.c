@@ -206,6 +206,19 @@ static char *lone_warning(const struct view *v)
 			    view_node_name(v, v->self));
 }
 
+/* The last host needs no vote, so it does not raise quorum-needs-both. */
+static char *lone_witness_warning(const struct view *v)
+{
+	const struct vote_info *info = v->seen.votes;
+
+	if (!v->status->leads_alone || !v->list || !v->list->device_ms || !info || !info->known ||
+	    info->device_votes)
+		return NULL;
+	return hv_xasprintf("the witness gives no vote, and %s goes on without it; check "
+			    "corosync-qnetd on the witness and corosync-qdevice on the host",
+			    view_node_name(v, v->self));
+}
+
 static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 {
 	char *list = list_text(v->c), *roll = view_roll_warning(v);
@@ -225,6 +238,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 				      "lost hosts are proven off; if their fencing fails, check "
 				      "that they are off and run 'hvcluster fence confirm HOST'"));
 	add_warning(s, lone_warning(v));
+	add_warning(s, lone_witness_warning(v));
 	if (roll)
 		add_string(&s->warnings, &s->n_warnings, roll);
 	if (list)
