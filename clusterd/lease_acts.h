@@ -3,6 +3,7 @@
 #ifndef HV_CLUSTERD_LEASE_ACTS_H
 #define HV_CLUSTERD_LEASE_ACTS_H
 
+#include "clusterd/lease/binding.h"
 #include "clusterd/lease/board.h"
 #include "quorum/view.h"
 

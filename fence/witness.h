@@ -64,6 +64,13 @@ struct witness {
 	uint64_t echoed_us;	    /* when its echo of our count was */
 };
 
+/* All 0 after a boot. It outlives clusterd, which alone changes it (clusterd/lease/binding.h). */
+struct binding {
+	struct witness witness;
+	bool bound;
+	uint32_t offer; /* the witness's id for the log; 0: this host is not to be bound */
+};
+
 /* False: no round is due. Only one round at a time; store `w` before it is carried out. */
 bool witness_begin(struct witness *w, uint64_t now_us, struct witness_request *ret);
 void witness_end(struct witness *w, const struct witness_reply *reply, uint64_t now_us);

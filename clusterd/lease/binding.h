@@ -19,12 +19,6 @@
 #include "quorum/replog.h"
 #include "resource/state/cluster.h"
 
-/* All 0 after a boot. It outlives clusterd. */
-struct binding {
-	struct witness witness;
-	bool bound;
-	uint32_t offer; /* the witness's id for the log; 0: this host is not to be bound */
-};
 struct binding_now {
 	const struct cluster *c;
 	uint64_t now_us, epoch;

@@ -16,9 +16,9 @@
 #define HV_CLUSTERD_LEASE_BOARD_H
 
 #include "base/subnet.h"
-#include "clusterd/lease/binding.h"
 #include "clusterd/lease/probe_wire.h"
 #include "fence/lease.h"
+#include "fence/witness.h"
 
 #define BOARD_FOLDER "/run/hvcluster-lease"
 #define BOARD_LINKS 8 /* corosync's; the next address is in the migration network */
