@@ -7,7 +7,7 @@
 #include "proto/firewall_rule.h"
 #include "proto/message.h"
 #include "proto/tags.h"
-#include "resource/controller/admin_grant.h"
+#include "resource/controller/access/admin_grant.h"
 #include "resource/state/alert.h"
 #include "resource/state/device.h"
 #include "resource/state/boot_certificate.h"

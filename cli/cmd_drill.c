@@ -8,7 +8,7 @@
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
-#include "resource/controller/drill.h"
+#include "resource/controller/maintenance/drill.h"
 #include "cli/values.h"
 
 #include <jansson.h>

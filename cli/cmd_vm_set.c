@@ -5,7 +5,7 @@
 #include "cli/notice.h"
 #include "cli/vm/change.h"
 #include "cli/vm/cloud_settings.h"
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/vm_attribute.h"
 
 #include <jansson.h>
 #include <string.h>

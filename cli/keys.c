@@ -8,7 +8,7 @@
 #include "proto/firewall_rule.h"
 #include "proto/resource_keys.h"
 #include "proto/tags.h"
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/vm_attribute.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * alert_sender.h - this host's part in alerting: announces its programs, calls those of which it is
- * the sender (resource/controller/alert_delivery.h), and proposes the results.
+ * the sender (resource/controller/alerts/alert_delivery.h), and proposes the results.
  *
  * No clock, no I/O. Level-triggered like executor.h. A result is kept until the state shows it, so
  * a change of membership alone repeats no call.

@@ -9,8 +9,8 @@
 #include "proto/api.h"
 #include "proto/apikeeper.pb-c.h"
 #include "proto/message.h"
-#include "resource/controller/api_holder.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/access/api_holder.h"
+#include "resource/controller/alerts/node_condition.h"
 
 #include <sys/socket.h>
 #include <unistd.h>

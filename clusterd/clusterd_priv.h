@@ -205,7 +205,7 @@ extern const struct replica_ops clusterd_replica_ops;
 extern const struct roll_step_ops clusterd_roll_step_ops; /* roll_acts.c */
 extern const struct watchlist_ops clusterd_watchlist_ops;
 extern const struct quorum_loss_ops clusterd_quorum_loss_ops; /* quorum_loss_acts.c */
-/* For a current state (resource/controller/lun_blocker.h). */
+/* For a current state (resource/controller/storage/lun_blocker.h). */
 void clusterd_reset_if_ordered(struct clusterd *d, const struct cluster *c);
 extern const struct control_ops clusterd_control_ops;
 extern const struct hv_client_ops clusterd_hv_ops; /* hv_wiring.c */

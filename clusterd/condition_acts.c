@@ -10,7 +10,7 @@
 #include "clusterd/views/views.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/alerts/node_condition.h"
 
 #define LOOK_NS 1000000000ULL
 #define NEEDS_BOTH_S 5 /* a witness takes a moment to vote for a new ring */

@@ -4,7 +4,7 @@
 #include "base/condition.h"
 #include "clusterd/process/logging.h"
 #include "proto/message.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/alerts/node_condition.h"
 #include "resource/state/level.h"
 
 #include <string.h>

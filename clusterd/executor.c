@@ -11,7 +11,7 @@
 #include "clusterd/vm_job.h"
 #include "hypervisor/job/job_kind.h"
 #include "proto/message.h"
-#include "resource/controller/guest_plan.h"
+#include "resource/controller/vm/guest_plan.h"
 #include "resource/controller/replica/query.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"

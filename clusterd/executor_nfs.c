@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The executor's releases of NFS locks (resource/controller/nfs_release.h).
+ * The executor's releases of NFS locks (resource/controller/fence/nfs_release.h).
  *
  * Unlike a fence job, a release is kept while the node has no quorum. Its result may be on the way,
  * and a second call must not run when that ends the operation.
@@ -10,8 +10,8 @@
 #include "clusterd/process/logging.h"
 #include "hypervisor/definition/places.h"
 #include "hypervisor/storage/pool_place.h"
-#include "resource/controller/nfs_client.h"
-#include "resource/controller/nfs_release.h"
+#include "resource/controller/fence/nfs_client.h"
+#include "resource/controller/fence/nfs_release.h"
 
 #define FIRST_DISK 3 /* among the program's arguments */
 

@@ -9,7 +9,7 @@
 #include "proto/message.h"
 #include "proto/phrases.h"
 #include "proto/start_faults.h"
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/storage.h"

@@ -4,7 +4,7 @@
  *
  * No clock, no I/O: the time comes in, acts go out through ops; the simulator runs it as it is.
  *
- *   1. The cluster is told, and empties the host (resource/controller/site_shutdown.h).
+ *   1. The cluster is told, and empties the host (resource/controller/maintenance/site_shutdown.h).
  *   2. The host stops the VMs that are left by itself, dependents first, each with its stop timeout.
  *      The host begins when the cluster has released it, has not been able to act for
  *      GOING_DOWN_ALONE_US, or makes no progress. These stops need no log: they prove nothing to

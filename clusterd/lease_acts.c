@@ -8,7 +8,7 @@
 #include "clusterd/lease/listener.h"
 #include "clusterd/probe_acts.h"
 #include "proto/message.h"
-#include "resource/controller/apart.h"
+#include "resource/controller/fence/apart.h"
 #include "resource/state/level.h"
 #include "resource/state/migration_link.h"
 

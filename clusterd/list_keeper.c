@@ -3,8 +3,8 @@
 
 #include "base/child_watch.h"
 #include "clusterd/process/logging.h"
-#include "resource/controller/list_address.h"
-#include "resource/controller/list_change.h"
+#include "resource/controller/members/list_address.h"
+#include "resource/controller/members/list_change.h"
 #include "resource/state/level.h"
 #include "setup/corosync_conf.h"
 #include "setup/corosync_timers.h"

@@ -4,7 +4,7 @@
  * corosync.conf, has corosync read it, and stops both when the host leaves the cluster.
  *
  * Level-triggered like executor.h: the running operations in the state say what is to be done
- * (resource/controller/list_change.h). One at a time, by the program that also stops corosync
+ * (resource/controller/members/list_change.h). One at a time, by the program that also stops corosync
  * (clusterd's option --corosync-control):
  *
  *   PROGRAM write   the new corosync.conf on standard input

@@ -9,7 +9,7 @@
 #include "hypervisor/definition/originals.h"
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
-#include "resource/controller/storage_drain.h"
+#include "resource/controller/storage/storage_drain.h"
 #include "resource/controller/task/task.h"
 
 #define LOOK_US (2 * HV_US_PER_S) /* a look searches all definitions, in the main loop */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * overlay_facts.h - the executor's part in finding overlays of a lost host's VMs: what hypervisord
- * is asked, and what of its answer goes into the log (resource/controller/overlay.h decides).
+ * is asked, and what of its answer goes into the log (resource/controller/vm/overlay.h decides).
  */
 #ifndef HV_CLUSTERD_OVERLAY_FACTS_H
 #define HV_CLUSTERD_OVERLAY_FACTS_H

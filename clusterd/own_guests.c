@@ -3,8 +3,8 @@
 
 #include "base/deadline.h"
 #include "hypervisor/job/job_kind.h"
-#include "resource/controller/restart_need.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/restart_need.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/state/level.h"
 
 #include <string.h>

@@ -5,13 +5,13 @@
  *
  * No clock, no I/O; the simulator runs it as it is. tests/model/restart.pml is the model. Other hosts
  * start a VM only after its owner has reported it absent or is proven off, or by a forced start, which
- * waits for a former owner (resource/controller/whereabouts.h). So a guest is restarted if
+ * waits for a former owner (resource/controller/vm/whereabouts.h). So a guest is restarted if
  *
  *   - this host has a lease, and this clusterd and its hypervisord have had a current state;
  *   - that state has the VM running here, and no operation, task or backup of it;
  *   - the guest has crashed since this host could last propose. An earlier end may have been
  *     committed unseen;
- *   - its start needs nothing from the log (resource/controller/restart_need.h);
+ *   - its start needs nothing from the log (resource/controller/vm/restart_need.h);
  *   - the guest had the disks and interfaces that the state has, and the start finds no overlay.
  *
  * Until the job has ended, the guest is not reported as absent. Afterwards the ordinary intake reports

@@ -5,7 +5,7 @@
 #include "base/condition.h"
 #include "clusterd/clusterd_priv.h"
 #include "clusterd/lease/large_probes.h"
-#include "resource/controller/apart.h"
+#include "resource/controller/fence/apart.h"
 
 static bool reaches(void *user, const struct vm *vm)
 {

@@ -2,7 +2,7 @@
 #include "clusterd/protection_alarm.h"
 
 #include "clusterd/views/view_protection.h"
-#include "resource/controller/protection_note.h"
+#include "resource/controller/alerts/protection_note.h"
 #include "resource/state/level.h"
 
 #include <stdio.h>

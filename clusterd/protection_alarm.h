@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * protection_alarm.h - the coordinator tells the brain when protection is lost or back, so that an
- * alert is raised (resource/controller/protection_note.h).
+ * alert is raised (resource/controller/alerts/protection_note.h).
  *
  * The difference between the verdict and what the brain was told must last for a while, during
  * which no host is being fenced. So failovers and migrations that end well raise nothing.

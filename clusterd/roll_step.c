@@ -9,7 +9,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/storage_server.h"
 #include "proto/message.h"
-#include "resource/controller/roll.h"
+#include "resource/controller/maintenance/roll.h"
 
 #include <stdio.h>
 

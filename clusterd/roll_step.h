@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * roll_step.h - this host's part in a roll (resource/controller/roll.h). Level-triggered like
+ * roll_step.h - this host's part in a roll (resource/controller/maintenance/roll.h). Level-triggered like
  * executor.h. All that it does to the host goes through host-control (host_control.h).
  *
  *   ROLL_CHECK    may the host go down, has it an update program, and does the forecast agree?

@@ -3,7 +3,7 @@
 
 #include "proto/message.h"
 #include "resource/brain.h"
-#include "resource/controller/storage_drain.h"
+#include "resource/controller/storage/storage_drain.h"
 #include "resource/placement/storage.h"
 
 #define PAUSE_US (HV_US_PER_S / 5) /* between plans, which parse definitions in the main loop */

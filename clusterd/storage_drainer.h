@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * storage_drainer.h - on the coordinator: plans and proposes the next step of each storage's drain
- * (resource/controller/storage_drain.h). No clock, no I/O. A new coordinator needs only the state.
+ * (resource/controller/storage/storage_drain.h). No clock, no I/O. A new coordinator needs only the state.
  */
 #ifndef HV_CLUSTERD_STORAGE_DRAINER_H
 #define HV_CLUSTERD_STORAGE_DRAINER_H

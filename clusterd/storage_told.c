@@ -2,8 +2,8 @@
 #include "clusterd/storage_told.h"
 
 #include "proto/message.h"
-#include "resource/controller/nfs_client.h"
-#include "resource/controller/storage_loss.h"
+#include "resource/controller/fence/nfs_client.h"
+#include "resource/controller/storage/storage_loss.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
 

@@ -6,7 +6,7 @@
 #include "clusterd/trash.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
-#include "resource/controller/quota.h"
+#include "resource/controller/access/quota.h"
 #include "resource/controller/task/fill.h"
 #include "resource/state/boot_certificate.h"
 #include "resource/state/level.h"

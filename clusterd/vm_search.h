@@ -3,7 +3,7 @@
  * vm_search.h - this host's answer about new VMs: does libvirt run them here already?
  *
  * No clock, no I/O, level-triggered: a part of intake.h. The cluster lists the hosts that have not
- * answered (resource/controller/whereabouts.h). libvirt is asked after this host has seen the VM in
+ * answered (resource/controller/vm/whereabouts.h). libvirt is asked after this host has seen the VM in
  * the state, once for VMs that are added in a row. VMs that it does not run are proposed as absent
  * (VmsAbsent); a VM that it runs is told of by intake, as any other.
  */

@@ -7,7 +7,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/storage_server.h"
 #include "proto/wire.h"
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 
 #include <errno.h>
 #include <string.h>

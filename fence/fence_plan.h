@@ -18,7 +18,7 @@
 #include <stddef.h>
 
 /*
- * The pseudo device, and last level, of a node that resets itself (resource/controller/watchdog.h).
+ * The pseudo device, and last level, of a node that resets itself (resource/controller/fence/watchdog.h).
  */
 #define FENCE_PLAN_WATCHDOG "watchdog"
 #define FENCE_PLAN_WATCHDOG_LEVEL (HV_MAX_FENCE_LEVELS + 1)

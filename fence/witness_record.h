@@ -13,7 +13,7 @@
 /* Unknown flags are ignored. */
 #define WITNESS_READY 1U       /* its corosync runs, so it could go on alone */
 #define WITNESS_UPLINK_LOST 2U /* a guest cannot reach its network */
-#define WITNESS_YIELDS 4U      /* its VMs matter less (resource/controller/fence_delay.h) */
+#define WITNESS_YIELDS 4U      /* its VMs matter less (resource/controller/fence/fence_delay.h) */
 
 struct witness_record {
 	uint32_t id; /* of the witness: it stands for the cluster and the storage */

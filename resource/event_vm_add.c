@@ -3,7 +3,7 @@
 #include "resource/event_priv.h"
 
 #include "proto/tags.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/state/firewall.h"
 #include "resource/state/storage_list.h"
 

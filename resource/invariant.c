@@ -10,10 +10,10 @@
 
 #include "proto/tags.h"
 #include "resource/controller/backup/backup.h"
-#include "resource/controller/guest_plan.h"
-#include "resource/controller/roll.h"
+#include "resource/controller/vm/guest_plan.h"
+#include "resource/controller/maintenance/roll.h"
 #include "resource/controller/task/task_kind.h"
-#include "resource/controller/watchdog.h"
+#include "resource/controller/fence/watchdog.h"
 #include "resource/placement/rule.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/guest_facts.h"

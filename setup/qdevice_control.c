@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * qdevice-control - this host's part when the cluster adds or removes its quorum device
- * (resource/controller/quorum_device.h). clusterd runs it through corosync-control.
+ * (resource/controller/members/quorum_device.h). clusterd runs it through corosync-control.
  *
  *   qdevice-control prepare MEMBER WITNESS   fetch the certificate from MEMBER, try to reach WITNESS
  *   qdevice-control start                    run the client if the device has a vote, else stop it

@@ -4,7 +4,7 @@
 #include "cli/config/vm.h"
 #include "cli/keys.h"
 #include "cli/vm/change.h"
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/vm_attribute.h"
 
 #define KEYS_MAX 64
 

@@ -13,7 +13,7 @@
 #include "cli/values.h"
 #include "proto/firewall_rule.h"
 #include "proto/tags.h"
-#include "resource/controller/admin_grant.h"
+#include "resource/controller/access/admin_grant.h"
 
 #include <stdarg.h>
 

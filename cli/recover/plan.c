@@ -101,7 +101,7 @@ static void plan_configuration(struct recovery *r)
 	}
 }
 
-/* Only a start looks for overlays that are newer than the configuration (resource/controller/overlay.h). */
+/* Only a start looks for overlays that are newer than the configuration (resource/controller/vm/overlay.h). */
 static void name_doubts(struct recovery *r)
 {
 	for (const struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++) {

@@ -6,7 +6,7 @@
 #include "cli/format.h"
 #include "proto/point_facts.h"
 #include "resource/controller/admin.h"
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/vm_attribute.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/firewall.h"
 

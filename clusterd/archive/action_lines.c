@@ -6,7 +6,7 @@
 #include "proto/archive.h"
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
-#include "resource/controller/switched_off.h"
+#include "resource/controller/vm/switched_off.h"
 #include "resource/state/journal.h"
 
 #include <string.h>

@@ -11,7 +11,7 @@
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/command.h"
 #include "proto/query_kind.h"
-#include "resource/controller/grant_check.h"
+#include "resource/controller/access/grant_check.h"
 
 /* ---- granted_request.c */
 /* `needed`: of role_granted(). A command only gets its grantee here, and is judged when it is prepared. */

@@ -2,7 +2,7 @@
 #include "clusterd/grants/sight.h"
 
 #include "proto/message.h"
-#include "resource/controller/grant_check.h"
+#include "resource/controller/access/grant_check.h"
 #include "resource/state/firewall.h"
 #include "resource/state/network.h"
 

@@ -2,8 +2,8 @@
 #include "clusterd/lease/binding.h"
 
 #include "proto/message.h"
-#include "resource/controller/disk_witness.h"
-#include "resource/controller/fence_delay.h"
+#include "resource/controller/fence/disk_witness.h"
+#include "resource/controller/fence/fence_delay.h"
 
 #define NO_TIE_US (UINT64_MAX / 2)
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/lease/last_host.h"
 
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 #include "resource/state/level.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "clusterd/lease/listener.h"
 
 #include "proto/message.h"
-#include "resource/controller/apart.h"
+#include "resource/controller/fence/apart.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * listener.h - proposes what this host hears of absent hosts, while it is their listener
- * (resource/controller/apart.h).
+ * (resource/controller/fence/apart.h).
  *
  * A guest whose process runs counts as living, unless it is *hung*: all of its disks have stopped
  * answering there (disk_reader.h), while a member reaches its storages. After those have returned to a

@@ -3,7 +3,7 @@
  * forced_start.h - the probes' veto on `vm start --force` for a VM that hosts are still asked for.
  *
  * Only this host knows what it hears, so the brain cannot refuse. The check holds at every level.
- * The veto never allows a start that the brain forbids (resource/controller/whereabouts.h).
+ * The veto never allows a start that the brain forbids (resource/controller/vm/whereabouts.h).
  */
 #ifndef HV_CLUSTERD_REQUESTS_FORCED_START_H
 #define HV_CLUSTERD_REQUESTS_FORCED_START_H

@@ -5,7 +5,7 @@
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/views/views.h"
 #include "proto/message.h"
-#include "resource/controller/storage_rules.h"
+#include "resource/controller/storage/storage_rules.h"
 #include "resource/placement/storage.h"
 
 /* ---- volumes with a path */

@@ -10,7 +10,7 @@
 #include "hypervisor/definition/disk_volume.h"
 #include "proto/network_name.h"
 #include "resource/controller/host_copy/host_copy.h"
-#include "resource/controller/vm_devices.h"
+#include "resource/controller/vm/vm_devices.h"
 #include "resource/placement/copy_host.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/level.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/prepare_setting.h"
 
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/state/level.h"
 #include "resource/state/migration_link.h"

@@ -4,8 +4,8 @@
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/tags.h"
-#include "resource/controller/tagging.h"
-#include "resource/controller/vm_devices.h"
+#include "resource/controller/vm/tagging.h"
+#include "resource/controller/vm/vm_devices.h"
 
 #include <strings.h>
 

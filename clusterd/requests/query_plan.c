@@ -12,7 +12,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
-#include "resource/controller/quota.h"
+#include "resource/controller/access/quota.h"
 #include "resource/controller/backup/salvage.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"

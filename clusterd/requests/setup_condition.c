@@ -3,7 +3,7 @@
 
 #include "base/utf8.h"
 #include "proto/phrases.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/alerts/node_condition.h"
 #include "resource/state/migration_link.h"
 #include "resource/state/setup.h"
 

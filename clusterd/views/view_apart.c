@@ -2,7 +2,7 @@
 #include "clusterd/views/view_apart.h"
 
 #include "clusterd/views/view_now.h"
-#include "resource/controller/apart.h"
+#include "resource/controller/fence/apart.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* view_apart.h - what waits for a spared host (resource/controller/apart.h), and the way out. */
+/* view_apart.h - what waits for a spared host (resource/controller/fence/apart.h), and the way out. */
 #ifndef HV_CLUSTERD_VIEWS_VIEW_APART_H
 #define HV_CLUSTERD_VIEWS_VIEW_APART_H
 

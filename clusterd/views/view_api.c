@@ -7,7 +7,7 @@
 #include "proto/api.h"
 #include "proto/condition_list.h"
 #include "proto/message.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/alerts/node_condition.h"
 
 static char *copy(const char *text)
 {

@@ -13,7 +13,7 @@
 #include "clusterd/views/view_zone.h"
 #include "fence/bmc_agent.h"
 #include "proto/message.h"
-#include "resource/controller/nfs_client.h"
+#include "resource/controller/fence/nfs_client.h"
 #include "resource/placement/cpu_vendor.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"

@@ -8,7 +8,7 @@
 
 #include "clusterd/requests/setup_condition.h"
 #include "clusterd/views/view_protection.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/alerts/node_condition.h"
 
 /* The i-th of those that the host has reported. False: it has no more. */
 bool view_condition_at(const struct view *v, const struct node *n, size_t i, Hv__Condition *ret);

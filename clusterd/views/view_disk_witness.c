@@ -2,7 +2,7 @@
 #include "clusterd/views/view_disk_witness.h"
 
 #include "proto/condition_list.h"
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 
 #include <string.h>
 

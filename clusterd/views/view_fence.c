@@ -4,7 +4,7 @@
 #include "clusterd/views/view_items.h"
 
 #include "base/plural.h"
-#include "resource/controller/fence_trust.h"
+#include "resource/controller/fence/fence_trust.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
-#include "resource/controller/admin_grant.h"
+#include "resource/controller/access/admin_grant.h"
 #include "resource/controller/calendar.h"
 #include "resource/state/login.h"
 #include "resource/state/rights.h"

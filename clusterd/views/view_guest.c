@@ -5,7 +5,7 @@
 #include "clusterd/lease/listener.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_now.h"
-#include "resource/controller/storage_loss.h"
+#include "resource/controller/storage/storage_loss.h"
 
 static const struct symptom dead = {
     QEMU_DEAD_CODE, "its QEMU has ended, and libvirt on its host does not answer", .fails = true};

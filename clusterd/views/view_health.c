@@ -7,7 +7,7 @@
 #include "clusterd/views/view_now.h"
 #include "clusterd/views/view_step.h"
 #include "proto/message.h"
-#include "resource/controller/nfs_release.h"
+#include "resource/controller/fence/nfs_release.h"
 #include "resource/state/roll.h"
 
 #include <stdarg.h>

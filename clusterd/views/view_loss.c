@@ -6,8 +6,8 @@
 #include "clusterd/views/view_zone.h"
 #include "fence/selfguard.h"
 #include "proto/condition_list.h"
-#include "resource/controller/disk_witness.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/fence/disk_witness.h"
+#include "resource/controller/alerts/node_condition.h"
 #include "resource/state/level.h"
 
 #define TELLS_REFUSALS_LEVEL 20 /* a host of a former release raises no lease-refused */

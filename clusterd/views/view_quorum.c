@@ -8,7 +8,7 @@
 #include "clusterd/views/view_protection.h"
 #include "clusterd/views/view_step.h"
 #include "clusterd/views/view_zone.h"
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 #include "resource/state/zone.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* corosync's node list, and the host that joins or leaves (resource/controller/list_change.h). */
+/* corosync's node list, and the host that joins or leaves (resource/controller/members/list_change.h). */
 #include "clusterd/views/view_items.h"
 
-#include "resource/controller/list_change.h"
+#include "resource/controller/members/list_change.h"
 
 enum hv_rc view_ring(const struct view *v, const Hv__RingRequest *req _unused_,
 		     Hv__ControlResponse *r)

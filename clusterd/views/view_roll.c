@@ -3,9 +3,9 @@
 #include "clusterd/views/view_items.h"
 
 #include "proto/message.h"
-#include "resource/controller/roll.h"
-#include "resource/controller/roll_ceph.h"
-#include "resource/controller/switched_off.h"
+#include "resource/controller/maintenance/roll.h"
+#include "resource/controller/maintenance/roll_ceph.h"
+#include "resource/controller/vm/switched_off.h"
 
 static Hv__RollHost *host_info(const struct view *v, const struct roll *r,
 			       const struct roll_host *h)

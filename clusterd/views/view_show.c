@@ -14,10 +14,10 @@
 #include "hypervisor/definition/changes.h"
 #include "proto/message.h"
 
-#include "resource/controller/drain_work.h"
+#include "resource/controller/maintenance/drain_work.h"
 #include "resource/controller/task/delete_parts.h"
-#include "resource/controller/guest_plan.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/guest_plan.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/placement/local_disks.h"
 
 #include <string.h>

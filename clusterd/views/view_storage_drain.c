@@ -3,7 +3,7 @@
 #include "clusterd/requests/storage_drain_plan.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
-#include "resource/controller/storage_drain.h"
+#include "resource/controller/storage/storage_drain.h"
 #include "resource/placement/storage.h"
 
 #define PAGE_VMS 25 /* the definition of each is parsed twice */

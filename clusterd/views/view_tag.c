@@ -5,7 +5,7 @@
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/controller/replica/query.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 
 #define NAMES_SHOWN 20
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How far an upgrade is, host by host (resource/controller/upgrade.h). */
+/* How far an upgrade is, host by host (resource/controller/maintenance/upgrade.h). */
 #include "clusterd/views/view_items.h"
 
 #include "base/plural.h"

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "clusterd/views/view_condition.h"
 #include "proto/message.h"
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 #include "resource/forecast/protection.h"
 #include "resource/forecast/zone_loss.h"
 #include "resource/placement/proof_time.h"

@@ -2,9 +2,9 @@
 /*
  * absence.h - since when, by this host's own clock, another node has been away.
  *
- * No clock, no I/O. The proof by time (resource/controller/watchdog.h) is counted here and not in
+ * No clock, no I/O. The proof by time (resource/controller/fence/watchdog.h) is counted here and not in
  * cluster time: from the moment at which this node applied the entry that gave the other one up
- * (resource/controller/apart.h). The other's leases had begun before. A node that has just started,
+ * (resource/controller/fence/apart.h). The other's leases had begun before. A node that has just started,
  * or got the state as a snapshot, counts from that moment: later, never earlier.
  * For a node that is bound to a disk witness, this node must also have won there (fence/witness.h).
  */

@@ -4,7 +4,7 @@
  *
  * The source *offers* them, and the target *receives* the offer: it makes empty disks, which QEMU
  * fills, and writes the small files. Afterwards the cluster lets one of the two *drop* its copy
- * (resource/controller/carry.h). Layers go ahead, through carry_send.h.
+ * (resource/controller/vm/carry.h). Layers go ahead, through carry_send.h.
  * vm_files/carry.c does the work on files. All of this blocks.
  */
 #ifndef HV_HYPERVISOR_MIGRATION_CARRY_H

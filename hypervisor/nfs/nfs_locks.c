@@ -10,7 +10,7 @@
  * the client by that record (RFC 8881, 18.35.4). Each is sent only if a disk is still locked. So
  * a machine that has taken the name since, such as the host in its next boot, is not hit: its mount
  * has ended the locks. A mount after that look voids the record on nfs-ganesha, but not on Linux's
- * server. The brain's hold covers that moment (resource/controller/nfs_release.h).
+ * server. The brain's hold covers that moment (resource/controller/fence/nfs_release.h).
  */
 #include "base/child.h"
 #include "base/fail.h"

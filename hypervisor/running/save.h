@@ -4,7 +4,7 @@
  *
  * SAVE pauses the guest first and never resumes it. libvirt resumes only guests that it has paused
  * itself, so a complete file proves that the guest has not run since, also to a job that is sent
- * again after a crash. resource/controller/saved.h has the cluster's side.
+ * again after a crash. resource/controller/vm/saved.h has the cluster's side.
  *
  * A file name without a folder is beside the VM's first disk file. If it has none, the memory is in its
  * Ceph pool (hypervisor/storage/staging.h), or else in KEPT_SPARE_FOLDER.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * measure.h - the sizes of a VM's disks, for its project's quota (resource/controller/quota.h).
+ * measure.h - the sizes of a VM's disks, for its project's quota (resource/controller/access/quota.h).
  *
  * Worker threads. Nothing is done for a VM without a project. A disk that does not answer is left out,
  * and fails no step.

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts that go down on purpose, fencing on request, arming: administrators' requests. */
 #include "resource/controller/admin.h"
-#include "resource/controller/arm.h"
-#include "resource/controller/fence_trust.h"
-#include "resource/controller/fence_window.h"
-#include "resource/controller/fencing.h"
+#include "resource/controller/fence/arm.h"
+#include "resource/controller/fence/fence_trust.h"
+#include "resource/controller/fence/fence_window.h"
+#include "resource/controller/fence/fencing.h"
 #include "resource/controller/node_machine.h"
-#include "resource/controller/node_shutdown.h"
-#include "resource/controller/upgrade.h"
+#include "resource/controller/maintenance/node_shutdown.h"
+#include "resource/controller/maintenance/upgrade.h"
 #include "resource/state/level.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/admin.h"
-#include "resource/controller/vm_devices.h"
+#include "resource/controller/vm/vm_devices.h"
 #include "resource/state/device.h"
 #include "resource/state/journal.h"
 #include "resource/state/stock.h"

@@ -2,10 +2,10 @@
 /* Requests to cancel an operation: op_kind.h says which function answers for which kind. */
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/backup.h"
-#include "resource/controller/drain.h"
-#include "resource/controller/node_shutdown.h"
+#include "resource/controller/maintenance/drain.h"
+#include "resource/controller/maintenance/node_shutdown.h"
 #include "resource/controller/replica/replica.h"
-#include "resource/controller/roll.h"
+#include "resource/controller/maintenance/roll.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/operation.h"
 

@@ -3,7 +3,7 @@
 #include "proto/tags.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/moves.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
 #include "resource/state/journal.h"

@@ -5,7 +5,7 @@
 #include "proto/snapshot.pb-c.h"
 #include "proto/tags.h"
 #include "proto/vmfiles.pb-c.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/state/value.h"
 #include "resource/state/zone.h"
 

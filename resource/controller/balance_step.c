@@ -2,10 +2,10 @@
 #include "resource/controller/balance_step.h"
 
 #include "resource/controller/admin.h"
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/balance.h"
 #include "resource/controller/moves.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/spread.h"
 #include "resource/state/journal.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/calendar.h"
 
-#include "resource/controller/outage.h"
+#include "resource/controller/vm/outage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 

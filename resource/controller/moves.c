@@ -3,7 +3,7 @@
 
 #include "resource/controller/balance.h"
 #include "resource/controller/reservation.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/followers.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rivals.h"

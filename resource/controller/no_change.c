@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/no_change.h"
 
-#include "resource/controller/power_on.h"
+#include "resource/controller/fence/power_on.h"
 #include "resource/state/backup.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/device.h"

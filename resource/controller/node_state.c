@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/node_state.h"
 
-#include "resource/controller/whereabouts.h"
+#include "resource/controller/vm/whereabouts.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/sought.h"

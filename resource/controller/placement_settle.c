@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* All VMs that wait: placed where they can be, blocked with the reason where they cannot. */
-#include "resource/controller/nfs_release.h"
+#include "resource/controller/fence/nfs_release.h"
 #include "resource/controller/preempt.h"
 #include "resource/controller/reservation.h"
-#include "resource/controller/vm_machine.h"
-#include "resource/controller/zone_wait.h"
+#include "resource/controller/vm/vm_machine.h"
+#include "resource/controller/fence/zone_wait.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/readiness.h"

@@ -2,7 +2,7 @@
 #include "resource/controller/preempt.h"
 
 #include "resource/controller/moves.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/state/level.h"

@@ -2,7 +2,7 @@
 /* The members of rules by tags. */
 #include "proto/tags.h"
 #include "resource/controller/moves.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/placement/rule.h"
 #include "resource/state/journal.h"
 

@@ -2,7 +2,7 @@
 #include "resource/controller/uplink_loss.h"
 
 #include "resource/controller/moves.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 
 #define REST_US (60 * HV_US_PER_S)
 #define REST_MAX_US (32 * REST_US)

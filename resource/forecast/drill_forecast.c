@@ -2,7 +2,7 @@
 #include "resource/forecast/drill_forecast.h"
 
 #include "proto/message.h"
-#include "resource/controller/drill.h"
+#include "resource/controller/maintenance/drill.h"
 #include "resource/forecast/roll_forecast.h"
 #include "resource/forecast/what_if.h"
 #include "resource/placement/placement.h"

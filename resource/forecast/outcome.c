@@ -4,7 +4,7 @@
 #include "proto/change.pb-c.h"
 #include "proto/snapshot.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
-#include "resource/controller/node_off.h"
+#include "resource/controller/fence/node_off.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/forecast/incident.h"
 #include "resource/state/vm_memory.h"

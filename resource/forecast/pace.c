@@ -2,7 +2,7 @@
 #include "resource/forecast/pace.h"
 
 #include "base/size.h"
-#include "resource/controller/lock_wait.h"
+#include "resource/controller/fence/lock_wait.h"
 #include "resource/state/failover.h"
 #include "resource/state/migration_link.h"
 

@@ -5,7 +5,7 @@
 #include "proto/move_obstacles.h"
 #include "resource/brain_priv.h"
 #include "resource/controller/backup/backup.h"
-#include "resource/controller/lun_claims.h"
+#include "resource/controller/storage/lun_claims.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/restore.h"
 #include "resource/placement/proof_time.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/forecast/remedy.h"
 
-#include "resource/controller/drain.h"
+#include "resource/controller/maintenance/drain.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/cpu_vendor.h"
 #include "resource/placement/fitness.h"

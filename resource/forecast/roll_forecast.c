@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/forecast/roll_forecast.h"
 
-#include "resource/controller/roll_tied.h"
+#include "resource/controller/maintenance/roll_tied.h"
 #include "resource/forecast/what_if.h"
 
 /* A command with its parts. */

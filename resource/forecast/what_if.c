@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/forecast/what_if.h"
 
-#include "resource/controller/nfs_client.h"
+#include "resource/controller/fence/nfs_client.h"
 #include "resource/controller/task/restore.h"
 #include "resource/forecast/incident.h"
 #include "resource/forecast/remedy.h"

@@ -11,7 +11,7 @@
  *
  *   - a start or move that an administrator or a task has asked for,
  *   - a live migration from a host that the VM must leave; the target is checked afresh
- *     (controller/obstacle.h),
+ *     (controller/vm/obstacle.h),
  *   - a VM whose start has failed already, unless a fit host only lacks room.
  *
  * A VM that only verdicts block gets its first try when a host withdraws its own

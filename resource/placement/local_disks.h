@@ -3,7 +3,7 @@
  * local_disks.h - VMs with files on a storage of the kind `local`, of which each host has its own.
  *
  * PURE. Such a VM starts only on the host whose files count (fitness_disk_host()). A live migration
- * *carries* the files to its target (controller/carry.h). There is no such storage while
+ * *carries* the files to its target (controller/vm/carry.h). There is no such storage while
  * GATE_LOCAL_STORAGE is closed.
  */
 #ifndef HV_RESOURCE_PLACEMENT_LOCAL_DISKS_H

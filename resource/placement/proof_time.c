@@ -17,7 +17,7 @@ bool proof_time_is_news(const struct cluster *c, uint32_t detect_ms)
 }
 
 /*
- * A host that is apart writes on, and sends no rounds (controller/apart.h). Without a limit, one whose
+ * A host that is apart writes on, and sends no rounds (controller/fence/apart.h). Without a limit, one whose
  * guests work is not given up, so no failover follows from that fault alone.
  */
 static uint64_t apart_ms(const struct cluster *c, const struct tuning *t)

@@ -5,7 +5,7 @@
 
 #include "resource/state/cluster_priv.h"
 
-/* Is the sender to look for overlays (controller/overlay.h), in place of the VM's next start? */
+/* Is the sender to look for overlays (controller/vm/overlay.h), in place of the VM's next start? */
 bool replica_finds_overlays(const struct cluster *c, const struct vm *vm);
 /* The host that is to send the VM now. Returns why none is (static), or NULL. */
 const char *replica_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node);

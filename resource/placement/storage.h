@@ -4,7 +4,7 @@
  *
  * PURE. A host has a storage when it has shown so (state/storage.h), and no fault is known there.
  * A *fault* is a place that has hung or given errors for some seconds (hypervisor/storage/storage.h).
- * Only a fault makes running VMs leave (controller/storage_loss.h): they have their files open,
+ * Only a fault makes running VMs leave (controller/storage/storage_loss.h): they have their files open,
  * whatever is at the path now. While GATE_STORAGES is closed there are no storages, and only faults
  * count.
  */

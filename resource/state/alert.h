@@ -4,7 +4,7 @@
  *
  * PURE. A program is a file on hosts, or a receiver (alert_receiver.h); the queue is empty while there
  * is none. Each has a position of its own, so a slow one delays no other.
- * resource/controller/alert_delivery.h moves the positions.
+ * resource/controller/alerts/alert_delivery.h moves the positions.
  *
  * The number of alerts is in the digest, their texts are not. A new journal line that raises an
  * alert therefore needs a gate (level.h).

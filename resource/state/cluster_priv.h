@@ -59,7 +59,7 @@ struct tuning {
 	    migrate_timeout_s, fence_timeout_s, drain_tries;
 };
 
-/* (controller/protection_note.h) */
+/* (controller/alerts/protection_note.h) */
 struct protection_note {
 	uint32_t unprotected;
 	uint64_t mark; /* stands for the set of these VMs */

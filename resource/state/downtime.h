@@ -2,7 +2,7 @@
 /*
  * downtime.h - the downtime ledger: when each VM did not run, for how long, and why.
  *
- * PURE. An outage in progress belongs to its VM; resource/controller/outage.h decides when one
+ * PURE. An outage in progress belongs to its VM; resource/controller/vm/outage.h decides when one
  * begins and ends. Finished outages are packed into pages. A page is a content (proto/image.h), so
  * a snapshot writes and sends only the pages that have changed.
  *

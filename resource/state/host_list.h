@@ -3,7 +3,7 @@
  * host_list.h - corosync's node list as the cluster changes it: what corosync.conf is to say, and the
  * change in progress.
  *
- * PURE, no policy: resource/controller/list_change.h changes it. The nodes' own part (address, votes,
+ * PURE, no policy: resource/controller/members/list_change.h changes it. The nodes' own part (address, votes,
  * which version of the file they have) is in struct node.
  */
 #ifndef HV_RESOURCE_STATE_HOST_LIST_H
@@ -75,7 +75,7 @@ struct host_list {
 	size_t n_tokens;
 	uint32_t link;			 /* LIST_ADDRESS: the link that changes */
 	char *old_address, *new_address; /* of `node` on that link */
-	/* LIST_DEVICE (resource/controller/quorum_device.h); LIST_TIMERS uses the two texts */
+	/* LIST_DEVICE (resource/controller/members/quorum_device.h); LIST_TIMERS uses the two texts */
 	char *other_base;	  /* `base` with the change if that lacks it, else without */
 	hv_node_id device_source; /* the node that has the certificate */
 	hv_node_id device_done;	  /* nodes up to this id have done the phase's job */

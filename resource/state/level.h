@@ -6,7 +6,7 @@
  * cluster is upgraded host by host, releases that know different decisions take part together. Each
  * release has a level, one above that of the release before (HACKING.md has the list). A daemon
  * says the highest level that it speaks (HV_LEVEL); the cluster has a level, too, which rises when
- * the upgrade is finished (resource/controller/upgrade.h). What is new in a level is decided only
+ * the upgrade is finished (resource/controller/maintenance/upgrade.h). What is new in a level is decided only
  * when the cluster has it.
  *
  * A changed decision, or a new command, field of a command or attribute:

@@ -2,7 +2,7 @@
 /*
  * roll.h - the latest roll: an update of the hosts, one after the other.
  *
- * PURE, no policy: resource/controller/roll.h changes it. Enums are stored as numbers.
+ * PURE, no policy: resource/controller/maintenance/roll.h changes it. Enums are stored as numbers.
  */
 #ifndef HV_RESOURCE_STATE_ROLL_H
 #define HV_RESOURCE_STATE_ROLL_H
@@ -78,7 +78,7 @@ struct drill_vm {
 	char *note;
 };
 
-/* Of a roll that is a drill (resource/controller/drill.h). Times count from `struck_us`; 0: none. */
+/* Of a roll that is a drill (resource/controller/maintenance/drill.h). Times count from `struck_us`; 0: none. */
 struct drill {
 	struct content *order; /* the packed Drill; NULL: the roll is no drill */
 	bool by_watchdog;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * site.h - the state of a shutdown of all hosts. resource/controller/site_shutdown.h has the rules.
+ * site.h - the state of a shutdown of all hosts. resource/controller/maintenance/site_shutdown.h has the rules.
  *
  * PURE. The enums are stored as numbers.
  */

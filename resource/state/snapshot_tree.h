@@ -38,7 +38,7 @@ struct snapshot_file {
 	bool top;      /* has the latest data of a disk, also of a detached one */
 	bool attached; /* named by the VM's definition, as of the latest snapshot task */
 	bool loose;    /* a top that the VM did not use in any way at that time: it may be merged */
-	bool measured; /* `mib` is known; only in a project (controller/quota.h) */
+	bool measured; /* `mib` is known; only in a project (controller/access/quota.h) */
 	uint64_t mib;  /* on its storage */
 };
 

@@ -9,7 +9,7 @@
  *
  * A folder holds a *marker*: a random number in a file, which the first host writes that finds none.
  * Hosts that read the same number have the same folder; one with the bare mount point reads another.
- * controller/storage_shown.h decides which marker is the storage's, and placement/storage.h which
+ * controller/storage/storage_shown.h decides which marker is the storage's, and placement/storage.h which
  * hosts have it. Size and free space change all the time, and are not in the state.
  */
 #ifndef HV_RESOURCE_STATE_STORAGE_H

@@ -12,7 +12,7 @@ enum saved_kind {
 	SAVED_SNAPSHOT, /* the file belongs to a snapshot, and is not deleted */
 };
 
-/* See resource/controller/saved.h. Relative file names: hypervisor/running/save.h. */
+/* See resource/controller/vm/saved.h. Relative file names: hypervisor/running/save.h. */
 struct vm_saved {
 	char *file; /* the next start restores it; NULL: the VM boots */
 	enum saved_kind kind;
@@ -31,7 +31,7 @@ enum vm_departure {
 	DEPART_SAVE,
 };
 
-/* See resource/controller/obstacle.h. */
+/* See resource/controller/vm/obstacle.h. */
 struct obstacle {
 	hv_node_id node;
 	char *text;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A host restarts its crashed guest in place (clusterd/own_guests.h), against all ways in which the
- * other hosts may start that VM (resource/controller/whereabouts.h). Claims:
+ * other hosts may start that VM (resource/controller/vm/whereabouts.h). Claims:
  *
  *   runs_once   the VM never runs on the host and elsewhere
  *   same_disks  a restart uses the disks that the guest wrote to last

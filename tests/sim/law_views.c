@@ -5,7 +5,7 @@
 #include "clusterd/domain_mirror.h"
 #include "fence/grant_note.h"
 #include "proto/condition_list.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/alerts/node_condition.h"
 #include "resource/forecast/protection.h"
 
 #define UNHEARD_S 20

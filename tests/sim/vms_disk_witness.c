@@ -8,7 +8,7 @@
  */
 #include "tests/sim/vms_probes.h"
 
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The executor of one node: compares the operations of the state with its jobs (as
  * clusterd/executor.h says). */
-#include "resource/controller/list_change.h"
-#include "resource/controller/roll.h"
+#include "resource/controller/members/list_change.h"
+#include "resource/controller/maintenance/roll.h"
 #include "tests/sim/vms.h"
 #include "tests/sim/vms_probes.h"
 

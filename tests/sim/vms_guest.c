@@ -8,7 +8,7 @@
  *
  * What the cluster may do is looked at in the guests themselves (vms_guest_check.c).
  */
-#include "resource/controller/guest_plan.h"
+#include "resource/controller/vm/guest_plan.h"
 
 #include "resource/placement/readiness.h"
 #include "tests/sim/vms_call.h"

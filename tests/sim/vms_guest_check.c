@@ -3,7 +3,7 @@
  * Guests' health, from outside: what befalls guests and what administrators want done about it, at
  * random; what may never be done to one, and what must be in the end.
  */
-#include "resource/controller/guest_plan.h"
+#include "resource/controller/vm/guest_plan.h"
 #include "resource/placement/storage.h"
 
 #include "tests/sim/vms.h"

@@ -9,8 +9,8 @@
  * Promised: in the end all members have the same list, the one that the cluster wants; and nobody is
  * fenced for joining or leaving.
  */
-#include "resource/controller/list_address.h"
-#include "resource/controller/list_change.h"
+#include "resource/controller/members/list_address.h"
+#include "resource/controller/members/list_change.h"
 #include "tests/sim/vms_admin.h"
 
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "clusterd/lease/grants.h"
 #include "clusterd/lease/listener.h"
 #include "proto/message.h"
-#include "resource/controller/list_change.h"
+#include "resource/controller/members/list_change.h"
 #include "resource/state/level.h"
 
 #include <string.h>

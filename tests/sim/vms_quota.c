@@ -8,7 +8,7 @@
  */
 #include "tests/sim/vms.h"
 
-#include "resource/controller/quota.h"
+#include "resource/controller/access/quota.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
 

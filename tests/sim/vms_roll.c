@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/vms_roll.h"
 
-#include "resource/controller/roll.h"
+#include "resource/controller/maintenance/roll.h"
 #include "resource/forecast/roll_forecast.h"
 
 #define LOOK_US (250 * MS)

@@ -5,7 +5,7 @@
  * no other may run beside it (I2), and the cluster must not end it. Who says 'vm start' or 'vm stop'
  * meanwhile has taken that on himself.
  */
-#include "resource/controller/whereabouts.h"
+#include "resource/controller/vm/whereabouts.h"
 #include "resource/state/sought.h"
 #include "tests/sim/vms.h"
 #include "tests/sim/vms_local.h"

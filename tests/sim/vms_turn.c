@@ -3,7 +3,7 @@
  * Whose turn it is, when fencing has failed: of two hosts that could run the agent, the other one;
  * of two levels of devices, the next one.
  */
-#include "resource/controller/fence_trust.h"
+#include "resource/controller/fence/fence_trust.h"
 #include "tests/sim/vms.h"
 
 #include <string.h>

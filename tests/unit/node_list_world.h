@@ -5,7 +5,7 @@
 
 #include "tests/unit/brain_world.h"
 
-#include "resource/controller/list_change.h"
+#include "resource/controller/members/list_change.h"
 #include "resource/state/cluster_priv.h"
 
 #include <criterion/criterion.h>

@@ -3,7 +3,7 @@
 #ifndef HV_TESTS_UNIT_ROLL_WORLD_H
 #define HV_TESTS_UNIT_ROLL_WORLD_H
 
-#include "resource/controller/roll.h"
+#include "resource/controller/maintenance/roll.h"
 #include "resource/forecast/roll_forecast.h"
 #include "tests/unit/brain_world.h"
 

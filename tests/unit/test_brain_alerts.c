@@ -2,7 +2,7 @@
 /* Which events raise alerts, which host sends them, and what follows from a call's result. */
 #include "tests/unit/roll_world.h"
 
-#include "resource/controller/alert_delivery.h"
+#include "resource/controller/alerts/alert_delivery.h"
 #include "proto/change.pb-c.h"
 
 #include <criterion/criterion.h>

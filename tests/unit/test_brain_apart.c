@@ -6,7 +6,7 @@
 #include "clusterd/watchdog/absence.h"
 #include "proto/condition_list.h"
 #include "proto/message.h"
-#include "resource/controller/apart.h"
+#include "resource/controller/fence/apart.h"
 #include "tests/unit/brain_folders.h"
 
 #include <criterion/criterion.h>

@@ -5,7 +5,7 @@
 #include "clusterd/requests/backup_gates.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
-#include "resource/controller/quota.h"
+#include "resource/controller/access/quota.h"
 #include "tests/unit/backup_world.h"
 #include "base/duration.h"
 

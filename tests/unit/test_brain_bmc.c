@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* BMCs say in whose machine they are. */
-#include "resource/controller/fence_machine.h"
-#include "resource/controller/fence_trust.h"
+#include "resource/controller/fence/fence_machine.h"
+#include "resource/controller/fence/fence_trust.h"
 #include "resource/forecast/what_if.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"

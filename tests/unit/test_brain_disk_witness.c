@@ -3,7 +3,7 @@
 #include "clusterd/lease/binding.h"
 #include "clusterd/views/view_disk_witness.h"
 #include "clusterd/watchdog/absence.h"
-#include "resource/controller/disk_witness.h"
+#include "resource/controller/fence/disk_witness.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Guests that hang, panic or are stopped by I/O errors: BEFORE / EVENT / AFTER. */
-#include "resource/controller/guest_plan.h"
+#include "resource/controller/vm/guest_plan.h"
 
 #include "tests/unit/brain_world.h"
 

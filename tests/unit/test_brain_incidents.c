@@ -2,7 +2,7 @@
 /* Incidents, and failovers that wait to be acknowledged: BEFORE / EVENT / AFTER. */
 #include "base/text.h"
 #include "clusterd/views/view_failover_note.h"
-#include "resource/controller/incident.h"
+#include "resource/controller/alerts/incident.h"
 #include "resource/state/level.h"
 #include "tests/unit/backup_world.h"
 

@@ -3,7 +3,7 @@
 #include "proto/message.h"
 #include "proto/move_obstacles.h"
 #include "proto/vmfiles.pb-c.h"
-#include "resource/controller/roll_tied.h"
+#include "resource/controller/maintenance/roll_tied.h"
 #include "resource/forecast/roll_forecast.h"
 #include "resource/forecast/what_if.h"
 #include "resource/placement/fitness.h"

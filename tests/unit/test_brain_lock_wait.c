@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A recovered VM whose disks the storage still keeps locked for the lost host. */
-#include "resource/controller/lock_wait.h"
+#include "resource/controller/fence/lock_wait.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 

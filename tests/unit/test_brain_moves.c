@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Save and restore, obstacles at a move's target, and the cluster's CPU. */
 #include "clusterd/views/cpu_loss.h"
-#include "resource/controller/roll_tied.h"
+#include "resource/controller/maintenance/roll_tied.h"
 #include "resource/state/cluster_cpu.h"
 #include "tests/unit/brain_world.h"
 

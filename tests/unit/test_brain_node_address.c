@@ -2,7 +2,7 @@
 /* A node gets another address: the order of the links, and what failures do. */
 #include "tests/unit/node_list_world.h"
 
-#include "resource/controller/list_address.h"
+#include "resource/controller/members/list_address.h"
 
 static void node_address(struct world *w, const char *name, uint32_t link, const char *address)
 {

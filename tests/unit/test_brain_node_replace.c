@@ -2,7 +2,7 @@
 /* A new machine takes the place of host3: the proof, and what passes on. */
 #include "tests/unit/node_list_world.h"
 
-#include "resource/controller/fence_trust.h"
+#include "resource/controller/fence/fence_trust.h"
 #include "resource/state/device.h"
 #include "tests/unit/brain_devices.h"
 

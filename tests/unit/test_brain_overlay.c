@@ -2,7 +2,7 @@
 /* Overlays that a lost host did not report: BEFORE / EVENT / AFTER. */
 #include "tests/unit/brain_world.h"
 
-#include "resource/controller/overlay.h"
+#include "resource/controller/vm/overlay.h"
 #include "resource/state/level.h"
 #include "resource/state/overlay_list.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Projects and their quotas: BEFORE / EVENT / AFTER. */
-#include "resource/controller/quota.h"
+#include "resource/controller/access/quota.h"
 
 #include "proto/change.pb-c.h"
 #include "tests/unit/snapshot_world.h"

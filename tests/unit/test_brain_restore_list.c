@@ -3,7 +3,7 @@
 #include "clusterd/restorer.h"
 #include "resource/controller/backup/restore_list.h"
 #include "resource/controller/backup/room.h"
-#include "resource/controller/drain_work.h"
+#include "resource/controller/maintenance/drain_work.h"
 #include "resource/state/level.h"
 #include "tests/unit/backup_world.h"
 

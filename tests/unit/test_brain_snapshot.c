@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "snapshot" of a restored VM, whose files have changed since: BEFORE / EVENT / AFTER. */
-#include "resource/controller/proven_off.h"
+#include "resource/controller/fence/proven_off.h"
 #include "tests/unit/snapshot_world.h"
 
 #include "resource/state/overlay_list.h"

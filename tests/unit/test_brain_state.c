@@ -5,7 +5,7 @@
 
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_state.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

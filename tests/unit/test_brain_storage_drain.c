@@ -2,7 +2,7 @@
 /* `storage drain`: the brain together with the coordinator's drainer. BEFORE / EVENT / AFTER. */
 #include "clusterd/storage_drainer.h"
 #include "proto/diskmove.pb-c.h"
-#include "resource/controller/storage_drain.h"
+#include "resource/controller/storage/storage_drain.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/level.h"
 #include "tests/unit/backup_world.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A new VM may run already: it is looked for, adopted, and not started before. */
-#include "resource/controller/whereabouts.h"
+#include "resource/controller/vm/whereabouts.h"
 
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"

@@ -3,7 +3,7 @@
 #include "base/condition.h"
 #include "clusterd/condition_mirror.h"
 #include "clusterd/requests/vm_xml.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/alerts/node_condition.h"
 #include "resource/state/alert.h"
 #include "setup/check/report.h"
 #include "tests/unit/brain_zones.h"

@@ -8,7 +8,7 @@
 #include "proto/message.h"
 #include "proto/sieve.h"
 #include "proto/trashkept.pb-c.h"
-#include "resource/controller/quota.h"
+#include "resource/controller/access/quota.h"
 #include "setup/query/granted_reply.h"
 #include "tests/unit/brain_world.h"
 

@@ -3,7 +3,7 @@
 #include "clusterd/executor.h"
 #include "clusterd/host_control.h"
 #include "proto/message.h"
-#include "resource/controller/nfs_client.h"
+#include "resource/controller/fence/nfs_client.h"
 #include "resource/forecast/what_if.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"

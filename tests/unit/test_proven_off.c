@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When a VM counts as off for somebody who fences it. */
-#include "resource/controller/proven_off.h"
+#include "resource/controller/fence/proven_off.h"
 
 #include "clusterd/views/view_items.h"
 #include "tests/unit/replica_world.h"

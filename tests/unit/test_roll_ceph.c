@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A roll takes no host while Ceph lacks redundancy. */
 #include "storage/rbd/program/ceph_status.h"
-#include "resource/controller/roll_ceph.h"
+#include "resource/controller/maintenance/roll_ceph.h"
 #include "tests/unit/roll_world.h"
 
 #define POOL "rbd:vms"

@@ -5,7 +5,7 @@
  */
 #include "tests/unit/brain_world.h"
 
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/vm_attribute.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/record_priv.h"
 #include "resource/state/state_fields.h"

@@ -5,8 +5,8 @@
 #include "clusterd/views/view_now.h"
 #include "fence/grant_note.h"
 #include "proto/condition_list.h"
-#include "resource/controller/apart.h"
-#include "resource/controller/node_condition.h"
+#include "resource/controller/fence/apart.h"
+#include "resource/controller/alerts/node_condition.h"
 #include "resource/state/cluster_priv.h"
 #include "tests/unit/world_server.h"
 

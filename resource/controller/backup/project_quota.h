@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * project_quota.h - a project's quota of backup data (controller/quota.h). PURE.
+ * project_quota.h - a project's quota of backup data (controller/access/quota.h). PURE.
  *
  * A backup's size is known only afterwards, so one by hand is refused once the quota is used up.
  */

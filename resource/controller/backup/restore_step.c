@@ -6,7 +6,7 @@
 #include "resource/controller/backup/restore_list.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/task/task_kind.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/rule.h"
 #include "resource/state/operation.h"
 

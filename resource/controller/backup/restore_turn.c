@@ -2,7 +2,7 @@
 /* Which VM of a restore's list has the next turn, and what it needs. */
 #include "base/deadline.h"
 #include "resource/controller/backup/restore_list.h"
-#include "resource/controller/storage_drain.h"
+#include "resource/controller/storage/storage_drain.h"
 #include "resource/placement/rule.h"
 
 const char *restore_hindrance(const struct cluster *c, const struct operation *op)

@@ -8,7 +8,7 @@
 #include "resource/controller/backup/removed_job.h"
 #include "resource/controller/backup/loss.h"
 #include "resource/controller/backup/room.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"

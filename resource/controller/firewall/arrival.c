@@ -8,7 +8,7 @@
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/controller/firewall/firewall.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/controller/task/trash.h"
 #include "resource/state/journal.h"
 

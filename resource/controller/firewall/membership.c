@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What `vm set` and `project assign` do to a VM's groups and guards. */
 #include "resource/controller/firewall/firewall.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 

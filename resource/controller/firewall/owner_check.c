@@ -6,7 +6,7 @@
 #include "proto/snapshot.pb-c.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/firewall/firewall.h"
-#include "resource/controller/grant_check.h"
+#include "resource/controller/access/grant_check.h"
 
 #define MOVES_NIC "this, because it may bring a NIC with fewer guards onto another network"
 

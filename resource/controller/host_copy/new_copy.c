@@ -4,7 +4,7 @@
  * stays until the new one is whole. Until then it can become the copy again, in its own term.
  */
 #include "base/deadline.h"
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/placement/copy_host.h"
 #include "resource/state/copy_doubt.h"

@@ -3,10 +3,10 @@
  * The failover to a host copy: the keeper closes it, one entry makes it count, and its host installs it.
  * The VM is placed as if its disks were there from the first step on, so that its room is kept.
  */
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/host_copy/host_copy.h"
-#include "resource/controller/saved.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/saved.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/overlay_list.h"

@@ -4,7 +4,7 @@
 #include "resource/controller/conflicts.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/state/copy_doubt.h"
 #include "resource/state/firewall.h"
 #include "resource/state/journal.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The journal's lines, and so the alerts, for a copy that is behind and for a VM that waits. */
 #include "base/deadline.h"
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"
 

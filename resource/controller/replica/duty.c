@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Who sends a VM and who keeps a copy, and the duties that follow for the hosts. */
 #include "proto/message.h"
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/network.h"

@@ -4,8 +4,8 @@
 #include "resource/controller/firewall/firewall.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
-#include "resource/controller/tagging.h"
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/tagging.h"
+#include "resource/controller/vm/vm_attribute.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 

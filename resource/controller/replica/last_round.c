@@ -2,7 +2,7 @@
 #include "resource/controller/replica/last_round.h"
 
 #include "base/deadline.h"
-#include "resource/controller/guest_stop.h"
+#include "resource/controller/maintenance/guest_stop.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/level.h"

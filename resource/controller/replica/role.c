@@ -2,7 +2,7 @@
 /* The changes of a replica's role. The table is in doc/internals/replica.md. */
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/task_kind.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/backup_host.h"
 #include "resource/state/copy_doubt.h"
 #include "resource/state/journal.h"

@@ -5,7 +5,7 @@
 #include "proto/network_name.h"
 #include "proto/tags.h"
 #include "resource/controller/replica/replica.h"
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/vm_attribute.h"
 #include "resource/state/firewall.h"
 #include "resource/state/level.h"
 #include "resource/state/record.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* After an outage of this site, a source waits for the other site's word before it starts. */
-#include "resource/controller/outage.h"
+#include "resource/controller/vm/outage.h"
 #include "resource/controller/replica/replica.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/state/operation.h"
 
 /* Shorter than an administrator needs for a failover; longer than a switch's restart or a quorum device's vote. */

@@ -2,12 +2,12 @@
 /* This site's word and its offers to another site. */
 #include "proto/message.h"
 #include "proto/tags.h"
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/firewall.h"
 #include "resource/state/network.h"
 #include "resource/controller/replica/stranger.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/level.h"
 

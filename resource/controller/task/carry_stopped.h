@@ -3,7 +3,7 @@
  * carry_stopped.h - the task "carry", which is `vm migrate` for a stopped VM with local disks.
  *
  * PURE. Its one step sends the files to the target. They count from the entry of that step's success.
- * However the step ends, the other host drops its copy, as after a live migration (controller/carry.h).
+ * However the step ends, the other host drops its copy, as after a live migration (controller/vm/carry.h).
  */
 #ifndef HV_RESOURCE_CONTROLLER_TASK_CARRY_STOPPED_H
 #define HV_RESOURCE_CONTROLLER_TASK_CARRY_STOPPED_H

@@ -5,7 +5,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/admin.h"
-#include "resource/controller/arm.h"
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"

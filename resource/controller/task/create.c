@@ -5,11 +5,11 @@
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/backup/salvage.h"
 #include "resource/controller/replica/replica.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
-#include "resource/controller/vm_attribute.h"
+#include "resource/controller/vm/vm_attribute.h"
 #include "resource/state/level.h"
 
 /* clang-format off */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm discard`: gives up a VM's saved memory, then deletes its file. */
 #include "proto/compat.pb-c.h"
-#include "resource/controller/saved.h"
+#include "resource/controller/vm/saved.h"
 #include "resource/controller/task/task_kind.h"
 
 static const struct task_step steps[] = {{.name = "discard-memory"}};

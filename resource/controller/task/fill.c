@@ -4,7 +4,7 @@
 #include "proto/message.h"
 #include "proto/new_files.h"
 #include "resource/controller/backup/backup.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"

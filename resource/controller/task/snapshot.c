@@ -22,12 +22,12 @@
  * Merge: the guest is paused from before the pivot until the definition names the base. Both files
  * have the same data meanwhile.
  */
-#include "resource/controller/saved.h"
+#include "resource/controller/vm/saved.h"
 #include "resource/controller/task/snapshot_plan.h"
 #include "resource/controller/task/snapshot_review.h"
 #include "resource/controller/task/snapshot_rollback.h"
-#include "resource/controller/vm_devices.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_devices.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/cpu_vendor.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"

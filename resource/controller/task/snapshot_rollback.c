@@ -2,7 +2,7 @@
 #include "resource/controller/task/snapshot_rollback.h"
 
 #include "resource/controller/task/snapshot_compare.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 
 char *rollback_remedy(const struct vm *vm)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/task/task.h"
 
-#include "resource/controller/quota.h"
+#include "resource/controller/access/quota.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/task/trash.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"

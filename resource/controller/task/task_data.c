@@ -4,9 +4,9 @@
 #include "resource/controller/task/task_kind.h"
 
 #include "proto/message.h"
-#include "resource/controller/tagging.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/controller/task/trash.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/fitness.h"
 #include "resource/state/level.h"
 

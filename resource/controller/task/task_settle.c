@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides when and where the present step of each task is carried out. */
-#include "resource/controller/arm.h"
-#include "resource/controller/drain.h"
+#include "resource/controller/fence/arm.h"
+#include "resource/controller/maintenance/drain.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/carry_stopped.h"
 #include "resource/controller/task/clone.h"
@@ -9,7 +9,7 @@
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/task/task.h"
-#include "resource/controller/vm_machine.h"
+#include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
