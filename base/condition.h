@@ -3,7 +3,7 @@
  * condition.h - the conditions (condition_list.h) that this process has raised. Any thread.
  *
  * A condition is a level: raising or clearing it again changes nothing, and flapping is harmless,
- * because clusterd/condition_mirror.h damps it. The caller does not log. The subject is the name of
+ * because clusterd/mirrors/condition_mirror.h damps it. The caller does not log. The subject is the name of
  * a VM or another thing, or "" for the host; all subjects of a row are reported as one condition.
  */
 #ifndef HV_BASE_CONDITION_H

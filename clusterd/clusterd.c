@@ -9,7 +9,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/process/loop_watch.h"
 #include "clusterd/requests/relay.h"
-#include "clusterd/restore_service.h"
+#include "clusterd/background/restore_service.h"
 #include "proto/ipc.h"
 #include "quorum/corosync_call.h"
 #include "resource/state/level.h"

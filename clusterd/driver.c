@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/views/seen.h"
-#include "clusterd/watchdog/quorum_loss.h"
+#include "clusterd/fence/watchdog/quorum_loss.h"
 #include "resource/state/level.h"
 
 #include <string.h>

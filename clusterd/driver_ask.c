@@ -2,7 +2,7 @@
 #include "clusterd/driver_priv.h"
 
 #include "base/clock.h"
-#include "clusterd/op_result.h"
+#include "clusterd/jobs/op_result.h"
 #include "clusterd/process/logging.h"
 #include "proto/message.h"
 

@@ -3,7 +3,7 @@
 #include "clusterd/clusterd_priv.h"
 
 #include "base/clock.h"
-#include "clusterd/balance_service.h"
+#include "clusterd/background/balance_service.h"
 
 static void wake(struct clusterd *d)
 {

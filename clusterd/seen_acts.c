@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/condition.h"
-#include "clusterd/domain_mirror.h"
+#include "clusterd/mirrors/domain_mirror.h"
 
 /* A process that has had no epoch has only the snapshot of its log, which may be days old. */
 static uint64_t state_age_ms(const struct clusterd *d, uint64_t stuck_ms)

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/deadline.h"
-#include "clusterd/balance_service.h"
+#include "clusterd/background/balance_service.h"
 #include "clusterd/event_log.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/proposer.h"
@@ -13,7 +13,7 @@
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
-#include "clusterd/restore_service.h"
+#include "clusterd/background/restore_service.h"
 #include "hypervisor/job/job_kind.h"
 #include "resource/state/migration_link.h"
 #include "storage/lvm/luns.h"

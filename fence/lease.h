@@ -8,7 +8,7 @@
  *   1. Every 200 ms each host sends each other one a probe, which echoes the peer's latest.
  *   2. An echo *grants*, unless the echoing host holds a *mark* for the peer: a log entry that gives
  *      it up (resource/controller/fence/apart.h). Marks count from before they are written, and so before
- *      they are acknowledged (clusterd/lease/grants.h).
+ *      they are acknowledged (clusterd/fence/lease/grants.h).
  *   3. A host has the lease if it and those who grant have more than half of the votes, all by the
  *      same node list. The lease counts from the *sending* of the oldest probe that is needed.
  *

@@ -3,7 +3,7 @@
  * witness.h - the disk witness: a storage decides which of two parted hosts goes on.
  *
  * PURE. With two_node each host has a ring of its own, so its watchdog proves nothing. A host that is
- * *bound* to the witness (clusterd/lease/binding.h) takes no lease from a ring behind a barrier. It
+ * *bound* to the witness (clusterd/fence/lease/binding.h) takes no lease from a ring behind a barrier. It
  * then needs the direct lease (lease.h), or this one:
  *
  *   1. Each host counts up in its own two blocks, in turn, and reads the peer's after each write.
@@ -64,7 +64,7 @@ struct witness {
 	uint64_t echoed_us;	    /* when its echo of our count was */
 };
 
-/* All 0 after a boot. It outlives clusterd, which alone changes it (clusterd/lease/binding.h). */
+/* All 0 after a boot. It outlives clusterd, which alone changes it (clusterd/fence/lease/binding.h). */
 struct binding {
 	struct witness witness;
 	bool bound;

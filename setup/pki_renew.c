@@ -2,7 +2,7 @@
 /*
  * pki-renew - renews the cluster's CA and this host's certificates if they are due (pki/renew.h).
  *
- * clusterd runs it (clusterd/renewal.h). A host without the CA's key asks the other hosts. After a
+ * clusterd runs it (clusterd/members/renewal.h). A host without the CA's key asks the other hosts. After a
  * failure the exit status is 1, and the cause is on standard output if an administrator has to act.
  * Only libvirtd has to be told: QEMU and our own servers read the files for each connection.
  */

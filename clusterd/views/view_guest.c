@@ -2,7 +2,7 @@
 #include "clusterd/views/view_guest.h"
 
 #include "base/text.h"
-#include "clusterd/lease/listener.h"
+#include "clusterd/fence/lease/listener.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_now.h"
 #include "resource/controller/storage/storage_loss.h"

@@ -4,7 +4,7 @@
  *
  * PURE. Plans are made outside the brain (resource/forecast/balance_plan.h), because the search and
  * the check of `survive` are slow. The coordinator proposes a plan's first step, and plans again when
- * that is over (clusterd/balancer.h). It does so always with `stickiness off`, and otherwise while the
+ * that is over (clusterd/background/balancer.h). It does so always with `stickiness off`, and otherwise while the
  * operation of the command Balance runs. The brain checks each step again, as its plan may be outdated.
  */
 #ifndef HV_RESOURCE_CONTROLLER_BALANCE_STEP_H

@@ -2,7 +2,7 @@
 /*
  * uplink_loss.h - moves running VMs that are cut off from a network (setting uplink_loss).
  *
- * PURE. The VM's host reports a fault that has lasted (clusterd/uplink_mirror.h). The VM then leaves
+ * PURE. The VM's host reports a fault that has lasted (clusterd/mirrors/uplink_mirror.h). The VM then leaves
  * live, as from a failed storage, for a host whose verdict has no obstacle. No VM is stopped for it.
  *
  * The brake: after such a move the VM stays for a minute, and twice as long after each further one, up

@@ -15,7 +15,7 @@
  *   - a VM whose start has failed already, unless a fit host only lacks room.
  *
  * A VM that only verdicts block gets its first try when a host withdraws its own
- * (clusterd/fitness_mirror.h). Only `vm start VM HOST --force` overrules the rule about disks.
+ * (clusterd/mirrors/fitness_mirror.h). Only `vm start VM HOST --force` overrules the rule about disks.
  */
 #ifndef HV_RESOURCE_PLACEMENT_FITNESS_H
 #define HV_RESOURCE_PLACEMENT_FITNESS_H

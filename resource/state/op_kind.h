@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 /*
- * As a timeout: none. The work ends after stall_timeout_s without progress (clusterd/vm_job.h). Hosts
+ * As a timeout: none. The work ends after stall_timeout_s without progress (clusterd/jobs/vm_job.h). Hosts
  * before level 18 take the number as it is.
  */
 #define OP_UNTIMED_S (7 * 86400)

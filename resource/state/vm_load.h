@@ -3,7 +3,7 @@
  * vm_load.h - the CPU and memory that VMs and hosts use, for `placement load`.
  *
  * PURE. The figures are means over minutes, and change only when a host reports a lasting difference
- * (clusterd/load_mirror.h). A VM keeps its figures when it moves or stops.
+ * (clusterd/mirrors/load_mirror.h). A VM keeps its figures when it moves or stops.
  */
 #ifndef HV_RESOURCE_STATE_VM_LOAD_H
 #define HV_RESOURCE_STATE_VM_LOAD_H

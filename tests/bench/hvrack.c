@@ -7,7 +7,7 @@
  * are recovered, while the node that failed before returns. Ends with its input.
  */
 #include "base/clock.h"
-#include "clusterd/protection_keeper.h"
+#include "clusterd/background/protection_keeper.h"
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/forecast_answer.h"
 #include "clusterd/requests/forecast_process.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Any bytes as libvirt's status file, which has text of a VM's owner and may be read half written. */
-#include "clusterd/lease/guest_disks.h"
+#include "fence/keeper/guest_disks.h"
 
 #include "tests/fuzz/fuzz.h"
 

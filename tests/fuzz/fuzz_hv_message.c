@@ -6,7 +6,7 @@
  * The input's first byte chooses the state that intake looks at (its node is online, or has yet to
  * report); then a row of frames, each a length (two bytes, little endian) and an HvMessage.
  */
-#include "clusterd/intake.h"
+#include "clusterd/mirrors/intake.h"
 
 #include "tests/fuzz/arena.h"
 #include "tests/fuzz/fuzz.h"

@@ -3,7 +3,7 @@
  * Any bytes as a probe. As they are, they must not open. With the right HMAC they give a lease only
  * by granting and echoing the one probe that this host has sent.
  */
-#include "clusterd/lease/probe_wire.h"
+#include "fence/keeper/probe_wire.h"
 #include "fence/lease.h"
 #include "proto/message.h"
 

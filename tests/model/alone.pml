@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The last of two hosts (quorum/alone.c, clusterd/lease/last_host.h). replog.pml and lease.pml take care of logs and
+ * The last of two hosts (quorum/alone.c, clusterd/fence/lease/last_host.h). replog.pml and lease.pml take care of logs and
  * deadlines, so this model only asks who may lead. Hosts boot, clusterd ends, and a reunion breaks off, at any step.
  *
  *   unrivalled  while a host feeds its watchdog because it is alone, the other one cannot lead: so it counts no deadline

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A host that is apart, and whose guests' storage may hang (clusterd/lease/listener.h).
+ * A host that is apart, and whose guests' storage may hang (clusterd/fence/lease/listener.h).
  *
  * Guest 0 has disks 0 and 1, guest 1 has disk 2. Each disk stops and starts answering at will, and so
  * does the reader on that host. Members lose and regain the storage; the host's client then needs up to

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A host restarts its crashed guest in place (clusterd/own_guests.h), against all ways in which the
+ * A host restarts its crashed guest in place (clusterd/jobs/own_guests.h), against all ways in which the
  * other hosts may start that VM (resource/controller/vm/whereabouts.h). Claims:
  *
  *   runs_once   the VM never runs on the host and elsewhere

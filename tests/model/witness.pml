@@ -12,7 +12,7 @@
  * With TIE both hosts do a round in each tick, and learn of the partition up to SKEW ticks apart.
  *   one_goes_on     in the end one host has won and lives, and the other is reset
  *   better_goes_on  which is the better one, if they have learned of it within a tick
- *   UNBOUND         one host is not bound yet (clusterd/lease/binding.c): its ring feeds it, and it cannot be marked.
+ *   UNBOUND         one host is not bound yet (clusterd/fence/lease/binding.c): its ring feeds it, and it cannot be marked.
  *                   The better host must still live on, and it wins if it can mark.
  *
  * Other names are planted flaws: see `run`.

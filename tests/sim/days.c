@@ -36,7 +36,7 @@ static struct {
 
 /* ---- time */
 
-/* As clusterd/backup_dates.h. True: a date was missing. */
+/* As clusterd/background/backup_dates.h. True: a date was missing. */
 static bool propose_date(struct host *h)
 {
 	for (size_t i = 0; i < DAYS_JOBS; i++) {

@@ -2,7 +2,7 @@
 /* The shipped views on a simulated host, fed as clusterd/seen_acts.c and its conditions feed them. */
 #include "tests/sim/law_priv.h"
 
-#include "clusterd/domain_mirror.h"
+#include "clusterd/mirrors/domain_mirror.h"
 #include "fence/grant_note.h"
 #include "proto/condition_list.h"
 #include "resource/controller/alerts/node_condition.h"

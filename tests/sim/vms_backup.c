@@ -394,7 +394,7 @@ void vms_backup_ask(struct sim *s)
 		ASK(s, h, VM_BACKUP, vm_backup, backup);
 }
 
-/* As clusterd/backup_dates.h. Schedules end with the faults, so that the cluster comes to rest. */
+/* As clusterd/background/backup_dates.h. Schedules end with the faults, so that the cluster comes to rest. */
 static void propose_date(struct sim *s, struct host *h, const struct backup_job *job)
 {
 	Hv__BackupDue due = HV__BACKUP_DUE__INIT;

@@ -76,7 +76,7 @@ bool mind_witness_proves(struct mind *m, hv_node_id victim)
 	return true;
 }
 
-/* ---- as clusterd/witness_acts.c */
+/* ---- as clusterd/fence/witness_acts.c */
 
 static uint32_t wanted_id(const struct cluster *c)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The executor of one node: compares the operations of the state with its jobs (as
- * clusterd/executor.h says). */
+ * clusterd/jobs/executor.h says). */
 #include "resource/controller/members/list_change.h"
 #include "resource/controller/maintenance/roll.h"
 #include "tests/sim/vms.h"

@@ -7,7 +7,7 @@
 #ifndef HV_TESTS_SIM_VMS_FITNESS_H
 #define HV_TESTS_SIM_VMS_FITNESS_H
 
-#include "clusterd/fitness_mirror.h"
+#include "clusterd/mirrors/fitness_mirror.h"
 #include "resource/placement/fitness.h"
 #include "tests/sim/vms_host.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The last of two hosts, as clusterd/last_host_acts.c. Nothing of it acts without --probes.
+ * The last of two hosts, as clusterd/fence/last_host_acts.c. Nothing of it acts without --probes.
  *
  * I2 while a host feeds its watchdog as the last one, its peer cannot lead.
  */
 #include "tests/sim/vms_probes.h"
 
-#include "clusterd/lease/last_host.h"
+#include "clusterd/fence/lease/last_host.h"
 
 /* NULL also for a clusterd of a former release, which leaves the note as it is. */
 static struct keeper *keeper_for(const struct mind *m)

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #define LOOK_US (700 * MS)
-#define ALONE_US (5 * SEC) /* as in clusterd/join_service.c */
+#define ALONE_US (5 * SEC) /* as in clusterd/members/join_service.c */
 #define HOSTS_MAX 12	   /* with those that have left */
 #define BIT(id) (1U << ((id) - 1))
 

@@ -6,8 +6,8 @@
 #ifndef HV_TESTS_SIM_VMS_LOAD_H
 #define HV_TESTS_SIM_VMS_LOAD_H
 
-#include "clusterd/balancer.h"
-#include "clusterd/load_mirror.h"
+#include "clusterd/background/balancer.h"
+#include "clusterd/mirrors/load_mirror.h"
 #include "tests/sim/vms_host.h"
 
 struct sim_loads {

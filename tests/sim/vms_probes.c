@@ -2,8 +2,8 @@
 /* lease-keeper on each host, and the datagrams between them. */
 #include "tests/sim/vms_probes.h"
 
-#include "clusterd/lease/grants.h"
-#include "clusterd/lease/listener.h"
+#include "clusterd/fence/lease/grants.h"
+#include "clusterd/fence/lease/listener.h"
 #include "proto/message.h"
 #include "resource/controller/members/list_change.h"
 #include "resource/state/level.h"

@@ -9,7 +9,7 @@
 #ifndef HV_TESTS_SIM_VMS_PROBES_H
 #define HV_TESTS_SIM_VMS_PROBES_H
 
-#include "clusterd/lease/binding.h"
+#include "clusterd/fence/lease/binding.h"
 #include "fence/lease.h"
 #include "tests/sim/vms.h"
 
@@ -67,7 +67,7 @@ bool probes_keeper_has_dog(struct sim *s, const struct host *h);
 bool probes_keeper_gives_dog(struct sim *s, const struct host *h);
 bool probes_keeper_has_lock(struct sim *s, const struct host *h);
 
-/* As clusterd/lease_acts.c. */
+/* As clusterd/fence/lease_acts.c. */
 void mind_probes_list(struct mind *m);
 void mind_probes_look(struct mind *m);
 void mind_probes_writes(struct mind *m, const struct rl_write *w);

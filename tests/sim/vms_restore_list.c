@@ -6,7 +6,7 @@
  * that was restored since the operation began.
  */
 #include "base/deadline.h"
-#include "clusterd/restorer.h"
+#include "clusterd/background/restorer.h"
 #include "proto/message.h"
 #include "resource/placement/backup_host.h"
 #include "resource/placement/restore_hold.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * vms_roll.h - rolls among the other faults (--roll). Hosts carry out the steps as
- * clusterd/roll_step.c does, with the forecast that ships. Update programs are missing, fail, hang
+ * clusterd/maintenance/roll_step.c does, with the forecast that ships. Update programs are missing, fail, hang
  * and restart clusterd; hosts stay off after their reboot.
  */
 #ifndef HV_TESTS_SIM_VMS_ROLL_H

@@ -3,7 +3,7 @@
 #ifndef HV_TESTS_SIM_VMS_SITE_H
 #define HV_TESTS_SIM_VMS_SITE_H
 
-#include "clusterd/going_down.h"
+#include "clusterd/maintenance/going_down.h"
 #include "tests/sim/sim.h"
 
 /* Of one process. */

@@ -3,7 +3,7 @@
 #include "tests/unit/brain_world.h"
 
 #include "base/child.h"
-#include "clusterd/alert_service.h"
+#include "clusterd/alerts/alert_service.h"
 #include "resource/state/alert.h"
 
 #include <criterion/criterion.h>

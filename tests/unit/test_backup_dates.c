@@ -2,7 +2,7 @@
 /* The coordinator's dates for backup jobs, by the real host-control and systemd-analyze. */
 #include "tests/unit/backup_world.h"
 
-#include "clusterd/backup_dates.h"
+#include "clusterd/background/backup_dates.h"
 
 #include <time.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Balance by measured load: the real planner, balancer and brain. Nodes have 8 CPUs and 8 GiB. */
-#include "clusterd/balancer.h"
+#include "clusterd/background/balancer.h"
 #include "proto/message.h"
 #include "resource/state/vm_load.h"
 #include "tests/unit/brain_rules.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts that are no members but are still heard: the brain, its listener, and the grants. */
-#include "clusterd/lease/grants.h"
-#include "clusterd/lease/listener.h"
+#include "clusterd/fence/lease/grants.h"
+#include "clusterd/fence/lease/listener.h"
 #include "clusterd/requests/command.h"
-#include "clusterd/watchdog/absence.h"
+#include "clusterd/fence/watchdog/absence.h"
 #include "proto/condition_list.h"
 #include "proto/message.h"
 #include "resource/controller/fence/apart.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Second copies, and the configuration on the targets: BEFORE / EVENT / AFTER. */
-#include "clusterd/backup_work.h"
+#include "clusterd/jobs/backup_work.h"
 #include "tests/unit/backup_world.h"
 #include "base/duration.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A target's room, prunes, the expiry of removed VMs, and verification in slices: BEFORE / EVENT / AFTER. */
 #include "base/size.h"
-#include "clusterd/backup_work.h"
+#include "clusterd/jobs/backup_work.h"
 #include "clusterd/requests/backup_gates.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The summary of a job's run, pauses, and what else level 18 adds to jobs: BEFORE / EVENT / AFTER. */
-#include "clusterd/backup_work.h"
+#include "clusterd/jobs/backup_work.h"
 #include "clusterd/requests/backup_gates.h"
 #include "clusterd/views/view_backup_runs.h"
 #include "resource/state/alert.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When a storage may be the disk witness, and what the log keeps of it. */
-#include "clusterd/lease/binding.h"
+#include "clusterd/fence/lease/binding.h"
 #include "clusterd/views/view_disk_witness.h"
-#include "clusterd/watchdog/absence.h"
+#include "clusterd/fence/watchdog/absence.h"
 #include "resource/controller/fence/disk_witness.h"
 #include "tests/unit/brain_world.h"
 

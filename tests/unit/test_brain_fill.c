@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "fill", of a restore at once: BEFORE / EVENT / AFTER. */
-#include "clusterd/backup_work.h"
+#include "clusterd/jobs/backup_work.h"
 #include "clusterd/views/view_items.h"
 #include "resource/controller/task/fill.h"
 #include "resource/placement/backup_host.h"

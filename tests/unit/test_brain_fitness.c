@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts' verdicts on next definitions, and what placement makes of them: BEFORE / EVENT / AFTER. */
-#include "clusterd/device_terms.h"
+#include "clusterd/jobs/device_terms.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/snapshot.pb-c.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The limits that jobs get, and requests that wait for long work. */
-#include "clusterd/vm_job.h"
+#include "clusterd/jobs/vm_job.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>

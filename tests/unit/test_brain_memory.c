@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Dynamic memory in the brain, and the budget that clusterd makes of it. Nodes have 8 GiB. */
-#include "clusterd/memory_budget.h"
+#include "clusterd/mirrors/memory_budget.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 

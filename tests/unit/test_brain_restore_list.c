@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and prunes of many VMs, with the coordinator's restorer. BEFORE / EVENT / AFTER. */
-#include "clusterd/restorer.h"
+#include "clusterd/background/restorer.h"
 #include "resource/controller/backup/restore_list.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/maintenance/drain_work.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The whole site goes down, by command or by systemd, and comes back. */
-#include "clusterd/vm_job.h"
+#include "clusterd/jobs/vm_job.h"
 #include "tests/unit/site_world.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "snapshot" meets a failed step, a pause or a dead host: BEFORE / EVENT / AFTER. */
 #include "clusterd/requests/task_prepare.h"
-#include "clusterd/vm_job.h"
+#include "clusterd/jobs/vm_job.h"
 #include "proto/change.pb-c.h"
 #include "tests/unit/snapshot_world.h"
 

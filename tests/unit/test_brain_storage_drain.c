@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `storage drain`: the brain together with the coordinator's drainer. BEFORE / EVENT / AFTER. */
-#include "clusterd/storage_drainer.h"
+#include "clusterd/background/storage_drainer.h"
 #include "proto/diskmove.pb-c.h"
 #include "resource/controller/storage/storage_drain.h"
 #include "resource/controller/task/task.h"

@@ -2,7 +2,7 @@
 /* Storages in the state, and hosts that show them: BEFORE / EVENT / AFTER. */
 #include "resource/placement/storage.h"
 
-#include "clusterd/rbd_hosts.h"
+#include "clusterd/mirrors/rbd_hosts.h"
 #include "proto/message.h"
 #include "tests/unit/brain_world.h"
 

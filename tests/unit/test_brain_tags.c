@@ -2,7 +2,7 @@
 /* Tags and notes in the brain: what they select, and what follows when they are taken away. */
 #include "tests/unit/replica_world.h"
 
-#include "clusterd/backup_work.h"
+#include "clusterd/jobs/backup_work.h"
 #include "clusterd/requests/command.h"
 #include "proto/tags.h"
 #include "resource/controller/admission.h"

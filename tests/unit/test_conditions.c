@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Conditions: from the daemon that raises one, through the log, to every view. */
 #include "base/condition.h"
-#include "clusterd/condition_mirror.h"
+#include "clusterd/mirrors/condition_mirror.h"
 #include "clusterd/requests/vm_xml.h"
 #include "resource/controller/alerts/node_condition.h"
 #include "resource/state/alert.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a VM has, and what the cluster knows of it: only the difference is said, and only of this
  * run. */
-#include "clusterd/definition_mirror.h"
+#include "clusterd/mirrors/definition_mirror.h"
 
 #include "resource/state/level.h"
 #include "tests/unit/small_cluster.h"

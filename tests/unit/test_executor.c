@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What clusterd's executor makes of the operations in the state: jobs, agents, results, proofs. */
-#include "clusterd/executor.h"
+#include "clusterd/jobs/executor.h"
 #include "fence/fence_agent_dirs.h"
 #include "hypervisor/job/job_kind.h"
 #include "tests/unit/small_cluster.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/farewell.h"
+#include "clusterd/maintenance/farewell.h"
 
 #include <criterion/criterion.h>
 

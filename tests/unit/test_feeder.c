@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A watchdog is opened, fed and closed when it is right; who is away, and for how long. */
-#include "clusterd/watchdog/absence.h"
-#include "clusterd/watchdog/feeder.h"
+#include "clusterd/fence/watchdog/absence.h"
+#include "clusterd/fence/watchdog/feeder.h"
 #include "tests/unit/small_cluster.h"
 
 #include <criterion/criterion.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* host1's watchdog and self-fencing while other hosts go down in order. */
-#include "clusterd/watchdog/feeder.h"
-#include "clusterd/watchdog/quorum_loss.h"
+#include "clusterd/fence/watchdog/feeder.h"
+#include "clusterd/fence/watchdog/quorum_loss.h"
 #include "proto/change.pb-c.h"
 #include "tests/unit/site_world.h"
 

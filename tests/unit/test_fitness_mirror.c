@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* host2's clusterd between a hypervisord that answers at once and the real brain. */
-#include "clusterd/fitness_mirror.h"
+#include "clusterd/mirrors/fitness_mirror.h"
 #include "resource/placement/fitness.h"
 #include "tests/unit/setup_world.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which needs hypervisord probes when, and the verdicts that follow. */
-#include "clusterd/uplink_mirror.h"
+#include "clusterd/mirrors/uplink_mirror.h"
 #include "hypervisor/compat/fitness_table.h"
 #include "proto/message.h"
 #include "proto/start_faults.h"

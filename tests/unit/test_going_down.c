@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* host1's part of its own shutdown: with the cluster, and without it. */
-#include "clusterd/going_down.h"
-#include "clusterd/intake.h"
+#include "clusterd/maintenance/going_down.h"
+#include "clusterd/mirrors/intake.h"
 #include "tests/unit/site_world.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/intake.h"
-#include "clusterd/vm_search.h"
+#include "clusterd/mirrors/intake.h"
+#include "clusterd/mirrors/vm_search.h"
 #include "resource/state/level.h"
 #include "tests/unit/small_cluster.h"
 

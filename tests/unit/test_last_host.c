@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The last of two hosts: which proofs give it the note, and what its log does with that. */
-#include "clusterd/lease/last_host.h"
+#include "clusterd/fence/lease/last_host.h"
 #include "tests/unit/brain_world.h"
 #include "tests/unit/rack.h"
 

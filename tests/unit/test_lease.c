@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The direct lease among hosts whose probes a test delivers or loses. */
-#include "clusterd/lease/probe_wire.h"
+#include "fence/keeper/probe_wire.h"
 #include "fence/lease.h"
 #include "proto/message.h"
 

@@ -2,7 +2,7 @@
 /* The board between clusterd and lease-keeper. */
 #include "base/file.h"
 #include "base/remove_tree.h"
-#include "clusterd/lease/board.h"
+#include "fence/keeper/board.h"
 
 #include <criterion/criterion.h>
 

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/remove_tree.h"
-#include "clusterd/lease/keeper.h"
+#include "fence/keeper/keeper.h"
 #include "proto/message.h"
 
 #include <criterion/criterion.h>

@@ -4,8 +4,8 @@
 #include "base/file.h"
 #include "base/remove_tree.h"
 #include "base/text.h"
-#include "clusterd/lease/disk_reader.h"
-#include "clusterd/lease/guest_disks.h"
+#include "fence/keeper/disk_reader.h"
+#include "fence/keeper/guest_disks.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When a link of corosync that is down becomes a condition. */
-#include "clusterd/link_watch.h"
+#include "clusterd/background/link_watch.h"
 
 #include "base/condition.h"
 #include "proto/message.h"

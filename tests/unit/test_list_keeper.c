@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A host's part in a change of the node list: the program gets the file, and its end is the result. */
-#include "clusterd/list_keeper.h"
+#include "clusterd/members/list_keeper.h"
 #include "resource/state/cluster_priv.h"
 #include "tests/unit/small_cluster.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which samples reach the state. The window is 5 minutes, and a sample comes every 10 s. */
-#include "clusterd/load_mirror.h"
+#include "clusterd/mirrors/load_mirror.h"
 #include "resource/state/vm_load.h"
 #include "tests/unit/brain_world.h"
 

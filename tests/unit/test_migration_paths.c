@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The other host is a socket of the test on the loopback. */
 #include "base/condition.h"
-#include "clusterd/migration_paths.h"
+#include "clusterd/background/migration_paths.h"
 #include "proto/message.h"
 
 #include <arpa/inet.h>

@@ -2,8 +2,8 @@
 /* network_outage_s and a changed token: host1's feeder together with the brain. */
 #include "base/condition.h"
 #include "clusterd/requests/prepare_setting.h"
-#include "clusterd/watchdog/feeder.h"
-#include "clusterd/watchdog/quorum_loss.h"
+#include "clusterd/fence/watchdog/feeder.h"
+#include "clusterd/fence/watchdog/quorum_loss.h"
 #include "proto/message.h"
 #include "tests/unit/world_server.h"
 

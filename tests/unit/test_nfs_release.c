@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* When an NFS server is told to drop a host's locks, and what waits for that. */
-#include "clusterd/executor.h"
+#include "clusterd/jobs/executor.h"
 #include "clusterd/host_control.h"
 #include "proto/message.h"
 #include "resource/controller/fence/nfs_client.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A start's result on its way into the log: malformed, with too many overlays, with devices. */
-#include "clusterd/op_result.h"
+#include "clusterd/jobs/op_result.h"
 
-#include "clusterd/device_terms.h"
-#include "clusterd/overlay_facts.h"
+#include "clusterd/jobs/device_terms.h"
+#include "clusterd/jobs/overlay_facts.h"
 #include "proto/message.h"
 #include "tests/unit/brain_world.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* host1 runs web1, and restarts it in place while nothing can be decided. */
-#include "clusterd/own_guests.h"
+#include "clusterd/jobs/own_guests.h"
 
 #include "proto/lun_place.h"
 #include "resource/state/cluster_priv.h"

@@ -2,7 +2,7 @@
 /* clusterd's part in a roll: when the update program is started, and who sees its output. */
 #include "base/file.h"
 #include "clusterd/host_control.h"
-#include "clusterd/roll_step.h"
+#include "clusterd/maintenance/roll_step.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
 #include "resource/state/roll.h"

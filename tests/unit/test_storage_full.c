@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A storage that fills up: from hypervisord's figures through clusterd to the brain. */
-#include "clusterd/storage_told.h"
+#include "clusterd/mirrors/storage_told.h"
 #include "resource/placement/storage.h"
 
 #include "tests/unit/brain_world.h"

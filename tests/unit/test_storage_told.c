@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/storage_told.h"
+#include "clusterd/mirrors/storage_told.h"
 #include "proto/message.h"
 #include "resource/state/level.h"
 #include "tests/unit/small_cluster.h"
@@ -38,7 +38,7 @@ static void rise(struct small *s)
 	small_step(s, &ev);
 }
 
-/* The event that clusterd/intake.c makes of it. */
+/* The event that clusterd/mirrors/intake.c makes of it. */
 static size_t tell(struct small *s, const struct storage_told *t)
 {
 	Hv__Event ev = HV__EVENT__INIT;

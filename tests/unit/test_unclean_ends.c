@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A guest that was switched off, and a host that was reset, are called that. */
-#include "clusterd/watchdog/reset_note.h"
+#include "clusterd/fence/watchdog/reset_note.h"
 #include "tests/unit/world_server.h"
 
 #include <unistd.h>

@@ -2,7 +2,7 @@
 /* A VM that is cut off from its network, from hypervisord's word to its migration. */
 #include "resource/controller/uplink_loss.h"
 
-#include "clusterd/uplink_mirror.h"
+#include "clusterd/mirrors/uplink_mirror.h"
 #include "proto/message.h"
 #include "resource/placement/fitness.h"
 #include "tests/unit/brain_world.h"

@@ -2,7 +2,7 @@
 /* Backups in clusterd: views for clients, queries and jobs for hosts. */
 #include "tests/unit/backup_world.h"
 
-#include "clusterd/executor.h"
+#include "clusterd/jobs/executor.h"
 #include "clusterd/requests/query_plan.h"
 #include "clusterd/views/view_items.h"
 #include "hypervisor/job/job_kind.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Protection and what-if, from the brain's state to the command's output; the keeper and the alarm. */
 #include "base/clock.h"
-#include "clusterd/protection_alarm.h"
-#include "clusterd/protection_keeper.h"
+#include "clusterd/background/protection_alarm.h"
+#include "clusterd/background/protection_keeper.h"
 #include "clusterd/views/view_protection.h"
 #include "tests/unit/brain_rules.h"
 #include "tests/unit/forecast_child.h"

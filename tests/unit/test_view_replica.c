@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/restore_plan.h"
-#include "clusterd/protection_keeper.h"
+#include "clusterd/background/protection_keeper.h"
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/views/views.h"

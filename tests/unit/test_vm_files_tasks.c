@@ -2,8 +2,8 @@
 /* The brain's part of create, clone, rename, delete and untrash: BEFORE / EVENT / AFTER. */
 #include "tests/unit/brain_world.h"
 
-#include "clusterd/host_setup.h"
-#include "clusterd/vm_job.h"
+#include "clusterd/mirrors/host_setup.h"
+#include "clusterd/jobs/vm_job.h"
 #include "proto/message.h"
 #include "proto/trashkept.pb-c.h"
 #include "resource/state/state_fields.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The device's adapter where there is no device: what it refuses, and the record. */
-#include "clusterd/watchdog/watchdog.h"
+#include "clusterd/fence/watchdog/watchdog.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>

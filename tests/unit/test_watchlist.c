@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/watchlist.h"
+#include "clusterd/mirrors/watchlist.h"
 
 #include "resource/state/level.h"
 #include "tests/unit/small_cluster.h"

@@ -15,7 +15,7 @@
  *  - Every run ends: the number of its steps and the time that it waits are bounded.
  *
  * The brain cannot evaluate a schedule. The coordinator proposes each job's next date
- * (clusterd/backup_dates.h). At that date the job's VMs join a queue, which costs no operations.
+ * (clusterd/background/backup_dates.h). At that date the job's VMs join a queue, which costs no operations.
  */
 #ifndef HV_RESOURCE_CONTROLLER_BACKUP_BACKUP_H
 #define HV_RESOURCE_CONTROLLER_BACKUP_BACKUP_H

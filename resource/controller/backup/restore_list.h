@@ -4,7 +4,7 @@
  *
  * PURE. The client plans the tasks, and sends the list in pages. Nothing begins before the last page.
  * At a VM's turn its task must be checked against domain XML, and its start against `survive` and the
- * paired sites, which the brain cannot do. So the coordinator proposes each step (clusterd/restorer.h),
+ * paired sites, which the brain cannot do. So the coordinator proposes each step (clusterd/background/restorer.h),
  * and the brain admits it like an administrator's command.
  *
  *     planned -> restoring -> [templating] -> restored -> starting -> over

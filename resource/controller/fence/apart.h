@@ -11,7 +11,7 @@
  *
  *   - when no member hears it any more;
  *   - after apart_grace_s without a living guest, or unheard on corosync's links. A guest whose
- *     storage hangs only there does not live (clusterd/lease/listener.h);
+ *     storage hangs only there does not live (clusterd/fence/lease/listener.h);
  *   - at once if it is unheard there, and its guests have lost their uplink;
  *   - after apart_limit_s;
  *   - when it blocks the growth of other hosts' disks (lun_blocker.h);

@@ -3,7 +3,7 @@
  * disk_witness.h - which storage is the disk witness (fence/witness.h), and whether it can be used.
  *
  * PURE. The setting only names the storage. A watchdog is a proof when its host has said that it is
- * bound to the witness (clusterd/lease/binding.h).
+ * bound to the witness (clusterd/fence/lease/binding.h).
  */
 #ifndef HV_RESOURCE_CONTROLLER_FENCE_DISK_WITNESS_H
 #define HV_RESOURCE_CONTROLLER_FENCE_DISK_WITNESS_H

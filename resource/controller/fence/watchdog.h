@@ -4,7 +4,7 @@
  *
  * PURE. A node that has a watchdog says with which figures it feeds it (fence/timing.h). When it is
  * lost, "its watchdog" is the last level of its fencing: a pseudo device whose executor waits, on
- * its own clock, from the moment at which it saw the node leave (clusterd/watchdog/absence.h), for the
+ * its own clock, from the moment at which it saw the node leave (clusterd/fence/watchdog/absence.h), for the
  * deadline, and then answers with the proof. Time is a proof only
  *
  *   - of what the node said in its present incarnation: a new one feeds as it likes until it has

@@ -9,7 +9,7 @@
  *      +------------+------------+----------+ +---\-----+           |
  *              a host is in trouble      reboot    +-> REBOOTING ---+
  *
- * The host itself carries out three kinds of steps (clusterd/roll_step.h), which outlive its
+ * The host itself carries out three kinds of steps (clusterd/maintenance/roll_step.h), which outlive its
  * clusterd and its reboot: ROLL_CHECK (program, quorum, forecast), ROLL_UPDATE and ROLL_REBOOT. None
  * begins while any host is in trouble (roll_obstacle()); the roll waits for that up to host_timeout_s.
  *

@@ -4,7 +4,7 @@
  *
  * PURE. A host is *going* when systemd takes it down, or when 'hvcluster shutdown' has ordered it
  * off. node_shutdown.h empties it. This file decides when it is *released*: its NODE_SHUTDOWN
- * operation ends, and clusterd/going_down.h lets the host go.
+ * operation ends, and clusterd/maintenance/going_down.h lets the host go.
  *
  *     UP --the command, or all members are going--> GOING_DOWN
  *     GOING_DOWN --no member is going any more: they have booted--> RETURNING

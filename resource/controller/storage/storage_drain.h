@@ -3,7 +3,7 @@
  * storage_drain.h - `storage drain`: one task "move" for each VM of a storage, in the order of names.
  *
  * PURE. A move is planned from the VM's domain XML, which the brain does not read. So the coordinator
- * proposes each step (clusterd/storage_drainer.h), and the brain admits its move like an administrator's.
+ * proposes each step (clusterd/background/storage_drainer.h), and the brain admits its move like an administrator's.
  * A VM that cannot move is noted and passed. A move that a lost host has ended is tried again.
  */
 #ifndef HV_RESOURCE_CONTROLLER_STORAGE_STORAGE_DRAIN_H

@@ -12,7 +12,7 @@
  * has hung for a minute, or a VM has failed to leave drain_tries times; and another node could run
  * the VM. A storage that was away for all returns to one host first, so each return gives the others
  * a *grace*, in which they are not fenced. member_fence.h has the last word. The guests of a host
- * that is apart do not count as hung in its grace (clusterd/lease/listener.h).
+ * that is apart do not count as hung in its grace (clusterd/fence/lease/listener.h).
  */
 #ifndef HV_RESOURCE_CONTROLLER_STORAGE_STORAGE_LOSS_H
 #define HV_RESOURCE_CONTROLLER_STORAGE_STORAGE_LOSS_H

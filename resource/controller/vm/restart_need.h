@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * restart_need.h - what a VM's start needs from the log, so that it is not restarted in place
- * (clusterd/own_guests.h). PURE. The host decides by this, and `status` warns by it.
+ * (clusterd/jobs/own_guests.h). PURE. The host decides by this, and `status` warns by it.
  */
 #ifndef HV_RESOURCE_CONTROLLER_VM_RESTART_NEED_H
 #define HV_RESOURCE_CONTROLLER_VM_RESTART_NEED_H

@@ -249,7 +249,7 @@ static struct why why_gone(struct cluster *c, const struct vm *vm, const Hv__Dom
 	return WHY(GONE, .subject = owner);
 }
 
-/* clusterd/own_guests.h. The result of a task's step may have both values for other reasons. */
+/* clusterd/jobs/own_guests.h. The result of a task's step may have both values for other reasons. */
 static void note_restart(struct cluster *c, struct vm *vm, const Hv__DomainSeen *d)
 {
 	_cleanup_free_ char *cause = NULL;

@@ -13,7 +13,7 @@
  *     answer. No host is fenced for this question alone.
  *   - 'vm start --force' gives the other hosts WHEREABOUTS_PATIENCE_US, then starts the VM.
  *   - That never passes over a *former owner*: a host whose VM was removed, and which has not shown
- *     since that it knows. It may restart that guest in place (clusterd/own_guests.h), so a guest that
+ *     since that it knows. It may restart that guest in place (clusterd/jobs/own_guests.h), so a guest that
  *     is missing there proves nothing. The new VM may be the same one under another name and UUID.
  *
  * A host that never joined counts as one that is away. One that went down as announced is off.
