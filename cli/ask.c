@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends requests, and reports failures with their cause and the next step. */
 #include "cli/cli.h"
-#include "cli/commands.h"
-#include "cli/format.h"
-#include "cli/notice.h"
-#include "cli/protection_lost.h"
+#include "cli/parse/commands.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
+#include "cli/output/protection_lost.h"
 #include "setup/host.h"
-#include "cli/outcome.h"
-#include "cli/document.h"
+#include "cli/output/outcome.h"
+#include "cli/output/document.h"
 #include "proto/op_text.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 #include "cli/await.h"
 
 #include "base/clock.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/pause.h"
 
 #include <stdarg.h>

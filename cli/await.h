@@ -19,7 +19,7 @@
 #ifndef HV_CLI_AWAIT_H
 #define HV_CLI_AWAIT_H
 
-#include "cli/progress.h"
+#include "cli/output/progress.h"
 #include "cli/steady.h"
 
 #define AWAIT_SLOW_MS 500 /* the pause for work that takes hours */

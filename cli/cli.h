@@ -14,7 +14,7 @@
 #define HV_CLI_CLI_H
 
 #include "base/client.h"
-#include "cli/options.h"
+#include "cli/parse/options.h"
 #include "proto/control.pb-c.h"
 #include "proto/role.h"
 
@@ -277,7 +277,7 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv);
 #define LIST(...)
 #define VM_ASK(...)
 #define NODE_ASK(...)
-#include "cli/command_rows.h"
+#include "cli/parse/command_rows.h"
 #undef COMMAND
 #undef DESTROYS
 #undef LIST

@@ -2,8 +2,8 @@
 #include "cli/stored.h"
 
 #include "base/text.h"
-#include "cli/backup.h"
-#include "cli/commands.h"
+#include "cli/config_backup/backup.h"
+#include "cli/parse/commands.h"
 #include "cli/snapshot.h"
 #include "resource/state/network.h"
 

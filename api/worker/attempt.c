@@ -4,7 +4,7 @@
 #include "api/worker/hint.h"
 #include "api/worker/outputs.h"
 #include "base/file.h"
-#include "cli/document.h"
+#include "cli/output/document.h"
 
 #include <jansson.h>
 #include <poll.h>

@@ -8,7 +8,7 @@
 #include "base/frame_io.h"
 #include "api/worker/pieces.h"
 #include "api/worker/redfish.h"
-#include "cli/document.h"
+#include "cli/output/document.h"
 #include "proto/message.h"
 
 #include <inttypes.h>

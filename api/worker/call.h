@@ -3,7 +3,7 @@
 #ifndef HV_API_WORKER_CALL_H
 #define HV_API_WORKER_CALL_H
 
-#include "cli/caller.h"
+#include "cli/access/caller.h"
 #include "proto/api.pb-c.h"
 
 #define CALL_JSON_MAX (1 << 20)	 /* a body of parameters, a message, and any file of lower roles */

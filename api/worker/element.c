@@ -3,7 +3,7 @@
 
 #include "api/worker/attempt.h"
 #include "api/worker/line.h"
-#include "cli/config/field.h"
+#include "cli/apply/field.h"
 
 #include <strings.h>
 

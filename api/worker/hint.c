@@ -4,10 +4,10 @@
 #include "api/worker/objects.h"
 #include "api/worker/parameters.h"
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/config/field.h"
-#include "cli/fault.h"
-#include "cli/option_rows.h"
+#include "cli/parse/commands.h"
+#include "cli/apply/field.h"
+#include "cli/output/fault.h"
+#include "cli/parse/option_rows.h"
 
 #define PROGRAM "hvcluster "
 #define SAME "the same command"
@@ -149,7 +149,7 @@ static json_t *request_of_advice(const json_t *advice)
 	return request;
 }
 
-/* `about` and `remedies` (cli/fault.h) name the route's parameters, and no option that it lacks. */
+/* `about` and `remedies` (cli/output/fault.h) name the route's parameters, and no option that it lacks. */
 static void name_parameters(const struct route *route, json_t *error)
 {
 	const json_t *remedies = json_object_get(error, "remedies");

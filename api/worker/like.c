@@ -3,7 +3,7 @@
 
 #include "api/worker/attempt.h"
 #include "api/worker/line.h"
-#include "cli/config/kind.h"
+#include "cli/apply/kind.h"
 
 static const char *secret_in(const json_t *like, const struct config_field *fields)
 {

@@ -2,10 +2,10 @@
 #include "api/worker/line.h"
 
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/format.h"
-#include "cli/keys.h"
-#include "cli/option_rows.h"
+#include "cli/parse/commands.h"
+#include "cli/output/format.h"
+#include "cli/parse/keys.h"
+#include "cli/parse/option_rows.h"
 #include "proto/tags.h"
 
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 #define HV_API_WORKER_LINE_H
 
 #include "api/worker/parameters.h"
-#include "cli/caller.h"
+#include "cli/access/caller.h"
 
 #define LINE_BODY "body" /* the name of the file of SHAPE_BODY */
 

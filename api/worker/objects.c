@@ -6,8 +6,8 @@
 #include "api/worker/line.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/config/config.h"
+#include "cli/parse/commands.h"
+#include "cli/apply/config.h"
 #include "proto/api.h"
 #include "proto/tags.h"
 

@@ -8,11 +8,11 @@
 #include "api/worker/page.h"
 #include "api/worker/parameters.h"
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/config/config.h"
-#include "cli/gate.h"
-#include "cli/option_rows.h"
-#include "cli/schema.h"
+#include "cli/parse/commands.h"
+#include "cli/apply/config.h"
+#include "cli/access/gate.h"
+#include "cli/parse/option_rows.h"
+#include "cli/output/schema.h"
 
 #include <ctype.h>
 #include <jansson.h>

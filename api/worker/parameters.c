@@ -2,10 +2,10 @@
 #include "api/worker/parameters.h"
 
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/gate.h"
-#include "cli/keys.h"
-#include "cli/option_rows.h"
+#include "cli/parse/commands.h"
+#include "cli/access/gate.h"
+#include "cli/parse/keys.h"
+#include "cli/parse/option_rows.h"
 
 #include <ctype.h>
 

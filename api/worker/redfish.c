@@ -3,9 +3,9 @@
 
 #include "api/worker/attempt.h"
 #include "base/clock.h"
-#include "cli/config/field.h"
+#include "cli/apply/field.h"
 #include "cli/pause.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 #include "proto/redfish.h"
 
 #include <ctype.h>

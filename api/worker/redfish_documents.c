@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The JSON documents of redfish.h. */
 #include "api/worker/redfish.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 #include "proto/redfish.h"
 
 #include <jansson.h>

@@ -9,7 +9,7 @@
 #include "api/worker/session.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "proto/api.h"
 
 #include <jansson.h>

@@ -3,8 +3,8 @@
 
 #include "api/worker/parameters.h"
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/gate.h"
+#include "cli/parse/commands.h"
+#include "cli/access/gate.h"
 #include "proto/firewall_rule.h"
 #include "proto/tags.h"
 

@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/frame_io.h"
 #include "base/text.h"
-#include "cli/document.h"
+#include "cli/output/document.h"
 #include "proto/api.h"
 #include "proto/message.h"
 

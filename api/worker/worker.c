@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "base/frame_io.h"
 #include "base/text.h"
-#include "cli/gate.h"
+#include "cli/access/gate.h"
 #include "proto/api.h"
 
 #include <grp.h>

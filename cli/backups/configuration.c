@@ -4,9 +4,9 @@
 
 #include "base/size.h"
 #include "cli/backups/lookup.h"
-#include "cli/cmd_backup.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/config_backup/cmd_backup.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "proto/configuration_id.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@
 #ifndef HV_CLI_BACKUPS_CONFIGURATION_H
 #define HV_CLI_BACKUPS_CONFIGURATION_H
 
-#include "cli/backup.h"
+#include "cli/config_backup/backup.h"
 #include "cli/backups/lookup.h"
 
 /* The one whose id begins so, or with NULL the newest. NULL: see *ret_rc. */

@@ -5,7 +5,7 @@
  */
 #include "base/size.h"
 #include "cli/backups/files.h"
-#include "cli/new_file.h"
+#include "cli/output/new_file.h"
 
 #include <errno.h>
 #include <jansson.h>

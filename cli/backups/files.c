@@ -5,9 +5,9 @@
 #include "base/clock.h"
 #include "base/frame_io.h"
 #include "base/size.h"
-#include "cli/document.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/document.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 
 #include <jansson.h>

@@ -7,7 +7,7 @@
 #define HV_CLI_BACKUPS_FILES_H
 
 #include "cli/backups/lookup.h"
-#include "cli/progress.h"
+#include "cli/output/progress.h"
 #include "proto/guestfiles.pb-c.h"
 
 /* Begins zeroed. */

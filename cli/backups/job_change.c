@@ -9,8 +9,8 @@
 #include "cli/backups/jobs.h"
 #include "cli/backups/lookup.h"
 #include "cli/confirm.h"
-#include "cli/fault.h"
-#include "cli/notice.h"
+#include "cli/output/fault.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 
 #include <jansson.h>

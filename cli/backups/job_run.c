@@ -4,8 +4,8 @@
 #include "base/plural.h"
 #include "cli/await.h"
 #include "cli/backups/lookup.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "cli/vm/labels.h"
 #include "proto/message.h"
 #include "resource/state/backup.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
 
 #include "base/text.h"
 #include "cli/backups/lookup.h"
-#include "cli/format.h"
-#include "cli/show.h"
+#include "cli/output/format.h"
+#include "cli/output/show.h"
 
 #include <jansson.h>
 #include <string.h>

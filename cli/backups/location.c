@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/text.h"
 #include "cli/backups/location.h"
-#include "cli/path_word.h"
+#include "cli/parse/path_word.h"
 
 #include "proto/storage_kind.h"
 #include "storage/innermost.h"

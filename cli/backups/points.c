@@ -4,9 +4,9 @@
 
 #include "base/size.h"
 #include "cli/confirm.h"
-#include "cli/format.h"
-#include "cli/notice.h"
-#include "cli/projects.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
+#include "cli/access/projects.h"
 #include "proto/damaged_disk.h"
 
 #include <jansson.h>

@@ -6,7 +6,7 @@
 #include "cli/backups/location.h"
 #include "cli/backups/usage.h"
 #include "cli/confirm.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/query_pending.h"
 #include "proto/message.h"
 #include "resource/state/backup.h"

@@ -5,8 +5,8 @@
 #include "base/plural.h"
 #include "base/text.h"
 #include "cli/confirm.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "cli/trash/trash.h"
 #include "proto/message.h"
 

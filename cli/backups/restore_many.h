@@ -11,7 +11,7 @@
 #define HV_CLI_BACKUPS_RESTORE_MANY_H
 
 #include "cli/backups/restore.h"
-#include "cli/capture.h"
+#include "cli/output/capture.h"
 
 enum many_stage {
 	MANY_PLANNED,

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/await.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/pause.h"
 #include "cli/stats/archived_op.h"
 #include "cli/vm/order.h"

@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "cli/await.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 #include "resource/state/restore_list.h"
 

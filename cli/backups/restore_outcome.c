@@ -3,8 +3,8 @@
 
 #include "base/text.h"
 #include "cli/backups/salvage.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "cli/vm/labels.h"
 #include "proto/tags.h"
 #include "resource/state/backup.h"

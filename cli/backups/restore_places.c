@@ -3,11 +3,11 @@
 #include "cli/backups/restore.h"
 
 #include "base/clock.h"
-#include "cli/storages.h"
+#include "cli/storage/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
 #include "storage/innermost.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #define BANDWIDTH_MIN (64 << 10)
 #define PLACE_HINT "--place vdb=STORAGE, or --place vdb=/srv/big"

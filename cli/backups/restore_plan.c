@@ -3,8 +3,8 @@
 #include "cli/backups/restore.h"
 
 #include "cli/backups/salvage.h"
-#include "cli/format.h"
-#include "cli/projects.h"
+#include "cli/output/format.h"
+#include "cli/access/projects.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/write_check.h"
 #include "proto/new_files.h"

@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 #include "cli/backups/remains.h"
-#include "cli/notice.h"
-#include "cli/storages.h"
+#include "cli/output/notice.h"
+#include "cli/storage/storages.h"
 #include "proto/message.h"
 
 /* The storages, once the hosts have looked at them. A new answer is kept in *ret_fresh. */

@@ -2,8 +2,8 @@
 #include "cli/backups/safety.h"
 
 #include "cli/backups/location.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "cli/query_pending.h"
 #include "proto/message.h"
 

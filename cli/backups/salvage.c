@@ -3,8 +3,8 @@
 
 #include "base/plural.h"
 #include "base/size.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 
 #include <inttypes.h>

@@ -4,7 +4,7 @@
 #include "base/file.h"
 #include "base/utf8.h"
 #include "cli/file.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 
 #include <ctype.h>
 #include <fcntl.h>

@@ -6,8 +6,8 @@
 #include "base/text.h"
 #include "cli/backups/usage.h"
 #include "cli/backups/salvage.h"
-#include "cli/format.h"
-#include "cli/show.h"
+#include "cli/output/format.h"
+#include "cli/output/show.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -14,15 +14,15 @@
 #include "cli/backups/safety.h"
 #include "cli/backups/secrets.h"
 #include "cli/backups/usage.h"
-#include "cli/format.h"
-#include "cli/notice.h"
-#include "cli/storages.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
+#include "cli/storage/storages.h"
 #include "cli/stored.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "resource/state/level.h"
-#include "cli/document.h"
-#include "cli/values.h"
+#include "cli/output/document.h"
+#include "cli/parse/values.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -5,8 +5,8 @@
  */
 #include "cli/backups/lookup.h"
 #include "cli/backups/secrets.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 
 #include <jansson.h>
 #include <string.h>

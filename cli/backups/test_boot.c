@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `backups test` and `backups screenshot`. */
 #include "cli/backups/points.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "cli/vm/screenshot.h"
 
 #include <string.h>

@@ -2,10 +2,10 @@
 #include "cli/backups/usage.h"
 
 #include "base/size.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/configuration_id.h"
 #include "resource/state/backup.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #define HV_CLI_BACKUPS_USAGE_H
 
 #include "cli/backups/lookup.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 
 enum holder {
 	HOLDER_PRESENT,

@@ -2,10 +2,10 @@
 /* device add, set and remove. */
 #include "base/text.h"
 #include "cli/device/devices.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/pause.h"
 #include "cli/query.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 #include "proto/message.h"
 #include "resource/state/device.h"
 

@@ -3,7 +3,7 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/device/devices.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
 #include "proto/message.h"
 

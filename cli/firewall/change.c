@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* firewall add, set and remove, and the guards of `nic set`. */
 #include "base/text.h"
-#include "cli/fault.h"
-#include "cli/notice.h"
+#include "cli/output/fault.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/state/name_list.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* firewall list and firewall show, with the hosts' counters. */
 #include "base/text.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
 #include "proto/filter.pb-c.h"
 #include "proto/message.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* image add. */
 #include "base/size.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/image/lookup.h"
 #include "cli/image/store.h"
-#include "cli/notice.h"
-#include "cli/storages.h"
+#include "cli/output/notice.h"
+#include "cli/storage/storages.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"

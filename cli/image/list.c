@@ -2,7 +2,7 @@
 /* image list and image remove. */
 #include "base/size.h"
 #include "cli/confirm.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/image/lookup.h"
 #include "proto/message.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/image/lookup.h"
 
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/image_name.h"
 
 #include <errno.h>

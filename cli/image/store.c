@@ -7,10 +7,10 @@
 #include "cli/file.h"
 #include "cli/image/source.h"
 #include "cli/image/upload.h"
-#include "cli/new_file.h"
-#include "cli/progress.h"
+#include "cli/output/new_file.h"
+#include "cli/output/progress.h"
 #include "cli/query.h"
-#include "cli/storages.h"
+#include "cli/storage/storages.h"
 #include "proto/image_name.h"
 #include "storage/room.h"
 

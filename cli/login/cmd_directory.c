@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster access directory set|show|lookup|remove */
 #include "base/text.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/login/given.h"
 #include "cli/login/job.h"
-#include "cli/notice.h"
-#include "cli/show.h"
+#include "cli/output/notice.h"
+#include "cli/output/show.h"
 #include "cli/stored.h"
 #include "proto/message.h"
 #include "resource/state/login.h"

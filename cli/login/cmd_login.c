@@ -2,8 +2,8 @@
 /* hvcluster access login list|remove */
 #include "base/text.h"
 #include "cli/cli.h"
-#include "cli/format.h"
-#include "cli/show.h"
+#include "cli/output/format.h"
+#include "cli/output/show.h"
 
 #define GROUPS_SHOWN 5
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster access provider set|show|remove */
 #include "base/text.h"
-#include "cli/cmd_api.h"
-#include "cli/format.h"
+#include "cli/access/cmd_api.h"
+#include "cli/output/format.h"
 #include "cli/login/given.h"
 #include "cli/login/job.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/stored.h"
 #include "proto/message.h"
 #include "resource/state/login.h"

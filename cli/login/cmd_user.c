@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster access user add|list|set|remove */
 #include "base/text.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/login/given.h"
 #include "cli/login/password.h"
-#include "cli/notice.h"
-#include "cli/show.h"
+#include "cli/output/notice.h"
+#include "cli/output/show.h"
 #include "cli/stored.h"
 #include "proto/message.h"
 

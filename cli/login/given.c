@@ -2,9 +2,9 @@
 #include "cli/login/given.h"
 
 #include "base/text.h"
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "cli/file.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 #include "resource/state/login.h"
 

@@ -4,9 +4,9 @@
 
 #include "base/text.h"
 #include "cli/confirm.h"
-#include "cli/fault.h"
+#include "cli/output/fault.h"
 #include "cli/lun/change.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 #include "storage/lvm/wwid.h"
 

@@ -5,9 +5,9 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/await.h"
-#include "cli/backup.h"
+#include "cli/config_backup/backup.h"
 #include "cli/lun/lun.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/pause.h"
 #include "proto/message.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `storage grow`: by what its LUNs have grown, or by a further LUN. */
 #include "base/text.h"
-#include "cli/fault.h"
+#include "cli/output/fault.h"
 #include "cli/lun/change.h"
-#include "cli/storages.h"
+#include "cli/storage/storages.h"
 #include "proto/message.h"
 #include "storage/lvm/wwid.h"
 

@@ -3,7 +3,7 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/lun/survey.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 #include "storage/lvm/luns.h"
 

@@ -4,7 +4,7 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/lun/lun.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 #include "storage/lvm/label.h"
 #include "storage/lvm/wwid.h"

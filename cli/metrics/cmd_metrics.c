@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `hvcluster metrics`. A clusterd that is dead, hangs or has no quorum is a result, not an error. */
 #include "base/file.h"
-#include "cli/caller.h"
+#include "cli/access/caller.h"
 #include "cli/cli.h"
-#include "cli/output_file.h"
+#include "cli/output/output_file.h"
 #include "cli/metrics/cluster_metrics.h"
-#include "cli/storages.h"
-#include "cli/usage.h"
+#include "cli/storage/storages.h"
+#include "cli/storage/usage.h"
 #include "pki/pki.h"
 #include "proto/message.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/metrics/exposition.h"
 
-#include "cli/format.h"
+#include "cli/output/format.h"
 
 #include <inttypes.h>
 #include <string.h>

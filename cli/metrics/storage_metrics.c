@@ -2,8 +2,8 @@
 /* Metrics of disks and storages. A figure that is not known has no sample. */
 #include "cli/metrics/cluster_metrics.h"
 
-#include "cli/format.h"
-#include "cli/usage.h"
+#include "cli/output/format.h"
+#include "cli/storage/usage.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "cli/recover/plan.h"
 
 #include "base/text.h"
-#include "cli/restore_local.h"
+#include "cli/config_backup/restore_local.h"
 #include "proto/damaged_disk.h"
 #include "proto/point_facts.h"
 #include "proto/storage_kind.h"

@@ -3,7 +3,7 @@
 #ifndef HV_CLI_RECOVER_INVENTORY_H
 #define HV_CLI_RECOVER_INVENTORY_H
 
-#include "cli/backup.h"
+#include "cli/config_backup/backup.h"
 #include "cli/backups/lookup.h"
 
 struct stored_vm {

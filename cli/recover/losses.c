@@ -3,7 +3,7 @@
 #include "cli/recover/plan.h"
 
 #include "cli/backups/location.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "proto/tags.h"
 
 #include <stdarg.h>

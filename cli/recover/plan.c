@@ -2,8 +2,8 @@
 #include "cli/recover/plan.h"
 
 #include "base/clock.h"
-#include "cli/progress.h"
-#include "cli/restore_replica.h"
+#include "cli/output/progress.h"
+#include "cli/config_backup/restore_replica.h"
 
 void recovery_done(struct recovery *r)
 {

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "cli/backups/remains.h"
 #include "cli/recover/inventory.h"
-#include "cli/restore_plan.h"
+#include "cli/config_backup/restore_plan.h"
 #include "cli/snapshot.h"
 #include "proto/message.h"
 

@@ -4,8 +4,8 @@
 
 #include "cli/backups/restore.h"
 #include "cli/confirm.h"
-#include "cli/document.h"
-#include "cli/notice.h"
+#include "cli/output/document.h"
+#include "cli/output/notice.h"
 
 #include <sys/prctl.h>
 

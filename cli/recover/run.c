@@ -4,8 +4,8 @@
 
 #include "base/clock.h"
 #include "cli/backups/restore_many.h"
-#include "cli/cmd_restore.h"
-#include "cli/notice.h"
+#include "cli/config_backup/cmd_restore.h"
+#include "cli/output/notice.h"
 #include "resource/controller/admission.h"
 
 /* The options that `backups restore` would have. */

@@ -3,8 +3,8 @@
 #include "cli/recover/plan.h"
 
 #include "base/size.h"
-#include "cli/cmd_restore.h"
-#include "cli/format.h"
+#include "cli/config_backup/cmd_restore.h"
+#include "cli/output/format.h"
 
 static const char *const actions[] = {[RECOVER_RESTORE] = "restore",
 				      [RECOVER_KEEP] = "keep",

@@ -2,7 +2,7 @@
 /* The storages and backup targets of the stored configuration, as the new hosts find them. */
 #include "cli/recover/plan.h"
 
-#include "cli/restore_replica.h"
+#include "cli/config_backup/restore_replica.h"
 #include "proto/storage_kind.h"
 #include "resource/placement/storage.h"
 

@@ -3,7 +3,7 @@
 #include "cli/recover/plan.h"
 
 #include "cli/backups/restore_sites.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "proto/point_facts.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/vm/vm_attribute.h"

@@ -2,7 +2,7 @@
 /* The data that `replica failover` and `replica discard` lose (cli/confirm.h). Each text has at least a line. */
 #include "cli/backups/lookup.h"
 #include "cli/confirm.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/replica/replicas.h"
 #include "cli/replica/switch.h"
 

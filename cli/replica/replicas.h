@@ -4,7 +4,7 @@
 #define HV_CLI_REPLICA_REPLICAS_H
 
 #include "cli/cli.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 
 #include <string.h>
 

@@ -2,14 +2,14 @@
 /* replica set, pause, resume, resync and remove. */
 #include "cli/replica/settings.h"
 
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
 #include "cli/replica/replicas.h"
-#include "cli/types.h"
+#include "cli/parse/types.h"
 #include "cli/vm/labels.h"
 #include "proto/message.h"
 #include "resource/state/replica.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 /* ---- the options */
 

@@ -4,12 +4,12 @@
 
 #include "base/size.h"
 #include "cli/replica/replicas.h"
-#include "cli/show.h"
+#include "cli/output/show.h"
 #include "resource/controller/replica/stranger.h"
 #include "setup/address.h"
 #include "setup/site/dial.h"
 #include "setup/token.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #define LOOK "hvcluster site list"
 

@@ -3,7 +3,7 @@
 #include "cli/replica/site.h"
 
 #include "base/clock.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/pause.h"
 #include "cli/replica/replicas.h"
 #include "pki/nodes.h"

@@ -3,10 +3,10 @@
 
 #include "base/plural.h"
 #include "cli/backups/lookup.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/replica/replicas.h"
-#include "cli/show.h"
-#include "cli/show_protection.h"
+#include "cli/output/show.h"
+#include "cli/output/show_protection.h"
 #include "cli/stats/figures.h"
 #include "proto/host_copy.h"
 

@@ -3,7 +3,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/backups/restore.h"
 #include "cli/confirm.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/replica/replicas.h"
 #include "cli/replica/switch.h"
 #include "cli/vm/write_check.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The commands of users, the directory, single sign-on and logins (cli/command_rows.h). */
+/* The commands of users, the directory, single sign-on and logins (cli/parse/command_rows.h). */
 /* clang-format off */
 COMMAND("access", "user add", "NAME", "add a user who logs in to the web page with a password",
 	"Without --password-file the command makes a password, and prints it once. Only a user with a grant can log in;\n"

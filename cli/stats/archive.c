@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/stats/archive.h"
 
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 
 enum hv_rc archive_ask(struct cli *cli, enum query_number kind, const ProtobufCMessage *request,
 		       bool tell, struct host_replies *ret)

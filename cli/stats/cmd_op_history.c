@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `op history`: who did what, from the archives of all hosts. */
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "cli/stats/archive.h"
 #include "proto/archive.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 #include "proto/message.h"
 
 #include <inttypes.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm stats`, `host stats` and `storage stats`: the load of an hour up to a year, from the archives. */
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/stats/archive.h"
 #include "cli/stats/figures.h"
 #include "proto/archive.h"
 #include "proto/storage_kind.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `hvcluster top`: live on a terminal, once otherwise. */
 #include "base/clock.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/stats/screen.h"
 #include "cli/stats/top_tables.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef HV_CLI_STATS_FIGURES_H
 #define HV_CLI_STATS_FIGURES_H
 
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "proto/archive.h"
 #include "proto/stats.pb-c.h"
 

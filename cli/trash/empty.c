@@ -4,7 +4,7 @@
 
 #include "base/size.h"
 #include "cli/confirm.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 
 /* The time up to which the question named entries. Entries that arrive later stay. */

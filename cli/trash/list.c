@@ -5,8 +5,8 @@
 #include "base/plural.h"
 #include "base/size.h"
 #include "base/text.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 
 #define PASSING_MS 3000

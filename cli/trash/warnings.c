@@ -2,7 +2,7 @@
 /* Warnings of other commands about the trash entries that they affect. */
 #include "cli/trash/trash.h"
 
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 
 static void look(struct cli *cli, struct trash_view *view)
 {

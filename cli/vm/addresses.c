@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm addresses`. */
 #include "cli/await.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <jansson.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm adopt: `vm add` with the definition that libvirt has on one of the hosts. */
-#include "cli/notice.h"
-#include "cli/projects.h"
+#include "cli/output/notice.h"
+#include "cli/access/projects.h"
 #include "cli/query.h"
 #include "cli/vm/disk_host.h"
 #include "cli/vm/labels.h"

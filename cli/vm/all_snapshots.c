@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "base/size.h"
-#include "cli/format.h"
-#include "cli/usage.h"
+#include "cli/output/format.h"
+#include "cli/storage/usage.h"
 #include "proto/storage_kind.h"
 
 #include <jansson.h>

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/change.h"
 
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "cli/image/lookup.h"
-#include "cli/notice.h"
-#include "cli/path_word.h"
+#include "cli/output/notice.h"
+#include "cli/parse/path_word.h"
 #include "cli/query.h"
-#include "cli/secure_boot.h"
-#include "cli/storages.h"
+#include "cli/vm/secure_boot.h"
+#include "cli/storage/storages.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <jansson.h>
 #include <string.h>

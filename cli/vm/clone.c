@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm clone. */
-#include "cli/projects.h"
+#include "cli/access/projects.h"
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 
 #include <string.h>
 

@@ -8,8 +8,8 @@
  */
 #include "base/text.h"
 #include "cli/confirm.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "cli/vm/change.h"
 #include "cli/vm/cloud_settings.h"
 #include "cli/vm/new_vm.h"

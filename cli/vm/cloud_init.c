@@ -3,7 +3,7 @@
 #include "base/text_decode.h"
 #include "cli/file.h"
 #include "cli/login/password.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/vm/cloud_settings.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/ssh_key.h"

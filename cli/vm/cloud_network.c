@@ -3,7 +3,7 @@
 #include "cli/vm/new_vm.h"
 
 #include "base/subnet.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 
 #include <arpa/inet.h>
 #include <jansson.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands `vm snapshot-*`. */
-#include "cli/format.h"
-#include "cli/show.h"
+#include "cli/output/format.h"
+#include "cli/output/show.h"
 #include "cli/vm/all_snapshots.h"
 #include "cli/vm/task.h"
 #include "proto/snapshot.pb-c.h"

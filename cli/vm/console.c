@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm console`. When the stream ends, the cluster is asked again where the VM is. */
 #include "base/frame_io.h"
-#include "cli/caller.h"
-#include "cli/notice.h"
+#include "cli/access/caller.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
 #include "cli/vm/raw_terminal.h"
 #include "cli/vm/retry.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm create. */
 #include "base/size.h"
-#include "cli/notice.h"
-#include "cli/projects.h"
-#include "cli/storages.h"
+#include "cli/output/notice.h"
+#include "cli/access/projects.h"
+#include "cli/storage/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
 #include "proto/storage_kind.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <jansson.h>
 

@@ -2,10 +2,10 @@
 /* `disk move`. */
 #include "cli/vm/disk_move.h"
 
-#include "cli/path_word.h"
+#include "cli/parse/path_word.h"
 #include "cli/vm/task.h"
 #include "proto/message.h"
-#include "cli/values.h"
+#include "cli/parse/values.h"
 
 #include <string.h>
 

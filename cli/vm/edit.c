@@ -2,7 +2,7 @@
 /* `vm edit`. The editor's file is deleted only when the cluster has taken its text. */
 #include "base/child.h"
 #include "cli/file.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/vm/change.h"
 #include "proto/text_digest.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm export, vm rename, vm template and vm remove --delete-disks. */
 #include "base/clock.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"

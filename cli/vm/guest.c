@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm info`, `vm time` and `vm exec`. The VM's host has cleaned the guest's text. */
 #include "cli/file.h"
-#include "cli/format.h"
-#include "cli/notice.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
 
 #include <jansson.h>

@@ -2,9 +2,9 @@
 /* vm import: one of our exports as it is, and a VM of another product by way of `vm create`'s spec. */
 #include "cli/vm/import.h"
 
-#include "cli/format.h"
-#include "cli/notice.h"
-#include "cli/projects.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
+#include "cli/access/projects.h"
 #include "proto/guest_os.h"
 
 #include <ctype.h>

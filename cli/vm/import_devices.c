@@ -3,7 +3,7 @@
 #include "cli/vm/import.h"
 
 #include "base/text.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "proto/guest_os.h"
 
 #include <net/if.h>

@@ -8,8 +8,8 @@
 #include "base/plural.h"
 #include "base/size.h"
 #include "base/text.h"
-#include "cli/capture.h"
-#include "cli/format.h"
+#include "cli/output/capture.h"
+#include "cli/output/format.h"
 
 #define READY "ready"
 #define IMPORTED "imported"

@@ -3,8 +3,8 @@
 #include "cli/vm/import.h"
 
 #include "base/text.h"
-#include "cli/notice.h"
-#include "cli/storages.h"
+#include "cli/output/notice.h"
+#include "cli/storage/storages.h"
 #include "cli/vm/disk_move.h"
 #include "proto/storage_kind.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/size.h"
 #include "base/text.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 
 static json_t *disk_report(const struct import *im, size_t i)
 {

@@ -7,9 +7,9 @@
 #include "base/utf8.h"
 #include "cli/backups/lookup.h"
 #include "cli/file.h"
-#include "cli/format.h"
-#include "cli/notice.h"
-#include "cli/projects.h"
+#include "cli/output/format.h"
+#include "cli/output/notice.h"
+#include "cli/access/projects.h"
 #include "proto/tags.h"
 
 #include <jansson.h>

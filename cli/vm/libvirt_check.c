@@ -2,7 +2,7 @@
 #include "cli/vm/libvirt_check.h"
 
 #include "base/text.h"
-#include "cli/notice.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
 #include "proto/phrases.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm list. */
-#include "cli/projects.h"
+#include "cli/access/projects.h"
 #include "cli/query.h"
 #include "cli/stats/figures.h"
 #include "cli/vm/bulk.h"

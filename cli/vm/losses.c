@@ -5,7 +5,7 @@
  */
 #include "base/plural.h"
 #include "cli/confirm.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/trash/trash.h"
 
 #include <string.h>

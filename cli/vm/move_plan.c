@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/plural.h"
 #include "cli/query.h"
-#include "cli/what_if.h"
+#include "cli/placement/what_if.h"
 #include "proto/message.h"
 #include "proto/move_obstacles.h"
 

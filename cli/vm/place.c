@@ -2,8 +2,8 @@
 /* Chooses the storage of a new VM's disks, and names it in the VmSpec as a folder or as a pool. */
 #include "cli/vm/new_vm.h"
 
-#include "cli/notice.h"
-#include "cli/projects.h"
+#include "cli/output/notice.h"
+#include "cli/access/projects.h"
 #include "proto/volume_name.h"
 
 bool new_vm_fits_storage(const Hv__StorageItem *s)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm remove. The definition is put beside the disks first, because the cluster has the only one. */
 #include "cli/confirm.h"
-#include "cli/fault.h"
-#include "cli/notice.h"
+#include "cli/output/fault.h"
+#include "cli/output/notice.h"
 #include "cli/query.h"
 
 #include <string.h>

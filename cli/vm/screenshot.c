@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/screenshot.h"
 
-#include "cli/format.h"
-#include "cli/output_file.h"
+#include "cli/output/format.h"
+#include "cli/output/output_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

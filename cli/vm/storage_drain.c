@@ -3,8 +3,8 @@
 #include "cli/vm/storage_drain.h"
 
 #include "base/plural.h"
-#include "cli/notice.h"
-#include "cli/usage.h"
+#include "cli/output/notice.h"
+#include "cli/storage/usage.h"
 #include "cli/vm/disk_move.h"
 #include "proto/message.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "cli/query.h"
-#include "cli/usage.h"
+#include "cli/storage/usage.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm systems`: the table of proto/guest_os.h. */
 #include "cli/cli.h"
-#include "cli/document.h"
+#include "cli/output/document.h"
 #include "proto/guest_os.h"
 
 #include <jansson.h>

@@ -62,7 +62,7 @@ static bool of_vm(const void *v, void *item)
 	return sight_knows_vm(v, vm_named(v, text_of(item, "name")));
 }
 
-/* The note of `apply` names the VM that this one was cloned from (cli/config/origin.c). */
+/* The note of `apply` names the VM that this one was cloned from (cli/apply/origin.c). */
 static bool has_foreign_origin(const struct view *v, const char *origin)
 {
 	json_auto_t *note = json_loads(origin, JSON_REJECT_DUPLICATES, NULL);

@@ -12,7 +12,7 @@ import { status } from "../lib/store.js";
 
 const SEVERAL_HOSTS = "*";
 const COMMON_AGENTS = ["fence_ipmilan", "fence_redfish", "fence_idrac", "fence_ilo5", "fence_apc", "fence_sbd", "fence_scsi"];
-/** The keys that cli/cmd_fence.c refuses. Its refusal would come after the secret has been on a command line. */
+/** The keys that cli/fence/cmd_fence.c refuses. Its refusal would come after the secret has been on a command line. */
 const SECRET_KEY = /passw|passphrase|secret|token|community|priv_key|hmac/i;
 
 /** @param {string} line KEY=VALUE */

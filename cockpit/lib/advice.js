@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The next step that an answer advises (cli/advice.h), as a button or a link.
+// The next step that an answer advises (cli/output/advice.h), as a button or a link.
 import { openDialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { pageOfCommand } from "./hints.js";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Puts a command's errors and obstacles at the fields of a dialog, and names its options by the fields' labels.
-// The command says what each is about (cli/fault.h). The fields are found in the dialog's view, so no dialog lists them.
+// The command says what each is about (cli/output/fault.h). The fields are found in the dialog's view, so no dialog lists them.
 import { CliError } from "./cli.js";
 import { h } from "./dom.js";
 import { optionsIn, waysOf, waysView, withLinks } from "./hints.js";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * origin.h - the note in <metadata> that says what `apply` has made a VM from (cli/config/origin.c):
+ * origin.h - the note in <metadata> that says what `apply` has made a VM from (cli/apply/origin.c):
  *
  *   <hvcluster:origin secret_digests="...">{"template":"debian"}</hvcluster:origin>
  *

@@ -7,9 +7,9 @@
  */
 #include "api/worker/parameters.h"
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/option_rows.h"
-#include "cli/schema.h"
+#include "cli/parse/commands.h"
+#include "cli/parse/option_rows.h"
+#include "cli/output/schema.h"
 
 #include <inttypes.h>
 #include <jansson.h>

@@ -11,7 +11,7 @@
  * its history. Those of format 1 cover sentences: there --record works only as long as no word has
  * changed.
  */
-#include "cli/history.h"
+#include "cli/debug/history.h"
 #include "quorum/log_store.h"
 #include "resource/brain.h"
 #include "resource/state/format1.h"

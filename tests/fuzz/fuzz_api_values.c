@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A route's number in two bytes, then any JSON as its parameters. No value may become an option. */
 #include "api/worker/line.h"
-#include "cli/commands.h"
-#include "cli/option_rows.h"
+#include "cli/parse/commands.h"
+#include "cli/parse/option_rows.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <jansson.h>

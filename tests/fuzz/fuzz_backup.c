@@ -6,8 +6,8 @@
  * An input that begins with 'h' is the file. Any other gets the right first line, so that what it
  * holds is looked at.
  */
-#include "cli/backup_file.h"
-#include "cli/restore_plan.h"
+#include "cli/config_backup/backup_file.h"
+#include "cli/config_backup/restore_plan.h"
 #include "proto/message.h"
 #include "resource/state/level.h"
 

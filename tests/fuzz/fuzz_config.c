@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Any bytes as the file of `apply`. What is read must also survive being written and read again. */
-#include "cli/caller.h"
-#include "cli/config/wish.h"
-#include "cli/config/yaml_write.h"
+#include "cli/access/caller.h"
+#include "cli/apply/wish.h"
+#include "cli/apply/yaml_write.h"
 #include "tests/fuzz/fuzz.h"
 
 /* The input must not name this machine's files. */

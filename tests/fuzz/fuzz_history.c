@@ -7,7 +7,7 @@
  * are put into the file with right headers and checksums, so that what they hold is looked at. The
  * first byte, if odd, has the bytes written as they are.
  */
-#include "cli/history.h"
+#include "cli/debug/history.h"
 #include "proto/wire.h"
 
 #include "tests/fuzz/fuzz.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Seeds of fuzz_event, fuzz_snapshot, fuzz_history and fuzz_backup, all of a small cluster. */
-#include "cli/backup.h"
+#include "cli/config_backup/backup.h"
 #include "proto/message.h"
 
 #include "tests/fuzz/seeds.h"

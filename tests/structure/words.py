@@ -11,8 +11,8 @@ NODE = re.compile(r"(?<![\w=|/.-])nodes?(?![\w|-]|\.\w)", re.I)
 # corosync's own terms: its list of hosts, and a host's number in it.
 COROSYNC = re.compile(r"node (list|id|%(u|zu|$))")
 # Files about corosync.conf, tables of words that users type, and stored formats.
-OTHER_FILES = ("setup/corosync_conf.c", "quorum/nodelist.c", "cli/cmd_adopt.c", "cli/abbreviation.c", "cli/commands.c",
-               "cli/foreign_words.c", "quorum/log_store_db.c", "clusterd/identity.c", "hypervisor/archive/db.c",
+OTHER_FILES = ("setup/corosync_conf.c", "quorum/nodelist.c", "cli/members/cmd_adopt.c", "cli/parse/abbreviation.c", "cli/parse/commands.c",
+               "cli/parse/foreign_words.c", "quorum/log_store_db.c", "clusterd/identity.c", "hypervisor/archive/db.c",
                "hypervisor/archive/action_table.c")
 # Values that programs match, names of JSON keys, and what corosync.conf calls a node.
 OTHER_TEXTS = re.compile(r"node( %s| show| release| resume| fence| )$|.*keys of --json|.*corosync\.conf has no node|.*\bnode list has")
@@ -22,7 +22,7 @@ PLANTED_HOSTS = [{"cli/bad.c": 'const char *bad = "the node is off";\n'},
 COMMAND = re.compile(r"(['`])?(?<![\w/.-])hvcluster((?: [a-z][a-z-]*\b){1,3})")
 OTHER_SOURCES = ("README.md", "doc/**/*.md", "man/*", "cockpit/**/*.js", "monitoring/*",
                  "clusterd/**/*", "setup/*", "hypervisor/programs/*")
-ROWS = {"cli/rows/hosts.h": 'COMMAND("host", "drain", "HOST")\n', "cli/commands.c": '{"node drain", "host", "drain"},\n'}
+ROWS = {"cli/rows/hosts.h": 'COMMAND("host", "drain", "HOST")\n', "cli/parse/commands.c": '{"node drain", "host", "drain"},\n'}
 PLANTED_TITLES = [{**ROWS, "cli/bad.c": 'const char *bad = "hvcluster node "\n\t"drain %s";\n'},
                   {**ROWS, "README.md": "    hvcluster host empty host2\n"},
                   {**ROWS, "cockpit/bad.js": "const bad = \"see 'hvcluster hots drain'\";\n"}]
@@ -56,7 +56,7 @@ def titles(src: str) -> tuple[set[str], set[str]]:
     rows = "".join(path.read_text("utf-8") for path in Path(src).glob("cli/rows/*.h"))
     present = {f"{group} {name}".strip() for group, name in re.findall(r'^(?:COMMAND|DESTROYS|LIST)\("(.*?)",\s*"(.*?)"', rows, re.M)}
     present |= {f"{'vm' if kind == 'VM' else 'host'} {name}" for kind, name in re.findall(r'^(VM|NODE)_ASK\("(.*?)"', rows, re.M)}
-    table = "".join(path.read_text("utf-8") for path in Path(src).glob("cli/commands.c"))
+    table = "".join(path.read_text("utf-8") for path in Path(src).glob("cli/parse/commands.c"))
     return present, set(re.findall(r'\{"([^"]+)", "\w+", "[^"]+"\}', table))
 
 

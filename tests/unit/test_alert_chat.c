@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Alerts as messages for chat services, and which service a URL belongs to. */
-#include "cli/alert_format.h"
+#include "cli/alerts/alert_format.h"
 #include "clusterd/alerts/alert_chat.h"
 #include "clusterd/alerts/alert_mail.h"
 

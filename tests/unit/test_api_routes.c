@@ -6,9 +6,9 @@
 #include "api/worker/page.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/document.h"
-#include "cli/gate.h"
+#include "cli/parse/commands.h"
+#include "cli/output/document.h"
+#include "cli/access/gate.h"
 #include "tests/unit/released_lists.h"
 
 #include <criterion/criterion.h>

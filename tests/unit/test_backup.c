@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Backup files, and restores into the real brain. */
-#include "cli/backup_file.h"
-#include "cli/restore_plan.h"
+#include "cli/config_backup/backup_file.h"
+#include "cli/config_backup/restore_plan.h"
 #include "clusterd/requests/backup_readers.h"
 #include "proto/message.h"
 #include "resource/placement/backup_host.h"

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "cli/cli.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "cli/steady.h"
 #include "clusterd/process/last_words.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A shortened option keeps its meaning when the command gets more options. */
-#include "cli/abbreviation.h"
-#include "cli/commands.h"
-#include "cli/option_rows.h"
+#include "cli/parse/abbreviation.h"
+#include "cli/parse/commands.h"
+#include "cli/parse/option_rows.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
@@ -135,7 +135,7 @@ Test(cli_abbreviations, every_option_has_an_age_and_a_name_that_meant_no_other)
 			const char *name = option_rows[*id].name;
 			_cleanup_free_ char *meant = abbreviation_expand(title, name);
 
-			cr_expect(meant, "cli/abbreviation.c: append \", %s\" to the row of \"%s\"",
+			cr_expect(meant, "cli/parse/abbreviation.c: append \", %s\" to the row of \"%s\"",
 				  name, title);
 			cr_expect(!meant || strcmp(meant, name) == 0,
 				  "%s --%s has meant --%s: choose another name", title, name,

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "cli/await.h"
 #include "cli/pause.h"
-#include "cli/setting_up.h"
+#include "cli/members/setting_up.h"
 #include "tests/unit/cli_check.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands for second copies and stored configurations. */
-#include "cli/backup_file.h"
+#include "cli/config_backup/backup_file.h"
 #include "cli/file.h"
 #include "proto/configuration_id.h"
 #include "tests/unit/cli_backup_hosts.h"

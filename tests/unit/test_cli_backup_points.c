@@ -2,7 +2,7 @@
 /* The commands that list, change and restore points. */
 #include "base/clock.h"
 #include "cli/backups/restore_sites.h"
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "cli/confirm.h"
 #include "setup/site/ask.h"
 #include "tests/unit/cli_backup_hosts.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* backups usage, backups prune, and a target's capacity and expiry. */
 #include "base/size.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "proto/configuration_id.h"
 #include "tests/unit/cli_backup_hosts.h"
 

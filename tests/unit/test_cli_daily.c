@@ -2,7 +2,7 @@
 /* What people and scripts meet every day: vm show and stop, events, set, node resume. */
 #include "base/clock.h"
 #include "cli/cli.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 #include "tests/unit/cli_check.h"
 
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/cli.h"
-#include "cli/format.h"
+#include "cli/output/format.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/format.h"
+#include "cli/output/format.h"
 
-#include "cli/output.h"
-#include "cli/progress.h"
+#include "cli/output/output.h"
+#include "cli/output/progress.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* NOUN VERB: former titles, hints for other tools' words, the help's topics, `show` and `set`. */
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/foreign_words.h"
-#include "cli/keys.h"
-#include "cli/option_rows.h"
-#include "cli/topics.h"
-#include "cli/types.h"
+#include "cli/parse/commands.h"
+#include "cli/parse/foreign_words.h"
+#include "cli/parse/keys.h"
+#include "cli/parse/option_rows.h"
+#include "cli/parse/topics.h"
+#include "cli/parse/types.h"
 #include "clusterd/requests/backup_readers.h"
 #include "tests/unit/cli_backup_hosts.h"
 #include "tests/unit/released_lists.h"
@@ -271,7 +271,7 @@ Test(cli_grammar, the_help_is_one_screen_and_its_topics_have_everything)
 		must_have(topic_of_command(c)->words, *c->group ? c->group : c->name);
 	}
 	for (size_t i = 0; i < setting_count(); i++)
-		cr_expect(*topic_of_setting(setting_at(i)->key)->words, "cli/topics.c lacks %s",
+		cr_expect(*topic_of_setting(setting_at(i)->key)->words, "cli/parse/topics.c lacks %s",
 			  setting_at(i)->key);
 	must_have(runs(NULL, "hvcluster help devices", 0)->out, "nic add");
 	must_have(runs(NULL, "hvcluster help storage", 0)->out, "storage set");

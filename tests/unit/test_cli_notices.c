@@ -2,7 +2,7 @@
 /* Warnings and notes are part of the answer, in text and JSON alike. */
 #include "tests/unit/cli_check.h"
 #include "base/base.h"
-#include "cli/advice.h"
+#include "cli/output/advice.h"
 #include "proto/op_text.h"
 
 TestSuite(cli_notices, .timeout = 30);
@@ -159,7 +159,7 @@ Test(cli_notices, a_command_in_a_message_is_no_advice)
 	cr_assert_str_eq(verb, "vm explain");
 }
 
-/* ---- what an error is about (cli/fault.h) */
+/* ---- what an error is about (cli/output/fault.h) */
 
 static const char *refusal, *refusal_hint;
 

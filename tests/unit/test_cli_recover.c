@@ -4,7 +4,7 @@
 
 #include "base/summed.h"
 #include "base/text.h"
-#include "cli/backup_file.h"
+#include "cli/config_backup/backup_file.h"
 #include "proto/configuration_id.h"
 #include "proto/point_facts.h"
 #include "resource/state/level.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What follows from the rows of commands: help and lists. */
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "resource/state/cluster.h"
 #include "tests/unit/cli_check.h"
 

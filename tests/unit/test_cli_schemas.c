@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The schemas of the answers. The lab's tests validate real answers (tests/lab/answers.py). */
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/schema.h"
+#include "cli/parse/commands.h"
+#include "cli/output/schema.h"
 #include "tests/unit/released_lists.h"
 
 #include <criterion/criterion.h>

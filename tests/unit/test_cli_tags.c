@@ -2,8 +2,8 @@
 /* Tags, notes and commands for several VMs: the program against clusterd's views and the brain. */
 #include "tests/unit/world_server.h"
 
-#include "cli/backup.h"
-#include "cli/restore_plan.h"
+#include "cli/config_backup/backup.h"
+#include "cli/config_backup/restore_plan.h"
 #include "clusterd/requests/command.h"
 #include "tests/unit/backup_world.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The types of words, options and keys, and all that follows from them. */
-#include "cli/commands.h"
-#include "cli/keys.h"
-#include "cli/option_rows.h"
-#include "cli/permitted.h"
-#include "cli/types.h"
+#include "cli/parse/commands.h"
+#include "cli/parse/keys.h"
+#include "cli/parse/option_rows.h"
+#include "cli/access/permitted.h"
+#include "cli/parse/types.h"
 #include "tests/unit/cli_check.h"
 
 #include <fcntl.h>
@@ -18,7 +18,7 @@ static void expect_types(const char *owner, const char *form)
 	const char *rest = form;
 
 	for (const struct type *type = NULL; form_next(&rest, &type);)
-		cr_expect(type, "%s: a name in '%s' is not in cli/types.c", owner, form);
+		cr_expect(type, "%s: a name in '%s' is not in cli/parse/types.c", owner, form);
 }
 
 /* The gate leaves a word without a type to administrators. */
@@ -50,7 +50,7 @@ Test(cli_types, each_word_option_and_key_has_one)
 		cr_expect(c->many.done || !options_have(c->options, OPT_EVERY_VM),
 			  "%s lacks MANY()", c->name);
 		for (size_t k = 0; key_at(c->keys, k, &key); k++) {
-			cr_expect(*key.form, "%s has no type in cli/keys.c", key.name);
+			cr_expect(*key.form, "%s has no type in cli/parse/keys.c", key.name);
 			expect_types(key.name, key.form);
 		}
 	}

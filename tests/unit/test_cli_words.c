@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The command line: what is understood, and what is refused with which words. No daemon is asked.
  */
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "tests/unit/cli_harness.h"
 
 #include <criterion/criterion.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The options of `vm create` for cloud-init: keys, user data, a password and addresses. */
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/ssh_key.h"
 #include "cli/vm/user_data.h"

@@ -2,13 +2,13 @@
 /* `export` and `apply` without a cluster: the reader, the writer, the comparison and the schema. */
 #include "base/file.h"
 #include "base/text.h"
-#include "cli/config/config.h"
-#include "cli/config/defaults.h"
-#include "cli/config/origin.h"
-#include "cli/config/vm.h"
-#include "cli/config/wish.h"
-#include "cli/config/yaml_write.h"
-#include "cli/types.h"
+#include "cli/apply/config.h"
+#include "cli/apply/defaults.h"
+#include "cli/apply/origin.h"
+#include "cli/apply/vm.h"
+#include "cli/apply/wish.h"
+#include "cli/apply/yaml_write.h"
+#include "cli/parse/types.h"
 
 #include <criterion/criterion.h>
 

@@ -2,10 +2,10 @@
 /* The gate: every row with every role, and what a caller's words may never reach. */
 #include "base/file.h"
 #include "base/text.h"
-#include "cli/commands.h"
-#include "cli/gate.h"
-#include "cli/option_rows.h"
-#include "cli/stand_in.h"
+#include "cli/parse/commands.h"
+#include "cli/access/gate.h"
+#include "cli/parse/option_rows.h"
+#include "cli/access/stand_in.h"
 
 #include <criterion/criterion.h>
 #include <jansson.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What clusterd keeps of its history, `hvcluster replay` and the copy without secrets. */
 #include "cli/cli.h"
-#include "cli/history.h"
+#include "cli/debug/history.h"
 #include "clusterd/history.h"
 #include "tests/unit/cli_harness.h"
 #include "resource/state/level.h"

@@ -6,7 +6,7 @@
  * (.\" NodeInfo). A message without an entry of its own is described in those of which it is a
  * part.
  */
-#include "cli/commands.h"
+#include "cli/parse/commands.h"
 #include "proto/guest.pb-c.h"
 #include "proto/guestfiles.pb-c.h"
 #include "proto/lunlist.pb-c.h"

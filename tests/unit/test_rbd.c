@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sources, keys and definitions of disks on Ceph. */
-#include "cli/ceph_monitors.h"
+#include "cli/storage/ceph_monitors.h"
 #include "hypervisor/definition/rbd_disk.h"
 
 #include "hypervisor/storage/host.h"

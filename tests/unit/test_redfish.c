@@ -3,8 +3,8 @@
 #include "api/worker/redfish.h"
 
 #include "api/daemon/front.h"
-#include "cli/config/field.h"
-#include "cli/document.h"
+#include "cli/apply/field.h"
+#include "cli/output/document.h"
 
 #include <criterion/criterion.h>
 #include <nettle/base64.h>

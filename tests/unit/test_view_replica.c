@@ -3,7 +3,7 @@
 #include "tests/unit/replica_world.h"
 
 #include "base/clock.h"
-#include "cli/restore_plan.h"
+#include "cli/config_backup/restore_plan.h"
 #include "clusterd/background/protection_keeper.h"
 #include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/prepare_replica.h"

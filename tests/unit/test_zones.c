@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Zones: placement, the forecast of their loss, and what the commands say of it. */
-#include "cli/backup.h"
-#include "cli/restore_plan.h"
+#include "cli/config_backup/backup.h"
+#include "cli/config_backup/restore_plan.h"
 #include "resource/forecast/survive.h"
 #include "resource/forecast/zone_loss.h"
 #include "resource/state/zone.h"

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The section `networks`. */
+#include "cli/apply/kind.h"
+
+/* clang-format off */
+static const struct config_field fields[] = {
+	{"bridge", OPT_NETWORK_BRIDGE, .flags = FIELD_FIXED},
+	{"vlan", OPT_VLAN, .flags = FIELD_FIXED},
+	{"uplinks", OPT_UPLINKS, SHAPE_LIST, FIELD_SET | FIELD_NO_DEFAULT,
+	 .help = "the adapter or bond that carries the VLAN, and HOST=INTERFACE for each host that differs"},
+	{"hosts", OPT_ONLY_HOSTS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .none = "all"},
+	{"private", OPT_PRIVATE, .flags = FIELD_FIXED},
+	{"project", OPT_NETWORK_PROJECT, .flags = FIELD_FIXED, .names = "projects"},
+	{"mtu", OPT_MTU, .flags = FIELD_NO_DEFAULT},
+	{0},
+};
+/* clang-format on */
+FIELDS_FUNCTION(network_fields, fields)
+
+static json_t *network_object(const Hv__NetworkItem *net)
+{
+	json_t *uplinks = json_array();
+
+	if (*net->uplink)
+		json_array_append_new(uplinks, json_text(net->uplink));
+	for (size_t i = 0; i < net->n_host_uplinks; i++)
+		json_array_append_new(uplinks, json_sprintf("%s=%s", net->host_uplinks[i]->node,
+							    net->host_uplinks[i]->uplink));
+	value_sort(uplinks);
+	return json_pack("{sb so sI so sI so so so}", "private", net->mtu != 0, "project",
+			 json_text(net->project), "mtu", (json_int_t)net->mtu, "bridge",
+			 json_text(net->vlan || net->mtu ? "" : net->bridge), "vlan",
+			 (json_int_t)net->vlan, "uplinks", uplinks, "hosts",
+			 value_of_names(net->only_hosts, net->n_only_hosts), ".vms",
+			 value_of_names(net->names, net->n_names));
+}
+
+static enum hv_rc fetch_networks(struct present *p, const char *name, json_t *into)
+{
+	Hv__NetworkListRequest query = HV__NETWORK_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc;
+
+	query.network = (char *)(name ? name : "");
+	rc = name ? present_look(p, HV__CONTROL_REQUEST__BODY_NETWORK_LIST, &query.base, &r)
+		  : PRESENT_ASK(p, NETWORK_LIST, &query, &r);
+	for (size_t i = 0; rc == HV_OK && r && i < r->network_list->n_networks; i++)
+		json_object_set_new(into, r->network_list->networks[i]->name,
+				    network_object(r->network_list->networks[i]));
+	return rc;
+}
+
+static enum hv_rc check_network(struct plan *plan, json_t *want, const json_t *have)
+{
+	if (!have && (*text_at(want, "bridge") != 0) + (number_at(want, "vlan") != 0) +
+			     flag_at(want, "private") !=
+			 1)
+		return plan_refuse(plan, HV_BAD_INPUT, "hvcluster help network add",
+				   "it needs either 'bridge' or 'vlan', or 'private'");
+	return HV_OK;
+}
+
+static void add_network(struct plan *plan, json_t *want)
+{
+	if (*text_at(want, "project"))
+		plan->phase = PHASE_PROJECT_NETWORKS;
+	step_options(step_add(plan, ACTION_ADD, "network add", plan->name), fields, want, true);
+}
+
+/* `network set` would keep the uplinks that the file lacks. */
+static enum hv_rc change_network(struct plan *plan, json_t *changed, json_t *whole,
+				 const json_t *have)
+{
+	step_options(step_add(plan, ACTION_CHANGE, "network add", plan->name), fields, whole, true);
+	return HV_OK;
+}
+
+static void remove_network(struct plan *plan)
+{
+	step_add(plan, ACTION_REMOVE, "network remove", plan->name);
+}
+
+const struct kind kind_networks = {.name = "networks",
+				   .noun = "network",
+				   .help = "A named network, as in 'hvcluster network add'.",
+				   .fields = network_fields,
+				   .phase = PHASE_NETWORKS,
+				   .removal = PHASE_REMOVE_REST,
+				   .fetch = fetch_networks,
+				   .add = add_network,
+				   .change = change_network,
+				   .remove = remove_network,
+				   .tidy = check_network,
+				   .identity = "bridge,vlan,uplinks,hosts"};

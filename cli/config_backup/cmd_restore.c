@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* hvcluster config restore: shows the plan (restore_plan.h), asks, and sends its commands. */
+#include "cli/config_backup/cmd_restore.h"
+
+#include "cli/config_backup/backup_file.h"
+#include "cli/device/devices.h"
+#include "cli/output/document.h"
+#include "cli/output/format.h"
+#include "cli/lun/lun.h"
+#include "cli/output/notice.h"
+#include "cli/config_backup/restore_local.h"
+#include "cli/config_backup/restore_replica.h"
+#include "cli/members/setting_up.h"
+#include "cli/snapshot.h"
+#include "cli/vm/write_check.h"
+#include "resource/state/level.h"
+
+#include <jansson.h>
+#include <string.h>
+
+static const char *const action_names[] = {
+    [RESTORE_PRESENT] = "present", [RESTORE_KEEP] = "keep",   [RESTORE_SKIP] = "skip",
+    [RESTORE_ADD] = "restore",	   [RESTORE_START] = "start",
+};
+
+/* ---- checks */
+
+/* Also as another site's VM, of which the plan says why it is not restored. */
+static bool has_vm(const Hv__Backup *b, const char *name)
+{
+	for (size_t i = 0; i < b->n_commands; i++) {
+		const Hv__Command *cmd = b->commands[i];
+
+		if ((cmd->body_case == HV__COMMAND__BODY_VM_ADD &&
+		     strcmp(cmd->vm_add->name, name) == 0) ||
+		    (cmd->body_case == HV__COMMAND__BODY_REPLICA_ADD &&
+		     strcmp(cmd->replica_add->vm, name) == 0))
+			return true;
+	}
+	return false;
+}
+
+static enum hv_rc read_backup(struct cli *cli, Hv__Backup **ret)
+{
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = backup_file_read(cli->args[0], ret, &why);
+
+	if (rc != HV_OK)
+		return cli_fail(cli, rc,
+				rc == HV_REFUSED
+				    ? "install that release"
+				    : "a file that 'hvcluster config save' has written; for "
+				      "a VM with its disks: hvcluster vm restore VM",
+				"%s", why);
+	for (size_t i = 1; i < cli->n_args; i++)
+		if (!has_vm(*ret, cli->args[i]))
+			return cli_fail(cli, HV_NOT_FOUND,
+					"hvcluster config restore FILE --dry-run",
+					"there is no VM '%s' in %s", cli->args[i], cli->args[0]);
+	return HV_OK;
+}
+
+static enum hv_rc check_cluster(struct cli *cli, const Hv__Backup *b, const struct snapshot *now)
+{
+	const char *expected =
+	    cli->options.from_cluster ? cli->options.from_cluster : now->cluster_name;
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("--from-cluster %s, if its VMs are to move here", b->cluster);
+
+	if (strcmp(b->cluster, expected) != 0)
+		return cli_fail(cli, HV_REFUSED, hint,
+				"%s is a backup of cluster '%s', not of '%s'", cli->args[0],
+				b->cluster, expected);
+	if (now->stale)
+		return cli_fail(cli, HV_NO_QUORUM, "hvcluster status", "%s",
+				hv_rc_text(HV_NO_QUORUM));
+	if (!gate_open(now->c, GATE_VM_RESTORE) || cluster_feature(now->c) < b->level)
+		return cli_fail(cli, HV_REFUSED, "hvcluster upgrade",
+				"the cluster still has level %u: finish its upgrade first",
+				cluster_feature(now->c));
+	return HV_OK;
+}
+
+static bool brings(const struct restore_plan *plan, Hv__Command__BodyCase kind)
+{
+	for (size_t i = 0; i < plan->n_steps; i++)
+		if (plan->steps[i].action == RESTORE_ADD &&
+		    plan->steps[i].command->body_case == kind)
+			return true;
+	return false;
+}
+
+static bool brings_vms(const struct restore_plan *plan)
+{
+	return brings(plan, HV__COMMAND__BODY_VM_ADD) ||
+	       restore_plan_count(plan, RESTORE_START) > 0;
+}
+
+static bool lack_only_uuids(const Hv__Backup *b, const struct cluster *c, const char *missing)
+{
+	_cleanup_free_ char *list = hv_xasprintf(",%s,", missing);
+
+	for (size_t i = 0; i < b->n_nodes; i++) {
+		const struct node *n = cluster_node_by_name(c, b->nodes[i]->name);
+		_cleanup_free_ char *word = hv_xasprintf(",%s,", b->nodes[i]->name);
+
+		if (strstr(list, word) && (!n || !n->configured || *b->nodes[i]->host_uuid ||
+					   (n->setup.host_uuid && *n->setup.host_uuid)))
+			return false;
+	}
+	return true;
+}
+
+/* Also without --start, because any operator can start a VM that the cluster has. */
+static enum hv_rc check_old_hosts(struct cli *cli, const Hv__Backup *b, const struct cluster *c)
+{
+	_cleanup_free_ char *missing = restore_missing_hosts(b, c, cli->options.off);
+	_cleanup_free_ char *all = restore_missing_hosts(b, c, NULL);
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "let them join; or make sure that they are off and stay off, and add --off %s", all);
+	_cleanup_free_ char *same = hv_xasprintf(
+	    "if they are the same machines, or the former ones are off for good: add --off %s",
+	    all);
+	bool no_uuids;
+
+	if (!*missing)
+		return HV_OK;
+	no_uuids = lack_only_uuids(b, c, missing);
+	return cli_fail(cli, HV_REFUSED, no_uuids ? same : hint,
+			"these machines of the backup are not known to be in this cluster, and may "
+			"still run its VMs: %s; %snothing was changed",
+			missing,
+			no_uuids
+			    ? "it has hosts of these names, but they have no SMBIOS UUID to be "
+			      "recognized by; "
+			    : "");
+}
+
+/* ---- output */
+
+static void show_plan(struct cli *cli, const Hv__Backup *b, const struct restore_plan *plan)
+{
+	_cleanup_(table_done) struct table t = {0};
+	char moment[FORMAT_LEN], ago[FORMAT_LEN];
+
+	out_printf(&cli->out, BOLD, "Backup of cluster %s, made %s (%s)\n", b->cluster,
+		   format_moment(moment, b->wall_ms, format_now_ms()),
+		   format_ago(ago, b->wall_ms, format_now_ms()));
+	table_init(&t, 2, "ACTION|OBJECT|REMARK");
+	for (size_t i = 0; i < plan->n_steps; i++) {
+		const struct restore_step *step = &plan->steps[i];
+
+		if (step->action == RESTORE_PRESENT)
+			continue;
+		table_cell(&t, step->action == RESTORE_SKIP ? YELLOW : PLAIN, "%s",
+			   action_names[step->action]);
+		table_cell(&t, PLAIN, "%s", step->object);
+		table_cell(&t, PLAIN, "%s", step->remark);
+	}
+	if (table_rows(&t))
+		table_print(&t, &cli->out);
+	out_printf(&cli->out, PLAIN, "Already as in the backup: %zu.\n",
+		   restore_plan_count(plan, RESTORE_PRESENT));
+	fflush(cli->out.file);
+}
+
+json_t *restore_steps_json(const struct restore_plan *plan)
+{
+	json_t *steps = json_array();
+
+	for (size_t i = 0; i < plan->n_steps; i++) {
+		const struct restore_step *step = &plan->steps[i];
+		_cleanup_free_ char *remark = format_clean(step->remark, false);
+
+		json_array_append_new(steps, json_pack("{s:s,s:s,s:s}", "action",
+						       action_names[step->action], "object",
+						       step->object, "remark", remark));
+	}
+	return steps;
+}
+
+/* ---- restoring */
+
+bool restore_was_interrupted(enum hv_rc rc)
+{
+	return rc == HV_TIMEOUT || hv_rc_exit_status(rc) == hv_rc_exit_status(HV_NO_QUORUM);
+}
+
+enum hv_rc restore_send_step(struct cli *cli, const struct restore_step *step, bool *late)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	bool json = cli->options.json;
+	enum hv_rc rc = HV_OK;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
+	request.command = step->command;
+	cli->options.json = false;
+	if (step->command->body_case == HV__COMMAND__BODY_VM_START && !*late)
+		rc = write_check_start(cli, step->command->vm_start->name, late);
+	if (rc == HV_OK)
+		rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_COMMAND, &response);
+	cli->options.json = json;
+	if (rc != HV_OK)
+		cli_notice(cli, NOTICE_PARTLY_DONE, "the step '%s %s' has failed",
+			   action_names[step->action], step->object);
+	else if (*response->command->warning)
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s: %s", step->object,
+			   response->command->warning);
+	if (rc == HV_OK && step->command->body_case == HV__COMMAND__BODY_DEVICE_ADD)
+		named_device_await(cli, step->command->device_add);
+	if (rc == HV_OK && step->command->body_case == HV__COMMAND__BODY_STORAGE_ADD &&
+	    lun_is_kind(step->command->storage_add->kind))
+		lun_tell_of_untouched(cli, step->command->storage_add);
+	return rc;
+}
+
+/* A command that is refused does not keep the others back. */
+static enum hv_rc send_steps(struct cli *cli, const struct restore_plan *plan,
+			     enum restore_action action)
+{
+	size_t failed = 0;
+	bool late = false;
+
+	for (size_t i = 0; i < plan->n_steps; i++) {
+		enum hv_rc rc = plan->steps[i].action == action
+				    ? restore_send_step(cli, &plan->steps[i], &late)
+				    : HV_OK;
+
+		if (restore_was_interrupted(rc))
+			return cli_fail(cli, rc, "the same command again",
+					"the restore was interrupted");
+		failed += rc != HV_OK;
+	}
+	if (failed)
+		return cli_fail(cli, HV_FAILED, "fix the causes, then the same command again",
+				"%zu of %zu steps have failed%s", failed,
+				restore_plan_count(plan, action),
+				action == RESTORE_ADD ? "; no VM was started" : "");
+	return HV_OK;
+}
+
+static enum hv_rc carry_out(struct cli *cli, const struct restore_plan *plan)
+{
+	size_t adds = restore_plan_count(plan, RESTORE_ADD);
+	size_t starts = restore_plan_count(plan, RESTORE_START);
+	size_t skips = restore_plan_count(plan, RESTORE_SKIP);
+	enum hv_rc rc = adds || starts ? setup_confirm(cli) : HV_OK;
+
+	if (rc == HV_OK)
+		rc = send_steps(cli, plan, RESTORE_ADD);
+	if (rc == HV_OK)
+		rc = send_steps(cli, plan, RESTORE_START);
+	if (rc != HV_OK)
+		return rc;
+	if (!cli->options.json) {
+		out_printf(&cli->out, PLAIN, "Restored: %zu.\n", adds);
+		if (starts)
+			out_printf(
+			    &cli->out, PLAIN,
+			    "VMs to be started: %zu. 'hvcluster status' shows those that wait.\n",
+			    starts);
+		else if (brings_vms(plan) && !cli->options.start)
+			out_printf(&cli->out, PLAIN,
+				   "The same command with --start starts the VMs that ran at the "
+				   "time of the backup.\n");
+	}
+	if (skips)
+		return cli_fail(cli, HV_HELD, "the same command with --dry-run shows why",
+				"the restore is incomplete; skipped: %zu", skips);
+	return HV_OK;
+}
+
+/* "restore web1" has the former title, and the file that "backup web1" has written. */
+static void name_other_command(struct cli *cli, const Hv__Backup *b, const struct cluster *c)
+{
+	const char *word = cli->args[0];
+
+	if (cli->first_word && strcmp(cli->first_word, "restore") == 0 &&
+	    (has_vm(b, word) || cluster_vm_by_name(c, word)))
+		cli_notice(cli, NOTICE_RESTORE_WARNING,
+			   "the disks of VM %s are NOT restored by this command, which reads the "
+			   "cluster's configuration from a file of that name; for its disks: "
+			   "hvcluster vm restore %s",
+			   word, word);
+}
+
+enum hv_rc cmd_restore(struct cli *cli)
+{
+	struct copy_search search = {0};
+	struct disk_search disks = {.cli = cli};
+	const struct restore_options options = {.vms = cli->args + 1,
+						.n_vms = cli->n_args - 1,
+						.start = cli->options.start,
+						.same_fencing = cli->options.same_fencing,
+						.find_copy = restore_find_copy,
+						.user = &search,
+						.find_disks = restore_find_disks,
+						.disks = &disks};
+	_cleanup_backup_ Hv__Backup *b = NULL;
+	_cleanup_(snapshot_done) struct snapshot now = {0};
+	_cleanup_(restore_plan_done) struct restore_plan plan = {0};
+	enum hv_rc rc = read_backup(cli, &b);
+
+	if (rc == HV_OK)
+		rc = snapshot_fetch(cli, &now);
+	if (rc == HV_OK)
+		rc = check_cluster(cli, b, &now);
+	if (rc != HV_OK)
+		return rc;
+	name_other_command(cli, b, now.c);
+	search.backup = b;
+	disks.backup = b;
+	disks.c = now.c;
+	restore_plan_init(&plan, b, now.c, &options);
+	if (!cli->options.json)
+		show_plan(cli, b, &plan);
+	if (!options.n_vms || brings_vms(&plan))
+		restore_name_sites(cli, b, now.c);
+	if (brings_vms(&plan))
+		cli_notice(
+		    cli, NOTICE_RESTORE_PLAN,
+		    "disks that were moved, merged or attached after the backup are not detected: "
+		    "if in doubt, read 'hvcluster vm show VM --xml' before a VM starts");
+	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
+	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
+		rc = check_old_hosts(cli, b, now.c);
+	if (rc == HV_OK && !cli->options.dry_run)
+		rc = carry_out(cli, &plan);
+	if (rc == HV_OK && cli->options.json)
+		document_put(cli, json_pack("{sI so}", "wall_ms", (json_int_t)b->wall_ms, "steps",
+					    restore_steps_json(&plan)));
+	return rc;
+}
