@@ -57,6 +57,8 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/hvcluster-
 	debian/hvcluster.install debian/hvcluster.postinst debian/hvcluster.postrm debian/hvcluster.prerm debian/rules \
 	debian/needrestart/clusterd.service debian/needrestart/hvcluster.conf \
 	debian/source/format .ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md demo doc
+EXTRA_DIST += $(addsuffix /README.md,api backup base cli clusterd debian fence hypervisor man monitoring pki proto quorum resource \
+	setup storage tests)
 # Automake repeats a source for each program, and passes the list in one argument, which may have 128 KiB.
 override DISTFILES = $(sort $(DIST_COMMON) $(DIST_SOURCES) $(EXTRA_DIST))
 
