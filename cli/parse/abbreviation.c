@@ -9,8 +9,8 @@
 #define COMMON "color help json"
 
 /*
- * Each command's options, the oldest first; a comma stands before younger ones. A row only grows
- * at its end, and test_cli_abbreviations says what to append.
+ * The options that may be shortened, the oldest first; a comma stands before younger ones.
+ * This table is frozen: an option that it lacks needs its whole name.
  */
 static const struct {
 	const char *command, *options;

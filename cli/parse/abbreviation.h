@@ -4,6 +4,7 @@
  *
  * An abbreviation that has worked once keeps its meaning: of several options that begin with it,
  * the one that the command got first wins. Between options of the same age it stays ambiguous.
+ * Options that have come after release 0.19.0 cannot be shortened, so they never take one away.
  */
 #ifndef HV_CLI_PARSE_ABBREVIATION_H
 #define HV_CLI_PARSE_ABBREVIATION_H

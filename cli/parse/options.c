@@ -172,10 +172,28 @@ static int next_option(const struct getopt_tables *t, const char *command, int a
 	return c;
 }
 
+/* The word of the option that getopt has just returned. */
+static const char *option_word(char *const *argv)
+{
+	return argv[optind - (optarg == argv[optind - 1] ? 2 : 1)];
+}
+
+static bool needs_whole_name(const char *command, enum option_id id, const char *word)
+{
+	const char *name = option_rows[id].name;
+	_cleanup_free_ char *listed = NULL;
+
+	/* --no-wait comes with --wait, and has no place of its own in the table. */
+	if (id == OPT_NO_WAIT || strcspn(word, "=") == strlen("--") + strlen(name))
+		return false;
+	listed = abbreviation_expand(command ? command : "", name);
+	return !listed || strcmp(listed, name) != 0;
+}
+
 /* --network is short for --network-config in older scripts, whose value then names a file. */
 static bool means_net(char *const *argv)
 {
-	const char *word = argv[optind - (optarg == argv[optind - 1] ? 2 : 1)];
+	const char *word = option_word(argv);
 	struct stat st;
 
 	if (strcmp(word, "--network") != 0 && !text_starts(word, "--network="))
@@ -211,6 +229,11 @@ enum hv_rc options_parse(struct options *o, const char *command, const enum opti
 			else
 				*ret_why = option_unknown(&tables, word, &o->no_such);
 			o->unknown = optopt ? NULL : word;
+			return HV_USAGE;
+		}
+		if (c >= 256 && needs_whole_name(command, id, option_word(argv))) {
+			*ret_why =
+			    hv_xasprintf("write the option '--%s' in full", option_rows[id].name);
 			return HV_USAGE;
 		}
 		if (id == OPT_NETWORK_CONFIG && means_net(argv))

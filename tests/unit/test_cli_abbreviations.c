@@ -125,7 +125,25 @@ Test(cli_abbreviations, one_that_never_had_a_meaning_is_refused)
 	cr_assert_eq(read_line(&r, "vm stop a --=5"), HV_USAGE);
 }
 
-Test(cli_abbreviations, every_option_has_an_age_and_a_name_that_meant_no_other)
+static enum hv_rc stop_with_new_option(char *word)
+{
+	static const enum option_id allowed[] = {OPT_TIMEOUT, OPT_TPM, N_OPTIONS};
+	char *argv[] = {"stop", word, "5", NULL};
+	_cleanup_free_ char *why = NULL;
+	struct reading r = {0};
+
+	return options_parse(&r.options, "vm stop", allowed, 3, argv, r.args, &r.n_args, &why);
+}
+
+Test(cli_abbreviations, a_new_option_needs_its_whole_name_and_takes_no_short_form_away)
+{
+	cr_assert_eq(stop_with_new_option("--tpm"), HV_OK);
+	cr_assert_eq(stop_with_new_option("--tp"), HV_USAGE);
+	cr_assert_eq(stop_with_new_option("--t"), HV_OK);
+	cr_assert_eq(stop_with_new_option("--time"), HV_OK);
+}
+
+Test(cli_abbreviations, no_option_has_a_name_that_meant_another)
 {
 	for (size_t i = 0; i < command_count(); i++) {
 		_cleanup_free_ char *title = command_title(command_at(i));
@@ -135,8 +153,6 @@ Test(cli_abbreviations, every_option_has_an_age_and_a_name_that_meant_no_other)
 			const char *name = option_rows[*id].name;
 			_cleanup_free_ char *meant = abbreviation_expand(title, name);
 
-			cr_expect(meant, "cli/parse/abbreviation.c: append \", %s\" to the row of \"%s\"",
-				  name, title);
 			cr_expect(!meant || strcmp(meant, name) == 0,
 				  "%s --%s has meant --%s: choose another name", title, name,
 				  meant);
