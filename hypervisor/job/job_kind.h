@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * job_kind.h - the jobs that hypervisord can do, one row each. HACKING.md says how to add one.
+ * job_kind.h - the jobs that hypervisord can do, one row each. See doc/internals/recipes.md.
  *
  *   kind     HV_JOB_<kind>
  *   number   HvJob.kind in requests: never changed, never used again

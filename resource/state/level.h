@@ -4,7 +4,7 @@
  *
  * PURE. Every host decides by itself from the same log, so all hosts must decide alike. While a
  * cluster is upgraded host by host, releases that know different decisions take part together. Each
- * release has a level, one above that of the release before (HACKING.md has the list). A daemon
+ * release has a level, one above that of the release before (doc/internals/releases.md). A daemon
  * says the highest level that it speaks (HV_LEVEL); the cluster has a level, too, which rises when
  * the upgrade is finished (resource/controller/maintenance/upgrade.h). What is new in a level is decided only
  * when the cluster has it.

@@ -12,7 +12,7 @@ from labkit import PATIENCE, Cluster, wait_until
 
 TOP = Path(__file__).resolve().parents[2]
 TOOLS = TOP / "tests" / "machines"
-# HACKING.md has both
+# doc/internals/releases.md has both
 FIRST_PACKAGE = "e2121b1"
 BEFORE_PACKAGES = "dd12675"
 

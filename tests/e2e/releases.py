@@ -22,7 +22,7 @@ import pytest
 
 TOP = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", "/var/cache")) / "hvlab"
-FORMER = "dd12675"  # HACKING.md has the list of releases
+FORMER = "dd12675"  # doc/internals/releases.md has the list of releases
 LEVEL_3 = "d0d89cf"
 PATCH = Path(__file__).with_name("next.patch")
 

@@ -38,7 +38,8 @@ PLAIN_PART: dict[str, tuple[dict[str, str], tuple[str, ...]]] = {
     "integration/keeper": ({}, ("Rounds", "Damage", "Stopped"))}
 LONG_PROGRAMS = {"integration/cpu_models"}
 # Each former release takes minutes to build. --all has the first, 0.4.0 and the latest.
-USUAL_RELEASES = {"dd12675", "1632118", re.findall(r"^\| \d+ \| [\d.]+ \| (\w{7,}) \|$", (TOP / "HACKING.md").read_text(), re.M)[-1]}
+RELEASES = re.findall(r"^\| \d+ \| [\d.]+ \| (\w{7,}) \|$", (TOP / "doc/internals/releases.md").read_text(), re.M)
+USUAL_RELEASES = {"dd12675", "1632118", RELEASES[-1]}
 # tests/sim/seeds has the first hundred.
 SEEDS, SEEDS_A_TEST = range(101, 2001), 100
 MUTATED = ("tests/sim/hvsim-mutants", "tests/sim/keeper-mutants", "tests/sim/unit-mutants")

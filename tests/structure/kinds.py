@@ -68,7 +68,7 @@ def violations(texts: dict[str, str]) -> list[str]:
     found = askers(texts)
     limits = [(name, files, EACH_MOST) for name, files in sorted(found.items())]
     limits.append(("one kind of storage", set().union(*found.values()), ALL_MOST))
-    return [f"{len(files)} files ask for {name}, {most} is the most: use a verb (HACKING.md, \"A kind of storage\")\n  "
+    return [f"{len(files)} files ask for {name}, {most} is the most: use a verb (doc/internals/recipes.md)\n  "
             + "\n  ".join(sorted(files)) for name, files, most in limits if len(files) > most]
 
 

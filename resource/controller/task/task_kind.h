@@ -3,7 +3,7 @@
  * task_kind.h - the kinds of VM tasks: a table of steps and optional hooks for each.
  *
  * PURE. Names of kinds and steps are stored and sent to hypervisord, so they never change.
- * HACKING.md says how to add a kind.
+ * doc/internals/recipes.md says how to add a kind.
  */
 #ifndef HV_RESOURCE_CONTROLLER_TASK_TASK_KIND_H
 #define HV_RESOURCE_CONTROLLER_TASK_TASK_KIND_H

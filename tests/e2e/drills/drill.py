@@ -1,4 +1,4 @@
-"""What a drill has in its hands. See Drill; how one is written: HACKING.md, "Drills"."""
+"""What a drill has in its hands. See Drill; how one is written: doc/internals/testing.md."""
 
 import contextlib
 import json
