@@ -14,9 +14,11 @@ import pytest
 
 TOP = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TOP / "tests" / "lab"), str(TOP / "tests" / "browser")]
+sys.path.append(str(TOP / "tests" / "runner"))
 
 # pylint: disable=wrong-import-position
 from answers import Answers  # noqa: E402
+from by_hand import Recorder  # noqa: E402
 from ceph_lab import Ceph  # noqa: E402
 from labkit import Cluster, Lab, LabError, wait_until  # noqa: E402
 from machines import debian, emulated_image  # noqa: E402
@@ -45,6 +47,9 @@ def bindir():
 def pytest_configure(config):
     if bindir():
         Cluster.check_answer = Answers(bindir()).check
+    # ./check keeps its own record, and another source's build proves nothing about this one.
+    if bindir() and bindir().resolve().is_relative_to(TOP) and not config.pluginmanager.has_plugin("pytest_plugin"):
+        config.pluginmanager.register(Recorder())
     config.addinivalue_line("markers", "hosts(n): how many hosts the lab has (default 3)")
     config.addinivalue_line("markers", "site_hosts(east, west): how many hosts the labs of `sites` have (default 1, 1)")
     config.addinivalue_line("markers", "witness: the last host is no node, but a witness with a quorum device")

@@ -11,7 +11,7 @@ import tempfile
 from dataclasses import replace
 from pathlib import Path
 
-from job import TOP, Pool, Test
+from job import TOP, Pool, Test, name_of_node
 
 SANITIZED, ORDINARY = "build-check", "build"
 # Labs start thousands of programs, which takes a quarter less with static sanitizers.
@@ -169,7 +169,7 @@ def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
     alone = bool(marks.keys() & {"alone", "timing", "emulated"})
     # After each message corosync passes an idle token 30 times, which costs a lab a quarter of a core.
     env = PYTEST_ENV | {"LAB_BINDIR": str(TOP / folder)} | ({} if alone else {"LAB_IDLE_ROTATIONS": "4"})
-    return Test(re.sub(r"^tests/|\btest_|\.py", "", node).replace("::", "/"), Pool.ALONE if alone else Pool.LAB, (node,),
+    return Test(name_of_node(node), Pool.ALONE if alone else Pool.LAB, (node,),
                 "telling" in marks, tuple(needs), env=env, batch=batch, before_release=bool(set(marks.get("former", [])) - USUAL_RELEASES))
 
 

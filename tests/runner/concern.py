@@ -19,7 +19,7 @@ from pathlib import Path
 
 import history
 from choice import with_needs
-from job import CACHE, TOP, Pool, Test
+from job import CACHE, TOP, Pool, Test, file_of, module_of
 
 TABLE, BASELINE = TOP / "tests/concerns", CACHE / "whole-run"
 ALWAYS = ("e2e/failover", "e2e/tls")    # a failover and a migration
@@ -80,17 +80,6 @@ def change_in_words(before: Tree, now: Tree) -> str:
 def read_table(path: Path = TABLE) -> Table:
     return {words[0]: words[1:] for line in path.read_text().replace("\\\n", "").splitlines()
             for words in [line.split()] if words and not line.startswith("#")}
-
-
-def file_of(test: Test) -> str:
-    return test.command[0].split("::")[0] if test.pytest else f"tests/{test.name.removesuffix('-long')}"
-
-
-def module_of(test: Test) -> str:
-    """Its row of the table; empty if it needs none."""
-    if test.part not in ("e2e", "integration", "runner", "monitoring"):
-        return ""
-    return re.sub(r"^tests/|\btest_|\.py$", "", file_of(test))
 
 
 def complaints(tests: Iterable[Test], table: Table, tree: Tree) -> list[str]:

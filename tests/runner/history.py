@@ -3,6 +3,7 @@
 
 tests/times              each test's cost and last pass. In the repository, so that the long tests take turns across machines.
 build-results/times      the same for the passes in this folder, until --keep-times takes them over.
+build-results/by-hand    the same for passes of plain pytest, which may run beside ./check.
 build-results/results    how each test ended when it was last chosen, and how long it took.
 """
 
@@ -14,13 +15,14 @@ from pathlib import Path
 
 from job import RESULTS, TOP, Outcome, Pool, Result, Test
 
-TIMES, OWN_TIMES = TOP / "tests/times", RESULTS / "times"
+TIMES, OWN_TIMES, BY_HAND = TOP / "tests/times", RESULTS / "times", RESULTS / "by-hand"
 HEADING = """\
 # Each test's seconds beside other tests on 2 cores, its CPU seconds, and when and at which commit it last passed.
 # A + after the commit: with uncommitted changes. ./check --keep-times writes this file.
 """
 UNKNOWN_SECONDS = {Pool.BUILD: 60, Pool.PROGRAM: 2, Pool.LAB: 90, Pool.IDLE: 120, Pool.ALONE: 60}
 NEVER, SKIPPED, UNKNOWN = "never", "skipped", "-"
+DATE = "%Y-%m-%dT%H:%M"
 PLAIN_CPU_MINUTES = 40
 
 
@@ -58,11 +60,24 @@ def read_record(*paths: Path) -> Record:
     return record
 
 
-def write_record(record: Record, names: Iterable[str], path: Path) -> None:
+def line(name: str, row: Row) -> str:
     def text(number: float | None) -> str:
         return UNKNOWN if number is None else f"{round(number, 1 if number < 10 else 0):g}"
-    write(path, HEADING + "".join(f"{text(row.seconds)}\t{text(row.cpu)}\t{row.date or NEVER}\t{row.commit}\t{name}\n"
-                                  for name in sorted(names) for row in [record.get(name, Row())]))
+    return f"{text(row.seconds)}\t{text(row.cpu)}\t{row.date or NEVER}\t{row.commit}\t{name}\n"
+
+
+def write_record(record: Record, names: Iterable[str], path: Path) -> None:
+    write(path, HEADING + "".join(line(name, record.get(name, Row())) for name in sorted(names)))
+
+
+def add_row(name: str, row: Row, path: Path) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with path.open("a") as file:
+        file.write(line(name, row))
+
+
+def now() -> str:
+    return time.strftime(DATE, time.gmtime())
 
 
 def present_commit() -> str:
@@ -74,7 +89,7 @@ def present_commit() -> str:
 def renewed(row: Row, test: Test, result: Result, commit: str) -> Row:
     if result.outcome.bad or result.lacked_root:
         return row
-    date = time.strftime("%Y-%m-%dT%H:%M", time.gmtime())
+    date = now()
     if result.outcome == Outcome.SKIPPED:
         return row if test.short and row.date else replace(row, date=date, commit=SKIPPED)
     if result.outcome == Outcome.UNCHANGED:

@@ -2,6 +2,7 @@
 """What the runner's parts share: a test, and how it ended."""
 
 import os
+import re
 from dataclasses import dataclass, field
 from enum import Enum
 from pathlib import Path
@@ -56,6 +57,22 @@ class Test:
     @property
     def pytest(self) -> bool:
         return self.part == "e2e"
+
+
+def name_of_node(node: str) -> str:
+    """Of an end-to-end test, by pytest's name for it."""
+    return re.sub(r"^tests/|\btest_|\.py", "", node).replace("::", "/")
+
+
+def file_of(test: Test) -> str:
+    return test.command[0].split("::")[0] if test.pytest else f"tests/{test.name.removesuffix('-long')}"
+
+
+def module_of(test: Test) -> str:
+    """Its row of tests/concerns; empty if it needs none."""
+    if test.part not in ("e2e", "integration", "runner", "monitoring"):
+        return ""
+    return re.sub(r"^tests/|\btest_|\.py$", "", file_of(test))
 
 
 @dataclass(frozen=True)

@@ -138,7 +138,7 @@ def main() -> int:
     if not args.list and not args.keep_times:
         install("build", "check", "lab", "ceph", "machines", "emulated", "cockpit", "browser")
     began, every = time.monotonic(), list_everything()
-    record, results = history.read_record(history.TIMES, history.OWN_TIMES), history.read_results()
+    record, results = history.read_record(history.TIMES, history.OWN_TIMES, history.BY_HAND), history.read_results()
     if args.keep_times:
         history.write_record(record, every, history.TIMES)
         print("check: wrote tests/times")
