@@ -3,8 +3,8 @@
 
 from collections.abc import Iterable
 
-from history import Record, Row
-from job import Pool, Test
+from history import Record, Row, without_pass
+from job import Pool, Test, module_of
 
 RELEASE_SECONDS = 200       # of a cold build, at least
 BATCH_SECONDS = 240
@@ -15,14 +15,25 @@ def cold_seconds(build: str, seconds: dict[str, float]) -> float:
     return max(seconds[build], RELEASE_SECONDS) if build.startswith("build/release-") else seconds[build]
 
 
-def oldest(every: dict[str, Test], seconds: dict[str, float], record: Record, width: dict[Pool, int], minutes: float) -> list[Test]:
-    """The long tests whose last pass is oldest, new ones first, for so many minutes with the builds that only they need.
+def first_tries(tests: list[Test], seconds: dict[str, float], record: Record) -> set[str]:
+    """The cheapest untried test of each module without any pass. A skipped test has been tried."""
+    def cost(test: Test) -> tuple[bool, int, float]:
+        return test.pool == Pool.ALONE, len(test.needs), seconds[test.name]
+    untried = ([test for test in group if module_of(test) and not test.before_release and not record.get(test.name, Row()).date]
+               for group in without_pass(tests, record).values())
+    return {min(group, key=cost).name for group in untried if group}
 
+
+def oldest(every: dict[str, Test], seconds: dict[str, float], record: Record, width: dict[Pool, int], minutes: float) -> list[Test]:
+    """The long tests whose turn it is, for so many minutes with the builds that only they need.
+
+    First comes one test of each module without a pass, then new tests, then those whose last pass is oldest.
     A test is never passed over for its length, or it would not get its turn. Among equals neighbours stay together.
     """
-    def age(test: Test) -> tuple[str, bool, str]:
+    def age(test: Test) -> tuple[bool, str, bool, str]:
         row = record.get(test.name, Row())
-        return row.date, row.seconds is not None, test.name
+        return test.name not in first, row.date, row.seconds is not None, test.name
+    first = first_tries(list(every.values()), seconds, record)
     paid = {test.name for test in with_needs((test for test in every.values() if test.short), every)}
     found: list[Test] = []
     used = 0.0

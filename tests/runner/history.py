@@ -7,13 +7,14 @@ build-results/by-hand    the same for passes of plain pytest, which may run besi
 build-results/results    how each test ended when it was last chosen, and how long it took.
 """
 
+import os
 import subprocess
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from job import RESULTS, TOP, Outcome, Pool, Result, Test
+from job import RESULTS, TOP, Outcome, Pool, Result, Test, module_of
 
 TIMES, OWN_TIMES, BY_HAND = TOP / "tests/times", RESULTS / "times", RESULTS / "by-hand"
 HEADING = """\
@@ -102,6 +103,20 @@ def renewed(row: Row, test: Test, result: Result, commit: str) -> Row:
 def usual_seconds(tests: Iterable[Test], record: Record) -> dict[str, float]:
     known = {name: row.seconds for name, row in record.items() if row.seconds is not None}
     return {test.name: known.get(test.name, UNKNOWN_SECONDS[test.pool]) for test in tests}
+
+
+def without_pass(tests: Iterable[Test], record: Record, since: str = "") -> dict[str, list[Test]]:
+    """The modules, checks of models and lists of mutants of which no test has passed after that date, with their tests."""
+    groups: dict[str, list[Test]] = {}
+    for test in tests:
+        groups.setdefault(test.name if test.part in ("model", "mutants") else module_of(test), []).append(test)
+    return {name: group for name, group in groups.items()
+            if name and not any(row.date > since and row.commit != SKIPPED for test in group for row in [record.get(test.name, Row())])}
+
+
+def date_of(commit: str) -> str:
+    return subprocess.check_output(["git", "show", "-s", "--format=%cd", f"--date=format-local:{DATE}", commit], cwd=TOP, text=True,
+                                   env=os.environ | {"TZ": "UTC"}).strip()
 
 
 def complaints(tests: Iterable[Test], record: Record) -> list[str]:

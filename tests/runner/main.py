@@ -28,9 +28,11 @@ def options() -> argparse.Namespace:
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--whole", action="store_true",
                        help="all plain tests: both builds, unit tests, linters, the simulator, and end-to-end tests of the main features")
-    which.add_argument("--oldest", type=float, metavar="MINUTES", help="the long tests whose last pass is oldest, new ones first")
+    which.add_argument("--oldest", type=float, metavar="MINUTES",
+                       help="the long tests whose turn it is: modules without a pass, new tests, then the oldest passes")
     which.add_argument("--all", action="store_true", help="the plain and the long tests")
-    which.add_argument("--release", action="store_true", help="the upgrades from the former releases that --all leaves out")
+    which.add_argument("--release", action="store_true",
+                       help="the upgrades that --all leaves out; fails while a module, model or list of mutants has no pass in this release")
     which.add_argument("--failed", action="store_true", help="the tests that failed or were not reached when they were last chosen")
     parser.add_argument("-k", action="append", default=[], metavar="WORD", dest="words",
                         help="the tests with WORD in their name, plain or not; may be repeated")
@@ -163,7 +165,10 @@ def main() -> int:
         concern.write_baseline(concern.Baseline(tree, good))
     remark = "Left out, since the change does not seem to concern them: " + ", ".join(f"{n} {part}" for part, n in left_out.most_common())
     report.summary(tests, results, time.monotonic() - began, [remark + "; see ./check --whole"] if baseline and left_out else [])
-    return int(any(results[test.name].outcome.bad for test in tests))
+    unproven = history.without_pass(every.values(), record, history.date_of(catalog.RELEASES[-1])) if args.release else {}
+    if unproven:
+        print("No pass since the latest release:", *unproven, "\n  try: ./check --oldest 60")
+    return int(bool(unproven) or any(results[test.name].outcome.bad for test in tests))
 
 
 if __name__ == "__main__":
