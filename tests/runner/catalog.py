@@ -42,6 +42,7 @@ RELEASES = re.findall(r"^\| \d+ \| [\d.]+ \| (\w{7,}) \|$", (TOP / "doc/internal
 USUAL_RELEASES = {"dd12675", "1632118", RELEASES[-1]}
 # tests/sim/seeds has the first hundred.
 SEEDS, SEEDS_A_TEST = range(101, 2001), 100
+MAIN_JOB = ("tests/e2e/test_failover.py", "tests/e2e/test_drain.py")
 MUTATED = ("tests/sim/hvsim-mutants", "tests/sim/keeper-mutants", "tests/sim/unit-mutants")
 
 
@@ -173,15 +174,21 @@ def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
                 "telling" in marks, tuple(needs), env=env, batch=batch, before_release=bool(set(marks.get("former", [])) - USUAL_RELEASES))
 
 
-def end_to_end() -> list[Test]:
+def end_to_end(paths: tuple[str, ...] = ("tests/e2e",)) -> list[Test]:
     with tempfile.TemporaryDirectory() as folder:
         listed = Path(folder) / "tests"
-        output(*PYTEST, "--collect-only", "--strict-markers", f"--list-to={listed}", "tests/e2e", env=PYTEST_ENV)
+        output(*PYTEST, "--collect-only", "--strict-markers", f"--list-to={listed}", *paths, env=PYTEST_ENV)
         return [end_to_end_test(**item) for item in json.loads(listed.read_text())]
 
 
-def everything() -> dict[str, Test]:
-    tests = [*builds(), *programs(), *simulator(), *others(), *end_to_end()]
+def first_run() -> list[Test]:
+    """A newcomer's tests: one build, the unit tests, the simulator's seeds, and the main job on real hosts."""
+    return [*(test for test in programs() if test.part in ("unit", "sim")), *end_to_end(MAIN_JOB)]
+
+
+def everything(first: bool = False) -> dict[str, Test]:
+    """`first`: only what the first run chooses from. Listing the other tests needs further packages."""
+    tests = [*builds(), *first_run()] if first else [*builds(), *programs(), *simulator(), *others(), *end_to_end()]
     found = {test.name: test for test in tests}
     if len(found) != len(tests):
         raise CatalogError("two tests have one name: " + " ".join(test.name for test in tests if found[test.name] is not test))

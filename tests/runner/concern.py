@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Which tests a change concerns. The change is what differs from the tree of this machine's last whole run.
+"""Which tests a change concerns. The change is what differs from the tree of this machine's last whole run, or of its first.
 
 tests/concerns names the sources of each end-to-end module and integration test. Unit tests and the simulator are always chosen:
 passes.py leaves out those whose programs have not changed.
@@ -38,7 +38,7 @@ Table = dict[str, list[str]]
 @dataclass
 class Baseline:
     tree: Tree
-    passed: list[str]
+    failed: list[str]       # or skipped for lack of root
 
 
 def read_baseline(path: Path = BASELINE) -> Baseline | None:
@@ -66,6 +66,14 @@ def read_tree(top: Path = TOP) -> Tree:
             tree |= {f"{name}::{node.name}": checksum(ast.dump(node).encode())
                      for node in ast.parse(data).body if isinstance(node, ast.FunctionDef)}
     return tree
+
+
+def committed(tree: Tree, top: Path = TOP) -> Tree:
+    """Without the files that differ from HEAD: CI has run all plain tests on the others."""
+    def git(*words: str) -> list[str]:
+        return subprocess.run(["git", *words, "-z"], cwd=top, capture_output=True, text=True, check=False).stdout.split("\0")
+    edited = {*git("diff", "--name-only", "HEAD"), *git("ls-files", "--others", "--exclude-standard")}
+    return {name: checksum for name, checksum in tree.items() if name not in edited}
 
 
 def changes(before: Tree, now: Tree) -> set[str]:
@@ -165,7 +173,7 @@ def plain_or_instead(tests: list[Test]) -> list[Test]:
 
 
 def concerned(every: dict[str, Test], baseline: Baseline, tree: Tree, table: Table, record: history.Record) -> list[Test]:
-    changed, passed = changes(baseline.tree, tree), set(baseline.passed)
+    changed = changes(baseline.tree, tree)
     files = sorted(name for name in changed if "::" not in name and not name.startswith(("doc/", "man/")))
     tests = [test for test in every.values() if test.part != "build" and not test.before_release]
     further = {test.name: {need.name for need in with_needs([test], every) if need.part == "build" and not CHEAP_BUILD.match(need.name)}
@@ -176,7 +184,7 @@ def concerned(every: dict[str, Test], baseline: Baseline, tree: Tree, table: Tab
     seconds, modules = history.usual_seconds(tests, record), in_turn([modules_for(files, table, tree), importers(files, tests)])
     labs = any(not NO_LAB.match(name) for name in files)
     chosen = [test for test in cheap if test.short and (not module_of(test) or labs and module_of(test) in ALWAYS)]
-    chosen += [test for test in tests if test.short and (test.name not in passed or changed & {file_of(test), file_of(test) + ".c"})]
+    chosen += [test for test in tests if test.short and (test.name in baseline.failed or changed & {file_of(test), file_of(test) + ".c"})]
     chosen += [test for test in tests if test.pytest and test.command[0].split("[")[0] in changed]
     # Only a file that no cheap test reaches, such as the packaging, is worth a second build.
     reached = {module_of(test) for test in cheap}

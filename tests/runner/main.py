@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Builds hvcluster and runs its tests. Without options: those that concern what has changed since this machine's last whole run,
-and the first time as --whole. Labs of hosts need root; without it their tests are skipped."""
+and the first time the unit tests, the simulator and the main job. Labs of hosts need root; without it their tests are skipped."""
 
 import argparse
 import fcntl
@@ -72,7 +72,7 @@ def choose(args: argparse.Namespace, every: dict[str, Test], record: history.Rec
     elif args.all or args.release:
         tests = [test for test in tests if test.before_release == args.release and test.part != "build"]
     elif args.whole or not args.words:
-        tests = [test for test in tests if test.short]
+        tests = [test for test in tests if test.short and (args.whole or test.part != "build")]
     for word in args.words:
         if not any(word in test.name for test in tests):
             sys.exit(f"check: no test has '{word}' in its name\n  try: ./check --all --list")
@@ -121,12 +121,12 @@ def run(tests: list[Test], record: history.Record, results: dict[str, Result], l
     return True
 
 
-def list_everything() -> dict[str, Test]:
+def list_everything(first: bool) -> dict[str, Test]:
     print("check: configuring, and listing the tests", file=sys.stderr, flush=True)
     RESULTS.mkdir(exist_ok=True)
     try:
         fcntl.flock(os.open(RESULTS, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
-        every = catalog.everything()
+        every = catalog.everything(first)
     except BlockingIOError:
         sys.exit("check: another check runs in this folder")
     except catalog.CatalogError as error:
@@ -137,9 +137,10 @@ def list_everything() -> dict[str, Test]:
 
 def main() -> int:
     args = options()
+    first = is_for_change(args) and not args.keep_times and not concern.read_baseline()
     if not args.list and not args.keep_times:
-        install("build", "check", "lab", "ceph", "machines", "emulated", "cockpit", "browser")
-    began, every = time.monotonic(), list_everything()
+        install("build", "check", "lab", *([] if first else ["lint", "ceph", "machines", "emulated", "cockpit", "browser"]))
+    began, every = time.monotonic(), list_everything(first)
     record, results = history.read_record(history.TIMES, history.OWN_TIMES, history.BY_HAND), history.read_results()
     if args.keep_times:
         history.write_record(record, every, history.TIMES)
@@ -148,7 +149,7 @@ def main() -> int:
     tree = concern.read_tree()
     baseline = concern.read_baseline() if tree and is_for_change(args) else None
     if baseline:
-        print(f"check: changed since this machine's last whole run: {concern.change_in_words(baseline.tree, tree)}", file=sys.stderr)
+        print(f"check: changed since this machine's first or last whole run: {concern.change_in_words(baseline.tree, tree)}", file=sys.stderr)
     chosen = concern.concerned(every, baseline, tree, concern.read_table(), record) if baseline else choose(args, every, record, results)
     tests = choice.with_needs(chosen, every)
     if args.list:
@@ -160,11 +161,13 @@ def main() -> int:
     again = {test.name for test in tests if args.again or record.get(test.name, history.Row()).cpu is None}
     ended = run(tests, record, results, args.labs, Passes(CACHE / "passes", for_change=bool(baseline), again=again))
     left_out = Counter(test.part for test in set(every.values()) - set(tests) if test.short)
-    if ended and tree and not baseline and not left_out:
-        good = [test.name for test in tests if not results[test.name].outcome.bad and not results[test.name].lacked_root]
-        concern.write_baseline(concern.Baseline(tree, good))
+    if ended and tree and (first or not baseline and not left_out):
+        failed = [test.name for test in tests if results[test.name].outcome.bad or results[test.name].lacked_root]
+        concern.write_baseline(concern.Baseline(concern.committed(tree) if first else tree, failed))
     remark = "Left out, since the change does not seem to concern them: " + ", ".join(f"{n} {part}" for part, n in left_out.most_common())
     report.summary(tests, results, time.monotonic() - began, [remark + "; see ./check --whole"] if baseline and left_out else [])
+    if first:
+        print("This first run had the unit tests, the simulator and the main job. The other features and the linters: ./check --whole")
     unproven = history.without_pass(every.values(), record, history.date_of(catalog.RELEASES[-1])) if args.release else {}
     if unproven:
         print("No pass since the latest release:", *unproven, "\n  try: ./check --oldest 60")
