@@ -58,6 +58,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "watchdog(options, token): each host has one")
     config.addinivalue_line("markers", "luns(n, mib=16): shared block devices /dev/lun1 to /dev/lunN")
     config.addinivalue_line("markers", "locks(which): libvirt's lock manager, lockd")
+    config.addinivalue_line("markers", "no_trash: the cluster deletes at once, for a test that looks for files that are left")
     config.addinivalue_line("markers", "stock: hosts as Debian's packages leave them")
     config.addinivalue_line("markers", "cpu_query: a test of CPU models, for which libvirt reads all features of a guest's CPU")
     config.addinivalue_line("markers", "machines: hosts are machines with Debian and systemd (machines.py)")
@@ -86,6 +87,12 @@ def pytest_collection_modifyitems(items):
             item.add_marker(pytest.mark.skip(reason="figures of a sanitized build mean nothing"))
         if item.get_closest_marker("plain") and sanitized():
             item.add_marker(pytest.mark.skip(reason="on the ordinary build"))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    """Before any fixture, because those of a module make clusters, too."""
+    Cluster.has_trash = not item.get_closest_marker("no_trash")
 
 
 def sanitized():

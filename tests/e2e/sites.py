@@ -19,7 +19,7 @@ class Site(Cluster):
             self.protect()
         else:
             self.ignore_full_machine()
-            self.turn_trash_off()
+            self.apply_trash_choice()
         self.run("storage", "add", "vms", "/srv/vms")
 
     def token(self, *words: object) -> str:

@@ -349,6 +349,7 @@ class Cluster:
     """The hvcluster program, asked on `host` (which a test may change)."""
 
     check_answer: Callable[..., None] | None = None  # the tests set it to Answers.check (answers.py)
+    has_trash = True  # as a new cluster; the mark no_trash clears it
 
     def __init__(self, lab, host="host1"):
         self.lab = lab
@@ -385,9 +386,9 @@ class Cluster:
         if disk.used > 0.7 * (disk.used + disk.free):
             self.run("set", "storage_warn_percent", 0, check=False)  # a former release lacks the setting
 
-    def turn_trash_off(self) -> None:
-        """Most tests look for files that are left."""
-        self.run("set", "trash_days", 0, check=False)  # a former release lacks the setting
+    def apply_trash_choice(self) -> None:
+        if not self.has_trash:
+            self.run("set", "trash_days", 0, check=False)  # a former release lacks the setting
 
     def protect(self, **more: int) -> None:
         """Tells the cluster the BMC of each host, with `more` options for its agent."""
@@ -400,7 +401,7 @@ class Cluster:
             self.run("fence", "add", host, "ipmi", "--agent", "fence_ipmilan", *words,
                      "--secret-file", "password=/root/bmc-password")
         self.ignore_full_machine()
-        self.turn_trash_off()
+        self.apply_trash_choice()
         # A device is no proof before it has answered once, and a test may kill the daemon that is asking it.
         self.wait_settled()
 
