@@ -271,8 +271,8 @@ Test(cli_grammar, the_help_is_one_screen_and_its_topics_have_everything)
 		must_have(topic_of_command(c)->words, *c->group ? c->group : c->name);
 	}
 	for (size_t i = 0; i < setting_count(); i++)
-		cr_expect(*topic_of_setting(setting_at(i)->key)->words, "cli/parse/topics.c lacks %s",
-			  setting_at(i)->key);
+		cr_expect(*topic_of_setting(setting_at(i)->key)->words,
+			  "cli/parse/topics.c lacks %s", setting_at(i)->key);
 	must_have(runs(NULL, "hvcluster help devices", 0)->out, "nic add");
 	must_have(runs(NULL, "hvcluster help storage", 0)->out, "storage set");
 	must_lack(runs(NULL, "hvcluster help vm snapshot", 0)->out, "vm start");
