@@ -2,9 +2,6 @@
 #include "clusterd/views/view_apart.h"
 
 #include "clusterd/views/view_now.h"
-#include "resource/controller/fence/apart.h"
-
-#include <string.h>
 
 static char *waits_for(const struct node *n, const char *what)
 {
@@ -99,23 +96,4 @@ char *view_apart_unreached(const struct cluster *c, const Hv__Command *cmd)
 			    n->name);
 	}
 	return NULL;
-}
-
-const struct node *view_apart_subject(const struct cluster *c, const struct node *reporter,
-				      const char *code)
-{
-	const struct node *found = reporter;
-
-	if (strcmp(code, "vm-dead-apart") != 0 && strcmp(code, "storage-hangs-apart") != 0)
-		return reporter;
-	for (size_t i = 0; i < cluster_node_count(c); i++) {
-		const struct node *n = cluster_node_at(c, i);
-
-		if (!node_is_spared(n) || apart_listener(c, n) != reporter->id)
-			continue;
-		if (found != reporter)
-			return reporter;
-		found = n;
-	}
-	return found;
 }

@@ -12,8 +12,5 @@ char *view_apart_copy(const struct cluster *c, const struct vm *vm, hv_node_id c
 char *view_apart_deadline(const struct node *n, uint64_t now_us);
 /* The warning of a command that a host cannot follow while it is apart. */
 char *view_apart_unreached(const struct cluster *c, const Hv__Command *cmd);
-/* The host that a reported condition is about. One that is about several stays its listener's. */
-const struct node *view_apart_subject(const struct cluster *c, const struct node *reporter,
-				      const char *code);
 
 #endif

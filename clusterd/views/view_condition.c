@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/views/view_condition.h"
 
-#include "clusterd/views/view_apart.h"
 #include "clusterd/views/view_now.h"
 #include "proto/message.h"
 
@@ -21,7 +20,7 @@ bool view_condition_at(const struct view *v, const struct node *n, size_t i, Hv_
 	if (own ? i >= v->conditions->n_items : !up || i >= n->n_conditions)
 		return false;
 	*ret = own ? *v->conditions->items[i] : node_condition_at(n, i);
-	ret->node = view_apart_subject(v->c, n, ret->code)->name;
+	ret->node = n->name;
 	return true;
 }
 

@@ -5,7 +5,6 @@
 #include "clusterd/views/view_now.h"
 #include "fence/grant_note.h"
 #include "proto/condition_list.h"
-#include "resource/controller/fence/apart.h"
 #include "resource/controller/alerts/node_condition.h"
 #include "resource/state/cluster_priv.h"
 #include "tests/unit/world_server.h"
@@ -580,25 +579,6 @@ static void raise_on(hv_node_id id, const char *code, const char *guest)
 	ev.body_case = HV__EVENT__BODY_CONDITIONS;
 	ev.conditions = &all;
 	step(w, &ev, id);
-}
-
-Test(view_now, conditions_of_guests_that_are_apart_bear_the_name_of_their_host)
-{
-	_cleanup_message_ Hv__Conditions *raised = NULL;
-	Hv__Event ev = HV__EVENT__INIT;
-
-	begin(3);
-	set_apart(3, "12", NO_CLUSTERD);
-	condition_set(CONDITION_DEAD_APART, "vm3", "on host3");
-	condition_set(CONDITION_HUNG_APART, "vm3", "on host3");
-	condition_set(CONDITION_LOG_DISK_LOW, "", "");
-	ev.body_case = HV__EVENT__BODY_CONDITIONS;
-	ev.conditions = raised = conditions_raised();
-	step(w, &ev, apart_listener(w->c, node(w, 3)));
-	must_have(ask("status")->out, "host host3: a VM does not run");
-	must_have(ask("status")->out, "host host3: a VM's disk does not answer");
-	must_have(ask("status")->out, ": the disk of clusterd's log");
-	must_lack(ask("status")->out, "host3: the disk of clusterd's log");
 }
 
 Test(view_now, a_drain_says_that_it_waits_for_a_frozen_qemu)
