@@ -15,6 +15,7 @@
 #include "clusterd/requests/prepare_vm_add.h"
 #include "clusterd/views/view_api.h"
 #include "clusterd/requests/rbd_use.h"
+#include "clusterd/requests/removal_warning.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/site_warning.h"
 #include "clusterd/requests/storage_drain_plan.h"
@@ -346,6 +347,7 @@ static enum hv_rc prepare_node_address(const struct cluster *c, Hv__NodeAddress 
 static enum hv_rc prepare_node_remove(const struct cluster *c, Hv__NodeRemove *remove,
 				      struct command_plan *plan)
 {
+	command_plan_warn(plan, removal_warning(c, remove->node));
 	return ring_text_fill(&remove->ring, plan);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* VMs on local storage: where they may go, and which copy of their disks counts. */
+#include "clusterd/requests/removal_warning.h"
 #include "proto/message.h"
 #include "proto/move_obstacles.h"
 #include "proto/vmfiles.pb-c.h"
@@ -80,6 +81,18 @@ Test(local, a_drill_spares_the_host_with_the_only_copy)
 	drill.node = "host2";
 	command(w, &cmd);
 	cr_assert_eq(w->rc, HV_OK);
+}
+
+Test(local, the_removal_of_a_dead_host_names_the_vms_whose_disks_it_has)
+{
+	_cleanup_free_ char *warning = NULL;
+
+	view(w, "23", "", false);
+	all_succeed(w);
+	assert_node(w, 1, NODE_OFFLINE);
+	warning = removal_warning(w->c, "host1");
+	cr_assert(warning && strstr(warning, "the current disks of db."), "%s", warning);
+	cr_assert_null(removal_warning(w->c, "host2"));
 }
 
 Test(local, a_first_start_without_an_answer_ties_the_vm)
