@@ -10,6 +10,7 @@
 #include "clusterd/requests/control_priv.h"
 #include "clusterd/requests/forced_start.h"
 #include "clusterd/views/view_guest.h"
+#include "clusterd/views/view_loss.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
@@ -271,6 +272,7 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_VM_START)
 		rc = forced_start_check(v, cmd->vm_start, ret);
 	command_plan_warn(ret, view_apart_unreached(v->c, cmd));
+	command_plan_warn(ret, view_leaving_warning(v, cmd));
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
 	ev.proposer = v->self;

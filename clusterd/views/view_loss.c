@@ -235,3 +235,33 @@ char *view_device_loss_text(const struct view *v)
 	live_without_quorum(v, NULL, &a);
 	return view_aftermath_text(v, &a);
 }
+
+/* With `now`, systemd takes the host down, and the others close their watchdogs first (site_shutdown.h). */
+static const char *leaving_host(const Hv__Command *cmd)
+{
+	if (cmd->body_case == HV__COMMAND__BODY_NODE_DRAIN)
+		return cmd->node_drain->node;
+	return cmd->body_case == HV__COMMAND__BODY_NODE_SHUTDOWN && !cmd->node_shutdown->cancel &&
+		       !cmd->node_shutdown->now
+		   ? cmd->node_shutdown->node
+		   : NULL;
+}
+
+char *view_leaving_warning(const struct view *v, const Hv__Command *cmd)
+{
+	const char *name = leaving_host(cmd);
+	const struct node *n = name ? cluster_node_by_name(v->c, name) : NULL;
+	_cleanup_free_ char *text = NULL;
+	struct aftermath a;
+
+	if (!n || !node_is_member(n))
+		return NULL;
+	a = view_aftermath(v, NULL, &n->id, 1);
+	if (a.quorate || !(a.resets.n + a.stops.n + a.runs.n))
+		return NULL;
+	text = view_aftermath_text(v, &a);
+	return hv_xasprintf("if its power is cut or its corosync is stopped, %s. Bring the missing "
+			    "vote back first (see 'hvcluster quorum'); or take it down only by "
+			    "systemctl, which spares the other hosts' VMs",
+			    text);
+}

@@ -27,6 +27,8 @@ struct aftermath view_aftermath(const struct view *v, const char *zone, const hv
 char *view_aftermath_text(const struct view *v, const struct aftermath *a);
 /* The same for a loss of the quorum device that ends the quorum. */
 char *view_device_loss_text(const struct view *v);
+/* The warning of a drain or a planned shutdown whose host the quorum needs; or NULL. The caller frees. */
+char *view_leaving_warning(const struct view *v, const Hv__Command *cmd);
 /* quorum_loss as it is in force: a disarmed cluster touches no VM. */
 bool view_ignores_quorum(const struct view *v);
 

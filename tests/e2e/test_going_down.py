@@ -1,4 +1,4 @@
-"""A host without quorum is powered off while its guests are paused for a migration and a save."""
+"""Hosts that systemd takes down while the cluster lacks a host or its quorum."""
 
 import pathlib
 import signal
@@ -7,8 +7,8 @@ import subprocess
 import pytest
 
 from drills.phases import Hold, install_hook, processes, send
-from labkit import PATIENCE, wait_until
-from support import add_guests
+from labkit import PATIENCE, Cluster, wait_until
+from support import add_guests, assert_alive, boots
 
 
 def systemd_powers_off(lab, host):
@@ -55,3 +55,22 @@ def test_an_unannounced_shutdown_is_not_blamed_on_the_watchdog(lab, cluster):
     for host, blamed in (("host1", False), ("host2", True)):
         wait_until(lambda: not processes(lab, host, "clusterd"), PATIENCE, f"clusterd ends on {host}")
         assert ("watchdog" in lab.exec(host, "cat", "/var/lib/hvcluster/reset", check=False).stdout) == blamed, host
+
+
+@pytest.mark.witness
+@pytest.mark.watchdog("1", 2000)
+def test_without_the_witness_a_drain_warns_and_a_poweroff_by_systemd_spares_the_other_host(lab):
+    cluster = Cluster(lab, host="host2")
+    cluster.wait_settled()
+    add_guests(lab, cluster, ["web1"])
+    lab.off("host3")
+    wait_until(lambda: "QUORUM IS LOST" in cluster.run("what-if", "lose", "host1", check=False).stdout, PATIENCE, "the vote is missed")
+    assert "host2 resets itself" in cluster.run("host", "drain", "host1", "--wait").stderr
+    systemd_powers_off(lab, "host1")
+    wait_until(lambda: not processes(lab, "host1", "clusterd"), PATIENCE, "clusterd ends on host1")
+    lab.off("host1")
+    beats = len(lab.beats("web1"))
+    # Two beats a second: longer than any watchdog of a lab waits.
+    wait_until(lambda: lab.bitten("host2") or len(lab.beats("web1")) > beats + 140, 3 * PATIENCE, "the guest outlives the watchdog's time")
+    assert not lab.bitten("host2") and len(boots(lab, "web1")) == 1
+    assert_alive(lab, ["web1"])

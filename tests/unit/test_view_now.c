@@ -769,6 +769,32 @@ Test(view_now, the_other_of_two_may_lack_the_vote_of_the_witness)
 	must_have(ask("status --json")->out, "\"may_lose\": 0");
 }
 
+Test(view_now, a_drain_or_shutdown_of_a_host_that_the_quorum_needs_warns)
+{
+	Hv__NodeShutdown down = HV__NODE_SHUTDOWN__INIT;
+	Hv__NodeDrain drain = HV__NODE_DRAIN__INIT;
+	Hv__Command cmds[] = {HV__COMMAND__INIT, HV__COMMAND__INIT};
+	struct view v;
+
+	down.node = drain.node = "host1";
+	cmds[0].body_case = HV__COMMAND__BODY_NODE_DRAIN;
+	cmds[0].node_drain = &drain;
+	cmds[1].body_case = HV__COMMAND__BODY_NODE_SHUTDOWN;
+	cmds[1].node_shutdown = &down;
+	begin_pair();
+	v = served_view();
+	cr_assert(!view_leaving_warning(&v, &cmds[0]) && !view_leaving_warning(&v, &cmds[1]));
+	raise_on(2, NEEDS_BOTH_CODE, NULL);
+	v = served_view();
+	for (size_t i = 0; i < ARRAY_SIZE(cmds); i++) {
+		_cleanup_free_ char *warning = view_leaving_warning(&v, &cmds[i]);
+
+		must_have(warning, "host2 resets itself");
+	}
+	down.now = true;
+	cr_assert_null(view_leaving_warning(&v, &cmds[1]));
+}
+
 Test(view_now, the_last_host_outlives_its_witness_and_warns_of_its_reboot)
 {
 	begin(2);
