@@ -47,6 +47,11 @@ def oldest(every: dict[str, Test], seconds: dict[str, float], record: Record, wi
     return found
 
 
+def is_named(test: Test, word: str, every: dict[str, Test]) -> bool:
+    """A whole name means that test alone, although it may begin other names."""
+    return test.name == word if word in every else word in test.name
+
+
 def with_needs(chosen: Iterable[Test], every: dict[str, Test]) -> list[Test]:
     found: dict[str, Test] = {}
 

@@ -32,10 +32,10 @@ def options() -> argparse.Namespace:
                        help="the long tests whose turn it is: modules without a pass, new tests, then the oldest passes")
     which.add_argument("--all", action="store_true", help="the plain and the long tests")
     which.add_argument("--release", action="store_true",
-                       help="the upgrades that --all leaves out; fails while a module, model or list of mutants has no pass in this release")
+                       help="the upgrades that --all leaves out; fails while a module, model or list of mutants has no recent pass")
     which.add_argument("--failed", action="store_true", help="the tests that failed or were not reached when they were last chosen")
     parser.add_argument("-k", action="append", default=[], metavar="WORD", dest="words",
-                        help="the tests with WORD in their name, plain or not; may be repeated")
+                        help="the test of that name, or else those with WORD in their name, plain or not; may be repeated")
     parser.add_argument("--again", action="store_true", help="also run deterministic tests that have passed and are unchanged")
     parser.add_argument("--list", action="store_true", help="name the chosen tests with their usual seconds, and run none")
     parser.add_argument("--labs", type=int, metavar="N", default=min(2 * cores(), 16),
@@ -76,7 +76,7 @@ def choose(args: argparse.Namespace, every: dict[str, Test], record: history.Rec
     for word in args.words:
         if not any(word in test.name for test in tests):
             sys.exit(f"check: no test has '{word}' in its name\n  try: ./check --all --list")
-    return [test for test in tests if not args.words or any(word in test.name for word in args.words)]
+    return [test for test in tests if not args.words or any(choice.is_named(test, word, every) for word in args.words)]
 
 
 def install(*lists: str) -> None:
@@ -167,7 +167,7 @@ def main() -> int:
     remark = "Left out, since the change does not seem to concern them: " + ", ".join(f"{n} {part}" for part, n in left_out.most_common())
     report.summary(tests, results, time.monotonic() - began, [remark + "; see ./check --whole"] if baseline and left_out else [])
     if first:
-        print("This first run had the unit tests, the simulator and the main job. The other features and the linters: ./check --whole")
+        print("This first run had the unit tests, the simulator and the main job. For the rest and the linters: ./check --whole")
     unproven = history.without_pass(every.values(), record, history.date_of(catalog.RELEASES[-1])) if args.release else {}
     if unproven:
         print("No pass since the latest release:", *unproven, "\n  try: ./check --oldest 60")
