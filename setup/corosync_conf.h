@@ -63,6 +63,8 @@ char *ring_conf_value(const struct ring_conf *r, const char *section, const char
 bool ring_has_device(const char *base);
 /* A key of the device section or of its subsection `net` ("model", "host"); NULL: not set. */
 char *ring_device_value(const char *base, const char *key);
+/* Is the witness the machine with this name or one of these addresses? */
+bool ring_witness_is(const char *base, const char *name, char *const *addresses, size_t count);
 /* Why a device with this witness cannot be added; NULL: it can. */
 char *ring_device_refusal(const struct ring_conf *r, const char *witness);
 /* `base` with a device for this witness in place of the one that it has; "": without a device. */

@@ -32,12 +32,20 @@ bool ring_has_device(const char *base)
 	return model != NULL;
 }
 
-static bool is_known_as(const struct ring_node *n, const char *host)
+static bool is_known_as(const char *host, const char *name, const char *const *addresses,
+			size_t count)
 {
-	for (size_t i = 0; i < RING_LINKS; i++)
-		if (n->address[i] && strcmp(n->address[i], host) == 0)
+	for (size_t i = 0; i < count; i++)
+		if (addresses[i] && strcmp(addresses[i], host) == 0)
 			return true;
-	return n->name && strcmp(n->name, host) == 0;
+	return name && strcmp(name, host) == 0;
+}
+
+bool ring_witness_is(const char *base, const char *name, char *const *addresses, size_t count)
+{
+	_cleanup_free_ char *witness = ring_device_value(base, "host");
+
+	return witness && is_known_as(witness, name, (const char *const *)addresses, count);
 }
 
 char *ring_device_refusal(const struct ring_conf *r, const char *witness)
@@ -54,7 +62,7 @@ char *ring_device_refusal(const struct ring_conf *r, const char *witness)
 					    excluded[i]);
 	}
 	for (size_t i = 0; i < r->n_nodes; i++)
-		if (is_known_as(&r->nodes[i], witness))
+		if (is_known_as(witness, r->nodes[i].name, r->nodes[i].address, RING_LINKS))
 			return hv_xasprintf(
 			    "%s is a host of the cluster: the witness must be another machine",
 			    witness);

@@ -16,6 +16,7 @@
 #define PEM_END "-----END CERTIFICATE-----"
 #define SSH_FAILED 255
 /* corosync-qdevice(8) looks for these nicknames. */
+#define QNETD_DB "/etc/corosync/qnetd/nssdb"
 #define CA_NICKNAME "QNet CA"
 #define CLUSTER_NICKNAME "Cluster Cert"
 
@@ -24,7 +25,7 @@
 	"set -eu\n"                                                                                \
 	"cluster=%s\n"                                                                             \
 	"request=%s\n"                                                                             \
-	"db=/etc/corosync/qnetd/nssdb\n"                                                           \
+	"db=" QNETD_DB "\n"                                                                        \
 	"fail() { echo \"witness: $1\" >&2; exit 1; }\n"                                           \
 	"command -v corosync-qnetd >/dev/null ||\n"                                                \
 	"    fail 'corosync-qnetd is missing: apt-get install corosync-qnetd'\n"                   \
@@ -182,4 +183,11 @@ enum hv_rc witness_import(const char *answer_file, char **ret_why)
 	*ret_why =
 	    hv_xasprintf("%s is not the answer to this host's latest " WITNESS_SCRIPT, answer_file);
 	return HV_BAD_INPUT;
+}
+
+bool witness_was_here(const char *cluster)
+{
+	_cleanup_free_ char *path = hv_xasprintf(QNETD_DB "/cluster-%s.crt", cluster);
+
+	return access(path, F_OK) == 0;
 }

@@ -21,6 +21,8 @@ enum hv_rc witness_request(const char *cluster, char **ret_why);
  * HV_IO: no ssh connection. Messages of ssh and of the script go to standard error.
  */
 enum hv_rc witness_sign(const char *login, char **ret_why);
+/* Has this machine signed as that cluster's witness? It may have been replaced since. */
+bool witness_was_here(const char *cluster);
 /* Imports an answer into this host's certificate database. */
 enum hv_rc witness_import(const char *answer_file, char **ret_why);
 

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "cli/cluster/check.h"
 #include "cli/output/document.h"
+#include "cli/output/notice.h"
 #include "cli/members/replace_offer.h"
 #include "cli/members/setting_up.h"
 #include "resource/state/level.h"
@@ -13,6 +14,7 @@
 #include "setup/new_member.h"
 #include "setup/qdevice.h"
 #include "setup/token.h"
+#include "setup/witness.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -152,6 +154,12 @@ static enum hv_rc meet(struct joining *j)
 		return cli_fail(j->cli, HV_REFUSED, QDEVICE_INSTALL,
 				"the cluster has a quorum device, and corosync-qdevice is not "
 				"installed here; nothing was changed");
+	/* The cluster refuses the witness only by the address or name that it knows of it. */
+	if (r->has_device && witness_was_here(r->cluster))
+		cli_notice(
+		    j->cli, NOTICE_FINDING,
+		    "this machine has been the cluster's witness. If it still is, do not go on: "
+		    "its loss would take two votes away, and stop the other hosts");
 	snprintf(j->m.cluster, sizeof(j->m.cluster), "%s", r->cluster);
 	snprintf(j->m.address[0], sizeof(j->m.address[0]), "%s", j->who.own);
 	if (r->links > 1 && !j->cli->options.link2)

@@ -333,7 +333,8 @@ static enum hv_rc prepare_node_join(const struct cluster *c, Hv__NodeJoin *join,
 	for (size_t i = 0; i < join->n_addresses; i++)
 		if (is_clusters_address(c, join->addresses[i], plan))
 			return HV_EXISTS;
-	return ring_text_fill(&join->ring, plan);
+	return ring_text_fill_for(&join->ring, join->name, join->addresses, join->n_addresses,
+				  plan);
 }
 
 static enum hv_rc prepare_node_address(const struct cluster *c, Hv__NodeAddress *address,
@@ -341,7 +342,7 @@ static enum hv_rc prepare_node_address(const struct cluster *c, Hv__NodeAddress 
 {
 	if (is_clusters_address(c, address->address, plan))
 		return HV_EXISTS;
-	return ring_text_fill(&address->ring, plan);
+	return ring_text_fill_for(&address->ring, NULL, &address->address, 1, plan);
 }
 
 static enum hv_rc prepare_node_remove(const struct cluster *c, Hv__NodeRemove *remove,

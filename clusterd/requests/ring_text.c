@@ -109,6 +109,20 @@ enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan)
 	return rc;
 }
 
+enum hv_rc ring_text_fill_for(Hv__RingText **field, const char *name, char *const *addresses,
+			      size_t count, struct command_plan *plan)
+{
+	enum hv_rc rc = ring_text_fill(field, plan);
+
+	if (rc != HV_OK || !ring_witness_is((*field)->rest, name, addresses, count))
+		return rc;
+	plan->text =
+	    hv_xstrdup("that name or address is the witness's: as a host it would have two "
+		       "votes, and its loss would stop the other hosts");
+	plan->hint = "use another machine; or remove the absent hosts and the quorum device first";
+	return HV_REFUSED;
+}
+
 /* In each file that the cluster writes, two_node and the device's votes follow from the nodes. */
 static bool quorum_would_change(const struct ring_conf *conf)
 {

@@ -10,7 +10,10 @@
 
 /* Replaces *field; what a client said there does not count. Not HV_OK: plan->text says why. */
 enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan);
-/* The same, and the text with the timers that fit it. */
+/* The same for a host that gets these addresses. Refuses the witness, which would then have two votes. */
+enum hv_rc ring_text_fill_for(Hv__RingText **field, const char *name, char *const *addresses,
+			      size_t count, struct command_plan *plan);
+/* As ring_text_fill(), and the text with the timers that fit it. */
 enum hv_rc ring_text_tune(Hv__QuorumTune *tune, struct command_plan *plan);
 
 struct ring_conf;

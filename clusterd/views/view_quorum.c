@@ -10,6 +10,7 @@
 #include "clusterd/views/view_zone.h"
 #include "resource/controller/fence/disk_witness.h"
 #include "resource/state/zone.h"
+#include "setup/corosync_conf.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -92,6 +93,18 @@ uint32_t view_may_lose_at_best(const struct view *v, hv_node_id without)
 
 /* ---- what each loss would mean */
 
+/* An earlier release has let the witness's machine become a host. */
+static bool witness_is_among(const struct cluster *c, const hv_node_id *hosts, size_t count)
+{
+	for (size_t i = 0; c->list.device && c->list.base && i < count; i++) {
+		const struct node *n = cluster_node(c, hosts[i]);
+
+		if (n && ring_witness_is(c->list.base, n->name, n->addresses, n->n_addresses))
+			return true;
+	}
+	return false;
+}
+
 bool view_outvotes_zone(const struct view *v, const char *zone, const hv_node_id *lost,
 			size_t count, bool at_best)
 {
@@ -102,8 +115,9 @@ bool view_outvotes_zone(const struct view *v, const char *zone, const hv_node_id
 	w.present = w.holders;
 	for (size_t i = 0; at_best && i < w.nodes.n; i++)
 		node_set_add(&w.present, w.nodes.nodes[i].id);
-	w.info.device_votes =
-	    (w.info.device_votes || at_best) && !zone_same(v->c->list.device_zone, zone);
+	w.info.device_votes = (w.info.device_votes || at_best) &&
+			      !zone_same(v->c->list.device_zone, zone) &&
+			      !witness_is_among(v->c, lost, count);
 	left = w.present;
 	for (size_t i = 0; zone && i < w.present.n; i++)
 		if (zone_same(zone_of_host(v->c, w.present.ids[i]), zone))

@@ -149,7 +149,7 @@ def main() -> int:
     tree = concern.read_tree()
     baseline = concern.read_baseline() if tree and is_for_change(args) else None
     if baseline:
-        print(f"check: changed since this machine's first or last whole run: {concern.change_in_words(baseline.tree, tree)}", file=sys.stderr)
+        print(f"check: changed since the first or the last whole run: {concern.change_in_words(baseline.tree, tree)}", file=sys.stderr)
     chosen = concern.concerned(every, baseline, tree, concern.read_table(), record) if baseline else choose(args, every, record, results)
     tests = choice.with_needs(chosen, every)
     if args.list:

@@ -158,3 +158,30 @@ Test(quorum_tune, expected_votes_other_than_the_sum_are_refused)
 	cr_assert_eq(admit(2, "expected_votes: 3\n" DEVICE), HV_OK);
 	cr_assert_eq(admit(2, "expected_votes: 4\n" DEVICE), HV_REFUSED);
 }
+
+Test(ring_text, the_witness_cannot_become_a_host)
+{
+	static const struct {
+		const char *name;
+		char *address;
+		enum hv_rc rc;
+	} cases[] = {{"host3", "192.0.2.3", HV_OK},
+		     {"host3", "192.0.2.9", HV_REFUSED},
+		     {NULL, "192.0.2.9", HV_REFUSED}};
+	int fd = memfd_create("corosync.conf", 0);
+	_cleanup_free_ char *path = hv_xasprintf("/proc/self/fd/%d", fd);
+
+	dprintf(fd, "totem {\n}\nquorum {\ndevice {\nmodel: net\nnet {\nhost: 192.0.2.9\n}\n}\n}\n"
+		    "nodelist {\nnode {\nnodeid: 1\nring0_addr: 192.0.2.1\n}\n}\n");
+	setenv("COROSYNC_MAIN_CONFIG_FILE", path, 1);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_message_ Hv__NodeJoin *join = MESSAGE_NEW(node_join);
+		struct command_plan plan = {0};
+
+		cr_assert_eq(
+		    ring_text_fill_for(&join->ring, cases[i].name, &cases[i].address, 1, &plan),
+		    cases[i].rc, "case %zu", i);
+		free(plan.text);
+	}
+	close(fd);
+}

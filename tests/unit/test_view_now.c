@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The views of a degraded cluster on host1, compared with the truth that the test has set up. */
 #include "base/condition.h"
+#include "base/text.h"
 #include "clusterd/views/view_loss.h"
 #include "clusterd/views/view_now.h"
 #include "fence/grant_note.h"
@@ -793,6 +794,23 @@ Test(view_now, a_drain_or_shutdown_of_a_host_that_the_quorum_needs_warns)
 	}
 	down.now = true;
 	cr_assert_null(view_leaving_warning(&v, &cmds[1]));
+}
+
+Test(view_now, a_host_that_is_also_the_witness_takes_both_votes_along)
+{
+	begin(2);
+	served_votes = (struct vote_info){.known = true,
+					  .expected = 3,
+					  .quorum = 2,
+					  .device = true,
+					  .device_votes = true,
+					  .device_has = 1};
+	must_lack(ask("what-if lose host2")->out, "QUORUM IS LOST");
+	w->c->list.device = true;
+	text_set(&w->c->list.base, "quorum {\ndevice {\nmodel: net\nnet {\nhost: host2\n}\n}\n}\n");
+	must_have(ask("what-if lose host2")->out, "QUORUM IS LOST");
+	must_lack(ask("what-if lose host1")->out, "QUORUM IS LOST");
+	must_have(ask("status --json")->out, "\"may_lose\": 0");
 }
 
 Test(view_now, the_last_host_outlives_its_witness_and_warns_of_its_reboot)
