@@ -65,6 +65,11 @@ bool text_ends(const char *text, const char *suffix)
 	return len >= n && strcmp(text + len - n, suffix) == 0;
 }
 
+bool text_mentions(const char *sentence, const char *part)
+{
+	return strstr(sentence, part);
+}
+
 const char *text_after(const char *text, const char *prefix)
 {
 	return text_starts(text, prefix) ? text + strlen(prefix) : NULL;

@@ -8,7 +8,6 @@
 #include "setup/host.h"
 #include "cli/output/outcome.h"
 #include "cli/output/document.h"
-#include "proto/op_text.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -214,7 +213,7 @@ static void show_accepted_json(struct cli *cli, const Hv__ControlResponse *respo
 	if (!*response->command->object)
 		json_object_set_new(object, "object", json_text(name));
 	json_object_set_new(object, "operation", ended ? json_of(&ended->op->base) : json_null());
-	if (ended && strcmp(ended->op->text, HV_UNCHANGED) == 0)
+	if (ended && op_is_unchanged(ended->op))
 		json_object_set_new(object, "changed", json_false());
 	outcome_json(outcome, object);
 	protection_lost_json(lost, object);

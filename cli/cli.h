@@ -200,6 +200,8 @@ void response_freep(Hv__ControlResponse **response);
 
 /* ---- json.c: a message as JSON, keys as in proto/control.proto */
 struct json_t *json_of(const ProtobufCMessage *message);
+/* False for a set of codes (proto/code_list.h), whose bits are no interface. */
+bool json_shows(const ProtobufCFieldDescriptor *field);
 /* A string of any bytes, cleaned. */
 struct json_t *json_text(const char *text);
 /* Prints the object, with who answered and whether that may be old, and frees it. `lines`: on one
@@ -232,6 +234,10 @@ void show_rules(struct cli *cli, Hv__RuleInfo *const *rules, size_t n, unsigned 
 void show_stale(struct cli *cli, const Hv__ControlResponse *response);
 /* "drain of host2", "migration of web1 to host3" */
 char *op_title(const Hv__OpInfo *op);
+/* Has it ended with a loss or a risk that is no failure? */
+bool op_warns(const Hv__OpInfo *op);
+/* Was the VM as requested already? */
+bool op_is_unchanged(const Hv__OpInfo *op);
 /* Everything unusual about a node, or "". The caller frees. */
 char *node_remark(const Hv__NodeInfo *n);
 /* A host's state for people, who call manager-down "apart". */

@@ -12,7 +12,6 @@
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/stats/archived_op.h"
-#include "proto/op_text.h"
 #include "proto/phrases.h"
 
 #include <signal.h>
@@ -85,19 +84,9 @@ static enum hv_rc fail_late(struct wait *w, const Hv__OpInfo *op)
 			FAILED_WORDS(w->words), w->cli->options.timeout_s, amount, list);
 }
 
-/* An operation's result has no hint, but its text may name a VM to edit. Malloc'ed, or NULL. */
-static char *edit_hint(const char *text)
-{
-	const char *quote = strstr(text, PHRASE_EDIT_VM);
-	const char *begin = quote ? strchr(quote, '\'') + 1 : NULL;
-	const char *end = begin ? strchr(begin, '\'') : NULL;
-
-	return end ? hv_xstrndup(begin, (size_t)(end - begin)) : NULL;
-}
-
 static enum hv_rc fail_ended(struct wait *w, const Hv__OpInfo *op)
 {
-	_cleanup_free_ char *list = list_held(op), *edit = edit_hint(op->text);
+	_cleanup_free_ char *list = list_held(op), *edit = phrases_edit_command(op->text);
 
 	if (op->point_made)
 		return cli_fail(w->cli, (enum hv_rc)op->rc, w->words->look,
@@ -112,7 +101,7 @@ static void show_done(struct wait *w, const Hv__OpInfo *op)
 {
 	char took[FORMAT_LEN], amount[48] = "";
 
-	if (strcmp(op->text, HV_UNCHANGED) == 0) {
+	if (op_is_unchanged(op)) {
 		out_printf(&w->cli->out, PLAIN, "%s: unchanged\n", w->words->subject);
 		return;
 	}
@@ -126,11 +115,9 @@ static void show_done(struct wait *w, const Hv__OpInfo *op)
 /* For --json; people read the text in the line of the result. */
 static void warn_of_result(struct wait *w, const Hv__OpInfo *op)
 {
-	size_t skip = text_starts(op->text, HV_WARNING) ? strlen(HV_WARNING) : 0;
-
-	if (op->switched_off || strstr(op->text, HV_WARNING))
+	if (op_warns(op))
 		cli_notice(w->cli, NOTICE_OPERATION_WARNING, "%s: %s", w->words->subject,
-			   op->text + skip);
+			   phrases_after_warning(op->text));
 }
 
 static enum hv_rc wait_end(struct wait *w, Hv__ControlResponse **ret)

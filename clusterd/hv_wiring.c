@@ -47,6 +47,7 @@ static void on_progress(struct clusterd *d, const Hv__HvProgress *p)
 	g.permille = p->permille;
 	g.advanced = p->advanced;
 	g.text = p->text;
+	g.codes = p->codes;
 	g.migration = p->migration;
 	driver_gossip(d->driver, &g);
 }

@@ -110,7 +110,7 @@ static void read_machine(const struct fence_agent_run *run, struct fence_result 
 	memcpy(r->machine, end + sizeof(mark) - 1, sizeof(r->machine) - 1);
 }
 
-/* `host power status` reads "AGENT status: on" and "AGENT status: off". */
+/* Below level 20, `host power status` reads "AGENT status: on" and "AGENT status: off". */
 static char *explain(struct fence_agent_run *run, const struct child_result *end,
 		     const struct fence_result *r)
 {

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/condition.h"
 #include "hypervisor/migration/channels.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
 
 #include <unistd.h>
@@ -209,6 +210,8 @@ void tell_setup(struct link *l, const struct setup_seen *s)
 	body.uncopied_vms = (char *)s->uncopied.vms;
 	body.uncopied_text = (char *)s->uncopied.text;
 	body.lacking_networks = (char *)s->lacking_networks;
+	body.lacking_at = s->lacking_at;
+	body.codes = CODE_KNOWN | s->codes;
 	m.setup = &body;
 	send_body(l, &m, HV__HV_MESSAGE__BODY_SETUP);
 }
@@ -216,8 +219,10 @@ void tell_setup(struct link *l, const struct setup_seen *s)
 void tell_replica(struct link *l, const Hv__ReplicaSeen *seen)
 {
 	Hv__HvMessage m = HV__HV_MESSAGE__INIT;
+	Hv__ReplicaSeen coded = *seen;
 
-	m.replica = (Hv__ReplicaSeen *)seen;
+	coded.codes |= CODE_KNOWN;
+	m.replica = &coded;
 	send_body(l, &m, HV__HV_MESSAGE__BODY_REPLICA);
 }
 
@@ -238,6 +243,7 @@ void tell_result(struct link *l, const struct job *j, Hv__Observed observed, con
 	r.attempt = j->attempt;
 	r.rc = j->rc;
 	r.text = (char *)text;
+	r.codes = CODE_KNOWN | j->codes;
 	r.observed = observed;
 	if (observed == HV__OBSERVED__OBSERVED_ABSENT)
 		r.cause = j->cause;
@@ -266,6 +272,7 @@ void tell_progress(struct link *l, const struct job *j)
 	if (j->figures.total_bytes)
 		p.migration = (Hv__MigrationFigures *)&j->figures;
 	p.text = (char *)j->progress;
+	p.codes = CODE_KNOWN | j->progress_codes;
 	m.progress = &p;
 	send_body(l, &m, HV__HV_MESSAGE__BODY_PROGRESS);
 }

@@ -22,8 +22,6 @@
 #define API_COOKIE "__Host-hvcluster"		 /* has the page's token */
 #define API_SEED_COOKIE "__Host-hvcluster-login" /* of a login in progress (api/login/flow.h) */
 
-#define API_HOST_OFFLINE "the host is not online" /* an ApiHost's problem */
-
 #define API_HEADERS "accept", "content-type", "if-match", "if-none-match"
 #define API_PIECE_MAX 32768
 #define API_EVENTS_TYPE "text/event-stream"

@@ -13,7 +13,4 @@ static inline bool is_of_damaged_disk(const char *consistency)
 	return strcmp(consistency, DISK_DAMAGED) == 0;
 }
 
-/* In the text of a backup whose disk is sound as an image, but has shrunk or become empty. */
-#define DISK_IN_DOUBT "data may be lost"
-
 #endif

@@ -8,8 +8,6 @@
 /* The beginnings of folders' names in a local storage. "UUID-TERM-LINK.hvm" follows. */
 #define HOST_COPY_FOLDER "replica-"
 #define OLD_DISKS_FOLDER "before-failover-"
-/* Begins a replica's text if that judges a failover, and names nothing that hinders a sync. */
-#define NO_AUTOMATIC_FAILOVER "no automatic failover: "
 
 /* A *chore* is work on a VM's files that one host owes. They are done in this order. */
 enum chore {

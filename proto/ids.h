@@ -68,7 +68,7 @@ typedef uint64_t hv_op_id;
 	(8U << 20) /* one frame between clusterd and hypervisord (inventory of 10,000 domains) */
 
 #define HV_FREEZE_OFF UINT32_MAX /* in place of the seconds that a guest has to freeze */
-#define HV_WARNING "warning: "	 /* begins the text of a start that has succeeded with a loss */
+#define HV_WARNING "warning: "	 /* marks a remark of CODE_WARNS for people */
 #define HV_LAST_WORDS "ended"	 /* in clusterd's state directory: why it ended (last_words.h) */
 #define HV_ALERT_DIR "/etc/hvcluster/alerts.d"
 

@@ -102,6 +102,7 @@ static void apply_result(struct cluster *c, const Hv__OpResult *res)
 		return;
 	if (op->state != OP_RUNNING || op->attempt != res->attempt)
 		return;
+	op_note(c, op, result_codes(res));
 	if (op->kind == OP_FENCE)
 		fencing_result(c, op, res);
 	else if (op->kind == OP_FENCE_TEST)

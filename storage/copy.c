@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/size.h"
 #include "base/text.h"
+#include "proto/phrases.h"
 #include "storage/folder/files.h"
 #include "storage/guest_path.h"
 #include "storage/progress.h"
@@ -115,7 +116,7 @@ enum hv_rc volume_duplicate(const char *from, const char *to, char **ret_why)
 	}
 	if (rc == HV_OK && fsync(fd) != 0) {
 		*ret_why =
-		    hv_xasprintf("the storage has not kept the data (%s): " NO_ROOM_ADVICE " there",
+		    hv_xasprintf("the storage has not kept the data (%s): " PHRASE_NO_ROOM " there",
 				 strerror(errno));
 		rc = HV_IO;
 	}

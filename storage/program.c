@@ -309,6 +309,28 @@ const char *program_output(const struct program *p)
 	return p->output;
 }
 
+/* The codes stand behind a zero, so that an older parent takes the text as it is. */
+uint32_t program_codes(const struct program *p)
+{
+	size_t len = strlen(p->output);
+
+	return len < p->output_len ? (uint32_t)strtoul(p->output + len + 1, NULL, 10) : 0;
+}
+
+static uint32_t own_codes;
+
+static void print_codes(void)
+{
+	printf("%c%u", 0, own_codes);
+}
+
+void program_tell_codes(uint32_t codes)
+{
+	if (codes && !own_codes)
+		atexit(print_codes);
+	own_codes |= codes;
+}
+
 int program_status(const struct program *p)
 {
 	return p->status;

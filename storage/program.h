@@ -37,10 +37,15 @@ void program_free(struct program *p);
 void program_freep(struct program **p);
 #define _cleanup_program_ _cleanup_(program_freep)
 
+/* In a child of ours: the codes of its output (proto/code_list.h). They follow it at the exit. */
+void program_tell_codes(uint32_t codes);
+
 /* After the end: NULL for exit status 0, else the child's error messages in one line. */
 const char *program_error(const struct program *p);
 /* After the end: the standard output without progress, zero-terminated. */
 const char *program_output(const struct program *p);
+/* After the end: what the child has told with program_tell_codes(). */
+uint32_t program_codes(const struct program *p);
 /* After the end: the exit status; -1 if the child was killed or never ran. */
 int program_status(const struct program *p);
 

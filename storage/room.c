@@ -3,6 +3,7 @@
 
 #include "base/size.h"
 #include "base/text.h"
+#include "proto/phrases.h"
 #include "proto/trash_kind.h"
 
 #include <dirent.h>
@@ -70,7 +71,7 @@ char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use
 		return NULL;
 	return hv_xasprintf(
 	    "there is no room for %s more in %s, which has %s free, and whose last %s "
-	    "are left to running VMs: " NO_ROOM_ADVICE " there",
+	    "are left to running VMs: " PHRASE_NO_ROOM " there",
 	    bytes ? HV_SIZE_TEXT(bytes) : "any", place, HV_SIZE_TEXT(s.free_bytes),
 	    HV_SIZE_TEXT(room_reserve(s, bytes, use)));
 }

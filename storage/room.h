@@ -10,9 +10,6 @@
 
 #include "base/base.h"
 
-/* This advice marks a keeper's problem as a full storage (clusterd/replica/reports.c). */
-#define NO_ROOM_ADVICE "free some space"
-
 enum room_use {
 	ROOM_ORDINARY,
 	ROOM_SCRATCH, /* short-lived files, backups and instant restores, which give way last */

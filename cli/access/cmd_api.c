@@ -11,6 +11,7 @@
 #include "pki/api.h"
 #include "proto/api.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "setup/api_probe.h"
 
 #define WAIT_MS 25000 /* a host reports a fault after 8 s, and its end after 10 s */
@@ -162,7 +163,7 @@ static bool look_at_host(const Hv__ApiSettings *s, Hv__ApiHost *h, bool *answere
 {
 	_cleanup_free_ char *why = NULL, *problem = NULL;
 
-	if (strcmp(h->problem, API_HOST_OFFLINE) == 0)
+	if (codes_among(h->codes, CODE_OFFLINE, h->problem))
 		return true;
 	why = *answered ? NULL : probe(s, h->address);
 	*answered = !why;

@@ -12,6 +12,7 @@
 #include "cli/parse/values.h"
 #include "cli/vm/order.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 
 #define NAMES_SHOWN 10
 #define AWAITS_MAX 8 /* tasks of others, one after the other */
@@ -414,7 +415,7 @@ static enum hv_rc prepare_removal(struct plan *plan, const json_t *have)
 		    "it has snapshots, and so is removed only together with its disks; nothing was "
 		    "changed");
 	/* Below level 19 the copy is itself the obstacle, and the section `replicas` may prune it. */
-	if (has_copy && hint && strstr(hint, "replica remove") &&
+	if (has_copy && hint && phrases_replica_is_obstacle(hint) &&
 	    json_object_get(plan->wish, kind_replicas.name))
 		return HV_OK;
 	if (*why)

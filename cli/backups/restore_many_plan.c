@@ -12,7 +12,7 @@
 #include "cli/vm/new_vm.h"
 #include "cli/vm/order.h"
 #include "proto/configuration_id.h"
-#include "proto/phrases.h"
+#include "proto/restore_remarks.h"
 #include "proto/tags.h"
 #include "proto/point_facts.h"
 #include "proto/text_digest.h"
@@ -403,7 +403,7 @@ static void plan_restore(struct many *m, struct many_vm *vm, const Hv__VmInfo *p
 	vm->as_template = !present && was_template(r->answer);
 	vm->wants_start = m->typed.start && !r->held && !vm->as_template && !is_template(present);
 	if (r->held)
-		vm->remark = hv_xstrdup(PHRASE_SITE_MAY_RUN);
+		vm->remark = hv_xstrdup(REMARK_SITE_MAY_RUN);
 }
 
 enum hv_rc many_ask_sites(struct many *m, struct many_vm *vm)
@@ -418,7 +418,7 @@ enum hv_rc many_ask_sites(struct many *m, struct many_vm *vm)
 	free(doubt.warnings);
 	if (doubt.held) {
 		vm->wants_start = false;
-		text_set(&vm->remark, PHRASE_SITE_MAY_RUN);
+		text_set(&vm->remark, REMARK_SITE_MAY_RUN);
 	}
 	return rc;
 }
@@ -466,7 +466,7 @@ static void leave_restored(const struct many *m, struct many_vm *vm, const Hv__V
 {
 	vm->runs = *present->node;
 	vm->restored = vm->earlier = !m->may_be_another;
-	many_end(vm, vm->restored ? HV_OK : HV_REFUSED, PHRASE_RESTORED_SINCE "%s",
+	many_end(vm, vm->restored ? HV_OK : HV_REFUSED, REMARK_RESTORED_SINCE "%s",
 		 vm->restored ? "" : " the same one was given; --again restores all once more");
 }
 

@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
+#include "proto/phrases.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -44,7 +45,7 @@ static void show_votes(const struct out *o, const Hv__QuorumResponse *q)
 			   *q->disk_text ? ", " : "", q->disk_text);
 	if (*q->device_zone)
 		out_printf(o, PLAIN, "The witness is in zone %s.\n", q->device_zone);
-	if (text_starts(q->may_lose_text, "may ") || text_starts(q->may_lose_text, "has "))
+	if (codes_among(q->codes, CODE_OF_CLUSTER, q->may_lose_text))
 		out_printf(o, q->may_lose ? PLAIN : RED, "The cluster %s.\n", q->may_lose_text);
 	else if (*q->may_lose_text) /* it has its own subject */
 		out_printf(o, RED, "%c%s.\n", toupper((unsigned char)*q->may_lose_text),

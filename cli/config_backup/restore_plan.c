@@ -163,6 +163,7 @@ static void plan_storage(struct planner *p, Hv__Command *cmd)
 	else if (kept || !add->n_hosts)
 		decide(step, RESTORE_ADD, "%s at %s%s", add->kind, add->place,
 		       kept < add->n_hosts ? ", without the hosts that have not joined" : "");
+	step->partial = kept < add->n_hosts;
 	add->n_hosts = kept;
 }
 
@@ -332,6 +333,7 @@ static void plan_missing_job(struct planner *p, struct restore_step *step)
 	whole = keep_known_vms(p, job->vms, &job->n_vms);
 	decide(step, RESTORE_ADD, "%s%s%s", job->schedule, job->paused ? ", paused" : "",
 	       whole ? "" : ", without the VMs that are not restored");
+	step->partial = !whole;
 }
 
 static void plan_job(struct planner *p, Hv__Command *cmd)
@@ -429,6 +431,7 @@ void restore_plan_done(struct restore_plan *plan)
 	for (size_t i = 0; i < plan->n_steps; i++) {
 		free(plan->steps[i].object);
 		free(plan->steps[i].remark);
+		free(plan->steps[i].closed);
 	}
 	free(plan->steps);
 }

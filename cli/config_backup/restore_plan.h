@@ -24,6 +24,8 @@ struct restore_step {
 	enum restore_action action;
 	char *object; /* "vm web1" */
 	char *remark;
+	bool partial;	      /* it is added without some of its hosts, VMs or items */
+	char *closed;	      /* of a VM: why its firewall passes nothing; NULL: it does */
 	Hv__Command *command; /* in the backup */
 };
 
@@ -70,8 +72,6 @@ void restore_set_attribute(Hv__VmAdd *add, const char *key, const char *value);
 void restore_name_group(Hv__VmAdd *add, const char *group);
 /* The backup's firewall groups that select it by tag or project. */
 struct name_list restore_selecting_groups(const Hv__Backup *b, const Hv__VmAdd *add);
-/* In the remark of its step. The group's name follows. */
-#define RESTORE_CLOSED "passes no packet, because it lacks firewall group "
 
 /* Begins the name of a run of `recover`. The time of the lost cluster's last configuration follows. */
 #define RECOVERY_RUN "recovery-"

@@ -134,7 +134,10 @@ void restore_keep_groups(struct planner *p, struct restore_step *step)
 		if ((firewall_belongs_to(group, NULL) || firewall_belongs_to(group, vm.project)) &&
 		    (cluster_firewall_group(p->c, group) || added_group(p, group)))
 			continue;
-		append(&step->remark, "; " RESTORE_CLOSED "%s", group);
+		free(step->closed);
+		step->closed =
+		    hv_xasprintf("passes no packet, because it lacks firewall group %s", group);
+		append(&step->remark, "; %s", step->closed);
 		return;
 	}
 }

@@ -82,6 +82,7 @@ static void keep_known(const struct planner *p, struct restore_step *step, char 
 		else
 			append(&step->remark, ", without %s", item);
 	}
+	step->partial |= kept < *count;
 	*count = kept;
 }
 

@@ -206,6 +206,7 @@ static void plan_missing_rule(struct planner *p, struct restore_step *step)
 	}
 	decide(step, RESTORE_ADD, "%s%s", rule_kind_name(rule->kind),
 	       kept < rule->n_vms ? ", without the VMs that are not restored" : "");
+	step->partial = kept < rule->n_vms;
 	rule->n_vms = kept;
 	if (!*rule->tags && (!kept || !rule_counts_right(rule->kind, kept, rule->n_nodes)))
 		decide(step, RESTORE_SKIP, "needs a VM that is not restored");

@@ -46,7 +46,8 @@ static inline struct restore_step *step_new(struct planner *p, Hv__Command *cmd,
 {
 	struct restore_step *step = &p->plan->steps[p->plan->n_steps++];
 
-	*step = (struct restore_step){RESTORE_PRESENT, object, hv_xstrdup(""), cmd};
+	*step = (struct restore_step){
+	    .action = RESTORE_PRESENT, .object = object, .remark = hv_xstrdup(""), .command = cmd};
 	return step;
 }
 
@@ -56,6 +57,8 @@ static inline _printf_(3, 4) void decide(struct restore_step *step, enum restore
 	va_list ap;
 
 	step->action = action;
+	step->partial = false;
+	free(steal_ptr(step->closed));
 	free(step->remark);
 	va_start(ap, fmt);
 	step->remark = hv_xvasprintf(fmt, ap);

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/cli.h"
 #include "fence/bmc_agent.h"
+#include "proto/phrases.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -37,11 +38,11 @@ static void answers_done(struct answers *a)
 
 static enum power power_of_test(const Hv__OpInfo *test)
 {
-	const char *said = test->text + strcspn(test->text, " ");
-
-	if (test->rc == HV_OK && text_starts(said, " status: on"))
+	if (test->rc != HV_OK)
+		return POWER_UNKNOWN;
+	if (codes_among(test->codes, CODE_POWER_ON, test->text))
 		return POWER_ON;
-	return test->rc == HV_OK && text_starts(said, " status: off") ? POWER_OFF : POWER_UNKNOWN;
+	return codes_among(test->codes, CODE_POWER_OFF, test->text) ? POWER_OFF : POWER_UNKNOWN;
 }
 
 static void take_answer(struct cli *cli, const Hv__FenceDeviceInfo *d, const Hv__OpInfo *test,

@@ -5,6 +5,7 @@
 #include "cli/await.h"
 #include "cli/output/format.h"
 #include "cli/trash/trash.h"
+#include "proto/phrases.h"
 #include "resource/state/level.h"
 
 #include <signal.h>
@@ -75,10 +76,10 @@ enum hv_rc cmd_upgrade_finish(struct cli *cli)
 
 /* ---------------------------------------------------------------- may it be restarted? */
 
-static bool says(const Hv__StatusResponse *s, const char *words)
+static bool says_disarmed(const Hv__StatusResponse *s)
 {
 	for (size_t i = 0; i < s->n_warnings; i++)
-		if (strstr(s->warnings[i], words))
+		if (phrases_is_disarmed(s->warnings[i]))
 			return true;
 	return false;
 }
@@ -104,7 +105,7 @@ static enum hv_rc check_former(struct cli *cli, const Hv__StatusResponse *s)
 	const char *loss;
 	enum hv_rc rc;
 
-	if (!says(s, "THE CLUSTER IS DISARMED"))
+	if (!says_disarmed(s))
 		return cli_fail(
 		    cli, HV_REFUSED, "hvcluster disarm",
 		    "hvcluster %s runs here, which does not work together with later releases: "
@@ -130,14 +131,12 @@ static unsigned installed_level(pid_t pid)
 {
 	_cleanup_free_ char *path = hv_xasprintf("/proc/%d/cmdline", (int)pid);
 	char program[4096] = "", text[256] = "";
-	const char *const argv[] = {program, "--version", NULL}, *word;
+	const char *const argv[] = {program, "--version", NULL};
 
 	if (file_peek(path, program, sizeof(program)) <= 0 ||
 	    child_ask(argv, VERSION_MS, text, sizeof(text)) != 0 || !*text)
 		return 0;
-	word = strstr(text, ", level ");
-	/* The release of level 1 does not say. */
-	return word ? (unsigned)strtoul(word + strlen(", level "), NULL, 10) : 1;
+	return phrases_level(text);
 }
 
 /*

@@ -109,10 +109,19 @@ static void add_words(json_t *object, const ProtobufCMessage *message)
 	if (message->descriptor == &hv__op_info__descriptor) {
 		text = op_title((const Hv__OpInfo *)message);
 		json_object_set_new(object, "title", json_text(text));
+		json_object_set_new(object, "warns",
+				    json_boolean(op_warns((const Hv__OpInfo *)message)));
+		json_object_set_new(object, "unchanged",
+				    json_boolean(op_is_unchanged((const Hv__OpInfo *)message)));
 	} else if (message->descriptor == &hv__node_info__descriptor) {
 		text = node_remark((const Hv__NodeInfo *)message);
 		json_object_set_new(object, "remark", json_text(text));
 	}
+}
+
+bool json_shows(const ProtobufCFieldDescriptor *field)
+{
+	return field->type != PROTOBUF_C_TYPE_UINT32 || strcmp(field->name, "codes") != 0;
 }
 
 json_t *json_of(const ProtobufCMessage *message)
@@ -124,10 +133,11 @@ json_t *json_of(const ProtobufCMessage *message)
 	for (unsigned i = 0; i < d->n_fields; i++) {
 		const ProtobufCFieldDescriptor *f = &d->fields[i];
 
-		json_object_set_new(object, f->name,
-				    f->label == PROTOBUF_C_LABEL_REPEATED
-					? json_list(f, base)
-					: json_value(f, base + f->offset));
+		if (json_shows(f))
+			json_object_set_new(object, f->name,
+					    f->label == PROTOBUF_C_LABEL_REPEATED
+						? json_list(f, base)
+						: json_value(f, base + f->offset));
 	}
 	add_words(object, message);
 	return object;

@@ -98,7 +98,7 @@ static void add_keys(const struct object_keys *keys, const ProtobufCMessageDescr
 			add_keys(keys, f->descriptor, always, named);
 		else if (hand_made && text_starts(f->name, "without_"))
 			json_object_del(keys->schemas, text_after(f->name, "without_"));
-		else
+		else if (json_shows(f))
 			add_key(keys, f->name, field_schema(f, hand_made, named), always);
 	}
 	if (d == &hv__op_info__descriptor)

@@ -9,6 +9,7 @@
 #include "cli/output/show_protection.h"
 #include "cli/stats/figures.h"
 #include "cli/vm/labels.h"
+#include "proto/phrases.h"
 #include "proto/tags.h"
 #include "resource/state/op_kind.h"
 #include "proto/event_object.h"
@@ -151,7 +152,7 @@ void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned 
 			table_cell(&t, PLAIN, "%s", *node->zone ? node->zone : "-");
 		if (drilled)
 			table_cell(&t, PLAIN, "%s%s", format_ago(buf, node->drill_wall_ms, now),
-				   strstr(node->drill, "failed") ? ", failed" : "");
+				   node->drill_failed ? ", failed" : "");
 		if (differ)
 			table_cell(&t, PLAIN, "%s", *node->version ? node->version : "-");
 		table_cell(&t, hypervisor_is_down(node) ? RED : PLAIN, "%s", remark);
@@ -255,6 +256,21 @@ char *op_title(const Hv__OpInfo *op)
 		return hv_xstrdup(op->summary);
 	return hv_xasprintf("%s%s%s%s%s", op_kind_words(op->kind), *object ? " of " : "", object,
 			    *target ? " to " : "", target);
+}
+
+static bool has_succeeded_with(const Hv__OpInfo *op, enum code code)
+{
+	return op->ended && op->rc == HV_OK && codes_among(op->codes, code, op->text);
+}
+
+bool op_warns(const Hv__OpInfo *op)
+{
+	return (op->ended && op->switched_off) || has_succeeded_with(op, CODE_WARNS);
+}
+
+bool op_is_unchanged(const Hv__OpInfo *op)
+{
+	return has_succeeded_with(op, CODE_UNCHANGED);
 }
 
 /* "3 of 10", "45 %", or how it ended */

@@ -6,6 +6,7 @@
 #include "cli/recover/plan.h"
 
 #include "cli/device/devices.h"
+#include "proto/phrases.h"
 #include "proto/tags.h"
 #include "resource/forecast/rehearsal.h"
 #include "resource/placement/placement.h"
@@ -87,6 +88,12 @@ static void rehearse_step(struct placing *p, struct restore_step *step)
 
 /* ---- one VM */
 
+static bool is_about(const Hv__Obstacle *o, const char *subject)
+{
+	return o->codes & CODE_KNOWN ? strcmp(o->subject, subject) == 0
+				     : phrases_is_about(o->text, subject);
+}
+
 /* Hosts make the bridge of a VLAN or a private network when it is added. */
 static bool will_pass(const struct recovery *r, const Hv__Obstacle *o)
 {
@@ -95,7 +102,7 @@ static bool will_pass(const struct recovery *r, const Hv__Obstacle *o)
 
 		if (r->config.steps[i].action == RESTORE_ADD && IS_COMMAND(cmd, NETWORK_ADD) &&
 		    (cmd->network_add->vlan || cmd->network_add->is_private) &&
-		    strstr(o->text, cmd->network_add->bridge))
+		    is_about(o, cmd->network_add->bridge))
 			return true;
 	}
 	return !*o->kind || !tags_have("cpu,device,excluded,machine,network", o->kind);

@@ -93,11 +93,11 @@ static void plan_configuration(struct recovery *r)
 
 		if (step->action == RESTORE_SKIP ||
 		    (step->action == RESTORE_KEEP && !IS_COMMAND(step->command, VM_ADD)) ||
-		    (step->action == RESTORE_ADD && strstr(step->remark, ", without ")))
+		    (step->action == RESTORE_ADD && step->partial))
 			recovery_loses_step(r, step, step->remark);
-		if (strstr(step->remark, RESTORE_CLOSED))
+		if (step->closed)
 			recovery_loses(r, step->object, "hvcluster firewall add", "%s",
-				       strstr(step->remark, RESTORE_CLOSED));
+				       step->closed);
 	}
 }
 

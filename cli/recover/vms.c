@@ -241,7 +241,7 @@ static void read_start(struct recovery *r, struct recovered_vm *vm, const char *
 	if (noted && (is_later || !is_known))
 		vm->ran = strcmp(noted, "on") == 0;
 	else if (p && !is_known)
-		vm->ran |= !strstr(p->consistency, "stopped");
+		vm->ran |= strcmp(p->consistency, "stopped") != 0;
 	if (!*ret_site && (is_later || !is_known))
 		*ret_site = stored_fact(vm->stored, POINT_SITE);
 	vm->ran &= !vm->is_template;

@@ -11,6 +11,7 @@
 #include "cli/storage/usage.h"
 #include "proto/host_copy.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 
 #include <jansson.h>
 
@@ -25,7 +26,7 @@ static enum hv_rc fail_copy(struct await *a, enum hv_rc rc, const char *how, con
 /* The obstacle to the first sync, or "". The note that no failover is possible yet is left out. */
 static const char *hindrance(const Hv__ReplicaInfo *r)
 {
-	return text_starts(r->text, NO_AUTOMATIC_FAILOVER) ? "" : r->text;
+	return codes_among(r->codes, CODE_NO_FAILOVER, r->text) ? "" : r->text;
 }
 
 /* A change of the cause is said once. Most causes end by themselves, above all at first. */

@@ -14,7 +14,8 @@
 static const char *objection_of(const Hv__CanRunAnswer *answer)
 {
 	for (size_t i = 0; i < answer->n_obstacles; i++)
-		if (text_starts(answer->obstacles[i]->text, PHRASE_BAD_DEFINITION))
+		if (codes_among(answer->obstacles[i]->codes, CODE_BAD_DEFINITION,
+				answer->obstacles[i]->text))
 			return answer->obstacles[i]->text;
 	return NULL;
 }

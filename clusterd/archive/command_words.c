@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "clusterd/requests/exec_words.h"
 #include "proto/ids.h"
+#include "proto/phrases.h"
 #include "proto/redact.h"
 #include "resource/state/firewall.h"
 #include "resource/state/login.h"
@@ -111,8 +112,9 @@ static const char *variant_of(const Hv__Command *cmd)
 	if (body == HV__COMMAND__BODY_IMAGE_CHANGE && cmd->image_change->remove)
 		return "image remove";
 	if (body == HV__COMMAND__BODY_TRASH_NOTE)
-		return text_starts(cmd->trash_note->text, "restore") ? "trash restore"
-								     : "trash empty";
+		return codes_among(cmd->trash_note->codes, CODE_RESTORES, cmd->trash_note->text)
+			   ? "trash restore"
+			   : "trash empty";
 	return NULL;
 }
 

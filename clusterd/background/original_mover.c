@@ -5,7 +5,6 @@
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/originals.h"
 #include "clusterd/requests/prepare_vm_add.h"
-#include "clusterd/requests/verdict.h"
 #include "hypervisor/definition/originals.h"
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
@@ -97,7 +96,7 @@ static void take_verdict(const struct cluster *c, const struct vm *vm, struct or
 
 	if (!verdict)
 		return;
-	t->changed = host && verdict_has_changed_original(vm, host);
+	t->changed = host && vm_verdict_has(vm, host, CODE_CHANGED);
 	if (t->changed || was_changed) {
 		condition_set(CONDITION_ORIGINAL_ALTERED, t->name, t->changed ? verdict : NULL);
 		/* A move that has failed had this cause, or is tried again. */

@@ -9,7 +9,7 @@
 #include "clusterd/requests/task_host.h"
 #include "clusterd/background/restorer.h"
 #include "proto/message.h"
-#include "proto/phrases.h"
+#include "proto/restore_remarks.h"
 #include "proto/tags.h"
 #include "resource/controller/admission.h"
 #include "resource/controller/replica/query.h"
@@ -69,7 +69,7 @@ static void leave_stopped(Hv__RestoreStep *step, const char *site, const char *d
 	    doubt);
 
 	restorer_warn(step, text);
-	restorer_refuse(step, HV_OK, PHRASE_SITE_MAY_RUN);
+	restorer_refuse(step, HV_OK, REMARK_SITE_MAY_RUN);
 }
 
 /* False: its answer is awaited. The plan of a recovery has dealt with the sites that are silent. */

@@ -6,6 +6,7 @@
 #include "clusterd/helper.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/maintenance/storage_server.h"
+#include "proto/phrases.h"
 #include "proto/wire.h"
 #include "resource/controller/fence/disk_witness.h"
 
@@ -227,7 +228,7 @@ static const char *fault_of(const struct clusterd *d)
 		return "it does not answer";
 	if (driver_current(d->driver) &&
 	    node_is_member(cluster_node(driver_cluster(d->driver), w->peer)))
-		return DISK_WITNESS_UNSHARED;
+		return PHRASE_UNSHARED;
 	return NULL;
 }
 

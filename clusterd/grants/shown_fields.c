@@ -241,7 +241,7 @@ static const struct sieve_row rows[] = {
 	ROW(protection_lost, "vms,total,~warnings", of_loss),
 	ROW(unprotected, "vm,node,~reason", by_vm),
 	ROW(op_info, "id,kind,state,vm,uuid,node,target,attempt,rc,~text,done,total,permille,age_ms,parent,ended,~summary,cancellable,"
-		"ended_ago_ms,switched_off,taken_over,point_made", by_uuid),
+		"ended_ago_ms,switched_off,taken_over,point_made,codes", by_uuid),
 	ROW(events_response, "events,next,gap", NULL),
 	ROW(event_info, "id,wall_ms,object,~from,~to,~cause,severity,index,source,target,kind,vm,uuid", by_uuid),
 

@@ -10,6 +10,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/jobs/vm_job.h"
 #include "hypervisor/job/job_kind.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
 #include "resource/controller/vm/guest_plan.h"
 #include "resource/controller/replica/query.h"
@@ -137,6 +138,7 @@ void executor_job_done(struct job *j, enum hv_rc rc, const char *text, Hv__Obser
 	free(j->text);
 	j->text = hv_xstrndup(text ? text : "", HV_TEXT_MAX - 1);
 	hv_text_flatten(j->text); /* an event with line ends in its text is invalid */
+	j->codes = CODE_KNOWN;
 	j->observed = observed;
 	j->mark = 0;
 }
@@ -349,6 +351,7 @@ void executor_result(struct executor *e, const Hv__HvResult *r)
 	text_set(&j->device_models, r->device_models);
 	overlay_keep(&j->found, r);
 	executor_job_done(j, (enum hv_rc)r->rc, r->text, r->observed);
+	j->codes = r->codes;
 	log_info("op %llu: %s: %s%s%s", (unsigned long long)j->id, op_kind_name(j->kind),
 		 hv_rc_name(r->rc), j->text[0] ? ": " : "", j->text);
 }
@@ -390,6 +393,7 @@ static void propose_result(struct executor *e, const struct cluster *c, struct j
 	r.node = e->self;
 	r.rc = j->rc;
 	r.text = j->text;
+	r.codes = j->codes;
 	r.observed = j->observed;
 	r.power = j->power;
 	r.machine = j->machine;

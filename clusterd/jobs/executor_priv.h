@@ -26,6 +26,7 @@ struct job {
 	char *text;
 	char *evidence;	     /* RESET: folder of the evidence; NULL: none */
 	char *device_models; /* START: as in HvResult; NULL: none */
+	uint32_t codes;	     /* of `text` (proto/code_list.h) */
 	Hv__HvResult *found; /* overlays that START found, or a STEP's changes; NULL: none */
 	Hv__Observed observed;
 	Hv__Power power;  /* the host's power state before, as the fence device reported it */

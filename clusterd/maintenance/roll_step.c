@@ -8,6 +8,7 @@
 #include "clusterd/maintenance/move_survey.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/maintenance/storage_server.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
 #include "resource/controller/maintenance/roll.h"
 
@@ -329,6 +330,7 @@ static void propose_result(struct roll_step *s, const struct operation *op)
 	if (s->ops.pending(s->user, w->mark))
 		return;
 	r.op = op->id;
+	r.codes = CODE_KNOWN;
 	r.attempt = op->attempt;
 	r.node = s->self;
 	r.rc = w->rc;

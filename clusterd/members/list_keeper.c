@@ -3,6 +3,7 @@
 
 #include "base/child_watch.h"
 #include "clusterd/process/logging.h"
+#include "proto/code_list.h"
 #include "resource/controller/members/list_address.h"
 #include "resource/controller/members/list_change.h"
 #include "resource/state/level.h"
@@ -192,6 +193,7 @@ static void propose_result(struct list_keeper *k)
 	if (k->ops.pending(k->user, k->mark))
 		return;
 	r.op = k->op;
+	r.codes = CODE_KNOWN;
 	r.attempt = k->attempt;
 	r.node = k->self;
 	r.rc = k->rc;

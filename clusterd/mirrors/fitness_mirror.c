@@ -8,7 +8,6 @@
 #include "proto/device_models.h"
 #include "proto/message.h"
 #include "proto/phrases.h"
-#include "proto/start_faults.h"
 #include "resource/controller/fence/arm.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
@@ -31,7 +30,7 @@ struct item {
 	/* The verdict: */
 	char *obstacle; /* NULL: none has come */
 	char *models;	/* NULL: the definition names no device of the host */
-	uint64_t faults;
+	struct unmet unmet;
 	uint32_t page_kib;
 	char **disk_places;
 	size_t n_disk_places;
@@ -145,7 +144,7 @@ void fitness_mirror_take(struct fitness_mirror *m, const Hv__HvFitness *news)
 		forget_verdict(it);
 		it->obstacle = hv_xstrndup(v->obstacle, HV_OBSTACLE_MAX);
 		hv_text_flatten(it->obstacle);
-		it->faults = v->faults;
+		it->unmet = UNMET_OF(v);
 		it->models = v->has_devices ? hv_xstrndup(v->models, DEVICE_MODELS_MAX) : NULL;
 		it->page_kib = v->page_kib <= HV_PAGE_KIB_MAX ? v->page_kib : 0;
 		it->disk_places = hv_xcalloc(v->n_disk_places + 1, sizeof(char *));
@@ -286,19 +285,33 @@ static bool verdicts_block(const struct cluster *c, const struct node *n, const 
 	return false;
 }
 
-static bool forbids_starts(const char *fault)
+/* The code of what forbids the start of all VMs on this host; 0: nothing does. */
+static uint32_t host_obstacle(const struct cluster *c, const struct node *n)
 {
-	return fault && strstr(fault, PHRASE_NO_STARTS);
+	const struct host_setup *s = &n->setup;
+
+	if (!gate_open(c, GATE_CONDITIONS))
+		return 0;
+	return codes_among(s->codes, CODE_HOOK_REFUSED, s->hook)
+		   ? CODE_HOOK_REFUSED
+		   : codes_among(s->codes, CODE_NO_LOCK_MANAGER, s->disk_lock_text);
 }
 
 /* The VM's own obstacle, else that of all VMs on this host; "": none. */
 static const char *obstacle_of(const struct cluster *c, const struct node *n, const struct item *it)
 {
-	if (*it->obstacle || !gate_open(c, GATE_CONDITIONS))
+	if (*it->obstacle || !host_obstacle(c, n))
 		return it->obstacle;
-	if (forbids_starts(n->setup.hook))
-		return "AppArmor does not let libvirtd run its hook";
-	return forbids_starts(n->setup.disk_lock_text) ? "libvirt's lock manager does not run" : "";
+	return host_obstacle(c, n) == CODE_HOOK_REFUSED
+		   ? "AppArmor does not let libvirtd run its hook"
+		   : "libvirt's lock manager does not run";
+}
+
+static struct unmet unmet_of(const struct cluster *c, const struct node *n, const struct item *it)
+{
+	if (!gate_open(c, GATE_CODES) || !*obstacle_of(c, n, it))
+		return (struct unmet){0};
+	return *it->obstacle ? it->unmet : (struct unmet){CODE_KNOWN | host_obstacle(c, n), 0, 0};
 }
 
 static void doubt(struct fitness_mirror *m, const struct cluster *c, const struct node *n,
@@ -323,9 +336,9 @@ static void compare(struct fitness_mirror *m, const struct cluster *c, const str
 		    const struct vm *vm, const struct item *it)
 {
 	const char *known = vm_verdict(vm, n), *obstacle = obstacle_of(c, n, it);
-	uint64_t faults =
-	    *obstacle && gate_open(c, GATE_START_FAULTS) ? START_FAULT_ANY | it->faults : 0;
-	bool same = known && strcmp(known, obstacle) == 0 && vm_verdict_faults(vm, n) == faults;
+	struct unmet unmet = unmet_of(c, n, it);
+	bool same =
+	    known && strcmp(known, obstacle) == 0 && unmet_equal(vm_verdict_unmet(vm, n), unmet);
 	Hv__VmFitness *v = &m->verdicts[m->n_verdicts];
 
 	if (it->withdrawn ? !known : same)
@@ -335,7 +348,9 @@ static void compare(struct fitness_mirror *m, const struct cluster *c, const str
 	v->definition = it->definition;
 	v->obstacle = hv_xstrdup(it->withdrawn ? "" : obstacle);
 	v->withdrawn = it->withdrawn;
-	v->faults = faults;
+	v->codes = unmet.codes;
+	v->originals = unmet.originals;
+	v->subjects = unmet.subjects;
 	for (size_t i = 0; i < vm->n_storage; i++)
 		for (size_t k = 0; k < it->n_disk_places; k++)
 			if (strcmp(vm->storage[i], it->disk_places[k]) == 0)

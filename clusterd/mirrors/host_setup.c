@@ -22,6 +22,8 @@ Hv__HostSetup *host_setup_copy(const Hv__HostSetup *from)
 #define X(name, max) s->name = line(from->name, max);
 	HOST_SETUP_TEXTS(X)
 #undef X
+	s->codes = from->codes;
+	s->lacking_at = from->lacking_at;
 	return s;
 }
 
@@ -39,7 +41,7 @@ bool host_setup_same(const struct cluster *c, const Hv__HostSetup *said,
 #define X(name, max) same = same && strcmp(merged.name, known->name) == 0;
 	HOST_SETUP_TEXTS(X)
 #undef X
-	return same;
+	return same && merged.codes == known->codes && merged.lacking_at == known->lacking_at;
 }
 
 bool host_setup_more_uncopied(const Hv__HostSetup *said, const struct host_setup *known)

@@ -4,6 +4,7 @@
 
 #include "clusterd/requests/command.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/controller/replica/query.h"
 #include "resource/state/level.h"
 #include "storage/room.h"
@@ -118,7 +119,8 @@ static void add_seen(Hv__ReplicaReport *report, const struct duty *duty,
 	if (strlen(seen->lacking_disks) > REPLICA_DISKS_TEXT_MAX)
 		seen->lacking_disks[REPLICA_DISKS_TEXT_MAX] = 0;
 	seen->source_damaged &= gate_open(m->c, GATE_LAST_COPY);
-	seen->no_room = gate_open(m->c, GATE_NEW_COPY) && strstr(seen->problem, NO_ROOM_ADVICE);
+	seen->no_room = gate_open(m->c, GATE_NEW_COPY) &&
+			codes_among(codes_at_level(m->c, seen->codes), CODE_NO_ROOM, seen->problem);
 	set_problem(seen, text ? text : seen->problem);
 	message_set(&seen->xml, ""); /* an event has no room for it twice */
 	MESSAGE_APPEND(report, vms, seen);

@@ -6,10 +6,10 @@
 #include "clusterd/requests/disk_move_plan.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
-#include "clusterd/requests/verdict.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/originals.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
@@ -64,6 +64,17 @@ enum hv_rc originals_refuse_edit(const struct vm *vm, const char *xml, struct co
 	return HV_OK;
 }
 
+/* A changed original can be read. */
+static bool verdict_lacks_original(const struct vm *vm, const struct node *n, size_t nth,
+				   const char *file)
+{
+	struct unmet unmet = vm_verdict_unmet(vm, n);
+
+	if (unmet.codes & CODE_KNOWN)
+		return unmet.originals & unmet_original(nth);
+	return vm_verdict(vm, n) && phrases_lacks_file(vm_verdict(vm, n), file);
+}
+
 /* The host's cause; NULL: it reads the file, or has not looked yet. */
 static const char *unreadable_on(const struct cluster *c, const struct vm *vm, const struct node *n,
 				 size_t nth, const char *file)
@@ -93,8 +104,8 @@ char *originals_out_of_reach(const struct cluster *c, const struct vm *vm)
 			    !unreadable_on(c, vm, cluster_node_at(c, i), nth, file))
 				why = NULL;
 		if (why)
-			return strstr(why, file) ? hv_xstrdup(why)
-						 : hv_xasprintf("%s: %s", file, why);
+			return text_mentions(why, file) ? hv_xstrdup(why)
+							: hv_xasprintf("%s: %s", file, why);
 		nth += file != NULL;
 	}
 	return NULL;

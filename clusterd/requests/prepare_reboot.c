@@ -3,7 +3,6 @@
 
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/originals.h"
-#include "clusterd/requests/verdict.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/fitness.h"
 
@@ -25,7 +24,7 @@ static const char *missing_file(const struct cluster *c, const struct vm *vm)
 {
 	const struct node *own = vm && vm_is_up(vm) ? cluster_node(c, vm->node) : NULL;
 
-	if (!own || !verdict_misses(vm, own))
+	if (!own || !vm_verdict_has(vm, own, CODE_MISSING))
 		return NULL;
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		if (node_reachable(cluster_node_at(c, i)) &&

@@ -24,6 +24,7 @@ void progress_set(struct progress *p, const Hv__Gossip *g)
 	item->op = g->op;
 	item->permille = g->permille > 1000 ? 1000 : g->permille;
 	snprintf(item->text, sizeof(item->text), "%s", g->text ? g->text : "");
+	item->codes = g->codes;
 	item->migration = g->migration ? *g->migration : none;
 	item->migration.base = none.base; /* a later release's fields are freed with `g` */
 }

@@ -16,6 +16,7 @@ struct progress {
 		hv_op_id op;
 		uint32_t permille;
 		char text[192];
+		uint32_t codes;
 		Hv__MigrationFigures migration; /* total_bytes 0: none */
 	} items[PROGRESS_MAX];
 	size_t next;

@@ -111,8 +111,10 @@ static char *network_fault(const struct node *n)
 {
 	const char *text = n->setup.lacking_networks;
 
-	return said_if(
-	    true, node_has_condition(n, "uplink-lost") ? strstr(text, PHRASE_LACKS_NETWORK) : text);
+	if (!node_has_condition(n, "uplink-lost"))
+		return said_if(true, text);
+	return said_if(true, n->setup.codes & CODE_KNOWN ? text + strnlen(text, n->setup.lacking_at)
+							 : phrases_lacking_networks(text));
 }
 
 static char *own_fault(const struct cluster *c, const struct node *n, enum setup_row row)
@@ -121,9 +123,9 @@ static char *own_fault(const struct cluster *c, const struct node *n, enum setup
 
 	switch (row) {
 	case SETUP_ROW_HOOK:
-		return said_if(!strstr(s->hook, "AppArmor"), s->hook);
+		return said_if(!codes_among(s->codes, CODE_HOOK_REFUSED, s->hook), s->hook);
 	case SETUP_ROW_APPARMOR:
-		return said_if(strstr(s->hook, "AppArmor") != NULL, s->hook);
+		return said_if(codes_among(s->codes, CODE_HOOK_REFUSED, s->hook), s->hook);
 	case SETUP_ROW_CERTIFICATE:
 		return said_if(cluster_migration_tls(c), s->certificate);
 	case SETUP_ROW_LISTENER:
@@ -158,13 +160,9 @@ static char *fault_with(const struct cluster *c, const struct node *n, const str
 
 static const char *cut_off_remedy(char *words)
 {
-	char *end = strstr(words, "; ");
+	const char *remedy = phrases_cut_remedy(words);
 
-	end = end ? end : strstr(words, ": ");
-	if (!end)
-		return "journalctl -u clusterd";
-	*end = '\0';
-	return end + 2;
+	return remedy ? remedy : "journalctl -u clusterd";
 }
 
 bool setup_condition_next(const struct cluster *c, const struct node *n, struct setup_walk *w,
@@ -186,7 +184,7 @@ bool setup_condition_next(const struct cluster *c, const struct node *n, struct 
 	hv__condition__init(ret);
 	ret->code = (char *)rows[w->row].code;
 	ret->severity = (char *)rows[w->row].severity;
-	if (w->row == SETUP_ROW_CERTIFICATE && strstr(fault, PHRASE_CERTIFICATE_EXPIRES))
+	if (w->row == SETUP_ROW_CERTIFICATE && codes_among(n->setup.codes, CODE_EXPIRES, fault))
 		ret->severity = (char *)"warning"; /* pki_ends_soon(): still valid */
 	ret->unprotects = (char *)"none";
 	ret->text = w->words;

@@ -4,6 +4,7 @@
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/views/view_items.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
 #include "resource/controller/task/trash.h"
 
@@ -85,6 +86,7 @@ Hv__TrashNote *trash_question_note(const Hv__Query *query)
 	note->text =
 	    hv_xasprintf("%s entry %s", query->kind == HV_QUERY_TRASH_EMPTY ? "delete" : "restore",
 			 asked->ids[0]);
+	note->codes = CODE_KNOWN | (query->kind == HV_QUERY_TRASH_EMPTY ? 0 : CODE_RESTORES);
 	return note;
 }
 

@@ -4,6 +4,7 @@
 #include "hypervisor/xml/xpath.h"
 #include "proto/cpu_features.h"
 #include "proto/cpu_offer.h"
+#include "proto/phrases.h"
 #include "resource/placement/cpu_vendor.h"
 #include "resource/state/cluster_cpu.h"
 #include "resource/state/cluster_priv.h"
@@ -58,7 +59,8 @@ static char *loss(const struct cluster_cpu *best, xmlDocPtr doc)
 static bool is_judged(const struct vm *vm)
 {
 	for (size_t i = 0; i < vm->fitness.n_unfit; i++)
-		if (cpu_is_obstacle(vm->fitness.unfit[i].obstacle))
+		if (codes_among(vm->fitness.unfit[i].unmet.codes, CODE_CPU,
+				vm->fitness.unfit[i].obstacle))
 			return false;
 	return !vm_is_replica_copy(vm) && !vm->xml->missing;
 }

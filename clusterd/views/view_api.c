@@ -7,6 +7,7 @@
 #include "proto/api.h"
 #include "proto/condition_list.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/controller/alerts/node_condition.h"
 
 static char *copy(const char *text)
@@ -62,7 +63,7 @@ static char *problem_of(const struct node *n)
 	struct buffer text = {0};
 
 	if (n->state != NODE_ONLINE)
-		return hv_xstrdup(API_HOST_OFFLINE);
+		return hv_xstrdup(PHRASE_OFFLINE);
 	for (size_t k = 0; k < ARRAY_SIZE(codes); k++)
 		for (size_t i = 0; i < n->n_conditions; i++)
 			if (strcmp(n->conditions[i].code, codes[k]) == 0)
@@ -79,6 +80,7 @@ static Hv__ApiHost *host_of(const struct node *n, bool enabled)
 	host->serves = enabled && n->state == NODE_ONLINE && !node_has_condition(n, API_DOWN_CODE);
 	if (enabled)
 		host->problem = problem_of(n);
+	host->codes = CODE_KNOWN | (enabled && n->state != NODE_ONLINE ? CODE_OFFLINE : 0);
 	return host;
 }
 

@@ -4,9 +4,9 @@
 #include "clusterd/grants/sight.h"
 #include "clusterd/views/view_backup_runs.h"
 #include "clusterd/views/view_items.h"
-#include "proto/backup_silence.h"
 #include "proto/configuration_id.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "proto/tags.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/backup/room.h"
@@ -69,7 +69,7 @@ static enum standing standing_of_record(const struct cluster *c, const struct vm
 	if (!r->good_s)
 		return NEVER;
 	/* The administrator has followed the warning's advice. */
-	if (vm->never_frozen && r->text && strstr(r->text, " freeze=off'"))
+	if (vm->never_frozen && codes_among(r->codes, CODE_NOT_FROZEN, r->text))
 		return GOOD;
 	return r->outcome == BACKUP_WARNING && failure_counts(c, vm, r) ? WARNING : GOOD;
 }
@@ -188,7 +188,7 @@ static Hv__BackupRunInfo *run_info(const struct view *v, const struct backup_run
 	Hv__BackupRunInfo *info = MESSAGE_NEW(backup_run_info);
 	_cleanup_free_ char *waits = waits_text(v->c, run);
 	const struct progress_item *p = waits ? NULL : progress_find(v->progress, run->step_op);
-	bool silent = p && strncmp(p->text, BACKUP_SILENCE, strlen(BACKUP_SILENCE)) == 0;
+	bool silent = p && codes_among(p->codes, CODE_SILENT, p->text);
 
 	info->op = run->op;
 	info->target = view_str(run->target);

@@ -182,13 +182,15 @@ static const char *obstacle_on(const struct view *v, const struct vm *vm, const 
 		   : NULL;
 }
 
-static char *unfit_fix(const struct view *v, const struct node *n, const char *vm,
-		       const char *obstacle)
+static char *unfit_fix(const struct view *v, const struct node *n, const char *vm)
 {
-	if (cpu_is_obstacle(obstacle) && vm_is_replica_copy(cluster_vm_by_name(v->c, vm)))
+	const struct vm *unfit = cluster_vm_by_name(v->c, vm);
+	bool of_cpu = vm_verdict_has(unfit, n, CODE_CPU);
+
+	if (of_cpu && vm_is_replica_copy(unfit))
 		return hv_xasprintf(
 		    "at the VM's own site: hvcluster vm set %s cpu_model=host-model", vm);
-	if (cpu_is_obstacle(obstacle))
+	if (of_cpu)
 		return hv_xasprintf(
 		    "hvcluster vm set %s cpu_model=cluster; it applies at the next start", vm);
 	return hv_xasprintf("provide it on %s, change the VM (hvcluster vm edit %s), or keep it "
@@ -226,7 +228,7 @@ static void add_unfit(struct findings *all, const struct view *v, const struct n
 						 found[i].vm, found[i].obstacle, found[i].more)
 				  : hv_xasprintf("the host cannot start VM %s: %s", found[i].vm,
 						 found[i].obstacle),
-		    unfit_fix(v, n, found[i].vm, found[i].obstacle));
+		    unfit_fix(v, n, found[i].vm));
 }
 
 /* Why the host takes no VMs although no administrator has drained it; NULL: it takes them. */

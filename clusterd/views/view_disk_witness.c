@@ -2,6 +2,7 @@
 #include "clusterd/views/view_disk_witness.h"
 
 #include "proto/condition_list.h"
+#include "proto/phrases.h"
 #include "resource/controller/fence/disk_witness.h"
 
 #include <string.h>
@@ -9,20 +10,18 @@
 /* A host that knows the cause goes before one that only misses its peer's writes. */
 static char *fault_text(const struct cluster *c, const char *name)
 {
-	_cleanup_free_ char *subject = hv_xasprintf(": %s: ", name);
 	char *text = NULL;
 
 	for (size_t i = 0; i < c->n_nodes; i++)
 		for (size_t k = 0; k < c->nodes[i]->n_conditions; k++) {
 			const struct condition *it = &c->nodes[i]->conditions[k];
-			const char *cause = strstr(it->text, subject);
+			const char *cause = phrases_cause(it->text, name);
 
 			if (!cause || strcmp(it->code, DISK_WITNESS_CODE) != 0 ||
-			    (text && !strstr(text, DISK_WITNESS_UNSHARED)))
+			    (text && !phrases_is_unshared(text)))
 				continue;
 			free(text);
-			text =
-			    hv_xasprintf("on %s: %s", c->nodes[i]->name, cause + strlen(subject));
+			text = hv_xasprintf("on %s: %s", c->nodes[i]->name, cause);
 		}
 	return text;
 }

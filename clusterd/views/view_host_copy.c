@@ -4,11 +4,13 @@
 
 #include "clusterd/views/view_protection.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/placement/copy_host.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/copy_doubt.h"
+#include "resource/state/level.h"
 
 bool view_copy_has_old_disks(const struct vm *vm)
 {
@@ -26,9 +28,9 @@ bool view_copy_is_way_out(const struct cluster *c, const struct vm *vm)
 	    k && k->rounds.whole && k->phase == COPY_KEPT && !vm->node ? local_host(c, vm) : NULL;
 
 	return n && (local_storage_is_lacking(c, vm, n) || k->rounds.source_damaged ||
-		     (k->rounds.problem && !k->rounds.refusal &&
-		      strstr(k->rounds.problem, "cannot read /")) ||
-		     (vm->reason.text && strstr(vm->reason.text, "Cannot access storage file")));
+		     (k->rounds.problem && !k->rounds.refusal && !gate_open(c, GATE_CODES) &&
+		      phrases_source_is_unreadable(k->rounds.problem)) ||
+		     phrases_libvirt_lacks_disk(vm->reason.text));
 }
 
 static char *absence(const struct view *v, const struct vm *vm, const char *why)
@@ -133,8 +135,9 @@ void view_host_copy(const struct view *v, const struct vm *vm, Hv__ReplicaInfo *
 	i->loss_ms = copy_has_round(&k->rounds) ? copy_loss_ms(v->c, k, v->now_us) : 0;
 	i->lacked_snapshots = k->host ? (uint32_t)vm->snapshots.n_items : 0;
 	i->settings->max_loss_s = k->max_loss_s;
-	i->text = waiting && !hindered ? hv_xasprintf(NO_AUTOMATIC_FAILOVER "%s", waiting)
+	i->text = waiting && !hindered ? hv_xasprintf(PHRASE_NO_FAILOVER "%s", waiting)
 				       : view_str(hindered);
+	i->codes = CODE_KNOWN | (waiting && !hindered ? CODE_NO_FAILOVER : 0);
 	i->remedy = remedy(v, vm, i->automatic);
 	for (size_t n = 0; n < k->n_holders; n++)
 		if (copy_has_old_disks(&k->holders[n]))

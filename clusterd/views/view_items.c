@@ -222,6 +222,7 @@ Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
 	view_setup_lines(v, n, i);
 	i->disk_lock = view_str(n->setup.disk_lock);
 	i->drill_wall_ms = n->drill_wall_ms;
+	i->drill_failed = n->drill_wall_ms && n->drill_failed;
 	if (n->drill_wall_ms)
 		i->drill = hv_xasprintf("%s by %s", n->drill_failed ? "failed" : "passed",
 					n->drill_by_watchdog ? "watchdog" : "device");
@@ -383,6 +384,7 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 	i->text = view_str(op->text && *op->text	  ? op->text
 			   : op->state == OP_RUNNING && p ? p->text
 							  : NULL);
+	i->codes = op->codes;
 	i->done = op->done;
 	i->total = op->total;
 	i->permille = view_op_permille(v, op);

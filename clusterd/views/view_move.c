@@ -2,6 +2,7 @@
 /* Obstacles in the cluster's state to moving a VM, for each node. */
 #include "clusterd/views/view_items.h"
 
+#include "proto/code_list.h"
 #include "proto/message.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/task/carry_stopped.h"
@@ -15,6 +16,7 @@ static void add_obstacle(Hv__MoveTarget *target, const char *kind, const char *t
 
 	obstacle->kind = view_str(kind);
 	obstacle->text = view_str(text);
+	obstacle->codes = CODE_KNOWN;
 	MESSAGE_APPEND(target, obstacles, obstacle);
 }
 

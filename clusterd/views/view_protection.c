@@ -5,6 +5,7 @@
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_guest.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/controller/fence/disk_witness.h"
 #include "resource/controller/members/list_change.h"
 #include "resource/controller/vm/restart_need.h"
@@ -239,7 +240,7 @@ static char *with_remedy(char *fault, const char *remedy)
 
 	if (!remedy || !*remedy)
 		return steal_ptr(taken);
-	if (strncmp(remedy, "hvcluster", strlen("hvcluster")) == 0)
+	if (phrases_is_command(remedy))
 		return hv_xasprintf("%s. Try: %s", fault, remedy);
 	return hv_xasprintf("%s. %c%s", fault, toupper((unsigned char)*remedy), remedy + 1);
 }

@@ -8,6 +8,7 @@
 #include "clusterd/views/view_protection.h"
 #include "clusterd/views/view_step.h"
 #include "clusterd/views/view_zone.h"
+#include "proto/code_list.h"
 #include "resource/controller/fence/disk_witness.h"
 #include "resource/state/zone.h"
 #include "setup/corosync_conf.h"
@@ -39,12 +40,18 @@ static void voters_of(const struct view *v, struct voters *ret)
 
 /* ---- how many more nodes may be lost */
 
-static char *lose_text(const struct view *v, const struct voters *w, unsigned may)
+static char *predicate(uint32_t *codes, char *text)
+{
+	*codes |= CODE_OF_CLUSTER;
+	return text;
+}
+
+static char *lose_text(const struct view *v, const struct voters *w, unsigned may, uint32_t *codes)
 {
 	const char *how = w->info.last_man_standing && may > 1 ? ", one after the other" : "";
 
 	if (v->list && v->list->no_votequorum)
-		return hv_xstrdup("has no quorum: " VIEW_NO_VOTEQUORUM);
+		return predicate(codes, hv_xstrdup("has no quorum: " VIEW_NO_VOTEQUORUM));
 	if (!w->info.known)
 		return hv_xstrdup("votequorum has not said yet");
 	if (!view_votes(v).quorate)
@@ -52,14 +59,15 @@ static char *lose_text(const struct view *v, const struct voters *w, unsigned ma
 	if (!v->current)
 		return hv_xstrdup("nothing is decided with this host");
 	if (w->info.two_node && may)
-		return hv_xstrdup(
-		    "may lose 1 more host, but then begins nothing before that host is proven off");
+		return predicate(codes, hv_xstrdup("may lose 1 more host, but then begins nothing "
+						   "before that host is proven off"));
 	if (!may)
 		return hv_xstrdup("ONE MORE HOST FAILURE would lose quorum");
-	return hv_xasprintf("may lose %u more host%s%s", may, may == 1 ? "" : "s", how);
+	return predicate(codes,
+			 hv_xasprintf("may lose %u more host%s%s", may, may == 1 ? "" : "s", how));
 }
 
-uint32_t view_may_lose(const struct view *v, char **ret_text)
+static uint32_t may_lose(const struct view *v, char **ret_text, uint32_t *ret_codes)
 {
 	struct voters w;
 	unsigned may;
@@ -70,8 +78,16 @@ uint32_t view_may_lose(const struct view *v, char **ret_text)
 	/* The survivor of two hosts may also need its witness. */
 	for (size_t i = 0; may && w.nodes.n == 2 && i < w.present.n; i++)
 		may = view_aftermath(v, NULL, &w.present.ids[i], 1).quorate ? may : 0;
-	*ret_text = lose_text(v, &w, may);
+	*ret_codes = CODE_KNOWN;
+	*ret_text = lose_text(v, &w, may, ret_codes);
 	return may;
+}
+
+uint32_t view_may_lose(const struct view *v, char **ret_text)
+{
+	uint32_t codes;
+
+	return may_lose(v, ret_text, &codes);
 }
 
 uint32_t view_may_lose_at_best(const struct view *v, hv_node_id without)
@@ -287,7 +303,7 @@ enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unuse
 							       : "standby");
 	}
 	view_disk_witness(v, q);
-	q->may_lose = view_may_lose(v, &q->may_lose_text);
+	q->may_lose = may_lose(v, &q->may_lose_text, &q->codes);
 	add_nodes(v, &w, q);
 	if (q->quorate && q->active)
 		add_losses(v, &w, q);

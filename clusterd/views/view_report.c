@@ -3,6 +3,7 @@
 #include "clusterd/views/view_now.h"
 
 #include "clusterd/grants/sight.h"
+#include "proto/phrases.h"
 #include "resource/state/failover.h"
 
 #include <string.h>
@@ -86,11 +87,9 @@ static uint64_t covered_us(struct span *spans, size_t n)
 
 static const char *fence_outcome(const struct failover *f)
 {
-	const char *proof = f->proof ? f->proof : "";
-
-	if (strncmp(proof, PROOF_WATCHDOG, strlen(PROOF_WATCHDOG)) == 0)
+	if (codes_among(f->codes, CODE_BY_WATCHDOG, f->proof))
 		return "watchdog";
-	return strncmp(proof, PROOF_DEVICE, strlen(PROOF_DEVICE)) == 0 ? "agent" : "none";
+	return codes_among(f->codes, CODE_BY_DEVICE, f->proof) ? "agent" : "none";
 }
 
 uint64_t view_own_share_us(const struct failover *f, uint64_t until_us)

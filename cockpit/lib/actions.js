@@ -31,7 +31,7 @@ async function pollOperations() {
             watched.delete(id);
             const failure = operation.point_made ? "backed up, but the check afterwards did not pass" : "failed";
             if (operation.rc && operation.rc !== RC_CANCELLED) toast("error", `${title}: ${failure}`, prose(operation.text));
-            else if (operation.switched_off || operation.text.includes("warning: ")) toast("warning", title, prose(operation.text));
+            else if (operation.warns) toast("warning", title, prose(operation.text));
         } catch (error) {
             const { code } = /** @type {import("./cli.js").CliError} */ (error);
             if (code === "TRY_AGAIN") continue;     // an archive is silent, which need not concern the other operations

@@ -31,7 +31,7 @@
  *   headline: boolean, cancellable: boolean, summary: string, switched_off: number,
  *   title: string, kind: string, state: string, vm: string, node: string, target: string, victim: string, device: string,
  *   text: string, id: number, parent: number, attempt: number, rc: number, done: number, total: number, permille: number,
- *   age_ms: number, ended: boolean, ended_ago_ms: number, held_by: string[], job: string, point_made: boolean
+ *   age_ms: number, ended: boolean, ended_ago_ms: number, held_by: string[], job: string, point_made: boolean, warns: boolean
  * }} Operation
  */
 

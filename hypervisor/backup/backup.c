@@ -15,8 +15,8 @@
 #include "hypervisor/storage/host.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/step.h"
-#include "proto/backup_silence.h"
 #include "proto/guestfiles.pb-c.h"
+#include "proto/phrases.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -106,11 +106,15 @@ static void start_work(struct job *j, struct backup_job *b, virConnectPtr v)
 static bool poll_work(struct job *j, struct backup_job *b)
 {
 	uint64_t heard_us = MAX(program_progress_us(b->program), b->begun_us);
+	bool silent;
 
 	if (program_poll(b->program, j, doing(j->backup)))
 		return true;
-	if (j->backup->verb != HV__BACKUP_WORK__VERB__TEST && mono_us() > heard_us + SILENCE_US)
-		snprintf(j->progress, sizeof(j->progress), BACKUP_SILENCE " target %s%s",
+	silent =
+	    j->backup->verb != HV__BACKUP_WORK__VERB__TEST && mono_us() > heard_us + SILENCE_US;
+	j->progress_codes = silent ? CODE_SILENT : 0;
+	if (silent)
+		snprintf(j->progress, sizeof(j->progress), PHRASE_SILENCE " target %s%s",
 			 j->backup->target->name,
 			 j->backup->source		 ? " or the copy's source"
 			 : j->kind == HV_JOB_BACKUP_READ ? " or the VM's storage"
@@ -136,10 +140,11 @@ static void take_result(struct job *j, const struct program *p)
 		return;
 	}
 	if (j->last_uncopied && result->draft)
-		job_finish(j, HV_OK, HV_WARNING "the latest NVRAM or TPM state may be only on %s",
-			   j->last_host);
+		job_finish_with(j, HV_OK, result->codes | CODE_WARNS,
+				HV_WARNING "the latest NVRAM or TPM state may be only on %s%s%s",
+				j->last_host, *result->text ? "; " : "", result->text);
 	else
-		job_finish(j, HV_OK, "%s", result->text);
+		job_finish_with(j, HV_OK, result->codes, "%s", result->text);
 }
 
 static enum job_step keep_step(struct job *j, struct backup_job *b)

@@ -119,9 +119,9 @@ static bool await_server(struct job *j, Hv__VmFiles *files)
 		if (!atomic_load(&j->cancel) && !job_expired(j))
 			continue;
 		if (job_expired(j))
-			job_finish(j, HV_IO,
-				   "its disks fill from target '%s', which does not answer",
-				   j->task->backup_target->name);
+			job_finish_with(j, HV_IO, CODE_SILENT,
+					"its disks fill from target '%s', which does not answer",
+					j->task->backup_target->name);
 		else
 			lifecycle_cancelled(j);
 		return false;

@@ -3,7 +3,6 @@
 
 #include "hypervisor/definition/firmware_files.h"
 #include "proto/message.h"
-#include "proto/op_text.h"
 #include "proto/secure_boot.h"
 
 #include <string.h>
@@ -116,7 +115,8 @@ static enum job_step enrol(struct step *s)
 		return job_finish(s->job, HV_REFUSED, "the VM runs: stop it first");
 	if (!step_firmware_enrol(s, "enrol", s->xml, &said))
 		return JOB_DONE;
-	return job_finish(s->job, HV_OK, "%s", said ? said : HV_UNCHANGED);
+	/* A guest may ask for its recovery key after any new certificate. */
+	return said ? job_finish_with(s->job, HV_OK, CODE_WARNS, "%s", said) : step_unchanged(s);
 }
 
 static enum job_step apply(struct step *s, const Hv__VmChange *change)
@@ -163,6 +163,5 @@ enum job_step change_apply(struct step *s)
 		return JOB_DONE;
 	if (apply(s, change) == JOB_WAIT)
 		return JOB_WAIT;
-	return has_changed_nothing(s, change) ? job_finish(s->job, HV_OK, HV_UNCHANGED)
-					      : done_with_caveat(s, change);
+	return has_changed_nothing(s, change) ? step_unchanged(s) : done_with_caveat(s, change);
 }

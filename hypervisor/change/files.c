@@ -14,7 +14,6 @@
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/measure.h"
 #include "storage/qemu_img.h"
-#include "proto/op_text.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
@@ -209,7 +208,7 @@ enum job_step resize_grow(struct step *s)
 	uint64_t bytes;
 
 	if (!resize->bytes)
-		return job_finish(s->job, HV_OK, HV_UNCHANGED);
+		return step_unchanged(s);
 	if (is_idle_image(s, disk)) {
 		enum job_step step = volume_step(s, VOLUME_GROW, disk, resize->bytes);
 

@@ -9,6 +9,7 @@
 #include "hypervisor/firewall/need.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/xml/xpath.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
 
 #include <stdarg.h>
@@ -17,7 +18,9 @@
 
 #define OBSTACLES_MAX 32
 
-static _printf_(3, 4) void add(Hv__CanRunAnswer *answer, const char *kind, const char *fmt, ...)
+/* `unmet` may be NULL. */
+static _printf_(4, 5) void add(Hv__CanRunAnswer *answer, const struct need *unmet, const char *kind,
+			       const char *fmt, ...)
 {
 	char text[HV_TEXT_MAX];
 	Hv__Obstacle *obstacle;
@@ -35,6 +38,8 @@ static _printf_(3, 4) void add(Hv__CanRunAnswer *answer, const char *kind, const
 	obstacle = MESSAGE_NEW(obstacle);
 	message_set(&obstacle->kind, kind);
 	message_set(&obstacle->text, text);
+	message_set(&obstacle->subject, unmet ? need_subject(unmet) : "");
+	obstacle->codes = CODE_KNOWN | (!unmet ? 0 : unmet->answered ? unmet->codes : CODE_SILENT);
 	MESSAGE_APPEND(answer, obstacles, obstacle);
 }
 
@@ -54,15 +59,15 @@ static void add_unmet(Hv__CanRunAnswer *answer, const struct need_list *needs, c
 		const char *topic = need_topic(n->kind);
 
 		if (n->obstacle && n->kind == NEED_MEDIUM && guest) {
-			add(answer, topic,
+			add(answer, n, topic,
 			    "%.380s ('hvcluster media eject %.64s' empties the drive)", n->obstacle,
 			    guest);
 		} else if (n->obstacle && n->kind == NEED_BRIDGE && networks_exclude(n->value)) {
-			add(answer, "excluded", "%s", n->obstacle);
+			add(answer, n, "excluded", "%s", n->obstacle);
 		} else if (n->obstacle) {
-			add(answer, topic, "%s", n->obstacle);
+			add(answer, n, topic, "%s", n->obstacle);
 		} else if (!n->answered && need_is_path(n->kind) && !hangs) {
-			add(answer, topic, "the storage of %s does not answer", n->value);
+			add(answer, n, topic, "the storage of %s does not answer", n->value);
 			hangs = true;
 		}
 	}
@@ -95,7 +100,7 @@ void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 	hv__can_run_answer__init(ret);
 	if (!q->running && domain_xml_prepare(q->xml, strlen(q->xml), host_has_kvm(), &xml, &note,
 					      &why) != HV_OK) {
-		add(ret, "definition", "%s", why);
+		add(ret, NULL, "definition", "%s", why);
 		return;
 	}
 	doc = tree_read(q->running ? q->xml : xml);
@@ -113,5 +118,5 @@ void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 	add_unmet(ret, &needs, guest);
 	why = q->tries_shaping ? shaping_obstacle(doc) : NULL;
 	if (why)
-		add(ret, need_topic(NEED_PROGRAM), "%s", why);
+		add(ret, NULL, need_topic(NEED_PROGRAM), "%s", why);
 }

@@ -3,8 +3,8 @@
 
 #include "base/text.h"
 #include "hypervisor/definition/places.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
-#include "proto/start_faults.h"
 #include "proto/storage_kind.h"
 
 #include <search.h>
@@ -197,22 +197,40 @@ bool fitness_table_writes_to(const struct fitness_table *t, const char *place)
 	return false;
 }
 
+struct judgement {
+	char text[HV_OBSTACLE_MAX + 1];
+	struct unmet unmet;
+};
+
+/* Needs of several kinds may share a cause, such as a pool, and so a sentence. */
+static void add_obstacle(struct judgement *v, const struct need *n, uint64_t original)
+{
+	size_t len = strlen(v->text);
+
+	if (!text_mentions(v->text, n->obstacle))
+		snprintf(v->text + len, sizeof(v->text) - len, "%s%s", len ? ", and " : "",
+			 n->obstacle);
+	v->unmet.codes |= CODE_KNOWN | n->codes;
+	if (n->codes != CODE_CHANGED)
+		v->unmet.originals |= original;
+	v->unmet.subjects +=
+	    need_hash(need_hash(n->codes + n->detail + 1, need_topic(n->kind)), need_subject(n));
+}
+
 /*
  * False: no verdict yet. One obstacle is enough for it. libvirt's objection counts only if nothing
  * else is unmet, because it would mostly repeat that in other words.
  */
-static bool judge(const struct fitness_table *t, const struct checked *vm,
-		  char text[HV_OBSTACLE_MAX + 1])
+static bool judge(const struct fitness_table *t, const struct checked *vm, struct judgement *ret)
 {
 	bool all = true;
 
-	snprintf(text, HV_OBSTACLE_MAX + 1, "%s", vm->unreadable ? vm->verdict->obstacle : "");
+	snprintf(ret->text, sizeof(ret->text), "%s", vm->unreadable ? vm->verdict->obstacle : "");
+	ret->unmet = (struct unmet){.codes = vm->unreadable ? CODE_KNOWN : 0};
 	for (size_t i = 0; i < vm->n_needs; i++) {
 		const struct shared *s = vm->needs[i];
-		const char *obstacle = s->need.obstacle;
 		bool old =
 		    s->need.kind == NEED_SERVERS ? !s->probed_us : s->probed_us < vm->since_us;
-		size_t len = strlen(text);
 
 		if (s->need.kind == NEED_FIREWALL && !(t->is_filtered && t->is_filtered(vm->uuid)))
 			continue;
@@ -222,30 +240,11 @@ static bool judge(const struct fitness_table *t, const struct checked *vm,
 			return false;
 		if (old)
 			all = false;
-		else if (obstacle && !strstr(text, obstacle) &&
-			 !(len && s->need.kind == NEED_DEFINITION))
-			snprintf(text + len, HV_OBSTACLE_MAX + 1 - len, "%s%s", len ? ", and " : "",
-				 obstacle);
+		else if (s->need.obstacle && !(ret->unmet.codes && s->need.kind == NEED_DEFINITION))
+			add_obstacle(ret, &s->need, vm->originals[i]);
 	}
-	hv_text_flatten(text);
-	return all || *text;
-}
-
-/* Of all unmet needs, also those for which the sentence has no room. */
-static uint64_t faults_of(const struct checked *vm)
-{
-	uint64_t faults = 0;
-
-	for (size_t i = 0; i < vm->n_needs; i++) {
-		const struct shared *s = vm->needs[i];
-
-		if (!s->need.obstacle || s->probed_us < vm->since_us)
-			continue;
-		faults |= s->need.faults;
-		if (s->need.faults != START_FAULT_CHANGED)
-			faults |= vm->originals[i];
-	}
-	return faults;
+	hv_text_flatten(ret->text);
+	return all || ret->unmet.codes;
 }
 
 /* A definition that libvirt has accepted is not kept: thousands would take too much memory. */
@@ -270,7 +269,7 @@ static const char *models_of(const struct checked *vm)
 
 size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t most)
 {
-	char text[HV_OBSTACLE_MAX + 1];
+	struct judgement now;
 	size_t count = 0;
 
 	for (struct checked *vm = TAILQ_FIRST(&t->vms); t->news && vm; vm = TAILQ_NEXT(vm, link)) {
@@ -280,12 +279,14 @@ size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t m
 		if (count == most)
 			return count;
 		release_accepted(t, vm);
-		if (!models || !judge(t, vm, text) ||
-		    (vm->told && !learned && faults_of(vm) == vm->verdict->faults &&
-		     strcmp(text, vm->verdict->obstacle) == 0))
+		if (!models || !judge(t, vm, &now) ||
+		    (vm->told && !learned && unmet_equal(now.unmet, UNMET_OF(vm->verdict)) &&
+		     strcmp(now.text, vm->verdict->obstacle) == 0))
 			continue;
-		message_set(&vm->verdict->obstacle, text);
-		vm->verdict->faults = faults_of(vm);
+		message_set(&vm->verdict->obstacle, now.text);
+		vm->verdict->codes = now.unmet.codes;
+		vm->verdict->originals = now.unmet.originals;
+		vm->verdict->subjects = now.unmet.subjects;
 		if (learned)
 			message_set(&vm->verdict->models, models);
 		vm->told = true;
@@ -375,11 +376,12 @@ static void take_answer(struct fitness_table *t, struct shared *s, struct need *
 {
 	const char *before = s->need.obstacle ? s->need.obstacle : "";
 
-	t->news |= s->probed_us < s->wanted_us ||
+	t->news |= s->probed_us < s->wanted_us || s->need.codes != answer->codes ||
 		   strcmp(before, answer->obstacle ? answer->obstacle : "") != 0;
 	free(s->need.obstacle);
 	s->need.obstacle = steal_ptr(answer->obstacle);
-	s->need.faults = answer->faults;
+	s->need.codes = answer->codes;
+	s->need.detail = answer->detail;
 	t->news |= answer->models && s->need.models && strcmp(answer->models, s->need.models) != 0;
 	free(s->need.models);
 	s->need.models = steal_ptr(answer->models);
@@ -406,7 +408,7 @@ static void take_server_answer(struct fitness_table *t, struct shared *s, struct
 /* The storage watch misses a base that only an image's header names, so an answer has to expire. */
 static void take_miss(struct fitness_table *t, struct shared *s, uint64_t began_us)
 {
-	struct need silence = {0};
+	struct need silence = {.codes = CODE_SILENT};
 
 	if (++s->misses < FITNESS_MISSES)
 		return;

@@ -64,11 +64,12 @@ struct need {
 	enum need_kind kind;
 	char *value;
 	char *use;	   /* of a path: file_use.h; of a secret: its type; else "" */
-	uint64_t original; /* of a file that is one: its start_fault_original() */
+	uint64_t original; /* of a file that is one: its unmet_original() */
 	/* Of the latest probe: */
 	bool answered;	 /* false: libvirt or the storage did not */
 	char *obstacle;	 /* NULL: the host has it */
-	uint64_t faults; /* what is known of the obstacle, as from path_lack() */
+	uint32_t codes;	 /* of the obstacle (proto/code_list.h), without CODE_KNOWN */
+	uint64_t detail; /* need_hash() of what a CPU lacks; else 0 */
 	char *models;	 /* of NEED_PASSED: HvVerdict.models */
 };
 struct need_list {
@@ -79,6 +80,14 @@ struct need_list {
 static inline bool need_is_path(enum need_kind kind)
 {
 	return kind <= NEED_VOLUME;
+}
+
+/* FNV-1a. Hosts compare the result, so it must not change. */
+static inline uint64_t need_hash(uint64_t h, const char *text)
+{
+	for (; *text; text++)
+		h = (h ^ (uint8_t)*text) * UINT64_C(0x100000001b3);
+	return h;
 }
 
 /* ---- needs_read.c */
@@ -109,6 +118,8 @@ Hv__RbdImage *need_way(const char *text);
 
 /* ---- needs_probe.c */
 const char *need_topic(enum need_kind kind);
+/* Obstacle.subject */
+const char *need_subject(const struct need *n);
 /*
  * `v` may be NULL: then only paths and servers are answered. A path that hangs leaves the later ones
  * unanswered.

@@ -18,7 +18,6 @@
 #include "hypervisor/xml/libvirt_doc.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/message.h"
-#include "proto/start_faults.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -49,6 +48,11 @@ const char *need_topic(enum need_kind kind)
 	return kinds[kind].topic;
 }
 
+const char *need_subject(const struct need *n)
+{
+	return *kinds[n->kind].noun && n->kind != NEED_RBD_KEY ? n->value : "";
+}
+
 static char *lack_if(bool lacks, const struct need *n, const char *how)
 {
 	return lacks ? hv_xasprintf("%s %s %s", kinds[n->kind].noun, n->value, how) : NULL;
@@ -56,8 +60,8 @@ static char *lack_if(bool lacks, const struct need *n, const char *how)
 
 static char *lack_missing(struct need *n, const char *advice)
 {
-	n->faults = START_FAULT_MISSING;
-	return hv_xasprintf("%s %s does not exist%s", kinds[n->kind].noun, n->value, advice);
+	n->codes = CODE_MISSING;
+	return hv_xasprintf("%s %s " PHRASE_MISSING "%s", kinds[n->kind].noun, n->value, advice);
 }
 
 /* ---- paths */
@@ -74,7 +78,7 @@ static char *path_of(const struct need *n)
 /* storage-probe prints a line for each path, which has only the number 0 if all is well. */
 static void probe_paths(struct need_list *list)
 {
-	const size_t size = list->count * (HV_TEXT_MAX + sizeof("255 ")) + 1;
+	const size_t size = list->count * (HV_TEXT_MAX + sizeof("4294967295 ")) + 1;
 	_cleanup_free_ char **argv = hv_xcalloc(2 * list->count + 3, sizeof(*argv));
 	_cleanup_free_ struct need **asked = hv_xcalloc(list->count + 1, sizeof(*asked));
 	_cleanup_free_ char *probe = child_program("storage-probe"), *out = hv_xcalloc(1, size);
@@ -98,7 +102,7 @@ static void probe_paths(struct need_list *list)
 	for (size_t i = 0; i < count && (end = strchr(line, '\n')); i++, line = end + 1) {
 		*end = '\0';
 		asked[i]->answered = true;
-		asked[i]->faults = strtoull(line, &line, 10);
+		asked[i]->codes = (uint32_t)strtoul(line, &line, 10);
 		line += *line == ' ';
 		asked[i]->obstacle = lack_if(*line, asked[i], line);
 	}
@@ -207,8 +211,10 @@ static char *lack_bridge(struct need *n)
 {
 	char *obstacle = networks_obstacle(n->value);
 
-	if (obstacle)
+	if (obstacle) {
+		n->codes = has_interface(n->value) ? 0 : CODE_MISSING;
 		return obstacle;
+	}
 	if (has_interface(n->value))
 		return is_no_bridge(n->value) ? hv_xasprintf("interface %s is no bridge", n->value)
 					      : NULL;
@@ -281,8 +287,8 @@ static char *lack_uplink(struct need *n, const char *xml)
 			return NULL;
 	if (!names.count)
 		return NULL;
-	n->faults = START_FAULT_MISSING;
-	return hv_xasprintf("libvirt's network %s needs %s, which does not exist", n->value,
+	n->codes = CODE_MISSING;
+	return hv_xasprintf("libvirt's network %s needs %s, which " PHRASE_MISSING, n->value,
 			    names.at[0]);
 }
 
@@ -435,7 +441,7 @@ static char *lack_address_bits(const struct machine *m)
 	return hv_xasprintf("the CPU has %u address bits, and the VM needs %s", own, text);
 }
 
-static char *lack_cpu(virConnectPtr v, const struct machine *m)
+static char *lack_cpu(virConnectPtr v, struct need *n, const struct machine *m)
 {
 	static const char lead[] = "required features: ";
 	const char *missing;
@@ -444,8 +450,10 @@ static char *lack_cpu(virConnectPtr v, const struct machine *m)
 					   VIR_CONNECT_COMPARE_CPU_FAIL_INCOMPATIBLE) > 0)
 		return lack_address_bits(m);
 	missing = strstr(conn_error(), lead);
-	if (missing)
+	if (missing) {
+		n->detail = need_hash(0, missing + strlen(lead));
 		return hv_xasprintf("the CPU lacks %s", missing + strlen(lead));
+	}
 	return virGetLastErrorDomain() == VIR_FROM_CPU ? hv_xstrdup(conn_error()) : NULL;
 }
 
@@ -462,10 +470,10 @@ static char *lack_capability(virConnectPtr v, enum need_kind kind, const struct 
 	return NULL;
 }
 
-static char *lack_of_machine(virConnectPtr v, const struct need *n)
+static char *lack_of_machine(virConnectPtr v, struct need *n)
 {
 	_cleanup_free_ char *lines = hv_xstrdup(n->value);
-	char *rest = lines;
+	char *rest = lines, *obstacle;
 	struct machine m;
 
 	m.emulator = next_line(&rest);
@@ -473,16 +481,20 @@ static char *lack_of_machine(virConnectPtr v, const struct need *n)
 	m.name = next_line(&rest);
 	m.type = next_line(&rest);
 	m.cpu = rest;
-	return n->kind == NEED_CPU ? lack_cpu(v, &m) : lack_capability(v, n->kind, &m);
+	if (n->kind != NEED_CPU)
+		return lack_capability(v, n->kind, &m);
+	obstacle = lack_cpu(v, n, &m);
+	n->codes = obstacle ? CODE_CPU : 0;
+	return obstacle;
 }
 
 /*
  * libvirt makes QEMU's command line, and starts nothing. Only its errors about the XML count: others
  * come from what a real start would have prepared.
  */
-static char *lack_support(virConnectPtr v, const char *xml)
+static char *lack_support(virConnectPtr v, struct need *n)
 {
-	_cleanup_free_ char *command = qemu_command_of(v, xml);
+	_cleanup_free_ char *command = qemu_command_of(v, n->value);
 	int code = virGetLastErrorCode();
 	/* The parser also uses codes such as "internal error". */
 	bool of_parser = virGetLastErrorDomain() == VIR_FROM_DOMAIN;
@@ -493,6 +505,9 @@ static char *lack_support(virConnectPtr v, const char *xml)
 	/* An inactive pool has the same code, but is the host's state: lack_pool() reports it. */
 	if (strstr(conn_error(), "storage pool '") && strstr(conn_error(), "is not active"))
 		return NULL;
+	n->codes = CODE_BAD_DEFINITION;
+	if (strstr(conn_error(), "the CPU ") || strcasestr(conn_error(), "unknown CPU "))
+		n->codes |= CODE_CPU;
 	return hv_xasprintf(PHRASE_BAD_DEFINITION " the definition: %s", conn_error());
 }
 
@@ -540,7 +555,7 @@ static char *lack(virConnectPtr v, struct need *n)
 	case NEED_WATCHDOGS:
 		return lack_watchdogs(v);
 	case NEED_DEFINITION:
-		return lack_support(v, n->value);
+		return lack_support(v, n);
 	}
 	return lack_of_machine(v, n);
 }

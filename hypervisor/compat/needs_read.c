@@ -8,8 +8,8 @@
 #include "hypervisor/definition/originals.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/xml/xpath.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
-#include "proto/start_faults.h"
 #include "proto/storage_kind.h"
 #include "proto/volume_name.h"
 
@@ -61,7 +61,7 @@ void needs_mark_originals(xmlDocPtr doc, struct need_list *list)
 
 		for (size_t i = 0; file && i < list->count; i++)
 			if (strcmp(list->at[i].value, file) == 0)
-				list->at[i].original |= start_fault_original(nth);
+				list->at[i].original |= unmet_original(nth);
 		nth += file != NULL;
 	}
 }

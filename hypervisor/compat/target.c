@@ -23,6 +23,7 @@
 #include "hypervisor/vm_files/need_hosts.h"
 #include "hypervisor/xml/live_xml.h"
 #include "hypervisor/xml/xpath.h"
+#include "proto/code_list.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -297,6 +298,7 @@ static void add_obstacle(Hv__CanRunAnswer *reply, const char *kind, char *text)
 	obstacle = MESSAGE_NEW(obstacle);
 	message_set(&obstacle->kind, kind);
 	obstacle->text = text;
+	obstacle->codes = CODE_KNOWN;
 	MESSAGE_APPEND(reply, obstacles, obstacle);
 }
 

@@ -8,8 +8,6 @@
 #include <sys/stat.h>
 
 #define ORIGINAL_NS_PER_S UINT64_C(1000000000)
-/* Follows the file's name. clusterd/requests/verdict.c looks for it in verdicts without codes. */
-#define ORIGINAL_CHANGED "has changed since the import"
 
 static inline uint64_t original_written_ns(const struct stat *st)
 {

@@ -163,6 +163,7 @@ static void say_refused(const struct setup_place *place, const struct hook *hook
 {
 	static const char refused[] = "AppArmor does not let libvirtd run its hook";
 
+	s->codes |= CODE_HOOK_REFUSED;
 	if (S_ISLNK(hook->st.st_mode))
 		SAY(s->hook,
 		    "%s %.99s, so no VM " PHRASE_NO_STARTS "; %sln -sf %s %.99s; "
@@ -237,6 +238,7 @@ static void look_at_certificates(const struct setup_place *place, const char *li
 	if (!text) {
 		look_at_listener(place, listeners, s);
 		text = pki_ends_soon(place->root, place->host, place->now_s);
+		s->codes |= text ? CODE_EXPIRES : 0;
 	}
 	if (text)
 		SAY(s->certificate, "%s", text);
@@ -282,25 +284,29 @@ static void look_at_lockd(const struct setup_place *place, struct setup_seen *s)
 	char word[256];
 
 	if (!place->starting && !listens(place, "/run/libvirt/virtlockd-sock") &&
-	    !listens(place, "/var/run/libvirt/virtlockd-sock"))
+	    !listens(place, "/var/run/libvirt/virtlockd-sock")) {
+		s->codes |= CODE_NO_LOCK_MANAGER;
 		SAY(s->disk_lock_text,
 		    "virtlockd does not run: nothing " PHRASE_NO_STARTS ", and "
 		    "what runs is not locked; "
 		    "systemctl enable --now virtlockd.socket (Debian 13: package "
 		    "libvirt-daemon-plugin-lockd)");
-	else if (!conf_word(place->root, LOCKD_CONF, "file_lockspace_dir", word, sizeof(word)))
+	} else if (!conf_word(place->root, LOCKD_CONF, "file_lockspace_dir", word, sizeof(word))) {
 		SAY(s->disk_lock_text,
 		    "virtlockd's locks on block devices are this host's alone: set "
 		    "file_lockspace_dir "
 		    "in " LOCKD_CONF " to a folder on shared storage, then restart libvirtd");
+	}
 }
 
 static void look_at_sanlock(const struct setup_place *place, struct setup_seen *s)
 {
-	if (!place->starting && !listens(place, "/run/sanlock/sanlock.sock") &&
-	    !listens(place, "/var/run/sanlock/sanlock.sock"))
-		SAY(s->disk_lock_text, "sanlock does not run: nothing " PHRASE_NO_STARTS "; "
-				       "systemctl enable --now wdmd sanlock");
+	if (place->starting || listens(place, "/run/sanlock/sanlock.sock") ||
+	    listens(place, "/var/run/sanlock/sanlock.sock"))
+		return;
+	s->codes |= CODE_NO_LOCK_MANAGER;
+	SAY(s->disk_lock_text, "sanlock does not run: nothing " PHRASE_NO_STARTS "; "
+			       "systemctl enable --now wdmd sanlock");
 }
 
 static void look_at_locks(const struct setup_place *place, struct setup_seen *s)
@@ -455,11 +461,13 @@ void setup_take_uncopied(const struct firmware_uncopied *uncopied, void *setup)
 		s->changed(&s->told, s->user);
 }
 
-void setup_take_networks(const char *lacking, void *setup)
+void setup_take_networks(const char *cut_off, const char *lacking, void *setup)
 {
 	struct setup *s = setup;
 
-	snprintf(s->told.lacking_networks, sizeof(s->told.lacking_networks), "%s", lacking);
+	SAY(s->told.lacking_networks, "%s%s", cut_off, *cut_off && *lacking ? "; " : "");
+	s->told.lacking_at = (uint32_t)strlen(s->told.lacking_networks);
+	SAY_AT(s->told.lacking_networks, s->told.lacking_at, "%s", lacking);
 	if (s->ever)
 		s->changed(&s->told, s->user);
 }
@@ -477,6 +485,7 @@ static void look_done(struct pool_task *task)
 		read_cpu(s);
 	s->seen.cpu = s->told.cpu;
 	s->seen.uncopied = s->told.uncopied;
+	s->seen.lacking_at = s->told.lacking_at;
 	memcpy(s->seen.lacking_networks, s->told.lacking_networks,
 	       sizeof(s->seen.lacking_networks));
 	if (!s->ever || memcmp(&s->seen, &s->told, sizeof(s->seen)) != 0) {

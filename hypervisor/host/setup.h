@@ -40,10 +40,12 @@ struct setup_seen {
 	char addresses[HV_OPTION_MAX];
 	bool has_tls12_file; /* channels.h */
 	char host_uuid[HV_UUID_LEN + 1], unknown_names[HV_TEXT_MAX];
+	uint32_t codes; /* of the sentences (proto/code_list.h), without CODE_KNOWN */
 	/* setup_look() leaves these empty: */
 	struct host_cpu cpu; /* from libvirt */
 	struct firmware_uncopied uncopied;
 	char lacking_networks[HV_TEXT_MAX];
+	uint32_t lacking_at; /* as in HostSetup */
 };
 struct setup_place {
 	const char *root; /* "": this host */
@@ -68,6 +70,6 @@ void setup_libvirt_down(struct setup *s);
 /* For firmware_watch_init(). */
 void setup_take_uncopied(const struct firmware_uncopied *uncopied, void *setup);
 /* For networks_init(). */
-void setup_take_networks(const char *lacking, void *setup);
+void setup_take_networks(const char *cut_off, const char *lacking, void *setup);
 
 #endif

@@ -41,6 +41,7 @@
 #include "base/stall.h"
 #include "hypervisor/job/job_kind.h"
 #include "hypervisor/job/pool.h"
+#include "proto/code_list.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 
@@ -112,11 +113,13 @@ struct job {
 	void *state;	   /* the backend's; freed by its `release` */
 	uint32_t permille; /* progress is sent when one of these two has changed */
 	char progress[HV_TEXT_MAX];
+	uint32_t progress_codes;
 	Hv__MigrationFigures figures;	   /* sent with the progress, once total_bytes is set */
 	struct stall remainder, unwritten; /* job_remainder(), job_flushes() */
 	/* The answer. Default: HV_OK, "", OBSERVED_UNKNOWN, 0, 0. */
 	enum hv_rc rc;
 	char text[HV_TEXT_MAX];
+	uint32_t codes; /* of `text` (proto/code_list.h), without CODE_KNOWN */
 	Hv__Observed observed;
 	Hv__Cause cause; /* of OBSERVED_ABSENT, if libvirt's log has it */
 	uint64_t began_us, ended_us;
@@ -201,8 +204,11 @@ enum job_step job_time_out(struct job *j, const char *what);
 /* For steps. */
 /* Is the VM, as last observed, in the state that the job is to reach (job_kind.h)? */
 bool job_reached_goal(const struct job *j);
-/* Sets rc and text; returns JOB_DONE. */
+/* Sets rc and text, without codes; returns JOB_DONE. */
 enum job_step job_finish(struct job *j, enum hv_rc rc, const char *fmt, ...) _printf_(3, 4);
+/* The same with codes. */
+enum job_step job_finish_with(struct job *j, enum hv_rc rc, uint32_t codes, const char *fmt, ...)
+    _printf_(4, 5);
 void job_forget_found(struct job *j); /* job.found */
 /* Sets wait_ms; returns JOB_WAIT. */
 enum job_step job_wait(struct job *j, uint32_t ms);

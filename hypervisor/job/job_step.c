@@ -24,15 +24,32 @@ void job_keeps_nothing(struct job *j _unused_)
 {
 }
 
+static _printf_(4, 0) void finish(struct job *j, enum hv_rc rc, uint32_t codes, const char *fmt,
+				  va_list ap)
+{
+	vsnprintf(j->text, sizeof(j->text), fmt, ap);
+	hv_text_flatten(j->text); /* libvirt passes on several lines of QEMU's output */
+	j->rc = rc;
+	j->codes = codes;
+}
+
 enum job_step job_finish(struct job *j, enum hv_rc rc, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(j->text, sizeof(j->text), fmt, ap);
+	finish(j, rc, 0, fmt, ap);
 	va_end(ap);
-	hv_text_flatten(j->text); /* libvirt passes on several lines of QEMU's output */
-	j->rc = rc;
+	return JOB_DONE;
+}
+
+enum job_step job_finish_with(struct job *j, enum hv_rc rc, uint32_t codes, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	finish(j, rc, codes, fmt, ap);
+	va_end(ap);
 	return JOB_DONE;
 }
 

@@ -208,7 +208,7 @@ static bool original_is_unchanged(struct step *s, bool at_end)
 	rc = originals_prepare(&xml, &why);
 	if (rc == HV_OK || (!at_end && rc != HV_CORRUPT))
 		return true;
-	job_finish(s->job, rc, "%s", why);
+	job_finish(s->job, rc == HV_TIMEOUT ? HV_IO : rc, "%s", why);
 	return false;
 }
 

@@ -28,7 +28,7 @@ static struct {
 	bool has_thread;
 	struct guest_keeper guests;
 	struct link *link;
-	void (*tell)(const char *lacking, void *user);
+	void (*tell)(const char *cut_off, const char *lacking, void *user);
 	void *user;
 } inbox = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = -1};
 
@@ -174,19 +174,22 @@ static char *lacking_text(void)
 		     : NULL;
 }
 
-static void on_lacking(void *text)
+/* Two lines: the guests that are cut off, and the networks that the host lacks. */
+static void on_lacking(void *lines)
 {
-	inbox.tell(text, inbox.user);
-	free(text);
+	char *lacking = lines;
+	const char *cut_off = strsep(&lacking, "\n");
+
+	inbox.tell(cut_off, lacking, inbox.user);
+	free(lines);
 }
 
 static void tell(void)
 {
-	_cleanup_free_ char *text = hv_xasprintf("%s%s%s", keeper.cut_off ? keeper.cut_off : "",
-						 keeper.cut_off && keeper.lacking ? "; " : "",
+	_cleanup_free_ char *text = hv_xasprintf("%s\n%s", keeper.cut_off ? keeper.cut_off : "",
 						 keeper.lacking ? keeper.lacking : "");
 
-	if (strcmp(text, keeper.told ? keeper.told : "") != 0)
+	if (strcmp(text, keeper.told ? keeper.told : "\n") != 0)
 		mailbox_post(inbox.guests.mailbox, on_lacking, hv_xstrdup(text));
 	text_set(&keeper.told, text);
 }
@@ -279,7 +282,8 @@ static void *run(void *data _unused_)
 }
 
 void networks_init(struct mailbox *mailbox, struct conn *conn, struct link *link,
-		   const char *state_dir, void (*changed)(const char *lacking, void *user),
+		   const char *state_dir,
+		   void (*changed)(const char *cut_off, const char *lacking, void *user),
 		   void *user)
 {
 	inbox.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

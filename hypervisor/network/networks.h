@@ -21,10 +21,11 @@
 #define NETWORKS_EVERY_S 5
 
 /* ---- the main loop */
-/* `changed` gets a sentence about the networks that this host or its guests lack; "": none.
+/* `changed` gets a sentence each about the networks that the guests and this host lack; "": none.
  * clusterd is told which guests are cut off. */
 void networks_init(struct mailbox *mailbox, struct conn *conn, struct link *link,
-		   const char *state_dir, void (*changed)(const char *lacking, void *user),
+		   const char *state_dir,
+		   void (*changed)(const char *cut_off, const char *lacking, void *user),
 		   void *user);
 void networks_want(const Hv__HvNetworks *networks);
 

@@ -2,12 +2,11 @@
 /* storage-probe --faults: can a VM's start use a path, and the files that its image names? */
 #include "hypervisor/programs/storage_probe.h"
 
-#include "hypervisor/definition/missing_file.h"
 #include "hypervisor/definition/original_stamp.h"
 #include "hypervisor/programs/file_rights.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/image.h"
-#include "proto/start_faults.h"
+#include "proto/phrases.h"
 #include "storage/lvm/luns.h"
 
 #include <fcntl.h>
@@ -18,7 +17,7 @@
 struct use {
 	const struct qemu_user *user; /* NULL: QEMU does not open the path */
 	bool writes, image, chain;
-	uint64_t *faults;
+	uint32_t *codes;
 };
 
 /* The other files that an image's header names. */
@@ -41,7 +40,7 @@ static int path_error(const char *path)
 
 static char *error_words(int error)
 {
-	return error == ENOENT ? hv_xstrdup(FILE_MISSING)
+	return error == ENOENT ? hv_xstrdup(PHRASE_MISSING)
 			       : hv_xasprintf("cannot be used: %s", strerror(error));
 }
 
@@ -63,7 +62,7 @@ static char *lack_file(const struct use *use, const char *path, bool writes)
 		qemu_user_leave();
 	}
 	if (error == ENOENT)
-		*use->faults |= START_FAULT_MISSING;
+		*use->codes |= CODE_MISSING;
 	obstacle = error ? error_words(error) : lun_guest_obstacle(path);
 	return obstacle || !(user || writes) ? obstacle : file_rights_lack(user, path, writes);
 }
@@ -152,7 +151,7 @@ static bool has_letter(const char *use, const char *letter)
 	return memchr(use, *letter, strcspn(use, USE_AS));
 }
 
-char *path_lack(const char *root, const char *letters, const char *path, uint64_t *ret_faults)
+char *path_lack(const char *root, const char *letters, const char *path, uint32_t *ret_codes)
 {
 	const char *label = strstr(letters, USE_AS);
 	struct qemu_user user = {0};
@@ -160,10 +159,10 @@ char *path_lack(const char *root, const char *letters, const char *path, uint64_
 				.writes = has_letter(letters, USE_WRITE),
 				.image = has_letter(letters, USE_IMAGE),
 				.chain = has_letter(letters, USE_CHAIN),
-				.faults = ret_faults};
+				.codes = ret_codes};
 	_cleanup_free_ char *obstacle = NULL;
 
-	*ret_faults = 0;
+	*ret_codes = 0;
 	if (use.user) {
 		qemu_user_read(root, label ? label + 1 : NULL, &user);
 		user.gets_files &= !has_letter(letters, USE_OWNER);
@@ -171,13 +170,13 @@ char *path_lack(const char *root, const char *letters, const char *path, uint64_
 	obstacle = lack_file(&use, path, use.writes);
 	if (!obstacle && has_letter(letters, USE_STAMP) &&
 	    has_changed(path, strstr(letters, USE_STAMP) + 1))
-		*ret_faults |= START_FAULT_CHANGED;
+		*ret_codes |= CODE_CHANGED;
 	if (!obstacle && use.image)
 		obstacle = lack_in_chain(&use, path);
 	if (obstacle)
-		*ret_faults |= START_FAULT_ANY;
-	if (!(*ret_faults & START_FAULT_CHANGED))
+		*ret_codes |= CODE_UNUSABLE;
+	if (!(*ret_codes & CODE_CHANGED))
 		return steal_ptr(obstacle);
-	return hv_xasprintf(ORIGINAL_CHANGED "%s%s", obstacle ? ", and " : "",
+	return hv_xasprintf(PHRASE_CHANGED "%s%s", obstacle ? ", and " : "",
 			    obstacle ? obstacle : "");
 }

@@ -23,8 +23,8 @@
  *
  * storage-probe --exists PATH - is it there? Nothing is read or written.
  *
- * storage-probe --faults USE PATH... - can a VM use them so (file_use.h)? A line for each: the number
- * of proto/start_faults.h, a space, and the obstacle if there is one. Headers of images are read,
+ * storage-probe --faults USE PATH... - can a VM use them so (file_use.h)? A line for each: the codes
+ * of proto/code_list.h, a space, and the obstacle if there is one. Headers of images are read,
  * without a lock. --have omits number and space, for a hypervisord of 0.19.0 that outlives its package.
  *
  * storage-probe --resolve PATH - prints it with its links resolved.
@@ -184,11 +184,11 @@ static int probe_exists(const char *path)
 static int probe_many(int argc, char **argv, bool with_faults)
 {
 	for (int i = 0; i + 1 < argc; i += 2) {
-		uint64_t faults;
-		_cleanup_free_ char *obstacle = path_lack("", argv[i], argv[i + 1], &faults);
+		uint32_t codes;
+		_cleanup_free_ char *obstacle = path_lack("", argv[i], argv[i + 1], &codes);
 
 		if (with_faults)
-			printf("%u ", (unsigned)faults);
+			printf("%u ", codes);
 		if (obstacle)
 			hv_text_flatten(obstacle);
 		printf("%.*s\n", HV_TEXT_MAX - 1, obstacle ? obstacle : "");

@@ -15,10 +15,10 @@ int path_locked(const char *path, int flags);
 /* storage_have.c: the end of a sentence about the path, malloc'ed; NULL: no obstacle. */
 char *path_missing(const char *path);
 /*
- * `letters`: file_use.h. qemu.conf is read below `root`. *ret_faults: proto/start_faults.h, and only
- * START_FAULT_CHANGED for a changed original that is otherwise sound.
+ * `letters`: file_use.h. qemu.conf is read below `root`. *ret_codes: proto/code_list.h, and only
+ * CODE_CHANGED for a changed original that is otherwise sound.
  */
-char *path_lack(const char *root, const char *letters, const char *path, uint64_t *ret_faults);
+char *path_lack(const char *root, const char *letters, const char *path, uint32_t *ret_codes);
 
 /* storage_locks.c: prints nothing unless the place is on NFS. */
 void nfs_print_sight(const char *place);

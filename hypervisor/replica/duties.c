@@ -91,7 +91,7 @@ static void tell(const struct entry *e)
 	tell_replica(e->all->link, &seen);
 }
 
-static void tell_problem(struct entry *e, const char *why)
+static void tell_problem(struct entry *e, const char *why, uint32_t codes)
 {
 	if (!e->seen) {
 		e->seen = MESSAGE_NEW(replica_seen);
@@ -101,6 +101,7 @@ static void tell_problem(struct entry *e, const char *why)
 	if (strcmp(e->seen->problem, why) != 0)
 		qb_log(LOG_WARNING, "replica of VM %s: %s", e->duty->name, why);
 	message_set(&e->seen->problem, why);
+	e->seen->codes = codes;
 	/* The program's report on a former duty does not hold for this one. */
 	if (e->seen->serial != e->duty->serial)
 		e->seen->held = e->seen->closed = false;
@@ -150,7 +151,7 @@ static void tick_soon(struct duties *d)
 	d->ticking = true;
 }
 
-static void back_off(struct entry *e, const char *why)
+static void back_off(struct entry *e, const char *why, uint32_t codes)
 {
 	bool first = !e->retry_ms || mono_ms() - e->began_ms > STEADY_MS;
 
@@ -159,7 +160,7 @@ static void back_off(struct entry *e, const char *why)
 		e->retry_ms = RETRY_MAX_MS;
 	e->start_at_ms = mono_ms() + e->retry_ms;
 	if (!is_withdrawn(e->duty))
-		tell_problem(e, why);
+		tell_problem(e, why, codes);
 }
 
 static void on_seen(Hv__ReplicaSeen *seen, void *user)
@@ -172,8 +173,10 @@ static void on_seen(Hv__ReplicaSeen *seen, void *user)
 	}
 	/* Else each attempt would hide a problem that shows only at a round's end. */
 	if (e->duty->send && e->seen && !seen->whole && !seen->no_overlays && !*seen->problem &&
-	    mono_ms() - e->began_ms < RELAPSE_MS)
+	    mono_ms() - e->began_ms < RELAPSE_MS) {
 		message_set(&seen->problem, e->seen->problem);
+		seen->codes = e->seen->codes;
+	}
 	message_freep(&e->seen);
 	e->seen = seen;
 	e->seen_ms = mono_ms();
@@ -181,12 +184,12 @@ static void on_seen(Hv__ReplicaSeen *seen, void *user)
 	tell(e);
 }
 
-static void on_stopped(const char *why, void *user)
+static void on_stopped(const char *why, uint32_t codes, void *user)
 {
 	struct entry *e = user;
 
 	if (!e->stop_ms)
-		back_off(e, why);
+		back_off(e, why, codes);
 	e->stop_ms = mono_ms();
 	e->holds_vm = false;
 	job_retry(e->all->jobs);
@@ -214,7 +217,7 @@ static void start(struct entry *e)
 		_cleanup_free_ char *why =
 		    hv_xasprintf("vm-replica cannot be started: %s", strerror(errno));
 
-		back_off(e, why);
+		back_off(e, why, 0);
 		tick_soon(e->all);
 	}
 }

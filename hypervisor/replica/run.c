@@ -13,6 +13,7 @@
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/storage/host.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
 
 #include <dirent.h>
@@ -45,6 +46,7 @@ struct run {
 	char *group_file;
 	pid_t group, session;
 	char why[HV_TEXT_MAX];
+	uint32_t codes; /* of `why` */
 };
 
 /* ---- news for the main loop */
@@ -65,7 +67,7 @@ static void deliver_stopped(void *data)
 {
 	struct run *r = data;
 
-	r->hooks->stopped(r->why, r->user);
+	r->hooks->stopped(r->why, r->codes, r->user);
 }
 
 static void run_free(struct run *r)
@@ -209,6 +211,7 @@ static struct child *run_program(struct run *r)
 							   .out = r->child_socket,
 							   .err = r->errors,
 							   .flags = CHILD_GROUP});
+	const struct child_result *end;
 	int err = child_start_error(c);
 
 	close(r->child_socket);
@@ -227,7 +230,8 @@ static struct child *run_program(struct run *r)
 			 "vm-replica has hung for %d minutes: check libvirt and the VM's storage",
 			 SILENCE_MS / 60000);
 	child_kill(c);
-	child_wait(c, DIES_MS);
+	end = child_wait(c, DIES_MS);
+	r->codes = end && end->status == HV_NO_CAPACITY ? CODE_NO_ROOM : 0;
 	return c;
 }
 

@@ -24,7 +24,7 @@ struct run_hooks {
 	/* Takes the message. */
 	void (*seen)(Hv__ReplicaSeen *seen, void *user);
 	/* The program does nothing more, libvirt's job is ended, and the guest is thawed. */
-	void (*stopped)(const char *why, void *user);
+	void (*stopped)(const char *why, uint32_t codes, void *user);
 	/* The program and its children have ended. The run is freed. */
 	void (*ended)(void *user);
 };

@@ -226,14 +226,15 @@ static bool devices_ready(struct job *j, virConnectPtr v, char **xml, struct uni
 
 static enum job_step create(struct job *j, virConnectPtr v)
 {
-	_cleanup_free_ char *xml = NULL, *note = NULL, *text = NULL;
+	_cleanup_free_ char *xml = NULL, *text = NULL;
+	_cleanup_(start_note_done) struct start_note note = {0};
 	_cleanup_domain_ virDomainPtr d = NULL;
 	_cleanup_(unit_claim_end) struct unit_claim claim = {0};
 	struct qemu_guard guard;
 	struct sight s;
 	bool exists, lost;
 
-	if (start_xml(j, &xml, &note) != HV_OK || !networks_ready(j, xml) ||
+	if (start_xml(j, &xml, &note.text) != HV_OK || !networks_ready(j, xml) ||
 	    !start_files_ready(j, &xml, &note) || (!*j->memory_file && !admit_xml(j, v, &xml)) ||
 	    (!*j->memory_file && !host_open_xml(OPENING(j, v), &xml)) ||
 	    !devices_ready(j, v, &xml, &claim))
@@ -266,7 +267,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	observe_domain(d, &s);
 	j->observed = s.observed;
 	devices_tell_now(d);
-	return job_finish(j, HV_OK, "%s", note ? note : "");
+	return job_finish_with(j, HV_OK, note.codes, "%s", note.text ? note.text : "");
 }
 
 static enum job_step start_absent(struct job *j, virConnectPtr v, const struct sight *s)

@@ -22,7 +22,7 @@ enum hv_rc originals_prepare(char **xml, char **ret_why)
 	p = vm_files_start("originals", &plan.base);
 	if (!program_wait(p, LOOK_MS)) {
 		*ret_why = hv_xstrdup("the storage of the VM's original does not answer");
-		return HV_IO;
+		return HV_TIMEOUT;
 	}
 	named = program_error(p) ? NULL : vm_files_output(p, &hv__vm_plan__descriptor);
 	if (!named) {

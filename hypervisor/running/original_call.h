@@ -10,7 +10,7 @@
 
 /*
  * Checks them, and replaces *xml with the definition for one run. A failure sets *ret_why (malloc'ed);
- * HV_CORRUPT: an original has changed.
+ * HV_CORRUPT: an original has changed; HV_TIMEOUT: its storage does not answer.
  */
 enum hv_rc originals_prepare(char **xml, char **ret_why);
 

@@ -82,10 +82,11 @@ static enum job_step keep_here(struct job *j, const struct save *save)
 	if (!file_call(FILE_SYNC, kept, NULL))
 		return job_finish(j, HV_IO, "the VM has ended, and its memory is not saved: %s",
 				  why);
-	return job_finish(j, HV_OK,
-			  "%s (warning: only this host can resume the VM, because %s did not "
-			  "take the memory: %s)",
-			  kept, volume_call_title(save->image), why);
+	return job_finish_with(j, HV_OK, CODE_WARNS,
+			       "%s (" HV_WARNING
+			       "only this host can resume the VM, because %s did not "
+			       "take the memory: %s)",
+			       kept, volume_call_title(save->image), why);
 }
 
 static enum job_step store(struct job *j, const struct save *save)

@@ -16,18 +16,19 @@
 #include <string.h>
 
 /* Takes `text`. */
-static void warn(char **note, char *text)
+static void warn(struct start_note *note, char *text)
 {
-	_cleanup_free_ char *before = *note, *more = text;
+	_cleanup_free_ char *before = note->text, *more = text;
 	const char *rest = before ? before : "";
 
-	if (strncmp(rest, HV_WARNING, strlen(HV_WARNING)) == 0)
-		*note = hv_xasprintf("%s; %s", rest, more);
+	if (note->codes & CODE_WARNS)
+		note->text = hv_xasprintf("%s; %s", rest, more);
 	else
-		*note = hv_xasprintf(HV_WARNING "%s%s%s", more, *rest ? "; " : "", rest);
+		note->text = hv_xasprintf(HV_WARNING "%s%s%s", more, *rest ? "; " : "", rest);
+	note->codes |= CODE_WARNS;
 }
 
-static bool firmware_ready(struct job *j, char **note)
+static bool firmware_ready(struct job *j, struct start_note *note)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(j->xml, j->xml_len);
 	_cleanup_program_ struct program *p = NULL;
@@ -42,7 +43,8 @@ static bool firmware_ready(struct job *j, char **note)
 	job.last_uncopied = j->last_uncopied;
 	p = firmware_program("start", job);
 	if (!program_wait(p, FIRMWARE_COPY_MS)) {
-		job_finish(j, HV_IO, "the storage of %s does not answer", files->copy);
+		job_finish_with(j, HV_IO, CODE_SILENT, "the storage of %s does not answer",
+				files->copy);
 		return false;
 	}
 	if (strncmp(program_output(p), FIRMWARE_IN_PLACE, strlen(FIRMWARE_IN_PLACE)) != 0) {
@@ -58,7 +60,7 @@ static bool firmware_ready(struct job *j, char **note)
 	return j->rc == HV_OK;
 }
 
-static void eject_missing(xmlDocPtr doc, char **note)
+static void eject_missing(xmlDocPtr doc, struct start_note *note)
 {
 	TREE_NAMED (n, tree_section(doc, "devices"), "disk") {
 		_cleanup_free_ char *fault =
@@ -71,7 +73,7 @@ static void eject_missing(xmlDocPtr doc, char **note)
 	}
 }
 
-static void fit_disks(char **xml, char **note)
+static void fit_disks(char **xml, struct start_note *note)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read(*xml), before = xmlCopyDoc(doc, 1);
 
@@ -106,12 +108,13 @@ static bool originals_ready(struct job *j, char **xml)
 	enum hv_rc rc = originals_prepare(xml, &why);
 
 	if (rc != HV_OK)
-		job_finish(j, rc == HV_NOT_FOUND ? rc : HV_IO, "%s", why);
+		job_finish_with(j, rc == HV_NOT_FOUND ? rc : HV_IO,
+				rc == HV_TIMEOUT ? CODE_SILENT : 0, "%s", why);
 	return rc == HV_OK;
 }
 
 /* A guest that is restored from its memory has the media of that time. */
-bool start_files_ready(struct job *j, char **xml, char **note)
+bool start_files_ready(struct job *j, char **xml, struct start_note *note)
 {
 	char *warning;
 
@@ -145,7 +148,7 @@ static bool lacks_disk(const struct job *j)
 enum job_step start_files_explain(struct job *j, enum job_step step)
 {
 	if (step == JOB_DONE && (j->rc == HV_HYPERVISOR || j->rc == HV_IO) &&
-	    j->observed == HV__OBSERVED__OBSERVED_ABSENT && !strstr(j->text, "does not answer") &&
+	    j->observed == HV__OBSERVED__OBSERVED_ABSENT && !(j->codes & CODE_SILENT) &&
 	    lacks_disk(j))
 		j->rc = HV_NOT_FOUND;
 	return step;

@@ -5,11 +5,22 @@
 
 #include "hypervisor/job/job.h"
 
+/* The text of a start that succeeds. */
+struct start_note {
+	char *text; /* malloc'ed, or NULL */
+	uint32_t codes;
+};
+
+static inline void start_note_done(struct start_note *note)
+{
+	free(note->text);
+}
+
 /*
  * Puts the firmware state in place, and takes missing media out of *xml, which is about to be
- * started. A loss is put before *note, after HV_WARNING. False: the job is finished.
+ * started. A loss is added to the note, as a warning. False: the job is finished.
  */
-bool start_files_ready(struct job *j, char **xml, char **note);
+bool start_files_ready(struct job *j, char **xml, struct start_note *note);
 /* Gives a start that has failed the result HV_NOT_FOUND, if this host lacks a disk's file. Returns `step`. */
 enum job_step start_files_explain(struct job *j, enum job_step step);
 /* Does this error of a start say that another process holds a disk? */

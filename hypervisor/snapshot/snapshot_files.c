@@ -131,7 +131,7 @@ enum job_step snapshot_prepare_step(struct step *s)
 			bitmaps_hand_on(d->disks[i]->image, d->disks[i]->overlay);
 	message_set(&d->definition_hash, hash);
 	snapshot_done_with(s, steal_ptr(xml));
-	return s->job->rc == HV_OK ? step_firmware_copied(s, s->xml, "") : JOB_DONE;
+	return s->job->rc == HV_OK ? step_firmware_copied(s, s->xml, "", 0) : JOB_DONE;
 }
 
 struct reverted {
@@ -339,7 +339,7 @@ enum job_step snapshot_switch_step(struct step *s)
 		obstacle = change_start_obstacle(s, r.xml);
 	if (obstacle)
 		add_remark(&said,
-			   hv_xasprintf("warning: the VM cannot start until this is mended: %s",
+			   hv_xasprintf(HV_WARNING "the VM cannot start until this is mended: %s",
 					obstacle));
 	if (r.gone)
 		add_remark(&said,
@@ -351,7 +351,9 @@ enum job_step snapshot_switch_step(struct step *s)
 	snapshot_done_with(s, r.xml ? hv_xstrdup(r.xml) : NULL);
 	if (r.xml && s->job->rc == HV_OK)
 		delete_later_nvram(&said, s->xml, r.xml);
-	return s->job->rc == HV_OK && said ? job_finish(s->job, HV_OK, "%s", said) : JOB_DONE;
+	if (s->job->rc != HV_OK || !said)
+		return JOB_DONE;
+	return job_finish_with(s->job, HV_OK, obstacle ? CODE_WARNS : 0, "%s", said);
 }
 
 enum job_step snapshot_remove_step(struct step *s)

@@ -108,7 +108,7 @@ static enum job_step carry_out(struct step *s, const char *verb, Hv__VmFiles *fi
 		unlist_deleted(s, verb, files->replacement);
 	if (!program_error(s->state) && copies)
 		return step_firmware_copied(s, *s->task->other_xml ? s->task->other_xml : s->xml,
-					    program_output(s->state));
+					    program_output(s->state), program_codes(s->state));
 	if (!program_error(s->state))
 		return job_finish(s->job, HV_OK, "%s",
 				  program_output(s->state) +

@@ -67,16 +67,18 @@ bool step_firmware_enrol(struct step *s, const char *verb, const char *xml, char
 	return !hardware_of(doc).secure_boot || run_verb(s, verb, xml, job, ret_said);
 }
 
-enum job_step step_firmware_copied(struct step *s, const char *xml, const char *said)
+enum job_step step_firmware_copied(struct step *s, const char *xml, const char *said,
+				   uint32_t codes)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files =
 	    s->job->last_uncopied ? firmware_files(xml, strlen(xml)) : NULL;
 
 	if (!files || !*files->copy)
-		return job_finish(s->job, HV_OK, "%s", said);
-	return job_finish(s->job, HV_OK,
-			  HV_WARNING "this may have taken older %s: the latest are only on %s%s%s",
-			  firmware_words(files), s->job->last_host, *said ? "; " : "", said);
+		return job_finish_with(s->job, HV_OK, codes, "%s", said);
+	return job_finish_with(s->job, HV_OK, codes | CODE_WARNS,
+			       HV_WARNING
+			       "this may have taken older %s: the latest are only on %s%s%s",
+			       firmware_words(files), s->job->last_host, *said ? "; " : "", said);
 }
 
 bool step_firmware_fetch(struct step *s, const char *xml, const char *former)

@@ -12,6 +12,7 @@
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/task/measure.h"
 #include "hypervisor/trash/trash.h"
+#include "proto/phrases.h"
 
 #include <string.h>
 
@@ -105,6 +106,11 @@ void step_set_next(struct step *s, const char *step)
 enum job_step step_done(struct step *s)
 {
 	return job_finish(s->job, HV_OK, "%s", "");
+}
+
+enum job_step step_unchanged(struct step *s)
+{
+	return job_finish_with(s->job, HV_OK, CODE_UNCHANGED, PHRASE_UNCHANGED);
 }
 
 enum job_step step_libvirt_failed(struct step *s, const char *what)

@@ -73,7 +73,8 @@ bool step_firmware_enrol(struct step *s, const char *verb, const char *xml, char
 /* Merges a former copy of the state into that beside the disks in `xml`, and deletes it. False likewise. */
 bool step_firmware_fetch(struct step *s, const char *xml, const char *former);
 /* Ends a step that has copied the firmware state of the VM in `xml`, and warns if that may be old. */
-enum job_step step_firmware_copied(struct step *s, const char *xml, const char *said);
+enum job_step step_firmware_copied(struct step *s, const char *xml, const char *said,
+				   uint32_t codes);
 
 /* The task's data, unpacked and owned by the step. The brain has checked that it is of this type. */
 void *step_data(struct step *s, const ProtobufCMessageDescriptor *type);
@@ -89,6 +90,8 @@ Hv__StepResult *step_result(struct step *s);
 
 /* Success without a text. The latest text of a step is shown when the task ends. */
 enum job_step step_done(struct step *s);
+/* The same if the VM was as requested already. */
+enum job_step step_unchanged(struct step *s);
 /* Fails with "WHAT: libvirt's message". */
 enum job_step step_libvirt_failed(struct step *s, const char *what);
 

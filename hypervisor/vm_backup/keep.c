@@ -9,6 +9,7 @@
 #include "base/size.h"
 #include "hypervisor/vm_backup/test_boot.h"
 #include "proto/damaged_disk.h"
+#include "proto/phrases.h"
 
 #include <string.h>
 
@@ -189,12 +190,12 @@ static void pin_if_shrunk(struct keeping *k, const Hv__BackupDraft *draft, const
 {
 	struct point *last = last_good_point(k->run, &k->points);
 
-	if (last && draft->bytes < last->facts->bytes &&
-	    last_good_pin_if_changed(k->repo, last, tree, NULL))
-		say(k,
-		    "warning: a disk has shrunk, so the earlier backup %s is "
-		    "pinned: " DISK_IN_DOUBT,
-		    last->facts->id);
+	if (!last || draft->bytes >= last->facts->bytes ||
+	    !last_good_pin_if_changed(k->repo, last, tree, NULL))
+		return;
+	k->result->codes |= CODE_WARNS | CODE_IN_DOUBT;
+	say(k, HV_WARNING "a disk has shrunk, so the earlier backup %s is pinned: " PHRASE_IN_DOUBT,
+	    last->facts->id);
 }
 
 static void commit(struct keeping *k)

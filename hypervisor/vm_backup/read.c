@@ -123,6 +123,14 @@ void add_note(struct reading *r, const char *text, const char *disk)
 	snprintf(r->note + len, sizeof(r->note) - len, "%s%s%.20s", len ? "; " : "", text, disk);
 }
 
+void add_warning(struct reading *r, const char *text, const char *disk)
+{
+	_cleanup_free_ char *marked = hv_xasprintf(HV_WARNING "%s", text);
+
+	r->codes |= CODE_WARNS;
+	add_note(r, marked, disk);
+}
+
 /* Also names the disks of backup_skip: a new disk may have got the name of a removed one. */
 static void note_missing_disks(struct reading *r)
 {
@@ -133,7 +141,7 @@ static void note_missing_disks(struct reading *r)
 		    disk == r->seed)
 			continue;
 		if (warn)
-			add_note(r, "warning: the restore point has none of the VM's disks", "");
+			add_warning(r, "the restore point has none of the VM's disks", "");
 		warn = false;
 		add_note(r,
 			 disk_is_own(disk)	 ? "backup_skip leaves out disk "
@@ -195,5 +203,6 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 	r.draft->stored_bytes = s->sent_bytes;
 	result->draft = r.draft;
 	message_set(&result->text, r.note);
+	result->codes = r.codes;
 	return result;
 }

@@ -10,6 +10,7 @@
 
 #include "backup/name_hint.h"
 #include "proto/damaged_disk.h"
+#include "proto/phrases.h"
 
 /* NULL: there is none. */
 static struct point *load_last_good(const struct reading *r, struct points *ret_all)
@@ -43,8 +44,8 @@ static void refuse_unless_full(struct reading *r, enum hv_rc rc, const char *why
 		     "%s --full', then repair or restore it",
 		     why, pinned, r->run->name);
 	if (!*r->damage)
-		snprintf(r->damage, sizeof(r->damage),
-			 "warning: %.270s. It is stored as it is%.60s", why, pinned);
+		snprintf(r->damage, sizeof(r->damage), "%.270s. It is stored as it is%.60s", why,
+			 pinned);
 }
 
 /* Once is enough, and a full backup goes on. */
@@ -95,11 +96,13 @@ void find_emptied(struct reading *r, const struct id *top)
 		p = p ? p : load_last_good(r, &all);
 		if (!p || p->facts->bytes != r->draft->bytes) /* an empty disk may have grown */
 			return;
-		if (last_good_pin_if_changed(r->writer.repo, p, top, d->name))
-			add_note(r,
-				 "warning: " DISK_IN_DOUBT
-				 ", and the earlier backup is pinned, as no data is left on disk ",
-				 d->name);
+		if (!last_good_pin_if_changed(r->writer.repo, p, top, d->name))
+			continue;
+		r->codes |= CODE_IN_DOUBT;
+		add_warning(r,
+			    PHRASE_IN_DOUBT
+			    ", and the earlier backup is pinned, as no data is left on disk ",
+			    d->name);
 	}
 }
 
@@ -110,8 +113,7 @@ static void recall_damage(struct reading *r)
 	const struct point *p = load_last_good(r, &all);
 
 	if (p && strcmp(p->facts->pin, LAST_GOOD_NOTE) == 0)
-		add_note(r, "warning: a disk was found damaged after the pinned backup ",
-			 p->facts->id);
+		add_warning(r, "a disk was found damaged after the pinned backup ", p->facts->id);
 }
 
 void note_damage(struct reading *r)
@@ -121,7 +123,7 @@ void note_damage(struct reading *r)
 	*r->note = '\0'; /* the end of a long note is cut off */
 	if (*r->damage) {
 		message_set(&r->draft->consistency, DISK_DAMAGED);
-		add_note(r, r->damage, "");
+		add_warning(r, r->damage, "");
 	} else if (r->run->work->full_run) {
 		recall_damage(r);
 	}

@@ -68,8 +68,9 @@ static void await_turn(struct reader *l)
 static void note_not_frozen(struct reading *r, const struct not_frozen *cause)
 {
 	r->draft->freeze_failed = cause->failed;
+	r->codes |= cause->failed ? CODE_WARNS : 0;
 	snprintf(r->note, sizeof(r->note), "%sfile systems were not frozen: %.300s",
-		 cause->failed ? "warning: " : "", cause->why);
+		 cause->failed ? HV_WARNING : "", cause->why);
 }
 
 static void note_untracked(struct reader *l)

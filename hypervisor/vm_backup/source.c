@@ -5,6 +5,7 @@
 #include "hypervisor/definition/original_stamp.h"
 #include "hypervisor/vm_files/original.h"
 #include "hypervisor/vm_files/soundness.h"
+#include "proto/phrases.h"
 
 #include <errno.h>
 #include <string.h>
@@ -63,7 +64,7 @@ enum hv_rc source_judge_original(xmlNodePtr disk, bool live, char **ret_why)
 	if (rc == HV_OK || (rc == HV_IO && error == ENOENT && live)) /* the last chance, as above */
 		return HV_OK;
 	*ret_why = rc == HV_CORRUPT
-		       ? hv_xasprintf("disk %s is damaged: its original %s " ORIGINAL_CHANGED,
+		       ? hv_xasprintf("disk %s is damaged: its original %s " PHRASE_CHANGED,
 				      device_key(disk), file)
 		       : hv_xasprintf("cannot check disk %s: its original %s: %s", device_key(disk),
 				      file, strerror(error));

@@ -6,6 +6,7 @@
 #include "backup/basis.h"
 #include "backup/upkeep.h"
 #include "hypervisor/vm_backup/source.h"
+#include "proto/code_list.h"
 
 /* The files of a point, beside a folder for each disk. doc/internals/backup.md describes them. */
 #define POINT_FORMAT 1
@@ -37,12 +38,14 @@ struct reading {
 	Hv__FirmwareState *firmware;
 	bool bad_original; /* nothing that was read may go into a basis */
 	char note[HV_TEXT_MAX];
+	uint32_t codes;		  /* of the note, which may be cut short */
 	char damage[HV_TEXT_MAX]; /* the warning for the first damaged disk */
 };
 Hv__BackupResult *read_vm(const Hv__BackupRun *run);
 /* Does this <disk> go into the point? */
 bool is_stored(const struct reading *r, xmlNodePtr disk);
 void add_note(struct reading *r, const char *text, const char *disk);
+void add_warning(struct reading *r, const char *text, const char *disk);
 /* Adds a disk with everything unread. */
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
 

@@ -4,6 +4,8 @@
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/vm_files/uefi_keys.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/code_list.h"
+#include "storage/program.h"
 
 static const struct {
 	const char *name;
@@ -168,10 +170,12 @@ void enrol_new_vm(const Hv__VmPlan *plan)
 		return;
 	kept = why_kept(plan->files, nvram);
 	fault = add_all(nvram, plan->enrols, &added);
-	if (added && (kept || fault))
+	if (added && (kept || fault)) {
+		program_tell_codes(CODE_WARNS);
 		printf("%s" HV_WARNING "it gets no new certificates for Secure Boot, because %s: "
 		       "see 'hvcluster help vm enrol'",
 		       firmware_remark_separator(), kept ? kept : fault);
-	else if (added)
+	} else if (added) {
 		file_put(path, nvram.data, nvram.len, NULL);
+	}
 }

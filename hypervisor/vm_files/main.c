@@ -53,7 +53,7 @@ void fail_exit(enum hv_rc rc, const char *text)
 	const char *remedy = "; free some space or choose another folder";
 
 	fprintf(stderr, "%s%s\n", text,
-		strstr(text, strerror(ENOSPC)) && !strstr(text, remedy) ? remedy : "");
+		strstr(text, strerror(ENOSPC)) && !text_mentions(text, remedy) ? remedy : "");
 	_exit((int)rc);
 }
 

@@ -6,6 +6,7 @@
 #include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/layers.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/phrases.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -116,7 +117,7 @@ void original_check(xmlNodePtr disk)
 		fail_unreadable(o.file);
 	if (rc != HV_OK)
 		fail(rc,
-		     "the original %s " ORIGINAL_CHANGED ", so disk %s cannot be trusted; its "
+		     "the original %s " PHRASE_CHANGED ", so disk %s cannot be trusted; its "
 		     "overlay is kept. See that the original is off. Then import it anew, or put "
 		     "the former file back (%" PRIu64 " bytes, 'touch -d @%" PRIu64 ".%09" PRIu64
 		     "')",

@@ -200,7 +200,7 @@ static void discard(const Hv__ReplicaDuty *duty, const char *folder)
 	_cleanup_free_ char *said = host_trash_folder(duty, folder, own_state_dir);
 	size_t len = strlen(trash_remark);
 
-	if (*said && !strstr(trash_remark, said))
+	if (*said && !text_mentions(trash_remark, said))
 		snprintf(trash_remark + len, sizeof(trash_remark) - len, "%s%s", len ? "; " : "",
 			 said);
 	folder_discard(folder, duty->uuid, DELETE_OFFERED);

@@ -46,6 +46,7 @@ void keep_report(struct keeper *k)
 	if (k->move_problem && copy->applied && !*copy->applied->xml && !k->duty->keep->close)
 		seen.problem = k->move_problem;
 	seen.problem = k->problem ? k->problem : seen.problem;
+	seen.codes = seen.problem == k->move_problem ? k->move_codes : 0;
 	seen.closed = copy->closed;
 	seen.advances = copy->latest ? 0 : k->advances.count;
 	seen.held = copy->held && k->duty->keep->hold;

@@ -47,6 +47,7 @@ struct keeper {
 	char *problem;		  /* with the latest sender; NULL: none */
 	struct advances advances; /* reported during the first copy */
 	char *move_problem;	  /* NULL: none */
+	uint32_t move_codes;	  /* of that problem (proto/code_list.h) */
 	uint64_t move_retry_ms;
 	struct session session;
 };

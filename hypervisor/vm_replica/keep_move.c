@@ -8,6 +8,7 @@
 #include "hypervisor/vm_replica/keep.h"
 
 #include "base/child.h"
+#include "proto/code_list.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
 #include "storage/innermost.h"
@@ -110,6 +111,7 @@ static int in_child(void *user)
 static void note_problem(struct keeper *k, const Hv__KeptDisk *d, const char *why)
 {
 	free(k->move_problem);
+	k->move_codes = 0;
 	k->move_problem = hv_xasprintf("disk %s stays on its former storage: %.*s", d->name,
 				       (int)strcspn(why, "\n"), why);
 }
@@ -154,6 +156,8 @@ static bool attempt(struct keeper *k, Hv__KeptDisk *d, void (*run)(const struct 
 	}
 	note_problem(k, d,
 		     r && *r->errors ? r->errors : "the work was interrupted, and is repeated");
+	if (r && r->status == HV_NO_CAPACITY)
+		k->move_codes = CODE_NO_ROOM;
 	k->move_retry_ms = mono_ms() + RETRY_MS;
 	return false;
 }

@@ -16,6 +16,7 @@
 #include "base/frame_io.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/ids.h"
+#include "proto/phrases.h"
 #include "storage/room.h"
 
 #include <errno.h>
@@ -27,25 +28,25 @@
 void (*replica_last_words)(enum hv_rc rc, const char *text);
 
 /* QEMU's tools and the C library name a full storage, but no next step. */
-static bool lacks_advice(const char *text)
+static bool is_full(const char *error)
 {
-	return (strstr(text, strerror(ENOSPC)) || strstr(text, strerror(EDQUOT))) &&
-	       !strstr(text, NO_ROOM_ADVICE);
+	return strstr(error, strerror(ENOSPC)) || strstr(error, strerror(EDQUOT));
 }
 
 void fail_exit(enum hv_rc rc, const char *text)
 {
 	char advised[HV_TEXT_MAX];
+	bool full = is_full(text);
 
-	if (lacks_advice(text)) {
-		snprintf(advised, sizeof(advised), "%.400s: " NO_ROOM_ADVICE " on that storage",
+	if (full && !text_mentions(text, PHRASE_NO_ROOM)) {
+		snprintf(advised, sizeof(advised), "%.400s: " PHRASE_NO_ROOM " on that storage",
 			 text);
 		text = advised;
 	}
 	fprintf(stderr, "%s\n", text);
 	if (replica_last_words)
 		steal_ptr(replica_last_words)(rc, text);
-	_exit((int)rc);
+	_exit((int)(full && rc == HV_IO ? HV_NO_CAPACITY : rc));
 }
 
 static void keep_quiet(void *user, virErrorPtr error)

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "hypervisor/definition/disk_volume.h"
+#include "proto/code_list.h"
 #include "proto/log.pb-c.h"
 
 #include <inttypes.h>
@@ -88,6 +89,7 @@ void entry_tell(const Hv__TrashJob *job, const Hv__TrashPart *part, const char *
 	message_set(&n->what, what);
 	n->text = hv_xasprintf("entry %s in %.200s: %.280s", part->entry->id, part->place, text);
 	hv_text_flatten(n->text);
+	n->codes = CODE_KNOWN;
 	n->early = early;
 	packed = message_pack(&n->base);
 	note(job, TRASH_NEWS, name, packed.data, packed.len);

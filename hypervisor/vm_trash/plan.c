@@ -12,6 +12,7 @@
 #include "hypervisor/definition/media.h"
 #include "hypervisor/definition/original_stamp.h"
 #include "hypervisor/vm_files/original.h"
+#include "proto/phrases.h"
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
 #include "proto/volume_name.h"
@@ -263,7 +264,7 @@ static bool plan_disk(struct planning *p, xmlNodePtr disk)
 		  p->part->items[item]->disk_bytes);
 	/* No refusal: with its former time the file would be a changed base to the trash. */
 	if (move->copies && original_judge(disk) == HV_CORRUPT)
-		REMARK(p, "disk %s may be damaged, because its original %s " ORIGINAL_CHANGED,
+		REMARK(p, "disk %s may be damaged, because its original %s " PHRASE_CHANGED,
 		       device_key(disk), original_of(disk).file);
 	if (move->copies) {
 		bases_forget(disk);

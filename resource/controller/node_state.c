@@ -42,14 +42,8 @@ void node_move(struct cluster *c, struct node *n, enum node_state to, struct why
 
 void node_proof_reason(struct cluster *c, struct node *n, struct why why)
 {
-	const struct reason *r = &n->reason;
-	const char *s = why.subject ? why.subject : "", *t = why.text ? why.text : "";
-
-	if (r->code == why.code && r->number == why.number &&
-	    strcmp(r->subject ? r->subject : "", s) == 0 && strcmp(r->text ? r->text : "", t) == 0)
-		return;
-	reason_copy(&n->reason, why, c->now_us);
-	node_touch(c, n);
+	if (reason_renew(c, &n->reason, why) == REASON_IS_NEW)
+		node_touch(c, n);
 }
 
 void node_reason(struct cluster *c, struct node *n, struct why why)

@@ -2,6 +2,7 @@
 #include "resource/forecast/pace.h"
 
 #include "base/size.h"
+#include "proto/phrases.h"
 #include "resource/controller/fence/lock_wait.h"
 #include "resource/state/failover.h"
 #include "resource/state/migration_link.h"
@@ -49,7 +50,7 @@ static void add_failover(struct pace *p, const struct failover *f)
 {
 	uint64_t first_us = UINT64_MAX;
 
-	if (f->proof && strncmp(f->proof, PROOF_DEVICE, strlen(PROOF_DEVICE)) == 0)
+	if (codes_among(f->codes, CODE_BY_DEVICE, f->proof))
 		add(p, PACE_FENCE, f->fence_began_us, f->fence_ended_us, 1);
 	for (size_t i = 0; i < f->n_vms; i++) {
 		const struct failover_vm *vm = &f->vms[i];

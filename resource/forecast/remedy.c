@@ -104,7 +104,7 @@ static char *for_an_unfit_host(const struct cluster *c, const struct vm *vm, con
 	if (foreign && vm_is_saved(vm))
 		return hv_xasprintf("stop the VM, and drop its memory: 'hvcluster vm discard %s'",
 				    vm->name);
-	if (cpu_is_obstacle(vm_verdict(vm, n)))
+	if (vm_verdict_has(vm, n, CODE_CPU))
 		return hv_xasprintf(
 		    "give it a CPU that all hosts have, from its next start: 'hvcluster vm set %s "
 		    "cpu_model=cluster'%s",

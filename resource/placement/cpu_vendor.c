@@ -6,12 +6,6 @@
 
 #include <stdio.h>
 
-bool cpu_is_obstacle(const char *verdict)
-{
-	return verdict && (strstr(verdict, "the CPU ") || strstr(verdict, "unknown CPU ") ||
-			   strstr(verdict, "Unknown CPU "));
-}
-
 bool vendor_is_foreign(const char *vendor, const struct node *n)
 {
 	return vendor && node_cpu_vendor(n) && strcmp(vendor, node_cpu_vendor(n)) != 0;
@@ -95,7 +89,7 @@ static bool bars_running(const struct cluster *c, const struct vm *vm, const str
 		    why, FITNESS_WHY_SIZE,
 		    "a guest moves from %.63s to %.63s only by a restart (live_migration=off%s)%s",
 		    vendor, node_cpu_vendor(n), vm->saved.for_moves ? " offline_move=restart" : "",
-		    cpu_is_obstacle(vm_verdict(vm, n)) ? ", and with cpu_model=cluster" : "");
+		    vm_verdict_has(vm, n, CODE_CPU) ? ", and with cpu_model=cluster" : "");
 	return true;
 }
 

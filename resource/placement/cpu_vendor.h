@@ -15,8 +15,6 @@
 #include "resource/placement/fitness.h"
 #include "resource/state/cluster_cpu.h"
 
-/* Does a host's verdict, which may be NULL, say that it cannot give the VM its CPU? */
-bool cpu_is_obstacle(const char *verdict);
 /* `vendor` and `n` may be NULL. */
 bool vendor_is_foreign(const char *vendor, const struct node *n);
 /* The host's vendor for the state to keep, or NULL. */

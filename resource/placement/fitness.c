@@ -179,7 +179,7 @@ static bool runs_in_spite(const struct cluster *c, const struct vm *vm, const st
 	/* Hosts word a dead link differently, and the target checks the rest for itself. */
 	if (vm->uplink.fault)
 		return !node_takes_vms(own) && !has_fit_host(c, vm);
-	return vm_verdict(vm, own) == vm_verdict(vm, n);
+	return vm_verdicts_agree(vm, own, n);
 }
 
 /* The host's verdict says nothing here: it lacks the disks. */

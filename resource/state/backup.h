@@ -207,6 +207,7 @@ struct backup_record {
 	uint64_t copy_s;
 	enum backup_outcome copy_outcome;
 	char *copy_text;
+	uint32_t codes, copy_codes; /* of the two texts (proto/code_list.h) */
 	/* As BackupCensus, after the latest step that has counted: */
 	uint32_t own_points, own_pinned;
 	uint64_t own_removed;

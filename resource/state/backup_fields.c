@@ -245,6 +245,8 @@ static const struct field backup_record_fields[] = {
 	NUMBER(3121, own_pinned),
 	NUMBER(3122, own_removed),
 	NUMBER(3123, vanished),
+	NUMBER(4200, codes),
+	NUMBER(4201, copy_codes),
 };
 TABLE(backup_record, "the record of a VM's backups is damaged");
 #undef OF

@@ -118,6 +118,7 @@ struct operation {
 	hv_op_id parent; /* what this is part of (a drain, a request) */
 	uint32_t done, total;
 	uint32_t flags;
+	uint32_t codes;		/* of `text` (proto/code_list.h); 0: begun before GATE_CODES */
 	uint32_t switched_off;	/* guests that did not shut down for it (switched_off.h) */
 	char *switched_off_vms; /* the first of them: "web1, web2" */
 	char *nfs_client;	/* NFS_RELEASE: whose locks; `device` is the server (proto/nfs.h) */
@@ -155,6 +156,7 @@ struct failover {
 	hv_node_id victim;
 	uint64_t wall_ms, detected_us, view_us, fence_began_us, fence_ended_us, fenced_us;
 	char *proof, *victim_name;
+	uint32_t codes; /* of `proof` (proto/code_list.h) */
 	bool done;
 	bool unacknowledged;
 	struct failover_vm *vms; /* ascending name */

@@ -182,7 +182,7 @@ static inline struct why why_same(const struct reason *r)
 	return (struct why){r->code, r->subject, r->text, r->number};
 }
 char *why_sentence(struct why why); /* caller frees */
-/* The same as a part of another reason's text, which hosts compare: see WITH_HOST(). */
+/* The same as a part of another reason's text, which hosts compare before GATE_CODES. */
 char *why_compared(const struct cluster *c, struct why why);
 
 /* ---- order */
@@ -419,5 +419,8 @@ bool setting_known(const char *key);
 uint32_t setting_level(const char *key); /* the least that takes it; it is known */
 
 void reason_copy(struct reason *r, struct why why, uint64_t now_us);
+/* From GATE_CODES on another text alone is no new reason: it keeps its date, which hosts compare. */
+enum reason_news { REASON_IS_SAME, REASON_IS_REWORDED, REASON_IS_NEW };
+enum reason_news reason_renew(const struct cluster *c, struct reason *r, struct why why);
 
 #endif

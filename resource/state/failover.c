@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/failover.h"
 
+#include "proto/code_list.h"
 #include "resource/state/level.h"
 #include "resource/state/state_fields.h"
 
@@ -91,6 +92,16 @@ static void failover_check_done(struct failover *f)
 	f->done = true;
 }
 
+void failover_proof_is(struct cluster *c, hv_node_id victim, uint32_t code)
+{
+	struct failover *f = failover_of(c, victim);
+
+	if (!f || f->fenced_us)
+		return;
+	f->codes = codes_at_level(c, code);
+	f->touched = true;
+}
+
 void failover_proven(struct cluster *c, hv_node_id victim, const char *proof)
 {
 	struct failover *f = failover_of(c, victim);
@@ -99,6 +110,7 @@ void failover_proven(struct cluster *c, hv_node_id victim, const char *proof)
 		return;
 	f->fenced_us = c->now_us;
 	f->proof = hv_xstrdup(proof);
+	f->codes |= codes_at_level(c, CODE_KNOWN);
 	failover_check_done(f);
 }
 
@@ -110,6 +122,7 @@ void failover_over(struct cluster *c, hv_node_id victim, const char *how)
 		return;
 	free(f->proof);
 	f->proof = hv_xstrdup(how);
+	f->codes = codes_at_level(c, CODE_KNOWN);
 	f->done = true;
 	f->touched = true;
 }

@@ -11,10 +11,6 @@
 
 #include "resource/state/cluster_priv.h"
 
-/* Beginnings of a failover's `proof`, by which reports tell its kind, also in stored state. */
-#define PROOF_WATCHDOG "its watchdog" /* which may never have fired: the power may be off */
-#define PROOF_DEVICE "fence device"
-
 /* Does `status` show it? Not a host without VMs that came back by itself, and no drill. */
 static inline bool failover_is_shown(const struct failover *f)
 {
@@ -26,6 +22,8 @@ void failover_open(struct cluster *c, const struct node *victim, uint64_t detect
 /* The first event after the view was committed tells when that was. */
 void failover_see_commit(struct cluster *c, uint64_t at_us);
 void failover_fence_ran(struct cluster *c, hv_node_id victim, uint64_t began_us, uint64_t ended_us);
+/* Before failover_proven(), if fencing gives the proof: CODE_BY_DEVICE or CODE_BY_WATCHDOG. */
+void failover_proof_is(struct cluster *c, hv_node_id victim, uint32_t code);
 void failover_proven(struct cluster *c, hv_node_id victim, const char *proof);
 /* It came back, or nothing depends on it: the record ends with what is known. */
 void failover_over(struct cluster *c, hv_node_id victim, const char *how);

@@ -91,7 +91,7 @@
 	X(START_MODELS, 20, "a start records the models of the VM's devices")                      \
 	X(STOCK, 19, "named devices, and huge pages by size")                                      \
 	X(FITNESS, 7, "hosts report whether they can start each VM")                               \
-	X(START_FAULTS, 20, "the hosts' verdicts on a VM have codes")                              \
+	X(CODES, 20, "verdicts and results have codes, and no sentence decides")                   \
 	X(RESERVATION, 7, "a failover chooses the hosts of all its VMs at once")                   \
 	X(READINESS, 7, "an 'after' rule that waits for an agent or a delay")                      \
 	X(CALENDAR, 7, "the date follows most hosts' clocks, and may go back")                     \
@@ -234,6 +234,11 @@ struct cluster;
 bool gate_open(const struct cluster *c, enum gate gate);
 uint32_t gate_level(enum gate gate);
 const char *gate_what(enum gate gate);
+/* The codes of a report (proto/code_list.h) that count at the cluster's level, and may be stored. */
+static inline uint32_t codes_at_level(const struct cluster *c, uint32_t codes)
+{
+	return gate_open(c, GATE_CODES) ? codes : 0;
+}
 /*
  * A literal with the word "host" that reaches the text or the subject of a WHY(). Hosts compare
  * those, so it has the word of the earlier releases while one of them may take part.

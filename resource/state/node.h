@@ -111,6 +111,7 @@ struct host_setup {
 	char *machines;				   /* QEMU's machine types */
 	char *uncopied_vms, *uncopied_text;	   /* VMs whose firmware copy fails; the cause */
 	char *lacking_networks;			   /* named ones (network.h), and why */
+	uint32_t codes, lacking_at;		   /* as in HostSetup; 0 before GATE_CODES */
 };
 /* The texts of a host_setup, each with its greatest length. */
 #define HOST_SETUP_TEXTS(X)                                                                        \

@@ -119,6 +119,8 @@ static const struct field host_setup_fields[] = {
 	NAME(3300, cpu_vendor),
 	SIZED(3301, cpu_flags, TEXT, .flags = FIELD_FILLED | FIELD_SENTENCE),
 	SIZED(3302, cpu_offers, TEXT, .flags = FIELD_FILLED | FIELD_SENTENCE),
+	NUMBER(4200, codes),
+	SIZED(4201, lacking_at, NUMBER, .flags = FIELD_SENTENCE),
 };
 TABLE(host_setup, "what a host said of its configuration is damaged");
 #undef OF

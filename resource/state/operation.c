@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/operation.h"
 
+#include "proto/phrases.h"
 #include "resource/state/action.h"
+#include "resource/state/level.h"
 
 #define OP_SEQ_MAX 4095 /* ids of one step: index * 4096 + 1 .. 4095 (proto/ids.h) */
 #define OP_SPARE 64	/* always left for fencing, drains and what nodes need */
@@ -52,6 +54,7 @@ struct operation *op_begin(struct cluster *c, const struct op_spec *spec, struct
 	op->wait_us = spec->wait_us;
 	op->parent = spec->parent;
 	op->flags = spec->flags;
+	op->codes = codes_at_level(c, CODE_KNOWN);
 	op->deadline_us = spec->deadline_us;
 	op->began_us = c->now_us;
 	op->wall_ms = c->wall_ms;
@@ -108,6 +111,19 @@ void op_end(struct cluster *c, struct operation *op, enum hv_rc rc, const char *
 	op_restore_ended(c, op);
 	op_touch(c, op);
 	action_op(c->out, ACTION_OP_ENDED, op);
+}
+
+void op_note(struct cluster *c, struct operation *op, uint32_t codes)
+{
+	if (!op || !op->codes || !(codes & ~op->codes))
+		return;
+	op->codes |= codes;
+	op_touch(c, op);
+}
+
+uint32_t result_codes(const Hv__OpResult *res)
+{
+	return codes_among(res->codes, CODE_WARNS | CODE_UNCHANGED | CODE_IN_DOUBT, res->text);
 }
 
 void op_restore_ended(struct cluster *c, struct operation *op)

@@ -10,6 +10,7 @@
 #ifndef HV_RESOURCE_STATE_OPERATION_H
 #define HV_RESOURCE_STATE_OPERATION_H
 
+#include "proto/code_list.h"
 #include "resource/state/cluster_priv.h"
 
 /* What to begin; strings are copied. */
@@ -38,6 +39,10 @@ void op_again(struct cluster *c, struct operation *op);
 void op_cancel(struct cluster *c, struct operation *op);
 /* It is over: vm->op, vm->request and all books forget it. rc HV_OK means done. */
 void op_end(struct cluster *c, struct operation *op, enum hv_rc rc, const char *text);
+/* Adds codes of its result. One that was begun before GATE_CODES takes none. `op` may be NULL. */
+void op_note(struct cluster *c, struct operation *op, uint32_t codes);
+/* The codes that an operation takes over from a result, together with its text. */
+uint32_t result_codes(const Hv__OpResult *res);
 void op_progress(struct cluster *c, struct operation *op, uint32_t done, uint32_t total);
 
 /* What a client waits for of this VM; NULL: nobody waits. */

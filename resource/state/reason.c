@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/reason.h"
 
+#include "proto/phrases.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/level.h"
 
@@ -28,6 +29,23 @@ void reason_clear(struct reason *r)
 void reason_copy(struct reason *r, struct why why, uint64_t now_us)
 {
 	reason_set(r, why.code, why.subject, why.text, why.number, now_us);
+}
+
+static bool same_text(const char *a, const char *b)
+{
+	return strcmp(a ? a : "", b ? b : "") == 0;
+}
+
+enum reason_news reason_renew(const struct cluster *c, struct reason *r, struct why why)
+{
+	bool same =
+	    r->code == why.code && r->number == why.number && same_text(r->subject, why.subject);
+
+	if (same && same_text(r->text, why.text))
+		return REASON_IS_SAME;
+	same = same && gate_open(c, GATE_CODES);
+	reason_copy(r, why, same ? r->since_us : c->now_us);
+	return same ? REASON_IS_REWORDED : REASON_IS_NEW;
 }
 
 static const char *reason_form(enum reason_code code)
@@ -94,10 +112,9 @@ char *why_sentence(struct why why)
 char *why_compared(const struct cluster *c, struct why why)
 {
 	_cleanup_free_ char *form = hv_xstrdup(reason_form(why.code));
-	const char *word = WITH_HOST(c, "", "");
 
-	for (char *at = form; (at = strstr(at, "host")); at++)
-		memcpy(at, word, strlen("host"));
+	if (!gate_open(c, GATE_HOST_WORD))
+		phrases_say_node(form);
 	return fill_form(form, why);
 }
 

@@ -50,6 +50,8 @@ Hv__HostSetup setup_with_known_cpu(const struct cluster *c, const Hv__HostSetup 
 	}
 	if (!gate_open(c, GATE_CPU_VENDOR))
 		merged.cpu_vendor = merged.cpu_flags = merged.cpu_offers = (char *)"";
+	if (!gate_open(c, GATE_CODES))
+		merged.codes = merged.lacking_at = 0;
 	return merged;
 }
 
@@ -64,6 +66,8 @@ void setup_set(const struct cluster *c, struct node *n, const Hv__HostSetup *s)
 #define X(name, max) copy.name = hv_xstrdup(merged.name);
 	HOST_SETUP_TEXTS(X)
 #undef X
+	copy.codes = merged.codes;
+	copy.lacking_at = merged.lacking_at;
 	setup_forget(n);
 	n->setup = copy;
 }

@@ -120,6 +120,7 @@ static const struct field operation_fields[] = {
 	OWNED(2030, drain, storage_drain, 1),
 	OWNED(2031, restore, restore_list, 1),
 	OWNED(2032, prune, prune_list, 1),
+	NUMBER(4200, codes),
 };
 static bool operation_valid(const void *item)
 {
@@ -178,6 +179,7 @@ static const struct field failover_fields[] = {
 	NUMBER(11, done),
 	SENTENCE(620, victim_name),
 	NUMBER(636, unacknowledged),
+	NUMBER(4200, codes),
 };
 TABLE(failover, "a fail-over is damaged");
 #undef OF

@@ -54,7 +54,9 @@ TABLE(obstacle, "an obstacle to a VM's move is damaged");
 static const struct field unfit_hosts_fields[] = {
 	NUMBER(1, hosts),
 	NAME(2, obstacle),
-	NUMBER(4000, faults),
+	NUMBER(4200, unmet.codes),
+	NUMBER(4201, unmet.originals),
+	NUMBER(4202, unmet.subjects),
 };
 TABLE(unfit_hosts, "a host's verdict on a VM is damaged");
 #undef OF

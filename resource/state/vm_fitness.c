@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/vm_fitness.h"
 
+#include "proto/phrases.h"
 #include "resource/state/cluster_priv.h"
 
 _Static_assert(HV_MAX_NODES <= 32, "a set of hosts is a uint32_t");
@@ -40,11 +41,25 @@ const char *vm_verdict(const struct vm *vm, const struct node *n)
 	return verdict ? verdict->obstacle : NULL;
 }
 
-uint64_t vm_verdict_faults(const struct vm *vm, const struct node *n)
+struct unmet vm_verdict_unmet(const struct vm *vm, const struct node *n)
 {
 	const struct unfit_hosts *verdict = verdict_of(vm, n);
 
-	return verdict ? verdict->faults : 0;
+	return verdict ? verdict->unmet : (struct unmet){0};
+}
+
+bool vm_verdict_has(const struct vm *vm, const struct node *n, enum code code)
+{
+	return codes_among(vm_verdict_unmet(vm, n).codes, code, vm_verdict(vm, n));
+}
+
+bool vm_verdicts_agree(const struct vm *vm, const struct node *a, const struct node *b)
+{
+	struct unmet unmet = vm_verdict_unmet(vm, a);
+
+	if (unmet.codes & CODE_KNOWN)
+		return unmet_equal(unmet, vm_verdict_unmet(vm, b));
+	return verdict_of(vm, a) == verdict_of(vm, b);
 }
 
 static void forget(struct vm_fitness *f, uint32_t hosts)
@@ -62,17 +77,17 @@ static void forget(struct vm_fitness *f, uint32_t hosts)
 	f->n_unfit = kept;
 }
 
-static void add_unfit(struct vm_fitness *f, uint32_t host, const char *obstacle, uint64_t faults)
+static void add_unfit(struct vm_fitness *f, uint32_t host, const char *obstacle, struct unmet unmet)
 {
 	size_t i = 0;
 
-	while (i < f->n_unfit &&
-	       (f->unfit[i].faults != faults || strcmp(f->unfit[i].obstacle, obstacle) != 0))
+	while (i < f->n_unfit && (!unmet_equal(f->unfit[i].unmet, unmet) ||
+				  strcmp(f->unfit[i].obstacle, obstacle) != 0))
 		i++;
 	if (i == f->n_unfit) {
 		f->unfit = hv_xrealloc(f->unfit, ++f->n_unfit, sizeof(*f->unfit));
 		f->unfit[i] =
-		    (struct unfit_hosts){.obstacle = hv_xstrdup(obstacle), .faults = faults};
+		    (struct unfit_hosts){.obstacle = hv_xstrdup(obstacle), .unmet = unmet};
 	}
 	f->unfit[i].hosts |= host;
 }
@@ -91,7 +106,7 @@ static uint32_t bit_of(struct cluster *c, struct node *n)
 }
 
 void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char *obstacle,
-		    uint64_t faults)
+		    struct unmet unmet)
 {
 	struct vm_fitness *f = &vm->fitness;
 	uint32_t host = bit_of(c, n);
@@ -105,7 +120,7 @@ void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char
 	if (obstacle)
 		f->checked |= host;
 	if (obstacle && *obstacle)
-		add_unfit(f, host, obstacle, faults);
+		add_unfit(f, host, obstacle, unmet);
 	vm_touch(c, vm);
 }
 

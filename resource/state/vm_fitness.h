@@ -10,11 +10,12 @@
 #define HV_RESOURCE_STATE_VM_FITNESS_H
 
 #include "base/base.h"
+#include "proto/code_list.h"
 
 struct unfit_hosts {
 	uint32_t hosts;
-	char *obstacle;	 /* "bridge br7 does not exist" */
-	uint64_t faults; /* proto/start_faults.h */
+	char *obstacle; /* "bridge br7 does not exist" */
+	struct unmet unmet;
 };
 
 struct vm_fitness {
@@ -44,11 +45,15 @@ struct vm;
 uint64_t vm_definition(const struct vm *vm);
 /* The host's obstacle; "": it has none; NULL: it has not checked the present definition. */
 const char *vm_verdict(const struct vm *vm, const struct node *n);
-/* The codes of that obstacle; 0: there is none, or it came without codes. */
-uint64_t vm_verdict_faults(const struct vm *vm, const struct node *n);
+/* The same as codes; all 0: it has no obstacle, or that came without codes. */
+struct unmet vm_verdict_unmet(const struct vm *vm, const struct node *n);
+/* False also for a host that has not checked. */
+bool vm_verdict_has(const struct vm *vm, const struct node *n, enum code code);
+/* Have both hosts the same obstacles, in whatever words? */
+bool vm_verdicts_agree(const struct vm *vm, const struct node *a, const struct node *b);
 /* Of the present definition; `obstacle` as above. */
 void vm_set_verdict(struct cluster *c, struct vm *vm, struct node *n, const char *obstacle,
-		    uint64_t faults);
+		    struct unmet unmet);
 void verdicts_forget_node(struct cluster *c, struct node *n);
 /* The verdicts were about the former models, and end with them. */
 void vm_set_devices(struct cluster *c, struct vm *vm, const char *models);

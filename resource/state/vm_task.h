@@ -71,6 +71,7 @@ struct vm_task {
 	uint64_t retry_us; /* a failed step is repeated then */
 	uint32_t rc;	   /* of the first step that failed: the task's outcome */
 	char *text;	   /* of that step, else the latest text of a step */
+	uint32_t codes;	   /* of `text` (proto/code_list.h), without CODE_KNOWN */
 	struct project_amounts reserved; /* the VM counts with at least this much (quota.h) */
 	bool bound;			 /* its project's quota may end it */
 	bool by_grant;			 /* an owner has asked for it */

@@ -39,6 +39,7 @@ static const struct field vm_task_fields[] = {
 	NUMBER(2802, by_grant),
 	NUMBER(3300, trashes),
 	SENTENCE(3301, trash_text),
+	NUMBER(4200, codes),
 };
 TABLE(vm_task, "a VM's task is damaged");
 #undef OF

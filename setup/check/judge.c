@@ -3,6 +3,7 @@
 #include "setup/check/judge_priv.h"
 
 #include "proto/ipc.h"
+#include "proto/phrases.h"
 #include "setup/corosync_conf.h"
 
 #include <stdio.h>
@@ -33,8 +34,8 @@ static void judge_answer(const char *name, const Hv__HostFacts *f, Hv__CheckRepo
 	if (!f)
 		return;
 	/* Without its node list a host cannot tell members from strangers, and refuses with that reason. */
-	if (strstr(f->error, COROSYNC_CONF))
-		judge_invalid_conf(name, strstr(f->error, COROSYNC_CONF), r);
+	if (phrases_from_file(f->error, COROSYNC_CONF))
+		judge_invalid_conf(name, phrases_from_file(f->error, COROSYNC_CONF), r);
 	else if (*f->error)
 		finding_fix(report_add(r, CHECK_HOST_UNREACHABLE, name,
 				       "the host cannot be asked: %s", f->error),

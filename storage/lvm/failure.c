@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/lvm/failure.h"
 
+#include "proto/phrases.h"
 #include "storage/lvm/call.h"
 #include "storage/room.h"
 
@@ -15,7 +16,7 @@ static const struct {
     {ENOLCK, "cannot be changed without clusterd and a quorum", "see 'hvcluster status'", NULL},
     {EDQUOT, "has reached its limit of volumes or files",
      "empty the trash, remove snapshots, or use another storage", NULL},
-    {ENOSPC, "has too little room", NO_ROOM_ADVICE ", or enlarge its LUN and run", "grow"},
+    {ENOSPC, "has too little room", PHRASE_NO_ROOM ", or enlarge its LUN and run", "grow"},
     {EBUSY, "has the file in use by a guest or another host",
      "stop that VM, or try again when the other work has ended", NULL},
 };

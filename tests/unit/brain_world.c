@@ -2,6 +2,7 @@
 #include "tests/unit/brain_world.h"
 
 #include "resource/state/level.h"
+#include "tests/unit/reworded.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -64,10 +65,13 @@ static void replica_step(struct world *w, const Hv__Event *ev)
 	if (!w->replica)
 		return;
 	action_list_init(&out);
-	brain_step(w->replica, w->index, ev, &out);
+	if (!w->has_former_words && gate_open(w->replica, GATE_CODES))
+		reworded_step(w->replica, w->index, ev, &out);
+	else
+		brain_step(w->replica, w->index, ev, &out);
 	cr_assert_eq(out.count, w->out.count);
 	cr_assert_eq(cluster_digest(w->replica), cluster_digest(w->c),
-		     "a replica decoded from a snapshot decides otherwise");
+		     "a replica that is decoded from a snapshot, and reworded, decides otherwise");
 	action_list_done(&out);
 }
 
@@ -111,6 +115,7 @@ void step(struct world *w, Hv__Event *ev, hv_node_id proposer)
 	cr_assert(!bad, "%s", bad);
 	take_reply(w);
 	replica_step(w, ev);
+	w->has_former_words |= !gate_open(w->c, GATE_CODES) && (w->c->vms.count || w->c->ops.count);
 	if (w->stepped)
 		w->stepped(w, ev);
 	w->now_us += 1000;

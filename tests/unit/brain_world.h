@@ -4,7 +4,8 @@
  * asserts.
  *
  * After each step the state's invariants are checked, and a replica that is decoded anew from a
- * snapshot before each step must come to the same digest: nothing but the state may decide.
+ * snapshot before each step must come to the same digest: nothing but the state may decide, and
+ * no sentence in it (reworded.h).
  */
 #ifndef HV_TESTS_BRAIN_WORLD_H
 #define HV_TESTS_BRAIN_WORLD_H
@@ -27,6 +28,8 @@ struct world {
 	bool mute;   /* new fence devices do not answer */
 	bool twin;   /* a decoded replica must decide the same */
 	bool follow; /* the same replica goes on, it is not decoded anew */
+	bool
+	    has_former_words; /* in a state from before GATE_CODES, so the replica is not reworded */
 	struct cluster *replica;
 	Hv__Power power;     /* what devices say when they are tested */
 	const char *machine; /* and the UUID of their machine, NULL: none */

@@ -2,6 +2,7 @@
 /* The task "move", which takes disks to another storage: BEFORE / EVENT / AFTER. */
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/fitness.h"
 #include "tests/unit/brain_world.h"
@@ -107,6 +108,8 @@ static void assert_ended(enum hv_rc rc, const char *words)
 {
 	cr_assert(!WEB1->task && op(w, id)->rc == rc, "%s", op(w, id)->text);
 	cr_assert(strstr(op(w, id)->text, words), "%s", op(w, id)->text);
+	cr_assert_eq(codes_among(op(w, id)->codes, CODE_LEFTOVER, op(w, id)->text),
+		     codes_among(0, CODE_LEFTOVER, op(w, id)->text), "%s", op(w, id)->text);
 }
 
 static void fail_over(void)

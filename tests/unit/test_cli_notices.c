@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Warnings and notes are part of the answer, in text and JSON alike. */
+#include "proto/phrases.h"
 #include "tests/unit/cli_check.h"
 #include "base/base.h"
 #include "cli/output/advice.h"
-#include "proto/op_text.h"
 
 TestSuite(cli_notices, .timeout = 30);
 
@@ -75,7 +75,7 @@ Test(cli_notices, the_warning_of_an_operation_is_a_notice)
 static enum server_act finds_it_so(const Hv__ControlRequest *request, unsigned n,
 				   Hv__ControlResponse *ret)
 {
-	return n == 1 ? accept_op(ret, 4096) : give_op(ret, 1, 1, HV_OK, HV_UNCHANGED);
+	return n == 1 ? accept_op(ret, 4096) : give_op(ret, 1, 1, HV_OK, PHRASE_UNCHANGED);
 }
 
 Test(cli_notices, a_task_may_find_nothing_to_change)
@@ -84,6 +84,36 @@ Test(cli_notices, a_task_may_find_nothing_to_change)
 		  "vm web1: unchanged\n");
 	must_have(runs(finds_it_so, "hvcluster vm set web1 vcpus=1 --json", 0)->out,
 		  "\"changed\": false");
+}
+
+static uint32_t op_codes;
+
+static enum server_act ends_with_codes(const Hv__ControlRequest *request, unsigned n,
+				       Hv__ControlResponse *ret)
+{
+	enum server_act act =
+	    n == 1 ? accept_op(ret, 4096) : give_op(ret, 1, 1, HV_OK, "see /srv/warning: a");
+
+	if (n > 1)
+		ret->op->codes = CODE_KNOWN | op_codes;
+	return act;
+}
+
+Test(cli_notices, the_codes_of_an_operation_become_booleans)
+{
+	static const uint32_t cases[] = {0, CODE_WARNS, CODE_UNCHANGED};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		const char *out;
+
+		op_codes = cases[i];
+		out = runs(ends_with_codes, "hvcluster vm stop web1 --wait --json", 0)->out;
+		must_have(out, op_codes == CODE_WARNS ? "\"warns\": true" : "\"warns\": false");
+		must_have(out, op_codes == CODE_UNCHANGED ? "\"unchanged\": true"
+							  : "\"unchanged\": false");
+		cr_assert_eq(strstr(out, "operation-warning") != NULL, op_codes == CODE_WARNS);
+		cr_assert(!strstr(out, "\"codes\""));
+	}
 }
 
 Test(cli_notices, a_complete_command_is_advice)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands of replicas: what they send, and what they say first. */
 #include "proto/host_copy.h"
+#include "proto/phrases.h"
 #include "tests/unit/cli_backup_hosts.h"
 
 #include <string.h>
@@ -280,7 +281,7 @@ Test(cli_replica, add_tells_only_what_holds_the_first_sync_up)
 	Hv__ReplicaInfo *r = add_replica("web1", "source", 0);
 	const char *words = "replica add web1 berlin --wait --timeout 1";
 
-	message_set(&r->text, NO_AUTOMATIC_FAILOVER "too early");
+	message_set(&r->text, PHRASE_NO_FAILOVER "too early");
 	must_lack(says(words, HV_TIMEOUT)->err, "too early");
 	message_set(&r->text, "the line is down");
 	must_have(says(words, HV_TIMEOUT)->err, "goes on: the line is down");

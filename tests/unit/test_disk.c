@@ -168,3 +168,14 @@ Test(qemu_img, a_failed_last_flush_is_a_failure)
 	succeeds(START("sh", "-c", "echo 'qemu-img: warning: harmless' >&2"));
 	succeeds(START("rm", "-r", folder));
 }
+
+Test(program, codes_follow_the_output_and_are_no_part_of_it)
+{
+	_cleanup_program_ struct program *coded = START("printf", "done\\000%s", "512");
+	_cleanup_program_ struct program *plain = START("printf", "512");
+
+	cr_assert(program_wait(coded, QEMU_IMG_QUICK_MS) && program_wait(plain, QEMU_IMG_QUICK_MS));
+	cr_assert_str_eq(program_output(coded), "done");
+	cr_assert_eq(program_codes(coded), 512);
+	cr_assert_eq(program_codes(plain), 0);
+}

@@ -2,8 +2,8 @@
 /* Which needs hypervisord probes when, and the verdicts that follow. */
 #include "clusterd/mirrors/uplink_mirror.h"
 #include "hypervisor/compat/fitness_table.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
-#include "proto/start_faults.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -53,7 +53,7 @@ static void answer(struct fitness_probe *p)
 		n->answered = !hung;
 		if (strncmp(n->value, missing, strlen(missing)) == 0)
 			n->obstacle = hv_xasprintf("no %s", n->value);
-		n->faults = n->obstacle && strstr(n->value, "changed") ? START_FAULT_CHANGED : 0;
+		n->codes = n->obstacle && strstr(n->value, "changed") ? CODE_CHANGED : 0;
 		probed++;
 	}
 	fitness_table_probed(t, p, now_us);
@@ -261,6 +261,7 @@ Test(fitness_table, the_firewall_counts_only_while_a_vm_is_filtered)
 Test(fitness_table, the_codes_have_all_obstacles_although_the_sentence_is_cut)
 {
 	_cleanup_free_ char *changed = hv_xasprintf("/old/changed%0400d", 0);
+	uint64_t subjects;
 	struct fitness_vm vm = {.verdict = MESSAGE_NEW(hv_verdict)};
 
 	message_set(&vm.verdict->uuid, "00000000-0000-4000-8000-000000000001");
@@ -268,12 +269,15 @@ Test(fitness_table, the_codes_have_all_obstacles_although_the_sentence_is_cut)
 	needs_add(&vm.needs, NEED_FILE, "/old/deleted");
 	needs_add(&vm.needs, NEED_FILE, "/sound");
 	for (size_t i = 0; i < vm.needs.count; i++)
-		vm.needs.at[i].original = start_fault_original(i);
+		vm.needs.at[i].original = unmet_original(i);
 	fitness_table_set(t, &vm, ++now_us);
 	needs_done(&vm.needs);
 	missing = "/old/changed";
-	cr_assert(after(0) == 1 && news[0]->faults == START_FAULT_CHANGED);
+	cr_assert(after(0) == 1 && news[0]->codes == (CODE_KNOWN | CODE_CHANGED));
+	cr_assert_eq(news[0]->originals, 0);
+	subjects = news[0]->subjects;
 	missing = "/old/";
 	cr_assert(after(FITNESS_MET_US) == 1 && !strstr(news[0]->obstacle, "deleted"));
-	cr_assert_eq(news[0]->faults, START_FAULT_CHANGED | start_fault_original(1));
+	cr_assert_eq(news[0]->codes, CODE_KNOWN | CODE_CHANGED);
+	cr_assert(news[0]->originals == unmet_original(1) && news[0]->subjects != subjects);
 }

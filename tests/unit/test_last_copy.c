@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm stop` of a VM with two originals, whose QEMU may have the last copy of one. */
 #include "clusterd/requests/prepare_reboot.h"
-#include "clusterd/requests/verdict.h"
-#include "proto/start_faults.h"
+#include "proto/code_list.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 
@@ -45,7 +44,7 @@ static void teardown(void)
 
 TestSuite(last_copy, .fini = teardown);
 
-static void says(hv_node_id host, const char *obstacle, uint64_t faults)
+static void says(hv_node_id host, const char *obstacle, uint32_t codes, uint64_t originals)
 {
 	Hv__VmFitness verdict = HV__VM_FITNESS__INIT, *list[] = {&verdict};
 	Hv__FitnessSeen seen = HV__FITNESS_SEEN__INIT;
@@ -54,7 +53,8 @@ static void says(hv_node_id host, const char *obstacle, uint64_t faults)
 	verdict.uuid = (char *)uuid_of("shop");
 	verdict.definition = vm_definition(vm(w, "shop"));
 	verdict.obstacle = (char *)obstacle;
-	verdict.faults = START_FAULT_ANY | faults;
+	verdict.codes = CODE_KNOWN | codes;
+	verdict.originals = originals;
 	seen.vms = list;
 	seen.n_vms = 1;
 	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
@@ -63,13 +63,13 @@ static void says(hv_node_id host, const char *obstacle, uint64_t faults)
 }
 
 /* Both hosts give this verdict. */
-static bool stop_is_refused(const char *obstacle, uint64_t faults)
+static bool stop_is_refused(const char *obstacle, uint32_t codes, uint64_t originals)
 {
 	_cleanup_(command_plan_done) struct command_plan plan = {0};
 	Hv__VmStop stop = HV__VM_STOP__INIT;
 
 	for (hv_node_id id = 1; obstacle && id <= 2; id++)
-		says(id, obstacle, faults);
+		says(id, obstacle, codes, originals);
 	stop.name = "shop";
 	if (prepare_vm_stop(w->c, &stop, &plan) == HV_OK)
 		return false;
@@ -80,25 +80,62 @@ static bool stop_is_refused(const char *obstacle, uint64_t faults)
 Test(last_copy, the_codes_decide_whatever_the_sentence_has_room_for)
 {
 	begin(HV_LEVEL);
-	cr_assert(!stop_is_refused(BOTH, START_FAULT_CHANGED));
-	cr_assert(stop_is_refused(BOTH, START_FAULT_CHANGED | start_fault_original(1)));
-	cr_assert(verdict_has_changed_original(vm(w, "shop"), node(w, 1)));
-	cr_assert(stop_is_refused("bridge br7 does not exist, and fi", start_fault_original(1)));
-	cr_assert(!verdict_has_changed_original(vm(w, "shop"), node(w, 1)));
+	cr_assert(!stop_is_refused(BOTH, CODE_CHANGED, 0));
+	cr_assert(stop_is_refused(BOTH, CODE_CHANGED, unmet_original(1)));
+	cr_assert(vm_verdict_has(vm(w, "shop"), node(w, 1), CODE_CHANGED));
+	cr_assert(stop_is_refused("bridge br7 does not exist, and fi", 0, unmet_original(1)));
+	cr_assert(!vm_verdict_has(vm(w, "shop"), node(w, 1), CODE_CHANGED));
 }
 
 Test(last_copy, each_original_needs_only_one_host_that_reads_it)
 {
 	begin(HV_LEVEL);
-	says(1, "no", start_fault_original(0));
-	says(2, "no", start_fault_original(1));
-	cr_assert(!stop_is_refused(NULL, 0));
+	says(1, "no", 0, unmet_original(0));
+	says(2, "no", 0, unmet_original(1));
+	cr_assert(!stop_is_refused(NULL, 0, 0));
 }
 
 Test(last_copy, a_sentence_of_the_former_release_is_read_for_each_file)
 {
-	begin(gate_level(GATE_START_FAULTS) - 1);
-	cr_assert(!stop_is_refused(CHANGED, start_fault_original(1)));
-	cr_assert(!stop_is_refused("file /old/vdb2 does not exist", 0));
-	cr_assert(stop_is_refused(BOTH, 0));
+	begin(gate_level(GATE_CODES) - 1);
+	cr_assert(!stop_is_refused(CHANGED, 0, unmet_original(1)));
+	cr_assert(!stop_is_refused("file /old/vdb2 does not exist", 0, 0));
+	cr_assert(stop_is_refused(BOTH, 0, 0));
+}
+
+/* A sentence that the first file's path fills. */
+static char *cut_short(void)
+{
+	static char text[HV_OBSTACLE_MAX + 1];
+
+	snprintf(text, sizeof(text), "file /%0*d", HV_OBSTACLE_MAX - (int)strlen("file /"), 0);
+	return text;
+}
+
+static enum hv_rc restart(void)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+	Hv__VmRestart cmd = HV__VM_RESTART__INIT;
+
+	cmd.name = "shop";
+	return prepare_vm_restart(w->c, &cmd, &plan);
+}
+
+Test(last_copy, a_lost_original_counts_behind_a_changed_one_with_the_longest_path)
+{
+	begin(HV_LEVEL);
+	cr_assert(stop_is_refused(cut_short(), CODE_CHANGED | CODE_UNUSABLE, unmet_original(1)));
+	cr_assert_eq(restart(), HV_REFUSED);
+	cr_assert(vm_verdict_has(vm(w, "shop"), node(w, 1), CODE_CHANGED), "it is not moved");
+}
+
+Test(last_copy, a_missing_disk_forbids_a_restart_behind_another_obstacle)
+{
+	begin(HV_LEVEL);
+	for (hv_node_id id = 1; id <= 2; id++)
+		says(id, cut_short(), CODE_CPU | CODE_MISSING, 0);
+	cr_assert_eq(restart(), HV_REFUSED);
+	for (hv_node_id id = 1; id <= 2; id++)
+		says(id, "file /does not exist/a is not readable", CODE_UNUSABLE, 0);
+	cr_assert_eq(restart(), HV_OK);
 }

@@ -6,6 +6,7 @@
  * (.\" NodeInfo). A message without an entry of its own is described in those of which it is a
  * part.
  */
+#include "cli/cli.h"
 #include "cli/parse/commands.h"
 #include "proto/guest.pb-c.h"
 #include "proto/guestfiles.pb-c.h"
@@ -162,7 +163,7 @@ static unsigned keys_missing(const ProtobufCMessageDescriptor *m, const char *en
 	for (unsigned i = 0; i < m->n_fields; i++) {
 		const ProtobufCFieldDescriptor *f = &m->fields[i];
 
-		if (!is_no_key(f, m) && (!entry || !has_word(entry, end, f->name))) {
+		if (json_shows(f) && !is_no_key(f, m) && (!entry || !has_word(entry, end, f->name))) {
 			fprintf(stderr, "man/hvcluster.8, section JSON, .\\\" %s: %s is missing\n",
 				m->short_name, f->name);
 			missing++;

@@ -2,8 +2,8 @@
 /* storage-probe on real images and rights, in a folder that also stands in for /etc. */
 #include "hypervisor/programs/storage_probe.h"
 #include "hypervisor/storage/file_use.h"
+#include "proto/code_list.h"
 #include "storage/program.h"
-#include "proto/start_faults.h"
 
 #include <criterion/criterion.h>
 #include <linux/capability.h>
@@ -43,14 +43,14 @@ static void teardown(void)
 
 TestSuite(storage_have, .init = setup, .fini = teardown);
 
-static uint64_t faults; /* of the latest look */
+static uint32_t codes; /* of the latest look */
 
 /* `words` NULL: no obstacle. */
 static void expect(const char *use, const char *file, const char *words)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s/%s", folder, file);
 	uid_t before = geteuid();
-	_cleanup_free_ char *obstacle = path_lack(folder, use, path, &faults);
+	_cleanup_free_ char *obstacle = path_lack(folder, use, path, &codes);
 
 	cr_assert_eq(geteuid(), before);
 	cr_assert(words ? obstacle && strstr(obstacle, words) : !obstacle, "%s as '%s': %s", file,
@@ -85,12 +85,12 @@ Test(storage_have, an_original_must_have_its_stamp)
 	expect(use, "a", NULL);
 	expect(use, "b", "has changed");
 	expect(use, "c", "has changed");
-	cr_assert_eq(faults, START_FAULT_CHANGED);
+	cr_assert_eq(codes, CODE_CHANGED);
 	expect(use, "none", "does not exist");
-	cr_assert_eq(faults, START_FAULT_ANY | START_FAULT_MISSING);
+	cr_assert_eq(codes, CODE_UNUSABLE | CODE_MISSING);
 	shell(CREATE "-u -b gone -F raw both 1M");
 	expect(DISK USE_STAMP "1:1", "both", "has changed since the import, and lies on");
-	cr_assert_eq(faults, START_FAULT_ANY | START_FAULT_MISSING | START_FAULT_CHANGED);
+	cr_assert_eq(codes, CODE_UNUSABLE | CODE_MISSING | CODE_CHANGED);
 }
 
 Test(storage_have, a_raw_base_and_one_on_the_network_end_the_chain)

@@ -352,7 +352,8 @@ Test(survive, a_move_to_a_host_with_an_outdated_verdict_is_judged)
 	run_on(w, "c", 1000, "host3");
 	rule_add(w, "two", NODES, "b", "host2 host3", true);
 	set(w, "survive", "1");
-	vm_set_verdict(w->c, vm_find_name(w->c, "a"), node_get(w->c, 3), "no bridge", 0);
+	vm_set_verdict(w->c, vm_find_name(w->c, "a"), node_get(w->c, 3), "no bridge",
+		       (struct unmet){0});
 	digest_update(w->c);
 	move.name = (char *)"a";
 	move.node = (char *)"host3";

@@ -6,7 +6,7 @@
 #include "clusterd/requests/query_plan.h"
 #include "clusterd/views/view_items.h"
 #include "hypervisor/job/job_kind.h"
-#include "proto/backup_silence.h"
+#include "proto/phrases.h"
 
 static Hv__ControlResponse *r;
 static Hv__HvJob *sent;
@@ -369,7 +369,7 @@ Test(view_backup, a_step_that_gets_no_answer_says_so)
 	gossip.text = "reading the disks";
 	progress_set(&progress, &gossip);
 	cr_assert_str_empty(web1()->run->text);
-	gossip.text = BACKUP_SILENCE " target nas";
+	gossip.text = PHRASE_SILENCE " target nas";
 	progress_set(&progress, &gossip);
 	cr_assert_str_eq(web1()->run->text, gossip.text);
 }

@@ -88,7 +88,7 @@ Test(view_check, a_host_that_cannot_start_vms_is_named_once_for_each_obstacle)
 	cr_expect_str_eq(finding(&s, "host-unfit"), "");
 	for (size_t i = 0; i < 2; i++)
 		vm_set_verdict(s.c, (struct vm *)cluster_vm_at(s.c, i),
-			       (struct node *)cluster_node(s.c, 2), "no br7", 0);
+			       (struct node *)cluster_node(s.c, 2), "no br7", (struct unmet){0});
 	cr_expect(
 	    strstr(finding(&s, "host-unfit"), "vm01 (no br7) and 1 more => provide it on host2"));
 }

@@ -20,7 +20,7 @@ static bool is_named(const struct cluster *c, const char *actor)
 
 		if (l->index != c->index)
 			break;
-		if (strstr(l->cause, actor))
+		if (text_mentions(l->cause, actor))
 			return true;
 	}
 	return false;

@@ -129,16 +129,28 @@ static enum step step_of(struct cluster *c, const struct alert *a)
 	return is(a->to, "unprotected") ? BAD_NEWS : is(a->to, "protected") ? NEWS : NO_STEP;
 }
 
+static bool is_loss_of_host(const struct cluster *c, const char *cause)
+{
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		_cleanup_free_ char *loss =
+		    why_sentence(WHY(NODE_LOST, .subject = c->nodes[i]->name));
+
+		if (is(cause, loss))
+			return true;
+	}
+	return false;
+}
+
 /* The messages name the VMs of a lost host, so those need no line each for going down. */
-static void add_line(struct incident *in, const struct alert *a)
+static void add_line(const struct cluster *c, struct incident *in, const struct alert *a)
 {
 	_cleanup_free_ char *object = event_object_shown(a->object), *before = steal_ptr(in->steps);
-	bool obvious = text_starts(a->cause, "host ") && text_ends(a->cause, " was lost");
+	bool obvious = is_loss_of_host(c, a->cause);
 	unsigned s = (unsigned)(a->wall_ms / 1000 % 86400);
 	struct buffer text = {0};
 
 	buffer_printf(&text, "%s", before ? before : "");
-	if (text.len > STEPS_BYTES && !text_ends(text.data, STEPS_CUT))
+	if (text.len > STEPS_BYTES && !text_mentions(text.data, STEPS_CUT))
 		buffer_printf(&text, STEPS_CUT);
 	else if (text.len <= STEPS_BYTES && !(obvious && is(a->to, "down")))
 		buffer_printf(&text, "%02u:%02u:%02u %s %s%s%s\n", s / 3600, s / 60 % 60, s % 60,
@@ -162,7 +174,7 @@ static void take(struct cluster *c, struct alert *a)
 	in->warned |= step == BAD_NEWS;
 	in->due_us = deadline_sooner(
 	    in->due_us, c->now_us + (in->news ? INCIDENT_SUMMARY_US : INCIDENT_REMINDER_US));
-	add_line(in, a);
+	add_line(c, in, a);
 }
 
 void incident_take_steps(struct cluster *c)

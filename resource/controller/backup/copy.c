@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/backup/copy.h"
 
+#include "proto/phrases.h"
 #include "resource/placement/restore_hold.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 #define VERB(name) HV__BACKUP_WORK__VERB__##name
@@ -86,25 +88,26 @@ void backup_copies_fire(struct cluster *c, const struct backup_job *job)
 /* ---- the record */
 
 static void set_outcome(struct cluster *c, struct backup_record *r, enum backup_outcome outcome,
-			const char *text)
+			uint32_t codes, const char *text)
 {
 	r->copy_s = backup_date_s(c);
 	r->copy_outcome = outcome;
+	r->copy_codes = codes_at_level(c, CODE_KNOWN | codes);
 	free(r->copy_text);
 	r->copy_text = hv_xstrndup(text, HV_TEXT_MAX);
 }
 
-/* Has the latest verification of the copy failed or given way? Its text begins with its summary. */
+/* Has the latest verification of the copy failed or given way? */
 static bool is_unverified(const struct backup_record *r)
 {
-	return r && r->copy_outcome != BACKUP_OK && r->copy_text &&
-	       strncmp(r->copy_text, BACKUP_VERIFY_SUMMARY, strlen(BACKUP_VERIFY_SUMMARY)) == 0;
+	return r && r->copy_outcome != BACKUP_OK &&
+	       codes_among(r->copy_codes, CODE_VERIFICATION, r->copy_text);
 }
 
 void backup_copy_verified(struct cluster *c, struct backup_record *r)
 {
 	if (is_unverified(r))
-		set_outcome(c, r, BACKUP_OK, "the copy was verified");
+		set_outcome(c, r, BACKUP_OK, 0, "the copy was verified");
 }
 
 /* ---- the queue */
@@ -128,7 +131,7 @@ static void end_verification(struct cluster *c, struct vm *vm, struct backup_run
 		    "which makes backups wait, or run the VM's jobs less often");
 		return;
 	}
-	set_outcome(c, r, BACKUP_CANCELLED, cause);
+	set_outcome(c, r, BACKUP_CANCELLED, CODE_VERIFICATION, cause);
 	backup_run_end(c, run, HV_SUPERSEDED, BACKUP_FIRST);
 }
 
@@ -283,7 +286,8 @@ void backup_copy_note(struct cluster *c, const struct backup_run *run, enum hv_r
 	r = backup_record_make(c, vm, run->target);
 	/* A good copy does not hide that its verification is still missing. */
 	if (rc != HV_OK || !is_unverified(r) || !verification_is_wanted(c, vm, r))
-		set_outcome(c, r, rc == HV_OK ? BACKUP_OK : BACKUP_FAILED, cause);
+		set_outcome(c, r, rc == HV_OK ? BACKUP_OK : BACKUP_FAILED,
+			    run->verb == VERB(VERIFY) ? CODE_VERIFICATION : 0, cause);
 	if (rc == HV_OK)
 		meet_jobs(c, vm, run);
 }

@@ -16,8 +16,6 @@
 #include "proto/configuration_id.h"
 #include "resource/controller/backup/backup.h"
 
-#define BACKUP_VERIFY_SUMMARY "verify the backups on "
-
 /* ---- copy.c */
 /* Call when the run has made a point, before the VM's jobs count as met. */
 void backup_copy_owe(struct cluster *c, struct vm *vm, const struct backup_run *run);

@@ -6,6 +6,7 @@
 #include "base/plural.h"
 #include "base/text.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"
 
@@ -127,6 +128,7 @@ static void skip_due_backups(struct cluster *c, const struct restore_list *l,
 		if (!r || r->outcome == BACKUP_FAILED)
 			continue;
 		r->outcome = BACKUP_CANCELLED;
+		r->codes = codes_at_level(c, CODE_KNOWN);
 		text_set(&r->text, "the job has left it out, because it was to be restored");
 	}
 	vm_set_backup_due(c, vm, 0);

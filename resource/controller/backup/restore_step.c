@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Carries out the step that the coordinator has proposed for one VM of a restore. */
 #include "base/text.h"
-#include "proto/phrases.h"
+#include "proto/restore_remarks.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/restore_list.h"
 #include "resource/controller/task/restore.h"
@@ -113,7 +113,7 @@ static void pass(struct cluster *c, struct operation *op, struct restore_item *i
 		it->start = it->as_template = false;
 		text_set_optional(&it->text,
 				  vm->restored_index > op->restore->since_index
-				      ? PHRASE_RESTORED_SINCE
+				      ? REMARK_RESTORED_SINCE
 				      : "it is left as it is, because it has run since the plan");
 	}
 	it->earlier = true;

@@ -2,6 +2,7 @@
 /* A run from one step to the next, and what its VM remembers of it. */
 #include "base/plural.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/state/level.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
@@ -42,7 +43,7 @@ char *backup_run_summary(const struct backup_run *run)
 	if (run->verb == VERB(CONFIGURATION))
 		return hv_xasprintf("store the configuration on %s", run->target);
 	if (run->verb == VERB(VERIFY))
-		return hv_xasprintf(BACKUP_VERIFY_SUMMARY "%s", run->target);
+		return hv_xasprintf(PHRASE_VERIFY "%s", run->target);
 	if (run->verb == VERB(PRUNE))
 		return hv_xasprintf("%s the backups on %s",
 				    run->expire_before_s || run->expired_job ? "expire" : "prune",
@@ -137,7 +138,7 @@ void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node
 /* ---- the VM's record */
 
 static void note_outcome(struct cluster *c, const struct backup_run *run,
-			 enum backup_outcome outcome, const char *text)
+			 enum backup_outcome outcome, uint32_t codes, const char *text)
 {
 	struct backup_record *r = backup_run_record(c, run);
 
@@ -145,6 +146,7 @@ static void note_outcome(struct cluster *c, const struct backup_run *run,
 		return;
 	r->last_s = backup_date_s(c);
 	r->outcome = outcome;
+	r->codes = codes_at_level(c, CODE_KNOWN | codes);
 	free(r->text);
 	r->text = hv_xstrndup(text, HV_TEXT_MAX);
 }
@@ -174,12 +176,9 @@ static void note_points(struct cluster *c, const struct backup_run *run,
 	backup_copy_verified(c, r);
 }
 
-/* A failed verification is recorded with the run's summary in front, unlike a failed backup. */
-static bool verify_has_failed(const struct backup_record *r, const struct backup_run *run)
+static bool verify_has_failed(const struct backup_record *r)
 {
-	_cleanup_free_ char *summary = backup_run_summary(run);
-
-	return r->outcome == BACKUP_FAILED && strncmp(r->text, summary, strlen(summary)) == 0;
+	return r->outcome == BACKUP_FAILED && codes_among(r->codes, CODE_VERIFICATION, r->text);
 }
 
 /* A verification replaces the failure of an earlier one, but never that of a backup. */
@@ -192,8 +191,9 @@ static void note_verification(struct cluster *c, const struct backup_run *run, e
 
 	if (!r)
 		return;
-	if (verify_has_failed(r, run) || (rc != HV_OK && r->outcome != BACKUP_FAILED))
-		note_outcome(c, run, rc == HV_OK ? BACKUP_OK : BACKUP_FAILED, text);
+	if (verify_has_failed(r) || (rc != HV_OK && r->outcome != BACKUP_FAILED))
+		note_outcome(c, run, rc == HV_OK ? BACKUP_OK : BACKUP_FAILED, CODE_VERIFICATION,
+			     text);
 	/* The repository is missing or cannot be opened. */
 	if (rc == HV_NOT_FOUND || rc == HV_CORRUPT || rc == HV_NOT_PERMITTED) {
 		r->good_s = r->points = r->damaged = 0;
@@ -260,7 +260,7 @@ void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, co
 		return;
 	}
 	if (makes_point(run) && rc != HV_OK)
-		note_outcome(c, run, failed ? BACKUP_FAILED : BACKUP_CANCELLED, text);
+		note_outcome(c, run, failed ? BACKUP_FAILED : BACKUP_CANCELLED, 0, text);
 	else if (run->verb == VERB(VERIFY) && rc != HV_CANCELLED)
 		note_verification(c, run, rc, cause);
 	else if (run->verb == VERB(PRUNE) && rc != HV_OK)
@@ -379,15 +379,16 @@ static void note_point(struct cluster *c, const struct backup_run *run, const st
 			text, run->name);
 
 	if (has_damaged_disk(c, run->consistency) ||
-	    (strstr(text, DISK_IN_DOUBT) && gate_open(c, GATE_BACKUP_LOSS))) {
-		note_outcome(c, run, BACKUP_WARNING, text);
+	    (codes_among(op_get(c, run->op)->codes, CODE_IN_DOUBT, text) &&
+	     gate_open(c, GATE_BACKUP_LOSS))) {
+		note_outcome(c, run, BACKUP_WARNING, 0, text);
 		journal_run(c, SEV_WARNING, run, "backup", "disk damaged", text);
 		return;
 	}
 	if (empty || run->freeze_failed)
-		note_outcome(c, run, BACKUP_WARNING, advice);
+		note_outcome(c, run, BACKUP_WARNING, empty ? 0 : CODE_NOT_FROZEN, advice);
 	else
-		note_outcome(c, run, BACKUP_OK, text);
+		note_outcome(c, run, BACKUP_OK, 0, text);
 	if (run->freeze_failed)
 		journal_run(c, SEV_WARNING, run, "backup", "not frozen", text);
 }
@@ -440,12 +441,15 @@ static void take_copy(struct cluster *c, struct backup_run *run, const Hv__Backu
 }
 
 static void take_result(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
-			const char *text)
+			const Hv__OpResult *res)
 {
+	const char *text = res->text;
 	_cleanup_free_ char *count =
 	    hv_xasprintf("%u restore point%s%s", r->points, r->points == 1 ? "" : "s",
 			 run->verb == VERB(VERIFY) ? ", none damaged" : " on the target");
 
+	/* A doubt outlasts a READ that is repeated, which finds the earlier point pinned already. */
+	op_note(c, op_get(c, run->op), result_codes(res));
 	if (run->verb == VERB(READ)) {
 		take_draft(c, run, r->draft, text);
 		return;
@@ -546,7 +550,7 @@ void backup_step_result(struct cluster *c, struct operation *op, const Hv__OpRes
 	if (good && run->verb == VERB(VERIFY) && r->unfinished && gate_open(c, GATE_BACKUP_ROOM))
 		take_slice(c, run, r);
 	else if (good && !(reads && op->cancel) && !misplaced(run, res))
-		take_result(c, run, r, res->text);
+		take_result(c, run, r, res);
 	else if (op_get(c, run->op)->cancel)
 		backup_run_end(c, run, HV_CANCELLED, "cancelled");
 	else if (op->cancel)

@@ -11,8 +11,6 @@
 #include "resource/state/cluster_priv.h"
 
 #define DISK_WITNESS "disk_witness"
-/* The cause that a host gives when its own rounds succeed. */
-#define DISK_WITNESS_UNSHARED "the other host's writes do not show there in time"
 
 /* NULL: none is named, or it does not exist. */
 const struct storage *disk_witness_storage(const struct cluster *c);

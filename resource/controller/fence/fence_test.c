@@ -185,6 +185,10 @@ void fence_test_result(struct cluster *c, struct operation *op, const Hv__OpResu
 		op_end(c, op, HV_AGENT_FAILED, wrong);
 		return;
 	}
+	op_note(c, op,
+		res->power == HV__POWER__POWER_ON    ? CODE_POWER_ON
+		: res->power == HV__POWER__POWER_OFF ? CODE_POWER_OFF
+						     : 0);
 	op_end(c, op, res->rc, res->text);
 	if (!d || res->rc == HV_CANCELLED)
 		return;

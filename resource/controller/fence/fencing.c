@@ -2,6 +2,7 @@
 #include "resource/controller/fence/fencing.h"
 
 #include "fence/fence_plan.h"
+#include "proto/phrases.h"
 #include "resource/controller/fence/arm.h"
 #include "resource/controller/maintenance/drill.h"
 #include "resource/controller/fence/fence_delay.h"
@@ -425,12 +426,12 @@ static char *proof_text(const struct cluster *c, const struct operation *op, boo
 	uint64_t ms = op->wait_us / HV_US_PER_MS;
 
 	if (op->flags & OP_F_WATCHDOG)
-		return hv_xasprintf(PROOF_WATCHDOG
+		return hv_xasprintf(PHRASE_BY_WATCHDOG
 				    "'s timeout has passed, so it is off or was reset: "
 				    "%llu.%llu s since its loss, as %s counts",
 				    (unsigned long long)(ms / 1000),
 				    (unsigned long long)(ms / 100 % 10), node_name(c, op->node));
-	return hv_xasprintf(PROOF_DEVICE " %s, run by %s%s", op->device, node_name(c, op->node),
+	return hv_xasprintf(PHRASE_BY_DEVICE " %s, run by %s%s", op->device, node_name(c, op->node),
 			    waited ? " (waited for, not seen)" : "");
 }
 
@@ -473,6 +474,7 @@ static void level_done(struct cluster *c, struct node *n, const struct operation
 	if (d && n->fence_began_us)
 		n->fence_took_us = c->now_us - n->fence_began_us;
 	nfs_release_begin(c, n, level);
+	failover_proof_is(c, n->id, op->flags & OP_F_WATCHDOG ? CODE_BY_WATCHDOG : CODE_BY_DEVICE);
 	node_proven_off(c, n, WHY(FENCED, .subject = n->name, .text = how), how);
 	/* The drill's device may have switched without a proof, which another level has now given. */
 	if (drill_has_struck(c, n) && !c->roll.drill.by_watchdog && n->n_devices &&

@@ -2,7 +2,6 @@
 #include "resource/controller/fence/power_on.h"
 
 #include "fence/bmc_agent.h"
-#include "proto/op_text.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/fence/fencing.h"
 #include "resource/state/operation.h"
@@ -124,6 +123,7 @@ void power_on_result(struct cluster *c, struct operation *op, const Hv__OpResult
 	} else if (!d) {
 		op_end(c, op, res->rc, text);
 	} else {
+		op_note(c, op, res->rc == HV_OK ? 0 : CODE_WARNS);
 		free(op->text);
 		op->text = *text ? hv_xstrndup(text, HV_TEXT_MAX) : NULL;
 		free(op->device);

@@ -199,7 +199,7 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	/* The hosts have found no disks so far, and check again. */
 	for (size_t i = 0; seen->whole && !r->whole && i < c->n_nodes; i++)
 		if (vm_verdict(vm, c->nodes[i]))
-			vm_set_verdict(c, vm, c->nodes[i], NULL, 0);
+			vm_set_verdict(c, vm, c->nodes[i], NULL, (struct unmet){0});
 	if (knows)
 		r->whole = seen->whole;
 	if (!r->whole)

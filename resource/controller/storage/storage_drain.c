@@ -3,6 +3,7 @@
 
 #include "base/plural.h"
 #include "base/text.h"
+#include "proto/phrases.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/fence/arm.h"
 #include "resource/controller/conflicts.h"
@@ -101,14 +102,14 @@ static void note_staying(struct storage_drain *d, const Hv__StayingVm *vm, bool 
 	text_set_optional(&d->vms[d->n_vms++].hint, vm->hint);
 }
 
-/* An old file that is kept, or a new one that could not be removed. Sentences decide nothing. */
+/* An old file that is kept, or a new one that could not be removed. */
 static void note_leftover(struct storage_drain *d, const struct operation *move)
 {
 	const char *before = d->remarks ? d->remarks : "";
 	_cleanup_free_ char *all = NULL;
 
-	if (!move->text || strstr(before, MORE) ||
-	    !(strstr(move->text, " is kept (") || strstr(move->text, ", if it is left")))
+	if (!move->text || text_mentions(before, MORE) ||
+	    !codes_among(move->codes, CODE_LEFTOVER, move->text))
 		return;
 	all = hv_xasprintf("%s%svm %s: %s", before, *before ? "; " : "", d->vm, move->text);
 	if (strlen(all) + sizeof("; " MORE) > HV_TEXT_MAX) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Takes and deletes the temporary snapshot of a live clone. */
+#include "proto/code_list.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/task/clone.h"
 
@@ -60,7 +61,7 @@ static void end_step(struct cluster *c, struct vm *vm, const Hv__VmFiles *files,
 		    files->snapshot, original->name, why);
 		journal(c, SEV_WARNING, "vm", vm->name, "clone", "not cleaned up",
 			text + strlen(HV_WARNING));
-		task_step_ended(c, vm, HV_OK, text, NULL);
+		task_step_ended_with(c, vm, HV_OK, CODE_WARNS, text, NULL);
 	}
 }
 

@@ -78,6 +78,7 @@ static const char *turn_into_fill(const struct cluster *c, struct vm *vm, Hv__Fi
 		free(t->claims[--t->n_claims]);
 	free(steal_ptr(t->claims));
 	free(steal_ptr(t->text));
+	t->codes = 0;
 	t->rc = HV_OK;
 	t->flags = 0;
 	return FILL_STEP;
@@ -200,6 +201,7 @@ const char *fill_go_on(struct cluster *c, struct vm *vm)
 	op = op_begin(c, &(struct op_spec){.kind = OP_VM_TASK, .vm = vm}, NULL);
 	if (op) {
 		set_remove(&c->tasks, vm);
+		op_note(c, op_get(c, t->op), t->codes);
 		op_end(c, op_get(c, t->op), t->rc, t->text);
 		t->op = op->id;
 		set_add(&c->tasks, vm);
@@ -265,6 +267,7 @@ static const char *step_failed(struct vm *vm)
 	struct vm_task *t = vm->task;
 
 	free(steal_ptr(t->text));
+	t->codes = 0;
 	t->rc = HV_OK;
 	return FILL_STEP;
 }

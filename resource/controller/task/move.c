@@ -14,6 +14,7 @@
  * failover does not wait for a copy.
  */
 #include "base/text.h"
+#include "proto/code_list.h"
 #include "proto/message.h"
 #include "proto/moved_volume.h"
 #include "resource/controller/admin.h"
@@ -199,7 +200,14 @@ static void add_words(struct vm_task *t, char *words)
 	t->text = hv_xstrndup(all, HV_TEXT_MAX);
 }
 
-static const char *finish(struct vm *vm, const Hv__DiskMove *d)
+/* `words` name a file that should be gone. */
+static void add_leftover(const struct cluster *c, struct vm_task *t, char *words)
+{
+	t->codes |= codes_at_level(c, CODE_LEFTOVER);
+	add_words(t, words);
+}
+
+static const char *finish(const struct cluster *c, struct vm *vm, const Hv__DiskMove *d)
 {
 	for (size_t i = 0; i < d->n_volumes; i++) {
 		const Hv__MovedVolume *v = d->volumes[i];
@@ -221,11 +229,11 @@ static const char *finish(struct vm *vm, const Hv__DiskMove *d)
 		if (d->keep_old || v->is_lun)
 			add_words(vm->task, hv_xasprintf("%s is kept", v->from));
 		else if (v->drop_rc)
-			add_words(vm->task,
-				  hv_xasprintf("%s is kept (%s)", v->from,
-					       v->drop_rc == HV_REFUSED
-						   ? "something else needs it"
-						   : "it could not be checked or deleted"));
+			add_leftover(c, vm->task,
+				     hv_xasprintf("%s is kept (%s)", v->from,
+						  v->drop_rc == HV_REFUSED
+						      ? "something else needs it"
+						      : "it could not be checked or deleted"));
 	}
 	return TASK_END;
 }
@@ -252,6 +260,7 @@ static void switched(struct cluster *c, struct vm *vm, Hv__DiskMove *d)
 	/* A pivot that was reported as failed has happened after all. */
 	vm->task->rc = HV_OK;
 	free(steal_ptr(vm->task->text));
+	vm->task->codes = 0;
 	if (vm_copy_host(vm) && move_outdates_copy(c, v))
 		copy_begin_term(c, vm, vm_copy_host(vm));
 	if (d->replans_nvram)
@@ -281,10 +290,11 @@ static const char *dropped(const struct vm *vm, Hv__DiskMove *d, enum hv_rc rc)
 }
 
 /* Chooses among the variants of the step `next`. */
-static const char *route(struct vm *vm, const Hv__DiskMove *d, const char *next)
+static const char *route(const struct cluster *c, struct vm *vm, const Hv__DiskMove *d,
+			 const char *next)
 {
 	if (task_ends(next) || d->at >= d->n_volumes || d->volumes[d->at]->at_next_start)
-		return finish(vm, d);
+		return finish(c, vm, d);
 	if (is_step(next, HOSTS) && !d->asks_hosts)
 		return COPY;
 	if (is_step(next, DROP) && !d->volumes[d->at]->from_shared)
@@ -315,12 +325,12 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 	if (task_at(vm, DROP) || task_at(vm, DROP_OWN))
 		next = dropped(vm, d, is_step(next, TASK_END) ? HV_NODE_LOST : rc);
 	if ((task_at(vm, UNDO) || task_at(vm, UNDO_OWN)) && rc != HV_OK)
-		add_words(vm->task,
-			  hv_xasprintf("delete %s%s on %s, if it is left", v->to,
-				       v->n_layers ? " with the copies of its snapshots" : "",
-				       node_name(c, vm->task->named)));
+		add_leftover(c, vm->task,
+			     hv_xasprintf("delete %s%s on %s, if it is left", v->to,
+					  v->n_layers ? " with the copies of its snapshots" : "",
+					  node_name(c, vm->task->named)));
 	task_set_data(vm, &d->base);
-	return route(vm, d, next);
+	return route(c, vm, d, next);
 }
 
 static const char *interrupted(struct cluster *c, struct vm *vm, const char *next)
@@ -333,7 +343,7 @@ static const char *interrupted(struct cluster *c, struct vm *vm, const char *nex
 	if (n && !d->volumes[n - 1]->switched)
 		task_fail(vm, HV_TRY_AGAIN,
 			  "the VM or its host has ended during the move: repeat the command");
-	return route(vm, d, next);
+	return route(c, vm, d, next);
 }
 
 static char *wrong_host(const struct cluster *c, const struct vm *vm, const struct node *n)

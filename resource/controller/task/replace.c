@@ -315,6 +315,7 @@ static const char *go_on(struct vm *vm, const Hv__VmFiles *files)
 	if (!t->rc && vm->is_template && !task_at(vm, BASE) && !keeps_bases(files))
 		return BASE;
 	why = steal_ptr(t->text);
+	t->codes = 0;
 	if (t->rc)
 		text = hv_xasprintf("the VM is restored, but %s: %.300s%s%s",
 				    vm->is_template ? "needs 'hvcluster vm template' again"

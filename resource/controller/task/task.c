@@ -24,12 +24,13 @@ static bool has_data(const struct vm_task *t)
 	return !t->data || !t->data->missing;
 }
 
-static void set_text(struct vm_task *t, const char *text)
+static void set_text(struct vm_task *t, uint32_t codes, const char *text)
 {
 	if (t->rc)
 		return;
 	free(t->text);
 	t->text = hv_xstrndup(text, HV_TEXT_MAX);
+	t->codes = codes;
 }
 
 /* `error` NULL: the task has got on. */
@@ -64,6 +65,7 @@ static void end(struct cluster *c, struct vm *vm)
 	trash_end_answer(c, vm);
 	journal(c, t->rc ? SEV_WARNING : SEV_NOTICE, "vm", vm->name, t->kind,
 		t->rc ? "not done" : "done", t->text ? t->text : t->summary);
+	op_note(c, op_get(c, t->op), t->codes);
 	op_end(c, op_get(c, t->op), t->rc, t->text);
 	set_remove(&c->tasks, vm);
 	vm->task = NULL;
@@ -120,6 +122,12 @@ void task_enter(struct cluster *c, struct vm *vm, const char *step)
 void task_step_ended(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text,
 		     const char *next)
 {
+	task_step_ended_with(c, vm, rc, 0, text, next);
+}
+
+void task_step_ended_with(struct cluster *c, struct vm *vm, enum hv_rc rc, uint32_t codes,
+			  const char *text, const char *next)
+{
 	struct vm_task *t = vm->task;
 	const struct task_kind *kind = task_kind_find(t->kind);
 	const struct task_step *row = task_step_of(vm);
@@ -129,7 +137,7 @@ void task_step_ended(struct cluster *c, struct vm *vm, enum hv_rc rc, const char
 	if (rc != HV_OK && !row->optional && (!next || !task_at(vm, next) || rc == HV_CANCELLED))
 		task_fail(vm, rc, text);
 	else if (rc == HV_OK && *text)
-		set_text(t, text);
+		set_text(t, codes_at_level(c, codes), text);
 	if (kind->result && has_data(t))
 		next = kind->result(c, vm, rc, next);
 	t->retry_us = rc != HV_OK && next && task_at(vm, next) ? c->now_us + RETRY_US : 0;
@@ -210,7 +218,7 @@ static void end_step(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
 	if (excess)
 		task_step_ended(c, vm, HV_LIMIT, excess, NULL);
 	else
-		task_step_ended(c, vm, res->rc, res->text, next);
+		task_step_ended_with(c, vm, res->rc, result_codes(res), res->text, next);
 }
 
 void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResult *res)

@@ -27,6 +27,9 @@ void task_enter(struct cluster *c, struct vm *vm, const char *step);
 /* The present step is over. `next` NULL: the successor is that of its row. */
 void task_step_ended(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text,
 		     const char *next);
+/* The same with the codes of `text` (proto/code_list.h). */
+void task_step_ended_with(struct cluster *c, struct vm *vm, enum hv_rc rc, uint32_t codes,
+			  const char *text, const char *next);
 void task_interrupted(struct cluster *c, struct vm *vm);
 void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResult *res);
 const struct task_step *task_step_of(const struct vm *vm);

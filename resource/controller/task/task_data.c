@@ -68,6 +68,7 @@ void task_fail(struct vm *vm, enum hv_rc rc, const char *text)
 	if (t->rc)
 		return;
 	t->rc = rc;
+	t->codes = 0;
 	free(t->text);
 	t->text = hv_xstrndup(text && *text ? text : hv_rc_text(rc), HV_TEXT_MAX);
 }

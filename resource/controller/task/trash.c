@@ -18,10 +18,10 @@ void trash_take_remark(const struct cluster *c, struct vm *vm, const char *remar
 	_cleanup_free_ char *former = NULL;
 
 	if (!remark || !*remark || !gate_open(c, GATE_TRASH) ||
-	    (t->trash_text && strstr(t->trash_text, remark)))
+	    (t->trash_text && text_mentions(t->trash_text, remark)))
 		return;
 	former = t->trash_text;
-	t->trash_text = joined(former && !strstr(remark, former) ? former : NULL, remark);
+	t->trash_text = joined(former && !text_mentions(remark, former) ? former : NULL, remark);
 }
 
 /* The steps of the other tasks name what they delete. */

@@ -167,6 +167,7 @@ static bool outlast_host(struct cluster *c, struct vm *vm, const Hv__TrashReturn
 	if (task_at(vm, TAKE)) {
 		t->rc = HV_OK;
 		free(steal_ptr(t->text));
+		t->codes = 0;
 	}
 	return true;
 }

@@ -95,7 +95,7 @@ void fitness_seen(struct cluster *c, hv_node_id node, const Hv__FitnessSeen *ev)
 		c->freed |= vm->fitness.n_unfit || *seen->obstacle ||
 			    (vm->fitness.disk_places && vm->state == VM_BLOCKED);
 		vm_set_verdict(c, vm, n, seen->withdrawn ? NULL : seen->obstacle,
-			       gate_open(c, GATE_START_FAULTS) ? seen->faults : 0);
+			       gate_open(c, GATE_CODES) ? UNMET_OF(seen) : (struct unmet){0});
 		vm->fitness.disk_places |= seen->disk_places;
 	}
 	tell(c, n, &unfit, SEV_NOTICE, "fit", "unfit");

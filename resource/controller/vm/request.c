@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests: what a client waits for, ended when the VM has arrived where it was asked to, or
  * cannot. */
+#include "proto/phrases.h"
 #include "resource/controller/balance_step.h"
 #include "resource/controller/vm/carry.h"
 #include "resource/controller/fence/fencing.h"
@@ -81,7 +82,7 @@ static void end_with_reason(struct cluster *c, struct vm *vm, enum hv_rc rc)
 static void settle_start(struct cluster *c, struct vm *vm)
 {
 	const char *text = vm->reason.text;
-	bool warns = text && strncmp(text, HV_WARNING, strlen(HV_WARNING)) == 0;
+	bool warns = !gate_open(c, GATE_CODES) && phrases_begins_with_warning(text);
 
 	if (vm->state == VM_RUNNING || vm->state == VM_PAUSED)
 		request_end(c, vm, HV_OK, warns ? text : NULL);

@@ -29,6 +29,8 @@ void save_result(struct cluster *c, struct vm *vm, const struct operation *op,
 	struct why why = WHY(SAVE_FAILED, .subject = node_name(c, vm->node), .text = res->text);
 
 	if (op->rc == HV_OK && vm->saved.leftover) {
+		if (asked == REQ_SAVE)
+			op_note(c, request_of(c, vm), result_codes(res));
 		save_succeeded(c, vm, asked == REQ_SAVE, res->text);
 		return;
 	}

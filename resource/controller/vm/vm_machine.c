@@ -20,6 +20,7 @@
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/overlay_list.h"
+#include "resource/state/snapshot_vms.h"
 
 #include <stdio.h>
 
@@ -120,20 +121,15 @@ void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 		c->freed = true;
 }
 
-static bool same_text(const char *a, const char *b)
-{
-	return strcmp(a ? a : "", b ? b : "") == 0;
-}
-
 void vm_reason(struct cluster *c, struct vm *vm, struct why why)
 {
-	const struct reason *r = &vm->reason;
+	enum reason_news news = reason_renew(c, &vm->reason, why);
 
-	if (r->code == why.code && r->number == why.number && same_text(r->subject, why.subject) &&
-	    same_text(r->text, why.text))
-		return;
-	reason_copy(&vm->reason, why, c->now_us);
-	vm_touch(c, vm);
+	/* Touched VMs are looked at again, which a sentence must not cause. */
+	if (news == REASON_IS_NEW)
+		vm_touch(c, vm);
+	else if (news == REASON_IS_REWORDED)
+		snapshot_vm_changed(c, vm);
 }
 
 uint64_t backoff_us(uint64_t base, uint64_t max, uint32_t times)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What an executor answered. `observed` is believed first, the result code second. */
+#include "proto/phrases.h"
 #include "resource/controller/vm/carry.h"
 #include "resource/controller/vm/guest_health.h"
 #include "resource/controller/fence/lock_wait.h"
@@ -46,9 +47,10 @@ static void count_attempt(struct vm *vm)
 		vm->attempts++;
 }
 
-static bool is_warning(const char *text)
+static bool is_warning(const struct cluster *c, const Hv__OpResult *res)
 {
-	return strncmp(text, HV_WARNING, strlen(HV_WARNING)) == 0;
+	return codes_at_level(c, res->codes) & CODE_KNOWN ? res->codes & CODE_WARNS
+							  : phrases_begins_with_warning(res->text);
 }
 
 /*
@@ -56,26 +58,30 @@ static bool is_warning(const char *text)
  * vm_reason() compares texts, and older hosts lack this one. So only the reasons of a placement get
  * it: no later vm_reason() names one of them.
  */
-static struct why why_started(const struct cluster *c, const struct vm *vm, const char *text)
+static struct why why_started(const struct cluster *c, const struct vm *vm, const Hv__OpResult *res)
 {
 	struct why why = why_same(&vm->reason);
 	bool placed = why.code == REASON_PLACED || why.code == REASON_RECOVERED;
 
-	if (placed && vm->state == VM_STARTING && is_warning(text) && !gate_open(c, GATE_ALL_KEPT))
-		why.text = text;
+	if (placed && vm->state == VM_STARTING && is_warning(c, res) &&
+	    !gate_open(c, GATE_ALL_KEPT))
+		why.text = res->text;
 	return why;
 }
 
 /* The VM runs, but without something that it had. */
-static void tell_warning(struct cluster *c, struct vm *vm, const char *text)
+static void tell_warning(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
 {
-	const struct operation *req = op_get(c, vm->request);
+	struct operation *req = op_get(c, vm->request);
 
-	if (!is_warning(text) || !gate_open(c, GATE_ALL_KEPT))
+	if (!is_warning(c, res) || !gate_open(c, GATE_ALL_KEPT))
 		return;
-	journal(c, SEV_WARNING, "vm", vm->name, "start", "warning", text + strlen(HV_WARNING));
-	if (req && op_request(req) == REQ_START && vm->state == VM_RUNNING)
-		request_end(c, vm, HV_OK, text);
+	journal(c, SEV_WARNING, "vm", vm->name, "start", "warning",
+		phrases_after_warning(res->text));
+	if (!req || op_request(req) != REQ_START || vm->state != VM_RUNNING)
+		return;
+	op_note(c, req, CODE_WARNS);
+	request_end(c, vm, HV_OK, res->text);
 }
 
 static void start_result(struct cluster *c, struct vm *vm, const struct operation *op,
@@ -87,8 +93,8 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 	if (is_restored(vm, op, res)) {
 		bool resumes = vm->intent == INTENT_STARTED && !op->cancel;
 
-		vm_move(c, vm, resumes ? VM_RESUMING : VM_STOPPING, why_started(c, vm, res->text));
-		tell_warning(c, vm, res->text);
+		vm_move(c, vm, resumes ? VM_RESUMING : VM_STOPPING, why_started(c, vm, res));
+		tell_warning(c, vm, res);
 		return;
 	}
 	switch (res->observed) {
@@ -96,8 +102,8 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 		/* The guest may end before a verdict has the models, and would then take any device. */
 		if (*res->device_models && gate_open(c, GATE_START_MODELS))
 			vm_set_devices(c, vm, res->device_models);
-		vm_running(c, vm, why_started(c, vm, res->text));
-		tell_warning(c, vm, res->text);
+		vm_running(c, vm, why_started(c, vm, res));
+		tell_warning(c, vm, res);
 		return;
 	case HV__OBSERVED__OBSERVED_ABSENT:
 		if (op->cancel && res->rc == HV_CANCELLED) {

@@ -88,7 +88,7 @@ Hv__LunReply *lun_use(const struct opening *o, const char *file, bool qcow2, boo
 static void refuse(struct opening *o, uint32_t rc, const char *file, const char *why)
 {
 	o->rc = rc == HV_BUSY ? HV_BUSY : HV_IO;
-	if (strstr(why, file))
+	if (text_mentions(why, file))
 		snprintf(o->why, sizeof(o->why), "%s", why);
 	else
 		snprintf(o->why, sizeof(o->why), "%s cannot be opened: %s", file, why);
