@@ -79,9 +79,9 @@ static enum hv_rc fail_no_daemon(struct cli *cli)
 	if (in_no_cluster())
 		return cli_fail(
 		    cli, HV_NO_DAEMON,
-		    "hvcluster init, for a new cluster; for one that exists the command "
-		    "that 'hvcluster token' prints there",
-		    "this host is in no cluster");
+		    CMD("hvcluster init") ", for a new cluster; for one that exists the command "
+					  "that " QUOTED_CMD("hvcluster token") " prints there",
+							     "this host is in no cluster");
 	return cli_fail(cli, HV_NO_DAEMON,
 			"systemctl start clusterd, or look why it ended: journalctl -u clusterd",
 			"clusterd is not running on this host%s%s", *why ? ": " : "", why);
@@ -94,7 +94,7 @@ static enum hv_rc fail_harmless(struct cli *cli, enum client_result result)
 	case CLIENT_NO_DAEMON:
 		return fail_no_daemon(cli);
 	case CLIENT_DENIED:
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
+		return cli_fail(cli, HV_NOT_PERMITTED, SAME_COMMAND " as root",
 				"clusterd talks to root only");
 	case CLIENT_IMPOSTOR:
 		return cli_fail(cli, HV_NOT_PERMITTED, "ss -xlp, to see which program it is",
@@ -104,25 +104,28 @@ static enum hv_rc fail_harmless(struct cli *cli, enum client_result result)
 				"end some of them (pgrep -af hvcluster), or ask another host",
 				"clusterd on this host has as many clients as it can serve");
 	case CLIENT_HUNG:
-		return cli_fail(cli, HV_TIMEOUT, "systemctl status clusterd",
-				"clusterd is there, but does not take connections");
+		return cli_fail(cli, HV_TIMEOUT,
+				SHELL_CMD("systemctl status clusterd"),
+					  "clusterd is there, but does not take connections");
 	case CLIENT_TOO_LARGE:
 		return cli_fail(cli, HV_TOO_LARGE, NULL,
 				"the request is larger than a message may be (%u bytes)",
 				HV_IPC_MAX);
 	case CLIENT_TROUBLE:
-		return cli_fail(cli, HV_FAILED, "journalctl -u clusterd",
-				"clusterd cannot be asked: %s", strerror(errno));
+		return cli_fail(cli, HV_FAILED,
+				SHELL_CMD("journalctl -u clusterd"), "clusterd cannot be asked: %s",
+					  strerror(errno));
 	case CLIENT_LOST:
-		return cli_fail(cli, HV_TRY_AGAIN, "the same command again",
+		return cli_fail(cli, HV_TRY_AGAIN, SAME_COMMAND " again",
 				"clusterd ended before it answered");
 	case CLIENT_SILENT:
-		return cli_fail(cli, HV_TIMEOUT, "systemctl status clusterd",
-				"clusterd does not answer");
+		return cli_fail(cli, HV_TIMEOUT,
+				SHELL_CMD("systemctl status clusterd"), "clusterd does not answer");
 	case CLIENT_GARBLED:
-		return cli_fail(cli, HV_PROTOCOL,
-				"hvcluster --version, and compare with 'clusterd --version'",
-				"clusterd's answer is not understood");
+		return cli_fail(
+		    cli, HV_PROTOCOL,
+		    CMD("hvcluster --version") ", and compare with 'clusterd --version'",
+			"clusterd's answer is not understood");
 	case CLIENT_ANSWERED:
 		break;
 	}
@@ -151,16 +154,18 @@ static enum hv_rc check_response(struct cli *cli, const Hv__ControlResponse *res
 {
 	_cleanup_free_ char *usual = usual_hint(cli, response->rc);
 	_cleanup_free_ char *near = response->rc == HV_NOT_FOUND ? near_hint(cli) : NULL;
+	_cleanup_free_ char *text = wording_text(response->wording, response->text);
+	_cleanup_free_ char *hint = wording_hint(response->wording, response->hint);
 
 	format_set_now(response->wall_ms);
 	if (response->rc == HV_NOT_FOUND || response->rc == HV_REFUSED)
 		show_stale(cli, response);
 	if (response->rc != HV_OK)
 		return cli_fail(cli, (enum hv_rc)response->rc,
-				near		  ? near
-				: *response->hint ? response->hint
-						  : usual,
-				"%s", *response->text ? response->text : hv_rc_text(response->rc));
+				near	? near
+				: *hint ? hint
+					: usual,
+				AS_WORDED, *text ? text : hv_rc_text(response->rc));
 	if ((int)response->body_case != expected)
 		return fail_harmless(cli, CLIENT_GARBLED);
 	return HV_OK;

@@ -30,9 +30,10 @@ void response_freep(Hv__ControlResponse **response)
 
 /* ---------------------------------------------------------------- saying what went wrong */
 
-static void error_as_json(struct cli *cli, enum hv_rc rc, const char *text, const char *hint)
+static void error_as_json(struct cli *cli, enum hv_rc rc, const char *plain, const char *text,
+			  const char *hint)
 {
-	json_t *object = document_of_error(rc, text, hint);
+	json_t *object = document_of_error(rc, plain, hint);
 
 	fault_describe(cli, json_object_get(object, "error"), text, hint);
 	if (cli->json_extra)
@@ -51,13 +52,16 @@ static const char *best_hint(const struct cli *cli, enum hv_rc rc, const char *h
 
 enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char *fmt, ...)
 {
-	_cleanup_free_ char *raw = NULL, *text = NULL,
-			    *clean_hint = format_clean(best_hint(cli, rc, hint), false);
+	_cleanup_free_ char *worded = NULL, *raw = NULL, *text = NULL;
+	_cleanup_free_ char *ways = fault_trusted(cli, best_hint(cli, rc, hint));
+	_cleanup_free_ char *raw_hint = wording_plain(ways),
+			    *clean_hint = format_clean(raw_hint, false);
 	va_list ap;
 
 	va_start(ap, fmt);
-	raw = hv_xvasprintf(fmt, ap);
+	worded = wording_vformat(fmt, ap);
 	va_end(ap);
+	raw = wording_plain(worded);
 	text = format_clean(raw, true);
 	fflush(cli->out.file); /* so that the error stands behind the output */
 	out_text(&cli->err, RED, "hvcluster:");
@@ -65,9 +69,9 @@ enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char
 	if (*clean_hint)
 		fprintf(cli->err.file, "  try: %s\n", clean_hint);
 	if (cli->caller && cli->caller->failed)
-		cli->caller->failed(cli->caller->user, rc, text, clean_hint);
+		cli->caller->failed(cli->caller->user, rc, text, ways);
 	if (cli->options.json)
-		error_as_json(cli, rc, text, clean_hint);
+		error_as_json(cli, rc, text, worded, ways);
 	return rc;
 }
 
@@ -78,7 +82,7 @@ enum hv_rc cli_check_name(struct cli *cli, const char *what, const char *name)
 	return cli_fail(cli, HV_BAD_INPUT,
 			"letters a-z and A-Z, digits, '.', '_' and '-', the first a letter or "
 			"digit, 63 at most",
-			"'%.80s' is not the name of a %s", name, what);
+			SUBJECT_CUT(80) " is not the name of a %s", name, what);
 }
 
 enum hv_rc cli_node(struct cli *cli, size_t i, const char *option, const char **ret)
@@ -87,8 +91,8 @@ enum hv_rc cli_node(struct cli *cli, size_t i, const char *option, const char **
 	const char *node = option ? option : word;
 
 	if (option && word && strcmp(option, word) != 0)
-		return cli_fail(cli, HV_USAGE, "one of them", "which host is meant, %s or %s?",
-				word, option);
+		return cli_fail(cli, HV_USAGE, "one of them",
+				"which host is meant, " TYPED("%s") " or %s?", word, option);
 	*ret = node;
 	return node ? cli_check_name(cli, "host", node) : HV_OK;
 }
@@ -107,9 +111,12 @@ static enum hv_rc set_colours(struct cli *cli)
 		out_init(&cli->err, cli->err.file, (enum colour_when)i);
 		return HV_OK;
 	}
-	return given ? cli_fail(cli, HV_USAGE, "--color auto, --color always or --color never",
-				"there is no --color '%s'", given)
-		     : HV_OK;
+	return given
+	    ? cli_fail(cli, HV_USAGE,
+		       OPT("--color") " auto, " OPT("--color") " always "
+				      "or " OPT("--color") " never",
+						"there is no " OPT("--color") " " SUBJECT, given)
+		       : HV_OK;
 }
 
 static enum hv_rc unknown_command(struct cli *cli, const char *const *words, size_t n)
@@ -132,7 +139,7 @@ static enum hv_rc unknown_command(struct cli *cli, const char *const *words, siz
 	if (group)
 		return cli_fail(cli, HV_USAGE, hint, "there is no command '%s %s'", words[0],
 				words[1]);
-	return cli_fail(cli, HV_USAGE, hint, "there is no command '%s'", words[0]);
+	return cli_fail(cli, HV_USAGE, hint, "there is no command " SUBJECT, words[0]);
 }
 
 /* Checks the number of words after the command's own. */
@@ -142,15 +149,15 @@ static enum hv_rc check_args(struct cli *cli, const struct command *c)
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster help %s", title);
 
 	if (cli->n_args < c->min_args)
-		return cli_fail(cli, HV_USAGE, hint, "'%s' needs %s", title, c->words);
+		return cli_fail(cli, HV_USAGE, hint, SUBJECT " needs %s", title, c->words);
 	if (cli->n_args > c->max_args && c->max_args >= CLI_ARGS_MAX - 1)
 		return cli_fail(cli, HV_USAGE,
 				c->too_many_hint ? c->too_many_hint
-						 : "the same command again for the rest",
-				"'%s' takes at most %u words at a time, and has got %zu", title,
+						 : SAME_COMMAND " again for the rest",
+				SUBJECT " takes at most %u words at a time, and has got %zu", title,
 				c->max_args, cli->n_args);
 	if (cli->n_args > c->max_args)
-		return cli_fail(cli, HV_USAGE, hint, "'%s' does not take '%s'", title,
+		return cli_fail(cli, HV_USAGE, hint, SUBJECT " does not take " SUBJECT, title,
 				strstr(cli->args[c->max_args], "://") ? "URL"
 								      : cli->args[c->max_args]);
 	return HV_OK;
@@ -205,15 +212,17 @@ static enum hv_rc read_waiting(struct cli *cli, const char *hint)
 	struct options *o = &cli->options;
 
 	if (o->no_wait && (o->wait || c->waits))
-		return cli_fail(cli, HV_USAGE, hint, "--no-wait does not go with %s",
-				c->waits ? "this command, which always waits" : "--wait");
+		return cli_fail(cli, HV_USAGE, hint,
+				OPT("--no-wait") " does not go with %s",
+				    c->waits ? "this command, which always waits" : "--wait");
 	o->wait =
 	    o->wait || c->waits || (c->waits_by_default && !o->no_wait) || waits_by_default(cli);
 	if (o->given[OPT_GRACE_TIMEOUT] && !o->given[OPT_GRACE])
 		return take_timeout_as_grace(cli);
 	if ((o->given[OPT_TIMEOUT] || o->given[OPT_GRACE_TIMEOUT]) &&
 	    options_have(c->options, OPT_WAIT) && !o->wait)
-		return cli_fail(cli, HV_USAGE, hint, "--timeout says how long to --wait");
+		return cli_fail(cli, HV_USAGE, hint,
+				OPT("--timeout") " says how long to " OPT("--wait"));
 	return HV_OK;
 }
 
@@ -239,9 +248,9 @@ static enum hv_rc refuse_option(struct cli *cli, const struct command *c, const 
 		return refuse_as_other(cli, HV_USAGE, c);
 	if (typed && key_near(c->keys, typed + strspn(typed, "-"), &key))
 		return cli_fail(cli, HV_USAGE, hint,
-				"there is no option '%.80s' here, but there is %s=%s", typed,
-				key.name, key.form);
-	return cli_fail(cli, HV_USAGE, hint, "%s", why);
+				"there is no option " SUBJECT_CUT(80) " here, but there is %s=%s",
+								  typed, key.name, key.form);
+	return cli_fail(cli, HV_USAGE, hint, AS_WORDED, why);
 }
 
 static enum hv_rc check_and_run(struct cli *cli, const char *hint)
@@ -292,7 +301,7 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 	if (rc != HV_OK && cli->options.no_such)
 		return refuse_option(cli, c, typed, (size_t)argc - 1, why);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, hint, "%s", why);
+		return cli_fail(cli, rc, hint, AS_WORDED, why);
 	rc = set_colours(cli);
 	if (rc != HV_OK)
 		return rc;
@@ -353,7 +362,7 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 		return complete(cli, argc - 2, argv + 2);
 	rc = options_parse(&cli->options, NULL, NULL, argc, argv, words, &n, &why);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, "hvcluster help", "%s", why);
+		return cli_fail(cli, rc, "hvcluster help", AS_WORDED, why);
 	rc = set_colours(cli);
 	if (rc != HV_OK)
 		return rc;
@@ -405,6 +414,8 @@ int cli_execute(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc)
 	FILE *out = cli->out.file;
 	enum hv_rc rc;
 
+	for (int i = 1; i < argc; i++)
+		cli->typed_marks = cli->typed_marks || wording_has_marks(argv[i]);
 	client_init(&cli->client);
 	out_init(&cli->out, out, COLOUR_AUTO);
 	out_init(&cli->err, cli->err.file, COLOUR_AUTO);

@@ -53,6 +53,8 @@ struct variant {
 	struct request_kind sends;
 };
 
+#define NO_TERMINAL TERMINAL_ONLY("there is no terminal to ask on; ")
+
 #define VM_KEYS ":vm"
 #define CLUSTER_KEYS ":cluster"
 
@@ -114,6 +116,7 @@ struct cli {
 	size_t document_flags;
 	uint64_t sent_ms; /* when several operations were begun that share one --timeout; else 0 */
 	bool agreed;	  /* a person has answered the question of confirm.h with yes */
+	bool typed_marks; /* a word has a mark of proto/wording.h, so no hint's marks count */
 	int exit_status;  /* not 0: replaces that of the command's result */
 };
 
@@ -127,7 +130,7 @@ int cli_execute(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc);
 
 /*
  * Reports the cause and the next step (`hint` may be NULL or ""), with --json as {"error": ...}.
- * Returns `rc`.
+ * `hint` and `fmt` may be worded (proto/wording.h). Returns `rc`.
  */
 enum hv_rc cli_fail(struct cli *cli, enum hv_rc rc, const char *hint, const char *fmt, ...)
     _printf_(4, 5);
@@ -284,6 +287,7 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv);
 #define VM_ASK(...)
 #define NODE_ASK(...)
 #include "cli/parse/command_rows.h"
+#include "proto/wording.h"
 #undef COMMAND
 #undef DESTROYS
 #undef LIST

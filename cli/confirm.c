@@ -69,7 +69,7 @@ static enum hv_rc check_names(struct cli *cli, const Hv__VmListResponse *asked)
 		int order = strcmp(asked->vms[i]->name, now->vms[k]->name);
 
 		if (!order && strcmp(asked->vms[i]->uuid, now->vms[k]->uuid) != 0)
-			return cli_fail(cli, HV_REFUSED, "the same command again",
+			return cli_fail(cli, HV_REFUSED, SAME_COMMAND " again",
 					"another VM has got the name %s since the question; "
 					"nothing was changed",
 					now->vms[k]->name);
@@ -102,8 +102,8 @@ enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss)
 		return confirm_ask(cli, loss);
 	text = steal_ptr(loss->text);
 	hv_text_flatten(text);
-	return cli_fail(cli, HV_USAGE, "the same command with --yes",
-			"there is no terminal to ask on; nothing was changed. %s", text);
+	return cli_fail(cli, HV_USAGE,
+			SAME_WITH("--yes"), NO_TERMINAL "nothing was changed. %s", text);
 }
 
 enum hv_rc confirm_loss(struct cli *cli)

@@ -68,6 +68,8 @@ static enum hv_rc collect(struct host_replies *replies, uint64_t deadline_ms)
 
 static void open_envelope(struct host_reply *r, const struct query_kind *kind, bool late)
 {
+	_cleanup_free_ char *hint = NULL;
+
 	if (!r->envelope) {
 		r->envelope = MESSAGE_NEW(query_reply);
 		r->envelope->rc = late ? HV_TIMEOUT : HV_UNCERTAIN;
@@ -80,6 +82,8 @@ static void open_envelope(struct host_reply *r, const struct query_kind *kind, b
 	if (r->rc == HV_OK && !r->body)
 		r->rc = HV_PROTOCOL;
 	r->text = *r->envelope->text ? r->envelope->text : hv_rc_text(r->rc);
+	hint = wording_hint(r->envelope->wording, r->envelope->hint);
+	message_set(&r->envelope->hint, hint);
 	r->hint = *r->envelope->hint ? r->envelope->hint : "hvcluster status";
 }
 
@@ -148,9 +152,11 @@ enum hv_rc cli_query_one(struct cli *cli, const struct host_query *query, struct
 enum hv_rc cli_query_report(struct cli *cli, const struct host_replies *replies)
 {
 	const struct host_reply *r = &replies->at[0];
+	_cleanup_free_ char *text = NULL;
 
-	if (replies->count)
-		return cli_fail(cli, r->rc, r->hint, "%s", r->text);
-	return cli_check_answer(cli, replies->result, replies->response,
-				HV__CONTROL_RESPONSE__BODY_QUERY);
+	if (!replies->count)
+		return cli_check_answer(cli, replies->result, replies->response,
+					HV__CONTROL_RESPONSE__BODY_QUERY);
+	text = wording_text(r->envelope ? r->envelope->wording : NULL, r->text);
+	return cli_fail(cli, r->rc, r->hint, AS_WORDED, text);
 }

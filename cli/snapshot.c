@@ -6,14 +6,14 @@
 #include <string.h>
 #include <sys/prctl.h>
 
-struct part {
+struct snapshot_part {
 	uint8_t *data;
 	size_t len;
 	uint32_t total; /* parts of the snapshot */
 };
 
 static enum hv_rc fetch_part(struct cli *cli, uint32_t number, struct snapshot *s,
-			     struct part *part)
+			     struct snapshot_part *part)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__SnapshotRequest query = HV__SNAPSHOT_REQUEST__INIT;
@@ -47,7 +47,7 @@ static enum hv_rc fetch_part(struct cli *cli, uint32_t number, struct snapshot *
 enum hv_rc snapshot_fetch(struct cli *cli, struct snapshot *ret)
 {
 	const char *why = "the cluster runs a later release than this program";
-	struct part part = {0};
+	struct snapshot_part part = {0};
 	struct image *image;
 	enum hv_rc rc;
 

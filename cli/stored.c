@@ -15,7 +15,7 @@ enum hv_rc stored_check_options(struct cli *cli)
 	for (const enum option_id *id = cli->command->options; *id != N_OPTIONS; id++)
 		if (*id != OPT_JSON && cli->options.given[*id])
 			return HV_OK;
-	return cli_fail(cli, HV_USAGE, hint, "'%s' needs an option that says what to change",
+	return cli_fail(cli, HV_USAGE, hint, SUBJECT " needs an option that says what to change",
 			title);
 }
 

@@ -166,3 +166,11 @@ void sieve_sentence(const struct sieve *s, char **text)
 		at += len ? len : 1;
 	}
 }
+
+void sieve_wording(const struct sieve *s, Hv__Wording *w)
+{
+	for (size_t i = 0; w && i < w->n_text; i++)
+		sieve_sentence(s, &w->text[i]->text);
+	for (size_t i = 0; w && i < w->n_hint; i++)
+		sieve_sentence(s, &w->hint[i]->text);
+}

@@ -9,6 +9,7 @@
 #define HV_PROTO_SIEVE_H
 
 #include "base/base.h"
+#include "proto/wording.pb-c.h"
 
 #include <protobuf-c/protobuf-c.h>
 
@@ -32,5 +33,7 @@ struct sieve {
 bool sieve_message(const struct sieve *s, ProtobufCMessage *m);
 /* `text` is a message's field. */
 void sieve_sentence(const struct sieve *s, char **text);
+/* The same for each part. `w` may be NULL. */
+void sieve_wording(const struct sieve *s, Hv__Wording *w);
 
 #endif

@@ -256,7 +256,7 @@ static const char *get_storage(struct cluster *c, struct record_reader *r, struc
 /* ---- decode: the whole */
 
 /* In this order: what is spoken of is there. */
-static const struct part {
+static const struct state_part {
 	uint32_t number;
 	size_t most;
 	const char *(*get)(struct cluster *c, struct record_reader *r, struct record_bytes in);
@@ -310,7 +310,7 @@ uint32_t brain_image_level(const struct image *image)
 }
 
 static const char *get_part(struct cluster *c, struct record_reader *r, struct record_bytes in,
-			    const struct part *part)
+			    const struct state_part *part)
 {
 	struct record_tag tag;
 	const char *why = NULL;

@@ -6,11 +6,11 @@
 #include "base/text.h"
 #include "cli/parse/commands.h"
 #include "cli/apply/field.h"
-#include "cli/output/fault.h"
 #include "cli/parse/option_rows.h"
 
 #define PROGRAM "hvcluster "
 #define SAME "the same command"
+#define SAME_REQUEST "the same request"
 
 static const struct parameter *parameter_of_option(const struct parameters *all, const char *option)
 {
@@ -48,6 +48,15 @@ static char *spelling_of(const struct route *route, const char *option)
 	return p ? hv_xasprintf("%s%s", p->name, p->shape == SHAPE_FLAG ? "=true" : "") : NULL;
 }
 
+/* The length of another command, or of a quoted word, that begins here. */
+static size_t foreign_len(const char *at, bool begins_word)
+{
+	if (begins_word && *at == '\'' && strchr(at + 1, '\''))
+		return (size_t)(strchr(at + 1, '\'') + 1 - at);
+	return begins_word && text_starts(at, PROGRAM) ? strcspn(at, ";,") : 0;
+}
+
+/* Changes only the spelling. The cause of a failed operation is a host's sentence, and has no parts. */
 static json_t *with_parameters(const struct route *route, const char *sentence)
 {
 	_cleanup_buffer_ struct buffer out = {0};
@@ -55,22 +64,63 @@ static json_t *with_parameters(const struct route *route, const char *sentence)
 	buffer_add(&out, "", 0);
 	for (const char *at = sentence; *at;) {
 		bool begins_word = at == sentence || strchr(" (", at[-1]);
-		size_t len = fault_option_len(at, begins_word);
+		size_t len = begins_word && text_starts(at, "--")
+				 ? strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789-")
+				 : 0;
 		_cleanup_free_ char *option = len ? hv_xstrndup(at + 2, len - 2) : NULL;
 		_cleanup_free_ char *word = option ? spelling_of(route, option) : NULL;
 
 		if (text_starts(at, SAME)) {
-			word = hv_xstrdup("the same request");
+			word = hv_xstrdup(SAME_REQUEST);
 			len = strlen(SAME);
 		}
 		if (!word)
-			len = fault_foreign_len(at, begins_word)
-				  ? fault_foreign_len(at, begins_word)
-				  : 1;
+			len = foreign_len(at, begins_word) ? foreign_len(at, begins_word) : 1;
 		buffer_add(&out, word ? word : at, word ? strlen(word) : len);
 		at += len;
 	}
 	return json_text(out.data);
+}
+
+/* ---- declared parts (cli/output/parts.h) */
+
+/* An option that the route lacks stays as words. */
+static void translate_part(const struct route *route, json_t *part)
+{
+	const char *option = text_at(part, "option");
+	_cleanup_free_ char *word = *option ? spelling_of(route, option + 2) : NULL;
+
+	if (is_at(part, "kind", "same"))
+		json_object_set_new(part, "text", json_string(SAME_REQUEST));
+	if (word) {
+		json_object_set_new(
+		    part, "text",
+		    json_sprintf("%s%s", word, text_at(part, "text") + strlen(option)));
+		json_object_set_new(part, "option", json_stringn(word, strcspn(word, "=")));
+	} else if (*option) {
+		json_object_set_new(part, "kind", json_string("words"));
+		json_object_del(part, "option");
+	}
+}
+
+/* Adds the text of the holder's parts to `text`. */
+static void translate_parts(const struct route *route, json_t *holder, struct buffer *text)
+{
+	json_t *parts = json_object_get(holder, "parts");
+
+	for (size_t i = 0; i < json_array_size(parts); i++) {
+		translate_part(route, json_array_get(parts, i));
+		buffer_printf(text, "%s", text_at(json_array_get(parts, i), "text"));
+	}
+}
+
+/* As the hints of a host of 0.19.0 are. */
+static bool is_undeclared(const json_t *ways)
+{
+	const json_t *parts = json_object_get(json_array_get(ways, 0), "parts");
+
+	return json_array_size(ways) == 1 && json_array_size(parts) == 1 &&
+	       is_at(json_array_get(parts, 0), "kind", "words");
 }
 
 /* ---- whole commands, as in advice.h. Their words need no escapes in a URL. */
@@ -177,15 +227,21 @@ static void name_parameters(const struct route *route, json_t *error)
 
 void hint_translate(const struct route *route, json_t *error)
 {
-	const char *hint = text_at(error, "hint");
-	json_t *request = text_starts(hint, PROGRAM "help ")
+	const json_t *ways = json_object_get(error, "ways");
+	const json_t *first = json_array_get(json_object_get(json_array_get(ways, 0), "parts"), 0);
+	json_t *request = is_at(first, "verb", "help")
 			      ? json_string("GET /v1/openapi.json")
 			      : request_of_advice(json_object_get(error, "advice"));
+	_cleanup_buffer_ struct buffer hint = {0}, cause = {0};
 
 	name_parameters(route, error);
-	if (request || *hint)
-		json_object_set_new(error, "hint",
-				    request ? request : with_parameters(route, hint));
+	for (size_t i = 0; i < json_array_size(ways); i++)
+		translate_parts(route, json_array_get(ways, i), &hint);
+	if (!request && is_undeclared(ways))
+		request = with_parameters(route, hint.data);
+	if (request || hint.len)
+		json_object_set_new(error, "hint", request ? request : json_text(hint.data));
+	translate_parts(route, error, &cause);
 	if (*text_at(error, "text"))
 		json_object_set_new(error, "text", with_parameters(route, text_at(error, "text")));
 }

@@ -36,6 +36,7 @@ struct caller {
 	char *(*stream_file)(void *user, const char *name, uint64_t *ret_size);
 	void (*passed)(void *user, const struct passage *passage);
 	/* Each error that the command reports, also without --json. */
+	/* `hint` may be worded (proto/wording.h). */
 	void (*failed)(void *user, enum hv_rc rc, const char *text, const char *hint);
 	void *user;
 };

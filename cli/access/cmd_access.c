@@ -22,10 +22,9 @@ static enum hv_rc read_validity(struct cli *cli, uint32_t *ret_s)
 
 	if (!value_is(given, "unlimited") && (!type_read_duration(given, 1000, &seconds, &why) ||
 					      seconds < 1 || seconds > UINT32_MAX))
-		return cli_fail(
-		    cli, HV_BAD_INPUT, "hvcluster help access token add",
-		    "--valid takes a duration such as 12h or 90d, or unlimited, not '%.40s'",
-		    given);
+		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help access token add",
+				OPT("--valid") " takes a duration such as 12h or 90d, or "
+					       "unlimited, not " SUBJECT_CUT(40), given);
 	*ret_s = (uint32_t)seconds;
 	return HV_OK;
 }
@@ -107,8 +106,9 @@ enum hv_rc cmd_access_token_set(struct cli *cli)
 	set.sets_valid = cli->options.token_valid != NULL;
 	set.sets_redfish_list = cli->options.redfish_list != NULL;
 	if (rc == HV_OK && !set.sets_valid && !set.sets_redfish_list)
-		return cli_fail(cli, HV_BAD_INPUT, "--valid 90d, to extend the token",
-				"no option says what to change");
+		return cli_fail(cli, HV_BAD_INPUT,
+				OPT("--valid") " 90d, to extend the token",
+				    "no option says what to change");
 	if (rc == HV_OK && set.sets_valid)
 		rc = read_validity(cli, &set.valid_s);
 	if (rc != HV_OK)
@@ -166,7 +166,7 @@ enum hv_rc cmd_access_token_rotate(struct cli *cli)
 	for (size_t i = 0; i < response->access_token_list->n_tokens; i++)
 		if (strcmp(response->access_token_list->tokens[i]->name, cli->args[0]) == 0)
 			return rotate(cli, response->access_token_list->tokens[i]);
-	return cli_fail(cli, HV_NOT_FOUND, LIST_HINT, "there is no token '%s'", cli->args[0]);
+	return cli_fail(cli, HV_NOT_FOUND, LIST_HINT, "there is no token " SUBJECT, cli->args[0]);
 }
 
 enum hv_rc cmd_access_token_remove(struct cli *cli)

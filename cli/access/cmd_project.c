@@ -174,9 +174,10 @@ static void warn_of_excess(struct cli *cli, const Hv__Command *command)
 		warn_of_templates(cli, r->project_list->projects[0]);
 	if (cli->options.quota_snapshot_data && r->project_list->projects[0]->unmeasured_vms)
 		cli_notice(cli, NOTICE_NOT_CHECKED,
-			   "%u of the VMs of project %s are not measured; 'hvcluster project "
-			   "assign' does that",
-			   r->project_list->projects[0]->unmeasured_vms, query.name);
+			   "%u of the VMs of project %s are not "
+			   "measured; " QUOTED_CMD("hvcluster project assign") " does that",
+						   r->project_list->projects[0]->unmeasured_vms,
+						   query.name);
 	if (command->body_case == HV__COMMAND__BODY_PROJECT_ASSIGN)
 		for (size_t i = 0; i < command->project_assign->n_vms; i++)
 			warn_of_unlisted(cli, r->project_list->projects[0],
@@ -214,9 +215,9 @@ static enum hv_rc read_limit(struct cli *cli, const struct amount *a, Hv__Projec
 	else if (!a->in_mib && hv_parse_number(text, 0, UINT32_MAX, &number))
 		*limit = (uint64_t)number;
 	else
-		return cli_fail(cli, HV_BAD_INPUT, HELP, "%s takes %s, or 'unlimited', not '%.40s'",
-				a->option, a->in_mib ? "a size such as 64G" : "a whole number",
-				text);
+		return cli_fail(cli, HV_BAD_INPUT, HELP,
+				"%s takes %s, or 'unlimited', not " SUBJECT_CUT(40), a->option,
+				    a->in_mib ? "a size such as 64G" : "a whole number", text);
 	return HV_OK;
 }
 
@@ -226,8 +227,9 @@ static enum hv_rc read_max_networks(struct cli *cli, Hv__ProjectSet *set)
 
 	if (!hv_parse_number(cli->options.max_networks, 0, NETWORKS_MAX, &number))
 		return cli_fail(cli, HV_BAD_INPUT, HELP,
-				"--max-networks takes a number from 0 to %d, not '%.40s'",
-				NETWORKS_MAX, cli->options.max_networks);
+				OPT("--max-networks") " takes a number from 0 to %d, "
+						      "not " SUBJECT_CUT(40), NETWORKS_MAX,
+									 cli->options.max_networks);
 	MESSAGE_APPEND(set, given, hv_xstrdup("max_networks"));
 	set->max_networks = (uint32_t)number;
 	return HV_OK;
@@ -279,8 +281,8 @@ static enum hv_rc try_values(struct cli *cli, const Hv__ProjectSet *set)
 		}
 	if (exists == set->adds)
 		cli_obstacle(cli, "",
-			     exists ? "there is a project '%s' already"
-				    : "there is no project '%s'",
+			     exists ? "there is a project " SUBJECT " already"
+				    : "there is no project " SUBJECT,
 			     set->name);
 	if (cli->options.nets.count) {
 		wanted.networks = set->networks;

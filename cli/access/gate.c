@@ -128,7 +128,7 @@ static enum hv_rc check_command(struct cli *cli)
 	_cleanup_free_ char *fault = row_fault(cli->caller, quoted, cli->command->by_grant, sends);
 
 	if (!gate_admits(cli->command))
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root on the host",
+		return cli_fail(cli, HV_NOT_PERMITTED, SAME_COMMAND " as root on the host",
 				"%s works on one host's own files, so the API does not run it",
 				quoted);
 	if (fault)
@@ -140,8 +140,8 @@ static enum hv_rc check_command(struct cli *cli)
 				quoted);
 	if (cli->command->run == cmd_vm_edit && cli->n_args < 2)
 		return cli_fail(cli, HV_USAGE,
-				"hvcluster vm show VM --xml, then vm edit VM FILE.xml",
-				"the API starts no editor");
+				CMD("hvcluster vm show VM --xml") ", then vm edit VM FILE.xml",
+				    "the API starts no editor");
 	return needs_grant(cli) ? gate_grants_check(cli) : HV_OK;
 }
 
@@ -216,7 +216,7 @@ static enum hv_rc check_host_path(struct cli *cli, const struct value *v)
 	    (*path != '.' && !path[first] && may_be_name(cli, v, form)))
 		return HV_OK;
 	return cli_fail(cli, HV_BAD_INPUT, "a path that begins with '/'",
-			"'%.80s' is a path on the hosts, so it must be absolute", path);
+			SUBJECT_CUT(80) " is a path on the hosts, so it must be absolute", path);
 }
 
 static void replace(const struct value *v, const char *path, const char *name, int fd)

@@ -179,12 +179,14 @@ static enum hv_rc refuse_viewer(struct cli *cli)
 		HV_OK ||
 	    !r->settings->n_settings || !*r->settings->settings[0]->value)
 		return cli_fail(cli, HV_NOT_PERMITTED,
-				"sudo hvcluster settings set operators=GROUP",
-				"this needs root or the role operator");
-	return cli_fail(cli, HV_NOT_PERMITTED, "sudo adduser USER GROUP",
-			"this needs the role operator, and you are not in the group '%s'; a new "
-			"member has to log in again",
-			r->settings->settings[0]->value);
+				SHELL_CMD("sudo hvcluster settings set operators=GROUP"),
+					  "this needs root or the role operator");
+	return cli_fail(
+	    cli, HV_NOT_PERMITTED,
+	    SHELL_CMD("sudo adduser USER GROUP"),
+		      "this needs the role operator, and you are not in the group " SUBJECT
+		      "; a new member has to log in again",
+		      r->settings->settings[0]->value);
 }
 
 enum hv_rc permitted_check(struct cli *cli)
@@ -205,7 +207,7 @@ enum hv_rc permitted_check_user(struct cli *cli)
 	if (needed <= VIEWER) /* a view begins with its request */
 		return HV_OK;
 	if (needed == ADMIN && !query_kind_has(sends->query, QUERY_GUEST_ADMINS))
-		return cli_fail(cli, HV_NOT_PERMITTED, "the same command as root",
+		return cli_fail(cli, HV_NOT_PERMITTED, SAME_COMMAND " as root",
 				"only root may do this");
 	/* A guest administrator may have no role, and so no status. Then the request itself tells. */
 	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STATUS, &query.base, &r) != HV_OK ||
@@ -213,6 +215,8 @@ enum hv_rc permitted_check_user(struct cli *cli)
 		return HV_OK;
 	if (needed == OPERATOR)
 		return refuse_viewer(cli);
-	return cli_fail(cli, HV_NOT_PERMITTED, "sudo hvcluster settings set guest_admins=GROUP",
-			"only root and the group in the setting guest_admins may do this");
+	return cli_fail(
+	    cli, HV_NOT_PERMITTED,
+	    SHELL_CMD("sudo hvcluster settings set guest_admins=GROUP"),
+		      "only root and the group in the setting guest_admins may do this");
 }

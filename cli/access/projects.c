@@ -22,7 +22,7 @@ static enum hv_rc ask(struct cli *cli, const char *name, bool checks_limits,
 		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_PROJECT_LIST, &query.base, ret);
 	if (rc != HV_OK || (*ret)->project_list->n_projects)
 		return rc;
-	cli_fail(cli, HV_NOT_FOUND, ALL_PROJECTS, "there is no project '%s'", name);
+	cli_fail(cli, HV_NOT_FOUND, ALL_PROJECTS, "there is no project " SUBJECT, name);
 	return HV_NOT_FOUND;
 }
 
@@ -83,8 +83,9 @@ static enum hv_rc choose_own(struct cli *cli, const char *original, struct proje
 	if (!owned)
 		return cli_fail(cli, HV_NOT_PERMITTED, ALL_PROJECTS,
 				"a new VM needs a project that you own, and you own none");
-	return cli_fail(cli, HV_USAGE, "the same command with --project",
-			"the new VM needs one of your projects: %s", names.data);
+	return cli_fail(cli, HV_USAGE,
+			SAME_WITH("--project"), "the new VM needs one of your projects: %s",
+				  names.data);
 }
 
 enum hv_rc project_choose(struct cli *cli, const char *original, struct project_choice *ret)
@@ -109,7 +110,7 @@ enum hv_rc project_choose(struct cli *cli, const char *original, struct project_
 		o->new_storage = ret->project->storages[0];
 	if (!ret->project->n_storages && project_binds_caller(cli))
 		return cli_fail(cli, HV_NOT_PERMITTED, "ask an administrator",
-				"project '%s' has no storage for new VMs", o->project);
+				"project " SUBJECT " has no storage for new VMs", o->project);
 	return HV_OK;
 }
 
@@ -187,9 +188,11 @@ Hv__DiskTotal *project_measure(struct cli *cli, const char *vm, const char *xml,
 	rc = cli_query_one(cli, &query, &hosts);
 	total = rc == HV_OK ? message_copy(hosts.at[0].body) : MESSAGE_NEW(disk_total);
 	if (!total->complete && rc != HV_NOT_FOUND)
-		cli_notice(cli, NOTICE_NOT_CHECKED,
-			   "a disk of %s could not be measured for the quota: run 'hvcluster "
-			   "project assign' for it when its host and storage answer",
-			   vm ? vm : "the VM");
+		cli_notice(
+		    cli, NOTICE_NOT_CHECKED,
+		    "a disk of %s could not be measured for the quota: "
+		    "run " QUOTED_CMD("hvcluster project assign") " for it when its host and "
+								  "storage answer",
+				      vm ? vm : "the VM");
 	return total;
 }

@@ -32,7 +32,7 @@ static const char *or_empty(const char *value)
 
 /* ---- files, in the order in which standard input has them */
 
-enum part { PART_SECRET, PART_HEADERS, PART_CA, N_PARTS };
+enum secret_part { PART_SECRET, PART_HEADERS, PART_CA, N_PARTS };
 
 struct source {
 	const char *what, *path; /* without a path the field stays */
@@ -65,7 +65,7 @@ static enum hv_rc read_source(struct cli *cli, const struct source *s, bool one_
 }
 
 /* Takes one part from the front of `*rest`. */
-static void take_part(const char **rest, enum part part, char **field)
+static void take_part(const char **rest, enum secret_part part, char **field)
 {
 	const char *ca = part == PART_HEADERS ? strstr(*rest, ALERT_CA_BEGIN) : NULL;
 	size_t len = part == PART_SECRET ? strcspn(*rest, "\r\n")
@@ -90,7 +90,7 @@ static enum hv_rc read_sources(struct cli *cli, const struct source sources[N_PA
 	if (from_input > 1)
 		rc = read_source(cli, &(struct source){"input", "-", &input}, false);
 	rest = input;
-	for (enum part part = PART_SECRET; part < N_PARTS && rc == HV_OK; part++) {
+	for (enum secret_part part = PART_SECRET; part < N_PARTS && rc == HV_OK; part++) {
 		const struct source *s = &sources[part];
 
 		if (!s->path)
@@ -174,10 +174,10 @@ static enum hv_rc read_receiver(struct cli *cli, Hv__AlertAdd *add)
 
 	if (mail && (o->url_file || o->headers_file || o->alert_format))
 		return cli_fail(cli, HV_USAGE, HINT,
-				"--url-file, --headers-file and --format are for a webhook");
+				OPT("--url-file") ", " OPT("--headers-file") " and " OPT("--format") " are for a webhook");
 	if (!mail && (o->server || o->tls || o->to || o->from || o->user || o->password_file))
 		return cli_fail(cli, HV_USAGE, HINT,
-				"a server, --tls, addresses and a login are for mail");
+				"a server, " OPT("--tls") ", addresses and a login are for mail");
 	take_options(o, add);
 	if (mail)
 		*secret = (struct source){"password", o->password_file, &add->password};
@@ -292,10 +292,11 @@ enum hv_rc cmd_alert_add(struct cli *cli)
 	if (is(kind, "webhook") && cli->n_args > 1)
 		return cli_fail(
 		    cli, HV_USAGE, "hvcluster alert add webhook",
-		    "a webhook's URL is a secret: type it when asked, or use --url-file");
+		    "a webhook's URL is a secret: type it when asked, or use " OPT("--url-file"));
 	if (is(kind, "mail") && !cli->options.server)
-		return cli_fail(cli, HV_USAGE, "the same command with --server mail.example.org",
-				"mail needs an SMTP server");
+		return cli_fail(cli, HV_USAGE,
+				SAME_WITH("--server") " mail.example.org",
+					  "mail needs an SMTP server");
 	add->kind = hv_xstrdup(kind);
 	add->name = hv_xstrdup(cli->options.name ? cli->options.name : kind);
 	add->min_severity = hv_xstrdup("notice");

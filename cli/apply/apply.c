@@ -15,6 +15,7 @@
 #include "cli/pause.h"
 #include "cli/trash/trash.h"
 #include "cli/parse/values.h"
+#include "cli/output/parts.h"
 
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -39,10 +40,11 @@ static enum hv_rc read_wish(struct cli *cli, json_t **ret)
 	why = yaml_read(text, len, &tree);
 	if (why)
 		return cli_fail(cli, HV_BAD_INPUT, "correct that line",
-				"%s, %s; nothing was changed", file, why);
+				TYPED("%s") ", %s; nothing was changed", file, why);
 	if (!json_object_size(tree.root))
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster export, to see such a file",
-				"%s is empty; nothing was changed", file);
+		return cli_fail(cli, HV_BAD_INPUT,
+				CMD("hvcluster export") ", to see such a file",
+				    TYPED("%s") " is empty; nothing was changed", file);
 	return wish_read(cli, file, &tree, ret);
 }
 
@@ -55,8 +57,9 @@ static enum hv_rc narrow_wish(struct cli *cli, json_t *wish)
 
 	if (!section || (name && !json_object_get(section, name)))
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster help apply",
-				"the file has no %s '%.80s'", section ? kind->noun : "section",
-				section ? name : cli->args[1]);
+				"the file has no %s " SUBJECT_CUT(80),
+								  section ? kind->noun : "section",
+								  section ? name : cli->args[1]);
 	if (name)
 		json_object_set_new(wish, kind->name,
 				    json_pack("{sO}", name, json_object_get(section, name)));
@@ -82,15 +85,15 @@ static enum hv_rc check_pruning(struct present *p, const json_t *wish)
 			    json_string_value(name));
 	if (!json_object_get(wish, "cluster"))
 		return cli_fail(p->cli, HV_REFUSED, hint,
-				"--prune needs a file that names its cluster");
+				OPT("--prune") " needs a file that names its cluster");
 	if (!json_equal(json_object_get(wish, "cluster"), name))
-		return cli_fail(
-		    p->cli, HV_REFUSED, hint,
-		    "the file is for cluster %.64s, and this is %s, so --prune is refused",
-		    text_at(wish, "cluster"), json_string_value(name));
+		return cli_fail(p->cli, HV_REFUSED, hint,
+				"the file is for cluster %.64s, and this is %s, "
+				"so " OPT("--prune") " is refused", text_at(wish, "cluster"),
+					  json_string_value(name));
 	if (!objects)
 		return cli_fail(p->cli, HV_REFUSED, "the remove commands, to empty the cluster",
-				"the file is empty of objects, so --prune is refused");
+				"the file is empty of objects, so " OPT("--prune") " is refused");
 	return HV_OK;
 }
 
@@ -185,6 +188,7 @@ static enum hv_rc fail_step(struct plan *plan, size_t i, enum hv_rc rc, const js
 {
 	const json_t *error = json_object_get(document, "error");
 	const struct step *step = plan->steps[i];
+	_cleanup_free_ char *hint = parts_hint_of(error);
 
 	plan->steps[i]->result = "failed";
 	note_progress(plan, i, i > 0);
@@ -192,9 +196,8 @@ static enum hv_rc fail_step(struct plan *plan, size_t i, enum hv_rc rc, const js
 		cli_notice(plan->cli, NOTICE_PARTLY_DONE,
 			   "%zu of %zu steps are done; once the cause is removed, apply again", i,
 			   plan->count);
-	return cli_fail(plan->cli, rc, text_at(error, "hint"), "%s %s: '%s' has failed: %s",
-			step->kind->noun, step->name, step->title,
-			error ? text_at(error, "text") : hv_rc_text(rc));
+	return cli_fail(plan->cli, rc, hint, "%s %s: '%s' has failed: %s", step->kind->noun,
+			step->name, step->title, error ? text_at(error, "text") : hv_rc_text(rc));
 }
 
 /* A refusal is reported before its steps are known, so they are added to its waiting document. */
@@ -293,7 +296,7 @@ enum hv_rc cmd_apply(struct cli *cli)
 	present_init(&present, cli, true);
 	if (cli->options.delete_disks && !cli->options.prune)
 		return cli_fail(cli, HV_USAGE, "hvcluster help apply",
-				"--delete-disks needs --prune");
+				OPT("--delete-disks") " needs " OPT("--prune"));
 	prctl(PR_SET_DUMPABLE, 0); /* no core file may have the secrets */
 	rc = read_wish(cli, &file);
 	plan.file = file;

@@ -106,8 +106,9 @@ static enum hv_rc change_target(struct plan *plan, json_t *changed, json_t *whol
 	if (json_object_get(changed, "password"))
 		return plan_refuse(
 		    plan, HV_REFUSED,
-		    "the present password; 'hvcluster backups target password' changes it",
-		    "the password in the file is not the target's");
+		    "the present "
+		    "password; " QUOTED_CMD("hvcluster backups target password") " changes it",
+					    "the password in the file is not the target's");
 	if (json_object_get(changed, "key_id"))
 		json_object_set(changed, "secret_key", json_object_get(whole, "secret_key"));
 	step = step_add(plan, ACTION_CHANGE, "backups target set", plan->name);

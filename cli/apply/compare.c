@@ -30,10 +30,10 @@ enum hv_rc compare_refuse_fixed(struct plan *plan, const struct config_field *fi
 		if (!(f->flags & FIELD_FIXED) || !json_object_get(changed, f->name))
 			continue;
 		now = value_word(json_object_get(have, f->name));
-		return plan_refuse(plan, HV_REFUSED,
-				   "the present value in the file; or remove it, and apply again",
-				   "%s%s cannot change, and is %s", part, f->name,
-				   *now ? now : "not set");
+		return plan_refuse(
+		    plan, HV_REFUSED,
+		    "the present value in the file" OR_ELSE "remove it, and apply again",
+		    "%s%s cannot change, and is %s", part, f->name, *now ? now : "not set");
 	}
 	return HV_OK;
 }
@@ -191,7 +191,7 @@ static enum hv_rc refuse_twin(struct plan *plan, const json_t *section, json_t *
 		    is_twin(plan->kind, json_object_get(section, plan->name), other))
 			return plan_refuse(
 			    plan, HV_EXISTS,
-			    "its present name in the file; or remove it, and apply again",
+			    "its present name in the file" OR_ELSE "remove it, and apply again",
 			    "it exists as '%s', and cannot be renamed; nothing was changed", name);
 	}
 	return HV_OK;

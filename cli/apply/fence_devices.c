@@ -123,7 +123,7 @@ static enum hv_rc check_device(struct plan *plan, json_t *want, const json_t *ha
 		keep_options(plan, json_object_get(want, "options"), have);
 	if (have && *text_at(want, "plug") && !*text_at(have, "plug"))
 		return plan_refuse(plan, HV_REFUSED,
-				   "plug among its options; or remove it, and apply again",
+				   "plug among its options" OR_ELSE "remove it, and apply again",
 				   "it is one host's own device, and cannot become a shared one");
 	return HV_OK;
 }
@@ -196,7 +196,7 @@ static enum hv_rc change_device(struct plan *plan, json_t *changed, json_t *whol
 	struct step *step;
 
 	if (json_object_get(changed, "timeout") && !number_at(changed, "timeout"))
-		return plan_refuse(plan, HV_REFUSED, "a time; or remove it, and apply again",
+		return plan_refuse(plan, HV_REFUSED, "a time" OR_ELSE "remove it, and apply again",
 				   "its timeout cannot go back to the default");
 	json_object_del(changed, "require");
 	if (json_object_size(changed)) {

@@ -7,6 +7,7 @@
 #include "cli/parse/values.h"
 #include "proto/tags.h"
 #include "resource/state/firewall.h"
+#include "cli/output/parts.h"
 
 #define NAMES_SHOWN 10
 
@@ -337,6 +338,7 @@ static enum hv_rc try_group(struct plan *plan, const struct step *s)
 	json_auto_t *options = json_copy(s->options), *document = NULL;
 	struct step tried = *s;
 	const json_t *error;
+	_cleanup_free_ char *hint = NULL;
 	enum hv_rc rc;
 
 	tried.options = options;
@@ -349,8 +351,8 @@ static enum hv_rc try_group(struct plan *plan, const struct step *s)
 	error = json_object_get(document, "error");
 	plan->kind = s->kind;
 	plan->name = s->name;
-	return plan_refuse(plan, rc, text_at(error, "hint"), "%s; nothing was changed",
-			   text_at(error, "text"));
+	hint = parts_hint_of(error);
+	return plan_refuse(plan, rc, hint, "%s; nothing was changed", text_at(error, "text"));
 }
 
 static bool is_concerned(const struct step *s)

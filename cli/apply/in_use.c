@@ -80,10 +80,11 @@ static enum hv_rc check_object(struct plan *plan, const struct use *use, const j
 
 	for (size_t i = 0; rc == HV_OK && (user = text_in(users, i)); i++)
 		if (!flag_at(released, user) && !flag_at(released, text_at(plan->renamed, user)))
-			rc = plan_refuse(
-			    plan, HV_REFUSED, "keep it in the file, or take its users off it there",
-			    "--prune would remove it, but %s %s uses it; nothing was changed",
-			    use->user->noun, user);
+			rc = plan_refuse(plan, HV_REFUSED,
+					 "keep it in the file, or take its users off it there",
+					 OPT("--prune") " would remove it, but %s %s uses it; "
+							"nothing was changed",
+					     use->user->noun, user);
 	return rc;
 }
 

@@ -143,7 +143,7 @@ enum hv_rc origin_compare(struct plan *plan, const json_t *want, const json_t *h
 		former = value_word(json_object_get(have, f->name));
 		return plan_refuse(
 		    plan, HV_REFUSED,
-		    "the file without that key; or remove the VM, and apply again",
+		    "the file without that key" OR_ELSE "remove the VM, and apply again",
 		    "'%s' counts only when a VM is made, and this one was made %s%.200s", f->name,
 		    !json_object_get(have, ".origin") ? "otherwise than by 'apply'"
 		    : *former			      ? "with "

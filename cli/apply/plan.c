@@ -5,6 +5,7 @@
 #include "cli/access/caller.h"
 #include "cli/apply/kind.h"
 #include "cli/parse/option_rows.h"
+#include "cli/output/parts.h"
 
 #include <stdarg.h>
 
@@ -35,14 +36,15 @@ void plan_done(struct plan *plan)
 
 enum hv_rc plan_refuse(struct plan *plan, enum hv_rc rc, const char *hint, const char *fmt, ...)
 {
-	_cleanup_free_ char *text = NULL;
+	_cleanup_free_ char *text = NULL, *object = NULL;
 	va_list ap;
 
 	va_start(ap, fmt);
-	text = hv_xvasprintf(fmt, ap);
+	text = wording_vformat(fmt, ap);
 	va_end(ap);
-	return cli_fail(plan->cli, rc, hint ? hint : "hvcluster help apply", "%s %s: %s",
-			plan->kind->noun, plan->name, text);
+	object = wording_format("%s %s", plan->kind->noun, plan->name);
+	return cli_fail(plan->cli, rc, hint ? hint : "hvcluster help apply", AS_WORDED ": %s",
+			object, text);
 }
 
 bool plan_has_whole_sections(const struct plan *plan)
@@ -295,12 +297,13 @@ enum hv_rc plan_pass_gate(struct plan *plan)
 		json_auto_t *document = NULL;
 		enum hv_rc rc = run_line(plan->cli, plan->steps[i], true, &document);
 		const json_t *error = json_object_get(document, "error");
+		_cleanup_free_ char *hint = parts_hint_of(error);
 
 		plan->kind = plan->steps[i]->kind;
 		plan->name = plan->steps[i]->name;
 		if (rc != HV_OK)
-			return plan_refuse(plan, rc, text_at(error, "hint"),
-					   "%s; nothing was changed", text_at(error, "text"));
+			return plan_refuse(plan, rc, hint, "%s; nothing was changed",
+					   text_at(error, "text"));
 	}
 	return HV_OK;
 }

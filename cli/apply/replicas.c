@@ -87,8 +87,9 @@ static enum hv_rc keep_host(struct plan *plan, json_t *want, const json_t *have)
 	    is_at(have, "to", text_at(want, "to")))
 		return HV_OK;
 	cli_notice(plan->cli, NOTICE_NOT_APPLIED,
-		   "the replica of VM %s stays on %s; 'hvcluster replica move' moves it",
-		   plan->name, text_at(have, "to"));
+		   "the replica of VM %s stays on "
+		   "%s; " QUOTED_CMD("hvcluster replica move") " moves it", plan->name,
+				     text_at(have, "to"));
 	json_object_del(want, "to");
 	return HV_OK;
 }

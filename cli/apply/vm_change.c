@@ -14,7 +14,7 @@ enum hv_rc vm_need_stopped(struct plan *plan, const json_t *have, const char *wh
 	if (!flag_at(have, ".active"))
 		return HV_OK;
 	return plan_refuse(plan, HV_REFUSED,
-			   "stop the VM, and apply again; or 'state: stopped' in the file",
+			   "stop the VM, and apply again" OR_ELSE "'state: stopped' in the file",
 			   "%s cannot change while the VM runs", what);
 }
 

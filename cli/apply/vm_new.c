@@ -253,8 +253,8 @@ static enum hv_rc plan_with_new_disks(struct plan *plan, const json_t *want, con
 
 	if (rc == HV_OK && *text_at(want, "uuid"))
 		return plan_refuse(plan, HV_BAD_INPUT,
-				   "an administrator's export, which has the xml; or the file "
-				   "without 'uuid', for a new VM",
+				   "an administrator's export, which has the xml" OR_ELSE
+				   "the file without 'uuid', for a new VM",
 				   "no VM has its UUID, and only its xml can bring it back");
 	if (rc != HV_OK)
 		return rc;

@@ -87,7 +87,8 @@ static enum hv_rc refuse_shift(struct plan *plan, const json_t *wanted, const js
 		    likeness_of(added, now) != OTHER_NETWORK)
 			return plan_refuse(
 			    plan, HV_REFUSED,
-			    "new interfaces at the end of 'nics'; or 'mac' for the present ones",
+			    "new interfaces at the end of 'nics'" OR_ELSE
+			    "'mac' for the present ones",
 			    "its interface %zu would leave %s for %s, and a new one take its place",
 			    match[i] + 1, text_at(added, "network"), text_at(nic, "network"));
 	}

@@ -203,7 +203,8 @@ static enum hv_rc plan_present(struct vms *v, json_t *want, json_t *have, const 
 		return rc;
 	if (flag_at(have, ".active"))
 		return plan_refuse(plan, HV_REFUSED,
-				   "its present name in the file; or stop it, and apply again",
+				   "its present name in the file" OR_ELSE
+				   "stop it, and apply again",
 				   "it is called %s, and cannot be renamed while it runs", former);
 	step_word(step_add(plan, ACTION_CHANGE, "vm rename", former), "%s", plan->name);
 	return HV_OK;
@@ -324,7 +325,7 @@ enum hv_rc vm_plan_again(struct plan *plan, size_t i)
 	for (size_t k = 0; rc == HV_OK && k < again.count; k++)
 		if (again.steps[k]->loss)
 			return plan_refuse(&again, HV_REFUSED,
-					   "the same command again, which asks first",
+					   SAME_COMMAND " again, which asks first",
 					   "it is added, and its xml has more than the file. %s",
 					   again.steps[k]->loss);
 	while (i + 1 + count < plan->count && plan->steps[i + 1 + count]->phase == PHASE_VMS &&
@@ -409,18 +410,19 @@ static enum hv_rc prepare_removal(struct plan *plan, const json_t *have)
 
 	strsep(&hint, "\n");
 	if (!deletes && flag_at(have, ".snapshots") && flag_at(have, "managed"))
-		return plan_refuse(
-		    plan, HV_REFUSED,
-		    "--delete-disks; or 'hvcluster vm snapshot remove VM --all' first",
-		    "it has snapshots, and so is removed only together with its disks; nothing was "
-		    "changed");
+		return plan_refuse(plan, HV_REFUSED,
+				   OPT("--delete-disks") OR_ELSE QUOTED_CMD("hvcluster vm snapshot remove VM --all") " first",
+				       "it has snapshots, and so is removed only together with its "
+				       "disks; nothing was "
+				       "changed");
 	/* Below level 19 the copy is itself the obstacle, and the section `replicas` may prune it. */
 	if (has_copy && hint && phrases_replica_is_obstacle(hint) &&
 	    json_object_get(plan->wish, kind_replicas.name))
 		return HV_OK;
 	if (*why)
 		return plan_refuse(plan, HV_REFUSED, hint,
-				   "--prune cannot remove it: %s; nothing was changed", why);
+				   OPT("--prune") " cannot remove it: %s; nothing was changed",
+				       why);
 	if (!has_copy)
 		return HV_OK;
 	plan->kind = &kind_replicas;
@@ -448,9 +450,9 @@ static enum hv_rc prune_vm(struct plan *plan)
 	/* After a handover it runs here, and the file of this site has never known it. */
 	if (flag_at(have, ".has_site")) {
 		cli_notice(plan->cli, NOTICE_NOT_APPLIED,
-			   "VM %s is not pruned, because another site may have handed it over; "
-			   "'hvcluster replica remove' ends that",
-			   plan->name);
+			   "VM %s is not pruned, because another site may have handed it "
+			   "over; " QUOTED_CMD("hvcluster replica remove") " ends that",
+					       plan->name);
 		return HV_OK;
 	}
 	rc = vm_check_deletions(plan, NULL, json_object_get(have, "disks"));

@@ -11,7 +11,10 @@
 
 #define ASK_MS 10000
 #define ZONES "/usr/share/zoneinfo/"
-#define EXAMPLES "--schedule 02:30, 'Mon..Fri 22:00' or 'Sun 03:00 Europe/Berlin' (systemd.time(7))"
+#define EXAMPLES                                                                                   \
+	OPT("--schedule")                                                                                        \
+	" 02:30, 'Mon..Fri 22:00' or 'Sun 03:00 Europe/Berlin' "                                   \
+	"(systemd.time(7))"
 
 char *calendar_host_zone(void)
 {
@@ -57,15 +60,17 @@ enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone
 				"the schedule cannot be checked: systemd-analyze %s",
 				status == CHILD_HANGS ? "hangs" : "cannot be run");
 	if (status || !form)
-		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES, "'%.200s' is not a calendar",
-				calendar);
+		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES,
+				SUBJECT_CUT(200) " is not a calendar", calendar);
 	if (strstr(said, "Next elapse: never"))
 		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES,
-				"the calendar '%.200s' has no date in the future", calendar);
+				"the calendar " SUBJECT_CUT(200) " has no date in the future",
+							    calendar);
 	zone = own_zone(form);
 	if (zone && !is_zone(zone))
 		return cli_fail(cli, HV_BAD_INPUT, "timedatectl list-timezones",
-				"'%s' is not the name of a time zone, as Europe/Berlin is", zone);
+				SUBJECT " is not the name of a time zone, as Europe/Berlin is",
+				zone);
 	*ret_zone = zone ? steal_ptr(zone) : calendar_host_zone();
 	return HV_OK;
 }

@@ -35,9 +35,11 @@ static enum hv_rc fail_to_write(struct cli *cli, const struct output *o)
 	const char *name = o->path ? o->path : o->folder ? o->folder : "standard output";
 
 	if (errno == EEXIST)
-		return cli_fail(cli, HV_EXISTS, "another name, or --overwrite", "%s exists", name);
-	return cli_fail(cli, HV_IO, "another place after --to", "cannot write %s: %s", name,
-			strerror(errno));
+		return cli_fail(cli, HV_EXISTS,
+				"another name" COMMA_OR OPT("--overwrite"), "%s exists", name);
+	return cli_fail(cli, HV_IO,
+			"another place after " OPT("--to"), "cannot write %s: %s", name,
+						   strerror(errno));
 }
 
 /* A link is not followed, and a device is not replaced. */
@@ -49,7 +51,7 @@ static enum hv_rc check_name(struct cli *cli, const struct output *o)
 		return errno == ENOENT ? HV_OK : fail_to_write(cli, o);
 	if (!S_ISREG(st.st_mode))
 		return cli_fail(cli, HV_EXISTS, "another name, or '--to -' for standard output",
-				"%s exists, and is no regular file", o->path);
+				TYPED("%s") " exists, and is no regular file", o->path);
 	errno = EEXIST;
 	return cli->options.overwrite ? HV_OK : fail_to_write(cli, o);
 }
@@ -135,16 +137,17 @@ enum hv_rc cmd_backups_extract(struct cli *cli)
 	enum hv_rc rc = HV_OK;
 
 	if (!to || !*to)
-		return cli_fail(cli, HV_USAGE, "--to FILE, --to FOLDER or '--to -'",
-				"no place for the file is named");
+		return cli_fail(cli, HV_USAGE,
+				OPT("--to FILE") ", " OPT("--to FOLDER") " or '--to -'",
+							  "no place for the file is named");
 	if (strcmp(to, "-") != 0)
 		rc = open_output(cli, &o);
 	else if (cli->options.json)
 		return cli_fail(cli, HV_USAGE, "one of them",
-				"--json and '--to -' exclude each other");
+				OPT("--json") " and '--to -' exclude each other");
 	else if (cli->out.terminal)
 		return cli_fail(
-		    cli, HV_USAGE, "the same command with '| less'",
+		    cli, HV_USAGE, SAME_COMMAND " with '| less'",
 		    "a guest's file is not written to a terminal, which it could command");
 	else
 		o.file = cli->out.file;

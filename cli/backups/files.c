@@ -46,7 +46,7 @@ static enum hv_rc receive(struct files *f, Hv__FilesPart **ret)
 		progress_clear(&f->progress);
 	f->broken = rc != HV_OK;
 	if (rc != HV_OK)
-		return cli_fail(f->cli, HV_TRY_AGAIN, "the same command again",
+		return cli_fail(f->cli, HV_TRY_AGAIN, SAME_COMMAND " again",
 				"the connection to %s has ended", f->link.at[0].node);
 	if ((*ret)->rc == HV_OK)
 		return HV_OK;
@@ -60,7 +60,7 @@ static enum hv_rc check_path(struct cli *cli, const char *path)
 		return HV_OK;
 	return cli_fail(cli, HV_BAD_INPUT,
 			"a path such as /etc/fstab; Windows' C:\\Users is /Users",
-			"the path '%.80s' does not begin with '/'", path);
+			"the path " SUBJECT_CUT(80) " does not begin with '/'", path);
 }
 
 enum hv_rc files_open(struct cli *cli, const char *path, struct files *f)

@@ -210,7 +210,7 @@ static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Com
 	}
 	if (look(cli, cli_ask_list_quietly, &after) != HV_OK) {
 		cli_notice(cli, NOTICE_INCOMPLETE,
-			   "the job cannot be shown: see 'hvcluster backups status'");
+			   "the job cannot be shown: " SEE_CMD("hvcluster backups status"));
 		outcome = outcome_of(before, before);
 	} else {
 		outcome = outcome_of(before, &after);
@@ -346,7 +346,7 @@ enum hv_rc cmd_backups_job_remove(struct cli *cli)
 	body.target = (char *)(cli->options.target ? cli->options.target : "");
 	if (rc == HV_OK && *body.target && !body.expires)
 		return cli_fail(cli, HV_USAGE, "hvcluster help backups job remove",
-				"--target needs --expire");
+				OPT("--target") " needs " OPT("--expire"));
 	if (rc == HV_OK && body.expires)
 		rc = lookup_gate(cli, GATE_JOB_EXPIRY);
 	if (rc == HV_OK && body.expires && !body.expire_days) /* no time is left to call it off */

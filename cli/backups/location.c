@@ -24,7 +24,7 @@ static enum hv_rc read_s3(struct cli *cli, const char *word, char **ret)
 	if ((!text_starts(word, "s3:https://") && !text_starts(word, "s3:http://")) || !host ||
 	    bucket == host + 3 || !((bucket && bucket[strspn(bucket, "/")]) || strchr(host, '.')))
 		return cli_fail(cli, HV_BAD_INPUT, "s3:https://HOST/BUCKET[/PREFIX]",
-				"'%.200s' does not name a server and a bucket", word);
+				SUBJECT_CUT(200) " does not name a server and a bucket", word);
 	while (word[len - 1] == '/')
 		len--;
 	*ret = hv_xstrndup(word, len);
@@ -52,8 +52,9 @@ static enum hv_rc read_storage(struct cli *cli, const char *name, char **ret)
 		storage_place_tidy(*ret);
 		return HV_OK;
 	}
-	return cli_fail(cli, HV_NOT_FOUND, "hvcluster storage list; or a folder's absolute path",
-			"there is no storage '%s'", name);
+	return cli_fail(cli, HV_NOT_FOUND,
+			CMD("hvcluster storage list") OR_ELSE "a folder's absolute path",
+			    "there is no storage " SUBJECT, name);
 }
 
 enum hv_rc location_read(struct cli *cli, const char *word, char **ret)
@@ -64,17 +65,21 @@ enum hv_rc location_read(struct cli *cli, const char *word, char **ret)
 		return HV_OK;
 	}
 	if (strchr(word, '@')) /* the word is not repeated: it may have a key in it */
-		return cli_fail(cli, HV_BAD_INPUT, FORMS "; --key-id and --secret-key-file for S3",
-				"a location has no user name or key in it");
+		return cli_fail(cli, HV_BAD_INPUT,
+				FORMS "; " OPT("--key-id") " and " OPT("--secret-key-file") " for "
+							 "S3",
+				    "a location has no user name or key in it");
 	if (location_is_s3(word))
 		return read_s3(cli, word, ret);
 	if (hv_name_valid(word))
 		return read_storage(cli, word, ret);
-	return cli_fail(cli, HV_BAD_INPUT,
-			strstr(word, ":/") && !strstr(word, "://")
-			    ? "hvcluster storage add NAME PATH --nfs SERVER:/EXPORT, then that NAME"
-			    : FORMS,
-			"'%.200s' is neither an absolute path, nor a storage, nor a bucket", word);
+	return cli_fail(
+	    cli, HV_BAD_INPUT,
+	    strstr(word, ":/") && !strstr(word, "://")
+	    ? CMD("hvcluster storage add NAME PATH --nfs SERVER:/EXPORT") ", then that NAME"
+		  : FORMS,
+		  SUBJECT_CUT(200) " is neither an absolute path, nor a storage, nor a bucket",
+			      word);
 }
 
 /* The result lies in *ret_list. NULL: none, or not known. */
@@ -104,7 +109,7 @@ enum hv_rc location_check_storage(struct cli *cli, const char *location)
 	if (!storage_kind_has(kind, CAN_FOLDERS) || storage_kind_has(kind, CAN_COPIES))
 		return HV_OK;
 	return cli_fail(cli, HV_REFUSED, "a folder elsewhere, NFS or S3",
-			"storage '%s' is %s, which cannot keep backups", s->name,
+			"storage " SUBJECT " is %s, which cannot keep backups", s->name,
 			storage_kind_title(kind));
 }
 

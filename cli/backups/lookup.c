@@ -141,7 +141,7 @@ static enum hv_rc need_targets(struct cli *cli, struct lookup *l)
 				"the cluster has no backup target");
 	if (name && !lookup_target_named(l, name))
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups target list",
-				"there is no backup target '%s'", name);
+				"there is no backup target " SUBJECT, name);
 	return HV_OK;
 }
 
@@ -152,9 +152,10 @@ enum hv_rc lookup_target(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 	if (rc != HV_OK)
 		return rc;
 	if (count_chosen(cli, l, "", ret) > 1)
-		return cli_fail(cli, HV_USAGE, "hvcluster backups target list, then --target NAME",
-				"the cluster has %zu backup targets, and none is named",
-				l->targets->backup_targets->n_targets);
+		return cli_fail(cli, HV_USAGE,
+				CMD("hvcluster backups target list") ", then " OPT("--target NAME"),
+				    "the cluster has %zu backup targets, and none is named",
+				    l->targets->backup_targets->n_targets);
 	return HV_OK;
 }
 
@@ -170,7 +171,7 @@ enum hv_rc lookup_source(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 		return rc;
 	if (to && !lookup_target_named(l, to))
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups target list",
-				"there is no backup target '%s'", to);
+				"there is no backup target " SUBJECT, to);
 	list = l->targets->backup_targets;
 	if (to && count_chosen(cli, l, to, ret) == 2)
 		return HV_OK;
@@ -445,8 +446,9 @@ enum hv_rc lookup_check_id(struct cli *cli, const char *id)
 
 	if (len && len <= ID_LEN && strspn(id, "0123456789abcdef") == len)
 		return HV_OK;
-	return cli_fail(cli, HV_BAD_INPUT, "hvcluster backups list",
-			"'%.80s' is not the id of a restore point, which has %d hexadecimal digits",
+	return cli_fail(
+	    cli, HV_BAD_INPUT, "hvcluster backups list",
+	    SUBJECT_CUT(80) " is not the id of a restore point, which has %d hexadecimal digits",
 			id, ID_LEN);
 }
 
@@ -467,7 +469,7 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 {
 	const Hv__VmInfo *vm = lookup_vm(l, word);
 	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster backups list %s, then name a restore point", word);
+	    hv_xasprintf(CMD("hvcluster backups list %s") ", then name a restore point", word);
 	bool has_own = false;
 
 	*ret = NULL;
@@ -480,8 +482,8 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 		    (has_own && strcmp(p->uuid, vm->uuid) != 0))
 			continue;
 		if (*ret && strcmp((*ret)->point->uuid, p->uuid) != 0)
-			return cli_fail(cli, HV_BAD_INPUT, hint, "several VMs were called %s",
-					word);
+			return cli_fail(cli, HV_BAD_INPUT, hint,
+					"several VMs were called " TYPED("%s"), word);
 		if (!*ret || point_rank(p) > point_rank((*ret)->point))
 			*ret = &l->points[i];
 	}
@@ -495,12 +497,12 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 	if (l->n_points)
 		return cli_fail(
 		    cli, HV_CORRUPT, hint,
-		    "all restore points of VM %s are damaged; 'vm restore --salvage' restores "
-		    "what can be read",
-		    word);
+		    "all restore points of VM " TYPED("%s") " are damaged; 'vm restore --salvage' "
+							    "restores what can be read",
+						      word);
 	return cli_fail(cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND, "hvcluster backups list",
-			"no backup of VM '%s' was found%s%s", word, l->n_unreadable ? "; " : "",
-			l->n_unreadable ? l->unreadable[0] : "");
+			"no backup of VM " SUBJECT " was found%s%s", word,
+			l->n_unreadable ? "; " : "", l->n_unreadable ? l->unreadable[0] : "");
 }
 
 enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct lookup *l,
@@ -528,15 +530,16 @@ enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct 
 		*ret = &l->points[i];
 	}
 	if (found > 1)
-		return cli_fail(
-		    cli, HV_BAD_INPUT, hint,
-		    "%zu restore points of VM %s begin with '%s': give the full id, and "
-		    "--target if they are in several targets",
-		    found, vm, id);
+		return cli_fail(cli, HV_BAD_INPUT, hint,
+				"%zu restore points of VM %s begin with " SUBJECT
+				": give the full id, and " OPT("--target") " if they are in "
+									   "several targets",
+							       found, vm, id);
 	if (!found && l->n_unreadable)
 		return cli_fail(cli, HV_FAILED, hint,
-				"restore point '%s' of VM %s was not found; %s", id, vm,
+				"restore point " SUBJECT " of VM %s was not found; %s", id, vm,
 				l->unreadable[0]);
 	return found ? HV_OK
-		     : cli_fail(cli, HV_NOT_FOUND, hint, "VM %s has no restore point '%s'", vm, id);
+		     : cli_fail(cli, HV_NOT_FOUND, hint, "VM %s has no restore point " SUBJECT, vm,
+				id);
 }

@@ -186,10 +186,10 @@ enum hv_rc points_need_one_vm(struct cli *cli, const struct lookup *l)
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups list %s", cli->args[0]);
 
 	if (!l->n_points)
-		return cli_fail(cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND,
-				"hvcluster backups list", "no backup of VM '%s' was found%s%s",
-				cli->args[0], l->n_unreadable ? "; " : "",
-				l->n_unreadable ? l->unreadable[0] : "");
+		return cli_fail(
+		    cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND, "hvcluster backups list",
+		    "no backup of VM " SUBJECT " was found%s%s", cli->args[0],
+		    l->n_unreadable ? "; " : "", l->n_unreadable ? l->unreadable[0] : "");
 	for (size_t i = 1; i < l->n_points; i++)
 		if (strcmp(l->points[i].point->uuid, l->points[0].point->uuid) != 0)
 			return cli_fail(cli, HV_BAD_INPUT, hint,
@@ -251,8 +251,9 @@ enum hv_rc cmd_backups_copy(struct cli *cli)
 	enum hv_rc rc;
 
 	if (!cli->options.to)
-		return cli_fail(cli, HV_USAGE, "hvcluster backups target list, then --to NAME",
-				"--to is missing: name the target that gets the copy");
+		return cli_fail(cli, HV_USAGE,
+				CMD("hvcluster backups target list") ", then " OPT("--to NAME"),
+				    OPT("--to") " is missing: name the target that gets the copy");
 	rc = lookup_source(cli, &l, &source);
 	if (rc != HV_OK)
 		return rc;
@@ -285,9 +286,10 @@ static enum hv_rc find_changed(struct cli *cli, bool forgets, struct lookup *l,
 	for (size_t i = 0; rc == HV_OK && forgets && i < l->n_points; i++)
 		if (&l->points[i] != *ret && points_are_copies(l->points[i].point, (*ret)->point))
 			return cli_fail(
-			    cli, HV_BAD_INPUT, "the same command with --target NAME",
-			    "restore point %s is on %s and on %s: name the one to delete",
-			    (*ret)->point->id, (*ret)->target, l->points[i].target);
+			    cli, HV_BAD_INPUT,
+			    SAME_WITH("--target NAME"),
+				      "restore point %s is on %s and on %s: name the one to delete",
+				      (*ret)->point->id, (*ret)->target, l->points[i].target);
 	return rc;
 }
 
@@ -306,8 +308,8 @@ static enum hv_rc change_point(struct cli *cli, Hv__BackupWork__Verb verb, const
 		_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups unpin %s %s --wait",
 							 cli->args[0], f->point->id);
 
-		return cli_fail(cli, HV_REFUSED, hint, "restore point %s is pinned: %s",
-				cli->args[1], pin);
+		return cli_fail(cli, HV_REFUSED, hint,
+				"restore point " TYPED("%s") " is pinned: %s", cli->args[1], pin);
 	}
 	body.verb = verb;
 	body.target = (char *)f->target;
@@ -323,8 +325,8 @@ enum hv_rc cmd_backups_pin(struct cli *cli)
 
 	if (!note[strspn(note, " ")])
 		return cli_fail(cli, HV_BAD_INPUT,
-				"hvcluster backups pin VM POINT 'before the upgrade'",
-				"a pin needs a note that says why the restore point stays");
+				CMD("hvcluster backups pin VM POINT 'before") " the upgrade'",
+				    "a pin needs a note that says why the restore point stays");
 	return change_point(cli, HV__BACKUP_WORK__VERB__PIN, note, "pinned");
 }
 

@@ -63,14 +63,13 @@ static void tell_spared(struct cli *cli, const struct pruning *p)
 		if (is_long_gone(p, &p->chosen[i]) && !expiry_of(p, &p->chosen[i]) && !count++)
 			first = &p->chosen[i];
 	if (first)
-		cli_notice(
-		    cli, NOTICE_RETENTION,
-		    "the restore points of %zu VM%s stay: the cluster does not remember removing "
-		    "%s. "
-		    "Name each that is not to be restored, as in 'hvcluster backups prune %s "
-		    "--removed %u --target %s'",
-		    count, count == 1 ? "" : "s", count == 1 ? "it" : "them", first->name,
-		    cli->options.removed_days, p->target->name);
+		cli_notice(cli, NOTICE_RETENTION,
+			   "the restore points of %zu VM%s stay: the cluster does not remember "
+			   "removing %s. Name each that is not to be restored, as "
+			   "in " QUOTED_CMD("hvcluster backups prune %s --removed %u --target %s"),
+					    count, count == 1 ? "" : "s",
+					    count == 1 ? "it" : "them", first->name,
+					    cli->options.removed_days, p->target->name);
 }
 
 /* Another cluster's repository is its own business, and an exclusive lock would fail its backup. */
@@ -99,10 +98,11 @@ static enum hv_rc choose_on_target(struct cli *cli, struct pruning *p)
 	}
 	if (word && !p->count)
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups usage",
-				"target %s has nothing of a VM '%s'", p->target->name, word);
+				"target %s has nothing of a VM " SUBJECT, p->target->name, word);
 	if (word && p->count > 1)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster backups usage",
-				"several VMs were called %s: name one by its UUID", word);
+				"several VMs were called " TYPED("%s") ": name one by its UUID",
+								 word);
 	return HV_OK;
 }
 
@@ -132,9 +132,10 @@ static enum hv_rc choose(struct cli *cli, struct pruning *p)
 	if (p->before_s)
 		return cli_fail(
 		    cli, HV_BAD_INPUT,
-		    "hvcluster backups usage, which has the UUIDs of removed VMs",
-		    "the cluster has a VM %s, so --removed deletes none of its restore points",
-		    vm->name);
+		    CMD("hvcluster backups usage") ", which has the UUIDs of removed VMs",
+			"the cluster has a VM %s, so " OPT("--removed") " deletes none of its "
+									"restore points",
+							   vm->name);
 	p->named.uuid = vm->uuid;
 	p->chosen = hv_xcalloc(1, sizeof(*p->chosen));
 	p->chosen[p->count++] = (struct held){&p->named, HOLDER_PRESENT, vm->name, NULL};

@@ -134,7 +134,7 @@ static int by_turn(const void *left, const void *right)
 static enum hv_rc follow(struct many *m)
 {
 	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster op show %" PRIu64 " --wait, on any host", m->op);
+	    hv_xasprintf(CMD("hvcluster op show %" PRIu64 " --wait") ", on any host", m->op);
 	_cleanup_await_ struct await a = {.cli = m->cli,
 					  .what = "the restore goes on, but",
 					  .hint = hint,
@@ -142,9 +142,8 @@ static enum hv_rc follow(struct many *m)
 	uint64_t index = 0;
 
 	cli_notice(m->cli, NOTICE_RESTORE_PLAN,
-		   "the cluster goes on if this command ends; 'hvcluster op cancel %" PRIu64
-		   "' stops the restore",
-		   m->op);
+		   "the cluster goes on if this command "
+		   "ends; " QUOTED_CMD("hvcluster op cancel %" PRIu64) " stops the restore", m->op);
 	for (;;) {
 		_cleanup_message_ Hv__RestoreListResponse *list = NULL;
 		enum hv_rc rc = many_ask_items(&a, m->op, index, &list);

@@ -124,7 +124,8 @@ static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
 			   json_array_size(jobs) > 1 ? "s" : "", names.data);
 	else if (json_is_array(jobs))
 		cli_notice(cli, NOTICE_NO_BACKUP_JOB,
-			   "no backup job covers VM %s: see 'hvcluster backups job list'", vm);
+			   "no backup job covers VM %s: " SEE_CMD("hvcluster backups job list"),
+								  vm);
 }
 
 void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t *answer)
@@ -140,8 +141,9 @@ void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t 
 		cli_notice(cli, NOTICE_RESTORE_PLAN, "%s", remarks);
 	if (!json_is_true(json_object_get(answer, "starts"))) {
 		cli_notice(cli, NOTICE_VM_STATE,
-			   "VM %s is left stopped: 'hvcluster vm start %s' starts it", plan->name,
-			   plan->name);
+			   "VM %s is left stopped: " QUOTED_CMD("hvcluster vm start %s") " starts "
+											 "it",
+								plan->name, plan->name);
 		if (cli->options.wait)
 			cli_advise(cli, "hvcluster vm start %s", plan->name);
 	} else if (!cli->options.wait) {

@@ -10,7 +10,7 @@
 #include "cli/parse/values.h"
 
 #define BANDWIDTH_MIN (64 << 10)
-#define PLACE_HINT "--place vdb=STORAGE, or --place vdb=/srv/big"
+#define PLACE_HINT OPT("--place") " vdb=STORAGE" COMMA_OR OPT("--place") " vdb=/srv/big"
 
 void restore_shared_done(struct restore_shared *s)
 {
@@ -23,12 +23,13 @@ static enum hv_rc read_bandwidth(struct cli *cli, uint64_t *ret)
 {
 	*ret = value_bytes(cli->options.bandwidth);
 	if (*ret && *ret < BANDWIDTH_MIN)
-		return cli_fail(cli, HV_BAD_INPUT, "--bandwidth 50M, or 0 for no limit",
-				"--bandwidth: the least is 64K");
+		return cli_fail(cli, HV_BAD_INPUT,
+				OPT("--bandwidth") " 50M, or 0 for no limit",
+				    OPT("--bandwidth") ": the least is 64K");
 	if (*ret && cli->options.instant)
 		return cli_fail(cli, HV_USAGE, "one of them",
-				"--bandwidth does not go with --instant: it would slow the guest's "
-				"own reads");
+				OPT("--bandwidth") " does not go with " OPT("--instant") ": it "
+						 "would slow the guest's own reads");
 	return HV_OK;
 }
 
@@ -59,11 +60,11 @@ static enum hv_rc read_told(struct cli *cli, const char *word, Hv__RestorePlaces
 	told->disk = hv_xstrndup(word, strcspn(word, "="));
 	if (!is || !is[1] || !hv_name_valid(told->disk))
 		return cli_fail(cli, HV_BAD_INPUT, PLACE_HINT,
-				"--place: '%.80s' is not DISK=STORAGE", word);
+				OPT("--place") ": " SUBJECT_CUT(80) " is not DISK=STORAGE", word);
 	for (size_t i = 0; i + 1 < places->n_told; i++)
 		if (strcmp(places->told[i]->disk, told->disk) == 0)
-			return cli_fail(cli, HV_USAGE, "one of them", "--place names disk %s twice",
-					told->disk);
+			return cli_fail(cli, HV_USAGE, "one of them",
+					OPT("--place") " names disk %s twice", told->disk);
 	return read_place(cli, is + 1, &told->place);
 }
 

@@ -19,12 +19,16 @@ static enum hv_rc check_unused(struct cli *cli, const struct lookup *l, const ch
 	if (!vm)
 		return HV_OK;
 	if (cli->options.name)
-		return cli_fail(cli, HV_EXISTS, "another name after --as",
-				"there is a VM '%s' already", vm->name);
-	hint =
-	    hv_xasprintf("the same command with --as NAME, for a new VM; or 'hvcluster vm restore "
-			 "%s --replace', which puts that VM back to a restore point of its own",
-			 vm->name);
+		return cli_fail(cli, HV_EXISTS,
+				"another name after " OPT("--as"),
+							  "there is a "
+							  "VM " SUBJECT " already",
+							  vm->name);
+	hint = hv_xasprintf(SAME_WITH("--as NAME") ", for a new "
+			 "VM" OR_ELSE QUOTED_CMD("hvcluster vm restore %s --replace") ", which "
+								  "puts that VM back to "
+								  "a restore point of its own",
+			     vm->name);
 	return cli_fail(cli, HV_EXISTS, hint, "the cluster has VM %s with that name or UUID",
 			vm->name);
 }
@@ -45,15 +49,14 @@ static enum hv_rc choose_target(struct cli *cli, struct lookup *l, const Hv__Bac
 		return rc;
 	*ret = lookup_target_named(l, f->target);
 	if (!cli->args[1] && all.n_unreadable) {
-		_cleanup_free_ char *hint =
-		    hv_xasprintf("the same command with --target %s", f->target);
+		_cleanup_free_ char *hint = hv_xasprintf(SAME_WITH("--target") " %s", f->target);
 
 		return cli_fail(cli, HV_FAILED, hint,
 				"there may be newer restore points than those on %s: %s", f->target,
 				all.unreadable[0]);
 	}
 	return *ret ? HV_OK
-		    : cli_fail(cli, HV_TRY_AGAIN, "the same command again",
+		    : cli_fail(cli, HV_TRY_AGAIN, SAME_COMMAND " again",
 			       "the backup targets have changed");
 }
 
@@ -145,10 +148,12 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 				"the host's answer has no plan in it");
 	for (size_t i = 0; cli->options.instant && i < answer->plan->files->n_files; i++)
 		if (*answer->plan->files->files[i]->image)
-			return cli_fail(cli, HV_REFUSED,
-					"leave out --instant; or add --folder, and later use "
-					"'hvcluster disk move'",
-					"--instant makes files, and cannot restore into Ceph");
+			return cli_fail(
+			    cli, HV_REFUSED,
+			    LEAVE_OUT_OPT("--instant") OR_ELSE ADD_OPT("--folder") ", and later "
+					    "use " QUOTED_CMD("hvcluster disk move"),
+						OPT("--instant") " makes files, and cannot restore "
+								 "into Ceph");
 	for (size_t i = 0; new_folder_at(answer->plan->files, i); i++)
 		warn_of_folder(l, new_folder_at(answer->plan->files, i), answer);
 	r->answer = answer;
@@ -160,17 +165,16 @@ static enum hv_rc check_other_cluster(struct cli *cli, const Hv__BackupPoint *fo
 {
 	_cleanup_free_ char *cluster =
 	    format_clean(*foreign->cluster ? foreign->cluster : "unknown", false);
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("make sure that its hosts are off and stay off, and add --off %s; or "
-			 "--as NAME, for a new VM",
-			 cluster);
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "make sure that its hosts are off and stay off, "
+	    "and " ADD_OPT("--off") " %s" OR_ELSE OPT("--as NAME") ", for a new VM", cluster);
 
 	if (restore_is_said_off(cli, cluster))
 		return HV_OK;
 	return cli_fail(
 	    cli, HV_REFUSED, hint,
-	    "restore point %s of this VM is from a cluster '%s' that is not known to be this "
-	    "one, and that may still run the VM; nothing was changed",
+	    "restore point %s of this VM is from a cluster " SUBJECT
+	    " that is not known to be this one, and that may still run the VM; nothing was changed",
 	    foreign->id, cluster);
 }
 
@@ -253,8 +257,9 @@ static enum hv_rc plan_in_place(struct cli *cli, const struct restore_shared *s,
 		return rc;
 	vm = lookup_vm(&l, cli->args[0]);
 	if (!vm) {
-		cli_fail(cli, HV_NOT_FOUND, "the same command without --replace",
-			 "the cluster has no VM '%s' to replace", cli->args[0]);
+		cli_fail(cli, HV_NOT_FOUND,
+			 SAME_WITHOUT("--replace"), "the cluster has no VM " SUBJECT " to replace",
+				      cli->args[0]);
 		return HV_NOT_FOUND;
 	}
 	for (size_t i = 0; i < cli->options.nets.count; i++)

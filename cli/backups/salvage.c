@@ -15,12 +15,14 @@ enum hv_rc salvage_check_words(struct cli *cli)
 	const struct options *o = &cli->options;
 
 	if (o->accept_loss && !(o->salvage && o->replace))
-		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
-				"--accept-loss needs --salvage and --replace");
+		return cli_fail(
+		    cli, HV_USAGE, "hvcluster help vm restore",
+		    OPT("--accept-loss") " needs " OPT("--salvage") " and " OPT("--replace"));
 	if (o->salvage && o->instant)
 		return cli_fail(
-		    cli, HV_USAGE, "the same command without --instant",
-		    "a salvage must read all of the restore point before the VM starts");
+		    cli, HV_USAGE,
+		    SAME_WITHOUT("--instant"),
+			"a salvage must read all of the restore point before the VM starts");
 	return o->salvage ? lookup_gate(cli, GATE_SALVAGE) : HV_OK;
 }
 
@@ -87,7 +89,9 @@ void salvage_tell(struct cli *cli, const char *name, const Hv__VmBackupStatus *v
 
 	if (!s) {
 		cli_notice(cli, NOTICE_RESTORE_PLAN,
-			   "at the end 'hvcluster backups status %s' lists what is lost", name);
+			   "at the end " QUOTED_CMD("hvcluster backups status %s") " lists what "
+										   "is lost",
+						    name);
 		return;
 	}
 	if (cli->options.json)
@@ -98,14 +102,12 @@ void salvage_tell(struct cli *cli, const char *name, const Hv__VmBackupStatus *v
 		cli_notice(cli, NOTICE_SALVAGE_LOSS,
 			   "VM %s is incomplete, and lost ranges read as zeros: check the guest's "
 			   "data. An older restore point may be undamaged, but the original's "
-			   "retention goes on: "
-			   "keep one with 'hvcluster backups pin'",
-			   name);
+			   "retention goes on: keep one with " QUOTED_CMD("hvcluster backups pin"),
+									  name);
 	else if (s->lost_bytes || s->n_lost_files)
 		cli_notice(
 		    cli, NOTICE_SALVAGE_LOSS,
-		    "VM %s is incomplete, and lost ranges read as zeros: check the guest's "
-		    "data. An older restore point may be undamaged, and all stay until 'hvcluster "
-		    "backups acknowledge %s'",
-		    name, name);
+		    "VM %s is incomplete, and lost ranges read as zeros: check the guest's data. "
+		    "An older restore point may be undamaged, and all stay "
+		    "until " QUOTED_CMD("hvcluster backups acknowledge %s"), name, name);
 }

@@ -88,29 +88,33 @@ static enum hv_rc read_date(struct cli *cli, struct adding *a)
 	char date[FORMAT_LEN];
 
 	if (text && (!format_parse_past(text, &date_ms) || date_ms < 1000))
-		return cli_fail(
-		    cli, HV_BAD_INPUT, "--as-of 2026-11-05T14:30, or --as-of 2h",
-		    "--as-of: '%.80s' is neither a date nor a time such as 30m, 2h or 7d", text);
+		return cli_fail(cli, HV_BAD_INPUT,
+				OPT("--as-of") " 2026-11-05T14:30" COMMA_OR OPT("--as-of") " 2h",
+				    OPT("--as-of") ": " SUBJECT_CUT(
+				    80) " is neither a date nor a time such as 30m, 2h or 7d",
+					text);
 	a->target.as_of_s = date_ms / 1000;
 	if (!text)
 		return HV_OK;
 	if (a->target.as_of_s > format_now_ms() / 1000)
 		return cli_fail(cli, HV_BAD_INPUT,
 				"a date in this host's time zone, before the damage",
-				"--as-of: %s is in the future", format_date(date, date_ms));
+				OPT("--as-of") ": %s is in the future", format_date(date, date_ms));
 	if (!location_is_s3(a->location))
 		return cli_fail(cli, HV_BAD_INPUT,
 				"a snapshot of the file server, added as a folder of its own",
-				"--as-of needs a bucket with versioning, and %s is a folder, which "
-				"keeps no former versions",
-				a->location);
+				OPT("--as-of") " needs a bucket with versioning, and %s is a "
+					       "folder, which keeps no former versions",
+				    a->location);
 	if (a->former && !a->former->as_of_wall_ms)
 		return cli_fail(cli, HV_EXISTS, "another name, with the same location",
 				"target %s is written to, and cannot become read-only",
 				a->former->name);
 	if (!a->former && !cli->options.password_file)
-		return cli_fail(cli, HV_USAGE, "--password-file FILE ('-' asks for it)",
-				"--as-of needs the password that the backups had at that date");
+		return cli_fail(
+		    cli, HV_USAGE,
+		    OPT("--password-file FILE") " ('-' asks for it)",
+			OPT("--as-of") " needs the password that the backups had at that date");
 	return lookup_gate(cli, GATE_BACKUP_VERSIONS);
 }
 
@@ -139,14 +143,15 @@ static enum hv_rc check_others(struct cli *cli, struct adding *a)
 				other_there(a)->name);
 	if (a->former && a->former->password_changing && cli->options.password_file)
 		return cli_fail(cli, HV_BUSY,
-				"hvcluster backups target password TARGET, to finish it",
-				"the password of target %s is being changed", a->former->name);
+				CMD("hvcluster backups target password TARGET") ", to finish it",
+				    "the password of target %s is being changed", a->former->name);
 	if (a->former && !stays(a) && !(cli->options.password_file && cli->options.force))
-		return cli_fail(
-		    cli, HV_EXISTS,
-		    "another name; or, if the backups were moved there, --password-file "
-		    "FILE --force, which forgets the former location and password",
-		    "there is a target %s already, at %s", a->former->name, a->former->location);
+		return cli_fail(cli, HV_EXISTS,
+				"another name" OR_COMMA "if the backups were moved "
+				"there, " OPT("--password-file FILE") " " OPT("--force") ", which "
+					       "forgets the former location and password",
+				    "there is a target %s already, at %s", a->former->name,
+				    a->former->location);
 	return HV_OK;
 }
 
@@ -197,13 +202,14 @@ static enum hv_rc read_settings(struct cli *cli, struct adding *a)
 	t->bytes_per_s = o->bandwidth ? value_bytes(o->bandwidth) : former->bytes_per_s;
 	if (!s3 && (o->region || o->key_id || o->secret_key_file))
 		return cli_fail(cli, HV_USAGE, "s3:https://HOST/BUCKET as the location",
-				"--region, --key-id and --secret-key-file are for S3, and %s is a "
-				"folder",
-				a->location);
+				OPT("--region") ", " OPT("--key-id") " and " OPT("--secret-key-file") " are for S3, and %s is a folder",
+				    a->location);
 	if (s3 && (!*t->key_id ||
 		   (!o->secret_key_file && (!stays(a) || strcmp(t->key_id, former->key_id) != 0))))
-		return cli_fail(cli, HV_USAGE, "--key-id ID --secret-key-file FILE",
-				"S3 needs an access key: its id and its secret");
+		return cli_fail(
+		    cli, HV_USAGE,
+		    OPT("--key-id ID") " " OPT("--secret-key-file FILE"),
+					       "S3 needs an access key: its id and its secret");
 	return HV_OK;
 }
 
@@ -299,10 +305,10 @@ static enum hv_rc fail_here(struct cli *cli, const struct adding *a, const struc
 
 	if (r->count && here->rc == HV_NOT_PERMITTED && a->password_is_new)
 		return cli_fail(cli, here->rc,
-				"the same command with --password-file FILE ('-' asks for it); or "
-				"another location",
-				"%s is a backup target already, and needs its password",
-				a->location);
+				SAME_WITH("--password-file FILE") " ('-' asks for it)" OR_ELSE
+								  "another location",
+					  "%s is a backup target already, and needs its password",
+					  a->location);
 	if (r->count && here->rc == HV_NOT_FOUND && a->secrets.unfit && !a->former &&
 	    !a->target.as_of_s)
 		return cli_fail(cli, HV_BAD_INPUT, "save the password as one line of UTF-8",
@@ -347,9 +353,13 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 	if (!a->former && !a->target.as_of_s &&
 	    !((Hv__BackupTargetState *)here.at[0].body)->created)
 		cli_notice(cli, NOTICE_TARGET_NOTE,
-			   "%s is a target already; 'hvcluster backups list' shows what it has. To "
-			   "recover a lost cluster, begin with 'hvcluster recover %s'",
-			   a->location, a->target.name);
+			   "%s is a target "
+			   "already; " QUOTED_CMD("hvcluster backups list") " shows what "
+							 "it has. To recover a lost cluster, "
+							 "begin "
+							 "with " QUOTED_CMD("hvcluster recover %s"),
+									    a->location,
+									    a->target.name);
 	return shown;
 }
 
@@ -397,10 +407,13 @@ static enum hv_rc ask_hosts(struct cli *cli, struct adding *a, char **ret_failur
 static enum hv_rc refuse_hosts(struct cli *cli, const struct adding *a, const char *failures,
 			       bool has_new_password)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "give each host the same %s, or add --force to go on without those hosts%s",
-	    location_is_s3(a->location) ? "bucket and a valid key" : "folder",
-	    has_new_password ? "; the next try needs the new password, by --password-file" : "");
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("give each host the same "
+			 "%s" COMMA_OR ADD_OPT("--force") " to go on without those hosts%s",
+			     location_is_s3(a->location) ? "bucket and a valid key" : "folder",
+			     has_new_password
+			     ? "; the next try needs the new password, by " OPT("--password-file")
+			     : "");
 
 	return cli_fail(cli, HV_REFUSED, hint,
 			"target %s was not %s, because not every host can use it:%s",
@@ -578,8 +591,9 @@ enum hv_rc target_describe(struct cli *cli, const char *location, Hv__BackupTarg
 	enum hv_rc rc = ask_cluster(cli, &a);
 
 	if (rc == HV_OK && !cli->options.password_file)
-		return cli_fail(cli, HV_USAGE, "--password-file FILE ('-' asks for it)",
-				"%s needs the password of its backups", location);
+		return cli_fail(cli, HV_USAGE,
+				OPT("--password-file FILE") " ('-' asks for it)",
+				    "%s needs the password of its backups", location);
 	if (rc == HV_OK)
 		rc = read_date(cli, &a);
 	if (rc == HV_OK)

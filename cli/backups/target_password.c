@@ -103,7 +103,7 @@ static enum hv_rc begin(struct cli *cli, struct change *c)
 		c->secrets.password = target_password_new();
 	if (is_new &&
 	    !target_password_show(cli, "The new password is shown only now:", c->secrets.password))
-		return cli_fail(cli, HV_IO, "the same command again",
+		return cli_fail(cli, HV_IO, SAME_COMMAND " again",
 				"the new password could not be shown, so nothing was changed");
 	hv_assert(getrandom(&body.change, sizeof(body.change), 0) == sizeof(body.change));
 	body.change = body.change >> 12 | 1; /* fits into a number of JSON */
@@ -152,9 +152,11 @@ static void show_rest(struct cli *cli, const Hv__BackupRekeyed *done)
 
 static enum hv_rc finish(struct cli *cli, struct change *c, bool tells)
 {
-	_cleanup_free_ char *hint = hv_xasprintf("keep both passwords; 'hvcluster backups target "
-						 "password %s' finishes the change, on any host",
-						 c->target->name);
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "keep both "
+	    "passwords; " QUOTED_CMD("hvcluster backups target password %s") " finishes the "
+									     "change, on any host",
+				     c->target->name);
 	Hv__BackupPassword body = HV__BACKUP_PASSWORD__INIT;
 	enum hv_rc rc = ask_here(cli, c, HV_QUERY_BACKUP_REKEY, hint, &c->rekeyed);
 	const Hv__BackupRekeyed *done = c->rekeyed.at[0].body;

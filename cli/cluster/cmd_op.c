@@ -13,7 +13,7 @@ static enum hv_rc read_id(struct cli *cli, uint64_t *ret)
 
 	if (!hv_parse_number(cli->args[0], 1, INT64_MAX, &id))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster op list",
-				"'%s' is not the number of an operation", cli->args[0]);
+				SUBJECT " is not the number of an operation", cli->args[0]);
 	*ret = (uint64_t)id;
 	return HV_OK;
 }

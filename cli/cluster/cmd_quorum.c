@@ -151,10 +151,11 @@ static enum hv_rc ask_for_each(struct cli *cli, const Hv__QuorumResponse *q)
 	char line[HV_NAME_MAX + 16];
 
 	if (!isatty(fileno(cli->in)))
-		return cli_fail(cli, HV_USAGE,
-				"hvcluster quorum force --off HOST,... --yes, when you have seen "
-				"that each of them is off",
-				"there is no terminal to ask on");
+		return cli_fail(
+		    cli, HV_USAGE,
+		    CMD("hvcluster quorum force --off HOST,... --yes") ", when you have seen that "
+								       "each of them is off",
+			"there is no terminal to ask on");
 	say_risk(cli, q);
 	for (size_t i = 0; i < q->n_missing || i == 0; i++) {
 		const char *word = q->n_missing ? q->missing[i] : "force";
@@ -170,7 +171,7 @@ static enum hv_rc ask_for_each(struct cli *cli, const Hv__QuorumResponse *q)
 		line[strcspn(line, "\n")] = '\0';
 		if (strcmp(line, word) != 0)
 			return cli_fail(cli, HV_CANCELLED, NULL,
-					"that is not '%s'; nothing was done", word);
+					"that is not " SUBJECT "; nothing was done", word);
 	}
 	return HV_OK;
 }
@@ -228,8 +229,10 @@ enum hv_rc cmd_quorum_force(struct cli *cli)
 		return rc;
 	q = response->quorum;
 	if (!q->can_force)
-		return cli_fail(cli, HV_REFUSED, "hvcluster quorum; hvcluster status", "%s",
-				*q->force_text ? q->force_text : "there is no need for it here");
+		return cli_fail(cli, HV_REFUSED,
+				CMD("hvcluster quorum") "; " CMD("hvcluster status"), "%s",
+				    *q->force_text ? q->force_text
+						   : "there is no need for it here");
 	if (cli->options.yes) {
 		if (!q->ran_last && *q->waiting_text)
 			cli_notice(cli, NOTICE_STALE, "%s", q->waiting_text);

@@ -213,7 +213,7 @@ static enum hv_rc show_all_reports(struct cli *cli)
 static enum hv_rc read_number(struct cli *cli, const char *hint, int64_t *ret)
 {
 	if (cli->n_args && !hv_parse_number(cli->args[0], 1, INT64_MAX, ret))
-		return cli_fail(cli, HV_BAD_INPUT, hint, "'%s' is not the number of a failover",
+		return cli_fail(cli, HV_BAD_INPUT, hint, SUBJECT " is not the number of a failover",
 				cli->args[0]);
 	return HV_OK;
 }
@@ -225,7 +225,8 @@ enum hv_rc cmd_report_failover(struct cli *cli)
 	enum hv_rc rc;
 
 	if (cli->options.all && cli->n_args)
-		return cli_fail(cli, HV_USAGE, "one of them", "--all does not take a number");
+		return cli_fail(cli, HV_USAGE, "one of them",
+				OPT("--all") " does not take a number");
 	if (cli->options.all)
 		return show_all_reports(cli);
 	rc = read_number(cli, "hvcluster report failover, for the latest", &id);

@@ -71,11 +71,13 @@ static enum hv_rc check_pair(struct cli *cli, const char *word)
 
 	if (rc == HV_NOT_FOUND)
 		return cli_fail(cli, rc, "hvcluster settings list",
-				"there is no setting '%.64s'; nothing was changed", key);
+				"there is no setting " SUBJECT_CUT(64) "; nothing was changed",
+								   key);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hvcluster settings list",
-				"%s: '%.80s' is not a valid value: %s; nothing was changed", key,
-				value, help);
+				TYPED("%s") ": " SUBJECT_CUT(
+				    80) " is not a valid value: %s; nothing was changed", key,
+				    value, help);
 	return HV_OK;
 }
 

@@ -46,17 +46,19 @@ static enum hv_rc read_backup(struct cli *cli, Hv__Backup **ret)
 	enum hv_rc rc = backup_file_read(cli->args[0], ret, &why);
 
 	if (rc != HV_OK)
-		return cli_fail(cli, rc,
-				rc == HV_REFUSED
-				    ? "install that release"
-				    : "a file that 'hvcluster config save' has written; for "
-				      "a VM with its disks: hvcluster vm restore VM",
-				"%s", why);
+		return cli_fail(
+		    cli, rc,
+		    rc == HV_REFUSED
+			? "install that release"
+			: "a file that " QUOTED_CMD("hvcluster config save") " has written; for a "
+						       "VM with its "
+						       "disks: " CMD("hvcluster vm restore VM"),
+								     "%s", why);
 	for (size_t i = 1; i < cli->n_args; i++)
 		if (!has_vm(*ret, cli->args[i]))
-			return cli_fail(cli, HV_NOT_FOUND,
-					"hvcluster config restore FILE --dry-run",
-					"there is no VM '%s' in %s", cli->args[i], cli->args[0]);
+			return cli_fail(
+			    cli, HV_NOT_FOUND, "hvcluster config restore FILE --dry-run",
+			    "there is no VM " SUBJECT " in %s", cli->args[i], cli->args[0]);
 	return HV_OK;
 }
 
@@ -65,12 +67,12 @@ static enum hv_rc check_cluster(struct cli *cli, const Hv__Backup *b, const stru
 	const char *expected =
 	    cli->options.from_cluster ? cli->options.from_cluster : now->cluster_name;
 	_cleanup_free_ char *hint =
-	    hv_xasprintf("--from-cluster %s, if its VMs are to move here", b->cluster);
+	    hv_xasprintf(OPT("--from-cluster") " %s, if its VMs are to move here", b->cluster);
 
 	if (strcmp(b->cluster, expected) != 0)
 		return cli_fail(cli, HV_REFUSED, hint,
-				"%s is a backup of cluster '%s', not of '%s'", cli->args[0],
-				b->cluster, expected);
+				"%s is a backup of cluster " SUBJECT ", not of " SUBJECT,
+				cli->args[0], b->cluster, expected);
 	if (now->stale)
 		return cli_fail(cli, HV_NO_QUORUM, "hvcluster status", "%s",
 				hv_rc_text(HV_NO_QUORUM));
@@ -117,10 +119,11 @@ static enum hv_rc check_old_hosts(struct cli *cli, const Hv__Backup *b, const st
 	_cleanup_free_ char *missing = restore_missing_hosts(b, c, cli->options.off);
 	_cleanup_free_ char *all = restore_missing_hosts(b, c, NULL);
 	_cleanup_free_ char *hint = hv_xasprintf(
-	    "let them join; or make sure that they are off and stay off, and add --off %s", all);
-	_cleanup_free_ char *same = hv_xasprintf(
-	    "if they are the same machines, or the former ones are off for good: add --off %s",
-	    all);
+	    "let them join" OR_ELSE
+	    "make sure that they are off and stay off, and " ADD_OPT("--off") " %s", all);
+	_cleanup_free_ char *same =
+	    hv_xasprintf("if they are the same machines, or the former ones are off for "
+			 "good: " ADD_OPT("--off") " %s", all);
 	bool no_uuids;
 
 	if (!*missing)
@@ -228,12 +231,12 @@ static enum hv_rc send_steps(struct cli *cli, const struct restore_plan *plan,
 				    : HV_OK;
 
 		if (restore_was_interrupted(rc))
-			return cli_fail(cli, rc, "the same command again",
+			return cli_fail(cli, rc, SAME_COMMAND " again",
 					"the restore was interrupted");
 		failed += rc != HV_OK;
 	}
 	if (failed)
-		return cli_fail(cli, HV_FAILED, "fix the causes, then the same command again",
+		return cli_fail(cli, HV_FAILED, "fix the causes, then " SAME_COMMAND " again",
 				"%zu of %zu steps have failed%s", failed,
 				restore_plan_count(plan, action),
 				action == RESTORE_ADD ? "; no VM was started" : "");
@@ -266,8 +269,9 @@ static enum hv_rc carry_out(struct cli *cli, const struct restore_plan *plan)
 				   "time of the backup.\n");
 	}
 	if (skips)
-		return cli_fail(cli, HV_HELD, "the same command with --dry-run shows why",
-				"the restore is incomplete; skipped: %zu", skips);
+		return cli_fail(cli, HV_HELD,
+				SAME_WITH("--dry-run") " shows why",
+					  "the restore is incomplete; skipped: %zu", skips);
 	return HV_OK;
 }
 
@@ -318,10 +322,10 @@ enum hv_rc cmd_restore(struct cli *cli)
 	if (!options.n_vms || brings_vms(&plan))
 		restore_name_sites(cli, b, now.c);
 	if (brings_vms(&plan))
-		cli_notice(
-		    cli, NOTICE_RESTORE_PLAN,
-		    "disks that were moved, merged or attached after the backup are not detected: "
-		    "if in doubt, read 'hvcluster vm show VM --xml' before a VM starts");
+		cli_notice(cli, NOTICE_RESTORE_PLAN,
+			   "disks that were moved, merged or attached after the backup are not "
+			   "detected: if in doubt, "
+			   "read " QUOTED_CMD("hvcluster vm show VM --xml") " before a VM starts");
 	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
 	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);

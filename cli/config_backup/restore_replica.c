@@ -138,11 +138,13 @@ void restore_name_sites(struct cli *cli, const Hv__Backup *b, const struct clust
 {
 	for (size_t i = 0; i < b->n_sites; i++)
 		if (!site_is_paired(cluster_peer_site(c, b->sites[i])))
-			cli_notice(
-			    cli, NOTICE_RUNS_TWICE,
-			    "the pairing with site %s is not restored, and NOTHING is "
-			    "replicated with it. Start no VM that its 'hvcluster vm list' shows "
-			    "as running. To pair again: there 'hvcluster site remove NAME --force' "
-			    "and 'hvcluster site token', here 'hvcluster site pair TOKEN --as %s'",
-			    b->sites[i], b->sites[i]);
+			cli_notice(cli, NOTICE_RUNS_TWICE,
+				   "the pairing with site %s is not restored, and NOTHING is "
+				   "replicated with it. Start no VM that "
+				   "its " QUOTED_CMD("hvcluster vm list") " shows as running. To "
+							    "pair again: "
+							    "there " QUOTED_CMD("hvcluster site remove NAME --force") " and"
+									   " " QUOTED_CMD("hvcluster site token") ", here " QUOTED_CMD("hvcluster site pair TOKEN --as %s"),
+									       b->sites[i],
+									       b->sites[i]);
 }

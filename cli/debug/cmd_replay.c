@@ -326,7 +326,7 @@ enum hv_rc cmd_replay(struct cli *cli)
 
 	if (!path || (cli->options.local && cli->n_args))
 		return cli_fail(cli, HV_USAGE, "hvcluster help replay",
-				"'replay' needs a file or --local, not both");
+				"'replay' needs a file or " OPT("--local") ", not both");
 	action_list_init(&r.actions);
 	rc = history_read(path, on_item, &r, &why);
 	rc = finish(&r, rc, why);

@@ -58,8 +58,9 @@ static enum hv_rc read_places(struct cli *cli, Hv__DeviceAdd *add)
 		Hv__DevicePlace *place;
 
 		if (!equals || !equals[1])
-			return cli_fail(cli, HV_BAD_INPUT, HELP,
-					"units are given as HOST=ADDRESS, not as '%.80s'", word);
+			return cli_fail(
+			    cli, HV_BAD_INPUT, HELP,
+			    "units are given as HOST=ADDRESS, not as " SUBJECT_CUT(80), word);
 		node = hv_xstrndup(word, (size_t)(equals - word));
 		more = named_device_spelling(equals + 1);
 		place = place_on(add, node);
@@ -127,8 +128,9 @@ static enum hv_rc check_unit(struct cli *cli, Hv__DeviceAdd *add, const char *no
 	if (!*u->problem)
 		return HV_OK;
 	if (!cli->options.skip_host_check && !value_is(u->state, "taken"))
-		return cli_fail(cli, HV_REFUSED, ALL_DEVICES " --all", "%s on %s %s", u->address,
-				node, u->problem);
+		return cli_fail(cli, HV_REFUSED,
+				ALL_DEVICES
+				" " OPT("--all"), "%s on %s %s", u->address, node, u->problem);
 	cli_notice(cli, NOTICE_DEVICE_FAULT, "%s on %s does not count for now: it %s", u->address,
 		   node, u->problem);
 	return HV_OK;
@@ -268,8 +270,9 @@ static enum hv_rc put_device(struct cli *cli, const Hv__NamedDevice *old)
 	if (rc != HV_OK)
 		return rc;
 	if (!*add->model)
-		return cli_fail(cli, HV_REFUSED, "--model VENDOR:PRODUCT",
-				"no host has shown a unit, so the model is not known");
+		return cli_fail(cli, HV_REFUSED,
+				OPT("--model VENDOR:PRODUCT"),
+				    "no host has shown a unit, so the model is not known");
 	command.body_case = HV__COMMAND__BODY_DEVICE_ADD;
 	command.device_add = add;
 	rc = device_send(cli, &command, old ? "changed" : "added");
@@ -293,7 +296,7 @@ enum hv_rc cmd_named_device_set(struct cli *cli)
 
 	if (cli->n_args < 2 && !cli->options.device_model)
 		return cli_fail(cli, HV_USAGE, "hvcluster help device set",
-				"'device set' needs HOST=ADDRESS or --model");
+				"'device set' needs HOST=ADDRESS or " OPT("--model"));
 	rc = named_devices_fetch(cli, cli->args[0], &r);
 	if (rc != HV_OK)
 		return rc;

@@ -81,11 +81,12 @@ static enum hv_rc add_option(struct cli *cli, struct device *d, const char *give
 
 	if (!given[len] || !is_key(given, len))
 		return cli_fail(cli, HV_BAD_INPUT, "-o ip=10.0.9.1",
-				"-o takes KEY=VALUE, not '%.80s'", given);
+				"-o takes KEY=VALUE, not " SUBJECT_CUT(80), given);
 	if (names_secret(given) && (*value || !d->add.change))
 		return cli_fail(
-		    cli, HV_BAD_INPUT, "--secret-file password=FILE, or --secret-stdin password",
-		    "a password on the command line can be seen by every user of this host");
+		    cli, HV_BAD_INPUT,
+		    OPT("--secret-file") " password=FILE" COMMA_OR OPT("--secret-stdin") " password",
+			"a password on the command line can be seen by every user of this host");
 	if (strlen(value) > HV_OPTION_MAX)
 		return cli_fail(cli, HV_TOO_LARGE, NULL,
 				"the value of '%.*s' is longer than %d bytes", (int)len, given,
@@ -105,11 +106,14 @@ static enum hv_rc add_secret_file(struct cli *cli, struct device *d, const char 
 	enum hv_rc rc;
 
 	if (!given[len] || !is_key(given, len))
-		return cli_fail(cli, HV_BAD_INPUT, "--secret-file password=/root/bmc1",
-				"--secret-file takes KEY=FILE, not '%.80s'", given);
+		return cli_fail(cli, HV_BAD_INPUT,
+				OPT("--secret-file") " password=/root/bmc1",
+				    OPT("--secret-file") " takes KEY=FILE, not " SUBJECT_CUT(80),
+											     given);
 	rc = secret_from_file(given + len + 1, &secret, &warning, &why);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, "ls -l, or --secret-stdin KEY to type it", "%s", why);
+		return cli_fail(
+		    cli, rc, "ls -l" COMMA_OR OPT("--secret-stdin KEY") " to type it", "%s", why);
 	if (warning)
 		cli_notice(cli, NOTICE_SECRET_EXPOSED, "%s", warning);
 	add_pair(d->secrets, &d->add.n_secrets, given, len, secret);
@@ -124,11 +128,13 @@ static enum hv_rc add_secret_stdin(struct cli *cli, struct device *d, const char
 	enum hv_rc rc;
 
 	if (!is_key(key, strlen(key)))
-		return cli_fail(cli, HV_BAD_INPUT, "--secret-stdin password",
-				"--secret-stdin takes a KEY, not '%.80s'", key);
+		return cli_fail(cli, HV_BAD_INPUT,
+				OPT("--secret-stdin") " password",
+				    OPT("--secret-stdin") " takes a KEY, not " SUBJECT_CUT(80),
+											   key);
 	rc = secret_from_stream(cli->in, cli->err.file, prompt, &secret, &why);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, "--secret-file KEY=FILE", "%s", why);
+		return cli_fail(cli, rc, OPT("--secret-file KEY=FILE"), "%s", why);
 	add_pair(d->secrets, &d->add.n_secrets, key, strlen(key), secret);
 	return HV_OK;
 }
@@ -138,9 +144,9 @@ static enum hv_rc check_unique(struct cli *cli, Hv__KeyValue *const *pairs, size
 	for (size_t i = 0; i < count; i++)
 		for (size_t k = 0; k < i; k++)
 			if (strcmp(pairs[i]->key, pairs[k]->key) == 0)
-				return cli_fail(cli, HV_BAD_INPUT,
-						"the same command with one of them",
-						"the option '%s' is given twice", pairs[i]->key);
+				return cli_fail(cli, HV_BAD_INPUT, SAME_COMMAND " with one of them",
+						"the option " SUBJECT " is given twice",
+						pairs[i]->key);
 	return HV_OK;
 }
 
@@ -150,8 +156,9 @@ static enum hv_rc read_device(struct cli *cli, struct device *d)
 	enum hv_rc rc = HV_OK;
 
 	if (o->secret_stdin.count > 1 && !isatty(fileno(cli->in)))
-		return cli_fail(cli, HV_USAGE, "--secret-file KEY=FILE for the others",
-				"standard input holds one secret only");
+		return cli_fail(cli, HV_USAGE,
+				OPT("--secret-file KEY=FILE") " for the others",
+				    "standard input holds one secret only");
 	if (o->secret_file.count + o->secret_stdin.count > HV_MAX_DEVICE_OPTIONS)
 		return cli_fail(cli, HV_TOO_LARGE, NULL, "more than %d secrets",
 				HV_MAX_DEVICE_OPTIONS);
@@ -200,11 +207,14 @@ static enum hv_rc read_map(struct cli *cli, struct device *d)
 		enum hv_rc rc;
 
 		if (!plug || !plug[1])
-			return cli_fail(cli, HV_BAD_INPUT, "--map host1=3,host2=4",
-					"--map takes HOST=PLUG,HOST=PLUG, not '%.80s'", word);
+			return cli_fail(
+			    cli, HV_BAD_INPUT,
+			    OPT("--map") " host1=3,host2=4",
+				OPT("--map") " takes HOST=PLUG,HOST=PLUG, not " SUBJECT_CUT(80),
+											    word);
 		if (d->add.n_map == HV_MAX_NODES)
-			return cli_fail(cli, HV_TOO_LARGE, NULL, "more than %d hosts in --map",
-					HV_MAX_NODES);
+			return cli_fail(cli, HV_TOO_LARGE, NULL,
+					"more than %d hosts in " OPT("--map"), HV_MAX_NODES);
 		*plug++ = '\0';
 		rc = cli_check_name(cli, "host", word);
 		if (rc != HV_OK)
@@ -217,7 +227,8 @@ static enum hv_rc read_map(struct cli *cli, struct device *d)
 	}
 	return d->add.n_map
 		   ? HV_OK
-		   : cli_fail(cli, HV_BAD_INPUT, "--map host1=3,host2=4", "--map names no host");
+		   : cli_fail(cli, HV_BAD_INPUT,
+			      OPT("--map") " host1=3,host2=4", OPT("--map") " names no host");
 }
 
 static bool only_waits(const struct cli *cli, const char *usual)
@@ -232,13 +243,14 @@ static enum hv_rc read_attributes(struct cli *cli, struct device *d)
 
 	if (cli->n_args == 2 && o->map)
 		return cli_fail(cli, HV_USAGE, "hvcluster fence add DEVICE --map HOST=PLUG,...",
-				"--map names the hosts already: leave HOST out");
+				OPT("--map") " names the hosts already: leave HOST out");
 	if (cli->n_args == 1 && !o->map)
 		return cli_fail(cli, HV_USAGE, "hvcluster fence add HOST DEVICE --agent AGENT",
-				"the host is missing: HOST, or --map for several hosts");
+				"the host is missing: HOST, or " OPT("--map") " for several hosts");
 	if (!o->agent)
-		return cli_fail(cli, HV_USAGE, "ls /usr/sbin/fence_*, and --agent with one of them",
-				"--agent is missing: name a fence agent");
+		return cli_fail(cli, HV_USAGE,
+				"ls /usr/sbin/fence_*, and " OPT("--agent") " with one of them",
+				    OPT("--agent") " is missing: name a fence agent");
 	d->add.node = (char *)(o->map ? "" : cli->args[0]);
 	d->add.device = (char *)cli->args[cli->n_args - 1];
 	d->add.agent = (char *)o->agent;
@@ -300,13 +312,13 @@ enum hv_rc cmd_fence_level(struct cli *cli)
 		return rc;
 	if (!cli->options.require)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help fence level",
-				"--require is missing: 'seen' or 'any'");
+				OPT("--require") " is missing: 'seen' or 'any'");
 	set.seen = value_is(cli->options.require, "seen");
 	if (strcmp(level, "watchdog") != 0 &&
 	    !hv_parse_number(level, 1, HV_MAX_FENCE_LEVELS, &number))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster fence list",
-				"a level is 1 to %d, or 'watchdog', not '%.80s'",
-				HV_MAX_FENCE_LEVELS, level);
+				"a level is 1 to %d, or 'watchdog', "
+				"not " SUBJECT_CUT(80), HV_MAX_FENCE_LEVELS, level);
 	set.node = (char *)cli->args[0];
 	set.level = (uint32_t)number;
 	command.body_case = HV__COMMAND__BODY_FENCE_LEVEL;
@@ -409,7 +421,8 @@ enum hv_rc cmd_fence_set(struct cli *cli)
 		if (strcmp(response->fence_list->devices[i]->device, cli->args[1]) == 0)
 			return change_device(cli, response->fence_list->devices[i]);
 	return cli_fail(cli, HV_NOT_FOUND, "hvcluster fence list",
-			"host '%s' has no fence device '%s'", cli->args[0], cli->args[1]);
+			"host " SUBJECT " has no fence device " SUBJECT, cli->args[0],
+			cli->args[1]);
 }
 
 /* ---------------------------------------------------------------- fence test */
@@ -417,8 +430,8 @@ enum hv_rc cmd_fence_set(struct cli *cli)
 static enum hv_rc test_device(struct cli *cli, const char *node, const char *device)
 {
 	_cleanup_free_ char *subject = hv_xasprintf("fence device %s of %s", device, node);
-	_cleanup_free_ char *look =
-	    hv_xasprintf("hvcluster fence list %s, and the agent's options in its man page", node);
+	_cleanup_free_ char *look = hv_xasprintf(
+	    CMD("hvcluster fence list %s") ", and the agent's options in its man page", node);
 	const struct request_words words = {subject, "tested", look, NULL, NULL};
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__FenceTest test = HV__FENCE_TEST__INIT;
@@ -461,10 +474,11 @@ enum hv_rc cmd_fence_test(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.all != (cli->n_args == 0))
-		return cli_fail(cli, HV_USAGE, "hvcluster fence test HOST, or --all",
-				cli->options.all
-				    ? "--all tests the devices of every host: leave HOST out"
-				    : "HOST is missing, or --all");
+		return cli_fail(
+		    cli, HV_USAGE,
+		    CMD("hvcluster fence test HOST") COMMA_OR OPT("--all"), cli->options.all
+			? OPT("--all") " tests the devices of every host: leave HOST out"
+			: "HOST is missing, or " OPT("--all"));
 	if (cli->n_args > 1)
 		return test_device(cli, cli->args[0], cli->args[1]);
 	rc = cli_ask_fence_devices(cli, &response);
@@ -486,7 +500,8 @@ static enum hv_rc ask_for_name(struct cli *cli, const char *node)
 
 	if (!isatty(fileno(cli->in))) {
 		_cleanup_free_ char *hint = hv_xasprintf(
-		    "hvcluster fence confirm %s --yes, when you have seen that it is off", node);
+		    CMD("hvcluster fence confirm %s --yes") ", when you have seen that it is off",
+			node);
 
 		return cli_fail(cli, HV_USAGE, hint, "there is no terminal to ask on");
 	}

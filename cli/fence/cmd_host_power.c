@@ -113,9 +113,9 @@ enum hv_rc cmd_host_power_status(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (!json_array_size(a.devices))
-		return cli_fail(cli, HV_NOT_FOUND, "hvcluster fence list",
-				"host '%s' has no fence device that is known to switch its power",
-				host);
+		return cli_fail(
+		    cli, HV_NOT_FOUND, "hvcluster fence list",
+		    "host " SUBJECT " has no fence device that is known to switch its power", host);
 	power = power_of_host(&a);
 	if (power == POWER_UNKNOWN)
 		return cli_fail(cli, HV_AGENT_FAILED, "hvcluster fence list",

@@ -85,7 +85,7 @@ static enum hv_rc add(struct await *a, const char *storage)
 
 	if (rc == HV_OK && had && strcmp(present, storage) != 0)
 		return cli_fail(cli, HV_EXISTS, "hvcluster quorum disk remove",
-				"storage '%s' is the disk witness already", present);
+				"storage " SUBJECT " is the disk witness already", present);
 	if (rc == HV_OK && !had)
 		rc = name_storage(cli, storage);
 	if (rc != HV_OK)
@@ -94,13 +94,14 @@ static enum hv_rc add(struct await *a, const char *storage)
 	if (!why)
 		return show(a);
 	if (had)
-		return cli_fail(cli, HV_FAILED, LOOK, "the disk witness '%s' is not ready: %s",
-				storage, why);
+		return cli_fail(cli, HV_FAILED, LOOK,
+				"the disk witness " SUBJECT " is not ready: %s", storage, why);
 	rc = name_storage(cli, "");
 	if (rc != HV_OK)
 		return rc;
 	return cli_fail(cli, HV_REFUSED, HELP,
-			"'%s' cannot be the disk witness: %s; the cluster has none", storage, why);
+			SUBJECT " cannot be the disk witness: %s; the cluster has none", storage,
+			why);
 }
 
 static enum hv_rc take_away(struct await *a)

@@ -126,7 +126,7 @@ enum hv_rc cmd_nic_set(struct cli *cli)
 			return cmd_device_change(cli);
 		if (!*value)
 			return cli_fail(cli, HV_BAD_INPUT, "guard=off, or addresses=none",
-					"%s lacks its value", cli->args[i]);
+					TYPED("%s") " lacks its value", cli->args[i]);
 		*(guard ? &body.guard : &body.addresses) = (char *)value;
 	}
 	body.name = (char *)cli->args[0];

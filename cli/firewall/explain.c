@@ -54,7 +54,7 @@ enum hv_rc cmd_firewall_explain(struct cli *cli)
 
 	if (!o->from == !o->to)
 		return cli_fail(cli, HV_USAGE, "hvcluster help firewall explain",
-				"give the other end with either --from or --to");
+				"give the other end with either " OPT("--from") " or " OPT("--to"));
 	query.vm = (char *)cli->args[0];
 	query.service = (char *)cli->args[1];
 	query.other = (char *)(o->to ? o->to : o->from);

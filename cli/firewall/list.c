@@ -209,7 +209,7 @@ enum hv_rc cmd_firewall_show(struct cli *cli)
 		return rc;
 	if (!*query.name || !r->firewall_list->n_groups)
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster firewall list",
-				"there is no firewall group '%s'", query.name);
+				"there is no firewall group " SUBJECT, query.name);
 	if (r->firewall_list->groups[0]->vms)
 		ask_hosts(cli, NULL, &hosts);
 	for (size_t i = 0; i < hosts.count; i++)

@@ -21,7 +21,7 @@ static enum hv_rc check_local(struct cli *cli)
 		return rc;
 	hint = hv_xasprintf("ssh %s hvcluster host %s %s --execute", cli->args[0],
 			    cli->command->name, cli->args[0]);
-	return cli_fail(cli, HV_REFUSED, hint, "--execute works on the host itself");
+	return cli_fail(cli, HV_REFUSED, hint, OPT("--execute") " works on the host itself");
 }
 
 static enum hv_rc systemctl(struct cli *cli, const char *verb)

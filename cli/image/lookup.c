@@ -85,12 +85,12 @@ enum hv_rc image_find(struct cli *cli, const char *vm, const char *word, struct 
 				"an image must be fetched into a storage before it is used");
 	if (!*name || *word == '/')
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster image list",
-				"an image is named STORAGE:NAME, not '%.200s'", word);
+				"an image is named STORAGE:NAME, not " SUBJECT_CUT(200), word);
 	rc = image_look(cli, vm, storage, name, ret);
 	list = ret->at[0].body;
 	if (rc == HV_OK && !list->n_images)
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster image list",
-				"storage %s has no image '%s'", list->storages[0]->name, name);
+				"storage %s has no image " SUBJECT, list->storages[0]->name, name);
 	return rc;
 }
 
@@ -103,8 +103,9 @@ static enum hv_rc find_bare_name(struct cli *cli, const char *vm, const char *na
 
 	if (!list || !list->n_images)
 		return cli_fail(cli, HV_NOT_FOUND,
-				"its path, or STORAGE:NAME from 'hvcluster image list'", "%s: %s",
-				name, strerror(ENOENT));
+				"its path, or STORAGE:NAME "
+				"from " QUOTED_CMD("hvcluster image list"), "%s: %s", name,
+						   strerror(ENOENT));
 	cli_notice(cli, NOTICE_UNDERSTOOD, "%s is the image %s", name, list->images[0]->id);
 	return HV_OK;
 }

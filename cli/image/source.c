@@ -73,8 +73,10 @@ static enum hv_rc open_url(struct cli *cli, const char *url, struct source *s)
 				"a URL must begin with https:// or http://");
 	error = start_curl(url, s);
 	if (error)
-		return cli_fail(cli, HV_FAILED, error == ENOENT ? "apt-get install curl" : NULL,
-				"cannot start curl: %s", strerror(error));
+		return cli_fail(cli, HV_FAILED,
+				error == ENOENT ? SHELL_CMD("apt-get install curl") : NULL,
+							    "cannot start curl: %s",
+							    strerror(error));
 	first = fgetc(s->file);
 	if (first == EOF)
 		return source_finish(cli, s);
@@ -108,7 +110,7 @@ enum hv_rc source_open(struct cli *cli, const char *word, struct source *ret)
 	ret->file = ret->borrowed ? cli->in : fopen(word, "re");
 	if (!ret->file)
 		return cli_fail(cli, errno == ENOENT ? HV_NOT_FOUND : HV_IO, NULL,
-				"cannot read %s: %s", word, strerror(errno));
+				"cannot read " TYPED("%s") ": %s", word, strerror(errno));
 	if (isatty(fileno(ret->file)))
 		return cli_fail(cli, HV_USAGE, "hvcluster image add - --name NAME <FILE",
 				"an image cannot be read from a terminal");

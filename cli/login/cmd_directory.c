@@ -164,8 +164,9 @@ static enum hv_rc fetch_password(struct cli *cli, Hv__LoginDirectory *d)
 	if (rc != HV_OK)
 		return rc;
 	if (!former || !login_directory_keeps_account(former, d))
-		return cli_fail(cli, HV_USAGE, HINT,
-				"a new server or --bind-dn needs --bind-password-file");
+		return cli_fail(
+		    cli, HV_USAGE, HINT,
+		    "a new server or " OPT("--bind-dn") " needs " OPT("--bind-password-file"));
 	message_set(&d->bind_password, former->bind_password);
 	return HV_OK;
 }
@@ -180,9 +181,11 @@ static enum hv_rc make_change(struct cli *cli, Hv__AccessDirectorySet *set)
 
 	take_options(&cli->options, d);
 	if (!d->n_urls || !*d->base_dn)
-		return cli_fail(cli, HV_USAGE, HINT, "a new directory needs --url and --base");
+		return cli_fail(cli, HV_USAGE, HINT,
+				"a new directory needs " OPT("--url") " and " OPT("--base"));
 	if (secret.path && !*d->bind_dn)
-		return cli_fail(cli, HV_USAGE, HINT, "--bind-password-file needs --bind-dn");
+		return cli_fail(cli, HV_USAGE, HINT,
+				OPT("--bind-password-file") " needs " OPT("--bind-dn"));
 	rc = given_ca(cli, &d->ca, &secret);
 	if (rc == HV_OK && login_directory_fault(d))
 		return cli_fail(cli, HV_BAD_INPUT, HINT, "%s", login_directory_fault(d));
@@ -197,9 +200,8 @@ static void warn_of_grants(struct cli *cli, const Hv__AccessDirectoryResponse *b
 	if (before->grants)
 		cli_notice(cli, NOTICE_COMMAND_WARNING,
 			   "grants to a directory's users and groups (%u) are kept, and count for "
-			   "whoever has those names next: "
-			   "see 'hvcluster access grant list'",
-			   before->grants);
+			   "whoever has those names next: " SEE_CMD("hvcluster access grant list"),
+								    before->grants);
 }
 
 enum hv_rc cmd_access_directory_set(struct cli *cli)

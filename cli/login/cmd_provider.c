@@ -80,7 +80,7 @@ static enum hv_rc show(struct cli *cli, const Hv__CommandResponse *accepted)
 	show_stale(cli, now);
 	if (*issuer && !api->api->settings->enabled)
 		cli_notice(cli, NOTICE_COMMAND_WARNING,
-			   "no host serves the page yet: see 'hvcluster help api enable'");
+			   "no host serves the page yet: " SEE_CMD("hvcluster help api enable"));
 	if (cli->options.json) {
 		json_t *object = json_of(response_body(now));
 
@@ -142,8 +142,9 @@ static enum hv_rc check_provider(struct cli *cli, Hv__LoginProvider *p)
 		return HV_OK;
 	if (result->rc == HV_FAILED)
 		return cli_fail(cli, HV_FAILED, result->hint, "%s", result->text);
-	return cli_fail(cli, HV_BAD_INPUT, "check --issuer, and that this host can reach it", "%s",
-			result->text);
+	return cli_fail(cli, HV_BAD_INPUT,
+			"check " OPT("--issuer") ", and that this host can reach it", "%s",
+				     result->text);
 }
 
 static enum hv_rc make_change(struct cli *cli, const Hv__LoginProvider *former,
@@ -160,9 +161,9 @@ static enum hv_rc make_change(struct cli *cli, const Hv__LoginProvider *former,
 	take_options(o, p);
 	if (!*p->issuer || !*p->client_id ||
 	    (set->keeps_secret && strcmp(p->issuer, former->issuer) != 0))
-		return cli_fail(
-		    cli, HV_USAGE, HINT,
-		    "a new provider needs --issuer, --client-id and --client-secret-file");
+		return cli_fail(cli, HV_USAGE, HINT,
+				"a new provider "
+				"needs " OPT("--issuer") ", " OPT("--client-id") " and " OPT("--client-secret-file"));
 	rc = given_ca(cli, &p->ca, &secret);
 	if (rc == HV_OK)
 		rc = check_provider(cli, p);
@@ -172,10 +173,10 @@ static enum hv_rc make_change(struct cli *cli, const Hv__LoginProvider *former,
 static void warn_of_grants(struct cli *cli, const Hv__AccessProviderResponse *before)
 {
 	if (before->grants)
-		cli_notice(cli, NOTICE_COMMAND_WARNING,
-			   "users and groups keep their grants (%u), and namesakes by another "
-			   "provider or claim inherit them: see 'hvcluster access grant list'",
-			   before->grants);
+		cli_notice(
+		    cli, NOTICE_COMMAND_WARNING,
+		    "users and groups keep their grants (%u), and namesakes by another provider or "
+		    "claim inherit them: " SEE_CMD("hvcluster access grant list"), before->grants);
 }
 
 static void warn_of_names(struct cli *cli, const Hv__AccessProviderResponse *before,

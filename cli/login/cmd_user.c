@@ -58,9 +58,8 @@ static void show_new(struct cli *cli, const Hv__ControlResponse *response, const
 {
 	if (!cli->options.role)
 		cli_notice(cli, NOTICE_COMMAND_WARNING,
-			   "%s cannot log in without a grant: 'hvcluster access grant add local:%s "
-			   "viewer --cluster'",
-			   name, name);
+			   "%s cannot log in without a "
+			   "grant: " QUOTED_CMD("hvcluster access grant add local:%s viewer --cluster"), name, name);
 	if (cli->options.json) {
 		json_show(
 		    cli, response,
@@ -88,7 +87,8 @@ enum hv_rc cmd_access_user_add(struct cli *cli)
 	enum hv_rc rc;
 
 	if (!o->role && (o->project || o->granted_vms.count))
-		return cli_fail(cli, HV_USAGE, ADD_HINT, "--project and --vm need --role");
+		return cli_fail(cli, HV_USAGE, ADD_HINT,
+				OPT("--project") " and " OPT("--vm") " need " OPT("--role"));
 	rc = grant_scope_check(cli);
 	if (rc == HV_OK)
 		rc = take_options(cli, user);
@@ -126,7 +126,7 @@ enum hv_rc cmd_access_user_set(struct cli *cli)
 
 	if (cli->options.login_disable && cli->options.login_enable)
 		return cli_fail(cli, HV_USAGE, "hvcluster help access user set",
-				"--disable and --enable exclude each other");
+				OPT("--disable") " and " OPT("--enable") " exclude each other");
 	set->name = hv_xstrdup(typed_user(cli));
 	set->user = MESSAGE_NEW(login_user);
 	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)

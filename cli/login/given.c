@@ -45,7 +45,7 @@ enum hv_rc given_ca(struct cli *cli, char **field, const struct given_secret *se
 		return HV_OK;
 	rc = file_read(path, cli->in, LOGIN_CA_MAX, &text, &len, &why);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, hint, "--ca-file: %s", why);
+		return cli_fail(cli, rc, hint, OPT("--ca-file") ": %s", why);
 	ca = text;
 	if (shares_input(cli, secret))
 		message_set(secret->field, strsep(&ca, "\r\n"));

@@ -26,9 +26,8 @@ void lun_tell_of_volumes(struct cli *cli, const Hv__StorageAdd *add)
 	else
 		cli_notice(cli, NOTICE_THIN_VOLUMES,
 			   "thin volumes do not grow without quorum, and a guest that needs room "
-			   "is paused until it returns; "
-			   "'hvcluster storage set %s --full-size' avoids that",
-			   add->name);
+			   "is paused until it "
+			   "returns; " QUOTED_CMD("hvcluster storage set %s --full-size") " avoids that", add->name);
 }
 
 /* ---- checks */
@@ -38,7 +37,7 @@ static enum hv_rc check_hosts(const struct lun_change *c, const Hv__StorageAdd *
 	for (size_t i = 0; i < add->n_hosts; i++)
 		if (!cluster_node_by_name(c->now.c, add->hosts[i]))
 			return cli_fail(c->cli, HV_NOT_FOUND, "hvcluster host list",
-					"there is no host '%s'", add->hosts[i]);
+					"there is no host " SUBJECT, add->hosts[i]);
 	return HV_OK;
 }
 
@@ -61,8 +60,9 @@ static enum hv_rc set_source(const struct lun_change *c, Hv__StorageAdd *add, co
 	const char *rest = c->stored ? text_after(c->stored->source, wwids) : "";
 
 	if (c->stored && (!rest || (*rest && *rest != ',')))
-		return cli_fail(c->cli, HV_EXISTS, hint, "there is a storage '%s' already, on %s",
-				add->name, c->stored->source);
+		return cli_fail(c->cli, HV_EXISTS, hint,
+				"there is a storage " SUBJECT " already, on %s", add->name,
+				c->stored->source);
 	message_set(&add->source, c->stored ? c->stored->source : wwids);
 	return HV_OK;
 }
@@ -73,17 +73,19 @@ static enum hv_rc check_take_over(struct cli *cli, const Hv__ListedLun *lun)
 
 	if (!*lun->storage || lun->hosts[0]->unfinished)
 		return cli_fail(cli, HV_REFUSED, ALL_LUNS,
-				"LUN '%s' has no storage to take over: %s", lun->wwid, lun->text);
+				"LUN " SUBJECT " has no storage to take over: %s", lun->wwid,
+				lun->text);
 	if (lun_is(lun, "used"))
 		return lun_check_free(cli, lun);
 	if (strcmp(lun->storage, cli->args[0]) != 0)
-		return cli_fail(cli, HV_REFUSED, "the same command with that name",
-				"the storage on this LUN is named %s, not '%s', and its disks "
-				"refer to that name",
+		return cli_fail(cli, HV_REFUSED, SAME_COMMAND " with that name",
+				"the storage on this LUN is named %s, not " SUBJECT
+				", and its disks refer to that name",
 				lun->storage, cli->args[0]);
 	if (lun->hosts[0]->index)
 		return cli_fail(cli, HV_REFUSED, ALL_LUNS,
-				"LUN '%s' is a further LUN of storage %s: name its first one",
+				"LUN " SUBJECT
+				" is a further LUN of storage %s: name its first one",
 				lun->wwid, lun->storage);
 	if (cli->options.dry_run)
 		return HV_OK;
@@ -153,8 +155,8 @@ static enum hv_rc record_only(const struct lun_change *c, Hv__StorageAdd *add)
 		_cleanup_free_ char *wwid = wwid_normalize(name);
 
 		if (!wwid)
-			return cli_fail(c->cli, HV_BAD_INPUT, ALL_LUNS, "'%.200s' is no WWID",
-					name);
+			return cli_fail(c->cli, HV_BAD_INPUT, ALL_LUNS,
+					SUBJECT_CUT(200) " is no WWID", name);
 		buffer_join(&source, ",", "%s", wwid);
 	}
 	rc = set_source(c, add, source.data);
@@ -168,10 +170,11 @@ static enum hv_rc record_only(const struct lun_change *c, Hv__StorageAdd *add)
 void lun_tell_of_untouched(struct cli *cli, const Hv__StorageAdd *add)
 {
 	cli_notice(cli, NOTICE_LUN_UNTOUCHED,
-		   "storage %s works only if its LUN is this cluster's. 'hvcluster storage add %s "
-		   "--lun %.*s' formats a blank one, "
-		   "and with --take-over takes another cluster's",
-		   add->name, add->name, (int)strcspn(add->source, ","), add->source);
+		   "storage %s works only if its LUN is this "
+		   "cluster's. " QUOTED_CMD("hvcluster storage add %s --lun %.*s") " formats a "
+							      "blank one, and with "
+							      "--take-over takes another cluster's",
+		       add->name, add->name, (int)strcspn(add->source, ","), add->source);
 }
 
 enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add)

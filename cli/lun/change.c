@@ -31,9 +31,10 @@ enum hv_rc lun_change_begin(struct lun_change *c, bool must_exist)
 
 	if (rc == HV_OK && cli->options.lun && strchr(cli->options.lun, ',') &&
 	    !cli->options.no_format)
-		return cli_fail(cli, HV_USAGE,
-				"hvcluster storage grow STORAGE --lun WWID, for each further one",
-				"--lun takes one LUN");
+		return cli_fail(
+		    cli, HV_USAGE,
+		    CMD("hvcluster storage grow STORAGE --lun WWID") ", for each further one",
+			OPT("--lun") " takes one LUN");
 	if (rc == HV_OK)
 		rc = snapshot_fetch(cli, &c->now);
 	if (rc != HV_OK)
@@ -46,7 +47,7 @@ enum hv_rc lun_change_begin(struct lun_change *c, bool must_exist)
 		return must_exist ? cli_fail_unlisted(cli) : HV_OK;
 	if (!lun_is_kind(storage_kind_name(s->kind)))
 		return cli_fail(cli, HV_REFUSED, "hvcluster storage list",
-				"storage '%s' is at %s, and not on a shared LUN", s->name,
+				"storage " SUBJECT " is at %s, and not on a shared LUN", s->name,
 				s->place);
 	command = backup_storage(s);
 	c->stored = message_copy(&command->storage_add->base);

@@ -6,8 +6,8 @@
 
 static enum hv_rc check_stopped(const struct lun_change *c)
 {
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("stop the VMs that 'hvcluster storage %s' lists", c->stored->place);
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "stop the VMs that " QUOTED_CMD("hvcluster storage %s") " lists", c->stored->place);
 
 	for (size_t i = 0; i < cluster_vm_count(c->now.c); i++) {
 		const struct vm *vm = cluster_vm_at(c->now.c, i);
@@ -15,9 +15,9 @@ static enum hv_rc check_stopped(const struct lun_change *c)
 		for (size_t k = 0; vm->node && k < vm->n_storage; k++)
 			if (storage_lies_in(vm->storage[k], c->stored->place))
 				return cli_fail(c->cli, HV_REFUSED, hint,
-						"--from-copy needs all VMs of the storage stopped, "
-						"and %s is not",
-						vm->name);
+						OPT("--from-copy") " needs all VMs of the storage "
+								   "stopped, and %s is not",
+						    vm->name);
 	}
 	return HV_OK;
 }

@@ -258,23 +258,24 @@ static enum hv_rc check_name(struct cli *cli, const struct lun_survey *s, const 
 		if (!has_name(next, name))
 			continue;
 		if (lun)
-			return cli_fail(cli, HV_REFUSED, "the same command with the WWID",
-					"'%s' names different LUNs: %s on %s, and %s on %s", name,
-					lun->wwid, lun->hosts[0]->node, next->wwid,
+			return cli_fail(cli, HV_REFUSED, SAME_COMMAND " with the WWID",
+					SUBJECT " names different LUNs: %s on %s, and %s on %s",
+					name, lun->wwid, lun->hosts[0]->node, next->wwid,
 					next->hosts[0]->node);
 		lun = next;
 	}
 	if (!lun)
-		return cli_fail(cli, HV_NOT_FOUND, ALL_LUNS, "no host sees LUN '%.200s'", name);
+		return cli_fail(cli, HV_NOT_FOUND, ALL_LUNS,
+				"no host sees LUN " SUBJECT_CUT(200), name);
 	missing = names_joined(lun->missing_on, lun->n_missing_on);
 	if (lun->n_missing_on)
-		return cli_fail(
-		    cli, HV_REFUSED,
-		    "map the LUN to each host and rescan there, or limit the storage with --hosts",
-		    "LUN '%s' is missing on %s", name, missing);
+		return cli_fail(cli, HV_REFUSED,
+				"map the LUN to each host and rescan there, or limit the storage "
+				"with " OPT("--hosts"), "LUN " SUBJECT " is missing on %s", name,
+					    missing);
 	if (lun_is(lun, "differs") || lun_is(lun, "unusable"))
-		return cli_fail(cli, HV_REFUSED, ALL_LUNS, "LUN '%s' cannot be used: %s", name,
-				lun->text);
+		return cli_fail(cli, HV_REFUSED, ALL_LUNS, "LUN " SUBJECT " cannot be used: %s",
+				name, lun->text);
 	return HV_OK;
 }
 
@@ -301,5 +302,5 @@ enum hv_rc lun_check_free(struct cli *cli, const Hv__ListedLun *lun)
 	if (lun_is(lun, "free"))
 		return HV_OK;
 	return cli_fail(cli, HV_REFUSED, lun_is(lun, "foreign") ? take : ALL_LUNS,
-			"LUN '%s' is not free: %s", lun->wwid, lun->text);
+			"LUN " SUBJECT " is not free: %s", lun->wwid, lun->text);
 }

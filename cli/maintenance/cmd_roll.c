@@ -141,8 +141,9 @@ static enum hv_rc conclude(struct cli *cli, const Hv__ControlResponse *response,
 /* Asks until the roll has ended; without --wait until all hosts are checked. */
 static enum hv_rc follow_and_conclude(struct cli *cli, bool cancelling)
 {
-	_cleanup_await_ struct await a = {
-	    .cli = cli, .what = "the rolling update goes on, but", .hint = LOOK " --wait"};
+	_cleanup_await_ struct await a = {.cli = cli,
+					  .what = "the rolling update goes on, but",
+					  .hint = "hvcluster roll status --wait"};
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__RollRequest roll = HV__ROLL_REQUEST__INIT;
 
@@ -279,7 +280,7 @@ enum hv_rc cmd_roll_status(struct cli *cli)
 	if (cli->n_args && !(cli->options.wait && response->stale) &&
 	    !host_to_show(cli, response->roll))
 		return cli_fail(cli, HV_NOT_FOUND, LOOK,
-				"the latest rolling update has no host '%s'", cli->args[0]);
+				"the latest rolling update has no host " SUBJECT, cli->args[0]);
 	if (cli->options.wait)
 		return follow_and_conclude(cli, false);
 	if (cli->options.json) {

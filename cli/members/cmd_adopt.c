@@ -60,14 +60,16 @@ static enum hv_rc find_self(struct adopting *a)
 			return cli_fail(a->cli, HV_REFUSED,
 					"add that line to each node, on every host; then run "
 					"'corosync-cfgtool -R', which restarts nothing",
-					"node %u in " COROSYNC_CONF " lacks '%s'" UNCHANGED, n->id,
-					n->name ? "ring0_addr: ADDRESS" : "name: HOSTNAME");
+					"node %u in " COROSYNC_CONF " lacks " SUBJECT UNCHANGED,
+					n->id, n->name ? "ring0_addr: ADDRESS" : "name: HOSTNAME");
 		if (n->id == id)
 			a->self = n;
 	}
 	if (!a->self)
-		return cli_fail(a->cli, HV_REFUSED, "systemctl status corosync",
-				"corosync does not run here as a node of " COROSYNC_CONF UNCHANGED);
+		return cli_fail(
+		    a->cli, HV_REFUSED,
+		    SHELL_CMD("systemctl status corosync"),
+			      "corosync does not run here as a node of " COROSYNC_CONF UNCHANGED);
 	snprintf(a->m.name, sizeof(a->m.name), "%s", a->self->name);
 	for (size_t i = 0; i < MEMBER_LINKS; i++)
 		snprintf(a->m.address[i], sizeof(a->m.address[i]), "%s",
@@ -96,21 +98,23 @@ static enum hv_rc check_keys(struct adopting *a)
 	struct pki_uses uses;
 
 	if (access(key, R_OK) != 0)
-		return cli_fail(a->cli, HV_REFUSED,
-				"run corosync-keygen on one host, and copy the file to the others",
-				"%s is missing, by which the hosts recognize each other" UNCHANGED,
-				key);
+		return cli_fail(
+		    a->cli, HV_REFUSED,
+		    "run corosync-keygen on one host, and copy the file to the others",
+		    TYPED("%s") " is missing, by which the hosts recognize each other" UNCHANGED,
+			  key);
 	if (adoption_begun(a->m.root) || adoption_has_ca(a->m.root))
 		return HV_OK;
 	pki_uses_find(a->m.root, &uses);
 	for (size_t i = 0; i < PKI_USES; i++)
 		if (access(uses.at[i].ca, F_OK) == 0)
-			return cli_fail(a->cli, HV_REFUSED,
-					"move libvirt's certificates and keys away; or keep them, "
-					"and follow doc/reference/by-hand.md from step 3",
-					"libvirt has certificates already (%s), which would be "
-					"replaced" UNCHANGED,
-					uses.at[i].ca);
+			return cli_fail(
+			    a->cli, HV_REFUSED,
+			    "move libvirt's certificates and keys away" OR_ELSE
+			    "keep them, and follow doc/reference/by-hand.md from step 3",
+			    "libvirt has certificates already (%s), which would be "
+			    "replaced" UNCHANGED,
+			    uses.at[i].ca);
 	return HV_OK;
 }
 
@@ -158,7 +162,7 @@ static enum hv_rc choose_steps(struct adopting *a, const struct member_step **re
 	*ret = alone || adoption_has_ca(a->m.root) ? adoption_first_steps : adoption_further_steps;
 	if (!alone || a->self == first || adoption_has_ca(a->m.root))
 		return HV_OK;
-	hint = hv_xasprintf("the same command on %s first; if that is done, open TCP port %d there",
+	hint = hv_xasprintf(SAME_COMMAND " on %s first; if that is done, open TCP port %d there",
 			    first->name, JOIN_PORT);
 	return cli_fail(a->cli, HV_REFUSED, hint,
 			"no adopted host answers, and %s makes the cluster's CA" UNCHANGED,
@@ -191,9 +195,11 @@ static enum hv_rc await(struct adopting *a)
 		return setup_await(a->cli);
 	if (join_listens(a->m.address[0], LISTENS_MS))
 		return HV_OK;
-	return cli_fail(a->cli, HV_TIMEOUT, "journalctl -u clusterd",
-			"all is set up, but this host does not answer the others at TCP port %d",
-			JOIN_PORT);
+	return cli_fail(
+	    a->cli, HV_TIMEOUT,
+	    SHELL_CMD("journalctl -u clusterd"),
+		      "all is set up, but this host does not answer the others at TCP port %d",
+		      JOIN_PORT);
 }
 
 static void print_json(const struct adopting *a)
@@ -246,9 +252,9 @@ enum hv_rc setup_adopt(struct cli *cli)
 	enum hv_rc rc;
 
 	if (cli->n_args || cli->options.address || cli->options.link2)
-		return cli_fail(
-		    cli, HV_USAGE, "hvcluster init --adopt",
-		    "--adopt takes the cluster's name and the addresses from corosync.conf");
+		return cli_fail(cli, HV_USAGE, "hvcluster init --adopt",
+				OPT("--adopt") " takes the cluster's name and the addresses from "
+					       "corosync.conf");
 	rc = adopt(&a);
 	if (rc == HV_OK && cli->options.json)
 		print_json(&a);

@@ -16,27 +16,26 @@ static enum hv_rc is_member(struct cli *cli, const struct host_found *f)
 	    "hvcluster status; if the cluster has no storage yet: %s", init_local_steps);
 
 	return cli_fail(cli, HV_EXISTS, cli->options.local ? rest : "hvcluster status",
-			"this host is in the cluster '%s' already (%s); nothing was changed",
+			"this host is in the cluster " SUBJECT " already (%s); nothing was changed",
 			f->cluster ? f->cluster : "", f->members);
 }
 
 static enum hv_rc has_other(struct cli *cli, const struct host_found *f)
 {
 	if (f->why)
-		return cli_fail(
-		    cli, HV_REFUSED,
-		    "correct that line; or, if no cluster needs the file: mv " COROSYNC_CONF
-		    " /root/",
-		    COROSYNC_CONF " is there already and cannot be used: %s; nothing "
-				  "was changed",
-		    f->why);
+		return cli_fail(cli, HV_REFUSED,
+				"correct that line" OR_COMMA
+				"if no cluster needs the file: mv " COROSYNC_CONF " /root/",
+				COROSYNC_CONF " is there already and cannot be used: %s; nothing "
+					      "was changed",
+				f->why);
 	return cli_fail(cli, HV_REFUSED,
-			"if that cluster is gone: mv " COROSYNC_CONF " /root/, and this command "
-			"again; if hvcluster shall manage its VMs: hvcluster init --adopt, "
-			"on each of its hosts",
-			"corosync has a cluster%s%s%s already (%s); nothing was changed",
-			f->cluster ? " '" : "", f->cluster ? f->cluster : "", f->cluster ? "'" : "",
-			f->members);
+			"if that cluster is gone: mv " COROSYNC_CONF
+			" /root/, and this command again; "
+			"if " CMD("hvcluster shall manage its VMs") ": " CMD("hvcluster init --adopt") ", on each of its hosts",
+			    "corosync has a cluster%s%s%s already (%s); nothing was changed",
+			    f->cluster ? " '" : "", f->cluster ? f->cluster : "",
+			    f->cluster ? "'" : "", f->members);
 }
 
 /* Refuses a host that has a cluster. The new cluster's name is the typed one, an earlier try's, or the default. */
@@ -116,9 +115,10 @@ enum hv_rc cmd_init(struct cli *cli)
 	enum hv_rc rc = cli->args[0] ? cli_check_name(cli, "cluster", cli->args[0]) : HV_OK;
 
 	if (rc == HV_OK && cli->options.adopt && cli->options.local)
-		return cli_fail(cli, HV_USAGE,
-				"hvcluster storage add NAME FOLDER --local, afterwards",
-				"--local is for a new cluster, not for --adopt");
+		return cli_fail(
+		    cli, HV_USAGE,
+		    CMD("hvcluster storage add NAME FOLDER --local") ", afterwards",
+			OPT("--local") " is for a new cluster, not for " OPT("--adopt"));
 	if (rc == HV_OK && cli->options.adopt)
 		return setup_adopt(cli);
 	if (rc == HV_OK)

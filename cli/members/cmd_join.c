@@ -21,7 +21,7 @@
 
 #define HELLO_MS 15000
 #define HOST_MS 240000 /* until every member has the new node list */
-#define AGAIN "the same command: it goes on where it stopped"
+#define AGAIN SAME_COMMAND ": it goes on where it stopped"
 
 struct joining {
 	struct cli *cli;
@@ -54,9 +54,9 @@ static enum hv_rc read_typed(struct joining *j)
 	if (rc != HV_OK)
 		return cli_fail(
 		    cli, rc,
-		    "copy the whole line that 'hvcluster token' prints on a host of the "
-		    "cluster",
-		    "%s", why);
+		    "copy the whole line "
+		    "that " QUOTED_CMD("hvcluster token") " prints on a host of the cluster", "%s",
+				       why);
 	if (cli->n_args == cli->command->max_args)
 		j->list[j->members.n_list++] = cli->args[cli->n_args - 2];
 	for (size_t i = 0; i < j->token.n_addresses; i++)
@@ -75,14 +75,16 @@ static enum hv_rc check_host(struct joining *j)
 	host_look(j->m.root, &f);
 	if (!j->begun && f.before == HOST_MEMBER)
 		rc = cli_fail(j->cli, HV_EXISTS, "hvcluster status",
-			      "this host is in the cluster '%s' already (%s); nothing was changed",
+			      "this host is in the cluster " SUBJECT
+			      " already (%s); nothing was changed",
 			      f.cluster ? f.cluster : "", f.members);
 	else if (!j->begun && f.before != HOST_NEW)
 		rc = cli_fail(
 		    j->cli, HV_REFUSED,
 		    "if no cluster needs it: mv " COROSYNC_CONF " /root/, and this command again",
-		    COROSYNC_CONF " has a cluster already: '%s'%s%s; 'host remove' leaves "
-				  "this file behind, too; nothing was changed",
+		    COROSYNC_CONF
+		    " has a cluster already: " SUBJECT
+		    "%s%s; 'host remove' leaves this file behind, too; nothing was changed",
 		    f.cluster ? f.cluster : "", f.members ? ", with " : "",
 		    f.members ? f.members : "");
 	host_found_done(&f);
@@ -94,8 +96,9 @@ static enum hv_rc check_host(struct joining *j)
 static enum hv_rc not_asked(struct joining *j, enum hv_rc rc, const char *why)
 {
 	if (rc == HV_REFUSED)
-		return cli_fail(j->cli, rc, "hvcluster token, on a host of the cluster",
-				"no host was found that belongs to this token: %s", why);
+		return cli_fail(j->cli, rc,
+				CMD("hvcluster token") ", on a host of the cluster",
+				    "no host was found that belongs to this token: %s", why);
 	return cli_fail(
 	    j->cli, HV_NO_DAEMON,
 	    "on a host of the cluster: systemctl status clusterd; a firewall has to let "
@@ -166,11 +169,13 @@ static enum hv_rc meet(struct joining *j)
 		guess_link2(j);
 	rc = setup_choose(j->cli, &j->m);
 	if (rc == HV_OK && (r->links > 1) != (*j->m.address[1] != '\0'))
-		return cli_fail(j->cli, HV_BAD_INPUT,
-				r->links > 1 ? "the same command with --link2 IP"
-					     : "the same command without --link2",
-				"the hosts of this cluster have %u link%s; nothing was changed",
-				r->links, r->links == 1 ? "" : "s");
+		return cli_fail(
+		    j->cli, HV_BAD_INPUT,
+		    r->links > 1
+		    ? SAME_WITH("--link2 IP")
+		    : SAME_WITHOUT("--link2"),
+				   "the hosts of this cluster have %u link%s; nothing was changed",
+				   r->links, r->links == 1 ? "" : "s");
 	return rc;
 }
 

@@ -27,11 +27,10 @@ static void warn_of_keys(struct cli *cli, const char *host)
 	request.api = &query;
 	if (client_ask(&cli->client, cli->service, &request, ASK_MS, &api) == CLIENT_ANSWERED &&
 	    api->body_case == HV__CONTROL_RESPONSE__BODY_API && *api->api->settings->ca_certificate)
-		cli_notice(
-		    cli, NOTICE_SECRET_EXPOSED,
-		    "%s also has the key of the API's CA, so it could pose as the cluster to "
-		    "clients. When it has left, end that with 'hvcluster api set --new-ca'",
-		    host);
+		cli_notice(cli, NOTICE_SECRET_EXPOSED,
+			   "%s also has the key of the API's CA, so it could pose as the cluster "
+			   "to clients. When it has left, end that "
+			   "with " QUOTED_CMD("hvcluster api set --new-ca"), host);
 }
 
 enum hv_rc cmd_node_remove(struct cli *cli)
@@ -44,7 +43,7 @@ enum hv_rc cmd_node_remove(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (response->node_show->node->self)
-		return cli_fail(cli, HV_REFUSED, "the same command on another host",
+		return cli_fail(cli, HV_REFUSED, SAME_COMMAND " on another host",
 				"%s is this host: its clusterd stops during the removal, and could "
 				"not report the result",
 				cli->args[0]);
@@ -80,9 +79,10 @@ enum hv_rc cmd_node_set(struct cli *cli)
 		return zones_set(cli, cli->args[0], pair + strlen("zone="));
 	if ((!second && strncmp(pair, "address=", strlen("address=")) != 0) ||
 	    !read_address(strchr(pair, '=') + 1, address))
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster host set HOST address=10.0.0.12",
-				"'host set' takes address=IP, link2=IP or zone=ZONE, not '%.80s'",
-				pair);
+		return cli_fail(
+		    cli, HV_BAD_INPUT, "hvcluster host set HOST address=10.0.0.12",
+		    "'host set' takes address=IP, link2=IP or zone=ZONE, not " SUBJECT_CUT(80),
+											   pair);
 	change.node = (char *)cli->args[0];
 	change.link = second ? 1 : 0;
 	change.address = address;

@@ -100,14 +100,15 @@ enum hv_rc cmd_pki_issue(struct cli *cli)
 		return rc;
 	if (!split(list, names, &n))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help pki issue",
-				"'%s' is not a list of host names and addresses (at most %u)",
+				SUBJECT " is not a list of host names and addresses (at most %u)",
 				cli->args[1], PKI_NAMES_MAX);
 	pki_nodes_read("", nodes);
 	pki_node_names(nodes, cli->args[0], names, &n);
 	rc = pki_issue(pki_dir(), cli->args[0], names, n, PKI_HOST_DAYS, pki_now_s(), &why);
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, "hvcluster pki init, once, on the host that keeps the CA",
-				"%s", why);
+		return cli_fail(cli, rc,
+				CMD("hvcluster pki init") ", once, on the host that keeps the CA",
+				    "%s", why);
 	good_for = joined(cli->args[0], names, n);
 	done(cli,
 	     "made %s/%s, for %s; next: copy that folder to %s, and there 'hvcluster pki install "
@@ -137,7 +138,7 @@ enum hv_rc cmd_pki_install(struct cli *cli)
 	pki_self_name("", host);
 	own = own_folder(host);
 	rc = pki_install(cli->args[0] ? cli->args[0] : own, "", host, pki_now_s(), &why);
-	hint = hv_xasprintf("hvcluster pki issue %s, where the CA is", host);
+	hint = hv_xasprintf(CMD("hvcluster pki issue %s") ", where the CA is", host);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, hint, "%s", why);
 	done(cli,

@@ -100,7 +100,7 @@ static enum hv_rc add(struct cli *cli)
 
 	if (!hv_address_valid(witness))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help quorum device",
-				"'%.80s' is no IP address or host name", witness);
+				SUBJECT_CUT(80) " is no IP address or host name", witness);
 	rc = host_read_conf("", &conf, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hvcluster status", COROSYNC_CONF ": %s", why);

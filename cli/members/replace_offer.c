@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CHOOSE "the same command with --fence-devices keep, or --fence-devices drop"
+#define CHOOSE SAME_WITH("--fence-devices") " keep" COMMA_OR OPT("--fence-devices") " drop"
 
 /* The question has no default: an outlet reports "on" whichever machine is plugged in. */
 static enum hv_rc ask_keep(struct cli *cli, const char *first, bool *ret_keep)

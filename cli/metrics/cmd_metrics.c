@@ -208,7 +208,7 @@ static enum hv_rc replace_file(struct cli *cli, const char *path, const struct a
 	if (fclose(file) == 0 && file_replace(path, text, len, &options))
 		return HV_OK;
 	return cli_fail(cli, HV_IO, "a folder that exists, is writable and has room",
-			"%s cannot be written: %s", path, strerror(errno));
+			TYPED("%s") " cannot be written: %s", path, strerror(errno));
 }
 
 enum hv_rc cmd_metrics(struct cli *cli)
@@ -223,13 +223,13 @@ enum hv_rc cmd_metrics(struct cli *cli)
 	if (path && strcmp(path, "-") == 0)
 		path = NULL;
 	if (cli->caller && cli->caller->role == NO_ROLE)
-		return path ? cli_fail(cli, HV_NOT_PERMITTED, "the same command without it",
-				       "--output needs a role on the cluster")
-			    : show_to_member(cli, &a);
+		return path	       ? cli_fail(cli, HV_NOT_PERMITTED, SAME_COMMAND " without it",
+						  OPT("--output") " needs a role on the cluster")
+				       : show_to_member(cli, &a);
 	if (path && (!*path || (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))))
 		return cli_fail(cli, HV_BAD_INPUT,
 				"hvcluster metrics --output FOLDER/hvcluster.prom",
-				"'%s' is not a regular file", path);
+				SUBJECT " is not a regular file", path);
 	rc = path ? output_file_check(cli, path, &metrics) : HV_OK;
 	if (rc != HV_OK)
 		return rc;

@@ -50,8 +50,8 @@ static enum hv_rc read_uplinks(struct cli *cli, Hv__NetworkAdd *add, bool replac
 
 		if (!equals && has_common)
 			return cli_fail(cli, HV_USAGE,
-					"--uplink HOST=INTERFACE for a host that differs",
-					"a host has one uplink; for redundancy give a bond");
+					OPT("--uplink HOST=INTERFACE") " for a host that differs",
+					    "a host has one uplink; for redundancy give a bond");
 		if (!equals) {
 			message_set(&add->uplink, word);
 			has_common = *word;
@@ -66,7 +66,7 @@ static enum hv_rc read_uplinks(struct cli *cli, Hv__NetworkAdd *add, bool replac
 			MESSAGE_APPEND(add, host_uplinks, steal_ptr(own));
 	}
 	fault = network_add_fault(add);
-	return fault ? cli_fail(cli, HV_BAD_INPUT, HELP, "%s", fault) : HV_OK;
+	return fault ? cli_fail(cli, HV_BAD_INPUT, HELP, AS_WORDED, fault) : HV_OK;
 }
 
 /* An owner's network is called PROJECT.NAME. */
@@ -109,7 +109,7 @@ static enum hv_rc check_node_names(struct cli *cli, const Hv__NetworkAdd *add,
 			k++;
 		if (k == replies->count)
 			return cli_fail(cli, HV_NOT_FOUND, "hvcluster host list",
-					"there is no host '%s'", name);
+					"there is no host " SUBJECT, name);
 	}
 	return HV_OK;
 }
@@ -117,10 +117,12 @@ static enum hv_rc check_node_names(struct cli *cli, const Hv__NetworkAdd *add,
 static const char *remedy_for_lacks(const Hv__NetworkAdd *add)
 {
 	if (add->is_private)
-		return "repair these hosts, or --skip-host-check";
-	return add->vlan ? "--uplink HOST=INTERFACE for a host that differs, --hosts for only some "
-			   "hosts, or --skip-host-check"
-			 : "--hosts for only some hosts, or --skip-host-check";
+		return "repair these hosts" COMMA_OR OPT("--skip-host-check");
+	return add->vlan
+	    ? OPT("--uplink HOST=INTERFACE") " for a host that "
+					     "differs, " OPT("--hosts") " for only some "
+									"hosts" COMMA_OR OPT("--skip-host-check")
+	    : OPT("--hosts") " for only some hosts" COMMA_OR OPT("--skip-host-check");
 }
 
 /* A host that is away judges the network when it is back, and takes nothing over either. */
@@ -197,8 +199,7 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 	if (lacking && lacking == meant) {
 		cli_notice(cli, NOTICE_NETWORK_FAULT,
 			   "no host has network %s, so no VM can start on it: fix the hosts, or "
-			   "run 'hvcluster network remove %s'",
-			   name, name);
+			   "run " QUOTED_CMD("hvcluster network remove %s"), name, name);
 		cli_advise(cli, "hvcluster network remove %s", name);
 	} else if (meant == 1 && net->n_hosts > 1) {
 		cli_notice(cli, NOTICE_NO_FAILOVER,

@@ -22,16 +22,6 @@ static bool is_placeholder(const char *word)
 	return strstr(word, "...") || (*value && !value[strspn(value, UPPER "_-.")]);
 }
 
-/* A command that takes many names would take the rest of a sentence for some. */
-static bool is_prose(const char *word)
-{
-	_cleanup_free_ char *spaced = hv_xasprintf(" %s ", word);
-
-	return strstr(
-	    " again and first for if instead it later or shows the then there to when with ",
-	    spaced);
-}
-
 static const struct option_row *option_named(const struct command *c, const char *word)
 {
 	for (const enum option_id *id = c->options; id && *id != N_OPTIONS; id++) {
@@ -89,7 +79,7 @@ json_t *advice_of(const char *line)
 	for (char *rest = copy; rest;) {
 		const char *word = strsep(&rest, " ");
 
-		if (n == WORDS_MAX || !*word || is_placeholder(word) || is_prose(word))
+		if (n == WORDS_MAX || !*word || is_placeholder(word))
 			return json_null();
 		words[n++] = word;
 	}

@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "cli/output/advice.h"
 #include "cli/output/format.h"
+#include "cli/output/parts.h"
 
 #include <jansson.h>
 
@@ -30,9 +31,11 @@ char *document_text(const json_t *object, size_t flags)
 
 json_t *document_of_error(enum hv_rc rc, const char *text, const char *hint)
 {
-	json_t *object = json_pack("{s:{s:s,s:i,s:o,s:o,s:o}}", "error", "code", hv_rc_name(rc),
-				   "status", hv_rc_exit_status(rc), "text", json_text(text), "hint",
-				   json_text(hint), "advice", advice_of(hint));
+	_cleanup_free_ char *raw = wording_plain(hint), *plain = format_clean(raw, false);
+	json_t *object =
+	    json_pack("{s:{s:s,s:i,s:o,s:o,s:o,s:o}}", "error", "code", hv_rc_name(rc), "status",
+		      hv_rc_exit_status(rc), "text", json_text(text), "hint", json_text(plain),
+		      "advice", advice_of(hint), "ways", parts_ways(hint));
 
 	hv_assert(object);
 	return object;

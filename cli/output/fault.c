@@ -4,106 +4,106 @@
 #include "base/text.h"
 #include "cli/parse/commands.h"
 #include "cli/output/notice.h"
+#include "cli/output/parts.h"
 #include "cli/parse/option_rows.h"
 
 #include <jansson.h>
 #include <stdarg.h>
 #include <string.h>
 
-#define PROGRAM "hvcluster "
+#define SEPARATORS ",=:/" /* between the pieces of a typed value: "host1=3,host2=4" */
 
-size_t fault_foreign_len(const char *at, bool begins_word)
+/* Begins zeroed. */
+struct place {
+	char *about, *value;
+};
+
+static bool found(struct place *ret, char *about, const char *value)
 {
-	if (begins_word && *at == '\'' && strchr(at + 1, '\''))
-		return (size_t)(strchr(at + 1, '\'') + 1 - at);
-	return begins_word && text_starts(at, PROGRAM) ? strcspn(at, ";,") : 0;
+	*ret = (struct place){about, hv_xstrdup(value)};
+	return true;
 }
 
-size_t fault_option_len(const char *at, bool begins_word)
-{
-	return begins_word && text_starts(at, "--")
-		   ? strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789-")
-		   : 0;
-}
+/* ---- options that are declared */
 
-/* ---- options that a sentence names */
-
-static enum option_id option_called(const struct command *c, const char *name, size_t len)
+static enum option_id option_called(const struct command *c, const char *name)
 {
 	for (const enum option_id *id = c->options; id && *id != N_OPTIONS; id++)
-		if (strlen(option_rows[*id].name) == len &&
-		    strncmp(option_rows[*id].name, name, len) == 0)
+		if (text_starts(name, "--") && strcmp(option_rows[*id].name, name + 2) == 0)
 			return *id;
 	return N_OPTIONS;
 }
 
-/* The command's options in the sentence, in their order: those that were given, or the others. */
-static json_t *options_in(const struct cli *cli, const char *sentence, bool given)
+/* The command's options in the text, in their order: those that were given, or the others. */
+static json_t *options_in(const struct cli *cli, const char *worded, bool given)
 {
-	_cleanup_free_ char *title = command_title(cli->command);
-	_cleanup_free_ char *own = hv_xasprintf(PROGRAM "%s ", title);
+	json_auto_t *names = parts_options(worded, cli->command);
 	bool seen[N_OPTIONS] = {false};
-	json_t *found = json_array();
+	json_t *own = json_array();
 
-	for (const char *at = sentence; *at;) {
-		bool begins_word = at == sentence || strchr(" (", at[-1]);
-		size_t len = fault_option_len(at, begins_word);
-		enum option_id id = len ? option_called(cli->command, at + 2, len - 2) : N_OPTIONS;
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		json_t *name = json_array_get(names, i);
+		enum option_id id = option_called(cli->command, json_string_value(name));
 
 		if (id != N_OPTIONS && cli->options.given[id] == given && !seen[id]) {
 			seen[id] = true;
-			json_array_append_new(found, json_stringn(at, len));
+			json_array_append(own, name);
 		}
-		if (!len && !text_starts(at, own))
-			len = fault_foreign_len(at, begins_word);
-		at += len ? len : 1;
 	}
-	return found;
+	return own;
 }
 
-/* The caller frees. NULL: there is none. */
-static char *first_option(const struct cli *cli, const char *sentence, bool given)
+static bool first_option(const struct cli *cli, const char *worded, bool given, struct place *ret)
 {
-	json_auto_t *found = options_in(cli, sentence, given);
+	json_auto_t *own = options_in(cli, worded, given);
 
-	return json_array_size(found) ? hv_xstrdup(json_string_value(json_array_get(found, 0)))
-				      : NULL;
+	return json_array_size(own) &&
+	       found(ret, hv_xstrdup(json_string_value(json_array_get(own, 0))), "");
 }
 
-/* ---- values that a sentence repeats */
+/* ---- values that are declared */
 
-/* Without quotes, a number or a single letter is more likely the sentence's own. */
-static bool repeats(const char *text, const char *value, bool quoted)
+typedef bool match_fn(const char *typed, const struct part *subject);
+
+static bool is_whole(const char *typed, const struct part *subject)
 {
-	size_t len = value ? strlen(value) : 0;
+	return strlen(typed) == subject->len && memcmp(typed, subject->text, subject->len) == 0;
+}
 
-	if (!len || (!quoted && (len < 2 || !value[strspn(value, "0123456789")])))
-		return false;
-	for (const char *at = text; (at = strstr(at, value)); at++)
-		if (quoted ? at > text && at[-1] == '\'' && at[len] == '\''
-			   : (at == text || at[-1] == ' ') && strchr(" :,;", at[len]))
+static bool is_piece(const char *typed, const struct part *subject)
+{
+	for (const char *at = typed; at; at = strpbrk(at, SEPARATORS), at += !!at)
+		if (strncmp(at, subject->text, subject->len) == 0 &&
+		    strchr(SEPARATORS, at[subject->len]))
 			return true;
 	return false;
 }
 
-static bool repeats_option(const struct cli *cli, const struct option_row *row, const char *text,
-			   bool quoted)
+static bool is_subject(const char *worded, const char *typed, match_fn *matches)
 {
-	const void *member = (const char *)&cli->options + row->field;
-	const struct option_list *list = member;
+	struct part part;
 
-	for (size_t i = 0; row->kind == LIST && i < list->count; i++)
-		if (repeats(text, list->items[i], quoted))
+	while (typed && wording_next(&worded, &part))
+		if ((part.kind == PART_SUBJECT || part.kind == PART_ABOUT) && matches(typed, &part))
 			return true;
-	return row->kind == TEXT && repeats(text, *(const char *const *)member, quoted);
+	return false;
 }
 
-static char *repeated_option(const struct cli *cli, const char *text, bool quoted)
+static bool option_with(const struct cli *cli, const char *text, match_fn *matches,
+			struct place *ret)
 {
-	for (size_t id = 0; id < N_OPTIONS; id++)
-		if (cli->options.given[id] && repeats_option(cli, &option_rows[id], text, quoted))
-			return hv_xasprintf("--%s", option_rows[id].name);
-	return NULL;
+	for (size_t id = 0; id < N_OPTIONS; id++) {
+		const struct option_row *row = &option_rows[id];
+		const void *member = (const char *)&cli->options + row->field;
+		const struct option_list *list = member;
+		const char *const *values = row->kind == LIST ? list->items : member;
+		size_t count = row->kind == LIST ? list->count : row->kind == TEXT;
+
+		for (size_t i = 0; cli->options.given[id] && i < count; i++)
+			if (is_subject(text, values[i], matches))
+				return found(ret, hv_xasprintf("--%s", row->name), values[i]);
+	}
+	return false;
 }
 
 /* n_args also counts words that are too many, and are not kept. */
@@ -116,78 +116,126 @@ static size_t word_count(const struct cli *cli)
 	return count;
 }
 
-static char *repeated_key(const struct cli *cli, const char *text)
+static bool key_with(const struct cli *cli, const char *text, match_fn *matches, struct place *ret)
 {
 	for (size_t i = 0; cli->command->keys && i < word_count(cli); i++) {
-		const char *equals = strchr(cli->args[i], '=');
-		_cleanup_free_ char *key = hv_xstrndup(cli->args[i], strcspn(cli->args[i], "="));
+		const char *word = cli->args[i], *equals = strchr(word, '=');
+		_cleanup_free_ char *key = hv_xstrndup(word, strcspn(word, "="));
 
-		if (equals &&
-		    (repeats(text, key, false) || repeats(text, key, true) ||
-		     repeats(text, cli->args[i], false) || repeats(text, equals + 1, true)))
-			return hv_xasprintf("%s=", key);
+		if (equals && (is_subject(text, key, matches) || is_subject(text, word, matches) ||
+			       is_subject(text, equals + 1, matches)))
+			return found(ret, hv_xasprintf("%s=", key), equals + 1);
 	}
-	return NULL;
+	return false;
 }
 
-/* The last word first, because most sentences also name the object, which is the first one. */
-static char *repeated_word(const struct cli *cli, const char *text)
+/* The last word first, because many refusals also declare the object, which is the first one. */
+static bool word_with(const struct cli *cli, const char *text, match_fn *matches, struct place *ret)
 {
 	for (size_t i = word_count(cli); i-- > 0;) {
 		_cleanup_free_ char *form = command_word(cli->command, i);
-		const char *word = cli->args[i];
 
-		if (form && (repeats(text, word, true) ||
-			     ((i > 0 || *word == '/') && repeats(text, word, false))))
-			return command_word_name(form);
+		if (form && is_subject(text, cli->args[i], matches))
+			return found(ret, command_word_name(form), cli->args[i]);
 	}
-	return NULL;
+	return false;
 }
 
-/* From the surest sign to the weakest. NULL: nothing fits. */
-static char *subject_of(const struct cli *cli, const char *text, const char *hint)
-{
-	char *about = first_option(cli, text, true);
+/* ---- an ABOUT(), which counts only for a command that has what it names */
 
-	if (!about)
-		about = repeated_option(cli, text, true);
-	if (!about)
-		about = repeated_key(cli, text);
-	if (!about)
-		about = first_option(cli, hint, true);
-	if (!about)
-		about = first_option(cli, text, false);
-	if (!about)
-		about = repeated_option(cli, text, false);
-	return about ? about : repeated_word(cli, text);
+static bool word_called(const struct cli *cli, const char *name, struct place *ret)
+{
+	for (size_t i = 0; i < word_count(cli); i++) {
+		_cleanup_free_ char *form = command_word(cli->command, i);
+		_cleanup_free_ char *own = form ? command_word_name(form) : NULL;
+		const char *value = text_ends(name, "=") ? text_after(cli->args[i], name) : NULL;
+
+		if (value || (own && strcmp(own, name) == 0))
+			return found(ret, hv_xstrdup(name), value ? value : cli->args[i]);
+	}
+	return false;
+}
+
+static bool named(const struct cli *cli, const char *worded, struct place *ret)
+{
+	struct part part;
+
+	while (wording_next(&worded, &part)) {
+		_cleanup_free_ char *name = hv_xstrndup(part.text, part.len);
+
+		if (part.kind != PART_ABOUT)
+			continue;
+		if (option_called(cli->command, name) != N_OPTIONS)
+			return found(ret, steal_ptr(name), "");
+		if (word_called(cli, name, ret))
+			return true;
+	}
+	return false;
+}
+
+/* An option that is named and also has a declared value keeps that value. */
+static void add_value(const struct cli *cli, const char *text, struct place *place)
+{
+	struct place other = {0};
+
+	if (!*place->value && option_with(cli, text, is_whole, &other) &&
+	    strcmp(other.about, place->about) == 0)
+		text_set(&place->value, other.value);
+	free(other.about);
+	free(other.value);
+}
+
+/* From the most exact declaration to the widest. */
+static bool place_of(const struct cli *cli, const char *text, const char *hint, struct place *ret)
+{
+	return named(cli, text, ret) || first_option(cli, text, true, ret) ||
+	       option_with(cli, text, is_whole, ret) || key_with(cli, text, is_whole, ret) ||
+	       first_option(cli, hint, true, ret) || first_option(cli, text, false, ret) ||
+	       word_with(cli, text, is_whole, ret) || option_with(cli, text, is_piece, ret) ||
+	       key_with(cli, text, is_piece, ret) || word_with(cli, text, is_piece, ret);
+}
+
+char *fault_trusted(const struct cli *cli, const char *hint)
+{
+	return cli->typed_marks ? wording_plain(hint) : hv_xstrdup(hint);
 }
 
 void fault_describe(const struct cli *cli, json_t *fault, const char *text, const char *hint)
 {
-	_cleanup_free_ char *about = cli->command ? subject_of(cli, text, hint) : NULL;
+	/* A cause without marks declares nothing, even if it reads as a command line. */
+	const char *cause = wording_has_marks(text) && !cli->typed_marks ? text : "";
+	struct place place = {0};
 
-	json_object_set_new(fault, "about", json_text(about ? about : ""));
+	if (cli->command && place_of(cli, cause, hint, &place))
+		add_value(cli, cause, &place);
+	json_object_set_new(fault, "about", json_text(place.about ? place.about : ""));
+	json_object_set_new(fault, "value", json_text(place.value ? place.value : ""));
 	json_object_set_new(fault, "remedies",
 			    cli->command ? options_in(cli, hint, false) : json_array());
+	parts_add(fault, cause);
+	free(place.about);
+	free(place.value);
 }
 
 void cli_obstacle(struct cli *cli, const char *hint, const char *fmt, ...)
 {
-	_cleanup_free_ char *text = NULL;
+	_cleanup_free_ char *text = NULL, *ways = fault_trusted(cli, hint);
+	_cleanup_free_ char *plain = wording_plain(ways);
 	json_t *notice;
 	va_list ap;
 
 	va_start(ap, fmt);
-	text = hv_xvasprintf(fmt, ap);
+	text = wording_vformat(fmt, ap);
 	va_end(ap);
-	cli_notice(cli, NOTICE_OBSTACLE, "%s", text);
-	if (*hint)
-		out_printf(&cli->err, PLAIN, "  try: %s\n", hint);
+	cli_notice(cli, NOTICE_OBSTACLE, AS_WORDED, text);
+	if (*plain)
+		out_printf(&cli->err, PLAIN, "  try: %s\n", plain);
 	if (!cli->options.json)
 		return;
 	notice = json_array_get(cli->notices, json_array_size(cli->notices) - 1);
-	json_object_set_new(notice, "hint", json_text(hint));
-	fault_describe(cli, notice, text, hint);
+	json_object_set_new(notice, "hint", json_text(plain));
+	json_object_set_new(notice, "ways", parts_ways(ways));
+	fault_describe(cli, notice, text, ways);
 }
 
 enum hv_rc cli_tried(struct cli *cli, const Hv__ControlResponse *response, bool refused)

@@ -2,6 +2,7 @@
 #include "cli/output/notice.h"
 
 #include "cli/output/advice.h"
+#include "cli/output/parts.h"
 
 #include <string.h>
 #include <jansson.h>
@@ -20,12 +21,17 @@ const char *notice_code(enum notice notice)
 	return rows[notice].code;
 }
 
-static json_t *advice_in(const char *fmt)
+static json_t *advice_in(const char *worded)
 {
-	const char *see = strstr(fmt, "see '"), *begin = see ? see + strlen("see '") : "";
-	_cleanup_free_ char *line = hv_xstrndup(begin, strcspn(begin, "'"));
+	struct part part;
 
-	return advice_of(line);
+	while (wording_next(&worded, &part)) {
+		_cleanup_free_ char *line = part.kind == PART_ADVICE ? parts_line(&part) : NULL;
+
+		if (line)
+			return advice_of(line);
+	}
+	return json_null();
 }
 
 static json_t *latest(const struct cli *cli)
@@ -33,12 +39,13 @@ static json_t *latest(const struct cli *cli)
 	return json_array_get(cli->notices, json_array_size(cli->notices) - 1);
 }
 
-static void record(struct cli *cli, enum notice notice, const char *fmt, const char *text)
+static void record(struct cli *cli, enum notice notice, const char *worded, const char *text)
 {
 	json_auto_t *item =
 	    json_pack("{ss ss so so}", "level", rows[notice].level, "code", rows[notice].code,
-		      "text", json_text(text), "advice", advice_in(fmt));
+		      "text", json_text(text), "advice", advice_in(worded));
 
+	parts_add(item, worded);
 	if (!cli->notices)
 		cli->notices = json_array();
 	/* A command that waits for days may say the same many times. */
@@ -48,18 +55,19 @@ static void record(struct cli *cli, enum notice notice, const char *fmt, const c
 
 void cli_notice(struct cli *cli, enum notice notice, const char *fmt, ...)
 {
-	_cleanup_free_ char *text = NULL;
+	_cleanup_free_ char *worded = NULL, *text = NULL;
 	va_list ap;
 
 	va_start(ap, fmt);
-	text = hv_xvasprintf(fmt, ap);
+	worded = wording_vformat(fmt, ap);
 	va_end(ap);
+	text = wording_plain(worded);
 	fflush(cli->out.file); /* the notice stands behind the output so far */
 	out_printf(&cli->err, YELLOW, "%s: ", rows[notice].level);
 	out_text(&cli->err, PLAIN, text);
 	fputc('\n', cli->err.file);
 	if (cli->options.json)
-		record(cli, notice, fmt, text);
+		record(cli, notice, worded, text);
 }
 
 void cli_take_notices(struct cli *cli, const json_t *document)
@@ -74,8 +82,11 @@ void cli_take_notices(struct cli *cli, const json_t *document)
 			if (strcmp(rows[k].code, code) == 0)
 				cli_notice(cli, (enum notice)k, "%s",
 					   json_string_value(json_object_get(item, "text")));
-		if (cli->options.json)
-			json_object_set(latest(cli), "advice", json_object_get(item, "advice"));
+		if (!cli->options.json)
+			continue;
+		json_object_set(latest(cli), "advice", json_object_get(item, "advice"));
+		if (json_object_get(item, "parts"))
+			json_object_set(latest(cli), "parts", json_object_get(item, "parts"));
 	}
 }
 

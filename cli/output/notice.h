@@ -15,7 +15,7 @@ enum notice {
 #undef X
 };
 
-/* "see 'hvcluster ...'" in the format itself, without a conversion, becomes the advice. */
+/* `fmt` may be worded (proto/wording.h). A SEE_CMD() becomes the advice. */
 void cli_notice(struct cli *cli, enum notice notice, const char *fmt, ...) _printf_(3, 4);
 /* Gives the latest notice a command as its advice (advice.h). Only names may be put into it. */
 void cli_advise(struct cli *cli, const char *fmt, ...) _printf_(2, 3);

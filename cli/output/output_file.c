@@ -72,8 +72,9 @@ enum hv_rc output_file_check(struct cli *cli, const char *path, const struct out
 		return HV_OK;
 	if (!S_ISREG(st.st_mode))
 		return cli_fail(cli, HV_BAD_INPUT, "the name of a new file",
-				"%s is a device, and %s would be written over its data", path,
-				kind->name);
+				TYPED("%s") " is a device, and %s would be written over its data",
+				      path, kind->name);
 	return cli_fail(cli, HV_EXISTS, "the name of a new file",
-			"%s exists and is not %s, so it is not replaced", path, kind->name);
+			TYPED("%s") " exists and is not %s, so it is not replaced", path,
+			      kind->name);
 }

@@ -7,6 +7,7 @@
 #include "cli/parse/keys.h"
 #include "cli/parse/option_rows.h"
 #include "cli/parse/types.h"
+#include "proto/wording.h"
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -22,15 +23,15 @@ static bool read_number(const struct option_row *row, const char *value, int64_t
 	_cleanup_free_ char *why = NULL;
 
 	if (is_duration && !type_read_duration(value, type->unit_ms, ret, &why)) {
-		*ret_why = hv_xasprintf("--%s: %s", row->name, why);
+		*ret_why = wording_format(LEAD_OPT("--%s") "%s", row->name, why);
 		return false;
 	}
 	if (is_duration ? *ret >= row->min && *ret <= row->max
 			: hv_parse_number(value, row->min, row->max, ret))
 		return true;
-	*ret_why = hv_xasprintf("--%s takes a %s from %" PRId64 "%s to %" PRId64 "%s, not '%s'",
-				row->name, is_duration ? "duration" : "whole number", row->min,
-				unit, row->max, unit, value);
+	*ret_why = wording_format(
+	    OPT("--%s") " takes a %s from %" PRId64 "%s to %" PRId64 "%s, not " SUBJECT, row->name,
+		is_duration ? "duration" : "whole number", row->min, unit, row->max, unit, value);
 	return false;
 }
 
@@ -59,8 +60,8 @@ static enum hv_rc store(struct options *o, const struct option_row *row, const c
 		return HV_OK;
 	case LIST:
 		if (list->count == (row->max ? ARRAY_SIZE(list->items) : HV_MAX_DEVICE_OPTIONS)) {
-			*ret_why = hv_xasprintf("--%s may be given %zu times at most", row->name,
-						list->count);
+			*ret_why = wording_format(OPT("--%s") " may be given %zu times at most",
+						      row->name, list->count);
 			return HV_BAD_INPUT;
 		}
 		list->items[list->count++] = value;
@@ -148,9 +149,10 @@ static char *option_unknown(const struct getopt_tables *t, const char *word, boo
 	}
 	*ret_no_such = !list;
 	if (list)
-		return hv_xasprintf("'%s' is short for several options: %s", typed, list);
-	return hv_xasprintf("there is no option '%.80s' here%s%s", typed,
-			    near ? ", but there is --" : "", near ? near : "");
+		return wording_format("'%s' is short for several options: %s", typed, list);
+	return near ? wording_format(
+			  "there is no option '%.80s' here, but there is " OPT("--%s"), typed, near)
+		    : wording_format("there is no option '%.80s' here", typed);
 }
 
 /* The next option, as getopt_long(3) returns it; an abbreviation of several is the oldest of them. */
@@ -221,11 +223,11 @@ enum hv_rc options_parse(struct options *o, const char *command, const enum opti
 		if (id < 0) {
 			o->no_such = c != ':' && optopt && optopt < 256;
 			if (c == ':')
-				*ret_why = hv_xasprintf("the option '%s' needs a value", word);
+				*ret_why = wording_format("the option '%s' needs a value", word);
 			else if (o->no_such)
 				*ret_why = hv_xasprintf("there is no option '-%c' here", optopt);
 			else if (optopt)
-				*ret_why = hv_xasprintf("the option '%s' takes no value", word);
+				*ret_why = wording_format("the option '%s' takes no value", word);
 			else
 				*ret_why = option_unknown(&tables, word, &o->no_such);
 			o->unknown = optopt ? NULL : word;

@@ -590,7 +590,7 @@ struct options {
  * --help. The other words are moved to the front of `args` (room for argc), *ret_n of them; all
  * point into argv. `command` is the title ("vm stop") by which abbreviations are read. Without one
  * the first word that is no option ends the options: it and all after it are words.
- * On failure HV_USAGE or HV_BAD_INPUT and a sentence in *ret_why (the caller frees).
+ * On failure HV_USAGE or HV_BAD_INPUT and a worded sentence in *ret_why (the caller frees).
  */
 enum hv_rc options_parse(struct options *o, const char *command, const enum option_id *allowed,
 			 int argc, char **argv, const char **args, size_t *ret_n, char **ret_why);

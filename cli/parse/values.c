@@ -26,9 +26,10 @@ enum hv_rc value_past(struct cli *cli, const char *option, const char *text, con
 	if (!text || format_parse_past(text, ret_ms))
 		return HV_OK;
 	return cli_fail(cli, HV_BAD_INPUT, hint,
-			"%s: '%.80s' is neither a date such as 2026-11-05 or 2026-11-05T14:30, nor "
-			"a time such as 30m, 2h or 7d",
-			option, text);
+			LEAD_OPT("%s") SUBJECT_CUT(
+			    80) " is neither a date such as 2026-11-05 or 2026-11-05T14:30, nor "
+				"a time such as 30m, 2h or 7d",
+			    option, text);
 }
 
 bool value_is(const char *text, const char *choice)
@@ -90,8 +91,9 @@ static char *value_fault(const struct option_row *row, const char *text)
 	_cleanup_free_ char *choices = missed_choices(row->form, text, row->loose);
 
 	if (why)
-		return hv_xasprintf("--%s: %s", row->name, why);
-	return choices ? hv_xasprintf("--%s takes %s, not '%.40s'", row->name, choices, text)
+		return wording_format(LEAD_OPT("--%s") "%s", row->name, why);
+	return choices ? wording_format(OPT("--%s") " takes %s, not " SUBJECT_CUT(40), row->name,
+										  choices, text)
 		       : NULL;
 }
 
@@ -113,14 +115,15 @@ static enum hv_rc check_word(struct cli *cli, const char *form, const char *word
 {
 	_cleanup_free_ char *why = size_fault(form, word + (*word == '+')); /* "+10G" adds */
 	_cleanup_free_ char *choices = missed_choices(form, word, false);
-	_cleanup_free_ char *title = command_title(cli->command);
+	_cleanup_free_ char *title = command_title(cli->command), *name = command_word_name(form);
 
 	if (why)
-		return cli_fail(cli, HV_BAD_INPUT, hint, "%s", why);
+		return cli_fail(cli, HV_BAD_INPUT, hint, ABOUT("%s") "%s", name, why);
 	/* A webhook's URL is a secret. */
 	if (choices)
-		return cli_fail(cli, HV_USAGE, hint, "'%s' takes %s, not '%.40s'", title, choices,
-				strstr(word, "://") ? "URL" : word);
+		return cli_fail(cli, HV_USAGE, hint,
+				ABOUT("%s") "'%s' takes %s, not '%.40s'", name, title, choices,
+				      strstr(word, "://") ? "URL" : word);
 	return HV_OK;
 }
 
@@ -143,9 +146,9 @@ enum hv_rc values_check(struct cli *cli, bool several)
 		    cli->options.given[id] ? option_fault(cli, &option_rows[id]) : NULL;
 
 		if (why && rc == HV_OK)
-			rc = cli_fail(cli, HV_BAD_INPUT, hint, "%s", why);
+			rc = cli_fail(cli, HV_BAD_INPUT, hint, AS_WORDED, why);
 		else if (why && cli->options.dry_run)
-			cli_obstacle(cli, "", "%s", why);
+			cli_obstacle(cli, "", AS_WORDED, why);
 	}
 	return rc;
 }

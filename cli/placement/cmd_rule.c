@@ -79,8 +79,8 @@ static enum hv_rc take_node(struct cli *cli, Hv__RuleNode *n, char *word)
 		*equals++ = '\0';
 	if (equals && !hv_parse_number(equals, -1000000, 1000000, &priority))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help rule add",
-				"the priority of host '%.64s' is a whole number, not '%.64s'", word,
-				equals);
+				"the priority of host " SUBJECT_CUT(
+				    64) " is a whole number, not " SUBJECT_CUT(64), word, equals);
 	hv__rule_node__init(n);
 	n->node = word;
 	n->priority = (int32_t)priority;
@@ -111,8 +111,9 @@ static enum hv_rc take_fourth(struct cli *cli, struct request *r, const char *fo
 
 	if (!word != !fourth)
 		return cli_fail(cli, HV_USAGE, "hvcluster help rule add",
-				fourth ? "a rule of kind '%s' needs a %s after the VM"
-				       : "a rule of kind '%s' names VMs only, as VM,VM,...%s",
+				fourth ? "a rule of kind " SUBJECT " needs a %s after the VM"
+				       : "a rule of kind " SUBJECT
+					 " names VMs only, as VM,VM,...%s",
 				cli->args[1], fourth ? fourth : "");
 	if (!fourth)
 		return HV_OK;
@@ -120,7 +121,8 @@ static enum hv_rc take_fourth(struct cli *cli, struct request *r, const char *fo
 		return take_nodes(cli, r, word);
 	if (r->add.n_vms != 1)
 		return cli_fail(cli, HV_USAGE, "hvcluster help rule add",
-				"a rule of kind '%s' is about one VM and another", cli->args[1]);
+				"a rule of kind " SUBJECT " is about one VM and another",
+				cli->args[1]);
 	r->vms[r->add.n_vms++] = (char *)word;
 	return cli_check_name(cli, "VM", word);
 }
@@ -130,14 +132,14 @@ static enum hv_rc take_tags(struct cli *cli, struct request *r, const char *four
 	enum hv_rc rc;
 
 	if (fourth && strcmp(fourth, "host") != 0)
-		return cli_fail(
-		    cli, HV_USAGE, "one rule for each VM",
-		    "a rule of kind '%s' is about one VM and another, and takes no --tag",
-		    cli->args[1]);
+		return cli_fail(cli, HV_USAGE, "one rule for each VM",
+				"a rule of kind " SUBJECT
+				" is about one VM and another, and takes no " OPT("--tag"),
+										  cli->args[1]);
 	if (cli->n_args != (fourth ? 3 : 2))
 		return cli_fail(cli, HV_USAGE, "hvcluster help rule add",
-				"with --tag a rule of kind '%s' names %s", cli->args[1],
-				fourth ? "hosts, and no VMs" : "no VMs");
+				"with " OPT("--tag") " a rule of kind " SUBJECT " names %s",
+					    cli->args[1], fourth ? "hosts, and no VMs" : "no VMs");
 	rc = labels_selecting_tags(cli, &r->tags);
 	r->add.tags = r->tags;
 	return rc == HV_OK && fourth ? take_nodes(cli, r, cli->args[2]) : rc;
@@ -163,7 +165,7 @@ static enum hv_rc take_all(struct cli *cli, struct request *r)
 		return take_tags(cli, r, kinds[k].fourth);
 	if (!cli->args[2])
 		return cli_fail(cli, HV_USAGE, "hvcluster help rule add",
-				"'rule add' needs VM[,VM...], or --tag");
+				"'rule add' needs VM[,VM...], or " OPT("--tag"));
 	rc = take_vms(cli, r, cli->args[2]);
 	return rc == HV_OK ? take_fourth(cli, r, kinds[k].fourth) : rc;
 }
@@ -231,14 +233,17 @@ enum hv_rc cmd_rule_set(struct cli *cli)
 	_cleanup_message_ Hv__Command *stored = NULL;
 	const struct options *o = &cli->options;
 	Hv__Command command = HV__COMMAND__INIT;
-	const char *both = o->soft && o->hard		   ? "--soft and --hard"
-			   : o->ready_agent && o->no_agent ? "--agent and --no-agent"
-			   : o->vm && o->tags.count	   ? "--vms and --tag"
-							   : NULL;
+	const char *both = o->soft && o->hard ? OPT("--soft") " and " OPT("--hard")
+					      : o->ready_agent && o->no_agent
+	    ? OPT("--agent") " and " OPT("--no-agent")
+	    : o->vm && o->tags.count
+	    ? OPT("--vms") " and " OPT("--tag")
+	    : NULL;
 	enum hv_rc rc;
 
 	if (both)
-		return cli_fail(cli, HV_USAGE, "one of them", "%s exclude each other", both);
+		return cli_fail(cli, HV_USAGE, "one of them", AS_WORDED " exclude each other",
+				both);
 	rc = stored_fetch(cli, &stored);
 	if (rc != HV_OK)
 		return rc;

@@ -236,7 +236,7 @@ enum hv_rc cmd_what_if_lose(struct cli *cli)
 
 	if (!cli->n_args && !cli->options.zone)
 		return cli_fail(cli, HV_USAGE, "hvcluster help what-if lose",
-				"'what-if lose' needs a HOST, or --zone");
+				"'what-if lose' needs a HOST, or " OPT("--zone"));
 	if (cli->options.zone) {
 		rc = zones_check_name(cli, cli->options.zone);
 		question.zone = (char *)cli->options.zone;

@@ -2,7 +2,8 @@
 /* Pairs the lost cluster's hosts with the new ones, and renames them in the backup. */
 #include "cli/recover/plan.h"
 
-#define MAP_HINT "the same command with --host FORMER=NEW"
+#define MAP_HINT SAME_WITH("--host FORMER=NEW")
+#define MAP_WAY "the same command with --host FORMER=NEW" /* for the list of losses */
 
 /* NULL: no host takes its place. */
 static const char *new_name(const struct recovery *r, const char *former)
@@ -18,14 +19,18 @@ static enum hv_rc read_pair(struct recovery *r, const char *word)
 	const char *is = strchr(word, '=');
 
 	if (!is || !json_object_get(r->hosts, former))
-		return cli_fail(
-		    r->cli, HV_BAD_INPUT, "the plan without --host, which names the former hosts",
-		    "--host: '%.80s' is not FORMER=NEW with a host of the lost cluster", word);
+		return cli_fail(r->cli, HV_BAD_INPUT,
+				"the plan without " OPT("--host") ", which names the former hosts",
+				    OPT("--host") ": " SUBJECT_CUT(
+				    80) " is not FORMER=NEW with a host of the lost cluster",
+					word);
 	if (new_name(r, former))
-		return cli_fail(r->cli, HV_USAGE, "one of them", "--host names %s twice", former);
+		return cli_fail(r->cli, HV_USAGE, "one of them",
+				OPT("--host") " names %s twice", former);
 	if (!cluster_node_by_name(r->now.c, is + 1))
 		return cli_fail(r->cli, HV_NOT_FOUND, "hvcluster host list",
-				"--host: '%.80s' has not joined this cluster", is + 1);
+				OPT("--host") ": " SUBJECT_CUT(80) " has not joined this cluster",
+							       is + 1);
 	json_object_set_new(r->hosts, former, json_string(is + 1));
 	return HV_OK;
 }
@@ -170,7 +175,7 @@ static bool rename_in_rule(struct recovery *r, Hv__RuleAdd *rule)
 		bool goes = shrinks && !new_name(r, n->node);
 
 		if (goes)
-			recovery_loses(r, object, MAP_HINT, "loses host %s", n->node);
+			recovery_loses(r, object, MAP_WAY, "loses host %s", n->node);
 		rename_host(r, &n->node);
 		if (goes || has_node(rule, kept, n->node))
 			message_freep(&n);
@@ -241,8 +246,8 @@ static enum hv_rc check_fencing(struct recovery *r, bool guessed)
 	}
 	if (guessed && r->cli->options.same_fencing)
 		return cli_fail(r->cli, HV_USAGE, MAP_HINT,
-				"--same-fencing needs to be told which one host takes the place of "
-				"each former one");
+				OPT("--same-fencing") " needs to be told which one host takes the "
+						      "place of each former one");
 	return HV_OK;
 }
 
@@ -265,8 +270,7 @@ enum hv_rc recovery_rename_hosts(struct recovery *r)
 		_cleanup_free_ char *object = hv_xasprintf("host %s", b->nodes[i]->name);
 
 		if (!new_name(r, b->nodes[i]->name))
-			recovery_loses(r, object,
-				       "'hvcluster join' on a further host, or " MAP_HINT,
+			recovery_loses(r, object, "'hvcluster join' on a further host, or " MAP_WAY,
 				       "no host takes its place");
 		rename_host(r, &b->nodes[i]->name);
 	}

@@ -19,7 +19,8 @@ static enum hv_rc open_source(struct cli *cli, struct inventory *s)
 
 	if (rc == HV_OK && o->if_lost && (o->off || o->host_map.count || o->new_storage))
 		return cli_fail(cli, HV_USAGE, "hvcluster help recover",
-				"--if-lost does not go with --off, --host and --storage");
+				OPT("--if-lost") " does not go "
+						 "with " OPT("--off") ", " OPT("--host") " and " OPT("--storage"));
 	if (rc == HV_OK)
 		rc = restore_read_options(cli, &checked);
 	if (rc == HV_OK)
@@ -33,7 +34,7 @@ static enum hv_rc open_source(struct cli *cli, struct inventory *s)
 		return rc;
 	if (o->if_lost && !s->is_added)
 		return cli_fail(cli, HV_USAGE, "hvcluster backups target list",
-				"--if-lost needs a target of this cluster");
+				OPT("--if-lost") " needs a target of this cluster");
 	if (s->is_added && !o->if_lost && !o->off && !o->point && !o->host_map.count &&
 	    !o->new_storage && cluster_backup_target(now.c, s->target->name)->configuration_s) {
 		cli_notice(cli, NOTICE_UNDERSTOOD,
@@ -108,7 +109,7 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 		return rc;
 	if (cli->options.new_storage && !recovery_spare_place(r))
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster storage add",
-				"there is no storage '%.80s'", cli->options.new_storage);
+				"there is no storage " SUBJECT_CUT(80), cli->options.new_storage);
 	if (!cli->options.json)
 		recovery_show(r);
 	if (r->awaits_mount)
@@ -139,9 +140,11 @@ enum hv_rc cmd_recover(struct cli *cli)
 		return rc;
 	hv_assert(source.backup);
 	if (cli->options.off && !is_said_off(cli, source.backup))
-		return cli_fail(cli, HV_REFUSED, "the same command without --off, for the plan",
-				"the backups are those of cluster %s, which --off does not name; "
-				"nothing was changed",
-				source.backup->cluster);
+		return cli_fail(
+		    cli, HV_REFUSED,
+		    SAME_WITHOUT("--off") ", for the plan",
+				 "the backups are those of cluster %s, "
+				 "which " OPT("--off") " does not name; nothing was changed",
+					      source.backup->cluster);
 	return plan_and_run(&r, cli->options.off && !cli->options.dry_run);
 }

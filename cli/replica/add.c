@@ -188,8 +188,9 @@ static enum hv_rc add_tag(struct cli *cli)
 
 	if (rc == HV_OK && cli->options.wait)
 		return cli_fail(cli, HV_USAGE,
-				"the same command without it, then hvcluster replica list",
-				"--wait is for one VM");
+				SAME_COMMAND " without it, "
+					     "then " CMD("hvcluster replica list"),
+							 OPT("--wait") " is for one VM");
 	if (rc == HV_OK)
 		rc = replica_read_settings(cli, settings);
 	add.site = (char *)cli->args[0];
@@ -203,7 +204,7 @@ enum hv_rc cmd_replica_add(struct cli *cli)
 {
 	if (cli->n_args != (cli->options.tags.count ? 1 : 2))
 		return cli_fail(cli, HV_USAGE, "hvcluster help replica add",
-				"'replica add' needs VM SITE, or else --tag TAG SITE");
+				"'replica add' needs VM SITE, or else " OPT("--tag") " TAG SITE");
 	return cli->options.tags.count ? add_tag(cli) : add_vm(cli);
 }
 

@@ -38,8 +38,8 @@ static enum hv_rc choose_of_site(struct cli *cli, const struct wanted *w, struct
 	if (c->count)
 		return HV_OK;
 	if (!replica_site_named(c->sites->site_list, site))
-		return cli_fail(cli, HV_NOT_FOUND, "hvcluster site list", "there is no site '%s'",
-				site);
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster site list",
+				"there is no site " SUBJECT, site);
 	return cli_fail(cli, HV_REFUSED, w->hint, "no VM that is replicated with site %s is %s",
 			site, w->what);
 }
@@ -81,10 +81,10 @@ static enum hv_rc check_doubts(struct cli *cli, const struct chosen *c)
 {
 	for (size_t i = 0; !cli->options.force && !cli->options.site && i < c->count; i++)
 		if (c->vms[i]->in_doubt)
-			return cli_fail(cli, HV_REFUSED,
-					"the same command with --force, if the files were only "
-					"copied or touched",
-					"VM %s: %s", c->vms[i]->name, c->vms[i]->text);
+			return cli_fail(
+			    cli, HV_REFUSED,
+			    SAME_WITH("--force") ", if the files were only copied or touched",
+				      "VM %s: %s", c->vms[i]->name, c->vms[i]->text);
 	return HV_OK;
 }
 
@@ -202,7 +202,7 @@ static enum hv_rc loss_on_host(struct cli *cli, struct loss *loss, const struct 
 
 	if (cli->options.point)
 		return cli_fail(cli, HV_USAGE, "hvcluster vm restore",
-				"--point is for a replica at another site");
+				OPT("--point") " is for a replica at another site");
 	for (size_t i = 0; i < c->count; i++) {
 		const Hv__ReplicaInfo *r = c->vms[i];
 
@@ -299,7 +299,8 @@ static enum hv_rc loss_of_old_disks(struct cli *cli, struct loss *loss, const st
 		}
 		if (!any)
 			return cli_fail(cli, HV_REFUSED, "hvcluster replica list",
-					"no host that is online has old disks of VM '%s'", r->name);
+					"no host that is online has old disks of VM " SUBJECT,
+					r->name);
 	}
 	return HV_OK;
 }

@@ -6,7 +6,7 @@
 enum hv_rc replica_fail_missing(struct cli *cli, const char *vm)
 {
 	return cli_fail(cli, HV_NOT_FOUND, "hvcluster replica list",
-			"there is no replicated VM '%s'", vm);
+			"there is no replicated VM " SUBJECT, vm);
 }
 
 enum hv_rc replicas_ask(struct cli *cli, const char *vm, Hv__ControlResponse **ret)

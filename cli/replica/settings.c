@@ -15,7 +15,8 @@
 
 static enum hv_rc read_time(struct cli *cli, const char *option, const char *text, uint32_t *ret)
 {
-	_cleanup_free_ char *hint = hv_xasprintf("%s 30s, or %s 5m", option, option);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf(OPT("%s") " 30s" COMMA_OR OPT("%s") " 5m", option, option);
 	_cleanup_free_ char *why = NULL;
 	int64_t s = 0;
 
@@ -24,8 +25,10 @@ static enum hv_rc read_time(struct cli *cli, const char *option, const char *tex
 		*ret = (uint32_t)s;
 		return HV_OK;
 	}
-	return cli_fail(cli, HV_BAD_INPUT, hint, "%s takes a time from %ds to %dh, not '%.80s'",
-			option, REPLICA_INTERVAL_MIN_S, REPLICA_INTERVAL_MAX_S / 3600, text);
+	return cli_fail(cli, HV_BAD_INPUT, hint,
+			OPT("%s") " takes a time from %ds to %dh, "
+				  "not " SUBJECT_CUT(80), option, REPLICA_INTERVAL_MIN_S,
+						     REPLICA_INTERVAL_MAX_S / 3600, text);
 }
 
 static size_t count_unless_none(const struct option_list *list)
@@ -49,14 +52,16 @@ static enum hv_rc read_map(struct cli *cli, const char *option, const struct opt
 		if (!equals || equals == pair || !equals[1])
 			return cli_fail(cli, HV_BAD_INPUT,
 					"the name at this site, '=', and the name at the other one",
-					"%s takes FROM=TO, not '%.80s'", option, pair);
+					OPT("%s") " takes FROM=TO, not " SUBJECT_CUT(80), option,
+										     pair);
 		entry = (*map)[(*n)++] = MESSAGE_NEW(replica_map);
 		entry->from = hv_xstrndup(pair, (size_t)(equals - pair));
 		entry->to = hv_xstrdup(equals + 1);
 		for (size_t k = 0; k < i; k++)
 			if (strcmp((*map)[k]->from, entry->from) == 0)
 				return cli_fail(cli, HV_BAD_INPUT, "one of them",
-						"%s names '%.80s' twice", option, entry->from);
+						"%s names " SUBJECT_CUT(80) " twice", option,
+									entry->from);
 	}
 	return HV_OK;
 }
@@ -203,17 +208,18 @@ static enum hv_rc check_damage(struct cli *cli, const char *vm, const char *hint
 	if (!r || !r->source_damaged || !replica_is_on_host(r) ||
 	    !(r->whole || r->in_doubt || *r->former_host))
 		return rc;
-	return cli_fail(cli, HV_REFUSED, hint,
-			"the replica of VM '%s' may be all that is left: its own disks are damaged",
-			vm);
+	return cli_fail(
+	    cli, HV_REFUSED, hint,
+	    "the replica of VM " SUBJECT " may be all that is left: its own disks are damaged", vm);
 }
 
 /* The brain refuses for a host that is away. A host of an older release cannot be asked. */
 static enum hv_rc check_own_disks(struct cli *cli, const char *vm)
 {
 	const struct host_query query = {.kind = HV_QUERY_LOCAL_DISKS, .vm = vm, .quiet = true};
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "stop the VM, then 'hvcluster replica failover %s'; --force deletes the replica", vm);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("stop the VM, "
+			 "then " QUOTED_CMD("hvcluster replica failover %s") "; " OPT("--force") " deletes the replica", vm);
 	_cleanup_replies_ struct host_replies replies = {0};
 	enum hv_rc rc = cli_query_one(cli, &query, &replies);
 	const Hv__LocalDisks *disks = rc == HV_OK ? replies.at[0].body : NULL;
@@ -221,7 +227,7 @@ static enum hv_rc check_own_disks(struct cli *cli, const char *vm)
 	if (disks ? !*disks->missing : !replies.count || (rc != HV_IO && rc != HV_TIMEOUT))
 		return disks ? check_damage(cli, vm, hint) : HV_OK;
 	return cli_fail(cli, HV_REFUSED, hint,
-			"the replica of VM '%s' may be all that is left: %s%s %s", vm,
+			"the replica of VM " SUBJECT " may be all that is left: %s%s %s", vm,
 			replies.at[0].node, disks ? " lacks" : ":",
 			disks ? disks->missing : replies.at[0].text);
 }
@@ -233,7 +239,7 @@ enum hv_rc cmd_replica_remove(struct cli *cli)
 
 	if (!cli->n_args == !cli->options.tags.count)
 		return cli_fail(cli, HV_USAGE, "hvcluster help replica remove",
-				"'replica remove' needs VM, or else --tag");
+				"'replica remove' needs VM, or else " OPT("--tag"));
 	command.body_case = HV__COMMAND__BODY_REPLICA_REMOVE;
 	command.replica_remove = &remove;
 	if (!cli->n_args)

@@ -30,7 +30,7 @@ static enum hv_rc read_list(struct cli *cli, const struct option_list *given, co
 		if (!valid(given->items[i]))
 			return cli_fail(cli, HV_BAD_INPUT,
 					"one for each option, which may be repeated",
-					"'%.80s' is no %s", given->items[i], what);
+					SUBJECT_CUT(80) " is no %s", given->items[i], what);
 		(*list)[(*count)++] = hv_xstrdup(given->items[i]);
 	}
 	return HV_OK;
@@ -53,8 +53,8 @@ enum hv_rc site_read_grant(struct cli *cli, Hv__SiteGrant *grant)
 enum hv_rc site_read_addresses(struct cli *cli, char ***list, size_t *count)
 {
 	if (cli->options.addresses.count > TOKEN_ADDRESSES)
-		return cli_fail(cli, HV_BAD_INPUT, NULL, "--address may be given at most %d times",
-				TOKEN_ADDRESSES);
+		return cli_fail(cli, HV_BAD_INPUT, NULL,
+				OPT("--address") " may be given at most %d times", TOKEN_ADDRESSES);
 	return read_list(cli, &cli->options.addresses, "HOST, HOST:PORT or [IPV6]:PORT",
 			 site_address_valid, list, count);
 }
@@ -155,15 +155,16 @@ enum hv_rc cmd_site_set(struct cli *cli)
 
 	if (rc == HV_OK && !o->quota && !o->granted_storages.count && !o->granted_bridges.count &&
 	    !o->addresses.count)
-		return cli_fail(cli, HV_USAGE, "--storage, --quota, --bridge or --address",
-				"nothing is to be changed");
+		return cli_fail(cli, HV_USAGE,
+				OPT("--storage") ", " OPT("--quota") ", " OPT("--bridge") " or " OPT("--address"),
+							   "nothing is to be changed");
 	if (rc == HV_OK)
 		rc = replicas_ask_sites(cli, &r);
 	if (rc != HV_OK)
 		return rc;
 	site = (Hv__SiteInfo *)replica_site_named(r->site_list, cli->args[0]);
 	if (!site)
-		return cli_fail(cli, HV_NOT_FOUND, LOOK, "there is no site '%s'", cli->args[0]);
+		return cli_fail(cli, HV_NOT_FOUND, LOOK, "there is no site " SUBJECT, cli->args[0]);
 	if (!site->grant)
 		site->grant = MESSAGE_NEW(site_grant);
 	rc = site_read_grant(cli, site->grant);

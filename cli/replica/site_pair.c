@@ -35,10 +35,11 @@ static enum hv_rc read_own_ca(struct cli *cli, uint8_t ret[PKI_ID_LEN])
 		return HV_OK;
 	return cli_fail(
 	    cli, HV_REFUSED,
-	    "hvcluster pki show; 'hvcluster help pki init' says how to make certificates",
-	    "sites know each other by their hosts' certificates, and this host has no "
-	    "valid one: %s",
-	    why);
+	    CMD("hvcluster pki show") "; " QUOTED_CMD("hvcluster help pki init") " says how to "
+					   "make certificates",
+		"sites know each other by their hosts' certificates, and this host has no "
+		"valid one: %s",
+		why);
 }
 
 /* Fills in the cluster's name, and its hosts with this one first. */
@@ -164,8 +165,9 @@ enum hv_rc cmd_site_token(struct cli *cli)
 	t.for_site = true;
 	add_addresses(&t, own);
 	if (!t.n_addresses)
-		return cli_fail(cli, HV_BAD_CONFIG, "the same command with --address HOST",
-				"this host has no address that another site could reach");
+		return cli_fail(cli, HV_BAD_CONFIG,
+				SAME_WITH("--address HOST"),
+					  "this host has no address that another site could reach");
 	token_hash(t.secret, sizeof(t.secret), hash);
 	add.id = t.id;
 	add.secret_hash = (ProtobufCBinaryData){sizeof(hash), hash};
@@ -202,7 +204,7 @@ static enum hv_rc read_token(struct cli *cli, struct token *ret)
 	rc = read_own_ca(cli, own_ca);
 	if (rc == HV_OK && memcmp(own_ca, ret->ca, sizeof(own_ca)) == 0)
 		return cli_fail(
-		    cli, HV_REFUSED, "the same command on a host of the other site",
+		    cli, HV_REFUSED, SAME_COMMAND " on a host of the other site",
 		    "this token was made by this very cluster, or by one with the same CA");
 	return rc;
 }
@@ -222,7 +224,7 @@ static enum hv_rc check_storages(struct cli *cli, const Hv__SiteGrant *grant)
 			    strcmp(r->storage_list->storages[k]->name, grant->storages[i]) == 0;
 		if (!found)
 			rc = cli_fail(cli, HV_NOT_FOUND, "hvcluster storage list",
-				      "there is no storage '%s'", grant->storages[i]);
+				      "there is no storage " SUBJECT, grant->storages[i]);
 	}
 	return rc;
 }
@@ -230,10 +232,11 @@ static enum hv_rc check_storages(struct cli *cli, const Hv__SiteGrant *grant)
 static enum hv_rc report_refusal(struct cli *cli, const Hv__SiteResponse *answer)
 {
 	_cleanup_free_ char *hint = hv_xasprintf(
-	    "open TCP port %d between the sites, and repeat this command. The port is closed once "
-	    "the token has expired. 'hvcluster site token --address HOST' there names another "
-	    "address",
-	    SITE_PORT);
+	    "open TCP port %d between the sites, and repeat this command. The port is "
+	    "closed once the token has "
+	    "expired. " QUOTED_CMD("hvcluster site token --address HOST") " there names another "
+									  "address",
+				   SITE_PORT);
 
 	if (answer->rc == HV_TRY_AGAIN)
 		return cli_fail(cli, HV_TRY_AGAIN, hint, "the other site cannot be reached (%s)",
@@ -242,11 +245,13 @@ static enum hv_rc report_refusal(struct cli *cli, const Hv__SiteResponse *answer
 		return cli_fail(cli, HV_PROTOCOL, NULL,
 				"the other site's answer is not understood");
 	return cli_fail(cli, answer->rc,
-			answer->rc == HV_EXISTS	    ? "a token with another name for this site: "
-						      "'hvcluster site token NAME' there"
-			: answer->rc == HV_PROTOCOL ? "the same command, after that upgrade"
-						    : "a new token: " NEW_TOKEN,
-			"the other site refuses: %s", answer->text);
+			answer->rc == HV_EXISTS
+			? "a token with another name for this "
+			  "site: " QUOTED_CMD("hvcluster site token NAME") " there"
+					      : answer->rc == HV_PROTOCOL
+						? SAME_COMMAND ", after that upgrade"
+						: "a new token: " NEW_TOKEN,
+					      "the other site refuses: %s", answer->text);
 }
 
 static enum hv_rc call_other(struct cli *cli, struct token *t, const Hv__SitePair *own,
@@ -286,9 +291,11 @@ static enum hv_rc add_other(struct cli *cli, struct token *t, const Hv__SiteWord
 	enum hv_rc rc;
 
 	if (!hv_name_valid(name))
-		return cli_fail(cli, HV_BAD_INPUT, "the same command with --as NAME",
-				"the other cluster's name, '%.64s', cannot be that of a site",
-				name);
+		return cli_fail(cli, HV_BAD_INPUT,
+				SAME_WITH("--as NAME"), "the other cluster's "
+							"name, " SUBJECT_CUT(64) ", cannot be "
+										 "that of a site",
+									     name);
 	/* The hosts' own addresses follow the other site's word. */
 	for (size_t i = 0; i < t->n_addresses; i++)
 		if (!site_hosts_have_address(word->hosts, word->n_hosts, t->address[i]))

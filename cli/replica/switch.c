@@ -17,12 +17,14 @@ enum hv_rc replica_check_switch(struct cli *cli)
 	enum hv_rc rc = o->site ? cli_check_name(cli, "site", o->site) : HV_OK;
 
 	if (rc == HV_OK && !o->site == !cli->n_args)
-		return cli_fail(cli, HV_USAGE, hint, "'replica %s' needs either VMs or --site",
-				cli->command->name);
+		return cli_fail(cli, HV_USAGE, hint,
+				"'replica %s' needs either VMs or " OPT("--site"),
+									cli->command->name);
 	if (rc == HV_OK && o->point && cli->n_args != 1)
-		return cli_fail(cli, HV_USAGE, hint, "--point is for one VM");
+		return cli_fail(cli, HV_USAGE, hint, OPT("--point") " is for one VM");
 	if (rc == HV_OK && o->target && !o->point)
-		return cli_fail(cli, HV_USAGE, hint, "--target says where to look for --point");
+		return cli_fail(cli, HV_USAGE, hint,
+				OPT("--target") " says where to look for " OPT("--point"));
 	if (rc == HV_OK && o->point)
 		rc = lookup_check_id(cli, o->point);
 	for (size_t i = 0; rc == HV_OK && i < cli->n_args; i++)
@@ -123,9 +125,9 @@ static enum hv_rc tell_loss(struct cli *cli)
 	if (cli->options.dry_run)
 		return show_dry_run(cli, text);
 	out_text(&cli->err, PLAIN, text);
-	return cli->options.yes ? HV_OK
-				: cli_fail(cli, HV_USAGE, "the same command with --yes",
-					   "there is no terminal to ask on; nothing was changed");
+	return cli->options.yes
+		   ? HV_OK
+		   : cli_fail(cli, HV_USAGE, SAME_WITH("--yes"), NO_TERMINAL "nothing was changed");
 }
 
 /* ---- an older point */
@@ -156,9 +158,10 @@ static void tell_if_taken_over(struct cli *cli, const char *site)
 	if (!vm || replica_has_role(vm, "taken-over"))
 		cli_notice(
 		    cli, NOTICE_PARTLY_DONE,
-		    "VM %s is taken over. If 'hvcluster vm show %s' has no restore in "
-		    "progress, repeat it: hvcluster vm restore %s %s --replace --start --off %s",
-		    cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
+		    "VM %s is taken over. If " QUOTED_CMD("hvcluster vm show %s") " has no "
+						"restore in progress, repeat it: hvcluster "
+						"vm restore %s %s --replace --start --off %s",
+			cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
 }
 
 /* A person is asked again, because only the restore's plan knows which files it deletes. */

@@ -41,6 +41,7 @@ char *archive_find_vm(struct cli *cli, const char *name)
 	show.name = (char *)name;
 	request.body_case = HV__CONTROL_REQUEST__BODY_VM_SHOW;
 	request.vm_show = &show;
+	request.version = HV_IPC_VERSION;
 	if (client_ask(&cli->client, cli->service, &request, ARCHIVE_WAIT_MS, &response) !=
 		CLIENT_ANSWERED ||
 	    response->body_case != HV__CONTROL_RESPONSE__BODY_VM_SHOW || !response->vm_show->vm)

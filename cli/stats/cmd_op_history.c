@@ -108,6 +108,7 @@ static void ask_for_end(struct cli *cli, Hv__ActionLine *l)
 	op.id = l->op;
 	request.body_case = HV__CONTROL_REQUEST__BODY_OP;
 	request.op = &op;
+	request.version = HV_IPC_VERSION;
 	if (client_ask(&cli->client, cli->service, &request, ARCHIVE_WAIT_MS, &response) !=
 		CLIENT_ANSWERED ||
 	    response->stale)
@@ -133,7 +134,9 @@ static enum hv_rc read_place(struct cli *cli, const char *text, Hv__ActionQuery 
 	if (!id || !hv_parse_number(date, 1, INT64_MAX, &date_ms) ||
 	    !hv_parse_number(id, 0, INT64_MAX, &number))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster op history --until DATE",
-				"--before: '%.80s' is not the 'next' of a former answer", text);
+				OPT("--before") ": " SUBJECT_CUT(80) " is not the 'next' of a "
+								     "former answer",
+								 text);
 	if (!query->before_ms || (uint64_t)date_ms < query->before_ms) {
 		query->before_ms = (uint64_t)date_ms;
 		query->before_id = (uint64_t)number;

@@ -66,9 +66,9 @@ static enum hv_rc read_place(struct cli *cli, Hv__StorageAdd *add)
 	path_words_resolve(cli, 1);
 	/* An export that is mounted already may hang. */
 	if (!source && stat(cli->args[1], &st) == 0 && S_ISREG(st.st_mode))
-		return cli_fail(cli, HV_BAD_INPUT, "the same command with the file's folder",
-				"%s is a file, and a storage is a folder or a device",
-				cli->args[1]);
+		return cli_fail(cli, HV_BAD_INPUT, SAME_COMMAND " with the file's folder",
+				TYPED("%s") " is a file, and a storage is a folder or a device",
+				      cli->args[1]);
 	add->place = hv_xstrdup(cli->args[1]);
 	storage_place_tidy(add->place);
 	add->kind =
@@ -85,17 +85,17 @@ static const char *misfit(const struct cli *cli)
 	const struct options *o = &cli->options;
 
 	if (!o->lun && !cli->args[1])
-		return "'storage add' needs a PATH, or --lun";
+		return "'storage add' needs a PATH, or " OPT("--lun");
 	if (!o->lun)
 		return o->full_size || o->take_over || o->no_format || o->dry_run
-			   ? "--full-size, --take-over, --no-format and --dry-run need --lun"
-			   : NULL;
+		    ? OPT("--full-size") ", " OPT("--take-over") ", " OPT("--no-format") " and " OPT("--dry-run") " need " OPT("--lun")
+		    : NULL;
 	if (cli->args[1] || o->nfs || o->local || o->monitors || o->pool || o->user ||
 	    o->key_file || o->blocklist || o->skip_host_check)
-		return "--lun takes no PATH, and no option of another kind of storage";
+		return OPT("--lun") " takes no PATH, and no option of another kind of storage";
 	return o->no_format && (o->take_over || o->dry_run)
-		   ? "--no-format excludes --take-over and --dry-run"
-		   : NULL;
+	    ? OPT("--no-format") " excludes " OPT("--take-over") " and " OPT("--dry-run")
+	    : NULL;
 }
 
 enum hv_rc cmd_storage_add(struct cli *cli)
@@ -105,10 +105,11 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
 
 	if (rc == HV_OK && misfit(cli))
-		return cli_fail(cli, HV_USAGE, "hvcluster help storage add", "%s", misfit(cli));
+		return cli_fail(cli, HV_USAGE, "hvcluster help storage add", AS_WORDED,
+				misfit(cli));
 	if (rc == HV_OK && cli->options.local && (cli->options.nfs || storage_rbd_is_meant(cli)))
-		return cli_fail(cli, HV_USAGE, "the same command without --local",
-				"NFS and RBD are shared, not local");
+		return cli_fail(cli, HV_USAGE,
+				SAME_WITHOUT("--local"), "NFS and RBD are shared, not local");
 	if (rc == HV_OK)
 		rc = take_hosts(cli, add);
 	if (rc == HV_OK && !cli->options.lun)
@@ -121,8 +122,8 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	rc = send_storage(cli, &command, "added");
 	if (rc == HV_OK && cli->options.local)
 		cli_notice(cli, NOTICE_NO_FAILOVER,
-			   "VMs on a local storage cannot fail over without a replica: "
-			   "'hvcluster help replica add'");
+			   "VMs on a local storage cannot fail over without a "
+			   "replica: " QUOTED_CMD("hvcluster help replica add"));
 	else if (rc == HV_OK && add->n_hosts == 1)
 		cli_notice(cli, NOTICE_NO_FAILOVER,
 			   "only %s has this storage, so its VMs cannot fail over", add->hosts[0]);
@@ -147,7 +148,7 @@ static enum hv_rc change_source(struct cli *cli, Hv__StorageAdd *add)
 				add->name, add->kind);
 	if (o->full_size && o->thin)
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
-				"--full-size and --thin exclude each other");
+				OPT("--full-size") " and " OPT("--thin") " exclude each other");
 	if (o->full_size || o->thin)
 		add->full_size = o->full_size;
 	if (o->nfs)

@@ -82,8 +82,10 @@ static enum hv_rc check_hosts(struct cli *cli, const Hv__StorageAdd *add)
 	}
 	if (obstacle)
 		return cli_fail(cli, HV_REFUSED,
-				"fix that, leave hosts out with --hosts, or give --skip-host-check",
-				"%s cannot use the pool: %s", names, obstacle);
+				"fix that, leave hosts out with " OPT("--hosts") ", "
+					       "or " GIVE_OPT("--skip-host-check"),
+							      "%s cannot use the pool: %s", names,
+							      obstacle);
 	return rc;
 }
 
@@ -119,10 +121,12 @@ static enum hv_rc read_access(struct cli *cli, const char *user, const char *mon
 	source = hv_xasprintf("%s@%s", user, list);
 	message_set(&add->source, source);
 	if (!rbd_source_valid(add->source))
-		return cli_fail(cli, HV_BAD_INPUT, "--monitors mon1,192.0.2.7:3300,[2001:db8::7]",
-				"--monitors takes names or addresses with commas between them, in "
-				"at most %zu bytes",
-				HV_PATH_MAX - strlen(user) - 1);
+		return cli_fail(
+		    cli, HV_BAD_INPUT,
+		    OPT("--monitors") " mon1,192.0.2.7:3300,[2001:db8::7]",
+			OPT("--monitors") " takes names or addresses with commas between "
+					  "them, in at most %zu bytes",
+			    HV_PATH_MAX - strlen(user) - 1);
 	if (o->key_file)
 		rc = read_key(cli, user, add);
 	if (rc == HV_OK && o->skip_host_check)
@@ -154,10 +158,12 @@ enum hv_rc storage_rbd_change(struct cli *cli, Hv__StorageAdd *add)
 	_cleanup_free_ char *user = rbd_source_user(add->source);
 
 	if (o->blocklist && o->no_blocklist)
-		return cli_fail(cli, HV_USAGE, "one of them",
-				"--blocklist and --no-blocklist exclude each other");
+		return cli_fail(
+		    cli, HV_USAGE, "one of them",
+		    OPT("--blocklist") " and " OPT("--no-blocklist") " exclude each other");
 	if (o->user && !o->key_file)
-		return cli_fail(cli, HV_USAGE, KEY_HINT, "--user needs that user's --key-file");
+		return cli_fail(cli, HV_USAGE, KEY_HINT,
+				OPT("--user") " needs that user's " OPT("--key-file"));
 	if (o->blocklist || o->no_blocklist)
 		add->blocklist = o->blocklist;
 	return read_access(cli, o->user ? o->user : user,

@@ -25,7 +25,7 @@ static enum hv_rc read_chosen(struct cli *cli, struct trash_view *view)
 
 	if (cli->options.all == (cli->n_args > 0))
 		return cli_fail(cli, HV_USAGE, "hvcluster trash list",
-				"name the entries, or say --all");
+				"name the entries, or say " OPT("--all"));
 	rc = trash_view_read(cli, view);
 	for (size_t i = 0; rc == HV_OK && i < cli->n_args; i++) {
 		bool found = false;

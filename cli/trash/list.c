@@ -94,11 +94,12 @@ bool trash_entry_matches(const Hv__TrashEntry *entry, const char *word)
 enum hv_rc trash_fail_missing(struct cli *cli, const struct trash_view *view, const char *word)
 {
 	if (view->list->n_unreadable)
-		return cli_fail(cli, HV_NOT_FOUND, "hvcluster trash list",
-				"the trash has no '%.64s' as far as it can be read (not %s)", word,
-				view->list->unreadable[0]);
-	return cli_fail(cli, HV_NOT_FOUND, "hvcluster trash list", "the trash has no '%.64s'",
-			word);
+		return cli_fail(
+		    cli, HV_NOT_FOUND, "hvcluster trash list",
+		    "the trash has no " SUBJECT_CUT(64) " as far as it can be read (not %s)", word,
+						    view->list->unreadable[0]);
+	return cli_fail(cli, HV_NOT_FOUND, "hvcluster trash list",
+			"the trash has no " SUBJECT_CUT(64), word);
 }
 
 char *trash_entry_words(const Hv__TrashEntry *entry)

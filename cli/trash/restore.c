@@ -33,7 +33,8 @@ static enum hv_rc choose(struct cli *cli, const struct trash_view *view, Hv__Tra
 	if (count == 1 || vms == 1)
 		return HV_OK;
 	return cli_fail(cli, HV_USAGE, hint,
-			"the trash has %zu entries of '%s': name one by its ID", count, word);
+			"the trash has %zu entries of " SUBJECT ": name one by its ID", count,
+			word);
 }
 
 static void add_to_answer(struct cli *cli, const Hv__TrashEntry *e, const char *name,
@@ -64,11 +65,11 @@ static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 		cli_notice(cli, NOTICE_RESTORE_WARNING, "%s: %s", answer->plan->name,
 			   answer->remarks[i]);
 	if (strcmp(e->kind, TRASH_VM) == 0)
-		cli_notice(cli, NOTICE_RESTORE_WARNING,
-			   "%s: its removal has ended any replica, and has taken it out of the "
-			   "backup jobs "
-			   "and rules that named it; see 'hvcluster backups status'",
-			   answer->plan->name);
+		cli_notice(
+		    cli, NOTICE_RESTORE_WARNING,
+		    "%s: its removal has ended any replica, and has taken it out of the backup "
+		    "jobs and rules that named it; " SEE_CMD("hvcluster backups status"),
+							     answer->plan->name);
 	add.xml = answer->plan->xml;
 	task.name = answer->plan->name;
 	task.kind = (char *)"untrash";

@@ -45,9 +45,10 @@ static enum hv_rc check_host(struct cli *cli, const struct host_reply *host,
 	if (found->snapshots && !cli->options.force)
 		return cli_fail(
 		    cli, HV_REFUSED,
-		    "virsh snapshot-delete there, or --force to have libvirt forget them",
-		    "%s has snapshots of libvirt on %s, which the cluster cannot take over", name,
-		    host->node);
+		    "virsh snapshot-delete there" COMMA_OR OPT("--force") " to have libvirt "
+				   "forget them",
+			"%s has snapshots of libvirt on %s, which the cluster cannot take over",
+			name, host->node);
 	if (found->running == found_on(best)->running &&
 	    strcmp(found->xml, found_on(best)->xml) != 0)
 		return cli_fail(cli, HV_REFUSED, "hvcluster vm adopt NAME HOST",
@@ -102,7 +103,7 @@ enum hv_rc cmd_vm_adopt(struct cli *cli)
 		return rc;
 	if (!best)
 		return cli_fail(cli, HV_NOT_FOUND, "virsh list --all, on the VM's host",
-				"libvirt has no domain '%s' on %s", request.name,
+				"libvirt has no domain " SUBJECT " on %s", request.name,
 				query.all ? "any host" : query.node);
 	rc = new_vm_check_hosts(cli, found_on(best)->xml, NULL, NULL);
 	return rc == HV_OK ? add(cli, best) : rc;

@@ -134,7 +134,8 @@ static enum hv_rc choose_named(struct bulk *b, const char *word)
 			i++;
 		if (i == list->n_vms)
 			return cli_fail(b->cli, HV_NOT_FOUND, "hvcluster vm list",
-					"there is no VM '%.80s'; nothing was changed", name);
+					"there is no VM " SUBJECT_CUT(80) "; nothing was changed",
+								      name);
 		if (!find(b, name))
 			b->items[b->count++].vm = list->vms[i];
 	}
@@ -203,7 +204,8 @@ static enum hv_rc choose(struct bulk *b)
 		return fail_no_vm(cli, "VM");
 	if (b->node && !is_node(cli, b->node))
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster host list",
-				"there is no host '%.80s'; nothing was changed", b->node);
+				"there is no host " SUBJECT_CUT(80) "; nothing was changed",
+								b->node);
 	b->items = hv_xcalloc(list->n_vms + 1, sizeof(*b->items));
 	for (size_t i = 0; rc == HV_OK && i < named; i++)
 		rc = choose_named(b, cli->args[i]);
@@ -443,20 +445,21 @@ static enum hv_rc report(struct bulk *b)
 static const char *usage_fault(const struct cli *cli, enum words words)
 {
 	if (cli->options.given[OPT_EVERY_VM] && cli->options.tags.count)
-		return "--all means every VM, so it does not go with --tag";
+		return OPT("--all") " means every VM, so it does not go with " OPT("--tag");
 	if (cli->options.dry_run)
-		return "--dry-run is for one VM";
+		return OPT("--dry-run") " is for one VM";
 	if (words == THEN_MORE && cli->n_args + selects(cli) < cli->command->min_args)
 		return form_has(cli->command->words, form_type("TAG")) ? "the tags are missing"
 								       : "a word is missing";
 	if (words == THEN_MORE && selects(cli) && cli->command->keys && !strchr(cli->args[0], '='))
-		return "VMs are either named, or selected with --all or --tag";
+		return "VMs are either named, or selected with " OPT("--all") " or " OPT("--tag");
 	if (words == THEN_MORE)
 		return cli->n_args + selects(cli) > cli->command->max_args
 			   ? "there are too many words"
 			   : NULL;
-	return selects(cli) && cli->n_args ? "VMs are either named, or selected with --all or --tag"
-					   : NULL;
+	return selects(cli) && cli->n_args
+	    ? "VMs are either named, or selected with " OPT("--all") " or " OPT("--tag")
+	    : NULL;
 }
 
 /* The node is given with --on or --to, or is the last word, as for one VM. */
@@ -488,7 +491,7 @@ enum hv_rc bulk_run(struct cli *cli)
 	const char *fault = usage_fault(cli, b.words);
 
 	if (rc == HV_OK)
-		rc = fault ? cli_fail(cli, HV_USAGE, hint, "%s", fault) : choose(&b);
+		rc = fault ? cli_fail(cli, HV_USAGE, hint, AS_WORDED, fault) : choose(&b);
 	if (rc != HV_OK || !b.items)
 		return rc;
 	if (b.many->order)
@@ -524,8 +527,9 @@ enum hv_rc bulk_run_switch(struct cli *cli)
 	enum hv_rc rc;
 
 	if (cli->n_args || cli->options.site)
-		return cli_fail(cli, HV_USAGE, "one of them",
-				"VMs are named, or selected with --site or with --tag");
+		return cli_fail(
+		    cli, HV_USAGE, "one of them",
+		    "VMs are named, or selected with " OPT("--site") " or with " OPT("--tag"));
 	rc = list_current(cli, &r);
 	for (size_t i = 0; rc == HV_OK && i < r->vm_list->n_vms; i++) {
 		const Hv__VmInfo *vm = r->vm_list->vms[i];
@@ -534,8 +538,12 @@ enum hv_rc bulk_run_switch(struct cli *cli)
 			cli_notice(cli, NOTICE_VM_LEFT_OUT,
 				   "VM %s is left out: it is not replicated", vm->name);
 		else if (cli->n_args == CLI_EXEC_ARGS_MAX)
-			rc = cli_fail(cli, HV_LIMIT, "--site SITE, or one more --tag",
-				      "--tag selects more than %u VMs", CLI_EXEC_ARGS_MAX);
+			rc = cli_fail(
+			    cli, HV_LIMIT,
+			    OPT("--site SITE") ", or one "
+					       "more " OPT("--tag"),
+							   OPT("--tag") " selects more than %u VMs",
+							       CLI_EXEC_ARGS_MAX);
 		else
 			cli->args[cli->n_args++] = vm->name;
 	}

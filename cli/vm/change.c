@@ -64,7 +64,8 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 			return rc;
 		if (!value)
 			return cli_fail(cli, HV_BAD_INPUT, help,
-					"'%s' takes SETTING=VALUE, not '%.80s'", verb, word);
+					SUBJECT
+					" takes SETTING=VALUE, not " SUBJECT_CUT(80), verb, word);
 		if (strcmp(word, "secure_boot=on") == 0)
 			secure_boot_warn(cli, NULL);
 		pair = MESSAGE_NEW(key_value);
@@ -76,7 +77,7 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 	}
 	if (cli->options.purge && !cli->options.delete_file)
 		return cli_fail(cli, HV_USAGE, "hvcluster help disk remove",
-				"--purge needs --delete");
+				OPT("--purge") " needs " OPT("--delete"));
 	request.verb = verb;
 	request.cpu_xml = common->cpu_xml;
 	request.settings = owner->settings;
@@ -161,9 +162,9 @@ static void warn_of_skipped_disk(struct cli *cli, const Hv__DiskListResponse *be
 		if (!has_disk(after, disk) || has_disk(before, disk))
 			continue;
 		cli_notice(cli, NOTICE_NOT_BACKED_UP,
-			   "backups leave out the new disk %s, because backup_skip "
-			   "names it; change that with 'hvcluster vm set %s backup_skip=...'",
-			   disk, cli->args[0]);
+			   "backups leave out the new disk %s, because backup_skip names it; "
+			   "change that with " QUOTED_CMD("hvcluster vm set %s backup_skip=..."),
+							  disk, cli->args[0]);
 		if (alone)
 			cli_advise(cli, "hvcluster vm set %s backup_skip=none", cli->args[0]);
 	}
@@ -196,9 +197,9 @@ static json_t *new_device(const Hv__ControlResponse *before, const Hv__ControlRe
 static enum hv_rc read_file_word(struct cli *cli, const char *word, char **ret)
 {
 	if (*image_compression_of(word))
-		return cli_fail(cli, HV_BAD_INPUT,
-				"unpack it first; 'vm create --image' does so itself",
-				"%s is compressed, and a VM cannot use it as it is", word);
+		return cli_fail(
+		    cli, HV_BAD_INPUT, "unpack it first; 'vm create --image' does so itself",
+		    TYPED("%s") " is compressed, and a VM cannot use it as it is", word);
 	if (image_is_named(word) || image_is_bare_name(word))
 		return image_path(cli, cli->args[0], word, ret);
 	*ret = path_word_absolute(word);

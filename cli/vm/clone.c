@@ -41,8 +41,9 @@ static enum hv_rc read_snapshot(struct cli *cli, Hv__VmSpec *spec)
 			spec->snapshot = snapshot_of(r->vm_snapshots->snapshots[i]);
 			return HV_OK;
 		}
-	return cli_fail(cli, HV_NOT_FOUND, list, "VM '%s' has no snapshot '%.64s'", cli->args[0],
-			cli->options.snapshot);
+	return cli_fail(cli, HV_NOT_FOUND, list,
+			"VM " SUBJECT
+			" has no snapshot " SUBJECT_CUT(64), cli->args[0], cli->options.snapshot);
 }
 
 static enum hv_rc read_original(struct cli *cli, Hv__VmSpec *spec)
@@ -54,14 +55,15 @@ static enum hv_rc read_original(struct cli *cli, Hv__VmSpec *spec)
 
 	if (o->live && o->snapshot)
 		return cli_fail(cli, HV_USAGE, "leave one of them out",
-				"--live excludes --snapshot");
+				OPT("--live") " excludes " OPT("--snapshot"));
 	rc = cli_ask_vm(cli, true, false, &r);
 	if (rc != HV_OK)
 		return rc;
 	vm = r->vm_show->vm;
 	if (strcmp(vm->state, "running") == 0 && !o->live && !o->snapshot && !o->dry_run)
-		return cli_fail(cli, HV_REFUSED, "the same command with --live, or stop the VM",
-				"VM '%s' is running, not stopped", vm->name);
+		return cli_fail(cli, HV_REFUSED,
+				SAME_WITH("--live") ", or stop the VM",
+					  "VM " SUBJECT " is running, not stopped", vm->name);
 	message_set(&spec->source_xml, r->vm_show->xml);
 	if (guest_os_find(r->vm_show->os))
 		message_set(&spec->os, r->vm_show->os);

@@ -15,8 +15,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define KEY_HINT "--ssh-key ~/.ssh/id_ed25519.pub"
-#define PASSWORD_HINT "--password-file FILE, or --password-file - to type it"
+#define KEY_HINT OPT("--ssh-key") " ~/.ssh/id_ed25519.pub"
+#define PASSWORD_HINT OPT("--password-file FILE") COMMA_OR OPT("--password-file") " - to type it"
 #define NO_LOGIN "nobody may be able to log in: "
 /* SHA-512, because older and musl-based guests lack yescrypt. */
 #define HASH_METHOD "$6$"
@@ -72,7 +72,7 @@ static enum hv_rc read_password(struct cli *cli, char **ret)
 	/* The password itself may have been typed in place of its file. */
 	if (rc != HV_OK && !is_input(path) && access(path, F_OK) != 0)
 		return cli_fail(cli, rc, PASSWORD_HINT,
-				"the file of --password-file does not exist");
+				"the file of " OPT("--password-file") " does not exist");
 	if (rc == HV_OK && is_input(path) && isatty(fileno(cli->in)))
 		rc = secret_from_stream(cli->in, cli->err.file, "Once more: ", &again, &why);
 	if (rc != HV_OK)
@@ -156,8 +156,10 @@ static enum hv_rc make_user_data(struct cli *cli, const json_t *former, Hv__VmSp
 	has_keys = json_object_get(config, "ssh_authorized_keys");
 	has_password = json_object_get(config, "password");
 	if ((o->user || o->ssh_keys.count) && !has_keys && !has_password)
-		return cli_fail(cli, HV_USAGE, KEY_HINT ", or --password-file -",
-				"the user needs an SSH key or a password to log in");
+		return cli_fail(
+		    cli, HV_USAGE,
+		    KEY_HINT COMMA_OR OPT("--password-file") " -",
+					  "the user needs an SSH key or a password to log in");
 	if (!has_keys && !has_password)
 		cli_notice(cli, NOTICE_NO_LOGIN,
 			   NO_LOGIN "neither --ssh-key nor --password-file is given");
@@ -184,7 +186,7 @@ static enum hv_rc read_judged(struct cli *cli, const char *path,
 	v = judge(*field);
 	if (v.fault)
 		return cli_fail(cli, HV_BAD_INPUT, "correct that line",
-				"cloud-init would ignore %s: %s", path, v.fault);
+				"cloud-init would ignore " TYPED("%s") ": %s", path, v.fault);
 	if (v.warning)
 		cli_notice(cli, NOTICE_CLOUD_INIT, "%s: %s", path, v.warning);
 	if (v.no_login && judge == user_data_judge)
@@ -212,10 +214,11 @@ static enum hv_rc check_options(struct cli *cli, const struct guest_os *os)
 				"only one option can read standard input");
 	if (o->cloud_init && (o->user || o->ssh_keys.count || o->password_file))
 		return cli_fail(cli, HV_USAGE, "put users, keys and passwords into the file",
-				"--cloud-init excludes --user, --ssh-key and --password-file");
+				OPT("--cloud-init") " excludes " OPT("--user") ", " OPT("--ssh-key") " and " OPT("--password-file"));
 	if (o->password_file && os->hyperv)
-		return cli_fail(cli, HV_USAGE, "set the password in the guest",
-				"Windows cannot use the hash that --password-file makes");
+		return cli_fail(
+		    cli, HV_USAGE, "set the password in the guest",
+		    "Windows cannot use the hash that " OPT("--password-file") " makes");
 	return o->user ? cli_check_name(cli, "user", o->user) : HV_OK;
 }
 
@@ -262,8 +265,10 @@ enum hv_rc cloud_init_change(struct cli *cli, Hv__VmSpec *spec)
 	if (!former)
 		return cli_fail(
 		    cli, HV_REFUSED,
-		    "--cloud-init FILE, with the text of 'hvcluster vm cloud-init show' "
-		    "and your change",
-		    "the users of VM '%s' are set by a file of --cloud-init", cli->args[0]);
+		    OPT("--cloud-init FILE") ", with the text "
+					     "of " QUOTED_CMD("hvcluster vm cloud-init show") " and your change",
+						 "the users of VM " SUBJECT
+						 " are set by a file of " OPT("--cloud-init"),
+									      cli->args[0]);
 	return make_user_data(cli, former, spec);
 }

@@ -10,7 +10,8 @@
 #include <string.h>
 #include <sys/random.h>
 
-#define EXAMPLE "--ip 192.0.2.10/24 --gateway 192.0.2.1 --dns 192.0.2.53"
+#define EXAMPLE                                                                                    \
+	OPT("--ip") " 192.0.2.10/24 " OPT("--gateway") " 192.0.2.1 " OPT("--dns") " 192.0.2.53"
 #define WORDS_MAX 64
 
 struct address {
@@ -64,7 +65,8 @@ static bool is_own(const struct network *n, const struct address *a)
 
 static enum hv_rc refuse(struct network *n, const char *option, const char *word, const char *why)
 {
-	return cli_fail(n->cli, HV_BAD_INPUT, EXAMPLE, "%s: '%.64s' %s", option, word, why);
+	return cli_fail(n->cli, HV_BAD_INPUT, EXAMPLE,
+			LEAD_OPT("%s") SUBJECT_CUT(64) " %s", option, word, why);
 }
 
 static bool is_loopback(const struct address *a)
@@ -238,12 +240,12 @@ enum hv_rc cloud_network_read(struct cli *cli, Hv__VmSpec *spec)
 
 	if (!o->ips.count && (o->gateways.count || o->dns.count || o->dns_search.count))
 		return cli_fail(cli, HV_USAGE, EXAMPLE,
-				"--gateway, --dns and --dns-search need --ip, which may be dhcp");
+				OPT("--gateway") ", " OPT("--dns") " and " OPT("--dns-search") " need " OPT("--ip") ", which may be dhcp");
 	if (!o->ips.count)
 		return HV_OK;
 	if (o->network_config)
 		return cli_fail(cli, HV_USAGE, "put the addresses into the file",
-				"--network-config excludes --ip");
+				OPT("--network-config") " excludes " OPT("--ip"));
 	rc = add_all(&n, spec);
 	if (rc != HV_OK)
 		return rc;

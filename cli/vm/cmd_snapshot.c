@@ -49,7 +49,7 @@ enum hv_rc cmd_vm_snapshot_delete(struct cli *cli)
 {
 	if (cli->options.all == (cli->args[1] != NULL))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm snapshot remove",
-				"give either a snapshot's name or --all");
+				"give either a snapshot's name or " OPT("--all"));
 	return begin(cli,
 		     cli->options.all ? HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE_ALL
 				      : HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE,

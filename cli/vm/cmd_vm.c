@@ -116,7 +116,8 @@ enum hv_rc cmd_vm_stop(struct cli *cli)
 
 	if (cli->options.force && cli->options.given[OPT_GRACE])
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm stop",
-				"--force does not wait, so it takes neither --grace nor --timeout");
+				OPT("--force") " does not wait, so it takes "
+					       "neither " OPT("--grace") " nor " OPT("--timeout"));
 	stop.name = (char *)cli->args[0];
 	if (cli->options.reason)
 		stop.reason = (char *)cli->options.reason;
@@ -160,7 +161,7 @@ enum hv_rc cmd_vm_migrate(struct cli *cli)
 		return rc;
 	if (cli->options.force && !node)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster vm migrate VM HOST --force",
-				"--force needs the name of a host");
+				OPT("--force") " needs the name of a host");
 	if (hv_name_valid(cli->args[0]))
 		trash_warn_of_migration(cli, cli->args[0]);
 	if (cli->options.dry_run)

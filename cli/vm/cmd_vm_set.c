@@ -32,7 +32,7 @@ static enum hv_rc add_pair(struct cli *cli, struct pairs *p, const char *given)
 
 	if (!len || !given[len] || len > HV_NAME_MAX)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help vm set",
-				"'vm set' takes KEY=VALUE, not '%.80s'", given);
+				"'vm set' takes KEY=VALUE, not " SUBJECT_CUT(80), given);
 	hv__key_value__init(pair);
 	pair->key = hv_xstrndup(given, len);
 	pair->value = hv_xstrdup(given + len + 1);
@@ -81,11 +81,11 @@ static enum hv_rc check_attributes(struct cli *cli)
 
 		rc = vm_attribute_check(p.pair[i].key, p.pair[i].value, &help);
 		if (rc == HV_NOT_FOUND)
-			cli_fail(cli, rc, "hvcluster help vm set", "a VM has no attribute '%s'",
+			cli_fail(cli, rc, "hvcluster help vm set", "a VM has no attribute " SUBJECT,
 				 p.pair[i].key);
 		else if (rc != HV_OK)
 			cli_fail(cli, rc, "hvcluster help vm set",
-				 "%s: '%s' is not a valid value: %s", p.pair[i].key,
+				 "%s: " SUBJECT " is not a valid value: %s", p.pair[i].key,
 				 p.pair[i].value, help);
 	}
 	return rc;

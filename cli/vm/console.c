@@ -203,7 +203,7 @@ enum hv_rc cmd_vm_console(struct cli *cli)
 		return rc;
 	if (cli->options.read_only && cli->options.force)
 		return cli_fail(cli, HV_USAGE, "one of them",
-				"--force and --read-only exclude each other");
+				OPT("--force") " and " OPT("--read-only") " exclude each other");
 	rc = connect_first(&s);
 	if (rc == HV_OK && !cli->options.json)
 		raw_terminal_begin(s.input, fileno(cli->out.file));

@@ -84,8 +84,9 @@ enum hv_rc cmd_vm_display(struct cli *cli)
 		return rc;
 	if (isatty(fileno(cli->out.file)))
 		return cli_fail(
-		    cli, HV_USAGE, "hvcluster help vm display; or the tab Screen in Cockpit",
-		    "this command speaks VNC to a viewer, and its output is a terminal");
+		    cli, HV_USAGE,
+		    CMD("hvcluster help vm display") OR_ELSE "the tab Screen in Cockpit",
+			"this command speaks VNC to a viewer, and its output is a terminal");
 	if (connect_screen(cli, &r) != HV_OK)
 		return cli_query_report(cli, &r);
 	if (cli->options.json)

@@ -85,8 +85,11 @@ static enum hv_rc run_editor(struct cli *cli, const char *path)
 				"there is no terminal for an editor");
 	status = child_run(&(struct child_spec){.argv = argv});
 	if (status != 0)
-		return cli_fail(cli, HV_FAILED, "EDITOR=nano hvcluster vm edit VM",
-				"the editor '%s' has ended with status %d", argv[2], status);
+		return cli_fail(cli, HV_FAILED,
+				"EDITOR=nano " CMD("hvcluster vm edit VM"),
+						   "the editor " SUBJECT
+						   " has ended with status %d",
+						   argv[2], status);
 	client_done(&cli->client); /* clusterd may have restarted meanwhile */
 	client_init(&cli->client);
 	return HV_OK;
@@ -114,8 +117,8 @@ static enum hv_rc edit(struct cli *cli, const Hv__ControlResponse *shown)
 	enum hv_rc rc;
 
 	if (fd < 0 || close(fd) != 0 || !written)
-		return cli_fail(cli, HV_IO, "another folder in TMPDIR", "%s cannot be written: %s",
-				path, strerror(errno));
+		return cli_fail(cli, HV_IO, "another folder in TMPDIR",
+				TYPED("%s") " cannot be written: %s", path, strerror(errno));
 	do {
 		rc = run_editor(cli, path);
 		if (rc == HV_OK)
@@ -125,8 +128,9 @@ static enum hv_rc edit(struct cli *cli, const Hv__ControlResponse *shown)
 		unlink(path);
 	else
 		cli_notice(cli, NOTICE_DEFINITION_KEPT,
-			   "your text is kept in %s; 'hvcluster vm edit %s FILE' sends it again",
-			   path, cli->args[0]);
+			   "your text is kept in "
+			   "%s; " QUOTED_CMD("hvcluster vm edit %s FILE") " sends it again", path,
+					     cli->args[0]);
 	return rc;
 }
 

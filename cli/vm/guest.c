@@ -157,9 +157,10 @@ static enum hv_rc show_result(struct cli *cli, const struct host_replies *r)
 		cli_notice(cli, NOTICE_TRUNCATED, "the output is truncated");
 	if (!result->exit_status || cli->options.exit_status)
 		return HV_OK;
-	return cli_fail(cli, HV_FAILED, NULL, "vm %s: %s ended with %s %u", cli->args[0],
-			cli->args[1], result->signal ? "signal" : "exit status",
-			result->signal ? result->signal : result->exit_status);
+	return cli_fail(cli, HV_FAILED, NULL,
+			"vm %s: " TYPED("%s") " ended with %s %u", cli->args[0], cli->args[1],
+					result->signal ? "signal" : "exit status",
+					result->signal ? result->signal : result->exit_status);
 }
 
 enum hv_rc cmd_vm_exec(struct cli *cli)
@@ -181,7 +182,7 @@ enum hv_rc cmd_vm_exec(struct cli *cli)
 	exec.n_argv = cli->n_args - 1;
 	exec.timeout_s = cli->options.timeout_s ? cli->options.timeout_s : EXEC_TIMEOUT_S;
 	if (geteuid() != 0 && hv__guest_exec__get_packed_size(&exec) > USER_REQUEST_MAX)
-		return cli_fail(cli, HV_TOO_LARGE, "the same command as root",
+		return cli_fail(cli, HV_TOO_LARGE, SAME_COMMAND " as root",
 				"command and input are larger than %d bytes", USER_REQUEST_MAX);
 	query.timeout_ms = 1000 * (exec.timeout_s + GUEST_EXEC_MARGIN_S + QUERY_CONNECT_S);
 	rc = cli_query_one(cli, &query, &r);

@@ -89,8 +89,10 @@ static enum hv_rc choose_vm(struct import *im)
 			(*name && strcasecmp(wanted, name) == 0);
 	}
 	if (!found)
-		return cli_fail(im->cli, HV_NOT_FOUND, "--vm with one of these",
-				"%s has no VM '%.80s', only %s", im->cli->args[0], wanted, list);
+		return cli_fail(im->cli, HV_NOT_FOUND,
+				OPT("--vm") " with one of these",
+				    "%s has no VM " SUBJECT_CUT(80) ", only %s", im->cli->args[0],
+								wanted, list);
 	if (!wanted && im->survey->n_foreign > 1)
 		import_need(im, "--vm NAME", "the file has several VMs, to be imported in turn: %s",
 			    list);
@@ -122,13 +124,14 @@ static enum hv_rc choose_firmware(struct import *im)
 	bool uefi = o->uefi || o->secure_boot, is_image = foreign_is_from(im->vm, FOREIGN_IMAGE);
 
 	if (!is_image && (uefi || o->bios || o->tpm))
-		return cli_fail(im->cli, HV_USAGE,
-				"leave it out, and use 'hvcluster vm set' after the import",
-				"--uefi, --bios, --secure-boot and --tpm apply only to a disk "
-				"without a definition");
+		return cli_fail(
+		    im->cli, HV_USAGE,
+		    "leave it out, and use " QUOTED_CMD("hvcluster vm set") " after the import",
+			OPT("--uefi") ", " OPT("--bios") ", " OPT("--secure-boot") " and " OPT("--tpm") " apply only to a disk without a definition");
 	if (uefi && o->bios)
-		return cli_fail(im->cli, HV_USAGE, "leave one of them out",
-				"--bios excludes --uefi and --secure-boot");
+		return cli_fail(
+		    im->cli, HV_USAGE, "leave one of them out",
+		    OPT("--bios") " excludes " OPT("--uefi") " and " OPT("--secure-boot"));
 	if (!is_image)
 		return HV_OK;
 	if (!uefi && !o->bios)
@@ -158,7 +161,9 @@ static enum hv_rc choose_machine(struct import *im)
 
 	if (!os)
 		return cli_fail(im->cli, HV_BAD_INPUT, "hvcluster vm systems",
-				"the definition's system '%.40s' is not known: give --os", vm->os);
+				"the definition's system " SUBJECT_CUT(40) " is not known: "
+									   "give " OPT("--os"),
+										       vm->os);
 	if (!vm->memory_mib && !o->memory_size)
 		import_need(im, "--memory SIZE", "the file does not tell the VM's memory");
 	else if (!has_memory && !o->memory_size)
@@ -264,8 +269,10 @@ static enum hv_rc compare_identity(struct import *im)
 		if (dry && has_macs(im->vm))
 			warn_of_macs(im, other->name);
 		if (!dry && same_uuid && !same_name)
-			rc = cli_fail(im->cli, HV_EXISTS, "add --new-identity for a second copy",
-				      "VM '%s' has the uuid %s already", other->name, other->uuid);
+			rc = cli_fail(im->cli, HV_EXISTS,
+				      ADD_OPT("--new-identity") " for a second copy",
+					      "VM " SUBJECT " has the uuid %s already", other->name,
+					      other->uuid);
 	}
 	return rc;
 }
@@ -406,11 +413,11 @@ static enum hv_rc import_export(struct cli *cli, const struct new_vm *how, Hv__V
 		if (foreign[i].given)
 			return cli_fail(
 			    cli, HV_USAGE, "leave it out, and change the VM after the import",
-			    "%s does not apply to a file of 'vm export'", foreign[i].name);
+			    OPT("%s") " does not apply to a file of 'vm export'", foreign[i].name);
 	if (!*spec->name && (o->network_config || o->new_identity))
 		return cli_fail(cli, HV_USAGE, "hvcluster vm import FILE NAME",
-				"%s applies only to a VM with a new name",
-				o->network_config ? "--network-config" : "--new-identity");
+				OPT("%s") " applies only to a VM with a new name",
+				    o->network_config ? "--network-config" : "--new-identity");
 	spec->trust = o->trust;
 	return new_vm_begin(cli, how, spec);
 }
@@ -445,7 +452,8 @@ enum hv_rc cmd_vm_import(struct cli *cli)
 	if (survey->n_definitions)
 		return import_folder(cli, spec->archive, &surveyed);
 	if (cli->options.all)
-		return cli_fail(cli, HV_USAGE, "leave it out", "--all applies only to a folder");
+		return cli_fail(cli, HV_USAGE, "leave it out",
+				OPT("--all") " applies only to a folder");
 	return survey->n_foreign ? import_foreign(cli, &how, spec, &surveyed)
 				 : import_export(cli, &how, spec);
 }

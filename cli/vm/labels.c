@@ -32,9 +32,10 @@ enum hv_rc labels_read_tags(struct cli *cli, const char *const *words, size_t n,
 			_cleanup_free_ char *more = tags_parse(tag), *before = steal_ptr(all);
 
 			if (!more || is_empty)
-				return cli_fail(
-				    cli, HV_BAD_INPUT, "a word such as web, env:prod or team-a",
-				    "'%.80s' is not a tag: " TAG_FORM, is_empty ? words[i] : tag);
+				return cli_fail(cli, HV_BAD_INPUT,
+						"a word such as web, env:prod or team-a",
+						SUBJECT_CUT(80) " is not a tag: " TAG_FORM,
+							    is_empty ? words[i] : tag);
 			all = tags_union(before, more);
 		}
 	}
@@ -111,7 +112,8 @@ static enum hv_rc read_notes(struct cli *cli, const char *typed, const char *pat
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hvcluster help vm notes", "%s", why);
 	if (strlen(text) != len)
-		return cli_fail(cli, HV_BAD_INPUT, "plain text", "%s is not a text file", path);
+		return cli_fail(cli, HV_BAD_INPUT, "plain text",
+				TYPED("%s") " is not a text file", path);
 	*ret = normal_notes(steal_ptr(text), len);
 	return check_notes(cli, *ret);
 }
@@ -183,7 +185,7 @@ static enum hv_rc drop_before_upgrade(struct cli *cli, struct labels *l)
 	if (rc != HV_OK || !r->status->active || r->status->feature >= gate_level(GATE_TAGS))
 		return rc;
 	cli_notice(cli, NOTICE_DROPPED,
-		   "the VM's tags and notes are left out: see 'hvcluster upgrade'");
+		   "the VM's tags and notes are left out: " SEE_CMD("hvcluster upgrade"));
 	labels_done(l);
 	return HV_OK;
 }
@@ -282,7 +284,7 @@ enum hv_rc cmd_vm_notes(struct cli *cli)
 		return print_notes(cli);
 	if (typed && path)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm notes",
-				"'vm notes' takes either TEXT or --file");
+				"'vm notes' takes either TEXT or " OPT("--file"));
 	if (typed && strcmp(typed, "-") == 0)
 		path = steal_ptr(typed);
 	rc = read_notes(cli, typed, path, &notes);

@@ -41,8 +41,8 @@ enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field)
 	real = realpath(path, NULL);
 	if (!real)
 		return cli_fail(cli, HV_NOT_FOUND,
-				"check the path, and that its storage is mounted", "%s: %s", path,
-				strerror(errno));
+				"check the path, and that its storage is mounted",
+				TYPED("%s") ": %s", path, strerror(errno));
 	message_set(field, *path == '/' ? path : real);
 	for (size_t len = strlen(*field); len && (*field)[len - 1] == '/'; len--)
 		(*field)[len - 1] = '\0';
@@ -62,8 +62,8 @@ enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field)
 		return cli_fail(cli, rc, NULL, "%s", why);
 	text_normalize(&text, &len);
 	if (!len || strlen(text) != len)
-		return cli_fail(cli, HV_BAD_INPUT, NULL, "%s is %s", path,
-				len ? "not a text file" : "empty");
+		return cli_fail(cli, HV_BAD_INPUT, NULL,
+				TYPED("%s") " is %s", path, len ? "not a text file" : "empty");
 	message_set(field, text);
 	return HV_OK;
 }
@@ -104,9 +104,9 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 	if (!folder || !*folder)
 		return cli_fail(
 		    cli, HV_USAGE,
-		    "hvcluster settings set vm_folder /srv/vms, or --folder /srv/vms; for Ceph or "
-		    "local disks: --storage NAME, or hvcluster settings set vm_storage NAME",
-		    "no folder or storage is named for the VM's disks");
+		    CMD("hvcluster settings set vm_folder /srv/vms") COMMA_OR OPT("--folder") " /srv/vms; for Ceph or local disks: " OPT("--storage NAME")
+			COMMA_OR CMD("hvcluster settings set vm_storage NAME"),
+				     "no folder or storage is named for the VM's disks");
 	return new_vm_path(cli, folder, &spec->parent_folder);
 }
 
@@ -170,13 +170,16 @@ static const char *remedy(const struct host_replies *hosts, bool is_new)
 {
 	for (size_t i = 0; is_new && i < hosts->count; i++)
 		if (has_obstacle(hosts->at[i].body, "network"))
-			return "--net with a network of 'hvcluster network list'; or fix that, or "
-			       "add --force to go on without those hosts";
+			return OPT("--net") " with a network "
+					    "of " QUOTED_CMD("hvcluster network list") OR_ELSE
+			    "fix that" COMMA_OR ADD_OPT("--force") " to go on without those hosts";
 	for (size_t i = 0; is_new && i < hosts->count; i++)
 		if (has_obstacle(hosts->at[i].body, "medium"))
-			return "copy the ISO into a storage with 'hvcluster image add FILE', and "
-			       "give its STORAGE:NAME; or add --force to go on without those hosts";
-	return "fix that, or add --force to go on without those hosts";
+			return "copy the ISO into a storage "
+			       "with " QUOTED_CMD("hvcluster image add FILE") ", and give its "
+							       "STORAGE:NAME" OR_ELSE ADD_OPT("--force") " to go on without "
+									      "those hosts";
+	return "fix that" COMMA_OR ADD_OPT("--force") " to go on without those hosts";
 }
 
 enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files,
@@ -306,7 +309,7 @@ static enum hv_rc read_origin(struct cli *cli, Hv__VmSpec *spec)
 
 	if (rc == HV_OK && !notes_valid(spec->origin))
 		return cli_fail(cli, HV_BAD_INPUT, NULL,
-				"--origin takes plain text of at most %u bytes", NOTES_MAX);
+				OPT("--origin") " takes plain text of at most %u bytes", NOTES_MAX);
 	return rc;
 }
 

@@ -47,9 +47,8 @@ static enum hv_rc remove_and_print(struct cli *cli, const char *cause)
 	if (is_refusal(rc))
 		return rc;
 	cli_notice(cli, NOTICE_DEFINITION_LOST,
-		   "the definition could not be stored (%s). Keep this XML, for "
-		   "'hvcluster vm add':",
-		   cause);
+		   "the definition could not be stored (%s). Keep this XML, "
+		   "for " QUOTED_CMD("hvcluster vm add") ":", cause);
 	fprintf(cli->err.file, "%s\n", shown->vm_show->xml);
 	return rc;
 }
@@ -79,15 +78,15 @@ static enum hv_rc remove_with_loss(struct cli *cli)
 {
 	/* A whole VM is too much to lose by a slip in a script. */
 	if (!cli->options.yes && !cli->agreed && !confirm_is_possible(cli))
-		return cli_fail(cli, HV_USAGE, "the same command with --yes",
-				"there is no terminal to ask on; nothing was deleted");
+		return cli_fail(cli, HV_USAGE,
+				SAME_WITH("--yes"), NO_TERMINAL "nothing was deleted");
 	return cli_delete_vm(cli);
 }
 
 static enum hv_rc try_removal(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	_cleanup_free_ char *why = NULL, *lost = NULL;
+	_cleanup_free_ char *why = NULL, *lost = NULL, *ways = NULL;
 	enum hv_rc rc = cli_ask_vm(cli, false, false, &r);
 	struct loss loss = {0};
 	char *hint;
@@ -103,8 +102,8 @@ static enum hv_rc try_removal(struct cli *cli)
 	runs = !cli->options.stop_first && strcmp(r->vm_show->vm->state, "stopped") != 0 &&
 	       (*r->vm_show->vm->node || strcmp(r->vm_show->vm->intent, "started") == 0);
 	if (runs)
-		cli_obstacle(cli, "the same command with --stop", "VM %s is %s, not stopped",
-			     cli->args[0], r->vm_show->vm->state);
+		cli_obstacle(cli, SAME_WITH("--stop"), "VM %s is %s, not stopped", cli->args[0],
+					    r->vm_show->vm->state);
 	/* A text, and its hint in a second line. --abandon is for a VM that has such an obstacle. */
 	why = hv_xstrdup(cli->options.delete_disks ? r->vm_show->why_not_deleted
 			 : cli->options.abandon	   ? ""
@@ -112,8 +111,9 @@ static enum hv_rc try_removal(struct cli *cli)
 	hint = strchrnul(why, '\n');
 	if (*hint)
 		*hint++ = '\0';
+	ways = wording_hint(cli->options.delete_disks ? r->not_deleted : r->not_removed, hint);
 	if (*why)
-		cli_obstacle(cli, hint, "%s", why);
+		cli_obstacle(cli, ways, "%s", why);
 	return cli_tried(cli, r, runs || *why);
 }
 
@@ -128,7 +128,7 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 
 	if (cli->options.purge && !cli->options.delete_disks)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm remove",
-				"--purge needs --delete-disks");
+				OPT("--purge") " needs " OPT("--delete-disks"));
 	if (cli->options.dry_run)
 		return try_removal(cli);
 	if (cli->options.delete_disks || cli->options.abandon)
@@ -146,16 +146,13 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	if (is_refusal(rc) && !left->existed)
 		ask_host(cli, &request, &undone);
 	if (!is_refusal(rc) && *left->trouble)
-		cli_notice(
-		    cli, NOTICE_DEFINITION_KEPT,
-		    "the definition is kept on %s (%s): 'hvcluster vm add %s' there adds the "
-		    "VM again",
-		    stored.at[0].node, left->trouble, path);
+		cli_notice(cli, NOTICE_DEFINITION_KEPT,
+			   "the definition is kept on %s "
+			   "(%s): " QUOTED_CMD("hvcluster vm add %s") " there adds the VM again",
+					       stored.at[0].node, left->trouble, path);
 	else if (!is_refusal(rc))
-		cli_notice(
-		    cli, NOTICE_DEFINITION_KEPT,
-		    "the definition is kept beside the disks: 'hvcluster vm add %s' adds the "
-		    "VM again",
-		    path);
+		cli_notice(cli, NOTICE_DEFINITION_KEPT,
+			   "the definition is kept beside the "
+			   "disks: " QUOTED_CMD("hvcluster vm add %s") " adds the VM again", path);
 	return rc;
 }

@@ -21,6 +21,7 @@ static enum hv_rc ask_page(struct cli *cli, Hv__SecureBootRequest *body, bool qu
 	request.secure_boot = body;
 	if (!quiet)
 		return cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_SECURE_BOOT, ret);
+	request.version = HV_IPC_VERSION;
 	if (client_ask(&cli->client, cli->service, &request, VIEW_MS, ret) != CLIENT_ANSWERED)
 		return HV_FAILED;
 	return (*ret)->body_case == HV__CONTROL_RESPONSE__BODY_SECURE_BOOT ? HV_OK : HV_FAILED;
@@ -137,8 +138,8 @@ void secure_boot_warn(struct cli *cli, const char *node)
 	if (*names)
 		cli_notice(cli, NOTICE_SECURE_BOOT,
 			   "the cluster lacks certificates for Secure Boot (%s), so newer loaders "
-			   "may not start in new VMs: see 'hvcluster help secure-boot add'",
-			   names);
+			   "may not start in new VMs: " SEE_CMD("hvcluster help secure-boot add"),
+								names);
 }
 
 /* ---- check */

@@ -38,14 +38,20 @@ static enum hv_rc read_keys(struct cli *cli, struct keyboard *k)
 {
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc = keyboard_init(k, cli->options.layout ? cli->options.layout : "us", &why);
+	const char *about = "--layout";
 
-	if (rc == HV_OK && cli->options.typed_text)
+	if (rc == HV_OK && cli->options.typed_text) {
+		about = "--text";
 		rc = add_text(cli, k, &why);
-	for (size_t i = 1; rc == HV_OK && i < cli->n_args; i++)
+	}
+	for (size_t i = 1; rc == HV_OK && i < cli->n_args; i++) {
+		about = "KEYS";
 		rc = keyboard_press(k, cli->args[i], &why);
+	}
 	if (rc != HV_OK)
-		return cli_fail(cli, rc, HELP, "no key was pressed: %s", why);
-	return k->presses ? HV_OK : cli_fail(cli, HV_USAGE, HELP, "name KEYS, or give a --text");
+		return cli_fail(cli, rc, HELP, ABOUT("%s") "no key was pressed: %s", about, why);
+	return k->presses ? HV_OK
+			  : cli_fail(cli, HV_USAGE, HELP, "name KEYS, or give a " OPT("--text"));
 }
 
 enum hv_rc cmd_vm_send_keys(struct cli *cli)

@@ -96,8 +96,8 @@ static bool is_still_used(struct cli *cli, const char *storage)
 	figures = usage_of_storage(u.figures, storage);
 	if (!figures)
 		cli_notice(cli, NOTICE_NOT_CHECKED,
-			   "it is not known whether disks elsewhere have backing files "
-			   "in that storage: see LAYERS in 'hvcluster disk list'");
+			   "it is not known whether disks elsewhere have backing files in that "
+			   "storage: see LAYERS in " QUOTED_CMD("hvcluster disk list"));
 	return figures && figures->used_bytes;
 }
 
@@ -200,7 +200,7 @@ enum hv_rc cmd_storage_drain(struct cli *cli)
 
 	if (!cli->options.to)
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage drain",
-				"'storage drain' needs --to STORAGE");
+				"'storage drain' needs " OPT("--to") " STORAGE");
 	rc = cli_check_name(cli, "storage", cli->args[0]);
 	if (rc == HV_OK)
 		rc = disk_move_read_options(cli, cli->options.to, move);

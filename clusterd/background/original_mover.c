@@ -182,7 +182,7 @@ static bool is_admitted(const struct cluster *c, Hv__VmTask *task, struct origin
 	if (a.rc != HV_OK)
 		t->not_before_us = now_us + (passes(a.rc) ? SETTLE_US : REFUSED_US);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc == HV_OK;
 }
 

@@ -193,6 +193,7 @@ enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *
 	if (a.rc != HV_OK) {
 		plan->text = a.text;
 		plan->hint = plan->own_hint = a.hint;
+		plan->wording = a.wording;
 		return a.rc;
 	}
 	warn_of_openings(c, set->name, &g, set, plan);

@@ -19,8 +19,8 @@ enum hv_rc firewall_refuse_nics(const char *vm, const struct vm_nics *nics,
 {
 	if (!nics->obstacle)
 		return HV_OK;
-	plan->text = hv_xasprintf("VM '%s' would have a firewall group or guards, but %s", vm,
-				  nics->obstacle);
+	command_plan_text(plan, "VM " SUBJECT " would have a firewall group or guards, but %s", vm,
+			  nics->obstacle);
 	plan->hint = "put that NIC on a bridge, or do without groups and guards; in a project the "
 		     "setting project_guards gives guards";
 	return HV_REFUSED;

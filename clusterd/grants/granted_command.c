@@ -42,7 +42,7 @@ static struct answer check_seal(const struct task_kind *kind, Hv__VmTask *task, 
 	    !*task->other == (kind == &task_clone))
 		return answer_not_granted("a definition that no host has planned");
 	if (!plan_seal_holds(xml, files))
-		return answer_no(HV_NOT_PERMITTED, "the same command again",
+		return answer_no(HV_NOT_PERMITTED, SAME_COMMAND " again",
 				 "the VM's plan was changed, or clusterd has restarted meanwhile");
 	message_set(&files->seal, "");
 	free(task->data.data);
@@ -138,8 +138,9 @@ static struct answer check_point(const struct cluster *c, const Hv__Command *cmd
 	    (files->replacement ? vm && !vm->node && (files->start || files->instant)
 				: files->keeps_identity))
 		return answer_no(
-		    HV_NOT_PERMITTED, "--as NAME, for a new VM; or " GRANTED_HINT,
-		    "a paired site may run this VM, which only an administrator can check");
+		    HV_NOT_PERMITTED,
+		    OPT("--as NAME") ", for a new VM" OR_ELSE GRANTED_HINT,
+			"a paired site may run this VM, which only an administrator can check");
 	return answer_ok(0);
 }
 
@@ -170,7 +171,8 @@ static struct answer check_plan(const struct cluster *c, const Hv__Command *cmd,
 	if (a.rc != HV_OK)
 		return a;
 	if (task->create && cluster_vm_by_name(c, task->name))
-		return answer_no(HV_EXISTS, "another name", "the name '%s' is taken", task->name);
+		return answer_no(HV_EXISTS, "another name", "the name " SUBJECT " is taken",
+				 task->name);
 	if (task->create && hv_uuid_valid(task->name))
 		return answer_not_granted(UUID_AS_NAME);
 	if (same_mac)
@@ -222,8 +224,9 @@ static struct answer check_change(const struct cluster *c, const struct vm *vm,
 		return answer_not_listed(p, "image", change->source);
 	if (strcmp(change->verb, "disk remove") == 0 && !change->delete_file &&
 	    is_own_disk(vm, change->device, false))
-		return answer_no(HV_NOT_PERMITTED, "the same command with --delete",
-				 "an owner removes a disk only together with its file");
+		return answer_no(HV_NOT_PERMITTED,
+				 SAME_WITH("--delete"),
+					   "an owner removes a disk only together with its file");
 	return a;
 }
 
@@ -238,8 +241,13 @@ static struct answer check_planned_change(const struct cluster *c, const Hv__VmT
 	    *change->new_file ? granted_place(c, p, p ? NULL : vm, change->new_file) : answer_ok(0);
 
 	if (a.rc != HV_OK && p && p->n_storages) {
-		free(a.hint);
-		a.hint = hv_xasprintf("the same command with storage=%s", p->storages[0]);
+		_cleanup_free_ char *hint =
+		    hv_xasprintf(SAME_COMMAND " with storage=%s", p->storages[0]);
+		_cleanup_free_ char *text = wording_text(a.wording, a.text);
+
+		free(a.text);
+		answer_drop_hint(&a);
+		return answer_no(a.rc, hint, AS_WORDED, text);
 	}
 	return a;
 }
@@ -331,14 +339,16 @@ enum hv_rc granted_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 		a = check_planned_change(c, cmd->vm_task);
 	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_NETWORK_ADD &&
 	    network_name_is_used(c, cmd->network_add->name))
-		a = answer_no(HV_EXISTS, "another name", "the name '%.64s' is taken",
-			      cmd->network_add->name);
+		a = answer_no(HV_EXISTS, "another name",
+			      "the name " SUBJECT_CUT(64) " is taken", cmd->network_add->name);
 	command_plan_warn(ret, steal_ptr(warning));
 	if (a.rc == HV_OK)
 		return rc;
 	free(ret->text);
 	ret->text = a.text;
 	command_plan_hint(ret, "%s", a.hint ? a.hint : "");
+	wording_drop(&ret->wording);
+	ret->wording = steal_ptr(a.wording);
 	free(a.hint);
 	return a.rc;
 }

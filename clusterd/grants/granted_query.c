@@ -57,7 +57,7 @@ static struct answer check_backups(const struct view *v, uint32_t kind, Hv__Back
 		return a;
 	if (!sight_has_target(v, asked->target))
 		return answer_no(HV_NOT_FOUND, "hvcluster backups target list",
-				 "there is no backup target '%.64s'", asked->target);
+				 "there is no backup target " SUBJECT_CUT(64), asked->target);
 	if (kind == HV_QUERY_BACKUP_LIST) {
 		if (of_one)
 			message_set(&asked->vm, uuid);
@@ -67,10 +67,10 @@ static struct answer check_backups(const struct view *v, uint32_t kind, Hv__Back
 	}
 	if (!own)
 		return answer_no(HV_NOT_FOUND, "hvcluster backups list",
-				 "there is no backup of '%.64s'", asked->vm);
+				 "there is no backup of " SUBJECT_CUT(64), asked->vm);
 	if (rights_on_uuid(v->rights, uuid) < OWNER)
 		return answer_no(HV_NOT_PERMITTED, GRANTED_HINT,
-				 "only its owner may read the backups of VM '%s'", asked->vm);
+				 "only its owner may read the backups of VM " SUBJECT, asked->vm);
 	message_set(&asked->vm, uuid);
 	return kind == HV_QUERY_BACKUP_PLAN ? granted_restore(v, asked) : a;
 }
@@ -102,7 +102,8 @@ static struct answer check_images(const struct view *v, const Hv__ImageQuery *as
 					 v->rights->projects[i]->n_images, asked->storage, NULL);
 	return known ? answer_ok(0)
 		     : answer_no(HV_NOT_FOUND, "hvcluster image list",
-				 "your projects have no image in storage '%.64s'", asked->storage);
+				 "your projects have no image in "
+				 "storage " SUBJECT_CUT(64), asked->storage);
 }
 
 /* "UUID=PROJECT," for each VM. Never empty, which would mean all. */

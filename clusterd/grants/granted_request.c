@@ -30,8 +30,9 @@ static struct answer check_listed(const char *what, const char *name, bool seen)
 {
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster %s list", what);
 
-	return !*name || seen ? answer_ok(0)
-			      : answer_no(HV_NOT_FOUND, hint, "there is no %s '%.64s'", what, name);
+	return !*name || seen
+		   ? answer_ok(0)
+		   : answer_no(HV_NOT_FOUND, hint, "there is no %s " SUBJECT_CUT(64), what, name);
 }
 
 static struct answer check_both_ends(const struct view *v, const Hv__FirewallExplainRequest *req)

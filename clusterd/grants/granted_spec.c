@@ -53,14 +53,17 @@ static struct answer check_places(const struct rights *r, Hv__VmSpec *spec)
 
 	if ((*spec->rbd_place && !pool) ||
 	    (*spec->parent_folder && !own_storage(r, spec->parent_folder)))
-		return answer_no(HV_NOT_PERMITTED, "--storage with one of 'hvcluster project list'",
-				 "the place for the disks is no storage of your projects");
+		return answer_no(
+		    HV_NOT_PERMITTED,
+		    OPT("--storage") " with one "
+				     "of " QUOTED_CMD("hvcluster project list"),
+					 "the place for the disks is no storage of your projects");
 	message_set(&spec->rbd_source, pool && pool->source ? pool->source : "");
 	for (size_t i = 0; i < spec->n_networks; i++)
 		if (!is_own_network(r, spec->networks[i]))
 			return answer_no(HV_NOT_PERMITTED, "hvcluster network list",
-					 "your projects may not use the network '%.64s'",
-					 spec->networks[i]);
+					 "your projects may not use the "
+					 "network " SUBJECT_CUT(64), spec->networks[i]);
 	return answer_ok(0);
 }
 
@@ -97,8 +100,8 @@ static struct answer check_clone(const struct view *v, const struct vm *vm, Hv__
 		for (size_t i = 0; i < r->vm_snapshots->n_snapshots; i++)
 			known |= is_snapshot(spec->snapshot, r->vm_snapshots->snapshots[i]);
 	if (!known)
-		return answer_no(HV_TRY_AGAIN, "the same command again",
-				 "the snapshots of VM '%s' have changed", vm->name);
+		return answer_no(HV_TRY_AGAIN, SAME_COMMAND " again",
+				 "the snapshots of VM " SUBJECT " have changed", vm->name);
 	return set_source(vm, spec);
 }
 

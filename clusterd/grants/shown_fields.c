@@ -231,6 +231,8 @@ static const struct sieve_row rows[] = {
 	ROW(vm_availability, "*", by_name),
 
 	ROW(control_response, "*", NULL), /* each body needs a row of its own */
+	ROW(wording, "*", NULL), /* sight_filter() treats it as it does the sentences */
+	ROW(wording_part, "*", NULL),
 	ROW(status_response, "cluster,quorate,active,feature,level,version,role,granted,arm,site,vms,vm_states,vms_saved,vms_templates,"
 		"vms_down,attention,attention_total,ops,ops_total,ended_ops", NULL),
 	ROW(count, "*", NULL),
@@ -292,10 +294,14 @@ void sight_filter(const struct view *v, Hv__ControlResponse *r)
 		r->rc = HV_NOT_FOUND;
 		message_set(&r->text, "there is no such VM or operation (any more)");
 		message_set(&r->hint, "hvcluster vm list");
+		wording_drop(&r->wording);
 	}
+	sieve_wording(&sieve, r->not_removed);
+	sieve_wording(&sieve, r->not_deleted);
 	/* These refusals quote the caller's own word, and must read alike for any word. */
 	if (r->rc == HV_NOT_FOUND || r->rc == HV_EXISTS || r->rc == HV_NOT_PERMITTED)
 		return;
 	sieve_sentence(&sieve, &r->text);
 	sieve_sentence(&sieve, &r->hint);
+	sieve_wording(&sieve, r->wording);
 }

@@ -166,8 +166,8 @@ static enum hv_rc refuse_outsider(const struct view *v, enum role needed, const 
 	_cleanup_free_ char *join = hv_xasprintf("sudo adduser %s %s", user, name);
 
 	return view_fail(r, HV_NOT_PERMITTED, join,
-			 "this needs the role %s, and %s is not in the group '%s'; a new member "
-			 "has to log in again",
+			 "this needs the role %s, and %s is not in the group " SUBJECT
+			 "; a new member has to log in again",
 			 role_name(needed), v->actor, group->name);
 }
 
@@ -184,28 +184,30 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 				 role_name(needed), role_name(v->role));
 	if (v->token)
 		return view_fail(r, HV_NOT_PERMITTED, "another token",
-				 "this needs the role %s%s, and the token '%s' has the role %s",
+				 "this needs the role %s%s, and the token " SUBJECT
+				 " has the role %s",
 				 role_name(needed), names->guest_access ? " or --guest-admin" : "",
 				 v->token->name, role_name(v->role));
 	if (needed == ADMIN && !names->guest_access)
-		return view_fail(r, HV_NOT_PERMITTED, "the same command as root",
+		return view_fail(r, HV_NOT_PERMITTED, SAME_COMMAND " as root",
 				 "only root may do this");
 	if (!names->answered)
-		return view_fail(r, HV_TRY_AGAIN, "getent group, or the same command as root",
+		return view_fail(r, HV_TRY_AGAIN, "getent group, or " SAME_COMMAND " as root",
 				 "the name service does not answer, so the role of %s is not known",
 				 v->actor);
 	if (needed == ADMIN)
-		return view_fail(r, HV_NOT_PERMITTED,
-				 "sudo hvcluster settings set guest_admins=GROUP",
-				 "only root and the group in the setting guest_admins may do this");
+		return view_fail(
+		    r, HV_NOT_PERMITTED,
+		    SHELL_CMD("sudo hvcluster settings set guest_admins=GROUP"),
+			      "only root and the group in the setting guest_admins may do this");
 	if (!*group->name)
 		return view_fail(r, HV_NOT_PERMITTED, set,
 				 "this needs root or the role %s, which no group has",
 				 role_name(needed));
 	if (!group->found)
-		return view_fail(
-		    r, HV_NOT_PERMITTED, set,
-		    "this needs the role %s, and its group '%s' does not exist on this host",
-		    role_name(needed), group->name);
+		return view_fail(r, HV_NOT_PERMITTED, set,
+				 "this needs the role %s, and its group " SUBJECT
+				 " does not exist on this host",
+				 role_name(needed), group->name);
 	return refuse_outsider(v, needed, names, group, r);
 }

@@ -60,7 +60,7 @@ enum hv_rc backup_readers_read(struct backup_readers *s, uint64_t client, const 
 		backup_readers_drop(s, client);
 		own = find(s, 0);
 		if (!own)
-			return view_fail(r, HV_TRY_AGAIN, "the same command again",
+			return view_fail(r, HV_TRY_AGAIN, SAME_COMMAND " again",
 					 "%d backups are being read on this host already",
 					 BACKUP_READERS_MAX);
 		*own = (struct backup_reader){client, brain_encode(v->c)};

@@ -84,9 +84,10 @@ static enum hv_rc prepare_vm_set(const struct cluster *c, const Hv__VmSet *set,
 		else if (strcmp(kv->key, "memory_floor") == 0 && info.huge_pages)
 			command_plan_hint(plan, "hvcluster vm set %s hugepages=off", vm->name);
 		else
-			command_plan_hint(
-			    plan, "hvcluster vm edit %s; add it there, then stop and start the VM",
-			    vm->name);
+			command_plan_hint(plan,
+					  CMD("hvcluster vm edit %s") "; add it there, then stop "
+								      "and start the VM",
+					      vm->name);
 		return HV_BAD_INPUT;
 	}
 	return HV_OK;
@@ -120,8 +121,8 @@ static enum hv_rc prepare_fence_add(const struct cluster *c, Hv__FenceAdd *add,
 	if (add->change && !gate_open(c, GATE_FENCE_SET))
 		return command_refuse_closed(c, GATE_FENCE_SET, plan);
 	if (!path) {
-		plan->text =
-		    hv_xasprintf("there is no fence agent '%.64s' in /usr/sbin", add->agent);
+		command_plan_text(plan, "there is no fence agent " SUBJECT_CUT(64) " in /usr/sbin",
+									       add->agent);
 		plan->hint = "ls /usr/sbin/fence_*; apt-get install fence-agents, or on Debian 13 "
 			     "the agent's own package, such as fence-agents-sbd";
 		return HV_NO_AGENT;
@@ -279,8 +280,8 @@ static enum hv_rc prepare_vm_overlay(const struct cluster *c, const Hv__VmOverla
 	else if (!gate_open(c, GATE_LATEST_BRANCH))
 		return command_refuse_closed(c, GATE_LATEST_BRANCH, plan);
 	else if (!vm->compare_snapshots && !gate_open(c, GATE_NEWEST_CHAIN))
-		plan->text =
-		    hv_xasprintf("VM '%s' has no branches of snapshots to choose from", vm->name);
+		command_plan_text(
+		    plan, "VM " SUBJECT " has no branches of snapshots to choose from", vm->name);
 	if (!plan->text)
 		return HV_OK;
 	plan->hint = "another file, or 'none'";

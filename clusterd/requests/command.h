@@ -12,15 +12,17 @@
 #include "proto/log.pb-c.h"
 #include "quorum/replog.h"
 #include "resource/state/cluster.h"
+#include "proto/wording.h"
 
 struct command_plan {
 	enum rl_entry_type type;
-	hv_node_id fenced; /* the entry proves this node to be off */
-	char *object;	   /* malloc'ed name of what is made, or NULL */
-	char *text;	   /* malloc'ed cause of a refusal */
-	char *warning;	   /* malloc'ed, or NULL: it is done, and may not be what was meant */
-	const char *hint;
-	char *own_hint; /* see command_plan_hint() */
+	hv_node_id fenced;    /* the entry proves this node to be off */
+	char *object;	      /* malloc'ed name of what is made, or NULL */
+	char *text;	      /* malloc'ed cause of a refusal */
+	char *warning;	      /* malloc'ed, or NULL: it is done, and may not be what was meant */
+	const char *hint;     /* may be worded (proto/wording.h) */
+	Hv__Wording *wording; /* see command_plan_text(); may be NULL */
+	char *own_hint;	      /* see command_plan_hint() */
 };
 /*
  * Completes `cmd` in place (its strings are malloc'ed, as protobuf-c unpacked them). HV_OK: propose
@@ -33,6 +35,8 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
  */
 Hv__VmAdd *command_describe_copy(const struct cluster *c, const char *uuid, const char *xml,
 				 char **ret_why);
+/* Sets the cause from a worded format. */
+void command_plan_text(struct command_plan *plan, const char *fmt, ...) _printf_(2, 3);
 void command_plan_hint(struct command_plan *plan, const char *fmt, ...) _printf_(2, 3);
 void command_plan_done(struct command_plan *plan);
 

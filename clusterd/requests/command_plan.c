@@ -24,6 +24,20 @@ void command_plan_warn(struct command_plan *plan, char *text)
 		plan->warning = before ? hv_xasprintf("%s; %s", before, more) : steal_ptr(more);
 }
 
+void command_plan_text(struct command_plan *plan, const char *fmt, ...)
+{
+	_cleanup_free_ char *worded = NULL;
+	va_list args;
+
+	va_start(args, fmt);
+	worded = wording_vformat(fmt, args);
+	va_end(args);
+	free(plan->text);
+	plan->text = wording_plain(worded);
+	wording_drop(&plan->wording);
+	plan->wording = wording_new(worded, NULL);
+}
+
 void command_plan_hint(struct command_plan *plan, const char *fmt, ...)
 {
 	char hint[HV_TEXT_MAX];
@@ -39,6 +53,7 @@ void command_plan_hint(struct command_plan *plan, const char *fmt, ...)
 void command_plan_done(struct command_plan *plan)
 {
 	free(plan->own_hint);
+	wording_drop(&plan->wording);
 	free(plan->object);
 	free(plan->text);
 	free(plan->warning);

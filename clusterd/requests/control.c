@@ -78,9 +78,15 @@ void control_respond(struct control *ctl, uint64_t client, const struct view *v,
 void control_refuse(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
 		    const char *hint, const char *why)
 {
+	control_pass_on(ctl, client, v, rc, hint, why, NULL);
+}
+
+void control_pass_on(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
+		     const char *hint, const char *why, const Hv__Wording *wording)
+{
 	Hv__ControlResponse *r = control_response_new();
 
-	view_fail(r, rc, hint, "%s", why);
+	view_pass_on(r, rc, hint, why, wording);
 	control_respond(ctl, client, v, rc, r);
 }
 
@@ -214,8 +220,9 @@ static enum hv_rc refuse_if_heard(const struct view *v, const char *name, struct
 	if (!n || !n->away_index || !(n->apart.leased || view_hears(v, n->id)))
 		return HV_OK;
 	plan->text = hv_xasprintf(VIEW_STILL_HEARD, n->name);
-	plan->hint = node_is_spared(n) ? "switch it off first, or: hvcluster fence host HOST"
-				       : "switch it off first";
+	plan->hint =
+	    node_is_spared(n) ? "switch it off first, or: " CMD("hvcluster fence host HOST")
+			      : "switch it off first";
 	return HV_REFUSED;
 }
 
@@ -226,8 +233,8 @@ static enum hv_rc refuse_if_dead(const struct view *v, const char *name, struct 
 
 	if (!vm || vm->intent != INTENT_STARTED || !view_vm_is_dead(v, vm))
 		return HV_OK;
-	plan->text =
-	    hv_xasprintf("VM '%s' cannot be started yet: %s", vm->name, view_symptom(v, vm)->text);
+	command_plan_text(plan, "VM " SUBJECT " cannot be started yet: %s", vm->name,
+			  view_symptom(v, vm)->text);
 	plan->hint = "hvcluster status";
 	return HV_REFUSED;
 }
@@ -249,10 +256,11 @@ static void refuse_behind_barrier(struct control *ctl, uint64_t client, const st
 	else
 		control_refuse(
 		    ctl, client, v, HV_REFUSED,
-		    "hvcluster fence confirm HOST, once you have seen that it is off; or hvcluster "
-		    "fence host HOST",
-		    "without a majority of the hosts nothing begins before the lost hosts "
-		    "are proven off");
+		    CMD("hvcluster fence confirm HOST") ", once you have seen that it is "
+							"off" OR_ELSE CMD("hvcluster fence host HOST"),
+							    "without a majority of the hosts "
+							    "nothing begins before the lost hosts "
+							    "are proven off");
 }
 
 bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
@@ -278,8 +286,8 @@ bool control_prepare(struct control *ctl, uint64_t client, const struct view *v,
 	ev.proposer = v->self;
 	ev.at_us = v->now_us;
 	if (rc != HV_OK)
-		control_refuse(ctl, client, v, rc, ret->hint,
-			       ret->text ? ret->text : hv_rc_text(rc));
+		control_pass_on(ctl, client, v, rc, ret->hint,
+				ret->text ? ret->text : hv_rc_text(rc), ret->wording);
 	else if (ret->type == RL_COMMAND && v->status->barrier)
 		refuse_behind_barrier(ctl, client, v, cmd);
 	else if (!event_valid(&ev, &why))
@@ -348,7 +356,7 @@ static Hv__ControlResponse *command_answer(const struct action *a, uint64_t inde
 	Hv__ControlResponse *r = control_response_new();
 
 	r->rc = a->rc;
-	view_fail(r, a->rc, a->hint, "%s", a->text ? a->text : "");
+	view_pass_on(r, a->rc, a->hint, a->text, a->wording);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_COMMAND;
 	r->command = hv_xcalloc(1, sizeof(*r->command));
 	hv__command_response__init(r->command);
@@ -492,10 +500,12 @@ static Hv__ControlResponse *force_result(const struct view *v, bool expired, enu
 	r = control_response_new();
 	*ret_rc = HV_OK;
 	if (!works)
-		*ret_rc = view_fail(r, HV_UNCERTAIN, "hvcluster quorum; hvcluster status",
-				    "the cluster does not work yet: %s",
-				    v->local_reason ? v->local_reason
-						    : "lost hosts are not yet proven off");
+		*ret_rc = view_fail(r, HV_UNCERTAIN,
+				    CMD("hvcluster quorum") "; " CMD("hvcluster status"),
+					"the "
+					"cluster does not work yet: %s",
+					v->local_reason ? v->local_reason
+							: "lost hosts are not yet proven off");
 	r->body_case = HV__CONTROL_RESPONSE__BODY_COMMAND;
 	r->command = hv_xcalloc(1, sizeof(*r->command));
 	hv__command_response__init(r->command);
@@ -520,10 +530,12 @@ static Hv__ControlResponse *wait_result(struct wait *w, const struct view *v, bo
 		if (!expired)
 			return NULL;
 		r = control_response_new();
-		*ret_rc = view_fail(r, HV_UNCERTAIN, "hvcluster events; hvcluster status",
-				    "the cluster has not committed the request within %d s; it may "
-				    "still take effect",
-				    CONTROL_COMMAND_MS / 1000);
+		*ret_rc =
+		    view_fail(r, HV_UNCERTAIN,
+			      CMD("hvcluster events") "; " CMD("hvcluster status"),
+				  "the cluster has not committed the request within %d s; it may "
+				  "still take effect",
+				  CONTROL_COMMAND_MS / 1000);
 		return r;
 	case WAIT_OP:
 		if (!expired && view_op_fingerprint(v, w->op, &ended) == w->fingerprint && !ended)
@@ -648,9 +660,10 @@ void control_handle(struct control *ctl, uint64_t client, const struct view *v,
 
 	control_query_drop(ctl, client);
 	if (!row)
-		control_refuse(ctl, client, v, HV_PROTOCOL,
-			       "use the hvcluster program of the same version",
-			       "this request is not known to this version of clusterd");
+		control_refuse(
+		    ctl, client, v, HV_PROTOCOL,
+		    "use the " CMD("hvcluster program of") " the same version",
+				   "this request is not known to this version of clusterd");
 	else if (row->node == ACTIVE_NODE && !v->current)
 		control_refuse_not_current(ctl, client, v);
 	else

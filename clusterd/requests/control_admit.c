@@ -74,9 +74,9 @@ bool control_view(struct control *ctl, uint64_t client, struct view *ret)
 
 	if (ctl->ops.view(ctl->user, ret, &rc, &why))
 		return true;
-	control_refuse(
-	    ctl, client, NULL, rc,
-	    rc == HV_COROSYNC_DOWN ? "systemctl start corosync; corosync-cfgtool -s" : NULL, why);
+	control_refuse(ctl, client, NULL, rc,
+		       rc == HV_COROSYNC_DOWN
+		       ? SHELL_CMD("systemctl start corosync; corosync-cfgtool -s") : NULL, why);
 	return false;
 }
 
@@ -144,9 +144,9 @@ static bool is_granted(const struct held_request *held, const struct view *v)
 	}
 	a = granted_request(v, held->req, needed);
 	if (a.rc != HV_OK)
-		control_refuse(held->ctl, held->client, v, a.rc, a.hint, a.text);
+		control_pass_on(held->ctl, held->client, v, a.rc, a.hint, a.text, a.wording);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc == HV_OK;
 }
 

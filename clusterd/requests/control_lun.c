@@ -17,7 +17,7 @@ Hv__ControlResponse *control_lun_look(const struct view *v, const char *storage,
 			r->lun->result = HV__LUN_ANSWER__RESULT__QUEUED;
 	} else if (v->current) {
 		r->rc = view_fail(r, HV_NOT_FOUND, "hvcluster storage list",
-				  "there is no storage '%s' on a shared LUN",
+				  "there is no storage " SUBJECT " on a shared LUN",
 				  hv_name_valid(storage) ? storage : "?");
 	} else { /* an old state does not show that the storage was removed */
 		r->rc = view_fail(r, HV_NO_QUORUM, "hvcluster status",

@@ -47,6 +47,9 @@ void control_respond(struct control *ctl, uint64_t client, const struct view *v,
 		     Hv__ControlResponse *r);
 void control_refuse(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
 		    const char *hint, const char *why);
+/* The same with the wording of an answer or a plan. */
+void control_pass_on(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
+		     const char *hint, const char *why, const Hv__Wording *wording);
 void control_refuse_not_current(struct control *ctl, uint64_t client, const struct view *v);
 /* Completes and checks a command in place. False: the client was refused. */
 struct command_plan;

@@ -57,7 +57,7 @@ bool control_query_start(struct control *ctl, uint64_t client, const struct view
 	r = control_response_new();
 	q->relay = relay_start(q->plan, &fd);
 	if (!q->relay) {
-		view_fail(r, HV_FAILED, "the same command on another host",
+		view_fail(r, HV_FAILED, SAME_COMMAND " on another host",
 			  "query-relay cannot be started: %s", strerror(errno));
 		control_respond(ctl, client, v, HV_FAILED, r);
 		return true;

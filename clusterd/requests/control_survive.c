@@ -50,7 +50,7 @@ static bool view_for(struct control *ctl, const struct turn *t, struct view *ret
 
 static void refuse_late(struct control *ctl, uint64_t client, const struct view *v)
 {
-	control_refuse(ctl, client, v, HV_TRY_AGAIN, "the same command again, with fewer at a time",
+	control_refuse(ctl, client, v, HV_TRY_AGAIN, SAME_COMMAND " again, with fewer at a time",
 		       "the command could not be checked by admission control ('survive') in time; "
 		       "nothing was "
 		       "changed");
@@ -62,9 +62,11 @@ static void refuse_unchecked(struct control *ctl, uint64_t client, const struct 
 	_cleanup_free_ char *why = hv_xasprintf("the command could not be checked by admission "
 						"control ('survive'), and nothing was changed: %s",
 						failure);
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    FORECAST_FAILED_HINT "; to go on without the check: hvcluster settings set %ssurvive=0",
-	    v->c->tuning.survive_zone ? "survive_zone=off " : "");
+	_cleanup_free_ char *hint =
+	    hv_xasprintf(FORECAST_FAILED_HINT
+			 "; to go on without the "
+			 "check: " CMD("hvcluster settings set %ssurvive=0"),
+				       v->c->tuning.survive_zone ? "survive_zone=off " : "");
 
 	control_refuse(ctl, client, v, HV_INTERNAL, hint, why);
 }
@@ -167,7 +169,7 @@ static bool has_votes(struct control *ctl, uint64_t client, const struct view *v
 			 "and keep its quorum",
 			 wanted, n ? "would have" : "has", v->list->n_nodes - !!n,
 			 v->list->n_nodes - !!n == 1 ? "" : "s", most);
-	hint = hv_xasprintf("hvcluster settings set survive=%u, or add hosts", most);
+	hint = hv_xasprintf(CMD("hvcluster settings set survive=%u") ", or add hosts", most);
 	control_refuse(ctl, client, v, HV_REFUSED, hint, why);
 	return false;
 }

@@ -18,7 +18,7 @@
 #include <string.h>
 
 #define LOOK_MS 1000
-#define TOKEN_HINT "hvcluster access token list, as root on a host"
+#define TOKEN_HINT CMD("hvcluster access token list") ", as root on a host"
 
 enum place {
 	PLACE_WORKER, /* a worker's first connection */

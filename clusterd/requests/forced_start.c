@@ -33,13 +33,13 @@ enum hv_rc forced_start_check(const struct view *v, const Hv__VmStart *start,
 		g = guests_of(v, n->id);
 		if (g && !lease_guests_have(g, vm->name) && !lease_guests_have_paused(g, vm->name))
 			continue;
-		plan->text = hv_xasprintf("VM '%s' could run twice: %s is apart, and its probes %s",
-					  vm->name, n->name,
-					  g ? "say that it runs this guest"
-					    : "do not tell this host all guests that it runs");
-		command_plan_hint(
-		    plan, "bring the host back; or switch it off, and: hvcluster fence confirm %s",
-		    n->name);
+		command_plan_text(plan,
+				  "VM " SUBJECT " could run twice: %s is apart, and its probes %s",
+				  vm->name, n->name,
+				  g ? "say that it runs this guest"
+				    : "do not tell this host all guests that it runs");
+		command_plan_hint(plan, "bring the host back" OR_ELSE "switch it off, "
+					"and: " CMD("hvcluster fence confirm %s"), n->name);
 		return HV_REFUSED;
 	}
 	return HV_OK;

@@ -12,11 +12,12 @@
 #define HV_CLUSTERD_REQUESTS_FORECASTER_H
 
 #include "clusterd/requests/forecast_state.h"
+#include "proto/wording.h"
 
 #include <qb/qbloop.h>
 
 #define FORECAST_QUEUE_MAX 96 /* jobs of a lane: more than root can have clients */
-#define FORECAST_FAILED_HINT "journalctl -u clusterd"
+#define FORECAST_FAILED_HINT SHELL_CMD("journalctl -u clusterd")
 
 enum forecast_lane { FORECAST_COMMAND, FORECAST_QUESTION, FORECAST_BACKGROUND, FORECAST_LANES };
 

@@ -130,13 +130,14 @@ static enum hv_rc fail_no_storage(const struct cluster *c, const char *name, Hv_
 	const struct storage *s = cluster_storage_by_name(c, name);
 
 	if (!*name)
-		return view_fail(r, HV_USAGE,
-				 "name a storage, or: hvcluster settings set vm_folder /srv/vms",
-				 "there is no default storage for images");
+		return view_fail(
+		    r, HV_USAGE,
+		    "name a storage, or: " CMD("hvcluster settings set vm_folder /srv/vms"),
+					       "there is no default storage for images");
 	if (s)
 		return kind_verbs_of(s->kind)->refuse_images(s, r);
-	return view_fail(r, HV_NOT_FOUND, "hvcluster image list", "there is no storage '%.64s'",
-			 name);
+	return view_fail(r, HV_NOT_FOUND, "hvcluster image list",
+			 "there is no storage " SUBJECT_CUT(64), name);
 }
 
 /* ---- the VMs' files */
@@ -266,12 +267,12 @@ enum hv_rc image_question(const struct view *v, const struct vm *user, Hv__Query
 
 	if ((*asked->name || removes) && !image_name_valid(asked->name))
 		return view_fail(r, HV_BAD_INPUT, "hvcluster image list",
-				 "'%.80s' is not the name of an image", asked->name);
+				 SUBJECT_CUT(80) " is not the name of an image", asked->name);
 	if (!self || !v->kept || (removes && !v->current))
 		return view_fail(r, HV_NO_QUORUM, "hvcluster status",
 				 "this host does not know the cluster's present VMs and storages");
 	if (!kept_cache_fill(v->kept, v->c))
-		return view_fail(r, HV_TRY_AGAIN, "the same command again",
+		return view_fail(r, HV_TRY_AGAIN, SAME_COMMAND " again",
 				 "clusterd is still reading the VMs' definitions");
 	q = query->images = MESSAGE_NEW(image_question);
 	message_set(&q->name, asked->name);

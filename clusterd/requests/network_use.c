@@ -92,10 +92,12 @@ enum hv_rc prepare_network_remove(const struct cluster *c, const Hv__NetworkRemo
 
 		if ((may_stay && remove->force) || !is_on(vm, net->bridge))
 			continue;
-		plan->text = hv_xasprintf("VM '%s' is on network '%s'", vm->name, net->name);
-		command_plan_hint(plan, "hvcluster nic list %s, then 'nic set' or 'nic remove'%s",
-				  vm->name,
-				  may_stay ? "; with --force the VMs stay on the bridge" : "");
+		command_plan_text(plan, "VM " SUBJECT " is on network " SUBJECT, vm->name,
+				  net->name);
+		command_plan_hint(
+		    plan,
+		    CMD("hvcluster nic list %s") ", then 'nic set' or 'nic remove'%s", vm->name,
+			may_stay ? "; with " OPT("--force") " the VMs stay on the bridge" : "");
 		return HV_REFUSED;
 	}
 	return HV_OK;

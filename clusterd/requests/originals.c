@@ -33,11 +33,13 @@ enum hv_rc originals_refuse(const struct vm *vm, const char *disk, struct comman
 
 	if (!original_of(n).file)
 		return HV_OK;
-	plan->text = hv_xasprintf("disk %s of VM '%s' still lies on the original %s", device_key(n),
-				  vm->name, original_of(n).file);
-	command_plan_hint(plan, "hvcluster disk move %s %s STORAGE --wait%s", vm->name,
-			  disk ? device_key(n) : "all",
-			  disk ? "; or add --delete --purge, which spares the original" : "");
+	command_plan_text(plan, "disk %s of VM " SUBJECT " still lies on the original %s",
+			  device_key(n), vm->name, original_of(n).file);
+	command_plan_hint(
+	    plan, "hvcluster disk move %s %s STORAGE --wait%s", vm->name,
+	    disk ? device_key(n) : "all",
+	    disk ? OR_ELSE ADD_OPT("--delete") " " OPT("--purge") ", which spares the original"
+		 : "");
 	return HV_REFUSED;
 }
 
@@ -52,11 +54,11 @@ enum hv_rc originals_refuse_edit(const struct vm *vm, const char *xml, struct co
 		if (!original_of(disk).file ||
 		    original_of(same ? same : device_find(after, device_key(disk))).file)
 			continue;
-		plan->text =
-		    hv_xasprintf("disk %s of VM '%s' still lies on the original %s, so the "
-				 "definition must keep the disk, and its <base> in "
-				 "<metadata>",
-				 device_key(disk), vm->name, original_of(disk).file);
+		command_plan_text(plan,
+				  "disk %s of VM " SUBJECT
+				  " still lies on the original %s, so the definition must keep the "
+				  "disk, and its <base> in <metadata>",
+				  device_key(disk), vm->name, original_of(disk).file);
 		command_plan_hint(plan, "hvcluster disk move %s %s STORAGE --wait", vm->name,
 				  device_key(disk));
 		return HV_REFUSED;
@@ -118,13 +120,14 @@ enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 
 	if (!why)
 		return HV_OK;
-	plan->text = hv_xasprintf("no host can read the original of VM '%s', so the running VM may "
-				  "have the last copy of its disk (%s)",
-				  vm->name, why);
-	command_plan_hint(plan,
-			  "put the file back; or hvcluster vm backup %s --wait, and then hvcluster "
-			  "vm stop %s --force",
-			  vm->name, vm->name);
+	command_plan_text(plan,
+			  "no host can read the original of VM " SUBJECT
+			  ", so the running VM may have the last copy of its disk (%s)",
+			  vm->name, why);
+	command_plan_hint(
+	    plan, "put the file back" OR_ELSE CMD("hvcluster vm backup %s --wait") ", and "
+						       "then " CMD("hvcluster vm stop %s --force"),
+								   vm->name, vm->name);
 	return HV_REFUSED;
 }
 
@@ -155,9 +158,10 @@ enum hv_rc originals_refuse_use(const struct cluster *c, const char *xml, struct
 
 			if (!has_original(vm, k->path))
 				continue;
-			plan->text = hv_xasprintf("%s is the original of the imported VM '%s', and "
-						  "another use would change its owner",
-						  k->path, vm->name);
+			command_plan_text(plan,
+					  TYPED("%s") " is the original of the imported VM " SUBJECT
+						      ", and another use would change its owner",
+						k->path, vm->name);
 			plan->hint = "another file, or a copy of this one";
 			return HV_REFUSED;
 		}
@@ -189,11 +193,13 @@ static enum hv_rc check_shared(const struct cluster *c, const char *path, struct
 
 	if (!s || storage_kind_has(s->kind, CAN_SHARE))
 		return HV_OK;
-	plan->text =
-	    hv_xasprintf("%s is on the local storage '%s', and --instant needs the original "
-			 "and its overlay on shared ones",
-			 path, s->name);
-	plan->hint = "--folder with a shared folder, and --move-to STORAGE; or leave out --instant";
+	command_plan_text(
+	    plan, TYPED("%s") " is on the local storage " SUBJECT ", "
+			      "and " OPT("--instant") " needs the original and its overlay on "
+						      "shared ones",
+					 path, s->name);
+	plan->hint = OPT("--folder") " with a shared folder, and " OPT("--move-to STORAGE")
+	    OR_ELSE LEAVE_OUT_OPT("--instant");
 	return HV_REFUSED;
 }
 

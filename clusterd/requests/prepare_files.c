@@ -34,12 +34,13 @@ enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (!vm || !asked || !hv_name_valid(asked->name))
 		return HV_OK; /* the brain refuses */
 	if (vm->node) {
-		plan->text = hv_xasprintf(
-		    "VM '%s' is %s, not stopped, and libvirt knows a running guest by its name. "
-		    "Stop "
-		    "it, rename it and start it; until then 'hvcluster vm notes' can give it a "
-		    "name that the page's search finds",
-		    vm->name, vm_state_name(vm->state));
+		command_plan_text(
+		    plan,
+		    "VM " SUBJECT
+		    " is %s, not stopped, and libvirt knows a running guest by its name. Stop it, "
+		    "rename it and start it; until then " QUOTED_CMD("hvcluster vm notes") " can "
+					      "give it a name that the page's search finds",
+			vm->name, vm_state_name(vm->state));
 		command_plan_hint(plan, "hvcluster vm stop %s --wait", vm->name);
 		return HV_REFUSED;
 	}
@@ -137,7 +138,7 @@ enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct comm
 		return HV_OK; /* the brain refuses */
 	plan->text = clash_disk_of(c, vm);
 	if (plan->text) {
-		plan->hint = "the same command without --delete-disks";
+		plan->hint = SAME_WITHOUT("--delete-disks");
 		return HV_REFUSED;
 	}
 	if (vm->saved.file)

@@ -41,7 +41,8 @@ enum hv_rc prepare_copy_definition(const struct cluster *c, const char *xml,
 	if (!fault)
 		return HV_OK;
 	plan->text = hv_xasprintf("such a VM cannot have a replica on a host: %s", fault);
-	plan->hint = "qcow2 disks, all on local storage; see 'hvcluster help disk move'";
+	plan->hint =
+	    "qcow2 disks, all on local storage; see " QUOTED_CMD("hvcluster help disk move");
 	return HV_REFUSED;
 }
 
@@ -68,9 +69,10 @@ static enum hv_rc check_snapshots(const struct cluster *c, const struct vm *vm,
 
 		if (!f->format || (strcmp(f->format, "qcow2") == 0 && local_path(c, f->path)))
 			continue;
-		plan->text = hv_xasprintf("VM '%s' cannot have a replica on a host: its snapshots "
-					  "have %.200s, which is no qcow2 file on local storage",
-					  vm->name, f->path);
+		command_plan_text(
+		    plan, "VM " SUBJECT " cannot have a replica on a host: its snapshots "
+			  "have " TYPED("%.200s") ", which is no qcow2 file on local storage",
+					vm->name, f->path);
 		command_plan_hint(plan, "hvcluster vm snapshot remove %s --all --wait", vm->name);
 		return HV_REFUSED;
 	}
@@ -128,9 +130,9 @@ enum hv_rc prepare_copy_discard(const struct cluster *c, const Hv__ReplicaSwitch
 
 		if (!user)
 			continue;
-		plan->text =
-		    hv_xasprintf("VM '%s' uses an old disk of VM '%s'", user->name, vm->name);
-		plan->hint = "hvcluster disk remove, or hvcluster disk move";
+		command_plan_text(plan, "VM " SUBJECT " uses an old disk of VM " SUBJECT,
+				  user->name, vm->name);
+		plan->hint = CMD("hvcluster disk remove") COMMA_OR CMD("hvcluster disk move");
 		return HV_REFUSED;
 	}
 	return HV_OK;

@@ -72,14 +72,20 @@ static enum hv_rc refuse_disk(const struct cluster *c, const struct vm *vm, xmlN
 		: hv_xasprintf("hvcluster vm edit %s # give %s that file, and the type qcow2",
 			       vm->name, name);
 
-	plan->text = hv_xasprintf("disk %.32s of VM '%s' %s", name, vm->name, disk_fault(c, disk));
+	command_plan_text(plan, "disk %.32s of VM " SUBJECT " %s", name, vm->name,
+			  disk_fault(c, disk));
 	if (*source == '/' && disk_is_own(disk))
-		command_plan_hint(plan,
-				  "--skip-disk %s leaves it out. To convert it: hvcluster vm stop "
-				  "%s --wait && qemu-img convert -f %s -O qcow2 %s %s && %s",
-				  name, vm->name, *format ? format : "raw", source, file, exchange);
+		command_plan_hint(
+		    plan,
+		    OPT("--skip-disk") " %s leaves it out. To convert "
+				       "it: " CMD("hvcluster vm stop %s --wait") " && qemu-img "
+									  "convert -f "
+									  "%s "
+									  "-O qcow2 %s %s && %s",
+					   name, vm->name, *format ? format : "raw", source, file,
+					   exchange);
 	else
-		command_plan_hint(plan, "--skip-disk %s leaves it out", name);
+		command_plan_hint(plan, OPT("--skip-disk") " %s leaves it out", name);
 	return HV_REFUSED;
 }
 
@@ -112,7 +118,8 @@ static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlD
 		if (device_find(doc, name) ||
 		    texts_have(old->skipped_disks, old->n_skipped_disks, name))
 			continue;
-		plan->text = hv_xasprintf("VM '%s' has no disk '%.63s'", vm->name, name);
+		command_plan_text(plan, "VM " SUBJECT " has no disk " SUBJECT_CUT(63), vm->name,
+										  name);
 		command_plan_hint(plan, "hvcluster disk list %s", vm->name);
 	}
 	for (size_t i = 0; i < s->n_storages && !plan->text; i++) {
@@ -121,7 +128,7 @@ static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlD
 		if (cluster_storage_by_name(c, name) ||
 		    map_has(old->storages, old->n_storages, name))
 			continue;
-		plan->text = hv_xasprintf("this site has no storage '%.63s'", name);
+		command_plan_text(plan, "this site has no storage " SUBJECT_CUT(63), name);
 		plan->hint = "hvcluster storage list";
 	}
 	for (size_t i = 0; i < s->n_bridges && !plan->text; i++) {
@@ -130,7 +137,8 @@ static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlD
 		if (uses_bridge(doc, network_resolve(c, name)) ||
 		    map_has(old->bridges, old->n_bridges, name))
 			continue;
-		plan->text = hv_xasprintf("VM '%s' has no interface on '%.63s'", vm->name, name);
+		command_plan_text(plan, "VM " SUBJECT
+					" has no interface on " SUBJECT_CUT(63), vm->name, name);
 		command_plan_hint(plan, "hvcluster nic list %s", vm->name);
 	}
 	return plan->text ? HV_NOT_FOUND : HV_OK;
@@ -178,7 +186,7 @@ static enum hv_rc check_settings(const struct cluster *c, const struct vm *vm,
 		return refuse_disk(c, vm, faulty, plan);
 	if (has_disk_left(doc, s->skipped_disks, s->n_skipped_disks))
 		return HV_OK;
-	plan->text = hv_xasprintf("VM '%s' has no disk to replicate", vm->name);
+	command_plan_text(plan, "VM " SUBJECT " has no disk to replicate", vm->name);
 	command_plan_hint(plan, "hvcluster disk list %s", vm->name);
 	return HV_REFUSED;
 }
@@ -187,7 +195,8 @@ static enum hv_rc refuse_max_loss(struct command_plan *plan)
 {
 	plan->text =
 	    hv_xstrdup("--max-loss is for a replica on a host: no site takes a VM over by itself");
-	plan->hint = "the same command without it; 'hvcluster host list' has the hosts";
+	plan->hint =
+	    SAME_COMMAND " without it; " QUOTED_CMD("hvcluster host list") " has the hosts";
 	return HV_BAD_INPUT;
 }
 
@@ -242,11 +251,12 @@ static enum hv_rc check_start_keeps_snapshots(const struct cluster *c, const str
 	if (!vm->snapshots.n_items || vm->intent != INTENT_STOPPED || vm_takes_copy(vm) ||
 	    node_is_member(cluster_node(c, vm->copy->source)))
 		return HV_OK;
-	plan->text = hv_xasprintf(
-	    "the host of VM '%s' is away, and a start on its replica loses its snapshots",
-	    vm->name);
-	command_plan_hint(
-	    plan, "bring that host back, or first run 'hvcluster replica failover %s'", vm->name);
+	command_plan_text(plan,
+			  "the host of VM " SUBJECT
+			  " is away, and a start on its replica loses its snapshots",
+			  vm->name);
+	command_plan_hint(plan, "bring that host back, or first "
+				"run " QUOTED_CMD("hvcluster replica failover %s"), vm->name);
 	return HV_REFUSED;
 }
 

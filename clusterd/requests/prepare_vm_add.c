@@ -130,7 +130,7 @@ static enum hv_rc judge_live_migration(const struct cluster *c, Hv__VmAdd *add,
 	bool on = strcmp(wish, "on") == 0, open = gate_open(c, GATE_VM_FIXED);
 
 	if (*wish && !on && strcmp(wish, "off") != 0) {
-		plan->text = hv_xasprintf("live migration is on or off, not '%.64s'", wish);
+		command_plan_text(plan, "live migration is on or off, not " SUBJECT_CUT(64), wish);
 		return HV_BAD_INPUT;
 	}
 	if (strcmp(wish, "off") == 0 && !open)
@@ -198,8 +198,8 @@ static enum hv_rc prepare_new_vm(const struct cluster *c, Hv__VmAdd *add, bool c
 
 	if (add->restored && !gate_open(c, GATE_VM_RESTORE))
 		return command_refuse_closed(c, GATE_VM_RESTORE, plan);
-	plan->hint = "virt-xml-validate FILE shows more about an XML; 'hvcluster vm add --help' "
-		     "about what is needed";
+	plan->hint = "virt-xml-validate FILE shows more about an "
+		     "XML; " QUOTED_CMD("hvcluster vm add --help") " about what is needed";
 	rc = merge_changes(add, &plan->text);
 	if (rc == HV_OK)
 		rc = give_name(add, &plan->text);

@@ -60,7 +60,7 @@ static enum hv_rc add_owner(const struct view *v, const struct vm *vm, Hv__Query
 
 	if (!owner)
 		return view_fail(r, vm->state == VM_PENDING ? HV_TRY_AGAIN : HV_REFUSED, hint,
-				 "VM '%s' does not run: it is %s", vm->name,
+				 "VM " SUBJECT " does not run: it is %s", vm->name,
 				 vm_state_name(vm->state));
 	add_target(v, owner, plan);
 	return HV_OK;
@@ -125,7 +125,7 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 	size_t len;
 
 	if (!vm)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%s'",
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM " SUBJECT,
 				 req->vm);
 	if (req->kind == HV_QUERY_LOCAL_DISKS && !(vm->copy && copy_may_be_whole(vm->copy)))
 		return view_fail(r, HV_NOT_FOUND, NULL, "the VM has no complete replica on a host");
@@ -176,7 +176,7 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 	if (host && v->kept &&
 	    !(req->all ? need_question_of_template(v->kept, v->c, vm, &plan->query->need)
 		       : need_question_of_writer(v->kept, v->c, vm, add, &plan->query->need)))
-		return view_fail(r, HV_TRY_AGAIN, "the same command again",
+		return view_fail(r, HV_TRY_AGAIN, SAME_COMMAND " again",
 				 "clusterd is still reading the VMs' definitions");
 	if (!plan->query->need)
 		return view_fail(r, HV_NOT_FOUND, NULL, "there is no file to check");
@@ -184,7 +184,7 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 		char *file = kept_cache_records(v->kept, &plan->kept_bytes);
 
 		if (!file)
-			return view_fail(r, HV_FAILED, "the same command on another host",
+			return view_fail(r, HV_FAILED, SAME_COMMAND " on another host",
 					 "clusterd cannot list the VMs' files: %s",
 					 strerror(errno));
 		plan->kept_file = file;
@@ -278,8 +278,10 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	const struct query_kind *kind = query_kind_find(req->kind);
 
 	if (!kind)
-		return view_fail(r, HV_PROTOCOL, "use the hvcluster program of the same version",
-				 "this query is not known to this version of clusterd");
+		return view_fail(
+		    r, HV_PROTOCOL,
+		    "use the " CMD("hvcluster program of") " the same version",
+				   "this query is not known to this version of clusterd");
 	if (!request_valid(kind, req))
 		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
 	plan->query = MESSAGE_NEW(query);

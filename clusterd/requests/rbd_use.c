@@ -156,8 +156,9 @@ enum hv_rc rbd_resolve_change(const struct cluster *c, Hv__VmChange *change, con
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 
 	if (name && (!s || !storage_kind_has(s->kind, NEEDS_OPEN | CAN_MAKE) || s->automatic)) {
-		plan->text = hv_xasprintf("no Ceph storage '%.64s' has been added", name);
-		plan->hint = "hvcluster storage list; a disk in a folder is named by its path";
+		command_plan_text(plan, "no Ceph storage " SUBJECT_CUT(64) " has been added", name);
+		plan->hint =
+		    CMD("hvcluster storage list") "; a disk in a folder is named by its path";
 		return HV_NOT_FOUND;
 	}
 	if (strcmp(change->verb, "media insert") == 0 && rbd_keeps_files(c, change->source))

@@ -119,7 +119,8 @@ enum hv_rc ring_text_fill_for(Hv__RingText **field, const char *name, char *cons
 	plan->text =
 	    hv_xstrdup("that name or address is the witness's: as a host it would have two "
 		       "votes, and its loss would stop the other hosts");
-	plan->hint = "use another machine; or remove the absent hosts and the quorum device first";
+	plan->hint =
+	    "use another machine" OR_ELSE "remove the absent hosts and the quorum device first";
 	return HV_REFUSED;
 }
 
@@ -168,9 +169,9 @@ enum hv_rc ring_text_tune(Hv__QuorumTune *tune, struct command_plan *plan)
 		plan->text = hv_xstrdup(
 		    "a corosync.conf written by hvcluster would also change this "
 		    "cluster's quorum, by two_node, expected_votes or the quorum device's votes");
-		plan->hint =
-		    "set the timers by hand on every host, as 'hvcluster help quorum tune' "
-		    "lists them, then run 'corosync-cfgtool -R'";
+		plan->hint = "set the timers by hand on every host, "
+			     "as " QUOTED_CMD("hvcluster help quorum tune") " lists them, then run "
+									    "'corosync-cfgtool -R'";
 		return HV_REFUSED;
 	}
 	set_ring(&tune->ring, &conf);

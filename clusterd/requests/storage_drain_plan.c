@@ -41,8 +41,10 @@ static Hv__VmTask *task_of(const struct vm *vm, const Hv__StorageDrain *drain)
 
 static void set_refusal(Hv__DrainedVm *words, const char *text, const char *hint)
 {
+	_cleanup_free_ char *plain = wording_plain(hint ? hint : "");
+
 	message_set(&words->refusal, text ? text : hv_rc_text(HV_REFUSED));
-	message_set(&words->hint, hint ? hint : "");
+	message_set(&words->hint, plain);
 }
 
 static bool has_moves(const struct cluster *c, const struct vm *vm, const Hv__StorageDrain *drain,
@@ -78,6 +80,6 @@ Hv__VmTask *storage_drain_plan(const struct cluster *c, const struct vm *vm,
 	if (a.rc != HV_OK)
 		set_refusal(words, a.text, a.hint);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc == HV_OK ? steal_ptr(task) : NULL;
 }

@@ -145,6 +145,7 @@ static enum hv_rc check_possible(const struct cluster *c, const struct vm *vm,
 /* The brain refuses a VM that does not exist, and malformed data. */
 enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
+	_cleanup_free_ char *worded = NULL;
 	_cleanup_message_ Hv__VmChange *change =
 	    message_unpack(&hv__vm_change__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
@@ -178,7 +179,9 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	rc = rbd_resolve_change(c, change, xml, plan);
 	if (rc != HV_OK)
 		return rc;
-	rc = change_plan(change, xml, vm->node, &plan->text);
+	rc = change_plan(change, xml, vm->node, &plan->text, &worded);
+	if (worded)
+		plan->wording = wording_new(worded, NULL);
 	if (rc == HV_NOT_FOUND || rc == HV_REFUSED || rc == HV_EXISTS)
 		hint_at(change, vm->name, plan);
 	if (rc == HV_OK && strcmp(change->verb, "vm edit") == 0)

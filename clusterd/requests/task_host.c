@@ -71,10 +71,12 @@ static enum hv_rc check(const struct cluster *c, const struct needs *needs, cons
 		able =
 		    hv_xasprintf("%s%s%s", before ? before : "", before ? ", " : "", other->name);
 	}
-	plan->text = hv_xasprintf("storage '%s' (%s) cannot be used on %s (%s). Hosts with all "
-				  "that the command needs: %s",
-				  s->name, s->place, n->name,
-				  *why ? why : "a folder of the VM fails", able ? able : "none");
+	command_plan_text(
+	    plan,
+	    "storage " SUBJECT
+	    " (%s) cannot be used on %s (%s). Hosts with all that the command needs: %s",
+	    s->name, s->place, n->name, *why ? why : "a folder of the VM fails",
+	    able ? able : "none");
 	command_plan_hint(plan, "hvcluster storage show %s", s->name);
 	return HV_REFUSED;
 }

@@ -28,7 +28,8 @@ enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct comman
 		return rc;
 	plan->text = vm ? clash_snapshot_files(vm, task->claims, task->n_claims) : NULL;
 	if (plan->text) {
-		plan->hint = "'hvcluster vm snapshot revert', or delete the snapshots first";
+		plan->hint =
+		    QUOTED_CMD("hvcluster vm snapshot revert") ", or delete the snapshots first";
 		return HV_REFUSED;
 	}
 	plan->text = clash_files(c, vm ? vm->uuid : "", task->claims, task->n_claims);

@@ -20,21 +20,21 @@ static enum hv_rc check_definition(const struct cluster *c, const struct vm *vm,
 				   struct command_plan *plan)
 {
 	struct domain_info info;
-	const struct new_definition d = {vm->uuid,
-					 r->xml,
-					 &info,
-					 vm,
-					 present,
-					 .may_end_copy = true,
-					 .clash_hint =
-					     "--disk, which keeps the VM's present definition"};
+	const struct new_definition d = {
+	    vm->uuid,
+	    r->xml,
+	    &info,
+	    vm,
+	    present,
+	    .may_end_copy = true,
+	    .clash_hint = OPT("--disk") ", which keeps the VM's present definition"};
 	enum hv_rc rc = domain_xml_parse(r->xml, strlen(r->xml), &info, &plan->text);
 
 	if (rc != HV_OK)
 		return rc;
 	if (strcmp(info.uuid, vm->uuid) != 0 || strcmp(info.name, vm->name) != 0) {
-		plan->text =
-		    hv_xasprintf("the restore point's definition is not that of VM '%s'", vm->name);
+		command_plan_text(plan, "the restore point's definition is not that of VM " SUBJECT,
+				  vm->name);
 		return HV_BAD_INPUT;
 	}
 	command_plan_warn(plan, project_limits_warning(c, cluster_project(c, vm->project), r->xml));

@@ -67,11 +67,12 @@ enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct co
 	    d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE || !vm || vm->task ||
 	    (!vm->node && vm->intent == INTENT_STOPPED) || !has_unfinished_merge(vm))
 		return HV_OK;
-	plan->text = hv_xasprintf(
-	    "VM '%s' has an unfinished merge. Until the cluster's upgrade is finished, a snapshot "
-	    "that fails beside it would lose data: run 'hvcluster vm snapshot merge %s --wait' "
-	    "first",
-	    vm->name, vm->name);
+	command_plan_text(plan,
+			  "VM " SUBJECT
+			  " has an unfinished merge. Until the cluster's upgrade is finished, a "
+			  "snapshot that fails beside it would lose data: "
+			  "run " QUOTED_CMD("hvcluster vm snapshot merge %s --wait") " first",
+					    vm->name, vm->name);
 	plan->hint = "that command, or take the snapshot while the VM is stopped";
 	return HV_REFUSED;
 }

@@ -51,9 +51,9 @@ static enum hv_rc check_entry(const struct view *v, const Hv__TrashQuery *asked,
 				 asked->ids[0]);
 	a = untrash_check_source(v->c, asked->uuid);
 	if (a.rc != HV_OK)
-		view_fail(r, a.rc, a.hint, "%s", a.text);
+		view_pass_on(r, a.rc, a.hint, a.text, a.wording);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc;
 }
 

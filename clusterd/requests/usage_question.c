@@ -234,7 +234,7 @@ enum hv_rc usage_question(const struct view *v, const struct vm *vm, Hv__Query *
 	if (vm && usage_check_reach(v, vm, r) != HV_OK)
 		return HV_NODE_LOST;
 	if (!vm && !kept_cache_fill(v->kept, v->c))
-		return view_fail(r, HV_TRY_AGAIN, "the same command again",
+		return view_fail(r, HV_TRY_AGAIN, SAME_COMMAND " again",
 				 "clusterd is still reading the VMs' definitions");
 	q = query->usage = MESSAGE_NEW(usage_question);
 	message_set(&q->only, asked->storage);

@@ -87,8 +87,8 @@ static enum hv_rc take_lost(const struct view *v, const Hv__WhatIfRequest *req,
 		q->lose[q->n_lose++] = n->id;
 	}
 	if (*req->zone && !zone_exists(v->c, req->zone))
-		return view_fail(r, HV_NOT_FOUND, "hvcluster status", "there is no zone '%.64s'",
-				 req->zone);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster status",
+				 "there is no zone " SUBJECT_CUT(64), req->zone);
 	lose_zone(v, req->zone, q);
 	q->loses_all = are_all_lost(v, q);
 	after = view_aftermath(v, q->zone, q->lose, q->n_lose);
@@ -109,7 +109,7 @@ static enum hv_rc take_storage(const struct view *v, const Hv__WhatIfRequest *re
 
 	if (!s)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster storage list",
-				 "there is no storage '%.128s'", req->storage);
+				 "there is no storage " SUBJECT_CUT(128), req->storage);
 	if (*req->storage_node && !n)
 		return view_no_node(r, req->storage_node);
 	q->storage = hv_xstrdup(s->place);
@@ -155,7 +155,8 @@ static enum hv_rc take_command(const struct view *v, Hv__WhatIfRequest *req, Hv_
 		return view_fail(r, HV_BAD_INPUT, NULL, "%s", why);
 	rc = command_prepare(v->c, q->command, &plan);
 	if (rc != HV_OK)
-		view_fail(r, rc, plan.hint, "%s", plan.text ? plan.text : hv_rc_text(rc));
+		view_pass_on(r, rc, plan.hint, plan.text ? plan.text : hv_rc_text(rc),
+			     plan.wording);
 	command_plan_done(&plan);
 	q->with_survive = admission_concerns(v->c, q->command);
 	q->with_protection = req->protection && cluster_vm_count(v->c) * cluster_node_count(v->c) <=
@@ -392,7 +393,7 @@ Hv__ControlResponse *what_if_request_run(const Hv__ForecastWhatIf *q, const stru
 	if (q->with_survive && w->rc == HV_OK)
 		judge_survive(state, &ev, w);
 	if (is_mistake(w->rc)) {
-		r->rc = view_fail(r, w->rc, w->hint, "%s", w->refusal);
+		r->rc = view_pass_on(r, w->rc, w->hint, w->refusal, w->wording);
 		what_if_free(w);
 		return r;
 	}

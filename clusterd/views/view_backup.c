@@ -273,8 +273,8 @@ enum hv_rc view_backup_status(const struct view *v, const Hv__BackupStatusReques
 	Hv__BackupStatusResponse *list;
 
 	if (req && *req->vm && !only)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.63s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(63), req->vm);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_BACKUP_STATUS;
 	r->backup_status = list = MESSAGE_NEW(backup_status_response);
 	if (only) {

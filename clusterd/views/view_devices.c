@@ -110,8 +110,8 @@ enum hv_rc view_disk_list(const struct view *v, const Hv__DeviceListRequest *req
 	struct view_budget budget = {.left = VIEW_BYTES};
 
 	if (!vm)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(64), req->vm);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_DISK_LIST;
 	r->disk_list = MESSAGE_NEW(disk_list_response);
 	kept_read_doc(doc, &kept);
@@ -131,8 +131,8 @@ enum hv_rc view_nic_list(const struct view *v, const Hv__DeviceListRequest *req,
 	struct view_budget budget = {.left = VIEW_BYTES};
 
 	if (!vm)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(64), req->vm);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_NIC_LIST;
 	r->nic_list = MESSAGE_NEW(nic_list_response);
 	TREE_EACH (n, tree_section(doc, "devices")) {

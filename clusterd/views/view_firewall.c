@@ -77,8 +77,8 @@ enum hv_rc view_firewall_list(const struct view *v, const Hv__FirewallListReques
 	struct view_budget budget = {.left = VIEW_BYTES};
 
 	if (*req->vm && !vm)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(64), req->vm);
 	members = members_of_all(v, only);
 	for (size_t i = 0; i < all->n_groups; i++) {
 		const struct firewall_group *g = &all->groups[i];
@@ -92,7 +92,7 @@ enum hv_rc view_firewall_list(const struct view *v, const Hv__FirewallListReques
 	}
 	if (*req->name && !list->n_groups)
 		return view_fail(r, HV_NOT_FOUND, FIREWALL_LIST_HINT,
-				 "there is no firewall group '%.127s'", req->name);
+				 "there is no firewall group " SUBJECT_CUT(127), req->name);
 	list->upgrading = !gate_open(v->c, GATE_FIREWALL);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_FIREWALL_LIST;
 	r->firewall_list = steal_ptr(list);
@@ -108,7 +108,7 @@ enum hv_rc view_firewall_try(const struct view *v, const Hv__FirewallSet *req,
 			    : command_refuse_closed(v->c, GATE_FIREWALL, &plan);
 
 	if (rc != HV_OK)
-		return view_fail(r, rc, plan.hint, "%s", plan.text);
+		return view_pass_on(r, rc, plan.hint, plan.text, plan.wording);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_FIREWALL_TRY;
 	r->firewall_try = MESSAGE_NEW(firewall_tried);
 	r->firewall_try->warning = view_str(plan.warning);

@@ -124,10 +124,10 @@ enum hv_rc view_access_explain(const struct view *v, const Hv__AccessExplainRequ
 		return view_fail(r, HV_TOO_LARGE, NULL, "these are too many groups");
 	if (of_token && !cluster_access_token(v->c, name))
 		return view_fail(r, HV_NOT_FOUND, "hvcluster access token list",
-				 "there is no token '%s'", name);
+				 "there is no token " SUBJECT, name);
 	if (!uuid)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(64), req->vm);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_ACCESS_EXPLAIN;
 	r->access_explain = MESSAGE_NEW(access_explain_response);
 	r->access_explain->who = view_str(req->who);

@@ -34,15 +34,29 @@ char *view_str(const char *s)
 
 enum hv_rc view_fail(Hv__ControlResponse *r, enum hv_rc rc, const char *hint, const char *fmt, ...)
 {
-	char text[HV_TEXT_MAX];
+	_cleanup_free_ char *worded = NULL, *text = NULL, *plain_hint = wording_plain(hint);
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
+	worded = wording_vformat(fmt, ap);
 	va_end(ap);
+	text = wording_plain(worded);
+	text[strnlen(text, HV_TEXT_MAX - 1)] = '\0';
 	r->text = view_str(text);
-	r->hint = view_str(hint);
+	r->hint = view_str(plain_hint);
+	wording_drop(&r->wording);
+	r->wording = wording_new(worded, hint);
 	return rc;
+}
+
+enum hv_rc view_pass_on(Hv__ControlResponse *r, enum hv_rc rc, const char *hint, const char *text,
+			const Hv__Wording *wording)
+{
+	_cleanup_free_ char *worded = wording_text(wording, text ? text : "");
+	_cleanup_free_ char *worded_hint =
+	    wording_has_marks(hint) ? hv_xstrdup(hint) : wording_hint(wording, hint);
+
+	return view_fail(r, rc, worded_hint, AS_WORDED, worded);
 }
 
 const char *view_node_name(const struct view *v, hv_node_id id)
@@ -54,7 +68,8 @@ const char *view_node_name(const struct view *v, hv_node_id id)
 
 enum hv_rc view_no_node(Hv__ControlResponse *r, const char *name)
 {
-	return view_fail(r, HV_NOT_FOUND, "hvcluster host list", "there is no host '%.64s'", name);
+	return view_fail(r, HV_NOT_FOUND, "hvcluster host list",
+			 "there is no host " SUBJECT_CUT(64), name);
 }
 
 /*

@@ -41,7 +41,7 @@ enum hv_rc view_vm_list(const struct view *v, const Hv__VmListRequest *req, Hv__
 		return view_no_node(r, req->node);
 	if (*req->project && (!project || (v->rights && !rights_know_project(v->rights, project))))
 		return view_fail(r, HV_NOT_FOUND, "hvcluster project list",
-				 "there is no project '%.64s'", req->project);
+				 "there is no project " SUBJECT_CUT(64), req->project);
 	list = hv_xcalloc(1, sizeof(*list));
 	hv__vm_list_response__init(list);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_VM_LIST;
@@ -75,7 +75,7 @@ enum hv_rc view_settings(const struct view *v, const Hv__SettingsRequest *req,
 
 	if (*req->key && setting_check(req->key, "", &help) != HV_OK)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster settings list",
-				 "there is no setting '%.64s'", req->key);
+				 "there is no setting " SUBJECT_CUT(64), req->key);
 	s = hv_xcalloc(1, sizeof(*s));
 	hv__settings_response__init(s);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_SETTINGS;

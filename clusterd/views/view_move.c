@@ -91,8 +91,8 @@ enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 	bool copies = vm && carry_stopped_applies(v->c, vm);
 
 	if (!vm)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(64), req->vm);
 	if (*req->node && !named)
 		return view_no_node(r, req->node);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_MOVE_PLAN;
@@ -108,7 +108,7 @@ enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 				 : cluster_arm(v->c) == ARMED ? allowed.text
 							      : "the cluster is disarmed");
 	free(allowed.text);
-	free(allowed.hint);
+	answer_drop_hint(&allowed);
 	for (size_t i = 0; !*plan->refusal && i < cluster_node_count(v->c); i++) {
 		const struct node *n = cluster_node_at(v->c, i);
 

@@ -68,7 +68,7 @@ enum hv_rc view_named_devices(const struct view *v, const Hv__NamedDeviceRequest
 
 	if (*req->device && !cluster_device(v->c, req->device))
 		return view_fail(r, HV_NOT_FOUND, "hvcluster device list",
-				 "there is no device '%.64s'", req->device);
+				 "there is no device " SUBJECT_CUT(64), req->device);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_NAMED_DEVICES;
 	r->named_devices = list = MESSAGE_NEW(named_device_list);
 	list->upgrading = !gate_open(v->c, GATE_STOCK);

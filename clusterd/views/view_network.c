@@ -67,9 +67,9 @@ enum hv_rc view_network_list(const struct view *v, const Hv__NetworkListRequest 
 
 	if (*req->network && !cluster_network(v->c, req->network))
 		return view_fail(r, HV_NOT_FOUND, "hvcluster network list",
-				 "there is no network '%.64s'", req->network);
+				 "there is no network " SUBJECT_CUT(64), req->network);
 	if (cluster_network_count(v->c) && v->kept && !kept_cache_fill(v->kept, v->c))
-		return view_fail(r, HV_TRY_AGAIN, "the same command again",
+		return view_fail(r, HV_TRY_AGAIN, SAME_COMMAND " again",
 				 "clusterd is still reading the VMs' definitions");
 	for (; next < cluster_network_count(v->c) && n < NETWORK_PAGE; next++) {
 		const struct network *net = cluster_network_at(v->c, next);

@@ -245,11 +245,11 @@ enum hv_rc view_replica_list(const struct view *v, const Hv__ReplicaListRequest 
 	Hv__ReplicaListResponse *list;
 
 	if (req && *req->vm && !only)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.63s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(63), req->vm);
 	if (only && !any_replica(only))
 		return view_fail(r, HV_NOT_FOUND, "hvcluster replica add VM SITE",
-				 "VM '%s' is not replicated", only->name);
+				 "VM " SUBJECT " is not replicated", only->name);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_REPLICA_LIST;
 	r->replica_list = list = MESSAGE_NEW(replica_list_response);
 	for (; at < cluster_vm_count(v->c) && !list->more; at++) {

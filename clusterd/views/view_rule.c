@@ -74,8 +74,8 @@ enum hv_rc view_rule_list(const struct view *v, const Hv__RuleListRequest *req,
 	Hv__RuleListResponse *list;
 
 	if (*req->vm && !(only = cluster_vm_by_name(v->c, req->vm)))
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(64), req->vm);
 	list = hv_xcalloc(1, sizeof(*list));
 	hv__rule_list_response__init(list);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_RULE_LIST;

@@ -72,7 +72,7 @@ enum hv_rc view_secure_boot(const struct view *v, const Hv__SecureBootRequest *r
 	Hv__SecureBootResponse *page;
 
 	if (*req->vm && !vm)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%s'",
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM " SUBJECT,
 				 hv_name_valid(req->vm) ? req->vm : "?");
 	r->body_case = HV__CONTROL_RESPONSE__BODY_SECURE_BOOT;
 	r->secure_boot = page = MESSAGE_NEW(secure_boot_response);

@@ -26,7 +26,8 @@
 
 static enum hv_rc no_vm(Hv__ControlResponse *r, const char *name)
 {
-	return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'", name);
+	return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+			 "there is no VM " SUBJECT_CUT(64), name);
 }
 
 static void add_placement(const struct view *v, const struct vm *vm, struct view_budget *b,
@@ -157,15 +158,26 @@ static void add_changed(const struct vm *vm, Hv__VmShowResponse *show)
 	view_take_strings(lines, n, &show->changed, &show->n_changed);
 }
 
-static void add_obstacles(const struct cluster *c, const struct vm *vm, struct view_budget *budget,
-			  Hv__VmShowResponse *show)
+/* The plain text of delete_obstacle(). */
+static char *obstacle_of(const struct cluster *c, const struct vm *vm, bool with_disks,
+			 Hv__Wording **ret_wording)
 {
-	_cleanup_free_ char *without = delete_obstacle(c, vm, false),
-			    *with = delete_obstacle(c, vm, true);
+	_cleanup_free_ char *worded = delete_obstacle(c, vm, with_disks);
+	const char *hint = worded ? strchr(worded, '\n') : NULL;
 
-	show->why_not_removed = view_str(without);
-	show->why_not_deleted = view_str(with);
-	budget->left -= strlen(show->why_not_removed) + strlen(show->why_not_deleted);
+	*ret_wording = wording_new(NULL, hint ? hint + 1 : NULL);
+	return worded ? wording_plain(worded) : view_str(NULL);
+}
+
+static void add_obstacles(const struct cluster *c, const struct vm *vm, struct view_budget *budget,
+			  Hv__ControlResponse *r)
+{
+	Hv__VmShowResponse *show = r->vm_show;
+
+	show->why_not_removed = obstacle_of(c, vm, false, &r->not_removed);
+	show->why_not_deleted = obstacle_of(c, vm, true, &r->not_deleted);
+	/* Twice, for the wording. */
+	budget->left -= 2 * (strlen(show->why_not_removed) + strlen(show->why_not_deleted));
 }
 
 enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__ControlResponse *r)
@@ -192,7 +204,7 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	show->tests_replica = vm->tests_replica;
 	show->notes = view_str(vm->notes);
 	budget.left -= strlen(show->notes);
-	add_obstacles(v->c, vm, &budget, show);
+	add_obstacles(v->c, vm, &budget, r);
 	add_attributes(vm, &budget, show);
 	add_resets(v, vm, show);
 	add_changed(vm, show);

@@ -188,10 +188,11 @@ enum hv_rc view_storage(const struct view *v, const Hv__StorageRequest *req, Hv_
 	if (*req->node && !(only = cluster_node_by_name(v->c, req->node)))
 		return view_no_node(r, req->node);
 	if (*req->path && !is_storage(req->path))
-		return view_fail(r, HV_BAD_INPUT, "hvcluster storage",
-				 "'%.200s' is not the full path of a folder or device, nor " HV_POOL
-				 "NAME",
-				 req->path);
+		return view_fail(
+		    r, HV_BAD_INPUT, "hvcluster storage",
+		    SUBJECT_CUT(200) " is not the full path of a folder or device, nor " HV_POOL
+				     "NAME",
+				req->path);
 	list = hv_xcalloc(1, sizeof(*list));
 	hv__storage_response__init(list);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_STORAGE;
@@ -281,7 +282,7 @@ enum hv_rc view_storage_list(const struct view *v, const Hv__StorageListRequest 
 
 	if (*req->name && !cluster_storage_by_name(v->c, req->name))
 		return view_fail(r, HV_NOT_FOUND, "hvcluster storage list",
-				 "there is no storage '%.64s'", req->name);
+				 "there is no storage " SUBJECT_CUT(64), req->name);
 	list = MESSAGE_NEW(storage_list_response);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_STORAGE_LIST;
 	r->storage_list = list;

@@ -30,7 +30,7 @@ enum hv_rc view_storage_drain(const struct view *v, const Hv__StorageDrainReques
 	Hv__StorageDrainResponse *list;
 
 	if (rc != HV_OK)
-		return view_fail(r, rc, plan.hint, "%s", plan.text);
+		return view_pass_on(r, rc, plan.hint, plan.text, plan.wording);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_STORAGE_DRAIN;
 	r->storage_drain = list = MESSAGE_NEW(storage_drain_response);
 	for (size_t i = *req->after ? cluster_vm_lower_bound(v->c, req->after) : 0;

@@ -49,8 +49,8 @@ enum hv_rc view_vm_snapshots(const struct view *v, const Hv__VmSnapshotsRequest 
 	Hv__VmSnapshotsResponse *list;
 
 	if (!vm)
-		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
-				 req->vm);
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
+				 "there is no VM " SUBJECT_CUT(64), req->vm);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_VM_SNAPSHOTS;
 	r->vm_snapshots = list = MESSAGE_NEW(vm_snapshots_response);
 	list->current = view_str(vm->snapshots.current);

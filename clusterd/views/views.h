@@ -19,6 +19,7 @@
 #include "quorum/nodelist.h"
 #include "quorum/view.h"
 #include "resource/brain.h"
+#include "proto/wording.h"
 
 #define VIEW_BYTES (HV_IPC_MAX - 8192)
 
@@ -94,6 +95,9 @@ uint32_t view_may_lose_at_best(const struct view *v, hv_node_id without);
  */
 enum hv_rc view_fail(Hv__ControlResponse *r, enum hv_rc rc, const char *hint, const char *fmt, ...)
     _printf_(4, 5);
+/* view_fail() with the refusal of the brain or of a plan, whose hint may be worded itself. */
+enum hv_rc view_pass_on(Hv__ControlResponse *r, enum hv_rc rc, const char *hint, const char *text,
+			const Hv__Wording *wording);
 /* Changes whenever a client that waits for the operation has to be told something. */
 uint64_t view_op_fingerprint(const struct view *v, hv_op_id id, bool *ret_ended);
 

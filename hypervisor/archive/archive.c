@@ -145,7 +145,7 @@ static enum hv_rc begin_reading(struct query *q, struct archive_db *db, char **r
 {
 	if (atomic_fetch_add(&the.readers, 1) >= READERS_MAX) {
 		the.readers--;
-		return query_fail(q, HV_TRY_AGAIN, "the same command again",
+		return query_fail(q, HV_TRY_AGAIN, SAME_COMMAND " again",
 				  "the archive has too many readers");
 	}
 	archive_db_open(db, the.folder, false);

@@ -462,7 +462,7 @@ enum hv_rc query_backup_files(struct query *q, const Hv__BackupQuery *request,
 
 	if (atomic_fetch_add(&sessions, 1) >= FILES_SESSIONS_MAX)
 		rc =
-		    query_fail(q, HV_LIMIT, "the same command later, or on another host",
+		    query_fail(q, HV_LIMIT, SAME_COMMAND " later, or on another host",
 			       "the files of %d restore points are being read on this host already",
 			       FILES_SESSIONS_MAX);
 	else if (query_reply(q, HV_OK, &reply->base))

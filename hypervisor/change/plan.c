@@ -73,7 +73,7 @@ static bool plan_verb(struct plan *p)
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
 		if (strcmp(verbs[i].verb, p->change->verb) == 0)
 			return plan_keys(p, verbs[i].keys) && verbs[i].plan(p);
-	return plan_refuse(p, HV_BAD_INPUT, "there is no change '%.64s'", p->change->verb);
+	return plan_refuse(p, HV_BAD_INPUT, "there is no change " SUBJECT_CUT(64), p->change->verb);
 }
 
 static bool plan_limits(struct plan *p, xmlDocPtr old)
@@ -180,8 +180,8 @@ static bool finish(struct plan *p, const struct domain_info *old)
 		return false;
 	if (strcmp(info.name, old->name) != 0)
 		return plan_refuse(p, HV_BAD_XML,
-				   "<name> must stay '%s': 'hvcluster vm rename' changes it",
-				   old->name);
+				   "<name> must stay " SUBJECT
+				   ": " QUOTED_CMD("hvcluster vm rename") " changes it", old->name);
 	if (strcmp(info.uuid, old->uuid) != 0)
 		return plan_refuse(p, HV_BAD_XML, "<uuid> must stay %s", old->uuid);
 	p->change->mem_mib = info.mem_mib;
@@ -191,12 +191,14 @@ static bool finish(struct plan *p, const struct domain_info *old)
 	return check_sources(p, text);
 }
 
-enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char **ret_why)
+enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char **ret_why,
+		       char **ret_worded)
 {
 	_cleanup_doc_ xmlDocPtr old = tree_read(xml);
 	_cleanup_free_ char *digest = text_digest(xml);
 	struct domain_info info;
-	struct plan p = {.change = change, .vm = info.name, .running = running};
+	struct plan p = {
+	    .change = change, .vm = info.name, .running = running, .verdict.worded = ret_worded};
 	enum hv_rc rc = domain_xml_parse(xml, strlen(xml), &info, ret_why);
 
 	if (rc != HV_OK)

@@ -10,9 +10,11 @@
 
 #include "hypervisor/xml/tree.h"
 #include "proto/change.pb-c.h"
+#include "proto/wording.h"
 
-/* Completes `change`, whose fields are on the heap. On failure *ret_why is malloc'ed. */
-enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char **ret_why);
+/* Completes `change`, whose fields are on the heap. On failure *ret_why is malloc'ed, and *ret_worded may be, too. */
+enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char **ret_why,
+		       char **ret_worded);
 /* Was the change made from this definition? */
 bool change_is_current(const Hv__VmChange *change, const char *xml);
 #define CHANGE_STALE "the VM's definition has changed meanwhile"

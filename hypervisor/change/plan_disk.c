@@ -22,7 +22,8 @@ static xmlNodePtr named_disk(struct plan *p)
 
 	if (n && tree_is_element(n, "disk"))
 		return n;
-	plan_refuse(p, HV_NOT_FOUND, "VM %s has no disk '%.64s'", p->vm, p->change->device);
+	plan_refuse(p, HV_NOT_FOUND,
+		    "VM %s has no disk " SUBJECT_CUT(64), p->vm, p->change->device);
 	return NULL;
 }
 
@@ -66,8 +67,8 @@ static bool put_on_bus(struct plan *p, xmlNodePtr disk, const char *bus)
 				   "target=%.16s is no free name from %sa to %sz, as bus=%s needs",
 				   wanted, prefix, prefix, bus);
 	return plan_refuse(p, HV_LIMIT,
-			   "VM %s has all disks from %sa to %sz: add more with 'hvcluster vm edit'",
-			   p->vm, prefix, prefix);
+			   "VM %s has all disks from %sa to %sz: add more "
+			   "with " QUOTED_CMD("hvcluster vm edit"), p->vm, prefix, prefix);
 }
 
 static xmlNodePtr new_device(struct plan *p, const char *device, const char *bus)
@@ -138,9 +139,9 @@ static bool set_image(struct plan *p, xmlNodePtr disk, const char *name)
 {
 	if (!*name || strlen(name) > HV_PATH_MAX || strpbrk(name, "/@:") ||
 	    !xmlCheckUTF8(BAD_CAST name))
-		return plan_refuse(p, HV_BAD_INPUT,
-				   "'%.80s' is no image's name: give it without pool or snapshot",
-				   name);
+		return plan_refuse(
+		    p, HV_BAD_INPUT,
+		    SUBJECT_CUT(80) " is no image's name: give it without pool or snapshot", name);
 	return disk_try_volume(disk, p->change->rbd_place, p->change->rbd_source, name,
 			       &p->verdict);
 }
@@ -194,8 +195,8 @@ static bool set_content(struct plan *p)
 
 	if (image && (*image != '/' || strlen(image) > HV_PATH_MAX))
 		return plan_refuse(p, HV_BAD_INPUT,
-				   "'%.80s' is not an absolute path of at most %d bytes", image,
-				   HV_PATH_MAX);
+				   SUBJECT_CUT(80) " is not an absolute path of at most %d bytes",
+					       image, HV_PATH_MAX);
 	message_set(&p->change->new_image, image ? image : "");
 	if (!*p->change->source)
 		return image ||
@@ -223,8 +224,9 @@ bool plan_disk_add(struct plan *p)
 		    "VM %s has no writable disk file to put the new one beside: give file=PATH",
 		    p->vm);
 	if (is_block_device(file))
-		return plan_refuse(p, HV_BAD_INPUT,
-				   "a block device is added with 'hvcluster disk attach'");
+		return plan_refuse(
+		    p, HV_BAD_INPUT,
+		    "a block device is added with " QUOTED_CMD("hvcluster disk attach"));
 	message_set(&p->change->new_file, file);
 	return disk_try_path(disk, file, "qcow2", &p->verdict) && complete_disk(p, disk);
 }
@@ -249,9 +251,10 @@ static bool check_suffix(struct plan *p, const char *format)
 		return true;
 	return plan_refuse(
 	    p, HV_BAD_INPUT,
-	    "%.256s is a %s file, and a disk is qcow2 or raw: convert an image with "
-	    "'hvcluster disk add VM image=FILE' or 'qemu-img convert', and unpack an archive",
-	    p->change->source, suffix);
+	    "%.256s is a %s file, and a disk is qcow2 or raw: convert an image "
+	    "with " QUOTED_CMD("hvcluster disk add VM image=FILE") " or 'qemu-img convert', and "
+								   "unpack an archive",
+			       p->change->source, suffix);
 }
 
 bool plan_disk_attach(struct plan *p)
@@ -294,8 +297,8 @@ bool plan_disk_remove(struct plan *p)
 	} else if (p->change->delete_file) {
 		if (*file != '/' || !disk_is_own(disk))
 			return plan_refuse(p, HV_REFUSED,
-					   "%s is not a file of this VM alone: leave out --delete",
-					   device_key(disk));
+					   "%s is not a file of this VM alone: leave "
+					   "out " OPT("--delete"), device_key(disk));
 		message_set(&p->change->old_file, file);
 	} else if (*device_source(disk)) {
 		plan_note(p, "%s is kept", device_source(disk));

@@ -26,8 +26,10 @@ bool plan_keys(struct plan *p, const char *keys)
 {
 	for (size_t i = 0; i < p->change->n_settings; i++)
 		if (!is_among(p->change->settings[i]->key, keys))
-			return plan_refuse(p, HV_BAD_INPUT, "'%s' has no setting '%.64s', only: %s",
-					   p->change->verb, p->change->settings[i]->key, keys);
+			return plan_refuse(
+			    p, HV_BAD_INPUT,
+			    "'%s' has no setting " SUBJECT_CUT(64) ", only: %s", p->change->verb,
+							       p->change->settings[i]->key, keys);
 	return true;
 }
 
@@ -35,7 +37,8 @@ bool plan_size(struct plan *p, const char *text, uint64_t *ret_bytes)
 {
 	_cleanup_free_ char *why = NULL;
 
-	return hv_parse_size(text, ret_bytes, &why) || plan_refuse(p, HV_BAD_INPUT, "%s", why);
+	return hv_parse_size(text, ret_bytes, &why) ||
+	       plan_refuse(p, HV_BAD_INPUT, ABOUT("%s") "%s", text, why);
 }
 
 bool plan_number(struct plan *p, const char *key, int64_t min, int64_t max, const char *zero,
@@ -48,8 +51,10 @@ bool plan_number(struct plan *p, const char *key, int64_t min, int64_t max, cons
 		return true;
 	if ((!zero || strcmp(text, zero) != 0) && !hv_parse_number(text, min, max, &number))
 		return plan_refuse(
-		    p, HV_BAD_INPUT, "%s is a number from %lld to %lld%s%s, not '%.64s'", key,
-		    (long long)min, (long long)max, zero ? " or " : "", zero ? zero : "", text);
+		    p, HV_BAD_INPUT,
+		    TYPED("%s") " is a number from %lld to %lld%s%s, "
+				"not " SUBJECT_CUT(64), key, (long long)min, (long long)max,
+						   zero ? " or " : "", zero ? zero : "", text);
 	*value = (uint64_t)number;
 	return true;
 }
@@ -66,8 +71,9 @@ bool plan_word(struct plan *p, const char *key, const char *words, const char **
 	const char *text = change_setting(p->change, key);
 
 	if (text && !is_among(text, words))
-		return plan_refuse(p, HV_BAD_INPUT, "%s cannot be '%.64s', only: %s", key, text,
-				   words);
+		return plan_refuse(p, HV_BAD_INPUT,
+				   TYPED("%s") " cannot be " SUBJECT_CUT(64) ", only: %s", key,
+									 text, words);
 	if (text)
 		*value = text;
 	return true;

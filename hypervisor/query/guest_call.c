@@ -38,7 +38,7 @@ enum hv_rc guest_call_begin(struct query *q)
 	     usleep(RETRY_US))
 		if (take_slot(q))
 			return HV_OK;
-	return query_fail(q, HV_BUSY, "the same command later",
+	return query_fail(q, HV_BUSY, SAME_COMMAND " later",
 			  "vm %s: its host still waits for guests to answer earlier requests",
 			  q->head->vm);
 }

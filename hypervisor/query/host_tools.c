@@ -101,12 +101,13 @@ static enum hv_rc read_journal(struct query *q, const Hv__JournalQuery *request,
 enum hv_rc query_journal(struct query *q, const Hv__JournalQuery *request, Hv__JournalLines *reply)
 {
 	if (request->unit[strspn(request->unit, NAME_CHARACTERS ":_.@-")])
-		return query_fail(q, HV_BAD_INPUT, "hvcluster help host log",
-				  "--unit: '%.80s' is no name of a service, such as corosync",
-				  request->unit);
+		return query_fail(
+		    q, HV_BAD_INPUT, "hvcluster help host log",
+		    OPT("--unit") ": " SUBJECT_CUT(80) " is no name of a service, such as corosync",
+						   request->unit);
 	if (*request->before && (!text_starts(request->before, "s=") ||
 				 request->before[strspn(request->before, NAME_CHARACTERS "=;")]))
 		return query_fail(q, HV_BAD_INPUT, "hvcluster help host log",
-				  "--before: that is not the 'next' of a former answer");
+				  OPT("--before") ": that is not the 'next' of a former answer");
 	return read_journal(q, request, reply);
 }

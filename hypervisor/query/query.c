@@ -5,21 +5,27 @@
 #include "hypervisor/guest/text.h"
 
 #include <poll.h>
+#include <string.h>
 
 #define ENVELOPE_BYTES 4096
 
 enum hv_rc query_fail(struct query *q, enum hv_rc rc, const char *hint, const char *fmt, ...)
 {
-	_cleanup_free_ char *raw = NULL, *clean = NULL;
+	_cleanup_free_ char *worded = NULL, *raw = NULL, *flat = NULL, *clean = NULL;
+	_cleanup_free_ char *plain_hint = wording_plain(hint ? hint : "");
 	va_list ap;
 
 	va_start(ap, fmt);
-	raw = hv_xvasprintf(fmt, ap);
+	worded = wording_vformat(fmt, ap);
 	va_end(ap);
-	hv_text_flatten(raw);
-	clean = guest_text(raw, HV_TEXT_MAX); /* libvirt's errors quote the guest's agent */
+	raw = wording_plain(worded);
+	flat = hv_xstrdup(raw);
+	hv_text_flatten(flat);
+	clean = guest_text(flat, HV_TEXT_MAX); /* libvirt's errors quote the guest's agent */
 	message_set(&q->reply->text, clean);
-	message_set(&q->reply->hint, hint ? hint : "");
+	message_set(&q->reply->hint, plain_hint);
+	wording_drop(&q->reply->wording);
+	q->reply->wording = wording_new(strcmp(raw, clean) == 0 ? worded : NULL, hint);
 	return rc;
 }
 

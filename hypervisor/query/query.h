@@ -13,6 +13,7 @@
 #include "proto/message.h"
 #include "proto/query_kind.h"
 #include "proto/rc.h"
+#include "proto/wording.h"
 
 struct query {
 	const Hv__Query *head; /* actor; name, UUID and definition of the VM */

@@ -6,7 +6,7 @@
 
 static enum hv_rc refuse_for_now(struct query *q)
 {
-	return query_fail(q, HV_TRY_AGAIN, "the same command when that has ended",
+	return query_fail(q, HV_TRY_AGAIN, SAME_COMMAND " when that has ended",
 			  "vm %s is changing hosts, stopping, or saving its memory", q->head->vm);
 }
 
@@ -35,9 +35,10 @@ static enum hv_rc find_vnc(struct query *q, xmlNodePtr devices, unsigned *ret)
 		index++;
 	}
 	return query_fail(q, HV_REFUSED,
-			  "add <graphics type='vnc'><listen type='none'/></graphics> with "
-			  "'hvcluster vm edit', then stop and start the VM",
-			  "vm %s has a screen, but no VNC server for it", q->head->vm);
+			  "add <graphics type='vnc'><listen type='none'/></graphics> "
+			  "with " QUOTED_CMD("hvcluster vm edit") ", then stop and start the VM",
+					     "vm %s has a screen, but no VNC server for it",
+					     q->head->vm);
 }
 
 enum hv_rc screen_call_failed(struct query *q)
@@ -62,9 +63,11 @@ enum hv_rc screen_call_check(struct query *q, unsigned *ret_vnc)
 	if (!video || tree_is(video, "model", "type", "none"))
 		return query_fail(
 		    q, HV_REFUSED,
-		    "'hvcluster vm console' for its serial console; or add <video> and "
-		    "<graphics type='vnc'> with 'hvcluster vm edit'",
-		    "vm %s has no screen", q->head->vm);
+		    QUOTED_CMD("hvcluster vm console") " for its serial console" OR_ELSE
+						       "add <video> and <graphics type='vnc'> "
+						       "with " QUOTED_CMD("hvcluster vm edit"),
+									  "vm %s has no screen",
+									  q->head->vm);
 	rc = ret_vnc ? find_vnc(q, devices, ret_vnc) : HV_OK;
 	return rc == HV_OK && has_blocking_job(q->domain) ? refuse_for_now(q) : rc;
 }

@@ -12,7 +12,7 @@ enum hv_rc query_screenshot(struct query *q, const Hv__NoArguments *request _unu
 
 	if (merge_apparmor_under_way(q->domain, q->head->uuid))
 		return query_fail(
-		    q, HV_BUSY, "the same command when the merge has ended",
+		    q, HV_BUSY, SAME_COMMAND " when the merge has ended",
 		    "vm %s: a screenshot would make AppArmor stop the merge of its disk",
 		    q->head->vm);
 	rc = guest_call_begin(q);

@@ -53,8 +53,8 @@ static enum hv_rc find_domain(struct query *q)
 	q->domain = virDomainLookupByUUIDString(libvirt, q->head->uuid);
 	if (q->domain && virDomainIsActive(q->domain) == 1)
 		return HV_OK;
-	return query_fail(q, HV_TRY_AGAIN, "the same command again",
-			  "VM '%s' is starting, stopping or changing hosts", q->head->vm);
+	return query_fail(q, HV_TRY_AGAIN, SAME_COMMAND " again",
+			  "VM " SUBJECT " is starting, stopping or changing hosts", q->head->vm);
 }
 
 static enum hv_rc handle(struct call *c)
@@ -130,7 +130,7 @@ static void start_call(int fd)
 
 	if (atomic_load(&server.calls) <= QUERY_MAX_CALLS && thread_start(serve, c))
 		return;
-	query_fail(&c->query, HV_LIMIT, "the same command later",
+	query_fail(&c->query, HV_LIMIT, SAME_COMMAND " later",
 		   "the host is busy with too many queries");
 	query_reply(&c->query, HV_LIMIT, NULL);
 	call_free(c);

@@ -3,6 +3,7 @@
 
 #include "base/utf8.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "proto/wording.h"
 
 #include <libxml/parser.h>
 #include <libxml/parserInternals.h>
@@ -12,16 +13,19 @@
 
 bool domain_doc_refuse(struct verdict *v, enum hv_rc rc, const char *fmt, ...)
 {
-	char text[HV_TEXT_MAX + 1];
+	_cleanup_free_ char *worded = NULL, *text = NULL;
 	va_list ap;
 
 	if (v->rc != HV_OK)
 		return false;
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
+	worded = wording_vformat(fmt, ap);
 	va_end(ap);
+	text = wording_plain(worded);
 	v->rc = rc;
 	v->why = utf8_line(text, HV_TEXT_MAX - 1); /* the message quotes the input */
+	if (v->worded && strcmp(v->why, text) == 0)
+		*v->worded = steal_ptr(worded);
 	return false;
 }
 

@@ -16,6 +16,7 @@
 struct verdict {
 	enum hv_rc rc;
 	char *why;
+	char **worded; /* takes `why` with its marks (proto/wording.h); may be NULL */
 };
 /*
  * Always returns false, so that a check can end with `return bad(...)`. The first reason is kept.

@@ -26,7 +26,7 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 
 	if (!setting_known(cmd->key))
 		return answer_no(HV_NOT_FOUND, "hvcluster settings list",
-				 "there is no setting '%s'", cmd->key);
+				 "there is no setting " SUBJECT, cmd->key);
 	if (c->feature < setting_level(cmd->key))
 		return answer_closed(setting_level(cmd->key), cmd->key);
 	a = admission_check_setting(c, cmd);
@@ -38,7 +38,8 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 	old = hv_xstrdup(cluster_setting(c, cmd->key));
 	if (setting_set(c, cmd->key, cmd->value, &why) != HV_OK)
 		return answer_no(HV_BAD_INPUT, "hvcluster settings list",
-				 "%s: '%s' is not a valid value: %s", cmd->key, cmd->value, why);
+				 TYPED("%s") ": " SUBJECT " is not a valid value: %s", cmd->key,
+				       cmd->value, why);
 	journal(c, SEV_NOTICE, "setting", cmd->key, old, cluster_setting(c, cmd->key), cause);
 	apart_reschedule(c);
 	c->freed = true;
@@ -197,11 +198,12 @@ void admin_command(struct cluster *c, const Hv__Event *ev)
 		a = answer_disarmed(c);
 	else if (admission_outdated(c, ev->command->judged_at))
 		a = answer_no(
-		    HV_TRY_AGAIN, "the same command again",
+		    HV_TRY_AGAIN, SAME_COMMAND " again",
 		    "other commands took room while this one was checked against 'survive'");
 	else
 		a = admin_carry_out(c, ev->command);
 	action_reply(c->out, ev, a.rc, a.text, a.hint, a.op);
+	c->out->items[c->out->count - 1].wording = a.wording;
 	c->out->items[c->out->count - 1].no_change =
 	    a.rc != HV_OK || command_made_no_change(c, ev->command, first_line, former_hash);
 }

@@ -28,8 +28,9 @@ struct answer admin_node_shutdown(struct cluster *c, const char *actor, const Hv
 		return answer_ok(0);
 	}
 	if (!node_is_member(n))
-		return answer_no(HV_REFUSED, "hvcluster host list", "host '%s' is %s already",
-				 n->name, node_state_name(n->state));
+		return answer_no(HV_REFUSED, "hvcluster host list",
+				 "host " SUBJECT " is %s already", n->name,
+				 node_state_name(n->state));
 	if (cmd->now && gate_open(c, GATE_SITE))
 		op = node_shutdown_now(c, n, cmd->reboot, actor);
 	else if (n->leaving == to && n->leaving_op)
@@ -50,8 +51,8 @@ struct answer admin_node_fence(struct cluster *c, const char *actor, const Hv__N
 	if (!n)
 		return answer_no_node(cmd->node);
 	if (n->state == NODE_OFFLINE)
-		return answer_no(HV_REFUSED, "hvcluster host list", "host '%s' is off already",
-				 n->name);
+		return answer_no(HV_REFUSED, "hvcluster host list",
+				 "host " SUBJECT " is off already", n->name);
 	if (!is_armed(c))
 		return answer_disarmed(c);
 	if (node_is_spared(n) && !fence_trusts_any(n)) {
@@ -61,18 +62,18 @@ struct answer admin_node_fence(struct cluster *c, const char *actor, const Hv__N
 	}
 	if (n->n_devices == 0) {
 		snprintf(hint, sizeof(hint), "hvcluster fence add %s", n->name);
-		return answer_no(HV_REFUSED, hint, "host '%s' has no fence device", n->name);
+		return answer_no(HV_REFUSED, hint, "host " SUBJECT " has no fence device", n->name);
 	}
 	if (!fence_trusts_any(n)) {
 		snprintf(hint, sizeof(hint), "hvcluster fence test %s", n->name);
 		return answer_no(HV_REFUSED, hint,
-				 "no fence device of host '%s' has reported it as on: the devices "
-				 "may belong to another host",
+				 "no fence device of host " SUBJECT
+				 " has reported it as on: the devices may belong to another host",
 				 n->name);
 	}
 	if (!node_want_fence(c, n, WHY(FENCE_ASKED, .subject = n->name, .text = actor)))
 		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "no other member could fence host '%s'", n->name);
+				 "no other member could fence host " SUBJECT, n->name);
 	n->fence_forced = true;
 	if (node_is_awaited(n))
 		n->deadline_us = 0;
@@ -88,7 +89,7 @@ struct answer admin_node_release(struct cluster *c, const char *actor, const Hv_
 		return answer_no_node(cmd->node);
 	if (!n->quarantined)
 		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "host '%s' is not in quarantine", n->name);
+				 "host " SUBJECT " is not in quarantine", n->name);
 	fence_window_release(c, n, WHY(ADMIN, .subject = actor));
 	return answer_ok(0);
 }
@@ -98,10 +99,12 @@ struct answer admin_arm(struct cluster *c, const char *actor, const Hv__Arm *cmd
 	const struct node *former = cmd->disarm ? NULL : upgrade_left_out(c);
 
 	if (former)
-		return answer_no(HV_REFUSED, "on that host: hvcluster upgrade restart",
-				 "%s has not been upgraded, and would be fenced: upgrade it first, "
-				 "or confirm that it is off ('hvcluster fence confirm %s')",
-				 former->name, former->name);
+		return answer_no(HV_REFUSED, "on that host: " CMD("hvcluster upgrade restart"),
+						 "%s has not been upgraded, and would be "
+						 "fenced: upgrade it first, or confirm "
+						 "that it is off "
+						 "(" QUOTED_CMD("hvcluster fence confirm %s") ")",
+								former->name, former->name);
 	if (cmd->disarm)
 		arm_disarm(c, cmd->ignore, actor);
 	else

@@ -15,13 +15,14 @@ static struct answer check_other(const Hv__DeviceAdd *cmd, const struct named_de
 {
 	if (other->kind == stock_kind_of_device(cmd->name))
 		return answer_no(HV_EXISTS, "another name",
-				 "this name has the same checksum as '%s'", other->name);
+				 "this name has the same checksum as " SUBJECT, other->name);
 	for (size_t i = 0; i < cmd->n_places; i++)
 		EACH_TAG (its, named_device_addresses(other, cmd->places[i]->node))
 			EACH_TAG (own, cmd->places[i]->addresses)
 				if (device_addresses_meet(own, its))
 					return answer_no(HV_EXISTS, ALL_DEVICES,
-							 "%s on %s belongs to device '%s' already",
+							 "%s on %s belongs to device " SUBJECT
+							 " already",
 							 its, cmd->places[i]->node, other->name);
 	return answer_ok(0);
 }
@@ -38,10 +39,10 @@ static struct answer check_users(const Hv__DeviceAdd *cmd, const struct node *n)
 
 		left -= device_wished(vm->devices, cmd->name);
 		if (left < 0)
-			return answer_no(
-			    HV_REFUSED, "stop or migrate that VM first",
-			    "%s would keep too few units of device '%s' for its VMs, such as '%s'",
-			    n->name, cmd->name, vm->name);
+			return answer_no(HV_REFUSED, "stop or migrate that VM first",
+					 "%s would keep too few units of device " SUBJECT
+					 " for its VMs, such as " SUBJECT,
+					 n->name, cmd->name, vm->name);
 	}
 	return answer_ok(0);
 }
@@ -56,7 +57,7 @@ static struct answer check_add(const struct cluster *c, const Hv__DeviceAdd *cmd
 		return answer_no(HV_BAD_INPUT, "hvcluster help device add", "%s", fault);
 	if (old && !cmd->replaces)
 		return answer_no(HV_EXISTS, "hvcluster help device set",
-				 "there is a device '%s' already", cmd->name);
+				 "there is a device " SUBJECT " already", cmd->name);
 	if (!old && c->n_devices >= NAMED_DEVICES_MAX)
 		return answer_no(HV_LIMIT, ALL_DEVICES,
 				 "the cluster has the maximum of %d named devices",
@@ -106,9 +107,10 @@ struct answer admin_device_remove(struct cluster *c, const char *actor, const Hv
 	if (!d)
 		return answer_no_named_device(cmd->name);
 	if (user)
-		return answer_no(HV_REFUSED, "'hvcluster vm set VM devices=none' first",
-				 "VMs still ask for device '%s', such as '%s'", d->name,
-				 user->name);
+		return answer_no(
+		    HV_REFUSED, QUOTED_CMD("hvcluster vm set VM devices=none") " first",
+					   "VMs still ask for device " SUBJECT ", such as " SUBJECT,
+					   d->name, user->name);
 	journal_why(c, SEV_NOTICE, "device", d->name, "", "removed", WHY(ADMIN, .subject = actor));
 	remove_device(c, d);
 	return answer_ok(0);

@@ -34,10 +34,10 @@ static struct answer check_other(const struct cluster *c, const Hv__NetworkAdd *
 
 	if (strcmp(other->bridge, bridge) == 0)
 		return answer_no(HV_EXISTS, cmd->vlan ? "another name" : ALL_NETWORKS,
-				 "bridge %s is network '%s' already", bridge, other->name);
+				 "bridge %s is network " SUBJECT " already", bridge, other->name);
 	/* One word would mean two bridges in --net. */
 	if (strcmp(other->bridge, cmd->name) == 0)
-		return answer_no(HV_EXISTS, "another name", "%s is the bridge of network '%s'",
+		return answer_no(HV_EXISTS, "another name", "%s is the bridge of network " SUBJECT,
 				 cmd->name, other->name);
 	if (strcmp(other->name, bridge) == 0)
 		return answer_no(HV_EXISTS, ALL_NETWORKS, "%s is the name of another network",
@@ -48,7 +48,7 @@ static struct answer check_other(const struct cluster *c, const Hv__NetworkAdd *
 	for (size_t i = 0; i < c->n_nodes; i++)
 		if (share_uplink_on(cmd, its, c->nodes[i]->name))
 			return answer_no(HV_EXISTS, ALL_NETWORKS,
-					 "VLAN %u on %s is network '%s' already", cmd->vlan,
+					 "VLAN %u on %s is network " SUBJECT " already", cmd->vlan,
 					 network_uplink_on(cmd, c->nodes[i]->name), other->name);
 	return answer_ok(0);
 }
@@ -75,8 +75,10 @@ static struct answer check_add(const struct cluster *c, const Hv__NetworkAdd *cm
 		return answer_no_project(cmd->project);
 	/* Running VMs would be on another network at once. */
 	if (old && !is_same(old, cmd, bridge))
-		return answer_no(HV_EXISTS, "another name; or 'hvcluster network remove' first",
-				 "there is a network '%s' already: %s", old->name, is);
+		return answer_no(HV_EXISTS, "another "
+					    "name" OR_ELSE QUOTED_CMD("hvcluster network remove") " first",
+						"there is a network " SUBJECT " already: %s",
+						old->name, is);
 	if (!old && c->n_networks >= NETWORKS_MAX)
 		return answer_no(HV_LIMIT, ALL_NETWORKS,
 				 "the cluster has the maximum of %u networks", NETWORKS_MAX);
@@ -89,8 +91,9 @@ static struct answer check_add(const struct cluster *c, const Hv__NetworkAdd *cm
 struct answer admin_network_add(struct cluster *c, const char *actor, const Hv__NetworkAdd *cmd)
 {
 	const char *fault = network_add_fault(cmd);
-	struct answer a = fault ? answer_no(HV_BAD_INPUT, "hvcluster help network add", "%s", fault)
-				: check_add(c, cmd);
+	struct answer a =
+	    fault ? answer_no(HV_BAD_INPUT, "hvcluster help network add", AS_WORDED, fault)
+		  : check_add(c, cmd);
 	bool exists = cluster_network(c, cmd->name);
 	_cleanup_free_ char *is = NULL;
 
@@ -110,7 +113,7 @@ struct answer admin_network_remove(struct cluster *c, const char *actor,
 	_cleanup_free_ char *was = NULL;
 
 	if (!net)
-		return answer_no(HV_NOT_FOUND, ALL_NETWORKS, "there is no network '%s'",
+		return answer_no(HV_NOT_FOUND, ALL_NETWORKS, "there is no network " SUBJECT,
 				 hv_name_valid(cmd->name) ? cmd->name : "?");
 	was = description(net);
 	journal_why(c, SEV_NOTICE, "network", net->name, was, "removed",

@@ -30,8 +30,8 @@ static struct answer refuse_lost(const struct node *n)
 
 	snprintf(hint, sizeof(hint), "hvcluster fence confirm %s", n->name);
 	return answer_no(HV_REFUSED, hint,
-			 "host '%s' is %s: its VMs are recovered when it is proven off", n->name,
-			 node_state_name(n->state));
+			 "host " SUBJECT " is %s: its VMs are recovered when it is proven off",
+			 n->name, node_state_name(n->state));
 }
 
 struct answer admin_node_drain(struct cluster *c, const char *actor, const Hv__NodeDrain *cmd)
@@ -62,9 +62,9 @@ struct answer admin_node_resume(struct cluster *c, const char *actor, const Hv__
 	if (!n)
 		return answer_no_node(cmd->node);
 	if (n->in_transit && n->admin != NODE_ACTIVE)
-		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "host '%s' is leaving the cluster, and has no vote any more",
-				 n->name);
+		return answer_no(
+		    HV_REFUSED, "hvcluster host list",
+		    "host " SUBJECT " is leaving the cluster, and has no vote any more", n->name);
 	if (n->going && node_is_member(n))
 		return answer_going(n);
 	a = roll_resume_asked(c, n);
@@ -137,18 +137,20 @@ static struct answer device_fits(struct cluster *c, const char *name, const char
 		return answer_no_node(name);
 	if (!cmd->change && device_find(n, cmd->device, &at))
 		return answer_no(HV_EXISTS, "hvcluster fence list",
-				 "host '%s' has a fence device '%s' already", n->name, cmd->device);
+				 "host " SUBJECT " has a fence device " SUBJECT " already", n->name,
+				 cmd->device);
 	if (!cmd->change && n->n_devices == HV_MAX_FENCE_DEVICES)
 		return answer_no(HV_LIMIT, "hvcluster fence list",
-				 "host '%s' has the maximum of %u fence devices", n->name,
+				 "host " SUBJECT " has the maximum of %u fence devices", n->name,
 				 HV_MAX_FENCE_DEVICES);
 	taken = fence_address_taken(c, n, cmd, plug, &owner);
 	if (taken) {
 		snprintf(hint, sizeof(hint), "hvcluster fence remove %s %s", owner->name,
 			 taken->name);
 		return answer_no(HV_EXISTS, hint,
-				 "fence device '%s' of host '%s' has the same address and outlet, "
-				 "and cannot fence '%s', too",
+				 "fence device " SUBJECT " of host " SUBJECT
+				 " has the same address and outlet, and cannot fence " SUBJECT
+				 ", too",
 				 taken->name, owner->name, n->name);
 	}
 	return answer_ok(0);
@@ -196,7 +198,7 @@ static struct answer map_fits(struct cluster *c, const Hv__FenceAdd *cmd)
 	if (has_option(cmd, PLUG_OPTION) || has_option(cmd, "port"))
 		return answer_no(
 		    HV_BAD_INPUT, "leave the option out",
-		    "--map names each host's outlet already: leave the option 'plug' out");
+		    OPT("--map") " names each host's outlet already: leave the option 'plug' out");
 	for (size_t i = 0; i < cmd->n_map; i++) {
 		struct answer a = device_fits(c, cmd->map[i]->key, cmd->map[i]->value, cmd);
 
@@ -205,13 +207,14 @@ static struct answer map_fits(struct cluster *c, const Hv__FenceAdd *cmd)
 		for (size_t k = 0; k < i; k++) {
 			if (strcmp(cmd->map[k]->key, cmd->map[i]->key) == 0)
 				return answer_no(HV_BAD_INPUT, NULL,
-						 "host '%s' is twice in the map", cmd->map[i]->key);
+						 "host " SUBJECT " is twice in the map",
+						 cmd->map[i]->key);
 			if (strcmp(cmd->map[k]->value, cmd->map[i]->value) == 0 &&
 			    gate_open(c, GATE_FENCE_TRUST))
-				return answer_no(
-				    HV_BAD_INPUT, NULL,
-				    "hosts '%s' and '%s' have the same outlet in the map",
-				    cmd->map[k]->key, cmd->map[i]->key);
+				return answer_no(HV_BAD_INPUT, NULL,
+						 "hosts " SUBJECT " and " SUBJECT
+						 " have the same outlet in the map",
+						 cmd->map[k]->key, cmd->map[i]->key);
 		}
 	}
 	return answer_ok(0);
@@ -227,10 +230,11 @@ static struct answer find_idle_device(struct cluster *c, const char *node, const
 		return answer_no_node(node);
 	if (!device_find(n, device, ret_at))
 		return answer_no(HV_NOT_FOUND, "hvcluster fence list",
-				 "host '%s' has no fence device of that name", n->name);
+				 "host " SUBJECT " has no fence device of that name", n->name);
 	if (n->fence_op && strcmp(op_get(c, n->fence_op)->device, device) == 0)
-		return answer_no(HV_BUSY, "hvcluster status", "the device '%s' is fencing '%s' now",
-				 device, n->name);
+		return answer_no(HV_BUSY, "hvcluster status",
+				 "the device " SUBJECT " is fencing " SUBJECT " now", device,
+				 n->name);
 	*ret_node = n;
 	return answer_ok(0);
 }
@@ -367,10 +371,10 @@ struct answer admin_fence_test(struct cluster *c, const char *actor, const Hv__F
 		return answer_no_node(cmd->node);
 	if (n->n_devices == 0)
 		return answer_no(HV_NOT_FOUND, "hvcluster fence add",
-				 "host '%s' has no fence device", n->name);
+				 "host " SUBJECT " has no fence device", n->name);
 	if (*cmd->device && !device_find(n, cmd->device, &at))
 		return answer_no(HV_NOT_FOUND, "hvcluster fence list",
-				 "host '%s' has no fence device of that name", n->name);
+				 "host " SUBJECT " has no fence device of that name", n->name);
 	op = fence_test_begin(c, n, n->devices[at]);
 	if (!op)
 		return answer_no(HV_TRY_AGAIN, "hvcluster status",
@@ -387,16 +391,18 @@ struct answer admin_fence_confirm(struct cluster *c, const char *actor, const Hv
 		return answer_no_node(cmd->node);
 	if (node_is_member(n))
 		return answer_no(HV_REFUSED, drain,
-				 "host '%s' is a member of the cluster: it is not off", n->name);
+				 "host " SUBJECT " is a member of the cluster: it is not off",
+				 n->name);
 	if (node_is_spared(n))
 		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "host '%s' is apart: it is not off", n->name);
+				 "host " SUBJECT " is apart: it is not off", n->name);
 	if (n->state == NODE_MANAGER_DOWN)
 		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "corosync still sees host '%s': it is not off", n->name);
+				 "corosync still sees host " SUBJECT ": it is not off", n->name);
 	if (cmd->member || (cmd->incarnation && cmd->incarnation != n->incarnation))
 		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "host '%s' was a member when this command was given: look again",
+				 "host " SUBJECT
+				 " was a member when this command was given: look again",
 				 n->name);
 	if (n->state != NODE_OFFLINE || n->barrier || n->frozen ||
 	    (gate_open(c, GATE_WHEREABOUTS) && whereabouts_doubtful(n)))

@@ -45,8 +45,8 @@ static struct answer fill_vms(struct cluster *c, struct rule *r, const Hv__RuleA
 			return answer_no_vm(cmd->vms[i]);
 		for (size_t k = 0; k < i; k++)
 			if (strcmp(r->vms[k], vm->uuid) == 0)
-				return answer_no(HV_BAD_INPUT, NULL, "VM '%s' is named twice",
-						 vm->name);
+				return answer_no(HV_BAD_INPUT, NULL,
+						 "VM " SUBJECT " is named twice", vm->name);
 		r->vms[r->n_vms++] = hv_xstrdup(vm->uuid);
 	}
 	return answer_ok(0);
@@ -85,8 +85,8 @@ static struct answer fill_nodes(struct cluster *c, struct rule *r, const Hv__Rul
 			return answer_no_node(cmd->nodes[i]->node);
 		for (size_t k = 0; k < i; k++)
 			if (r->nodes[k].node == n->id)
-				return answer_no(HV_BAD_INPUT, NULL, "host '%s' is named twice",
-						 n->name);
+				return answer_no(HV_BAD_INPUT, NULL,
+						 "host " SUBJECT " is named twice", n->name);
 		r->nodes[r->n_nodes++] = (struct rule_node){n->id, cmd->nodes[i]->priority};
 	}
 	return answer_ok(0);
@@ -98,11 +98,14 @@ static struct answer fill_readiness(const struct cluster *c, struct rule *r, con
 	if (!gate_open(c, GATE_READINESS) || (!cmd->agent && !cmd->delay_s && !cmd->limit_s))
 		return answer_ok(0);
 	if (cmd->kind != HV__RULE_KIND__RULE_AFTER)
-		return answer_no(HV_BAD_INPUT, RULE_HELP,
-				 "only a rule of kind 'after' takes --agent, --delay and --limit");
+		return answer_no(
+		    HV_BAD_INPUT, RULE_HELP,
+		    "only a rule of kind 'after' "
+		    "takes " OPT("--agent") ", " OPT("--delay") " and " OPT("--limit"));
 	if (!cmd->agent && !cmd->delay_s)
 		return answer_no(HV_BAD_INPUT, RULE_HELP,
-				 "--limit needs something to wait for: --agent or --delay");
+				 OPT("--limit") " needs something to wait "
+						"for: " OPT("--agent") " or " OPT("--delay"));
 	if (cmd->delay_s > READINESS_MAX_S || cmd->limit_s > READINESS_MAX_S + READINESS_LIMIT_S)
 		return answer_no(HV_BAD_INPUT, RULE_HELP, "a rule waits for 12 hours at most");
 	if (cmd->limit_s && cmd->limit_s < cmd->delay_s + cmd->agent)
@@ -178,7 +181,7 @@ struct answer admin_rule_remove(struct cluster *c, const char *actor, const Hv__
 	if (!r && !hv_name_valid(cmd->name))
 		return answer_no(HV_NOT_FOUND, ALL_RULES, "there is no rule of that name");
 	if (!r)
-		return answer_no(HV_NOT_FOUND, ALL_RULES, "there is no rule '%s'", cmd->name);
+		return answer_no(HV_NOT_FOUND, ALL_RULES, "there is no rule " SUBJECT, cmd->name);
 	journal_why(c, SEV_NOTICE, "rule", r->name, rule_kind_name(r->kind), "removed",
 		    WHY(ADMIN, .subject = actor));
 	moves_forget(c, r);

@@ -4,16 +4,21 @@
 #define HV_RESOURCE_CONTROLLER_ANSWER_H
 
 #include "resource/state/cluster_priv.h"
+#include "proto/wording.h"
 
 /* The result of a command's handler, which owns the texts. */
 struct answer {
 	enum hv_rc rc;
 	char *text, *hint;
 	hv_op_id op;
+	Hv__Wording *wording; /* of both; may be NULL */
 };
 
 struct answer answer_ok(hv_op_id op);
+/* `hint` and `fmt` may be worded (proto/wording.h). The answer's texts are plain. */
 struct answer answer_no(enum hv_rc rc, const char *hint, const char *fmt, ...) _printf_(3, 4);
+/* Frees the hint and the wording. The text often has another owner by then. */
+void answer_drop_hint(struct answer *a);
 struct answer answer_no_vm(const char *name);
 struct answer answer_no_node(const char *name);
 struct answer answer_no_project(const char *name);

@@ -60,8 +60,10 @@ static bool holds(const struct cluster *c, const struct vm *vm, enum vm_conditio
 
 static struct answer refuse_second_replica(const struct conflict *k)
 {
-	return answer_no(HV_EXISTS, "hvcluster replica set, or hvcluster replica remove",
-			 "VM '%s' has a replica already, and can have only one", k->vm->name);
+	return answer_no(HV_EXISTS, CMD("hvcluster replica set") COMMA_OR CMD("hvcluster replica remove"),
+					"VM " SUBJECT
+					" has a replica already, and can have only one",
+					k->vm->name);
 }
 
 static struct answer refuse_failover(const struct conflict *k)
@@ -89,7 +91,7 @@ static struct answer refuse_host_copy(const struct conflict *k)
 
 	if (k->effects & DOES(COPY))
 		return refuse_second_replica(k);
-	return answer_no(HV_REFUSED, hint, "VM '%s' has a replica on %s, so %s", k->vm->name,
+	return answer_no(HV_REFUSED, hint, "VM " SUBJECT " has a replica on %s, so %s", k->vm->name,
 			 node_name(k->c, k->vm->copy->host), consequence_of_copy(k->effects));
 }
 
@@ -98,13 +100,14 @@ static struct answer refuse_leftovers(const struct conflict *k)
 {
 	const struct copy_holder *h = k->vm->copy->holders;
 
-	return answer_no(
-	    HV_REFUSED,
-	    copy_has_old_disks(h) && node_is_member(cluster_node(k->c, h->node))
-		? "hvcluster replica discard VM --wait"
-		: "wait for that host, or 'hvcluster host remove' if it is gone for good",
-	    "%s still has old disks or a replica of VM '%s', so %s", node_name(k->c, h->node),
-	    k->vm->name, consequence_of_copy(k->effects));
+	return answer_no(HV_REFUSED,
+			 copy_has_old_disks(h) && node_is_member(cluster_node(k->c, h->node))
+			     ? "hvcluster replica discard VM --wait"
+			     : "wait for that host, or " QUOTED_CMD("hvcluster host remove") " if "
+							    "it is gone for good",
+				   "%s still has old disks or a replica of VM " SUBJECT ", so %s",
+				   node_name(k->c, h->node), k->vm->name,
+				   consequence_of_copy(k->effects));
 }
 
 /* A VM that is not managed could not be stopped when the other site takes it over. */
@@ -113,30 +116,31 @@ static struct answer refuse_role(const struct conflict *k)
 	const struct vm *vm = k->vm;
 	_cleanup_free_ char *remove = hv_xasprintf("hvcluster replica remove %s", vm->name);
 	_cleanup_free_ char *set =
-	    hv_xasprintf("hvcluster replica set %s, or %s", vm->name, remove);
+	    hv_xasprintf(CMD("hvcluster replica set %s") COMMA_OR CMD("%s"), vm->name, remove);
 
 	if (k->effects & DOES(COPY))
 		return refuse_second_replica(k);
 	if ((k->effects & DOES(REPLICATE)) && !vm_is_replica_copy(vm))
-		return answer_no(HV_EXISTS, set, "VM '%s' is replicated with site %s already",
-				 vm->name, vm->replica->site);
+		return answer_no(HV_EXISTS, set,
+				 "VM " SUBJECT " is replicated with site %s already", vm->name,
+				 vm->replica->site);
 	if ((k->effects & REMOVES) || k->effects == DOES(UNMANAGE) ||
 	    role_may_run(vm->replica->role))
-		return answer_no(HV_REFUSED, remove, "VM '%s' is replicated with site %s", vm->name,
-				 vm->replica->site);
+		return answer_no(HV_REFUSED, remove, "VM " SUBJECT " is replicated with site %s",
+				 vm->name, vm->replica->site);
 	return answer_replica_role(k->c, vm);
 }
 
 static struct answer refuse_partial(const struct conflict *k)
 {
 	return answer_no(HV_REFUSED, "hvcluster replica list",
-			 "the first sync of VM '%s' is not complete yet", k->vm->name);
+			 "the first sync of VM " SUBJECT " is not complete yet", k->vm->name);
 }
 
 static struct answer refuse_kept(const struct conflict *k)
 {
-	return answer_no(HV_TRY_AGAIN, "the same command again",
-			 "%s has not closed the files of VM '%s' yet",
+	return answer_no(HV_TRY_AGAIN, SAME_COMMAND " again",
+			 "%s has not closed the files of VM " SUBJECT " yet",
 			 node_name(k->c, k->vm->replica->keeper), k->vm->name);
 }
 
@@ -145,7 +149,7 @@ static struct answer refuse_test(const struct conflict *k)
 	return answer_no(HV_REFUSED,
 			 k->effects & DOES(TEMPLATE) ? "make a clone of it the template"
 						     : "hvcluster replica list",
-			 "VM '%s' is a test failover, and is thrown away", k->vm->name);
+			 "VM " SUBJECT " is a test failover, and is thrown away", k->vm->name);
 }
 
 static struct answer refuse_held(const struct conflict *k)
@@ -155,11 +159,13 @@ static struct answer refuse_held(const struct conflict *k)
 
 static struct answer refuse_saved(const struct conflict *k)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "hvcluster vm start %s, or hvcluster vm discard %s", k->vm->name, k->vm->name);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf(CMD("hvcluster vm start %s") COMMA_OR CMD("hvcluster vm discard %s"),
+								   k->vm->name, k->vm->name);
 
 	return answer_no(HV_REFUSED, hint,
-			 "VM '%s' is saved: its memory fits only its present hardware and disks",
+			 "VM " SUBJECT
+			 " is saved: its memory fits only its present hardware and disks",
 			 k->vm->name);
 }
 
@@ -170,14 +176,13 @@ static struct answer refuse_doubt(const struct conflict *k)
 
 static struct answer refuse_template(const struct conflict *k)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "hvcluster vm clone %s NAME, or hvcluster vm untemplate %s", k->vm->name, k->vm->name);
+	_cleanup_free_ char *hint = hv_xasprintf(CMD("hvcluster vm clone %s NAME") COMMA_OR CMD("hvcluster vm untemplate %s"), k->vm->name, k->vm->name);
 	const char *so = k->effects & (DOES(START) | DOES(START_ON))   ? "it cannot be started"
 			 : k->effects & (DOES(REPLICATE) | DOES(COPY)) ? "it is not replicated"
 			 : k->effects & DOES(UNMANAGE)		       ? "it stays managed"
 								       : "its disks cannot change";
 
-	return answer_no(HV_REFUSED, hint, "VM '%s' is a template, so %s", k->vm->name, so);
+	return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is a template, so %s", k->vm->name, so);
 }
 
 /* Also a second clone: the merge of a live clone would change the files that the other one reads. */
@@ -188,15 +193,15 @@ static struct answer refuse_cloned(const struct conflict *k)
 
 	hv_assert(clone);
 	hint = hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)clone->task->op);
-	return answer_no(HV_BUSY, hint, "VM '%s' is busy: it is being cloned to '%s'", k->vm->name,
-			 clone->name);
+	return answer_no(HV_BUSY, hint, "VM " SUBJECT " is busy: it is being cloned to " SUBJECT,
+			 k->vm->name, clone->name);
 }
 
 static struct answer refuse_half_reverted(const struct conflict *k)
 {
 	_cleanup_free_ char *remedy = rollback_remedy(k->vm);
 
-	return answer_no(HV_REFUSED, remedy, "VM '%s': " HALF_REVERTED_TEXT, k->vm->name);
+	return answer_no(HV_REFUSED, remedy, "VM " SUBJECT ": " HALF_REVERTED_TEXT, k->vm->name);
 }
 
 /* A removed VM's original XML would name a base, which lacks all writes since the first snapshot. */
@@ -205,7 +210,7 @@ static struct answer refuse_snapshots(const struct conflict *k)
 	_cleanup_free_ char *hint =
 	    hv_xasprintf("hvcluster vm snapshot remove %s --all --wait", k->vm->name);
 
-	return answer_no(HV_REFUSED, hint, "VM '%s' has snapshots%s", k->vm->name,
+	return answer_no(HV_REFUSED, hint, "VM " SUBJECT " has snapshots%s", k->vm->name,
 			 k->effects & DOES(COPY) ? ", which a replica on a host would lack" : "");
 }
 

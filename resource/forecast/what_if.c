@@ -150,6 +150,7 @@ static bool apply(struct inquiry *in, const Hv__Event *ev)
 		in->w->rc = a->rc;
 		in->w->refusal = steal_ptr(a->text);
 		in->w->hint = steal_ptr(a->hint);
+		in->w->wording = steal_ptr(a->wording);
 		return false;
 	}
 	rehearsal_finish(&in->r);
@@ -401,5 +402,6 @@ void what_if_free(struct what_if *w)
 	free(w->vms);
 	free(w->refusal);
 	free(w->hint);
+	wording_drop(&w->wording);
 	free(w);
 }

@@ -11,6 +11,7 @@
 
 #include "proto/control.pb-c.h"
 #include "resource/brain.h"
+#include "proto/wording.h"
 
 /* The parts that are given happen in this order, each when the former has settled. */
 struct what_if_question {
@@ -56,6 +57,7 @@ struct what_if_fence {
 struct what_if {
 	enum hv_rc rc; /* of a command that is refused; nothing else is filled in then */
 	char *refusal, *hint;
+	Hv__Wording *wording; /* of both; may be NULL */
 	bool quorum_lost;
 	struct what_if_fence *fences; /* not those hosts on which nothing depends */
 	size_t n_fences;

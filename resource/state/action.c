@@ -11,6 +11,7 @@ void action_list_clear(struct action_list *l)
 	for (size_t i = 0; i < l->count; i++) {
 		free(l->items[i].text);
 		free(l->items[i].hint);
+		wording_drop(&l->items[i].wording);
 	}
 	l->count = 0;
 }

@@ -4,6 +4,7 @@
 #define HV_RESOURCE_STATE_ACTION_H
 
 #include "resource/state/cluster.h"
+#include "proto/wording.h"
 
 enum action_kind {
 	ACTION_REPLY =
@@ -21,6 +22,7 @@ struct action {
 	uint64_t incarnation, request;
 	enum hv_rc rc;
 	char *text, *hint;		  /* owned by the list; may be NULL */
+	Hv__Wording *wording;		  /* of both, and owned like them */
 	bool no_change;			  /* REPLY: the cluster was as requested already */
 	Hv__LunAnswer__Result lun_result; /* REPLY to a LunAsked */
 };

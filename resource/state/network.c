@@ -6,6 +6,7 @@
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
 #include "resource/state/state_fields.h"
+#include "proto/wording.h"
 
 /* clang-format off */
 #define OF struct host_uplink
@@ -107,19 +108,22 @@ static bool interface_valid(const char *name)
 static const char *uplinks_fault(const Hv__NetworkAdd *add)
 {
 	if (!*add->uplink && !add->n_host_uplinks)
-		return "a VLAN needs --uplink: the adapter or bond that carries it, such as eno1";
+		return "a VLAN needs " OPT("--uplink") ": the adapter or bond that carries it, "
+						       "such as eno1";
 	if (*add->uplink && !interface_valid(add->uplink))
-		return "an uplink is the name of an interface: " INTERFACE_RULE;
+		return ABOUT("--uplink") "an uplink is the name of an interface: " INTERFACE_RULE;
 	for (size_t i = 0; i < add->n_host_uplinks; i++) {
 		const Hv__HostUplink *own = add->host_uplinks[i];
 
 		if (!hv_name_valid(own->node) || !interface_valid(own->uplink))
-			return "a host's uplink is given as HOST=INTERFACE, such as host3=enp5s0";
+			return ABOUT("--uplink") "a host's uplink is given as HOST=INTERFACE, such "
+						 "as host3=enp5s0";
 		if (!network_is_for(add, own->node))
-			return "--uplink names a host that --hosts leaves out";
+			return OPT("--uplink") " names a host that " OPT("--hosts") " leaves out";
 		for (size_t k = 0; k < i; k++)
 			if (strcmp(own->node, add->host_uplinks[k]->node) == 0)
-				return "a host has two uplinks: join them in a bond, and give that";
+				return ABOUT("--uplink") "a host has two uplinks: join them in a "
+							 "bond, and give that";
 	}
 	return NULL;
 }
@@ -127,37 +131,45 @@ static const char *uplinks_fault(const Hv__NetworkAdd *add)
 static const char *private_fault(const Hv__NetworkAdd *add)
 {
 	if (add->vlan || *add->uplink || add->n_host_uplinks || add->n_hosts)
-		return "a private network is on all hosts, and takes no --vlan, --uplink or "
-		       "--hosts";
+		return "a private network is on all hosts, and takes "
+		       "no " OPT("--vlan") ", " OPT("--uplink") " or " OPT("--hosts");
 	if (*add->bridge && !network_bridge_is_private(add->bridge))
-		return "with --private, --bridge is that of a former private "
-		       "network: " PRIVATE_BRIDGE_PREFIX " and 12 hex digits";
+		return "with " OPT("--private") ", " OPT("--bridge") " is that of a former private "
+				"network: " PRIVATE_BRIDGE_PREFIX " and 12 hex digits";
 	if (add->mtu && (add->mtu < PRIVATE_MTU_MIN || add->mtu > PRIVATE_MTU_MAX))
-		return "a private network's MTU is from 1280 to 9000";
+		return ABOUT("--mtu") "a private network's MTU is from 1280 to 9000";
 	return NULL;
 }
 
 const char *network_add_fault(const Hv__NetworkAdd *add)
 {
 	if (!hv_name_valid(add->name))
-		return "a network's name has letters, digits, '.', '_' and '-', at most 63";
+		return ABOUT("NAME") "a network's name has letters, digits, '.', '_' and '-', at "
+				     "most 63";
 	if (strcmp(add->name, "none") == 0)
-		return "a network cannot be called none, because '--net none' means no network";
+		return ABOUT("NAME") "a network cannot be called none, because '--net none' means "
+				     "no network";
 	if (add->is_private)
 		return private_fault(add);
 	if (*add->project || add->mtu)
-		return "--project and --mtu are only for a network with --private";
+		return OPT("--project") " and " OPT("--mtu") " are only for a network "
+							     "with " OPT("--private");
 	if (add->n_hosts > HV_MAX_NODES || add->n_host_uplinks > HV_MAX_NODES)
 		return "more hosts are named than a cluster can have";
 	for (size_t i = 0; i < add->n_hosts; i++)
 		if (!hv_name_valid(add->hosts[i]) || texts_have(add->hosts, i, add->hosts[i]))
-			return "--hosts takes names of hosts, each once, with commas between them";
+			return OPT("--hosts") " takes names of hosts, each once, with commas "
+					      "between them";
 	if (*add->bridge ? add->vlan || *add->uplink || add->n_host_uplinks : !add->vlan)
-		return "a network is either --bridge BRIDGE, or --vlan ID with --uplink INTERFACE, "
-		       "or --private";
+		return "a network is either " OPT("--bridge") " BRIDGE, or " OPT("--vlan") " ID "
+			      "with " OPT("--uplink") " INTERFACE, "
+						      "or " OPT("--private");
 	if (*add->bridge)
-		return interface_valid(add->bridge) ? NULL : "a bridge's name has " INTERFACE_RULE;
-	return add->vlan > VLAN_ID_MAX ? "a VLAN's id is from 1 to 4094" : uplinks_fault(add);
+		return interface_valid(add->bridge)
+			   ? NULL
+			   : ABOUT("--bridge") "a bridge's name has " INTERFACE_RULE;
+	return add->vlan > VLAN_ID_MAX ? ABOUT("--vlan") "a VLAN's id is from 1 to 4094"
+				       : uplinks_fault(add);
 }
 
 Hv__NetworkAdd *network_command(const struct network *net)

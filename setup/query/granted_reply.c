@@ -182,6 +182,7 @@ void granted_reply(const Hv__QueryPlan *plan, Hv__QueryReply *reply)
 	if (plan->sight) {
 		sieve_sentence(&sieve, &reply->text);
 		sieve_sentence(&sieve, &reply->hint);
+		sieve_wording(&sieve, reply->wording);
 	}
 	repack(&reply->body, reply->rc == HV_OK ? body : NULL);
 }

@@ -458,7 +458,7 @@ Test(brain_fill, an_owner_cannot_leave_the_former_disks_behind)
 
 		cr_expect_eq(a.rc, HV_REFUSED);
 		free(a.text);
-		free(a.hint);
+		answer_drop_hint(&a);
 	}
 }
 

@@ -26,7 +26,7 @@ static enum hv_rc verdict(const Hv__DiskMove *d)
 	struct answer a = move_layers_check(w->c, db(), d);
 
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc;
 }
 

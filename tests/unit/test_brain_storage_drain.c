@@ -131,7 +131,7 @@ static Hv__VmTask *plan(void *user, const struct cluster *c, const struct vm *v,
 	a = task_would_begin(c, task);
 	message_set(&words->refusal, a.text ? a.text : "");
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc == HV_OK ? steal_ptr(task) : NULL;
 }
 

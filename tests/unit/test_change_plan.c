@@ -36,7 +36,7 @@ static void check(enum hv_rc rc, const char *expected, struct request r)
 		message_set(&change->settings[0]->key, r.key);
 		message_set(&change->settings[0]->value, r.value);
 	}
-	got = change_plan(change, r.xml ? r.xml : WEB, !r.stopped, &why);
+	got = change_plan(change, r.xml ? r.xml : WEB, !r.stopped, &why, NULL);
 	cr_expect(got == rc && strstr(why ? why : change->xml, expected), "%s: no '%s' in: %s",
 		  hv_rc_name(got), expected, why ? why : change->xml);
 	cr_expect(!change->accepts_loss);

@@ -3,7 +3,10 @@
 #include "proto/phrases.h"
 #include "tests/unit/cli_check.h"
 #include "base/base.h"
+#include "base/text.h"
 #include "cli/output/advice.h"
+#include "clusterd/views/views.h"
+#include "proto/message.h"
 
 TestSuite(cli_notices, .timeout = 30);
 
@@ -149,19 +152,15 @@ Test(cli_notices, advice_that_ends_a_protection_is_dangerous)
 
 Test(cli_notices, placeholders_and_sentences_are_no_advice)
 {
-	static const char *const hints[] = {"",
-					    "hvcluster ",
-					    "hvcluster vm start VM",
-					    "hvcluster vm start",
-					    "hvcluster vm stop web1 first",
-					    "hvcluster vm set web1 memory=SIZE",
-					    "hvcluster vm start web1 --on",
-					    "hvcluster vm start web1 -",
-					    "hvcluster vm start web1, or wait",
-					    "hvcluster vm edit web1",
-					    "hvcluster help vm",
-					    "see 'hvcluster status'",
-					    "systemctl start corosync"};
+	static const char *const hints[] = {
+	    "",
+	    "hvcluster ",
+	    "hvcluster vm start VM",
+	    "hvcluster vm start",
+	    CMD("hvcluster vm stop web1") " first", "hvcluster vm set web1 memory=SIZE",
+		"hvcluster vm start web1 --on", "hvcluster vm start web1 -",
+		"hvcluster vm start web1, or wait", "hvcluster vm edit web1", "hvcluster help vm",
+		"see 'hvcluster status'", "systemctl start corosync"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(hints); i++)
 		cr_assert(json_is_null(advice_of(hints[i])), "%s", hints[i]);
@@ -196,9 +195,12 @@ static const char *refusal, *refusal_hint;
 static enum server_act refuses_so(const Hv__ControlRequest *request, unsigned n,
 				  Hv__ControlResponse *ret)
 {
-	ret->rc = HV_REFUSED;
-	ret->text = S(refusal);
-	ret->hint = S(refusal_hint);
+	static Hv__ControlResponse *made;
+
+	message_freep(&made);
+	made = MESSAGE_NEW(control_response);
+	made->rc = view_fail(made, HV_REFUSED, refusal_hint, AS_WORDED, refusal);
+	*ret = *made;
 	return SERVER_ANSWER;
 }
 
@@ -214,16 +216,25 @@ static void is_about(json_t *fault, const char *about, const char *remedies)
 Test(cli_notices, an_error_names_its_option_and_the_remedies)
 {
 	static const char *const rows[][5] = {
-	    {"vm start web1 --on host9", "there is no host 'host9'", "", "--on", "[]"},
-	    {"vm start web1", "VM 'web1' waits", "add --force; or hvcluster vm stop web1 --wait",
-	     "VM", "[\"--force\"]"},
-	    {"vm start web1", "no", "hvcluster vm start web1 --ignore-images", "",
-	     "[\"--ignore-images\"]"},
-	    {"vm start web1 --force", "the guest says '--force'", "add --nonsense", "", "[]"},
-	    {"vm start web1 --force", "no", "leave out --force", "--force", "[]"},
-	    {"vm lock web1 backup", "VM 'web1': backup is no reason", "", "REASON", "[]"},
-	    {"settings set survive=9", "survive is too high", "", "survive=", "[]"},
-	};
+	    {"vm start web1 --on host9", "there is no host " TYPED("host9"), "", "--on", "[]"},
+	     {"vm start web1",
+	      "VM " TYPED("web1") " waits", ADD_OPT("--force") OR_ELSE CMD("hvcluster vm stop web1 --wait"),
+								   "VM", "[\"--force\"]"},
+		  {"vm start web1", "no", "hvcluster vm start web1 --ignore-images", "",
+		   "[\"--ignore-images\"]"},
+		  {"vm start web1 --force", "the guest says --force",
+		   ADD_OPT("--nonsense"), "", "[]"},
+		   {"vm start web1 --force", "no", LEAVE_OUT_OPT("--force"), "--force", "[]"},
+		    {"vm lock web1 backup",
+		     TYPED("web1") ": " TYPED("backup") " is no reason", "", "REASON", "[]"},
+		     {"settings set survive=9",
+		      TYPED("survive") " is too high", "", "survive=", "[]"},
+		      {"vm start web1", ABOUT("--on") "no", "", "--on", "[]"},
+		       {"vm start web1", ABOUT("--nonsense") "no", "", "", "[]"},
+			/* Nothing is declared, as by a host of 0.19.0. */
+			{"vm start web1 --on host9", "there is no host 'host9'", "add --force", "",
+			 "[]"},
+		      };
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		_cleanup_free_ char *line = hv_xasprintf("hvcluster %s --json", rows[i][0]);
@@ -234,6 +245,50 @@ Test(cli_notices, an_error_names_its_option_and_the_remedies)
 		answer = json(runs(refuses_so, line, hv_rc_exit_status(HV_REFUSED)));
 		is_about(json_object_get(answer, "error"), rows[i][3], rows[i][4]);
 	}
+}
+
+Test(cli_notices, a_hint_is_plain_text_and_ways)
+{
+	json_auto_t *meant =
+	    json_loads("[{\"parts\": [{\"kind\": \"add\", \"text\": \"add \"},"
+		       " {\"kind\": \"option\", \"text\": \"--on HOST\", \"option\": \"--on\"}]},"
+		       " {\"parts\": [{\"kind\": \"or\", \"text\": \"; or \"},"
+		       " {\"kind\": \"command\", \"text\": \"'hvcluster vm stop db1 --wait'\","
+		       " \"verb\": \"vm stop\", \"args\": [\"db1\"], \"shows\": false}]}]",
+		       0, NULL);
+	json_auto_t *answer = NULL;
+	const struct run *r;
+
+	refusal = ABOUT("--on") "VM '" TYPED("web1") "' waits";
+	refusal_hint = ADD_OPT("--on HOST") OR_ELSE QUOTED_CMD("hvcluster vm stop db1 --wait");
+	r = runs(refuses_so, "hvcluster vm start web1 --json", hv_rc_exit_status(HV_REFUSED));
+	answer = json(r);
+	cr_assert_str_eq(r->err, "hvcluster: VM 'web1' waits\n"
+				 "  try: add --on HOST; or 'hvcluster vm stop db1 --wait'\n");
+	cr_assert(json_equal(json_object_get(json_object_get(answer, "error"), "ways"), meant),
+		  "%s", r->out);
+}
+
+static enum server_act repeats_marks(const Hv__ControlRequest *request, unsigned n,
+				     Hv__ControlResponse *ret)
+{
+	ret->rc = HV_REFUSED;
+	ret->text = S(ABOUT("--on") CMD("hvcluster vm stop db1"));
+	ret->hint = S(ADD_OPT("--force"));
+	return SERVER_ANSWER;
+}
+
+Test(cli_notices, marks_in_a_quoted_text_declare_nothing)
+{
+	_cleanup_free_ char *quoted =
+	    wording_format(ABOUT("%s") SUBJECT " says %s", "VM", "web1", OPT("--force"));
+	json_auto_t *answer = json(
+	    runs(repeats_marks, "hvcluster vm start web1 --json", hv_rc_exit_status(HV_REFUSED)));
+	json_t *error = json_object_get(answer, "error");
+
+	cr_assert(!wording_has_marks(quoted) && text_starts(quoted, "'web1' says "), "%s", quoted);
+	is_about(error, "", "[]");
+	cr_assert_null(json_object_get(error, "parts"));
 }
 
 Test(cli_notices, a_dry_run_names_each_bad_value)

@@ -108,7 +108,7 @@ static struct view view_as(bool ann)
 static enum hv_rc rc_of(struct answer a)
 {
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc;
 }
 

@@ -79,7 +79,7 @@ static enum hv_rc ask(unsigned body_case, void *body)
 		sight_filter(&v, r);
 	snprintf(w->text, sizeof(w->text), "%s", a.text ? a.text : r->text);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return w->rc;
 }
 #define ASK(BODY, body) ask(HV__CONTROL_REQUEST__BODY_##BODY, body)

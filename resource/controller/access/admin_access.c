@@ -69,9 +69,10 @@ static const char *add_fault(const struct cluster *c, const Hv__AccessTokenAdd *
 	if (strcmp(cmd->role, role_name(role_named(cmd->role))) != 0)
 		return "a token's role is none, viewer, operator, owner or administrator";
 	if (cluster_role(cmd) == OWNER)
-		return "an owner needs --project or --vm";
+		return "an owner needs " OPT("--project") " or " OPT("--vm");
 	if (cmd->guest_admin && cluster_role(cmd) == NO_ROLE)
-		return "--guest-admin reaches all VMs; an owner has the consoles of his own anyway";
+		return OPT("--guest-admin") " reaches all VMs; an owner has the consoles of his "
+					    "own anyway";
 	for (size_t i = 0; i < cmd->n_vms; i++)
 		if (!hv_name_valid(cmd->vms[i]))
 			return "a VM's name is malformed";
@@ -88,13 +89,12 @@ struct answer admin_access_token_add(struct cluster *c, const char *actor,
 	size_t at = 0;
 
 	if (fault)
-		return answer_no(HV_BAD_INPUT, ADD_HINT, "%s", fault);
+		return answer_no(HV_BAD_INPUT, ADD_HINT, AS_WORDED, fault);
 	if (same && !access_token_expired(same, c->wall_ms))
 		return answer_no(
-		    HV_EXISTS,
-		    "another name; or 'hvcluster access token set TOKEN --valid TIME' to extend "
-		    "it, or 'hvcluster access token rotate TOKEN' for a new secret",
-		    "there is a token '%s' already", cmd->name);
+		    HV_EXISTS, "another "
+			       "name" OR_ELSE QUOTED_CMD("hvcluster access token set TOKEN --valid TIME") " to extend it, or " QUOTED_CMD("hvcluster access token rotate TOKEN") " for a new secret",
+				   "there is a token " SUBJECT " already", cmd->name);
 	for (size_t i = 0; i < grant_count(cmd); i++) {
 		const Hv__GrantSet grant = grant_at(cmd, who, i);
 		struct answer a = grant_check_scope(c, &grant, grant_count(cmd));
@@ -131,7 +131,7 @@ struct answer admin_access_token_add(struct cluster *c, const char *actor,
 
 static struct answer answer_no_token(const char *name)
 {
-	return answer_no(HV_NOT_FOUND, LIST_HINT, "there is no token '%s'",
+	return answer_no(HV_NOT_FOUND, LIST_HINT, "there is no token " SUBJECT,
 			 hv_name_valid(name) ? name : "?");
 }
 

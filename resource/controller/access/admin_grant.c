@@ -66,7 +66,8 @@ struct answer grant_check_scope(const struct cluster *c, const Hv__GrantSet *cmd
 				 whole ? "the cluster is viewer, operator or administrator"
 				       : "a project or a VM is viewer, operator or owner");
 	if (*cmd->project && !cluster_project(c, cmd->project))
-		return answer_no(HV_NOT_FOUND, "hvcluster project list", "there is no project '%s'",
+		return answer_no(HV_NOT_FOUND, "hvcluster project list",
+				 "there is no project " SUBJECT,
 				 hv_name_valid(cmd->project) ? cmd->project : "?");
 	if (*cmd->vm && !named_vm(c, cmd->vm))
 		return answer_no_vm(hv_name_valid(cmd->vm) ? cmd->vm : "?");
@@ -133,7 +134,7 @@ static struct answer check_user(const struct cluster *c, const Hv__GrantSet *cmd
 
 	if (who.source == SOURCE_LOCAL && !login_user_find(&c->api, who.name))
 		return answer_no(HV_NOT_FOUND, "hvcluster access user list",
-				 "there is no user '%s'", who.name);
+				 "there is no user " SUBJECT, who.name);
 	return answer_ok(0);
 }
 
@@ -144,7 +145,7 @@ static struct answer check_token(const struct cluster *c, const Hv__GrantSet *cm
 
 	if (name && !token)
 		return answer_no(HV_NOT_FOUND, "hvcluster access token add NAME --role none",
-				 "there is no token '%s'", name);
+				 "there is no token " SUBJECT, name);
 	if (name && !*cmd->project && !*cmd->vm)
 		return answer_no(HV_BAD_INPUT, "hvcluster access token add NAME --role ROLE",
 				 "a token gets its role on the cluster when it is made");

@@ -84,7 +84,8 @@ struct answer admin_access_login_remove(struct cluster *c, const char *actor,
 					const Hv__AccessLoginRemove *cmd)
 {
 	if (!end_named(c, cmd))
-		return answer_no(HV_NOT_FOUND, LIST_HINT, "no login has the id or the user '%s'",
+		return answer_no(HV_NOT_FOUND, LIST_HINT,
+				 "no login has the id or the user " SUBJECT,
 				 login_name_valid(cmd->name) ? cmd->name : "?");
 	if (!cmd->logs_out)
 		journal_why(c, SEV_NOTICE, "access login", cmd->name, "valid", "ended",

@@ -32,13 +32,14 @@ static struct answer check_in_networks(const struct cluster *c, const char *name
 	if (net && net->project)
 		return answer_no(
 		    HV_REFUSED,
-		    "leave it out; projects can share a network that was added without --project",
-		    "network '%s' belongs to project %s, which alone may use it, and need not list "
-		    "it",
-		    name, net->project);
+		    "leave it out; projects can share a network that was added "
+		    "without " OPT("--project"),
+			"network " SUBJECT
+			" belongs to project %s, which alone may use it, and need not list it",
+			name, net->project);
 	if (!net)
-		return answer_no(HV_NOT_FOUND, "hvcluster network list", "there is no network '%s'",
-				 shown(name));
+		return answer_no(HV_NOT_FOUND, "hvcluster network list",
+				 "there is no network " SUBJECT, shown(name));
 	return answer_ok(0);
 }
 
@@ -47,11 +48,13 @@ static struct answer check_in_storages(const struct cluster *c, const char *name
 	const struct storage *s = cluster_storage_by_name(c, name);
 
 	if (!s)
-		return answer_no(HV_NOT_FOUND, "hvcluster storage list", "there is no storage '%s'",
-				 shown(name));
+		return answer_no(HV_NOT_FOUND, "hvcluster storage list",
+				 "there is no storage " SUBJECT, shown(name));
 	if (s->automatic)
-		return answer_no(HV_REFUSED, "'hvcluster storage add' for it first",
-				 "storage '%s' was not added, and goes with its last VM", name);
+		return answer_no(HV_REFUSED, QUOTED_CMD("hvcluster storage add") " for it first",
+							"storage " SUBJECT
+							" was not added, and goes with its last VM",
+							name);
 	return answer_ok(0);
 }
 
@@ -61,7 +64,7 @@ static struct answer check_in_templates(const struct cluster *c, const char *nam
 
 	if (!vm || !vm->is_template)
 		return answer_no(HV_NOT_FOUND, "hvcluster template list",
-				 "there is no template '%s'", shown(name));
+				 "there is no template " SUBJECT, shown(name));
 	return answer_ok(0);
 }
 
@@ -83,7 +86,7 @@ static struct answer check_in_backup_targets(const struct cluster *c, const char
 {
 	if (!*name || !cluster_backup_target(c, name))
 		return answer_no(HV_NOT_FOUND, "hvcluster backups target list",
-				 "there is no backup target '%s'", shown(name));
+				 "there is no backup target " SUBJECT, shown(name));
 	return answer_ok(0);
 }
 
@@ -109,7 +112,7 @@ static struct answer check_devices(const struct cluster *c, const Hv__ProjectSet
 		if (!cluster_device(c, name))
 			return answer_no_named_device(name);
 		if (project_device_limit(&before, name))
-			return answer_no(HV_BAD_INPUT, HELP, "'%s' is given twice", name);
+			return answer_no(HV_BAD_INPUT, HELP, SUBJECT " is given twice", name);
 	}
 	return answer_ok(0);
 }
@@ -124,7 +127,7 @@ static struct answer check_list(const struct cluster *c, char *const *items, siz
 				 PROJECT_LIST_MAX);
 	for (size_t i = 0; i < count && a.rc == HV_OK; i++) {
 		if (texts_have(items, i, items[i]))
-			return answer_no(HV_BAD_INPUT, HELP, "'%s' is given twice", items[i]);
+			return answer_no(HV_BAD_INPUT, HELP, SUBJECT " is given twice", items[i]);
 		a = check(c, items[i]);
 	}
 	return a;
@@ -178,9 +181,10 @@ static struct answer check_values(const struct cluster *c, const Hv__ProjectSet 
 		return answer_no(HV_BAD_INPUT, HELP, "the request for a project is malformed");
 	if (strlen(cmd->description) > PROJECT_DESCRIPTION_MAX || !notes_valid(cmd->description) ||
 	    strchr(cmd->description, '\n'))
-		return answer_no(HV_BAD_INPUT, "a shorter --description",
-				 "a description is one line of at most %d bytes",
-				 PROJECT_DESCRIPTION_MAX);
+		return answer_no(HV_BAD_INPUT,
+				 "a shorter " OPT("--description"),
+						  "a description is one line of at most %d bytes",
+						  PROJECT_DESCRIPTION_MAX);
 #define X(list)                                                                                    \
 	if (a.rc == HV_OK)                                                                         \
 		a = check_list(c, cmd->list, cmd->n_##list, check_in_##list);
@@ -197,7 +201,7 @@ static struct answer check_set(const struct cluster *c, const Hv__ProjectSet *cm
 		return answer_no_project(cmd->name);
 	if (cmd->adds && exists)
 		return answer_no(HV_EXISTS, "hvcluster help project set",
-				 "there is a project '%s' already", cmd->name);
+				 "there is a project " SUBJECT " already", cmd->name);
 	if (!hv_name_valid(cmd->name) || strcmp(cmd->name, "none") == 0)
 		return answer_no(HV_BAD_INPUT, "another name", "a project cannot have this name");
 	if (cmd->adds && c->projects.n_items >= PROJECTS_MAX)
@@ -277,15 +281,19 @@ struct answer admin_project_remove(struct cluster *c, const char *actor,
 		return answer_no_project(cmd->name);
 	for (size_t i = 0; i < c->n_networks; i++)
 		if (network_belongs_to(&c->networks[i], p))
-			return answer_no(HV_REFUSED, "'hvcluster network remove' first",
-					 "project '%s' still has networks, such as '%s'", p->name,
-					 c->networks[i].name);
+			return answer_no(HV_REFUSED,
+					 QUOTED_CMD("hvcluster network remove") " first",
+						    "project " SUBJECT
+						    " still has networks, such as " SUBJECT,
+						    p->name, c->networks[i].name);
 	for (size_t i = 0; i < c->vms.count; i++)
 		if (is_in(cluster_vm_at(c, i), p->name))
 			return answer_no(HV_REFUSED,
-					 "remove them, or 'hvcluster project release VM...'",
-					 "project '%s' still has VMs, such as '%s'", p->name,
-					 cluster_vm_at(c, i)->name);
+					 "remove them, "
+					 "or " QUOTED_CMD("hvcluster project release VM..."),
+							  "project " SUBJECT
+							  " still has VMs, such as " SUBJECT,
+							  p->name, cluster_vm_at(c, i)->name);
 	a = firewall_forget_project(c, p->name);
 	if (a.rc != HV_OK)
 		return a;

@@ -35,7 +35,7 @@ static void renew_digest(struct api *api)
 
 static struct answer answer_no_user(const char *name)
 {
-	return answer_no(HV_NOT_FOUND, LIST_HINT, "there is no user '%s'",
+	return answer_no(HV_NOT_FOUND, LIST_HINT, "there is no user " SUBJECT,
 			 hv_name_valid(name) ? name : "?");
 }
 
@@ -128,7 +128,8 @@ static struct answer check_new(const struct cluster *c, const Hv__AccessUserAdd 
 	if (login_user_fault(cmd->user))
 		return answer_no(HV_BAD_INPUT, ADD_HINT, "%s", login_user_fault(cmd->user));
 	if (login_user_find(&c->api, cmd->name))
-		return answer_no(HV_EXISTS, SET_HINT, "there is a user '%s' already", cmd->name);
+		return answer_no(HV_EXISTS, SET_HINT, "there is a user " SUBJECT " already",
+				 cmd->name);
 	if (c->api.n_users == LOGIN_USERS_MAX)
 		return answer_no(HV_LIMIT, "hvcluster help access directory set",
 				 "a cluster can have %d users of its own", LOGIN_USERS_MAX);

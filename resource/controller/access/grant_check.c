@@ -38,7 +38,7 @@ struct answer grant_check_vm(const struct rights *r, const char *name, enum role
 		return answer_no_vm(hv_name_valid(name) ? name : "?");
 	if (role < needed)
 		return answer_no(HV_NOT_PERMITTED, GRANTED_HINT,
-				 "this needs the role %s on VM '%s', and yours is %s",
+				 "this needs the role %s on VM " SUBJECT ", and yours is %s",
 				 role_name(needed), name, role_name(role));
 	return answer_ok(0);
 }
@@ -95,7 +95,8 @@ static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task
 	if (!*add->project)
 		return answer_not_granted("a new VM without a project");
 	if (!rights_know_project(r, p))
-		return answer_no(HV_NOT_FOUND, "hvcluster project list", "there is no project '%s'",
+		return answer_no(HV_NOT_FOUND, "hvcluster project list",
+				 "there is no project " SUBJECT,
 				 hv_name_valid(add->project) ? add->project : "?");
 	if (rights_on_project(r, p->name) < OWNER)
 		return answer_no(HV_NOT_PERMITTED, GRANTED_HINT,
@@ -105,8 +106,9 @@ static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task
 	if (cluster_former_vm(r->c, add->uuid) && rights_on_uuid(r, add->uuid) < OWNER)
 		return answer_not_granted("the UUID %s", add->uuid);
 	if (former && former != p)
-		return answer_no(HV_NOT_PERMITTED, "--as NAME, for a new VM",
-				 "the VM and its backups belong to another project");
+		return answer_no(HV_NOT_PERMITTED,
+				 OPT("--as NAME") ", for a new VM",
+				     "the VM and its backups belong to another project");
 	if (*task->other &&
 	    !(original && original->is_template && project_lists(p, templates, original->uuid)))
 		a = grant_check_vm(r, task->other, OWNER);
@@ -175,7 +177,7 @@ static struct answer check_words(const struct cluster *c, const Hv__Command *cmd
 		return check_attributes(c, p, vm->tags, cmd->vm_set->attributes,
 					cmd->vm_set->n_attributes);
 	case HV__COMMAND__BODY_VM_REMOVE:
-		return answer_no(HV_NOT_PERMITTED, "--delete-disks", GRANTED_REMOVAL);
+		return answer_no(HV_NOT_PERMITTED, OPT("--delete-disks"), GRANTED_REMOVAL);
 	default:
 		return answer_ok(0);
 	}

@@ -45,13 +45,15 @@ static struct answer check_add(const struct rights *r, const Hv__NetworkAdd *add
 	if (a.rc != HV_OK)
 		return a;
 	if (cluster_network(r->c, add->name))
-		return answer_no(HV_EXISTS, "another name", "the name '%s' is taken", add->name);
+		return answer_no(HV_EXISTS, "another name", "the name " SUBJECT " is taken",
+				 add->name);
 	if (project_network_count(r->c, p) >= p->max_networks)
-		return answer_no(HV_LIMIT,
-				 "remove one, or ask an administrator to raise --max-networks",
-				 "project '%s' would exceed its quota of networks: it has %zu, and "
-				 "the limit is %u",
-				 p->name, project_network_count(r->c, p), p->max_networks);
+		return answer_no(
+		    HV_LIMIT,
+		    "remove one, or ask an administrator to raise " OPT("--max-networks"),
+			"project " SUBJECT
+			" would exceed its quota of networks: it has %zu, and the limit is %u",
+			p->name, project_network_count(r->c, p), p->max_networks);
 	return a;
 }
 
@@ -61,7 +63,7 @@ static struct answer check_remove(const struct rights *r, const Hv__NetworkRemov
 
 	if (!net || !net->project || !rights_know_project(r, cluster_project(r->c, net->project)))
 		return answer_no(HV_NOT_FOUND, "hvcluster network list",
-				 "your projects have no network '%s' of their own",
+				 "your projects have no network " SUBJECT " of their own",
 				 hv_name_valid(remove->name) ? remove->name : "?");
 	return check_owner(r, net->project);
 }

@@ -325,7 +325,7 @@ static char *devices_fault(const struct cluster *c, const Hv__Command *cmd, bool
 	    p && gate_open(c, GATE_STOCK) ? inherited_devices(c, task) : NULL;
 	struct answer a = vm_devices_check_new(c, p, is_by_grant(cmd), wishes);
 
-	free(a.hint);
+	answer_drop_hint(&a);
 	if (only_quota && a.rc != HV_LIMIT)
 		free(steal_ptr(a.text));
 	return a.text;

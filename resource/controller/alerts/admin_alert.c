@@ -10,7 +10,7 @@
 
 static struct answer no_receiver(const char *name)
 {
-	return answer_no(HV_NOT_FOUND, LIST_HINT, "there is no receiver '%s'",
+	return answer_no(HV_NOT_FOUND, LIST_HINT, "there is no receiver " SUBJECT,
 			 hv_name_valid(name) ? name : "?");
 }
 
@@ -25,8 +25,10 @@ struct answer admin_alert_add(struct cluster *c, const char *actor, const Hv__Al
 	if (fault)
 		return answer_no(HV_BAD_INPUT, ADD_HINT, "%s", fault);
 	if (p && !p->receiver.kind)
-		return answer_no(HV_EXISTS, "the same command with --name NAME",
-				 "a program in " HV_ALERT_DIR " is called '%s' already", p->name);
+		return answer_no(HV_EXISTS, SAME_WITH("--name NAME"),
+						      "a program in " HV_ALERT_DIR
+						      " is called " SUBJECT " already",
+						      p->name);
 	if (!p && all->n_programs == HV_MAX_ALERT_PROGRAMS)
 		return answer_no(HV_LIMIT, LIST_HINT,
 				 "a cluster can have %d receivers and alert programs",
@@ -51,9 +53,9 @@ struct answer admin_alert_remove(struct cluster *c, const char *actor, const Hv_
 	if (!p)
 		return no_receiver(cmd->name);
 	if (!p->receiver.kind)
-		return answer_no(HV_REFUSED, LIST_HINT,
-				 "'%s' is a program: delete it from " HV_ALERT_DIR " on each host",
-				 p->name);
+		return answer_no(
+		    HV_REFUSED, LIST_HINT,
+		    SUBJECT " is a program: delete it from " HV_ALERT_DIR " on each host", p->name);
 	journal_why(c, SEV_NOTICE, "alert receiver", p->name, p->receiver.kind, "removed",
 		    WHY(ADMIN, .subject = actor));
 	record_list_remove(c->alerts.programs, &c->alerts.n_programs, &record_alert_program, p);

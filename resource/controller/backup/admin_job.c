@@ -15,7 +15,7 @@
 struct answer answer_no_backup_job(const char *name)
 {
 	return answer_no(HV_NOT_FOUND, "hvcluster backups job list",
-			 "there is no backup job '%.63s'", name);
+			 "there is no backup job " SUBJECT_CUT(63), name);
 }
 
 static bool copies(const struct cluster *c, const Hv__BackupJobAdd *cmd)
@@ -39,13 +39,16 @@ static struct answer check_gated_options(const struct cluster *c, const Hv__Back
 	if ((uint32_t)cmd->summary > HV__BACKUP_JOB_ADD__SUMMARY__ALWAYS)
 		return answer_no(HV_BAD_INPUT, NULL, "a summary is always, problems or off");
 	if (cmd->copy_keep && !*cmd->copy_to)
-		return answer_no(HV_BAD_INPUT, "add --copy-to TARGET",
-				 "the --copy-keep options are for a job with a second target");
+		return answer_no(
+		    HV_BAD_INPUT,
+		    ADD_OPT("--copy-to TARGET"),
+			"the " OPT("--copy-keep") " options are for a job with a second target");
 	for (size_t i = 0; i < cmd->n_excluded_vms; i++) {
 		if (!cluster_vm_by_name(c, cmd->excluded_vms[i]))
 			return answer_no_vm(cmd->excluded_vms[i]);
 		if (texts_have(cmd->vms, cmd->n_vms, cmd->excluded_vms[i]))
-			return answer_no(HV_BAD_INPUT, NULL, "VM '%s' is both named and excluded",
+			return answer_no(HV_BAD_INPUT, NULL,
+					 "VM " SUBJECT " is both named and excluded",
 					 cmd->excluded_vms[i]);
 	}
 	return answer_ok(0);
@@ -256,16 +259,17 @@ static struct answer expire_points(struct cluster *c, const char *actor,
 		return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
 	if (!*target)
 		return answer_no(HV_NOT_FOUND,
-				 "add --target TARGET, for a job that was removed earlier",
-				 "there is no backup job '%s'", cmd->name);
+				 ADD_OPT("--target TARGET") ", for a job that was removed earlier",
+					 "there is no backup job " SUBJECT, cmd->name);
 	if (!cluster_backup_target(c, target))
 		return answer_no_backup_target(c, target);
 	if (cluster_backup_target(c, target)->as_of_s)
 		return backup_check_writable(cluster_backup_target(c, target));
 	if (c->backups.n_removed_jobs + 2 > BACKUP_REMOVED_JOBS_MAX)
 		return answer_no(
-		    HV_LIMIT, "the same command without --expire",
-		    "the restore points of too many removed jobs wait for their expiry");
+		    HV_LIMIT,
+		    SAME_WITHOUT("--expire"),
+			"the restore points of too many removed jobs wait for their expiry");
 	removed_job_add(c, actor, cmd, target);
 	if (job && job->copy_to && !*cmd->target)
 		removed_job_add(c, actor, cmd, job->copy_to);

@@ -118,12 +118,16 @@ static struct answer take_vms(const struct cluster *c, const Hv__BackupJobAdd *f
 		if (!vm)
 			return answer_no_vm(from->vms[i]);
 		if (texts_have(from->excluded_vms, from->n_excluded_vms, vm->name))
-			return answer_no(HV_BAD_INPUT, NULL, "VM '%s' is both added and excluded",
-					 vm->name);
+			return answer_no(HV_BAD_INPUT, NULL,
+					 "VM " SUBJECT " is both added and excluded", vm->name);
 		if (add->all && tags_have_any(vm->tags, add->excluded_tags))
-			return answer_no(HV_REFUSED,
-					 "hvcluster tag remove, or another --exclude-tag",
-					 "VM '%s' has a tag that the job excludes", vm->name);
+			return answer_no(
+			    HV_REFUSED,
+			    CMD("hvcluster tag remove") ", or "
+							"another " OPT("--exclude-tag"),
+							    "VM " SUBJECT
+							    " has a tag that the job excludes",
+							    vm->name);
 		if (!add->all)
 			MESSAGE_APPEND(add, vms, hv_xstrdup(vm->name));
 	}

@@ -215,7 +215,7 @@ struct answer admin_backup_restore(struct cluster *c, const char *actor,
 	struct operation *op = find(c, cmd);
 
 	if (cmd->op && (!op || op->id != cmd->op || op->cancel))
-		return answer_no(HV_CANCELLED, "the same command again",
+		return answer_no(HV_CANCELLED, SAME_COMMAND " again",
 				 "operation %llu was cancelled or has ended meanwhile",
 				 (unsigned long long)cmd->op);
 	if (op && op->cancel)

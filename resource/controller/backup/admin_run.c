@@ -46,7 +46,7 @@ static struct answer answer_in_use(const struct backup_run *run)
 	_cleanup_free_ char *hint =
 	    hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)run->op);
 
-	return answer_no(HV_BUSY, hint, "the backups of VM '%s' are in use: %s", run->name,
+	return answer_no(HV_BUSY, hint, "the backups of VM " SUBJECT " are in use: %s", run->name,
 			 summary);
 }
 

@@ -42,8 +42,8 @@ static struct answer check_target(const Hv__BackupTargetAdd *cmd)
 		return answer_no(HV_BAD_INPUT, NULL,
 				 "the target's region, key id, cluster or writer is malformed");
 	if (cmd->parallel > BACKUP_PARALLEL_MAX)
-		return answer_no(HV_BAD_INPUT, NULL, "--parallel is at most %u",
-				 BACKUP_PARALLEL_MAX);
+		return answer_no(HV_BAD_INPUT, NULL,
+				 OPT("--parallel") " is at most %u", BACKUP_PARALLEL_MAX);
 	return answer_ok(0);
 }
 
@@ -51,9 +51,10 @@ struct answer backup_check_writable(const struct backup_target *t)
 {
 	if (!t->as_of_s)
 		return answer_ok(0);
-	return answer_no(HV_REFUSED, "hvcluster backups target list, then another target",
-			 "target '%s' is read-only: it shows its bucket as it was at a date",
-			 t->name);
+	return answer_no(HV_REFUSED, CMD("hvcluster backups target list") ", then another target",
+					 "target " SUBJECT
+					 " is read-only: it shows its bucket as it was at a date",
+					 t->name);
 }
 
 struct answer backup_check_idle(const struct cluster *c, const struct backup_target *t)
@@ -62,15 +63,15 @@ struct answer backup_check_idle(const struct cluster *c, const struct backup_tar
 
 	for (size_t i = 0; i < c->backups.n_runs; i++)
 		if (backup_run_uses(&c->backups.runs[i], t->name))
-			return answer_no(
-			    HV_BUSY, "hvcluster backups status",
-			    "target '%s' is in use for the backups of '%s' (operation %llu)",
-			    t->name, c->backups.runs[i].name,
-			    (unsigned long long)c->backups.runs[i].op);
+			return answer_no(HV_BUSY, "hvcluster backups status",
+					 "target " SUBJECT " is in use for the backups of " SUBJECT
+					 " (operation %llu)",
+					 t->name, c->backups.runs[i].name,
+					 (unsigned long long)c->backups.runs[i].op);
 	if (restored)
 		return answer_no(HV_BUSY, "hvcluster status",
-				 "VM '%s' is being restored from target '%s'", restored->name,
-				 t->name);
+				 "VM " SUBJECT " is being restored from target " SUBJECT,
+				 restored->name, t->name);
 	return answer_ok(0);
 }
 
@@ -89,26 +90,27 @@ static struct answer check_place(const struct cluster *c, const struct backup_ta
 
 	if (s && storage_kind_has(s->kind, CAN_FOLDERS) && !storage_kind_has(s->kind, CAN_COPIES))
 		return answer_no(HV_REFUSED, "a folder elsewhere, NFS or S3",
-				 "storage '%s' is %s, which cannot keep backups", s->name,
+				 "storage " SUBJECT " is %s, which cannot keep backups", s->name,
 				 storage_kind_title(s->kind));
 	if (date_s && (*m->location == '/' || date_s > BACKUP_LATEST_S))
-		return answer_no(HV_BAD_INPUT, NULL,
-				 "--as-of needs a versioned bucket, and a date in the past");
+		return answer_no(
+		    HV_BAD_INPUT, NULL,
+		    OPT("--as-of") " needs a versioned bucket, and a date in the past");
 	if (t && !t->as_of_s != !date_s)
 		return answer_no(HV_EXISTS, "another name",
-				 "there is a target '%s' already, which is %s", t->name,
+				 "there is a target " SUBJECT " already, which is %s", t->name,
 				 date_s ? "written to" : "read-only");
 	for (size_t i = 0; !same && !date_s && i < c->backups.n_targets; i++)
 		if (!c->backups.targets[i].as_of_s &&
 		    strcmp(c->backups.targets[i].location, m->location) == 0)
 			return answer_no(HV_EXISTS, "hvcluster backups target list",
-					 "target '%s' has this location already",
+					 "target " SUBJECT " has this location already",
 					 c->backups.targets[i].name);
 	if (t && !same && t->password_change)
-		return answer_no(HV_BUSY,
-				 "hvcluster backups target password TARGET; or remove the target, "
-				 "and add it again",
-				 "the password of target '%s' is being changed", t->name);
+		return answer_no(HV_BUSY, CMD("hvcluster backups target password TARGET") OR_ELSE
+					      "remove the target, and add it again",
+					      "the password of target " SUBJECT " is being changed",
+					      t->name);
 	return t && date_s != t->as_of_s ? backup_check_idle(c, t) : answer_ok(0);
 }
 
@@ -208,9 +210,9 @@ struct answer admin_backup_target_add(struct cluster *c, const char *actor,
 				 "the cluster has the maximum of %u backup targets",
 				 BACKUP_TARGETS_MAX);
 	if (t && takes_writer && backup_target_written(c, t))
-		return answer_no(HV_REFUSED, "hvcluster backups target list",
-				 "target '%s' has backups under its present id, and keeps it",
-				 t->name);
+		return answer_no(
+		    HV_REFUSED, "hvcluster backups target list",
+		    "target " SUBJECT " has backups under its present id, and keeps it", t->name);
 	if (t && !same) {
 		a = backup_check_idle(c, t);
 		if (a.rc != HV_OK)
@@ -241,13 +243,14 @@ struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
 	for (size_t i = 0; i < b->n_jobs; i++)
 		if (backup_job_uses(&b->jobs[i], t->name))
 			return answer_no(HV_REFUSED, "hvcluster backups job remove NAME",
-					 "job '%s' uses target '%s'", b->jobs[i].name, t->name);
+					 "job " SUBJECT " uses target " SUBJECT, b->jobs[i].name,
+					 t->name);
 	/* A change of its location is allowed: that may be the only way on for a fill. */
 	if (backup_filler(c, t->name, NULL))
 		return answer_held(backup_filler(c, t->name, NULL));
 	if (restore_user_of_target(c, t->name))
 		return answer_no(HV_BUSY, "hvcluster op list",
-				 "VM '%s' is yet to be restored from target '%s'",
+				 "VM " SUBJECT " is yet to be restored from target " SUBJECT,
 				 restore_user_of_target(c, t->name), t->name);
 	a = backup_check_idle(c, t);
 	if (a.rc != HV_OK)

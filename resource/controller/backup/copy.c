@@ -20,9 +20,10 @@ struct answer backup_copy_check(const struct cluster *c, const struct backup_tar
 	if (!cluster_backup_target(c, to))
 		return answer_no_backup_target(c, to);
 	if (strcmp(from->name, to) == 0)
-		return answer_no(
-		    HV_BAD_INPUT, "hvcluster backups target list",
-		    "a copy needs another target than '%s', which has the restore points", to);
+		return answer_no(HV_BAD_INPUT, "hvcluster backups target list",
+				 "a copy needs another target than " SUBJECT
+				 ", which has the restore points",
+				 to);
 	return backup_check_writable(cluster_backup_target(c, to));
 }
 

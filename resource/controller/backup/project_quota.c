@@ -57,8 +57,9 @@ struct answer quota_check_backup(const struct cluster *c, const struct vm *vm)
 		return answer_ok(0);
 	figures = backups_text(p, used);
 	return answer_no(HV_LIMIT, BACKUP_REMEDY,
-			 "project '%s' would exceed its quota of backup data: it uses %s. VM '%s' "
-			 "was not backed up",
+			 "project " SUBJECT
+			 " would exceed its quota of backup data: it uses %s. VM " SUBJECT
+			 " was not backed up",
 			 p->name, figures, vm->name);
 }
 
@@ -70,10 +71,10 @@ struct answer quota_check_removed_backups(const struct cluster *c, const struct 
 
 	if (used <= p->quota.backup_mib)
 		return answer_ok(0);
-	return answer_no(
-	    HV_LIMIT, BACKUP_REMEDY,
-	    "project '%s' would exceed its quota of backup data: its removed VMs alone use %s",
-	    p->name, figures);
+	return answer_no(HV_LIMIT, BACKUP_REMEDY,
+			 "project " SUBJECT
+			 " would exceed its quota of backup data: its removed VMs alone use %s",
+			 p->name, figures);
 }
 
 void quota_watch_backups(struct cluster *c, const struct project *p)

@@ -65,7 +65,8 @@ struct answer prune_list_add(struct cluster *c, const struct backup_target *t,
 
 	if (op && op->cancel)
 		return answer_no(HV_BUSY, "hvcluster op list",
-				 "the former prune of target '%s' is being cancelled", t->name);
+				 "the former prune of target " SUBJECT " is being cancelled",
+				 t->name);
 	if (!op_room(c) || count + (op ? op->prune->n_items : 0) > PRUNE_ITEMS_MAX)
 		return answer_no(HV_LIMIT, "hvcluster op list",
 				 "too many prunes or other operations wait already");

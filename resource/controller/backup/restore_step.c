@@ -102,7 +102,7 @@ static void begin(struct cluster *c, struct operation *op, struct restore_item *
 		refuse(c, op, it, a.rc, a.text, false);
 	}
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 }
 
 /* Whoever has restored or started the VM in another way has also decided whether it runs. */

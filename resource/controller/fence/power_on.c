@@ -91,20 +91,22 @@ struct answer admin_node_power_on(struct cluster *c, const char *actor, const Hv
 	if ((n->state == NODE_LOST && !n->frozen) || n->state == NODE_FENCING)
 		return answer_no(
 		    HV_REFUSED, "hvcluster host list",
-		    "host '%s' is lost, and its fencing has not ended: wait until it is offline",
+		    "host " SUBJECT
+		    " is lost, and its fencing has not ended: wait until it is offline",
 		    n->name);
 	if (power_on_is_needless(n))
 		return answer_ok(0);
 	d = next_device(n, NULL);
 	if (!d)
 		return answer_no(HV_NOT_FOUND, "hvcluster fence list",
-				 "host '%s' has no fence device that is known to switch its power",
+				 "host " SUBJECT
+				 " has no fence device that is known to switch its power",
 				 n->name);
 	if (meets_fencing(c, n, d))
-		return answer_no(
-		    HV_REFUSED, "hvcluster op list",
-		    "a fence device of host '%s' is busy with fencing: try again afterwards",
-		    n->name);
+		return answer_no(HV_REFUSED, "hvcluster op list",
+				 "a fence device of host " SUBJECT
+				 " is busy with fencing: try again afterwards",
+				 n->name);
 	op = running_op(c, n);
 	return op ? answer_ok(op->id) : begin(c, n, d);
 }

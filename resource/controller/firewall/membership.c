@@ -67,7 +67,7 @@ void firewall_draft_assign(const struct cluster *c, const struct vm *vm,
 
 struct answer answer_no_firewall_group(const char *name)
 {
-	return answer_no(HV_NOT_FOUND, FIREWALL_LIST_HINT, "there is no firewall group '%s'",
+	return answer_no(HV_NOT_FOUND, FIREWALL_LIST_HINT, "there is no firewall group " SUBJECT,
 			 firewall_group_name_valid(name) ? name : "?");
 }
 
@@ -83,7 +83,8 @@ struct answer firewall_check_named(const struct cluster *c, const struct vm *vm,
 			continue;
 		if (!firewall_belongs_to(group, NULL) && !firewall_belongs_to(group, vm->project))
 			return answer_no(HV_REFUSED, FIREWALL_LIST_HINT,
-					 "firewall: VM '%s' is not in the project of group %s",
+					 "firewall: VM " SUBJECT
+					 " is not in the project of group %s",
 					 vm->name, group);
 		if (!cluster_firewall_group(c, group))
 			return answer_no_firewall_group(group);

@@ -19,8 +19,8 @@ static struct answer check_settings(const Hv__ReplicaSettings *s)
 	const char *fault = replica_settings_fault(s);
 
 	if (s && (s->n_skipped_disks || s->n_storages || s->n_bridges || s->starts_unasked))
-		fault = "--skip-disk, --storage, --bridge and --after-outage are for another site";
-	return fault ? answer_no(HV_BAD_INPUT, "hvcluster help replica add", "%s", fault)
+		fault = OPT("--skip-disk") ", " OPT("--storage") ", " OPT("--bridge") " and " OPT("--after-outage") " are for another site";
+	return fault ? answer_no(HV_BAD_INPUT, "hvcluster help replica add", AS_WORDED, fault)
 		     : answer_ok(0);
 }
 
@@ -54,12 +54,13 @@ static void join_op(struct cluster *c, struct vm *vm, struct operation *op)
 
 struct answer answer_last_copy(const struct cluster *c, const struct vm *vm)
 {
-	_cleanup_free_ char *hint = hv_xasprintf("%shvcluster replica failover %s first; 'vm "
-						 "restore --as NAME' leaves the replica alone",
-						 vm->node ? "stop the VM, and run " : "", vm->name);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("%s" CMD("hvcluster replica failover %s") " first; 'vm restore --as NAME' "
+								   "leaves the replica alone",
+				  vm->node ? "stop the VM, and run " : "", vm->name);
 
 	return answer_no(HV_REFUSED, hint,
-			 "the replica on %s may be all that is left of VM '%s', because %s",
+			 "the replica on %s may be all that is left of VM " SUBJECT ", because %s",
 			 node_name(c, vm->copy->host), vm->name, copy_why_last(c, vm));
 }
 
@@ -85,15 +86,17 @@ struct answer admin_copy_add_check(const struct cluster *c, const Hv__ReplicaAdd
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->removing || vm->target || vm->state == VM_STARTING)
-		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
+		return answer_no(HV_BUSY, "hvcluster vm list", "VM " SUBJECT " is busy", vm->name);
 	if (!local_place(c, vm))
 		return answer_no(
 		    HV_REFUSED, "hvcluster storage list",
-		    "VM '%s' has no disk on a local storage, so it needs no replica on a host",
+		    "VM " SUBJECT
+		    " has no disk on a local storage, so it needs no replica on a host",
 		    vm->name);
 	if (!fitness_disk_host(vm) || fitness_disk_host_is_guessed(vm))
 		return answer_no(HV_REFUSED, "start the VM once",
-				 "it is not known which host has the disks of VM '%s'", vm->name);
+				 "it is not known which host has the disks of VM " SUBJECT,
+				 vm->name);
 	return answer_ok(0);
 }
 
@@ -102,15 +105,18 @@ static struct answer check_host(const struct cluster *c, const struct vm *vm, co
 	hv_node_id source = fitness_disk_host(vm);
 
 	if (n->id == source)
-		return answer_no(HV_REFUSED, "another host", "%s has the disks of VM '%s' itself",
-				 n->name, vm->name);
+		return answer_no(HV_REFUSED, "another host",
+				 "%s has the disks of VM " SUBJECT " itself", n->name, vm->name);
 	if (!node_reachable(n) || n->in_transit || fitness_lacks_storage(c, vm, n))
-		return answer_no(HV_REFUSED, "hvcluster status; hvcluster storage list",
-				 "%s is not online, or lacks a storage of VM '%s'", n->name,
-				 vm->name);
+		return answer_no(HV_REFUSED,
+				 CMD("hvcluster status") "; " CMD("hvcluster storage list"),
+				     "%s is not online, or lacks a storage of VM " SUBJECT, n->name,
+				     vm->name);
 	if (local_shares_folder(c, vm, source, n->id))
-		return answer_no(HV_REFUSED, "add the storage again without --local",
-				 "the local storage of VM '%s' is in fact shared", vm->name);
+		return answer_no(HV_REFUSED, "add the storage again without " OPT("--local"),
+						 "the local storage of VM " SUBJECT
+						 " is in fact shared",
+						 vm->name);
 	if ((!vm_copy_host(vm) && copy_host_count(c, source) >= HOST_COPIES_MAX) ||
 	    copy_host_count(c, n->id) >= HOST_COPIES_MAX)
 		return answer_no(HV_LIMIT, LIST, "a host sends or keeps at most %d replicas",
@@ -175,18 +181,20 @@ struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__Re
 	struct answer a;
 
 	if (!vm_copy_host(vm))
-		return answer_no(HV_REFUSED, LIST, "VM '%s' has no replica on a host", vm->name);
+		return answer_no(HV_REFUSED, LIST, "VM " SUBJECT " has no replica on a host",
+				 vm->name);
 	if (!n)
 		return answer_no_node(cmd->to_host);
 	if (n->id == k->host)
 		return answer_ok(0);
 	if (copy_host_is_fixed(vm) || vm->state == VM_STARTING)
-		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
+		return answer_no(HV_BUSY, "hvcluster vm list", "VM " SUBJECT " is busy", vm->name);
 	if (n->id != k->former.host &&
 	    (k->rounds.settings.paused || !node_is_member(cluster_node(c, k->source))))
-		return answer_no(
-		    HV_REFUSED, LIST,
-		    "VM '%s' cannot be sent: its replica is paused, or its host is away", vm->name);
+		return answer_no(HV_REFUSED, LIST,
+				 "VM " SUBJECT
+				 " cannot be sent: its replica is paused, or its host is away",
+				 vm->name);
 	if (n->id != k->former.host && copy_is_way_out(c, vm))
 		return answer_last_copy(c, vm);
 	a = check_host(c, vm, n);
@@ -214,14 +222,16 @@ struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *ca
 		return a;
 	if (vm->via_copy)
 		return answer_no(HV_BUSY,
-				 "wait for the migration, or end it with 'hvcluster op cancel'",
-				 "VM '%s' is migrating to its replica", vm->name);
+				 "wait for the migration, or end it "
+				 "with " QUOTED_CMD("hvcluster op cancel"),
+						    "VM " SUBJECT " is migrating to its replica",
+						    vm->name);
 	if ((copy_may_be_whole(k) || k->rounds.in_doubt) &&
 	    !node_is_member(cluster_node(c, k->source)))
-		return answer_no(
-		    HV_REFUSED, "hvcluster replica failover VM first",
-		    "the host of VM '%s' is away, so its replica may be all that is left",
-		    vm->name);
+		return answer_no(HV_REFUSED, CMD("hvcluster replica failover VM") " first",
+						 "the host of VM " SUBJECT
+						 " is away, so its replica may be all that is left",
+						 vm->name);
 	copy_end(c, vm, SEV_NOTICE, cause);
 	if (purge)
 		purge_chores(c, vm);
@@ -236,19 +246,22 @@ static struct answer check_failover(const struct cluster *c, const struct vm *vm
 	_cleanup_free_ char *why = vm_copy_host(vm) ? copy_why_unusable(c, vm) : NULL;
 
 	if (!vm_copy_host(vm))
-		return answer_no(HV_NOT_FOUND, LIST, "VM '%s' is not replicated", vm->name);
+		return answer_no(HV_NOT_FOUND, LIST, "VM " SUBJECT " is not replicated", vm->name);
 	if (vm->node && node_is_member(cluster_node(c, vm->node)))
 		return answer_no(HV_REFUSED,
-				 "hvcluster vm migrate, which loses nothing; or stop the VM",
-				 "VM '%s' is %s on %s", vm->name, vm_state_name(vm->state),
-				 node_name(c, vm->node));
+				 CMD("hvcluster vm migrate") ", which loses nothing" OR_ELSE
+							     "stop the VM",
+				     "VM " SUBJECT " is %s on %s", vm->name,
+				     vm_state_name(vm->state), node_name(c, vm->node));
 	if (vm->node || vm->state == VM_FROZEN)
-		return answer_no(HV_REFUSED, "hvcluster status; hvcluster help fence confirm",
-				 "%s is not proven off, or has announced its return",
-				 node_name(c, vm->copy->source));
+		return answer_no(HV_REFUSED,
+				 CMD("hvcluster status") "; " CMD("hvcluster help fence confirm"),
+				     "%s is not proven off, or has announced its return",
+				     node_name(c, vm->copy->source));
 	if (!why && vm->copy->rounds.in_doubt && !force)
 		return answer_copy_in_doubt(vm);
-	return why ? answer_no(HV_REFUSED, LIST, "VM '%s' cannot fail over: %s", vm->name, why)
+	return why ? answer_no(HV_REFUSED, LIST, "VM " SUBJECT " cannot fail over: %s", vm->name,
+			       why)
 		   : answer_ok(0);
 }
 
@@ -267,18 +280,22 @@ static struct answer check_switch(const struct cluster *c, const char *name,
 		return answer_no_vm(name);
 	if (!vm->copy)
 		return answer_no(HV_REFUSED, "a command of its own for that VM",
-				 "VM '%s' has no replica on a host", name);
+				 "VM " SUBJECT " has no replica on a host", name);
 	if (cmd->how == HV__REPLICA_SWITCH__HOW__UNPLANNED)
 		return check_failover(c, vm, cmd->force);
 	if (cmd->how != HV__REPLICA_SWITCH__HOW__DISCARD)
-		return answer_no(HV_REFUSED, "hvcluster vm migrate, or hvcluster replica failover",
-				 "the replica of VM '%s' is on a host, not at another site", name);
+		return answer_no(HV_REFUSED, CMD("hvcluster vm migrate")
+						 COMMA_OR CMD("hvcluster replica failover"),
+							      "the replica of VM " SUBJECT
+							      " is on a host, not at another site",
+							      name);
 	if (vm_takes_copy(vm))
 		return answer_copy_taken(vm);
 	for (size_t i = 0; i < vm->copy->n_holders; i++)
 		if (can_discard(c, &vm->copy->holders[i]))
 			return answer_ok(0);
-	return answer_no(HV_REFUSED, LIST, "no host that is online has old disks of VM '%s'", name);
+	return answer_no(HV_REFUSED, LIST, "no host that is online has old disks of VM " SUBJECT,
+			 name);
 }
 
 static void discard(struct cluster *c, struct vm *vm)
@@ -355,10 +372,11 @@ struct answer copy_check_delete_all(const struct cluster *c, const struct vm *vm
 		if (has_files && !node_is_member(n))
 			return answer_no(
 			    HV_REFUSED,
-			    "wait for that host, or 'hvcluster host remove' if it is gone for good",
-			    "%s is away, and has old disks or a replica of VM '%s', so it is not "
-			    "removed",
-			    n->name, vm->name);
+			    "wait for that host, or " QUOTED_CMD("hvcluster host remove") " if it "
+							 "is gone for good",
+				"%s is away, and has old disks or a replica of VM " SUBJECT
+				", so it is not removed",
+				n->name, vm->name);
 	}
 	return answer_ok(0);
 }

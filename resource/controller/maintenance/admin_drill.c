@@ -125,8 +125,9 @@ static struct answer judge(const struct cluster *c, const struct node *n, const 
 		return answer_ok(0);
 	no_watchdog = watchdog_objection(c, n);
 	hint =
-	    hv_xasprintf("%scheck its address and cables, then: hvcluster drill %s --trust-wiring",
-			 no_watchdog ? "" : "--by watchdog; or ", n->name);
+	    hv_xasprintf("%scheck its address and cables, "
+			 "then: " CMD("hvcluster drill %s --trust-wiring"),
+				      no_watchdog ? "" : OPT("--by") " watchdog" OR_ELSE, n->name);
 	return answer_no(HV_REFUSED, hint, "%s; nothing was changed", objection);
 }
 

@@ -18,7 +18,7 @@ static Hv__Drill *drill_order(const struct drill *d)
 static void answer_done(struct answer *a)
 {
 	free(a->text);
-	free(a->hint);
+	answer_drop_hint(a);
 }
 #define _cleanup_answer_ _cleanup_(answer_done)
 

@@ -67,7 +67,7 @@ static struct answer take_ring(struct cluster *c, const Hv__RingText *ring)
 				 "corosync.conf on the host that was asked lists other hosts than "
 				 "corosync has read");
 	if (ring->version && ring->version < l->version)
-		return answer_no(HV_TRY_AGAIN, "the same command on another host",
+		return answer_no(HV_TRY_AGAIN, SAME_COMMAND " on another host",
 				 "corosync.conf on the host that was asked is out of date: "
 				 "config_version is %u, the cluster has %u",
 				 ring->version, l->version);
@@ -118,24 +118,23 @@ static struct answer refuse_out_of_reach(const struct node *n)
 	char hint[128];
 
 	if (n->state == NODE_OFFLINE && !n->in_ring)
-		return answer_no(HV_TRY_AGAIN,
-				 "start corosync and clusterd there, or switch it off",
-				 "host '%s' is apart, outside of corosync's ring: it could "
-				 "not get the new node list",
-				 n->name);
+		return answer_no(
+		    HV_TRY_AGAIN, "start corosync and clusterd there, or switch it off",
+		    "host " SUBJECT
+		    " is apart, outside of corosync's ring: it could not get the new node list",
+		    n->name);
 	if (n->state == NODE_OFFLINE) {
 		snprintf(hint, sizeof(hint), "on %s: systemctl start clusterd", n->name);
-		return answer_no(
-		    HV_TRY_AGAIN, hint,
-		    "corosync runs on host '%s' and clusterd does not: it could not get "
-		    "the new node list",
-		    n->name);
+		return answer_no(HV_TRY_AGAIN, hint,
+				 "corosync runs on host " SUBJECT
+				 " and clusterd does not: it could not get the new node list",
+				 n->name);
 	}
 	snprintf(hint, sizeof(hint), "hvcluster host show %s", n->name);
-	return answer_no(
-	    HV_TRY_AGAIN, hint,
-	    "host '%s' is %s: the node list is changed when it is online or proven off", n->name,
-	    node_state_name(n->state));
+	return answer_no(HV_TRY_AGAIN, hint,
+			 "host " SUBJECT
+			 " is %s: the node list is changed when it is online or proven off",
+			 n->name, node_state_name(n->state));
 }
 
 /* Of the other hosts that have a vote, more than half must be there. */
@@ -154,10 +153,11 @@ static bool others_go_on(const struct cluster *c, const struct node *n)
 
 static struct answer refuse_no_quorum(const struct node *n)
 {
-	return answer_no(HV_REFUSED, "hvcluster quorum",
-			 "without host '%s' the cluster would have no quorum: more than half "
-			 "of the other hosts must be online",
-			 n->name);
+	return answer_no(
+	    HV_REFUSED, "hvcluster quorum",
+	    "without host " SUBJECT
+	    " the cluster would have no quorum: more than half of the other hosts must be online",
+	    n->name);
 }
 
 struct answer admin_list_prepare(struct cluster *c, const Hv__RingText *ring)
@@ -238,8 +238,8 @@ static struct answer check_token(const struct cluster *c, const struct join_toke
 	if (!t || strcmp(t->secret, secret) != 0)
 		return answer_no(HV_NOT_FOUND, NEW_TOKEN, "this cluster does not know the token");
 	if (t->key && strcmp(t->key, key) != 0)
-		return answer_no(HV_REFUSED, NEW_TOKEN, "the token was used by host '%s' already",
-				 t->host);
+		return answer_no(HV_REFUSED, NEW_TOKEN,
+				 "the token was used by host " SUBJECT " already", t->host);
 	if (t->until_us <= c->now_us && !again)
 		return answer_no(HV_REFUSED, NEW_TOKEN, "the token expired %llu min %llu s ago",
 				 (unsigned long long)(late_s / 60),
@@ -268,21 +268,21 @@ static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd
 
 		if (!n->listed && strcmp(n->name, cmd->name) == 0 && n->state != NODE_OFFLINE)
 			return answer_no(HV_REFUSED, "hvcluster host list",
-					 "the former host '%s' is %s: it must be proven off first",
+					 "the former host " SUBJECT
+					 " is %s: it must be proven off first",
 					 n->name, node_state_name(n->state));
 		if (!n->listed || n == old)
 			continue;
 		listed++;
 		if (strcmp(n->name, cmd->name) == 0)
-			return answer_no(
-			    HV_EXISTS, "hvcluster host list",
-			    "the cluster has a host '%s' already: give this one another "
-			    "name, or use 'hvcluster host replace'",
-			    n->name);
+			return answer_no(HV_EXISTS, "hvcluster host list",
+					 "the cluster has a host " SUBJECT
+					 " already: give this one another name, or "
+					 "use " QUOTED_CMD("hvcluster host replace"), n->name);
 		for (size_t k = 0; k < cmd->n_addresses; k++)
 			if (is_used(n, cmd->addresses[k]))
 				return answer_no(HV_EXISTS, "hvcluster host list",
-						 "address %s belongs to host '%s'",
+						 "address %s belongs to host " SUBJECT,
 						 cmd->addresses[k], n->name);
 		if (n->n_addresses != cmd->n_addresses)
 			return answer_no(
@@ -350,14 +350,17 @@ static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
 		return refuse_no_quorum(old);
 	if (off && off != old)
 		return answer_no(
-		    HV_REFUSED, "start that host; if it is gone for good: hvcluster host replace",
-		    "host '%s' is off: a cluster of two needs both hosts to admit a third",
-		    off->name);
+		    HV_REFUSED,
+		    "start that host; if it is gone for "
+		    "good: " CMD("hvcluster host replace"),
+				 "host " SUBJECT
+				 " is off: a cluster of two needs both hosts to admit a third",
+				 off->name);
 	if (c->n_nodes == HV_MAX_NODES)
-		return answer_no(
-		    HV_LIMIT, "hvcluster host list",
-		    "the cluster remembers %u hosts: 'hvcluster host remove' forgets one",
-		    HV_MAX_NODES);
+		return answer_no(HV_LIMIT, "hvcluster host list",
+				 "the cluster remembers %u "
+				 "hosts: " QUOTED_CMD("hvcluster host remove") " forgets one",
+						      HV_MAX_NODES);
 	return a;
 }
 
@@ -408,7 +411,8 @@ static struct answer may_readdress(const struct cluster *c, const struct node *n
 
 	if (absent)
 		return answer_no(HV_REFUSED, "hvcluster host list",
-				 "host '%s' is %s: all hosts must be online for an address change",
+				 "host " SUBJECT
+				 " is %s: all hosts must be online for an address change",
 				 absent->name, node_state_name(absent->state));
 	if (n->n_addresses == LIST_LINKS)
 		return answer_no(
@@ -427,7 +431,7 @@ static struct answer may_readdress(const struct cluster *c, const struct node *n
 			    cmd->link);
 		if (is_used(other, cmd->address))
 			return answer_no(HV_EXISTS, "corosync-cfgtool -n",
-					 "address %s belongs to host '%s'", cmd->address,
+					 "address %s belongs to host " SUBJECT, cmd->address,
 					 other->name);
 	}
 	return answer_ok(0);
@@ -487,9 +491,11 @@ struct answer admin_quorum_tune(struct cluster *c, const char *actor, const Hv__
 	absent = quorum_device_absent_node(c);
 	if (absent)
 		return answer_no(
-		    HV_TRY_AGAIN, "start that host; if it is gone for good: hvcluster host remove",
-		    "host '%s' is %s: the timers are changed only while all hosts are online",
-		    absent->name, node_state_name(absent->state));
+		    HV_TRY_AGAIN,
+		    "start that host; if it is gone for good: " CMD("hvcluster host remove"),
+			"host " SUBJECT
+			" is %s: the timers are changed only while all hosts are online",
+			absent->name, node_state_name(absent->state));
 	return answer_ok(list_timers_begin(c, cmd->rest, actor));
 }
 
@@ -518,12 +524,13 @@ static struct answer may_leave(const struct cluster *c, const struct node *n)
 	if (n->state == NODE_LOST || n->state == NODE_FENCING) {
 		snprintf(hint, sizeof(hint), "hvcluster fence confirm %s", n->name);
 		return answer_no(HV_REFUSED, hint,
-				 "host '%s' is %s: it can be removed when it is proven off",
+				 "host " SUBJECT " is %s: it can be removed when it is proven off",
 				 n->name, node_state_name(n->state));
 	}
 	if (rules_need_node(c, n->id))
 		return answer_no(HV_REFUSED, "hvcluster rule list",
-				 "a hard rule allows only host '%s' for its VMs: change it first",
+				 "a hard rule allows only host " SUBJECT
+				 " for its VMs: change it first",
 				 n->name);
 	if (!others_go_on(c, n))
 		return refuse_no_quorum(n);
@@ -539,20 +546,24 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 		if (vm->copy && (vm->copy->host == n->id || vm->copy->former.host == n->id) &&
 		    node_is_member(n))
 			return answer_no(HV_REFUSED,
-					 "hvcluster replica move VM HOST --wait, or hvcluster "
-					 "replica remove VM --wait",
-					 "%s keeps the replica of VM '%s'", n->name, vm->name);
+					 CMD("hvcluster replica move VM HOST --wait")
+					     COMMA_OR CMD("hvcluster replica remove VM --wait"),
+							  "%s keeps the replica of VM " SUBJECT,
+							  n->name, vm->name);
 		if (vm->copy && vm->copy->host == n->id &&
 		    vm->copy->former.host == vm->copy->source && vm->copy->rounds.settings.paused)
 			return answer_no(
-			    HV_REFUSED, "check the guest, then hvcluster replica resume VM",
-			    "VM '%s' runs on disks rescued from %s, and would lose its replica",
-			    vm->name, n->name);
+			    HV_REFUSED,
+			    "check the guest, then " CMD("hvcluster replica resume VM"),
+				"VM " SUBJECT
+				" runs on disks rescued from %s, and would lose its replica",
+				vm->name, n->name);
 		if (local_host(c, vm) == n)
-			return answer_no(HV_REFUSED,
-					 "hvcluster vm migrate VM --wait, or remove the VM",
-					 "%s has the only copy of the local disks of VM '%s'",
-					 n->name, vm->name);
+			return answer_no(
+			    HV_REFUSED,
+			    CMD("hvcluster vm migrate VM --wait") ", or remove the VM",
+				"%s has the only copy of the local disks of VM " SUBJECT, n->name,
+				vm->name);
 	}
 	return answer_ok(0);
 }

@@ -19,7 +19,8 @@ static struct answer may_add(const struct cluster *c)
 		if (n->listed && n->list_votes != 1)
 			return answer_no(
 			    HV_REFUSED, "hvcluster quorum",
-			    "host '%s' has %u votes: a quorum device needs one vote for each host",
+			    "host " SUBJECT
+			    " has %u votes: a quorum device needs one vote for each host",
 			    n->name, n->list_votes);
 		hosts += n->listed;
 	}
@@ -49,9 +50,11 @@ struct answer admin_quorum_device(struct cluster *c, const char *actor, const Hv
 	absent = quorum_device_absent_node(c);
 	if (absent)
 		return answer_no(
-		    HV_TRY_AGAIN, "start that host; if it is gone for good: hvcluster host remove",
-		    "host '%s' is %s: the quorum device is changed only while all hosts are online",
-		    absent->name, node_state_name(absent->state));
+		    HV_TRY_AGAIN,
+		    "start that host; if it is gone for good: " CMD("hvcluster host remove"),
+			"host " SUBJECT
+			" is %s: the quorum device is changed only while all hosts are online",
+			absent->name, node_state_name(absent->state));
 	if (add && gate_open(c, GATE_ZONES))
 		text_set_optional(&c->list.device_zone, cmd->zone);
 	return answer_ok(quorum_device_begin(c, cmd->rest, source ? source->id : 0, actor));

@@ -22,18 +22,19 @@ struct answer node_replace_check(const struct node *old)
 
 	if (node_is_member(old) || old->in_ring || old->apart.leased) {
 		hint = hv_xasprintf(
-		    "on a host of the cluster: hvcluster host drain %s --wait; then power %s off",
-		    old->name, old->name);
+		    "on a host of the "
+		    "cluster: " CMD("hvcluster host drain %s --wait") "; then power %s off",
+				    old->name, old->name);
 		return answer_no(HV_REFUSED, hint,
-				 "host '%s' is running: only a host that is off can be replaced",
+				 "host " SUBJECT
+				 " is running: only a host that is off can be replaced",
 				 old->name);
 	}
 	if (old->state == NODE_OFFLINE && !old->frozen && !whereabouts_doubtful(old))
 		return answer_ok(0);
-	hint = hv_xasprintf(
-	    "make sure that it is off; then, on a host of the cluster: hvcluster fence confirm %s",
-	    old->name);
-	return answer_no(HV_REFUSED, hint, "host '%s' is not proven off", old->name);
+	hint = hv_xasprintf("make sure that it is off; then, on a host of the "
+			    "cluster: " CMD("hvcluster fence confirm %s"), old->name);
+	return answer_no(HV_REFUSED, hint, "host " SUBJECT " is not proven off", old->name);
 }
 
 /* Test results are about the old machine. */

@@ -26,7 +26,7 @@ static struct answer check_add(const struct cluster *c, const struct vm *vm,
 	if (vm_is_made_or_deleted(vm))
 		return answer_held(vm);
 	if (vm->removing || (vm->replica && vm->replica->keeper))
-		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
+		return answer_no(HV_BUSY, "hvcluster vm list", "VM " SUBJECT " is busy", vm->name);
 	if (c->sites.vms.count >= REPLICAS_MAX || !op_room(c))
 		return answer_no(HV_LIMIT, "hvcluster replica list",
 				 "the cluster has the maximum of %u replicas", REPLICAS_MAX);
@@ -67,8 +67,9 @@ struct answer admin_replica_add_check(const struct cluster *c, const Hv__Replica
 	if (!s || s->forget_us)
 		return answer_no_site(cmd->site);
 	if (s->ended)
-		return answer_no(HV_REFUSED, "hvcluster site token, to pair the sites again",
-				 "site %s has ended the pairing", s->name);
+		return answer_no(HV_REFUSED,
+				 CMD("hvcluster site token") ", to pair the sites again",
+				     "site %s has ended the pairing", s->name);
 	return answer_ok(0);
 }
 
@@ -88,7 +89,7 @@ static struct answer find_replica(struct cluster *c, const char *name, struct vm
 		return answer_no_vm(name);
 	if (!vm_replica(*ret) && !vm_copy_host(*ret))
 		return answer_no(HV_NOT_FOUND, "hvcluster replica list",
-				 "VM '%s' is not replicated", name);
+				 "VM " SUBJECT " is not replicated", name);
 	return answer_ok(0);
 }
 

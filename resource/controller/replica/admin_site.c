@@ -7,7 +7,7 @@
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
-#define NEW_TOKEN "hvcluster site token, at the other site"
+#define NEW_TOKEN CMD("hvcluster site token") ", at the other site"
 #define FAREWELL_US (7 * 86400 * HV_US_PER_S) /* a removed site is told so for this long, */
 #define FAREWELL_TAKEN_US (365 * 86400ULL * HV_US_PER_S) /* and that VMs were taken over */
 
@@ -18,18 +18,20 @@ static struct answer check_grant(const struct cluster *c, const Hv__SiteGrant *g
 
 		if (!s)
 			return answer_no(HV_NOT_FOUND, "hvcluster storage list",
-					 "there is no storage '%s'", grant->storages[i]);
+					 "there is no storage " SUBJECT, grant->storages[i]);
 		if (storage_kind_has(s->kind, CAN_FOLDERS) &&
 		    !storage_kind_has(s->kind, CAN_COPIES))
 			return answer_no(HV_REFUSED,
-					 "a folder, NFS or Ceph: hvcluster storage list",
-					 "storage '%s' is %s, which cannot keep replicas' copies",
-					 s->name, storage_kind_title(s->kind));
+					 "a folder, NFS or Ceph: " CMD("hvcluster storage list"),
+					     "storage " SUBJECT
+					     " is %s, which cannot keep replicas' copies",
+					     s->name, storage_kind_title(s->kind));
 		if (!replica_fits_storage(c, s))
-			return answer_no(HV_REFUSED, "hvcluster storage list",
-					 "storage '%s' is no folder; a Ceph pool needs to be "
-					 "added, and level 16",
-					 s->name);
+			return answer_no(
+			    HV_REFUSED, "hvcluster storage list",
+			    "storage " SUBJECT
+			    " is no folder; a Ceph pool needs to be added, and level 16",
+			    s->name);
 	}
 	return answer_ok(0);
 }
@@ -45,7 +47,7 @@ struct answer admin_site_token_add(struct cluster *c, const char *actor,
 		return a;
 	for (size_t i = 0; i < all->n_tokens; i++)
 		if (strcmp(all->tokens[i].id, cmd->id) == 0)
-			return answer_no(HV_EXISTS, "the same command again", "that token exists");
+			return answer_no(HV_EXISTS, SAME_COMMAND " again", "that token exists");
 	if (all->n_tokens == SITE_TOKENS_MAX)
 		return answer_no(HV_LIMIT, "use one of them, or wait until one has expired",
 				 "there are %u tokens for other sites already", SITE_TOKENS_MAX);
@@ -101,8 +103,9 @@ static struct answer free_name_and_place(struct cluster *c, const char *name,
 	struct peer_site *named = peer_site_get(c, name);
 
 	if (named && named != same && !named->forget_us)
-		return answer_no(HV_EXISTS, "the same command with --as NAME",
-				 "another site is called '%s' already", name);
+		return answer_no(HV_EXISTS, SAME_WITH("--as NAME"),
+						      "another site is called " SUBJECT " already",
+						      name);
 	if (named && named != same) {
 		free(named->name);
 		named->name = hv_xasprintf("removed-%.16s", named->ca);
@@ -189,8 +192,12 @@ struct answer admin_site_remove(struct cluster *c, const char *actor, const Hv__
 		if (vm_replica_at(vm, s) && !vm->replica->removed && !cmd->force)
 			return answer_no(
 			    HV_REFUSED,
-			    "hvcluster replica remove VM, or the same command with --force",
-			    "VM '%s' is still replicated with site %s", vm->name, s->name);
+			    CMD("hvcluster replica remove VM") ", "
+							       "or " SAME_WITH("--force"),
+								   "VM " SUBJECT
+								   " is still replicated with site "
+								   "%s",
+								   vm->name, s->name);
 	EACH_REPLICA (vm, c) {
 		if (!vm_replica_at(vm, s) || vm->replica->removed)
 			continue;

@@ -26,7 +26,8 @@ static struct answer check_disks(const struct cluster *c, const struct vm *vm)
 		return a;
 	if (vm->compare_snapshots)
 		return answer_no(HV_REFUSED, merge,
-				 "the snapshots of VM '%s' have not been compared with their files",
+				 "the snapshots of VM " SUBJECT
+				 " have not been compared with their files",
 				 vm->name);
 	return answer_ok(0);
 }
@@ -38,35 +39,39 @@ static struct answer check_other_site(const struct cluster *c, const struct vm *
 	_cleanup_free_ char *resume = hv_xasprintf("hvcluster replica resume %s", vm->name);
 
 	if (replica_has_ended(c, r))
-		return answer_no(HV_REFUSED, LIST, "the replication of VM '%s' has ended",
+		return answer_no(HV_REFUSED, LIST, "the replication of VM " SUBJECT " has ended",
 				 vm->name);
 	if (s->problem)
 		return answer_no(HV_REFUSED, "hvcluster site list", "site %s does not answer: %s",
 				 s->name, s->problem);
 	if (r->offered || !r->whole)
-		return answer_no(HV_REFUSED, LIST, "the first sync of VM '%s' is not complete yet",
-				 vm->name);
+		return answer_no(HV_REFUSED, LIST,
+				 "the first sync of VM " SUBJECT " is not complete yet", vm->name);
 	if (r->settings.paused)
-		return answer_no(HV_REFUSED, resume, "the replication of VM '%s' is paused",
+		return answer_no(HV_REFUSED, resume, "the replication of VM " SUBJECT " is paused",
 				 vm->name);
 	if (r->their_role != ROLE(COPY) || r->their_term != r->term || r->waits)
-		return answer_no(HV_TRY_AGAIN, LIST, "site %s is not ready to receive VM '%s'",
+		return answer_no(HV_TRY_AGAIN, LIST, "site %s is not ready to receive VM " SUBJECT,
 				 s->name, vm->name);
 	if (r->problem)
-		return answer_no(HV_REFUSED, LIST, "VM '%s' cannot be sent now: %s", vm->name,
-				 r->problem);
+		return answer_no(HV_REFUSED, LIST, "VM " SUBJECT " cannot be sent now: %s",
+				 vm->name, r->problem);
 	if (replica_is_behind(c, r, c->now_us))
-		return answer_no(
-		    HV_REFUSED, LIST,
-		    "the replica of VM '%s' is behind, so the VM would be down for long", vm->name);
+		return answer_no(HV_REFUSED, LIST,
+				 "the replica of VM " SUBJECT
+				 " is behind, so the VM would be down for long",
+				 vm->name);
 	if (firewall_is_lost_at_site(c, vm))
-		return answer_no(
-		    HV_REFUSED, "upgrade that site, or take the VM's groups and guards away",
-		    "site %s has no firewall, so VM '%s' would run open there", s->name, vm->name);
+		return answer_no(HV_REFUSED,
+				 "upgrade that site, or take the VM's groups and guards away",
+				 "site %s has no firewall, so VM " SUBJECT " would run open there",
+				 s->name, vm->name);
 	if (starts && r->their_problem && !r->their_round)
-		return answer_no(HV_NO_CAPACITY, "change that there, or give --stopped",
-				 "VM '%s' could not start at site %s: %s", vm->name, s->name,
-				 r->their_problem);
+		return answer_no(HV_NO_CAPACITY,
+				 "change that there, "
+				 "or " GIVE_OPT("--stopped"),
+						"VM " SUBJECT " could not start at site %s: %s",
+						vm->name, s->name, r->their_problem);
 	return answer_ok(0);
 }
 
@@ -77,8 +82,10 @@ static struct answer check_handover(const struct cluster *c, const struct vm *vm
 	struct answer a;
 
 	if (r->role == ROLE(TAKEN))
-		return answer_no(HV_REFUSED, "hvcluster replica discard, at the other site",
-				 "VM '%s' is not replicated since its failover", vm->name);
+		return answer_no(HV_REFUSED, CMD("hvcluster replica discard") ", at the other site",
+						 "VM " SUBJECT
+						 " is not replicated since its failover",
+						 vm->name);
 	if (r->role != ROLE(SOURCE))
 		return answer_replica_role(c, vm);
 	a = check_other_site(c, vm, !stay_stopped && vm->intent == INTENT_STARTED);
@@ -90,9 +97,9 @@ static struct answer check_handover(const struct cluster *c, const struct vm *vm
 		return answer_disks_in_doubt(vm);
 	if (vm->state == VM_PAUSED)
 		return answer_no(HV_REFUSED, resume,
-				 "VM '%s' is paused: it cannot shut itself down", vm->name);
+				 "VM " SUBJECT " is paused: it cannot shut itself down", vm->name);
 	if (r->op || r->start_due || vm->op || (vm->node && vm->state != VM_RUNNING))
-		return answer_no(HV_BUSY, "hvcluster status", "VM '%s' is busy", vm->name);
+		return answer_no(HV_BUSY, "hvcluster status", "VM " SUBJECT " is busy", vm->name);
 	return a;
 }
 
@@ -102,23 +109,25 @@ static struct answer check_failover(const struct cluster *c, const struct vm *vm
 
 	if (role_may_run(r->role))
 		return answer_no(HV_REFUSED,
-				 "hvcluster replica handover moves it to the other site",
-				 "VM '%s' belongs to this site already", vm->name);
+				 CMD("hvcluster replica handover") " moves it to the other site",
+				     "VM " SUBJECT " belongs to this site already", vm->name);
 	if (r->role != ROLE(COPY))
 		return answer_replica_role(c, vm);
 	if (replica_is_overtaken(r))
-		return answer_no(HV_REFUSED, LIST, "site %s has taken VM '%s' over", r->site,
+		return answer_no(HV_REFUSED, LIST, "site %s has taken VM " SUBJECT " over", r->site,
 				 vm->name);
 	if (r->damage && !r->in_doubt)
-		return answer_no(HV_REFUSED, LIST, "the replica of VM '%s' is damaged", vm->name);
+		return answer_no(HV_REFUSED, LIST, "the replica of VM " SUBJECT " is damaged",
+				 vm->name);
 	if (r->in_doubt && !force)
 		return answer_copy_in_doubt(vm);
 	if (!copy_has_round(r))
-		return answer_no(
-		    HV_REFUSED, LIST,
-		    "the first sync of VM '%s' was never completed, so it cannot start", vm->name);
+		return answer_no(HV_REFUSED, LIST,
+				 "the first sync of VM " SUBJECT
+				 " was never completed, so it cannot start",
+				 vm->name);
 	if (vm->removing || (vm->task && strcmp(vm->task->kind, "delete") == 0))
-		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is being removed",
+		return answer_no(HV_BUSY, "hvcluster vm list", "VM " SUBJECT " is being removed",
 				 vm->name);
 	return answer_ok(0);
 }
@@ -130,14 +139,16 @@ static struct answer check_discard(const struct cluster *c, const struct vm *vm)
 
 	if (r->role != ROLE(TAKEN) && r->role != ROLE(SUPERSEDED))
 		return answer_no(HV_REFUSED, LIST,
-				 "VM '%s' does not wait for a decision after a failover", vm->name);
+				 "VM " SUBJECT " does not wait for a decision after a failover",
+				 vm->name);
 	if (replica_has_ended(c, r))
-		return answer_no(
-		    HV_REFUSED, "hvcluster replica remove",
-		    "the replication of VM '%s' has ended, so no other disks are known", vm->name);
+		return answer_no(HV_REFUSED, "hvcluster replica remove",
+				 "the replication of VM " SUBJECT
+				 " has ended, so no other disks are known",
+				 vm->name);
 	if (vm->state != VM_STOPPED || vm->stale_ops || r->start_due)
-		return answer_no(HV_REFUSED, stop, "VM '%s' is %s: its disks are in use", vm->name,
-				 vm_state_name(vm->state));
+		return answer_no(HV_REFUSED, stop, "VM " SUBJECT " is %s: its disks are in use",
+				 vm->name, vm_state_name(vm->state));
 	return check_disks(c, vm);
 }
 
@@ -145,7 +156,7 @@ static struct answer check_one(const struct cluster *c, const struct vm *vm,
 			       const Hv__ReplicaSwitch *cmd)
 {
 	if (!vm_replica(vm))
-		return answer_no(HV_NOT_FOUND, LIST, "VM '%s' is not replicated", vm->name);
+		return answer_no(HV_NOT_FOUND, LIST, "VM " SUBJECT " is not replicated", vm->name);
 	if (cmd->how == HOW(PLANNED))
 		return check_handover(c, vm, cmd->stay_stopped);
 	if (cmd->how == HOW(UNPLANNED))
@@ -212,10 +223,12 @@ static struct answer check_room(const struct cluster *c, const struct set *vms)
 			    vm->intent == INTENT_STARTED)
 				set_find(vms, vm) ? going++ : staying++;
 		if (going > 1 && s->without_room > staying)
-			return answer_no(HV_NO_CAPACITY,
-					 "make room there, name fewer VMs, or give --stopped",
-					 "site %s has no room for %u of this site's VMs", s->name,
-					 s->without_room);
+			return answer_no(
+			    HV_NO_CAPACITY,
+			    "make room there, name fewer VMs, "
+			    "or " GIVE_OPT("--stopped"),
+					   "site %s has no room for %u of this site's VMs", s->name,
+					   s->without_room);
 	}
 	return answer_ok(0);
 }

@@ -26,7 +26,7 @@ struct answer replica_tag_add(struct cluster *c, const char *actor, const Hv__Re
 	t = (struct site_tag *)site_tag_find(c, cmd->tag, &other);
 	if (other != s)
 		return answer_no(HV_EXISTS, "hvcluster replica remove --tag TAG",
-				 "tag '%s' is replicated to site %s already", cmd->tag,
+				 "tag " SUBJECT " is replicated to site %s already", cmd->tag,
 				 other->name);
 	if (!t && s->n_tags == SITE_TAGS_MAX)
 		return answer_no(HV_LIMIT, "hvcluster tag list",

@@ -8,7 +8,7 @@ struct answer answer_no_site(const char *name)
 	if (!hv_name_valid(name))
 		return answer_no(HV_NOT_FOUND, "hvcluster site list",
 				 "there is no site of that name");
-	return answer_no(HV_NOT_FOUND, "hvcluster site list", "there is no site '%s'", name);
+	return answer_no(HV_NOT_FOUND, "hvcluster site list", "there is no site " SUBJECT, name);
 }
 
 struct answer answer_replica_role(const struct cluster *c, const struct vm *vm)
@@ -18,26 +18,25 @@ struct answer answer_replica_role(const struct cluster *c, const struct vm *vm)
 
 	if (r->role == ROLE(COPY)) {
 		hint = replica_has_ended(c, r)
-			   ? hv_xasprintf("'hvcluster replica failover %s' makes it this site's VM",
-					  vm->name)
-			   : hv_xasprintf("the same command at site %s", r->site);
-		return answer_no(HV_REFUSED, hint, "VM '%s' is the replica of a VM of site %s",
-				 vm->name, r->site);
+		    ? hv_xasprintf(QUOTED_CMD("hvcluster replica failover %s") " makes it this "
+									       "site's VM",
+					      vm->name)
+		    : hv_xasprintf(SAME_COMMAND " at site %s", r->site);
+		return answer_no(HV_REFUSED, hint,
+				 "VM " SUBJECT " is the replica of a VM of site %s", vm->name,
+				 r->site);
 	}
 	if (r->role == ROLE(SUPERSEDED)) {
-		hint =
-		    hv_xasprintf("hvcluster replica discard %s, at the site whose disks are to be "
-				 "given up",
-				 vm->name);
-		return answer_no(HV_REFUSED, hint, "site %s has taken VM '%s' over", r->site,
+		hint = hv_xasprintf(CMD("hvcluster replica discard %s") ", at the site whose disks "
+									"are to be given up",
+					vm->name);
+		return answer_no(HV_REFUSED, hint, "site %s has taken VM " SUBJECT " over", r->site,
 				 vm->name);
 	}
-	hint =
-	    r->op
-		? hv_xasprintf("hvcluster replica list %s; 'hvcluster op cancel %llu' calls it off",
-			       vm->name, (unsigned long long)r->op)
-		: hv_xasprintf("hvcluster replica list %s", vm->name);
-	return answer_no(HV_BUSY, hint, "VM '%s' is being %s site %s", vm->name,
+	hint = r->op
+	    ? hv_xasprintf(CMD("hvcluster replica list %s") "; " QUOTED_CMD("hvcluster op cancel %llu") " calls it off", vm->name, (unsigned long long)r->op)
+	    : hv_xasprintf("hvcluster replica list %s", vm->name);
+	return answer_no(HV_BUSY, hint, "VM " SUBJECT " is being %s site %s", vm->name,
 			 r->role == ROLE(HANDING_OVER) ? "handed over to" : "taken over from",
 			 r->site);
 }
@@ -55,8 +54,8 @@ struct answer replica_check_test(const struct cluster *c, const Hv__VmTask *task
 	if (!test)
 		return answer_ok(0);
 	hint = hv_xasprintf("hvcluster replica test %s --end", copy->name);
-	return answer_no(HV_EXISTS, hint, "VM '%s' is being tested already, as '%s'", copy->name,
-			 test->name);
+	return answer_no(HV_EXISTS, hint, "VM " SUBJECT " is being tested already, as " SUBJECT,
+			 copy->name, test->name);
 }
 
 void replica_task_begun(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd)

@@ -80,7 +80,7 @@ uint64_t replica_rules_hash(const struct cluster *c, const struct peer_site *s,
 static void drop_answer(struct answer a)
 {
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 }
 
 /* A rule of that name which concerns this site's own VMs, hosts or tags stays. */

@@ -23,8 +23,8 @@
 struct answer answer_no_more_storages(void)
 {
 	return answer_no(HV_LIMIT,
-			 "hvcluster storage add NAME PATH, for a folder above many of them",
-			 "the cluster has the maximum of %u storages", HV_MAX_STORAGE);
+			 CMD("hvcluster storage add NAME PATH") ", for a folder above many of them",
+			     "the cluster has the maximum of %u storages", HV_MAX_STORAGE);
 }
 
 /* ---- the request by itself */
@@ -97,7 +97,7 @@ static struct answer refuse_hosts(const struct vm *vm, const struct storage *s, 
 	    hv_xasprintf("hvcluster vm migrate %s %s", vm->name, s->hosts ? s->hosts[0] : "HOST");
 
 	return answer_no(HV_REFUSED, hint,
-			 "VM '%s' is using %s on %s, which is not among the hosts", vm->name,
+			 "VM " SUBJECT " is using %s on %s, which is not among the hosts", vm->name,
 			 s->place, host);
 }
 
@@ -111,8 +111,8 @@ static struct answer check_migrations(const struct cluster *c, const struct stor
 		     (vm->target && !storage_kind_has(s->kind, CAN_SHARE))) &&
 		    has_place_in(vm, s->place))
 			return answer_no(HV_BUSY, "hvcluster status",
-					 "VM '%s' has files in %s, and is migrating", vm->name,
-					 s->place);
+					 "VM " SUBJECT " has files in %s, and is migrating",
+					 vm->name, s->place);
 	}
 	return answer_ok(0);
 }
@@ -137,9 +137,11 @@ static const struct storage *shared_within(const struct cluster *c, const struct
 /* Copies and old disks are found by their local storage's folder. */
 static struct answer refuse_copied(const struct vm *vm, const struct storage *now)
 {
-	return answer_no(HV_REFUSED, "'hvcluster replica remove' and 'replica discard' first",
-			 "VM '%s' has a replica or old disks in local storage '%s'", vm->name,
-			 now->name);
+	return answer_no(HV_REFUSED,
+			 QUOTED_CMD("hvcluster replica remove") " and 'replica discard' first",
+				    "VM " SUBJECT
+				    " has a replica or old disks in local storage " SUBJECT,
+				    vm->name, now->name);
 }
 
 /* `s` would take the place of the local storage `now` for this VM. */
@@ -150,11 +152,11 @@ static struct answer check_local_vm(const struct cluster *c, const struct vm *vm
 	const struct node *keeper = vm->copy ? cluster_node(c, vm->copy->host) : NULL;
 
 	if (storage_kind_has(s->kind, CAN_SHARE) && !shared_within(c, now))
-		return answer_no(
-		    HV_REFUSED,
-		    "the same command with --local; or 'hvcluster storage remove --force' first",
-		    "VM '%s' has local disks in storage '%s', which would not be local any more",
-		    vm->name, now->name);
+		return answer_no(HV_REFUSED, SAME_WITH("--local") OR_ELSE QUOTED_CMD("hvcluster storage remove --force") " first",
+						 "VM " SUBJECT
+						 " has local disks in storage " SUBJECT
+						 ", which would not be local any more",
+						 vm->name, now->name);
 	if (own && !storage_kind_has(s->kind, CAN_SHARE) && !storage_is_for(s, own->name))
 		return refuse_hosts(vm, s, own->name);
 	if (vm->copy &&
@@ -218,14 +220,16 @@ static struct answer check_others(const struct cluster *c, const struct storage 
 	    !storage_kind_has(s->kind, CAN_SHARE) ? shared_within(c, s) : NULL;
 
 	if (shared)
-		return answer_no(HV_REFUSED, "the same command without --local",
-				 "the hosts share %s, so it is not local", shared->place);
+		return answer_no(HV_REFUSED, SAME_WITHOUT("--local"),
+							  "the hosts share %s, so it is not local",
+							  shared->place);
 	if (named && named != old)
-		return answer_no(HV_EXISTS, ALL_STORAGES, "there is a storage '%s' already, at %s",
-				 named->name, named->place);
+		return answer_no(HV_EXISTS, ALL_STORAGES,
+				 "there is a storage " SUBJECT " already, at %s", named->name,
+				 named->place);
 	if (old && !old->automatic && old != named)
-		return answer_no(HV_EXISTS, ALL_STORAGES, "%s is storage '%s' already", old->place,
-				 old->name);
+		return answer_no(HV_EXISTS, ALL_STORAGES, "%s is storage " SUBJECT " already",
+				 old->place, old->name);
 	if (!old && c->storages.count >= HV_MAX_STORAGE)
 		return answer_no_more_storages();
 	return check_vms(c, old, s);
@@ -323,7 +327,7 @@ static struct answer refuse_used(const struct storage *s)
 {
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster storage show %s", s->name);
 
-	return answer_no(HV_REFUSED, hint, "VMs have files in storage '%s'; %s", s->name,
+	return answer_no(HV_REFUSED, hint, "VMs have files in storage " SUBJECT "; %s", s->name,
 			 s->automatic ? "it goes by itself with the last of them"
 			 : s->key     ? "without it the hosts would lack its key"
 			 : s->source  ? "without it they would not be mounted"
@@ -337,11 +341,11 @@ struct answer admin_storage_remove(struct cluster *c, const char *actor,
 	struct answer a;
 
 	if (!s)
-		return answer_no(HV_NOT_FOUND, ALL_STORAGES, "there is no storage '%s'",
+		return answer_no(HV_NOT_FOUND, ALL_STORAGES, "there is no storage " SUBJECT,
 				 hv_name_valid(cmd->name) ? cmd->name : "?");
 	if (s == disk_witness_storage(c))
 		return answer_no(HV_REFUSED, "hvcluster quorum disk remove",
-				 "storage '%s' is the disk witness", s->name);
+				 "storage " SUBJECT " is the disk witness", s->name);
 	if (s->users && (!cmd->force || s->automatic || s->source))
 		return refuse_used(s);
 	a = check_local_vms(c, s, true);

@@ -260,7 +260,7 @@ static struct answer admit(const struct cluster *c, const struct lun *l, const s
 
 	if (!l)
 		return answer_no(HV_NOT_FOUND, "hvcluster storage list",
-				 "there is no storage '%s' on a shared LUN", req->storage);
+				 "there is no storage " SUBJECT " on a shared LUN", req->storage);
 	if (cluster_barrier(c))
 		return answer_no(HV_NO_QUORUM, "hvcluster status",
 				 "lost hosts are not yet proven off");
@@ -287,6 +287,7 @@ bool lun_asked(struct cluster *c, const Hv__Event *ev)
 	bool had_claims;
 
 	action_reply(c->out, ev, a.rc, a.text, a.hint, 0);
+	wording_drop(&a.wording);
 	if (a.rc != HV_OK)
 		return false;
 	had_claims = node_has_claims(n);

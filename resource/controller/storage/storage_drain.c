@@ -178,7 +178,7 @@ static void begin_move(struct cluster *c, struct operation *op, const Hv__Storag
 	}
 	/* After a refusal the coordinator plans again, and then sees its cause. */
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 }
 
 struct answer admin_storage_drain_step(struct cluster *c, const char *actor,
@@ -232,18 +232,18 @@ struct answer storage_drain_check_name(const struct cluster *c, const struct sto
 
 	if (!rival_of(c, &only))
 		return answer_ok(0);
-	return answer_no(HV_BUSY, "hvcluster op list", "storage '%s' takes part in a drain",
+	return answer_no(HV_BUSY, "hvcluster op list", "storage " SUBJECT " takes part in a drain",
 			 s->name);
 }
 
 static struct answer join_or_refuse(const struct operation *op, const Hv__StorageDrain *cmd)
 {
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster op show %llu --wait, or op cancel", (unsigned long long)op->id);
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    CMD("hvcluster op show %llu --wait") ", or op cancel", (unsigned long long)op->id);
 
 	if (is_same(op->drain, cmd) && !op->cancel)
 		return answer_ok(op->id);
-	return answer_no(HV_BUSY, hint, "storage '%s' is being drained to %.255s",
+	return answer_no(HV_BUSY, hint, "storage " SUBJECT " is being drained to %.255s",
 			 op->drain->storage, op->drain->to);
 }
 
@@ -256,8 +256,8 @@ struct answer admin_storage_drain(struct cluster *c, const char *actor, const Hv
 	if (rival)
 		return join_or_refuse(rival, cmd);
 	if (!cluster_storage_by_name(c, cmd->storage))
-		return answer_no(HV_NOT_FOUND, "hvcluster storage list", "there is no storage '%s'",
-				 cmd->storage);
+		return answer_no(HV_NOT_FOUND, "hvcluster storage list",
+				 "there is no storage " SUBJECT, cmd->storage);
 	if (storage_drain_hindrance(c))
 		return answer_no(HV_REFUSED, "hvcluster status", "no disk moves now: %s",
 				 storage_drain_hindrance(c));

@@ -41,14 +41,15 @@ static struct answer check_path(const Hv__StorageAdd *cmd, enum storage_kind spe
 				const char *what, bool good_source)
 {
 	if (!place_valid(cmd->place, spelling))
+		return answer_no(HV_BAD_INPUT, HELP,
+				 ABOUT("PATH") "a storage needs the full path of a %s below /, "
+					       "without '..' and of at "
+					       "most %u bytes",
+				       what, HV_PATH_MAX);
+	if (!good_source)
 		return answer_no(
 		    HV_BAD_INPUT, HELP,
-		    "a storage needs the full path of a %s below /, without '..' and of at "
-		    "most %u bytes",
-		    what, HV_PATH_MAX);
-	if (!good_source)
-		return answer_no(HV_BAD_INPUT, HELP,
-				 "an NFS export is given as SERVER:/PATH, such as nas:/vms");
+		    ABOUT("--nfs") "an NFS export is given as SERVER:/PATH, such as nas:/vms");
 	return answer_ok(0);
 }
 
@@ -150,18 +151,20 @@ static struct answer check_against_lun(const struct storage *s, enum storage_kin
 		if (kind == s->kind && same_wwid(s->source, cmd->source))
 			return answer_ok(0);
 		return answer_no(
-		    HV_EXISTS, "another name, or 'hvcluster storage remove' first",
-		    "storage '%s' is on LUN %.*s, and its kind, place and first LUN cannot change",
-		    s->name, (int)wwid_length(s->source), s->source);
+		    HV_EXISTS,
+		    "another name, or " QUOTED_CMD("hvcluster storage remove") " first",
+			"storage " SUBJECT
+			" is on LUN %.*s, and its kind, place and first LUN cannot change",
+			s->name, (int)wwid_length(s->source), s->source);
 	}
 	if (storage_lies_in(cmd->place, s->place))
-		return answer_no(HV_EXISTS, "hvcluster storage list", "%s belongs to storage '%s'",
-				 cmd->place, s->name);
+		return answer_no(HV_EXISTS, "hvcluster storage list",
+				 "%s belongs to storage " SUBJECT, cmd->place, s->name);
 	for (const char *wwid = cmd->source; kind == s->kind && wwid; wwid = next_wwid(wwid))
 		if (has_wwid(s->source, wwid))
 			return answer_no(HV_EXISTS, "hvcluster storage list",
-					 "LUN %.*s belongs to storage '%s'", (int)wwid_length(wwid),
-					 wwid, s->name);
+					 "LUN %.*s belongs to storage " SUBJECT,
+					 (int)wwid_length(wwid), wwid, s->name);
 	return answer_ok(0);
 }
 
@@ -181,9 +184,10 @@ struct answer storage_rules_check_claims(const struct cluster *c, const char *na
 		if (what && !(next && storage_is_for(next, n->name)))
 			return answer_no(HV_BUSY,
 					 "end what uses the storage there; if the host hangs or is "
-					 "lost, 'hvcluster fence host HOST'",
-					 "host %s %s of storage '%s', and may still write to it",
-					 n->name, what, name);
+					 "lost, " QUOTED_CMD("hvcluster fence host HOST"),
+							     "host %s %s of storage " SUBJECT
+							     ", and may still write to it",
+							     n->name, what, name);
 	}
 	return answer_ok(0);
 }
@@ -192,9 +196,12 @@ struct answer storage_rules_check_claims(const struct cluster *c, const char *na
 
 static struct answer refuse_remount(const struct storage *s, const struct vm *vm)
 {
-	return answer_no(HV_REFUSED, "stop the VMs that 'hvcluster storage PATH' lists",
-			 "VM '%s' is using %s, so what is mounted there cannot change", vm->name,
-			 s->place);
+	return answer_no(HV_REFUSED,
+			 "stop the VMs "
+			 "that " QUOTED_CMD("hvcluster storage PATH") " lists",
+					    "VM " SUBJECT
+					    " is using %s, so what is mounted there cannot change",
+					    vm->name, s->place);
 }
 
 /* A row of STORAGE_KINDS without its line here does not compile. */

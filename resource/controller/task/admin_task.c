@@ -27,18 +27,20 @@ static struct answer check_vm(const struct cluster *c, const char *name, uint64_
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->node && vm->state != VM_RUNNING && vm->state != VM_PAUSED)
-		return answer_no(HV_BUSY, explain, "VM '%s' is %s", name, vm_state_name(vm->state));
+		return answer_no(HV_BUSY, explain, "VM " SUBJECT " is %s", name,
+				 vm_state_name(vm->state));
 	if (vm->op || vm->removing || (req && vm->node))
-		return answer_no(HV_BUSY, explain, "VM '%s' is busy with another request", name);
+		return answer_no(HV_BUSY, explain, "VM " SUBJECT " is busy with another request",
+				 name);
 	if (vm->node && !node_reachable(cluster_node(c, vm->node)))
 		return answer_no(HV_TRY_AGAIN, explain,
-				 "%s, where VM '%s' runs, does not answer now",
+				 "%s, where VM " SUBJECT " runs, does not answer now",
 				 node_name(c, vm->node), name);
 	if ((needs & TASK_NEEDS_STOPPED) && vm->state != VM_STOPPED)
-		return answer_no(HV_REFUSED, stop, "VM '%s' is %s, not stopped", name,
+		return answer_no(HV_REFUSED, stop, "VM " SUBJECT " is %s, not stopped", name,
 				 vm_state_name(vm->state));
 	if ((needs & TASK_NEEDS_RUNNING) && !vm->node)
-		return answer_no(HV_REFUSED, start, "VM '%s' is %s, not running", name,
+		return answer_no(HV_REFUSED, start, "VM " SUBJECT " is %s, not running", name,
 				 vm_state_name(vm->state));
 	return conflicts_check_vm(c, vm, effects, CONFLICTS_DISKS);
 }
@@ -63,8 +65,8 @@ static struct answer check_claims(const struct cluster *c, const Hv__VmTask *cmd
 			for (size_t n = 0; n < cmd->n_claims; n++)
 				if (strcmp(vm->task->claims[k], cmd->claims[n]) == 0)
 					return answer_no(HV_BUSY, "hvcluster status",
-							 "a task of VM '%s' uses %s", vm->name,
-							 cmd->claims[n]);
+							 "a task of VM " SUBJECT " uses %s",
+							 vm->name, cmd->claims[n]);
 	}
 	return answer_ok(0);
 }
@@ -100,8 +102,8 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 
 	if ((kind->data && !data) || creates != (cmd->create != NULL) ||
 	    (!creates && *cmd->other && strcmp(cmd->name, cmd->other) == 0))
-		return answer_no(HV_BAD_INPUT, NULL, "the request for task '%s' is malformed",
-				 kind->name);
+		return answer_no(HV_BAD_INPUT, NULL,
+				 "the request for task " SUBJECT " is malformed", kind->name);
 	if (*cmd->node && !cluster_node_by_name(c, cmd->node))
 		return answer_no_node(cmd->node);
 	if (!has_room_for(c, kind, cmd, data))
@@ -180,7 +182,7 @@ struct answer admin_vm_task(struct cluster *c, const char *actor, const Hv__VmTa
 	struct vm *vm;
 
 	if (!kind)
-		return answer_no(HV_BAD_INPUT, "hvcluster upgrade", "there is no task '%s'",
+		return answer_no(HV_BAD_INPUT, "hvcluster upgrade", "there is no task " SUBJECT,
 				 cmd->kind);
 	a = admit(c, kind, cmd);
 	if (a.rc == HV_OK && cmd->create)
@@ -206,7 +208,7 @@ bool task_begin_unasked(struct cluster *c, struct vm *vm, Hv__VmTask *cmd)
 	struct answer a = task_would_begin(c, cmd);
 
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	if (a.rc == HV_OK)
 		task_begin(c, vm, cmd, why_same(&vm->reason));
 	return a.rc == HV_OK;
@@ -256,8 +258,9 @@ struct answer admin_task_cancel(struct cluster *c, const char *actor, struct ope
 		return answer_held(vm);
 	if (t->rc || !(t->flags & STEP_CANCELLABLE))
 		return answer_no(HV_REFUSED, hint,
-				 "task '%s' of VM '%s' cannot be cancelled at step %s", t->summary,
-				 vm->name, t->step);
+				 "task " SUBJECT " of VM " SUBJECT
+				 " cannot be cancelled at step %s",
+				 t->summary, vm->name, t->step);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, t->kind, "cancelling",
 		    WHY(ADMIN, .subject = actor));
 	op_cancel(c, op_get(c, t->op));

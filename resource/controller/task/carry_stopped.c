@@ -94,14 +94,14 @@ static struct answer check_source(const struct cluster *c, const struct vm *vm)
 
 	if (!source)
 		return answer_no(HV_REFUSED, "start the VM once",
-				 "no host is known to have the disks of VM '%s'", vm->name);
+				 "no host is known to have the disks of VM " SUBJECT, vm->name);
 	if (!node_reachable(source))
 		return answer_no(HV_REFUSED, "hvcluster status",
-				 "%s has the disks of VM '%s', and does not answer", source->name,
-				 vm->name);
+				 "%s has the disks of VM " SUBJECT ", and does not answer",
+				 source->name, vm->name);
 	if (local_host_is_busy(c, vm, source))
 		return answer_no(HV_BUSY, "hvcluster status",
-				 "%s is still deleting a former copy of VM '%s'", source->name,
+				 "%s is still deleting a former copy of VM " SUBJECT, source->name,
 				 vm->name);
 	return vm->n_overlays ? answer_disks_in_doubt(vm) : answer_ok(0);
 }
@@ -121,8 +121,8 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	obstacle = a.rc == HV_OK && n ? carry_stopped_obstacle(c, vm, n) : NULL;
 	if (!obstacle)
 		return a;
-	return answer_no(HV_REFUSED, "hvcluster vm migrate VM --dry-run", "%s cannot take '%s': %s",
-			 n->name, vm->name, obstacle);
+	return answer_no(HV_REFUSED, "hvcluster vm migrate VM --dry-run",
+			 "%s cannot take " SUBJECT ": %s", n->name, vm->name, obstacle);
 }
 
 /* ---- the task */

@@ -15,7 +15,7 @@ struct answer task_need_memory(const struct cluster *c, const struct vm *vm, uin
 
 	if (largest && mem_mib > largest && mem_mib > vm->mem_mib)
 		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
-				 "'%s' would need %llu MiB, the largest host has %llu MiB",
+				 SUBJECT " would need %llu MiB, the largest host has %llu MiB",
 				 vm->name, (unsigned long long)mem_mib,
 				 (unsigned long long)largest);
 	return answer_ok(0);
@@ -48,12 +48,13 @@ static struct answer change_admit(const struct cluster *c, const struct vm *vm,
 		return a;
 	if (gate_open(c, GATE_SECURE_BOOT) && strcmp(change->verb, ENROL_VERB) == 0 && vm->node)
 		return answer_no(HV_REFUSED, "hvcluster vm stop VM --wait",
-				 "VM '%s' must be stopped for that", vm->name);
+				 "VM " SUBJECT " must be stopped for that", vm->name);
 	if (snapshot_file_find(&vm->snapshots, change->old_file) ||
 	    snapshot_image_find(&vm->snapshots, change->old_file))
 		return answer_no(HV_REFUSED,
-				 "the same command without --delete, or delete the snapshots first",
-				 "the disk is part of the snapshots of VM '%s'", vm->name);
+				 SAME_WITHOUT("--delete") ", or delete the snapshots first",
+					      "the disk is part of the snapshots of VM " SUBJECT,
+					      vm->name);
 	return answer_ok(0);
 }
 

@@ -49,10 +49,10 @@ struct answer clone_admit(const struct cluster *c, const struct vm *vm, const Hv
 	if (files->awaited_op || (files->live && *files->snapshot))
 		return answer_no(HV_BAD_INPUT, NULL, "the request to clone a VM is malformed");
 	if (files->thin && !original->is_template)
-		return answer_no(HV_REFUSED, "the same command with --full",
-				 "VM '%s' is no template", original->name);
+		return answer_no(HV_REFUSED, SAME_WITH("--full"), "VM " SUBJECT " is no template",
+						       original->name);
 	if (*files->snapshot && !clone_copies_only_snapshot(original, files))
-		return answer_no(HV_TRY_AGAIN, "the same command again", CLONE_CHANGED);
+		return answer_no(HV_TRY_AGAIN, SAME_COMMAND " again", CLONE_CHANGED);
 	return answer_ok(0);
 }
 

@@ -84,7 +84,7 @@ static void begin_step(struct cluster *c, struct vm *vm, Hv__VmFiles *files)
 		end_step(c, vm, files, a.rc, a.text);
 	}
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 }
 
 /* A file becomes the snapshot itself, but an image of Ceph is still written to. */

@@ -22,8 +22,9 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->state != VM_STOPPED && !files->stop_first)
-		return answer_no(HV_REFUSED, "the same command with --stop",
-				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));
+		return answer_no(HV_REFUSED, SAME_WITH("--stop"),
+						       "VM " SUBJECT " is %s, not stopped",
+						       vm->name, vm_state_name(vm->state));
 	return delete_parts_admit(c, vm, files);
 }
 

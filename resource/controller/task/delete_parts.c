@@ -28,7 +28,8 @@ struct answer delete_parts_admit(const struct cluster *c, const struct vm *vm,
 		return answer_ok(0);
 	if (!fits_tree(&vm->snapshots, files))
 		return answer_no(HV_TRY_AGAIN, "repeat the command",
-				 "the snapshots of VM '%s' have changed meanwhile", vm->name);
+				 "the snapshots of VM " SUBJECT " have changed meanwhile",
+				 vm->name);
 	return copy_check_delete_all(c, vm);
 }
 
@@ -45,7 +46,7 @@ const char *delete_end_replica(struct cluster *c, struct vm *vm, const char *nex
 	if (a.rc != HV_OK)
 		task_fail(vm, a.rc, a.text);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	if (a.rc != HV_OK)
 		return TASK_END;
 	if (vm_replica(vm) && role_may_run(vm->replica->role))
@@ -71,13 +72,15 @@ char *delete_obstacle(const struct cluster *c, const struct vm *vm, bool with_di
 {
 	struct answer a =
 	    conflicts_check_vm(c, vm, with_disks ? DOES(DELETE) : DOES(REMOVE), CONFLICTS_ALL);
+	_cleanup_free_ char *hint = NULL;
 	char *text = NULL;
 
 	if (a.rc == HV_OK && with_disks)
 		a = copy_check_delete_all(c, vm);
+	hint = wording_hint(a.wording, a.hint);
 	if (a.rc != HV_OK && a.rc != HV_TRY_AGAIN && (a.rc != HV_BUSY || vm_fills(vm) || vm->lock))
-		text = hv_xasprintf("%s\n%s", a.text, a.hint ? a.hint : "");
+		text = hv_xasprintf("%s\n%s", a.text, hint ? hint : "");
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return text;
 }

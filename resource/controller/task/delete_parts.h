@@ -19,7 +19,7 @@ struct answer delete_parts_admit(const struct cluster *c, const struct vm *vm,
 const char *delete_end_replica(struct cluster *c, struct vm *vm, const char *next);
 /* Once the copy's operation has ended: why DELETE_COPY_STEP fails, or NULL. Malloc'ed. */
 char *delete_copy_failure(const struct cluster *c, const struct vm *vm);
-/* The refusal of `vm remove` that no waiting ends, and its hint as a second line; or NULL. Malloc'ed. */
+/* The refusal of `vm remove` that no waiting ends, and its worded hint as a second line; or NULL. Malloc'ed. */
 char *delete_obstacle(const struct cluster *c, const struct vm *vm, bool with_disks);
 
 #endif

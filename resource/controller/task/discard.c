@@ -11,7 +11,7 @@ static struct answer admit(const struct cluster *c _unused_, const struct vm *vm
 {
 	if (vm_is_saved(vm) || vm->saved.leftover)
 		return answer_ok(0);
-	return answer_no(HV_REFUSED, "hvcluster vm list", "VM '%s' is not saved", vm->name);
+	return answer_no(HV_REFUSED, "hvcluster vm list", "VM " SUBJECT " is not saved", vm->name);
 }
 
 static const char *begin(struct cluster *c, struct vm *vm, const char *next)

@@ -35,10 +35,10 @@ struct answer fill_admit(const struct vm *vm, const Hv__VmFiles *files)
 
 	for (size_t i = 0; present && i < present->n_disks; i++)
 		if (!is_replaced(files->replacement, present, i))
-			return answer_no(
-			    HV_REFUSED, "a restore that replaces this disk, too",
-			    "disk %s of VM '%s' is not complete yet, and would stay so",
-			    present->disks[i], vm->name);
+			return answer_no(HV_REFUSED, "a restore that replaces this disk, too",
+					 "disk %s of VM " SUBJECT
+					 " is not complete yet, and would stay so",
+					 present->disks[i], vm->name);
 	if (files->instant &&
 	    (!hv_name_valid(files->backup->point) || !hv_uuid_valid(files->backup->uuid)))
 		return answer_no(HV_BAD_INPUT, NULL, "the request to restore a VM is malformed");
@@ -139,9 +139,10 @@ struct answer fill_check_owner(const struct cluster *c, const Hv__VmTask *task)
 	if (!fill || !fill->former || !fill->former->n_old_files || !supersedes ||
 	    !gate_open(c, GATE_WHOLE_REMOVAL))
 		return answer_ok(0);
-	return answer_no(
-	    HV_REFUSED, "wait for the end of the restore, or ask an administrator",
-	    "VM '%s' is being restored in place, and its former disks would stay behind", vm->name);
+	return answer_no(HV_REFUSED, "wait for the end of the restore, or ask an administrator",
+			 "VM " SUBJECT
+			 " is being restored in place, and its former disks would stay behind",
+			 vm->name);
 }
 
 void fill_supersede(struct cluster *c, struct vm *vm, struct vm_task *former)
@@ -327,11 +328,14 @@ static struct answer admit_abandon(const struct cluster *c, const struct vm *vm,
 				   const Hv__VmTask *cmd, const void *data)
 {
 	if (!vm_fills(vm))
-		return answer_no(HV_REFUSED, "the same command without --abandon",
-				 "the disks of VM '%s' do not fill from a backup", vm->name);
+		return answer_no(HV_REFUSED, SAME_WITHOUT("--abandon"),
+							  "the disks of VM " SUBJECT
+							  " do not fill from a backup",
+							  vm->name);
 	if (vm->state != VM_STOPPED && !((const Hv__VmFiles *)data)->stop_first)
-		return answer_no(HV_REFUSED, "the same command with --stop",
-				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));
+		return answer_no(HV_REFUSED, SAME_WITH("--stop"),
+						       "VM " SUBJECT " is %s, not stopped",
+						       vm->name, vm_state_name(vm->state));
 	return answer_ok(0);
 }
 

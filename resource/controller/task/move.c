@@ -102,8 +102,9 @@ static hv_node_id choose_host(const struct cluster *c, const struct vm *vm, cons
 /* The copy's host keeps each file in the storage that the VM has it in. */
 static struct answer check_copy(const struct cluster *c, const struct vm *vm, const Hv__DiskMove *d)
 {
-	_cleanup_free_ char *remove = hv_xasprintf(
-	    "another local storage, or 'hvcluster replica remove %s --wait'", vm->name);
+	_cleanup_free_ char *remove =
+	    hv_xasprintf("another local storage, "
+			 "or " QUOTED_CMD("hvcluster replica remove %s --wait"), vm->name);
 	const struct storage *target = cluster_storage_of(c, d->place);
 	const struct node *n = cluster_node(c, vm_copy_host(vm));
 
@@ -111,18 +112,19 @@ static struct answer check_copy(const struct cluster *c, const struct vm *vm, co
 		return answer_ok(0);
 	if (!target || storage_kind_has(target->kind, CAN_SHARE))
 		return answer_no(HV_REFUSED, remove,
-				 "VM '%s' has a replica on %s, so its disks stay on local storage: "
-				 "after a failover a shared disk would be newer than the replica",
+				 "VM " SUBJECT
+				 " has a replica on %s, so its disks stay on local storage: after "
+				 "a failover a shared disk would be newer than the replica",
 				 vm->name, n->name);
 	if (!node_reachable(n) || !storage_standing_usable(storage_standing(target, n)))
-		return answer_no(
-		    HV_REFUSED, remove,
-		    "%s, which has the replica of VM '%s', is away or lacks storage '%s'", n->name,
-		    vm->name, target->name);
+		return answer_no(HV_REFUSED, remove,
+				 "%s, which has the replica of VM " SUBJECT
+				 ", is away or lacks storage " SUBJECT,
+				 n->name, vm->name, target->name);
 	if (vm->copy->former.host || (copy_chores(vm, n->id) & CHORES_OF_LEAVING))
 		return answer_no(HV_BUSY, "hvcluster replica list",
-				 "the replica of VM '%s' is still being set up on %s", vm->name,
-				 n->name);
+				 "the replica of VM " SUBJECT " is still being set up on %s",
+				 vm->name, n->name);
 	return answer_ok(0);
 }
 
@@ -144,11 +146,15 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if (choose_host(c, vm, d))
 		return move_layers_check(c, vm, d);
 	if (vm->node)
-		return answer_no(HV_REFUSED, "'hvcluster storage list', and migrate the VM first",
-				 "%.255s cannot be used on %s, where VM '%s' runs", d->place,
-				 node_name(c, vm->node), vm->name);
-	return answer_no(HV_REFUSED, "'hvcluster storage list'; or go by way of a shared storage",
-			 "no host has both the disks of VM '%s' and %.255s", vm->name, d->place);
+		return answer_no(
+		    HV_REFUSED, QUOTED_CMD("hvcluster storage list") ", and migrate the VM first",
+					   "%.255s cannot be used on %s, where VM " SUBJECT " runs",
+					   d->place, node_name(c, vm->node), vm->name);
+	return answer_no(HV_REFUSED, QUOTED_CMD("hvcluster storage list") OR_ELSE
+						"go by way of a shared storage",
+						"no host has both the disks of VM " SUBJECT
+						" and %.255s",
+						vm->name, d->place);
 }
 
 static const char *begin(struct cluster *c, struct vm *vm, const char *next)

@@ -128,25 +128,28 @@ struct answer move_layers_check(const struct cluster *c, const struct vm *vm, co
 		const Hv__MovedVolume *v = d->volumes[i];
 
 		if (!open && (t->n_items || snapshot_file_find(t, v->from)))
-			return answer_no(HV_REFUSED, delete,
-					 "VM '%s' has snapshots, which cannot move before the "
-					 "upgrade is finished",
-					 vm->name);
+			return answer_no(
+			    HV_REFUSED, delete,
+			    "VM " SUBJECT
+			    " has snapshots, which cannot move before the upgrade is finished",
+			    vm->name);
 		if (!open)
 			continue;
 		if (needs_pool(t, d, v))
-			return answer_no(HV_REFUSED, delete,
-					 "%.64s of VM '%s' has snapshots, which cannot move into "
-					 "or out of a pool of Ceph",
-					 v->device, vm->name);
+			return answer_no(
+			    HV_REFUSED, delete,
+			    "%.64s of VM " SUBJECT
+			    " has snapshots, which cannot move into or out of a pool of Ceph",
+			    v->device, vm->name);
 		if (v->n_layers && (has_waste(t) || vm->compare_snapshots))
 			return answer_no(HV_REFUSED, merge,
-					 "the files of the snapshots of VM '%s' must be checked "
-					 "and cleaned up first",
+					 "the files of the snapshots of VM " SUBJECT
+					 " must be checked and cleaned up first",
 					 vm->name);
 		if (!fits(t, v))
 			return answer_no(HV_TRY_AGAIN, "repeat the command",
-					 "the snapshots of VM '%s' have just changed", vm->name);
+					 "the snapshots of VM " SUBJECT " have just changed",
+					 vm->name);
 	}
 	return answer_ok(0);
 }

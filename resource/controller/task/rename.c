@@ -11,17 +11,17 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	const Hv__VmRename *rename = data;
 
 	if (cluster_vm_by_name(c, rename->name))
-		return answer_no(HV_EXISTS, "hvcluster vm list", "there is a VM '%s' already",
-				 rename->name);
+		return answer_no(HV_EXISTS, "hvcluster vm list",
+				 "there is a VM " SUBJECT " already", rename->name);
 	if (!hv_name_valid(rename->name) || !*rename->xml || strlen(rename->xml) > HV_XML_MAX ||
 	    rename->former_xml_sum.len != CONTENT_NAME_LEN)
 		return answer_no(HV_BAD_INPUT, NULL, "the request to rename a VM is malformed");
 	if (vm->n_sought || vm->stale_ops)
-		return answer_no(HV_BUSY, "hvcluster status", "VM '%s' may still run on a host",
-				 vm->name);
+		return answer_no(HV_BUSY, "hvcluster status",
+				 "VM " SUBJECT " may still run on a host", vm->name);
 	if (memcmp(rename->former_xml_sum.data, vm->xml->name, CONTENT_NAME_LEN) != 0)
-		return answer_no(HV_TRY_AGAIN, "the same command again",
-				 "VM '%s' was changed meanwhile", vm->name);
+		return answer_no(HV_TRY_AGAIN, SAME_COMMAND " again",
+				 "VM " SUBJECT " was changed meanwhile", vm->name);
 	return answer_ok(0);
 }
 

@@ -84,20 +84,26 @@ static const struct task_step steps[] = {
 static struct answer admit_create(const struct vm *vm, const Hv__SnapshotTask *d, const char *list)
 {
 	if (snapshot_find(&vm->snapshots, d->name))
-		return answer_no(HV_EXISTS, list, "VM '%s' has a snapshot '%s' already", vm->name,
+		return answer_no(HV_EXISTS, list,
+				 "VM " SUBJECT " has a snapshot " SUBJECT " already", vm->name,
 				 d->name);
 	if (vm->snapshots.n_items >= VM_SNAPSHOTS_MAX)
 		return answer_no(HV_LIMIT, list,
-				 "VM '%s' has the maximum of %d snapshots: delete one", vm->name,
-				 VM_SNAPSHOTS_MAX);
+				 "VM " SUBJECT " has the maximum of %d snapshots: delete one",
+				 vm->name, VM_SNAPSHOTS_MAX);
 	if (strlen(d->description) > SNAPSHOT_DESCRIPTION_MAX)
-		return answer_no(HV_TOO_LARGE, "a shorter --description",
-				 "a description has at most %d bytes", SNAPSHOT_DESCRIPTION_MAX);
+		return answer_no(HV_TOO_LARGE,
+				 "a shorter " OPT("--description"),
+						  "a description has at most %d bytes",
+						  SNAPSHOT_DESCRIPTION_MAX);
 	if (d->memory && vm->devices)
-		return answer_device_not_saved(vm, "the same command without --with-memory");
+		return answer_device_not_saved(vm, SAME_WITHOUT("--with-memory"));
 	if (d->memory && !vm->node)
-		return answer_no(HV_REFUSED, "the same command without --with-memory",
-				 "VM '%s' does not run, so it has no memory to save", vm->name);
+		return answer_no(HV_REFUSED,
+				 SAME_WITHOUT("--with-memory"),
+					      "VM " SUBJECT
+					      " does not run, so it has no memory to save",
+					      vm->name);
 	return answer_ok(0);
 }
 
@@ -117,22 +123,25 @@ static struct answer admit(const struct cluster *c, const struct vm *vm,
 	if (d->action == ACTION(CREATE))
 		return admit_create(vm, d, list);
 	if (!s)
-		return answer_no(HV_NOT_FOUND, list, "VM '%s' has no snapshot '%s'", vm->name,
-				 d->name);
+		return answer_no(HV_NOT_FOUND, list, "VM " SUBJECT " has no snapshot " SUBJECT,
+				 vm->name, d->name);
 	if (d->action == ACTION(REVERT) && d->memory && s->memory && vm->devices)
-		return answer_device_not_saved(vm, "the same command with --without-memory");
+		return answer_device_not_saved(vm, SAME_WITH("--without-memory"));
 	if (d->action == ACTION(REVERT) && d->memory && s->memory &&
 	    strcmp(s->vm_name, vm->name) != 0)
-		return answer_no(
-		    HV_REFUSED, "the same command with --without-memory",
-		    "the memory of snapshot '%s' can be restored only while the VM is called '%s'",
-		    s->name, s->vm_name);
+		return answer_no(HV_REFUSED,
+				 SAME_WITH("--without-memory"),
+					   "the memory of snapshot " SUBJECT
+					   " can be restored only while the VM is called " SUBJECT,
+					   s->name, s->vm_name);
 	if (d->action == ACTION(REVERT) && d->memory && s->memory &&
 	    vendor_is_missing(c, vm, s->cpu_vendor))
-		return answer_no(HV_REFUSED, "the same command with --without-memory",
-				 "the memory of snapshot '%s' needs a processor of %s, and no such "
-				 "host can take the VM",
-				 s->name, s->cpu_vendor);
+		return answer_no(
+		    HV_REFUSED,
+		    SAME_WITH("--without-memory"),
+			      "the memory of snapshot " SUBJECT
+			      " needs a processor of %s, and no such host can take the VM",
+			      s->name, s->cpu_vendor);
 	return answer_ok(0);
 }
 
@@ -223,7 +232,7 @@ static bool memory_fits(const struct cluster *c, struct vm *vm, const Hv__Snapsh
 	if (a.rc != HV_OK)
 		task_fail(vm, a.rc, a.text);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 	return a.rc == HV_OK;
 }
 

@@ -27,7 +27,8 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 		return answer_ok(0);
 	if (vm->intent != INTENT_STOPPED || vm->n_sought || vm->stale_ops)
 		return answer_no(HV_BUSY, "hvcluster status",
-				 "VM '%s' is about to start, or may still run on a host", vm->name);
+				 "VM " SUBJECT " is about to start, or may still run on a host",
+				 vm->name);
 	return answer_ok(0);
 }
 

@@ -52,8 +52,8 @@ struct answer untrash_check_source(const struct cluster *c, const char *uuid)
 
 	if (kind == &task_delete || kind == &task_snapshot || (kind && task_at(vm, "files-drop")) ||
 	    (kind && task_at(vm, "change-delete")))
-		return answer_no(HV_BUSY, "hvcluster op list", "VM '%s' is busy: %s", vm->name,
-				 vm->task->summary);
+		return answer_no(HV_BUSY, "hvcluster op list", "VM " SUBJECT " is busy: %s",
+				 vm->name, vm->task->summary);
 	return answer_ok(0);
 }
 

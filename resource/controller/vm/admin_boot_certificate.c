@@ -22,7 +22,8 @@ static struct answer check_add(const struct cluster *c, const Hv__BootCertificat
 
 		if (old && !boot_certificate_is(old, cmd->certificates[i]))
 			return answer_no(HV_EXISTS, ALL_CERTIFICATES,
-					 "another certificate is called '%s': remove that first",
+					 "another certificate is called " SUBJECT
+					 ": remove that first",
 					 old->name);
 		count += !old;
 	}
@@ -57,7 +58,7 @@ struct answer admin_boot_certificate_remove(struct cluster *c, const char *actor
 
 	if (!stored)
 		return answer_no(HV_NOT_FOUND, ALL_CERTIFICATES,
-				 "the cluster stores no certificate '%s'",
+				 "the cluster stores no certificate " SUBJECT,
 				 hv_name_valid(cmd->name) ? cmd->name : "?");
 	journal_why(c, SEV_NOTICE, "boot certificate", stored->name, "added", "removed",
 		    WHY(ADMIN, .subject = actor));

@@ -23,8 +23,8 @@ static struct answer migrate_stopped(struct cluster *c, const char *actor, const
 	_cleanup_free_ char *summary = NULL;
 
 	if (!n)
-		return answer_no(HV_REFUSED, "the same command with --dry-run shows why",
-				 "no other host can take '%s'", vm->name);
+		return answer_no(HV_REFUSED, SAME_WITH("--dry-run") " shows why",
+						       "no other host can take " SUBJECT, vm->name);
 	task.name = vm->name;
 	task.kind = (char *)task_carry.name;
 	task.node = n->name;

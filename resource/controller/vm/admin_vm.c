@@ -69,9 +69,10 @@ static struct answer refuse_paused(const struct vm *vm)
 {
 	char hint[256];
 
-	snprintf(hint, sizeof(hint), "hvcluster vm resume %s, or hvcluster vm stop %s --force",
-		 vm->name, vm->name);
-	return answer_no(HV_REFUSED, hint, "VM '%s' is paused: it cannot shut itself down",
+	snprintf(hint, sizeof(hint),
+		 CMD("hvcluster vm resume %s")
+		     COMMA_OR CMD("hvcluster vm stop %s --force"), vm->name, vm->name);
+	return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is paused: it cannot shut itself down",
 			 vm->name);
 }
 
@@ -84,9 +85,9 @@ struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__Vm
 		return answer_no_vm(cmd->name);
 	if (vm->state != VM_STOPPED && !cmd->stop_first && vm->managed) {
 		snprintf(hint, sizeof(hint),
-			 "hvcluster vm stop %s --wait, or hvcluster vm remove %s --stop", vm->name,
-			 vm->name);
-		return answer_no(HV_REFUSED, hint, "VM '%s' is %s, not stopped", vm->name,
+			 CMD("hvcluster vm stop %s --wait")
+			     COMMA_OR CMD("hvcluster vm remove %s --stop"), vm->name, vm->name);
+		return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is %s, not stopped", vm->name,
 				 vm_state_name(vm->state));
 	}
 	if (vm->state == VM_PAUSED && vm->managed)
@@ -99,7 +100,8 @@ struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__Vm
 
 static struct answer refuse_removing(const struct vm *vm)
 {
-	return answer_no(HV_REFUSED, "hvcluster vm list", "VM '%s' is being removed", vm->name);
+	return answer_no(HV_REFUSED, "hvcluster vm list", "VM " SUBJECT " is being removed",
+			 vm->name);
 }
 
 /* The VM that something is asked of, unless it is about to go. */
@@ -124,11 +126,12 @@ static struct answer check_forced_start(const struct cluster *c, const struct vm
 	if (!n || node_reachable(n))
 		return answer_ok(0);
 	snprintf(hint, sizeof(hint),
-		 "bring the host back; or switch it off, and: hvcluster fence confirm %s", n->name);
+		 "bring the host back" OR_ELSE
+		 "switch it off, and: " CMD("hvcluster fence confirm %s"), n->name);
 	return answer_no(
 	    HV_REFUSED, hint,
-	    "VM '%s' could run twice: %s owned a VM that was removed, and may still run "
-	    "or restart it",
+	    "VM " SUBJECT
+	    " could run twice: %s owned a VM that was removed, and may still run or restart it",
 	    vm->name, n->name);
 }
 
@@ -153,7 +156,7 @@ static struct answer check_start_node(struct cluster *c, const struct vm *vm,
 	*ret_id = n->id;
 	if (vm->node && vm->node != n->id) {
 		snprintf(hint, sizeof(hint), "hvcluster vm migrate %s %s", vm->name, n->name);
-		return answer_no(HV_REFUSED, hint, "VM '%s' is on %s already (%s)", vm->name,
+		return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is on %s already (%s)", vm->name,
 				 node_name(c, vm->node), vm_state_name(vm->state));
 	}
 	fit = vm->node ? FIT_OK : placement_fit(c, vm, n, false);
@@ -162,13 +165,13 @@ static struct answer check_start_node(struct cluster *c, const struct vm *vm,
 		return answer_ok(0);
 	if (fit == FIT_UNFIT && fitness_bar(c, vm, n, false, NULL) != BAR_VENDOR)
 		snprintf(hint, sizeof(hint),
-			 "if you have copied the disk there: hvcluster vm start %s %s --force",
-			 vm->name, n->name);
+			 "if you have copied the disk "
+			 "there: " CMD("hvcluster vm start %s %s --force"), vm->name, n->name);
 	else
 		snprintf(hint, sizeof(hint), "hvcluster vm start %s", vm->name);
 	placement_describe(c, vm, n, fit, text, sizeof(text));
 	return answer_no(fit_lacks_room(fit) ? HV_NO_CAPACITY : HV_REFUSED, hint,
-			 "%s cannot take '%s': %s", n->name, vm->name, text);
+			 "%s cannot take " SUBJECT ": %s", n->name, vm->name, text);
 }
 
 /* With --force, the VM's last host may have got another model of a passed-through device. */
@@ -200,7 +203,7 @@ struct answer admin_vm_start(struct cluster *c, const char *actor, const Hv__VmS
 	}
 	if (vm->state == VM_PAUSED && vm->intent == INTENT_STARTED) {
 		snprintf(hint, sizeof(hint), "hvcluster vm resume %s", vm->name);
-		return answer_no(HV_REFUSED, hint, "VM '%s' is paused on %s", vm->name,
+		return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is paused on %s", vm->name,
 				 node_name(c, vm->node));
 	}
 	vm_forget_failures(c, vm);
@@ -253,20 +256,23 @@ struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm)
 	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	if (vm->state == VM_STOPPED)
 		return answer_no(HV_REFUSED, start,
-				 "VM '%s' is stopped: there is nothing to migrate", vm->name);
+				 "VM " SUBJECT " is stopped: there is nothing to migrate",
+				 vm->name);
 	if (vm->op || vm->stale_ops)
-		return answer_no(HV_BUSY, hint, "VM '%s' is %s", vm->name,
+		return answer_no(HV_BUSY, hint, "VM " SUBJECT " is %s", vm->name,
 				 vm->op ? vm_state_name(vm->state)
 					: "waiting until an old copy is destroyed");
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
 		return answer_no(HV_REFUSED, hint,
-				 "VM '%s' is %s, only a running or paused one can be migrated",
+				 "VM " SUBJECT
+				 " is %s, only a running or paused one can be migrated",
 				 vm->name, vm_state_name(vm->state));
 	if (vm->intent == INTENT_STOPPED)
-		return answer_no(HV_BUSY, hint, "VM '%s' is about to stop", vm->name);
+		return answer_no(HV_BUSY, hint, "VM " SUBJECT " is about to stop", vm->name);
 	if (vm->state == VM_PAUSED && !vm->live_migration)
 		return answer_no(HV_REFUSED, hint,
-				 "VM '%s' is paused, and live migration is off for it", vm->name);
+				 "VM " SUBJECT " is paused, and live migration is off for it",
+				 vm->name);
 	if (!node_reachable(cluster_node(c, vm->node)))
 		return answer_no(HV_HYPERVISOR_DOWN, "hvcluster host list",
 				 "%s, where it runs, cannot migrate it now: %s",
@@ -281,17 +287,17 @@ static struct answer refuse_target(const struct cluster *c, const struct vm *vm,
 	char text[160], hint[128];
 
 	if (fit == FIT_HERE)
-		return answer_no(HV_REFUSED, "hvcluster host list", "VM '%s' is on %s already",
-				 vm->name, n->name);
+		return answer_no(HV_REFUSED, "hvcluster host list",
+				 "VM " SUBJECT " is on %s already", vm->name, n->name);
 	if (fit == FIT_UNFIT && fitness_bar(c, vm, n, true, NULL) == BAR_VENDOR)
 		snprintf(hint, sizeof(hint),
-			 "stop the VM and start it there; or add --force, with which the guest may "
-			 "crash");
+			 "stop the VM and start it there" OR_ELSE ADD_OPT("--force") ", with "
+					"which the guest may crash");
 	else
 		snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	placement_describe(c, vm, n, fit, text, sizeof(text));
 	return answer_no(fit_lacks_room(fit) ? HV_NO_CAPACITY : HV_REFUSED, hint,
-			 "%s cannot take '%s': %s", n->name, vm->name, text);
+			 "%s cannot take " SUBJECT ": %s", n->name, vm->name, text);
 }
 
 /* An administrator who names a node overrules its earlier refusals. */
@@ -353,10 +359,13 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 	if (a.rc != HV_OK)
 		return a;
 	if (how && vm->devices)
-		return answer_device_not_saved(vm, "the same command without --save");
+		return answer_device_not_saved(vm, SAME_WITHOUT("--save"));
 	if (how && local_place(c, vm))
-		return answer_no(HV_REFUSED, "the same command without --save",
-				 "VM '%s' has local disks, which only a live migration takes along",
+		return answer_no(
+		    HV_REFUSED,
+		    SAME_WITHOUT("--save"),
+				 "VM " SUBJECT
+				 " has local disks, which only a live migration takes along",
 				 vm->name);
 	if (n)
 		forget_refusals(c, vm);
@@ -371,7 +380,7 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 		_cleanup_free_ char *text = placement_why_none(c, vm, true);
 
 		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
-				 "no other host can take '%s': %s", vm->name, text);
+				 "no other host can take " SUBJECT ": %s", vm->name, text);
 	}
 	prepare_to_migrate(c, vm, asked(actor));
 	if (vm->group) {
@@ -390,14 +399,14 @@ struct answer admin_vm_save(struct cluster *c, const char *actor, const Hv__VmSa
 		return a;
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
 		return answer_no(HV_REFUSED, "hvcluster vm list",
-				 "VM '%s' is %s: only a running or paused VM can be saved",
+				 "VM " SUBJECT " is %s: only a running or paused VM can be saved",
 				 vm->name, vm_state_name(vm->state));
 	if (vm->devices)
 		return answer_device_not_saved(vm, "hvcluster vm stop VM");
 	if (vm->op || vm->request || vm->stale_ops || vm->intent == INTENT_STOPPED ||
 	    !node_reachable(node_get(c, vm->node)))
 		return answer_no(HV_BUSY, "hvcluster status",
-				 "VM '%s' is busy, or its host does not answer", vm->name);
+				 "VM " SUBJECT " is busy, or its host does not answer", vm->name);
 	a = ask(c, vm, REQ_SAVE, 0, 0, 0);
 	if (a.rc != HV_OK)
 		return a;
@@ -430,8 +439,9 @@ struct answer admin_vm_pause(struct cluster *c, const char *actor, const Hv__VmP
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
-		return answer_no(HV_REFUSED, "hvcluster vm list", "VM '%s' is %s, not running",
-				 vm->name, vm_state_name(vm->state));
+		return answer_no(HV_REFUSED, "hvcluster vm list",
+				 "VM " SUBJECT " is %s, not running", vm->name,
+				 vm_state_name(vm->state));
 	stop_note_set(c, vm, actor, "");
 	return want_paused(c, vm, actor, true);
 }
@@ -444,8 +454,9 @@ struct answer admin_vm_resume(struct cluster *c, const char *actor, const Hv__Vm
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED && vm->state != VM_RESUMING)
-		return answer_no(HV_REFUSED, "hvcluster vm list", "VM '%s' is %s, not paused",
-				 vm->name, vm_state_name(vm->state));
+		return answer_no(HV_REFUSED, "hvcluster vm list",
+				 "VM " SUBJECT " is %s, not paused", vm->name,
+				 vm_state_name(vm->state));
 	return want_paused(c, vm, actor, false);
 }
 
@@ -459,14 +470,14 @@ struct answer admin_vm_reset(struct cluster *c, const char *actor, const Hv__VmR
 		return a;
 	snprintf(hint, sizeof(hint), "hvcluster vm resume %s", vm->name);
 	if (vm->want_paused)
-		return answer_no(HV_REFUSED, hint, "VM '%s' is paused on purpose", vm->name);
+		return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is paused on purpose", vm->name);
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
 		return answer_no(HV_REFUSED, "hvcluster vm list",
-				 "VM '%s' is %s: only a running VM can be reset", vm->name,
+				 "VM " SUBJECT " is %s: only a running VM can be reset", vm->name,
 				 vm_state_name(vm->state));
 	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	if (vm->intent == INTENT_STOPPED)
-		return answer_no(HV_BUSY, hint, "VM '%s' is about to stop", vm->name);
+		return answer_no(HV_BUSY, hint, "VM " SUBJECT " is about to stop", vm->name);
 	vm_reason(c, vm, asked(actor));
 	guest_ask_reset(c, vm, true);
 	vm_dirty(c, vm);
@@ -484,14 +495,16 @@ static struct answer find_restartable(struct cluster *c, const char *name, struc
 		return a;
 	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	if (vm->state != VM_RUNNING)
-		return answer_no(HV_REFUSED, hint, "VM '%s' is %s: only a running VM can restart",
-				 vm->name, vm_state_name(vm->state));
+		return answer_no(HV_REFUSED, hint,
+				 "VM " SUBJECT " is %s: only a running VM can restart", vm->name,
+				 vm_state_name(vm->state));
 	op = op_get(c, vm->op ? vm->op : vm->request);
 	if (op)
-		return answer_no(HV_BUSY, hint, "VM '%s' is busy: %s", vm->name,
+		return answer_no(HV_BUSY, hint, "VM " SUBJECT " is busy: %s", vm->name,
 				 op_kind_words(op_kind_name(op->kind)));
 	if (!node_reachable(node_get(c, vm->node)))
-		return answer_no(HV_TRY_AGAIN, hint, "%s, where VM '%s' runs, does not answer now",
+		return answer_no(HV_TRY_AGAIN, hint,
+				 "%s, where VM " SUBJECT " runs, does not answer now",
 				 node_name(c, vm->node), vm->name);
 	return a;
 }
@@ -505,7 +518,7 @@ struct answer admin_vm_restart(struct cluster *c, const char *actor, const Hv__V
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->intent != INTENT_STARTED || vm->stale_ops || vm_held(vm))
-		return answer_no(HV_BUSY, "hvcluster op list", "VM '%s' is %s", vm->name,
+		return answer_no(HV_BUSY, "hvcluster op list", "VM " SUBJECT " is %s", vm->name,
 				 vm->intent == INTENT_STARTED ? "busy" : "about to stop");
 	a = ask(c, vm, REQ_RESTART, 0, cmd->timeout_s, 0);
 	if (a.rc != HV_OK)

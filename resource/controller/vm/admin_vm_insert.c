@@ -96,18 +96,19 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 	if (a.rc != HV_OK)
 		return a;
 	if (vm_find_name(c, cmd->name))
-		return answer_no(HV_EXISTS, "hvcluster vm list", "there is a VM '%s' already",
-				 cmd->name);
+		return answer_no(HV_EXISTS, "hvcluster vm list",
+				 "there is a VM " SUBJECT " already", cmd->name);
 	vm = vm_get(c, cmd->uuid);
 	if (vm)
-		return answer_no(HV_EXISTS, "hvcluster vm list", "VM '%s' has the uuid %s already",
-				 vm->name, cmd->uuid);
+		return answer_no(HV_EXISTS, "hvcluster vm list",
+				 "VM " SUBJECT " has the uuid %s already", vm->name, cmd->uuid);
 	if (names_project(c, cmd) && !cluster_project(c, cmd->project))
 		return answer_no_project(cmd->project);
 	if (largest && cmd->mem_mib > largest)
 		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
-				 "'%s' needs %llu MiB, the largest host has %llu MiB", cmd->name,
-				 (unsigned long long)cmd->mem_mib, (unsigned long long)largest);
+				 SUBJECT " needs %llu MiB, the largest host has %llu MiB",
+				 cmd->name, (unsigned long long)cmd->mem_mib,
+				 (unsigned long long)largest);
 	if (c->vms.count >= HV_MAX_VMS || !op_room(c))
 		return answer_no(HV_LIMIT, NULL, "the cluster has the maximum of %u VMs",
 				 HV_MAX_VMS);

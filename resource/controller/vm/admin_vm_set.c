@@ -20,12 +20,12 @@ struct answer admin_check_attributes(const struct cluster *c, Hv__KeyValue *cons
 		enum hv_rc rc = vm_attribute_check(kv->key, kv->value, &help);
 
 		if (rc == HV_NOT_FOUND)
-			return answer_no(rc, "hvcluster help vm set", "a VM has no attribute '%s'",
-					 kv->key);
+			return answer_no(rc, "hvcluster help vm set",
+					 "a VM has no attribute " SUBJECT, kv->key);
 		if (rc != HV_OK)
 			return answer_no(rc, "hvcluster help vm set",
-					 "%s: '%s' is not a valid value: %s", kv->key, kv->value,
-					 help);
+					 TYPED("%s") ": " SUBJECT " is not a valid value: %s",
+					       kv->key, kv->value, help);
 		if (c->feature < vm_attribute_level(kv->key))
 			return answer_closed(vm_attribute_level(kv->key), kv->key);
 	}
@@ -111,16 +111,16 @@ struct answer admin_vm_lock(struct cluster *c, const char *actor, const Hv__VmLo
 	if (!vm)
 		return answer_no_vm(cmd->name);
 	if (lock && vm->lock)
-		return answer_no(HV_REFUSED, unlock, "VM '%s' is locked already: %s", vm->name,
-				 vm->lock);
+		return answer_no(HV_REFUSED, unlock, "VM " SUBJECT " is locked already: %s",
+				 vm->name, vm->lock);
 	if (!lock) {
 		vm_unlock(c, vm, WHY(ADMIN, .subject = actor));
 		return answer_ok(0);
 	}
 	if (!lockable(vm))
 		return answer_no(HV_BUSY, explain,
-				 "VM '%s' is %s: it can be locked when that is over", vm->name,
-				 vm_state_name(vm->state));
+				 "VM " SUBJECT " is %s: it can be locked when that is over",
+				 vm->name, vm_state_name(vm->state));
 	text = hv_xasprintf("locked: %s", cmd->reason);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "unlocked", text, WHY(ADMIN, .subject = actor));
 	vm_set_lock(c, vm, cmd->reason);

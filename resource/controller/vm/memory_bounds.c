@@ -26,13 +26,13 @@ static struct answer check_room(const struct cluster *c, const struct vm *vm,
 
 	if (vm->target || vm->stale_ops)
 		return answer_no(HV_BUSY, explain,
-				 "VM '%s' is changing hosts: set memory_floor afterwards",
+				 "VM " SUBJECT " is changing hosts: set memory_floor afterwards",
 				 vm->name);
 	load_add(&more, after, 1);
 	load_add(&more, vm, -1);
 	if (n && placement_room(c, n, &more) != FIT_OK)
 		return answer_no(HV_NO_CAPACITY, migrate,
-				 "%s cannot guarantee VM '%s' %" PRId64 " MiB more: %" PRIu64
+				 "%s cannot guarantee VM " SUBJECT " %" PRId64 " MiB more: %" PRIu64
 				 " MiB are free",
 				 n->name, vm->name, more.mem_mib, placement_free_mib(n));
 	return answer_ok(0);
@@ -53,7 +53,8 @@ struct answer memory_bounds_check(const struct cluster *c, const struct vm *vm,
 
 	if ((new_floor && floor > vm->mem_mib) || (new_ceiling && ceiling > vm->mem_mib))
 		return answer_no(HV_BAD_INPUT, set_max,
-				 "VM '%s' has %" PRIu64 " MiB: floor and ceiling cannot be higher",
+				 "VM " SUBJECT " has %" PRIu64
+				 " MiB: floor and ceiling cannot be higher",
 				 vm->name, vm->mem_mib);
 	if (ceiling && floor > ceiling)
 		return answer_no(HV_BAD_INPUT, set_both,

@@ -235,7 +235,8 @@ struct answer admin_vm_overlay(struct cluster *c, const char *actor, const Hv__V
 		return answer_no_vm(cmd->name);
 	snprintf(hint, sizeof(hint), "hvcluster vm show %s", vm->name);
 	if (vm->node || (!vm->find_overlays && !vm->n_overlays))
-		return answer_no(HV_REFUSED, hint, "the disks of VM '%s' are known", vm->name);
+		return answer_no(HV_REFUSED, hint, "the disks of VM " SUBJECT " are known",
+				 vm->name);
 	overlays_forget(vm);
 	for (size_t i = 0; i < cmd->n_files; i++)
 		choose(vm, cmd->files[i]);

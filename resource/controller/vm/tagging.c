@@ -43,12 +43,12 @@ struct answer tagging_check(struct cluster *c, struct vm *vm, Hv__KeyValue *cons
 
 	if (strlen(tags) > TAGS_MAX)
 		return answer_no(HV_LIMIT, "fewer or shorter tags",
-				 "the tags of VM '%s' would have more than %u characters", vm->name,
-				 TAGS_MAX);
+				 "the tags of VM " SUBJECT " would have more than %u characters",
+				 vm->name, TAGS_MAX);
 	why = tag_rules_object(c, vm, tags);
 	if (why)
-		return answer_no(HV_REFUSED, "other tags, or other rules: hvcluster rule list",
-				 "%s", why);
+		return answer_no(HV_REFUSED, "other tags, or other "
+					     "rules: " CMD("hvcluster rule list"), "%s", why);
 	return answer_ok(0);
 }
 

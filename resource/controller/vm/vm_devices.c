@@ -11,16 +11,16 @@
 
 struct answer answer_no_named_device(const char *name)
 {
-	return answer_no(HV_NOT_FOUND, "hvcluster device list", "there is no device '%s'",
+	return answer_no(HV_NOT_FOUND, "hvcluster device list", "there is no device " SUBJECT,
 			 hv_name_valid(name) ? name : "?");
 }
 
 struct answer answer_device_not_saved(const struct vm *vm, const char *hint)
 {
-	return answer_no(
-	    HV_REFUSED, hint,
-	    "the memory of VM '%s' cannot be saved or restored while it has a device of the host",
-	    vm->name);
+	return answer_no(HV_REFUSED, hint,
+			 "the memory of VM " SUBJECT
+			 " cannot be saved or restored while it has a device of the host",
+			 vm->name);
 }
 
 /* ---- projects */
@@ -75,8 +75,9 @@ static struct answer check_quota(const struct cluster *c, const struct project *
 
 		if (limit && units > has && used + units - has > limit)
 			return answer_no(HV_LIMIT, hint,
-					 "project '%s' would exceed its quota of device %s: it "
-					 "uses %u, this needs %u more, and the limit is %u",
+					 "project " SUBJECT
+					 " would exceed its quota of device %s: it uses %u, this "
+					 "needs %u more, and the limit is %u",
 					 p->name, name, used, units - has, limit);
 	}
 	return answer_ok(0);
@@ -111,7 +112,7 @@ void vm_devices_settle(struct cluster *c, const Hv__Command *cmd)
 	else
 		journal(c, SEV_NOTICE, "vm", vm->name, "set", "devices=none", a.text);
 	free(a.text);
-	free(a.hint);
+	answer_drop_hint(&a);
 }
 
 /* ---- vm set */
@@ -153,7 +154,7 @@ static struct answer check_wish(const struct cluster *c, char *wish)
 		if (device_addresses_units(d->places[i].addresses) >= (int32_t)units)
 			return answer_ok(0);
 	return answer_no(HV_NO_CAPACITY, "hvcluster device list",
-			 "no host has %u unit%s of device '%s'", units, plural(units), d->name);
+			 "no host has %u unit%s of device " SUBJECT, units, plural(units), d->name);
 }
 
 struct answer vm_devices_check(const struct cluster *c, const struct vm *vm, const Hv__VmSet *cmd)
@@ -177,7 +178,8 @@ struct answer vm_devices_check(const struct cluster *c, const struct vm *vm, con
 		return answer_device_not_saved(vm, "start and stop the VM first");
 	if (vm->node || vm->stale_ops)
 		return answer_no(HV_REFUSED, "stop the VM first",
-				 "the devices of VM '%s' cannot change while it runs", vm->name);
+				 "the devices of VM " SUBJECT " cannot change while it runs",
+				 vm->name);
 	if (vm->task && !vm_fills(vm) && !vm->compare_snapshots)
 		return answer_held(vm);
 	return check_quota(c, cluster_project(c, vm->project), vm->devices, wishes);
