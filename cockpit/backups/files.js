@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The files of a point. One `backups files --stdin` lists all folders, since opening a point boots a small VM.
-import { CliError, errorOf, followLines, spawn } from "../lib/cli.js";
+import { CliError, declaredError, errorOf, followLines, spawn } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, redraw } from "../lib/dom.js";
 import { checkField, textField } from "../lib/form.js";
@@ -69,7 +69,7 @@ class Session {
 
     /** A link may lead to a file. @param {any} line */
     onLine(line) {
-        if (line.error) this.fail(new CliError(line.error.code, line.error.text, line.error.hint));
+        if (line.error) this.fail(declaredError(line.error));
         else if (line.file.type === "folder") this.listing = line;
         else this.fetch(this.asked, line.file);
         this.asked = "";

@@ -36,10 +36,7 @@ function onsubmit(event) {
 
 /** @param {import("./types.js").Step} step */
 function stepView({ text, group, rule }) {
-    const [before] = text.split(`group ${group} `);
-    if (!group || !rule || !text.endsWith(rule) || before === text) return h("p", {}, text);
-    return h("p.note", {},
-        before, "group ", groupLink(group), text.slice(`${before}group ${group}`.length, -rule.length), h("code", {}, rule));
+    return h("p", {}, text, group && rule && [" (", groupLink(group), ")"]);
 }
 
 /** @param {string} word @param {string} address @param {string} mac */

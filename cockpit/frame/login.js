@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Logging in and out where hvcluster-api serves the page. Under Cockpit there is no cockpit.session.
-import { CliError } from "../lib/cli.js";
+import { declaredError } from "../lib/cli.js";
 import { h, redraw } from "../lib/dom.js";
 import { selectField, textField } from "../lib/form.js";
 import { toast } from "../lib/toasts.js";
@@ -26,8 +26,8 @@ export function submitted(event) {
 }
 
 /** @param {string} title @param {RemoteError} failure */
-export function failureBox(title, { code, text, hint }) {
-    return errorBox(title, new CliError(code, text, hint));
+export function failureBox(title, failure) {
+    return errorBox(title, declaredError(failure));
 }
 
 /** @param {RemoteSession} session @param {keyof busy} way @param {() => Promise<RemoteError | void>} logIn */

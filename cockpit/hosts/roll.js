@@ -6,7 +6,6 @@ import { h } from "../lib/dom.js";
 import { checkField, selectField } from "../lib/form.js";
 import { duration } from "../lib/format.js";
 import { fixedChoices } from "../lib/help.js";
-import { waysOf, waysView } from "../lib/hints.js";
 import { may, query, status } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { alertBox, badge, button, card, hostLink, prose } from "../lib/widgets.js";
@@ -162,7 +161,7 @@ export function rollCard() {
     const tone = roll.state === "running" ? "info" : roll.rc ? "warning" : "ok";
     return card("Rolling update", [
         alertBox(tone, `${roll.dry_run ? "Dry run" : "Rolling update"} ${roll.state}`,
-            [prose(inWords(roll.text)), !stopped && waysView(waysOf(roll.hint))]),
+            [prose(inWords(roll.text)), !stopped && roll.hint && h("p", {}, "Next step: ", prose(roll.hint))]),
         table({ label: "Hosts of the rolling update", columns: COLUMNS, rows: roll.hosts, key: (host) => host.name, empty: "No hosts." }),
     ], [
         stopped && may("roll continue") && button("Continue", () => continueRoll(roll)),

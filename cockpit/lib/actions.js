@@ -6,13 +6,15 @@ import { CliError, outcome, run } from "./cli.js";
 import { isDialogOpen, labelled, openDialog, withAddedOptions } from "./dialog.js";
 import { h } from "./dom.js";
 import { textField } from "./form.js";
-import { withLinks } from "./hints.js";
+import { partsView } from "./hints.js";
 import { refresh } from "./store.js";
 import { toast } from "./toasts.js";
 import { errorText, prose } from "./widgets.js";
 
 /** @typedef {import("./cli.js").Command} Command */
-/** @typedef {{level: string, code: string, text: string, advice: import("./advice.js").Advice | null, vm?: string}} Notice */
+/** @typedef {import("./hints.js").Part} Part */
+/** @typedef {import("./advice.js").Advice} Advice */
+/** @typedef {{level: string, code: string, text: string, advice: Advice | null, vm?: string, parts?: Part[]}} Notice */
 
 const POLL_MS = 1000;
 /** The numbers of proto/rc.h are part of the JSON, and never change. */
@@ -48,8 +50,11 @@ export function showNotices(title, all) {
     const notices = all.filter(({ level, code, advice }) => level === "warning" || code === "understood" || advice);
     if (!notices.length) return;
     const warns = notices.some(({ level }) => level === "warning");
-    const views = notices.map(({ vm, text, advice }) => h("div", {},
-        h("p.lines", {}, vm && !text.includes(vm) && `${vm}: `, (advice ? prose : withLinks)(labelled(text))), adviceView(advice, submit)));
+    const inLabels = (/** @type {Part} */ part) => (part.kind === "words" ? { ...part, text: labelled(part.text) } : part);
+    const views = notices.map(({ vm, text, advice, parts }) => h("div", {},
+        h("p.lines", {}, vm && !text.includes(vm) && `${vm}: `,
+            parts && !advice ? partsView(parts.map(inLabels)) : prose(labelled(text))),
+        adviceView(advice, submit)));
     toast(warns ? "warning" : "info", title, h("div.notices", {}, views), notices.some(({ advice }) => advice));
 }
 

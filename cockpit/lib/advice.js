@@ -34,6 +34,6 @@ function ask(advice, submit) {
  */
 export function adviceView(advice, submit) {
     if (advice?.effect === "changes" && may(advice.verb)) return h("p", {}, button(`Run ${advice.verb}…`, () => ask(advice, submit)));
-    const address = advice?.effect === "shows" && pageOfCommand([advice.verb, ...advice.args].join(" "));
+    const address = advice?.effect === "shows" && pageOfCommand(advice);
     return address && h("p", {}, h("a", { href: address }, "Open its page"));
 }

@@ -26,6 +26,10 @@ export class CliError extends Error {
     command = null;
     /** The name of its field, for an error of the page's own. */
     about = "";
+    /** What the command has declared in its text. @type {import("./hints.js").Part[] | undefined} */
+    parts = undefined;
+    /** The same for its hint. @type {import("./hints.js").Way[] | undefined} */
+    ways = undefined;
     /** The button for the hint; set by submit(). @type {() => import("./dom.js").Child} */
     adviceView = () => null;
 
@@ -35,6 +39,11 @@ export class CliError extends Error {
         this.code = code;
         this.hint = hint;
     }
+}
+
+/** @param {{code: string, text: string, hint?: string, parts?: CliError["parts"], ways?: CliError["ways"]}} error of an answer */
+export function declaredError({ code, text, hint, parts, ways }) {
+    return Object.assign(new CliError(code, text, hint), { parts, ways });
 }
 
 /** For what only the page can refuse. @param {string} about the field's name @param {string} text */
@@ -82,7 +91,7 @@ function parse(output) {
 /** @param {CockpitFailure} failure @param {string} [output] */
 export function errorOf(failure, output = "") {
     const answer = parse(output);
-    if (answer?.error) return Object.assign(new CliError(answer.error.code, answer.error.text, answer.error.hint), { answer });
+    if (answer?.error) return Object.assign(declaredError(answer.error), { answer });
     if (!failure.problem) return new CliError("FAILED", failure.message || `The command ended with exit status ${failure.exit_status}.`);
     const [code, text] = PROBLEMS[failure.problem] ?? ["DISCONNECTED", "The connection to the host was lost."];
     return new CliError(code, text);

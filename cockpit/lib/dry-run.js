@@ -2,9 +2,8 @@
 // The dry run that follows a dialog's form. One runs at a time, after a pause in the typing.
 import { CliError, run } from "./cli.js";
 import { h, redraw } from "./dom.js";
-import { withLinks } from "./hints.js";
 import { problemOf } from "./problems.js";
-import { alertBox } from "./widgets.js";
+import { alertBox, sentenceView } from "./widgets.js";
 
 /** @typedef {import("./cli.js").Command} Command */
 /** @typedef {import("./problems.js").Problem} Problem */
@@ -64,7 +63,7 @@ export class DryRun {
 
     /** What the command would destroy, the defaults that it has chosen, and its warnings. */
     remarksView() {
-        const lines = (/** @type {Problem[]} */ notices) => notices.map(({ text }) => h("p.lines", {}, withLinks(text)));
+        const lines = (/** @type {Problem[]} */ notices) => notices.map((notice) => h("p.lines", {}, sentenceView(notice)));
         /** @type {(Problem & {level: string, code: string})[]} */
         const all = this.latest?.answer.notices ?? [];
         const warnings = all.filter(({ level, code }) => level === "warning" && code !== "obstacle");

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The hint of an error, for somebody who has no terminal: a command that it names becomes a link to the page that does the same.
+// The declared parts of an error or a notice (cli/output/parts.h), for somebody who has no terminal: a command becomes a link to
+// the page that does the same, and an option the label of its field.
 import { h } from "./dom.js";
 import { href, reachable } from "./router.js";
 import { status } from "./store.js";
 
 /** @typedef {import("./dom.js").Child} Child */
+/** @typedef {{kind: string, text: string, option?: string, verb?: string, args?: string[], shows?: boolean}} Part */
+/** @typedef {{parts: Part[]}} Way */
+/** @typedef {(option: string) => {label: string, isBox: boolean} | undefined} FieldOf */
 
 /** The page for a command's first word. @type {Record<string, [path: string, title: string]>} */
 const PAGES = {
@@ -18,62 +22,54 @@ const PAGES = {
 };
 /** The tab of a VM's page. @type {Record<string, string>} */
 const TABS = { disk: "hardware", nic: "hardware", media: "hardware", snapshot: "snapshots", "cloud-init": "hardware" };
-const ONLY_TYPED = /^(host replace|backups (extract|configuration)|vm display|api ca)\b/;
-const SHOWS = ["list", "show", "status", "explain", "history", "jobs", "targets"];
-/** Commands of these nouns name an object that has a page of its own. */
-const NAMES_OBJECT =
-    /^(?:(?:vm (?:snapshot|cloud-init)|disk|nic|media|vm(?! (?:list|create|add|import|restore|adopt)\b)) \S+|(?:host|storage) show) /;
-const COMMAND = /('hvcluster [^']+'|(?<![\w'])hvcluster (?:(?! (?:then|for|and|if|there|first|shows|or)\b)[^;,])+)/;
-const FLAGS = / (?:--?[a-z][\w-]*)(?: [A-Z\d]+\b)?/g;
+const ONLY_TYPED = ["host replace", "backups extract", "backups configuration", "vm display", "api ca"];
+/** The first argument of these commands is an object that has a page of its own. */
+const NAMES_OBJECT = /^(?:disk|nic|media|vm(?! (?:list|create|add|import|restore|adopt)$)) |^(?:host|storage) show$/;
+const PLACEHOLDER = /^[A-Z][A-Z=.,]+$/;
 
-/** @param {string} line "vm show web1" */
-function pathOf(line) {
-    const [noun, verb] = line.split(" ");
-    const name = line.slice(NAMES_OBJECT.exec(line)?.[0].length ?? line.length).split(" ")[0];
-    const isName = /^\w[\w.-]*$/.test(name) && !/^[A-Z]+$/.test(name);
-    return [PAGES[noun][0], ...isName ? [name, TABS[noun] ?? TABS[verb] ?? ""] : []].filter(Boolean);
+/**
+ * The address of the page that has this command; "" if the user has none, as before the login.
+ * @param {{verb?: string, args?: string[]}} command
+ */
+export function pageOfCommand({ verb = "", args = [] }) {
+    const [noun, second] = verb.split(" ");
+    if (!Object.hasOwn(PAGES, noun) || ONLY_TYPED.includes(verb) || !status() || !reachable(PAGES[noun][0])) return "";
+    const [name = ""] = NAMES_OBJECT.test(verb) ? args : [];
+    const isName = /^\w[\w.-]*$/.test(name) && !PLACEHOLDER.test(name);
+    return href([PAGES[noun][0], ...isName ? [name, TABS[noun] ?? TABS[second] ?? ""] : []].filter(Boolean));
 }
 
-/** The address of the page that has this command; "" if the user has none, as before the login. @param {string} line without "hvcluster" */
-export function pageOfCommand(line) {
-    const [noun] = line.split(" ");
-    if (!Object.hasOwn(PAGES, noun) || ONLY_TYPED.test(line) || !status()) return "";
-    return reachable(PAGES[noun][0]) ? href(pathOf(line)) : "";
+/** @param {Part} part @returns {Child} */
+function commandView(part) {
+    const { verb = "", args = [], text } = part;
+    const address = pageOfCommand(part);
+    if (!address) return h("code", {}, text.replace(/^'(.*)'$/, "$1"));
+    const link = h("a", { href: address }, `the page ${PAGES[verb.split(" ")[0]][1]}`);
+    return part.shows ? link : [`“${[verb, ...args.filter((word) => !PLACEHOLDER.test(word))].join(" ")}” on `, link];
 }
 
-/** @param {string} line without "hvcluster" @returns {Child} */
-function commandView(line) {
-    const address = pageOfCommand(line);
-    if (!address) return h("code", {}, `hvcluster ${line}`);
-    const [noun, ...words] = line.replace(FLAGS, "").split(" ");
-    const link = h("a", { href: address }, `the page ${PAGES[noun][1]}`);
-    if ((!words.length && noun !== "arm") || words.slice(0, 2).some((word) => SHOWS.includes(word))) return link;
-    return [`“${[noun, ...words.filter((word) => !/^[A-Z][A-Z=.]+$/.test(word))].join(" ")}” on `, link];
+/** @param {Part[]} parts @param {FieldOf} [fieldOf] @returns {Child} */
+export function partsView(parts, fieldOf = () => undefined) {
+    const fieldAt = (/** @type {number} */ i) => parts[i]?.option ? fieldOf(parts[i].option) : undefined;
+    const isDeed = (/** @type {number} */ i) => ["add", "drop"].includes(parts[i]?.kind) && fieldAt(i + 1);
+    return parts.map((part, i) => {
+        const field = fieldAt(i);
+        if (field) return `“${field.label}”${part.kind === "lead" ? ": " : ""}`;
+        if (isDeed(i)) return part.kind === "drop" ? "clear " : fieldAt(i + 1)?.isBox ? "tick " : "set ";
+        if (part.kind === "same") return isDeed(i + 1) ? "" : "the same action";
+        if (part.kind === "command") return commandView(part);
+        if (part.kind === "shell") return h("code", {}, part.text);
+        return part.kind === "terminal" ? "" : part.text;
+    });
 }
 
-/** A sentence of hvcluster, with links in place of the commands that it quotes. @param {string} text */
-export function withLinks(text) {
-    return text.split(/'hvcluster ([^']+)'/).map((part, i) => (i % 2 ? commandView(part) : part));
+/** A hint without ways, such as the page's own, is one way of words. @param {{hint?: string, ways?: Way[]}} error @returns {Way[]} */
+export function waysOf({ hint, ways }) {
+    return ways ?? (hint ? [{ parts: [{ kind: "words", text: hint }] }] : []);
 }
 
-/** The alternatives that a hint names. A dialog is its command's help, so that one is left out. @param {string} hint */
-export function waysOf(hint) {
-    return hint.split(/; or,? |, or (?=--|hvcluster |add --)/).filter((way) => way && !way.startsWith("hvcluster help"));
-}
-
-/** The options that a way names, except those of other commands. @param {string} way */
-export function optionsIn(way) {
-    return way.split(COMMAND).filter((_, i) => i % 2 === 0).join(" ").match(/(?<![\w'-])--[a-z][a-z\d-]*/g) ?? [];
-}
-
-/** @param {string} way */
-function wayView(way) {
-    if (/^(sudo|systemctl|journalctl|apt-get) (?!.*, )/.test(way)) return h("code", {}, way);
-    return way.replace(/the same command again|repeat the command/, "try it again").split(COMMAND)
-        .map((part, i) => (i % 2 ? commandView(part.replace(/^'?hvcluster |'$/g, "")) : part));
-}
-
-/** @param {string[]} ways */
-export function waysView(ways) {
-    return ways.length > 0 && h("p", {}, "Next step: ", ways.map((way, i) => [i > 0 && "; or ", wayView(way)]));
+/** A dialog is its command's help, so that way is left out. @param {Way[]} ways @param {FieldOf} [fieldOf] */
+export function waysView(ways, fieldOf) {
+    const shown = ways.map(({ parts }) => parts.filter(({ kind }) => kind !== "or")).filter((parts) => parts[0]?.verb !== "help");
+    return shown.length > 0 && h("p", {}, "Next step: ", shown.map((parts, i) => [i > 0 && "; or ", partsView(parts, fieldOf)]));
 }

@@ -3,15 +3,18 @@
 // The command says what each is about (cli/output/fault.h). The fields are found in the dialog's view, so no dialog lists them.
 import { CliError } from "./cli.js";
 import { h } from "./dom.js";
-import { optionsIn, waysOf, waysView, withLinks } from "./hints.js";
-import { iconText } from "./widgets.js";
+import { waysOf, waysView } from "./hints.js";
+import { iconText, sentenceView } from "./widgets.js";
 
 /** @typedef {import("./dom.js").View} View */
 /**
  * @typedef {object} Problem
  * @property {string} text
+ * @property {import("./hints.js").Part[]} [parts] of the text
  * @property {string} [hint]
+ * @property {import("./hints.js").Way[]} [ways] of the hint
  * @property {string} [about] an option ("--disk"), a key ("memory=") or a word ("NAME")
+ * @property {string} [value] what the command was given for it, if the refusal says which of several values
  * @property {string[]} [remedies] options that would overcome it
  * @property {import("./cli.js").Command | null} [command]
  * @property {CliError} [error] none for an obstacle
@@ -21,13 +24,14 @@ import { iconText } from "./widgets.js";
 
 const CONTROLS = ["input", "select", "textarea"];
 const VERBATIM = ["code", "pre", "textarea", "select", "label"];
-const OPTION = /(?:\b(the same(?: command)? with(?:out)?|add|give|leave out) )?(?<![\w'-])(--[a-z][a-z\d-]*)(?: [A-Z][A-Z=_]+\b)?/g;
+const OPTION = /(?<![\w'-])(--[a-z][a-z\d-]*)(?: [A-Z][A-Z=_]+\b)?/g;
 
 /** @param {unknown} error @returns {Problem} */
 export function problemOf(error) {
     if (!(error instanceof CliError)) return { text: error instanceof Error ? error.message : String(error) };
-    const { about = error.about, remedies } = error.answer?.error ?? {};
-    return { text: error.message, hint: error.hint, about, remedies, command: error.command, error };
+    const { about = error.about, value, remedies } = error.answer?.error ?? {};
+    const { message: text, parts, hint, ways, command } = error;
+    return { text, parts, hint, ways, about, value, remedies, command, error };
 }
 
 /** @param {View} view @returns {string} */
@@ -52,12 +56,9 @@ function fieldsIn(view) {
 }
 
 /** What the command was given for the option, key or word. @param {Problem} problem */
-function givenFor({ about = "", text, command }) {
-    const { args = [], options = {} } = command ?? {};
-    if (about.startsWith("--")) return [options[about.slice(2)]].flat().filter((value) => typeof value === "string");
-    if (about.endsWith("=") && args[0] === about.slice(0, -1)) return args.slice(1);
-    if (about.endsWith("=")) return args.filter((word) => word.startsWith(about)).map((word) => word.slice(about.length));
-    return about ? args.filter((word) => text.includes(word)) : [];
+function givenFor({ about = "", value, command }) {
+    if (value) return [value];
+    return about.startsWith("--") ? [command?.options?.[about.slice(2)]].flat().filter((one) => typeof one === "string") : [];
 }
 
 /** @param {HTMLElement} element @param {boolean} [scrolls] */
@@ -78,30 +79,21 @@ export class Fields {
         return this.all.filter(({ args }) => args.some((own) => plain(own) === plain(arg)));
     }
 
-    /** Of several fields for one option, the last whose value the text has. @param {Problem} problem @returns {Field | undefined} */
+    /** Of several fields for one option, the last in the faulty value. @param {Problem} problem @returns {Field | undefined} */
     placeOf(problem) {
         const valueOf = (/** @type {Field} */ { names }) => this.values[names[0]]?.trim();
         const named = problem.about ? this.giving(problem.about) : [];
         const given = givenFor(problem);
-        return named.findLast((field) => valueOf(field) && problem.text.includes(valueOf(field))) ?? named[0]
+        return named.findLast((field) => valueOf(field) && problem.value?.includes(valueOf(field))) ?? named[0]
             ?? this.all.find((field) => !field.isBox && field.names[0] !== "typed" && valueOf(field) && given.includes(valueOf(field)))
-            ?? problem.remedies?.flatMap((option) => this.giving(option))[0]
-            ?? this.spokenOf(problem);
+            ?? problem.remedies?.flatMap((option) => this.giving(option))[0];
     }
 
-    /** Bad input that names no option may still use a field's own words: "an NFS export is given as". @param {Problem} problem */
-    spokenOf({ text, error }) {
-        const isIn = (/** @type {Field} */ { label }) => ` ${text.toLowerCase()} `.includes(` ${label.toLowerCase()} `);
-        return error?.code === "BAD_INPUT" ? this.all.find((field) => this.values[field.names[0]] && isIn(field)) : undefined;
-    }
-
-    /** "add --stop" becomes "tick “Shut down first”". @param {string} text */
+    /** Only the spelling of a text without parts, such as a command's help: "--stop" becomes “Shut down first”. @param {string} text */
     labelled(text) {
-        return text.replace(OPTION, (whole, /** @type {string | undefined} */ verb, option) => {
+        return text.replace(OPTION, (whole, option) => {
             const [field] = this.giving(option);
-            if (!field) return whole;
-            const deed = verb && (verb.endsWith("out") ? "clear " : field.isBox ? "tick " : "set ");
-            return `${deed ?? ""}“${field.label}”`;
+            return field ? `“${field.label}”` : whole;
         });
     }
 
@@ -144,14 +136,16 @@ export class Fields {
  * @param {Fields} fields
  * @param {Field} [at]
  */
-export function problemText({ text, hint = "", about, remedies = [], error }, fields, at) {
+export function problemText(problem, fields, at) {
+    const { text, about, remedies = [], error } = problem;
+    const fieldOf = (/** @type {string} */ option) => fields.giving(option)[0];
     const isThisBox = (/** @type {string} */ option) => at?.isBox && fields.giving(option).includes(at);
-    const isOpen = (/** @type {string} */ way) => optionsIn(way).every((option) => fields.giving(option).length && !isThisBox(option));
-    const ways = waysOf(hint).filter((way) => isOpen(way) && !(way.startsWith("hvcluster ") && remedies.some(isThisBox)));
-    const cause = text.replace(/^there is no terminal to ask on; /, "");
+    const ways = waysOf(problem).filter(({ parts }) => parts.every(({ option }) => !option || (fieldOf(option) && !isThisBox(option))))
+        .filter(({ parts }) => !(parts.find(({ kind }) => kind !== "or")?.kind === "command" && remedies.some(isThisBox)));
+    const parts = problem.parts?.filter(({ kind, option }) => !(at && kind === "lead" && option === about));
     return [
-        h("p.lines", {}, withLinks(at && cause.startsWith(`${about}: `) ? cause.slice(`${about}: `.length) : cause)),
-        waysView(ways),
+        h("p.lines", {}, sentenceView({ text, parts }, fieldOf)),
+        waysView(ways, fieldOf),
         !remedies.some(isThisBox) && error?.adviceView(),
     ];
 }

@@ -3,7 +3,7 @@
 import { CliError } from "./cli.js";
 import { h } from "./dom.js";
 import { age, dateTime } from "./format.js";
-import { waysOf, waysView } from "./hints.js";
+import { partsView, waysOf, waysView } from "./hints.js";
 import { icon } from "./icons.js";
 import { href, reachable } from "./router.js";
 
@@ -98,6 +98,15 @@ export function prose(text) {
     return text.split(/'(hvcluster [^']+)'/).map((part, i) => (i % 2 ? h("code", {}, part) : part));
 }
 
+/**
+ * A cause or a notice. Only its declared parts become links, because its text may quote guests and other users.
+ * @param {{text: string, parts?: import("./hints.js").Part[]}} sentence
+ * @param {import("./hints.js").FieldOf} [fieldOf]
+ */
+export function sentenceView({ text, parts }, fieldOf) {
+    return parts ? partsView(parts, fieldOf) : prose(text);
+}
+
 /** @param {Tone} tone @param {string} title @param {Child} [body] @param {Child} [actions] */
 export function alertBox(tone, title, body, actions) {
     return h(`div.alert.tone-${tone}`, { role: tone === "error" || tone === "warning" ? "alert" : "status" },
@@ -106,9 +115,10 @@ export function alertBox(tone, title, body, actions) {
 
 /** The cause of an error, and the next step. @param {unknown} error */
 export function errorText(error) {
+    const text = error instanceof Error ? error.message : String(error);
     return [
-        h("p.lines", {}, prose(error instanceof Error ? error.message : String(error))),
-        error instanceof CliError && waysView(waysOf(error.hint)),
+        h("p.lines", {}, sentenceView({ text, parts: error instanceof CliError ? error.parts : undefined })),
+        error instanceof CliError && waysView(waysOf(error)),
         error instanceof CliError && error.adviceView(),
     ];
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page of one VM: its heading, actions and tabs.
 import { h } from "../lib/dom.js";
-import { withLinks } from "../lib/hints.js";
 import { itemButton, menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { permitted, query } from "../lib/store.js";
@@ -86,7 +85,7 @@ export function vmDetail(name, tabId) {
         tabRows(name, tabs, current),
         details.vm.guest_text && alertBox("warning", ["off", "ok"].includes(details.vm.guest) ? "Guest" : `Guest: ${details.vm.guest}`,
             prose(details.vm.guest_text)),
-        details.firewall_problem && alertBox("error", "Firewall", h("p.note", {}, withLinks(details.firewall_problem))),
+        details.firewall_problem && alertBox("error", "Firewall", h("p.note", {}, prose(details.firewall_problem))),
         h("div.stack", { key: current.id }, current.view(details)),
     ]));
 }

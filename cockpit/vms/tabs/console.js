@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The serial console: `vm console --json`, which follows the VM to other hosts by itself.
-import { CliError, errorOf, followLines } from "../../lib/cli.js";
+import { declaredError, errorOf, followLines } from "../../lib/cli.js";
 import { h, redraw } from "../../lib/dom.js";
 import { permitted } from "../../lib/store.js";
 import { badge, button, card, empty, errorBox } from "../../lib/widgets.js";
@@ -48,7 +48,7 @@ class Session {
         if (line.event === "connected") this.link = line;
         if (line.event === "disconnected") this.link = null;
         this.wasConnected ||= Boolean(this.link);
-        this.error = line.error && new CliError(line.error.code, line.error.text, line.error.hint);
+        this.error = line.error && declaredError(line.error);
         redraw();
     }
 
