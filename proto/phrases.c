@@ -142,6 +142,28 @@ bool phrases_is_unshared(const char *cause)
 	return strstr(cause, PHRASE_UNSHARED);
 }
 
+size_t phrases_same_command(const char *text)
+{
+	static const char same[] = "the same command";
+
+	return text_starts(text, same) ? strlen(same) : 0;
+}
+
+bool phrases_repeats(const char *cause, const char *value)
+{
+	size_t len = strlen(value);
+	bool stands_bare = *value == '/' || text_starts(value, "--");
+
+	for (const char *at = cause; len && (at = strstr(at, value)); at++) {
+		char before = at > cause ? at[-1] : ' ';
+
+		if (before == '\'' ? at[len] == '\''
+				   : stands_bare && before == ' ' && strchr(" :,;", at[len]))
+			return true;
+	}
+	return false;
+}
+
 bool phrases_is_command(const char *remedy)
 {
 	return text_starts(remedy, "hvcluster");

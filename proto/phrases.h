@@ -67,6 +67,10 @@ void phrases_say_node(char *text);
 /* The command that follows PHRASE_EDIT_VM, or NULL. Malloc'ed. */
 char *phrases_edit_command(const char *text);
 bool phrases_is_unshared(const char *cause);
+/* The length of the words "the same command" at the text's beginning, or 0. */
+size_t phrases_same_command(const char *text);
+/* Does a cause that declares nothing (wording.h) quote this value, or name this path or option? */
+bool phrases_repeats(const char *cause, const char *value);
 /* Does a remedy begin with a command, which must not get a capital? */
 bool phrases_is_command(const char *remedy);
 /* The text without HV_WARNING in front. */

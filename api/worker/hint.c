@@ -7,9 +7,9 @@
 #include "cli/parse/commands.h"
 #include "cli/apply/field.h"
 #include "cli/parse/option_rows.h"
+#include "proto/phrases.h"
 
 #define PROGRAM "hvcluster "
-#define SAME "the same command"
 #define SAME_REQUEST "the same request"
 
 static const struct parameter *parameter_of_option(const struct parameters *all, const char *option)
@@ -70,9 +70,9 @@ static json_t *with_parameters(const struct route *route, const char *sentence)
 		_cleanup_free_ char *option = len ? hv_xstrndup(at + 2, len - 2) : NULL;
 		_cleanup_free_ char *word = option ? spelling_of(route, option) : NULL;
 
-		if (text_starts(at, SAME)) {
+		if (phrases_same_command(at)) {
 			word = hv_xstrdup(SAME_REQUEST);
-			len = strlen(SAME);
+			len = phrases_same_command(at);
 		}
 		if (!word)
 			len = foreign_len(at, begins_word) ? foreign_len(at, begins_word) : 1;

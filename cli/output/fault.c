@@ -6,6 +6,7 @@
 #include "cli/output/notice.h"
 #include "cli/output/parts.h"
 #include "cli/parse/option_rows.h"
+#include "proto/phrases.h"
 
 #include <jansson.h>
 #include <stdarg.h>
@@ -79,10 +80,15 @@ static bool is_piece(const char *typed, const struct part *subject)
 	return false;
 }
 
+/* In place of a match_fn, for a cause without marks. */
+#define UNDECLARED NULL
+
 static bool is_subject(const char *worded, const char *typed, match_fn *matches)
 {
 	struct part part;
 
+	if (matches == UNDECLARED)
+		return typed && phrases_repeats(worded, typed);
 	while (typed && wording_next(&worded, &part))
 		if ((part.kind == PART_SUBJECT || part.kind == PART_ABOUT) && matches(typed, &part))
 			return true;
@@ -195,6 +201,20 @@ static bool place_of(const struct cli *cli, const char *text, const char *hint, 
 	       key_with(cli, text, is_piece, ret) || word_with(cli, text, is_piece, ret);
 }
 
+/* Hosts of 0.19.0 and failed operations declare nothing, and scripts have had `about` for them. */
+static bool place_of_undeclared(const struct cli *cli, const char *text, struct place *ret)
+{
+	for (size_t id = 0; id < N_OPTIONS; id++) {
+		_cleanup_free_ char *name =
+		    cli->options.given[id] ? hv_xasprintf("--%s", option_rows[id].name) : NULL;
+
+		if (name && phrases_repeats(text, name))
+			return found(ret, steal_ptr(name), "");
+	}
+	return option_with(cli, text, UNDECLARED, ret) || key_with(cli, text, UNDECLARED, ret) ||
+	       word_with(cli, text, UNDECLARED, ret);
+}
+
 char *fault_trusted(const struct cli *cli, const char *hint)
 {
 	return cli->typed_marks ? wording_plain(hint) : hv_xstrdup(hint);
@@ -208,6 +228,8 @@ void fault_describe(const struct cli *cli, json_t *fault, const char *text, cons
 
 	if (cli->command && place_of(cli, cause, hint, &place))
 		add_value(cli, cause, &place);
+	else if (cli->command && !wording_has_marks(text))
+		place_of_undeclared(cli, text, &place);
 	json_object_set_new(fault, "about", json_text(place.about ? place.about : ""));
 	json_object_set_new(fault, "value", json_text(place.value ? place.value : ""));
 	json_object_set_new(fault, "remedies",

@@ -5,6 +5,7 @@
  * A refusal declares its subject and its ways (proto/wording.h). The brain and the hosts know no command
  * line, so a value that they declare is looked up in it here. The result only says where to show a
  * sentence: it always names a word, key or option of this command, and is never acted upon.
+ * For a cause that declares nothing, proto/phrases.h says whether it repeats a typed value.
  */
 #ifndef HV_CLI_OUTPUT_FAULT_H
 #define HV_CLI_OUTPUT_FAULT_H

@@ -33,11 +33,9 @@ ADAPTERS = {
     "jansson": "api/worker/call.c",
 }
 # Marks of ours that read like sentences, but are part of a format, and never change.
-MARKS = ("HOST_MARK", "UNFILTERED", "FIRMWARE_IN_PLACE", "DESCRIPTION")
+MARKS = ("HOST_MARK", "UNFILTERED", "FIRMWARE_IN_PLACE", "DESCRIPTION", "PROGRAM")
 # Here a member `text` is no sentence, or the search is the mechanism itself.
 OTHER_TEXTS = ("base/text.c", "proto/redact_xml.c", "cli/access/gate.c", "cli/vm/cloud_network.c")
-# Refusals' hints and remedies are still taken from their sentences here.
-NOT_YET = ("cli/output/fault.c", "cli/output/advice.c", "cli/output/notice.c", "api/worker/hint.c", "resource/controller/answer.")
 
 # function: the places of the haystack and the needle among its arguments
 SEARCHES = {"strstr": (0, 1), "strcasestr": (0, 1), "memmem": (0, 2), "text_starts": (0, 1), "text_ends": (0, 1), "text_after": (0, 1),
@@ -145,7 +143,7 @@ def rule_sentences(src: str, build: str) -> Iterator[str]:
               if name.isupper()}
     adapters = {path for paths in ADAPTERS.values() for path in paths.split()}
     for path, source in sources.items():
-        found = [] if path.startswith((READER, *OTHER_TEXTS, *NOT_YET)) else list(violations(source, {**shared, **constants(source)}))
+        found = [] if path.startswith((READER, *OTHER_TEXTS)) else list(violations(source, {**shared, **constants(source)}))
         if path in adapters and not found:
             yield f"{path}: reads no program's words any more: take it out of ADAPTERS in tests/structure/sentences.py"
         for line, call in found:
