@@ -81,7 +81,7 @@ static enum hv_rc fail_no_daemon(struct cli *cli)
 		    cli, HV_NO_DAEMON,
 		    CMD("hvcluster init") ", for a new cluster; for one that exists the command "
 					  "that " QUOTED_CMD("hvcluster token") " prints there",
-							     "this host is in no cluster");
+		    "this host is in no cluster");
 	return cli_fail(cli, HV_NO_DAEMON,
 			"systemctl start clusterd, or look why it ended: journalctl -u clusterd",
 			"clusterd is not running on this host%s%s", *why ? ": " : "", why);
@@ -104,28 +104,26 @@ static enum hv_rc fail_harmless(struct cli *cli, enum client_result result)
 				"end some of them (pgrep -af hvcluster), or ask another host",
 				"clusterd on this host has as many clients as it can serve");
 	case CLIENT_HUNG:
-		return cli_fail(cli, HV_TIMEOUT,
-				SHELL_CMD("systemctl status clusterd"),
-					  "clusterd is there, but does not take connections");
+		return cli_fail(cli, HV_TIMEOUT, SHELL_CMD("systemctl status clusterd"),
+				"clusterd is there, but does not take connections");
 	case CLIENT_TOO_LARGE:
 		return cli_fail(cli, HV_TOO_LARGE, NULL,
 				"the request is larger than a message may be (%u bytes)",
 				HV_IPC_MAX);
 	case CLIENT_TROUBLE:
-		return cli_fail(cli, HV_FAILED,
-				SHELL_CMD("journalctl -u clusterd"), "clusterd cannot be asked: %s",
-					  strerror(errno));
+		return cli_fail(cli, HV_FAILED, SHELL_CMD("journalctl -u clusterd"),
+				"clusterd cannot be asked: %s", strerror(errno));
 	case CLIENT_LOST:
 		return cli_fail(cli, HV_TRY_AGAIN, SAME_COMMAND " again",
 				"clusterd ended before it answered");
 	case CLIENT_SILENT:
-		return cli_fail(cli, HV_TIMEOUT,
-				SHELL_CMD("systemctl status clusterd"), "clusterd does not answer");
+		return cli_fail(cli, HV_TIMEOUT, SHELL_CMD("systemctl status clusterd"),
+				"clusterd does not answer");
 	case CLIENT_GARBLED:
 		return cli_fail(
 		    cli, HV_PROTOCOL,
 		    CMD("hvcluster --version") ", and compare with 'clusterd --version'",
-			"clusterd's answer is not understood");
+		    "clusterd's answer is not understood");
 	case CLIENT_ANSWERED:
 		break;
 	}

@@ -111,12 +111,11 @@ static enum hv_rc set_colours(struct cli *cli)
 		out_init(&cli->err, cli->err.file, (enum colour_when)i);
 		return HV_OK;
 	}
-	return given
-	    ? cli_fail(cli, HV_USAGE,
-		       OPT("--color") " auto, " OPT("--color") " always "
-				      "or " OPT("--color") " never",
-						"there is no " OPT("--color") " " SUBJECT, given)
-		       : HV_OK;
+	return given ? cli_fail(cli, HV_USAGE,
+				OPT("--color") " auto, " OPT("--color") " always or " OPT(
+				    "--color") " never",
+				"there is no " OPT("--color") " " SUBJECT, given)
+		     : HV_OK;
 }
 
 static enum hv_rc unknown_command(struct cli *cli, const char *const *words, size_t n)
@@ -212,9 +211,8 @@ static enum hv_rc read_waiting(struct cli *cli, const char *hint)
 	struct options *o = &cli->options;
 
 	if (o->no_wait && (o->wait || c->waits))
-		return cli_fail(cli, HV_USAGE, hint,
-				OPT("--no-wait") " does not go with %s",
-				    c->waits ? "this command, which always waits" : "--wait");
+		return cli_fail(cli, HV_USAGE, hint, OPT("--no-wait") " does not go with %s",
+				c->waits ? "this command, which always waits" : "--wait");
 	o->wait =
 	    o->wait || c->waits || (c->waits_by_default && !o->no_wait) || waits_by_default(cli);
 	if (o->given[OPT_GRACE_TIMEOUT] && !o->given[OPT_GRACE])
@@ -249,7 +247,7 @@ static enum hv_rc refuse_option(struct cli *cli, const struct command *c, const 
 	if (typed && key_near(c->keys, typed + strspn(typed, "-"), &key))
 		return cli_fail(cli, HV_USAGE, hint,
 				"there is no option " SUBJECT_CUT(80) " here, but there is %s=%s",
-								  typed, key.name, key.form);
+				typed, key.name, key.form);
 	return cli_fail(cli, HV_USAGE, hint, AS_WORDED, why);
 }
 

@@ -13,6 +13,7 @@
 #ifndef HV_CLI_CLI_H
 #define HV_CLI_CLI_H
 
+#include "proto/wording.h"
 #include "base/client.h"
 #include "cli/parse/options.h"
 #include "proto/control.pb-c.h"
@@ -287,7 +288,6 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv);
 #define VM_ASK(...)
 #define NODE_ASK(...)
 #include "cli/parse/command_rows.h"
-#include "proto/wording.h"
 #undef COMMAND
 #undef DESTROYS
 #undef LIST

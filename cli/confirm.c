@@ -102,8 +102,8 @@ enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss)
 		return confirm_ask(cli, loss);
 	text = steal_ptr(loss->text);
 	hv_text_flatten(text);
-	return cli_fail(cli, HV_USAGE,
-			SAME_WITH("--yes"), NO_TERMINAL "nothing was changed. %s", text);
+	return cli_fail(cli, HV_USAGE, SAME_WITH("--yes"), NO_TERMINAL "nothing was changed. %s",
+			text);
 }
 
 enum hv_rc confirm_loss(struct cli *cli)

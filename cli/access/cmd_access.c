@@ -24,7 +24,8 @@ static enum hv_rc read_validity(struct cli *cli, uint32_t *ret_s)
 					      seconds < 1 || seconds > UINT32_MAX))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help access token add",
 				OPT("--valid") " takes a duration such as 12h or 90d, or "
-					       "unlimited, not " SUBJECT_CUT(40), given);
+					       "unlimited, not " SUBJECT_CUT(40),
+				given);
 	*ret_s = (uint32_t)seconds;
 	return HV_OK;
 }
@@ -106,9 +107,8 @@ enum hv_rc cmd_access_token_set(struct cli *cli)
 	set.sets_valid = cli->options.token_valid != NULL;
 	set.sets_redfish_list = cli->options.redfish_list != NULL;
 	if (rc == HV_OK && !set.sets_valid && !set.sets_redfish_list)
-		return cli_fail(cli, HV_BAD_INPUT,
-				OPT("--valid") " 90d, to extend the token",
-				    "no option says what to change");
+		return cli_fail(cli, HV_BAD_INPUT, OPT("--valid") " 90d, to extend the token",
+				"no option says what to change");
 	if (rc == HV_OK && set.sets_valid)
 		rc = read_validity(cli, &set.valid_s);
 	if (rc != HV_OK)

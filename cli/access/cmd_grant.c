@@ -54,8 +54,8 @@ enum hv_rc cmd_access_grant(struct cli *cli)
 
 	if (!!o->project + !!o->granted_vms.count + o->whole_cluster != 1)
 		return cli_fail(cli, HV_USAGE, "hvcluster help access grant add",
-				"say what the role is on: one "
-				"of " OPT("--project") ", " OPT("--vm") " and " OPT("--cluster"));
+				"say what the role is on: one of " OPT("--project") ", " OPT(
+				    "--vm") " and " OPT("--cluster"));
 	if (cli->args[1] && role_named(role) == NO_ROLE)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help access grant add",
 				"a role is viewer, operator, owner or administrator");

@@ -174,10 +174,9 @@ static void warn_of_excess(struct cli *cli, const Hv__Command *command)
 		warn_of_templates(cli, r->project_list->projects[0]);
 	if (cli->options.quota_snapshot_data && r->project_list->projects[0]->unmeasured_vms)
 		cli_notice(cli, NOTICE_NOT_CHECKED,
-			   "%u of the VMs of project %s are not "
-			   "measured; " QUOTED_CMD("hvcluster project assign") " does that",
-						   r->project_list->projects[0]->unmeasured_vms,
-						   query.name);
+			   "%u of the VMs of project %s are not measured; " QUOTED_CMD(
+			       "hvcluster project assign") " does that",
+			   r->project_list->projects[0]->unmeasured_vms, query.name);
 	if (command->body_case == HV__COMMAND__BODY_PROJECT_ASSIGN)
 		for (size_t i = 0; i < command->project_assign->n_vms; i++)
 			warn_of_unlisted(cli, r->project_list->projects[0],
@@ -217,7 +216,7 @@ static enum hv_rc read_limit(struct cli *cli, const struct amount *a, Hv__Projec
 	else
 		return cli_fail(cli, HV_BAD_INPUT, HELP,
 				"%s takes %s, or 'unlimited', not " SUBJECT_CUT(40), a->option,
-				    a->in_mib ? "a size such as 64G" : "a whole number", text);
+				a->in_mib ? "a size such as 64G" : "a whole number", text);
 	return HV_OK;
 }
 
@@ -226,10 +225,10 @@ static enum hv_rc read_max_networks(struct cli *cli, Hv__ProjectSet *set)
 	int64_t number = 0;
 
 	if (!hv_parse_number(cli->options.max_networks, 0, NETWORKS_MAX, &number))
-		return cli_fail(cli, HV_BAD_INPUT, HELP,
-				OPT("--max-networks") " takes a number from 0 to %d, "
-						      "not " SUBJECT_CUT(40), NETWORKS_MAX,
-									 cli->options.max_networks);
+		return cli_fail(
+		    cli, HV_BAD_INPUT, HELP,
+		    OPT("--max-networks") " takes a number from 0 to %d, not " SUBJECT_CUT(40),
+		    NETWORKS_MAX, cli->options.max_networks);
 	MESSAGE_APPEND(set, given, hv_xstrdup("max_networks"));
 	set->max_networks = (uint32_t)number;
 	return HV_OK;

@@ -141,7 +141,7 @@ static enum hv_rc check_command(struct cli *cli)
 	if (cli->command->run == cmd_vm_edit && cli->n_args < 2)
 		return cli_fail(cli, HV_USAGE,
 				CMD("hvcluster vm show VM --xml") ", then vm edit VM FILE.xml",
-				    "the API starts no editor");
+				"the API starts no editor");
 	return needs_grant(cli) ? gate_grants_check(cli) : HV_OK;
 }
 

@@ -79,8 +79,8 @@ enum hv_rc gate_grants_check(struct cli *cli)
 	}
 	if (cli->command->sends.command == HV__COMMAND__BODY_VM_REMOVE &&
 	    !cli->options.delete_disks)
-		return cli_fail(cli, HV_NOT_PERMITTED,
-				SAME_WITH("--delete-disks"), GRANTED_REMOVAL);
+		return cli_fail(cli, HV_NOT_PERMITTED, SAME_WITH("--delete-disks"),
+				GRANTED_REMOVAL);
 	return HV_OK;
 }
 

@@ -180,13 +180,11 @@ static enum hv_rc refuse_viewer(struct cli *cli)
 	    !r->settings->n_settings || !*r->settings->settings[0]->value)
 		return cli_fail(cli, HV_NOT_PERMITTED,
 				SHELL_CMD("sudo hvcluster settings set operators=GROUP"),
-					  "this needs root or the role operator");
-	return cli_fail(
-	    cli, HV_NOT_PERMITTED,
-	    SHELL_CMD("sudo adduser USER GROUP"),
-		      "this needs the role operator, and you are not in the group " SUBJECT
-		      "; a new member has to log in again",
-		      r->settings->settings[0]->value);
+				"this needs root or the role operator");
+	return cli_fail(cli, HV_NOT_PERMITTED, SHELL_CMD("sudo adduser USER GROUP"),
+			"this needs the role operator, and you are not in the group " SUBJECT
+			"; a new member has to log in again",
+			r->settings->settings[0]->value);
 }
 
 enum hv_rc permitted_check(struct cli *cli)
@@ -215,8 +213,7 @@ enum hv_rc permitted_check_user(struct cli *cli)
 		return HV_OK;
 	if (needed == OPERATOR)
 		return refuse_viewer(cli);
-	return cli_fail(
-	    cli, HV_NOT_PERMITTED,
-	    SHELL_CMD("sudo hvcluster settings set guest_admins=GROUP"),
-		      "only root and the group in the setting guest_admins may do this");
+	return cli_fail(cli, HV_NOT_PERMITTED,
+			SHELL_CMD("sudo hvcluster settings set guest_admins=GROUP"),
+			"only root and the group in the setting guest_admins may do this");
 }

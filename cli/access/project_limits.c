@@ -61,14 +61,13 @@ static enum hv_rc read_one(struct cli *cli, const struct limit *l, Hv__ProjectSe
 			   bytes > (uint64_t)l->most))
 		return cli_fail(cli, HV_BAD_INPUT, HELP,
 				OPT("--%s") " takes bytes a second from %s to %s, or " SUBJECT
-					    ", not " SUBJECT_CUT(40), option,
-								 HV_SIZE_TEXT(l->least),
-								 HV_SIZE_TEXT(l->most), none, text);
+					    ", not " SUBJECT_CUT(40),
+				option, HV_SIZE_TEXT(l->least), HV_SIZE_TEXT(l->most), none, text);
 	if (!is_rate(l) && !hv_parse_number(text, l->least, l->most, &number))
-		return cli_fail(
-		    cli, HV_BAD_INPUT, HELP,
-		    OPT("--%s") " takes a number from %" PRId64 " to %" PRId64 ", or " SUBJECT
-				", not " SUBJECT_CUT(40), option, l->least, l->most, none, text);
+		return cli_fail(cli, HV_BAD_INPUT, HELP,
+				OPT("--%s") " takes a number from %" PRId64 " to %" PRId64
+					    ", or " SUBJECT ", not " SUBJECT_CUT(40),
+				option, l->least, l->most, none, text);
 	*value_in(set->limits, l) = is_rate(l) ? bytes : (uint64_t)number;
 	return HV_OK;
 }
@@ -109,9 +108,9 @@ static enum hv_rc check_hosts(struct cli *cli, const Hv__ProjectLimits *l)
 			cli_notice(cli, NOTICE_VM_OBSTACLE, "%s", fault);
 		else if (fault)
 			rc = cli_fail(cli, HV_REFUSED,
-				      "provide that, or " GIVE_OPT("--force") " if the project's "
-									      "VMs never run there",
-								   "%s", fault);
+				      "provide that, or " GIVE_OPT(
+					  "--force") " if the project's VMs never run there",
+				      "%s", fault);
 	}
 	return rc;
 }
@@ -151,9 +150,9 @@ void project_limits_warn(struct cli *cli, const Hv__ProjectInfo *p)
 	if (p->n_unenforced_vms > NAMED_VMS_MAX)
 		buffer_join(&names, " and ", "%zu more", p->n_unenforced_vms - NAMED_VMS_MAX);
 	cli_notice(cli, NOTICE_NOT_LIMITED,
-		   "these VMs do not have the project's present limits: "
-		   "%s. " QUOTED_CMD("hvcluster project enforce %s") " applies them", names.data,
-				     p->name);
+		   "these VMs do not have the project's present limits: %s. " QUOTED_CMD(
+		       "hvcluster project enforce %s") " applies them",
+		   names.data, p->name);
 	cli_advise(cli, "hvcluster project enforce %s", p->name);
 }
 

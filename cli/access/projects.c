@@ -83,9 +83,8 @@ static enum hv_rc choose_own(struct cli *cli, const char *original, struct proje
 	if (!owned)
 		return cli_fail(cli, HV_NOT_PERMITTED, ALL_PROJECTS,
 				"a new VM needs a project that you own, and you own none");
-	return cli_fail(cli, HV_USAGE,
-			SAME_WITH("--project"), "the new VM needs one of your projects: %s",
-				  names.data);
+	return cli_fail(cli, HV_USAGE, SAME_WITH("--project"),
+			"the new VM needs one of your projects: %s", names.data);
 }
 
 enum hv_rc project_choose(struct cli *cli, const char *original, struct project_choice *ret)
@@ -190,9 +189,8 @@ Hv__DiskTotal *project_measure(struct cli *cli, const char *vm, const char *xml,
 	if (!total->complete && rc != HV_NOT_FOUND)
 		cli_notice(
 		    cli, NOTICE_NOT_CHECKED,
-		    "a disk of %s could not be measured for the quota: "
-		    "run " QUOTED_CMD("hvcluster project assign") " for it when its host and "
-								  "storage answer",
-				      vm ? vm : "the VM");
+		    "a disk of %s could not be measured for the quota: run " QUOTED_CMD(
+			"hvcluster project assign") " for it when its host and storage answer",
+		    vm ? vm : "the VM");
 	return total;
 }

@@ -65,8 +65,8 @@ static void warn_of_format(struct cli *cli, const Hv__AlertProgramInfo *p)
 	if (guess && strcmp(guess, "teams") == 0 && strcmp(p->format, "json") == 0)
 		cli_notice(cli, NOTICE_NOT_DELIVERED,
 			   "if receiver %s is a channel of Teams, it shows nothing until you "
-			   "run " QUOTED_CMD("hvcluster alert set %s --format teams"), p->name,
-					     p->name);
+			   "run " QUOTED_CMD("hvcluster alert set %s --format teams"),
+			   p->name, p->name);
 }
 
 static enum hv_rc report(struct cli *cli, const struct test *t, const Hv__ControlResponse *response)

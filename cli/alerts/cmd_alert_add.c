@@ -174,7 +174,8 @@ static enum hv_rc read_receiver(struct cli *cli, Hv__AlertAdd *add)
 
 	if (mail && (o->url_file || o->headers_file || o->alert_format))
 		return cli_fail(cli, HV_USAGE, HINT,
-				OPT("--url-file") ", " OPT("--headers-file") " and " OPT("--format") " are for a webhook");
+				OPT("--url-file") ", " OPT("--headers-file") " and " OPT(
+				    "--format") " are for a webhook");
 	if (!mail && (o->server || o->tls || o->to || o->from || o->user || o->password_file))
 		return cli_fail(cli, HV_USAGE, HINT,
 				"a server, " OPT("--tls") ", addresses and a login are for mail");
@@ -294,9 +295,8 @@ enum hv_rc cmd_alert_add(struct cli *cli)
 		    cli, HV_USAGE, "hvcluster alert add webhook",
 		    "a webhook's URL is a secret: type it when asked, or use " OPT("--url-file"));
 	if (is(kind, "mail") && !cli->options.server)
-		return cli_fail(cli, HV_USAGE,
-				SAME_WITH("--server") " mail.example.org",
-					  "mail needs an SMTP server");
+		return cli_fail(cli, HV_USAGE, SAME_WITH("--server") " mail.example.org",
+				"mail needs an SMTP server");
 	add->kind = hv_xstrdup(kind);
 	add->name = hv_xstrdup(cli->options.name ? cli->options.name : kind);
 	add->min_severity = hv_xstrdup("notice");

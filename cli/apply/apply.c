@@ -42,9 +42,8 @@ static enum hv_rc read_wish(struct cli *cli, json_t **ret)
 		return cli_fail(cli, HV_BAD_INPUT, "correct that line",
 				TYPED("%s") ", %s; nothing was changed", file, why);
 	if (!json_object_size(tree.root))
-		return cli_fail(cli, HV_BAD_INPUT,
-				CMD("hvcluster export") ", to see such a file",
-				    TYPED("%s") " is empty; nothing was changed", file);
+		return cli_fail(cli, HV_BAD_INPUT, CMD("hvcluster export") ", to see such a file",
+				TYPED("%s") " is empty; nothing was changed", file);
 	return wish_read(cli, file, &tree, ret);
 }
 
@@ -58,8 +57,7 @@ static enum hv_rc narrow_wish(struct cli *cli, json_t *wish)
 	if (!section || (name && !json_object_get(section, name)))
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster help apply",
 				"the file has no %s " SUBJECT_CUT(80),
-								  section ? kind->noun : "section",
-								  section ? name : cli->args[1]);
+				section ? kind->noun : "section", section ? name : cli->args[1]);
 	if (name)
 		json_object_set_new(wish, kind->name,
 				    json_pack("{sO}", name, json_object_get(section, name)));
@@ -88,9 +86,9 @@ static enum hv_rc check_pruning(struct present *p, const json_t *wish)
 				OPT("--prune") " needs a file that names its cluster");
 	if (!json_equal(json_object_get(wish, "cluster"), name))
 		return cli_fail(p->cli, HV_REFUSED, hint,
-				"the file is for cluster %.64s, and this is %s, "
-				"so " OPT("--prune") " is refused", text_at(wish, "cluster"),
-					  json_string_value(name));
+				"the file is for cluster %.64s, and this is %s, so " OPT(
+				    "--prune") " is refused",
+				text_at(wish, "cluster"), json_string_value(name));
 	if (!objects)
 		return cli_fail(p->cli, HV_REFUSED, "the remove commands, to empty the cluster",
 				"the file is empty of objects, so " OPT("--prune") " is refused");

@@ -104,11 +104,10 @@ static enum hv_rc change_target(struct plan *plan, json_t *changed, json_t *whol
 
 	/* A wrong file must not lock the administrator out of the backups. */
 	if (json_object_get(changed, "password"))
-		return plan_refuse(
-		    plan, HV_REFUSED,
-		    "the present "
-		    "password; " QUOTED_CMD("hvcluster backups target password") " changes it",
-					    "the password in the file is not the target's");
+		return plan_refuse(plan, HV_REFUSED,
+				   "the present password; " QUOTED_CMD(
+				       "hvcluster backups target password") " changes it",
+				   "the password in the file is not the target's");
 	if (json_object_get(changed, "key_id"))
 		json_object_set(changed, "secret_key", json_object_get(whole, "secret_key"));
 	step = step_add(plan, ACTION_CHANGE, "backups target set", plan->name);

@@ -39,8 +39,8 @@ static enum hv_rc add_section(struct present *p, const struct kind *kind, const 
 		return cli_fail(p->cli, HV_NOT_FOUND, hint, "%s %s is not exported: %s", kind->noun,
 				only, foreign);
 	if (only && (*only == '.' || !json_object_get(objects, only)))
-		return cli_fail(p->cli, HV_NOT_FOUND, hint,
-				"there is no %s " SUBJECT_CUT(80), kind->noun, only);
+		return cli_fail(p->cli, HV_NOT_FOUND, hint, "there is no %s " SUBJECT_CUT(80),
+				kind->noun, only);
 	json_object_set_new(document, kind->name, exported_section(kind, objects, only));
 	return HV_OK;
 }

@@ -151,19 +151,18 @@ static enum hv_rc plan_grants(struct plan *plan, json_t *section)
 		if (rc != HV_OK)
 			break;
 		if (lacks_user(users, plan->name))
-			cli_notice(
-			    plan->cli, NOTICE_NOT_APPLIED,
-			    "%s gets no grants, because there is no such user; add it "
-			    "with " QUOTED_CMD("hvcluster access user add NAME") ", and "
-										 "apply again",
-					       plan->name);
+			cli_notice(plan->cli, NOTICE_NOT_APPLIED,
+				   "%s gets no grants, because there is no such user; add it "
+				   "with " QUOTED_CMD(
+				       "hvcluster access user add NAME") ", and apply again",
+				   plan->name);
 		else if (lacks_token(tokens->access_token_list, plan->name))
 			cli_notice(
 			    plan->cli, NOTICE_NOT_APPLIED,
 			    "%s gets no grants, because there is no such token; make it "
-			    "with " QUOTED_CMD("hvcluster access token add NAME --role none") ", "
-									       "and apply again",
-				plan->name);
+			    "with " QUOTED_CMD(
+				"hvcluster access token add NAME --role none") ", and apply again",
+			    plan->name);
 		else
 			plan_grantee(plan, json_object_get(section, plan->name),
 				     json_object_get(present, plan->name));

@@ -100,10 +100,11 @@ static enum hv_rc refuse_namesake(struct plan *plan, const char *name)
 	plan->name = name;
 	return plan_refuse(
 	    plan, HV_EXISTS,
-	    "another name" OR_COMMA "if that VM is meant, its 'project' or 'uuid' in the "
-	    "file" COMMA_OR OPT("--any-project"),
-		"the VM of this name is in %s%s, and the file's in %s%s; nothing was changed",
-		*its ? "project " : "no project", its, *wanted ? "project " : "none", wanted);
+	    "another name" OR_COMMA
+	    "if that VM is meant, its 'project' or 'uuid' in the file" COMMA_OR OPT(
+		"--any-project"),
+	    "the VM of this name is in %s%s, and the file's in %s%s; nothing was changed",
+	    *its ? "project " : "no project", its, *wanted ? "project " : "none", wanted);
 }
 
 enum hv_rc identity_check_vms(struct plan *plan)

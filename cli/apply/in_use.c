@@ -84,7 +84,7 @@ static enum hv_rc check_object(struct plan *plan, const struct use *use, const j
 					 "keep it in the file, or take its users off it there",
 					 OPT("--prune") " would remove it, but %s %s uses it; "
 							"nothing was changed",
-					     use->user->noun, user);
+					 use->user->noun, user);
 	return rc;
 }
 

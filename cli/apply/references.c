@@ -120,10 +120,10 @@ static enum hv_rc check_one(struct plan *plan, const json_t *reference, json_t *
 	enum hv_rc rc;
 
 	if (flag_at(json_object_get(plan->pruned, sort), name))
-		return plan_refuse(plan, HV_REFUSED, "take the name out there, too",
-				   "it names %s %s, which " OPT("--prune") " removes; nothing was "
-									   "changed",
-								noun, name);
+		return plan_refuse(
+		    plan, HV_REFUSED, "take the name out there, too",
+		    "it names %s %s, which " OPT("--prune") " removes; nothing was changed", noun,
+		    name);
 	if (kind == &kind_vms && json_object_get(plan->renamed, name))
 		return plan_refuse(
 		    plan, HV_BAD_INPUT, "the new name there, too",

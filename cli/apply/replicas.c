@@ -86,10 +86,10 @@ static enum hv_rc keep_host(struct plan *plan, json_t *want, const json_t *have)
 	if (!flag_at(have, ".on_host") || !*text_at(want, "to") ||
 	    is_at(have, "to", text_at(want, "to")))
 		return HV_OK;
-	cli_notice(plan->cli, NOTICE_NOT_APPLIED,
-		   "the replica of VM %s stays on "
-		   "%s; " QUOTED_CMD("hvcluster replica move") " moves it", plan->name,
-				     text_at(have, "to"));
+	cli_notice(
+	    plan->cli, NOTICE_NOT_APPLIED,
+	    "the replica of VM %s stays on %s; " QUOTED_CMD("hvcluster replica move") " moves it",
+	    plan->name, text_at(have, "to"));
 	json_object_del(want, "to");
 	return HV_OK;
 }

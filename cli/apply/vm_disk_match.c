@@ -74,20 +74,19 @@ static enum hv_rc check_kept(struct plan *plan, const json_t *entry, const json_
 
 	/* After a move, an older export has the file of neither disk. */
 	if (*file && *text_at(kept, "file") && !has_volume(kept, file))
-		return plan_refuse(
-		    plan, HV_REFUSED,
-		    "the present files, from " QUOTED_CMD("hvcluster export"),
-			"its disk %s is %s and not %s, so that entry may mean %s, which "
-			"would be removed",
-			target, text_at(kept, "file"), file, pruned);
+		return plan_refuse(plan, HV_REFUSED,
+				   "the present files, from " QUOTED_CMD("hvcluster export"),
+				   "its disk %s is %s and not %s, so that entry may mean %s, which "
+				   "would be removed",
+				   target, text_at(kept, "file"), file, pruned);
 	if (!*file && !has_size_and_storage(kept, entry) &&
 	    has_size_and_storage(json_object_get(present, pruned), entry))
-		return plan_refuse(
-		    plan, HV_REFUSED,
-		    "each disk under its present name" OR_ELSE "first without " OPT("--prune"),
-			"the entry %s has the size or storage of its disk %s, which would be "
-			"removed: a disk cannot be renamed",
-			target, pruned);
+		return plan_refuse(plan, HV_REFUSED,
+				   "each disk under its present name" OR_ELSE
+				   "first without " OPT("--prune"),
+				   "the entry %s has the size or storage of its disk %s, which "
+				   "would be removed: a disk cannot be renamed",
+				   target, pruned);
 	return HV_OK;
 }
 
@@ -145,10 +144,10 @@ enum hv_rc vm_check_volume(struct plan *plan, size_t first, const char *target, 
 	if (is_other_volume(now, file, target))
 		return plan_refuse(
 		    plan, HV_REFUSED,
-		    "the present file, from " QUOTED_CMD("hvcluster export") ", if that disk is "
-					    "meant",
-			"its disk %s is %s, and the entry that would change it is for %s", target,
-			now, file);
+		    "the present file, from " QUOTED_CMD(
+			"hvcluster export") ", if that disk is meant",
+		    "its disk %s is %s, and the entry that would change it is for %s", target, now,
+		    file);
 	step_loses(plan->steps[first],
 		   "Disk %s of VM %s is changed, though it is %s and the file says %s.", target,
 		   plan->name, now, file);
@@ -210,10 +209,9 @@ enum hv_rc vm_check_deletions(struct plan *plan, const json_t *wanted, json_t *p
 
 		if (vm)
 			return plan_refuse(
-			    plan, HV_REFUSED,
-			    "the same without " OPT("--delete-disks"),
-				"its disk %s would be deleted, but the file gives %s to VM %s",
-				target, text_at(disk, "file"), vm);
+			    plan, HV_REFUSED, "the same without " OPT("--delete-disks"),
+			    "its disk %s would be deleted, but the file gives %s to VM %s", target,
+			    text_at(disk, "file"), vm);
 	}
 	return HV_OK;
 }

@@ -54,10 +54,9 @@ static enum hv_rc add_disk(struct plan *plan, const char *target, const json_t *
 				   "its disk %s is new, and needs 'size' or 'file'", target);
 	if (*file && !flag_at(disk, "readonly") && !flag_at(have, ".unproven") &&
 	    !plan->cli->options.off_elsewhere)
-		return plan_refuse(plan, HV_REFUSED,
-				   OPT("--off-elsewhere") ", if no other machine uses that file",
-				       "its new disk %s would write to %s, which exists already",
-				       target, file);
+		return plan_refuse(
+		    plan, HV_REFUSED, OPT("--off-elsewhere") ", if no other machine uses that file",
+		    "its new disk %s would write to %s, which exists already", target, file);
 	if (*file)
 		step = disk_step(plan, ACTION_ADD, "disk attach", on_ceph ? path_base(file) : file);
 	else

@@ -411,10 +411,10 @@ static enum hv_rc prepare_removal(struct plan *plan, const json_t *have)
 	strsep(&hint, "\n");
 	if (!deletes && flag_at(have, ".snapshots") && flag_at(have, "managed"))
 		return plan_refuse(plan, HV_REFUSED,
-				   OPT("--delete-disks") OR_ELSE QUOTED_CMD("hvcluster vm snapshot remove VM --all") " first",
-				       "it has snapshots, and so is removed only together with its "
-				       "disks; nothing was "
-				       "changed");
+				   OPT("--delete-disks") OR_ELSE QUOTED_CMD(
+				       "hvcluster vm snapshot remove VM --all") " first",
+				   "it has snapshots, and so is removed only together with its "
+				   "disks; nothing was changed");
 	/* Below level 19 the copy is itself the obstacle, and the section `replicas` may prune it. */
 	if (has_copy && hint && phrases_replica_is_obstacle(hint) &&
 	    json_object_get(plan->wish, kind_replicas.name))
@@ -422,7 +422,7 @@ static enum hv_rc prepare_removal(struct plan *plan, const json_t *have)
 	if (*why)
 		return plan_refuse(plan, HV_REFUSED, hint,
 				   OPT("--prune") " cannot remove it: %s; nothing was changed",
-				       why);
+				   why);
 	if (!has_copy)
 		return HV_OK;
 	plan->kind = &kind_replicas;
@@ -452,7 +452,7 @@ static enum hv_rc prune_vm(struct plan *plan)
 		cli_notice(plan->cli, NOTICE_NOT_APPLIED,
 			   "VM %s is not pruned, because another site may have handed it "
 			   "over; " QUOTED_CMD("hvcluster replica remove") " ends that",
-					       plan->name);
+			   plan->name);
 		return HV_OK;
 	}
 	rc = vm_check_deletions(plan, NULL, json_object_get(have, "disks"));

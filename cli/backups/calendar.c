@@ -12,7 +12,7 @@
 #define ASK_MS 10000
 #define ZONES "/usr/share/zoneinfo/"
 #define EXAMPLES                                                                                   \
-	OPT("--schedule")                                                                                        \
+	OPT("--schedule")                                                                          \
 	" 02:30, 'Mon..Fri 22:00' or 'Sun 03:00 Europe/Berlin' "                                   \
 	"(systemd.time(7))"
 
@@ -60,12 +60,12 @@ enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone
 				"the schedule cannot be checked: systemd-analyze %s",
 				status == CHILD_HANGS ? "hangs" : "cannot be run");
 	if (status || !form)
-		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES,
-				SUBJECT_CUT(200) " is not a calendar", calendar);
+		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES, SUBJECT_CUT(200) " is not a calendar",
+				calendar);
 	if (strstr(said, "Next elapse: never"))
 		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES,
 				"the calendar " SUBJECT_CUT(200) " has no date in the future",
-							    calendar);
+				calendar);
 	zone = own_zone(form);
 	if (zone && !is_zone(zone))
 		return cli_fail(cli, HV_BAD_INPUT, "timedatectl list-timezones",

@@ -35,11 +35,10 @@ static enum hv_rc fail_to_write(struct cli *cli, const struct output *o)
 	const char *name = o->path ? o->path : o->folder ? o->folder : "standard output";
 
 	if (errno == EEXIST)
-		return cli_fail(cli, HV_EXISTS,
-				"another name" COMMA_OR OPT("--overwrite"), "%s exists", name);
-	return cli_fail(cli, HV_IO,
-			"another place after " OPT("--to"), "cannot write %s: %s", name,
-						   strerror(errno));
+		return cli_fail(cli, HV_EXISTS, "another name" COMMA_OR OPT("--overwrite"),
+				"%s exists", name);
+	return cli_fail(cli, HV_IO, "another place after " OPT("--to"), "cannot write %s: %s", name,
+			strerror(errno));
 }
 
 /* A link is not followed, and a device is not replaced. */
@@ -139,7 +138,7 @@ enum hv_rc cmd_backups_extract(struct cli *cli)
 	if (!to || !*to)
 		return cli_fail(cli, HV_USAGE,
 				OPT("--to FILE") ", " OPT("--to FOLDER") " or '--to -'",
-							  "no place for the file is named");
+				"no place for the file is named");
 	if (strcmp(to, "-") != 0)
 		rc = open_output(cli, &o);
 	else if (cli->options.json)

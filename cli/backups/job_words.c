@@ -127,13 +127,14 @@ static enum hv_rc read_vms(struct cli *cli, Hv__BackupJobAdd *job)
 	if (job->all == (cli->n_args > 1 || o->tags.count))
 		return cli_fail(cli, HV_USAGE, "hvcluster help backups job add",
 				job->all
-				? OPT("--all") " covers every VM, so none is named beside it"
-				: "the job's VMs are missing: name them, or "
-				  "give " OPT("--tag") " or " OPT("--all"));
+				    ? OPT("--all") " covers every VM, so none is named beside it"
+				    : "the job's VMs are missing: name them, or give " OPT(
+					  "--tag") " or " OPT("--all"));
 	if (!job->all && !o->tags.count && (o->excluded.count || o->excluded_tags.count))
-		return cli_fail(cli, HV_USAGE, "hvcluster help backups job add",
-				OPT("--exclude") " and " OPT("--exclude-tag") " are for a job "
-						     "with " OPT("--all") " or " OPT("--tag"));
+		return cli_fail(
+		    cli, HV_USAGE, "hvcluster help backups job add",
+		    OPT("--exclude") " and " OPT("--exclude-tag") " are for a job with " OPT(
+			"--all") " or " OPT("--tag"));
 	if (o->tags.count)
 		rc = labels_selecting_tags(cli, &job->tags);
 	return rc == HV_OK ? read_names(cli, cli->args + 1, cli->n_args - 1, &job->vms, &job->n_vms)
@@ -161,13 +162,11 @@ enum hv_rc job_words_of_add(struct cli *cli, Hv__BackupJobSet *set)
 	if (rc != HV_OK)
 		return rc;
 	if (o->test_timeout_s && !o->test_days)
-		return cli_fail(cli, HV_USAGE,
-				ADD_OPT("--test-days") " N",
-					OPT("--test-timeout") " is for a job with test boots");
+		return cli_fail(cli, HV_USAGE, ADD_OPT("--test-days") " N",
+				OPT("--test-timeout") " is for a job with test boots");
 	if (!o->schedule)
-		return cli_fail(cli, HV_USAGE,
-				OPT("--schedule") " 02:30, for every night",
-				    OPT("--schedule") " is missing: say when the job runs");
+		return cli_fail(cli, HV_USAGE, OPT("--schedule") " 02:30, for every night",
+				OPT("--schedule") " is missing: say when the job runs");
 	rc = read_settings(cli, set);
 	if (rc == HV_OK)
 		rc = check_gates(cli, set->job);

@@ -54,7 +54,7 @@ static enum hv_rc read_storage(struct cli *cli, const char *name, char **ret)
 	}
 	return cli_fail(cli, HV_NOT_FOUND,
 			CMD("hvcluster storage list") OR_ELSE "a folder's absolute path",
-			    "there is no storage " SUBJECT, name);
+			"there is no storage " SUBJECT, name);
 }
 
 enum hv_rc location_read(struct cli *cli, const char *word, char **ret)
@@ -66,9 +66,9 @@ enum hv_rc location_read(struct cli *cli, const char *word, char **ret)
 	}
 	if (strchr(word, '@')) /* the word is not repeated: it may have a key in it */
 		return cli_fail(cli, HV_BAD_INPUT,
-				FORMS "; " OPT("--key-id") " and " OPT("--secret-key-file") " for "
-							 "S3",
-				    "a location has no user name or key in it");
+				FORMS
+				"; " OPT("--key-id") " and " OPT("--secret-key-file") " for S3",
+				"a location has no user name or key in it");
 	if (location_is_s3(word))
 		return read_s3(cli, word, ret);
 	if (hv_name_valid(word))
@@ -76,10 +76,9 @@ enum hv_rc location_read(struct cli *cli, const char *word, char **ret)
 	return cli_fail(
 	    cli, HV_BAD_INPUT,
 	    strstr(word, ":/") && !strstr(word, "://")
-	    ? CMD("hvcluster storage add NAME PATH --nfs SERVER:/EXPORT") ", then that NAME"
-		  : FORMS,
-		  SUBJECT_CUT(200) " is neither an absolute path, nor a storage, nor a bucket",
-			      word);
+		? CMD("hvcluster storage add NAME PATH --nfs SERVER:/EXPORT") ", then that NAME"
+		: FORMS,
+	    SUBJECT_CUT(200) " is neither an absolute path, nor a storage, nor a bucket", word);
 }
 
 /* The result lies in *ret_list. NULL: none, or not known. */

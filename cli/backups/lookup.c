@@ -154,8 +154,8 @@ enum hv_rc lookup_target(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 	if (count_chosen(cli, l, "", ret) > 1)
 		return cli_fail(cli, HV_USAGE,
 				CMD("hvcluster backups target list") ", then " OPT("--target NAME"),
-				    "the cluster has %zu backup targets, and none is named",
-				    l->targets->backup_targets->n_targets);
+				"the cluster has %zu backup targets, and none is named",
+				l->targets->backup_targets->n_targets);
 	return HV_OK;
 }
 
@@ -449,7 +449,7 @@ enum hv_rc lookup_check_id(struct cli *cli, const char *id)
 	return cli_fail(
 	    cli, HV_BAD_INPUT, "hvcluster backups list",
 	    SUBJECT_CUT(80) " is not the id of a restore point, which has %d hexadecimal digits",
-			id, ID_LEN);
+	    id, ID_LEN);
 }
 
 bool points_are_copies(const Hv__BackupPoint *a, const Hv__BackupPoint *b)
@@ -497,9 +497,9 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 	if (l->n_points)
 		return cli_fail(
 		    cli, HV_CORRUPT, hint,
-		    "all restore points of VM " TYPED("%s") " are damaged; 'vm restore --salvage' "
-							    "restores what can be read",
-						      word);
+		    "all restore points of VM " TYPED(
+			"%s") " are damaged; 'vm restore --salvage' restores what can be read",
+		    word);
 	return cli_fail(cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND, "hvcluster backups list",
 			"no backup of VM " SUBJECT " was found%s%s", word,
 			l->n_unreadable ? "; " : "", l->n_unreadable ? l->unreadable[0] : "");
@@ -530,11 +530,11 @@ enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct 
 		*ret = &l->points[i];
 	}
 	if (found > 1)
-		return cli_fail(cli, HV_BAD_INPUT, hint,
-				"%zu restore points of VM %s begin with " SUBJECT
-				": give the full id, and " OPT("--target") " if they are in "
-									   "several targets",
-							       found, vm, id);
+		return cli_fail(
+		    cli, HV_BAD_INPUT, hint,
+		    "%zu restore points of VM %s begin with " SUBJECT
+		    ": give the full id, and " OPT("--target") " if they are in several targets",
+		    found, vm, id);
 	if (!found && l->n_unreadable)
 		return cli_fail(cli, HV_FAILED, hint,
 				"restore point " SUBJECT " of VM %s was not found; %s", id, vm,

@@ -253,7 +253,7 @@ enum hv_rc cmd_backups_copy(struct cli *cli)
 	if (!cli->options.to)
 		return cli_fail(cli, HV_USAGE,
 				CMD("hvcluster backups target list") ", then " OPT("--to NAME"),
-				    OPT("--to") " is missing: name the target that gets the copy");
+				OPT("--to") " is missing: name the target that gets the copy");
 	rc = lookup_source(cli, &l, &source);
 	if (rc != HV_OK)
 		return rc;
@@ -286,10 +286,9 @@ static enum hv_rc find_changed(struct cli *cli, bool forgets, struct lookup *l,
 	for (size_t i = 0; rc == HV_OK && forgets && i < l->n_points; i++)
 		if (&l->points[i] != *ret && points_are_copies(l->points[i].point, (*ret)->point))
 			return cli_fail(
-			    cli, HV_BAD_INPUT,
-			    SAME_WITH("--target NAME"),
-				      "restore point %s is on %s and on %s: name the one to delete",
-				      (*ret)->point->id, (*ret)->target, l->points[i].target);
+			    cli, HV_BAD_INPUT, SAME_WITH("--target NAME"),
+			    "restore point %s is on %s and on %s: name the one to delete",
+			    (*ret)->point->id, (*ret)->target, l->points[i].target);
 	return rc;
 }
 
@@ -326,7 +325,7 @@ enum hv_rc cmd_backups_pin(struct cli *cli)
 	if (!note[strspn(note, " ")])
 		return cli_fail(cli, HV_BAD_INPUT,
 				CMD("hvcluster backups pin VM POINT 'before") " the upgrade'",
-				    "a pin needs a note that says why the restore point stays");
+				"a pin needs a note that says why the restore point stays");
 	return change_point(cli, HV__BACKUP_WORK__VERB__PIN, note, "pinned");
 }
 

@@ -65,11 +65,10 @@ static void tell_spared(struct cli *cli, const struct pruning *p)
 	if (first)
 		cli_notice(cli, NOTICE_RETENTION,
 			   "the restore points of %zu VM%s stay: the cluster does not remember "
-			   "removing %s. Name each that is not to be restored, as "
-			   "in " QUOTED_CMD("hvcluster backups prune %s --removed %u --target %s"),
-					    count, count == 1 ? "" : "s",
-					    count == 1 ? "it" : "them", first->name,
-					    cli->options.removed_days, p->target->name);
+			   "removing %s. Name each that is not to be restored, as in " QUOTED_CMD(
+			       "hvcluster backups prune %s --removed %u --target %s"),
+			   count, count == 1 ? "" : "s", count == 1 ? "it" : "them", first->name,
+			   cli->options.removed_days, p->target->name);
 }
 
 /* Another cluster's repository is its own business, and an exclusive lock would fail its backup. */
@@ -102,7 +101,7 @@ static enum hv_rc choose_on_target(struct cli *cli, struct pruning *p)
 	if (word && p->count > 1)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster backups usage",
 				"several VMs were called " TYPED("%s") ": name one by its UUID",
-								 word);
+				word);
 	return HV_OK;
 }
 
@@ -133,9 +132,9 @@ static enum hv_rc choose(struct cli *cli, struct pruning *p)
 		return cli_fail(
 		    cli, HV_BAD_INPUT,
 		    CMD("hvcluster backups usage") ", which has the UUIDs of removed VMs",
-			"the cluster has a VM %s, so " OPT("--removed") " deletes none of its "
-									"restore points",
-							   vm->name);
+		    "the cluster has a VM %s, so " OPT(
+			"--removed") " deletes none of its restore points",
+		    vm->name);
 	p->named.uuid = vm->uuid;
 	p->chosen = hv_xcalloc(1, sizeof(*p->chosen));
 	p->chosen[p->count++] = (struct held){&p->named, HOLDER_PRESENT, vm->name, NULL};

@@ -30,22 +30,22 @@ static enum hv_rc check_words(struct cli *cli)
 	if (rc == HV_OK && o->replace && (o->name || (o->disks.count && o->nets.count)))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore", AS_WORDED,
 				o->name
-				? OPT("--replace") " does not go with " OPT("--as")
-				: OPT("--disk") " changes no network: " LEAVE_OUT_OPT("--net"));
+				    ? OPT("--replace") " does not go with " OPT("--as")
+				    : OPT("--disk") " changes no network: " LEAVE_OUT_OPT("--net"));
 	if (rc == HV_OK && o->link_down && !o->name)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
 				OPT("--link-down") " is for a new VM, and needs " OPT("--as"));
 	if (rc == HV_OK && o->replace && (o->tags.count || o->notes))
 		return cli_fail(
-		    cli, HV_USAGE,
-		    CMD("hvcluster tag add") COMMA_OR CMD("hvcluster vm notes"),
-			"with " OPT("--replace") " the VM keeps its present tags and notes");
+		    cli, HV_USAGE, CMD("hvcluster tag add") COMMA_OR CMD("hvcluster vm notes"),
+		    "with " OPT("--replace") " the VM keeps its present tags and notes");
 	if (rc == HV_OK && o->replace && o->project)
 		return cli_fail(cli, HV_USAGE, "hvcluster help project assign",
 				"with " OPT("--replace") " the VM stays in its project");
 	if (rc == HV_OK && !o->replace && (o->disks.count || o->stop_first || o->delete_snapshots))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
-				OPT("--disk") ", " OPT("--stop") " and " OPT("--delete-snapshots") " need " OPT("--replace"));
+				OPT("--disk") ", " OPT("--stop") " and " OPT(
+				    "--delete-snapshots") " need " OPT("--replace"));
 	if (rc == HV_OK)
 		rc = salvage_check_words(cli);
 	if (rc == HV_OK && cli->args[1])
@@ -179,13 +179,12 @@ static enum hv_rc tell_obstacles(struct cli *cli)
 		return rc;
 	if (restore_obstacles(&cli->options, vm).runs)
 		cli_obstacle(cli, SAME_WITH("--stop"), "VM %s is %s, not stopped", vm->name,
-					    vm->state);
+			     vm->state);
 	if (restore_obstacles(&cli->options, vm).has_snapshots)
 		cli_obstacle(
-		    cli,
-		    SAME_WITH("--delete-snapshots"),
-			"VM %s has %u snapshot%s, which cannot be kept without its present disks",
-			vm->name, vm->snapshots, plural(vm->snapshots));
+		    cli, SAME_WITH("--delete-snapshots"),
+		    "VM %s has %u snapshot%s, which cannot be kept without its present disks",
+		    vm->name, vm->snapshots, plural(vm->snapshots));
 	if (*vm->lock) {
 		_cleanup_free_ char *hint = hv_xasprintf("hvcluster vm unlock %s", vm->name);
 

@@ -267,12 +267,10 @@ static enum hv_rc confirm(const struct many *m)
 		if (m->vms[i]->stage == MANY_PLANNED)
 			m->vms[i]->replaces ? replaced++ : added++;
 	if (replaced && !cli->options.yes && !confirm_is_possible(cli))
-		return cli_fail(
-		    cli, HV_USAGE,
-		    SAME_WITH("--dry-run") ", then with " OPT("--yes"),
-			"there is no terminal to ask on, and the present disks of %zu VM%s "
-			"would be deleted; nothing was changed",
-			replaced, plural(replaced));
+		return cli_fail(cli, HV_USAGE, SAME_WITH("--dry-run") ", then with " OPT("--yes"),
+				"there is no terminal to ask on, and the present disks of %zu VM%s "
+				"would be deleted; nothing was changed",
+				replaced, plural(replaced));
 	if ((added || replaced) && confirm_is_possible(cli))
 		show_table(m, &cli->err, true);
 	tell_warnings(m);
@@ -292,10 +290,11 @@ static const char *usage_fault(const struct cli *cli)
 	const struct options *o = &cli->options;
 
 	if ((cli->n_args > 0) + o->all + (o->tags.count > 0) != 1)
-		return "VMs are either named, or selected with " OPT("--all") " or "
-									      "with " OPT("--tag");
+		return "VMs are either named, or selected with " OPT("--all") " or with " OPT(
+		    "--tag");
 	if (!o->replace && (o->stop_first || o->delete_snapshots || o->restore_again))
-		return OPT("--stop") ", " OPT("--delete-snapshots") " and " OPT("--again") " need " OPT("--replace");
+		return OPT("--stop") ", " OPT("--delete-snapshots") " and " OPT(
+		    "--again") " need " OPT("--replace");
 	return NULL;
 }
 
@@ -311,7 +310,7 @@ static enum hv_rc read_command(struct many *m)
 		return cli_fail(cli, HV_BAD_INPUT, HELP,
 				OPT("--at") ": " SUBJECT_CUT(
 				    80) " is not a date such as 2026-11-05 or 2026-11-05T14:30",
-				    at);
+				at);
 	rc = lookup_gate(cli, GATE_RESTORE_PLACES);
 	return rc == HV_OK ? restore_read_options(cli, &m->shared) : rc;
 }

@@ -237,13 +237,11 @@ enum hv_rc many_run_former(struct many *m)
 	struct running r = {.m = m, .parallel = many_parallel(m)};
 	enum hv_rc rc = HV_OK;
 
-	r.await = (struct await){
-	    .cli = m->cli,
-	    .what = "the restores that have begun go on, but",
-	    .hint = SAME_COMMAND
-	    " again, "
-	    "without " OPT("--again"), .takes_stale = true, /* an operation's end is final */
-			   .takes_refusals = true};
+	r.await = (struct await){.cli = m->cli,
+				 .what = "the restores that have begun go on, but",
+				 .hint = SAME_COMMAND " again, without " OPT("--again"),
+				 .takes_stale = true, /* an operation's end is final */
+				 .takes_refusals = true};
 	while (rc == HV_OK && many_count(m, MANY_OVER) < m->n_vms) {
 		begin_starts(&r);
 		begin_restores(&r);

@@ -162,10 +162,9 @@ static enum hv_rc check_readable(const struct many *m, const struct lookup *l)
 {
 	if (!l->n_unreadable || !lookup_has_choice(m->cli, l))
 		return HV_OK;
-	return cli_fail(m->cli, HV_FAILED,
-			SAME_WITH("--target NAME"),
-				  "not all restore points can be read, so nothing was changed: %s",
-				  l->unreadable[0]);
+	return cli_fail(m->cli, HV_FAILED, SAME_WITH("--target NAME"),
+			"not all restore points can be read, so nothing was changed: %s",
+			l->unreadable[0]);
 }
 
 /* All names are looked up first, so that a misspelt one changes nothing. */
@@ -248,9 +247,9 @@ static enum hv_rc name_unknown(struct many *m)
 			continue;
 		json_object_set_new(told, p->uuid, json_true());
 		cli_notice(m->cli, NOTICE_VM_LEFT_OUT,
-			   "VM %s has restore points, and is not in the "
-			   "cluster: " QUOTED_CMD("hvcluster vm restore %s") " adds it", p->vm,
-						  p->vm);
+			   "VM %s has restore points, and is not in the cluster: " QUOTED_CMD(
+			       "hvcluster vm restore %s") " adds it",
+			   p->vm, p->vm);
 	}
 	return rc;
 }
@@ -337,15 +336,15 @@ static enum hv_rc check_replaceable(const struct many *m, const Hv__VmInfo *vm)
 	if (found.runs && found.has_snapshots)
 		return cli_fail(m->cli, HV_REFUSED,
 				SAME_WITH("--stop") " " OPT("--delete-snapshots"),
-							    "it is %s, and has snapshots: "
-							    "add " OPT("--stop") " and " OPT("--delete-snapshots"), vm->state);
+				"it is %s, and has snapshots: add " OPT("--stop") " and " OPT(
+				    "--delete-snapshots"),
+				vm->state);
 	if (found.runs)
-		return cli_fail(m->cli, HV_REFUSED,
-				SAME_WITH("--stop"), "it is %s: add " OPT("--stop"), vm->state);
+		return cli_fail(m->cli, HV_REFUSED, SAME_WITH("--stop"),
+				"it is %s: add " OPT("--stop"), vm->state);
 	if (found.has_snapshots)
-		return cli_fail(m->cli, HV_REFUSED,
-				SAME_WITH("--delete-snapshots"),
-					  "it has snapshots: add " OPT("--delete-snapshots"));
+		return cli_fail(m->cli, HV_REFUSED, SAME_WITH("--delete-snapshots"),
+				"it has snapshots: add " OPT("--delete-snapshots"));
 	return HV_OK;
 }
 

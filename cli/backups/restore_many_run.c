@@ -142,8 +142,9 @@ static enum hv_rc follow(struct many *m)
 	uint64_t index = 0;
 
 	cli_notice(m->cli, NOTICE_RESTORE_PLAN,
-		   "the cluster goes on if this command "
-		   "ends; " QUOTED_CMD("hvcluster op cancel %" PRIu64) " stops the restore", m->op);
+		   "the cluster goes on if this command ends; " QUOTED_CMD(
+		       "hvcluster op cancel %" PRIu64) " stops the restore",
+		   m->op);
 	for (;;) {
 		_cleanup_message_ Hv__RestoreListResponse *list = NULL;
 		enum hv_rc rc = many_ask_items(&a, m->op, index, &list);

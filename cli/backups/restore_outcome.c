@@ -125,7 +125,7 @@ static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
 	else if (json_is_array(jobs))
 		cli_notice(cli, NOTICE_NO_BACKUP_JOB,
 			   "no backup job covers VM %s: " SEE_CMD("hvcluster backups job list"),
-								  vm);
+			   vm);
 }
 
 void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t *answer)
@@ -140,10 +140,10 @@ void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t 
 	if (*remarks)
 		cli_notice(cli, NOTICE_RESTORE_PLAN, "%s", remarks);
 	if (!json_is_true(json_object_get(answer, "starts"))) {
-		cli_notice(cli, NOTICE_VM_STATE,
-			   "VM %s is left stopped: " QUOTED_CMD("hvcluster vm start %s") " starts "
-											 "it",
-								plan->name, plan->name);
+		cli_notice(
+		    cli, NOTICE_VM_STATE,
+		    "VM %s is left stopped: " QUOTED_CMD("hvcluster vm start %s") " starts it",
+		    plan->name, plan->name);
 		if (cli->options.wait)
 			cli_advise(cli, "hvcluster vm start %s", plan->name);
 	} else if (!cli->options.wait) {

@@ -23,13 +23,12 @@ static enum hv_rc read_bandwidth(struct cli *cli, uint64_t *ret)
 {
 	*ret = value_bytes(cli->options.bandwidth);
 	if (*ret && *ret < BANDWIDTH_MIN)
-		return cli_fail(cli, HV_BAD_INPUT,
-				OPT("--bandwidth") " 50M, or 0 for no limit",
-				    OPT("--bandwidth") ": the least is 64K");
+		return cli_fail(cli, HV_BAD_INPUT, OPT("--bandwidth") " 50M, or 0 for no limit",
+				OPT("--bandwidth") ": the least is 64K");
 	if (*ret && cli->options.instant)
 		return cli_fail(cli, HV_USAGE, "one of them",
-				OPT("--bandwidth") " does not go with " OPT("--instant") ": it "
-						 "would slow the guest's own reads");
+				OPT("--bandwidth") " does not go with " OPT(
+				    "--instant") ": it would slow the guest's own reads");
 	return HV_OK;
 }
 

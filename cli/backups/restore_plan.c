@@ -19,16 +19,12 @@ static enum hv_rc check_unused(struct cli *cli, const struct lookup *l, const ch
 	if (!vm)
 		return HV_OK;
 	if (cli->options.name)
-		return cli_fail(cli, HV_EXISTS,
-				"another name after " OPT("--as"),
-							  "there is a "
-							  "VM " SUBJECT " already",
-							  vm->name);
-	hint = hv_xasprintf(SAME_WITH("--as NAME") ", for a new "
-			 "VM" OR_ELSE QUOTED_CMD("hvcluster vm restore %s --replace") ", which "
-								  "puts that VM back to "
-								  "a restore point of its own",
-			     vm->name);
+		return cli_fail(cli, HV_EXISTS, "another name after " OPT("--as"),
+				"there is a VM " SUBJECT " already", vm->name);
+	hint = hv_xasprintf(SAME_WITH("--as NAME") ", for a new VM" OR_ELSE QUOTED_CMD(
+				"hvcluster vm restore %s --replace") ", which puts that VM back to "
+								     "a restore point of its own",
+			    vm->name);
 	return cli_fail(cli, HV_EXISTS, hint, "the cluster has VM %s with that name or UUID",
 			vm->name);
 }
@@ -150,10 +146,9 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 		if (*answer->plan->files->files[i]->image)
 			return cli_fail(
 			    cli, HV_REFUSED,
-			    LEAVE_OUT_OPT("--instant") OR_ELSE ADD_OPT("--folder") ", and later "
-					    "use " QUOTED_CMD("hvcluster disk move"),
-						OPT("--instant") " makes files, and cannot restore "
-								 "into Ceph");
+			    LEAVE_OUT_OPT("--instant") OR_ELSE ADD_OPT(
+				"--folder") ", and later use " QUOTED_CMD("hvcluster disk move"),
+			    OPT("--instant") " makes files, and cannot restore into Ceph");
 	for (size_t i = 0; new_folder_at(answer->plan->files, i); i++)
 		warn_of_folder(l, new_folder_at(answer->plan->files, i), answer);
 	r->answer = answer;
@@ -165,9 +160,10 @@ static enum hv_rc check_other_cluster(struct cli *cli, const Hv__BackupPoint *fo
 {
 	_cleanup_free_ char *cluster =
 	    format_clean(*foreign->cluster ? foreign->cluster : "unknown", false);
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "make sure that its hosts are off and stay off, "
-	    "and " ADD_OPT("--off") " %s" OR_ELSE OPT("--as NAME") ", for a new VM", cluster);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("make sure that its hosts are off and stay off, and " ADD_OPT(
+			     "--off") " %s" OR_ELSE OPT("--as NAME") ", for a new VM",
+			 cluster);
 
 	if (restore_is_said_off(cli, cluster))
 		return HV_OK;
@@ -257,9 +253,8 @@ static enum hv_rc plan_in_place(struct cli *cli, const struct restore_shared *s,
 		return rc;
 	vm = lookup_vm(&l, cli->args[0]);
 	if (!vm) {
-		cli_fail(cli, HV_NOT_FOUND,
-			 SAME_WITHOUT("--replace"), "the cluster has no VM " SUBJECT " to replace",
-				      cli->args[0]);
+		cli_fail(cli, HV_NOT_FOUND, SAME_WITHOUT("--replace"),
+			 "the cluster has no VM " SUBJECT " to replace", cli->args[0]);
 		return HV_NOT_FOUND;
 	}
 	for (size_t i = 0; i < cli->options.nets.count; i++)

@@ -77,7 +77,7 @@ bool restore_template_is_lost(struct cli *cli, const struct restore_shared *s, c
 		cli_notice(cli, NOTICE_VM_LEFT_OUT,
 			   "template %s is left out, because its disks may only be out of "
 			   "reach: " QUOTED_CMD("hvcluster vm restore %s --replace") " restores it",
-						name, name);
+			   name, name);
 	return false;
 }
 
@@ -124,23 +124,21 @@ enum hv_rc restore_check_template(struct cli *cli, const struct restore_shared *
 	if (!*shown->template_id)
 		return HV_OK;
 	if (!cli->options.force && !lacks_disk(cli, s, name))
-		return cli_fail(cli, HV_REFUSED,
-				OPT("--as NAME") ", for a new VM" OR_ELSE OPT("--force") ", if "
-					       "their data is damaged",
-				    "VM " SUBJECT
-				    " is a template, and has its disks, which never change",
-				    name);
+		return cli_fail(
+		    cli, HV_REFUSED,
+		    OPT("--as NAME") ", for a new VM" OR_ELSE OPT(
+			"--force") ", if their data is damaged",
+		    "VM " SUBJECT " is a template, and has its disks, which never change", name);
 	clone = keeps_paths(answer->plan->files) ? NULL : surviving_clone(cli, s, shown);
 	if (!clone)
 		return HV_OK;
 	return cli_fail(
 	    cli, HV_REFUSED,
 	    "another restore point, on the template's own storage" OR_ELSE
-	    "restore the clones first" OR_ELSE OPT("--force") ", for a restore point from before "
-			   "level 19, if the disks have not "
+	    "restore the clones first" OR_ELSE OPT(
+		"--force") ", for a restore point from before level 19, if the disks have not "
 			   "changed since",
-		"thin clone %s could not use the restored template: restore point %s is not known "
-		"to "
-		"be from after 'vm template', or the disks would leave their storage",
-		clone, answer->point->id);
+	    "thin clone %s could not use the restored template: restore point %s is not known to "
+	    "be from after 'vm template', or the disks would leave their storage",
+	    clone, answer->point->id);
 }

@@ -20,9 +20,8 @@ enum hv_rc salvage_check_words(struct cli *cli)
 		    OPT("--accept-loss") " needs " OPT("--salvage") " and " OPT("--replace"));
 	if (o->salvage && o->instant)
 		return cli_fail(
-		    cli, HV_USAGE,
-		    SAME_WITHOUT("--instant"),
-			"a salvage must read all of the restore point before the VM starts");
+		    cli, HV_USAGE, SAME_WITHOUT("--instant"),
+		    "a salvage must read all of the restore point before the VM starts");
 	return o->salvage ? lookup_gate(cli, GATE_SALVAGE) : HV_OK;
 }
 
@@ -88,10 +87,10 @@ void salvage_tell(struct cli *cli, const char *name, const Hv__VmBackupStatus *v
 	const Hv__Salvage *s = vm && cli->options.wait ? vm->salvage : NULL;
 
 	if (!s) {
-		cli_notice(cli, NOTICE_RESTORE_PLAN,
-			   "at the end " QUOTED_CMD("hvcluster backups status %s") " lists what "
-										   "is lost",
-						    name);
+		cli_notice(
+		    cli, NOTICE_RESTORE_PLAN,
+		    "at the end " QUOTED_CMD("hvcluster backups status %s") " lists what is lost",
+		    name);
 		return;
 	}
 	if (cli->options.json)
@@ -103,11 +102,12 @@ void salvage_tell(struct cli *cli, const char *name, const Hv__VmBackupStatus *v
 			   "VM %s is incomplete, and lost ranges read as zeros: check the guest's "
 			   "data. An older restore point may be undamaged, but the original's "
 			   "retention goes on: keep one with " QUOTED_CMD("hvcluster backups pin"),
-									  name);
+			   name);
 	else if (s->lost_bytes || s->n_lost_files)
 		cli_notice(
 		    cli, NOTICE_SALVAGE_LOSS,
 		    "VM %s is incomplete, and lost ranges read as zeros: check the guest's data. "
-		    "An older restore point may be undamaged, and all stay "
-		    "until " QUOTED_CMD("hvcluster backups acknowledge %s"), name, name);
+		    "An older restore point may be undamaged, and all stay until " QUOTED_CMD(
+			"hvcluster backups acknowledge %s"),
+		    name, name);
 }

@@ -90,9 +90,9 @@ static enum hv_rc read_date(struct cli *cli, struct adding *a)
 	if (text && (!format_parse_past(text, &date_ms) || date_ms < 1000))
 		return cli_fail(cli, HV_BAD_INPUT,
 				OPT("--as-of") " 2026-11-05T14:30" COMMA_OR OPT("--as-of") " 2h",
-				    OPT("--as-of") ": " SUBJECT_CUT(
+				OPT("--as-of") ": " SUBJECT_CUT(
 				    80) " is neither a date nor a time such as 30m, 2h or 7d",
-					text);
+				text);
 	a->target.as_of_s = date_ms / 1000;
 	if (!text)
 		return HV_OK;
@@ -105,16 +105,15 @@ static enum hv_rc read_date(struct cli *cli, struct adding *a)
 				"a snapshot of the file server, added as a folder of its own",
 				OPT("--as-of") " needs a bucket with versioning, and %s is a "
 					       "folder, which keeps no former versions",
-				    a->location);
+				a->location);
 	if (a->former && !a->former->as_of_wall_ms)
 		return cli_fail(cli, HV_EXISTS, "another name, with the same location",
 				"target %s is written to, and cannot become read-only",
 				a->former->name);
 	if (!a->former && !cli->options.password_file)
 		return cli_fail(
-		    cli, HV_USAGE,
-		    OPT("--password-file FILE") " ('-' asks for it)",
-			OPT("--as-of") " needs the password that the backups had at that date");
+		    cli, HV_USAGE, OPT("--password-file FILE") " ('-' asks for it)",
+		    OPT("--as-of") " needs the password that the backups had at that date");
 	return lookup_gate(cli, GATE_BACKUP_VERSIONS);
 }
 
@@ -144,14 +143,14 @@ static enum hv_rc check_others(struct cli *cli, struct adding *a)
 	if (a->former && a->former->password_changing && cli->options.password_file)
 		return cli_fail(cli, HV_BUSY,
 				CMD("hvcluster backups target password TARGET") ", to finish it",
-				    "the password of target %s is being changed", a->former->name);
+				"the password of target %s is being changed", a->former->name);
 	if (a->former && !stays(a) && !(cli->options.password_file && cli->options.force))
-		return cli_fail(cli, HV_EXISTS,
-				"another name" OR_COMMA "if the backups were moved "
-				"there, " OPT("--password-file FILE") " " OPT("--force") ", which "
-					       "forgets the former location and password",
-				    "there is a target %s already, at %s", a->former->name,
-				    a->former->location);
+		return cli_fail(
+		    cli, HV_EXISTS,
+		    "another name" OR_COMMA
+		    "if the backups were moved there, " OPT("--password-file FILE") " " OPT(
+			"--force") ", which forgets the former location and password",
+		    "there is a target %s already, at %s", a->former->name, a->former->location);
 	return HV_OK;
 }
 
@@ -202,14 +201,13 @@ static enum hv_rc read_settings(struct cli *cli, struct adding *a)
 	t->bytes_per_s = o->bandwidth ? value_bytes(o->bandwidth) : former->bytes_per_s;
 	if (!s3 && (o->region || o->key_id || o->secret_key_file))
 		return cli_fail(cli, HV_USAGE, "s3:https://HOST/BUCKET as the location",
-				OPT("--region") ", " OPT("--key-id") " and " OPT("--secret-key-file") " are for S3, and %s is a folder",
-				    a->location);
+				OPT("--region") ", " OPT("--key-id") " and " OPT(
+				    "--secret-key-file") " are for S3, and %s is a folder",
+				a->location);
 	if (s3 && (!*t->key_id ||
 		   (!o->secret_key_file && (!stays(a) || strcmp(t->key_id, former->key_id) != 0))))
-		return cli_fail(
-		    cli, HV_USAGE,
-		    OPT("--key-id ID") " " OPT("--secret-key-file FILE"),
-					       "S3 needs an access key: its id and its secret");
+		return cli_fail(cli, HV_USAGE, OPT("--key-id ID") " " OPT("--secret-key-file FILE"),
+				"S3 needs an access key: its id and its secret");
 	return HV_OK;
 }
 
@@ -307,8 +305,8 @@ static enum hv_rc fail_here(struct cli *cli, const struct adding *a, const struc
 		return cli_fail(cli, here->rc,
 				SAME_WITH("--password-file FILE") " ('-' asks for it)" OR_ELSE
 								  "another location",
-					  "%s is a backup target already, and needs its password",
-					  a->location);
+				"%s is a backup target already, and needs its password",
+				a->location);
 	if (r->count && here->rc == HV_NOT_FOUND && a->secrets.unfit && !a->former &&
 	    !a->target.as_of_s)
 		return cli_fail(cli, HV_BAD_INPUT, "save the password as one line of UTF-8",
@@ -352,14 +350,12 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 		    json_boolean(((Hv__BackupTargetState *)here.at[0].body)->created));
 	if (!a->former && !a->target.as_of_s &&
 	    !((Hv__BackupTargetState *)here.at[0].body)->created)
-		cli_notice(cli, NOTICE_TARGET_NOTE,
-			   "%s is a target "
-			   "already; " QUOTED_CMD("hvcluster backups list") " shows what "
-							 "it has. To recover a lost cluster, "
-							 "begin "
-							 "with " QUOTED_CMD("hvcluster recover %s"),
-									    a->location,
-									    a->target.name);
+		cli_notice(
+		    cli, NOTICE_TARGET_NOTE,
+		    "%s is a target already; " QUOTED_CMD(
+			"hvcluster backups list") " shows what it has. To recover a lost cluster, "
+						  "begin with " QUOTED_CMD("hvcluster recover %s"),
+		    a->location, a->target.name);
 	return shown;
 }
 
@@ -407,12 +403,11 @@ static enum hv_rc ask_hosts(struct cli *cli, struct adding *a, char **ret_failur
 static enum hv_rc refuse_hosts(struct cli *cli, const struct adding *a, const char *failures,
 			       bool has_new_password)
 {
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("give each host the same "
-			 "%s" COMMA_OR ADD_OPT("--force") " to go on without those hosts%s",
-			     location_is_s3(a->location) ? "bucket and a valid key" : "folder",
-			     has_new_password
-			     ? "; the next try needs the new password, by " OPT("--password-file")
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "give each host the same %s" COMMA_OR ADD_OPT(
+		"--force") " to go on without those hosts%s",
+	    location_is_s3(a->location) ? "bucket and a valid key" : "folder",
+	    has_new_password ? "; the next try needs the new password, by " OPT("--password-file")
 			     : "");
 
 	return cli_fail(cli, HV_REFUSED, hint,
@@ -591,9 +586,8 @@ enum hv_rc target_describe(struct cli *cli, const char *location, Hv__BackupTarg
 	enum hv_rc rc = ask_cluster(cli, &a);
 
 	if (rc == HV_OK && !cli->options.password_file)
-		return cli_fail(cli, HV_USAGE,
-				OPT("--password-file FILE") " ('-' asks for it)",
-				    "%s needs the password of its backups", location);
+		return cli_fail(cli, HV_USAGE, OPT("--password-file FILE") " ('-' asks for it)",
+				"%s needs the password of its backups", location);
 	if (rc == HV_OK)
 		rc = read_date(cli, &a);
 	if (rc == HV_OK)

@@ -153,10 +153,9 @@ static void show_rest(struct cli *cli, const Hv__BackupRekeyed *done)
 static enum hv_rc finish(struct cli *cli, struct change *c, bool tells)
 {
 	_cleanup_free_ char *hint = hv_xasprintf(
-	    "keep both "
-	    "passwords; " QUOTED_CMD("hvcluster backups target password %s") " finishes the "
-									     "change, on any host",
-				     c->target->name);
+	    "keep both passwords; " QUOTED_CMD(
+		"hvcluster backups target password %s") " finishes the change, on any host",
+	    c->target->name);
 	Hv__BackupPassword body = HV__BACKUP_PASSWORD__INIT;
 	enum hv_rc rc = ask_here(cli, c, HV_QUERY_BACKUP_REKEY, hint, &c->rekeyed);
 	const Hv__BackupRekeyed *done = c->rekeyed.at[0].body;

@@ -83,7 +83,7 @@ enum hv_rc cmd_backups_test(struct cli *cli)
 	if (path && strcmp(path, "-") == 0)
 		return cli_fail(cli, HV_USAGE,
 				"afterwards: " CMD("hvcluster backups screenshot VM -"),
-						   OPT("--screenshot") " needs a file");
+				OPT("--screenshot") " needs a file");
 	rc = screenshot_check(cli, path);
 	if (rc == HV_OK)
 		rc = cli->args[1] ? lookup_point(cli, cli->args[0], cli->args[1], &l, &f)

@@ -245,8 +245,8 @@ enum hv_rc usage_read_settings(struct cli *cli, const Hv__BackupTargetInfo *form
 	if (o->capacity)
 		body->capacity_bytes = value_bytes(o->capacity);
 	if (body->capacity_bytes > BACKUP_BYTES_MAX)
-		return cli_fail(cli, HV_BAD_INPUT, NULL,
-				OPT("--capacity") " is at most %s", HV_SIZE_TEXT(BACKUP_BYTES_MAX));
+		return cli_fail(cli, HV_BAD_INPUT, NULL, OPT("--capacity") " is at most %s",
+				HV_SIZE_TEXT(BACKUP_BYTES_MAX));
 	return o->capacity || o->keep_removed_days ? lookup_gate(cli, GATE_BACKUP_ROOM) : HV_OK;
 }
 
@@ -270,5 +270,5 @@ void usage_tell_expiry(struct cli *cli, const char *target)
 	if (t && t->n_removed > EXPIRIES_SHOWN)
 		cli_notice(cli, NOTICE_TRUNCATED,
 			   QUOTED_CMD("hvcluster backups usage") " has the dates of %zu more",
-				      t->n_removed - EXPIRIES_SHOWN);
+			   t->n_removed - EXPIRIES_SHOWN);
 }

@@ -84,12 +84,12 @@ static void warn_of_silence(struct cli *cli, const Hv__CheckResponse *known)
 {
 	if (known->no_receivers)
 		cli_notice(cli, NOTICE_NOBODY_ALERTED,
-			   "nobody would be told of a failure: add a receiver "
-			   "with " QUOTED_CMD("hvcluster alert add"));
+			   "nobody would be told of a failure: add a receiver with " QUOTED_CMD(
+			       "hvcluster alert add"));
 	else if (known->receivers_fail)
 		cli_notice(cli, NOTICE_NOBODY_ALERTED,
-			   "nobody would be told of a failure, because no receiver "
-			   "works; " SEE_CMD("hvcluster alert list"));
+			   "nobody would be told of a failure, because no receiver works; " SEE_CMD(
+			       "hvcluster alert list"));
 }
 
 static enum hv_rc save_html(struct cli *cli, const struct check *c)
@@ -105,7 +105,7 @@ static enum hv_rc save_html(struct cli *cli, const struct check *c)
 	return written ? HV_OK
 		       : cli_fail(cli, HV_IO, SAME_COMMAND " with another file",
 				  TYPED("%s") " cannot be written: %s", cli->options.html,
-					strerror(errno));
+				  strerror(errno));
 }
 
 /* ---- the check */
@@ -170,7 +170,7 @@ enum hv_rc cmd_check(struct cli *cli)
 			return cli_fail(cli, HV_BAD_INPUT, "hvcluster check /srv/vms",
 					SUBJECT_CUT(80) " is neither an absolute path of at most "
 							"%d bytes nor pool:NAME",
-						    cli->args[i], HV_PATH_MAX);
+					cli->args[i], HV_PATH_MAX);
 	rc = ask_plan(cli, cli->n_args > 0, &c);
 	if (rc != HV_OK)
 		return rc;
@@ -251,11 +251,11 @@ void check_after_setup(struct cli *cli)
 			cli_notice(
 			    cli, NOTICE_NO_FENCING,
 			    "neither of the two hosts can prove yet that the other is off. Join a "
-			    "third host, or add a witness "
-			    "(" QUOTED_CMD("hvcluster quorum disk add") " or 'quorum device add') "
-							     "or fence "
-							     "devices "
-							     "(" QUOTED_CMD("hvcluster fence add") ")");
+			    "third host, or add a witness (" QUOTED_CMD(
+				"hvcluster quorum disk add") " or 'quorum device add') or fence "
+							     "devices (" QUOTED_CMD(
+								 "hvcluster "
+								 "fence add") ")");
 		if (!c.report->n_findings)
 			return;
 	}

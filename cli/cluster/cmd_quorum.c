@@ -155,7 +155,7 @@ static enum hv_rc ask_for_each(struct cli *cli, const Hv__QuorumResponse *q)
 		    cli, HV_USAGE,
 		    CMD("hvcluster quorum force --off HOST,... --yes") ", when you have seen that "
 								       "each of them is off",
-			"there is no terminal to ask on");
+		    "there is no terminal to ask on");
 	say_risk(cli, q);
 	for (size_t i = 0; i < q->n_missing || i == 0; i++) {
 		const char *word = q->n_missing ? q->missing[i] : "force";
@@ -231,8 +231,7 @@ enum hv_rc cmd_quorum_force(struct cli *cli)
 	if (!q->can_force)
 		return cli_fail(cli, HV_REFUSED,
 				CMD("hvcluster quorum") "; " CMD("hvcluster status"), "%s",
-				    *q->force_text ? q->force_text
-						   : "there is no need for it here");
+				*q->force_text ? q->force_text : "there is no need for it here");
 	if (cli->options.yes) {
 		if (!q->ran_last && *q->waiting_text)
 			cli_notice(cli, NOTICE_STALE, "%s", q->waiting_text);

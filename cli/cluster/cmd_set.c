@@ -72,12 +72,12 @@ static enum hv_rc check_pair(struct cli *cli, const char *word)
 	if (rc == HV_NOT_FOUND)
 		return cli_fail(cli, rc, "hvcluster settings list",
 				"there is no setting " SUBJECT_CUT(64) "; nothing was changed",
-								   key);
+				key);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hvcluster settings list",
 				TYPED("%s") ": " SUBJECT_CUT(
-				    80) " is not a valid value: %s; nothing was changed", key,
-				    value, help);
+				    80) " is not a valid value: %s; nothing was changed",
+				key, value, help);
 	return HV_OK;
 }
 

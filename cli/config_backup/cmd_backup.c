@@ -27,10 +27,10 @@ enum hv_rc backup_check_path(struct cli *cli, const char *path)
 	if (exists && !cli->options.overwrite)
 		return cli_fail(cli, HV_EXISTS,
 				hv_name_valid(path) && !strchr(path, '.')
-				? "another name" COMMA_OR OPT("--overwrite") "; for a "
-						     "VM: " CMD("hvcluster vm backup VM")
-				: "another name" COMMA_OR OPT("--overwrite"),
-							      TYPED("%s") " exists already", path);
+				    ? "another name" COMMA_OR OPT("--overwrite") "; for a VM: " CMD(
+					  "hvcluster vm backup VM")
+				    : "another name" COMMA_OR OPT("--overwrite"),
+				TYPED("%s") " exists already", path);
 	return output_file_check(cli, path, &backup);
 }
 
@@ -131,7 +131,7 @@ enum hv_rc cmd_backup(struct cli *cli)
 		return cli_fail(
 		    cli, HV_NO_QUORUM,
 		    "another host" OR_ELSE OPT("--stale") ", if no host has a quorum",
-			"this host is not part of the active cluster, so its state may be old");
+		    "this host is not part of the active cluster, so its state may be old");
 	b = backup_of(now.c, now.cluster_name,
 		      now.stale ? cluster_wall_ms(now.c) : format_now_ms());
 	rc = backup_file_write(cli->args[0], b, &why);

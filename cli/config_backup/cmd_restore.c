@@ -50,10 +50,10 @@ static enum hv_rc read_backup(struct cli *cli, Hv__Backup **ret)
 		    cli, rc,
 		    rc == HV_REFUSED
 			? "install that release"
-			: "a file that " QUOTED_CMD("hvcluster config save") " has written; for a "
-						       "VM with its "
+			: "a file that " QUOTED_CMD(
+			      "hvcluster config save") " has written; for a VM with its "
 						       "disks: " CMD("hvcluster vm restore VM"),
-								     "%s", why);
+		    "%s", why);
 	for (size_t i = 1; i < cli->n_args; i++)
 		if (!has_vm(*ret, cli->args[i]))
 			return cli_fail(
@@ -118,12 +118,14 @@ static enum hv_rc check_old_hosts(struct cli *cli, const Hv__Backup *b, const st
 {
 	_cleanup_free_ char *missing = restore_missing_hosts(b, c, cli->options.off);
 	_cleanup_free_ char *all = restore_missing_hosts(b, c, NULL);
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "let them join" OR_ELSE
-	    "make sure that they are off and stay off, and " ADD_OPT("--off") " %s", all);
-	_cleanup_free_ char *same =
-	    hv_xasprintf("if they are the same machines, or the former ones are off for "
-			 "good: " ADD_OPT("--off") " %s", all);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("let them join" OR_ELSE
+			 "make sure that they are off and stay off, and " ADD_OPT("--off") " %s",
+			 all);
+	_cleanup_free_ char *same = hv_xasprintf(
+	    "if they are the same machines, or the former ones are off for good: " ADD_OPT(
+		"--off") " %s",
+	    all);
 	bool no_uuids;
 
 	if (!*missing)
@@ -269,9 +271,8 @@ static enum hv_rc carry_out(struct cli *cli, const struct restore_plan *plan)
 				   "time of the backup.\n");
 	}
 	if (skips)
-		return cli_fail(cli, HV_HELD,
-				SAME_WITH("--dry-run") " shows why",
-					  "the restore is incomplete; skipped: %zu", skips);
+		return cli_fail(cli, HV_HELD, SAME_WITH("--dry-run") " shows why",
+				"the restore is incomplete; skipped: %zu", skips);
 	return HV_OK;
 }
 
@@ -324,8 +325,8 @@ enum hv_rc cmd_restore(struct cli *cli)
 	if (brings_vms(&plan))
 		cli_notice(cli, NOTICE_RESTORE_PLAN,
 			   "disks that were moved, merged or attached after the backup are not "
-			   "detected: if in doubt, "
-			   "read " QUOTED_CMD("hvcluster vm show VM --xml") " before a VM starts");
+			   "detected: if in doubt, read " QUOTED_CMD(
+			       "hvcluster vm show VM --xml") " before a VM starts");
 	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
 	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);

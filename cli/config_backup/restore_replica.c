@@ -140,11 +140,30 @@ void restore_name_sites(struct cli *cli, const Hv__Backup *b, const struct clust
 		if (!site_is_paired(cluster_peer_site(c, b->sites[i])))
 			cli_notice(cli, NOTICE_RUNS_TWICE,
 				   "the pairing with site %s is not restored, and NOTHING is "
-				   "replicated with it. Start no VM that "
-				   "its " QUOTED_CMD("hvcluster vm list") " shows as running. To "
-							    "pair again: "
-							    "there " QUOTED_CMD("hvcluster site remove NAME --force") " and"
-									   " " QUOTED_CMD("hvcluster site token") ", here " QUOTED_CMD("hvcluster site pair TOKEN --as %s"),
-									       b->sites[i],
-									       b->sites[i]);
+				   "replicated with it. Start no VM that its " QUOTED_CMD(
+				       "hvcluste"
+				       "r vm "
+				       "list") " shows as running. To pair again: "
+					       "there " QUOTED_CMD("hvcluster site remove NAME "
+								   "--force") " and " QUOTED_CMD("h"
+												 "v"
+												 "c"
+												 "l"
+												 "u"
+												 "s"
+												 "t"
+												 "e"
+												 "r"
+												 " "
+												 "s"
+												 "i"
+												 "t"
+												 "e"
+												 " "
+												 "t"
+												 "o"
+												 "k"
+												 "e"
+												 "n") ", here " QUOTED_CMD("hvcluster site pair TOKEN --as %s"),
+				   b->sites[i], b->sites[i]);
 }

@@ -58,9 +58,9 @@ static enum hv_rc read_places(struct cli *cli, Hv__DeviceAdd *add)
 		Hv__DevicePlace *place;
 
 		if (!equals || !equals[1])
-			return cli_fail(
-			    cli, HV_BAD_INPUT, HELP,
-			    "units are given as HOST=ADDRESS, not as " SUBJECT_CUT(80), word);
+			return cli_fail(cli, HV_BAD_INPUT, HELP,
+					"units are given as HOST=ADDRESS, not as " SUBJECT_CUT(80),
+					word);
 		node = hv_xstrndup(word, (size_t)(equals - word));
 		more = named_device_spelling(equals + 1);
 		place = place_on(add, node);
@@ -128,9 +128,8 @@ static enum hv_rc check_unit(struct cli *cli, Hv__DeviceAdd *add, const char *no
 	if (!*u->problem)
 		return HV_OK;
 	if (!cli->options.skip_host_check && !value_is(u->state, "taken"))
-		return cli_fail(cli, HV_REFUSED,
-				ALL_DEVICES
-				" " OPT("--all"), "%s on %s %s", u->address, node, u->problem);
+		return cli_fail(cli, HV_REFUSED, ALL_DEVICES " " OPT("--all"), "%s on %s %s",
+				u->address, node, u->problem);
 	cli_notice(cli, NOTICE_DEVICE_FAULT, "%s on %s does not count for now: it %s", u->address,
 		   node, u->problem);
 	return HV_OK;
@@ -270,9 +269,8 @@ static enum hv_rc put_device(struct cli *cli, const Hv__NamedDevice *old)
 	if (rc != HV_OK)
 		return rc;
 	if (!*add->model)
-		return cli_fail(cli, HV_REFUSED,
-				OPT("--model VENDOR:PRODUCT"),
-				    "no host has shown a unit, so the model is not known");
+		return cli_fail(cli, HV_REFUSED, OPT("--model VENDOR:PRODUCT"),
+				"no host has shown a unit, so the model is not known");
 	command.body_case = HV__COMMAND__BODY_DEVICE_ADD;
 	command.device_add = add;
 	rc = device_send(cli, &command, old ? "changed" : "added");

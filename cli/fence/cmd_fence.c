@@ -85,8 +85,9 @@ static enum hv_rc add_option(struct cli *cli, struct device *d, const char *give
 	if (names_secret(given) && (*value || !d->add.change))
 		return cli_fail(
 		    cli, HV_BAD_INPUT,
-		    OPT("--secret-file") " password=FILE" COMMA_OR OPT("--secret-stdin") " password",
-			"a password on the command line can be seen by every user of this host");
+		    OPT("--secret-file") " password=FILE" COMMA_OR OPT(
+			"--secret-stdin") " password",
+		    "a password on the command line can be seen by every user of this host");
 	if (strlen(value) > HV_OPTION_MAX)
 		return cli_fail(cli, HV_TOO_LARGE, NULL,
 				"the value of '%.*s' is longer than %d bytes", (int)len, given,
@@ -106,14 +107,13 @@ static enum hv_rc add_secret_file(struct cli *cli, struct device *d, const char 
 	enum hv_rc rc;
 
 	if (!given[len] || !is_key(given, len))
-		return cli_fail(cli, HV_BAD_INPUT,
-				OPT("--secret-file") " password=/root/bmc1",
-				    OPT("--secret-file") " takes KEY=FILE, not " SUBJECT_CUT(80),
-											     given);
+		return cli_fail(cli, HV_BAD_INPUT, OPT("--secret-file") " password=/root/bmc1",
+				OPT("--secret-file") " takes KEY=FILE, not " SUBJECT_CUT(80),
+				given);
 	rc = secret_from_file(given + len + 1, &secret, &warning, &why);
 	if (rc != HV_OK)
-		return cli_fail(
-		    cli, rc, "ls -l" COMMA_OR OPT("--secret-stdin KEY") " to type it", "%s", why);
+		return cli_fail(cli, rc, "ls -l" COMMA_OR OPT("--secret-stdin KEY") " to type it",
+				"%s", why);
 	if (warning)
 		cli_notice(cli, NOTICE_SECRET_EXPOSED, "%s", warning);
 	add_pair(d->secrets, &d->add.n_secrets, given, len, secret);
@@ -128,10 +128,8 @@ static enum hv_rc add_secret_stdin(struct cli *cli, struct device *d, const char
 	enum hv_rc rc;
 
 	if (!is_key(key, strlen(key)))
-		return cli_fail(cli, HV_BAD_INPUT,
-				OPT("--secret-stdin") " password",
-				    OPT("--secret-stdin") " takes a KEY, not " SUBJECT_CUT(80),
-											   key);
+		return cli_fail(cli, HV_BAD_INPUT, OPT("--secret-stdin") " password",
+				OPT("--secret-stdin") " takes a KEY, not " SUBJECT_CUT(80), key);
 	rc = secret_from_stream(cli->in, cli->err.file, prompt, &secret, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, OPT("--secret-file KEY=FILE"), "%s", why);
@@ -156,9 +154,8 @@ static enum hv_rc read_device(struct cli *cli, struct device *d)
 	enum hv_rc rc = HV_OK;
 
 	if (o->secret_stdin.count > 1 && !isatty(fileno(cli->in)))
-		return cli_fail(cli, HV_USAGE,
-				OPT("--secret-file KEY=FILE") " for the others",
-				    "standard input holds one secret only");
+		return cli_fail(cli, HV_USAGE, OPT("--secret-file KEY=FILE") " for the others",
+				"standard input holds one secret only");
 	if (o->secret_file.count + o->secret_stdin.count > HV_MAX_DEVICE_OPTIONS)
 		return cli_fail(cli, HV_TOO_LARGE, NULL, "more than %d secrets",
 				HV_MAX_DEVICE_OPTIONS);
@@ -208,10 +205,8 @@ static enum hv_rc read_map(struct cli *cli, struct device *d)
 
 		if (!plug || !plug[1])
 			return cli_fail(
-			    cli, HV_BAD_INPUT,
-			    OPT("--map") " host1=3,host2=4",
-				OPT("--map") " takes HOST=PLUG,HOST=PLUG, not " SUBJECT_CUT(80),
-											    word);
+			    cli, HV_BAD_INPUT, OPT("--map") " host1=3,host2=4",
+			    OPT("--map") " takes HOST=PLUG,HOST=PLUG, not " SUBJECT_CUT(80), word);
 		if (d->add.n_map == HV_MAX_NODES)
 			return cli_fail(cli, HV_TOO_LARGE, NULL,
 					"more than %d hosts in " OPT("--map"), HV_MAX_NODES);
@@ -225,10 +220,9 @@ static enum hv_rc read_map(struct cli *cli, struct device *d)
 		d->map[d->add.n_map] = &d->maps[d->add.n_map];
 		d->add.n_map++;
 	}
-	return d->add.n_map
-		   ? HV_OK
-		   : cli_fail(cli, HV_BAD_INPUT,
-			      OPT("--map") " host1=3,host2=4", OPT("--map") " names no host");
+	return d->add.n_map ? HV_OK
+			    : cli_fail(cli, HV_BAD_INPUT, OPT("--map") " host1=3,host2=4",
+				       OPT("--map") " names no host");
 }
 
 static bool only_waits(const struct cli *cli, const char *usual)
@@ -250,7 +244,7 @@ static enum hv_rc read_attributes(struct cli *cli, struct device *d)
 	if (!o->agent)
 		return cli_fail(cli, HV_USAGE,
 				"ls /usr/sbin/fence_*, and " OPT("--agent") " with one of them",
-				    OPT("--agent") " is missing: name a fence agent");
+				OPT("--agent") " is missing: name a fence agent");
 	d->add.node = (char *)(o->map ? "" : cli->args[0]);
 	d->add.device = (char *)cli->args[cli->n_args - 1];
 	d->add.agent = (char *)o->agent;
@@ -317,8 +311,8 @@ enum hv_rc cmd_fence_level(struct cli *cli)
 	if (strcmp(level, "watchdog") != 0 &&
 	    !hv_parse_number(level, 1, HV_MAX_FENCE_LEVELS, &number))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster fence list",
-				"a level is 1 to %d, or 'watchdog', "
-				"not " SUBJECT_CUT(80), HV_MAX_FENCE_LEVELS, level);
+				"a level is 1 to %d, or 'watchdog', not " SUBJECT_CUT(80),
+				HV_MAX_FENCE_LEVELS, level);
 	set.node = (char *)cli->args[0];
 	set.level = (uint32_t)number;
 	command.body_case = HV__COMMAND__BODY_FENCE_LEVEL;
@@ -475,8 +469,8 @@ enum hv_rc cmd_fence_test(struct cli *cli)
 		return rc;
 	if (cli->options.all != (cli->n_args == 0))
 		return cli_fail(
-		    cli, HV_USAGE,
-		    CMD("hvcluster fence test HOST") COMMA_OR OPT("--all"), cli->options.all
+		    cli, HV_USAGE, CMD("hvcluster fence test HOST") COMMA_OR OPT("--all"),
+		    cli->options.all
 			? OPT("--all") " tests the devices of every host: leave HOST out"
 			: "HOST is missing, or " OPT("--all"));
 	if (cli->n_args > 1)
@@ -501,7 +495,7 @@ static enum hv_rc ask_for_name(struct cli *cli, const char *node)
 	if (!isatty(fileno(cli->in))) {
 		_cleanup_free_ char *hint = hv_xasprintf(
 		    CMD("hvcluster fence confirm %s --yes") ", when you have seen that it is off",
-			node);
+		    node);
 
 		return cli_fail(cli, HV_USAGE, hint, "there is no terminal to ask on");
 	}

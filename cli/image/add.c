@@ -35,16 +35,15 @@ static enum hv_rc read_name(struct cli *cli, char **ret)
 				"an image from the standard input needs " OPT("--name"));
 	if (!given && !**ret && image_is_url(source))
 		return cli_fail(
-		    cli, HV_USAGE,
-		    OPT("--name") " debian.iso",
-			"the URL does not end in a file's name, so the image needs " OPT("--name"));
+		    cli, HV_USAGE, OPT("--name") " debian.iso",
+		    "the URL does not end in a file's name, so the image needs " OPT("--name"));
 	if (!image_is_url(source) && strcmp(source, "-") != 0 && stat(source, &st) == 0 &&
 	    S_ISDIR(st.st_mode))
 		return cli_fail(cli, HV_BAD_INPUT, HELP, "%s is a folder", source);
 	why = image_check_new_name(*ret);
 	if (why)
-		return cli_fail(cli, HV_BAD_INPUT,
-				given ? HELP : OPT("--name NAME") "; " HELP, "%s", why);
+		return cli_fail(cli, HV_BAD_INPUT, given ? HELP : OPT("--name NAME") "; " HELP,
+				"%s", why);
 	return HV_OK;
 }
 
@@ -70,9 +69,10 @@ static enum hv_rc read_options(struct cli *cli, struct new_image *image)
 	if (o->image_size && !o->image_size[strspn(o->image_size, "0123456789")])
 		image->bytes = strtoull(o->image_size, NULL, 10);
 	if (o->image_size && (!image->bytes || image->bytes > INT64_MAX))
-		return cli_fail(cli, HV_BAD_INPUT, HELP,
-				OPT("--size") " takes a number of bytes above 0, "
-					      "not " SUBJECT_CUT(40), o->image_size);
+		return cli_fail(
+		    cli, HV_BAD_INPUT, HELP,
+		    OPT("--size") " takes a number of bytes above 0, not " SUBJECT_CUT(40),
+		    o->image_size);
 	return o->image_storage ? cli_check_name(cli, "storage", o->image_storage) : HV_OK;
 }
 
@@ -85,17 +85,13 @@ static enum hv_rc check_place(struct cli *cli, const struct host_reply *host, co
 	if (list->n_images)
 		return cli_fail(cli, HV_EXISTS,
 				"another name, or " QUOTED_CMD("hvcluster image remove") " first",
-							       "%s exists already",
-							       list->images[0]->id);
+				"%s exists already", list->images[0]->id);
 	if (s->elsewhere)
 		return cli_fail(cli, HV_REFUSED, SAME_COMMAND " on a host that has the storage",
 				"this host cannot use storage %s, but %s can", s->name, host->node);
 	if (!s->writable)
-		return cli_fail(cli, HV_REFUSED,
-				"another storage, with " OPT("--storage"),
-							     "storage %s is mounted "
-							     "read-only",
-							     s->name);
+		return cli_fail(cli, HV_REFUSED, "another storage, with " OPT("--storage"),
+				"storage %s is mounted read-only", s->name);
 	if (strlen(path) > HV_PATH_MAX)
 		return cli_fail(cli, HV_BAD_INPUT, "a shorter name",
 				"the image's path would be longer than %d bytes", HV_PATH_MAX);

@@ -102,10 +102,10 @@ static enum hv_rc find_bare_name(struct cli *cli, const char *vm, const char *na
 	    image_ask(cli, query, NULL, name, ret) == HV_OK ? ret->at[0].body : NULL;
 
 	if (!list || !list->n_images)
-		return cli_fail(cli, HV_NOT_FOUND,
-				"its path, or STORAGE:NAME "
-				"from " QUOTED_CMD("hvcluster image list"), "%s: %s", name,
-						   strerror(ENOENT));
+		return cli_fail(
+		    cli, HV_NOT_FOUND,
+		    "its path, or STORAGE:NAME from " QUOTED_CMD("hvcluster image list"), "%s: %s",
+		    name, strerror(ENOENT));
 	cli_notice(cli, NOTICE_UNDERSTOOD, "%s is the image %s", name, list->images[0]->id);
 	return HV_OK;
 }

@@ -75,8 +75,7 @@ static enum hv_rc open_url(struct cli *cli, const char *url, struct source *s)
 	if (error)
 		return cli_fail(cli, HV_FAILED,
 				error == ENOENT ? SHELL_CMD("apt-get install curl") : NULL,
-							    "cannot start curl: %s",
-							    strerror(error));
+				"cannot start curl: %s", strerror(error));
 	first = fgetc(s->file);
 	if (first == EOF)
 		return source_finish(cli, s);

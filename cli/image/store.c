@@ -288,9 +288,8 @@ static enum hv_rc check_for_pool(struct cli *cli, const char *name)
 		return cli_fail(cli, HV_REFUSED, "hvcluster vm import FILE",
 				"an archive cannot be kept on Ceph");
 	if (strpbrk(name, "@:"))
-		return cli_fail(cli, HV_BAD_INPUT,
-				OPT("--name NAME"),
-				    "the name of an image on Ceph cannot contain '@' or ':'");
+		return cli_fail(cli, HV_BAD_INPUT, OPT("--name NAME"),
+				"the name of an image on Ceph cannot contain '@' or ':'");
 	return HV_OK;
 }
 

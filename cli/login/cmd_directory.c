@@ -201,7 +201,7 @@ static void warn_of_grants(struct cli *cli, const Hv__AccessDirectoryResponse *b
 		cli_notice(cli, NOTICE_COMMAND_WARNING,
 			   "grants to a directory's users and groups (%u) are kept, and count for "
 			   "whoever has those names next: " SEE_CMD("hvcluster access grant list"),
-								    before->grants);
+			   before->grants);
 }
 
 enum hv_rc cmd_access_directory_set(struct cli *cli)

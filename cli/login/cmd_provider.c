@@ -144,7 +144,7 @@ static enum hv_rc check_provider(struct cli *cli, Hv__LoginProvider *p)
 		return cli_fail(cli, HV_FAILED, result->hint, "%s", result->text);
 	return cli_fail(cli, HV_BAD_INPUT,
 			"check " OPT("--issuer") ", and that this host can reach it", "%s",
-				     result->text);
+			result->text);
 }
 
 static enum hv_rc make_change(struct cli *cli, const Hv__LoginProvider *former,
@@ -162,8 +162,8 @@ static enum hv_rc make_change(struct cli *cli, const Hv__LoginProvider *former,
 	if (!*p->issuer || !*p->client_id ||
 	    (set->keeps_secret && strcmp(p->issuer, former->issuer) != 0))
 		return cli_fail(cli, HV_USAGE, HINT,
-				"a new provider "
-				"needs " OPT("--issuer") ", " OPT("--client-id") " and " OPT("--client-secret-file"));
+				"a new provider needs " OPT("--issuer") ", " OPT(
+				    "--client-id") " and " OPT("--client-secret-file"));
 	rc = given_ca(cli, &p->ca, &secret);
 	if (rc == HV_OK)
 		rc = check_provider(cli, p);
@@ -176,7 +176,8 @@ static void warn_of_grants(struct cli *cli, const Hv__AccessProviderResponse *be
 		cli_notice(
 		    cli, NOTICE_COMMAND_WARNING,
 		    "users and groups keep their grants (%u), and namesakes by another provider or "
-		    "claim inherit them: " SEE_CMD("hvcluster access grant list"), before->grants);
+		    "claim inherit them: " SEE_CMD("hvcluster access grant list"),
+		    before->grants);
 }
 
 static void warn_of_names(struct cli *cli, const Hv__AccessProviderResponse *before,

@@ -58,8 +58,9 @@ static void show_new(struct cli *cli, const Hv__ControlResponse *response, const
 {
 	if (!cli->options.role)
 		cli_notice(cli, NOTICE_COMMAND_WARNING,
-			   "%s cannot log in without a "
-			   "grant: " QUOTED_CMD("hvcluster access grant add local:%s viewer --cluster"), name, name);
+			   "%s cannot log in without a grant: " QUOTED_CMD(
+			       "hvcluster access grant add local:%s viewer --cluster"),
+			   name, name);
 	if (cli->options.json) {
 		json_show(
 		    cli, response,

@@ -26,8 +26,9 @@ void lun_tell_of_volumes(struct cli *cli, const Hv__StorageAdd *add)
 	else
 		cli_notice(cli, NOTICE_THIN_VOLUMES,
 			   "thin volumes do not grow without quorum, and a guest that needs room "
-			   "is paused until it "
-			   "returns; " QUOTED_CMD("hvcluster storage set %s --full-size") " avoids that", add->name);
+			   "is paused until it returns; " QUOTED_CMD(
+			       "hvcluster storage set %s --full-size") " avoids that",
+			   add->name);
 }
 
 /* ---- checks */
@@ -170,11 +171,10 @@ static enum hv_rc record_only(const struct lun_change *c, Hv__StorageAdd *add)
 void lun_tell_of_untouched(struct cli *cli, const Hv__StorageAdd *add)
 {
 	cli_notice(cli, NOTICE_LUN_UNTOUCHED,
-		   "storage %s works only if its LUN is this "
-		   "cluster's. " QUOTED_CMD("hvcluster storage add %s --lun %.*s") " formats a "
-							      "blank one, and with "
+		   "storage %s works only if its LUN is this cluster's. " QUOTED_CMD(
+		       "hvcluster storage add %s --lun %.*s") " formats a blank one, and with "
 							      "--take-over takes another cluster's",
-		       add->name, add->name, (int)strcspn(add->source, ","), add->source);
+		   add->name, add->name, (int)strcspn(add->source, ","), add->source);
 }
 
 enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add)

@@ -34,7 +34,7 @@ enum hv_rc lun_change_begin(struct lun_change *c, bool must_exist)
 		return cli_fail(
 		    cli, HV_USAGE,
 		    CMD("hvcluster storage grow STORAGE --lun WWID") ", for each further one",
-			OPT("--lun") " takes one LUN");
+		    OPT("--lun") " takes one LUN");
 	if (rc == HV_OK)
 		rc = snapshot_fetch(cli, &c->now);
 	if (rc != HV_OK)

@@ -17,7 +17,7 @@ static enum hv_rc check_stopped(const struct lun_change *c)
 				return cli_fail(c->cli, HV_REFUSED, hint,
 						OPT("--from-copy") " needs all VMs of the storage "
 								   "stopped, and %s is not",
-						    vm->name);
+						vm->name);
 	}
 	return HV_OK;
 }

@@ -265,14 +265,15 @@ static enum hv_rc check_name(struct cli *cli, const struct lun_survey *s, const 
 		lun = next;
 	}
 	if (!lun)
-		return cli_fail(cli, HV_NOT_FOUND, ALL_LUNS,
-				"no host sees LUN " SUBJECT_CUT(200), name);
+		return cli_fail(cli, HV_NOT_FOUND, ALL_LUNS, "no host sees LUN " SUBJECT_CUT(200),
+				name);
 	missing = names_joined(lun->missing_on, lun->n_missing_on);
 	if (lun->n_missing_on)
-		return cli_fail(cli, HV_REFUSED,
-				"map the LUN to each host and rescan there, or limit the storage "
-				"with " OPT("--hosts"), "LUN " SUBJECT " is missing on %s", name,
-					    missing);
+		return cli_fail(
+		    cli, HV_REFUSED,
+		    "map the LUN to each host and rescan there, or limit the storage with " OPT(
+			"--hosts"),
+		    "LUN " SUBJECT " is missing on %s", name, missing);
 	if (lun_is(lun, "differs") || lun_is(lun, "unusable"))
 		return cli_fail(cli, HV_REFUSED, ALL_LUNS, "LUN " SUBJECT " cannot be used: %s",
 				name, lun->text);

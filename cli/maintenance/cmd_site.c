@@ -86,8 +86,8 @@ enum hv_rc cmd_shutdown(struct cli *cli)
 	if (cli->options.dry_run)
 		return shutdown_dry_run(cli);
 	if (!cli->options.yes && !confirm_is_possible(cli))
-		return cli_fail(cli, HV_USAGE,
-				SAME_WITH("--yes"), NO_TERMINAL "nothing was shut down");
+		return cli_fail(cli, HV_USAGE, SAME_WITH("--yes"),
+				NO_TERMINAL "nothing was shut down");
 	down.hold = cli->options.hold;
 	command.body_case = HV__COMMAND__BODY_SITE_SHUTDOWN;
 	command.site_shutdown = &down;

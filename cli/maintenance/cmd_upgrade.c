@@ -163,23 +163,22 @@ static enum hv_rc check(struct cli *cli, const Hv__StatusResponse *s, pid_t pid)
 	unsigned installed = installed_level(pid);
 
 	if (!installed)
-		return cli_fail(
-		    cli, HV_REFUSED,
-		    SHELL_CMD("clusterd --version") "; then " SAME_COMMAND " again",
-			      "the installed clusterd has failed to tell its level, or took too "
-			      "long; nothing was restarted");
+		return cli_fail(cli, HV_REFUSED,
+				SHELL_CMD("clusterd --version") "; then " SAME_COMMAND " again",
+				"the installed clusterd has failed to tell its level, or took too "
+				"long; nothing was restarted");
 	if (installed < s->feature || installed < 2)
 		return cli_fail(cli, HV_REFUSED, "install the release of the other hosts",
 				"the installed clusterd speaks level %u, and the cluster has level "
 				"%u: it could not take part, and this host would be fenced",
 				installed, s->feature);
 	if (would_not_come_back(s))
-		return cli_fail(
-		    cli, HV_REFUSED, "bring another host back; then " SAME_COMMAND " again",
-		    "this host is the only member, and its clusterd (%s) would not come "
-		    "back as the cluster: the VMs could be reset, and would stay down. "
-		    "Nothing was restarted",
-		    s->version);
+		return cli_fail(cli, HV_REFUSED,
+				"bring another host back; then " SAME_COMMAND " again",
+				"this host is the only member, and its clusterd (%s) would not "
+				"come back as the cluster: the VMs could be reset, and would stay "
+				"down. Nothing was restarted",
+				s->version);
 	return s->level ? HV_OK : check_former(cli, s);
 }
 
@@ -201,9 +200,8 @@ static enum hv_rc restart(struct cli *cli, pid_t pid)
 		systemctl("daemon-reload", NULL);
 		return systemctl("restart", "clusterd") == 0
 			   ? HV_OK
-			   : cli_fail(cli, HV_FAILED,
-				      SHELL_CMD("journalctl -u clusterd"),
-						"systemctl restart clusterd failed");
+			   : cli_fail(cli, HV_FAILED, SHELL_CMD("journalctl -u clusterd"),
+				      "systemctl restart clusterd failed");
 	}
 	return kill(pid, SIGTERM) == 0
 		   ? HV_OK

@@ -66,10 +66,8 @@ static enum hv_rc find_self(struct adopting *a)
 			a->self = n;
 	}
 	if (!a->self)
-		return cli_fail(
-		    a->cli, HV_REFUSED,
-		    SHELL_CMD("systemctl status corosync"),
-			      "corosync does not run here as a node of " COROSYNC_CONF UNCHANGED);
+		return cli_fail(a->cli, HV_REFUSED, SHELL_CMD("systemctl status corosync"),
+				"corosync does not run here as a node of " COROSYNC_CONF UNCHANGED);
 	snprintf(a->m.name, sizeof(a->m.name), "%s", a->self->name);
 	for (size_t i = 0; i < MEMBER_LINKS; i++)
 		snprintf(a->m.address[i], sizeof(a->m.address[i]), "%s",
@@ -102,7 +100,7 @@ static enum hv_rc check_keys(struct adopting *a)
 		    a->cli, HV_REFUSED,
 		    "run corosync-keygen on one host, and copy the file to the others",
 		    TYPED("%s") " is missing, by which the hosts recognize each other" UNCHANGED,
-			  key);
+		    key);
 	if (adoption_begun(a->m.root) || adoption_has_ca(a->m.root))
 		return HV_OK;
 	pki_uses_find(a->m.root, &uses);
@@ -195,11 +193,9 @@ static enum hv_rc await(struct adopting *a)
 		return setup_await(a->cli);
 	if (join_listens(a->m.address[0], LISTENS_MS))
 		return HV_OK;
-	return cli_fail(
-	    a->cli, HV_TIMEOUT,
-	    SHELL_CMD("journalctl -u clusterd"),
-		      "all is set up, but this host does not answer the others at TCP port %d",
-		      JOIN_PORT);
+	return cli_fail(a->cli, HV_TIMEOUT, SHELL_CMD("journalctl -u clusterd"),
+			"all is set up, but this host does not answer the others at TCP port %d",
+			JOIN_PORT);
 }
 
 static void print_json(const struct adopting *a)

@@ -31,11 +31,11 @@ static enum hv_rc has_other(struct cli *cli, const struct host_found *f)
 				f->why);
 	return cli_fail(cli, HV_REFUSED,
 			"if that cluster is gone: mv " COROSYNC_CONF
-			" /root/, and this command again; "
-			"if " CMD("hvcluster shall manage its VMs") ": " CMD("hvcluster init --adopt") ", on each of its hosts",
-			    "corosync has a cluster%s%s%s already (%s); nothing was changed",
-			    f->cluster ? " '" : "", f->cluster ? f->cluster : "",
-			    f->cluster ? "'" : "", f->members);
+			" /root/, and this command again; to have its VMs managed: " CMD(
+			    "hvcluster init --adopt") ", on each of its hosts",
+			"corosync has a cluster%s%s%s already (%s); nothing was changed",
+			f->cluster ? " '" : "", f->cluster ? f->cluster : "", f->cluster ? "'" : "",
+			f->members);
 }
 
 /* Refuses a host that has a cluster. The new cluster's name is the typed one, an earlier try's, or the default. */
@@ -115,10 +115,9 @@ enum hv_rc cmd_init(struct cli *cli)
 	enum hv_rc rc = cli->args[0] ? cli_check_name(cli, "cluster", cli->args[0]) : HV_OK;
 
 	if (rc == HV_OK && cli->options.adopt && cli->options.local)
-		return cli_fail(
-		    cli, HV_USAGE,
-		    CMD("hvcluster storage add NAME FOLDER --local") ", afterwards",
-			OPT("--local") " is for a new cluster, not for " OPT("--adopt"));
+		return cli_fail(cli, HV_USAGE,
+				CMD("hvcluster storage add NAME FOLDER --local") ", afterwards",
+				OPT("--local") " is for a new cluster, not for " OPT("--adopt"));
 	if (rc == HV_OK && cli->options.adopt)
 		return setup_adopt(cli);
 	if (rc == HV_OK)

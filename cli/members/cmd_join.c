@@ -52,11 +52,10 @@ static enum hv_rc read_typed(struct joining *j)
 	}
 	rc = token_read(typed, &j->token, &why);
 	if (rc != HV_OK)
-		return cli_fail(
-		    cli, rc,
-		    "copy the whole line "
-		    "that " QUOTED_CMD("hvcluster token") " prints on a host of the cluster", "%s",
-				       why);
+		return cli_fail(cli, rc,
+				"copy the whole line that " QUOTED_CMD(
+				    "hvcluster token") " prints on a host of the cluster",
+				"%s", why);
 	if (cli->n_args == cli->command->max_args)
 		j->list[j->members.n_list++] = cli->args[cli->n_args - 2];
 	for (size_t i = 0; i < j->token.n_addresses; i++)
@@ -96,9 +95,8 @@ static enum hv_rc check_host(struct joining *j)
 static enum hv_rc not_asked(struct joining *j, enum hv_rc rc, const char *why)
 {
 	if (rc == HV_REFUSED)
-		return cli_fail(j->cli, rc,
-				CMD("hvcluster token") ", on a host of the cluster",
-				    "no host was found that belongs to this token: %s", why);
+		return cli_fail(j->cli, rc, CMD("hvcluster token") ", on a host of the cluster",
+				"no host was found that belongs to this token: %s", why);
 	return cli_fail(
 	    j->cli, HV_NO_DAEMON,
 	    "on a host of the cluster: systemctl status clusterd; a firewall has to let "
@@ -169,13 +167,10 @@ static enum hv_rc meet(struct joining *j)
 		guess_link2(j);
 	rc = setup_choose(j->cli, &j->m);
 	if (rc == HV_OK && (r->links > 1) != (*j->m.address[1] != '\0'))
-		return cli_fail(
-		    j->cli, HV_BAD_INPUT,
-		    r->links > 1
-		    ? SAME_WITH("--link2 IP")
-		    : SAME_WITHOUT("--link2"),
-				   "the hosts of this cluster have %u link%s; nothing was changed",
-				   r->links, r->links == 1 ? "" : "s");
+		return cli_fail(j->cli, HV_BAD_INPUT,
+				r->links > 1 ? SAME_WITH("--link2 IP") : SAME_WITHOUT("--link2"),
+				"the hosts of this cluster have %u link%s; nothing was changed",
+				r->links, r->links == 1 ? "" : "s");
 	return rc;
 }
 

@@ -29,8 +29,9 @@ static void warn_of_keys(struct cli *cli, const char *host)
 	    api->body_case == HV__CONTROL_RESPONSE__BODY_API && *api->api->settings->ca_certificate)
 		cli_notice(cli, NOTICE_SECRET_EXPOSED,
 			   "%s also has the key of the API's CA, so it could pose as the cluster "
-			   "to clients. When it has left, end that "
-			   "with " QUOTED_CMD("hvcluster api set --new-ca"), host);
+			   "to clients. When it has left, end that with " QUOTED_CMD(
+			       "hvcluster api set --new-ca"),
+			   host);
 }
 
 enum hv_rc cmd_node_remove(struct cli *cli)
@@ -82,7 +83,7 @@ enum hv_rc cmd_node_set(struct cli *cli)
 		return cli_fail(
 		    cli, HV_BAD_INPUT, "hvcluster host set HOST address=10.0.0.12",
 		    "'host set' takes address=IP, link2=IP or zone=ZONE, not " SUBJECT_CUT(80),
-											   pair);
+		    pair);
 	change.node = (char *)cli->args[0];
 	change.link = second ? 1 : 0;
 	change.address = address;

@@ -108,7 +108,7 @@ enum hv_rc cmd_pki_issue(struct cli *cli)
 	if (rc != HV_OK)
 		return cli_fail(cli, rc,
 				CMD("hvcluster pki init") ", once, on the host that keeps the CA",
-				    "%s", why);
+				"%s", why);
 	good_for = joined(cli->args[0], names, n);
 	done(cli,
 	     "made %s/%s, for %s; next: copy that folder to %s, and there 'hvcluster pki install "

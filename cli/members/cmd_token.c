@@ -43,10 +43,9 @@ static enum hv_rc fill(struct cli *cli, struct token *t)
 	if (access(PKI_DIR "/ca-key.pem", F_OK) != 0)
 		return cli_fail(cli, HV_REFUSED,
 				SAME_COMMAND
-				" on the host "
-				"where " QUOTED_CMD("hvcluster pki init") " was run",
-				    "this host does not have the key of the cluster's CA (" PKI_DIR
-				    "/ca-key.pem), which a new host's certificate needs");
+				" on the host where " QUOTED_CMD("hvcluster pki init") " was run",
+				"this host does not have the key of the cluster's CA (" PKI_DIR
+				"/ca-key.pem), which a new host's certificate needs");
 	if (!token_new(t))
 		return cli_fail(cli, HV_FAILED, NULL, "the kernel gives no random numbers");
 	rc = pki_crt_id(PKI_DIR "/ca-cert.pem", t->ca, &why);

@@ -116,16 +116,15 @@ enum hv_rc setup_choose_watchdog(struct cli *cli, struct member *m)
 	if (typed && watchdog_device_look(m->root, typed, &m->watchdog) != HV_OK)
 		return cli_fail(cli, HV_NOT_FOUND,
 				"ls /dev/watchdog*" OR_ELSE OPT("--watchdog") " none",
-								"there is no watchdog %s", typed);
+				"there is no watchdog %s", typed);
 	if (!typed && !keep_watchdog(m))
 		watchdog_device_find(m->root, &m->watchdog);
 	if (m->watchdog.alarm_only)
 		return cli_fail(cli, HV_REFUSED,
-				typed
-				? SAME_WITHOUT("--watchdog")
-				: "remove " OPT("--watchdog") " from " WATCHDOG_DEFAULTS,
-						"%s (%s) only raises an alarm, and resets no host",
-						m->watchdog.path, m->watchdog.identity);
+				typed ? SAME_WITHOUT("--watchdog")
+				      : "remove " OPT("--watchdog") " from " WATCHDOG_DEFAULTS,
+				"%s (%s) only raises an alarm, and resets no host",
+				m->watchdog.path, m->watchdog.identity);
 	return HV_OK;
 }
 
@@ -211,8 +210,8 @@ enum hv_rc setup_confirm(struct cli *cli)
 	if (cli->options.yes)
 		return HV_OK;
 	if (cli->options.json || !isatty(fileno(cli->in)))
-		return cli_fail(cli, HV_USAGE,
-				SAME_WITH("--yes"), NO_TERMINAL "nothing was changed");
+		return cli_fail(cli, HV_USAGE, SAME_WITH("--yes"),
+				NO_TERMINAL "nothing was changed");
 	fputs("\nGo on? [Y/n] ", cli->err.file);
 	fflush(cli->err.file);
 	if (!fgets(line, sizeof(line), cli->in))
@@ -334,10 +333,9 @@ enum hv_rc setup_await(struct cli *cli)
 		return HV_OK;
 	}
 	why = a.answer ? reason(a.answer) : a.why;
-	return cli_fail(cli, HV_TIMEOUT,
-			CMD("hvcluster status") "; journalctl -u clusterd -u corosync",
-			    "all is set up, but this host does not take part yet%s%s",
-			    *why ? ": " : "", why);
+	return cli_fail(
+	    cli, HV_TIMEOUT, CMD("hvcluster status") "; journalctl -u clusterd -u corosync",
+	    "all is set up, but this host does not take part yet%s%s", *why ? ": " : "", why);
 }
 
 /* ---------------------------------------------------------------- afterwards */

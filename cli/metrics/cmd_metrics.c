@@ -223,9 +223,9 @@ enum hv_rc cmd_metrics(struct cli *cli)
 	if (path && strcmp(path, "-") == 0)
 		path = NULL;
 	if (cli->caller && cli->caller->role == NO_ROLE)
-		return path	       ? cli_fail(cli, HV_NOT_PERMITTED, SAME_COMMAND " without it",
-						  OPT("--output") " needs a role on the cluster")
-				       : show_to_member(cli, &a);
+		return path ? cli_fail(cli, HV_NOT_PERMITTED, SAME_COMMAND " without it",
+				       OPT("--output") " needs a role on the cluster")
+			    : show_to_member(cli, &a);
 	if (path && (!*path || (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))))
 		return cli_fail(cli, HV_BAD_INPUT,
 				"hvcluster metrics --output FOLDER/hvcluster.prom",

@@ -51,7 +51,7 @@ static enum hv_rc read_uplinks(struct cli *cli, Hv__NetworkAdd *add, bool replac
 		if (!equals && has_common)
 			return cli_fail(cli, HV_USAGE,
 					OPT("--uplink HOST=INTERFACE") " for a host that differs",
-					    "a host has one uplink; for redundancy give a bond");
+					"a host has one uplink; for redundancy give a bond");
 		if (!equals) {
 			message_set(&add->uplink, word);
 			has_common = *word;
@@ -118,11 +118,9 @@ static const char *remedy_for_lacks(const Hv__NetworkAdd *add)
 {
 	if (add->is_private)
 		return "repair these hosts" COMMA_OR OPT("--skip-host-check");
-	return add->vlan
-	    ? OPT("--uplink HOST=INTERFACE") " for a host that "
-					     "differs, " OPT("--hosts") " for only some "
-									"hosts" COMMA_OR OPT("--skip-host-check")
-	    : OPT("--hosts") " for only some hosts" COMMA_OR OPT("--skip-host-check");
+	return add->vlan ? OPT("--uplink HOST=INTERFACE") " for a host that differs, " OPT(
+			       "--hosts") " for only some hosts" COMMA_OR OPT("--skip-host-check")
+			 : OPT("--hosts") " for only some hosts" COMMA_OR OPT("--skip-host-check");
 }
 
 /* A host that is away judges the network when it is back, and takes nothing over either. */
@@ -199,7 +197,8 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 	if (lacking && lacking == meant) {
 		cli_notice(cli, NOTICE_NETWORK_FAULT,
 			   "no host has network %s, so no VM can start on it: fix the hosts, or "
-			   "run " QUOTED_CMD("hvcluster network remove %s"), name, name);
+			   "run " QUOTED_CMD("hvcluster network remove %s"),
+			   name, name);
 		cli_advise(cli, "hvcluster network remove %s", name);
 	} else if (meant == 1 && net->n_hosts > 1) {
 		cli_notice(cli, NOTICE_NO_FAILOVER,

@@ -199,8 +199,8 @@ enum hv_rc cli_fail_unlisted(struct cli *cli)
 	if (strcmp(noun, "alert") == 0)
 		text_set(&noun, "receiver");
 	space = strchr(noun, ' ');
-	return cli_fail(cli, HV_NOT_FOUND, hint,
-			"there is no %s " SUBJECT_CUT(80), space ? space + 1 : noun, cli->args[0]);
+	return cli_fail(cli, HV_NOT_FOUND, hint, "there is no %s " SUBJECT_CUT(80),
+			space ? space + 1 : noun, cli->args[0]);
 }
 
 enum hv_rc cli_keep_shown(struct cli *cli, Hv__ControlResponse *response)

@@ -73,8 +73,8 @@ enum hv_rc output_file_check(struct cli *cli, const char *path, const struct out
 	if (!S_ISREG(st.st_mode))
 		return cli_fail(cli, HV_BAD_INPUT, "the name of a new file",
 				TYPED("%s") " is a device, and %s would be written over its data",
-				      path, kind->name);
+				path, kind->name);
 	return cli_fail(cli, HV_EXISTS, "the name of a new file",
 			TYPED("%s") " exists and is not %s, so it is not replaced", path,
-			      kind->name);
+			kind->name);
 }

@@ -236,12 +236,12 @@ static enum hv_rc read_pair(struct cli *cli, const char *name, const char *value
 	if (!type || type->kind != TYPE_DURATION)
 		return HV_OK;
 	if (*value && !type_read_duration(value, type->unit_ms, &n, &why))
-		return cli_fail(cli, HV_BAD_INPUT, hint,
-				TYPED("%s") ": %s; nothing was changed", name, why);
+		return cli_fail(cli, HV_BAD_INPUT, hint, TYPED("%s") ": %s; nothing was changed",
+				name, why);
 	if (n && strcmp(name, key.name) != 0 && !strpbrk(value, "smhd"))
 		return cli_fail(cli, HV_BAD_INPUT, hint,
 				TYPED("%s") "=%s has no unit: add ms, s, m, h or d, or write %s=%s",
-				      name, value, key.name, value);
+				name, value, key.name, value);
 	*ret = *value ? hv_xasprintf("%s=%" PRId64, key.name, n) : hv_xasprintf("%s=", key.name);
 	return HV_OK;
 }

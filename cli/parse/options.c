@@ -31,7 +31,7 @@ static bool read_number(const struct option_row *row, const char *value, int64_t
 		return true;
 	*ret_why = wording_format(
 	    OPT("--%s") " takes a %s from %" PRId64 "%s to %" PRId64 "%s, not " SUBJECT, row->name,
-		is_duration ? "duration" : "whole number", row->min, unit, row->max, unit, value);
+	    is_duration ? "duration" : "whole number", row->min, unit, row->max, unit, value);
 	return false;
 }
 
@@ -61,7 +61,7 @@ static enum hv_rc store(struct options *o, const struct option_row *row, const c
 	case LIST:
 		if (list->count == (row->max ? ARRAY_SIZE(list->items) : HV_MAX_DEVICE_OPTIONS)) {
 			*ret_why = wording_format(OPT("--%s") " may be given %zu times at most",
-						      row->name, list->count);
+						  row->name, list->count);
 			return HV_BAD_INPUT;
 		}
 		list->items[list->count++] = value;
@@ -150,8 +150,8 @@ static char *option_unknown(const struct getopt_tables *t, const char *word, boo
 	*ret_no_such = !list;
 	if (list)
 		return wording_format("'%s' is short for several options: %s", typed, list);
-	return near ? wording_format(
-			  "there is no option '%.80s' here, but there is " OPT("--%s"), typed, near)
+	return near ? wording_format("there is no option '%.80s' here, but there is " OPT("--%s"),
+				     typed, near)
 		    : wording_format("there is no option '%.80s' here", typed);
 }
 

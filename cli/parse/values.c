@@ -26,10 +26,10 @@ enum hv_rc value_past(struct cli *cli, const char *option, const char *text, con
 	if (!text || format_parse_past(text, ret_ms))
 		return HV_OK;
 	return cli_fail(cli, HV_BAD_INPUT, hint,
-			LEAD_OPT("%s") SUBJECT_CUT(
-			    80) " is neither a date such as 2026-11-05 or 2026-11-05T14:30, nor "
-				"a time such as 30m, 2h or 7d",
-			    option, text);
+			LEAD_OPT("%s")
+			    SUBJECT_CUT(80) " is neither a date such as 2026-11-05 or "
+					    "2026-11-05T14:30, nor a time such as 30m, 2h or 7d",
+			option, text);
 }
 
 bool value_is(const char *text, const char *choice)
@@ -93,7 +93,7 @@ static char *value_fault(const struct option_row *row, const char *text)
 	if (why)
 		return wording_format(LEAD_OPT("--%s") "%s", row->name, why);
 	return choices ? wording_format(OPT("--%s") " takes %s, not " SUBJECT_CUT(40), row->name,
-										  choices, text)
+					choices, text)
 		       : NULL;
 }
 
@@ -121,9 +121,8 @@ static enum hv_rc check_word(struct cli *cli, const char *form, const char *word
 		return cli_fail(cli, HV_BAD_INPUT, hint, ABOUT("%s") "%s", name, why);
 	/* A webhook's URL is a secret. */
 	if (choices)
-		return cli_fail(cli, HV_USAGE, hint,
-				ABOUT("%s") "'%s' takes %s, not '%.40s'", name, title, choices,
-				      strstr(word, "://") ? "URL" : word);
+		return cli_fail(cli, HV_USAGE, hint, ABOUT("%s") "'%s' takes %s, not '%.40s'", name,
+				title, choices, strstr(word, "://") ? "URL" : word);
 	return HV_OK;
 }
 

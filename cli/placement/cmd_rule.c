@@ -80,7 +80,8 @@ static enum hv_rc take_node(struct cli *cli, Hv__RuleNode *n, char *word)
 	if (equals && !hv_parse_number(equals, -1000000, 1000000, &priority))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help rule add",
 				"the priority of host " SUBJECT_CUT(
-				    64) " is a whole number, not " SUBJECT_CUT(64), word, equals);
+				    64) " is a whole number, not " SUBJECT_CUT(64),
+				word, equals);
 	hv__rule_node__init(n);
 	n->node = word;
 	n->priority = (int32_t)priority;
@@ -135,11 +136,11 @@ static enum hv_rc take_tags(struct cli *cli, struct request *r, const char *four
 		return cli_fail(cli, HV_USAGE, "one rule for each VM",
 				"a rule of kind " SUBJECT
 				" is about one VM and another, and takes no " OPT("--tag"),
-										  cli->args[1]);
+				cli->args[1]);
 	if (cli->n_args != (fourth ? 3 : 2))
 		return cli_fail(cli, HV_USAGE, "hvcluster help rule add",
 				"with " OPT("--tag") " a rule of kind " SUBJECT " names %s",
-					    cli->args[1], fourth ? "hosts, and no VMs" : "no VMs");
+				cli->args[1], fourth ? "hosts, and no VMs" : "no VMs");
 	rc = labels_selecting_tags(cli, &r->tags);
 	r->add.tags = r->tags;
 	return rc == HV_OK && fourth ? take_nodes(cli, r, cli->args[2]) : rc;
@@ -234,11 +235,10 @@ enum hv_rc cmd_rule_set(struct cli *cli)
 	const struct options *o = &cli->options;
 	Hv__Command command = HV__COMMAND__INIT;
 	const char *both = o->soft && o->hard ? OPT("--soft") " and " OPT("--hard")
-					      : o->ready_agent && o->no_agent
-	    ? OPT("--agent") " and " OPT("--no-agent")
-	    : o->vm && o->tags.count
-	    ? OPT("--vms") " and " OPT("--tag")
-	    : NULL;
+			   : o->ready_agent && o->no_agent
+			       ? OPT("--agent") " and " OPT("--no-agent")
+			   : o->vm && o->tags.count ? OPT("--vms") " and " OPT("--tag")
+						    : NULL;
 	enum hv_rc rc;
 
 	if (both)

@@ -21,16 +21,16 @@ static enum hv_rc read_pair(struct recovery *r, const char *word)
 	if (!is || !json_object_get(r->hosts, former))
 		return cli_fail(r->cli, HV_BAD_INPUT,
 				"the plan without " OPT("--host") ", which names the former hosts",
-				    OPT("--host") ": " SUBJECT_CUT(
+				OPT("--host") ": " SUBJECT_CUT(
 				    80) " is not FORMER=NEW with a host of the lost cluster",
-					word);
+				word);
 	if (new_name(r, former))
-		return cli_fail(r->cli, HV_USAGE, "one of them",
-				OPT("--host") " names %s twice", former);
+		return cli_fail(r->cli, HV_USAGE, "one of them", OPT("--host") " names %s twice",
+				former);
 	if (!cluster_node_by_name(r->now.c, is + 1))
 		return cli_fail(r->cli, HV_NOT_FOUND, "hvcluster host list",
 				OPT("--host") ": " SUBJECT_CUT(80) " has not joined this cluster",
-							       is + 1);
+				is + 1);
 	json_object_set_new(r->hosts, former, json_string(is + 1));
 	return HV_OK;
 }

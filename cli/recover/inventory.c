@@ -73,9 +73,7 @@ enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inven
 	if (!t && hv_name_valid(cli->args[0]) && !cluster_storage_by_name(c, cli->args[0]))
 		return cli_fail(cli, HV_NOT_FOUND,
 				"its folder or bucket, with " OPT("--password-file FILE"),
-								  "there "
-								  "is no backup target " SUBJECT,
-								  cli->args[0]);
+				"there is no backup target " SUBJECT, cli->args[0]);
 	rc = t ? HV_OK : location_read(cli, cli->args[0], &location);
 	if (rc != HV_OK)
 		return rc;
@@ -207,12 +205,11 @@ static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
 			   "left out; --configuration %s takes the newest",
 			   own);
 	if (!l.n_points && list->n_unreadable)
-		return cli_fail(
-		    cli, HV_CORRUPT,
-		    "another target, "
-		    "or " QUOTED_CMD("hvcluster backups restore --all") " for the VMs alone",
-				     "the stored configurations cannot be read: %s",
-				     list->unreadable[0]);
+		return cli_fail(cli, HV_CORRUPT,
+				"another target, or " QUOTED_CMD(
+				    "hvcluster backups restore --all") " for the VMs alone",
+				"the stored configurations cannot be read: %s",
+				list->unreadable[0]);
 	if (!l.n_points && !cli->options.point)
 		return HV_OK;
 	if (list->n_unreadable)
@@ -305,9 +302,8 @@ enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s)
 	enum hv_rc rc;
 
 	if (at && (!format_parse_date(at, &at_ms) || at_ms < 1000))
-		return cli_fail(cli, HV_BAD_INPUT,
-				OPT("--at") " 2026-11-05T14:30",
-				    OPT("--at") ": " SUBJECT_CUT(80) " is not a date", at);
+		return cli_fail(cli, HV_BAD_INPUT, OPT("--at") " 2026-11-05T14:30",
+				OPT("--at") ": " SUBJECT_CUT(80) " is not a date", at);
 	rc = ask_for_list(cli, s, CONFIGURATION_UUID, 0, &stored);
 	if (rc == HV_OK)
 		rc = take_configuration(cli, s, stored->list, at_ms / 1000);

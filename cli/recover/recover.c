@@ -19,8 +19,8 @@ static enum hv_rc open_source(struct cli *cli, struct inventory *s)
 
 	if (rc == HV_OK && o->if_lost && (o->off || o->host_map.count || o->new_storage))
 		return cli_fail(cli, HV_USAGE, "hvcluster help recover",
-				OPT("--if-lost") " does not go "
-						 "with " OPT("--off") ", " OPT("--host") " and " OPT("--storage"));
+				OPT("--if-lost") " does not go with " OPT("--off") ", " OPT(
+				    "--host") " and " OPT("--storage"));
 	if (rc == HV_OK)
 		rc = restore_read_options(cli, &checked);
 	if (rc == HV_OK)
@@ -140,11 +140,9 @@ enum hv_rc cmd_recover(struct cli *cli)
 		return rc;
 	hv_assert(source.backup);
 	if (cli->options.off && !is_said_off(cli, source.backup))
-		return cli_fail(
-		    cli, HV_REFUSED,
-		    SAME_WITHOUT("--off") ", for the plan",
-				 "the backups are those of cluster %s, "
-				 "which " OPT("--off") " does not name; nothing was changed",
-					      source.backup->cluster);
+		return cli_fail(cli, HV_REFUSED, SAME_WITHOUT("--off") ", for the plan",
+				"the backups are those of cluster %s, which " OPT(
+				    "--off") " does not name; nothing was changed",
+				source.backup->cluster);
 	return plan_and_run(&r, cli->options.off && !cli->options.dry_run);
 }

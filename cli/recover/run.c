@@ -86,7 +86,7 @@ static enum hv_rc restore_configuration(struct recovery *r)
 		if (rc == HV_OK && r->awaits_mount)
 			rc = cli_fail(r->cli, HV_REFUSED,
 				      QUOTED_CMD("hvcluster storage add") ", then " AGAIN,
-						 "a storage with disks could not be added");
+				      "a storage with disks could not be added");
 		if (rc == HV_OK && !r->cli->options.json)
 			recovery_show(r);
 	}
@@ -228,6 +228,6 @@ enum hv_rc recovery_run(struct recovery *r)
 		cli_notice(r->cli, NOTICE_PARTLY_DONE,
 			   "all backup jobs rest until the recovery has ended: repeat the command, "
 			   "or give it up with " QUOTED_CMD("hvcluster op cancel %llu"),
-							    (unsigned long long)m.op);
+			   (unsigned long long)m.op);
 	return rc == HV_OK ? send_steps(r, AFTER_VMS) : rc;
 }

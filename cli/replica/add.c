@@ -188,9 +188,8 @@ static enum hv_rc add_tag(struct cli *cli)
 
 	if (rc == HV_OK && cli->options.wait)
 		return cli_fail(cli, HV_USAGE,
-				SAME_COMMAND " without it, "
-					     "then " CMD("hvcluster replica list"),
-							 OPT("--wait") " is for one VM");
+				SAME_COMMAND " without it, then " CMD("hvcluster replica list"),
+				OPT("--wait") " is for one VM");
 	if (rc == HV_OK)
 		rc = replica_read_settings(cli, settings);
 	add.site = (char *)cli->args[0];

@@ -84,7 +84,7 @@ static enum hv_rc check_doubts(struct cli *cli, const struct chosen *c)
 			return cli_fail(
 			    cli, HV_REFUSED,
 			    SAME_WITH("--force") ", if the files were only copied or touched",
-				      "VM %s: %s", c->vms[i]->name, c->vms[i]->text);
+			    "VM %s: %s", c->vms[i]->name, c->vms[i]->text);
 	return HV_OK;
 }
 

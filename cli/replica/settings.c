@@ -26,9 +26,8 @@ static enum hv_rc read_time(struct cli *cli, const char *option, const char *tex
 		return HV_OK;
 	}
 	return cli_fail(cli, HV_BAD_INPUT, hint,
-			OPT("%s") " takes a time from %ds to %dh, "
-				  "not " SUBJECT_CUT(80), option, REPLICA_INTERVAL_MIN_S,
-						     REPLICA_INTERVAL_MAX_S / 3600, text);
+			OPT("%s") " takes a time from %ds to %dh, not " SUBJECT_CUT(80), option,
+			REPLICA_INTERVAL_MIN_S, REPLICA_INTERVAL_MAX_S / 3600, text);
 }
 
 static size_t count_unless_none(const struct option_list *list)
@@ -53,7 +52,7 @@ static enum hv_rc read_map(struct cli *cli, const char *option, const struct opt
 			return cli_fail(cli, HV_BAD_INPUT,
 					"the name at this site, '=', and the name at the other one",
 					OPT("%s") " takes FROM=TO, not " SUBJECT_CUT(80), option,
-										     pair);
+					pair);
 		entry = (*map)[(*n)++] = MESSAGE_NEW(replica_map);
 		entry->from = hv_xstrndup(pair, (size_t)(equals - pair));
 		entry->to = hv_xstrdup(equals + 1);
@@ -61,7 +60,7 @@ static enum hv_rc read_map(struct cli *cli, const char *option, const struct opt
 			if (strcmp((*map)[k]->from, entry->from) == 0)
 				return cli_fail(cli, HV_BAD_INPUT, "one of them",
 						"%s names " SUBJECT_CUT(80) " twice", option,
-									entry->from);
+						entry->from);
 	}
 	return HV_OK;
 }
@@ -218,8 +217,9 @@ static enum hv_rc check_own_disks(struct cli *cli, const char *vm)
 {
 	const struct host_query query = {.kind = HV_QUERY_LOCAL_DISKS, .vm = vm, .quiet = true};
 	_cleanup_free_ char *hint =
-	    hv_xasprintf("stop the VM, "
-			 "then " QUOTED_CMD("hvcluster replica failover %s") "; " OPT("--force") " deletes the replica", vm);
+	    hv_xasprintf("stop the VM, then " QUOTED_CMD("hvcluster replica failover %s") "; " OPT(
+			     "--force") " deletes the replica",
+			 vm);
 	_cleanup_replies_ struct host_replies replies = {0};
 	enum hv_rc rc = cli_query_one(cli, &query, &replies);
 	const Hv__LocalDisks *disks = rc == HV_OK ? replies.at[0].body : NULL;

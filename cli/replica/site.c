@@ -156,8 +156,9 @@ enum hv_rc cmd_site_set(struct cli *cli)
 	if (rc == HV_OK && !o->quota && !o->granted_storages.count && !o->granted_bridges.count &&
 	    !o->addresses.count)
 		return cli_fail(cli, HV_USAGE,
-				OPT("--storage") ", " OPT("--quota") ", " OPT("--bridge") " or " OPT("--address"),
-							   "nothing is to be changed");
+				OPT("--storage") ", " OPT("--quota") ", " OPT(
+				    "--bridge") " or " OPT("--address"),
+				"nothing is to be changed");
 	if (rc == HV_OK)
 		rc = replicas_ask_sites(cli, &r);
 	if (rc != HV_OK)

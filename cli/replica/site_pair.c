@@ -33,13 +33,12 @@ static enum hv_rc read_own_ca(struct cli *cli, uint8_t ret[PKI_ID_LEN])
 	if (pki_look(use->ca, use->cert, use->key, NULL, pki_now_s(), &facts, &why) == HV_OK &&
 	    pki_crt_id(use->ca, ret, &why) == HV_OK)
 		return HV_OK;
-	return cli_fail(
-	    cli, HV_REFUSED,
-	    CMD("hvcluster pki show") "; " QUOTED_CMD("hvcluster help pki init") " says how to "
-					   "make certificates",
-		"sites know each other by their hosts' certificates, and this host has no "
-		"valid one: %s",
-		why);
+	return cli_fail(cli, HV_REFUSED,
+			CMD("hvcluster pki show") "; " QUOTED_CMD(
+			    "hvcluster help pki init") " says how to make certificates",
+			"sites know each other by their hosts' certificates, and this host has no "
+			"valid one: %s",
+			why);
 }
 
 /* Fills in the cluster's name, and its hosts with this one first. */
@@ -165,9 +164,8 @@ enum hv_rc cmd_site_token(struct cli *cli)
 	t.for_site = true;
 	add_addresses(&t, own);
 	if (!t.n_addresses)
-		return cli_fail(cli, HV_BAD_CONFIG,
-				SAME_WITH("--address HOST"),
-					  "this host has no address that another site could reach");
+		return cli_fail(cli, HV_BAD_CONFIG, SAME_WITH("--address HOST"),
+				"this host has no address that another site could reach");
 	token_hash(t.secret, sizeof(t.secret), hash);
 	add.id = t.id;
 	add.secret_hash = (ProtobufCBinaryData){sizeof(hash), hash};
@@ -231,12 +229,11 @@ static enum hv_rc check_storages(struct cli *cli, const Hv__SiteGrant *grant)
 
 static enum hv_rc report_refusal(struct cli *cli, const Hv__SiteResponse *answer)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "open TCP port %d between the sites, and repeat this command. The port is "
-	    "closed once the token has "
-	    "expired. " QUOTED_CMD("hvcluster site token --address HOST") " there names another "
-									  "address",
-				   SITE_PORT);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("open TCP port %d between the sites, and repeat this command. The port is "
+			 "closed once the token has expired. " QUOTED_CMD(
+			     "hvcluster site token --address HOST") " there names another address",
+			 SITE_PORT);
 
 	if (answer->rc == HV_TRY_AGAIN)
 		return cli_fail(cli, HV_TRY_AGAIN, hint, "the other site cannot be reached (%s)",
@@ -246,12 +243,11 @@ static enum hv_rc report_refusal(struct cli *cli, const Hv__SiteResponse *answer
 				"the other site's answer is not understood");
 	return cli_fail(cli, answer->rc,
 			answer->rc == HV_EXISTS
-			? "a token with another name for this "
-			  "site: " QUOTED_CMD("hvcluster site token NAME") " there"
-					      : answer->rc == HV_PROTOCOL
-						? SAME_COMMAND ", after that upgrade"
-						: "a new token: " NEW_TOKEN,
-					      "the other site refuses: %s", answer->text);
+			    ? "a token with another name for this site: " QUOTED_CMD(
+				  "hvcluster site token NAME") " there"
+			: answer->rc == HV_PROTOCOL ? SAME_COMMAND ", after that upgrade"
+						    : "a new token: " NEW_TOKEN,
+			"the other site refuses: %s", answer->text);
 }
 
 static enum hv_rc call_other(struct cli *cli, struct token *t, const Hv__SitePair *own,
@@ -291,11 +287,10 @@ static enum hv_rc add_other(struct cli *cli, struct token *t, const Hv__SiteWord
 	enum hv_rc rc;
 
 	if (!hv_name_valid(name))
-		return cli_fail(cli, HV_BAD_INPUT,
-				SAME_WITH("--as NAME"), "the other cluster's "
-							"name, " SUBJECT_CUT(64) ", cannot be "
-										 "that of a site",
-									     name);
+		return cli_fail(
+		    cli, HV_BAD_INPUT, SAME_WITH("--as NAME"),
+		    "the other cluster's name, " SUBJECT_CUT(64) ", cannot be that of a site",
+		    name);
 	/* The hosts' own addresses follow the other site's word. */
 	for (size_t i = 0; i < t->n_addresses; i++)
 		if (!site_hosts_have_address(word->hosts, word->n_hosts, t->address[i]))

@@ -19,7 +19,7 @@ enum hv_rc replica_check_switch(struct cli *cli)
 	if (rc == HV_OK && !o->site == !cli->n_args)
 		return cli_fail(cli, HV_USAGE, hint,
 				"'replica %s' needs either VMs or " OPT("--site"),
-									cli->command->name);
+				cli->command->name);
 	if (rc == HV_OK && o->point && cli->n_args != 1)
 		return cli_fail(cli, HV_USAGE, hint, OPT("--point") " is for one VM");
 	if (rc == HV_OK && o->target && !o->point)
@@ -158,10 +158,10 @@ static void tell_if_taken_over(struct cli *cli, const char *site)
 	if (!vm || replica_has_role(vm, "taken-over"))
 		cli_notice(
 		    cli, NOTICE_PARTLY_DONE,
-		    "VM %s is taken over. If " QUOTED_CMD("hvcluster vm show %s") " has no "
-						"restore in progress, repeat it: hvcluster "
+		    "VM %s is taken over. If " QUOTED_CMD(
+			"hvcluster vm show %s") " has no restore in progress, repeat it: hvcluster "
 						"vm restore %s %s --replace --start --off %s",
-			cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
+		    cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
 }
 
 /* A person is asked again, because only the restore's plan knows which files it deletes. */

@@ -152,7 +152,9 @@ static bool is_renamed(const char *name, const char *copy, const Hv__DiskListRes
 /* These show that somebody means to keep the VM. */
 static enum hv_rc check_not_kept(struct cli *cli, const Hv__VmInfo *vm, bool renamed)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(CMD("hvcluster vm remove %s --stop --delete-disks") ", which ends the test too", vm->name);
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    CMD("hvcluster vm remove %s --stop --delete-disks") ", which ends the test too",
+	    vm->name);
 	const char *sign = renamed	   ? "was renamed"
 			   : vm->snapshots ? "has snapshots"
 			   : *vm->replica  ? "has a replica"
@@ -189,10 +191,10 @@ static enum hv_rc check_disks(struct cli *cli, const Hv__ReplicaInfo *tested,
 		    is_made_by_old_test(d, vm->uuid, old_token(r->disk_list), copy->disk_list))
 			continue;
 		hint = hv_xasprintf(
-		    QUOTED_CMD("hvcluster disk remove %s %s") " first, which keeps the "
-							      "disk" OR_ELSE QUOTED_CMD("hvcluster vm remove %s --stop --delete-disks") ", which "
-										    "deletes all",
-								  name, d->target, name);
+		    QUOTED_CMD("hvcluster disk remove %s %s") " first, which keeps the disk" OR_ELSE
+			QUOTED_CMD(
+			    "hvcluster vm remove %s --stop --delete-disks") ", which deletes all",
+		    name, d->target, name);
 		return cli_fail(cli, HV_REFUSED, hint,
 				"disk %s of VM %s would be deleted, and is not known to be made by "
 				"the test: %s; nothing was changed",

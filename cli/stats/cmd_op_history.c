@@ -133,10 +133,10 @@ static enum hv_rc read_place(struct cli *cli, const char *text, Hv__ActionQuery 
 
 	if (!id || !hv_parse_number(date, 1, INT64_MAX, &date_ms) ||
 	    !hv_parse_number(id, 0, INT64_MAX, &number))
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster op history --until DATE",
-				OPT("--before") ": " SUBJECT_CUT(80) " is not the 'next' of a "
-								     "former answer",
-								 text);
+		return cli_fail(
+		    cli, HV_BAD_INPUT, "hvcluster op history --until DATE",
+		    OPT("--before") ": " SUBJECT_CUT(80) " is not the 'next' of a former answer",
+		    text);
 	if (!query->before_ms || (uint64_t)date_ms < query->before_ms) {
 		query->before_ms = (uint64_t)date_ms;
 		query->before_id = (uint64_t)number;

@@ -68,7 +68,7 @@ static enum hv_rc read_place(struct cli *cli, Hv__StorageAdd *add)
 	if (!source && stat(cli->args[1], &st) == 0 && S_ISREG(st.st_mode))
 		return cli_fail(cli, HV_BAD_INPUT, SAME_COMMAND " with the file's folder",
 				TYPED("%s") " is a file, and a storage is a folder or a device",
-				      cli->args[1]);
+				cli->args[1]);
 	add->place = hv_xstrdup(cli->args[1]);
 	storage_place_tidy(add->place);
 	add->kind =
@@ -88,14 +88,15 @@ static const char *misfit(const struct cli *cli)
 		return "'storage add' needs a PATH, or " OPT("--lun");
 	if (!o->lun)
 		return o->full_size || o->take_over || o->no_format || o->dry_run
-		    ? OPT("--full-size") ", " OPT("--take-over") ", " OPT("--no-format") " and " OPT("--dry-run") " need " OPT("--lun")
-		    : NULL;
+			   ? OPT("--full-size") ", " OPT("--take-over") ", " OPT(
+				 "--no-format") " and " OPT("--dry-run") " need " OPT("--lun")
+			   : NULL;
 	if (cli->args[1] || o->nfs || o->local || o->monitors || o->pool || o->user ||
 	    o->key_file || o->blocklist || o->skip_host_check)
 		return OPT("--lun") " takes no PATH, and no option of another kind of storage";
 	return o->no_format && (o->take_over || o->dry_run)
-	    ? OPT("--no-format") " excludes " OPT("--take-over") " and " OPT("--dry-run")
-	    : NULL;
+		   ? OPT("--no-format") " excludes " OPT("--take-over") " and " OPT("--dry-run")
+		   : NULL;
 }
 
 enum hv_rc cmd_storage_add(struct cli *cli)
@@ -108,8 +109,8 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage add", AS_WORDED,
 				misfit(cli));
 	if (rc == HV_OK && cli->options.local && (cli->options.nfs || storage_rbd_is_meant(cli)))
-		return cli_fail(cli, HV_USAGE,
-				SAME_WITHOUT("--local"), "NFS and RBD are shared, not local");
+		return cli_fail(cli, HV_USAGE, SAME_WITHOUT("--local"),
+				"NFS and RBD are shared, not local");
 	if (rc == HV_OK)
 		rc = take_hosts(cli, add);
 	if (rc == HV_OK && !cli->options.lun)
@@ -122,8 +123,8 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	rc = send_storage(cli, &command, "added");
 	if (rc == HV_OK && cli->options.local)
 		cli_notice(cli, NOTICE_NO_FAILOVER,
-			   "VMs on a local storage cannot fail over without a "
-			   "replica: " QUOTED_CMD("hvcluster help replica add"));
+			   "VMs on a local storage cannot fail over without a replica: " QUOTED_CMD(
+			       "hvcluster help replica add"));
 	else if (rc == HV_OK && add->n_hosts == 1)
 		cli_notice(cli, NOTICE_NO_FAILOVER,
 			   "only %s has this storage, so its VMs cannot fail over", add->hosts[0]);

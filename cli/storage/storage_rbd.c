@@ -82,10 +82,9 @@ static enum hv_rc check_hosts(struct cli *cli, const Hv__StorageAdd *add)
 	}
 	if (obstacle)
 		return cli_fail(cli, HV_REFUSED,
-				"fix that, leave hosts out with " OPT("--hosts") ", "
-					       "or " GIVE_OPT("--skip-host-check"),
-							      "%s cannot use the pool: %s", names,
-							      obstacle);
+				"fix that, leave hosts out with " OPT("--hosts") ", or " GIVE_OPT(
+				    "--skip-host-check"),
+				"%s cannot use the pool: %s", names, obstacle);
 	return rc;
 }
 
@@ -121,12 +120,11 @@ static enum hv_rc read_access(struct cli *cli, const char *user, const char *mon
 	source = hv_xasprintf("%s@%s", user, list);
 	message_set(&add->source, source);
 	if (!rbd_source_valid(add->source))
-		return cli_fail(
-		    cli, HV_BAD_INPUT,
-		    OPT("--monitors") " mon1,192.0.2.7:3300,[2001:db8::7]",
-			OPT("--monitors") " takes names or addresses with commas between "
-					  "them, in at most %zu bytes",
-			    HV_PATH_MAX - strlen(user) - 1);
+		return cli_fail(cli, HV_BAD_INPUT,
+				OPT("--monitors") " mon1,192.0.2.7:3300,[2001:db8::7]",
+				OPT("--monitors") " takes names or addresses with commas between "
+						  "them, in at most %zu bytes",
+				HV_PATH_MAX - strlen(user) - 1);
 	if (o->key_file)
 		rc = read_key(cli, user, add);
 	if (rc == HV_OK && o->skip_host_check)

@@ -97,7 +97,7 @@ enum hv_rc trash_fail_missing(struct cli *cli, const struct trash_view *view, co
 		return cli_fail(
 		    cli, HV_NOT_FOUND, "hvcluster trash list",
 		    "the trash has no " SUBJECT_CUT(64) " as far as it can be read (not %s)", word,
-						    view->list->unreadable[0]);
+		    view->list->unreadable[0]);
 	return cli_fail(cli, HV_NOT_FOUND, "hvcluster trash list",
 			"the trash has no " SUBJECT_CUT(64), word);
 }

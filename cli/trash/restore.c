@@ -69,7 +69,7 @@ static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 		    cli, NOTICE_RESTORE_WARNING,
 		    "%s: its removal has ended any replica, and has taken it out of the backup "
 		    "jobs and rules that named it; " SEE_CMD("hvcluster backups status"),
-							     answer->plan->name);
+		    answer->plan->name);
 	add.xml = answer->plan->xml;
 	task.name = answer->plan->name;
 	task.kind = (char *)"untrash";

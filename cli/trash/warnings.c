@@ -54,8 +54,8 @@ void trash_warn_of_namesakes(struct cli *cli, bool (*is_added)(const void *user,
 		if (strcmp(e->kind, TRASH_VM) == 0 && is_added(user, e->vm))
 			cli_notice(cli, NOTICE_RESTORE_WARNING,
 				   "the new VM %s lacks the data of its namesake in the trash; to "
-				   "undo that one's removal, "
-				   "use " QUOTED_CMD("hvcluster trash restore %s") " instead",
-						     e->vm, e->id);
+				   "undo that one's removal, use " QUOTED_CMD(
+				       "hvcluster trash restore %s") " instead",
+				   e->vm, e->id);
 	}
 }

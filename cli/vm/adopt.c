@@ -45,10 +45,10 @@ static enum hv_rc check_host(struct cli *cli, const struct host_reply *host,
 	if (found->snapshots && !cli->options.force)
 		return cli_fail(
 		    cli, HV_REFUSED,
-		    "virsh snapshot-delete there" COMMA_OR OPT("--force") " to have libvirt "
-				   "forget them",
-			"%s has snapshots of libvirt on %s, which the cluster cannot take over",
-			name, host->node);
+		    "virsh snapshot-delete there" COMMA_OR OPT(
+			"--force") " to have libvirt forget them",
+		    "%s has snapshots of libvirt on %s, which the cluster cannot take over", name,
+		    host->node);
 	if (found->running == found_on(best)->running &&
 	    strcmp(found->xml, found_on(best)->xml) != 0)
 		return cli_fail(cli, HV_REFUSED, "hvcluster vm adopt NAME HOST",

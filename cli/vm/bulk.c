@@ -135,7 +135,7 @@ static enum hv_rc choose_named(struct bulk *b, const char *word)
 		if (i == list->n_vms)
 			return cli_fail(b->cli, HV_NOT_FOUND, "hvcluster vm list",
 					"there is no VM " SUBJECT_CUT(80) "; nothing was changed",
-								      name);
+					name);
 		if (!find(b, name))
 			b->items[b->count++].vm = list->vms[i];
 	}
@@ -205,7 +205,7 @@ static enum hv_rc choose(struct bulk *b)
 	if (b->node && !is_node(cli, b->node))
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster host list",
 				"there is no host " SUBJECT_CUT(80) "; nothing was changed",
-								b->node);
+				b->node);
 	b->items = hv_xcalloc(list->n_vms + 1, sizeof(*b->items));
 	for (size_t i = 0; rc == HV_OK && i < named; i++)
 		rc = choose_named(b, cli->args[i]);
@@ -458,8 +458,8 @@ static const char *usage_fault(const struct cli *cli, enum words words)
 			   ? "there are too many words"
 			   : NULL;
 	return selects(cli) && cli->n_args
-	    ? "VMs are either named, or selected with " OPT("--all") " or " OPT("--tag")
-	    : NULL;
+		   ? "VMs are either named, or selected with " OPT("--all") " or " OPT("--tag")
+		   : NULL;
 }
 
 /* The node is given with --on or --to, or is the last word, as for one VM. */
@@ -538,12 +538,9 @@ enum hv_rc bulk_run_switch(struct cli *cli)
 			cli_notice(cli, NOTICE_VM_LEFT_OUT,
 				   "VM %s is left out: it is not replicated", vm->name);
 		else if (cli->n_args == CLI_EXEC_ARGS_MAX)
-			rc = cli_fail(
-			    cli, HV_LIMIT,
-			    OPT("--site SITE") ", or one "
-					       "more " OPT("--tag"),
-							   OPT("--tag") " selects more than %u VMs",
-							       CLI_EXEC_ARGS_MAX);
+			rc = cli_fail(cli, HV_LIMIT,
+				      OPT("--site SITE") ", or one more " OPT("--tag"),
+				      OPT("--tag") " selects more than %u VMs", CLI_EXEC_ARGS_MAX);
 		else
 			cli->args[cli->n_args++] = vm->name;
 	}

@@ -64,8 +64,8 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 			return rc;
 		if (!value)
 			return cli_fail(cli, HV_BAD_INPUT, help,
-					SUBJECT
-					" takes SETTING=VALUE, not " SUBJECT_CUT(80), verb, word);
+					SUBJECT " takes SETTING=VALUE, not " SUBJECT_CUT(80), verb,
+					word);
 		if (strcmp(word, "secure_boot=on") == 0)
 			secure_boot_warn(cli, NULL);
 		pair = MESSAGE_NEW(key_value);
@@ -164,7 +164,7 @@ static void warn_of_skipped_disk(struct cli *cli, const Hv__DiskListResponse *be
 		cli_notice(cli, NOTICE_NOT_BACKED_UP,
 			   "backups leave out the new disk %s, because backup_skip names it; "
 			   "change that with " QUOTED_CMD("hvcluster vm set %s backup_skip=..."),
-							  disk, cli->args[0]);
+			   disk, cli->args[0]);
 		if (alone)
 			cli_advise(cli, "hvcluster vm set %s backup_skip=none", cli->args[0]);
 	}

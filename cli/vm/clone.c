@@ -41,9 +41,8 @@ static enum hv_rc read_snapshot(struct cli *cli, Hv__VmSpec *spec)
 			spec->snapshot = snapshot_of(r->vm_snapshots->snapshots[i]);
 			return HV_OK;
 		}
-	return cli_fail(cli, HV_NOT_FOUND, list,
-			"VM " SUBJECT
-			" has no snapshot " SUBJECT_CUT(64), cli->args[0], cli->options.snapshot);
+	return cli_fail(cli, HV_NOT_FOUND, list, "VM " SUBJECT " has no snapshot " SUBJECT_CUT(64),
+			cli->args[0], cli->options.snapshot);
 }
 
 static enum hv_rc read_original(struct cli *cli, Hv__VmSpec *spec)
@@ -61,9 +60,8 @@ static enum hv_rc read_original(struct cli *cli, Hv__VmSpec *spec)
 		return rc;
 	vm = r->vm_show->vm;
 	if (strcmp(vm->state, "running") == 0 && !o->live && !o->snapshot && !o->dry_run)
-		return cli_fail(cli, HV_REFUSED,
-				SAME_WITH("--live") ", or stop the VM",
-					  "VM " SUBJECT " is running, not stopped", vm->name);
+		return cli_fail(cli, HV_REFUSED, SAME_WITH("--live") ", or stop the VM",
+				"VM " SUBJECT " is running, not stopped", vm->name);
 	message_set(&spec->source_xml, r->vm_show->xml);
 	if (guest_os_find(r->vm_show->os))
 		message_set(&spec->os, r->vm_show->os);

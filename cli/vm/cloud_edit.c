@@ -68,11 +68,10 @@ static enum hv_rc read_present(struct cli *cli, struct edit *e)
 	if (rc != HV_OK)
 		return rc;
 	if (!has_seed(e->shown->vm_show))
-		return cli_fail(
-		    cli, HV_NOT_FOUND,
-		    "change that in the guest; 'vm create' and 'vm clone' give a new VM "
-		    "such settings",
-		    "VM " SUBJECT " has no settings for cloud-init", cli->args[0]);
+		return cli_fail(cli, HV_NOT_FOUND,
+				"change that in the guest; 'vm create' and 'vm clone' give a new "
+				"VM such settings",
+				"VM " SUBJECT " has no settings for cloud-init", cli->args[0]);
 	rc = cli_query_one(cli, &(struct host_query){HV_QUERY_SEED, .vm = cli->args[0]},
 			   &e->replies);
 	if (rc != HV_OK)
@@ -188,11 +187,11 @@ static enum hv_rc keep_addresses(struct cli *cli, struct edit *e)
 	size_t given = o->ips.count;
 
 	if (given > vm->n_nics || !vm->n_nics)
-		return cli_fail(cli, HV_BAD_INPUT, list,
-				"VM " SUBJECT " has %zu interface%s, and each " OPT("--ip") " is "
-					    "for one; "
-					    "addresses of the same interface stand between commas",
-				    cli->args[0], vm->n_nics, vm->n_nics == 1 ? "" : "s");
+		return cli_fail(
+		    cli, HV_BAD_INPUT, list,
+		    "VM " SUBJECT " has %zu interface%s, and each " OPT(
+			"--ip") " is for one; addresses of the same interface stand between commas",
+		    cli->args[0], vm->n_nics, vm->n_nics == 1 ? "" : "s");
 	for (size_t i = 0; i < vm->n_nics && o->macs.count < ARRAY_SIZE(o->macs.items); i++) {
 		const char *former = addresses_of(e, vm->nics[i]->mac);
 
@@ -266,11 +265,11 @@ static enum hv_rc read_network(struct cli *cli, struct edit *e, Hv__VmSpec *spec
 		return HV_OK;
 	}
 	if (is_file && !o->ips.count)
-		return cli_fail(cli, HV_USAGE,
-				OPT("--network-config FILE") COMMA_OR OPT("--ip") " in place of "
-					    "that file",
-				    "the network of VM " SUBJECT
-				    " is set by a file of " OPT("--network-config"), cli->args[0]);
+		return cli_fail(
+		    cli, HV_USAGE,
+		    OPT("--network-config FILE") COMMA_OR OPT("--ip") " in place of that file",
+		    "the network of VM " SUBJECT " is set by a file of " OPT("--network-config"),
+		    cli->args[0]);
 	if (is_file)
 		cli_notice(cli, NOTICE_CLOUD_INIT,
 			   "--ip replaces the whole file that --network-config has given the VM");

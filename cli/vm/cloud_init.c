@@ -156,10 +156,8 @@ static enum hv_rc make_user_data(struct cli *cli, const json_t *former, Hv__VmSp
 	has_keys = json_object_get(config, "ssh_authorized_keys");
 	has_password = json_object_get(config, "password");
 	if ((o->user || o->ssh_keys.count) && !has_keys && !has_password)
-		return cli_fail(
-		    cli, HV_USAGE,
-		    KEY_HINT COMMA_OR OPT("--password-file") " -",
-					  "the user needs an SSH key or a password to log in");
+		return cli_fail(cli, HV_USAGE, KEY_HINT COMMA_OR OPT("--password-file") " -",
+				"the user needs an SSH key or a password to log in");
 	if (!has_keys && !has_password)
 		cli_notice(cli, NOTICE_NO_LOGIN,
 			   NO_LOGIN "neither --ssh-key nor --password-file is given");
@@ -214,7 +212,8 @@ static enum hv_rc check_options(struct cli *cli, const struct guest_os *os)
 				"only one option can read standard input");
 	if (o->cloud_init && (o->user || o->ssh_keys.count || o->password_file))
 		return cli_fail(cli, HV_USAGE, "put users, keys and passwords into the file",
-				OPT("--cloud-init") " excludes " OPT("--user") ", " OPT("--ssh-key") " and " OPT("--password-file"));
+				OPT("--cloud-init") " excludes " OPT("--user") ", " OPT(
+				    "--ssh-key") " and " OPT("--password-file"));
 	if (o->password_file && os->hyperv)
 		return cli_fail(
 		    cli, HV_USAGE, "set the password in the guest",
@@ -263,12 +262,11 @@ enum hv_rc cloud_init_change(struct cli *cli, Hv__VmSpec *spec)
 	if (o->cloud_init)
 		return read_judged(cli, o->cloud_init, user_data_judge, &spec->user_data);
 	if (!former)
-		return cli_fail(
-		    cli, HV_REFUSED,
-		    OPT("--cloud-init FILE") ", with the text "
-					     "of " QUOTED_CMD("hvcluster vm cloud-init show") " and your change",
-						 "the users of VM " SUBJECT
-						 " are set by a file of " OPT("--cloud-init"),
-									      cli->args[0]);
+		return cli_fail(cli, HV_REFUSED,
+				OPT("--cloud-init FILE") ", with the text of " QUOTED_CMD(
+				    "hvcluster vm cloud-init show") " and your change",
+				"the users of VM " SUBJECT
+				" are set by a file of " OPT("--cloud-init"),
+				cli->args[0]);
 	return make_user_data(cli, former, spec);
 }

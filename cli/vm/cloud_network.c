@@ -65,8 +65,8 @@ static bool is_own(const struct network *n, const struct address *a)
 
 static enum hv_rc refuse(struct network *n, const char *option, const char *word, const char *why)
 {
-	return cli_fail(n->cli, HV_BAD_INPUT, EXAMPLE,
-			LEAD_OPT("%s") SUBJECT_CUT(64) " %s", option, word, why);
+	return cli_fail(n->cli, HV_BAD_INPUT, EXAMPLE, LEAD_OPT("%s") SUBJECT_CUT(64) " %s", option,
+			word, why);
 }
 
 static bool is_loopback(const struct address *a)
@@ -240,7 +240,8 @@ enum hv_rc cloud_network_read(struct cli *cli, Hv__VmSpec *spec)
 
 	if (!o->ips.count && (o->gateways.count || o->dns.count || o->dns_search.count))
 		return cli_fail(cli, HV_USAGE, EXAMPLE,
-				OPT("--gateway") ", " OPT("--dns") " and " OPT("--dns-search") " need " OPT("--ip") ", which may be dhcp");
+				OPT("--gateway") ", " OPT("--dns") " and " OPT(
+				    "--dns-search") " need " OPT("--ip") ", which may be dhcp");
 	if (!o->ips.count)
 		return HV_OK;
 	if (o->network_config)

@@ -89,11 +89,10 @@ static enum hv_rc read_date(struct cli *cli, const char *option, const char *tex
 {
 	if (!text || format_parse_date(text, ret_ms))
 		return HV_OK;
-	return cli_fail(
-	    cli, HV_BAD_INPUT, PERIOD_HINT,
-	    LEAD_OPT("%s") SUBJECT
-		     " is not a date such as 2026, 2026-11, 2026-11-05 or 2026-11-05T14:30",
-		     option, text);
+	return cli_fail(cli, HV_BAD_INPUT, PERIOD_HINT,
+			LEAD_OPT("%s") SUBJECT
+			" is not a date such as 2026, 2026-11, 2026-11-05 or 2026-11-05T14:30",
+			option, text);
 }
 
 static enum hv_rc read_period(struct cli *cli, Hv__AvailabilityRequest *query)
@@ -109,9 +108,8 @@ static enum hv_rc read_period(struct cli *cli, Hv__AvailabilityRequest *query)
 	if (query->since_wall_ms < query->until_wall_ms)
 		return HV_OK;
 	return cli_fail(cli, HV_BAD_INPUT, PERIOD_HINT,
-			"the period is empty: " OPT("--since") " %s", until < now
-									  ? "is not before --until"
-									  : "is in the future");
+			"the period is empty: " OPT("--since") " %s",
+			until < now ? "is not before --until" : "is in the future");
 }
 
 /* The first answer brings the cluster's date. If this host's clock is wrong, so was the period. */

@@ -116,8 +116,8 @@ enum hv_rc cmd_vm_stop(struct cli *cli)
 
 	if (cli->options.force && cli->options.given[OPT_GRACE])
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm stop",
-				OPT("--force") " does not wait, so it takes "
-					       "neither " OPT("--grace") " nor " OPT("--timeout"));
+				OPT("--force") " does not wait, so it takes neither " OPT(
+				    "--grace") " nor " OPT("--timeout"));
 	stop.name = (char *)cli->args[0];
 	if (cli->options.reason)
 		stop.reason = (char *)cli->options.reason;

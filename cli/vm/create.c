@@ -19,15 +19,15 @@ enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, uns
 	if (bytes < least * HV_MIB)
 		return cli_fail(cli, HV_BAD_INPUT, NULL,
 				OPT("%s") " must be at least %uM, not " TYPED("%s"), option, least,
-									      text);
+				text);
 	*ret = (bytes + HV_MIB - 1) / HV_MIB;
 	return HV_OK;
 }
 
 static enum hv_rc refuse_both(struct cli *cli, const char *one, const char *other)
 {
-	return cli_fail(cli, HV_USAGE, "leave one of them out",
-			OPT("%s") " excludes " OPT("%s"), one, other);
+	return cli_fail(cli, HV_USAGE, "leave one of them out", OPT("%s") " excludes " OPT("%s"),
+			one, other);
 }
 
 /* The host that plans the VM checks the boot order. */
@@ -73,8 +73,8 @@ enum hv_rc new_vm_resources(struct cli *cli, const char *usual_memory, unsigned 
 	if (spec->max_vcpus > NEW_VM_VCPUS_MAX)
 		spec->max_vcpus = NEW_VM_VCPUS_MAX;
 	if (rc == HV_OK && spec->max_vcpus < spec->vcpus)
-		return cli_fail(cli, HV_BAD_INPUT, NULL,
-				OPT("--max-vcpus") " must be at least %u", spec->vcpus);
+		return cli_fail(cli, HV_BAD_INPUT, NULL, OPT("--max-vcpus") " must be at least %u",
+				spec->vcpus);
 	return rc;
 }
 
@@ -108,7 +108,9 @@ static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
 	if (!o->disks.count && !o->disk_images.count && !o->cdroms.count && !o->nets.count &&
 	    !o->origin)
 		return cli_fail(cli, HV_USAGE,
-				OPT("--image FILE") COMMA_OR OPT("--disk") " 40G " OPT("--cdrom ISO"), "the VM has nothing to boot from");
+				OPT("--image FILE")
+				    COMMA_OR OPT("--disk") " 40G " OPT("--cdrom ISO"),
+				"the VM has nothing to boot from");
 	rc = new_vm_disk_sizes(cli, spec);
 	for (size_t i = 0; rc == HV_OK && i < o->disk_images.count; i++) {
 		if (i)
@@ -138,9 +140,9 @@ enum hv_rc new_vm_storage(struct cli *cli, Hv__VmSpec *spec)
 	s = r->storage_list->storages[0];
 	if (storage_at_has(s->place, CAN_FOLDERS))
 		return cli->options.folder
-		    ? cli_fail(cli, HV_USAGE, "leave one of them out",
-			       OPT("--storage") " with a folder excludes " OPT("--folder"))
-			       : new_vm_path(cli, s->place, &spec->parent_folder);
+			   ? cli_fail(cli, HV_USAGE, "leave one of them out",
+				      OPT("--storage") " with a folder excludes " OPT("--folder"))
+			   : new_vm_path(cli, s->place, &spec->parent_folder);
 	if (!new_vm_fits_storage(s))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster storage list",
 				"storage %s is neither a folder nor a Ceph pool that was added",
@@ -176,8 +178,8 @@ enum hv_rc new_vm_cluster_cpu(struct cli *cli, Hv__VmSpec *spec)
 	message_set(&spec->cpu_xml, response->cpu->xml);
 	if (!*spec->cpu_xml)
 		cli_notice(cli, NOTICE_VM_OBSTACLE,
-			   "the cluster has no common CPU model "
-			   "(" QUOTED_CMD("hvcluster cpu") "): the VM gets QEMU's default");
+			   "the cluster has no common CPU model (" QUOTED_CMD(
+			       "hvcluster cpu") "): the VM gets QEMU's default");
 	return HV_OK;
 }
 

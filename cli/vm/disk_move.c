@@ -18,9 +18,8 @@ enum hv_rc disk_move_read_options(struct cli *cli, const char *to, Hv__DiskMove 
 	move->force = cli->options.force;
 	move->bytes_per_s = value_bytes(cli->options.bandwidth);
 	if (move->bytes_per_s && move->bytes_per_s < BANDWIDTH_MIN)
-		return cli_fail(cli, HV_BAD_INPUT,
-				OPT("--bandwidth") " 50M, or 0 for no limit",
-				    OPT("--bandwidth") ": the least is 64K");
+		return cli_fail(cli, HV_BAD_INPUT, OPT("--bandwidth") " 50M, or 0 for no limit",
+				OPT("--bandwidth") ": the least is 64K");
 	return HV_OK;
 }
 

@@ -86,7 +86,7 @@ enum hv_rc cmd_vm_display(struct cli *cli)
 		return cli_fail(
 		    cli, HV_USAGE,
 		    CMD("hvcluster help vm display") OR_ELSE "the tab Screen in Cockpit",
-			"this command speaks VNC to a viewer, and its output is a terminal");
+		    "this command speaks VNC to a viewer, and its output is a terminal");
 	if (connect_screen(cli, &r) != HV_OK)
 		return cli_query_report(cli, &r);
 	if (cli->options.json)

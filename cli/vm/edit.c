@@ -85,11 +85,8 @@ static enum hv_rc run_editor(struct cli *cli, const char *path)
 				"there is no terminal for an editor");
 	status = child_run(&(struct child_spec){.argv = argv});
 	if (status != 0)
-		return cli_fail(cli, HV_FAILED,
-				"EDITOR=nano " CMD("hvcluster vm edit VM"),
-						   "the editor " SUBJECT
-						   " has ended with status %d",
-						   argv[2], status);
+		return cli_fail(cli, HV_FAILED, "EDITOR=nano " CMD("hvcluster vm edit VM"),
+				"the editor " SUBJECT " has ended with status %d", argv[2], status);
 	client_done(&cli->client); /* clusterd may have restarted meanwhile */
 	client_init(&cli->client);
 	return HV_OK;
@@ -128,9 +125,9 @@ static enum hv_rc edit(struct cli *cli, const Hv__ControlResponse *shown)
 		unlink(path);
 	else
 		cli_notice(cli, NOTICE_DEFINITION_KEPT,
-			   "your text is kept in "
-			   "%s; " QUOTED_CMD("hvcluster vm edit %s FILE") " sends it again", path,
-					     cli->args[0]);
+			   "your text is kept in %s; " QUOTED_CMD(
+			       "hvcluster vm edit %s FILE") " sends it again",
+			   path, cli->args[0]);
 	return rc;
 }
 

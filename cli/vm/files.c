@@ -32,8 +32,8 @@ static enum hv_rc name_archive(struct cli *cli, const char *path, Hv__VmFiles *f
 		return cli_fail(cli, HV_USAGE, "hvcluster vm export VM FILE",
 				"an export needs the name of a file");
 	if (access(path, F_OK) == 0)
-		return cli_fail(cli, HV_EXISTS, "another file name",
-				TYPED("%s") " exists already", path);
+		return cli_fail(cli, HV_EXISTS, "another file name", TYPED("%s") " exists already",
+				path);
 	rc = new_vm_path(cli, dirname(head), &folder);
 	if (rc != HV_OK)
 		return rc;
@@ -58,11 +58,10 @@ enum hv_rc cmd_vm_export(struct cli *cli)
 	if (image_has_suffix(files->archive, strlen(files->archive), ".ova") ||
 	    image_has_suffix(files->archive, strlen(files->archive), ".ovf"))
 		cli_notice(cli, NOTICE_IMAGE_DOUBT,
-			   "despite its name, %s will be no OVA or OVF: "
-			   "only " QUOTED_CMD("hvcluster vm import") " reads it. For another "
-								     "product, take the "
-								     "qcow2 disks out with tar",
-					      files->archive);
+			   "despite its name, %s will be no OVA or OVF: only " QUOTED_CMD(
+			       "hvcluster vm import") " reads it. For another product, take the "
+						      "qcow2 disks out with tar",
+			   files->archive);
 	files->tags = labels_tags_of(shown->vm_show->vm->tags, shown->vm_show->vm->n_tags);
 	message_set(&files->notes, shown->vm_show->notes);
 	task.node = shown->node; /* this host */

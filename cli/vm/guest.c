@@ -157,10 +157,9 @@ static enum hv_rc show_result(struct cli *cli, const struct host_replies *r)
 		cli_notice(cli, NOTICE_TRUNCATED, "the output is truncated");
 	if (!result->exit_status || cli->options.exit_status)
 		return HV_OK;
-	return cli_fail(cli, HV_FAILED, NULL,
-			"vm %s: " TYPED("%s") " ended with %s %u", cli->args[0], cli->args[1],
-					result->signal ? "signal" : "exit status",
-					result->signal ? result->signal : result->exit_status);
+	return cli_fail(cli, HV_FAILED, NULL, "vm %s: " TYPED("%s") " ended with %s %u",
+			cli->args[0], cli->args[1], result->signal ? "signal" : "exit status",
+			result->signal ? result->signal : result->exit_status);
 }
 
 enum hv_rc cmd_vm_exec(struct cli *cli)

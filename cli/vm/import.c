@@ -89,10 +89,9 @@ static enum hv_rc choose_vm(struct import *im)
 			(*name && strcasecmp(wanted, name) == 0);
 	}
 	if (!found)
-		return cli_fail(im->cli, HV_NOT_FOUND,
-				OPT("--vm") " with one of these",
-				    "%s has no VM " SUBJECT_CUT(80) ", only %s", im->cli->args[0],
-								wanted, list);
+		return cli_fail(im->cli, HV_NOT_FOUND, OPT("--vm") " with one of these",
+				"%s has no VM " SUBJECT_CUT(80) ", only %s", im->cli->args[0],
+				wanted, list);
 	if (!wanted && im->survey->n_foreign > 1)
 		import_need(im, "--vm NAME", "the file has several VMs, to be imported in turn: %s",
 			    list);
@@ -127,7 +126,8 @@ static enum hv_rc choose_firmware(struct import *im)
 		return cli_fail(
 		    im->cli, HV_USAGE,
 		    "leave it out, and use " QUOTED_CMD("hvcluster vm set") " after the import",
-			OPT("--uefi") ", " OPT("--bios") ", " OPT("--secure-boot") " and " OPT("--tpm") " apply only to a disk without a definition");
+		    OPT("--uefi") ", " OPT("--bios") ", " OPT("--secure-boot") " and " OPT(
+			"--tpm") " apply only to a disk without a definition");
 	if (uefi && o->bios)
 		return cli_fail(
 		    im->cli, HV_USAGE, "leave one of them out",
@@ -160,10 +160,10 @@ static enum hv_rc choose_machine(struct import *im)
 	bool has_vcpus = vm->vcpus && vm->vcpus <= NEW_VM_VCPUS_MAX;
 
 	if (!os)
-		return cli_fail(im->cli, HV_BAD_INPUT, "hvcluster vm systems",
-				"the definition's system " SUBJECT_CUT(40) " is not known: "
-									   "give " OPT("--os"),
-										       vm->os);
+		return cli_fail(
+		    im->cli, HV_BAD_INPUT, "hvcluster vm systems",
+		    "the definition's system " SUBJECT_CUT(40) " is not known: give " OPT("--os"),
+		    vm->os);
 	if (!vm->memory_mib && !o->memory_size)
 		import_need(im, "--memory SIZE", "the file does not tell the VM's memory");
 	else if (!has_memory && !o->memory_size)
@@ -269,10 +269,9 @@ static enum hv_rc compare_identity(struct import *im)
 		if (dry && has_macs(im->vm))
 			warn_of_macs(im, other->name);
 		if (!dry && same_uuid && !same_name)
-			rc = cli_fail(im->cli, HV_EXISTS,
-				      ADD_OPT("--new-identity") " for a second copy",
-					      "VM " SUBJECT " has the uuid %s already", other->name,
-					      other->uuid);
+			rc = cli_fail(
+			    im->cli, HV_EXISTS, ADD_OPT("--new-identity") " for a second copy",
+			    "VM " SUBJECT " has the uuid %s already", other->name, other->uuid);
 	}
 	return rc;
 }
@@ -417,7 +416,7 @@ static enum hv_rc import_export(struct cli *cli, const struct new_vm *how, Hv__V
 	if (!*spec->name && (o->network_config || o->new_identity))
 		return cli_fail(cli, HV_USAGE, "hvcluster vm import FILE NAME",
 				OPT("%s") " applies only to a VM with a new name",
-				    o->network_config ? "--network-config" : "--new-identity");
+				o->network_config ? "--network-config" : "--new-identity");
 	spec->trust = o->trust;
 	return new_vm_begin(cli, how, spec);
 }

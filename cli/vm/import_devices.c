@@ -22,14 +22,13 @@ static enum hv_rc refuse_disk(const struct import *im, const char *word)
 
 		keys = hv_xasprintf("%s%s%s", before, i ? ", " : "", im->vm->disks[i]->key);
 	}
-	return cli_fail(
-	    im->cli, HV_BAD_INPUT,
-	    foreign_is_from(im->vm, FOREIGN_IMAGE)
-	    ? OPT("--disk") " disk2=FILE " OPT("--disk") " disk3=FILE, and so on"
-	    : OPT("--disk DISK=FILE") COMMA_OR OPT("--disk DISK=") "none",
-		  OPT("--disk") " " TYPED("%.200s") " does not name a disk and its file; the VM's "
-						    "disks are: %s",
-					  word, keys);
+	return cli_fail(im->cli, HV_BAD_INPUT,
+			foreign_is_from(im->vm, FOREIGN_IMAGE)
+			    ? OPT("--disk") " disk2=FILE " OPT("--disk") " disk3=FILE, and so on"
+			    : OPT("--disk DISK=FILE") COMMA_OR OPT("--disk DISK=") "none",
+			OPT("--disk") " " TYPED(
+			    "%.200s") " does not name a disk and its file; the VM's disks are: %s",
+			word, keys);
 }
 
 /* Without a definition, --disk disk2=FILE adds the second disk, and so on. */
@@ -212,15 +211,14 @@ static enum hv_rc check_map(struct cli *cli)
 
 		if (!equals || !equals[1])
 			return cli_fail(
-			    cli, HV_BAD_INPUT,
-			    OPT("--map-net") " 'VM Network=lan'",
-				OPT("--map-net") " takes NAME=NETWORK, not " SUBJECT_CUT(80), word);
+			    cli, HV_BAD_INPUT, OPT("--map-net") " 'VM Network=lan'",
+			    OPT("--map-net") " takes NAME=NETWORK, not " SUBJECT_CUT(80), word);
 		for (size_t k = 0; k < i; k++)
 			if (strncmp(map->items[k], word, (size_t)(equals - word) + 1) == 0 &&
 			    strcmp(map->items[k], word) != 0)
 				return cli_fail(cli, HV_USAGE, "leave one of them out",
 						OPT("--map-net") " names '%.*s' twice",
-						    (int)(equals - word), word);
+						(int)(equals - word), word);
 	}
 	return HV_OK;
 }
@@ -315,21 +313,19 @@ enum hv_rc import_choose_nics(struct import *im)
 	while (foreign_is_from(im->vm, FOREIGN_IMAGE) && im->vm->n_nics < o->nets.count)
 		MESSAGE_APPEND(im->vm, nics, MESSAGE_NEW(foreign_nic));
 	if (o->macs.count > im->vm->n_nics)
-		return cli_fail(im->cli, HV_BAD_INPUT,
-				"one " OPT("--mac") " for each " OPT("--net"), OPT("--mac") " is "
-							   "given more often than the VM has "
-							   "network interfaces (%zu)",
-						  im->vm->n_nics);
+		return cli_fail(
+		    im->cli, HV_BAD_INPUT, "one " OPT("--mac") " for each " OPT("--net"),
+		    OPT("--mac") " is given more often than the VM has network interfaces (%zu)",
+		    im->vm->n_nics);
 	for (size_t i = 0; i < o->macs.count; i++)
 		if (*o->macs.items[i])
 			message_set(&im->vm->nics[i]->mac, o->macs.items[i]);
 	hv_assert(im->vm->n_nics <= FOREIGN_DEVICES_MAX);
 	if (im->cli->options.nets.count > im->vm->n_nics)
-		return cli_fail(im->cli, HV_BAD_INPUT,
-				CMD("hvcluster nic add") ", after the import",
-				    OPT("--net") " is given more often than the VM has network "
-						 "interfaces (%zu)",
-					im->vm->n_nics);
+		return cli_fail(
+		    im->cli, HV_BAD_INPUT, CMD("hvcluster nic add") ", after the import",
+		    OPT("--net") " is given more often than the VM has network interfaces (%zu)",
+		    im->vm->n_nics);
 	rc = cli_ask_list(im->cli, HV__CONTROL_REQUEST__BODY_NETWORK_LIST, &query.base, &response);
 	for (size_t i = 0; rc == HV_OK && i < im->vm->n_nics; i++)
 		choose_network(im, response->network_list, i);

@@ -169,9 +169,9 @@ static enum hv_rc choose(struct cli *cli, const json_t *all, json_t *chosen)
 		if (json_array_size(chosen) == before)
 			return cli_fail(cli, HV_NOT_FOUND,
 					OPT("--dry-run") " without " OPT("--vm") " lists them",
-					    "%s has no VM " SUBJECT_CUT(
+					"%s has no VM " SUBJECT_CUT(
 					    80) " that can be read; nothing was changed",
-						cli->args[0], name);
+					cli->args[0], name);
 	}
 	return HV_OK;
 }
@@ -189,8 +189,8 @@ static enum hv_rc check_options(struct cli *cli)
 		return cli_fail(cli, HV_USAGE,
 				OPT("--map-net NAME=NETWORK") " for the networks; import a special "
 							      "VM by its file",
-				    OPT("%s") " is for one VM, and %s is a folder", single,
-					cli->args[0]);
+				OPT("%s") " is for one VM, and %s is a folder", single,
+				cli->args[0]);
 	if (o->all && o->vm)
 		return cli_fail(cli, HV_USAGE, "leave one of them out",
 				OPT("--all") " excludes " OPT("--vm"));
@@ -198,15 +198,12 @@ static enum hv_rc check_options(struct cli *cli)
 		return cli_fail(cli, HV_BAD_INPUT,
 				OPT("--dry-run") " lists its VMs; then " ADD_OPT("--all")
 				    COMMA_OR OPT("--vm") " NAME,NAME",
-						 "%s is a folder, and no VM of it is chosen",
-						 cli->args[0]);
+				"%s is a folder, and no VM of it is chosen", cli->args[0]);
 	if (!o->dry_run && o->instant && !o->original_off)
 		return cli_fail(
-		    cli, HV_BAD_INPUT,
-		    ADD_OPT("--original-off"),
-			    "the VMs would run on their originals' disks, so these must be off for "
-			    "good: shut them down, and turn off their autostart and high "
-			    "availability");
+		    cli, HV_BAD_INPUT, ADD_OPT("--original-off"),
+		    "the VMs would run on their originals' disks, so these must be off for good: "
+		    "shut them down, and turn off their autostart and high availability");
 	return HV_OK;
 }
 

@@ -20,14 +20,13 @@ enum hv_rc import_read_instant(struct cli *cli, Hv__VmSpec *spec)
 	enum hv_rc rc;
 
 	if (!o->instant)
-		return stray
-		    ? cli_fail(cli, HV_USAGE,
-			       ADD_OPT("--instant") ", or leave it out",
-				       OPT("%s") " applies only to " OPT("--instant"), stray)
-			       : HV_OK;
+		return stray ? cli_fail(cli, HV_USAGE, ADD_OPT("--instant") ", or leave it out",
+					OPT("%s") " applies only to " OPT("--instant"), stray)
+			     : HV_OK;
 	if (o->no_move && (o->move_to || o->bandwidth))
 		return cli_fail(cli, HV_USAGE, "leave one of them out",
-				OPT("--no-move") " excludes " OPT("%s"), o->move_to ? "--move-to" : "--bandwidth");
+				OPT("--no-move") " excludes " OPT("%s"),
+				o->move_to ? "--move-to" : "--bandwidth");
 	rc = disk_move_read_options(cli, o->move_to ? o->move_to : "", move);
 	spec->instant = MESSAGE_NEW(instant_import);
 	message_set(&spec->instant->move_to, move->to);
@@ -43,7 +42,7 @@ enum hv_rc import_choose_word(struct import *im)
 	if (o->instant && foreign_is_from(im->vm, FOREIGN_OVF))
 		return cli_fail(im->cli, HV_USAGE,
 				LEAVE_OUT_OPT("--instant") ", or import the VM's .vmx",
-					      "a VM cannot run on the disks of an OVA or OVF");
+				"a VM cannot run on the disks of an OVA or OVF");
 	if (o->instant && !o->original_off)
 		import_need(im, "--original-off",
 			    "the VM would run on the original's disks, so the original must be off "
@@ -87,7 +86,7 @@ enum hv_rc import_place_overlays(struct import *im)
 		return cli_fail(
 		    im->cli, HV_USAGE,
 		    ADD_OPT("--folder") " with a shared folder, such as the original's share",
-			    "until their move to Ceph, the VM's new writes need a folder");
+		    "until their move to Ceph, the VM's new writes need a folder");
 	target = name_of_place(im->cli, *spec->rbd_place ? spec->rbd_place : spec->parent_folder);
 	if (!*spec->instant->move_to && !im->cli->options.no_move)
 		message_set(&spec->instant->move_to, target);
@@ -136,10 +135,10 @@ void import_tell_way_back(const struct import *im)
 		    im->cli, NOTICE_ORIGINAL_KEPT,
 		    "do not start, change or delete the original until the cluster has moved the "
 		    "disks to %s; " QUOTED_CMD("hvcluster vm show %s") " lists what is left",
-					       im->spec->instant->move_to, name);
+		    im->spec->instant->move_to, name);
 	else
 		cli_notice(im->cli, NOTICE_ORIGINAL_KEPT,
-			   "do not start, change or delete the original "
-			   "before " QUOTED_CMD("hvcluster disk move %s all STORAGE") " has ended",
-						name);
+			   "do not start, change or delete the original before " QUOTED_CMD(
+			       "hvcluster disk move %s all STORAGE") " has ended",
+			   name);
 }

@@ -35,7 +35,7 @@ enum hv_rc labels_read_tags(struct cli *cli, const char *const *words, size_t n,
 				return cli_fail(cli, HV_BAD_INPUT,
 						"a word such as web, env:prod or team-a",
 						SUBJECT_CUT(80) " is not a tag: " TAG_FORM,
-							    is_empty ? words[i] : tag);
+						is_empty ? words[i] : tag);
 			all = tags_union(before, more);
 		}
 	}
@@ -112,8 +112,8 @@ static enum hv_rc read_notes(struct cli *cli, const char *typed, const char *pat
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hvcluster help vm notes", "%s", why);
 	if (strlen(text) != len)
-		return cli_fail(cli, HV_BAD_INPUT, "plain text",
-				TYPED("%s") " is not a text file", path);
+		return cli_fail(cli, HV_BAD_INPUT, "plain text", TYPED("%s") " is not a text file",
+				path);
 	*ret = normal_notes(steal_ptr(text), len);
 	return check_notes(cli, *ret);
 }

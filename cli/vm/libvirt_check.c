@@ -53,7 +53,7 @@ enum hv_rc libvirt_check_add(struct cli *cli, const char *xml)
 		return cli_fail(
 		    cli, HV_BAD_XML,
 		    "correct the XML" OR_ELSE OPT("--force") ", to add a VM that cannot start now",
-						  "not added: %s", objection);
+		    "not added: %s", objection);
 	cli_notice(cli, NOTICE_VM_OBSTACLE, "%s", objection);
 	return HV_OK;
 }

@@ -29,8 +29,8 @@ static enum hv_rc read_states(struct cli *cli, char **ret)
 	*ret = tags_parse(typed);
 	if (*ret && tags_have_all(all_states, *ret) && (**ret || !cli->options.states.count))
 		return HV_OK;
-	return cli_fail(cli, HV_BAD_INPUT, all_states,
-			SUBJECT_CUT(80) " is not a state of VMs", typed);
+	return cli_fail(cli, HV_BAD_INPUT, all_states, SUBJECT_CUT(80) " is not a state of VMs",
+			typed);
 }
 
 /* The client filters, so that it does not matter which release answers. */

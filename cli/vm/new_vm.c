@@ -62,8 +62,8 @@ enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field)
 		return cli_fail(cli, rc, NULL, "%s", why);
 	text_normalize(&text, &len);
 	if (!len || strlen(text) != len)
-		return cli_fail(cli, HV_BAD_INPUT, NULL,
-				TYPED("%s") " is %s", path, len ? "not a text file" : "empty");
+		return cli_fail(cli, HV_BAD_INPUT, NULL, TYPED("%s") " is %s", path,
+				len ? "not a text file" : "empty");
 	message_set(field, text);
 	return HV_OK;
 }
@@ -104,9 +104,10 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 	if (!folder || !*folder)
 		return cli_fail(
 		    cli, HV_USAGE,
-		    CMD("hvcluster settings set vm_folder /srv/vms") COMMA_OR OPT("--folder") " /srv/vms; for Ceph or local disks: " OPT("--storage NAME")
+		    CMD("hvcluster settings set vm_folder /srv/vms") COMMA_OR OPT(
+			"--folder") " /srv/vms; for Ceph or local disks: " OPT("--storage NAME")
 			COMMA_OR CMD("hvcluster settings set vm_storage NAME"),
-				     "no folder or storage is named for the VM's disks");
+		    "no folder or storage is named for the VM's disks");
 	return new_vm_path(cli, folder, &spec->parent_folder);
 }
 
@@ -170,15 +171,14 @@ static const char *remedy(const struct host_replies *hosts, bool is_new)
 {
 	for (size_t i = 0; is_new && i < hosts->count; i++)
 		if (has_obstacle(hosts->at[i].body, "network"))
-			return OPT("--net") " with a network "
-					    "of " QUOTED_CMD("hvcluster network list") OR_ELSE
+			return OPT("--net") " with a network of " QUOTED_CMD(
+			    "hvcluster network list") OR_ELSE
 			    "fix that" COMMA_OR ADD_OPT("--force") " to go on without those hosts";
 	for (size_t i = 0; is_new && i < hosts->count; i++)
 		if (has_obstacle(hosts->at[i].body, "medium"))
-			return "copy the ISO into a storage "
-			       "with " QUOTED_CMD("hvcluster image add FILE") ", and give its "
-							       "STORAGE:NAME" OR_ELSE ADD_OPT("--force") " to go on without "
-									      "those hosts";
+			return "copy the ISO into a storage with " QUOTED_CMD(
+			    "hvcluster image add FILE") ", and give its STORAGE:NAME" OR_ELSE
+			    ADD_OPT("--force") " to go on without those hosts";
 	return "fix that" COMMA_OR ADD_OPT("--force") " to go on without those hosts";
 }
 

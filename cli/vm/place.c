@@ -26,11 +26,10 @@ enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
 	enum hv_rc rc = new_vm_image(cli, path, field);
 
 	if (rc == HV_OK && path && storage_at_has(*field, NEEDS_OPEN))
-		return cli_fail(
-		    cli, HV_BAD_INPUT,
-		    "a file, or " QUOTED_CMD("hvcluster vm create --image"),
-					     TYPED("%s") " is on %s, and cannot be used here", path,
-						   storage_kind_title(storage_kind_at(*field)));
+		return cli_fail(cli, HV_BAD_INPUT,
+				"a file, or " QUOTED_CMD("hvcluster vm create --image"),
+				TYPED("%s") " is on %s, and cannot be used here", path,
+				storage_kind_title(storage_kind_at(*field)));
 	return rc;
 }
 

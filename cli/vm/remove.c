@@ -47,8 +47,9 @@ static enum hv_rc remove_and_print(struct cli *cli, const char *cause)
 	if (is_refusal(rc))
 		return rc;
 	cli_notice(cli, NOTICE_DEFINITION_LOST,
-		   "the definition could not be stored (%s). Keep this XML, "
-		   "for " QUOTED_CMD("hvcluster vm add") ":", cause);
+		   "the definition could not be stored (%s). Keep this XML, for " QUOTED_CMD(
+		       "hvcluster vm add") ":",
+		   cause);
 	fprintf(cli->err.file, "%s\n", shown->vm_show->xml);
 	return rc;
 }
@@ -78,8 +79,8 @@ static enum hv_rc remove_with_loss(struct cli *cli)
 {
 	/* A whole VM is too much to lose by a slip in a script. */
 	if (!cli->options.yes && !cli->agreed && !confirm_is_possible(cli))
-		return cli_fail(cli, HV_USAGE,
-				SAME_WITH("--yes"), NO_TERMINAL "nothing was deleted");
+		return cli_fail(cli, HV_USAGE, SAME_WITH("--yes"),
+				NO_TERMINAL "nothing was deleted");
 	return cli_delete_vm(cli);
 }
 
@@ -103,7 +104,7 @@ static enum hv_rc try_removal(struct cli *cli)
 	       (*r->vm_show->vm->node || strcmp(r->vm_show->vm->intent, "started") == 0);
 	if (runs)
 		cli_obstacle(cli, SAME_WITH("--stop"), "VM %s is %s, not stopped", cli->args[0],
-					    r->vm_show->vm->state);
+			     r->vm_show->vm->state);
 	/* A text, and its hint in a second line. --abandon is for a VM that has such an obstacle. */
 	why = hv_xstrdup(cli->options.delete_disks ? r->vm_show->why_not_deleted
 			 : cli->options.abandon	   ? ""
@@ -147,12 +148,13 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 		ask_host(cli, &request, &undone);
 	if (!is_refusal(rc) && *left->trouble)
 		cli_notice(cli, NOTICE_DEFINITION_KEPT,
-			   "the definition is kept on %s "
-			   "(%s): " QUOTED_CMD("hvcluster vm add %s") " there adds the VM again",
-					       stored.at[0].node, left->trouble, path);
+			   "the definition is kept on %s (%s): " QUOTED_CMD(
+			       "hvcluster vm add %s") " there adds the VM again",
+			   stored.at[0].node, left->trouble, path);
 	else if (!is_refusal(rc))
 		cli_notice(cli, NOTICE_DEFINITION_KEPT,
-			   "the definition is kept beside the "
-			   "disks: " QUOTED_CMD("hvcluster vm add %s") " adds the VM again", path);
+			   "the definition is kept beside the disks: " QUOTED_CMD(
+			       "hvcluster vm add %s") " adds the VM again",
+			   path);
 	return rc;
 }

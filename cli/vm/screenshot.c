@@ -29,9 +29,8 @@ enum hv_rc screenshot_check(struct cli *cli, const char *path)
 		return HV_OK;
 	return cli->options.overwrite
 		   ? output_file_check(cli, path, &picture)
-		   : cli_fail(cli, HV_EXISTS,
-			      "another FILE" COMMA_OR OPT("--overwrite"), TYPED("%s") " exists",
-										path);
+		   : cli_fail(cli, HV_EXISTS, "another FILE" COMMA_OR OPT("--overwrite"),
+			      TYPED("%s") " exists", path);
 }
 
 static enum hv_rc save_image(struct cli *cli, const char *path, ProtobufCBinaryData image)
@@ -43,13 +42,12 @@ static enum hv_rc save_image(struct cli *cli, const char *path, ProtobufCBinaryD
 	bool written = file && fwrite(image.data, 1, image.len, file) == image.len;
 
 	if (!file && errno == EEXIST)
-		return cli_fail(cli, HV_EXISTS,
-				"another FILE" COMMA_OR OPT("--overwrite"), TYPED("%s") " exists",
-										  path);
+		return cli_fail(cli, HV_EXISTS, "another FILE" COMMA_OR OPT("--overwrite"),
+				TYPED("%s") " exists", path);
 	if (file && fclose(file) == 0 && written)
 		return HV_OK;
-	cli_fail(cli, HV_IO, "another FILE",
-		 TYPED("%s") " cannot be written: %s", path, strerror(errno));
+	cli_fail(cli, HV_IO, "another FILE", TYPED("%s") " cannot be written: %s", path,
+		 strerror(errno));
 	if (fd >= 0 && !cli->options.overwrite)
 		unlink(path);
 	return HV_IO;

@@ -139,7 +139,7 @@ void secure_boot_warn(struct cli *cli, const char *node)
 		cli_notice(cli, NOTICE_SECURE_BOOT,
 			   "the cluster lacks certificates for Secure Boot (%s), so newer loaders "
 			   "may not start in new VMs: " SEE_CMD("hvcluster help secure-boot add"),
-								names);
+			   names);
 }
 
 /* ---- check */

@@ -70,9 +70,9 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, enum added_vm 
 		return warn(cli, why);
 	return cli_fail(
 	    cli, HV_REFUSED,
-	    SAME_COMMAND " later or on another host, or with " OPT("--force") " if no other VM "
-			   "needs these disks",
-		"not added, because its disks cannot be compared with those of other VMs: %s", why);
+	    SAME_COMMAND " later or on another host, or with " OPT(
+		"--force") " if no other VM needs these disks",
+	    "not added, because its disks cannot be compared with those of other VMs: %s", why);
 }
 
 static enum hv_rc check_or_warn(struct cli *cli, const char *vm, const struct host_query *query,
@@ -93,10 +93,9 @@ static enum hv_rc check_or_warn(struct cli *cli, const char *vm, const struct ho
 		return cli_fail(cli, rc, NULL, "not started: %s", why);
 	if (rc == HV_EXISTS && !cli->options.ignore_images)
 		return cli_fail(cli, HV_REFUSED,
-				QUOTED_CMD("hvcluster vm edit") " to use that "
-								"image" COMMA_OR OPT("--ignore-images") " to "
-										       "give it up",
-								    "not started: %s", why);
+				QUOTED_CMD("hvcluster vm edit") " to use that image" COMMA_OR OPT(
+				    "--ignore-images") " to give it up",
+				"not started: %s", why);
 	return rc == HV_OK || rc == HV_EXISTS ? HV_OK : warn(cli, why);
 }
 

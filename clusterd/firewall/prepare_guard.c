@@ -76,8 +76,8 @@ static enum hv_rc complete(const struct cluster *c, const struct vm *vm,
 		if (!vm_nics_find(present, planned->at[i].mac))
 			nic = &planned->at[i];
 	if (!nic) {
-		command_plan_text(plan, "VM " SUBJECT
-					" has no interface " SUBJECT_CUT(40), vm->name, guard->nic);
+		command_plan_text(plan, "VM " SUBJECT " has no interface " SUBJECT_CUT(40),
+				  vm->name, guard->nic);
 		command_plan_hint(plan, "hvcluster nic list %s", vm->name);
 		return HV_NOT_FOUND;
 	}

@@ -138,9 +138,8 @@ static struct answer check_point(const struct cluster *c, const Hv__Command *cmd
 	    (files->replacement ? vm && !vm->node && (files->start || files->instant)
 				: files->keeps_identity))
 		return answer_no(
-		    HV_NOT_PERMITTED,
-		    OPT("--as NAME") ", for a new VM" OR_ELSE GRANTED_HINT,
-			"a paired site may run this VM, which only an administrator can check");
+		    HV_NOT_PERMITTED, OPT("--as NAME") ", for a new VM" OR_ELSE GRANTED_HINT,
+		    "a paired site may run this VM, which only an administrator can check");
 	return answer_ok(0);
 }
 
@@ -224,9 +223,8 @@ static struct answer check_change(const struct cluster *c, const struct vm *vm,
 		return answer_not_listed(p, "image", change->source);
 	if (strcmp(change->verb, "disk remove") == 0 && !change->delete_file &&
 	    is_own_disk(vm, change->device, false))
-		return answer_no(HV_NOT_PERMITTED,
-				 SAME_WITH("--delete"),
-					   "an owner removes a disk only together with its file");
+		return answer_no(HV_NOT_PERMITTED, SAME_WITH("--delete"),
+				 "an owner removes a disk only together with its file");
 	return a;
 }
 
@@ -339,8 +337,8 @@ enum hv_rc granted_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 		a = check_planned_change(c, cmd->vm_task);
 	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_NETWORK_ADD &&
 	    network_name_is_used(c, cmd->network_add->name))
-		a = answer_no(HV_EXISTS, "another name",
-			      "the name " SUBJECT_CUT(64) " is taken", cmd->network_add->name);
+		a = answer_no(HV_EXISTS, "another name", "the name " SUBJECT_CUT(64) " is taken",
+			      cmd->network_add->name);
 	command_plan_warn(ret, steal_ptr(warning));
 	if (a.rc == HV_OK)
 		return rc;

@@ -102,8 +102,8 @@ static struct answer check_images(const struct view *v, const Hv__ImageQuery *as
 					 v->rights->projects[i]->n_images, asked->storage, NULL);
 	return known ? answer_ok(0)
 		     : answer_no(HV_NOT_FOUND, "hvcluster image list",
-				 "your projects have no image in "
-				 "storage " SUBJECT_CUT(64), asked->storage);
+				 "your projects have no image in storage " SUBJECT_CUT(64),
+				 asked->storage);
 }
 
 /* "UUID=PROJECT," for each VM. Never empty, which would mean all. */

@@ -55,15 +55,14 @@ static struct answer check_places(const struct rights *r, Hv__VmSpec *spec)
 	    (*spec->parent_folder && !own_storage(r, spec->parent_folder)))
 		return answer_no(
 		    HV_NOT_PERMITTED,
-		    OPT("--storage") " with one "
-				     "of " QUOTED_CMD("hvcluster project list"),
-					 "the place for the disks is no storage of your projects");
+		    OPT("--storage") " with one of " QUOTED_CMD("hvcluster project list"),
+		    "the place for the disks is no storage of your projects");
 	message_set(&spec->rbd_source, pool && pool->source ? pool->source : "");
 	for (size_t i = 0; i < spec->n_networks; i++)
 		if (!is_own_network(r, spec->networks[i]))
 			return answer_no(HV_NOT_PERMITTED, "hvcluster network list",
-					 "your projects may not use the "
-					 "network " SUBJECT_CUT(64), spec->networks[i]);
+					 "your projects may not use the network " SUBJECT_CUT(64),
+					 spec->networks[i]);
 	return answer_ok(0);
 }
 

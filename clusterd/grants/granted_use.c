@@ -105,14 +105,13 @@ static struct answer check_interface(const struct use *u, xmlNodePtr nic)
 	if (u->replaced && host_use_in_model(u->model, nic))
 		return answer_ok(0);
 	return answer_no(
-	    HV_NOT_PERMITTED, u->p && (u->p->n_networks || project_network_count(u->c, u->p))
-	    ? OPT("--net NETWORK") " for each "
-				   "interface; " CMD("hvcluster network list")
-				       : "ask "
-					 "an administrator to give the project a network",
-				       "the VM would have an interface on " SUBJECT_CUT(
+	    HV_NOT_PERMITTED,
+	    u->p && (u->p->n_networks || project_network_count(u->c, u->p))
+		? OPT("--net NETWORK") " for each interface; " CMD("hvcluster network list")
+		: "ask an administrator to give the project a network",
+	    "the VM would have an interface on " SUBJECT_CUT(
 		64) ", which is no network of its project",
-					   *bridge ? bridge : tree_get(nic, NULL, "type"));
+	    *bridge ? bridge : tree_get(nic, NULL, "type"));
 }
 
 struct answer granted_definition(const struct cluster *c, const struct project *p,

@@ -196,10 +196,9 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 				 "the name service does not answer, so the role of %s is not known",
 				 v->actor);
 	if (needed == ADMIN)
-		return view_fail(
-		    r, HV_NOT_PERMITTED,
-		    SHELL_CMD("sudo hvcluster settings set guest_admins=GROUP"),
-			      "only root and the group in the setting guest_admins may do this");
+		return view_fail(r, HV_NOT_PERMITTED,
+				 SHELL_CMD("sudo hvcluster settings set guest_admins=GROUP"),
+				 "only root and the group in the setting guest_admins may do this");
 	if (!*group->name)
 		return view_fail(r, HV_NOT_PERMITTED, set,
 				 "this needs root or the role %s, which no group has",

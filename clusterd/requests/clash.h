@@ -15,7 +15,8 @@
 #include "proto/wording.h"
 
 #define CLASH_HINT                                                                                 \
-	"another file" OR_ELSE QUOTED_CMD("hvcluster disk remove") " for that VM, and delete its snapshots"
+	"another file" OR_ELSE QUOTED_CMD(                                                         \
+	    "hvcluster disk remove") " for that VM, and delete its snapshots"
 
 /*
  * "disk /dev/lun1 is that of VM db1" for the VM with this UUID and XML, malloc'ed. NULL: no other

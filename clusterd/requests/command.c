@@ -87,7 +87,7 @@ static enum hv_rc prepare_vm_set(const struct cluster *c, const Hv__VmSet *set,
 			command_plan_hint(plan,
 					  CMD("hvcluster vm edit %s") "; add it there, then stop "
 								      "and start the VM",
-					      vm->name);
+					  vm->name);
 		return HV_BAD_INPUT;
 	}
 	return HV_OK;
@@ -122,7 +122,7 @@ static enum hv_rc prepare_fence_add(const struct cluster *c, Hv__FenceAdd *add,
 		return command_refuse_closed(c, GATE_FENCE_SET, plan);
 	if (!path) {
 		command_plan_text(plan, "there is no fence agent " SUBJECT_CUT(64) " in /usr/sbin",
-									       add->agent);
+				  add->agent);
 		plan->hint = "ls /usr/sbin/fence_*; apt-get install fence-agents, or on Debian 13 "
 			     "the agent's own package, such as fence-agents-sbd";
 		return HV_NO_AGENT;

@@ -220,9 +220,9 @@ static enum hv_rc refuse_if_heard(const struct view *v, const char *name, struct
 	if (!n || !n->away_index || !(n->apart.leased || view_hears(v, n->id)))
 		return HV_OK;
 	plan->text = hv_xasprintf(VIEW_STILL_HEARD, n->name);
-	plan->hint =
-	    node_is_spared(n) ? "switch it off first, or: " CMD("hvcluster fence host HOST")
-			      : "switch it off first";
+	plan->hint = node_is_spared(n)
+			 ? "switch it off first, or: " CMD("hvcluster fence host HOST")
+			 : "switch it off first";
 	return HV_REFUSED;
 }
 
@@ -254,13 +254,12 @@ static void refuse_behind_barrier(struct control *ctl, uint64_t client, const st
 	else if (tie)
 		control_refuse(ctl, client, v, HV_REFUSED, "hvcluster quorum", tie);
 	else
-		control_refuse(
-		    ctl, client, v, HV_REFUSED,
-		    CMD("hvcluster fence confirm HOST") ", once you have seen that it is "
-							"off" OR_ELSE CMD("hvcluster fence host HOST"),
-							    "without a majority of the hosts "
-							    "nothing begins before the lost hosts "
-							    "are proven off");
+		control_refuse(ctl, client, v, HV_REFUSED,
+			       CMD("hvcluster fence confirm HOST") ", once you have seen that it "
+								   "is off" OR_ELSE CMD(
+								       "hvcluster fence host HOST"),
+			       "without a majority of the hosts nothing begins before the lost "
+			       "hosts are proven off");
 }
 
 bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
@@ -500,12 +499,10 @@ static Hv__ControlResponse *force_result(const struct view *v, bool expired, enu
 	r = control_response_new();
 	*ret_rc = HV_OK;
 	if (!works)
-		*ret_rc = view_fail(r, HV_UNCERTAIN,
-				    CMD("hvcluster quorum") "; " CMD("hvcluster status"),
-					"the "
-					"cluster does not work yet: %s",
-					v->local_reason ? v->local_reason
-							: "lost hosts are not yet proven off");
+		*ret_rc = view_fail(
+		    r, HV_UNCERTAIN, CMD("hvcluster quorum") "; " CMD("hvcluster status"),
+		    "the cluster does not work yet: %s",
+		    v->local_reason ? v->local_reason : "lost hosts are not yet proven off");
 	r->body_case = HV__CONTROL_RESPONSE__BODY_COMMAND;
 	r->command = hv_xcalloc(1, sizeof(*r->command));
 	hv__command_response__init(r->command);
@@ -531,11 +528,10 @@ static Hv__ControlResponse *wait_result(struct wait *w, const struct view *v, bo
 			return NULL;
 		r = control_response_new();
 		*ret_rc =
-		    view_fail(r, HV_UNCERTAIN,
-			      CMD("hvcluster events") "; " CMD("hvcluster status"),
-				  "the cluster has not committed the request within %d s; it may "
-				  "still take effect",
-				  CONTROL_COMMAND_MS / 1000);
+		    view_fail(r, HV_UNCERTAIN, CMD("hvcluster events") "; " CMD("hvcluster status"),
+			      "the cluster has not committed the request within %d s; it may still "
+			      "take effect",
+			      CONTROL_COMMAND_MS / 1000);
 		return r;
 	case WAIT_OP:
 		if (!expired && view_op_fingerprint(v, w->op, &ended) == w->fingerprint && !ended)
@@ -660,10 +656,9 @@ void control_handle(struct control *ctl, uint64_t client, const struct view *v,
 
 	control_query_drop(ctl, client);
 	if (!row)
-		control_refuse(
-		    ctl, client, v, HV_PROTOCOL,
-		    "use the " CMD("hvcluster program of") " the same version",
-				   "this request is not known to this version of clusterd");
+		control_refuse(ctl, client, v, HV_PROTOCOL,
+			       "use the program " SHELL_CMD("hvcluster") " of the same version",
+			       "this request is not known to this version of clusterd");
 	else if (row->node == ACTIVE_NODE && !v->current)
 		control_refuse_not_current(ctl, client, v);
 	else

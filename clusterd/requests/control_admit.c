@@ -76,7 +76,9 @@ bool control_view(struct control *ctl, uint64_t client, struct view *ret)
 		return true;
 	control_refuse(ctl, client, NULL, rc,
 		       rc == HV_COROSYNC_DOWN
-		       ? SHELL_CMD("systemctl start corosync; corosync-cfgtool -s") : NULL, why);
+			   ? SHELL_CMD("systemctl start corosync; corosync-cfgtool -s")
+			   : NULL,
+		       why);
 	return false;
 }
 

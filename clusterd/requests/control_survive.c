@@ -52,8 +52,7 @@ static void refuse_late(struct control *ctl, uint64_t client, const struct view 
 {
 	control_refuse(ctl, client, v, HV_TRY_AGAIN, SAME_COMMAND " again, with fewer at a time",
 		       "the command could not be checked by admission control ('survive') in time; "
-		       "nothing was "
-		       "changed");
+		       "nothing was changed");
 }
 
 static void refuse_unchecked(struct control *ctl, uint64_t client, const struct view *v,
@@ -64,9 +63,8 @@ static void refuse_unchecked(struct control *ctl, uint64_t client, const struct 
 						failure);
 	_cleanup_free_ char *hint =
 	    hv_xasprintf(FORECAST_FAILED_HINT
-			 "; to go on without the "
-			 "check: " CMD("hvcluster settings set %ssurvive=0"),
-				       v->c->tuning.survive_zone ? "survive_zone=off " : "");
+			 "; to go on without the check: " CMD("hvcluster settings set %ssurvive=0"),
+			 v->c->tuning.survive_zone ? "survive_zone=off " : "");
 
 	control_refuse(ctl, client, v, HV_INTERNAL, hint, why);
 }

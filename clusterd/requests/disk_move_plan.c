@@ -88,11 +88,9 @@ enum hv_rc disk_move_find_place(const struct cluster *c, Hv__DiskMove *move,
 				 "without '..', or a pool of Ceph that was added",
 				 move->place));
 	if (from && from == cluster_storage_of(c, move->place))
-		return refuse(plan, HV_BAD_INPUT,
-			      "another storage after " OPT("--to"),
-							   hv_xasprintf("%.255s is in "
-									"storage '%s' itself",
-									move->place, from->name));
+		return refuse(
+		    plan, HV_BAD_INPUT, "another storage after " OPT("--to"),
+		    hv_xasprintf("%.255s is in storage '%s' itself", move->place, from->name));
 	return HV_OK;
 }
 
@@ -529,7 +527,7 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 	if (*move->device && (!tree_child(device_find(doc, move->device), "source") ||
 			      !tree_is_element(device_find(doc, move->device), "disk"))) {
 		command_plan_text(plan, "VM " SUBJECT " has no disk " SUBJECT_CUT(64), vm->name,
-										  move->device);
+				  move->device);
 		command_plan_hint(plan, "hvcluster disk list %s", vm->name);
 		return HV_NOT_FOUND;
 	}
@@ -542,9 +540,9 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 	if (p.pool && vm_replica(vm) && !gate_open(c, GATE_RBD_BACKUP))
 		return refuse(plan, HV_REFUSED,
 			      "another storage, or " QUOTED_CMD("hvcluster replica remove"),
-				  hv_xasprintf("VM '%s' has a replica, and disks on Ceph are not "
-					       "replicated before the upgrade is finished",
-					       vm->name));
+			      hv_xasprintf("VM '%s' has a replica, and disks on Ceph are not "
+					   "replicated before the upgrade is finished",
+					   vm->name));
 	if (p.pool && !gate_open(c, GATE_RBD_BACKUP))
 		command_plan_warn(
 		    plan,
@@ -587,11 +585,11 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 			      hv_xstrdup(words->stays[0]));
 	if (!move->n_volumes)
 		return refuse(plan, HV_EXISTS,
-			      "another storage; with " OPT("--force") " a disk that is named is "
-					     "copied anyway",
-				  hv_xasprintf("%s of VM '%s' is in %s already",
-					       *move->device ? move->device : "each disk", vm->name,
-					       move->place));
+			      "another storage; with " OPT(
+				  "--force") " a disk that is named is copied anyway",
+			      hv_xasprintf("%s of VM '%s' is in %s already",
+					   *move->device ? move->device : "each disk", vm->name,
+					   move->place));
 	for (size_t i = 0; !*move->from && i < words->n_stays; i++)
 		command_plan_warn(plan, hv_xstrdup(words->stays[i]));
 	if (vm_replica(vm))

@@ -38,8 +38,10 @@ enum hv_rc forced_start_check(const struct view *v, const Hv__VmStart *start,
 				  vm->name, n->name,
 				  g ? "say that it runs this guest"
 				    : "do not tell this host all guests that it runs");
-		command_plan_hint(plan, "bring the host back" OR_ELSE "switch it off, "
-					"and: " CMD("hvcluster fence confirm %s"), n->name);
+		command_plan_hint(plan,
+				  "bring the host back" OR_ELSE
+				  "switch it off, and: " CMD("hvcluster fence confirm %s"),
+				  n->name);
 		return HV_REFUSED;
 	}
 	return HV_OK;

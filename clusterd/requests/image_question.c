@@ -133,7 +133,7 @@ static enum hv_rc fail_no_storage(const struct cluster *c, const char *name, Hv_
 		return view_fail(
 		    r, HV_USAGE,
 		    "name a storage, or: " CMD("hvcluster settings set vm_folder /srv/vms"),
-					       "there is no default storage for images");
+		    "there is no default storage for images");
 	if (s)
 		return kind_verbs_of(s->kind)->refuse_images(s, r);
 	return view_fail(r, HV_NOT_FOUND, "hvcluster image list",

@@ -95,9 +95,9 @@ enum hv_rc prepare_network_remove(const struct cluster *c, const Hv__NetworkRemo
 		command_plan_text(plan, "VM " SUBJECT " is on network " SUBJECT, vm->name,
 				  net->name);
 		command_plan_hint(
-		    plan,
-		    CMD("hvcluster nic list %s") ", then 'nic set' or 'nic remove'%s", vm->name,
-			may_stay ? "; with " OPT("--force") " the VMs stay on the bridge" : "");
+		    plan, CMD("hvcluster nic list %s") ", then 'nic set' or 'nic remove'%s",
+		    vm->name,
+		    may_stay ? "; with " OPT("--force") " the VMs stay on the bridge" : "");
 		return HV_REFUSED;
 	}
 	return HV_OK;

@@ -125,9 +125,10 @@ enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 			  ", so the running VM may have the last copy of its disk (%s)",
 			  vm->name, why);
 	command_plan_hint(
-	    plan, "put the file back" OR_ELSE CMD("hvcluster vm backup %s --wait") ", and "
-						       "then " CMD("hvcluster vm stop %s --force"),
-								   vm->name, vm->name);
+	    plan,
+	    "put the file back" OR_ELSE CMD("hvcluster vm backup %s --wait") ", and then " CMD(
+		"hvcluster vm stop %s --force"),
+	    vm->name, vm->name);
 	return HV_REFUSED;
 }
 
@@ -161,7 +162,7 @@ enum hv_rc originals_refuse_use(const struct cluster *c, const char *xml, struct
 			command_plan_text(plan,
 					  TYPED("%s") " is the original of the imported VM " SUBJECT
 						      ", and another use would change its owner",
-						k->path, vm->name);
+					  k->path, vm->name);
 			plan->hint = "another file, or a copy of this one";
 			return HV_REFUSED;
 		}
@@ -193,11 +194,10 @@ static enum hv_rc check_shared(const struct cluster *c, const char *path, struct
 
 	if (!s || storage_kind_has(s->kind, CAN_SHARE))
 		return HV_OK;
-	command_plan_text(
-	    plan, TYPED("%s") " is on the local storage " SUBJECT ", "
-			      "and " OPT("--instant") " needs the original and its overlay on "
-						      "shared ones",
-					 path, s->name);
+	command_plan_text(plan,
+			  TYPED("%s") " is on the local storage " SUBJECT ", and " OPT(
+			      "--instant") " needs the original and its overlay on shared ones",
+			  path, s->name);
 	plan->hint = OPT("--folder") " with a shared folder, and " OPT("--move-to STORAGE")
 	    OR_ELSE LEAVE_OUT_OPT("--instant");
 	return HV_REFUSED;

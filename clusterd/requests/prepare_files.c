@@ -38,9 +38,9 @@ enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct comm
 		    plan,
 		    "VM " SUBJECT
 		    " is %s, not stopped, and libvirt knows a running guest by its name. Stop it, "
-		    "rename it and start it; until then " QUOTED_CMD("hvcluster vm notes") " can "
-					      "give it a name that the page's search finds",
-			vm->name, vm_state_name(vm->state));
+		    "rename it and start it; until then " QUOTED_CMD(
+			"hvcluster vm notes") " can give it a name that the page's search finds",
+		    vm->name, vm_state_name(vm->state));
 		command_plan_hint(plan, "hvcluster vm stop %s --wait", vm->name);
 		return HV_REFUSED;
 	}

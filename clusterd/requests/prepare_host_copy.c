@@ -69,10 +69,11 @@ static enum hv_rc check_snapshots(const struct cluster *c, const struct vm *vm,
 
 		if (!f->format || (strcmp(f->format, "qcow2") == 0 && local_path(c, f->path)))
 			continue;
-		command_plan_text(
-		    plan, "VM " SUBJECT " cannot have a replica on a host: its snapshots "
-			  "have " TYPED("%.200s") ", which is no qcow2 file on local storage",
-					vm->name, f->path);
+		command_plan_text(plan,
+				  "VM " SUBJECT
+				  " cannot have a replica on a host: its snapshots have " TYPED(
+				      "%.200s") ", which is no qcow2 file on local storage",
+				  vm->name, f->path);
 		command_plan_hint(plan, "hvcluster vm snapshot remove %s --all --wait", vm->name);
 		return HV_REFUSED;
 	}

@@ -46,7 +46,8 @@ enum hv_rc prepare_vm_restart(const struct cluster *c, const Hv__VmRestart *rest
 	command_plan_text(plan, "VM " SUBJECT " would not start again: %s", vm->name, missing);
 	command_plan_hint(plan,
 			  "put the file back, and wait a minute; if a disk is gone for good, save "
-			  "it while the VM runs: " CMD("hvcluster vm backup %s --wait"), vm->name);
+			  "it while the VM runs: " CMD("hvcluster vm backup %s --wait"),
+			  vm->name);
 	return HV_REFUSED;
 }
 

@@ -75,15 +75,11 @@ static enum hv_rc refuse_disk(const struct cluster *c, const struct vm *vm, xmlN
 	command_plan_text(plan, "disk %.32s of VM " SUBJECT " %s", name, vm->name,
 			  disk_fault(c, disk));
 	if (*source == '/' && disk_is_own(disk))
-		command_plan_hint(
-		    plan,
-		    OPT("--skip-disk") " %s leaves it out. To convert "
-				       "it: " CMD("hvcluster vm stop %s --wait") " && qemu-img "
-									  "convert -f "
-									  "%s "
-									  "-O qcow2 %s %s && %s",
-					   name, vm->name, *format ? format : "raw", source, file,
-					   exchange);
+		command_plan_hint(plan,
+				  OPT("--skip-disk") " %s leaves it out. To convert it: " CMD(
+				      "hvcluster vm stop %s --wait") " && qemu-img convert -f %s "
+								     "-O qcow2 %s %s && %s",
+				  name, vm->name, *format ? format : "raw", source, file, exchange);
 	else
 		command_plan_hint(plan, OPT("--skip-disk") " %s leaves it out", name);
 	return HV_REFUSED;
@@ -119,7 +115,7 @@ static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlD
 		    texts_have(old->skipped_disks, old->n_skipped_disks, name))
 			continue;
 		command_plan_text(plan, "VM " SUBJECT " has no disk " SUBJECT_CUT(63), vm->name,
-										  name);
+				  name);
 		command_plan_hint(plan, "hvcluster disk list %s", vm->name);
 	}
 	for (size_t i = 0; i < s->n_storages && !plan->text; i++) {
@@ -137,8 +133,8 @@ static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlD
 		if (uses_bridge(doc, network_resolve(c, name)) ||
 		    map_has(old->bridges, old->n_bridges, name))
 			continue;
-		command_plan_text(plan, "VM " SUBJECT
-					" has no interface on " SUBJECT_CUT(63), vm->name, name);
+		command_plan_text(plan, "VM " SUBJECT " has no interface on " SUBJECT_CUT(63),
+				  vm->name, name);
 		command_plan_hint(plan, "hvcluster nic list %s", vm->name);
 	}
 	return plan->text ? HV_NOT_FOUND : HV_OK;
@@ -255,8 +251,9 @@ static enum hv_rc check_start_keeps_snapshots(const struct cluster *c, const str
 			  "the host of VM " SUBJECT
 			  " is away, and a start on its replica loses its snapshots",
 			  vm->name);
-	command_plan_hint(plan, "bring that host back, or first "
-				"run " QUOTED_CMD("hvcluster replica failover %s"), vm->name);
+	command_plan_hint(
+	    plan, "bring that host back, or first run " QUOTED_CMD("hvcluster replica failover %s"),
+	    vm->name);
 	return HV_REFUSED;
 }
 

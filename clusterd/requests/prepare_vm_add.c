@@ -198,8 +198,8 @@ static enum hv_rc prepare_new_vm(const struct cluster *c, Hv__VmAdd *add, bool c
 
 	if (add->restored && !gate_open(c, GATE_VM_RESTORE))
 		return command_refuse_closed(c, GATE_VM_RESTORE, plan);
-	plan->hint = "virt-xml-validate FILE shows more about an "
-		     "XML; " QUOTED_CMD("hvcluster vm add --help") " about what is needed";
+	plan->hint = "virt-xml-validate FILE shows more about an XML; " QUOTED_CMD(
+	    "hvcluster vm add --help") " about what is needed";
 	rc = merge_changes(add, &plan->text);
 	if (rc == HV_OK)
 		rc = give_name(add, &plan->text);

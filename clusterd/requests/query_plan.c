@@ -278,10 +278,9 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	const struct query_kind *kind = query_kind_find(req->kind);
 
 	if (!kind)
-		return view_fail(
-		    r, HV_PROTOCOL,
-		    "use the " CMD("hvcluster program of") " the same version",
-				   "this query is not known to this version of clusterd");
+		return view_fail(r, HV_PROTOCOL,
+				 "use the program " SHELL_CMD("hvcluster") " of the same version",
+				 "this query is not known to this version of clusterd");
 	if (!request_valid(kind, req))
 		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
 	plan->query = MESSAGE_NEW(query);

@@ -169,9 +169,8 @@ enum hv_rc ring_text_tune(Hv__QuorumTune *tune, struct command_plan *plan)
 		plan->text = hv_xstrdup(
 		    "a corosync.conf written by hvcluster would also change this "
 		    "cluster's quorum, by two_node, expected_votes or the quorum device's votes");
-		plan->hint = "set the timers by hand on every host, "
-			     "as " QUOTED_CMD("hvcluster help quorum tune") " lists them, then run "
-									    "'corosync-cfgtool -R'";
+		plan->hint = "set the timers by hand on every host, as " QUOTED_CMD(
+		    "hvcluster help quorum tune") " lists them, then run 'corosync-cfgtool -R'";
 		return HV_REFUSED;
 	}
 	set_ring(&tune->ring, &conf);

@@ -70,9 +70,9 @@ enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct co
 	command_plan_text(plan,
 			  "VM " SUBJECT
 			  " has an unfinished merge. Until the cluster's upgrade is finished, a "
-			  "snapshot that fails beside it would lose data: "
-			  "run " QUOTED_CMD("hvcluster vm snapshot merge %s --wait") " first",
-					    vm->name, vm->name);
+			  "snapshot that fails beside it would lose data: run " QUOTED_CMD(
+			      "hvcluster vm snapshot merge %s --wait") " first",
+			  vm->name, vm->name);
 	plan->hint = "that command, or take the snapshot while the VM is stopped";
 	return HV_REFUSED;
 }

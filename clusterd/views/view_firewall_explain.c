@@ -306,7 +306,7 @@ enum hv_rc view_firewall_explain(const struct view *v, const Hv__FirewallExplain
 	if (!own.nics || !other.nics)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
 				 "there is no VM " SUBJECT_CUT(64),
-							       own.nics ? other.name : own.name);
+				 own.nics ? other.name : own.name);
 	if (fault || own.vm == other.vm)
 		return view_fail(r, HV_BAD_INPUT, HELP, "%s",
 				 fault ? fault : "a guest's packets to itself meet no firewall");

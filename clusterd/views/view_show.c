@@ -26,8 +26,8 @@
 
 static enum hv_rc no_vm(Hv__ControlResponse *r, const char *name)
 {
-	return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
-			 "there is no VM " SUBJECT_CUT(64), name);
+	return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM " SUBJECT_CUT(64),
+			 name);
 }
 
 static void add_placement(const struct view *v, const struct vm *vm, struct view_budget *b,

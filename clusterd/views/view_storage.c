@@ -192,7 +192,7 @@ enum hv_rc view_storage(const struct view *v, const Hv__StorageRequest *req, Hv_
 		    r, HV_BAD_INPUT, "hvcluster storage",
 		    SUBJECT_CUT(200) " is not the full path of a folder or device, nor " HV_POOL
 				     "NAME",
-				req->path);
+		    req->path);
 	list = hv_xcalloc(1, sizeof(*list));
 	hv__storage_response__init(list);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_STORAGE;

@@ -181,7 +181,8 @@ static bool finish(struct plan *p, const struct domain_info *old)
 	if (strcmp(info.name, old->name) != 0)
 		return plan_refuse(p, HV_BAD_XML,
 				   "<name> must stay " SUBJECT
-				   ": " QUOTED_CMD("hvcluster vm rename") " changes it", old->name);
+				   ": " QUOTED_CMD("hvcluster vm rename") " changes it",
+				   old->name);
 	if (strcmp(info.uuid, old->uuid) != 0)
 		return plan_refuse(p, HV_BAD_XML, "<uuid> must stay %s", old->uuid);
 	p->change->mem_mib = info.mem_mib;

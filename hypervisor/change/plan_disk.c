@@ -22,8 +22,8 @@ static xmlNodePtr named_disk(struct plan *p)
 
 	if (n && tree_is_element(n, "disk"))
 		return n;
-	plan_refuse(p, HV_NOT_FOUND,
-		    "VM %s has no disk " SUBJECT_CUT(64), p->vm, p->change->device);
+	plan_refuse(p, HV_NOT_FOUND, "VM %s has no disk " SUBJECT_CUT(64), p->vm,
+		    p->change->device);
 	return NULL;
 }
 
@@ -66,9 +66,10 @@ static bool put_on_bus(struct plan *p, xmlNodePtr disk, const char *bus)
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "target=%.16s is no free name from %sa to %sz, as bus=%s needs",
 				   wanted, prefix, prefix, bus);
-	return plan_refuse(p, HV_LIMIT,
-			   "VM %s has all disks from %sa to %sz: add more "
-			   "with " QUOTED_CMD("hvcluster vm edit"), p->vm, prefix, prefix);
+	return plan_refuse(
+	    p, HV_LIMIT,
+	    "VM %s has all disks from %sa to %sz: add more with " QUOTED_CMD("hvcluster vm edit"),
+	    p->vm, prefix, prefix);
 }
 
 static xmlNodePtr new_device(struct plan *p, const char *device, const char *bus)
@@ -196,7 +197,7 @@ static bool set_content(struct plan *p)
 	if (image && (*image != '/' || strlen(image) > HV_PATH_MAX))
 		return plan_refuse(p, HV_BAD_INPUT,
 				   SUBJECT_CUT(80) " is not an absolute path of at most %d bytes",
-					       image, HV_PATH_MAX);
+				   image, HV_PATH_MAX);
 	message_set(&p->change->new_image, image ? image : "");
 	if (!*p->change->source)
 		return image ||
@@ -251,10 +252,9 @@ static bool check_suffix(struct plan *p, const char *format)
 		return true;
 	return plan_refuse(
 	    p, HV_BAD_INPUT,
-	    "%.256s is a %s file, and a disk is qcow2 or raw: convert an image "
-	    "with " QUOTED_CMD("hvcluster disk add VM image=FILE") " or 'qemu-img convert', and "
-								   "unpack an archive",
-			       p->change->source, suffix);
+	    "%.256s is a %s file, and a disk is qcow2 or raw: convert an image with " QUOTED_CMD(
+		"hvcluster disk add VM image=FILE") " or 'qemu-img convert', and unpack an archive",
+	    p->change->source, suffix);
 }
 
 bool plan_disk_attach(struct plan *p)
@@ -296,9 +296,10 @@ bool plan_disk_remove(struct plan *p)
 		note_image(p, disk, &p->change->old_file);
 	} else if (p->change->delete_file) {
 		if (*file != '/' || !disk_is_own(disk))
-			return plan_refuse(p, HV_REFUSED,
-					   "%s is not a file of this VM alone: leave "
-					   "out " OPT("--delete"), device_key(disk));
+			return plan_refuse(
+			    p, HV_REFUSED,
+			    "%s is not a file of this VM alone: leave out " OPT("--delete"),
+			    device_key(disk));
 		message_set(&p->change->old_file, file);
 	} else if (*device_source(disk)) {
 		plan_note(p, "%s is kept", device_source(disk));

@@ -43,14 +43,17 @@ static bool replace_firmware(struct plan *p, bool uefi, bool secure_boot)
 	kept_read_doc(p->doc, &kept);
 	old = firmware_nvram_beside(&kept);
 	if (*arch && strcmp(arch, "x86_64") != 0)
-		return plan_refuse(p, HV_REFUSED,
-				   "VM %s is no x86-64 machine: change its firmware "
-				   "with " QUOTED_CMD("hvcluster vm edit"), p->vm);
+		return plan_refuse(
+		    p, HV_REFUSED,
+		    "VM %s is no x86-64 machine: change its firmware with " QUOTED_CMD(
+			"hvcluster vm edit"),
+		    p->vm);
 	if (uefi && (kept.folder ? *kept.folder != '/' : !*p->change->rbd_place))
 		return plan_refuse(
 		    p, HV_REFUSED,
 		    "VM %s has no disk file to keep its UEFI settings beside: add a disk, or name "
-		    "a file in <nvram> with " QUOTED_CMD("hvcluster vm edit"), p->vm);
+		    "a file in <nvram> with " QUOTED_CMD("hvcluster vm edit"),
+		    p->vm);
 	if (secure_boot && !strstr(machine_of(p->doc), "q35"))
 		return plan_refuse(p, HV_REFUSED,
 				   "Secure Boot needs the machine type q35, which VM %s lacks",
@@ -109,10 +112,10 @@ static bool drop_last_drive(struct plan *p)
 			last = n;
 	}
 	if (*device_source(last))
-		return plan_refuse(p, HV_REFUSED,
-				   "drive %s holds %s: take that out "
-				   "with " QUOTED_CMD("hvcluster media eject"), device_key(last),
-						      device_source(last));
+		return plan_refuse(
+		    p, HV_REFUSED,
+		    "drive %s holds %s: take that out with " QUOTED_CMD("hvcluster media eject"),
+		    device_key(last), device_source(last));
 	tree_drop(last);
 	return true;
 }
@@ -149,9 +152,9 @@ static bool set_cpu_model(struct plan *p)
 		common = tree_read(p->change->cpu_xml);
 	from = common ? xmlDocGetRootElement(common) : NULL;
 	if (strcmp(model, "cluster") == 0 && !(from && tree_is_element(from, "cpu")))
-		return plan_refuse(p, HV_REFUSED,
-				   "the cluster has no common CPU model: "
-				   "see " QUOTED_CMD("hvcluster cpu"));
+		return plan_refuse(
+		    p, HV_REFUSED,
+		    "the cluster has no common CPU model: see " QUOTED_CMD("hvcluster cpu"));
 	cpu = tree_ensure(xmlDocGetRootElement(p->doc), "cpu");
 	while (cpu->properties)
 		xmlRemoveProp(cpu->properties);
@@ -224,9 +227,8 @@ bool plan_check_firmware(struct plan *p, xmlDocPtr old)
 	return plan_refuse(p, HV_REFUSED,
 			   "give " OPT("--yes") " if VM %s is to lose %s%s%s. BitLocker and the "
 						"like then ask for their recovery key",
-				       p->vm, c.leaves_tpm ? "its TPM, with the keys in it" : "",
-				       c.leaves_tpm && settings ? ", and " : "",
-				       settings ? settings : "");
+			   p->vm, c.leaves_tpm ? "its TPM, with the keys in it" : "",
+			   c.leaves_tpm && settings ? ", and " : "", settings ? settings : "");
 }
 
 char *change_firmware_warning(const char *old_xml, const char *xml)

@@ -23,8 +23,8 @@ static xmlNodePtr named_nic(struct plan *p)
 		if (tree_is_element(n, "interface") && (n == by_mac || --number == 0))
 			return n;
 	}
-	plan_refuse(p, HV_NOT_FOUND,
-		    "VM %s has no interface " SUBJECT_CUT(64), p->vm, p->change->device);
+	plan_refuse(p, HV_NOT_FOUND, "VM %s has no interface " SUBJECT_CUT(64), p->vm,
+		    p->change->device);
 	return NULL;
 }
 
@@ -51,8 +51,8 @@ static bool connect_to(struct plan *p, xmlNodePtr nic, const char *source)
 	const char *name = network_bare_name(source);
 
 	if (!hv_name_valid(name))
-		return plan_refuse(p, HV_BAD_INPUT,
-				   SUBJECT_CUT(64) " is not the name of a %s", name, type);
+		return plan_refuse(p, HV_BAD_INPUT, SUBJECT_CUT(64) " is not the name of a %s",
+				   name, type);
 	tree_drop(tree_child(nic, "source"));
 	tree_set(nic, NULL, "type", type);
 	tree_set(nic, "source", type, name);

@@ -41,8 +41,8 @@ static bool read_memory(struct plan *p, const char *key, uint64_t *mib)
 		return false;
 	*mib = bytes / HV_MIB;
 	return *mib >= MEMORY_MIN_MIB ||
-	       plan_refuse(p, HV_BAD_INPUT,
-			   TYPED("%s") " must be at least %dM", key, MEMORY_MIN_MIB);
+	       plan_refuse(p, HV_BAD_INPUT, TYPED("%s") " must be at least %dM", key,
+			   MEMORY_MIN_MIB);
 }
 
 /* A maximum without headroom follows the value both ways. Another one only rises with it. */
@@ -52,8 +52,8 @@ static bool fit_maximum(struct plan *p, const char *key, bool headroom, uint64_t
 	if (!change_setting(p->change, key) && (!headroom || value > *max))
 		*max = value;
 	return value <= *max ||
-	       plan_refuse(p, HV_BAD_INPUT,
-			   TYPED("%s") " cannot be below %s: set both", key, key + strlen("max_"));
+	       plan_refuse(p, HV_BAD_INPUT, TYPED("%s") " cannot be below %s: set both", key,
+			   key + strlen("max_"));
 }
 
 /* Sockets and threads stay, because licences of guests count sockets. */
@@ -63,10 +63,11 @@ static bool fit_cores(struct plan *p, xmlNodePtr topology, uint64_t old_vcpus, u
 	_cleanup_free_ char *cores = NULL;
 
 	if (!old_vcpus || product % old_vcpus)
-		return plan_refuse(p, HV_REFUSED,
-				   "%llu vCPUs do not fit the <topology> of VM %s: change both "
-				   "with " QUOTED_CMD("hvcluster vm edit"),
-						      (unsigned long long)vcpus, p->vm);
+		return plan_refuse(
+		    p, HV_REFUSED,
+		    "%llu vCPUs do not fit the <topology> of VM %s: change both with " QUOTED_CMD(
+			"hvcluster vm edit"),
+		    (unsigned long long)vcpus, p->vm);
 	cores = hv_xasprintf("%llu", (unsigned long long)(product / old_vcpus));
 	tree_set(topology, NULL, "cores", cores);
 	return true;
@@ -157,9 +158,11 @@ bool plan_resources(struct plan *p)
 	    !fit_maximum(p, "max_vcpus", old.vcpus < old.max_vcpus || numa, r.vcpus, &r.max_vcpus))
 		return false;
 	if (numa && (r.max_memory != old.max_memory || r.max_vcpus != old.max_vcpus))
-		return plan_refuse(p, HV_REFUSED,
-				   "the NUMA cells of VM %s fix its size: change them "
-				   "with " QUOTED_CMD("hvcluster vm edit"), p->vm);
+		return plan_refuse(
+		    p, HV_REFUSED,
+		    "the NUMA cells of VM %s fix its size: change them with " QUOTED_CMD(
+			"hvcluster vm edit"),
+		    p->vm);
 	if (topology && r.max_vcpus != old.max_vcpus && !change_setting(p->change, "max_vcpus"))
 		r.max_vcpus =
 		    round_to_cores(tree_child(cpu, "topology"), old.max_vcpus, r.max_vcpus);

@@ -26,10 +26,9 @@ bool plan_keys(struct plan *p, const char *keys)
 {
 	for (size_t i = 0; i < p->change->n_settings; i++)
 		if (!is_among(p->change->settings[i]->key, keys))
-			return plan_refuse(
-			    p, HV_BAD_INPUT,
-			    "'%s' has no setting " SUBJECT_CUT(64) ", only: %s", p->change->verb,
-							       p->change->settings[i]->key, keys);
+			return plan_refuse(p, HV_BAD_INPUT,
+					   "'%s' has no setting " SUBJECT_CUT(64) ", only: %s",
+					   p->change->verb, p->change->settings[i]->key, keys);
 	return true;
 }
 
@@ -52,9 +51,8 @@ bool plan_number(struct plan *p, const char *key, int64_t min, int64_t max, cons
 	if ((!zero || strcmp(text, zero) != 0) && !hv_parse_number(text, min, max, &number))
 		return plan_refuse(
 		    p, HV_BAD_INPUT,
-		    TYPED("%s") " is a number from %lld to %lld%s%s, "
-				"not " SUBJECT_CUT(64), key, (long long)min, (long long)max,
-						   zero ? " or " : "", zero ? zero : "", text);
+		    TYPED("%s") " is a number from %lld to %lld%s%s, not " SUBJECT_CUT(64), key,
+		    (long long)min, (long long)max, zero ? " or " : "", zero ? zero : "", text);
 	*value = (uint64_t)number;
 	return true;
 }
@@ -73,7 +71,7 @@ bool plan_word(struct plan *p, const char *key, const char *words, const char **
 	if (text && !is_among(text, words))
 		return plan_refuse(p, HV_BAD_INPUT,
 				   TYPED("%s") " cannot be " SUBJECT_CUT(64) ", only: %s", key,
-									 text, words);
+				   text, words);
 	if (text)
 		*value = text;
 	return true;

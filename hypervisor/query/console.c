@@ -179,10 +179,9 @@ static enum hv_rc refuse_open(struct query *q)
 	const char *why = conn_error();
 
 	if (strstr(why, "Active console session"))
-		return query_fail(
-		    q, HV_BUSY,
-		    SAME_WITH("--force"), "vm %s: another program, such as virsh, has its console",
-			      q->head->vm);
+		return query_fail(q, HV_BUSY, SAME_WITH("--force"),
+				  "vm %s: another program, such as virsh, has its console",
+				  q->head->vm);
 	if (strstr(why, "character device"))
 		return query_fail(q, HV_REFUSED, "add <serial type='pty'/> to its XML",
 				  "vm %s has no usable console: %s", q->head->vm, why);

@@ -87,11 +87,9 @@ static enum hv_rc await_exit(struct query *q, json_int_t pid, uint32_t timeout_s
 			return HV_OK;
 		}
 	}
-	return query_fail(
-	    q, HV_TIMEOUT,
-	    "a longer " OPT("--timeout"),
-			    "vm %s: process %lld has not ended within %u s, and is left running",
-			    q->head->vm, pid, timeout_s);
+	return query_fail(q, HV_TIMEOUT, "a longer " OPT("--timeout"),
+			  "vm %s: process %lld has not ended within %u s, and is left running",
+			  q->head->vm, pid, timeout_s);
 }
 
 enum hv_rc query_guest_exec(struct query *q, const Hv__GuestExec *request,

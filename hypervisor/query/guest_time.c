@@ -12,9 +12,8 @@ enum hv_rc query_guest_time(struct query *q, const Hv__NoArguments *request _unu
 	if (rc != HV_OK)
 		return rc;
 	if (json_integer_value(ns) <= 0)
-		return query_fail(q, HV_FAILED,
-				  SAME_WITH("--sync"), "vm %s: the guest reports no valid time",
-					    q->head->vm);
+		return query_fail(q, HV_FAILED, SAME_WITH("--sync"),
+				  "vm %s: the guest reports no valid time", q->head->vm);
 	reply->host_wall_ms = wall_ms();
 	reply->guest_wall_ms = (uint64_t)json_integer_value(ns) / 1000000;
 	reply->ahead_ms = (int64_t)reply->guest_wall_ms - (int64_t)reply->host_wall_ms;

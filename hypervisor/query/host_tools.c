@@ -104,7 +104,7 @@ enum hv_rc query_journal(struct query *q, const Hv__JournalQuery *request, Hv__J
 		return query_fail(
 		    q, HV_BAD_INPUT, "hvcluster help host log",
 		    OPT("--unit") ": " SUBJECT_CUT(80) " is no name of a service, such as corosync",
-						   request->unit);
+		    request->unit);
 	if (*request->before && (!text_starts(request->before, "s=") ||
 				 request->before[strspn(request->before, NAME_CHARACTERS "=;")]))
 		return query_fail(q, HV_BAD_INPUT, "hvcluster help host log",

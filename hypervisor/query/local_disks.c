@@ -49,9 +49,8 @@ static enum hv_rc look(struct query *q, const Hv__LocalDisksQuery *request, Hv__
 			message_set(is_base_copy(k->path) ? &reply->missing : &reply->found,
 				    k->path);
 		else if (errno != ENOENT)
-			return query_fail(q, HV_IO, NULL,
-					  "cannot read " TYPED("%s") ": %s", k->path,
-							       strerror(errno));
+			return query_fail(q, HV_IO, NULL, "cannot read " TYPED("%s") ": %s",
+					  k->path, strerror(errno));
 		else
 			message_set(&reply->missing, k->path);
 		reply->lacks_place |= *reply->missing && !file_call(FILE_MODE, place, NULL);

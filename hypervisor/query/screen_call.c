@@ -34,11 +34,11 @@ static enum hv_rc find_vnc(struct query *q, xmlNodePtr devices, unsigned *ret)
 		}
 		index++;
 	}
-	return query_fail(q, HV_REFUSED,
-			  "add <graphics type='vnc'><listen type='none'/></graphics> "
-			  "with " QUOTED_CMD("hvcluster vm edit") ", then stop and start the VM",
-					     "vm %s has a screen, but no VNC server for it",
-					     q->head->vm);
+	return query_fail(
+	    q, HV_REFUSED,
+	    "add <graphics type='vnc'><listen type='none'/></graphics> with " QUOTED_CMD(
+		"hvcluster vm edit") ", then stop and start the VM",
+	    "vm %s has a screen, but no VNC server for it", q->head->vm);
 }
 
 enum hv_rc screen_call_failed(struct query *q)
@@ -66,8 +66,7 @@ enum hv_rc screen_call_check(struct query *q, unsigned *ret_vnc)
 		    QUOTED_CMD("hvcluster vm console") " for its serial console" OR_ELSE
 						       "add <video> and <graphics type='vnc'> "
 						       "with " QUOTED_CMD("hvcluster vm edit"),
-									  "vm %s has no screen",
-									  q->head->vm);
+		    "vm %s has no screen", q->head->vm);
 	rc = ret_vnc ? find_vnc(q, devices, ret_vnc) : HV_OK;
 	return rc == HV_OK && has_blocking_job(q->domain) ? refuse_for_now(q) : rc;
 }

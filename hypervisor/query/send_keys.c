@@ -77,8 +77,6 @@ enum hv_rc query_send_keys(struct query *q, const Hv__KeyPresses *request,
 	if (rc == HV_OK || !done)
 		return rc;
 	/* Not HV_TRY_AGAIN: the same command would type the beginning twice. */
-	return query_fail(q, HV_FAILED,
-			  CMD("hvcluster vm screenshot") ", to see what has arrived",
-			      "only %zu of %zu keys were pressed: %s", done, presses,
-			      q->reply->text);
+	return query_fail(q, HV_FAILED, CMD("hvcluster vm screenshot") ", to see what has arrived",
+			  "only %zu of %zu keys were pressed: %s", done, presses, q->reply->text);
 }

@@ -39,7 +39,7 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 	if (setting_set(c, cmd->key, cmd->value, &why) != HV_OK)
 		return answer_no(HV_BAD_INPUT, "hvcluster settings list",
 				 TYPED("%s") ": " SUBJECT " is not a valid value: %s", cmd->key,
-				       cmd->value, why);
+				 cmd->value, why);
 	journal(c, SEV_NOTICE, "setting", cmd->key, old, cluster_setting(c, cmd->key), cause);
 	apart_reschedule(c);
 	c->freed = true;

@@ -99,12 +99,11 @@ struct answer admin_arm(struct cluster *c, const char *actor, const Hv__Arm *cmd
 	const struct node *former = cmd->disarm ? NULL : upgrade_left_out(c);
 
 	if (former)
-		return answer_no(HV_REFUSED, "on that host: " CMD("hvcluster upgrade restart"),
-						 "%s has not been upgraded, and would be "
-						 "fenced: upgrade it first, or confirm "
-						 "that it is off "
-						 "(" QUOTED_CMD("hvcluster fence confirm %s") ")",
-								former->name, former->name);
+		return answer_no(
+		    HV_REFUSED, "on that host: " CMD("hvcluster upgrade restart"),
+		    "%s has not been upgraded, and would be fenced: upgrade it first, or confirm "
+		    "that it is off (" QUOTED_CMD("hvcluster fence confirm %s") ")",
+		    former->name, former->name);
 	if (cmd->disarm)
 		arm_disarm(c, cmd->ignore, actor);
 	else

@@ -109,8 +109,7 @@ struct answer admin_device_remove(struct cluster *c, const char *actor, const Hv
 	if (user)
 		return answer_no(
 		    HV_REFUSED, QUOTED_CMD("hvcluster vm set VM devices=none") " first",
-					   "VMs still ask for device " SUBJECT ", such as " SUBJECT,
-					   d->name, user->name);
+		    "VMs still ask for device " SUBJECT ", such as " SUBJECT, d->name, user->name);
 	journal_why(c, SEV_NOTICE, "device", d->name, "", "removed", WHY(ADMIN, .subject = actor));
 	remove_device(c, d);
 	return answer_ok(0);

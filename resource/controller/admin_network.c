@@ -75,10 +75,10 @@ static struct answer check_add(const struct cluster *c, const Hv__NetworkAdd *cm
 		return answer_no_project(cmd->project);
 	/* Running VMs would be on another network at once. */
 	if (old && !is_same(old, cmd, bridge))
-		return answer_no(HV_EXISTS, "another "
-					    "name" OR_ELSE QUOTED_CMD("hvcluster network remove") " first",
-						"there is a network " SUBJECT " already: %s",
-						old->name, is);
+		return answer_no(
+		    HV_EXISTS,
+		    "another name" OR_ELSE QUOTED_CMD("hvcluster network remove") " first",
+		    "there is a network " SUBJECT " already: %s", old->name, is);
 	if (!old && c->n_networks >= NETWORKS_MAX)
 		return answer_no(HV_LIMIT, ALL_NETWORKS,
 				 "the cluster has the maximum of %u networks", NETWORKS_MAX);

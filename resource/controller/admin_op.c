@@ -55,8 +55,8 @@ static struct answer refuse_cancel(struct cluster *c, const char *actor, struct 
 	(void)c;
 	(void)actor;
 	return answer_no(HV_REFUSED, CMD("hvcluster vm start NAME") ", or vm stop NAME",
-					 "a %s cannot be cancelled: give the opposite command",
-					 op_kind_name(op->kind));
+			 "a %s cannot be cancelled: give the opposite command",
+			 op_kind_name(op->kind));
 }
 
 static struct answer refuse_cancel_site(struct cluster *c, const char *actor, struct operation *op)

@@ -98,14 +98,13 @@ static struct answer fill_readiness(const struct cluster *c, struct rule *r, con
 	if (!gate_open(c, GATE_READINESS) || (!cmd->agent && !cmd->delay_s && !cmd->limit_s))
 		return answer_ok(0);
 	if (cmd->kind != HV__RULE_KIND__RULE_AFTER)
-		return answer_no(
-		    HV_BAD_INPUT, RULE_HELP,
-		    "only a rule of kind 'after' "
-		    "takes " OPT("--agent") ", " OPT("--delay") " and " OPT("--limit"));
+		return answer_no(HV_BAD_INPUT, RULE_HELP,
+				 "only a rule of kind 'after' takes " OPT("--agent") ", " OPT(
+				     "--delay") " and " OPT("--limit"));
 	if (!cmd->agent && !cmd->delay_s)
 		return answer_no(HV_BAD_INPUT, RULE_HELP,
-				 OPT("--limit") " needs something to wait "
-						"for: " OPT("--agent") " or " OPT("--delay"));
+				 OPT("--limit") " needs something to wait for: " OPT(
+				     "--agent") " or " OPT("--delay"));
 	if (cmd->delay_s > READINESS_MAX_S || cmd->limit_s > READINESS_MAX_S + READINESS_LIMIT_S)
 		return answer_no(HV_BAD_INPUT, RULE_HELP, "a rule waits for 12 hours at most");
 	if (cmd->limit_s && cmd->limit_s < cmd->delay_s + cmd->agent)

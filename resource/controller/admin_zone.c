@@ -20,8 +20,7 @@ struct answer admin_check_zone(const struct cluster *c, const char *zone)
 		others += !zone_same(each, zone);
 	if (others >= ZONES_MAX)
 		return answer_no(HV_LIMIT, "one of the zones in " QUOTED_CMD("hvcluster status"),
-					       "the cluster has the maximum of %d zones",
-					       ZONES_MAX);
+				 "the cluster has the maximum of %d zones", ZONES_MAX);
 	return answer_ok(0);
 }
 

@@ -119,13 +119,12 @@ struct answer admission_check_setting(const struct cluster *c, const Hv__Setting
 	if (admission_asks_for_zones(set) && !zone_after(c, NULL))
 		return answer_no(HV_REFUSED,
 				 CMD("hvcluster host set HOST zone=ZONE") ", for each host",
-				     "survive=zone needs zones, and the cluster has none");
+				 "survive=zone needs zones, and the cluster has none");
 	for (size_t i = 0; i < c->n_nodes; i++)
 		hosts += c->nodes[i]->configured;
 	if (!asked || asked < hosts)
 		return answer_ok(0);
-	return answer_no(HV_REFUSED,
-			 "a lower number, or add a host: " CMD("hvcluster token"),
-			     "survive=%u needs more than %u host%s, and the cluster has %u", asked,
-			     asked, asked == 1 ? "" : "s", hosts);
+	return answer_no(HV_REFUSED, "a lower number, or add a host: " CMD("hvcluster token"),
+			 "survive=%u needs more than %u host%s, and the cluster has %u", asked,
+			 asked, asked == 1 ? "" : "s", hosts);
 }

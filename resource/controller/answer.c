@@ -82,7 +82,7 @@ static struct answer answer_filling(const struct vm *vm)
 	_cleanup_free_ char *ways_out = backup_fill_ways_out(vm);
 	_cleanup_free_ char *hint =
 	    hv_xasprintf(CMD("hvcluster op show %llu --wait") "; to give its disks up, %s",
-			     (unsigned long long)vm->task->op, ways_out);
+			 (unsigned long long)vm->task->op, ways_out);
 
 	return answer_no(HV_BUSY, hint,
 			 "VM " SUBJECT " needs its backup until its task has ended: %s", vm->name,
@@ -102,7 +102,8 @@ struct answer answer_held(const struct vm *vm)
 		if (vm->task && strcmp(vm->task->kind, "move") == 0)
 			snprintf(hint, sizeof(hint),
 				 CMD("hvcluster op show %llu --wait")
-				     OR_ELSE CMD("hvcluster op cancel %llu"), op, op);
+				     OR_ELSE CMD("hvcluster op cancel %llu"),
+				 op, op);
 		else
 			snprintf(hint, sizeof(hint), "hvcluster op show %llu --wait", op);
 		return answer_no(HV_BUSY, hint, "VM " SUBJECT " is busy: %s", vm->name,
@@ -119,11 +120,10 @@ struct answer answer_held(const struct vm *vm)
 
 struct answer answer_copy_in_doubt(const struct vm *vm)
 {
-	return answer_no(HV_REFUSED,
-			 SAME_WITH("--force") ", if the files were only copied or touched",
-				   "the replica of VM " SUBJECT
-				   " is in doubt, because its files have other dates or data",
-				   vm->name);
+	return answer_no(
+	    HV_REFUSED, SAME_WITH("--force") ", if the files were only copied or touched",
+	    "the replica of VM " SUBJECT " is in doubt, because its files have other dates or data",
+	    vm->name);
 }
 
 struct answer answer_disks_in_doubt(const struct vm *vm)
@@ -134,13 +134,13 @@ struct answer answer_disks_in_doubt(const struct vm *vm)
 		hint = hv_xasprintf(
 		    CMD("hvcluster vm overlay %s none") ", unless another program took a snapshot "
 							"in the host's last seconds",
-			vm->name);
+		    vm->name);
 	else if (vm->state == VM_FAILED)
 		hint = hv_xasprintf(
 		    CMD("hvcluster vm show %s") ", which says how to choose the disks", vm->name);
 	else
 		hint = hv_xasprintf(CMD("hvcluster vm start %s") ", which looks for later disks",
-					vm->name);
+				    vm->name);
 	return answer_no(HV_REFUSED, hint,
 			 "VM " SUBJECT " has not run since its host was lost or it was restored, "
 			 "so its latest disks are not certain",
@@ -158,9 +158,9 @@ struct answer answer_not_listed(const struct project *p, const char *what, const
 	_cleanup_free_ char *hint = p ? hv_xasprintf("hvcluster project show %s", p->name) : NULL;
 
 	if (!p)
-		return answer_no(
-		    HV_NOT_PERMITTED, GRANTED_HINT,
-		    "the VM is in no project that allows the %s " SUBJECT_CUT(200), what, name);
-	return answer_no(HV_NOT_PERMITTED, hint,
-			 "project %s may not use the %s " SUBJECT_CUT(200), p->name, what, name);
+		return answer_no(HV_NOT_PERMITTED, GRANTED_HINT,
+				 "the VM is in no project that allows the %s " SUBJECT_CUT(200),
+				 what, name);
+	return answer_no(HV_NOT_PERMITTED, hint, "project %s may not use the %s " SUBJECT_CUT(200),
+			 p->name, what, name);
 }

@@ -60,10 +60,9 @@ static bool holds(const struct cluster *c, const struct vm *vm, enum vm_conditio
 
 static struct answer refuse_second_replica(const struct conflict *k)
 {
-	return answer_no(HV_EXISTS, CMD("hvcluster replica set") COMMA_OR CMD("hvcluster replica remove"),
-					"VM " SUBJECT
-					" has a replica already, and can have only one",
-					k->vm->name);
+	return answer_no(
+	    HV_EXISTS, CMD("hvcluster replica set") COMMA_OR CMD("hvcluster replica remove"),
+	    "VM " SUBJECT " has a replica already, and can have only one", k->vm->name);
 }
 
 static struct answer refuse_failover(const struct conflict *k)
@@ -103,11 +102,10 @@ static struct answer refuse_leftovers(const struct conflict *k)
 	return answer_no(HV_REFUSED,
 			 copy_has_old_disks(h) && node_is_member(cluster_node(k->c, h->node))
 			     ? "hvcluster replica discard VM --wait"
-			     : "wait for that host, or " QUOTED_CMD("hvcluster host remove") " if "
-							    "it is gone for good",
-				   "%s still has old disks or a replica of VM " SUBJECT ", so %s",
-				   node_name(k->c, h->node), k->vm->name,
-				   consequence_of_copy(k->effects));
+			     : "wait for that host, or " QUOTED_CMD(
+				   "hvcluster host remove") " if it is gone for good",
+			 "%s still has old disks or a replica of VM " SUBJECT ", so %s",
+			 node_name(k->c, h->node), k->vm->name, consequence_of_copy(k->effects));
 }
 
 /* A VM that is not managed could not be stopped when the other site takes it over. */
@@ -161,7 +159,7 @@ static struct answer refuse_saved(const struct conflict *k)
 {
 	_cleanup_free_ char *hint =
 	    hv_xasprintf(CMD("hvcluster vm start %s") COMMA_OR CMD("hvcluster vm discard %s"),
-								   k->vm->name, k->vm->name);
+			 k->vm->name, k->vm->name);
 
 	return answer_no(HV_REFUSED, hint,
 			 "VM " SUBJECT
@@ -176,7 +174,9 @@ static struct answer refuse_doubt(const struct conflict *k)
 
 static struct answer refuse_template(const struct conflict *k)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(CMD("hvcluster vm clone %s NAME") COMMA_OR CMD("hvcluster vm untemplate %s"), k->vm->name, k->vm->name);
+	_cleanup_free_ char *hint = hv_xasprintf(CMD("hvcluster vm clone %s NAME")
+						     COMMA_OR CMD("hvcluster vm untemplate %s"),
+						 k->vm->name, k->vm->name);
 	const char *so = k->effects & (DOES(START) | DOES(START_ON))   ? "it cannot be started"
 			 : k->effects & (DOES(REPLICATE) | DOES(COPY)) ? "it is not replicated"
 			 : k->effects & DOES(UNMANAGE)		       ? "it stays managed"

@@ -108,8 +108,8 @@ static bool interface_valid(const char *name)
 static const char *uplinks_fault(const Hv__NetworkAdd *add)
 {
 	if (!*add->uplink && !add->n_host_uplinks)
-		return "a VLAN needs " OPT("--uplink") ": the adapter or bond that carries it, "
-						       "such as eno1";
+		return "a VLAN needs " OPT(
+		    "--uplink") ": the adapter or bond that carries it, such as eno1";
 	if (*add->uplink && !interface_valid(add->uplink))
 		return ABOUT("--uplink") "an uplink is the name of an interface: " INTERFACE_RULE;
 	for (size_t i = 0; i < add->n_host_uplinks; i++) {
@@ -131,11 +131,12 @@ static const char *uplinks_fault(const Hv__NetworkAdd *add)
 static const char *private_fault(const Hv__NetworkAdd *add)
 {
 	if (add->vlan || *add->uplink || add->n_host_uplinks || add->n_hosts)
-		return "a private network is on all hosts, and takes "
-		       "no " OPT("--vlan") ", " OPT("--uplink") " or " OPT("--hosts");
+		return "a private network is on all hosts, and takes no " OPT("--vlan") ", " OPT(
+		    "--uplink") " or " OPT("--hosts");
 	if (*add->bridge && !network_bridge_is_private(add->bridge))
-		return "with " OPT("--private") ", " OPT("--bridge") " is that of a former private "
-				"network: " PRIVATE_BRIDGE_PREFIX " and 12 hex digits";
+		return "with " OPT("--private") ", " OPT(
+		    "--bridge") " is that of a former private network: " PRIVATE_BRIDGE_PREFIX
+				" and 12 hex digits";
 	if (add->mtu && (add->mtu < PRIVATE_MTU_MIN || add->mtu > PRIVATE_MTU_MAX))
 		return ABOUT("--mtu") "a private network's MTU is from 1280 to 9000";
 	return NULL;
@@ -144,26 +145,25 @@ static const char *private_fault(const Hv__NetworkAdd *add)
 const char *network_add_fault(const Hv__NetworkAdd *add)
 {
 	if (!hv_name_valid(add->name))
-		return ABOUT("NAME") "a network's name has letters, digits, '.', '_' and '-', at "
-				     "most 63";
+		return ABOUT(
+		    "NAME") "a network's name has letters, digits, '.', '_' and '-', at most 63";
 	if (strcmp(add->name, "none") == 0)
 		return ABOUT("NAME") "a network cannot be called none, because '--net none' means "
 				     "no network";
 	if (add->is_private)
 		return private_fault(add);
 	if (*add->project || add->mtu)
-		return OPT("--project") " and " OPT("--mtu") " are only for a network "
-							     "with " OPT("--private");
+		return OPT("--project") " and " OPT("--mtu") " are only for a network with " OPT(
+		    "--private");
 	if (add->n_hosts > HV_MAX_NODES || add->n_host_uplinks > HV_MAX_NODES)
 		return "more hosts are named than a cluster can have";
 	for (size_t i = 0; i < add->n_hosts; i++)
 		if (!hv_name_valid(add->hosts[i]) || texts_have(add->hosts, i, add->hosts[i]))
-			return OPT("--hosts") " takes names of hosts, each once, with commas "
-					      "between them";
+			return OPT(
+			    "--hosts") " takes names of hosts, each once, with commas between them";
 	if (*add->bridge ? add->vlan || *add->uplink || add->n_host_uplinks : !add->vlan)
-		return "a network is either " OPT("--bridge") " BRIDGE, or " OPT("--vlan") " ID "
-			      "with " OPT("--uplink") " INTERFACE, "
-						      "or " OPT("--private");
+		return "a network is either " OPT("--bridge") " BRIDGE, or " OPT(
+		    "--vlan") " ID with " OPT("--uplink") " INTERFACE, or " OPT("--private");
 	if (*add->bridge)
 		return interface_valid(add->bridge)
 			   ? NULL

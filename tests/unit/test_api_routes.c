@@ -164,18 +164,15 @@ static void assert_hint(const char *method, const char *path, const char *hint,
 
 Test(api_routes, hints_name_parameters_and_requests)
 {
+	assert_hint("DELETE", "vms/a", SAME_WITH("--delete-disks") " " OPT("--yes"),
+		    "the same request with delete_disks=true yes=true");
+	assert_hint("PUT", "vms/a", SAME_WITH("--delete"),
+		    "the same request with delete_disks=true");
+	assert_hint("DELETE", "vms/a/disks/vdb", OPT("--delete") ", and a longer " OPT("--timeout"),
+		    "delete=true, and a longer timeout");
 	assert_hint("DELETE", "vms/a",
-		    SAME_WITH("--delete-disks") " " OPT("--yes"), "the same request with "
-								  "delete_disks=true yes=true");
-	assert_hint("PUT", "vms/a",
-		    SAME_WITH("--delete"), "the same request with delete_disks=true");
-	assert_hint("DELETE", "vms/a/disks/vdb",
-		    OPT("--delete") ", and a longer " OPT("--timeout"),
-							  "delete=true, and a longer timeout");
-	assert_hint("DELETE", "vms/a",
-		    "'--yes' is a "
-		    "name; " CMD("hvcluster vm stop VM --wait") OR_ELSE OPT("--stop"), "'--yes' "
-				   "is a name; hvcluster vm stop VM --wait; or stop=true");
+		    "'--yes' is a name; " CMD("hvcluster vm stop VM --wait") OR_ELSE OPT("--stop"),
+		    "'--yes' is a name; hvcluster vm stop VM --wait; or stop=true");
 	assert_hint("GET", "vms/a", "hvcluster vm list", "GET /v1/vms");
 	assert_hint("GET", "vms/a", "hvcluster vm stop a --force",
 		    "POST /v1/vms/a/stop?force=true");

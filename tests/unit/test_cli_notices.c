@@ -152,15 +152,19 @@ Test(cli_notices, advice_that_ends_a_protection_is_dangerous)
 
 Test(cli_notices, placeholders_and_sentences_are_no_advice)
 {
-	static const char *const hints[] = {
-	    "",
-	    "hvcluster ",
-	    "hvcluster vm start VM",
-	    "hvcluster vm start",
-	    CMD("hvcluster vm stop web1") " first", "hvcluster vm set web1 memory=SIZE",
-		"hvcluster vm start web1 --on", "hvcluster vm start web1 -",
-		"hvcluster vm start web1, or wait", "hvcluster vm edit web1", "hvcluster help vm",
-		"see 'hvcluster status'", "systemctl start corosync"};
+	static const char *const hints[] = {"",
+					    "hvcluster ",
+					    "hvcluster vm start VM",
+					    "hvcluster vm start",
+					    CMD("hvcluster vm stop web1") " first",
+					    "hvcluster vm set web1 memory=SIZE",
+					    "hvcluster vm start web1 --on",
+					    "hvcluster vm start web1 -",
+					    "hvcluster vm start web1, or wait",
+					    "hvcluster vm edit web1",
+					    "hvcluster help vm",
+					    "see 'hvcluster status'",
+					    "systemctl start corosync"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(hints); i++)
 		cr_assert(json_is_null(advice_of(hints[i])), "%s", hints[i]);
@@ -217,24 +221,21 @@ Test(cli_notices, an_error_names_its_option_and_the_remedies)
 {
 	static const char *const rows[][5] = {
 	    {"vm start web1 --on host9", "there is no host " TYPED("host9"), "", "--on", "[]"},
-	     {"vm start web1",
-	      "VM " TYPED("web1") " waits", ADD_OPT("--force") OR_ELSE CMD("hvcluster vm stop web1 --wait"),
-								   "VM", "[\"--force\"]"},
-		  {"vm start web1", "no", "hvcluster vm start web1 --ignore-images", "",
-		   "[\"--ignore-images\"]"},
-		  {"vm start web1 --force", "the guest says --force",
-		   ADD_OPT("--nonsense"), "", "[]"},
-		   {"vm start web1 --force", "no", LEAVE_OUT_OPT("--force"), "--force", "[]"},
-		    {"vm lock web1 backup",
-		     TYPED("web1") ": " TYPED("backup") " is no reason", "", "REASON", "[]"},
-		     {"settings set survive=9",
-		      TYPED("survive") " is too high", "", "survive=", "[]"},
-		      {"vm start web1", ABOUT("--on") "no", "", "--on", "[]"},
-		       {"vm start web1", ABOUT("--nonsense") "no", "", "", "[]"},
-			/* Nothing is declared, as by a host of 0.19.0. */
-			{"vm start web1 --on host9", "there is no host 'host9'", "add --force", "",
-			 "[]"},
-		      };
+	    {"vm start web1", "VM " TYPED("web1") " waits",
+	     ADD_OPT("--force") OR_ELSE CMD("hvcluster vm stop web1 --wait"), "VM",
+	     "[\"--force\"]"},
+	    {"vm start web1", "no", "hvcluster vm start web1 --ignore-images", "",
+	     "[\"--ignore-images\"]"},
+	    {"vm start web1 --force", "the guest says --force", ADD_OPT("--nonsense"), "", "[]"},
+	    {"vm start web1 --force", "no", LEAVE_OUT_OPT("--force"), "--force", "[]"},
+	    {"vm lock web1 backup", TYPED("web1") ": " TYPED("backup") " is no reason", "",
+	     "REASON", "[]"},
+	    {"settings set survive=9", TYPED("survive") " is too high", "", "survive=", "[]"},
+	    {"vm start web1", ABOUT("--on") "no", "", "--on", "[]"},
+	    {"vm start web1", ABOUT("--nonsense") "no", "", "", "[]"},
+	    /* Nothing is declared, as by a host of 0.19.0. */
+	    {"vm start web1 --on host9", "there is no host 'host9'", "add --force", "", "[]"},
+	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		_cleanup_free_ char *line = hv_xasprintf("hvcluster %s --json", rows[i][0]);

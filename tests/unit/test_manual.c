@@ -163,7 +163,8 @@ static unsigned keys_missing(const ProtobufCMessageDescriptor *m, const char *en
 	for (unsigned i = 0; i < m->n_fields; i++) {
 		const ProtobufCFieldDescriptor *f = &m->fields[i];
 
-		if (json_shows(f) && !is_no_key(f, m) && (!entry || !has_word(entry, end, f->name))) {
+		if (json_shows(f) && !is_no_key(f, m) &&
+		    (!entry || !has_word(entry, end, f->name))) {
 			fprintf(stderr, "man/hvcluster.8, section JSON, .\\\" %s: %s is missing\n",
 				m->short_name, f->name);
 			missing++;

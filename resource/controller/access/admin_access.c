@@ -92,9 +92,12 @@ struct answer admin_access_token_add(struct cluster *c, const char *actor,
 		return answer_no(HV_BAD_INPUT, ADD_HINT, AS_WORDED, fault);
 	if (same && !access_token_expired(same, c->wall_ms))
 		return answer_no(
-		    HV_EXISTS, "another "
-			       "name" OR_ELSE QUOTED_CMD("hvcluster access token set TOKEN --valid TIME") " to extend it, or " QUOTED_CMD("hvcluster access token rotate TOKEN") " for a new secret",
-				   "there is a token " SUBJECT " already", cmd->name);
+		    HV_EXISTS,
+		    "another name" OR_ELSE QUOTED_CMD(
+			"hvcluster access token set TOKEN --valid "
+			"TIME") " to extend it, or " QUOTED_CMD("hvcluster access token rotate "
+								"TOKEN") " for a new secret",
+		    "there is a token " SUBJECT " already", cmd->name);
 	for (size_t i = 0; i < grant_count(cmd); i++) {
 		const Hv__GrantSet grant = grant_at(cmd, who, i);
 		struct answer a = grant_check_scope(c, &grant, grant_count(cmd));

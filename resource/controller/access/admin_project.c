@@ -32,11 +32,11 @@ static struct answer check_in_networks(const struct cluster *c, const char *name
 	if (net && net->project)
 		return answer_no(
 		    HV_REFUSED,
-		    "leave it out; projects can share a network that was added "
-		    "without " OPT("--project"),
-			"network " SUBJECT
-			" belongs to project %s, which alone may use it, and need not list it",
-			name, net->project);
+		    "leave it out; projects can share a network that was added without " OPT(
+			"--project"),
+		    "network " SUBJECT
+		    " belongs to project %s, which alone may use it, and need not list it",
+		    name, net->project);
 	if (!net)
 		return answer_no(HV_NOT_FOUND, "hvcluster network list",
 				 "there is no network " SUBJECT, shown(name));
@@ -52,9 +52,8 @@ static struct answer check_in_storages(const struct cluster *c, const char *name
 				 "there is no storage " SUBJECT, shown(name));
 	if (s->automatic)
 		return answer_no(HV_REFUSED, QUOTED_CMD("hvcluster storage add") " for it first",
-							"storage " SUBJECT
-							" was not added, and goes with its last VM",
-							name);
+				 "storage " SUBJECT " was not added, and goes with its last VM",
+				 name);
 	return answer_ok(0);
 }
 
@@ -181,10 +180,9 @@ static struct answer check_values(const struct cluster *c, const Hv__ProjectSet 
 		return answer_no(HV_BAD_INPUT, HELP, "the request for a project is malformed");
 	if (strlen(cmd->description) > PROJECT_DESCRIPTION_MAX || !notes_valid(cmd->description) ||
 	    strchr(cmd->description, '\n'))
-		return answer_no(HV_BAD_INPUT,
-				 "a shorter " OPT("--description"),
-						  "a description is one line of at most %d bytes",
-						  PROJECT_DESCRIPTION_MAX);
+		return answer_no(HV_BAD_INPUT, "a shorter " OPT("--description"),
+				 "a description is one line of at most %d bytes",
+				 PROJECT_DESCRIPTION_MAX);
 #define X(list)                                                                                    \
 	if (a.rc == HV_OK)                                                                         \
 		a = check_list(c, cmd->list, cmd->n_##list, check_in_##list);
@@ -283,17 +281,15 @@ struct answer admin_project_remove(struct cluster *c, const char *actor,
 		if (network_belongs_to(&c->networks[i], p))
 			return answer_no(HV_REFUSED,
 					 QUOTED_CMD("hvcluster network remove") " first",
-						    "project " SUBJECT
-						    " still has networks, such as " SUBJECT,
-						    p->name, c->networks[i].name);
+					 "project " SUBJECT " still has networks, such as " SUBJECT,
+					 p->name, c->networks[i].name);
 	for (size_t i = 0; i < c->vms.count; i++)
 		if (is_in(cluster_vm_at(c, i), p->name))
-			return answer_no(HV_REFUSED,
-					 "remove them, "
-					 "or " QUOTED_CMD("hvcluster project release VM..."),
-							  "project " SUBJECT
-							  " still has VMs, such as " SUBJECT,
-							  p->name, cluster_vm_at(c, i)->name);
+			return answer_no(
+			    HV_REFUSED,
+			    "remove them, or " QUOTED_CMD("hvcluster project release VM..."),
+			    "project " SUBJECT " still has VMs, such as " SUBJECT, p->name,
+			    cluster_vm_at(c, i)->name);
 	a = firewall_forget_project(c, p->name);
 	if (a.rc != HV_OK)
 		return a;

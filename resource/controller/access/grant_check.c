@@ -106,9 +106,8 @@ static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task
 	if (cluster_former_vm(r->c, add->uuid) && rights_on_uuid(r, add->uuid) < OWNER)
 		return answer_not_granted("the UUID %s", add->uuid);
 	if (former && former != p)
-		return answer_no(HV_NOT_PERMITTED,
-				 OPT("--as NAME") ", for a new VM",
-				     "the VM and its backups belong to another project");
+		return answer_no(HV_NOT_PERMITTED, OPT("--as NAME") ", for a new VM",
+				 "the VM and its backups belong to another project");
 	if (*task->other &&
 	    !(original && original->is_template && project_lists(p, templates, original->uuid)))
 		a = grant_check_vm(r, task->other, OWNER);

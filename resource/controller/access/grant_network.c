@@ -49,11 +49,10 @@ static struct answer check_add(const struct rights *r, const Hv__NetworkAdd *add
 				 add->name);
 	if (project_network_count(r->c, p) >= p->max_networks)
 		return answer_no(
-		    HV_LIMIT,
-		    "remove one, or ask an administrator to raise " OPT("--max-networks"),
-			"project " SUBJECT
-			" would exceed its quota of networks: it has %zu, and the limit is %u",
-			p->name, project_network_count(r->c, p), p->max_networks);
+		    HV_LIMIT, "remove one, or ask an administrator to raise " OPT("--max-networks"),
+		    "project " SUBJECT
+		    " would exceed its quota of networks: it has %zu, and the limit is %u",
+		    p->name, project_network_count(r->c, p), p->max_networks);
 	return a;
 }
 

@@ -26,9 +26,8 @@ struct answer admin_alert_add(struct cluster *c, const char *actor, const Hv__Al
 		return answer_no(HV_BAD_INPUT, ADD_HINT, "%s", fault);
 	if (p && !p->receiver.kind)
 		return answer_no(HV_EXISTS, SAME_WITH("--name NAME"),
-						      "a program in " HV_ALERT_DIR
-						      " is called " SUBJECT " already",
-						      p->name);
+				 "a program in " HV_ALERT_DIR " is called " SUBJECT " already",
+				 p->name);
 	if (!p && all->n_programs == HV_MAX_ALERT_PROGRAMS)
 		return answer_no(HV_LIMIT, LIST_HINT,
 				 "a cluster can have %d receivers and alert programs",

@@ -40,9 +40,8 @@ static struct answer check_gated_options(const struct cluster *c, const Hv__Back
 		return answer_no(HV_BAD_INPUT, NULL, "a summary is always, problems or off");
 	if (cmd->copy_keep && !*cmd->copy_to)
 		return answer_no(
-		    HV_BAD_INPUT,
-		    ADD_OPT("--copy-to TARGET"),
-			"the " OPT("--copy-keep") " options are for a job with a second target");
+		    HV_BAD_INPUT, ADD_OPT("--copy-to TARGET"),
+		    "the " OPT("--copy-keep") " options are for a job with a second target");
 	for (size_t i = 0; i < cmd->n_excluded_vms; i++) {
 		if (!cluster_vm_by_name(c, cmd->excluded_vms[i]))
 			return answer_no_vm(cmd->excluded_vms[i]);
@@ -260,16 +259,15 @@ static struct answer expire_points(struct cluster *c, const char *actor,
 	if (!*target)
 		return answer_no(HV_NOT_FOUND,
 				 ADD_OPT("--target TARGET") ", for a job that was removed earlier",
-					 "there is no backup job " SUBJECT, cmd->name);
+				 "there is no backup job " SUBJECT, cmd->name);
 	if (!cluster_backup_target(c, target))
 		return answer_no_backup_target(c, target);
 	if (cluster_backup_target(c, target)->as_of_s)
 		return backup_check_writable(cluster_backup_target(c, target));
 	if (c->backups.n_removed_jobs + 2 > BACKUP_REMOVED_JOBS_MAX)
 		return answer_no(
-		    HV_LIMIT,
-		    SAME_WITHOUT("--expire"),
-			"the restore points of too many removed jobs wait for their expiry");
+		    HV_LIMIT, SAME_WITHOUT("--expire"),
+		    "the restore points of too many removed jobs wait for their expiry");
 	removed_job_add(c, actor, cmd, target);
 	if (job && job->copy_to && !*cmd->target)
 		removed_job_add(c, actor, cmd, job->copy_to);

@@ -123,11 +123,8 @@ static struct answer take_vms(const struct cluster *c, const Hv__BackupJobAdd *f
 		if (add->all && tags_have_any(vm->tags, add->excluded_tags))
 			return answer_no(
 			    HV_REFUSED,
-			    CMD("hvcluster tag remove") ", or "
-							"another " OPT("--exclude-tag"),
-							    "VM " SUBJECT
-							    " has a tag that the job excludes",
-							    vm->name);
+			    CMD("hvcluster tag remove") ", or another " OPT("--exclude-tag"),
+			    "VM " SUBJECT " has a tag that the job excludes", vm->name);
 		if (!add->all)
 			MESSAGE_APPEND(add, vms, hv_xstrdup(vm->name));
 	}

@@ -16,10 +16,9 @@ static struct answer begin(struct cluster *c, const char *actor, struct backup_t
 	if (t->password_change == cmd->change)
 		return answer_ok(0);
 	if (t->password_change)
-		return answer_no(HV_BUSY,
-				 CMD("hvcluster backups target password TARGET") ", to finish it",
-				     "another change of the password of target " SUBJECT " is open",
-				     t->name);
+		return answer_no(
+		    HV_BUSY, CMD("hvcluster backups target password TARGET") ", to finish it",
+		    "another change of the password of target " SUBJECT " is open", t->name);
 	/* Work that is under way knows only the present password, and might make a key file with it. */
 	a = backup_check_idle(c, t);
 	if (a.rc != HV_OK)
@@ -38,10 +37,9 @@ static struct answer end(struct cluster *c, const char *actor, struct backup_tar
 	if (!t->password_change)
 		return answer_ok(0);
 	if (t->password_change != cmd->change)
-		return answer_no(HV_BUSY,
-				 CMD("hvcluster backups target password TARGET") ", to finish it",
-				     "the password of target " SUBJECT " is being changed again",
-				     t->name);
+		return answer_no(
+		    HV_BUSY, CMD("hvcluster backups target password TARGET") ", to finish it",
+		    "the password of target " SUBJECT " is being changed again", t->name);
 	t->password_change = 0;
 	free(steal_ptr(t->former_password));
 	/* Each stored configuration has the passwords of all targets. */

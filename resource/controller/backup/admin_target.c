@@ -42,8 +42,8 @@ static struct answer check_target(const Hv__BackupTargetAdd *cmd)
 		return answer_no(HV_BAD_INPUT, NULL,
 				 "the target's region, key id, cluster or writer is malformed");
 	if (cmd->parallel > BACKUP_PARALLEL_MAX)
-		return answer_no(HV_BAD_INPUT, NULL,
-				 OPT("--parallel") " is at most %u", BACKUP_PARALLEL_MAX);
+		return answer_no(HV_BAD_INPUT, NULL, OPT("--parallel") " is at most %u",
+				 BACKUP_PARALLEL_MAX);
 	return answer_ok(0);
 }
 
@@ -52,9 +52,8 @@ struct answer backup_check_writable(const struct backup_target *t)
 	if (!t->as_of_s)
 		return answer_ok(0);
 	return answer_no(HV_REFUSED, CMD("hvcluster backups target list") ", then another target",
-					 "target " SUBJECT
-					 " is read-only: it shows its bucket as it was at a date",
-					 t->name);
+			 "target " SUBJECT " is read-only: it shows its bucket as it was at a date",
+			 t->name);
 }
 
 struct answer backup_check_idle(const struct cluster *c, const struct backup_target *t)
@@ -107,10 +106,10 @@ static struct answer check_place(const struct cluster *c, const struct backup_ta
 					 "target " SUBJECT " has this location already",
 					 c->backups.targets[i].name);
 	if (t && !same && t->password_change)
-		return answer_no(HV_BUSY, CMD("hvcluster backups target password TARGET") OR_ELSE
-					      "remove the target, and add it again",
-					      "the password of target " SUBJECT " is being changed",
-					      t->name);
+		return answer_no(HV_BUSY,
+				 CMD("hvcluster backups target password TARGET") OR_ELSE
+				 "remove the target, and add it again",
+				 "the password of target " SUBJECT " is being changed", t->name);
 	return t && date_s != t->as_of_s ? backup_check_idle(c, t) : answer_ok(0);
 }
 

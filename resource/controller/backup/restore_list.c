@@ -17,7 +17,7 @@ struct answer answer_restore_holds(const struct cluster *c, const char *uuid)
 {
 	_cleanup_free_ char *hint =
 	    hv_xasprintf(CMD("hvcluster op show %llu --wait") ", or op cancel",
-			     (unsigned long long)restore_holder(c, uuid)->id);
+			 (unsigned long long)restore_holder(c, uuid)->id);
 
 	return answer_no(HV_BUSY, hint, "%s", restore_hold(c, uuid));
 }

@@ -231,18 +231,15 @@ struct answer backup_room_check(const struct cluster *c, const Hv__BackupTargetA
 	if (!gate_open(c, GATE_BACKUP_ROOM))
 		return answer_ok(0);
 	if (cmd->target->as_of_s && (cmd->capacity_bytes || cmd->keep_removed_days))
-		return answer_no(
-		    HV_BAD_INPUT, SAME_COMMAND " without them",
-		    OPT("--capacity") " and " OPT("--keep-removed") " are not for a "
-								    "read-only target");
+		return answer_no(HV_BAD_INPUT, SAME_COMMAND " without them",
+				 OPT("--capacity") " and " OPT(
+				     "--keep-removed") " are not for a read-only target");
 	if (cmd->capacity_bytes > BACKUP_BYTES_MAX)
-		return answer_no(HV_BAD_INPUT, NULL,
-				 OPT("--capacity") " is at most %s",
-				     HV_SIZE_TEXT(BACKUP_BYTES_MAX));
+		return answer_no(HV_BAD_INPUT, NULL, OPT("--capacity") " is at most %s",
+				 HV_SIZE_TEXT(BACKUP_BYTES_MAX));
 	if (cmd->keep_removed_days > BACKUP_KEEP_REMOVED_MAX_DAYS)
-		return answer_no(HV_BAD_INPUT, NULL,
-				 OPT("--keep-removed") " is at most %u days",
-				     BACKUP_KEEP_REMOVED_MAX_DAYS);
+		return answer_no(HV_BAD_INPUT, NULL, OPT("--keep-removed") " is at most %u days",
+				 BACKUP_KEEP_REMOVED_MAX_DAYS);
 	return answer_ok(0);
 }
 

@@ -96,15 +96,13 @@ struct answer admin_firewall_remove(struct cluster *c, const char *actor,
 		return answer_no_firewall_group(cmd->name);
 	if (other)
 		return answer_no(HV_REFUSED, "remove that rule first, or " GIVE_OPT("--force"),
-						 "a rule of group %s names group " SUBJECT,
-						 other->name, g->name);
+				 "a rule of group %s names group " SUBJECT, other->name, g->name);
 	for (size_t i = 0; !cmd->force && i < c->vms.count; i++)
 		if (firewall_has_vm(g, cluster_vm_at(c, i)))
 			return answer_no(
 			    HV_REFUSED, OPT("--force") ", which opens VMs that have no other group",
-					    "firewall group " SUBJECT
-					    " still has VMs, such as " SUBJECT,
-					    g->name, cluster_vm_at(c, i)->name);
+			    "firewall group " SUBJECT " still has VMs, such as " SUBJECT, g->name,
+			    cluster_vm_at(c, i)->name);
 	journal_why(c, SEV_NOTICE, OBJECT, g->name, "", "removed", WHY(ADMIN, .subject = actor));
 	for (size_t i = 0; i < c->vms.count; i++) {
 		struct vm *vm = (struct vm *)cluster_vm_at(c, i);
@@ -139,10 +137,9 @@ struct answer firewall_forget_project(struct cluster *c, const char *project)
 	struct firewall *f = &c->firewall;
 
 	if (user)
-		return answer_no(HV_REFUSED,
-				 "remove that rule first: " CMD("hvcluster help firewall set"),
-				     "a rule of firewall group %s names project " SUBJECT,
-				     user->name, project);
+		return answer_no(
+		    HV_REFUSED, "remove that rule first: " CMD("hvcluster help firewall set"),
+		    "a rule of firewall group %s names project " SUBJECT, user->name, project);
 	for (size_t i = f->n_groups; i-- > 0;)
 		if (firewall_belongs_to(f->groups[i].name, project))
 			record_list_remove(f->groups, &f->n_groups, &record_firewall_group,

@@ -21,20 +21,20 @@ static struct answer check_rule(const char *project, const char *option, const c
 	_cleanup_free_ char *fault = firewall_rule_read(text, &rule);
 
 	if (fault)
-		return answer_no(HV_BAD_INPUT, HELP,
-				 OPT("--%s") " %s: %s", option, shown(text), fault);
+		return answer_no(HV_BAD_INPUT, HELP, OPT("--%s") " %s: %s", option, shown(text),
+				 fault);
 	if (!project && rule.peer == PEER_GROUP && !firewall_belongs_to(rule.name, NULL))
 		return answer_no(HV_BAD_INPUT, "project:PROJECT or tag:TAG in its place",
 				 OPT("--%s") " %s: the administrators' rules cannot name a "
 					     "project's group, because owners choose its VMs",
-				     option, text);
+				 option, text);
 	if (project && ((rule.peer == PEER_PROJECT && strcmp(rule.name, project) != 0) ||
 			(rule.peer == PEER_GROUP && !firewall_belongs_to(rule.name, NULL) &&
 			 !firewall_belongs_to(rule.name, project))))
 		return answer_no(
 		    HV_BAD_INPUT, "an address or a network in its place",
 		    OPT("--%s") " %s: a group of project %s names only that project's VMs", option,
-			text, project);
+		    text, project);
 	return answer_ok(0);
 }
 
@@ -45,14 +45,14 @@ static struct answer check_added(const struct cluster *c, const char *project,
 
 	for (size_t i = 0; i < p->n_tags; i++)
 		if (!*p->tags[i] || strchr(p->tags[i], ',') || !tags_valid(p->tags[i]))
-			return answer_no(HV_BAD_INPUT, HELP,
-					 OPT("--tag") " " SUBJECT ": " TAG_FORM, shown(p->tags[i]));
+			return answer_no(HV_BAD_INPUT, HELP, OPT("--tag") " " SUBJECT ": " TAG_FORM,
+					 shown(p->tags[i]));
 	for (size_t i = 0; i < p->n_projects; i++) {
 		if (project && strcmp(p->projects[i], project) != 0)
 			return answer_no(HV_BAD_INPUT, HELP,
 					 OPT("--project") ": a group of project %s applies only to "
 							  "that project's VMs",
-					     project);
+					 project);
 		if (!cluster_project(c, p->projects[i]))
 			return answer_no_project(p->projects[i]);
 	}
@@ -73,18 +73,18 @@ static struct answer check_vm(const struct cluster *c, const char *group, const 
 	if (!vm)
 		return answer_no_vm(shown(name));
 	if (!joins && !name_list_has(&named, group))
-		return answer_no(HV_NOT_FOUND, OPT("--remove-tag") " or " OPT("--remove-project") ", if those select it",
-						   OPT("--remove-vm") ": VM " SUBJECT
-								      " does not name the group",
-						       name);
+		return answer_no(
+		    HV_NOT_FOUND,
+		    OPT("--remove-tag") " or " OPT("--remove-project") ", if those select it",
+		    OPT("--remove-vm") ": VM " SUBJECT " does not name the group", name);
 	if (joins && !firewall_belongs_to(group, NULL) && !firewall_belongs_to(group, vm->project))
 		return answer_no(HV_REFUSED, "hvcluster project assign",
 				 OPT("--vm") ": VM " SUBJECT " is not in the project of group %s",
-				     name, group);
+				 name, group);
 	if (joins && !name_list_has(&named, group) && named.count >= FIREWALL_VM_GROUPS_MAX)
 		return answer_no(HV_LIMIT, "a tag that selects it",
 				 OPT("--vm") ": VM " SUBJECT " names the maximum of %d groups",
-				     name, FIREWALL_VM_GROUPS_MAX);
+				 name, FIREWALL_VM_GROUPS_MAX);
 	return conflicts_check_vm(c, vm, DOES(SET), CONFLICTS_ALL);
 }
 
@@ -110,10 +110,9 @@ static struct answer remove_items(char **list, size_t *count, char *const *typed
 		if (at == *count)
 			return answer_no(
 			    HV_NOT_FOUND,
-			    "write it "
-			    "as " QUOTED_CMD("hvcluster firewall show") " does",
-					     OPT("--remove-%s") ": the group has no " SUBJECT,
-						 option, shown(typed[i]));
+			    "write it as " QUOTED_CMD("hvcluster firewall show") " does",
+			    OPT("--remove-%s") ": the group has no " SUBJECT, option,
+			    shown(typed[i]));
 		free(list[at]);
 		memmove(list + at, list + at + 1, (--*count - at) * sizeof(*list));
 	}
@@ -220,10 +219,9 @@ struct answer firewall_set_plan(const struct cluster *c, const Hv__FirewallSet *
 		return answer_no_project(project);
 	if (strlen(cmd->description) > FIREWALL_DESCRIPTION_MAX ||
 	    shown(cmd->description) != cmd->description)
-		return answer_no(HV_BAD_INPUT,
-				 "a shorter " OPT("--description"),
-						  "a description is one line of at most %d bytes",
-						  FIREWALL_DESCRIPTION_MAX);
+		return answer_no(HV_BAD_INPUT, "a shorter " OPT("--description"),
+				 "a description is one line of at most %d bytes",
+				 FIREWALL_DESCRIPTION_MAX);
 	ret->name = hv_xstrdup(cmd->name);
 	ret->description = hv_xstrdup(old && !cmd->describes ? old->description : cmd->description);
 #define X(list) texts_set(&ret->list, &ret->n_##list, old->list, old->n_##list);

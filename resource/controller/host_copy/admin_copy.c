@@ -19,7 +19,8 @@ static struct answer check_settings(const Hv__ReplicaSettings *s)
 	const char *fault = replica_settings_fault(s);
 
 	if (s && (s->n_skipped_disks || s->n_storages || s->n_bridges || s->starts_unasked))
-		fault = OPT("--skip-disk") ", " OPT("--storage") ", " OPT("--bridge") " and " OPT("--after-outage") " are for another site";
+		fault = OPT("--skip-disk") ", " OPT("--storage") ", " OPT("--bridge") " and " OPT(
+		    "--after-outage") " are for another site";
 	return fault ? answer_no(HV_BAD_INPUT, "hvcluster help replica add", AS_WORDED, fault)
 		     : answer_ok(0);
 }
@@ -57,7 +58,7 @@ struct answer answer_last_copy(const struct cluster *c, const struct vm *vm)
 	_cleanup_free_ char *hint =
 	    hv_xasprintf("%s" CMD("hvcluster replica failover %s") " first; 'vm restore --as NAME' "
 								   "leaves the replica alone",
-				  vm->node ? "stop the VM, and run " : "", vm->name);
+			 vm->node ? "stop the VM, and run " : "", vm->name);
 
 	return answer_no(HV_REFUSED, hint,
 			 "the replica on %s may be all that is left of VM " SUBJECT ", because %s",
@@ -108,15 +109,12 @@ static struct answer check_host(const struct cluster *c, const struct vm *vm, co
 		return answer_no(HV_REFUSED, "another host",
 				 "%s has the disks of VM " SUBJECT " itself", n->name, vm->name);
 	if (!node_reachable(n) || n->in_transit || fitness_lacks_storage(c, vm, n))
-		return answer_no(HV_REFUSED,
-				 CMD("hvcluster status") "; " CMD("hvcluster storage list"),
-				     "%s is not online, or lacks a storage of VM " SUBJECT, n->name,
-				     vm->name);
+		return answer_no(
+		    HV_REFUSED, CMD("hvcluster status") "; " CMD("hvcluster storage list"),
+		    "%s is not online, or lacks a storage of VM " SUBJECT, n->name, vm->name);
 	if (local_shares_folder(c, vm, source, n->id))
 		return answer_no(HV_REFUSED, "add the storage again without " OPT("--local"),
-						 "the local storage of VM " SUBJECT
-						 " is in fact shared",
-						 vm->name);
+				 "the local storage of VM " SUBJECT " is in fact shared", vm->name);
 	if ((!vm_copy_host(vm) && copy_host_count(c, source) >= HOST_COPIES_MAX) ||
 	    copy_host_count(c, n->id) >= HOST_COPIES_MAX)
 		return answer_no(HV_LIMIT, LIST, "a host sends or keeps at most %d replicas",
@@ -221,17 +219,16 @@ struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *ca
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->via_copy)
-		return answer_no(HV_BUSY,
-				 "wait for the migration, or end it "
-				 "with " QUOTED_CMD("hvcluster op cancel"),
-						    "VM " SUBJECT " is migrating to its replica",
-						    vm->name);
+		return answer_no(
+		    HV_BUSY,
+		    "wait for the migration, or end it with " QUOTED_CMD("hvcluster op cancel"),
+		    "VM " SUBJECT " is migrating to its replica", vm->name);
 	if ((copy_may_be_whole(k) || k->rounds.in_doubt) &&
 	    !node_is_member(cluster_node(c, k->source)))
 		return answer_no(HV_REFUSED, CMD("hvcluster replica failover VM") " first",
-						 "the host of VM " SUBJECT
-						 " is away, so its replica may be all that is left",
-						 vm->name);
+				 "the host of VM " SUBJECT
+				 " is away, so its replica may be all that is left",
+				 vm->name);
 	copy_end(c, vm, SEV_NOTICE, cause);
 	if (purge)
 		purge_chores(c, vm);
@@ -251,13 +248,13 @@ static struct answer check_failover(const struct cluster *c, const struct vm *vm
 		return answer_no(HV_REFUSED,
 				 CMD("hvcluster vm migrate") ", which loses nothing" OR_ELSE
 							     "stop the VM",
-				     "VM " SUBJECT " is %s on %s", vm->name,
-				     vm_state_name(vm->state), node_name(c, vm->node));
+				 "VM " SUBJECT " is %s on %s", vm->name, vm_state_name(vm->state),
+				 node_name(c, vm->node));
 	if (vm->node || vm->state == VM_FROZEN)
 		return answer_no(HV_REFUSED,
 				 CMD("hvcluster status") "; " CMD("hvcluster help fence confirm"),
-				     "%s is not proven off, or has announced its return",
-				     node_name(c, vm->copy->source));
+				 "%s is not proven off, or has announced its return",
+				 node_name(c, vm->copy->source));
 	if (!why && vm->copy->rounds.in_doubt && !force)
 		return answer_copy_in_doubt(vm);
 	return why ? answer_no(HV_REFUSED, LIST, "VM " SUBJECT " cannot fail over: %s", vm->name,
@@ -284,11 +281,10 @@ static struct answer check_switch(const struct cluster *c, const char *name,
 	if (cmd->how == HV__REPLICA_SWITCH__HOW__UNPLANNED)
 		return check_failover(c, vm, cmd->force);
 	if (cmd->how != HV__REPLICA_SWITCH__HOW__DISCARD)
-		return answer_no(HV_REFUSED, CMD("hvcluster vm migrate")
-						 COMMA_OR CMD("hvcluster replica failover"),
-							      "the replica of VM " SUBJECT
-							      " is on a host, not at another site",
-							      name);
+		return answer_no(
+		    HV_REFUSED,
+		    CMD("hvcluster vm migrate") COMMA_OR CMD("hvcluster replica failover"),
+		    "the replica of VM " SUBJECT " is on a host, not at another site", name);
 	if (vm_takes_copy(vm))
 		return answer_copy_taken(vm);
 	for (size_t i = 0; i < vm->copy->n_holders; i++)
@@ -370,13 +366,12 @@ struct answer copy_check_delete_all(const struct cluster *c, const struct vm *vm
 				 (h && (h->chores || h->has_old_disks));
 
 		if (has_files && !node_is_member(n))
-			return answer_no(
-			    HV_REFUSED,
-			    "wait for that host, or " QUOTED_CMD("hvcluster host remove") " if it "
-							 "is gone for good",
-				"%s is away, and has old disks or a replica of VM " SUBJECT
-				", so it is not removed",
-				n->name, vm->name);
+			return answer_no(HV_REFUSED,
+					 "wait for that host, or " QUOTED_CMD(
+					     "hvcluster host remove") " if it is gone for good",
+					 "%s is away, and has old disks or a replica of VM " SUBJECT
+					 ", so it is not removed",
+					 n->name, vm->name);
 	}
 	return answer_ok(0);
 }

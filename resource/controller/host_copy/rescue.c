@@ -24,12 +24,13 @@ struct answer rescue_check(const struct cluster *c, const struct vm *vm, const s
 		return answer_no(
 		    HV_REFUSED,
 		    possible ? CMD("hvcluster replica failover VM") ", to start it on its "
-								    "replica" OR_ELSE OPT("--force") ", if you have "
+								    "replica" OR_ELSE OPT(
+									"--force") ", if you have "
 										   "brought its "
 										   "disks there"
 			     : CMD("hvcluster replica failover VM") ", to start it on its replica",
-				   "the disks of VM " SUBJECT " are on %s", vm->name,
-				   node_name(c, vm->copy->source));
+		    "the disks of VM " SUBJECT " are on %s", vm->name,
+		    node_name(c, vm->copy->source));
 	if (local_host_is_busy(c, vm, n))
 		return answer_no(HV_BUSY, "hvcluster replica list",
 				 "%s has yet to clear outdated disks of VM " SUBJECT " away",

@@ -124,10 +124,9 @@ static struct answer judge(const struct cluster *c, const struct node *n, const 
 	if (!objection)
 		return answer_ok(0);
 	no_watchdog = watchdog_objection(c, n);
-	hint =
-	    hv_xasprintf("%scheck its address and cables, "
-			 "then: " CMD("hvcluster drill %s --trust-wiring"),
-				      no_watchdog ? "" : OPT("--by") " watchdog" OR_ELSE, n->name);
+	hint = hv_xasprintf(
+	    "%scheck its address and cables, then: " CMD("hvcluster drill %s --trust-wiring"),
+	    no_watchdog ? "" : OPT("--by") " watchdog" OR_ELSE, n->name);
 	return answer_no(HV_REFUSED, hint, "%s; nothing was changed", objection);
 }
 

@@ -69,9 +69,10 @@ struct answer roll_prepare(struct cluster *c, const Hv__Roll *cmd)
 	struct answer a = check_nodes(c, cmd);
 
 	if (a.rc == HV_OK && r->state == ROLL_STOPPED && roll_has_acted(r))
-		a = answer_no(HV_BUSY, CMD("hvcluster roll continue") COMMA_OR CMD("hvcluster roll cancel"),
-					   "an earlier rolling update has stopped half-way: %s",
-					   r->cause ? r->cause : hv_rc_text(r->rc));
+		a = answer_no(HV_BUSY,
+			      CMD("hvcluster roll continue") COMMA_OR CMD("hvcluster roll cancel"),
+			      "an earlier rolling update has stopped half-way: %s",
+			      r->cause ? r->cause : hv_rc_text(r->rc));
 	if (a.rc == HV_OK)
 		a = may_run(c);
 	if (a.rc != HV_OK)
@@ -167,8 +168,9 @@ struct answer roll_resume_asked(struct cluster *c, struct node *n)
 
 	if (has_turn(r, n) && r->state == ROLL_RUNNING && r->phase >= ROLL_DRAINING &&
 	    r->phase != ROLL_RESUMING)
-		return answer_no(
-		    HV_BUSY, CMD("hvcluster roll status") COMMA_OR CMD("hvcluster roll cancel"), "a %s host " SUBJECT,
+		return answer_no(HV_BUSY,
+				 CMD("hvcluster roll status") COMMA_OR CMD("hvcluster roll cancel"),
+				 "a %s host " SUBJECT,
 				 r->drill.order ? "drill is testing" : "roll is updating", n->name);
 	/* The administrator vouches for the host as it is. */
 	if (n->update_open)

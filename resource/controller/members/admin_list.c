@@ -277,8 +277,9 @@ static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd
 		if (strcmp(n->name, cmd->name) == 0)
 			return answer_no(HV_EXISTS, "hvcluster host list",
 					 "the cluster has a host " SUBJECT
-					 " already: give this one another name, or "
-					 "use " QUOTED_CMD("hvcluster host replace"), n->name);
+					 " already: give this one another name, or use " QUOTED_CMD(
+					     "hvcluster host replace"),
+					 n->name);
 		for (size_t k = 0; k < cmd->n_addresses; k++)
 			if (is_used(n, cmd->addresses[k]))
 				return answer_no(HV_EXISTS, "hvcluster host list",
@@ -351,16 +352,14 @@ static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
 	if (off && off != old)
 		return answer_no(
 		    HV_REFUSED,
-		    "start that host; if it is gone for "
-		    "good: " CMD("hvcluster host replace"),
-				 "host " SUBJECT
-				 " is off: a cluster of two needs both hosts to admit a third",
-				 off->name);
+		    "start that host; if it is gone for good: " CMD("hvcluster host replace"),
+		    "host " SUBJECT " is off: a cluster of two needs both hosts to admit a third",
+		    off->name);
 	if (c->n_nodes == HV_MAX_NODES)
 		return answer_no(HV_LIMIT, "hvcluster host list",
-				 "the cluster remembers %u "
-				 "hosts: " QUOTED_CMD("hvcluster host remove") " forgets one",
-						      HV_MAX_NODES);
+				 "the cluster remembers %u hosts: " QUOTED_CMD(
+				     "hvcluster host remove") " forgets one",
+				 HV_MAX_NODES);
 	return a;
 }
 
@@ -493,9 +492,9 @@ struct answer admin_quorum_tune(struct cluster *c, const char *actor, const Hv__
 		return answer_no(
 		    HV_TRY_AGAIN,
 		    "start that host; if it is gone for good: " CMD("hvcluster host remove"),
-			"host " SUBJECT
-			" is %s: the timers are changed only while all hosts are online",
-			absent->name, node_state_name(absent->state));
+		    "host " SUBJECT
+		    " is %s: the timers are changed only while all hosts are online",
+		    absent->name, node_state_name(absent->state));
 	return answer_ok(list_timers_begin(c, cmd->rest, actor));
 }
 
@@ -548,22 +547,19 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 			return answer_no(HV_REFUSED,
 					 CMD("hvcluster replica move VM HOST --wait")
 					     COMMA_OR CMD("hvcluster replica remove VM --wait"),
-							  "%s keeps the replica of VM " SUBJECT,
-							  n->name, vm->name);
+					 "%s keeps the replica of VM " SUBJECT, n->name, vm->name);
 		if (vm->copy && vm->copy->host == n->id &&
 		    vm->copy->former.host == vm->copy->source && vm->copy->rounds.settings.paused)
 			return answer_no(
-			    HV_REFUSED,
-			    "check the guest, then " CMD("hvcluster replica resume VM"),
-				"VM " SUBJECT
-				" runs on disks rescued from %s, and would lose its replica",
-				vm->name, n->name);
+			    HV_REFUSED, "check the guest, then " CMD("hvcluster replica resume VM"),
+			    "VM " SUBJECT
+			    " runs on disks rescued from %s, and would lose its replica",
+			    vm->name, n->name);
 		if (local_host(c, vm) == n)
-			return answer_no(
-			    HV_REFUSED,
-			    CMD("hvcluster vm migrate VM --wait") ", or remove the VM",
-				"%s has the only copy of the local disks of VM " SUBJECT, n->name,
-				vm->name);
+			return answer_no(HV_REFUSED,
+					 CMD("hvcluster vm migrate VM --wait") ", or remove the VM",
+					 "%s has the only copy of the local disks of VM " SUBJECT,
+					 n->name, vm->name);
 	}
 	return answer_ok(0);
 }

@@ -52,9 +52,9 @@ struct answer admin_quorum_device(struct cluster *c, const char *actor, const Hv
 		return answer_no(
 		    HV_TRY_AGAIN,
 		    "start that host; if it is gone for good: " CMD("hvcluster host remove"),
-			"host " SUBJECT
-			" is %s: the quorum device is changed only while all hosts are online",
-			absent->name, node_state_name(absent->state));
+		    "host " SUBJECT
+		    " is %s: the quorum device is changed only while all hosts are online",
+		    absent->name, node_state_name(absent->state));
 	if (add && gate_open(c, GATE_ZONES))
 		text_set_optional(&c->list.device_zone, cmd->zone);
 	return answer_ok(quorum_device_begin(c, cmd->rest, source ? source->id : 0, actor));

@@ -21,9 +21,8 @@ struct answer node_replace_check(const struct node *old)
 	_cleanup_free_ char *hint = NULL;
 
 	if (node_is_member(old) || old->in_ring || old->apart.leased) {
-		hint = hv_xasprintf(
-		    "on a host of the "
-		    "cluster: " CMD("hvcluster host drain %s --wait") "; then power %s off",
+		hint = hv_xasprintf("on a host of the cluster: " CMD(
+					"hvcluster host drain %s --wait") "; then power %s off",
 				    old->name, old->name);
 		return answer_no(HV_REFUSED, hint,
 				 "host " SUBJECT
@@ -32,8 +31,9 @@ struct answer node_replace_check(const struct node *old)
 	}
 	if (old->state == NODE_OFFLINE && !old->frozen && !whereabouts_doubtful(old))
 		return answer_ok(0);
-	hint = hv_xasprintf("make sure that it is off; then, on a host of the "
-			    "cluster: " CMD("hvcluster fence confirm %s"), old->name);
+	hint = hv_xasprintf("make sure that it is off; then, on a host of the cluster: " CMD(
+				"hvcluster fence confirm %s"),
+			    old->name);
 	return answer_no(HV_REFUSED, hint, "host " SUBJECT " is not proven off", old->name);
 }
 

@@ -69,7 +69,7 @@ struct answer admin_replica_add_check(const struct cluster *c, const Hv__Replica
 	if (s->ended)
 		return answer_no(HV_REFUSED,
 				 CMD("hvcluster site token") ", to pair the sites again",
-				     "site %s has ended the pairing", s->name);
+				 "site %s has ended the pairing", s->name);
 	return answer_ok(0);
 }
 

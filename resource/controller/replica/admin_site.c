@@ -21,11 +21,10 @@ static struct answer check_grant(const struct cluster *c, const Hv__SiteGrant *g
 					 "there is no storage " SUBJECT, grant->storages[i]);
 		if (storage_kind_has(s->kind, CAN_FOLDERS) &&
 		    !storage_kind_has(s->kind, CAN_COPIES))
-			return answer_no(HV_REFUSED,
-					 "a folder, NFS or Ceph: " CMD("hvcluster storage list"),
-					     "storage " SUBJECT
-					     " is %s, which cannot keep replicas' copies",
-					     s->name, storage_kind_title(s->kind));
+			return answer_no(
+			    HV_REFUSED, "a folder, NFS or Ceph: " CMD("hvcluster storage list"),
+			    "storage " SUBJECT " is %s, which cannot keep replicas' copies",
+			    s->name, storage_kind_title(s->kind));
 		if (!replica_fits_storage(c, s))
 			return answer_no(
 			    HV_REFUSED, "hvcluster storage list",
@@ -104,8 +103,7 @@ static struct answer free_name_and_place(struct cluster *c, const char *name,
 
 	if (named && named != same && !named->forget_us)
 		return answer_no(HV_EXISTS, SAME_WITH("--as NAME"),
-						      "another site is called " SUBJECT " already",
-						      name);
+				 "another site is called " SUBJECT " already", name);
 	if (named && named != same) {
 		free(named->name);
 		named->name = hv_xasprintf("removed-%.16s", named->ca);
@@ -192,12 +190,8 @@ struct answer admin_site_remove(struct cluster *c, const char *actor, const Hv__
 		if (vm_replica_at(vm, s) && !vm->replica->removed && !cmd->force)
 			return answer_no(
 			    HV_REFUSED,
-			    CMD("hvcluster replica remove VM") ", "
-							       "or " SAME_WITH("--force"),
-								   "VM " SUBJECT
-								   " is still replicated with site "
-								   "%s",
-								   vm->name, s->name);
+			    CMD("hvcluster replica remove VM") ", or " SAME_WITH("--force"),
+			    "VM " SUBJECT " is still replicated with site %s", vm->name, s->name);
 	EACH_REPLICA (vm, c) {
 		if (!vm_replica_at(vm, s) || vm->replica->removed)
 			continue;

@@ -67,11 +67,9 @@ static struct answer check_other_site(const struct cluster *c, const struct vm *
 				 "site %s has no firewall, so VM " SUBJECT " would run open there",
 				 s->name, vm->name);
 	if (starts && r->their_problem && !r->their_round)
-		return answer_no(HV_NO_CAPACITY,
-				 "change that there, "
-				 "or " GIVE_OPT("--stopped"),
-						"VM " SUBJECT " could not start at site %s: %s",
-						vm->name, s->name, r->their_problem);
+		return answer_no(HV_NO_CAPACITY, "change that there, or " GIVE_OPT("--stopped"),
+				 "VM " SUBJECT " could not start at site %s: %s", vm->name, s->name,
+				 r->their_problem);
 	return answer_ok(0);
 }
 
@@ -83,9 +81,7 @@ static struct answer check_handover(const struct cluster *c, const struct vm *vm
 
 	if (r->role == ROLE(TAKEN))
 		return answer_no(HV_REFUSED, CMD("hvcluster replica discard") ", at the other site",
-						 "VM " SUBJECT
-						 " is not replicated since its failover",
-						 vm->name);
+				 "VM " SUBJECT " is not replicated since its failover", vm->name);
 	if (r->role != ROLE(SOURCE))
 		return answer_replica_role(c, vm);
 	a = check_other_site(c, vm, !stay_stopped && vm->intent == INTENT_STARTED);
@@ -110,7 +106,7 @@ static struct answer check_failover(const struct cluster *c, const struct vm *vm
 	if (role_may_run(r->role))
 		return answer_no(HV_REFUSED,
 				 CMD("hvcluster replica handover") " moves it to the other site",
-				     "VM " SUBJECT " belongs to this site already", vm->name);
+				 "VM " SUBJECT " belongs to this site already", vm->name);
 	if (r->role != ROLE(COPY))
 		return answer_replica_role(c, vm);
 	if (replica_is_overtaken(r))
@@ -225,10 +221,9 @@ static struct answer check_room(const struct cluster *c, const struct set *vms)
 		if (going > 1 && s->without_room > staying)
 			return answer_no(
 			    HV_NO_CAPACITY,
-			    "make room there, name fewer VMs, "
-			    "or " GIVE_OPT("--stopped"),
-					   "site %s has no room for %u of this site's VMs", s->name,
-					   s->without_room);
+			    "make room there, name fewer VMs, or " GIVE_OPT("--stopped"),
+			    "site %s has no room for %u of this site's VMs", s->name,
+			    s->without_room);
 	}
 	return answer_ok(0);
 }

@@ -18,10 +18,11 @@ struct answer answer_replica_role(const struct cluster *c, const struct vm *vm)
 
 	if (r->role == ROLE(COPY)) {
 		hint = replica_has_ended(c, r)
-		    ? hv_xasprintf(QUOTED_CMD("hvcluster replica failover %s") " makes it this "
-									       "site's VM",
-					      vm->name)
-		    : hv_xasprintf(SAME_COMMAND " at site %s", r->site);
+			   ? hv_xasprintf(
+				 QUOTED_CMD(
+				     "hvcluster replica failover %s") " makes it this site's VM",
+				 vm->name)
+			   : hv_xasprintf(SAME_COMMAND " at site %s", r->site);
 		return answer_no(HV_REFUSED, hint,
 				 "VM " SUBJECT " is the replica of a VM of site %s", vm->name,
 				 r->site);
@@ -29,13 +30,14 @@ struct answer answer_replica_role(const struct cluster *c, const struct vm *vm)
 	if (r->role == ROLE(SUPERSEDED)) {
 		hint = hv_xasprintf(CMD("hvcluster replica discard %s") ", at the site whose disks "
 									"are to be given up",
-					vm->name);
+				    vm->name);
 		return answer_no(HV_REFUSED, hint, "site %s has taken VM " SUBJECT " over", r->site,
 				 vm->name);
 	}
-	hint = r->op
-	    ? hv_xasprintf(CMD("hvcluster replica list %s") "; " QUOTED_CMD("hvcluster op cancel %llu") " calls it off", vm->name, (unsigned long long)r->op)
-	    : hv_xasprintf("hvcluster replica list %s", vm->name);
+	hint = r->op ? hv_xasprintf(CMD("hvcluster replica list %s") "; " QUOTED_CMD(
+					"hvcluster op cancel %llu") " calls it off",
+				    vm->name, (unsigned long long)r->op)
+		     : hv_xasprintf("hvcluster replica list %s", vm->name);
 	return answer_no(HV_BUSY, hint, "VM " SUBJECT " is being %s site %s", vm->name,
 			 r->role == ROLE(HANDING_OVER) ? "handed over to" : "taken over from",
 			 r->site);

@@ -24,7 +24,7 @@ struct answer answer_no_more_storages(void)
 {
 	return answer_no(HV_LIMIT,
 			 CMD("hvcluster storage add NAME PATH") ", for a folder above many of them",
-			     "the cluster has the maximum of %u storages", HV_MAX_STORAGE);
+			 "the cluster has the maximum of %u storages", HV_MAX_STORAGE);
 }
 
 /* ---- the request by itself */
@@ -139,9 +139,8 @@ static struct answer refuse_copied(const struct vm *vm, const struct storage *no
 {
 	return answer_no(HV_REFUSED,
 			 QUOTED_CMD("hvcluster replica remove") " and 'replica discard' first",
-				    "VM " SUBJECT
-				    " has a replica or old disks in local storage " SUBJECT,
-				    vm->name, now->name);
+			 "VM " SUBJECT " has a replica or old disks in local storage " SUBJECT,
+			 vm->name, now->name);
 }
 
 /* `s` would take the place of the local storage `now` for this VM. */
@@ -152,11 +151,12 @@ static struct answer check_local_vm(const struct cluster *c, const struct vm *vm
 	const struct node *keeper = vm->copy ? cluster_node(c, vm->copy->host) : NULL;
 
 	if (storage_kind_has(s->kind, CAN_SHARE) && !shared_within(c, now))
-		return answer_no(HV_REFUSED, SAME_WITH("--local") OR_ELSE QUOTED_CMD("hvcluster storage remove --force") " first",
-						 "VM " SUBJECT
-						 " has local disks in storage " SUBJECT
-						 ", which would not be local any more",
-						 vm->name, now->name);
+		return answer_no(HV_REFUSED,
+				 SAME_WITH("--local") OR_ELSE QUOTED_CMD(
+				     "hvcluster storage remove --force") " first",
+				 "VM " SUBJECT " has local disks in storage " SUBJECT
+				 ", which would not be local any more",
+				 vm->name, now->name);
 	if (own && !storage_kind_has(s->kind, CAN_SHARE) && !storage_is_for(s, own->name))
 		return refuse_hosts(vm, s, own->name);
 	if (vm->copy &&
@@ -221,8 +221,7 @@ static struct answer check_others(const struct cluster *c, const struct storage 
 
 	if (shared)
 		return answer_no(HV_REFUSED, SAME_WITHOUT("--local"),
-							  "the hosts share %s, so it is not local",
-							  shared->place);
+				 "the hosts share %s, so it is not local", shared->place);
 	if (named && named != old)
 		return answer_no(HV_EXISTS, ALL_STORAGES,
 				 "there is a storage " SUBJECT " already, at %s", named->name,

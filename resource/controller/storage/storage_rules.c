@@ -43,9 +43,8 @@ static struct answer check_path(const Hv__StorageAdd *cmd, enum storage_kind spe
 	if (!place_valid(cmd->place, spelling))
 		return answer_no(HV_BAD_INPUT, HELP,
 				 ABOUT("PATH") "a storage needs the full path of a %s below /, "
-					       "without '..' and of at "
-					       "most %u bytes",
-				       what, HV_PATH_MAX);
+					       "without '..' and of at most %u bytes",
+				 what, HV_PATH_MAX);
 	if (!good_source)
 		return answer_no(
 		    HV_BAD_INPUT, HELP,
@@ -151,11 +150,10 @@ static struct answer check_against_lun(const struct storage *s, enum storage_kin
 		if (kind == s->kind && same_wwid(s->source, cmd->source))
 			return answer_ok(0);
 		return answer_no(
-		    HV_EXISTS,
-		    "another name, or " QUOTED_CMD("hvcluster storage remove") " first",
-			"storage " SUBJECT
-			" is on LUN %.*s, and its kind, place and first LUN cannot change",
-			s->name, (int)wwid_length(s->source), s->source);
+		    HV_EXISTS, "another name, or " QUOTED_CMD("hvcluster storage remove") " first",
+		    "storage " SUBJECT
+		    " is on LUN %.*s, and its kind, place and first LUN cannot change",
+		    s->name, (int)wwid_length(s->source), s->source);
 	}
 	if (storage_lies_in(cmd->place, s->place))
 		return answer_no(HV_EXISTS, "hvcluster storage list",
@@ -185,9 +183,9 @@ struct answer storage_rules_check_claims(const struct cluster *c, const char *na
 			return answer_no(HV_BUSY,
 					 "end what uses the storage there; if the host hangs or is "
 					 "lost, " QUOTED_CMD("hvcluster fence host HOST"),
-							     "host %s %s of storage " SUBJECT
-							     ", and may still write to it",
-							     n->name, what, name);
+					 "host %s %s of storage " SUBJECT
+					 ", and may still write to it",
+					 n->name, what, name);
 	}
 	return answer_ok(0);
 }
@@ -197,11 +195,9 @@ struct answer storage_rules_check_claims(const struct cluster *c, const char *na
 static struct answer refuse_remount(const struct storage *s, const struct vm *vm)
 {
 	return answer_no(HV_REFUSED,
-			 "stop the VMs "
-			 "that " QUOTED_CMD("hvcluster storage PATH") " lists",
-					    "VM " SUBJECT
-					    " is using %s, so what is mounted there cannot change",
-					    vm->name, s->place);
+			 "stop the VMs that " QUOTED_CMD("hvcluster storage PATH") " lists",
+			 "VM " SUBJECT " is using %s, so what is mounted there cannot change",
+			 vm->name, s->place);
 }
 
 /* A row of STORAGE_KINDS without its line here does not compile. */

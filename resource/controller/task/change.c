@@ -53,8 +53,7 @@ static struct answer change_admit(const struct cluster *c, const struct vm *vm,
 	    snapshot_image_find(&vm->snapshots, change->old_file))
 		return answer_no(HV_REFUSED,
 				 SAME_WITHOUT("--delete") ", or delete the snapshots first",
-					      "the disk is part of the snapshots of VM " SUBJECT,
-					      vm->name);
+				 "the disk is part of the snapshots of VM " SUBJECT, vm->name);
 	return answer_ok(0);
 }
 

@@ -50,7 +50,7 @@ struct answer clone_admit(const struct cluster *c, const struct vm *vm, const Hv
 		return answer_no(HV_BAD_INPUT, NULL, "the request to clone a VM is malformed");
 	if (files->thin && !original->is_template)
 		return answer_no(HV_REFUSED, SAME_WITH("--full"), "VM " SUBJECT " is no template",
-						       original->name);
+				 original->name);
 	if (*files->snapshot && !clone_copies_only_snapshot(original, files))
 		return answer_no(HV_TRY_AGAIN, SAME_COMMAND " again", CLONE_CHANGED);
 	return answer_ok(0);

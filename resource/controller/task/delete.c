@@ -23,8 +23,8 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 		return a;
 	if (vm->state != VM_STOPPED && !files->stop_first)
 		return answer_no(HV_REFUSED, SAME_WITH("--stop"),
-						       "VM " SUBJECT " is %s, not stopped",
-						       vm->name, vm_state_name(vm->state));
+				 "VM " SUBJECT " is %s, not stopped", vm->name,
+				 vm_state_name(vm->state));
 	return delete_parts_admit(c, vm, files);
 }
 

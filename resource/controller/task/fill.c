@@ -329,13 +329,11 @@ static struct answer admit_abandon(const struct cluster *c, const struct vm *vm,
 {
 	if (!vm_fills(vm))
 		return answer_no(HV_REFUSED, SAME_WITHOUT("--abandon"),
-							  "the disks of VM " SUBJECT
-							  " do not fill from a backup",
-							  vm->name);
+				 "the disks of VM " SUBJECT " do not fill from a backup", vm->name);
 	if (vm->state != VM_STOPPED && !((const Hv__VmFiles *)data)->stop_first)
 		return answer_no(HV_REFUSED, SAME_WITH("--stop"),
-						       "VM " SUBJECT " is %s, not stopped",
-						       vm->name, vm_state_name(vm->state));
+				 "VM " SUBJECT " is %s, not stopped", vm->name,
+				 vm_state_name(vm->state));
 	return answer_ok(0);
 }
 

@@ -102,9 +102,9 @@ static hv_node_id choose_host(const struct cluster *c, const struct vm *vm, cons
 /* The copy's host keeps each file in the storage that the VM has it in. */
 static struct answer check_copy(const struct cluster *c, const struct vm *vm, const Hv__DiskMove *d)
 {
-	_cleanup_free_ char *remove =
-	    hv_xasprintf("another local storage, "
-			 "or " QUOTED_CMD("hvcluster replica remove %s --wait"), vm->name);
+	_cleanup_free_ char *remove = hv_xasprintf(
+	    "another local storage, or " QUOTED_CMD("hvcluster replica remove %s --wait"),
+	    vm->name);
 	const struct storage *target = cluster_storage_of(c, d->place);
 	const struct node *n = cluster_node(c, vm_copy_host(vm));
 
@@ -146,15 +146,14 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if (choose_host(c, vm, d))
 		return move_layers_check(c, vm, d);
 	if (vm->node)
-		return answer_no(
-		    HV_REFUSED, QUOTED_CMD("hvcluster storage list") ", and migrate the VM first",
-					   "%.255s cannot be used on %s, where VM " SUBJECT " runs",
-					   d->place, node_name(c, vm->node), vm->name);
-	return answer_no(HV_REFUSED, QUOTED_CMD("hvcluster storage list") OR_ELSE
-						"go by way of a shared storage",
-						"no host has both the disks of VM " SUBJECT
-						" and %.255s",
-						vm->name, d->place);
+		return answer_no(HV_REFUSED,
+				 QUOTED_CMD("hvcluster storage list") ", and migrate the VM first",
+				 "%.255s cannot be used on %s, where VM " SUBJECT " runs", d->place,
+				 node_name(c, vm->node), vm->name);
+	return answer_no(
+	    HV_REFUSED,
+	    QUOTED_CMD("hvcluster storage list") OR_ELSE "go by way of a shared storage",
+	    "no host has both the disks of VM " SUBJECT " and %.255s", vm->name, d->place);
 }
 
 static const char *begin(struct cluster *c, struct vm *vm, const char *next)

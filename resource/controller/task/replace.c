@@ -99,26 +99,24 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 		return answer_no_backup_target(c, files->backup->target);
 	if (vm->is_template && (files->start || files->instant))
 		return answer_no(HV_REFUSED, SAME_WITHOUT("--start") " and " OPT("--instant"),
-						 "VM " SUBJECT
-						 " is a template, so it cannot be started",
-						 vm->name);
+				 "VM " SUBJECT " is a template, so it cannot be started", vm->name);
 	/* For a VM that does not run, the first step looks whether their files are still there. */
 	if (vm->node && vm->snapshots.n_items && !files->replacement->deletes_snapshots)
-		return answer_no(HV_REFUSED, ADD_OPT("--delete-snapshots") OR_ELSE OPT("--as NAME") ", for a new VM",
-						 "VM " SUBJECT
-						 " has snapshots, which need its present disks",
-						 vm->name);
+		return answer_no(
+		    HV_REFUSED,
+		    ADD_OPT("--delete-snapshots") OR_ELSE OPT("--as NAME") ", for a new VM",
+		    "VM " SUBJECT " has snapshots, which need its present disks", vm->name);
 	if (!names_snapshots(&vm->snapshots, files->replacement))
 		return answer_no(HV_TRY_AGAIN, "repeat the command",
 				 "the snapshots of VM " SUBJECT " have changed meanwhile",
 				 vm->name);
 	if ((vm->node || vm->state == VM_FROZEN) && !files->stop_first)
 		return answer_no(HV_REFUSED, SAME_WITH("--stop"),
-						       "VM " SUBJECT " is %s, not stopped",
-						       vm->name, vm_state_name(vm->state));
+				 "VM " SUBJECT " is %s, not stopped", vm->name,
+				 vm_state_name(vm->state));
 	if (objection)
-		return answer_no(HV_REFUSED, "restore to local storage, or "
-					     "with " OPT("--as NAME"), "%s", objection);
+		return answer_no(HV_REFUSED, "restore to local storage, or with " OPT("--as NAME"),
+				 "%s", objection);
 	a = fill_admit(vm, files);
 	return a.rc == HV_OK ? task_need_memory(c, vm, files->replacement->mem_mib) : a;
 }

@@ -92,18 +92,14 @@ static struct answer admit_create(const struct vm *vm, const Hv__SnapshotTask *d
 				 "VM " SUBJECT " has the maximum of %d snapshots: delete one",
 				 vm->name, VM_SNAPSHOTS_MAX);
 	if (strlen(d->description) > SNAPSHOT_DESCRIPTION_MAX)
-		return answer_no(HV_TOO_LARGE,
-				 "a shorter " OPT("--description"),
-						  "a description has at most %d bytes",
-						  SNAPSHOT_DESCRIPTION_MAX);
+		return answer_no(HV_TOO_LARGE, "a shorter " OPT("--description"),
+				 "a description has at most %d bytes", SNAPSHOT_DESCRIPTION_MAX);
 	if (d->memory && vm->devices)
 		return answer_device_not_saved(vm, SAME_WITHOUT("--with-memory"));
 	if (d->memory && !vm->node)
-		return answer_no(HV_REFUSED,
-				 SAME_WITHOUT("--with-memory"),
-					      "VM " SUBJECT
-					      " does not run, so it has no memory to save",
-					      vm->name);
+		return answer_no(HV_REFUSED, SAME_WITHOUT("--with-memory"),
+				 "VM " SUBJECT " does not run, so it has no memory to save",
+				 vm->name);
 	return answer_ok(0);
 }
 
@@ -129,19 +125,16 @@ static struct answer admit(const struct cluster *c, const struct vm *vm,
 		return answer_device_not_saved(vm, SAME_WITH("--without-memory"));
 	if (d->action == ACTION(REVERT) && d->memory && s->memory &&
 	    strcmp(s->vm_name, vm->name) != 0)
-		return answer_no(HV_REFUSED,
-				 SAME_WITH("--without-memory"),
-					   "the memory of snapshot " SUBJECT
-					   " can be restored only while the VM is called " SUBJECT,
-					   s->name, s->vm_name);
+		return answer_no(HV_REFUSED, SAME_WITH("--without-memory"),
+				 "the memory of snapshot " SUBJECT
+				 " can be restored only while the VM is called " SUBJECT,
+				 s->name, s->vm_name);
 	if (d->action == ACTION(REVERT) && d->memory && s->memory &&
 	    vendor_is_missing(c, vm, s->cpu_vendor))
-		return answer_no(
-		    HV_REFUSED,
-		    SAME_WITH("--without-memory"),
-			      "the memory of snapshot " SUBJECT
-			      " needs a processor of %s, and no such host can take the VM",
-			      s->name, s->cpu_vendor);
+		return answer_no(HV_REFUSED, SAME_WITH("--without-memory"),
+				 "the memory of snapshot " SUBJECT
+				 " needs a processor of %s, and no such host can take the VM",
+				 s->name, s->cpu_vendor);
 	return answer_ok(0);
 }
 

@@ -24,7 +24,7 @@ static struct answer migrate_stopped(struct cluster *c, const char *actor, const
 
 	if (!n)
 		return answer_no(HV_REFUSED, SAME_WITH("--dry-run") " shows why",
-						       "no other host can take " SUBJECT, vm->name);
+				 "no other host can take " SUBJECT, vm->name);
 	task.name = vm->name;
 	task.kind = (char *)task_carry.name;
 	task.node = n->name;

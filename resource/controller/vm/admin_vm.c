@@ -70,8 +70,8 @@ static struct answer refuse_paused(const struct vm *vm)
 	char hint[256];
 
 	snprintf(hint, sizeof(hint),
-		 CMD("hvcluster vm resume %s")
-		     COMMA_OR CMD("hvcluster vm stop %s --force"), vm->name, vm->name);
+		 CMD("hvcluster vm resume %s") COMMA_OR CMD("hvcluster vm stop %s --force"),
+		 vm->name, vm->name);
 	return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is paused: it cannot shut itself down",
 			 vm->name);
 }
@@ -86,7 +86,8 @@ struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__Vm
 	if (vm->state != VM_STOPPED && !cmd->stop_first && vm->managed) {
 		snprintf(hint, sizeof(hint),
 			 CMD("hvcluster vm stop %s --wait")
-			     COMMA_OR CMD("hvcluster vm remove %s --stop"), vm->name, vm->name);
+			     COMMA_OR CMD("hvcluster vm remove %s --stop"),
+			 vm->name, vm->name);
 		return answer_no(HV_REFUSED, hint, "VM " SUBJECT " is %s, not stopped", vm->name,
 				 vm_state_name(vm->state));
 	}
@@ -127,7 +128,8 @@ static struct answer check_forced_start(const struct cluster *c, const struct vm
 		return answer_ok(0);
 	snprintf(hint, sizeof(hint),
 		 "bring the host back" OR_ELSE
-		 "switch it off, and: " CMD("hvcluster fence confirm %s"), n->name);
+		 "switch it off, and: " CMD("hvcluster fence confirm %s"),
+		 n->name);
 	return answer_no(
 	    HV_REFUSED, hint,
 	    "VM " SUBJECT
@@ -164,9 +166,10 @@ static struct answer check_start_node(struct cluster *c, const struct vm *vm,
 	    (fit == FIT_UNFIT && (cmd->force || fitness_bar(c, vm, n, false, NULL) == BAR_VERDICT)))
 		return answer_ok(0);
 	if (fit == FIT_UNFIT && fitness_bar(c, vm, n, false, NULL) != BAR_VENDOR)
-		snprintf(hint, sizeof(hint),
-			 "if you have copied the disk "
-			 "there: " CMD("hvcluster vm start %s %s --force"), vm->name, n->name);
+		snprintf(
+		    hint, sizeof(hint),
+		    "if you have copied the disk there: " CMD("hvcluster vm start %s %s --force"),
+		    vm->name, n->name);
 	else
 		snprintf(hint, sizeof(hint), "hvcluster vm start %s", vm->name);
 	placement_describe(c, vm, n, fit, text, sizeof(text));
@@ -291,8 +294,8 @@ static struct answer refuse_target(const struct cluster *c, const struct vm *vm,
 				 "VM " SUBJECT " is on %s already", vm->name, n->name);
 	if (fit == FIT_UNFIT && fitness_bar(c, vm, n, true, NULL) == BAR_VENDOR)
 		snprintf(hint, sizeof(hint),
-			 "stop the VM and start it there" OR_ELSE ADD_OPT("--force") ", with "
-					"which the guest may crash");
+			 "stop the VM and start it there" OR_ELSE ADD_OPT(
+			     "--force") ", with which the guest may crash");
 	else
 		snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	placement_describe(c, vm, n, fit, text, sizeof(text));
@@ -361,9 +364,7 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 	if (how && vm->devices)
 		return answer_device_not_saved(vm, SAME_WITHOUT("--save"));
 	if (how && local_place(c, vm))
-		return answer_no(
-		    HV_REFUSED,
-		    SAME_WITHOUT("--save"),
+		return answer_no(HV_REFUSED, SAME_WITHOUT("--save"),
 				 "VM " SUBJECT
 				 " has local disks, which only a live migration takes along",
 				 vm->name);

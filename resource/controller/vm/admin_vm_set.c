@@ -25,7 +25,7 @@ struct answer admin_check_attributes(const struct cluster *c, Hv__KeyValue *cons
 		if (rc != HV_OK)
 			return answer_no(rc, "hvcluster help vm set",
 					 TYPED("%s") ": " SUBJECT " is not a valid value: %s",
-					       kv->key, kv->value, help);
+					 kv->key, kv->value, help);
 		if (c->feature < vm_attribute_level(kv->key))
 			return answer_closed(vm_attribute_level(kv->key), kv->key);
 	}

@@ -47,8 +47,9 @@ struct answer tagging_check(struct cluster *c, struct vm *vm, Hv__KeyValue *cons
 				 vm->name, TAGS_MAX);
 	why = tag_rules_object(c, vm, tags);
 	if (why)
-		return answer_no(HV_REFUSED, "other tags, or other "
-					     "rules: " CMD("hvcluster rule list"), "%s", why);
+		return answer_no(HV_REFUSED,
+				 "other tags, or other rules: " CMD("hvcluster rule list"), "%s",
+				 why);
 	return answer_ok(0);
 }
 
