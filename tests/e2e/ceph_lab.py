@@ -14,6 +14,7 @@ MONITOR = "10.77.1.200"
 BLOCKLIST_RIGHTS = 'profile rbd, allow command "osd blocklist", allow command "osd blocklist ls"'
 SECOND_MONITOR = "10.77.1.201"
 SECRET = "11111111-2222-4333-8444-555555555555"
+TRASH_INDEX = "hvcluster/trash"     # stays when the trash is empty
 
 
 class Ceph:
@@ -49,12 +50,12 @@ class Ceph:
         return self.run("do", "rados", "-p", "vms", *words)
 
     def small_files(self):
-        return [name for name in self.rados("ls").decode().splitlines() if name.startswith("hvcluster/")]
+        return [name for name in self.rados("ls").decode().splitlines() if name.startswith("hvcluster/") and name != TRASH_INDEX]
 
     def objects(self):
         """Those of the pool itself and of the hosts' probes are left out."""
         names = {line.split()[-1] for line in self.rados("--all", "ls").decode().splitlines()}
-        return {name for name in names if not name.startswith("hvcluster-probe")} - {"rbd_directory", "rbd_info", "rbd_trash"}
+        return {name for name in names if not name.startswith("hvcluster-probe")} - {"rbd_directory", "rbd_info", "rbd_trash", TRASH_INDEX}
 
     def contents(self, image):
         return self.rbd("export", "--no-progress", image, "-")

@@ -9,6 +9,7 @@ from backups import write
 from labkit import PATIENCE, wait_until
 
 OWN = "/var/own"
+TRASH = ".hvcluster-trash"
 MIB = 8
 
 
@@ -23,10 +24,10 @@ def on_host(lab, host, path):
     return Path(lab.run("path", host).strip() + path)
 
 
-def files(lab, host):
+def files(lab, host, with_trash=False):
     """All files and folders of a host's storage, but for the hidden ones."""
     top = on_host(lab, host, OWN)
-    return sorted(str(path.relative_to(top)) for path in top.rglob("[!.]*"))
+    return sorted(str(path.relative_to(top)) for path in top.rglob("[!.]*") if with_trash or TRASH not in path.parts)
 
 
 def base_copies(lab, host):

@@ -3,6 +3,7 @@
 
 from ceph_lab import MONITOR
 from labkit import PATIENCE, wait_until
+from local_disks import TRASH
 
 STORAGES = "old", "new"
 BALLAST = "-P 255 16M 16M"      # makes a copy last
@@ -16,9 +17,10 @@ def add_storages(cluster):
                PATIENCE, "the hosts have the storages")
 
 
-def contents(lab, host="host1", folders="/srv/vms/old /srv/vms/new"):
+def contents(lab, host="host1", folders="/srv/vms/old /srv/vms/new", with_trash=False):
     """Files, and folders without any."""
-    found = lab.exec(host, "sh", "-c", f"find {folders} -mindepth 1 ! -name '.*'").stdout.split()
+    skipped = "" if with_trash else f"-name {TRASH} -prune -o"
+    found = lab.exec(host, "sh", "-c", f"find {folders} -mindepth 1 {skipped} ! -name '.*' -print").stdout.split()
     return {path for path in found if not any(other.startswith(f"{path}/") for other in found)}
 
 

@@ -7,6 +7,7 @@ STORAGES=shared,own,san leaves the other storages out, for a quick run of the te
 import contextlib
 import os
 import random
+import re
 
 import local_disks
 import lun_lab
@@ -48,9 +49,11 @@ class Storages:
             yield cls(cluster, Ceph(cluster) if with_ceph else None)
 
     def everything(self):
-        own = {f"{host}:{path}" for host in self.lab.hosts for path in local_disks.files(self.lab, host)}
-        files = contents(self.lab, folders=f"{SHARED} {lun_lab.PLACE}")
-        return own | files | set(lun_lab.volumes(self.lab)) | (self.ceph.objects() if self.ceph else set())
+        """With what is in the trash, but without the marks that outlast a deletion there by a minute."""
+        own = {f"{host}:{path}" for host in self.lab.hosts for path in local_disks.files(self.lab, host, with_trash=True)}
+        files = contents(self.lab, folders=f"{SHARED} {lun_lab.PLACE}", with_trash=True)
+        found = own | files | set(lun_lab.volumes(self.lab)) | (self.ceph.objects() if self.ceph else set())
+        return {name for name in found if not re.search(r"\.gone\.\d+\.\d+$", name)}
 
     def read(self, source):
         if not source.startswith("/"):
@@ -72,12 +75,13 @@ class Storages:
 
     def remove_vms(self, before):
         """Nothing but `before` may be left. Ceph deletes the data of snapshots in the background."""
+        self.cluster.empty_trash()
         for name, vm in sorted(self.cluster.vms().items(), key=lambda pair: pair[1]["state"] == "template"):
             if vm["state"] not in ("stopped", "template"):
                 self.cluster.run("vm", "stop", name, "--force", "--wait")
             if self.cluster.json("vm", "snapshot-list", name).get("snapshots"):
                 self.cluster.run("vm", "snapshot-delete", name, "--all", "--wait")
-            Vm(self, name, {}).remove()
+            Vm(self, name, {}).remove("--purge")
         try:
             wait_until(lambda: self.everything() <= before, PATIENCE, "the storages are empty", step=1)
         finally:
@@ -95,8 +99,8 @@ class Vm:
     def refuses(self, text, verb, *words):
         local_disks.refused(self.cluster, text, "vm", verb, self.name, *words, "--wait")
 
-    def remove(self):
-        self.do("remove", "--delete-disks", "--yes")
+    def remove(self, *options):
+        return self.do("remove", "--delete-disks", "--yes", *options)
 
     def source(self, target="vda"):
         return sources(self.cluster, self.name)[target]

@@ -145,6 +145,7 @@ def test_layers_travel_and_copies_follow_them(cluster, seed):
 
 
 @pytest.mark.hosts(2)
+@pytest.mark.no_trash  # test_administrator_mistakes.py has this administrator with a trash
 @pytest.mark.parametrize("seed", seeds(1, 2))
 def test_disks_on_all_kinds_of_storage_lose_and_leave_nothing(cluster, ceph, seed):
     admin = all_kinds.AllKinds(cluster, ceph, seed)

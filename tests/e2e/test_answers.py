@@ -62,8 +62,7 @@ def test_answers_fit_their_schemas(lab: Lab, cluster: Cluster, monkeypatch: pyte
 
 def test_questions_and_answers_tell_the_trash_from_a_purge(lab: Lab, cluster: Cluster) -> None:
     prepare(lab, cluster)
-    for line in ("set trash_days 3", "vm create a --memory 64M --disk 8M --stopped --wait", "backups target add far /srv/vms/far",
-                 "vm backup a --wait"):
+    for line in "vm create a --memory 64M --disk 8M --stopped --wait", "backups target add far /srv/vms/far", "vm backup a --wait":
         cluster.run(*line.split())
     for option, fate, kinds in ("--purge", "deleted for good", []), ("", "moved to the trash", ["replaced"]):
         assert fate in " ".join(typed(cluster, f"vm remove a --delete-disks {option}", "n\n")[1].split())

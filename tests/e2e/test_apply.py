@@ -265,7 +265,7 @@ def test_entries_go_by_identity_and_a_reverted_line_is_reverted(lab, cluster):
         lab.exec(host, "mkdir", "-p", "/var/lib/own")
     apply(cluster, EVERY_KIND)
     config = exported(cluster)
-    assert commands(apply(cluster, EVERY_KIND, "--exact", "--dry-run")) == ["settings set trash_days=", "settings set vm_folder="]
+    assert commands(apply(cluster, EVERY_KIND, "--exact", "--dry-run")) == ["settings set vm_folder="]
     answer = apply(cluster, config, "--exact", "--prune", "--dry-run")
     assert not answer["steps"] and not answer["notices"]
 

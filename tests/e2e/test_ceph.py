@@ -248,6 +248,7 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
         cluster.run("vm", verb, "copy", "s", "--wait")
     for name in "a", "b", "copy":
         cluster.run("vm", "remove", name, "--stop", "--delete-disks", "--yes", "--wait")
+    cluster.empty_trash()
     assert not ceph.images() and not list(lab.shared.glob("*.hvm"))
 
 

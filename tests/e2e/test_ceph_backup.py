@@ -179,7 +179,7 @@ def test_the_disks_of_a_writing_guest_are_of_one_moment(lab, cluster, ceph):
     ceph.rbd("snap", "rollback", f"{image}@{ceph.snapshots(image)[0]}")
     assert len(records_in(backups.disk(backups.take("db"), "vdb"))) == len(records_in(ceph.contents(image))) <= second
 
-    run(cluster, f"vm restore db {point['id']} --replace --storage ceph --start --yes")
+    run(cluster, f"vm restore db {point['id']} --replace --purge --storage ceph --start --yes")
     assert guest.listen(site).found == (first, second)
     assert len(ceph.images()) == 2 and not set(former) & set(ceph.images())
     run(cluster, "vm stop db --force")
@@ -209,7 +209,7 @@ def test_a_restore_goes_where_the_disks_were_or_where_it_is_sent(lab, cluster, c
         wait_until(lambda: not list(lab.shared.glob("*.hvm/.filling")), PATIENCE, "whole disks")
         assert pooled("a") == places and ceph.disks("a") == then
         run(cluster, "vm stop a --force")
-        run(cluster, "vm remove a --delete-disks --yes")
+        run(cluster, "vm remove a --delete-disks --purge --yes")
 
     write(lab, "db", 8, 0)
     write(lab, "db", 8, 0, disk=1)
@@ -223,6 +223,7 @@ def test_a_restore_goes_where_the_disks_were_or_where_it_is_sent(lab, cluster, c
     assert "rbd:vms/db is kept" in run(cluster, "vm restore db --replace --disk vda --yes")
     assert pooled("db") == [True, False] and ceph.disks("db") == [then[0], now[1]] and ceph.contents("vms/db") == now[0]
     run(cluster, "vm restore db --replace --storage files --yes")
+    cluster.empty_trash()
     assert ceph.images() == ["db"] and ceph.disks("db") == then
 
 
@@ -244,6 +245,7 @@ def test_firmware_state_and_seed_come_back_without_a_folder(lab, cluster, ceph):
         vm.write("two")
         for line in "vm stop db --force", *lines, "vm start db":
             run(cluster, line)
+        cluster.empty_trash()
         assert (vm.word(), vm.certificate()) == (word, certificate) and ceph.disks("db") == disks and len(ceph.images()) == 2
     run(cluster, "vm stop db --force")
     run(cluster, "vm remove db --delete-disks --yes")

@@ -70,6 +70,7 @@ def test_an_image_of_the_same_name_in_another_ceph_is_left_alone(all_kinds):
     assert "two Ceph clusters" in other.try_storage(monitors=SECOND_MONITOR).stderr
     ceph.add_storage(monitors=f"{MONITOR}:3300")
     run(cluster, "vm remove twin --delete-disks --yes")
+    cluster.empty_trash()
     assert "twin" in ceph.images() and not other.images()
     for host in lab.hosts:
         lab.exec(host, "virsh", "secret-undefine", SECRET)

@@ -45,6 +45,7 @@ def wait_copied(ceph, data):
 
 
 def assert_nothing_left(lab, ceph):
+    ceph.cluster.empty_trash()
     assert not ceph.images() and not ceph.small_files() and not list(lab.shared.rglob("*.hvm"))
     for host in lab.hosts:
         assert not sh(lab, host, "find /var/lib/hvcluster /var/lib/libvirt -name '*.hvm' -o -name '*.permall' -o -name '*.firmware'")
@@ -277,7 +278,7 @@ def test_half_removed_images_are_removed_at_the_next_attempt(lab, cluster, ceph)
         [disk] = ceph.images()
         memory = f"{cluster.vms()['db']['uuid']}.memory.1.save"
         ceph.half_remove(moment, f"{disk}.hvcluster-layer", memory, "hvcluster-partial-1", "hvcluster-image-old.iso")
-        run(cluster, "vm remove db --delete-disks --yes")
+        run(cluster, "vm remove db --delete-disks --purge --yes")
         cluster.run("image", "add", "/srv/vms/new.iso", "--storage", "ceph")
         assert set(ceph.images()) == {"hvcluster-image-new.iso", "hvcluster-image-old.iso"}
         assert cluster.run("image", "list").stdout.count("ceph:old.iso") == 1

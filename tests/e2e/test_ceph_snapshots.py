@@ -88,6 +88,7 @@ class Db:
 
     def delete_all(self):
         self.snapshot("delete", "--all")
+        self.cluster.empty_trash()
         assert not self.leftovers()
 
 
@@ -242,6 +243,7 @@ def test_saved_memory_survives_faults_and_goes_with_the_vm(lab, cluster, ceph, d
         cluster.run("vm", verb, "db", "--wait")
     assert len(ceph.images()) == 3
     cluster.run("vm", "remove", "db", "--delete-disks", "--yes", "--wait")
+    cluster.empty_trash()
     assert not ceph.images()
 
 

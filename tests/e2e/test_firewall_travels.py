@@ -135,7 +135,7 @@ def test_copies_of_a_vm_have_its_groups(lab: Lab, cluster: Cluster) -> None:
     lab.exec("host1", "ip", "link", "add", "br0", "up", "type", "bridge")
     backups = Backups(cluster)
     add(cluster, "db", more=NIC)
-    do(cluster, "storage add vms /srv/vms", "set vm_storage vms", "set trash_days 3", "set stop_timeout_s 1", "tag add db db",
+    do(cluster, "storage add vms /srv/vms", "set vm_storage vms", "set stop_timeout_s 1", "tag add db db",
        "firewall add db --tag db --allow tcp/5432", "firewall add admin --vm db --allow tcp/22",
        "vm set db guard=mac", "nic set db 1 guard=on addresses=10.0.7.4")
     whole, copied = (["admin", "db"], [("on", ["10.0.7.4"])]), (["admin", "db"], [("on", [])])

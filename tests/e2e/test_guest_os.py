@@ -71,7 +71,7 @@ def test_secure_boot_refuses_an_unsigned_loader_until_it_is_turned_off(lab, clus
     run(cluster, "vm set win secure_boot=off --yes")
     assert not nvram.exists()
     assert firmware_says(lab, cluster, "win") == "GRUB runs"
-    run(cluster, "vm snapshot-revert win secure --yes")
+    run(cluster, "vm snapshot-revert win secure --purge --yes")
     assert cluster.json("vm", "show", "win")["secure_boot"] and nvram.read_bytes() == settings
     assert list(lab.shared.rglob("*.fd")) == [nvram]
 

@@ -141,7 +141,6 @@ def test_the_original_outlives_what_is_done_to_the_vm(lab, cluster):
     cluster.run("vm", "import", *words, "--no-move", *INSTANT)
     assert "still needs the original /srv/vms/old/images/100/vm-100-disk-0.qcow2" in cluster.run("vm", "show", "shop").stdout
     assert "in use" in refusal(cluster, "vm", "import", *words, "twin", *INSTANT)
-    cluster.run("settings", "set", "trash_days", "3")
     for step in ("vm migrate shop", "vm snapshot create shop a --with-memory", "vm migrate shop", "vm save shop", "vm start shop",
                  "vm snapshot create shop b", "vm snapshot revert shop a --yes", "vm clone shop twin --live",
                  "vm snapshot remove shop --all --yes", "vm migrate shop", "vm stop shop --force",
@@ -156,7 +155,7 @@ def test_the_original_outlives_what_is_done_to_the_vm(lab, cluster):
     assert [original["disk"] for original in shown(cluster)["originals"]] == ["vdb"]
     subprocess.run(["qemu-img", "compare", disk, disks_of(cluster, "shop")[0]], check=True)
     cluster.run("vm", "remove", "shop", "--delete-disks", "--purge", "--yes", "--wait")
-    cluster.run("trash", "empty", "--all", "--yes")
+    cluster.empty_trash()
     assert old_files(lab) == before
 
 
@@ -230,7 +229,6 @@ def test_a_vm_on_a_changed_original_is_not_protected(lab, cluster):
 @pytest.mark.hosts(1)
 def test_no_command_loses_sight_of_an_original(lab, cluster):
     original = raw_original(lab, cluster)
-    cluster.run("settings", "set", "trash_days", "3")
     cluster.run("storage", "add", "old", "/srv/vms/old")
     assert not cluster.json("storage", "show", "old")["storages"][0]["usage"]["unneeded"]["files"]
     assert "shop" in refusal(cluster, "image", "remove", "old/shop.raw", "--yes") and original.exists()
@@ -276,7 +274,6 @@ def test_a_vm_whose_disk_was_deleted_is_not_restarted(lab, cluster):
 @pytest.mark.hosts(1)
 def test_an_original_is_no_image_and_no_medium(lab, cluster):
     original = raw_original(lab, cluster)
-    cluster.run("settings", "set", "trash_days", "3")
     cluster.run("storage", "add", "old", "/srv/vms/old")
     cluster.run("vm", "create", "two", "--memory", "32M", "--disk", "1M", "--net", "br0", "--stopped", "--wait")
     twice = cluster.run("vm", "import", "/srv/vms/small.raw", *HYPER_V, "--disk", "disk2=/srv/vms/small.raw",
@@ -286,7 +283,7 @@ def test_an_original_is_no_image_and_no_medium(lab, cluster):
     cluster.run("vm", "stop", "shop", "--force", "--wait")
     cluster.run("vm", "remove", "shop", "--delete-disks", "--yes", "--wait")
     assert "from the trash" in refusal(cluster, "image", "remove", "old:shop.raw", "--yes")
-    cluster.run("trash", "empty", "--all", "--yes")
+    cluster.empty_trash()
     cluster.run("image", "remove", "old:shop.raw", "--yes")
     assert not original.exists()
     for name in "a.vmx", "a.vmdk":

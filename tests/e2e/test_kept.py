@@ -125,6 +125,7 @@ def test_nvram_and_tpm_go_with_a_vm_and_its_copies(lab, cluster):
         assert (each.word(), each.certificate()) == ("far", certificate), name
         run(cluster, f"vm stop {name} --force")
         run(cluster, f"vm remove {name} --delete-disks --yes")
+        cluster.empty_trash()
         for host in lab.hosts:
             assert not sh(lab, host, f"find /srv/vms /var/lib/libvirt -name '{each.uuid}*' -o -name '{name}[-_]*'")
     assert not list(lab.shared.rglob("keeper*.firmware")), "the snapshot's file has gone with it"
@@ -203,6 +204,7 @@ def test_a_tpm_that_was_taken_out_comes_back_as_it_was_on_any_host(lab, cluster)
     run(cluster, "vm stop resting --force")
     run(cluster, "vm set resting tpm=off --yes")
     run(cluster, "vm remove resting --delete-disks --yes")
+    cluster.empty_trash()
     for host in lab.hosts:
         assert not sh(lab, host, f"find /srv/vms /var/lib/libvirt -name '{vm.uuid}*'")
 

@@ -304,6 +304,7 @@ def test_members(lab, cluster, api):
         assert errors(page) == []
 
 
+@pytest.mark.no_trash  # the page turns it on
 def test_the_trash(cluster, api):
     def entries():
         return {entry["vm"]: f"Actions for entry {entry['id']}" for entry in cluster.json("trash", "list")["entries"]}

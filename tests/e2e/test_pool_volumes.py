@@ -126,7 +126,7 @@ def test_a_volume_that_is_a_device_is_left_out_only_on_request(lab, cluster):
             run(cluster, f"vm add {guest(lab, name, disk(lab, name) + volume_xml(kind, name, more))} --stopped")
         assert "snapshot='no'" in refused(cluster, f"vm snapshot-create {kind} one")
         assert "must be files" in refused(cluster, f"vm template {kind}")
-        assert f"1 file deleted; volume {kind} of pool {kind} is kept" in run(cluster, f"vm remove {kind} --delete-disks --yes")
+        assert f"1 file deleted; volume {kind} of pool {kind} is kept" in run(cluster, f"vm remove {kind} --delete-disks --purge --yes")
         assert "vdb" in run(cluster, f"vm snapshot-create no-{kind} one")
         assert "pool=" in cluster.run("vm", "show", f"no-{kind}", "--xml").stdout
 

@@ -37,7 +37,6 @@ class Team(Estate):
 
 def test_each_way_of_an_owner_ends_with_the_limits(lab, cluster):
     red = Team(lab, cluster)
-    red.run("set trash_days 7")
     red.does(*(f"vm create {name} --disk 8M {SMALL}" for name in ("a", "bus", "cpus", "gone", "old")),
              "vm remove gone --delete-disks --yes --wait", "vm backup a --wait", "vm snapshot create a cold --wait",
              "vm start a --wait", "vm snapshot create a warm --with-memory --wait")

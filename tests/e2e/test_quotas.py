@@ -218,7 +218,7 @@ def test_the_data_of_snapshots_and_backups_counts(lab, cluster):
     detached = cluster.json("disk", "list", "a")["disks"]
     red.run("disk remove a vdb", "vm remove a --delete-disks --yes --wait")
     lab.exec("host1", "qemu-img", "check", next(disk["source"] for disk in detached if disk["target"] == "vdb"))
-    assert len(list((lab.shared / "new").glob("*/[!.]*"))) == 2 and red.used("backup_mib") >= 8
+    assert len(list((lab.shared / "new").glob("[!.]*/[!.]*"))) == 2 and red.used("backup_mib") >= 8
 
 
 @pytest.mark.hosts(1)
@@ -238,4 +238,5 @@ def test_snapshots_on_ceph_count_and_go_with_their_vm(lab, cluster, ceph):
     red.run("project set red --max-snapshot-data 1G", "vm start a --wait", "vm snapshot create a two --with-memory --wait")
     assert red.used("snapshot_mib") > 12
     red.run("vm stop a --force --wait", "vm remove a --delete-disks --yes --wait")
+    cluster.empty_trash()
     assert not ceph.images() and not ceph.small_files()

@@ -251,7 +251,7 @@ def test_a_pool_is_searched_before_it_is_a_storage(lab: Lab, cluster: Cluster, c
         do(cluster, f"disk move {name} vda ceph --wait")
     do(cluster, "vm template gold --wait", "backups job run nightly --wait")
     gold, kept = ceph.disks("gold"), ceph.sources("kept")
-    do(cluster, "vm remove gold --delete-disks --yes --wait", "vm remove kept --yes --wait", "storage remove ceph")
+    do(cluster, "vm remove gold --delete-disks --purge --yes --wait", "vm remove kept --yes --wait", "storage remove ceph")
     assert actions(cluster.json("recover", "far", "--off", lab.name, timeout=LONG)) == {"gold": "restore", "kept": "keep"}
     do(cluster, "vm clone gold thin --wait")
     assert ceph.disks("thin") == gold and ceph.sources("kept") == kept

@@ -34,6 +34,7 @@ def disks(cluster, vm):
 
 
 def assert_nothing_is_left(cluster):
+    cluster.empty_trash()
     used = {str(Path(file).parent) for vm in cluster.vms() for file in sources(cluster, vm).values()}
     shared = cluster.lab.shared
     assert {f"/srv/vms/{folder.relative_to(shared)}" for folder in shared.glob("**/*.hvm")} == {f for f in used if f.startswith("/srv/vms")}
@@ -323,7 +324,6 @@ def test_the_last_vm_of_a_folder_comes_back_to_it(lab, cluster):
 def test_a_folder_goes_with_its_last_disk(lab, cluster):
     lab.exec(cluster.host, "mkdir", FAST, BIG)
     cluster.run("storage", "add", "big", BIG)
-    cluster.run("set", "trash_days", "3")
     cluster.run("vm", "create", "web", "--memory", "32M", "--disk", "1M", "--disk", "1M", "--folder", FAST, "--stopped", "--wait")
     cluster.run("disk", "move", "web", "vdb", BIG, "--wait")
     cluster.run("disk", "remove", "web", "vdb", "--delete", "--yes")

@@ -330,7 +330,7 @@ def test_nobody_gets_an_image_that_a_restore_is_about_to_delete(storages):
     vm, db = storages.create("db", "ceph"), Db(storages.ceph)
     old = vm.source().removeprefix("vms/")
     storages.backups.take("db")
-    db.hold("remove", "before", "restore", "db", "--replace", "--yes")
+    db.hold("remove", "before", "restore", "db", "--replace", "--purge", "--yes")
     try:
         assert vm.source() != f"vms/{old}"
         refused(storages.cluster, "is that of VM db", "vm", "add", storages.ceph.guest("other", image=old), "--stopped")

@@ -13,10 +13,6 @@ LOGIN = "--user", "anna", "--ssh-key", "/srv/vms/key.pub"
 
 
 class WithTrash(Storages):
-    def everything(self):
-        """Without the empty trash, and the marks that outlast a deletion by a minute."""
-        return {name for name in super().everything() if not re.search(r"(hvcluster[-/]trash|\.gone\.\d+\.\d+)$", str(name))}
-
     def entries(self):
         return {entry["id"]: entry for entry in self.cluster.json("trash", "list")["entries"]}
 
@@ -33,20 +29,13 @@ def lab_with_all_kinds():
 @pytest.fixture(name="storages")
 def emptied_afterwards(all_kinds):
     before = all_kinds.everything()
-    all_kinds.cluster.run("settings", "set", "trash_days", "3")
     yield all_kinds
-    all_kinds.cluster.run("trash", "empty", "--all", "--yes")
-    all_kinds.cluster.run("settings", "set", "trash_days", "0")
     all_kinds.remove_vms(before)
 
 
 def entry_in(answer):
     [entry] = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)'", answer)
     return entry
-
-
-def remove(vm, *options):
-    return vm.do("remove", "--delete-disks", "--yes", *options)
 
 
 def xml_of(vm):
@@ -74,7 +63,7 @@ def test_a_removed_vm_comes_back_as_it_was(storages, kind):
     vm, states = with_snapshots(storages, kind)
     storages.cluster.run("vm", "set", "db", "priority=7", "tags=prod")
     xml, attributes = xml_of(vm), storages.cluster.json("vm", "show", "db")["attributes"]
-    entry = entry_in(remove(vm))
+    entry = entry_in(vm.remove())
     assert [(e["id"], e["kind"], e["snapshots"], e["problem"]) for e in storages.entries().values()] == [(entry, "vm", 2, "")]
     assert storages.restore("db")["name"] == "db"
     assert not storages.entries() and storages.cluster.vms()["db"]["state"] == "stopped"
@@ -112,11 +101,11 @@ def test_a_reverted_state_comes_back_until_its_base_changes(storages, kind):
     early.as_now().write()
     second = entry_in(vm.do("snapshot-revert", "early"))
     vm.do("stop", "--force")
-    entry = entry_in(remove(vm))
+    entry = entry_in(vm.remove())
     refused(storages.cluster, f"restore entry {entry} first", "trash", "restore", first)
     storages.restore(entry)
     storages.restore(first, "--as", "late")
-    answer = vm.do("snapshot-delete", "--all") + remove(vm, "--purge")
+    answer = vm.do("snapshot-delete", "--all") + vm.remove("--purge")
     assert f"because the base has changed: {second}" in answer and not storages.entries()
     vm.as_now("late").check(kind)
 
@@ -142,14 +131,14 @@ def test_a_clone_in_the_trash_does_not_block_its_template(storages, kind):
     web, other = gold.clone("web", "--storage", kind), gold.clone("other", "--storage", kind)
     web.run_and_write()
     for vm in web, other, gold:
-        remove(vm)
+        vm.remove()
     refused(storages.cluster, "is in the trash, too", "trash", "restore", "web")
     storages.restore("gold")
     storages.restore("web")
     assert storages.cluster.json("vm", "show", "gold")["thin_clones"] == ["web"]
     web.check(kind)
-    remove(web, "--purge")
-    assert "because the base has changed" in remove(gold, "--purge") and not storages.entries()
+    web.remove("--purge")
+    assert "because the base has changed" in gold.remove("--purge") and not storages.entries()
 
 
 def test_a_vm_on_two_storages_is_one_entry_and_leaves_its_name_free(storages):
@@ -157,7 +146,7 @@ def test_a_vm_on_two_storages_is_one_entry_and_leaves_its_name_free(storages):
     vm.add_disk("storage=ceph")
     vm.run_and_write()
     uuid = storages.cluster.vms()["db"]["uuid"]
-    entry = entry_in(remove(vm))
+    entry = entry_in(vm.remove())
     assert len(storages.entries()[entry]["places"]) == 2
     namesake = storages.create("db", "shared")
     assert storages.restore(entry)["uuid"] == uuid

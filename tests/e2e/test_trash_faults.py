@@ -51,7 +51,7 @@ def entries(cluster):
 
 def with_storage(cluster):
     (cluster.lab.shared / "new").mkdir()
-    run(cluster, "settings set trash_days 3", "storage add new /srv/vms/new")
+    run(cluster, "storage add new /srv/vms/new")
     cluster.wait_settled()
     return cluster.lab.shared / "new"
 
@@ -70,7 +70,7 @@ def test_the_trash_gives_way_to_a_guest_and_to_a_command(lab, cluster):
         return [path.split("/")[-2] for path in lab.exec("host1", "find", SMALL, "-name", "0-vda.qcow2", check=False).stdout.split()]
 
     lab.exec("host1", "sh", "-ec", f"mkdir {SMALL}; mount -t tmpfs -o size=2g,mode=755 tmpfs {SMALL}")
-    run(cluster, "settings set trash_days 3", f"storage add small {SMALL} --local")
+    run(cluster, f"storage add small {SMALL} --local")
     ids = []
     for n in range(4):
         fill(f"old{n}", 256)
@@ -178,7 +178,6 @@ def test_an_ended_copy_and_discarded_old_disks_come_back(lab, cluster):
         run(cluster, f"trash restore {entry_in(answer)} --as {name}")
         return content(on_host(lab, "host1", sources(cluster, name)["vda"])) == db.data
 
-    run(cluster, "settings set trash_days 3")
     db = replicated(cluster)
     run(cluster, "vm stop db --force --wait", "replica failover db --yes --wait")
     wait_until(lambda: old_disks(lab, "host1"), PATIENCE, "host1 has set its disks aside")
@@ -187,4 +186,4 @@ def test_an_ended_copy_and_discarded_old_disks_come_back(lab, cluster):
     assert restored(run(cluster, "replica remove db --wait"), "copy")
     run(cluster, "replica add db host1 --wait", "vm stop db --force --wait")
     run(cluster, *(f"vm remove {name} --delete-disks --purge --yes --wait" for name in ("db", "old", "copy")))
-    assert not entries(cluster) and not [file for host in lab.hosts for file in files(lab, host) if "qcow2" in str(file)]
+    assert not entries(cluster) and not [file for host in lab.hosts for file in files(lab, host, with_trash=True) if "qcow2" in str(file)]

@@ -390,6 +390,9 @@ class Cluster:
         if not self.has_trash:
             self.run("set", "trash_days", 0, check=False)  # a former release lacks the setting
 
+    def empty_trash(self) -> None:
+        self.run("trash", "empty", "--all", "--yes")
+
     def protect(self, **more: int) -> None:
         """Tells the cluster the BMC of each host, with `more` options for its agent."""
         for host in self.lab.hosts:

@@ -80,7 +80,7 @@ def prepare_guest(t: Terminal) -> None:
 
 def fencing(t: Terminal) -> None:
     t.cluster.protect()
-    t.run("settings set trash_days 3", "pki init", "token")  # the hosts of a lab answer `check` only after a first token
+    t.run("pki init", "token")  # the hosts of a lab answer `check` only after a first token
     t.show("fence test", "hvcluster fence test --all")
     t.show("storage add", "hvcluster storage add vms /srv/vms")
     t.run("settings set vm_folder /srv/vms")

@@ -38,8 +38,7 @@ class WithTrash(all_kinds.AllKinds):
         self.emptied = set()                        # `disk remove` leaves the disk's folder, also if it is empty
         self.favourite, self.may_purge = None, True
         super().__init__(cluster, ceph, 0)
-        self.shell(("hvcluster", "settings", "set", "trash_days", 3), ("hvcluster", "settings", "set", "stop_timeout_s", 1),
-                   *(("hvcluster", "project", "add", name) for name in PROJECTS))
+        self.shell(("hvcluster", "settings", "set", "stop_timeout_s", 1), *(("hvcluster", "project", "add", name) for name in PROJECTS))
         backup_actions.add_target(self)
 
     def attempt(self, *words, must=True, never=False):
