@@ -27,12 +27,12 @@ def first_tries(tests: list[Test], seconds: dict[str, float], record: Record) ->
 def oldest(every: dict[str, Test], seconds: dict[str, float], record: Record, width: dict[Pool, int], minutes: float) -> list[Test]:
     """The long tests whose turn it is, for so many minutes with the builds that only they need.
 
-    First comes one test of each module without a pass, then new tests, then those whose last pass is oldest.
+    First comes one test of each module without a pass, those that run alone last. Then new tests, then those whose last pass is oldest.
     A test is never passed over for its length, or it would not get its turn. Among equals neighbours stay together.
     """
-    def age(test: Test) -> tuple[bool, str, bool, str]:
+    def age(test: Test) -> tuple[bool, bool, str, bool, str]:
         row = record.get(test.name, Row())
-        return test.name not in first, row.date, row.seconds is not None, test.name
+        return test.name not in first, test.name in first and test.pool == Pool.ALONE, row.date, row.seconds is not None, test.name
     first = first_tries(list(every.values()), seconds, record)
     paid = {test.name for test in with_needs((test for test in every.values() if test.short), every)}
     found: list[Test] = []
