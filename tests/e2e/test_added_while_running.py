@@ -17,6 +17,7 @@ def shop(lab, cluster):
 
 
 @pytest.mark.harmless
+@pytest.mark.telling
 def test_it_runs_on_where_it_is(lab, cluster, shop):
     cluster.run("vm", "add", shop, "--wait")
     assert cluster.vms()["shop"]["node"] == "host3"

@@ -88,6 +88,7 @@ def try_closed_mailbox(lab: Lab, cluster: Cluster) -> None:
     wait_until(lambda: not warned(), PATIENCE, "the warning ends with its receiver")
 
 
+@pytest.mark.telling
 def test_mail_and_webhook(lab: Lab, cluster: Cluster) -> None:
     assert "nobody would be told" in cluster.run("check", check=False).stderr
     with servers(lab) as inbox:

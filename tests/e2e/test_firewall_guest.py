@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pytest
+
 from filtered import BOTH, keeper, tables, taps, wait_new_keeper, wire
 from labkit import PATIENCE, Cluster, Lab, wait_until
 from netns import inside
@@ -100,6 +102,13 @@ class Probe:
         assert not self.connected, step
 
 
+def filtered_guest(lab: Lab, cluster: Cluster, folder: Path) -> Probe:
+    wire(lab)
+    add_guest(lab, cluster, folder)
+    cluster.run("firewall", "add", "echo", "--vm", "web", "--allow", f"tcp/{ALLOWED}")
+    return Probe(lab)
+
+
 def echo(connection: socket.socket) -> None:
     connection.sendall(b"x")
     assert connection.recv(1) == b"x"
@@ -136,11 +145,22 @@ def lose_parts(lab: Lab, cluster: Cluster, probe: Probe, host: str) -> None:
     cluster.wait_settled()
 
 
+@pytest.mark.telling
+@pytest.mark.hosts(2)
+def test_only_the_allowed_port_answers_on_either_host(lab: Lab, cluster: Cluster, tmp_path: Path) -> None:
+    probe = filtered_guest(lab, cluster, tmp_path)
+    cluster.run("vm", "start", "web", "host1", "--wait")
+    probe.connect(FIRST).close()
+    with probe.running():
+        probe.expect_filtered("start", (FIRST,))
+        cluster.run("vm", "migrate", "web", "host2", "--wait")
+        probe.expect_filtered("migration", (FIRST,))
+        cluster.run("vm", "set", "web", "firewall=none")
+        wait_until(lambda: FIRST in probe.connected, PATIENCE, "the same probe connects without the group")
+
+
 def test_no_connection_reaches_a_closed_port(lab: Lab, cluster: Cluster, tmp_path: Path) -> None:
-    wire(lab)
-    add_guest(lab, cluster, tmp_path)
-    cluster.run("firewall", "add", "echo", "--vm", "web", "--allow", f"tcp/{ALLOWED}")
-    probe = Probe(lab)
+    probe = filtered_guest(lab, cluster, tmp_path)
     with probe.running():
         cluster.run("vm", "start", "web", "host1", "--wait")
         probe.expect_filtered("start", (FIRST,))

@@ -188,6 +188,7 @@ def check_losses(lab, cluster):
 
 
 @pytest.mark.hosts(1)
+@pytest.mark.telling
 def test_hardware_is_chosen_shown_and_changed(lab, cluster):
     prepare(lab, cluster)
     for name in "setup.iso", "drivers.iso":

@@ -399,6 +399,26 @@ def test_a_start_does_not_wait_for_the_lock_to_delete_saved_memory(lab, cluster)
 
 
 @with_lun
+@pytest.mark.telling
+@pytest.mark.hosts(2)
+def test_a_guest_keeps_its_writes_through_a_migration_and_a_failover(no_kvm, lab, cluster):
+    add_storage(cluster)
+    cluster.run("vm", "create", "db", "--storage", "san", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
+    cluster.run("vm", "start", "db", "host1", "--wait")
+    file = sources(cluster, "db")["vda"]
+    write(lab, "db", 1, 64)
+    cluster.run("vm", "migrate", "db", "host2", "--wait")
+    write(lab, "db", 2, 128)
+    cluster.wait_settled()
+    lab.off("host2")
+    wait_until(lambda: lab.guests() == {"db": ["host1"]} and cluster.vms()["db"]["node"] == "host1", PATIENCE, "the failover")
+    cluster.wait_running(["db"])
+    write(lab, "db", 3, 192)
+    assert len(open_in_guests(lab, DEVICES)) == 1 and not open_in_guests(lab, PLACE)
+    lab.exec("host1", "qemu-io", "-r", "-U", *(f"-cread -P {byte} {64 * byte}k 4k" for byte in (1, 2, 3)), file)
+
+
+@with_lun
 def test_a_vm_with_uefi_and_tpm_fails_over_while_another_host_has_the_lock(no_kvm, lab, cluster):
     def tpm_key(host):
         return tpm_key_in(on_host(lab, host, f"/var/lib/libvirt/swtpm/{uuid}/tpm2/tpm2-00.permall"))

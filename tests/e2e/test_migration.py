@@ -11,7 +11,7 @@ from backups import write
 from drills.phases import found as mend, net, qemus
 from labkit import PATIENCE, wait_until
 from local_disks import OWN, Writer, add_storage, refused
-from support import assert_alive, boots, restart_libvirtd
+from support import assert_alive, assert_once, boots, restart_libvirtd
 from test_host_replica import wait_replica, wait_round
 
 pytestmark = pytest.mark.hosts(2)
@@ -63,6 +63,20 @@ def move(lab, cluster, host):
     """Returns whether the VM came on one connection."""
     cluster.run("vm", "migrate", "db", host, "--wait")
     return "GNUTLS_SYSTEM_PRIORITY_FILE" in lab.exec(host, "virsh", "dumpxml", "db").stdout
+
+
+@pytest.mark.telling
+def test_a_guest_goes_there_and_back_with_its_memory(lab, cluster):
+    cluster.run("set", "migration_network", "10.77.1.0/24")
+    add(lab, cluster, "--full")
+    for source, target in ("host1", "host2"), ("host2", "host1"):
+        before = sent_mib(lab, source, "eth1")
+        cluster.run("vm", "migrate", "db", target, "--wait")
+        assert sent_mib(lab, source, "eth1") - before > 31
+        assert_once(lab, cluster, ["db"])
+        assert lab.guests() == {"db": [target]}
+        assert_alive(lab, ["db"])
+    assert len(boots(lab, "db")) == 1, "one boot, in which no heartbeat is missing"
 
 
 @pytest.mark.parametrize("records", [2**11, 2**14])

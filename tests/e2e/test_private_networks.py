@@ -119,6 +119,7 @@ def only_hosts_may_send(lab: Lab, target: Station, bridge: str) -> None:
         assert (frame in received(target.wire)) == delivered
 
 
+@pytest.mark.telling
 def test_two_projects_with_the_same_addresses(lab: Lab, cluster: Cluster) -> None:
     for name in "red", "blue":
         assert "corosync's only link" in run(cluster, f"project add {name}", f"network add {name} --private --project {name}")

@@ -183,6 +183,7 @@ def test_twenty_vms_come_back_on_other_hosts_through_a_power_cut(lab: Lab, clust
 
 
 @pytest.mark.hosts(1)
+@pytest.mark.telling
 def test_surviving_disks_are_kept_and_a_clone_gets_its_template_back(lab: Lab, cluster: Cluster, tmp_path: Path) -> None:
     prepare(lab, cluster)
     add(cluster, "gold", kind="raw")

@@ -47,6 +47,19 @@ def assert_bad_programs_change_nothing(lab, cluster):
     assert runs(lab) == [0, 0, 0] and "draining" not in cluster.run("events", "-n", "5").stdout
 
 
+@pytest.mark.telling
+def test_each_host_is_updated_while_a_guest_runs(lab, cluster):
+    add_guests(lab, cluster, ["web1"], on="host2")
+    for host in lab.hosts:
+        write_program(lab, host, "! pgrep qemu-system || exit 1" + "\ntouch /run/reboot-required" * (host == "host2"))
+    said = cluster.run("roll", "--wait", timeout=4 * PATIENCE).stdout
+    assert "3 of 3 hosts updated, 1 rebooted" in said, said
+    assert runs(lab) == [1, 1, 1] and [len(lab.seen_off(host)) for host in lab.hosts] == [0, 1, 0]
+    assert_once(lab, cluster, ["web1"])
+    assert_alive(lab, ["web1"])
+    assert len(boots(lab, "web1")) == 1 and not in_maintenance(cluster) and not lab.run("presses")
+
+
 def test_programs_that_are_missing_hang_and_fail(lab, cluster):
     add_guests(lab, cluster, ["web1"], on="host1")
     write_program(lab, "host1", "touch /run/reboot-required")

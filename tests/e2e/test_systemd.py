@@ -48,6 +48,7 @@ def assert_packaged_mail_program_works(lab, cluster):
     assert "notice: test sent" in lab.exec("host1", "cat", "/root/mail").stdout
 
 
+@pytest.mark.telling
 def test_reboot_and_power_off_with_vms(lab):
     """Typed on the host itself: its VMs leave live before libvirt-guests or systemd ends them, and nobody is fenced."""
     guests = names(2)

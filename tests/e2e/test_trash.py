@@ -5,7 +5,9 @@ import re
 
 import pytest
 
+from backups import Backups
 from local_disks import refused
+from moved_disks import add_storages, sources
 from storage_kinds import PLACES, Storages
 
 each_kind = pytest.mark.parametrize("kind", PLACES)
@@ -56,6 +58,41 @@ def with_snapshots(storages, kind):
     vm.write()
     vm.do("stop", "--force")
     return vm, states
+
+
+@pytest.mark.telling
+@pytest.mark.hosts(1)
+def test_a_new_cluster_undoes_a_removal_a_revert_and_a_restore(lab, cluster):
+    """Has a lab of its own, and so must come before the tests that share one."""
+    def do(line):
+        return cluster.run(*line.split(), "--wait").stdout
+
+    def fill(byte):
+        lab.exec("host1", "qemu-io", "-c", f"write -P {byte} 0 1M", sources(cluster, "db")["vda"])
+
+    def assert_filled(name, byte):
+        lab.exec("host1", "qemu-io", "-r", "-c", f"read -P {byte} 0 1M", sources(cluster, name)["vda"])
+
+    add_storages(cluster)
+    do("vm create db --storage new --disk 1M --memory 32M --stopped")
+    fill(1)
+    Backups(cluster).take("db")
+    fill(2)
+    disk, uuid = sources(cluster, "db")["vda"], cluster.vms()["db"]["uuid"]
+    do("vm remove db --delete-disks --yes")
+    assert not cluster.vms() and lab.exec("host1", "test", "-e", disk, check=False).returncode
+    do("trash restore db")
+    assert cluster.vms()["db"]["uuid"] == uuid
+    assert_filled("db", 2)
+
+    do("vm snapshot create db early")
+    fill(3)
+    do(f"trash restore {entry_in(do('vm snapshot revert db early --yes'))} --as reverted")
+    assert_filled("db", 2)
+    do(f"trash restore {entry_in(do('vm restore db --replace --delete-snapshots --yes'))} --as replaced")
+    for name, byte in ("db", 1), ("replaced", 2), ("reverted", 3):
+        assert_filled(name, byte)
+    assert not cluster.json("trash", "list")["entries"]
 
 
 @each_kind

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from inside import boot, fails, kill
+from inside import Console, boot, fails, kill
 from labkit import PATIENCE, wait_until
 from support import allow_slow_restarts
 
@@ -136,6 +136,24 @@ def check_an_edit_unplugs_last(web):
     fails(replace_vdb(vdx="folder"), FAILED, "vdx cannot be attached")
     assert "deaf.qcow2" in web.lab.exec("host2", "virsh", "domblklist", "web").stdout
     assert "vdx attached, vdb detached, vdy attached" in replace_vdb(vdx="x", vdy="y").stdout
+
+
+@pytest.mark.telling
+@pytest.mark.hosts(2)
+def test_a_new_disk_is_written_from_the_console_and_top_shows_it(lab):
+    def is_writing():
+        figures = web.cluster.json("vm", "show", "web")["statistics"]
+        return figures and figures["figures"]["disk_write_bytes_per_s"]["now"]
+
+    web = Web(lab)
+    web.run("disk add web 8M")
+    web.sees("cat /sys/block/vdb/size", "16384")
+    console = Console(lab, "host1")
+    console.type("while echo typed | dd of=/dev/vdb conv=fsync 2>/dev/null; do echo wrote-$((6 * 7)); sleep 1; done")
+    console.expect("wrote-42")
+    console.leave()
+    assert web.shell("head -n 1 /dev/vdb") == "typed"
+    wait_until(lambda: "\nweb " in web.run("top") and is_writing(), PATIENCE, "the guest's writes are measured", step=1)
 
 
 @pytest.mark.hosts(2)

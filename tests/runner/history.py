@@ -24,7 +24,7 @@ HEADING = """\
 UNKNOWN_SECONDS = {Pool.BUILD: 60, Pool.PROGRAM: 2, Pool.LAB: 90, Pool.IDLE: 120, Pool.ALONE: 60}
 NEVER, SKIPPED, UNKNOWN = "never", "skipped", "-"
 DATE = "%Y-%m-%dT%H:%M"
-PLAIN_CPU_MINUTES = 40
+PLAIN_CPU_MINUTES = 55
 
 
 @dataclass(frozen=True)

@@ -70,6 +70,18 @@ class Witness:
             self.fail(hosts, False)
 
 
+@pytest.mark.telling
+@lun_lab.with_lun
+def test_a_power_cut(drill):
+    """one of two hosts loses its power: with their shared LUN as the witness, the other one starts its VM"""
+    Witness(drill, "san")
+    wanted = drill.guests(1, on="host1", linux=0)
+    wait_until(lambda: drill.cluster.status()["vms_protected"], 60, "the VM is protected")
+    drill.cut("host1")
+    drill.speak(wanted, elsewhere_than=["host1"])
+    assert "watchdog" in drill.cluster.report()["proof"] and not drill.lab.bitten("host2")
+
+
 @MEDIA
 def test_outage_then_power_cut(drill, medium):
     """a disk witness fails and returns; then a power cut, and the survivor loses the witness"""

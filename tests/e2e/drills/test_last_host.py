@@ -117,6 +117,19 @@ def assert_decides(drill, spare):
     wait_until(lambda: len(drill.boots(spare)) > boots, 60, f"{spare} has booted")
 
 
+@pytest.mark.telling
+@pytest.mark.hosts(2)
+def test_the_last_host_outlasts_a_crash_of_its_services(drill):
+    """the last of two hosts: clusterd and corosync stay down for longer than its watchdog waits, and then it decides again"""
+    make_pair(drill, "bmcs")
+    kept, spare = send_away(drill, "fenced")
+    boots = drill.boots(kept)
+    stay_down(drill.lab, "clusterd", "corosync")
+    assert_decides(drill, spare)
+    drill.speak([kept])
+    assert drill.boots(kept) == boots and not drill.lab.bitten("host1")
+
+
 @pytest.mark.parametrize("how", ["drained", "fenced"])
 @pytest.mark.parametrize("kind", PAIRS)
 def test_the_last_host_stays_the_cluster(drill, kind, how):

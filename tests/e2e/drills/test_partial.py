@@ -97,7 +97,7 @@ def test_a_link_fails_now_and_then(drill, begin, end, bad_s):
     wait_recovered(drill, wanted)
 
 
-@pytest.mark.parametrize("percent", [40, 70])
+@pytest.mark.parametrize("percent", [40, pytest.param(70, marks=pytest.mark.telling)])
 def test_a_bad_cable(drill, percent):
     """one host's cable loses many packets: that host is named, and the others go on deciding"""
     lab, wanted = drill.lab, guarded_guests(drill)
