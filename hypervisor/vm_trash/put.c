@@ -11,6 +11,7 @@
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/snapshots.h"
+#include "proto/storage_kind.h"
 #include "proto/text_digest.h"
 #include "proto/volume_name.h"
 #include "storage/volume.h"
@@ -339,9 +340,33 @@ static bool was_given_up(const Hv__TrashJob *job, const Hv__TrashPart *part)
 	return part->state == TRASH_STATE(GONE) || (waits && !trash_make_room(job, part->place));
 }
 
+static bool is_prepared_at(const Hv__TrashJob *job, const char *place, const char *name)
+{
+	_cleanup_message_ Hv__TrashPart *part = part_with(job, place, name);
+	size_t item = part ? entry_item(part, name) : TRASH_NO_ITEM;
+
+	return item != TRASH_NO_ITEM && strcmp(part->items[item]->place, place) == 0;
+}
+
+/* Automatic storages come and go with a VM's files, so an earlier step may have chosen another place. */
+static char *prepared_place(const Hv__TrashJob *job, const char *name)
+{
+	const Hv__TrashOrder *order = job->order;
+	_cleanup_free_ char *now = place_for(job, name), *own = NULL;
+
+	if (*name != '/' || job->n_prepared || is_prepared_at(job, now, name))
+		return steal_ptr(now);
+	for (size_t i = 0; i < order->n_places; i++)
+		if (storage_lies_in(name, order->places[i]) &&
+		    is_prepared_at(job, order->places[i], name))
+			return hv_xstrdup(order->places[i]);
+	own = trash_place_for(name, NULL, 0);
+	return is_prepared_at(job, own, name) ? steal_ptr(own) : steal_ptr(now);
+}
+
 static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o)
 {
-	_cleanup_free_ char *place = place_for(job, name);
+	_cleanup_free_ char *place = prepared_place(job, name);
 	_cleanup_message_ Hv__TrashPart *part = place ? part_with(job, place, name) : NULL;
 	size_t item = part ? entry_item(part, name) : TRASH_NO_ITEM;
 	bool given_up = part && was_given_up(job, part);

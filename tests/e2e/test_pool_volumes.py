@@ -57,6 +57,8 @@ def test_each_command_takes_a_volume(lab, cluster, running):
     run(cluster, "vm restore db --replace --yes")
     assert "pool/db.qcow2" not in sh(lab, "host1", "virsh vol-list p")
     assert has(cluster, "db", db.data)
+    run(cluster, "trash restore db --as former")
+    assert has(cluster, "former", db.data + bytes(1 << 20))
 
     run(cluster, "vm snapshot-create web one" + " --with-memory" * running)
     before = bytes(web.data)
@@ -80,6 +82,9 @@ def test_a_volume_is_a_template_and_is_deleted_when_nothing_needs_it(lab, cluste
     for line in "vm untemplate db", "vm remove db --delete-disks --yes":
         assert "VM thin" in refused(cluster, line)
     run(cluster, "vm remove thin --delete-disks --yes")
+    assert has(cluster, "db", db.data)
+    for line in "vm remove db --delete-disks --yes", "trash restore db":
+        run(cluster, line)
     assert has(cluster, "db", db.data)
     run(cluster, "vm remove db --delete-disks --yes")
     assert not (lab.shared / "pool/db.qcow2").exists()
