@@ -335,7 +335,8 @@ enum job_step snapshot_switch_step(struct step *s)
 		return JOB_DONE;
 	if (r.xml)
 		remark_on_added_disks(&said, s->xml, d, r.xml);
-	if (r.xml && !*d->former_file && !*d->memory_file)
+	/* could_start() has asked for a VM that is to run. A stopped one has a former state for the trash. */
+	if (r.xml && !(*d->former_file && d->was_started) && !*d->memory_file)
 		obstacle = change_start_obstacle(s, r.xml);
 	if (obstacle)
 		add_remark(&said,
