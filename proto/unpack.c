@@ -7,7 +7,7 @@
 #define ROOM_FIRST 1024
 #define ROOM_MAX (256 << 10) /* a larger message is libprotobuf-c's */
 
-#define KEY_BYTES 2    /* of numbers up to 2047 */
+#define KEY_BYTES 3    /* of numbers up to 262143 */
 #define LENGTH_BYTES 4 /* 256 MiB */
 #define VARINT_BYTES 10
 

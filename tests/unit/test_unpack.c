@@ -271,7 +271,8 @@ Test(unpack, numbers_that_are_long_or_too_large)
 	READS_THE_SAME(true, epoch_id, 0x10, 0x81, 0x80, 0); /* 1, the long way */
 	READS_THE_SAME(false, epoch_id, 0x10, 0x80, 0x80, 0x80, 0x80, 0x20);
 	READS_THE_SAME(false, heartbeat, 0x30, 2);
-	READS_THE_SAME(false, epoch_id, 0x88, 0x80, 0, 5);
+	READS_THE_SAME(true, epoch_id, 0x88, 0x80, 0, 5); /* a key, the long way */
+	READS_THE_SAME(false, epoch_id, 0x88, 0x80, 0x80, 0, 5);
 	READS_THE_SAME(false, ack, 0x0a, 0x82, 0x80, 0x80, 0x80, 0, 0x08, 5);
 	READS_THE_SAME(false, epoch_id, 0x08);
 	READS_THE_SAME(false, ack, 0x0a, 3, 0x08, 5);
