@@ -121,6 +121,8 @@ static void add_words(json_t *object, const ProtobufCMessage *message)
 
 bool json_shows(const ProtobufCFieldDescriptor *field)
 {
+	if (field->descriptor == &hv__wording__descriptor) /* shown as `parts` and `ways` */
+		return false;
 	return field->type != PROTOBUF_C_TYPE_UINT32 || strcmp(field->name, "codes") != 0;
 }
 

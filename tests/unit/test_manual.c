@@ -191,6 +191,7 @@ Test(manual, every_key_of_json_is_there)
 	read_page();
 	for (unsigned i = 0; i < answer->n_fields; i++)
 		if (answer->fields[i].type == PROTOBUF_C_TYPE_MESSAGE &&
+		    json_shows(&answer->fields[i]) &&
 		    answer->fields[i].descriptor !=
 			&hv__protection_lost__descriptor && /* in CommandResponse */
 		    answer->fields[i].descriptor !=
