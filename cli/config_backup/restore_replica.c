@@ -134,36 +134,19 @@ char *restore_find_copy(void *user, const Hv__VmAdd *add, bool *unknown)
 	return found;
 }
 
+#define THEIR_VMS QUOTED_CMD("hvcluster vm list")
+#define UNPAIR QUOTED_CMD("hvcluster site remove NAME --force")
+#define NEW_TOKEN QUOTED_CMD("hvcluster site token")
+#define PAIR QUOTED_CMD("hvcluster site pair TOKEN --as %s")
+
 void restore_name_sites(struct cli *cli, const Hv__Backup *b, const struct cluster *c)
 {
 	for (size_t i = 0; i < b->n_sites; i++)
 		if (!site_is_paired(cluster_peer_site(c, b->sites[i])))
 			cli_notice(cli, NOTICE_RUNS_TWICE,
 				   "the pairing with site %s is not restored, and NOTHING is "
-				   "replicated with it. Start no VM that its " QUOTED_CMD(
-				       "hvcluste"
-				       "r vm "
-				       "list") " shows as running. To pair again: "
-					       "there " QUOTED_CMD("hvcluster site remove NAME "
-								   "--force") " and " QUOTED_CMD("h"
-												 "v"
-												 "c"
-												 "l"
-												 "u"
-												 "s"
-												 "t"
-												 "e"
-												 "r"
-												 " "
-												 "s"
-												 "i"
-												 "t"
-												 "e"
-												 " "
-												 "t"
-												 "o"
-												 "k"
-												 "e"
-												 "n") ", here " QUOTED_CMD("hvcluster site pair TOKEN --as %s"),
+				   "replicated with it. Start no VM that its " THEIR_VMS
+				   " shows as running. To pair again: there " UNPAIR
+				   " and " NEW_TOKEN ", here " PAIR,
 				   b->sites[i], b->sites[i]);
 }
