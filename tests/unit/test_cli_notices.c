@@ -226,15 +226,15 @@ Test(cli_notices, an_error_names_its_option_and_the_remedies)
 	     "[\"--force\"]"},
 	    {"vm start web1", "no", "hvcluster vm start web1 --ignore-images", "",
 	     "[\"--ignore-images\"]"},
-	    {"vm start web1 --force", "the guest says --force", ADD_OPT("--nonsense"), "", "[]"},
+	    {"vm start web1 --force", TYPED("it") " says --force", ADD_OPT("--nonsense"), "", "[]"},
 	    {"vm start web1 --force", "no", LEAVE_OUT_OPT("--force"), "--force", "[]"},
 	    {"vm lock web1 backup", TYPED("web1") ": " TYPED("backup") " is no reason", "",
 	     "REASON", "[]"},
 	    {"settings set survive=9", TYPED("survive") " is too high", "", "survive=", "[]"},
 	    {"vm start web1", ABOUT("--on") "no", "", "--on", "[]"},
 	    {"vm start web1", ABOUT("--nonsense") "no", "", "", "[]"},
-	    /* Nothing is declared, as by a host of 0.19.0. */
-	    {"vm start web1 --on host9", "there is no host 'host9'", "add --force", "", "[]"},
+	    /* Nothing is declared, as by a host of 0.19.0: `about` is what it was then. */
+	    {"vm start web1 --on host9", "there is no host 'host9'", "add --force", "--on", "[]"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
