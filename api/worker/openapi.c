@@ -258,15 +258,24 @@ static json_t *operation_of_command(const struct route *route, json_t *named)
 	return operation;
 }
 
+/* Of a choice the first, which is the answer for one VM. */
+static const json_t *document_of(const json_t *schema, const json_t *named)
+{
+	const char *to = json_string_value(json_object_get(schema, "$ref"));
+	const json_t *first = json_array_get(json_object_get(schema, "anyOf"), 0);
+
+	if (to)
+		return document_of(json_object_get(named, strrchr(to, '/') + 1), named);
+	return first ? document_of(first, named) : schema;
+}
+
 static json_t *operation_of_element(const struct route *route, json_t *named)
 {
 	const struct noun *noun = route->noun;
 	_cleanup_free_ char *words = hv_xasprintf("%s get", noun->title);
 	json_auto_t *list = schema_of_success(route, named);
-	const char *to = json_string_value(json_object_get(list, "$ref"));
-	const json_t *document = to ? json_object_get(named, strrchr(to, '/') + 1) : list;
 	const json_t *entries =
-	    json_object_get(json_object_get(document, "properties"), noun->list);
+	    json_object_get(json_object_get(document_of(list, named), "properties"), noun->list);
 	json_t *operation = new_operation(words, route->command->group, "its entry in the list",
 					  role_needed(route_request(route)));
 

@@ -226,6 +226,11 @@ Test(api_routes, the_description_has_each_route_once)
 		id = json_string_value(json_object_get(operation, "operationId"));
 		cr_assert(id && !json_object_get(ids, id), "%s %s", method, path);
 		json_object_set_new(ids, id, json_true());
+		if (route->element)
+			cr_assert_eq(json_unpack((json_t *)operation, "{s{s{s{s{s{}}}}}}",
+						 "responses", "200", "content", "application/json",
+						 "schema"),
+				     0, "%s describes no answer", path);
 	}
 	assert_references_exist(
 	    description, json_object_get(json_object_get(description, "components"), "schemas"));
