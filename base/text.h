@@ -23,7 +23,7 @@ char *hex_of(const void *bytes, size_t len);
 
 bool text_starts(const char *text, const char *prefix);
 bool text_ends(const char *text, const char *suffix);
-/* So that a sentence says nothing twice: does it have the part that the caller would add? */
+/* True if the sentence has the part already, so that the caller does not say it twice. */
 bool text_mentions(const char *sentence, const char *part);
 /* The rest behind the prefix; NULL: the text begins otherwise. */
 const char *text_after(const char *text, const char *prefix);

@@ -5,7 +5,7 @@
  *
  * A sentence is for people, and may be reworded or cut short. A program asks the field `codes`, a set
  * of these bits, through codes_among() (phrases.h). The sets are stored, so a bit keeps its meaning.
- * They are no part of --json.
+ * --json does not show the sets.
  */
 #ifndef HV_PROTO_CODE_LIST_H
 #define HV_PROTO_CODE_LIST_H

@@ -12,7 +12,7 @@
  * Each macro puts a mark before its part; a text with marks is "worded". A mark is a control character,
  * which the cluster's state does not take, and a byte that makes it invalid UTF-8, which JSON and XML do
  * not take. In a cause only the format's marks count, never those of its arguments.
- * What is stored or shown is the plain text. Between programs the parts travel beside it, as a Wording.
+ * Only the plain text is stored or shown. Between programs the parts travel beside it, as a Wording.
  */
 #ifndef HV_PROTO_WORDING_H
 #define HV_PROTO_WORDING_H

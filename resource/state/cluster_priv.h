@@ -223,7 +223,7 @@ static inline bool node_reachable(const struct node *n)
 /* The next fence device that must be told `on` before the node may hold VMs; NULL: none. */
 struct fence_device *node_next_unfence(const struct node *n);
 bool node_unfenced(const struct node *n);
-/* It cuts its host off from the storage, and ends no boot. */
+/* True if the device only cuts its host off from the storage, and does not switch it off. */
 bool fence_device_leaves_running(const struct fence_device *d);
 /* Is it to hold VMs that it does not hold now? */
 static inline bool node_takes_vms(const struct node *n)

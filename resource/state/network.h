@@ -47,7 +47,7 @@ size_t project_network_count(const struct cluster *c, const struct project *p);
 /* Is the network the project's own, or in its list? Either may be NULL. */
 bool project_may_use(const struct project *p, const struct network *net);
 
-/* What is wrong with the request by itself; NULL: nothing. Static, and worded (proto/wording.h). */
+/* The request's own fault; NULL: it has none. Static, and worded (proto/wording.h). */
 const char *network_add_fault(const Hv__NetworkAdd *add);
 /* The command that makes the network again. The caller frees. */
 Hv__NetworkAdd *network_command(const struct network *net);
