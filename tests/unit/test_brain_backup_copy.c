@@ -2,9 +2,12 @@
 /* Second copies, and the configuration on the targets: BEFORE / EVENT / AFTER. */
 #include "clusterd/jobs/backup_work.h"
 #include "tests/unit/backup_world.h"
+#include "tests/unit/longest.h"
 #include "base/duration.h"
 
 TestSuite(brain_backup_copy, .fini = free_world);
+
+static const char *failure = "away"; /* of fails_for_good() */
 
 static void copying_job(char *to, uint32_t verify_days)
 {
@@ -93,7 +96,7 @@ static void fails_for_good(const char *uuid)
 		if (i)
 			tick_due(w);
 		result_of(w, op(w, cluster_backup_run(w->c, uuid)->step_op), HV_IO, UNKNOWN,
-			  "away");
+			  failure);
 	}
 }
 
@@ -259,6 +262,50 @@ Test(brain_backup_copy, verifications_follow_the_copy_and_outlast_the_next_backu
 	}
 	step_succeeds("web1");
 	cr_assert(copy_record()->verified_s && !run_of("web1"));
+}
+
+static void verification_fails_at_length(void)
+{
+	failure = longest_text();
+	with_copies(7);
+	next_night();
+	backed_up_and_copied();
+	step_succeeds("web1"); /* the first target's verification */
+	fails_for_good(uuid_of("web1"));
+	cr_assert_eq(copy_record()->copy_outcome, BACKUP_FAILED);
+	next_night();
+}
+
+Test(brain_backup_copy, a_good_copy_hides_no_failed_verification_of_any_length)
+{
+	verification_fails_at_length();
+	backed_up_and_copied();
+	cr_assert_eq(copy_record()->copy_outcome, BACKUP_FAILED);
+	step_succeeds("web1");
+	cr_assert_eq(copy_record()->copy_outcome, BACKUP_OK);
+}
+
+Test(brain_backup_copy, of_a_failed_verification_and_a_failed_copy_neither_mends_the_other)
+{
+	Hv__BackupUpkeep verify = HV__BACKUP_UPKEEP__INIT;
+
+	verification_fails_at_length();
+	backed_up("web1");
+	fails_for_good(uuid_of("web1"));
+	next_night();
+	backed_up_and_copied();
+	cr_assert(run_of("web1")->source && !copy_record()->verified_s, "it is verified again");
+	fails_for_good(uuid_of("web1"));
+
+	next_night();
+	backed_up("web1");
+	fails_for_good(uuid_of("web1"));
+	verify.verb = VERB(VERIFY);
+	verify.name = "web1";
+	verify.target = "cloud";
+	SEND(BACKUP_UPKEEP, backup_upkeep, verify);
+	step_succeeds("web1");
+	cr_assert(copy_record()->verified_s && copy_record()->copy_outcome == BACKUP_FAILED);
 }
 
 Test(brain_backup_copy, a_missing_verification_counts_only_while_a_job_wants_it)

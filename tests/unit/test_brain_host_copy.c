@@ -5,6 +5,7 @@
 #include "proto/snapshot.pb-c.h"
 #include "tests/unit/brain_devices.h"
 #include "tests/unit/host_copy_world.h"
+#include "tests/unit/longest.h"
 
 TestSuite(host_copy, .init = with_quick_fencing, .fini = teardown);
 
@@ -246,6 +247,20 @@ Test(host_copy, damage_calls_a_failover_off)
 	host1_returns();
 	all_succeed(w);
 	assert_vm(w, "db", VM_RUNNING, 1);
+}
+
+Test(host_copy, force_takes_no_damaged_copy_on_a_full_storage_whatever_the_texts_length)
+{
+	_cleanup_free_ char *full = hv_xasprintf("%s is too full", longest_text());
+
+	replicate("db", 60);
+	lose_host1(1000);
+	damage = longest_text();
+	failure = full;
+	answers("db", 3);
+	cr_assert(journal_has(w, "vm db", "replica", "damaged"));
+	fail_over_with(true);
+	assert_refused("the replica is damaged");
 }
 
 Test(host_copy, a_copy_in_doubt_starts_only_by_a_decision_that_knows_of_it)

@@ -9,6 +9,7 @@
 #include "resource/placement/cpu_vendor.h"
 #include "resource/state/level.h"
 #include "resource/state/setup.h"
+#include "tests/unit/longest.h"
 
 #define FORMER (gate_level(GATE_CODES) - 1)
 
@@ -19,16 +20,6 @@ static void begin(uint32_t level)
 	w = world_of_level(3, level);
 	running_vm(w, "web1", 1);
 	target_add("nas", "/srv/backup", PASSWORD, 0);
-}
-
-/* A sentence as long as one can be, which has no room left for what matters. */
-static char *longest(void)
-{
-	static char text[HV_TEXT_MAX];
-
-	memset(text, 'x', sizeof(text) - 1);
-	*text = '/';
-	return text;
 }
 
 Test(phrases, words_count_only_without_codes)
@@ -131,6 +122,7 @@ static bool start_warns(uint32_t level, uint32_t codes, const char *text)
 Test(codes, a_start_warns_by_its_code, .init = with_target)
 {
 	cr_assert(start_warns(HV_LEVEL, CODE_WARNS, "drive sda is empty"));
+	cr_assert(start_warns(HV_LEVEL, CODE_WARNS, longest_text()));
 	cr_assert(!start_warns(HV_LEVEL, 0, "warning: is the name of its file"));
 	cr_assert(!start_warns(FORMER, CODE_WARNS, "drive sda is empty"));
 	cr_assert(!start_warns(FORMER, 0, "it says warning: so what"));
@@ -143,8 +135,8 @@ Test(codes, a_disk_in_doubt_is_told_beside_another_warning_that_fills_the_text)
 	begin(HV_LEVEL);
 	freeze_fails = true;
 	backup("web1");
-	ends(step_of("web1"), UNKNOWN, CODE_WARNS | CODE_IN_DOUBT, longest());
-	ends(step_of("web1"), UNKNOWN, 0, longest());
+	ends(step_of("web1"), UNKNOWN, CODE_WARNS | CODE_IN_DOUBT, longest_text());
+	ends(step_of("web1"), UNKNOWN, 0, longest_text());
 	cr_assert(journal_has(w, "vm web1", "backup", "disk damaged"));
 	cr_assert_eq(record_of("web1")->outcome, BACKUP_WARNING);
 	cr_assert_eq(record_of("web1")->codes, CODE_KNOWN);
@@ -176,14 +168,14 @@ Test(codes, a_verification_mends_its_own_failure_but_never_a_backups)
 	step_succeeds("web1");
 	step_succeeds("web1");
 	upkeep(VERB(VERIFY), "web1", "", "");
-	result_of(w, step_of("web1"), HV_IO, UNKNOWN, longest());
+	result_of(w, step_of("web1"), HV_IO, UNKNOWN, longest_text());
 	cr_assert_eq(record_of("web1")->outcome, BACKUP_FAILED);
 	upkeep(VERB(VERIFY), "web1", "", "");
 	step_succeeds("web1");
 	cr_assert_eq(record_of("web1")->outcome, BACKUP_OK);
 
 	backup("web1");
-	result_of(w, step_of("web1"), HV_IO, UNKNOWN, longest());
+	result_of(w, step_of("web1"), HV_IO, UNKNOWN, longest_text());
 	upkeep(VERB(VERIFY), "web1", "", "");
 	step_ends("web1", HV_IO);
 	upkeep(VERB(VERIFY), "web1", "", "");
@@ -240,7 +232,7 @@ Test(codes, memory_stays_with_its_vendor_whatever_else_a_host_lacks)
 
 	begin(HV_LEVEL);
 	report_vendors(w, "IAA");
-	says(2, longest() + HV_TEXT_MAX - 1 - HV_OBSTACLE_MAX, CODE_MISSING | CODE_CPU, 1);
+	says(2, filler(HV_OBSTACLE_MAX), CODE_MISSING | CODE_CPU, 1);
 	says(3, "file /srv/the CPU /a does not exist", CODE_MISSING, 2);
 	cr_assert(vendor_bars(w->c, vm(w, "web1"), node(w, 2), true, why));
 	cr_assert(strstr(why, "cpu_model=cluster"), "%s", why);

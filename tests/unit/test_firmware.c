@@ -2,6 +2,11 @@
 /* The rules by which the NVRAM files of hosts and their shared copy compete, through vm-files. */
 #include "tests/unit/vm_files_box.h"
 
+#include "base/child.h"
+#include "hypervisor/running/firmware_watch.h"
+#include "hypervisor/running/start_files.h"
+#include "tests/unit/longest.h"
+
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <sys/prctl.h>
@@ -378,4 +383,50 @@ Test(firmware, a_copy_of_format_1_is_read)
 {
 	shell("cp " COMPAT "/format1.firmware vms/copy");
 	starts_with("a", "sample");
+}
+
+/* ---- the warnings of hypervisord's start */
+
+char *child_program(const char *name)
+{
+	return hv_xstrdup(strcmp(name, "vm-files") == 0 ? VM_FILES : name);
+}
+
+/* storage-probe finds no medium. */
+int child_ask(const char *const argv[] _unused_, uint32_t ms _unused_, char *out, size_t size)
+{
+	snprintf(out, size, "does not exist");
+	return 1;
+}
+
+/* The copy cannot be written, because the disk's folder is missing. */
+Test(firmware, a_start_warns_of_both_losses_before_its_text_is_cut)
+{
+	_cleanup_free_ char *far = longest_path(folder), *medium = longest_path("/media");
+	_cleanup_free_ char *xml = hv_xasprintf(
+	    "<domain type='kvm'><name>web</name><uuid>" UUID "</uuid><memory>65536</memory>"
+	    "<os><type>hvm</type><loader type='pflash'>/code</loader><nvram>%s/a/nvram</nvram></os>"
+	    "<devices><disk type='file' device='disk'><source file='%s/vda'/><target dev='vda'/>"
+	    "</disk><disk type='file' device='cdrom'><source file='%s'/><target dev='sda'/></disk>"
+	    "</devices></domain>",
+	    folder, far, medium);
+	_cleanup_free_ char *started = hv_xstrdup(xml);
+	_cleanup_(start_note_done) struct start_note note = {
+	    .text = hv_xstrdup("this host has no usable /dev/kvm: emulated (slow)")};
+	struct job j = {.xml = (uint8_t *)xml,
+			.xml_len = strlen(xml),
+			.last_host = filler(HV_NAME_MAX),
+			.memory_file = ""};
+
+	shell("mkdir firmware; touch -d -1hour firmware/" UUID);
+	firmware_watch_init(NULL, folder, NULL, NULL);
+	cr_assert(start_files_ready(&j, &started, &note), "%s", j.text);
+	cr_assert(strlen(note.text) > HV_TEXT_MAX && strstr(note.text, "drive sda is empty"), "%s",
+		  note.text);
+	job_finish_with(&j, HV_OK, note.codes, "%s", note.text);
+	cr_assert_eq(j.codes, CODE_WARNS);
+	cr_assert(strstr(j.text, HV_WARNING "the VM may have started with older") == j.text &&
+		      strstr(j.text, j.last_host) &&
+		      strstr(j.text, "will miss this run's UEFI settings"),
+		  "%s", j.text);
 }

@@ -2,9 +2,11 @@
 /* clusterd between the brain and hypervisord: web1 runs on host2, which sends it to site west. */
 #include "clusterd/replica/duties.h"
 #include "proto/message.h"
+#include "proto/phrases.h"
 #include "resource/controller/replica/query.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
+#include "tests/unit/longest.h"
 
 #include <criterion/criterion.h>
 
@@ -16,8 +18,7 @@ static struct {
 	uint64_t serial;
 	bool sends, has_xml;
 } told;
-static uint64_t reported_age_ms;
-static bool reported_whole, reported_doubt;
+static Hv__ReplicaSeen *reported; /* the latest */
 
 static void request(void *user _unused_, const Hv__HvRequest *req)
 {
@@ -29,9 +30,8 @@ static uint64_t propose(void *user _unused_, const Hv__Event *ev)
 {
 	Hv__Event copy = *ev;
 
-	reported_age_ms = ev->replica_report->vms[0]->age_ms;
-	reported_whole = ev->replica_report->vms[0]->whole;
-	reported_doubt = ev->replica_report->vms[0]->in_doubt;
+	message_freep(&reported);
+	reported = message_copy(&ev->replica_report->vms[0]->base);
 	step(w, &copy, 2);
 	return ++reports;
 }
@@ -120,6 +120,7 @@ static void setup(void)
 static void teardown(void)
 {
 	duties_forget(&duties);
+	message_freep(&reported);
 	world_free(w);
 }
 
@@ -162,7 +163,7 @@ Test(replica_duties, reports_wait_unless_awaited_and_grow_older_meanwhile)
 	cr_assert_eq(look_after(0), now.now_us + 4 * HV_US_PER_S);
 	cr_assert_eq(reports, 1);
 	look_after(4000);
-	cr_assert(reports == 2 && reported_age_ms == 4200);
+	cr_assert(reports == 2 && reported->age_ms == 4200);
 
 	look_after(60000);
 	says(told.serial, 64200, false);
@@ -171,7 +172,61 @@ Test(replica_duties, reports_wait_unless_awaited_and_grow_older_meanwhile)
 
 	reports_dropped(&duties, 2);
 	look_after(0);
-	cr_assert(reports == 3 && reported_age_ms == 74200);
+	cr_assert(reports == 3 && reported->age_ms == 74200);
+}
+
+static void passes_on(Hv__ReplicaSeen *seen)
+{
+	unsigned before = reports;
+
+	seen->uuid = (char *)uuid_of("web1");
+	seen->serial = told.serial;
+	reports_take(&duties, seen, now.now_us);
+	look_after(10000);
+	cr_assert_eq(reports, before + 1);
+}
+
+Test(replica_duties, a_full_storage_and_damage_are_both_reported_with_the_longest_paths)
+{
+	_cleanup_free_ char *path = longest_path("/srv");
+	_cleanup_free_ char *damage = hv_xasprintf("%s is missing", path);
+	_cleanup_free_ char *problem =
+	    hv_xasprintf("cannot copy %s to %s: " PHRASE_NO_ROOM, path, path);
+	Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
+
+	seen.problem = problem;
+	seen.damage = damage;
+	seen.codes = CODE_KNOWN | CODE_NO_ROOM;
+	passes_on(&seen);
+	cr_assert(*reported->problem && !strstr(reported->problem, PHRASE_NO_ROOM));
+	cr_assert(reported->no_room && *reported->damage && !reported->whole);
+
+	seen.problem = longest_text();
+	passes_on(&seen);
+	cr_assert(reported->no_room, "in other words");
+
+	seen.problem = problem;
+	seen.codes = 0;
+	passes_on(&seen);
+	cr_assert(reported->no_room, "a former release's words count before they are cut");
+
+	seen.problem = "cannot read /srv/" PHRASE_NO_ROOM;
+	seen.codes = CODE_KNOWN;
+	passes_on(&seen);
+	cr_assert(!reported->no_room);
+}
+
+/* The lists are taken from the room for the problem, without which the brain believes no damage. */
+Test(replica_duties, a_damaged_source_is_believed_beside_the_longest_lists_of_disks)
+{
+	Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
+
+	seen.problem = seen.lacking_disks = longest_text();
+	seen.copied_disks = filler(REPLICA_DISKS_TEXT_MAX);
+	seen.source_damaged = true;
+	seen.codes = CODE_KNOWN | CODE_NO_ROOM;
+	passes_on(&seen);
+	cr_assert(vm(w, "web1")->replica->source_damaged && reported->no_room);
 }
 
 static void upgrade(void)
@@ -201,8 +256,8 @@ Test(replica_duties_upgrade, a_doubt_counts_once_a_failover_can_be_forced, .fini
 	seen.damage = (char *)"vda has another date";
 	reports_take(&duties, &seen, now.now_us);
 	look_after(10000);
-	cr_assert(reports == 1 && reported_whole && !reported_doubt);
+	cr_assert(reports == 1 && reported->whole && !reported->in_doubt);
 	upgrade();
 	look_after(10000);
-	cr_assert(reports == 2 && !reported_whole && reported_doubt);
+	cr_assert(reports == 2 && !reported->whole && reported->in_doubt);
 }
