@@ -6,6 +6,7 @@
 #include "resource/controller/task/task.h"
 #include "resource/state/level.h"
 #include "tests/unit/backup_world.h"
+#include "tests/unit/longest.h"
 
 #define assert_refused(code, words)                                                                \
 	cr_assert(w->rc == (code) && strstr(w->text, words), "%s: %s", hv_rc_name(w->rc), w->text)
@@ -13,6 +14,7 @@
 static hv_op_id id;
 static hv_node_id coordinator = 1;
 static Hv__Event *latest; /* proposal */
+static char *old_file = "/old/vda", *new_file = "/new/vda", *failure = "it went wrong";
 
 static void done(void)
 {
@@ -119,8 +121,8 @@ static Hv__VmTask *plan(void *user, const struct cluster *c, const struct vm *v,
 	struct answer a;
 
 	message_set(&volume->device, "vda");
-	message_set(&volume->from, "/old/vda");
-	message_set(&volume->to, "/new/vda");
+	message_set(&volume->from, old_file);
+	message_set(&volume->to, new_file);
 	volume->from_shared = move->shared = true;
 	MESSAGE_APPEND(move, volumes, volume);
 	message_set(&move->place, "/new");
@@ -167,7 +169,7 @@ static void job_ends(const struct vm *v, enum hv_rc rc)
 	r.attempt = job->attempt;
 	r.node = job->node;
 	r.rc = rc;
-	r.text = rc ? "it went wrong" : "";
+	r.text = rc ? failure : "";
 	r.observed = v->node ? RUNNING : ABSENT;
 	r.step = &changes;
 	ev.body_case = HV__EVENT__BODY_OP_RESULT;
@@ -258,6 +260,59 @@ Test(storage_drain, a_refused_vm_and_a_failed_move_are_named_and_hold_up_no_othe
 	assert_ended(HV_HELD, 1, "2 of its 3 VMs; a: ");
 	cr_assert(strstr(op(w, id)->drain->vms[0].text, "locked"));
 	cr_assert(strstr(op(w, id)->drain->vms[1].text, "it went wrong"));
+}
+
+/* The move of "a" ends with a step that fails. Returns the move's text. */
+static const char *leaves_a_file(const char *step, enum hv_rc rc)
+{
+	hv_op_id move = vm(w, "a")->task->op;
+
+	goes_on("a", step);
+	cr_assert(vm(w, "a")->task, "the move has ended before %s", step);
+	job_ends(vm(w, "a"), rc);
+	cr_assert_null(vm(w, "a")->task);
+	cr_assert(op(w, id)->drain->remarks, "the drain does not tell of: %s", op(w, move)->text);
+	return op(w, move)->text;
+}
+
+Test(storage_drain, an_old_file_that_is_kept_is_named_and_no_other, .init = draining)
+{
+	begins_move("a");
+	leaves_a_file("move-drop", HV_REFUSED);
+	moves("b");
+	cr_assert_str_eq(op(w, id)->drain->remarks,
+			 "vm a: vda is now /new/vda; /old/vda is kept (something else needs it)");
+}
+
+Test(storage_drain, an_old_file_that_is_kept_is_named_with_the_longest_paths, .init = draining)
+{
+	_cleanup_free_ char *from = longest_path("/old"), *to = longest_path("/new");
+	_cleanup_free_ char *kept = hv_xasprintf("%s is kept (something else needs it)", from);
+	const char *text;
+
+	old_file = from;
+	new_file = to;
+	begins_move("a");
+	text = leaves_a_file("move-drop", HV_REFUSED);
+	cr_assert(strstr(op(w, id)->drain->remarks, "hvcluster op history"));
+	cr_assert(strstr(text, kept), "%s", text);
+}
+
+Test(storage_drain, a_new_file_that_is_left_is_named_beside_the_longest_failure, .init = draining)
+{
+	_cleanup_free_ char *to = longest_path("/new");
+	_cleanup_free_ char *left = hv_xasprintf("delete %s on host1, if it is left", to);
+	const char *text;
+
+	new_file = to;
+	failure = longest_text();
+	begins_move("a");
+	goes_on("a", "move-copy");
+	job_ends(vm(w, "a"), HV_IO);
+	text = leaves_a_file("move-undo", HV_IO);
+	cr_assert(strstr(text, left) && strstr(strstr(text, left) + strlen(left), filler(100)),
+		  "%s", text);
+	cr_assert(op(w, id)->drain->staying == 1 && op(w, id)->drain->vms[0].refused);
 }
 
 Test(storage_drain, a_move_that_has_lost_its_host_is_tried_again_after_the_failover,

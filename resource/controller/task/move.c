@@ -205,11 +205,17 @@ static void add_words(struct vm_task *t, char *words)
 	t->text = hv_xstrndup(all, HV_TEXT_MAX);
 }
 
-/* `words` name a file that should be gone. */
+/* `words` name a file that should be gone, and come first if the text has no room at its end. */
 static void add_leftover(const struct cluster *c, struct vm_task *t, char *words)
 {
+	bool leads = gate_open(c, GATE_CODES) && t->text &&
+		     strlen(t->text) + strlen("; ") + strlen(words) > HV_TEXT_MAX;
+	char *rest = leads ? steal_ptr(t->text) : NULL;
+
 	t->codes |= codes_at_level(c, CODE_LEFTOVER);
 	add_words(t, words);
+	if (rest)
+		add_words(t, rest);
 }
 
 static const char *finish(const struct cluster *c, struct vm *vm, const Hv__DiskMove *d)
