@@ -114,12 +114,18 @@ def without_pass(tests: Iterable[Test], record: Record, since: str = "") -> dict
             if name and not any(row.date > since and row.commit != SKIPPED for test in group for row in [record.get(test.name, Row())])}
 
 
+def with_last_passes(tests: Iterable[Test], record: Record, kept: Record) -> Record:
+    """The record, but with the passes in `kept` of each module whose tests were all skipped since."""
+    bare = [test.name for group in without_pass(tests, record).values() for test in group]
+    return record | {name: kept[name] for name in bare if name in kept and kept[name].date and kept[name].commit != SKIPPED}
+
+
 def date_of(commit: str) -> str:
     return subprocess.check_output(["git", "show", "-s", "--format=%cd", f"--date=format-local:{DATE}", commit], cwd=TOP, text=True,
                                    env=os.environ | {"TZ": "UTC"}).strip()
 
 
-def complaints(tests: Iterable[Test], record: Record) -> list[str]:
+def complaints(tests: list[Test], record: Record) -> list[str]:
     found, plain_cpu = [], 0.0
     for test in (test for test in tests if test.part != "build"):
         row = record.get(test.name)
@@ -129,6 +135,8 @@ def complaints(tests: Iterable[Test], record: Record) -> list[str]:
             found.append(f"tests/times has no pass of the plain test {test.name}; run it, and then: ./check --keep-times")
         elif test.short:
             plain_cpu += row.cpu or 0
+    for module in without_pass((test for test in tests if test.pytest), record):
+        found.append(f"tests/times has no pass of any test of {module}; run one, and then: ./check --keep-times")
     if plain_cpu > 60 * PLAIN_CPU_MINUTES:
         found.append(f"the plain tests cost {plain_cpu / 60:.1f} CPU minutes, and may cost {PLAIN_CPU_MINUTES}: let one run only in turn")
     return found

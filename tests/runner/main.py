@@ -143,7 +143,7 @@ def main() -> int:
     began, every = time.monotonic(), list_everything(first)
     record, results = history.read_record(history.TIMES, history.OWN_TIMES, history.BY_HAND), history.read_results()
     if args.keep_times:
-        history.write_record(record, every, history.TIMES)
+        history.write_record(history.with_last_passes(every.values(), record, history.read_record(history.TIMES)), every, history.TIMES)
         print("check: wrote tests/times")
         return 0
     tree = concern.read_tree()
