@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""./demo before its story: when it gives up, and when it takes the short way."""
+"""./demo: its story, when it gives up, and when it takes the short way."""
 
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -23,6 +24,17 @@ def broken_demo(tmp_path):
 
 def run(*words):
     return subprocess.run(words, capture_output=True, text=True, timeout=1800, check=False)
+
+
+@pytest.mark.plain
+@pytest.mark.telling
+def test_the_story_has_a_power_cut_a_drain_and_a_bad_cable(build):
+    """As ./demo --lab tells it. The story judges the guests itself; test_first_steps.py makes a cluster of bare hosts."""
+    done = run(sys.executable, "-B", TOP / "tests/lab/demo.py", "--quick", build)
+    print(done.stdout)
+    assert done.returncode == 0, done.stderr
+    for words in "loses power", "is drained", "cable goes bad", "✔ each VM runs exactly once", "✔ all of it is gone":
+        assert words in done.stdout
 
 
 def test_a_failed_build_ends_the_demo(broken_demo):

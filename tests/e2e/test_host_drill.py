@@ -42,6 +42,7 @@ def assert_all_phases(report):
         assert 0 < phases[0][key] <= phases[1][key] < phases[2][key], report
 
 
+@pytest.mark.telling
 @pytest.mark.watchdog("1", 3000)
 def test_a_drill_passes_by_bmc_and_by_watchdog(lab, cluster):
     cluster.run("storage", "add", "vms", "/srv/vms")

@@ -51,6 +51,7 @@ def enrol(api, user, password):
 
 
 @pytest.mark.hosts(2)
+@pytest.mark.telling
 def test_a_code_works_once_in_the_whole_cluster(lab, cluster):
     api = Api(cluster)
     password = cluster.json("access", "user", "add", "alice", "--role", "operator")["password"]
@@ -127,6 +128,7 @@ def test_secrets_survive_a_restore_and_stay_hidden(lab, cluster):
 
 
 @pytest.mark.hosts(1)
+@pytest.mark.telling
 def test_users_and_groups_of_a_directory(lab, cluster):
     def ldap(user, password=PASSWORD):
         return send(api, user, password, source="ldap")
