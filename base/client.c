@@ -3,6 +3,9 @@
 
 #include "base/base.h"
 #include "base/client_qb.h"
+#include "proto/message.h"
+#include "proto/rc.h"
+#include "proto/role.h"
 #include "base/clock.h"
 #include "proto/ids.h"
 #include "proto/wire.h"
@@ -13,6 +16,7 @@
 #include <unistd.h>
 
 static const char *access_token;
+static bool only_reads;
 
 void client_use_token(const char *token)
 {
@@ -22,6 +26,11 @@ void client_use_token(const char *token)
 bool client_uses_token(void)
 {
 	return access_token != NULL;
+}
+
+void client_only_reads(bool on)
+{
+	only_reads = on;
 }
 
 void client_init(struct client *c)
@@ -205,6 +214,16 @@ static enum client_result receive_response(struct client *c, int timeout_ms,
 	return *ret ? CLIENT_ANSWERED : CLIENT_GARBLED;
 }
 
+static Hv__ControlResponse *refusal_of_write(void)
+{
+	Hv__ControlResponse *r = MESSAGE_NEW(control_response);
+
+	r->rc = HV_UNCERTAIN;
+	message_set(&r->text, "it is not known what the command would do: its next step is not "
+			      "marked as harmless, so the dry run has ended before it");
+	return r;
+}
+
 enum client_result client_ask(struct client *c, const char *service,
 			      const Hv__ControlRequest *request, int timeout_ms,
 			      Hv__ControlResponse **ret)
@@ -212,6 +231,10 @@ enum client_result client_ask(struct client *c, const char *service,
 	enum client_result result;
 
 	close_attached(c);
+	if (only_reads && !request_only_reads(request)) {
+		*ret = refusal_of_write();
+		return CLIENT_ANSWERED;
+	}
 	if (!c->buffer)
 		c->buffer = hv_xcalloc(1, HV_IPC_MAX);
 	if (!c->connected) {

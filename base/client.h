@@ -46,6 +46,11 @@ void client_init(struct client *c);
 /* From now on all requests of this process have the role of this access token, which is borrowed. */
 void client_use_token(const char *token);
 bool client_uses_token(void);
+/*
+ * For a dry run: while this is on, a request of this process that is not marked as reading (proto/role.h)
+ * is not sent, and is answered with a refusal.
+ */
+void client_only_reads(bool on);
 void client_done(struct client *c);
 /* The process that answered last; 0: none is connected. */
 pid_t client_daemon(const struct client *c);

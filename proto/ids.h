@@ -49,12 +49,14 @@ typedef uint64_t hv_op_id;
 #define HV_MAX_CONDITION_VMS 64 /* that one condition names; with more it is the whole host's */
 #define HV_NAME_MAX 63		/* ^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$ : node, VM and device names */
 #define HV_UUID_LEN 36
-#define HV_STOP_REASON_MAX 200 /* of `vm stop --reason` */
-#define HV_TEXT_MAX 512	       /* a cause in a result or reason */
-#define HV_OBSTACLE_MAX 300    /* why a host cannot start a VM; kept for each VM */
-#define HV_OPTION_MAX 1024     /* one fence option's value */
-#define HV_CPU_LIST_MAX 4096   /* a host's CPU features, or its models */
-#define HV_XML_MAX 65536       /* domain XML; virt-manager's are 5 to 15 KiB */
+#define HV_STOP_REASON_MAX 200	 /* of `vm stop --reason` */
+#define HV_CONSEQUENCES_VMS 256	 /* stopped VMs that a command's entry names */
+#define HV_CONSEQUENCES_MAX 2048 /* its sentences for the history */
+#define HV_TEXT_MAX 512		 /* a cause in a result or reason */
+#define HV_OBSTACLE_MAX 300	 /* why a host cannot start a VM; kept for each VM */
+#define HV_OPTION_MAX 1024	 /* one fence option's value */
+#define HV_CPU_LIST_MAX 4096	 /* a host's CPU features, or its models */
+#define HV_XML_MAX 65536	 /* domain XML; virt-manager's are 5 to 15 KiB */
 
 #define HV_EVENT_MAX 131072	  /* one packed Event: XML + room */
 #define HV_CPG_MESSAGE_MAX 917504 /* corosync's own limit is 1 MiB - 1; chunks stay below */

@@ -44,7 +44,8 @@
 	X(31, UNCERTAIN, "it is not known whether the request was accepted", 5)                    \
 	X(32, BAD_CONFIG, "this cannot work as it is configured", 78)                              \
 	X(33, OBSTACLE, "the target host cannot run this VM", 1)                                   \
-	X(34, BAD_TOKEN, "the access token is not valid", 8)
+	X(34, BAD_TOKEN, "the access token is not valid", 8)                                       \
+	X(35, TRIED, "a dry run has ended before its first change", 0)
 
 enum hv_rc {
 #define X(num, name, text, status) HV_##name = num,

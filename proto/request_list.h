@@ -82,6 +82,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	HANDLE(LUN,             control_lun,                       ANY_NODE,    ADMIN) \
 	HANDLE(QUERY,           do_query,                          ANY_NODE,    ADMIN) \
 	HANDLE(COMMAND,         do_command,                        ACTIVE_NODE, OPERATOR) \
+	HANDLE(TRY_COMMAND,     control_try,                       ANY_NODE,    OPERATOR) \
 	HANDLE(QUORUM_FORCE,    do_quorum_force,                   ANY_NODE,    ADMIN)
 
 /*
@@ -92,6 +93,16 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	X(VM_START) X(VM_STOP) X(VM_MIGRATE) X(VM_SAVE) X(VM_PAUSE) X(VM_RESUME) X(VM_RESET) X(VM_REBOOT) X(VM_LOCK) \
 	X(NODE_DRAIN) X(NODE_RESUME) X(NODE_RELEASE) X(FENCE_TEST) X(OP_CANCEL) X(BALANCE) X(VM_BACKUP) X(VM_RESTART) \
 	X(FAILOVER_ACKNOWLEDGE)
+
+/*
+ * A dry run needs the role of its command. But viewers have always had the plans of these, which name no
+ * file or program and show no secret.
+ */
+#define VIEWER_TRIES(X) \
+	X(VM_REMOVE) X(VM_MIGRATE) X(NODE_DRAIN) X(PROJECT_SET) X(BACKUP_JOB_ADD) X(SITE_SHUTDOWN) X(REPLICA_SWITCH)
+
+/* A dry run sends only these, the views but for SITE_CALL, and the queries with QUERY_READS. */
+#define READING_HANDLERS(X) X(BALANCE) X(OP) X(EVENTS) X(WHAT_IF) X(PROTECTION_LOST) X(SNAPSHOT) X(TRY_COMMAND)
 /* clang-format on */
 
 #endif

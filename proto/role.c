@@ -29,6 +29,11 @@ enum role role_named(const char *name)
 
 static enum role command_needs(const struct request_kind *kind)
 {
+#define X(BODY)                                                                                    \
+	if (kind->as_view && kind->command == HV__COMMAND__BODY_##BODY)                            \
+		return VIEWER;
+	VIEWER_TRIES(X)
+#undef X
 	/* A forced start does not wait for hosts that may run the VM. */
 	if (kind->command == HV__COMMAND__BODY_VM_START && kind->force)
 		return ADMIN;
@@ -85,4 +90,48 @@ enum role role_granted(const struct request_kind *kind)
 	GRANTED_REQUESTS(X)
 #undef X
 	return ADMIN;
+}
+
+Hv__Command *request_command(const Hv__ControlRequest *request)
+{
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_TRY_COMMAND)
+		return request->try_command->command;
+	return request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND ? request->command : NULL;
+}
+
+bool request_kind_only_reads(const struct request_kind *kind)
+{
+	if (kind->request == HV__CONTROL_REQUEST__BODY_QUERY)
+		return query_kind_has(kind->query, QUERY_READS);
+	if (kind->request == HV__CONTROL_REQUEST__BODY_SITE_CALL)
+		return false;
+#define READS(body)                                                                                \
+	if (kind->request == HV__CONTROL_REQUEST__BODY_##body)                                     \
+		return true;
+#define ANSWER(body, ...) READS(body)
+#define HANDLE(...)
+	REQUEST_LIST(ANSWER, HANDLE)
+	READING_HANDLERS(READS)
+#undef READS
+#undef ANSWER
+#undef HANDLE
+	return false;
+}
+
+/* The plans of these two are made by the hosts, so they go through the log. They change no host or VM. */
+static bool only_plans(const Hv__Command *cmd)
+{
+	return (cmd->body_case == HV__COMMAND__BODY_ROLL && cmd->roll->dry_run) ||
+	       (cmd->body_case == HV__COMMAND__BODY_DRILL && cmd->drill->dry_run);
+}
+
+bool request_only_reads(const Hv__ControlRequest *request)
+{
+	struct request_kind kind = {.request = request->body_case};
+
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
+		return only_plans(request->command);
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_QUERY)
+		kind.query = request->query->kind;
+	return request_kind_only_reads(&kind);
 }

@@ -21,6 +21,7 @@ struct request_kind {
 	uint32_t query;		       /* of a QUERY: enum query_number */
 	bool force;		       /* of the command VM_START */
 	bool xml;		       /* of VM_SHOW */
+	bool as_view; /* a COMMAND is only tried, for a plan that viewers may have */
 };
 
 const char *role_name(enum role role);
@@ -30,5 +31,11 @@ enum role role_named(const char *name);
 enum role role_needed(const struct request_kind *kind);
 /* The role on its VM that is enough, too. ADMIN: no grant allows it. */
 enum role role_granted(const struct request_kind *kind);
+
+/* The command that the request carries out or tries, or NULL. */
+Hv__Command *request_command(const Hv__ControlRequest *request);
+/* Is it marked as one that writes nothing, so that a dry run may send it? */
+bool request_kind_only_reads(const struct request_kind *kind);
+bool request_only_reads(const Hv__ControlRequest *request);
 
 #endif
