@@ -523,9 +523,21 @@ static bool step_of_balance_valid(const Hv__BalanceStep *step, const char **ret_
 	return true;
 }
 
+static bool consequences_valid(const Hv__Consequences *said)
+{
+	for (size_t i = 0; i < said->n_stopped; i++)
+		if (!hv_name_valid(said->stopped[i]))
+			return false;
+	return said->n_stopped <= HV_CONSEQUENCES_VMS &&
+	       text_clean(said->command, HV_TEXT_MAX / 2) &&
+	       text_clean(said->text, HV_CONSEQUENCES_MAX);
+}
+
 static bool command_valid(const Hv__Command *cmd, const char **ret_why)
 {
 	TRY(text_clean(cmd->actor, 2 * HV_NAME_MAX), "command: bad actor");
+	TRY(!cmd->consequences || consequences_valid(cmd->consequences),
+	    "command: bad consequences");
 	switch (cmd->body_case) {
 #define X(BODY, member, Type, valid, ...)                                                          \
 	case HV__COMMAND__BODY_##BODY:                                                             \

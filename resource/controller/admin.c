@@ -10,6 +10,7 @@
 #include "resource/controller/access/grant_check.h"
 #include "resource/controller/no_change.h"
 #include "resource/controller/access/quota.h"
+#include "resource/controller/task/task.h"
 #include "resource/controller/vm/vm_devices.h"
 #include "resource/state/action.h"
 #include "resource/state/journal.h"
@@ -180,6 +181,42 @@ struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd)
 	if (a.rc == HV_OK && takes_room)
 		admission_note(c);
 	return a;
+}
+
+struct obstacle_report {
+	void (*report)(void *user, const struct answer *refusal);
+	void *user;
+};
+
+/* Frees `a`. `to` may be NULL. False: it is a refusal. */
+static bool passes(const struct obstacle_report *to, struct answer a)
+{
+	if (to && a.rc != HV_OK)
+		to->report(to->user, &a);
+	free(a.text);
+	answer_drop_hint(&a);
+	return a.rc == HV_OK;
+}
+
+void admin_each_obstacle(struct cluster *c, const Hv__Command *cmd, bool is_sound,
+			 void (*report)(void *user, const struct answer *refusal), void *user)
+{
+	const struct obstacle_report to = {report, user};
+	bool is_task = cmd->body_case == HV__COMMAND__BODY_VM_TASK;
+
+	/* A member learns nothing more of what no grant allows. */
+	if (command_closed(c, (int)cmd->body_case) != GATE_NONE ||
+	    (*cmd->grantee && (!is_sound || !passes(NULL, grant_check(c, cmd)))))
+		return;
+	if (!is_armed(c) && acts(cmd))
+		passes(&to, answer_disarmed(c));
+	if (is_task && (!is_sound || !task_kind_find(cmd->vm_task->kind)))
+		return;
+	for (unsigned group = 1; group <= CONFLICTS_EARLY; group <<= 1)
+		passes(&to, conflicts_check(c, cmd, group | CONFLICTS_LATE_OF(group)));
+	if (is_sound &&
+	    passes(&to, is_task ? task_would_begin(c, cmd->vm_task) : own_check(c, cmd)))
+		passes(&to, quota_check(c, cmd));
 }
 
 void admin_command(struct cluster *c, const Hv__Event *ev)

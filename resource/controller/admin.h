@@ -15,6 +15,12 @@
 void admin_command(struct cluster *c, const Hv__Event *ev);
 /* For an operation that gives a command in its administrator's name, under the same checks. */
 struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd);
+/*
+ * For a dry run of a refused command: reports each check that refuses it, and changes nothing. Without
+ * `is_sound` only those that read no more than the VM's name.
+ */
+void admin_each_obstacle(struct cluster *c, const Hv__Command *cmd, bool is_sound,
+			 void (*report)(void *user, const struct answer *refusal), void *user);
 
 /* Handlers, in admin_*.c: admin_vm_add(c, actor, cmd) and so on. */
 #define X(BODY, member, Type, ...)                                                                 \

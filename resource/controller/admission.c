@@ -6,6 +6,7 @@
 #include "proto/tags.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/vm/tagging.h"
+#include "resource/state/level.h"
 #include "resource/state/value.h"
 #include "resource/state/zone.h"
 
@@ -127,4 +128,9 @@ struct answer admission_check_setting(const struct cluster *c, const Hv__Setting
 	return answer_no(HV_REFUSED, "a lower number, or add a host: " CMD("hvcluster token"),
 			 "survive=%u needs more than %u host%s, and the cluster has %u", asked,
 			 asked, asked == 1 ? "" : "s", hosts);
+}
+
+bool admission_applies(const struct cluster *c, const Hv__Command *cmd)
+{
+	return gate_open(c, GATE_SURVIVE) && admission_concerns(c, cmd);
 }

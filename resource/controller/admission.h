@@ -14,6 +14,8 @@
 
 /* May the command take room that `survive` keeps, or change how much is kept? */
 bool admission_concerns(const struct cluster *c, const Hv__Command *cmd);
+/* The same, and the cluster's level has the setting. */
+bool admission_applies(const struct cluster *c, const Hv__Command *cmd);
 /* Does the task make a VM, or change its definition? */
 bool admission_task_may_grow(const Hv__VmTask *task);
 /* The VM that the command starts, changes or moves; NULL: none. */

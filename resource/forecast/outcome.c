@@ -172,6 +172,25 @@ static bool is_accepted(struct rehearsal *r, const Hv__Event *ev, const struct o
 	return true;
 }
 
+static void finish_with(struct rehearsal *r, struct restarts *restarts)
+{
+	rehearsal_finish(r);
+	for (size_t i = 0; i < restarts->count; i++) {
+		restart(r, restarts->names[i]);
+		free(restarts->names[i]);
+	}
+}
+
+void outcome_finish(struct rehearsal *r)
+{
+	struct restarts restarts = {0};
+
+	expect_tasks(r->c, &restarts);
+	show_new_storages(r->c);
+	rehearsal_tick(r);
+	finish_with(r, &restarts);
+}
+
 struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,
 			   const struct outcome_size *size)
 {
@@ -197,10 +216,6 @@ struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,
 	if (r.c->site.phase != SITE_UP)
 		REHEARSE(&r, SITE_STARTUP, site_startup, &startup);
 	incident_losses_confirmed(&r);
-	rehearsal_finish(&r);
-	for (size_t i = 0; i < restarts.count; i++) {
-		restart(&r, restarts.names[i]);
-		free(restarts.names[i]);
-	}
+	finish_with(&r, &restarts);
 	return rehearsal_end(&r);
 }

@@ -21,6 +21,9 @@ struct outcome_size {
 struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,
 			   const struct outcome_size *size);
 
+/* rehearsal_finish() with the sizes that tasks give, and with new storages shown. Nothing else is taken as over. */
+void outcome_finish(struct rehearsal *r);
+
 static inline void cluster_freep(struct cluster **c)
 {
 	cluster_free(*c);

@@ -126,25 +126,35 @@ static void note_busy(struct rehearsal *r)
 	}
 }
 
-void rehearsal_begin(struct rehearsal *r, const struct image *state, uint64_t now_us)
+void rehearsal_open(struct rehearsal *r, const struct image *state, uint64_t now_us)
 {
 	*r = (struct rehearsal){.c = brain_copy(state)};
 	r->now_us = now_us > r->c->now_us ? now_us : r->c->now_us;
-	r->c->verdicts_final = true;
-	r->c->roll.still = true;
-	r->c->alerts.still = true;
 	action_list_init(&r->out);
 	set_init(&r->jobs, job_cmp);
 	pace_measure(r->c, &r->pace);
+	note_busy(r);
+}
+
+void rehearsal_isolate(struct rehearsal *r)
+{
+	r->c->verdicts_final = true;
+	r->c->roll.still = true;
+	r->c->alerts.still = true;
 	r->c->out = &r->out;
 	luns_keep_still(r->c);
 	backups_keep_still(r->c);
 	replicas_keep_still(r->c);
 	r->c->out = NULL;
-	note_busy(r);
 	put_off_retries(r->c);
 	for (size_t i = 0; i < r->c->ops.count; i++)
 		add_job(r, r->c->ops.items[i]);
+}
+
+void rehearsal_begin(struct rehearsal *r, const struct image *state, uint64_t now_us)
+{
+	rehearsal_open(r, state, now_us);
+	rehearsal_isolate(r);
 }
 
 void rehearsal_step(struct rehearsal *r, Hv__Event ev)

@@ -38,6 +38,9 @@ struct rehearsal {
 
 /* `now_us`: the cluster's time, if it is later than the state's. */
 void rehearsal_begin(struct rehearsal *r, const struct image *state, uint64_t now_us);
+/* The two halves of that. A step between them meets the state exactly as it is. */
+void rehearsal_open(struct rehearsal *r, const struct image *state, uint64_t now_us);
+void rehearsal_isolate(struct rehearsal *r);
 /* Applies an event, whose time and origin are filled in. */
 void rehearsal_step(struct rehearsal *r, Hv__Event ev);
 /* The brain looks at changes that were made between two steps. */

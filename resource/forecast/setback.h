@@ -10,6 +10,13 @@ struct setback {
 	char *survive;	      /* a `survive` above 1 holds for fewer VMs; NULL: it does not */
 };
 
+#define SETBACK_WORK_MAX 16000 /* VMs times hosts: above it nobody would wait for the answer */
+
+static inline bool setback_is_affordable(const struct cluster *c)
+{
+	return cluster_vm_count(c) * cluster_node_count(c) <= SETBACK_WORK_MAX;
+}
+
 /* Work that is under way counts as done, in both states. */
 struct setback setback_between(const struct image *before, const struct image *after,
 			       struct effort *effort);

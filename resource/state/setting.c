@@ -136,6 +136,9 @@ static const struct setting table[] = {
 	  "VMs (count), most room left (capacity), least room left (pack), least measured use "
 	  "of CPU and memory (load)"),
     SWITCH(preemption, "off", "a VM that fits on no host evicts VMs of lower priority"),
+    {{"confirm_effects", "off",
+      "a terminal asks first when a command stops another VM or opens a closed port: off, on"},
+     {.words = "off, on", .level = 20}},
     {{"project_guards", "on", "a VM gets guard=on when it joins a project: off, on"},
      {.words = "off, on", .level = 19}},
     NUMBER(quarantine_fences, "3", 0, 8,

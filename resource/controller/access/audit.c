@@ -54,7 +54,7 @@ static const char *first_text(const Hv__Command *cmd)
 	return *(char *const *)((const char *)body + f->offset);
 }
 
-void audit_settle(struct cluster *c, const Hv__Event *ev)
+static void name_actor(struct cluster *c, const Hv__Event *ev)
 {
 	_cleanup_free_ char *verb = NULL, *cause = NULL;
 	const char *name, *what = "cluster";
@@ -74,4 +74,24 @@ void audit_settle(struct cluster *c, const Hv__Event *ev)
 		name = "";
 	cause = hv_xasprintf("requested by %s", ev->command->actor);
 	journal(c, SEV_INFO, what, name, verb, "accepted", cause);
+}
+
+/* The stop itself may come later, and its line has only the rule or the host as its cause. */
+static void name_command(struct cluster *c, const Hv__Command *cmd)
+{
+	const Hv__Consequences *said = cmd->consequences;
+	_cleanup_free_ char *cause =
+	    hv_xasprintf("it is stopped because of '%s' by %s", said->command, cmd->actor);
+
+	for (size_t i = 0; i < said->n_stopped; i++)
+		if (cluster_vm_by_name(c, said->stopped[i]))
+			journal(c, SEV_NOTICE, "vm", said->stopped[i], "", "side effect", cause);
+}
+
+void audit_settle(struct cluster *c, const Hv__Event *ev)
+{
+	name_actor(c, ev);
+	if (ev->body_case == HV__EVENT__BODY_COMMAND && ev->command->consequences &&
+	    gate_open(c, GATE_CONSEQUENCES) && was_accepted(c))
+		name_command(c, ev->command);
 }

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* VMs that leave a rule, a project or a replication. A VM that is removed leaves all, unsaid. */
+#include "resource/effects/comparison.h"
+#include "resource/state/cluster_priv.h"
+
+static bool has_rule(const struct vm *vm, const char *name)
+{
+	for (size_t i = 0; i < vm->n_rules; i++)
+		if (strcmp(vm->rules[i]->name, name) == 0)
+			return true;
+	return false;
+}
+
+void compare_rules(struct comparison *cmp)
+{
+	EACH_KEPT_VM (cmp, was, is)
+		for (size_t i = 0; i < was->n_rules; i++)
+			if (!has_rule(is, was->rules[i]->name))
+				comparison_add(
+				    cmp, (struct found_effect){.kind = EFFECT_VM_LEAVES_RULE,
+							       .vm = is->name,
+							       .object = was->rules[i]->name});
+}
+
+void compare_projects(struct comparison *cmp)
+{
+	EACH_KEPT_VM (cmp, was, is)
+		if (was->project && (!is->project || strcmp(was->project, is->project) != 0))
+			comparison_add(cmp, (struct found_effect){.kind = EFFECT_VM_LEAVES_PROJECT,
+								  .vm = is->name,
+								  .object = was->project});
+}
+
+/* `r` may be NULL. */
+static bool sends_rounds(const struct vm_replica *r)
+{
+	return r && role_sends(r->role) && !r->removed && !r->settings.paused;
+}
+
+static void add_ended(struct comparison *cmp, const struct vm *vm, const char *kind,
+		      const char *name, bool paused)
+{
+	_cleanup_free_ char *place = hv_xasprintf("%s%s", kind, name);
+
+	comparison_add(
+	    cmp, (struct found_effect){.kind = EFFECT_VM_LEAVES_REPLICATION,
+				       .vm = vm->name,
+				       .object = place,
+				       .detail = paused ? "the replication is paused" : NULL});
+}
+
+static bool has_host_copy(const struct vm *vm)
+{
+	return vm_copy_host(vm) && !vm->copy->rounds.settings.paused;
+}
+
+void compare_replicas(struct comparison *cmp)
+{
+	EACH_KEPT_VM (cmp, was, is) {
+		const struct vm_replica *before = vm_replica(was), *after = vm_replica(is);
+
+		if (sends_rounds(before) && !sends_rounds(after))
+			add_ended(cmp, is, "site ", before->site, after && after->settings.paused);
+		if (has_host_copy(was) && !has_host_copy(is))
+			add_ended(cmp, is, "", node_name(cmp->before, vm_copy_host(was)),
+				  vm_copy_host(is));
+	}
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/forecast/trial.h"
+
+#include "proto/message.h"
+#include "resource/controller/admin.h"
+#include "resource/forecast/outcome.h"
+
+#define OBSTACLES_MAX 50 /* so many fit into an answer */
+
+static int work_cmp(const void *a, const void *b)
+{
+	return strcmp(((const struct trial_work *)a)->uuid, ((const struct trial_work *)b)->uuid);
+}
+
+struct trial_work trial_work_on(const struct trial_copy *copy, const char *uuid)
+{
+	struct trial_work key = {0};
+	const struct trial_work *found;
+
+	memcpy(key.uuid, uuid, strnlen(uuid, HV_UUID_LEN));
+	found = set_find(&copy->work, &key);
+	return found ? *found : key;
+}
+
+static void on_done(void *arg, const struct operation *op)
+{
+	bool boots = op->kind == OP_VM_START || op->kind == OP_VM_RESET || op->kind == OP_VM_REBOOT;
+	struct trial_copy *copy = arg;
+	struct trial_work key, *work;
+
+	if (!boots && op->kind != OP_VM_SAVE)
+		return;
+	key = trial_work_on(copy, op->vm);
+	work = set_find(&copy->work, &key);
+	if (!work) {
+		work = hv_xmemdup(&key, sizeof(key));
+		set_add(&copy->work, work);
+	}
+	work->boots += boots;
+	work->saves += !boots;
+}
+
+static void open_copy(const struct trial *t, struct trial_copy *copy)
+{
+	rehearsal_open(&copy->r, t->state, t->now_us);
+	set_init(&copy->work, work_cmp);
+	copy->r.on_done = on_done;
+	copy->r.arg = copy;
+}
+
+void trial_begin(struct trial *t, const struct image *state, uint64_t now_us,
+		 const Hv__MoveObstacles *obstacles)
+{
+	*t = (struct trial){.state = state, .now_us = now_us};
+	open_copy(t, &t->with);
+	t->with.r.obstacles = obstacles;
+}
+
+void trial_add_obstacle(Hv__TryResponse *answer, enum hv_rc rc, const char *text, const char *hint,
+			const Hv__Wording *wording)
+{
+	Hv__TryObstacle *obstacle;
+
+	text = text && *text ? text : hv_rc_text(rc);
+	for (size_t i = 0; i < answer->n_obstacles; i++)
+		if (strcmp(answer->obstacles[i]->text, text) == 0)
+			return;
+	if (answer->obstacles_total++ >= OBSTACLES_MAX)
+		return;
+	obstacle = MESSAGE_NEW(try_obstacle);
+	obstacle->rc = rc;
+	message_set(&obstacle->text, text);
+	message_set(&obstacle->hint, hint ? hint : "");
+	obstacle->wording = wording ? message_copy(&wording->base) : NULL;
+	MESSAGE_APPEND(answer, obstacles, obstacle);
+}
+
+static void add_refusal(void *answer, const struct answer *a)
+{
+	trial_add_obstacle(answer, a->rc, a->text, a->hint, a->wording);
+}
+
+static void add_further(struct trial *t, const Hv__Command *cmd, bool prepared,
+			Hv__TryResponse *answer)
+{
+	struct cluster *c = t->with.r.c;
+
+	c->out = &t->with.r.out;
+	admin_each_obstacle(c, cmd, prepared, add_refusal, answer);
+	c->out = NULL;
+}
+
+void trial_unprepared(struct trial *t, const Hv__Command *cmd, Hv__TryResponse *answer)
+{
+	add_further(t, cmd, false, answer);
+}
+
+static const struct action *reply_in(const struct action_list *out)
+{
+	for (size_t i = 0; i < out->count; i++)
+		if (out->items[i].kind == ACTION_REPLY)
+			return &out->items[i];
+	hv_panic(__FILE__, __LINE__, "the brain has not answered a command");
+}
+
+bool trial_command(struct trial *t, const Hv__Command *cmd, hv_node_id proposer,
+		   Hv__TryResponse *answer)
+{
+	Hv__Event ev = HV__EVENT__INIT;
+	const struct action *reply;
+
+	ev.proposer = proposer;
+	ev.body_case = HV__EVENT__BODY_COMMAND;
+	ev.command = (Hv__Command *)cmd;
+	t->with.r.c->verdicts_final = false; /* the cluster may try an unfit host for a command */
+	rehearsal_step(&t->with.r, ev);
+	t->with.r.c->verdicts_final = true;
+	reply = reply_in(&t->with.r.out);
+	if (reply->rc != HV_OK) {
+		trial_add_obstacle(answer, reply->rc, reply->text, reply->hint, reply->wording);
+		/* The further checks rely on a command that makes sense. */
+		add_further(t, cmd, hv_rc_exit_status(reply->rc) == hv_rc_exit_status(HV_REFUSED),
+			    answer);
+		return false;
+	}
+	t->changed |= !reply->no_change;
+	t->accepted = hv_xrealloc(t->accepted, t->n_accepted + 1, sizeof(Hv__Command *));
+	t->accepted[t->n_accepted++] = cmd;
+	return true;
+}
+
+void trial_go_on(struct trial *t)
+{
+	if (!t->isolated)
+		rehearsal_isolate(&t->with.r);
+	t->isolated = true;
+	outcome_finish(&t->with.r);
+}
+
+void trial_settle(struct trial *t)
+{
+	trial_go_on(t);
+	open_copy(t, &t->without);
+	rehearsal_isolate(&t->without.r);
+	outcome_finish(&t->without.r);
+}
+
+static void copy_done(struct trial_copy *copy)
+{
+	if (!copy->r.c)
+		return;
+	cluster_free(rehearsal_end(&copy->r));
+	for (size_t i = 0; i < copy->work.count; i++)
+		free(copy->work.items[i]);
+	set_done(&copy->work);
+}
+
+void trial_done(struct trial *t)
+{
+	copy_done(&t->with);
+	copy_done(&t->without);
+	free(t->accepted);
+}
