@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends requests, and reports failures with their cause and the next step. */
 #include "cli/cli.h"
+#include "cli/confirm.h"
+#include "cli/dry_run.h"
+#include "cli/output/effects.h"
 #include "cli/parse/commands.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
@@ -15,7 +18,7 @@
 #include <unistd.h>
 
 #define ANSWER_MS 10000 /* clusterd answers questions from memory */
-#define COMMIT_MS 60000 /* until a command is committed; clusterd itself gives up long before */
+#define COMMIT_MS 65000 /* until a command is committed; clusterd itself gives up long before */
 
 static const char *hint_of(unsigned rc)
 {
@@ -219,6 +222,7 @@ static void show_accepted_json(struct cli *cli, const Hv__ControlResponse *respo
 	if (ended && op_is_unchanged(ended->op))
 		json_object_set_new(object, "changed", json_false());
 	outcome_json(outcome, object);
+	effects_extend_warning(response->effects, object);
 	protection_lost_json(lost, object);
 	json_show(cli, ended ? ended : response, object, false);
 }
@@ -282,6 +286,26 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 	return rc;
 }
 
+/* A person is asked if the setting confirm_effects holds the command back. HV_OK: *ret_result counts. */
+static enum hv_rc send_agreed(struct cli *cli, Hv__ControlRequest *request,
+			      enum client_result *ret_result, Hv__ControlResponse **ret)
+{
+	_cleanup_response_ Hv__ControlResponse *held = NULL;
+	enum hv_rc rc;
+
+	request->can_confirm =
+	    confirm_is_possible(cli) && options_have(cli->command->options, OPT_YES);
+	*ret_result = client_ask(&cli->client, cli->service, request, COMMIT_MS, ret);
+	if (*ret_result != CLIENT_ANSWERED || !(*ret)->held_back)
+		return HV_OK;
+	held = steal_ptr(*ret);
+	rc = effects_confirm(cli, held->effects);
+	request->can_confirm = false;
+	if (rc == HV_OK)
+		*ret_result = client_ask(&cli->client, cli->service, request, COMMIT_MS, ret);
+	return rc;
+}
+
 enum hv_rc cli_send(struct cli *cli, Hv__Command *command, const struct request_words *words,
 		    Hv__ControlResponse **ret)
 {
@@ -293,16 +317,22 @@ enum hv_rc cli_send(struct cli *cli, Hv__Command *command, const struct request_
 	request.version = HV_IPC_VERSION;
 	request.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
 	request.command = command;
-	request.watch_protection = true;
-	result = client_ask(&cli->client, cli->service, &request, COMMIT_MS, &response);
+	request.watch_protection = request.with_effects = true;
+	if (dry_run_is_on() && !request_only_reads(&request))
+		return dry_run_hold(command);
+	rc = send_agreed(cli, &request, &result, &response);
+	if (rc != HV_OK)
+		return rc;
 	if (was_sent(result))
 		return fail_uncertain(cli, result, words);
 	if (result != CLIENT_ANSWERED)
 		return fail_harmless(cli, result);
 	rc = check_response(cli, response, HV__CONTROL_RESPONSE__BODY_COMMAND);
-	if (rc == HV_OK)
-		*ret = steal_ptr(response);
-	return rc;
+	if (rc != HV_OK)
+		return rc;
+	effects_warn(cli, response->effects);
+	*ret = steal_ptr(response);
+	return HV_OK;
 }
 
 enum hv_rc cli_command(struct cli *cli, Hv__Command *command, const struct request_words *words)

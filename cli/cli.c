@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/parse/commands.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/document.h"
 #include "cli/output/fault.h"
 #include "cli/output/format.h"
@@ -16,6 +17,7 @@
 #include "cli/vm/bulk.h"
 #include "cli/vm/cloud_settings.h"
 #include "cli/parse/values.h"
+#include "proto/message.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -244,11 +246,24 @@ static enum hv_rc refuse_option(struct cli *cli, const struct command *c, const 
 
 	if (cli->other_meaning)
 		return refuse_as_other(cli, HV_USAGE, c);
+	if (typed && strcmp(typed, "--dry-run") == 0 && command_lacks_dry_run(c))
+		return cli_fail(cli, HV_USAGE, hint, "this command has no " OPT("--dry-run") ": %s",
+				command_lacks_dry_run(c));
 	if (typed && key_near(c->keys, typed + strspn(typed, "-"), &key))
 		return cli_fail(cli, HV_USAGE, hint,
 				"there is no option " SUBJECT_CUT(80) " here, but there is %s=%s",
 				typed, key.name, key.form);
 	return cli_fail(cli, HV_USAGE, hint, AS_WORDED, why);
+}
+
+static enum hv_rc run_row(struct cli *cli)
+{
+	enum hv_rc rc;
+
+	if (cli->options.given[OPT_SWITCH_TAGS])
+		return bulk_run_switch(cli);
+	rc = confirm_loss(cli);
+	return rc == HV_OK ? cli->command->run(cli) : rc;
 }
 
 static enum hv_rc check_and_run(struct cli *cli, const char *hint)
@@ -271,14 +286,7 @@ static enum hv_rc check_and_run(struct cli *cli, const char *hint)
 		rc = values_check(cli, several);
 	if (rc == HV_OK)
 		rc = keys_read(cli, &words);
-	if (rc != HV_OK)
-		return rc;
-	if (several)
-		return bulk_run(cli);
-	if (cli->options.given[OPT_SWITCH_TAGS])
-		return bulk_run_switch(cli);
-	rc = confirm_loss(cli);
-	return rc == HV_OK ? cli->command->run(cli) : rc;
+	return rc == HV_OK ? dry_run_around(cli, several ? bulk_run : run_row) : rc;
 }
 
 static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc, char **argv)
@@ -425,6 +433,7 @@ int cli_execute(struct cli *cli, int argc, char **argv, enum hv_rc *ret_rc)
 			      strerror(errno));
 	json_decref(cli->document);
 	json_decref(cli->notices);
+	message_freep(&cli->effects);
 	free(cli->other_meaning);
 	stand_in_keep(stand_ins);
 	if (ret_rc)

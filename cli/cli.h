@@ -113,6 +113,7 @@ struct cli {
 	struct json_t *json_held;
 	/* Takes the task of cli_task(), on the heap, in place of the cluster; may be NULL. */
 	Hv__VmTask **task_held;
+	Hv__Effects *effects; /* for the next document (output/effects.h); may be NULL */
 	struct json_t *document, *notices; /* not printed yet (document.h); may be NULL */
 	size_t document_flags;
 	uint64_t sent_ms; /* when several operations were begun that share one --timeout; else 0 */
@@ -169,7 +170,10 @@ struct request_words {
 	const char *accepted, *failed;
 };
 enum hv_rc cli_command(struct cli *cli, Hv__Command *command, const struct request_words *words);
-/* The first half of cli_command(), for a caller that tells the result itself. */
+/*
+ * The first half of cli_command(), for a caller that tells the result itself. In a dry run both return
+ * HV_TRIED (dry_run.h).
+ */
 enum hv_rc cli_send(struct cli *cli, Hv__Command *command, const struct request_words *words,
 		    Hv__ControlResponse **ret);
 /* cli_command() about the VM or node that was typed first. `view`: the command that shows it. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/confirm.h"
 
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 
 #include <stdarg.h>
@@ -20,10 +21,14 @@ void loss_add(struct loss *loss, const char *fmt, ...)
 }
 
 /* With the error stream redirected, the command would wait for a question that nobody sees. */
+static bool has_person(const struct cli *cli)
+{
+	return !cli->options.json && isatty(fileno(cli->in)) && cli->err.terminal;
+}
+
 bool confirm_is_possible(const struct cli *cli)
 {
-	return !cli->options.yes && !cli->options.json && !cli->options.dry_run &&
-	       isatty(fileno(cli->in)) && cli->err.terminal;
+	return !cli->options.yes && !cli->options.dry_run && has_person(cli);
 }
 
 static bool is_agreed(struct cli *cli, const char *word)
@@ -102,6 +107,11 @@ enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss)
 		return confirm_ask(cli, loss);
 	text = steal_ptr(loss->text);
 	hv_text_flatten(text);
+	if (cli->options.given[OPT_TRIAL]) {
+		if (!has_person(cli))
+			dry_run_obstacle(cli, HV_USAGE, SAME_WITH("--yes"), NO_TERMINAL "%s", text);
+		return HV_OK;
+	}
 	return cli_fail(cli, HV_USAGE, SAME_WITH("--yes"), NO_TERMINAL "nothing was changed. %s",
 			text);
 }

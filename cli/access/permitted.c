@@ -152,7 +152,8 @@ enum role permitted_line_role(const struct cli *cli)
 
 	if (c->own_files)
 		return NO_ROLE;
-	if (cli->options.dry_run) /* some need only views, and clusterd refuses the others */
+	/* Some plans need only views, and clusterd refuses the others. */
+	if (cli->options.dry_run && !cli->options.given[OPT_TRIAL])
 		return VIEWER;
 	for (size_t i = 0; i < cli->n_args; i++) {
 		_cleanup_free_ char *word = command_word(c, i);

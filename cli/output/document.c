@@ -5,6 +5,7 @@
 #include "cli/output/advice.h"
 #include "cli/output/format.h"
 #include "cli/output/parts.h"
+#include "proto/message.h"
 
 #include <jansson.h>
 
@@ -47,6 +48,14 @@ void document_take_notices(struct cli *cli, json_t *object)
 			    cli->notices ? steal_ptr(cli->notices) : json_array());
 }
 
+static void take_effects(struct cli *cli, json_t *object)
+{
+	_cleanup_message_ Hv__Effects *effects = steal_ptr(cli->effects);
+
+	if (effects)
+		json_object_update_new(object, json_of(&effects->base));
+}
+
 void document_flush(struct cli *cli)
 {
 	json_auto_t *document = steal_ptr(cli->document);
@@ -55,6 +64,7 @@ void document_flush(struct cli *cli)
 	if (!document)
 		return;
 	document_take_notices(cli, document);
+	take_effects(cli, document);
 	text = document_text(document, cli->document_flags);
 	fprintf(cli->out.file, "%s\n", text);
 	fflush(cli->out.file);

@@ -44,6 +44,8 @@
 	X(VM_STATE, "vm-state", note, "the state in which a VM is left") \
 	X(OBSTACLE, "obstacle", warning, "a dry run has found that the command would be refused") \
 	X(LOSS, "loss", note, "a dry run tells what the command would destroy") \
+	X(EFFECT, "effect", note, "the command changes something beyond what was asked, without harm") \
+	X(NOT_COMPUTED, "not-computed", note, "some of the command's effects are not known") \
 	X(VM_OBSTACLE, "vm-obstacle", warning, "a host may be unable to run the VM as it is defined") \
 	X(VM_LEFT_OUT, "vm-left-out", warning, "a selected VM is left out") \
 	X(NO_LOGIN, "no-login", warning, "nobody may be able to log in to the guest") \

@@ -1,12 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/output/protection_lost.h"
 
+#include "cli/output/effects.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
+#include "proto/effect_list.h"
+#include "proto/message.h"
 
 #include <jansson.h>
+#include <string.h>
 
 #define ANSWER_MS 10000
+
+static void keep_as_effects(struct cli *cli, const Hv__ProtectionLost *lost)
+{
+	_cleanup_message_ Hv__Effects *all = MESSAGE_NEW(effects);
+
+	for (size_t i = 0; i < lost->n_vms; i++) {
+		Hv__Effect *e = all->n_effects ? all->effects[all->n_effects - 1] : NULL;
+
+		if (!e || strcmp(e->detail, lost->vms[i]->reason) != 0) {
+			e = MESSAGE_NEW(effect);
+			message_set(&e->kind, effect_kind_info(EFFECT_VM_UNPROTECTED)->code);
+			message_set(&e->detail, lost->vms[i]->reason);
+			MESSAGE_APPEND(all, effects, e);
+		}
+		MESSAGE_APPEND(e, vms, hv_xstrdup(lost->vms[i]->vm));
+	}
+	effects_word(all);
+	effects_keep(cli, all);
+}
 
 Hv__ControlResponse *protection_lost_warn(struct cli *cli, const Hv__ControlResponse *accepted)
 {
@@ -28,6 +51,7 @@ Hv__ControlResponse *protection_lost_warn(struct cli *cli, const Hv__ControlResp
 	for (size_t i = 0; i < response->protection_lost->n_warnings; i++)
 		cli_notice(cli, NOTICE_PROTECTION_LOST, "%s",
 			   response->protection_lost->warnings[i]);
+	keep_as_effects(cli, response->protection_lost);
 	return steal_ptr(response);
 }
 

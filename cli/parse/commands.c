@@ -2,7 +2,9 @@
 #include "cli/parse/commands.h"
 
 #include "base/text.h"
+#include "cli/dry_run.h"
 #include "proto/answers.pb-c.h"
+#include "proto/effect_list.h"
 
 #include <string.h>
 
@@ -40,9 +42,40 @@
 	{"host", name, "HOST", summary, details, 1, 1, options, {SENDS_COMMAND(request)}, cmd_ask, \
 	 {0}, {HV__COMMAND__BODY_##request, done}, ANSWER(json_accepted)},
 /* clang-format on */
-static const struct command commands[] = {
+static struct command commands[] = {
 #include "cli/parse/command_rows.h"
 };
+
+#define IMPLYING_OPTIONS_MAX 4096 /* in the lists of all rows that get an option added */
+
+/* May the setting confirm_effects put a question? */
+static bool may_ask_first(const struct command *c)
+{
+	return effect_row_of(c->sends.command).topics & (TOPIC(VMS) | TOPIC(FIREWALL));
+}
+
+/* Adds --dry-run and --yes to the rows from which they follow. */
+__attribute__((constructor)) static void add_implied_options(void)
+{
+	static enum option_id lists[IMPLYING_OPTIONS_MAX];
+	enum option_id *at = lists;
+
+	for (struct command *c = commands; c < commands + ARRAY_SIZE(commands); c++) {
+		const enum option_id *own = c->options;
+
+		if (!command_changes(c) || command_lacks_dry_run(c))
+			continue;
+		hv_assert(at + N_OPTIONS < lists + ARRAY_SIZE(lists));
+		c->options = at;
+		for (const enum option_id *id = own; id && *id != N_OPTIONS; id++)
+			*at++ = *id;
+		if (!options_have(own, OPT_DRY_RUN) && !options_have(own, OPT_LUN_DRY_RUN))
+			*at++ = OPT_TRIAL;
+		if (!options_have(own, OPT_YES) && may_ask_first(c))
+			*at++ = OPT_YES;
+		*at++ = N_OPTIONS;
+	}
+}
 
 size_t command_count(void)
 {

@@ -543,6 +543,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"leave the host at which the rolling update has stopped as it is"},
 	[OPT_DRY_RUN] = {"dry-run", 0, FLAG, FIELD(dry_run), 0, 0, NULL,
 		"only show what would be done"},
+	[OPT_TRIAL] = {"dry-run", 0, FLAG, FIELD(dry_run), 0, 0, NULL,
+		"change nothing, and show the obstacles and effects"},
 	[OPT_START] = {"start", 0, FLAG, FIELD(start), 0, 0, NULL,
 		"start the restored VMs that ran at the time of the backup"},
 	[OPT_SAME_FENCING] = {"same-fencing", 0, FLAG, FIELD(same_fencing), 0, 0, NULL,

@@ -276,6 +276,7 @@ enum option_id {
 	OPT_OVERWRITE,
 	OPT_STALE,
 	OPT_DRY_RUN,
+	OPT_TRIAL, /* --dry-run of the rows without a plan; commands.c adds it */
 	OPT_START,
 	OPT_SAME_FENCING,
 	OPT_FROM_CLUSTER,

@@ -203,8 +203,12 @@ static void show_table(struct cli *cli, Hv__ActionLine *const *lines, size_t cou
 		table_cell(&t, colour_of(l), "%s",
 			   strcmp(l->result, "switched-off") == 0 ? "switched off" : l->result);
 		table_cell(&t, PLAIN, "%s", l->took_ms ? format_duration(buf, l->took_ms) : "");
-		table_cell(&t, PLAIN, "%s%s%s", l->details, *l->details && *l->text ? ": " : "",
-			   l->text);
+		table_cell(&t, PLAIN, "%s%s%s%s%s", l->details, *l->details && *l->text ? ": " : "",
+			   l->text,
+			   !*l->effects		     ? ""
+			   : *l->details || *l->text ? "; also: "
+						     : "also: ",
+			   l->effects);
 	}
 	table_print(&t, &cli->out);
 }

@@ -8,6 +8,7 @@
 #include "cli/output/capture.h"
 #include "cli/parse/commands.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/parse/types.h"
 #include "cli/vm/labels.h"
@@ -386,6 +387,7 @@ static void run_all(struct bulk *b)
 	bool waits = b->cli->options.wait;
 	uint64_t sent_ms = mono_ms();
 
+	dry_run_at_once();
 	for (size_t i = 0; i < b->count; i++) {
 		if (i && ends_all(b, b->items[i - 1].rc)) {
 			b->items[i].rc = b->items[i - 1].rc;
@@ -411,6 +413,8 @@ static enum hv_rc report(struct bulk *b)
 	struct cli *cli = b->cli;
 	enum hv_rc rc = HV_OK;
 
+	if (has_result(b, HV_TRIED))
+		return HV_TRIED;
 	for (size_t i = 0; i < b->count; i++) {
 		json_array_append(vms, b->items[i].result);
 		if (b->items[i].rc != HV_OK)
@@ -446,7 +450,7 @@ static const char *usage_fault(const struct cli *cli, enum words words)
 {
 	if (cli->options.given[OPT_EVERY_VM] && cli->options.tags.count)
 		return OPT("--all") " means every VM, so it does not go with " OPT("--tag");
-	if (cli->options.dry_run)
+	if (cli->options.given[OPT_DRY_RUN])
 		return OPT("--dry-run") " is for one VM";
 	if (words == THEN_MORE && cli->n_args + selects(cli) < cli->command->min_args)
 		return form_has(cli->command->words, form_type("TAG")) ? "the tags are missing"

@@ -109,6 +109,8 @@ static void add_command(struct step *s, const Hv__Command *cmd, const struct act
 	take(&l->action, words.action);
 	take(&l->details, words.details);
 	message_set(&l->user, cmd->actor);
+	if (cmd->consequences && reply->rc == HV_OK)
+		message_set(&l->effects, cmd->consequences->text);
 	message_set(&l->vm, words.vm);
 	message_set(&l->node, words.node);
 	set_vm(s, l, *words.vm || !op ? named_vm(s, cmd, reply, words.vm) : vm_of(s, op));

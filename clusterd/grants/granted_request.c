@@ -49,8 +49,9 @@ struct answer granted_request(const struct view *v, Hv__ControlRequest *req, enu
 {
 	switch ((int)req->body_case) {
 	case HV__CONTROL_REQUEST__BODY_COMMAND:
-		message_set(&req->command->grantee, v->token->hash);
-		return granted_fields(req->command, "*");
+	case HV__CONTROL_REQUEST__BODY_TRY_COMMAND:
+		message_set(&request_command(req)->grantee, v->token->hash);
+		return granted_fields(request_command(req), "*");
 	case HV__CONTROL_REQUEST__BODY_QUERY:
 		return granted_query(v, req->query, needed);
 	case HV__CONTROL_REQUEST__BODY_VM_SHOW:

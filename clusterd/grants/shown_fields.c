@@ -202,6 +202,25 @@ static bool of_loss(const void *v, void *item)
 	return true;
 }
 
+/* These refusals quote the caller's own word, and must read alike for any word. */
+static bool quotes_caller(unsigned rc)
+{
+	return rc == HV_NOT_FOUND || rc == HV_EXISTS || rc == HV_NOT_PERMITTED;
+}
+
+static bool of_obstacle(const void *v, void *item)
+{
+	const struct sieve sieve = {NULL, sight_hides_word, v};
+	Hv__TryObstacle *obstacle = item;
+
+	if (quotes_caller(obstacle->rc))
+		return true;
+	sieve_sentence(&sieve, &obstacle->text);
+	sieve_sentence(&sieve, &obstacle->hint);
+	sieve_wording(&sieve, obstacle->wording);
+	return true;
+}
+
 /* clang-format off */
 #define ROW(type, fields, admits) {&hv__##type##__descriptor, fields, admits}
 static const struct sieve_row rows[] = {
@@ -239,6 +258,10 @@ static const struct sieve_row rows[] = {
 	ROW(access_token_info, "name,role,created_wall_ms,expires_wall_ms,user,groups,granted,source,second_factor,recovery_codes,"
 		"redfish_list,expiring,valid_s,grace_wall_ms", NULL),
 	ROW(command_response, "op,index,object,changed,replaced,~warning", NULL),
+	ROW(try_response, "obstacles,obstacles_total,~warnings,changed,effects", NULL),
+	ROW(try_obstacle, "rc,text,hint,wording", of_obstacle),
+	ROW(effects, "effects,effects_total,not_computed", NULL), /* clusterd/effects/shown.c has dropped the others' VMs */
+	ROW(effect, "kind,~text,asked,vms,vms_total,object,~detail,bytes", NULL),
 	ROW(query_response, "nodes", NULL),
 	ROW(protection_lost, "vms,total,~warnings", of_loss),
 	ROW(unprotected, "vm,node,~reason", by_vm),
@@ -298,8 +321,7 @@ void sight_filter(const struct view *v, Hv__ControlResponse *r)
 	}
 	sieve_wording(&sieve, r->not_removed);
 	sieve_wording(&sieve, r->not_deleted);
-	/* These refusals quote the caller's own word, and must read alike for any word. */
-	if (r->rc == HV_NOT_FOUND || r->rc == HV_EXISTS || r->rc == HV_NOT_PERMITTED)
+	if (quotes_caller(r->rc))
 		return;
 	sieve_sentence(&sieve, &r->text);
 	sieve_sentence(&sieve, &r->hint);

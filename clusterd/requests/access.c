@@ -30,13 +30,16 @@ static bool is_query_with(const Hv__ControlRequest *req, enum query_flag flag)
 static struct request_kind kind_of(const Hv__ControlRequest *req)
 {
 	struct request_kind kind = {.request = req->body_case};
+	const Hv__Command *cmd = request_command(req);
 
-	if (req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND) {
-		if (has_unknown_fields(req->command))
+	if (cmd) {
+		kind.request = HV__CONTROL_REQUEST__BODY_COMMAND;
+		if (has_unknown_fields(cmd))
 			return kind;
-		kind.command = req->command->body_case;
-		kind.force =
-		    kind.command == HV__COMMAND__BODY_VM_START && req->command->vm_start->force;
+		kind.command = cmd->body_case;
+		kind.force = kind.command == HV__COMMAND__BODY_VM_START && cmd->vm_start->force;
+		kind.as_view = req->body_case == HV__CONTROL_REQUEST__BODY_TRY_COMMAND &&
+			       req->try_command->as_view;
 	} else if (req->body_case == HV__CONTROL_REQUEST__BODY_QUERY) {
 		kind.query = req->query->kind;
 	} else if (req->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW) {

@@ -2,15 +2,9 @@
 #include "clusterd/requests/control.h"
 
 #include "clusterd/requests/command_plan.h"
-#include "clusterd/views/view_apart.h"
-#include "clusterd/views/view_disk_witness.h"
 #include "base/clock.h"
-#include "clusterd/grants/granted.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/control_priv.h"
-#include "clusterd/requests/forced_start.h"
-#include "clusterd/views/view_guest.h"
-#include "clusterd/views/view_loss.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
@@ -147,6 +141,8 @@ void control_gone(struct control *ctl, uint64_t client)
 	control_later_drop(ctl, client);
 	control_survive_drop(ctl, client);
 	control_warning_drop(ctl, client);
+	control_effects_drop(ctl, client);
+	control_try_drop(ctl, client);
 	control_query_drop(ctl, client);
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++)
 		if (ctl->followers[i] == client)
@@ -212,91 +208,6 @@ void control_refuse_not_current(struct control *ctl, uint64_t client, const stru
 				       : "this host is not part of the active cluster");
 }
 
-/* Only this host knows what it hears of a host that has been given up. */
-static enum hv_rc refuse_if_heard(const struct view *v, const char *name, struct command_plan *plan)
-{
-	const struct node *n = cluster_node_by_name(v->c, name);
-
-	if (!n || !n->away_index || !(n->apart.leased || view_hears(v, n->id)))
-		return HV_OK;
-	plan->text = hv_xasprintf(VIEW_STILL_HEARD, n->name);
-	plan->hint = node_is_spared(n)
-			 ? "switch it off first, or: " CMD("hvcluster fence host HOST")
-			 : "switch it off first";
-	return HV_REFUSED;
-}
-
-/* The brain takes such a VM to run, and would report success. */
-static enum hv_rc refuse_if_dead(const struct view *v, const char *name, struct command_plan *plan)
-{
-	const struct vm *vm = cluster_vm_by_name(v->c, name);
-
-	if (!vm || vm->intent != INTENT_STARTED || !view_vm_is_dead(v, vm))
-		return HV_OK;
-	command_plan_text(plan, "VM " SUBJECT " cannot be started yet: %s", vm->name,
-			  view_symptom(v, vm)->text);
-	plan->hint = "hvcluster status";
-	return HV_REFUSED;
-}
-
-static void refuse_behind_barrier(struct control *ctl, uint64_t client, const struct view *v,
-				  const Hv__Command *cmd)
-{
-	_cleanup_free_ char *spared = view_apart_barrier(v->c);
-	_cleanup_free_ char *tie = view_disk_witness_tie(v);
-
-	if (spared)
-		control_refuse(ctl, client, v, HV_REFUSED,
-			       cmd->body_case == HV__COMMAND__BODY_SITE_SHUTDOWN
-				   ? "if that cannot wait: systemctl poweroff, on all hosts at once"
-				   : "hvcluster status",
-			       spared);
-	else if (tie)
-		control_refuse(ctl, client, v, HV_REFUSED, "hvcluster quorum", tie);
-	else
-		control_refuse(ctl, client, v, HV_REFUSED,
-			       CMD("hvcluster fence confirm HOST") ", once you have seen that it "
-								   "is off" OR_ELSE CMD(
-								       "hvcluster fence host HOST"),
-			       "without a majority of the hosts nothing begins before the lost "
-			       "hosts are proven off");
-}
-
-bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
-		     struct command_plan *ret)
-{
-	Hv__Event ev = HV__EVENT__INIT;
-	const char *why = NULL;
-	enum hv_rc rc;
-
-	message_set(&cmd->actor, v->actor);
-	cmd->request = ctl->next_request++;
-	rc = (*cmd->grantee ? granted_prepare : command_prepare)(v->c, cmd, ret);
-	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_FENCE_CONFIRM)
-		rc = refuse_if_heard(v, cmd->fence_confirm->node, ret);
-	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_VM_START)
-		rc = refuse_if_dead(v, cmd->vm_start->name, ret);
-	if (rc == HV_OK && cmd->body_case == HV__COMMAND__BODY_VM_START)
-		rc = forced_start_check(v, cmd->vm_start, ret);
-	command_plan_warn(ret, view_apart_unreached(v->c, cmd));
-	command_plan_warn(ret, view_leaving_warning(v, cmd));
-	ev.body_case = HV__EVENT__BODY_COMMAND;
-	ev.command = cmd;
-	ev.proposer = v->self;
-	ev.at_us = v->now_us;
-	if (rc != HV_OK)
-		control_pass_on(ctl, client, v, rc, ret->hint,
-				ret->text ? ret->text : hv_rc_text(rc), ret->wording);
-	else if (ret->type == RL_COMMAND && v->status->barrier)
-		refuse_behind_barrier(ctl, client, v, cmd);
-	else if (!event_valid(&ev, &why))
-		control_refuse(ctl, client, v, HV_BAD_INPUT, NULL,
-			       why ? why : "the command is malformed");
-	else
-		return true;
-	return false;
-}
-
 bool control_propose(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     const char *warning)
 {
@@ -328,15 +239,23 @@ bool control_propose(struct control *ctl, uint64_t client, const struct view *v,
 	return true;
 }
 
+void control_command(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd)
+{
+	if (!control_survive_takes(ctl, client, v, cmd))
+		control_propose(ctl, client, v, cmd, NULL);
+}
+
 static void do_command(struct control *ctl, uint64_t client, const struct view *v,
 		       Hv__ControlRequest *req)
 {
-	req->command->judged_at = 0;
 	control_warning_drop(ctl, client);
+	if (req->with_effects) {
+		control_effects_command(ctl, client, v, req);
+		return;
+	}
 	if (req->watch_protection)
 		control_warning_begin(ctl, client, v, req->command);
-	if (!control_survive_takes(ctl, client, v, req->command))
-		control_propose(ctl, client, v, req->command, NULL);
+	control_command(ctl, client, v, req->command);
 }
 
 static void do_query(struct control *ctl, uint64_t client, const struct view *v,
@@ -411,6 +330,8 @@ void control_answer(struct control *ctl, const struct action *a, uint64_t index)
 			w->answer =
 			    w->storage ? lun_answer(ctl, a, w) : command_answer(a, index, w);
 			w->answer->protection_watched = control_warning_watches(ctl, w->client);
+			if (w->answer->rc == HV_OK)
+				w->answer->effects = control_effects_of(ctl, w->client);
 			return;
 		}
 	}
@@ -646,6 +567,8 @@ bool control_needs_cluster(const Hv__ControlRequest *req)
 {
 	const struct request_row *row = request_row(req->body_case);
 
+	if (req->body_case == HV__CONTROL_REQUEST__BODY_TRY_COMMAND)
+		return !req->try_command->as_view;
 	return row && row->node == ACTIVE_NODE;
 }
 
@@ -655,6 +578,7 @@ void control_handle(struct control *ctl, uint64_t client, const struct view *v,
 	const struct request_row *row = request_row(req->body_case);
 
 	control_query_drop(ctl, client);
+	control_effects_drop(ctl, client);
 	if (!row)
 		control_refuse(ctl, client, v, HV_PROTOCOL,
 			       "use the program " SHELL_CMD("hvcluster") " of the same version",
@@ -686,6 +610,8 @@ void control_free(struct control *ctl)
 		return;
 	control_survive_drop_all(ctl);
 	control_warning_drop_all(ctl);
+	control_effects_drop_all(ctl);
+	control_try_drop_all(ctl);
 	control_later_drop_all(ctl);
 	forecaster_free(ctl->forecaster);
 	control_drop_all_held(ctl);

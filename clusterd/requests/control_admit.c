@@ -152,6 +152,15 @@ static bool is_granted(const struct held_request *held, const struct view *v)
 	return a.rc == HV_OK;
 }
 
+/* Only clusterd may fill these in. */
+static void clear_own_fields(Hv__Command *cmd)
+{
+	message_set(&cmd->grantee, "");
+	cmd->judged_at = 0;
+	message_freep(&cmd->consequences);
+	cmd->consequences = NULL;
+}
+
 /* False: the request has to be tried again. */
 static bool dispatch(struct held_request *held)
 {
@@ -175,8 +184,8 @@ static bool dispatch(struct held_request *held)
 	if (awaits_protection(held, &v))
 		return false;
 	v.actor = actor = access_actor(&v, &held->names);
-	if (held->req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
-		message_set(&held->req->command->grantee, "");
+	if (request_command(held->req))
+		clear_own_fields(request_command(held->req));
 	if (v.role >= needed || (v.guest_admin && held->names.guest_access) || is_granted(held, &v))
 		control_handle(ctl, held->client, &v, held->req);
 	return true;

@@ -35,6 +35,9 @@ struct control {
 	struct turn *turns;	       /* of control_survive.c, oldest first */
 	struct warning_watch *watches; /* of control_warning.c */
 	struct warning_budget *warning_budgets;
+	struct dry_run *dry_runs;    /* of control_try.c */
+	struct tried_command *tried; /* of control_effects.c */
+	uint64_t trials_paid_us;     /* their budget (time_budget.h) */
 	struct token_clients tokens;
 	uint64_t quiet_until_us; /* no refusal is logged before */
 	qb_loop_timer_handle timer;
@@ -51,13 +54,22 @@ void control_refuse(struct control *ctl, uint64_t client, const struct view *v, 
 void control_pass_on(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
 		     const char *hint, const char *why, const Hv__Wording *wording);
 void control_refuse_not_current(struct control *ctl, uint64_t client, const struct view *v);
-/* Completes and checks a command in place. False: the client was refused. */
+/* Gives a client's command its actor and its number. */
+void control_sign(struct control *ctl, const struct view *v, Hv__Command *cmd);
+/* Completes and checks a signed command in place. `ret` begins zeroed, and has the cause of a refusal. */
 struct command_plan;
+enum hv_rc control_check(const struct view *v, Hv__Command *cmd, struct command_plan *ret);
+/* Only those checks that need more than the state. */
+enum hv_rc control_check_on_host(const struct view *v, const Hv__Command *cmd,
+				 struct command_plan *ret);
+/* Signs and checks. False: the client was refused. */
 bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     struct command_plan *ret);
 /* The same, and proposes it. `warning` may be NULL. */
 bool control_propose(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     const char *warning);
+/* Proposes a client's command, after the judgement of `survive` if that concerns it. */
+void control_command(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd);
 /* Is the request refused on a host that is not current? */
 bool control_needs_cluster(const Hv__ControlRequest *req);
 /* Runs the handler of a request that the client's role allows. */
@@ -91,14 +103,34 @@ void control_what_if(struct control *ctl, uint64_t client, const struct view *v,
 /* control_survive.c. False: the setting `survive` does not concern the command. */
 bool control_survive_takes(struct control *ctl, uint64_t client, const struct view *v,
 			   const Hv__Command *cmd);
+/* Refuses a `survive` for which the votes are too few. */
+enum hv_rc control_survive_votes(const struct view *v, const Hv__Command *cmd,
+				 struct command_plan *ret);
 /* Before a client that has waited gets its answer. True: it gets none, and waits on. */
 bool control_survive_repeats(struct control *ctl, uint64_t client, const struct view *v,
 			     enum hv_rc rc);
 void control_survive_drop(struct control *ctl, uint64_t client);
 void control_survive_drop_all(struct control *ctl);
 
-/* control_warning.c: before a command whose client may ask which protection it has taken away. */
-void control_warning_begin(struct control *ctl, uint64_t client, const struct view *v,
+/* control_try.c: dry runs. */
+void control_try(struct control *ctl, uint64_t client, const struct view *v,
+		 Hv__ControlRequest *request);
+void control_try_drop(struct control *ctl, uint64_t client);
+void control_try_drop_all(struct control *ctl);
+
+/* control_effects.c: takes the request's command, tries it, and then calls control_command(). */
+void control_effects_command(struct control *ctl, uint64_t client, const struct view *v,
+			     Hv__ControlRequest *req);
+/* For the answer to that command; NULL: its client has not asked. The caller frees. */
+Hv__Effects *control_effects_of(struct control *ctl, uint64_t client);
+void control_effects_drop(struct control *ctl, uint64_t client);
+void control_effects_drop_all(struct control *ctl);
+
+/*
+ * control_warning.c: before a command whose client may ask which protection it has taken away.
+ * False: that would be due, and its budget is used up.
+ */
+bool control_warning_begin(struct control *ctl, uint64_t client, const struct view *v,
 			   const Hv__Command *cmd);
 bool control_warning_watches(struct control *ctl, uint64_t client);
 void control_warning_ask(struct control *ctl, uint64_t client, const struct view *v,
@@ -122,6 +154,8 @@ void do_balance(struct control *ctl, uint64_t client, const struct view *v,
  */
 bool control_token_admit(struct control *ctl, uint64_t client, const Hv__ControlRequest *req,
 			 struct view *v, struct rights *ret_rights);
+/* Gives a view that was made after a wait the present rights of the client's token, if it has one. */
+void control_token_rights(struct control *ctl, uint64_t client, struct view *v, struct rights *ret);
 /* Takes out of an answer what the client's token may not see now, also after a wait. */
 void control_token_filter(struct control *ctl, uint64_t client, const struct view *v,
 			  Hv__ControlResponse *r);

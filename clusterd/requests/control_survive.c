@@ -10,7 +10,6 @@
 #include "clusterd/views/view_zone.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
-#include "resource/state/level.h"
 #include "resource/state/zone.h"
 
 /* With CONTROL_COMMAND_MS this stays below the minute for which the CLI waits. */
@@ -146,14 +145,11 @@ static void next_turn(struct control *ctl)
 	}
 }
 
-/* False: the client was refused. */
-static bool has_votes(struct control *ctl, uint64_t client, const struct view *v,
-		      const Hv__Command *cmd)
+static bool has_votes(const struct view *v, const Hv__Command *cmd, struct command_plan *plan)
 {
 	bool removes = cmd->body_case == HV__COMMAND__BODY_NODE_REMOVE;
 	const struct node *n = removes ? cluster_node_by_name(v->c, cmd->node_remove->node) : NULL;
 	uint32_t wanted = admission_is_setting(cmd) ? admission_asked(cmd->setting_set) : 0, most;
-	_cleanup_free_ char *why = NULL, *hint = NULL;
 
 	if (node_is_member(n)) /* a dead host may always be removed */
 		wanted = v->c->tuning.survive;
@@ -162,46 +158,55 @@ static bool has_votes(struct control *ctl, uint64_t client, const struct view *v
 	most = view_may_lose_at_best(v, n ? n->id : 0);
 	if (wanted <= most)
 		return true;
-	why =
+	plan->text =
 	    hv_xasprintf("survive=%u is more than the cluster %s: of its %zu host%s it can lose %u "
 			 "and keep its quorum",
 			 wanted, n ? "would have" : "has", v->list->n_nodes - !!n,
 			 v->list->n_nodes - !!n == 1 ? "" : "s", most);
-	hint = hv_xasprintf(CMD("hvcluster settings set survive=%u") ", or add hosts", most);
-	control_refuse(ctl, client, v, HV_REFUSED, hint, why);
+	command_plan_hint(plan, CMD("hvcluster settings set survive=%u") ", or add hosts", most);
 	return false;
 }
 
-/* False: the client was refused. */
-static bool zones_have_votes(struct control *ctl, uint64_t client, const struct view *v,
-			     const Hv__Command *cmd)
+static bool zones_have_votes(const struct view *v, const Hv__Command *cmd,
+			     struct command_plan *plan)
 {
 	if (!admission_is_setting(cmd) || !admission_asks_for_zones(cmd->setting_set) ||
 	    !v->seen.votes || !v->seen.votes->known)
 		return true;
 	for (const char *zone = NULL; (zone = zone_after(v->c, zone));) {
 		struct lack lack = view_zone_quorum(v, zone, true);
-		_cleanup_free_ char *why = NULL;
 
 		if (!lack.why)
 			continue;
-		why = hv_xasprintf("survive=zone needs a quorum without zone %s, but %s", zone,
-				   lack.why);
-		control_refuse(ctl, client, v, HV_REFUSED, lack.remedy, why);
+		plan->text = hv_xasprintf("survive=zone needs a quorum without zone %s, but %s",
+					  zone, lack.why);
+		plan->hint = lack.remedy;
 		return false;
 	}
 	return true;
 }
 
+enum hv_rc control_survive_votes(const struct view *v, const Hv__Command *cmd,
+				 struct command_plan *ret)
+{
+	return !admission_applies(v->c, cmd) ||
+		       (zones_have_votes(v, cmd, ret) && has_votes(v, cmd, ret))
+		   ? HV_OK
+		   : HV_REFUSED;
+}
+
 bool control_survive_takes(struct control *ctl, uint64_t client, const struct view *v,
 			   const Hv__Command *cmd)
 {
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
 	struct turn **link = &ctl->turns;
 
-	if (!gate_open(v->c, GATE_SURVIVE) || !admission_concerns(v->c, cmd))
+	if (!admission_applies(v->c, cmd))
 		return false;
-	if (!zones_have_votes(ctl, client, v, cmd) || !has_votes(ctl, client, v, cmd))
+	if (control_survive_votes(v, cmd, &plan) != HV_OK) {
+		control_refuse(ctl, client, v, HV_REFUSED, plan.hint, plan.text);
 		return true;
+	}
 	while (*link)
 		link = &(*link)->next;
 	*link = hv_xcalloc(1, sizeof(**link));

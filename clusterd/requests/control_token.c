@@ -212,21 +212,27 @@ bool control_token_admit(struct control *ctl, uint64_t client, const Hv__Control
 	return take_places(ctl, req, own, is_first);
 }
 
+void control_token_rights(struct control *ctl, uint64_t client, struct view *v, struct rights *ret)
+{
+	const struct token_client *own = find_client(ctl, client);
+	const struct access_token *token = own ? token_of(v, own->hash) : NULL;
+
+	if (!own || v->rights)
+		return;
+	*ret = (struct rights){.c = v->c};
+	if (token)
+		rights_init(ret, v->c, token);
+	v->rights = ret;
+	v->role = ret->role;
+}
+
 void control_token_filter(struct control *ctl, uint64_t client, const struct view *v,
 			  Hv__ControlResponse *r)
 {
-	const struct token_client *own = find_client(ctl, client);
-	_cleanup_rights_ struct rights rights = {.c = v->c};
-	const struct access_token *token;
+	_cleanup_rights_ struct rights rights = {0};
 	struct view now = *v;
 
-	if (own && !v->rights) {
-		token = token_of(v, own->hash);
-		if (token)
-			rights_init(&rights, v->c, token);
-		now.rights = &rights;
-		now.role = rights.role;
-	}
+	control_token_rights(ctl, client, &now, &rights);
 	if (view_is_member(&now))
 		sight_filter(&now, r);
 	if (now.role != ADMIN && (now.role != NO_ROLE || now.rights))

@@ -4,20 +4,17 @@
  * The client asks when the command has ended; the answer waits a little for the hosts' verdicts on a
  * new definition, and has a forecast compare the two states (resource/forecast/setback.h).
  *
- * Scripts must not become slow. So each kind of command has two budgets, for waiting and for
- * comparing, which allow a burst and then a twentieth of the time. Without the first the answer does
- * not wait, and without the second the command gets none.
+ * Each kind of command has two budgets (time_budget.h), for waiting and for comparing. Without the
+ * first the answer does not wait, and without the second the command's answer says "not computed".
  */
-#include "base/clock.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/requests/time_budget.h"
 #include "clusterd/views/view_items.h"
 #include "clusterd/views/view_protection.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
 #include "resource/placement/fitness.h"
 
-#define BURST_US (3 * HV_US_PER_S)
-#define TIME_SHARE 20
 #define VERDICTS_WAIT_US (3 * HV_US_PER_S)
 #define COMPARE_WAIT_US (5 * HV_US_PER_S) /* both stay below the 10 s that the CLI waits */
 #define POLL_MS 10
@@ -30,7 +27,6 @@ static const Hv__Command__BodyCase kinds[] = {
     KIND(NODE_REMOVE), KIND(ARM),	  KIND(FENCE_REMOVE),	KIND(FENCE_LEVEL),
     KIND(SETTING_SET), KIND(STORAGE_ADD), KIND(STORAGE_REMOVE), KIND(QUORUM_DEVICE)};
 
-/* Each figure is the moment at which the time that was used is paid off. */
 struct warning_budget {
 	uint64_t waiting_us, comparing_us;
 };
@@ -49,18 +45,6 @@ struct warning_watch {
 	qb_loop_timer_handle timer;
 	struct forecast_job *job;
 };
-
-static bool affords(uint64_t paid_us)
-{
-	return paid_us < mono_us() + BURST_US * TIME_SHARE;
-}
-
-static void charge(uint64_t *paid_us, uint64_t since_us)
-{
-	uint64_t now_us = mono_us();
-
-	*paid_us = (*paid_us > now_us ? *paid_us : now_us) + (now_us - since_us) * TIME_SHARE;
-}
 
 static struct warning_watch **link_of(struct control *ctl, uint64_t client)
 {
@@ -120,7 +104,7 @@ static struct warning_budget *budget_of(struct control *ctl, const Hv__Command *
 	return NULL;
 }
 
-void control_warning_begin(struct control *ctl, uint64_t client, const struct view *v,
+bool control_warning_begin(struct control *ctl, uint64_t client, const struct view *v,
 			   const Hv__Command *cmd)
 {
 	const char *name = admission_subject(cmd);
@@ -129,8 +113,10 @@ void control_warning_begin(struct control *ctl, uint64_t client, const struct vi
 	uint64_t began_us = mono_us();
 	struct warning_watch *w;
 
-	if (!budget || !affords(budget->comparing_us) || view_protection_basis(v).cluster.why)
-		return;
+	if (!budget || view_protection_basis(v).cluster.why)
+		return true;
+	if (!budget_affords(budget->comparing_us))
+		return false;
 	w = hv_xcalloc(1, sizeof(*w));
 	*w = (struct warning_watch){.next = ctl->watches,
 				    .ctl = ctl,
@@ -146,7 +132,8 @@ void control_warning_begin(struct control *ctl, uint64_t client, const struct vi
 		w->before = forecast_state_new(v->c);
 	else
 		control_warning_drop(ctl, client);
-	charge(&budget->comparing_us, began_us);
+	budget_charge(&budget->comparing_us, began_us);
+	return true;
 }
 
 /* ---- the answer */
@@ -249,7 +236,7 @@ static void answer(struct warning_watch *w, const Hv__ForecastAnswer *s, const c
 {
 	struct view v;
 
-	charge(&w->budget->comparing_us, w->since_us);
+	budget_charge(&w->budget->comparing_us, w->since_us);
 	if (control_view(w->ctl, w->client, &v)) {
 		Hv__ProtectionLost *lost = MESSAGE_NEW(protection_lost);
 
@@ -281,7 +268,11 @@ static void on_late(void *user)
 static void begin_comparing(struct warning_watch *w, const struct cluster *now)
 {
 	Hv__ForecastQuestion q = HV__FORECAST_QUESTION__INIT;
-	const struct forecast_order order = {FORECAST_QUESTION, &q, w->before, on_compared, w};
+	const struct forecast_order order = {.lane = FORECAST_QUESTION,
+					     .question = &q,
+					     .before = w->before,
+					     .done = on_compared,
+					     .user = w};
 
 	q.limit_ms = 2 * COMPARE_WAIT_US / HV_US_PER_MS; /* on_late() comes first */
 	q.body_case = HV__FORECAST_QUESTION__BODY_SETBACK;
@@ -309,13 +300,13 @@ static void look(void *user)
 	w->timer = 0;
 	if (!control_view(w->ctl, w->client, &v)) {
 		control_warning_drop(w->ctl, w->client);
-	} else if (w->vm && affords(w->budget->waiting_us) &&
+	} else if (w->vm && budget_affords(w->budget->waiting_us) &&
 		   mono_us() < w->since_us + VERDICTS_WAIT_US &&
 		   verdicts_are_due(v.c, cluster_vm_by_name(v.c, w->vm))) {
 		qb_loop_timer_add(w->ctl->loop, QB_LOOP_MED, POLL_MS * QB_TIME_NS_IN_MSEC, w, look,
 				  &w->timer);
 	} else {
-		charge(&w->budget->waiting_us, w->since_us);
+		budget_charge(&w->budget->waiting_us, w->since_us);
 		begin_comparing(w, v.c);
 	}
 }

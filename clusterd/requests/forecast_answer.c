@@ -2,6 +2,7 @@
 #include "clusterd/requests/forecast_answer.h"
 
 #include "base/clock.h"
+#include "clusterd/effects/trial_answer.h"
 #include "clusterd/requests/forecast_state.h"
 #include "clusterd/requests/what_if_request.h"
 #include "clusterd/views/view_items.h"
@@ -138,6 +139,9 @@ Hv__ForecastAnswer *forecast_answer(const Hv__ForecastJob *job)
 		break;
 	case HV__FORECAST_QUESTION__BODY_BALANCE:
 		answer_balance(state, q, a);
+		break;
+	case HV__FORECAST_QUESTION__BODY_TRIAL:
+		a->trial = trial_answer(q->trial, state);
 		break;
 	case HV__FORECAST_QUESTION__BODY_ROLL:
 		if (q->roll->drill)

@@ -29,6 +29,16 @@ struct forecast_state *forecast_state_new(const struct cluster *c)
 	return s;
 }
 
+struct forecast_state *forecast_state_with_xml(const struct cluster *c)
+{
+	struct forecast_state *s = forecast_state_new(c);
+
+	s->message.n_contents = 0;
+	for (size_t i = 0; i < s->image->n_contents; i++)
+		add_content(&s->message, s->image->contents[i]);
+	return s;
+}
+
 struct forecast_state *forecast_state_ref(struct forecast_state *s)
 {
 	if (s)

@@ -20,6 +20,8 @@ struct forecast_state {
 
 /* The caller owns one reference. */
 struct forecast_state *forecast_state_new(const struct cluster *c);
+/* The same with all contents. */
+struct forecast_state *forecast_state_with_xml(const struct cluster *c);
 /* NULL is fine for both. */
 struct forecast_state *forecast_state_ref(struct forecast_state *s);
 void forecast_state_unref(struct forecast_state *s);

@@ -155,7 +155,7 @@ struct forecast_job *forecaster_start(struct forecaster *f, const struct cluster
 	    .kind = protobuf_c_message_descriptor_get_field(q->base.descriptor, q->body_case)->name,
 	    .limit_ms = q->limit_ms,
 	    .question = message_pack(&q->base),
-	    .state = state_of(f, c),
+	    .state = order->with_xml ? forecast_state_with_xml(c) : state_of(f, c),
 	    .before = forecast_state_ref(order->before)};
 	while (*link)
 		link = &(*link)->next;
@@ -189,7 +189,8 @@ struct forecaster *forecaster_new(qb_loop_t *loop)
 	struct forecaster *f = hv_xcalloc(1, sizeof(*f));
 
 	for (size_t i = 0; i < FORECAST_LANES; i++)
-		f->lanes[i] = (struct lane){.loop = loop, .background = i == FORECAST_BACKGROUND};
+		f->lanes[i] = (struct lane){
+		    .loop = loop, .background = i == FORECAST_BACKGROUND || i == FORECAST_DRY_RUN};
 	return f;
 }
 

@@ -19,7 +19,14 @@
 #define FORECAST_QUEUE_MAX 96 /* jobs of a lane: more than root can have clients */
 #define FORECAST_FAILED_HINT SHELL_CMD("journalctl -u clusterd")
 
-enum forecast_lane { FORECAST_COMMAND, FORECAST_QUESTION, FORECAST_BACKGROUND, FORECAST_LANES };
+enum forecast_lane {
+	FORECAST_COMMAND,
+	FORECAST_EFFECTS,
+	FORECAST_QUESTION,
+	FORECAST_DRY_RUN,
+	FORECAST_BACKGROUND,
+	FORECAST_LANES
+};
 
 struct forecaster;
 struct forecast_job;
@@ -35,6 +42,7 @@ struct forecast_order {
 	 */
 	void (*done)(void *user, Hv__ForecastAnswer *answer, const char *failure);
 	void *user;
+	bool with_xml; /* the job prepares commands */
 };
 
 struct forecaster *forecaster_new(qb_loop_t *loop);

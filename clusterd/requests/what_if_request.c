@@ -23,9 +23,6 @@
 #define ALL_DOWN "No host is left: all VMs are down."
 #define NO_MEMBER "QUORUM IS LOST: nothing is begun, because no member is left"
 
-#define PROTECTION_WORK_MAX                                                                        \
-	16000 /* VMs times hosts: above it protection takes too long to wait for */
-
 /* ---- the question */
 
 static bool is_lost(const Hv__ForecastWhatIf *q, hv_node_id node)
@@ -159,8 +156,7 @@ static enum hv_rc take_command(const struct view *v, Hv__WhatIfRequest *req, Hv_
 			     plan.wording);
 	command_plan_done(&plan);
 	q->with_survive = admission_concerns(v->c, q->command);
-	q->with_protection = req->protection && cluster_vm_count(v->c) * cluster_node_count(v->c) <=
-						    PROTECTION_WORK_MAX;
+	q->with_protection = req->protection && setback_is_affordable(v->c);
 	return rc;
 }
 

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/archive/action_table.h"
 
+#include "base/text.h"
 #include "proto/message.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #define KEPT_MS (ACTIONS_KEPT_DAYS * UINT64_C(86400000))
+#define EFFECTS_LEAD "\nEffects: "
 #define COLUMNS                                                                                    \
 	"id, wall_ms, user, action, vm, uuid, node, target, details, result, text, took_ms, op, "  \
 	"part_of"
@@ -42,15 +45,19 @@ static void expire(struct archive_db *db, uint64_t now_ms)
 			(uint64_t)(line + (line > 0 ? -ACTIONS_KEPT_MAX : ACTIONS_KEPT_MAX))));
 }
 
+/* A command's effects are the second line of its details, so the table is that of every release. */
 static void add_line(struct archive_db *db, const Hv__ActionLine *l)
 {
+	_cleanup_free_ char *details =
+	    hv_xasprintf("%s%s%s", l->details, *l->effects ? EFFECTS_LEAD : "", l->effects);
+
 	archive_db_step(db, archive_db_bind(db,
 					    "INSERT OR IGNORE INTO actions (line, " COLUMNS
 					    ") VALUES (" NEXT_LINE ", ?1, ?2, " USER_OR_PARENTS
 					    ", ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)",
 					    "iitttttttttiii", l->id, l->wall_ms, l->user, l->action,
-					    l->vm, l->uuid, l->node, l->target, l->details,
-					    l->result, l->text, l->took_ms, l->op, l->part_of));
+					    l->vm, l->uuid, l->node, l->target, details, l->result,
+					    l->text, l->took_ms, l->op, l->part_of));
 	if (!db->error && sqlite3_changes(db->sql))
 		expire(db, l->wall_ms);
 }
@@ -84,6 +91,7 @@ static Hv__ActionLine *line_of(sqlite3_stmt *s)
 	char **texts[] = {&l->user,   &l->action,  &l->vm,     &l->uuid, &l->node,
 			  &l->target, &l->details, &l->result, &l->text};
 	int column = 0;
+	char *lead;
 
 	l->id = column_number(s, column++);
 	l->wall_ms = column_number(s, column++);
@@ -91,6 +99,11 @@ static Hv__ActionLine *line_of(sqlite3_stmt *s)
 		const char *text = (const char *)sqlite3_column_text(s, column++);
 
 		message_set(texts[i], text ? text : "");
+	}
+	lead = strchr(l->details, '\n');
+	if (lead && text_starts(lead, EFFECTS_LEAD)) {
+		message_set(&l->effects, lead + strlen(EFFECTS_LEAD));
+		*lead = '\0';
 	}
 	l->took_ms = column_number(s, column++);
 	l->op = column_number(s, column++);

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/dry_run.h"
+
+#include "cli/output/document.h"
+#include "cli/output/effects.h"
+#include "cli/output/fault.h"
+#include "cli/output/notice.h"
+#include "proto/effect_list.h"
+#include "proto/message.h"
+
+#include <jansson.h>
+#include <stdarg.h>
+
+#define TRIAL_MS 60000
+
+struct dry_run {
+	struct dry_run *outer;
+	Hv__TryRequest **held;
+	size_t n_held;
+	bool at_once;
+	enum hv_rc refusal;   /* of the first obstacle */
+	Hv__Effects *effects; /* the command's own */
+};
+
+/* Commands run each other (access/caller.h), and all of them share the guard of base/client.h. */
+static struct dry_run *current;
+
+bool dry_run_is_on(void)
+{
+	return current;
+}
+
+enum hv_rc dry_run_hold(const Hv__Command *command)
+{
+	Hv__TryRequest *request = MESSAGE_NEW(try_request);
+
+	request->command = message_copy(&command->base);
+	request->in_turn = !current->at_once;
+	MESSAGE_APPEND(current, held, request);
+	return HV_TRIED;
+}
+
+void dry_run_at_once(void)
+{
+	if (current)
+		current->at_once = true;
+}
+
+enum hv_rc dry_run_before_write(void)
+{
+	return current ? HV_TRIED : HV_OK;
+}
+
+void dry_run_obstacle(struct cli *cli, enum hv_rc rc, const char *hint, const char *fmt, ...)
+{
+	_cleanup_free_ char *text = NULL;
+	va_list ap;
+
+	va_start(ap, fmt);
+	text = wording_vformat(fmt, ap);
+	va_end(ap);
+	cli_obstacle(cli, hint ? hint : "", AS_WORDED, text);
+	if (current->refusal == HV_OK)
+		current->refusal = rc;
+}
+
+void dry_run_effect(const Hv__Effect *effect)
+{
+	Hv__Effect *copy = current ? message_copy(&effect->base) : NULL;
+
+	if (!copy)
+		return;
+	effect_word(copy);
+	MESSAGE_APPEND(current->effects, effects, copy);
+}
+
+static void drop_held(struct dry_run *d)
+{
+	while (d->n_held)
+		message_freep(&d->held[--d->n_held]);
+	free(steal_ptr(d->held));
+}
+
+/* ---- the trial */
+
+/* Sends the held commands, until one is not taken. */
+static enum client_result send_held(struct cli *cli, struct plan_trial how,
+				    Hv__ControlResponse **ret)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	enum client_result result = CLIENT_ANSWERED;
+
+	request.version = HV_IPC_VERSION;
+	request.body_case = HV__CONTROL_REQUEST__BODY_TRY_COMMAND;
+	for (size_t i = 0; i < current->n_held; i++) {
+		Hv__TryRequest one = *current->held[i];
+
+		one.earlier = (uint32_t)i;
+		one.more = i + 1 < current->n_held;
+		one.as_view = how.as_view;
+		one.obstacles = one.more ? NULL : (Hv__MoveObstacles *)how.obstacles;
+		request.try_command = &one;
+		message_freep(ret);
+		*ret = NULL;
+		result = client_ask(&cli->client, cli->service, &request, TRIAL_MS, ret);
+		if (result != CLIENT_ANSWERED || (*ret)->rc != HV_OK)
+			break;
+	}
+	drop_held(current);
+	return result;
+}
+
+static void tell_obstacles(struct cli *cli, const Hv__TryResponse *tried)
+{
+	for (size_t i = 0; i < tried->n_obstacles; i++) {
+		const Hv__TryObstacle *o = tried->obstacles[i];
+		_cleanup_free_ char *text = wording_text(o->wording, o->text);
+		_cleanup_free_ char *hint = wording_hint(o->wording, o->hint);
+
+		dry_run_obstacle(cli, (enum hv_rc)o->rc, hint, AS_WORDED, text);
+	}
+	if (tried->obstacles_total > tried->n_obstacles)
+		cli_notice(cli, NOTICE_TRUNCATED, "%zu more obstacles are not shown",
+			   tried->obstacles_total - tried->n_obstacles);
+}
+
+/* `tried` may be NULL. */
+static void tell_effects(struct cli *cli, const Hv__TryResponse *tried)
+{
+	_cleanup_message_ Hv__Effects *all =
+	    tried && tried->effects ? message_copy(&tried->effects->base) : MESSAGE_NEW(effects);
+	Hv__Effects *own = current->effects;
+
+	for (size_t i = 0; tried && i < tried->n_warnings; i++)
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s", tried->warnings[i]);
+	for (size_t i = 0; i < own->n_effects; i++)
+		MESSAGE_APPEND(all, effects, own->effects[i]);
+	all->effects_total += (uint32_t)own->n_effects;
+	own->n_effects = 0;
+	effects_show(cli, all);
+}
+
+static void tell_untried(struct cli *cli)
+{
+	_cleanup_message_ Hv__Effects *all = MESSAGE_NEW(effects);
+
+	effects_not_computed(all, UINT32_MAX);
+	effects_keep(cli, all);
+	cli_notice(cli, NOTICE_NOT_COMPUTED,
+		   "not computed: the command's effects, because clusterd has not tried it");
+	tell_effects(cli, NULL);
+}
+
+enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_trial how)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__TryResponse *tried;
+
+	if (command)
+		dry_run_hold(command);
+	if (!current->n_held) {
+		tell_effects(cli, NULL);
+		return HV_OK;
+	}
+	if (send_held(cli, how, &r) != CLIENT_ANSWERED ||
+	    r->body_case != HV__CONTROL_RESPONSE__BODY_TRY_COMMAND) {
+		tell_untried(cli);
+		return HV_OK;
+	}
+	tried = r->try_command;
+	/* A host without a quorum refuses everything for now, which is no news to its plan. */
+	if (r->stale && tried->n_obstacles && tried->obstacles[0]->rc == HV_TRY_AGAIN) {
+		tell_untried(cli);
+		return HV_OK;
+	}
+	if (how.tells_obstacles)
+		tell_obstacles(cli, tried);
+	tell_effects(cli, tried);
+	return tried->n_obstacles ? (enum hv_rc)tried->obstacles[0]->rc : HV_OK;
+}
+
+/* ---- a row without a plan */
+
+static enum hv_rc ask_for_trial(struct cli *cli, Hv__ControlResponse **ret)
+{
+	enum client_result result = send_held(cli, (struct plan_trial){0}, ret);
+
+	if (result == CLIENT_SILENT)
+		return cli_fail(cli, HV_UNCERTAIN, SAME_COMMAND " again",
+				"it is not known what the command would do: clusterd has not "
+				"answered in time");
+	if (result == CLIENT_ANSWERED && (*ret)->rc == HV_PROTOCOL)
+		return cli_fail(cli, HV_UNCERTAIN, "hvcluster upgrade",
+				"it is not known what the command would do: this host's clusterd "
+				"is of an earlier release");
+	return cli_check_answer(cli, result, *ret, HV__CONTROL_RESPONSE__BODY_TRY_COMMAND);
+}
+
+static enum hv_rc conclude(struct cli *cli, enum hv_rc ended)
+{
+	const Hv__ControlResponse nobody = HV__CONTROL_RESPONSE__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = current->n_held ? ask_for_trial(cli, &r) : HV_OK;
+	const Hv__TryResponse *tried = rc == HV_OK && r ? r->try_command : NULL;
+	bool changes = (tried ? tried->changed : ended == HV_TRIED) || current->effects->n_effects;
+
+	if (rc != HV_OK)
+		return rc;
+	json_decref(steal_ptr(cli->document)); /* of a step that had nothing to send */
+	if (tried)
+		tell_obstacles(cli, tried);
+	tell_effects(cli, tried);
+	rc = current->refusal;
+	if (cli->options.json)
+		json_show(cli, r ? r : &nobody,
+			  json_pack("{sb sb ss}", "dry_run", true, "would_change",
+				    changes && rc == HV_OK, "refusal", rc ? hv_rc_name(rc) : ""),
+			  false);
+	else
+		out_printf(&cli->out, PLAIN,
+			   "Dry run: the command would %s; nothing was changed.\n",
+			   rc != HV_OK ? "be refused"
+			   : changes   ? "be accepted"
+				       : "have nothing to do");
+	cli->exit_status = hv_rc_exit_status(rc);
+	return HV_OK;
+}
+
+enum hv_rc dry_run_around(struct cli *cli, enum hv_rc (*run)(struct cli *cli))
+{
+	struct dry_run d = {.outer = current};
+	enum hv_rc rc;
+
+	if (!cli->options.dry_run)
+		return run(cli);
+	d.effects = MESSAGE_NEW(effects);
+	current = &d;
+	client_only_reads(true);
+	rc = run(cli);
+	if (rc == HV_TRIED || (rc == HV_OK && cli->options.given[OPT_TRIAL]))
+		rc = conclude(cli, rc);
+	current = d.outer;
+	client_only_reads(d.outer);
+	drop_held(&d);
+	message_freep(&d.effects);
+	return rc;
+}

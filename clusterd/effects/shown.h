@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* shown.h - the effects of a trial as its caller may see them, and as the log keeps them. */
+#ifndef HV_CLUSTERD_EFFECTS_SHOWN_H
+#define HV_CLUSTERD_EFFECTS_SHOWN_H
+
+#include "clusterd/views/views.h"
+
+/* Each function takes effects that are not worded yet. */
+
+/* Drops what a member may not know. `v` has the caller's rights, and the state before the command. */
+void effects_keep_visible(const struct view *v, Hv__Effects *all);
+void effects_keep_unasked(Hv__Effects *all);
+/* For history and events. NULL: the command has no effect beyond its purpose. The caller frees. */
+Hv__Consequences *effects_for_log(const Hv__Effects *all, const Hv__Command *cmd);
+
+#endif
