@@ -111,6 +111,8 @@ void effect_word(Hv__Effect *e)
 	cut_detail(e);
 	buffer_add(&text, "", 0);
 	put_vms(&text, e);
+	if (!e->n_vms && *kind->of_several)
+		buffer_printf(&text, "the cluster ");
 	for (const char *at = e->vms_total > 1 ? kind->of_several : kind->of_one; *at; at++)
 		if (*at == '@' || *at == '#')
 			buffer_printf(&text, "%s", *at == '@' ? e->object : HV_SIZE_TEXT(e->bytes));

@@ -37,6 +37,7 @@
 	X(VM_STUCK,              "vm-stuck",              VMS,        WARNING, "cannot leave @", "cannot leave @") \
 	X(VM_REMOVED,            "vm-removed",            VMS,        WARNING, "is removed", "are removed") \
 	X(PORT_OPENS,            "port-opens",            FIREWALL,   GRAVE,   "becomes OPEN", "become OPEN") \
+	X(VM_STAYS_OPEN,         "vm-stays-open",         FIREWALL,   WARNING, "stays OPEN to everybody", "stay OPEN to everybody") \
 	X(GUARD_GOES,            "guard-goes",            FIREWALL,   WARNING, "loses a guard", "lose a guard") \
 	X(DATA_DELETED,          "data-deleted",          DATA,       WARNING, "loses data for good", "lose data for good") \
 	X(VM_UNPROTECTED,        "vm-unprotected",        PROTECTION, WARNING, "is no longer protected", "are no longer protected") \

@@ -254,3 +254,11 @@ char *firewall_guards_text(uint32_t guards)
 			buffer_join(&text, ",", "%s", guard_names[i]);
 	return buffer_take(&text);
 }
+
+const char *firewall_protocol_name(unsigned protocol)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(protocols); i++)
+		if (protocols[i].number == protocol)
+			return protocols[i].name;
+	return NULL;
+}

@@ -41,6 +41,9 @@ char *firewall_rule_read(const char *text, struct firewall_rule *ret);
 /* An address, or a network without bits behind its prefix. */
 char *firewall_subnet_read(const char *text, struct ip_address *ret, unsigned *ret_prefix);
 
+/* "gre"; NULL: rules have only its number. */
+const char *firewall_protocol_name(unsigned protocol);
+
 bool firewall_group_name_valid(const char *name);
 /* The project that a group belongs to; NULL: it is the administrators'. The caller frees. */
 char *firewall_group_project(const char *group);

@@ -10,8 +10,6 @@
 /* ---- prepare_group.c */
 enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *set,
 				struct command_plan *plan);
-enum hv_rc prepare_firewall_remove(const struct cluster *c, const Hv__FirewallRemove *remove,
-				   struct command_plan *plan);
 
 /* ---- prepare_guard.c */
 enum hv_rc prepare_nic_guard(const struct cluster *c, Hv__NicGuard *guard,
@@ -33,11 +31,6 @@ enum hv_rc firewall_refuse_nics(const char *vm, const struct vm_nics *nics,
 				struct command_plan *plan);
 /* Reads all definitions first, if clusterd has not done so yet. */
 const struct vm_nics *firewall_nics_of(const struct cluster *c, const struct vm *vm);
-/* Has the group, which may be NULL, an allowing rule in this direction? */
-bool firewall_allows_any(const struct firewall_group *g, bool outgoing);
-/* Has the VM no rule that lets a connection in? `planned` counts in place of its namesake, and may be NULL. */
-bool firewall_admits_nothing(const struct cluster *c, const struct vm *vm,
-			     const struct firewall_group *planned);
 /* Why the VM, which may be a draft, is closed, with the way out; or NULL. The caller frees. */
 char *firewall_closed_text(const struct cluster *c, const struct vm *vm);
 

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Refuses a group for a VM that cannot be filtered, and warns of what its change does to VMs. */
-#include "clusterd/firewall/openings.h"
+/* Refuses a group for a VM that cannot be filtered, and warns of peers that match no VM. */
 #include "clusterd/firewall/prepare.h"
 #include "proto/tags.h"
 #include "resource/controller/firewall/firewall.h"
 
 #define PEERS_TOLD 5
+#define NAMES_TOLD 20
 
-/* `g` is the planned group; NULL: it is removed. */
+/* `g` is the planned group. */
 static bool will_have(const struct firewall_group *g, const Hv__FirewallSet *set,
 		      const struct vm *vm)
 {
-	if (!g)
-		return false;
 	if (set->added && texts_have(set->added->vms, set->added->n_vms, vm->name))
 		return true;
 	if (set->removed && texts_have(set->removed->vms, set->removed->n_vms, vm->name))
@@ -20,61 +18,11 @@ static bool will_have(const struct firewall_group *g, const Hv__FirewallSet *set
 	return firewall_has_vm(g, vm);
 }
 
-static void warn_of_leavers(const struct cluster *c, const struct firewall_group *old,
-			    const struct firewall_group *g, const Hv__FirewallSet *set,
-			    struct command_plan *plan)
-{
-	struct some_vms open = {0}, others = {0};
-
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
-		_cleanup_name_list_ struct name_list groups = {0};
-
-		if (!firewall_has_vm(old, vm) || will_have(g, set, vm) || vm_is_replica_copy(vm))
-			continue;
-		groups = firewall_groups_of(c, vm);
-		some_vms_add_if(groups.count == 1 ? &open : &others, vm->name, true);
-	}
-	some_vms_warn(&open, "VMs leave their last firewall group, and are OPEN", plan);
-	some_vms_warn(&others, "VMs leave the group, and keep their other ones", plan);
-}
-
-static void warn_of_openings(const struct cluster *c, const char *name,
-			     const struct firewall_group *g, const Hv__FirewallSet *set,
-			     struct command_plan *plan)
-{
-	const struct firewall_group *old = cluster_firewall_group(c, name);
-	struct openings openings = {.c = c, .planned = g};
-
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
-		const bool member = will_have(g, set, vm);
-		_cleanup_name_list_ struct name_list before = {0};
-		_cleanup_name_list_ struct name_list after = {0};
-
-		if (!member && (!firewall_has_vm(old, vm) || vm_is_replica_copy(vm)))
-			continue;
-		before = firewall_groups_of(c, vm);
-		after = firewall_groups_of(c, vm);
-		if (member)
-			name_list_add(&after, name);
-		else
-			name_list_remove(&after, name);
-		openings_add(&openings, vm->name, &before, &after);
-	}
-	openings_warn(&openings, plan);
-}
-
 /* Also collects the bridges of the group's VMs. */
 static enum hv_rc check_members(const struct cluster *c, const struct firewall_group *g,
 				const Hv__FirewallSet *set, struct name_list *bridges,
 				struct command_plan *plan)
 {
-	const bool lets_nothing_in = firewall_admits_nothing(c, &(struct vm){0}, g);
-	const struct firewall_group *old = cluster_firewall_group(c, g->name);
-	const bool limits_out = firewall_allows_any(g, true),
-		   limited_out = firewall_allows_any(old, true);
-	struct some_vms closed = {0}, stopped = {0}, kept_in = {0};
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; rc == HV_OK && i < cluster_vm_count(c); i++) {
@@ -87,17 +35,7 @@ static enum hv_rc check_members(const struct cluster *c, const struct firewall_g
 			rc = firewall_refuse_nics(vm->name, nics, plan);
 		for (size_t k = 0; k < nics->count; k++)
 			name_list_add(bridges, nics->at[k].bridge);
-		some_vms_add_if(vm->node ? &closed : &stopped, vm->name,
-				lets_nothing_in && firewall_admits_nothing(c, vm, g) &&
-				    !firewall_admits_nothing(c, vm, NULL));
-		some_vms_add_if(&kept_in, vm->name,
-				limits_out && !(limited_out && firewall_has_vm(old, vm)));
 	}
-	some_vms_warn(&closed, "running VMs accept no new connection, because no rule allows one",
-		      plan);
-	some_vms_warn(&stopped, "stopped VMs will accept no connection, because no rule allows one",
-		      plan);
-	some_vms_warn(&kept_in, "VMs can connect only to what a rule with to= allows", plan);
 	return rc;
 }
 
@@ -141,9 +79,10 @@ static void warn_of_peer(struct peer_look *l, const char *text, struct command_p
 					    [PEER_PROJECT] = "is in project",
 					    [PEER_GROUP] = "is in group"};
 	struct firewall_rule r;
-	_cleanup_free_ char *fault = firewall_rule_read(text, &r), *what = NULL;
+	_cleanup_free_ char *fault = firewall_rule_read(text, &r);
 	_cleanup_free_ char *name = fault ? NULL : firewall_peer_name("", &r);
-	struct some_vms hidden = {0};
+	_cleanup_buffer_ struct buffer hidden = {0};
+	size_t n_hidden = 0;
 	bool any = false;
 
 	if (!name || name_list_has(&l->seen, name) || l->told == PEERS_TOLD)
@@ -155,18 +94,22 @@ static void warn_of_peer(struct peer_look *l, const char *text, struct command_p
 		if (!is_peer(l, &r, vm))
 			continue;
 		any = true;
-		some_vms_add_if(&hidden, vm->name, is_hidden_by_router(l, vm));
+		if (is_hidden_by_router(l, vm) && n_hidden++ < NAMES_TOLD)
+			buffer_join(&hidden, ", ", "%s", vm->name);
 	}
-	l->told += !any || hidden.count;
+	l->told += !any || n_hidden;
 	if (!any)
 		command_plan_warn(
 		    plan,
 		    hv_xasprintf("no VM%s %s %s yet",
 				 firewall_belongs_to(l->g->name, NULL) ? "" : " of the project",
 				 lacks[r.peer], r.name));
-	what = hv_xasprintf(
-	    "%s does not match VMs behind a router, until 'nic set' gives them addresses=", name);
-	some_vms_warn(&hidden, what, plan);
+	if (n_hidden > NAMES_TOLD)
+		buffer_printf(&hidden, " and %zu more", n_hidden - NAMES_TOLD);
+	if (n_hidden)
+		command_plan_warn(plan, hv_xasprintf("%s does not match VMs behind a router, until "
+						     "'nic set' gives them addresses=: %s",
+						     name, hidden.data));
 }
 
 static void warn_of_peers(struct peer_look *l, const Hv__FirewallParts *added,
@@ -196,20 +139,10 @@ enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *
 		plan->wording = a.wording;
 		return a.rc;
 	}
-	warn_of_openings(c, set->name, &g, set, plan);
 	a.rc = check_members(c, &g, set, &look.bridges, plan);
-	warn_of_leavers(c, cluster_firewall_group(c, set->name), &g, set, plan);
 	if (set->added)
 		warn_of_peers(&look, set->added, plan);
 	name_list_done(&look.bridges);
 	name_list_done(&look.seen);
 	return a.rc;
-}
-
-enum hv_rc prepare_firewall_remove(const struct cluster *c, const Hv__FirewallRemove *remove,
-				   struct command_plan *plan)
-{
-	warn_of_openings(c, remove->name, NULL, NULL, plan);
-	warn_of_leavers(c, cluster_firewall_group(c, remove->name), NULL, NULL, plan);
-	return HV_OK;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The firewall's refusals and warnings for commands about VMs. */
-#include "clusterd/firewall/openings.h"
 #include "clusterd/firewall/prepare.h"
 #include "proto/message.h"
 #include "resource/controller/firewall/firewall.h"
@@ -35,38 +34,6 @@ enum hv_rc firewall_check_definition(const struct cluster *c, const struct vm *v
 	return firewall_refuse_nics(vm->name, &nics, plan);
 }
 
-bool firewall_allows_any(const struct firewall_group *g, bool outgoing)
-{
-	for (size_t i = 0; g && i < g->n_allow; i++) {
-		struct firewall_rule rule;
-		_cleanup_free_ char *fault = firewall_rule_read(g->allow[i], &rule);
-
-		if (!fault && rule.outgoing == outgoing)
-			return true;
-	}
-	return false;
-}
-
-bool firewall_admits_nothing(const struct cluster *c, const struct vm *vm,
-			     const struct firewall_group *planned)
-{
-	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
-	bool binds[2] = {0}, opens[2] = {0}; /* the project's groups, and the administrators' */
-
-	if (planned)
-		name_list_add(&groups, planned->name);
-	for (size_t i = 0; i < groups.count; i++) {
-		const struct firewall_group *g = planned && strcmp(planned->name, groups.at[i]) == 0
-						     ? planned
-						     : cluster_firewall_group(c, groups.at[i]);
-		const bool side = firewall_belongs_to(groups.at[i], NULL);
-
-		binds[side] = true;
-		opens[side] = opens[side] || firewall_allows_any(g, false);
-	}
-	return binds[0] != opens[0] || binds[1] != opens[1];
-}
-
 char *firewall_closed_text(const struct cluster *c, const struct vm *vm)
 {
 	_cleanup_free_ char *group = firewall_first_lacking(c, vm);
@@ -95,34 +62,11 @@ char *firewall_closed_text(const struct cluster *c, const struct vm *vm)
 	return text.data;
 }
 
-/* `vm` NULL: it is new. */
-static void warn_of_opening(const struct cluster *c, const struct vm *vm, const struct vm *draft,
-			    struct command_plan *plan)
-{
-	struct openings openings = {.c = c};
-
-	openings_add_draft(&openings, vm, draft);
-	openings_warn(&openings, plan);
-}
-
 /* ---- a VM that exists */
 
 static enum hv_rc check_change(const struct cluster *c, const struct vm *vm, const struct vm *draft,
 			       struct command_plan *plan)
 {
-	_cleanup_free_ char *left = firewall_left(c, vm, draft), *kept = firewall_carried(c, draft);
-
-	if (left)
-		command_plan_warn(plan,
-				  hv_xasprintf("VM %s leaves firewall group %.200s%s", vm->name,
-					       left, kept ? "" : ", and is OPEN now"));
-	if (vm->node && firewall_admits_nothing(c, draft, NULL) &&
-	    !firewall_admits_nothing(c, vm, NULL))
-		command_plan_warn(
-		    plan,
-		    hv_xasprintf(
-			"VM %s accepts no new connection now, because no firewall rule allows one",
-			vm->name));
 	if (!firewall_binds(c, draft) || firewall_binds(c, vm))
 		return HV_OK;
 	if (vm->devices)
@@ -150,7 +94,6 @@ static enum hv_rc check_set(const struct cluster *c, const Hv__VmSet *set,
 			    hv_xasprintf("NICs with guards of their own keep them, until "
 					 "'hvcluster nic set %s NIC guard=" NIC_GUARD_OF_VM "'",
 					 vm->name));
-	warn_of_opening(c, vm, &draft, plan);
 	return check_change(c, vm, &draft, plan);
 }
 
@@ -158,7 +101,6 @@ static enum hv_rc check_assign(const struct cluster *c, const Hv__ProjectAssign 
 			       struct command_plan *plan)
 {
 	_cleanup_buffer_ struct buffer guarded = {0};
-	struct openings openings = {.c = c};
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; rc == HV_OK && i < assign->n_vms; i++) {
@@ -170,10 +112,8 @@ static enum hv_rc check_assign(const struct cluster *c, const Hv__ProjectAssign 
 		firewall_draft_assign(c, vm, assign, &draft);
 		if (draft.firewall.guard && !vm->firewall.guard && firewall_nics_of(c, vm)->count)
 			buffer_join(&guarded, ", ", "%s", vm->name);
-		openings_add_draft(&openings, vm, &draft);
 		rc = check_change(c, vm, &draft, plan);
 	}
-	openings_warn(&openings, plan);
 	if (guarded.len)
 		command_plan_warn(
 		    plan,
@@ -203,20 +143,51 @@ static void fill_export(const struct cluster *c, Hv__VmTask *task)
 
 /* ---- a new VM */
 
+/* Those of all its NICs together. */
+static uint32_t guards_of(const struct vm *vm)
+{
+	_cleanup_nic_guards_ struct nic_guards guards = {0};
+
+	nic_guards_read(&vm->firewall, &guards);
+	return guards.other.guards;
+}
+
+/* The cluster forgets a removed VM that had no project, and a backup may be older than its groups. */
+static void warn_of_unfiltered_return(const struct cluster *c, const Hv__VmTask *task,
+				      const struct vm *draft, struct command_plan *plan)
+{
+	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, draft);
+
+	if (strcmp(task->kind, "restore") == 0 && cluster_firewall(c)->n_groups && !groups.count)
+		command_plan_warn(
+		    plan, hv_xasprintf("VM %s comes back OPEN, in no firewall group%s, as it was "
+				       "when it was backed up",
+				       draft->name, guards_of(draft) ? "" : " and without guards"));
+}
+
 static void warn_of_copy(const struct cluster *c, const Hv__VmTask *task, const struct vm *draft,
 			 struct command_plan *plan)
 {
 	_cleanup_draft_ struct vm source = {0};
 	_cleanup_free_ char *left = NULL;
 
-	if (!firewall_draft_source(c, task, &source) || source.is_template)
+	if (!firewall_draft_source(c, task, &source)) {
+		warn_of_unfiltered_return(c, task, draft, plan);
+		return;
+	}
+	if (source.is_template)
 		return;
 	left = firewall_left(c, &source, draft);
 	if (left)
 		command_plan_warn(
 		    plan, hv_xasprintf("VM %s is not in firewall group %.200s, as its original is",
 				       draft->name, left));
-	if (source.firewall.nics && task->new_uuid && !task->tests_replica)
+	if (guards_of(&source) & ~guards_of(draft))
+		command_plan_warn(plan,
+				  hv_xasprintf("VM %s lacks guards that its original has: see "
+					       "'hvcluster vm set %s guard=on'",
+					       draft->name, draft->name));
+	else if (source.firewall.nics && task->new_uuid && !task->tests_replica)
 		command_plan_warn(plan, hv_xasprintf("each new NIC has the guards of all the "
 						     "original's NICs, and %s their addresses=, "
 						     "until an administrator uses 'nic set'",
@@ -235,7 +206,6 @@ static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, con
 	if (add->restored) /* its groups and its project follow */
 		return HV_OK;
 	command_plan_warn(plan, firewall_closed_text(c, draft));
-	warn_of_opening(c, NULL, draft, plan);
 	if (IS(VM_TASK))
 		warn_of_copy(c, cmd->vm_task, draft, plan);
 	return firewall_check_definition(c, draft, add->xml, plan);

@@ -145,7 +145,8 @@ static bool of_project(const void *user, void *item)
 /* An administrators' rule may name another project. */
 static void hide_project(const struct view *v, char **text)
 {
-	const char *at = strstr(*text, "=project:");
+	const char *at =
+	    strstr(*text, "=project:") ? strstr(*text, "=project:") : strstr(*text, " project:");
 	const char *name = at ? at + strlen("=project:") : "";
 	_cleanup_free_ char *project = hv_xstrndup(name, strcspn(name, ", ")), *shown = NULL;
 
@@ -183,6 +184,15 @@ static bool of_firewall_step(const void *v, void *item)
 
 	hide_project(v, &step->rule);
 	hide_project(v, &step->text);
+	return true;
+}
+
+static bool of_effect(const void *v, void *item)
+{
+	Hv__Effect *effect = item;
+
+	hide_project(v, &effect->detail);
+	hide_project(v, &effect->text);
 	return true;
 }
 
@@ -261,7 +271,7 @@ static const struct sieve_row rows[] = {
 	ROW(try_response, "obstacles,obstacles_total,~warnings,changed,effects", NULL),
 	ROW(try_obstacle, "rc,text,hint,wording", of_obstacle),
 	ROW(effects, "effects,effects_total,not_computed", NULL), /* clusterd/effects/shown.c has dropped the others' VMs */
-	ROW(effect, "kind,~text,asked,vms,vms_total,object,~detail,bytes", NULL),
+	ROW(effect, "kind,~text,asked,vms,vms_total,object,~detail,bytes", of_effect),
 	ROW(query_response, "nodes", NULL),
 	ROW(protection_lost, "vms,total,~warnings", of_loss),
 	ROW(unprotected, "vm,node,~reason", by_vm),

@@ -172,39 +172,11 @@ static enum hv_rc prepare_node_fence(const struct cluster *c, const Hv__NodeFenc
 	return HV_OK;
 }
 
-static bool moves_by_restart(const struct vm *vm)
-{
-	return vm_is_up(vm) && !vm->live_migration && (!vm->saved.for_moves || vm->saved.failed);
-}
-
-/* `vm` may be NULL. The others are not named, because the caller may not see them. */
-static void warn_of_restarts(const struct vm *vm, struct command_plan *plan)
-{
-	size_t others = 0;
-
-	if (!vm || !vm_is_up(vm))
-		return;
-	if (moves_by_restart(vm))
-		command_plan_warn(plan,
-				  hv_xasprintf("the move restarts the guest, because %s",
-					       vm->devices ? "a device cannot be migrated live"
-							   : "it has live_migration=off"));
-	for (size_t i = 0; vm->group && i < vm->group->n_vms; i++)
-		others += vm->group->vms[i] != vm && moves_by_restart(vm->group->vms[i]);
-	if (others)
-		command_plan_warn(
-		    plan, hv_xasprintf(
-			      "the move restarts %zu of the VMs that rules keep together with it",
-			      others));
-}
-
 static enum hv_rc prepare_vm_migrate(const struct cluster *c, const Hv__VmMigrate *move,
 				     struct command_plan *plan)
 {
-	if (!move->save) {
-		warn_of_restarts(cluster_vm_by_name(c, move->name), plan);
+	if (!move->save)
 		return HV_OK;
-	}
 	return gate_open(c, GATE_VM_SAVE) ? task_host_check_save(c, move->name, plan)
 					  : command_refuse_closed(c, GATE_VM_SAVE, plan);
 }

@@ -40,32 +40,6 @@ static void add_sentence(char **text, char *more)
 		*text = before ? hv_xasprintf("%s; %s", before, sentence) : steal_ptr(sentence);
 }
 
-static void warn_of_jobs(const struct cluster *c, const struct vm *vm, const char *tags,
-			 char **text)
-{
-	bool covered = false, left = false;
-
-	for (size_t i = 0; i < cluster_backup_job_count(c); i++) {
-		const struct backup_job *job = cluster_backup_job_at(c, i);
-
-		if (backup_job_would_cover(job, vm, tags)) {
-			covered = true;
-		} else if (backup_job_covers(job, vm)) {
-			left = true;
-			add_sentence(
-			    text, hv_xasprintf(
-				      "job %s no longer backs it up, and its restore points stay",
-				      job->name));
-			if ((vm->backup.copy_due | vm->backup.copy_unmet) & backup_job_bit(job))
-				add_sentence(text, hv_xasprintf("its latest ones need 'hvcluster "
-								"backups copy %s --to %s'",
-								vm->name, job->copy_to));
-		}
-	}
-	if (left && !covered)
-		add_sentence(text, hv_xstrdup("NO JOB COVERS IT NOW"));
-}
-
 static char *not_replicable(const struct cluster *c, const char *name, const char *xml,
 			    const struct replica_settings *s)
 {
@@ -140,12 +114,7 @@ char *tags_set_warning(const struct cluster *c, const struct vm *vm, const Hv__V
 
 	for (size_t i = 0; i < set->n_attributes; i++)
 		warn_of_slips(c, vm, set->attributes[i], &text);
-	warn_of_jobs(c, vm, tags, &text);
 	add_sentence(&text, replica_warning(c, vm, tags));
-	for (size_t i = 0; i < vm->n_rules; i++)
-		if (vm->rules[i]->tags && !tags_have_any(tags, vm->rules[i]->tags))
-			add_sentence(&text, hv_xasprintf("rule %s no longer applies to it",
-							 vm->rules[i]->name));
 	return text;
 }
 

@@ -7,65 +7,78 @@
 
 static const char *const periods[] = {"last", "hourly", "daily", "weekly", "monthly", "yearly"};
 
-/* The most that any of a VM's jobs keeps on one target. */
+/* Without any count a job keeps every point. */
 struct retention {
-	bool any, everything;
 	uint32_t points[ARRAY_SIZE(periods)];
 };
 
-static void widen(struct retention *r, struct copy_keep keep)
+static struct retention retention_of(const struct backup_job *job, const char *target)
 {
-	const uint32_t points[] = {keep.last,	keep.hourly,  keep.daily,
-				   keep.weekly, keep.monthly, keep.yearly};
-	bool limited = false;
+	const struct copy_keep *k = &job->copy_keep;
 
-	for (size_t i = 0; i < ARRAY_SIZE(periods); i++) {
-		r->points[i] = points[i] > r->points[i] ? points[i] : r->points[i];
-		limited |= points[i] != 0;
-	}
-	r->any = true;
-	r->everything |= !limited;
+	if (backup_job_copies_to(job, target) && k->own)
+		return (struct retention){
+		    {k->last, k->hourly, k->daily, k->weekly, k->monthly, k->yearly}};
+	return (struct retention){
+	    {job->last, job->hourly, job->daily, job->weekly, job->monthly, job->yearly}};
 }
 
-static struct retention retention_of(const struct cluster *c, const struct vm *vm,
-				     const char *target)
+static bool keeps_all(const struct retention *r)
 {
-	struct retention r = {0};
-
-	for (size_t i = 0; i < cluster_backup_job_count(c); i++) {
-		const struct backup_job *job = cluster_backup_job_at(c, i);
-
-		if (!backup_job_uses(job, target) || !backup_job_covers(job, vm))
-			continue;
-		widen(&r, backup_job_copies_to(job, target) && job->copy_keep.own
-			      ? job->copy_keep
-			      : (struct copy_keep){true, job->last, job->hourly, job->daily,
-						   job->weekly, job->monthly, job->yearly});
-	}
-	return r;
+	return memcmp(r, &(struct retention){0}, sizeof(*r)) == 0;
 }
 
-/* Without a job nothing is deleted. */
-static void compare_retention(struct comparison *cmp, const struct vm *was, const struct vm *is,
-			      const char *target)
+/* "daily 7 -> 3". NULL: the job keeps no less there. The caller frees. */
+static char *shortened(const struct backup_job *was, const struct backup_job *is,
+		       const char *target)
 {
-	const struct retention before = retention_of(cmp->before, was, target),
-			       after = retention_of(cmp->after, is, target);
-	_cleanup_buffer_ struct buffer detail = {0};
+	const struct retention before = retention_of(was, target), after = retention_of(is, target);
+	struct buffer text = {0};
 
-	if (!before.any || !after.any || after.everything)
-		return;
-	for (size_t i = 0; i < ARRAY_SIZE(periods); i++)
-		if (before.everything && after.points[i])
-			buffer_join(&detail, ", ", "%s all -> %u", periods[i], after.points[i]);
+	for (size_t i = 0; !keeps_all(&after) && i < ARRAY_SIZE(periods); i++)
+		if (keeps_all(&before) && after.points[i])
+			buffer_join(&text, ", ", "%s all -> %u", periods[i], after.points[i]);
 		else if (after.points[i] < before.points[i])
-			buffer_join(&detail, ", ", "%s %u -> %u", periods[i], before.points[i],
+			buffer_join(&text, ", ", "%s %u -> %u", periods[i], before.points[i],
 				    after.points[i]);
-	if (detail.len)
-		comparison_add(cmp, (struct found_effect){.kind = EFFECT_RETENTION_SHORTER,
-							  .vm = is->name,
-							  .object = target,
-							  .detail = detail.data});
+	return text.data;
+}
+
+static void compare_retention(struct comparison *cmp, const struct backup_job *was,
+			      const struct backup_job *is, const char *target)
+{
+	_cleanup_free_ char *counts =
+	    target && backup_job_uses(was, target) ? shortened(was, is, target) : NULL;
+	_cleanup_free_ char *detail = NULL;
+
+	if (!counts)
+		return;
+	detail = hv_xasprintf("%s in job %s, whose next run deletes the others; 'hvcluster backups "
+			      "pin' keeps one",
+			      counts, is->name);
+	for (size_t i = 0; i < cluster_vm_count(cmp->after); i++)
+		if (backup_job_covers(is, cluster_vm_at(cmp->after, i)))
+			comparison_add(
+			    cmp, (struct found_effect){.kind = EFFECT_RETENTION_SHORTER,
+						       .vm = cluster_vm_at(cmp->after, i)->name,
+						       .object = target,
+						       .detail = detail});
+}
+
+/* 0 days: for ever. */
+static void compare_target(struct comparison *cmp, const struct backup_target *is)
+{
+	const struct backup_target *was = cluster_backup_target(cmp->before, is->name);
+	_cleanup_free_ char *detail = NULL;
+
+	if (!was || !is->keep_removed_days ||
+	    (was->keep_removed_days && was->keep_removed_days <= is->keep_removed_days))
+		return;
+	detail =
+	    hv_xasprintf("those of removed VMs are deleted after %u days", is->keep_removed_days);
+	comparison_add(cmp, (struct found_effect){.kind = EFFECT_RETENTION_SHORTER,
+						  .object = is->name,
+						  .detail = detail});
 }
 
 static bool is_backed_up(const struct cluster *c, const struct vm *vm)
@@ -108,10 +121,17 @@ static void compare_jobs(struct comparison *cmp, const struct vm *was, const str
 
 void compare_backups(struct comparison *cmp)
 {
-	EACH_KEPT_VM (cmp, was, is) {
+	EACH_KEPT_VM (cmp, was, is)
 		compare_jobs(cmp, was, is);
-		for (size_t i = 0; i < cluster_backup_target_count(cmp->after); i++)
-			compare_retention(cmp, was, is,
-					  cluster_backup_target_at(cmp->after, i)->name);
+	for (size_t i = 0; i < cluster_backup_job_count(cmp->after); i++) {
+		const struct backup_job *is = cluster_backup_job_at(cmp->after, i);
+		const struct backup_job *was = cluster_backup_job(cmp->before, is->name);
+
+		if (!was)
+			continue;
+		compare_retention(cmp, was, is, is->target);
+		compare_retention(cmp, was, is, is->copy_to);
 	}
+	for (size_t i = 0; i < cluster_backup_target_count(cmp->after); i++)
+		compare_target(cmp, cluster_backup_target_at(cmp->after, i));
 }

@@ -75,7 +75,7 @@ static uint32_t unused_topics(const struct cluster *c, const Hv__Command *cmd)
 {
 	bool changes_guards = !IS(VM_SET) || topics_of_attributes(c, cmd->vm_set) & TOPIC(VMS);
 
-	return (cluster_backup_job_count(c) ? 0 : TOPIC(BACKUPS)) |
+	return (cluster_backup_target_count(c) ? 0 : TOPIC(BACKUPS)) |
 	       (c->n_rules ? 0 : TOPIC(RULES)) |
 	       (cluster_firewall(c)->n_groups || (changes_guards && !IS(VM_ADD)) ? 0
 										 : TOPIC(FIREWALL));

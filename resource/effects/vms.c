@@ -42,6 +42,13 @@ static uint32_t fresh_boots(const struct trial_copy *copy, const struct vm *vm)
 	return work.boots > work.saves ? work.boots - work.saves : 0;
 }
 
+static const char *why_not_live(const struct vm *was, const struct vm *is)
+{
+	if (is->node == was->node || is->live_migration)
+		return NULL;
+	return is->devices ? "a device cannot be migrated live" : "live_migration is off";
+}
+
 static void compare_running(struct comparison *cmp, const struct vm *was, const struct vm *is)
 {
 	const char *host = node_name(cmp->after, is->node);
@@ -49,7 +56,7 @@ static void compare_running(struct comparison *cmp, const struct vm *was, const 
 	_cleanup_free_ char *stuck_before = stuck ? why_stuck(cmp->before, was) : NULL;
 
 	if (fresh_boots(&cmp->trial->with, is) > fresh_boots(&cmp->trial->without, was))
-		add(cmp, EFFECT_VM_RESTARTS, is, host, NULL);
+		add(cmp, EFFECT_VM_RESTARTS, is, host, why_not_live(was, is));
 	else if (is->node != was->node)
 		add(cmp, EFFECT_VM_MOVES, is, host, NULL);
 	if (stuck && !stuck_before)

@@ -56,7 +56,7 @@
 	X(PROJECT_REMOVE, project_remove, ProjectRemove, any_valid,          prepare_nothing,       GATE_PROJECTS,       false, false, NO_VM) \
 	X(PROJECT_ASSIGN, project_assign, ProjectAssign, any_valid,          prepare_nothing,       GATE_PROJECTS,       false, false, PER_VM) \
 	X(FIREWALL_SET,   firewall_set,   FirewallSet,   any_valid,          prepare_firewall_set,  GATE_FIREWALL,       false, false, PER_VM) \
-	X(FIREWALL_REMOVE, firewall_remove, FirewallRemove, any_valid,       prepare_firewall_remove, GATE_FIREWALL,     false, false, PER_VM) \
+	X(FIREWALL_REMOVE, firewall_remove, FirewallRemove, any_valid,       prepare_nothing,        GATE_FIREWALL,     false, false, PER_VM) \
 	X(NIC_GUARD,      nic_guard,      NicGuard,      any_valid,          prepare_nic_guard,     GATE_FIREWALL,       false, false, PER_VM) \
 	X(BACKUP_TARGET_ADD, backup_target_add, BackupTargetAdd, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \
 	X(BACKUP_TARGET_REMOVE, backup_target_remove, BackupTargetRemove, any_valid, prepare_nothing, GATE_BACKUP,       false, false, NO_VM) \

@@ -129,7 +129,7 @@ def ways_back(lab: Lab, cluster: Cluster) -> None:
     (lab.shared / "password").write_text("a password for tests\n")
     assert "not the same as zone b" in do("host set host1 zone=b", "host set host2 zone=B")
     do("host set host1 zone=none", "host set host2 zone=none", "vm set back stop_timeout_s=1", "vm start back host1 --wait")
-    assert "restarts the guest" in do("vm migrate back --wait")
+    assert "a device cannot be migrated live" in do("vm migrate back --wait")
     do("vm set back live_migration=on", "vm set spare hugepages=off",
        "backups target add far /srv/vms/far --password-file /srv/vms/password",
        "backups job add nightly --all --exclude back --schedule 2099-01-01", "backups job run nightly --wait", "config save /srv/vms/ran")

@@ -6,6 +6,7 @@
 #include "cli/config_backup/restore_plan.h"
 #include "clusterd/requests/command.h"
 #include "tests/unit/backup_world.h"
+#include "tests/unit/trial_world.h"
 
 #include <unistd.h>
 
@@ -36,6 +37,7 @@ static enum server_act answer(const Hv__ControlRequest *request, unsigned n,
 	command_plan_done(&plan);
 	cr_assert_eq(command_prepare(w->c, cmd, &plan), HV_OK, "%s", plan.text);
 	snprintf(sent + strlen(sent), sizeof(sent) - strlen(sent), "%s ", cmd->vm_start->name);
+	ret->effects = told_effects(cmd);
 	apply(cmd);
 	ret->rc = w->rc;
 	ret->text = w->text;
@@ -195,8 +197,9 @@ Test(cli_tags, untag_says_what_the_vm_loses)
 	must_have(hv("backups job list", 0)->out, "tag dbs, prod; web (3)");
 	must_have(hv("tags", 0)->out, "app, db  nightly      spread");
 	r = hv("tag remove db prod", 0);
-	must_have(r->err, "job nightly no longer backs it up");
-	must_have(r->err, "NO JOB COVERS IT NOW; rule spread no longer applies");
+	must_have(r->err, "VM db is no longer backed up by any job");
+	must_have(r->err, "VM db leaves backup job nightly");
+	must_have(r->err, "VM db leaves rule spread");
 	must_have(hv("backups status db --json", 0)->out, "\"state\": \"none\"");
 }
 

@@ -148,6 +148,7 @@ static void is_marked(struct desk *d, const ProtobufCFieldDescriptor *field)
 	cr_assert(d->last->stale, "%s", field->name);
 	if (field->id == HV__CONTROL_REQUEST__BODY_COMMAND ||
 	    field->id == HV__CONTROL_REQUEST__BODY_SITE_CALL ||
+	    field->id == HV__CONTROL_REQUEST__BODY_TRY_COMMAND ||
 	    field->id == HV__CONTROL_REQUEST__BODY_LUN ||
 	    field->id == HV__CONTROL_REQUEST__BODY_ACCESS_SELF ||
 	    field->id == HV__CONTROL_REQUEST__BODY_ACCESS_CREDENTIALS ||

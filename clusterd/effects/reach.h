@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * reach.h - the new connections that a VM's groups let through, for a whole class of peers at once.
+ *
+ * firewall_judge() answers for one connection; tests/unit/test_effects_firewall.c compares the two. A
+ * --deny of the other direction also drops answers, which is not counted here.
+ */
+#ifndef HV_CLUSTERD_EFFECTS_REACH_H
+#define HV_CLUSTERD_EFFECTS_REACH_H
+
+#include "resource/state/firewall.h"
+
+/* A bit for each port of TCP and UDP, each other protocol, and ping. */
+#define TRAFFIC_BITS (2 * 65536 + 256 + 64)
+struct traffic {
+	uint64_t bits[TRAFFIC_BITS / 64];
+};
+
+bool traffic_is_empty(const struct traffic *t);
+/* Has it all or nearly all ports of TCP or of UDP? */
+bool traffic_is_wide(const struct traffic *t);
+void traffic_subtract(struct traffic *t, const struct traffic *other);
+void traffic_invert(struct traffic *t);
+/* "tcp/22,80, ping", or "all traffic but udp/53". The caller frees. */
+char *traffic_text(const struct traffic *t);
+
+/* All rules of one VM. */
+struct vm_rules {
+	struct vm_rule {
+		struct firewall_rule rule;
+		char *peer; /* as firewall_peer_name() makes it; NULL: none */
+		bool denies, of_project;
+	} *at;
+	size_t count;
+	bool has_groups[2]; /* of the administrators, of its project */
+	bool closed;	    /* it lacks a group */
+};
+struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm);
+void vm_rules_done(struct vm_rules *rules);
+#define _cleanup_vm_rules_ _cleanup_(vm_rules_done)
+
+/* Zeroed, it stands for peers that no rule names. */
+struct peers {
+	const struct firewall_rule *network; /* they are in this rule's network; may be NULL */
+	struct name_list names;		     /* they are members of these */
+};
+
+void reach_of(const struct vm_rules *rules, bool outgoing, const struct peers *peers,
+	      struct traffic *ret);
+
+#endif
