@@ -17,7 +17,7 @@ struct dry_run {
 	struct dry_run *outer;
 	Hv__TryRequest **held;
 	size_t n_held;
-	bool at_once;
+	bool at_once, collects;
 	enum hv_rc refusal;   /* of the first obstacle */
 	Hv__Effects *effects; /* the command's own */
 };
@@ -30,13 +30,28 @@ bool dry_run_is_on(void)
 	return current;
 }
 
+static struct dry_run *holder(void)
+{
+	return current->outer && current->outer->collects ? current->outer : current;
+}
+
+void dry_run_collect(void)
+{
+	current->collects = true;
+}
+
+size_t dry_run_held(void)
+{
+	return current->n_held;
+}
+
 enum hv_rc dry_run_hold(const Hv__Command *command)
 {
 	Hv__TryRequest *request = MESSAGE_NEW(try_request);
 
 	request->command = message_copy(&command->base);
 	request->in_turn = !current->at_once;
-	MESSAGE_APPEND(current, held, request);
+	MESSAGE_APPEND(holder(), held, request);
 	return HV_TRIED;
 }
 
@@ -71,7 +86,7 @@ void dry_run_effect(const Hv__Effect *effect)
 	if (!copy)
 		return;
 	effect_word(copy);
-	MESSAGE_APPEND(current->effects, effects, copy);
+	MESSAGE_APPEND(holder()->effects, effects, copy);
 }
 
 static void drop_held(struct dry_run *d)
@@ -173,8 +188,10 @@ enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_
 		tell_untried(cli);
 		return HV_OK;
 	}
-	if (how.tells_obstacles)
+	if (how.tells_obstacles && !how.incomplete)
 		tell_obstacles(cli, tried);
+	if (how.warns && cli->options.json)
+		effects_give_notices(cli, tried->effects);
 	tell_effects(cli, tried);
 	return tried->n_obstacles ? (enum hv_rc)tried->obstacles[0]->rc : HV_OK;
 }

@@ -32,6 +32,9 @@ static inline enum hv_rc dry_run_go_on(enum hv_rc rc)
 }
 /* The commands that are held from now on do not wait for each other's work. */
 void dry_run_at_once(void);
+/* From now on the dry runs of inner commands hand their commands to this one, and try nothing. */
+void dry_run_collect(void);
+size_t dry_run_held(void);
 /* Call before any write that is no request to clusterd. HV_TRIED: the dry run ends here. */
 enum hv_rc dry_run_before_write(void);
 /* The real command would fail with `rc` here, but the dry run goes on. */
@@ -42,7 +45,10 @@ void dry_run_effect(const Hv__Effect *effect);
 
 struct plan_trial {
 	bool as_view; /* also for a viewer, and without a quorum (VIEWER_TRIES in request_list.h) */
-	bool tells_obstacles;		    /* else the plan has them already */
+	bool tells_obstacles; /* else the plan has them already */
+	bool
+	    warns; /* effects beyond what was asked are also notices of --json, as they have been */
+	bool incomplete; /* of several: some commands are missing, so no obstacle is certain */
 	const Hv__MoveObstacles *obstacles; /* that only hosts can see; may be NULL */
 };
 /*

@@ -7,10 +7,12 @@
 #include "cli/apply/identity.h"
 #include "cli/apply/left_out.h"
 #include "cli/apply/references.h"
+#include "cli/apply/trial.h"
 #include "cli/apply/vm.h"
 #include "cli/apply/wish.h"
 #include "cli/confirm.h"
 #include "cli/file.h"
+#include "cli/output/effects.h"
 #include "cli/output/notice.h"
 #include "cli/pause.h"
 #include "cli/trash/trash.h"
@@ -227,6 +229,7 @@ static enum hv_rc run_steps(struct plan *plan, bool shown)
 			show_step(cli, step);
 		rc = run_patiently(cli, step, &document);
 		cli_take_notices(cli, document);
+		effects_take(cli, document);
 		if (rc != HV_OK)
 			return fail_step(plan, i, rc, document);
 		step->result = "done";
@@ -249,6 +252,8 @@ static enum hv_rc carry_out(struct plan *plan)
 
 	for (size_t i = 0; shown && i < plan->count; i++)
 		show_step(cli, plan->steps[i]);
+	if (cli->options.dry_run && plan->count)
+		cli->exit_status = hv_rc_exit_status(plan_try(plan));
 	if (!cli->options.dry_run && plan->count) {
 		cli->json_extra = plan_json(plan, false);
 		rc = confirm(plan);

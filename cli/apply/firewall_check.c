@@ -344,8 +344,6 @@ static enum hv_rc try_group(struct plan *plan, const struct step *s)
 	tried.options = options;
 	step_option(&tried, OPT_DRY_RUN, NULL);
 	rc = step_run(plan->cli, &tried, &document);
-	if (rc == HV_OK && plan->cli->options.dry_run) /* else the step itself warns */
-		cli_take_notices(plan->cli, document);
 	if (rc == HV_OK || rc == HV_NOT_FOUND)
 		return HV_OK;
 	error = json_object_get(document, "error");

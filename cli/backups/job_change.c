@@ -90,7 +90,14 @@ static bool uses(const Hv__BackupJobInfo *job, const char *target)
 	return strcmp(job->target, target) == 0 || strcmp(job->copy_to, target) == 0;
 }
 
-static void warn_of_target(json_t *warnings, const Hv__BackupJobInfo *before,
+static void add_told(json_t *warnings, json_t *told, json_t *text)
+{
+	json_array_append(told, text);
+	json_array_append_new(warnings, text);
+}
+
+/* `told` gets the warnings that the command's effects tell, too. */
+static void warn_of_target(json_t *warnings, json_t *told, const Hv__BackupJobInfo *before,
 			   const Hv__BackupJobInfo *after, const char *target)
 {
 	if (!uses(after, target))
@@ -100,8 +107,8 @@ static void warn_of_target(json_t *warnings, const Hv__BackupJobInfo *before,
 			"its restore points on %s stay, and no retention deletes them any more",
 			target));
 	else if (keeps_less(keep_on(before, target), keep_on(after, target)))
-		json_array_append_new(
-		    warnings,
+		add_told(
+		    warnings, told,
 		    json_sprintf(
 			"its next run deletes the restore points on %s that it no longer keeps; "
 			"'hvcluster backups pin' keeps one",
@@ -109,19 +116,18 @@ static void warn_of_target(json_t *warnings, const Hv__BackupJobInfo *before,
 }
 
 static json_t *warnings_of(const Hv__BackupJobInfo *before, const Hv__BackupJobInfo *after,
-			   const json_t *uncovered)
+			   const json_t *uncovered, json_t *told)
 {
 	_cleanup_free_ char *names = joined(uncovered);
 	json_t *warnings = json_array();
 
 	if (*names)
-		json_array_append_new(warnings,
-				      json_sprintf("no longer backed up by any job: %s", names));
+		add_told(warnings, told, json_sprintf("no longer backed up by any job: %s", names));
 	if (!before || !after)
 		return warnings;
-	warn_of_target(warnings, before, after, before->target);
+	warn_of_target(warnings, told, before, after, before->target);
 	if (*before->copy_to)
-		warn_of_target(warnings, before, after, before->copy_to);
+		warn_of_target(warnings, told, before, after, before->copy_to);
 	if (before->vm_count && !after->vm_count)
 		json_array_append_new(warnings, json_string("the job covers no VM now"));
 	if (before->paused && after->paused)
@@ -162,11 +168,11 @@ static void warn_of_return(json_t *warnings, const Hv__BackupJobInfo *before,
 }
 
 /* The further keys of --json. */
-static json_t *outcome_of(const struct look *before, const struct look *after)
+static json_t *outcome_of(const struct look *before, const struct look *after, json_t *told)
 {
 	const Hv__BackupJobInfo *job = after->job;
 	json_t *uncovered = uncovered_vms(before, after);
-	json_t *warnings = warnings_of(before->job, job, uncovered);
+	json_t *warnings = warnings_of(before->job, job, uncovered, told);
 
 	if (before->job && job) {
 		warn_of_return(warnings, before->job, after, job->target);
@@ -179,7 +185,16 @@ static json_t *outcome_of(const struct look *before, const struct look *after)
 			 "warnings", warnings, "uncovered_vms", uncovered);
 }
 
-static void tell(struct cli *cli, const json_t *outcome)
+static bool is_among(const json_t *list, const json_t *text)
+{
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (json_array_get(list, i) == text)
+			return true;
+	return false;
+}
+
+/* `told` may be NULL. */
+static void tell(struct cli *cli, const json_t *outcome, const json_t *told)
 {
 	const json_t *warnings = json_object_get(outcome, "warnings");
 	_cleanup_free_ char *next = joined(json_object_get(outcome, "next_runs"));
@@ -188,8 +203,9 @@ static void tell(struct cli *cli, const json_t *outcome)
 		out_printf(&cli->out, PLAIN, "  next runs: %s\n", next);
 	fflush(cli->out.file);
 	for (size_t i = 0; i < json_array_size(warnings); i++)
-		cli_notice(cli, NOTICE_JOB_WARNING, "%s",
-			   json_string_value(json_array_get(warnings, i)));
+		if (!is_among(told, json_array_get(warnings, i)))
+			cli_notice(cli, NOTICE_JOB_WARNING, "%s",
+				   json_string_value(json_array_get(warnings, i)));
 }
 
 static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Command *command,
@@ -199,7 +215,7 @@ static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Com
 	const struct request_words words = {subject, done, "hvcluster backups job list", NULL,
 					    NULL};
 	_cleanup_(look_done) struct look after = {0};
-	json_auto_t *outcome = NULL;
+	json_auto_t *outcome = NULL, *told = json_array();
 	enum hv_rc rc;
 
 	cli->json_held = json_array();
@@ -211,11 +227,11 @@ static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Com
 	if (look(cli, cli_ask_list_quietly, &after) != HV_OK) {
 		cli_notice(cli, NOTICE_INCOMPLETE,
 			   "the job cannot be shown: " SEE_CMD("hvcluster backups status"));
-		outcome = outcome_of(before, before);
+		outcome = outcome_of(before, before, told);
 	} else {
-		outcome = outcome_of(before, &after);
+		outcome = outcome_of(before, &after, told);
 	}
-	tell(cli, outcome);
+	tell(cli, outcome, cli->effects && cli->effects->n_effects ? told : NULL);
 	cli->json_extra = outcome;
 	rc = json_release(cli, rc);
 	cli->json_extra = NULL;
@@ -243,7 +259,7 @@ static enum hv_rc try_add(struct cli *cli, Hv__BackupJobSet *typed)
 			   now.job->name);
 	if (rc == HV_OK) {
 		rc = cli_tried(cli, now.jobs, false);
-		tell(cli, dates);
+		tell(cli, dates, NULL);
 	}
 	cli->json_extra = NULL;
 	return rc;

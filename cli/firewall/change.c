@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* firewall add, set and remove, and the guards of `nic set`. */
 #include "base/text.h"
+#include "cli/dry_run.h"
 #include "cli/output/fault.h"
 #include "cli/output/notice.h"
 #include "proto/message.h"
@@ -53,6 +54,7 @@ static enum hv_rc try_group(struct cli *cli, Hv__FirewallSet *set)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_FIREWALL_TRY;
@@ -60,9 +62,14 @@ static enum hv_rc try_group(struct cli *cli, Hv__FirewallSet *set)
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_FIREWALL_TRY, &r);
 	if (rc != HV_OK)
 		return rc;
-	if (*r->firewall_try->warning)
-		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s", r->firewall_try->warning);
-	return cli_tried(cli, r, false);
+	command.body_case = HV__COMMAND__BODY_FIREWALL_SET;
+	command.firewall_set = set;
+	rc = dry_run_try(
+	    cli, &command,
+	    (struct plan_trial){.as_view = true, .tells_obstacles = true, .warns = true});
+	cli_tried(cli, r, rc != HV_OK);
+	cli->exit_status = hv_rc_exit_status(rc);
+	return HV_OK;
 }
 
 static enum hv_rc send_group(struct cli *cli, bool adds)

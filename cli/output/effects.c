@@ -2,6 +2,7 @@
 #include "cli/output/effects.h"
 
 #include "base/text.h"
+#include "cli/apply/field.h"
 #include "cli/confirm.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
@@ -16,7 +17,7 @@ void effects_keep(struct cli *cli, const Hv__Effects *all)
 {
 	Hv__Effects *kept = cli->effects;
 
-	if (!all || !cli->options.json)
+	if (!all)
 		return;
 	if (!kept)
 		cli->effects = kept = MESSAGE_NEW(effects);
@@ -28,6 +29,39 @@ void effects_keep(struct cli *cli, const Hv__Effects *all)
 			MESSAGE_APPEND(kept, not_computed, hv_xstrdup(all->not_computed[i]));
 }
 
+static void take_texts(const json_t *list, char ***texts, size_t *count)
+{
+	*count = json_array_size(list);
+	*texts = hv_xcalloc(*count + 1, sizeof(char *));
+	for (size_t i = 0; i < *count; i++)
+		(*texts)[i] = hv_xstrdup(text_in(list, i));
+}
+
+void effects_take(struct cli *cli, const json_t *document)
+{
+	const json_t *list = json_object_get(document, "effects");
+	_cleanup_message_ Hv__Effects *all = MESSAGE_NEW(effects);
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *item = json_array_get(list, i);
+		Hv__Effect *e = MESSAGE_NEW(effect);
+
+		message_set(&e->kind, text_at(item, "kind"));
+		message_set(&e->text, text_at(item, "text"));
+		message_set(&e->object, text_at(item, "object"));
+		message_set(&e->detail, text_at(item, "detail"));
+		take_texts(json_object_get(item, "vms"), &e->vms, &e->n_vms);
+		e->vms_total = (uint32_t)json_integer_value(json_object_get(item, "vms_total"));
+		e->bytes = (uint64_t)json_integer_value(json_object_get(item, "bytes"));
+		MESSAGE_APPEND(all, effects, e);
+	}
+	all->effects_total =
+	    (uint32_t)json_integer_value(json_object_get(document, "effects_total"));
+	take_texts(json_object_get(document, "not_computed"), &all->not_computed,
+		   &all->n_not_computed);
+	effects_keep(cli, list ? all : NULL);
+}
+
 static void tell_not_computed(struct cli *cli, const Hv__Effects *all)
 {
 	_cleanup_buffer_ struct buffer topics = {0};
@@ -37,6 +71,17 @@ static void tell_not_computed(struct cli *cli, const Hv__Effects *all)
 	if (topics.len)
 		cli_notice(cli, NOTICE_NOT_COMPUTED, "not computed: the effects on %s",
 			   topics.data);
+}
+
+void effects_lack(struct cli *cli, const char *steps)
+{
+	Hv__Effects lacking = HV__EFFECTS__INIT;
+
+	lacking.not_computed = (char *[]){(char *)"steps"};
+	lacking.n_not_computed = 1;
+	effects_keep(cli, &lacking);
+	cli_notice(cli, NOTICE_NOT_COMPUTED,
+		   "not computed: the effects of %s, which cannot be tried beforehand", steps);
 }
 
 static bool warns(const Hv__Effect *e)
@@ -72,6 +117,28 @@ void effects_show(struct cli *cli, const Hv__Effects *all)
 	tell_not_computed(cli, all);
 }
 
+/* Scripts have found a job's losses under its own code. */
+static enum notice notice_of(const struct cli *cli, const Hv__Effect *e)
+{
+	const Hv__Command__BodyCase sends = cli->command->sends.command;
+
+	if (!warns(e))
+		return NOTICE_EFFECT;
+	return sends == HV__COMMAND__BODY_BACKUP_JOB_ADD ||
+		       sends == HV__COMMAND__BODY_BACKUP_JOB_SET ||
+		       sends == HV__COMMAND__BODY_BACKUP_JOB_REMOVE
+		   ? NOTICE_JOB_WARNING
+		   : NOTICE_COMMAND_WARNING;
+}
+
+void effects_give_notices(struct cli *cli, const Hv__Effects *all)
+{
+	for (size_t i = 0; all && i < all->n_effects; i++)
+		if (warns(all->effects[i]))
+			cli_notice(cli, notice_of(cli, all->effects[i]), "%s",
+				   all->effects[i]->text);
+}
+
 void effects_warn(struct cli *cli, const Hv__Effects *all)
 {
 	size_t told = 0;
@@ -80,8 +147,7 @@ void effects_warn(struct cli *cli, const Hv__Effects *all)
 		return;
 	effects_keep(cli, all);
 	for (; told < all->n_effects && told < LINES_OF_COMMAND; told++)
-		cli_notice(cli, warns(all->effects[told]) ? NOTICE_COMMAND_WARNING : NOTICE_EFFECT,
-			   "%s", all->effects[told]->text);
+		cli_notice(cli, notice_of(cli, all->effects[told]), "%s", all->effects[told]->text);
 	if (all->effects_total > told)
 		cli_notice(cli, NOTICE_EFFECT,
 			   "the command has %zu more effects: " SEE_CMD("hvcluster op history"),

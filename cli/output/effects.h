@@ -9,8 +9,14 @@
 void effects_show(struct cli *cli, const Hv__Effects *all);
 /* Of a real command: a few lines of notices. */
 void effects_warn(struct cli *cli, const Hv__Effects *all);
+/* Only the notices of those that warn. */
+void effects_give_notices(struct cli *cli, const Hv__Effects *all);
+/* Says that the effects of these steps of a plan are not computed. */
+void effects_lack(struct cli *cli, const char *steps);
 /* Adds them to the keys of the next document, and prints nothing. */
 void effects_keep(struct cli *cli, const Hv__Effects *all);
+/* The same for those in the document of an inner command (access/caller.h). */
+void effects_take(struct cli *cli, const struct json_t *document);
 /* Extends the key `warning` of an answer, where scripts have found such sentences before. */
 void effects_extend_warning(const Hv__Effects *all, struct json_t *object);
 /* Asks a person whether the command may have these effects. HV_OK: it may. */
