@@ -168,7 +168,7 @@ Test(actions, no_marked_field_of_any_command_is_shown)
 		_cleanup_message_ Hv__Command *cmd = MESSAGE_NEW(command);
 		struct command_words words;
 
-		if (b->type != PROTOBUF_C_TYPE_MESSAGE)
+		if (!(b->flags & PROTOBUF_C_FIELD_FLAG_ONEOF))
 			continue;
 		message_set(&cmd->actor, "root@host1");
 		cmd->body_case = (Hv__Command__BodyCase)b->id;
