@@ -30,18 +30,10 @@ void balancer_planned(struct balancer *b, Hv__BalancePlan *plan)
 
 static void propose_step(struct balancer *b, const struct balancer_ops *ops, void *user)
 {
-	Hv__BalanceStep step = HV__BALANCE_STEP__INIT;
+	Hv__BalanceStep step = balance_plan_first_step(b->plan, b->op);
 	Hv__Command cmd = HV__COMMAND__INIT;
 	Hv__Event ev = HV__EVENT__INIT;
 
-	step.op = b->op;
-	step.automatic = !b->op;
-	step.moves = b->plan->moves;
-	step.n_moves = balance_plan_step_end(b->plan, 0);
-	for (size_t i = 0; i < b->plan->n_moves; i++)
-		step.vms_left += 1 + (uint32_t)b->plan->moves[i]->n_with;
-	step.unknown = b->plan->waiting;
-	step.note = b->plan->note;
 	cmd.body_case = HV__COMMAND__BODY_BALANCE_STEP;
 	cmd.balance_step = &step;
 	cmd.judged_at = b->index;

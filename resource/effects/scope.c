@@ -5,6 +5,7 @@
  */
 #include "resource/controller/vm/tagging.h"
 #include "resource/effects/comparison.h"
+#include "resource/placement/rule.h"
 #include "resource/state/firewall.h"
 
 #define IS(BODY) (cmd->body_case == HV__COMMAND__BODY_##BODY)
@@ -65,7 +66,7 @@ static bool stays_with_vm(const struct cluster *c, const Hv__Command *cmd, const
 	if (IS(VM_SET))
 		return !has_tag_rules(c) && (vm->managed || !vm->node);
 	if (IS(VM_START) || IS(VM_OVERLAY))
-		return !c->tuning.preemption && (vm->node || has_host_for(c, vm));
+		return !c->tuning.preemption && (vm->node ? vm_is_up(vm) : has_host_for(c, vm));
 	if (IS(VM_MIGRATE))
 		return vm->live_migration && !vm->devices;
 	return !IS(VM_RESTART);
@@ -92,6 +93,8 @@ uint32_t effects_beyond(const struct cluster *c, const Hv__Command *cmd)
 	for (size_t i = 0; i < N_TOPICS; i++)
 		if (!(effect_kinds_of_topic((enum effect_topic)i) & ~row.asked))
 			topics &= ~(UINT32_C(1) << i);
+	if (IS(BALANCE)) /* it only moves VMs live, and its plans are slow */
+		return 0;
 	if (IS(VM_SET))
 		topics &= topics_of_attributes(c, cmd->vm_set);
 	if (IS(VM_REMOVE) && vm && !vm->n_rules)

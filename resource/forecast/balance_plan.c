@@ -336,3 +336,18 @@ Hv__BalancePlan *balance_plan_make(const struct image *state, const struct balan
 	cluster_free(p.c);
 	return p.plan;
 }
+
+Hv__BalanceStep balance_plan_first_step(const Hv__BalancePlan *plan, uint64_t op)
+{
+	Hv__BalanceStep step = HV__BALANCE_STEP__INIT;
+
+	step.op = op;
+	step.automatic = !op;
+	step.moves = plan->moves;
+	step.n_moves = balance_plan_step_end(plan, 0);
+	for (size_t i = 0; i < plan->n_moves; i++)
+		step.vms_left += 1 + (uint32_t)plan->moves[i]->n_with;
+	step.unknown = plan->waiting;
+	step.note = plan->note;
+	return step;
+}

@@ -27,5 +27,7 @@ struct balance_question {
 Hv__BalancePlan *balance_plan_make(const struct image *state, const struct balance_question *q);
 /* A step is moves that begin together, since only the last pays. Returns the index behind it. */
 size_t balance_plan_step_end(const Hv__BalancePlan *plan, size_t first);
+/* The plan's first step, which borrows from it. `op` 0: the cluster balances by itself. */
+Hv__BalanceStep balance_plan_first_step(const Hv__BalancePlan *plan, uint64_t op);
 
 #endif

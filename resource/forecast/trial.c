@@ -3,6 +3,8 @@
 
 #include "proto/message.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/balance_step.h"
+#include "resource/forecast/balance_plan.h"
 #include "resource/forecast/outcome.h"
 
 #define OBSTACLES_MAX 50 /* so many fit into an answer */
@@ -129,12 +131,37 @@ bool trial_command(struct trial *t, const Hv__Command *cmd, hv_node_id proposer,
 	return true;
 }
 
+/* The coordinator plans each step of `balance apply` when the former one has ended. */
+static void balance(struct rehearsal *r)
+{
+	for (size_t i = 0; i <= cluster_vm_count(r->c) && balance_op(r->c); i++) {
+		struct image *state = brain_encode(r->c);
+		_cleanup_message_ Hv__BalancePlan *plan =
+		    balance_plan_make(state, &(struct balance_question){.purpose = BALANCE_ASKED,
+									.now_us = r->now_us});
+		Hv__BalanceStep step = balance_plan_first_step(plan, balance_op(r->c));
+		Hv__Command cmd = HV__COMMAND__INIT;
+		Hv__Event ev = HV__EVENT__INIT;
+
+		image_unref(state);
+		cmd.body_case = HV__COMMAND__BODY_BALANCE_STEP;
+		cmd.balance_step = &step;
+		cmd.judged_at = cluster_index(r->c);
+		ev.body_case = HV__EVENT__BODY_COMMAND;
+		ev.command = &cmd;
+		rehearsal_step(r, ev);
+		rehearsal_finish(r);
+	}
+}
+
 void trial_go_on(struct trial *t)
 {
 	if (!t->isolated)
 		rehearsal_isolate(&t->with.r);
 	t->isolated = true;
 	outcome_finish(&t->with.r);
+	if (t->n_accepted && t->accepted[t->n_accepted - 1]->body_case == HV__COMMAND__BODY_BALANCE)
+		balance(&t->with.r);
 }
 
 void trial_settle(struct trial *t)
