@@ -343,6 +343,12 @@ static bool put_words(const struct translation *t, struct buffer *line)
 	return i >= t->c->min_args && i <= t->c->max_args;
 }
 
+/* Nearly every change has these two, so they do not help to find the option that was meant. */
+static bool is_offered(const struct translation *t, enum option_id id)
+{
+	return options_show(t->c->options, id) && id != OPT_TRIAL && id != OPT_YES;
+}
+
 static char *synopsis(const struct translation *t)
 {
 	struct buffer b = {0};
@@ -352,9 +358,9 @@ static char *synopsis(const struct translation *t)
 	if (!t->unfit.len && !t->options.len)
 		return buffer_take(&b);
 	for (int id = 0; id < N_OPTIONS; id++)
-		count += options_show(t->c->options, id);
+		count += is_offered(t, id);
 	for (int id = 0; count <= OPTIONS_LISTED_MAX && id < N_OPTIONS; id++)
-		if (options_show(t->c->options, id))
+		if (is_offered(t, id))
 			buffer_printf(&b, " [--%s]", option_rows[id].name);
 	if (count > OPTIONS_LISTED_MAX)
 		buffer_printf(&b, " [OPTION...]");

@@ -196,7 +196,8 @@ Test(manual, every_key_of_json_is_there)
 			&hv__protection_lost__descriptor && /* in CommandResponse */
 		    answer->fields[i].descriptor !=
 			&hv__restore_list_response__descriptor && /* no command prints it */
-		    answer->fields[i].descriptor != &hv__lun_answer__descriptor && /* likewise */
+		    answer->fields[i].descriptor != &hv__lun_answer__descriptor &&   /* likewise */
+		    answer->fields[i].descriptor != &hv__try_response__descriptor && /* likewise */
 		    answer->fields[i].descriptor !=
 			&hv__access_credentials_response__descriptor && /* likewise */
 		    answer->fields[i].descriptor !=
