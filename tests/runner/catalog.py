@@ -27,7 +27,7 @@ SHORT_STACKS = {"ASAN_OPTIONS": "malloc_context_size=2"}
 DETERMINISTIC = ("tests/sim/", "tests/unit/test_brain_")
 # The plain part of a dear test, as its variables and words. All of it runs in turn, as NAME-long.
 PLAIN_PART: dict[str, tuple[dict[str, str], tuple[str, ...]]] = {
-    "sim/law": ({"LAW_EVERY": "11", "LAW_SEQUENCES": "40"}, ()),
+    "sim/law": ({"LAW_EVERY": "11", "LAW_SEQUENCES": "40", "LAW_CLUSTERS": "8"}, ()),
     "sim/seeds": ({"SEEDS_DIVISOR": "8"}, ()),
     "unit/test_brain_drill": ({}, ("--filter", "drill/!(it_ends_and_cleans_up_*)")),
     "unit/test_brain_fill": ({}, ("--filter", "brain_fill/!(a_full_task_table_*)")),

@@ -134,6 +134,8 @@ bool law_run(uint64_t number, const struct sim_options *o, struct sim_result *re
 
 	prng_seed(&r, ~number);
 	l->c = o->law->cases ? o->law->cases[number - 1] : begin_sequence(&r, number);
+	if (o->law->tries_commands && number % 2) /* half of these clusters are healthy */
+		l->c.n_steps = 0;
 	l->options = *o;
 	l->s = (struct sim){.seed = l->c.seed,
 			    .mind = &vms_mind,
@@ -142,9 +144,11 @@ bool law_run(uint64_t number, const struct sim_options *o, struct sim_result *re
 			    .result = ret};
 	law_rack_begin(l);
 	play_steps(l);
-	if (!o->law->cases)
+	if (o->law->tries_commands)
+		law_try_commands(l, &r, number);
+	else if (!o->law->cases)
 		continue_sequence(l, &r);
-	if (!l->s.failed)
+	if (!l->s.failed && !o->law->tries_commands)
 		law_follow_advice(l);
 	if (l->s.failed)
 		report_failure(l, ret);

@@ -9,6 +9,8 @@
 static const char usage[] =
     "usage: hvsim law [OPTION...]                 each standing state with each next event\n"
     "       hvsim law [OPTION...] --sequences N   so many random sequences of five steps\n"
+    "       hvsim law [OPTION...] --commands N    so many clusters, each with random commands and "
+    "their dry runs\n"
     "       hvsim law [--trace] CASE              as a failure names it: bmc/fenced:2/reboot:1\n"
     "\n"
     "  --seed N         of the pairs, whose state it moves to another host; or the first sequence\n"
@@ -19,7 +21,7 @@ static const char usage[] =
 struct arguments {
 	int64_t seed, every, jobs, sequences;
 	const char *name;
-	bool trace;
+	bool trace, commands;
 };
 
 /* ---- names: CLUSTER[@SEED]/STEP:HOST/... */
@@ -127,7 +129,8 @@ static bool parse_value(const char *word, const char *value, struct arguments *q
 		return hv_parse_number(value, 1, INT32_MAX, &q->seed);
 	if (strcmp(word, "--every") == 0)
 		return hv_parse_number(value, 1, INT32_MAX, &q->every);
-	return strcmp(word, "--sequences") == 0 &&
+	q->commands |= strcmp(word, "--commands") == 0;
+	return (strcmp(word, "--sequences") == 0 || strcmp(word, "--commands") == 0) &&
 	       hv_parse_number(value, 1, INT32_MAX, &q->sequences);
 }
 
@@ -143,12 +146,12 @@ static bool parse(int argc, char **argv, struct arguments *q)
 		else
 			return false;
 	}
-	return q->name || !q->trace;
+	return q->name || q->commands || !q->trace;
 }
 
 static int run_cases(const struct arguments *q, const struct law_case *cases, size_t count)
 {
-	const struct law_plan plan = {cases};
+	const struct law_plan plan = {cases, q->commands};
 	const struct sim_options o = {.law = &plan, .trace = q->trace ? stdout : NULL};
 	uint64_t first = cases ? 1 : (uint64_t)q->seed;
 	struct totals t = {0};

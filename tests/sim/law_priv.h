@@ -11,6 +11,7 @@
  *   law_status.c   G3
  *   law_what_if.c  G4
  *   law_advice.c   G5
+ *   law_trial.c    dry runs against real commands, which law_commands.c makes
  */
 #ifndef HV_TESTS_SIM_LAW_PRIV_H
 #define HV_TESTS_SIM_LAW_PRIV_H
@@ -23,6 +24,7 @@
 #define LAW_HOSTS 4
 #define LAW_VMS (2 * LAW_HOSTS)
 #define LAW_STEPS 5
+#define LAW_COMMANDS 57 /* in a case; odd, so that the rows take turns from case to case */
 #define LAW_NAME_MAX 200
 #define LAW_FOR_GOOD_US (1000000 * SEC)
 
@@ -75,6 +77,7 @@ struct law_case {
 };
 struct law_plan {
 	const struct law_case *cases; /* by number, from 1; NULL: the number seeds a sequence */
+	bool tries_commands;	      /* in place of the sequence's further steps */
 };
 
 /* What `status` has warned of, on the hosts that could be asked. */
@@ -197,6 +200,13 @@ void law_check_status(struct law *l);
 /* law_what_if.c. NULL: the step has no question, or no host answers. The caller frees. */
 Hv__ControlResponse *law_ask_what_if(struct law *l, const struct law_step *step);
 void law_check_what_if(struct law *l, const struct law_before *b, const Hv__WhatIfResponse *said);
+
+/* law_commands.c. The caller frees. Every second `number` is the next row's. */
+Hv__Command *law_command_of(struct law *l, struct prng *r, Hv__Command__BodyCase body);
+Hv__Command *law_any_command(struct law *l, struct prng *r, uint64_t number);
+
+/* law_trial.c */
+void law_try_commands(struct law *l, struct prng *r, uint64_t seed);
 
 /* law_advice.c */
 void law_follow_advice(struct law *l);

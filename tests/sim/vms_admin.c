@@ -105,6 +105,10 @@ void admin_reply(struct mind *m, const struct action *a)
 		scenario_replied(m->s->scenario, a);
 		return;
 	}
+	if (a->request && a->request <= w->n_requests) {
+		w->requests[a->request - 1].answered = true;
+		w->requests[a->request - 1].rc = a->rc;
+	}
 	/* Behind a barrier no client is answered. */
 	if (!a->request || a->request > w->n_requests || a->rc != HV_OK ||
 	    rl_status(m->h->proc.log)->barrier)

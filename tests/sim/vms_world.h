@@ -76,6 +76,8 @@ struct request {
 	uint64_t index;	     /* of its entry; 0: not seen yet */
 	uint32_t applied_by; /* bit of each host whose state holds it */
 	bool acked;
+	bool answered;
+	enum hv_rc rc;
 };
 /* The stakes on each host, as one side of a duel sees them (vms_brakes.c). */
 struct duel_view {
