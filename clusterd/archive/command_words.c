@@ -204,6 +204,8 @@ static char *details_of(const ProtobufCMessage *body, const struct command_words
 
 		if (f && !is_marked(body, f))
 			put_field(&out, body, f, w);
+		if (!i && body->descriptor == &hv__rule_add__descriptor)
+			put(&out, "", rule_kind_name(((const Hv__RuleAdd *)body)->kind));
 	}
 	len = out.len;
 	text = buffer_take(&out);

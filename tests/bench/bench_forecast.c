@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The forecast in a large cluster: the loss of one host, and the protection of all VMs. */
 #include "base/clock.h"
+#include "clusterd/effects/trial_answer.h"
 #include "clusterd/requests/forecaster.h"
+#include "proto/effect_list.h"
+#include "proto/message.h"
 #include "resource/forecast/protection.h"
 #include "resource/forecast/setback.h"
 #include "resource/forecast/what_if.h"
@@ -45,10 +48,40 @@ static void add_rules(struct rack *r)
 	}
 }
 
+/* A drain, which moves as many VMs as the loss of its host does. Returns the median; 0: the answer is wrong. */
+static uint64_t dry_run_ns(const struct rack *r, const struct image *state)
+{
+	Hv__TrialCommand item = HV__TRIAL_COMMAND__INIT, *list = &item;
+	Hv__ForecastTrial q = HV__FORECAST_TRIAL__INIT;
+	Hv__NodeDrain drain = HV__NODE_DRAIN__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	uint64_t ns[WHAT_IFS];
+	bool ok = true;
+
+	cmd.body_case = HV__COMMAND__BODY_NODE_DRAIN;
+	cmd.node_drain = &drain;
+	item.command = &cmd;
+	item.prepared = true;
+	q.commands = &list;
+	q.n_commands = q.proposer = 1;
+	q.topics = ~TOPIC(PROTECTION);
+	for (size_t i = 0; i < WHAT_IFS; i++) {
+		uint64_t began = bench_now_ns();
+		_cleanup_message_ Hv__TryResponse *answer = NULL;
+
+		drain.node = cluster_node_at(r->c, i % r->size->nodes)->name;
+		answer = trial_answer(&q, state);
+		ns[i] = bench_now_ns() - began;
+		ok = ok && answer->effects->n_effects;
+	}
+	bench_emit_spread(r->size->name, "dry_run", "ms", 1000000, ns, WHAT_IFS);
+	return ok ? ns[WHAT_IFS / 2] : 0;
+}
+
 /* False: an answer is wrong, for there is room for all. */
 static bool measure(const struct rack *r, const struct image *state)
 {
-	uint64_t ns[WHAT_IFS];
+	uint64_t ns[WHAT_IFS], dry_ns;
 	bool ok = cluster_rule_count(r->c) == r->size->vms / 10 && !r->c->uneasy.count;
 
 	for (size_t i = 0; i < WHAT_IFS; i++) {
@@ -63,6 +96,10 @@ static bool measure(const struct rack *r, const struct image *state)
 		ns[i] = bench_now_ns() - began;
 	}
 	bench_emit_spread(r->size->name, "what_if_lose", "ms", 1000000, ns, WHAT_IFS);
+	dry_ns = dry_run_ns(r, state);
+	ok = ok && dry_ns;
+	bench_emit(r->size->name, "dry_run_over_what_if", (double)dry_ns / (double)ns[WHAT_IFS / 2],
+		   "ratio", WHAT_IFS);
 	for (size_t i = 0; i < PROTECTIONS; i++) {
 		uint64_t began = bench_now_ns();
 		struct protection *p = protection_of(state, NULL, NULL);
@@ -168,9 +205,11 @@ static bool measure_in_child(const struct rack *r)
 	for (size_t i = 0; i < WHAT_IFS; i++) {
 		uint64_t began_us = clock_us(CLOCK_THREAD_CPUTIME_ID);
 
-		forecaster_start(
-		    f, r->c,
-		    &(struct forecast_order){FORECAST_QUESTION, &q, NULL, on_answer, loop});
+		forecaster_start(f, r->c,
+				 &(struct forecast_order){.lane = FORECAST_QUESTION,
+							  .question = &q,
+							  .done = on_answer,
+							  .user = loop});
 		qb_loop_run(loop);
 		loop_ns[i] = (clock_us(CLOCK_THREAD_CPUTIME_ID) - began_us) * 1000;
 		child_ns[i] = child_cpu_ns;

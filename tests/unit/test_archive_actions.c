@@ -191,6 +191,12 @@ Test(actions, no_marked_field_of_any_command_is_shown)
 	cr_assert_gt(marked, 5);
 }
 
+Test(actions, a_rule_has_its_kind)
+{
+	rule_add(w, "home", HV__RULE_KIND__RULE_NODES, "web1", "host1 host2", true);
+	expect_newest("home, nodes, web1", "");
+}
+
 Test(actions, notes_and_the_arguments_of_a_program_stay_out)
 {
 	Hv__GuestAccess access = HV__GUEST_ACCESS__INIT;
