@@ -23,6 +23,7 @@
 	X(3,  UNUSABLE)         /* a file, or one in its chain, cannot be opened as the VM needs it */ \
 	X(4,  CPU)              /* the host cannot give the VM its CPU */ \
 	X(5,  BAD_DEFINITION)   /* libvirt refuses the XML */ \
+	X(25, NO_DISK)          /* a file with data of a disk that the guest writes to does not exist */ \
 	/* of a host's setup */ \
 	X(6,  HOOK_REFUSED)     /* AppArmor does not let libvirtd run the hook, so no VM starts */ \
 	X(7,  NO_LOCK_MANAGER)  /* libvirt's lock manager does not run, so no VM starts */ \

@@ -27,7 +27,7 @@ typedef uint64_t hv_op_id;
 #define HV_MAX_FAILOVER_VMS 1000 /* VMs listed in one of them; the rest is counted */
 #define HV_MAX_ALERTS 4096	 /* not yet delivered: two for each VM of a lost host */
 #define HV_MAX_ALERT_PROGRAMS 16 /* all of them may run at the same time */
-#define HV_MAX_SETTINGS 64
+#define HV_MAX_SETTINGS 96
 #define HV_MAX_TOKENS 16 /* for hosts that join; one joins at a time */
 #define HV_MAX_RULES 1024
 #define HV_MAX_CPUS 65536 /* of a host or a VM */

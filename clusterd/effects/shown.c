@@ -4,6 +4,8 @@
 #include "base/text.h"
 #include "clusterd/archive/command_words.h"
 #include "clusterd/grants/sight.h"
+#include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/originals.h"
 #include "proto/effect_list.h"
 #include "proto/message.h"
 
@@ -31,6 +33,18 @@ void effects_keep_visible(const struct view *v, Hv__Effects *all)
 {
 	if (view_is_member(v))
 		effects_filter(all, is_visible, v);
+}
+
+bool effects_refuse(const struct view *v, const Hv__Effects *all, struct command_plan *plan)
+{
+	if (originals_refuse_effects(v->c, all, plan) == HV_OK)
+		return false;
+	if (view_is_member(v)) { /* the VM may be another project's */
+		command_plan_done(plan);
+		*plan = (struct command_plan){.hint = "ask an administrator"};
+		command_plan_text(plan, "a VM would stop that may have the last copy of its disk");
+	}
+	return true;
 }
 
 static bool is_unasked(const void *unused, Hv__Effect *e)

@@ -3,10 +3,13 @@
 #ifndef HV_CLUSTERD_EFFECTS_SHOWN_H
 #define HV_CLUSTERD_EFFECTS_SHOWN_H
 
+#include "clusterd/requests/command.h"
 #include "clusterd/views/views.h"
 
 /* Each function takes effects that are not worded yet. */
 
+/* Would a side effect end the last copy of a disk? Then `plan` has the refusal. */
+bool effects_refuse(const struct view *v, const Hv__Effects *all, struct command_plan *plan);
 /* Drops what a member may not know. `v` has the caller's rights, and the state before the command. */
 void effects_keep_visible(const struct view *v, Hv__Effects *all);
 void effects_keep_unasked(Hv__Effects *all);

@@ -96,7 +96,13 @@ static void hold_back(struct tried_command *t, const struct view *v)
 static void carry_out(struct tried_command *t, const struct view *v)
 {
 	_cleanup_message_ Hv__Command *cmd = steal_ptr(t->command);
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
 
+	if (effects_refuse(v, t->effects, &plan)) {
+		control_pass_on(t->ctl, t->client, v, HV_REFUSED, plan.hint, plan.text,
+				plan.wording);
+		return;
+	}
 	if (gate_open(v->c, GATE_CONSEQUENCES))
 		cmd->consequences = effects_for_log(t->effects, cmd);
 	effects_keep_visible(v, t->effects);

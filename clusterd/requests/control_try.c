@@ -73,6 +73,7 @@ static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
 	uint64_t client = ((struct dry_run *)user)->client;
 	_cleanup_free_ char *why = failure ? hv_xasprintf(UNKNOWN ", because %s", failure) : NULL;
 	_cleanup_rights_ struct rights rights = {0};
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
 	struct view v;
 
 	((struct dry_run *)user)->job = NULL;
@@ -84,6 +85,8 @@ static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
 		return;
 	}
 	control_token_rights(ctl, client, &v, &rights);
+	if (effects_refuse(&v, a->trial->effects, &plan))
+		trial_add_obstacle(a->trial, HV_REFUSED, plan.text, plan.hint, plan.wording);
 	effects_keep_visible(&v, a->trial->effects);
 	effects_word(a->trial->effects);
 	while (a->trial->n_warnings > WARNINGS_MAX)

@@ -8,6 +8,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/originals.h"
+#include "proto/effect_list.h"
 #include "proto/message.h"
 #include "proto/phrases.h"
 #include "proto/vmfiles.pb-c.h"
@@ -130,6 +131,34 @@ enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 		"hvcluster vm stop %s --force"),
 	    vm->name, vm->name);
 	return HV_REFUSED;
+}
+
+enum hv_rc originals_refuse_effects(const struct cluster *c, const Hv__Effects *all,
+				    struct command_plan *plan)
+{
+	for (size_t i = 0; i < all->n_effects; i++) {
+		const Hv__Effect *e = all->effects[i];
+		const struct effect_kind_info *kind = effect_kind_of(e);
+		bool ends_qemu = kind == effect_kind_info(EFFECT_VM_STOPS) ||
+				 kind == effect_kind_info(EFFECT_VM_RESTARTS);
+
+		for (size_t n = 0; ends_qemu && !e->asked && n < e->n_vms; n++) {
+			const struct vm *vm = cluster_vm_by_name(c, e->vms[n]);
+
+			if (vm && vm->node && node_reachable(cluster_node(c, vm->node)) &&
+			    originals_refuse_stop(c, vm, plan) != HV_OK)
+				return HV_REFUSED;
+		}
+	}
+	return HV_OK;
+}
+
+enum hv_rc originals_refuse_replace(const struct cluster *c, const struct vm *vm, const char *xml,
+				    struct command_plan *plan)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(originals_mentioned(xml, strlen(xml)) ? xml : NULL);
+
+	return originals_first_disk(doc) ? originals_refuse_stop(c, vm, plan) : HV_OK;
 }
 
 static bool has_original(const struct vm *vm, const char *path)

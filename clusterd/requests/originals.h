@@ -21,6 +21,12 @@ char *originals_out_of_reach(const struct cluster *c, const struct vm *vm);
 /* Refuses to end the QEMU of such a VM, which may have the last copy. */
 enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 				 struct command_plan *plan);
+/* The same for a command that would stop such a VM as a side effect, as through a rule. */
+enum hv_rc originals_refuse_effects(const struct cluster *c, const Hv__Effects *all,
+				    struct command_plan *plan);
+/* The same for a restore in place whose definition `xml` leaves a disk on its original. */
+enum hv_rc originals_refuse_replace(const struct cluster *c, const struct vm *vm, const char *xml,
+				    struct command_plan *plan);
 /* Refuses a read-only disk or a medium that is a VM's original: libvirt would change its owner. */
 enum hv_rc originals_refuse_use(const struct cluster *c, const char *xml,
 				struct command_plan *plan);

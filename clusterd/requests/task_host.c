@@ -2,6 +2,7 @@
 #include "clusterd/requests/task_host.h"
 
 #include "clusterd/requests/kind_verbs.h"
+#include "clusterd/requests/originals.h"
 #include "proto/message.h"
 #include "proto/new_files.h"
 #include "resource/placement/local_disks.h"
@@ -168,5 +169,7 @@ enum hv_rc task_host_check_save(const struct cluster *c, const char *name,
 {
 	const struct vm *vm = cluster_vm_by_name(c, name);
 
+	if (originals_refuse_stop(c, vm, plan) != HV_OK)
+		return HV_REFUSED;
 	return vm ? check(c, &(struct needs){.vm = vm}, cluster_node(c, vm->node), plan) : HV_OK;
 }

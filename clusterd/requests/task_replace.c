@@ -3,6 +3,7 @@
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
+#include "clusterd/requests/originals.h"
 #include "clusterd/requests/project_limits.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
@@ -101,7 +102,9 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 	if (!vm_xml(vm, &present, &len, &plan->text))
 		return HV_BAD_XML;
 	machine_type_pin(c, &files->replacement->xml, present);
-	rc = check_definition(c, vm, present, files->replacement, plan);
+	rc = originals_refuse_replace(c, vm, files->replacement->xml, plan);
+	if (rc == HV_OK)
+		rc = check_definition(c, vm, present, files->replacement, plan);
 	if (rc != HV_OK)
 		return rc;
 	add_snapshot_files(&vm->snapshots, files->replacement);

@@ -62,7 +62,7 @@ static char *lack_file(const struct use *use, const char *path, bool writes)
 		qemu_user_leave();
 	}
 	if (error == ENOENT)
-		*use->codes |= CODE_MISSING;
+		*use->codes |= CODE_MISSING | (user && use->writes ? CODE_NO_DISK : 0);
 	obstacle = error ? error_words(error) : lun_guest_obstacle(path);
 	return obstacle || !(user || writes) ? obstacle : file_rights_lack(user, path, writes);
 }

@@ -252,6 +252,8 @@ const char *copy_why_last(const struct cluster *c, const struct vm *vm)
 		return "its own disks are damaged or unreadable";
 	if (!vm->node && local_storage_is_lacking(c, vm, source))
 		return "its host lacks its storage";
+	if (!vm->node && vm_verdict_has(vm, source, CODE_NO_DISK))
+		return "a disk is missing on its host";
 	return NULL;
 }
 

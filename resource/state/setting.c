@@ -441,6 +441,8 @@ uint32_t cluster_stop_timeout_s(const struct cluster *c, const struct vm *vm)
 	return vm->stop_timeout_s ? vm->stop_timeout_s : c->tuning.stop_timeout_s;
 }
 
+_Static_assert(ARRAY_SIZE(table) <= HV_MAX_SETTINGS, "the state must have room for every setting");
+
 static void setting_store(struct cluster *c, const char *key, const char *value)
 {
 	size_t i = 0;

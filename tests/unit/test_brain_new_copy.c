@@ -489,6 +489,37 @@ Test(new_copy, a_restore_waits_for_the_failover_from_a_dead_host)
 	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
 }
 
+static void host1_says(const char *obstacle, uint32_t codes)
+{
+	Hv__VmFitness verdict = HV__VM_FITNESS__INIT, *list[] = {&verdict};
+	Hv__FitnessSeen seen = HV__FITNESS_SEEN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	verdict.uuid = (char *)uuid_of("db");
+	verdict.definition = vm_definition(DB);
+	verdict.obstacle = (char *)obstacle;
+	verdict.codes = CODE_KNOWN | codes;
+	seen.vms = list;
+	seen.n_vms = 1;
+	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
+	ev.fitness_seen = &seen;
+	step(w, &ev, 1);
+}
+
+Test(new_copy, a_restore_waits_for_the_failover_from_a_host_that_lost_a_disk)
+{
+	begin_with(3, HV_LEVEL);
+	replicate("db", 0);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	host1_says("file " OWN "/vda does not exist", CODE_MISSING | CODE_NO_DISK);
+	ask_restore();
+	assert_refused("all that is left");
+	host1_says("file /srv/iso/setup.iso does not exist", CODE_MISSING);
+	ask_restore();
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
 Test(new_copy, a_restore_pauses_the_rounds_to_a_copy_that_is_away_too)
 {
 	hv_op_id id;

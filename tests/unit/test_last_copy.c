@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm stop` of a VM with two originals, whose QEMU may have the last copy of one. */
+#include "clusterd/requests/originals.h"
 #include "clusterd/requests/prepare_reboot.h"
+#include "clusterd/requests/task_host.h"
 #include "proto/code_list.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
@@ -127,6 +129,59 @@ Test(last_copy, a_lost_original_counts_behind_a_changed_one_with_the_longest_pat
 	cr_assert(stop_is_refused(cut_short(), CODE_CHANGED | CODE_UNUSABLE, unmet_original(1)));
 	cr_assert_eq(restart(), HV_REFUSED);
 	cr_assert(vm_verdict_has(vm(w, "shop"), node(w, 1), CODE_CHANGED), "it is not moved");
+}
+
+static void lose_original(void)
+{
+	begin(HV_LEVEL);
+	cr_assert(stop_is_refused(BOTH, CODE_MISSING, unmet_original(1)));
+}
+
+Test(last_copy, a_save_ends_the_qemu_too)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+
+	lose_original();
+	cr_assert_eq(task_host_check_save(w->c, "shop", &plan), HV_REFUSED);
+	cr_assert(strstr(plan.text, "last copy"), "%s", plan.text);
+}
+
+Test(last_copy, a_restore_in_place_must_leave_no_disk_on_its_original)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+	const char *whole = "<domain><devices>" DISK("vda") DISK("vdb") "</devices></domain>";
+	const char *partial = "<domain><metadata><h:bases xmlns:h='urn:hvcluster:bases'>" BASE(
+	    "vdb") "</h:bases></metadata><devices>" DISK("vda") DISK("vdb") "</devices></domain>";
+
+	lose_original();
+	cr_assert_eq(originals_refuse_replace(w->c, vm(w, "shop"), whole, &plan), HV_OK);
+	cr_assert_eq(originals_refuse_replace(w->c, vm(w, "shop"), partial, &plan), HV_REFUSED);
+}
+
+static enum hv_rc verdict_on_effect(char *kind, bool asked)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+	Hv__Effect e = HV__EFFECT__INIT;
+	Hv__Effects all = HV__EFFECTS__INIT;
+
+	e.kind = kind;
+	e.asked = asked;
+	e.vms = (char *[]){"gone", "shop"};
+	e.n_vms = 2;
+	all.effects = (Hv__Effect *[]){&e};
+	all.n_effects = 1;
+	return originals_refuse_effects(w->c, &all, &plan);
+}
+
+Test(last_copy, no_command_stops_it_as_a_side_effect)
+{
+	lose_original();
+	cr_expect_eq(verdict_on_effect("vm-stops", false), HV_REFUSED);
+	cr_expect_eq(verdict_on_effect("vm-restarts", false), HV_REFUSED);
+	cr_expect_eq(verdict_on_effect("vm-stops", true), HV_OK);
+	cr_expect_eq(verdict_on_effect("vm-moves", false), HV_OK);
+	says(2, "", 0, 0);
+	cr_expect_eq(verdict_on_effect("vm-stops", false), HV_OK);
 }
 
 Test(last_copy, a_missing_disk_forbids_a_restart_behind_another_obstacle)

@@ -90,7 +90,7 @@ Test(storage_have, an_original_must_have_its_stamp)
 	cr_assert_eq(codes, CODE_UNUSABLE | CODE_MISSING);
 	shell(CREATE "-u -b gone -F raw both 1M");
 	expect(DISK USE_STAMP "1:1", "both", "has changed since the import, and lies on");
-	cr_assert_eq(codes, CODE_UNUSABLE | CODE_MISSING | CODE_CHANGED);
+	cr_assert_eq(codes, CODE_UNUSABLE | CODE_MISSING | CODE_CHANGED | CODE_NO_DISK);
 }
 
 Test(storage_have, a_raw_base_and_one_on_the_network_end_the_chain)
