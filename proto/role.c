@@ -2,6 +2,7 @@
 #include "proto/role.h"
 
 #include "proto/granted.h"
+#include "proto/message.h"
 #include "proto/query_kind.h"
 #include "proto/request_list.h"
 
@@ -125,6 +126,26 @@ static bool only_plans(const Hv__Command *cmd)
 	       (cmd->body_case == HV__COMMAND__BODY_DRILL && cmd->drill->dry_run);
 }
 
+/* Two kinds write only when their request says so. */
+static bool query_only_reads(const Hv__QueryRequest *query)
+{
+	if (query->kind == HV_QUERY_BACKUP_TARGET) {
+		_cleanup_message_ Hv__BackupQuery *q =
+		    message_unpack(&hv__backup_query__descriptor, query->body);
+
+		/* A bucket's safety is probed with requests to delete and to write. */
+		return q && !q->create && !q->safety;
+	}
+	if (query->kind == HV_QUERY_CAN_RUN) {
+		_cleanup_message_ Hv__CanRunQuery *q =
+		    message_unpack(&hv__can_run_query__descriptor, query->body);
+
+		/* A host prepares itself for a guest that is about to arrive. */
+		return q && !q->filtered && !*q->arrives && (!q->running || q->dry_run);
+	}
+	return query_kind_has(query->kind, QUERY_READS);
+}
+
 bool request_only_reads(const Hv__ControlRequest *request)
 {
 	struct request_kind kind = {.request = request->body_case};
@@ -132,6 +153,6 @@ bool request_only_reads(const Hv__ControlRequest *request)
 	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
 		return only_plans(request->command);
 	if (request->body_case == HV__CONTROL_REQUEST__BODY_QUERY)
-		kind.query = request->query->kind;
+		return query_only_reads(request->query);
 	return request_kind_only_reads(&kind);
 }

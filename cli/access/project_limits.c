@@ -88,7 +88,7 @@ static enum hv_rc check_hosts(struct cli *cli, const Hv__ProjectLimits *l)
 	    "domain>",
 	    l->cpu_weight || l->cpu_limit ? "<cputune><shares>100</shares></cputune>" : "",
 	    l->inbound ? "<inbound/>" : "", l->outbound ? "<outbound/>" : "");
-	request->running = true; /* the XML is taken as it is */
+	request->running = request->dry_run = true; /* the XML is taken as it is */
 	request->tries_shaping = true;
 	rc = cli_query(cli, &query, &hosts);
 	for (const struct host_reply *h = hosts.at; rc == HV_OK && h < hosts.at + hosts.count;

@@ -124,7 +124,7 @@ bool cli_file_ask(struct cli *cli, const char *path, struct host_replies *ret)
 	    .kind = HV_QUERY_CAN_RUN, .request = &request->base, .all = true, .quiet = true};
 
 	message_set(&request->xml, "<domain/>");
-	request->running = true; /* the XML is taken as it is */
+	request->running = request->dry_run = true; /* the XML is taken as it is */
 	MESSAGE_APPEND(request, files, hv_xstrdup(path));
 	return cli_query(cli, &query, ret) == HV_OK;
 }
