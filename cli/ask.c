@@ -186,6 +186,8 @@ enum hv_rc cli_ask(struct cli *cli, Hv__ControlRequest *request, int expected,
 	enum client_result result;
 	enum hv_rc rc;
 
+	if (dry_run_is_on() && request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
+		return dry_run_hold(request->command);
 	request->version = HV_IPC_VERSION;
 	result = client_ask(&cli->client, cli->service, request, ANSWER_MS, &response);
 	rc = cli_check_answer(cli, result, response, expected);

@@ -28,7 +28,7 @@ static bool has_person(const struct cli *cli)
 
 bool confirm_is_possible(const struct cli *cli)
 {
-	return !cli->options.yes && !cli->options.dry_run && has_person(cli);
+	return !cli->options.yes && !cli->options.dry_run && !dry_run_is_on() && has_person(cli);
 }
 
 static bool is_agreed(struct cli *cli, const char *word)

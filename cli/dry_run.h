@@ -23,7 +23,7 @@ enum hv_rc dry_run_around(struct cli *cli, enum hv_rc (*run)(struct cli *cli));
 /* Is a dry run under way, also that of a command which runs this one? */
 bool dry_run_is_on(void);
 
-/* For cli_send(). Copies the command, and returns HV_TRIED. */
+/* For cli_send() and cli_ask(). Copies the command, and returns HV_TRIED. */
 enum hv_rc dry_run_hold(const Hv__Command *command);
 /* Around a step that further commands follow: HV_TRIED becomes HV_OK. */
 static inline enum hv_rc dry_run_go_on(enum hv_rc rc)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The rows that change something, and the few of them that have no dry run. */
+#include "cli/access/gate.h"
 #include "cli/dry_run.h"
 #include "cli/parse/commands.h"
 
@@ -36,14 +37,11 @@ const char *command_lacks_dry_run(const struct command *c)
 	return NULL;
 }
 
-static bool writes(const struct request_kind *sends)
-{
-	return sends->request && !request_kind_only_reads(sends);
-}
-
 bool command_changes(const struct command *c)
 {
-	if (!c->sends.request)
-		return c->run != cmd_pki_show && c->run != cmd_replay && c->run != cmd_debug_bundle;
-	return c->run != cmd_host_power_status && (writes(&c->sends) || writes(&c->variant.sends));
+	/* These only look, but need root or go through the log. */
+	if (c->run == cmd_pki_show || c->run == cmd_replay || c->run == cmd_debug_bundle ||
+	    c->run == cmd_host_power_status)
+		return false;
+	return gate_changes(&c->sends) || command_lacks_dry_run(c);
 }

@@ -83,6 +83,8 @@ static void put_vms(struct buffer *text, const Hv__Effect *e)
 		buffer_printf(text, " and %zu more", e->vms_total - told);
 	if (told)
 		buffer_add(text, " ", 1);
+	else if (*e->object && effect_kind_of(e) == effect_kind_info(EFFECT_DATA_DELETED))
+		buffer_printf(text, "storage %s ", e->object);
 }
 
 /* A sentence is cut at a space, so that no character is cut in two. */

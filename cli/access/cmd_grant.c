@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster access grant add|remove, and access explain */
 #include "base/text.h"
+#include "cli/dry_run.h"
 #include "cli/parse/commands.h"
 #include "cli/output/format.h"
 #include "cli/access/permitted.h"
@@ -64,7 +65,7 @@ enum hv_rc cmd_access_grant(struct cli *cli)
 		return rc == HV_OK ? send_grant(cli, role, "") : rc;
 	cli->json_held = json_array();
 	for (size_t i = 0; rc == HV_OK && i < o->granted_vms.count; i++)
-		rc = send_grant(cli, role, o->granted_vms.items[i]);
+		rc = dry_run_go_on(send_grant(cli, role, o->granted_vms.items[i]));
 	return json_release(cli, rc);
 }
 

@@ -31,10 +31,7 @@ bool gate_admits(const struct command *command)
 
 bool gate_changes(const struct request_kind *sends)
 {
-	return !sends->request || sends->command ||
-	       sends->request == HV__CONTROL_REQUEST__BODY_QUORUM_FORCE ||
-	       (query_kind_has(sends->query, QUERY_AUDITED) &&
-		!query_kind_has(sends->query, QUERY_STREAM));
+	return !request_kind_only_reads(sends) && !query_kind_has(sends->query, QUERY_STREAM);
 }
 
 const struct type *gate_file_type(const char *form)
@@ -323,7 +320,8 @@ static enum hv_rc take_file(struct cli *cli, const struct value *v, struct passa
 enum hv_rc gate_check(struct cli *cli)
 {
 	const struct command *c = cli->command;
-	struct passage passage = {.changes = gate_changes(permitted_line_request(cli)),
+	struct passage passage = {.changes = gate_changes(permitted_line_request(cli)) &&
+					     !cli->options.given[OPT_TRIAL],
 				  .reads_input = c->reads_input || cli->options.more_paths ||
 						 cli->options.secret_stdin.count};
 	enum hv_rc rc = check_command(cli);

@@ -181,7 +181,7 @@ enum hv_rc cmd_project_enforce(struct cli *cli)
 
 	if (p && p->n_unenforced_vms == UNENFORCED_VMS_MAX)
 		cli_notice(cli, NOTICE_PARTLY_DONE,
-			   "only the first %d VMs are changed: repeat the command",
+			   "one command changes only the first %d VMs: repeat it",
 			   UNENFORCED_VMS_MAX);
 	return p ? bulk_run_each(cli, p->unenforced_vms, p->n_unenforced_vms, "changed",
 				 enforce_on_vm)

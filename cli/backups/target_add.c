@@ -14,6 +14,7 @@
 #include "cli/backups/safety.h"
 #include "cli/backups/secrets.h"
 #include "cli/backups/usage.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/storage/storages.h"
@@ -24,6 +25,7 @@
 #include "cli/output/document.h"
 #include "cli/parse/values.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <signal.h>
@@ -31,6 +33,7 @@
 #include <sys/prctl.h>
 
 #define LOOK "hvcluster backups target list"
+#define CHECK_FOLDER "check that the folder above it exists, is mounted and is writable"
 #define NOT_FOR_RESTIC                                                                             \
 	"restic reads another password from such a file: give it the password in "                 \
 	"RESTIC_PASSWORD, with any no-break spaces around it"
@@ -322,7 +325,7 @@ static enum hv_rc fail_here(struct cli *cli, const struct adding *a, const struc
 						 : "the target's present password")
 			: location_is_s3(a->location)
 			    ? "check the server, the bucket, the region and the key"
-			    : "check that the folder above it exists, is mounted and is writable",
+			    : CHECK_FOLDER,
 			"%s", here->text);
 }
 
@@ -357,6 +360,27 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 						  "begin with " QUOTED_CMD("hvcluster recover %s"),
 		    a->location, a->target.name);
 	return shown;
+}
+
+/* In place of open_here(). *ret_is_new: the real command would make the target. */
+static enum hv_rc look_here(struct cli *cli, struct adding *a, bool *ret_is_new)
+{
+	_cleanup_replies_ struct host_replies here = {0};
+	_cleanup_free_ char *parent = path_parent(a->location);
+	enum hv_rc rc = ask_with_either_password(cli, a, false, &here);
+
+	*ret_is_new = here.count && rc == HV_NOT_FOUND && !a->former && !a->secrets.unfit &&
+		      !a->target.as_of_s;
+	if (!*ret_is_new)
+		return rc == HV_OK ? rc : fail_here(cli, a, &here);
+	if (!location_is_s3(a->location) && access(parent, F_OK) != 0 && errno == ENOENT)
+		return cli_fail(cli, HV_IO, CHECK_FOLDER, "cannot create %s: %s", a->location,
+				strerror(ENOENT));
+	cli_notice(cli, NOTICE_NOT_CHECKED,
+		   "%s would become a new target; only then can it be checked that every host can "
+		   "write there",
+		   a->location);
+	return HV_OK;
 }
 
 /* ---- all hosts */
@@ -424,7 +448,8 @@ static void find_hosts_without_folder(struct cli *cli, const struct adding *a, s
 	    hv_xasprintf("%s/.hvcluster-probe-%" PRIu64, folder, mono_us());
 	_cleanup_replies_ struct host_replies hosts = {0};
 
-	if (!file_replace(probe, "", 0, &(struct file_options){.flags = FILE_NEW}))
+	if (dry_run_before_write() != HV_OK ||
+	    !file_replace(probe, "", 0, &(struct file_options){.flags = FILE_NEW}))
 		return;
 	cli_file_ask(cli, probe, &hosts);
 	unlink(probe);
@@ -506,13 +531,16 @@ static enum hv_rc add_target(struct cli *cli, struct adding *a)
 {
 	_cleanup_message_ Hv__CheckBackupTarget *safety = NULL;
 	enum hv_rc rc = check_location(cli, a);
+	bool is_missing = false;
 
 	if (rc == HV_OK && a->secrets.password)
-		rc = open_here(cli, a);
-	if (rc == HV_OK)
+		rc = dry_run_is_on() ? look_here(cli, a, &is_missing) : open_here(cli, a);
+	if (rc == HV_OK && !is_missing)
 		rc = check_hosts(cli, a);
 	if (rc != HV_OK)
 		return rc;
+	if (dry_run_is_on())
+		return send_target(cli, a);
 	safety = safety_of_new_target(cli, &a->target);
 	rc = send_target(cli, a);
 	if (rc == HV_OK && !cli->options.json)
@@ -557,7 +585,7 @@ static enum hv_rc put_target(struct cli *cli, const char *location)
 	cli->json_extra = extra;
 	rc = add_target(cli, &a);
 	cli->json_extra = NULL;
-	if (rc == HV_OK && *warning)
+	if (dry_run_go_on(rc) == HV_OK && *warning)
 		cli_notice(cli, NOTICE_TARGET_WARNING, "%s", warning);
 	document_flush(cli); /* it has the new password, and a held signal ends the program */
 	hold_signals(SIG_UNBLOCK);

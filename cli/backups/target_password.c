@@ -5,6 +5,7 @@
  */
 #include "cli/backups/lookup.h"
 #include "cli/backups/secrets.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 
@@ -101,7 +102,7 @@ static enum hv_rc begin(struct cli *cli, struct change *c)
 		return rc;
 	if (is_new)
 		c->secrets.password = target_password_new();
-	if (is_new &&
+	if (is_new && !dry_run_is_on() &&
 	    !target_password_show(cli, "The new password is shown only now:", c->secrets.password))
 		return cli_fail(cli, HV_IO, SAME_COMMAND " again",
 				"the new password could not be shown, so nothing was changed");
@@ -157,12 +158,15 @@ static enum hv_rc finish(struct cli *cli, struct change *c, bool tells)
 		"hvcluster backups target password %s") " finishes the change, on any host",
 	    c->target->name);
 	Hv__BackupPassword body = HV__BACKUP_PASSWORD__INIT;
-	enum hv_rc rc = ask_here(cli, c, HV_QUERY_BACKUP_REKEY, hint, &c->rekeyed);
-	const Hv__BackupRekeyed *done = c->rekeyed.at[0].body;
+	enum hv_rc rc = dry_run_before_write();
+	const Hv__BackupRekeyed *done;
 	json_t *warnings;
 
+	if (rc == HV_OK)
+		rc = ask_here(cli, c, HV_QUERY_BACKUP_REKEY, hint, &c->rekeyed);
 	if (rc != HV_OK)
 		return rc;
+	done = c->rekeyed.at[0].body;
 	warnings = json_array();
 	for (size_t i = 0; tells && i < done->n_warnings; i++) {
 		_cleanup_free_ char *clean = format_clean(done->warnings[i], false);

@@ -54,6 +54,8 @@ static enum hv_rc test_with_screenshot(struct cli *cli, const struct found_point
 
 	cli->options.wait = true;
 	rc = cli_command(cli, command, words);
+	if (rc == HV_TRIED)
+		return rc;
 	test = ask_test(cli, f->target, f->point->uuid, &after);
 	if (!test || !test->image.len || (former && former->time_s == test->time_s)) {
 		cli_notice(cli, NOTICE_NOTHING_FOUND, "there is no screenshot to save");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster settings set: changes the cluster's settings. */
 #include "cli/cli.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/host/zones.h"
@@ -55,11 +56,11 @@ static enum hv_rc set_one(struct cli *cli, const char *word, const char *value)
 	rc = cli_command(
 	    cli, &command,
 	    &(struct request_words){subject, done, "hvcluster settings list", NULL, NULL});
-	if (rc == HV_OK)
+	if (dry_run_go_on(rc) == HV_OK)
 		note_unknown_group(cli, key, value);
 	if (rc == HV_OK && strcmp(word, SURVIVE_ZONE) == 0)
 		zones_warn(cli, NULL);
-	return rc;
+	return dry_run_go_on(rc);
 }
 
 /* Each setting is a command of its own, so a mistake in any must be found before the first. */

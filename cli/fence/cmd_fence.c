@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/cli.h"
+#include "cli/dry_run.h"
 #include "cli/file.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
@@ -440,11 +441,12 @@ static enum hv_rc test_device(struct cli *cli, const char *node, const char *dev
 /* Tests all devices; the first failure is the result. */
 static enum hv_rc test_devices(struct cli *cli, const Hv__FenceListResponse *r)
 {
+	bool counts = cli->options.all && !cli->options.json && !dry_run_is_on();
 	enum hv_rc rc, worst = HV_OK;
 	size_t good = 0;
 
 	for (size_t i = 0; i < r->n_devices; i++) {
-		if (cli->options.all && !cli->options.json)
+		if (counts)
 			out_printf(&cli->out, DIM, "%zu of %zu: ", i + 1, r->n_devices);
 		fflush(cli->out.file);
 		rc = test_device(cli, r->devices[i]->node, r->devices[i]->device);
@@ -452,7 +454,7 @@ static enum hv_rc test_devices(struct cli *cli, const Hv__FenceListResponse *r)
 		if (worst == HV_OK)
 			worst = rc;
 	}
-	if (cli->options.all && !cli->options.json)
+	if (counts)
 		out_printf(&cli->out, good == r->n_devices ? GREEN : RED,
 			   "%zu of %zu fence devices answer\n", good, r->n_devices);
 	for (size_t i = 0; i < r->n_unprotected; i++)
@@ -497,8 +499,12 @@ static enum hv_rc ask_for_name(struct cli *cli, const char *node)
 		    CMD("hvcluster fence confirm %s --yes") ", when you have seen that it is off",
 		    node);
 
-		return cli_fail(cli, HV_USAGE, hint, "there is no terminal to ask on");
+		if (!dry_run_is_on())
+			return cli_fail(cli, HV_USAGE, hint, "there is no terminal to ask on");
+		dry_run_obstacle(cli, HV_USAGE, hint, "there is no terminal to ask on");
 	}
+	if (dry_run_is_on())
+		return HV_OK;
 	out_printf(&cli->err, RED, "You are about to confirm that %s is switched off.\n", node);
 	out_printf(&cli->err, PLAIN,
 		   "The cluster then starts its VMs elsewhere, at once. If %s still runs, they run "

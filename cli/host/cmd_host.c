@@ -2,12 +2,14 @@
 /* Hosts that go down on purpose or by force, and hands off the whole cluster. */
 #include "base/child.h"
 #include "cli/await.h"
+#include "cli/dry_run.h"
 #include "cli/output/document.h"
 #include "cli/output/format.h"
 #include "proto/message.h"
 
 #include <string.h>
 
+#define AT_ONCE "%s is switched off at once, with all that runs on it"
 #define JOINS_MS 15000 /* a host reports within 5 s, even if its libvirt is silent */
 
 /* Is the node this host? --execute works only there. */
@@ -118,9 +120,10 @@ enum hv_rc cmd_fence_node(struct cli *cli)
 	Hv__NodeFence fence = HV__NODE_FENCE__INIT;
 	enum hv_rc rc = cli_check_name(cli, "host", cli->args[0]);
 
-	if (rc == HV_OK && !cli->options.yes)
-		rc = cli_fail(cli, HV_USAGE, hint,
-			      "%s is switched off at once, with all that runs on it", cli->args[0]);
+	if (rc == HV_OK && !cli->options.yes && dry_run_is_on())
+		dry_run_obstacle(cli, HV_USAGE, hint, AT_ONCE, cli->args[0]);
+	else if (rc == HV_OK && !cli->options.yes)
+		rc = cli_fail(cli, HV_USAGE, hint, AT_ONCE, cli->args[0]);
 	if (rc != HV_OK)
 		return rc;
 	fence.node = (char *)cli->args[0];

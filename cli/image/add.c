@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* image add. */
 #include "base/size.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/image/lookup.h"
 #include "cli/image/store.h"
@@ -170,9 +171,10 @@ enum hv_rc cmd_image_add(struct cli *cli)
 	image.name = name;
 	image.folder = storage->folder;
 	image.pool_free = storage->free_bytes;
-	rc = audit(cli, storage->name, name);
+	rc = dry_run_go_on(audit(cli, storage->name, name));
 	if (rc == HV_OK)
-		rc = image_store(cli, &image, &sha256);
+		rc = dry_run_is_on() ? image_store_try(cli, &image)
+				     : image_store(cli, &image, &sha256);
 	if (rc == HV_OK)
 		show_added(cli, &place, &image, sha256.hex);
 	return rc;

@@ -2,8 +2,10 @@
 /* image list and image remove. */
 #include "base/size.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/image/lookup.h"
+#include "proto/effect_list.h"
 #include "proto/message.h"
 
 #include <jansson.h>
@@ -139,6 +141,21 @@ enum hv_rc loss_of_image(struct cli *cli, struct loss *loss)
 	return rc;
 }
 
+static enum hv_rc tell_deletion(const Hv__StoredImage *image)
+{
+	_cleanup_free_ char *detail =
+	    hv_xasprintf("image %s (%s)", image->name, HV_SIZE_TEXT(image->size_bytes));
+	Hv__Effect effect = HV__EFFECT__INIT;
+
+	effect.kind = (char *)effect_kind_info(EFFECT_DATA_DELETED)->name;
+	effect.asked = true;
+	effect.object = image->storage;
+	effect.detail = detail;
+	effect.bytes = image->size_bytes;
+	dry_run_effect(&effect);
+	return dry_run_before_write();
+}
+
 enum hv_rc cmd_image_remove(struct cli *cli)
 {
 	const struct host_query query = {.kind = HV_QUERY_IMAGE_REMOVE};
@@ -146,6 +163,8 @@ enum hv_rc cmd_image_remove(struct cli *cli)
 	const Hv__StoredImage *image = NULL;
 	enum hv_rc rc = find_unused(cli, &found, &image);
 
+	if (rc == HV_OK && dry_run_is_on())
+		return tell_deletion(image);
 	if (rc == HV_OK)
 		rc = image_ask(cli, query, image->storage, image->name, &removed);
 	if (rc != HV_OK)

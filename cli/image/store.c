@@ -4,10 +4,12 @@
 
 #include "base/clock.h"
 #include "base/size.h"
+#include "cli/dry_run.h"
 #include "cli/file.h"
 #include "cli/image/source.h"
 #include "cli/image/upload.h"
 #include "cli/output/new_file.h"
+#include "cli/output/notice.h"
 #include "cli/output/progress.h"
 #include "cli/query.h"
 #include "cli/storage/storages.h"
@@ -340,6 +342,57 @@ char *image_store_warning(struct cli *cli, const char *folder, const char *path)
 	return w->warning ? w->warning(cli, folder, path) : NULL;
 }
 
+static enum hv_rc open_nothing(struct copy *c, const char *path)
+{
+	return HV_OK;
+}
+
+static enum hv_rc drop_chunk(struct copy *c, size_t len)
+{
+	return HV_OK;
+}
+
+/* Only a checksum needs all bytes. */
+static enum hv_rc check_file(struct copy *c)
+{
+	struct checksum sha256;
+	enum hv_rc rc;
+	char *cause;
+
+	if (!*c->image->checksum.hex && !c->image->bytes) {
+		c->bytes = fread(c->head, 1, CHUNK_BYTES, c->source.file);
+		cause = image_check_head(c->image->name, c->head, MAX(c->bytes, c->total), false);
+		return cause ? refuse(c, HV_BAD_INPUT, NULL, cause) : HV_OK;
+	}
+	rc = copy_all(c);
+	if (rc != HV_OK)
+		return rc;
+	sha256 = sum_of(c->sha256, GNUTLS_DIG_SHA256);
+	return check(c, &sha256);
+}
+
+enum hv_rc image_store_try(struct cli *cli, struct new_image *image)
+{
+	const struct writer reader = {.open = open_nothing,
+				      .measure = writer_at(image->folder)->measure,
+				      .write = drop_chunk};
+	_cleanup_(copy_done) struct copy c = {.cli = cli,
+					      .writer = &reader,
+					      .image = image,
+					      .head = hv_xcalloc(IMAGE_HEAD_BYTES, 1),
+					      .chunk = hv_xcalloc(CHUNK_BYTES, 1)};
+	enum hv_rc rc;
+
+	progress_begin(&c.progress, &cli->err, cli->options.json, mono_ms());
+	if (image_is_url(image->source) || strcmp(image->source, "-") == 0) {
+		cli_notice(cli, NOTICE_NOT_CHECKED,
+			   "the image was not fetched, so its content was not checked");
+		return need_room(&c, image->bytes);
+	}
+	rc = begin(&c);
+	return rc == HV_OK ? check_file(&c) : rc;
+}
+
 enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum *ret_sha256)
 {
 	_cleanup_(copy_done) struct copy c = {.cli = cli,
@@ -347,10 +400,11 @@ enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum
 					      .image = image,
 					      .head = hv_xcalloc(IMAGE_HEAD_BYTES, 1),
 					      .chunk = hv_xcalloc(CHUNK_BYTES, 1)};
-	enum hv_rc rc;
+	enum hv_rc rc = dry_run_before_write();
 
 	progress_begin(&c.progress, &cli->err, cli->options.json, mono_ms());
-	rc = begin(&c);
+	if (rc == HV_OK)
+		rc = begin(&c);
 	if (rc == HV_OK)
 		rc = copy_all(&c);
 	if (rc != HV_OK)

@@ -21,4 +21,7 @@ enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum
 /* Of hosts that do not see the stored image. Malloc'ed, or NULL. */
 char *image_store_warning(struct cli *cli, const char *folder, const char *path);
 
+/* For a dry run: the checks that need neither a write nor a download. */
+enum hv_rc image_store_try(struct cli *cli, struct new_image *image);
+
 #endif

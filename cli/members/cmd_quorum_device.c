@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster quorum device add, remove: a witness breaks ties between the hosts. */
+#include "cli/dry_run.h"
 #include "cli/members/setting_up.h"
 #include "cli/host/zones.h"
+#include "cli/output/notice.h"
 #include "pki/nodes.h"
 #include "setup/host.h"
 #include "setup/witness.h"
@@ -79,8 +81,14 @@ static enum hv_rc get_certificate(struct cli *cli, const struct ring_conf *conf,
 	    " to the witness, run 'sh witness.sh >witness.pem' there as root, copy that file here, "
 	    "and run 'hvcluster quorum device add %s --certificate witness.pem'",
 	    witness);
-	enum hv_rc rc = answer ? HV_OK : witness_request(cluster ? cluster : "", &why);
+	enum hv_rc rc = dry_run_before_write();
 
+	if (rc != HV_OK) {
+		cli_notice(cli, NOTICE_NOT_CHECKED,
+			   "the witness and its certificate were not checked");
+		return rc;
+	}
+	rc = answer ? HV_OK : witness_request(cluster ? cluster : "", &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, NULL, "%s", why);
 	if (!answer)
@@ -110,7 +118,7 @@ static enum hv_rc add(struct cli *cli)
 	if (rc == HV_OK)
 		rc = check_cluster(cli, &conf, witness);
 	if (rc == HV_OK)
-		rc = get_certificate(cli, &conf, witness);
+		rc = dry_run_go_on(get_certificate(cli, &conf, witness));
 	return rc == HV_OK ? change(cli, witness) : rc;
 }
 

@@ -400,7 +400,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_REPAIR_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"also from a copy that lacks the latest changes, and over unknown data"},
 	[OPT_LUN_DRY_RUN] = {"dry-run", 0, FLAG, FIELD(dry_run), 0, 0, NULL,
-		"LUN: only check it"},
+		"change nothing, and show the obstacles"},
 	[OPT_ONLY_HOSTS] = {"hosts", 0, TEXT, FIELD(only_hosts), 0, 0, "HOST,...",
 		"only these hosts use it (default: all)"},
 	[OPT_ZONE] = {"zone", 0, TEXT, FIELD(zone), 0, 0, "ZONE|none",

@@ -2,6 +2,7 @@
 /* replica test: a clone of the copy that reaches no network, or only private ones. */
 #include "base/text.h"
 #include "cli/backups/lookup.h"
+#include "cli/dry_run.h"
 #include "cli/replica/replicas.h"
 #include "cli/vm/new_vm.h"
 #include "proto/storage_kind.h"
@@ -219,7 +220,7 @@ static enum hv_rc end_test(struct cli *cli, const Hv__ReplicaInfo *r)
 	cli->options.delete_disks = cli->options.stop_first = true;
 	rc = check_disks(cli, r, copy);
 	if (rc == HV_OK)
-		rc = switch_off(cli, r->test_vm);
+		rc = dry_run_go_on(switch_off(cli, r->test_vm));
 	if (rc == HV_OK) /* the stop may have waited for a task that attached a disk */
 		rc = check_disks(cli, r, copy);
 	if (rc == HV_OK)

@@ -4,7 +4,9 @@
 
 #include "base/size.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/notice.h"
+#include "proto/effect_list.h"
 #include "proto/message.h"
 
 /* The time up to which the question named entries. Entries that arrive later stay. */
@@ -59,6 +61,22 @@ enum hv_rc loss_of_trash(struct cli *cli, struct loss *loss)
 	return rc;
 }
 
+static void tell_deletion(Hv__TrashEntry *e)
+{
+	_cleanup_free_ char *what = trash_entry_words(e);
+	_cleanup_free_ char *detail = hv_xasprintf("entry %s of the trash, with %s (%s)", e->id,
+						   what, HV_SIZE_TEXT(e->bytes));
+	Hv__Effect effect = HV__EFFECT__INIT;
+
+	effect.kind = (char *)effect_kind_info(EFFECT_DATA_DELETED)->name;
+	effect.asked = true;
+	effect.vms = &e->vm;
+	effect.n_vms = 1;
+	effect.detail = detail;
+	effect.bytes = e->bytes;
+	dry_run_effect(&effect);
+}
+
 static enum hv_rc delete_entry(struct cli *cli, Hv__TrashEntry *e, Hv__TrashList *deleted)
 {
 	_cleanup_replies_ struct host_replies replies = {0};
@@ -69,6 +87,8 @@ static enum hv_rc delete_entry(struct cli *cli, Hv__TrashEntry *e, Hv__TrashList
 		if (strcmp(deleted->entries[i]->id, e->id) == 0)
 			return HV_OK;
 	rc = trash_entry_ask(cli, HV_QUERY_TRASH_EMPTY, e, &replies);
+	if (rc == HV_TRIED)
+		tell_deletion(e);
 	gone = rc == HV_OK ? replies.at[0].body : NULL;
 	for (size_t i = 0; gone && i < gone->n_entries; i++) {
 		const Hv__TrashEntry *one = gone->entries[i];
@@ -97,7 +117,7 @@ enum hv_rc cmd_trash_empty(struct cli *cli)
 	for (size_t i = view.list->n_entries; rc == HV_OK && i-- > 0;)
 		if (is_chosen(cli, view.list->entries[i]) &&
 		    view.list->entries[i]->wall_ms <= until_ms)
-			rc = delete_entry(cli, view.list->entries[i], deleted);
+			rc = dry_run_go_on(delete_entry(cli, view.list->entries[i], deleted));
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < view.list->n_unreadable; i++) {
@@ -105,6 +125,8 @@ enum hv_rc cmd_trash_empty(struct cli *cli)
 		cli_notice(cli, NOTICE_INCOMPLETE, "entries may be left: %s",
 			   view.list->unreadable[i]);
 	}
+	if (dry_run_is_on())
+		return HV_OK;
 	if (cli->options.json)
 		json_show(cli, view.replies.response, json_of(&deleted->base), false);
 	else if (!deleted->n_entries)

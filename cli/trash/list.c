@@ -5,6 +5,7 @@
 #include "base/plural.h"
 #include "base/size.h"
 #include "base/text.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "proto/message.h"
@@ -124,6 +125,7 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 			   struct host_replies *ret)
 {
 	Hv__TrashQuery asked = HV__TRASH_QUERY__INIT;
+	struct host_query query = {.kind = kind, .request = &asked.base, .node = entry->node};
 
 	asked.ids = &entry->id;
 	asked.n_ids = 1;
@@ -134,9 +136,12 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 	asked.partly = cli->options.force;
 	if (cli->options.name)
 		asked.name = (char *)cli->options.name;
-	return cli_query_one(
-	    cli, &(struct host_query){.kind = kind, .request = &asked.base, .node = entry->node},
-	    ret);
+	if (query_kind_has(kind, QUERY_READS) || dry_run_before_write() == HV_OK)
+		return cli_query_one(cli, &query, ret);
+	/* clusterd checks the caller and the entry alike for a plan, whose content does not count. */
+	query.kind = HV_QUERY_TRASH_PLAN;
+	query.quiet = true;
+	return cli_query(cli, &query, ret) == HV_OK ? HV_TRIED : cli_query_report(cli, ret);
 }
 
 int trash_days(struct cli *cli)

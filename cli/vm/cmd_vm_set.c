@@ -2,6 +2,7 @@
 /* Attributes and locks of VMs. clusterd knows which keys there are. */
 #include "cli/cli.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/vm/change.h"
 #include "cli/vm/cloud_settings.h"
@@ -106,7 +107,7 @@ static enum hv_rc set_both(struct cli *cli)
 		return rc;
 	cli->json_held = json_array();
 	choose_words(cli, words, n, true);
-	rc = change_send(cli, &change, 1, "resources set");
+	rc = dry_run_go_on(change_send(cli, &change, 1, "resources set"));
 	if (rc != HV_OK)
 		return json_release(cli, rc);
 	choose_words(cli, words, n, false);
@@ -115,7 +116,7 @@ static enum hv_rc set_both(struct cli *cli)
 	if (json_array_size(cli->json_held) == 2)
 		json_object_set(json_array_get(cli->json_held, 1), "operation",
 				json_object_get(json_array_get(cli->json_held, 0), "operation"));
-	if (rc != HV_OK)
+	if (rc != HV_OK && !dry_run_is_on())
 		cli_notice(cli, NOTICE_PARTLY_DONE,
 			   "the resources are changed, the attributes are not");
 	return json_release(cli, rc);

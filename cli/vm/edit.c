@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm edit`. The editor's file is deleted only when the cluster has taken its text. */
 #include "base/child.h"
+#include "cli/dry_run.h"
 #include "cli/file.h"
 #include "cli/output/notice.h"
 #include "cli/vm/change.h"
@@ -138,5 +139,9 @@ enum hv_rc cmd_vm_edit(struct cli *cli)
 
 	if (rc != HV_OK)
 		return rc;
+	/* A text that was typed for a dry run would be lost. */
+	if (!cli->args[1] && dry_run_is_on())
+		return cli_fail(cli, HV_USAGE, "hvcluster vm edit VM FILE.xml --dry-run",
+				"a dry run starts no editor");
 	return cli->args[1] ? submit(cli, cli->args[1], shown) : edit(cli, shown);
 }

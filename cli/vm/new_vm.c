@@ -373,7 +373,7 @@ enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char
 		return rc;
 	if (!plan->files->backup && strstr(plan->xml, " secure=\"yes\""))
 		secure_boot_warn(cli, planned->at[0].node);
-	if (!cli->options.dry_run)
+	if (!cli->options.dry_run || cli->options.given[OPT_TRIAL])
 		return send_task(cli, vm, from, plan, &planned->at[0]);
 	if (project_binds_caller(cli))
 		redact_xml(plan->xml, strlen(plan->xml), NULL);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/screenshot.h"
 
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/output_file.h"
 
@@ -57,6 +58,8 @@ enum hv_rc screenshot_save(struct cli *cli, const char *path, ProtobufCBinaryDat
 {
 	enum hv_rc rc = screenshot_check(cli, path);
 
+	if (rc == HV_OK)
+		rc = dry_run_before_write();
 	return rc == HV_OK ? save_image(cli, path, image) : rc;
 }
 
