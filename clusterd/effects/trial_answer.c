@@ -35,9 +35,12 @@ static bool prepare(const Hv__ForecastTrial *q, const struct cluster *c, Hv__Com
 		    Hv__TryResponse *answer)
 {
 	_cleanup_(command_plan_done) struct command_plan plan = {0};
-	enum hv_rc rc = (*cmd->grantee ? granted_prepare : command_prepare)(c, cmd, &plan);
 	const Hv__Event ev = event_of(q, cmd);
 	const char *why = NULL;
+	enum hv_rc rc;
+
+	granted_seal_again(cmd);
+	rc = (*cmd->grantee ? granted_prepare : command_prepare)(c, cmd, &plan);
 
 	if (rc != HV_OK) {
 		trial_add_obstacle(answer, rc, plan.text, plan.hint, plan.wording);

@@ -34,6 +34,13 @@ struct answer granted_restore(const struct view *v, Hv__BackupQuery *asked);
 /* As command_prepare(), for a command with a grantee. */
 enum hv_rc granted_prepare(const struct cluster *c, Hv__Command *cmd, struct command_plan *ret);
 
+/*
+ * For a dry run that prepares its commands in the forecast's process, which has another key: clusterd
+ * leaves only a true seal, and that process renews it.
+ */
+void granted_drop_false_seal(Hv__Command *cmd);
+void granted_seal_again(Hv__Command *cmd);
+
 /* ---- granted_use.c: what a VM is to use. `p` may be NULL. */
 bool granted_image(const struct cluster *c, const struct project *p, const char *path);
 /* `vm` may be NULL; its present storages count, too. */

@@ -32,21 +32,61 @@ static const struct task_kind *kind_of_plan(const Hv__VmFiles *files)
 	return *files->source_sum ? &task_clone : &task_create;
 }
 
+static const char *sealed_xml(const Hv__VmTask *task, const Hv__VmFiles *files)
+{
+	return files->replacement ? files->replacement->xml : task->create ? task->create->xml : "";
+}
+
+/* NULL: the command has none. */
+static Hv__VmFiles *sealed_plan(const Hv__Command *cmd)
+{
+	const Hv__VmTask *task =
+	    *cmd->grantee && cmd->body_case == HV__COMMAND__BODY_VM_TASK ? cmd->vm_task : NULL;
+	const struct task_kind *kind = task ? task_kind_find(task->kind) : NULL;
+	_cleanup_message_ Hv__VmFiles *files = kind && kind->data == &hv__vm_files__descriptor
+						   ? message_unpack(kind->data, task->data)
+						   : NULL;
+
+	return files && *files->seal ? steal_ptr(files) : NULL;
+}
+
+static void repack(Hv__VmTask *task, const Hv__VmFiles *files)
+{
+	free(task->data.data);
+	task->data = message_pack(&files->base);
+}
+
+void granted_drop_false_seal(Hv__Command *cmd)
+{
+	_cleanup_message_ Hv__VmFiles *files = sealed_plan(cmd);
+
+	if (!files || plan_seal_holds(sealed_xml(cmd->vm_task, files), files))
+		return;
+	message_set(&files->seal, "");
+	repack(cmd->vm_task, files);
+}
+
+void granted_seal_again(Hv__Command *cmd)
+{
+	_cleanup_message_ Hv__VmFiles *files = sealed_plan(cmd);
+
+	if (!files)
+		return;
+	plan_seal(plan_seal_key(), sealed_xml(cmd->vm_task, files), files);
+	repack(cmd->vm_task, files);
+}
+
 static struct answer check_seal(const struct task_kind *kind, Hv__VmTask *task, Hv__VmFiles *files)
 {
-	const char *xml = files->replacement ? files->replacement->xml
-			  : task->create     ? task->create->xml
-					     : "";
 
 	if (!*files->seal || kind_of_plan(files) != kind || !task->create == !files->replacement ||
 	    !*task->other == (kind == &task_clone))
 		return answer_not_granted("a definition that no host has planned");
-	if (!plan_seal_holds(xml, files))
+	if (!plan_seal_holds(sealed_xml(task, files), files))
 		return answer_no(HV_NOT_PERMITTED, SAME_COMMAND " again",
 				 "the VM's plan was changed, or clusterd has restarted meanwhile");
 	message_set(&files->seal, "");
-	free(task->data.data);
-	task->data = message_pack(&files->base);
+	repack(task, files);
 	task->new_uuid = task->create && !files->keeps_identity;
 	return answer_ok(0);
 }

@@ -4,6 +4,7 @@
  * begins a trial of all (resource/forecast/trial.h), in a lane of its own, which nothing else waits for.
  */
 #include "clusterd/effects/shown.h"
+#include "clusterd/grants/granted.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/control_priv.h"
 #include "proto/effect_list.h"
@@ -106,6 +107,8 @@ static Hv__TrialCommand *checked(struct control *ctl, const struct view *v, Hv__
 	item->in_turn = req->in_turn;
 	item->prepared = !req->earlier && !req->more;
 	control_sign(ctl, v, item->command);
+	if (!item->prepared)
+		granted_drop_false_seal(item->command);
 	if (rc == HV_OK && item->prepared)
 		rc = control_check(v, item->command, &plan);
 	else if (rc == HV_OK)
