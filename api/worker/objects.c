@@ -17,7 +17,8 @@
 #define MEM_MIB "mem_mib" /* of a VM, as in their list */
 
 /* Keys that an answer has beside the configuration, so that a client may send it back. */
-static const char *const answer_keys[] = {"name", "status", "changed", "steps", "notices"};
+static const char *const answer_keys[] = {"name",    "status",	"changed",	 "steps",
+					  "notices", "effects", "effects_total", "not_computed"};
 
 struct object {
 	struct call *call;
@@ -251,6 +252,8 @@ static char *wish_of(const struct object *o, json_t *body)
 
 static void apply(struct object *o, const json_t *options, const char *wish, bool dry_run)
 {
+	static const char *const kept[] = {"changed", "steps", "effects", "effects_total",
+					   "not_computed"};
 	const struct given_file file = {LINE_BODY, wish, strlen(wish)};
 	const char *words[ARRAY_SIZE(flags) + 8] = {"apply", "--json"};
 	_cleanup_(attempt_done) struct attempt a = {
@@ -275,8 +278,9 @@ static void apply(struct object *o, const json_t *options, const char *wish, boo
 	document = last_document(a.output, a.output_len, NULL);
 	json_array_clear(o->notices);
 	keep_notices(o, document);
-	more = json_pack("{sO* sO*}", "changed", json_object_get(document, "changed"), "steps",
-			 json_object_get(document, "steps"));
+	more = json_object();
+	for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
+		json_object_set(more, kept[i], json_object_get(document, kept[i]));
 	if (!look_up(o, true))
 		return;
 	if (creates)

@@ -152,11 +152,13 @@ static json_t *schema_of_success(const struct route *route, json_t *named)
 {
 	json_auto_t *all = schema_of_command(route->command, named);
 	json_t *choices = json_object_get(all, "anyOf"), *schema;
-	size_t kept = route_has_word(route, "vm") ? 1 : json_array_size(choices) - 1;
 
-	while (json_array_size(choices) > kept)
-		json_array_remove(choices, kept);
-	schema = kept == 1 ? json_array_get(choices, 0) : all;
+	json_array_remove(choices, json_array_size(choices) - 1);
+	if (route->command->many.done && route_has_word(route, "vm"))
+		json_array_remove(choices, 1);
+	if (strcmp(route->method, "GET") == 0 && options_have(route->command->options, OPT_TRIAL))
+		json_array_remove(choices, json_array_size(choices) - 1);
+	schema = json_array_size(choices) == 1 ? json_array_get(choices, 0) : all;
 	if (!route_has_pages(route))
 		return json_incref(schema);
 	return json_pack("{s[O{ss s{s{s[ss]}}}]}", "allOf", schema, "type", "object", "properties",
@@ -295,11 +297,14 @@ static json_t *schema_of_object(const struct route *route, json_t *named, json_t
 	json_auto_t *status = schema_of_success(route, named);
 	json_t *mem_mib = strcmp(route->noun->kind, "vms") == 0 ? typed("integer") : NULL;
 
-	return json_pack("{s[O{ss s{so so* s{s[Oo]} so s{ss so} s{ss so}}}]}", "allOf",
-			 configuration, "type", "object", "properties", "name", typed("string"),
-			 "mem_mib", mem_mib, "status", "anyOf", status, typed("null"), "changed",
-			 typed("boolean"), "steps", "type", "array", "items", typed("object"),
-			 "notices", "type", "array", "items", reference("JsonNotice"));
+	return json_pack("{s[O{ss s{so so* s{s[Oo]} so s{ss so} s{ss so} s{ss so} so s{ss so}}}]}",
+			 "allOf", configuration, "type", "object", "properties", "name",
+			 typed("string"), "mem_mib", mem_mib, "status", "anyOf", status,
+			 typed("null"), "changed", typed("boolean"), "steps", "type", "array",
+			 "items", typed("object"), "notices", "type", "array", "items",
+			 reference("JsonNotice"), "effects", "type", "array", "items",
+			 reference("Effect"), "effects_total", typed("integer"), "not_computed",
+			 "type", "array", "items", typed("string"));
 }
 
 static json_t *operation_of_object(const struct route *route, json_t *named)

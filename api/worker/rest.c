@@ -2,6 +2,7 @@
 #include "api/worker/rest.h"
 
 #include "api/worker/attempt.h"
+#include "api/worker/hint.h"
 #include "api/worker/line.h"
 #include "api/worker/outputs.h"
 #include "api/worker/page.h"
@@ -9,6 +10,8 @@
 #include "api/worker/session.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "cli/apply/field.h"
+#include "cli/output/notice.h"
 #include "cli/parse/commands.h"
 #include "proto/api.h"
 
@@ -200,6 +203,34 @@ static unsigned status_of_success(struct request *r, const json_t *document)
 	return 201;
 }
 
+/* A dry run that would be refused has the status and the `error` of the real request, too. */
+static bool refuse_trial(struct request *r, json_t *document)
+{
+	json_t *notice, *error;
+	size_t i;
+
+	if (!json_object_get(document, "would_change") || !*text_at(document, "refusal"))
+		return false;
+	json_array_foreach(json_object_get(document, "notices"), i, notice)
+	{
+		if (is_at(notice, "code", notice_code(NOTICE_OBSTACLE)))
+			break;
+	}
+	error = json_pack("{sO si ss ss sn}", "code", json_object_get(document, "refusal"),
+			  "status", r->attempt.exit_status, "text", "", "hint", "", "advice");
+	json_object_set_new(document, "error", error);
+	if (i < json_array_size(json_object_get(document, "notices"))) {
+		json_auto_t *keys = json_deep_copy(notice);
+
+		json_object_del(keys, "code");
+		json_object_del(keys, "level");
+		json_object_update(error, keys);
+	}
+	hint_translate(r->route, error);
+	call_answer_error(r->call, 0, json_incref(document));
+	return true;
+}
+
 static void answer_document(struct request *r)
 {
 	const struct attempt *a = &r->attempt;
@@ -213,6 +244,8 @@ static void answer_document(struct request *r)
 	}
 	if (!reads || cuts) /* a list of 10,000 VMs is not read again without need */
 		document = last_document(a->output, a->output_len, &count);
+	if (refuse_trial(r, document))
+		return;
 	if (document && cuts)
 		page_cut(&r->page, r->route->noun, document);
 	if (document && (cuts || count > 1))

@@ -166,7 +166,9 @@ json_t *schema_of_command(const struct command *command, json_t *named)
 	json_array_append_new(choices, reference(command->answer, true, named));
 	if (command->many.done)
 		json_array_append_new(choices, reference(&hv__json_bulk__descriptor, true, named));
-	if (options_have(command->options, OPT_TRIAL))
+	if (options_have(command->options, OPT_TRIAL) ||
+	    options_have(command->options, OPT_LUN_DRY_RUN) ||
+	    (command->many.done && options_have(command->options, OPT_DRY_RUN)))
 		json_array_append_new(choices, reference(&hv__json_trial__descriptor, true, named));
 	json_array_append_new(choices, reference(&hv__json_error__descriptor, true, named));
 	return json_pack("{so}", "anyOf", choices);
