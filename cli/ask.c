@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends requests, and reports failures with their cause and the next step. */
 #include "cli/cli.h"
-#include "cli/confirm.h"
 #include "cli/dry_run.h"
 #include "cli/output/effects.h"
 #include "cli/parse/commands.h"
@@ -295,12 +294,12 @@ static enum hv_rc send_agreed(struct cli *cli, Hv__ControlRequest *request,
 	_cleanup_response_ Hv__ControlResponse *held = NULL;
 	enum hv_rc rc;
 
-	request->can_confirm =
-	    confirm_is_possible(cli) && options_have(cli->command->options, OPT_YES);
+	request->can_confirm = effects_can_confirm(cli);
 	*ret_result = client_ask(&cli->client, cli->service, request, COMMIT_MS, ret);
 	if (*ret_result != CLIENT_ANSWERED || !(*ret)->held_back)
 		return HV_OK;
 	held = steal_ptr(*ret);
+	effects_drop_batched(cli, held->effects);
 	rc = effects_confirm(cli, held->effects);
 	request->can_confirm = false;
 	if (rc == HV_OK)
@@ -332,6 +331,7 @@ enum hv_rc cli_send(struct cli *cli, Hv__Command *command, const struct request_
 	rc = check_response(cli, response, HV__CONTROL_RESPONSE__BODY_COMMAND);
 	if (rc != HV_OK)
 		return rc;
+	effects_drop_batched(cli, response->effects);
 	effects_warn(cli, response->effects);
 	*ret = steal_ptr(response);
 	return HV_OK;

@@ -19,6 +19,7 @@ struct dry_run {
 	size_t n_held;
 	bool at_once, collects;
 	enum hv_rc refusal;   /* of the first obstacle */
+	size_t held_before;   /* that obstacle */
 	Hv__Effects *effects; /* the command's own */
 };
 
@@ -75,8 +76,10 @@ void dry_run_obstacle(struct cli *cli, enum hv_rc rc, const char *hint, const ch
 	text = wording_vformat(fmt, ap);
 	va_end(ap);
 	cli_obstacle(cli, hint ? hint : "", AS_WORDED, text);
-	if (current->refusal == HV_OK)
-		current->refusal = rc;
+	if (current->refusal != HV_OK)
+		return;
+	current->refusal = rc;
+	current->held_before = current->n_held;
 }
 
 void dry_run_effect(const Hv__Effect *effect)
@@ -98,20 +101,20 @@ static void drop_held(struct dry_run *d)
 
 /* ---- the trial */
 
-/* Sends the held commands, until one is not taken. */
-static enum client_result send_held(struct cli *cli, struct plan_trial how,
-				    Hv__ControlResponse **ret)
+/* Sends the first `count` held commands, until one is not taken. */
+static enum client_result send_first(struct cli *cli, size_t count, struct plan_trial how,
+				     Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	enum client_result result = CLIENT_ANSWERED;
 
 	request.version = HV_IPC_VERSION;
 	request.body_case = HV__CONTROL_REQUEST__BODY_TRY_COMMAND;
-	for (size_t i = 0; i < current->n_held; i++) {
+	for (size_t i = 0; i < count; i++) {
 		Hv__TryRequest one = *current->held[i];
 
 		one.earlier = (uint32_t)i;
-		one.more = i + 1 < current->n_held;
+		one.more = i + 1 < count;
 		one.as_view = how.as_view;
 		one.obstacles = one.more ? NULL : (Hv__MoveObstacles *)how.obstacles;
 		request.try_command = &one;
@@ -121,6 +124,14 @@ static enum client_result send_held(struct cli *cli, struct plan_trial how,
 		if (result != CLIENT_ANSWERED || (*ret)->rc != HV_OK)
 			break;
 	}
+	return result;
+}
+
+static enum client_result send_held(struct cli *cli, struct plan_trial how,
+				    Hv__ControlResponse **ret)
+{
+	enum client_result result = send_first(cli, current->n_held, how, ret);
+
 	drop_held(current);
 	return result;
 }
@@ -198,9 +209,37 @@ enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_
 
 /* ---- a row without a plan */
 
+/* The real command fails with its first obstacle, which may be that of a command before the CLI's own. */
+static void find_first_refusal(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	if (current->held_before &&
+	    send_first(cli, current->held_before, (struct plan_trial){0}, &r) == CLIENT_ANSWERED &&
+	    r->body_case == HV__CONTROL_RESPONSE__BODY_TRY_COMMAND && r->try_command->n_obstacles)
+		current->refusal = (enum hv_rc)r->try_command->obstacles[0]->rc;
+}
+
+/* A write that is no command is still recorded in the log first. */
+static enum hv_rc check_quorum(struct cli *cli)
+{
+	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STATUS, &query.base, &r);
+
+	if (rc == HV_OK && r->stale)
+		return cli_fail(cli, HV_NO_QUORUM, "hvcluster status",
+				"it is not known what the command would do: this host is not part "
+				"of the active cluster");
+	return rc;
+}
+
 static enum hv_rc ask_for_trial(struct cli *cli, Hv__ControlResponse **ret)
 {
-	enum client_result result = send_held(cli, (struct plan_trial){0}, ret);
+	enum client_result result;
+
+	find_first_refusal(cli);
+	result = send_held(cli, (struct plan_trial){0}, ret);
 
 	if (result == CLIENT_SILENT)
 		return cli_fail(cli, HV_UNCERTAIN, SAME_COMMAND " again",
@@ -221,6 +260,8 @@ static enum hv_rc conclude(struct cli *cli, enum hv_rc ended)
 	const Hv__TryResponse *tried = rc == HV_OK && r ? r->try_command : NULL;
 	bool changes = (tried ? tried->changed : ended == HV_TRIED) || current->effects->n_effects;
 
+	if (rc == HV_OK && changes && !tried && holder() == current)
+		rc = check_quorum(cli);
 	if (rc != HV_OK)
 		return rc;
 	json_decref(steal_ptr(cli->document)); /* of a step that had nothing to send */
@@ -256,6 +297,8 @@ enum hv_rc dry_run_around(struct cli *cli, enum hv_rc (*run)(struct cli *cli))
 	rc = run(cli);
 	if (rc == HV_TRIED || (rc == HV_OK && cli->options.given[OPT_TRIAL]))
 		rc = conclude(cli, rc);
+	else if (rc != HV_OK && d.refusal != HV_OK) /* the real command would have ended earlier */
+		cli->exit_status = hv_rc_exit_status(d.refusal);
 	current = d.outer;
 	client_only_reads(d.outer);
 	drop_held(&d);

@@ -147,7 +147,7 @@ static enum hv_rc tell_deletion(const Hv__StoredImage *image)
 	    hv_xasprintf("image %s (%s)", image->name, HV_SIZE_TEXT(image->size_bytes));
 	Hv__Effect effect = HV__EFFECT__INIT;
 
-	effect.kind = (char *)effect_kind_info(EFFECT_DATA_DELETED)->name;
+	effect.kind = (char *)effect_kind_info(EFFECT_DATA_DELETED)->code;
 	effect.asked = true;
 	effect.object = image->storage;
 	effect.detail = detail;

@@ -6,6 +6,7 @@
 #include "base/size.h"
 #include "cli/dry_run.h"
 #include "cli/file.h"
+#include "cli/image/lookup.h"
 #include "cli/image/source.h"
 #include "cli/image/upload.h"
 #include "cli/output/new_file.h"
@@ -361,7 +362,8 @@ static enum hv_rc check_file(struct copy *c)
 
 	if (!*c->image->checksum.hex && !c->image->bytes) {
 		c->bytes = fread(c->head, 1, CHUNK_BYTES, c->source.file);
-		cause = image_check_head(c->image->name, c->head, MAX(c->bytes, c->total), false);
+		cause = image_check_head(c->image->name, c->head, c->total ? c->total : c->bytes,
+					 false);
 		return cause ? refuse(c, HV_BAD_INPUT, NULL, cause) : HV_OK;
 	}
 	rc = copy_all(c);

@@ -168,16 +168,85 @@ void effects_extend_warning(const Hv__Effects *all, json_t *object)
 	}
 }
 
+/* ---- several VMs */
+
+static struct effects_batch *batch;
+
+void effects_batch_set(struct effects_batch *b)
+{
+	batch = b;
+}
+
+/* A task may ask for many kinds, but this one may ask for none of them. */
+static bool is_asked_by(Hv__Command__BodyCase command, const Hv__Effect *e)
+{
+	uint32_t asked = command == HV__COMMAND__BODY_VM_TASK ? 0 : effect_row_of(command).asked;
+
+	for (enum effect_kind kind = 0; kind < N_EFFECT_KINDS; kind++)
+		if (effect_kind_info(kind) == effect_kind_of(e))
+			return asked >> kind & 1;
+	return false;
+}
+
+static bool is_beyond_batch(const void *user, Hv__Effect *e)
+{
+	const struct cli *cli = user;
+	size_t kept = 0;
+
+	if (!is_asked_by(cli->command->sends.command, e))
+		return true;
+	for (size_t i = 0; i < e->n_vms; i++)
+		if (batch->has(batch->user, e->vms[i]))
+			free(e->vms[i]);
+		else
+			e->vms[kept++] = e->vms[i];
+	e->vms_total -= (uint32_t)(e->n_vms - kept);
+	e->n_vms = kept;
+	effect_word(e);
+	return kept;
+}
+
+void effects_drop_batched(const struct cli *cli, Hv__Effects *all)
+{
+	size_t before = all ? all->n_effects : 0;
+
+	if (!batch || !before)
+		return;
+	effects_filter(all, is_beyond_batch, cli);
+	all->effects_total -= (uint32_t)(before - all->n_effects);
+}
+
+/* ---- the question */
+
+bool effects_can_confirm(struct cli *cli)
+{
+	bool json = cli->options.json, can;
+
+	cli->options.json = batch ? batch->json : json;
+	can = confirm_is_possible(cli) && options_have(cli->command->options, OPT_YES);
+	cli->options.json = json;
+	return can;
+}
+
 enum hv_rc effects_confirm(struct cli *cli, const Hv__Effects *all)
 {
 	struct loss loss = {0};
-	bool agreed = cli->agreed;
+	bool agreed = cli->agreed, json = cli->options.json, needed = false;
 	enum hv_rc rc;
+
+	for (size_t i = 0; all && i < all->n_effects; i++)
+		needed |= effect_needs_consent(all->effects[i]);
+	if (!needed && batch)
+		return HV_OK;
 
 	for (size_t i = 0; all && i < all->n_effects; i++)
 		if (effect_needs_consent(all->effects[i]) || warns(all->effects[i]))
 			loss_add(&loss, "%s.", all->effects[i]->text);
+	cli->options.json = false;
 	rc = confirm_ask(cli, &loss);
+	cli->options.json = json;
+	if (batch)
+		batch->declined = rc != HV_OK;
 	cli->agreed = agreed; /* this yes does not answer a question about lost data */
 	return rc;
 }

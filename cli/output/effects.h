@@ -19,6 +19,19 @@ void effects_keep(struct cli *cli, const Hv__Effects *all);
 void effects_take(struct cli *cli, const struct json_t *document);
 /* Extends the key `warning` of an answer, where scripts have found such sentences before. */
 void effects_extend_warning(const Hv__Effects *all, struct json_t *object);
+/* A command that is sent for each of several VMs (vm/bulk.h). */
+struct effects_batch {
+	bool (*has)(const void *user, const char *vm);
+	const void *user;
+	bool json;     /* the user's option, which capture.h hides */
+	bool declined; /* a person has said no */
+};
+/* NULL ends it. */
+void effects_batch_set(struct effects_batch *batch);
+/* Drops what the batch asks of its other VMs anyway. */
+void effects_drop_batched(const struct cli *cli, Hv__Effects *all);
+
+bool effects_can_confirm(struct cli *cli);
 /* Asks a person whether the command may have these effects. HV_OK: it may. */
 enum hv_rc effects_confirm(struct cli *cli, const Hv__Effects *all);
 

@@ -68,7 +68,7 @@ static void tell_deletion(Hv__TrashEntry *e)
 						   what, HV_SIZE_TEXT(e->bytes));
 	Hv__Effect effect = HV__EFFECT__INIT;
 
-	effect.kind = (char *)effect_kind_info(EFFECT_DATA_DELETED)->name;
+	effect.kind = (char *)effect_kind_info(EFFECT_DATA_DELETED)->code;
 	effect.asked = true;
 	effect.vms = &e->vm;
 	effect.n_vms = 1;

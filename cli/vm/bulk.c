@@ -2,10 +2,12 @@
 #include "cli/vm/bulk.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/plural.h"
 #include "base/text.h"
 #include "cli/backups/lookup.h"
 #include "cli/output/capture.h"
+#include "cli/output/effects.h"
 #include "cli/parse/commands.h"
 #include "cli/confirm.h"
 #include "cli/dry_run.h"
@@ -42,6 +44,7 @@ struct bulk {
 	size_t count;
 	json_t *skipped;
 	enum hv_rc (*run)(struct cli *cli); /* for one VM */
+	struct effects_batch batch;
 };
 
 static void bulk_done(struct bulk *b)
@@ -120,6 +123,11 @@ static struct item *find(const struct bulk *b, const char *name)
 		if (strcmp(b->items[i].vm->name, name) == 0)
 			return &b->items[i];
 	return NULL;
+}
+
+static bool is_listed(const void *b, const char *name)
+{
+	return find(b, name);
 }
 
 /* All names are looked up first, so that a misspelt one changes nothing. */
@@ -284,6 +292,7 @@ static enum hv_rc confirm_all(const struct bulk *b)
 	}
 	if (rc == HV_OK)
 		rc = confirm_or_refuse(cli, &all);
+	cli->agreed |= dry_run_is_on(); /* a missing --yes is one obstacle for all */
 	free(all.text);
 	return rc;
 }
@@ -307,6 +316,20 @@ static void show_done(const struct bulk *b, const struct item *item)
 		   text && *text ? ": " : "", text ? text : "");
 }
 
+/* The failure was printed already. */
+static void keep_as_obstacle(struct cli *cli, const struct item *item)
+{
+	const json_t *error = json_object_get(item->result, "error");
+	const char *text = json_string_value(json_object_get(error, "text"));
+	_cleanup_fclose_ FILE *nowhere = fopen("/dev/null", "we");
+	struct out err = cli->err;
+
+	cli->err.file = nowhere ? nowhere : err.file;
+	dry_run_obstacle(cli, item->rc, json_string_value(json_object_get(error, "hint")),
+			 "vm %s: %s", item->vm->name, text ? text : hv_rc_text(item->rc));
+	cli->err = err;
+}
+
 static void send_one(struct bulk *b, struct item *item, bool waits)
 {
 	struct cli *cli = b->cli;
@@ -318,7 +341,9 @@ static void send_one(struct bulk *b, struct item *item, bool waits)
 	capture_begin(cli, &capture);
 	item->rc = b->run(cli);
 	capture_end(cli, &capture, item->result);
-	if (item->rc != HV_OK || cli->options.json)
+	if (dry_run_is_on() && dry_run_go_on(item->rc) != HV_OK)
+		keep_as_obstacle(cli, item);
+	if (item->rc != HV_OK || cli->options.json || dry_run_is_on())
 		return;
 	if (!op_of(item))
 		show_done(b, item);
@@ -378,7 +403,7 @@ static void wait_for_one(struct bulk *b, struct item *item)
 static bool ends_all(const struct bulk *b, enum hv_rc rc)
 {
 	return rc == HV_USAGE || rc == HV_NOT_PERMITTED || rc == HV_NO_DAEMON ||
-	       rc == HV_NO_QUORUM ||
+	       rc == HV_NO_QUORUM || b->batch.declined ||
 	       (rc == HV_BAD_INPUT && form_has(b->cli->command->words, form_type("TAG")));
 }
 
@@ -387,6 +412,8 @@ static void run_all(struct bulk *b)
 	bool waits = b->cli->options.wait;
 	uint64_t sent_ms = mono_ms();
 
+	b->batch = (struct effects_batch){is_listed, b, .json = b->cli->options.json};
+	effects_batch_set(&b->batch);
 	dry_run_at_once();
 	for (size_t i = 0; i < b->count; i++) {
 		if (i && ends_all(b, b->items[i - 1].rc)) {
@@ -398,23 +425,40 @@ static void run_all(struct bulk *b)
 			send_one(b, &b->items[i], waits);
 		}
 	}
+	effects_batch_set(NULL);
 	b->cli->sent_ms = sent_ms;
 	for (size_t i = 0; waits && i < b->count; i++)
 		if (b->items[i].rc == HV_OK && op_of(&b->items[i]))
 			wait_for_one(b, &b->items[i]);
 }
 
+static void show_skipped(const struct bulk *b)
+{
+	size_t count = json_array_size(b->skipped);
+
+	if (b->cli->options.json)
+		return;
+	if (!count && !b->count)
+		out_printf(&b->cli->out, DIM, "Nothing to do: the command applies to no VM\n");
+	else if (count)
+		out_printf(&b->cli->out, DIM,
+			   "%s%zu VM%s skipped: the command does not apply in %s state\n",
+			   b->count ? "" : "Nothing to do; ", count, plural(count),
+			   count == 1 ? "its" : "their");
+}
+
 static enum hv_rc report(struct bulk *b)
 {
 	_cleanup_free_ char **failed = hv_xcalloc(b->count + 1, sizeof(char *));
-	size_t n_failed = 0, n_skipped = json_array_size(b->skipped);
+	size_t n_failed = 0;
 	_cleanup_free_ char *names = NULL;
 	json_auto_t *vms = json_array();
 	struct cli *cli = b->cli;
 	enum hv_rc rc = HV_OK;
 
-	if (has_result(b, HV_TRIED))
-		return HV_TRIED;
+	show_skipped(b);
+	if (dry_run_is_on())
+		return HV_OK;
 	for (size_t i = 0; i < b->count; i++) {
 		json_array_append(vms, b->items[i].result);
 		if (b->items[i].rc != HV_OK)
@@ -427,13 +471,6 @@ static enum hv_rc report(struct bulk *b)
 			  json_pack("{sO sO sI}", "vms", vms, "skipped", b->skipped, "failed",
 				    (json_int_t)n_failed),
 			  false);
-	else if (!n_skipped && !b->count)
-		out_printf(&cli->out, DIM, "Nothing to do: the command applies to no VM\n");
-	else if (n_skipped)
-		out_printf(&cli->out, DIM,
-			   "%s%zu VM%s skipped: the command does not apply in %s state\n",
-			   b->count ? "" : "Nothing to do; ", n_skipped, plural(n_skipped),
-			   n_skipped == 1 ? "its" : "their");
 	fflush(cli->out.file);
 	/* A backup also fails if its point is good and older ones are damaged. */
 	if (n_failed && sends(cli, HV__COMMAND__BODY_VM_BACKUP) && has_result(b, HV_CORRUPT))
@@ -450,8 +487,6 @@ static const char *usage_fault(const struct cli *cli, enum words words)
 {
 	if (cli->options.given[OPT_EVERY_VM] && cli->options.tags.count)
 		return OPT("--all") " means every VM, so it does not go with " OPT("--tag");
-	if (cli->options.given[OPT_DRY_RUN])
-		return OPT("--dry-run") " is for one VM";
 	if (words == THEN_MORE && cli->n_args + selects(cli) < cli->command->min_args)
 		return form_has(cli->command->words, form_type("TAG")) ? "the tags are missing"
 								       : "a word is missing";
@@ -498,6 +533,9 @@ enum hv_rc bulk_run(struct cli *cli)
 		rc = fault ? cli_fail(cli, HV_USAGE, hint, AS_WORDED, fault) : choose(&b);
 	if (rc != HV_OK || !b.items)
 		return rc;
+	/* A plan is for one VM. Several get the trial. */
+	cli->options.given[OPT_TRIAL] = cli->options.dry_run;
+	cli->options.dry_run = false;
 	if (b.many->order)
 		put_in_order(&b);
 	for (size_t i = selects(cli) ? 0 : 1; b.words == THEN_MORE && i < cli->n_args; i++)

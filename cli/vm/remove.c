@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm remove. The definition is put beside the disks first, because the cluster has the only one. */
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/fault.h"
 #include "cli/output/notice.h"
 #include "cli/query.h"
@@ -137,6 +138,8 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	rc = cli_check_name(cli, "VM", cli->args[0]);
 	if (rc != HV_OK)
 		return rc;
+	if (dry_run_is_on())
+		return send_removal(cli);
 	if (ask_host(cli, &request, &stored) != HV_OK)
 		return remove_unstored(cli, &stored);
 	left = stored.at[0].body;
