@@ -284,9 +284,24 @@ static enum hv_rc conclude(struct cli *cli, enum hv_rc ended)
 	return HV_OK;
 }
 
+/* An obstacle is matched with the words and options, which the command may have pointed at its own texts. */
+static enum hv_rc conclude_as_typed(struct cli *cli, const struct cli *typed, enum hv_rc ended)
+{
+	const struct options changed = cli->options;
+	enum hv_rc rc;
+
+	memcpy(cli->args, typed->args, sizeof(cli->args));
+	cli->n_args = typed->n_args;
+	cli->options = typed->options;
+	rc = conclude(cli, ended);
+	cli->options = changed;
+	return rc;
+}
+
 enum hv_rc dry_run_around(struct cli *cli, enum hv_rc (*run)(struct cli *cli))
 {
 	struct dry_run d = {.outer = current};
+	const struct cli typed = *cli;
 	enum hv_rc rc;
 
 	if (!cli->options.dry_run)
@@ -296,7 +311,7 @@ enum hv_rc dry_run_around(struct cli *cli, enum hv_rc (*run)(struct cli *cli))
 	client_only_reads(true);
 	rc = run(cli);
 	if (rc == HV_TRIED || (rc == HV_OK && cli->options.given[OPT_TRIAL]))
-		rc = conclude(cli, rc);
+		rc = conclude_as_typed(cli, &typed, rc);
 	else if (rc != HV_OK && d.refusal != HV_OK) /* the real command would have ended earlier */
 		cli->exit_status = hv_rc_exit_status(d.refusal);
 	current = d.outer;
