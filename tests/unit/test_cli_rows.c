@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What follows from the rows of commands: help and lists. */
+#include "cli/dry_run.h"
 #include "cli/parse/commands.h"
+#include "proto/message.h"
+#include "proto/query_kind.h"
 #include "resource/state/cluster.h"
 #include "tests/unit/cli_check.h"
 
@@ -384,4 +387,67 @@ Test(cli_rows, help_has_every_attribute_and_every_setting)
 	r = runs(NULL, "hvcluster help set", 0);
 	for (size_t i = 0; i < setting_count(); i++)
 		must_have(r->out, setting_at(i)->help);
+}
+
+/* ---------------------------------------------------------------- dry runs */
+
+static bool has_dry_run(const struct command *c)
+{
+	return options_have(c->options, OPT_TRIAL) || options_have(c->options, OPT_DRY_RUN) ||
+	       options_have(c->options, OPT_LUN_DRY_RUN);
+}
+
+Test(cli_rows, a_row_that_changes_something_has_a_dry_run_or_a_reason)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < command_count(); i++) {
+		const struct command *c = command_at(i);
+
+		cr_expect_eq(has_dry_run(c), command_changes(c) && !command_lacks_dry_run(c),
+			     "%s %s", c->group, c->name);
+		count += has_dry_run(c);
+	}
+	cr_assert_geq(count, 145);
+	must_have(runs(NULL, "hvcluster vm send-keys web1 a --dry-run", 2)->err, "only the guest");
+}
+
+static bool query_only_reads(uint32_t kind, const ProtobufCMessage *body)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__QueryRequest query = HV__QUERY_REQUEST__INIT;
+	bool reads;
+
+	query.kind = kind;
+	query.body = message_pack(body);
+	request.body_case = HV__CONTROL_REQUEST__BODY_QUERY;
+	request.query = &query;
+	reads = request_only_reads(&request);
+	free(query.body.data);
+	return reads;
+}
+
+Test(cli_rows, a_dry_run_may_open_a_target_but_not_make_or_probe_it)
+{
+	Hv__BackupQuery asked = HV__BACKUP_QUERY__INIT;
+
+	cr_assert(query_only_reads(HV_QUERY_BACKUP_TARGET, &asked.base));
+	asked.create = true;
+	cr_assert_not(query_only_reads(HV_QUERY_BACKUP_TARGET, &asked.base));
+	asked.create = false;
+	asked.safety = true;
+	cr_assert_not(query_only_reads(HV_QUERY_BACKUP_TARGET, &asked.base));
+}
+
+Test(cli_rows, a_dry_run_prepares_no_host_for_a_guest)
+{
+	Hv__CanRunQuery asked = HV__CAN_RUN_QUERY__INIT;
+
+	cr_assert(query_only_reads(HV_QUERY_CAN_RUN, &asked.base));
+	asked.running = true;
+	cr_assert_not(query_only_reads(HV_QUERY_CAN_RUN, &asked.base));
+	asked.dry_run = true;
+	cr_assert(query_only_reads(HV_QUERY_CAN_RUN, &asked.base));
+	asked.filtered = true;
+	cr_assert_not(query_only_reads(HV_QUERY_CAN_RUN, &asked.base));
 }
