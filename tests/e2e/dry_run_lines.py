@@ -106,8 +106,8 @@ def setup_lines() -> list[list[str]]:
 
 
 def draw_rows(rng: random.Random, count: int) -> list[str]:
-    """Each row comes once before any other comes twice, as far as `count` allows."""
-    rows = rng.sample(list(LINES), len(LINES))[:count]
+    """300 have each row."""
+    rows = rng.sample(list(LINES), len(LINES))[:count * 3 // 5]
     rows += [rng.choice(TELLING if rng.random() < 0.7 else list(LINES)) for _ in range(count - len(rows))]
     rng.shuffle(rows)
     return rows

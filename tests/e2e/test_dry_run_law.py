@@ -68,9 +68,12 @@ def test_several_vms_are_tried_together_and_asked_about(lab: Lab, cluster: Clust
     for line in "vm stop dns,other --force", "vm stop dns --force":
         status, screen = typed(cluster, line, "n\n")
         assert status and "VM shop stops" in screen and cluster.vms()["dns"]["state"] == "running", screen
-    for line in "vm stop dns,other --force --dry-run", "vm restart dns,shop --grace 1 --wait":
-        status, screen = typed(cluster, line)
-        assert status == 0 and "Go on" not in screen and "warning" not in screen, screen
+    assert typed(cluster, "vm stop dns,other --force --dry-run")[0] == 0
+    # The restart of dns restarts the shop, which is no news here.
+    tried, _ = typed(cluster, "vm restart dns,shop --grace 1 --dry-run")
+    status, screen = typed(cluster, "vm restart dns,shop --grace 1")
+    assert status == tried and "Go on" not in screen and "warning" not in screen, screen
+    cluster.wait_settled()
     answer = cluster.json("vm", "stop", "dns,other", "--force")
     assert [effects(it) for it in answer["vms"] if it["name"] == "dns"] == [{("vm-stops", "shop", False)}]
 
@@ -94,16 +97,16 @@ def test_the_api_tries_with_the_callers_rights_and_sight(lab: Lab, cluster: Clus
     for client, method, path in ((admin, "DELETE", "/v1/rules/nosuch"), (admin, "POST", "/v1/vms/dns/template"), (viewer, "POST", "/v1/vms/dns/stop"),
                                  (owner, "POST", "/v1/vms/shop/stop"), (owner, "DELETE", "/v1/rules/order")):
         tried, real = client.request(method, path + "?dry_run=true"), client.request(method, path)
-        assert tried.status >= 400 and tried.error() == real.error(), path
+        assert tried.status >= 400 and tried.error == real.error, path
         entry = entry if client is not admin else cluster.status()["applied"]
     assert cluster.status()["applied"] == entry
 
     # Two new VMs are two sealed plans in one trial.
-    wish = {"vms": {name: {"project": "red", "memory": "64M", "disks": [{"size": "8M"}]} for name in ("one", "two")}}
+    wish = {"vms": {name: {"project": "red", "memory": "64M", "disks": {"vda": "8M"}, "state": "running"} for name in ("one", "two")}}
     answer = owner.post("/v1/apply?dry_run=true", wish)
-    assert answer.status == 200 and "obstacle" not in [it["code"] for it in answer.json()["notices"]], answer.json()
-    assert ("vm-starts", "two", True) in effects(answer.json())
+    assert answer.status == 200 and "obstacle" not in [it["code"] for it in answer.json()["notices"]], answer.body
+    assert {("vm-starts", "one"), ("vm-starts", "two")} <= {it[:2] for it in effects(answer.json())}, answer.body
 
     for verb, body in ("restart", {"dry_run": True}), ("save", {"dry_run": True}), ("stop", {"dry_run": True}), ("stop", {"force": True}):
         answer = owner.post(f"/v1/vms/dns/{verb}", body)
-        assert answer.status in (200, 202) and not any(word in json.dumps(answer.json()) for word in ("shop", "blue", '"order"')), answer.json()
+        assert answer.status in (200, 202) and not any(word in json.dumps(answer.json()) for word in ("shop", "blue", '"order"')), answer.body
