@@ -5,17 +5,14 @@
 #include "proto/snapshot.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/fence/node_off.h"
+#include "resource/controller/task/delete_parts.h"
+#include "resource/controller/task/task.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/forecast/incident.h"
+#include "resource/forecast/step_result.h"
 #include "resource/state/vm_memory.h"
 
 #define SOME_MARKER 2
-
-/* VMs that a revert or a restore in place starts with another size. */
-struct restarts {
-	char *names[TASKS_MAX];
-	size_t count;
-};
 
 #define REHEARSE(r, BODY, member, message)                                                         \
 	do {                                                                                       \
@@ -53,13 +50,6 @@ static void show_new_storages(struct cluster *c)
 
 /* ---- sizes */
 
-static struct vm_size next_size(const struct vm *vm)
-{
-	return vm->next_size.mem_mib
-		   ? vm->next_size
-		   : (struct vm_size){(uint32_t)vm->mem_mib, vm->vcpus, vm->pages, vm->page_kib};
-}
-
 static void define_size(struct cluster *c, struct vm *vm, struct vm_size size)
 {
 	vm->next_size = size;
@@ -79,38 +69,28 @@ static void expect_change(struct cluster *c, struct vm *vm)
 					     change->page_kib});
 }
 
-static void expect_revert(struct cluster *c, struct vm *vm, struct restarts *restarts)
+static void expect_revert(struct cluster *c, struct vm *vm)
 {
 	_cleanup_task_data_ Hv__SnapshotTask *d = task_data(vm, &hv__snapshot_task__descriptor);
 	const struct vm_snapshot *s = snapshot_find(&vm->snapshots, d->name);
 
-	if (d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT || !s)
-		return;
-	if (s->mem_mib)
+	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT && s && s->mem_mib)
 		define_size(c, vm, (struct vm_size){s->mem_mib, s->vcpus, vm->pages, vm->page_kib});
-	if (vm->intent == INTENT_STARTED || (d->memory && s->memory))
-		restarts->names[restarts->count++] = hv_xstrdup(vm->name);
 }
 
-/* A rehearsal's switch brings no definition, so it fails, and a VM that ran starts again. */
-static void expect_replace(struct cluster *c, struct vm *vm, struct restarts *restarts)
+static void expect_replace(struct cluster *c, struct vm *vm)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
-	struct vm_size size = next_size(vm);
-	bool stops = files->stop_first && !(vm->task->flags & TASK_OVERRULED);
-	bool starts = ((files->start || files->instant) && !task_start_called_off(vm)) ||
-		      (!stops && vm->intent == INTENT_STARTED);
+	struct vm_size size = rehearsed_size(vm);
 
-	if (!starts || !files->replacement || task_at(vm, "files-drop") || task_at(vm, "start"))
+	if (!files->replacement || !files->replacement->mem_mib || task_at(vm, "files-drop") ||
+	    task_at(vm, "start"))
 		return;
-	if (files->replacement->mem_mib)
-		size.mem_mib = (uint32_t)files->replacement->mem_mib;
+	size.mem_mib = (uint32_t)files->replacement->mem_mib;
 	define_size(c, vm, size);
-	if (!vm->node || vm->intent == INTENT_STOPPED)
-		restarts->names[restarts->count++] = hv_xstrdup(vm->name);
 }
 
-static void expect_tasks(struct cluster *c, struct restarts *restarts)
+static void expect_tasks(struct cluster *c)
 {
 	for (size_t i = 0; i < c->tasks.count; i++) {
 		struct vm *vm = c->tasks.items[i];
@@ -118,23 +98,10 @@ static void expect_tasks(struct cluster *c, struct restarts *restarts)
 		if (!vm->task->rc && strcmp(vm->task->kind, "change") == 0)
 			expect_change(c, vm);
 		if (!vm->task->rc && strcmp(vm->task->kind, "snapshot") == 0)
-			expect_revert(c, vm, restarts);
+			expect_revert(c, vm);
 		if (!vm->task->rc && strcmp(vm->task->kind, "replace") == 0)
-			expect_replace(c, vm, restarts);
+			expect_replace(c, vm);
 	}
-}
-
-static void restart(struct rehearsal *r, char *name)
-{
-	Hv__VmStart start = HV__VM_START__INIT;
-	Hv__VmStop stop = HV__VM_STOP__INIT;
-
-	stop.name = start.name = name;
-	stop.force = true;
-	REHEARSE(r, VM_STOP, vm_stop, &stop);
-	rehearsal_finish(r);
-	REHEARSE(r, VM_START, vm_start, &start);
-	rehearsal_finish(r);
 }
 
 static void resize(struct cluster *c, const struct outcome_size *to)
@@ -144,7 +111,7 @@ static void resize(struct cluster *c, const struct outcome_size *to)
 
 	if (!vm)
 		return;
-	size = next_size(vm);
+	size = rehearsed_size(vm);
 	size.vcpus = to->vcpus ? to->vcpus : size.vcpus;
 	if (to->guaranteed_mib && vm_memory_is_dynamic(vm)) {
 		vm_count_memory(c, vm, false);
@@ -172,30 +139,39 @@ static bool is_accepted(struct rehearsal *r, const Hv__Event *ev, const struct o
 	return true;
 }
 
-static void finish_with(struct rehearsal *r, struct restarts *restarts)
+/* A rehearsal has no keepers, whose word a removal awaits. True: a task has gone on. */
+static bool pass_deleted_copies(struct rehearsal *r)
 {
-	rehearsal_finish(r);
-	for (size_t i = 0; i < restarts->count; i++) {
-		restart(r, restarts->names[i]);
-		free(restarts->names[i]);
+	bool any = false;
+
+	r->c->out = &r->out;
+	for (size_t i = r->c->tasks.count; i-- > 0;) {
+		struct vm *vm = r->c->tasks.items[i];
+
+		if (!task_at(vm, DELETE_COPY_STEP))
+			continue;
+		task_step_ended(r->c, vm, HV_OK, "", NULL);
+		any = true;
 	}
+	r->c->out = NULL;
+	return any;
 }
 
 void outcome_finish(struct rehearsal *r)
 {
-	struct restarts restarts = {0};
-
-	expect_tasks(r->c, &restarts);
+	r->completes_tasks = true;
+	expect_tasks(r->c);
 	show_new_storages(r->c);
-	rehearsal_tick(r);
-	finish_with(r, &restarts);
+	do {
+		rehearsal_tick(r);
+		rehearsal_finish(r);
+	} while (pass_deleted_copies(r));
 }
 
 struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,
 			   const struct outcome_size *size)
 {
 	Hv__SiteStartup startup = HV__SITE_STARTUP__INIT;
-	struct restarts restarts = {0};
 	struct rehearsal r;
 
 	rehearsal_begin(&r, state, 0);
@@ -205,7 +181,8 @@ struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,
 		cluster_free(rehearsal_end(&r));
 		return NULL;
 	}
-	expect_tasks(r.c, &restarts);
+	r.completes_tasks = true;
+	expect_tasks(r.c);
 	resize(r.c, size);
 	show_new_storages(r.c);
 	if (r.c->arm != ARMED) {
@@ -216,6 +193,6 @@ struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,
 	if (r.c->site.phase != SITE_UP)
 		REHEARSE(&r, SITE_STARTUP, site_startup, &startup);
 	incident_losses_confirmed(&r);
-	finish_with(&r, &restarts);
+	rehearsal_finish(&r);
 	return rehearsal_end(&r);
 }

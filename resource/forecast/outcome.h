@@ -4,7 +4,7 @@
  *
  * PURE. A rehearsal for questions about room. What holds the cluster back only for now is taken as
  * over: it is armed and started up, lost hosts are proven off, and all hosts have shown a new storage. A task counts
- * with the size that it will give its VM, which a plain rehearsal never learns.
+ * with the size and the definition that it will give its VM, which a plain rehearsal never learns.
  */
 #ifndef HV_RESOURCE_FORECAST_OUTCOME_H
 #define HV_RESOURCE_FORECAST_OUTCOME_H
@@ -21,7 +21,7 @@ struct outcome_size {
 struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,
 			   const struct outcome_size *size);
 
-/* rehearsal_finish() with the sizes that tasks give, and with new storages shown. Nothing else is taken as over. */
+/* rehearsal_finish() with the results of tasks, and with new storages shown. Nothing else is taken as over. */
 void outcome_finish(struct rehearsal *r);
 
 static inline void cluster_freep(struct cluster **c)

@@ -2,12 +2,14 @@
 #include "resource/forecast/rehearsal.h"
 
 #include "base/text.h"
+#include "proto/message.h"
 #include "proto/move_obstacles.h"
 #include "resource/brain_priv.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/storage/lun_claims.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/restore.h"
+#include "resource/forecast/step_result.h"
 #include "resource/placement/proof_time.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
@@ -263,11 +265,27 @@ static bool restore_is_interrupted(const struct cluster *c, const struct operati
 	return op->kind == OP_TASK_STEP && op->cancel && vm && restore_is_movable(c, vm);
 }
 
+static Hv__StepResult *result_of_step(struct rehearsal *r, const struct operation *op)
+{
+	struct vm *vm = op->kind == OP_TASK_STEP ? vm_get(r->c, op->vm) : NULL;
+	Hv__StepResult *result;
+
+	if (!r->completes_tasks || !vm || !vm->task || (vm->task->flags & STEP_AFTER_FILL))
+		return NULL;
+	r->c->out = &r->out;
+	result = rehearsed_step(r->c, vm);
+	if (result)
+		digest_update(r->c);
+	r->c->out = NULL;
+	return result;
+}
+
 static void answer(struct rehearsal *r, const struct job *job)
 {
 	const struct operation *op = cluster_op(r->c, job->op);
 	Hv__OpResult res = HV__OP_RESULT__INIT;
 	Hv__Event ev = HV__EVENT__INIT;
+	_cleanup_message_ Hv__StepResult *step = NULL;
 	_cleanup_free_ char *obstacle = NULL;
 	char started[HV_UUID_LEN + 1];
 
@@ -293,6 +311,7 @@ static void answer(struct rehearsal *r, const struct job *job)
 	} else if (op->vm) {
 		res.rc = restore_is_interrupted(r->c, op) ? HV_CANCELLED : HV_OK;
 		res.observed = seen_after(r->c, op);
+		res.step = step = res.rc == HV_OK ? result_of_step(r, op) : NULL;
 	} else if (device_is_dead(r, op)) {
 		res.rc = HV_TIMEOUT;
 		res.text = (char *)"the device has lost its power, too";

@@ -30,7 +30,8 @@ struct rehearsal {
 	 * share a step. If times do not matter either, a VM that has a reservation runs at once.
 	 */
 	bool in_waves, untimed;
-	bool gathers; /* events have no consequences before rehearsal_tick() */
+	bool completes_tasks; /* their steps get the answers of step_result.h */
+	bool gathers;	      /* events have no consequences before rehearsal_tick() */
 	/* Called before each answer; may be NULL. */
 	void (*on_done)(void *arg, const struct operation *op);
 	void *arg;
