@@ -25,6 +25,7 @@
 	X(FOLDER,     "file",       "folder") \
 	X(FIRMWARE,   "firmware",   "firmware") \
 	X(DEVICE,     "device",     "device") \
+	X(NUMA_NODE,  "device",     "NUMA node")         /* its folder in /sys */ \
 	X(VOLUME,     "file",       "volume")            /* "POOL/VOLUME" */ \
 	X(POOL,       "file",       "storage pool") \
 	X(LISTED,     "file",       "volume")            /* the same, as libvirt knows it */ \

@@ -20,6 +20,7 @@
 #define DEVICES "/domain/devices/"
 #define DAC "/domain/seclabel[@model='dac']"
 #define NIC DEVICES "interface"
+#define PIN_MAX 16383 /* libvirt takes no higher number */
 
 struct reader {
 	const Hv__CanRunQuery *query;
@@ -231,16 +232,53 @@ static void read_hostdev(const struct reader *r, xmlNodePtr device)
 		addf(r, NEED_DEVICE, "/sys/class/scsi_host/%s", adapter + strlen("scsi_"));
 }
 
-/* Of each set, such as "8-11,^9", the first member is looked for. Every host has number 0. */
-static void read_pins(const struct reader *r, const char *path, const char *what)
+/* Is `member` in a set such as "8-11,^9"? Later parts overrule earlier ones. */
+static bool set_has(const char *set, unsigned long member)
+{
+	bool has = false;
+
+	for (char *at = (char *)set; *at; at += strcspn(at, ","), at += *at == ',') {
+		bool excludes = at[strspn(at, " ")] == '^';
+		unsigned long first = strtoul(at + strspn(at, " ^"), &at, 10), last = first;
+
+		at += strspn(at, " ");
+		if (*at == '-')
+			last = strtoul(at + 1, &at, 10);
+		if (first <= member && member <= last)
+			has = !excludes;
+	}
+	return has;
+}
+
+static unsigned long highest_number(const char *set)
+{
+	unsigned long highest = 0;
+
+	for (char *at = (char *)set; (at = strpbrk(at, "0123456789"));) {
+		unsigned long n = strtoul(at, &at, 10);
+
+		highest = n > highest && n <= PIN_MAX ? n : highest;
+	}
+	return highest;
+}
+
+/* A start needs all members of a set, for which its two ends stand. Every host has number 0. */
+static void read_pins(const struct reader *r, const char *path, enum need_kind kind,
+		      const char *what)
 {
 	_cleanup_values_ struct xpath_values sets = xpath_all(r->doc, path);
 
 	for (size_t i = 0; i < sets.count; i++) {
-		unsigned long first = strtoul(sets.at[i], NULL, 10);
+		unsigned long first = 0, last = highest_number(sets.at[i]);
 
-		if (first)
-			addf(r, NEED_DEVICE, "/sys/devices/system/%s/%s%lu", what, what, first);
+		while (last && !set_has(sets.at[i], last))
+			last--;
+		while (first < last && !set_has(sets.at[i], first))
+			first++;
+		if (first && first < last)
+			addf(r, kind, "/sys/devices/system/%s/%s%lu", what, what, first);
+		if (last)
+			addf(r, kind, "/sys/devices/system/%s/%s%lu", what, what, last);
 	}
 }
 
@@ -250,8 +288,9 @@ static void read_host_devices(const struct reader *r)
 		if (host_device_is_passed(n))
 			read_hostdev(r, n);
 	}
-	read_pins(r, "/domain/vcpu/@cpuset | /domain/cputune/*/@cpuset", "cpu");
-	read_pins(r, "/domain/numatune/*[not(@mode) or @mode='strict']/@nodeset", "node");
+	read_pins(r, "/domain/vcpu/@cpuset | /domain/cputune/*/@cpuset", NEED_DEVICE, "cpu");
+	read_pins(r, "/domain/numatune/*/@nodeset | " DEVICES "memory/source/nodemask",
+		  NEED_NUMA_NODE, "node");
 }
 
 /* ---- machine and CPU */

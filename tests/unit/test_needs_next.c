@@ -56,6 +56,26 @@ Test(needs_next, a_header_is_followed_where_the_xml_ends)
 	cr_assert(needs(VM(DISK(QCOW2("pool='p' volume='a'"))), NEED_LISTED, "p/a", ""));
 }
 
+#define NODES "/sys/devices/system/node/node"
+#define CPUS "/sys/devices/system/cpu/cpu"
+#define NUMA(mode, set)                                                                            \
+	"<domain><numatune><memory mode='" mode "' nodeset='" set "'/></numatune></domain>"
+
+Test(needs_next, both_ends_of_a_set_of_numa_nodes_or_cpus_are_needed)
+{
+	const char *pinned = "<domain><vcpu cpuset='12,8-11, ^8'>2</vcpu></domain>";
+
+	cr_assert(needs(NUMA("interleave", "0-1"), NEED_NUMA_NODE, NODES "1", NULL));
+	cr_assert(needs(NUMA("strict", "0,3"), NEED_NUMA_NODE, NODES "3", NULL));
+	cr_assert_not(needs(NUMA("strict", "0-1,^1"), NEED_NUMA_NODE, NULL, NULL));
+	cr_assert_not(needs(NUMA("preferred", "0"), NEED_NUMA_NODE, NULL, NULL));
+	cr_assert(needs(VM("<memory><source><nodemask>0-2</nodemask></source></memory>"),
+			NEED_NUMA_NODE, NODES "2", NULL));
+	cr_assert(needs(pinned, NEED_DEVICE, CPUS "9", NULL));
+	cr_assert(needs(pinned, NEED_DEVICE, CPUS "12", NULL));
+	cr_assert_not(needs(pinned, NEED_DEVICE, CPUS "8", NULL));
+}
+
 Test(needs_next, labels_say_who_opens_a_file)
 {
 	cr_assert(needs(VM(DISK("<source file='/a'><seclabel model='dac' relabel='no'/></source>")),
