@@ -116,7 +116,9 @@ void effect_word(Hv__Effect *e)
 	if (!e->n_vms && *kind->of_several)
 		buffer_printf(&text, "the cluster ");
 	for (const char *at = e->vms_total > 1 ? kind->of_several : kind->of_one; *at; at++)
-		if (*at == '@' || *at == '#')
+		if (*at == '#' && !e->bytes) /* the size is not known */
+			buffer_printf(&text, "room");
+		else if (*at == '@' || *at == '#')
 			buffer_printf(&text, "%s", *at == '@' ? e->object : HV_SIZE_TEXT(e->bytes));
 		else
 			buffer_add(&text, at, 1);

@@ -108,7 +108,7 @@
 	X(API_SET,                 0, 0) \
 	X(BOOT_CERTIFICATE_ADD,    0, 0) \
 	X(BOOT_CERTIFICATE_REMOVE, 0, 0) \
-	X(SETTING_SET,             PLACES | TOPIC(ROLES) | TOPIC(DATA), ANY_ROLE) \
+	X(SETTING_SET,             PLACES | TOPIC(ROLES), ANY_ROLE) \
 	X(ROLL,                    0, 0) \
 	X(ROLL_CONTINUE,           0, 0) \
 	X(DRILL,                   0, 0) \

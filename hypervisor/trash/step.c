@@ -14,6 +14,7 @@
 #include "hypervisor/task/files.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
+#include "proto/removed_disk.h"
 #include "proto/snapshot.pb-c.h"
 
 #define PREPARE_US                                                                                 \
@@ -41,9 +42,7 @@ static void of_delete(struct step *s, Hv__TrashJob *job)
 
 static const char *removed_disk(struct step *s)
 {
-	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
-
-	return text_starts(change->verb, "disk ") && *change->old_file ? change->old_file : NULL;
+	return change_removed_disk(step_data(s, &hv__vm_change__descriptor));
 }
 
 static void of_detaching(struct step *s, Hv__TrashJob *job)

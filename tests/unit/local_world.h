@@ -84,7 +84,7 @@ static void teardown(void)
 	world_free(w);
 }
 
-static void assert_refused(const char *text)
+static inline void assert_refused(const char *text)
 {
 	cr_assert(w->rc != HV_OK && strstr(w->text, text), "%s", w->text);
 }

@@ -7,6 +7,7 @@
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/task.h"
+#include "resource/controller/task/trash.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
@@ -142,7 +143,7 @@ static struct vm_task *task_new(struct cluster *c, const struct vm *vm, const Hv
 	t->live = vm->node;
 	t->epoch = vm->epoch;
 	t->provisional = cmd->create;
-	t->trashes = cluster_trash_days(c) && !cmd->purge;
+	t->trashes = task_trashes(c, cmd);
 	t->claims = cmd->n_claims ? hv_xcalloc(cmd->n_claims, sizeof(char *)) : NULL;
 	for (; t->n_claims < cmd->n_claims; t->n_claims++)
 		t->claims[t->n_claims] = hv_xstrdup(cmd->claims[t->n_claims]);

@@ -1,7 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/task/trash.h"
 
+#include "proto/removed_disk.h"
 #include "resource/state/level.h"
+#include "resource/state/setting.h"
+
+bool task_trashes(const struct cluster *c, const Hv__VmTask *cmd)
+{
+	return cluster_trash_days(c) && !cmd->purge;
+}
+
+bool task_fills_trash(const struct task_kind *kind, const void *data)
+{
+	if (kind == &task_snapshot)
+		return ((const Hv__SnapshotTask *)data)->action ==
+		       HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT;
+	if (kind == &task_replace || kind == &task_fill)
+		return ((const Hv__VmFiles *)data)->replacement;
+	return kind == &task_delete || (kind == &task_change && change_removed_disk(data));
+}
 
 /* The first gives way if both do not fit. It may be NULL. */
 static char *joined(const char *first, const char *second)
@@ -34,9 +51,7 @@ static bool replaces_state(const struct vm *vm)
 	    (kind != &task_snapshot && kind != &task_replace && kind != &task_fill))
 		return false;
 	data = task_data(vm, kind->data);
-	return kind == &task_snapshot
-		   ? ((Hv__SnapshotTask *)data)->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT
-		   : ((Hv__VmFiles *)data)->replacement != NULL;
+	return task_fills_trash(kind, data);
 }
 
 void trash_end_answer(const struct cluster *c, struct vm *vm)

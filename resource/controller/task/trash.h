@@ -7,7 +7,12 @@
 #include "proto/trashkept.pb-c.h"
 #include "resource/controller/task/task_kind.h"
 
-/* ---- trash.c: a task's answer says what has become of the data that it has discarded */
+/* ---- trash.c */
+/* By the setting and --purge. */
+bool task_trashes(const struct cluster *c, const Hv__VmTask *cmd);
+/* Does a task with this data discard something that the trash can keep (hypervisor/trash/step.c)? */
+bool task_fills_trash(const struct task_kind *kind, const void *data);
+/* A task's answer says what has become of the data that it has discarded. */
 /* `remark` is a host's, and may be NULL or "". */
 void trash_take_remark(const struct cluster *c, struct vm *vm, const char *remark);
 void trash_end_answer(const struct cluster *c, struct vm *vm);
