@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/dry_run.h"
 
+#include "base/text.h"
 #include "cli/output/document.h"
 #include "cli/output/effects.h"
 #include "cli/output/fault.h"
 #include "cli/output/notice.h"
+#include "cli/storage/room_left.h"
 #include "proto/effect_list.h"
 #include "proto/message.h"
 
@@ -159,10 +161,19 @@ static void tell_effects(struct cli *cli, const Hv__TryResponse *tried)
 
 	for (size_t i = 0; tried && i < tried->n_warnings; i++)
 		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s", tried->warnings[i]);
+	while (tried && tried->n_obstacles && !tried->changed && own->n_effects)
+		message_freep(&own->effects[--own->n_effects]); /* nothing would be done */
 	for (size_t i = 0; i < own->n_effects; i++)
 		MESSAGE_APPEND(all, effects, own->effects[i]);
 	all->effects_total += (uint32_t)own->n_effects;
+	room_left_complete(cli, all, own->n_effects);
 	own->n_effects = 0;
+	while (own->n_not_computed) {
+		_cleanup_free_ char *topic = own->not_computed[--own->n_not_computed];
+
+		if (!texts_have(all->not_computed, all->n_not_computed, topic))
+			MESSAGE_APPEND(all, not_computed, steal_ptr(topic));
+	}
 	effects_show(cli, all);
 }
 
@@ -194,8 +205,10 @@ enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_
 		return HV_OK;
 	}
 	tried = r->try_command;
-	/* A host without a quorum refuses everything for now, which is no news to its plan. */
-	if (r->stale && tried->n_obstacles && tried->obstacles[0]->rc == HV_TRY_AGAIN) {
+	/* A host without a quorum refuses everything for now, which is no news to its plan. Nor is it
+	 * that the viewer of a project may only look. */
+	if ((r->stale && tried->n_obstacles && tried->obstacles[0]->rc == HV_TRY_AGAIN) ||
+	    (how.as_view && tried->n_obstacles && tried->obstacles[0]->rc == HV_NOT_PERMITTED)) {
 		tell_untried(cli);
 		return HV_OK;
 	}
@@ -205,6 +218,29 @@ enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_
 		effects_give_notices(cli, tried->effects);
 	tell_effects(cli, tried);
 	return tried->n_obstacles ? (enum hv_rc)tried->obstacles[0]->rc : HV_OK;
+}
+
+void dry_run_unknown(uint32_t topics)
+{
+	effects_not_computed(current->effects, topics);
+}
+
+enum hv_rc dry_run_ends(struct cli *cli, enum hv_rc refusal)
+{
+	if (!cli->exit_status)
+		cli->exit_status = hv_rc_exit_status(refusal);
+	return HV_OK;
+}
+
+enum hv_rc dry_run_close(struct cli *cli, const Hv__ControlResponse *response, enum hv_rc refusal)
+{
+	if (cli->options.json)
+		json_show(cli, response, json_pack("{sb}", "dry_run", true), false);
+	else
+		out_printf(&cli->out, PLAIN, "Dry run: %snothing was changed.\n",
+			   refusal != HV_OK ? "the command would be refused; " : "");
+	cli->exit_status = hv_rc_exit_status(refusal);
+	return HV_OK;
 }
 
 /* ---- a row without a plan */

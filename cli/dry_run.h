@@ -56,5 +56,11 @@ struct plan_trial {
  * Returns the code of the first obstacle, or HV_OK. A trial that cannot be had gives only a notice.
  */
 enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_trial how);
+/* Before that: the trial lacks a part of the command, so these topics (effect_list.h) are not computed. */
+void dry_run_unknown(uint32_t topics);
+/* Makes `refusal` the exit status, unless the plan has set one. Returns HV_OK. */
+enum hv_rc dry_run_ends(struct cli *cli, enum hv_rc refusal);
+/* The same for a plan whose last line and document only say whether the command would be refused. */
+enum hv_rc dry_run_close(struct cli *cli, const Hv__ControlResponse *response, enum hv_rc refusal);
 
 #endif

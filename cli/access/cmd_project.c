@@ -3,6 +3,7 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/backups/lookup.h"
+#include "cli/dry_run.h"
 #include "cli/output/fault.h"
 #include "cli/output/format.h"
 #include "cli/image/lookup.h"
@@ -261,8 +262,9 @@ static enum hv_rc check_image(struct cli *cli, const char *id)
 	return strchr(id, ':') && !text_ends(id, ":*") ? image_find(cli, NULL, id, &found) : HV_OK;
 }
 
-static enum hv_rc try_values(struct cli *cli, const Hv__ProjectSet *set)
+static enum hv_rc show_plan(struct cli *cli, const Hv__Command *command)
 {
+	const Hv__ProjectSet *set = command->project_set;
 	Hv__ProjectListRequest query = HV__PROJECT_LIST_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__ProjectInfo wanted = HV__PROJECT_INFO__INIT;
@@ -278,11 +280,6 @@ static enum hv_rc try_values(struct cli *cli, const Hv__ProjectSet *set)
 			wanted = *r->project_list->projects[i];
 			exists = true;
 		}
-	if (exists == set->adds)
-		cli_obstacle(cli, "",
-			     exists ? "there is a project " SUBJECT " already"
-				    : "there is no project " SUBJECT,
-			     set->name);
 	if (cli->options.nets.count) {
 		wanted.networks = set->networks;
 		wanted.n_networks = set->n_networks;
@@ -292,7 +289,10 @@ static enum hv_rc try_values(struct cli *cli, const Hv__ProjectSet *set)
 		wanted.n_templates = set->n_templates;
 	}
 	warn_of_templates(cli, &wanted);
-	return cli_tried(cli, r, exists == set->adds);
+	rc = dry_run_try(cli, command,
+			 (struct plan_trial){.as_view = true, .tells_obstacles = true});
+	/* A project that does not exist has always given this status here. */
+	return dry_run_close(cli, r, exists == set->adds ? HV_REFUSED : rc);
 }
 
 static enum hv_rc send_values(struct cli *cli, bool adds)
@@ -327,10 +327,10 @@ static enum hv_rc send_values(struct cli *cli, bool adds)
 	if (!adds && !set->n_given)
 		return cli_fail(cli, HV_USAGE, "hvcluster help project set",
 				"no option says what to change");
-	if (rc == HV_OK && o->dry_run)
-		return try_values(cli, set);
 	command.body_case = HV__COMMAND__BODY_PROJECT_SET;
 	command.project_set = set;
+	if (rc == HV_OK && o->dry_run)
+		return show_plan(cli, &command);
 	return rc == HV_OK ? project_send(cli, &command, adds ? "added" : "changed") : rc;
 }
 

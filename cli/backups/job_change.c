@@ -9,6 +9,7 @@
 #include "cli/backups/jobs.h"
 #include "cli/backups/lookup.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/fault.h"
 #include "cli/output/notice.h"
 #include "proto/message.h"
@@ -239,7 +240,7 @@ static enum hv_rc change_job(struct cli *cli, const struct look *before, Hv__Com
 }
 
 /* The dates come first, so that the document of an error has them too. */
-static enum hv_rc try_add(struct cli *cli, Hv__BackupJobSet *typed)
+static enum hv_rc try_add(struct cli *cli, Hv__BackupJobSet *typed, const Hv__Command *command)
 {
 	const char *schedule = cli->options.schedule;
 	_cleanup_(look_done) struct look now = {0};
@@ -258,7 +259,9 @@ static enum hv_rc try_add(struct cli *cli, Hv__BackupJobSet *typed)
 		cli_notice(cli, NOTICE_REPLACED, "the present job %s would be replaced",
 			   now.job->name);
 	if (rc == HV_OK) {
-		rc = cli_tried(cli, now.jobs, false);
+		rc = dry_run_try(cli, command,
+				 (struct plan_trial){.as_view = true, .tells_obstacles = true});
+		rc = dry_run_close(cli, now.jobs, rc);
 		tell(cli, dates, NULL);
 	}
 	cli->json_extra = NULL;
@@ -274,15 +277,15 @@ enum hv_rc cmd_backups_job_add(struct cli *cli)
 	_cleanup_free_ char *done = NULL;
 	enum hv_rc rc;
 
+	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
+	command.backup_job_add = add;
 	if (cli->options.dry_run)
-		return try_add(cli, typed);
+		return try_add(cli, typed, &command);
 	rc = job_words_of_add(cli, typed);
 	if (rc == HV_OK)
 		rc = look(cli, cli_ask_list, &before);
 	if (rc != HV_OK)
 		return rc;
-	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
-	command.backup_job_add = add;
 	done = hv_xasprintf("added, in time zone %s", add->keep->time_zone);
 	rc = change_job(cli, &before, &command, done);
 	if (rc == HV_OK && keeps_every_point(add->keep))

@@ -6,6 +6,7 @@
 #include "cli/backups/location.h"
 #include "cli/backups/usage.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/query_pending.h"
 #include "proto/message.h"
@@ -246,27 +247,32 @@ static enum hv_rc read_waste(struct cli *cli, const struct pruning *p, struct to
 	return rc;
 }
 
+/* The commands are held. */
 static enum hv_rc preview(struct cli *cli, const struct pruning *p)
 {
 	json_auto_t *list = json_array();
 	struct totals sum = {.list = list};
-	enum hv_rc rc;
+	enum hv_rc rc, refusal = HV_OK;
 
 	table_init(&sum.table, 0, "VM|>WOULD FREE|>POINTS THAT EXPIRE|PROBLEM");
 	rc = read_waste(cli, p, &sum);
+	if (rc == HV_OK && !cli->options.json && table_rows(&sum.table))
+		table_print(&sum.table, &cli->out);
+	if (rc == HV_OK)
+		refusal = dry_run_try(cli, NULL, (struct plan_trial){.tells_obstacles = true});
 	if (rc == HV_OK && cli->options.json) {
 		json_show(cli, p->cluster.targets,
 			  json_pack("{ss sI sO}", "target", p->target->name, "bytes",
 				    (json_int_t)sum.bytes, "repositories", list),
 			  false);
 	} else if (rc == HV_OK) {
-		if (table_rows(&sum.table))
-			table_print(&sum.table, &cli->out);
 		out_printf(&cli->out, PLAIN, "A prune would free %s on %s. Nothing was changed.\n",
 			   sum.bytes ? HV_SIZE_TEXT(sum.bytes) : "nothing", p->target->name);
 	}
 	table_done(&sum.table);
-	return rc == HV_OK && sum.problems ? HV_FAILED : rc;
+	if (rc != HV_OK)
+		return rc;
+	return sum.problems ? HV_FAILED : dry_run_ends(cli, refusal);
 }
 
 /* ---- pruning. The target's figures tell the result, also below level 19, where no operation has the list. */
@@ -396,6 +402,17 @@ static enum hv_rc prune_one(struct cli *cli, const struct pruning *p)
 	    &(struct request_words){subject, "pruned", "hvcluster backups usage", NULL, NULL});
 }
 
+static enum hv_rc hold_all(struct cli *cli, const struct pruning *p)
+{
+	_cleanup_response_ Hv__ControlResponse *none = NULL;
+	enum hv_rc rc = HV_OK;
+
+	dry_run_at_once();
+	for (size_t held = 0; rc == HV_OK && held < p->count; held += BATCH)
+		rc = dry_run_go_on(send_batch(cli, p, held, MIN(p->count - held, BATCH), &none));
+	return rc;
+}
+
 enum hv_rc cmd_backups_prune(struct cli *cli)
 {
 	_cleanup_pruning_ struct pruning p = {0};
@@ -411,7 +428,8 @@ enum hv_rc cmd_backups_prune(struct cli *cli)
 		cli_notice(cli, NOTICE_RETENTION,
 			   "if the bucket has versioning, a prune frees room there only when "
 			   "versions expire");
-	if (cli->options.dry_run)
-		return preview(cli, &p);
-	return cli->args[0] ? prune_one(cli, &p) : prune_all(cli, &p);
+	if (!cli->options.dry_run)
+		return cli->args[0] ? prune_one(cli, &p) : prune_all(cli, &p);
+	rc = cli->args[0] ? dry_run_go_on(prune_one(cli, &p)) : hold_all(cli, &p);
+	return rc == HV_OK ? preview(cli, &p) : rc;
 }

@@ -10,6 +10,7 @@
 #include "cli/backups/restore_outcome.h"
 #include "cli/backups/salvage.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/fault.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
@@ -152,9 +153,12 @@ enum hv_rc restore_send(struct cli *cli, const struct restore *r)
 
 	answer->plan->files->instant = cli->options.instant;
 	cli->json_extra = extra;
-	rc = cli->options.replace && !cli->options.dry_run
-		 ? send_replacement(cli, from, r)
-		 : new_vm_carry_out(cli, &vm, from, answer->plan, &r->planned);
+	rc = cli->options.replace ? send_replacement(cli, from, r)
+				  : new_vm_carry_out(cli, &vm, from, answer->plan, &r->planned);
+	if (rc == HV_TRIED && !r->fails_over)
+		rc = new_vm_show_plan(cli, answer->plan, &r->planned, !r->is_refused);
+	if (rc == HV_OK && r->is_refused)
+		dry_run_ends(cli, HV_REFUSED);
 	cli->json_extra = NULL;
 	if (rc == HV_OK && !cli->options.dry_run)
 		restore_outcome_tell(cli, answer->plan, extra);
@@ -168,8 +172,11 @@ struct replace_obstacles restore_obstacles(const struct options *o, const Hv__Vm
 					  .has_snapshots = vm->snapshots && !o->delete_snapshots};
 }
 
-/* Before the plan, so that a failure of the plan hides none of them. */
-static enum hv_rc tell_obstacles(struct cli *cli)
+/*
+ * Before the plan, so that a failure of the plan hides none of them. The trial needs the plan, names only
+ * a task's first obstacle, and leaves the snapshots of a stopped VM to the host.
+ */
+static enum hv_rc tell_obstacles(struct cli *cli, bool *ret_refused)
 {
 	_cleanup_lookup_ struct lookup l = {0};
 	enum hv_rc rc = lookup_vms(cli, &l);
@@ -177,6 +184,8 @@ static enum hv_rc tell_obstacles(struct cli *cli)
 
 	if (!vm)
 		return rc;
+	*ret_refused = restore_obstacles(&cli->options, vm).runs || *vm->lock ||
+		       (*vm->node && restore_obstacles(&cli->options, vm).has_snapshots);
 	if (restore_obstacles(&cli->options, vm).runs)
 		cli_obstacle(cli, SAME_WITH("--stop"), "VM %s is %s, not stopped", vm->name,
 			     vm->state);
@@ -198,10 +207,11 @@ enum hv_rc restore_run(struct cli *cli, bool fails_over)
 	_cleanup_(restore_shared_done) struct restore_shared shared = {0};
 	_cleanup_choice_ struct project_choice choice = {0};
 	struct restore r = {0};
+	bool is_refused = false;
 	enum hv_rc rc = check_words(cli);
 
-	if (rc == HV_OK && cli->options.replace && cli->options.dry_run)
-		rc = tell_obstacles(cli);
+	if (rc == HV_OK && cli->options.replace && cli->options.dry_run && !fails_over)
+		rc = tell_obstacles(cli, &is_refused);
 	if (rc == HV_OK && cli->options.name)
 		rc = project_choose(cli, cli->args[0], &choice);
 	if (rc == HV_OK && cli->options.instant)
@@ -214,6 +224,7 @@ enum hv_rc restore_run(struct cli *cli, bool fails_over)
 		tell_point(cli, r.answer);
 		restore_outcome_tell_plan(cli, r.answer);
 		r.fails_over = fails_over;
+		r.is_refused = is_refused;
 		rc = restore_send(cli, &r);
 	}
 	host_replies_done(&r.planned);

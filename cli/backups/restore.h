@@ -29,6 +29,7 @@ struct restore {
 	bool runs_here;
 	bool held;	 /* a paired site may run the VM, so it is not started */
 	bool fails_over; /* the VM is a copy, and is taken over by the same operation */
+	bool is_refused; /* a dry run has told why */
 };
 
 /* ---- restore_places.c */

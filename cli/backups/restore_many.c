@@ -5,6 +5,7 @@
 #include "base/plural.h"
 #include "base/text.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/trash/trash.h"
@@ -211,6 +212,14 @@ static enum hv_rc check_effect(const struct many *m)
 	return earlier ? HV_REFUSED : HV_NOT_FOUND;
 }
 
+/* The cluster's list waits for a VM that is busy. */
+static enum hv_rc try_list(struct cli *cli)
+{
+	enum hv_rc rc = dry_run_try(cli, NULL, (struct plan_trial){.tells_obstacles = true});
+
+	return rc == HV_BUSY || rc == HV_TRY_AGAIN ? HV_OK : rc;
+}
+
 /* Returns the first failure. */
 static enum hv_rc report(const struct many *m)
 {
@@ -218,7 +227,7 @@ static enum hv_rc report(const struct many *m)
 	json_auto_t *vms = json_array();
 	size_t n_failed = 0, n_earlier = 0;
 	struct cli *cli = m->cli;
-	enum hv_rc rc = HV_OK;
+	enum hv_rc rc = HV_OK, refusal = HV_OK;
 	char began[FORMAT_LEN];
 
 	for (size_t i = 0; i < m->n_vms; i++) {
@@ -230,12 +239,14 @@ static enum hv_rc report(const struct many *m)
 		rc = rc == HV_OK ? m->vms[i]->rc : rc;
 	}
 	tell_warnings(m);
+	if (!cli->options.json && m->n_vms)
+		show_table(m, &cli->out, cli->options.dry_run);
+	if (cli->options.dry_run)
+		refusal = try_list(cli);
 	if (cli->options.json)
 		json_show(cli, m->lookup.vms,
 			  json_pack("{sO sI}", "vms", vms, "failed", (json_int_t)n_failed), false);
-	else if (m->n_vms)
-		show_table(m, &cli->out, cli->options.dry_run);
-	else
+	else if (!m->n_vms)
 		out_printf(&cli->out, DIM, "Nothing to do: %s\n",
 			   m->typed.replace
 			       ? "the command applies to no VM"
@@ -252,7 +263,8 @@ static enum hv_rc report(const struct many *m)
 		out_printf(&cli->err, RED, "hvcluster: %zu of %zu VM%s not restored%s: %s\n",
 			   n_failed, m->n_vms, plural(m->n_vms),
 			   m->typed.start ? " or not started" : "", failed.data);
-	return rc == HV_OK ? check_effect(m) : rc;
+	rc = rc == HV_OK ? check_effect(m) : rc;
+	return rc == HV_OK ? dry_run_ends(cli, refusal) : rc;
 }
 
 /* ---- the command */
@@ -322,6 +334,8 @@ enum hv_rc cmd_backups_restore(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = many_plan(&m);
+	if (rc == HV_OK && cli->options.dry_run)
+		many_hold(&m);
 	if (rc == HV_OK && !cli->options.dry_run)
 		rc = confirm(&m);
 	if (rc == HV_OK && !cli->options.dry_run)

@@ -134,6 +134,8 @@ enum hv_rc many_ask_items(struct await *a, uint64_t op, uint64_t changed_after,
 			  Hv__RestoreListResponse **ret);
 /* Sends the VMs to the cluster, and sets `op`. */
 enum hv_rc many_send(struct many *m);
+/* For a dry run: holds the commands that the cluster would make of the list. */
+void many_hold(struct many *m);
 
 /* ---- restore_many_former.c: many_run() while GATE_RESTORE_LIST is closed. */
 enum hv_rc many_run_former(struct many *m);

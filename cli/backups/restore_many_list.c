@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cli/await.h"
+#include "cli/dry_run.h"
 #include "proto/message.h"
 #include "resource/state/restore_list.h"
 
@@ -206,4 +207,29 @@ enum hv_rc many_send(struct many *m)
 	for (size_t i = 0; i < m->n_vms; i++)
 		message_freep(&tasks[i]);
 	return rc;
+}
+
+/* The cluster admits each task and each start of the list like an administrator's. */
+void many_hold(struct many *m)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmStart start = HV__VM_START__INIT;
+
+	for (size_t i = 0; i < m->n_vms; i++) {
+		struct many_vm *vm = m->vms[i];
+		_cleanup_message_ Hv__VmTask *task =
+		    vm->stage == MANY_PLANNED ? task_of(m, vm) : NULL;
+
+		if (task) {
+			command.body_case = HV__COMMAND__BODY_VM_TASK;
+			command.vm_task = task;
+			dry_run_hold(&command);
+		}
+		if (!vm->wants_start || !(task || vm->stage == MANY_RESTORED))
+			continue;
+		start.name = vm->name;
+		command.body_case = HV__COMMAND__BODY_VM_START;
+		command.vm_start = &start;
+		dry_run_hold(&command);
+	}
 }

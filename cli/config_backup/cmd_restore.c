@@ -4,6 +4,7 @@
 
 #include "cli/config_backup/backup_file.h"
 #include "cli/device/devices.h"
+#include "cli/dry_run.h"
 #include "cli/output/document.h"
 #include "cli/output/format.h"
 #include "cli/lun/lun.h"
@@ -276,6 +277,24 @@ static enum hv_rc carry_out(struct cli *cli, const struct restore_plan *plan)
 	return HV_OK;
 }
 
+static void hold_steps(const struct restore_plan *plan, enum restore_action action)
+{
+	for (size_t i = 0; i < plan->n_steps; i++)
+		if (plan->steps[i].action == action)
+			dry_run_hold(plan->steps[i].command);
+}
+
+/* A step that is refused makes the whole restore fail. */
+static enum hv_rc try_steps(struct cli *cli, const struct restore_plan *plan)
+{
+	enum hv_rc rc;
+
+	hold_steps(plan, RESTORE_ADD);
+	hold_steps(plan, RESTORE_START);
+	rc = dry_run_try(cli, NULL, (struct plan_trial){.tells_obstacles = true});
+	return dry_run_ends(cli, rc == HV_OK || restore_was_interrupted(rc) ? rc : HV_FAILED);
+}
+
 /* "restore web1" has the former title, and the file that "backup web1" has written. */
 static void name_other_command(struct cli *cli, const Hv__Backup *b, const struct cluster *c)
 {
@@ -330,8 +349,8 @@ enum hv_rc cmd_restore(struct cli *cli)
 	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
 	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);
-	if (rc == HV_OK && !cli->options.dry_run)
-		rc = carry_out(cli, &plan);
+	if (rc == HV_OK)
+		rc = cli->options.dry_run ? try_steps(cli, &plan) : carry_out(cli, &plan);
 	if (rc == HV_OK && cli->options.json)
 		document_put(cli, json_pack("{sI so}", "wall_ms", (json_int_t)b->wall_ms, "steps",
 					    restore_steps_json(&plan)));

@@ -2,7 +2,6 @@
 /* firewall add, set and remove, and the guards of `nic set`. */
 #include "base/text.h"
 #include "cli/dry_run.h"
-#include "cli/output/fault.h"
 #include "cli/output/notice.h"
 #include "proto/message.h"
 #include "proto/tags.h"
@@ -67,9 +66,7 @@ static enum hv_rc try_group(struct cli *cli, Hv__FirewallSet *set)
 	rc = dry_run_try(
 	    cli, &command,
 	    (struct plan_trial){.as_view = true, .tells_obstacles = true, .warns = true});
-	cli_tried(cli, r, rc != HV_OK);
-	cli->exit_status = hv_rc_exit_status(rc);
-	return HV_OK;
+	return dry_run_close(cli, r, rc);
 }
 
 static enum hv_rc send_group(struct cli *cli, bool adds)

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "cli/confirm.h"
-#include "cli/output/fault.h"
 #include "cli/lun/change.h"
 #include "cli/output/notice.h"
 #include "proto/message.h"
@@ -198,7 +197,7 @@ enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add)
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.dry_run)
-		return cli_tried(cli, s.replies.response, false);
+		return lun_change_try(&c, add, s.replies.response);
 	cli->json_held = json_array();
 	return json_release(cli, attach(&c, add, &s));
 }

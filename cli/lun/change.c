@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/config_backup/backup.h"
+#include "cli/dry_run.h"
 #include "cli/lun/lun.h"
 #include "cli/output/notice.h"
 #include "cli/pause.h"
@@ -84,6 +85,17 @@ enum hv_rc lun_change_commit(const struct lun_change *c, Hv__StorageAdd *add, co
 	command.body_case = HV__COMMAND__BODY_STORAGE_ADD;
 	command.storage_add = add;
 	return send_command(c->cli, &command, done);
+}
+
+enum hv_rc lun_change_try(const struct lun_change *c, Hv__StorageAdd *add,
+			  const Hv__ControlResponse *surveyed)
+{
+	enum hv_rc rc = lun_change_commit(c, add, NULL);
+
+	if (rc != HV_TRIED)
+		return rc;
+	rc = dry_run_try(c->cli, NULL, (struct plan_trial){.tells_obstacles = true});
+	return dry_run_close(c->cli, surveyed, rc);
 }
 
 enum hv_rc lun_change_call(struct lun_change *c, const char *host, Hv__LunCall__Verb verb,

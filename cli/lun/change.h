@@ -21,6 +21,9 @@ enum hv_rc lun_change_begin(struct lun_change *c, bool must_exist);
 void lun_change_step(const struct lun_change *c, const char *fmt, ...) _printf_(2, 3);
 /* With `done` the answer is shown. */
 enum hv_rc lun_change_commit(const struct lun_change *c, Hv__StorageAdd *add, const char *done);
+/* Ends a dry run with the trial of that command. */
+enum hv_rc lun_change_try(const struct lun_change *c, Hv__StorageAdd *add,
+			  const Hv__ControlResponse *surveyed);
 /* Calls the host's lun-server. A failure is left in c->reply, unreported. */
 enum hv_rc lun_change_call(struct lun_change *c, const char *host, Hv__LunCall__Verb verb,
 			   const char *wwid);

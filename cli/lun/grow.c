@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `storage grow`: by what its LUNs have grown, or by a further LUN. */
 #include "base/text.h"
-#include "cli/output/fault.h"
 #include "cli/lun/change.h"
 #include "cli/storage/storages.h"
 #include "proto/message.h"
@@ -76,7 +75,7 @@ static enum hv_rc grow(struct lun_change *c)
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.dry_run)
-		return cli_tried(cli, own.replies.response, false);
+		return lun_change_try(c, add, own.replies.response);
 	return extend(c, add, lun_survey_host(&own),
 		      further.names ? further.list->luns[0]->wwid : "");
 }

@@ -2,6 +2,7 @@
 /* The shutdown of all hosts, and the start after it. */
 #include "cli/await.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/fault.h"
 #include "cli/output/notice.h"
 #include "cli/vm/bulk.h"
@@ -42,7 +43,7 @@ static void warn_of_apart_host(struct cli *cli, const Hv__StatusResponse *s, con
 	}
 }
 
-static enum hv_rc shutdown_dry_run(struct cli *cli)
+static enum hv_rc shutdown_dry_run(struct cli *cli, const Hv__Command *command)
 {
 	_cleanup_response_ Hv__ControlResponse *status = NULL, *list = NULL;
 	json_auto_t *vms = json_array(), *nodes = json_array();
@@ -60,15 +61,19 @@ static enum hv_rc shutdown_dry_run(struct cli *cli)
 	for (size_t i = 0; i < status->status->n_nodes; i++)
 		if (status->status->nodes[i]->apart)
 			warn_of_apart_host(cli, status->status, status->status->nodes[i]);
-	if (cli->options.json) {
-		json_show(cli, list, json_pack("{sO sO}", "vms", vms, "nodes", nodes), false);
-		return HV_OK;
+	if (!cli->options.json) {
+		show_stale(cli, list);
+		put_names(cli, "VMs that would be shut down", vms);
+		put_names(cli, "Hosts that would then power off, if they are online", nodes);
 	}
-	show_stale(cli, list);
-	put_names(cli, "VMs that would be shut down", vms);
-	put_names(cli, "Hosts that would then power off, if they are online", nodes);
-	out_printf(&cli->out, PLAIN, "Nothing was changed.\n");
-	return HV_OK;
+	rc =
+	    dry_run_try(cli, command,
+			(struct plan_trial){.as_view = true, .tells_obstacles = !cli->exit_status});
+	if (cli->options.json)
+		json_show(cli, list, json_pack("{sO sO}", "vms", vms, "nodes", nodes), false);
+	else
+		out_printf(&cli->out, PLAIN, "Nothing was changed.\n");
+	return dry_run_ends(cli, rc);
 }
 
 enum hv_rc cmd_shutdown(struct cli *cli)
@@ -83,14 +88,14 @@ enum hv_rc cmd_shutdown(struct cli *cli)
 	Hv__SiteShutdown down = HV__SITE_SHUTDOWN__INIT;
 	enum hv_rc rc;
 
-	if (cli->options.dry_run)
-		return shutdown_dry_run(cli);
-	if (!cli->options.yes && !confirm_is_possible(cli))
-		return cli_fail(cli, HV_USAGE, SAME_WITH("--yes"),
-				NO_TERMINAL "nothing was shut down");
 	down.hold = cli->options.hold;
 	command.body_case = HV__COMMAND__BODY_SITE_SHUTDOWN;
 	command.site_shutdown = &down;
+	if (cli->options.dry_run)
+		return shutdown_dry_run(cli, &command);
+	if (!cli->options.yes && !confirm_is_possible(cli))
+		return cli_fail(cli, HV_USAGE, SAME_WITH("--yes"),
+				NO_TERMINAL "nothing was shut down");
 	rc = cli_command(cli, &command, &words);
 	if ((rc == HV_NO_QUORUM || rc == HV_TRY_AGAIN) && !cli->options.json)
 		out_text(&cli->err, PLAIN,

@@ -259,15 +259,3 @@ void cli_obstacle(struct cli *cli, const char *hint, const char *fmt, ...)
 	json_object_set_new(notice, "ways", parts_ways(ways));
 	fault_describe(cli, notice, text, ways);
 }
-
-enum hv_rc cli_tried(struct cli *cli, const Hv__ControlResponse *response, bool refused)
-{
-	if (cli->options.json)
-		json_show(cli, response, json_pack("{sb}", "dry_run", true), false);
-	else
-		out_printf(&cli->out, PLAIN, "Dry run: %snothing was changed.\n",
-			   refused ? "the command would be refused; " : "");
-	if (refused)
-		cli->exit_status = hv_rc_exit_status(HV_REFUSED);
-	return HV_OK;
-}

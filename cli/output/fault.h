@@ -23,9 +23,6 @@ void fault_describe(const struct cli *cli, struct json_t *fault, const char *tex
 /* A dry run has found something for which the real command would be refused. The dry run goes on. */
 void cli_obstacle(struct cli *cli, const char *hint, const char *fmt, ...) _printf_(3, 4);
 
-/* Ends a dry run that has no plan to show. With `refused` its exit status is that of a refusal. */
-enum hv_rc cli_tried(struct cli *cli, const Hv__ControlResponse *response, bool refused);
-
 /* A copy of a hint, which may have typed words in it: without marks if one of those has some. */
 char *fault_trusted(const struct cli *cli, const char *hint);
 

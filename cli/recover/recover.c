@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster recover: its checks, its one question, and its result. */
+#include "cli/dry_run.h"
 #include "cli/recover/plan.h"
 
 #include "cli/backups/restore.h"
@@ -116,6 +117,11 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 		cli_notice(cli, NOTICE_RESTORE_PLAN,
 			   "NFS storages are not mounted yet, so their disks count as lost here; "
 			   "those that are found then are kept");
+	if (dry_run_is_on()) {
+		/* The restores can be planned only when the cluster has the storages and targets. */
+		dry_run_unknown(UINT32_MAX);
+		dry_run_try(cli, NULL, (struct plan_trial){0});
+	}
 	if (!cli->options.off && !cli->options.if_lost)
 		cli_notice(cli, NOTICE_RESTORE_PLAN,
 			   "nothing was changed. Make sure that all hosts of cluster %s are off "

@@ -3,10 +3,12 @@
 #include "cli/backups/lookup.h"
 #include "cli/backups/restore.h"
 #include "cli/confirm.h"
+#include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/replica/replicas.h"
 #include "cli/replica/switch.h"
 #include "cli/vm/write_check.h"
+#include "proto/effect_list.h"
 
 #include <jansson.h>
 
@@ -93,22 +95,6 @@ static enum hv_rc send_switch(struct cli *cli, Hv__ReplicaSwitch__How how, const
 
 /* ---- losses */
 
-static enum hv_rc show_dry_run(struct cli *cli, char *text)
-{
-	json_t *lines = json_array();
-	_cleanup_response_ Hv__ControlResponse *sites = NULL;
-	enum hv_rc rc = replicas_ask_sites(cli, &sites); /* tells who has answered */
-
-	if (rc == HV_OK && !cli->options.json)
-		out_printf(&cli->out, PLAIN, "%sNothing was changed.\n", text);
-	for (char *line; text && *(line = strsep(&text, "\n"));)
-		json_array_append_new(lines, json_text(line));
-	if (rc == HV_OK && cli->options.json)
-		json_show(cli, sites, json_pack("{sO}", "warnings", lines), false);
-	json_decref(lines);
-	return rc;
-}
-
 /* A person has read the loss, and agreed. A script gets the same text, and needs --yes. */
 static enum hv_rc tell_loss(struct cli *cli)
 {
@@ -122,8 +108,6 @@ static enum hv_rc tell_loss(struct cli *cli)
 	text = loss.text;
 	if (rc != HV_OK)
 		return rc;
-	if (cli->options.dry_run)
-		return show_dry_run(cli, text);
 	out_text(&cli->err, PLAIN, text);
 	return cli->options.yes
 		   ? HV_OK
@@ -185,7 +169,7 @@ static enum hv_rc fail_over_to_point(struct cli *cli)
 	    site; /* the failover was confirmed, so that site's answer stops nothing */
 	rc = restore_run(cli, true);
 	cli->options.off = NULL;
-	if (rc != HV_OK)
+	if (rc != HV_OK && !cli->options.dry_run)
 		tell_if_taken_over(cli, site);
 	return rc;
 }
@@ -197,24 +181,78 @@ enum hv_rc cmd_replica_handover(struct cli *cli)
 	return send_switch(cli, HV__REPLICA_SWITCH__HOW__PLANNED, "handed over");
 }
 
-enum hv_rc cmd_replica_failover(struct cli *cli)
+/* Only an administrator may plan a restore, but a viewer may ask for this plan. */
+static bool may_plan_restore(struct cli *cli, const Hv__ControlResponse *sites)
 {
-	enum hv_rc rc = tell_loss(cli);
+	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
 
-	if (rc != HV_OK || cli->options.dry_run)
-		return rc;
+	return !sites->stale &&
+	       cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STATUS, &query.base, &r) ==
+		   HV_OK &&
+	       role_named(r->status->role) == ADMIN;
+}
+
+static enum hv_rc fail_over(struct cli *cli)
+{
 	return cli->options.point
 		   ? fail_over_to_point(cli)
 		   : send_switch(cli, HV__REPLICA_SWITCH__HOW__UNPLANNED, "taken over");
 }
 
+static enum hv_rc discard(struct cli *cli)
+{
+	return send_switch(cli, HV__REPLICA_SWITCH__HOW__DISCARD, "former disks discarded");
+}
+
+static enum hv_rc show_plan(struct cli *cli, enum hv_rc (*send)(struct cli *cli))
+{
+	_cleanup_response_ Hv__ControlResponse *sites = NULL;
+	json_auto_t *lines = json_array();
+	struct loss loss = {0};
+	enum hv_rc rc = cli->command->loses(cli, &loss);
+	_cleanup_free_ char *text = loss.text;
+
+	if (rc == HV_OK)
+		rc = replicas_ask_sites(cli, &sites); /* tells who has answered */
+	if (rc != HV_OK)
+		return rc;
+	if (!cli->options.json && text)
+		out_printf(&cli->out, PLAIN, "%s", text);
+	for (char *rest = text, *line; rest && *(line = strsep(&rest, "\n"));)
+		json_array_append_new(lines, json_text(line));
+	if (cli->options.point && !may_plan_restore(cli, sites))
+		dry_run_unknown(UINT32_MAX);
+	else if ((rc = dry_run_go_on(send(cli))) != HV_OK)
+		return rc;
+	if (send == fail_over) /* the start waits for the replica's keeper, which no trial has */
+		dry_run_unknown(TOPIC(VMS));
+	rc = dry_run_try(cli, NULL, (struct plan_trial){.as_view = true, .tells_obstacles = true});
+	if (cli->options.json)
+		json_show(cli, sites, json_pack("{sO}", "warnings", lines), false);
+	else
+		out_printf(&cli->out, PLAIN, "Nothing was changed.\n");
+	return dry_run_ends(cli, rc);
+}
+
+static enum hv_rc send_with_loss(struct cli *cli, enum hv_rc (*send)(struct cli *cli))
+{
+	enum hv_rc rc;
+
+	if (cli->options.dry_run)
+		return show_plan(cli, send);
+	rc = tell_loss(cli);
+	return rc == HV_OK ? send(cli) : rc;
+}
+
+enum hv_rc cmd_replica_failover(struct cli *cli)
+{
+	return send_with_loss(cli, fail_over);
+}
+
 enum hv_rc cmd_replica_discard(struct cli *cli)
 {
-	enum hv_rc rc = tell_loss(cli);
-
-	if (rc != HV_OK || cli->options.dry_run)
-		return rc;
-	return send_switch(cli, HV__REPLICA_SWITCH__HOW__DISCARD, "former disks discarded");
+	return send_with_loss(cli, discard);
 }
 
 enum hv_rc cmd_replica_release(struct cli *cli)

@@ -164,13 +164,13 @@ enum hv_rc cmd_vm_migrate(struct cli *cli)
 				OPT("--force") " needs the name of a host");
 	if (hv_name_valid(cli->args[0]))
 		trash_warn_of_migration(cli, cli->args[0]);
-	if (cli->options.dry_run)
-		return migrate_dry_run(cli, node);
 	migrate.save = cli->options.save;
 	migrate.force = cli->options.force;
 	migrate.name = (char *)cli->args[0];
 	migrate.node = (char *)(node ? node : "");
 	command.body_case = HV__COMMAND__BODY_VM_MIGRATE;
 	command.vm_migrate = &migrate;
+	if (cli->options.dry_run)
+		return migrate_dry_run(cli, &command);
 	return cli_change(cli, &command, "explain", "migrated");
 }

@@ -192,10 +192,12 @@ enum hv_rc new_vm_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
 /* The task would start the VM where the cluster likes, so the start is a command of its own. */
 static enum hv_rc create_and_start_on_host(struct cli *cli, Hv__VmSpec *spec)
 {
-	const struct new_vm vm = {"create", "created", .start = false};
+	const struct new_vm vm = {"create", "created", .start_on = cli->options.on};
 	bool waits = cli->options.wait;
 	enum hv_rc rc;
 
+	if (cli->options.dry_run)
+		return new_vm_begin(cli, &vm, spec);
 	cli->json_held = json_array();
 	cli->options.wait = true;
 	rc = new_vm_begin(cli, &vm, spec);
@@ -224,7 +226,7 @@ enum hv_rc cmd_vm_create(struct cli *cli)
 		rc = project_choose(cli, NULL, &choice);
 	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(readers); i++)
 		rc = readers[i](cli, spec);
-	if (rc == HV_OK && cli->options.on && vm.start && !cli->options.dry_run)
+	if (rc == HV_OK && cli->options.on && vm.start)
 		return create_and_start_on_host(cli, spec);
 	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
 }

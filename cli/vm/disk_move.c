@@ -3,6 +3,7 @@
 #include "cli/vm/disk_move.h"
 
 #include "cli/parse/path_word.h"
+#include "cli/storage/room_left.h"
 #include "cli/vm/task.h"
 #include "proto/message.h"
 #include "cli/parse/values.h"
@@ -61,6 +62,10 @@ enum hv_rc cmd_disk_move(struct cli *cli)
 		rc = disk_move_read_options(cli, cli->args[2], move);
 	if (rc == HV_OK)
 		rc = send_move(cli, cli->args[0], move);
+	if (rc == HV_TRIED)
+		room_for_moved_disks(cli, (struct moved_disks){(char **)cli->args, 1,
+							       *move->device ? move->device : NULL,
+							       .target = move->to});
 	if (rc == HV_OK && cli->options.wait && !cli->options.json)
 		name_disk_host(cli);
 	return rc;

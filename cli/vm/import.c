@@ -2,6 +2,7 @@
 /* vm import: one of our exports as it is, and a VM of another product by way of `vm create`'s spec. */
 #include "cli/vm/import.h"
 
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/access/projects.h"
@@ -315,9 +316,10 @@ static enum hv_rc plan_vm(struct import *im, struct host_replies *ret)
 		return rc;
 	import_give_devices(im);
 	rc = ask_host(im->cli, im->spec, ret);
-	if (rc == HV_OK)
-		import_list_originals(im, ret->at[0].body);
-	return rc;
+	if (rc != HV_OK)
+		return rc;
+	import_list_originals(im, ret->at[0].body);
+	return import_check_room(im, ret->at[0].body);
 }
 
 static enum hv_rc refuse_use(const struct import *im)
@@ -326,7 +328,8 @@ static enum hv_rc refuse_use(const struct import *im)
 }
 
 /* The report comes first, so that it is there whatever stands in the way. */
-static enum hv_rc dry_run(struct import *im, const struct host_replies *surveyed)
+static enum hv_rc dry_run(struct import *im, const struct new_vm *how,
+			  const struct host_replies *surveyed)
 {
 	_cleanup_replies_ struct host_replies planned = {0};
 	struct cli *cli = im->cli;
@@ -341,8 +344,15 @@ static enum hv_rc dry_run(struct import *im, const struct host_replies *surveyed
 		cli->exit_status = hv_rc_exit_status(HV_BAD_INPUT);
 	else if ((rc = plan_vm(im, &planned)) == HV_OK)
 		plan = planned.at[0].body;
+	if (!plan && rc == HV_OK && !cli->task_held)
+		dry_run_unknown(UINT32_MAX);
 	if (plan)
 		rc = new_vm_check_hosts(cli, plan->xml, plan->files, planned.at[0].node);
+	if (plan && rc == HV_OK)
+		rc = new_vm_hold(cli, how, im->spec->archive, plan, &planned);
+	if (rc == HV_OK && !cli->task_held) /* else a folder's VMs are tried together */
+		dry_run_ends(cli,
+			     dry_run_try(cli, NULL, (struct plan_trial){.tells_obstacles = true}));
 	if (rc == HV_OK && cli->options.json)
 		json_show(
 		    cli, surveyed->response,
@@ -372,7 +382,7 @@ static enum hv_rc import_foreign(struct cli *cli, const struct new_vm *how, Hv__
 		return rc;
 	cli->json_extra = import_report(&im);
 	if (cli->options.dry_run)
-		return dry_run(&im, surveyed);
+		return dry_run(&im, how, surveyed);
 	if (import_is_in_use(&im))
 		return refuse_use(&im);
 	if (json_array_size(im.needs))

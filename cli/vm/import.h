@@ -37,6 +37,8 @@ char *import_network_key(const char *network, const char *vlan);
 /* Sets spec->instant. */
 enum hv_rc import_read_instant(struct cli *cli, Hv__VmSpec *spec);
 enum hv_rc import_choose_word(struct import *im);
+/* Refuses, but with --force, if the originals will not fit where the cluster is to move them. */
+enum hv_rc import_check_room(struct import *im, const Hv__VmPlan *plan);
 /* Does the sign in vm->in_use forbid this import? */
 bool import_is_in_use(const struct import *im);
 /* After new_vm_complete(): chooses the target of the move. */

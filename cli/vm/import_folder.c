@@ -3,6 +3,7 @@
  * `vm import FOLDER`: each VM of a datastore gets a dry run, and then the chosen ones that are ready are
  * imported in turn. As in bulk.c, a refusal does not stop the others.
  */
+#include "cli/dry_run.h"
 #include "cli/vm/import.h"
 
 #include "base/plural.h"
@@ -44,9 +45,10 @@ static const json_t *devices_of(const json_t *vm, const char *kind)
 
 /* ---- one VM */
 
-/* The table tells the errors of a dry run. */
-static enum hv_rc run_one(struct cli *cli, json_t *vm, bool dry)
+/* With `ret_task` this is a dry run, whose errors the table tells. */
+static enum hv_rc run_one(struct cli *cli, json_t *vm, Hv__VmTask **ret_task)
 {
+	const bool dry = ret_task;
 	_cleanup_free_ char *path = hv_xstrdup(text_at(vm, "path")), *said = NULL;
 	const struct options options = cli->options;
 	const char *folder = cli->args[0];
@@ -66,7 +68,9 @@ static enum hv_rc run_one(struct cli *cli, json_t *vm, bool dry)
 	hv_assert(cli->err.file);
 	capture_begin(cli, &capture);
 	capture.json &= !dry; /* the warnings of a dry run stay with their VM */
+	cli->task_held = ret_task;
 	rc = cmd_vm_import(cli);
+	cli->task_held = NULL;
 	capture_end(cli, &capture, vm);
 	if (dry)
 		fclose(cli->err.file);
@@ -98,7 +102,8 @@ static void judge_needs(json_t *vm)
 	set_result(vm, texts.len ? REFUSED : READY, texts.len ? texts.data : "");
 }
 
-static json_t *check_one(struct cli *cli, const char *folder, const char *name)
+static json_t *check_one(struct cli *cli, const char *folder, const char *name,
+			 Hv__VmTask **ret_task)
 {
 	_cleanup_free_ char *path = path_join(folder, name);
 	json_t *vm = json_pack("{so ss}", "path", json_text(path), "name", "");
@@ -108,7 +113,7 @@ static json_t *check_one(struct cli *cli, const char *folder, const char *name)
 		set_result(vm, SKIPPED, "a disk of Hyper-V: import each VM's boot disk on its own");
 		return vm;
 	}
-	run_one(cli, vm, true);
+	run_one(cli, vm, ret_task);
 	if (json_object_get(vm, "definition"))
 		json_object_set(vm, "name",
 				json_object_get(json_object_get(vm, "definition"), "name"));
@@ -292,13 +297,17 @@ static enum hv_rc report(struct cli *cli, const char *folder, json_t *vms,
 	{
 		failed += has_result(vm, REFUSED);
 	}
+	if (!cli->options.json)
+		show(&cli->out, folder, vms, networks);
+	/* A VM that is refused gives the same status, whatever the cause. */
+	if (cli->options.dry_run &&
+	    dry_run_try(cli, NULL, (struct plan_trial){.tells_obstacles = true}) != HV_OK)
+		dry_run_ends(cli, HV_BAD_INPUT);
 	if (cli->options.json)
 		json_show(cli, response,
 			  json_pack("{sO sO sI}", "vms", vms, "networks", networks, "failed",
 				    (json_int_t)failed),
 			  false);
-	else
-		show(&cli->out, folder, vms, networks);
 	fflush(cli->out.file);
 	if (failed && !cli->options.dry_run)
 		out_printf(&cli->err, RED, "hvcluster: %zu of %zu VM%s not imported\n", failed,
@@ -311,7 +320,7 @@ static enum hv_rc report(struct cli *cli, const char *folder, json_t *vms,
 static void import_one(struct cli *cli, json_t *vm)
 {
 	json_object_del(vm, "notices");
-	if (run_one(cli, vm, false) != HV_OK) {
+	if (run_one(cli, vm, NULL) != HV_OK) {
 		set_result(vm, REFUSED, text_at(json_object_get(vm, "error"), "text"));
 		return;
 	}
@@ -320,25 +329,41 @@ static void import_one(struct cli *cli, json_t *vm)
 		out_printf(&cli->out, PLAIN, "vm %s: imported\n", text_at(vm, "name"));
 }
 
+/* `tasks` has one for each of `all`, or NULL. */
+static void hold_one(const json_t *vm, const json_t *all, Hv__VmTask **tasks)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+
+	command.body_case = HV__COMMAND__BODY_VM_TASK;
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		command.vm_task = tasks[i];
+		if (tasks[i] && json_array_get(all, i) == vm)
+			dry_run_hold(&command);
+	}
+}
+
 enum hv_rc import_folder(struct cli *cli, const char *folder, const struct host_replies *surveyed)
 {
 	const Hv__VmPlan *survey = surveyed->at[0].body;
+	_cleanup_free_ Hv__VmTask **tasks = hv_xcalloc(survey->n_definitions, sizeof(*tasks));
 	json_auto_t *all = json_array(), *chosen = json_array();
 	enum hv_rc rc = check_options(cli);
-	json_t *vm;
-	size_t i;
 
-	for (i = 0; rc == HV_OK && i < survey->n_definitions; i++)
-		json_array_append_new(all, check_one(cli, folder, survey->definitions[i]));
+	for (size_t i = 0; rc == HV_OK && i < survey->n_definitions; i++)
+		json_array_append_new(all,
+				      check_one(cli, folder, survey->definitions[i], &tasks[i]));
 	refuse_twins(all);
 	if (rc == HV_OK)
 		rc = choose(cli, all, chosen);
-	if (rc != HV_OK)
-		return rc;
-	json_array_foreach(chosen, i, vm)
-	{
-		if (!cli->options.dry_run && has_result(vm, READY))
+	for (size_t i = 0; rc == HV_OK && i < json_array_size(chosen); i++) {
+		json_t *vm = json_array_get(chosen, i);
+
+		if (has_result(vm, READY) && cli->options.dry_run)
+			hold_one(vm, all, tasks);
+		else if (has_result(vm, READY))
 			import_one(cli, vm);
 	}
-	return report(cli, folder, chosen, surveyed->response);
+	for (size_t i = 0; i < survey->n_definitions; i++)
+		message_freep(&tasks[i]);
+	return rc == HV_OK ? report(cli, folder, chosen, surveyed->response) : rc;
 }

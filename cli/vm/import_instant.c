@@ -1,12 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm import --instant`: its options, and what it tells about the original. */
+#include "base/size.h"
+#include "cli/dry_run.h"
+#include "cli/storage/room_left.h"
 #include "cli/vm/import.h"
 
 #include "base/text.h"
 #include "cli/output/notice.h"
 #include "cli/storage/storages.h"
 #include "cli/vm/disk_move.h"
+#include "proto/effect_list.h"
 #include "proto/storage_kind.h"
+
+#include <sys/param.h>
+#include <sys/stat.h>
 
 enum hv_rc import_read_instant(struct cli *cli, Hv__VmSpec *spec)
 {
@@ -110,6 +117,54 @@ void import_list_originals(struct import *im, const Hv__VmPlan *plan)
 				   "plain file that is not compressed",
 				   file->source);
 	}
+}
+
+/* As the check of the move counts them (hypervisor/vm_files/move.c). 0: not known. */
+static uint64_t bytes_to_move(const Hv__VmFiles *files)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		struct stat st;
+
+		if (!file->on_original)
+			continue;
+		if (stat(file->source, &st) != 0)
+			return 0;
+		sum += MIN((uint64_t)st.st_blocks * S_BLKSIZE, file->source_bytes);
+	}
+	return sum;
+}
+
+enum hv_rc import_check_room(struct import *im, const Hv__VmPlan *plan)
+{
+	char *target = im->spec->instant ? im->spec->instant->move_to : "", *name = plan->name;
+	Hv__Effect effect = HV__EFFECT__INIT;
+	_cleanup_free_ char *lack = NULL;
+
+	effect.bytes = *target ? bytes_to_move(plan->files) : 0;
+	if (!effect.bytes)
+		return HV_OK;
+	lack = room_lack(target, room_of_target(im->cli, target), effect.bytes + HV_MIB,
+			 ROOM_ORDINARY);
+	if (lack && !im->cli->options.force)
+		return cli_fail(im->cli, HV_NO_CAPACITY,
+				OPT("--move-to") " with a larger storage" OR_ELSE ADD_OPT(
+				    "--no-move") " to choose one later",
+				"the disks could not leave the original: %s", lack);
+	if (lack)
+		cli_notice(im->cli, NOTICE_VM_OBSTACLE, "the disks cannot leave the original: %s",
+			   lack);
+	effect.kind = (char *)effect_kind_info(EFFECT_ROOM_NEEDED)->code;
+	effect.asked = true;
+	effect.vms = &name;
+	effect.n_vms = 1;
+	effect.object = target;
+	effect.detail = (char *)"for the original's data";
+	if (!im->cli->task_held)
+		dry_run_effect(&effect);
+	return HV_OK;
 }
 
 void import_tell_way_back(const struct import *im)

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/plural.h"
+#include "cli/dry_run.h"
 #include "cli/query.h"
 #include "cli/placement/what_if.h"
 #include "proto/message.h"
@@ -178,19 +179,41 @@ static void add_rows(struct table *t, const Hv__MovePlan *plan)
 static void show_plans(struct cli *cli, const Hv__ControlResponse *response,
 		       Hv__MovePlan *const *plans, size_t count)
 {
-	size_t possible = 0;
 	struct table t;
 
+	if (cli->options.json)
+		return;
 	show_stale(cli, response);
 	table_init(&t, 0, "VM|METHOD|TO|OBSTACLE");
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < count; i++)
 		add_rows(&t, plans[i]);
-		possible += plans[i]->possible;
-	}
 	if (count)
 		table_print(&t, &cli->out);
 	table_done(&t);
-	if (count == 1)
+}
+
+/* A plan that is not `possible` has its obstacles in the table. */
+static enum hv_rc try_moves(struct cli *cli, const Hv__Command *command,
+			    const Hv__MoveObstacles *obstacles, bool possible)
+{
+	enum hv_rc rc =
+	    dry_run_try(cli, command,
+			(struct plan_trial){
+			    .as_view = true, .tells_obstacles = possible, .obstacles = obstacles});
+
+	return possible ? rc : HV_REFUSED;
+}
+
+/* `refused`: the command is, although the plans have found no obstacle. */
+static void show_verdict(struct cli *cli, Hv__MovePlan *const *plans, size_t count, bool refused)
+{
+	size_t possible = 0;
+
+	for (size_t i = 0; i < count; i++)
+		possible += plans[i]->possible;
+	if (refused)
+		out_printf(&cli->out, PLAIN, "The command would be refused.");
+	else if (count == 1)
 		out_printf(&cli->out, PLAIN, "%s %s move.", plans[0]->vm,
 			   possible ? "can" : "cannot");
 	else
@@ -200,12 +223,10 @@ static void show_plans(struct cli *cli, const Hv__ControlResponse *response,
 }
 
 /* Without a forecast, as on a host without quorum, the obstacles are still worth showing. */
-static void forecast_migration(struct cli *cli, const Hv__MovePlanRequest *asked,
-			       Hv__MoveObstacles *obstacles, Hv__MovePlan *plan)
+static void forecast_migration(struct cli *cli, Hv__Command *command, Hv__MoveObstacles *obstacles,
+			       Hv__MovePlan *plan)
 {
 	_cleanup_response_ Hv__ControlResponse *forecast = NULL;
-	Hv__VmMigrate migrate = HV__VM_MIGRATE__INIT;
-	Hv__Command command = HV__COMMAND__INIT;
 
 	if (strcmp(plan->method, "copy") == 0) { /* no guest moves, so the plan has the target */
 		_cleanup_free_ char *chosen = hv_xstrdup(plan->target);
@@ -214,39 +235,36 @@ static void forecast_migration(struct cli *cli, const Hv__MovePlanRequest *asked
 		take_target(plan, chosen);
 		return;
 	}
-	migrate.name = asked->vm;
-	migrate.node = asked->node;
-	migrate.save = asked->save;
-	migrate.force = asked->force;
-	command.body_case = HV__COMMAND__BODY_VM_MIGRATE;
-	command.vm_migrate = &migrate;
-	if (what_if_ask_command(cli, &command, obstacles, true, &forecast) == HV_OK)
+	if (what_if_ask_command(cli, command, obstacles, true, &forecast) == HV_OK)
 		take_forecast(plan, forecast->what_if);
 	else
 		take_target(plan, "");
 }
 
-enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
+enum hv_rc migrate_dry_run(struct cli *cli, Hv__Command *command)
 {
 	_cleanup_message_ Hv__MoveObstacles *obstacles = MESSAGE_NEW(move_obstacles);
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
 
-	request.vm = (char *)cli->args[0];
-	request.node = (char *)(node ? node : "");
-	request.save = cli->options.save;
-	request.force = cli->options.force;
+	request.vm = command->vm_migrate->name;
+	request.node = command->vm_migrate->node;
+	request.save = command->vm_migrate->save;
+	request.force = command->vm_migrate->force;
 	if (rc == HV_OK)
 		rc = ask_plan(cli, &request, obstacles, &r);
 	if (rc != HV_OK)
 		return rc;
-	forecast_migration(cli, &request, obstacles, r->move_plan);
+	forecast_migration(cli, command, obstacles, r->move_plan);
+	show_plans(cli, r, &r->move_plan, 1);
+	rc = try_moves(cli, command, obstacles, r->move_plan->possible);
+	r->move_plan->possible = rc == HV_OK;
 	if (cli->options.json)
 		json_show(cli, r, json_of(&r->move_plan->base), false);
 	else
-		show_plans(cli, r, &r->move_plan, 1);
-	return r->move_plan->possible ? HV_OK : HV_REFUSED;
+		show_verdict(cli, &r->move_plan, 1, false);
+	return rc;
 }
 
 static int drain_order(const void *a, const void *b)
@@ -303,11 +321,14 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 		take_forecast(drain->vms[i], forecast->what_if);
 		drain->possible = drain->possible && drain->vms[i]->possible;
 	}
+	show_plans(cli, list, drain->vms, drain->n_vms);
+	rc = try_moves(cli, command, obstacles, drain->possible);
+	if (!cli->options.json)
+		show_verdict(cli, drain->vms, drain->n_vms, drain->possible && rc != HV_OK);
+	drain->possible = rc == HV_OK;
 	if (cli->options.json)
 		json_show(cli, list, json_of(&drain->base), false);
-	else
-		show_plans(cli, list, drain->vms, drain->n_vms);
-	return drain->possible ? HV_OK : HV_REFUSED;
+	return rc;
 }
 
 /* ---- what-if */

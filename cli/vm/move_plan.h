@@ -6,7 +6,7 @@
 #include "cli/cli.h"
 
 /* `node`: the only target to check, or NULL. HV_REFUSED: the VM could not move. */
-enum hv_rc migrate_dry_run(struct cli *cli, const char *node);
+enum hv_rc migrate_dry_run(struct cli *cli, Hv__Command *command);
 /* `command`: the drain, which is not sent. */
 enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command);
 /* Asks the hosts about those migrations with local disks that `plans` lacks, until `end_ms` of mono_ms(). */

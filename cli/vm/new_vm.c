@@ -2,6 +2,7 @@
 #include "cli/vm/new_vm.h"
 
 #include "base/text_decode.h"
+#include "cli/dry_run.h"
 #include "cli/file.h"
 #include "cli/image/lookup.h"
 #include "cli/output/notice.h"
@@ -364,6 +365,43 @@ enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *sp
 	return rc == HV_OK ? new_vm_carry_out(cli, vm, from, planned.at[0].body, &planned) : rc;
 }
 
+enum hv_rc new_vm_hold(struct cli *cli, const struct new_vm *vm, const char *from,
+		       const Hv__VmPlan *plan, const struct host_replies *planned)
+{
+	enum hv_rc rc = dry_run_go_on(send_task(cli, vm, from, plan, &planned->at[0]));
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmStart start = HV__VM_START__INIT;
+
+	if (rc != HV_OK || !vm->start_on)
+		return rc;
+	start.name = plan->name;
+	start.node = (char *)vm->start_on;
+	command.body_case = HV__COMMAND__BODY_VM_START;
+	command.vm_start = &start;
+	return dry_run_go_on(dry_run_hold(&command));
+}
+
+enum hv_rc new_vm_show_plan(struct cli *cli, const Hv__VmPlan *plan,
+			    const struct host_replies *planned, bool tells_obstacles)
+{
+	const struct out out = cli->out;
+	enum hv_rc refusal;
+
+	if (project_binds_caller(cli))
+		redact_xml(plan->xml, strlen(plan->xml), NULL);
+	if (!cli->options.json) {
+		fprintf(out.file, "%s\n", plan->xml);
+		fflush(out.file);
+		cli->out = cli->err; /* scripts take all of the output for the XML */
+	}
+	refusal = dry_run_try(cli, NULL, (struct plan_trial){.tells_obstacles = tells_obstacles});
+	cli->out = out;
+	if (cli->options.json)
+		json_show(cli, planned->response,
+			  json_pack("{ss ss}", "name", plan->name, "xml", plan->xml), false);
+	return dry_run_ends(cli, refusal);
+}
+
 enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char *from,
 			    const Hv__VmPlan *plan, const struct host_replies *planned)
 {
@@ -373,14 +411,8 @@ enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char
 		return rc;
 	if (!plan->files->backup && strstr(plan->xml, " secure=\"yes\""))
 		secure_boot_warn(cli, planned->at[0].node);
-	if (!cli->options.dry_run || cli->options.given[OPT_TRIAL])
+	if (!cli->options.dry_run || cli->task_held)
 		return send_task(cli, vm, from, plan, &planned->at[0]);
-	if (project_binds_caller(cli))
-		redact_xml(plan->xml, strlen(plan->xml), NULL);
-	if (cli->options.json)
-		json_show(cli, planned->response,
-			  json_pack("{ss ss}", "name", plan->name, "xml", plan->xml), false);
-	else
-		fprintf(cli->out.file, "%s\n", plan->xml);
-	return HV_OK;
+	rc = new_vm_hold(cli, vm, from, plan, planned);
+	return rc == HV_OK ? new_vm_show_plan(cli, plan, planned, true) : rc;
 }

@@ -16,6 +16,7 @@ struct new_vm {
 	const char *original; /* of a clone */
 	bool start;
 	bool tests_replica;
+	const char *start_on; /* in a dry run: a start on this host follows; may be NULL */
 };
 /*
  * Completes `spec`, a message on the heap, from --folder, --net and --network-config. Has this host
@@ -26,6 +27,12 @@ enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *sp
 enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec);
 enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char *from,
 			    const Hv__VmPlan *plan, const struct host_replies *planned);
+/* For a dry run: holds the commands that new_vm_carry_out() would send. */
+enum hv_rc new_vm_hold(struct cli *cli, const struct new_vm *vm, const char *from,
+		       const Hv__VmPlan *plan, const struct host_replies *planned);
+/* Tries the held commands, and prints the plan's XML. */
+enum hv_rc new_vm_show_plan(struct cli *cli, const Hv__VmPlan *plan,
+			    const struct host_replies *planned, bool tells_obstacles);
 /* With --force an obstacle is only a warning. `files` are still to be made, on `maker`; both may be NULL. */
 enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files,
 			      const char *maker);

@@ -85,14 +85,40 @@ static enum hv_rc remove_with_loss(struct cli *cli)
 	return cli_delete_vm(cli);
 }
 
-static enum hv_rc try_removal(struct cli *cli)
+/*
+ * Viewers may ask for this plan, but not try a task, and the brain names only a task's first obstacle.
+ * So the lasting obstacles come from the VM's view. False: it has none.
+ */
+static bool tell_lasting_obstacles(struct cli *cli, const Hv__ControlResponse *r)
+{
+	const Hv__VmShowResponse *show = r->vm_show;
+	bool runs = !cli->options.stop_first && strcmp(show->vm->state, "stopped") != 0 &&
+		    (*show->vm->node || strcmp(show->vm->intent, "started") == 0);
+	/* A text, and its hint in a second line. --abandon is for a VM that has such an obstacle. */
+	_cleanup_free_ char *why = hv_xstrdup(cli->options.delete_disks ? show->why_not_deleted
+					      : cli->options.abandon	? ""
+									: show->why_not_removed);
+	_cleanup_free_ char *ways = NULL;
+	char *hint = strchrnul(why, '\n');
+
+	if (runs)
+		cli_obstacle(cli, SAME_WITH("--stop"), "VM %s is %s, not stopped", cli->args[0],
+			     show->vm->state);
+	if (*hint)
+		*hint++ = '\0';
+	ways = wording_hint(cli->options.delete_disks ? r->not_deleted : r->not_removed, hint);
+	if (*why)
+		cli_obstacle(cli, ways, "%s", why);
+	return runs || *why;
+}
+
+static enum hv_rc show_plan(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	_cleanup_free_ char *why = NULL, *lost = NULL, *ways = NULL;
+	_cleanup_free_ char *lost = NULL;
 	enum hv_rc rc = cli_ask_vm(cli, false, false, &r);
 	struct loss loss = {0};
-	char *hint;
-	bool runs;
+	bool refused;
 
 	if (rc == HV_OK)
 		rc = loss_of_vm(cli, &loss);
@@ -101,22 +127,14 @@ static enum hv_rc try_removal(struct cli *cli)
 		return rc;
 	if (lost)
 		cli_notice(cli, NOTICE_LOSS, "%.*s", (int)strlen(lost) - 1, lost);
-	runs = !cli->options.stop_first && strcmp(r->vm_show->vm->state, "stopped") != 0 &&
-	       (*r->vm_show->vm->node || strcmp(r->vm_show->vm->intent, "started") == 0);
-	if (runs)
-		cli_obstacle(cli, SAME_WITH("--stop"), "VM %s is %s, not stopped", cli->args[0],
-			     r->vm_show->vm->state);
-	/* A text, and its hint in a second line. --abandon is for a VM that has such an obstacle. */
-	why = hv_xstrdup(cli->options.delete_disks ? r->vm_show->why_not_deleted
-			 : cli->options.abandon	   ? ""
-						   : r->vm_show->why_not_removed);
-	hint = strchrnul(why, '\n');
-	if (*hint)
-		*hint++ = '\0';
-	ways = wording_hint(cli->options.delete_disks ? r->not_deleted : r->not_removed, hint);
-	if (*why)
-		cli_obstacle(cli, ways, "%s", why);
-	return cli_tried(cli, r, runs || *why);
+	refused = tell_lasting_obstacles(cli, r);
+	rc = cli->options.delete_disks || cli->options.abandon ? cli_delete_vm(cli)
+							       : send_removal(cli);
+	if (rc != HV_TRIED)
+		return rc;
+	rc = dry_run_try(cli, NULL,
+			 (struct plan_trial){.as_view = true, .tells_obstacles = !refused});
+	return dry_run_close(cli, r, refused ? HV_REFUSED : rc);
 }
 
 enum hv_rc cmd_vm_remove(struct cli *cli)
@@ -132,7 +150,7 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm remove",
 				OPT("--purge") " needs " OPT("--delete-disks"));
 	if (cli->options.dry_run)
-		return try_removal(cli);
+		return show_plan(cli);
 	if (cli->options.delete_disks || cli->options.abandon)
 		return remove_with_loss(cli);
 	rc = cli_check_name(cli, "VM", cli->args[0]);

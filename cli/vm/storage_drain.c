@@ -3,7 +3,9 @@
 #include "cli/vm/storage_drain.h"
 
 #include "base/plural.h"
+#include "cli/dry_run.h"
 #include "cli/output/notice.h"
+#include "cli/storage/room_left.h"
 #include "cli/storage/usage.h"
 #include "cli/vm/disk_move.h"
 #include "proto/message.h"
@@ -111,8 +113,22 @@ void storage_drain_warn_of_rest(struct cli *cli, const Hv__OpInfo *op)
 			   op->storage_drain->storage);
 }
 
+/* The command is held. Returns its refusal. */
+static enum hv_rc try_drain(struct cli *cli, const Hv__StorageDrainResponse *plan, const char *to)
+{
+	_cleanup_free_ char **names = hv_xcalloc(plan->n_vms + 1, sizeof(*names));
+	struct moved_disks moved = {names, .from = cli->args[0], .target = to};
+
+	for (size_t i = 0; i < plan->n_vms; i++)
+		if (plan->vms[i]->n_moves && !*plan->vms[i]->refusal)
+			names[moved.n_vms++] = plan->vms[i]->name;
+	room_for_moved_disks(cli, moved);
+	return dry_run_try(cli, NULL, (struct plan_trial){.tells_obstacles = true});
+}
+
 /* `op` has ended; NULL: this is a dry run. */
-static enum hv_rc report(struct cli *cli, const Hv__ControlResponse *response, const Hv__OpInfo *op)
+static enum hv_rc report(struct cli *cli, const Hv__ControlResponse *response, const char *to,
+			 const Hv__OpInfo *op)
 {
 	const Hv__StorageDrainResponse *plan = response->storage_drain;
 	const char *name = cli->args[0], *repeat = "remove the causes, and repeat the command";
@@ -134,6 +150,8 @@ static enum hv_rc report(struct cli *cli, const Hv__ControlResponse *response, c
 		out_printf(&cli->out, PLAIN, "%s\n", op->storage_drain->remarks);
 	if (!op && left)
 		cli->exit_status = hv_rc_exit_status(HV_HELD);
+	if (!op)
+		dry_run_ends(cli, try_drain(cli, plan, to));
 	cli->json_extra = document;
 	if (op && left)
 		rc = cli_fail(cli, rc ? rc : HV_HELD, repeat,
@@ -213,11 +231,11 @@ enum hv_rc cmd_storage_drain(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	tell_warnings(cli, planned->storage_drain);
-	if (cli->options.dry_run)
-		return report(cli, planned, NULL);
 	rc = send_drain(cli, move, &ended);
+	if (rc == HV_TRIED)
+		return report(cli, planned, move->to, NULL);
 	if (!ended)
 		return rc;
 	take_results(cli, &request, planned->storage_drain, ended->op);
-	return report(cli, planned, ended->op);
+	return report(cli, planned, move->to, ended->op);
 }

@@ -21,6 +21,7 @@ static host_fn *hosts_answer;
 static void *(*hosts_remains)(const char *node, const Hv__QueryRequest *request); /* may be NULL */
 static void (*hosts_stream)(int fd); /* writes what follows the reply to a QUERY_STREAM kind */
 static Hv__Command *last_command;    /* also a task, which the brain does not get */
+static Hv__Command *tried_task;	     /* the latest; no trial gets it either */
 static const char *silent_target;    /* whose list never comes */
 static int slow_fd = -1;	     /* with `slow_target`: that list comes after the next */
 static bool slow_target;
@@ -131,6 +132,27 @@ static inline enum server_act answer_command(const Hv__Command *sent, Hv__Contro
 	return SERVER_ANSWER;
 }
 
+/* The hosts' plans have no real domain XML. So a dry run with a task is accepted, and has no effects. */
+static inline bool passes_untried(const Hv__TryRequest *request, Hv__ControlResponse *ret)
+{
+	static Hv__TryResponse accepted = HV__TRY_RESPONSE__INIT;
+	const Hv__Command__BodyCase body = request->command->body_case;
+
+	if (!request->earlier) {
+		message_freep(&tried_task);
+		tried_task = NULL;
+	}
+	if (body == HV__COMMAND__BODY_VM_TASK || body == HV__COMMAND__BODY_REPLICA_RESTORE) {
+		message_freep(&tried_task);
+		tried_task = message_copy(&request->command->base);
+	}
+	if (!tried_task)
+		return false;
+	ret->body_case = HV__CONTROL_RESPONSE__BODY_TRY_COMMAND;
+	ret->try_command = &accepted;
+	return true;
+}
+
 static inline enum server_act answer_with_hosts(const Hv__ControlRequest *request, unsigned n,
 						Hv__ControlResponse *ret)
 {
@@ -138,6 +160,9 @@ static inline enum server_act answer_with_hosts(const Hv__ControlRequest *reques
 		return answer_query(request->query, ret);
 	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
 		return answer_command(request->command, ret);
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_TRY_COMMAND &&
+	    passes_untried(request->try_command, ret))
+		return SERVER_ANSWER;
 	return answer_from_world(request, n, ret);
 }
 

@@ -602,7 +602,7 @@ Test(backup, a_later_level_and_other_commands_are_refused)
 /* ---- the commands, against `fresh` */
 
 static bool stale, changing;
-static unsigned commands;
+static unsigned commands, tries;
 
 static enum server_act serve(const Hv__ControlRequest *request, unsigned n,
 			     Hv__ControlResponse *ret)
@@ -620,6 +620,14 @@ static enum server_act serve(const Hv__ControlRequest *request, unsigned n,
 		ret->rc = fresh->rc;
 		ret->body_case = HV__CONTROL_RESPONSE__BODY_COMMAND;
 		ret->command = &accepted;
+		return SERVER_ANSWER;
+	}
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_TRY_COMMAND) {
+		static Hv__TryResponse tried = HV__TRY_RESPONSE__INIT;
+
+		tries++;
+		ret->body_case = HV__CONTROL_RESPONSE__BODY_TRY_COMMAND;
+		ret->try_command = &tried;
 		return SERVER_ANSWER;
 	}
 	hv__snapshot_response__free_unpacked(piece, NULL);
@@ -655,6 +663,7 @@ Test(backup, restore_changes_nothing_before_all_is_confirmed)
 	must_lack(typed("restore", ACCEPTED "--dry-run --json", 0)->out, "sesame");
 	cr_assert_eq(commands, 0);
 	must_have(typed("restore", ACCEPTED "--yes", 4)->out, "--same-fencing");
+	cr_assert(tries && tries == commands, "%u tried, %u sent", tries, commands);
 	typed("restore", ACCEPTED "--yes --same-fencing --start", 0);
 	assert_whole(fresh);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands that list, change and restore points. */
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/backups/restore_sites.h"
 #include "cli/parse/commands.h"
 #include "cli/confirm.h"
@@ -349,7 +350,28 @@ Test(cli_backup_points, only_a_vm_of_the_cluster_is_replaced_and_only_by_its_own
 	refused("vm restore web1 --replace --as copy", HV_USAGE, "does not go with --as");
 	refused("vm restore web1 --replace --disk vda --net br0", HV_USAGE, "leave out --net");
 	refused("vm restore web1 --as copy --disk vda", HV_USAGE, "need --replace");
-	refused("vm restore web1 --replace --dry-run", HV_OK, "point 1a000002 of VM www");
+	refused("vm restore web1 --replace --dry-run", HV_REFUSED, "is running, not stopped");
+	refused("vm restore web1 --replace --stop --dry-run", HV_OK, "point 1a000002 of VM www");
+}
+
+Test(cli_backup_points, a_dry_run_tries_the_task_that_the_restore_sends)
+{
+	static const char *const lines[] = {"vm restore web1 --replace --stop --start --purge",
+					    "vm restore web1 --as old --start"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+		_cleanup_free_ char *dry = hv_xasprintf("%s --dry-run", lines[i]);
+		ProtobufCBinaryData tried, sent;
+
+		cr_expect(text_starts(types(dry, HV_OK)->out, "<domain"));
+		types(lines[i], HV_OK);
+		tried = message_pack(&tried_task->base);
+		sent = message_pack(&last_command->base);
+		cr_expect(tried.len == sent.len && !memcmp(tried.data, sent.data, sent.len), "%s",
+			  lines[i]);
+		free(tried.data);
+		free(sent.data);
+	}
 }
 
 Test(cli_backup_points, a_restore_says_whether_the_vm_runs_and_which_jobs_cover_it)

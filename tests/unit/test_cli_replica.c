@@ -148,6 +148,8 @@ static enum server_act answer_with_summary(const Hv__ControlRequest *q, unsigned
 	return act;
 }
 
+static Hv__Command__BodyCase tried_body;
+
 static enum server_act answer(const Hv__ControlRequest *q, unsigned n, Hv__ControlResponse *ret)
 {
 	int body = q->body_case;
@@ -160,6 +162,14 @@ static enum server_act answer(const Hv__ControlRequest *q, unsigned n, Hv__Contr
 		free(packed.data);
 		return accept_op(ret,
 				 q->command->body_case == HV__COMMAND__BODY_REPLICA_SET ? 0 : 7);
+	}
+	if (body == HV__CONTROL_REQUEST__BODY_TRY_COMMAND) { /* the world lacks these replicas */
+		static Hv__TryResponse accepted = HV__TRY_RESPONSE__INIT;
+
+		tried_body = q->try_command->command->body_case;
+		ret->body_case = HV__CONTROL_RESPONSE__BODY_TRY_COMMAND;
+		ret->try_command = &accepted;
+		return SERVER_ANSWER;
 	}
 	if (body == HV__CONTROL_REQUEST__BODY_OP)
 		return give_op(ret, 1, 1, op_result, op_result ? "its quota is used up" : "");
@@ -338,6 +348,7 @@ Test(cli_replica, a_dry_run_has_the_warnings_as_json)
 	object = json(says("replica failover web1 --dry-run --json --yes", HV_OK));
 	must_have(json_string_value(json_array_get(json_object_get(object, "warnings"), 1)),
 		  "its replica is 5 s old");
+	cr_assert_eq(tried_body, HV__COMMAND__BODY_REPLICA_SWITCH);
 	cr_assert_eq(n_sent, 0);
 }
 

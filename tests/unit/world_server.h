@@ -3,9 +3,11 @@
 #ifndef HV_TESTS_UNIT_WORLD_SERVER_H
 #define HV_TESTS_UNIT_WORLD_SERVER_H
 
+#include "clusterd/effects/trial_answer.h"
 #include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/what_if_request.h"
 #include "clusterd/views/views.h"
+#include "proto/effect_list.h"
 #include "proto/message.h"
 #include "resource/forecast/protection.h"
 #include "tests/unit/brain_world.h"
@@ -18,8 +20,9 @@ static struct seen served_seen = {.votes = &served_votes};
 static bool served_inactive; /* although corosync has a quorum */
 static struct nodelist served_list;
 static const char *served_name = "lab";
-static bool served_outdated;  /* the forecast of protection */
-static bool served_unchanged; /* the latest forecast is used again */
+static bool served_outdated;	 /* the forecast of protection */
+static bool served_tries = true; /* else it is of a release without trials */
+static bool served_unchanged;	 /* the latest forecast is used again */
 
 static inline struct world *serve(struct world *w)
 {
@@ -110,6 +113,34 @@ static inline void answer_what_if(const struct view *v, Hv__WhatIfRequest *reque
 	(*response)->rc = rc;
 }
 
+/* The commands are prepared in the trial, as several are by clusterd. */
+static inline void answer_try(const Hv__TryRequest *request, Hv__ControlResponse *response)
+{
+	static Hv__ForecastTrial *question;
+	Hv__TrialCommand *item = MESSAGE_NEW(trial_command);
+	struct image *state;
+
+	if (!request->earlier) {
+		message_freep(&question);
+		question = MESSAGE_NEW(forecast_trial);
+	}
+	item->command = message_copy(&request->command->base);
+	item->in_turn = request->in_turn;
+	message_set(&item->command->actor, "root@host1");
+	MESSAGE_APPEND(question, commands, item);
+	response->body_case = HV__CONTROL_RESPONSE__BODY_TRY_COMMAND;
+	if (request->more) {
+		response->try_command = MESSAGE_NEW(try_response);
+		return;
+	}
+	question->proposer = 1;
+	question->topics = UINT32_MAX;
+	state = brain_encode(served->c);
+	response->try_command = trial_answer(question, state);
+	effects_word(response->try_command->effects);
+	image_unref(state);
+}
+
 static inline enum server_act answer_from_world(const Hv__ControlRequest *request, unsigned n,
 						Hv__ControlResponse *ret)
 {
@@ -124,6 +155,8 @@ static inline enum server_act answer_from_world(const Hv__ControlRequest *reques
 	response->state_age_ms = v.seen.state_age_ms;
 	if (request->body_case == HV__CONTROL_REQUEST__BODY_WHAT_IF)
 		answer_what_if(&v, request->what_if, &response);
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_TRY_COMMAND && served_tries)
+		answer_try(request->try_command, response);
 #define ANSWER(body, name, ...)                                                                    \
 	if (request->body_case == HV__CONTROL_REQUEST__BODY_##body)                                \
 		response->rc = view_##name(&v, request->name, response);
