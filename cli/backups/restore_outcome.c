@@ -63,11 +63,8 @@ static char *new_tags(const struct option_list *given, const Hv__BackupSource *p
 }
 
 /* A job forgets the name of a VM that is removed, so none names a new VM. */
-static json_t *future_jobs(struct cli *cli, const Hv__VmPlan *plan)
+static json_t *jobs_for_tags(const Hv__BackupJobsResponse *all, const char *tags)
 {
-	_cleanup_free_ char *tags = new_tags(&cli->options.tags, plan->files->backup);
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	const Hv__BackupJobsResponse *all = ask_jobs(cli, &r);
 	json_t *jobs = all ? json_array() : json_null();
 
 	for (size_t i = 0; all && i < all->n_jobs; i++) {
@@ -80,6 +77,14 @@ static json_t *future_jobs(struct cli *cli, const Hv__VmPlan *plan)
 			json_array_append_new(jobs, json_text(job->name));
 	}
 	return jobs;
+}
+
+static json_t *future_jobs(struct cli *cli, const Hv__VmPlan *plan)
+{
+	_cleanup_free_ char *tags = new_tags(&cli->options.tags, plan->files->backup);
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	return jobs_for_tags(ask_jobs(cli, &r), tags);
 }
 
 json_t *restore_outcome_keys(struct cli *cli, const Hv__BackupPlan *answer)
@@ -126,6 +131,17 @@ static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
 		cli_notice(cli, NOTICE_NO_BACKUP_JOB,
 			   "no backup job covers VM %s: " SEE_CMD("hvcluster backups job list"),
 			   vm);
+}
+
+void restore_outcome_warn_of_jobs(struct cli *cli, const Hv__VmPlan *plan)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__BackupJobsResponse *all = ask_jobs(cli, &r);
+	_cleanup_free_ char *tags = tags_parse(plan->tags);
+	json_auto_t *jobs = jobs_for_tags(all, tags);
+
+	if (all && all->n_jobs && !json_array_size(jobs))
+		tell_jobs(cli, plan->name, jobs);
 }
 
 void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t *answer)

@@ -11,5 +11,7 @@ struct json_t *restore_outcome_keys(struct cli *cli, const Hv__BackupPlan *answe
 void restore_outcome_tell_plan(struct cli *cli, const Hv__BackupPlan *answer);
 /* When the cluster has taken the task: says whether the VM runs, and which jobs cover it. */
 void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const struct json_t *answer);
+/* For a VM from the trash: warns if the cluster has backup jobs, and none will cover it. */
+void restore_outcome_warn_of_jobs(struct cli *cli, const Hv__VmPlan *plan);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* trash restore. */
+#include "cli/backups/restore_outcome.h"
 #include "cli/trash/trash.h"
 
 #include "base/text.h"
@@ -8,6 +9,7 @@
 #include "cli/access/projects.h"
 #include "cli/storage/storages.h"
 #include "cli/vm/labels.h"
+#include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 #include "proto/storage_kind.h"
 
@@ -64,12 +66,9 @@ static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 	for (size_t i = 0; i < answer->n_remarks; i++)
 		cli_notice(cli, NOTICE_RESTORE_WARNING, "%s: %s", answer->plan->name,
 			   answer->remarks[i]);
+	new_vm_warn_of_lacks(cli, answer->plan);
 	if (strcmp(e->kind, TRASH_VM) == 0)
-		cli_notice(
-		    cli, NOTICE_RESTORE_WARNING,
-		    "%s: its removal has ended any replica, and has taken it out of the backup "
-		    "jobs and rules that named it; " SEE_CMD("hvcluster backups status"),
-		    answer->plan->name);
+		restore_outcome_warn_of_jobs(cli, answer->plan);
 	add.xml = answer->plan->xml;
 	task.name = answer->plan->name;
 	task.kind = (char *)"untrash";

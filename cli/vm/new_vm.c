@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/new_vm.h"
 
+#include "base/text.h"
 #include "base/text_decode.h"
 #include "cli/dry_run.h"
 #include "cli/file.h"
@@ -231,6 +232,31 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	if (unable)
 		cli_notice(cli, NOTICE_VM_OBSTACLE, "%s", text);
 	return HV_OK;
+}
+
+void new_vm_warn_of_lacks(struct cli *cli, const Hv__VmPlan *plan)
+{
+	Hv__CanRunQuery request = HV__CAN_RUN_QUERY__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_CAN_RUN, .request = &request.base, .all = true, .quiet = true};
+	_cleanup_replies_ struct host_replies hosts = {0};
+	_cleanup_buffer_ struct buffer lacks = {0};
+
+	request.xml = plan->xml;
+	if (cli_query(cli, &query, &hosts) != HV_OK)
+		return;
+	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++) {
+		const Hv__CanRunAnswer *answer = h->body;
+
+		for (size_t i = 0; answer && !is_excluded(answer) && i < answer->n_obstacles; i++)
+			if (strcmp(answer->obstacles[i]->kind, "network") == 0 ||
+			    strcmp(answer->obstacles[i]->kind, "device") == 0)
+				buffer_join(&lacks, "; ", "on %s %s", h->node,
+					    answer->obstacles[i]->text);
+	}
+	if (lacks.len)
+		cli_notice(cli, NOTICE_VM_OBSTACLE, "VM %s cannot start on every host: %s",
+			   plan->name, lacks.data);
 }
 
 /* ---- the task */
