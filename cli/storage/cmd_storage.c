@@ -87,15 +87,16 @@ static const char *misfit(const struct cli *cli)
 	if (!o->lun && !cli->args[1])
 		return "'storage add' needs a PATH, or " OPT("--lun");
 	if (!o->lun)
-		return o->full_size || o->take_over || o->no_format
-			   ? OPT("--full-size") ", " OPT("--take-over") " and " OPT(
-				 "--no-format") " need " OPT("--lun")
+		return o->full_size || o->take_over || o->no_format || o->dry_run
+			   ? OPT("--full-size") ", " OPT("--take-over") ", " OPT(
+				 "--no-format") " and " OPT("--dry-run") " need " OPT("--lun")
 			   : NULL;
 	if (cli->args[1] || o->nfs || o->local || o->monitors || o->pool || o->user ||
 	    o->key_file || o->blocklist || o->skip_host_check)
 		return OPT("--lun") " takes no PATH, and no option of another kind of storage";
-	return o->no_format && o->take_over ? OPT("--no-format") " excludes " OPT("--take-over")
-					    : NULL;
+	return o->no_format && (o->take_over || o->dry_run)
+		   ? OPT("--no-format") " excludes " OPT("--take-over") " and " OPT("--dry-run")
+		   : NULL;
 }
 
 enum hv_rc cmd_storage_add(struct cli *cli)

@@ -14,7 +14,9 @@
 #include "resource/controller/storage/storage_drain.h"
 #include "resource/controller/task/trash.h"
 #include "resource/effects/comparison.h"
+#include "resource/forecast/outcome.h"
 #include "resource/placement/copy_takeover.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 #include "resource/state/setting.h"
 
@@ -24,6 +26,7 @@
 /* A task, with its data unpacked. */
 struct work {
 	struct comparison *cmp;
+	struct cluster **first; /* for lose_old_disks() */
 	const char *name;
 	const struct vm *was; /* NULL: the VM is new */
 	const void *data;
@@ -96,14 +99,20 @@ static void add_beside_disks(const struct work *w, uint64_t bytes, const char *d
 
 /* ---- replicas on hosts */
 
-static void lose_old_disks(struct comparison *cmp, const struct vm *was, bool to_trash)
+/* A rehearsal forgets old disks. *first is the state before the trial, which is read when it is needed. */
+static void lose_old_disks(struct comparison *cmp, struct cluster **first, const char *name,
+			   bool to_trash)
 {
-	for (size_t i = 0; was->copy && i < was->copy->n_holders; i++) {
-		const struct copy_holder *h = &was->copy->holders[i];
+	const struct vm *vm;
 
-		if (copy_has_old_disks(h) && node_is_member(cluster_node(cmp->before, h->node)))
-			add_loss(cmp, was->name, to_trash, "the old disks on %s",
-				 node_name(cmp->before, h->node));
+	*first = *first ? *first : brain_copy(cmp->trial->state);
+	vm = cluster_vm_by_name(*first, name);
+	for (size_t i = 0; vm && vm->copy && i < vm->copy->n_holders; i++) {
+		const struct copy_holder *h = &vm->copy->holders[i];
+
+		if (copy_has_old_disks(h) && node_is_member(cluster_node(*first, h->node)))
+			add_loss(cmp, name, to_trash, "the old disks on %s",
+				 node_name(*first, h->node));
 	}
 }
 
@@ -149,7 +158,8 @@ static void of_delete(const struct work *w)
 	if (!w->was)
 		return;
 	lose_copy(w->cmp, w->was, w->to_trash);
-	lose_old_disks(w->cmp, w->was, w->to_trash);
+	if (local_place(w->cmp->before, w->was))
+		lose_old_disks(w->cmp, w->first, w->name, w->to_trash);
 }
 
 static void of_new_files(const struct work *w)
@@ -264,12 +274,13 @@ static const struct {
 #undef X
 };
 
-static void of_task(struct comparison *cmp, const Hv__VmTask *task)
+static void of_task(struct comparison *cmp, struct cluster **first, const Hv__VmTask *task)
 {
 	const struct task_kind *kind = task_kind_find(task->kind);
 	_cleanup_message_ void *data = kind->data ? message_unpack(kind->data, task->data) : NULL;
 	const char *name = task->create ? task->create->name : task->name;
 	const struct work w = {.cmp = cmp,
+			       .first = first,
 			       .name = name,
 			       .was = task->create ? NULL : cluster_vm_by_name(cmp->before, name),
 			       .data = data,
@@ -322,11 +333,11 @@ static bool awaits_decision(const struct vm *vm)
 	       (vm->replica->role == ROLE(TAKEN) || vm->replica->role == ROLE(SUPERSEDED));
 }
 
-static void of_discarded(struct comparison *cmp, const Hv__ReplicaSwitch *s)
+static void of_discarded(struct comparison *cmp, struct cluster **first, const Hv__ReplicaSwitch *s)
 {
+	for (size_t i = 0; i < s->n_vms; i++)
+		lose_old_disks(cmp, first, s->vms[i], cluster_trash_days(cmp->after) && !s->purge);
 	EACH_KEPT_VM (cmp, was, is) {
-		if (texts_have(s->vms, s->n_vms, was->name))
-			lose_old_disks(cmp, was, cluster_trash_days(cmp->after) && !s->purge);
 		if (awaits_decision(was) && !awaits_decision(is))
 			add_loss(cmp, was->name, false,
 				 "the disks at this site, which those of site %s overwrite",
@@ -345,13 +356,15 @@ static void of_unreplicated(struct comparison *cmp, const Hv__ReplicaRemove *rem
 
 void compare_data(struct comparison *cmp)
 {
+	_cleanup_cluster_ struct cluster *first = NULL;
+
 	for (size_t i = 0; i < cmp->trial->n_accepted; i++) {
 		const Hv__Command *cmd = cmp->trial->accepted[i];
 
 		if (cmd->body_case == HV__COMMAND__BODY_VM_TASK)
-			of_task(cmp, cmd->vm_task);
+			of_task(cmp, &first, cmd->vm_task);
 		else if (cmd->body_case == HV__COMMAND__BODY_REPLICA_RESTORE)
-			of_task(cmp, cmd->replica_restore->replace);
+			of_task(cmp, &first, cmd->replica_restore->replace);
 		else if (cmd->body_case == HV__COMMAND__BODY_STORAGE_DRAIN)
 			of_drain(cmp, cmd->storage_drain);
 		else if (cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP)
@@ -360,6 +373,6 @@ void compare_data(struct comparison *cmp)
 			of_unreplicated(cmp, cmd->replica_remove);
 		else if (cmd->body_case == HV__COMMAND__BODY_REPLICA_SWITCH &&
 			 cmd->replica_switch->how == HV__REPLICA_SWITCH__HOW__DISCARD)
-			of_discarded(cmp, cmd->replica_switch);
+			of_discarded(cmp, &first, cmd->replica_switch);
 	}
 }

@@ -5,8 +5,6 @@
 #include "proto/snapshot.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/fence/node_off.h"
-#include "resource/controller/task/delete_parts.h"
-#include "resource/controller/task/task.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/forecast/incident.h"
 #include "resource/forecast/step_result.h"
@@ -139,33 +137,13 @@ static bool is_accepted(struct rehearsal *r, const Hv__Event *ev, const struct o
 	return true;
 }
 
-/* A rehearsal has no keepers, whose word a removal awaits. True: a task has gone on. */
-static bool pass_deleted_copies(struct rehearsal *r)
-{
-	bool any = false;
-
-	r->c->out = &r->out;
-	for (size_t i = r->c->tasks.count; i-- > 0;) {
-		struct vm *vm = r->c->tasks.items[i];
-
-		if (!task_at(vm, DELETE_COPY_STEP))
-			continue;
-		task_step_ended(r->c, vm, HV_OK, "", NULL);
-		any = true;
-	}
-	r->c->out = NULL;
-	return any;
-}
-
 void outcome_finish(struct rehearsal *r)
 {
 	r->completes_tasks = true;
 	expect_tasks(r->c);
 	show_new_storages(r->c);
-	do {
-		rehearsal_tick(r);
-		rehearsal_finish(r);
-	} while (pass_deleted_copies(r));
+	rehearsal_tick(r);
+	rehearsal_finish(r);
 }
 
 struct cluster *outcome_of(const struct image *state, const Hv__Event *ev,

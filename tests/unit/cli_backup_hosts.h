@@ -182,6 +182,7 @@ static inline struct run *types(const char *words, enum hv_rc rc)
 static inline void end_served(void)
 {
 	message_freep(&last_command);
+	message_freep(&tried_task);
 	world_free(served);
 }
 

@@ -73,16 +73,21 @@ Test(cli_plans, a_removal_that_only_the_brain_refuses_gives_its_status)
 	must_have(plans("vm remove nas --stop", 4)->err, "disarmed");
 }
 
-Test(cli_plans, a_job_for_a_target_that_does_not_exist_is_refused)
+Test(cli_plans, a_job_for_a_vm_that_does_not_exist_is_refused)
 {
-	must_have(plans("backups job add j --all --target nosuch --schedule daily", 3)->err,
-		  "nosuch");
-}
+	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
 
-Test(cli_plans, a_storage_without_a_lun_has_a_dry_run)
-{
-	must_end_with(plans("storage add more /srv/more", 0)->out,
-		      "be accepted; nothing was changed.\n");
+	target.name = "far";
+	target.location = "/srv/far";
+	target.password = target.writer = "0123456789abcdef";
+	add.target = &target;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	cmd.backup_target_add = &add;
+	command(w, &cmd);
+	must_have(plans("backups job add j web --schedule daily", 0)->out, "next runs");
+	must_have(plans("backups job add j nosuch --schedule daily", 3)->err, "nosuch");
 }
 
 Test(cli_plans, a_plan_without_a_trial_says_so)

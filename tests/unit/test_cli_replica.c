@@ -360,6 +360,9 @@ Test(cli_replica, an_older_point_is_found_before_the_vm_is_taken_over)
 	types("backups target add nas /srv/backup", HV_OK);
 	refuses("replica failover web1 --yes --point 2b", HV_NOT_FOUND, "no restore point '2b'");
 	refuses("replica failover web1 --point 1a", HV_USAGE, "vda: /usr/web1/vda.qcow2");
+	must_have(says("replica failover web1 --point 1a --dry-run", HV_OK)->out,
+		  "Nothing was changed");
+	cr_assert(tried_body == HV__COMMAND__BODY_REPLICA_RESTORE && !n_sent);
 	must_have(says("replica failover web1 --yes --point 1a", HV_OK)->err,
 		  "replaced by restore point 1a000001");
 	cr_assert_eq(n_sent, 1, "one command does it all");
