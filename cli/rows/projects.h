@@ -9,7 +9,7 @@ COMMAND("project", "add", "NAME", "make a project: a team's VMs, with quotas",
 	"A quota that is not given is unlimited, and a list that is not given is empty. Quotas bind administrators, too,\n"
 	"but never a start, a migration or a failover. The lists bind only owners.\n"
 	"The limits, from --iops to --cpu-limit, go into each VM that an owner makes, changes, reverts or restores.\n"
-	"--dry-run checks the form of the values, and warns of templates that are on other networks.\n\n"
+	"--dry-run checks the values, and warns of templates that are on other networks.\n\n"
 	"  hvcluster project add web --max-vms 10 --max-memory 64G --max-disk 1T --storage vms --network dmz",
 	1, 1, OPTIONS(SHOWS, PROJECT_VALUES, LIMIT_VALUES, OPT_DRY_RUN), SENDS_COMMAND(PROJECT_SET), cmd_project_add, ANSWER(json_accepted_or_tried))
 COMMAND("project", "set", "PROJECT", "change a project's quotas, limits or lists, and keep the rest",

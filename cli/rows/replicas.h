@@ -79,7 +79,7 @@ COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the oth
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_SWITCH_TAGS), SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_handover,
 	ANSWER(json_accepted))
 DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start VMs on their replicas, when their site or host is lost",
-	"Says first how old each replica is; --dry-run says only that. Nothing can fence a site: if the other one is only\n"
+	"Says first how old each replica is, also with --dry-run. Nothing can fence a site: if the other one is only\n"
 	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n"
 	"--point takes one VM, deletes its newest replica, and waits unless --no-wait is given.\n"
 	"With --json a dry run prints the list warnings.\n\n"
