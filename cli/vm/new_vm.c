@@ -437,7 +437,7 @@ enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char
 		return rc;
 	if (!plan->files->backup && strstr(plan->xml, " secure=\"yes\""))
 		secure_boot_warn(cli, planned->at[0].node);
-	if (!cli->options.dry_run || cli->task_held)
+	if (!cli->options.dry_run || cli->options.given[OPT_TRIAL] || cli->task_held)
 		return send_task(cli, vm, from, plan, &planned->at[0]);
 	rc = new_vm_hold(cli, vm, from, plan, planned);
 	return rc == HV_OK ? new_vm_show_plan(cli, plan, planned, true) : rc;
