@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The table of backup jobs; adding, changing, running, pausing and removing one.
-import { act, confirmAction, submit } from "../lib/actions.js";
+import { act, confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { textField } from "../lib/form.js";
@@ -33,12 +33,11 @@ function jobMenu(job) {
         label: "Remove",
         danger: true,
         body: () => [
-            h("p", {}, "Its VMs are no longer backed up by it."),
             textField("expire", "Delete its restore points after (days)",
                 { placeholder: "Never", help: "Pinned ones stay, and so does each VM's newest good one" }),
         ],
-        submit: ({ expire }) => submit(`Remove backup job ${job.name}`,
-            { verb: "backups job remove", args, options: expire?.trim() ? { expire: expire.trim(), yes: true } : {} }),
+        command: ({ expire }) =>
+            ({ verb: "backups job remove", args, options: expire?.trim() ? { expire: expire.trim(), yes: true } : {} }),
     });
     const run = () => act(`Run ${job.name}`, { verb: "backups job run", args }, `Job ${job.name} is due now`);
     const pause = () => confirmAction({

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The points of a VM or of a target, and what can be done with each.
-import { act, confirmAction, submit } from "../lib/actions.js";
+import { act, confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { selectField, textField } from "../lib/form.js";
@@ -37,24 +37,22 @@ function commandOf(verb, { uuid, id, target }, words = []) {
 
 /** @param {Point} point */
 function pin(point) {
-    const title = `Pin restore point ${point.id}`;
     openDialog({
-        title,
+        title: `Pin restore point ${point.id}`,
         label: "Pin",
         body: () => textField("note", "Note", { required: true, help: "Why it stays. Retention leaves a pinned restore point alone." }),
-        submit: ({ note }) => submit(title, commandOf("backups pin", point, [note])),
+        command: ({ note }) => commandOf("backups pin", point, [note]),
     });
 }
 
 /** @param {Point} point @param {string[]} others the other targets */
 function copy(point, others) {
-    const title = `Copy restore point ${point.id}`;
     const command = commandOf("backups copy", point);
     openDialog({
-        title,
+        title: `Copy restore point ${point.id}`,
         label: "Copy",
         body: () => selectField("to", "To target", others),
-        submit: ({ to }) => submit(title, { ...command, options: { target: point.target, to } }),
+        command: ({ to }) => ({ ...command, options: { target: point.target, to } }),
     });
 }
 

@@ -67,10 +67,15 @@ export function targetBadges({ as_of_wall_ms: date, password_changing: changing 
     ];
 }
 
-/** @param {string} title @param {string} name @param {string} [password] none: the open change is finished */
-async function sendPassword(title, name, password) {
+/** @param {string} name @param {string} [password] none finishes a change that has begun */
+function passwordCommand(name, password) {
     const given = password === undefined ? {} : { options: { "password-file": "-" }, input: `${password}\n` };
-    const { not_undone: rest } = await submit(title, { verb: "backups target password", args: [name], ...given });
+    return { verb: "backups target password", args: [name], ...given };
+}
+
+/** @param {string} title @param {string} name @param {import("../lib/cli.js").Command} command */
+async function sendPassword(title, name, command) {
+    const { not_undone: rest } = await submit(title, command);
     toast("warning", `Target ${name} has its new password`, rest.map((/** @type {string} */ text) => h("p", {}, prose(text))));
 }
 
@@ -83,7 +88,8 @@ function changePassword({ name }) {
         label: "Change",
         body: (values) => passwordFields(values, made, "With my password"),
         ready: (values) => values.source === "own" || Boolean(values.stored),
-        submit: (values) => sendPassword(title, name, values.source === "own" ? values.password : made),
+        command: (values) => passwordCommand(name, values.source === "own" ? values.password : made),
+        submit: (_, command) => sendPassword(title, name, command),
     });
 }
 
@@ -94,7 +100,8 @@ function finishChange({ name }) {
         title,
         label: "Finish",
         body: () => h("p", {}, "Afterwards only the password with which the change began opens the backups."),
-        submit: () => sendPassword(title, name),
+        command: () => passwordCommand(name),
+        submit: (_, command) => sendPassword(title, name, command),
     });
 }
 
@@ -123,15 +130,16 @@ function addView() {
             textField("password", "Password at that date", SECRET),
         ],
         ready: ({ name = "" }) => !targetNames().includes(name.trim()),
-        async submit({ name, location, date, keyId, secretKey, region, password }) {
+        command({ name, location, date, keyId, secretKey, region, password }) {
             const key = { region: region.trim(), "key-id": keyId.trim(), "secret-key-file": "-" };
-            tellSafety(await submit(title, {
+            return {
                 verb: "backups target add",
                 args: [name.trim(), location.trim()],
                 options: { "as-of": date.trim(), ...key, "password-file": "-" },
                 input: `${password}\n${secretKey}\n`,
-            }));
+            };
         },
+        submit: (_, command) => submit(title, command).then(tellSafety),
     });
 }
 

@@ -3,6 +3,7 @@
 import { confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, textField } from "../lib/form.js";
 import { bytes, sizeWord } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
@@ -69,9 +70,8 @@ function addTarget() {
             h("details", { key: "more" }, h("summary", {}, "More settings"), limitFields()),
         ],
         ready: (values) => !isTaken(values) && (values.source === "own" || Boolean(values.stored)),
-        async submit(values) {
-            tellSafety(await submit(title, commandOf(values, made)));
-        },
+        command: (values) => commandOf(values, made),
+        submit: (_, command) => submit(title, command).then(tellSafety),
     });
 }
 
@@ -84,26 +84,31 @@ function changeOf(name, { bandwidth, parallel, capacity, keepRemoved, force, key
 }
 
 /** @param {Target} target */
-function editTarget(target) {
-    const title = `Edit backup target ${target.name}`;
-    const present = {
+function limitsOf(target) {
+    return {
         bandwidth: sizeWord(target.bytes_per_s, ""),
         parallel: String(target.parallel),
         capacity: sizeWord(target.capacity_bytes, ""),
         keepRemoved: String(target.keep_removed_days || ""),
     };
-    openDialog({
-        title,
+}
+
+/** @param {Target} shown */
+function editTarget(shown) {
+    openEdit({
+        title: `Edit backup target ${shown.name}`,
         label: "Save",
-        body: () => [
+        of: shown,
+        source: listed("backups targets", "targets", shown.name),
+        body: (_, target) => [
             h("p", {}, `The location, ${target.location}, and the password stay.`),
             isS3({ location: target.location }) && h("div.fields", { key: "s3" },
                 textField("keyId", "Access key", { value: target.key_id, required: true }),
                 textField("secretKey", "Secret key", { ...SECRET, required: false, placeholder: "Unchanged" }),
                 textField("region", "Region", { value: target.region })),
-            limitFields(present),
+            limitFields(limitsOf(target)),
         ],
-        submit: (values) => submit(title, changeOf(target.name, values)),
+        command: (values) => changeOf(shown.name, values),
     });
 }
 

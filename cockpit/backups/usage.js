@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The room that each VM takes on a target, and pruning.
-import { submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { textField } from "../lib/form.js";
@@ -24,11 +23,11 @@ const WASTE_COLUMNS = [
     { title: "Problem", cell: ({ problem }) => prose(problem) },
 ];
 
-/** @param {string} target @param {string} removed */
-function preview(target, removed) {
-    /** @type {import("../lib/store.js").Answer<{bytes: number, repositories: Waste[]}>} */
-    const answer = query({ verb: "backups prune", options: { target, removed, "dry-run": true } }, RARELY);
-    return loaded(answer, ({ bytes: total, repositories }) => [
+/** @param {{bytes: number, repositories?: Waste[]}} [answer] of the dry run */
+function preview(answer) {
+    if (!answer?.repositories) return null;
+    const { bytes: total, repositories } = answer;
+    return [
         h("p", {}, `This frees ${bytes(total)}.`),
         table({
             label: "What is freed",
@@ -38,26 +37,25 @@ function preview(target, removed) {
             limit: MOST_ROWS,
             empty: "Nothing is to be freed.",
         }),
-    ]);
+    ];
 }
 
 /** @param {string} target */
 export function pruneTarget(target) {
-    const title = `Prune backup target ${target}`;
     const help = "Their restore points are deleted for good, unless they are pinned. Empty: none is deleted.";
     openDialog({
-        title,
+        title: `Prune backup target ${target}`,
         label: "Prune",
         danger: true,
         wide: true,
-        body: ({ removed = "" }) => [
+        body: ({ removed = "" }, dryRun) => [
             h("p", {}, "A prune frees the room that no restore point needs, such as what failed backups have left."),
             textField("removed", "Also VMs that were removed at least so many days ago", { type: "number", min: 0, help }),
-            preview(target, removed),
+            h("div.stack", { key: "preview" }, preview(dryRun.latest?.answer)),
             removed && textField("typed", `Type ${target} to confirm`),
         ],
         ready: ({ removed, typed = "" }) => !removed || typed.trim() === target,
-        submit: ({ removed }) => submit(title, { verb: "backups prune", options: { target, removed, yes: true } }),
+        command: ({ removed }) => ({ verb: "backups prune", options: { target, removed, yes: true } }),
     });
 }
 

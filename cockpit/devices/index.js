@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // #/devices has the named devices, the hosts' units and their huge pages.
-import { confirmAction, submit } from "../lib/actions.js";
-import { openDialog } from "../lib/dialog.js";
+import { confirmAction } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, textField } from "../lib/form.js";
 import { sizeWord } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
@@ -38,19 +38,20 @@ function changedPlaces(values, device) {
     });
 }
 
-/** @param {Device} [device] the one to change */
-function editDevice(device) {
-    const title = device ? `Device ${device.name}` : "Add device";
-    openDialog({
-        title,
-        label: device ? "Save" : "Add",
-        body: () => [
+/** @param {Device} [shown] the one to change */
+function editDevice(shown) {
+    openEdit({
+        title: shown ? `Device ${shown.name}` : "Add device",
+        label: shown ? "Save" : "Add",
+        of: shown,
+        source: listed("device list", "devices", shown?.name),
+        body: (_, device) => [
             !device && textField("name", "Name", { required: true }),
             status().nodes.map(({ name }) => unitsField(name, device)),
             checkField("skip", "Go on if units are missing or unusable", { arg: "--skip-host-check" }),
         ],
-        ready: (values) => changedPlaces(values, device).length > 0,
-        submit: (values) => submit(title, {
+        ready: (values) => changedPlaces(values, shown).length > 0,
+        command: (values, device) => ({
             verb: device ? "device set" : "device add",
             args: [device?.name ?? values.name.trim(), ...changedPlaces(values, device)],
             options: { "skip-host-check": Boolean(values.skip) },

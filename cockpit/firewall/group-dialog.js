@@ -4,6 +4,7 @@ import { act, submit } from "../lib/actions.js";
 import { EMPTY } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { checkField, pickField, picked, selectField, textArea, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { go, route } from "../lib/router.js";
@@ -63,7 +64,6 @@ function rulesField(action, label, help, group) {
 }
 
 /**
- * Only the differences are sent, so what somebody else changes meanwhile is kept.
  * @param {Values} values
  * @param {Group} [group]
  * @returns {import("../lib/cli.js").Command}
@@ -88,25 +88,23 @@ function commandOf(values, group) {
     return { verb: "firewall add", args: [[projectOf(values), values.name?.trim()].filter(Boolean).join(":")], options };
 }
 
-/** @param {Group} [group] the one to change */
-export function groupDialog(group) {
-    const title = group ? `Firewall group ${group.name}` : "Add firewall group";
-    const ready = (/** @type {Values} */ values) => !group || Object.values(commandOf(values, group).options ?? {}).some(String);
-    openDialog({
-        title,
-        label: group ? "Save" : "Add",
+/** @param {Group} [shown] the one to change */
+export function groupDialog(shown) {
+    openEdit({
+        title: shown ? `Firewall group ${shown.name}` : "Add firewall group",
+        label: shown ? "Save" : "Add",
         wide: true,
-        check: (values, complete) => complete && ready(values) && commandOf(values, group),
-        body: (values, tried) => [
+        of: shown,
+        source: shown && { read: { verb: "firewall show", args: [shown.name] }, find: ({ groups }) => groups[0] },
+        lists: { allow: "\n", deny: "\n", tags: ", " },
+        body: (values, group) => [
             !group && nameFields(projectOf(values)),
             textField("description", "Description", { value: group?.description }),
             vmFields(values, group),
             rulesField("allow", "Allow", RULE_HELP, group),
             rulesField("deny", "Deny", "These rules drop packets whatever any group allows, also of open connections.", group),
-            h("div.stack", { key: "remarks" }, tried.remarksView()),
         ],
-        ready,
-        submit: (values) => submit(title, commandOf(values, group)),
+        command: commandOf,
     });
 }
 
@@ -120,7 +118,7 @@ async function editGroup(group) {
 /** @param {Group} group */
 function removeGroup({ name, vms }) {
     const title = `Remove firewall group ${name}`;
-    const help = "A VM without another group then accepts every connection. Rules that name this group match nothing.";
+    const help = "Rules that name this group match nothing.";
     openDialog({
         title,
         label: "Remove",
@@ -129,8 +127,9 @@ function removeGroup({ name, vms }) {
             h("p", {}, "Its rules are lost."),
             vms > 0 && checkField("force", `Take it from its ${count(vms, "VM")}`, { help }),
         ],
-        async submit({ force }) {
-            await submit(title, { verb: "firewall remove", args: [name], options: { force: Boolean(force) } });
+        command: ({ force }) => ({ verb: "firewall remove", args: [name], options: { force: Boolean(force) } }),
+        async submit(_, command) {
+            await submit(title, command);
             if (route().path[1] === name) go(["firewall"]);
         },
     });

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The guards of a VM and of its network interfaces: their words and dialogs.
-import { submit } from "../lib/actions.js";
-import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { grantTerms, may } from "../lib/store.js";
 import { badge } from "../lib/widgets.js";
 
 /** @typedef {import("../lib/dialog.js").Values} Values */
 /** @typedef {import("../lib/types.js").Vm} Vm */
+/** @typedef {import("../vms/types.js").Nic & {own: boolean}} GuardedNic `own`: its guards are not the VM's */
 
 /** What each guard drops, in the order in which the cluster names them. */
 const GUARDS = Object.entries({
@@ -56,40 +56,37 @@ function guardOf(values) {
     return GUARDS.map(([name]) => name).filter((name) => values[`guard ${name}`]).join() || "off";
 }
 
-/** @param {Vm} vm @param {string} present its attribute `guard` */
-export function editVmGuards(vm, present) {
-    const title = `Guards: ${vm.name}`;
-    openDialog({
-        title,
+/** @param {Vm} vm @param {string} shown its attribute `guard` @param {import("../lib/edit.js").Source<string>} source */
+export function editVmGuards(vm, shown, source) {
+    openEdit({
+        title: `Guards: ${vm.name}`,
         label: "Save",
-        body: (values) => [
+        of: shown,
+        source,
+        body: (values, guard) => [
             h("p", {}, "Guards keep the guest from posing as another machine. These apply to each interface without its own."),
-            guardFields(values, CHOICES, present, present),
+            guardFields(values, CHOICES, guard, guard),
         ],
-        submit: (values) => submit(title, { verb: "vm set", args: [vm.name, `guard=${guardOf(values)}`] }),
+        command: (values) => ({ verb: "vm set", args: [vm.name, `guard=${guardOf(values)}`] }),
     });
 }
 
-/** @param {Vm} vm @param {import("../vms/types.js").Nic} nic @param {boolean} own its guards are not the VM's */
-export function editNicGuards(vm, { mac, guard, addresses }, own) {
-    const title = `Guards: ${mac} of ${vm.name}`;
-    const initial = own ? guard : "vm";
+/** @param {Vm} vm @param {GuardedNic} nic @param {import("../lib/edit.js").Source<GuardedNic>} source */
+export function editNicGuards(vm, nic, source) {
     const help = "IP addresses or networks, with commas. With the guard “address” the guest can use only these.";
-    const settings = (/** @type {Values} */ values) => {
-        const typed = (values.addresses ?? "").split(/[\s,]+/).filter(Boolean).join();
-        return [
-            ...guardOf(values) === initial ? [] : [`guard=${guardOf(values)}`],
-            ...typed === addresses.join() ? [] : [`addresses=${typed || "none"}`],
-        ];
-    };
-    openDialog({
-        title,
+    openEdit({
+        title: `Guards: ${nic.mac} of ${vm.name}`,
         label: "Save",
-        body: (values) => [
-            guardFields(values, [["vm", "Those of the VM"], ...CHOICES], initial, guard),
+        of: nic,
+        source,
+        lists: { addresses: ", " },
+        body: (values, { guard, addresses, own }) => [
+            guardFields(values, [["vm", "Those of the VM"], ...CHOICES], own ? guard : "vm", guard),
             textField("addresses", "Addresses", { value: addresses.join(", "), placeholder: "Not known", help }),
         ],
-        ready: (values) => settings(values).length > 0,
-        submit: (values) => submit(title, { verb: "nic set", args: [vm.name, mac, ...settings(values)] }),
+        command(values) {
+            const addresses = values.addresses.split(/[\s,]+/).filter(Boolean).join() || "none";
+            return { verb: "nic set", args: [vm.name, nic.mac, `guard=${guardOf(values)}`, `addresses=${addresses}`] };
+        },
     });
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The rules of one group: their table, and the dialogs for a single rule.
-import { confirmAction, submit } from "../lib/actions.js";
+import { confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { selectField, textField } from "../lib/form.js";
@@ -50,33 +50,21 @@ function ruleFields({ way = "from" }, rule) {
         textField("comment", "Comment", { value: rule?.comment })));
 }
 
-/** @param {Values} values @param {Group} group */
-function consequence({ action, way }, group) {
-    if (action === "deny") return "It drops packets whatever any group allows, also of open connections.";
-    const isFirst = way === "to" && !rulesOf(group).some((rule) => rule.action === "allow" && rule.way === "to");
-    return isFirst && "With this first outgoing rule, the group's VMs can connect only to what a rule allows.";
-}
-
 /** @param {Group} group @param {Rule} [rule] the one to replace */
 function ruleDialog(group, rule) {
-    const title = `${rule ? "Edit" : "Add"} rule: ${group.name}`;
-    const ready = (/** @type {Values} */ values) => values.action !== rule?.action || textOf(values) !== rule?.text;
-    const command = (/** @type {Values} */ values) => ({
-        verb: "firewall set",
-        args: [group.name],
-        options: { ...rule && { [`remove-${rule.action}`]: rule.text }, [values.action]: textOf(values) },
-    });
+    const isChanged = (/** @type {Values} */ values) => values.action !== rule?.action || textOf(values) !== rule?.text;
     openDialog({
-        title,
+        title: `${rule ? "Edit" : "Add"} rule: ${group.name}`,
         label: rule ? "Save" : "Add",
-        check: (values, complete) => complete && ready(values) && command(values),
-        body: (values, tried) => [
+        body: (values) => [
             ruleFields(values, rule),
-            consequence(values, group) && h("p", {}, consequence(values, group)),
-            tried.remarksView(),
+            values.action === "deny" && h("p", {}, "It drops packets whatever any group allows, also of open connections."),
         ],
-        ready,
-        submit: (values) => submit(title, command(values)),
+        command: (values) => isChanged(values) && {
+            verb: "firewall set",
+            args: [group.name],
+            options: { ...rule && { [`remove-${rule.action}`]: rule.text }, [values.action]: textOf(values) },
+        },
     });
 }
 

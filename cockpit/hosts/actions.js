@@ -3,6 +3,7 @@
 import { act, confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { listed } from "../lib/edit.js";
 import { selectField, textField } from "../lib/form.js";
 import { itemButton, menu } from "../lib/menu.js";
 import { may } from "../lib/store.js";
@@ -37,8 +38,9 @@ function changeAddress(name) {
             selectField("link", "Link", [["address", "First link"], ["link2", "Second link"]]),
             textField("address", "New IP address", { required: true }),
         ],
-        submit: async ({ link, address }) => {
-            await submit(title, { verb: "node set", args: [name, `${link}=${address.trim()}`] });
+        command: ({ link, address }) => ({ verb: "node set", args: [name, `${link}=${address.trim()}`] }),
+        submit: async ({ address }, command) => {
+            await submit(title, command);
             toast("ok", `${name} has the address ${address}`);
         },
     });
@@ -94,7 +96,9 @@ export function hostMenu(host) {
         may("node shutdown") && { label: "Prepare for shutdown", run: () => prepareShutdown(host), reason },
         may("node set") && { label: "Change address", run: () => changeAddress(name), reason },
         may("node set") && {
-            label: "Set zone", run: () => changeZone(name, host.zone, (zone) => ({ verb: "node set", args: [name, `zone=${zone}`] })),
+            label: "Set zone",
+            run: () => changeZone(name, host, listed("status", "nodes", name),
+                (zone) => ({ verb: "node set", args: [name, `zone=${zone}`] })),
         },
         may("fence level") && {
             label: "Set the watchdog's proof", run: () => setProof(name, "watchdog"), reason: !host.watchdog_ms && "No watchdog",

@@ -14,10 +14,11 @@ import { SETTINGS } from "../settings/words.js";
 
 const PLACEMENTS = SETTINGS.Placement.placement[1] ?? {};
 
-/** @param {string} value */
-function changePlacement(value) {
-    changeSetting("placement", "Change the placement", () =>
-        selectField("value", "Prefer the host with", Object.entries(PLACEMENTS), { value, help: "For starts, failovers and balance." }));
+/** @param {string} present */
+function changePlacement(present) {
+    const help = "For starts, failovers and balance.";
+    changeSetting("placement", "Change the placement",
+        (value) => selectField("value", "Prefer the host with", Object.entries(PLACEMENTS), { value, help }), present);
 }
 
 /** @param {string} label @param {number} now @param {number} after */

@@ -15,16 +15,15 @@ export function arm() {
 }
 
 function disarm() {
-    const title = "Disarm the cluster";
     openDialog({
-        title,
+        title: "Disarm the cluster",
         label: "Disarm",
         danger: true,
         body: () => [
             h("p", {}, "Nothing is fenced, started, stopped or moved until the cluster is armed. The VMs of a host that fails stay down."),
             checkField("ignore", "VMs will be started, stopped or moved by hand meanwhile"),
         ],
-        submit: ({ ignore }) => submit(title, { verb: "disarm", options: { ignore: Boolean(ignore) } }),
+        command: ({ ignore }) => ({ verb: "disarm", options: { ignore: Boolean(ignore) } }),
     });
 }
 
@@ -33,16 +32,15 @@ export function startup() {
 }
 
 function shutdown() {
-    const title = "Shut down the site";
     openDialog({
-        title,
+        title: "Shut down the site",
         label: "Shut down",
         danger: true,
         body: () => [
             h("p", {}, "All VMs are shut down, and all hosts are powered off. When the hosts are back, the VMs that ran start again."),
             checkField("hold", "Start no VM before an administrator starts the site"),
         ],
-        submit: ({ hold }) => submit(title, { verb: "shutdown", options: { yes: true, hold: Boolean(hold) } }),
+        command: ({ hold }) => ({ verb: "shutdown", options: { yes: true, hold: Boolean(hold) } }),
     });
 }
 
@@ -52,8 +50,9 @@ export function addHost() {
         title,
         label: "Create token",
         body: () => h("p", {}, "A host joins with a token, which admits one host and is valid for an hour."),
-        submit: async () => {
-            const { address, token } = await submit(title, { verb: "token" });
+        command: () => ({ verb: "token" }),
+        submit: async (_, request) => {
+            const { address, token } = await submit(title, request);
             const command = `hvcluster join ${address} ${token}`;
             openDialog({
                 title,
@@ -76,26 +75,24 @@ export function forceQuorum(missing) {
 }
 
 function tuneTimers() {
-    const title = "Set corosync's timers";
     openDialog({
-        title,
+        title: "Set corosync's timers",
         label: "Set timers",
         body: () => h("p", {}, "All hosts get the timers that fit corosync's links, so that lost packets reset no host. VMs keep running."),
-        submit: () => submit(title, { verb: "quorum tune" }),
+        command: () => ({ verb: "quorum tune" }),
     });
 }
 
 function addDiskWitness() {
-    const title = "Add a disk witness";
     openDialog({
-        title,
+        title: "Add a disk witness",
         label: "Add",
         body: () => [
             h("p", {}, "When the two hosts lose each other, this storage decides which one goes on. Both need a watchdog."),
             selectField("storage", "Storage", LISTS.addedStorages.choices(),
                 { help: "An NFS share, a Ceph pool or a shared LUN that neither host serves." }),
         ],
-        submit: (values) => submit(title, { verb: "quorum disk", args: ["add", String(values.storage ?? "")] }),
+        command: (values) => ({ verb: "quorum disk", args: ["add", String(values.storage ?? "")] }),
     });
 }
 

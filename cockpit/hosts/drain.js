@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The dialog before a drain: which VM would move where, and which cannot move.
-import { submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { unprotectedLine } from "../lib/forecast.js";
 import { count, mib } from "../lib/format.js";
-import { query } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { alertBox, iconText, loaded, prose } from "../lib/widgets.js";
+import { alertBox, iconText, prose } from "../lib/widgets.js";
 
 /** @typedef {import("../lib/types.js").MovePlan} MovePlan */
 
 /** @type {Record<string, string>} */
 const METHODS = { live: "live migration", save: "save and restore", restart: "shut down and start" };
 const NAMED_HOSTS = 4;
-const NAMED_VMS = 3;
 
 /** Each obstacle once, with the hosts that have it. @param {MovePlan} plan */
 function obstacleLines({ refusal, targets }) {
@@ -56,26 +52,16 @@ function planView({ vms, waits_for: tasks }) {
     ];
 }
 
-/** @param {import("../lib/types.js").Forecast & {unprotected_total: number}} forecast */
-function protectionView({ unprotected, unprotected_total: total }) {
-    return total > 0 && alertBox("warning", `${count(total, "VM")} would no longer be protected`,
-        h("ul.list", {}, unprotected.slice(0, NAMED_VMS).map((vm) => h("li", {}, unprotectedLine(vm)))));
-}
-
 /** @param {string} name */
 export function drain(name) {
-    const title = `Drain ${name}`;
-    const command = { verb: "node drain", args: [name] };
     openDialog({
-        title,
+        title: `Drain ${name}`,
         label: "Drain",
         wide: true,
-        body: () => [
+        body: (_, { latest }) => [
             h("p", {}, `All VMs leave ${name}. The host stays in the cluster, and gets no VMs until it is resumed.`),
-            loaded(query({ verb: "what-if drain", args: [name] }, { everyMs: Infinity, onEvents: false }), protectionView),
-            // A dry run asks every host about every VM, so it is not repeated.
-            loaded(query({ ...command, options: { "dry-run": true } }, { everyMs: Infinity, onEvents: false }), planView),
+            latest?.answer.vms && planView(latest.answer),
         ],
-        submit: () => submit(title, command),
+        command: () => ({ verb: "node drain", args: [name] }),
     });
 }

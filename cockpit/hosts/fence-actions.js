@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The actions of `hvcluster fence` and `host power`, except for adding and changing a device.
-import { act, confirmAction, submit } from "../lib/actions.js";
+import { act, confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { selectField } from "../lib/form.js";
@@ -73,15 +73,14 @@ export function removeDevice(host, device) {
 
 /** @param {string} host @param {string} level a number, or "watchdog" @param {string} [value] the present requirement */
 export function setProof(host, level, value) {
-    const title = `Proof of level ${level} of ${host}`;
     openDialog({
-        title,
+        title: `Proof of level ${level} of ${host}`,
         label: "Save",
         body: () => [
             h("p", {}, "fence_sbd and watchdogs only wait until a host must be off. If that is no proof, the next level is tried, ",
                 "or the VMs wait for your confirmation."),
             selectField("require", "Required proof", [["any", "Waiting is enough"], ["seen", "The host must be seen off"]], { value }),
         ],
-        submit: ({ require }) => submit(title, { verb: "fence level", args: [host, level], options: { require } }),
+        command: ({ require }) => ({ verb: "fence level", args: [host, level], options: { require } }),
     });
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The dialogs that add a fence device, and change one.
-import { submit } from "../lib/actions.js";
 import { fieldError } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { checkField, selectField, textArea, textField } from "../lib/form.js";
 import { status } from "../lib/store.js";
 
@@ -79,10 +79,9 @@ function agentFields(device) {
 
 /** @param {string} [host] */
 export function addDevice(host) {
-    const title = "Add fence device";
     const hosts = [...status().nodes.map((node) => node.name), [SEVERAL_HOSTS, "Several hosts"]];
     openDialog({
-        title,
+        title: "Add fence device",
         label: "Add",
         body: (values) => [
             h("div.fields", {},
@@ -91,29 +90,32 @@ export function addDevice(host) {
                 values.host === SEVERAL_HOSTS && textField("map", "Outlets", { required: true, placeholder: "host1=3,host2=4" })),
             agentFields(),
         ],
-        submit(values) {
+        command(values) {
             const args = values.host === SEVERAL_HOSTS ? [values.device] : [values.host, values.device];
-            return submit(title, commandOf("fence add", args, optionLines(values.agentOptions), values));
+            return commandOf("fence add", args, optionLines(values.agentOptions), values);
         },
     });
 }
 
-/** `fence set` keeps what it is not given, so a deleted option is sent as KEY=, and a deleted delay as 0. @param {FenceDevice} device */
-export function editDevice(device) {
-    const title = `Edit ${device.device} of ${device.node}`;
-    openDialog({
-        title,
+/** `fence set` keeps what it is not given, so a deleted option is sent as KEY=, and a deleted delay as 0. @param {FenceDevice} shown */
+export function editDevice(shown) {
+    const isShown = (/** @type {FenceDevice} */ { node, device }) => node === shown.node && device === shown.device;
+    openEdit({
+        title: `Edit ${shown.device} of ${shown.node}`,
         label: "Save",
-        body: () => [
+        of: shown,
+        source: { read: { verb: "fence list" }, find: (/** @type {{devices: FenceDevice[]}} */ { devices }) => devices.find(isShown) },
+        body: (_, device) => [
             h("p", {}, "The changed device is tested like a new one, and counts as a proof again when it has seen its host on.",
                 device.shared && " The other hosts of this device keep their settings."),
             agentFields(device),
         ],
-        submit(values) {
+        command(values, device) {
             const lines = optionLines(values.agentOptions);
+            const changed = lines.filter((line) => !device.options.some(({ key, value }) => line === `${key}=${value}`));
             const deleted = device.options.filter(({ key }) => !lines.map(keyOf).includes(key)).map(({ key }) => `${key}=`);
             const delays = { delay: values.delay || "0", randomDelay: values.randomDelay || "0" };
-            return submit(title, commandOf("fence set", [device.node, device.device], [...lines, ...deleted], { ...values, ...delays }));
+            return commandOf("fence set", [device.node, device.device], [...changed, ...deleted], { ...values, ...delays });
         },
     });
 }

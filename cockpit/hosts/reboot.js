@@ -26,9 +26,12 @@ function policyView(name, kind) {
     return h("p", {}, `The VMs of ${name} ${FATES[setting("node_shutdown") ?? ""]?.[kind] ?? "are shut down or moved"}.`);
 }
 
-/** @param {string} title @param {string} name @param {"shutdown" | "reboot"} kind @param {boolean} execute */
-async function announce(title, name, kind, execute) {
-    await submit(title, { verb: `node ${kind}`, args: [name], options: { execute } });
+/** @param {string} name @param {"shutdown" | "reboot"} kind @param {boolean} execute */
+const announcement = (name, kind, execute) => ({ verb: `node ${kind}`, args: [name], options: { execute } });
+
+/** @param {string} title @param {string} name @param {import("../lib/cli.js").Command} command */
+async function announce(title, name, command) {
+    await submit(title, command);
     toast("ok", `${name} may go down now`);
 }
 
@@ -54,9 +57,12 @@ export function reboot(host) {
         label: "Begin",
         danger: true,
         body: ({ way = ways[0][0] }) => [radioField("way", "How", ways), drains(way) ? downtimeFields() : policyView(name, "reboot")],
-        submit: (values) => (drains(values.way)
-            ? submit(title, { verb: "roll", args: [name], options: { reboot: values.way, ...downtimeOptions(values) } })
-            : announce(title, name, "reboot", values.way === "now")),
+        command: (values) => (drains(values.way)
+            ? { verb: "roll", args: [name], options: { reboot: values.way, ...downtimeOptions(values) } }
+            : announcement(name, "reboot", values.way === "now")),
+        // The dry run of `roll` is an operation of its own, so the drain with which it begins is tried.
+        check: ({ way }) => (drains(way) ? { verb: "node drain", args: [name] } : announcement(name, "reboot", false)),
+        submit: ({ way }, command) => (drains(way) ? submit(title, command) : announce(title, name, command)),
     });
 }
 
@@ -72,6 +78,7 @@ export function prepareShutdown({ name, self }) {
             h("p", {}, "You can power off the host when this task has ended."),
             self && checkField("execute", `Then power off ${name}`, { help: KEEP_OPEN }),
         ],
-        submit: ({ execute }) => announce(title, name, "shutdown", Boolean(execute)),
+        command: ({ execute }) => announcement(name, "shutdown", Boolean(execute)),
+        submit: (_, command) => announce(title, name, command),
     });
 }

@@ -97,12 +97,11 @@ function cancelDrill() {
 
 /** @param {Roll} roll */
 function continueRoll({ current }) {
-    const title = "Continue the rolling update";
     openDialog({
-        title,
+        title: "Continue the rolling update",
         label: "Continue",
         body: () => [h("p", {}, "Hosts that are done are left alone."), checkField("skip", `Leave ${current} as it is`), downtimeFields()],
-        submit: (values) => submit(title, {
+        command: (values) => ({
             verb: "roll continue",
             options: { skip: Boolean(values.skip), ...downtimeOptions(values) },
         }),

@@ -5,6 +5,8 @@ import { adviceView } from "./advice.js";
 import { CliError, outcome, run } from "./cli.js";
 import { isDialogOpen, labelled, openDialog, withAddedOptions } from "./dialog.js";
 import { h } from "./dom.js";
+import { tryCommand } from "./dry-run.js";
+import { hasGraveSideEffect } from "./effects.js";
 import { textField } from "./form.js";
 import { partsView } from "./hints.js";
 import { refresh } from "./store.js";
@@ -17,6 +19,8 @@ import { errorText, prose } from "./widgets.js";
 /** @typedef {{level: string, code: string, text: string, advice: Advice | null, vm?: string, parts?: Part[]}} Notice */
 
 const POLL_MS = 1000;
+/** An action without a dialog waits so long for its dry run. After that its message tells the effects. */
+const TRIAL_MS = 3000;
 /** The numbers of proto/rc.h are part of the JSON, and never change. */
 export const RC_CANCELLED = 19;
 
@@ -81,20 +85,33 @@ export async function submit(title, command, onNotices = showNotices) {
     }
 }
 
+/** @param {Command} command */
+async function needsConsent(command) {
+    /** @type {import("./dry-run.js").Result | undefined} */
+    const tried = await Promise.race([tryCommand(command), new Promise((resolve) => setTimeout(resolve, TRIAL_MS))]);
+    return hasGraveSideEffect(tried?.answer ?? {});
+}
+
 /**
- * Like submit(), but shows a refusal as a toast and then resolves to null. One that an option would overcome opens a dialog with it.
+ * Like submit(), but shows a refusal as a toast and then resolves to null. A dialog opens instead if an option would overcome the
+ * refusal, or if the command would stop a further VM or open a port.
  * @param {string} title
  * @param {Command} command
  * @param {string} [success] a toast, if the page would show no change
  */
 export async function act(title, command, success) {
+    const dialog = { title, danger: true, body: () => null, command: () => command };
+    if (!isDialogOpen() && await needsConsent(command) && !isDialogOpen()) {
+        openDialog({ ...dialog, label: "Go on" });
+        return null;
+    }
     try {
         const result = await submit(title, command);
         if (success) toast("ok", success);
         return result;
     } catch (error) {
         if (error instanceof CliError && offerable(command.verb, error.answer?.error.remedies).length && !isDialogOpen()) {
-            openDialog({ title, label: "Try again", danger: true, body: () => null, submit: () => submit(title, command) }, error);
+            openDialog({ ...dialog, label: "Try again" }, error);
         } else {
             toast("error", `${title}: ${outcome(error).toLowerCase()}`, errorText(error));
         }
@@ -113,6 +130,6 @@ export function confirmAction({ title, text, label, command, typed }) {
         danger: true,
         body: () => [h("p", {}, text), typed && textField("typed", `Type ${typed} to confirm`)],
         ready: (values) => !typed || values.typed?.trim() === typed,
-        submit: () => submit(title, command),
+        command: () => command,
     });
 }

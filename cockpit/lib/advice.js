@@ -23,6 +23,7 @@ function ask(advice, submit) {
         title: "Run this command?",
         label: "Run",
         body: () => h("p", {}, h("code", {}, commandLine(advice))),
+        command: () => advice,
         submit: () => submit(title, advice),
     });
 }

@@ -54,6 +54,11 @@ export function fieldError(about, text) {
 /** After these errors the cluster may have accepted the command. clusterd can also go away while a command waits. */
 const UNCERTAIN_CODES = ["DISCONNECTED", "UNCERTAIN", "TIMEOUT", "NO_DAEMON", "PROTOCOL"];
 
+/** Such an error of a dry run says nothing about the real command. @param {unknown} error */
+export function isUnknown(error) {
+    return error instanceof CliError && [...UNCERTAIN_CODES, "NOT_SENT", "TRY_AGAIN"].includes(error.code);
+}
+
 /** The heading for an action's error. @param {unknown} error */
 export function outcome(error) {
     return error instanceof CliError && UNCERTAIN_CODES.includes(error.code) ? "Result unknown, check before trying again" : "Not done";

@@ -1,34 +1,45 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The modal dialog. After a refusal it stays open, with the cause and with everything that the user has typed.
-// Errors, and the obstacles that a dry run finds, stand at the fields that they are about (problems.js).
+// Its command is tried while the form is filled in. Errors and obstacles stand at the fields that they are about (problems.js), and
+// effects above the buttons (effects.js).
+import { submit } from "./actions.js";
 import { AddedOptions } from "./added-options.js";
-import { outcome } from "./cli.js";
+import { CliError, outcome } from "./cli.js";
 import { h, redraw } from "./dom.js";
 import { DryRun } from "./dry-run.js";
+import { effectsView, progressView } from "./effects.js";
+import { controlsOf } from "./form.js";
 import { icon } from "./icons.js";
 import { Fields, problemOf, problemText } from "./problems.js";
 import { toast } from "./toasts.js";
 import { alertBox, button, errorText, spinner } from "./widgets.js";
 
+/** @typedef {import("./cli.js").Command} Command */
 /** @typedef {Record<string, string>} Values the fields by name: none at the first drawing, and no unchecked box */
 /**
  * @typedef {object} Dialog
  * @property {string} title
  * @property {(values: Values, dryRun: DryRun) => import("./dom.js").Child} body drawn like a page, so it may call query()
- * @property {(values: Values, complete: boolean) => import("./cli.js").Command | false} [check] the command to try with --dry-run
- *   whenever the form changes; `complete`: no required field is empty
+ * @property {(values: Values) => Command | false} [command] tried whenever the form changes, and run by the submit button; called only
+ *   when no required field is empty. False: there is nothing to do. It may throw a fieldError().
+ * @property {(values: Values, complete: boolean) => Command | Command[] | false} [check] tried in place of `command`; `complete`: no
+ *   required field is empty
+ * @property {number} [everyMs] repeats the dry run
+ * @property {boolean} [ownWarnings] the body shows the dry run's warnings
  * @property {(dryRun: DryRun) => import("./problems.js").Problem[]} [obstacles] further ones in the dry run's answer
- * @property {string} [label] of the submit button
- * @property {(values: Values) => unknown} [submit] the dialog closes when its promise resolves
- * @property {(values: Values) => boolean} [ready] false disables the submit button
+ * @property {import("./edit.js").Edit<any>} [edit] set by openEdit()
+ * @property {string} [label] of the submit button; none: there is no such button
+ * @property {(values: Values, command: Command) => unknown} [submit] in place of running `command`; the dialog closes when its promise
+ *   resolves
+ * @property {(values: Values, dryRun: DryRun) => boolean} [ready] false disables the submit button
  * @property {boolean} [danger] it destroys or interrupts something, so Enter in a field does not submit it
  * @property {boolean} [wide]
  */
 /**
- * `refused` has the values at which `error` came.
+ * `refused` has the values at which `error` came. `idle`: `command` has nothing to do. `fault` is what it has thrown.
  * @typedef {Dialog & {
  *   key: number, dryRun: DryRun, added: AddedOptions, form?: HTMLFormElement | null, edited?: boolean, busy?: boolean, error?: unknown,
- *   refused?: Values, fields?: Fields
+ *   refused?: Values, fields?: Fields, idle?: boolean, fault?: CliError
  * }} OpenDialog
  */
 
@@ -38,7 +49,8 @@ let lastKey = 0;
 
 /** @param {Dialog} dialog @param {unknown} [error] a refusal with which it begins */
 export function openDialog(dialog, error) {
-    current = { ...dialog, key: ++lastKey, dryRun: new DryRun(), added: new AddedOptions(), error, refused: {} };
+    current?.dryRun.hold(true);
+    current = { ...dialog, key: ++lastKey, dryRun: new DryRun(dialog.everyMs), added: new AddedOptions(), error, refused: {} };
     redraw();
 }
 
@@ -46,7 +58,7 @@ export function isDialogOpen() {
     return current !== null;
 }
 
-/** The command with those options that the open dialog has added as remedies. @param {import("./cli.js").Command} command */
+/** The command with those options that the open dialog has added as remedies. @param {Command} command */
 export function withAddedOptions(command) {
     return current?.busy ? current.added.complete(command, valuesOf(current)) : command;
 }
@@ -57,6 +69,7 @@ export function labelled(text) {
 }
 
 export function closeDialog() {
+    current?.dryRun.hold(true);
     current = null;
     redraw();
 }
@@ -69,21 +82,32 @@ function valuesOf({ form }) {
     return values;
 }
 
+/** False: the dialog has to ask first. @param {OpenDialog} dialog @param {Values} values */
+async function send(dialog, values) {
+    if (dialog.edit && !await dialog.edit.maySave(values)) return false;
+    const command = /** @type {Command | false} */ (dialog.command?.(values));
+    if (command !== false) await (dialog.submit ? dialog.submit(values, command) : submit(dialog.title, command));
+    return true;
+}
+
 /** @param {OpenDialog} dialog @param {Event} event */
 async function onSubmit(dialog, event) {
     event.preventDefault();
-    if (dialog.busy || dialog.ready?.(valuesOf(dialog)) === false) return;
+    if (dialog.busy || dialog.ready?.(valuesOf(dialog), dialog.dryRun) === false) return;
     dialog.busy = true;
+    dialog.dryRun.hold(true);
     dialog.error = null;
     dialog.refused = valuesOf(dialog);
     try {
-        await dialog.submit?.(dialog.refused);
-        if (current === dialog) closeDialog();
+        const sent = await send(dialog, dialog.refused);
+        if (sent && current === dialog) closeDialog();
+        else if (!sent && current !== dialog) toast("error", `${dialog.title}: not done`, "Somebody else has changed the same meanwhile.");
     } catch (error) {
         dialog.error = error;
         if (current !== dialog) toast("error", `${dialog.title}: ${outcome(error).toLowerCase()}`, errorText(error));
     }
     dialog.busy = false;
+    dialog.dryRun.hold(current !== dialog);
     redraw();
 }
 
@@ -100,6 +124,16 @@ function guardEnter(dialog, event) {
     if (!dialog.edited || (dialog.danger && field.name !== "typed")) event.preventDefault();
 }
 
+/** While the pointer is on the buttons the form keeps its height, so that an answer cannot move them. @param {HTMLFormElement} form */
+function steady(form) {
+    const release = () => form.style.removeProperty("height");
+    form.addEventListener("pointermove", ({ target }) => {
+        if (/** @type {Element} */ (target).closest("footer")) form.style.height ||= `${form.getBoundingClientRect().height}px`;
+        else release();
+    });
+    for (const type of ["pointerleave", "input", "submit"]) form.addEventListener(type, release);
+}
+
 /** @param {OpenDialog} dialog @param {HTMLDialogElement} element */
 function show(dialog, element) {
     dialog.form = element.querySelector("form");
@@ -111,26 +145,83 @@ function show(dialog, element) {
     return () => element.close();
 }
 
+/**
+ * A dialog with a password field may make the cluster send that password, or a stored one, to an address that is only half typed.
+ * @param {OpenDialog} dialog
+ * @param {HTMLFormElement} form
+ * @param {Values} values
+ */
+function tryForm(dialog, form, values) {
+    const { dryRun, added, check, edit } = dialog;
+    const complete = !form.querySelector(":invalid");
+    dialog.fault = undefined;
+    try {
+        const own = complete && !form.querySelector("select:empty") ? dialog.command?.(values) : undefined;
+        dialog.idle = own === false;
+        // The effects are of use before the user confirms with a name.
+        const tried = check ? check(values, complete) : ("typed" in values || dialog.ready?.(values, dryRun) !== false) && own;
+        dryRun.follow(tried && [tried].flat().map((command) => added.complete(command, values)),
+            { secret: !check && Boolean(form.querySelector("[type=password]")), state: edit?.present.values });
+    } catch (error) {
+        if (!(error instanceof CliError)) throw error;
+        Object.assign(dialog, { fault: error, idle: false });
+        dryRun.follow(false);
+    }
+}
+
+/** The values lack the fields that this drawing adds. @param {HTMLFormElement} form @param {import("./dom.js").View} body */
+function hasFieldsOf(form, body) {
+    const names = new Set([...form.elements].map((element) => element.getAttribute("name")));
+    return controlsOf(body).every(({ props }) => names.has(props.name));
+}
+
+/** Before the first edit, an empty field is no fault of the user's. @param {OpenDialog} dialog @param {Fields} fields */
+function foundProblems({ dryRun, obstacles, fault, edited }, fields) {
+    const isEarly = (/** @type {import("./problems.js").Problem} */ problem) => {
+        const at = fields.placeOf(problem);
+        return at ? !at.isBox && !at.names.some((name) => fields.values[name]) : problem.error?.code === "USAGE";
+    };
+    return [...fault ? [problemOf(fault)] : [], ...dryRun.problems(), ...obstacles?.(dryRun) ?? []]
+        .filter((problem) => edited || !isEarly(problem));
+}
+
+/** @param {OpenDialog} dialog @param {import("./dom.js").Child[]} boxes @param {boolean} refused */
+function outcomeView({ dryRun, command, check, idle, ownWarnings }, boxes, refused) {
+    const tries = Boolean(command ?? check);
+    const effects = effectsView(dryRun, ownWarnings);
+    const isFilled = [...boxes, ...effects].some(Boolean);
+    const progress = tries && progressView(dryRun, { refused, idle: idle ? "Nothing is changed yet." : "The effects will be shown here." });
+    const props = { class: tries && "tries", hidden: !tries && !isFilled, tabindex: isFilled ? 0 : null };
+    return h("section.dialog-outcome", { ...props, "aria-label": "Effects", "aria-live": "polite" },
+        boxes,
+        h("div.dialog-effects", { "aria-busy": !dryRun.isCurrent() }, effects),
+        h("div.muted", {}, progress));
+}
+
 /** A refusal leaves its field when that is edited. @param {OpenDialog} dialog @param {Values} values */
 function contents(dialog, values) {
-    const { dryRun, added, form, error, refused = {} } = dialog;
-    const complete = Boolean(form) && !form?.querySelector(":invalid");
-    const command = Boolean(form) && dialog.check?.(values, complete);
-    if (!dialog.busy) dryRun.follow(command && added.complete(command, values));
+    const { dryRun, added, edit, form, error, refused = {} } = dialog;
+    if (!dialog.busy) edit?.look();
     const body = h("div.dialog-body.stack", {}, dialog.body(values, dryRun), h("div.stack", { key: "added" }, added.view()));
+    const isDrawn = form && hasFieldsOf(form, body);
+    if (isDrawn && !dialog.busy) tryForm(dialog, form, values);
+    // A drawing changes values without an event, as when the choices of a field arrive.
+    if (form) queueMicrotask(() => (!isDrawn || JSON.stringify(valuesOf(dialog)) !== JSON.stringify(values)) && redraw());
     const fields = (dialog.fields = new Fields(body, values));
     const refusal = error ? problemOf(error) : null;
     const at = refusal && fields.placeOf(refusal);
     const stands = refusal && !at?.names.some((name) => values[name] !== refused[name]);
-    const found = [...dryRun.problems(), ...dialog.obstacles?.(dryRun) ?? []].filter(({ text }) => !stands || text !== refusal.text);
+    const found = foundProblems(dialog, fields).filter(({ text }) => !stands || text !== refusal.text);
     const all = stands ? [{ ...refusal, scrolls: true }, ...found] : found;
     all.forEach((problem) => added.offer(problem, fields));
     const elsewhere = found.filter((problem) => !fields.placeOf(problem));
     return [
         fields.withProblems(body, all),
-        fields.inWords(h("div.dialog-problems.stack", { hidden: !stands && !elsewhere.length },
+        fields.inWords(outcomeView(dialog, [
+            stands && alertBox("error", outcome(error), at ? `See “${at.label}”.` : problemText(refusal, fields)),
+            form && edit?.view(values),
             elsewhere.length > 0 && alertBox("warning", "This stands in the way", elsewhere.map((one) => problemText(one, fields))),
-            stands && alertBox("error", outcome(error), at ? `See “${at.label}”.` : problemText(refusal, fields)))),
+        ], !stands && found.length > elsewhere.length)),
     ];
 }
 
@@ -138,7 +229,9 @@ export function dialogView() {
     const dialog = current;
     if (!dialog) return null;
     const values = valuesOf(dialog);
-    const disabled = Boolean(dialog.busy) || dialog.ready?.(values) === false;
+    const inside = contents(dialog, values);
+    const { busy, idle, edit, dryRun } = dialog;
+    const disabled = Boolean(busy || idle || edit?.isInConflict(values)) || dialog.ready?.(values, dryRun) === false;
     const props = {
         key: dialog.key,
         class: dialog.wide && "wide",
@@ -149,11 +242,11 @@ export function dialogView() {
     const onsubmit = (/** @type {Event} */ event) => onSubmit(dialog, event);
     const onkeydown = (/** @type {KeyboardEvent} */ event) => guardEnter(dialog, event);
     const onedit = () => (dialog.edited = true);
-    return h("dialog", props, h("form", { oninput: onedit, onchange: onedit, onkeydown, onsubmit },
+    return h("dialog", props, h("form", { oninput: onedit, onchange: onedit, onkeydown, onsubmit, onmount: steady },
         h("h2.tone-warning", {}, dialog.danger && icon("warning"), dialog.title),
-        contents(dialog, values),
+        inside,
         h("footer.row", {},
-            dialog.submit && h(`button.button.${dialog.danger ? "danger" : "primary"}`, { disabled },
+            dialog.label && h(`button.button.${dialog.danger ? "danger" : "primary"}`, { disabled },
                 dialog.busy && spinner(), dialog.label),
-            button(dialog.submit && !dialog.busy ? "Cancel" : "Close", closeDialog, "link"))));
+            button(dialog.label && !dialog.busy ? "Cancel" : "Close", closeDialog, "link"))));
 }

@@ -1,53 +1,115 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The dry run that follows a dialog's form. One runs at a time, after a pause in the typing.
-import { CliError, run } from "./cli.js";
-import { h, redraw } from "./dom.js";
+// The dry run that follows a dialog's form. One runs at a time, after a pause in the typing. effects.js shows its answer.
+import { CliError, isUnknown, run } from "./cli.js";
+import { redraw } from "./dom.js";
+import { hasDryRun } from "./help.js";
 import { problemOf } from "./problems.js";
-import { alertBox, sentenceView } from "./widgets.js";
 
 /** @typedef {import("./cli.js").Command} Command */
 /** @typedef {import("./problems.js").Problem} Problem */
+/**
+ * `answer` is the JSON, also of an error. `untried`: the command has no dry run.
+ * @typedef {{command: Command, answer: any, error?: unknown, untried?: boolean}} Result
+ */
 
 const TYPING_MS = 500;
+const MOST_COMMANDS = 8;
 
-/** @param {Command} command @returns {Command} */
-export function asDryRun(command) {
-    return { ...command, options: { ...command.options, "dry-run": true } };
+/** As a command's input, in place of a password on which the answer does not depend. */
+export const STAND_IN = "only for the dry run";
+
+/** Never rejects. @param {Command} command @returns {Promise<Result>} */
+export async function tryCommand(command) {
+    try {
+        if (!await hasDryRun(command.verb)) return { command, answer: {}, untried: true };
+        return { command, answer: await run({ ...command, options: { ...command.options, "dry-run": true } }) };
+    } catch (error) {
+        return { command, answer: (error instanceof CliError && error.answer) || {}, error };
+    }
+}
+
+/** The results for several objects as one. @param {Result[]} results @param {number} total of commands @returns {Result} */
+function joined(results, total) {
+    if (total === 1) return results[0];
+    const failures = results.filter(({ error }) => error)
+        .map(({ error }) => ({ ...problemOf(error), error: undefined, code: isUnknown(error) ? "not-computed" : "obstacle" }));
+    const rest = total > results.length ? [{ code: "not-computed", text: "Only the first of the selection were checked." }] : [];
+    const all = (/** @type {string} */ key) => results.flatMap(({ answer }) => answer[key] ?? []);
+    return { ...results[0], error: undefined, answer: { effects: all("effects"), notices: [...all("notices"), ...failures, ...rest] } };
 }
 
 export class DryRun {
-    /** @type {Command | null} */
-    wanted = null;
-    /** The latest one that has ended. `answer` is the JSON, also of an error. @type {{command: Command, answer: any, error?: unknown}?} */
+    /** @type {Command[]} */
+    wanted = [];
+    /** Of `wanted` and the state that it is tried on. */
+    key = "";
+    /** The latest one that was still wanted when it ended. @type {(Result & {key: string})?} */
     latest = null;
-    running = false;
+    /** It waits for ask(), because it would send a secret. */
+    onRequest = false;
+    /** Nothing is tried, because the real command runs or the dialog has closed. */
+    held = false;
+    asked = false;
     timer = 0;
+    /** @type {DryRun | undefined} */
+    second;
 
-    /** @param {Command | false | undefined} command */
-    follow(command) {
-        if (JSON.stringify(command || null) === JSON.stringify(this.wanted)) return;
-        clearTimeout(this.timer);
-        if (command) this.timer = setTimeout(() => this.ask(), this.wanted ? TYPING_MS : 0);
-        else this.latest = null;
-        this.wanted = command || null;
+    /** @param {number} [everyMs] repeats it @param {{end: Promise<unknown>}} [queue] */
+    constructor(everyMs, queue = { end: Promise.resolve() }) {
+        this.everyMs = everyMs;
+        this.queue = queue;
     }
 
-    async ask() {
-        const command = this.wanted;
-        if (this.running || !command || this.isCurrent()) return;
-        this.running = true;
-        const result = await run(asDryRun(command)).then(
-            (answer) => ({ answer }),
-            (error) => ({ answer: (error instanceof CliError && error.answer) || {}, error }));
-        this.running = false;
-        this.latest = this.wanted && { command, ...result };
+    /**
+     * @param {Command | Command[] | false | undefined} commands
+     * @param {{secret?: boolean, state?: unknown}} [terms] another `state` outdates the answer
+     */
+    follow(commands, { secret = false, state } = {}) {
+        const wanted = commands ? [commands].flat() : [];
+        const key = wanted.length ? JSON.stringify([wanted, state]) : "";
+        if (this.held || key === this.key) return;
+        clearTimeout(this.timer);
+        this.onRequest = Boolean(key) && (secret || wanted.some(({ input }) => input?.trim() && input !== STAND_IN));
+        if (!key || this.onRequest) this.latest = null;
+        else this.timer = setTimeout(() => this.ask(), this.asked ? TYPING_MS : 0);
+        Object.assign(this, { wanted, key });
         redraw();
-        this.ask();
+    }
+
+    ask() {
+        const { key, wanted } = this;
+        const isWanted = () => !this.held && key === this.key;
+        this.onRequest = false;
+        this.asked = true;
+        this.queue.end = this.queue.end.then(async () => {
+            const results = [];
+            for (const command of wanted.slice(0, MOST_COMMANDS)) {
+                if (isWanted()) results.push(await tryCommand(command));
+            }
+            if (!isWanted() || !results.length) return;
+            this.latest = { ...joined(results, wanted.length), key };
+            if (this.everyMs) this.timer = setTimeout(() => this.ask(), this.everyMs);
+            redraw();
+        });
+    }
+
+    /** @param {boolean} held */
+    hold(held) {
+        this.held = held;
+        this.second?.hold(held);
+        clearTimeout(this.timer);
+        if (!held && !this.onRequest && !this.isCurrent()) this.ask();
+    }
+
+    /** The latest answer of a further dry run, for a preview that the dialog's own command lacks. @param {Command | false} command */
+    aside(command) {
+        if (!this.held) (this.second ??= new DryRun(undefined, this.queue)).follow(command);
+        return this.second?.latest?.answer;
     }
 
     /** Whether `latest` is about the form as it is now. */
     isCurrent() {
-        return Boolean(this.wanted) && JSON.stringify(this.latest?.command) === JSON.stringify(this.wanted);
+        return this.latest?.key === this.key;
     }
 
     /** @param {...string} codes @returns {(Problem & {code: string})[]} */
@@ -58,19 +120,7 @@ export class DryRun {
     /** @returns {Problem[]} */
     problems() {
         const { command, error } = this.latest ?? {};
-        return [...error ? [problemOf(error)] : [], ...this.notices("obstacle").map((obstacle) => ({ ...obstacle, command }))];
-    }
-
-    /** What the command would destroy, the defaults that it has chosen, and its warnings. */
-    remarksView() {
-        const lines = (/** @type {Problem[]} */ notices) => notices.map((notice) => h("p.lines", {}, sentenceView(notice)));
-        /** @type {(Problem & {level: string, code: string})[]} */
-        const all = this.latest?.answer.notices ?? [];
-        const warnings = all.filter(({ level, code }) => level === "warning" && code !== "obstacle");
-        return [
-            this.notices("loss").length > 0 && h("div.dialog-loss", {}, lines(this.notices("loss"))),
-            this.notices("understood").length > 0 && h("div.muted", {}, lines(this.notices("understood"))),
-            warnings.length > 0 && alertBox("warning", "Before you go on", lines(warnings)),
-        ];
+        const obstacles = this.notices("obstacle").map((obstacle) => ({ ...obstacle, command }));
+        return error && !isUnknown(error) ? [problemOf(error), ...obstacles] : obstacles;
     }
 }

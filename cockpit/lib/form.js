@@ -9,6 +9,7 @@ import { route, setParams } from "./router.js";
  * @typedef {{value?: string, help?: import("./dom.js").Child, arg?: string, [attribute: string]: any}} FieldOptions
  */
 /** @typedef {string | string[]} Choice a value, or a value and its label */
+/** @typedef {import("./dom.js").View} View */
 
 const SEARCH_FROM = 12;
 
@@ -93,6 +94,21 @@ export function radioField(name, legend, choices, initial = choices[0][0]) {
         h("div.field.check", { key: value },
             h("label", {}, h("input", { type: "radio", name, value, defaultChecked: value === initial }), label),
             help && h("small", {}, help))));
+}
+
+/** Those that have a name. @param {View} view @returns {View[]} */
+export function controlsOf(view) {
+    return ["input", "select", "textarea"].includes(view.tag) && view.props.name ? [view] : view.children.flatMap(controlsOf);
+}
+
+/** The values that a form with this view has before anybody touches it. @param {View} view @returns {Record<string, string>} */
+export function initialValues(view) {
+    return Object.fromEntries(controlsOf(view).filter(({ props }) => !props.disabled).flatMap(({ tag, props, children }) => {
+        if (["checkbox", "radio"].includes(props.type)) return props.defaultChecked ? [[props.name, props.value ?? "on"]] : [];
+        if (tag !== "select") return [[props.name, props.defaultValue ?? ""]];
+        const chosen = children.findLast((option) => option.props.defaultSelected) ?? children[0];
+        return chosen ? [[props.name, chosen.props.value]] : [];
+    }));
 }
 
 /**

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Settings of the cluster and attributes of a VM, as cards by topic. The CLI gives keys, values and choices; a page adds its words.
-import { submit } from "./actions.js";
-import { openDialog } from "./dialog.js";
 import { h } from "./dom.js";
+import { openEdit } from "./edit.js";
 import { checkField, selectField, textField } from "./form.js";
 import { duration, matches } from "./format.js";
 import { button, card, empty, prose } from "./widgets.js";
@@ -14,6 +13,7 @@ import { button, card, empty, prose } from "./widgets.js";
  * @typedef {object} Editor
  * @property {string} of ends the dialog's title
  * @property {(key: string, value: string) => import("./cli.js").Command} command
+ * @property {import("./edit.js").Source<Option[]>} source
  * @property {string[]} [keys] the only ones that the user may change
  */
 
@@ -32,23 +32,25 @@ function valueText(key, value, [, values]) {
 }
 
 /** @param {Option} option @param {Words} words @param {Editor} editor */
-function edit({ key, value, help, choices, changed, preset }, words, editor) {
+function edit(option, words, editor) {
+    const { key, help, choices } = option;
     const unit = unitOf(key);
     const label = unit ? `${words[0]} (${unit[0]})` : words[0];
-    const title = `Edit ${editor.of}`;
-    const options = { value, arg: `${key}=`, help: [h("code", {}, key), " ", prose(help)] };
+    const options = { arg: `${key}=`, help: [h("code", {}, key), " ", prose(help)] };
     const labelled = choices.map((choice) => [choice, words[1]?.[choice] ? `${words[1][choice]} (${choice})` : choice]);
-    openDialog({
-        title,
+    openEdit({
+        title: `Edit ${editor.of}`,
         label: "Save",
-        body: ({ reset }) => [
+        of: option,
+        source: { ...editor.source, find: (answer) => editor.source.find(answer)?.find((item) => item.key === key) },
+        body: ({ reset }, { value, changed, preset }) => [
             choices.length
-                ? selectField("value", label, labelled, { ...options, disabled: Boolean(reset) })
-                : textField("value", label, { ...options, disabled: Boolean(reset) }),
+                ? selectField("value", label, labelled, { ...options, value, disabled: Boolean(reset) })
+                : textField("value", label, { ...options, value, disabled: Boolean(reset) }),
             changed && preset !== undefined && checkField("reset", "Use the default", { help: valueText(key, preset, words) }),
         ],
         ready: (values) => Boolean(values.reset || values.value?.trim()),
-        submit: (values) => submit(title, editor.command(key, values.reset ? "" : values.value.trim())),
+        command: ({ reset, value = "" }) => editor.command(key, reset ? "" : value.trim()),
     });
 }
 

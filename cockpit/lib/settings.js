@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Settings of the cluster, for the cards that show their effect.
-import { submit } from "./actions.js";
-import { openDialog } from "./dialog.js";
+import { openEdit } from "./edit.js";
 import { query } from "./store.js";
 
 /**
@@ -14,23 +13,28 @@ export function settingList() {
     return query({ verb: "settings" });
 }
 
+/** @param {Setting[]} settings @param {string} key */
+const valueIn = (settings, key) => settings.find((item) => item.key === key)?.value;
+
 /** Undefined until the cluster has answered, and for a setting that it does not know. @param {string} key */
 export function setting(key) {
-    return settingList().data?.settings.find((item) => item.key === key)?.value;
+    return valueIn(settingList().data?.settings ?? [], key);
 }
 
 /**
- * A refusal stays in the dialog, and a warning becomes a toast.
  * @param {string} key
  * @param {string} title
- * @param {() => import("./dom.js").Child} body has a field "value"
+ * @param {(value: string | undefined) => import("./dom.js").Child} body has a field "value"
+ * @param {string | undefined} value the present one; undefined: the body proposes another
  */
-export function changeSetting(key, title, body) {
-    openDialog({
+export function changeSetting(key, title, body, value) {
+    openEdit({
         title,
         label: "Save",
-        body,
-        ready: ({ value }) => Boolean(value?.trim()),
-        submit: ({ value }) => submit(title, { verb: "set", args: [key, value.trim()] }),
+        of: value,
+        source: { read: { verb: "settings" }, find: (/** @type {{settings: Setting[]}} */ { settings }) => valueIn(settings, key) },
+        body: (_, present) => body(present),
+        ready: (values) => Boolean(values.value?.trim()),
+        command: (values) => ({ verb: "set", args: [key, values.value.trim()] }),
     });
 }

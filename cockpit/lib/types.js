@@ -123,7 +123,7 @@
 
 /**
  * @typedef {{id: number, wall_ms: number, user: string, action: string, vm: string, node: string, target: string, details: string,
- *   result: string, text: string, took_ms: number}} Action
+ *   result: string, text: string, took_ms: number, effects?: string}} Action
  */
 /** @typedef {{actions: Action[], next: string, notices: {text: string}[]}} Actions */
 /** @typedef {{statistics: {cpus: number, figures: Figures} | null, statistics_error: string}} HostStatistics */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Adding, changing and removing a named network.
-import { confirmAction, submit } from "../lib/actions.js";
-import { openDialog } from "../lib/dialog.js";
+import { confirmAction } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
@@ -80,13 +80,13 @@ function fields(values, network) {
     ];
 }
 
-/** @param {Values} values @param {Network} [network] */
-function optionsOf(values, network) {
-    if (isPrivate(values, network)) return { private: true, project: network?.project ?? values.project, mtu: values.mtu };
+/** @param {Values} values */
+function newOptions(values) {
+    if (isPrivate(values)) return { private: true, project: values.project, mtu: values.mtu };
     const hosts = chosenHosts(values);
     const own = hosts.filter((host) => values[`uplink:${host}`]).map((host) => `${host}=${values[`uplink:${host}`]}`);
     return {
-        bridge: network?.kind === "bridge" ? network.bridge : values.bridge,
+        bridge: values.bridge,
         vlan: values.vlan,
         uplink: [values.uplink, ...own],
         hosts: hosts.length < hostNames().length && hosts.join(),
@@ -94,16 +94,33 @@ function optionsOf(values, network) {
     };
 }
 
-/** @param {Network} [network] the one to change */
-export function editNetwork(network) {
-    const title = network ? `Network ${network.name}` : "Add network";
-    openDialog({
-        title,
-        label: network ? "Save" : "Add",
-        body: (values) => fields(values, network),
-        ready: (values) => isPrivate(values, network) || chosenHosts(values).length > 0,
-        submit: (values) =>
-            submit(title, { verb: "network add", args: [network?.name ?? values.name.trim()], options: optionsOf(values, network) }),
+/** @param {Values} values @param {Network} network */
+function changedOptions(values, network) {
+    if (isPrivate(values, network)) return { mtu: values.mtu };
+    const hosts = chosenHosts(values);
+    const own = hostNames().flatMap((host) => {
+        const uplink = values[`uplink:${host}`] ?? "";
+        return uplink === (network.host_uplinks.find(({ node }) => node === host)?.uplink ?? "") ? [] : [`${host}=${uplink}`];
+    });
+    return {
+        uplink: [values.uplink === network.uplink ? "" : values.uplink, ...own],
+        hosts: hosts.length < hostNames().length ? hosts.join() : "all",
+        "skip-host-check": Boolean(values.skip),
+    };
+}
+
+/** @param {Network} [shown] the one to change */
+export function editNetwork(shown) {
+    openEdit({
+        title: shown ? `Network ${shown.name}` : "Add network",
+        label: shown ? "Save" : "Add",
+        of: shown,
+        source: listed("network list", "networks", shown?.name),
+        body: fields,
+        ready: (values) => isPrivate(values, shown) || chosenHosts(values).length > 0,
+        command: (values, network) => (network
+            ? { verb: "network set", args: [network.name], options: changedOptions(values, network) }
+            : { verb: "network add", args: [values.name.trim()], options: newOptions(values) }),
     });
 }
 

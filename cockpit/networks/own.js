@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A project's private networks, as its members see them.
-import { submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { textField } from "../lib/form.js";
@@ -11,16 +10,14 @@ import { removePrivateNetwork } from "./actions.js";
 
 /** @param {string} project */
 function addOwnNetwork(project) {
-    const title = "Add private network";
     openDialog({
-        title,
+        title: "Add private network",
         label: "Add",
         body: () => [
             h("p", {}, "It joins VMs of this project on all hosts. It has no DHCP, and no way out except through a VM."),
             textField("name", "Name", { required: true, help: `The network is called ${project}.NAME.` }),
         ],
-        submit: ({ name }) =>
-            submit(title, { verb: "network add", args: [`${project}.${name.trim()}`], options: { private: true, project } }),
+        command: ({ name }) => ({ verb: "network add", args: [`${project}.${name.trim()}`], options: { private: true, project } }),
     });
 }
 

@@ -7,12 +7,12 @@ import { changeSetting, setting } from "../lib/settings.js";
 import { may } from "../lib/store.js";
 import { button, iconText } from "../lib/widgets.js";
 
-/** @param {string} value */
-function changeSurvive(value) {
-    changeSetting("survive", "Admission control", () => [
+/** @param {string} present */
+function changeSurvive(present) {
+    changeSetting("survive", "Admission control", (value) => [
         h("p", {}, "A start, growth, move or rule is refused if VMs would find no place after the loss of this many hosts."),
         textField("value", "Hosts that may fail", { value, inputmode: "numeric", help: "0 turns this off. A failover is never refused." }),
-    ]);
+    ], present);
 }
 
 /** A broken promise is among the warnings of the status. */

@@ -26,8 +26,9 @@ function zoneLine({ name, nodes, storages, witness, verdict, lacks }) {
 function witnessButton() {
     const quorum = query({ verb: "quorum" }).data;
     const command = (/** @type {string} */ zone) => ({ verb: "quorum device", args: ["set"], options: { zone } });
+    const find = (/** @type {{device_zone: string}} */ { device_zone: zone }) => ({ zone });
     return quorum?.device_state && may("quorum device") &&
-        button("Zone of the witness", () => changeZone("the witness", quorum.device_zone, command), "link");
+        button("Zone of the witness", () => changeZone("the witness", find(quorum), { read: { verb: "quorum" }, find }, command), "link");
 }
 
 export function zonesCard() {

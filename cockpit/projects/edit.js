@@ -5,6 +5,7 @@ import { submit } from "../lib/actions.js";
 import { EMPTY } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, picked, selectField, textField } from "../lib/form.js";
 import { sizeWord } from "../lib/format.js";
 import { go, href } from "../lib/router.js";
@@ -64,8 +65,8 @@ function limitWord({ quota }, { key, isSize }) {
     return isSize ? sizeWord(limit * 2 ** 20, "0") : String(limit);
 }
 
-/** @param {Project} project @param {Values} values @param {import("../lib/dom.js").Child} remarks of the dry run */
-function fields(project, values, remarks) {
+/** @param {Values} values @param {Project} project */
+function fields(values, project) {
     const storages = picked(values, "storage");
     return [
         h("div.fields", {},
@@ -80,7 +81,6 @@ function fields(project, values, remarks) {
         h("div", {}, h("h3", {}, "Its owners may use"), h("small", {}, "A VM keeps what it has. Guests on one network reach each other.")),
         h("div.fields", {}, ALLOWANCES.map((list) => allowanceField(project, list)),
             storages.length > 1 && selectField("first", "Storage for new VMs", storages, { value: project.storages[0] })),
-        remarks,
         textField("max-networks", "Private networks",
             { type: "number", value: String(project.max_networks), help: "Owners may add so many of their own." }),
         textField("devices", "Named devices",
@@ -89,7 +89,7 @@ function fields(project, values, remarks) {
     ];
 }
 
-/** Only the differences, so that what another administrator changes meanwhile stays. @param {Project} project @param {Values} values */
+/** The options that differ from the project, or from the defaults of a new one. @param {Project} project @param {Values} values */
 function changes(project, values) {
     const list = (/** @type {string[]} */ names) => [...new Set(names)].join() || "none";
     const first = (/** @type {string} */ option) => (option === "storage" && values.first ? [values.first] : []);
@@ -105,21 +105,19 @@ function changes(project, values) {
     return Object.fromEntries(all.filter(([, old, wanted]) => old !== wanted).map(([option, , wanted]) => [option, wanted]));
 }
 
-/** @param {Project} [project] default: a new one */
-export function editProject(project = NO_PROJECT) {
-    const { name } = project;
-    const title = name ? `Project ${name}` : "Add project";
-    const isChanged = (/** @type {Values} */ values) => !name || Object.keys(changes(project, values)).length > 0;
-    const command = (/** @type {Values} */ values) =>
-        ({ verb: name ? "project set" : "project add", args: [name || values.name.trim()], options: changes(project, values) });
-    openDialog({
-        title,
+/** @param {Project} [shown] default: a new one */
+export function editProject(shown = NO_PROJECT) {
+    const { name } = shown;
+    openEdit({
+        title: name ? `Project ${name}` : "Add project",
         label: name ? "Save" : "Add",
         wide: true,
-        check: (values, complete) => complete && isChanged(values) && command(values),
-        body: (values, dryRun) => fields(project, values, dryRun.remarksView()),
-        ready: isChanged,
-        submit: (values) => submit(title, command(values)),
+        of: shown,
+        source: name ? listed("project list", "projects", name) : undefined,
+        lists: { tags: ", ", devices: ", " },
+        body: fields,
+        command: (values, project) =>
+            ({ verb: name ? "project set" : "project add", args: [name || values.name.trim()], options: changes(project, values) }),
     });
 }
 
@@ -131,20 +129,20 @@ export function removeProject({ name }) {
         label: "Remove",
         danger: true,
         body: () => h("p", {}, "Its grants end, and with them its members' access to the backups and history of its removed VMs."),
-        submit: () => submit(title, { verb: "project remove", args: [name] }).then(() => go(["projects"])),
+        command: () => ({ verb: "project remove", args: [name] }),
+        submit: (_, command) => submit(title, command).then(() => go(["projects"])),
     });
 }
 
 /** @param {Project} project */
 export function assignVms({ name }) {
-    const title = `Assign VMs to ${name}`;
     openDialog({
-        title,
+        title: `Assign VMs to ${name}`,
         label: "Assign",
         body: () => [
             h("p", {}, assign.text),
             textField("vms", "VMs", { required: true, help: "Their names. The list of VMs can also assign a selection." }),
         ],
-        submit: ({ vms }) => submit(title, { verb: assign.command, args: [name, ...vms.split(LIST).filter(Boolean)] }),
+        command: ({ vms }) => ({ verb: assign.command, args: [name, ...vms.split(LIST).filter(Boolean)] }),
     });
 }

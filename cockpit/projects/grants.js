@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The card Grants: `hvcluster access grant` and `access explain`. proto/grants.proto explains the keys.
-import { confirmAction, submit } from "../lib/actions.js";
+import { confirmAction } from "../lib/actions.js";
 import { run } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
@@ -49,12 +49,11 @@ const whoOf = ({ kind, who }) => `${kind}:${who.trim()}`;
 
 /** @param {Scope} [fixed] */
 function addGrant(fixed) {
-    const title = fixed ? `Add grant on ${fixed.project ?? fixed.vm}` : "Add grant";
     openDialog({
-        title,
+        title: fixed ? `Add grant on ${fixed.project ?? fixed.vm}` : "Add grant",
         label: "Add",
         body: (values) => [whoFields(values), fixed ? roleField(values, false) : scopeFields(values, "project")],
-        submit: (values) => submit(title, {
+        command: (values) => ({
             verb: "access grant add",
             args: [whoOf(values), values.role],
             options: fixed ?? { ...scopeOf(values), cluster: values.scope === "cluster" },

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A project's limits for each disk, NIC and VM.
-import { submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { sizeWord } from "../lib/format.js";
@@ -36,12 +35,11 @@ export function limitsText(project) {
 
 /** @param {string} name */
 function enforce(name) {
-    const title = `Apply the limits of ${name}`;
     openDialog({
-        title,
+        title: `Apply the limits of ${name}`,
         label: "Apply",
         body: () => h("p", {}, "Running VMs get the limits at once. A stricter limit of a single disk, NIC or VM stays."),
-        submit: () => submit(title, { verb: "project enforce", args: [name] }),
+        command: () => ({ verb: "project enforce", args: [name] }),
     });
 }
 

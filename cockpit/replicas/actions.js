@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions on one replicated VM, or on all of a site. The warnings of a failover and a discard are the CLI's.
-import { act, confirmAction, submit } from "../lib/actions.js";
+import { act, confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textField } from "../lib/form.js";
-import { may, query, status } from "../lib/store.js";
-import { loaded, prose } from "../lib/widgets.js";
+import { may, status } from "../lib/store.js";
+import { prose } from "../lib/widgets.js";
 import { networkList } from "../networks/choices.js";
 import { purgeField } from "../trash/parts.js";
 import { AGE_MS } from "./parts.js";
@@ -24,11 +24,6 @@ function commandOf(verb, { args, site }, options) {
     return { verb: `replica ${verb}`, args, options: { site, ...options } };
 }
 
-/** @param {Command} command @returns {import("../lib/store.js").Answer<{warnings: string[]}>} */
-function dryRun(command) {
-    return query({ ...command, options: { ...command.options, "dry-run": true } }, { everyMs: AGE_MS });
-}
-
 /**
  * The button stays disabled until the warnings are shown.
  * @param {{title: string, label: string, typed: string, fields: (values: Values) => import("../lib/dom.js").Child,
@@ -41,13 +36,14 @@ function confirmLoss({ title, label, typed, fields, command }) {
         label,
         danger: true,
         wide: true,
-        body: (values) => [
-            h("div.stack", { key: "warnings" }, loaded(dryRun(command(values)), ({ warnings }) => warnings.map(line))),
+        everyMs: AGE_MS,
+        body: (values, { latest }) => [
+            h("div.stack", { key: "warnings" }, latest?.answer.warnings?.map(line)),
             fields(values),
             textField("typed", `Type ${typed} to confirm`),
         ],
-        ready: (values) => values.typed?.trim() === typed && Boolean(dryRun(command(values)).data),
-        submit: (values) => submit(title, command(values)),
+        ready: (values, dryRun) => values.typed?.trim() === typed && dryRun.isCurrent(),
+        command,
     });
 }
 
@@ -88,7 +84,7 @@ function handover(subject) {
             h("p", {}, "The guests are shut down, and start at the other site when their last changes are there. Nothing is lost."),
             checkField("stopped", "Do not start"),
         ],
-        submit: ({ stopped }) => submit(title, commandOf("handover", subject, { stopped: Boolean(stopped) })),
+        command: ({ stopped }) => commandOf("handover", subject, { stopped: Boolean(stopped) }),
     });
 }
 
@@ -139,15 +135,14 @@ function hostItems({ name, whole, in_doubt: inDoubt, old_disks: old }) {
 
 /** @param {Replica} replica */
 function remove({ name, site }) {
-    const title = `End the replication of ${name}`;
     openDialog({
-        title,
+        title: `End the replication of ${name}`,
         label: "End",
         danger: true,
         body: (values) => (site
             ? h("p", {}, "The VM no longer survives the loss of its site. No disk is deleted at either site.")
             : [h("p", {}, "The VM no longer survives the loss of its host. Its replica is deleted."), purgeField(values)]),
-        submit: (values) => submit(title, { verb: "replica remove", args: [name], options: { purge: Boolean(values["--purge"]) } }),
+        command: (values) => ({ verb: "replica remove", args: [name], options: { purge: Boolean(values["--purge"]) } }),
     });
 }
 
@@ -160,7 +155,7 @@ function testOnNetwork(subject) {
         title,
         label: "Start",
         body: () => selectField("net", "Private network", [["", "Choose"], ...names()], { required: true, help }),
-        submit: ({ net }) => submit(title, commandOf("test", subject, { net })),
+        command: ({ net }) => commandOf("test", subject, { net }),
     });
 }
 

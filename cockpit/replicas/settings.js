@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The dialogs that begin a replication, and change one.
-import { confirmAction, submit } from "../lib/actions.js";
+import { confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { status, vmList } from "../lib/store.js";
 import { loaded } from "../lib/widgets.js";
@@ -64,26 +65,24 @@ function hostOptions({ interval, loss, bandwidth }) {
 
 /** @param {{name: string, node: string}} vm */
 export function addHostCopy({ name, node }) {
-    const title = `Keep a replica of ${name} on another host`;
     const hosts = status().nodes.map((host) => host.name).filter((host) => host !== node);
     openDialog({
-        title,
+        title: `Keep a replica of ${name} on another host`,
         label: "Replicate",
         body: () => [selectField("host", "To host", hosts), hostFields(null)],
-        submit: (values) => submit(title, { verb: "replica add", args: [name, values.host], options: hostOptions(values) }),
+        command: (values) => ({ verb: "replica add", args: [name, values.host], options: hostOptions(values) }),
     });
 }
 
 /** @param {import("./types.js").Replica} replica */
 export function moveHostCopy({ name, node, copy_host: present }) {
-    const title = `Move the replica of ${name}`;
     const hosts = status().nodes.map((host) => host.name).filter((host) => host !== node && host !== present);
     openDialog({
-        title,
+        title: `Move the replica of ${name}`,
         label: "Move",
         body: () => [h("p", {}, "The VM is unprotected until the new replica is complete."), selectField("host", "To host", hosts)],
         ready: (values) => Boolean(values.host),
-        submit: (values) => submit(title, { verb: "replica move", args: [name, values.host] }),
+        command: (values) => ({ verb: "replica move", args: [name, values.host] }),
     });
 }
 
@@ -94,9 +93,8 @@ function vmField() {
 
 /** @param {string} [vm] */
 export function addReplica(vm) {
-    const title = vm ? `Replicate ${vm}` : "Replicate a VM";
     openDialog({
-        title,
+        title: vm ? `Replicate ${vm}` : "Replicate a VM",
         label: "Replicate",
         body: () => [
             !vm && vmField(),
@@ -104,19 +102,18 @@ export function addReplica(vm) {
             settingFields(null),
         ],
         ready: (values) => Boolean((vm || values.vm) && values.site),
-        submit: (values) => submit(title, { verb: "replica add", args: [vm || values.vm, values.site], options: optionsOf(values) }),
+        command: (values) => ({ verb: "replica add", args: [vm || values.vm, values.site], options: optionsOf(values) }),
     });
 }
 
 /** @param {string} site */
 export function addReplicaTag(site) {
-    const title = `Replicate a tag to ${site}`;
     const help = "Every VM with this tag is replicated, also those that get it later.";
     openDialog({
-        title,
+        title: `Replicate a tag to ${site}`,
         label: "Replicate",
         body: (values) => [tagField("Tag", values, { required: true, help }), settingFields(null)],
-        submit: (values) => submit(title, { verb: "replica add", args: [site], options: { ...optionsOf(values), tag: values.tags } }),
+        command: (values) => ({ verb: "replica add", args: [site], options: { ...optionsOf(values), tag: values.tags } }),
     });
 }
 
@@ -131,12 +128,15 @@ export function removeReplicaTag(tag) {
 }
 
 /** @param {import("./types.js").Replica} replica */
-export function editReplica({ name, site, settings }) {
-    const title = `Replication of ${name}`;
-    openDialog({
-        title,
+export function editReplica(replica) {
+    const { name, site } = replica;
+    openEdit({
+        title: `Replication of ${name}`,
         label: "Save",
-        body: () => (site ? settingFields : hostFields)(settings),
-        submit: (values) => submit(title, { verb: "replica set", args: [name], options: (site ? optionsOf : hostOptions)(values) }),
+        of: replica,
+        source: listed("replica list", "vms", name),
+        lists: { skipped: ", " },
+        body: (_, { settings }) => (site ? settingFields : hostFields)(settings),
+        command: (values) => ({ verb: "replica set", args: [name], options: (site ? optionsOf : hostOptions)(values) }),
     });
 }

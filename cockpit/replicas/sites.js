@@ -3,6 +3,7 @@
 import { submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, textArea, textField } from "../lib/form.js";
 import { bytes, count } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
@@ -47,8 +48,9 @@ function makeToken() {
         title,
         label: "Make a token",
         body: pairingFields,
-        async submit(values) {
-            const { token } = await submit(title, { verb: "site token", args: words(values.name), options: optionsOf(values) });
+        command: (values) => ({ verb: "site token", args: words(values.name), options: optionsOf(values) }),
+        async submit(_, command) {
+            const { token } = await submit(title, command);
             const help = "At the other site, choose Pair with a token. The token can be used once, within an hour.";
             openDialog({ title: "The token", body: () => textArea("token", "Token", { value: token, readonly: true, help }) });
         },
@@ -56,41 +58,42 @@ function makeToken() {
 }
 
 function pair() {
-    const title = "Pair with a site";
     openDialog({
-        title,
+        title: "Pair with a site",
         label: "Pair",
         body: () => [textArea("token", "Token", { required: true, help: "From Invite a site, at the other site." }), pairingFields()],
-        submit: (values) => submit(title,
-            { verb: "site pair", args: ["-"], options: { ...optionsOf(values), as: words(values.name) },
+        command: (values) =>
+            ({ verb: "site pair", args: ["-"], options: { ...optionsOf(values), as: words(values.name) },
                 input: `${values.token.trim()}\n` }),
     });
 }
 
 /** @param {Site} site */
-function edit({ name, grant, addresses }) {
+function edit(site) {
     const help = "Where this site reaches the other one, beside its hosts' own addresses.";
-    const title = `Site ${name}`;
-    openDialog({
-        title,
+    openEdit({
+        title: `Site ${site.name}`,
         label: "Save",
-        body: () => [grantFields(grant), textField("addresses", "Addresses", { arg: "--address", value: addresses.join(", "), help })],
-        submit: (values) => submit(title, { verb: "site set", args: [name], options: optionsOf(values, wordsOrNone) }),
+        of: site,
+        source: listed("site list", "sites", site.name),
+        lists: { storages: ", ", bridges: ", ", addresses: ", " },
+        body: (_, { grant, addresses }) =>
+            [grantFields(grant), textField("addresses", "Addresses", { arg: "--address", value: addresses.join(", "), help })],
+        command: (values) => ({ verb: "site set", args: [site.name], options: optionsOf(values, wordsOrNone) }),
     });
 }
 
 /** @param {Site} site */
 function remove({ name, sources, copies }) {
-    const title = `Remove site ${name}`;
     openDialog({
-        title,
+        title: `Remove site ${name}`,
         label: "Remove",
         danger: true,
         body: () => [
             h("p", {}, "The sites no longer talk, until they are paired again. No disk is deleted."),
             sources + copies > 0 && checkField("force", `Also end the replication of ${count(sources + copies, "VM")}`),
         ],
-        submit: ({ force }) => submit(title, { verb: "site remove", args: [name], options: { force: Boolean(force) } }),
+        command: ({ force }) => ({ verb: "site remove", args: [name], options: { force: Boolean(force) } }),
     });
 }
 

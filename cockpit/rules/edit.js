@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The dialog that adds or changes a rule.
 import { submit } from "../lib/actions.js";
-import { fieldError, run } from "../lib/cli.js";
-import { openDialog } from "../lib/dialog.js";
+import { EMPTY, fieldError, run } from "../lib/cli.js";
 import { h } from "../lib/dom.js";
-import { forecastOf } from "../lib/forecast.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { fixedChoices } from "../lib/help.js";
 import { status, vmList } from "../lib/store.js";
@@ -85,37 +84,41 @@ function fields(values, rule) {
             textField("name", "Name", { required: true, value: rule?.name, readonly: Boolean(rule) }),
             selectField("kind", "Kind", kindChoices(), { required: true, value: rule?.kind ?? "apart" })),
         takes === "vm"
-            ? vmField("vms", "VM", values, { value: rule?.vms[0] })
+            ? vmField("vm", "VM", values, { value: rule?.vms[0], arg: "VM --vms" })
             : memberFields(values, rule),
         takes === "vm" && vmField("other", "Other VM", values, { value: rule?.vms[1] }),
         takes === "hosts" && hostFields(values, rule),
         kind === "after" && readinessFields(rule),
-        kind !== "follow" && checkField("soft", "Soft rule", {
+        kind === "after" && checkField("hard", "Also stop the VM while the other VM does not run", {
+            checked: rule?.kind === "after" && isHard(rule),
+            help: "This makes it a hard rule: stopping the other VM shuts this one down. Without it the rule only orders their starts.",
+        }),
+        kind !== "follow" && kind !== "after" && checkField("soft", "Soft rule", {
             checked: rule && !isHard(rule),
             help: "A soft rule is a preference. A hard rule can move running VMs, or keep a VM from running.",
         }),
     ];
 }
 
-/** @param {Values} values @returns {import("../lib/cli.js").Command} */
-function commandOf(values) {
-    const { name, kind, vms, tags, other, soft, agent, delay, limit } = values;
-    const hosts = status().nodes.filter((host) => values[`host:${host.name}`])
-        .map((host) => [host.name, values[`priority:${host.name}`]].filter(Boolean).join("="));
-    const last = other?.trim() ?? hosts.join();
-    const args = [name, kind, ...(tags ? [] : [vms.split(/[\s,]+/).filter(Boolean).join()]), ...(last ? [last] : [])];
+/** @param {Values} values @param {Rule} [rule] @returns {import("../lib/cli.js").Command} */
+function commandOf(values, rule) {
+    const { name, kind, vm, other, agent, delay, limit } = values;
+    const takes = KINDS[kind]?.takes;
+    const tag = takes !== "vm" && values.byTags ? tagsOf(values.tags) : [];
+    const vms = (takes === "vm" ? `${vm} ${other}` : values.vms ?? "").split(/[\s,]+/).filter(Boolean).join();
+    const hosts = status().nodes.filter((host) => takes === "hosts" && values[`host:${host.name}`])
+        .map((host) => [host.name, values[`priority:${host.name}`]].filter(Boolean).join("=")).join();
+    const soft = kind === "after" ? !values.hard : Boolean(values.soft);
+    if (kind === rule?.kind) {
+        const readiness = kind === "after" && { [agent ? "agent" : "no-agent"]: true, delay: delay || "0", limit: limit || "0" };
+        const members = tag.length ? { tag } : { vms: vms || EMPTY };
+        const options = { ...members, hosts: takes === "hosts" && (hosts || EMPTY), [soft ? "soft" : "hard"]: true, ...readiness };
+        return { verb: "rule set", args: [name], options };
+    }
+    // `rule set` cannot change the kind.
+    const words = takes === "vm" ? [vm?.trim(), other?.trim()] : [tag.length ? "" : vms, hosts];
     const readiness = agent || Number(delay) ? { agent: Boolean(agent), delay, limit } : {};
-    return { verb: "rule add", args, options: { soft: Boolean(soft), tag: tagsOf(tags), ...readiness } };
-}
-
-/** @param {Values} values */
-function forecast(values) {
-    const complete = values.name && values.kind && (values.vms || values.tags);
-    const { args = [], options } = values.forecast && complete ? commandOf(values) : { options: {} };
-    return [
-        checkField("forecast", "Show what would happen"),
-        args.length > 0 && forecastOf({ verb: "what-if rule", args: ["add", ...args], options }),
-    ];
+    return { verb: "rule add", args: [name, kind, ...words.filter(Boolean)], options: { soft, tag, ...readiness } };
 }
 
 /** `rule add` replaces a rule of the same name without asking. @param {string} name */
@@ -130,13 +133,17 @@ async function checkUnused(name) {
 /** @param {Rule} [rule] none for a new rule */
 export function editRule(rule) {
     const title = rule ? `Edit rule ${rule.name}` : "Add rule";
-    openDialog({
+    openEdit({
         title,
         label: rule ? "Save" : "Add",
-        body: (values) => [fields(values, rule), forecast(values)],
-        submit: async (values) => {
+        of: rule,
+        source: listed("rule list", "rules", rule?.name),
+        lists: { vms: ", ", tags: ", " },
+        body: fields,
+        command: commandOf,
+        submit: async (values, command) => {
             if (!rule) await checkUnused(values.name);
-            await submit(title, commandOf(values));
+            await submit(title, command);
         },
     });
 }

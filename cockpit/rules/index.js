@@ -53,7 +53,7 @@ function compliance(rule) {
 function ruleMenu(rule) {
     const remove = () => confirmAction({
         title: `Remove rule ${rule.name}`,
-        text: "Running VMs stay where they are. Later starts and moves no longer follow the rule.",
+        text: "Later starts and moves no longer follow the rule.",
         label: "Remove",
         command: { verb: "rule remove", args: [rule.name] },
     });

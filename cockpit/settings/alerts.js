@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The card Alerts: `hvcluster alert list`, `add`, `set`, `remove` and `test`.
-import { act, confirmAction, submit } from "../lib/actions.js";
-import { openDialog } from "../lib/dialog.js";
+import { act, confirmAction } from "../lib/actions.js";
 import { h, redraw } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { checkField, selectField, textArea, textField } from "../lib/form.js";
 import { fixedChoices } from "../lib/help.js";
 import { menu } from "../lib/menu.js";
@@ -85,14 +85,17 @@ function webhookFields(old) {
         old?.has_headers && checkField("noHeaders", "Remove the headers"));
 }
 
-/** @param {Receiver} [old] */
-function edit(old) {
-    const title = old ? `Change receiver ${old.name}` : "Add receiver";
-    const isTaken = (/** @type {Values} */ values) => !old && receiverList().data?.programs.some(({ name }) => name === nameOf(values));
-    openDialog({
-        title,
-        label: old ? "Save" : "Add",
-        body: (values) => [
+/** @param {Receiver} [shown] */
+function edit(shown) {
+    const isTaken = (/** @type {Values} */ values) =>
+        !shown && receiverList().data?.programs.some(({ name }) => name === nameOf(values));
+    openEdit({
+        title: shown ? `Change receiver ${shown.name}` : "Add receiver",
+        label: shown ? "Save" : "Add",
+        of: shown,
+        source: listed("alert list", "programs", shown?.name),
+        lists: { to: ", " },
+        body: (values, old) => [
             !old && selectField("kind", "Kind", [["mail", "Mail"], ["webhook", "Chat or webhook"]]),
             !old && textField("name", "Name", { placeholder: nameOf(values), help: isTaken(values) ? "This name is taken." : undefined }),
             (old?.kind ?? values.kind) === "webhook" ? webhookFields(old) : mailFields(values, old),
@@ -103,7 +106,7 @@ function edit(old) {
             old?.own_ca && checkField("noCa", "Trust the hosts' CAs again"),
         ],
         ready: (values) => !isTaken(values),
-        submit: (values) => submit(title, commandOf(values, old)),
+        command: commandOf,
     });
 }
 

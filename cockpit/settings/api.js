@@ -3,6 +3,7 @@
 import { confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { checkField, textField } from "../lib/form.js";
 import { dateTime } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
@@ -44,13 +45,15 @@ function listOf(typed) {
     return (typed.trim() || "none").split(/[\s,]+/);
 }
 
-/** @param {Api["settings"]} old */
-function edit(old) {
-    const title = old.enabled ? "Change the remote API" : "Enable the remote API";
-    openDialog({
-        title,
-        label: old.enabled ? "Save" : "Enable",
-        body: () => [
+/** @param {Api["settings"]} shown */
+function edit(shown) {
+    openEdit({
+        title: shown.enabled ? "Change the remote API" : "Enable the remote API",
+        label: shown.enabled ? "Save" : "Enable",
+        of: shown,
+        source: shown.enabled ? { read: { verb: "api show" }, find: (api) => api } : undefined,
+        lists: { names: ", ", proxies: ", " },
+        body: (_, old) => [
             textField("address", "Address of the cluster", {
                 value: old.address, placeholder: "192.0.2.10/24", help: "Optional. A free address, which one healthy host has at a time.",
             }),
@@ -60,8 +63,8 @@ function edit(old) {
             }),
             textField("port", "Port", { required: true, value: String(old.port) }),
         ],
-        submit: ({ address, names, proxies, port }) => submit(title, {
-            verb: old.enabled ? "api set" : "api enable",
+        command: ({ address, names, proxies, port }, old) => ({
+            verb: shown.enabled ? "api set" : "api enable",
             options: {
                 address: address.trim() || "none", name: listOf(names), port: port.trim(),
                 // Only if it has changed: the cluster refuses the option during an upgrade.
@@ -116,24 +119,24 @@ function addToken() {
             values.scope === "cluster" && checkField("guests", "May use consoles and run programs in guests"),
             checkField("lists", "Redfish lists all of its VMs (for Ansible and sushy, never for fence_redfish)"),
         ],
-        submit: async (values) => {
+        command(values) {
             const { name, role = "none", valid, guests, lists } = values;
             const options = {
                 role, ...scopeOf(values), valid: valid.trim(), "guest-admin": Boolean(guests), ...(lists && { "redfish-list": "on" }),
             };
-            showToken(name.trim(), (await submit(title, { verb: "access token add", args: [name.trim()], options })).token);
+            return { verb: "access token add", args: [name.trim()], options };
         },
+        submit: async ({ name }, command) => showToken(name.trim(), (await submit(title, command)).token),
     });
 }
 
 /** @param {Token} token */
 function extend({ name }) {
-    const title = `Extend token ${name}`;
     openDialog({
-        title,
+        title: `Extend token ${name}`,
         label: "Extend",
         body: () => textField("valid", "Valid from now for", { required: true, value: "90d", help: `${VALID_HELP} The secret stays.` }),
-        submit: ({ valid }) => submit(title, { verb: "access token set", args: [name], options: { valid: valid.trim() } }),
+        command: ({ valid }) => ({ verb: "access token set", args: [name], options: { valid: valid.trim() } }),
     });
 }
 
@@ -150,10 +153,11 @@ function rotate({ name }) {
             }),
             textField("valid", "Valid from now for", { help: `${VALID_HELP} Empty: as long as before.` }),
         ],
-        submit: async ({ grace, valid }) => {
+        command({ grace, valid }) {
             const options = { ...(grace.trim() !== "0" && { grace: grace.trim() }), ...(valid.trim() && { valid: valid.trim() }) };
-            showToken(name, (await submit(title, { verb: "access token rotate", args: [name], options })).token);
+            return { verb: "access token rotate", args: [name], options };
         },
+        submit: async (_, command) => showToken(name, (await submit(title, command)).token),
     });
 }
 

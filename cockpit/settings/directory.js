@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The card Directory: `hvcluster access directory`. proto/login.proto explains the keys.
 import { SECRET } from "../backups/safety.js";
-import { confirmAction, submit } from "../lib/actions.js";
+import { confirmAction } from "../lib/actions.js";
 import { run } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { selectField, textArea, textField } from "../lib/form.js";
 import { duration } from "../lib/format.js";
 import { may, query } from "../lib/store.js";
@@ -42,20 +43,21 @@ function fields(old) {
 /** The options' words for an empty field. @type {Record<string, string>} */
 const IF_EMPTY = { "bind-dn": "none", "group-base": "auto", "user-attribute": "auto", "user-filter": "none" };
 
-/** @param {Directory} old */
-function edit(old) {
-    const title = old.urls.length ? "Change the directory" : "Set up a directory";
-    openDialog({
-        title,
+/** @param {Directory} shown */
+function edit(shown) {
+    openEdit({
+        title: shown.urls.length ? "Change the directory" : "Set up a directory",
         label: "Save",
         wide: true,
-        body: () => fields(old),
-        submit({ secret, ca, url, ...texts }) {
+        of: shown,
+        source: shown.urls.length ? { read: { verb: "access directory show" }, find: ({ directory }) => directory } : undefined,
+        body: (_, old) => fields(old),
+        command({ secret, ca, url, ...texts }, old) {
             const { options, input } = secretAndCa("bind-password-file", secret, ca, old.ca);
             const given = Object.entries(texts).map(([option, text]) => [option, text.trim() || IF_EMPTY[option]]);
-            return submit(title, {
+            return {
                 verb: "access directory set", options: { ...Object.fromEntries(given), url: url.trim().split(/[\s,]+/), ...options }, input,
-            });
+            };
         },
     });
 }

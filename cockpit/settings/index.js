@@ -13,7 +13,11 @@ import { secureBootCard } from "./secure-boot.js";
 import { SETTINGS } from "./words.js";
 
 /** @type {import("../lib/options.js").Editor} */
-const EDITOR = { of: "setting", command: (key, value) => ({ verb: "set", args: [key, value] }) };
+const EDITOR = {
+    of: "setting",
+    command: (key, value) => ({ verb: "set", args: [key, value] }),
+    source: { read: { verb: "settings" }, find: ({ settings }) => settings.map(optionOf) },
+};
 
 /**
  * A time limit that is not set has a number too, which only limits the time without progress. It is shown as no value.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The card Single sign-on: `hvcluster access provider`. proto/login.proto explains the keys.
 import { SECRET } from "../backups/safety.js";
-import { confirmAction, submit } from "../lib/actions.js";
-import { openDialog } from "../lib/dialog.js";
+import { confirmAction } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { textArea, textField } from "../lib/form.js";
 import { duration } from "../lib/format.js";
 import { may, query } from "../lib/store.js";
@@ -36,18 +36,19 @@ function fields(old) {
     ];
 }
 
-/** @param {Provider} old */
-function edit(old) {
-    const title = old.issuer ? "Change single sign-on" : "Set up single sign-on";
-    openDialog({
-        title,
+/** @param {Provider} shown */
+function edit(shown) {
+    openEdit({
+        title: shown.issuer ? "Change single sign-on" : "Set up single sign-on",
         label: "Save",
         wide: true,
-        body: () => fields(old),
-        submit({ secret, ca, ...texts }) {
+        of: shown,
+        source: shown.issuer ? { read: { verb: "access provider show" }, find: ({ provider }) => provider } : undefined,
+        body: (_, old) => fields(old),
+        command({ secret, ca, ...texts }, old) {
             const { options, input } = secretAndCa("client-secret-file", secret, ca, old.ca);
             const given = Object.entries(texts).map(([option, text]) => [option, text.trim()]);
-            return submit(title, { verb: "access provider set", options: { ...Object.fromEntries(given), ...options }, input });
+            return { verb: "access provider set", options: { ...Object.fromEntries(given), ...options }, input };
         },
     });
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The card Secure Boot: `hvcluster secure-boot list`, `status`, `add` and `remove`.
-import { confirmAction, submit } from "../lib/actions.js";
+import { confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, textArea } from "../lib/form.js";
@@ -23,15 +23,14 @@ export function missingCertificates(vm) {
 }
 
 function add() {
-    const title = "Add certificates";
     openDialog({
-        title,
+        title: "Add certificates",
         label: "Add",
         body: () => [
             textArea("pem", "Certificates", { required: true, placeholder: "PEM", help: "Existing VMs get them only on request." }),
             checkField("kek", "Key exchange keys", { help: "Microsoft's KEK is known by its name." }),
         ],
-        submit: ({ pem, kek }) => submit(title, { verb: "secure-boot add", args: ["-"], options: { kek: Boolean(kek) }, input: pem }),
+        command: ({ pem, kek }) => ({ verb: "secure-boot add", args: ["-"], options: { kek: Boolean(kek) }, input: pem }),
     });
 }
 

@@ -4,6 +4,7 @@ import { SECRET } from "../backups/safety.js";
 import { confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { listed, openEdit } from "../lib/edit.js";
 import { textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
@@ -38,23 +39,28 @@ function add() {
             textField("password", "Password", { ...SECRET, required: false, help: "Empty: the cluster makes one, and shows it once." }),
             scopeFields(values, "cluster", [["none", "Nothing, until the user gets grants"]]),
         ],
-        submit: async (values) => {
+        command(values) {
             const { name, note, password, role } = values;
             const options = { role, ...scopeOf(values), note: note.trim(), "password-file": password && "-" };
-            const added = await submit(title, { verb: "access user add", args: [name.trim()], options, input: password });
+            return { verb: "access user add", args: [name.trim()], options, input: password };
+        },
+        async submit(_, command) {
+            const added = await submit(title, command);
             if (added.password) showPassword(added.name, added.password);
         },
     });
 }
 
 /** @param {User} user */
-function edit({ name, note, valid_s: validS }) {
-    const title = `Change user ${name}`;
-    openDialog({
-        title,
+function edit(user) {
+    const { name } = user;
+    openEdit({
+        title: `Change user ${name}`,
         label: "Save",
-        body: () => [textField("note", "Note", { value: note }), validField(validS)],
-        submit: (values) => submit(title, {
+        of: user,
+        source: listed("access user list", "users", name),
+        body: (_, { note, valid_s: validS }) => [textField("note", "Note", { value: note }), validField(validS)],
+        command: (values) => ({
             verb: "access user set", args: [name], options: { note: values.note.trim() || "none", valid: values.valid.trim() },
         }),
     });
@@ -62,13 +68,11 @@ function edit({ name, note, valid_s: validS }) {
 
 /** @param {User} user */
 function resetPassword({ name }) {
-    const title = `Reset password of ${name}`;
     openDialog({
-        title,
+        title: `Reset password of ${name}`,
         label: "Reset",
         body: () => [h("p", {}, "The user's logins end."), textField("password", "New password", SECRET)],
-        submit: ({ password }) =>
-            submit(title, { verb: "access user set", args: [name], options: { "password-file": "-" }, input: password }),
+        command: ({ password }) => ({ verb: "access user set", args: [name], options: { "password-file": "-" }, input: password }),
     });
 }
 

@@ -34,6 +34,9 @@ function clearSelection() {
     selection = new Set();
 }
 
+/** @param {{vm: string, name: string}} snapshot */
+const deletion = ({ vm, name }) => ({ verb: DELETE, args: [vm, name], options: { yes: true, wait: true } });
+
 /**
  * Empties the queue. A VM merges one snapshot at a time, so each command waits.
  * @param {Snapshot[]} queue
@@ -50,10 +53,10 @@ async function deleteAll(queue) {
     async function work() {
         for (let place = nextPlace(); place >= 0; place = nextPlace()) {
             const [snapshot] = queue.splice(place, 1);
-            const { vm, name } = snapshot;
+            const { vm } = snapshot;
             busy.add(vm);
             try {
-                await submit(`Delete: ${titleOf(snapshot)}`, { verb: DELETE, args: [vm, name], options: { yes: true, wait: true } },
+                await submit(`Delete: ${titleOf(snapshot)}`, deletion(snapshot),
                     (_, own) => notices.push(...own.map((notice) => ({ ...notice, vm }))));
                 deleted++;
             } catch (error) {
@@ -87,6 +90,7 @@ function askToDelete(selected) {
                 h("div", {}, button("Skip the rest", () => queue.splice(0))),
             ],
         ],
+        check: () => selected.map(deletion),
         submit: () => deleteAll(queue),
     });
 }

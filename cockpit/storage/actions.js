@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Adding and removing a storage.
-import { confirmAction, submit } from "../lib/actions.js";
+import { confirmAction } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { listed } from "../lib/edit.js";
 import { checkField, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
@@ -29,7 +30,7 @@ export function addStorage(storage) {
                 hosts().map((name) => checkField(`host:${name}`, name, { checked: true }))),
         ],
         ready: (values) => chosen(values).length > 0,
-        submit: (values) => submit("Add storage", {
+        command: (values) => ({
             verb: "storage add",
             args: [values.name.trim(), values.place.trim()],
             options: {
@@ -54,7 +55,7 @@ export function addCephPool(storage) {
             textField("key", "Key", { required: true, type: "password", autocomplete: "new-password", help: "From ceph auth get-key." }),
             checkField("blocklist", "Also put a fenced host on Ceph's blocklist, until it is back"),
         ],
-        submit: ({ name, monitors, pool, user, key, blocklist }) => submit("Add Ceph pool", {
+        command: ({ name, monitors, pool, user, key, blocklist }) => ({
             verb: "storage add",
             args: [name.trim(), "rbd"],
             options: { monitors: monitors.trim().split(/[\s,]+/).join(), pool: pool.trim(), user: user.trim(), "key-file": "-", blocklist },
@@ -81,7 +82,8 @@ export function storageMenu(storage) {
         storage.automatic && may("storage add") && { label: "Name it", run: () => add(storage) },
         storage.kind !== "local" && may("storage set") && {
             label: "Set zone",
-            run: () => changeZone(storage.name, storage.zone, (zone) => ({ verb: "storage set", args: [storage.name], options: { zone } })),
+            run: () => changeZone(storage.name, storage, listed("storage list", "storages", storage.name),
+                (zone) => ({ verb: "storage set", args: [storage.name], options: { zone } })),
         },
         ...lunMenuItems(storage),
         may("storage drain") && { label: "Drain", run: () => drainStorage(storage.name), reason: !storage.vms && "No VM uses it" },

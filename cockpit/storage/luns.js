@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Storages on shared LUNs: the dialogs that add, grow and repair one, and the table of its paths.
-import { act, submit } from "../lib/actions.js";
+import { act } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textField } from "../lib/form.js";
@@ -52,7 +52,6 @@ const takeOverFields = () => [
 
 /** @param {Storage} [storage] one that the cluster has recorded, and no host can use */
 export function addLun(storage) {
-    const title = storage ? `Format or take over ${storage.name}` : "Add LUN";
     const chosen = (/** @type {Values} */ values) =>
         lunList().data?.luns.find(({ wwid }) => wwid === (storage?.source.split(",")[0] ?? values.lun));
     const takes = (/** @type {Values} */ values) => Boolean(chosen(values)?.storage) && !chosen(values)?.hosts[0].unfinished;
@@ -62,7 +61,7 @@ export function addLun(storage) {
         options: { lun: chosen(values)?.wwid, "full-size": Boolean(values.full), "take-over": takes(values), yes: takes(values) },
     });
     openDialog({
-        title,
+        title: storage ? `Format or take over ${storage.name}` : "Add LUN",
         label: "Add",
         wide: true,
         body: (values) => [
@@ -71,31 +70,28 @@ export function addLun(storage) {
             takes(values) ? takeOverFields() : !storage && textField("name", "Name", { required: true }),
             !storage && checkField("full", "Full-size volumes", { arg: "--full-size", help: "Thin volumes do not grow without quorum." }),
         ],
-        check: (values, complete) => complete && Boolean(chosen(values)) && command(values),
         ready: (values) => Boolean(chosen(values)) && (!takes(values) || values.typed?.trim() === "off"),
-        submit: (values) => submit(title, command(values)),
+        command: (values) => Boolean(chosen(values)) && command(values),
     });
 }
 
 /** @param {string} name */
 function grow(name) {
-    const title = `Grow storage ${name}`;
     openDialog({
-        title,
+        title: `Grow storage ${name}`,
         label: "Grow",
         body: () => [
             h("p", {}, "The storage takes what its LUNs have grown by on the array. Its VMs keep running."),
             selectField("lun", "Further LUN", [["", "None"], ...choices("free")], { help: "It cannot be taken out again." }),
         ],
-        submit: ({ lun }) => submit(title, { verb: "storage grow", args: [name], options: { lun } }),
+        command: ({ lun }) => ({ verb: "storage grow", args: [name], options: { lun } }),
     });
 }
 
 /** @param {string} name */
 function repair(name) {
-    const title = `Repair storage ${name}`;
     openDialog({
-        title,
+        title: `Repair storage ${name}`,
         label: "Repair",
         danger: true,
         body: () => [
@@ -103,7 +99,7 @@ function repair(name) {
             checkField("copy", "Also restore a damaged catalog from this host's copy",
                 { arg: "--from-copy", help: "The storage's VMs must be stopped. Changes that the copy lacks are lost." }),
         ],
-        submit: ({ copy }) => submit(title, { verb: "storage repair", args: [name], options: { "from-copy": Boolean(copy), yes: true } }),
+        command: ({ copy }) => ({ verb: "storage repair", args: [name], options: { "from-copy": Boolean(copy), yes: true } }),
     });
 }
 

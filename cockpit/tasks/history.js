@@ -20,8 +20,11 @@ function hostsCell({ node, target }) {
 }
 
 /** @param {Action} action */
-function detailsCell({ details, text }) {
-    return (details || text) && h("span.muted", {}, details, details && text && ": ", prose(text));
+function detailsCell({ details, text, effects }) {
+    return [
+        (details || text) && h("span.muted", {}, details, details && text && ": ", prose(text)),
+        effects && h("div", {}, h("strong", {}, "Effects: "), prose(effects)),
+    ];
 }
 
 /** @type {import("../lib/table.js").Column<Action>[]} */

@@ -43,9 +43,9 @@ function restore(entry) {
             textField("as", "New name", { placeholder: "Automatic" }),
             entry.disks.length > 1 && checkField("force", "Go on if some disks are gone"),
         ],
-        async submit(values) {
-            const options = { as: values.as.trim(), force: Boolean(values.force) };
-            const { name } = await submit(title, { verb: "trash restore", args: [entry.id], options });
+        command: ({ as, force }) => ({ verb: "trash restore", args: [entry.id], options: { as: as.trim(), force: Boolean(force) } }),
+        async submit(_, command) {
+            const { name } = await submit(title, command);
             toast("ok", "Back from the trash", vmLink(name));
         },
     });
@@ -75,8 +75,8 @@ function emptyAll() {
 function daysButton(days) {
     const title = days ? "Change the time" : "Turn on";
     const help = "0 turns the trash off. Present entries keep their time.";
-    const body = () => textField("value", "Days in the trash", { type: "number", min: 0, value: String(days || USUAL_DAYS), help });
-    return button(title, () => changeSetting("trash_days", "Trash", body), days ? "secondary" : "primary");
+    const body = (value = String(USUAL_DAYS)) => textField("value", "Days in the trash", { type: "number", min: 0, value, help });
+    return button(title, () => changeSetting("trash_days", "Trash", body, days ? String(days) : undefined), days ? "secondary" : "primary");
 }
 
 /** @param {Entry} entry */

@@ -5,6 +5,7 @@ import { outcome } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, redraw } from "../lib/dom.js";
 import { count } from "../lib/format.js";
+import { commandHelp } from "../lib/help.js";
 import { memo } from "../lib/memo.js";
 import { itemButton, menu } from "../lib/menu.js";
 import { toast } from "../lib/toasts.js";
@@ -61,6 +62,20 @@ async function submitAll(action, queue, values) {
     else toast("ok", title);
 }
 
+/**
+ * VMs are tried together if the command takes several, so that none of them counts as a side effect of another.
+ * @param {Action} action @param {Vm[]} vms @param {Record<string, string>} values
+ */
+function commandsToTry(action, vms, values) {
+    const help = commandHelp(action.command);
+    if (!help) return false;
+    const size = help.words.length === 1 && help.words[0].repeats ? help.max_words : 1;
+    return Array.from({ length: Math.ceil(vms.length / size) }, (_, i) => {
+        const some = vms.slice(i * size, (i + 1) * size);
+        return { ...commandOf(action, some[0], values), ...size > 1 && { args: some.map(({ name }) => name) } };
+    });
+}
+
 /** @param {Action} action @param {Vm[]} selected */
 function performAll(action, selected) {
     const forbidden = new Set(selected.filter((vm) => !granted(action, vm)));
@@ -83,6 +98,7 @@ function performAll(action, selected) {
                 h("div", {}, button("Skip the rest", () => queue.splice(0))),
             ],
         ],
+        check: (values, complete) => complete && commandsToTry(action, vms, values),
         submit: (values) => submitAll(action, queue, values),
     });
 }

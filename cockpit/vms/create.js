@@ -15,7 +15,7 @@ import { commandOf } from "./actions/action.js";
 import { DRIVERS, NAME, PARTS, SOURCES, create, createFromTemplate, forTemplate } from "./actions/create.js";
 import { PROJECT } from "./actions/projects.js";
 import { LISTS, systems } from "./choices.js";
-import { planView } from "./dry-run.js";
+import { planView, withoutPassword } from "./dry-run.js";
 import { fieldsView } from "./form.js";
 import { firstProject, grantedFields } from "./granted.js";
 
@@ -108,7 +108,7 @@ export function createVm(template, project = "") {
         title: create.label,
         label: "Create",
         wide: true,
-        check: (values, complete) => complete && (terms?.options.includes("dry-run") ?? true) && commandFor(values),
+        check: (values, complete) => complete && withoutPassword(commandFor(values), values),
         body: (values, dryRun) => [formOf(values, given), planView(dryRun)],
         ready: () => [...transfers].every((transfer) => earlierTransfers.has(transfer)),
         submit: send,

@@ -77,5 +77,5 @@ export function granted(whole, vm, chosenProject) {
         && Object.keys(options).every((name) => takes(terms, `--${name}`))
         && all.filter(isEssential).every(({ arg }) => fields.some((field) => field.arg === arg))
         && (!action.command.endsWith(" set") || fields.some(({ arg }) => arg.endsWith("=")));
-    return usable ? { ...action, fields, dryRun: action.dryRun && takes(terms, "--dry-run") } : null;
+    return usable ? { ...action, fields } : null;
 }

@@ -180,6 +180,7 @@ export function importDialog() {
         wide: true,
         check: (values) => Boolean(Import.keys(values).file) && form.command(values),
         body: (values, dryRun) => form.view(values, dryRun),
+        ownWarnings: true,
         obstacles: () => form.obstacles(),
         ready: (values) => transfers.size === 0 && form.fields(values).length > 0 && form.chosen(values)?.length !== 0,
         submit: (values) => submit(importVm.label, form.order(values)).then((answer) => throwFailures(folderOf(answer))),

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tags and notes: how they are shown, and their dialogs.
-import { submit } from "../lib/actions.js";
-import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { textArea, textField } from "../lib/form.js";
 import { href } from "../lib/router.js";
 import { grantTerms, may, query } from "../lib/store.js";
 import { button, card, empty, iconText } from "../lib/widgets.js";
 import { projectNamed } from "../projects/list.js";
 import { TAG_LIST } from "./actions/labels.js";
+import { fromDetails } from "./source.js";
 
 /** @typedef {{name: string, vms: number, jobs: string[], rules: string[], site: string}} Tag */
 
@@ -59,44 +59,44 @@ function allowedTags(project) {
     return grantTerms("vm set") && projectNamed(project).tags;
 }
 
-/** Only the differences are sent, so that a tag which somebody adds meanwhile stays. @param {import("../lib/types.js").Vm} vm */
-function editTags({ name, tags, project }) {
+/** @param {import("../lib/types.js").Vm} vm */
+function editTags({ name, tags: shown, project }) {
     const only = allowedTags(project);
     const help = only ? `The project allows: ${only.join(", ")}` : "Words such as web, env:prod or team-a, separated by commas.";
-    const title = `Tags of ${name}`;
-    const changes = (/** @type {import("../lib/dialog.js").Values} */ values) => {
-        const wanted = "tags" in values ? tagsOf(values.tags) : tags;
-        return { added: wanted.filter((tag) => !tags.includes(tag)), removed: tags.filter((tag) => !wanted.includes(tag)) };
-    };
-    openDialog({
-        title,
+    const without = (/** @type {string[]} */ tags, /** @type {string[]} */ others) => tags.filter((tag) => !others.includes(tag));
+    openEdit({
+        title: `Tags of ${name}`,
         label: "Save",
-        body(values) {
-            const { added, removed } = changes(values);
-            const used = (/** @type {string[]} */ names) => allTags().filter((tag) => names.includes(tag.name) && usersOf(tag));
+        of: shown,
+        source: fromDetails(name, ({ vm }) => vm.tags),
+        lists: { tags: ", " },
+        body(values, tags) {
+            const added = without(tagsOf(values.tags), tags);
             return [
                 tagField("Tags", values, { value: tags.join(", "), help }, only),
-                used(added).map((tag) => h("p", {}, iconText("info", `${tag.name} brings: ${usersOf(tag)}`))),
-                used(removed).map((tag) => h("p", {}, iconText("warning", `${tag.name} no longer selects it for: ${usersOf(tag)}`))),
+                allTags().filter((tag) => added.includes(tag.name) && usersOf(tag))
+                    .map((tag) => h("p", {}, iconText("info", `${tag.name} brings: ${usersOf(tag)}`))),
             ];
         },
-        submit(values) {
-            const { added, removed } = changes(values);
-            return submit(title, { verb: "vm set", args: [name, `tags+=${added.join()}`, `tags-=${removed.join()}`] });
+        command(values, tags) {
+            const wanted = tagsOf(values.tags);
+            return { verb: "vm set", args: [name, `tags+=${without(wanted, tags).join()}`, `tags-=${without(tags, wanted).join()}`] };
         },
     });
 }
 
-/** @param {string} name @param {string} notes */
-function editNotes(name, notes) {
-    const title = `Notes of ${name}`;
-    openDialog({
-        title,
+/** @param {string} name @param {string} shown */
+function editNotes(name, shown) {
+    const help = "Plain text. Viewers can read it, so keep passwords out.";
+    openEdit({
+        title: `Notes of ${name}`,
         label: "Save",
         wide: true,
-        body: () => textArea("notes", "Notes", { value: notes, rows: 12, help: "Plain text. Viewers can read it, so keep passwords out." }),
-        submit: ({ notes: input }) => submit(title,
-            input ? { verb: "vm notes", args: [name], options: { file: "-" }, input } : { verb: "vm notes", args: [name, ""] }),
+        of: shown,
+        source: fromDetails(name, ({ notes }) => notes),
+        body: (_, notes) => textArea("notes", "Notes", { value: notes, rows: 12, help }),
+        command: ({ notes: input }) =>
+            (input ? { verb: "vm notes", args: [name], options: { file: "-" }, input } : { verb: "vm notes", args: [name, ""] }),
     });
 }
 

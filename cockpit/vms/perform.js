@@ -4,6 +4,7 @@ import { restoredVmsView } from "../backups/restore_plan.js";
 import { act, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { openEdit } from "../lib/edit.js";
 import { textField } from "../lib/form.js";
 import { itemButton } from "../lib/menu.js";
 import { go, route } from "../lib/router.js";
@@ -11,7 +12,7 @@ import { toast } from "../lib/toasts.js";
 import { iconText, prose } from "../lib/widgets.js";
 import { appliesTo, commandOf, reasonAgainst } from "./actions/action.js";
 import { PROJECT } from "./actions/projects.js";
-import { movePlan, planView } from "./dry-run.js";
+import { planView, withoutPassword } from "./dry-run.js";
 import { formView, lacksChoices } from "./form.js";
 import { granted } from "./granted.js";
 
@@ -70,34 +71,35 @@ function titleOf({ label, fields = [] }, vm, initial) {
 export function perform(whole, vm, initial = {}, about = vm) {
     const action = granted(whole, about) ?? whole;
     const asChosen = (/** @type {Values} */ values) => granted(whole, about, values[PROJECT.arg]) ?? action;
-    const { text, fields = [], typeName, dryRun } = action;
+    const { text, fields = [], typeName, source } = action;
     const title = titleOf(action, vm, initial);
-    const command = (/** @type {Values} */ values) => commandOf(asChosen(values), vm, values, initial);
+    const command = (/** @type {Values} */ values, present = initial) => commandOf(asChosen(values), vm, values, present);
     if (!text && !fields.length) {
         act(title, command({}));
         return;
     }
     const forThisVm = (/** @type {import("./actions/action.js").Field} */ field) =>
         (field.ofVm && vm ? { ...field, value: field.ofVm.replace("*", vm.name) } : field);
-    const isMove = action.command === "vm migrate";
     const needsSetting = action.command.endsWith(" set") && fields.some(({ arg }) => arg.endsWith("="));
-    openDialog({
+    const hasWork = (/** @type {Values} */ values) => !needsSetting || Boolean(command(values).args?.some((word) => word.includes("=")));
+    openEdit({
         title,
         label: action.submit ?? action.label,
         danger: action.danger,
         wide: fields.length > 7 || fields.some((field) => field.stdin),
-        check: (values, complete) => Boolean(dryRun) && !isMove && complete && command(values),
-        body: (values, tried) => [
+        of: initial,
+        source,
+        ownWarnings: action.command === "backups restore",
+        body: (values, present, dryRun) => [
             text && h("p", {}, text),
-            formView((asChosen(values).fields ?? []).map(forThisVm), initial, values),
-            dryRun && (isMove ? movePlan(command(values)) : planView(tried)),
+            formView((asChosen(values).fields ?? []).map(forThisVm), present, values),
+            planView(dryRun),
             typeName && textField("typed", `Type ${vm?.name} to confirm`),
         ],
-        ready(values) {
-            if (needsSetting) return Boolean(command(values).args?.some((word) => word.includes("=")));
-            return !typeName || values.typed?.trim() === vm?.name;
-        },
-        submit: (values) => runAndReport(title, command(values)),
+        command,
+        check: source ? undefined : (values, complete) => complete && hasWork(values) && withoutPassword(command(values), values),
+        ready: (values) => hasWork(values) && (!typeName || values.typed?.trim() === vm?.name),
+        submit: (_, given) => runAndReport(title, given),
     });
 }
 

@@ -12,7 +12,8 @@ import pytest
 from labkit import TOP
 
 GROUPS = ("vm", "disk", "nic", "media")
-COMMON_OPTIONS = {"--json", "--color", "--help", "--wait", "--no-wait", "--exit-status"}  # the page reads the last from the JSON
+# Each dialog adds --dry-run itself, and the page reads the exit status from the JSON.
+COMMON_OPTIONS = {"--json", "--color", "--help", "--wait", "--no-wait", "--dry-run", "--exit-status"}
 FOR_APPLY = {"--origin", "--mac"}  # of a new VM; the page gives a MAC address with `nic add`
 # The page selects VMs in its list, and sends a command for each.
 SELECTORS = ("the VMs with this tag", "all VMs to which", "import every VM")
@@ -44,8 +45,7 @@ def offered(tmp_path_factory):
         fields = action.get("fields", [])
         found[action["command"]].update([field["arg"] for field in fields],
                                         [flag for field in fields if field.get("type") == "flag" for flag, _ in field["choices"]],
-                                        [f"--{name}" for name in action.get("options", {})],
-                                        ["--dry-run"] if action.get("dryRun") else [])
+                                        [f"--{name}" for name in action.get("options", {})])
     return {command: args for command, args in found.items() if command.split()[0] in GROUPS}
 
 
@@ -75,6 +75,7 @@ def test_options(offered, helps):
         options = {option for option, meaning in lines if not re.search("with --wait|the operation goes on", meaning)} - COMMON_OPTIONS
         options -= {option for option, meaning in lines if meaning.strip().removeprefix("TAG").strip().startswith(SELECTORS)}
         options -= FOR_APPLY - args
+        options -= {"--yes"} - args  # a dialog gets a box for it when a refusal names it
         options -= {"--host"} if "host" in args else set()  # the page starts the new VM there itself
         assert {arg for arg in args if arg.startswith("--")} == options, command
 
@@ -86,6 +87,14 @@ def test_settings(offered, helps):
             assert set(re.findall(r"\b[a-z_]+=", helps[command])) <= args, command
     # The other keys of `vm set` are attributes, whose forms the page makes from `vm show`.
     assert {arg[:-1] for arg in offered["vm set"] if arg.endswith("=")} == set(resource_keys())
+
+
+@pytest.mark.telling
+def test_effects_have_the_weights_of_their_table():
+    rows = re.findall(r'X\(\w+, +"([a-z-]+)", +\w+, +(\w+),', (TOP / "proto/effect_list.h").read_text())
+    for weight in "GRAVE", "NOTE":
+        [listed] = re.findall(rf"^const {weight} = (.*);", (TOP / "cockpit/lib/effects.js").read_text(), re.MULTILINE)
+        assert set(json.loads(listed)) == {kind for kind, own in rows if own == weight}
 
 
 def test_each_setting_and_attribute_has_words(build, tmp_path):

@@ -50,7 +50,7 @@
  * @property {boolean} [danger]
  * @property {boolean} [typeName] The user confirms by typing the name of the VM.
  * @property {boolean} [bulk] Offered for several VMs at once.
- * @property {boolean} [dryRun] The dialog shows what --dry-run finds, while its form is filled in.
+ * @property {import("../../lib/edit.js").Source<Values>} [source] Of the initial values, for an action that edits them.
  * @property {boolean} [vmLast] The VM's name follows the other words.
  * @property {false | Partial<Action>} [byGrant] As for a field.
  */

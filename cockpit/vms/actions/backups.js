@@ -85,7 +85,7 @@ export const testPoint = { ...testBoot, fields: [...POINT, AGENT_TIMEOUT], text:
 
 /** @type {Action} */
 export const restoreCopy = {
-    command: "vm restore", label: "Restore as a copy", submit: "Restore", dryRun: true,
+    command: "vm restore", label: "Restore as a copy", submit: "Restore",
     text: "The copy gets disks, a UUID and MAC addresses of its own. Its guest has the original's host name and fixed addresses.",
     fields: [
         { arg: "--as", label: "New name", required: true },
@@ -110,7 +110,7 @@ export const restoreCopy = {
 
 /** @type {Action} */
 export const restoreInPlace = {
-    command: "vm restore", options: { replace: true, yes: true }, label: "Restore in place", submit: "Replace", danger: true, dryRun: true,
+    command: "vm restore", options: { replace: true, yes: true }, label: "Restore in place", submit: "Replace", danger: true,
     text: "The VM goes back to this restore point. Its present disks, with all later changes, are deleted once the restored ones " +
         "are complete. Disks that were not backed up are kept.",
     fields: [
@@ -137,7 +137,7 @@ export const restoreInPlace = {
 
 /** @type {Action} */
 export const restoreFormer = {
-    command: "vm restore", label: "Restore", dryRun: true, fields: [...FROM_POINT, SITES_OFF],
+    command: "vm restore", label: "Restore", fields: [...FROM_POINT, SITES_OFF],
     text: "The VM comes back with its former name, UUID and MAC addresses.",
 };
 
@@ -166,14 +166,13 @@ const GOES_ON = "The cluster goes on if this page is closed. The same choices ag
 
 /** @type {Action} */
 export const restoreLost = {
-    command: "backups restore", label: "Restore lost VMs", submit: "Restore", dryRun: true, fields: MANY,
+    command: "backups restore", label: "Restore lost VMs", submit: "Restore", fields: MANY,
     text: `VMs that the cluster lacks come back with their former names, UUIDs and MAC addresses. ${GOES_ON}`,
 };
 
 /** @type {Action} */
 export const restoreManyInPlace = {
     command: "backups restore", options: { replace: true, yes: true }, label: "Restore VMs in place", submit: "Replace", danger: true,
-    dryRun: true,
     text: `The VMs go back to their restore points. Their present disks are deleted, with all later changes. ${GOES_ON}`,
     fields: [
         ...MANY,

@@ -30,7 +30,7 @@ function cloneFields() {
 
 /** @type {Action} */
 export const clone = {
-    command: "vm clone", label: "Clone", states: ["stopped"], why: ONLY_STOPPED, dryRun: true, fields: cloneFields(),
+    command: "vm clone", label: "Clone", states: ["stopped"], why: ONLY_STOPPED, fields: cloneFields(),
     text: "The clone gets disks, a UUID and MAC addresses of its own. It keeps the tags; snapshots and rules are not copied.",
 };
 
@@ -42,7 +42,7 @@ export const cloneLive = {
 
 /** @type {Action} */
 export const cloneSnapshot = {
-    command: "vm clone", label: "Clone", dryRun: true,
+    command: "vm clone", label: "Clone",
     text: "The new VM is a full copy of the snapshot's disks and definition.",
     fields: [{ arg: "--snapshot", label: "Snapshot", type: "hidden" }, ...cloneFields()],
 };

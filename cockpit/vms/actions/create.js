@@ -98,7 +98,7 @@ const COMMON = [PROJECT, ...Object.values(PARTS).flat()];
 
 /** @type {import("./action.js").Action} */
 export const create = {
-    command: "vm create", label: "Create VM", dryRun: true, fields: [NAME, ...SOURCES.iso, SOURCES.image[0], ...COMMON, DRIVERS],
+    command: "vm create", label: "Create VM", fields: [NAME, ...SOURCES.iso, SOURCES.image[0], ...COMMON, DRIVERS],
 };
 
 /** @type {import("./action.js").Action} */

@@ -87,6 +87,6 @@ export const PARTS = {
 
 /** @type {import("./action.js").Action} */
 export const importVm = {
-    command: "vm import", label: "Import VM", dryRun: true,
+    command: "vm import", label: "Import VM",
     fields: [FILE, WHICH_VM, PROFILE, DISK, NIC, MAPPED_NETWORK, ...Object.values(PARTS).flat()],
 };

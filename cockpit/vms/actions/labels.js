@@ -25,12 +25,12 @@ const TAGS = {
 export const addTags = {
     command: "vm tag", label: "Add tags", submit: "Add", bulk: true, fields: [TAGS],
     when: (vm) => vm.state !== "copy", why: "A replica has the tags of its source",
-    text: "Backup jobs, rules and replications that select by these tags apply at once. A rule may move running VMs.",
+    text: "Backup jobs, rules and replications that select by these tags apply at once.",
 };
 
 /** @type {Action} */
 export const removeTags = {
     command: "vm untag", label: "Remove tags", submit: "Remove", bulk: true, fields: [TAGS], rare: true,
     when: (vm) => vm.tags.length > 0 && vm.state !== "copy",
-    text: "Backup jobs and rules that select by these tags no longer apply. Backups stay, and a replication goes on.",
+    text: "Backups stay, and a replication goes on.",
 };

@@ -97,14 +97,14 @@ export const STOP_FIRST = { arg: "--stop", label: "Shut down first if running", 
 
 /** @type {Action} */
 export const remove = {
-    command: "vm remove", label: "Remove", bulk: true, danger: true, dryRun: true, fields: [STOP_FIRST], byGrant: false,
+    command: "vm remove", label: "Remove", bulk: true, danger: true, fields: [STOP_FIRST], byGrant: false,
     text: "The cluster forgets the VM and its attributes. The disks stay, and the definition is written beside them.",
 };
 
 /** @type {Action} */
 export const abandon = {
     command: "vm remove", options: { abandon: true, yes: true }, label: "Abandon the restore", danger: true, typeName: true,
-    when: (vm) => vm.task_kind === "fill", rare: true, dryRun: true, fields: [STOP_FIRST],
+    when: (vm) => vm.task_kind === "fill", rare: true, fields: [STOP_FIRST],
     text: "The VM is removed. Its files stay, but never become complete: all that the guest has written since the restore is lost.",
 };
 
@@ -112,5 +112,5 @@ export const abandon = {
 export const deleteVm = {
     command: "vm remove", options: { "delete-disks": true, yes: true }, label: "Delete with disks", danger: true, typeName: true,
     text: "The VM is removed, and its disks, its snapshots and its replica on a host are deleted.",
-    dryRun: true, fields: [STOP_FIRST, PURGE],
+    fields: [STOP_FIRST, PURGE],
 };

@@ -43,7 +43,7 @@ export const powerOff = {
 
 /** @type {Action} */
 export const migrate = {
-    command: "vm migrate", label: "Migrate", states: UP, unlocked: true, bulk: true, dryRun: true,
+    command: "vm migrate", label: "Migrate", states: UP, unlocked: true, bulk: true,
     text: "The guest keeps running, unless its policy has live_migration=off.",
     fields: [
         { arg: "--to", label: "Host", type: "host" },
@@ -58,7 +58,7 @@ export const migrate = {
 /** @type {Action} */
 export const migrateStopped = {
     command: "vm migrate", label: "Move to another host", submit: "Move", states: ["stopped", "template"],
-    when: (vm) => Boolean(vm.disk_host), rare: true, unlocked: true, dryRun: true,
+    when: (vm) => Boolean(vm.disk_host), rare: true, unlocked: true,
     text: "The VM's local disks are copied to the other host, and then deleted on this one.",
     fields: [{ arg: "--to", label: "Host", type: "host" }],
 };

@@ -38,9 +38,9 @@ function addressLines(nics, { interfaces }) {
     return lines.map((line) => line || "dhcp").join("\n");
 }
 
-/** @param {import("../../lib/types.js").Vm} vm @param {{mac: string}[]} nics @param {Settings} settings */
-function buttons(vm, nics, settings) {
-    const values = {
+/** @param {{mac: string}[]} nics @param {Settings} settings */
+function valuesOf(nics, settings) {
+    return {
         "--ip": addressLines(nics, settings),
         "--gateway": settings.gateways.join(", "),
         "--dns": settings.dns.join(", "),
@@ -50,8 +50,13 @@ function buttons(vm, nics, settings) {
         "--cloud-init": settings.user_data,
         "--network-config": settings.network_config,
     };
+}
+
+/** @param {import("../../lib/types.js").Vm} vm @param {{mac: string}[]} nics @param {Settings} settings */
+function buttons(vm, nics, settings) {
+    const source = { read: { verb: "vm cloud-init show", args: [vm.name] }, find: (/** @type {Settings} */ now) => valuesOf(nics, now) };
     return [settings.network_config ? editNetworkConfig : editAddresses, settings.user_data ? editUserData : editLogin]
-        .map((action) => actionButton(action, vm, values));
+        .map((action) => actionButton({ ...action, source }, vm, valuesOf(nics, settings)));
 }
 
 /** @param {import("../types.js").Details} details */

@@ -3,14 +3,14 @@
 import { explainCard } from "../../firewall/explain.js";
 import { editNicGuards, editVmGuards, guardView, mayGuard } from "../../firewall/guards.js";
 import { COUNTERS, groupLink, groupList, keeperView, packetsView, uncountedView } from "../../firewall/parts.js";
-import { submit } from "../../lib/actions.js";
-import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
+import { openEdit } from "../../lib/edit.js";
 import { pickField, picked } from "../../lib/form.js";
 import { count } from "../../lib/format.js";
 import { grantTerms, may, query } from "../../lib/store.js";
 import { table } from "../../lib/table.js";
 import { button, card, iconText, loaded } from "../../lib/widgets.js";
+import { fromDetails } from "../source.js";
 
 /** @typedef {import("../types.js").Details} Details */
 /** @typedef {import("../types.js").Nic} Nic */
@@ -22,6 +22,9 @@ function attribute({ attributes }, key) {
     return attributes.find((item) => item.key === key)?.value ?? "";
 }
 
+/** @param {Details} details */
+const guardOf = (details) => attribute(details, "guard");
+
 /** The groups that the VM names, whether they exist or not. @param {Details} details */
 function namedGroups(details) {
     return attribute(details, "firewall").split(/[\s,]+/).filter((name) => name && name !== "none");
@@ -30,24 +33,39 @@ function namedGroups(details) {
 /** An owner can neither join nor leave the administrators' groups. @param {Details} details */
 function editGroups(details) {
     const { vm } = details;
-    const title = `Firewall groups: ${vm.name}`;
     const byGrant = Boolean(grantTerms("vm set"));
-    const kept = namedGroups(details).filter((name) => byGrant && !name.includes(":"));
-    const ticked = namedGroups(details).filter((name) => !kept.includes(name));
+    const isKept = (/** @type {string} */ name) => byGrant && !name.includes(":");
     const names = () =>
         (groupList().data?.groups ?? []).filter(({ project }) => (project ? project === vm.project : !byGrant)).map(({ name }) => name);
-    openDialog({
-        title,
+    openEdit({
+        title: `Firewall groups: ${vm.name}`,
         label: "Save",
-        body: (values) => [
+        of: namedGroups(details),
+        source: fromDetails(vm.name, namedGroups),
+        body: (values, named) => [
             h("p", {}, "A VM with a group accepts only the connections that a rule allows, and one without any accepts all. " +
                 "Groups that select it by a tag or by its project apply in any case."),
-            pickField("group", "Groups", names(), values, { ticked, arg: "firewall=" }),
-            kept.length > 0 && h("p.muted", {}, `It stays in the administrators' groups: ${kept.join(", ")}`),
+            pickField("group", "Groups", names(), values, { ticked: named.filter((name) => !isKept(name)), arg: "firewall=" }),
+            named.some(isKept) && h("p.muted", {}, `It stays in the administrators' groups: ${named.filter(isKept).join(", ")}`),
         ],
-        submit: (values) =>
-            submit(title, { verb: "vm set", args: [vm.name, `firewall=${[...kept, ...picked(values, "group")].join() || "none"}`] }),
+        command: (values, named) =>
+            ({ verb: "vm set", args: [vm.name, `firewall=${[...named.filter(isKept), ...picked(values, "group")].join() || "none"}`] }),
     });
+}
+
+/** A new interface has no entry in the attribute, and gets the guards of all others. @param {Details} details @param {Nic} nic */
+function hasOwnGuards(details, { mac }) {
+    const entries = attribute(details, "nic_guards").toLowerCase();
+    return entries.includes(entries.includes(mac) ? `${mac} guard=` : "guard=");
+}
+
+/** @param {Details} details @param {Nic} nic */
+function editGuards(details, nic) {
+    const source = fromDetails(details.vm.name, (now) => {
+        const found = now.nics.find(({ mac }) => mac === nic.mac);
+        return found && { ...found, own: hasOwnGuards(now, found) };
+    });
+    editNicGuards(details.vm, { ...nic, own: hasOwnGuards(details, nic) }, source);
 }
 
 /** @param {Details} details @param {Group[]} groups */
@@ -76,13 +94,8 @@ function groupTable(details, groups) {
 function nicTable(details, counts) {
     const { vm, nics } = details;
     const countOf = (/** @type {Nic} */ { mac }) => counts.find((item) => item.mac === mac);
-    // A new interface has no entry in the attribute, and gets the guards of all others.
-    const isOwn = (/** @type {Nic} */ { mac }) => {
-        const entries = attribute(details, "nic_guards").toLowerCase();
-        return entries.includes(entries.includes(mac) ? `${mac} guard=` : "guard=");
-    };
     const edit = (/** @type {Nic} */ nic) => mayGuard("nic set", vm) &&
-        button("Edit", () => editNicGuards(vm, nic, isOwn(nic)), "link", { "aria-label": `Edit guards of ${nic.mac}` });
+        button("Edit", () => editGuards(details, nic), "link", { "aria-label": `Edit guards of ${nic.mac}` });
     return table({
         label: "Guards of the interfaces",
         rows: nics,
@@ -90,7 +103,7 @@ function nicTable(details, counts) {
         empty: "The VM has no network interface.",
         columns: [
             { title: "Interface", cell: (nic) => [h("strong", {}, nic.mac), h("div.muted", {}, nic.network || nic.source)] },
-            { title: "Guards", cell: (nic) => [guardView(nic.guard), isOwn(nic) && h("div.muted", {}, "its own")] },
+            { title: "Guards", cell: (nic) => [guardView(nic.guard), hasOwnGuards(details, nic) && h("div.muted", {}, "its own")] },
             { title: "Addresses", cell: ({ addresses }) => addresses.join(", ") || h("span.muted", {}, "not known") },
             { title: "Dropped in", class: "number", cell: (nic) => packetsView(countOf(nic)?.dropped_in) },
             { title: "Dropped out", class: "number", cell: (nic) => packetsView(countOf(nic)?.dropped_out) },
@@ -116,7 +129,8 @@ export function firewallTab(details) {
             counts.filter(({ unremembered }) => unremembered > 0).map(({ mac, unremembered }) => iconText("warning",
                 `${mac} has had too many UDP flows, so the answers to ${count(unremembered, "packet")} could not pass.`)),
             uncountedView(answer.data),
-        ], usable && mayGuard("vm set", vm) && button("Change the VM's guards", () => editVmGuards(vm, attribute(details, "guard")))),
+        ], usable && mayGuard("vm set", vm) &&
+            button("Change the VM's guards", () => editVmGuards(vm, guardOf(details), fromDetails(vm.name, guardOf)))),
         explainCard(vm.name),
     ];
 }

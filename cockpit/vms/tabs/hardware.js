@@ -12,9 +12,11 @@ import { missingCertificates } from "../../settings/secure-boot.js";
 import * as actions from "../actions/hardware.js";
 import { restart } from "../actions/power.js";
 import { actionButton, actionItem, offered, perform } from "../perform.js";
+import { fromDetails } from "../source.js";
 import { cloudInitCard } from "./cloud-init.js";
 
 /** @typedef {import("../../lib/types.js").Vm} Vm */
+/** @typedef {import("../actions/action.js").Action} Action */
 /** @typedef {import("../types.js").Disk} Disk */
 /** @typedef {import("../types.js").Nic} Nic */
 
@@ -29,11 +31,12 @@ async function editXml(vm) {
     if (shown) perform(actions.editXml, vm, { FILE: shown.xml + shown.edit_mark });
 }
 
-/** @param {import("../types.js").Details} details @param {import("../types.js").Resources} resources */
-function resourcesCard({ vm, cpu, cpu_loss: cpuLoss, hugepages, next_mem_mib: nextMib }, resources) {
-    const memoryNow = nextMib && nextMib !== vm.mem_mib ? `${mib(vm.mem_mib)}, then ` : "";
-    const vcpusNow = nextMib && resources.vcpus !== vm.vcpus ? `${vm.vcpus}, then ` : "";
-    const values = {
+/** Only an action that sets values needs to know where they come from. @param {Action} action @param {Action["source"]} source */
+const editing = (action, source) => (action.command.endsWith(" set") ? { ...action, source } : action);
+
+/** @param {import("../types.js").Resources} resources */
+function resourceValues(resources) {
+    return {
         "memory=": sizeWord(resources.memory_mib * 2 ** 20),
         "max_memory=": sizeWord(resources.max_memory_mib * 2 ** 20),
         "vcpus=": String(resources.vcpus),
@@ -42,6 +45,14 @@ function resourcesCard({ vm, cpu, cpu_loss: cpuLoss, hugepages, next_mem_mib: ne
         "cpu_limit=": String(resources.cpu_limit || "unlimited"),
         "io_weight=": String(resources.io_weight || "default"),
     };
+}
+
+/** @param {import("../types.js").Details} details @param {import("../types.js").Resources} resources */
+function resourcesCard({ vm, cpu, cpu_loss: cpuLoss, hugepages, next_mem_mib: nextMib }, resources) {
+    const memoryNow = nextMib && nextMib !== vm.mem_mib ? `${mib(vm.mem_mib)}, then ` : "";
+    const vcpusNow = nextMib && resources.vcpus !== vm.vcpus ? `${vm.vcpus}, then ` : "";
+    const values = resourceValues(resources);
+    const source = fromDetails(vm.name, (now) => (now.resources ? resourceValues(now.resources) : undefined));
     const pages = hugepages && hugepages !== "off" ? `, huge pages: ${hugepages}` : "";
     return card("Resources", tiles([
         ["Memory", memoryNow + mib(resources.memory_mib), { note: `at most ${mib(resources.max_memory_mib)}${pages}` }],
@@ -51,15 +62,15 @@ function resourcesCard({ vm, cpu, cpu_loss: cpuLoss, hugepages, next_mem_mib: ne
         ["CPU weight", values["cpu_weight="]],
         ["I/O weight", values["io_weight="]],
     ]), [
-        actionButton(actions.resources, vm, values),
+        actionButton(editing(actions.resources, source), vm, values),
         actionButton(actions.editCpu, vm),
         offered(actions.editXml, vm) && button(actions.editXml.label, () => editXml(vm)),
     ]);
 }
 
 /** @param {import("../types.js").Details} details */
-function firmwareCard({ vm, os, firmware, secure_boot: secureBoot, tpm, boot_order: bootOrder, drives }) {
-    const values = {
+function firmwareValues({ os, firmware, secure_boot: secureBoot, tpm, boot_order: bootOrder, drives }) {
+    return {
         "os=": os,
         "firmware=": firmware,
         "secure_boot=": secureBoot ? "on" : "off",
@@ -67,6 +78,12 @@ function firmwareCard({ vm, os, firmware, secure_boot: secureBoot, tpm, boot_ord
         "boot=": bootWords(bootOrder),
         "drives=": String(drives.filter(({ device, source }) => device === "cdrom" && !source.endsWith("/seed.iso")).length),
     };
+}
+
+/** @param {import("../types.js").Details} details */
+function firmwareCard(details) {
+    const { vm, os, firmware, secure_boot: secureBoot, tpm } = details;
+    const values = firmwareValues(details);
     return card("Firmware and boot order", facts([
         ["Firmware", firmware.toUpperCase()],
         ["Secure Boot", firmware === "uefi" && values["secure_boot="]],
@@ -75,16 +92,24 @@ function firmwareCard({ vm, os, firmware, secure_boot: secureBoot, tpm, boot_ord
         ["Boot order", values["boot="]],
         ["CD drives", values["drives="]],
         ["Made for", os],
-    ]), [actions.editBoot, actions.editFirmware, ...secureBoot ? [actions.enrol] : []].map((action) => actionButton(action, vm, values)));
+    ]), [actions.editBoot, actions.editFirmware, ...secureBoot ? [actions.enrol] : []]
+        .map((action) => actionButton(editing(action, fromDetails(vm.name, firmwareValues)), vm, values)));
+}
+
+/** @param {Disk} disk */
+function diskValues({ target, iops, throughput }) {
+    return { DISK: target, DRIVE: target, "iops=": String(iops || "unlimited"), "throughput=": sizeWord(throughput) };
 }
 
 /** @param {Vm} vm @param {Disk} disk */
-function diskMenu(vm, { target, device, source, iops, throughput }) {
-    const values = { DISK: target, DRIVE: target, "iops=": String(iops || "unlimited"), "throughput=": sizeWord(throughput) };
+function diskMenu(vm, disk) {
+    const { target, device, source } = disk;
+    const find = (/** @type {{disks: Disk[]}} */ { disks }) => disks.filter((one) => one.target === target).map(diskValues)[0];
+    const present = { read: { verb: "disk list", args: [vm.name] }, find };
     const eject = { ...actions.ejectMedia, when: () => Boolean(source), why: "The drive is empty" };
     const ofKind = device === "cdrom" ? [actions.insertMedia, eject, actions.detachDrive]
         : [actions.growDisk, actions.moveDisk, actions.limitDisk, actions.changeBus, actions.detachDisk];
-    return menu(`Actions for ${target}`, ofKind.map((action) => actionItem(action, vm, values)));
+    return menu(`Actions for ${target}`, ofKind.map((action) => actionItem(editing(action, present), vm, diskValues(disk))));
 }
 
 /** @param {Disk} disk */
@@ -115,11 +140,17 @@ function diskTable(vm, disks) {
     });
 }
 
-/** @param {Vm} vm @param {Nic} nic */
-function nicMenu(vm, { mac, type, source, network, link, inbound, outbound }) {
+/** @param {Nic} nic */
+function nicValues({ mac, type, source, network, link, inbound, outbound }) {
     const bridge = type === "network" ? `network:${source}` : network || source;
-    const values = { NIC: mac, "network=": bridge, "link=": link, "inbound=": sizeWord(inbound), "outbound=": sizeWord(outbound) };
-    return menu(`Actions for ${mac}`, [actions.editNic, actions.removeNic].map((action) => actionItem(action, vm, values)));
+    return { NIC: mac, "network=": bridge, "link=": link, "inbound=": sizeWord(inbound), "outbound=": sizeWord(outbound) };
+}
+
+/** @param {Vm} vm @param {Nic} nic */
+function nicMenu(vm, nic) {
+    const find = (/** @type {{nics: Nic[]}} */ { nics }) => nics.filter(({ mac }) => mac === nic.mac).map(nicValues)[0];
+    const edit = editing(actions.editNic, { read: { verb: "nic list", args: [vm.name] }, find });
+    return menu(`Actions for ${nic.mac}`, [edit, actions.removeNic].map((action) => actionItem(action, vm, nicValues(nic))));
 }
 
 /** @param {Vm} vm @param {Nic[]} nics */
