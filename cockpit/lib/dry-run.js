@@ -72,7 +72,16 @@ export class DryRun {
         this.onRequest = Boolean(key) && (secret || wanted.some(({ input }) => input?.trim() && input !== STAND_IN));
         if (!key || this.onRequest) this.latest = null;
         else this.timer = setTimeout(() => this.ask(), this.asked ? TYPING_MS : 0);
+        if (this.onRequest) this.offer(key, wanted[0]);
         Object.assign(this, { wanted, key });
+        redraw();
+    }
+
+    /** No check is offered that does not exist. @param {string} key @param {Command} command */
+    async offer(key, command) {
+        if (await hasDryRun(command.verb).catch(() => true) || key !== this.key) return;
+        this.onRequest = false;
+        this.latest = { command, answer: {}, untried: true, key };
         redraw();
     }
 

@@ -154,7 +154,7 @@ export class Edit {
     view(own) {
         if (same(this.opened.values, this.present.values)) return null;
         const conflicts = this.conflicts(own);
-        if (!conflicts.length) return h("p.muted", {}, "Somebody else has made a change meanwhile. That change is kept.");
+        if (!conflicts.length) return h("p.muted", {}, "It has been changed since you opened this dialog. That change is kept.");
         const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => (this.accepted = target.checked ? conflicts.join() : "");
         return alertBox("warning", "Somebody else has changed the same meanwhile", [
             conflicts.map((text) => h("p.lines", {}, text)),
