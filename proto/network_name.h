@@ -84,4 +84,9 @@ static inline const char *network_uplink_on(const Hv__NetworkAdd *net, const cha
 	return net->uplink;
 }
 
+/* The warning of `network add` and of its dry run. */
+#define NETWORK_SHARED_LINK                                                                        \
+	"private networks run over corosync's only link, so guests' traffic can get a healthy "    \
+	"host fenced: give the hosts a second network, and set migration_network"
+
 #endif

@@ -17,9 +17,6 @@
 #define HELP "hvcluster help network add"
 #define ALL_NETWORKS "hvcluster network list"
 #define FORMER_MTU "running and saved guests keep their MTU until their VMs are restarted"
-#define SHARED_LINK                                                                                \
-	"private networks run over corosync's only link, so guests' traffic can get a healthy "    \
-	"host fenced: give the hosts a second network, and set migration_network"
 #define NEWS_TRIES 10 /* a host hears of a network a moment after the one that has answered */
 #define NEWS_PAUSE_MS 200
 
@@ -193,7 +190,7 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 	if (*net->warning)
 		cli_notice(cli, NOTICE_NETWORK_FAULT, "%s", net->warning);
 	if (net->shares_corosync_link)
-		cli_notice(cli, NOTICE_NETWORK_FAULT, SHARED_LINK);
+		cli_notice(cli, NOTICE_NETWORK_FAULT, NETWORK_SHARED_LINK);
 	if (lacking && lacking == meant) {
 		cli_notice(cli, NOTICE_NETWORK_FAULT,
 			   "no host has network %s, so no VM can start on it: fix the hosts, or "

@@ -7,8 +7,10 @@
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/requests/underlay.h"
 #include "proto/effect_list.h"
 #include "proto/message.h"
+#include "proto/network_name.h"
 #include "resource/forecast/trial.h"
 #include "resource/state/rights.h"
 
@@ -95,6 +97,13 @@ static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
 	respond(ctl, client, &v, steal_ptr(a->trial));
 }
 
+/* The real command finds this in the new network's entry, which a dry run does not have. */
+static bool shares_only_link(const struct view *v, const Hv__Command *cmd)
+{
+	return cmd->body_case == HV__COMMAND__BODY_NETWORK_ADD && cmd->network_add->is_private &&
+	       underlay_is_only_link(v->c, v->list);
+}
+
 /* A command that is alone is prepared here, so that the forecast needs no domain XML. */
 static Hv__TrialCommand *checked(struct control *ctl, const struct view *v, Hv__TryRequest *req)
 {
@@ -118,6 +127,8 @@ static Hv__TrialCommand *checked(struct control *ctl, const struct view *v, Hv__
 		item->refusal = refusals->obstacles[--refusals->n_obstacles];
 	} else if (plan.warning) {
 		message_set(&item->warning, plan.warning);
+	} else if (shares_only_link(v, item->command)) {
+		message_set(&item->warning, NETWORK_SHARED_LINK);
 	}
 	return item;
 }

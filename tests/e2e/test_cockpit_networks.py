@@ -44,6 +44,7 @@ def add_and_change_a_private_network(page: Browser) -> None:
     page.click("button", "Add network")
     page.fill("Name", "backend")
     page.fill("Kind", "A private network, only between its VMs")
+    page.wait_text("corosync's only link", "dialog")
     submit(page, "Add")
     page.wait_text("MTU 1450", "table", "Networks")
     choose(page, "backend", "Edit")
