@@ -219,7 +219,8 @@ function contents(dialog, values) {
         fields.withProblems(body, all),
         fields.inWords(outcomeView(dialog, [
             stands && alertBox("error", outcome(error), at ? `See “${at.label}”.` : problemText(refusal, fields)),
-            form && edit?.view(values),
+            form && edit?.conflictView(values),
+            form && edit?.keptView(values),
             elsewhere.length > 0 && alertBox("warning", "This stands in the way", elsewhere.map((one) => problemText(one, fields))),
         ], !stands && found.length > elsewhere.length)),
     ];

@@ -28,6 +28,7 @@ import { alertBox } from "./widgets.js";
 const READ_MS = 5000;
 /** A field can bring up further fields, to this depth. */
 const DEPTH = 4;
+const MOST_NAMED = 12;
 const SETTING = /^[\w.-]+\+?=/;
 
 const same = (/** @type {unknown} */ a, /** @type {unknown} */ b) => JSON.stringify(a) === JSON.stringify(b);
@@ -132,16 +133,29 @@ export class Edit {
         return !same(wanted, idle) && difference(wanted, idle);
     }
 
+    /** The label of a field, and its present value as the form would show it. @param {string} name */
+    described(name) {
+        const value = this.present.values[name];
+        const { view } = value === undefined ? this.opened : this.present;
+        const control = controlsOf(view).find(({ props }) => props.name === name);
+        const label = new Fields(view, {}).all.find(({ names }) => names.includes(name))?.label ?? control?.props["aria-label"] ?? name;
+        return { label, shown: control?.children.find(({ props }) => props.value === value)?.children[0]?.text ?? value };
+    }
+
     /** A sentence for each field that both have changed. @param {Values} own */
     conflicts(own) {
-        return this.merge(own).conflicts.map((name) => {
-            const value = this.present.values[name];
-            const { view } = value === undefined ? this.opened : this.present;
-            const control = controlsOf(view).find(({ props }) => props.name === name);
-            const label = new Fields(view, {}).all.find(({ names }) => names.includes(name))?.label ?? control?.props["aria-label"] ?? name;
-            const shown = control?.children.find(({ props }) => props.value === value)?.children[0]?.text ?? value;
-            return `“${label}” is now ${shown ? `“${shown}”` : "not set"}.`;
-        });
+        return this.merge(own).conflicts.map((name) => this.described(name))
+            .map(({ label, shown }) => `“${label}” is now ${shown ? `“${shown}”` : "not set"}.`);
+    }
+
+    /** The form still shows the former values of these fields. @param {Values} own */
+    keptView(own) {
+        const opened = this.opened.values, present = this.present.values;
+        const { conflicts } = this.merge(own);
+        const kept = Object.keys({ ...opened, ...present }).filter((name) => opened[name] !== present[name] && !conflicts.includes(name));
+        const labels = [...new Set(kept.slice(0, MOST_NAMED).map((name) => this.described(name).label))];
+        return kept.length > 0 &&
+            h("p.muted", {}, `Changed since this dialog was opened, and kept: ${labels.join(", ")}`, kept.length > MOST_NAMED && ", …");
     }
 
     /** @param {Values} own */
@@ -151,12 +165,10 @@ export class Edit {
     }
 
     /** @param {Values} own */
-    view(own) {
-        if (same(this.opened.values, this.present.values)) return null;
+    conflictView(own) {
         const conflicts = this.conflicts(own);
-        if (!conflicts.length) return h("p.muted", {}, "It has been changed since you opened this dialog. That change is kept.");
         const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => (this.accepted = target.checked ? conflicts.join() : "");
-        return alertBox("warning", "Somebody else has changed the same meanwhile", [
+        return conflicts.length > 0 && alertBox("warning", "Somebody else has changed the same meanwhile", [
             conflicts.map((text) => h("p.lines", {}, text)),
             h("div.field.check", {},
                 h("label", {}, h("input", { type: "checkbox", key: conflicts.join(), onchange }), "Replace it with my value")),

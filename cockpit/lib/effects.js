@@ -35,12 +35,14 @@ function sideEffectsView(effects) {
 export function effectsView(dryRun, ownWarnings) {
     /** @type {{effects?: Effect[], notices?: (import("./problems.js").Problem & {level: string, code: string})[]}} */
     const { effects = [], notices = [] } = dryRun.latest?.answer ?? {};
-    const warnings = ownWarnings ? [] : notices.filter(({ level, code }) => level === "warning" && code !== "obstacle");
+    // For scripts, some plans repeat their effects as a warning.
+    const isNews = (/** @type {string} */ text) => /\w/.test(effects.reduce((rest, effect) => rest.replace(effect.text, ""), text));
+    const warnings = notices.filter(({ level, code, text }) => level === "warning" && code !== "obstacle" && isNews(text));
     const asked = effects.filter((effect) => effect.asked);
     const remarks = dryRun.notices("understood", "not-computed", "truncated");
     return [
         sideEffectsView(effects.filter((effect) => !effect.asked)),
-        warnings.length > 0 && alertBox("warning", "Before you go on", lines(warnings)),
+        warnings.length > 0 && !ownWarnings && alertBox("warning", "Before you go on", lines(warnings)),
         dryRun.notices("loss").length > 0 && h("div.dialog-loss", {}, lines(dryRun.notices("loss"))),
         asked.length > 0 && h("div.dialog-asked.muted", {}, h("span", {}, "As asked:"),
             h("ul.effects", {}, asked.map(({ kind, text }) => h("li", { "data-kind": kind }, prose(text))))),

@@ -137,6 +137,7 @@ def edit_a_job_in_two_windows(cluster: Cluster, page: RemotePage) -> None:
     page.driver.close()
     page.driver.switch_to.window(first)
     page.wait_text("“Keep daily” is now “14”", *EFFECTS)
+    page.wait_text("and kept: Keep monthly, VMs", *EFFECTS)
     expect_effect(page, "vm-loses-backups", "dns")
     assert not page.find("button", "Save").is_enabled()
     judge_looks(page, "job")

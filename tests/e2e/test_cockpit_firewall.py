@@ -62,7 +62,7 @@ def add_a_group(cluster: Cluster, page: RemotePage) -> None:
     page.press("Add group")
     page.answer({"Name": "base", "Description": MARKUP})
     page.click("checkbox", "db")
-    page.wait_text("running VMs accept no new connection", "dialog")
+    page.wait_text("VM db becomes closed", "dialog")
     page.fill("Allow", "ping\ntcp/99999")
     assert "'99999' is no port" in problem_at(page, "Allow")
     judge_looks(page, "group-dialog")
