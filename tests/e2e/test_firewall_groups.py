@@ -2,6 +2,7 @@
 """The firewall's commands, as an administrator and an owner use them. The guest is tiny, so the host sends the packets."""
 
 import json
+import re
 
 import pytest
 
@@ -67,13 +68,13 @@ def test_an_administrator_and_an_owner_filter_a_vm(lab: Lab, cluster: Cluster) -
 
     assert "guards are on" in cluster.run("project", "assign", "red", "db1").stderr
     assert "'70000' is no port" in cluster.run("firewall", "add", "db", "--allow", "tcp/70000", check=False).stderr
-    assert "stopped VMs will accept no" in cluster.run("firewall", "add", "db", "--vm", "theirs", "--deny", "ping", "--dry-run").stderr
+    assert "VM theirs becomes closed" in admin("firewall add db --vm theirs --deny ping --dry-run")
     admin(f"firewall add db --tag db --allow {SSH} --allow ping")
     admin(f"firewall set db --remove-allow ping --deny {DENIED} --json")
     admin("firewall add blue:web --json")
     assert f"group db allows {SSH}" in admin("firewall explain db1 --from 10.9.0.1 tcp/22")
     assert not json.loads(admin("firewall explain db1 --from theirs ping --json"))["reaches"]
-    assert "with to= allows: db1" in cluster.run("firewall", "set", "db", "--allow", "udp/53,to=any", "--dry-run").stderr
+    assert re.search("VM db1 becomes closed: .* to everybody", admin("firewall set db --allow udp/53,to=any --dry-run"))
     assert "DHCP client" in admin("firewall explain db1 --from 10.9.0.9 udp/68")
 
     owner = Owner(cluster)

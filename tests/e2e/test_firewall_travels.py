@@ -80,7 +80,7 @@ def check_changes(cluster: Cluster, config: dict[str, Any]) -> None:
     for lacking, text in ("db", "OPEN VM db"), ("admin", "names firewall group admin"):
         refused(cluster, named | {"firewall_groups": {name: {} for name in groups if name != lacking}}, text, "--prune", "--yes")
     for opens in {"vms": {"db": {"tags": []}}}, {"firewall_groups": {"db": {"tags": []}}}:
-        assert "OPEN: db" in str(apply(cluster, opens, "--dry-run")["notices"])
+        assert "VM db becomes OPEN" in str(apply(cluster, opens, "--dry-run")["notices"])
         refused(cluster, opens, "OPEN")
     part = {"firewall_groups": {"new": {"tags": ["new"]}}, "vms": {"new": {"disks": {"vda": "4M"}, "tags": ["new"]}}}
     refused(cluster, part, "would lack the file's firewall group new", "vms")
