@@ -2,6 +2,7 @@
 /* How a VM with a copy on a host stays protected: new copies, rescues, room, fencing time, last rounds. */
 #include "resource/forecast/zone_loss.h"
 #include "resource/placement/proof_time.h"
+#include "resource/state/level.h"
 #include "tests/unit/brain_zones.h"
 #include "tests/unit/node_list_world.h"
 #undef assert_refused /* local_world.h has its own */
