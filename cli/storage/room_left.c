@@ -13,17 +13,20 @@
 
 #include <string.h>
 
-/* NULL: none, or `r` is NULL. */
+/* NULL: none, or `r` is NULL. A folder below an automatic storage may be another file system. */
 static const Hv__StorageItem *storage_of(const Hv__ControlResponse *r, const char *target)
 {
 	const Hv__StorageListResponse *list = r ? r->storage_list : NULL;
+	const Hv__StorageItem *s;
 
 	for (size_t i = 0; list && i < list->n_storages; i++)
-		if (strcmp(list->storages[i]->name, target) == 0)
+		if (strcmp(list->storages[i]->name, target) == 0 ||
+		    strcmp(list->storages[i]->place, target) == 0)
 			return list->storages[i];
-	return list && *target == '/'
-		   ? INNERMOST_ITEM(target, list->storages, list->n_storages, place)
-		   : NULL;
+	if (!list || *target != '/')
+		return NULL;
+	s = INNERMOST_ITEM(target, list->storages, list->n_storages, place);
+	return s && !s->automatic ? s : NULL;
 }
 
 /* Each host has other figures for a local storage, and the VM's host may not be chosen yet. */

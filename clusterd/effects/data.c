@@ -69,12 +69,14 @@ static const char *name_of_place(const struct cluster *c, const char *place)
 	return s ? s->name : place;
 }
 
+/* A storage that the command brings about is known to the client only by its place. */
 static void add_file(const struct work *w, const char *path, uint64_t bytes, const char *detail)
 {
 	const struct storage *s = storage_of_path(w->cmp->after, path);
 	_cleanup_free_ char *folder = path_parent(path);
 
-	add_room(w->cmp, w->name, s ? s->name : folder, bytes, detail);
+	add_room(w->cmp, w->name, name_of_place(w->cmp->before, s ? s->place : folder), bytes,
+		 detail);
 }
 
 /* Only the domain XML tells in which of several storages a disk is. */
@@ -224,7 +226,7 @@ static void of_move(const struct work *w)
 {
 	const Hv__DiskMove *move = w->data;
 
-	add_room(w->cmp, w->name, name_of_place(w->cmp->after, move->place), 0, NULL);
+	add_room(w->cmp, w->name, name_of_place(w->cmp->before, move->place), 0, NULL);
 }
 
 /* A merge keeps all data. */
@@ -302,7 +304,7 @@ static void of_drain(struct comparison *cmp, const Hv__StorageDrain *drain)
 	for (size_t i = 0; from && i < cluster_vm_count(cmp->before); i++) {
 		if (!vm_uses_storage(cmp->before, cluster_vm_at(cmp->before, i), from))
 			continue;
-		add_room(cmp, NULL, name_of_place(cmp->after, drain->to), 0, NULL);
+		add_room(cmp, NULL, name_of_place(cmp->before, drain->to), 0, NULL);
 		return;
 	}
 }

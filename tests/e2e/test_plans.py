@@ -41,6 +41,7 @@ def test_tasks_do_what_their_dry_runs_tell(lab, cluster):
     for name in "old", "new":
         lab.exec("host1", "mkdir", f"/srv/vms/{name}")
         do(cluster, f"storage add {name} /srv/vms/{name}")
+    assert "is then left" in effects(cluster, f"vm create a {SMALL} --folder /srv/vms")["room-needed", "a"]
     do(cluster, "set vm_storage old")
     cluster.wait_settled()
     assert do(cluster, f"vm create a {SMALL} --dry-run").stdout.strip().endswith("</domain>")
