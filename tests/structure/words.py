@@ -15,7 +15,8 @@ OTHER_FILES = ("setup/corosync_conf.c", "quorum/nodelist.c", "cli/members/cmd_ad
                "cli/parse/foreign_words.c", "quorum/log_store_db.c", "clusterd/identity.c", "hypervisor/archive/db.c",
                "hypervisor/archive/action_table.c")
 # Values that programs match, names of JSON keys, and what corosync.conf calls a node.
-OTHER_TEXTS = re.compile(r"NUMA node$|node( %s| show| release| resume| fence| )$|.*keys of --json|.*corosync\.conf has no node|.*\bnode list has")
+OTHER_TEXTS = re.compile(r"NUMA node$|node( %s| show| release| resume| fence| )$|"
+                         r".*keys of --json|.*corosync\.conf has no node|.*\bnode list has")
 ISCSIADM = "iscsiadm -m node"
 PLANTED_HOSTS = [{"cli/bad.c": 'const char *bad = "the node is off";\n'},
                  {"cli/bad.c": 'const char *bad = "waits for "\n\t"nodes";\n'}]
