@@ -134,6 +134,13 @@ function steady(form) {
     for (const type of ["pointerleave", "input", "submit"]) form.addEventListener(type, release);
 }
 
+/** In a full dialog the effects take their room from the fields. @param {HTMLElement} body */
+function keepTypingInSight(body) {
+    const observer = new ResizeObserver(() => body.querySelector("input:not([type=checkbox]):focus")?.scrollIntoView({ block: "nearest" }));
+    observer.observe(body);
+    return () => observer.disconnect();
+}
+
 /** @param {OpenDialog} dialog @param {HTMLDialogElement} element */
 function show(dialog, element) {
     dialog.form = element.querySelector("form");
@@ -202,7 +209,8 @@ function outcomeView({ dryRun, command, check, idle, ownWarnings }, boxes, refus
 function contents(dialog, values) {
     const { dryRun, added, edit, form, error, refused = {} } = dialog;
     if (!dialog.busy) edit?.look();
-    const body = h("div.dialog-body.stack", {}, dialog.body(values, dryRun), h("div.stack", { key: "added" }, added.view()));
+    const body = h("div.dialog-body.stack", { onmount: keepTypingInSight },
+        dialog.body(values, dryRun), h("div.stack", { key: "added" }, added.view()));
     const isDrawn = form && hasFieldsOf(form, body);
     if (isDrawn && !dialog.busy) tryForm(dialog, form, values);
     // A drawing changes values without an event, as when the choices of a field arrive.
