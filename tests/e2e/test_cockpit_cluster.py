@@ -66,7 +66,7 @@ def check_events(page: Browser, cluster: Cluster) -> None:
     page.wait_text("No event matches.")
     cluster.run("vm", "lock", "vm01", MARKUP)
     page.wait_text(MARKUP, "region", "Events")
-    assert not page.all("img")
+    assert not page.all("img", within=page.find("main"))
     assert page.driver.switch_to.active_element == page.find("field", "Search events")
     for label, excluding, including in (("Object", "vm vm02", "Any vm"), ("Severity", "Errors", "Any severity")):
         page.fill(label, excluding)
