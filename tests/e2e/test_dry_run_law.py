@@ -94,8 +94,9 @@ def test_the_api_tries_with_the_callers_rights_and_sight(lab: Lab, cluster: Clus
     assert (answer.status, effects(answer.json())) == (200, {("vm-stops", "dns", True), ("vm-stops", "shop", False)})
     answer = admin.post("/v1/tokens", {"name": "ci", "dry_run": True})
     assert (answer.status, answer.json()["would_change"]) == (200, True) and "hvt_" not in json.dumps(answer.json())
-    for client, method, path in ((admin, "DELETE", "/v1/rules/nosuch"), (admin, "POST", "/v1/vms/dns/template"), (viewer, "POST", "/v1/vms/dns/stop"),
-                                 (owner, "POST", "/v1/vms/shop/stop"), (owner, "DELETE", "/v1/rules/order")):
+    for client, method, path in ((admin, "DELETE", "/v1/rules/nosuch"), (admin, "POST", "/v1/vms/dns/template"),
+                                 (viewer, "POST", "/v1/vms/dns/stop"), (owner, "POST", "/v1/vms/shop/stop"),
+                                 (owner, "DELETE", "/v1/rules/order")):
         tried, real = client.request(method, path + "?dry_run=true"), client.request(method, path)
         assert tried.status >= 400 and tried.error == real.error, path
         entry = entry if client is not admin else cluster.status()["applied"]
@@ -109,4 +110,5 @@ def test_the_api_tries_with_the_callers_rights_and_sight(lab: Lab, cluster: Clus
 
     for verb, body in ("restart", {"dry_run": True}), ("save", {"dry_run": True}), ("stop", {"dry_run": True}), ("stop", {"force": True}):
         answer = owner.post(f"/v1/vms/dns/{verb}", body)
-        assert answer.status in (200, 202) and not any(word in json.dumps(answer.json()) for word in ("shop", "blue", '"order"')), answer.body
+        assert answer.status in (200, 202), answer.body
+        assert not any(word in json.dumps(answer.json()) for word in ("shop", "blue", '"order"')), answer.body
