@@ -2,7 +2,6 @@
 """The firewall's commands, as an administrator and an owner use them. The guest is tiny, so the host sends the packets."""
 
 import json
-import re
 
 import pytest
 
@@ -74,7 +73,7 @@ def test_an_administrator_and_an_owner_filter_a_vm(lab: Lab, cluster: Cluster) -
     admin("firewall add blue:web --json")
     assert f"group db allows {SSH}" in admin("firewall explain db1 --from 10.9.0.1 tcp/22")
     assert not json.loads(admin("firewall explain db1 --from theirs ping --json"))["reaches"]
-    assert re.search("VM db1 becomes closed: .* to everybody", admin("firewall set db --allow udp/53,to=any --dry-run"))
+    assert "VMs db1, theirs become closed: all traffic but udp/53 to" in admin("firewall set db --allow udp/53,to=any --dry-run")
     assert "DHCP client" in admin("firewall explain db1 --from 10.9.0.9 udp/68")
 
     owner = Owner(cluster)
