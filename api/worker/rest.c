@@ -203,23 +203,27 @@ static unsigned status_of_success(struct request *r, const json_t *document)
 	return 201;
 }
 
+/* NULL: none. */
+static const json_t *first_obstacle(const json_t *notices)
+{
+	for (size_t i = 0; i < json_array_size(notices); i++)
+		if (is_at(json_array_get(notices, i), "code", notice_code(NOTICE_OBSTACLE)))
+			return json_array_get(notices, i);
+	return NULL;
+}
+
 /* A dry run that would be refused has the status and the `error` of the real request, too. */
 static bool refuse_trial(struct request *r, json_t *document)
 {
-	json_t *notice, *error;
-	size_t i;
+	const json_t *notice = first_obstacle(json_object_get(document, "notices"));
+	json_t *error;
 
 	if (!json_object_get(document, "would_change") || !*text_at(document, "refusal"))
 		return false;
-	json_array_foreach(json_object_get(document, "notices"), i, notice)
-	{
-		if (is_at(notice, "code", notice_code(NOTICE_OBSTACLE)))
-			break;
-	}
 	error = json_pack("{sO si ss ss sn}", "code", json_object_get(document, "refusal"),
 			  "status", r->attempt.exit_status, "text", "", "hint", "", "advice");
 	json_object_set_new(document, "error", error);
-	if (i < json_array_size(json_object_get(document, "notices"))) {
+	if (notice) {
 		json_auto_t *keys = json_deep_copy(notice);
 
 		json_object_del(keys, "code");
