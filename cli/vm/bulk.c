@@ -2,7 +2,6 @@
 #include "cli/vm/bulk.h"
 
 #include "base/clock.h"
-#include "base/file.h"
 #include "base/plural.h"
 #include "base/text.h"
 #include "cli/backups/lookup.h"
@@ -321,13 +320,15 @@ static void keep_as_obstacle(struct cli *cli, const struct item *item)
 {
 	const json_t *error = json_object_get(item->result, "error");
 	const char *text = json_string_value(json_object_get(error, "text"));
-	_cleanup_fclose_ FILE *nowhere = fopen("/dev/null", "we");
+	FILE *nowhere = fopen("/dev/null", "we");
 	struct out err = cli->err;
 
 	cli->err.file = nowhere ? nowhere : err.file;
 	dry_run_obstacle(cli, item->rc, json_string_value(json_object_get(error, "hint")),
 			 "vm %s: %s", item->vm->name, text ? text : hv_rc_text(item->rc));
 	cli->err = err;
+	if (nowhere)
+		fclose(nowhere);
 }
 
 static void send_one(struct bulk *b, struct item *item, bool waits)

@@ -205,12 +205,12 @@ void control_effects_command(struct control *ctl, uint64_t client, const struct 
 				    .client = client,
 				    .since_us = mono_us(),
 				    .actor = hv_xstrdup(v->actor),
-				    .command = steal_ptr(req->command),
 				    .watches_protection = req->watch_protection,
 				    .asks_first =
 					req->can_confirm &&
 					strcmp(cluster_setting(v->c, "confirm_effects"), "on") == 0,
 				    .effects = MESSAGE_NEW(effects)};
+	t->command = steal_ptr(req->command);
 	ctl->tried = t;
 	t->topics = effects_beyond(v->c, t->command);
 	if (is_beyond_budget(t, v)) {
