@@ -50,8 +50,9 @@ static struct forecast_job *start(enum forecast_lane lane, const char *fault, st
 	q.limit_ms = p->limit_ms ? p->limit_ms : 120000;
 	q.body_case = HV__FORECAST_QUESTION__BODY_PROTECTION;
 	forecasts_meet(fault);
-	job = forecaster_start(forecaster, world.c,
-			       &(struct forecast_order){lane, &q, NULL, done, p});
+	job = forecaster_start(
+	    forecaster, world.c,
+	    &(struct forecast_order){.lane = lane, .question = &q, .done = done, .user = p});
 	forecasts_meet("");
 	return job;
 }
