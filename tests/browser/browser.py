@@ -142,7 +142,14 @@ class Browser:
         self.wait(attempt, f"a usable {role} '{name}'")
 
     def click(self, role: str, name: str, within: WebElement | None = None) -> None:
-        self.use(role, name, within, WebElement.click)
+        def aim_and_click(element: WebElement) -> None:
+            # A dry run's answer moves a dialog's buttons, unless the pointer is on them.
+            if self.script("return Boolean(arguments[0].closest('dialog footer'))", element):
+                webdriver.ActionChains(element.parent, duration=0).move_to_element(element).perform()
+                if not self.script("return arguments[0].closest('footer').matches(':hover')", element):
+                    raise WebDriverException("the button has moved")
+            element.click()
+        self.use(role, name, within, aim_and_click)
 
     def fill(self, label: str, value: str) -> None:
         """Replaces a field's text, or chooses an option by its text or else by its value."""
