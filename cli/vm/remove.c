@@ -86,8 +86,8 @@ static enum hv_rc remove_with_loss(struct cli *cli)
 }
 
 /*
- * Viewers may ask for this plan, but not try a task, and the brain names only a task's first obstacle.
- * So the lasting obstacles come from the VM's view. False: it has none.
+ * The lasting obstacles come from the VM's view, because viewers may not try a task, and the brain names
+ * only a task's first obstacle. False: the VM has no such obstacle.
  */
 static bool tell_lasting_obstacles(struct cli *cli, const Hv__ControlResponse *r)
 {

@@ -143,7 +143,7 @@ static void fill_export(const struct cluster *c, Hv__VmTask *task)
 
 /* ---- a new VM */
 
-/* Those of all its NICs together. */
+/* The guards of all the VM's NICs together. */
 static uint32_t guards_of(const struct vm *vm)
 {
 	_cleanup_nic_guards_ struct nic_guards guards = {0};

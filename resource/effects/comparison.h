@@ -3,7 +3,7 @@
  * comparison.h - the effects of a trial's commands: the difference between its two settled copies.
  *
  * PURE. Each topic of proto/effect_list.h has a function compare_NAME(), which calls comparison_add().
- * Those that need XML or a view are in clusterd/effects/.
+ * The functions that need XML or a view are in clusterd/effects/.
  */
 #ifndef HV_RESOURCE_EFFECTS_COMPARISON_H
 #define HV_RESOURCE_EFFECTS_COMPARISON_H
