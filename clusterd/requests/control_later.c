@@ -14,18 +14,6 @@ struct later {
 	struct forecast_job *job;
 };
 
-static struct later *take(struct control *ctl, uint64_t client)
-{
-	struct later **link = &ctl->later, *l;
-
-	while (*link && (*link)->client != client)
-		link = &(*link)->next;
-	l = *link;
-	if (l)
-		*link = l->next;
-	return l;
-}
-
 static void done(void *user, Hv__ForecastAnswer *answer, const char *failure)
 {
 	struct control *ctl = ((struct later *)user)->ctl;
@@ -33,7 +21,7 @@ static void done(void *user, Hv__ForecastAnswer *answer, const char *failure)
 	Hv__ControlResponse *r = answer ? answer->response : NULL;
 	struct view v;
 
-	free(take(ctl, client));
+	free(CLIENT_TAKE(ctl->later, client));
 	if (!control_view(ctl, client, &v))
 		return;
 	if (!r || hv__control_response__get_packed_size(r) > RESPONSE_MAX) {
@@ -67,7 +55,7 @@ void control_later(struct control *ctl, uint64_t client, const struct view *v,
 
 void control_later_drop(struct control *ctl, uint64_t client)
 {
-	_cleanup_free_ struct later *l = take(ctl, client);
+	_cleanup_free_ struct later *l = CLIENT_TAKE(ctl->later, client);
 
 	if (l)
 		forecast_cancel(l->job);

@@ -5,6 +5,7 @@
 
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/backup_readers.h"
+#include "clusterd/requests/client_list.h"
 
 #include <qb/qblist.h>
 

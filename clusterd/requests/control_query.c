@@ -19,22 +19,12 @@ struct client_query {
 	struct relay *relay; /* NULL: waits for its audit entry */
 };
 
-static struct client_query **find_link(struct control *ctl, uint64_t client)
-{
-	struct client_query **link = &ctl->queries;
-
-	while (*link && (*link)->client != client)
-		link = &(*link)->next;
-	return link;
-}
-
 void control_query_drop(struct control *ctl, uint64_t client)
 {
-	struct client_query **link = find_link(ctl, client), *q = *link;
+	struct client_query *q = CLIENT_TAKE(ctl->queries, client);
 
 	if (!q)
 		return;
-	*link = q->next;
 	relay_free(q->relay);
 	message_freep(&q->plan);
 	free(q);
@@ -48,7 +38,7 @@ void control_query_drop_all(struct control *ctl)
 
 bool control_query_start(struct control *ctl, uint64_t client, const struct view *v)
 {
-	struct client_query *q = *find_link(ctl, client);
+	struct client_query *q = CLIENT_FIND(ctl->queries, client);
 	Hv__ControlResponse *r;
 	int fd;
 

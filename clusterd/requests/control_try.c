@@ -32,22 +32,12 @@ struct dry_run {
 	struct forecast_job *job;
 };
 
-static struct dry_run **link_of(struct control *ctl, uint64_t client)
-{
-	struct dry_run **link = &ctl->dry_runs;
-
-	while (*link && (*link)->client != client)
-		link = &(*link)->next;
-	return link;
-}
-
 void control_try_drop(struct control *ctl, uint64_t client)
 {
-	struct dry_run **link = link_of(ctl, client), *d = *link;
+	struct dry_run *d = CLIENT_TAKE(ctl->dry_runs, client);
 
 	if (!d)
 		return;
-	*link = d->next;
 	forecast_cancel(d->job);
 	message_freep(&d->question);
 	free(d->actor);
@@ -156,7 +146,7 @@ static struct dry_run *find_or_begin(struct control *ctl, uint64_t client, const
 
 	if (!req->earlier)
 		control_try_drop(ctl, client);
-	d = *link_of(ctl, client);
+	d = CLIENT_FIND(ctl->dry_runs, client);
 	if (!req->command || req->earlier != (d ? d->question->n_commands : 0) || (d && d->job)) {
 		control_refuse(ctl, client, v, HV_UNCERTAIN, SAME_COMMAND " again",
 			       UNKNOWN ", because a part of it has not arrived");

@@ -46,22 +46,12 @@ struct warning_watch {
 	struct forecast_job *job;
 };
 
-static struct warning_watch **link_of(struct control *ctl, uint64_t client)
-{
-	struct warning_watch **link = &ctl->watches;
-
-	while (*link && (*link)->client != client)
-		link = &(*link)->next;
-	return link;
-}
-
 void control_warning_drop(struct control *ctl, uint64_t client)
 {
-	struct warning_watch **link = link_of(ctl, client), *w = *link;
+	struct warning_watch *w = CLIENT_TAKE(ctl->watches, client);
 
 	if (!w)
 		return;
-	*link = w->next;
 	if (w->timer)
 		qb_loop_timer_del(ctl->loop, w->timer);
 	forecast_cancel(w->job);
@@ -79,7 +69,7 @@ void control_warning_drop_all(struct control *ctl)
 
 bool control_warning_watches(struct control *ctl, uint64_t client)
 {
-	return *link_of(ctl, client) != NULL;
+	return CLIENT_FIND(ctl->watches, client) != NULL;
 }
 
 /* ---- before the command */
@@ -314,7 +304,7 @@ static void look(void *user)
 void control_warning_ask(struct control *ctl, uint64_t client, const struct view *v,
 			 Hv__ControlRequest *req)
 {
-	struct warning_watch *w = *link_of(ctl, client);
+	struct warning_watch *w = CLIENT_FIND(ctl->watches, client);
 
 	if (!w) {
 		send_lost(ctl, client, v, MESSAGE_NEW(protection_lost));
