@@ -35,16 +35,25 @@ void effects_keep_visible(const struct view *v, Hv__Effects *all)
 		effects_filter(all, is_visible, v);
 }
 
-bool effects_refuse(const struct view *v, const Hv__Effects *all, struct command_plan *plan)
+/* The VM may be another project's. */
+static bool refuses(const struct view *v, enum hv_rc rc, struct command_plan *plan)
 {
-	if (originals_refuse_effects(v->c, all, plan) == HV_OK)
-		return false;
-	if (view_is_member(v)) { /* the VM may be another project's */
+	if (rc != HV_OK && view_is_member(v)) {
 		command_plan_done(plan);
 		*plan = (struct command_plan){.hint = "ask an administrator"};
 		command_plan_text(plan, "a VM would stop that may have the last copy of its disk");
 	}
-	return true;
+	return rc != HV_OK;
+}
+
+bool effects_refuse(const struct view *v, const Hv__Effects *all, struct command_plan *plan)
+{
+	return refuses(v, originals_refuse_effects(v->c, all, plan), plan);
+}
+
+bool effects_refuse_untried(const struct view *v, const Hv__Command *cmd, struct command_plan *plan)
+{
+	return refuses(v, originals_refuse_untried(v->c, effect_subject_of(cmd), plan), plan);
 }
 
 static bool is_unasked(const void *unused, Hv__Effect *e)

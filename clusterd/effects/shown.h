@@ -10,6 +10,9 @@
 
 /* Would a side effect end the last copy of a disk? Then `plan` has the refusal. */
 bool effects_refuse(const struct view *v, const Hv__Effects *all, struct command_plan *plan);
+/* The same for a command whose trial has failed. */
+bool effects_refuse_untried(const struct view *v, const Hv__Command *cmd,
+			    struct command_plan *plan);
 /* Drops what a member may not know. `v` has the caller's rights, and the state before the command. */
 void effects_keep_visible(const struct view *v, Hv__Effects *all);
 void effects_keep_unasked(Hv__Effects *all);

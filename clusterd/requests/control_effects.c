@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A real command is tried before it is proposed, so that its answer and the log can say what else it
- * changes. A trial that fails or is late holds no command back. The brain's verdict in the trial does
- * not count either: the state may change meanwhile.
+ * changes. A trial that fails or is late holds a command back only for a disk's last copy. The brain's
+ * verdict in the trial does not count: the state may change meanwhile.
  */
 #include "clusterd/effects/shown.h"
 #include "clusterd/requests/command_plan.h"
@@ -21,21 +21,12 @@ struct tried_command {
 	uint64_t client, since_us;
 	char *actor;
 	Hv__Command *command; /* as the client sent it: preparing changes a command */
-	bool watches_protection, asks_first;
+	bool watches_protection, asks_first, failed;
 	uint32_t topics;
 	struct forecast_job *job;
 	qb_loop_timer_handle timer;
 	Hv__Effects *effects; /* for the answer */
 };
-
-static struct tried_command **link_of(struct control *ctl, uint64_t client)
-{
-	struct tried_command **link = &ctl->tried;
-
-	while (*link && (*link)->client != client)
-		link = &(*link)->next;
-	return link;
-}
 
 static void end_trial(struct tried_command *t)
 {
@@ -47,11 +38,10 @@ static void end_trial(struct tried_command *t)
 
 void control_effects_drop(struct control *ctl, uint64_t client)
 {
-	struct tried_command **link = link_of(ctl, client), *t = *link;
+	struct tried_command *t = CLIENT_TAKE(ctl->tried, client);
 
 	if (!t)
 		return;
-	*link = t->next;
 	end_trial(t);
 	message_freep(&t->command);
 	message_freep(&t->effects);
@@ -67,7 +57,7 @@ void control_effects_drop_all(struct control *ctl)
 
 Hv__Effects *control_effects_of(struct control *ctl, uint64_t client)
 {
-	const struct tried_command *t = *link_of(ctl, client);
+	const struct tried_command *t = CLIENT_FIND(ctl->tried, client);
 
 	return t ? message_copy(&t->effects->base) : NULL;
 }
@@ -98,7 +88,8 @@ static void carry_out(struct tried_command *t, const struct view *v)
 	_cleanup_message_ Hv__Command *cmd = steal_ptr(t->command);
 	_cleanup_(command_plan_done) struct command_plan plan = {0};
 
-	if (effects_refuse(v, t->effects, &plan)) {
+	if (t->failed && (t->topics & TOPIC(VMS)) ? effects_refuse_untried(v, cmd, &plan)
+						  : effects_refuse(v, t->effects, &plan)) {
 		control_pass_on(t->ctl, t->client, v, HV_REFUSED, plan.hint, plan.text,
 				plan.wording);
 		return;
@@ -127,6 +118,7 @@ static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
 
 	t->job = NULL;
 	end_trial(t);
+	t->failed = !a;
 	budget_charge(&ctl->trials_paid_us, t->since_us);
 	if (a) {
 		t->effects->effects = steal_ptr(a->trial->effects->effects);

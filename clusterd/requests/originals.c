@@ -133,6 +133,13 @@ enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 	return HV_REFUSED;
 }
 
+static bool refuses_side_effect(const struct cluster *c, const struct vm *vm,
+				struct command_plan *plan)
+{
+	return vm->node && node_reachable(cluster_node(c, vm->node)) &&
+	       originals_refuse_stop(c, vm, plan) != HV_OK;
+}
+
 enum hv_rc originals_refuse_effects(const struct cluster *c, const Hv__Effects *all,
 				    struct command_plan *plan)
 {
@@ -145,10 +152,23 @@ enum hv_rc originals_refuse_effects(const struct cluster *c, const Hv__Effects *
 		for (size_t n = 0; ends_qemu && !e->asked && n < e->n_vms; n++) {
 			const struct vm *vm = cluster_vm_by_name(c, e->vms[n]);
 
-			if (vm && vm->node && node_reachable(cluster_node(c, vm->node)) &&
-			    originals_refuse_stop(c, vm, plan) != HV_OK)
+			if (vm && refuses_side_effect(c, vm, plan))
 				return HV_REFUSED;
 		}
+	}
+	return HV_OK;
+}
+
+enum hv_rc originals_refuse_untried(const struct cluster *c, const char *subject,
+				    struct command_plan *plan)
+{
+	const struct vm *own = subject ? cluster_vm_by_name(c, subject) : NULL;
+
+	for (size_t i = 0; (!own || own->n_rules) && i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		if (vm != own && (vm->n_rules || !subject) && refuses_side_effect(c, vm, plan))
+			return HV_REFUSED;
 	}
 	return HV_OK;
 }

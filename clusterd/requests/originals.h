@@ -24,6 +24,9 @@ enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 /* The same for a command that would stop such a VM as a side effect, as through a rule. */
 enum hv_rc originals_refuse_effects(const struct cluster *c, const Hv__Effects *all,
 				    struct command_plan *plan);
+/* The same after a failed trial: each VM counts that a command on `subject`, or on no VM, may reach. */
+enum hv_rc originals_refuse_untried(const struct cluster *c, const char *subject,
+				    struct command_plan *plan);
 /* The same for a restore in place whose definition `xml` leaves a disk on its original. */
 enum hv_rc originals_refuse_replace(const struct cluster *c, const struct vm *vm, const char *xml,
 				    struct command_plan *plan);

@@ -237,7 +237,7 @@ bool copy_source_is_off(const struct cluster *c, const struct host_copy *k)
 	return !source || source->state == NODE_OFFLINE;
 }
 
-const char *copy_why_last(const struct cluster *c, const struct vm *vm)
+static const char *why_last(const struct cluster *c, const struct vm *vm, bool is_stopped)
 {
 	const struct host_copy *k = vm->copy;
 	const struct node *source;
@@ -252,9 +252,19 @@ const char *copy_why_last(const struct cluster *c, const struct vm *vm)
 		return "its own disks are damaged or unreadable";
 	if (!vm->node && local_storage_is_lacking(c, vm, source))
 		return "its host lacks its storage";
-	if (!vm->node && vm_verdict_has(vm, source, CODE_NO_DISK))
+	if (is_stopped && vm_verdict_has(vm, source, CODE_NO_DISK))
 		return "a disk is missing on its host";
 	return NULL;
+}
+
+const char *copy_why_last(const struct cluster *c, const struct vm *vm)
+{
+	return why_last(c, vm, !vm->node);
+}
+
+const char *copy_why_last_after_stop(const struct cluster *c, const struct vm *vm)
+{
+	return why_last(c, vm, true);
 }
 
 bool copy_is_way_out(const struct cluster *c, const struct vm *vm)

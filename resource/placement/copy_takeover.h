@@ -58,6 +58,8 @@ char *copy_why_waiting(const struct cluster *c, const struct vm *vm);
 bool copy_source_is_off(const struct cluster *c, const struct host_copy *k); /* or removed */
 /* Why the copy may be the last good state of the VM (static); or NULL. */
 const char *copy_why_last(const struct cluster *c, const struct vm *vm);
+/* The same once the VM is stopped: its QEMU may have a deleted disk open. */
+const char *copy_why_last_after_stop(const struct cluster *c, const struct vm *vm);
 /* It may be, and a failover can reach it. Then nothing else may delete or overwrite it. */
 bool copy_is_way_out(const struct cluster *c, const struct vm *vm);
 /* Does the VM run nowhere, with its disks on a host that is off? */

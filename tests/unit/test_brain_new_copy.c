@@ -394,6 +394,8 @@ Test(new_copy, level_17_has_no_rescue)
 
 static char *disk_folder = ""; /* of the restored disk, if that is not the local one */
 
+static bool stops_first;
+
 static hv_op_id ask_restore(void)
 {
 	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
@@ -425,6 +427,7 @@ static hv_op_id ask_restore(void)
 	files.n_files = 1;
 	files.backup = &source;
 	files.replacement = &r;
+	files.stop_first = stops_first;
 	task.name = "db";
 	task.kind = "replace";
 	task.data = message_pack(&files.base);
@@ -547,6 +550,17 @@ Test(new_copy, a_restore_to_shared_storage_drops_no_copy_that_is_away_too)
 		ask_restore();
 		cr_assert_eq(w->rc == HV_OK, level == 18, "%s", w->text);
 	}
+	assert_refused("all that is left");
+}
+
+Test(new_copy, a_restore_to_shared_storage_drops_no_copy_of_a_running_vm_whose_disk_is_deleted)
+{
+	disk_folder = "/srv/vms/new.hvm";
+	stops_first = true;
+	begin_with(3, HV_LEVEL);
+	replicate("db", 0);
+	host1_says("file " OWN "/vda does not exist", CODE_MISSING | CODE_NO_DISK);
+	ask_restore();
 	assert_refused("all that is left");
 }
 

@@ -184,6 +184,26 @@ Test(last_copy, no_command_stops_it_as_a_side_effect)
 	cr_expect_eq(verdict_on_effect("vm-stops", false), HV_OK);
 }
 
+static enum hv_rc verdict_without_trial(const char *subject)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+
+	return originals_refuse_untried(w->c, subject, &plan);
+}
+
+Test(last_copy, a_command_whose_trial_has_failed_is_refused_if_it_may_reach_the_vm)
+{
+	lose_original();
+	running_vm(w, "dns", 1);
+	running_vm(w, "alone", 1);
+	cr_expect_eq(verdict_without_trial("dns"), HV_OK);
+	cr_expect_eq(verdict_without_trial(NULL), HV_REFUSED);
+	rule_add(w, "order", HV__RULE_KIND__RULE_AFTER, "shop dns", "", true);
+	cr_expect_eq(verdict_without_trial("dns"), HV_REFUSED);
+	cr_expect_eq(verdict_without_trial("alone"), HV_OK);
+	cr_expect_eq(verdict_without_trial("shop"), HV_OK);
+}
+
 Test(last_copy, a_missing_disk_forbids_a_restart_behind_another_obstacle)
 {
 	begin(HV_LEVEL);

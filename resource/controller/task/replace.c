@@ -75,12 +75,14 @@ static bool disks_are_local(const struct cluster *c, const Hv__VmFiles *files)
 /* A VM that leaves local storage loses its copy, even a paused one. Malloc'ed; NULL: no objection. */
 static char *copy_objection(const struct cluster *c, const struct vm *vm, const Hv__VmFiles *files)
 {
-	if (!copy_why_last(c, vm) || disks_are_local(c, files))
+	const char *why = copy_why_last_after_stop(c, vm);
+
+	if (!why || disks_are_local(c, files))
 		return NULL;
 	return hv_xasprintf(
 	    "a restore to shared storage would delete the replica on %s, which may be "
 	    "all that is left of VM '%s', because %s",
-	    node_name(c, vm->copy->host), vm->name, copy_why_last(c, vm));
+	    node_name(c, vm->copy->host), vm->name, why);
 }
 
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
