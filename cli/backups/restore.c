@@ -157,8 +157,8 @@ enum hv_rc restore_send(struct cli *cli, const struct restore *r)
 				  : new_vm_carry_out(cli, &vm, from, answer->plan, &r->planned);
 	if (rc == HV_TRIED && !r->fails_over)
 		rc = new_vm_show_plan(cli, answer->plan, &r->planned, !r->is_refused);
-	if (rc == HV_OK && r->is_refused)
-		dry_run_ends(cli, HV_REFUSED);
+	if (r->is_refused) /* scripts look at the plan before they stop or unlock the VM */
+		cli->exit_status = 0;
 	cli->json_extra = NULL;
 	if (rc == HV_OK && !cli->options.dry_run)
 		restore_outcome_tell(cli, answer->plan, extra);

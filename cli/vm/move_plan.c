@@ -201,7 +201,7 @@ static enum hv_rc try_moves(struct cli *cli, const Hv__Command *command,
 			(struct plan_trial){
 			    .as_view = true, .tells_obstacles = possible, .obstacles = obstacles});
 
-	return possible ? rc : HV_REFUSED;
+	return possible && rc == HV_OK ? HV_OK : HV_REFUSED;
 }
 
 /* `refused`: the command is, although the plans have found no obstacle. */

@@ -134,7 +134,7 @@ static enum hv_rc show_plan(struct cli *cli)
 		return rc;
 	rc = dry_run_try(cli, NULL,
 			 (struct plan_trial){.as_view = true, .tells_obstacles = !refused});
-	return dry_run_close(cli, r, refused ? HV_REFUSED : rc);
+	return dry_run_close(cli, r, refused || rc != HV_OK ? HV_REFUSED : HV_OK);
 }
 
 enum hv_rc cmd_vm_remove(struct cli *cli)

@@ -74,7 +74,7 @@ def test_each_disk_goes_back_to_its_storage(lab, cluster):
         assert_nothing_is_left(cluster)
         return answer
 
-    assert f"vdb goes to storage big: {BIG}/web-" in cluster.run("vm", "restore", "web", "--replace", "--stop", "--dry-run").stderr
+    assert f"vdb goes to storage big: {BIG}/web-" in cluster.run("vm", "restore", "web", "--replace", "--dry-run").stderr
     for way in "--start", "--instant":
         write(lab, "web", 7, 0, disk=1)
         answer = restored("web", AT_HOME, "--replace", "--stop", way)
