@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster access directory set|show|lookup|remove */
 #include "base/text.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/login/given.h"
 #include "cli/login/job.h"
@@ -228,9 +229,9 @@ enum hv_rc cmd_access_directory_set(struct cli *cli)
 	command.access_directory_set = set;
 	rc = cli_command(cli, &command,
 			 &(struct request_words){"directory", "set", SHOW_HINT, NULL, NULL});
-	if (rc == HV_OK && *checked->warning)
+	if (dry_run_go_on(rc) == HV_OK && *checked->warning)
 		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s", checked->warning);
-	if (rc == HV_OK &&
+	if (dry_run_go_on(rc) == HV_OK &&
 	    !login_directory_keeps_names(before->access_directory->directory, set->directory))
 		warn_of_grants(cli, before->access_directory);
 	return rc;
@@ -249,7 +250,7 @@ enum hv_rc cmd_access_directory_remove(struct cli *cli)
 		rc = cli_command(
 		    cli, &command,
 		    &(struct request_words){"directory", "removed", SHOW_HINT, NULL, NULL});
-	if (rc == HV_OK)
+	if (dry_run_go_on(rc) == HV_OK)
 		warn_of_grants(cli, before->access_directory);
 	return rc;
 }

@@ -2,6 +2,7 @@
 /* hvcluster access provider set|show|remove */
 #include "base/text.h"
 #include "cli/access/cmd_api.h"
+#include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/login/given.h"
 #include "cli/login/job.h"
@@ -212,10 +213,9 @@ enum hv_rc cmd_access_provider_set(struct cli *cli)
 		rc = make_change(cli, before->access_provider->provider, set);
 	if (rc == HV_OK)
 		rc = cli_send(cli, &command, &setting, &accepted);
-	if (rc != HV_OK)
-		return rc;
-	warn_of_names(cli, before->access_provider, set->provider);
-	return show(cli, accepted->command);
+	if (dry_run_go_on(rc) == HV_OK)
+		warn_of_names(cli, before->access_provider, set->provider);
+	return rc == HV_OK ? show(cli, accepted->command) : rc;
 }
 
 enum hv_rc cmd_access_provider_remove(struct cli *cli)
@@ -231,7 +231,7 @@ enum hv_rc cmd_access_provider_remove(struct cli *cli)
 		rc = cli_command(
 		    cli, &command,
 		    &(struct request_words){setting.subject, "removed", setting.look, NULL, NULL});
-	if (rc == HV_OK)
+	if (dry_run_go_on(rc) == HV_OK)
 		warn_of_grants(cli, before->access_provider);
 	return rc;
 }
