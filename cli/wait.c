@@ -9,11 +9,14 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/await.h"
+#include "cli/output/document.h"
+#include "cli/output/fault.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/stats/archived_op.h"
 #include "proto/phrases.h"
 
+#include <jansson.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
@@ -31,30 +34,49 @@ struct wait {
 
 /* ---------------------------------------------------------------- interrupted */
 
-static char interrupted[256];
-static size_t interrupted_len;
+#define INTERRUPTED "interrupted; the operation goes on"
+
+/* A signal's handler can format nothing, so both texts are made beforehand. */
+static char *last_words, *last_document;
 
 static void on_interrupt(int signal_number)
 {
-	ssize_t n = write(STDERR_FILENO, interrupted, interrupted_len);
+	ssize_t n = write(STDERR_FILENO, last_words, strlen(last_words));
 
+	if (last_document)
+		n = write(STDOUT_FILENO, last_document, strlen(last_document));
 	(void)n;
 	_exit(128 + signal_number);
+}
+
+static char *document_of_interrupt(const struct wait *w)
+{
+	json_auto_t *document = document_of_error(HV_CANCELLED, INTERRUPTED, w->hint);
+	json_t *error = json_object_get(document, "error");
+	_cleanup_free_ char *text = NULL;
+
+	fault_describe(w->cli, error, INTERRUPTED, w->hint);
+	json_object_set_new(error, "status", json_integer(128 + SIGINT));
+	json_object_set_new(document, "notices",
+			    w->cli->notices ? json_deep_copy(w->cli->notices) : json_array());
+	text = document_text(document, JSON_COMPACT | JSON_ENSURE_ASCII);
+	return hv_xasprintf("%s\n", text);
 }
 
 static void catch_interrupt(const struct wait *w)
 {
 	struct sigaction action = {.sa_handler = on_interrupt};
-	int n = snprintf(interrupted, sizeof(interrupted),
-			 "\nhvcluster: interrupted; the operation goes on\n  try: %s\n", w->hint);
 
-	interrupted_len = n < (int)sizeof(interrupted) ? (size_t)n : sizeof(interrupted) - 1;
+	last_words = hv_xasprintf("\nhvcluster: " INTERRUPTED "\n  try: %s\n", w->hint);
+	last_document = w->cli->options.json ? document_of_interrupt(w) : NULL;
 	sigaction(SIGINT, &action, NULL);
 }
 
 static void release_interrupt(void)
 {
 	signal(SIGINT, SIG_DFL);
+	free(steal_ptr(last_words));
+	free(steal_ptr(last_document));
 }
 
 /* ---------------------------------------------------------------- results */

@@ -411,8 +411,8 @@ static bool ends_all(const struct bulk *b, enum hv_rc rc)
 static void run_all(struct bulk *b)
 {
 	bool waits = b->cli->options.wait;
-	uint64_t sent_ms = mono_ms();
 
+	b->cli->sent_ms = mono_ms();
 	b->batch = (struct effects_batch){is_listed, b, .json = b->cli->options.json};
 	effects_batch_set(&b->batch);
 	dry_run_at_once();
@@ -427,7 +427,6 @@ static void run_all(struct bulk *b)
 		}
 	}
 	effects_batch_set(NULL);
-	b->cli->sent_ms = sent_ms;
 	for (size_t i = 0; waits && i < b->count; i++)
 		if (b->items[i].rc == HV_OK && op_of(&b->items[i]))
 			wait_for_one(b, &b->items[i]);

@@ -19,6 +19,7 @@
 #include "resource/controller/vm/guest_plan.h"
 #include "resource/controller/vm/tagging.h"
 #include "resource/placement/local_disks.h"
+#include "resource/placement/rule.h"
 
 #include <string.h>
 
@@ -341,10 +342,29 @@ static void add_failing_guests(const struct view *v, const struct node *n, size_
 	}
 }
 
+/* The task whose end a request for a stop waits for; NULL: none. */
+static const struct vm_task *awaited_task(const struct cluster *c, const struct operation *op)
+{
+	const struct vm *vm =
+	    op->state == OP_RUNNING && op->kind == OP_VM_REQUEST ? cluster_vm(c, op->vm) : NULL;
+
+	if (!vm || !vm_is_up(vm) || vm->state == VM_STOPPING || vm_fills(vm) ||
+	    (op->flags & OP_F_FORCE))
+		return NULL;
+	return op_request(op) == REQ_STOP ? vm->task : NULL;
+}
+
 void view_held_by(const struct view *v, const struct operation *op, size_t most, Hv__OpInfo *info)
 {
 	const struct node *apart = awaited_apart(v->c, op);
+	const struct vm_task *task = awaited_task(v->c, op);
 
+	if (task && !apart) {
+		MESSAGE_APPEND(info, held_by,
+			       hv_xasprintf("%s; 'hvcluster op cancel %llu' ends that",
+					    task->summary, (unsigned long long)task->op));
+		return;
+	}
 	if (apart) {
 		MESSAGE_APPEND(
 		    info, held_by,

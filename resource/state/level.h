@@ -155,6 +155,7 @@
 	X(NEW_VM_STOP, 13, "'vm stop' calls off the start of a VM that is being made")             \
 	X(VM_RESTART, 18, "the command 'vm restart'")                                              \
 	X(RESTART_ROOM, 20, "a VM keeps its room and devices while it waits for a restart")        \
+	X(SAME_REQUEST, 20, "a repeated start or stop joins the one that is under way")            \
 	X(AWAITS_START, 18, "'vm reboot' warns of changes that wait for a start")                  \
 	X(RUNS_ON, 18, "a VM that a task pauses for a moment keeps its uptime")                    \
 	X(PLAIN_CAUSES, 18, "sentences that say why no host takes a VM")                           \

@@ -129,6 +129,23 @@ Test(brain_vm, a_forced_stop_overtakes_a_graceful_one)
 	world_free(w);
 }
 
+Test(brain_vm, a_repeated_stop_fails_nobody_who_waits)
+{
+	for (uint32_t level = 19; level <= 20; level++) {
+		struct world *w = world_of_level(1, level);
+		hv_op_id first;
+
+		running_vm(w, "web1", 1);
+		vm_stop(w, "web1", false);
+		first = w->op;
+		vm_stop(w, "web1", false);
+		result(w, "web1", HV_OK, ABSENT);
+		cr_assert_eq(op(w, first)->rc, level == 19 ? HV_SUPERSEDED : HV_OK);
+		cr_assert(op(w, first)->state != OP_RUNNING && op(w, w->op)->state == OP_DONE);
+		world_free(w);
+	}
+}
+
 Test(brain_vm, a_start_asked_for_while_it_stops_brings_it_back)
 {
 	struct world *w = world_with_web1(1, 1);

@@ -6,6 +6,7 @@
 #include "tests/unit/cli_check.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -108,6 +109,24 @@ Test(cli_wait, wait_ends_at_its_timeout_and_says_what_holds_the_operation)
 		  "hvcluster: host host2: not drained after 1 s (1 of 10); the operation goes on\n"
 		  "  held by vm db1: no host can hold it\n"
 		  "  try: hvcluster op show 4096 --wait\n");
+}
+
+static enum server_act interrupts(const Hv__ControlRequest *request, unsigned n,
+				  Hv__ControlResponse *ret)
+{
+	if (n == 2)
+		server_interrupt();
+	return drains_never(request, n, ret);
+}
+
+Test(cli_wait, an_interrupt_leaves_a_document_that_names_the_operation)
+{
+	struct run *r = runs(interrupts, "hvcluster host drain host2 --wait --json", 128 + SIGINT);
+	json_t *s = json(r), *error = json_object_get(s, "error");
+
+	cr_assert_eq(json_integer_value(json_object_get(error, "status")), 128 + SIGINT);
+	must_have(json_string_value(json_object_get(error, "hint")), "op show 4096");
+	json_decref(s);
 }
 
 static enum server_act fails(const Hv__ControlRequest *request, unsigned n,

@@ -57,9 +57,20 @@ static uint64_t request_limit_us(const struct cluster *c, const struct vm *vm, e
 	return s * HV_US_PER_S;
 }
 
+/* Whoever waits for the first one gets what was asked for, and so must not be told of a failure. */
+static bool repeats(const struct cluster *c, const struct operation *first,
+		    const struct op_spec *spec)
+{
+	return first && gate_open(c, GATE_SAME_REQUEST) &&
+	       (op_request(first) == REQ_STOP || op_request(first) == REQ_START) &&
+	       first->flags == spec->flags && first->timeout_s == spec->timeout_s &&
+	       first->target == spec->target;
+}
+
 struct operation *request_begin(struct cluster *c, struct vm *vm, enum vm_request r, uint32_t flags,
 				uint32_t timeout_s, hv_node_id target)
 {
+	struct operation *first = request_of(c, vm);
 	struct op_spec spec = {.kind = OP_VM_REQUEST,
 			       .vm = vm,
 			       .target = target,
@@ -67,6 +78,10 @@ struct operation *request_begin(struct cluster *c, struct vm *vm, enum vm_reques
 			       .flags = flags | OP_F_REQUEST(r),
 			       .deadline_us = c->now_us + request_limit_us(c, vm, r, timeout_s)};
 
+	if (repeats(c, first, &spec)) {
+		vm_dirty(c, vm);
+		return first;
+	}
 	request_end(c, vm, HV_SUPERSEDED, NULL);
 	vm_dirty(c, vm);
 	return op_begin(c, &spec, NULL);
