@@ -25,6 +25,14 @@ void closedirp(DIR *const *dir);
 #define _cleanup_fclose_ _cleanup_(fclosep)
 #define _cleanup_closedir_ _cleanup_(closedirp)
 
+static inline int steal_fd(int *fd)
+{
+	const int taken = *fd;
+
+	*fd = -1;
+	return taken;
+}
+
 bool fd_write_all(int fd, const void *data, size_t len);
 /* Fewer than `len` bytes only at the end of the file; -1: errno. */
 ssize_t fd_read_all(int fd, void *data, size_t len);

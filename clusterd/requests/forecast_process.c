@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #define ARGUMENT "--forecast"
+#define GO_FD 3
 #define BACKGROUND_NICE 5
 #define OUTPUT_MAX (32 << 20) /* a reason and a remedy for each of HV_MAX_VMS */
 /* A forecast holds a few copies of the state, each about ten times as large as the job. */
@@ -85,12 +86,23 @@ static void give_up_privileges(void)
 	sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
 }
 
+static void wait_for_job(void)
+{
+	char byte;
+
+	prctl(PR_SET_NAME, "forecast-spare");
+	while (read(GO_FD, &byte, 1) < 0 && errno == EINTR)
+		continue;
+	close(GO_FD);
+	prctl(PR_SET_NAME, "forecast");
+}
+
 static void confine(void)
 {
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	prctl(PR_SET_NAME, "forecast");
 	give_up_privileges();
 	prctl(PR_SET_DUMPABLE, 0); /* the state has the passwords of fence devices */
+	wait_for_job();
 	limit(RLIMIT_FSIZE, OUTPUT_MAX);
 #ifndef __SANITIZE_ADDRESS__ /* whose shadow memory would count */
 	limit(RLIMIT_DATA,
@@ -121,37 +133,59 @@ void forecast_process_enter(char **argv, Hv__ForecastAnswer *(*answer)(const Hv_
 
 /* ---- in clusterd */
 
-/* 0, or errno. */
-static int spawn(int in, struct forecast_process *p)
+int forecast_process_prepare(struct forecast_process *ret)
 {
 	static const char *const argv[] = {"/proc/self/exe", ARGUMENT, NULL};
-	int err;
+	_cleanup_close_ int in = memfd_create("forecast-job", MFD_CLOEXEC);
+	_cleanup_close_ int out = in < 0 ? -1 : file_in_memory("forecast-answer", NULL, 0);
+	_cleanup_child_ struct child *child = NULL;
+	int go[2], err;
 
-	p->out = file_in_memory("forecast-answer", NULL, 0);
-	if (p->out < 0)
+	hv_assert(entered); /* or the child would do all that this program does */
+	if (out < 0 || pipe2(go, O_CLOEXEC) < 0)
 		return errno;
-	p->child = child_start(
-	    &(struct child_spec){.argv = argv, .in = in, .out = p->out, .err = CHILD_KEEP});
-	err = child_start_error(p->child);
-	if (err) {
-		child_free(steal_ptr(p->child));
-		close(p->out);
-	}
+	child = child_start(&(struct child_spec){
+	    .argv = argv, .in = in, .out = out, .err = CHILD_KEEP, .fd3 = go[0]});
+	close(go[0]);
+	err = child_start_error(child);
+	if (err)
+		close(go[1]);
+	else
+		*ret = (struct forecast_process){steal_ptr(child), steal_fd(&out), steal_fd(&in),
+						 go[1]};
 	return err;
 }
 
-int forecast_process_start(const Hv__ForecastJob *job, struct forecast_process *ret)
+void forecast_process_dismiss(struct forecast_process *p)
 {
-	int in = memfd_create("forecast-job", MFD_CLOEXEC), err;
-	FILE *file;
+	if (!p->child)
+		return;
+	child_free(p->child);
+	close(p->out);
+	close(p->in);
+	close(p->go);
+	*p = (struct forecast_process){0};
+}
 
-	hv_assert(entered); /* or the child would do all that this program does */
-	if (in < 0)
-		return errno;
-	file = fdopen(in, "w");
+int forecast_process_start(const Hv__ForecastJob *job, struct forecast_process *p)
+{
+	FILE *file;
+	int err;
+
+	if (p->child && child_wait(p->child, 0)) /* it was killed while it waited */
+		forecast_process_dismiss(p);
+	err = p->child ? 0 : forecast_process_prepare(p);
+	if (err)
+		return err;
+	file = fdopen(p->in, "w");
 	hv_assert(file);
-	err = message_write(file, &job->base) ? spawn(in, ret) : errno;
+	err = message_write(file, &job->base) ? 0 : errno;
 	fclose(file);
+	p->in = -1;
+	if (err)
+		forecast_process_dismiss(p);
+	else
+		close(steal_fd(&p->go));
 	return err;
 }
 

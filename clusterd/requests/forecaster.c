@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define SPARE_MS 10000
+
 struct forecast_job {
 	struct forecast_job *next;
 	struct lane *lane;
@@ -29,7 +31,9 @@ struct lane {
 	qb_loop_t *loop;
 	struct forecast_job *jobs; /* the first one runs */
 	size_t count;
-	bool background;
+	bool background, keeps_spare;
+	struct forecast_process spare;
+	qb_loop_timer_handle spare_timer;
 };
 
 struct forecaster {
@@ -69,6 +73,35 @@ static void job_free(struct forecast_job *job)
 	free(job);
 }
 
+static void drop_spare(void *user)
+{
+	struct lane *lane = user;
+
+	lane->spare_timer = 0;
+	forecast_process_dismiss(&lane->spare);
+}
+
+/* Loading the program takes longer than a small trial, so a script's next command finds that done. */
+static void keep_spare(struct lane *lane)
+{
+	if (!lane->keeps_spare || lane->jobs || lane->spare.child ||
+	    forecast_process_prepare(&lane->spare) != 0)
+		return;
+	qb_loop_timer_add(lane->loop, QB_LOOP_LOW, SPARE_MS * QB_TIME_NS_IN_MSEC, lane, drop_spare,
+			  &lane->spare_timer);
+}
+
+static struct forecast_process take_spare(struct lane *lane)
+{
+	const struct forecast_process spare = lane->spare;
+
+	if (lane->spare_timer)
+		qb_loop_timer_del(lane->loop, lane->spare_timer);
+	lane->spare_timer = 0;
+	lane->spare = (struct forecast_process){0};
+	return spare;
+}
+
 static void finish(struct forecast_job *job)
 {
 	_cleanup_message_ Hv__ForecastAnswer *answer = take_out(job);
@@ -82,6 +115,8 @@ static void finish(struct forecast_job *job)
 			  job->kind, (unsigned long long)job->state->index);
 	if (job->done)
 		job->done(job->user, answer, failure);
+	if (answer)
+		keep_spare(job->lane);
 	job_free(job);
 }
 
@@ -116,6 +151,7 @@ static void begin(struct forecast_job *job)
 	m.before = job->before ? &job->before->message : NULL;
 	m.parent = (uint32_t)getpid();
 	m.background = job->lane->background;
+	job->process = take_spare(job->lane);
 	err = forecast_process_start(&m, &job->process);
 	if (err)
 		job->failure = hv_xasprintf("its process cannot be started: %s", strerror(err));
@@ -189,8 +225,10 @@ struct forecaster *forecaster_new(qb_loop_t *loop)
 	struct forecaster *f = hv_xcalloc(1, sizeof(*f));
 
 	for (size_t i = 0; i < FORECAST_LANES; i++)
-		f->lanes[i] = (struct lane){
-		    .loop = loop, .background = i == FORECAST_BACKGROUND || i == FORECAST_DRY_RUN};
+		f->lanes[i] =
+		    (struct lane){.loop = loop,
+				  .background = i == FORECAST_BACKGROUND || i == FORECAST_DRY_RUN,
+				  .keeps_spare = i == FORECAST_EFFECTS};
 	return f;
 }
 
@@ -199,6 +237,9 @@ void forecaster_free(struct forecaster *f)
 	if (!f)
 		return;
 	for (struct lane *lane = f->lanes; lane < f->lanes + FORECAST_LANES; lane++) {
+		struct forecast_process spare = take_spare(lane);
+
+		forecast_process_dismiss(&spare);
 		for (struct forecast_job *job = lane->jobs, *next; job; job = next) {
 			next = job->next;
 			discard(job);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The forecast in a large cluster: the loss of one host, and the protection of all VMs. */
 #include "base/clock.h"
-#include "clusterd/effects/trial_answer.h"
 #include "clusterd/requests/forecaster.h"
 #include "proto/effect_list.h"
 #include "proto/message.h"
@@ -48,40 +47,10 @@ static void add_rules(struct rack *r)
 	}
 }
 
-/* A drain, which moves as many VMs as the loss of its host does. Returns the median; 0: the answer is wrong. */
-static uint64_t dry_run_ns(const struct rack *r, const struct image *state)
-{
-	Hv__TrialCommand item = HV__TRIAL_COMMAND__INIT, *list = &item;
-	Hv__ForecastTrial q = HV__FORECAST_TRIAL__INIT;
-	Hv__NodeDrain drain = HV__NODE_DRAIN__INIT;
-	Hv__Command cmd = HV__COMMAND__INIT;
-	uint64_t ns[WHAT_IFS];
-	bool ok = true;
-
-	cmd.body_case = HV__COMMAND__BODY_NODE_DRAIN;
-	cmd.node_drain = &drain;
-	item.command = &cmd;
-	item.prepared = true;
-	q.commands = &list;
-	q.n_commands = q.proposer = 1;
-	q.topics = ~TOPIC(PROTECTION);
-	for (size_t i = 0; i < WHAT_IFS; i++) {
-		uint64_t began = bench_now_ns();
-		_cleanup_message_ Hv__TryResponse *answer = NULL;
-
-		drain.node = cluster_node_at(r->c, i % r->size->nodes)->name;
-		answer = trial_answer(&q, state);
-		ns[i] = bench_now_ns() - began;
-		ok = ok && answer->effects->n_effects;
-	}
-	bench_emit_spread(r->size->name, "dry_run", "ms", 1000000, ns, WHAT_IFS);
-	return ok ? ns[WHAT_IFS / 2] : 0;
-}
-
 /* False: an answer is wrong, for there is room for all. */
 static bool measure(const struct rack *r, const struct image *state)
 {
-	uint64_t ns[WHAT_IFS], dry_ns;
+	uint64_t ns[WHAT_IFS];
 	bool ok = cluster_rule_count(r->c) == r->size->vms / 10 && !r->c->uneasy.count;
 
 	for (size_t i = 0; i < WHAT_IFS; i++) {
@@ -96,10 +65,6 @@ static bool measure(const struct rack *r, const struct image *state)
 		ns[i] = bench_now_ns() - began;
 	}
 	bench_emit_spread(r->size->name, "what_if_lose", "ms", 1000000, ns, WHAT_IFS);
-	dry_ns = dry_run_ns(r, state);
-	ok = ok && dry_ns;
-	bench_emit(r->size->name, "dry_run_over_what_if", (double)dry_ns / (double)ns[WHAT_IFS / 2],
-		   "ratio", WHAT_IFS);
 	for (size_t i = 0; i < PROTECTIONS; i++) {
 		uint64_t began = bench_now_ns();
 		struct protection *p = protection_of(state, NULL, NULL);
@@ -178,48 +143,96 @@ static bool measure_zones(struct rack *r)
 	       measure_with_zones(r, 2, without_ns) > 0;
 }
 
-static uint64_t child_cpu_ns; /* 0: the forecast has failed */
+struct child_times {
+	qb_loop_t *loop;
+	struct forecaster *forecaster;
+	uint64_t loop_cpu_ns, child_cpu_ns, whole_ns;
+	bool failed;
+};
 
-static void on_answer(void *loop, Hv__ForecastAnswer *answer, const char *failure)
+static void on_answer(void *user, Hv__ForecastAnswer *answer, const char *failure)
 {
-	child_cpu_ns = answer ? answer->cpu_us * 1000 : 0;
-	qb_loop_stop(loop);
+	struct child_times *t = user;
+
+	t->failed |= !answer || (answer->trial && !answer->trial->effects->n_effects);
+	t->child_cpu_ns = answer ? answer->cpu_us * 1000 : 0;
+	qb_loop_stop(t->loop);
 }
 
-/* A what-if as clusterd asks it: the processor time of the main loop, and of the child. */
-static bool measure_in_child(const struct rack *r)
+static void ask_child(struct child_times *t, const struct rack *r, Hv__ForecastQuestion *q)
 {
-	qb_loop_t *loop = qb_loop_create();
-	struct forecaster *f = forecaster_new(loop);
+	const uint64_t cpu_us = clock_us(CLOCK_THREAD_CPUTIME_ID), began = bench_now_ns();
+
+	q->limit_ms = 600000;
+	forecaster_start(
+	    t->forecaster, r->c,
+	    &(struct forecast_order){
+		.lane = FORECAST_QUESTION, .question = q, .done = on_answer, .user = t});
+	qb_loop_run(t->loop);
+	t->loop_cpu_ns = (clock_us(CLOCK_THREAD_CPUTIME_ID) - cpu_us) * 1000;
+	t->whole_ns = bench_now_ns() - began;
+}
+
+static void ask_what_if(struct child_times *t, const struct rack *r)
+{
 	Hv__ForecastQuestion q = HV__FORECAST_QUESTION__INIT;
 	Hv__ForecastWhatIf what_if = HV__FORECAST_WHAT_IF__INIT;
-	uint64_t loop_ns[WHAT_IFS], child_ns[WHAT_IFS];
-	bool ok = true;
 
 	what_if.lose = (hv_node_id[]){1};
 	what_if.n_lose = 1;
 	what_if.keeps_quorum = true;
-	q.limit_ms = 600000;
 	q.body_case = HV__FORECAST_QUESTION__BODY_WHAT_IF;
 	q.what_if = &what_if;
-	for (size_t i = 0; i < WHAT_IFS; i++) {
-		uint64_t began_us = clock_us(CLOCK_THREAD_CPUTIME_ID);
+	ask_child(t, r, &q);
+}
 
-		forecaster_start(f, r->c,
-				 &(struct forecast_order){.lane = FORECAST_QUESTION,
-							  .question = &q,
-							  .done = on_answer,
-							  .user = loop});
-		qb_loop_run(loop);
-		loop_ns[i] = (clock_us(CLOCK_THREAD_CPUTIME_ID) - began_us) * 1000;
-		child_ns[i] = child_cpu_ns;
-		ok = ok && child_cpu_ns;
+/* A drain, which moves as many VMs as the loss of its host does. */
+static void ask_dry_run(struct child_times *t, const struct rack *r)
+{
+	Hv__TrialCommand item = HV__TRIAL_COMMAND__INIT, *list = &item;
+	Hv__ForecastQuestion q = HV__FORECAST_QUESTION__INIT;
+	Hv__ForecastTrial trial = HV__FORECAST_TRIAL__INIT;
+	Hv__NodeDrain drain = HV__NODE_DRAIN__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	drain.node = cluster_node_at(r->c, 0)->name;
+	cmd.body_case = HV__COMMAND__BODY_NODE_DRAIN;
+	cmd.node_drain = &drain;
+	item.command = &cmd;
+	item.prepared = true;
+	trial.commands = &list;
+	trial.n_commands = trial.proposer = 1;
+	trial.topics = ~TOPIC(PROTECTION);
+	q.body_case = HV__FORECAST_QUESTION__BODY_TRIAL;
+	q.trial = &trial;
+	ask_child(t, r, &q);
+}
+
+/* A what-if and a dry run in turns, as clusterd asks them. */
+static bool measure_in_child(const struct rack *r)
+{
+	uint64_t loop_ns[WHAT_IFS], child_ns[WHAT_IFS], what_if_ns[WHAT_IFS], dry_ns[WHAT_IFS];
+	struct child_times t = {.loop = qb_loop_create()};
+
+	t.forecaster = forecaster_new(t.loop);
+	for (size_t i = 0; i < WHAT_IFS; i++) {
+		ask_what_if(&t, r);
+		loop_ns[i] = t.loop_cpu_ns;
+		child_ns[i] = t.child_cpu_ns;
+		what_if_ns[i] = t.whole_ns;
+		ask_dry_run(&t, r);
+		dry_ns[i] = t.whole_ns;
 	}
 	bench_emit_spread(r->size->name, "what_if_loop_cpu", "ms", 1000000, loop_ns, WHAT_IFS);
 	bench_emit_spread(r->size->name, "what_if_child_cpu", "ms", 1000000, child_ns, WHAT_IFS);
-	forecaster_free(f);
-	qb_loop_destroy(loop);
-	return ok;
+	bench_emit_spread(r->size->name, "what_if_answered", "ms", 1000000, what_if_ns, WHAT_IFS);
+	bench_emit_spread(r->size->name, "dry_run_answered", "ms", 1000000, dry_ns, WHAT_IFS);
+	bench_emit(r->size->name, "dry_run_over_what_if",
+		   (double)dry_ns[WHAT_IFS / 2] / (double)what_if_ns[WHAT_IFS / 2], "ratio",
+		   WHAT_IFS);
+	forecaster_free(t.forecaster);
+	qb_loop_destroy(t.loop);
+	return !t.failed;
 }
 
 bool bench_forecast(void)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Forecasts in child processes: their order, lanes, limit and cancellation, and each way to fail. */
 #include "base/child.h"
+#include "base/file.h"
 #include "clusterd/requests/forecaster.h"
 #include "proto/change.pb-c.h"
 #include "tests/unit/forecast_child.h"
@@ -312,6 +313,40 @@ Test(forecaster, the_process_has_no_descriptor_of_the_daemon)
 		cr_expect(readlink(found.gl_pathv[i], target, sizeof(target)) > 15 &&
 			  strncmp(target, "/memfd:", 7) == 0);
 	globfree(&found);
+}
+
+/* The only child, or 0. */
+static pid_t waiting_child(void)
+{
+	char path[64], line[32] = "";
+	_cleanup_fclose_ FILE *children = NULL;
+
+	snprintf(path, sizeof(path), "/proc/self/task/%d/children", gettid());
+	children = fopen(path, "re");
+	if (!children)
+		cr_skip_test("this kernel does not list children");
+	return fgets(line, sizeof(line), children) ? (pid_t)strtol(line, NULL, 10) : 0;
+}
+
+Test(forecaster, a_spare_process_gets_the_next_state_and_may_be_killed)
+{
+	struct probe first = {0}, second = {0}, third = {0};
+	pid_t spare;
+
+	start(FORECAST_EFFECTS, "", &first);
+	await(1);
+	spare = waiting_child();
+	small_vm_add(&world, "web", "00000000-0000-4000-8000-000000000001", true);
+	start(FORECAST_EFFECTS, "", &second);
+	cr_assert(spare && waiting_child() == spare);
+	await(2);
+	cr_assert(second.ok && second.vms == 1, "%s", second.failure);
+	spare = waiting_child();
+	cr_assert(spare && kill(spare, SIGKILL) == 0);
+	waitid(P_PID, (id_t)spare, &(siginfo_t){0}, WEXITED | WNOWAIT);
+	start(FORECAST_EFFECTS, "", &third);
+	await(3);
+	cr_assert(third.ok, "%s", third.failure);
 }
 
 Test(forecaster, the_process_dies_with_the_daemon)
