@@ -66,10 +66,17 @@ void effects_keep_unasked(Hv__Effects *all)
 	effects_filter(all, is_unasked, NULL);
 }
 
+/* A command has no actor before it is proposed, and without one it counts as the cluster's own. */
+static struct command_words words_of(Hv__Command cmd)
+{
+	cmd.actor = (char *)"a client";
+	return command_words_of(&cmd);
+}
+
 /* "vm stop dns", "rule add order". The caller frees. */
 static char *title_of(const Hv__Command *cmd)
 {
-	struct command_words words = command_words_of(cmd);
+	struct command_words words = words_of(*cmd);
 	_cleanup_free_ char *action = words.action, *details = words.details;
 	_cleanup_free_ char *first = details ? hv_xstrndup(details, strcspn(details, ", ")) : NULL;
 	const char *object = *words.vm ? words.vm : *words.node ? words.node : first;
