@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/effects/comparison.h"
 
+#include "base/text.h"
 #include "proto/message.h"
 
 #include <string.h>
+
+#define IS(BODY) (cmd->body_case == HV__COMMAND__BODY_##BODY)
+#define ENDS_GUEST (EFFECT(VM_STOPS) | EFFECT(VM_RESTARTS))
 
 struct asked_of_vm {
 	const char *name;
@@ -38,18 +42,56 @@ static int group_cmp(const void *a, const void *b)
 	return order ? order : strcmp(x->effect->detail, y->effect->detail);
 }
 
-static void note_asked(struct comparison *cmp, const Hv__Command *cmd)
+static void note_asked_of(struct comparison *cmp, const char *name, uint32_t kinds)
 {
-	const struct asked_of_vm key = {effect_subject_of(cmd),
-					effect_row_of(cmd->body_case).asked};
-	struct asked_of_vm *known = key.name ? set_find(&cmp->asked_of_vms, &key) : NULL;
+	const struct asked_of_vm key = {name, kinds};
+	struct asked_of_vm *known = set_find(&cmp->asked_of_vms, &key);
 
-	if (!key.name)
-		cmp->asked_of_all |= key.kinds;
-	else if (known)
-		known->kinds |= key.kinds;
+	if (known)
+		known->kinds |= kinds;
 	else
 		set_add(&cmp->asked_of_vms, hv_xmemdup(&key, sizeof(key)));
+}
+
+static bool is_on(const struct cluster *c, const struct vm *vm, const char *host)
+{
+	return vm->node && cluster_node(c, vm->node) == cluster_node_by_name(c, host);
+}
+
+static bool is_switched(const struct vm *vm, const Hv__ReplicaSwitch *s)
+{
+	if (*s->site)
+		return vm_replica(vm) && strcmp(vm->replica->site, s->site) == 0;
+	return texts_have(s->vms, s->n_vms, vm->name);
+}
+
+/* For a command without a subject: is the VM one of those that it is meant to stop or restart? */
+static bool is_meant(const struct cluster *c, const Hv__Command *cmd, const struct vm *vm)
+{
+	if (IS(REPLICA_SWITCH))
+		return is_switched(vm, cmd->replica_switch);
+	if (IS(REPLICA_RESTORE))
+		return strcmp(cmd->replica_restore->replace->name, vm->name) == 0;
+	if (IS(NODE_FENCE))
+		return is_on(c, vm, cmd->node_fence->node);
+	if (IS(FENCE_CONFIRM))
+		return is_on(c, vm, cmd->fence_confirm->node);
+	/* The cancelled operation is gone, so a VM with a rule may be its own or a dependent one. */
+	return !IS(OP_CANCEL) || !vm->n_rules;
+}
+
+static void note_asked(struct comparison *cmp, const Hv__Command *cmd)
+{
+	const uint32_t kinds = effect_row_of(cmd->body_case).asked, grave = kinds & ENDS_GUEST;
+
+	if (effect_subject_of(cmd)) {
+		note_asked_of(cmp, effect_subject_of(cmd), kinds);
+		return;
+	}
+	cmp->asked_of_all |= kinds & ~grave;
+	for (size_t i = 0; grave && i < cluster_vm_count(cmp->before); i++)
+		if (is_meant(cmp->before, cmd, cluster_vm_at(cmp->before, i)))
+			note_asked_of(cmp, cluster_vm_at(cmp->before, i)->name, grave);
 }
 
 void comparison_begin(struct comparison *cmp, const struct trial *t)
