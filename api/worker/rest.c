@@ -218,7 +218,8 @@ static bool refuse_trial(struct request *r, json_t *document)
 	const json_t *notice = first_obstacle(json_object_get(document, "notices"));
 	json_t *error;
 
-	if (!json_object_get(document, "would_change") || !*text_at(document, "refusal"))
+	if (!r->attempt.exit_status || !*text_at(document, "refusal") ||
+	    !(json_object_get(document, "would_change") || json_object_get(document, "xml")))
 		return false;
 	error = json_pack("{sO si ss ss sn}", "code", json_object_get(document, "refusal"),
 			  "status", r->attempt.exit_status, "text", "", "hint", "", "advice");

@@ -424,7 +424,9 @@ enum hv_rc new_vm_show_plan(struct cli *cli, const Hv__VmPlan *plan,
 	cli->out = out;
 	if (cli->options.json)
 		json_show(cli, planned->response,
-			  json_pack("{ss ss}", "name", plan->name, "xml", plan->xml), false);
+			  json_pack("{ss ss ss}", "name", plan->name, "xml", plan->xml, "refusal",
+				    refusal ? hv_rc_name(refusal) : ""),
+			  false);
 	return dry_run_ends(cli, refusal);
 }
 

@@ -101,6 +101,9 @@ def test_the_api_tries_with_the_callers_rights_and_sight(lab: Lab, cluster: Clus
         assert tried.status >= 400 and tried.error == real.error, path
         entry = entry if client is not admin else cluster.status()["applied"]
     assert cluster.status()["applied"] == entry
+    taken = {"name": "dns", "memory": "64M", "disk": ["8M"]}
+    tried, real = admin.post("/v1/vms", taken | {"dry_run": True}), admin.post("/v1/vms", taken)
+    assert tried.status == 409 and tried.error == real.error, tried.body
 
     # Two new VMs are two sealed plans in one trial.
     wish = {"vms": {name: {"project": "red", "memory": "64M", "disks": {"vda": "8M"}, "state": "running"} for name in ("one", "two")}}
