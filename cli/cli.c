@@ -286,6 +286,8 @@ static enum hv_rc check_and_run(struct cli *cli, const char *hint)
 		rc = values_check(cli, several);
 	if (rc == HV_OK)
 		rc = keys_read(cli, &words);
+	if (!cli->caller)
+		cli_document_interrupts(cli->options.json ? fileno(cli->out.file) : -1);
 	return rc == HV_OK ? dry_run_around(cli, several ? bulk_run : run_row) : rc;
 }
 

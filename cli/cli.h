@@ -199,6 +199,8 @@ enum hv_rc cli_wait_op(struct cli *cli, uint64_t op, const struct request_words 
 /* cmd_host.c: cli_wait_op() for `fence host`. A host that has booted again counts as fenced. */
 enum hv_rc cli_wait_fence(struct cli *cli, uint64_t op, const struct request_words *words,
 			  Hv__ControlResponse **ret);
+/* An interrupted wait writes a JSON error to `fd`, also within an inner or a bulk command. -1: none. */
+void cli_document_interrupts(int fd);
 /* As cli_wait_op(), but the caller tells the result: HV_OK also if the operation has failed. */
 enum hv_rc cli_follow_op(struct cli *cli, uint64_t op, const struct request_words *words,
 			 Hv__ControlResponse **ret);

@@ -38,13 +38,19 @@ struct wait {
 
 /* A signal's handler can format nothing, so both texts are made beforehand. */
 static char *last_words, *last_document;
+static int document_fd = -1;
+
+void cli_document_interrupts(int fd)
+{
+	document_fd = fd;
+}
 
 static void on_interrupt(int signal_number)
 {
 	ssize_t n = write(STDERR_FILENO, last_words, strlen(last_words));
 
 	if (last_document)
-		n = write(STDOUT_FILENO, last_document, strlen(last_document));
+		n = write(document_fd, last_document, strlen(last_document));
 	(void)n;
 	_exit(128 + signal_number);
 }
@@ -68,7 +74,7 @@ static void catch_interrupt(const struct wait *w)
 	struct sigaction action = {.sa_handler = on_interrupt};
 
 	last_words = hv_xasprintf("\nhvcluster: " INTERRUPTED "\n  try: %s\n", w->hint);
-	last_document = w->cli->options.json ? document_of_interrupt(w) : NULL;
+	last_document = document_fd >= 0 ? document_of_interrupt(w) : NULL;
 	sigaction(SIGINT, &action, NULL);
 }
 
