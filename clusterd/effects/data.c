@@ -230,6 +230,20 @@ static void of_move(const struct work *w)
 }
 
 /* A merge keeps all data. */
+/* On a LUN a new layer takes room before the guest writes to it. */
+static void add_new_layers(const struct work *w)
+{
+	for (size_t i = 0; w->was && i < cluster_storage_count(w->cmp->before); i++) {
+		const struct storage *s = cluster_storage_at(w->cmp->before, i);
+
+		if (storage_kind_has(s->kind, NEEDS_HOLDS) &&
+		    vm_uses_storage(w->cmp->before, w->was, s))
+			add_room(w->cmp, w->name, s->name, 0,
+				 s->full_size ? "the full size of each disk again"
+					      : "a first part of each disk's new layer");
+	}
+}
+
 static void of_snapshot(const struct work *w)
 {
 	const Hv__SnapshotTask *d = w->data;
@@ -238,6 +252,9 @@ static void of_snapshot(const struct work *w)
 
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
 		add_loss(w->cmp, w->name, w->to_trash, "all changes that no snapshot holds");
+	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE ||
+	    d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+		add_new_layers(w);
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE && d->memory)
 		add_beside_disks(w, w->was ? w->was->mem_mib * HV_MIB : 0,
 				 "at most, for the memory");
@@ -329,6 +346,22 @@ static void of_upkeep(struct comparison *cmp, const Hv__BackupUpkeep *u)
 		expire(cmp, u->each[i]->name, u->each[i]->expire_before_s, u->target);
 }
 
+static void of_removed_job(struct comparison *cmp, const Hv__BackupJobRemove *remove)
+{
+	const struct backup_job *job = cluster_backup_job(cmp->before, remove->name);
+	_cleanup_free_ char *when =
+	    remove->expire_days
+		? hv_xasprintf("in %u day%s", remove->expire_days, plural(remove->expire_days))
+		: hv_xstrdup("at once");
+	const char *target = job && !*remove->target ? job->target : remove->target;
+
+	if (remove->expires)
+		add_loss(cmp, NULL, false,
+			 "%s, the restore points of job %s on %s, except pinned ones and each VM's "
+			 "newest good one",
+			 when, remove->name, target);
+}
+
 static bool awaits_decision(const struct vm *vm)
 {
 	return vm_replica(vm) &&
@@ -371,6 +404,8 @@ void compare_data(struct comparison *cmp)
 			of_drain(cmp, cmd->storage_drain);
 		else if (cmd->body_case == HV__COMMAND__BODY_BACKUP_UPKEEP)
 			of_upkeep(cmp, cmd->backup_upkeep);
+		else if (cmd->body_case == HV__COMMAND__BODY_BACKUP_JOB_REMOVE)
+			of_removed_job(cmp, cmd->backup_job_remove);
 		else if (cmd->body_case == HV__COMMAND__BODY_REPLICA_REMOVE)
 			of_unreplicated(cmp, cmd->replica_remove);
 		else if (cmd->body_case == HV__COMMAND__BODY_REPLICA_SWITCH &&

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* VMs that leave a backup job, and retention that becomes shorter. A paused job backs nothing up. */
 #include "base/text.h"
+#include "resource/controller/backup/former_job.h"
 #include "resource/effects/comparison.h"
 
 #include <string.h>
@@ -12,15 +13,9 @@ struct retention {
 	uint32_t points[ARRAY_SIZE(periods)];
 };
 
-static struct retention retention_of(const struct backup_job *job, const char *target)
+static struct retention retention_of(struct copy_keep k)
 {
-	const struct copy_keep *k = &job->copy_keep;
-
-	if (backup_job_copies_to(job, target) && k->own)
-		return (struct retention){
-		    {k->last, k->hourly, k->daily, k->weekly, k->monthly, k->yearly}};
-	return (struct retention){
-	    {job->last, job->hourly, job->daily, job->weekly, job->monthly, job->yearly}};
+	return (struct retention){{k.last, k.hourly, k.daily, k.weekly, k.monthly, k.yearly}};
 }
 
 static bool keeps_all(const struct retention *r)
@@ -29,10 +24,9 @@ static bool keeps_all(const struct retention *r)
 }
 
 /* "daily 7 -> 3". NULL: the job keeps no less there. The caller frees. */
-static char *shortened(const struct backup_job *was, const struct backup_job *is,
-		       const char *target)
+static char *shortened(struct copy_keep was, struct copy_keep is)
 {
-	const struct retention before = retention_of(was, target), after = retention_of(is, target);
+	const struct retention before = retention_of(was), after = retention_of(is);
 	struct buffer text = {0};
 
 	for (size_t i = 0; !keeps_all(&after) && i < ARRAY_SIZE(periods); i++)
@@ -44,13 +38,18 @@ static char *shortened(const struct backup_job *was, const struct backup_job *is
 	return text.data;
 }
 
-static void compare_retention(struct comparison *cmp, const struct backup_job *was,
-			      const struct backup_job *is, const char *target)
+/* A job also applies its retention to the points that a former job of its name has left. */
+static void compare_retention(struct comparison *cmp, const struct backup_job *is,
+			      const char *target)
 {
-	_cleanup_free_ char *counts =
-	    target && backup_job_uses(was, target) ? shortened(was, is, target) : NULL;
-	_cleanup_free_ char *detail = NULL;
+	const struct backup_job *was = cluster_backup_job(cmp->before, is->name);
+	const struct former_job *former = former_job_on(cmp->before, is->name, target);
+	_cleanup_free_ char *counts = NULL, *detail = NULL;
 
+	if (target && was && backup_job_uses(was, target))
+		counts = shortened(backup_job_keep_on(was, target), backup_job_keep_on(is, target));
+	else if (former)
+		counts = shortened(former->keep, backup_job_keep_on(is, target));
 	if (!counts)
 		return;
 	detail = hv_xasprintf("%s in job %s, whose next run deletes the others; 'hvcluster backups "
@@ -125,12 +124,9 @@ void compare_backups(struct comparison *cmp)
 		compare_jobs(cmp, was, is);
 	for (size_t i = 0; i < cluster_backup_job_count(cmp->after); i++) {
 		const struct backup_job *is = cluster_backup_job_at(cmp->after, i);
-		const struct backup_job *was = cluster_backup_job(cmp->before, is->name);
 
-		if (!was)
-			continue;
-		compare_retention(cmp, was, is, is->target);
-		compare_retention(cmp, was, is, is->copy_to);
+		compare_retention(cmp, is, is->target);
+		compare_retention(cmp, is, is->copy_to);
 	}
 	for (size_t i = 0; i < cluster_backup_target_count(cmp->after); i++)
 		compare_target(cmp, cluster_backup_target_at(cmp->after, i));

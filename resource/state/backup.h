@@ -89,6 +89,11 @@ struct copy_keep {
 	uint32_t last, hourly, daily, weekly, monthly, yearly;
 };
 
+struct former_job {
+	char *name, *target;
+	struct copy_keep keep;
+};
+
 /* One run of a job. The counts are of the VMs that have been summed up (controller/backup/summary.c). */
 struct job_run {
 	uint64_t began_s, ended_s;
@@ -168,6 +173,8 @@ struct backups {
 	size_t n_restore_runs;
 	struct removed_job *removed_jobs;
 	size_t n_removed_jobs;
+	struct former_job *former_jobs; /* oldest first (controller/backup/former_job.h) */
+	size_t n_former_jobs;
 	/* derived: */
 	struct set queue;	     /* VMs for which a job is due, longest first */
 	bool still;		     /* in a forecast: nothing is begun */

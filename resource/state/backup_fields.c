@@ -123,6 +123,15 @@ static const struct field copy_keep_fields[] = {
 TABLE(copy_keep, "the retention of a job's copies is damaged");
 #undef OF
 
+#define OF struct former_job
+static const struct field former_job_fields[] = {
+	NAME(1, name),
+	NAME(2, target),
+	RECORD(3, keep, copy_keep),
+};
+TABLE(former_job, "the record of a former job is damaged");
+#undef OF
+
 #define OF struct job_run
 static const struct field job_run_fields[] = {
 	NUMBER(1, began_s),
@@ -222,6 +231,7 @@ static const struct field backups_fields[] = {
 	OWNED(2201, removed, backup_removed, BACKUP_REMOVED_MAX),
 	OWNED(2202, restore_runs, restore_run, RESTORE_RUNS_MAX),
 	OWNED(3470, removed_jobs, removed_job, BACKUP_REMOVED_JOBS_MAX),
+	OWNED(4200, former_jobs, former_job, BACKUP_REMOVED_JOBS_MAX),
 };
 TABLE(backups, "the lists of backups are damaged");
 #undef OF

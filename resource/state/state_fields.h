@@ -63,6 +63,7 @@
 	X(backup_target)                                                                           \
 	X(backup_room)                                                                             \
 	X(backup_removed)                                                                          \
+	X(former_job)                                                                              \
 	X(removed_job)                                                                             \
 	X(backup_job)                                                                              \
 	X(job_run)                                                                                 \

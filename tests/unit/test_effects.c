@@ -148,6 +148,47 @@ Test(effects, backups_are_compared_by_what_happens_to_each_vm)
 	cr_expect_str_empty(TRIED(BACKUP_JOB_SET, &set));
 }
 
+Test(effects, the_points_of_a_removed_job_are_not_deleted_unsaid)
+{
+	Hv__BackupJobRemove remove = HV__BACKUP_JOB_REMOVE__INIT;
+	Hv__BackupJobAdd job = HV__BACKUP_JOB_ADD__INIT;
+	Hv__BackupKeep keep = HV__BACKUP_KEEP__INIT;
+
+	target_add("nas", "/srv/backup", PASSWORD, 0);
+	job_add("one", "dns", "03:00", "UTC", 0);
+	remove.name = "one";
+	remove.expires = true;
+	expect_line(TRIED(BACKUP_JOB_REMOVE, &remove),
+		    "for good: at once, the restore points of job one on nas");
+	remove.expires = false;
+	cr_expect(!strstr(TRIED(BACKUP_JOB_REMOVE, &remove), "for good"));
+	SEND(BACKUP_JOB_REMOVE, backup_job_remove, remove);
+
+	job.name = "one";
+	job.all = true;
+	job.schedule = "daily";
+	job.keep = &keep;
+	keep.daily = 1;
+	expect_line(TRIED(BACKUP_JOB_ADD, &job), "fewer restore points on nas: daily 7 -> 1");
+	keep.daily = 7;
+	cr_expect_str_empty(TRIED(BACKUP_JOB_ADD, &job));
+	job.name = "two";
+	keep.daily = 1;
+	cr_expect_str_empty(TRIED(BACKUP_JOB_ADD, &job));
+}
+
+Test(effects, a_fence_is_not_meant_for_the_vms_of_other_hosts)
+{
+	Hv__NodeFence fence = HV__NODE_FENCE__INIT;
+	const char *lines;
+
+	fence.node = "host1";
+	rule_add(w, "order", AFTER, "shop dns", "", true);
+	lines = TRIED(NODE_FENCE, &fence);
+	expect_line(lines, "! VM shop ");
+	expect_line(lines, "\nVM dns ");
+}
+
 Test(effects, a_vm_that_changes_its_project_changes_hands)
 {
 	Hv__ProjectAssign move = HV__PROJECT_ASSIGN__INIT;
@@ -204,7 +245,9 @@ static void stop_with_consequences(void)
 
 	stop.name = "dns";
 	rule_add(w, "order", AFTER, "shop dns", "", true);
-	cmd.consequences = kept = effects_for_log(try_all(&cmd, 1, TOPIC(VMS))->effects, &cmd);
+	try_all(&cmd, 1, TOPIC(VMS));
+	cmd.actor = ""; /* as it comes from a client */
+	cmd.consequences = kept = effects_for_log(tried->effects, &cmd);
 	cr_assert(kept && kept->n_stopped == 1);
 	cr_expect_str_eq(kept->command, "vm stop dns");
 	expect_line(kept->text, "VM shop stops");

@@ -6,6 +6,7 @@
 #include "proto/tags.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/former_job.h"
 #include "resource/controller/backup/removed_job.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
@@ -215,7 +216,9 @@ struct answer backup_job_store(struct cluster *c, const char *actor, const Hv__B
 		return a;
 	journal_why(c, SEV_NOTICE, "backup job", cmd->name, "", job ? change : "added",
 		    WHY(ADMIN, .subject = actor));
-	if (!job)
+	if (job)
+		former_job_note(c, job);
+	else
 		job = insert(&c->backups, cmd->name);
 	if (gate_open(c, GATE_BACKUP_JOBS))
 		set_gated_options(c, job, cmd);
@@ -238,6 +241,7 @@ struct answer backup_job_store(struct cluster *c, const char *actor, const Hv__B
 		job->test_timeout_s = cmd->test_timeout_s;
 	}
 	removed_job_call_off(c, job->name);
+	former_job_resumed(c, job);
 	set_vms(c, job, cmd);
 	return a;
 }
@@ -290,6 +294,7 @@ struct answer admin_backup_job_remove(struct cluster *c, const char *actor,
 	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "removed",
 		    WHY(ADMIN, .subject = actor));
 	backup_summary_close(c, job);
+	former_job_note(c, job);
 	set_vms(c, job, &(Hv__BackupJobAdd)HV__BACKUP_JOB_ADD__INIT);
 	record_list_remove(c->backups.jobs, &c->backups.n_jobs, &record_backup_job, job);
 	return answer_ok(0);
