@@ -205,6 +205,10 @@ enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_
 		return HV_OK;
 	}
 	tried = r->try_command;
+	if (r->stale)
+		cli_notice(cli, NOTICE_NOT_COMPUTED,
+			   "this host is not part of the active cluster: the plan is by its last "
+			   "state, and the command would be refused now");
 	/* A host without a quorum refuses everything for now, which is no news to its plan. Nor is it
 	 * that the viewer of a project may only look. */
 	if ((r->stale && tried->n_obstacles && tried->obstacles[0]->rc == HV_TRY_AGAIN) ||

@@ -87,9 +87,9 @@ static const char *misfit(const struct cli *cli)
 	if (!o->lun && !cli->args[1])
 		return "'storage add' needs a PATH, or " OPT("--lun");
 	if (!o->lun)
-		return o->full_size || o->take_over || o->no_format || o->dry_run
-			   ? OPT("--full-size") ", " OPT("--take-over") ", " OPT(
-				 "--no-format") " and " OPT("--dry-run") " need " OPT("--lun")
+		return o->full_size || o->take_over || o->no_format
+			   ? OPT("--full-size") ", " OPT("--take-over") " and " OPT(
+				 "--no-format") " need " OPT("--lun")
 			   : NULL;
 	if (cli->args[1] || o->nfs || o->local || o->monitors || o->pool || o->user ||
 	    o->key_file || o->blocklist || o->skip_host_check)
@@ -105,6 +105,8 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
 
+	/* Only a LUN has a plan of its own. */
+	cli->options.given[OPT_TRIAL] = cli->options.dry_run && !cli->options.lun;
 	if (rc == HV_OK && misfit(cli))
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage add", AS_WORDED,
 				misfit(cli));

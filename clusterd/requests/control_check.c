@@ -8,6 +8,7 @@
 #include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_guest.h"
 #include "clusterd/views/view_loss.h"
+#include "proto/effect_list.h"
 #include "proto/message.h"
 
 /* Only this host knows what it hears of a host that has been given up. */
@@ -64,6 +65,13 @@ void control_sign(struct control *ctl, const struct view *v, Hv__Command *cmd)
 	cmd->request = ctl->next_request++;
 }
 
+uint32_t control_unknown_topics(const struct view *v, const Hv__Command *cmd)
+{
+	_cleanup_free_ char *warning = view_fence_warning(v, cmd);
+
+	return warning ? TOPIC(VMS) | TOPIC(PROTECTION) : 0;
+}
+
 enum hv_rc control_check_on_host(const struct view *v, const Hv__Command *cmd,
 				 struct command_plan *ret)
 {
@@ -77,6 +85,8 @@ enum hv_rc control_check_on_host(const struct view *v, const Hv__Command *cmd,
 		rc = forced_start_check(v, cmd->vm_start, ret);
 	command_plan_warn(ret, view_apart_unreached(v->c, cmd));
 	command_plan_warn(ret, view_leaving_warning(v, cmd));
+	command_plan_warn(ret, view_fence_warning(v, cmd));
+	command_plan_warn(ret, view_unmanaged_warning(v, cmd));
 	if (rc == HV_OK && ret->type != RL_FENCE && v->current && v->status->barrier)
 		return refuse_behind_barrier(v, cmd, ret);
 	return rc;

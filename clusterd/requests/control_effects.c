@@ -205,7 +205,7 @@ void control_effects_command(struct control *ctl, uint64_t client, const struct 
 	t->command = steal_ptr(req->command);
 	ctl->tried = t;
 	t->topics = effects_beyond(v->c, t->command);
-	if (is_beyond_budget(t, v)) {
+	if (is_beyond_budget(t, v) || control_unknown_topics(v, t->command)) {
 		effects_not_computed(t->effects, t->topics);
 		t->topics = 0;
 	}

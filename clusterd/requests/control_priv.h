@@ -63,6 +63,8 @@ enum hv_rc control_check(const struct view *v, Hv__Command *cmd, struct command_
 /* Only those checks that need more than the state. */
 enum hv_rc control_check_on_host(const struct view *v, const Hv__Command *cmd,
 				 struct command_plan *ret);
+/* The topics (proto/effect_list.h) that a trial would get wrong, because it does not know the votes. */
+uint32_t control_unknown_topics(const struct view *v, const Hv__Command *cmd);
 /* Signs and checks. False: the client was refused. */
 bool control_prepare(struct control *ctl, uint64_t client, const struct view *v, Hv__Command *cmd,
 		     struct command_plan *ret);

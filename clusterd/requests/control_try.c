@@ -29,6 +29,7 @@ struct dry_run {
 	char *actor;
 	Hv__ForecastTrial *question;
 	size_t bytes;
+	uint32_t unknown_topics;
 	struct forecast_job *job;
 };
 
@@ -70,6 +71,8 @@ static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
 	struct view v;
 
 	((struct dry_run *)user)->job = NULL;
+	if (!failure)
+		effects_not_computed(a->trial->effects, ((struct dry_run *)user)->unknown_topics);
 	control_try_drop(ctl, client);
 	if (!control_view(ctl, client, &v))
 		return;
@@ -179,7 +182,7 @@ static bool begin_trial(struct dry_run *d, const struct view *v, Hv__TryRequest 
 
 	d->question->proposer = v->self;
 	d->question->now_us = v->now_us;
-	d->question->topics = UINT32_MAX;
+	d->question->topics = ~d->unknown_topics;
 	d->question->with_survive = true;
 	d->question->obstacles = steal_ptr(req->obstacles);
 	q.limit_ms = TRY_LIMIT_MS;
@@ -215,6 +218,7 @@ void control_try(struct control *ctl, uint64_t client, const struct view *v,
 			       UNKNOWN ", because it has too many steps");
 		return;
 	}
+	d->unknown_topics |= control_unknown_topics(v, req->command);
 	MESSAGE_APPEND(d->question, commands, checked(ctl, v, req));
 	if (req->more) {
 		respond(ctl, client, v, MESSAGE_NEW(try_response));

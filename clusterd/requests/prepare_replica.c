@@ -370,13 +370,27 @@ static char *lacks_data(const struct cluster *c, const struct vm *vm, bool plann
 		     : NULL;
 }
 
+/* A site says only how many of all VMs would not fit. The brain refuses if that must concern these. */
+static char *may_lack_room(const struct cluster *c, const struct vm *vm)
+{
+	const struct peer_site *s = cluster_peer_site_by_ca(c, vm->replica->ca);
+
+	return s && s->without_room
+		   ? hv_xasprintf(
+			 "site %s has no room for %u of this site's VMs, so one of these may "
+			 "stay DOWN there; hand them over one by one, which checks each",
+			 s->name, s->without_room)
+		   : NULL;
+}
+
 enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
 				  struct command_plan *plan)
 {
 	const struct peer_site *s = cluster_peer_site(c, cmd->site);
 	const struct set *vms = &cluster_peer_sites(c)->vms;
 	bool planned = cmd->how == HV__REPLICA_SWITCH__HOW__PLANNED;
-	char *devices = NULL;
+	char *devices = NULL, *room = NULL;
+	size_t starting = 0;
 
 	if (cmd->how == HV__REPLICA_SWITCH__HOW__DISCARD)
 		return prepare_copy_discard(c, cmd, plan);
@@ -391,7 +405,11 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 			plan->warning = lacks_data(c, vm, planned);
 		if (!devices && planned && vm->replica->role == ROLE(SOURCE))
 			devices = vm_devices_site_warning(vm, NULL);
+		if (planned && !cmd->stay_stopped && vm->intent == INTENT_STARTED && starting++ &&
+		    !room)
+			room = may_lack_room(c, vm);
 	}
+	command_plan_warn(plan, room);
 	command_plan_warn(plan, devices);
 	return HV_OK;
 }

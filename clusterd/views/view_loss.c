@@ -247,6 +247,46 @@ static const char *leaving_host(const Hv__Command *cmd)
 		   : NULL;
 }
 
+char *view_fence_warning(const struct view *v, const Hv__Command *cmd)
+{
+	const struct node *n = cmd->body_case == HV__COMMAND__BODY_NODE_FENCE
+				   ? cluster_node_by_name(v->c, cmd->node_fence->node)
+				   : NULL;
+	_cleanup_free_ char *text = NULL;
+	struct aftermath a;
+
+	if (!n || !node_is_member(n))
+		return NULL;
+	a = view_aftermath(v, NULL, &n->id, 1);
+	if (a.quorate)
+		return NULL;
+	text = view_aftermath_text(v, &a);
+	return hv_xasprintf("its VMs stay down, because %s. Bring the missing vote back first (see "
+			    "'hvcluster quorum')",
+			    text);
+}
+
+/* A shutdown moves or stops only managed VMs. */
+char *view_unmanaged_warning(const struct view *v, const Hv__Command *cmd)
+{
+	const char *name =
+	    cmd->body_case == HV__COMMAND__BODY_NODE_SHUTDOWN ? leaving_host(cmd) : NULL;
+	const struct node *n = name ? cluster_node_by_name(v->c, name) : NULL;
+	_cleanup_buffer_ struct buffer vms = {0};
+	size_t count = 0;
+
+	for (size_t i = 0; n && i < n->owned.count; i++) {
+		const struct vm *vm = n->owned.items[i];
+
+		if (!vm->managed && count++ < NAMED)
+			buffer_join(&vms, ", ", "%s", vm->name);
+	}
+	if (count > NAMED)
+		buffer_printf(&vms, " and %zu more", count - NAMED);
+	return count ? hv_xasprintf("VMs that are not managed go down with the host: %s", vms.data)
+		     : NULL;
+}
+
 char *view_leaving_warning(const struct view *v, const Hv__Command *cmd)
 {
 	const char *name = leaving_host(cmd);

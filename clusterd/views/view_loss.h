@@ -29,6 +29,10 @@ char *view_aftermath_text(const struct view *v, const struct aftermath *a);
 char *view_device_loss_text(const struct view *v);
 /* The warning of a drain or a planned shutdown whose host the quorum needs; or NULL. The caller frees. */
 char *view_leaving_warning(const struct view *v, const Hv__Command *cmd);
+/* The same of a fence that ends the quorum. No trial knows the votes, so its effects would be wrong. */
+char *view_fence_warning(const struct view *v, const Hv__Command *cmd);
+/* The same of a planned shutdown whose host runs VMs that are not managed. */
+char *view_unmanaged_warning(const struct view *v, const Hv__Command *cmd);
 /* quorum_loss as it is in force: a disarmed cluster touches no VM. */
 bool view_ignores_quorum(const struct view *v);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* VMs that leave a backup job, and retention that becomes shorter. A paused job backs nothing up. */
+#include "base/plural.h"
 #include "base/text.h"
 #include "resource/controller/backup/former_job.h"
 #include "resource/effects/comparison.h"
@@ -73,8 +74,8 @@ static void compare_target(struct comparison *cmp, const struct backup_target *i
 	if (!was || !is->keep_removed_days ||
 	    (was->keep_removed_days && was->keep_removed_days <= is->keep_removed_days))
 		return;
-	detail =
-	    hv_xasprintf("those of removed VMs are deleted after %u days", is->keep_removed_days);
+	detail = hv_xasprintf("those of removed VMs are deleted after %u day%s",
+			      is->keep_removed_days, plural(is->keep_removed_days));
 	comparison_add(cmp, (struct found_effect){.kind = EFFECT_RETENTION_SHORTER,
 						  .object = is->name,
 						  .detail = detail});

@@ -129,6 +129,21 @@ static void add_doubt(struct exposure *e, const struct doubt *d, uint32_t losses
 	x->remedy = hv_xstrdup(remedy);
 }
 
+/* The bound judges room. A VM also goes down with one that it needs, and that nobody restarts. */
+static uint64_t hosts_of_needed_unmanaged(const struct cluster *c)
+{
+	uint64_t hosts = 0;
+
+	for (size_t i = 0; i < c->n_nodes; i++)
+		for (size_t k = 0; k < c->nodes[i]->owned.count; k++) {
+			const struct vm *vm = c->nodes[i]->owned.items[k];
+
+			for (size_t n = 0; !vm->managed && n < vm->n_rules; n++)
+				hosts |= rule_dependent(vm->rules[n], vm) ? HOST_BIT(i) : 0;
+		}
+	return hosts;
+}
+
 struct exposure *exposure_of(const struct cluster *c, uint32_t losses, struct effort *effort)
 {
 	_cleanup_(survive_bound_done) struct survive_bound bound = survive_bound(c, losses);
@@ -137,7 +152,9 @@ struct exposure *exposure_of(const struct cluster *c, uint32_t losses, struct ef
 	set_init(&e->vms, by_name);
 	add_waiting(e, c);
 	if (losses == 1)
-		return lose_each(e, c, bound.hosts, effort) ? steal_ptr(e) : NULL;
+		return lose_each(e, c, bound.hosts | hosts_of_needed_unmanaged(c), effort)
+			   ? steal_ptr(e)
+			   : NULL;
 	for (size_t i = 0; i < bound.n_doubts; i++)
 		add_doubt(e, &bound.doubts[i], losses);
 	return steal_ptr(e);

@@ -2,6 +2,7 @@
 #include "resource/forecast/trial.h"
 
 #include "proto/message.h"
+#include "proto/wording.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/balance_step.h"
 #include "resource/forecast/balance_plan.h"
@@ -61,6 +62,10 @@ void trial_begin(struct trial *t, const struct image *state, uint64_t now_us,
 void trial_add_obstacle(Hv__TryResponse *answer, enum hv_rc rc, const char *text, const char *hint,
 			const Hv__Wording *wording)
 {
+	_cleanup_free_ char *worded = wording_text(wording, text);
+	_cleanup_free_ char *worded_hint =
+	    wording_has_marks(hint) ? hv_xstrdup(hint) : wording_hint(wording, hint);
+	_cleanup_free_ char *plain_hint = wording_plain(worded_hint);
 	Hv__TryObstacle *obstacle;
 
 	text = text && *text ? text : hv_rc_text(rc);
@@ -72,8 +77,8 @@ void trial_add_obstacle(Hv__TryResponse *answer, enum hv_rc rc, const char *text
 	obstacle = MESSAGE_NEW(try_obstacle);
 	obstacle->rc = rc;
 	message_set(&obstacle->text, text);
-	message_set(&obstacle->hint, hint ? hint : "");
-	obstacle->wording = wording ? message_copy(&wording->base) : NULL;
+	message_set(&obstacle->hint, plain_hint ? plain_hint : "");
+	obstacle->wording = wording_new(worded, worded_hint);
 	MESSAGE_APPEND(answer, obstacles, obstacle);
 }
 

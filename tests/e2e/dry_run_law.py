@@ -43,8 +43,8 @@ def look(cluster: Cluster) -> Look:
         has = {"project": [vm["project"]] if vm["project"] else [],
                "rule": [rule["name"] for rule in rules["rules"] if name in rule["vms"] or tags & set(rule["tags"])],
                "group": [group["name"] for group in groups["groups"] if name in group["names"]],
-               "job": [job["name"] for job in jobs["jobs"] if (job["all"] or name in job["vms"] or tags & set(job["tags"]))
-                       and name not in job["excluded_vms"] and not tags & set(job["excluded_tags"]) and vm["state"] != "template"]}
+               "job": [job["name"] for job in jobs["jobs"] if name in job["vms"] or (job["all"] or tags & set(job["tags"]))
+                       and name not in job["excluded_vms"] and not tags & set(job["excluded_tags"])]}
         members |= {(f"vm-leaves-{kind}", vm["uuid"], it) for kind, objects in has.items() for it in objects}
     return Look({vm["uuid"]: vm for vm in vms["vms"]}, members)
 

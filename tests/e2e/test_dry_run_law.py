@@ -11,7 +11,7 @@ import pytest
 from api import Api
 from dry_run_law import Law, make_world
 from dry_run_lines import LEFT_OUT, LINES, draw_rows
-from labkit import Cluster, Lab
+from labkit import PATIENCE, Cluster, Lab, wait_until
 from new_vms import prepare
 from support import add_guests
 from test_confirm import typed
@@ -76,6 +76,30 @@ def test_several_vms_are_tried_together_and_asked_about(lab: Lab, cluster: Clust
     cluster.wait_settled()
     answer = cluster.json("vm", "stop", "dns,other", "--force")
     assert [effects(it) for it in answer["vms"] if it["name"] == "dns"] == [{("vm-stops", "shop", False)}]
+
+
+@pytest.mark.hosts(3)
+def test_votes_and_unmanaged_vms_are_not_forgotten(lab: Lab, cluster: Cluster) -> None:
+    def tried(line: str, host: str = "host1") -> tuple[Any, str]:
+        answer = cluster.json(*line.split(), "--dry-run", host=host)
+        return answer, " ".join(notice["text"] for notice in answer["notices"])
+
+    add_guests(lab, cluster, ["dns", "shop"])
+    for name, host in ("dns", "host2"), ("shop", "host1"):
+        cluster.run("vm", "migrate", name, host, "--wait", check=False)
+    cluster.run("rule", "add", "order", "after", "shop", "dns")
+    cluster.wait_settled()
+    assert ("vm-unprotected", "shop", False) in effects(tried("vm set dns managed=off")[0])
+    assert tried("storage add more /srv/vms")[0]["would_change"]
+    cluster.run("vm", "set", "dns", "managed=off")
+    assert "go down with the host: dns" in tried("host shutdown host2")[1]
+
+    lab.off("host3")
+    cluster.wait_node("host3", "offline")
+    answer, notices = tried("fence host host2 --yes")
+    assert "QUORUM IS LOST" in notices and "vms" in answer["not_computed"] and not answer["effects"]
+    lab.off("host2")
+    wait_until(lambda: "would be refused now" in tried("firewall add web --vm shop")[1], PATIENCE, "the plan names the lack of a quorum")
 
 
 def test_the_api_tries_with_the_callers_rights_and_sight(lab: Lab, cluster: Cluster) -> None:

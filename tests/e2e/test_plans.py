@@ -59,7 +59,7 @@ def test_tasks_do_what_their_dry_runs_tell(lab, cluster):
     foretold(cluster, "vm snapshot revert a one --yes", "vm-restarts a", "data-set-aside a")
     foretold(cluster, "vm snapshot remove a one --yes", "data-deleted a")
     Backups(cluster).take("a")
-    do(cluster, "vm restore a --replace --dry-run", REFUSED)
+    assert "not stopped" in do(cluster, "vm restore a --replace --dry-run").stderr
     replaced = "vm-restarts a", "data-set-aside a", "room-needed a"
     assert {f"{kind} {vm}" for kind, vm in effects(cluster, "backups restore a --replace --stop --start")} == set(replaced)
     foretold(cluster, "vm restore a --replace --stop --start --yes", *replaced)

@@ -174,6 +174,15 @@ Test(replica_switch, a_handover_is_refused_if_no_host_there_could_start_the_vm)
 	cr_assert_eq(cluster_peer_site(east->c, "west")->without_room, 1);
 }
 
+Test(replica_switch, a_handover_is_refused_if_the_vm_needs_a_stopped_one_there)
+{
+	vm_add(west, "other", 16, 0, false);
+	rule_add(west, "order", HV__RULE_KIND__RULE_AFTER, "web1 other", "", true);
+	sites_talk();
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_NO_CAPACITY, "needs VM other");
+}
+
 Test(replica_switch, a_handover_can_be_cancelled_until_the_vm_is_given_away)
 {
 	hv_op_id id = replica_switch(east, HOW(PLANNED), "web1");

@@ -177,6 +177,15 @@ Test(effects, the_points_of_a_removed_job_are_not_deleted_unsaid)
 	cr_expect_str_empty(TRIED(BACKUP_JOB_ADD, &job));
 }
 
+Test(effects, an_obstacles_hint_has_its_marks_only_in_the_wording)
+{
+	_cleanup_message_ Hv__TryResponse *answer = MESSAGE_NEW(try_response);
+
+	trial_add_obstacle(answer, HV_REFUSED, "it is in use", CMD("hvcluster nic list"), NULL);
+	cr_expect_str_eq(answer->obstacles[0]->hint, "hvcluster nic list");
+	cr_expect_not_null(answer->obstacles[0]->wording);
+}
+
 Test(effects, a_fence_is_not_meant_for_the_vms_of_other_hosts)
 {
 	Hv__NodeFence fence = HV__NODE_FENCE__INIT;

@@ -4,6 +4,7 @@
 #include "proto/tags.h"
 #include "resource/controller/fence/arm.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/placement/rule.h"
 #include "resource/state/firewall.h"
 #include "resource/state/network.h"
 #include "resource/controller/replica/stranger.h"
@@ -111,6 +112,19 @@ static const char *start_obstacle(const struct cluster *c, const struct vm *vm)
 	return obstacle ? obstacle : "";
 }
 
+/* A needed VM that is a copy may come with it. */
+static void add_needed_vm(const struct cluster *c, const struct vm *vm, Hv__ReplicaWord *word)
+{
+	const struct vm *other = NULL;
+	_cleanup_free_ char *text = NULL;
+
+	if (!gate_open(c, GATE_CONSEQUENCES) || rules_start_order(c, vm, &other) != START_NEEDS ||
+	    vm_is_replica_copy(other))
+		return;
+	text = hv_xasprintf("by a rule there it needs VM %s, which does not run", other->name);
+	message_set(&word->problem, text);
+}
+
 static void add_lacking_group(const struct cluster *c, const struct vm *vm, Hv__ReplicaWord *word)
 {
 	_cleanup_free_ char *group = firewall_first_lacking(c, vm);
@@ -149,6 +163,8 @@ static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
 		message_set(&word->problem, start_obstacle(c, vm));
 	if (!*word->problem && r->role == ROLE(COPY) && !r->round && r->whole)
 		add_lacking_group(c, vm, word);
+	if (!*word->problem && r->role == ROLE(COPY) && !r->round && r->whole)
+		add_needed_vm(c, vm, word);
 	/* A failover at such a site leaves the VM stopped, and its notes say why. */
 	if (firewall_is_lost_at_site(c, vm))
 		word->started = false;
