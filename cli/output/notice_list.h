@@ -71,6 +71,7 @@
 	X(POINT_DAMAGED, "point-damaged", warning, "a restore point is damaged") \
 	X(RESTORE_PLAN, "restore-plan", note, "where restored disks go, and what the restore needs") \
 	X(RESTORE_WARNING, "restore-warning", warning, "a restore differs from the VM that was backed up") \
+	X(NEWER_STATE, "newer-state", warning, "a VM has a newer state than the one that the command takes") \
 	X(SALVAGE_LOSS, "salvage-loss", warning, "a salvage could not read all of its restore point") \
 	X(NOT_EXPORTED, "not-exported", warning, "the exported configuration lacks something") \
 	X(NOT_APPLIED, "not-applied", warning, "a part of the applied file has no effect") \

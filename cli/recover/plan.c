@@ -155,6 +155,6 @@ enum hv_rc recovery_plan(struct recovery *r)
 
 	if (rc != HV_OK || !r->lacks_room || r->source->measured)
 		return rc;
-	inventory_measure(r->source);
+	stored_measure(r->source);
 	return plan_once(r);
 }

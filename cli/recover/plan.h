@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 #include "cli/backups/remains.h"
-#include "cli/recover/inventory.h"
+#include "cli/recover/target.h"
 #include "cli/config_backup/restore_plan.h"
 #include "cli/snapshot.h"
 #include "proto/message.h"
@@ -56,7 +56,7 @@ struct recovered_vm {
 /* Begins zeroed, but for the first two. */
 struct recovery {
 	struct cli *cli;
-	struct inventory *source;
+	struct stored_cluster *source;
 	struct snapshot now;
 	Hv__Backup *backup;
 	struct restore_plan config;

@@ -11,7 +11,7 @@
 #include <sys/prctl.h>
 
 /* A cluster that has stored its own configuration on the target is not lost. */
-static enum hv_rc open_source(struct cli *cli, struct inventory *s)
+static enum hv_rc open_source(struct cli *cli, struct stored_cluster *s)
 {
 	_cleanup_(restore_shared_done) struct restore_shared checked = {0};
 	_cleanup_(snapshot_done) struct snapshot now = {0};
@@ -30,7 +30,7 @@ static enum hv_rc open_source(struct cli *cli, struct inventory *s)
 		return cli_fail(cli, HV_NO_QUORUM, "hvcluster status", "%s",
 				hv_rc_text(HV_NO_QUORUM));
 	if (rc == HV_OK)
-		rc = inventory_open(cli, now.c, s);
+		rc = stored_cluster_open(cli, now.c, s);
 	if (rc != HV_OK)
 		return rc;
 	if (o->if_lost && !s->is_added)
@@ -43,7 +43,7 @@ static enum hv_rc open_source(struct cli *cli, struct inventory *s)
 			   s->target->name);
 		o->if_lost = true;
 	}
-	return inventory_fetch(cli, s);
+	return stored_cluster_fetch(cli, s);
 }
 
 /* All its hosts say as much as its name, as for `config restore`. */
@@ -136,7 +136,7 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 
 enum hv_rc cmd_recover(struct cli *cli)
 {
-	_cleanup_(stored_vms_done) struct inventory source = {0};
+	_cleanup_(stored_cluster_done) struct stored_cluster source = {0};
 	_cleanup_(recovery_done) struct recovery r = {.cli = cli, .source = &source};
 	enum hv_rc rc;
 

@@ -55,7 +55,7 @@ static void take_access(Hv__BackupTarget *saved, const Hv__BackupTarget *now)
 
 void recovery_fit_target(struct recovery *r)
 {
-	const struct inventory *s = r->source;
+	const struct stored_cluster *s = r->source;
 	bool is_known = s->is_added;
 	Hv__Command *cmd;
 

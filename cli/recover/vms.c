@@ -115,7 +115,7 @@ static void add_late(struct recovery *r, struct recovered_vm *vm)
 	struct recovered_vm *namesake = recovery_find(r, vm->name);
 	const char *project;
 
-	inventory_read_vm(r->cli, r->source, vm->stored);
+	stored_read_vm(r->cli, r->source, vm->stored);
 	vm->is_wanted = true;
 	if (namesake)
 		give_way(r, namesake, vm);
@@ -270,7 +270,7 @@ static void read_last_configuration(struct recovery *r, struct recovered_vm *vm,
 
 static void hold_if_elsewhere(struct recovery *r, struct recovered_vm *vm, const char *site)
 {
-	const Hv__BackupPoint *newest = inventory_latest(r->source, vm->uuid);
+	const Hv__BackupPoint *newest = stored_latest(r->source, vm->uuid);
 	_cleanup_free_ char *command =
 	    site ? hv_xasprintf("hvcluster vm start @, or recover with --off %s,%s",
 				r->backup->cluster, site)
@@ -296,7 +296,7 @@ void recovered_read(struct recovery *r, struct recovered_vm *vm)
 	const char *site = NULL;
 
 	if (vm->stored)
-		inventory_read_vm(r->cli, r->source, vm->stored);
+		stored_read_vm(r->cli, r->source, vm->stored);
 	if (vm->stored && vm->stored->contents &&
 	    (vm->is_late || point_wall_ms(vm->stored->point) > r->backup->wall_ms))
 		take_firewall(r, vm);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* inventory.h - what a backup target has of a cluster. It is only read, and need not be added. */
-#ifndef HV_CLI_RECOVER_INVENTORY_H
-#define HV_CLI_RECOVER_INVENTORY_H
+/* target.h - what a backup target has of a cluster. It is only read, and need not be added. */
+#ifndef HV_CLI_RECOVER_TARGET_H
+#define HV_CLI_RECOVER_TARGET_H
 
 #include "cli/config_backup/backup.h"
 #include "cli/backups/lookup.h"
@@ -14,7 +14,7 @@ struct stored_vm {
 };
 
 /* Begins zeroed. */
-struct inventory {
+struct stored_cluster {
 	Hv__BackupTarget *target;
 	bool is_added;
 	Hv__Backup *backup;  /* empty if no job has stored one */
@@ -29,18 +29,18 @@ struct inventory {
 	size_t n_vms;
 	bool measured; /* the contents have each disk's data, and not its size */
 };
-void stored_vms_done(struct inventory *s);
+void stored_cluster_done(struct stored_cluster *s);
 
 /* Both report their failures. The first takes the target from the command line. */
-enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inventory *s);
-enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s);
+enum hv_rc stored_cluster_open(struct cli *cli, const struct cluster *c, struct stored_cluster *s);
+enum hv_rc stored_cluster_fetch(struct cli *cli, struct stored_cluster *s);
 /* Sets `contents` or `fault`, once. */
-void inventory_read_vm(struct cli *cli, const struct inventory *s, struct stored_vm *vm);
+void stored_read_vm(struct cli *cli, const struct stored_cluster *s, struct stored_vm *vm);
 /* Has the contents read again, with the amounts of data. */
-void inventory_measure(struct inventory *s);
-struct stored_vm *stored_vm_find(const struct inventory *s, const char *uuid);
+void stored_measure(struct stored_cluster *s);
+struct stored_vm *stored_vm_find(const struct stored_cluster *s, const char *uuid);
 /* The VM's newest point of any cluster, also after --at; NULL: none. */
-const Hv__BackupPoint *inventory_latest(const struct inventory *s, const char *uuid);
+const Hv__BackupPoint *stored_latest(const struct stored_cluster *s, const char *uuid);
 /* An attribute, or a key of proto/point_facts.h. NULL: the point lacks it. `vm` may be NULL. */
 const char *stored_fact(const struct stored_vm *vm, const char *key);
 const Hv__BackupDisk *stored_vm_disk(const struct stored_vm *vm, const char *target);

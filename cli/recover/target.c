@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/recover/inventory.h"
+#include "cli/recover/target.h"
 
 #include "base/text.h"
 #include "cli/backups/configuration.h"
@@ -14,7 +14,7 @@
 #include "proto/configuration_id.h"
 #include "resource/state/restore_list.h"
 
-static void forget_contents(struct inventory *s)
+static void forget_contents(struct stored_cluster *s)
 {
 	for (size_t i = 0; i < s->n_vms; i++) {
 		message_freep(&s->vms[i].contents);
@@ -23,7 +23,7 @@ static void forget_contents(struct inventory *s)
 	}
 }
 
-void stored_vms_done(struct inventory *s)
+void stored_cluster_done(struct stored_cluster *s)
 {
 	forget_contents(s);
 	free(s->vms);
@@ -36,7 +36,7 @@ void stored_vms_done(struct inventory *s)
 	message_freep(&s->target);
 }
 
-static void recall_recovery(const struct backups *b, struct inventory *s)
+static void recall_recovery(const struct backups *b, struct stored_cluster *s)
 {
 	for (size_t i = 0; i < b->n_restore_runs; i++) {
 		const char *last = text_after(b->restore_runs[i].name, RECOVERY_RUN);
@@ -61,7 +61,7 @@ static enum hv_rc check_password(struct cli *cli, const struct backup_target *t)
 			"this is not the password of target %s", t->name);
 }
 
-enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inventory *s)
+enum hv_rc stored_cluster_open(struct cli *cli, const struct cluster *c, struct stored_cluster *s)
 {
 	const struct backup_target *t = cluster_backup_target(c, cli->args[0]);
 	_cleanup_free_ char *location = NULL;
@@ -90,7 +90,7 @@ enum hv_rc inventory_open(struct cli *cli, const struct cluster *c, struct inven
 	return check_password(cli, t);
 }
 
-static Hv__BackupQuery query_of(const struct inventory *s, const char *vm, const char *point)
+static Hv__BackupQuery query_of(const struct stored_cluster *s, const char *vm, const char *point)
 {
 	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
 
@@ -102,7 +102,7 @@ static Hv__BackupQuery query_of(const struct inventory *s, const char *vm, const
 	return request;
 }
 
-static enum hv_rc ask_for_list(struct cli *cli, const struct inventory *s, const char *vm,
+static enum hv_rc ask_for_list(struct cli *cli, const struct stored_cluster *s, const char *vm,
 			       uint64_t until_s, Hv__BackupInventory **ret)
 {
 	Hv__BackupQuery request = query_of(s, vm, "");
@@ -123,7 +123,8 @@ static enum hv_rc ask_for_list(struct cli *cli, const struct inventory *s, const
 
 /* ---- the configuration */
 
-static bool is_meant(const struct cli *cli, const struct inventory *s, const Hv__BackupPoint *p)
+static bool is_meant(const struct cli *cli, const struct stored_cluster *s,
+		     const Hv__BackupPoint *p)
 {
 	return cli->options.if_lost ? strcmp(p->writer, s->target->writer) == 0
 				    : restore_is_said_off(cli, p->cluster);
@@ -149,7 +150,7 @@ static void name_clusters(struct cli *cli, const struct lookup *l)
 }
 
 /* The new cluster has taken over the lost one's id on the target, and may have its name, too. */
-static bool is_own(const struct cli *cli, const struct inventory *s, const Hv__BackupPoint *p)
+static bool is_own(const struct cli *cli, const struct stored_cluster *s, const Hv__BackupPoint *p)
 {
 	return s->is_repeated && !cli->options.if_lost && p->time_s > s->last_s &&
 	       strcmp(p->writer, s->target->writer) == 0 &&
@@ -157,7 +158,7 @@ static bool is_own(const struct cli *cli, const struct inventory *s, const Hv__B
 }
 
 /* An older configuration does not know which VMs have gone to another site since. */
-static void take_last(struct cli *cli, struct inventory *s, const Hv__BackupList *list,
+static void take_last(struct cli *cli, struct stored_cluster *s, const Hv__BackupList *list,
 		      const Hv__BackupPoint *chosen)
 {
 	const Hv__BackupPoint *last = chosen;
@@ -178,7 +179,7 @@ static void take_last(struct cli *cli, struct inventory *s, const Hv__BackupList
 			   last->id);
 }
 
-static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
+static enum hv_rc take_configuration(struct cli *cli, struct stored_cluster *s,
 				     const Hv__BackupList *list, uint64_t until_s)
 {
 	_cleanup_free_ struct found_point *points = hv_xcalloc(list->n_points + 1, sizeof(*points));
@@ -227,7 +228,7 @@ static enum hv_rc take_configuration(struct cli *cli, struct inventory *s,
 }
 
 /* Points that were made by hand come without a configuration. */
-static enum hv_rc do_without_configuration(struct cli *cli, struct inventory *s)
+static enum hv_rc do_without_configuration(struct cli *cli, struct stored_cluster *s)
 {
 	const Hv__BackupList *list = s->all->list;
 	const Hv__BackupPoint *p = NULL;
@@ -249,7 +250,7 @@ static enum hv_rc do_without_configuration(struct cli *cli, struct inventory *s)
 
 /* ---- the VMs */
 
-struct stored_vm *stored_vm_find(const struct inventory *s, const char *uuid)
+struct stored_vm *stored_vm_find(const struct stored_cluster *s, const char *uuid)
 {
 	for (size_t i = 0; i < s->n_vms; i++)
 		if (strcmp(s->vms[i].newest->uuid, uuid) == 0)
@@ -257,7 +258,7 @@ struct stored_vm *stored_vm_find(const struct inventory *s, const char *uuid)
 	return NULL;
 }
 
-const Hv__BackupPoint *inventory_latest(const struct inventory *s, const char *uuid)
+const Hv__BackupPoint *stored_latest(const struct stored_cluster *s, const char *uuid)
 {
 	const Hv__BackupList *list = (s->latest ? s->latest : s->all)->list;
 
@@ -274,7 +275,7 @@ static bool is_better(const Hv__BackupPoint *p, const Hv__BackupPoint *best)
 }
 
 /* A cluster has got another id whenever it added the target again. The list is oldest first. */
-static void list_vms(struct inventory *s)
+static void list_vms(struct stored_cluster *s)
 {
 	const Hv__BackupList *list = s->all->list;
 
@@ -294,7 +295,7 @@ static void list_vms(struct inventory *s)
 	}
 }
 
-enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s)
+enum hv_rc stored_cluster_fetch(struct cli *cli, struct stored_cluster *s)
 {
 	_cleanup_message_ Hv__BackupInventory *stored = NULL;
 	const char *at = cli->options.restore_at;
@@ -318,7 +319,7 @@ enum hv_rc inventory_fetch(struct cli *cli, struct inventory *s)
 	return rc;
 }
 
-void inventory_read_vm(struct cli *cli, const struct inventory *s, struct stored_vm *vm)
+void stored_read_vm(struct cli *cli, const struct stored_cluster *s, struct stored_vm *vm)
 {
 	Hv__BackupQuery request = query_of(s, vm->newest->uuid, vm->point ? vm->point->id : "");
 	const struct host_query query = {
@@ -341,7 +342,7 @@ void inventory_read_vm(struct cli *cli, const struct inventory *s, struct stored
 				 replies.count ? replies.at[0].text : "this host does not answer");
 }
 
-void inventory_measure(struct inventory *s)
+void stored_measure(struct stored_cluster *s)
 {
 	forget_contents(s);
 	s->measured = true;

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fills the inventory. The targets are read side by side, and while the hosts are asked for the rest. */
+#include "cli/inventory/inventory.h"
+
+#include "base/text.h"
+#include "cli/backups/lookup.h"
+#include "cli/output/format.h"
+#include "cli/query_pending.h"
+#include "cli/trash/trash.h"
+#include "proto/message.h"
+
+#include <jansson.h>
+
+#define TARGET_MS 8000
+
+struct reading {
+	const char *target;
+	struct pending_query pending; /* without `kind`: clusterd has refused it */
+	struct host_replies replies;
+};
+
+static _printf_(2, 3) void note_unread(struct inventory *inv, const char *fmt, ...)
+{
+	_cleanup_free_ char *text = NULL;
+	va_list ap;
+
+	va_start(ap, fmt);
+	text = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	MESSAGE_APPEND(inv, unread, format_clean(text, false));
+}
+
+/* NULL: the caller may not see it, or clusterd does not answer. */
+static const Hv__ControlResponse *ask_list(struct cli *cli, struct inventory *inv, int body,
+					   ProtobufCMessage *query)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	return cli_ask_list_quietly(cli, body, query, &r) == HV_OK
+		   ? inventory_own(inv, steal_ptr(r))
+		   : NULL;
+}
+
+/* ---- restore points */
+
+static void ask_target(struct cli *cli, const struct inventory *inv, struct reading *r)
+{
+	_cleanup_message_ Hv__BackupQuery *request = MESSAGE_NEW(backup_query);
+	const struct host_query query = {.kind = HV_QUERY_BACKUP_LIST,
+					 .request = &request->base,
+					 .quiet = true,
+					 .timeout_ms = inv->is_patient ? 0 : TARGET_MS};
+
+	message_set(&request->target, r->target);
+	if (inv->n_words == 1)
+		message_set(&request->vm, inv->words[0]);
+	cli_query_begin(cli, &query, &r->replies, &r->pending);
+}
+
+/* A view of a date has nothing that its target lacks, unless that was attacked. */
+static struct reading *ask_targets(struct cli *cli, struct inventory *inv, size_t *ret_count)
+{
+	Hv__BackupTargetsRequest query = HV__BACKUP_TARGETS_REQUEST__INIT;
+	const Hv__ControlResponse *r =
+	    ask_list(cli, inv, HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS, &query.base);
+	const size_t count = r ? r->backup_targets->n_targets : 0;
+	struct reading *all = hv_xcalloc(count + 1, sizeof(*all));
+
+	for (size_t i = 0; i < count; i++) {
+		if (r->backup_targets->targets[i]->as_of_wall_ms)
+			continue;
+		all[*ret_count].target = r->backup_targets->targets[i]->name;
+		ask_target(cli, inv, &all[(*ret_count)++]);
+	}
+	return all;
+}
+
+static void take_points(struct inventory *inv, struct reading *r)
+{
+	const Hv__BackupList *list = NULL;
+
+	if (r->pending.kind) {
+		cli_query_await(&r->pending, &r->replies);
+		cli_query_end(&r->pending);
+		if (r->replies.at[0].body)
+			list = inventory_own(inv, steal_ptr(r->replies.at[0].body));
+		else
+			note_unread(inv, "target %s: %s", r->target, r->replies.at[0].text);
+	}
+	for (size_t i = 0; list && i < list->n_points; i++)
+		inventory_add(inv, state_of_point(list->points[i], r->target));
+	for (size_t i = 0; list && i < list->n_unreadable; i++)
+		note_unread(inv, "target %s: %s", r->target, list->unreadable[i]);
+	host_replies_done(&r->replies);
+}
+
+/* ---- the hosts */
+
+static void read_trash(struct cli *cli, struct inventory *inv)
+{
+	_cleanup_trash_view_ struct trash_view view = {.in_passing = true};
+	const Hv__TrashList *list;
+
+	trash_view_read(cli, &view);
+	list = inventory_own(inv, steal_ptr(view.list));
+	for (size_t i = 0; i < list->n_entries; i++)
+		inventory_add(inv, state_of_entry(list->entries[i]));
+	for (size_t i = 0; i < list->n_unreadable; i++)
+		note_unread(inv, "the trash: %s", list->unreadable[i]);
+}
+
+/* ---- the cluster */
+
+static void add_replicas(struct cli *cli, struct inventory *inv, const Hv__VmListResponse *vms)
+{
+	Hv__ReplicaListRequest query = HV__REPLICA_LIST_REQUEST__INIT;
+	const Hv__ControlResponse *r = NULL;
+	json_auto_t *places = json_object();
+
+	for (size_t i = 0; i < vms->n_vms; i++)
+		if (*vms->vms[i]->replica)
+			json_object_set_new(places, vms->vms[i]->name, json_integer((json_int_t)i));
+	if (json_object_size(places))
+		r = ask_list(cli, inv, HV__CONTROL_REQUEST__BODY_REPLICA_LIST, &query.base);
+	for (size_t i = 0; r && i < r->replica_list->n_vms; i++) {
+		const Hv__ReplicaInfo *copy = r->replica_list->vms[i];
+		const json_t *at = json_object_get(places, copy->name);
+		const Hv__VmInfo *vm = at ? vms->vms[json_integer_value(at)] : NULL;
+
+		if (vm && copy->whole)
+			inventory_add(inv,
+				      (struct vm_state){
+					  .kind = STATE_COPY,
+					  .uuid = vm->uuid,
+					  .name = vm->name,
+					  .cluster_id = "",
+					  .cluster = "",
+					  .wall_ms = copy->point_wall_ms,
+					  .place = *copy->copy_host ? copy->copy_host : copy->site,
+					  .is_in_use = strcmp(vm->state, "running") == 0});
+	}
+}
+
+static void read_cluster(struct cli *cli, struct inventory *inv)
+{
+	Hv__VmListRequest query = HV__VM_LIST_REQUEST__INIT;
+	const Hv__ControlResponse *r =
+	    ask_list(cli, inv, HV__CONTROL_REQUEST__BODY_VM_LIST, &query.base);
+	json_auto_t *places = json_object();
+
+	if (!r)
+		return;
+	if (!(inv->skips & INVENTORY_REPLICAS))
+		add_replicas(cli, inv, r->vm_list);
+	for (size_t i = 0; i < r->vm_list->n_vms; i++)
+		json_object_set_new(places, r->vm_list->vms[i]->uuid, json_integer((json_int_t)i));
+	for (struct vm_state *s = inv->states; s < inv->states + inv->n_states; s++) {
+		const json_t *at = json_object_get(places, s->uuid);
+
+		s->present = at ? r->vm_list->vms[json_integer_value(at)]->name : NULL;
+	}
+}
+
+void inventory_read(struct cli *cli, struct inventory *inv)
+{
+	size_t n_targets = 0;
+	_cleanup_free_ struct reading *targets =
+	    inv->skips & INVENTORY_POINTS ? NULL : ask_targets(cli, inv, &n_targets);
+
+	if (!(inv->skips & INVENTORY_TRASH))
+		read_trash(cli, inv);
+	for (size_t i = 0; i < n_targets; i++)
+		take_points(inv, &targets[i]);
+	read_cluster(cli, inv);
+	inventory_arrange(inv);
+}
