@@ -21,6 +21,7 @@
 	X(RULES,      rules,      "rules") \
 	X(PROJECTS,   projects,   "projects") \
 	X(REPLICAS,   replicas,   "replication") \
+	X(TIES,       ties,       "what a VM from the trash belonged to") \
 	X(FIREWALL,   firewall,   "the firewall") \
 	X(DATA,       data,       "data and room") \
 	X(ROLES,      roles,      "roles")
@@ -50,6 +51,8 @@
 	X(VM_LEAVES_JOB,         "vm-leaves-job",         BACKUPS,    WARNING, "leaves backup job @", "leave backup job @") \
 	X(VM_LEAVES_RULE,        "vm-leaves-rule",        RULES,      WARNING, "leaves rule @", "leave rule @") \
 	X(VM_LEAVES_PROJECT,     "vm-leaves-project",     PROJECTS,   WARNING, "leaves project @", "leave project @") \
+	X(VM_STAYS_OUT,          "vm-stays-out",          TIES,       WARNING, "comes back without @", "come back without @") \
+	X(VM_REJOINS,            "vm-rejoins",            TIES,       NOTE,    "has @ again", "have @ again") \
 	X(ROLE_LOST,             "role-lost",             ROLES,      NOTE,    "@ loses a role", "") \
 	X(ROLE_GAINED,           "role-gained",           ROLES,      NOTE,    "@ gains a role", "") \
 	X(VM_MOVES,              "vm-moves",              VMS,        NOTE,    "moves to @", "move to @") \

@@ -8,7 +8,7 @@
 #define BELONGS                                                                                    \
 	(TOPIC(BACKUPS) | TOPIC(RULES) | TOPIC(PROJECTS) | TOPIC(REPLICAS) | TOPIC(FIREWALL) |     \
 	 TOPIC(ROLES))
-#define ANYTHING (PLACES | BELONGS | TOPIC(DATA))
+#define ANYTHING (PLACES | BELONGS | TOPIC(TIES) | TOPIC(DATA))
 
 #define POWER (EFFECT(VM_STOPS) | EFFECT(VM_RESTARTS) | EFFECT(VM_STARTS))
 #define DISKS (EFFECT(DATA_DELETED) | EFFECT(DATA_SET_ASIDE) | EFFECT(ROOM_NEEDED))
@@ -31,7 +31,7 @@
 	X(VM_RESTART,              RUNS, EFFECT(VM_RESTARTS)) \
 	X(VM_OVERLAY,              RUNS, EFFECT(VM_STARTS)) \
 	X(VM_SAVE,                 RUNS, EFFECT(VM_STOPS)) \
-	X(VM_TASK,                 ANYTHING, POWER | DISKS | EFFECT(VM_MOVES) | EFFECT(VM_REMOVED)) \
+	X(VM_TASK,                 ANYTHING, POWER | DISKS | EFFECT(VM_MOVES) | EFFECT(VM_REMOVED) | EFFECT(VM_REJOINS)) \
 	X(VM_SET,                  PLACES | BELONGS, 0) \
 	X(VM_LOCK,                 RUNS, 0) \
 	X(GUEST_ACCESS,            0, 0) \

@@ -371,6 +371,7 @@ static void derive(struct cluster *c)
 	rules_look(c);
 	forget_step(c);
 	projects_touch(c);
+	c->former_ties.touched = true;
 	firewall_changed(c);
 	digest_update(c);
 }

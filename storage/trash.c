@@ -212,3 +212,29 @@ void volume_bring_back(const Hv__TrashPart *part, size_t item, const char *name)
 
 	at(name)->move(aside, name, part->items[item]->small);
 }
+
+static const struct trash_verbs *with_snapshots(const char *name)
+{
+	if (!at(name)->take_snapshot)
+		fail(HV_PROTOCOL, "the storage of %s takes no snapshots", name);
+	return at(name);
+}
+
+char *trash_snapshot_name(const char *volume, const char *suffix)
+{
+	return hv_xasprintf("%s@%s%s", volume, with_snapshots(volume)->snapshot_prefix, suffix);
+}
+
+void trash_take_snapshot(const char *snapshot)
+{
+	with_snapshots(snapshot)->take_snapshot(snapshot);
+}
+
+void trash_copy_over(const Hv__TrashPart *part, size_t item, const char *volume)
+{
+	_cleanup_free_ char *aside = trash_name(part, item);
+
+	if (!trash_has(part, item))
+		fail(HV_NOT_FOUND, "%s is no longer in the trash", part->items[item]->name);
+	with_snapshots(volume)->copy_over(aside, volume);
+}

@@ -54,6 +54,13 @@ bool trash_name_exists(const char *name, bool small);
 void volume_set_aside(const char *name, const Hv__TrashPart *part, size_t item);
 void volume_bring_back(const Hv__TrashPart *part, size_t item, const char *name);
 
+/* With CAN_SNAPSHOT, for the volume of a stopped VM. The name of a snapshot with this suffix. Malloc'ed. */
+char *trash_snapshot_name(const char *volume, const char *suffix);
+/* Replaces a snapshot of that name. */
+void trash_take_snapshot(const char *snapshot);
+/* Gives the volume the item's size and data. It keeps its snapshots. */
+void trash_copy_over(const Hv__TrashPart *part, size_t item, const char *volume);
+
 /* For a part that is GONE: the first deletes its items and its record, the second the rest. */
 void trash_clear(const Hv__TrashPart *part);
 void trash_forget(const Hv__TrashPart *part);

@@ -39,6 +39,10 @@ struct trash_verbs {
 	void (*move)(const char *from, const char *to, bool small);
 	void (*clear)(const Hv__TrashPart *part);
 	void (*forget)(const Hv__TrashPart *part);
+	/* With CAN_SNAPSHOT: */
+	const char *snapshot_prefix;
+	void (*take_snapshot)(const char *snapshot);
+	void (*copy_over)(const char *from, const char *to);
 };
 /* The trash's own small files. The reader gives NULL for a damaged one, too. */
 extern const struct summed_kind trash_file;

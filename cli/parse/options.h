@@ -96,6 +96,9 @@ enum option_id {
 	OPT_TRASH_AS,
 	OPT_TRASH_ALL,
 	OPT_TRASH_FORCE,
+	OPT_TRASH_SWAP,
+	OPT_TRASH_STOP,
+	OPT_TRASH_START,
 	OPT_HELD_FORCE,
 	OPT_KEEP_OLD,
 	OPT_MOVE_BANDWIDTH,
@@ -481,7 +484,7 @@ struct options {
 	struct option_list places;
 	const char *restore_at;
 	bool restore_again;
-	bool json, help, wait, no_wait, stopped, force, stop_first, xml, yes, soft, follow;
+	bool json, help, wait, no_wait, stopped, force, stop_first, swap, xml, yes, soft, follow;
 	bool execute, cancel, ignore, hold, local, unfence, all;
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,
 	    *live_migration, *address, *link2, *watchdog;

@@ -134,15 +134,18 @@ COMMAND("trash", "list", "[ENTRY]", "the VMs, disks and former states that can b
 	"What a command discards stays on its storage for trash_days days. When the storage gets short of room, the\n"
 	"oldest entries go earlier. So does one whose base is changed, such as the snapshot below a reverted state.\n\n"
 	"The keys of --json are trash_days, unreadable, and entries (id, kind, vm, uuid, project, cause, wall_ms,\n"
-	"expires_wall_ms, bytes, disks, snapshots, macs, places, node, problem). The kinds are vm, disk, replaced,\n"
-	"reverted and copy.",
+	"expires_wall_ms, bytes, disks, snapshots, macs, places, node, problem, was_running). The kinds are vm, disk,\n"
+	"replaced, reverted and copy.",
 	0, 1, OPTIONS(SHOWS), SENDS_QUERY(TRASH_LIST), cmd_trash_list, ANSWER(json_trash), .by_grant = true)
-COMMAND("trash", "restore", "ENTRY", "bring back a removed VM or disk, or a replaced state",
-	"A removed VM comes back stopped, with its disks, snapshots, firmware state, UUID and project. It gets a new\n"
-	"UUID and new MAC addresses if one of them is in use, or if it was replicated to or from another site.\n\n"
-	"A removed disk is attached to its VM again. All else comes back as a new, stopped VM beside the present one;\n"
-	"so does a disk with --as, for an owner, or if its VM is gone. Nothing is overwritten.",
-	1, 1, OPTIONS(ACTS, OPT_TRASH_AS, OPT_TRASH_FORCE), SENDS_COMMAND(VM_TASK), cmd_trash_restore, .waits = true,
+COMMAND("trash", "restore", "ENTRY", "undo a removal, a restore in place or a revert",
+	"A removed VM comes back stopped, with its disks, snapshots, firmware state, UUID and project, and with its\n"
+	"backup jobs, rules, grants and replica on a host. It gets a new UUID and new MAC addresses if one of them is\n"
+	"in use, or if it was replicated to or from another site. The answer names what does not return.\n\n"
+	"A removed disk is attached to its VM again, with its settings. All else comes back as a new, stopped VM beside\n"
+	"the present one; so does a disk with --as, for an owner, or if its VM is gone. Nothing is overwritten.\n\n"
+	"With --swap a replaced or reverted state, or a disk, goes back into its own VM. The present state goes to\n"
+	"the trash, so another swap undoes this one.",
+	1, 1, OPTIONS(ACTS, OPT_TRASH_AS, OPT_TRASH_FORCE, OPT_TRASH_SWAP, OPT_TRASH_STOP, OPT_TRASH_START, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_trash_restore, .waits = true,
 	ANSWER(json_trash_restored), .by_grant = true)
 DESTROYS("trash", "empty", "[ENTRY]...", "delete entries of the trash for good",
 	"The name of a VM stands for all its entries. With --all a script needs --yes.",

@@ -134,6 +134,7 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 	asked.macs = entry->macs;
 	asked.n_macs = entry->n_macs;
 	asked.partly = cli->options.force;
+	asked.swap = cli->options.swap;
 	if (cli->options.name)
 		asked.name = (char *)cli->options.name;
 	if (query_kind_has(kind, QUERY_READS) || dry_run_before_write() == HV_OK)

@@ -4,14 +4,17 @@
 #include "cli/trash/trash.h"
 
 #include "base/text.h"
-#include "cli/access/caller.h"
 #include "cli/output/notice.h"
 #include "cli/access/projects.h"
 #include "cli/storage/storages.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
+#include "proto/change.pb-c.h"
+#include "proto/message.h"
 #include "proto/storage_kind.h"
+#include "proto/tags.h"
+#include "proto/trashkept.pb-c.h"
 
 /* A name means its only entry, or else the one removed VM that had it. */
 static enum hv_rc choose(struct cli *cli, const struct trash_view *view, Hv__TrashEntry **ret)
@@ -46,29 +49,69 @@ static void add_to_answer(struct cli *cli, const Hv__TrashEntry *e, const char *
 	    json_pack("{so ss ss}", "entry", json_of(&e->base), "name", name, "uuid", uuid);
 }
 
+static enum hv_rc ask_for_plan(struct cli *cli, Hv__TrashEntry *e, struct host_replies *ret)
+{
+	enum hv_rc rc = trash_entry_ask(cli, HV_QUERY_TRASH_PLAN, e, ret);
+	const Hv__TrashPlan *answer = ret->at[0].body;
+
+	if (rc == HV_OK && (!answer->plan || !answer->plan->files))
+		return cli_fail(cli, HV_PROTOCOL, NULL, "the host's plan is incomplete");
+	return rc;
+}
+
+static void tell_remarks(struct cli *cli, const Hv__TrashPlan *answer)
+{
+	for (size_t i = 0; i < answer->n_remarks; i++)
+		cli_notice(cli, NOTICE_RESTORE_WARNING, "%s: %s", answer->plan->name,
+			   answer->remarks[i]);
+}
+
+/* The task says so if such a job is gone. */
+static bool was_named_by_job(const Hv__VmPlan *plan)
+{
+	_cleanup_message_ Hv__TrashReturn *back =
+	    message_unpack(&hv__trash_return__descriptor, plan->files->from_trash);
+
+	return back && back->record && back->record->ties && back->record->ties->n_jobs;
+}
+
+static void tell_other_ways(struct cli *cli, const Hv__TrashEntry *e, const Hv__VmPlan *plan)
+{
+	bool is_vm = strcmp(e->kind, TRASH_VM) == 0;
+
+	if (is_vm && e->was_running && !cli->options.start)
+		cli_notice(cli, NOTICE_VM_STATE,
+			   "VM %s ran until its removal: " QUOTED_CMD(
+			       "hvcluster vm start %s") " starts it",
+			   plan->name, plan->name);
+	if (!is_vm && strcmp(e->kind, TRASH_COPY) != 0 && !cli->options.name)
+		cli_notice(
+		    cli, NOTICE_RESTORE_PLAN,
+		    "it comes back as the new VM %s; --swap would put it back into its own VM",
+		    plan->name);
+}
+
 static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 {
 	_cleanup_free_ char *summary = hv_xasprintf("restore from entry %s of the trash", e->id);
 	_cleanup_replies_ struct host_replies replies = {0};
 	_cleanup_labels_ struct labels labels = {0};
-	enum hv_rc rc = trash_entry_ask(cli, HV_QUERY_TRASH_PLAN, e, &replies);
+	enum hv_rc rc = ask_for_plan(cli, e, &replies);
 	const Hv__TrashPlan *answer = replies.at[0].body;
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
 
 	if (rc != HV_OK)
 		return rc;
-	if (!answer->plan || !answer->plan->files)
-		return cli_fail(cli, HV_PROTOCOL, NULL, "the host's plan is incomplete");
 	rc = labels_for_new_vm(cli, answer->plan->tags, answer->plan->notes, &labels, &add);
 	if (rc != HV_OK)
 		return rc;
-	for (size_t i = 0; i < answer->n_remarks; i++)
-		cli_notice(cli, NOTICE_RESTORE_WARNING, "%s: %s", answer->plan->name,
-			   answer->remarks[i]);
+	tell_remarks(cli, answer);
+	tell_other_ways(cli, e, answer->plan);
 	new_vm_warn_of_lacks(cli, answer->plan);
-	if (strcmp(e->kind, TRASH_VM) == 0)
+	if (strcmp(e->kind, TRASH_VM) == 0 && !was_named_by_job(answer->plan))
 		restore_outcome_warn_of_jobs(cli, answer->plan);
+	answer->plan->files->start = cli->options.start;
 	add.xml = answer->plan->xml;
 	task.name = answer->plan->name;
 	task.kind = (char *)"untrash";
@@ -77,7 +120,9 @@ static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 	task.new_uuid = !answer->plan->files->keeps_identity;
 	task.node = e->node;
 	add_to_answer(cli, e, task.name, answer->plan->uuid);
-	return cli_task(cli, &task, &answer->plan->files->base, "back from the trash, and stopped");
+	return cli_task(cli, &task, &answer->plan->files->base,
+			cli->options.start ? "back from the trash, and started"
+					   : "back from the trash, and stopped");
 }
 
 /* ---- a disk returns to its VM */
@@ -94,7 +139,7 @@ static void home_done(struct home *h)
 	hv__control_response__free_unpacked(h->storages, NULL);
 }
 
-static enum hv_rc find_home(struct cli *cli, const Hv__TrashEntry *e, struct home *h)
+static enum hv_rc find_vm(struct cli *cli, const Hv__TrashEntry *e, struct home *h)
 {
 	Hv__VmListRequest query = HV__VM_LIST_REQUEST__INIT;
 	enum hv_rc rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_VM_LIST, &query.base, &h->vms);
@@ -104,6 +149,25 @@ static enum hv_rc find_home(struct cli *cli, const Hv__TrashEntry *e, struct hom
 	for (size_t i = 0; rc == HV_OK && i < h->vms->vm_list->n_vms; i++)
 		if (strcmp(h->vms->vm_list->vms[i]->uuid, e->uuid) == 0)
 			h->vm = h->vms->vm_list->vms[i];
+	return rc;
+}
+
+static bool is_shared(const struct home *h, const Hv__TrashEntry *e)
+{
+	for (size_t i = 0; i < h->storages->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = h->storages->storage_list->storages[i];
+
+		if (texts_have(e->places, e->n_places, s->place) &&
+		    !storage_kind_has(storage_kind_find(s->kind), CAN_SHARE))
+			return false;
+	}
+	return true;
+}
+
+static enum hv_rc find_home(struct cli *cli, const Hv__TrashEntry *e, struct home *h)
+{
+	enum hv_rc rc = find_vm(cli, e, h);
+
 	if (h->vm &&
 	    (strcmp(h->vm->state, "template") == 0 || strcmp(h->vm->state, "saved") == 0)) {
 		cli_notice(cli, NOTICE_RESTORE_WARNING, "VM %s takes no disk in the state '%s'",
@@ -126,71 +190,118 @@ static enum hv_rc find_home(struct cli *cli, const Hv__TrashEntry *e, struct hom
 	return rc;
 }
 
-/* With its former target and bus, if the VM still allows them. */
-static enum hv_rc attach(struct cli *cli, const struct home *h, const Hv__TrashDisk *disk,
-			 json_t **ret)
+static void add_setting(Hv__VmChange *change, const char *key, const char *value)
 {
-	bool is_image = *disk->source != '/' && h->storage;
-	_cleanup_free_ char *storage = is_image ? hv_xasprintf("storage=%s", h->storage) : NULL;
-	_cleanup_free_ char *format = hv_xasprintf("format=%s", disk->format);
-	_cleanup_free_ char *bus = hv_xasprintf("bus=%s", disk->bus),
-			    *target = hv_xasprintf("target=%s", disk->target);
-	const char *words[10] = {"disk",
-				 "attach",
-				 "--json",
-				 h->vm->name,
-				 is_image ? strchr(disk->source, '/') + 1 : disk->source,
-				 format,
-				 storage};
-	size_t least = 6 + is_image, count = least;
-	enum hv_rc rc;
+	Hv__KeyValue *pair = MESSAGE_NEW(key_value);
 
-	words[count++] = bus;
-	words[count++] = target;
-	do {
-		json_decref(steal_ptr(*ret));
-		words[count] = NULL;
-		rc = caller_run(cli, &(struct inner_line){.words = words}, ret);
-	} while (rc == HV_BAD_INPUT && count-- > least);
-	return rc;
+	message_set(&pair->key, key);
+	message_set(&pair->value, value);
+	MESSAGE_APPEND(change, settings, pair);
+}
+
+/* The plan takes all other settings from the former definition. */
+static Hv__VmChange *attachment_of(const struct home *h, const Hv__TrashDisk *disk)
+{
+	Hv__VmChange *change = MESSAGE_NEW(vm_change);
+	bool is_image = *disk->source != '/' && h->storage;
+
+	message_set(&change->verb, "disk attach");
+	message_set(&change->source, is_image ? strchr(disk->source, '/') + 1 : disk->source);
+	message_set(&change->device, disk->target);
+	message_set(&change->former_xml, disk->former_xml);
+	add_setting(change, "format", disk->format);
+	if (is_image)
+		add_setting(change, "storage", h->storage);
+	if (tags_have("virtio,sata,scsi", disk->bus))
+		add_setting(change, "bus", disk->bus);
+	return change;
 }
 
 static enum hv_rc restore_disk(struct cli *cli, Hv__TrashEntry *e, const struct home *h)
 {
+	_cleanup_free_ char *summary =
+	    hv_xasprintf("disk attach, from entry %s of the trash", e->id);
 	_cleanup_replies_ struct host_replies replies = {0};
 	enum hv_rc rc = trash_entry_ask(cli, HV_QUERY_TRASH_PUT_BACK, e, &replies);
 	const Hv__TrashDisk *disk = replies.at[0].body;
-	const char *why = "", *target = "a new disk";
-	json_auto_t *document = NULL;
+	_cleanup_message_ Hv__VmChange *change = NULL;
+	Hv__VmTask task = HV__VM_TASK__INIT;
 
 	if (rc != HV_OK)
 		return rc;
-	rc = attach(cli, h, disk, &document);
-	json_unpack(document, "{s{ss}}", "error", "text", &why);
-	json_unpack(document, "{s{ss}}", "disk", "target", &target);
-	cli_take_notices(cli, document);
-	if (rc != HV_OK)
-		return cli_fail(
-		    cli, rc, "hvcluster help disk attach",
-		    "the disk is out of the trash, as %s (%s), but VM %s has not taken it: %s",
-		    disk->source, disk->format, h->vm->name, why);
-	if (!cli->options.json) {
-		out_printf(&cli->out, PLAIN, "vm %s: %s is back from the trash, as %s\n",
-			   h->vm->name, disk->source, target);
-		return HV_OK;
-	}
+	/* If the VM does not take it, this is all that tells where the disk is. */
+	cli_notice(cli, NOTICE_RESTORE_PLAN, "the disk is out of the trash, as %s (%s)",
+		   disk->source, disk->format);
+	change = attachment_of(h, disk);
+	task.name = h->vm->name;
+	task.kind = (char *)"change";
+	task.summary = summary;
 	add_to_answer(cli, e, h->vm->name, h->vm->uuid);
-	json_object_del(document, "disk");
-	json_object_del(document, "notices");
-	json_object_update(document, cli->json_extra);
-	json_show(cli, replies.response, json_incref(document), false);
-	return HV_OK;
+	return cli_task(cli, &task, &change->base, "its disk is back from the trash");
+}
+
+/* ---- a state goes back into its VM */
+
+/* One host must see the entry and the VM's present files. The brain judges an entry on another host's own storage. */
+static enum hv_rc choose_host(struct cli *cli, Hv__TrashEntry *e)
+{
+	_cleanup_(home_done) struct home h = {0};
+	enum hv_rc rc = find_vm(cli, e, &h);
+
+	if (rc == HV_OK && h.vm && *h.vm->disk_host && is_shared(&h, e))
+		message_set(&e->node, h.vm->disk_host);
+	return rc;
+}
+
+static enum hv_rc swap(struct cli *cli, Hv__TrashEntry *e)
+{
+	_cleanup_free_ char *summary = hv_xasprintf("swap with entry %s of the trash", e->id);
+	_cleanup_replies_ struct host_replies replies = {0};
+	enum hv_rc rc = choose_host(cli, e);
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	const Hv__TrashPlan *answer;
+	Hv__VmFiles *files;
+
+	if (rc == HV_OK)
+		rc = ask_for_plan(cli, e, &replies);
+	if (rc != HV_OK)
+		return rc;
+	answer = replies.at[0].body;
+	files = answer->plan->files;
+	if (!files->replacement)
+		return cli_fail(cli, HV_REFUSED, "hvcluster upgrade",
+				"the release on %s does not know " OPT("--swap"), e->node);
+	tell_remarks(cli, answer);
+	files->start = cli->options.start;
+	files->stop_first = cli->options.stop_first;
+	task.name = answer->plan->name;
+	task.kind = (char *)"replace";
+	task.summary = summary;
+	task.node = e->node;
+	add_to_answer(cli, e, task.name, e->uuid);
+	return cli_task(cli, &task, &files->base,
+			files->start ? "swapped and started" : "swapped, and stopped");
+}
+
+/* ---- the command */
+
+static enum hv_rc check_options(struct cli *cli)
+{
+	const struct options *o = &cli->options;
+
+	if (o->swap && o->name)
+		return cli_fail(cli, HV_USAGE, "hvcluster help trash restore",
+				"give either " OPT("--swap") " or " OPT("--as") ", for a new VM");
+	if (o->stop_first && !o->swap)
+		return cli_fail(cli, HV_USAGE, "hvcluster help trash restore",
+				OPT("--stop") " needs " OPT("--swap"));
+	return o->name ? cli_check_name(cli, "VM", o->name) : HV_OK;
 }
 
 enum hv_rc cmd_trash_restore(struct cli *cli)
 {
 	_cleanup_trash_view_ struct trash_view view = {0};
-	enum hv_rc rc = cli->options.name ? cli_check_name(cli, "VM", cli->options.name) : HV_OK;
+	enum hv_rc rc = check_options(cli);
 	_cleanup_(home_done) struct home home = {0};
 	Hv__TrashEntry *e = NULL;
 
@@ -201,9 +312,15 @@ enum hv_rc cmd_trash_restore(struct cli *cli)
 	if (rc != HV_OK || !e)
 		return rc;
 	/* An owner may attach no path. */
-	if (strcmp(e->kind, TRASH_DISK) == 0 && !cli->options.name && !project_binds_caller(cli))
+	if (strcmp(e->kind, TRASH_DISK) == 0 && !cli->options.name && !cli->options.swap &&
+	    !project_binds_caller(cli))
 		rc = find_home(cli, e, &home);
-	if (rc == HV_OK)
+	if (rc == HV_OK && home.vm && cli->options.start)
+		rc = cli_fail(cli, HV_USAGE, SAME_WITH("--swap") OR_ELSE SAME_WITHOUT("--start"),
+			      "attaching a disk starts no VM");
+	if (rc == HV_OK && cli->options.swap)
+		rc = swap(cli, e);
+	else if (rc == HV_OK)
 		rc = home.vm ? restore_disk(cli, e, &home) : restore_vm(cli, e);
 	json_decref(steal_ptr(cli->json_extra));
 	return rc;

@@ -30,8 +30,11 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 int trash_days(struct cli *cli);
 /* For a question: what becomes of the data that this command discards. It follows "is" or "are". */
 const char *trash_fate(struct cli *cli);
-/* Both only warn, and are silent if the hosts do not answer at once. */
+/* These only warn, and are silent if the hosts do not answer at once. */
 void trash_warn_of_migration(struct cli *cli, const char *vm);
+/* Of the VM's reverted states with this disk, or with NULL of all. `when` ends the sentence: "when its disk moves". */
+void trash_warn_of_base(struct cli *cli, const char *vm, const char *disk, const char *when);
+void trash_warn_of_drain(struct cli *cli, const char *storage);
 /* `is_added` says whether a command is about to add a VM of that name. */
 void trash_warn_of_namesakes(struct cli *cli, bool (*is_added)(const void *user, const char *vm),
 			     const void *user);

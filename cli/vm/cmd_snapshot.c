@@ -3,6 +3,7 @@
 #include "cli/output/format.h"
 #include "cli/output/show.h"
 #include "cli/vm/all_snapshots.h"
+#include "cli/trash/trash.h"
 #include "cli/vm/task.h"
 #include "proto/snapshot.pb-c.h"
 
@@ -50,6 +51,7 @@ enum hv_rc cmd_vm_snapshot_delete(struct cli *cli)
 	if (cli->options.all == (cli->args[1] != NULL))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm snapshot remove",
 				"give either a snapshot's name or " OPT("--all"));
+	trash_warn_of_base(cli, cli->args[0], NULL, "if this merges a file that it lies on");
 	return begin(cli,
 		     cli->options.all ? HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE_ALL
 				      : HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE,

@@ -6,6 +6,7 @@
 #include "cli/storage/room_left.h"
 #include "cli/vm/task.h"
 #include "proto/message.h"
+#include "cli/trash/trash.h"
 #include "cli/parse/values.h"
 
 #include <string.h>
@@ -60,6 +61,9 @@ enum hv_rc cmd_disk_move(struct cli *cli)
 		message_set(&move->device, cli->args[1]);
 	if (rc == HV_OK)
 		rc = disk_move_read_options(cli, cli->args[2], move);
+	if (rc == HV_OK && !move->keep_old)
+		trash_warn_of_base(cli, cli->args[0], *move->device ? move->device : NULL,
+				   "when its disk moves");
 	if (rc == HV_OK)
 		rc = send_move(cli, cli->args[0], move);
 	if (rc == HV_TRIED)

@@ -7,6 +7,7 @@
 #include "cli/output/notice.h"
 #include "cli/storage/room_left.h"
 #include "cli/storage/usage.h"
+#include "cli/trash/trash.h"
 #include "cli/vm/disk_move.h"
 #include "proto/message.h"
 
@@ -231,6 +232,8 @@ enum hv_rc cmd_storage_drain(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	tell_warnings(cli, planned->storage_drain);
+	if (!move->keep_old)
+		trash_warn_of_drain(cli, cli->args[0]);
 	rc = send_drain(cli, move, &ended);
 	if (rc == HV_TRIED)
 		return report(cli, planned, move->to, NULL);

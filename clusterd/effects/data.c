@@ -12,7 +12,7 @@
 #include "proto/new_files.h"
 #include "proto/removed_disk.h"
 #include "resource/controller/storage/storage_drain.h"
-#include "resource/controller/task/trash.h"
+#include "resource/controller/task/swap.h"
 #include "resource/effects/comparison.h"
 #include "resource/forecast/outcome.h"
 #include "resource/placement/copy_takeover.h"
@@ -176,15 +176,6 @@ static void of_new_files(const struct work *w)
 	}
 }
 
-static void of_replace(const struct work *w)
-{
-	const Hv__Replacement *r = ((const Hv__VmFiles *)w->data)->replacement;
-
-	if (r->n_old_files)
-		lose_disks(w, r->keeps_disks ? "the replaced disks" : "its present disks");
-	of_new_files(w);
-}
-
 /* Most files only get their names back. */
 static void of_untrash(const struct work *w)
 {
@@ -196,6 +187,18 @@ static void of_untrash(const struct work *w)
 		if (m->copies && !*m->hash)
 			add_file(w, *m->to ? m->to : m->from, 0, NULL);
 	}
+}
+
+static void of_replace(const struct work *w)
+{
+	const Hv__Replacement *r = ((const Hv__VmFiles *)w->data)->replacement;
+	bool swaps = files_swap(w->data);
+
+	if (r->n_old_files && swaps)
+		add_loss(w->cmp, w->name, w->to_trash, "its present state");
+	else if (r->n_old_files)
+		lose_disks(w, r->keeps_disks ? "the replaced disks" : "its present disks");
+	(swaps ? of_untrash : of_new_files)(w);
 }
 
 static void of_export(const struct work *w)

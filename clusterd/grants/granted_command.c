@@ -13,7 +13,8 @@
 #include "proto/granted.h"
 #include "proto/message.h"
 #include "resource/controller/firewall/firewall.h"
-#include "resource/controller/task/trash.h"
+#include "resource/controller/task/swap.h"
+#include "resource/state/level.h"
 #include "resource/state/network.h"
 
 #define TASK_FIELDS "name,kind,data,summary,purge"
@@ -26,7 +27,7 @@
 static const struct task_kind *kind_of_plan(const Hv__VmFiles *files)
 {
 	if (files->from_trash.len)
-		return &task_untrash;
+		return files->replacement ? &task_replace : &task_untrash;
 	if (files->backup)
 		return files->replacement ? &task_replace : &task_restore;
 	return *files->source_sum ? &task_clone : &task_create;
@@ -102,7 +103,7 @@ static char *brought_tags(const struct vm *original, const Hv__BackupSource *poi
 
 /* The owner has not asked for the tags that come along, so they are no cause for a refusal. Returns a warning. */
 static char *drop_tags(const struct cluster *c, const struct vm *source, const char *brought,
-		       Hv__VmAdd *add)
+		       const char *own, Hv__VmAdd *add)
 {
 	const struct project *p = cluster_project(c, add->project);
 	_cleanup_free_ char *dropped = NULL;
@@ -114,7 +115,7 @@ static char *drop_tags(const struct cluster *c, const struct vm *source, const c
 		_cleanup_free_ char *rest = NULL;
 
 		EACH_TAG (tag, tags) {
-			if (tags_have(brought, tag) &&
+			if (tags_have(brought, tag) && !tags_have(own, tag) &&
 			    (!project_lists(p, tags, tag) ||
 			     (!tags_have(source->tags, tag) &&
 			      firewall_tag_user(c, tag, FIREWALL_ANY_USE)))) {
@@ -149,6 +150,10 @@ static char *complete_new_vm(const struct cluster *c, Hv__VmTask *task, const Hv
 {
 	_cleanup_free_ char *uuid = former_uuid(files);
 	const struct project *former = uuid ? project_of_uuid(c, uuid) : NULL;
+	const struct former_vm *same =
+	    files->from_trash.len && files->keeps_identity && gate_open(c, GATE_WHOLE_UNDO)
+		? cluster_former_vm(c, uuid ? uuid : "")
+		: NULL;
 	_cleanup_draft_ struct vm source = {0};
 
 	if (!*task->create->project && former)
@@ -158,7 +163,7 @@ static char *complete_new_vm(const struct cluster *c, Hv__VmTask *task, const Hv
 			 files->from_trash.len
 			     ? files->tags
 			     : brought_tags(cluster_vm_by_name(c, task->other), files->backup),
-			 task->create);
+			 same ? same->tags : NULL, task->create);
 }
 
 /* A sealed plan may be older than the caller's present rights. */
@@ -348,7 +353,9 @@ static struct answer check_task(const struct cluster *c, Hv__Command *cmd, char 
 
 	if (!kind || (!data && (kind->data || planned)))
 		return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
-	a = granted_fields(task, creates ? TASK_FIELDS ",create,new_uuid,other,node" : TASK_FIELDS);
+	a = granted_fields(task, creates ? TASK_FIELDS ",create,new_uuid,other,node"
+				 : planned && files_swap(data) ? TASK_FIELDS ",node"
+							       : TASK_FIELDS);
 	if (a.rc == HV_OK && creates)
 		a = granted_fields(task->create, "xml,attributes,project");
 	if (a.rc == HV_OK && planned)

@@ -123,7 +123,7 @@ static void set_uuids_with_projects(const struct view *v, char **field)
 /* The host compares the UUID and the project with those of the entry. */
 static struct answer check_trash(const struct view *v, uint32_t kind, Hv__TrashQuery *asked)
 {
-	struct answer a = granted_fields(asked, "ids,vm,uuid,macs,name,partly");
+	struct answer a = granted_fields(asked, "ids,vm,uuid,macs,name,partly,swap");
 
 	if (a.rc != HV_OK)
 		return a;

@@ -11,7 +11,9 @@
 #include "resource/controller/task/trash.h"
 #include "resource/placement/storage.h"
 #include "resource/state/firewall.h"
+#include "resource/state/level.h"
 #include "resource/state/state_fields.h"
+#include "resource/state/vm_ties.h"
 
 #include <inttypes.h>
 
@@ -41,6 +43,7 @@ static Hv__TrashOrder *order_of(const struct cluster *c, const struct vm *vm, hv
 
 	texts_set(&order->places, &order->n_places, told->places, told->n_places);
 	order->days = cluster_trash_days(c);
+	order->undoes = gate_open(c, GATE_WHOLE_UNDO);
 	message_set(&e->vm, vm->name);
 	message_set(&e->uuid, vm->uuid);
 	message_set(&e->project, vm->project ? vm->project : "");
@@ -79,6 +82,33 @@ static void add_snapshots(Hv__TrashOrder *order, const struct snapshot_tree *t)
 	}
 }
 
+/* The removal has ended the replication and the intent by now. */
+static void add_removal(Hv__TrashOrder *order, const struct cluster *c, const struct vm *vm)
+{
+	const struct trashed_vm *t = cluster_trashed_vm(c, vm->uuid);
+	Hv__VmTies *ties;
+
+	if (!t)
+		return;
+	order->entry->was_running = t->was_started;
+	ties = order->record->ties = vm_ties_of(c, vm);
+	message_set(&ties->replica_site, t->site ? t->site : "");
+	message_set(&ties->replica_host, t->copy_host ? t->copy_host : "");
+}
+
+static void add_circumstances(Hv__TrashOrder *order, const struct cluster *c, const struct vm *vm)
+{
+	const struct task_kind *kind = task_kind_find(vm->task->kind);
+	_cleanup_task_data_ Hv__SnapshotTask *revert =
+	    kind == &task_snapshot ? task_data(vm, kind->data) : NULL;
+	const char *current = revert ? revert->former_parent : vm->snapshots.current;
+
+	order->entry->was_running = revert ? revert->was_started : vm->intent == INTENT_STARTED;
+	message_set(&order->record->current_snapshot, current ? current : "");
+	if (kind == &task_delete)
+		add_removal(order, c, vm);
+}
+
 /* The time keeps the ID apart from those of a former cluster, whose operations had the same numbers. */
 ProtobufCBinaryData trash_order_of_task(const struct cluster *c, const struct vm *vm,
 					hv_node_id host)
@@ -99,6 +129,7 @@ ProtobufCBinaryData trash_order_of_task(const struct cluster *c, const struct vm
 	if (!t->trashes || !order->days) /* a task ends as it has begun */
 		order->days = t->trashes;
 	add_snapshots(order, &vm->snapshots);
+	add_circumstances(order, c, vm);
 	fill = t->flags & TASK_SUPERSEDES_FILL ? backup_fill_of(vm) : NULL;
 	for (size_t i = 0; fill && i < fill->n_disks; i++)
 		MESSAGE_APPEND(order, unfilled, fill_path(fill, i));

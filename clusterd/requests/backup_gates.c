@@ -48,6 +48,15 @@ static bool salvages(const Hv__VmTask *task)
 	return files && files->backup && files->backup->salvage;
 }
 
+static bool undoes_whole(const Hv__VmTask *task)
+{
+	_cleanup_message_ Hv__VmFiles *files = NULL;
+
+	if (strcmp(task->kind, "untrash") == 0 || strcmp(task->kind, "replace") == 0)
+		files = message_unpack(&hv__vm_files__descriptor, task->data);
+	return files && files->from_trash.len && (files->replacement || files->start);
+}
+
 static enum gate gate_of(const Hv__Command *cmd)
 {
 	const Hv__BackupJobAdd *job = IS(BACKUP_JOB_ADD) ? cmd->backup_job_add : NULL;
@@ -87,6 +96,8 @@ static enum gate gate_of(const Hv__Command *cmd)
 		return GATE_JOB_EXPIRY;
 	if (IS(VM_BACKUP) && cmd->vm_backup->full)
 		return GATE_BACKUP_CARE;
+	if (IS(VM_TASK) && undoes_whole(cmd->vm_task))
+		return GATE_WHOLE_UNDO;
 	if (IS(VM_TASK) && salvages(cmd->vm_task))
 		return GATE_SALVAGE;
 	if (IS(VM_TASK) && needs_restore_places(cmd->vm_task))

@@ -155,6 +155,9 @@ enum hv_rc task_host_check(const struct cluster *c, Hv__VmTask *task, struct com
 	const struct needs needs = {strcmp(task->kind, "snapshot") == 0 ? vm : NULL, task->claims,
 				    task->n_claims};
 
+	if (*task->node && strcmp(task->kind, "replace") == 0) /* a swap */
+		return check(c, &(struct needs){vm, task->claims, task->n_claims},
+			     cluster_node_by_name(c, task->node), plan);
 	if (*task->node)
 		return check_named(c, task, plan);
 	if (!vm)

@@ -12,12 +12,12 @@
 #include "proto/new_files.h"
 #include "proto/storage_kind.h"
 #include "proto/volume_name.h"
-#include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/swap.h"
 
 #include <string.h>
 
 static enum hv_rc check_definition(const struct cluster *c, const struct vm *vm,
-				   const char *present, Hv__Replacement *r,
+				   const char *present, Hv__Replacement *r, bool swaps,
 				   struct command_plan *plan)
 {
 	struct domain_info info;
@@ -28,7 +28,8 @@ static enum hv_rc check_definition(const struct cluster *c, const struct vm *vm,
 	    vm,
 	    present,
 	    .may_end_copy = true,
-	    .clash_hint = OPT("--disk") ", which keeps the VM's present definition"};
+	    .clash_hint = swaps ? SAME_WITHOUT("--swap") ", for a new VM"
+				: OPT("--disk") ", which keeps the VM's present definition"};
 	enum hv_rc rc = domain_xml_parse(r->xml, strlen(r->xml), &info, &plan->text);
 
 	if (rc != HV_OK)
@@ -66,17 +67,34 @@ static bool is_needed(const struct snapshot_tree *t, const Hv__Replacement *r, u
 	return false;
 }
 
+/* The brain refuses a swap that does not fit the snapshots. */
+static void list_lower_layers(const struct vm *vm, const Hv__VmFiles *files, Hv__Replacement *all)
+{
+	_cleanup_message_ Hv__Replacement *lower = MESSAGE_NEW(replacement);
+	_cleanup_tree_ struct snapshot_tree after = {0};
+
+	free(swap_tree(vm, files, &after, lower));
+	while (lower->n_old_files)
+		MESSAGE_APPEND(all, old_files, lower->old_files[--lower->n_old_files]);
+}
+
 /* The list is deleted from its end, and an overlay has to go before its backing file. */
-static void add_snapshot_files(const struct snapshot_tree *t, Hv__Replacement *r)
+static void add_snapshot_files(const struct vm *vm, const Hv__VmFiles *files)
 {
 	_cleanup_message_ Hv__Replacement *all = MESSAGE_NEW(replacement);
+	_cleanup_message_ Hv__TrashReturn *back = untrash_way(files);
+	bool snapshots_stay = back && !swap_exchanges_snapshots(back);
+	const struct snapshot_tree *t = &vm->snapshots;
+	Hv__Replacement *r = files->replacement;
 
+	if (snapshots_stay)
+		list_lower_layers(vm, files, all);
 	for (size_t i = 0; i < t->n_files; i++) {
 		const struct snapshot_file *f = &t->files[i];
 
 		if (f->format && snapshot_of_file(t, f->id))
 			MESSAGE_APPEND(r, snapshot_images, hv_xstrdup(f->path));
-		if (!is_old_file(r, f->path) && !is_needed(t, r, f->id))
+		if (!snapshots_stay && !is_old_file(r, f->path) && !is_needed(t, r, f->id))
 			MESSAGE_APPEND(all, old_files, hv_xstrdup(f->path));
 	}
 	for (size_t i = 0; i < r->n_old_files; i++)
@@ -104,10 +122,10 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 	machine_type_pin(c, &files->replacement->xml, present);
 	rc = originals_refuse_replace(c, vm, files->replacement->xml, plan);
 	if (rc == HV_OK)
-		rc = check_definition(c, vm, present, files->replacement, plan);
+		rc = check_definition(c, vm, present, files->replacement, files_swap(files), plan);
 	if (rc != HV_OK)
 		return rc;
-	add_snapshot_files(&vm->snapshots, files->replacement);
+	add_snapshot_files(vm, files);
 	for (size_t i = 0; i < files->n_files && task->n_claims < TASK_CLAIMS_MAX; i++)
 		if (*files->files[i]->image)
 			MESSAGE_APPEND(task, claims, volume_name_of_stored(files->files[i]->image));

@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
+#include "clusterd/requests/vm_xml.h"
 #include "clusterd/views/view_items.h"
 #include "proto/code_list.h"
 #include "proto/message.h"
@@ -57,6 +58,24 @@ static enum hv_rc check_entry(const struct view *v, const Hv__TrashQuery *asked,
 	return a.rc;
 }
 
+static enum hv_rc add_present(const struct cluster *c, Hv__TrashQuery *asked,
+			      Hv__ControlResponse *r)
+{
+	const struct vm *vm = cluster_vm(c, asked->uuid);
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	if (!vm)
+		return view_fail(r, HV_NOT_FOUND, SAME_WITHOUT("--swap"),
+				 "the VM of entry " SUBJECT " is no longer in the cluster",
+				 asked->ids[0]);
+	if (!vm_xml(vm, &xml, &len, &why))
+		return view_fail(r, HV_BAD_XML, NULL, "%s", why);
+	message_set(&asked->present_xml, xml);
+	message_set(&asked->name, vm->name);
+	return HV_OK;
+}
+
 enum hv_rc trash_question(const struct view *v, Hv__Query *query, Hv__ControlResponse *r)
 {
 	_cleanup_message_ Hv__TrashQuery *asked =
@@ -65,6 +84,9 @@ enum hv_rc trash_question(const struct view *v, Hv__Query *query, Hv__ControlRes
 	_cleanup_free_ char *name = NULL;
 
 	if (rc != HV_OK || query->kind != HV_QUERY_TRASH_PLAN)
+		return rc;
+	rc = asked->swap ? add_present(v->c, asked, r) : HV_OK;
+	if (rc != HV_OK)
 		return rc;
 	name = *asked->name ? hv_xstrdup(asked->name) : free_name(v->c, asked->vm);
 	message_set(&asked->name, name);

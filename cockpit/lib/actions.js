@@ -26,6 +26,14 @@ export const RC_CANCELLED = 19;
 
 /** The titles of the running operations that this page has started, by id. @type {Map<number, string>} */
 const watched = new Map();
+/** Who waits for the success of such an operation. @type {Map<number, (operation: import("./types.js").Operation) => void>} */
+const followers = new Map();
+
+/** @param {number} id */
+function forget(id) {
+    watched.delete(id);
+    followers.delete(id);
+}
 
 /** Operations are polled one after the other, because a `--wait` for each would use up the user's connections to clusterd. */
 async function pollOperations() {
@@ -34,7 +42,8 @@ async function pollOperations() {
             /** @type {import("./types.js").Operation} */
             const operation = await run({ verb: "op show", args: [String(id)] });
             if (!operation.ended) continue;
-            watched.delete(id);
+            if (!operation.rc) followers.get(id)?.(operation);
+            forget(id);
             const failure = operation.point_made ? "backed up, but the check afterwards did not pass" : "failed";
             if (operation.rc && operation.rc !== RC_CANCELLED) toast("error", `${title}: ${failure}`, prose(operation.text));
             else if (operation.warns) toast("warning", title, prose(operation.text));
@@ -42,7 +51,7 @@ async function pollOperations() {
             const { code } = /** @type {import("./cli.js").CliError} */ (error);
             if (code === "TRY_AGAIN") continue;     // an archive is silent, which need not concern the other operations
             if (code !== "NOT_FOUND") break;
-            watched.delete(id);
+            forget(id);
         }
     }
     setTimeout(pollOperations, POLL_MS * Math.max(1, watched.size / 4));
@@ -83,6 +92,16 @@ export async function submit(title, command, onNotices = showNotices) {
         }
         throw error;
     }
+}
+
+/**
+ * Calls `then` if the command's operation ends well.
+ * @param {{op?: number, operation?: import("./types.js").Operation}} result of submit()
+ * @param {(operation: import("./types.js").Operation) => void} then
+ */
+export function onSuccess({ op, operation }, then) {
+    if (operation) then(operation);
+    else if (op) followers.set(op, then);
 }
 
 /** @param {Command} command */

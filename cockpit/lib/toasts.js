@@ -21,6 +21,7 @@ export function toast(tone, title, text, stays = false) {
     shown.add(view);
     if (!stays && tone !== "error" && tone !== "warning") setTimeout(dismiss, SHOWN_MS);
     redraw();
+    return dismiss;
 }
 
 export function toastsView() {

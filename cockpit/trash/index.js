@@ -12,6 +12,7 @@ import { table } from "../lib/table.js";
 import { toast } from "../lib/toasts.js";
 import { ago, button, card, iconText, loaded, prose, vmLink } from "../lib/widgets.js";
 import { keptText, trashList } from "./parts.js";
+import { canUndo, undo } from "./undo.js";
 
 /** @typedef {import("./parts.js").Entry} Entry */
 
@@ -26,7 +27,7 @@ function contents({ kind, disks, node, snapshots }) {
 
 /** @param {Entry} entry */
 function wayBack({ kind }) {
-    if (kind === "vm") return "The VM comes back stopped, with its disks and snapshots.";
+    if (kind === "vm") return "The VM comes back with its disks, snapshots and settings, and with its place in backup jobs and rules.";
     return kind === "disk" && !grantTerms("trash restore")
         ? "The disk is attached to its VM again. With a new name, or if its VM cannot reach it, it comes back in a new, stopped VM."
         : "The data comes back as a new, stopped VM.";
@@ -41,9 +42,11 @@ function restore(entry) {
         body: () => [
             h("p", {}, wayBack(entry), " Nothing is overwritten."),
             textField("as", "New name", { placeholder: "Automatic" }),
+            entry.kind === "vm" && checkField("start", "Start the VM afterwards", { checked: entry.was_running }),
             entry.disks.length > 1 && checkField("force", "Go on if some disks are gone"),
         ],
-        command: ({ as, force }) => ({ verb: "trash restore", args: [entry.id], options: { as: as.trim(), force: Boolean(force) } }),
+        command: ({ as, force, start }) =>
+            ({ verb: "trash restore", args: [entry.id], options: { as: as.trim(), force: Boolean(force), start: Boolean(start) } }),
         async submit(_, command) {
             const { name } = await submit(title, command);
             toast("ok", "Back from the trash", vmLink(name));
@@ -82,6 +85,7 @@ function daysButton(days) {
 /** @param {Entry} entry */
 function entryMenu(entry) {
     return menu(`Actions for entry ${entry.id}`, [
+        canUndo(entry) && { label: "Undo", run: () => undo(entry) },
         may("trash restore") && { label: "Restore", run: () => restore(entry) },
         may("trash empty") && { label: "Delete", danger: true, run: () => deleteEntry(entry) },
     ]);

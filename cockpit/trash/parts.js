@@ -8,7 +8,7 @@ import { isMember, query } from "../lib/store.js";
 
 /**
  * @typedef {{id: string, kind: string, vm: string, project: string, cause: string, wall_ms: number, expires_wall_ms: number,
- *   bytes: number, disks: string[], snapshots: number, node: string, problem: string}} Entry
+ *   bytes: number, disks: string[], snapshots: number, node: string, problem: string, was_running: boolean}} Entry
  * @typedef {{entries: Entry[], unreadable: string[], trash_days: number}} Trash
  */
 

@@ -215,7 +215,8 @@ enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char
 	else if (plan_verb(&p) && plan_limits(&p, old) && plan_nic_addresses(&p, old) &&
 		 check_devices(&p, old) && check_plugs(&p, old) && finish(&p, &info) && is_edit(&p))
 		plan_check_firmware(&p, old);
-	change->accepts_loss = false; /* not for the log */
+	change->accepts_loss = false; /* not for the log, nor is the next */
+	message_set(&change->former_xml, "");
 	xmlFreeDoc(p.doc);
 	return domain_doc_verdict(&p.verdict, ret_why);
 }

@@ -5,6 +5,7 @@
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/disk_volume.h"
+#include "hypervisor/definition/former_disk.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
@@ -257,6 +258,24 @@ static bool check_suffix(struct plan *p, const char *format)
 	    p->change->source, suffix);
 }
 
+/* A disk from the trash has its former settings, in place of the defaults. */
+static bool complete_attached(struct plan *p, xmlNodePtr disk)
+{
+	_cleanup_doc_ xmlDocPtr then =
+	    *p->change->former_xml ? tree_read(p->change->former_xml) : NULL;
+	xmlNodePtr former = then ? device_find(then, p->change->device) : NULL;
+	_cleanup_free_ char *source = hv_xstrdup(device_source(disk)), *lost = NULL;
+
+	if (!former || !tree_is_element(former, "disk"))
+		return complete_disk(p, disk);
+	lost = former_disk_insert(p->doc, former, disk);
+	disk = device_find_source(p->doc, source);
+	plan_note(p, "%s is %s%s%s", device_key(disk), source, lost ? "; " : "", lost ? lost : "");
+	if (*p->change->rbd_place)
+		note_image(p, disk, NULL);
+	return true;
+}
+
 bool plan_disk_attach(struct plan *p)
 {
 	xmlNodePtr disk = new_disk(p);
@@ -275,12 +294,12 @@ bool plan_disk_attach(struct plan *p)
 		tree_add(disk, "readonly");
 	if (!*p->change->rbd_place)
 		return disk_try_path(disk, p->change->source, format, &p->verdict) &&
-		       complete_disk(p, disk);
+		       complete_attached(p, disk);
 	if (!set_image(p, disk, p->change->source))
 		return false;
 	tree_set(disk, "driver", "type", format);
 	note_image(p, disk, NULL);
-	return complete_disk(p, disk);
+	return complete_attached(p, disk);
 }
 
 bool plan_disk_remove(struct plan *p)

@@ -70,13 +70,25 @@ bool bases_forget(xmlNodePtr disk)
 	return true;
 }
 
-static void copy_base(xmlDocPtr doc, xmlNodePtr base)
+static xmlNodePtr copy_base(xmlDocPtr doc, xmlNodePtr base)
 {
 	xmlNodePtr copy = bases_add(doc, tree_get(base, NULL, "overlay"), bases_source(base), "");
 
 	for (xmlAttrPtr a = base->properties; a; a = a->next)
 		tree_set(copy, NULL, (const char *)a->name,
 			 tree_get(base, NULL, (const char *)a->name));
+	return copy;
+}
+
+void bases_copy(xmlNodePtr disk, xmlNodePtr from)
+{
+	if (bases_next(disk, NULL))
+		return;
+	for (xmlNodePtr n = NULL; (n = bases_next(from, n));) {
+		xmlNodePtr copy = copy_base(disk->doc, n);
+
+		tree_set(copy, NULL, "overlay", device_source(disk));
+	}
 }
 
 void bases_take(xmlDocPtr doc, xmlDocPtr from)

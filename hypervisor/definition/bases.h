@@ -28,6 +28,8 @@ xmlNodePtr bases_add(xmlDocPtr doc, const char *overlay, const char *source, con
 void bases_follow(xmlNodePtr disk, const char *path);
 /* The disk has become one file: drops its entries and its <backingStore>. False: it had no base. */
 bool bases_forget(xmlNodePtr disk);
+/* Gives the disk the entries of its like in another definition, unless it has some. */
+void bases_copy(xmlNodePtr disk, xmlNodePtr from);
 /* Replaces the note with the entries of `from` (may be NULL) that count for the disks of `doc`. */
 void bases_take(xmlDocPtr doc, xmlDocPtr from);
 

@@ -283,7 +283,8 @@ void measure_after_step(struct step *s)
 	/* These may have changed a disk before they failed. */
 	if (is_at(s, "change-apply"))
 		measure_change(s);
-	else if (is_at(s, "resize-grow") || is_at(s, "snapshot-rollback"))
+	else if (is_at(s, "resize-grow") || is_at(s, "snapshot-rollback") ||
+		 is_at(s, "trash-install"))
 		tell_present(s);
 	if (s->job->rc != HV_OK)
 		return;
@@ -298,7 +299,8 @@ void measure_after_step(struct step *s)
 	else if (is_at(s, "snapshot-inspect") || is_at(s, "snapshot-switch") ||
 		 is_at(s, "replace-switch"))
 		tell_present(s);
-	else if (is_at(s, "files-make") || is_at(s, "trash-take") ||
+	else if (is_at(s, "files-make") ||
+		 (is_at(s, "trash-take") && strcmp(s->task->kind, "untrash") == 0) ||
 		 (is_at(s, "backup-restore") && strcmp(s->task->kind, "restore") == 0))
 		wanted(s)->disk_mib = tell_present(s);
 }

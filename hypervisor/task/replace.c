@@ -50,6 +50,10 @@ enum job_step replace_check_step(struct step *s)
 	objection = change_new_objection(s->v, s->xml, files->replacement->xml);
 	if (!objection)
 		return step_done(s);
+	if (files->from_trash.len)
+		return job_finish(s->job, HV_BAD_XML,
+				  "libvirt refuses the entry's definition: %s. Leave out --swap",
+				  objection);
 	return job_finish(
 	    s->job, HV_BAD_XML,
 	    "libvirt refuses the restore point's definition: %s. Restore only the disks, "
@@ -68,6 +72,9 @@ enum job_step replace_switch_step(struct step *s)
 	if (s->domain)
 		return job_finish(s->job, HV_REFUSED,
 				  "the VM was started outside the cluster: repeat the command");
+	if (plan.files->from_trash.len) /* other steps of a swap see to its files */
+		return step_set_definition(s, plan.files->replacement->xml) ? step_done(s)
+									    : JOB_DONE;
 	plan.uuid = s->job->uuid;
 	plan.xml = plan.files->replacement->xml;
 	plan.source_xml = (char *)s->xml;

@@ -16,6 +16,8 @@
 	X("trash-take", untrash_step) \
 	X("trash-undo", untrash_step) \
 	X("trash-end", untrash_step) \
+	X("trash-keep", untrash_step) \
+	X("trash-install", untrash_step) \
 	X("template-check", template_step) \
 	X("template-snapshot", template_step) \
 	X("template-unsnapshot", template_step) \

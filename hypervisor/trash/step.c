@@ -71,12 +71,47 @@ static const Hv__Replacement *replacement_of(struct step *s)
 	return ((const Hv__VmFiles *)step_data(s, &hv__vm_files__descriptor))->replacement;
 }
 
-static void of_switch(struct step *s, Hv__TrashJob *job)
+/* NULL: the task has no entry of the trash. The caller frees. */
+static Hv__TrashReturn *way_of(struct step *s)
+{
+	const Hv__VmFiles *files = step_data(s, &hv__vm_files__descriptor);
+
+	return files->from_trash.len
+		   ? message_unpack(&hv__trash_return__descriptor, files->from_trash)
+		   : NULL;
+}
+
+/* The present state of a swap becomes an entry like the one that comes back. */
+static bool swaps_reverted(struct step *s)
+{
+	_cleanup_message_ Hv__TrashReturn *back = way_of(s);
+
+	return back && strcmp(back->kind, TRASH_REVERTED) == 0;
+}
+
+/* Of a reverted state's volume, a snapshot is kept. */
+static void add_old_file(struct step *s, char ***list, size_t *count, const char *name)
+{
+	add_name(list, count, name);
+	if (*name != '/' && strchr(name, '@') && swaps_reverted(s))
+		(*list)[(*count)++] = hv_xstrdup(name);
+}
+
+static void list_old_files(struct step *s, Hv__TrashJob *job)
 {
 	const Hv__Replacement *r = replacement_of(s);
 
 	for (size_t i = 0; r && i < r->n_old_files; i++)
-		add_name(&job->prepared, &job->n_prepared, r->old_files[i]);
+		add_old_file(s, &job->prepared, &job->n_prepared, r->old_files[i]);
+}
+
+/* A swap has prepared its entry in a step of its own. */
+static void of_switch(struct step *s, Hv__TrashJob *job)
+{
+	_cleanup_message_ Hv__TrashReturn *back = way_of(s);
+
+	if (!back)
+		list_old_files(s, job);
 }
 
 /* The entry's record has the firmware state. A cancelled step has said that the file is kept. */
@@ -86,7 +121,7 @@ static void of_replaced(struct step *s, Hv__TrashJob *job)
 	const char *last = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : NULL;
 
 	if (last && !text_ends(last, FIRMWARE_SUFFIX) && !step_cancelled(s))
-		add_name(&job->names, &job->n_names, last);
+		add_old_file(s, &job->names, &job->n_names, last);
 }
 
 /* The former state is a snapshot until now. Layers that only it needs follow in later rounds. */
@@ -254,10 +289,9 @@ bool trash_before_step(struct step *s, enum job_step *ret)
 /* Other entries have waited for their bases to return to the former paths. */
 static void list_renamed(struct step *s, Hv__TrashJob *job)
 {
-	_cleanup_message_ Hv__TrashReturn *back = NULL;
+	_cleanup_message_ Hv__TrashReturn *back = way_of(s);
 
 	job->files = message_copy(step_data(s, &hv__vm_files__descriptor));
-	back = message_unpack(&hv__trash_return__descriptor, job->files->from_trash);
 	for (size_t i = 0; back && i < back->n_moves; i++)
 		if (*back->moves[i]->to)
 			MESSAGE_APPEND(job, prepared, hv_xstrdup(back->moves[i]->from));
@@ -294,12 +328,26 @@ void trash_after_step(struct step *s)
 	trash_watch_wake();
 }
 
-/* ---- the task "untrash" */
+/* ---- the way back */
+
+static Hv__TrashJob *job_of_keep(struct step *s)
+{
+	Hv__TrashJob *job = job_of(s);
+	bool reverted = swaps_reverted(s);
+
+	message_set(&job->order->entry->kind, reverted ? TRASH_REVERTED : TRASH_REPLACED);
+	if (reverted)
+		job->order->entry->snapshots = 0;
+	list_old_files(s, job);
+	host_ways_add(s->v, s->xml, &job->images, &job->n_images);
+	return job;
+}
 
 enum job_step untrash_step(struct step *s)
 {
 	if (!s->trashing) {
-		_cleanup_message_ Hv__TrashJob *job = trash_job_new();
+		bool keeps = strcmp(s->task->step, "trash-keep") == 0 && s->task->trash.len;
+		_cleanup_message_ Hv__TrashJob *job = keeps ? job_of_keep(s) : trash_job_new();
 
 		job->files = message_copy(step_data(s, &hv__vm_files__descriptor));
 		message_set(&job->xml, s->xml);

@@ -155,15 +155,6 @@ static void check_tpm(const Hv__VmFiles *files, const char *xml)
 
 /* ---- the old files */
 
-static bool names(const struct kept_list *list, const struct kept *k)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (strcmp(list->at[i].name, k->name) == 0 ||
-		    (k->image && list->at[i].image && strcmp(list->at[i].image, k->image) == 0))
-			return true;
-	return false;
-}
-
 /* Of a file that the new definition does not name. The point may be older than the VM's UEFI or TPM. */
 static bool is_replaced(const Hv__VmFiles *files, const struct kept_list *now,
 			const struct kept_list *after, const struct kept *k)
@@ -192,15 +183,6 @@ static void list_left_firmware(const Hv__VmPlan *plan, const struct kept_list *n
 		MESSAGE_APPEND(plan->files->replacement, old_files, steal_ptr(path));
 }
 
-/* As in Replacement.old_files; NULL: it stays. */
-static char *old_name(const struct kept *k, bool drops_images)
-{
-	_cleanup_free_ char *name =
-	    k->image ? volume_name_of_stored(k->image) : hv_xstrdup(k->path);
-
-	return volumes_verbs_at(name)->is_replaced(k, name, drops_images) ? steal_ptr(name) : NULL;
-}
-
 /* A file that the point itself names was left out of it, under whatever target it is now. */
 static void list_old_files(const Hv__VmPlan *plan, const Hv__BackupQuery *q,
 			   const struct kept_list *now, const struct kept_list *after,
@@ -211,14 +193,14 @@ static void list_old_files(const Hv__VmPlan *plan, const Hv__BackupQuery *q,
 
 	pool_disks_kept(plan->xml, &then);
 	for (const struct kept *k = now->at; k < now->at + now->count; k++) {
-		_cleanup_free_ char *old = old_name(k, drops_images);
+		_cleanup_free_ char *old = volumes_old_name(k, drops_images);
 
-		r->keeps_disks |= names(after, k) && k->kind == KEPT_DISK &&
+		r->keeps_disks |= volumes_are_named(after, k) && k->kind == KEPT_DISK &&
 				  k->use != KEPT_READ_ONLY &&
 				  !(*q->template_id && file_of_disk(plan->files, k->target));
-		if (names(after, k))
+		if (volumes_are_named(after, k))
 			continue;
-		if (is_replaced(plan->files, now, after, k) && old && !names(&then, k))
+		if (is_replaced(plan->files, now, after, k) && old && !volumes_are_named(&then, k))
 			MESSAGE_APPEND(r, old_files, steal_ptr(old));
 		else if (k->kind == KEPT_DISK && is_replaced(plan->files, now, after, k))
 			remark(r, k->target,

@@ -526,10 +526,16 @@ static void replace_shared(const char *path, ProtobufCBinaryData data)
 void firmware_revert(const Hv__FirmwareJob *job)
 {
 	_cleanup_message_ Hv__FirmwareState *then = firmware_state_read(job->snapshot);
-	_cleanup_keeper_ struct keeper k = keeper_open(job);
 
 	if (!then)
 		printf("the snapshot has no UEFI settings or TPM state, so these stay as they are");
+	firmware_go_back(job, then);
+}
+
+void firmware_go_back(const Hv__FirmwareJob *job, const Hv__FirmwareState *then)
+{
+	_cleanup_keeper_ struct keeper k = keeper_open(job);
+
 	FIRMWARE_EACH (kind) {
 		_cleanup_free_ char *path = firmware_path(k.files, kind);
 		const Hv__FirmwarePart *part = firmware_part(then, kind);

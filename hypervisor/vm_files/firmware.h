@@ -82,6 +82,8 @@ void firmware_snapshot(const Hv__FirmwareJob *job);
 void firmware_former(const Hv__FirmwareJob *job);
 void firmware_check(const Hv__FirmwareJob *job);
 void firmware_revert(const Hv__FirmwareJob *job);
+/* Its second half: the stopped VM gets the parts that `then` has. That may be NULL. */
+void firmware_go_back(const Hv__FirmwareJob *job, const Hv__FirmwareState *then);
 /* Merges the former copy into the new one, and keeps both: the VM may not get its new definition. */
 void firmware_precede(const Hv__FirmwareJob *job);
 /* The next start takes the template of the NVRAM. */

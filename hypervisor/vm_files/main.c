@@ -327,6 +327,7 @@ static int work_on_trash(const char *verb)
 	} rows[] = {{"put", put_in_trash, NULL},     {"put-undo", trash_put_undo, NULL},
 		    {"sweep", trash_sweep, NULL},    {"take", trash_take, NULL},
 		    {"undo", trash_take_undo, NULL}, {"end", trash_take_end, NULL},
+		    {"keep", trash_keep, NULL},	     {"install", trash_install, NULL},
 		    {"list", NULL, trash_show},	     {"empty", NULL, trash_empty},
 		    {"review", NULL, trash_review}};
 	_cleanup_message_ Hv__TrashJob *job = read_message(&hv__trash_job__descriptor);

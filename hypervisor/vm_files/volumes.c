@@ -278,3 +278,22 @@ void volumes_attach_new(xmlNodePtr disk, const Hv__NewFile *file)
 	if (*file->image)
 		attach_volume(disk, file->image);
 }
+
+/* ---- what a new definition replaces */
+
+bool volumes_are_named(const struct kept_list *list, const struct kept *k)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(list->at[i].name, k->name) == 0 ||
+		    (k->image && list->at[i].image && strcmp(list->at[i].image, k->image) == 0))
+			return true;
+	return false;
+}
+
+char *volumes_old_name(const struct kept *k, bool drops_images)
+{
+	_cleanup_free_ char *name =
+	    k->image ? volume_name_of_stored(k->image) : hv_xstrdup(k->path);
+
+	return volumes_verbs_at(name)->is_replaced(k, name, drops_images) ? steal_ptr(name) : NULL;
+}

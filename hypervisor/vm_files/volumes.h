@@ -29,6 +29,11 @@ void volumes_undo(const Hv__VmPlan *plan);
 /* For the volumes that go with the VM. */
 void volumes_each_old(const Hv__VmPlan *plan, void (*verb)(const char *name));
 
+/* Has the list this file or volume, in any use? */
+bool volumes_are_named(const struct kept_list *list, const struct kept *k);
+/* Its name for Replacement.old_files, malloc'ed. NULL: it stays when the VM gives it up. */
+char *volumes_old_name(const struct kept *k, bool drops_images);
+
 /* A plan's steps that differ between files and volumes. All members are set. */
 struct volumes_verbs {
 	void (*attach)(xmlNodePtr disk, const char *name);

@@ -2,7 +2,7 @@
 /* An overlay in the trash is of use only while the bases that it has outside are unchanged. */
 #include "hypervisor/vm_trash/vm_trash.h"
 
-/* Only a removed VM comes back at its former paths. */
+/* A removed VM comes back at its former paths, and so does a state that is swapped. */
 static void find_entry(const Hv__TrashPart *own, const Hv__TrashItem *base,
 		       struct base_fault *fault)
 {
@@ -13,10 +13,13 @@ static void find_entry(const Hv__TrashPart *own, const Hv__TrashItem *base,
 		size_t item = entry_item(part, base->name);
 
 		if (item != TRASH_NO_ITEM && part->items[item]->wanted &&
-		    entry_is(part, TRASH_VM) && part->items[item]->written_ns == base->written_ns &&
+		    (entry_is(part, TRASH_VM) || entry_is(part, TRASH_REPLACED)) &&
+		    part->items[item]->written_ns == base->written_ns &&
 		    strcmp(part->entry->id, own->entry->id) != 0 &&
-		    (part->state == TRASH_STATE(KEPT) || part->state == TRASH_STATE(HELD)))
+		    (part->state == TRASH_STATE(KEPT) || part->state == TRASH_STATE(HELD))) {
 			snprintf(fault->entry, sizeof(fault->entry), "%s", part->entry->id);
+			fault->swaps = entry_is(part, TRASH_REPLACED);
+		}
 	}
 }
 
@@ -65,7 +68,7 @@ char *bases_problem(struct base_fault fault)
 	if (!fault.base)
 		return NULL;
 	if (*fault.entry)
-		return hv_xasprintf("its base %s is in the trash, too: restore entry %s first",
-				    fault.base, fault.entry);
+		return hv_xasprintf("its base %s is in the trash, too: restore entry %s first%s",
+				    fault.base, fault.entry, fault.swaps ? ", with --swap" : "");
 	return hv_xasprintf("its base %s has changed or is missing", fault.base);
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Plans an entry's way back, and changes nothing. A removed VM returns to its former paths if they are
- * free; all else gets new ones. Files are renamed, unless they lie on snapshots that stay behind.
+ * free, and so does a swap (plan_swap.c); all else gets new ones.
+ * Files are renamed, unless they lie on snapshots that stay behind.
  */
-#include "hypervisor/vm_trash/vm_trash.h"
+#include "hypervisor/vm_trash/planning.h"
 
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/disk_volume.h"
@@ -16,19 +17,6 @@
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
 #include "proto/volume_name.h"
-
-struct planning {
-	const Hv__TrashQuery *asked;
-	const Hv__TrashPart *part;
-	const Hv__TrashRecord *record;
-	Hv__TrashReturn *back;
-	Hv__TrashPlan *answer;
-	const bool *present; /* for each item: it is in the trash */
-	const char *stem;    /* of new folders and images: "web1-3f2a91c0" */
-	bool with_snapshots, in_place;
-};
-
-#define REMARK(p, ...) MESSAGE_APPEND((p)->answer, remarks, hv_xasprintf(__VA_ARGS__))
 
 Hv__TrashPart *trash_asked(const Hv__TrashJob *job)
 {
@@ -73,15 +61,23 @@ static size_t holder_of(const Hv__TrashPart *part, const char *file)
 	return entry_item(part, name);
 }
 
+/* The entry lies on the VM's present snapshots, or beside them. */
+static bool joins_snapshots(const struct planning *p)
+{
+	return p->now && !entry_is(p->part, TRASH_REPLACED);
+}
+
 static bool has_all_snapshots(const struct planning *p)
 {
 	for (size_t i = 0; i < p->record->n_snapshot_files; i++) {
-		size_t item = holder_of(p->part, p->record->snapshot_files[i]);
+		const char *file = p->record->snapshot_files[i];
+		size_t item = holder_of(p->part, file);
 
-		if (item == TRASH_NO_ITEM || !p->present[item])
+		if ((item == TRASH_NO_ITEM || !p->present[item]) &&
+		    !texts_have(p->back->staying, p->back->n_staying, file))
 			return false;
 	}
-	return p->record->n_snapshot_files;
+	return p->record->n_snapshot_files && !joins_snapshots(p);
 }
 
 static bool is_of_snapshot(const struct planning *p, size_t item)
@@ -111,12 +107,16 @@ static bool needs_copy(const struct planning *p, size_t item)
 {
 	uint32_t base = p->part->items[item]->base_item;
 
+	if (joins_snapshots(p))
+		return false;
 	return !p->with_snapshots && (entry_is(p->part, TRASH_REVERTED) ||
 				      is_of_snapshot(p, item) || (base && p->present[base - 1]));
 }
 
 static const char *why_new_identity(const struct planning *p)
 {
+	if (p->now)
+		return "";
 	if (!entry_is(p->part, TRASH_VM))
 		return "it comes back beside the VM that it is from";
 	if (p->record->replicated)
@@ -130,8 +130,9 @@ static bool paths_are_free(const struct planning *p)
 	    firmware_files(p->record->xml, strlen(p->record->xml));
 
 	if (*p->back->new_uuid ||
-	    (strcmp(p->back->name, p->part->entry->vm) != 0 && !p->record->is_template) ||
-	    (p->record->n_snapshot_files && !p->with_snapshots))
+	    (strcmp(p->back->name, p->part->entry->vm) != 0 && !p->record->is_template &&
+	     !p->now) ||
+	    (p->record->n_snapshot_files && !p->with_snapshots && !joins_snapshots(p)))
 		return false;
 	for (size_t i = 0; i < p->part->n_items; i++) {
 		const Hv__TrashItem *item = p->part->items[i];
@@ -143,7 +144,8 @@ static bool paths_are_free(const struct planning *p)
 			return false;
 	}
 	return !firmware || firmware->nvram_local || !*firmware->nvram ||
-	       !file_exists(firmware->nvram);
+	       !file_exists(firmware->nvram) || entry_is(p->part, TRASH_DISK) ||
+	       (p->now && strcmp(xml_nvram(p->now), firmware->nvram) == 0);
 }
 
 /* ---- new names */
@@ -179,8 +181,7 @@ static char *new_image(const struct planning *p, const char *name, xmlNodePtr di
 	return disk ? hv_xasprintf("%s/%s-%s", space, p->stem, device_key(disk)) : hv_xstrdup(name);
 }
 
-/* `disk` is NULL for a file of a snapshot. */
-static const Hv__TrashMove *add_move(struct planning *p, size_t item, xmlNodePtr disk)
+Hv__TrashMove *planning_move(struct planning *p, size_t item, xmlNodePtr disk)
 {
 	const char *name = p->part->items[item]->name;
 	Hv__TrashMove *move;
@@ -248,7 +249,7 @@ static bool plan_disk(struct planning *p, xmlNodePtr disk)
 	const Hv__TrashMove *move;
 
 	if (item == TRASH_NO_ITEM)
-		return stays_without_item(p, disk);
+		return p->now ? swap_keeps_disk(p, disk) : stays_without_item(p, disk);
 	if (!p->present[item] && !p->asked->partly)
 		fail(HV_REFUSED,
 		     "disk %s (%s) is not complete in the trash: check its storage, or bring back "
@@ -259,7 +260,10 @@ static bool plan_disk(struct planning *p, xmlNodePtr disk)
 		REMARK(p, "disk %s is left out, because it is not in the trash", device_key(disk));
 		return false;
 	}
-	move = add_move(p, item, disk);
+	move = p->now && entry_is(p->part, TRASH_REVERTED) ? swap_move_layers(p, item, disk)
+							   : planning_move(p, item, disk);
+	if (!move)
+		return true;
 	list_file(p->answer->plan->files, move_target(move), disk_is_own(disk),
 		  p->part->items[item]->disk_bytes);
 	/* No refusal: with its former time the file would be a changed base to the trash. */
@@ -273,11 +277,8 @@ static bool plan_disk(struct planning *p, xmlNodePtr disk)
 	return true;
 }
 
-/* True: each disk is still there. */
-static bool plan_disks(struct planning *p, xmlDocPtr doc)
+static void plan_disks(struct planning *p, xmlDocPtr doc)
 {
-	bool all = true;
-
 	for (xmlNodePtr disk = tree_child(tree_section(doc, "devices"), "disk"), next; disk;
 	     disk = next) {
 		next = tree_next(disk->next, "disk");
@@ -285,9 +286,8 @@ static bool plan_disks(struct planning *p, xmlDocPtr doc)
 			continue;
 		bases_forget(disk);
 		tree_drop(disk);
-		all = false;
+		p->edited = true;
 	}
-	return all;
 }
 
 /* ---- the rest */
@@ -304,7 +304,7 @@ static void plan_snapshots(struct planning *p)
 			continue;
 		loses_memory |= is_useless;
 		if (!is_useless)
-			add_move(p, i, NULL);
+			planning_move(p, i, NULL);
 	}
 	if (loses_memory)
 		REMARK(p, "its snapshots come back without their memory");
@@ -346,15 +346,18 @@ static void hash_definitions(const struct planning *p)
 
 static char *plan_definition(struct planning *p)
 {
-	_cleanup_doc_ xmlDocPtr doc = xml_read(p->record->xml);
-	bool whole = plan_disks(p, doc);
+	bool only_disk = p->now && entry_is(p->part, TRASH_DISK);
+	_cleanup_doc_ xmlDocPtr doc = only_disk ? swap_with_disk(p) : xml_read(p->record->xml);
 
+	plan_disks(p, doc);
 	plan_snapshots(p);
-	if (!p->in_place)
+	if (!p->in_place && !only_disk)
 		plan_nvram(p);
 	hash_definitions(p);
-	if (whole && p->in_place && strcmp(p->back->name, p->part->entry->vm) == 0)
+	if (!p->edited && p->in_place && strcmp(p->back->name, p->part->entry->vm) == 0)
 		return hv_xstrdup(p->record->xml);
+	if (p->now) /* it is the same VM, which keeps its logs and ports */
+		tree_set_content(tree_section(doc, "name"), p->back->name);
 	definition_follow(doc, p->back);
 	if (*p->back->new_uuid)
 		hardware_next_generation(doc);
@@ -376,6 +379,8 @@ static void pack_way(const struct planning *p, Hv__VmPlan *plan)
 	if (p->with_snapshots)
 		brief.snapshots = p->record->snapshots;
 	brief.attributes = p->record->attributes;
+	brief.ties = p->record->ties;
+	brief.current_snapshot = p->record->current_snapshot;
 	brief.is_template = p->record->is_template && entry_is(p->part, TRASH_VM);
 	brief.template_id = p->in_place ? p->record->template_id : 0;
 	back.record = &brief;
@@ -386,6 +391,21 @@ static void pack_way(const struct planning *p, Hv__VmPlan *plan)
 	message_set(&plan->uuid, *back.new_uuid ? back.new_uuid : back.uuid);
 }
 
+static void add_remarks(struct planning *p)
+{
+	if (*p->back->new_uuid)
+		REMARK(p, "it gets a new UUID and new MAC addresses, because %s",
+		       why_new_identity(p));
+	if (p->record->is_copy)
+		REMARK(p,
+		       "it was a replica, which may lack the latest syncs or have only a part of "
+		       "one: check its file systems");
+	if (entry_is(p->part, TRASH_VM) && !p->record->ties)
+		REMARK(p,
+		       "its backup jobs, rules and replication are not known, because an earlier "
+		       "release has removed it: add it to them again");
+}
+
 Hv__TrashPlan *trash_plan(const Hv__TrashJob *job)
 {
 	_cleanup_message_ Hv__TrashPart *part = trash_asked(job);
@@ -394,31 +414,33 @@ Hv__TrashPlan *trash_plan(const Hv__TrashJob *job)
 	_cleanup_free_ bool *present = find_present(part, back);
 	_cleanup_free_ char *suffix = random_hex(8),
 			    *stem = hv_xasprintf("%s-%s", job->query->name, suffix);
+	_cleanup_doc_ xmlDocPtr now = job->query->swap ? xml_read(job->query->present_xml) : NULL;
 	struct planning p = {.asked = job->query,
 			     .part = part,
 			     .record = record,
 			     .back = back,
 			     .answer = MESSAGE_NEW(trash_plan),
 			     .present = present,
-			     .stem = stem};
+			     .stem = stem,
+			     .now = now};
 	Hv__VmPlan *plan = p.answer->plan = MESSAGE_NEW(vm_plan);
 
 	plan->files = MESSAGE_NEW(vm_files);
 	message_set(&back->id, part->entry->id);
 	message_set(&back->uuid, part->entry->uuid);
 	message_set(&back->name, job->query->name);
-	if (*why_new_identity(&p)) {
+	message_set(&back->kind, part->entry->kind);
+	message_set(&back->project, part->entry->project);
+	if (now)
+		swap_begin(&p);
+	if (*why_new_identity(&p))
 		back->new_uuid = random_uuid();
-		REMARK(&p, "it gets a new UUID and new MAC addresses, because %s",
-		       why_new_identity(&p));
-	}
-	if (record->is_copy)
-		REMARK(&p,
-		       "it was a replica, which may lack the latest syncs or have only a part of "
-		       "one: check its file systems");
+	add_remarks(&p);
 	p.with_snapshots = has_all_snapshots(&p);
 	p.in_place = paths_are_free(&p);
 	plan->xml = plan_definition(&p);
+	if (now)
+		swap_end(&p);
 	pack_way(&p, plan);
 	return p.answer;
 }

@@ -405,6 +405,21 @@ static const char *subject_of(const Hv__TrashPart *part)
 	return entry_is(part, TRASH_COPY) ? "the data" : "the former state";
 }
 
+static void tell_way_back(const Hv__TrashJob *job, const Hv__TrashPart *part, struct buffer *said)
+{
+	bool is_state = entry_is(part, TRASH_REPLACED) || entry_is(part, TRASH_REVERTED);
+
+	if (is_state && job->order->undoes)
+		buffer_printf(said,
+			      "'hvcluster trash restore %s --swap' undoes this; without --swap it "
+			      "comes back as a new VM",
+			      part->entry->id);
+	else
+		buffer_printf(said, "'hvcluster trash restore %s' brings it back", part->entry->id);
+	if (entry_is(part, TRASH_VM) && part->entry->was_running && job->order->undoes)
+		buffer_printf(said, ", and with --start it runs again");
+}
+
 char *trash_put(const Hv__TrashJob *job)
 {
 	struct outcome o = {.kept = begun_part(job)};
@@ -418,11 +433,10 @@ char *trash_put(const Hv__TrashJob *job)
 	if (o.lost)
 		buffer_printf(&said, "%s", o.lost);
 	if (o.kept && o.kept->state == TRASH_STATE(KEPT)) {
-		buffer_join(
-		    &said, "; ",
-		    "%s is in the trash for %u day%s: 'hvcluster trash restore %s' brings it back",
-		    o.lost ? "the rest" : subject_of(o.kept), o.kept->days, plural(o.kept->days),
-		    o.kept->entry->id);
+		buffer_join(&said, "; ", "%s is in the trash for %u day%s: ",
+			    o.lost ? "the rest" : subject_of(o.kept), o.kept->days,
+			    plural(o.kept->days));
+		tell_way_back(job, o.kept, &said);
 		if (entry_is(o.kept, TRASH_COPY))
 			entry_tell(job, o.kept, "set aside", false, o.kept->entry->cause);
 	}
@@ -443,4 +457,40 @@ void trash_put_undo(const Hv__TrashJob *job)
 				volume_bring_back(part, i, part->items[i]->name);
 		trash_drop(job, part);
 	}
+}
+
+/* ---- a swap */
+
+/* Only the copy of the firmware state is not set aside: the record has it. */
+static void check_kept(const Hv__TrashJob *job, const char *name)
+{
+	Hv__TrashItem item = HV__TRASH_ITEM__INIT;
+	_cleanup_free_ char *place = NULL;
+
+	item.name = (char *)name;
+	if (text_ends(name, FIRMWARE_SUFFIX) || !trash_describe(&item))
+		return;
+	place = place_for(job, name);
+	if (!place)
+		fail(HV_REFUSED, "%s cannot go to a trash, and would be lost: leave out --swap",
+		     name);
+	if (!is_prepared_at(job, place, name) || !trash_make_room(job, place))
+		fail(HV_NO_CAPACITY,
+		     "%s is too full to keep the present state in its trash: make room there",
+		     place);
+}
+
+void trash_keep(const Hv__TrashJob *job)
+{
+	struct outcome o = {0};
+
+	if (!job->n_prepared)
+		return;
+	for (size_t i = 0; i < job->n_prepared; i++)
+		if (*job->prepared[i] != '/' && strchr(job->prepared[i], '@'))
+			trash_take_snapshot(job->prepared[i]);
+	prepare(job, &o);
+	free(o.lost);
+	for (size_t i = 0; i < job->n_prepared; i++)
+		check_kept(job, job->prepared[i]);
 }

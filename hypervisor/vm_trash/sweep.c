@@ -287,7 +287,7 @@ Hv__TrashList *trash_empty(const Hv__TrashJob *job)
 	MESSAGE_APPEND(deleted, entries, entry_shown(part));
 	if (!trash_drop(job, part))
 		fail(HV_TRY_AGAIN, "entry %s has changed meanwhile", part->entry->id);
-	if (entry_is(part, TRASH_VM))
+	if (entry_is(part, TRASH_VM) || entry_is(part, TRASH_REPLACED))
 		review_after(job, part, deleted);
 	return deleted;
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Out of the trash: the steps of the task "untrash". The entry is held until the VM is the cluster's. */
+/* Out of the trash: the steps of the task "untrash" and of a swap. The entry is held until the VM has its state. */
 #include "hypervisor/vm_trash/vm_trash.h"
 
 #include "base/file.h"
 #include "hypervisor/storage/image.h"
 #include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 #include "storage/copy.h"
 #include "storage/qemu_img.h"
 
@@ -13,6 +14,7 @@ struct taking {
 	Hv__TrashReturn *back;
 	Hv__TrashParts *all; /* those that are left */
 	const char *uuid;
+	bool swaps; /* the job's XML is that of the present state until trash_install() */
 };
 
 static void taking_done(struct taking *t)
@@ -29,6 +31,7 @@ static struct taking taking_of(const Hv__TrashJob *job)
 			    : NULL;
 	if (!t.back || !t.back->n_places)
 		fail(HV_PROTOCOL, "the plan is incomplete");
+	t.swaps = job->files->replacement;
 	t.uuid = *t.back->new_uuid ? t.back->new_uuid : t.back->uuid;
 	for (size_t i = 0; i < t.back->n_places; i++) {
 		_cleanup_message_ Hv__TrashPart *part = trash_find(t.back->places[i], t.back->id);
@@ -194,14 +197,19 @@ static void check_bases(const struct taking *t)
 		fail(HV_REFUSED, "%s", problem);
 }
 
+static void check_whole(const struct taking *t)
+{
+	if (t->all->n_parts != t->back->n_places)
+		fail(HV_NOT_FOUND, "the entry was deleted meanwhile: see 'hvcluster events'");
+}
+
 void trash_take(const Hv__TrashJob *job)
 {
 	_cleanup_(taking_done) struct taking t = taking_of(job);
 	_cleanup_message_ Hv__TrashRecord *record = NULL;
 	Hv__TrashMove *const *moves = t.back->moves;
 
-	if (t.all->n_parts != t.back->n_places)
-		fail(HV_NOT_FOUND, "the entry was deleted meanwhile: see 'hvcluster events'");
+	check_whole(&t);
 	record = trash_record(t.all->parts[0]);
 	for (size_t i = 0; i < t.all->n_parts; i++)
 		hold(t.all->parts[i]);
@@ -209,7 +217,7 @@ void trash_take(const Hv__TrashJob *job)
 	for (size_t i = 0; i < t.back->n_moves; i++)
 		make_home(move_target(moves[i]), t.uuid);
 	for (size_t i = 0; i < t.back->n_moves; i++)
-		if (!moves[i]->copies)
+		if (!moves[i]->copies && !moves[i]->overwrites)
 			bring_back(t.all->parts[0], moves[i]);
 	for (size_t i = 0; i < t.back->n_moves; i++) {
 		progress_part(i, t.back->n_moves);
@@ -218,18 +226,56 @@ void trash_take(const Hv__TrashJob *job)
 			copy(&t, moves[i]);
 	}
 	check_bases(&t); /* a merge may have run beside a copy */
-	put_firmware(&t, record->firmware);
+	if (!t.swaps)
+		put_firmware(&t, record->firmware);
+}
+
+void trash_install(const Hv__TrashJob *job)
+{
+	_cleanup_(taking_done) struct taking t = taking_of(job);
+	_cleanup_message_ Hv__FirmwareJob *firmware = MESSAGE_NEW(firmware_job);
+	_cleanup_message_ Hv__TrashRecord *record = NULL;
+
+	check_whole(&t);
+	record = trash_record(t.all->parts[0]);
+	for (size_t i = 0; i < t.back->n_moves; i++) {
+		const Hv__TrashMove *move = t.back->moves[i];
+		_cleanup_free_ char *volume = volume_name_without_snapshot(move->from);
+
+		progress_part(i, t.back->n_moves);
+		if (move->overwrites)
+			trash_copy_over(t.all->parts[0], move->item, volume);
+	}
+	firmware->files = record->firmware ? firmware_files(job->xml, strlen(job->xml)) : NULL;
+	if (!firmware->files)
+		return;
+	message_set(&firmware->state_dir, job->state_dir);
+	if (!firmware->files->nvram_local)
+		make_home(firmware->files->nvram, t.uuid);
+	firmware_go_back(firmware, record->firmware);
 }
 
 /* A file at the target is somebody else's for as long as the trash has the item. */
 static void undo_move(const Hv__TrashPart *part, const Hv__TrashMove *move)
 {
+	if (move->overwrites)
+		return;
 	if (*move->hash)
 		small_file_delete(move_target(move));
 	else if (move->copies)
 		volume_discard(move_target(move), DELETE_SCRATCH);
 	else if (!trash_has(part, move->item))
 		volume_set_aside(move_target(move), part, move->item);
+}
+
+/* Those that trash_keep() may have taken of the present state. */
+static void undo_snapshots(const struct taking *t)
+{
+	const Hv__Replacement *r = t->job->files->replacement;
+
+	for (size_t i = 0; strcmp(t->back->kind, TRASH_REVERTED) == 0 && i < r->n_old_files; i++)
+		if (*r->old_files[i] != '/' && strchr(r->old_files[i], '@'))
+			volume_remove(r->old_files[i], DELETE_SCRATCH);
 }
 
 void trash_take_undo(const Hv__TrashJob *job)
@@ -242,7 +288,10 @@ void trash_take_undo(const Hv__TrashJob *job)
 	if (all_held) { /* else nothing was moved, or all is undone */
 		_cleanup_message_ Hv__TrashRecord *record = trash_record(t.all->parts[0]);
 
-		undo_firmware(&t, record->firmware);
+		if (t.swaps)
+			undo_snapshots(&t);
+		else
+			undo_firmware(&t, record->firmware);
 		for (size_t i = 0; i < t.back->n_moves; i++) {
 			undo_move(t.all->parts[0], t.back->moves[i]);
 			tidy_home(move_target(t.back->moves[i]), t.uuid);
@@ -300,5 +349,6 @@ Hv__TrashDisk *trash_put_back(const Hv__TrashJob *job)
 	message_set(&back->target, device_key(disk));
 	message_set(&back->bus, tree_get(disk, "target", "bus"));
 	message_set(&back->format, part->items[item]->format);
+	message_set(&back->former_xml, record->xml);
 	return back;
 }

@@ -31,6 +31,7 @@ void entry_watch_until(const Hv__TrashJob *job, const char *place, uint64_t unti
 struct base_fault {
 	const char *base;	      /* borrowed from the part; NULL: all bases are as they were */
 	char entry[TRASH_ID_LEN + 1]; /* not "": the base is in this entry, and can come back */
+	bool swaps;		      /* that entry is a former state of its VM */
 };
 /* `written` are bases that count as changed. */
 struct base_fault bases_check(const Hv__TrashPart *part, char *const *written, size_t n_written);
@@ -42,6 +43,8 @@ char *bases_problem(struct base_fault fault);
 char *trash_put(const Hv__TrashJob *job);
 /* After a failure: the VM gets its files back. */
 void trash_put_undo(const Hv__TrashJob *job);
+/* Prepares the entry for the state that a swap replaces, or fails. */
+void trash_keep(const Hv__TrashJob *job);
 
 /* ---- sweep.c */
 /* Deletes the oldest entries while the place is short of room. False: it still is. */
@@ -68,6 +71,8 @@ Hv__TrashPart *trash_asked(const Hv__TrashJob *job);
 Hv__TrashPlan *trash_plan(const Hv__TrashJob *job);
 void trash_take(const Hv__TrashJob *job);
 void trash_take_undo(const Hv__TrashJob *job);
+/* After the switch of a swap: the firmware state, and the volumes that are overwritten. */
+void trash_install(const Hv__TrashJob *job);
 void trash_take_end(const Hv__TrashJob *job);
 /* A removed disk goes to its former place. */
 Hv__TrashDisk *trash_put_back(const Hv__TrashJob *job);

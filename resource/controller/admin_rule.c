@@ -4,6 +4,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/moves.h"
 #include "resource/controller/vm/tagging.h"
+#include "resource/controller/vm/ties.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
 #include "resource/state/journal.h"
@@ -140,6 +141,7 @@ static struct answer put(struct cluster *c, const char *actor, struct rule *r)
 		journal_why(c, SEV_NOTICE, "rule", r->name,
 			    old ? rule_kind_name(old->kind) : "none", rule_kind_name(r->kind),
 			    WHY(ADMIN, .subject = actor));
+		ties_rule_replaced(c, old, r);
 		rule_free(old);
 		moves_forget(c, r);
 	}
@@ -184,6 +186,7 @@ struct answer admin_rule_remove(struct cluster *c, const char *actor, const Hv__
 	journal_why(c, SEV_NOTICE, "rule", r->name, rule_kind_name(r->kind), "removed",
 		    WHY(ADMIN, .subject = actor));
 	moves_forget(c, r);
+	former_rule_forget(c, r->name);
 	rule_forget(c, r);
 	rules_group(c);
 	tag_rules_retry(c);

@@ -9,6 +9,7 @@
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/clone.h"
+#include "resource/controller/task/swap.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
 
@@ -22,8 +23,15 @@ static uint64_t of_template(const Hv__VmTemplate *d)
 
 static uint64_t of_replace(const Hv__VmFiles *d)
 {
+	_cleanup_message_ Hv__TrashReturn *back = NULL;
+
 	hv_assert(d);
-	return !d->replacement || d->replacement->keeps_disks ? DOES(RESTORE_PART) : DOES(RESTORE);
+	back = files_swap(d) && !d->backup ? untrash_way(d) : NULL;
+	if (back && strcmp(back->kind, TRASH_REVERTED) == 0)
+		return DOES(REVERT);
+	return (!d->replacement || d->replacement->keeps_disks ? DOES(RESTORE_PART)
+							       : DOES(RESTORE)) |
+	       (back ? DOES(REDEFINE) : 0);
 }
 
 static uint64_t of_change(const Hv__VmChange *d)

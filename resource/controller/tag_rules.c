@@ -95,7 +95,7 @@ static bool join(struct cluster *c, struct rule *r, struct vm *vm, bool warns)
 {
 	_cleanup_free_ char *why = NULL;
 
-	rule_add_vm(c, r, vm);
+	rule_add_vm(c, r, vm, r->n_vms);
 	why = objection(c, r, vm);
 	if (!why) {
 		moves_forget(c, r);

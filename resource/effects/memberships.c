@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* VMs that leave a rule, a project or a replication. A VM that is removed leaves all, unsaid. */
+/*
+ * VMs that leave a rule, a project or a replication, or return to them from the trash. A VM that is removed
+ * leaves all, unsaid.
+ */
+#include "resource/controller/vm/ties.h"
 #include "resource/effects/comparison.h"
 #include "resource/state/cluster_priv.h"
 
@@ -64,5 +68,40 @@ void compare_replicas(struct comparison *cmp)
 		if (has_host_copy(was) && !has_host_copy(is))
 			add_ended(cmp, is, "", node_name(cmp->before, vm_copy_host(was)),
 				  vm_copy_host(is));
+	}
+}
+
+/* The state does not say why a tie is missing, so the journal is read, back to the VM's arrival. */
+static void add_ties(struct comparison *cmp, const struct vm *vm)
+{
+	const struct cluster *c = cmp->after;
+
+	for (uint64_t id = cluster_journal_next(c); id-- > cluster_journal_first(c);) {
+		const struct journal_line *line = cluster_journal(c, id);
+		bool is_back = strcmp(line->to, TIE_BACK) == 0;
+
+		if (strcmp(line->uuid, vm->uuid) != 0)
+			continue;
+		if (strcmp(line->from, "new") == 0)
+			return;
+		if (is_back || strcmp(line->to, TIE_LOST) == 0)
+			comparison_add(
+			    cmp, (struct found_effect){.kind = is_back ? EFFECT_VM_REJOINS
+								       : EFFECT_VM_STAYS_OUT,
+						       .vm = vm->name,
+						       .object = line->from,
+						       .detail = is_back ? NULL : line->cause});
+	}
+}
+
+void compare_ties(struct comparison *cmp)
+{
+	for (size_t i = 0; i < cmp->trial->n_accepted; i++) {
+		const Hv__Command *cmd = cmp->trial->accepted[i];
+		const Hv__VmAdd *add =
+		    cmd->body_case == HV__COMMAND__BODY_VM_TASK ? cmd->vm_task->create : NULL;
+
+		if (add && cluster_vm(cmp->after, add->uuid))
+			add_ties(cmp, cluster_vm(cmp->after, add->uuid));
 	}
 }

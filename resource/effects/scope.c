@@ -78,6 +78,7 @@ static uint32_t unused_topics(const struct cluster *c, const Hv__Command *cmd)
 
 	return (cluster_backup_target_count(c) ? 0 : TOPIC(BACKUPS)) |
 	       (c->n_rules ? 0 : TOPIC(RULES)) |
+	       (IS(VM_TASK) && strcmp(cmd->vm_task->kind, "untrash") == 0 ? 0 : TOPIC(TIES)) |
 	       (cluster_firewall(c)->n_groups || (changes_guards && !IS(VM_ADD)) ? 0
 										 : TOPIC(FIREWALL));
 }

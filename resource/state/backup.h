@@ -48,12 +48,14 @@ struct backup_room {
 	char *prune_problem;
 };
 
-/* A repository whose VM has left the cluster. It does not expire while the VM is back. */
+/* A repository whose VM has left the cluster. One without `kept` stays when the VM is back, but does not expire. */
 struct backup_removed {
 	char *uuid, *name, *target;
 	uint64_t bytes;
 	uint64_t removed_s, removed_us; /* expiry goes by the latter, which no wrong date moves */
 	uint64_t retry_us;		/* it does not expire before */
+	struct backup_record *kept;	/* for the VM's return, without its `bytes` */
+	size_t n_kept;			/* 0 or 1 */
 };
 
 /* A removed job whose points on one target expire. A *pass* prunes one repository after the other. */

@@ -65,6 +65,7 @@ static const struct field backup_removed_fields[] = {
 	NUMBER(5, removed_s),
 	NUMBER(6, removed_us),
 	NUMBER(7, retry_us),
+	OWNED(4400, kept, backup_record, 1),
 };
 TABLE(backup_removed, "the record of a removed VM's backups is damaged");
 #undef OF

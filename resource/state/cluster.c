@@ -151,6 +151,7 @@ void cluster_free(struct cluster *c)
 	free(c->list.device_zone);
 	record_clear(&record_api, &c->api);
 	record_clear(&record_projects, &c->projects);
+	record_clear(&record_former_ties, &c->former_ties);
 	firewall_done(c);
 	free(c->groups);
 	storages_done(c);

@@ -17,6 +17,7 @@
 #include "resource/state/api.h"
 #include "resource/state/project.h"
 #include "resource/state/cluster.h"
+#include "resource/state/former_ties.h"
 #include "resource/state/roll.h"
 
 #include <string.h>
@@ -115,6 +116,7 @@ struct cluster {
 	struct boot_certificate *boot_certificates; /* (boot_certificate.h), ascending name */
 	size_t n_boot_certificates;
 	struct projects projects;
+	struct former_ties former_ties;
 	struct firewall firewall;
 	uint64_t identity; /* marks its LUNs; 0: it never had one */
 	struct lun *luns;  /* (lun.h), oldest first */
@@ -371,7 +373,7 @@ void rules_notice(struct cluster *c, struct vm *vm);
 bool rule_counts_right(Hv__RuleKind kind, size_t vms, size_t nodes);
 bool rule_is_complete(const struct rule *r); /* the same; one by tags needs no VM */
 /* Of a rule by tags. Both need rules_group() afterwards. */
-void rule_add_vm(struct cluster *c, struct rule *r, struct vm *vm);
+void rule_add_vm(struct cluster *c, struct rule *r, struct vm *vm, size_t at);
 void rule_drop_vm(struct cluster *c, struct rule *r, const struct vm *vm);
 void rule_free(struct rule *r);
 void vm_group_free(struct vm_group *g);

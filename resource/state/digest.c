@@ -95,6 +95,11 @@ static uint64_t hash_projects(const struct cluster *c)
 	return record_hash(0, &record_projects, &c->projects);
 }
 
+static uint64_t hash_former_ties(const struct cluster *c)
+{
+	return record_hash(0, &record_former_ties, &c->former_ties);
+}
+
 static uint64_t hash_firewall(const struct cluster *c)
 {
 	return record_hash(0, &record_firewall, &c->firewall);
@@ -170,6 +175,9 @@ void digest_update(struct cluster *c)
 	if (c->projects.touched)
 		renew(c, &c->projects.hash, hash_projects(c));
 	c->projects.touched = false;
+	if (c->former_ties.touched)
+		renew(c, &c->former_ties.hash, hash_former_ties(c));
+	c->former_ties.touched = false;
 	if (c->firewall.touched)
 		renew(c, &c->firewall.hash, hash_firewall(c));
 	c->firewall.touched = false;
@@ -180,7 +188,7 @@ void digest_update(struct cluster *c)
 
 uint64_t digest_full(const struct cluster *c)
 {
-	uint64_t sum = hash_globals(c) + hash_projects(c) + hash_firewall(c);
+	uint64_t sum = hash_globals(c) + hash_projects(c) + hash_former_ties(c) + hash_firewall(c);
 
 	for (size_t i = 0; i < c->vms.count; i++)
 		sum += hash_vm(c->vms.items[i]);
@@ -215,7 +223,7 @@ static uint64_t figures_of(const struct set *vms)
 uint64_t cluster_forecast_stamp(const struct cluster *c)
 {
 	_cleanup_free_ struct cluster *rest = hv_xmemdup(c, sizeof(*c));
-	uint64_t sum = c->digest - c->projects.hash - c->luns_hash;
+	uint64_t sum = c->digest - c->projects.hash - c->former_ties.hash - c->luns_hash;
 
 	rest->index = rest->now_us = rest->wall_ms = rest->test_us = rest->test_op = 0;
 	rest->origin_ms = rest->admitted_index = 0;

@@ -211,6 +211,8 @@
 	X(PLAIN_WORDS, 19, "reasons use the usual terms, and shorten long lists of hosts")         \
 	X(LUN, 19, "storages on shared LUNs")                                                      \
 	X(TRASH, 19, "the trash")                                                                  \
+	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \
+	X(POINTS_RETURN, 20, "a VM that returns has its restore points again")                     \
 	X(FIREWALL, 19, "the firewall")                                                            \
 	X(STORAGE_FULL, 19, "a VM that a full storage has paused goes on when there is room")      \
 	X(UPLINK_LOSS, 18, "a VM whose uplink has failed moves")                                   \

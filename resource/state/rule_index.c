@@ -152,12 +152,12 @@ static void drop_rule(struct cluster *c, struct rule *r, const char *cause)
 	rule_forget(c, r);
 }
 
-void rule_add_vm(struct cluster *c, struct rule *r, struct vm *vm)
+void rule_add_vm(struct cluster *c, struct rule *r, struct vm *vm, size_t at)
 {
-	r->vms = hv_xrealloc(r->vms, r->n_vms + 1, sizeof(*r->vms));
-	r->members = hv_xrealloc(r->members, r->n_vms + 1, sizeof(struct vm *));
-	r->vms[r->n_vms] = hv_xstrdup(vm->uuid);
-	r->members[r->n_vms++] = vm;
+	size_t count = r->n_vms;
+
+	*(char **)record_list_insert(&r->vms, &count, sizeof(*r->vms), at) = hv_xstrdup(vm->uuid);
+	*(struct vm **)record_list_insert(&r->members, &r->n_vms, sizeof(struct vm *), at) = vm;
 	vm_rule_add(c, vm, r);
 	rule_touch(c, r);
 }
@@ -218,6 +218,7 @@ void rules_forget_node(struct cluster *c, struct node *n)
 {
 	size_t at;
 
+	former_rules_follow_node(c, n->id, 0);
 	for (size_t i = c->n_rules; i-- > 0;) {
 		struct rule *r = c->rules[i];
 
@@ -239,6 +240,7 @@ void rules_replace_node(struct cluster *c, hv_node_id from, hv_node_id to)
 {
 	size_t at;
 
+	former_rules_follow_node(c, from, to);
 	for (size_t i = 0; i < c->n_rules; i++) {
 		struct rule *r = c->rules[i];
 

@@ -86,6 +86,8 @@ static bool rule_valid(const void *item)
 	       (r->kind == HV__RULE_KIND__RULE_AFTER || (!r->agent && !r->limit_s));
 }
 TABLE(rule, "a rule has no name, is of unknown kind, or has too few VMs or hosts", .valid = rule_valid);
+#define former_rule_fields rule_fields /* it is judged when it returns */
+TABLE(former_rule, "a former rule is damaged");
 #undef OF
 
 /* ---- what was begun, and what happened */
@@ -407,6 +409,7 @@ static const struct field cluster_fields[] = {
 	NUMBER(3600, identity),
 	OWNED(3601, luns, lun, HV_MAX_STORAGE, .flags = FIELD_HASHED),
 	SIZED(4001, firewall, RECORD, .record = &record_firewall, .flags = FIELD_HASHED),
+	SIZED(4400, former_ties, RECORD, .record = &record_former_ties, .flags = FIELD_HASHED),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

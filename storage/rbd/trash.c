@@ -8,6 +8,7 @@
 #include "base/fail.h"
 #include "base/text.h"
 #include "proto/message.h"
+#include "proto/rbd_source.h"
 #include "proto/volume_name.h"
 #include "storage/rbd/pools.h"
 #include "storage/rbd/rbd_object.h"
@@ -188,6 +189,23 @@ static void rename_item(const char *from, const char *to, bool small)
 	free(rbd_ask(*image->snapshot ? "keep-snapshot" : "rename", image));
 }
 
+static void take_snapshot(const char *snapshot)
+{
+	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(snapshot);
+
+	image->stopped = true;
+	free(rbd_ask("resnapshot", image));
+}
+
+static void copy_over(const char *from, const char *to)
+{
+	_cleanup_message_ Hv__RbdImage *image = rbd_request_new(to);
+
+	image->stopped = true;
+	MESSAGE_APPEND(image, names, hv_xstrdup(path_base(from)));
+	free(rbd_ask("copy-over", image));
+}
+
 static void clear(const Hv__TrashPart *part)
 {
 	_cleanup_free_ char *record = record_name(part);
@@ -226,4 +244,7 @@ const struct trash_verbs rbd_trash = {
     .move = rename_item,
     .clear = clear,
     .forget = forget,
+    .snapshot_prefix = RBD_SNAPSHOT_OF_VM,
+    .take_snapshot = take_snapshot,
+    .copy_over = copy_over,
 };

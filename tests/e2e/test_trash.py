@@ -36,7 +36,7 @@ def emptied_afterwards(all_kinds):
 
 
 def entry_in(answer):
-    [entry] = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)'", answer)
+    [entry] = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)[ ']", answer)
     return entry
 
 
@@ -189,3 +189,96 @@ def test_a_vm_on_two_storages_is_one_entry_and_leaves_its_name_free(storages):
     assert storages.restore(entry)["uuid"] == uuid
     vm.as_now("db-restored").check("shared", "ceph")
     namesake.check("shared")
+
+
+# ---- undo
+
+def do(storages, *lines):
+    return "".join(storages.cluster.run(*line.split()).stdout for line in lines)
+
+
+def seen(vm):
+    """All that must be as before, except the disks' data."""
+    tree = vm.cluster.json("vm", "snapshot-list", vm.name)
+    return xml_of(vm), vm.cluster.run("export").stdout, tree["current"], [(s["name"], s["parent"]) for s in tree["snapshots"]]
+
+
+def swap(vm, entry, *options):
+    """Returns the entry of the state that it has replaced."""
+    return entry_in(vm.cluster.run("trash", "restore", entry, "--swap", "--yes", *options).stdout)
+
+
+@each_kind
+def test_a_restore_in_place_is_undone_and_done_again(storages, kind):
+    vm, states = with_snapshots(storages, kind)
+    storages.backups.take("db")
+    restored = vm.as_now()
+    vm.run_and_write()
+    do(storages, "vm set db vcpus=2")
+    before = seen(vm)
+    entry = entry_in(vm.do("restore", "--replace", "--delete-snapshots", "--yes", "--start"))
+    restored.write()
+    after = seen(vm)
+    refused(storages.cluster, "--stop", "trash", "restore", entry, "--swap", "--yes")
+    vm.do("stop", "--force")
+    entry = swap(vm, entry)
+    assert seen(vm) == before and list(storages.entries()) == [entry]
+    vm.check(kind)
+    entry = swap(vm, entry, "--start")
+    assert seen(vm) == after
+    restored.check(kind)
+    vm.do("stop", "--force")
+    swap(vm, entry)
+    vm.do("snapshot-revert", "warm", "--purge")
+    states["warm"].check(kind)
+
+
+@each_kind
+def test_a_revert_is_undone_and_done_again(storages, kind):
+    vm, states = with_snapshots(storages, kind)
+    before = seen(vm)
+    entry = entry_in(vm.do("snapshot-revert", "warm"))
+    reverted = states["warm"].as_now()
+    reverted.write()
+    vm.do("stop", "--force")
+    after = seen(vm)
+    entry = swap(vm, entry)
+    assert seen(vm) == before
+    vm.check(kind)
+    entry = swap(vm, entry)
+    assert seen(vm) == after
+    reverted.check(kind)
+    swap(vm, entry)
+    vm.do("snapshot-delete", "--all")
+    vm.run_and_write()
+    vm.check(kind)
+
+
+@each_kind
+def test_a_disk_has_its_settings_again(storages, kind):
+    vm = storages.create("db", kind)
+    vm.add_disk()
+    do(storages, "disk set db vdb iops=500", "vm set db backup_skip=vdb")
+    before = seen(vm)
+    for options in (), ("--swap", "--yes"):
+        storages.restore(entry_in(do(storages, "disk remove db vdb --delete")), *options)
+        assert seen(vm) == before
+        vm.check(kind)
+
+
+def test_running_vms_return_to_their_jobs_rules_and_replica(storages):
+    db, web = storages.create("db", "own"), storages.create("web", "shared")
+    home = storages.cluster.vms()["db"]["disk_host"]
+    target = storages.cluster.json("backups", "target", "list")["targets"][0]["name"]
+    other = next(host for host in storages.lab.hosts if host != home)
+    do(storages, "vm start db web --wait", f"replica add db {other} --wait", "rule add order after web db",
+       f"backups job add named db web --target {target} --schedule 2099-01-01 --keep-last 3",
+       f"backups job add others --all --exclude web --target {target} --schedule 2099-01-01 --keep-last 3")
+    before = do(storages, "export")
+    for vm in db, web:
+        assert "with --start it runs again" in vm.remove("--stop", "--force")
+    assert "db has backup job named again" in do(storages, "trash restore db --dry-run")
+    do(storages, "trash restore db --start", "trash restore web --start")
+    assert do(storages, "export") == before
+    db.check("own")
+    do(storages, "replica remove db --purge --wait", "backups job remove named --yes", "backups job remove others --yes")

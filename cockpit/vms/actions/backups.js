@@ -111,7 +111,7 @@ export const restoreCopy = {
 /** @type {Action} */
 export const restoreInPlace = {
     command: "vm restore", options: { replace: true, yes: true }, label: "Restore in place", submit: "Replace", danger: true,
-    text: "The VM goes back to this restore point. Its present disks, with all later changes, are deleted once the restored ones " +
+    text: "The VM goes back to this restore point. Its present disks, with all later changes, are discarded once the restored ones " +
         "are complete. Disks that were not backed up are kept.",
     fields: [
         ...POINT,

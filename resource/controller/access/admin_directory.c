@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/access/admin_login.h"
+#include "resource/controller/vm/ties.h"
 #include "resource/state/journal.h"
 #include "resource/state/login_directory.h"
 #include "resource/state/state_fields.h"
@@ -53,6 +54,7 @@ struct answer admin_access_directory_remove(struct cluster *c, const char *actor
 	journal_why(c, SEV_NOTICE, "access directory", "", c->api.directory.base, "none",
 		    WHY(ADMIN, .subject = actor));
 	logins_end(c, SOURCE_LDAP, NULL);
+	ties_forget_grants(c, SOURCE_LDAP);
 	record_clear(&record_login_directory, &c->api.directory);
 	c->api.directory = (struct login_directory){0};
 	return answer_ok(0);

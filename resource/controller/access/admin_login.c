@@ -8,6 +8,7 @@
 #include "base/plural.h"
 #include "base/text.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/vm/ties.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/login.h"
@@ -142,6 +143,7 @@ struct answer admin_access_provider_remove(struct cluster *c, const char *actor,
 	journal_why(c, SEV_NOTICE, "access provider", "", c->api.provider.issuer, "none",
 		    WHY(ADMIN, .subject = actor));
 	logins_end(c, SOURCE_PROVIDER, NULL);
+	ties_forget_grants(c, SOURCE_PROVIDER);
 	record_clear(&record_login_provider, &c->api.provider);
 	c->api.provider = (struct login_provider){0};
 	return answer_ok(0);

@@ -84,12 +84,28 @@ static struct answer check_attributes(const struct cluster *c, const struct proj
 	return a;
 }
 
+/* The tags that a VM from the trash had here, and asks for again; or NULL. The caller frees. */
+static char *returning_tags(const struct cluster *c, const Hv__VmTask *task)
+{
+	const Hv__VmAdd *add = task->create;
+	const struct former_vm *former = cluster_former_vm(c, add->uuid);
+	_cleanup_free_ char *asked = NULL, *others = NULL;
+
+	if (!former || !former->tags || strcmp(task->kind, "untrash") != 0 ||
+	    !gate_open(c, GATE_WHOLE_UNDO))
+		return NULL;
+	asked = tags_after_all(NULL, add->attributes, add->n_attributes);
+	others = tags_without(former->tags, asked);
+	return tags_without(former->tags, others);
+}
+
 static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task)
 {
 	const Hv__VmAdd *add = task->create;
 	const struct project *p = cluster_project(r->c, add->project);
 	const struct project *former = project_of_uuid(r->c, add->uuid);
 	const struct vm *original = cluster_vm_by_name(r->c, task->other);
+	_cleanup_free_ char *tags = NULL;
 	struct answer a = answer_ok(0);
 
 	if (!*add->project)
@@ -111,8 +127,12 @@ static struct answer check_new_vm(const struct rights *r, const Hv__VmTask *task
 	if (*task->other &&
 	    !(original && original->is_template && project_lists(p, templates, original->uuid)))
 		a = grant_check_vm(r, task->other, OWNER);
-	return a.rc == HV_OK ? check_attributes(r->c, p, NULL, add->attributes, add->n_attributes)
-			     : a;
+	if (a.rc == HV_OK)
+		a = admin_check_attributes(r->c, add->attributes, add->n_attributes);
+	if (a.rc != HV_OK)
+		return a;
+	tags = returning_tags(r->c, task);
+	return check_attributes(r->c, p, tags, add->attributes, add->n_attributes);
 }
 
 static struct answer check_task(const struct rights *r, const Hv__VmTask *task)

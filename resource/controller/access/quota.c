@@ -258,7 +258,9 @@ static struct project_amounts wish_of_task(const struct cluster *c, const struct
 		return wish_of_snapshot(c, vm, data);
 	if (kind == &task_replace && files->replacement)
 		return (struct project_amounts){.memory_mib = files->replacement->mem_mib,
-						.disk_mib = planned_mib(files)};
+						.disk_mib = planned_mib(files),
+						.snapshots =
+						    files->backup ? 0 : planned_snapshots(files)};
 	return (struct project_amounts){0};
 }
 

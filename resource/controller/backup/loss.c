@@ -47,7 +47,8 @@ void backup_loss_count(struct cluster *c, const struct backup_run *run, struct b
 
 	if (!found || !left || !gate_open(c, GATE_BACKUP_LOSS))
 		return;
-	count = count_vanished(r, found);
+	/* Nothing has counted ahead for a VM that is removed. */
+	count = cluster_vm(c, run->uuid) ? count_vanished(r, found) : 0;
 	if (count) {
 		_cleanup_free_ char *cause = hv_xasprintf(
 		    "%s lacks %u of %u restore point%s, which the cluster has not deleted%s",

@@ -63,8 +63,20 @@ static void make_room(struct cluster *c)
 	backup_removed_drop(c, b->removed);
 }
 
+static struct backup_record record_without_bytes(const struct backup_record *r)
+{
+	struct backup_record copy = *r;
+	char **texts[] = {&copy.target, &copy.point, &copy.text, &copy.copy_text};
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		*texts[i] = *texts[i] ? hv_xstrdup(*texts[i]) : NULL;
+	copy.bytes = 0;
+	return copy;
+}
+
 static void remember(struct cluster *c, const struct vm *vm, const char *target, uint64_t bytes)
 {
+	const struct backup_record *record = backup_record_find(vm, target);
 	struct backup_removed *r =
 	    (struct backup_removed *)cluster_backup_removed(c, vm->uuid, target);
 	struct backups *b = &c->backups;
@@ -83,6 +95,34 @@ static void remember(struct cluster *c, const struct vm *vm, const char *target,
 				     .bytes = bytes,
 				     .removed_s = backup_date_s(c),
 				     .removed_us = c->now_us};
+	if (!record || !gate_open(c, GATE_POINTS_RETURN))
+		return;
+	r->kept = record_list_insert(&r->kept, &r->n_kept, sizeof(*r->kept), 0);
+	*r->kept = record_without_bytes(record);
+}
+
+void backup_removed_return(struct cluster *c, struct vm *vm)
+{
+	for (size_t i = c->backups.n_removed; i-- > 0;) {
+		struct backup_removed *r = &c->backups.removed[i];
+		struct backup_record *record;
+
+		if (!r->n_kept || strcmp(r->uuid, vm->uuid) != 0)
+			continue;
+		record = backup_record_make(c, vm, r->target);
+		record_clear(&record_backup_record, record);
+		*record = record_without_bytes(r->kept);
+		record->bytes = r->bytes;
+		r->bytes = 0;
+		backup_removed_drop(c, r);
+	}
+}
+
+struct backup_record *backup_removed_record(struct cluster *c, const struct backup_run *run)
+{
+	const struct backup_removed *r = cluster_backup_removed(c, run->uuid, run->target);
+
+	return r && r->n_kept ? r->kept : NULL;
 }
 
 /* A restore that fails removes its VM too, and must not doom the points of a former cluster. */
@@ -98,6 +138,10 @@ static bool was_backed_up(const struct cluster *c, const struct vm *vm, const ch
 
 static void name_jobs(const struct cluster *c, const struct vm *vm, struct buffer *text)
 {
+	const struct trashed_vm *t = cluster_trashed_vm(c, vm->uuid);
+
+	if (t && t->leaving)
+		return;
 	for (size_t i = 0; gate_open(c, GATE_BACKUP_JOBS) && i < c->backups.n_jobs; i++) {
 		const struct backup_job *job = &c->backups.jobs[i];
 

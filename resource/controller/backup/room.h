@@ -44,6 +44,10 @@ void backup_room_set(struct cluster *c, const Hv__BackupTargetAdd *cmd);
 /* ---- removed.c */
 /* Call before the VM is deleted. Returns what becomes of its points and jobs (malloc'ed), or NULL. */
 char *backup_removed_add(struct cluster *c, const struct vm *vm);
+/* A new VM with a removed one's UUID gets that one's records, and their expiry ends. */
+void backup_removed_return(struct cluster *c, struct vm *vm);
+/* The record that waits for the run's VM, or NULL. */
+struct backup_record *backup_removed_record(struct cluster *c, const struct backup_run *run);
 /* The repository counts among the other ones from now on. */
 void backup_removed_drop(struct cluster *c, const struct backup_removed *r);
 void backup_removed_forget(struct cluster *c, const char *target);

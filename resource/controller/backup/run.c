@@ -154,7 +154,8 @@ static void note_outcome(struct cluster *c, const struct backup_run *run,
 static void note_points(struct cluster *c, const struct backup_run *run,
 			const Hv__BackupResult *res)
 {
-	struct backup_record *r = backup_run_record(c, run);
+	struct backup_record *r =
+	    vm_get(c, run->uuid) ? backup_run_record(c, run) : backup_removed_record(c, run);
 
 	if (!r)
 		return;

@@ -74,6 +74,21 @@ const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd
 	return *cmd->tag || (s && !s->forget_us) ? NULL : cluster_node_by_name(c, cmd->site);
 }
 
+static struct answer check_disks(const struct cluster *c, const struct vm *vm)
+{
+	if (!local_place(c, vm))
+		return answer_no(
+		    HV_REFUSED, "hvcluster storage list",
+		    "VM " SUBJECT
+		    " has no disk on a local storage, so it needs no replica on a host",
+		    vm->name);
+	if (!fitness_disk_host(vm) || fitness_disk_host_is_guessed(vm))
+		return answer_no(HV_REFUSED, "start the VM once",
+				 "it is not known which host has the disks of VM " SUBJECT,
+				 vm->name);
+	return answer_ok(0);
+}
+
 struct answer admin_copy_add_check(const struct cluster *c, const Hv__ReplicaAdd *cmd)
 {
 	const struct vm *vm = cluster_vm_by_name(c, cmd->vm);
@@ -88,17 +103,7 @@ struct answer admin_copy_add_check(const struct cluster *c, const Hv__ReplicaAdd
 		return a;
 	if (vm->removing || vm->target || vm->state == VM_STARTING)
 		return answer_no(HV_BUSY, "hvcluster vm list", "VM " SUBJECT " is busy", vm->name);
-	if (!local_place(c, vm))
-		return answer_no(
-		    HV_REFUSED, "hvcluster storage list",
-		    "VM " SUBJECT
-		    " has no disk on a local storage, so it needs no replica on a host",
-		    vm->name);
-	if (!fitness_disk_host(vm) || fitness_disk_host_is_guessed(vm))
-		return answer_no(HV_REFUSED, "start the VM once",
-				 "it is not known which host has the disks of VM " SUBJECT,
-				 vm->name);
-	return answer_ok(0);
+	return check_disks(c, vm);
 }
 
 static struct answer check_host(const struct cluster *c, const struct vm *vm, const struct node *n)
@@ -150,6 +155,14 @@ struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__Rep
 	copy_begin_term(c, vm, n->id);
 	journal(c, SEV_NOTICE, "vm", vm->name, "replica", "added", cause);
 	return a;
+}
+
+struct answer copy_add_again(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd)
+{
+	struct answer a = copy_host_named(c, cmd) ? check_disks(c, cluster_vm_by_name(c, cmd->vm))
+						  : answer_no_node(cmd->site);
+
+	return a.rc == HV_OK ? admin_copy_add(c, actor, cmd) : a;
 }
 
 struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd)

@@ -89,6 +89,8 @@ struct answer answer_last_copy(const struct cluster *c, const struct vm *vm);
 /* The host that `replica add` names; NULL: it names a site, or nothing. */
 const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd *cmd);
 struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd);
+/* For a VM that is back from the trash, and whose task has not ended yet. */
+struct answer copy_add_again(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd);
 struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
 struct answer admin_copy_move(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
 struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause, bool purge);

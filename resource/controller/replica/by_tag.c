@@ -98,14 +98,19 @@ const char *replica_tag_obstacle(const struct cluster *c, const struct vm *vm,
 						  : NULL;
 }
 
+/* The date tells the link from those of an earlier cluster with the same VM. */
+char *replica_own_link(const struct cluster *c)
+{
+	return hv_xasprintf("%016llx%016llx", (unsigned long long)c->wall_ms,
+			    (unsigned long long)c->index);
+}
+
 static void begin(struct cluster *c, struct vm *vm, const struct peer_site *s,
 		  const struct site_tag *t)
 {
 	_cleanup_message_ Hv__ReplicaSettings *settings =
 	    replica_settings_message(&t->settings, false);
-	/* The date tells the link from those of an earlier cluster with the same VM. */
-	_cleanup_free_ char *link = hv_xasprintf("%016llx%016llx", (unsigned long long)c->wall_ms,
-						 (unsigned long long)c->index);
+	_cleanup_free_ char *link = replica_own_link(c);
 	_cleanup_free_ char *cause =
 	    hv_xasprintf("replicated to site %s, by its tag %s", s->name, t->tag);
 

@@ -188,6 +188,8 @@ void replica_decline(struct cluster *c, struct vm *vm);
 /* The same for a VM that comes back with its UUID: its first round would overwrite an ended copy. */
 void replica_decline_former(struct cluster *c, struct vm *vm);
 void replica_tags_settle(struct cluster *c);
+/* For a replication that the cluster begins by itself. On the heap. */
+char *replica_own_link(const struct cluster *c);
 
 /* ---- commands.c */
 

@@ -90,7 +90,8 @@ static bool is_restored(const struct cluster *c, const Hv__VmFiles *files, const
 	return vm_attribute_check(key, value, &help) == HV_OK &&
 	       vm_attribute_level(key) <= c->feature && strcmp(key, "managed") != 0 &&
 	       !attribute_is_label(key) &&
-	       (files->keeps_identity || strcmp(key, "backup_skip") != 0);
+	       (files->keeps_identity || strcmp(key, "backup_skip") != 0 ||
+		(files->from_trash.len && gate_open(c, GATE_WHOLE_UNDO)));
 }
 
 void task_restore_attributes(struct cluster *c, struct vm *vm, const Hv__VmFiles *files,

@@ -3,6 +3,7 @@
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/task/delete_parts.h"
+#include "resource/controller/vm/ties.h"
 #include "resource/state/level.h"
 
 static const struct task_step steps[] = {
@@ -26,6 +27,12 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 				 "VM " SUBJECT " is %s, not stopped", vm->name,
 				 vm_state_name(vm->state));
 	return delete_parts_admit(c, vm, files);
+}
+
+static const char *begin(struct cluster *c, struct vm *vm, const char *next)
+{
+	ties_begin_removal(c, vm, vm->task->trashes);
+	return next;
 }
 
 static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
@@ -54,6 +61,7 @@ const struct task_kind task_delete = {
     .asks_need = true,
     .supersedes_fill = true,
     .admit = admit,
+    .begin = begin,
     .result = take_result,
     .wrong_host = task_lacks_disk,
 };

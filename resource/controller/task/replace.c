@@ -10,6 +10,8 @@
  *
  * For the copy of another site's VM the task begins with the failover (`replica failover --point`).
  * The switch moves a template's disks to their former paths, if the point fits its thin clones.
+ *
+ * The new state may also be an entry of the trash: swap.h.
  */
 #include "proto/message.h"
 #include "proto/new_files.h"
@@ -18,6 +20,7 @@
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
+#include "resource/controller/task/swap.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
@@ -48,6 +51,11 @@ static const struct task_step steps[] = {
 	{UNDO, STEP_YIELDS, .timeout_s = STEP_LONG_S},
 	{TAKE_OVER, STEP_TAKE_OVER | STEP_CANCELLABLE, .next = "replace-check"},
 	{.name = BASE},
+	{UNTRASH_TAKE, STEP_ON_NAMED_HOST | STEP_CANCELLABLE, .next = SWAP_KEEP, .on_error = UNTRASH_UNDO, .timeout_s = STEP_LONG_S},
+	{SWAP_KEEP, STEP_ON_NAMED_HOST | STEP_CANCELLABLE, .next = SWITCH, .on_error = UNTRASH_UNDO, .timeout_s = STEP_LONG_S},
+	{SWAP_INSTALL, STEP_ON_NAMED_HOST, .next = UNTRASH_END, .on_error = SWAP_INSTALL, .timeout_s = STEP_LONG_S},
+	{UNTRASH_END, STEP_ON_NAMED_HOST, .on_error = UNTRASH_END, .timeout_s = STEP_LONG_S},
+	{UNTRASH_UNDO, STEP_ON_NAMED_HOST, .on_error = UNTRASH_UNDO, .timeout_s = STEP_LONG_S},
 };
 /* clang-format on */
 
@@ -85,6 +93,22 @@ static char *copy_objection(const struct cluster *c, const struct vm *vm, const 
 	    node_name(c, vm->copy->host), vm->name, why);
 }
 
+static struct answer admit_point(const struct cluster *c, const struct vm *vm,
+				 const Hv__VmFiles *files)
+{
+	if (!files->backup || strcmp(files->backup->uuid, vm->uuid) != 0)
+		return answer_no(HV_BAD_INPUT, NULL, "the request to restore a VM is malformed");
+	if (!cluster_backup_target(c, files->backup->target))
+		return answer_no_backup_target(c, files->backup->target);
+	return answer_ok(0);
+}
+
+/* Below the gate an entry beside a restore point is ignored, as the hosts of earlier releases do. */
+static bool swaps(const struct cluster *c, const Hv__VmFiles *files)
+{
+	return files_swap(files) && gate_open(c, GATE_WHOLE_UNDO);
+}
+
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			   const void *data)
 {
@@ -94,11 +118,11 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 
 	if (!gate_open(c, GATE_REPLACE))
 		return answer_closed(gate_level(GATE_REPLACE), gate_what(GATE_REPLACE));
-	if (!files->backup || !files->replacement || !*files->replacement->xml || *cmd->other ||
-	    strcmp(files->backup->uuid, vm->uuid) != 0)
+	if (!files->replacement || !*files->replacement->xml || *cmd->other)
 		return answer_no(HV_BAD_INPUT, NULL, "the request to restore a VM is malformed");
-	if (!cluster_backup_target(c, files->backup->target))
-		return answer_no_backup_target(c, files->backup->target);
+	a = swaps(c, files) ? swap_admit(c, vm, cmd, files) : admit_point(c, vm, files);
+	if (a.rc != HV_OK)
+		return a;
 	if (vm->is_template && (files->start || files->instant))
 		return answer_no(HV_REFUSED, SAME_WITHOUT("--start") " and " OPT("--instant"),
 				 "VM " SUBJECT " is a template, so it cannot be started", vm->name);
@@ -159,11 +183,14 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
-	message_set(&files->backup->target, cluster_backup_target(c, files->backup->target)->name);
+	if (files->backup)
+		message_set(&files->backup->target,
+			    cluster_backup_target(c, files->backup->target)->name);
 	files->stop_first |= vm->state != VM_STOPPED; /* a VM that has failed is meant to run */
 	files->replacement->shared = are_shared(c, files->replacement);
 	task_set_data(vm, &files->base);
-	vm->task->named = host_of_local_disks(c, vm);
+	if (files->backup)
+		vm->task->named = host_of_local_disks(c, vm);
 	return vm_is_replica_copy(vm) ? TAKE_OVER : next;
 }
 
@@ -211,6 +238,15 @@ static bool keeps_bases(const Hv__VmFiles *files)
 	return true;
 }
 
+static void settle_intent(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
+{
+	/* A stopped VM would lose its room. The task holds the start until its last step. */
+	if (files->start && vm->reserved && !vm->task->rc && gate_open(c, GATE_STOCK))
+		return;
+	if (files->stop_first && !(vm->task->flags & TASK_OVERRULED))
+		task_set_intent(c, vm, INTENT_STOPPED);
+}
+
 static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 {
 	journal(c, SEV_NOTICE, "vm", vm->name, "disks", "restored", files->backup->point);
@@ -225,11 +261,7 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 	/* A new folder may be this host's own. */
 	if (files->force || restore_makes_local_files(c, files))
 		vm->fitness.disk_host = vm->task->node;
-	/* A stopped VM would lose its room. The task holds the start until its last step. */
-	if (files->start && vm->reserved && !vm->task->rc && gate_open(c, GATE_STOCK))
-		return;
-	if (files->stop_first && !(vm->task->flags & TASK_OVERRULED))
-		task_set_intent(c, vm, INTENT_STOPPED);
+	settle_intent(c, vm, files);
 }
 
 /* The restore was refused if a failover could reach the copy. But its host may be away, too. */
@@ -332,22 +364,96 @@ static const char *go_on(struct vm *vm, const Hv__VmFiles *files)
 	return TASK_END;
 }
 
+/* A restore may take hours, in which hosts fail. */
+static bool would_lose_copy(const struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
+{
+	_cleanup_free_ char *objection = copy_objection(c, vm, files);
+
+	if (objection)
+		task_fail(vm, HV_REFUSED, objection);
+	return objection;
+}
+
+static void end_drop(struct cluster *c, struct vm *vm, Hv__VmFiles *files, enum hv_rc rc)
+{
+	/* Storage that hangs would delay the start once for each file. */
+	bool gives_up = rc != HV_OK && rc != HV_REFUSED && !vm->node &&
+			(files->start || vm->intent == INTENT_STARTED);
+
+	do
+		dropped(c, vm, files->replacement, rc);
+	while (gives_up && files->replacement->n_old_files);
+	task_set_data(vm, &files->base);
+}
+
+/* ---- a swap */
+
+/* The definition stays the same if all disks are overwritten, so only the result tells then. */
+static const char *end_swap_switch(struct cluster *c, struct vm *vm, Hv__VmFiles *files,
+				   enum hv_rc rc)
+{
+	if (!is_switched(vm, files->replacement) || (rc != HV_OK && !files->n_files)) {
+		task_fail(vm, HV_INTERNAL, "the host has not given the new definition");
+		return UNTRASH_UNDO;
+	}
+	swap_switched(c, vm, files);
+	salvage_record(c, vm, files);
+	settle_intent(c, vm, files);
+	spare_copy(c, vm, files);
+	return SWAP_INSTALL;
+}
+
+/* An entry that somebody has deleted or damaged by hand does not come back by waiting. */
+static const char *end_install(struct vm *vm, enum hv_rc rc, const char *next)
+{
+	if (rc == HV_OK)
+		vm->snapshots.half_reverted = false;
+	if (rc != HV_NOT_FOUND && rc != HV_CORRUPT)
+		return next;
+	task_note(vm,
+		  HV_WARNING "the entry was damaged meanwhile, so a part of its state is missing");
+	return UNTRASH_END;
+}
+
+static const char *take_swap_result(struct cluster *c, struct vm *vm, Hv__VmFiles *files,
+				    enum hv_rc rc, const char *next)
+{
+	if ((rc == HV_NODE_LOST || rc == HV_HYPERVISOR_DOWN) &&
+	    (vm->task->flags & STEP_ON_NAMED_HOST)) {
+		if (untrash_outlast_host(c, vm, files))
+			return task_step_find(&task_replace, vm->task->step)->name;
+		task_fail(vm, rc, "the only host with the VM's files has left the cluster");
+		return TASK_END;
+	}
+	if (task_at(vm, "replace-check"))
+		return rc == HV_OK ? "stop" : TASK_END;
+	if (task_at(vm, "stop"))
+		return rc != HV_OK || would_lose_copy(c, vm, files) ? TASK_END : UNTRASH_TAKE;
+	if (task_at(vm, SWITCH))
+		return end_swap_switch(c, vm, files, rc);
+	if (task_at(vm, SWAP_INSTALL))
+		return end_install(vm, rc, next);
+	if (task_at(vm, DROP))
+		end_drop(c, vm, files, rc);
+	if (task_at(vm, DROP) || task_at(vm, START) || (task_at(vm, UNTRASH_END) && rc == HV_OK))
+		return go_on(vm, files);
+	return next;
+}
+
+/* ---- both */
+
 static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
+	if (swaps(c, files) && !files->backup)
+		return take_swap_result(c, vm, files, rc, next);
 	restore_note_result(c, vm, files, rc);
 	if (task_at(vm, "files-begin") && rc == HV_OK && restore_makes_local_files(c, files))
 		return "backup-restore";
-	/* A restore may take hours, in which hosts fail. */
-	if (next && strcmp(next, SWITCH) == 0 && !task_at(vm, SWITCH)) {
-		_cleanup_free_ char *objection = copy_objection(c, vm, files);
-
-		if (objection) {
-			task_fail(vm, HV_REFUSED, objection);
-			return UNDO;
-		}
-	}
+	if (next && strcmp(next, SWITCH) == 0 && !task_at(vm, SWITCH) &&
+	    would_lose_copy(c, vm, files))
+		return UNDO;
 	if (!files->replacement || !files->backup ||
 	    !(task_at(vm, SWITCH) || task_at(vm, DROP) || task_at(vm, START) || task_at(vm, BASE)))
 		return next;
@@ -364,16 +470,8 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	}
 	if (task_at(vm, SWITCH) && files->instant)
 		return fill_begin(c, vm, files);
-	if (task_at(vm, DROP)) {
-		/* Storage that hangs would delay the start once for each file. */
-		bool gives_up = rc != HV_OK && rc != HV_REFUSED && !vm->node &&
-				(files->start || vm->intent == INTENT_STARTED);
-
-		do
-			dropped(c, vm, files->replacement, rc);
-		while (gives_up && files->replacement->n_old_files);
-		task_set_data(vm, &files->base);
-	}
+	if (task_at(vm, DROP))
+		end_drop(c, vm, files, rc);
 	return go_on(vm, files);
 }
 
@@ -382,6 +480,8 @@ static char *wrong_host(const struct cluster *c, const struct vm *vm, const stru
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 	const struct rule *r = restore_rule_against(c, vm, n);
 
+	if (!files->backup && swaps(c, files)) /* its steps with files are on the named host */
+		return NULL;
 	if (r)
 		return hv_xasprintf("its local disks would go to %s, where rule %s forbids it: "
 				    "wait for a host of that rule, change the rule, or add --force",

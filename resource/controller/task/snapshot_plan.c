@@ -387,6 +387,8 @@ void snapshot_record_former(const struct cluster *c, struct vm *vm, Hv__Snapshot
 	for (unsigned n = 2; snapshot_find(t, name); n++)
 		snprintf(name, sizeof(name), SNAPSHOT_FORMER "-%u", n);
 	message_set(&d->former, name);
+	if (t->current && gate_open(c, GATE_WHOLE_UNDO))
+		message_set(&d->former_parent, t->current);
 	s = add_snapshot(c, vm, d, name, d->n_replaced);
 	s->disk_mib = vm->task->reserved.disk_mib; /* the VM has the reverted disks by now */
 	s->description = hv_xasprintf("the state before the revert to %s", d->name);

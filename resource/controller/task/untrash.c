@@ -10,19 +10,22 @@
 #include "proto/message.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/task/trash.h"
+#include "resource/controller/vm/ties.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
 
-#define TAKE "trash-take"
-#define UNDO "trash-undo"
-#define END "trash-end"
+#define TAKE UNTRASH_TAKE
+#define UNDO UNTRASH_UNDO
+#define END UNTRASH_END
+#define START "start"
 
 static const struct task_step steps[] = {
     {TAKE, STEP_ON_NAMED_HOST | STEP_CANCELLABLE, .next = END, .on_error = UNDO,
      .timeout_s = STEP_LONG_S},
     {UNDO, STEP_ON_NAMED_HOST, .on_error = UNDO, .timeout_s = STEP_LONG_S},
     {END, STEP_ON_NAMED_HOST, .on_error = END, .timeout_s = STEP_LONG_S},
+    {START, .flags = STEP_START},
 };
 
 static Hv__TrashReturn *way_of(const struct vm *vm)
@@ -36,8 +39,9 @@ const struct vm *untrash_vm_of(const struct cluster *c, const char *id)
 {
 	for (size_t i = 0; i < c->tasks.count; i++) {
 		const struct vm *vm = c->tasks.items[i];
+		const struct task_kind *kind = task_kind_find(vm->task->kind);
 		_cleanup_message_ Hv__TrashReturn *back =
-		    task_kind_find(vm->task->kind) == &task_untrash ? way_of(vm) : NULL;
+		    kind == &task_untrash || kind == &task_replace ? way_of(vm) : NULL;
 
 		if (back && strcmp(back->id, id) == 0)
 			return vm;
@@ -79,6 +83,8 @@ static void follow_move(struct snapshot_tree *t, struct snapshot_file *f,
 	const Hv__TrashMove *move = move_of(back, f->path, &rest);
 	_cleanup_free_ char *path = move && *move->to ? hv_xasprintf("%s%s", move->to, rest) : NULL;
 
+	if (texts_have(back->staying, back->n_staying, f->path))
+		return;
 	for (struct vm_snapshot *s = t->items; s && s < t->items + t->n_items; s++) {
 		if (!move && s->memory == f->id)
 			s->memory = s->differs = 0;
@@ -91,7 +97,7 @@ static void follow_move(struct snapshot_tree *t, struct snapshot_file *f,
 		snapshot_file_drop(t, f);
 }
 
-static bool tree_of(const Hv__TrashReturn *back, struct snapshot_tree *ret)
+bool untrash_tree(const Hv__TrashReturn *back, struct snapshot_tree *ret)
 {
 	if (!snapshot_tree_decode(back->record->snapshots.data, back->record->snapshots.len, ret))
 		return false;
@@ -102,6 +108,19 @@ static bool tree_of(const Hv__TrashReturn *back, struct snapshot_tree *ret)
 
 /* ---- the task */
 
+struct answer untrash_check_entry(const struct cluster *c, const Hv__TrashReturn *back)
+{
+	if (untrash_vm_of(c, back->id))
+		return answer_no(HV_BUSY, "hvcluster op list", "entry %s is being restored already",
+				 back->id);
+	return untrash_check_source(c, back->uuid);
+}
+
+static bool starts(const struct cluster *c, const Hv__VmFiles *files)
+{
+	return files->start && gate_open(c, GATE_WHOLE_UNDO);
+}
+
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			   const void *data)
 {
@@ -110,12 +129,13 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 
 	if (!gate_open(c, GATE_TRASH))
 		return answer_closed(gate_level(GATE_TRASH), gate_what(GATE_TRASH));
-	if (!back || !*cmd->node || *cmd->other || !tree_of(back, &tree))
+	if (!back || !*cmd->node || *cmd->other || !untrash_tree(back, &tree))
 		return answer_no(HV_BAD_INPUT, NULL, "the request to bring back a VM is malformed");
-	if (untrash_vm_of(c, back->id))
-		return answer_no(HV_BUSY, "hvcluster op list", "entry %s is being restored already",
-				 back->id);
-	return untrash_check_source(c, back->uuid);
+	if (starts(c, data) && back->record->is_template)
+		return answer_no(HV_REFUSED, SAME_WITHOUT("--start"),
+				 "VM " SUBJECT " is a template, so it cannot be started",
+				 back->name);
+	return untrash_check_entry(c, back);
 }
 
 static const char *begin(struct cluster *c, struct vm *vm, const char *next)
@@ -132,7 +152,7 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 static void taken(struct cluster *c, struct vm *vm, const Hv__TrashReturn *back)
 {
 	vm->task->provisional = false;
-	if (!tree_of(back, &vm->snapshots))
+	if (!untrash_tree(back, &vm->snapshots))
 		snapshot_tree_done(&vm->snapshots);
 	vm->is_template = back->record->is_template && vm->intent == INTENT_STOPPED;
 	if (vm->is_template)
@@ -152,19 +172,27 @@ static bool sees_places(const struct cluster *c, const Hv__TrashReturn *back, co
 	return node_reachable(n) && !n->in_transit && !n->said_goodbye;
 }
 
-/* The loss of a host is no failure. False: the only host with the files has left the cluster. */
-static bool outlast_host(struct cluster *c, struct vm *vm, const Hv__TrashReturn *back)
+/* A swap also works on the VM's present files. */
+static bool can_take_over(const struct cluster *c, const struct vm *vm, const Hv__VmFiles *files,
+			  const struct node *n)
 {
+	return !files->replacement || (files->replacement->shared && !local_place(c, vm) &&
+				       !storage_lacking(c, vm, n, NULL));
+}
+
+bool untrash_outlast_host(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
+{
+	_cleanup_message_ Hv__TrashReturn *back = untrash_way(files);
 	struct vm_task *t = vm->task;
 	const struct node *n;
 
 	for (size_t i = 0; i < c->n_nodes; i++)
-		if (sees_places(c, back, c->nodes[i]))
+		if (sees_places(c, back, c->nodes[i]) && can_take_over(c, vm, files, c->nodes[i]))
 			t->named = c->nodes[i]->id;
 	n = cluster_node(c, t->named);
 	if (!n || !n->configured)
 		return false;
-	if (task_at(vm, TAKE)) {
+	if (t->flags & STEP_CANCELLABLE) { /* the others cannot fail the task */
 		t->rc = HV_OK;
 		free(steal_ptr(t->text));
 		t->codes = 0;
@@ -172,19 +200,34 @@ static bool outlast_host(struct cluster *c, struct vm *vm, const Hv__TrashReturn
 	return true;
 }
 
+static const char *started(struct cluster *c, struct vm *vm, enum hv_rc rc)
+{
+	_cleanup_free_ char *why = rc == HV_OK ? NULL : steal_ptr(vm->task->text);
+
+	if (why)
+		vm->task->text = hv_xasprintf("the VM is back, but does not run yet: %.300s", why);
+	ties_return_after_start(c, vm);
+	return TASK_END;
+}
+
 static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
-	_cleanup_message_ Hv__TrashReturn *back = way_of(vm);
+	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
+	_cleanup_message_ Hv__TrashReturn *back = untrash_way(files);
 
 	if (!back)
 		return TASK_END;
+	if (task_at(vm, START))
+		return started(c, vm, rc);
 	if (rc == HV_NODE_LOST)
-		return outlast_host(c, vm, back)
+		return untrash_outlast_host(c, vm, files)
 			   ? task_step_find(&task_untrash, vm->task->step)->name
 			   : TASK_END;
-	if (task_at(vm, TAKE) && rc == HV_OK)
+	if (task_at(vm, TAKE) && rc == HV_OK) {
 		taken(c, vm, back);
-	return next;
+		ties_return(c, vm, back, starts(c, files));
+	}
+	return task_at(vm, END) && rc == HV_OK && starts(c, files) ? START : next;
 }
 
 const struct task_kind task_untrash = {

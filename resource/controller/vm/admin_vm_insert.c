@@ -4,6 +4,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/vm/memory_bounds.h"
 #include "resource/controller/access/quota.h"
+#include "resource/controller/backup/room.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm/tagging.h"
 #include "resource/controller/vm/vm_attribute.h"
@@ -136,6 +137,7 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 		whereabouts_seek(c, vm);
 	hv_assert(vm_index(c, vm));
 	join_project(c, vm, cmd);
+	backup_removed_return(c, vm);
 	set_labels(c, vm, cmd);
 	tie_to_disks(c, vm, cmd, restored);
 	if (restored)

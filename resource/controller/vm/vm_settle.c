@@ -8,6 +8,7 @@
 #include "resource/controller/vm/route.h"
 #include "resource/controller/vm/saved.h"
 #include "resource/controller/task/restore.h"
+#include "resource/controller/vm/ties.h"
 #include "resource/controller/vm/vm_machine.h"
 #include "resource/controller/vm/whereabouts.h"
 #include "resource/placement/cpu_vendor.h"
@@ -204,6 +205,7 @@ static void vm_settle_removed(struct cluster *c, struct vm *vm)
 	expiry = backup_removed_add(c, vm);
 	request_end(c, vm, HV_OK, expiry);
 	whereabouts_disown(c, vm);
+	ties_keep(c, vm);
 	vm_delete(c, vm);
 }
 

@@ -51,6 +51,7 @@ static const struct {
     {"exists", trash_show_exists},
     {"rename", trash_rename},
     {"keep-snapshot", trash_keep_snapshot},
+    {"copy-over", copy_over}, /* gives the image the size and data of the one in `names` */
     {"check-no-clones", clone_check_none},
     {"grow", image_grow},
     {"drop-data", image_drop_data},

@@ -36,6 +36,9 @@ void trash_show_exists(const struct ceph *c);
 void trash_rename(const struct ceph *c);
 void trash_keep_snapshot(const struct ceph *c);
 
+/* ---- copy_over.c */
+void copy_over(const struct ceph *c);
+
 /* ---- health.c */
 /* Malloc'ed, or NULL. `stem` chooses the objects that are asked for. */
 char *health_warning(const struct ceph *c, const char *stem);

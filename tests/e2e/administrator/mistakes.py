@@ -178,7 +178,7 @@ def discard(admin, kind, vm, former, *words, damage=()):
     purge = admin.may_purge and admin.chance(0.1)
     admin.may_purge &= not purge
     admin.attempt(*words, *["--purge"] * purge, "--yes")
-    names = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)'", admin.answer)
+    names = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)[ ']", admin.answer)
     assert len(names) == (not purge) and (names or "deleted" in admin.answer), admin.answer
     for name in names:
         print(f"  entry {name}", flush=True)
