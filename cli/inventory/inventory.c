@@ -29,7 +29,7 @@ void *inventory_own(struct inventory *inv, void *message)
 	return message;
 }
 
-void inventory_add(struct inventory *inv, struct vm_state state)
+void inventory_add(struct inventory *inv, struct found_state state)
 {
 	if (!hv_uuid_valid(state.uuid) || (state.point && state.point->damaged))
 		return;
@@ -44,7 +44,7 @@ void inventory_add(struct inventory *inv, struct vm_state state)
 
 static int by_uuid_and_date(const void *left, const void *right)
 {
-	const struct vm_state *a = left, *b = right;
+	const struct found_state *a = left, *b = right;
 	int order = strcmp(a->uuid, b->uuid);
 
 	order = order ? order : (a->wall_ms < b->wall_ms) - (a->wall_ms > b->wall_ms);
@@ -53,7 +53,7 @@ static int by_uuid_and_date(const void *left, const void *right)
 
 static bool is_meant(const json_t *words, const struct inventory_vm *vm)
 {
-	for (const struct vm_state *s = vm->states; s < vm->states + vm->n_states; s++)
+	for (const struct found_state *s = vm->states; s < vm->states + vm->n_states; s++)
 		if (json_object_get(words, s->name) ||
 		    (s->present && json_object_get(words, s->present)))
 			return true;
@@ -96,7 +96,7 @@ bool inventory_vm_was_called(const struct inventory_vm *vm, const char *name)
 
 /* ---- newer states */
 
-static const struct vm_state *newest_point(const struct inventory_vm *vm)
+static const struct found_state *newest_point(const struct inventory_vm *vm)
 {
 	for (size_t i = 0; i < vm->n_states; i++)
 		if (vm->states[i].point)
@@ -104,14 +104,14 @@ static const struct vm_state *newest_point(const struct inventory_vm *vm)
 	return NULL;
 }
 
-const struct vm_state *inventory_next_newer(const struct inventory_vm *vm,
-					    const struct vm_state *taken,
-					    const struct vm_state *after)
+const struct found_state *inventory_next_newer(const struct inventory_vm *vm,
+					       const struct found_state *taken,
+					       const struct found_state *after)
 {
-	const struct vm_state *point = vm ? newest_point(vm) : NULL;
+	const struct found_state *point = vm ? newest_point(vm) : NULL;
 
 	for (size_t i = after ? (size_t)(after - vm->states) + 1 : 0; vm && i < vm->n_states; i++) {
-		const struct vm_state *s = &vm->states[i];
+		const struct found_state *s = &vm->states[i];
 
 		if (!s->is_in_use && (!s->point || s == point) &&
 		    (!taken || state_order(s, taken) >= STATE_NEWER))
@@ -120,7 +120,7 @@ const struct vm_state *inventory_next_newer(const struct inventory_vm *vm,
 	return NULL;
 }
 
-void inventory_tell(struct cli *cli, const struct vm_state *s, const struct vm_state *taken)
+void inventory_tell(struct cli *cli, const struct found_state *s, const struct found_state *taken)
 {
 	_cleanup_free_ char *words = state_words(s), *command = state_command(s);
 	_cleanup_free_ char *name = format_clean(s->present ? s->present : s->name, false);
@@ -131,11 +131,11 @@ void inventory_tell(struct cli *cli, const struct vm_state *s, const struct vm_s
 }
 
 size_t inventory_tell_newer(struct cli *cli, const struct inventory_vm *vm,
-			    const struct vm_state *taken)
+			    const struct found_state *taken)
 {
 	size_t count = 0;
 
-	for (const struct vm_state *s = NULL; (s = inventory_next_newer(vm, taken, s)); count++)
+	for (const struct found_state *s = NULL; (s = inventory_next_newer(vm, taken, s)); count++)
 		inventory_tell(cli, s, taken);
 	return count;
 }

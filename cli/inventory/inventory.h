@@ -4,7 +4,7 @@
  * replicas and restore points.
  *
  *     _cleanup_inventory_ struct inventory all = {.words = &uuid, .n_words = 1};
- *     struct vm_state taken = state_of_point(point, target);
+ *     struct found_state taken = state_of_point(point, target);
  *
  *     inventory_read(cli, &all);
  *     inventory_tell_newer(cli, inventory_find(&all, uuid), &taken);
@@ -27,7 +27,7 @@ enum inventory_source {
 
 struct inventory_vm {
 	const char *uuid;
-	const struct vm_state *states; /* latest date first; no damaged point is among them */
+	const struct found_state *states; /* latest date first; no damaged point is among them */
 	size_t n_states;
 };
 
@@ -47,7 +47,7 @@ struct inventory {
 	size_t n_unread;
 
 	/* private */
-	struct vm_state *states;
+	struct found_state *states;
 	size_t n_states, room;
 	ProtobufCMessage **owned;
 	size_t n_owned;
@@ -58,7 +58,7 @@ void inventory_done(struct inventory *inv);
 /* Asks all sources, and reports nothing. */
 void inventory_read(struct cli *cli, struct inventory *inv);
 /* Adds a state that the caller has from elsewhere, before inventory_read(). */
-void inventory_add(struct inventory *inv, struct vm_state state);
+void inventory_add(struct inventory *inv, struct found_state state);
 
 /* NULL: no state of it was found. */
 const struct inventory_vm *inventory_find(const struct inventory *inv, const char *uuid);
@@ -70,14 +70,14 @@ bool inventory_vm_was_called(const struct inventory_vm *vm, const char *name);
  * With `taken` NULL, as for blank disks, all are newer. Left out are the disks that the cluster's VM has
  * now, and all points but the newest. `vm` may be NULL.
  */
-const struct vm_state *inventory_next_newer(const struct inventory_vm *vm,
-					    const struct vm_state *taken,
-					    const struct vm_state *after);
+const struct found_state *inventory_next_newer(const struct inventory_vm *vm,
+					       const struct found_state *taken,
+					       const struct found_state *after);
 /* Warns of one state: "a newer state of VM X exists: ...; get it with COMMAND". */
-void inventory_tell(struct cli *cli, const struct vm_state *s, const struct vm_state *taken);
+void inventory_tell(struct cli *cli, const struct found_state *s, const struct found_state *taken);
 /* Warns of each that inventory_next_newer() gives, and returns their number. */
 size_t inventory_tell_newer(struct cli *cli, const struct inventory_vm *vm,
-			    const struct vm_state *taken);
+			    const struct found_state *taken);
 /* Warns of the places that have not answered. */
 void inventory_tell_unread(struct cli *cli, const struct inventory *inv);
 

@@ -129,7 +129,7 @@ static void add_replicas(struct cli *cli, struct inventory *inv, const Hv__VmLis
 
 		if (vm && copy->whole)
 			inventory_add(inv,
-				      (struct vm_state){
+				      (struct found_state){
 					  .kind = STATE_COPY,
 					  .uuid = vm->uuid,
 					  .name = vm->name,
@@ -154,7 +154,7 @@ static void read_cluster(struct cli *cli, struct inventory *inv)
 		add_replicas(cli, inv, r->vm_list);
 	for (size_t i = 0; i < r->vm_list->n_vms; i++)
 		json_object_set_new(places, r->vm_list->vms[i]->uuid, json_integer((json_int_t)i));
-	for (struct vm_state *s = inv->states; s < inv->states + inv->n_states; s++) {
+	for (struct found_state *s = inv->states; s < inv->states + inv->n_states; s++) {
 		const json_t *at = json_object_get(places, s->uuid);
 
 		s->present = at ? r->vm_list->vms[json_integer_value(at)]->name : NULL;

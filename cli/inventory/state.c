@@ -8,53 +8,53 @@
 
 #define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:+,="
 
-struct vm_state state_of_record(const Hv__FoundRecord *found)
+struct found_state state_of_record(const Hv__FoundRecord *found)
 {
 	const Hv__VmRecord *r = found->record;
 
-	return (struct vm_state){.kind = r->role == RECORD_ROLE(VM)	? STATE_DISKS
-					 : r->role == RECORD_ROLE(COPY) ? STATE_COPY
-									: STATE_LEFT,
-				 .uuid = found->uuid,
-				 .name = r->vm->name,
-				 .cluster_id = r->cluster_id,
-				 .cluster = r->cluster,
-				 .index = r->index,
-				 .wall_ms = r->wall_ms,
-				 .found = found};
+	return (struct found_state){.kind = r->role == RECORD_ROLE(VM)	   ? STATE_DISKS
+					    : r->role == RECORD_ROLE(COPY) ? STATE_COPY
+									   : STATE_LEFT,
+				    .uuid = found->uuid,
+				    .name = r->vm->name,
+				    .cluster_id = r->cluster_id,
+				    .cluster = r->cluster,
+				    .index = r->index,
+				    .wall_ms = r->wall_ms,
+				    .found = found};
 }
 
-struct vm_state state_of_entry(const Hv__TrashEntry *entry)
+struct found_state state_of_entry(const Hv__TrashEntry *entry)
 {
-	return (struct vm_state){.kind = STATE_TRASH,
-				 .uuid = entry->uuid,
-				 .name = entry->vm,
-				 .cluster_id = "",
-				 .cluster = "",
-				 .wall_ms = entry->wall_ms,
-				 .entry = entry};
+	return (struct found_state){.kind = STATE_TRASH,
+				    .uuid = entry->uuid,
+				    .name = entry->vm,
+				    .cluster_id = "",
+				    .cluster = "",
+				    .wall_ms = entry->wall_ms,
+				    .entry = entry};
 }
 
-struct vm_state state_of_point(const Hv__BackupPoint *point, const char *target)
+struct found_state state_of_point(const Hv__BackupPoint *point, const char *target)
 {
-	return (struct vm_state){.kind = STATE_POINT,
-				 .uuid = point->uuid,
-				 .name = point->vm,
-				 .cluster_id = "",
-				 .cluster = point->cluster,
-				 .wall_ms = point_wall_ms(point),
-				 .point = point,
-				 .place = target};
+	return (struct found_state){.kind = STATE_POINT,
+				    .uuid = point->uuid,
+				    .name = point->vm,
+				    .cluster_id = "",
+				    .cluster = point->cluster,
+				    .wall_ms = point_wall_ms(point),
+				    .point = point,
+				    .place = target};
 }
 
-struct vm_state state_of_saved(const Hv__Backup *backup)
+struct found_state state_of_saved(const Hv__Backup *backup)
 {
-	return (struct vm_state){.kind = STATE_SAVED,
-				 .uuid = "",
-				 .name = "",
-				 .cluster_id = "",
-				 .cluster = backup->cluster,
-				 .wall_ms = backup->wall_ms};
+	return (struct found_state){.kind = STATE_SAVED,
+				    .uuid = "",
+				    .name = "",
+				    .cluster_id = "",
+				    .cluster = backup->cluster,
+				    .wall_ms = backup->wall_ms};
 }
 
 /* ---- the order */
@@ -70,14 +70,14 @@ static enum state_order reversed(enum state_order order)
 }
 
 /* What an earlier release has written has no id. The trash does not even have the name. */
-static bool are_of_two_clusters(const struct vm_state *a, const struct vm_state *b)
+static bool are_of_two_clusters(const struct found_state *a, const struct found_state *b)
 {
 	if (*a->cluster_id && *b->cluster_id)
 		return strcmp(a->cluster_id, b->cluster_id) != 0;
 	return *a->cluster && *b->cluster && strcmp(a->cluster, b->cluster) != 0;
 }
 
-static enum state_order by_log(const struct vm_state *a, const struct vm_state *b)
+static enum state_order by_log(const struct found_state *a, const struct found_state *b)
 {
 	if (*a->cluster_id && *b->cluster_id && a->index && b->index && a->index != b->index)
 		return by_number(a->index, b->index);
@@ -85,14 +85,15 @@ static enum state_order by_log(const struct vm_state *a, const struct vm_state *
 }
 
 /* A keeper writes on after the record of its copy was made. */
-static uint64_t data_ms(const struct vm_state *s)
+static uint64_t data_ms(const struct found_state *s)
 {
 	return s->found && s->kind != STATE_LEFT && s->found->written_ms > s->wall_ms
 		   ? s->found->written_ms
 		   : s->wall_ms;
 }
 
-static enum state_order disks_against(const struct vm_state *disks, const struct vm_state *other)
+static enum state_order disks_against(const struct found_state *disks,
+				      const struct found_state *other)
 {
 	const uint64_t written_ms = disks->found ? disks->found->written_ms : 0;
 
@@ -119,7 +120,7 @@ static enum state_order disks_against(const struct vm_state *disks, const struct
 	return by_log(disks, other);
 }
 
-enum state_order state_order(const struct vm_state *a, const struct vm_state *b)
+enum state_order state_order(const struct found_state *a, const struct found_state *b)
 {
 	if (a->point && b->point && points_are_copies(a->point, b->point))
 		return STATE_SAME;
@@ -136,7 +137,7 @@ enum state_order state_order(const struct vm_state *a, const struct vm_state *b)
 
 /* ---- words */
 
-static char *record_words(const struct vm_state *s, const char *date)
+static char *record_words(const struct found_state *s, const char *date)
 {
 	const char *what = s->kind == STATE_DISKS  ? "its disks"
 			   : s->kind == STATE_COPY ? "a replica"
@@ -148,7 +149,7 @@ static char *record_words(const struct vm_state *s, const char *date)
 			    s->cluster, date, s->kind == STATE_DISKS ? " or later" : "");
 }
 
-char *state_words(const struct vm_state *s)
+char *state_words(const struct found_state *s)
 {
 	_cleanup_free_ char *text = NULL, *what = s->entry ? trash_entry_words(s->entry) : NULL;
 	char date[FORMAT_LEN];
@@ -179,7 +180,7 @@ static char *shell_word(const char *text)
 	return hv_xasprintf("'%s'", word.len ? word.data : "");
 }
 
-char *state_command(const struct vm_state *s)
+char *state_command(const struct found_state *s)
 {
 	_cleanup_free_ char *text = NULL;
 	_cleanup_free_ char *word = shell_word(s->found	  ? s->found->file

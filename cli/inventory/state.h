@@ -21,7 +21,7 @@ enum state_kind {
 };
 
 /* All is borrowed. Texts are "" if they are not known, and may come from anybody who can write there. */
-struct vm_state {
+struct found_state {
 	enum state_kind kind;
 	const char *uuid, *name;
 	const char *cluster_id, *cluster;
@@ -37,10 +37,10 @@ struct vm_state {
 };
 
 /* `found` has a record. */
-struct vm_state state_of_record(const Hv__FoundRecord *found);
-struct vm_state state_of_entry(const Hv__TrashEntry *entry);
-struct vm_state state_of_point(const Hv__BackupPoint *point, const char *target);
-struct vm_state state_of_saved(const Hv__Backup *backup);
+struct found_state state_of_record(const Hv__FoundRecord *found);
+struct found_state state_of_entry(const Hv__TrashEntry *entry);
+struct found_state state_of_point(const Hv__BackupPoint *point, const char *target);
+struct found_state state_of_saved(const Hv__Backup *backup);
 
 enum state_order { STATE_OLDER, STATE_SAME, STATE_NEWER, STATE_UNKNOWN };
 /*
@@ -48,11 +48,11 @@ enum state_order { STATE_OLDER, STATE_SAME, STATE_NEWER, STATE_UNKNOWN };
  * state of the other. Disks are newer than the points that were made of them, whatever their record's
  * index is: a guest's writes renew no record.
  */
-enum state_order state_order(const struct vm_state *a, const struct vm_state *b);
+enum state_order state_order(const struct found_state *a, const struct found_state *b);
 
 /* Both are malloc'ed, and fit for a terminal. "restore point 0123abcd of 2026-11-05 14:30:00 on nas" */
-char *state_words(const struct vm_state *s);
+char *state_words(const struct found_state *s);
 /* The command that brings it back. */
-char *state_command(const struct vm_state *s);
+char *state_command(const struct found_state *s);
 
 #endif

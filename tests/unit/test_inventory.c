@@ -8,7 +8,7 @@
 
 #define DB "11111111-1111-1111-1111-111111111111"
 #define WEB "22222222-2222-2222-2222-222222222222"
-#define HOUR(h) (UINT64_C(1700000000000) + (h) * UINT64_C(3600000))
+#define HOUR(h) (UINT64_C(1700000000000) + (h)*UINT64_C(3600000))
 
 static struct inventory all;
 
@@ -19,8 +19,8 @@ static void end(void)
 
 TestSuite(inventory, .fini = end);
 
-static struct vm_state record(Hv__VmRecord__Role role, const char *cluster_id, uint64_t index,
-			      unsigned hour)
+static struct found_state record(Hv__VmRecord__Role role, const char *cluster_id, uint64_t index,
+				 unsigned hour)
 {
 	Hv__FoundRecord *found = inventory_own(&all, MESSAGE_NEW(found_record));
 
@@ -37,7 +37,7 @@ static struct vm_state record(Hv__VmRecord__Role role, const char *cluster_id, u
 	return state_of_record(found);
 }
 
-static struct vm_state point(const char *uuid, const char *name, unsigned hour)
+static struct found_state point(const char *uuid, const char *name, unsigned hour)
 {
 	Hv__BackupPoint *p = inventory_own(&all, MESSAGE_NEW(backup_point));
 
@@ -50,7 +50,7 @@ static struct vm_state point(const char *uuid, const char *name, unsigned hour)
 	return state_of_point(p, "nas");
 }
 
-static struct vm_state entry(const char *kind, unsigned hour)
+static struct found_state entry(const char *kind, unsigned hour)
 {
 	Hv__TrashEntry *e = inventory_own(&all, MESSAGE_NEW(trash_entry));
 
@@ -62,13 +62,13 @@ static struct vm_state entry(const char *kind, unsigned hour)
 	return state_of_entry(e);
 }
 
-static void expect_newer(struct vm_state a, struct vm_state b)
+static void expect_newer(struct found_state a, struct found_state b)
 {
 	cr_expect_eq(state_order(&a, &b), STATE_NEWER);
 	cr_expect_eq(state_order(&b, &a), STATE_OLDER);
 }
 
-static void expect_order(struct vm_state a, struct vm_state b, enum state_order order)
+static void expect_order(struct found_state a, struct found_state b, enum state_order order)
 {
 	cr_expect_eq(state_order(&a, &b), order);
 	cr_expect_eq(state_order(&b, &a), order);
@@ -76,7 +76,7 @@ static void expect_order(struct vm_state a, struct vm_state b, enum state_order 
 
 Test(inventory, disks_are_newer_than_their_points_unless_nobody_has_written_since)
 {
-	struct vm_state disks = record(RECORD_ROLE(VM), "a", 5, 1);
+	struct found_state disks = record(RECORD_ROLE(VM), "a", 5, 1);
 
 	expect_newer(disks, point(DB, "db", 9));
 	((Hv__FoundRecord *)disks.found)->written_ms = HOUR(10);
@@ -105,7 +105,7 @@ Test(inventory, what_was_discarded_is_as_new_as_its_discarding)
 
 Test(inventory, a_former_name_finds_all_states_and_only_the_newest_point_is_named)
 {
-	const struct vm_state taken = point(DB, "old", 1), *s;
+	const struct found_state taken = point(DB, "old", 1), *s;
 	const char *word = "old";
 
 	all.words = &word;
@@ -126,7 +126,7 @@ Test(inventory, a_former_name_finds_all_states_and_only_the_newest_point_is_name
 
 Test(inventory, a_command_is_safe_to_paste)
 {
-	const struct vm_state s = record(RECORD_ROLE(VM), "a", 5, 1);
+	const struct found_state s = record(RECORD_ROLE(VM), "a", 5, 1);
 	_cleanup_free_ char *command = state_command(&s);
 
 	cr_expect_str_eq(command, "hvcluster recover --record '/srv/it'\\''s; here/record'");
