@@ -317,6 +317,7 @@ static enum hv_rc start(struct clusterd *d)
 						    .state_dir = d->options->state_dir,
 						    .boot_id = d->boot_id});
 	d->watchlist = watchlist_new(&clusterd_watchlist_ops, d);
+	d->records = clusterd_record_keeper_new(d);
 	d->fitness = fitness_mirror_new(&clusterd_fitness_ops, d);
 	d->replicas =
 	    replica_service_new(d->loop, d->options->hypervisord, &clusterd_replica_ops, d);
@@ -359,6 +360,7 @@ static void stop(struct clusterd *d)
 	executor_free(d->executor);
 	kept_cache_done(kept_cache_main());
 	firmware_list_done(&d->firmware);
+	record_keeper_free(d->records);
 	alert_service_free(d->alerts);
 	original_mover_done(&d->original_mover);
 	list_keeper_free(d->list_keeper);

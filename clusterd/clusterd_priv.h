@@ -42,6 +42,7 @@
 #include "clusterd/background/protection_keeper.h"
 #include "clusterd/members/renewal.h"
 #include "clusterd/replica/service.h"
+#include "clusterd/records/keeper.h"
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/ipc_server.h"
 #include "clusterd/mirrors/firmware_list.h"
@@ -92,6 +93,7 @@ struct clusterd {
 	struct load_mirror load;
 	struct base_sweep base_sweep;
 	struct trash_link trash;
+	struct record_keeper *records;
 	struct archive_feed archive;
 	struct balancer balancer;
 	struct storage_drainer drainer;
@@ -195,6 +197,8 @@ const char *clusterd_local_reason(struct clusterd *d);
 bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char **ret_why);
 
 /* wiring.c */
+struct record_keeper *clusterd_record_keeper_new(struct clusterd *d);
+struct record_moment clusterd_record_moment(const struct clusterd *d);
 extern const struct driver_ops clusterd_driver_ops;
 extern const struct intake_ops clusterd_intake_ops;
 extern const struct executor_ops clusterd_executor_ops;

@@ -7,6 +7,7 @@
 #include "base/deadline.h"
 #include "clusterd/background/balance_service.h"
 #include "clusterd/event_log.h"
+#include "clusterd/helper.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/proposer.h"
 #include "clusterd/requests/carry_scope.h"
@@ -15,6 +16,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "clusterd/background/restore_service.h"
 #include "hypervisor/job/job_kind.h"
+#include "proto/record_kind.h"
 #include "resource/state/migration_link.h"
 #include "storage/lvm/luns.h"
 
@@ -135,6 +137,34 @@ static bool ask_need(void *user, const struct cluster *c, const struct operation
 	if (*ret)
 		need_storages_add_for(c, vm, *ret, cluster_node(c, driver_self(d->driver)));
 	return ready;
+}
+
+struct record_moment clusterd_record_moment(const struct clusterd *d)
+{
+	return (struct record_moment){driver_cluster(d->driver), kept_cache_main(), d->list.cluster,
+				      driver_self(d->driver), mono_us()};
+}
+
+struct record_keeper *clusterd_record_keeper_new(struct clusterd *d)
+{
+	_cleanup_free_ char *program = helper_beside(d->options->hypervisord, RECORD_PROGRAM);
+
+	return record_keeper_new(d->loop, program, wake, d);
+}
+
+static uint64_t held_for_record(void *user, const struct operation *op)
+{
+	struct clusterd *d = user;
+	const struct record_moment m = clusterd_record_moment(d);
+
+	return record_keeper_holds(d->records, &m, op);
+}
+
+static uint64_t reconcile_records(struct clusterd *d)
+{
+	const struct record_moment m = clusterd_record_moment(d);
+
+	return record_keeper_reconcile(d->records, &m);
 }
 
 static void to_hypervisord(void *user, const Hv__HvRequest *req)
@@ -451,6 +481,7 @@ static void on_settled(void *user)
 		at_us = deadline_sooner(at_us, reconcile_originals(d));
 		at_us = deadline_sooner(at_us, reconcile_backup_dates(d));
 		at_us = deadline_sooner(at_us, reconcile_alerts(d));
+		at_us = deadline_sooner(at_us, reconcile_records(d));
 		at_us = deadline_sooner(at_us,
 					roll_step_look(d->roll_step, c, driver_now_us(d->driver)));
 	}
@@ -620,6 +651,7 @@ const struct executor_ops clusterd_executor_ops = {
     .wake = wake,
     .xml = vm_xml,
     .question = ask_need,
+    .held = held_for_record,
     .hears = clusterd_host_lives,
     .won = clusterd_witness_won,
 };

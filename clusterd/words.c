@@ -139,6 +139,14 @@ static bool is_out_of_touch(const struct rl_status *s)
 	return mono_us() - s->heartbeat_back_us > 2 * HV_US_PER_S;
 }
 
+static uint32_t records_pending(const void *daemon)
+{
+	const struct clusterd *d = daemon;
+	const struct record_moment m = clusterd_record_moment(d);
+
+	return driver_current(d->driver) ? record_keeper_pending(d->records, &m) : 0;
+}
+
 bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char **ret_why)
 {
 	struct clusterd *d = user;
@@ -157,6 +165,8 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 			     .self = driver_self(d->driver),
 			     .current = driver_current(d->driver),
 			     .out_of_touch = is_out_of_touch(driver_status(d->driver)),
+			     .records_pending = records_pending,
+			     .daemon = d,
 			     .last_host = clusterd_last_host_restarts(d),
 			     .now_us = driver_now_us(d->driver),
 			     .cluster_name = d->list.cluster,

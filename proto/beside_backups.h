@@ -8,4 +8,6 @@
 	"storage %s holds backup target %s: if it is lost, so are the VM and its backups there, "  \
 	"and if backups fill it, the VM pauses"
 
+#define BACKUP_TARGET_MARKER "hvcluster-target" /* a file in each backup target */
+
 #endif

@@ -169,6 +169,12 @@
 	X(CERTIFICATE_RENEWAL, "certificate-not-renewed", warning, none, \
 	  "the host's certificate cannot be renewed, and migrations and consoles fail when it expires", \
 	  "start a host that has /etc/hvcluster/pki/ca-key.pem, or use 'hvcluster pki issue' and 'hvcluster pki install'") \
+	X(RECORD_BEHIND, "record-behind", warning, none, \
+	  "records of VMs on a storage are out of date, so 'hvcluster recover' would find an older definition there", \
+	  "repair the storage or make room on it; the host tries again by itself") \
+	X(RECORD_FOREIGN, "record-foreign", warning, guests, \
+	  "the record beside a VM's disks is another cluster's, which may run the VM too", \
+	  "remove the VM from one of the two clusters; a start in this one replaces the record") \
 	X(TOKEN_EXPIRING, "token-expiring", warning, none, \
 	  "an access token expires soon, and programs that use it will be refused", \
 	  "extend it with 'hvcluster access token set TOKEN --valid 90d', rotate it, or remove it") \

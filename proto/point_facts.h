@@ -10,5 +10,8 @@
 #define POINT_TEMPLATE "template_id"
 #define POINT_PROJECT "in_project"
 #define POINT_SITE "replicated_with"
+/* As in a VmRecord, when the backup began. None before level 20. */
+#define POINT_CLUSTER "cluster_id"
+#define POINT_INDEX "log_index"
 
 #endif

@@ -33,6 +33,7 @@
 #include "proto/usage.pb-c.h"
 #include "proto/vmbackup.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
+#include "proto/vmrecord.pb-c.h"
 
 #define QUERY_SOCKET "query.sock" /* hypervisord's, in its run directory; for root only */
 #define QUERY_MAX_CALLS 96	  /* that one hypervisord serves at a time */
@@ -114,6 +115,7 @@ enum query_flag {
 	X(902, BACKUP_PLAN, backup_plan, BackupQuery, backup_query, BackupPlan, backup_plan, ADMIN, 600, QUERY_READS) \
 	X(3560, BACKUP_INVENTORY, backup_inventory, BackupQuery, backup_query, BackupInventory, backup_inventory, ADMIN, 1800, QUERY_READS) \
 	X(3561, REMAINS, remains, RemainsQuery, remains_query, Remains, remains, ADMIN, 60, QUERY_READS) \
+	X(4400, VM_RECORDS, vm_records, RecordsQuery, records_query, FoundRecords, found_records, ADMIN, 300, QUERY_READS) \
 	X(1680, BACKUP_SWEEP, backup_sweep, BackupSweep, backup_sweep, NoArguments, no_arguments, ADMIN, 1800, QUERY_XML | QUERY_HERE) \
 	X(1020, BACKUP_TEST, backup_test, BackupQuery, backup_query, BootTest, boot_test, OPERATOR, 60, QUERY_READS) \
 	X(1060, BACKUP_FILES, backup_files, BackupQuery, backup_query, NoArguments, no_arguments, ADMIN, 600, QUERY_READS | QUERY_STREAM) \

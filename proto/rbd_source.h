@@ -16,6 +16,8 @@
 #define RBD_SNAPSHOT_OF_BACKUP "hvcluster-backup-"
 #define RBD_SNAPSHOT_OF_REPLICA "hvcluster-replica-"
 #define RBD_SNAPSHOT_OF_BASE "hvcluster-base-"
+/* With an image's name, the small file that has its VM's record (storage/records/record_file.h). */
+#define RBD_RECORD "/.hvcluster-record"
 #define RBD_ADD_COMMAND                                                                            \
 	"hvcluster storage add NAME rbd --pool %.64s --monitors HOST,... --user USER --key-file "  \
 	"FILE"

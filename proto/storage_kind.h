@@ -57,8 +57,9 @@ enum storage_kind {
 #define STORAGE_NO_MARKER 1
 /* Holds the marker, in the storage's folder. */
 #define STORAGE_MARKER_FILE ".hvcluster-storage"
-#define VM_FOLDER_SUFFIX ".hvm"	     /* of the folder that `vm create` makes for a VM */
-#define VM_FOLDER_MARK ".hvcluster-" /* with that VM's UUID, an empty file in the folder */
+#define VM_FOLDER_SUFFIX ".hvm"		/* of the folder that `vm create` makes for a VM */
+#define EXPORT_FOLDER_SUFFIX ".partial" /* of the folder in which `vm export` works */
+#define VM_FOLDER_MARK ".hvcluster-"	/* with that VM's UUID, its record or an empty file there */
 
 /* Beside the bits of VmAdd.media_places, which an earlier release has left 0. */
 #define MEDIA_PLACES_KNOWN (1U << HV_MAX_VM_STORAGE)

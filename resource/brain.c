@@ -65,6 +65,7 @@
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
+#include "resource/state/cluster_id.h"
 #include "resource/state/action.h"
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
@@ -345,6 +346,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		storage_drains_settle(c);
 		load_settle(c);
 		upgrade_settle(c);
+		cluster_id_settle(c);
 		storages_inherit(c);
 		outage_settle(c, ev);
 		stop_note_settle(c);

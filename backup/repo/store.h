@@ -7,13 +7,14 @@
 #ifndef HV_BACKUP_REPO_STORE_H
 #define HV_BACKUP_REPO_STORE_H
 
+#include "proto/beside_backups.h"
 #include "backup/repo/crypto.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 
 /* Makes a location a target, and has a key file by which the password is checked. */
-#define STORE_MARKER "hvcluster-target"
+#define STORE_MARKER BACKUP_TARGET_MARKER
 #define STORE_FORMAT 1
 /* Is given up when the target is full, so that there is room for pruning. */
 #define STORE_RESERVE "hvcluster-reserve"

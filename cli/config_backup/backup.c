@@ -6,17 +6,17 @@
 #include "proto/message.h"
 #include "proto/project_limits.h"
 #include "proto/role.h"
-#include "resource/placement/backup_host.h"
+#include "resource/controller/vm/vm_record.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/alert.h"
 #include "resource/state/api.h"
+#include "resource/state/cluster_id.h"
 #include "resource/state/device.h"
 #include "resource/state/boot_certificate.h"
 #include "resource/state/firewall.h"
 #include "resource/state/login_directory.h"
 #include "resource/state/login_user.h"
 #include "resource/state/network.h"
-#include "resource/state/state_fields.h"
 
 #include <string.h>
 
@@ -57,29 +57,10 @@ static Hv__KeyValue *pair(const char *key, const char *value)
 
 Hv__Command *backup_vm(const struct vm *vm)
 {
-	Hv__Command *cmd = command_new(HV__COMMAND__BODY_VM_ADD);
-	Hv__VmAdd *add = cmd->vm_add;
-	struct record_writer tree = {0};
+	Hv__Command *cmd = message_of_type(&hv__command__descriptor);
 
-	add->restored = true;
-	add->is_template = vm->is_template;
-	add->template_id = vm->is_template ? vm->template_id : 0;
-	add->name = hv_xstrdup(vm->name);
-	add->uuid = hv_xstrdup(vm->uuid);
-	add->xml = hv_xstrdup((const char *)vm->xml->data);
-	if (vm->changes)
-		add->changes = hv_xstrdup((const char *)vm->changes->data);
-	record_put(&tree, &record_snapshot_tree, &vm->snapshots);
-	add->snapshots = (ProtobufCBinaryData){tree.len, tree.data};
-	add->mem_mib = vm->mem_mib;
-	add->vcpus = vm->vcpus;
-	add->live_migration = hv_xstrdup(vm->live_migration ? "on" : "off");
-	for (size_t i = 0; i < vm_attribute_count(); i++) {
-		_cleanup_free_ char *value = vm_attribute_text(vm, i);
-
-		if (vm_attribute_in_backup(vm, i))
-			APPEND(add, attributes, pair(vm_attribute_at(i)->key, value));
-	}
+	cmd->body_case = HV__COMMAND__BODY_VM_ADD;
+	cmd->vm_add = vm_add_of(vm);
 	return cmd;
 }
 
@@ -110,21 +91,10 @@ Hv__Command *backup_rule(const struct cluster *c, const struct rule *r)
 
 Hv__Command *backup_storage(const struct storage *s)
 {
-	Hv__Command *cmd = command_new(HV__COMMAND__BODY_STORAGE_ADD);
-	Hv__StorageAdd *add = cmd->storage_add;
+	Hv__Command *cmd = message_of_type(&hv__command__descriptor);
 
-	add->name = hv_xstrdup(s->name);
-	add->kind = hv_xstrdup(storage_kind_name(s->kind));
-	add->place = hv_xstrdup(s->place);
-	add->source = hv_xstrdup(s->source ? s->source : "");
-	add->key = hv_xstrdup(s->key ? s->key : "");
-	add->blocklist = s->blocklist;
-	add->full_size = s->full_size;
-	message_set(&add->zone, s->zone ? s->zone : "");
-	texts_set(&add->former_sources, &add->n_former_sources, s->former_sources,
-		  s->n_former_sources);
-	for (size_t i = 0; i < s->n_hosts; i++)
-		APPEND(add, hosts, hv_xstrdup(s->hosts[i]));
+	cmd->body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd->storage_add = storage_add_of(s);
 	return cmd;
 }
 
@@ -378,17 +348,13 @@ static void add_boot_certificates(Hv__Backup *b, const struct cluster *c)
 	}
 }
 
-/* Without its role such a VM could be started beside the one of the other site. */
-static bool is_of_another_site(const struct vm *vm)
-{
-	return vm_is_replica_copy(vm) || vm->tests_replica ||
-	       (vm_replica(vm) && vm->replica->role == ROLE(SUPERSEDED));
-}
-
-/* A VM whose disks are still being written must not come back from a backup, nor another site's. */
+/*
+ * A VM whose disks are still being written must not come back from a backup. Nor must another site's,
+ * which could be started beside the one there.
+ */
 static bool is_complete(const struct vm *vm)
 {
-	return (!vm->task || !vm->task->provisional) && !is_of_another_site(vm);
+	return (!vm->task || !vm->task->provisional) && vm_record_role(vm) == RECORD_ROLE(VM);
 }
 
 /* Never sent: a role may have changed since. The restore says what it leaves out. */
@@ -441,18 +407,14 @@ static void add_sites(Hv__Backup *b, const struct peer_sites *all)
 	}
 }
 
-/* The files that an instant restore has replaced are left out, so that an old backup deletes none. */
 static void add_fill(Hv__Backup *b, const struct vm *vm)
 {
 	_cleanup_message_ Hv__VmFiles *files = MESSAGE_NEW(vm_files);
 	Hv__VmTask *task;
 
-	files->fill = backup_fill_of(vm);
+	files->fill = vm_lasting_fill(vm);
 	if (!files->fill || !is_complete(vm))
 		return;
-	message_freep(&files->fill->former);
-	files->fill->former = NULL;
-	files->fill->switch_host = files->fill->failed_at = 0;
 	task = add_command(b, HV__COMMAND__BODY_VM_TASK)->vm_task;
 	task->name = hv_xstrdup(vm->name);
 	task->kind = hv_xstrdup("fill");
@@ -581,6 +543,10 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 	b->cluster = hv_xstrdup(cluster_name);
 	b->level = cluster_feature(c);
 	b->wall_ms = now_wall_ms;
+	if (cluster_has_id(c)) {
+		b->cluster_id = cluster_id_text(c);
+		b->index = cluster_index(c);
+	}
 	add_settings(b, c);
 	add_zone(b, NULL, cluster_host_list(c)->device_zone);
 	for (size_t i = 0; i < cluster_node_count(c); i++)

@@ -38,7 +38,7 @@ static enum hv_rc name_archive(struct cli *cli, const char *path, Hv__VmFiles *f
 	if (rc != HV_OK)
 		return rc;
 	files->archive = hv_xasprintf("%s/%s", folder, basename(tail));
-	files->folder = hv_xasprintf("%s.%" PRIx64 ".partial", files->archive, mono_us());
+	files->folder = hv_xasprintf("%s.%" PRIx64 EXPORT_FOLDER_SUFFIX, files->archive, mono_us());
 	return HV_OK;
 }
 

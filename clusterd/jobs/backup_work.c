@@ -9,6 +9,7 @@
 #include "resource/controller/backup/waiting.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/backup_host.h"
+#include "resource/state/cluster_id.h"
 #include "resource/state/firewall.h"
 #include "resource/state/level.h"
 
@@ -26,11 +27,15 @@ static void add_facts(const struct cluster *c, const struct vm *vm, Hv__BackupWo
 	_cleanup_free_ char *id = gate_open(c, GATE_RECOVERY)
 				      ? hv_xasprintf("%llu", (unsigned long long)vm->template_id)
 				      : hv_xstrdup("unknown");
+	_cleanup_free_ char *cluster = cluster_has_id(c) ? cluster_id_text(c) : NULL;
+	_cleanup_free_ char *index = hv_xasprintf("%llu", (unsigned long long)cluster_index(c));
 
 	add_attribute(w, POINT_STARTED, vm->intent == INTENT_STARTED && vm->managed ? "on" : "off");
 	add_attribute(w, POINT_TEMPLATE, vm->is_template ? id : NULL);
 	add_attribute(w, POINT_PROJECT, vm->project);
 	add_attribute(w, POINT_SITE, vm_replica(vm) ? vm->replica->site : NULL);
+	add_attribute(w, POINT_CLUSTER, cluster);
+	add_attribute(w, POINT_INDEX, cluster ? index : NULL);
 }
 
 static void add_vm(const struct cluster *c, const struct vm *vm, Hv__BackupWork *w)

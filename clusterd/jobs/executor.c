@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/jobs/executor_priv.h"
 
+#include "base/deadline.h"
 #include "base/text.h"
 #include "clusterd/jobs/backup_work.h"
 #include "clusterd/jobs/device_terms.h"
@@ -463,6 +464,15 @@ static bool is_joining(const struct executor *e, const struct cluster *c)
 	return n && n->state == NODE_JOINING;
 }
 
+static bool is_held(struct executor *e, struct job *j, const struct operation *op)
+{
+	uint64_t until_us = e->ops.held ? e->ops.held(e->user, op) : 0;
+
+	j->held = until_us != 0;
+	e->held_us = deadline_sooner(e->held_us, until_us);
+	return j->held;
+}
+
 static void look_at(struct executor *e, const struct cluster *c, hv_op_id id, bool hypervisor_up)
 {
 	const struct operation *op = cluster_op(c, id);
@@ -493,7 +503,7 @@ static void look_at(struct executor *e, const struct cluster *c, hv_op_id id, bo
 	else if (j->phase == PHASE_WAITING && is_fence(j->kind))
 		executor_start_fence(e, j, c, op);
 	else if (j->phase == PHASE_WAITING && hypervisor_up &&
-		 (op->kind == OP_VM_DESTROY || !is_joining(e, c)))
+		 (op->kind == OP_VM_DESTROY || !is_joining(e, c)) && !is_held(e, j, op))
 		(op_is_backup_step(j->kind) ? send_backup_job : send_vm_job)(e, j, c, op);
 	if (op->cancel && !j->cancelled && j->phase == PHASE_RUNNING) {
 		j->cancelled = true;
@@ -536,6 +546,10 @@ uint64_t executor_reconcile(struct executor *e, const struct cluster *c, bool cu
 		executor_forget_proofs(e);
 	e->idle_since_us = 0;
 	e->question_waits = false;
+	for (size_t i = 0; e->held_us && i < e->count; i++)
+		if (e->jobs[i]->held)
+			executor_hint(e, e->jobs[i]->id);
+	e->held_us = 0;
 	if (e->rescan)
 		scan(e, c, vm_jobs);
 	else
@@ -549,5 +563,5 @@ uint64_t executor_reconcile(struct executor *e, const struct cluster *c, bool cu
 		if (e->jobs[i]->phase == PHASE_DONE)
 			propose_result(e, c, e->jobs[i], cluster_op(c, e->jobs[i]->id));
 	}
-	return e->question_waits ? now_us + 1 : e->proof_due_us;
+	return e->question_waits ? now_us + 1 : deadline_sooner(e->held_us, e->proof_due_us);
 }

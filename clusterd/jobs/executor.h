@@ -47,6 +47,8 @@ struct executor_ops {
 	/* As need_question(). NULL: the hosts have no files. */
 	bool (*question)(void *user, const struct cluster *c, const struct operation *op,
 			 Hv__NeedQuestion **ret);
+	/* Until when the operation's job waits at most (CLOCK_MONOTONIC); 0 or NULL: it may begin. */
+	uint64_t (*held)(void *user, const struct operation *op);
 	/* Does the node still show life, in the boot in which it was a member? NULL: no. */
 	bool (*hears)(void *user, hv_node_id node);
 	/* The disk witness on which this node has won; 0 or NULL: none. */

@@ -11,6 +11,7 @@
 enum phase { PHASE_WAITING, PHASE_RUNNING, PHASE_DONE };
 
 struct job {
+	bool held; /* by executor_ops.held */
 	struct executor *owner;
 	hv_op_id id;
 	uint32_t attempt;
@@ -48,6 +49,7 @@ struct executor {
 	hv_op_id *hints;
 	size_t n_hints, cap_hints;
 	bool rescan;
+	uint64_t held_us;	/* the first job that is held begins by then; 0: none is */
 	bool question_waits;	/* a job is to be tried again in the next turn */
 	uint64_t idle_since_us; /* since when this node is not current; 0: it is */
 	struct absence absence;

@@ -21,6 +21,7 @@
 #include "resource/controller/members/list_change.h"
 #include "resource/controller/vm/restart_need.h"
 #include "resource/forecast/protection.h"
+#include "resource/state/cluster_id.h"
 #include "resource/state/api.h"
 #include "resource/state/level.h"
 #include "resource/state/lun.h"
@@ -474,6 +475,9 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	s->cluster = view_str(v->cluster_name);
 	s->version = view_str(HV_VERSION);
 	s->level = HV_LEVEL;
+	if (cluster_has_id(v->c))
+		s->cluster_id = cluster_id_text(v->c);
+	s->records_pending = v->records_pending ? v->records_pending(v->daemon) : 0;
 	view_awaited(v, &s->awaited, &s->n_awaited);
 	s->local_reason = view_str(v->local_reason);
 	s->role = view_str(role_name(v->role));

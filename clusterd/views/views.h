@@ -40,6 +40,8 @@ struct view {
 	const struct rights *rights;	  /* likewise (resource/state/rights.h) */
 	bool
 	    current; /* this node is part of the active cluster, and its state is the present one */
+	uint32_t (*records_pending)(const void *daemon); /* as in StatusResponse; may be NULL */
+	const void *daemon;
 	bool last_host;	   /* of two, and the next clusterd would go on alone (lease/last_host.h) */
 	bool out_of_touch; /* it may have been left out, and not know yet: its heartbeat is late */
 	uint64_t now_us;

@@ -7,6 +7,7 @@
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/trashkept.pb-c.h"
 #include "proto/volume_name.h"
+#include "storage/records/in_folder.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -213,6 +214,7 @@ void delete_files(const Hv__VmPlan *plan)
 		delete_one(own.paths[i]);
 	for (size_t i = 0; i < own.n_folders; i++) {
 		folder_delete_replica_files(own.folders[i], plan->uuid);
+		record_tidy_folder(own.folders[i], plan->uuid);
 		path_sync(own.folders[i]);
 		if (!folder_belongs_to(own.folders[i], plan->uuid))
 			continue;

@@ -3,6 +3,7 @@
 
 #include "hypervisor/backup/fill.h"
 #include "proto/storage_kind.h"
+#include "storage/records/in_folder.h"
 #include "storage/volume.h"
 
 #include <dirent.h>
@@ -19,11 +20,13 @@ static char *marker_of(const char *folder, const char *uuid)
 	return hv_xasprintf("%s/" VM_FOLDER_MARK "%s", folder, uuid);
 }
 
+/* In any other folder a file of that name is only the VM's record. */
 bool folder_belongs_to(const char *folder, const char *uuid)
 {
 	_cleanup_free_ char *marker = marker_of(folder, uuid);
 
-	return file_exists(marker);
+	return (storage_is_vm_folder(folder) || text_ends(folder, EXPORT_FOLDER_SUFFIX)) &&
+	       file_exists(marker);
 }
 
 void folder_mark(const char *folder, const char *uuid, bool owned)
@@ -103,14 +106,17 @@ void folder_discard(const char *folder, const char *uuid, enum deletion reason)
 	_cleanup_free_ char *marker = marker_of(folder, uuid), *parent = path_folder(folder);
 	_cleanup_free_ char *fill_mark = path_join(folder, FILL_MARK);
 
-	if (file_exists(marker)) {
+	if (folder_belongs_to(folder, uuid)) {
 		delete_visible(folder, reason);
 		file_delete(fill_mark, DELETE_NO_DATA);
 		file_delete(marker, DELETE_NO_DATA);
 	}
-	/* A killed qemu-img may hold a file for another moment. */
-	for (int i = 0; i < RMDIR_TRIES && rmdir(folder) != 0 && errno == ENOTEMPTY; i++)
+	/* A killed qemu-img may hold a file for another moment, and a record may be under way. */
+	for (int i = 0; i < RMDIR_TRIES && rmdir(folder) != 0 && errno == ENOTEMPTY; i++) {
 		usleep(100000);
+		if (storage_is_vm_folder(folder) && folder_is_empty(folder))
+			record_clear_folder(folder, uuid);
+	}
 	if (file_exists(parent))
 		path_sync(parent);
 }
@@ -125,7 +131,7 @@ void folder_begin(const char *folder, const char *uuid)
 {
 	_cleanup_free_ char *marker = marker_of(folder, uuid), *parent = path_folder(folder);
 
-	if (file_exists(marker)) {
+	if (folder_belongs_to(folder, uuid)) {
 		delete_visible(folder, DELETE_SCRATCH); /* of an earlier try */
 		return;
 	}
@@ -146,6 +152,7 @@ void folder_drop_file(const char *path, const char *uuid, enum deletion reason)
 	volume_remove(path, reason);
 	file_delete(firmware, reason);		   /* a snapshot's definition has one */
 	folder_delete_replica_files(folder, uuid); /* of a time when the VM was a copy */
+	record_tidy_folder(folder, uuid);
 	path_sync(folder);
 	folder_tidy(folder, uuid);
 }

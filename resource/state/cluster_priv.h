@@ -118,7 +118,7 @@ struct cluster {
 	struct projects projects;
 	struct former_ties former_ties;
 	struct firewall firewall;
-	uint64_t identity; /* marks its LUNs; 0: it never had one */
+	uint64_t identity; /* (cluster_id.h); 0: it has none yet */
 	struct lun *luns;  /* (lun.h), oldest first */
 	size_t n_luns;
 

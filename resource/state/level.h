@@ -92,6 +92,7 @@
 	X(STOCK, 19, "named devices, and huge pages by size")                                      \
 	X(FITNESS, 7, "hosts report whether they can start each VM")                               \
 	X(CONSEQUENCES, 20, "history and events tell of a command's side effects")                 \
+	X(RECORDS, 20, "the cluster's id, and VMs' records beside their disks")                    \
 	X(CODES, 20, "verdicts and results have codes, and no sentence decides")                   \
 	X(RESERVATION, 7, "a failover chooses the hosts of all its VMs at once")                   \
 	X(READINESS, 7, "an 'after' rule that waits for an agent or a delay")                      \

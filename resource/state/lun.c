@@ -2,6 +2,7 @@
 #include "resource/state/lun.h"
 
 #include "proto/message.h"
+#include "resource/state/cluster_id.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/state_fields.h"
 
@@ -89,7 +90,7 @@ Hv__LunAnswer *lun_describe(const struct cluster *c, const struct lun *l, hv_nod
 	const struct lun_host *host = lun_host(l, node);
 	Hv__LunAnswer *a = MESSAGE_NEW(lun_answer);
 
-	a->cluster = hv_xasprintf("%016llx", (unsigned long long)c->identity);
+	a->cluster = cluster_id_text(c);
 	a->full_size = cluster_storage_by_name(c, l->storage)->full_size;
 	a->serial = l->serial;
 	a->has_lock = host && l->holder == node && strcmp(host->boot_id, boot_id) == 0;
@@ -151,26 +152,13 @@ struct lun_volume *lun_volume_make(struct lun *l, uint64_t number)
 	return v;
 }
 
-/* The hosts' boot ids are random, and the clocks tell apart two clusters of the same boots. */
-static uint64_t new_identity(const struct cluster *c)
-{
-	uint64_t h = record_mix(record_mix(c->index, c->now_us), c->wall_ms);
-
-	for (size_t i = 0; i < c->n_nodes; i++)
-		if (c->nodes[i]->boot_id)
-			h = record_hash_bytes(h, c->nodes[i]->boot_id,
-					      strlen(c->nodes[i]->boot_id));
-	return h | 1;
-}
-
 void lun_storage_added(struct cluster *c, const struct storage *s)
 {
 	struct lun *l;
 
 	if (!storage_kind_has(s->kind, NEEDS_HOLDS) || cluster_lun(c, s->name))
 		return;
-	if (!c->identity)
-		c->identity = new_identity(c);
+	cluster_id_make(c);
 	l = record_list_insert(&c->luns, &c->n_luns, sizeof(*l), c->n_luns);
 	l->storage = hv_xstrdup(s->name);
 }

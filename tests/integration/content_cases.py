@@ -48,15 +48,15 @@ class Contents(Case):
 
     def test_nvram_and_seed_come_back(self) -> None:
         files = {"nvram.fd": noise(2, 100), "seed.iso": noise(3, 90)}
+        own = self.own_folder()
         for name, data in files.items():
-            (self.folder / name).write_bytes(data)
-        (self.folder / f".hvcluster-{UUID}").touch()  # a seed counts only in the VM's own folder
-        self.change_xml("</os>", f"<loader readonly='yes' type='pflash'>/code.fd</loader><nvram>{self.folder}/nvram.fd</nvram>")
-        self.change_xml("</devices>", f"<disk type='file' device='cdrom'><driver type='raw'/><source file='{self.folder}/seed.iso'/>"
+            (own / name).write_bytes(data)
+        self.change_xml("</os>", f"<loader readonly='yes' type='pflash'>/code.fd</loader><nvram>{own}/nvram.fd</nvram>")
+        self.change_xml("</devices>", f"<disk type='file' device='cdrom'><driver type='raw'/><source file='{own}/seed.iso'/>"
                                       "<target dev='sda' bus='sata'/><readonly/></disk>")
         point = self.backup(noise(1, 1))
         for name in files:
-            (self.folder / name).unlink()
+            (own / name).unlink()
 
         xml, folder = self.restore_as("")
         self.assertEqual(xml.findtext("os/nvram"), str(folder / "nvram.fd"))

@@ -62,6 +62,12 @@ class Case(unittest.TestCase):
         self.held: dict[str, bytes] = {}  # by each point's vda
         self.dates = count(START_S, DAY_S)
 
+    def own_folder(self) -> Path:
+        """A seed counts only there."""
+        (own := self.folder / "own.hvm").mkdir()
+        (own / f".hvcluster-{UUID}").touch()
+        return own
+
     def backup(self, data: bytes | None = None, vm: Vm | None = None, **work: Any) -> Message:
         if data is not None:
             self.vm.disks["vda"].write_bytes(data)
@@ -133,9 +139,9 @@ class Points(Case):
         self.assertEqual(self.vm.call("work", "BackupResult", {}, xml=xml)["text"], "without the read-only disk vdb")
 
     def test_the_seed_is_not_named_as_left_out(self) -> None:
-        (self.folder / f".hvcluster-{UUID}").touch()
+        own = self.own_folder()
         for name, file in ("vda", "vda.raw"), ("vdz", "seed.iso"):
-            self.vm.disks[name] = self.folder / file
+            self.vm.disks[name] = own / file
             self.vm.disks[name].write_bytes(noise(1, 1))
         xml = self.vm.xml().replace("<target dev='vdz'", "<readonly/><target dev='vdz'")
         self.assertEqual(self.vm.call("work", "BackupResult", {}, xml=xml)["text"], "")

@@ -25,7 +25,8 @@ FIELDS = {
     body.split()[0]: {name: (int(number), kind, bool(repeated))
                       for repeated, kind, name, number in re.findall(r"(repeated )?\b([\w.]+) (\w+) = (\d+);", body)}
     for file in ("vmbackup.proto", "vmfiles.proto", "replica.proto", "replicaduty.proto", "replicakept.proto", "replicawire.proto",
-                 "hypervisor.proto", "ceph.proto", "compat.proto", "secureboot.proto", "device.proto", "firewall.proto")
+                 "hypervisor.proto", "ceph.proto", "compat.proto", "secureboot.proto", "device.proto", "firewall.proto",
+                 "vmrecord.proto", "ties.proto", "log.proto", "projects.proto")
     for body in re.sub(r"//.*| ?/\*.*?\*/|enum \w+ \{[^}]*\}", "", (PROTO / file).read_text()).split("\nmessage ")[1:]
 }
 

@@ -341,6 +341,7 @@ def in_progress(status: dict) -> list[str]:
     """What a status shows that will change without an administrator. Each task has an operation."""
     found = [f"operation {op['id']}, {op['kind']}" for op in status.get("ops", [])]
     found += [f"{count['count']} VMs {count['name']}" for count in status.get("vm_states", []) if count["name"] in PASSING_VM_STATES]
+    found += [f"{status['records_pending']} records of VMs"] if status.get("records_pending") else []
     return found + [f"{node['name']} {node['state']}" for node in status["nodes"]
                     if node["state"] in ("joining", "fencing") or node["state"] == "manager-down" and node["vms"]]
 
@@ -461,6 +462,8 @@ class Cluster:
         missing = {node["name"] for node in first["nodes"] if node["state"] == "online" and not node["self"]}
         for other in self.lab.hosts:
             status = self._active_status(other) if missing and other != host else None
+            if status and status.get("records_pending"):
+                raise LabError(f"{other} writes records of VMs")
             if status and state(status) == state(first):
                 missing -= {node["name"] for node in status["nodes"] if node["self"]}
         if missing:

@@ -180,7 +180,7 @@ Test(lun, claims_prevent_its_removal_and_the_cluster_keeps_its_identity)
 	cr_assert_str_eq(first->cluster, again->cluster);
 
 	world_free(w);
-	w = world_new(3);
+	w = world_of_level(3, 19); /* there the first LUN brings it */
 	w->now_us++;
 	add("san", "lvm", WWID);
 	other = lun_describe(w->c, san(), 1, "", 0);

@@ -93,8 +93,8 @@ static void stop_loop(void *user)
 static struct executor *executor_of_host1(struct notes *n)
 {
 	static const struct executor_ops ops = {
-	    note_request, note_proposal, still_pending, no_cause, same_time,
-	    stop_loop,	  as_given,	 NULL,		NULL,	  NULL};
+	    note_request, note_proposal, still_pending, no_cause, same_time, stop_loop,
+	    as_given,	  NULL,		 NULL,		NULL,	  NULL};
 
 	n->loop = qb_loop_create();
 	return executor_new(n->loop, 1, &ops, n);
@@ -284,8 +284,8 @@ Test(executor, another_node_s_operations_are_left_alone)
 	struct notes n = {0};
 	_cleanup_small_ struct small s = small_online();
 	static const struct executor_ops ops = {
-	    note_request, note_proposal, still_pending, no_cause, same_time,
-	    stop_loop,	  as_given,	 NULL,		NULL,	  NULL};
+	    note_request, note_proposal, still_pending, no_cause, same_time, stop_loop,
+	    as_given,	  NULL,		 NULL,		NULL,	  NULL};
 	_cleanup_executor_ struct executor *e = executor_new(NULL, 2, &ops, &n);
 
 	start_on_host1(&s);

@@ -26,7 +26,7 @@ Test(vm_files, an_export_of_format_1_is_imported)
 Test(vm_files, an_export_of_format_2_brings_its_tpm)
 {
 	_cleanup_message_ Hv__VmPlan *plan = NULL;
-	_cleanup_free_ char *partial = hv_xasprintf("%s/partial", folder);
+	_cleanup_free_ char *partial = hv_xasprintf("%s/new.partial", folder);
 
 	shell("xz -dc " SAMPLE_2 " >tpm.tar");
 	plan = MAKE(.archive = "tpm.tar");
@@ -42,14 +42,15 @@ Test(vm_files, an_export_of_format_2_brings_its_tpm)
 Test(vm_files, an_export_may_be_repeated_but_replaces_nothing)
 {
 	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
-	_cleanup_free_ char *partial = hv_xasprintf("%s/partial", folder);
+	_cleanup_free_ char *partial = hv_xasprintf("%s/new.partial", folder);
 
 	message_set(&plan->files->folder, partial);
 	cr_assert_eq(vm_files("export", plan), HV_EXISTS);
 	message_set(&plan->files->archive, "new.tar");
 	cr_assert_eq(vm_files("export", plan), HV_OK, "%s", said);
 	cr_assert_eq(vm_files("export", plan), HV_OK, "%s", said);
-	shell("test ! -e partial; tar xf new.tar; sha256sum -c SHA256SUMS; grep -q '\"format\": 1' "
+	shell("test ! -e new.partial; tar xf new.tar; sha256sum -c SHA256SUMS; grep -q "
+	      "'\"format\": 1' "
 	      "*.json");
 }
 

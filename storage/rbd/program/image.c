@@ -248,6 +248,7 @@ void image_remove(const struct ceph *c)
 	static const char *const overlays[] = {"round", "layer"};
 
 	remove_one(c);
+	record_remove(c);
 	for (size_t i = 0; i < ARRAY_SIZE(overlays); i++) {
 		_cleanup_free_ char *name =
 		    hv_xasprintf("%s" RBD_OVERLAY "%s", c->request->name, overlays[i]);

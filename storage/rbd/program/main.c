@@ -27,6 +27,10 @@ static const struct {
     {"date-object", object_date}, /* prints when it was written; 0: it is missing */
     {"put-object", object_put},
     {"remove-object", object_remove},
+    {"list-records", record_list},
+    {"get-records", record_get},
+    {"put-record", record_put},
+    {"tidy-record", record_tidy},
     {"witness", object_witness},
     {"read", stream_read},
     {"upload", stream_upload},

@@ -12,7 +12,7 @@
 
 static char *object_name(const struct ceph *c)
 {
-	return hv_xasprintf("hvcluster/%s", c->request->name);
+	return hv_xasprintf(OBJECT_PREFIX "%s", c->request->name);
 }
 
 static uint64_t version_of(const struct ceph *c, const char *object, uint64_t *ret_bytes)

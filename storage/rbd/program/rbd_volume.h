@@ -69,6 +69,7 @@ void pool_check_same(const struct ceph *c);
 
 /* ---- object.c and stream.c, which have their data on this descriptor */
 #define DATA_FD 3
+#define OBJECT_PREFIX "hvcluster/"
 bool object_exists(const struct ceph *c);
 void object_date(const struct ceph *c);
 void object_get(const struct ceph *c);
@@ -80,6 +81,8 @@ struct listed {
 	uint64_t bytes;
 	struct timespec made;
 };
+/* Of the present namespace. The caller frees, after rbd_image_spec_list_cleanup(). */
+rbd_image_spec_t *stream_images(const struct ceph *c, size_t *ret_count);
 /* An image whose removal was interrupted is visited once, without size and date. */
 void stream_each_image(const struct ceph *c, const char *prefix,
 		       void (*visit)(const struct ceph *c, const struct listed *image));
@@ -87,6 +90,17 @@ void stream_read(const struct ceph *c);
 /* Reads chunks, each after its length as a uint32_t. Only an empty one gives the image its name. */
 void stream_upload(const struct ceph *c);
 void stream_list(const struct ceph *c);
+
+/* ---- record.c, which has its data there, too */
+/* A line for each image that has one. */
+void record_list(const struct ceph *c);
+/* The ImageRecords of `names`. */
+void record_get(const struct ceph *c);
+void record_put(const struct ceph *c);
+/* Ignores errors: clusterd tidies what stays behind. */
+void record_remove(const struct ceph *c);
+/* The same, if the image is gone. */
+void record_tidy(const struct ceph *c);
 
 /* ---- blocklist.c */
 /* The IP address in a client's "HOST:0/NONCE"; that of this client, or "". Both malloc'ed. */

@@ -55,18 +55,27 @@ static bool is_half_removed(const struct ceph *c, const rbd_image_spec_t *all, s
 	return true;
 }
 
+rbd_image_spec_t *stream_images(const struct ceph *c, size_t *ret_count)
+{
+	rbd_image_spec_t *all = NULL;
+	int result;
+
+	*ret_count = 1024;
+	do {
+		all = hv_xrealloc(all, *ret_count, sizeof(*all));
+		result = rbd_list2(c->pool, all, ret_count);
+	} while (result == -ERANGE);
+	ceph_must(c, result, "list");
+	return all;
+}
+
 void stream_each_image(const struct ceph *c, const char *prefix,
 		       void (*visit)(const struct ceph *c, const struct listed *image))
 {
-	_cleanup_free_ rbd_image_spec_t *all = NULL;
-	size_t count = 1024;
+	size_t count;
+	_cleanup_free_ rbd_image_spec_t *all = stream_images(c, &count);
 	int result;
 
-	do {
-		all = hv_xrealloc(all, count, sizeof(*all));
-		result = rbd_list2(c->pool, all, &count);
-	} while (result == -ERANGE);
-	ceph_must(c, result, "list");
 	for (size_t i = 0; i < count; i++) {
 		struct listed found = {.name = all[i].name};
 		rbd_image_t image = NULL;

@@ -82,6 +82,7 @@ void trash_rename(const struct ceph *c)
 		return;
 	lock_check_unused(c);
 	ceph_must(c, rbd_rename(c->pool, ceph_enter(c, c->request->name), new_name(c)), "rename");
+	record_remove(c);
 }
 
 /* The snapshot can be deleted afterwards: Ceph hides it for as long as the clone lives. */
