@@ -12,6 +12,9 @@ import { button } from "../lib/widgets.js";
 
 /** @typedef {import("./parts.js").Entry} Entry */
 
+/** Each closes the message that offers an entry, by its ID. @type {Map<string, () => void>} */
+const offers = new Map();
+
 /** @param {Entry} entry */
 export function canUndo({ kind }) {
     return ["replaced", "reverted", "disk"].includes(kind) && may("trash restore");
@@ -36,6 +39,8 @@ export function undo({ id, kind, vm, disks, wall_ms: when, was_running: ran }) {
             ({ verb: "trash restore", args: [id], options: { swap: true, yes: true, stop: Boolean(stop), start: Boolean(start) } }),
         async submit(_, command) {
             offerUndo(title, await submit(title, command));
+            offers.get(id)?.();
+            offers.delete(id);
         },
     });
 }
@@ -51,10 +56,7 @@ export function offerUndo(title, result) {
         const entries = await run({ verb: "trash list" }).then((trash) => trash.entries, () => []);
         const [entry] = entries.filter((e) => text.includes(e.id) && canUndo(e)).sort((a, b) => b.wall_ms - a.wall_ms);
         if (!entry) return;
-        const pressed = () => {
-            dismiss();
-            undo(entry);
-        };
-        const dismiss = toast("ok", `${title}: done`, [h("p", {}, "The former state is in the trash."), button("Undo", pressed)], true);
+        const view = [h("p", {}, "The former state is in the trash."), button("Undo", () => undo(entry))];
+        offers.set(entry.id, toast("ok", `${title}: done`, view, true));
     });
 }

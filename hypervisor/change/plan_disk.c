@@ -269,6 +269,8 @@ static bool complete_attached(struct plan *p, xmlNodePtr disk)
 	if (!former || !tree_is_element(former, "disk"))
 		return complete_disk(p, disk);
 	lost = former_disk_insert(p->doc, former, disk);
+	message_set(&p->change->xml,
+		    p->change->former_xml); /* its layout, if all else is the same */
 	disk = device_find_source(p->doc, source);
 	plan_note(p, "%s is %s%s%s", device_key(disk), source, lost ? "; " : "", lost ? lost : "");
 	if (*p->change->rbd_place)

@@ -198,13 +198,26 @@ static void list_old_files(struct planning *p, Hv__Replacement *r)
 	}
 }
 
+/* The former text, if the definition is the former one again. */
+static char *layout_of(const struct planning *p, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = xml_read_foreign(xml);
+	_cleanup_doc_ xmlDocPtr then = xml_read_foreign(p->record->xml);
+
+	return tree_equal(xmlDocGetRootElement(doc), xmlDocGetRootElement(then))
+		   ? hv_xstrdup(p->record->xml)
+		   : tree_text(xmlDocGetRootElement(doc));
+}
+
 void swap_end(struct planning *p)
 {
 	Hv__VmPlan *plan = p->answer->plan;
 	Hv__Replacement *r = plan->files->replacement;
 	_cleanup_doc_ xmlDocPtr doc = xml_read(plan->xml);
+	_cleanup_free_ char *indented =
+	    entry_is(p->part, TRASH_DISK) ? layout_of(p, plan->xml) : NULL;
 
-	message_set(&r->xml, plan->xml);
+	message_set(&r->xml, indented ? indented : plan->xml);
 	message_set(&plan->xml, "");
 	plan->files->source_sum = text_digest(p->asked->present_xml);
 	r->deletes_snapshots = true; /* they go to the trash, or stay */

@@ -101,8 +101,9 @@
 	X(projects)                                                                                \
 	X(trashed_vm)                                                                              \
 	X(former_rule)                                                                             \
-	X(former_ties) X(vm_firewall) X(firewall_group) X(firewall) X(join_token) X(host_list)     \
-	    X(access_token) X(login_provider) X(login_user) X(login_directory) X(api) X(option)
+	X(former_ties)                                                                             \
+	X(vm_firewall) X(firewall_group) X(firewall) X(join_token) X(host_list) X(access_token)    \
+	    X(login_provider) X(login_user) X(login_directory) X(api) X(option)
 
 #define X(name) extern const struct record record_##name;
 STATE_RECORDS(X)

@@ -342,3 +342,28 @@ def test_the_trash(cluster, api):
         page.do("Empty", {"Type empty to confirm": "empty"})
         page.wait_text("The trash is empty.")
         assert set(entries()) == {FOREIGN} and page.script("return offences") == []
+
+
+def test_a_revert_is_undone_from_its_message_and_from_the_trash(cluster, api):
+    def current():
+        return cluster.json("vm", "snapshot", "list", "shop")["current"]
+
+    cluster.run("vm", "create", "shop", *SMALL, "--storage", "team")
+    for name in "early", "late":
+        cluster.run("vm", "snapshot", "create", "shop", name, "--wait")
+    with api.inside(), RemotePage(api) as page:
+        log_in(page, api.token("anna"))
+        page.wait_text("as anna")
+        page.visit("/vms/shop/snapshots")
+        page.do("Revert", within=page.find("group", "early"))
+        page.wait_text("The former state is in the trash.")
+        judge_looks(page, "undo-message")
+        page.do("Undo")
+        assert current() == "late"
+        [entry] = cluster.json("trash", "list")["entries"]
+        page.visit("/trash")
+        page.press("Undo", f"Actions for entry {entry['id']}")
+        judge_looks(page, "undo-dialog")
+        page.click("button", "Undo", page.answer({"Start the VM afterwards": True}))
+        page.expect("shop", state="running")
+        assert current() == "early"

@@ -36,7 +36,7 @@ def emptied_afterwards(all_kinds):
 
 
 def entry_in(answer):
-    [entry] = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)[ ']", answer)
+    [entry] = re.findall(r"in the trash for 3 days: 'hvcluster trash restore (\w+)", answer)
     return entry
 
 
@@ -200,7 +200,8 @@ def do(storages, *lines):
 def seen(vm):
     """All that must be as before, except the disks' data."""
     tree = vm.cluster.json("vm", "snapshot-list", vm.name)
-    return xml_of(vm), vm.cluster.run("export").stdout, tree["current"], [(s["name"], s["parent"]) for s in tree["snapshots"]]
+    snapshots = [(s["name"], s["parent"], s["name"] == tree["current"]) for s in tree["snapshots"]]
+    return (xml_of(vm) + vm.cluster.run("export").stdout).splitlines() + snapshots
 
 
 def swap(vm, entry, *options):
@@ -255,6 +256,39 @@ def test_a_revert_is_undone_and_done_again(storages, kind):
 
 
 @each_kind
+def test_the_backup_after_a_swap_has_the_swapped_state(storages, kind):
+    def write_and_back_up(vm):
+        vm.write()
+        storages.backups.take("db")
+        vm.write()
+
+    vm = storages.create("db", kind)
+    do(storages, "vm set db stop_timeout_s=1")
+    vm.do("snapshot-create", "early")
+    early = vm.as_now()
+    vm.do("start")
+    for undone in ("snapshot-revert", "early"), ("restore", "--replace", "--delete-snapshots", "--yes", "--stop", "--start"):
+        write_and_back_up(vm)
+        entry = entry_in(vm.do(*undone))
+        write_and_back_up(early.as_now())
+        vm.do("stop", "--force")
+        swap(vm, entry, "--start")
+        storages.backups.take("db")
+        vm.do("restore", "--as", "proof")
+        vm.as_now("proof").check(kind)
+        vm.as_now("proof").remove("--purge")
+
+
+def test_what_would_lose_a_reverted_state_warns_beforehand(storages):
+    vm = storages.create("db", "shared")
+    vm.do("snapshot-create", "early")
+    entry = entry_in(vm.do("snapshot-revert", "early"))
+    for line in "vm snapshot remove db early --yes", "disk move db vda --to own", "storage drain shared --to own":
+        said = storages.cluster.run(*line.split(), "--dry-run", check=False)
+        assert f"the reverted state {entry} goes from the trash" in said.stdout + said.stderr, line
+
+
+@each_kind
 def test_a_disk_has_its_settings_again(storages, kind):
     vm = storages.create("db", kind)
     vm.add_disk()
@@ -271,12 +305,14 @@ def test_running_vms_return_to_their_jobs_rules_and_replica(storages):
     home = storages.cluster.vms()["db"]["disk_host"]
     target = storages.cluster.json("backups", "target", "list")["targets"][0]["name"]
     other = next(host for host in storages.lab.hosts if host != home)
-    do(storages, "vm start db web --wait", f"replica add db {other} --wait", "rule add order after web db",
+    do(storages, "vm set db,web stop_timeout_s=1", "vm start db web --wait", f"replica add db {other} --wait",
+       "rule add order after web db",
        f"backups job add named db web --target {target} --schedule 2099-01-01 --keep-last 3",
        f"backups job add others --all --exclude web --target {target} --schedule 2099-01-01 --keep-last 3")
     before = do(storages, "export")
     for vm in db, web:
-        assert "with --start it runs again" in vm.remove("--stop", "--force")
+        assert "with --start it runs again" in vm.remove("--stop")
+        storages.cluster.wait_settled()
     assert "db has backup job named again" in do(storages, "trash restore db --dry-run")
     do(storages, "trash restore db --start", "trash restore web --start")
     assert do(storages, "export") == before

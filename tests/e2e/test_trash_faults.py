@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The trash when room runs out, when its work is interrupted, with copies, and for owners."""
 
+import json
 import os
 import time
 
 import pytest
 
 from api import Api
-from backups import write
+from backups import Backups, write
 from labkit import PATIENCE, wait_until
 from local_disks import files, on_host, refused
 from moved_disks import sources
@@ -18,7 +19,7 @@ from test_trash import entry_in
 MIB = 1 << 20
 SMALL = "/srv/small"
 NEW = "--memory 32M --stopped --wait"
-# The file "stop" names a verb of vm-files, and a rename that takes back half of its work. The program hangs after both.
+# The file "stop" names a verb of vm-files, and maybe a rename that takes back half of its work. The program hangs after both.
 STOP_HALF_WAY = """set -e
 mkdir /run/half
 cd /run/half
@@ -27,7 +28,7 @@ cat >wrapper <<'END'
 #!/bin/sh
 { read -r verb from to </srv/vms/stop; } 2>/dev/null && [ "$verb" = "$1" ] || exec /run/half/vm-files "$@"
 rm /srv/vms/stop
-/run/half/vm-files "$@" >/dev/null && mv $from $to
+/run/half/vm-files "$@" >/dev/null && [ "$from" ] && mv $from $to
 echo "$(hostname) $$" >/srv/vms/stopped
 exec sleep 600
 END
@@ -100,7 +101,7 @@ def test_an_owner_gets_his_own_vm_back_and_entries_expire(lab, cluster):
     def as_owner(line, refusal=""):
         done = owner.post("/v1/run", {"words": line.split()}).json()
         assert bool(done["exit_status"]) == bool(refusal) and refusal in str(done), done
-        return str(done)
+        return json.dumps(done)
 
     folder = with_storage(cluster)
     run(cluster, "project add red --storage new --max-vms 1", f"vm create secret --storage new --disk 8M {NEW}",
@@ -119,6 +120,12 @@ def test_an_owner_gets_his_own_vm_back_and_entries_expire(lab, cluster):
     as_owner("vm remove web --delete-disks --yes --wait")
     as_owner("trash restore db")
     assert cluster.vms()["db"]["project"] == "red" and nvram.read_bytes() == variables
+    for line in "disk add db 1M", "vm snapshot create db early --wait", "vm snapshot revert db early --yes --wait":
+        answer = as_owner(line)
+    as_owner(f"trash restore {entry_in(answer)} --swap --yes")
+    as_owner("vm snapshot remove db --all --yes --wait")
+    as_owner(f"trash restore {entry_in(as_owner('disk remove db vdb --delete --yes'))} --swap --yes")
+    assert "vdb" in sources(cluster, "db")
     as_owner("trash empty --all --yes")
     assert [entry["id"] for entry in entries(cluster)] == [other]
 
@@ -129,20 +136,23 @@ def test_an_owner_gets_his_own_vm_back_and_entries_expire(lab, cluster):
     assert [entry["id"] for entry in entries(cluster)] == [kept]
 
 
-def test_interrupted_work_leaves_each_disk_in_one_place(lab, cluster):
-    def half_way(verb, source, target, line):
-        (lab.shared / "stopped").unlink(missing_ok=True)
-        (lab.shared / "stop").write_text(f"{verb} {source} {target}\n")
-        cluster.run(*line.split(), check=False)
-        return wait_until(lambda: (lab.shared / "stopped").exists() and (lab.shared / "stopped").read_text().split(), PATIENCE, verb)
+def half_way(cluster, verb, source, target, line):
+    stopped = cluster.lab.shared / "stopped"
+    stopped.unlink(missing_ok=True)
+    (cluster.lab.shared / "stop").write_text(f"{verb} {source} {target}\n")
+    cluster.run(*line.split(), check=False)
+    return wait_until(lambda: stopped.exists() and stopped.read_text().split(), PATIENCE, verb)
 
+
+def lose(cluster, host):
+    cluster.host = next(other for other in cluster.lab.hosts if other != host)
+    cut(cluster, host)
+
+
+def test_interrupted_work_leaves_each_disk_in_one_place(lab, cluster):
     def places():
         cluster.wait_settled(3 * PATIENCE)
         return sorted("trash" if ".hvcluster-trash" in path.parts else "vm" for path in folder.rglob("*.qcow2"))
-
-    def lose(host):
-        cluster.host = next(other for other in lab.hosts if other != host)
-        cut(cluster, host)
 
     folder = with_storage(cluster)
     run(cluster, "settings set fence_window_s 0", f"vm create db --storage new --disk 8M --disk 8M {NEW}")
@@ -150,26 +160,63 @@ def test_interrupted_work_leaves_each_disk_in_one_place(lab, cluster):
         lab.exec(host, "sh", "-c", STOP_HALF_WAY)
     vdb, trash = sources(cluster, "db")["vdb"], "/srv/vms/new/.hvcluster-trash"
     removal = "trash-put", f"{trash}/*/1-vdb.qcow2", vdb, "vm remove db --delete-disks --yes"
-    host, pid = half_way(*removal)
+    host, pid = half_way(cluster, *removal)
     lab.exec(host, "kill", "-KILL", pid)
     assert places() == ["vm", "vm"] and not entries(cluster)
     told(cluster, "the VM keeps its files")
 
-    host, _ = half_way(*removal)
-    lose(host)
+    host, _ = half_way(cluster, *removal)
+    lose(cluster, host)
     assert places() == ["trash", "trash"] and not cluster.vms()
     bring_back(cluster, host)
     lab.exec(host, "sh", "-c", STOP_HALF_WAY)
     [entry] = entries(cluster)
     return_ = "trash-take", vdb, f"{trash}/{entry['id']}/1-vdb.qcow2", "trash restore db --timeout 3"
-    host, pid = half_way(*return_)
+    host, pid = half_way(cluster, *return_)
     refused(cluster, "is being restored", "trash", "empty", "db", "--force")
     lab.exec(host, "kill", "-KILL", pid)
     assert places() == ["trash", "trash"] and not cluster.vms() and not entries(cluster)[0]["problem"]
 
-    lose(half_way(*return_)[0])
+    lose(cluster, half_way(cluster, *return_)[0])
     assert places() == ["vm", "vm"] and not entries(cluster)
     run(cluster, "vm start db --wait")
+
+
+def test_an_interrupted_swap_keeps_both_states(lab, cluster):
+    def fill(byte):
+        lab.exec(cluster.host, "qemu-io", "-c", f"write -P {byte} 0 1M", sources(cluster, "db")["vda"])
+
+    def stopped_at(verb):
+        [entry] = entries(cluster)
+        return half_way(cluster, verb, "", "", f"trash restore {entry['id']} --swap --yes --timeout 1")
+
+    def assert_has(byte):
+        cluster.wait_settled(3 * PATIENCE)
+        lab.exec(cluster.host, "qemu-io", "-r", "-c", f"read -P {byte} 0 1M", sources(cluster, "db")["vda"])
+        assert [entry["problem"] for entry in entries(cluster)] == [""] and len(list(folder.rglob("*.qcow2"))) == 2
+
+    folder = with_storage(cluster)
+    run(cluster, "settings set fence_window_s 0", f"vm create db --storage new --disk 8M --uefi {NEW}")
+    fill(1)
+    Backups(cluster).take("db")
+    fill(2)
+    run(cluster, "vm restore db --replace --yes --wait")
+    for host in lab.hosts:
+        lab.exec(host, "sh", "-c", STOP_HALF_WAY)
+    for verb in "trash-take", "trash-keep":
+        stopped_at(verb)
+        cluster.run("op", "cancel", cluster.json("vm", "show", "db")["task"]["op"])
+        assert_has(1)
+    for verb, byte in ("trash-install", 2), ("trash-end", 1):
+        host, pid = stopped_at(verb)
+        lab.exec(host, "kill", "-KILL", pid)
+        assert_has(byte)
+    for verb, byte in ("trash-take", 2), ("trash-install", 1), ("trash-put", 2):
+        host, _ = stopped_at(verb)
+        lose(cluster, host)
+        assert_has(byte)
+        bring_back(cluster, host)
+        lab.exec(host, "sh", "-c", STOP_HALF_WAY)
 
 
 @pytest.mark.hosts(2)

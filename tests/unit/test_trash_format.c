@@ -56,14 +56,19 @@ Test(trash_format, format_1_is_listed)
 	cr_expect_eq(e->expires_wall_ms - e->wall_ms, 3 * 86400000ULL);
 }
 
-Test(trash_format, format_1_comes_back_with_disk_and_nvram)
+static Hv__TrashPlan *plan(void)
 {
-	_cleanup_message_ Hv__TrashPlan *answer = NULL;
-
 	MESSAGE_APPEND(job->query, ids, hv_xstrdup(ID));
 	message_set(&job->query->uuid, UUID);
 	message_set(&job->query->name, "web");
-	answer = ask("trash-plan", &hv__trash_plan__descriptor);
+	return ask("trash-plan", &hv__trash_plan__descriptor);
+}
+
+Test(trash_format, format_1_comes_back_with_disk_and_nvram)
+{
+	_cleanup_message_ Hv__TrashPlan *answer = plan();
+
+	cr_expect(answer->n_remarks == 1 && strstr(answer->remarks[0], "are not known"));
 	cr_expect_str_eq(answer->plan->uuid, UUID);
 	message_set(&job->xml, answer->plan->xml);
 	job->files = steal_ptr(answer->plan->files);
@@ -71,6 +76,24 @@ Test(trash_format, format_1_comes_back_with_disk_and_nvram)
 	cr_assert_eq(vm_files("trash-end", job), HV_OK, "%s", said);
 	shell("cat web.raw; echo; cat nvram.fd; ls -A .hvcluster-trash");
 	cr_expect_str_eq(said, "the data\nvariables");
+}
+
+Test(trash_format, an_entry_of_level_20_names_the_ties)
+{
+	_cleanup_message_ Hv__TrashPlan *answer = NULL;
+	_cleanup_message_ Hv__TrashReturn *back = NULL;
+	_cleanup_message_ Hv__TrashList *list = NULL;
+
+	shell("tar xf " COMPAT "/format1-ties.trash.xz");
+	list = ask("trash-list", &hv__trash_list__descriptor);
+	answer = plan();
+	back = message_unpack(&hv__trash_return__descriptor, answer->plan->files->from_trash);
+
+	cr_expect(list->entries[0]->was_running && !answer->n_remarks);
+	cr_expect_str_eq(back->record->ties->jobs[0], "nightly");
+	cr_expect_str_eq(back->record->ties->excluding_jobs[0], "weekly");
+	cr_expect_str_eq(back->record->ties->rules[0], "order");
+	cr_expect_str_eq(back->record->ties->replica_host, "host2");
 }
 
 Test(trash_format, a_later_format_is_listed_with_a_problem)
