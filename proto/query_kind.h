@@ -63,6 +63,7 @@ enum query_flag {
 	X(3400, SECURE_BOOT, secure_boot, BootSurvey, boot_survey, BootFindings, boot_findings, ADMIN, 60, QUERY_READS) \
 	X(3562, SEED, seed, NoArguments, no_arguments, Seed, seed, ADMIN, 30, QUERY_READS | QUERY_XML) \
 	X(520, SNAPSHOT_FILES, snapshot_files, SnapshotSurvey, snapshot_survey, SnapshotSurvey, snapshot_survey, ADMIN, 20, QUERY_READS | QUERY_XML) \
+	X(5100, REVERT_NEEDS, revert_needs, SnapshotTask, snapshot_task, RevertNeeds, revert_needs, ADMIN, 60, QUERY_READS | QUERY_XML) \
 	X(740, LEAVE_DEFINITION, leave_definition, LeaveDefinition, leave_definition, DefinitionLeft, definition_left, ADMIN, 30, QUERY_XML | QUERY_HERE) \
 	X(741, ADD_CHECK, add_check, AddCheck, add_check, NoArguments, no_arguments, ADMIN, 15, QUERY_READS | QUERY_HERE) \
 	X(742, START_CHECK, start_check, NoArguments, no_arguments, NoArguments, no_arguments, OPERATOR, 15, QUERY_READS | QUERY_HERE) \

@@ -2,12 +2,25 @@
 /* The commands `vm snapshot-*`. */
 #include "cli/output/format.h"
 #include "cli/output/show.h"
+#include "cli/query.h"
 #include "cli/vm/all_snapshots.h"
 #include "cli/trash/trash.h"
 #include "cli/vm/task.h"
 #include "proto/snapshot.pb-c.h"
 
 #include <string.h>
+
+/* NULL: no host has told. The task asks again before it stops the VM, and then names any fault. */
+static Hv__RevertNeeds *ask_for_needs(struct cli *cli, const Hv__SnapshotTask *revert,
+				      struct host_replies *ret)
+{
+	const struct host_query query = {.kind = HV_QUERY_REVERT_NEEDS,
+					 .request = &revert->base,
+					 .vm = cli->args[0],
+					 .quiet = true};
+
+	return cli_query_one(cli, &query, ret) == HV_OK ? ret->at[0].body : NULL;
+}
 
 static enum hv_rc begin(struct cli *cli, Hv__SnapshotAction action, const char *verb,
 			const char *done)
@@ -19,6 +32,7 @@ static enum hv_rc begin(struct cli *cli, Hv__SnapshotAction action, const char *
 	    "%s %s", verb,
 	    action == HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE ? "deleted snapshots" : object);
 	_cleanup_free_ char *description = format_clean(text ? text : "", false);
+	_cleanup_replies_ struct host_replies asked = {0};
 	Hv__SnapshotTask data = HV__SNAPSHOT_TASK__INIT;
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	enum hv_rc rc = name ? cli_check_name(cli, "snapshot", name) : HV_OK;
@@ -30,6 +44,8 @@ static enum hv_rc begin(struct cli *cli, Hv__SnapshotAction action, const char *
 	data.description = description;
 	data.memory = action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT ? !cli->options.without_memory
 								     : cli->options.with_memory;
+	if (action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+		data.needs = ask_for_needs(cli, &data, &asked);
 	task.name = (char *)cli->args[0];
 	task.kind = (char *)"snapshot";
 	task.summary = summary;

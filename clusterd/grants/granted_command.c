@@ -309,7 +309,7 @@ static struct answer check_data(const struct cluster *c, const struct task_kind 
 			   ? granted_fields(data, "device,bytes,relative")
 			   : answer_not_granted("you to grow a shared or read-only disk");
 	if (kind == &task_snapshot)
-		return granted_fields(data, "action,name,description,memory");
+		return granted_fields(data, "action,name,description,memory,needs");
 	if (kind == &task_rename)
 		return hv_uuid_valid(((const Hv__VmRename *)data)->name)
 			   ? answer_not_granted(UUID_AS_NAME)

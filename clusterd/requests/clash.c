@@ -28,8 +28,10 @@ static size_t common(const struct kept_list *a, const struct kept_list *b, bool 
 	return a->count;
 }
 
-static char *find_disk(const struct cluster *c, const char *uuid, const struct kept_list *mine,
-		       bool devices_only)
+/* The first of `mine` that another VM has, or NULL. */
+static const struct kept *find_held(const struct cluster *c, const char *uuid,
+				    const struct kept_list *mine, bool devices_only,
+				    const char **ret_vm)
 {
 	const struct kept_cache *index = index_of(c);
 
@@ -37,14 +39,37 @@ static char *find_disk(const struct cluster *c, const char *uuid, const struct k
 		const struct kept_list one = {.at = &mine->at[i], .count = 1};
 		const char *other;
 
-		for (size_t n = 0; (other = kept_cache_rival(index, one.at, n)); n++)
-			if (strcmp(other, uuid) != 0 &&
-			    common(&one, kept_cache_held(index, other), devices_only) == 0)
-				return hv_xasprintf("%s %s is that of VM %s",
-						    kept_is_device(one.at) ? "disk" : "file",
-						    one.at->name, cluster_vm(c, other)->name);
+		for (size_t n = 0; (other = kept_cache_rival(index, one.at, n)); n++) {
+			if (strcmp(other, uuid) == 0 ||
+			    common(&one, kept_cache_held(index, other), devices_only) != 0)
+				continue;
+			*ret_vm = cluster_vm(c, other)->name;
+			return one.at;
+		}
 	}
 	return NULL;
+}
+
+static char *find_disk(const struct cluster *c, const char *uuid, const struct kept_list *mine,
+		       bool devices_only)
+{
+	const char *vm = NULL;
+	const struct kept *k = find_held(c, uuid, mine, devices_only, &vm);
+
+	return k ? hv_xasprintf("%s %s is that of VM %s", kept_is_device(k) ? "disk" : "file",
+				k->name, vm)
+		 : NULL;
+}
+
+char *clash_former_disk(const struct cluster *c, const char *uuid, const char *xml)
+{
+	_cleanup_kept_ struct kept_list mine = {0};
+	const char *vm = NULL;
+	const struct kept *k;
+
+	kept_read(xml, strlen(xml), &mine);
+	k = find_held(c, uuid, &mine, true, &vm);
+	return k ? hv_xasprintf("VM %s uses %s now, which the snapshot has", vm, k->name) : NULL;
 }
 
 char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, size_t len,

@@ -25,6 +25,8 @@
  */
 char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, size_t len,
 		 bool devices_only);
+/* The same for the disks of a snapshot, which were the VM's first. */
+char *clash_former_disk(const struct cluster *c, const char *uuid, const char *xml);
 /* The same for a VM of the cluster, with the disks that it has now. */
 char *clash_disk_of(const struct cluster *c, const struct vm *vm);
 /* The same for an NVRAM file that the VM would get by this XML. */

@@ -50,9 +50,11 @@ static bool refuses_change(const struct cluster *c, const struct new_definition 
 {
 	_cleanup_message_ Hv__VmAttributes *attributes = task_attributes(d->vm);
 	_cleanup_kept_ struct kept_list kept = {0};
+	bool adds;
 
 	kept_read(d->xml, strlen(d->xml), &kept);
-	if (vm_copy_host(d->vm) && (!d->may_end_copy || has_local_disk(c, &kept)) &&
+	if (vm_copy_host(d->vm) && !d->moves_disks &&
+	    (!d->may_end_copy || has_local_disk(c, &kept)) &&
 	    prepare_copy_definition(c, d->xml, plan) != HV_OK)
 		return true;
 	if (firewall_check_definition(c, d->vm, d->xml, plan) != HV_OK)
@@ -60,10 +62,13 @@ static bool refuses_change(const struct cluster *c, const struct new_definition 
 	if (refuses(plan, attribute_broken(attributes, d->present, d->xml),
 		    "'hvcluster vm set' for that attribute first"))
 		return true;
-	if (has_new_device(d->present, &kept) &&
-	    refuses(plan, clash_disk(c, d->uuid, d->xml, strlen(d->xml), true), d->clash_hint))
+	adds = !d->moves_disks && has_new_device(d->present, &kept);
+	if (adds && refuses(plan,
+			    d->reverts ? clash_former_disk(c, d->uuid, d->xml)
+				       : clash_disk(c, d->uuid, d->xml, strlen(d->xml), true),
+			    d->clash_hint))
 		return true;
-	if (has_new_device(d->present, &kept) && originals_refuse_use(c, d->xml, plan) != HV_OK)
+	if (adds && originals_refuse_use(c, d->xml, plan) != HV_OK)
 		return true;
 	return refuses(plan, clash_nvram(c, d->vm, d->xml), "another file in <nvram>");
 }

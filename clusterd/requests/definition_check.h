@@ -14,6 +14,8 @@ struct new_definition {
 	bool was_accepted; /* a new VM's, by an earlier release: only its disks must be its own */
 	bool may_end_copy; /* a VM whose disks all leave local storage gives up its copy */
 	const char *clash_hint; /* for a disk that is another VM's */
+	bool reverts;		/* `xml` is a snapshot's */
+	bool moves_disks;	/* their new names are claims, and the brain judges the VM's copy */
 };
 
 /* Sets the plan's text and hint, or adds to its warning. */

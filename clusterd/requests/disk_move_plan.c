@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/backup_storage.h"
 #include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
@@ -562,6 +563,24 @@ static void claim(Hv__VmTask *task, const char *volume)
 	MESSAGE_APPEND(task, claims, volume_name_of_stored(volume));
 }
 
+static enum hv_rc check_moved(const struct cluster *c, const struct vm *vm,
+			      const Hv__DiskMove *move, struct command_plan *plan)
+{
+	struct new_definition d = {.uuid = vm->uuid, .vm = vm, .moves_disks = true};
+	_cleanup_free_ char *present = NULL, *xml = NULL;
+	_cleanup_doc_ xmlDocPtr doc = NULL;
+	size_t len;
+
+	if (!vm_xml(vm, &present, &len, &plan->text))
+		return HV_BAD_XML;
+	doc = tree_read(present);
+	for (size_t i = 0; doc && i < move->n_volumes; i++)
+		move_xml_switch(doc, move->volumes[i]);
+	d.present = present;
+	d.xml = xml = doc ? tree_text(xmlDocGetRootElement(doc)) : NULL;
+	return xml ? definition_check(c, &d, plan) : HV_OK;
+}
+
 enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
 	_cleanup_message_ Hv__DiskMove *move =
@@ -578,6 +597,8 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 	rc = disk_move_find_place(c, move, plan);
 	if (rc == HV_OK)
 		rc = disk_move_plan(c, vm, move, words, plan);
+	if (rc == HV_OK && move->n_volumes)
+		rc = check_moved(c, vm, move, plan);
 	if (rc != HV_OK)
 		return rc;
 	if (!move->n_volumes && words->n_stays)

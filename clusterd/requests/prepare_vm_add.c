@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/prepare_vm_add.h"
 
-#include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
@@ -170,6 +169,16 @@ static void describe_vm(const struct cluster *c, Hv__VmAdd *add, const struct do
 	give_storage(c, add, info);
 }
 
+/* Nobody has typed a command, so warnings have no reader. */
+static char *objection_to_copy(const struct cluster *c, const char *xml,
+			       const struct domain_info *info)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+	const struct new_definition d = {.uuid = info->uuid, .xml = xml, .info = info};
+
+	return definition_check(c, &d, &plan) == HV_OK ? NULL : steal_ptr(plan.text);
+}
+
 Hv__VmAdd *command_describe_copy(const struct cluster *c, const char *uuid, const char *xml,
 				 char **ret_why)
 {
@@ -179,7 +188,7 @@ Hv__VmAdd *command_describe_copy(const struct cluster *c, const char *uuid, cons
 	if (domain_xml_parse(xml, strlen(xml), &info, ret_why) != HV_OK)
 		return NULL;
 	*ret_why = strcmp(info.uuid, uuid) != 0 ? hv_xstrdup("the definition has another UUID")
-						: clash_disk(c, uuid, xml, strlen(xml), false);
+						: objection_to_copy(c, xml, &info);
 	if (*ret_why)
 		return NULL;
 	add = MESSAGE_NEW(vm_add);

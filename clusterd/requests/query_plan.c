@@ -7,6 +7,7 @@
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/network_use.h"
+#include "clusterd/requests/revert_question.h"
 #include "clusterd/requests/trash_question.h"
 #include "clusterd/requests/usage_question.h"
 #include "clusterd/requests/vm_xml.h"
@@ -147,7 +148,10 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 	if (req->kind == HV_QUERY_DISK_TOTAL)
 		quota_snapshot_files(v->c, vm, true, &plan->query->snapshot_files,
 				     &plan->query->n_snapshot_files);
-	if ((req->kind == HV_QUERY_DISK_TOTAL || req->kind == HV_QUERY_SEED) &&
+	if (req->kind == HV_QUERY_REVERT_NEEDS && !revert_question(v->c, vm, plan->query))
+		return view_fail(r, HV_NOT_FOUND, NULL, "the VM has no such snapshot");
+	if ((req->kind == HV_QUERY_DISK_TOTAL || req->kind == HV_QUERY_SEED ||
+	     req->kind == HV_QUERY_REVERT_NEEDS) &&
 	    usage_host(v, vm, NULL)) {
 		add_target(v, usage_host(v, vm, NULL), plan);
 		return HV_OK;
@@ -254,6 +258,8 @@ static bool request_valid(const struct query_kind *kind, const Hv__QueryRequest 
 	if (!body || ((kind->flags & QUERY_AUDITED) && body->n_unknown_fields))
 		return false;
 	if ((kind->flags & QUERY_GUEST) && (!*req->vm || *req->node || req->all))
+		return false;
+	if (kind->number == HV_QUERY_REVERT_NEEDS && !*req->vm)
 		return false;
 	if ((kind->flags & QUERY_STREAM) && req->all)
 		return false;

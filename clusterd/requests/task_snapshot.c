@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Refuses a snapshot that the brain of level 4 could not undo safely, and a revert of another VM's image. */
+/* Refuses a snapshot that the brain of level 4 could not undo safely, and checks what a revert brings back. */
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
+#include "proto/revert_refusal.h"
 #include "proto/snapshot.pb-c.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/level.h"
@@ -46,6 +48,50 @@ static char *clash_of_revert(const struct cluster *c, const struct vm *vm, const
 	return clash;
 }
 
+static enum hv_rc check_reverted(const struct cluster *c, const struct vm *vm,
+				 const Hv__RevertNeeds *needs, struct command_plan *plan)
+{
+	struct new_definition d = {.uuid = vm->uuid,
+				   .xml = needs->xml,
+				   .vm = vm,
+				   .clash_hint = CLASH_HINT,
+				   .reverts = true};
+	_cleanup_free_ char *present = NULL;
+	size_t len;
+
+	if (*needs->refusal) {
+		plan->text = hv_xasprintf(REVERT_REFUSAL, needs->refusal);
+		return HV_REFUSED;
+	}
+	if (!*needs->xml)
+		return HV_OK;
+	if (!vm_xml(vm, &present, &len, &plan->text))
+		return HV_BAD_XML;
+	d.present = present;
+	return definition_check(c, &d, plan);
+}
+
+static enum hv_rc prepare_revert(const struct cluster *c, const struct vm *vm, Hv__VmTask *task,
+				 Hv__SnapshotTask *d, struct command_plan *plan)
+{
+	enum hv_rc rc;
+
+	plan->text = clash_of_revert(c, vm, d->name);
+	if (plan->text) {
+		plan->hint = CLASH_HINT;
+		return HV_REFUSED;
+	}
+	if (!d->needs)
+		return HV_OK;
+	rc = check_reverted(c, vm, d->needs, plan);
+	message_set(&d->needs->xml, "");
+	if (!gate_open(c, GATE_REVERT_NEEDS))
+		hv__revert_needs__free_unpacked(steal_ptr(d->needs), NULL);
+	free(task->data.data);
+	task->data = message_pack(&d->base);
+	return rc;
+}
+
 /*
  * After a failed snapshot that brain takes an unfinished merge first, although QEMU still writes to
  * its overlay (resource/controller/task/snapshot_cleanup.c). The guest's later writes would be lost.
@@ -56,11 +102,8 @@ enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct co
 	    message_unpack(&hv__snapshot_task__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
 
-	if (vm && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT &&
-	    (plan->text = clash_of_revert(c, vm, d->name))) {
-		plan->hint = CLASH_HINT;
-		return HV_REFUSED;
-	}
+	if (vm && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+		return prepare_revert(c, vm, task, d, plan);
 	if (vm_copy_host(vm) && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
 		command_plan_warn(plan, hv_xstrdup(COPY_SNAPSHOTS_WARNING));
 	if (gate_open(c, GATE_SNAPSHOT_FILES) || !d ||

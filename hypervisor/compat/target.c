@@ -38,15 +38,17 @@
 
 /* ---- what the VM needs */
 
-/* NULL also for a CPU that libvirt rejects on this very host: the comparison is of no use then. */
-static char *running_cpu(virConnectPtr v, const char *xml)
+bool target_cpu_is_hosts(xmlDocPtr doc)
+{
+	return xpath_node(doc, "/domain/cpu[@mode='host-passthrough' or @mode='maximum']");
+}
+
+char *target_running_cpu(virConnectPtr v, const char *xml)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	_cleanup_free_ char *type = xpath_first(doc, "/domain/@type");
 	_cleanup_free_ char *cpu =
-	    xpath_node(doc, "/domain/cpu[@mode='host-passthrough' or @mode='maximum']")
-		? host_cpu_xml(v, type)
-		: xpath_xml(doc, "/domain/cpu[model]");
+	    target_cpu_is_hosts(doc) ? host_cpu_xml(v, type) : xpath_xml(doc, "/domain/cpu[model]");
 
 	if (!cpu || virConnectCompareHypervisorCPU(v, NULL, NULL, NULL, type, cpu, 0) <= 0)
 		return NULL;
@@ -76,7 +78,7 @@ static char *running_xml(virDomainPtr d)
 static Hv__CanRunQuery *needs_of(virDomainPtr d, const char *definition, bool saves)
 {
 	_cleanup_free_ char *xml = d ? running_xml(d) : NULL;
-	_cleanup_free_ char *cpu = xml ? running_cpu(virDomainGetConnect(d), xml) : NULL;
+	_cleanup_free_ char *cpu = xml ? target_running_cpu(virDomainGetConnect(d), xml) : NULL;
 	Hv__CanRunQuery *needs = MESSAGE_NEW(can_run_query);
 
 	if (xml)
@@ -140,8 +142,8 @@ static void read_replies(int fd, Hv__MoveCheckAnswer *answer, const atomic_bool 
 	}
 }
 
-static void ask_nodes(const Hv__CanRunQuery *needs, char *const *nodes, size_t count,
-		      const atomic_bool *cancel, Hv__MoveCheckAnswer *answer)
+void target_ask(const Hv__CanRunQuery *needs, char *const *nodes, size_t count,
+		const atomic_bool *cancel, Hv__MoveCheckAnswer *answer)
 {
 	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
 	_cleanup_free_ char *program = target_relay_program();
@@ -220,7 +222,7 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 	message_set(&needs->arrives, opens ? j->uuid : "");
 	needs->filtered = filtered;
 	if (!why)
-		ask_nodes(needs, &node, 1, &j->cancel, answer);
+		target_ask(needs, &node, 1, &j->cancel, answer);
 	if (atomic_load(&j->cancel))
 		lifecycle_cancelled(j);
 	else if (why)
@@ -365,6 +367,6 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 	for (size_t i = 0; needs->carry && i < needs->carry->n_files; i++)
 		reply->disk_bytes += needs->carry->files[i]->allocated;
 	needs->dry_run = true;
-	ask_nodes(needs, request->nodes, request->n_nodes, NULL, reply);
+	target_ask(needs, request->nodes, request->n_nodes, NULL, reply);
 	return HV_OK;
 }

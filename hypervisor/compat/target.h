@@ -11,12 +11,23 @@
 
 #include "hypervisor/conn.h"
 #include "hypervisor/job/job.h"
+#include "hypervisor/xml/tree.h"
 #include "proto/compat.pb-c.h"
 
 /* The path of query-relay, malloc'ed. */
 char *target_relay_program(void);
 /* Names it to the helper programs. Before the first thread. */
 void target_relay_export(void);
+/* Does the guest get its host's CPU, which its XML does not describe? */
+bool target_cpu_is_hosts(xmlDocPtr doc);
+/*
+ * The <cpu> of a guest that runs here, malloc'ed. NULL also for a CPU that libvirt rejects on this very
+ * host: the comparison is of no use then.
+ */
+char *target_running_cpu(virConnectPtr v, const char *xml);
+/* Asks the hosts in parallel, and appends a target for each to `answer`. `cancel` may be NULL. */
+void target_ask(const Hv__CanRunQuery *needs, char *const *nodes, size_t count,
+		const atomic_bool *cancel, Hv__MoveCheckAnswer *answer);
 /* The question, with the offer of local files. *ret_why: as from carry_offer(). */
 Hv__CanRunQuery *target_needs(const struct job *j, virDomainPtr d, uint64_t migration,
 			      char **ret_why);

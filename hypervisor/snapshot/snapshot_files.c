@@ -8,6 +8,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/definition/limits.h"
+#include "hypervisor/snapshot/revert_needs.h"
 #include "hypervisor/snapshot/snapshot_keeping.h"
 #include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
@@ -16,6 +17,7 @@
 #include "hypervisor/task/reach.h"
 #include "hypervisor/xml/live_xml.h"
 #include "proto/message.h"
+#include "proto/revert_refusal.h"
 #include "proto/text_digest.h"
 #include "storage/qemu_img.h"
 
@@ -96,7 +98,7 @@ static bool write_definition(struct step *s, const char *path)
 	return vm_files(s, "write-definition", &file.base, NULL);
 }
 
-static char *read_definition(struct step *s, const Hv__SnapshotTask *d)
+char *revert_read_definition(struct step *s, const Hv__SnapshotTask *d)
 {
 	Hv__SnapshotDefinition file = HV__SNAPSHOT_DEFINITION__INIT;
 	_cleanup_message_ Hv__SnapshotDefinition *found = NULL;
@@ -134,22 +136,14 @@ enum job_step snapshot_prepare_step(struct step *s)
 	return s->job->rc == HV_OK ? step_firmware_copied(s, s->xml, "", 0) : JOB_DONE;
 }
 
-struct reverted {
-	char *xml;  /* NULL: a disk is missing */
-	char *lost; /* a medium that is gone */
-	char *gone; /* the target of a left-out disk that the VM no longer has */
-};
-
-static void reverted_done(struct reverted *r)
+void reverted_done(struct reverted *r)
 {
 	free(r->xml);
 	free(r->lost);
 	free(r->gone);
 }
 
-/* The definition after a revert. */
-static void revert_xml(const struct step *s, Hv__SnapshotTask *d, const char *then,
-		       struct reverted *ret)
+void revert_xml(const struct step *s, Hv__SnapshotTask *d, const char *then, struct reverted *ret)
 {
 	_cleanup_free_ char *found = snapshot_xml_after_moves(then, s->xml, d);
 	_cleanup_free_ char *moved =
@@ -198,10 +192,7 @@ static bool could_start(struct step *s, Hv__SnapshotTask *d, const char *xml)
 		d->mem_mib = info.mem_mib;
 	obstacle = change_start_obstacle(s, xml);
 	if (obstacle)
-		job_finish(s->job, HV_REFUSED,
-			   "the VM could not start as it was then: %s. Provide it; or stop the VM, "
-			   "revert --without-memory and use 'hvcluster vm edit'",
-			   obstacle);
+		job_finish(s->job, HV_REFUSED, REVERT_REFUSAL, obstacle);
 	return !obstacle;
 }
 
@@ -240,18 +231,13 @@ static bool keep_former(struct step *s, Hv__SnapshotTask *d)
 enum job_step snapshot_branch_step(struct step *s)
 {
 	Hv__SnapshotTask *d = snapshot_data(s);
-	_cleanup_free_ char *xml = read_definition(s, d), *saved = NULL;
+	_cleanup_free_ char *xml = revert_read_definition(s, d), *saved = NULL;
 	_cleanup_(reverted_done) struct reverted r = {0};
 
 	if (!xml || !snapshot_volumes_probe(s, d) || !snapshot_volumes_check_detached(s, d))
 		return JOB_DONE;
-	if (*d->memory_file == '/') {
-		saved = live_xml_saved(s->v, d->memory_file, 0);
-		if (!saved)
-			return step_libvirt_failed(
-			    s,
-			    "the snapshot's memory cannot be read (revert with --without-memory)");
-	}
+	if (*d->memory_file && !(saved = revert_read_memory(s, d)))
+		return JOB_DONE;
 	revert_xml(s, d, xml, &r);
 	if (!r.xml)
 		return snapshot_done_with(s, NULL);
@@ -260,6 +246,10 @@ enum job_step snapshot_branch_step(struct step *s)
 	    !attributes_hold(s, d, r.xml) || !keep_former(s, d) || !create_overlays(s, d) ||
 	    !could_start(s, d, r.xml))
 		return JOB_DONE;
+	if (d->judges) {
+		hv__revert_needs__free_unpacked(d->needs, NULL);
+		d->needs = revert_needs_find(s, d, r.xml, saved);
+	}
 	measure_revert(s, d, r.xml);
 	return snapshot_done(s);
 }
@@ -319,7 +309,7 @@ static void delete_later_nvram(char **remarks, const char *present, const char *
 enum job_step snapshot_switch_step(struct step *s)
 {
 	Hv__SnapshotTask *d = snapshot_data(s);
-	_cleanup_free_ char *xml = read_definition(s, d), *said = NULL, *obstacle = NULL;
+	_cleanup_free_ char *xml = revert_read_definition(s, d), *said = NULL, *obstacle = NULL;
 	_cleanup_(reverted_done) struct reverted r = {0};
 
 	if (!xml)

@@ -5,6 +5,7 @@
  * The storages' own snapshots come first, within the same pause. So a QEMU that is on its overlays proves that they
  * are complete. In any other case a repeated step takes them again.
  */
+#include "hypervisor/compat/target.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/job_lock.h"
@@ -15,6 +16,7 @@
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/room_watch.h"
 #include "hypervisor/xml/live_xml.h"
+#include "proto/message.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -131,6 +133,16 @@ static enum job_step take_stopped(struct step *s, const Hv__SnapshotTask *d)
 	return snapshot_volumes_take(s, d) ? step_done(s) : JOB_DONE;
 }
 
+static void note_cpu(const struct step *s, Hv__SnapshotTask *d, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = d->judges && d->memory ? tree_read(xml) : NULL;
+	_cleanup_free_ char *cpu =
+	    doc && target_cpu_is_hosts(doc) ? target_running_cpu(s->v, xml) : NULL;
+
+	if (cpu)
+		message_set(&d->memory_cpu, cpu);
+}
+
 static enum job_step look_and_take(struct step *s, Hv__SnapshotTask *d)
 {
 	const Hv__SnapshotDisk *file = snapshot_first_disk(d, false);
@@ -150,6 +162,7 @@ static enum job_step look_and_take(struct step *s, Hv__SnapshotTask *d)
 	xml = live_xml(s->domain, 0);
 	if (!xml)
 		return step_libvirt_failed(s, "reading the VM's disks");
+	note_cpu(s, d, xml);
 	if (file && snapshot_xml_locate(xml, file->overlay).top)
 		return taken(s, d, "a daemon was restarted meanwhile");
 	/* A guest that is restored frozen would have no guard. */

@@ -36,6 +36,7 @@ enum volume_call {
 	VOLUME_UNSNAPSHOT,
 	/* With CAN_SMALL_FILES: */
 	VOLUME_READ,	     /* into the descriptor */
+	VOLUME_READ_HEAD,    /* the same for its first MiBs, which describe saved memory */
 	VOLUME_STORE_MEMORY, /* from the descriptor */
 	VOLUME_REMOVE_MEMORY,
 	VOLUME_REMOVE_SMALL_FILE,

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/staging.h"
 
+#include "base/clock.h"
+#include "base/text.h"
+#include "hypervisor/conn.h"
+#include "hypervisor/xml/live_xml.h"
 #include "base/size.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/storage/file_call.h"
@@ -17,6 +21,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define HEAD "head-"
+#define HEAD_US (20 * HV_US_PER_S)
 
 /* Parallel saves and restores must fit together, and libvirt's files only grow bit by bit. */
 struct booking {
@@ -41,7 +48,7 @@ void staging_init(const char *state_dir, const char *run_dir)
 	if (!dir)
 		return;
 	for (const struct dirent *e; (e = readdir(dir));)
-		if (memory_name_matches(e->d_name))
+		if (memory_name_matches(e->d_name) || text_starts(e->d_name, HEAD))
 			unlinkat(dirfd(dir), e->d_name, 0);
 	closedir(dir);
 }
@@ -184,6 +191,28 @@ char *staging_fetch(struct job *j, const char *image)
 		return NULL;
 	copy = start_on_staging(j, VOLUME_READ, image, O_WRONLY | O_CREAT | O_EXCL);
 	return volume_call_wait(j, image, copy, 0) ? staging_file(image) : NULL;
+}
+
+char *staging_describe(struct job *j, virConnectPtr v, const char *image)
+{
+	static atomic_uint calls; /* two dry runs may ask at once */
+	_cleanup_free_ char *head = hv_xasprintf("%s/" HEAD "%u", folder, calls++), *xml = NULL;
+	_cleanup_program_ struct program *copy = NULL;
+	int fd;
+
+	mkdir(folder, 0700);
+	fd = open(head, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0) {
+		job_finish(j, HV_IO, "cannot open %s: %s", head, strerror(errno));
+		return NULL;
+	}
+	copy = volume_call_start(j, VOLUME_READ_HEAD, image, fd);
+	close(fd);
+	if (volume_call_wait(j, image, copy, mono_us() + HEAD_US) &&
+	    !(xml = live_xml_saved(v, head, 0)))
+		job_finish(j, HV_HYPERVISOR, STAGING_UNREADABLE ": %s", conn_error());
+	unlink(head);
+	return steal_ptr(xml);
 }
 
 struct program *staging_delete(struct job *j, const char *image)

@@ -30,6 +30,9 @@ bool staging_fits(struct job *j, virDomainPtr d, const char *image);
 struct program *staging_store(struct job *j, const char *image);
 /* Blocks. Returns a file with the memory. */
 char *staging_fetch(struct job *j, const char *image);
+/* Blocks. Returns the XML in the memory, for which only its head is fetched. */
+char *staging_describe(struct job *j, virConnectPtr v, const char *image);
+#define STAGING_UNREADABLE "the snapshot's memory cannot be read (revert with --without-memory)"
 /* Deletes this host's files, and begins to delete the image. */
 struct program *staging_delete(struct job *j, const char *image);
 

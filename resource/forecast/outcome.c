@@ -5,7 +5,7 @@
 #include "proto/snapshot.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/fence/node_off.h"
-#include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/revert.h"
 #include "resource/forecast/incident.h"
 #include "resource/forecast/step_result.h"
 #include "resource/state/vm_memory.h"
@@ -71,8 +71,13 @@ static void expect_revert(struct cluster *c, struct vm *vm)
 {
 	_cleanup_task_data_ Hv__SnapshotTask *d = task_data(vm, &hv__snapshot_task__descriptor);
 	const struct vm_snapshot *s = snapshot_find(&vm->snapshots, d->name);
+	const struct vm_size defined = revert_size(d->needs ? d->needs->defined : NULL);
 
-	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT && s && s->mem_mib)
+	if (d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+		return;
+	if (defined.mem_mib)
+		define_size(c, vm, defined);
+	else if (s && s->mem_mib)
 		define_size(c, vm, (struct vm_size){s->mem_mib, s->vcpus, vm->pages, vm->page_kib});
 }
 

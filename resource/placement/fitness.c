@@ -195,6 +195,19 @@ static enum fitness_bar bar_of_carrying(const struct cluster *c, const struct vm
 	return hindrance ? BAR_LOCAL_DISK : BAR_COPY;
 }
 
+static bool task_bars(const struct vm *vm, const struct node *n, char why[FITNESS_WHY_SIZE])
+{
+	for (size_t i = 0; vm->task && i < vm->task->n_barred; i++) {
+		if (vm->task->barred[i] != n->id)
+			continue;
+		if (why)
+			snprintf(why, FITNESS_WHY_SIZE,
+				 "it cannot run the VM as the snapshot has it");
+		return true;
+	}
+	return false;
+}
+
 static enum fitness_bar bar_of_member(const struct cluster *c, const struct vm *vm,
 				      const struct node *n, bool migrate, bool moves,
 				      char why[FITNESS_WHY_SIZE])
@@ -204,6 +217,8 @@ static enum fitness_bar bar_of_member(const struct cluster *c, const struct vm *
 
 	if (bar == BAR_LOCAL_DISK && migrate && vm->node && !fitness_unshared_place(c, vm, n))
 		bar = bar_of_carrying(c, vm, n, why);
+	if (!there && bar < BAR_VENDOR && task_bars(vm, n, why))
+		return BAR_VENDOR;
 	if (!there && bar < BAR_VENDOR && (moves || vm->saved.cpu_vendor) &&
 	    vendor_bars(c, vm, n, moves, why))
 		return BAR_VENDOR;

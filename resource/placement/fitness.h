@@ -56,7 +56,7 @@ enum fitness_bar {
 	BAR_NONE,
 	BAR_COPY, /* a live migration would have to carry its disks there (local_disks.h) */
 	BAR_VERDICT,
-	BAR_VENDOR, /* its memory would come to another vendor's processor (cpu_vendor.h) */
+	BAR_VENDOR, /* its memory would come to the wrong processor (cpu_vendor.h, task/revert.h) */
 	BAR_LOCAL_DISK,
 };
 

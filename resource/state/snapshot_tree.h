@@ -26,6 +26,7 @@
 #define SNAPSHOT_DISKS_MAX 16  /* of a snapshot */
 #define SNAPSHOT_FILES_MAX 200 /* of a VM; the tree and the XML fit in one entry of a restore */
 #define SNAPSHOT_DESCRIPTION_MAX 200
+#define SNAPSHOT_CPU_MAX 3072
 
 #define HALF_REVERTED_TEXT "its disks on Ceph are only partly reverted"
 
@@ -57,8 +58,9 @@ struct vm_snapshot {
 	bool differs; /* its memory may have devices that its definition lacks */
 	struct snapshot_disk *disks;
 	size_t n_disks;
-	uint32_t memory;	 /* a file, or 0 */
-	char *cpu_vendor;	 /* of the host on which that was written; NULL: not known */
+	uint32_t memory;  /* a file, or 0 */
+	char *cpu_vendor; /* of the host on which that was written; NULL: not known */
+	char *cpu; /* that host's <cpu>, if it was passed through: the file does not name it */
 	uint32_t definition;	 /* the file with the domain XML of that moment */
 	char *definition_hash;	 /* a changed file is refused */
 	char *vm_name;		 /* libvirt restores memory only under the same name */

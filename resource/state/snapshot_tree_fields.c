@@ -47,6 +47,7 @@ static const struct field vm_snapshot_fields[] = {
 	NUMBER(2800, disk_mib),
 	NUMBER(2801, differs),
 	TEXT(3300, cpu_vendor),
+	TEXT(5100, cpu),
 };
 TABLE(vm_snapshot, "a VM's snapshot is damaged");
 #undef OF

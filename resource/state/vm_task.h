@@ -77,6 +77,8 @@ struct vm_task {
 	bool by_grant;			 /* an owner has asked for it */
 	bool trashes;			 /* what it discards goes to the trash (storage/trash.h) */
 	char *trash_text;		 /* what has become of that; NULL: nothing yet */
+	hv_node_id *barred; /* cannot run what its step "start" starts (task/revert.h) */
+	size_t n_barred;
 };
 
 /* The move of an NVRAM file that waits for the VM's next start. The names are those of diskmove.proto. */

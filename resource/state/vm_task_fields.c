@@ -40,6 +40,7 @@ static const struct field vm_task_fields[] = {
 	NUMBER(3300, trashes),
 	SENTENCE(3301, trash_text),
 	NUMBER(4200, codes),
+	NODES(5100, barred),
 };
 TABLE(vm_task, "a VM's task is damaged");
 #undef OF

@@ -127,8 +127,8 @@ def test_a_revert_checks_the_former_definition_before_it_destroys(lab, cluster):
     run("media eject old")
     run("disk remove old vdb")
     run("vm start old")
-    (lab.shared / "setup.iso").unlink()
-    (lab.shared / "tools.raw").rename(lab.shared / "aside")
+    [host] = lab.guests()["old"]        # it would remember the files for a moment, if they went from outside
+    lab.exec(host, "sh", "-ec", "cd /srv/vms; rm setup.iso; mv tools.raw aside")
 
     def now():
         return cluster.run("vm", "show", "old", "--xml").stdout, sorted(lab.shared.glob("old-*/*")), lab.run("guests")
@@ -137,6 +137,6 @@ def test_a_revert_checks_the_former_definition_before_it_destroys(lab, cluster):
     assert refused.returncode == 4 and "tools.raw" in refused.stderr, refused
     assert now() == before
 
-    (lab.shared / "aside").rename(lab.shared / "tools.raw")
+    lab.exec(host, "mv", "/srv/vms/aside", "/srv/vms/tools.raw")
     assert "setup.iso is gone" in run("vm snapshot-revert old fresh").stdout
     assert cluster.vms()["old"]["state"] == "running" and "tools.raw" in now()[0] and "setup.iso" not in now()[0]

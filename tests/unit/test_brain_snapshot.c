@@ -272,6 +272,127 @@ Test(brain_snapshot, a_revert_to_more_memory_than_any_node_has_leaves_the_vm_run
 	cr_assert_eq(db()->snapshots.n_files, 5);
 }
 
+/* ---- what a revert brings back */
+
+/* `lacking` has a digit for each host with an obstacle. `saved_mib` 0: the VM boots. */
+static Hv__RevertNeeds *needs_of(uint32_t defined_mib, uint32_t saved_mib, const char *lacking)
+{
+	Hv__RevertNeeds *needs = MESSAGE_NEW(revert_needs);
+
+	needs->defined = MESSAGE_NEW(revert_size);
+	needs->defined->mem_mib = defined_mib;
+	needs->defined->vcpus = 1;
+	needs->saved = saved_mib ? message_copy(&needs->defined->base) : NULL;
+	if (saved_mib)
+		needs->saved->mem_mib = saved_mib;
+	for (const char *id = lacking; *id; id++) {
+		Hv__RevertObstacle *obstacle = MESSAGE_NEW(revert_obstacle);
+
+		message_set(&obstacle->node, node_name(w->c, (hv_node_id)(*id - '0')));
+		message_set(&obstacle->text, "its CPU lacks bmi2");
+		MESSAGE_APPEND(needs, obstacles, obstacle);
+	}
+	return needs;
+}
+
+static void warm_db(uint32_t level)
+{
+	with_memory = true;
+	restore(level);
+	vm_start(w, "db", node_name(w->c, 1));
+	inspected(WHOLE " /a.save", "/2");
+	all_succeed(w);
+	cr_assert(db()->state == VM_RUNNING && db()->node == 1);
+}
+
+/* Takes `needs`. */
+static void branch_with(Hv__RevertNeeds *needs)
+{
+	_cleanup_message_ Hv__SnapshotTask *d = NULL;
+
+	ask(ACTION(REVERT), "a");
+	inspected(with_memory ? WHOLE " /a.save" : WHOLE, "/2");
+	succeed(NULL);
+	assert_step("branch");
+	d = data();
+	d->needs = needs;
+	succeed(d);
+}
+
+Test(brain_snapshot, memory_that_no_host_in_service_can_run_leaves_the_vm_running)
+{
+	warm_db(HV_LEVEL);
+	node_drain(w, node_name(w->c, 3));
+	branch_with(needs_of(1, 1, "12"));
+	cr_assert_eq(db()->task->rc, HV_REFUSED);
+	finish();
+	cr_assert(db()->state == VM_RUNNING && file("/2")->attached);
+}
+
+Test(brain_snapshot, a_request_with_its_needs_is_refused_at_once)
+{
+	_cleanup_message_ Hv__SnapshotTask *d = MESSAGE_NEW(snapshot_task);
+	Hv__VmTask packed = HV__VM_TASK__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	warm_db(HV_LEVEL);
+	d->action = ACTION(REVERT);
+	d->memory = true;
+	d->needs = needs_of(1, 1, "123");
+	message_set(&d->name, "a");
+	packed.name = "db";
+	packed.kind = "snapshot";
+	packed.data = message_pack(&d->base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &packed;
+	command(w, &cmd);
+	free(packed.data.data);
+	cr_assert(w->rc == HV_REFUSED && !db()->task && strstr(w->text, "bmi2"), "%s", w->text);
+}
+
+Test(brain_snapshot, memory_goes_to_the_host_that_can_run_it)
+{
+	warm_db(HV_LEVEL);
+	branch_with(needs_of(1, 1, "12"));
+	finish();
+	cr_assert(db()->state == VM_RUNNING && db()->node == 3);
+}
+
+Test(brain_snapshot, memory_counts_with_its_own_size_until_the_guest_ends)
+{
+	warm_db(HV_LEVEL);
+	branch_with(needs_of(1, 2048, ""));
+	finish();
+	cr_assert_eq(cluster_node(w->c, db()->node)->mem_used_mib, 2048);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	cr_assert_eq(db()->mem_mib, 1);
+}
+
+Test(brain_snapshot, a_larger_definition_needs_room_before_the_vm_is_stopped)
+{
+	running_db();
+	vm_add(w, "one", 6000, 0, true);
+	vm_add(w, "two", 6000, 0, true);
+	vm_add(w, "three", 6000, 0, true);
+	all_succeed(w);
+	branch_with(needs_of(4096, 0, ""));
+	cr_assert_eq(db()->task->rc, HV_NO_CAPACITY);
+	finish();
+	cr_assert(db()->state == VM_RUNNING && file("/2")->attached);
+	branch_with(needs_of(2048, 0, ""));
+	assert_step("stop");
+}
+
+Test(brain_snapshot, needs_do_not_count_at_level_19)
+{
+	warm_db(19);
+	branch_with(needs_of(1, 2048, "123"));
+	finish();
+	cr_assert(db()->state == VM_RUNNING && db()->mem_mib == 1);
+	cr_assert_str_eq(db()->snapshots.current, "a");
+}
+
 Test(brain_snapshot, a_stop_during_a_revert_wins_over_the_snapshots_memory)
 {
 	with_memory = true;

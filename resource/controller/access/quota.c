@@ -218,6 +218,29 @@ static uint64_t snapshots_for_revert(const struct cluster *c, const struct vm *v
 	return lasting_snapshots(c, vm) + (left >= FAILED_REVERTS_FREE);
 }
 
+static void raise_to_size(struct project_amounts *wish, const Hv__RevertSize *size)
+{
+	raise_to(&wish->vcpus, size ? size->vcpus : 0);
+	raise_to(&wish->memory_mib, size ? size->mem_mib : 0);
+}
+
+/* A snapshot of an early release lacks its size, so the hosts' word counts too. */
+static struct project_amounts wish_of_revert(const struct cluster *c, const struct vm *vm,
+					     const struct vm_snapshot *s,
+					     const Hv__RevertNeeds *needs)
+{
+	struct project_amounts wish = {.vcpus = s->vcpus,
+				       .memory_mib = s->mem_mib,
+				       .disk_mib = vm->disk_mib,
+				       .snapshots = snapshots_for_revert(c, vm)};
+
+	if (needs && gate_open(c, GATE_REVERT_NEEDS)) {
+		raise_to_size(&wish, needs->defined);
+		raise_to_size(&wish, needs->saved);
+	}
+	return wish;
+}
+
 static struct project_amounts wish_of_snapshot(const struct cluster *c, const struct vm *vm,
 					       const Hv__SnapshotTask *d)
 {
@@ -226,10 +249,7 @@ static struct project_amounts wish_of_snapshot(const struct cluster *c, const st
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE && !s)
 		return (struct project_amounts){.snapshots = lasting_snapshots(c, vm) + 1};
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT && s)
-		return (struct project_amounts){.vcpus = s->vcpus,
-						.memory_mib = s->mem_mib,
-						.disk_mib = vm->disk_mib,
-						.snapshots = snapshots_for_revert(c, vm)};
+		return wish_of_revert(c, vm, s, d->needs);
 	return (struct project_amounts){0};
 }
 

@@ -23,6 +23,7 @@
  * have the same data meanwhile.
  */
 #include "resource/controller/vm/saved.h"
+#include "resource/controller/task/revert.h"
 #include "resource/controller/task/snapshot_plan.h"
 #include "resource/controller/task/snapshot_review.h"
 #include "resource/controller/task/snapshot_rollback.h"
@@ -135,7 +136,9 @@ static struct answer admit(const struct cluster *c, const struct vm *vm,
 				 "the memory of snapshot " SUBJECT
 				 " needs a processor of %s, and no such host can take the VM",
 				 s->name, s->cpu_vendor);
-	return answer_ok(0);
+	return d->action == ACTION(REVERT) && gate_open(c, GATE_REVERT_NEEDS)
+		   ? revert_judge(c, vm, s, d->needs)
+		   : answer_ok(0);
 }
 
 /* ---- choosing the next step */
@@ -217,11 +220,14 @@ static void repointed(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 	snapshot_plan_inspect(vm, d);
 }
 
-static bool memory_fits(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
+static bool has_host(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
 {
+	const struct vm_snapshot *s = snapshot_find(&vm->snapshots, d->name);
 	struct answer a =
 	    task_need_memory(c, vm, gate_open(c, GATE_SNAPSHOT_REVIEW) ? d->mem_mib : 0);
 
+	if (a.rc == HV_OK && d->judges && s)
+		a = revert_judge(c, vm, s, d->needs);
 	if (a.rc != HV_OK)
 		task_fail(vm, a.rc, a.text);
 	free(a.text);
@@ -264,6 +270,10 @@ static const char *reverted(struct cluster *c, struct vm *vm, const Hv__Snapshot
 	saved_drop(c, vm);
 	if (*d->memory_file && !vm->node)
 		saved_set(c, vm, d->memory_file, SAVED_SNAPSHOT, s ? s->cpu_vendor : NULL);
+	if (d->judges && vm_is_saved(vm))
+		revert_count_memory(c, vm, s, d->needs);
+	if (d->judges && starts(vm, d))
+		revert_bar_hosts(c, vm, d->needs);
 	return starts(vm, d) ? START : CLEANUP;
 }
 
@@ -323,7 +333,7 @@ static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask 
 	if (task_at(vm, TAKE))
 		return snapshot_record_taken(c, vm, d) ? next : CLEANUP;
 	if (task_at(vm, BRANCH))
-		return memory_fits(c, vm, d) ? next : CLEANUP;
+		return has_host(c, vm, d) ? next : CLEANUP;
 	if (task_at(vm, STOP) && snapshot_has_images(d))
 		return CLAIM;
 	if (task_at(vm, CLAIM))
@@ -351,6 +361,7 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 
 	d->compares = gate_open(c, GATE_SNAPSHOT_FILES);
 	d->takes_images = gate_open(c, GATE_RBD_SNAPSHOTS);
+	d->judges = gate_open(c, GATE_REVERT_NEEDS);
 	d->was_started = d->compares && vm->intent == INTENT_STARTED;
 	snapshot_plan_inspect(vm, d);
 	task_set_data(vm, &d->base);
@@ -367,8 +378,10 @@ static const char *advance(struct cluster *c, struct vm *vm, enum hv_rc rc, cons
 		next = rollback_failed(vm);
 	if (task_at(vm, SEPARATE) && is_step(next, CLEANUP))
 		snapshot_record_separated(vm, rc);
-	if (task_at(vm, START))
+	if (task_at(vm, START)) {
 		settle_former(vm, d, rc);
+		revert_bar_hosts(c, vm, NULL);
+	}
 	if (d->action == ACTION(COMPARE) && vm->task->rc && vm->state == VM_PENDING)
 		vm_give_up(c, vm, WHY(SNAPSHOTS_HELD, .text = vm->task->text));
 	if (is_step(next, CLEANUP))

@@ -3,6 +3,7 @@
 
 #include "proto/message.h"
 #include "proto/rbd_source.h"
+#include "resource/controller/task/revert.h"
 #include "resource/placement/cpu_vendor.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -233,6 +234,33 @@ static bool plan_former(const struct cluster *c, struct vm *vm, Hv__SnapshotTask
 			 0, &d->former_file);
 }
 
+/* An overlay in a folder is still to be planned. */
+static Hv__SnapshotDisk *add_reverted(const struct snapshot_tree *t, const struct snapshot_disk *of,
+				      Hv__SnapshotTask *d)
+{
+	Hv__SnapshotDisk *disk = snapshot_new_disk(t, of->file, "");
+
+	MESSAGE_APPEND(d, disks, disk);
+	message_set(&disk->target, of->target);
+	if (storage_takes_it(d, disk)) {
+		message_set(&disk->overlay, disk->image);
+		disk->image[strcspn(disk->image, "@")] = '\0';
+	}
+	return disk;
+}
+
+void snapshot_sketch_revert(const struct snapshot_tree *t, const struct vm_snapshot *s,
+			    Hv__SnapshotTask *d)
+{
+	for (size_t i = 0; i < s->n_disks; i++) {
+		Hv__SnapshotDisk *disk = add_reverted(t, &s->disks[i], d);
+		_cleanup_free_ char *overlay = hv_xasprintf("%s.next.qcow2", disk->image);
+
+		if (!*disk->overlay)
+			message_set(&disk->overlay, overlay);
+	}
+}
+
 bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
 	const struct snapshot_tree *t = &vm->snapshots;
@@ -247,24 +275,12 @@ bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTa
 	if (d->compares && !d->attributes)
 		d->attributes = task_attributes(vm);
 	for (size_t i = 0; i < s->n_disks; i++) {
-		Hv__SnapshotDisk *disk =
-		    skipped[i] ? NULL : snapshot_new_disk(t, s->disks[i].file, "");
+		Hv__SnapshotDisk *disk = skipped[i] ? NULL : add_reverted(t, &s->disks[i], d);
 
-		if (!disk)
-			continue;
-		MESSAGE_APPEND(d, disks, disk);
-		message_set(&disk->target, s->disks[i].target);
-		if (storage_takes_it(d, disk)) {
-			message_set(&disk->overlay, disk->image);
-			disk->image[strcspn(disk->image, "@")] = '\0';
-		} else if (!plan_overlay(c, vm, disk)) {
+		if (disk && !*disk->overlay && !plan_overlay(c, vm, disk))
 			return false;
-		}
 	}
-	message_set(&d->definition_file, snapshot_file_get(t, s->definition)->path);
-	message_set(&d->definition_hash, s->definition_hash);
-	if (d->memory && s->memory)
-		message_set(&d->memory_file, snapshot_file_get(t, s->memory)->path);
+	revert_ask(c, vm, s, d);
 	return !d->compares || plan_former(c, vm, d);
 }
 
@@ -414,6 +430,8 @@ bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__Sna
 	s->frozen = d->frozen;
 	s->memory = plain_file(t, d->memory_file);
 	s->cpu_vendor = s->memory ? vendor_copy(cluster_node(c, journal_vm_node(vm))) : NULL;
+	if (s->memory && d->judges && *d->memory_cpu && strlen(d->memory_cpu) <= SNAPSHOT_CPU_MAX)
+		s->cpu = hv_xstrdup(d->memory_cpu);
 	s->differs = s->memory && vm->awaits_start && gate_open(c, GATE_PROJECTS);
 	s->definition = plain_file(t, d->definition_file);
 	s->definition_hash = hv_xstrdup(d->definition_hash);

@@ -31,6 +31,7 @@ static const char *const words[] = {
     [VOLUME_ROLLBACK] = "rollback",
     [VOLUME_UNSNAPSHOT] = "unsnapshot",
     [VOLUME_READ] = "read",
+    [VOLUME_READ_HEAD] = "read-head",
     [VOLUME_STORE_MEMORY] = "store-memory",
     [VOLUME_REMOVE_MEMORY] = "remove-memory",
     [VOLUME_REMOVE_SMALL_FILE] = "remove-object",

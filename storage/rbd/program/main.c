@@ -33,6 +33,7 @@ static const struct {
     {"tidy-record", record_tidy},
     {"witness", object_witness},
     {"read", stream_read},
+    {"read-head", stream_read_head},
     {"upload", stream_upload},
     {"stored", stream_list}, /* the space, then "SIZE TIME NAME" of each ISO or disk image */
     {"holder", lock_show},   /* prints who has the lock; HV_BUSY if that client answers */

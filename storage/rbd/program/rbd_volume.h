@@ -87,6 +87,7 @@ rbd_image_spec_t *stream_images(const struct ceph *c, size_t *ret_count);
 void stream_each_image(const struct ceph *c, const char *prefix,
 		       void (*visit)(const struct ceph *c, const struct listed *image));
 void stream_read(const struct ceph *c);
+void stream_read_head(const struct ceph *c);
 /* Reads chunks, each after its length as a uint32_t. Only an empty one gives the image its name. */
 void stream_upload(const struct ceph *c);
 void stream_list(const struct ceph *c);

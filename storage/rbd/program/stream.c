@@ -19,13 +19,14 @@ static bool is_zero(const char *data, size_t len)
 }
 
 /* Zeros become holes. */
-void stream_read(const struct ceph *c)
+static void read_up_to(const struct ceph *c, uint64_t most)
 {
 	_cleanup_free_ char *chunk = hv_xcalloc(CHUNK_BYTES, 1);
 	rbd_image_t image = image_open(c, false);
 	uint64_t bytes = 0;
 
 	ceph_must(c, rbd_get_size(image, &bytes), "measure");
+	bytes = bytes < most ? bytes : most;
 	for (uint64_t at = 0; at < bytes; at += CHUNK_BYTES) {
 		size_t len = bytes - at < CHUNK_BYTES ? bytes - at : CHUNK_BYTES;
 
@@ -37,6 +38,16 @@ void stream_read(const struct ceph *c)
 	}
 	if (ftruncate(DATA_FD, (off_t)bytes) != 0)
 		fail_errno("copy", c->request->name);
+}
+
+void stream_read(const struct ceph *c)
+{
+	read_up_to(c, UINT64_MAX);
+}
+
+void stream_read_head(const struct ceph *c)
+{
+	read_up_to(c, CHUNK_BYTES);
 }
 
 /* ---- listing */
