@@ -207,6 +207,7 @@
 	X(DISK_WITNESS, 19, "the disk witness")                                                    \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \
 	X(CPU_VENDOR, 19, "a guest's memory stays with processors of one vendor")                  \
+	X(VERIFY_LOSS, 20, "a verification warns of restore points that have vanished")            \
 	X(REVERT_NEEDS, 20, "a revert is judged by its own processor, size and devices")           \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(PRIVATE_NETWORKS, 19, "private networks")                                                \

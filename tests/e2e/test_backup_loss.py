@@ -41,3 +41,19 @@ def test_losses_are_salvaged_and_reported(lab, cluster):
     cluster.json("backups", "acknowledge", "--all")
     wait_conditions()
     assert cluster.json("backups", "status", "web")["vms"][0]["state"] == "ok"
+
+
+@pytest.mark.hosts(1)
+def test_a_verification_tells_of_a_vanished_pinned_point(lab, cluster):
+    backups = Backups(cluster)
+    add_tiny(cluster, "web", mib=1, filled=1)
+    point = backups.take("web")
+    cluster.run("backups", "pin", "web", point["id"], "audit", "--wait")
+    [pinned] = lab.exec("host1", "find", f"{TARGET}/{point['uuid']}/snapshots", "-type", "f").stdout.split()
+    backups.take("web")
+    lab.exec("host1", "rm", pinned)
+    [warning] = [it["text"] for it in cluster.json("backups", "verify", "web", "--wait")["notices"] if it["code"] == "operation-warning"]
+    assert "1 more has vanished" in warning and "pinned" in warning
+    cluster.run("backups", "acknowledge", "web")
+    done = cluster.run("backups", "verify", "web", "--wait")
+    assert "vanished" not in done.stdout + done.stderr

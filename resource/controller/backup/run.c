@@ -441,9 +441,31 @@ static void take_copy(struct cluster *c, struct backup_run *run, const Hv__Backu
 	}
 }
 
+/* The host has read only the points that are there. `pinned`: those that the record had before. */
+static void end_verified(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
+			 uint32_t pinned, const char *text)
+{
+	const struct backup_record *record = backup_run_record(c, run);
+	_cleanup_free_ char *warning = NULL;
+
+	if (record && record->vanished && gate_open(c, GATE_VERIFY_LOSS)) {
+		warning = hv_xasprintf(
+		    "%.200s; " HV_WARNING "%u more %s vanished from %s%s. Copy %s back, or accept "
+		    "the loss with 'hvcluster backups acknowledge %s'",
+		    text, record->vanished, record->vanished == 1 ? "has" : "have", run->target,
+		    r->found && r->found->pinned < pinned ? ", and a pinned one is missing" : "",
+		    record->vanished == 1 ? "it" : "them", run->name);
+		op_note(c, op_get(c, run->op), CODE_KNOWN | CODE_WARNS);
+	}
+	backup_run_end(c, run, HV_OK, warning ? warning : text);
+}
+
 static void take_result(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
 			const Hv__OpResult *res)
 {
+	const struct vm *vm = vm_get(c, run->uuid);
+	const struct backup_record *known = vm ? backup_record_find(vm, run->target) : NULL;
+	const uint32_t pinned = known ? known->own_pinned : 0;
 	const char *text = res->text;
 	_cleanup_free_ char *count =
 	    hv_xasprintf("%u restore point%s%s", r->points, r->points == 1 ? "" : "s",
@@ -470,6 +492,8 @@ static void take_result(struct cluster *c, struct backup_run *run, const Hv__Bac
 		take_copy(c, run, r, text);
 	else if (run->verb == VERB(VERIFY) && r->damaged_points)
 		end_damaged(c, run, r);
+	else if (run->verb == VERB(VERIFY))
+		end_verified(c, run, r, pinned, *text ? text : count);
 	else
 		backup_run_end(c, run, HV_OK, *text ? text : count);
 }
