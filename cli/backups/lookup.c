@@ -7,6 +7,7 @@
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/query_pending.h"
+#include "cli/vm/namesakes.h"
 #include "proto/configuration_id.h"
 #include "proto/message.h"
 #include "proto/damaged_disk.h"
@@ -248,7 +249,7 @@ static void take_points(struct lookup *l, const char *target, Hv__BackupList *li
 /* The reading of one target. */
 struct reading {
 	const char *target;
-	bool by_uuid; /* the second question: for a VM that has no point under its present name */
+	size_t holders; /* those of holder_at() that it has been asked for, or has answered with */
 	struct pending_query pending; /* `fd` is -1 when the reading has ended */
 	struct host_replies replies;
 };
@@ -265,14 +266,44 @@ static enum hv_rc ask_points(struct cli *cli, struct reading *r, const char *vm)
 	return cli_query_begin(cli, &query, &r->replies, &r->pending);
 }
 
-/* `vm`: the cluster's VM, if its name was asked for. */
+/* The VMs of which the cluster knows that they had the name: `vm`, and the removed ones. NULL: no more. */
+static const char *holder_at(const struct lookup *l, const char *name, const Hv__VmInfo *vm,
+			     size_t at, uint64_t *ret_removed_ms)
+{
+	const Hv__BackupTargetsResponse *list = l->targets->backup_targets;
+
+	*ret_removed_ms = 0;
+	if (vm && !at--)
+		return vm->uuid;
+	for (size_t i = 0; i < list->n_targets; i++) {
+		for (size_t k = 0; k < list->targets[i]->n_removed; k++) {
+			const Hv__RemovedVmBackups *r = list->targets[i]->removed[k];
+
+			*ret_removed_ms = r->removed_wall_ms;
+			if (strcmp(r->name, name) == 0 && !at--)
+				return r->uuid;
+		}
+	}
+	return NULL;
+}
+
+static bool has_points(const struct lookup *l, const char *target, const char *uuid)
+{
+	for (size_t i = l->n_points; i-- > 0;)
+		if (l->points[i].target == target && strcmp(l->points[i].point->uuid, uuid) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * `vm`: the cluster's VM, if its name was asked for. A target knows only the names that a VM had in its
+ * backups, so it is asked again for each VM that got the name after its last one.
+ */
 static enum hv_rc take_answer(struct cli *cli, struct lookup *l, struct reading *r,
 			      const char *word, const Hv__VmInfo *vm)
 {
 	const struct host_reply *reply = &r->replies.at[0];
-	const char *uuid = vm ? vm->uuid : lookup_removed(l, word);
-	bool complete = !uuid || r->by_uuid;
-	size_t first = l->n_points;
+	uint64_t removed_ms;
 
 	cli_query_await(&r->pending, &r->replies);
 	cli_query_end(&r->pending);
@@ -281,10 +312,10 @@ static enum hv_rc take_answer(struct cli *cli, struct lookup *l, struct reading 
 		return HV_OK;
 	}
 	take_points(l, r->target, reply->body);
-	for (size_t i = first; !complete && i < l->n_points; i++)
-		complete = !vm || strcmp(l->points[i].point->uuid, uuid) == 0;
-	r->by_uuid = true;
-	return complete ? HV_OK : ask_points(cli, r, uuid);
+	for (const char *uuid; (uuid = holder_at(l, word, vm, r->holders++, &removed_ms));)
+		if (!has_points(l, r->target, uuid))
+			return ask_points(cli, r, uuid);
+	return HV_OK;
 }
 
 /* Waits for a reading that has its answer or is overdue. NULL: all have ended, or it is `end_ms`. */
@@ -463,28 +494,42 @@ static int rank(const Hv__BackupPoint *p)
 	return 2 * p->damaged + (*p->copied_from != '\0');
 }
 
-/* The VM of that name in the cluster comes before former ones. */
+enum hv_rc lookup_choose_vm(struct cli *cli, const char *word, const struct lookup *l,
+			    const char **ret_uuid)
+{
+	_cleanup_namesakes_ struct namesakes all = {.name = word, .noun = "restore point"};
+	const Hv__VmInfo *vm = lookup_vm(l, word);
+	const char *uuid;
+	uint64_t removed_ms;
+
+	for (size_t i = 0; i < l->n_points; i++)
+		namesakes_add(&all, l->points[i].point->uuid,
+			      point_wall_ms(l->points[i].point) + 1);
+	for (size_t i = 0; (uuid = holder_at(l, word, vm, i, &removed_ms)); i++)
+		namesakes_add(&all, uuid, 0)->removed_ms = removed_ms;
+	for (size_t i = 0; i < all.count; i++) {
+		vm = lookup_vm(l, all.at[i].uuid);
+		all.at[i].present = vm ? vm->name : NULL;
+	}
+	return namesakes_choose(cli, &all, HV_BAD_INPUT, ret_uuid);
+}
+
 static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct lookup *l,
 				const struct found_point **ret)
 {
-	const Hv__VmInfo *vm = lookup_vm(l, word);
 	_cleanup_free_ char *hint =
 	    hv_xasprintf(CMD("hvcluster backups list %s") ", then name a restore point", word);
-	bool has_own = false;
+	const char *uuid;
+	enum hv_rc rc = lookup_choose_vm(cli, word, l, &uuid);
 
 	*ret = NULL;
-	for (size_t i = 0; vm && i < l->n_points; i++)
-		has_own |= strcmp(l->points[i].point->uuid, vm->uuid) == 0;
-	for (size_t i = 0; i < l->n_points; i++) {
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; uuid && i < l->n_points; i++) {
 		const Hv__BackupPoint *p = l->points[i].point;
 
-		if ((p->damaged && !cli->options.salvage) ||
-		    (has_own && strcmp(p->uuid, vm->uuid) != 0))
-			continue;
-		if (*ret && strcmp((*ret)->point->uuid, p->uuid) != 0)
-			return cli_fail(cli, HV_BAD_INPUT, hint,
-					"several VMs were called " TYPED("%s"), word);
-		if (!*ret || point_rank(p) > point_rank((*ret)->point))
+		if ((!p->damaged || cli->options.salvage) && strcmp(p->uuid, uuid) == 0 &&
+		    (!*ret || point_rank(p) > point_rank((*ret)->point)))
 			*ret = &l->points[i];
 	}
 	if (*ret && l->n_unreadable) {

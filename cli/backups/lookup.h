@@ -64,6 +64,9 @@ enum hv_rc lookup_points(struct cli *cli, const char *vm, struct lookup *l);
  */
 enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct lookup *l,
 			const struct found_point **ret);
+/* After lookup_points(): the VM that the word means (cli/vm/namesakes.h). NULL: there is no point. */
+enum hv_rc lookup_choose_vm(struct cli *cli, const char *word, const struct lookup *l,
+			    const char **ret_uuid);
 /* Checks a point's id that was typed. */
 enum hv_rc lookup_check_id(struct cli *cli, const char *id);
 

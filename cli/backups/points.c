@@ -181,21 +181,24 @@ static enum hv_rc send_upkeep(struct cli *cli, Hv__BackupUpkeep *body, const cha
 	return vm_command(cli, &command, subject, done);
 }
 
-enum hv_rc points_need_one_vm(struct cli *cli, const struct lookup *l)
+enum hv_rc points_need_one_vm(struct cli *cli, const struct lookup *l,
+			      const struct found_point **ret)
 {
-	_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups list %s", cli->args[0]);
+	const char *uuid;
+	enum hv_rc rc = lookup_choose_vm(cli, cli->args[0], l, &uuid);
 
-	if (!l->n_points)
-		return cli_fail(
-		    cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND, "hvcluster backups list",
-		    "no backup of VM " SUBJECT " was found%s%s", cli->args[0],
-		    l->n_unreadable ? "; " : "", l->n_unreadable ? l->unreadable[0] : "");
-	for (size_t i = 1; i < l->n_points; i++)
-		if (strcmp(l->points[i].point->uuid, l->points[0].point->uuid) != 0)
-			return cli_fail(cli, HV_BAD_INPUT, hint,
-					"several VMs were called %s: name one by its UUID",
-					cli->args[0]);
-	return HV_OK;
+	for (size_t i = 0; rc == HV_OK && uuid && i < l->n_points; i++)
+		if (strcmp(l->points[i].point->uuid, uuid) == 0) {
+			*ret = &l->points[i];
+			return HV_OK;
+		}
+	if (rc != HV_OK)
+		return rc;
+	rc = l->n_unreadable ? HV_FAILED : HV_NOT_FOUND;
+	cli_fail(cli, rc, "hvcluster backups list", "no backup of VM " SUBJECT " was found%s%s",
+		 cli->args[0], l->n_unreadable ? "; " : "",
+		 l->n_unreadable ? l->unreadable[0] : "");
+	return rc;
 }
 
 enum hv_rc cmd_backups_verify(struct cli *cli)
@@ -204,6 +207,7 @@ enum hv_rc cmd_backups_verify(struct cli *cli)
 	Hv__BackupUpkeep body = HV__BACKUP_UPKEEP__INIT;
 	const Hv__BackupTargetInfo *target = NULL;
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+	const struct found_point *f = NULL;
 	const Hv__VmInfo *vm;
 
 	if (rc == HV_OK)
@@ -221,10 +225,10 @@ enum hv_rc cmd_backups_verify(struct cli *cli)
 	}
 	rc = lookup_points(cli, cli->args[0], &l);
 	if (rc == HV_OK)
-		rc = points_need_one_vm(cli, &l);
+		rc = points_need_one_vm(cli, &l, &f);
 	if (rc != HV_OK)
 		return rc;
-	points_name_vm(&body, &l, l.points[0].point);
+	points_name_vm(&body, &l, f->point);
 	return send_upkeep(cli, &body, "verified");
 }
 
@@ -260,20 +264,15 @@ enum hv_rc cmd_backups_copy(struct cli *cli)
 	cli->options.target = body.target = source->name;
 	rc = cli->args[1] ? lookup_point(cli, cli->args[0], cli->args[1], &l, &f)
 			  : lookup_points(cli, cli->args[0], &l);
-	/* The cluster's VM of that name comes before former ones. */
-	for (size_t i = 0; rc == HV_OK && !f && i < l.n_points; i++)
-		if (lookup_vm(&l, cli->args[0]) &&
-		    lookup_vm(&l, l.points[i].point->uuid) == lookup_vm(&l, cli->args[0]))
-			f = &l.points[i];
 	if (rc == HV_OK && !f)
-		rc = points_need_one_vm(cli, &l);
+		rc = points_need_one_vm(cli, &l, &f);
 	if (rc != HV_OK)
 		return rc;
 	body.verb = HV__BACKUP_WORK__VERB__COPY;
 	body.copy_to = (char *)cli->options.to;
-	if (f && cli->args[1])
+	if (cli->args[1])
 		body.point = f->point->id;
-	points_name_vm(&body, &l, (f ? f : l.points)->point);
+	points_name_vm(&body, &l, f->point);
 	return send_upkeep(cli, &body, "copied");
 }
 

@@ -7,7 +7,8 @@
 
 /* Names the point's VM as the cluster knows it, or else by its UUID. */
 void points_name_vm(Hv__BackupUpkeep *body, const struct lookup *l, const Hv__BackupPoint *point);
-/* Fails unless there are points, and all are of one VM. */
-enum hv_rc points_need_one_vm(struct cli *cli, const struct lookup *l);
+/* Gives one of the points of the VM that was typed. Fails if there is none, or the name is ambiguous. */
+enum hv_rc points_need_one_vm(struct cli *cli, const struct lookup *l,
+			      const struct found_point **ret);
 
 #endif

@@ -9,6 +9,7 @@
 #include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/query_pending.h"
+#include "cli/vm/namesakes.h"
 #include "proto/message.h"
 #include "resource/state/backup.h"
 
@@ -82,6 +83,18 @@ static bool is_chosen(const struct held *h, const char *word)
 	return strcmp(h->name, word) == 0 || strcasecmp(h->found->uuid, word) == 0;
 }
 
+/* Each has a repository, so the name cannot mean one of them. */
+static enum hv_rc refuse_namesakes(struct cli *cli, const struct pruning *p)
+{
+	_cleanup_namesakes_ struct namesakes all = {.name = cli->args[0], .noun = "latest backup"};
+	const char *uuid;
+
+	for (size_t i = 0; i < p->count; i++)
+		namesakes_add(&all, p->chosen[i].found->uuid,
+			      p->chosen[i].found->newest_s * 1000 + 1);
+	return namesakes_choose(cli, &all, HV_BAD_INPUT, &uuid);
+}
+
 static enum hv_rc choose_on_target(struct cli *cli, struct pruning *p)
 {
 	enum hv_rc rc = usage_of_target(cli, p->target, false, &p->usage);
@@ -99,11 +112,7 @@ static enum hv_rc choose_on_target(struct cli *cli, struct pruning *p)
 	if (word && !p->count)
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups usage",
 				"target %s has nothing of a VM " SUBJECT, p->target->name, word);
-	if (word && p->count > 1)
-		return cli_fail(cli, HV_BAD_INPUT, "hvcluster backups usage",
-				"several VMs were called " TYPED("%s") ": name one by its UUID",
-				word);
-	return HV_OK;
+	return word && p->count > 1 ? refuse_namesakes(cli, p) : HV_OK;
 }
 
 static enum hv_rc choose(struct cli *cli, struct pruning *p)

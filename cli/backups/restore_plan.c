@@ -29,8 +29,33 @@ static enum hv_rc check_unused(struct cli *cli, const struct lookup *l, const ch
 			vm->name);
 }
 
+/* A name may have been another VM's. `uuid` stays empty if the host is to say what is missing. */
+static enum hv_rc choose_vm(struct cli *cli, struct lookup *l, char uuid[HV_UUID_LEN + 1])
+{
+	const char *word = cli->args[0], *id = cli->args[1], *found = NULL;
+	enum hv_rc rc;
+
+	if (cli->options.replace || hv_uuid_valid(word))
+		return HV_OK;
+	rc = lookup_points(cli, word, l);
+	if (rc == HV_OK && !id)
+		rc = lookup_choose_vm(cli, word, l, &found);
+	for (size_t i = 0; rc == HV_OK && id && i < l->n_points; i++) {
+		const Hv__BackupPoint *p = l->points[i].point;
+
+		if (strncasecmp(p->id, id, strlen(id)) != 0)
+			continue;
+		if (found && strcmp(found, p->uuid) != 0)
+			return lookup_choose_vm(cli, word, l, &found);
+		found = p->uuid;
+	}
+	snprintf(uuid, HV_UUID_LEN + 1, "%s", found ? found : "");
+	return rc;
+}
+
 /* Of several targets, the one with the point. An older point is never restored on a guess. */
-static enum hv_rc choose_target(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret)
+static enum hv_rc choose_target(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret,
+				char uuid[HV_UUID_LEN + 1])
 {
 	_cleanup_lookup_ struct lookup all = {.hurries = cli->args[1] != NULL};
 	const struct found_point *f = NULL;
@@ -38,11 +63,15 @@ static enum hv_rc choose_target(struct cli *cli, struct lookup *l, const Hv__Bac
 
 	if (rc != HV_OK)
 		return rc;
-	if (!lookup_has_choice(cli, l))
-		return lookup_target(cli, l, ret);
+	if (!lookup_has_choice(cli, l)) {
+		rc = lookup_target(cli, l, ret);
+		return rc == HV_OK ? choose_vm(cli, &all, uuid) : rc;
+	}
 	rc = lookup_point(cli, cli->args[0], cli->args[1], &all, &f);
 	if (rc != HV_OK)
 		return rc;
+	if (!cli->options.replace)
+		snprintf(uuid, HV_UUID_LEN + 1, "%s", f->point->uuid);
 	*ret = lookup_target_named(l, f->target);
 	if (!cli->args[1] && all.n_unreadable) {
 		_cleanup_free_ char *hint = hv_xasprintf(SAME_WITH("--target") " %s", f->target);
@@ -96,7 +125,6 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 	return o->new_storage || !(o->replace || o->instant) ? new_vm_storage(cli, spec) : HV_OK;
 }
 
-/* The VM of that name in the cluster comes first: its points may have a former name. */
 static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 			       const struct lookup *l, const char *target, Hv__VmSpec *spec,
 			       const char *template_id, struct restore *r)
@@ -111,7 +139,7 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 	enum hv_rc rc;
 
 	request.target = (char *)target;
-	request.vm = vm ? vm->uuid : (char *)cli->args[0];
+	request.vm = *r->uuid ? r->uuid : vm ? vm->uuid : (char *)cli->args[0];
 	request.point = (char *)(cli->args[1] ? cli->args[1] : "");
 	request.spec = spec;
 	request.places = s->places;
@@ -124,17 +152,6 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 	request.disks = (char **)cli->options.disks.items;
 	request.n_disks = cli->options.disks.count;
 	rc = cli_query_one(cli, &query, ret);
-	if (rc == HV_NOT_FOUND && !cli->options.replace && strcmp(request.vm, cli->args[0]) != 0) {
-		host_replies_done(ret);
-		request.vm = (char *)cli->args[0];
-		rc = cli_query_one(cli, &query, ret);
-	}
-	/* A VM that was renamed after its last backup. */
-	if (rc == HV_NOT_FOUND && !vm && lookup_removed(l, cli->args[0])) {
-		host_replies_done(ret);
-		request.vm = (char *)lookup_removed(l, cli->args[0]);
-		rc = cli_query_one(cli, &query, ret);
-	}
 	if (rc != HV_OK)
 		return report_no_plan(cli, ret);
 	answer = ret->at[0].body;
@@ -245,7 +262,7 @@ static enum hv_rc plan_in_place(struct cli *cli, const struct restore_shared *s,
 	_cleanup_response_ Hv__ControlResponse *shown = NULL;
 	const Hv__VmInfo *vm;
 	Hv__VmPlan *plan;
-	enum hv_rc rc = choose_target(cli, &l, &target);
+	enum hv_rc rc = choose_target(cli, &l, &target, ret->uuid);
 
 	if (rc == HV_OK)
 		rc = lookup_vms(cli, &l);
@@ -297,7 +314,7 @@ static enum hv_rc plan_new_vm(struct cli *cli, const struct restore_shared *s, s
 	_cleanup_lookup_ struct lookup l = {0};
 	const char *copy = cli->options.name;
 	const Hv__BackupTargetInfo *target = NULL;
-	enum hv_rc rc = choose_target(cli, &l, &target);
+	enum hv_rc rc = choose_target(cli, &l, &target, ret->uuid);
 
 	if (copy)
 		message_set(&spec->name, copy);

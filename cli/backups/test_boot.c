@@ -14,13 +14,15 @@ static enum hv_rc newest_point(struct cli *cli, struct lookup *l, bool whole,
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster vm backup %s --wait", cli->args[0]);
 	enum hv_rc rc = lookup_points(cli, cli->args[0], l);
 	const Hv__VmInfo *vm = rc == HV_OK ? lookup_vm(l, cli->args[0]) : NULL;
+	const struct found_point *any = NULL;
 
 	if (rc == HV_OK && (!vm || (l->n_unreadable && !l->n_points)))
-		rc = points_need_one_vm(cli, l);
+		rc = points_need_one_vm(cli, l, &any);
 	for (size_t i = 0; rc == HV_OK && i < l->n_points; i++) {
 		const Hv__BackupPoint *p = l->points[i].point;
 
-		if (!(whole && p->damaged) && (!vm || strcmp(p->uuid, vm->uuid) == 0) &&
+		if (!(whole && p->damaged) &&
+		    strcmp(p->uuid, vm ? vm->uuid : any->point->uuid) == 0 &&
 		    (!*ret || point_rank(p) > point_rank((*ret)->point)))
 			*ret = &l->points[i];
 	}

@@ -8,6 +8,7 @@
 #include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
+#include "cli/vm/namesakes.h"
 #include "proto/message.h"
 
 #define PASSING_MS 3000
@@ -90,6 +91,23 @@ bool trash_entry_matches(const Hv__TrashEntry *entry, const char *word)
 {
 	return strcmp(entry->id, word) == 0 || strcmp(entry->vm, word) == 0 ||
 	       strcmp(entry->uuid, word) == 0;
+}
+
+enum hv_rc trash_need_one_vm(struct cli *cli, const struct trash_view *view, const char *word)
+{
+	_cleanup_namesakes_ struct namesakes all = {.name = word, .noun = "deletion"};
+	const char *uuid;
+
+	for (size_t i = 0; i < view->list->n_entries; i++) {
+		const Hv__TrashEntry *e = view->list->entries[i];
+		struct namesake *vm = trash_entry_matches(e, word)
+					  ? namesakes_add(&all, e->uuid, e->wall_ms + 1)
+					  : NULL;
+
+		if (vm && strcmp(e->kind, TRASH_VM) == 0)
+			vm->removed_ms = e->wall_ms;
+	}
+	return namesakes_choose(cli, &all, HV_USAGE, &uuid);
 }
 
 enum hv_rc trash_fail_missing(struct cli *cli, const struct trash_view *view, const char *word)

@@ -35,6 +35,8 @@ static enum hv_rc choose(struct cli *cli, const struct trash_view *view, Hv__Tra
 	}
 	if (!count)
 		return trash_fail_missing(cli, view, word);
+	if (trash_need_one_vm(cli, view, word) != HV_OK)
+		return HV_USAGE;
 	if (count == 1 || vms == 1)
 		return HV_OK;
 	return cli_fail(cli, HV_USAGE, hint,

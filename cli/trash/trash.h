@@ -20,6 +20,8 @@ void trash_view_done(struct trash_view *view);
 enum hv_rc trash_view_read(struct cli *cli, struct trash_view *ret);
 /* By its ID, or by the name or UUID of its VM. */
 bool trash_entry_matches(const Hv__TrashEntry *entry, const char *word);
+/* Refuses a name that the entries of several VMs have (cli/vm/namesakes.h). */
+enum hv_rc trash_need_one_vm(struct cli *cli, const struct trash_view *view, const char *word);
 enum hv_rc trash_fail_missing(struct cli *cli, const struct trash_view *view, const char *word);
 /* "disk vdb", "VM with 2 snapshots". Malloc'ed. */
 char *trash_entry_words(const Hv__TrashEntry *entry);
