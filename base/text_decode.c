@@ -3,6 +3,7 @@
 
 #include "base/utf8.h"
 
+#include <errno.h>
 #include <iconv.h>
 
 #define GROWTH 3 /* bytes of UTF-8 for one of Windows-1252 */
@@ -57,6 +58,11 @@ static const char *wide_encoding(const char *data, size_t len)
 	return NULL;
 }
 
+bool text_shows_encoding(const char *data, size_t len)
+{
+	return wide_encoding(data, len) || text_mark_len(data);
+}
+
 void text_decode(char **data, size_t *len)
 {
 	const char *encoding = wide_encoding(*data, *len);
@@ -101,9 +107,34 @@ void text_normalize(char **data, size_t *len)
 	*len = used;
 }
 
+/* Has the encoding characters of several bytes? Its lead bytes are incomplete on their own. */
+static bool is_multibyte(const char *encoding)
+{
+	iconv_t conversion = iconv_open("UTF-8", encoding);
+	char lead[] = "\xe0", text[8], *from = lead, *to = text;
+	size_t left = 1, room = sizeof(text);
+	bool incomplete;
+
+	if ((intptr_t)conversion == -1)
+		return false;
+	incomplete = iconv(conversion, &from, &left, &to, &room) == (size_t)-1 && errno == EINVAL;
+	iconv_close(conversion);
+	return incomplete;
+}
+
+/* A declaration that could be read is none of UTF-16 or UTF-32 any more. */
+static bool keeps_ascii(const char *encoding)
+{
+	_cleanup_free_ char *text = hv_xstrdup("abcd");
+	size_t len = strlen(text);
+
+	return convert(encoding, &text, &len) && strcmp(text, "abcd") == 0;
+}
+
+/* Two bytes of GBK or Big5 are often valid UTF-8, too. Letters of a single-byte encoding hardly ever are. */
 void text_decode_as(const char *encoding, char **data, size_t *len)
 {
-	if (*encoding && !is_utf8(*data))
+	if (*encoding && (!is_utf8(*data) || (is_multibyte(encoding) && keeps_ascii(encoding))))
 		convert(encoding, data, len);
 }
 

@@ -19,11 +19,16 @@ static inline size_t text_mark_len(const char *text)
 	return strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
 }
 
+/* Before text_decode(): has it a byte-order mark or wide characters? Then no declaration in it counts. */
+bool text_shows_encoding(const char *data, size_t len);
 /* Converts UTF-16 and UTF-32 to UTF-8, and drops the byte-order mark. */
 void text_decode(char **data, size_t *len);
 /* The same; then reads what is not UTF-8 as Windows-1252, and turns CRLF and CR into LF. */
 void text_normalize(char **data, size_t *len);
-/* After text_decode(): converts a text that is not UTF-8 from the encoding that it declares. */
+/*
+ * After text_decode(): converts a text from the encoding that it declares. Valid UTF-8 under the name of a
+ * single-byte encoding stays, as an editor has saved it.
+ */
 void text_decode_as(const char *encoding, char **data, size_t *len);
 /* The same for XML. */
 void text_decode_xml(char **data, size_t *len);

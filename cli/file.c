@@ -88,11 +88,11 @@ enum hv_rc file_read_xml(const char *path, FILE *in, char **ret_xml, char **ret_
 {
 	_cleanup_free_ char *xml = NULL;
 	size_t len;
-	enum hv_rc rc = file_read(path, in, HV_XML_MAX, &xml, &len, ret_why);
+	enum hv_rc rc = file_read_bytes(path, in, HV_XML_MAX, &xml, &len, ret_why);
 
 	if (rc != HV_OK)
 		return rc;
-	text_decode_xml(&xml, &len);
+	(text_shows_encoding(xml, len) ? text_decode : text_decode_xml)(&xml, &len);
 	if (!len || strlen(xml) != len) {
 		*ret_why = hv_xasprintf(len ? "%s is not XML: it has zero bytes in it"
 					    : "%s is empty: it has no domain XML",

@@ -16,6 +16,8 @@
 #define FOREIGN_VMX "vmx"
 #define FOREIGN_IMAGE "image"
 
+#define FOREIGN_VMX_TEMPLATE ".vmtx" /* vSphere renames the .vmx of a VM that becomes a template */
+
 static inline bool foreign_is_from(const Hv__ForeignVm *vm, const char *origin)
 {
 	return strcmp(vm->origin, origin) == 0;

@@ -109,11 +109,7 @@ static enum hv_rc choose_identity(struct import *im)
 		import_need(im, "NAME", "no VM here can have the name '%.80s'", im->vm->name);
 	else if (!*im->spec->name)
 		import_need(im, "NAME", "the definition gives the VM no name");
-	if (!im->cli->options.new_identity)
-		return HV_OK;
-	message_set(&im->vm->uuid, "");
-	for (size_t i = 0; i < im->vm->n_nics; i++)
-		message_set(&im->vm->nics[i]->mac, "");
+	import_read_identity(im);
 	return HV_OK;
 }
 
@@ -217,66 +213,6 @@ static enum hv_rc choose_topology(struct import *im)
 	return HV_OK;
 }
 
-/* ---- a second copy */
-
-static void warn_of_macs(struct import *im, const char *other)
-{
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	Hv__DeviceListRequest query = HV__DEVICE_LIST_REQUEST__INIT;
-
-	query.vm = (char *)other;
-	if (cli_ask_list_quietly(im->cli, HV__CONTROL_REQUEST__BODY_NIC_LIST, &query.base, &r) !=
-	    HV_OK)
-		return;
-	for (size_t i = 0; i < im->vm->n_nics; i++) {
-		const char *mac = im->vm->nics[i]->mac, *network = im->networks[i];
-
-		for (size_t k = 0;
-		     *mac && !(network && strcmp(network, "none") == 0) && k < r->nic_list->n_nics;
-		     k++)
-			if (strcasecmp(mac, r->nic_list->nics[k]->mac) == 0)
-				json_array_append_new(
-				    im->warnings, json_sprintf("MAC address %s is that of VM %s: "
-							       "--new-identity gives a new one",
-							       mac, other));
-	}
-}
-
-static bool has_macs(const Hv__ForeignVm *vm)
-{
-	for (size_t i = 0; i < vm->n_nics; i++)
-		if (*vm->nics[i]->mac)
-			return true;
-	return false;
-}
-
-/* The cluster would tell the same, but not in a dry run, and without the option that helps. */
-static enum hv_rc compare_identity(struct import *im)
-{
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	Hv__VmListRequest query = HV__VM_LIST_REQUEST__INIT;
-	enum hv_rc rc = cli_ask_list(im->cli, HV__CONTROL_REQUEST__BODY_VM_LIST, &query.base, &r);
-	bool dry = im->cli->options.dry_run;
-
-	for (size_t i = 0; rc == HV_OK && i < r->vm_list->n_vms; i++) {
-		const Hv__VmInfo *other = r->vm_list->vms[i];
-		bool same_name = strcmp(other->name, im->spec->name) == 0;
-		bool same_uuid = strcmp(other->uuid, im->vm->uuid) == 0;
-
-		if (dry && same_name)
-			import_need(im, "NAME", "there is a VM '%s' already", other->name);
-		if (dry && same_uuid)
-			import_need(im, "--new-identity", "VM '%s' has the same UUID", other->name);
-		if (dry && has_macs(im->vm))
-			warn_of_macs(im, other->name);
-		if (!dry && same_uuid && !same_name)
-			rc = cli_fail(
-			    im->cli, HV_EXISTS, ADD_OPT("--new-identity") " for a second copy",
-			    "VM " SUBJECT " has the uuid %s already", other->name, other->uuid);
-	}
-	return rc;
-}
-
 /* ---- the command */
 
 static enum hv_rc ask_host(struct cli *cli, const Hv__VmSpec *spec, struct host_replies *ret)
@@ -362,15 +298,17 @@ static enum hv_rc dry_run(struct import *im, const struct new_vm *how,
 }
 
 static enum hv_rc import_foreign(struct cli *cli, const struct new_vm *how, Hv__VmSpec *spec,
-				 const struct host_replies *surveyed)
+				 const struct host_replies *surveyed, const json_t *earlier)
 {
 	static enum hv_rc (*const choosers[])(struct import *) = {
-	    choose_vm,	      choose_identity,	   choose_firmware,    choose_machine,
-	    choose_topology,  import_choose_disks, import_choose_nics, import_choose_boot_order,
-	    compare_identity, import_choose_word};
+	    choose_vm,		choose_identity,	  choose_firmware,
+	    choose_machine,	choose_topology,	  import_choose_disks,
+	    import_choose_nics, import_choose_boot_order, import_compare_identity,
+	    import_choose_word};
 	_cleanup_(import_done) struct import im = {.cli = cli,
 						   .survey = surveyed->at[0].body,
 						   .spec = spec,
+						   .earlier = earlier,
 						   .needs = json_array(),
 						   .warnings = json_array()};
 	_cleanup_replies_ struct host_replies planned = {0};
@@ -431,7 +369,7 @@ static enum hv_rc import_export(struct cli *cli, const struct new_vm *how, Hv__V
 	return new_vm_begin(cli, how, spec);
 }
 
-enum hv_rc cmd_vm_import(struct cli *cli)
+enum hv_rc import_run(struct cli *cli, const json_t *earlier)
 {
 	const struct new_vm how = {"import", "imported",
 				   .start = cli->options.start || cli->options.instant};
@@ -463,6 +401,11 @@ enum hv_rc cmd_vm_import(struct cli *cli)
 	if (cli->options.all)
 		return cli_fail(cli, HV_USAGE, "leave it out",
 				OPT("--all") " applies only to a folder");
-	return survey->n_foreign ? import_foreign(cli, &how, spec, &surveyed)
+	return survey->n_foreign ? import_foreign(cli, &how, spec, &surveyed, earlier)
 				 : import_export(cli, &how, spec);
+}
+
+enum hv_rc cmd_vm_import(struct cli *cli)
+{
+	return import_run(cli, NULL);
 }

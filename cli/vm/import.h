@@ -16,12 +16,22 @@ struct import {
 	Hv__VmSpec *spec;
 	json_t *needs;	  /* the options without which the VM cannot be made: [{option, text}] */
 	json_t *warnings; /* of a dry run, for people */
+	const json_t *earlier;		     /* see import_run() */
 	bool left_out[FOREIGN_DEVICES_MAX];  /* for each disk */
 	char *networks[FOREIGN_DEVICES_MAX]; /* for each NIC; "none" leaves it out; NULL: open */
 };
 
 void import_need(struct import *im, const char *option, const char *fmt, ...) _printf_(3, 4);
 void import_drop(struct import *im, const char *fmt, ...) _printf_(2, 3);
+
+/* `earlier`: the definitions that a folder's dry run would have imported by now, by UUID; may be NULL. */
+enum hv_rc import_run(struct cli *cli, const json_t *earlier);
+
+/* ---- import_identity.c */
+/* Before the options change the MAC addresses. Carries out --new-identity. */
+void import_read_identity(struct import *im);
+/* Finds out whether the cluster has the VM already. Gives it another UUID if a different VM has its own. */
+enum hv_rc import_compare_identity(struct import *im);
 
 /* ---- import_devices.c: choose from the definition and the options. Failures are reported. */
 enum hv_rc import_choose_disks(struct import *im);

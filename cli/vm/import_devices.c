@@ -419,6 +419,7 @@ void import_give_devices(struct import *im)
 
 	spec->foreign = MESSAGE_NEW(foreign_vm);
 	message_set(&spec->foreign->uuid, im->vm->uuid);
+	message_set(&spec->foreign->source, im->vm->source);
 	message_set(&spec->foreign->sum, im->vm->sum);
 	message_set(&spec->foreign->origin, im->vm->origin);
 	message_set(&spec->foreign->tags, im->vm->tags);

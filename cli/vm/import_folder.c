@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cli/output/capture.h"
 #include "cli/output/format.h"
+#include "proto/tags.h"
 
 #define READY "ready"
 #define IMPORTED "imported"
@@ -46,7 +47,7 @@ static const json_t *devices_of(const json_t *vm, const char *kind)
 /* ---- one VM */
 
 /* With `ret_task` this is a dry run, whose errors the table tells. */
-static enum hv_rc run_one(struct cli *cli, json_t *vm, Hv__VmTask **ret_task)
+static enum hv_rc run_one(struct cli *cli, json_t *vm, Hv__VmTask **ret_task, const json_t *earlier)
 {
 	const bool dry = ret_task;
 	_cleanup_free_ char *path = hv_xstrdup(text_at(vm, "path")), *said = NULL;
@@ -69,7 +70,7 @@ static enum hv_rc run_one(struct cli *cli, json_t *vm, Hv__VmTask **ret_task)
 	capture_begin(cli, &capture);
 	capture.json &= !dry; /* the warnings of a dry run stay with their VM */
 	cli->task_held = ret_task;
-	rc = cmd_vm_import(cli);
+	rc = import_run(cli, earlier);
 	cli->task_held = NULL;
 	capture_end(cli, &capture, vm);
 	if (dry)
@@ -102,22 +103,38 @@ static void judge_needs(json_t *vm)
 	set_result(vm, texts.len ? REFUSED : READY, texts.len ? texts.data : "");
 }
 
+/* Would the command import a VM of this name? */
+static bool is_chosen(const struct cli *cli, const char *name)
+{
+	return !cli->options.vm || (*name && tags_have(cli->options.vm, name));
+}
+
 static json_t *check_one(struct cli *cli, const char *folder, const char *name,
-			 Hv__VmTask **ret_task)
+			 Hv__VmTask **ret_task, json_t *earlier)
 {
 	_cleanup_free_ char *path = path_join(folder, name);
 	json_t *vm = json_pack("{so ss}", "path", json_text(path), "name", "");
+	json_t *definition;
 
 	/* Nothing tells which disks belong to one VM. */
 	if (image_has_suffix(name, strlen(name), ".vhdx")) {
 		set_result(vm, SKIPPED, "a disk of Hyper-V: import each VM's boot disk on its own");
 		return vm;
 	}
-	run_one(cli, vm, ret_task);
+	run_one(cli, vm, ret_task, earlier);
 	if (json_object_get(vm, "definition"))
 		json_object_set(vm, "name",
 				json_object_get(json_object_get(vm, "definition"), "name"));
 	judge_needs(vm);
+	definition = json_object_get(vm, "definition");
+	/* --start or --instant would boot it, and --all has never taken one. */
+	if (image_has_suffix(name, strlen(name), FOREIGN_VMX_TEMPLATE) &&
+	    !has_result(vm, PRESENT) && !(cli->options.vm && is_chosen(cli, text_at(vm, "name")))) {
+		json_object_del(vm, "error");
+		set_result(vm, SKIPPED, "a template: import it with --vm NAME, or by its file");
+	}
+	if (has_result(vm, READY) && is_chosen(cli, text_at(vm, "name")))
+		json_object_set(earlier, text_at(definition, "uuid"), definition);
 	return vm;
 }
 
@@ -135,7 +152,8 @@ static void refuse_twins(json_t *vms)
 		{
 			_cleanup_free_ char *text = NULL;
 
-			if (k == i || !has_result(vm, READY) ||
+			if (k == i || !has_result(vm, READY) || has_result(other, SKIPPED) ||
+			    has_result(other, PRESENT) ||
 			    (strcmp(text_at(vm, "name"), text_at(other, "name")) != 0 &&
 			     (!*uuid || strcmp(uuid, text_at(json_object_get(other, "definition"),
 							     "uuid")) != 0)))
@@ -320,7 +338,7 @@ static enum hv_rc report(struct cli *cli, const char *folder, json_t *vms,
 static void import_one(struct cli *cli, json_t *vm)
 {
 	json_object_del(vm, "notices");
-	if (run_one(cli, vm, NULL) != HV_OK) {
+	if (run_one(cli, vm, NULL, NULL) != HV_OK) {
 		set_result(vm, REFUSED, text_at(json_object_get(vm, "error"), "text"));
 		return;
 	}
@@ -346,12 +364,12 @@ enum hv_rc import_folder(struct cli *cli, const char *folder, const struct host_
 {
 	const Hv__VmPlan *survey = surveyed->at[0].body;
 	_cleanup_free_ Hv__VmTask **tasks = hv_xcalloc(survey->n_definitions, sizeof(*tasks));
-	json_auto_t *all = json_array(), *chosen = json_array();
+	json_auto_t *all = json_array(), *chosen = json_array(), *earlier = json_object();
 	enum hv_rc rc = check_options(cli);
 
 	for (size_t i = 0; rc == HV_OK && i < survey->n_definitions; i++)
-		json_array_append_new(all,
-				      check_one(cli, folder, survey->definitions[i], &tasks[i]));
+		json_array_append_new(
+		    all, check_one(cli, folder, survey->definitions[i], &tasks[i], earlier));
 	refuse_twins(all);
 	if (rc == HV_OK)
 		rc = choose(cli, all, chosen);

@@ -30,6 +30,15 @@ void vmx_decode(char **data, size_t *len);
 /* ---- ovf_vendors.c: a setting that VMware writes into both an OVF and a .vmx. False: it stays unused. */
 bool vmware_read_setting(Hv__ForeignVm *vm, const char *key, const char *value);
 
+/* ---- vmware_identity.c */
+struct vmware_identity {
+	const char *uuid;    /* uuid.bios; may be empty */
+	const char *version; /* of the virtual hardware: "19" */
+	bool has_old_smbios, has_other_serial;
+};
+/* Call it when the VM has its system and its other settings. */
+void vmware_set_identity(Hv__ForeignVm *vm, const struct vmware_identity *of);
+
 /* ---- foreign.c, for the readers */
 Hv__ForeignVm *foreign_add_vm(Hv__VmPlan *plan);
 Hv__ForeignDisk *foreign_add_disk(Hv__ForeignVm *vm);

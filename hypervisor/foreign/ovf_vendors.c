@@ -38,6 +38,20 @@ bool vmware_read_setting(Hv__ForeignVm *vm, const char *key, const char *value)
 	return true;
 }
 
+/* An export has the UUID only on request. `type` is "vmx-19". */
+static void read_vmware_identity(xmlNodePtr section, const char *type, Hv__ForeignVm *vm)
+{
+	struct vmware_identity identity = {.uuid = "", .version = text_after(type, "vmx-") ?: ""};
+
+	TREE_EACH (n, section) {
+		if (!foreign_has_word("uuid uuid.bios", " ", ovf_peek_attribute(n, "key")))
+			continue;
+		identity.uuid = ovf_peek_attribute(n, "value");
+		ovf_mark(n, OVF_ALL_USED);
+	}
+	vmware_set_identity(vm, &identity);
+}
+
 /* ---- VirtualBox */
 
 /* The items have one NIC for each adapter that is enabled, but not its address. */
@@ -180,6 +194,7 @@ void ovf_read_vendors(xmlNodePtr system, Hv__ForeignVm *vm)
 					ovf_peek_attribute(n, "value")))
 			ovf_mark(n, OVF_ALL_USED);
 	}
+	read_vmware_identity(section, type, vm);
 	if (ovf_child(ovf_child(system, "Machine"), "Hardware"))
 		read_virtualbox(ovf_child(system, "Machine"), vm);
 	read_ovirt(system, vm);

@@ -6,12 +6,9 @@
 #include "hypervisor/vm_files/util.h"
 #include "proto/ids.h"
 
-#include <ctype.h>
-
 #define CONTROLLERS_MAX 4
 #define UNITS_MAX 65
 #define NICS_MAX 10
-#define UUID_DIGITS 32
 
 static uint32_t take_number(struct vmx *x, const char *key, uint32_t most, uint32_t otherwise)
 {
@@ -179,21 +176,24 @@ static void read_boot_order(struct vmx *x, const size_t nic_places[NICS_MAX])
 		boot_from_disks(x);
 }
 
-/* "56 4d 9b ef ac d9 b4 e0-c8 f0 ae a8 b9 10 35 15" */
-static void read_uuid(struct vmx *x)
+static void read_identity(struct vmx *x)
 {
-	const char *text = vmx_take(x, NULL, "uuid.bios"), *c = text;
-	char d[UUID_DIGITS + 1] = "", uuid[HV_UUID_LEN + 1];
-	size_t n = 0;
+	static const char *const other_serials[] = {
+	    "SMBIOS.reflectHost", "serialNumber.reflectHost", "SMBIOS.use12CharSerialNumber",
+	    "SMBIOS.useShortSerialNumber"};
+	struct vmware_identity identity = {.uuid = vmx_take(x, NULL, "uuid.bios"),
+					   .version = vmx_take(x, NULL, "virtualHW.version"),
+					   .has_old_smbios =
+					       is_off(vmx_take(x, NULL, "acpi.smbiosVersion2.7"))};
 
-	for (; *c && (strchr(" -", *c) || (isxdigit((unsigned char)*c) && n < UUID_DIGITS)); c++)
-		if (!strchr(" -", *c))
-			d[n++] = (char)tolower((unsigned char)*c);
-	snprintf(uuid, sizeof(uuid), "%.8s-%.4s-%.4s-%.4s-%.12s", d, d + 8, d + 12, d + 16, d + 20);
-	if (!*c && n == UUID_DIGITS && d[strspn(d, "0")])
-		message_set(&x->vm->uuid, uuid);
-	else if (*text)
-		foreign_drop_unknown(x->vm, "uuid.bios", text, "a new UUID");
+	for (size_t i = 0; *identity.uuid && i < ARRAY_SIZE(other_serials); i++)
+		identity.has_other_serial |= vmx_take_flag(x, NULL, other_serials[i]);
+	vmware_set_identity(x->vm, &identity);
+	if (vmx_take_flag(x, "disk", "EnableUUID"))
+		foreign_drop(x->vm, "the disks' ids (disk.EnableUUID): the guest's names below "
+				    "/dev/disk/by-id change");
+	if (path_has_suffix(x->name, FOREIGN_VMX_TEMPLATE))
+		foreign_drop(x->vm, "that it is a template: see 'hvcluster vm template'");
 }
 
 static const char *system_of(const char *guest)
@@ -250,7 +250,7 @@ void vmx_read(const char *text, const char *name, Hv__VmPlan *ret)
 	vmx_split_lines(x, copy);
 	refuse_unusable(x);
 	read_machine(x);
-	read_uuid(x);
+	read_identity(x);
 	read_drives(x);
 	read_nics(x, nic_places);
 	read_boot_order(x, nic_places);

@@ -68,7 +68,8 @@ static char *decode(const struct stored *stored)
 	if (len > FOREIGN_TEXT_MAX)
 		return NULL;
 	text_decode(&text, &len);
-	vmx_decode(&text, &len);
+	if (!text_shows_encoding((const char *)stored->data, stored->len))
+		vmx_decode(&text, &len);
 	text_normalize(&text, &len);
 	return strlen(text) == len ? steal_ptr(text) : NULL;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The VMs of other products in a folder, such as a datastore of ESXi. Only names are read. */
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/foreign_vm.h"
 #include "proto/storage_kind.h"
 
 #include <dirent.h>
@@ -12,7 +13,8 @@
 /* Proxmox VE names a definition after the VM's number. */
 static bool is_definition(const char *name)
 {
-	static const char *const suffixes[] = {".vmx", ".ovf", ".ova", ".vhdx"};
+	static const char *const suffixes[] = {".vmx", FOREIGN_VMX_TEMPLATE, ".ovf", ".ova",
+					       ".vhdx"};
 	size_t digits = strspn(name, "0123456789");
 
 	for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++)

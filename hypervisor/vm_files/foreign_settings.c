@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/definition/identity.h"
 #include "hypervisor/vm_files/foreign_settings.h"
 
 #include "base/fail.h"
@@ -116,5 +117,7 @@ void foreign_settings_apply(xmlDocPtr doc, const Hv__VmSpec *spec)
 		tree_set(root, "clock", "offset", vm->clock);
 	for (size_t i = 0; i < vm->n_smbios; i++)
 		add_smbios(root, vm->smbios[i]);
+	if (*vm->source)
+		identity_set_source(doc, vm->source);
 	set_boot_order(doc, vm);
 }

@@ -25,6 +25,11 @@
 
 /* ---- the survey */
 
+static bool has_vmx_name(const char *path)
+{
+	return path_has_suffix(path, ".vmx") || path_has_suffix(path, FOREIGN_VMX_TEMPLATE);
+}
+
 static _noreturn_ void refuse(const struct bundle *b)
 {
 	const struct foreign_image image = {.path = b->path, .name = b->path};
@@ -40,11 +45,11 @@ static _noreturn_ void refuse(const struct bundle *b)
 		     " of an export; it begins with %.100s. Unpack it, and give the definition",
 		     b->path, b->files[0].name);
 	if ((path_has_suffix(b->path, ".ovf") || path_has_suffix(b->path, ".conf") ||
-	     path_has_suffix(b->path, ".vmx")) &&
+	     has_vmx_name(b->path)) &&
 	    stat(b->path, &st) == 0 && st.st_size > FOREIGN_TEXT_MAX)
 		fail(HV_BAD_INPUT, "%s is too large: a definition may have at most %s", b->path,
 		     HV_SIZE_TEXT(FOREIGN_TEXT_MAX));
-	if (path_has_suffix(b->path, ".vmx"))
+	if (has_vmx_name(b->path))
 		fail(HV_BAD_INPUT, "%s is no text with VMware's settings: copy it again", b->path);
 	if (path_has_suffix(b->path, ".vmcx"))
 		fail(HV_BAD_INPUT,
@@ -217,7 +222,7 @@ static const struct reader *read_definition(const struct bundle *b, const Hv__Vm
 		ovf_read(b->text, b->folder ? b->path : b->name, spec->profile, plan);
 		return &ovf;
 	}
-	if (b->text && (vmx_recognize(b->text) || path_has_suffix(b->path, ".vmx"))) {
+	if (b->text && (vmx_recognize(b->text) || has_vmx_name(b->path))) {
 		vmx_read(b->text, b->path, plan);
 		return &vmx;
 	}

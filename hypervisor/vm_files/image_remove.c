@@ -10,6 +10,7 @@
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
+#include "proto/foreign_vm.h"
 #include "proto/storage_kind.h"
 #include "proto/trash_kind.h"
 
@@ -112,7 +113,8 @@ static void check_vmware_folder(const Hv__StoredImage *image)
 	    path_has_suffix(image->path, ".vmdk") ? opendir(folder) : NULL;
 
 	for (const struct dirent *e; dir && (e = readdir(dir));)
-		if (path_has_suffix(e->d_name, ".vmx"))
+		if (path_has_suffix(e->d_name, ".vmx") ||
+		    path_has_suffix(e->d_name, FOREIGN_VMX_TEMPLATE))
 			fail(HV_REFUSED,
 			     "%s lies beside %s/%s, and may be a disk of that VMware VM: delete "
 			     "the VM in VMware, or the file by hand",

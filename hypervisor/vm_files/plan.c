@@ -6,6 +6,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/given_addresses.h"
 #include "hypervisor/definition/hardware.h"
+#include "hypervisor/definition/identity.h"
 #include "hypervisor/definition/origin.h"
 #include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/original.h"
@@ -55,6 +56,9 @@ void plan_give_identity(xmlDocPtr doc, const Hv__VmSpec *spec)
 	    spec->foreign && *spec->foreign->uuid ? hv_xstrdup(spec->foreign->uuid) : random_uuid();
 	size_t n = 0;
 
+	/* An import has chosen its serial number, and a test is to take itself for the original. */
+	if (!spec->isolated && !(spec->foreign && *spec->foreign->origin))
+		identity_forget(doc);
 	tree_set_content(tree_ensure(root, "name"), spec->name);
 	tree_set_content(tree_ensure(root, "uuid"), uuid);
 	TREE_NAMED (entry, tree_child(tree_child(root, "sysinfo"), "system"), "entry") {

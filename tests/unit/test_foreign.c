@@ -489,6 +489,67 @@ static const char *const settings[][3] = {
     {"vmware.ovf", "s|</Name>|&<BootOrderSection type=\"net\"/>|", ">nic2 scsi"},
 };
 
+#define AS_WRITTEN "564d0102-0304-0506-0708-090a0b0c0d0e"
+#define REVERSED "02014d56-0403-0605-0708-090a0b0c0d0e"
+#define SERIAL "serial=VMware-56 4d 01 02 03 04 05 06-07 08 09 0a 0b 0c 0d 0e"
+
+Test(foreign, a_guest_of_vmware_keeps_the_uuid_and_serial_that_it_saw)
+{
+	/* A seed, a command of sed, the UUID, and the serial number. */
+	static const char *const cases[][4] = {
+	    {"shop.vmx", "", REVERSED, SERIAL},
+	    {"shop.vmx", "s/56 4d/56 4D/", REVERSED, SERIAL},
+	    {"shop.vmx", "s/\"19\"/\"13\"/", REVERSED, SERIAL},
+	    {"shop.vmx", "s/\"19\"/\"11\"/", AS_WRITTEN, SERIAL},
+	    {"shop.vmx", "s/\"19\"/\"11\"/; s/debian12/windows9/", REVERSED, SERIAL},
+	    {"shop.vmx", "$aacpi.smbiosVersion2.7 = FALSE", AS_WRITTEN, SERIAL},
+	    {"shop.vmx", "$aserialNumber = X1", REVERSED, "serial=X1"},
+	    {"shop.vmx", "$aSMBIOS.reflectHost = TRUE", REVERSED, ""},
+	    {"shop.vmx", "/uuid.bios/d", "", ""},
+	    {"vmware.ovf", "", "", ""},
+	    {"vmware.ovf",
+	     "s|</VirtualHardwareSection>|<System><VirtualSystemType>vmx-19</VirtualSystemType></"
+	     "System>"
+	     "<Config key=\"uuid\" "
+	     "value=\"" AS_WRITTEN "\"/>&|",
+	     REVERSED, SERIAL},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_free_ char *script = hv_xasprintf("sed '%s' " SEEDS "/foreign/%s >variant",
+							   cases[i][1], cases[i][0]);
+		_cleanup_message_ Hv__VmPlan *plan = NULL;
+		const Hv__ForeignVm *vm;
+
+		shell(script);
+		plan = survey_of("variant", "");
+		cr_assert(plan, "%s: %s", script, said);
+		vm = plan->foreign[0];
+		cr_expect_str_eq(vm->uuid, cases[i][2], "%s: %s", script, vm->uuid);
+		cr_expect_str_eq(vm->n_smbios ? vm->smbios[0] : "", cases[i][3], "%s", script);
+	}
+}
+
+Test(foreign, the_encoding_that_a_vmx_names_wins_unless_a_mark_tells_another)
+{
+	static const char *const cases[][2] = {
+	    {".encoding = GBK\\ndisplayName = \\316\\273", "\xe4\xbd\x8d"},
+	    {"\\357\\273\\277.encoding = GBK\\ndisplayName = \\316\\273", "\xce\xbb"},
+	    {".encoding = windows-1252\\ndisplayName = \\303\\244", "\xc3\xa4"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_free_ char *script =
+		    hv_xasprintf("printf '%s\\nmemSize = 64\\n' >one.vmtx", cases[i][0]);
+		_cleanup_message_ Hv__VmPlan *plan = NULL;
+
+		shell(script);
+		plan = survey_of("one.vmtx", "");
+		cr_assert(plan, "%s: %s", script, said);
+		cr_expect_str_eq(plan->foreign[0]->name, cases[i][1], "%zu", i);
+	}
+}
+
 Test(foreign, a_setting_is_kept_or_listed)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {

@@ -10,7 +10,7 @@
 #include <pwd.h>
 #include <sys/stat.h>
 
-#define UUID "564d0102-0304-0506-0708-090a0b0c0d0e"
+#define UUID "02014d56-0403-0605-0708-090a0b0c0d0e"
 #define CONVERT(options, file) "qemu-img convert -f raw -O " options " data.raw " file ";"
 #define FLAT CONVERT("vmdk -o subformat=monolithicFlat", "shop.vmdk")
 #define SAMPLE SEEDS "/foreign/shop.vmx"

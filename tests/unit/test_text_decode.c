@@ -50,6 +50,8 @@ Test(text_decode, xml_in_the_encoding_that_it_declares)
 	    {"<?xml version='1.0' encoding = \"iso-8859-2\"?><a>\xb3</a>", "<a>\xc5\x82</a>"},
 	    {"<?xml version='1.0' encoding='ISO-8859-1'?><a>\xc3\xa4</a>", "<a>\xc3\xa4</a>"},
 	    {"<?xml version='1.0' encoding='unknown'?><a>\xe4</a>", "<a>\xe4</a>"},
+	    {"<?xml version='1.0' encoding='GBK'?><a>\xce\xbb</a>", "<a>\xe4\xbd\x8d</a>"},
+	    {"<?xml version='1.0' encoding='UTF-16'?><a>ok</a>", "<a>ok</a>"},
 	    {"<?xml version='1.0'?><a encoding='latin1'>\xe4</a>", ">\xe4</a>"},
 	};
 
