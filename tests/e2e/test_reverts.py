@@ -80,8 +80,6 @@ def test_size_and_devices_are_those_of_the_memory(lab, cluster):
     def counted():
         return cluster.nodes()["host1"]["mem_used_mib"]
 
-    lab.exec("host1", "ip", "link", "add", "br7", "type", "bridge")
-    lab.exec("host1", "ip", "link", "set", "br7", "up")
     start_db(lab, cluster, mem=256)
     cluster.run("vm", "snapshot", "create", "db", "large", "--wait")
     cluster.run("vm", "set", "db", "memory=64M", "--wait")
@@ -100,13 +98,16 @@ def test_size_and_devices_are_those_of_the_memory(lab, cluster):
     assert "no room for 256 MiB" in refusal(lab, cluster, "large")
     cluster.run("vm", "stop", "rest", "--force", "--wait")
 
-    cluster.run("nic", "add", "db", "br7", "--wait")
-    boot_anew(cluster)
     xml = cluster.run("vm", "show", "db", "--xml").stdout
-    (lab.shared / "next.xml").write_text(re.sub("<interface .*</interface>", "", xml, flags=re.S))
-    cluster.run("vm", "edit", "db", "/srv/vms/next.xml", "--wait")
+    lab.exec("host1", "install", "-d", "-m", "777", "/srv/vms/printer")
+    port = "<parallel type='file'><source path='/srv/vms/printer/out'/></parallel></devices>"
+    (lab.shared / "with.xml").write_text(xml.replace("</devices>", port))
+    cluster.run("vm", "edit", "db", "/srv/vms/with.xml", "--wait")
+    boot_anew(cluster)
+    (lab.shared / "without.xml").write_text(xml)
+    cluster.run("vm", "edit", "db", "/srv/vms/without.xml", "--wait")
     cluster.run("vm", "snapshot", "create", "db", "plugged", "--with-memory", "--wait")
     boot_anew(cluster)
-    lab.exec("host1", "ip", "link", "delete", "br7")
-    assert "br7" in refusal(lab, cluster, "plugged")
+    lab.exec("host1", "rm", "-r", "/srv/vms/printer")
+    assert "/srv/vms/printer" in refusal(lab, cluster, "plugged")
     cluster.run("vm", "snapshot", "revert", "db", "plugged", "--without-memory", "--wait")
