@@ -279,6 +279,8 @@ static bool lies_in_any(const struct name_list *folders, const char *file)
 {
 	_cleanup_free_ char *path = hv_xstrdup(file);
 
+	if (name_list_has(folders, file))
+		return true;
 	for (char *slash; (slash = strrchr(path, '/')) && slash > path;) {
 		*slash = '\0';
 		if (name_list_has(folders, path))
@@ -300,11 +302,15 @@ static void disown_shared(struct found_records *all, const struct record_search 
 		for (size_t k = 0; f->record && k < f->record->n_shares; k++)
 			if (!storage_lies_in(f->file, f->record->shares[k]))
 				name_list_add(&shares, f->record->shares[k]);
+		/* A raw disk with a record's name has what its guest writes. */
+		for (size_t k = 0; f->record && k < f->record->n_beside; k++)
+			if (text_starts(path_base(f->record->beside[k]), VM_FOLDER_MARK))
+				name_list_add(&shares, f->record->beside[k]);
 	}
 	for (size_t i = 0; shares.count && i < all->count; i++)
 		if (lies_in_any(&shares, all->at[i].found->file))
 			record_set_fault(all->at[i].found, RECORD_FAULT(SHARED),
-					 "it lies in a folder that a guest can write to");
+					 "a guest can write to it");
 }
 
 /* Of nested storages the inner one counts. */

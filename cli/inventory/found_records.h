@@ -16,8 +16,9 @@ struct record_search {
 	/* Further storages, which need not be added yet. Their kind, place, source, key and hosts count. */
 	Hv__StorageAdd *const *storages;
 	size_t n_storages;
-	bool only_those;    /* the cluster's own are not searched */
-	char *const *uuids; /* none: all VMs */
+	bool only_those; /* the cluster's own are not searched */
+	char *const *
+	    uuids; /* none: all VMs. The others' records are not read, so their shares do not count */
 	size_t n_uuids;
 	/* Folders that guests can write to, beside those that the records name. */
 	char *const *shares;

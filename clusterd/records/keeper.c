@@ -117,8 +117,8 @@ void record_keeper_free(struct record_keeper *k)
 	while (k->vms.count) {
 		struct watched_vm *w = k->vms.items[k->vms.count - 1];
 
-		while (w->n_entries)
-			entry_free(w->entries[0]);
+		for (size_t i = w->n_entries; i-- > 0;)
+			entry_free(w->entries[i]);
 		w->hash = 0;
 		forget_if_gone(k, w);
 	}
@@ -250,7 +250,11 @@ static void take_over(struct record_keeper *k, const struct record_moment *m, st
 	e->renewed = e->sent;
 	e->unconfirmed =
 	    !site->is_prefix && (!shared || is_within(w->layout_us, FRESH_US, m->now_us));
-	if (!shared || is_within(w->changed_us, FRESH_US, m->now_us))
+	/* A storage that fails on all hosts passes from one to the other, and back. */
+	if (is_within(e->passed_us, DOUBT_US, m->now_us))
+		e->behind_us = e->passed_us;
+	e->passed_us = 0;
+	if (!shared || e->behind_us || is_within(w->changed_us, FRESH_US, m->now_us))
 		entry_queue(e, RANK_BULK, m->now_us);
 	else if (is_within(w->changed_us, DOUBT_US, m->now_us))
 		entry_queue(e, RANK_CHECK, m->now_us + FRESH_US);
@@ -272,6 +276,7 @@ static void follow_site(struct record_keeper *k, const struct record_moment *m,
 	}
 	e->is_named = true;
 	if (!site->is_ours) {
+		e->passed_us = e->behind_us && !e->leaves ? m->now_us : e->passed_us;
 		if (storage_kind_has(site->storage->kind, CAN_SHARE) || !w->holder)
 			entry_queue(e, RANK_NONE, 0);
 		else if (e->rank != RANK_NONE && !e->leaves)

@@ -27,8 +27,9 @@ struct entry {
 	bool is_named; /* by the VM's definition, though perhaps on another host */
 	bool leaves;   /* the record there is to be marked, or removed; then the entry ends */
 	enum rank rank;
-	uint64_t due_us, serial;   /* the latter tells apart two of one time */
-	uint64_t behind_us;	   /* since when the record is known to differ; 0: it is not */
+	uint64_t due_us, serial; /* the latter tells apart two of one time */
+	uint64_t behind_us;	 /* since when the record is known to differ; 0: it is not */
+	uint64_t passed_us; /* when it went to another writer while it differed; 0: it did not */
 	unsigned failures, misses; /* in a row: errors, and attempts that found no disk */
 	bool sent;		   /* a program has its order */
 	bool renewed;		   /* and the VM has changed since */

@@ -58,12 +58,17 @@ hv_node_id record_caretaker(const struct cluster *c, const struct storage *s)
 static bool is_writer(const struct cluster *c, const struct vm *vm, const struct storage *s,
 		      hv_node_id self)
 {
-	hv_node_id worker = vm->node || !vm->task ? vm->node : vm->task->node;
+	hv_node_id worker = vm->node || !vm->task ? vm->node : vm->task->node, caretaker;
 
 	if (!storage_shares_records(s))
 		return fitness_disk_host(vm) ? fitness_disk_host(vm) == self
 					     : storage_is_for(s, node_name(c, self));
-	return (has_storage(s, cluster_node(c, worker)) ? worker : record_caretaker(c, s)) == self;
+	if (has_storage(s, cluster_node(c, worker)))
+		return worker == self;
+	caretaker = record_caretaker(c, s);
+	if (!has_storage(s, cluster_node(c, caretaker)) && node_reachable(cluster_node(c, worker)))
+		return worker == self;
+	return caretaker == self;
 }
 
 /* ---- sites */

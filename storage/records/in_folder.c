@@ -90,7 +90,7 @@ static void make_empty(const char *mark)
 
 void record_tidy_folder(const char *folder, const char *uuid)
 {
-	for (int guest = 0; guest <= storage_is_vm_folder(folder); guest++) {
+	for (int guest = 0; guest < (storage_is_vm_folder(folder) ? 2 : 1); guest++) {
 		_cleanup_free_ char *path = hv_xasprintf("%s/" VM_FOLDER_MARK "%s%s", folder, uuid,
 							 guest ? RECORD_GUEST_SUFFIX : "");
 		_cleanup_message_ Hv__FoundRecord *found = record_read_in_folder(path);

@@ -50,7 +50,9 @@ class Ceph:
         return self.run("do", "rados", "-p", "vms", *words)
 
     def small_files(self):
-        return [name for name in self.rados("ls").decode().splitlines() if name.startswith("hvcluster/") and name != TRASH_INDEX]
+        """Without the records of images that exist."""
+        usual = {TRASH_INDEX, *(f"hvcluster/{image}/.hvcluster-record" for image in self.images())}
+        return [name for name in self.rados("ls").decode().splitlines() if name.startswith("hvcluster/") and name not in usual]
 
     def objects(self):
         """Those of the pool itself and of the hosts' probes are left out."""

@@ -18,6 +18,7 @@ from test_host_replica import wait_replica
 from vm_records import file_of, finds_records, newest, plain_record, record_in, records, roles, search
 
 pytestmark = [finds_records, pytest.mark.hosts(2)]
+PRIORITY = {"key": "priority", "value": "5"}
 NEW = "--memory", "32M", "--disk", "1M", "--stopped", "--wait"
 
 
@@ -44,7 +45,8 @@ def test_a_record_follows_its_vm(lab, cluster):
     [found] = records(cluster)
     record, file = found["record"], file_in(lab, "old")
     assert (found["role"], record["cluster_id"], record["beside"]) == ("VM", cluster.status()["cluster_id"], [vm.disk])
-    assert record["vm"]["started"] and record["vm"]["snapshots"] and record["vm"]["project"] == "shop" and record["ties"]["rules"] == ["home"]
+    assert record["vm"]["started"] and record["vm"]["snapshots"]
+    assert record["vm"]["project"] == "shop" and record["ties"]["rules"] == ["home"]
     assert {"key": "priority", "value": "7"} in record["vm"]["attributes"] and [one["name"] for one in record["storages"]] == ["old"]
     assert b"sesame42" not in file.read_bytes() and record["left_out"] == ["the password of its display"]
 
@@ -104,19 +106,20 @@ def test_a_storage_that_hangs_or_is_full_fails_no_command(lab, cluster):
         bindfs(lab, host, "STOP")
     try:
         cluster.run("vm", "set", "stuck,tight,fine", "priority=5")
-        wait_until(lambda: {"key": "priority", "value": "5"} in record_in(file_in(lab, "old").read_bytes())["vm"]["attributes"], 10, "its record")
+        wait_until(lambda: PRIORITY in record_in(file_in(lab, "old").read_bytes())["vm"]["attributes"], 10, "its record")
         found, silent = search(cluster)
         assert {one["record"]["vm"]["name"] for one in found} >= {"fine", "tight"} and [place for _, place in silent] == [EXTRA]
 
         def behind():
-            return " ".join(str(one) for one in cluster.status().get("conditions", []) if one["code"] == "record-behind")
-        wait_until(lambda: "small" in behind() and "extra" in behind(), PATIENCE, "the condition")
+            texts = [one["text"] for one in cluster.status().get("conditions", []) if one["code"] == "record-behind"]
+            return len(texts) + sum("(and 1 more)" in text for text in texts)
+        wait_until(lambda: behind() == 2, PATIENCE, "both storages are a condition")
     finally:
         for host in lab.hosts:
             bindfs(lab, host, "CONT")
     lab.exec("host1", "rm", "/var/small/ballast")
     wait_until(lambda: "record-behind" not in codes(cluster), 2 * PATIENCE, "the condition ends")
-    assert all({"key": "priority", "value": "5"} in one["record"]["vm"]["attributes"] for one in records(cluster))
+    assert all(PRIORITY in one["record"]["vm"]["attributes"] for one in records(cluster))
 
 
 def test_records_of_others_and_of_a_time_when_the_host_was_away(lab, cluster):
@@ -170,14 +173,16 @@ def test_ten_thousand_records_are_found_and_none_in_a_guests_share(lab, cluster)
     place = lab.shared / "many"
     uuids = [f"0b0e5c1a-7d52-4f0e-9c55-{n:012}" for n in range(10000)]
     for n, uuid in enumerate(uuids):
-        record = plain_record(uuid, f"/srv/vms/many/vm{n}.hvm/vda.qcow2", f"vm{n}", shares=[["/srv/vms/many/vm1.hvm"], ["/srv/vms/many"], []][min(n, 2)])
+        record = plain_record(uuid, f"/srv/vms/many/vm{n}.hvm/vda.qcow2", f"vm{n}")
+        record["shares"] = {0: ["/srv/vms/many/vm1.hvm"], 1: ["/srv/vms/many"]}.get(n, [])
         record["vm"]["xml"] += " " * 2000
+        record["beside"] += [f"/srv/vms/many/vm4.hvm/.hvcluster-{uuids[4]}"] * (n == 3)
         record["level"] = 999 if n == 2 else 20
         (place / f"vm{n}.hvm").mkdir(parents=True)
         (place / f"vm{n}.hvm" / f".hvcluster-{uuid}").write_bytes(file_of(record))
     found, silent = search(cluster, "folder", "/srv/vms/many", "", "")
     assert [one["uuid"] for one in found] == uuids and not silent
-    assert [one["role"] for one in found] == ["VM", "SHARED", "LATER"] + ["VM"] * 9997
+    assert [one["role"] for one in found] == ["VM", "SHARED", "LATER", "VM", "SHARED"] + ["VM"] * 9995
     assert list(search(cluster, "folder", "/srv/vms/none", "", "")[1]) == [("", "/srv/vms/none")]
 
 

@@ -25,7 +25,8 @@ def search(cluster, *further):
             silent[host, first] = second
             continue
         one = unpack("FoundRecord", bytes.fromhex(second))
-        found.append(one | {"host": host, "local": first == "local", "role": ROLES[one["record"]["role"]] if one["record"] else FAULTS[one["fault"]]})
+        role = ROLES[one["record"]["role"]] if one["record"] else FAULTS[one["fault"]]
+        found.append(one | {"host": host, "local": first == "local", "role": role})
     return found, silent
 
 

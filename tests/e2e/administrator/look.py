@@ -15,7 +15,7 @@ from .model import CELL, NVRAM
 
 FOLDER = "/srv/vms/site"
 SCRATCH = "/srv/vms/.look"
-MARKER = re.compile(r"\.hvcluster-(storage|trash|probe-host\d|[-0-9a-f]{36})")
+MARKER = re.compile(r"\.hvcluster-(storage|trash|probe-host\d|[-0-9a-f]{36}(\.record)?)")
 
 
 def batch(cluster, commands, host=None):

@@ -12,7 +12,10 @@ PREFIX = "rbd:vms/"
 
 
 def names(pool):
-    yield from (one.key.removeprefix("hvcluster/") for one in pool.list_objects() if not one.key.startswith(("rbd_", "hvcluster-probe")))
+    """Without the records of images that exist."""
+    records = {f"hvcluster/{name}/.hvcluster-record" for name in rbd.RBD().list(pool)}
+    yield from (one.key.removeprefix("hvcluster/") for one in pool.list_objects()
+                if not one.key.startswith(("rbd_", "hvcluster-probe")) and one.key not in records)
     yield from (f"trash/{entry['name']}" for entry in rbd.RBD().trash_list(pool))
     for name in rbd.RBD().list(pool):
         yield name

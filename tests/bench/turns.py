@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The time of commands in a cluster of this build and in one of 0.19.0, which take turns."""
+
+from __future__ import annotations
+
+import statistics
+
+from figures import emit
+from labkit import Cluster
+
+FORMER = "22d5769c"
+# Timed within the host, because entering it takes longer than a command.
+TIMED = 'for line; do began=${EPOCHREALTIME/./}; hvcluster $line >/dev/null 2>&1 || exit; echo $((${EPOCHREALTIME/./} - began)); done'
+
+
+def pair_ms(cluster: Cluster, pair: tuple[str, str]) -> float:
+    """Of a command and the one that undoes it."""
+    return sum(map(int, cluster.lab.exec("host1", "bash", "-c", TIMED, "-", *pair).stdout.split())) / 1000
+
+
+def emit_turns(bench: str, turns: list[dict[str, float]]) -> None:
+    """Each turn has the milliseconds of "now", and of what that is compared with."""
+    medians = {name: statistics.median(turn[name] for turn in turns) for name in turns[0]}
+    for name, value in medians.items():
+        emit(bench, f"{name}_p50", value, "ms", len(turns))
+        if name != "now":
+            emit(bench, f"over_{name}", medians["now"] / value, "ratio", len(turns))
