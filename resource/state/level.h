@@ -213,6 +213,7 @@
 	X(PRIVATE_NETWORKS, 19, "private networks")                                                \
 	X(PLAIN_WORDS, 19, "reasons use the usual terms, and shorten long lists of hosts")         \
 	X(LUN, 19, "storages on shared LUNs")                                                      \
+	X(RECOVERY_DEADLINE, 20, "a recovery whose list never arrives ends")                       \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \
 	X(POINTS_RETURN, 20, "a VM that returns has its restore points again")                     \

@@ -353,6 +353,30 @@ Test(restore_list, a_recovery_rests_all_jobs_and_brings_a_template_before_its_cl
 	cr_assert(backup_has_reader(w->c, vm(w, "b")));
 }
 
+static void begin_recovery_and_wait(uint32_t level, uint64_t hours)
+{
+	with_vms(level);
+	next_page()->recovery = true;
+	page->last = false;
+	send_page();
+	job_add("nightly", "b", "2099-01-01", "UTC", 0);
+	tick(w, hours * 3600000);
+	job_run("nightly");
+}
+
+Test(restore_list, a_recovery_whose_list_never_arrives_ends_and_frees_the_jobs)
+{
+	begin_recovery_and_wait(HV_LEVEL, 13);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	cr_assert(!op(w, id) || op(w, id)->rc == HV_TIMEOUT);
+}
+
+Test(restore_list, a_recovery_waits_for_ever_at_level_19)
+{
+	begin_recovery_and_wait(19, 13);
+	cr_assert_eq(w->rc, HV_BUSY);
+}
+
 Test(restore_list, a_recovery_leaves_a_vm_that_has_run_since_its_plan)
 {
 	with_vms(HV_LEVEL);

@@ -6,10 +6,13 @@
 #include "resource/controller/task/restore.h"
 #include "resource/placement/rule.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"
 
 #define PAGE_PATIENCE_US (180 * HV_US_PER_S)
+/* Time to find the cause and repeat the command, and less than would cost each job a run. */
+#define RECOVERY_PATIENCE_US (12 * 3600 * HV_US_PER_S)
 
 _Static_assert(2 * HV_MAX_VMS + DOWNTIME_PAGES + TASKS_MAX + RESTORE_PAGES_MAX < HV_MAX_CONTENTS,
 	       "pages are contents");
@@ -228,7 +231,10 @@ struct answer admin_backup_restore(struct cluster *c, const char *actor,
 		op = begin(c, actor, cmd);
 	if (cmd->n_items)
 		add_page(c, op, cmd);
-	if (cmd->n_items || cmd->last || !cmd->recovery)
+	if (cmd->recovery && !cmd->last && !op->restore->complete &&
+	    gate_open(c, GATE_RECOVERY_DEADLINE))
+		op->restore->page_due_us = c->now_us + RECOVERY_PATIENCE_US;
+	else if (cmd->n_items || cmd->last || !cmd->recovery)
 		op->restore->page_due_us = cmd->last ? 0 : c->now_us + PAGE_PATIENCE_US;
 	op->restore->complete |= !!cmd->last;
 	op->restore->steps++;

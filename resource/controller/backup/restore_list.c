@@ -135,7 +135,7 @@ static void skip_due_backups(struct cluster *c, const struct restore_list *l,
 	vm_set_backup_due(c, vm, 0);
 }
 
-static void finish(struct cluster *c, struct operation *op)
+static void finish(struct cluster *c, struct operation *op, bool no_list)
 {
 	struct restore_list *l = op->restore;
 	const struct restore_item *first = NULL;
@@ -149,8 +149,14 @@ static void finish(struct cluster *c, struct operation *op)
 		if (l->items[i].rc && (!first || l->items[i].turn < first->turn))
 			first = &l->items[i];
 	}
-	rc = op->cancel ? HV_CANCELLED : first ? (enum hv_rc)first->rc : HV_OK;
-	if (first)
+	rc = op->cancel ? HV_CANCELLED
+	     : first	? (enum hv_rc)first->rc
+	     : no_list	? HV_TIMEOUT
+			: HV_OK;
+	if (no_list)
+		text = hv_xstrdup("the command has ended before it had sent its VMs: repeat it. "
+				  "Backup jobs go on");
+	else if (first)
 		text = hv_xasprintf("%zu of %zu VM%s not restored or not started; %s: %.350s",
 				    failed, l->n_items, plural(l->n_items), first->name,
 				    first->text ? first->text : "");
@@ -163,20 +169,21 @@ static void finish(struct cluster *c, struct operation *op)
 			   : "done",
 		text);
 	restore_release_pages(l);
-	op_end(c, op, rc, first ? text : NULL);
+	op_end(c, op, rc, first || no_list ? text : NULL);
 	forget_old_lists(c);
 }
 
-/* A recovery goes on holding the backups, since the disks of its VMs may be missing. */
-static void give_up_pages(struct cluster *c, struct operation *op)
+/* Before GATE_RECOVERY_DEADLINE a recovery goes on holding the backups. */
+static void give_up_pages(struct cluster *c, struct operation *op, bool *ret_no_list)
 {
 	struct restore_list *l = op->restore;
 
 	l->page_due_us = 0;
 	op_touch(c, op);
-	if (l->complete || l->recovery)
+	if (l->complete || (l->recovery && !gate_open(c, GATE_RECOVERY_DEADLINE)))
 		return;
 	l->complete = true;
+	*ret_no_list = l->recovery && !l->n_items;
 	for (size_t i = 0; i < l->n_items; i++)
 		if (l->items[i].stage != RESTORE_OVER)
 			restore_item_end(
@@ -187,10 +194,11 @@ static void give_up_pages(struct cluster *c, struct operation *op)
 static void settle(struct cluster *c, struct operation *op)
 {
 	struct restore_list *l = op->restore;
+	bool no_list = false;
 	uint32_t over = 0;
 
 	if (l->page_due_us && l->page_due_us <= c->now_us)
-		give_up_pages(c, op);
+		give_up_pages(c, op, &no_list);
 	for (size_t i = 0; i < l->n_items; i++) {
 		struct restore_item *it = &l->items[i];
 		const struct operation *child = it->op ? op_get(c, it->op) : NULL;
@@ -205,7 +213,7 @@ static void settle(struct cluster *c, struct operation *op)
 	}
 	op_progress(c, op, over, (uint32_t)l->n_items);
 	if (over == l->n_items && (op->cancel || (l->complete && !l->page_due_us)))
-		finish(c, op);
+		finish(c, op, no_list);
 }
 
 bool restores_settle(struct cluster *c)
