@@ -25,6 +25,7 @@
 #include "proto/device.pb-c.h"
 #include "proto/network.pb-c.h"
 #include "proto/query.pb-c.h"
+#include "proto/remains.pb-c.h"
 #include "proto/replicaduty.pb-c.h"
 #include "proto/seed.pb-c.h"
 #include "proto/snapshot.pb-c.h"
@@ -96,6 +97,7 @@ enum query_flag {
 	X(1360, IMAGE_LIST, image_list, ImageQuery, image_query, ImageList, image_list, VIEWER, 20, QUERY_READS) \
 	X(1361, IMAGE_REMOVE, image_remove, ImageQuery, image_query, StoredImage, stored_image, ADMIN, 70, QUERY_AUDITED) \
 	X(3300, TRASH_LIST, trash_list, TrashQuery, trash_query, TrashList, trash_list, VIEWER, 20, QUERY_READS) \
+	X(4450, TRASH_SEARCH, trash_search, TrashPlaces, trash_places, TrashList, trash_list, ADMIN, 20, QUERY_READS) \
 	X(3301, TRASH_PLAN, trash_plan, TrashQuery, trash_query, TrashPlan, trash_plan, ADMIN, 120, QUERY_READS) \
 	X(3302, TRASH_EMPTY, trash_empty, TrashQuery, trash_query, TrashList, trash_list, ADMIN, 86400, QUERY_AUDITED) \
 	X(3303, TRASH_PUT_BACK, trash_put_back, TrashQuery, trash_query, TrashDisk, trash_disk, ADMIN, 120, QUERY_AUDITED) \

@@ -37,7 +37,7 @@ void remains_ask(struct cli *cli, const Hv__RemainsQuery *request, struct remain
 		}
 		if (!ret->answered)
 			ret->files = hv_xcalloc(answer->n_files + 1, sizeof(void *));
-		ret->answered = true;
+		ret->answered = answer;
 		ret->count = answer->n_files;
 		ret->huge_pages = answer->huge_pages;
 		for (size_t i = 0; i < ret->count; i++)
@@ -64,6 +64,24 @@ size_t remains_count(const struct remains *r, Hv__Remnant__Kind kind, Hv__Remnan
 	for (size_t i = 0; i < r->count; i++)
 		count += r->files[i]->kind == kind && r->files[i]->state == state;
 	return count;
+}
+
+size_t remains_count_kind(const struct remains *r, Hv__Remnant__Kind kind)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < r->count; i++)
+		count += r->files[i]->kind == kind;
+	return count;
+}
+
+const Hv__Remnant *remains_disk(const struct remains *r, const char *source)
+{
+	for (size_t i = 0; i < r->count; i++)
+		if (r->files[i]->kind == REMNANT_KIND(DISK) &&
+		    strcmp(r->files[i]->source, source) == 0)
+			return r->files[i];
+	return NULL;
 }
 
 static bool lacks_file(const struct remains *r, const char *node, size_t file)

@@ -13,7 +13,7 @@ struct remains {
 	struct host_replies hosts;
 	const Hv__Remnant **files; /* the best answer for each */
 	size_t count;
-	bool answered; /* by any host */
+	const Hv__Remains *answered; /* by any host; NULL: none has */
 	bool huge_pages;
 	const struct host_reply *silent; /* one of those that have not answered; may be NULL */
 };
@@ -27,6 +27,9 @@ void remains_of_xml(struct cli *cli, const Hv__StorageListResponse *storages, co
 /* A host's answer about a file, or NULL if the host has not answered. */
 const Hv__Remnant *remains_on(const struct remains *r, size_t host, size_t file);
 size_t remains_count(const struct remains *r, Hv__Remnant__Kind kind, Hv__Remnant__State state);
+size_t remains_count_kind(const struct remains *r, Hv__Remnant__Kind kind);
+/* The VM's own disk with this source, or NULL. */
+const Hv__Remnant *remains_disk(const struct remains *r, const char *source);
 /* Is it missing where its storage is mounted, and on all hosts of a storage that is not shared? */
 bool remains_is_gone(const struct remains *r, const Hv__StorageListResponse *storages, size_t file);
 

@@ -182,7 +182,7 @@ static enum hv_rc check_other_cluster(struct cli *cli, const Hv__BackupPoint *fo
 			     "--off") " %s" OR_ELSE OPT("--as NAME") ", for a new VM",
 			 cluster);
 
-	if (restore_is_said_off(cli, cluster))
+	if (cli->options.off_elsewhere || restore_is_said_off(cli, cluster))
 		return HV_OK;
 	return cli_fail(
 	    cli, HV_REFUSED, hint,

@@ -111,7 +111,7 @@ static bool is_new_group(const Hv__FirewallSet *set)
 	       !set->added->n_vms && !set->removed;
 }
 
-static bool is_restorable(Hv__Command *cmd)
+bool backup_command_is_valid(Hv__Command *cmd)
 {
 	Hv__Command__BodyCase kind = cmd->body_case;
 	_cleanup_message_ Hv__VmFiles *fill = backup_fill_data(cmd);
@@ -155,7 +155,7 @@ static enum hv_rc decode(const uint8_t *data, size_t len, Hv__Backup **ret, char
 	if (b->level > HV_LEVEL)
 		return too_new("level", b->level, HV_LEVEL, ret_why);
 	for (size_t i = 0; i < b->n_commands; i++)
-		if (!is_restorable(b->commands[i]))
+		if (!backup_command_is_valid(b->commands[i]))
 			return fail(HV_BAD_INPUT, "has an entry that does not belong in a backup",
 				    ret_why);
 	*ret = steal_ptr(b);

@@ -22,5 +22,7 @@ enum hv_rc backup_file_write(const char *path, const Hv__Backup *b, char **ret_w
 enum hv_rc backup_file_read(const char *path, Hv__Backup **ret, char **ret_why);
 /* The same from an open file, which is closed. `path` names it in *ret_why. */
 enum hv_rc backup_file_take(int fd, const char *path, Hv__Backup **ret, char **ret_why);
+/* May a backup have this command? */
+bool backup_command_is_valid(Hv__Command *cmd);
 
 #endif

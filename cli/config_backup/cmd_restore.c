@@ -2,6 +2,7 @@
 /* hvcluster config restore: shows the plan (restore_plan.h), asks, and sends its commands. */
 #include "cli/config_backup/cmd_restore.h"
 
+#include "cli/backups/restore_sites.h"
 #include "cli/config_backup/backup_file.h"
 #include "cli/device/devices.h"
 #include "cli/dry_run.h"
@@ -129,7 +130,7 @@ static enum hv_rc check_old_hosts(struct cli *cli, const Hv__Backup *b, const st
 	    all);
 	bool no_uuids;
 
-	if (!*missing)
+	if (!*missing || cli->options.off_elsewhere || restore_is_said_off(cli, b->cluster))
 		return HV_OK;
 	no_uuids = lack_only_uuids(b, c, missing);
 	return cli_fail(cli, HV_REFUSED, no_uuids ? same : hint,

@@ -17,8 +17,7 @@
 #define CEPH_S 8     /* for each call, below SEARCH_MS */
 #define FILES_MAX 64 /* a copy's state lies beside the first disk */
 
-/* The path of the copy's state if it lay beside the XML's next file. NULL: there is no more. */
-static char *next_state_path(const char **xml, const char *uuid)
+char *restore_next_folder(const char **xml)
 {
 	while ((*xml = strstr(*xml, "file="))) {
 		const char *quote = *xml += strlen("file=");
@@ -26,10 +25,17 @@ static char *next_state_path(const char **xml, const char *uuid)
 		const char *slash = end ? memrchr(quote, '/', (size_t)(end - quote)) : NULL;
 
 		if (slash)
-			return hv_xasprintf("%.*s/%s.replica", (int)(slash - quote - 1), quote + 1,
-					    uuid);
+			return hv_xstrndup(quote + 1, (size_t)(slash - quote - 1));
 	}
 	return NULL;
+}
+
+/* The path of the copy's state if it lay beside the XML's next file. NULL: there is no more. */
+static char *next_state_path(const char **xml, const char *uuid)
+{
+	_cleanup_free_ char *folder = restore_next_folder(xml);
+
+	return folder ? hv_xasprintf("%s/%s.replica", folder, uuid) : NULL;
 }
 
 /* A keeper rewrites that file with each round. find(1) looks, because the storage may hang. */

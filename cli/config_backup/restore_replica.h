@@ -13,6 +13,8 @@ struct copy_search {
 
 /* A new cluster has a pool's key only in the backup. The caller frees. NULL: it is no storage. */
 Hv__RbdImage *restore_way_to(const Hv__Backup *b, const char *place);
+/* The folder of the next file that the XML names, malloc'ed; NULL: there is no more. */
+char *restore_next_folder(const char **xml);
 /* For restore_options.find_copy. `user` is a struct copy_search. */
 char *restore_find_copy(void *user, const Hv__VmAdd *add, bool *unknown);
 /* Names the pairings of the backup that the cluster lacks, with the commands that make them. */

@@ -244,7 +244,8 @@ static bool ask_round(struct asking *a)
 		const struct host_query query = {.kind = HV_QUERY_VM_RECORDS,
 						 .request = &q->request->base,
 						 .node = q->host,
-						 .quiet = true};
+						 .quiet = true,
+						 .timeout_ms = a->search->timeout_ms};
 
 		if (a->search->n_uuids <= UUIDS_SENT_MAX)
 			texts_set(&q->request->uuids, &q->request->n_uuids, a->search->uuids,

@@ -23,6 +23,7 @@ struct record_search {
 	/* Folders that guests can write to, beside those that the records name. */
 	char *const *shares;
 	size_t n_shares;
+	uint32_t timeout_ms; /* for each host that is asked; 0: as long as the query may take */
 };
 
 struct found_record {

@@ -15,6 +15,7 @@ void inventory_done(struct inventory *inv)
 		message_freep(&inv->owned[i]);
 	for (size_t i = 0; i < inv->n_unread; i++)
 		free(inv->unread[i]);
+	found_records_done(&inv->records);
 	free((void *)inv->owned);
 	free((void *)inv->unread);
 	free((void *)inv->faulty);
@@ -104,6 +105,16 @@ static const struct found_state *newest_point(const struct inventory_vm *vm)
 	return NULL;
 }
 
+/* A VM has a record in each folder, and several hosts may have read the same. */
+static bool is_repeated(const struct inventory_vm *vm, const struct found_state *s)
+{
+	for (const struct found_state *o = vm->states; s->found && o < s; o++)
+		if (o->found && o->kind == s->kind && strcmp(o->cluster_id, s->cluster_id) == 0 &&
+		    (s->kind == STATE_DISKS || o->index == s->index))
+			return true;
+	return false;
+}
+
 const struct found_state *inventory_next_newer(const struct inventory_vm *vm,
 					       const struct found_state *taken,
 					       const struct found_state *after)
@@ -113,7 +124,7 @@ const struct found_state *inventory_next_newer(const struct inventory_vm *vm,
 	for (size_t i = after ? (size_t)(after - vm->states) + 1 : 0; vm && i < vm->n_states; i++) {
 		const struct found_state *s = &vm->states[i];
 
-		if (!s->is_in_use && (!s->point || s == point) &&
+		if (!s->is_in_use && (!s->point || s == point) && !is_repeated(vm, s) &&
 		    (!taken || state_order(s, taken) >= STATE_NEWER))
 			return s;
 	}

@@ -16,6 +16,7 @@
 #define HV_CLI_INVENTORY_INVENTORY_H
 
 #include "cli/cli.h"
+#include "cli/inventory/found_records.h"
 #include "cli/inventory/state.h"
 
 enum inventory_source {
@@ -35,9 +36,12 @@ struct inventory_vm {
 struct inventory {
 	const char *const *words; /* UUIDs, and names that a VM has or had; none: all VMs */
 	size_t n_words;
-	unsigned skips;			/* the sources that are not asked */
-	bool is_patient;		/* else a place that does not answer is given seconds */
-	const Hv__RecordsQuery *places; /* to search for records; NULL: the storages */
+	unsigned skips;			 /* the sources that are not asked */
+	bool is_patient;		 /* else a place that does not answer is given seconds */
+	Hv__StorageAdd *const *storages; /* are searched too, although the cluster lacks them */
+	size_t n_storages;
+	Hv__RbdImage *const *pools; /* the ways to those of them that need one */
+	size_t n_pools;
 
 	struct inventory_vm *vms; /* ascending UUID */
 	size_t n_vms;
@@ -51,6 +55,7 @@ struct inventory {
 	size_t n_states, room;
 	ProtobufCMessage **owned;
 	size_t n_owned;
+	struct found_records records;
 };
 void inventory_done(struct inventory *inv);
 #define _cleanup_inventory_ _cleanup_(inventory_done)
@@ -68,7 +73,7 @@ bool inventory_vm_was_called(const struct inventory_vm *vm, const char *name);
 /*
  * The next state after `after` (NULL: the first) that is newer than `taken`, or may be; NULL: no more.
  * With `taken` NULL, as for blank disks, all are newer. Left out are the disks that the cluster's VM has
- * now, and all points but the newest. `vm` may be NULL.
+ * now, all points but the newest, and all but one record of the same disks. `vm` may be NULL.
  */
 const struct found_state *inventory_next_newer(const struct inventory_vm *vm,
 					       const struct found_state *taken,

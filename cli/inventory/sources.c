@@ -8,10 +8,12 @@
 #include "cli/query_pending.h"
 #include "cli/trash/trash.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 
 #include <jansson.h>
 
 #define TARGET_MS 8000
+#define RECORDS_MS 5000
 
 struct reading {
 	const char *target;
@@ -96,9 +98,10 @@ static void take_points(struct inventory *inv, struct reading *r)
 
 /* ---- the hosts */
 
-static void read_trash(struct cli *cli, struct inventory *inv)
+static void read_trash(struct cli *cli, struct inventory *inv, const Hv__TrashPlaces *places)
 {
-	_cleanup_trash_view_ struct trash_view view = {.in_passing = true};
+	_cleanup_trash_view_ struct trash_view view = {
+	    .in_passing = !inv->is_patient, .is_quiet = true, .places = places};
 	const Hv__TrashList *list;
 
 	trash_view_read(cli, &view);
@@ -107,6 +110,72 @@ static void read_trash(struct cli *cli, struct inventory *inv)
 		inventory_add(inv, state_of_entry(list->entries[i]));
 	for (size_t i = 0; i < list->n_unreadable; i++)
 		note_unread(inv, "the trash: %s", list->unreadable[i]);
+}
+
+static void read_further_trash(struct cli *cli, struct inventory *inv)
+{
+	_cleanup_message_ Hv__TrashPlaces *further = MESSAGE_NEW(trash_places);
+
+	for (size_t i = 0; i < inv->n_storages; i++) {
+		const Hv__StorageAdd *s = inv->storages[i];
+
+		if (storage_kind_has(storage_kind_find(s->kind), CAN_SMALL_FILES))
+			MESSAGE_APPEND(further, places, hv_xstrdup(s->place));
+	}
+	for (size_t i = 0; i < inv->n_pools; i++)
+		MESSAGE_APPEND(further, pools, message_copy(&inv->pools[i]->base));
+	if (further->n_places)
+		read_trash(cli, inv, further);
+}
+
+static bool asks_by_uuid(const struct inventory *inv)
+{
+	for (size_t i = 0; i < inv->n_words; i++)
+		if (!hv_uuid_valid(inv->words[i]))
+			return false;
+	return true;
+}
+
+static void read_records(struct cli *cli, struct inventory *inv, const char *own_id)
+{
+	const struct record_search search = {.storages = inv->storages,
+					     .n_storages = inv->n_storages,
+					     .uuids = (char *const *)inv->words,
+					     .n_uuids = asks_by_uuid(inv) ? inv->n_words : 0,
+					     .timeout_ms = inv->is_patient ? 0 : RECORDS_MS};
+	const struct found_records *all = &inv->records;
+
+	if (found_records_ask(cli, &search, &inv->records) != HV_OK)
+		note_unread(inv, "the storages: clusterd does not list them");
+	inv->faulty = hv_xcalloc(all->count + 1, sizeof(void *));
+	for (const struct found_record *r = all->at; r && r < all->at + all->count; r++) {
+		struct found_state s;
+
+		if (!r->found->record || r->found->displaced) {
+			if (!inv->n_faulty ||
+			    strcmp(inv->faulty[inv->n_faulty - 1]->file, r->found->file) != 0)
+				inv->faulty[inv->n_faulty++] = r->found;
+			continue;
+		}
+		s = state_of_record(r->found);
+		s.host = r->local ? r->host : NULL;
+		s.is_in_use = s.kind != STATE_LEFT && strcmp(s.cluster_id, own_id) == 0;
+		inventory_add(inv, s);
+	}
+	for (const struct silent_place *p = all->silent; p && p < all->silent + all->n_silent; p++)
+		note_unread(inv, "%s%s%s: %s", p->place, p->host ? " on " : "",
+			    p->host ? p->host : "", p->why);
+}
+
+/* Only an administrator may ask for records. */
+static void read_records_if_allowed(struct cli *cli, struct inventory *inv)
+{
+	Hv__StatusRequest query = HV__STATUS_REQUEST__INIT;
+	const Hv__ControlResponse *r =
+	    ask_list(cli, inv, HV__CONTROL_REQUEST__BODY_STATUS, &query.base);
+
+	if (r && strcmp(r->status->role, role_name(ADMIN)) == 0 && *r->status->cluster_id)
+		read_records(cli, inv, r->status->cluster_id);
 }
 
 /* ---- the cluster */
@@ -158,6 +227,7 @@ static void read_cluster(struct cli *cli, struct inventory *inv)
 		const json_t *at = json_object_get(places, s->uuid);
 
 		s->present = at ? r->vm_list->vms[json_integer_value(at)]->name : NULL;
+		s->is_in_use &= s->present != NULL;
 	}
 }
 
@@ -167,8 +237,12 @@ void inventory_read(struct cli *cli, struct inventory *inv)
 	_cleanup_free_ struct reading *targets =
 	    inv->skips & INVENTORY_POINTS ? NULL : ask_targets(cli, inv, &n_targets);
 
-	if (!(inv->skips & INVENTORY_TRASH))
-		read_trash(cli, inv);
+	if (!(inv->skips & INVENTORY_TRASH)) {
+		read_trash(cli, inv, NULL);
+		read_further_trash(cli, inv);
+	}
+	if (!(inv->skips & INVENTORY_RECORDS))
+		read_records_if_allowed(cli, inv);
 	for (size_t i = 0; i < n_targets; i++)
 		take_points(inv, &targets[i]);
 	read_cluster(cli, inv);

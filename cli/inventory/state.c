@@ -6,8 +6,6 @@
 #include "cli/output/format.h"
 #include "cli/trash/trash.h"
 
-#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:+,="
-
 struct found_state state_of_record(const Hv__FoundRecord *found)
 {
 	const Hv__VmRecord *r = found->record;
@@ -52,8 +50,9 @@ struct found_state state_of_saved(const Hv__Backup *backup)
 	return (struct found_state){.kind = STATE_SAVED,
 				    .uuid = "",
 				    .name = "",
-				    .cluster_id = "",
+				    .cluster_id = backup->cluster_id,
 				    .cluster = backup->cluster,
+				    .index = backup->index,
 				    .wall_ms = backup->wall_ms};
 }
 
@@ -92,6 +91,12 @@ static uint64_t data_ms(const struct found_state *s)
 		   : s->wall_ms;
 }
 
+/* A VM has a record in each of its folders, but its local disks on one host. */
+static bool are_on_two_hosts(const struct found_state *a, const struct found_state *b)
+{
+	return a->host && b->host && strcmp(a->host, b->host) != 0;
+}
+
 static enum state_order disks_against(const struct found_state *disks,
 				      const struct found_state *other)
 {
@@ -111,9 +116,12 @@ static enum state_order disks_against(const struct found_state *disks,
 			   : STATE_NEWER;
 	case STATE_DISKS:
 		if (disks->index == other->index)
-			return disks->found == other->found ? STATE_SAME : STATE_UNKNOWN;
+			return are_on_two_hosts(disks, other) ? STATE_UNKNOWN : STATE_SAME;
 		break;
 	case STATE_LEFT:
+		if (other->found->record->role != RECORD_ROLE(REMOVED))
+			return STATE_NEWER;
+		break;
 	case STATE_SAVED:
 		break;
 	}
@@ -168,33 +176,52 @@ char *state_words(const struct found_state *s)
 	return format_clean(text, false);
 }
 
-/* A command gets pasted into root's shell, and anybody may have named the file. */
-static char *shell_word(const char *text)
+/* Such files are not at the paths of the VM's definition. */
+static bool lies_apart(const Hv__VmRecord *r)
 {
-	_cleanup_buffer_ struct buffer word = {0};
+	return r->n_beside && r->beside[0][0] == '/' && r->role != RECORD_ROLE(REMOVED) &&
+	       (r->role == RECORD_ROLE(COPY) ||
+		(r->role != RECORD_ROLE(VM) && !strstr(r->vm->xml, r->beside[0]) &&
+		 !strstr(r->vm->changes, r->beside[0])));
+}
 
-	if (*text && !text[strspn(text, PLAIN_CHARACTERS)])
-		return hv_xstrdup(text);
-	for (const char *at = text; *at; at++)
-		buffer_add(&word, *at == '\'' ? "'\\''" : at, *at == '\'' ? strlen("'\\''") : 1);
-	return hv_xasprintf("'%s'", word.len ? word.data : "");
+static char *copy_command(const Hv__VmRecord *r)
+{
+	_cleanup_buffer_ struct buffer text = {0};
+
+	buffer_printf(&text, "hvcluster vm create NAME");
+	for (size_t i = 0; i < r->n_beside; i++) {
+		_cleanup_free_ char *word = format_shell_word(r->beside[i]);
+
+		buffer_printf(&text, " --image %s", word);
+	}
+	return buffer_take(&text);
+}
+
+static bool swaps(const struct found_state *s)
+{
+	return s->present && (strcmp(s->entry->kind, TRASH_REPLACED) == 0 ||
+			      strcmp(s->entry->kind, TRASH_REVERTED) == 0);
 }
 
 char *state_command(const struct found_state *s)
 {
 	_cleanup_free_ char *text = NULL;
-	_cleanup_free_ char *word = shell_word(s->found	  ? s->found->file
-					       : s->entry ? s->entry->id
-					       : s->point ? s->point->id
-							  : s->name);
+	_cleanup_free_ char *word = format_shell_word(s->found	 ? s->found->file
+						      : s->entry ? s->entry->id
+						      : s->point ? s->point->id
+								 : s->name);
 
-	if (s->found && s->present)
+	if (s->found && lies_apart(s->found->record))
+		text = copy_command(s->found->record);
+	else if (s->found && s->present)
 		text = hv_xasprintf("hvcluster vm remove %s, then hvcluster recover --record %s",
 				    s->present, word);
 	else if (s->found)
 		text = hv_xasprintf("hvcluster recover --record %s", word);
 	else if (s->entry)
-		text = hv_xasprintf("hvcluster trash restore %s", word);
+		text =
+		    hv_xasprintf("hvcluster trash restore %s%s", word, swaps(s) ? " --swap" : "");
 	else if (s->point)
 		text = hv_xasprintf("hvcluster vm restore %s %s --target %s%s",
 				    s->present ? s->present : s->uuid, word, s->place,

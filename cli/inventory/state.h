@@ -5,11 +5,9 @@
 
 #include "base/base.h"
 #include "proto/backup.pb-c.h"
+#include "proto/record_kind.h"
 #include "proto/trash.pb-c.h"
 #include "proto/vmbackup.pb-c.h"
-#include "proto/vmrecord.pb-c.h"
-
-#define RECORD_ROLE(role) HV__VM_RECORD__ROLE__##role
 
 enum state_kind {
 	STATE_DISKS, /* those that the VM had last, by their record */
@@ -32,6 +30,7 @@ struct found_state {
 	const Hv__TrashEntry *entry;
 	const Hv__BackupPoint *point;
 	const char *place; /* a point's target, or the host or site of a replica without `found` */
+	const char *host;  /* that has `found` on a local storage; else NULL */
 	const char *present; /* the name of the cluster's VM of this UUID; NULL: there is none */
 	bool is_in_use;	     /* that VM has these disks, or sends to this replica now */
 };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/output/format.h"
 
+#include "base/text.h"
 #include "base/plural.h"
 #include "base/size.h"
 #include "base/clock.h"
@@ -307,4 +308,17 @@ const char *format_date(char buf[FORMAT_LEN], uint64_t ms)
 	struct tm tm;
 
 	return localtime_r(&seconds, &tm) && strftime(buf, FORMAT_LEN, "%F %T", &tm) ? buf : "?";
+}
+
+#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-:+,="
+
+char *format_shell_word(const char *text)
+{
+	_cleanup_buffer_ struct buffer word = {0};
+
+	if (*text && !text[strspn(text, PLAIN_CHARACTERS)])
+		return hv_xstrdup(text);
+	for (const char *at = text; *at; at++)
+		buffer_add(&word, *at == '\'' ? "'\\''" : at, *at == '\'' ? strlen("'\\''") : 1);
+	return hv_xasprintf("'%s'", word.len ? word.data : "");
 }

@@ -51,6 +51,8 @@ const char *format_step_us(char buf[FORMAT_LEN], uint64_t from_us, uint64_t to_u
 char *format_clean(const char *text, bool keep_lines);
 /* The same for a text that is stored or goes to a program: lines and marks of direction stay. */
 char *format_clean_data(const char *text);
+/* For a command that gets pasted into a shell: in quotes, unless it needs none. The caller frees. */
+char *format_shell_word(const char *text);
 /* Columns that valid UTF-8 takes, one a character. */
 size_t format_width(const char *text);
 /* How many bytes of `text` take at most `columns` columns. */

@@ -286,6 +286,12 @@ enum option_id {
 	OPT_OLD_HOSTS_OFF,
 	OPT_LOST_OFF, /* recover --off */
 	OPT_IF_LOST,
+	OPT_SEARCHED_FOLDERS, /* recover --folder */
+	OPT_RECORDS,
+	OPT_TRUST_RECORDS,
+	OPT_START_FOUND,
+	OPT_OFF_ELSEWHERE, /* beside --off */
+	OPT_ORIGINAL_OFF_ELSEWHERE,
 	OPT_HOST_MAP,
 	OPT_CONFIGURATION,
 	OPT_SPARE_STORAGE, /* recover --storage */
@@ -506,8 +512,8 @@ struct options {
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
 	bool overwrite, stale, dry_run, save, start, same_fencing;
 	const char *from_cluster;
-	struct option_list host_map;
-	bool if_lost;
+	struct option_list host_map, searched_folders, records;
+	bool if_lost, start_found;
 	const char *html, *output;
 	const char *nfs, *only_hosts, *zone, *lun;
 	const char *monitors, *pool, *key_file, *new_storage;

@@ -7,11 +7,10 @@
 
 #include "base/text.h"
 #include "cli/config_backup/restore_local.h"
+#include "cli/output/format.h"
 #include "proto/damaged_disk.h"
-#include "proto/point_facts.h"
 #include "proto/storage_kind.h"
-
-#include <ctype.h>
+#include "proto/tags.h"
 
 #define REPLACE "hvcluster vm restore @ --replace"
 #define FIND_STORAGE "mount its storage or add --storage NAME, then " AGAIN
@@ -21,47 +20,6 @@
 static bool is_disk(const Hv__Remnant *f)
 {
 	return f->kind == REMNANT_KIND(DISK) || f->kind == REMNANT_KIND(SHARED_DISK);
-}
-
-/* ---- asking. With --storage the last file is one that does not exist there, and tells the room. */
-
-static void ask(const struct recovery *r, const char *xml, const char *changes,
-		const struct snapshot_tree *tree, struct remains *ret)
-{
-	_cleanup_message_ Hv__RemainsQuery *q = message_copy(&r->storages->base);
-
-	message_set(&q->xml, xml);
-	message_set(&q->changes, changes);
-	for (size_t i = 0; i < tree->n_files; i++)
-		if (tree->files[i].format && !tree->files[i].backing && *tree->files[i].path == '/')
-			MESSAGE_APPEND(q, layers, hv_xstrdup(tree->files[i].path));
-	if (recovery_spare_place(r))
-		MESSAGE_APPEND(q, layers,
-			       path_join(recovery_spare_place(r), "hvcluster-no-such-disk"));
-	remains_ask(r->cli, q, ret);
-}
-
-/* NULL: its point has none. */
-static const char *template_id_of(const struct recovered_vm *vm)
-{
-	const char *id = stored_fact(vm->stored, POINT_TEMPLATE);
-
-	return id && isdigit((unsigned char)*id) ? id : NULL;
-}
-
-/* A point that is later than the configuration knows the disks that were moved or attached since. */
-static void take_later_definition(const struct recovery *r, struct recovered_vm *vm)
-{
-	const Hv__BackupInventory *contents = vm->stored ? vm->stored->contents : NULL;
-
-	if (!contents || point_wall_ms(vm->stored->point) <= r->backup->wall_ms)
-		return;
-	message_set(&vm->add->xml, contents->xml);
-	message_set(&vm->add->changes, "");
-	vm->add->mem_mib = contents->mem_mib;
-	vm->add->vcpus = contents->vcpus;
-	if (vm->is_template && template_id_of(vm))
-		vm->add->template_id = strtoull(template_id_of(vm), NULL, 10);
 }
 
 /* ---- each file */
@@ -97,7 +55,7 @@ static Hv__Remnant__State state_of(struct recovery *r, const struct recovered_vm
 {
 	const Hv__Remnant *f = vm->remains.files[file];
 
-	if (r->cli->options.if_lost)
+	if (recovery_loses_disks(r))
 		return f->kind == REMNANT_KIND(BOOT_FILE) && text_starts(f->source, "/usr/")
 			   ? REMNANT(PRESENT)
 			   : REMNANT(MISSING);
@@ -116,21 +74,23 @@ static void sort_disk(struct recovery *r, struct recovered_vm *vm, size_t file)
 	const char *why = *f->text ? f->text : "no host can use its storage";
 	bool is_stored = stored_vm_disk(vm->stored, f->target);
 	Hv__Remnant__State state = state_of(r, vm, file);
-	const char *host = r->cli->options.if_lost ? NULL : unsearched_host(r, &vm->remains, file);
+	const char *host = recovery_loses_disks(r) ? NULL : unsearched_host(r, &vm->remains, file);
 	_cleanup_free_ char *doubt = NULL;
 
 	if (state == REMNANT(MISSING) && host) {
 		state = REMNANT(UNKNOWN);
 		why = doubt = hv_xasprintf("%s may have it, and cannot read %s", host, f->source);
 	}
-	if (state == REMNANT(PRESENT)) {
-		if (is_stored)
+	if (state > REMNANT(MISSING) && vm->goes_back && is_stored) {
+		MESSAGE_APPEND(vm->found, disks, hv_xstrdup(f->target));
+	} else if (state == REMNANT(PRESENT)) {
+		if (is_stored || f->kind == REMNANT_KIND(DISK))
 			MESSAGE_APPEND(vm->found, kept_disks, hv_xstrdup(f->target));
 	} else if (state == REMNANT(DAMAGED)) {
 		GIVE_UP(r, vm, REPLACE, "disk %s has survived, and is left as it is, but %s",
 			f->target, why);
 	} else if (vm->remains.silent && recovery_is_local(r, f->place) &&
-		   !r->cli->options.if_lost) {
+		   !recovery_loses_disks(r)) {
 		GIVE_UP(r, vm, AGAIN, "%s may have disk %s, and does not answer",
 			vm->remains.silent->node, f->target);
 	} else if (state == REMNANT(UNKNOWN) && !is_stored) {
@@ -170,17 +130,20 @@ static void sort_other(struct recovery *r, struct recovered_vm *vm, size_t file)
 static void name_lost_disks(struct recovery *r, struct recovered_vm *vm)
 {
 	_cleanup_free_ char *lost = names_joined(vm->found->lost_disks, vm->found->n_lost_disks);
-	bool if_lost = r->cli->options.if_lost;
+	bool if_lost = recovery_loses_disks(r);
 
 	if (!*lost)
 		return;
 	if (!vm->stored || !vm->stored->contents)
 		GIVE_UP(r, vm,
-			if_lost	     ? "hvcluster vm backup @"
-			: vm->stored ? REPLACE " --salvage"
-				     : REPLACE " --target TARGET",
+			if_lost		     ? "hvcluster vm backup @"
+			: vm->stored	     ? REPLACE " --salvage"
+			: !r->source->target ? "hvcluster recover TARGET"
+					     : REPLACE " --target TARGET",
 			"is left without %s: %s", lost,
-			vm->stored ? vm->stored->fault : "this target has no restore point of it");
+			vm->stored	    ? vm->stored->fault
+			: r->source->target ? "this target has no restore point of it"
+					    : "it is not on its storage");
 	else if (!vm->found->n_disks && !if_lost)
 		GIVE_UP(r, vm, "hvcluster disk remove @ DISK",
 			"is left without %s, which its restore point lacks", lost);
@@ -206,11 +169,39 @@ static void manage(struct recovery *r, struct recovered_vm *vm)
 	}
 }
 
+/* Disks that backups leave out never were of the same time as the others. */
+static void name_survivors(struct recovery *r, struct recovered_vm *vm)
+{
+	const char *skipped = restore_attribute(vm->add, "backup_skip");
+	_cleanup_buffer_ struct buffer kept = {0};
+	bool holds = false;
+
+	for (size_t i = 0; !recovery_loses_disks(r) && i < vm->remains.count; i++) {
+		const Hv__Remnant *f = vm->remains.files[i];
+
+		if (f->kind != REMNANT_KIND(DISK) || f->state != REMNANT(PRESENT) ||
+		    texts_have(vm->found->disks, vm->found->n_disks, f->target))
+			continue;
+		buffer_join(&kept, ", ", "%s", f->target);
+		holds |= stored_vm_disk(vm->stored, f->target) || !skipped ||
+			 !tags_have(skipped, f->target);
+	}
+	if (!kept.len)
+		return;
+	buffer_join(&vm->remark, "; ", "keeps %s", kept.data);
+	recovered_loses(r, vm,
+			holds ? "hvcluster vm start @, or " REPLACE " for all disks"
+			      : "hvcluster disk list @",
+			"%swhat has survived (%s) is newer than its other disks",
+			holds ? "stays stopped, because " : "", kept.data);
+	vm->held |= holds;
+}
+
 static void name_differences(struct recovery *r, struct recovered_vm *vm, const Hv__VmAdd *latest,
 			     size_t snapshots)
 {
 	const struct stored_vm *s = vm->stored;
-	const char *backup = r->cli->options.if_lost ? "hvcluster vm backup @" : NULL;
+	const char *backup = recovery_loses_disks(r) ? "hvcluster vm backup @" : NULL;
 
 	if (snapshots)
 		recovered_loses(
@@ -230,18 +221,38 @@ static void name_differences(struct recovery *r, struct recovered_vm *vm, const 
 		recovered_loses(r, vm, "hvcluster backups list @",
 				"a disk was damaged when its restore point was made, so check the "
 				"guest's data");
-	if (vm->found->n_kept_disks) {
-		_cleanup_free_ char *kept =
-		    names_joined(vm->found->kept_disks, vm->found->n_kept_disks);
-
-		buffer_join(&vm->remark, "; ", "keeps %s", kept);
+	if (vm->goes_back)
 		recovered_loses(
-		    r, vm, "hvcluster vm start @, or " REPLACE " for all disks",
-		    "stays stopped, because what has survived (%s) is newer than its other disks",
-		    kept);
-		vm->held = true;
-	}
+		    r, vm, "delete them when they are no longer needed",
+		    "its surviving disks, such as %s, may be from after the time that was "
+		    "asked for, and are left unused",
+		    vm->remains.files[0]->source);
+	name_survivors(r, vm);
 	manage(r, vm);
+}
+
+/* Of several hosts with its files, the one with the newest record. NULL: that does not tell. */
+static const char *host_by_record(struct recovery *r, struct recovered_vm *vm)
+{
+	const struct found_state *own = vm->record;
+	bool other_is_older = false;
+
+	for (size_t i = 0; own && own->host && i < vm->known->n_states; i++) {
+		const struct found_state *s = &vm->known->states[i];
+
+		if (!s->host || s->kind == STATE_COPY || strcmp(s->host, own->host) == 0 ||
+		    strcmp(s->found->file, own->found->file) != 0)
+			continue;
+		if (s->kind == STATE_DISKS && state_order(own, s) != STATE_NEWER)
+			return NULL;
+		other_is_older = true;
+	}
+	if (own && own->host && !other_is_older)
+		recovered_distrust(r, vm, NULL,
+				   "its record is on %s, but another host has files of it, too, as "
+				   "during a migration",
+				   own->host);
+	return own ? own->host : NULL;
 }
 
 /* Disks that have survived on a host tie their VM to it. */
@@ -250,6 +261,7 @@ static void find_host(struct recovery *r, struct recovered_vm *vm)
 	struct disk_search search = {.cli = r->cli, .backup = r->backup, .c = r->now.c};
 	_cleanup_free_ char *doubt = NULL;
 	bool is_local = false, twice = false;
+	const char *recorded;
 
 	for (size_t i = 0; i < vm->remains.count; i++) {
 		const Hv__Remnant *f = vm->remains.files[i];
@@ -260,23 +272,51 @@ static void find_host(struct recovery *r, struct recovered_vm *vm)
 	if (!is_local || r->cli->options.if_lost)
 		return;
 	doubt = restore_find_disks(&search, vm->add, &twice);
-	if (twice) {
-		recovered_loses(r, vm, AGAIN, "%s", doubt);
-		vm->action = RECOVER_SKIP;
-		vm->add = NULL;
+	recorded = twice ? host_by_record(r, vm) : NULL;
+	if (recorded)
+		message_set(&vm->add->disk_host, recorded);
+	if (twice && !recorded) {
+		recovered_skip(r, vm, AGAIN, "%s", doubt);
 	} else if (*vm->add->disk_host) {
 		vm->tied_to = cluster_node_by_name(r->now.c, vm->add->disk_host)->name;
 	}
+}
+
+/* After an attack the disks that have survived are the bad ones. A template's are never written. */
+static void judge_time(struct recovery *r, struct recovered_vm *vm, bool has_layers)
+{
+	const char *at = r->cli->options.restore_at;
+	uint64_t at_ms = r->source->target ? 1000 * r->source->target->as_of_s : 0;
+	bool is_later = false;
+
+	if (at)
+		format_parse_date(at, &at_ms);
+	for (size_t i = 0; at_ms && !vm->is_template && i < vm->remains.count; i++) {
+		const Hv__Remnant *f = vm->remains.files[i];
+
+		is_later |= f->kind == REMNANT_KIND(DISK) && f->state > REMNANT(MISSING) &&
+			    (!f->written_ms || f->written_ms > at_ms);
+	}
+	if (!is_later || recovery_loses_disks(r))
+		return;
+	vm->goes_back = vm->stored && vm->stored->contents && !has_layers;
+	if (!vm->goes_back)
+		recovered_distrust(
+		    r, vm,
+		    has_layers ? REPLACE " POINT --delete-snapshots, or hvcluster vm start @"
+			       : NULL,
+		    "its disks may have been written after the time that was asked for");
 }
 
 static void decide(struct recovery *r, struct recovered_vm *vm, const Hv__VmAdd *latest,
 		   const struct snapshot_tree *tree)
 {
 	bool has_layers =
-	    !r->cli->options.if_lost &&
+	    !recovery_loses_disks(r) &&
 	    (remains_count(&vm->remains, REMNANT_KIND(LAYER), REMNANT(PRESENT)) ||
 	     (tree->n_files && remains_count(&vm->remains, REMNANT_KIND(DISK), REMNANT(PRESENT))));
 
+	judge_time(r, vm, has_layers);
 	for (size_t i = 0; i < vm->remains.count; i++)
 		(is_disk(vm->remains.files[i]) ? sort_disk : sort_other)(r, vm, i);
 	name_lost_disks(r, vm);
@@ -309,20 +349,43 @@ static void leave_present(struct recovery *r, struct recovered_vm *vm, const str
 		recovered_hold(r, vm, NULL, "only some of its disks were restored");
 }
 
+/* A record there may have another definition, which a repeated command could not give it. */
+static bool waits_for_storage(struct recovery *r, struct recovered_vm *vm)
+{
+	for (size_t i = 0; i < vm->remains.count; i++) {
+		const Hv__Remnant *f = vm->remains.files[i];
+		const char *place = is_disk(f) ? recovery_storage_of(r, f->source) : NULL;
+		const json_t *is_there = place ? json_object_get(r->absent, place) : NULL;
+
+		if (!is_there || (json_is_false(is_there) && recovery_spare_place(r)))
+			continue;
+		recovered_skip(r, vm, "what is said for that storage, then " AGAIN,
+			       "waits for the storage of disk %s, %s", f->target, place);
+		return true;
+	}
+	return false;
+}
+
 void recovered_find_disks(struct recovery *r, struct recovered_vm *vm)
 {
+	const bool if_lost = r->cli->options.if_lost;
 	const struct vm *now = cluster_vm(r->now.c, vm->uuid);
-	_cleanup_message_ Hv__Command *present = now ? backup_vm(now) : NULL;
+	_cleanup_message_ Hv__Command *present =
+	    now && (!if_lost || r->source->target) ? backup_vm(now) : NULL;
 	const Hv__VmAdd *latest = present ? present->vm_add : vm->add;
 	_cleanup_tree_ struct snapshot_tree tree = {0};
 
-	take_later_definition(r, vm);
+	recovered_look(r, vm, present ? latest : NULL);
+	if (!vm->add || (!now && waits_for_storage(r, vm)))
+		return;
 	snapshot_tree_decode(latest->snapshots.data, latest->snapshots.len, &tree);
-	ask(r, latest->xml, latest->changes, &tree, &vm->remains);
-	if (now && !r->cli->options.if_lost &&
+	if (now && !if_lost &&
 	    (!now->restored || now->node || now->downtime.number || now->task ||
 	     now->restored_index))
 		leave_present(r, vm, now);
+	else if (vm->is_outdated)
+		GIVE_UP(r, vm, "hvcluster vm remove @, then " AGAIN,
+			"was defined before its record was found, which names other disks");
 	else if (!vm->remains.answered)
 		GIVE_UP(r, vm, AGAIN, "no host can look for its disks: %s",
 			vm->remains.silent ? vm->remains.silent->text
@@ -345,7 +408,7 @@ static struct recovered_vm *restorer_of(const struct recovery *r, const char *pa
 static void find_base(struct recovery *r, struct recovered_vm *vm, const Hv__Remnant *f)
 {
 	struct recovered_vm *base = restorer_of(r, f->lost_base);
-	const char *id = base ? template_id_of(base) : NULL;
+	const char *id = base ? recovered_template_id(base) : NULL;
 
 	if (base && base->action == RECOVER_RESTORE &&
 	    (!id || strtoull(id, NULL, 10) != base->add->template_id))

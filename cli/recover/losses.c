@@ -24,10 +24,12 @@ void recovery_loses(struct recovery *r, const char *object, const char *command,
 		    ...)
 {
 	_cleanup_free_ char *text = FORMATTED(fmt);
+	_cleanup_free_ char *line = NULL, *title = format_clean(object, false);
 
-	json_array_append_new(r->losses,
-			      json_pack("{so so so}", "object", json_text(object), "text",
-					json_text(text), "command", json_text(command)));
+	hv_text_flatten(text); /* it may come from a record, and must not pass for further lines */
+	line = format_clean(text, false);
+	json_array_append_new(r->losses, json_pack("{so so so}", "object", json_text(title), "text",
+						   json_text(line), "command", json_text(command)));
 }
 
 void recovered_loses(struct recovery *r, const struct recovered_vm *vm, const char *command,
@@ -37,7 +39,10 @@ void recovered_loses(struct recovery *r, const struct recovered_vm *vm, const ch
 	_cleanup_buffer_ struct buffer named = {0};
 
 	for (const char *at = command; *at; at++)
-		buffer_add(&named, *at == '@' ? vm->name : at, *at == '@' ? strlen(vm->name) : 1);
+		if (*at == '@' && at > command && at[-1] == ' ' && !strchr(command, '/'))
+			buffer_printf(&named, "%s", vm->name);
+		else
+			buffer_add(&named, at, 1);
 	recovery_loses(r, object, named.len ? named.data : "", "%s", text);
 }
 
@@ -50,6 +55,27 @@ void recovered_hold(struct recovery *r, struct recovered_vm *vm, const char *com
 		recovered_loses(r, vm, command ? command : "hvcluster vm start @",
 				"is not started: %s", why);
 	vm->held = true;
+}
+
+void recovered_distrust(struct recovery *r, struct recovered_vm *vm, const char *command,
+			const char *fmt, ...)
+{
+	_cleanup_free_ char *why = FORMATTED(fmt);
+
+	recovered_loses(r, vm, command ? command : "hvcluster vm start @", "%s: %s",
+			vm->ran ? "is not started" : "needs a look before it is started", why);
+	vm->held = vm->is_in_doubt = true;
+}
+
+void recovered_skip(struct recovery *r, struct recovered_vm *vm, const char *command,
+		    const char *fmt, ...)
+{
+	_cleanup_free_ char *why = FORMATTED(fmt);
+
+	recovered_loses(r, vm, command, "%s", why);
+	vm->action = RECOVER_SKIP;
+	vm->is_left_out = true;
+	vm->add = NULL;
 }
 
 /* ---- steps */
@@ -174,6 +200,16 @@ void losses_of_backup(struct recovery *r, const Hv__Backup *b)
 {
 	const Hv__BackupList *list = r->source->all->list;
 
+	if (!r->source->target && !r->cli->options.records.count)
+		recovery_loses(
+		    r, "configuration",
+		    r->cli->options.if_lost ? "hvcluster config save FILE, or " RUN_JOB
+					    : "hvcluster config restore FILE",
+		    "only a saved one has settings, fence devices, networks, named "
+		    "devices, firewall groups, rules, backup targets and jobs, receivers "
+		    "of alerts, projects, users and grants, and VMs without disks");
+	if (!r->source->target)
+		return;
 	if (!*r->source->configuration)
 		recovery_loses(r, "configuration",
 			       r->cli->options.if_lost ? RUN_JOB : "hvcluster config restore FILE",
@@ -248,7 +284,7 @@ static json_t *objects_of(const struct recovery *r, const Hv__Backup *whole)
 	return all;
 }
 
-void losses_since_backup(struct recovery *r)
+static void name_changes(struct recovery *r)
 {
 	_cleanup_backup_ Hv__Backup *b = backup_of(r->now.c, r->now.cluster_name, format_now_ms());
 	_cleanup_free_ char *beside = location_warning(r->cli, r->source->target->location);
@@ -280,4 +316,12 @@ void losses_since_backup(struct recovery *r)
 				       "and would come back");
 	}
 	losses_of_backup(r, b);
+}
+
+void losses_since_backup(struct recovery *r)
+{
+	if (r->source->target)
+		name_changes(r);
+	else
+		losses_of_backup(r, r->backup);
 }

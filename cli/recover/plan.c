@@ -5,18 +5,27 @@
 #include "cli/output/progress.h"
 #include "cli/config_backup/restore_replica.h"
 
+void recovered_done(struct recovered_vm *vm)
+{
+	free(vm->name);
+	free(vm->uuid);
+	free(vm->failure);
+	free(vm->doubt);
+	free((void *)vm->newer);
+	json_decref(vm->host_uses);
+	remains_done(&vm->remains);
+	message_freep(&vm->found);
+	buffer_done(&vm->remark);
+}
+
 void recovery_done(struct recovery *r)
 {
-	for (size_t i = 0; i < r->n_vms; i++) {
-		struct recovered_vm *vm = &r->vms[i];
-
-		free(vm->name);
-		free(vm->uuid);
-		free(vm->failure);
-		remains_done(&vm->remains);
-		message_freep(&vm->found);
-		buffer_done(&vm->remark);
-	}
+	for (size_t i = 0; i < r->n_vms; i++)
+		recovered_done(&r->vms[i]);
+	inventory_done(&r->found);
+	free(r->clusters);
+	free(r->own_id);
+	json_decref(r->absent);
 	free(r->vms);
 	restore_plan_done(&r->config);
 	json_decref(r->hosts);
@@ -24,7 +33,7 @@ void recovery_done(struct recovery *r)
 	message_freep(&r->storages);
 	message_freep(&r->backup);
 	snapshot_done(&r->now);
-	*r = (struct recovery){.cli = r->cli, .source = r->source};
+	*r = (struct recovery){.cli = r->cli, .source = r->source, .told = r->told};
 }
 
 void recovery_drop_command(struct recovery *r, size_t at)
@@ -55,10 +64,12 @@ static void look_at_vms(struct recovery *r)
 		struct recovered_vm *vm = &r->vms[looked.done];
 
 		progress_show(&progress, "planning", &looked, mono_ms());
-		if (vm->action != RECOVER_SKIP)
+		if (vm->action == RECOVER_RESTORE)
 			recovered_read(r, vm);
-		if (vm->action != RECOVER_SKIP)
+		if (vm->action == RECOVER_RESTORE)
 			recovered_find_disks(r, vm);
+		if (vm->action <= RECOVER_KEEP)
+			recovered_doubt(r, vm);
 	}
 	progress_end(&progress);
 }
@@ -72,17 +83,37 @@ static bool is_sent(const struct recovery *r, const Hv__Command *cmd)
 				       : NULL;
 
 	if (vm)
-		return IS_COMMAND(cmd, VM_ADD) ? vm->action != RECOVER_SKIP
+		return IS_COMMAND(cmd, VM_ADD) ? vm->add == cmd->vm_add
 					       : vm->action == RECOVER_KEEP;
 	return !IS_COMMAND(cmd, VM_START) && !IS_COMMAND(cmd, REPLICA_ADD);
 }
 
+struct copy_question {
+	const struct recovery *r;
+	struct copy_search search;
+};
+
+/* A replica's state that is older than the VM's record is left from a time before a handback. */
+static char *find_copy(void *user, const Hv__VmAdd *add, bool *unknown)
+{
+	struct copy_question *q = user;
+	const struct recovered_vm *vm = recovery_find(q->r, add->name);
+	Hv__Backup dated = *q->r->backup;
+	char *found;
+
+	if (vm && vm->definition == DEFINED_BY_RECORD && vm->record->kind == STATE_DISKS)
+		dated.wall_ms = vm->record->wall_ms;
+	q->search.backup = &dated;
+	found = restore_find_copy(&q->search, add, unknown);
+	q->search.backup = NULL;
+	return found;
+}
+
 static void plan_configuration(struct recovery *r)
 {
-	struct copy_search search = {.backup = r->backup};
-	const struct restore_options options = {.same_fencing = r->cli->options.same_fencing,
-						.find_copy = restore_find_copy,
-						.user = &search};
+	struct copy_question search = {.r = r};
+	const struct restore_options options = {
+	    .same_fencing = r->cli->options.same_fencing, .find_copy = find_copy, .user = &search};
 
 	for (size_t i = r->backup->n_commands; i-- > 0;)
 		if (!is_sent(r, r->backup->commands[i]))
@@ -110,7 +141,8 @@ static void name_doubts(struct recovery *r)
 		if ((vm->action == RECOVER_KEEP ||
 		     (vm->action == RECOVER_RESTORE &&
 		      remains_count(&vm->remains, REMNANT_KIND(DISK), REMNANT(PRESENT)))) &&
-		    !vm->is_template && !recovered_starts(vm) && (!now || now->find_overlays))
+		    !vm->is_template && !recovered_starts(vm) && (!now || now->find_overlays) &&
+		    !recovered_is_settled(vm) && !vm->doubt && r->source->target)
 			recovered_loses(r, vm, "hvcluster vm overlay @ none",
 					"its backups wait until it starts, or you say that it has "
 					"no later snapshot");
@@ -133,6 +165,9 @@ static enum hv_rc plan_once(struct recovery *r)
 	if (rc != HV_OK)
 		return rc;
 	recovery_find_storages(r);
+	rc = recovery_search(r);
+	if (rc != HV_OK)
+		return rc;
 	recovery_list_vms(r);
 	look_at_vms(r);
 	if (if_lost) {
@@ -140,11 +175,14 @@ static enum hv_rc plan_once(struct recovery *r)
 		return HV_OK;
 	}
 	recovery_find_bases(r);
-	recovery_fit_target(r);
+	if (r->source->target)
+		recovery_fit_target(r);
 	losses_of_backup(r, r->backup);
 	plan_configuration(r);
 	recovery_place(r);
 	name_doubts(r);
+	for (size_t i = 0; i < r->n_vms; i++)
+		recovered_list_newer(r, &r->vms[i]);
 	return HV_OK;
 }
 

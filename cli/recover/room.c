@@ -44,6 +44,7 @@ bool room_host_reaches(const struct recovery *r, const struct recovered_vm *vm, 
 			continue;
 		if (!f || recovery_excludes(r, f->place, reply->node) ||
 		    (f->state != (is_restored(vm, i) ? REMNANT(MISSING) : REMNANT(PRESENT)) &&
+		     !(vm->goes_back && f->state > REMNANT(MISSING) && is_restored(vm, i)) &&
 		     !recovery_will_mount(r, f->source)))
 			return false;
 	}

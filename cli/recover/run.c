@@ -8,6 +8,8 @@
 #include "cli/output/notice.h"
 #include "resource/controller/admission.h"
 
+#define SETTLE_MS 30000
+
 /* The options that `backups restore` would have. */
 static struct many many_of(struct cli *cli)
 {
@@ -18,6 +20,7 @@ static struct many many_of(struct cli *cli)
 				       .parallel = o->parallel,
 				       .bandwidth = o->bandwidth,
 				       .off = o->off,
+				       .off_elsewhere = o->off_elsewhere,
 				       .replace = true,
 				       .stop_first = true,
 				       .delete_snapshots = true}};
@@ -77,7 +80,7 @@ static enum hv_rc restore_configuration(struct recovery *r)
 {
 	enum hv_rc rc = HV_OK;
 
-	if (r->awaits_mount) {
+	if (r->searches_later) {
 		rc = send_steps(r, MOUNTS);
 		if (rc != HV_OK)
 			return rc;
@@ -87,8 +90,12 @@ static enum hv_rc restore_configuration(struct recovery *r)
 			rc = cli_fail(r->cli, HV_REFUSED,
 				      QUOTED_CMD("hvcluster storage add") ", then " AGAIN,
 				      "a storage with disks could not be added");
+		if (rc == HV_OK)
+			rc = recovery_check_word(r);
 		if (rc == HV_OK && !r->cli->options.json)
 			recovery_show(r);
+		if (rc == HV_OK)
+			recovery_tell_newer(r);
 	}
 	if (rc == HV_OK)
 		rc = send_steps(r, BEFORE_VMS);
@@ -99,10 +106,27 @@ static enum hv_rc restore_configuration(struct recovery *r)
 
 /* ---- the VMs */
 
+/* Its backups need not wait for a start. A refusal only leaves them waiting. */
+static void settle(const struct recovery *r, const struct recovered_vm *vm)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmOverlay none = HV__VM_OVERLAY__INIT;
+
+	none.name = vm->name;
+	cmd.body_case = HV__COMMAND__BODY_VM_OVERLAY;
+	cmd.vm_overlay = &none;
+	request.version = HV_IPC_VERSION;
+	request.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
+	request.command = &cmd;
+	client_ask(&r->cli->client, r->cli->service, &request, SETTLE_MS, &response);
+}
+
 /* The firmware's state lies beside the first disk, and has survived with that. */
 static bool keeps_first_disk(const struct recovered_vm *vm)
 {
-	for (size_t i = 0; i < vm->remains.count; i++)
+	for (size_t i = 0; !vm->goes_back && i < vm->remains.count; i++)
 		if (vm->remains.files[i]->kind == REMNANT_KIND(DISK))
 			return vm->remains.files[i]->state == REMNANT(PRESENT);
 	return false;
@@ -157,7 +181,7 @@ static void add_item(const struct recovery *r, struct many *m, const struct reco
 		     const char *spare)
 {
 	const Hv__VmInfo *present = lookup_vm(&m->lookup, vm->uuid);
-	const char *target = target_name(m, r->source->target);
+	const char *target = r->source->target ? target_name(m, r->source->target) : NULL;
 	struct many_vm *item = many_add(m, present ? present->name : vm->name, vm->uuid);
 
 	item->host = vm->host;
@@ -193,6 +217,9 @@ static enum hv_rc restore_vms(struct recovery *r, struct many *m, const char *sp
 		rc = lookup_vms(r->cli, &m->lookup);
 	if (rc != HV_OK)
 		return rc;
+	for (const struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++)
+		if (recovered_is_settled(vm) && lookup_vm(&m->lookup, vm->uuid))
+			settle(r, vm);
 	for (size_t turn = 1; turn <= r->n_vms; turn++)
 		for (const struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++)
 			if (vm->turn == turn &&

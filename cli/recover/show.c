@@ -25,6 +25,7 @@ static void show_table(const struct recovery *r)
 	table_init(&t, 2, "VM|ACTION|POINT|MADE|>SIZE|HOST|START|REMARK");
 	for (const struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++) {
 		const Hv__BackupPoint *p = point_of(vm);
+		const bool by_record = vm->add && vm->definition == DEFINED_BY_RECORD;
 
 		table_cell(&t, BOLD, "%s", vm->name);
 		table_cell(&t, vm->action >= RECOVER_DEFINE ? YELLOW : PLAIN, "%s",
@@ -38,7 +39,9 @@ static void show_table(const struct recovery *r)
 			   vm->is_template	  ? "template"
 			   : recovered_starts(vm) ? "yes"
 						  : "no");
-		table_cell(&t, PLAIN, "%s", vm->remark.len ? vm->remark.data : "");
+		table_cell(&t, PLAIN, "%s%s%s", by_record ? "by its record" : "",
+			   by_record && vm->remark.len ? "; " : "",
+			   vm->remark.len ? vm->remark.data : "");
 	}
 	if (r->n_vms)
 		table_print(&t, &r->cli->out);
@@ -47,20 +50,45 @@ static void show_table(const struct recovery *r)
 void recovery_show_losses(const struct recovery *r)
 {
 	const struct out *out = &r->cli->out;
+	const char *title = r->carried_out	      ? "Not back, beyond the plan"
+			    : r->cli->options.if_lost ? "Would not come back"
+						      : "Will not come back";
 
-	out_printf(out, BOLD, "\n%s:\n",
-		   r->carried_out	     ? "Not back"
-		   : r->cli->options.if_lost ? "Would not come back"
-					     : "Will not come back");
 	for (size_t i = 0; i < json_array_size(r->losses); i++) {
 		const char *object = "", *text = "", *command = "";
+		_cleanup_free_ char *line = NULL;
 
 		json_unpack(json_array_get(r->losses, i), "{ss ss ss}", "object", &object, "text",
 			    &text, "command", &command);
-		out_printf(out, PLAIN, "  %s: %s\n", object, text);
+		line = hv_xasprintf("%s: %s", object, text);
+		if (json_object_get(r->told, line))
+			continue;
+		json_object_set_new(r->told, line, json_true());
+		if (title)
+			out_printf(out, BOLD, "\n%s:\n", title);
+		title = NULL;
+		out_printf(out, PLAIN, "  %s\n", line);
 		out_printf(out, DIM, "    try: %s\n", command);
 	}
 	fflush(out->file);
+}
+
+void recovery_tell_newer(const struct recovery *r)
+{
+	for (const struct recovered_vm *vm = r->vms; vm < r->vms + r->n_vms; vm++)
+		for (size_t i = 0; i < vm->n_newer; i++) {
+			_cleanup_free_ char *command = state_command(vm->newer[i]);
+
+			if (!json_object_get(r->told, command))
+				inventory_tell(r->cli, vm->newer[i],
+					       vm->action <= RECOVER_KEEP ? &vm->taken : NULL);
+			json_object_set_new(r->told, command, json_true());
+		}
+}
+
+static const char *location_of(const struct recovery *r)
+{
+	return r->source->target ? r->source->target->location : "";
 }
 
 void recovery_show(const struct recovery *r)
@@ -72,8 +100,12 @@ void recovery_show(const struct recovery *r)
 	const char *former;
 	json_t *name;
 
-	out_printf(out, BOLD, "Cluster %s from %s\n", r->backup->cluster,
-		   r->source->target->location);
+	if (*r->backup->cluster)
+		out_printf(out, BOLD, "Cluster %s from %s\n", r->backup->cluster,
+			   r->source->target ? location_of(r) : "its storages");
+	if (*r->cluster_id && r->n_clusters)
+		out_printf(out, PLAIN, "Records of the cluster with the id %s%s\n", r->cluster_id,
+			   recovery_goes_back(r) ? " are not taken" : "");
 	if (*r->source->configuration)
 		out_printf(out, PLAIN, "Configuration %s of %s\n", r->source->configuration,
 			   format_date(date, r->backup->wall_ms));
@@ -95,6 +127,39 @@ void recovery_show(const struct recovery *r)
 	out_printf(out, PLAIN, "\n");
 	show_table(r);
 	recovery_show_losses(r);
+}
+
+static json_t *json_of_findings(const struct recovered_vm *vm)
+{
+	static const char *const sources[] = {[UNDEFINED] = "",
+					      [DEFINED_BY_CONFIGURATION] = "configuration",
+					      [DEFINED_BY_POINT] = "point",
+					      [DEFINED_BY_RECORD] = "record"};
+	json_t *newer = json_array();
+
+	for (size_t i = 0; i < vm->n_newer; i++) {
+		_cleanup_free_ char *text = state_words(vm->newer[i]),
+				    *command = state_command(vm->newer[i]);
+
+		json_array_append_new(newer,
+				      json_pack("{ss ss}", "text", text, "command", command));
+	}
+	return json_pack("{ss so sb sO so}", "definition", sources[vm->definition], "record",
+			 json_text(vm->record ? vm->record->found->file : ""), "lost", vm->is_lost,
+			 "host_uses", vm->host_uses, "newer", newer);
+}
+
+static json_t *json_of_clusters(const struct recovery *r)
+{
+	json_t *all = json_array();
+
+	for (const struct recorded_cluster *c = r->clusters; c && c < r->clusters + r->n_clusters;
+	     c++)
+		json_array_append_new(all, json_pack("{so so sI sb}", "id", json_text(c->id),
+						     "name", json_text(c->name), "records",
+						     (json_int_t)c->records, "selected",
+						     strcmp(c->id, r->cluster_id) == 0));
+	return all;
 }
 
 static json_t *json_of_vm(const struct recovered_vm *vm)
@@ -120,12 +185,15 @@ json_t *recovery_json(const struct recovery *r)
 	{
 		json_array_append_new(hosts, json_pack("{ss sO}", "former", former, "node", name));
 	}
-	for (size_t i = 0; i < r->n_vms; i++)
+	for (size_t i = 0; i < r->n_vms; i++) {
 		json_array_append_new(vms, json_of_vm(&r->vms[i]));
-	return json_pack(
-	    "{so so so sI sb sb so so sO so}", "cluster", json_text(r->backup->cluster), "target",
-	    json_text(r->source->target->location), "configuration",
-	    json_text(r->source->configuration), "wall_ms", (json_int_t)r->backup->wall_ms,
-	    "if_lost", r->cli->options.if_lost, "carried_out", r->carried_out, "hosts", hosts,
-	    "vms", vms, "losses", r->losses, "steps", restore_steps_json(&r->config));
+		json_object_update_new(json_array_get(vms, i), json_of_findings(&r->vms[i]));
+	}
+	return json_pack("{so so so sI sb sb so so sO so so so}", "cluster",
+			 json_text(r->backup->cluster), "target", json_text(location_of(r)),
+			 "configuration", json_text(r->source->configuration), "wall_ms",
+			 (json_int_t)r->backup->wall_ms, "if_lost", r->cli->options.if_lost,
+			 "carried_out", r->carried_out, "hosts", hosts, "vms", vms, "losses",
+			 r->losses, "steps", restore_steps_json(&r->config), "cluster_id",
+			 json_text(r->cluster_id), "clusters", json_of_clusters(r));
 }

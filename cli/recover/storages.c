@@ -3,8 +3,15 @@
 #include "cli/recover/plan.h"
 
 #include "cli/config_backup/restore_replica.h"
+#include "cli/config_backup/backup_file.h"
+#include "cli/lun/lun.h"
+#include "cli/lun/survey.h"
+#include "cli/output/format.h"
+#include "proto/lun_place.h"
 #include "proto/storage_kind.h"
 #include "resource/placement/storage.h"
+#include "resource/state/cluster_id.h"
+#include "storage/innermost.h"
 
 #define TARGET_MS 15000
 
@@ -127,24 +134,260 @@ static bool answers(struct recovery *r, const Hv__StorageAdd *add)
 	return !why;
 }
 
+static bool has_any_host(const struct recovery *r, const Hv__StorageAdd *add)
+{
+	for (size_t i = 0; i < add->n_hosts; i++)
+		if (cluster_node_by_name(r->now.c, add->hosts[i]))
+			return true;
+	return !add->n_hosts;
+}
+
+/* Both formatting and taking over destroy data if the administrator is wrong, so he types them himself. */
+static void look_at_lun(struct recovery *r, const Hv__StorageAdd *add)
+{
+	_cleanup_free_ char *object = hv_xasprintf("storage %s", add->name);
+	_cleanup_free_ char *wwid = hv_xstrndup(add->source, strcspn(add->source, ","));
+	_cleanup_survey_ struct lun_survey s = {r->now.c, add, .names = wwid, .quiet = true};
+	_cleanup_buffer_ struct buffer command = {0};
+	const Hv__ListedLun *lun;
+	bool is_there;
+
+	lun_survey(r->cli, &s);
+	lun = s.list->n_luns && s.list->luns[0]->bytes ? s.list->luns[0] : NULL;
+	is_there = lun && *lun->storage;
+	if (is_there && strcmp(r->backup->cluster_id, r->own_id) == 0)
+		return;
+	if (!lun && added_at(r, add->place))
+		buffer_printf(&command, "hvcluster storage remove %s --force, ", add->name);
+	buffer_printf(&command, "hvcluster storage add %s --lun %s%s%s, then " AGAIN, add->name,
+		      lun ? wwid : "WWID", is_there ? " --take-over" : "",
+		      add->full_size ? " --full-size" : "");
+	if (is_there)
+		recovery_loses(r, object, command.data,
+			       "its LUN %s has survived, and is searched once it is taken over",
+			       wwid);
+	else if (lun)
+		recovery_loses(r, object, command.data, "its LUN %s no longer has it: %s", wwid,
+			       lun->text);
+	else
+		recovery_loses(r, object, command.data,
+			       "no host has its LUN %s. Connect that and take it over, or put the "
+			       "storage on a new LUN, to which its disks are then restored",
+			       wwid);
+	json_object_set_new(r->absent, add->place, json_boolean(is_there));
+}
+
+/* Tries it as far as that changes nothing. A lost LUN's storage would be in the way of a new one. */
+static bool can_be_added(struct recovery *r, const Hv__StorageAdd *add)
+{
+	if (lun_is_kind(add->kind))
+		look_at_lun(r, add);
+	if (json_object_get(r->absent, add->place))
+		return json_is_true(json_object_get(r->absent, add->place));
+	if (storage_at_has(add->place, NEEDS_KEY) && !answers(r, add))
+		return false;
+	r->searches_later |=
+	    storage_kind_has(storage_kind_find(add->kind), NEEDS_MOUNT) && has_any_host(r, add);
+	return true;
+}
+
+static void look_at_added(struct recovery *r, const struct storage *s)
+{
+	_cleanup_message_ Hv__Command *cmd = backup_storage(s);
+	bool is_usable = false;
+
+	MESSAGE_APPEND(r->storages, places, hv_xstrdup(s->place));
+	for (size_t i = 0; i < cluster_node_count(r->now.c); i++)
+		is_usable |= !recovery_excludes(r, s->place, cluster_node_at(r->now.c, i)->name);
+	if (!is_usable && lun_is_kind(cmd->storage_add->kind) && !r->cli->options.if_lost)
+		look_at_lun(r, cmd->storage_add);
+}
+
+/* One that the saved configuration lacks may have VMs that it lacks, too. */
+static void name_foreign_luns(struct recovery *r)
+{
+	_cleanup_survey_ struct lun_survey s = {r->now.c, .quiet = true};
+
+	lun_survey(r->cli, &s);
+	for (size_t i = 0; i < s.list->n_luns; i++) {
+		const Hv__ListedLun *lun = s.list->luns[i];
+		_cleanup_free_ char *object = hv_xasprintf("LUN %s", lun->wwid);
+		_cleanup_free_ char *place = hv_xasprintf(LUN_PLACES "%s", lun->storage);
+		_cleanup_free_ char *command =
+		    hv_xasprintf("if it is the lost cluster's: hvcluster storage add %s --lun %s "
+				 "--take-over, then " AGAIN,
+				 lun->storage, lun->wwid);
+
+		if (!lun_is(lun, "foreign") || lun->hosts[0]->index ||
+		    !hv_name_valid(lun->storage) || recovery_storage_of(r, place))
+			continue;
+		recovery_loses(r, object, command, "has storage %s, which is not searched",
+			       lun->storage);
+		json_object_set_new(r->absent, place, json_true());
+	}
+}
+
 void recovery_find_storages(struct recovery *r)
 {
 	r->storages = MESSAGE_NEW(remains_query);
-	if (r->cli->options.if_lost)
+	r->absent = json_object();
+	r->own_id = cluster_has_id(r->now.c) ? cluster_id_text(r->now.c) : hv_xstrdup("none");
+	if (recovery_loses_disks(r))
 		return;
 	for (size_t i = 0; i < cluster_storage_count(r->now.c); i++)
 		if (!cluster_storage_at(r->now.c, i)->automatic)
-			MESSAGE_APPEND(r->storages, places,
-				       hv_xstrdup(cluster_storage_at(r->now.c, i)->place));
+			look_at_added(r, cluster_storage_at(r->now.c, i));
 	for (size_t i = r->backup->n_commands; i-- > 0;) {
 		const Hv__StorageAdd *add = coming(r, i);
 
-		if (add && storage_at_has(add->place, NEEDS_KEY) && !answers(r, add))
+		if (add && !can_be_added(r, add))
 			recovery_drop_command(r, i);
 		else if (add)
 			MESSAGE_APPEND(r->storages, places, hv_xstrdup(add->place));
 	}
+	if (!r->cli->options.if_lost && !r->cli->options.records.count)
+		name_foreign_luns(r);
 }
+
+bool recovery_can_search(const struct recovery *r, const Hv__Command *cmd)
+{
+	return IS_COMMAND(cmd, STORAGE_ADD) && !added_at(r, cmd->storage_add->place) &&
+	       !storage_kind_has(storage_kind_find(cmd->storage_add->kind), NEEDS_MOUNT);
+}
+
+/* Nobody has said whether it is shared, so each host searches it. */
+Hv__StorageAdd *recovery_bare_folder(char *folder)
+{
+	Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
+
+	add->place = folder;
+	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_LOCAL));
+	return add;
+}
+
+const char *recovery_storage_of(const struct recovery *r, const char *path)
+{
+	const char *place = innermost_place(path, r->storages->places, r->storages->n_places, NULL);
+	const char *absent;
+	json_t *is_there;
+
+	json_object_foreach(r->absent, absent, is_there)
+	{
+		if (storage_lies_in(path, absent))
+			place = absent;
+	}
+	return place;
+}
+
+/* ---- the storages that a record names */
+
+static bool is_saved(const struct recovery *r, const char *place)
+{
+	const Hv__Backup *b = r->source->backup;
+
+	for (size_t i = 0; i < b->n_commands; i++)
+		if (IS_COMMAND(b->commands[i], STORAGE_ADD) &&
+		    strcmp(b->commands[i]->storage_add->place, place) == 0)
+			return true;
+	return false;
+}
+
+/* Its hosts and its zone were the lost cluster's. */
+static Hv__Command *command_for(const Hv__StorageAdd *recorded)
+{
+	Hv__Command *cmd = recovery_new_command(HV__COMMAND__BODY_STORAGE_ADD);
+
+	cmd->storage_add = MESSAGE_NEW(storage_add);
+	message_set(&cmd->storage_add->name, recorded->name);
+	message_set(&cmd->storage_add->kind, recorded->kind);
+	message_set(&cmd->storage_add->place, recorded->place);
+	message_set(&cmd->storage_add->source, recorded->source);
+	return cmd;
+}
+
+static char *words_to_add(const Hv__StorageAdd *s, enum storage_kind kind)
+{
+	_cleanup_free_ char *place = format_shell_word(s->place);
+	_cleanup_free_ char *source =
+	    hv_xstrndup(s->source, lun_is_kind(s->kind) ? strcspn(s->source, ",") : HV_PATH_MAX);
+	_cleanup_free_ char *from = format_shell_word(source);
+
+	if (lun_is_kind(s->kind))
+		return hv_xasprintf("--lun %s --take-over", from);
+	if (storage_kind_has(kind, NEEDS_KEY))
+		return hv_xstrdup("rbd --monitors ADDRESS --pool POOL --user USER --key-file FILE");
+	if (storage_kind_has(kind, NEEDS_MOUNT))
+		return hv_xasprintf("%s --nfs %s", place, from);
+	return hv_xasprintf("%s%s", place, storage_kind_has(kind, CAN_SHARE) ? "" : " --local");
+}
+
+static void name_unknown(struct recovery *r, const Hv__StorageAdd *s, enum storage_kind kind)
+{
+	_cleanup_free_ char *object = hv_xasprintf("storage %s", s->name),
+			    *words = words_to_add(s, kind);
+	_cleanup_free_ char *command =
+	    hv_xasprintf("hvcluster storage add %s %s, then " AGAIN, s->name, words);
+
+	if (json_object_get(r->absent, s->place))
+		return;
+	recovery_loses(r, object, command, "only records name it: %s%s%s", s->place,
+		       *s->source ? " from " : "", s->source);
+	json_object_set_new_nocheck(r->absent, s->place, json_false());
+}
+
+static bool was_typed(const struct recovery *r, const char *place)
+{
+	const struct options *o = &r->cli->options;
+
+	for (size_t i = 0; i < o->searched_folders.count; i++)
+		if (storage_lies_in(place, o->searched_folders.items[i]))
+			return true;
+	return false;
+}
+
+/* A record could have any folder made a storage, or anything mounted there. */
+static void take_storage(struct recovery *r, struct recovered_vm *vm, const Hv__StorageAdd *s)
+{
+	_cleanup_message_ Hv__Command *cmd = command_for(s);
+	const enum storage_kind kind = storage_kind_find(s->kind);
+	bool mounts, is_safe;
+
+	if (added_at(r, s->place) || coming_at(r, s->place) || is_saved(r, s->place) ||
+	    kind == STORAGE_KIND_COUNT || !hv_name_valid(s->name))
+		return;
+	mounts = storage_kind_has(kind, NEEDS_MOUNT);
+	is_safe = !mounts && !strstr(s->place, "..") &&
+		  (was_typed(r, s->place) || storage_lies_in(s->place, vm->record->found->place));
+	if (lun_is_kind(s->kind) || storage_kind_has(kind, NEEDS_KEY) ||
+	    !backup_command_is_valid(cmd)) {
+		name_unknown(r, s, kind);
+		return;
+	}
+	if (!is_safe) {
+		_cleanup_free_ char *use =
+		    hv_xasprintf("the storage %s at %s%s%s", s->name, s->place,
+				 mounts ? ", from " : "", mounts ? s->source : "");
+
+		json_array_append_new(vm->host_uses, json_text(use));
+	}
+	if (!is_safe && !r->cli->options.trust) {
+		name_unknown(r, s, kind);
+		return;
+	}
+	r->searches_later |= mounts || !was_typed(r, s->place);
+	MESSAGE_APPEND(r->storages, places, hv_xstrdup(s->place));
+	recovery_insert_command(r, 0, steal_ptr(cmd));
+}
+
+void recovered_take_storages(struct recovery *r, struct recovered_vm *vm)
+{
+	const Hv__VmRecord *record = vm->record->found->record;
+
+	for (size_t i = 0; i < record->n_storages; i++)
+		take_storage(r, vm, record->storages[i]);
+}
+
+/* ---- questions */
 
 const char *recovery_spare_place(const struct recovery *r)
 {

@@ -61,6 +61,16 @@ static enum hv_rc check_password(struct cli *cli, const struct backup_target *t)
 			"this is not the password of target %s", t->name);
 }
 
+void stored_cluster_without_target(const struct cluster *c, struct stored_cluster *s)
+{
+	recall_recovery(cluster_backups(c), s);
+	s->backup = MESSAGE_NEW(backup);
+	s->configuration = hv_xstrdup("");
+	s->writer = hv_xstrdup("");
+	s->all = MESSAGE_NEW(backup_inventory);
+	s->all->list = MESSAGE_NEW(backup_list);
+}
+
 enum hv_rc stored_cluster_open(struct cli *cli, const struct cluster *c, struct stored_cluster *s)
 {
 	const struct backup_target *t = cluster_backup_target(c, cli->args[0]);

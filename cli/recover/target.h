@@ -15,7 +15,7 @@ struct stored_vm {
 
 /* Begins zeroed. */
 struct stored_cluster {
-	Hv__BackupTarget *target;
+	Hv__BackupTarget *target; /* NULL: there is none, and all else is empty */
 	bool is_added;
 	Hv__Backup *backup;  /* empty if no job has stored one */
 	char *configuration; /* its id; then "" */
@@ -31,6 +31,7 @@ struct stored_cluster {
 };
 void stored_cluster_done(struct stored_cluster *s);
 
+void stored_cluster_without_target(const struct cluster *c, struct stored_cluster *s);
 /* Both report their failures. The first takes the target from the command line. */
 enum hv_rc stored_cluster_open(struct cli *cli, const struct cluster *c, struct stored_cluster *s);
 enum hv_rc stored_cluster_fetch(struct cli *cli, struct stored_cluster *s);

@@ -10,19 +10,24 @@
 #include "resource/placement/local_disks.h"
 #include "resource/state/firewall.h"
 
-static struct recovered_vm *add_vm(struct recovery *r, const char *name, const char *uuid)
+struct recovered_vm *recovery_add_vm(struct recovery *r, const char *name, const char *uuid)
 {
 	struct recovered_vm *vm = &r->vms[r->n_vms++];
 
-	*vm = (struct recovered_vm){hv_xstrdup(name), hv_xstrdup(uuid), RECOVER_SKIP,
+	*vm = (struct recovered_vm){hv_xstrdup(name),
+				    hv_xstrdup(uuid),
+				    RECOVER_SKIP,
 				    .stored = stored_vm_find(r->source, uuid),
+				    .known = inventory_find(&r->found, uuid),
+				    .host_uses = json_array(),
 				    .found = MESSAGE_NEW(backup_query)};
 	return vm;
 }
 
-static void take_definition(struct recovered_vm *vm, Hv__VmAdd *add)
+void recovered_define(struct recovered_vm *vm, Hv__VmAdd *add, enum definition_source source)
 {
 	vm->add = add;
+	vm->definition = source;
 	vm->action = RECOVER_RESTORE;
 	vm->is_wanted = true;
 	vm->is_template = add->is_template;
@@ -68,36 +73,6 @@ static Hv__VmAdd *definition_of_point(const struct recovered_vm *vm)
 	return add;
 }
 
-static Hv__Command *add_command(struct recovery *r, Hv__Command__BodyCase kind)
-{
-	Hv__Command *cmd = MESSAGE_NEW(command);
-
-	cmd->body_case = kind;
-	MESSAGE_APPEND(r->backup, commands, cmd);
-	return cmd;
-}
-
-static void join_project(struct recovery *r, const struct recovered_vm *vm, const char *project)
-{
-	bool exists = cluster_project(r->now.c, project);
-	Hv__ProjectAssign *assign;
-
-	for (size_t i = 0; i < r->backup->n_commands; i++)
-		exists |= IS_COMMAND(r->backup->commands[i], PROJECT_SET) &&
-			  strcmp(r->backup->commands[i]->project_set->name, project) == 0;
-	if (!exists) {
-		recovered_loses(r, vm, "hvcluster project add, and hvcluster project assign",
-				"its project %s is newer than the configuration", project);
-		return;
-	}
-	assign = add_command(r, HV__COMMAND__BODY_PROJECT_ASSIGN)->project_assign =
-	    MESSAGE_NEW(project_assign);
-	assign->project = hv_xstrdup(project);
-	MESSAGE_APPEND(assign, vms, hv_xstrdup(vm->name));
-	MESSAGE_APPEND(assign, disks, MESSAGE_NEW(disk_total));
-	assign->disks[0]->mib = vm->stored->point->bytes >> 20;
-}
-
 /* The earlier VM was removed or renamed, and the later one may have got its addresses. */
 static void give_way(struct recovery *r, struct recovered_vm *earlier, struct recovered_vm *later)
 {
@@ -113,7 +88,9 @@ static void give_way(struct recovery *r, struct recovered_vm *earlier, struct re
 static void add_late(struct recovery *r, struct recovered_vm *vm)
 {
 	struct recovered_vm *namesake = recovery_find(r, vm->name);
+	Hv__DiskTotal disks = HV__DISK_TOTAL__INIT;
 	const char *project;
+	Hv__Command *cmd;
 
 	stored_read_vm(r->cli, r->source, vm->stored);
 	vm->is_wanted = true;
@@ -123,12 +100,15 @@ static void add_late(struct recovery *r, struct recovered_vm *vm)
 		recovered_loses(r, vm, "hvcluster backups list @", "%s", vm->stored->fault);
 		return;
 	}
-	take_definition(vm, definition_of_point(vm));
+	recovered_define(vm, definition_of_point(vm), DEFINED_BY_POINT);
 	vm->is_late = true;
-	add_command(r, HV__COMMAND__BODY_VM_ADD)->vm_add = vm->add;
+	cmd = recovery_new_command(HV__COMMAND__BODY_VM_ADD);
+	cmd->vm_add = vm->add;
+	MESSAGE_APPEND(r->backup, commands, cmd);
 	project = stored_fact(vm->stored, POINT_PROJECT);
+	disks.mib = vm->stored->point->bytes >> 20;
 	if (project)
-		join_project(r, vm, project);
+		recovered_join_project(r, vm, project, &disks);
 	if (*r->source->configuration)
 		recovered_loses(
 		    r, vm,
@@ -141,7 +121,7 @@ static void add_late(struct recovery *r, struct recovered_vm *vm)
 static void add_stored(struct recovery *r, const struct stored_vm *stored)
 {
 	const Hv__BackupPoint *p = stored->newest;
-	struct recovered_vm *vm = add_vm(r, p->vm, p->uuid);
+	struct recovered_vm *vm = recovery_add_vm(r, p->vm, p->uuid);
 	_cleanup_free_ char *command = hv_xasprintf("hvcluster vm restore %s", p->uuid);
 
 	if (strcmp(p->writer, r->source->writer) != 0)
@@ -163,28 +143,61 @@ static int by_name(const void *left, const void *right)
 	return strcmp(a->name, b->name) ? strcmp(a->name, b->name) : strcmp(a->uuid, b->uuid);
 }
 
+static void add_saved(struct recovery *r)
+{
+	const Hv__Backup *stored = r->source->backup;
+	size_t at = 0;
+
+	for (size_t i = 0; i < r->backup->n_commands; i++) {
+		Hv__VmAdd *add = r->backup->commands[i]->vm_add;
+		struct recovered_vm *vm;
+
+		if (!IS_COMMAND(r->backup->commands[i], VM_ADD))
+			continue;
+		while (!IS_COMMAND(stored->commands[at], VM_ADD)) /* none was dropped yet */
+			at++;
+		vm = recovery_add_vm(r, add->name, add->uuid);
+		vm->saved = stored->commands[at++]->vm_add;
+		recovered_define(vm, add, DEFINED_BY_CONFIGURATION);
+	}
+}
+
+/* A VM of this cluster that the plan has not met. */
+static void add_present(struct recovery *r, const struct vm *now)
+{
+	const bool if_lost = r->cli->options.if_lost;
+	struct recovered_vm *vm;
+
+	if (is_listed(r, now->uuid) || vm_is_replica_copy(now) || now->tests_replica ||
+	    (!if_lost && (!r->source->is_repeated || r->cli->options.records.count)))
+		return;
+	vm = recovery_add_vm(r, now->name, now->uuid);
+	if (!if_lost)
+		vm->action = RECOVER_PRESENT;
+	else if (r->source->target)
+		recovered_loses(r, vm, "hvcluster vm backup @",
+				"the target has neither its definition nor its disks");
+	else
+		recovered_loses(r, vm, "hvcluster check, or hvcluster vm backup @",
+				"no storage has a record of it");
+}
+
 void recovery_list_vms(struct recovery *r)
 {
 	const struct cluster *c = r->now.c;
 
-	r->vms = hv_xcalloc(r->backup->n_commands + r->source->n_vms + cluster_vm_count(c) + 1,
+	r->vms = hv_xcalloc(r->backup->n_commands + r->source->n_vms + r->found.n_vms +
+				cluster_vm_count(c) + 1,
 			    sizeof(*r->vms));
-	for (size_t i = 0; i < r->backup->n_commands; i++) {
-		Hv__VmAdd *add = r->backup->commands[i]->vm_add;
-
-		if (IS_COMMAND(r->backup->commands[i], VM_ADD))
-			take_definition(add_vm(r, add->name, add->uuid), add);
-	}
+	add_saved(r);
+	recovery_take_records(r);
+	recovery_drop_empty_rules(r);
 	for (size_t i = 0; i < r->source->n_vms; i++)
 		if (!is_listed(r, r->source->vms[i].newest->uuid))
 			add_stored(r, &r->source->vms[i]);
-	for (size_t i = 0; r->cli->options.if_lost && i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
-
-		if (!is_listed(r, vm->uuid) && !vm_is_replica_copy(vm) && !vm->tests_replica)
-			recovered_loses(r, add_vm(r, vm->name, vm->uuid), "hvcluster vm backup @",
-					"the target has neither its definition nor its disks");
-	}
+	for (size_t i = 0;
+	     (r->cli->options.if_lost || !r->source->target) && i < cluster_vm_count(c); i++)
+		add_present(r, cluster_vm_at(c, i));
 	qsort(r->vms, r->n_vms, sizeof(*r->vms), by_name);
 }
 
@@ -224,15 +237,17 @@ static void read_start(struct recovery *r, struct recovered_vm *vm, const char *
 	const Hv__BackupPoint *p = vm->stored ? vm->stored->point : NULL;
 	const char *noted = stored_fact(vm->stored, POINT_STARTED);
 	const Hv__Backup *b = r->source->backup;
+	const char *name = vm->saved ? vm->saved->name : "";
 	bool is_later = p && point_wall_ms(p) > b->wall_ms, is_known = false;
 
-	vm->ran = texts_have(b->started_replicated, b->n_started_replicated, vm->name);
+	vm->ran = texts_have(b->started_replicated, b->n_started_replicated, name);
 	for (size_t i = 0; i < b->n_commands; i++) {
 		const Hv__Command *cmd = b->commands[i];
 
 		is_known |= IS_COMMAND(cmd, VM_ADD) && strcmp(cmd->vm_add->uuid, vm->uuid) == 0;
-		vm->ran |= IS_COMMAND(cmd, VM_START) && strcmp(cmd->vm_start->name, vm->name) == 0;
-		if (!IS_COMMAND(cmd, REPLICA_ADD) || strcmp(cmd->replica_add->vm, vm->name) != 0)
+		vm->ran |= IS_COMMAND(cmd, VM_START) && strcmp(cmd->vm_start->name, name) == 0;
+		if (!*name || !IS_COMMAND(cmd, REPLICA_ADD) ||
+		    strcmp(cmd->replica_add->vm, name) != 0)
 			continue;
 		is_known &= b->level >= gate_level(GATE_RECOVERY);
 		if (!cmd->replica_add->to_host)
@@ -245,6 +260,19 @@ static void read_start(struct recovery *r, struct recovered_vm *vm, const char *
 	if (!*ret_site && (is_later || !is_known))
 		*ret_site = stored_fact(vm->stored, POINT_SITE);
 	vm->ran &= !vm->is_template;
+}
+
+static void read_record(struct recovery *r, struct recovered_vm *vm, const char **ret_site)
+{
+	const Hv__VmRecord *record = vm->record->found->record;
+	const char *host = json_string_value(json_object_get(r->hosts, record->vm->disk_host));
+
+	vm->ran = record->vm->started && record->role == RECORD_ROLE(VM) && !vm->is_template;
+	*ret_site = record->ties && hv_name_valid(record->ties->replica_site)
+			? record->ties->replica_site
+			: NULL;
+	if (host && *host)
+		vm->former_host = host;
 }
 
 /* A configuration lacks the VMs that were handed over. */
@@ -279,12 +307,17 @@ static void hold_if_elsewhere(struct recovery *r, struct recovered_vm *vm, const
 	/* The word for the lost cluster is not that for a site of the same name. */
 	if (site && (!restore_is_said_off(r->cli, site) || strcmp(site, r->backup->cluster) == 0))
 		recovered_hold(r, vm, command, "site %s may have taken it over", site);
+	if (vm->definition == DEFINED_BY_RECORD && !vm->saved &&
+	    !(vm->stored && vm->stored->point) && !r->cli->options.start_found &&
+	    !r->cli->options.if_lost)
+		recovered_hold(r, vm, "hvcluster vm start @, or recover with --start-found",
+			       "only its record knows it, and it may run at another site");
 	if (newest && strcmp(newest->writer, r->source->writer) != 0 &&
 	    point_wall_ms(newest) > r->backup->wall_ms)
 		recovered_hold(r, vm, NULL,
 			       "another cluster, called %s, has backed it up since, and may run it",
 			       newest->cluster);
-	if (!*r->source->configuration)
+	if (!*r->source->configuration && !vm->record)
 		recovered_hold(r, vm, NULL,
 			       "without a configuration it is not known whether it was removed");
 }
@@ -297,26 +330,23 @@ void recovered_read(struct recovery *r, struct recovered_vm *vm)
 
 	if (vm->stored)
 		stored_read_vm(r->cli, r->source, vm->stored);
-	if (vm->stored && vm->stored->contents &&
+	if (vm->stored && vm->stored->contents && vm->definition != DEFINED_BY_RECORD &&
 	    (vm->is_late || point_wall_ms(vm->stored->point) > r->backup->wall_ms))
 		take_firewall(r, vm);
-	read_start(r, vm, &site);
+	for (size_t i = 0; i < r->backup->n_disk_hosts; i++)
+		if (strcmp(r->backup->disk_hosts[i]->key, vm->uuid) == 0)
+			vm->former_host = r->backup->disk_hosts[i]->value;
+	(vm->definition == DEFINED_BY_RECORD ? read_record : read_start)(r, vm, &site);
 	if (now && !r->cli->options.if_lost &&
 	    (now->downtime.number || now->node || now->intent == INTENT_STARTED))
 		vm->ran = false;
 	if (now)
 		vm->host =
 		    now->node ? node_name(r->now.c, now->node) : local_host_name(r->now.c, now);
-	for (size_t i = 0; i < r->backup->n_disk_hosts; i++)
-		if (strcmp(r->backup->disk_hosts[i]->key, vm->uuid) == 0)
-			vm->former_host = r->backup->disk_hosts[i]->value;
-	if (!now && largest && vm->add->mem_mib > largest) {
-		recovered_loses(r, vm, "'hvcluster join' on a larger host, then " AGAIN,
-				"needs %llu MiB, and the largest host has %llu MiB",
-				(unsigned long long)vm->add->mem_mib, (unsigned long long)largest);
-		vm->action = RECOVER_SKIP;
-		vm->add = NULL;
-	}
+	if (!now && largest && vm->add->mem_mib > largest)
+		recovered_skip(r, vm, "'hvcluster join' on a larger host, then " AGAIN,
+			       "needs %llu MiB, and the largest host has %llu MiB",
+			       (unsigned long long)vm->add->mem_mib, (unsigned long long)largest);
 	if (r->source->last)
 		read_last_configuration(r, vm, &site);
 	hold_if_elsewhere(r, vm, site);

@@ -109,7 +109,7 @@ COMMAND("config", "restore", "FILE [VM...]", "add from a backup what the cluster
 	"of all hosts, first make the cluster again with 'init' and 'join'.\n\n"
 	"Named VMs come with their rules and their places in backup jobs. The exit status is 4 if something was\n"
 	"skipped. The keys of --json are wall_ms and steps (action, object, remark).",
-	1, CLI_ARGS_MAX - 1, OPTIONS(SHOWS, OPT_YES, OPT_DRY_RUN, OPT_START, OPT_OLD_HOSTS_OFF, OPT_SAME_FENCING,
+	1, CLI_ARGS_MAX - 1, OPTIONS(SHOWS, OPT_YES, OPT_DRY_RUN, OPT_START, OPT_OLD_HOSTS_OFF, OPT_OFF_ELSEWHERE, OPT_SAME_FENCING,
 		OPT_FROM_CLUSTER),
 	SENDS_COMMAND(VM_ADD), cmd_restore, ANSWER(json_config_restored))
 #define SCOPE OPT_GRANT_PROJECT, OPT_GRANT_VMS, OPT_GRANT_CLUSTER

@@ -36,7 +36,7 @@ COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of thei
 	"  hvcluster backups restore --all --replace --stop --start --at 2026-11-05T14:30 --dry-run\n"
 	"  hvcluster backups restore web1 db1 --start --bandwidth 100M",
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_RESTORE_ALL, OPT_WITH_TAGS, OPT_TARGET, OPT_RESTORE_AT, OPT_REPLACE, OPT_STOP_FIRST,
-		OPT_DELETE_SNAPSHOTS, OPT_PURGE, OPT_RESTORE_AGAIN, OPT_RESTORE_START, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NEW_STORAGE, OPT_NEW_FORCE,
+		OPT_DELETE_SNAPSHOTS, OPT_PURGE, OPT_RESTORE_AGAIN, OPT_RESTORE_START, OPT_CLUSTER_OFF, OPT_OFF_ELSEWHERE, OPT_FOLDER, OPT_NEW_STORAGE, OPT_NEW_FORCE,
 		OPT_RESTORE_PARALLEL, OPT_RESTORE_BANDWIDTH, OPT_DRY_RUN, OPT_YES),
 	SENDS_COMMAND(VM_TASK), cmd_backups_restore, ANSWER(json_restored_vms))
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
@@ -167,18 +167,22 @@ DESTROYS("backups", "target remove", "TARGET", "forget a target and its password
 	"If the target is added again, its restore points count as another cluster's, and retention leaves them alone.",
 	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target,
 	ANSWER(json_accepted))
-COMMAND("", "recover", "TARGET|LOCATION", "bring a lost cluster back from a backup target, or show what would be lost",
+COMMAND("", "recover", "[TARGET|LOCATION]", "bring a lost cluster back from its storages and a backup target, or show what would be lost",
 	"Make a new cluster with 'init' and 'join' first. A LOCATION is as in 'backups target add', and needs its password.\n"
 	"The plan has each VM and template with its host, and all that does not come back. Without --off nothing\n"
 	"is changed. Disks that have survived are kept, backup jobs rest until the end, and the VMs that ran are started.\n"
 	"A VM that was replicated is started only if --off also names its other site.\n\n"
+	"The record beside a VM's disks counts if it is newer than the backup, unless --at or --configuration is given.\n"
+	"Without a target the VMs come from their records alone: add the storages first, or name them with --folder.\n\n"
 	"If the command is interrupted, repeat it. The exit status is 4 if a VM is not back, or does not run as before.\n"
-	"The keys of --json are cluster, target, configuration, wall_ms, if_lost, carried_out, hosts, vms, losses and\n"
-	"steps. A VM's action is restore, keep, present, define (without its disks) or skip.\n\n"
+	"The keys of --json are cluster, cluster_id, clusters, target, configuration, wall_ms, if_lost, carried_out, hosts,\n"
+	"vms, losses and steps. A VM's action is restore, keep, present, define (without its disks) or skip.\n\n"
 	"  hvcluster recover /srv/backup --password-file /root/password\n"
 	"  hvcluster recover /srv/backup --password-file /root/password --off lab --host host1=new1\n"
+	"  hvcluster recover --folder /srv/vms --off lab --start-found\n"
 	"  hvcluster recover nas --if-lost",
-	1, 1, OPTIONS(SHOWS, OPT_LOST_OFF, OPT_IF_LOST, OPT_HOST_MAP, OPT_CONFIGURATION, OPT_RESTORE_AT, OPT_SPARE_STORAGE, OPT_SAME_FENCING,
+	0, 1, OPTIONS(SHOWS, OPT_LOST_OFF, OPT_OFF_ELSEWHERE, OPT_IF_LOST, OPT_SEARCHED_FOLDERS, OPT_RECORDS, OPT_START_FOUND, OPT_TRUST_RECORDS,
+		OPT_HOST_MAP, OPT_CONFIGURATION, OPT_RESTORE_AT, OPT_SPARE_STORAGE, OPT_SAME_FENCING,
 		OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_AS_OF, OPT_RESTORE_PARALLEL, OPT_RESTORE_BANDWIDTH,
 		OPT_DRY_RUN, OPT_YES),
 	SENDS_COMMAND(VM_ADD), cmd_recover, .reads_input = true, ANSWER(json_recovery))

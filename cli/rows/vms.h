@@ -60,7 +60,7 @@ COMMAND("vm", "import", "PATH [NAME]", "add a VM of VMware, Proxmox VE or Hyper-
 	"threads, boot_order, clock, smbios), dropped, needs (option, text), warnings and originals.",
 	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY, OPT_IMPORT_DISKS, OPT_IMPORT_VM, OPT_PROFILE,
 		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL, OPT_NEW_STORAGE,
-		OPT_IMPORT_INSTANT, OPT_ORIGINAL_OFF, OPT_MOVE_TO, OPT_NO_MOVE, OPT_MOVE_BANDWIDTH, OPT_NET_MAP, OPT_IMPORT_ALL,
+		OPT_IMPORT_INSTANT, OPT_ORIGINAL_OFF, OPT_ORIGINAL_OFF_ELSEWHERE, OPT_MOVE_TO, OPT_NO_MOVE, OPT_MOVE_BANDWIDTH, OPT_NET_MAP, OPT_IMPORT_ALL,
 		OPT_UEFI, OPT_BIOS, OPT_SECURE_BOOT, OPT_TPM, OPT_MACS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_import, ANSWER(json_import))
 COMMAND("vm", "adopt", "NAME [HOST]", "add a VM that libvirt, virt-install or virt-manager made on a host",
@@ -263,7 +263,7 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"  hvcluster vm restore web1 3fa81c07 --replace --stop --start --wait\n"
 	"  hvcluster vm restore web1 --replace --stop --instant\n"
 	"  hvcluster vm restore web1 --as web1-old --place vdb=big --bandwidth 50M --wait",
-	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
+	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_OFF_ELSEWHERE, OPT_FOLDER, OPT_NETS,
 		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_PURGE, OPT_NEW_STORAGE, OPT_PLACES, OPT_RESTORE_BANDWIDTH,
 		OPT_LINK_DOWN, OPT_SALVAGE, OPT_ACCEPT_LOSS, OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore, ANSWER(json_restore), .by_grant = true)

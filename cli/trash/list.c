@@ -62,13 +62,14 @@ static void take_reply(Hv__TrashList *all, const struct host_reply *r)
 
 enum hv_rc trash_view_read(struct cli *cli, struct trash_view *ret)
 {
-	enum hv_rc rc =
-	    cli_query(cli,
-		      &(struct host_query){.kind = HV_QUERY_TRASH_LIST,
-					   .all = true,
-					   .quiet = ret->in_passing,
-					   .timeout_ms = ret->in_passing ? PASSING_MS : 0},
-		      &ret->replies);
+	enum hv_rc rc = cli_query(
+	    cli,
+	    &(struct host_query){.kind = ret->places ? HV_QUERY_TRASH_SEARCH : HV_QUERY_TRASH_LIST,
+				 .request = ret->places ? &ret->places->base : NULL,
+				 .all = true,
+				 .quiet = ret->in_passing || ret->is_quiet,
+				 .timeout_ms = ret->in_passing ? PASSING_MS : 0},
+	    &ret->replies);
 	Hv__TrashList *all = ret->list = MESSAGE_NEW(trash_list);
 	size_t kept = 0;
 

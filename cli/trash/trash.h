@@ -12,7 +12,9 @@
 struct trash_view {
 	Hv__TrashList *list; /* an entry's `node` is a host that sees it best */
 	struct host_replies replies;
-	bool in_passing; /* a failure is not reported, and slow hosts are left out */
+	bool in_passing;	       /* a failure is not reported, and slow hosts are left out */
+	bool is_quiet;		       /* only the former */
+	const Hv__TrashPlaces *places; /* are read in place of the storages; may be NULL */
 };
 void trash_view_done(struct trash_view *view);
 #define _cleanup_trash_view_ _cleanup_(trash_view_done)

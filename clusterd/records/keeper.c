@@ -327,6 +327,8 @@ static size_t look_at(struct record_keeper *k, const struct record_moment *m, co
 		n = take_news(k, m, vm, w);
 	w->hash = vm->hash;
 	w->surroundings = surroundings;
+	for (size_t i = 0; differs && vm_claims_record(vm) && i < w->n_entries; i++)
+		n.changed |= w->entries[i]->foreign || (vm->restored && w->entries[i]->sent);
 	sites = record_sites_of(m->c, vm, kept_cache_of(m->kept, vm), m->self);
 	for (size_t i = w->n_entries; i-- > 0;)
 		if (!record_site_find(&sites, w->entries[i]->site))

@@ -95,6 +95,14 @@ struct place *place_get(struct record_keeper *k, const char *name, uint64_t now_
 void place_free(struct place *p);
 /* Takes the entry out of its queue, and puts it into that one. */
 void entry_queue(struct entry *e, enum rank rank, uint64_t due_us);
+/*
+ * May it replace another cluster's record? Until a restored VM's disks are settled, that record may be
+ * newer than its definition, and a repeated `recover` needs it.
+ */
+static inline bool vm_claims_record(const struct vm *vm)
+{
+	return vm->node || (vm->restored && !vm->find_overlays);
+}
 void entry_set_foreign(struct entry *e, const char *vm, const char *cause);
 /* When a record that is found as it should be is checked again. */
 uint64_t next_check_us(const struct record_keeper *k, uint64_t now_us);

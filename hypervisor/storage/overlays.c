@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/overlay_line.h"
 #include "proto/storage_kind.h"
 
 #include <stdio.h>
@@ -42,27 +43,6 @@ static void texts_add(struct texts *t, char *text)
 
 /* ---- asking storage-probe */
 
-static Hv__Overlay *overlay_of(char *line)
-{
-	char *path = strchr(line, '\t'), *base = path ? strchr(path + 1, '\t') : NULL, *at = line;
-	Hv__Overlay *o;
-
-	if (!base)
-		return NULL;
-	*path++ = '\0';
-	*base++ = '\0';
-	o = hv_xcalloc(1, sizeof(*o));
-	hv__overlay__init(o);
-	o->written_us = strtoull(at, &at, 10);
-	o->created_us = strtoull(at, &at, 10);
-	o->base_written_us = strtoull(at, &at, 10);
-	o->has_data = strtoul(at, &at, 10);
-	o->base_is_device = strtoul(at, &at, 10);
-	o->path = hv_xstrdup(path);
-	o->lies_on = hv_xstrdup(base);
-	return o;
-}
-
 /* False: there are more overlays than fit in the answer. */
 static bool take_lines(struct job *j, char *said)
 {
@@ -72,7 +52,7 @@ static bool take_lines(struct job *j, char *said)
 		Hv__Overlay *o;
 
 		*end = '\0';
-		o = overlay_of(said);
+		o = overlay_of_line(said);
 		if (!o)
 			return false;
 		j->found = hv_xrealloc(j->found, j->n_found + 1, sizeof(*j->found));

@@ -62,17 +62,16 @@ static struct program *start_at(const char *verb, Hv__TrashJob *job, const char 
 	return vm_files_start(verb, &job->base);
 }
 
-Hv__TrashList *trash_ask_all(const char *verb, Hv__TrashJob *job)
+static Hv__TrashList *ask_places(const char *verb, Hv__TrashJob *job, char *const *known,
+				 size_t n_known)
 {
-	_cleanup_message_ Hv__HvTrash *known = trash_watch_places();
 	Hv__TrashList *all = MESSAGE_NEW(trash_list);
 	uint64_t end_ms = mono_ms() + LIST_MS;
 
-	for (size_t first = 0; first < known->n_places; first += AT_ONCE) {
+	for (size_t first = 0; first < n_known; first += AT_ONCE) {
 		struct program *programs[AT_ONCE] = {0};
-		char *const *places = known->places + first;
-		size_t count =
-		    known->n_places - first < AT_ONCE ? known->n_places - first : AT_ONCE;
+		char *const *places = known + first;
+		size_t count = n_known - first < AT_ONCE ? n_known - first : AT_ONCE;
 
 		for (size_t i = 0; i < count && mono_ms() < end_ms; i++)
 			programs[i] = start_at(verb, job, places[i]);
@@ -82,6 +81,13 @@ Hv__TrashList *trash_ask_all(const char *verb, Hv__TrashJob *job)
 		}
 	}
 	return all;
+}
+
+Hv__TrashList *trash_ask_all(const char *verb, Hv__TrashJob *job)
+{
+	_cleanup_message_ Hv__HvTrash *known = trash_watch_places();
+
+	return ask_places(verb, job, known->places, known->n_places);
 }
 
 static Hv__TrashJob *job_of(const Hv__TrashQuery *request)
@@ -98,6 +104,19 @@ enum hv_rc query_trash_list(struct query *q, const Hv__TrashQuery *request, Hv__
 	_cleanup_free_ Hv__TrashList *all =
 	    trash_ask_all("trash-list", job); /* its members go to the reply */
 
+	*reply = *all;
+	return HV_OK;
+}
+
+enum hv_rc query_trash_search(struct query *q, const Hv__TrashPlaces *request, Hv__TrashList *reply)
+{
+	_cleanup_message_ Hv__TrashJob *job = trash_job_new();
+	_cleanup_free_ Hv__TrashList *all = NULL; /* its members go to the reply */
+
+	job->query = MESSAGE_NEW(trash_query);
+	for (size_t i = 0; i < request->n_pools; i++)
+		MESSAGE_APPEND(job, images, message_copy(&request->pools[i]->base));
+	all = ask_places("trash-list", job, request->places, request->n_places);
 	*reply = *all;
 	return HV_OK;
 }

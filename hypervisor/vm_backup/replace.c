@@ -120,6 +120,24 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 	return xml_text(doc);
 }
 
+/* Those that the VM has got since the point. Takes `xml`. */
+static char *with_kept_disks(char *xml, const Hv__BackupQuery *q)
+{
+	_cleanup_doc_ xmlDocPtr doc = xml_read(xml), present = xml_read(q->spec->source_xml);
+	bool has_added = false;
+
+	for (size_t i = 0; i < q->n_kept_disks; i++) {
+		if (device_find(doc, q->kept_disks[i]) || !device_find(present, q->kept_disks[i]))
+			continue;
+		add_lost_disk(doc, q->spec->source_xml, q->kept_disks[i]);
+		has_added = true;
+	}
+	if (!has_added)
+		return xml;
+	free(xml);
+	return xml_text(doc);
+}
+
 /* As in a revert, the disks that are not in the point stay on their present files. */
 static char *with_whole_point(const Hv__VmPlan *plan, const char *present)
 {
@@ -256,8 +274,8 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	files = answer->plan->files;
 	files->replacement = MESSAGE_NEW(replacement);
 	files->source_sum = text_digest(present);
-	in_new_folder =
-	    q->n_disks ? with_some_disks(answer, q) : with_whole_point(answer->plan, present);
+	in_new_folder = q->n_disks ? with_some_disks(answer, q)
+				   : with_kept_disks(with_whole_point(answer->plan, present), q);
 	check_tpm(files, in_new_folder);
 	xml = template_plan(answer, q, in_new_folder);
 	pool_disks_kept(xml, &after);

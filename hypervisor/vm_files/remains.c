@@ -4,7 +4,9 @@
 
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
-#include "hypervisor/definition/pool_disk.h"
+#include "hypervisor/programs/overlay_scan.h"
+#include "hypervisor/storage/overlay_line.h"
+#include "hypervisor/vm_files/host_uses.h"
 #include "hypervisor/vm_files/soundness.h"
 #include "hypervisor/vm_files/walk.h"
 #include "proto/volume_name.h"
@@ -12,6 +14,8 @@
 #include "storage/tracking.h"
 
 #include <errno.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 
 #define STATE(name) HV__REMNANT__STATE__##name
 #define KIND(name) HV__REMNANT__KIND__##name
@@ -38,7 +42,7 @@ static void look_at_volume(const Hv__RemainsQuery *q, Hv__Remnant *r)
 		return;
 	}
 	r->state = rc == HV_OK ? STATE(PRESENT) : STATE(MISSING);
-	if (rc != HV_OK && storage_keeps_files(r->place))
+	if (storage_keeps_files(r->place))
 		take_space(r, storage_space(r->place));
 }
 
@@ -73,6 +77,16 @@ static char *place_of_file(const Hv__RemainsQuery *q, const char *path)
 	return storage_is_vm_folder(folder) ? path_parent(folder) : steal_ptr(folder);
 }
 
+/* A guest on a shared LUN writes past the file system that shows its disk. */
+static uint64_t written_ms(const char *path, const struct stat *st)
+{
+	struct statfs fs;
+
+	if (!S_ISREG(st->st_mode) || statfs(path, &fs) != 0 || fs.f_type == FUSE_SUPER_MAGIC)
+		return 0;
+	return 1000 * (uint64_t)st->st_mtim.tv_sec + (uint64_t)st->st_mtim.tv_nsec / 1000000;
+}
+
 /* A file counts as missing only if its place is there, and could take a new one. */
 static void look_at_file(const Hv__RemainsQuery *q, Hv__Remnant *r, const char *format)
 {
@@ -82,6 +96,9 @@ static void look_at_file(const Hv__RemainsQuery *q, Hv__Remnant *r, const char *
 	r->place = place_of_file(q, r->source);
 	if (stat(r->source, &st) == 0) {
 		r->state = STATE(PRESENT);
+		r->written_ms = written_ms(r->source, &st);
+		if (path_space(r->place, &space))
+			take_space(r, space);
 		if (*format && strcmp(format, "raw") != 0)
 			look_at_image(r, &st, strcmp(format, "qcow2") == 0);
 	} else if (errno != ENOENT || !storage_at_has(r->source, CAN_FOLDERS)) {
@@ -117,23 +134,48 @@ static Hv__Remnant__Kind kind_of(const struct kept *k)
 	return k->kind == KEPT_MEDIUM ? KIND(MEDIUM) : KIND(BOOT_FILE);
 }
 
-Hv__Remains *remains_find(const Hv__RemainsQuery *q)
+static void find_overlays(Hv__Remains *all, const Hv__Remnant *disk)
 {
-	Hv__Remains *all = MESSAGE_NEW(remains);
-	_cleanup_free_ char *joined = NULL, *why = NULL;
-	_cleanup_kept_ struct kept_list kept = {0};
-	_cleanup_doc_ xmlDocPtr doc = NULL;
-	size_t len = strlen(q->xml);
-	struct domain_info info;
+	_cleanup_free_ char *folder = path_parent(disk->source), *said = NULL;
+	size_t len;
+	FILE *out = open_memstream(&said, &len);
+	bool listed;
 
-	if ((*q->changes && definition_join(q->xml, len, q->changes, strlen(q->changes), &joined,
-					    &len, &why) != HV_OK) ||
-	    domain_xml_parse(joined ? joined : q->xml, len, &info, &why) != HV_OK)
-		fail(HV_BAD_XML, "%s", why);
-	all->huge_pages = info.huge_pages;
-	doc = pool_disks_resolved(xml_read(joined ? joined : q->xml));
+	hv_assert(out);
+	listed = overlay_scan(&disk->source, 1, &folder, 1, out);
+	fclose(out);
+	if (!listed)
+		fail(HV_IO, "overlays of its disks cannot be looked for: %s", said);
+	for (char *rest = said, *line; (line = strsep(&rest, "\n"));) {
+		Hv__Overlay *o = overlay_of_line(line);
+
+		if (o)
+			MESSAGE_APPEND(all, overlays, o);
+	}
+}
+
+static char *definition_of(const Hv__RemainsQuery *q)
+{
+	_cleanup_free_ char *why = NULL;
+	char *xml = xml_joined(q->xml, q->changes);
+	size_t len;
+
+	for (size_t i = 0; i < q->n_put_on; i++) {
+		_cleanup_free_ char *before = xml;
+
+		if (definition_put_on(before, strlen(before), q->put_on[i]->key,
+				      q->put_on[i]->value, false, &xml, &len, &why) != HV_OK)
+			fail(HV_BAD_XML, "%s", why);
+	}
+	return xml;
+}
+
+static void look_at_definition(const Hv__RemainsQuery *q, const char *xml, Hv__Remains *all)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_doc_ xmlDocPtr doc = xml_read(xml);
+
 	kept_read_doc(doc, &kept);
-	volumes_learn(q->images, q->n_images);
 	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {
 		const char *format = k->kind == KEPT_DISK
 					 ? tree_get(device_find(doc, k->target), "driver", "type")
@@ -145,7 +187,35 @@ Hv__Remains *remains_find(const Hv__RemainsQuery *q)
 			       look(q, kind_of(k), k->volume ? k->volume : k->name, format));
 		message_set(&all->files[all->n_files - 1]->target, k->target);
 	}
+}
+
+Hv__Remains *remains_find(const Hv__RemainsQuery *q)
+{
+	Hv__Remains *all = MESSAGE_NEW(remains);
+	_cleanup_free_ char *xml = definition_of(q), *why = NULL;
+	struct domain_info info;
+	bool has_disk = false;
+
+	if (domain_xml_parse(xml, strlen(xml), &info, &why) != HV_OK)
+		fail(HV_BAD_XML, "%s", why);
+	all->huge_pages = info.huge_pages;
+	message_set(&all->name, info.name);
+	message_set(&all->uuid, info.uuid);
+	message_set(&all->xml, q->n_put_on ? xml : "");
+	volumes_learn(q->images, q->n_images);
+	look_at_definition(q, xml, all);
+	for (size_t i = 0; i < all->n_files; i++) {
+		const Hv__Remnant *f = all->files[i];
+
+		if (f->kind != KIND(DISK) || f->state != STATE(PRESENT))
+			continue;
+		has_disk = true;
+		if (q->finds_overlays && storage_at_has(f->source, CAN_FOLDERS))
+			find_overlays(all, f);
+	}
 	for (size_t i = 0; i < q->n_layers; i++)
 		MESSAGE_APPEND(all, files, look(q, KIND(LAYER), q->layers[i], ""));
+	if (q->untrusted)
+		host_uses_find(q, xml, has_disk, all);
 	return all;
 }

@@ -55,10 +55,10 @@ static const char *name_of(xmlNodePtr n)
 	return n->type == XML_ELEMENT_NODE ? (const char *)n->name : "";
 }
 
-static _noreturn_ void refuse(xmlNodePtr n, const char *advice)
+static _noreturn_ void refuse(void *advice, xmlNodePtr n)
 {
 	fail(HV_REFUSED, "<%.40s> in <%.40s> may give the guest access to the host: %s", name_of(n),
-	     name_of(n->parent), advice);
+	     name_of(n->parent), (const char *)advice);
 }
 
 static bool is_firmware(const char *path)
@@ -93,33 +93,46 @@ static bool content_is_safe(xmlNodePtr n)
 	return !in_list("os devices nvram driver", name_of(n)) || !tree_next(n->next, name_of(n));
 }
 
-static void check_element(xmlNodePtr n, const char *advice)
+/* *ret_children stays NULL if it may have any. */
+static bool element_is_safe(xmlNodePtr n, const char **ret_children)
 {
-	const char *children = NULL;
-
 	if (n->ns || !content_is_safe(n))
-		refuse(n, advice);
+		return false;
 	for (xmlAttrPtr a = n->properties; a; a = a->next)
 		if (a->ns || !attribute_is_safe(n, (const char *)a->name))
-			refuse(n, advice);
+			return false;
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++) {
 		if (!tree_is_element(n, rules[i].element) ||
 		    strcmp(name_of(n->parent), rules[i].parent) != 0)
 			continue;
 		if (rules[i].types && !in_list(rules[i].types, tree_get(n, NULL, "type")))
-			refuse(n, advice);
-		children = rules[i].children;
+			return false;
+		*ret_children = rules[i].children;
 	}
-	for (xmlNodePtr child = xmlFirstElementChild(n); child;
-	     child = xmlNextElementSibling(child)) {
+	return true;
+}
+
+static void check_element(xmlNodePtr n, void (*found)(void *user, xmlNodePtr n), void *user)
+{
+	const char *children = NULL;
+
+	if (!element_is_safe(n, &children)) {
+		found(user, n);
+		return;
+	}
+	TREE_EACH (child, n)
 		if (children && !in_list(children, name_of(child)))
-			refuse(child, advice);
-		if (!tree_is_element(child, "metadata"))
-			check_element(child, advice);
-	}
+			found(user, child);
+		else if (!tree_is_element(child, "metadata"))
+			check_element(child, found, user);
+}
+
+void untrusted_find(xmlDocPtr doc, void (*found)(void *user, xmlNodePtr n), void *user)
+{
+	check_element(xmlDocGetRootElement(doc), found, user);
 }
 
 void untrusted_check_xml(xmlDocPtr doc, const char *advice)
 {
-	check_element(xmlDocGetRootElement(doc), advice);
+	untrusted_find(doc, refuse, (void *)advice);
 }

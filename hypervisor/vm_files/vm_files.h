@@ -6,6 +6,7 @@
 #include "hypervisor/vm_files/firmware.h"
 #include "proto/compat.pb-c.h"
 #include "proto/new_files.h"
+#include "proto/remains.pb-c.h"
 #include "proto/seed.pb-c.h"
 #include "proto/usage.pb-c.h"
 
@@ -13,6 +14,8 @@
 xmlDocPtr xml_read(const char *xml);	     /* with pool_disks_resolved() */
 xmlDocPtr xml_read_foreign(const char *xml); /* of another site, whose pools are not this host's */
 char *xml_text(xmlDocPtr doc);
+/* The definition with its changes (changes.h), which may be "". */
+char *xml_joined(const char *xml, const char *changes);
 /* The text in an element, owned by the node. */
 const char *xml_content(xmlNodePtr n);
 /* The path of the firmware's variables; "" if the XML names none. */
@@ -55,6 +58,8 @@ void clone_note_bases(xmlDocPtr doc, const char *template_xml);
 /* ---- untrusted.c */
 /* Refuses a portable definition that gives the guest files, devices or sockets of the host. */
 void untrusted_check_xml(xmlDocPtr doc, const char *advice);
+/* Calls `found` for each such element instead. */
+void untrusted_find(xmlDocPtr doc, void (*found)(void *user, xmlNodePtr n), void *user);
 
 /* ---- folder.c: a folder that belongs to one VM, as a marker file with its UUID says */
 /* Discards the files of an earlier attempt. */

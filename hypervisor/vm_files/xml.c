@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* XML for a program in which every error is the end. */
+#include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/vm_files.h"
 
@@ -29,6 +30,19 @@ char *xml_text(xmlDocPtr doc)
 	if (!text)
 		fail(v.rc, "%s", v.why);
 	return text;
+}
+
+char *xml_joined(const char *xml, const char *changes)
+{
+	char *joined = NULL, *why = NULL;
+	size_t len;
+
+	if (!*changes)
+		return hv_xstrdup(xml);
+	if (definition_join(xml, strlen(xml), changes, strlen(changes), &joined, &len, &why) !=
+	    HV_OK)
+		fail(HV_BAD_XML, "%s", why);
+	return joined;
 }
 
 /* libvirt would join a text that a comment splits, and so see another path than we do. */

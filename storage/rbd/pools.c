@@ -74,9 +74,29 @@ Hv__RbdImage *rbd_pool_new(const char *place, const char *source, const char *ke
 	return pool;
 }
 
+static Hv__RbdPools lent = HV__RBD_POOLS__INIT;
+
+void rbd_pools_lend(Hv__RbdImage *pool)
+{
+	MESSAGE_APPEND(&lent, pools, pool);
+}
+
+static Hv__RbdPools *known_pools(void)
+{
+	Hv__RbdPools *all = rbd_pools_read();
+
+	if (!lent.n_pools)
+		return all;
+	all = all ? all : MESSAGE_NEW(rbd_pools);
+	all->keep_files = true;
+	for (size_t i = 0; i < lent.n_pools; i++)
+		MESSAGE_APPEND(all, pools, message_copy(&lent.pools[i]->base));
+	return all;
+}
+
 Hv__RbdImage *rbd_pools_find(const char *name)
 {
-	_cleanup_message_ Hv__RbdPools *all = rbd_pools_read();
+	_cleanup_message_ Hv__RbdPools *all = known_pools();
 
 	if (storage_kind_at(name) == STORAGE_KIND_RBD)
 		name += strlen(HV_RBD);
@@ -95,7 +115,7 @@ Hv__RbdImage *rbd_pools_find(const char *name)
 
 bool rbd_pools_keep_files(const char *name)
 {
-	_cleanup_message_ Hv__RbdPools *all = rbd_pools_read();
+	_cleanup_message_ Hv__RbdPools *all = known_pools();
 	_cleanup_message_ Hv__RbdImage *pool = rbd_pools_find(name);
 
 	return all && all->keep_files && pool;

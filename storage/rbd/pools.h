@@ -23,6 +23,8 @@ bool rbd_pools_write(const Hv__RbdPools *pools);
 Hv__RbdPools *rbd_pools_read(void);
 /* The way to a storage with these fields. The caller frees. */
 Hv__RbdImage *rbd_pool_new(const char *place, const char *source, const char *key);
+/* For a program with one thread: from now on this pool counts as a storage. It is borrowed. */
+void rbd_pools_lend(Hv__RbdImage *pool);
 /* The way to "POOL" or "POOL/NAME", with or without "rbd:". The caller frees. NULL: no such storage. */
 Hv__RbdImage *rbd_pools_find(const char *name);
 /* Is that pool a storage, and may the cluster keep more than disks there (GATE_POOL_FILES)? */

@@ -32,8 +32,11 @@ static struct way *add_way(const Hv__RbdImage *to)
 
 void volumes_learn(Hv__RbdImage *const *images, size_t count)
 {
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		add_way(images[i]);
+		if (!*images[i]->name) /* a whole pool, which is no storage yet */
+			rbd_pools_lend(images[i]);
+	}
 }
 
 Hv__RbdImage *rbd_in_storage(const char *image)

@@ -19,6 +19,7 @@ typedef void *host_fn(unsigned host, uint32_t kind, const Hv__BackupQuery *query
 
 static host_fn *hosts_answer;
 static void *(*hosts_remains)(const char *node, const Hv__QueryRequest *request); /* may be NULL */
+static void *(*hosts_records)(const char *node);				  /* may be NULL */
 static void (*hosts_stream)(int fd); /* writes what follows the reply to a QUERY_STREAM kind */
 static Hv__Command *last_command;    /* also a task, which the brain does not get */
 static Hv__Command *tried_task;	     /* the latest; no trial gets it either */
@@ -41,15 +42,27 @@ static inline void *can_run_on(const char *node)
 	return answer;
 }
 
+/* NULL: the query is of another kind. */
+static inline void *searched_on(const char *node, uint32_t kind)
+{
+	if (kind == HV_QUERY_VM_RECORDS)
+		return hosts_records ? hosts_records(node) : MESSAGE_NEW(found_records);
+	if (kind == HV_QUERY_TRASH_SEARCH)
+		return MESSAGE_NEW(trash_list);
+	return kind == HV_QUERY_LUNS ? MESSAGE_NEW(host_luns) : NULL;
+}
+
 static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *request)
 {
+	ProtobufCMessage *found = searched_on(node, request->kind);
 	_cleanup_message_ Hv__BackupQuery *query =
-	    request->kind < HV_QUERY_BACKUP_TARGET || request->kind == HV_QUERY_REMAINS
+	    found || request->kind < HV_QUERY_BACKUP_TARGET || request->kind == HV_QUERY_REMAINS
 		? NULL
 		: message_unpack(&hv__backup_query__descriptor, request->body);
 	enum hv_rc rc = request->kind == HV_QUERY_ADD_CHECK ? files_checked : HV_OK;
 	_cleanup_message_ ProtobufCMessage *body =
-	    query ? hosts_answer((unsigned)(node[4] - '0'), request->kind, query, &rc)
+	    found   ? found
+	    : query ? hosts_answer((unsigned)(node[4] - '0'), request->kind, query, &rc)
 	    : request->kind == HV_QUERY_REMAINS ? hosts_remains(node, request)
 						: can_run_on(node);
 	_cleanup_message_ Hv__QueryReply *reply = MESSAGE_NEW(query_reply);

@@ -14,6 +14,8 @@
 #define STORED_S 1700000000
 #define WEEK_S (7 * 86400)
 #define WRITER "0123456789abcdef"
+#define LOST_ID "00000000000000a1"
+#define OTHER_ID "00000000000000b2"
 #define LATER "4567abcd"
 #define GIB (UINT64_C(1) << 30)
 
@@ -23,7 +25,8 @@ static Hv__BackupList *points;
 static json_t *plan;
 static Hv__Remnant__State disks = HV__REMNANT__STATE__MISSING;
 static uint64_t free_gib = 900;
-static const char *site_in_points, *groups_in_points, *failing_host;
+static const char *site_in_points, *groups_in_points, *failing_host, *host_use;
+static Hv__FoundRecords *records;
 
 static Hv__BackupPoint *point_of(const char *name, int after_s)
 {
@@ -62,6 +65,8 @@ static void *target_answers(unsigned host, uint32_t kind, const Hv__BackupQuery 
 	static const struct summed_kind file = {BACKUP_MAGIC, BACKUP_FORMAT, true};
 	Hv__BackupInventory *answer;
 
+	if (kind == HV_QUERY_TRASH_LIST)
+		return MESSAGE_NEW(trash_list);
 	cr_assert((q->new_target || cluster_backup_target(served->c, q->target)) && !q->create);
 	if (kind == HV_QUERY_BACKUP_TARGET)
 		return MESSAGE_NEW(backup_target_state);
@@ -91,6 +96,8 @@ static void *target_answers(unsigned host, uint32_t kind, const Hv__BackupQuery 
 
 static void *host_has(const char *host, const Hv__QueryRequest *request)
 {
+	_cleanup_message_ Hv__RemainsQuery *q =
+	    message_unpack(&hv__remains_query__descriptor, request->body);
 	Hv__Remains *answer = MESSAGE_NEW(remains);
 	Hv__Remnant *f = MESSAGE_NEW(remnant);
 
@@ -102,6 +109,9 @@ static void *host_has(const char *host, const Hv__QueryRequest *request)
 	f->size_bytes = 1000 * GIB;
 	f->free_bytes = free_gib * GIB;
 	MESSAGE_APPEND(answer, files, f);
+	message_set(&answer->uuid, q->xml); /* as recorded() writes it */
+	if (q->untrusted && host_use)
+		MESSAGE_APPEND(answer, host_uses, hv_xstrdup(host_use));
 	return answer;
 }
 
@@ -122,8 +132,15 @@ static enum server_act answer_with_state(const Hv__ControlRequest *request, unsi
 	return SERVER_ANSWER;
 }
 
+static void *host_finds(const char *host)
+{
+	return message_copy(&records->base);
+}
+
 static void begin(void)
 {
+	records = MESSAGE_NEW(found_records);
+	hosts_records = host_finds;
 	lost = world_new(4);
 	points = MESSAGE_NEW(backup_list);
 	serve(world_new(3));
@@ -137,6 +154,7 @@ static void end(void)
 	message_freep(&stored);
 	message_freep(&later);
 	message_freep(&points);
+	message_freep(&records);
 	world_free(lost);
 	end_served();
 }
@@ -153,12 +171,13 @@ static void had(const char *name, uint64_t mem_mib, int32_t priority)
 static void store(void)
 {
 	stored = stored ? stored : backup_of(lost->c, "old", STORED_S * UINT64_C(1000));
+	message_set(&stored->cluster_id, LOST_ID);
+	stored->index = 100;
 }
 
-static struct run *plans(const char *words, enum hv_rc rc)
+static struct run *plans_from(const char *source, const char *words, enum hv_rc rc)
 {
-	_cleanup_free_ char *line =
-	    hv_xasprintf("hvcluster recover /srv/far --password-file - --json %s", words);
+	_cleanup_free_ char *line = hv_xasprintf("hvcluster recover %s --json %s", source, words);
 	struct run *r;
 
 	store();
@@ -168,6 +187,11 @@ static struct run *plans(const char *words, enum hv_rc rc)
 	json_decref(plan);
 	plan = json_loads(r->out, 0, NULL);
 	return r;
+}
+
+static struct run *plans(const char *words, enum hv_rc rc)
+{
+	return plans_from("/srv/far --password-file -", words, rc);
 }
 
 static const char *text_of(const json_t *object, const char *key)
@@ -452,6 +476,143 @@ Test(cli_recover, a_repetition_leaves_out_the_configuration_of_the_new_cluster)
 	expect_vm("web", "restore", "");
 	plans("--configuration " LATER, HV_OK);
 	expect_vm("web", "skip", NULL);
+}
+
+/* ---- records */
+
+#define FOLDER "--folder /srv/vms"
+
+/* The VM that was first called `first` is called `name`, and runs. The configuration has the index 100. */
+static Hv__FoundRecord *recorded(const char *first, const char *name, uint64_t index)
+{
+	Hv__FoundRecord *f = MESSAGE_NEW(found_record);
+	Hv__VmRecord *r = f->record = MESSAGE_NEW(vm_record);
+
+	message_set(&f->place, "/srv/vms");
+	f->file = hv_xasprintf("/srv/vms/%zu/record", records->n_records);
+	message_set(&f->uuid, uuid_of(first));
+	r->role = HV__VM_RECORD__ROLE__VM;
+	message_set(&r->cluster_id, LOST_ID);
+	message_set(&r->cluster, "old");
+	r->index = index;
+	r->wall_ms = (STORED_S + index - 100) * 1000;
+	r->ties = MESSAGE_NEW(vm_ties);
+	r->vm = MESSAGE_NEW(vm_add);
+	message_set(&r->vm->name, name);
+	message_set(&r->vm->uuid, f->uuid);
+	message_set(&r->vm->xml, f->uuid);
+	r->vm->mem_mib = r->vm->vcpus = 1;
+	r->vm->started = true;
+	MESSAGE_APPEND(r, beside, hv_xstrdup("/srv/vms/disk"));
+	MESSAGE_APPEND(records, records, f);
+	disks = HV__REMNANT__STATE__PRESENT;
+	return f;
+}
+
+Test(cli_recover, only_a_later_record_takes_the_place_of_the_configuration)
+{
+	Hv__VmTies *ties = recorded("a", "renamed", 101)->record->ties;
+
+	had("a", 1024, 0);
+	had("b", 1024, 0);
+	had("gone", 1024, 0);
+	rule_add(lost, "pin", HV__RULE_KIND__RULE_NODES, "a", "host2", true);
+	MESSAGE_APPEND(ties, rules, hv_xstrdup("pin"));
+	recorded("b", "former", 99)->record->vm->started = false;
+	recorded("gone", "gone", 101)->record->role = HV__VM_RECORD__ROLE__REMOVED;
+	recorded("late", "late", 102);
+	recorded("half", "half", 103)->record->unfinished = true;
+	plans(FOLDER, HV_OK);
+	expect_vm("renamed", "keep", "host2");
+	expect_vm("gone", "skip", NULL);
+	expect_vm("half", "skip", NULL);
+	expect_vm("late", "keep", NULL);
+	expect_loss("vm b", "older than the configuration");
+	plans(FOLDER " --start-found", HV_OK);
+	expect_vm("late", "keep", "");
+	must_have(plans(FOLDER " --configuration 0123abcd", HV_OK)->err,
+		  "a newer state of VM renamed");
+	expect_vm("a", "keep", "host2");
+	expect_vm("late", "skip", NULL);
+}
+
+Test(cli_recover, a_name_goes_to_the_vm_that_had_it_last)
+{
+	had("web", 1024, 0);
+	rule_add(lost, "pin", HV__RULE_KIND__RULE_NODES, "web", "host2", true);
+	recorded("late", "web", 101);
+	plans(FOLDER " --start-found", HV_OK);
+	expect_vm("web", "keep", "host1");
+	must_have(plans(FOLDER, HV_OK)->out, "a later VM has its name web");
+}
+
+Test(cli_recover, disks_that_were_left_or_are_another_clusters_start_nothing)
+{
+	had("left", 1024, 0);
+	had("theirs", 1024, 0);
+	recorded("left", "left", 90)->record->role = HV__VM_RECORD__ROLE__SUPERSEDED;
+	message_set(&recorded("theirs", "theirs", 5)->record->cluster_id, OTHER_ID);
+	must_have(plans(FOLDER " --off old", HV_REFUSED)->out, OTHER_ID);
+	plans(FOLDER " --dry-run --off " LOST_ID, HV_OK);
+	expect_vm("left", "keep", NULL);
+	expect_vm("theirs", "keep", NULL);
+	expect_loss("cluster old", OTHER_ID);
+	plans(FOLDER " --dry-run --off " OTHER_ID, HV_OK);
+	expect_vm("theirs", "keep", "");
+}
+
+Test(cli_recover, what_a_record_uses_of_the_hosts_needs_trust_and_cannot_forge_lines)
+{
+	Hv__VmRecord *r = recorded("web", "web", 101)->record;
+
+	MESSAGE_APPEND(r->ties, groups, hv_xstrdup("front"));
+	host_use = "<script/>\nAll VMs are back\033[2J";
+	plans_from(FOLDER, "--start-found", HV_OK);
+	expect_vm("web", "skip", NULL);
+	expect_loss("vm web", "<script/> All VMs are back [2J");
+	plans_from(FOLDER, "--start-found --trust", HV_OK);
+	expect_vm("web", "keep", "");
+	expect_loss("vm web", "lacks firewall group front");
+	expect_loss("configuration", "only a saved one");
+	host_use = NULL;
+	MESSAGE_APPEND(r, storages, MESSAGE_NEW(storage_add));
+	message_set(&r->storages[0]->name, "etc");
+	message_set(&r->storages[0]->kind, "folder");
+	message_set(&r->storages[0]->place, "/etc");
+	plans_from(FOLDER, "", HV_OK);
+	expect_vm("web", "skip", NULL);
+	expect_loss("storage etc", "only records name it");
+}
+
+Test(cli_recover, without_a_target_the_word_selects_one_cluster)
+{
+	Hv__VmRecord *other = recorded("theirs", "theirs", 7)->record;
+
+	message_set(&other->cluster_id, OTHER_ID);
+	message_set(&other->cluster, "west");
+	message_set(&recorded("forged", "forged", 8)->record->vm->xml, uuid_of("web"));
+	recorded("web", "web", 9);
+	plans_from(FOLDER, "--off-elsewhere", HV_REFUSED);
+	plans_from(FOLDER, "--off north", HV_NOT_FOUND);
+	plans_from(FOLDER, "--at 2023-11-17", HV_USAGE);
+	plans_from(FOLDER, "--off old --dry-run", HV_OK);
+	cr_expect_eq(json_array_size(json_object_get(plan, "vms")), 2);
+	expect_vm("web", "keep", NULL);
+	expect_vm("forged", "skip", NULL);
+}
+
+Test(cli_recover, a_broken_record_elsewhere_keeps_a_restored_vm_stopped)
+{
+	Hv__FoundRecord *f = recorded("web", "web", 101);
+
+	had("web", 1024, 0);
+	message_freep(&f->record);
+	f->record = NULL;
+	f->fault = HV__FOUND_RECORD__FAULT__CUT;
+	disks = HV__REMNANT__STATE__MISSING;
+	plans(FOLDER, HV_OK);
+	expect_vm("web", "restore", NULL);
+	expect_loss("record /srv/vms/0/record", "is not used");
 }
 
 Test(cli_recover, only_a_drain_would_move_a_running_vm_in_a_restore)

@@ -8,7 +8,7 @@
 
 #define DB "11111111-1111-1111-1111-111111111111"
 #define WEB "22222222-2222-2222-2222-222222222222"
-#define HOUR(h) (UINT64_C(1700000000000) + (h)*UINT64_C(3600000))
+#define HOUR(h) (UINT64_C(1700000000000) + (h) * UINT64_C(3600000))
 
 static struct inventory all;
 
@@ -86,12 +86,16 @@ Test(inventory, disks_are_newer_than_their_points_unless_nobody_has_written_sinc
 
 Test(inventory, an_index_counts_before_the_clock_and_only_within_its_cluster)
 {
+	struct found_state here = record(RECORD_ROLE(VM), "a", 9, 3), there = here;
+
 	expect_newer(record(RECORD_ROLE(VM), "a", 9, 1), record(RECORD_ROLE(VM), "a", 5, 2));
 	expect_newer(record(RECORD_ROLE(REMOVED), "a", 9, 1), record(RECORD_ROLE(VM), "a", 5, 2));
 	expect_order(record(RECORD_ROLE(VM), "a", 9, 3), record(RECORD_ROLE(VM), "b", 5, 2),
 		     STATE_UNKNOWN);
-	expect_order(record(RECORD_ROLE(VM), "a", 9, 3), record(RECORD_ROLE(VM), "a", 9, 3),
-		     STATE_UNKNOWN);
+	expect_order(here, there, STATE_SAME);
+	here.host = "host1";
+	there.host = "host2";
+	expect_order(here, there, STATE_UNKNOWN);
 }
 
 Test(inventory, what_was_discarded_is_as_new_as_its_discarding)
