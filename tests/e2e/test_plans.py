@@ -91,6 +91,8 @@ def test_a_vm_from_the_trash_is_warned_only_of_what_it_lacks(lab, cluster):
     assert "warning" not in warnings()
     lab.exec("host1", "ip", "link", "delete", "br7")
     do(cluster, "backups target add far /srv/vms/far")
-    do(cluster, "backups job add nightly a --target far --schedule daily")
+    do(cluster, "backups job add tagged --tag web --target far --schedule daily")
     said = warnings()
     assert "bridge br7" in said and "no backup job covers VM a" in said, said
+    do(cluster, "backups job add nightly a --target far --schedule daily")
+    assert "no backup job" not in warnings()

@@ -283,7 +283,7 @@ def test_what_would_lose_a_reverted_state_warns_beforehand(storages):
     vm = storages.create("db", "shared")
     vm.do("snapshot-create", "early")
     entry = entry_in(vm.do("snapshot-revert", "early"))
-    for line in "vm snapshot remove db early --yes", "disk move db vda --to own", "storage drain shared --to own":
+    for line in "vm snapshot remove db early --yes", "disk move db vda own", "storage drain shared --to own":
         said = storages.cluster.run(*line.split(), "--dry-run", check=False)
         assert f"the reverted state {entry} goes from the trash" in said.stdout + said.stderr, line
 

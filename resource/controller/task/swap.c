@@ -119,9 +119,11 @@ char *swap_tree(const struct vm *vm, const Hv__VmFiles *files, struct snapshot_t
 		Hv__Replacement *lower)
 {
 	_cleanup_message_ Hv__TrashReturn *back = untrash_way(files);
-	char *why = back ? splits_volume(&vm->snapshots, back, files->replacement)
-			 : hv_xstrdup("the request is malformed");
+	char *why;
 
+	if (!back)
+		return hv_xstrdup("the request is malformed");
+	why = splits_volume(&vm->snapshots, back, files->replacement);
 	if (!why)
 		why = writes_to_base(&vm->snapshots, back);
 	if (why)
