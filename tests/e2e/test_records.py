@@ -169,6 +169,23 @@ def test_a_copy_on_a_host_and_old_disks_say_what_they_are(lab, cluster):
     wait_until(lambda: by_host() == [("host1", "COPY"), ("host1", "SUPERSEDED"), ("host2", "VM")], PATIENCE, "the old disks have a record")
 
 
+def test_a_copy_at_another_site_has_that_clusters_record(sites):
+    def seen(site):
+        return [(one["role"], one["record"]["cluster_id"]) for one in search(site)[0] if one["record"]]
+    sites.pair()
+    sites.east.add_tiny("web")
+    sites.east.run("replica", "add", "web", "west", "--wait")
+    east, west = sites.east.status()["cluster_id"], sites.west.status()["cluster_id"]
+    assert east != west
+    wait_until(lambda: seen(sites.east) + seen(sites.west) == [("VM", east), ("COPY", west)], PATIENCE, "both records")
+    sites.east.power_off()
+    sites.west.run("replica", "failover", "web", "--yes", "--wait")
+    wait_until(lambda: seen(sites.west) == [("VM", west)], PATIENCE, "the copy is the VM")
+    sites.east.power_on()
+    sites.east.wait_replica("web", role="superseded")
+    wait_until(lambda: seen(sites.east) == [("SUPERSEDED", east)], PATIENCE, "the former disks are marked")
+
+
 def test_ten_thousand_records_are_found_and_none_in_a_guests_share(lab, cluster):
     place = lab.shared / "many"
     uuids = [f"0b0e5c1a-7d52-4f0e-9c55-{n:012}" for n in range(10000)]
