@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/apply/compare.h"
 #include "cli/apply/firewall.h"
+#include "cli/apply/former_data.h"
 #include "cli/apply/identity.h"
 #include "cli/apply/left_out.h"
 #include "cli/apply/references.h"
@@ -15,7 +16,6 @@
 #include "cli/output/effects.h"
 #include "cli/output/notice.h"
 #include "cli/pause.h"
-#include "cli/trash/trash.h"
 #include "cli/parse/values.h"
 #include "cli/output/parts.h"
 
@@ -272,22 +272,6 @@ static enum hv_rc carry_out(struct plan *plan)
 	return rc;
 }
 
-static bool adds_vm(const void *plan, const char *name)
-{
-	return identity_is_new(plan, &kind_vms, name);
-}
-
-/* Whoever has pruned a VM by mistake applies the former file. */
-static void warn_of_trash(const struct plan *plan)
-{
-	bool adds = false;
-
-	for (size_t i = 0; i < plan->count; i++)
-		adds |= plan->steps[i]->kind == &kind_vms && plan->steps[i]->action == ACTION_ADD;
-	if (adds)
-		trash_warn_of_namesakes(plan->cli, adds_vm, plan);
-}
-
 enum hv_rc cmd_apply(struct cli *cli)
 {
 	json_auto_t *file = NULL, *wish = NULL;
@@ -327,6 +311,6 @@ enum hv_rc cmd_apply(struct cli *cli)
 	if (rc == HV_OK)
 		left_out_tell(&plan);
 	if (rc == HV_OK)
-		warn_of_trash(&plan);
+		former_data_tell(&plan);
 	return rc == HV_OK ? carry_out(&plan) : rc;
 }

@@ -11,6 +11,7 @@
 #include "cli/backups/salvage.h"
 #include "cli/confirm.h"
 #include "cli/dry_run.h"
+#include "cli/inventory/newer.h"
 #include "cli/output/fault.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
@@ -222,6 +223,7 @@ enum hv_rc restore_run(struct cli *cli, bool fails_over)
 		rc = restore_prepare(cli, &shared, &r);
 	if (rc == HV_OK) {
 		tell_point(cli, r.answer);
+		newer_tell(cli, state_of_point(r.answer->point, ""));
 		restore_outcome_tell_plan(cli, r.answer);
 		r.fails_over = fails_over;
 		r.is_refused = is_refused;

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/await.h"
 #include "cli/backups/restore_outcome.h"
+#include "cli/inventory/newer.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/output/progress.h"
@@ -585,6 +586,17 @@ static enum hv_rc put_in_order(struct many *m)
 	return HV_OK;
 }
 
+static void tell_newer(struct many *m)
+{
+	_cleanup_free_ struct found_state *taken = hv_xcalloc(m->n_vms + 1, sizeof(*taken));
+	size_t count = 0;
+
+	for (size_t i = 0; i < m->n_vms; i++)
+		if (m->vms[i]->restore.answer && m->vms[i]->rc == HV_OK)
+			taken[count++] = state_of_point(m->vms[i]->restore.answer->point, "");
+	newer_tell_all(m->cli, taken, count, NULL);
+}
+
 enum hv_rc many_plan(struct many *m)
 {
 	enum hv_rc rc = lookup_vms(m->cli, &m->lookup);
@@ -621,5 +633,6 @@ enum hv_rc many_plan(struct many *m)
 	if (rc != HV_OK)
 		return rc;
 	read_attributes(m);
+	tell_newer(m);
 	return put_in_order(m);
 }

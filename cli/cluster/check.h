@@ -19,5 +19,7 @@ void check_snapshots(struct cli *cli, const char *self, Hv__CheckReport *report)
 
 /* check_html.c: one page that loads nothing else. */
 void check_write_html(FILE *file, const Hv__CheckReport *report, const struct survey *survey);
+/* check_records.c: adds the findings about the VMs' records on the storages. */
+void check_records(struct cli *cli, Hv__CheckReport *report);
 
 #endif

@@ -177,6 +177,8 @@ enum hv_rc cmd_check(struct cli *cli)
 	for (size_t i = 0; i < cli->n_args; i++)
 		gather_plan_add(c.response->check->plan, cli->args[i]);
 	run(cli, &c);
+	if (!c.without_storage)
+		check_records(cli, c.report);
 	if (c.response->check->backup_targets)
 		safety_check_targets(cli, c.report);
 	rc = cli->options.html ? save_html(cli, &c) : HV_OK;

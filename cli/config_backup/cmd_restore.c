@@ -6,6 +6,7 @@
 #include "cli/config_backup/backup_file.h"
 #include "cli/device/devices.h"
 #include "cli/dry_run.h"
+#include "cli/inventory/newer.h"
 #include "cli/output/document.h"
 #include "cli/output/format.h"
 #include "cli/lun/lun.h"
@@ -310,6 +311,22 @@ static void name_other_command(struct cli *cli, const Hv__Backup *b, const struc
 			   word, word);
 }
 
+static void tell_newer(struct cli *cli, const Hv__Backup *b, const struct restore_plan *plan)
+{
+	_cleanup_free_ struct found_state *taken = hv_xcalloc(plan->n_steps + 1, sizeof(*taken));
+	size_t count = 0;
+
+	for (const struct restore_step *s = plan->steps; s && s < plan->steps + plan->n_steps;
+	     s++) {
+		if ((s->action != RESTORE_ADD && s->action != RESTORE_SKIP) || !s->command ||
+		    s->command->body_case != HV__COMMAND__BODY_VM_ADD)
+			continue;
+		taken[count] = state_of_saved(b);
+		taken[count++].uuid = s->command->vm_add->uuid;
+	}
+	newer_tell_all(cli, taken, count, b);
+}
+
 enum hv_rc cmd_restore(struct cli *cli)
 {
 	struct copy_search search = {0};
@@ -347,6 +364,7 @@ enum hv_rc cmd_restore(struct cli *cli)
 			   "disks that were moved, merged or attached after the backup are not "
 			   "detected: if in doubt, read " QUOTED_CMD(
 			       "hvcluster vm show VM --xml") " before a VM starts");
+	tell_newer(cli, b, &plan);
 	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
 	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);

@@ -4,6 +4,7 @@
 #include "cli/trash/trash.h"
 
 #include "base/text.h"
+#include "cli/inventory/newer.h"
 #include "cli/output/notice.h"
 #include "cli/access/projects.h"
 #include "cli/storage/storages.h"
@@ -313,6 +314,7 @@ enum hv_rc cmd_trash_restore(struct cli *cli)
 		rc = choose(cli, &view, &e);
 	if (rc != HV_OK || !e)
 		return rc;
+	newer_tell(cli, state_of_entry(e));
 	/* An owner may attach no path. */
 	if (strcmp(e->kind, TRASH_DISK) == 0 && !cli->options.name && !cli->options.swap &&
 	    !project_binds_caller(cli))

@@ -39,9 +39,6 @@ void trash_warn_of_migration(struct cli *cli, const char *vm);
 /* Of the VM's reverted states with this disk, or with NULL of all. `when` ends the sentence: "when its disk moves". */
 void trash_warn_of_base(struct cli *cli, const char *vm, const char *disk, const char *when);
 void trash_warn_of_drain(struct cli *cli, const char *storage);
-/* `is_added` says whether a command is about to add a VM of that name. */
-void trash_warn_of_namesakes(struct cli *cli, bool (*is_added)(const void *user, const char *vm),
-			     const void *user);
 /* Tells how to turn on a trash that is off. */
 void trash_offer(struct cli *cli);
 

@@ -92,21 +92,3 @@ void trash_warn_of_drain(struct cli *cli, const char *storage)
 			    e->id, e->vm);
 	}
 }
-
-void trash_warn_of_namesakes(struct cli *cli, bool (*is_added)(const void *user, const char *vm),
-			     const void *user)
-{
-	_cleanup_trash_view_ struct trash_view view = {0};
-
-	look(cli, &view);
-	for (size_t i = 0; view.list && i < view.list->n_entries; i++) {
-		const Hv__TrashEntry *e = view.list->entries[i];
-
-		if (strcmp(e->kind, TRASH_VM) == 0 && is_added(user, e->vm))
-			cli_notice(cli, NOTICE_RESTORE_WARNING,
-				   "the new VM %s lacks the data of its namesake in the trash; to "
-				   "undo that one's removal, use " QUOTED_CMD(
-				       "hvcluster trash restore %s") " instead",
-				   e->vm, e->id);
-	}
-}

@@ -60,6 +60,11 @@
 	X(SECURE_BOOT, "secure-boot-certificates", warning, "New VMs refuse loaders that are signed only with these.") \
 	X(SECURE_BOOT_VM, "secure-boot-outdated", warning, "A guest may not boot after an update of its loader.") \
 	X(SNAPSHOT_FILES, "snapshot-files", error, "The VM may not start, or a snapshot may be lost.") \
+	X(RECORD_FAULTY, "record-faulty", warning, "After the loss of all hosts, this record would not bring its VM back.") \
+	X(RECORD_DISPLACED, "record-displaced", warning, "A recovery would not find the disks that belong to this record.") \
+	X(RECORD_TWICE, "record-twice", warning, "A recovery may be unable to tell which disks are the VM's latest.") \
+	X(OTHER_CLUSTER, "vms-of-other-cluster", warning, "Another cluster may write to these disks, or was lost and has left them.") \
+	X(VM_UNKNOWN, "vm-not-in-cluster", warning, "Nothing starts or backs up this VM, and its disks take room.") \
 	X(HOST_UNFIT, "host-unfit", warning, "The VM does not fail over to the host, nor start there again.") \
 	X(CPU, "cpu-differs", warning, "VMs that use the host's CPU model may not migrate live.") \
 	X(CPU_VENDORS, "cpu-vendors", warning, "VMs move between these hosts only by a restart, and new ones get a generic CPU.") \

@@ -630,6 +630,10 @@ static enum server_act serve(const Hv__ControlRequest *request, unsigned n,
 		ret->try_command = &tried;
 		return SERVER_ANSWER;
 	}
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_SNAPSHOT) { /* the inventory's */
+		ret->rc = HV_NOT_PERMITTED;
+		return SERVER_ANSWER;
+	}
 	hv__snapshot_response__free_unpacked(piece, NULL);
 	cr_assert_eq(backup_readers_read(&backup_readers, 1, &v, request->snapshot, ret), HV_OK);
 	piece = ret->snapshot;

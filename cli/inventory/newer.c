@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/inventory/newer.h"
+
+#include "base/text.h"
+#include "proto/trash_kind.h"
+
+static bool is_one_disk(const struct found_state *s)
+{
+	return s->entry && strcmp(s->entry->kind, TRASH_DISK) == 0 && s->entry->n_disks;
+}
+
+bool state_is_removed_disk(const struct found_state *s, const char *target)
+{
+	return is_one_disk(s) && strcmp(s->entry->disks[0], target) == 0;
+}
+
+static bool has_disks(const struct inventory_vm *vm)
+{
+	for (size_t i = 0; i < vm->n_states; i++)
+		if (vm->states[i].kind == STATE_DISKS ||
+		    (vm->states[i].found &&
+		     vm->states[i].found->record->role == RECORD_ROLE(REMOVED)))
+			return true;
+	return false;
+}
+
+/*
+ * The VM's later states lack a disk that was removed. A saved configuration gets the disks as they lie on
+ * the storage, which are newer than any point; only records can tell that those are gone.
+ */
+static bool competes(const struct inventory_vm *vm, const struct found_state *s,
+		     const struct found_state *taken)
+{
+	if (is_one_disk(taken))
+		return state_is_removed_disk(s, taken->entry->disks[0]);
+	if (taken->kind == STATE_SAVED && s->point)
+		return *taken->cluster_id && !has_disks(vm);
+	return true;
+}
+
+void newer_tell_all(struct cli *cli, const struct found_state *taken, size_t count,
+		    const Hv__Backup *saved)
+{
+	_cleanup_free_ const char **uuids = hv_xcalloc(count + 1, sizeof(*uuids));
+	_cleanup_free_ Hv__StorageAdd **storages = NULL;
+	_cleanup_inventory_ struct inventory all = {.words = uuids, .n_words = count};
+
+	if (!count)
+		return;
+	for (size_t i = 0; i < count; i++)
+		uuids[i] = taken[i].uuid;
+	storages = hv_xcalloc(saved ? saved->n_commands + 1 : 1, sizeof(void *));
+	all.storages = storages;
+	for (size_t i = 0; saved && i < saved->n_commands; i++)
+		if (saved->commands[i]->body_case == HV__COMMAND__BODY_STORAGE_ADD)
+			storages[all.n_storages++] = saved->commands[i]->storage_add;
+	if (count == 1 && is_one_disk(taken))
+		all.skips = ~(unsigned)INVENTORY_TRASH;
+	inventory_read(cli, &all);
+	for (const struct found_state *t = taken; t < taken + count; t++) {
+		const struct inventory_vm *vm = inventory_find(&all, t->uuid);
+
+		for (const struct found_state *s = NULL; (s = inventory_next_newer(vm, t, s));)
+			if (competes(vm, s, t))
+				inventory_tell(cli, s, t);
+	}
+	inventory_tell_unread(cli, &all);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* newer.h - a way back takes what it was asked for, and first names every newer state. It never fails. */
+#ifndef HV_CLI_INVENTORY_NEWER_H
+#define HV_CLI_INVENTORY_NEWER_H
+
+#include "cli/inventory/inventory.h"
+
+/* `taken` has one state for each VM. `saved` may be NULL; its storages are searched, too. */
+void newer_tell_all(struct cli *cli, const struct found_state *taken, size_t count,
+		    const Hv__Backup *saved);
+
+static inline void newer_tell(struct cli *cli, struct found_state taken)
+{
+	newer_tell_all(cli, &taken, 1, NULL);
+}
+
+/* Is it the trash's entry of a single disk, and had that this target? */
+bool state_is_removed_disk(const struct found_state *s, const char *target);
+
+#endif
