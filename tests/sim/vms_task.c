@@ -284,8 +284,13 @@ void vms_task_carry_out(struct sim *s, struct host *h, size_t n)
 		return;
 	}
 	perhaps_crash(s, h, call.vm);
-	if (read_only || step->live == (vms_dom(s, h->id, call.vm)->state != DOM_ABSENT))
+	if (read_only || step->live == (vms_dom(s, h->id, call.vm)->state != DOM_ABSENT)) {
 		rc = run(step);
+	} else if (vms_observed(s, h->id, call.vm) == HV__OBSERVED__OBSERVED_UNKNOWN) {
+		call_again(
+		    s, n); /* a host refuses a step only once it has seen that the VM has ended */
+		return;
+	}
 	perhaps_crash(s, h, call.vm);
 	if (happens(s, 50, "step-answer-lost"))
 		call_done(s, h, n, HV_TIMEOUT, HV__OBSERVED__OBSERVED_UNKNOWN);
