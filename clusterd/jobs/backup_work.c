@@ -120,10 +120,11 @@ static bool needs_room_first(const struct cluster *c, const struct backup_run *r
 }
 
 /* A replica compares with its copy, and so finds damage that a backup does not. */
-static bool has_disk_in_doubt(const struct vm *vm)
+static void add_doubt(const struct vm *vm, Hv__BackupWork *w)
 {
-	return salvage_has_loss(vm) || (vm->replica && vm->replica->source_damaged) ||
-	       (vm->copy && vm->copy->rounds.source_damaged);
+	w->pins_last_good = (vm->replica && vm->replica->source_damaged) ||
+			    (vm->copy && vm->copy->rounds.source_damaged);
+	w->disk_in_doubt = w->pins_last_good || salvage_has_loss(vm);
 }
 
 Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
@@ -156,7 +157,8 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT)
 		w->draft = draft_of(run);
 	w->makes_room = job && needs_room_first(c, run);
-	w->disk_in_doubt = cluster_vm(c, run->uuid) && has_disk_in_doubt(cluster_vm(c, run->uuid));
+	if (cluster_vm(c, run->uuid))
+		add_doubt(cluster_vm(c, run->uuid), w);
 	if (w->source || w->draft || w->makes_room) {
 		const struct vm *filling = backup_filler(c, run->target, run->uuid);
 

@@ -186,6 +186,23 @@ void tidy_up(struct keeping *k)
 	ledger_save(k->repo);
 }
 
+/* Retention rests only while the doubt lasts, and the points of that time may have the damage. */
+static void pin_for_replica(struct keeping *k)
+{
+	struct point *last = last_good_point(k->run, &k->points);
+
+	POINTS_EACH (p, &k->points)
+		if (is_own(k, p) && strcmp(p->facts->pin, LAST_GOOD_NOTE) == 0)
+			return;
+	if (!last || *last->facts->pin || last->facts->time_s >= k->run->work->draft->time_s)
+		return;
+	last_good_pin(k->repo, last);
+	k->result->codes |= CODE_WARNS;
+	say(k,
+	    HV_WARNING "the replica has found a disk damaged, so the earlier backup %s is pinned",
+	    last->facts->id);
+}
+
 static void pin_if_shrunk(struct keeping *k, const Hv__BackupDraft *draft, const struct id *tree)
 {
 	struct point *last = last_good_point(k->run, &k->points);
@@ -215,6 +232,8 @@ static void commit(struct keeping *k)
 	check_draft(k, &tree);
 	index_save(k->repo);
 	pin_if_shrunk(k, draft, &tree);
+	if (k->run->work->pins_last_good)
+		pin_for_replica(k);
 	count = k->points.count;
 	k->result->point = point_add(k->repo, &k->points, facts_of(k->run), &tree)->facts;
 	if (k->points.count == count && k->result->found->points) /* an earlier try has added it */

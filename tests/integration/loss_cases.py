@@ -27,6 +27,13 @@ class LastGood(Repeated):
         self.backup(noise(1, 4), **LAST_ONE)
         self.assertEqual(self.backup(noise(2, 4), disk_in_doubt=True, **LAST_ONE)["points"], 2)
 
+    def test_damage_that_a_replica_finds_pins_one_earlier_point(self) -> None:
+        good = self.backup(noise(1, 4), **LAST_ONE)["point"]["id"]
+        for seed in 2, 3:
+            self.backup(noise(seed, 4), disk_in_doubt=True, pins_last_good=True, **LAST_ONE)
+        self.assertEqual(self.backup(noise(4, 4), **LAST_ONE)["points"], 2)
+        self.assertIn("no longer pinned", self.vm.work("PIN", point=good)["text"])
+
     def test_a_removed_jobs_points_stay_for_a_disk_in_doubt(self) -> None:
         _, last = (self.backup(noise(seed, 4), job="nightly") for seed in (1, 2))
         pruning = {"expired_job": "nightly", "job_removed_s": last["time_s"]}
