@@ -204,6 +204,31 @@ static int newest_first(const void *left, const void *right)
 	return (a < b) - (a > b);
 }
 
+/* Once for each name, since a script may give one to a new VM every night. */
+static void tell_of_namesakes(const struct many *m, const struct lookup *l)
+{
+	json_auto_t *seen = json_object();
+
+	for (size_t i = 0; i < l->n_points; i++) {
+		const Hv__BackupPoint *p = l->points[i].point;
+		const struct many_vm *taken;
+
+		if (json_object_get(seen, p->uuid) || json_object_get(seen, p->vm))
+			continue;
+		json_object_set_new_nocheck(seen, p->uuid, json_true());
+		taken = find(m, p->vm);
+		if (!taken || find(m, p->uuid) || lookup_vm(&m->lookup, p->uuid) ||
+		    lookup_vm(&m->lookup, taken->uuid))
+			continue;
+		json_object_set_new_nocheck(seen, p->vm, json_true());
+		cli_notice(
+		    m->cli, NOTICE_NAMESAKE,
+		    "several VMs were called %s, and %s is taken, which has the latest "
+		    "restore point; " QUOTED_CMD("hvcluster backups list %s") " has the others",
+		    taken->name, taken->uuid, taken->name);
+	}
+}
+
 /* Of the VMs that had one name, the cluster's or else the latest counts. */
 static enum hv_rc add_lost(struct many *m)
 {
@@ -229,6 +254,7 @@ static enum hv_rc add_lost(struct many *m)
 		    !lookup_vm(&m->lookup, p->uuid) && !lookup_vm(&m->lookup, p->vm))
 			many_add(m, p->vm, p->uuid);
 	}
+	tell_of_namesakes(m, &l);
 	return HV_OK;
 }
 

@@ -24,7 +24,7 @@
 	X(PARTLY_DONE, "partly-done", warning, "some of the command's steps are done, and others are not") \
 	X(WAITING, "waiting", note, "the command has waited for something") \
 	X(UNDERSTOOD, "understood", note, "the meaning that a word or option was given") \
-	X(NAMESAKE, "namesake", warning, "several VMs have had a name, and the command takes a former one") \
+	X(NAMESAKE, "namesake", warning, "several VMs have had a name, and the command takes one of them") \
 	X(NOBODY_ALERTED, "nobody-alerted", warning, "no receiver or program would get an alert") \
 	X(NOT_DELIVERED, "not-delivered", warning, "a further receiver or program has failed the test") \
 	X(SECRET_EXPOSED, "secret-exposed", warning, "others may be able to read a secret") \

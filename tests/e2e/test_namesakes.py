@@ -56,3 +56,9 @@ def test_a_vm_made_again_does_not_hide_the_lost_one(lab, cluster):
     answer = cluster.json("vm", "restore", "web", "--as", "former", "--folder", "/srv/vms", "--wait")
     [notice] = [it["text"] for it in answer["notices"] if it["code"] == "namesake"]
     assert lost in notice and new in notice and " 2 MiB" in cluster.run("disk", "list", "former").stdout
+
+    backups.take("web")
+    cluster.run("vm", "remove", "web", "--delete-disks", "--purge", "--yes", "--wait")
+    answer = cluster.json("backups", "restore", "--all", "--folder", "/srv/vms", "--dry-run")
+    [notice] = [it["text"] for it in answer["notices"] if it["code"] == "namesake"]
+    assert f"{new} is taken" in notice
