@@ -45,13 +45,14 @@ def lose_hosts(admin):
     for path in (path for host in lab.hosts for folder in HOSTS_MEMORY for path in on_host(lab, host, folder).glob("*")):
         (shutil.rmtree if path.is_dir() else type(path).unlink)(path)
     lab.on(*lab.hosts)
+    admin.add_bridges()
     admin.cluster.wait_settled()
     assert not admin.cluster.vms()
     admin.cluster.ignore_full_machine()
 
 
 def recover(admin, *source):
-    words = "recover", *source, "--off", admin.cluster_id, "--start-found", "--trust", "--yes", "--json"
+    words = "recover", *source, "--off", admin.cluster_id, "--start-found", "--yes", "--json"
     done = admin.cluster.run(*words, check=False, timeout=600)
     plan = json.loads(done.stdout)
     print(f"  hvcluster {' '.join(words)}: {done.returncode}", *(f"    {loss['object']}: {loss['text']}" for loss in plan.get("losses", ())),
@@ -86,7 +87,7 @@ def disaster(admin, has_backup):
         admin.add_storages("--take-over", "--yes")
     recover(admin, *(TARGET, *PASSWORD) * has_backup)
     if not has_backup:      # a VM whose groups are missing stays closed, but runs
-        for line in SETUP[-4:]:
+        for line in SETUP[-5:]:
             admin.attempt(line, must=False)
     expect_all_back(admin, before, doubtful)
 

@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the administrator of ways_back.py does between mistakes and disasters. The cluster may refuse most of it."""
 
-from .look import FOLDER, batch, shared_path
+import uuid
+
+from test_recover import HALTS
+
+from .look import FOLDER, batch
 from .ways_back import PLACES
 
 
@@ -14,14 +18,19 @@ def storage_of(file):
 
 
 def add(admin):
+    """A guest that uses nothing of its host, as an owner's must."""
     name, file = admin.free_name(), f"{FOLDER}/{admin.fresh('disk')}.qcow2"
-    [path] = admin.lab.mkguest(name, tiny=True)
-    xml = shared_path(admin.lab, path)
-    batch(admin.cluster, [("qemu-img", "create", "-q", "-f", "qcow2", file, "1M")])
-    disk = (f"<disk type='file' device='disk'><driver name='qemu' type='qcow2' cache='none'/><source file='{file}'/>"
-            "<target dev='vda' bus='virtio'/></disk>")
-    xml.write_text(xml.read_text().replace("</devices>", f"{disk}</devices>"))
-    admin.attempt(f"vm add {path} --wait")
+    (admin.lab.shared / "new.raw").write_bytes(HALTS.ljust(1 << 20, b"\0"))
+    batch(admin.cluster, [("qemu-img", "convert", "-f", "raw", "-O", "qcow2", "/srv/vms/new.raw", file)])
+    (admin.lab.shared / "new.xml").write_text(
+        f"<domain type='qemu'><name>{name}</name><uuid>{uuid.UUID(int=admin.random.getrandbits(128), version=4)}</uuid>"
+        "<memory unit='MiB'>16</memory><vcpu>1</vcpu><os><type arch='x86_64' machine='pc-i440fx-7.2'>hvm</type></os>"
+        "<features><acpi/></features><cpu mode='custom' match='exact' check='none'><model fallback='forbid'>qemu64</model></cpu><devices>"
+        f"<disk type='file' device='disk'><driver name='qemu' type='qcow2' cache='none'/><source file='{file}'/>"
+        "<target dev='vda' bus='virtio'/></disk><interface type='bridge'><source bridge='br0'/><model type='virtio'/>"
+        f"<mac address='52:54:00:00:00:{admin.number:02x}'/><rom enabled='no'/></interface>"
+        "<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>")
+    admin.attempt("vm add /srv/vms/new.xml --wait")
     admin.attempt(f"disk move {name} all {admin.kind} --force --wait")
 
 

@@ -22,7 +22,8 @@ from .model import CELL
 PLACES = {"site": FOLDER, "other": "/srv/vms/other", "own": local_disks.OWN, "san": lun_lab.PLACE, "ceph": "rbd:vms/"}
 TARGET, PASSWORD = "/srv/vms/nas", ("--password-file", "/srv/vms/password")
 SETUP = (f"backups target add nas {TARGET} {' '.join(PASSWORD)}", "backups job add all --all --schedule 2099-01-01",
-         "backups job add tagged --tag gold --schedule 2099-01-01", "firewall add web --allow tcp/443",
+         "backups job add tagged --tag gold --schedule 2099-01-01", "network add lan --bridge br0",
+         "firewall add web --allow tcp/443",
          "firewall add gold --tag gold --allow tcp/22", "project add blue", "settings set stop_timeout_s 1")
 
 
@@ -50,10 +51,15 @@ class WaysBack:
         batch(cluster, [("mkdir", FOLDER, PLACES["other"])])
         for host in self.lab.hosts:
             self.lab.exec(host, "mkdir", PLACES["own"])
+        self.add_bridges()
         self.add_storages()
-        for line in *SETUP, f"project add red --storage site --storage {kind}":
+        for line in *SETUP, f"project add red --storage site --storage {kind} --network lan":
             cluster.run(*line.split())
         self.find_owner()
+
+    def add_bridges(self):
+        for host in self.lab.hosts:
+            self.lab.exec(host, "ip", "link", "add", "br0", "up", "type", "bridge")
 
     def add_storages(self, *lun_options):
         self.cluster.run("storage", "add", "site", FOLDER)
@@ -143,9 +149,10 @@ class WaysBack:
     # ---- the guests
 
     def guest_writes(self, uuid):
-        """QEMU writes a cell of each disk. Returns {target: (cell, byte)}, and whether QEMU has confirmed them."""
+        """QEMU writes a cell of each disk, but not the boot sector's. Returns {target: (cell, byte)}, and whether QEMU has confirmed them."""
         vm = self.vms[uuid]
-        writes = {target: (self.random.randrange(len(cells)), self.random.randrange(1, 256)) for target, cells in self.cells[uuid].items()}
+        writes = {target: (self.random.randrange(1, len(cells)), self.random.randrange(1, 256))
+                  for target, cells in self.cells[uuid].items()}
         lines = [f"qemu-monitor-command {uuid} --hmp 'qemu-io -d /machine/peripheral/virtio-disk{ord(target[-1]) - ord('a')}"
                  f"/virtio-backend \"{command}\"'"
                  for target, (cell, byte) in writes.items() for command in (f"write -P {byte} {cell * CELL} {CELL}", "flush")]
