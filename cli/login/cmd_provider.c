@@ -211,8 +211,9 @@ enum hv_rc cmd_access_provider_set(struct cli *cli)
 		rc = ask(cli, &before);
 	if (rc == HV_OK)
 		rc = make_change(cli, before->access_provider->provider, set);
-	if (rc == HV_OK)
-		rc = cli_send(cli, &command, &setting, &accepted);
+	if (rc != HV_OK)
+		return rc;
+	rc = cli_send(cli, &command, &setting, &accepted);
 	if (dry_run_go_on(rc) == HV_OK)
 		warn_of_names(cli, before->access_provider, set->provider);
 	return rc == HV_OK ? show(cli, accepted->command) : rc;

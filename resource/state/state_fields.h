@@ -100,9 +100,20 @@
 	X(former_vm)                                                                               \
 	X(grant)                                                                                   \
 	X(projects)                                                                                \
-	X(trashed_vm) X(former_rule) X(former_ties)                                                \
-	X(vm_firewall) X(firewall_group) X(firewall) X(join_token) X(host_list) X(access_token)    \
-	X(login_provider) X(login_user) X(login_directory) X(api) X(option)
+	X(trashed_vm)                                                                              \
+	X(former_rule)                                                                             \
+	X(former_ties)                                                                             \
+	X(vm_firewall)                                                                             \
+	X(firewall_group)                                                                          \
+	X(firewall)                                                                                \
+	X(join_token)                                                                              \
+	X(host_list)                                                                               \
+	X(access_token)                                                                            \
+	X(login_provider)                                                                          \
+	X(login_user)                                                                              \
+	X(login_directory)                                                                         \
+	X(api)                                                                                     \
+	X(option)
 /* clang-format on */
 
 #define X(name) extern const struct record record_##name;
