@@ -282,6 +282,33 @@ static void add_use(struct recovered_vm *vm, const char *use)
 	json_array_append(vm->host_uses, text);
 }
 
+static bool is_checked(const struct recovered_vm *vm, const char *definition)
+{
+	for (size_t host = 0; host < vm->remains.hosts.count; host++) {
+		const Hv__Remains *answer = vm->remains.hosts.at[host].body;
+
+		if (answer && !texts_have(answer->unchecked, answer->n_unchecked, definition))
+			return true;
+	}
+	return false;
+}
+
+/* A definition on local storage is on one host only. Its hash makes that host's check hold for all. */
+static void list_unchecked_snapshots(struct recovered_vm *vm)
+{
+	const Hv__Remains *answer = vm->remains.answered;
+
+	if (!remains_count(&vm->remains, REMNANT_KIND(DISK), REMNANT(PRESENT)))
+		return;
+	for (size_t i = 0; answer && i < answer->n_unchecked; i++) {
+		_cleanup_free_ char *use = hv_xasprintf(
+		    "has a snapshot whose definition %s is missing or changed", answer->unchecked[i]);
+
+		if (!is_checked(vm, answer->unchecked[i]))
+			add_use(vm, use);
+	}
+}
+
 static void list_uses(struct recovered_vm *vm)
 {
 	const char *devices = restore_attribute(vm->add, "devices");
@@ -307,6 +334,7 @@ static void judge_record(struct recovery *r, struct recovered_vm *vm)
 	const Hv__Remains *answer = vm->remains.answered;
 
 	list_uses(vm);
+	list_unchecked_snapshots(vm);
 	for (size_t i = 0; !r->cli->options.trust && i < json_array_size(vm->host_uses); i++)
 		recovered_loses(r, vm, "if that is right for it, recover with --trust",
 				"its record %s uses this of the hosts: %s", vm->record->found->file,

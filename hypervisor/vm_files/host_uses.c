@@ -279,8 +279,7 @@ static void check_snapshot(struct search *s, const Hv__KeyValue *definition)
 	if (hash && strcmp(hash, definition->value) == 0)
 		check_definition(s, xml);
 	else
-		add_use(s, "has a snapshot whose definition %s is missing or changed",
-			definition->key);
+		MESSAGE_APPEND(s->found, unchecked, hv_xstrdup(definition->key));
 }
 
 /* The folders of a model's own disks are storages, also if nobody has added them. */
@@ -297,7 +296,7 @@ static void add_places_of(struct search *s, const char *xml)
 	}
 }
 
-void host_uses_find(const Hv__RemainsQuery *q, const char *xml, bool has_disks, Hv__Remains *ret)
+void host_uses_find(const Hv__RemainsQuery *q, const char *xml, Hv__Remains *ret)
 {
 	const Hv__UntrustedDefinition *u = q->untrusted;
 	_cleanup_message_ Hv__Remains *allowed = MESSAGE_NEW(remains);
@@ -318,7 +317,7 @@ void host_uses_find(const Hv__RemainsQuery *q, const char *xml, bool has_disks, 
 	check_definition(&s, xml);
 	for (size_t i = 0; i < u->n_files; i++)
 		check_file(&s, u->files[i], true);
-	for (size_t i = 0; has_disks && i < u->n_definitions; i++)
+	for (size_t i = 0; i < u->n_definitions; i++)
 		check_snapshot(&s, u->definitions[i]);
 	while (s.n_places)
 		free(s.places[--s.n_places]);

@@ -15,8 +15,8 @@
 
 /*
  * Appends to ret->host_uses those of `xml` and of its snapshots that no model of q->untrusted has.
- * `has_disks`: this host has a disk of the VM, and so must have its snapshots' definitions.
+ * ret->unchecked gets the snapshots that this host cannot judge.
  */
-void host_uses_find(const Hv__RemainsQuery *q, const char *xml, bool has_disks, Hv__Remains *ret);
+void host_uses_find(const Hv__RemainsQuery *q, const char *xml, Hv__Remains *ret);
 
 #endif

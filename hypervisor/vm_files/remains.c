@@ -194,7 +194,6 @@ Hv__Remains *remains_find(const Hv__RemainsQuery *q)
 	Hv__Remains *all = MESSAGE_NEW(remains);
 	_cleanup_free_ char *xml = definition_of(q), *why = NULL;
 	struct domain_info info;
-	bool has_disk = false;
 
 	if (domain_xml_parse(xml, strlen(xml), &info, &why) != HV_OK)
 		fail(HV_BAD_XML, "%s", why);
@@ -207,15 +206,13 @@ Hv__Remains *remains_find(const Hv__RemainsQuery *q)
 	for (size_t i = 0; i < all->n_files; i++) {
 		const Hv__Remnant *f = all->files[i];
 
-		if (f->kind != KIND(DISK) || f->state != STATE(PRESENT))
-			continue;
-		has_disk = true;
-		if (q->finds_overlays && storage_at_has(f->source, CAN_FOLDERS))
+		if (f->kind == KIND(DISK) && f->state == STATE(PRESENT) && q->finds_overlays &&
+		    storage_at_has(f->source, CAN_FOLDERS))
 			find_overlays(all, f);
 	}
 	for (size_t i = 0; i < q->n_layers; i++)
 		MESSAGE_APPEND(all, files, look(q, KIND(LAYER), q->layers[i], ""));
 	if (q->untrusted)
-		host_uses_find(q, xml, has_disk, all);
+		host_uses_find(q, xml, all);
 	return all;
 }

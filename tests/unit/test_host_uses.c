@@ -79,6 +79,8 @@ static void expect(const Hv__RemainsQuery *q, const char *words)
 	free(packed.data);
 	cr_assert(!program_error(p), "%s: %s", q->xml, program_error(p));
 	answer = vm_files_output(p, &hv__remains__descriptor);
+	if (answer->n_unchecked)
+		MESSAGE_APPEND(answer, host_uses, hv_xstrdup("unchecked"));
 	uses = names_joined(answer->host_uses, answer->n_host_uses);
 	cr_expect(words ? strstr(uses, words) != NULL : !*uses, "%s: '%s'", q->xml, uses);
 }
@@ -145,7 +147,7 @@ Test(host_uses, snapshots_bring_nothing_in)
 	definition->key = path_join(folder, "vms/then.xml");
 	definition->value = text_digest(then);
 	MESSAGE_APPEND(q->untrusted, definitions, definition);
-	expect(q, "missing or changed");
+	expect(q, "unchecked");
 	shell(script);
 	expect(q, "/tmp/x");
 	MESSAGE_APPEND(q->untrusted, files, hv_xstrdup("/etc/passwd"));
