@@ -261,4 +261,5 @@ def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):
     assert not any(host["usable"] for host in san(cluster)["hosts"]) and not lab.guests()
     add_storage(cluster, "--take-over", "--yes")
     done = cluster.run(*recover, check=False)
-    assert sums(cluster) == newer and "db" in lab.guests(), done.stdout + done.stderr
+    assert sums(cluster) == newer and not lab.guests(), done.stdout + done.stderr
+    do(cluster, "vm start db --wait")

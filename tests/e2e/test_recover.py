@@ -200,6 +200,7 @@ def test_surviving_disks_are_kept_and_a_clone_gets_its_template_back(lab: Lab, c
 
     burn(lab, 1, tmp_path, "thin-*", "whole-*", "first-a.*", "second-b.*")
     lab.exec("host1", "rmdir", OWN)
+    next(lab.shared.glob("thin-*/.hvcluster-*")).write_bytes(b"")      # as before level 20, so nothing tells that it was stopped
     shutil.move(lab.shared / "far", lab.shared / "moved")
     recover = "recover", f"{SHARED}/moved", *PASSWORD, "--off", lab.name, "--json"
     done = cluster.run(*recover, check=False, timeout=LONG)
