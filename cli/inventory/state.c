@@ -104,7 +104,7 @@ static enum state_order disks_against(const struct found_state *disks,
 
 	switch (other->kind) {
 	case STATE_POINT:
-		return written_ms && written_ms < other->wall_ms &&
+		return other->point && written_ms && written_ms < other->wall_ms &&
 			       strcmp(other->point->consistency, "stopped") == 0
 			   ? STATE_SAME
 			   : STATE_NEWER;

@@ -71,6 +71,7 @@ static Hv__UntrustedDefinition *untrusted_of(const struct recovery *r,
 	const Hv__Backup *b = r->source->backup;
 	Hv__UntrustedDefinition *u = MESSAGE_NEW(untrusted_definition);
 
+	hv_assert(vm->record);
 	if (vm->saved)
 		add_model(u, vm->saved->xml, vm->saved->changes);
 	if (vm->stored && vm->stored->contents)

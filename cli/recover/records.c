@@ -10,6 +10,7 @@
 
 static const struct found_state *picked_of(const struct recovery *r, const struct inventory_vm *vm)
 {
+	hv_assert(!vm || vm->states);
 	for (size_t i = 0; vm && i < vm->n_states; i++)
 		if (recovery_is_picked(r, &vm->states[i]))
 			return &vm->states[i];
@@ -43,7 +44,7 @@ static const struct found_state *newest_record(const struct recovery *r,
 /* The latest record of any role. */
 static const struct found_state *remnant_of(const struct recovery *r, const struct inventory_vm *vm)
 {
-	for (size_t i = 0; i < vm->n_states; i++)
+	for (size_t i = 0; vm && i < vm->n_states; i++)
 		if (vm->states[i].found && recovery_is_of_lost(r, &vm->states[i]))
 			return &vm->states[i];
 	return NULL;

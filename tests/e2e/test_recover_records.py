@@ -60,13 +60,15 @@ def test_all_that_has_changed_since_the_job_comes_back_also_a_second_time(lab: L
     with_two_folders(lab, cluster)
     for name in "db", "web", "mail", "trashed", "kept", "quiet":
         add(cluster, name, (SLOW,))
-    do(cluster, "settings set trash_days 3", "rule add spread apart db,quiet --soft", "project add shop", "firewall add front --allow tcp/80",
+    do(cluster, "settings set trash_days 3", "rule add spread apart db,quiet --soft", "project add shop",
+       "firewall add front --allow tcp/80",
        "backups job add named web --schedule 2099-01-01 --keep-last 1", "vm start db --wait", "backups job run nightly --wait",
        "vm stop db --force --wait", "disk move db vda fast --wait", "disk add db 2M", "vm snapshot create db later --wait",
        "vm rename web other --wait", "vm rename mail web --wait", "vm remove trashed --delete-disks --yes --wait",
        "vm remove kept --yes --wait")
     create(cluster, "late", "own")
-    do(cluster, "rule set spread --vms db,quiet,late", "backups job set named --add late", "project assign shop late", "vm set late firewall=front")
+    do(cluster, "rule set spread --vms db,quiet,late", "backups job set named --add late", "project assign shop late",
+       "vm set late firewall=front")
     for name in "db", "late":
         write(cluster, name, 7)
     do(cluster, "vm start db late --wait")
