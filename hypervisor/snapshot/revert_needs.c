@@ -42,14 +42,17 @@ static Hv__RevertSize *size_of(const char *xml)
 
 /* ---- the question to the hosts */
 
-/* With check='none' a guest may run on a CPU that libvirt's comparison rejects. */
+/*
+ * With check='none' a guest may run on a CPU that libvirt's comparison rejects, as qemu64 under KVM.
+ * The migratable XML has the CPU as saved memory names it: as it was asked for, not as QEMU made it.
+ */
 static bool cpu_compares(const struct step *s, xmlDocPtr saved)
 {
 	_cleanup_free_ char *live = NULL, *cpu = NULL;
 
 	if (!xpath_node(saved, "/domain/cpu[@check='none']"))
 		return true;
-	live = s->domain ? live_xml(s->domain, 0) : NULL;
+	live = s->domain ? live_xml(s->domain, VIR_DOMAIN_XML_MIGRATABLE) : NULL;
 	cpu = live ? target_running_cpu(s->v, live) : NULL;
 	return cpu != NULL;
 }
@@ -66,7 +69,7 @@ static void ask_for_memory(const struct step *s, const Hv__SnapshotTask *d, cons
 	tree_drop_all(tree_section(doc, "devices"), "disk");
 	tree_drop(tree_child(tree_section(doc, "os"), "nvram"));
 	hardware = tree_text(xmlDocGetRootElement(doc));
-	if (!target_cpu_is_hosts(doc) && cpu_compares(s, doc))
+	if (!*d->memory_cpu && !target_cpu_is_hosts(doc) && cpu_compares(s, doc))
 		cpu = xpath_xml(doc, "/domain/cpu[model]");
 	ret->running = true;
 	message_set(&ret->xml, hardware ? hardware : "");

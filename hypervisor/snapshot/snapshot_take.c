@@ -135,9 +135,7 @@ static enum job_step take_stopped(struct step *s, const Hv__SnapshotTask *d)
 
 static void note_cpu(const struct step *s, Hv__SnapshotTask *d, const char *xml)
 {
-	_cleanup_doc_ xmlDocPtr doc = d->judges && d->memory ? tree_read(xml) : NULL;
-	_cleanup_free_ char *cpu =
-	    doc && target_cpu_is_hosts(doc) ? target_running_cpu(s->v, xml) : NULL;
+	_cleanup_free_ char *cpu = d->judges && d->memory ? target_running_cpu(s->v, xml) : NULL;
 
 	if (cpu)
 		message_set(&d->memory_cpu, cpu);
