@@ -302,8 +302,9 @@ static void list_unchecked_snapshots(struct recovered_vm *vm)
 	if (!remains_count(&vm->remains, REMNANT_KIND(DISK), REMNANT(PRESENT)))
 		return;
 	for (size_t i = 0; answer && i < answer->n_unchecked; i++) {
-		_cleanup_free_ char *use = hv_xasprintf(
-		    "has a snapshot whose definition %s is missing or changed", answer->unchecked[i]);
+		_cleanup_free_ char *use =
+		    hv_xasprintf("has a snapshot whose definition %s is missing or changed",
+				 answer->unchecked[i]);
 
 		if (!is_checked(vm, answer->unchecked[i]))
 			add_use(vm, use);

@@ -60,7 +60,7 @@ struct vm_snapshot {
 	size_t n_disks;
 	uint32_t memory;  /* a file, or 0 */
 	char *cpu_vendor; /* of the host on which that was written; NULL: not known */
-	char *cpu; /* the <cpu> as the guest had it; the file has only what was asked for */
+	char *cpu;	  /* the <cpu> as the guest had it; the file has only what was asked for */
 	uint32_t definition;	 /* the file with the domain XML of that moment */
 	char *definition_hash;	 /* a changed file is refused */
 	char *vm_name;		 /* libvirt restores memory only under the same name */

@@ -75,6 +75,7 @@ def test_options(offered, helps):
         options = {option for option, meaning in lines if not re.search("with --wait|the operation goes on", meaning)} - COMMON_OPTIONS
         options -= {option for option, meaning in lines if meaning.strip().removeprefix("TAG").strip().startswith(SELECTORS)}
         options -= FOR_APPLY - args
+        options -= {"--off-elsewhere"} - args  # another spelling of --off
         options -= {"--yes"} - args  # a dialog gets a box for it when a refusal names it
         options -= {"--host"} if "host" in args else set()  # the page starts the new VM there itself
         assert {arg for arg in args if arg.startswith("--")} == options, command

@@ -55,7 +55,8 @@ def recover(admin, *source):
     words = "recover", *source, "--off", admin.cluster_id, "--start-found", "--yes", "--json"
     done = admin.cluster.run(*words, check=False, timeout=600)
     plan = json.loads(done.stdout)
-    print(f"  hvcluster {' '.join(words)}: {done.returncode}", *(f"    {loss['object']}: {loss['text']}" for loss in plan.get("losses", ())),
+    print(f"  hvcluster {' '.join(words)}: {done.returncode}",
+          *(f"    {loss['object']}: {loss['text']}" for loss in plan.get("losses", ())),
           done.stderr, sep="\n", flush=True)
     assert done.returncode in (0, 4) and not [vm["name"] for vm in plan["vms"] if vm["lost"]]
 

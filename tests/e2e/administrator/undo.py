@@ -74,7 +74,8 @@ def revert_and_undo(admin):
 
 def restore_and_undo(admin):
     points = admin.cluster.json("backups", "list")["points"]
-    point = admin.pick(sorted((point["time_s"], admin.vms[point["uuid"]].name, point["id"]) for point in points if point["uuid"] in admin.vms))
+    point = admin.pick(sorted((point["time_s"], admin.vms[point["uuid"]].name, point["id"])
+                              for point in points if point["uuid"] in admin.vms))
     vm = admin.some_vm(lambda vm: vm.name == point[1])
     swap_back(admin, vm, f"vm restore {vm.name} {point[2]} --replace --stop {'--delete-snapshots' * bool(vm.snapshots)} --wait")
 

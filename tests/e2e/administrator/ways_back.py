@@ -103,7 +103,8 @@ class WaysBack:
         else:
             done = self.cluster.run(*line.split(), check=False)
             status, self.answer = done.returncode, done.stdout + done.stderr
-        print(f"  {'owner$' if as_owner else self.cluster.host + '#'} hvcluster {line}: {status} {' '.join(self.answer.split())}", flush=True)
+        print(f"  {'owner$' if as_owner else self.cluster.host + '#'} hvcluster {line}: {status} {' '.join(self.answer.split())}",
+              flush=True)
         assert status < 128 and not (status and must), f"{line}: {self.answer}"
         return not status
 
@@ -149,7 +150,7 @@ class WaysBack:
     # ---- the guests
 
     def guest_writes(self, uuid):
-        """QEMU writes a cell of each disk, but not the boot sector's. Returns {target: (cell, byte)}, and whether QEMU has confirmed them."""
+        """QEMU writes a cell of each disk, but not the boot sector's. Returns {target: (cell, byte)}, and whether QEMU confirmed."""
         vm = self.vms[uuid]
         writes = {target: (self.random.randrange(1, len(cells)), self.random.randrange(1, 256))
                   for target, cells in self.cells[uuid].items()}
