@@ -69,6 +69,7 @@ def test_an_image_is_added_used_by_its_name_and_removed_when_nothing_needs_it(la
     cluster.run("media", "eject", "web")
     refused(cluster, "snapshot fresh of VM web", "image", "remove", name)
     cluster.run("vm", "snapshot-delete", "web", "fresh", "--wait")
+    wait_until(lambda: len(files(lab.shared / "new")) == 2, PATIENCE, "the VM's record beside the removed disk is gone")
     [own] = files(lab.shared / "new")[1:]
     refused(cluster, "not the name of an image", "image", "remove", f"{STORAGE}:{own}/vda.qcow2")
     cluster.run("image", "remove", name)
