@@ -133,7 +133,7 @@ void forecast_process_enter(char **argv, Hv__ForecastAnswer *(*answer)(const Hv_
 
 /* ---- in clusterd */
 
-int forecast_process_prepare(struct forecast_process *ret)
+static int spawn(struct forecast_process *ret)
 {
 	static const char *const argv[] = {"/proc/self/exe", ARGUMENT, NULL};
 	_cleanup_close_ int in = memfd_create("forecast-job", MFD_CLOEXEC);
@@ -156,10 +156,27 @@ int forecast_process_prepare(struct forecast_process *ret)
 	return err;
 }
 
+static void schedule_as(const struct forecast_process *p, int policy)
+{
+	if (!child_wait(p->child, 0))
+		sched_setscheduler(child_pid(p->child), policy, &(struct sched_param){0});
+}
+
+/* Its loading must not delay the command whose trial has just ended. */
+int forecast_process_prepare(struct forecast_process *ret)
+{
+	int err = spawn(ret);
+
+	if (!err)
+		schedule_as(ret, SCHED_IDLE);
+	return err;
+}
+
 void forecast_process_dismiss(struct forecast_process *p)
 {
 	if (!p->child)
 		return;
+	schedule_as(p, SCHED_OTHER); /* or it may not get to die */
 	child_free(p->child);
 	close(p->out);
 	close(p->in);
@@ -174,7 +191,9 @@ int forecast_process_start(const Hv__ForecastJob *job, struct forecast_process *
 
 	if (p->child && child_wait(p->child, 0)) /* it was killed while it waited */
 		forecast_process_dismiss(p);
-	err = p->child ? 0 : forecast_process_prepare(p);
+	if (p->child)
+		schedule_as(p, SCHED_OTHER);
+	err = p->child ? 0 : spawn(p);
 	if (err)
 		return err;
 	file = fdopen(p->in, "w");
