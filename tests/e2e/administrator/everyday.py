@@ -95,7 +95,7 @@ def add_rule(admin):
     """None that stops a VM."""
     one = admin.some_vm()
     other = admin.some_vm(lambda vm: vm is not one)
-    admin.attempt(f"rule add {admin.fresh('rule')} " + admin.pick([f"apart {one.name} {other.name} --soft",
+    admin.attempt(f"rule add {admin.fresh('rule')} " + admin.pick([f"apart {one.name},{other.name} --soft",
                                                                    f"after {one.name} {other.name} --soft",
                                                                    f"hosts {one.name} host1,host2"]), must=False)
 

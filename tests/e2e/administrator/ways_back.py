@@ -133,7 +133,8 @@ class WaysBack:
 
     def host_with(self, vm, file):
         if file.startswith(PLACES["own"]):
-            [host] = [host for host in self.lab.hosts if local_disks.on_host(self.lab, host, file).exists()]
+            hosts = [host for host in self.lab.hosts if local_disks.on_host(self.lab, host, file).exists()]
+            [host] = [vm.host] if vm.host in hosts else hosts       # a migration that was cut off leaves a second file
             return host
         return vm.host or self.cluster.host
 
