@@ -16,6 +16,11 @@ bool lun_is_kind(const char *kind)
 	return storage_kind_find(kind) == STORAGE_KIND_LVM;
 }
 
+char *lun_place_of(const char *storage)
+{
+	return hv_xasprintf(LUN_PLACES "%s", storage);
+}
+
 void lun_tell_of_volumes(struct cli *cli, const Hv__StorageAdd *add)
 {
 	if (add->full_size)
@@ -183,7 +188,7 @@ enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add)
 	_cleanup_survey_ struct lun_survey s = {c.now.c, add, .names = cli->options.lun};
 
 	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_LVM));
-	add->place = hv_xasprintf(LUN_PLACES "%s", add->name);
+	add->place = lun_place_of(add->name);
 	if (rc == HV_OK)
 		rc = keep_stored(&c, add);
 	if (rc == HV_OK && cli->options.no_format)

@@ -8,6 +8,8 @@
 
 /* `kind` is a storage's. */
 bool lun_is_kind(const char *kind);
+/* The folder in which hosts show the storage of that name. Malloc'ed. */
+char *lun_place_of(const char *storage);
 /* `storage add --lun`. `add` has the name, hosts and zone of the command line. */
 enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add);
 /* Says what thin volumes depend on, or what full-size ones cost. */

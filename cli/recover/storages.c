@@ -7,7 +7,6 @@
 #include "cli/lun/lun.h"
 #include "cli/lun/survey.h"
 #include "cli/output/format.h"
-#include "proto/lun_place.h"
 #include "proto/storage_kind.h"
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_id.h"
@@ -212,7 +211,7 @@ static void name_foreign_luns(struct recovery *r)
 	for (size_t i = 0; i < s.list->n_luns; i++) {
 		const Hv__ListedLun *lun = s.list->luns[i];
 		_cleanup_free_ char *object = hv_xasprintf("LUN %s", lun->wwid);
-		_cleanup_free_ char *place = hv_xasprintf(LUN_PLACES "%s", lun->storage);
+		_cleanup_free_ char *place = lun_place_of(lun->storage);
 		_cleanup_free_ char *command =
 		    hv_xasprintf("if it is the lost cluster's: hvcluster storage add %s --lun %s "
 				 "--take-over, then " AGAIN,
