@@ -23,6 +23,8 @@ struct forecast_job {
 	ProtobufCBinaryData question;
 	struct forecast_state *state, *before;
 	struct forecast_process process; /* pid 0: there is none */
+	bool listens;			 /* to the line of a process that stays */
+	Hv__ForecastAnswer *answer;	 /* of such a process */
 	qb_loop_timer_handle timer;
 	char *failure;
 };
@@ -42,7 +44,24 @@ struct forecaster {
 
 static void begin(struct forecast_job *job);
 
-/* Takes the job out of its lane, and reaps its process. NULL: there is no answer. */
+static void drop_spare(void *user)
+{
+	struct lane *lane = user;
+
+	lane->spare_timer = 0;
+	forecast_process_dismiss(&lane->spare);
+}
+
+/* For a script's next command. */
+static void keep_spare(struct lane *lane, struct forecast_process *p)
+{
+	lane->spare = *p;
+	*p = (struct forecast_process){0};
+	qb_loop_timer_add(lane->loop, QB_LOOP_LOW, SPARE_MS * QB_TIME_NS_IN_MSEC, lane, drop_spare,
+			  &lane->spare_timer);
+}
+
+/* Takes the job out of its lane, and reaps or keeps its process. NULL: there is no answer. */
 static Hv__ForecastAnswer *take_out(struct forecast_job *job)
 {
 	struct forecast_job **link = &job->lane->jobs;
@@ -58,6 +77,12 @@ static Hv__ForecastAnswer *take_out(struct forecast_job *job)
 	if (!job->process.child)
 		return NULL;
 	qb_loop_poll_del(job->lane->loop, child_fd(job->process.child));
+	if (job->answer) {
+		keep_spare(job->lane, &job->process);
+		return steal_ptr(job->answer);
+	}
+	if (job->listens)
+		qb_loop_poll_del(job->lane->loop, job->process.line);
 	answer = forecast_process_reap(&job->process, &failure);
 	if (!job->failure)
 		job->failure = steal_ptr(failure);
@@ -71,24 +96,6 @@ static void job_free(struct forecast_job *job)
 	free(job->question.data);
 	free(job->failure);
 	free(job);
-}
-
-static void drop_spare(void *user)
-{
-	struct lane *lane = user;
-
-	lane->spare_timer = 0;
-	forecast_process_dismiss(&lane->spare);
-}
-
-/* Loading the program takes longer than a small trial, so a script's next command finds that done. */
-static void keep_spare(struct lane *lane)
-{
-	if (!lane->keeps_spare || lane->jobs || lane->spare.child ||
-	    forecast_process_prepare(&lane->spare) != 0)
-		return;
-	qb_loop_timer_add(lane->loop, QB_LOOP_LOW, SPARE_MS * QB_TIME_NS_IN_MSEC, lane, drop_spare,
-			  &lane->spare_timer);
 }
 
 static struct forecast_process take_spare(struct lane *lane)
@@ -115,14 +122,26 @@ static void finish(struct forecast_job *job)
 			  job->kind, (unsigned long long)job->state->index);
 	if (job->done)
 		job->done(job->user, answer, failure);
-	if (answer)
-		keep_spare(job->lane);
 	job_free(job);
 }
 
 static int32_t on_ended(int32_t fd, int32_t revents, void *job)
 {
 	finish(job);
+	return 0;
+}
+
+/* Of a process that was killed or has died, on_ended() follows. */
+static int32_t on_line(int32_t fd, int32_t revents, void *user)
+{
+	struct forecast_job *job = user;
+
+	qb_loop_poll_del(job->lane->loop, fd);
+	job->listens = false;
+	if (job->done && !job->failure)
+		job->answer = forecast_process_take_answer(&job->process);
+	if (job->answer)
+		finish(job);
 	return 0;
 }
 
@@ -151,6 +170,7 @@ static void begin(struct forecast_job *job)
 	m.before = job->before ? &job->before->message : NULL;
 	m.parent = (uint32_t)getpid();
 	m.background = job->lane->background;
+	m.stays = job->lane->keeps_spare;
 	job->process = take_spare(job->lane);
 	err = forecast_process_start(&m, &job->process);
 	if (err)
@@ -158,6 +178,9 @@ static void begin(struct forecast_job *job)
 	else
 		qb_loop_poll_add(loop, QB_LOOP_MED, child_fd(job->process.child), POLLIN, job,
 				 on_ended);
+	job->listens = !err && job->process.line >= 0;
+	if (job->listens)
+		qb_loop_poll_add(loop, QB_LOOP_MED, job->process.line, POLLIN, job, on_line);
 	qb_loop_timer_add(loop, QB_LOOP_MED, err ? 0 : job->limit_ms * QB_TIME_NS_IN_MSEC, job,
 			  on_timer, &job->timer);
 }

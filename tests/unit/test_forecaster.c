@@ -341,12 +341,32 @@ Test(forecaster, a_spare_process_gets_the_next_state_and_may_be_killed)
 	cr_assert(spare && waiting_child() == spare);
 	await(2);
 	cr_assert(second.ok && second.vms == 1, "%s", second.failure);
-	spare = waiting_child();
-	cr_assert(spare && kill(spare, SIGKILL) == 0);
+	cr_assert(waiting_child() == spare && kill(spare, SIGKILL) == 0);
 	waitid(P_PID, (id_t)spare, &(siginfo_t){0}, WEXITED | WNOWAIT);
 	start(FORECAST_EFFECTS, "", &third);
 	await(3);
 	cr_assert(third.ok, "%s", third.failure);
+}
+
+Test(forecaster, a_process_that_was_to_stay_may_crash_hang_or_be_cancelled)
+{
+	struct probe crashed = {0}, endless = {.limit_ms = 100}, cancelled = {0}, next[3] = {0};
+	struct forecast_job *job;
+
+	start(FORECAST_EFFECTS, "segv", &crashed);
+	await(1);
+	start(FORECAST_EFFECTS, "loop", &endless);
+	await(2);
+	cr_assert(!crashed.ok && !endless.ok);
+	job = start(FORECAST_EFFECTS, "", &cancelled);
+	for (size_t i = 0; i < ARRAY_SIZE(next); i++)
+		start(FORECAST_EFFECTS, "", &next[i]);
+	usleep(500000); /* its answer is there before it is killed */
+	forecast_cancel(job);
+	await(2 + ARRAY_SIZE(next));
+	cr_expect(!cancelled.done_as);
+	for (size_t i = 0; i < ARRAY_SIZE(next); i++)
+		cr_expect(next[i].ok, "%s", next[i].failure);
 }
 
 Test(forecaster, the_process_dies_with_the_daemon)
