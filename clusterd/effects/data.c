@@ -7,6 +7,7 @@
 #include "base/plural.h"
 #include "base/size.h"
 #include "base/text.h"
+#include "clusterd/requests/kind_verbs.h"
 #include "proto/message.h"
 #include "proto/moved_volume.h"
 #include "proto/new_files.h"
@@ -232,21 +233,18 @@ static void of_move(const struct work *w)
 	add_room(w->cmp, w->name, name_of_place(w->cmp->before, move->place), 0, NULL);
 }
 
-/* A merge keeps all data. */
-/* On a LUN a new layer takes room before the guest writes to it. */
 static void add_new_layers(const struct work *w)
 {
 	for (size_t i = 0; w->was && i < cluster_storage_count(w->cmp->before); i++) {
 		const struct storage *s = cluster_storage_at(w->cmp->before, i);
+		const struct kind_verbs *verbs = kind_verbs_of(s->kind);
 
-		if (storage_kind_has(s->kind, NEEDS_HOLDS) &&
-		    vm_uses_storage(w->cmp->before, w->was, s))
-			add_room(w->cmp, w->name, s->name, 0,
-				 s->full_size ? "the full size of each disk again"
-					      : "a first part of each disk's new layer");
+		if (verbs->layer_room && vm_uses_storage(w->cmp->before, w->was, s))
+			add_room(w->cmp, w->name, s->name, 0, verbs->layer_room(s));
 	}
 }
 
+/* A merge keeps all data. */
 static void of_snapshot(const struct work *w)
 {
 	const Hv__SnapshotTask *d = w->data;

@@ -27,6 +27,20 @@ static const struct kind_verbs with_paths = {
     .add_image_user = add_file,
 };
 
+/* ---- shared LUNs */
+
+static const char *lun_layer_room(const struct storage *s)
+{
+	return s->full_size ? "the full size of each disk again"
+			    : "a first part of each disk's new layer";
+}
+
+static const struct kind_verbs lun = {
+    .refuse_images = refuse_device,
+    .add_image_user = add_file,
+    .layer_room = lun_layer_room,
+};
+
 /* ---- Ceph */
 
 static enum hv_rc refuse_pool(const struct storage *s, Hv__ControlResponse *r)
@@ -94,7 +108,8 @@ static const struct kind_verbs ceph = {
 
 /* ---- all kinds */
 
-static const struct kind_verbs *const own[STORAGE_KIND_COUNT] = {[STORAGE_KIND_RBD] = &ceph};
+static const struct kind_verbs *const own[STORAGE_KIND_COUNT] = {
+    [STORAGE_KIND_RBD] = &ceph, [STORAGE_KIND_LVM] = &lun};
 
 const struct kind_verbs *kind_verbs_of(enum storage_kind kind)
 {

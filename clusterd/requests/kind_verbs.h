@@ -25,6 +25,8 @@ struct kind_verbs {
 	void (*keep_replaced)(const char *name, struct kept_list *list);
 	/* For a task that is accepted although the host lacks the storage. Malloc'ed. */
 	char *(*wait_warning)(const struct storage *s, const struct node *n);
+	/* What a snapshot's new layers take before the guest writes to them. */
+	const char *(*layer_room)(const struct storage *s);
 	/* For `status`; borrowed, or NULL. */
 	const char *(*health_warning)(const struct cluster *c, const struct storage *s);
 };
