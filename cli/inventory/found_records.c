@@ -32,7 +32,7 @@ struct asking {
 	size_t count;
 };
 
-/* One host's query in a round. */
+/* The query that a host gets in one round of the search. */
 struct question {
 	const char *host;
 	Hv__RecordsQuery *request;
@@ -206,7 +206,7 @@ static void take_record(struct found_records *all, Hv__FoundRecord *found, const
 	all->at[all->count++] = (struct found_record){found, hv_xstrdup(host), local};
 }
 
-/* What a host has read before it failed is kept. */
+/* Records that a host has read before it failed are kept. */
 static void take_answer(struct asking *a, const struct question *q, struct visit *v)
 {
 	Hv__FoundRecords *answer = q->replies.count ? q->replies.at[0].body : NULL;

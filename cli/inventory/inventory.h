@@ -10,7 +10,7 @@
  *     inventory_tell_newer(cli, inventory_find(&all, uuid), &taken);
  *     inventory_tell_unread(cli, &all);
  *
- * It has only what the caller may see, so an owner's has no records and no replicas.
+ * The inventory has only what the caller may see: for an owner, no records and no replicas.
  */
 #ifndef HV_CLI_INVENTORY_INVENTORY_H
 #define HV_CLI_INVENTORY_INVENTORY_H

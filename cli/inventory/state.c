@@ -68,7 +68,7 @@ static enum state_order reversed(enum state_order order)
 	return order == STATE_NEWER ? STATE_OLDER : order == STATE_OLDER ? STATE_NEWER : order;
 }
 
-/* What an earlier release has written has no id. The trash does not even have the name. */
+/* States from earlier releases have no cluster id, and their trash entries no cluster name. */
 static bool are_of_two_clusters(const struct found_state *a, const struct found_state *b)
 {
 	if (*a->cluster_id && *b->cluster_id)

@@ -139,7 +139,7 @@ const char *recovered_template_id(const struct recovered_vm *vm)
 	return id && isdigit((unsigned char)*id) ? id : NULL;
 }
 
-/* It knows the disks that were moved or attached since. */
+/* The restore point's definition has the disks that were moved or attached later. */
 static void take_definition_of_point(struct recovered_vm *vm)
 {
 	const Hv__BackupInventory *contents = vm->stored->contents;

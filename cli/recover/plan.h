@@ -74,7 +74,7 @@ struct recovered_vm {
 	char *failure;
 };
 
-/* One that has records. The texts are the inventory's. */
+/* A cluster whose records were found. The texts belong to the inventory. */
 struct recorded_cluster {
 	const char *id, *name;
 	size_t records;
@@ -200,7 +200,7 @@ bool recovery_is_picked(const struct recovery *r, const struct found_state *s);
 void recovery_take_records(struct recovery *r);
 
 /* ---- ties.c */
-/* It has no body yet. */
+/* The command has no body yet. */
 Hv__Command *recovery_new_command(Hv__Command__BodyCase kind);
 /* Both take `cmd`. The second puts it in the place of `former`, or with NULL after the other VMs. */
 void recovery_insert_command(struct recovery *r, size_t at, Hv__Command *cmd);
@@ -252,7 +252,7 @@ bool room_is_local(const struct recovery *r, const struct recovered_vm *vm);
 
 /* ---- show.c */
 void recovery_show(const struct recovery *r);
-/* Those that were not printed yet. */
+/* Prints the losses that were not printed yet. */
 void recovery_show_losses(const struct recovery *r);
 void recovery_tell_newer(const struct recovery *r);
 json_t *recovery_json(const struct recovery *r);

@@ -50,7 +50,7 @@ static const struct found_state *remnant_of(const struct recovery *r, const stru
 	return NULL;
 }
 
-/* One that is older says nothing new, since a record is written only when its VM changes. */
+/* A record that is older than the configuration adds nothing: it is written only on a change. */
 static bool is_after_configuration(const struct recovery *r, const struct found_state *record)
 {
 	const struct found_state saved = state_of_saved(r->source->backup);

@@ -202,7 +202,7 @@ static void look_at_added(struct recovery *r, const struct storage *s)
 		look_at_lun(r, cmd->storage_add);
 }
 
-/* One that the saved configuration lacks may have VMs that it lacks, too. */
+/* A LUN that the saved configuration lacks may hold VMs that were made later. */
 static void name_foreign_luns(struct recovery *r)
 {
 	_cleanup_survey_ struct lun_survey s = {r->now.c, .quiet = true};
@@ -254,7 +254,7 @@ bool recovery_can_search(const struct recovery *r, const Hv__Command *cmd)
 	       !storage_kind_has(storage_kind_find(cmd->storage_add->kind), NEEDS_MOUNT);
 }
 
-/* Nobody has said whether it is shared, so each host searches it. */
+/* The folder may be shared or local, so each host searches it. */
 Hv__StorageAdd *recovery_bare_folder(char *folder)
 {
 	Hv__StorageAdd *add = MESSAGE_NEW(storage_add);

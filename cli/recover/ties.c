@@ -252,7 +252,7 @@ void recovered_join_project(struct recovery *r, const struct recovered_vm *vm, c
 	MESSAGE_APPEND(r->backup, commands, cmd);
 }
 
-/* It names each group that will not select it, and so is closed if that is missing. */
+/* The VM names each group that would not select it, so a missing group leaves it closed. */
 static void name_groups(const struct recovery *r, struct recovered_vm *vm,
 			const Hv__VmRecord *record)
 {
