@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/former_ties.h"
 
+#include "base/sorted.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
 #include "resource/state/state_fields.h"
@@ -40,17 +41,7 @@ TABLE(former_ties, "the ties of the VMs in the trash are damaged");
 
 static size_t vm_place(const struct former_ties *all, const char *uuid)
 {
-	size_t low = 0, high = all->n_vms;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (strcmp(all->vms[middle].uuid, uuid) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(i, all->n_vms, strcmp(all->vms[i].uuid, uuid) < 0);
 }
 
 const struct trashed_vm *cluster_trashed_vm(const struct cluster *c, const char *uuid)
