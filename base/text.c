@@ -27,12 +27,29 @@ void texts_set(char ***list, size_t *count, char *const *from, size_t n)
 		(*list)[*count] = hv_xstrdup(from[*count]);
 }
 
+size_t texts_place(char *const *list, size_t count, const char *text)
+{
+	size_t at = 0;
+
+	while (at < count && strcmp(list[at], text) != 0)
+		at++;
+	return at;
+}
+
 bool texts_have(char *const *list, size_t count, const char *text)
 {
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(list[i], text) == 0)
-			return true;
-	return false;
+	return texts_place(list, count, text) < count;
+}
+
+bool texts_drop(char **list, size_t *count, const char *text)
+{
+	size_t at = texts_place(list, *count, text);
+
+	if (at == *count)
+		return false;
+	free(list[at]);
+	memmove((void *)(list + at), (void *)(list + at + 1), (--*count - at) * sizeof(*list));
+	return true;
 }
 
 char *names_joined(char *const *names, size_t count)

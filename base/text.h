@@ -16,6 +16,10 @@ void text_set_optional(char **field, const char *text);
 /* Replaces a list with a copy. */
 void texts_set(char ***list, size_t *count, char *const *from, size_t n);
 bool texts_have(char *const *list, size_t count, const char *text);
+/* `count` if the list lacks it. */
+size_t texts_place(char *const *list, size_t count, const char *text);
+/* Frees the first that is equal, and closes the gap. False: there is none. */
+bool texts_drop(char **list, size_t *count, const char *text);
 /* "a, b". The caller frees. */
 char *names_joined(char *const *names, size_t count);
 /* In small letters. The caller frees. */

@@ -2,6 +2,7 @@
 #include "cli/config_backup/restore_replica.h"
 
 #include "base/child.h"
+#include "base/xml_text.h"
 #include "cli/output/notice.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
@@ -19,13 +20,11 @@
 
 char *restore_next_folder(const char **xml)
 {
-	while ((*xml = strstr(*xml, "file="))) {
-		const char *quote = *xml += strlen("file=");
-		const char *end = *quote && quote[1] == '/' ? strchr(quote + 1, *quote) : NULL;
-		const char *slash = end ? memrchr(quote, '/', (size_t)(end - quote)) : NULL;
-
-		if (slash)
-			return hv_xstrndup(quote + 1, (size_t)(slash - quote - 1));
+	for (char *file; (file = xml_text_next(xml, "file")); free(file)) {
+		if (*file != '/')
+			continue;
+		*strrchr(file, '/') = '\0';
+		return file;
 	}
 	return NULL;
 }

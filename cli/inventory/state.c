@@ -2,6 +2,7 @@
 #include "cli/inventory/state.h"
 
 #include "base/text.h"
+#include "base/xml_text.h"
 #include "cli/backups/lookup.h"
 #include "cli/output/format.h"
 #include "cli/trash/trash.h"
@@ -181,8 +182,8 @@ static bool lies_apart(const Hv__VmRecord *r)
 {
 	return r->n_beside && r->beside[0][0] == '/' && r->role != RECORD_ROLE(REMOVED) &&
 	       (r->role == RECORD_ROLE(COPY) ||
-		(r->role != RECORD_ROLE(VM) && !strstr(r->vm->xml, r->beside[0]) &&
-		 !strstr(r->vm->changes, r->beside[0])));
+		(r->role != RECORD_ROLE(VM) && !xml_text_has_value(r->vm->xml, r->beside[0]) &&
+		 !xml_text_has_value(r->vm->changes, r->beside[0])));
 }
 
 static char *copy_command(const Hv__VmRecord *r)

@@ -123,17 +123,11 @@ void recovery_rename_vms(struct recovery *r)
 
 static void set_member(char ***list, size_t *count, const char *name, bool is_member)
 {
-	size_t at = 0;
-
-	while (at < *count && strcmp((*list)[at], name) != 0)
-		at++;
-	if (is_member && at == *count) {
+	if (!is_member) {
+		texts_drop(*list, count, name);
+	} else if (!texts_have(*list, *count, name)) {
 		*list = hv_xrealloc((void *)*list, *count + 1, sizeof(char *));
 		(*list)[(*count)++] = hv_xstrdup(name);
-	} else if (!is_member && at < *count) {
-		free((*list)[at]);
-		memmove((void *)(*list + at), (void *)(*list + at + 1),
-			(--*count - at) * sizeof(char *));
 	}
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/base.h"
 #include "base/text.h"
+#include "base/xml_text.h"
 #include "proto/message.h"
 #include "resource/state/level.h"
 #include "resource/state/overlay_list.h"
@@ -67,48 +68,18 @@ void overlay_keep(Hv__HvResult **kept, const Hv__HvResult *r)
 	*kept = hv__hv_result__unpack(NULL, len, bytes);
 }
 
-/* The path as it stands in an attribute of an XML text. */
-static char *escaped(const char *path)
-{
-	char *text = hv_xcalloc(5, strlen(path) + 1), *at = text;
-
-	for (; *path; path++) {
-		const char *as = *path == '&'	? "&amp;"
-				 : *path == '<' ? "&lt;"
-				 : *path == '>' ? "&gt;"
-						: NULL;
-
-		if (as) {
-			memcpy(at, as, strlen(as));
-			at += strlen(as);
-		} else {
-			*at++ = *path;
-		}
-	}
-	*at = '\0';
-	return text;
-}
-
 static bool names(const struct content *xml, const char *path)
 {
-	const char *text = xml ? (const char *)xml->data : "", *at = text;
-	size_t len = strlen(path);
-
-	for (; (at = strstr(at, path)); at += len)
-		if (at > text && (at[-1] == '\'' || at[-1] == '"') && at[len] == at[-1])
-			return true;
-	return false;
+	return xml && xml_text_has_value((const char *)xml->data, path);
 }
 
 static const char *user_of(const struct cluster *c, const char *vm, const char *path)
 {
-	_cleanup_free_ char *text = escaped(path);
-
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *other = cluster_vm_at(c, i);
 
 		if (strcmp(other->uuid, vm) != 0 &&
-		    (names(other->xml, text) || names(other->changes, text)))
+		    (names(other->xml, path) || names(other->changes, path)))
 			return other->name;
 	}
 	return NULL;

@@ -3,29 +3,9 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "base/xml_text.h"
 
 #define POOL_FILE_MAX 65536
-
-static char *unescaped(const char *text, size_t len)
-{
-	static const struct {
-		const char *entity;
-		char plain;
-	} entities[] = {
-	    {"&amp;", '&'}, {"&apos;", '\''}, {"&quot;", '"'}, {"&lt;", '<'}, {"&gt;", '>'}};
-	char *plain = hv_xcalloc(len + 1, 1);
-
-	for (size_t from = 0, to = 0; from < len; from++, to++) {
-		plain[to] = text[from];
-		for (size_t i = 0; plain[to] == '&' && i < ARRAY_SIZE(entities); i++)
-			if (text_starts(text + from, entities[i].entity)) {
-				plain[to] = entities[i].plain;
-				from += strlen(entities[i].entity) - 1;
-				break;
-			}
-	}
-	return plain;
-}
 
 /* Of the tag that begins at `tag`. Malloc'ed; NULL: it has none. */
 static char *attribute(const char *tag, const char *name)
@@ -36,7 +16,7 @@ static char *attribute(const char *tag, const char *name)
 	if (!value)
 		return NULL;
 	value += strlen(start);
-	return unescaped(value, strcspn(value, "'"));
+	return xml_text_unescaped(value, strcspn(value, "'"));
 }
 
 /* A pool without a target, or with other names for its volumes, gives none or a missing file. */
@@ -55,7 +35,7 @@ static char *path_in_pool(const char *source)
 	if (!at)
 		return NULL;
 	at += strlen("<path>");
-	folder = unescaped(at, strcspn(at, "<"));
+	folder = xml_text_unescaped(at, strcspn(at, "<"));
 	return path_join(folder, volume);
 }
 

@@ -2,6 +2,7 @@
 #include "base/duration.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "base/xml_text.h"
 
 #include <criterion/criterion.h>
 
@@ -41,6 +42,19 @@ Test(text, parts_of_texts_and_paths)
 	expect(path_parent("/"), "/");
 	expect(path_parent("a"), ".");
 	expect(hex_of("\0\xfe", 2), "00fe");
+}
+
+Test(text, values_in_xml)
+{
+	const char *xml = "<title>a='b</title><source profile='/x' file=\"/R&amp;D/it's "
+			  "&#xE4;&#8364;&z;\"/><nvram file='/b'/>";
+
+	cr_expect(xml_text_has_value(xml, "/R&D/it's \xc3\xa4\xe2\x82\xac&z;"));
+	cr_expect(xml_text_has_value(xml, "/x"));
+	cr_expect_not(xml_text_has_value(xml, "/R&D") || xml_text_has_value(xml, "b"));
+	expect(xml_text_next(&xml, "file"), "/R&D/it's \xc3\xa4\xe2\x82\xac&z;");
+	expect(xml_text_next(&xml, "file"), "/b");
+	cr_expect_null(xml_text_next(&xml, "file"));
 }
 
 Test(text, durations)

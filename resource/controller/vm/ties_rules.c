@@ -15,31 +15,12 @@ static bool is_ordered(const struct rule *r)
 	return r->kind == HV__RULE_KIND__RULE_FOLLOW || r->kind == HV__RULE_KIND__RULE_AFTER;
 }
 
-static size_t place_of(char *const *list, size_t count, const char *text)
-{
-	size_t at = 0;
-
-	while (at < count && strcmp(list[at], text) != 0)
-		at++;
-	return at;
-}
-
-static void take_out(char **list, size_t *count, const char *text)
-{
-	size_t at = place_of(list, *count, text);
-
-	if (at == *count)
-		return;
-	free(list[at]);
-	memmove(list + at, list + at + 1, (--*count - at) * sizeof(*list));
-}
-
 /* Where the VM belongs in `r`: before the first of those that followed it. */
 static size_t former_place(const struct rule *r, const struct rule *former, const char *uuid)
 {
-	for (size_t i = place_of(former->vms, former->n_vms, uuid); i < former->n_vms; i++)
+	for (size_t i = texts_place(former->vms, former->n_vms, uuid); i < former->n_vms; i++)
 		if (texts_have(r->vms, r->n_vms, former->vms[i]))
-			return place_of(r->vms, r->n_vms, former->vms[i]);
+			return texts_place(r->vms, r->n_vms, former->vms[i]);
 	return r->n_vms;
 }
 
@@ -218,7 +199,7 @@ static bool return_to(struct cluster *c, struct vm *vm, struct rule *former, boo
 		return false;
 	}
 	if (v == STOPS_OTHER || v == REFUSED)
-		take_out(former->vms, &former->n_vms, vm->uuid);
+		texts_drop(former->vms, &former->n_vms, vm->uuid);
 	return true;
 }
 
@@ -226,7 +207,7 @@ void ties_list_rules(struct cluster *c, const struct vm *vm, struct trashed_vm *
 {
 	for (size_t i = 0; i < c->former_ties.n_rules; i++) {
 		struct rule *former = &c->former_ties.rules[i];
-		size_t at = place_of(former->vms, former->n_vms, t->uuid);
+		size_t at = texts_place(former->vms, former->n_vms, t->uuid);
 
 		if (at == former->n_vms)
 			continue;
@@ -251,7 +232,7 @@ void ties_return_rules(struct cluster *c, struct vm *vm, struct trashed_vm *t, b
 			continue;
 		}
 		tell(user, "rule", t->rules[i], why);
-		take_out(t->rules, &t->n_rules, t->rules[i]);
+		texts_drop(t->rules, &t->n_rules, t->rules[i]);
 	}
 	c->freed = true;
 }
