@@ -11,23 +11,7 @@
 #include "base/text.h"
 #include "proto/guest_identity.h"
 
-#include <ctype.h>
-
-#define UUID_DIGITS 32
 #define FIRST_REVERSED_VERSION 13
-
-/* "56 4d 9b ef ac d9 b4 e0-c8 f0 ae a8 b9 10 35 15", or a UUID's usual spelling. */
-static bool read_digits(const char *text, char d[UUID_DIGITS + 1])
-{
-	const char *c = text;
-	size_t n = 0;
-
-	for (; *c && (strchr(" -", *c) || (isxdigit((unsigned char)*c) && n < UUID_DIGITS)); c++)
-		if (!strchr(" -", *c))
-			d[n++] = (char)tolower((unsigned char)*c);
-	d[n] = '\0';
-	return !*c && n == UUID_DIGITS && d[strspn(d, "0")];
-}
 
 static void give_serial(Hv__ForeignVm *vm, const char *d)
 {
@@ -53,7 +37,7 @@ void vmware_set_identity(Hv__ForeignVm *vm, const struct vmware_identity *of)
 			(!of->has_old_smbios &&
 			 hv_parse_number(of->version, FIRST_REVERSED_VERSION, INT32_MAX, &version));
 
-	if (!read_digits(of->uuid, d)) {
+	if (!identity_read_digits(of->uuid, d) || !d[strspn(d, "0")]) {
 		if (*of->uuid)
 			foreign_drop_unknown(vm, "uuid.bios", of->uuid, "a new UUID");
 		return;
