@@ -15,7 +15,7 @@ struct asked_site {
 	char *failure;
 };
 
-enum presence { IS_OFF, RUNS, CANNOT_TELL };
+enum presence { IS_FREE, IS_OFF, RUNS, CANNOT_TELL };
 
 void restore_sites_done(struct restore_sites *s)
 {
@@ -57,7 +57,7 @@ static enum presence ask(const Hv__SiteInfo *site, struct asked_site *asked, con
 	question.presence = (char *)uuid;
 	answer = site_ask(&question, &asked->wire);
 	if (answer->rc == HV_OK)
-		return answer->presence->runs ? RUNS : IS_OFF;
+		return answer->presence->runs ? RUNS : answer->presence->is_free ? IS_FREE : IS_OFF;
 	asked->failure = hv_xstrndup(answer->text, HV_TEXT_MAX);
 	return CANNOT_TELL;
 }
@@ -74,7 +74,7 @@ static void judge(const struct cli *cli, const Hv__SiteInfo *site, struct asked_
 	if (said_off && strcmp(site->state, "connected") != 0)
 		return;
 	presence = ask(site, asked, vm->uuid);
-	if (presence == IS_OFF || (presence == CANNOT_TELL && said_off))
+	if (presence <= IS_OFF || (presence == CANNOT_TELL && said_off))
 		return;
 	fact = presence == RUNS ? hv_xasprintf("site %s runs VM %s", site->name, vm->name)
 				: hv_xasprintf("site %s cannot tell whether it runs VM %s (%s)",
@@ -89,6 +89,25 @@ static void judge(const struct cli *cli, const Hv__SiteInfo *site, struct asked_
 			       hv_xasprintf("%s, so it is left stopped here. Start it only when it "
 					    "is off there; --off %s tells a restore so",
 					    fact, site->name));
+	}
+}
+
+void restore_sites_list_free(struct cli *cli, const char *uuid, struct name_list *ret)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__SiteListRequest query = HV__SITE_LIST_REQUEST__INIT;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_SITE_LIST, &query.base, &r) !=
+	    HV_OK)
+		return;
+	for (size_t i = 0; i < r->site_list->n_sites; i++) {
+		const Hv__SiteInfo *site = r->site_list->sites[i];
+		struct asked_site asked = {0};
+
+		if (strcmp(site->state, "connected") == 0 && ask(site, &asked, uuid) == IS_FREE)
+			name_list_add(ret, site->name);
+		join_wire_close(asked.wire);
+		free(asked.failure);
 	}
 }
 

@@ -4,6 +4,7 @@
 #define HV_CLI_BACKUPS_RESTORE_SITES_H
 
 #include "cli/cli.h"
+#include "resource/state/name_list.h"
 
 /* Begins zeroed. A site that has failed once is not asked again for a while. */
 struct restore_sites {
@@ -23,6 +24,8 @@ struct site_doubt {
 };
 /* Sets `held`, and appends to `warnings`, which the caller frees. */
 enum hv_rc restore_sites_ask(struct cli *cli, struct restore_sites *s, struct site_doubt *vm);
+/* The connected sites that have the VM at most as a replica, which a new replication may go on with. */
+void restore_sites_list_free(struct cli *cli, const char *uuid, struct name_list *ret);
 
 /* Is this cluster or site among the names of --off? */
 bool restore_is_said_off(const struct cli *cli, const char *name);

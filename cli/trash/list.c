@@ -6,6 +6,7 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/dry_run.h"
+#include "cli/backups/restore_sites.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/vm/namesakes.h"
@@ -145,6 +146,7 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 {
 	Hv__TrashQuery asked = HV__TRASH_QUERY__INIT;
 	struct host_query query = {.kind = kind, .request = &asked.base, .node = entry->node};
+	_cleanup_name_list_ struct name_list free_sites = {0};
 
 	asked.ids = &entry->id;
 	asked.n_ids = 1;
@@ -154,6 +156,10 @@ enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEnt
 	asked.n_macs = entry->n_macs;
 	asked.partly = cli->options.force;
 	asked.swap = cli->options.swap;
+	if (kind == HV_QUERY_TRASH_PLAN && strcmp(entry->kind, TRASH_VM) == 0)
+		restore_sites_list_free(cli, entry->uuid, &free_sites);
+	asked.free_sites = free_sites.at;
+	asked.n_free_sites = free_sites.count;
 	if (cli->options.name)
 		asked.name = (char *)cli->options.name;
 	if (query_kind_has(kind, QUERY_READS) || dry_run_before_write() == HV_OK)

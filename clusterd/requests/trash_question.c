@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/trash_question.h"
 
+#include "base/text.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
@@ -8,6 +9,7 @@
 #include "proto/code_list.h"
 #include "proto/message.h"
 #include "resource/controller/task/trash.h"
+#include "resource/state/former_ties.h"
 
 #define SUFFIX_MAX 15 /* "-restored-10000" */
 
@@ -36,6 +38,14 @@ static const char *why_new_identity(const struct cluster *c, const Hv__TrashQuer
 			return "another VM has one of its MAC addresses";
 	}
 	return "";
+}
+
+/* With disks missing, the replica is more than the entry, and must not be overwritten. */
+static bool site_is_free(const struct cluster *c, const Hv__TrashQuery *asked)
+{
+	const struct peer_site *s = trashed_vm_site(c, cluster_trashed_vm(c, asked->uuid));
+
+	return s && !asked->partly && texts_have(asked->free_sites, asked->n_free_sites, s->name);
 }
 
 static enum hv_rc check_entry(const struct view *v, const Hv__TrashQuery *asked,
@@ -91,6 +101,7 @@ enum hv_rc trash_question(const struct view *v, Hv__Query *query, Hv__ControlRes
 	name = *asked->name ? hv_xstrdup(asked->name) : free_name(v->c, asked->vm);
 	message_set(&asked->name, name);
 	message_set(&asked->new_identity, why_new_identity(v->c, asked));
+	asked->site_is_free = site_is_free(v->c, asked);
 	free(query->body.data);
 	query->body = message_pack(&asked->base);
 	return HV_OK;

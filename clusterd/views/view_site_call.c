@@ -49,6 +49,8 @@ static enum hv_rc add_presence(const struct view *v, const char *site, const cha
 	r->site_call->presence = MESSAGE_NEW(site_presence);
 	r->site_call->presence->runs =
 	    vm && (vm->node || (!vm_is_replica_copy(vm) && vm->intent == INTENT_STARTED));
+	r->site_call->presence->is_free =
+	    !vm || replica_is_reusable(vm, cluster_peer_site(v->c, site));
 	return HV_OK;
 }
 

@@ -119,7 +119,7 @@ static const char *why_new_identity(const struct planning *p)
 		return "";
 	if (!entry_is(p->part, TRASH_VM))
 		return "it comes back beside the VM that it is from";
-	if (p->record->replicated)
+	if (p->record->replicated && !p->asked->site_is_free)
 		return "another site may run the VM that it was";
 	return p->asked->new_identity;
 }

@@ -24,6 +24,8 @@ static const struct field trashed_vm_fields[] = {
 	RECORD(13, copy_settings, replica_settings),
 	NUMBER(14, max_loss_s),
 	NUMBER(15, replica_declined),
+	TEXTS(16, gone_jobs, BACKUP_JOBS_MAX),
+	NUMBER(17, paired_index),
 };
 TABLE(trashed_vm, "the ties of a VM in the trash are damaged");
 #undef OF
@@ -50,6 +52,13 @@ const struct trashed_vm *cluster_trashed_vm(const struct cluster *c, const char 
 	size_t at = vm_place(all, uuid);
 
 	return at < all->n_vms && strcmp(all->vms[at].uuid, uuid) == 0 ? &all->vms[at] : NULL;
+}
+
+const struct peer_site *trashed_vm_site(const struct cluster *c, const struct trashed_vm *t)
+{
+	const struct peer_site *s = t && t->site ? cluster_peer_site(c, t->site) : NULL;
+
+	return site_is_paired(s) && s->paired_index == t->paired_index ? s : NULL;
 }
 
 struct trashed_vm *trashed_vm_get(struct cluster *c, const char *uuid)

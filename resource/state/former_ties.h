@@ -22,11 +22,14 @@ struct trashed_vm {
 	bool was_started;
 	char **jobs, **excluding_jobs, **rules;
 	size_t n_jobs, n_excluding_jobs, n_rules;
+	char **gone_jobs; /* named it, and were removed since; a later job may have such a name */
+	size_t n_gone_jobs;
 	char **offered_to; /* the projects that listed it as a template */
 	char **grantees;   /* had a grant on it */
 	size_t n_offered_to, n_grantees;
 	char *site, *copy_host; /* of its replication; NULL: none */
 	struct replica_settings copy_settings;
+	uint64_t paired_index; /* of that site */
 	uint32_t max_loss_s;
 	bool replica_declined;
 };
@@ -43,6 +46,8 @@ struct former_ties {
 
 /* NULL: it is not remembered. */
 const struct trashed_vm *cluster_trashed_vm(const struct cluster *c, const char *uuid);
+/* The site of its replication; NULL: it had none, or that pairing has ended. `t` may be NULL. */
+const struct peer_site *trashed_vm_site(const struct cluster *c, const struct trashed_vm *t);
 
 /* For a change: the digest hashes the lists only after one of these calls. Pointers last until a list changes. */
 struct trashed_vm *trashed_vm_get(struct cluster *c, const char *uuid);

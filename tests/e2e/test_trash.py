@@ -318,3 +318,28 @@ def test_running_vms_return_to_their_jobs_rules_and_replica(storages):
     assert do(storages, "export") == before
     db.check("own")
     do(storages, "replica remove db --purge --wait", "backups job remove named --yes", "backups job remove others --yes")
+
+
+def test_a_vm_returns_to_its_replication_unless_the_other_site_has_taken_it(sites):
+    east, west = sites.east, sites.west
+
+    def remove():
+        east.run("vm", "remove", "web", "--stop", "--delete-disks", "--yes", "--wait")
+        west.wait_replica("web", state="ended")
+    sites.pair()
+    east.run("settings", "set", "trash_days", "3")
+    east.add_tiny("web")
+    east.run("vm", "set", "web", "stop_timeout_s=1")
+    east.run("replica", "add", "web", "west", "--interval", "20s", "--wait")
+    uuid, before = east.vms()["web"]["uuid"], east.run("export").stdout
+    remove()
+    east.run("trash", "restore", "web", "--start", "--wait")
+    east.wait_replica("web", state="ok")
+    west.wait_copies("web")
+    assert (east.vms()["web"]["uuid"], east.run("export").stdout) == (uuid, before)
+
+    remove()
+    west.run("replica", "failover", "web", "--yes", "--wait")
+    done = east.run("trash", "restore", "web", "--wait")
+    assert "its replication to site west" in done.stdout + done.stderr
+    assert east.vms()["web"]["uuid"] != uuid and not east.replicas()

@@ -257,6 +257,22 @@ Test(ties, a_dry_run_names_each)
 	cr_expect(strstr(effects, "a comes back without backup job weekly"), "%s", effects);
 }
 
+Test(ties, a_namesake_of_its_job_does_not_get_it)
+{
+	Hv__BackupJobRemove removal = HV__BACKUP_JOB_REMOVE__INIT;
+
+	job_add("nightly", "a", "daily", "", 0);
+	trash("a");
+	removal.name = "nightly";
+	must(SENT(BACKUP_JOB_REMOVE, &removal));
+	job_add("nightly", "b", "daily", "", 0);
+
+	untrash("a");
+
+	cr_expect_not(is_in_job("a"));
+	expect_lost("a", "backup job nightly");
+}
+
 Test(ties, a_grant_does_not_pass_to_a_namesake_of_its_holder)
 {
 	Hv__AccessTokenRemove removal = HV__ACCESS_TOKEN_REMOVE__INIT;

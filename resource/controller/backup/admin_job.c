@@ -2,6 +2,7 @@
 /* Requests to add, change, remove and run a backup job. */
 #include "base/text.h"
 #include "resource/controller/backup/restore_list.h"
+#include "resource/controller/vm/ties.h"
 #include "resource/state/level.h"
 #include "proto/tags.h"
 #include "resource/controller/admin.h"
@@ -295,6 +296,7 @@ struct answer admin_backup_job_remove(struct cluster *c, const char *actor,
 		    WHY(ADMIN, .subject = actor));
 	backup_summary_close(c, job);
 	former_job_note(c, job);
+	ties_forget_job(c, job->name);
 	set_vms(c, job, &(Hv__BackupJobAdd)HV__BACKUP_JOB_ADD__INIT);
 	record_list_remove(c->backups.jobs, &c->backups.n_jobs, &record_backup_job, job);
 	return answer_ok(0);

@@ -9,6 +9,7 @@
 
 #include "proto/replicaduty.pb-c.h"
 #include "resource/state/cluster.h"
+#include "resource/state/replica.h"
 
 #define REPLICA_SEEN_MAX 100 /* in one report: they fit with the longest problems */
 #define SITE_ASK_S 2
@@ -24,6 +25,8 @@ bool site_token_is_known(const struct cluster *c, const Hv__SiteAdd *cmd);
 Hv__SiteWord *site_word(const struct cluster *c, const char *site, const char *after);
 /* Without `xml`. NULL: that VM is not offered to that site. */
 Hv__ReplicaOffer *replica_offer(const struct cluster *c, const char *site, const char *uuid);
+/* Does that site's copy stay from a former replication that the site has ended, and suit a new one? */
+bool replica_is_reusable(const struct vm *vm, const struct peer_site *s);
 
 /* ---- for the coordinator */
 /* The sites that it asks. */

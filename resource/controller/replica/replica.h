@@ -167,8 +167,6 @@ const char *replica_foreign_place(const struct cluster *c, const struct peer_sit
 
 void replica_reported(struct cluster *c, const Hv__Event *ev);
 void site_heard(struct cluster *c, const Hv__SiteHeard *ev);
-/* Does that site's copy stay from a former replication that the site has ended, and suit a new one? */
-bool replica_is_reusable(const struct vm *vm, const struct peer_site *s);
 /* Stores a word that word_clean() has made. */
 void replica_hear(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word);
 

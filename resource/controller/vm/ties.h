@@ -20,6 +20,8 @@
 void ties_begin_removal(struct cluster *c, const struct vm *vm, bool to_trash);
 /* Any VM leaves the cluster. */
 void ties_keep(struct cluster *c, const struct vm *vm);
+/* A backup job is removed. One that gets its name is another. */
+void ties_forget_job(struct cluster *c, const char *name);
 /* The users of a directory or provider that is removed lose their grants on the VMs in the trash. */
 void ties_forget_grants(struct cluster *c, enum login_source source);
 

@@ -17,14 +17,19 @@ static void keep_replication(const struct cluster *c, const struct vm *vm, struc
 	_cleanup_message_ Hv__ReplicaSettings *settings = NULL;
 
 	t->replica_declined = vm->replica_declined;
-	if (vm_replica(vm) && role_may_run(vm->replica->role) && !vm->replica->removed)
+	if (vm_replica(vm) && role_may_run(vm->replica->role) && !vm->replica->removed) {
+		const struct peer_site *s = cluster_peer_site_by_ca(c, vm->replica->ca);
+
 		t->site = hv_xstrdup(vm->replica->site);
-	if (!vm_copy_host(vm))
-		return;
-	t->copy_host = hv_xstrdup(node_name(c, vm_copy_host(vm)));
-	t->max_loss_s = vm->copy->max_loss_s;
-	settings = replica_settings_message(&vm->copy->rounds.settings, false);
-	replica_settings_set(&t->copy_settings, settings, false);
+		t->paired_index = s ? s->paired_index : 0;
+		settings = replica_settings_message(&vm->replica->settings, false);
+	} else if (vm_copy_host(vm)) {
+		t->copy_host = hv_xstrdup(node_name(c, vm_copy_host(vm)));
+		t->max_loss_s = vm->copy->max_loss_s;
+		settings = replica_settings_message(&vm->copy->rounds.settings, false);
+	}
+	if (settings)
+		replica_settings_set(&t->copy_settings, settings, false);
 }
 
 void ties_begin_removal(struct cluster *c, const struct vm *vm, bool to_trash)
@@ -74,6 +79,19 @@ void ties_keep(struct cluster *c, const struct vm *vm)
 	for (size_t i = 0; i < vm->n_rules; i++)
 		ties_keep_rule(c, vm->rules[i], vm);
 	former_ties_tidy(c);
+}
+
+void ties_forget_job(struct cluster *c, const char *name)
+{
+	for (size_t i = 0; i < c->former_ties.n_vms; i++) {
+		struct trashed_vm *t = &c->former_ties.vms[i];
+
+		c->former_ties.touched |= texts_drop(t->excluding_jobs, &t->n_excluding_jobs, name);
+		if (!texts_drop(t->jobs, &t->n_jobs, name))
+			continue;
+		MESSAGE_APPEND(t, gone_jobs, hv_xstrdup(name));
+		c->former_ties.touched = true;
+	}
 }
 
 void ties_forget_grants(struct cluster *c, enum login_source source)

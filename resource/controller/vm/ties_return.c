@@ -153,15 +153,35 @@ static void return_copy(struct returning *r, const struct trashed_vm *t)
 	answer_drop_hint(&a);
 }
 
-/* A tag would begin the replication again, beside the replica that the other site has kept. */
+/* The VM has its UUID only if that site has said that it did not take the VM over. */
+static void return_to_site(struct returning *r, const struct trashed_vm *t)
+{
+	_cleanup_message_ Hv__ReplicaSettings *settings =
+	    replica_settings_message(&t->copy_settings, false);
+	_cleanup_free_ char *link = replica_own_link(r->c);
+	const struct peer_site *s = trashed_vm_site(r->c, t);
+	const char *why = NULL;
+
+	if (!s)
+		why = "that pairing has ended";
+	else if (strcmp(t->uuid, r->vm->uuid) != 0)
+		why = "that site may keep the former replica, or run it: remove that, then "
+		      "'hvcluster replica add'";
+	else if (r->c->sites.vms.count >= REPLICAS_MAX)
+		why = "the cluster has the maximum of replicas";
+	if (why) /* else a tag would begin it */
+		replica_decline(r->c, r->vm);
+	else
+		replica_begin(r->c, r->vm, s, link, settings, "the VM is back from the trash");
+	tell(r, "its replication to site", t->site, why);
+}
+
 static void return_replication(struct returning *r, const struct trashed_vm *t)
 {
-	if (t->replica_declined || t->site)
+	if (t->replica_declined)
 		replica_decline(r->c, r->vm);
 	if (t->site)
-		tell(r, "its replication to site", t->site,
-		     "that site keeps the former replica, and may run it: remove that, then "
-		     "'hvcluster replica add'");
+		return_to_site(r, t);
 	if (t->copy_host)
 		return_copy(r, t);
 }
@@ -226,6 +246,11 @@ static void return_remembered(struct returning *r, const char *former, bool star
 		return_job(r, t->jobs[i], false);
 	for (size_t i = 0; i < t->n_excluding_jobs; i++)
 		return_job(r, t->excluding_jobs[i], true);
+	for (size_t i = 0; i < t->n_gone_jobs; i++)
+		tell(r, "backup job", t->gone_jobs[i],
+		     cluster_backup_job(r->c, t->gone_jobs[i]) ? GONE
+			 ", and another job has its name"
+							       : GONE);
 	for (size_t i = 0; i < t->n_offered_to; i++)
 		return_offer(r, t->offered_to[i]);
 	if (r->vm->task->by_grant)
