@@ -69,7 +69,7 @@ def hang(lab, program):
 def hang_corosync(lab):
     def step():
         answer = lab.exec("host1", "hvcluster", "status", "--json", check=False)
-        return json.loads(answer.stdout)["health"].get("step") or {}
+        return json.loads(answer.stdout).get("health", {}).get("step") or {}      # an error, while clusterd waits for corosync
 
     lab.signal("host1", "corosync", "STOP")
     wait_until(lambda: step().get("code") == "restart-corosync", 60, "status names corosync")
