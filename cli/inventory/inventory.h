@@ -38,6 +38,7 @@ struct inventory {
 	size_t n_words;
 	unsigned skips;			 /* the sources that are not asked */
 	bool is_patient;		 /* else a place that does not answer is given seconds */
+	bool with_taken;		 /* also the records that this cluster has replaced */
 	Hv__StorageAdd *const *storages; /* are searched too, although the cluster lacks them */
 	size_t n_storages;
 	Hv__RbdImage *const *pools; /* the ways to those of them that need one */

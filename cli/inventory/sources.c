@@ -136,6 +136,27 @@ static bool asks_by_uuid(const struct inventory *inv)
 	return true;
 }
 
+static void add_taken(struct inventory *inv, const struct found_state *own)
+{
+	const Hv__TakenRecord *t = own->found->record->taken;
+	Hv__FoundRecord *found = inventory_own(inv, message_copy(&own->found->base));
+	Hv__VmRecord *r = found->record;
+	struct found_state s;
+
+	message_set(&r->cluster_id, t->cluster_id);
+	message_set(&r->cluster, t->cluster);
+	r->index = t->index;
+	r->wall_ms = t->wall_ms;
+	r->vm->started = t->started;
+	message_set(&r->vm->project, t->project);
+	message_freep(&r->ties);
+	r->ties = message_copy(&t->ties->base);
+	s = state_of_record(found);
+	s.host = own->host;
+	s.is_in_use = s.is_taken = true;
+	inventory_add(inv, s);
+}
+
 static void read_records(struct cli *cli, struct inventory *inv, const char *own_id)
 {
 	const struct record_search search = {.storages = inv->storages,
@@ -161,6 +182,9 @@ static void read_records(struct cli *cli, struct inventory *inv, const char *own
 		s.host = r->local ? r->host : NULL;
 		s.is_in_use = s.kind != STATE_LEFT && strcmp(s.cluster_id, own_id) == 0;
 		inventory_add(inv, s);
+		if (inv->with_taken && s.is_in_use && s.kind == STATE_DISKS &&
+		    s.found->record->taken)
+			add_taken(inv, &s);
 	}
 	for (const struct silent_place *p = all->silent; p && p < all->silent + all->n_silent; p++)
 		note_unread(inv, "%s%s%s: %s", p->place, p->host ? " on " : "",

@@ -33,6 +33,8 @@ struct found_state {
 	const char *host;  /* that has `found` on a local storage; else NULL */
 	const char *present; /* the name of the cluster's VM of this UUID; NULL: there is none */
 	bool is_in_use;	     /* that VM has these disks, or sends to this replica now */
+	bool
+	    is_taken; /* this cluster has replaced the record, and `found` has its present definition */
 };
 
 /* `found` has a record. */

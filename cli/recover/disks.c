@@ -63,7 +63,8 @@ static Hv__Remnant__State state_of(struct recovery *r, const struct recovered_vm
 		return f->state;
 	if (recovery_will_mount(r, f->source)) {
 		r->awaits_mount = true;
-		return REMNANT(MISSING);
+		return json_object_get(r->unmounted, vm->uuid) ? REMNANT(PRESENT)
+							       : REMNANT(MISSING);
 	}
 	return is_reached(r, &vm->remains, file) ? REMNANT(MISSING) : REMNANT(UNKNOWN);
 }
@@ -376,7 +377,11 @@ void recovered_find_disks(struct recovery *r, struct recovered_vm *vm)
 	_cleanup_tree_ struct snapshot_tree tree = {0};
 
 	recovered_look(r, vm, present ? latest : NULL);
-	if (!vm->add || (!now && waits_for_storage(r, vm)))
+	if (!now && waits_for_storage(r, vm))
+		return;
+	if (!present && vm->record)
+		recovered_judge_record(r, vm);
+	if (!vm->add)
 		return;
 	snapshot_tree_decode(latest->snapshots.data, latest->snapshots.len, &tree);
 	if (now && !if_lost &&

@@ -4,6 +4,15 @@
 
 #include "proto/storage_kind.h"
 
+#define OR_OLDER "; or, with the older disks, hvcluster vm start @"
+
+/* Also if an earlier run has restored it. */
+static bool has_disks_of_point(const struct recovered_vm *vm)
+{
+	return (vm->action == RECOVER_RESTORE || vm->action == RECOVER_PRESENT) && vm->stored &&
+	       vm->stored->point;
+}
+
 static bool keeps_file_beside(const struct recovered_vm *vm, const Hv__VmRecord *record,
 			      const char **ret_file)
 {
@@ -42,7 +51,7 @@ static void doubt_by_state(struct recovery *r, struct recovered_vm *vm, const st
 	_cleanup_free_ char *words = state_words(s);
 	const char *file = NULL;
 
-	if (!s->found || strcmp(s->cluster_id, r->own_id) == 0)
+	if (!s->found || s->is_taken || strcmp(s->cluster_id, r->own_id) == 0)
 		return;
 	if (!recovery_is_of_lost(r, s)) {
 		if (s->kind == STATE_DISKS)
@@ -55,13 +64,16 @@ static void doubt_by_state(struct recovery *r, struct recovered_vm *vm, const st
 			recovered_distrust(r, vm, NULL, "it has later left %s, or was removed",
 					   file);
 	} else if (s->kind == STATE_COPY) {
-		if (vm->action == RECOVER_RESTORE &&
+		_cleanup_free_ char *copy = state_command(s),
+				    *command = hv_xasprintf("%s" OR_OLDER, copy);
+
+		if (has_disks_of_point(vm) &&
 		    s->found->written_ms > point_wall_ms(vm->stored->point))
-			recovered_distrust(r, vm, NULL, "its restore point is older than %s",
+			recovered_distrust(r, vm, command, "its restore point is older than %s",
 					   words);
 	} else if (s->found->record->role == RECORD_ROLE(SUPERSEDED) && was_left_later(r, vm, s)) {
 		recovered_distrust(
-		    r, vm, NULL,
+		    r, vm, "add that storage, hvcluster vm remove @, then " AGAIN OR_OLDER,
 		    "it has left the disks beside %s for another storage or site, and "
 		    "its record there was not found",
 		    s->found->file);
@@ -86,8 +98,13 @@ static void doubt_by_fault(struct recovery *r, struct recovered_vm *vm, const Hv
 		recovered_distrust(r, vm, NULL, "a cluster of a later release may run it, says %s",
 				   f->file);
 	else if (!vm->record && !recovery_goes_back(r) && !lies_beside_disk(vm, f->file) &&
-		 (vm->action == RECOVER_RESTORE || (f->fault && f->fault != RECORD_FAULT(EMPTY))))
-		recovered_distrust(r, vm, NULL, "the disks beside %s may be newer", f->file);
+		 (has_disks_of_point(vm) || (f->fault && f->fault != RECORD_FAULT(EMPTY))))
+		recovered_distrust(
+		    r, vm,
+		    f->record ? "put that folder back, hvcluster vm remove @, then " AGAIN OR_OLDER
+			      : "hvcluster disk remove @ DISK, and hvcluster disk attach @ FILE "
+				"for each of those" OR_OLDER,
+		    "the disks beside %s may be newer", f->file);
 }
 
 static void doubt_by_record(struct recovery *r, struct recovered_vm *vm)

@@ -2,6 +2,7 @@
 /* Asks the hosts for a VM's files, for later overlays, and for what its record would get of them. */
 #include "cli/recover/plan.h"
 
+#include "base/xml_text.h"
 #include "proto/point_facts.h"
 #include "resource/controller/vm/overlay_chain.h"
 
@@ -201,7 +202,8 @@ static void name_others(const struct recovery *r, const struct recovered_vm *vm,
 {
 	for (const struct recovered_vm *other = r->vms; other < r->vms + r->n_vms; other++)
 		if (other != vm && other->add &&
-		    (strstr(other->add->xml, o->path) || strstr(other->add->changes, o->path)))
+		    (xml_text_has_value(other->add->xml, o->path) ||
+		     xml_text_has_value(other->add->changes, o->path)))
 			message_set(&o->used_by, other->name);
 }
 
@@ -330,7 +332,7 @@ static void list_uses(struct recovered_vm *vm)
 }
 
 /* Any operator can start a VM that the cluster has, so an untrusted one is not even defined. */
-static void judge_record(struct recovery *r, struct recovered_vm *vm)
+void recovered_judge_record(struct recovery *r, struct recovered_vm *vm)
 {
 	const bool waits = !r->cli->options.trust && !r->cli->options.if_lost;
 	const Hv__Remains *answer = vm->remains.answered;
@@ -386,5 +388,4 @@ void recovered_look(struct recovery *r, struct recovered_vm *vm, const Hv__VmAdd
 	if (vm->definition == DEFINED_BY_RECORD && has_point)
 		compare_with_point(r, vm);
 	take_overlays(r, vm);
-	judge_record(r, vm);
 }

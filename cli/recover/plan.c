@@ -26,6 +26,7 @@ void recovery_done(struct recovery *r)
 	free(r->clusters);
 	free(r->own_id);
 	json_decref(r->absent);
+	json_decref(r->unmounted);
 	free(r->vms);
 	restore_plan_done(&r->config);
 	json_decref(r->hosts);
@@ -68,7 +69,8 @@ static void look_at_vms(struct recovery *r)
 			recovered_read(r, vm);
 		if (vm->action == RECOVER_RESTORE)
 			recovered_find_disks(r, vm);
-		if (vm->action <= RECOVER_KEEP)
+		/* What has kept an earlier run from starting it keeps this one, too. */
+		if (vm->action <= RECOVER_KEEP || recovered_starts(vm))
 			recovered_doubt(r, vm);
 	}
 	progress_end(&progress);

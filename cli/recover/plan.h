@@ -96,6 +96,8 @@ struct recovery {
 	bool is_ambiguous;		       /* the command line fits several clusters */
 	json_t *
 	    absent; /* from the place of each storage that VMs wait for to whether it has survived */
+	json_t *
+	    unmounted; /* from the UUID of each VM that is whole on an export to [its name, the storage's] */
 	Hv__Backup *backup;
 	struct restore_plan config;
 	json_t *hosts;		    /* from each former name to the new one, or to "" */
@@ -116,8 +118,7 @@ static inline bool recovered_starts(const struct recovered_vm *vm)
 }
 
 /*
- * The plan has looked for its overlays, so the cluster need not, and takes its record over. A VM that
- * is yet to start keeps the lost cluster's, from which a repeated command learns that it ran.
+ * The plan has looked for its overlays, so the cluster need not, and takes its record over.
  */
 static inline bool recovered_is_settled(const struct recovered_vm *vm)
 {
@@ -182,6 +183,8 @@ bool recovery_excludes(const struct recovery *r, const char *place, const char *
 bool recovery_will_mount(const struct recovery *r, const char *path);
 /* The place of the storage that has the path, also of one that cannot be used; or NULL. */
 const char *recovery_storage_of(const struct recovery *r, const char *path);
+/* Names the VMs that only a record on an export knows, while that is no storage yet. */
+void recovery_tell_unmounted(const struct recovery *r);
 /* Does the command add a storage that hosts can search before that? */
 bool recovery_can_search(const struct recovery *r, const Hv__Command *cmd);
 /* A folder that is no storage, as one to search. Takes `folder`. */
@@ -216,6 +219,8 @@ void recovered_join_project(struct recovery *r, const struct recovered_vm *vm, c
 /* ---- look.c */
 /* Fills `remains`. `present` is its definition in this cluster, or NULL. */
 void recovered_look(struct recovery *r, struct recovered_vm *vm, const Hv__VmAdd *present);
+/* After that, for a VM that the cluster lacks: leaves it out if its record is not to be trusted. */
+void recovered_judge_record(struct recovery *r, struct recovered_vm *vm);
 /* NULL: its point has none. */
 const char *recovered_template_id(const struct recovered_vm *vm);
 

@@ -213,6 +213,7 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 	if (!cli->options.json)
 		recovery_show(r);
 	recovery_tell_newer(r);
+	recovery_tell_unmounted(r);
 	if (r->searches_later)
 		cli_notice(
 		    cli, NOTICE_RESTORE_PLAN,

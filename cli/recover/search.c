@@ -86,6 +86,8 @@ static void read_inventory(struct recovery *r)
 	const char *target = s->target ? target_name(s) : NULL;
 
 	r->found = (struct inventory){.is_patient = true,
+				      .with_taken = !r->cli->options.if_lost &&
+						    !r->cli->options.records.count,
 				      .skips = INVENTORY_POINTS | INVENTORY_REPLICAS,
 				      .storages = further->storages,
 				      .n_storages = further->n_storages,
@@ -143,7 +145,7 @@ static void list_clusters(struct recovery *r)
 			if (!c)
 				continue;
 			c->records++;
-			c->has_vms |= s->kind == STATE_DISKS;
+			c->has_vms |= s->kind == STATE_DISKS && !s->is_taken;
 			c->has_saved_vms |= s->kind == STATE_DISKS && is_in_backups(saved, vm);
 			c->is_picked |= recovery_is_picked(r, s);
 		}
@@ -204,11 +206,23 @@ bool recovery_is_of_lost(const struct recovery *r, const struct found_state *s)
 
 /* ---- what is only named */
 
+static bool has_record(const struct recovery *r, const char *uuid)
+{
+	const struct inventory_vm *vm = inventory_find(&r->found, uuid);
+
+	for (size_t i = 0; vm && i < vm->n_states; i++)
+		if (vm->states[i].kind == STATE_DISKS)
+			return true;
+	return false;
+}
+
 static void name_fault(struct recovery *r, const Hv__FoundRecord *f)
 {
 	_cleanup_free_ char *object = hv_xasprintf("record %s", f->file);
 
-	if (f->fault == RECORD_FAULT(EMPTY) && cluster_vm(r->now.c, f->uuid))
+	/* Such a folder may have only its firmware's variables, or a seed. */
+	if (f->fault == RECORD_FAULT(EMPTY) &&
+	    (cluster_vm(r->now.c, f->uuid) || has_record(r, f->uuid)))
 		return;
 	if (f->fault == RECORD_FAULT(LATER))
 		recovery_loses(r, object, "install that release, then " AGAIN, "is not used: %s",

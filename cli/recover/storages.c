@@ -7,6 +7,7 @@
 #include "cli/lun/lun.h"
 #include "cli/lun/survey.h"
 #include "cli/output/format.h"
+#include "cli/output/notice.h"
 #include "proto/storage_kind.h"
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_id.h"
@@ -176,17 +177,63 @@ static void look_at_lun(struct recovery *r, const Hv__StorageAdd *add)
 	json_object_set_new(r->absent, add->place, json_boolean(is_there));
 }
 
+/* Its records only tell whose disks are there. They are judged, and used, once it is a storage. */
+static void look_at_export(struct recovery *r, const Hv__StorageAdd *add)
+{
+	const struct record_search search = {
+	    .storages = (Hv__StorageAdd *const *)&add, .n_storages = 1, .only_those = true};
+	_cleanup_free_ char *object = hv_xasprintf("storage %s", add->name), *command = NULL;
+	_cleanup_found_records_ struct found_records all = {0};
+
+	found_records_ask(r->cli, &search, &all);
+	for (size_t i = 0; i < all.count; i++) {
+		const Hv__FoundRecord *f = all.at[i].found;
+
+		if (f->record && f->record->role == RECORD_ROLE(VM) && !f->displaced &&
+		    !f->n_missing)
+			json_object_set_new(r->unmounted, f->uuid,
+					    json_pack("[ss]", f->record->vm->name, add->name));
+	}
+	if (all.count || !all.n_silent)
+		return;
+	command = hv_xasprintf("bring its server back, or 'hvcluster storage add %s %s --nfs "
+			       "ADDRESS:/EXPORT' for a new one; then " AGAIN,
+			       add->name, add->place);
+	recovery_loses(r, object, command, "%s", all.silent[0].why);
+	json_object_set_new(r->absent, add->place, json_false());
+}
+
+void recovery_tell_unmounted(const struct recovery *r)
+{
+	const char *uuid;
+	json_t *names;
+
+	for (size_t i = 0; i < r->n_vms; i++)
+		json_object_del(r->unmounted, r->vms[i].uuid);
+	json_object_foreach(r->unmounted, uuid, names)
+	{
+		cli_notice(r->cli, NOTICE_RESTORE_PLAN,
+			   "storage %s also has VM %s, which is planned once that storage is added",
+			   json_string_value(json_array_get(names, 1)),
+			   json_string_value(json_array_get(names, 0)));
+	}
+}
+
 /* Tries it as far as that changes nothing. A lost LUN's storage would be in the way of a new one. */
 static bool can_be_added(struct recovery *r, const Hv__StorageAdd *add)
 {
+	const bool mounts =
+	    storage_kind_has(storage_kind_find(add->kind), NEEDS_MOUNT) && has_any_host(r, add);
+
 	if (lun_is_kind(add->kind))
 		look_at_lun(r, add);
+	else if (mounts && cluster_has_id(r->now.c))
+		look_at_export(r, add);
 	if (json_object_get(r->absent, add->place))
 		return json_is_true(json_object_get(r->absent, add->place));
 	if (storage_at_has(add->place, NEEDS_KEY) && !answers(r, add))
 		return false;
-	r->searches_later |=
-	    storage_kind_has(storage_kind_find(add->kind), NEEDS_MOUNT) && has_any_host(r, add);
+	r->searches_later |= mounts;
 	return true;
 }
 
@@ -230,6 +277,7 @@ void recovery_find_storages(struct recovery *r)
 {
 	r->storages = MESSAGE_NEW(remains_query);
 	r->absent = json_object();
+	r->unmounted = json_object();
 	r->own_id = cluster_has_id(r->now.c) ? cluster_id_text(r->now.c) : hv_xstrdup("none");
 	if (recovery_loses_disks(r))
 		return;

@@ -338,7 +338,8 @@ void recovered_read(struct recovery *r, struct recovered_vm *vm)
 			vm->former_host = r->backup->disk_hosts[i]->value;
 	(vm->definition == DEFINED_BY_RECORD ? read_record : read_start)(r, vm, &site);
 	if (now && !r->cli->options.if_lost &&
-	    (now->downtime.number || now->node || now->intent == INTENT_STARTED))
+	    (now->downtime.number || now->node || now->intent == INTENT_STARTED ||
+	     now->is_template))
 		vm->ran = false;
 	if (now)
 		vm->host =

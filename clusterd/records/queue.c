@@ -320,7 +320,7 @@ static Hv__RecordOrder *order_of(const struct record_moment *m, const Hv__Record
 	}
 	o->is_prefix = site->is_prefix;
 	o->record = record_for_site(m->c, vm, site);
-	o->takes_over = vm_claims_record(vm) || *o->record->task || site->is_prefix;
+	o->takes_over = vm_claims_record(vm) || site->is_prefix;
 	message_set(&o->record->cluster_id, job->cluster_id);
 	message_set(&o->record->cluster, m->cluster_name);
 	o->record->index = job->index;

@@ -44,6 +44,8 @@ static void enter(struct search *s, int parent, const char *path, unsigned depth
 		return;
 	if (fd < 0 || fstat(fd, &st) != 0)
 		note_gap(s, path, strerror(errno));
+	else if (depth > s->names->depth && !storage_is_vm_folder(path))
+		note_gap(s, path, TOO_DEEP);
 	else if (++s->folders > FOLDERS_MAX)
 		note_gap(s, path, "the storage has too many folders");
 	else if (st.st_dev == s->device || storage_is_vm_folder(path))
@@ -67,8 +69,7 @@ static void search_folder(struct search *s, int fd, const char *folder, unsigned
 		if (record_name_read(e->d_name, uuid))
 			MESSAGE_APPEND(s->names, at, steal_ptr(path));
 		else if (!is_vm_folder && may_be_folder(e) &&
-			 (storage_is_vm_folder(path) ||
-			  (depth < RECORD_DEPTH && !(has_backups && hv_uuid_valid(e->d_name)))))
+			 !(has_backups && hv_uuid_valid(e->d_name)))
 			enter(s, fd, path, depth + 1);
 	}
 	if (errno)

@@ -59,7 +59,7 @@ static void open_catalog(const Hv__RecordJob *job)
 }
 
 /* Malloc'ed; NULL: it is too deep, or in a hidden folder such as the trash. */
-static char *path_of(const char *place, const Hv__LunEntry *e)
+static char *path_of(const char *place, const Hv__LunEntry *e, struct record_names *names)
 {
 	_cleanup_free_ char *path = hv_xstrdup(e->name);
 
@@ -67,7 +67,9 @@ static char *path_of(const char *place, const Hv__LunEntry *e)
 		_cleanup_free_ char *below = steal_ptr(path);
 
 		e = table_entry(catalog, e->parent);
-		if (depth > RECORD_DEPTH || *e->name == '.')
+		if (depth > names->depth && !names->gap)
+			names->gap = hv_xstrdup(TOO_DEEP);
+		if (depth > names->depth || *e->name == '.')
 			return NULL;
 		path = path_join(e->name, below);
 	}
@@ -81,7 +83,7 @@ static void list(const Hv__RecordJob *job, struct record_names *ret)
 	open_catalog(job);
 	for (size_t i = 1; i < catalog->n_entries; i++) {
 		const Hv__LunEntry *e = catalog->entries[i];
-		char *path = record_name_read(e->name, uuid) ? path_of(job->place, e) : NULL;
+		char *path = record_name_read(e->name, uuid) ? path_of(job->place, e, ret) : NULL;
 
 		if (path)
 			MESSAGE_APPEND(ret, at, path);

@@ -6,36 +6,12 @@
  * made, because the kernel may list an export under another name than it was mounted by: without
  * the server's links, or as an earlier mount of the same export has named it.
  */
-#include "base/child.h"
 #include "storage/cover.h"
+#include "storage/nfs/export.h"
 #include "storage/nfs/nfs_source.h"
 #include "storage/probe.h"
 
-#include <sys/mman.h>
 #include <sys/mount.h>
-#include <unistd.h>
-
-/* vers=4: the server's highest. retry=0: mount.nfs gives up at once, and hypervisord repeats the probe. */
-#define OPTIONS "hard,vers=4,lookupcache=pos,retry=0"
-
-static int run_mount(const char *real, const char *source)
-{
-	const char *const argv[] = {"mount", "-t", "nfs", "-o", OPTIONS, source, real, NULL};
-	int said = memfd_create("mount", MFD_CLOEXEC), status;
-	char text[HV_TEXT_MAX / 2] = "";
-
-	if (said < 0)
-		return failed("mount cannot be run");
-	status = child_run(
-	    &(struct child_spec){.argv = argv, .in = CHILD_NOTHING, .out = said, .err = said});
-	if (status < 0 || pread(said, text, sizeof(text) - 1, 0) <= 0)
-		snprintf(text, sizeof(text), "%s",
-			 status < 0 ? strerror(-status) : "mount has failed");
-	close(said);
-	if (status != 0)
-		printf("%s cannot be mounted: %s\n", source, text);
-	return status != 0;
-}
 
 static bool is_mounted(const struct mounts *m, const char *source, const char *cover)
 {
@@ -51,7 +27,7 @@ static bool is_mounted(const struct mounts *m, const char *source, const char *c
 
 int nfs_attach(const char *place, const char *source)
 {
-	_cleanup_free_ char *real = NULL, *cover = hv_xasprintf(COVER "(%s)", source);
+	_cleanup_free_ char *real = NULL, *why = NULL, *cover = hv_xasprintf(COVER "(%s)", source);
 	struct mounts m = {0};
 
 	if (cover_look(place, true, &real, &m) != 0)
@@ -64,7 +40,10 @@ int nfs_attach(const char *place, const char *source)
 	}
 	if (strcmp(m.cover, cover) != 0 && cover_put(real, cover) != 0)
 		return 1;
-	return run_mount(real, source);
+	why = nfs_export_mount(source, real, false);
+	if (why)
+		puts(why);
+	return why != NULL;
 }
 
 int nfs_detach(const char *place)

@@ -54,10 +54,14 @@ static Hv__KeyValue *pair(const char *key, const char *value)
 static void find(const struct record_verbs *verbs, Hv__RecordJob *job)
 {
 	_cleanup_message_ Hv__FoundRecords *all = MESSAGE_NEW(found_records);
-	_cleanup_(names_done) struct record_names names = {0};
+	_cleanup_(names_done) struct record_names names = {.depth = SEARCH_DEPTH};
+	const bool mounts =
+	    job->storage && storage_kind_find(job->storage->kind) == STORAGE_KIND_NFS;
 	ProtobufCBinaryData packed;
 	size_t bytes = 0;
 
+	if (mounts && !nfs_records_enter(job))
+		return;
 	if (job->n_uuids)
 		qsort(job->uuids, job->n_uuids, sizeof(*job->uuids), by_text);
 	if (job->n_files)
@@ -84,6 +88,8 @@ static void find(const struct record_verbs *verbs, Hv__RecordJob *job)
 		bytes += hv__found_record__get_packed_size(found);
 		MESSAGE_APPEND(all, records, steal_ptr(found));
 	}
+	if (mounts)
+		nfs_records_leave(job);
 	packed = message_pack(&all->base);
 	if (!fd_write_all(ANSWER_FD, packed.data, packed.len))
 		fail_errno("pass on", "the records");
@@ -92,7 +98,7 @@ static void find(const struct record_verbs *verbs, Hv__RecordJob *job)
 
 static void survey(const struct record_verbs *verbs, Hv__RecordJob *job)
 {
-	_cleanup_(names_done) struct record_names names = {0};
+	_cleanup_(names_done) struct record_names names = {.depth = SURVEY_DEPTH};
 
 	verbs->list(job, &names);
 	for (size_t i = 0; i < names.n_at; i++) {

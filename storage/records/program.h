@@ -7,10 +7,14 @@
 #include "base/text.h"
 #include "storage/records/record_file.h"
 
-#define RECORD_DEPTH 4 /* of plain folders; VM folders are searched one level deeper */
+/* Of plain folders; VM folders are searched one level deeper. A survey only tidies, and comes every few minutes. */
+#define SEARCH_DEPTH 32
+#define SURVEY_DEPTH 4
+#define TOO_DEEP "its folders are nested too deeply"
 
 /* Names of records. */
 struct record_names {
+	unsigned depth; /* to which the place is searched */
 	char **at;
 	size_t n_at;
 	char *gap; /* why a part of the place was not searched; NULL: all was */
@@ -40,6 +44,10 @@ struct record_verbs {
 };
 extern const struct record_verbs folder_records, pool_records;
 extern const struct record_verbs lun_records; /* has only the first two */
+
+/* Around the search of an export that is no storage yet. False: this host cannot try it. */
+bool nfs_records_enter(const Hv__RecordJob *job);
+void nfs_records_leave(const Hv__RecordJob *job);
 
 void records_write(const struct record_verbs *verbs, Hv__RecordJob *job);
 

@@ -88,16 +88,27 @@ static bool is_storage(const Hv__StorageAdd *s)
 	       all_are(is_line, s->former_sources, s->n_former_sources);
 }
 
+static bool is_cluster(const char *id, const char *name)
+{
+	return strlen(id) == ID_LEN && strspn(id, "0123456789abcdef") == ID_LEN && is_line(name);
+}
+
+static bool is_taken(const Hv__TakenRecord *t)
+{
+	return is_cluster(t->cluster_id, t->cluster) && is_name_or_empty(t->project) &&
+	       are_ties(t->ties);
+}
+
 static bool is_well_formed(const Hv__VmRecord *r)
 {
 	for (size_t i = 0; i < r->n_storages; i++)
 		if (i == HV_MAX_VM_STORAGE || !is_storage(r->storages[i]))
 			return false;
-	return r->role >= RECORD_ROLE(VM) && strlen(r->cluster_id) == ID_LEN &&
-	       strspn(r->cluster_id, "0123456789abcdef") == ID_LEN && is_line(r->cluster) &&
-	       is_vm(r->vm) && are_ties(r->ties) && is_name_or_empty(r->task) &&
-	       (!r->fill || r->fill->source) && all_are(is_line, r->left_out, r->n_left_out) &&
-	       r->n_beside && all_are(is_volume, r->beside, r->n_beside) &&
+	return r->role >= RECORD_ROLE(VM) && is_cluster(r->cluster_id, r->cluster) &&
+	       (!r->taken || is_taken(r->taken)) && is_vm(r->vm) && are_ties(r->ties) &&
+	       is_name_or_empty(r->task) && (!r->fill || r->fill->source) &&
+	       all_are(is_line, r->left_out, r->n_left_out) && r->n_beside &&
+	       all_are(is_volume, r->beside, r->n_beside) &&
 	       all_are(is_volume, r->shares, r->n_shares);
 }
 

@@ -39,9 +39,51 @@ static char *other_cluster(const Hv__RecordJob *job, const Hv__FoundRecord *foun
 
 	if (found && found->fault == RECORD_FAULT(LATER))
 		return hv_xstrdup("a cluster of a later release");
-	if (!r || is_ours(job, r) || r->role != RECORD_ROLE(VM) || found->displaced)
+	/* A superseded one says that the VM has newer disks elsewhere. */
+	if (!r || is_ours(job, r) || found->displaced ||
+	    (r->role != RECORD_ROLE(VM) && r->role != RECORD_ROLE(SUPERSEDED)))
 		return NULL;
 	return hv_xasprintf("cluster %.63s with the id %s", r->cluster, r->cluster_id);
+}
+
+/* A task changes the disks. But a record that names another one may be the only way to newer data. */
+static bool may_replace(const Hv__RecordOrder *o, const Hv__FoundRecord *theirs)
+{
+	for (size_t i = 0; !o->takes_over && theirs->record && i < theirs->record->n_beside; i++) {
+		const char *disk = theirs->record->beside[i];
+
+		if (!texts_have(o->record->beside, o->record->n_beside, disk) &&
+		    !texts_have(theirs->missing, theirs->n_missing, disk))
+			return false;
+	}
+	return o->takes_over || (theirs->record && *o->record->task);
+}
+
+/* NULL: no other cluster's record was replaced there. */
+static Hv__TakenRecord *taken_of(const Hv__RecordJob *job, const Hv__FoundRecord *found)
+{
+	const Hv__VmRecord *r = found && !found->displaced ? found->record : NULL;
+	Hv__TakenRecord *t;
+
+	if (r && is_ours(job, r))
+		return r->taken ? message_copy(&r->taken->base) : NULL;
+	if (!r || r->role != RECORD_ROLE(VM))
+		return NULL;
+	t = MESSAGE_NEW(taken_record);
+	message_set(&t->cluster_id, r->cluster_id);
+	message_set(&t->cluster, r->cluster);
+	t->index = r->index;
+	t->wall_ms = r->wall_ms;
+	t->started = r->vm->started;
+	message_set(&t->project, r->vm->project);
+	t->ties = message_copy(&r->ties->base);
+	return t;
+}
+
+static void need_readable(const struct site *site)
+{
+	if (site->found && site->found->fault == RECORD_FAULT(UNREADABLE))
+		fail(HV_IO, "cannot read %s: %s", site->file, site->found->text);
 }
 
 static enum record_outcome renew(const struct record_verbs *verbs, const Hv__RecordJob *job,
@@ -55,6 +97,8 @@ static enum record_outcome renew(const struct record_verbs *verbs, const Hv__Rec
 	there = site.found ? site.found->record : NULL;
 	if (!site.has_disk)
 		return RECORD_NO_DISK;
+	message_freep(&o->record->taken);
+	o->record->taken = taken_of(job, site.found);
 	if (there && records_say_the_same(there, o->record))
 		return RECORD_CURRENT;
 	/* Old disks keep the definition that they had first. */
@@ -63,8 +107,10 @@ static enum record_outcome renew(const struct record_verbs *verbs, const Hv__Rec
 		return RECORD_CURRENT;
 	if (there && is_ahead(job, o, there))
 		return RECORD_AHEAD;
+	if (!o->takes_over)
+		need_readable(&site);
 	*ret_text = other_cluster(job, site.found);
-	if (*ret_text && !o->takes_over)
+	if (*ret_text && !may_replace(o, site.found))
 		return RECORD_FOREIGN;
 	say(RECORD_DIFFERS, NULL);
 	verbs->put(job, &site, o->record);
@@ -90,8 +136,7 @@ static enum record_outcome retire(const struct record_verbs *verbs, const Hv__Re
 	Hv__VmRecord *r;
 
 	verbs->look(job, order, NULL, 0, &site);
-	if (site.found && site.found->fault == RECORD_FAULT(UNREADABLE))
-		fail(HV_IO, "cannot read %s: %s", site.file, site.found->text);
+	need_readable(&site);
 	r = site.found ? site.found->record : NULL;
 	if (!r || !is_ours(job, r) || !is_of_left_site(o, r))
 		return RECORD_CURRENT;

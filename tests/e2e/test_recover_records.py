@@ -11,6 +11,7 @@ from ceph_lab import Ceph
 from labkit import PATIENCE, Cluster, Lab, wait_until
 from lun_lab import PLACE, add_storage, wwid
 from test_recover import FAR, LONG, OWN, PASSWORD, SHARED, actions, add, do, files, prepare, sums, write
+from test_storages import MOUNT, NAS, wait_states
 
 FAST, SLOW = f"{SHARED}/fast", f"{SHARED}/slow"
 TARGET = (FAR, *PASSWORD)
@@ -140,6 +141,53 @@ def test_the_storages_alone_bring_vms_back_and_bad_records_are_named(lab: Lab, c
     assert all(data[key] == found for key, found in sums(cluster, {"db": "host2"}).items() if key[0] != "snapped")
     plan = recover(cluster, "--record", vm_record(lab, plan, "logger"), "--off", lab.name, "--trust")
     assert actions(plan) == {"logger": "keep"} and "linked" not in cluster.vms()
+
+
+@pytest.mark.hosts(1)
+def test_a_repeated_command_decides_as_the_first(lab: Lab, cluster: Cluster) -> None:
+    """By then the cluster has replaced the records."""
+    prepare(lab, cluster)
+    with_two_folders(lab, cluster)
+    for name in "a", "b", "paused", "cut", "left":
+        add(cluster, name, (SLOW,))
+    do(cluster, "rule add spread apart a,b --soft", "vm start paused cut left --wait", "backups job run nightly --wait",
+       "vm stop paused --force --wait", "rule remove spread", "vm rename a c --wait",
+       "disk move cut vda fast --wait", "disk move left vda fast --keep-old --wait")
+    lose_hosts(lab, cluster)
+    next(lab.shared.glob("fast/cut-*/.hvcluster-*")).write_bytes(b"hvcluster-record ")
+    next(lab.shared.glob("fast/left-*/.hvcluster-*")).unlink()
+    recover(cluster, *TARGET, "--off", lab.name, status=4)
+    cluster.wait_settled()
+    config = cluster.json("export")["config"]
+    assert set(actions(recover(cluster, *TARGET, "--off", lab.name, status=4))) == {"b", "c", "paused", "cut", "left"}
+    assert not lab.guests() and cluster.json("export")["config"] == config
+
+
+@pytest.mark.hosts(1)
+def test_the_plan_tries_an_export_and_leaves_nothing_mounted(lab: Lab, cluster: Cluster) -> None:
+    def server(mode: str) -> None:
+        lab.exec("host1", "sh", "-ec", f"echo {mode} >/run/nas; mount -t tmpfs none /usr/local/sbin; install /srv/vms/mount /usr/local/sbin")
+    prepare(lab, cluster)
+    (lab.shared / "export").mkdir()
+    (lab.shared / "mount").write_text(MOUNT)
+    server("works")
+    cluster.run("storage", "add", "nas", NAS, "--nfs", "localhost:/vms")
+    wait_states(cluster, "nas", "shown")
+    create(cluster, "db", "nas")
+    do(cluster, "backups job run nightly --wait")
+    create(cluster, "late", "nas")
+    write(cluster, "db", 7)
+    data = sums(cluster)
+    lose_hosts(lab, cluster)
+
+    server("fails")
+    plan = recover(cluster, *TARGET)
+    assert actions(plan) == {"db": "skip"} and "Connection refused" in losses(plan, "storage nas")
+    server("works")
+    done = cluster.run("recover", *TARGET, "--json")
+    assert actions(json.loads(done.stdout)) == {"db": "keep"} and "also has VM late" in done.stdout + done.stderr
+    assert NAS not in lab.exec("host1", "cat", "/proc/mounts").stdout
+    assert actions(recover(cluster, *TARGET, "--off", lab.name)) == {"db": "keep", "late": "keep"} and sums(cluster) == data
 
 
 @pytest.mark.hosts(1)
