@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // #/storage is the list of storages and images, and #/storage/NAME the page of one.
+import { showIfLost } from "../backups/if_lost.js";
 import { h } from "../lib/dom.js";
 import { bytes } from "../lib/format.js";
 import { href } from "../lib/router.js";
@@ -54,6 +55,7 @@ export function storagesPage({ path: [, name] }) {
     return [
         card("Storage", loaded(query({ verb: "storage list" }, { everyMs: EVERY_MS }), storageTable),
             may("storage add") && [
+                button("If the hosts were lost", () => showIfLost()),
                 button("Add LUN", () => addLun()),
                 button("Add Ceph pool", () => addCephPool()),
                 button("Add storage", () => addStorage(), "primary"),

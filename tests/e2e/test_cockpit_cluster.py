@@ -207,6 +207,9 @@ def test_storage(lab: Lab, cluster: Cluster, page: Browser) -> None:
     assert cluster.json("storage", "show", "fast")["storages"][0]["only_hosts"] == ["host1", "host2"]
     cluster.run(*"vm create big --memory 32M --disk 900T --folder /srv/vms/fast --stopped --force --wait".split())
     page.wait_text("900 TiB", "table", "Storages")
+    page.click("button", "If the hosts were lost")
+    page.wait_text("its disks", "table", "Recovered VMs")
+    press(page, "Close")
     page.click("link", "fast")
     page.wait_text("/srv/vms/fast/left.qcow2", "table", "Files that no VM needs")
     page.wait_text("excluded", "table", "Hosts")
