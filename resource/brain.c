@@ -352,6 +352,8 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		stop_note_settle(c);
 		calendar_settle(c);
 		backups_settle(c, ev);
+		if (c->dirty.count) /* a backup has begun a task */
+			settle(c);
 		prunes_settle(c);
 		replicas_close(c);
 		api_holder_settle(c);

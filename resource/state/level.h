@@ -216,6 +216,8 @@
 	X(RECOVERY_DEADLINE, 20, "a recovery whose list never arrives ends")                       \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \
+	X(COMPARE_FOR_BACKUP, 20,                                                                  \
+	  "a backup has a restored VM's snapshots compared with their files")                      \
 	X(POINTS_RETURN, 20, "a VM that returns has its restore points again")                     \
 	X(FIREWALL, 19, "the firewall")                                                            \
 	X(STORAGE_FULL, 19, "a VM that a full storage has paused goes on when there is room")      \

@@ -8,6 +8,7 @@
 #include "resource/controller/backup/removed_job.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/waiting.h"
+#include "resource/controller/task/task.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
@@ -51,8 +52,10 @@ static void requeue(struct cluster *c, struct backup_run *run)
 /* May end the run. */
 static void watch(struct cluster *c, struct backup_run *run)
 {
-	const struct vm *vm = vm_get(c, run->uuid);
+	struct vm *vm = vm_get(c, run->uuid);
 
+	if (vm && reads(run) && !cluster_barrier(c))
+		task_compare_for_backup(c, vm);
 	if (vm && strcmp(vm->name, run->name) != 0)
 		text_set(&run->name, vm->name);
 	if (*run->job && restore_hold_of_run(c, run) && !op_get(c, run->op)->cancel)
@@ -138,6 +141,7 @@ static void admit(struct cluster *c, struct vm *vm, uint64_t *open)
 	struct backup_run *run;
 	hv_node_id node = 0;
 
+	task_compare_for_backup(c, vm);
 	if (!(vm->backup.due & *open) || vm->gone || backup_reader(c, vm, &node) ||
 	    cluster_backup_run(c, vm->uuid))
 		return;

@@ -215,23 +215,36 @@ bool task_begin_unasked(struct cluster *c, struct vm *vm, Hv__VmTask *cmd)
 	return a.rc == HV_OK;
 }
 
-void task_compare_if_due(struct cluster *c, struct vm *vm)
+static void begin_comparison(struct cluster *c, struct vm *vm)
 {
 	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
 	Hv__VmTask cmd = HV__VM_TASK__INIT;
 
-	if (!vm->compare_snapshots || !task_may_precede_start(vm))
-		return;
-	if (!task_room(c)) {
-		vm_set_retry(c, vm, c->now_us + HV_US_PER_S);
-		return;
-	}
 	d.action = HV__SNAPSHOT_ACTION__SNAPSHOT_COMPARE;
 	cmd.kind = (char *)task_snapshot.name;
 	cmd.summary = (char *)"compare the snapshots with their files";
 	cmd.data = message_pack(&d.base);
 	task_begin(c, vm, &cmd, why_same(&vm->reason));
 	free(cmd.data.data);
+}
+
+void task_compare_if_due(struct cluster *c, struct vm *vm)
+{
+	if (!vm->compare_snapshots || !task_may_precede_start(vm))
+		return;
+	if (task_room(c))
+		begin_comparison(c, vm);
+	else
+		vm_set_retry(c, vm, c->now_us + HV_US_PER_S);
+}
+
+void task_compare_for_backup(struct cluster *c, struct vm *vm)
+{
+	if (vm->compare_snapshots && gate_open(c, GATE_COMPARE_FOR_BACKUP) && !vm->find_overlays &&
+	    !vm->n_overlays && vm->state == VM_STOPPED && vm->intent == INTENT_STOPPED &&
+	    vm->managed && !vm->lock && !vm->task && !vm->op && !vm->request && !vm->gone &&
+	    !vm->removing && !vm->n_sought && c->arm == ARMED && task_room(c))
+		begin_comparison(c, vm);
 }
 
 void task_overrule(struct cluster *c, struct vm *vm, enum vm_intent intent)

@@ -384,6 +384,10 @@ static const char *advance(struct cluster *c, struct vm *vm, enum hv_rc rc, cons
 	}
 	if (d->action == ACTION(COMPARE) && vm->task->rc && vm->state == VM_PENDING)
 		vm_give_up(c, vm, WHY(SNAPSHOTS_HELD, .text = vm->task->text));
+	/* The backup that has asked for it would ask again at once. */
+	if (d->action == ACTION(COMPARE) && vm->task->rc && vm->intent == INTENT_STOPPED &&
+	    gate_open(c, GATE_COMPARE_FOR_BACKUP))
+		vm->find_overlays |= vm->compare_snapshots;
 	if (is_step(next, CLEANUP))
 		next = cleanup(c, vm, d);
 	task_set_data(vm, &d->base);

@@ -48,6 +48,8 @@ bool task_may_precede_start(const struct vm *vm);
 bool task_begin_unasked(struct cluster *c, struct vm *vm, Hv__VmTask *cmd);
 /* Begins the task that a pending VM with `compare_snapshots` waits for. Does nothing for others. */
 void task_compare_if_due(struct cluster *c, struct vm *vm);
+/* The same for a stopped VM whose backup waits, once no later overlay is in doubt. */
+void task_compare_for_backup(struct cluster *c, struct vm *vm);
 /* Before an administrator's request sets the intent: a restore then neither starts the VM nor keeps it stopped. */
 void task_overrule(struct cluster *c, struct vm *vm, enum vm_intent intent);
 struct answer admin_task_cancel(struct cluster *c, const char *actor, struct operation *op);
