@@ -97,6 +97,8 @@ static void find(struct disk_search *s, const Hv__VmAdd *add, struct findings *f
 		if (strcmp(s->backup->disk_hosts[i]->key, add->uuid) == 0 &&
 		    hv_name_valid(s->backup->disk_hosts[i]->value))
 			f->saved = s->backup->disk_hosts[i]->value;
+	if (s->recorded)
+		f->saved = s->recorded;
 	for (size_t i = 0; i < s->backup->n_nodes; i++)
 		if (!cluster_node_by_name(s->c, s->backup->nodes[i]->name))
 			note_unasked(f, s->backup->nodes[i]->name);

@@ -15,6 +15,8 @@ struct disk_search {
 	struct cli *cli;
 	const Hv__Backup *backup;
 	const struct cluster *c;
+	const char
+	    *recorded; /* had the disks last, which counts before the backup's host; may be NULL */
 	bool silent[HV_MAX_NODES]; /* by the index of a host, which is not waited for again */
 };
 

@@ -145,6 +145,7 @@ static void add_taken(struct inventory *inv, const struct found_state *own)
 
 	message_set(&r->cluster_id, t->cluster_id);
 	message_set(&r->cluster, t->cluster);
+	r->role = t->superseded ? RECORD_ROLE(SUPERSEDED) : RECORD_ROLE(VM);
 	r->index = t->index;
 	r->wall_ms = t->wall_ms;
 	r->vm->started = t->started;

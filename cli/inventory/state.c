@@ -186,10 +186,12 @@ static bool lies_apart(const Hv__VmRecord *r)
 		 !xml_text_has_value(r->vm->changes, r->beside[0])));
 }
 
-static char *copy_command(const Hv__VmRecord *r)
+static char *copy_command(const Hv__VmRecord *r, const char *host)
 {
 	_cleanup_buffer_ struct buffer text = {0};
 
+	if (host)
+		buffer_printf(&text, "on %s: ", host);
 	buffer_printf(&text, "hvcluster vm create NAME");
 	for (size_t i = 0; i < r->n_beside; i++) {
 		_cleanup_free_ char *word = format_shell_word(r->beside[i]);
@@ -214,7 +216,7 @@ char *state_command(const struct found_state *s)
 								 : s->name);
 
 	if (s->found && lies_apart(s->found->record))
-		text = copy_command(s->found->record);
+		text = copy_command(s->found->record, s->host);
 	else if (s->found && s->present)
 		text = hv_xasprintf("hvcluster vm remove %s, then hvcluster recover --record %s",
 				    s->present, word);

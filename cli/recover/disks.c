@@ -272,6 +272,8 @@ static void find_host(struct recovery *r, struct recovered_vm *vm)
 	}
 	if (!is_local || r->cli->options.if_lost)
 		return;
+	if (vm->definition == DEFINED_BY_RECORD)
+		search.recorded = vm->record->host ? vm->record->host : vm->former_host;
 	doubt = restore_find_disks(&search, vm->add, &twice);
 	recorded = twice ? host_by_record(r, vm) : NULL;
 	if (recorded)
@@ -384,9 +386,12 @@ void recovered_find_disks(struct recovery *r, struct recovered_vm *vm)
 	if (!vm->add)
 		return;
 	snapshot_tree_decode(latest->snapshots.data, latest->snapshots.len, &tree);
-	if (now && !if_lost &&
-	    (!now->restored || now->node || now->downtime.number || now->task ||
-	     now->restored_index))
+	if (vm->is_outdated && recovery_is_picked(r, vm->record))
+		GIVE_UP(r, vm, "hvcluster vm stop @, hvcluster vm remove @, then " AGAIN,
+			"is in the cluster with other disks than this record names");
+	else if (now && !if_lost &&
+		 (!now->restored || now->node || now->downtime.number || now->task ||
+		  now->restored_index))
 		leave_present(r, vm, now);
 	else if (vm->is_outdated)
 		GIVE_UP(r, vm, "hvcluster vm remove @, then " AGAIN,

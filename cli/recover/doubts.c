@@ -46,12 +46,29 @@ static bool was_left_later(const struct recovery *r, const struct recovered_vm *
 	       strcmp(s->cluster_id, basis->cluster_id) == 0 && s->index > basis->index;
 }
 
+static void doubt_left_disks(struct recovery *r, struct recovered_vm *vm, const Hv__FoundRecord *f)
+{
+	const char *site = f->record->ties->replica_site;
+
+	if (*site)
+		recovered_distrust(
+		    r, vm, "if that site runs it: hvcluster vm remove @" OR_OLDER,
+		    "it has left the disks beside %s, perhaps for site %s, which may run it",
+		    f->file, site);
+	else
+		recovered_distrust(
+		    r, vm, "add that storage, hvcluster vm remove @, then " AGAIN OR_OLDER,
+		    "it has left the disks beside %s for another storage or site, and "
+		    "its record there was not found",
+		    f->file);
+}
+
 static void doubt_by_state(struct recovery *r, struct recovered_vm *vm, const struct found_state *s)
 {
 	_cleanup_free_ char *words = state_words(s);
 	const char *file = NULL;
 
-	if (!s->found || s->is_taken || strcmp(s->cluster_id, r->own_id) == 0)
+	if (!s->found || strcmp(s->cluster_id, r->own_id) == 0)
 		return;
 	if (!recovery_is_of_lost(r, s)) {
 		if (s->kind == STATE_DISKS)
@@ -72,11 +89,7 @@ static void doubt_by_state(struct recovery *r, struct recovered_vm *vm, const st
 			recovered_distrust(r, vm, command, "its restore point is older than %s",
 					   words);
 	} else if (s->found->record->role == RECORD_ROLE(SUPERSEDED) && was_left_later(r, vm, s)) {
-		recovered_distrust(
-		    r, vm, "add that storage, hvcluster vm remove @, then " AGAIN OR_OLDER,
-		    "it has left the disks beside %s for another storage or site, and "
-		    "its record there was not found",
-		    s->found->file);
+		doubt_left_disks(r, vm, s->found);
 	}
 }
 

@@ -287,6 +287,29 @@ static void go_on_filling(struct recovery *r, struct recovered_vm *vm, const Hv_
 		MESSAGE_APPEND(r->backup, commands, steal_ptr(cmd));
 }
 
+/* The saved one has the settings, but may have ended or turned round since. Both are only named. */
+static void fit_replication(struct recovery *r, const struct recovered_vm *vm,
+			    const Hv__VmTies *ties)
+{
+	const char *renamed = json_string_value(json_object_get(r->hosts, ties->replica_host));
+	const char *to = *ties->replica_site   ? ties->replica_site
+			 : renamed && *renamed ? renamed
+					       : ties->replica_host;
+
+	for (size_t i = r->backup->n_commands; i-- > 0;) {
+		const Hv__Command *cmd = r->backup->commands[i];
+
+		if (!IS_COMMAND(cmd, REPLICA_ADD) || strcmp(cmd->replica_add->vm, vm->name) != 0)
+			continue;
+		if (strcmp(cmd->replica_add->site, to) == 0)
+			return;
+		recovery_drop_command(r, i);
+	}
+	if (*to)
+		recovered_loses(r, vm, "hvcluster replica add @ SITE|HOST",
+				"is no longer replicated to %s", to);
+}
+
 static bool is_replaced_by_record(const Hv__Command *cmd, const char *name)
 {
 	return (IS_COMMAND(cmd, PROJECT_ASSIGN) &&
@@ -318,8 +341,5 @@ void recovered_take_ties(struct recovery *r, struct recovered_vm *vm)
 	name_groups(r, vm, record);
 	if (record->fill)
 		go_on_filling(r, vm, record->fill);
-	if (!vm->saved && (*ties->replica_site || *ties->replica_host))
-		recovered_loses(r, vm, "hvcluster replica add @ SITE|HOST",
-				"is no longer replicated to %s",
-				*ties->replica_site ? ties->replica_site : ties->replica_host);
+	fit_replication(r, vm, ties);
 }

@@ -337,9 +337,12 @@ void recovered_read(struct recovery *r, struct recovered_vm *vm)
 		if (strcmp(r->backup->disk_hosts[i]->key, vm->uuid) == 0)
 			vm->former_host = r->backup->disk_hosts[i]->value;
 	(vm->definition == DEFINED_BY_RECORD ? read_record : read_start)(r, vm, &site);
-	if (now && !r->cli->options.if_lost &&
-	    (now->downtime.number || now->node || now->intent == INTENT_STARTED ||
-	     now->is_template))
+	if (now && !r->cli->options.if_lost && now->intent == INTENT_STARTED &&
+	    now->state == VM_FAILED)
+		recovered_hold(r, vm, "hvcluster vm explain @", "its start has failed");
+	else if (now && !r->cli->options.if_lost &&
+		 (now->downtime.number || now->node || now->intent == INTENT_STARTED ||
+		  now->is_template))
 		vm->ran = false;
 	if (now)
 		vm->host =

@@ -32,6 +32,12 @@ static bool is_ahead(const Hv__RecordJob *job, const Hv__RecordOrder *o, const H
 	return is_ours(job, r) && r->index > job->index && !o->overrules;
 }
 
+/* A superseded record says that the VM has newer disks elsewhere. */
+static bool claims_disks(const Hv__VmRecord *r)
+{
+	return r->role == RECORD_ROLE(VM) || r->role == RECORD_ROLE(SUPERSEDED);
+}
+
 /* Malloc'ed; NULL: the record is no claim of another cluster to these disks. */
 static char *other_cluster(const Hv__RecordJob *job, const Hv__FoundRecord *found)
 {
@@ -39,9 +45,7 @@ static char *other_cluster(const Hv__RecordJob *job, const Hv__FoundRecord *foun
 
 	if (found && found->fault == RECORD_FAULT(LATER))
 		return hv_xstrdup("a cluster of a later release");
-	/* A superseded one says that the VM has newer disks elsewhere. */
-	if (!r || is_ours(job, r) || found->displaced ||
-	    (r->role != RECORD_ROLE(VM) && r->role != RECORD_ROLE(SUPERSEDED)))
+	if (!r || is_ours(job, r) || found->displaced || !claims_disks(r))
 		return NULL;
 	return hv_xasprintf("cluster %.63s with the id %s", r->cluster, r->cluster_id);
 }
@@ -67,11 +71,12 @@ static Hv__TakenRecord *taken_of(const Hv__RecordJob *job, const Hv__FoundRecord
 
 	if (r && is_ours(job, r))
 		return r->taken ? message_copy(&r->taken->base) : NULL;
-	if (!r || r->role != RECORD_ROLE(VM))
+	if (!r || !claims_disks(r))
 		return NULL;
 	t = MESSAGE_NEW(taken_record);
 	message_set(&t->cluster_id, r->cluster_id);
 	message_set(&t->cluster, r->cluster);
+	t->superseded = r->role == RECORD_ROLE(SUPERSEDED);
 	t->index = r->index;
 	t->wall_ms = r->wall_ms;
 	t->started = r->vm->started;

@@ -151,16 +151,31 @@ def test_a_repeated_command_decides_as_the_first(lab: Lab, cluster: Cluster) -> 
     for name in "a", "b", "paused", "cut", "left":
         add(cluster, name, (SLOW,))
     do(cluster, "rule add spread apart a,b --soft", "vm start paused cut left --wait", "backups job run nightly --wait",
-       "vm stop paused --force --wait", "rule remove spread", "vm rename a c --wait",
+       "vm stop paused --force --wait", "vm snapshot create b first --wait", "rule remove spread", "vm rename a c --wait",
        "disk move cut vda fast --wait", "disk move left vda fast --keep-old --wait")
     lose_hosts(lab, cluster)
     next(lab.shared.glob("fast/cut-*/.hvcluster-*")).write_bytes(b"hvcluster-record ")
     next(lab.shared.glob("fast/left-*/.hvcluster-*")).unlink()
     recover(cluster, *TARGET, "--off", lab.name, status=4)
+    cluster.run("vm", "overlay", "left", "none")        # the cluster then takes its record over, too
     cluster.wait_settled()
     config = cluster.json("export")["config"]
     assert set(actions(recover(cluster, *TARGET, "--off", lab.name, status=4))) == {"b", "c", "paused", "cut", "left"}
     assert not lab.guests() and cluster.json("export")["config"] == config
+    cluster.run("vm", "backup", "b", "--wait")      # a VM with snapshots needs no start for that
+
+
+@pytest.mark.hosts(2)
+def test_local_disks_count_where_their_record_is(lab: Lab, cluster: Cluster) -> None:
+    """The host that the configuration names no longer has the storage."""
+    prepare(lab, cluster)
+    add(cluster, "db", (OWN,))
+    do(cluster, "vm start db --wait", "backups job run nightly --wait", "vm migrate db host2 --wait")
+    cluster.wait_settled()
+    lose_hosts(lab, cluster)
+    lab.exec("host1", "rm", "-r", OWN)
+    recover(cluster, *TARGET, "--off", lab.name)
+    assert lab.guests() == {"db": ["host2"]}
 
 
 @pytest.mark.hosts(1)
@@ -210,6 +225,8 @@ def test_a_date_counts_against_newer_disks_and_times_are_not_mixed_unsaid(lab: L
     assert sums(cluster) == night and set(lab.guests()) == {"moved", "attacked"}
     assert FAST in vm_of(plan, "moved")["newer"][0]["command"] and "--record" in losses(plan, "vm late")
     lab.exec("host1", "test", "-s", bad)
+    named = vm_of(plan, "moved")["newer"][0]["command"].split()[2:]
+    assert "vm remove moved" in losses(recover(cluster, *named, "--off-elsewhere", status=4), "vm moved")
 
     do(cluster, "backups job run nightly --wait", "disk add moved 2M storage=own")
     gone = files(cluster, "moved")["vda"]
