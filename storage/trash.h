@@ -50,7 +50,7 @@ bool trash_needs_base(const Hv__TrashPart *part, size_t item);
 bool trash_base_is_unchanged(const Hv__TrashItem *base);
 /* Is there such a volume or small file? */
 bool trash_name_exists(const char *name, bool small);
-/* Both rename, and overwrite nothing. A storage's own snapshot is kept as a thin clone. A missing source is no error. */
+/* Both rename, and overwrite nothing. A reverted state's snapshot is kept as a thin clone. A missing source is no error. */
 void volume_set_aside(const char *name, const Hv__TrashPart *part, size_t item);
 void volume_bring_back(const Hv__TrashPart *part, size_t item, const char *name);
 

@@ -134,7 +134,7 @@ COMMAND("trash", "list", "[ENTRY]", "the VMs, disks and former states that can b
 	"What a command discards stays on its storage for trash_days days. When the storage gets short of room, the\n"
 	"oldest entries go earlier. So does one whose base is changed, such as the snapshot below a reverted state.\n\n"
 	"The keys of --json are trash_days, unreadable, and entries (id, kind, vm, uuid, project, cause, wall_ms,\n"
-	"expires_wall_ms, bytes, disks, snapshots, macs, places, node, problem, was_running). The kinds are vm, disk,\n"
+	"expires_wall_ms, bytes, disks, snapshots, macs, places, node, problem, was_running, bases). The kinds are vm, disk,\n"
 	"replaced, reverted and copy.",
 	0, 1, OPTIONS(SHOWS), SENDS_QUERY(TRASH_LIST), cmd_trash_list, ANSWER(json_trash), .by_grant = true)
 COMMAND("trash", "restore", "ENTRY", "undo a removal, a restore in place or a revert",

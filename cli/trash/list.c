@@ -67,7 +67,8 @@ enum hv_rc trash_view_read(struct cli *cli, struct trash_view *ret)
 	    cli,
 	    &(struct host_query){.kind = ret->places ? HV_QUERY_TRASH_SEARCH : HV_QUERY_TRASH_LIST,
 				 .request = ret->places ? &ret->places->base : NULL,
-				 .all = true,
+				 .node = ret->node,
+				 .all = !ret->node,
 				 .quiet = ret->in_passing || ret->is_quiet,
 				 .timeout_ms = ret->in_passing ? PASSING_MS : 0},
 	    &ret->replies);

@@ -10,6 +10,7 @@
 
 /* The entries that the hosts see, each once. Begins as {0}. */
 struct trash_view {
+	const char *node;    /* the only host that is asked; NULL: all */
 	Hv__TrashList *list; /* an entry's `node` is a host that sees it best */
 	struct host_replies replies;
 	bool in_passing;	       /* a failure is not reported, and slow hosts are left out */
@@ -38,6 +39,8 @@ const char *trash_fate(struct cli *cli);
 void trash_warn_of_migration(struct cli *cli, const char *vm);
 /* Of the VM's reverted states with this disk, or with NULL of all. `when` ends the sentence: "when its disk moves". */
 void trash_warn_of_base(struct cli *cli, const char *vm, const char *disk, const char *when);
+/* Of the removed thin clones of a template that becomes a VM again. */
+void trash_warn_of_clones(struct cli *cli, const char *template);
 void trash_warn_of_drain(struct cli *cli, const char *storage);
 /* Tells how to turn on a trash that is off. */
 void trash_offer(struct cli *cli);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "cli/output/notice.h"
 #include "cli/storage/storages.h"
+#include "proto/volume_name.h"
 
 static void look(struct cli *cli, struct trash_view *view)
 {
@@ -28,7 +29,9 @@ static const Hv__VmInfo *ask_vm(struct cli *cli, const char *vm, Hv__ControlResp
 static void warn_of_reverted(struct cli *cli, const Hv__VmInfo *vm, const char *disk,
 			     const char *when)
 {
-	_cleanup_trash_view_ struct trash_view view = {0};
+	/* Such a state lies on the VM's own disks, which that host has. */
+	const char *host = *vm->node ? vm->node : vm->disk_host;
+	_cleanup_trash_view_ struct trash_view view = {.node = *host ? host : NULL};
 
 	look(cli, &view);
 	for (size_t i = 0; view.list && i < view.list->n_entries; i++) {
@@ -66,6 +69,36 @@ void trash_warn_of_base(struct cli *cli, const char *name, const char *disk, con
 
 	if (vm)
 		warn_of_reverted(cli, vm, disk, when);
+}
+
+/* On Ceph a clone lies on a snapshot of the image. */
+static bool lies_on_any(const Hv__TrashEntry *e, const Hv__VmShowResponse *vm)
+{
+	for (size_t i = 0; i < e->n_bases; i++)
+		for (size_t k = 0; k < vm->n_drives; k++) {
+			const char *rest = text_after(volume_name_bare(e->bases[i]),
+						      volume_name_bare(vm->drives[k]->source));
+
+			if (rest && (!*rest || *rest == '@'))
+				return true;
+		}
+	return false;
+}
+
+void trash_warn_of_clones(struct cli *cli, const char *template)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_trash_view_ struct trash_view view = {0};
+
+	if (!hv_name_valid(template) || !ask_vm(cli, template, &r))
+		return;
+	look(cli, &view);
+	for (size_t i = 0; view.list && i < view.list->n_entries; i++)
+		if (lies_on_any(view.list->entries[i], r->vm_show))
+			cli_notice(
+			    cli, NOTICE_DROPPED,
+			    "entry %s of VM %s lies on this template, and goes from the trash",
+			    view.list->entries[i]->id, view.list->entries[i]->vm);
 }
 
 void trash_warn_of_drain(struct cli *cli, const char *storage)

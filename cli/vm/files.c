@@ -2,6 +2,7 @@
 /* vm export, vm rename, vm template and vm remove --delete-disks. */
 #include "base/clock.h"
 #include "cli/output/notice.h"
+#include "cli/trash/trash.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
@@ -92,6 +93,8 @@ enum hv_rc cmd_vm_template(struct cli *cli)
 
 	if (rc != HV_OK)
 		return rc;
+	if (undo)
+		trash_warn_of_clones(cli, task.name);
 	data.undo = undo;
 	return cli_task(cli, &task, &data.base, undo ? "made a VM again" : "made a template");
 }

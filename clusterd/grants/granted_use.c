@@ -11,6 +11,7 @@
 #include "proto/image_name.h"
 #include "proto/new_files.h"
 #include "proto/volume_name.h"
+#include "resource/controller/task/swap.h"
 #include "resource/state/network.h"
 
 char *granted_xml_of(const struct vm *vm)
@@ -57,8 +58,11 @@ struct use {
 static struct answer check_new_files(const struct use *u)
 {
 	const Hv__VmFiles *files = u->files;
-	struct answer a =
-	    granted_place(u->c, u->p, u->replaced, *files->pool ? files->pool : files->folder);
+	const char *home = *files->pool ? files->pool : files->folder;
+	/* A swap that only overwrites the VM's own images has no new file. */
+	struct answer a = !*home && !files->n_files && files_swap(files)
+			      ? answer_ok(0)
+			      : granted_place(u->c, u->p, u->replaced, home);
 
 	for (size_t i = 0; a.rc == HV_OK && i < files->n_files; i++) {
 		const Hv__NewFile *f = files->files[i];

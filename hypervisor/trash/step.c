@@ -16,6 +16,7 @@
 #include "proto/message.h"
 #include "proto/removed_disk.h"
 #include "proto/snapshot.pb-c.h"
+#include "proto/volume_name.h"
 
 #define PREPARE_US                                                                                 \
 	(20 * HV_US_PER_S) /* the disks that a restore replaces may be on a dead storage */
@@ -89,11 +90,16 @@ static bool swaps_reverted(struct step *s)
 	return back && strcmp(back->kind, TRASH_REVERTED) == 0;
 }
 
-/* Of a reverted state's volume, a snapshot is kept. */
-static void add_old_file(struct step *s, char ***list, size_t *count, const char *name)
+/* A storage's own snapshot is an item if its volume stays: of a reverted state, or of a disk that is not replaced. */
+static void add_old_file(struct step *s, const Hv__TrashJob *job, char ***list, size_t *count,
+			 const char *name)
 {
+	const Hv__Replacement *r = replacement_of(s);
+	_cleanup_free_ char *volume = volume_name_without_snapshot(name);
+
 	add_name(list, count, name);
-	if (*name != '/' && strchr(name, '@') && swaps_reverted(s))
+	if (*name != '/' && strchr(name, '@') && job->order->undoes &&
+	    !texts_have(r->old_files, r->n_old_files, volume))
 		(*list)[(*count)++] = hv_xstrdup(name);
 }
 
@@ -102,7 +108,7 @@ static void list_old_files(struct step *s, Hv__TrashJob *job)
 	const Hv__Replacement *r = replacement_of(s);
 
 	for (size_t i = 0; r && i < r->n_old_files; i++)
-		add_old_file(s, &job->prepared, &job->n_prepared, r->old_files[i]);
+		add_old_file(s, job, &job->prepared, &job->n_prepared, r->old_files[i]);
 }
 
 /* A swap has prepared its entry in a step of its own. */
@@ -121,7 +127,7 @@ static void of_replaced(struct step *s, Hv__TrashJob *job)
 	const char *last = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : NULL;
 
 	if (last && !text_ends(last, FIRMWARE_SUFFIX) && !step_cancelled(s))
-		add_old_file(s, &job->names, &job->n_names, last);
+		add_old_file(s, job, &job->names, &job->n_names, last);
 }
 
 /* The former state is a snapshot until now. Layers that only it needs follow in later rounds. */

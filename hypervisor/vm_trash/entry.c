@@ -44,7 +44,8 @@ size_t entry_item_of_disk(const Hv__TrashPart *part, xmlNodePtr disk)
 	for (size_t i = 0; *name && i < part->n_items; i++) {
 		const char *rest = text_after(part->items[i]->name, name);
 
-		if (rest && part->items[i]->wanted && (!*rest || (*rest == '@' && *name != '/')))
+		if (rest && part->items[i]->wanted && !part->items[i]->alone &&
+		    (!*rest || (*rest == '@' && *name != '/')))
 			return i;
 	}
 	return TRASH_NO_ITEM;

@@ -57,8 +57,9 @@ static bool *find_present(const Hv__TrashPart *any, Hv__TrashReturn *back)
 static size_t holder_of(const Hv__TrashPart *part, const char *file)
 {
 	_cleanup_free_ char *name = hv_xstrndup(file, strcspn(file, *file == '/' ? "" : "@"));
+	const size_t own = entry_item(part, file);
 
-	return entry_item(part, name);
+	return own != TRASH_NO_ITEM && part->items[own]->alone ? own : entry_item(part, name);
 }
 
 /* The entry lies on the VM's present snapshots, or beside them. */
@@ -73,7 +74,9 @@ static bool has_all_snapshots(const struct planning *p)
 		const char *file = p->record->snapshot_files[i];
 		size_t item = holder_of(p->part, file);
 
-		if ((item == TRASH_NO_ITEM || !p->present[item]) &&
+		/* A new VM does not get the disk of a snapshot that is alone. */
+		if ((item == TRASH_NO_ITEM || !p->present[item] ||
+		     (p->part->items[item]->alone && !p->now)) &&
 		    !texts_have(p->back->staying, p->back->n_staying, file))
 			return false;
 	}

@@ -30,6 +30,12 @@ static char *place_for(const Hv__TrashJob *job, const char *name)
 
 /* ---- items */
 
+static bool is_alone(const Hv__TrashJob *job, const char *name)
+{
+	return *name != '/' && strchr(name, '@') &&
+	       strcmp(job->order->entry->kind, TRASH_REPLACED) == 0;
+}
+
 /* Returns its number, from 1; 0: it does not exist. */
 static uint32_t add_item(const Hv__TrashJob *job, Hv__TrashPart *part, const char *name,
 			 const char *format)
@@ -48,6 +54,7 @@ static uint32_t add_item(const Hv__TrashJob *job, Hv__TrashPart *part, const cha
 	place = place_for(job, name);
 	message_set(&item->place, place ? place : "");
 	item->wanted = texts_have(job->prepared, job->n_prepared, name);
+	item->alone = item->wanted && is_alone(job, name);
 	item->unfilled = texts_have(job->order->unfilled, job->order->n_unfilled, name);
 	MESSAGE_APPEND(part, items, steal_ptr(item));
 	return (uint32_t)part->n_items;
@@ -121,7 +128,8 @@ static void add_disk(const Hv__TrashJob *job, Hv__TrashPart *part, xmlNodePtr di
 
 	for (size_t i = 0; *name && i < job->n_prepared; i++) {
 		const char *rest = text_after(job->prepared[i], name);
-		uint32_t n = rest && (!*rest || (*rest == '@' && *name != '/'))
+		uint32_t n = rest && !is_alone(job, job->prepared[i]) &&
+				     (!*rest || (*rest == '@' && *name != '/'))
 				 ? add_item(job, part, job->prepared[i], *format ? format : "raw")
 				 : 0;
 
@@ -375,7 +383,10 @@ static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o
 	/* A revert also clears away what earlier tasks have left. */
 	if (reverts && item == TRASH_NO_ITEM && !texts_have(job->prepared, job->n_prepared, name))
 		return;
-	if (item != TRASH_NO_ITEM && (entry_is(part, TRASH_DISK) || entry_is(part, TRASH_REPLACED)))
+	if (item == TRASH_NO_ITEM && is_alone(job, name)) /* the image lacks layering */
+		return;
+	if (item != TRASH_NO_ITEM && !part->items[item]->alone &&
+	    (entry_is(part, TRASH_DISK) || entry_is(part, TRASH_REPLACED)))
 		volume_check_unused(name);
 	/* A removal finds its own part held after a crash within trash_put_undo(). */
 	if (item != TRASH_NO_ITEM &&
@@ -429,7 +440,9 @@ char *trash_put(const Hv__TrashJob *job)
 	    (!*job->definition_file || small_file_exists(job->definition_file)))
 		prepare(job, &o);
 	for (size_t i = 0; i < job->n_names; i++)
-		put_one(job, job->names[i], &o);
+		/* Most snapshots have gone with their volume. */
+		if (!is_alone(job, job->names[i]) || trash_name_exists(job->names[i], false))
+			put_one(job, job->names[i], &o);
 	if (o.lost)
 		buffer_printf(&said, "%s", o.lost);
 	if (o.kept && o.kept->state == TRASH_STATE(KEPT)) {
@@ -487,7 +500,8 @@ void trash_keep(const Hv__TrashJob *job)
 	if (!job->n_prepared)
 		return;
 	for (size_t i = 0; i < job->n_prepared; i++)
-		if (*job->prepared[i] != '/' && strchr(job->prepared[i], '@'))
+		if (*job->prepared[i] != '/' && strchr(job->prepared[i], '@') &&
+		    !is_alone(job, job->prepared[i]))
 			trash_take_snapshot(job->prepared[i]);
 	prepare(job, &o);
 	free(o.lost);

@@ -205,6 +205,17 @@ static bool is_asked(const Hv__TrashQuery *q, const Hv__TrashPart *part)
 	       (!*q->vm || strcmp(q->vm, part->entry->vm) == 0) && may_see(q, part->entry);
 }
 
+static void list_bases(const Hv__TrashPart *part, Hv__TrashEntry *e)
+{
+	texts_set(&e->bases, &e->n_bases, NULL, 0);
+	for (size_t i = 0; i < part->n_items; i++) {
+		const uint32_t n = part->items[i]->wanted ? part->items[i]->base_item : 0;
+
+		if (n && !part->items[n - 1]->wanted)
+			MESSAGE_APPEND(e, bases, hv_xstrdup(part->items[n - 1]->name));
+	}
+}
+
 Hv__TrashList *trash_show(const Hv__TrashJob *job)
 {
 	_cleanup_message_ Hv__TrashParts *all = trash_list(job->place);
@@ -223,6 +234,7 @@ Hv__TrashList *trash_show(const Hv__TrashJob *job)
 			break;
 		}
 		MESSAGE_APPEND(list, entries, entry_shown(part));
+		list_bases(part, list->entries[list->n_entries - 1]);
 		if (part->state == TRASH_STATE(HELD))
 			problem = hv_xstrdup("it is being restored");
 		else if (part->entry->n_places == 1 && storage_at_has(part->place, CAN_FOLDERS))

@@ -161,7 +161,10 @@ static bool describe(Hv__TrashItem *item)
 static char *item_name(const char *id, const Hv__TrashItem *item, size_t number)
 {
 	_cleanup_free_ char *space = path_parent(item->name);
+	_cleanup_free_ char *image = volume_name_without_snapshot(item->name);
 
+	if (item->alone)
+		return hv_xasprintf("%s@" RBD_SNAPSHOT_OF_VM "trash-%s-%zu", image, id, number);
 	return hv_xasprintf("%s/" TRASH_IMAGE "%s-%zu", item->small ? item->place : space, id,
 			    number);
 }
@@ -180,13 +183,17 @@ static void move_object(const char *from, const char *to)
 static void rename_item(const char *from, const char *to, bool small)
 {
 	_cleanup_message_ Hv__RbdImage *image = small ? NULL : rbd_request_new(from);
+	const char *snapshot = strchr(to, '@');
 
 	if (small) {
 		move_object(from, to);
 		return;
 	}
-	MESSAGE_APPEND(image, names, hv_xstrdup(path_base(to)));
-	free(rbd_ask(*image->snapshot ? "keep-snapshot" : "rename", image));
+	MESSAGE_APPEND(image, names, hv_xstrdup(snapshot ? snapshot + 1 : path_base(to)));
+	free(rbd_ask(snapshot		? "rename-snapshot"
+		     : *image->snapshot ? "keep-snapshot"
+					: "rename",
+		     image));
 }
 
 static void take_snapshot(const char *snapshot)
@@ -217,6 +224,8 @@ static void clear(const Hv__TrashPart *part)
 			continue;
 		if (part->items[i]->small)
 			small_file_delete(name);
+		else if (part->items[i]->alone)
+			volume_remove(name, DELETE_TRASH);
 		else
 			volume_discard(name, DELETE_TRASH);
 	}

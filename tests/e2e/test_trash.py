@@ -175,6 +175,7 @@ def test_a_clone_in_the_trash_does_not_block_its_template(storages, kind):
     assert storages.cluster.json("vm", "show", "gold")["thin_clones"] == ["web"]
     web.check(kind)
     web.remove("--purge")
+    assert "of VM other lies on this template" in storages.cluster.run("vm", "untemplate", "gold", "--dry-run").stderr
     assert "because the base has changed" in gold.remove("--purge") and not storages.entries()
 
 
@@ -232,6 +233,29 @@ def test_a_restore_in_place_is_undone_and_done_again(storages, kind):
     swap(vm, entry)
     vm.do("snapshot-revert", "warm", "--purge")
     states["warm"].check(kind)
+
+
+@pytest.mark.parametrize("kind", ["shared", "ceph"])
+def test_snapshots_return_also_if_the_restore_has_left_a_disk_alone(storages, kind):
+    vm = storages.create("db", kind)
+    vm.add_disk()
+    do(storages, "vm set db backup_skip=vdb")
+    storages.backups.take("db")
+    vm.do("snapshot-create", "early")
+    early = vm.as_now()
+    vm.run_and_write()
+    before = seen(vm)
+    entry = entry_in(vm.do("restore", "--replace", "--delete-snapshots", "--yes"))
+    for _ in range(3):
+        entry = swap(vm, entry)
+    assert seen(vm) == before
+    vm.check(kind)
+    vm.do("snapshot-revert", "early", "--purge")
+    early.check(kind)
+    if kind == "ceph":      # the entry has a snapshot of an image that the VM still uses
+        vm.do("restore", "--replace", "--delete-snapshots", "--yes")
+        do(storages, "trash empty --all --yes")
+        early.check(kind)
 
 
 @each_kind

@@ -88,7 +88,7 @@ static char *branch(struct snapshot_tree *t, const Hv__TrashReturn *back, const 
 	return why;
 }
 
-/* A storage's own snapshots go to the trash only with their volume. */
+/* A storage's own snapshots go to the trash with their volume. */
 static char *splits_volume(const struct snapshot_tree *t, const Hv__TrashReturn *back,
 			   const Hv__Replacement *r)
 {
@@ -96,8 +96,8 @@ static char *splits_volume(const struct snapshot_tree *t, const Hv__TrashReturn 
 		const char *path = t->files[i].path, *at = *path == '/' ? NULL : strchr(path, '@');
 		_cleanup_free_ char *volume = at ? hv_xstrndup(path, (size_t)(at - path)) : NULL;
 
-		if (volume && texts_have(r->old_files, r->n_old_files, volume) !=
-				  swap_exchanges_snapshots(back))
+		if (volume && texts_have(r->old_files, r->n_old_files, volume) &&
+		    !swap_exchanges_snapshots(back))
 			return hv_xasprintf(
 			    "the snapshots of %.300s would be lost: delete them first", volume);
 	}

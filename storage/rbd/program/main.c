@@ -65,6 +65,7 @@ static const struct {
     {"snapshots", snapshot_list},    /* a line "NAME ID SIZE" for each of those, oldest first */
     {"snapshot", snapshot_take},     /* keeps one that has the name */
     {"resnapshot", snapshot_retake}, /* replaces it */
+    {"rename-snapshot", snapshot_rename},
     {"unsnapshot", snapshot_delete},
     {"unsaved", snapshot_show_unsaved},
     {"check-unused", lock_check_unused},

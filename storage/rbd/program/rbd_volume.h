@@ -144,6 +144,8 @@ void snapshot_list(const struct ceph *c);
 void snapshot_take(const struct ceph *c);
 void snapshot_retake(const struct ceph *c);
 void snapshot_delete(const struct ceph *c);
+/* To the one of `names`. A missing snapshot is no error. */
+void snapshot_rename(const struct ceph *c);
 void snapshot_roll_back(const struct ceph *c);
 /* Is `snapshot` gone, or has a guest run on the image since? If not, the time does not depend on the size. */
 bool snapshot_is_outdated(const struct ceph *c);

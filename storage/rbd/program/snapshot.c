@@ -98,6 +98,22 @@ void snapshot_delete(const struct ceph *c)
 	ceph_must(c, result == -ENOENT ? 0 : result, "delete a snapshot of");
 }
 
+void snapshot_rename(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	rbd_image_t image;
+	int result;
+
+	if (r->n_names != 1 || !is_own(r->names[0]))
+		fail(HV_PROTOCOL, "the input has no new name");
+	if (!image_exists(c))
+		return;
+	image = open_to_change(c);
+	result = rbd_snap_rename(image, r->snapshot, r->names[0]);
+	rbd_close(image);
+	ceph_must(c, result == -ENOENT ? 0 : result, "rename a snapshot of");
+}
+
 void snapshot_retake(const struct ceph *c)
 {
 	snapshot_delete(c);
