@@ -181,7 +181,7 @@ def test_a_dead_guest_waits_for_a_working_one(drill):
     kill_guest(drill, victim)
     drill.expected.partial.waiting.add(victim)
     wait_said(drill, f"VM {victim} is down")
-    wait_said(drill, f"while its host is apart: {victim}: on host3")
+    wait_said(drill, f"while its own is apart: {victim}: on host3")
     assert drill.cluster.vms()[victim]["state"] == "checking"
     assert "its host is apart" in drill.cluster.run("vm", "start", victim, "--wait", check=False).stderr
     assert "held by host3" in drill.cluster.run("host", "drain", "host3", "--wait", "--timeout", 2, check=False).stderr
