@@ -24,6 +24,8 @@ TOP = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", "/var/cache")) / "hvlab"
 FORMER = "dd12675"  # doc/internals/releases.md has the list of releases
 LEVEL_3 = "d0d89cf"
+# Without its hook a release would start VMs faster than it does when it is installed.
+TIMED_TOOLS = "tests/lab/labdog libexec/qemu-hook"
 PATCH = Path(__file__).with_name("next.patch")
 
 
@@ -49,7 +51,7 @@ def build(folder, key, unpack, timed=False):
             stamp.unlink(missing_ok=True)
             shutil.rmtree(src, ignore_errors=True)
             unpack(src)
-            flags, tools = ("-O2 -g1", "tests/lab/labdog") if timed else ("-O0", "")
+            flags, tools = ("-O2 -g1", TIMED_TOOLS) if timed else ("-O0", "")
             done = subprocess.run([TOP / "tests/with-ccache", src / "tests/build", "build", f"CFLAGS={flags}"], capture_output=True,
                                   text=True, check=False, env=dict(os.environ, MAKE_GOAL=f"all noinst_PROGRAMS={tools}"))
             assert done.returncode == 0, done.stderr
@@ -58,7 +60,7 @@ def build(folder, key, unpack, timed=False):
 
 
 def former_build(commit=FORMER, timed=False):
-    """`timed`: for a benchmark, so optimized, and with the lab's watchdog."""
+    """`timed`: for a benchmark, so optimized, and with TIMED_TOOLS."""
     if commit == FORMER and "HV_FORMER_BUILD" in os.environ:
         return Path(os.environ["HV_FORMER_BUILD"])
     git = ["git", "-C", str(TOP)]
@@ -72,7 +74,8 @@ def former_build(commit=FORMER, timed=False):
         subprocess.run(["tar", "-x", "-C", src], input=tar.stdout, check=True)
 
     # Another Debian has other libraries.
-    return build(CACHE / f"release-{commit}{'-timed' if timed else ''}", platform.freedesktop_os_release()["PRETTY_NAME"], unpack, timed)
+    key = platform.freedesktop_os_release()["PRETTY_NAME"] + (TIMED_TOOLS if timed else "")
+    return build(CACHE / f"release-{commit}{'-timed' if timed else ''}", key, unpack, timed)
 
 
 def source_key():
