@@ -2,6 +2,7 @@
 #include "hypervisor/programs/overlay_scan.h"
 
 #include "hypervisor/storage/image.h"
+#include "storage/records/record_file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -116,7 +117,7 @@ static bool look_in(struct scan *s, const char *place)
 	while ((entry = readdir(d))) {
 		_cleanup_free_ char *path = hv_xasprintf("%s/%s", place, entry->d_name);
 
-		if (entry->d_type != DT_DIR)
+		if (entry->d_type != DT_DIR && !record_is_name(entry->d_name))
 			look_at(s, path, false);
 		errno = 0;
 	}

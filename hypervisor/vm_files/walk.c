@@ -4,6 +4,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/storage_kind.h"
+#include "storage/records/record_file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -122,7 +123,8 @@ void walk_folder(struct walk *w, const char *folder, unsigned depth,
 	while (errno = 0, (entry = readdir(dir))) {
 		_cleanup_free_ char *path = path_join(folder, entry->d_name);
 
-		if (!walk_find(w, path, &st))
+		if ((record_is_name(entry->d_name) && !storage_is_vm_folder(folder)) ||
+		    !walk_find(w, path, &st))
 			continue;
 		if (S_ISREG(st.st_mode) && walk_is_new(w, &st))
 			visit(w, path, &st);

@@ -39,7 +39,7 @@ void chain_done(struct chain *c);
 
 /*
  * Visits the regular files that are new: those of the folder, of the VM folders in it, and of other
- * folders of the same file system down to `depth` levels.
+ * folders of the same file system down to `depth` levels. Records outside VM folders are left out.
  */
 void walk_folder(struct walk *w, const char *folder, unsigned depth,
 		 void (*visit)(struct walk *w, const char *path, const struct stat *st));

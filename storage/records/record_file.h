@@ -16,6 +16,13 @@
 
 /* False: it is not the name of a record in a folder. */
 bool record_name_read(const char *name, char ret_uuid[HV_UUID_LEN + 1]);
+/* For a search for images, whose time would double in a folder where each disk has its record. */
+static inline bool record_is_name(const char *name)
+{
+	char uuid[HV_UUID_LEN + 1];
+
+	return record_name_read(name, uuid);
+}
 
 /* The caller frees `data`. */
 ProtobufCBinaryData record_file_pack(const Hv__VmRecord *r);
