@@ -13,5 +13,7 @@
 /* As in a VmRecord, when the backup began. None before level 20. */
 #define POINT_CLUSTER "cluster_id"
 #define POINT_INDEX "log_index"
+/* With a disk's target: its file's date then, in seconds. A file with an earlier one lacks writes that the point has. */
+#define POINT_WRITTEN "written_"
 
 #endif

@@ -2,9 +2,12 @@
 /* Keeps a VM stopped whose data may not be its newest, and names each state that may be newer. */
 #include "cli/recover/plan.h"
 
+#include "base/xml_text.h"
+#include "proto/point_facts.h"
 #include "proto/storage_kind.h"
 
-#define OR_OLDER "; or, with the older disks, hvcluster vm start @"
+#define OR_OLDER_OF "; or, with the older disks, hvcluster vm start "
+#define OR_OLDER OR_OLDER_OF "@"
 
 /* Also if an earlier run has restored it. */
 static bool has_disks_of_point(const struct recovered_vm *vm)
@@ -63,6 +66,30 @@ static void doubt_left_disks(struct recovery *r, struct recovered_vm *vm, const 
 		    f->file);
 }
 
+/* Its storage was rolled back, or it is what a failover has left. A later record would show that the disk was chosen since. */
+static void doubt_by_date(struct recovery *r, struct recovered_vm *vm, const struct found_state *s)
+{
+	const Hv__VmRecord *record = s->found->record;
+
+	if (vm->is_behind_point || !s->found->written_ms || !is_on_its_host(vm, s) ||
+	    !recovered_point_is_after(vm, s))
+		return;
+	for (size_t i = 0; i < record->n_beside && !vm->is_behind_point; i++) {
+		const Hv__Remnant *f = remains_disk(&vm->remains, record->beside[i]);
+		_cleanup_free_ char *key = hv_xasprintf(POINT_WRITTEN "%s", f ? f->target : "");
+		const char *then = stored_fact(vm->stored, key);
+
+		vm->is_behind_point = f && then && f->state == REMNANT(PRESENT) &&
+				      xml_text_has_value(vm->stored->contents->xml, f->source) &&
+				      s->found->written_ms / 1000 < strtoull(then, NULL, 10);
+		if (vm->is_behind_point)
+			recovered_distrust(
+			    r, vm, "hvcluster vm restore @ --replace" OR_OLDER,
+			    "its surviving disk %s is older than its restore point %s", f->source,
+			    vm->stored->point->id);
+	}
+}
+
 static void doubt_by_state(struct recovery *r, struct recovered_vm *vm, const struct found_state *s)
 {
 	_cleanup_free_ char *words = state_words(s);
@@ -80,9 +107,11 @@ static void doubt_by_state(struct recovery *r, struct recovered_vm *vm, const st
 		    keeps_file_beside(vm, s->found->record, &file))
 			recovered_distrust(r, vm, NULL, "it has later left %s, or was removed",
 					   file);
+	} else if (s->kind == STATE_DISKS) {
+		doubt_by_date(r, vm, s);
 	} else if (s->kind == STATE_COPY) {
 		_cleanup_free_ char *copy = state_command(s),
-				    *command = hv_xasprintf("%s" OR_OLDER, copy);
+				    *command = hv_xasprintf("%s" OR_OLDER_OF "%s", copy, vm->name);
 
 		if (has_disks_of_point(vm) &&
 		    s->found->written_ms > point_wall_ms(vm->stored->point))
@@ -188,6 +217,10 @@ void recovered_list_newer(const struct recovery *r, struct recovered_vm *vm)
 	     (s = inventory_next_newer(vm->known, has_data ? &vm->taken : NULL, s));)
 		if (is_news(r, vm, s))
 			MESSAGE_APPEND(vm, newer, s);
+	for (size_t i = 0; vm->is_behind_point && i < vm->known->n_states; i++)
+		if (vm->known->states[i].point &&
+		    strcmp(vm->known->states[i].point->id, vm->stored->point->id) == 0)
+			MESSAGE_APPEND(vm, newer, &vm->known->states[i]);
 	vm->is_lost =
 	    vm->found->n_lost_disks && !vm->n_newer && !r->found.n_unread && !r->searches_later;
 	for (size_t i = 0; i < r->found.n_faulty; i++)

@@ -153,13 +153,13 @@ static void take_definition_of_point(struct recovered_vm *vm)
 		vm->add->template_id = strtoull(recovered_template_id(vm), NULL, 10);
 }
 
-static bool is_point_after_record(const struct recovered_vm *vm)
+bool recovered_point_is_after(const struct recovered_vm *vm, const struct found_state *record)
 {
 	const char *id = stored_fact(vm->stored, POINT_CLUSTER),
 		   *index = stored_fact(vm->stored, POINT_INDEX);
 
-	return id && index && strcmp(id, vm->record->cluster_id) == 0 &&
-	       strtoull(index, NULL, 10) > vm->record->index;
+	return id && index && strcmp(id, record->cluster_id) == 0 &&
+	       strtoull(index, NULL, 10) > record->index;
 }
 
 /* A record stays behind while its storage is full or out of reach. */
@@ -168,7 +168,7 @@ static void compare_with_point(struct recovery *r, struct recovered_vm *vm)
 	_cleanup_remains_ struct remains theirs = {0};
 	Hv__VmAdd like = HV__VM_ADD__INIT;
 
-	if (!is_point_after_record(vm) || recovery_is_picked(r, vm->record) ||
+	if (!recovered_point_is_after(vm, vm->record) || recovery_is_picked(r, vm->record) ||
 	    (!*vm->add->changes && strcmp(vm->stored->contents->xml, vm->add->xml) == 0))
 		return;
 	like.xml = vm->stored->contents->xml;

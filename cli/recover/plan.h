@@ -53,6 +53,7 @@ struct recovered_vm {
 	bool has_merged_overlay;	  /* which would hold its start */
 	char *doubt;			  /* about an overlay; may be NULL */
 	bool is_in_doubt;		  /* by recovered_distrust() */
+	bool is_behind_point;		  /* a surviving disk lacks writes that its point has */
 	bool goes_back;			  /* its disks were written after --at */
 	struct found_state taken;
 	const struct found_state **newer; /* than that */
@@ -221,6 +222,8 @@ void recovered_join_project(struct recovery *r, const struct recovered_vm *vm, c
 void recovered_look(struct recovery *r, struct recovered_vm *vm, const Hv__VmAdd *present);
 /* After that, for a VM that the cluster lacks: leaves it out if its record is not to be trusted. */
 void recovered_judge_record(struct recovery *r, struct recovered_vm *vm);
+/* Has the same cluster begun its point after it wrote that record? */
+bool recovered_point_is_after(const struct recovered_vm *vm, const struct found_state *record);
 /* NULL: its point has none. */
 const char *recovered_template_id(const struct recovered_vm *vm);
 

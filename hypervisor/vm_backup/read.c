@@ -2,7 +2,13 @@
 /* Stores all that a VM keeps, and gives the tree of a point that is not one yet. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "proto/point_facts.h"
+#include "storage/guest_path.h"
+
 #include <string.h>
+#include <sys/stat.h>
+
+#define LUN_DATE_LAG_S 6 /* so much of a running disk's date is lost with its host */
 
 bool is_stored(const struct reading *r, xmlNodePtr disk)
 {
@@ -73,13 +79,26 @@ static json_t *attributes_of(const Hv__BackupWork *work)
 	return all;
 }
 
+static void note_date(struct reading *r, xmlNodePtr disk)
+{
+	_cleanup_free_ char *key = hv_xasprintf(POINT_WRITTEN "%s", device_key(disk));
+	const char *file = device_source(disk);
+	struct stat st;
+
+	if (*file == '/' && stat(file, &st) == 0 && S_ISREG(st.st_mode))
+		json_object_set_new(
+		    r->attributes, key,
+		    json_sprintf("%lld", (long long)st.st_mtime -
+					     (guest_path_differs(file) ? LUN_DATE_LAG_S : 0)));
+}
+
 static struct id store_top(struct reading *r)
 {
 	const Hv__BackupRun *run = r->run;
 	json_auto_t *top = json_array(), *disks = json_array();
 	json_auto_t *manifest =
 	    json_pack("{si ss ss sO so}", "format", POINT_FORMAT, "name", run->name, "uuid",
-		      run->uuid, "disks", disks, "attributes", attributes_of(run->work));
+		      run->uuid, "disks", disks, "attributes", steal_ptr(r->attributes));
 	_cleanup_free_ char *text = NULL;
 
 	for (size_t i = 0; i < r->disks->n_disks; i++) {
@@ -166,6 +185,7 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 {
 	struct reading r = {.run = run,
 			    .doc = xml_read(run->xml),
+			    .attributes = attributes_of(run->work),
 			    .disks = MESSAGE_NEW(backup_basis),
 			    .draft = MESSAGE_NEW(backup_draft)};
 	Hv__BackupResult *result = MESSAGE_NEW(backup_result);
@@ -174,9 +194,12 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 	struct id top;
 
 	r.source = (struct source){r.doc, run->work->skipped_disks, run->work->n_skipped_disks};
-	TREE_NAMED (disk, tree_section(r.doc, "devices"), "disk")
-		if (is_stored(&r, disk))
-			check_disk(&r, disk);
+	TREE_NAMED (disk, tree_section(r.doc, "devices"), "disk") {
+		if (!is_stored(&r, disk))
+			continue;
+		check_disk(&r, disk);
+		note_date(&r, disk);
+	}
 	s = open_target(run, false);
 	store_keep_reserve(s);
 	repo = open_repo(s, run->uuid, true);

@@ -36,6 +36,7 @@ struct reading {
 	Hv__BackupBasis *disks; /* all that the point is to have */
 	Hv__BackupDraft *draft;
 	Hv__FirmwareState *firmware;
+	json_t *attributes;
 	bool bad_original; /* nothing that was read may go into a basis */
 	char note[HV_TEXT_MAX];
 	uint32_t codes;		  /* of the note, which may be cut short */
