@@ -2,6 +2,7 @@
 #include "cli/inventory/newer.h"
 
 #include "base/text.h"
+#include "cli/output/format.h"
 #include "proto/trash_kind.h"
 
 static bool is_one_disk(const struct found_state *s)
@@ -65,4 +66,42 @@ void newer_tell_all(struct cli *cli, const struct found_state *taken, size_t cou
 				inventory_tell(cli, s, t);
 	}
 	inventory_tell_unread(cli, &all);
+}
+
+/* The disks that the lost cluster's VM wrote to have survived, and are newer. */
+static bool is_outlived(const struct inventory_vm *vm, const struct found_state *copy)
+{
+	for (const struct found_state *s = vm->states; s < vm->states + vm->n_states; s++)
+		if (s->kind == STATE_DISKS && strcmp(s->cluster_id, copy->cluster_id) == 0)
+			return true;
+	return false;
+}
+
+static enum hv_rc refuse_replica(struct cli *cli, const struct found_state *copy)
+{
+	_cleanup_free_ char *words = state_words(copy), *command = state_command(copy);
+	_cleanup_free_ char *folder = path_parent(copy->found->file);
+	_cleanup_free_ char *shown = format_clean(folder, false);
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "save it (%s), then delete %s there; or choose another host", command, shown);
+
+	return cli_fail(cli, HV_REFUSED, hint,
+			"%s may have the newest data of VM " SUBJECT
+			", which a new replica would replace: %s",
+			copy->host, copy->present, words);
+}
+
+enum hv_rc newer_guard_replica(struct cli *cli, const char *vm, const char *host)
+{
+	_cleanup_inventory_ struct inventory all = {
+	    .words = &vm, .n_words = 1, .skips = ~(unsigned)INVENTORY_RECORDS, .with_taken = true};
+
+	inventory_read(cli, &all);
+	for (const struct inventory_vm *v = all.vms; v < all.vms + all.n_vms; v++)
+		for (const struct found_state *s = v->states; s < v->states + v->n_states; s++)
+			if (s->kind == STATE_COPY && !s->is_in_use && s->host && s->present &&
+			    strcmp(s->host, host) == 0 && strcmp(s->present, vm) == 0 &&
+			    !is_outlived(v, s))
+				return refuse_replica(cli, s);
+	return HV_OK;
 }

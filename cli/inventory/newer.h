@@ -16,5 +16,7 @@ static inline void newer_tell(struct cli *cli, struct found_state taken)
 
 /* Is it the trash's entry of a single disk, and had that this target? */
 bool state_is_removed_disk(const struct found_state *s, const char *target);
+/* Refuses a new replica on a host where a lost cluster's replica, which it would replace, has the VM's newest data. */
+enum hv_rc newer_guard_replica(struct cli *cli, const char *vm, const char *host);
 
 #endif

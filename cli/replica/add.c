@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/backups/secrets.h"
+#include "cli/inventory/newer.h"
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/replica/replicas.h"
@@ -109,9 +110,11 @@ static enum hv_rc send_and_follow(struct cli *cli, Hv__Command *command, const c
 	const struct request_words words = {subject, done, look, NULL, NULL};
 	_cleanup_response_ Hv__ControlResponse *sent = NULL, *ended = NULL, *whole = NULL;
 	uint64_t began_ms = mono_ms();
-	enum hv_rc rc = cli_send(cli, command, &words, &sent);
+	enum hv_rc rc = newer_guard_replica(cli, cli->args[0], cli->args[1]);
 	json_t *object;
 
+	if (rc == HV_OK)
+		rc = cli_send(cli, command, &words, &sent);
 	if (rc != HV_OK || !sent)
 		return rc;
 	if (*sent->command->warning)

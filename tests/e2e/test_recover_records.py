@@ -2,11 +2,14 @@
 """`hvcluster recover` when the hosts are lost and the storages stay, so that VMs' records count."""
 
 import json
+import re
 import shutil
+import time
 from datetime import datetime, timedelta, timezone
 
 import pytest
 
+from backups import write as guest_writes
 from ceph_lab import Ceph
 from labkit import PATIENCE, Cluster, Lab, wait_until
 from lun_lab import PLACE, add_storage, wwid
@@ -163,6 +166,46 @@ def test_a_repeated_command_decides_as_the_first(lab: Lab, cluster: Cluster) -> 
     assert set(actions(recover(cluster, *TARGET, "--off", lab.name, status=4))) == {"b", "c", "paused", "cut", "left"}
     assert not lab.guests() and cluster.json("export")["config"] == config
     cluster.run("vm", "backup", "b", "--wait")      # a VM with snapshots needs no start for that
+
+
+@pytest.mark.hosts(1)
+def test_a_disk_that_was_rolled_back_behind_its_restore_point_is_not_started(lab: Lab, cluster: Cluster) -> None:
+    prepare(lab, cluster)
+    with_two_folders(lab, cluster)
+    for name, folder in ("db", FAST), ("idle", FAST), ("web", SLOW):
+        add(cluster, name, (folder,))
+    do(cluster, "vm start db web --wait", "backups job run nightly --wait")
+    lab.exec("host1", "cp", "-a", FAST, f"{SHARED}/.snapshot")
+    time.sleep(1)
+    for name in "db", "web":
+        guest_writes(lab, name, 7, 64)
+    do(cluster, "backups job run nightly --wait")
+    lose_hosts(lab, cluster)
+    lab.exec("host1", "sh", "-ec", f"rm -r {FAST}; mv {SHARED}/.snapshot {FAST}")
+    for _ in range(2):
+        plan = recover(cluster, *TARGET, "--off", lab.name, status=4)
+        assert "is older than its restore point" in losses(plan, "vm db") and set(lab.guests()) == {"web"}
+        assert "is older" not in str([loss for loss in plan["losses"] if "db" not in loss["object"]])
+    do(cluster, "vm restore db --replace --yes --wait")
+    assert "is older" not in cluster.run("recover", *TARGET, "--off", lab.name, check=False, timeout=LONG).stdout
+
+
+@pytest.mark.hosts(2)
+def test_a_new_replica_does_not_replace_the_only_newest_data(lab: Lab, cluster: Cluster) -> None:
+    prepare(lab, cluster)
+    for name in "db", "web":
+        cluster.run("vm", "create", name, "--storage", "own", "--host", "host1", "--disk", "2M", "--memory", "32M", "--wait")
+        cluster.run("replica", "add", name, "host2", "--wait")
+    do(cluster, "backups job run nightly --wait")
+    lose_hosts(lab, cluster)
+    lab.exec("host1", "sh", "-c", f"rm -r {OWN}/db-*")
+    cluster.run("recover", *TARGET, "--off", lab.name, check=False, timeout=LONG)
+    cluster.run("replica", "add", "web", "host2", "--wait")
+    for more in ["--dry-run"], []:
+        refusal = cluster.run("replica", "add", "db", "host2", *more, check=False)
+        assert refusal.returncode and "may have the newest data" in refusal.stdout + refusal.stderr
+    lab.exec("host2", "rm", "-r", re.search(r"delete (\S+) there", refusal.stderr)[1])
+    cluster.run("replica", "add", "db", "host2", "--wait")
 
 
 @pytest.mark.hosts(2)
