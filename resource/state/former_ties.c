@@ -54,13 +54,6 @@ const struct trashed_vm *cluster_trashed_vm(const struct cluster *c, const char 
 	return at < all->n_vms && strcmp(all->vms[at].uuid, uuid) == 0 ? &all->vms[at] : NULL;
 }
 
-const struct peer_site *trashed_vm_site(const struct cluster *c, const struct trashed_vm *t)
-{
-	const struct peer_site *s = t && t->site ? cluster_peer_site(c, t->site) : NULL;
-
-	return site_is_paired(s) && s->paired_index == t->paired_index ? s : NULL;
-}
-
 struct trashed_vm *trashed_vm_get(struct cluster *c, const char *uuid)
 {
 	const struct trashed_vm *t = cluster_trashed_vm(c, uuid);

@@ -46,8 +46,6 @@ struct former_ties {
 
 /* NULL: it is not remembered. */
 const struct trashed_vm *cluster_trashed_vm(const struct cluster *c, const char *uuid);
-/* The site of its replication; NULL: it had none, or that pairing has ended. `t` may be NULL. */
-const struct peer_site *trashed_vm_site(const struct cluster *c, const struct trashed_vm *t);
 
 /* For a change: the digest hashes the lists only after one of these calls. Pointers last until a list changes. */
 struct trashed_vm *trashed_vm_get(struct cluster *c, const char *uuid);

@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/former_ties.h"
 #include "resource/state/state_fields.h"
 
 #define LATE_MS 60000 /* beyond two intervals: a migration or a large round is no alarm */
@@ -50,6 +51,13 @@ const struct site_tag *site_tag_find(const struct cluster *c, const char *tags,
 bool site_is_paired(const struct peer_site *s)
 {
 	return s && !s->ended && !s->forget_us;
+}
+
+const struct peer_site *trashed_vm_site(const struct cluster *c, const struct trashed_vm *t)
+{
+	const struct peer_site *s = t && t->site ? cluster_peer_site(c, t->site) : NULL;
+
+	return site_is_paired(s) && s->paired_index == t->paired_index ? s : NULL;
 }
 
 static size_t note_place(const struct peer_site *s, const char *uuid)

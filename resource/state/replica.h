@@ -231,6 +231,9 @@ const struct peer_site *cluster_peer_site(const struct cluster *c, const char *n
 const struct peer_site *cluster_peer_site_by_ca(const struct cluster *c, const char *ca);
 const struct site_note *site_note_find(const struct peer_site *s, const char *uuid);
 bool site_is_paired(const struct peer_site *s); /* NULL is not */
+struct trashed_vm;
+/* The site of its replication; NULL: it had none, or that pairing has ended. `t` may be NULL. */
+const struct peer_site *trashed_vm_site(const struct cluster *c, const struct trashed_vm *t);
 /* The first of a list's tags that is replicated, and its site. NULL: there is none. */
 const struct site_tag *site_tag_find(const struct cluster *c, const char *tags,
 				     const struct peer_site **ret_site);
