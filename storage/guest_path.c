@@ -24,6 +24,12 @@ bool guest_path_differs(const char *file)
 	return text_starts(file, LUN_PLACES);
 }
 
+/* storage/lvm/server/dates.c stores it every 5 s. */
+unsigned guest_date_lag_s(const char *file)
+{
+	return guest_path_differs(file) ? 6 : 0;
+}
+
 bool guest_folder_has_lock(const char *file)
 {
 	return guest_path_differs(file);

@@ -8,6 +8,8 @@
 /* Malloc'ed. */
 char *guest_path_of(const char *file);
 bool guest_path_differs(const char *file);
+/* By so much the file's date may go back when its guest's host dies. */
+unsigned guest_date_lag_s(const char *file);
 /* In place, for a path or a message from libvirt, QEMU or an image's header. Returns `text`, also NULL. */
 char *guest_paths_to_files(char *text);
 /* The same for XML that libvirt has written, whose sources also get type='file'. */

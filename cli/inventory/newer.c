@@ -83,7 +83,7 @@ static enum hv_rc refuse_replica(struct cli *cli, const struct found_state *copy
 	_cleanup_free_ char *folder = path_parent(copy->found->file);
 	_cleanup_free_ char *shown = format_clean(folder, false);
 	_cleanup_free_ char *hint = hv_xasprintf(
-	    "save it (%s), then delete %s there; or choose another host", command, shown);
+	    "save it (%s), then delete %s there" OR_ELSE "choose another host", command, shown);
 
 	return cli_fail(cli, HV_REFUSED, hint,
 			"%s may have the newest data of VM " SUBJECT

@@ -8,8 +8,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define LUN_DATE_LAG_S 6 /* so much of a running disk's date is lost with its host */
-
 bool is_stored(const struct reading *r, xmlNodePtr disk)
 {
 	return source_has(&r->source, disk);
@@ -88,8 +86,7 @@ static void note_date(struct reading *r, xmlNodePtr disk)
 	if (*file == '/' && stat(file, &st) == 0 && S_ISREG(st.st_mode))
 		json_object_set_new(
 		    r->attributes, key,
-		    json_sprintf("%lld", (long long)st.st_mtime -
-					     (guest_path_differs(file) ? LUN_DATE_LAG_S : 0)));
+		    json_sprintf("%lld", (long long)st.st_mtime - guest_date_lag_s(file)));
 }
 
 static struct id store_top(struct reading *r)
