@@ -141,14 +141,39 @@ static bool paths_are_free(const struct planning *p)
 		const Hv__TrashItem *item = p->part->items[i];
 		_cleanup_free_ char *folder = path_parent(item->name);
 
-		if (p->present[i] &&
+		if (p->present[i] && (!p->resumes || trash_has(p->part, i)) &&
 		    (trash_name_exists(item->name, item->small) ||
 		     (*folder == '/' && !storage_is_vm_folder(folder) && !file_exists(folder))))
 			return false;
 	}
-	return !firmware || firmware->nvram_local || !*firmware->nvram ||
+	return !firmware || firmware->nvram_local || !*firmware->nvram || p->resumes ||
 	       !file_exists(firmware->nvram) || entry_is(p->part, TRASH_DISK) ||
 	       (p->now && strcmp(xml_nvram(p->now), firmware->nvram) == 0);
+}
+
+/* All hosts were lost in the middle of a restore, so no task puts its files back. It can only go on to the former paths. */
+static void try_to_resume(struct planning *p)
+{
+	const size_t count = p->part->n_items;
+	_cleanup_free_ bool *in_trash = hv_xmemdup(p->present, count * sizeof(bool));
+
+	if (p->part->state != TRASH_STATE(HELD) || p->now || !entry_is(p->part, TRASH_VM))
+		return;
+	for (size_t i = 0; i < count; i++) {
+		const Hv__TrashItem *item = p->part->items[i];
+
+		if (in_trash[i] || !item->wanted || item->unfilled || item->alone ||
+		    !texts_have(p->back->places, p->back->n_places, item->place))
+			continue;
+		p->present[i] = item->small ? trash_name_exists(item->name, true)
+					    : trash_base_is_unchanged(item);
+		p->resumes |= p->present[i];
+	}
+	p->with_snapshots = has_all_snapshots(p);
+	if (p->resumes && !paths_are_free(p)) {
+		memcpy(p->present, in_trash, count * sizeof(bool));
+		p->resumes = false;
+	}
 }
 
 /* ---- new names */
@@ -253,6 +278,13 @@ static bool plan_disk(struct planning *p, xmlNodePtr disk)
 
 	if (item == TRASH_NO_ITEM)
 		return p->now ? swap_keeps_disk(p, disk) : stays_without_item(p, disk);
+	if (!p->present[item] && !p->asked->partly && p->part->state == TRASH_STATE(HELD))
+		fail(HV_REFUSED,
+		     "a restore has taken disk %s out of the trash. If that was interrupted, the "
+		     "disk "
+		     "is at %s or in a new folder beside it: use it with 'hvcluster vm create "
+		     "--image', or bring back the rest with --force",
+		     device_key(disk), p->part->items[item]->name);
 	if (!p->present[item] && !p->asked->partly)
 		fail(HV_REFUSED,
 		     "disk %s (%s) is not complete in the trash: check its storage, or bring back "
@@ -439,6 +471,7 @@ Hv__TrashPlan *trash_plan(const Hv__TrashJob *job)
 	if (*why_new_identity(&p))
 		back->new_uuid = random_uuid();
 	add_remarks(&p);
+	try_to_resume(&p);
 	p.with_snapshots = has_all_snapshots(&p);
 	p.in_place = paths_are_free(&p);
 	plan->xml = plan_definition(&p);

@@ -11,9 +11,10 @@ struct planning {
 	const Hv__TrashRecord *record;
 	Hv__TrashReturn *back;
 	Hv__TrashPlan *answer;
-	const bool *present; /* for each item: it is in the trash */
-	const char *stem;    /* of new folders and images: "web1-3f2a91c0" */
-	xmlDocPtr now;	     /* of a swap: the VM's present definition; else NULL */
+	bool *present;	  /* for each item: it is in the trash */
+	bool resumes;	  /* or at its former name, where an interrupted restore has left it */
+	const char *stem; /* of new folders and images: "web1-3f2a91c0" */
+	xmlDocPtr now;	  /* of a swap: the VM's present definition; else NULL */
 	bool with_snapshots, in_place;
 	bool edited; /* the definition is no longer the entry's */
 };

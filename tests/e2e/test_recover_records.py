@@ -6,6 +6,7 @@ import re
 import shutil
 import time
 from datetime import datetime, timedelta, timezone
+from pathlib import Path
 
 import pytest
 
@@ -206,6 +207,27 @@ def test_a_new_replica_does_not_replace_the_only_newest_data(lab: Lab, cluster: 
         assert refusal.returncode and "may have the newest data" in refusal.stdout + refusal.stderr
     lab.exec("host2", "rm", "-r", re.search(r"delete (\S+) there", refusal.stderr)[1])
     cluster.run("replica", "add", "db", "host2", "--wait")
+
+
+@pytest.mark.hosts(1)
+def test_a_restore_from_the_trash_that_the_disaster_has_cut_short_goes_on(lab: Lab, cluster: Cluster) -> None:
+    prepare(lab, cluster)
+    with_two_folders(lab, cluster)
+    create(cluster, "db", "fast")
+    do(cluster, "settings set trash_days 3", "disk add db 2M storage=slow", "vm snapshot create db first --wait")
+    write(cluster, "db", 7)
+    before, first = sums(cluster), files(cluster, "db")["vda"]
+    do(cluster, "backups job run nightly --wait", "vm remove db --delete-disks --yes --wait")
+    lose_hosts(lab, cluster)
+    for mark in lab.shared.glob("*/.hvcluster-trash/*.kept.*"):     # as the first step of the restore leaves it
+        mark.rename(str(mark).replace(".kept.", ".held."))
+    moved = lab.shared / Path(first).relative_to(SHARED)
+    moved.parent.mkdir(exist_ok=True)
+    next(lab.shared.glob(f"fast/.hvcluster-trash/*/*{moved.name}")).rename(moved)
+    recover(cluster, *TARGET, "--off", lab.name)
+    do(cluster, "trash restore db --wait")
+    assert sums(cluster) == before and "first" in cluster.run("vm", "snapshot", "list", "db").stdout
+    assert not cluster.json("trash", "list")["entries"]
 
 
 @pytest.mark.hosts(2)
