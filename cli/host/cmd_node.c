@@ -5,6 +5,7 @@
 #include "cli/host/host_facts.h"
 #include "cli/output/notice.h"
 #include "cli/stats/section.h"
+#include "cli/trash/trash.h"
 #include "cli/vm/move_plan.h"
 
 #include <inttypes.h>
@@ -74,6 +75,8 @@ enum hv_rc cmd_node_drain(struct cli *cli)
 	drain.node = (char *)cli->args[0];
 	command.body_case = HV__COMMAND__BODY_NODE_DRAIN;
 	command.node_drain = &drain;
+	if (hv_name_valid(drain.node))
+		trash_warn_of_host_drain(cli, drain.node);
 	if (cli->options.dry_run)
 		return drain_dry_run(cli, &command);
 	return cli_change(cli, &command, "show", "drained");

@@ -139,8 +139,8 @@ COMMAND("trash", "list", "[ENTRY]", "the VMs, disks and former states that can b
 	0, 1, OPTIONS(SHOWS), SENDS_QUERY(TRASH_LIST), cmd_trash_list, ANSWER(json_trash), .by_grant = true)
 COMMAND("trash", "restore", "ENTRY", "undo a removal, a restore in place or a revert",
 	"A removed VM comes back stopped, with its disks, snapshots, firmware state, UUID and project, and with its\n"
-	"backup jobs, rules, grants and replica on a host. It gets a new UUID and new MAC addresses if one of them is\n"
-	"in use, or if it was replicated to or from another site. The answer names what does not return.\n\n"
+	"backup jobs, rules, grants and replication. It gets a new UUID and new MAC addresses if one of them is\n"
+	"in use, or if another site may run it. The answer names what does not return.\n\n"
 	"A removed disk is attached to its VM again, with its settings. All else comes back as a new, stopped VM beside\n"
 	"the present one; so does a disk with --as, for an owner, or if its VM is gone. Nothing is overwritten.\n\n"
 	"With --swap a replaced or reverted state, or a disk, goes back into its own VM. The present state goes to\n"

@@ -111,7 +111,7 @@ static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 		return rc;
 	tell_remarks(cli, answer);
 	tell_other_ways(cli, e, answer->plan);
-	new_vm_warn_of_lacks(cli, answer->plan);
+	new_vm_check_lacks(cli, answer->plan->name, answer->plan->xml, false);
 	if (strcmp(e->kind, TRASH_VM) == 0 && !was_named_by_job(answer->plan))
 		restore_outcome_warn_of_jobs(cli, answer->plan);
 	answer->plan->files->start = cli->options.start;
@@ -274,6 +274,10 @@ static enum hv_rc swap(struct cli *cli, Hv__TrashEntry *e)
 	if (!files->replacement)
 		return cli_fail(cli, HV_REFUSED, "hvcluster upgrade",
 				"the release on %s does not know " OPT("--swap"), e->node);
+	rc = new_vm_check_lacks(cli, answer->plan->name, files->replacement->xml,
+				cli->options.start);
+	if (rc != HV_OK)
+		return rc;
 	tell_remarks(cli, answer);
 	files->start = cli->options.start;
 	files->stop_first = cli->options.stop_first;

@@ -37,6 +37,7 @@ int trash_days(struct cli *cli);
 const char *trash_fate(struct cli *cli);
 /* These only warn, and are silent if the hosts do not answer at once. */
 void trash_warn_of_migration(struct cli *cli, const char *vm);
+void trash_warn_of_host_drain(struct cli *cli, const char *host);
 /* Of the VM's reverted states with this disk, or with NULL of all. `when` ends the sentence: "when its disk moves". */
 void trash_warn_of_base(struct cli *cli, const char *vm, const char *disk, const char *when);
 /* Of the removed thin clones of a template that becomes a VM again. */

@@ -62,6 +62,27 @@ void trash_warn_of_migration(struct cli *cli, const char *name)
 		warn_of_reverted(cli, vm, NULL, when);
 }
 
+void trash_warn_of_host_drain(struct cli *cli, const char *host)
+{
+	_cleanup_trash_view_ struct trash_view view = {.node = host};
+
+	look(cli, &view);
+	for (size_t i = 0; view.list && i < view.list->n_entries; i++) {
+		const Hv__TrashEntry *e = view.list->entries[i];
+		_cleanup_response_ Hv__ControlResponse *r = NULL;
+		const Hv__VmInfo *vm =
+		    strcmp(e->kind, TRASH_REVERTED) == 0 ? ask_vm(cli, e->vm, &r) : NULL;
+
+		if (vm && strcmp(vm->uuid, e->uuid) == 0 && *vm->disk_host &&
+		    strcmp(vm->node, host) == 0)
+			cli_notice(
+			    cli, NOTICE_DROPPED,
+			    "the reverted state %s goes from the trash when the local disks of "
+			    "VM %s leave their host",
+			    e->id, vm->name);
+	}
+}
+
 void trash_warn_of_base(struct cli *cli, const char *name, const char *disk, const char *when)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;

@@ -234,29 +234,43 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	return HV_OK;
 }
 
-void new_vm_warn_of_lacks(struct cli *cli, const Hv__VmPlan *plan)
+static bool is_lack_of_host(const Hv__Obstacle *o)
+{
+	return tags_have("network,device,cpu,machine", o->kind);
+}
+
+enum hv_rc new_vm_check_lacks(struct cli *cli, const char *name, const char *xml, bool must_start)
 {
 	Hv__CanRunQuery request = HV__CAN_RUN_QUERY__INIT;
 	const struct host_query query = {
 	    .kind = HV_QUERY_CAN_RUN, .request = &request.base, .all = true, .quiet = true};
 	_cleanup_replies_ struct host_replies hosts = {0};
 	_cleanup_buffer_ struct buffer lacks = {0};
+	bool has_host = false;
 
-	request.xml = plan->xml;
+	request.xml = (char *)xml;
 	if (cli_query(cli, &query, &hosts) != HV_OK)
-		return;
+		return HV_OK;
 	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++) {
 		const Hv__CanRunAnswer *answer = h->body;
+		const size_t before = lacks.len;
 
 		for (size_t i = 0; answer && !is_excluded(answer) && i < answer->n_obstacles; i++)
-			if (strcmp(answer->obstacles[i]->kind, "network") == 0 ||
-			    strcmp(answer->obstacles[i]->kind, "device") == 0)
+			if (is_lack_of_host(answer->obstacles[i]))
 				buffer_join(&lacks, "; ", "on %s %s", h->node,
 					    answer->obstacles[i]->text);
+		has_host |= answer && !is_excluded(answer) && lacks.len == before;
 	}
+	if (lacks.len && must_start && !has_host)
+		return cli_fail(cli, HV_REFUSED,
+				"provide that" OR_ELSE SAME_WITHOUT("--start") ", then " CMD(
+				    "hvcluster vm edit VM"),
+				"no host can run VM " SUBJECT " as it was then: %s", name,
+				lacks.data);
 	if (lacks.len)
-		cli_notice(cli, NOTICE_VM_OBSTACLE, "VM %s cannot start on every host: %s",
-			   plan->name, lacks.data);
+		cli_notice(cli, NOTICE_VM_OBSTACLE, "VM %s cannot start on every host: %s", name,
+			   lacks.data);
+	return HV_OK;
 }
 
 /* ---- the task */

@@ -36,8 +36,8 @@ enum hv_rc new_vm_show_plan(struct cli *cli, const Hv__VmPlan *plan,
 /* With --force an obstacle is only a warning. `files` are still to be made, on `maker`; both may be NULL. */
 enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files,
 			      const char *maker);
-/* Warns of the networks and devices that hosts lack, for a VM whose files are not in their place yet. */
-void new_vm_warn_of_lacks(struct cli *cli, const Hv__VmPlan *plan);
+/* Warns of what hosts lack for a VM whose files are not in their place yet. With `must_start` it is refused if all do. */
+enum hv_rc new_vm_check_lacks(struct cli *cli, const char *name, const char *xml, bool must_start);
 /* Sets a message's field to the absolute path of an existing file, folder or STORAGE:NAME. NULL is skipped. */
 enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field);
 /* The same, and an image on Ceph becomes "rbd:POOL/IMAGE". */

@@ -310,6 +310,29 @@ def test_what_would_lose_a_reverted_state_warns_beforehand(storages):
     for line in "vm snapshot remove db early --yes", "disk move db vda own", "storage drain shared --to own":
         said = storages.cluster.run(*line.split(), "--dry-run", check=False)
         assert f"the reverted state {entry} goes from the trash" in said.stdout + said.stderr, line
+    local = storages.create("local", "own")
+    local.do("snapshot-create", "early")
+    entry = entry_in(local.do("snapshot-revert", "early"))
+    local.do("start")
+    said = storages.cluster.run("host", "drain", storages.lab.guests()["local"][0], "--dry-run", check=False)
+    assert f"the reverted state {entry} goes from the trash" in said.stdout + said.stderr
+
+
+def test_a_swap_stops_no_guest_for_a_state_that_cannot_start(storages):
+    def bridge(*words):
+        for host in storages.lab.hosts:
+            storages.lab.exec(host, "ip", "link", *words)
+    bridge("add", "gone0", "up", "type", "bridge")
+    vm = storages.create("db", "shared")
+    vm.do("snapshot-create", "early")
+    do(storages, "nic add db gone0 --wait")
+    entry = entry_in(vm.do("snapshot-revert", "early"))
+    vm.do("start")
+    bridge("del", "gone0")
+    qemu = storages.lab.run("guests")
+    for more in ["--dry-run"], ["--yes"]:
+        refused(storages.cluster, "no host can run", "trash", "restore", entry, "--swap", "--stop", "--start", *more)
+    assert storages.lab.run("guests") == qemu
 
 
 @each_kind
