@@ -160,7 +160,7 @@ static void site_has_gone(const struct record_moment *m, struct entry *e)
 	if (!e->is_prefix && e->rank != RANK_NONE)
 		leave(e, m->now_us, m->now_us);
 	else if (!e->is_prefix && (!s || storage_shares_records(s)) &&
-		 record_caretaker(m->c, s) == m->self)
+		 storage_caretaker(m->c, s) == m->self)
 		leave(e, m->now_us + SETTLE_US, m->now_us);
 	else
 		entry_free(e);

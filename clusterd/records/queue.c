@@ -412,7 +412,7 @@ static uint64_t serve_survey(struct place *p, const struct record_moment *m,
 		return 0;
 	if (m->now_us < p->survey_us)
 		return p->survey_us;
-	if (p->is_unusable || (storage_shares_records(s) && record_caretaker(m->c, s) != m->self))
+	if (p->is_unusable || (storage_shares_records(s) && storage_caretaker(m->c, s) != m->self))
 		return p->survey_us = m->now_us + check_period_us(p->keeper);
 	job = job_new(p, m);
 	start(p, &p->surveyor, "survey", job, on_surveyed);

@@ -33,27 +33,6 @@ bool storage_shares_records(const struct storage *s)
 
 /* ---- hosts */
 
-static bool has_storage(const struct storage *s, const struct node *n)
-{
-	return node_reachable(n) && (!s || storage_standing_usable(storage_standing(s, n)));
-}
-
-/* If no host has the storage, one that should have it reports the records that stay behind. */
-hv_node_id record_caretaker(const struct cluster *c, const struct storage *s)
-{
-	hv_node_id reporter = 0;
-
-	for (size_t i = 0; i < cluster_node_count(c); i++) {
-		const struct node *n = cluster_node_at(c, i);
-
-		if (has_storage(s, n))
-			return n->id;
-		if (!reporter && node_reachable(n) && storage_is_for(s, n->name))
-			reporter = n->id;
-	}
-	return reporter;
-}
-
 /* The host that works on the VM writes, so that it knows when its next job may begin. */
 static bool is_writer(const struct cluster *c, const struct vm *vm, const struct storage *s,
 		      hv_node_id self)
@@ -63,10 +42,11 @@ static bool is_writer(const struct cluster *c, const struct vm *vm, const struct
 	if (!storage_shares_records(s))
 		return fitness_disk_host(vm) ? fitness_disk_host(vm) == self
 					     : storage_is_for(s, node_name(c, self));
-	if (has_storage(s, cluster_node(c, worker)))
+	if (storage_works_on(s, cluster_node(c, worker)))
 		return worker == self;
-	caretaker = record_caretaker(c, s);
-	if (!has_storage(s, cluster_node(c, caretaker)) && node_reachable(cluster_node(c, worker)))
+	caretaker = storage_caretaker(c, s);
+	if (!storage_works_on(s, cluster_node(c, caretaker)) &&
+	    node_reachable(cluster_node(c, worker)))
 		return worker == self;
 	return caretaker == self;
 }

@@ -38,8 +38,6 @@ const struct storage *storage_of_site(const struct cluster *c, const char *site)
 bool storage_takes_records(const struct storage *s);
 /* Do other hosts see the same files? */
 bool storage_shares_records(const struct storage *s);
-/* The host for work on a shared storage that no VM's host has to do. `s` may be NULL. */
-hv_node_id record_caretaker(const struct cluster *c, const struct storage *s);
 
 /* The record of that site, without secrets. It lacks only the cluster, the index and the date. */
 Hv__VmRecord *record_for_site(const struct cluster *c, const struct vm *vm,

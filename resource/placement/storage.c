@@ -272,3 +272,24 @@ bool storage_is_reached(const struct cluster *c, const struct vm *vm)
 	}
 	return false;
 }
+
+bool storage_works_on(const struct storage *s, const struct node *n)
+{
+	return node_reachable(n) && (!s || storage_standing_usable(storage_standing(s, n)));
+}
+
+/* If no host has the storage, one that should have it reports the work that stays behind. */
+hv_node_id storage_caretaker(const struct cluster *c, const struct storage *s)
+{
+	hv_node_id reporter = 0;
+
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (storage_works_on(s, n))
+			return n->id;
+		if (!reporter && node_reachable(n) && storage_is_for(s, n->name))
+			reporter = n->id;
+	}
+	return reporter;
+}

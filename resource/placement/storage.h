@@ -69,4 +69,9 @@ const struct storage_fault *storage_fault_of(const struct vm *vm, const struct n
 /* NULL: the path works there. */
 const struct storage_fault *storage_fault_at(const struct node *n, const char *path);
 
+/* Is the host reachable, and can it use the storage? `s` may be NULL. */
+bool storage_works_on(const struct storage *s, const struct node *n);
+/* The host for work on a shared storage that no VM's host has to do. `s` may be NULL. */
+hv_node_id storage_caretaker(const struct cluster *c, const struct storage *s);
+
 #endif
