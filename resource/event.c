@@ -592,7 +592,7 @@ static bool lun_asked_valid(const Hv__LunAsked *ev, const char **ret_why)
 
 	TRY(*ev->boot_id && text_clean(ev->boot_id, HV_NAME_MAX), "LUN: bad boot id");
 	TRY(req && hv_name_valid(req->storage), "LUN: bad storage");
-	TRY(req->verb >= HV__LUN_REQUEST__VERB__SYNC && req->verb <= HV__LUN_REQUEST__VERB__RESET,
+	TRY(req->verb >= HV__LUN_REQUEST__VERB__SYNC && req->verb <= HV__LUN_REQUEST__VERB__SHRINK,
 	    "LUN: bad verb");
 	TRY(req->volume || (req->verb != HV__LUN_REQUEST__VERB__HOLD &&
 			    req->verb != HV__LUN_REQUEST__VERB__FORGET),

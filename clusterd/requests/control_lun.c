@@ -3,6 +3,7 @@
 #include "clusterd/requests/control_priv.h"
 #include "clusterd/views/view_now.h"
 #include "proto/message.h"
+#include "resource/placement/storage.h"
 #include "resource/state/lun.h"
 
 Hv__ControlResponse *control_lun_look(const struct view *v, const char *storage, uint64_t volume)
@@ -13,6 +14,8 @@ Hv__ControlResponse *control_lun_look(const struct view *v, const char *storage,
 	if (l) {
 		r->body_case = HV__CONTROL_RESPONSE__BODY_LUN;
 		r->lun = lun_describe(v->c, l, v->self, v->boot_id, volume);
+		r->lun->is_caretaker =
+		    storage_caretaker(v->c, cluster_storage_by_name(v->c, storage)) == v->self;
 		if (!view_decides(v)) /* any change would have to wait */
 			r->lun->result = HV__LUN_ANSWER__RESULT__QUEUED;
 	} else if (v->current) {

@@ -213,6 +213,8 @@
 	X(PRIVATE_NETWORKS, 19, "private networks")                                                \
 	X(PLAIN_WORDS, 19, "reasons use the usual terms, and shorten long lists of hosts")         \
 	X(LUN, 19, "storages on shared LUNs")                                                      \
+	X(LUN_SHRINK, 20, "volumes on a shared LUN shrink")                                        \
+	X(DRAIN_CLAIMS, 20, "a drain waits until the host holds nothing on a shared LUN")          \
 	X(RECOVERY_DEADLINE, 20, "a recovery whose list never arrives ends")                       \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \

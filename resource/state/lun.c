@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "resource/state/cluster_id.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/level.h"
 #include "resource/state/state_fields.h"
 
 /* ---- finding */
@@ -83,6 +84,18 @@ uint32_t lun_count_holds(const struct lun *l, hv_node_id node)
 	return count;
 }
 
+static uint64_t holds_mark(const struct lun *l)
+{
+	uint64_t mark = 0;
+
+	for (const struct lun_volume *v = l->volumes; v < l->volumes + l->n_volumes; v++) {
+		mark = record_mix(mark, v->write_holds);
+		for (size_t i = 0; i < v->n_holds; i++)
+			mark = record_mix(record_mix(mark, v->holds[i].node), v->holds[i].writes);
+	}
+	return mark;
+}
+
 Hv__LunAnswer *lun_describe(const struct cluster *c, const struct lun *l, hv_node_id node,
 			    const char *boot_id, uint64_t volume)
 {
@@ -96,7 +109,14 @@ Hv__LunAnswer *lun_describe(const struct cluster *c, const struct lun *l, hv_nod
 	a->has_lock = host && l->holder == node && strcmp(host->boot_id, boot_id) == 0;
 	if (l->holder)
 		message_set(&a->lock_holder, node_name(c, l->holder));
-	a->bytes = v ? v->bytes : 0;
+	a->may_shrink = gate_open(c, GATE_LUN_SHRINK);
+	a->holds_mark = volume ? 0 : holds_mark(l);
+	a->own = lun_mode(v, node);
+	if (v) {
+		a->bytes = v->bytes;
+		a->write_holds = v->write_holds;
+		a->is_cut_off = v->is_cut_off;
+	}
 	for (size_t i = 0; v && i < v->n_holds; i++) {
 		hv_node_id other = v->holds[i].node;
 
@@ -181,8 +201,11 @@ void lun_free_claims(struct cluster *c, struct lun *l, struct node *n)
 	host->for_growth = false;
 	if (l->holder == n->id)
 		lun_set_holder(c, l, 0, 0);
-	for (size_t i = 0; i < l->n_volumes; i++)
-		lun_set_mode(l, &l->volumes[i], n, HV__LUN_MODE__LUN_NONE);
+	for (struct lun_volume *v = l->volumes; v < l->volumes + l->n_volumes; v++) {
+		v->is_cut_off |=
+		    lun_mode(v, n->id) == HV__LUN_MODE__LUN_WRITE && gate_open(c, GATE_LUN_SHRINK);
+		lun_set_mode(l, v, n, HV__LUN_MODE__LUN_NONE);
+	}
 	lun_touch(l);
 }
 

@@ -22,6 +22,9 @@ struct lun_volume {
 	uint64_t number, bytes;
 	struct lun_hold *holds;
 	size_t n_holds;
+	uint64_t
+	    write_holds; /* ever granted: whoever has checked the image sees that it is the same */
+	bool is_cut_off; /* the last one has ended by a proof */
 };
 
 /* A host that has sent a request. */

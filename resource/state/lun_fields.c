@@ -19,6 +19,8 @@ static const struct field lun_volume_fields[] = {
 	NUMBER(1, number),
 	NUMBER(2, bytes),
 	OWNED(3, holds, lun_hold, HV_MAX_NODES),
+	NUMBER(4, write_holds),
+	NUMBER(5, is_cut_off),
 };
 TABLE(lun_volume, "a volume of a LUN is damaged");
 #undef OF

@@ -105,6 +105,7 @@
 	X(69, STORAGE_LEFT, "moves away, because storage %s cannot be used on its host")           \
 	X(70, STORAGE_FENCE, "VM %s cannot use its storage there, and cannot leave the host")      \
 	X(3600, BLOCKS_GROWTH, "host %s keeps the lock of storage %t, so no disk there can grow")  \
+	X(3601, HOLDS_VOLUMES, "host %s is being drained, and still has a shared LUN in use")      \
 	X(71, LOG_LOST,                                                                            \
 	  "host %s cannot write the cluster's log: its disk is full, fails or hangs")              \
 	X(72, LOG_KEPT, "host %s can write the cluster's log again")                               \

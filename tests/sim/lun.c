@@ -129,7 +129,9 @@ static void use_volumes(struct san *w, struct san_host *h, int vm)
 		h->m.devices[volume].stage = DEVICE_STALE;
 	} else if (!h->m.change.kind && spare && (!w->faults || prng_chance(&w->prng, 400))) {
 		h->m.change = (struct san_change){CHANGE_REMOVE, .volume = volume};
-	} else if (!h->m.change.kind && w->faults && prng_chance(&w->prng, 25)) {
+	} else if (!h->m.change.kind && w->faults && prng_chance(&w->prng, 300)) {
+		san_shrink_begin(w, h, prng_chance(&w->prng, 600) ? w->vms[vm].base : volume);
+	} else if (!h->m.change.kind && w->faults && prng_chance(&w->prng, 35)) {
 		h->m.change = (struct san_change){CHANGE_CREATE, .size = 2 * SAN_AHEAD,
 						  .vm = w->vms[vm].top ? -1 : vm};
 	}
@@ -139,14 +141,23 @@ static void use_vm(struct san *w, struct san_host *h, int vm)
 {
 	Hv__VmMigrate migrate = HV__VM_MIGRATE__INIT;
 	Hv__VmRestart restart = HV__VM_RESTART__INIT;
+	Hv__VmStart start = HV__VM_START__INIT;
+	Hv__VmStop stop = HV__VM_STOP__INIT;
 
-	migrate.name = restart.name = w->vms[vm].name;
+	stop.name = start.name = migrate.name = restart.name = w->vms[vm].name;
 	migrate.node = host_names[h->id - 1];
-	if (prng_chance(&w->prng, 40))
+	if (cluster_vm(w->c, w->vms[vm].uuid)->intent == INTENT_STOPPED) {
+		if (prng_chance(&w->prng, 100))
+			COMMAND(w, VM_START, vm_start, &start);
+	} else if (!w->faults)
+		return;
+	else if (prng_chance(&w->prng, 6))
+		COMMAND(w, VM_STOP, vm_stop, &stop);
+	else if (prng_chance(&w->prng, 40))
 		COMMAND(w, VM_MIGRATE, vm_migrate, &migrate);
 	else if (prng_chance(&w->prng, 3))
 		COMMAND(w, VM_RESTART, vm_restart, &restart);
-	else if (w->vms[vm].top && prng_chance(&w->prng, 40))
+	else if (w->vms[vm].top && h->m.qemus[vm].state == QEMU_RUNS && prng_chance(&w->prng, 40))
 		h->m.qemus[vm].merges = true;
 }
 
@@ -209,11 +220,12 @@ static void tick(struct san *w)
 		SAN_EVENT(w, NULL, TICK, tick, &(Hv__Tick)HV__TICK__INIT);
 	for (int i = 0; i < SAN_HOSTS; i++)
 		san_host_work(w, &w->hosts[i]);
-	if (!h->off)
-		use_volumes(w, h, vm);
-	if (h->off || !w->faults)
+	if (h->off || !w->vms[vm].base)
 		return;
+	use_volumes(w, h, vm);
 	use_vm(w, h, vm);
+	if (!w->faults)
+		return;
 	if (prng_chance(&w->prng, h->m.writes && !h->m.hangs_us && san_has_paths(w, h) ? 80 : 6))
 		inject(w, h);
 	if (prng_chance(&w->prng, 1))
@@ -378,10 +390,11 @@ int san_run(uint64_t first, uint64_t last, bool trace)
 			return 1;
 		}
 	}
-	printf("all hold: %llu creations, %llu removals, %llu growths, %llu merges, %llu "
+	printf("all hold: %llu creations, %llu removals, %llu growths, %llu shrinks, %llu merges, "
+	       "%llu "
 	       "migrations, %llu fences (%llu for the lock), %llu outages, %llu late writes, %llu "
 	       "late requests, %llu stale sizes\n",
-	       n.creates, n.removals, n.growths, n.merges, n.migrations, n.fences, n.blockers,
-	       n.outages, n.late_writes, n.late_requests, n.stale_sizes);
+	       n.creates, n.removals, n.growths, n.shrinks, n.merges, n.migrations, n.fences,
+	       n.blockers, n.outages, n.late_writes, n.late_requests, n.stale_sizes);
 	return 0;
 }

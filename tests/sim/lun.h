@@ -26,6 +26,7 @@
 #define SAN_IMAGE 13   /* what qcow2 may need for that */
 #define SAN_AHEAD 2
 #define SAN_LARGEST (SAN_IMAGE + 2 * SAN_AHEAD)
+#define MODE(name) HV__LUN_MODE__LUN_##name
 #define SAN_BIT(volume) ((volume) ? 1ULL << (volume) : 0)
 
 enum san_entry { ENTRY_NONE, ENTRY_INTENDED, ENTRY_NAMED, ENTRY_UNLINKED };
@@ -43,7 +44,10 @@ struct san_group {
 
 struct san_device {
 	enum { DEVICE_STALE, DEVICE_LOOKED, DEVICE_HELD, DEVICE_FRESH } stage;
-	bool held, refused;
+	Hv__LunMode held;
+	bool refused, writable;
+	bool is_settled;    /* its hold is shared with no writer, so nobody shrinks the volume */
+	bool has_raised;    /* the log was told a size that was read since */
 	unsigned next_size; /* LOOKED: the catalog's; HELD: the log's */
 	unsigned size;	    /* 0: not mapped */
 	uint8_t extents[SAN_LARGEST];
@@ -53,10 +57,21 @@ struct san_device {
 
 /* Work under the lock. */
 struct san_change {
-	enum { CHANGE_NONE, CHANGE_CREATE, CHANGE_GROW, CHANGE_REMOVE } kind;
+	enum { CHANGE_NONE, CHANGE_CREATE, CHANGE_GROW, CHANGE_REMOVE, CHANGE_SHRINK } kind;
 	enum { AT_LOCK, AT_QUEUE, AT_READ, AT_FIRST, AT_SECOND, AT_THIRD, AT_FOURTH, AT_UNLOCK } at;
 	unsigned volume, size;
 	int vm; /* CREATE: an overlay for this one; -1: a raw file */
+	/* SHRINK, which stays at AT_FIRST: */
+	enum { CUT_HOLD, CUT_DEVICE, CUT_LOG, CUT_CATALOG, CUT_LVM } cut;
+	uint64_t write_holds; /* when the image was checked */
+	bool holds;
+};
+
+/* The log's answer. */
+struct san_told {
+	bool answered, granted, held, shares_writing;
+	unsigned size;
+	uint64_t write_holds;
 };
 
 struct san_qemu {
@@ -99,7 +114,7 @@ struct san_vm {
 
 struct san_counts {
 	unsigned long long creates, removals, growths, merges, migrations, fences, blockers,
-	    outages, late_writes, late_requests, stale_sizes;
+	    outages, late_writes, late_requests, stale_sizes, shrinks;
 };
 
 struct san {
@@ -149,9 +164,20 @@ void san_check_open(struct san *w, const struct san_host *h, unsigned volume);
 void san_server_work(struct san *w, struct san_host *h);
 void san_server_crash(struct san *w, struct san_host *h);
 void san_deliver_late(struct san *w, struct san_host *h);
+Hv__LunAnswer *san_look(const struct san *w, const struct san_host *h, uint64_t volume);
+struct san_told san_ask(struct san *w, struct san_host *h, Hv__LunRequest req);
+#define ASK(w, h, name, ...)                                                                       \
+	san_ask(w, h, (Hv__LunRequest){.verb = HV__LUN_REQUEST__VERB__##name, __VA_ARGS__})
+
+/* lun_shrink.c */
+/* Checks the image, and begins the change if it may shrink. */
+void san_shrink_begin(struct san *w, struct san_host *h, unsigned volume);
+/* One step under the lock. True: it has something to write. */
+bool san_shrink(struct san *w, struct san_host *h);
 
 /* lun_guests.c */
 uint64_t san_wanted(const struct san *w, const struct san_host *h);
+Hv__LunMode san_wanted_mode(const struct san *w, const struct san_host *h, unsigned volume);
 bool san_is_disk(const struct san *w, unsigned volume);
 void san_guests_work(struct san *w, struct san_host *h);
 Hv__Observed san_observed(const struct san_qemu *q);

@@ -2,6 +2,8 @@
 /* The extents of the LUN. These checks know nothing of the log. */
 #include "tests/sim/lun.h"
 
+#include <sys/param.h>
+
 bool san_extend(struct san_group *g, unsigned volume, unsigned size)
 {
 	unsigned has = 0;
@@ -31,9 +33,12 @@ void san_write_group(struct san *w, struct san_host *h)
 		if (!former || g->owner[e] == former)
 			continue;
 		for (int i = 0; i < SAN_HOSTS; i++)
-			if (w->hosts[i].m.devices[former].size)
+			if (w->hosts[i].m.devices[former].size > w->group.position[e])
 				san_fail(w, "S3: volume %u loses extents that host%d has mapped",
 					 former, i + 1);
+		if (g->catalog[former].state == ENTRY_NAMED &&
+		    w->group.position[e] < MAX(w->used[former], g->catalog[former].size))
+			san_fail(w, "S5: volume %u loses extents that its file has", former);
 		if (discards)
 			w->data[e] = 0;
 	}
@@ -55,6 +60,9 @@ void san_map(struct san *w, struct san_host *h, unsigned volume, unsigned size)
 	}
 	if (found < size)
 		san_fail(w, "S3: host%u maps extents that volume %u does not have", h->id, volume);
+	if (size < w->used[volume])
+		san_fail(w, "S5: host%u maps %u of the %u extents that volume %u uses", h->id, size,
+			 w->used[volume], volume);
 	d->size = size;
 }
 
@@ -62,7 +70,7 @@ void san_write(struct san *w, struct san_host *h, unsigned volume, unsigned posi
 {
 	struct san_device *d = &h->m.devices[volume];
 
-	hv_assert(position < d->size);
+	hv_assert(position < d->size && d->writable);
 	d->queued = san_has_paths(w, h) ? 0 : position + 1;
 	if (d->queued)
 		return;

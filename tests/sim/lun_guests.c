@@ -24,6 +24,14 @@ uint64_t san_wanted(const struct san *w, const struct san_host *h)
 	return wanted;
 }
 
+Hv__LunMode san_wanted_mode(const struct san *w, const struct san_host *h, unsigned volume)
+{
+	for (int vm = 0; vm < SAN_VMS; vm++)
+		if (w->vms[vm].base == volume && w->vms[vm].top && !h->m.qemus[vm].merges)
+			return MODE(READ);
+	return volume == SAN_TEMPLATE ? MODE(READ) : MODE(WRITE);
+}
+
 bool san_is_disk(const struct san *w, unsigned volume)
 {
 	for (int vm = 0; vm < SAN_VMS; vm++)
@@ -67,6 +75,8 @@ static void merge(struct san *w, struct san_host *h, int index)
 	struct san_device *base = &h->m.devices[vm->base];
 	unsigned total = w->used[vm->base] + w->used[vm->top] / 2;
 
+	if (!base->writable)
+		return;
 	base->needs = total = total < SAN_IMAGE ? total : SAN_IMAGE;
 	if (base->size < base->needs)
 		return;
@@ -149,7 +159,8 @@ static bool open_disks(struct san *w, struct san_host *h, int vm, const struct o
 			d->stage = DEVICE_STALE;
 		if (d->refused || !san_has_paths(w, h))
 			q->waited = 0;
-		ready &= d->stage == DEVICE_FRESH;
+		ready &= d->stage == DEVICE_FRESH &&
+			 (d->writable || san_wanted_mode(w, h, chain[i]) == MODE(READ));
 	}
 	for (size_t i = 0; ready && i < ARRAY_SIZE(chain); i++)
 		san_check_open(w, h, chain[i]);

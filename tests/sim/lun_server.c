@@ -4,16 +4,11 @@
 #include "resource/state/lun.h"
 #include "tests/sim/lun.h"
 
+#include <sys/param.h>
+
 #define RESULT(name) HV__LUN_ANSWER__RESULT__##name
-#define ASK(w, h, name, ...)                                                                       \
-	ask(w, h, (Hv__LunRequest){.verb = HV__LUN_REQUEST__VERB__##name, __VA_ARGS__})
 
 /* ---- the log */
-
-struct told {
-	bool answered, granted, held;
-	unsigned size;
-};
 
 static void commit(struct san *w, struct san_host *h, Hv__LunRequest *req)
 {
@@ -34,12 +29,12 @@ void san_deliver_late(struct san *w, struct san_host *h)
 	commit(w, h, req);
 }
 
-static Hv__LunAnswer *look(const struct san *w, const struct san_host *h, uint64_t volume)
+Hv__LunAnswer *san_look(const struct san *w, const struct san_host *h, uint64_t volume)
 {
 	return lun_describe(w->c, cluster_lun(w->c, SAN_NAME), h->id, h->boot_id, volume);
 }
 
-static struct told ask(struct san *w, struct san_host *h, Hv__LunRequest req)
+struct san_told san_ask(struct san *w, struct san_host *h, Hv__LunRequest req)
 {
 	_cleanup_message_ Hv__LunAnswer *a = NULL;
 	bool owed_sync = h->m.must_sync && req.verb != HV__LUN_REQUEST__VERB__SYNC;
@@ -50,25 +45,30 @@ static struct told ask(struct san *w, struct san_host *h, Hv__LunRequest req)
 	req.number = ++h->m.number;
 	h->m.must_sync = true;
 	if (owed_sync || !san_is_member(w, h))
-		return (struct told){0};
+		return (struct san_told){0};
 	if (w->faults && !h->late && prng_chance(&w->prng, 40)) {
 		h->late = message_copy(&req.base);
-		return (struct told){0};
+		return (struct san_told){0};
 	}
 	commit(w, h, &req);
 	if (w->reply.rc != HV_OK || (w->faults && prng_chance(&w->prng, 40)))
-		return (struct told){0};
+		return (struct san_told){0};
 	h->m.must_sync = false;
-	a = look(w, h, req.volume);
+	a = san_look(w, h, req.volume);
 	if (a->serial > w->group.serial)
 		san_fail(w, "S1: the catalog is older than the log says");
-	return (struct told){true, w->reply.lun_result == RESULT(GRANTED),
-			     w->reply.lun_result == RESULT(HELD), (unsigned)a->bytes};
+	return (struct san_told){true,
+				 w->reply.lun_result == RESULT(GRANTED),
+				 w->reply.lun_result == RESULT(HELD),
+				 a->others == MODE(WRITE),
+				 (unsigned)a->bytes,
+				 a->write_holds};
 }
 
-static Hv__LunMode mode_of(unsigned volume)
+/* Nothing else touches its hold or its device meanwhile. */
+static bool is_being_cut(const struct san_host *h, unsigned volume)
 {
-	return volume == SAN_TEMPLATE ? HV__LUN_MODE__LUN_READ : HV__LUN_MODE__LUN_WRITE;
+	return h->m.change.holds && h->m.change.volume == volume;
 }
 
 static void sync_claims(struct san *w, struct san_host *h)
@@ -77,11 +77,12 @@ static void sync_claims(struct san *w, struct san_host *h)
 	size_t count = 0;
 
 	for (unsigned volume = 1; volume < SAN_VOLUMES; volume++) {
-		if (!h->m.devices[volume].held)
+		if (!h->m.devices[volume].held && !is_being_cut(h, volume))
 			continue;
 		hv__lun_hold__init(&holds[volume]);
 		holds[volume].volume = volume;
-		holds[volume].mode = mode_of(volume);
+		holds[volume].mode =
+		    is_being_cut(h, volume) ? MODE(WRITE) : h->m.devices[volume].held;
 		list[count++] = &holds[volume];
 	}
 	ASK(w, h, SYNC, .holds = list, .n_holds = count,
@@ -103,12 +104,15 @@ static void hold(struct san *w, struct san_host *h, unsigned volume)
 {
 	struct san_device *d = &h->m.devices[volume];
 	char *vm = arriving_vm(w, h, volume);
-	struct told t = ASK(w, h, HOLD, .volume = volume, .mode = mode_of(volume),
-			    .bytes = d->next_size, .arriving_vm = vm);
+	const Hv__LunMode mode = MAX(san_wanted_mode(w, h, volume), d->held);
+	struct san_told t = ASK(w, h, HOLD, .volume = volume, .mode = mode, .bytes = d->next_size,
+				.may_be_old = !d->is_settled, .arriving_vm = vm);
 
 	w->counts->stale_sizes += t.answered && t.size != d->next_size;
 	d->stage = t.granted ? DEVICE_HELD : DEVICE_STALE;
-	d->held |= t.granted;
+	d->held = t.granted ? mode : d->held;
+	d->has_raised = d->is_settled;
+	d->is_settled = t.granted && !t.shares_writing;
 	d->refused = t.held;
 	d->next_size = t.size;
 }
@@ -123,7 +127,23 @@ static void load_table(struct san *w, struct san_host *h, unsigned volume)
 	for (unsigned at = w->used[volume]; w->group.catalog[volume].raw && at < d->size; at++)
 		w->data[d->extents[at]] = 0;
 	d->threshold = d->size - SAN_AHEAD;
+	d->writable = d->held == MODE(WRITE);
 	d->stage = DEVICE_FRESH;
+}
+
+/* A base after a snapshot, and before a merge. */
+static void change_mode(struct san *w, struct san_host *h, unsigned volume)
+{
+	struct san_device *d = &h->m.devices[volume];
+
+	if (!d->writable) {
+		d->stage = DEVICE_STALE;
+	} else if (!d->queued) {
+		d->writable = false;
+		d->held = MODE(READ);
+		d->needs = 0;
+		ASK(w, h, HOLD, .volume = volume, .mode = MODE(READ), .may_be_old = true);
+	}
 }
 
 static void refresh(struct san *w, struct san_host *h, unsigned volume)
@@ -137,9 +157,17 @@ static void refresh(struct san *w, struct san_host *h, unsigned volume)
 		return;
 	} else if (d->stage == DEVICE_STALE && named) {
 		d->next_size = w->group.catalog[volume].size;
+		d->is_settled = false;
+		d->stage = DEVICE_LOOKED;
+	} else if (d->stage == DEVICE_HELD && d->is_settled && !d->has_raised &&
+		   d->next_size < w->group.catalog[volume].size) {
+		d->next_size = w->group.catalog[volume].size; /* this one may raise the log's */
 		d->stage = DEVICE_LOOKED;
 	} else if (d->stage == DEVICE_HELD && named) {
 		load_table(w, h, volume);
+	} else if (d->stage == DEVICE_FRESH &&
+		   d->writable != (san_wanted_mode(w, h, volume) == MODE(WRITE))) {
+		change_mode(w, h, volume);
 	} else if (d->stage == DEVICE_FRESH && d->size < d->needs) {
 		if (d->size < w->group.catalog[volume].size && prng_chance(&w->prng, 300))
 			d->stage = DEVICE_STALE;
@@ -221,8 +249,8 @@ static bool remove_volume(struct san *w, struct san_host *h, struct san_change *
 
 static void take_lock(struct san *w, struct san_host *h, struct san_change *ch)
 {
-	_cleanup_message_ Hv__LunAnswer *a = look(w, h, 0);
-	struct told t;
+	_cleanup_message_ Hv__LunAnswer *a = san_look(w, h, 0);
+	struct san_told t;
 
 	if (ch->at == AT_QUEUE && !a->has_lock)
 		return;
@@ -238,8 +266,11 @@ static void change(struct san *w, struct san_host *h)
 	if (ch->at <= AT_QUEUE) {
 		take_lock(w, h, ch);
 	} else if (ch->at == AT_UNLOCK) {
+		h->m.must_sync |= ch->holds;
 		*ch = (struct san_change){0};
 		ASK(w, h, UNLOCK, .serial = g->serial);
+	} else if (ch->at != AT_READ && ch->kind == CHANGE_SHRINK) {
+		h->m.writes = san_shrink(w, h);
 	} else if (ch->at != AT_READ) {
 		h->m.writes = ch->kind == CHANGE_CREATE ? create(w, ch, g)
 			      : ch->kind == CHANGE_GROW ? grow(w, ch, g)
@@ -263,7 +294,7 @@ void san_server_crash(struct san *w, struct san_host *h)
 	else
 		h->m.change = (struct san_change){0};
 	for (struct san_device *d = h->m.devices; d < h->m.devices + SAN_VOLUMES; d++) {
-		d->held = d->size != 0;
+		d->held = !d->size ? MODE(NONE) : d->writable ? MODE(WRITE) : MODE(READ);
 		if (d->stage != DEVICE_FRESH)
 			d->stage = DEVICE_STALE;
 	}
@@ -278,7 +309,9 @@ void san_server_work(struct san *w, struct san_host *h)
 	if (h->m.must_sync)
 		sync_claims(w, h);
 	for (unsigned volume = 1; volume <= w->group.last_volume; volume++) {
-		if (!(wanted & SAN_BIT(volume))) {
+		if (is_being_cut(h, volume)) {
+			h->m.devices[volume].refused = true;
+		} else if (!(wanted & SAN_BIT(volume))) {
 			if (h->m.devices[volume].held)
 				release(w, h, volume);
 		} else if (prng_chance(&w->prng, h->m.devices[volume].refused ? 150 : 600)) {

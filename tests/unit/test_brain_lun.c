@@ -255,7 +255,7 @@ Test(lun, one_writer_or_many_readers_and_nobody_is_short)
 	IS(HOLD(2, 1, READ, 20), HELD);
 	IS(HOLD(1, 1, READ, 0), GRANTED);
 	IS(HOLD(2, 1, READ, 10), SHORT);
-	IS(HOLD(2, 1, READ, 30), GRANTED);
+	IS(HOLD(2, 1, READ, 30, .may_be_old = true), GRANTED);
 	IS(HOLD(1, 1, WRITE, 30), HELD);
 	cr_assert_eq(lun_volume(san(), 1)->bytes, 20);
 	IS(ASK(3, FORGET, .volume = 1), HELD);
@@ -311,6 +311,42 @@ Test(lun, only_the_target_of_a_migration_shares_a_volume_which_then_keeps_its_si
 	HOLD(3, 1, NONE, 0);
 	HOLD(2, 1, WRITE, 20);
 	cr_assert_eq(lun_volume(san(), 1)->bytes, 20);
+}
+
+Test(lun, a_sole_writer_shrinks_a_volume_and_no_old_size_raises_it_again)
+{
+	HOLD(1, 1, READ, 10);
+	IS(ASK(1, SHRINK, .volume = 1, .bytes = 4), HELD);
+	IS(ASK(1, SHRINK, .volume = 2, .bytes = 4), HELD);
+	HOLD(1, 1, WRITE, 10);
+	HOLD(1, 1, WRITE, 10);
+	IS(ASK(1, SHRINK, .volume = 1, .bytes = 4), GRANTED);
+	HOLD(1, 1, READ, 10, .may_be_old = true);
+	HOLD(2, 1, READ, 10, .may_be_old = true);
+	cr_assert(lun_volume(san(), 1)->bytes == 4 && lun_volume(san(), 1)->write_holds == 1);
+	HOLD(2, 1, READ, 6);
+	cr_assert_eq(lun_volume(san(), 1)->bytes, 6, "readers get what was written in the folder");
+}
+
+Test(lun, at_level_19_nothing_shrinks_and_a_drain_waits_for_no_hold)
+{
+	world_free(w);
+	w = world_of_level(3, 19);
+	add("san", "lvm", WWID);
+	HOLD(1, 1, WRITE, 10, .may_be_old = true);
+	IS(ASK(1, SHRINK, .volume = 1, .bytes = 4), HELD);
+	cr_assert(lun_volume(san(), 1)->bytes == 10 && !lun_volume(san(), 1)->write_holds);
+	node_drain(w, "host1");
+	cr_assert_eq(cluster_node(w->c, 1)->admin, NODE_MAINTENANCE);
+}
+
+Test(lun, a_drain_is_done_when_the_host_holds_nothing)
+{
+	HOLD(1, 1, READ, 10);
+	node_drain(w, "host1");
+	cr_assert_eq(cluster_node(w->c, 1)->admin, NODE_DRAINING);
+	HOLD(1, 1, NONE, 0);
+	cr_assert_eq(cluster_node(w->c, 1)->admin, NODE_MAINTENANCE);
 }
 
 /* ---- hosts that go */

@@ -225,7 +225,9 @@ void drain_settle(struct cluster *c, struct node *n)
 		op_progress(c, op, op->total > left ? op->total - left : 0,
 			    op->total > left ? op->total : left);
 	if (!n->owned.count && !n->incoming.count && !node_has_steps(n)) {
-		if (!resumes_elsewhere(c, n))
+		if (node_has_claims(n) && gate_open(c, GATE_DRAIN_CLAIMS))
+			node_reason(c, n, WHY(HOLDS_VOLUMES, .subject = n->name));
+		else if (!resumes_elsewhere(c, n))
 			drain_done(c, n);
 		return;
 	}

@@ -5,6 +5,7 @@
 #include "resource/controller/answer.h"
 #include "resource/controller/storage/lun_blocker.h"
 #include "resource/placement/storage.h"
+#include "resource/state/level.h"
 #include "resource/state/lun.h"
 #include "resource/state/state_fields.h"
 
@@ -116,6 +117,30 @@ static bool conflicts(const struct cluster *c, const struct lun_volume *v, const
 	return false;
 }
 
+static void set_mode(const struct cluster *c, struct lun *l, struct lun_volume *v, struct node *n,
+		     Hv__LunMode mode)
+{
+	const bool writes = mode == MODE(WRITE);
+
+	if (writes != (lun_mode(v, n->id) == MODE(WRITE)) && gate_open(c, GATE_LUN_SHRINK)) {
+		v->write_holds += writes;
+		v->is_cut_off = false;
+	}
+	lun_set_mode(l, v, n, mode);
+}
+
+/* A writer would use room that the other holder's device lacks. */
+static bool may_raise(const struct cluster *c, const struct lun_volume *v,
+		      const Hv__LunRequest *req)
+{
+	if (!gate_open(c, GATE_LUN_SHRINK))
+		return v->n_holds == 1;
+	for (size_t i = 0; v->n_holds > 1 && i < v->n_holds; i++)
+		if (v->holds[i].writes)
+			return false;
+	return !req->may_be_old;
+}
+
 static Hv__LunAnswer__Result hold(const struct cluster *c, struct lun *l, struct node *n,
 				  const Hv__LunRequest *req)
 {
@@ -124,7 +149,7 @@ static Hv__LunAnswer__Result hold(const struct cluster *c, struct lun *l, struct
 
 	if (req->mode == MODE(NONE)) {
 		if (v)
-			lun_set_mode(l, v, n, req->mode);
+			set_mode(c, l, v, n, req->mode);
 		return RESULT(GRANTED);
 	}
 	v = lun_volume_make(l, req->volume);
@@ -134,8 +159,22 @@ static Hv__LunAnswer__Result hold(const struct cluster *c, struct lun *l, struct
 		return RESULT(HELD);
 	if (req->mode > had && req->bytes < v->bytes)
 		return RESULT(SHORT);
-	lun_set_mode(l, v, n, req->mode);
-	if (v->n_holds == 1 && req->bytes > v->bytes)
+	set_mode(c, l, v, n, req->mode);
+	if (req->bytes > v->bytes && may_raise(c, v, req))
+		v->bytes = req->bytes;
+	return RESULT(GRANTED);
+}
+
+static Hv__LunAnswer__Result shrink(const struct cluster *c, struct lun *l, const struct node *n,
+				    const Hv__LunRequest *req)
+{
+	struct lun_volume *v = lun_volume(l, req->volume);
+
+	if (!gate_open(c, GATE_LUN_SHRINK) || lun_mode(v, n->id) != MODE(WRITE))
+		return RESULT(HELD);
+	if (v->n_holds > 1) /* a migration's target has come */
+		return RESULT(HELD);
+	if (req->bytes < v->bytes)
 		v->bytes = req->bytes;
 	return RESULT(GRANTED);
 }
@@ -245,6 +284,8 @@ static Hv__LunAnswer__Result carry_out(struct cluster *c, struct lun *l, struct 
 		return forget(l, req->volume);
 	case VERB(RESET):
 		return reset(l, n, req->serial);
+	case VERB(SHRINK):
+		return shrink(c, l, n, req);
 	case VERB(LOOK):
 	case _HV__LUN_REQUEST__VERB_IS_INT_SIZE:
 		break;
@@ -271,10 +312,11 @@ static struct answer admit(const struct cluster *c, const struct lun *l, const s
 	return answer_ok(0);
 }
 
-/* A fence, a shutdown or a removal may wait for the node's claims. */
-static bool is_watched(const struct node *n)
+/* A fence, a drain, a shutdown or a removal may wait for the node's claims. */
+static bool is_watched(const struct cluster *c, const struct node *n)
 {
-	return !node_is_member(n) || n->leaving != NODE_STAYS || n->admin == NODE_MAINTENANCE;
+	return !node_is_member(n) || n->leaving != NODE_STAYS || n->admin == NODE_MAINTENANCE ||
+	       (n->admin == NODE_DRAINING && gate_open(c, GATE_DRAIN_CLAIMS));
 }
 
 bool lun_asked(struct cluster *c, const Hv__Event *ev)
@@ -294,5 +336,5 @@ bool lun_asked(struct cluster *c, const Hv__Event *ev)
 	luns_node_boot(c, n, asked->boot_id);
 	c->out->items[c->out->count - 1].lun_result = carry_out(c, l, n, asked, now_us);
 	settle_at(c, now_us);
-	return lun_blocker_has_yielded(c) || (is_watched(n) && had_claims != node_has_claims(n));
+	return lun_blocker_has_yielded(c) || (is_watched(c, n) && had_claims != node_has_claims(n));
 }
