@@ -264,6 +264,9 @@
 	X(LUN_DAMAGED, "lun-metadata-damaged", error, none, \
 	  "LVM's metadata of a storage is damaged, so no disk there can be made or grow", \
 	  "find what else writes to the LUN, then run 'hvcluster storage repair STORAGE'") \
+	X(LUN_SERVER, "lun-server-hung", warning, none, \
+	  "lun-server has hung while its LUN answered, so no disk of that storage could start or grow on the host", \
+	  "the host replaces it by itself; if this returns, report it with 'hvcluster debug bundle'") \
 	X(LUN_VOLUMES, "lun-volumes-scarce", warning, none, \
 	  "a storage has nearly all the volumes that it can have, and then takes no new disk or snapshot", \
 	  "delete snapshots, empty the trash, or move disks to a further storage") \

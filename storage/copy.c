@@ -185,20 +185,15 @@ static void await_writer(struct program *p, struct open_volume *target)
 uint64_t volume_image_end(struct volume v)
 {
 	_cleanup_program_ struct program *p = NULL;
-	json_auto_t *found = NULL;
 	struct stat st;
-	json_int_t end;
+	uint64_t end;
 
 	if (strcmp(v.format, "qcow2") != 0 || !guest_path_differs(v.name))
 		return 0;
 	p = qemu_img_check_json(v.name);
 	await_program(p);
-	found = json_loads(program_output(p), 0, NULL);
-	if (json_integer_value(json_object_get(found, "corruptions")) ||
-	    json_integer_value(json_object_get(found, "check-errors")))
-		return 0;
-	end = json_integer_value(json_object_get(found, "image-end-offset"));
-	return stat(v.name, &st) == 0 && end < st.st_size ? (uint64_t)end : 0;
+	end = qemu_img_checked_end(p);
+	return stat(v.name, &st) == 0 && end < (uint64_t)st.st_size ? end : 0;
 }
 
 static char *address_of_part(struct volume v, uint64_t offset, uint64_t bytes)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#define CHECK_LEAKS 3 /* an exit status */
 #define QEMU_IMG(...) program_start((const char *const[]){"qemu-img", __VA_ARGS__, NULL}, NULL, 0)
 
 struct program *qemu_img_create(const char *path, uint64_t bytes)
@@ -62,6 +63,17 @@ struct program *qemu_img_check(const char *image)
 struct program *qemu_img_check_json(const char *image)
 {
 	return QEMU_IMG("check", "--output=json", "-U", "-f", "qcow2", image);
+}
+
+uint64_t qemu_img_checked_end(const struct program *check)
+{
+	json_auto_t *found = json_loads(program_output(check), 0, NULL);
+
+	if ((program_status(check) != 0 && program_status(check) != CHECK_LEAKS) ||
+	    json_integer_value(json_object_get(found, "corruptions")) ||
+	    json_integer_value(json_object_get(found, "check-errors")))
+		return 0;
+	return (uint64_t)json_integer_value(json_object_get(found, "image-end-offset"));
 }
 
 struct program *qemu_img_map(const char *image, size_t output_max)

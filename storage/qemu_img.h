@@ -56,6 +56,8 @@ struct program *qemu_img_compare(const char *a, const char *a_format, const char
 /* Checks the tables of a qcow2 image; see qemu-img(1) for the exit status. */
 struct program *qemu_img_check(const char *image);
 struct program *qemu_img_check_json(const char *image);
+/* After that has ended: where the image ends. 0: it is damaged, or was not read. Leaked clusters count as used. */
+uint64_t qemu_img_checked_end(const struct program *check);
 /* Prints the extents of a "json:" image as JSON. */
 struct program *qemu_img_map(const char *image, size_t output_max);
 /* Prints the header as JSON. */

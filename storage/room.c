@@ -3,6 +3,7 @@
 
 #include "base/size.h"
 #include "base/text.h"
+#include "proto/lun_place.h"
 #include "proto/phrases.h"
 #include "proto/trash_kind.h"
 
@@ -76,12 +77,13 @@ char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use
 	    HV_SIZE_TEXT(room_reserve(s, bytes, use)));
 }
 
-/* The marks of storage/folder/trash.c. */
+/* The marks of storage/folder/trash.c. On a LUN the files shrink later, and the folder's blocks are their sum. */
 static uint64_t trash_in(const char *place)
 {
 	_cleanup_free_ char *folder = path_join(place, TRASH_FOLDER);
 	DIR *dir = opendir(folder);
 	uint64_t sum = 0;
+	struct stat st;
 
 	if (!dir)
 		return 0;
@@ -90,6 +92,8 @@ static uint64_t trash_in(const char *place)
 
 		sum += bytes ? strtoull(bytes, NULL, 10) : 0;
 	}
+	if (text_starts(place, LUN_PLACES) && fstat(dirfd(dir), &st) == 0)
+		sum = MIN(sum, (uint64_t)st.st_blocks * S_BLKSIZE);
 	closedir(dir);
 	return sum;
 }

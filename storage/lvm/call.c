@@ -33,15 +33,33 @@ static Hv__LunReply *failure(enum hv_rc rc, const char *storage, const char *wha
 	return reply;
 }
 
-static Hv__LunReply *ask(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
-			 uint64_t end_ms, void (*advanced)(void *user), void *user)
+/* False: errno. */
+static bool connect_to(int fd, const char *storage)
 {
-	_cleanup_close_ int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	_cleanup_free_ char *path = lun_socket(storage);
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
-	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) != 0)
+	return connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0;
+}
+
+pid_t lun_server_pid(const char *storage)
+{
+	_cleanup_close_ int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	struct ucred peer = {0};
+	socklen_t len = sizeof(peer);
+
+	return connect_to(fd, storage) && getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0
+		   ? peer.pid
+		   : 0;
+}
+
+static Hv__LunReply *ask(const char *storage, const Hv__LunCall *call, unsigned patience_ms,
+			 uint64_t end_ms, void (*advanced)(void *user), void *user)
+{
+	_cleanup_close_ int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (!connect_to(fd, storage))
 		return errno == EAGAIN
 			   ? failure(HV_TIMEOUT, storage, "does not answer")
 			   : failure(HV_NO_DAEMON, storage, "is not attached on this host");

@@ -7,7 +7,10 @@
 #include "proto/lun_place.h"
 #include "proto/luncall.pb-c.h"
 
+#include <sys/types.h>
+
 #define LUN_CALL(NAME) HV__LUN_CALL__VERB__##NAME
+#define LUN_PURPOSE(NAME) HV__LUN_CALL__PURPOSE__##NAME
 
 /* The name of the storage that has this file or device. Malloc'ed. NULL: it is on no LUN. */
 char *lun_storage_of(const char *path);
@@ -21,5 +24,7 @@ Hv__LunReply *lun_call(const char *storage, const Hv__LunCall *call, unsigned pa
 		       void (*advanced)(void *user), void *user);
 /* The same, but HV_TIMEOUT also after `limit_ms` of progress. */
 Hv__LunReply *lun_call_within(const char *storage, const Hv__LunCall *call, unsigned limit_ms);
+/* Also of one that hangs. 0: none runs. */
+pid_t lun_server_pid(const char *storage);
 
 #endif

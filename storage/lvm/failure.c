@@ -14,6 +14,10 @@ static const struct {
 } meanings[] = {
     {EUCLEAN, "has damaged metadata", "find what has written to its LUN, then run", "repair"},
     {ENOLCK, "cannot be changed without clusterd and a quorum", "see 'hvcluster status'", NULL},
+    {ENOTCONN, "has lost its lun-server on this host", "try again: a new one starts by itself",
+     NULL},
+    {ECONNABORTED, "has lost its lun-server on this host", "try again: a new one starts by itself",
+     NULL},
     {EDQUOT, "has reached its limit of volumes or files",
      "empty the trash, remove snapshots, or use another storage", NULL},
     {ENOSPC, "has too little room", PHRASE_NO_ROOM ", or enlarge its LUN and run", "grow"},

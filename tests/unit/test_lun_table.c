@@ -137,3 +137,60 @@ Test(lun_growth, a_merge_and_full_size_need_their_room_first)
 	g.capacity = growth_wanted(&g);
 	cr_assert_gt(growth_threshold(&g), TIB);
 }
+
+Test(lun_growth, a_guest_with_little_room_is_due_only_when_it_has_written)
+{
+	struct growth g = disk_of(TIB);
+
+	for (g.capacity = 4 * HV_MIB; g.capacity < 8 * HV_GIB; g.capacity *= 2) {
+		cr_assert_gt(growth_due(&g), g.image.used_bytes);
+		cr_assert_lt(growth_due(&g), g.capacity);
+		cr_assert_eq(growth_is_short(&g), g.capacity <= HV_GIB);
+	}
+	g.image.used_bytes = g.capacity;
+	cr_assert_eq(growth_due(&g), g.capacity);
+}
+
+Test(lun_growth, only_a_guest_and_a_writers_own_bytes_take_the_reserve)
+{
+	const uint64_t reserve = 16 * HV_GIB, has = 8 * HV_MIB;
+
+	for (uint64_t free_bytes = 0; free_bytes < 40 * HV_GIB; free_bytes += 1020 * HV_MIB) {
+		for (uint64_t more = 0; more < 64 * HV_GIB; more = more * 4 + 4 * HV_MIB) {
+			const struct space s = {64 * TIB, free_bytes, .trash_bytes = TIB};
+			const uint64_t above = free_bytes - MIN(free_bytes, reserve);
+			uint64_t got[FOR_GROWTH + 1];
+
+			for (enum purpose p = FOR_COMMAND; p <= FOR_GROWTH; p++)
+				got[p] =
+				    growth_grant(s, has, (struct need){has + more, TIB, p}) - has;
+			cr_assert_leq(got[FOR_COMMAND], above);
+			cr_assert_eq(got[FOR_COMMAND] >= more, more <= above);
+			cr_assert_leq(got[FOR_WRITER], MAX(above, more + 16 * HV_MIB));
+			for (enum purpose p = FOR_WRITER; p <= FOR_GROWTH; p++)
+				cr_assert(got[p] <= free_bytes &&
+					  (got[p] >= more) == (more <= free_bytes));
+		}
+	}
+}
+
+Test(lun_table, a_cut_file_keeps_its_length_and_its_first_extents)
+{
+	_cleanup_message_ Hv__LunCatalog *t = sample(), *then = NULL;
+	char report[] = OWN PV "16,3,0,v3\n" PV "30,5,3,v3\n";
+
+	cr_assert_null(survey_merge(t, report));
+	table_entry(t, 3)->fills_volume = true;
+	then = message_copy(&t->base);
+	for (uint64_t extents = 7; extents; extents--) {
+		const uint64_t bytes = extents * LUN_EXTENT_BYTES;
+
+		table_cut_file(t, 3, bytes - 1);
+		cr_assert_null(table_fault(t));
+		cr_assert_eq(table_capacity(table_volume(t, 3)), bytes);
+		cr_assert_eq(table_entry(t, 3)->bytes, 8 * LUN_EXTENT_BYTES);
+		cr_assert(table_volume_keeps(table_volume(t, 3), table_volume(then, 3), bytes));
+		cr_assert_not(
+		    table_volume_keeps(table_volume(t, 3), table_volume(then, 3), bytes + 1));
+	}
+}

@@ -23,8 +23,12 @@ struct look {
 	struct growth *g;
 };
 
-static Hv__LunReply *ask_room(const char *uuid, const char *file, uint64_t used, uint64_t more,
-			      unsigned limit_ms)
+struct wish {
+	Hv__LunCall__Purpose purpose;
+	uint64_t used_bytes, more_bytes;
+};
+
+static Hv__LunReply *ask_room(const char *uuid, const char *file, struct wish w, unsigned limit_ms)
 {
 	_cleanup_free_ char *storage = lun_storage_of(file);
 	Hv__LunCall call = HV__LUN_CALL__INIT;
@@ -33,14 +37,16 @@ static Hv__LunReply *ask_room(const char *uuid, const char *file, uint64_t used,
 	call.path = (char *)file;
 	call.vm = (char *)uuid;
 	call.qcow2 = true;
-	call.used_bytes = used;
-	call.more_bytes = more;
+	call.purpose = w.purpose;
+	call.used_bytes = w.used_bytes;
+	call.more_bytes = w.more_bytes;
 	return lun_call_within(storage ? storage : "", &call, limit_ms);
 }
 
 void lun_grow_file(const char *uuid, const char *file, uint64_t used_bytes)
 {
-	hv__lun_reply__free_unpacked(ask_room(uuid, file, used_bytes, 0, LUN_PATIENCE_MS), NULL);
+	hv__lun_reply__free_unpacked(
+	    ask_room(uuid, file, (struct wish){.used_bytes = used_bytes}, LUN_PATIENCE_MS), NULL);
 }
 
 /* A write that has failed counts, too. 0 after a migration. */
@@ -70,7 +76,7 @@ static void note_failure(struct growth *g, const char *file, const Hv__LunReply 
 	snprintf(g->why, sizeof(g->why), "%s: %s", file, reply->text);
 }
 
-static void grow_layer(struct look *l, xmlNodePtr layer)
+static void grow_layer(struct look *l, xmlNodePtr layer, Hv__LunCall__Purpose purpose)
 {
 	_cleanup_free_ char *node = lun_layer_node(layer, "storage");
 	_cleanup_message_ Hv__LunReply *reply = NULL;
@@ -81,14 +87,14 @@ static void grow_layer(struct look *l, xmlNodePtr layer)
 	if (!guest_path_differs(file) || !lun_layer_is_qcow2(layer) || g->rc == HV_TIMEOUT)
 		return;
 	used = written_end(l, node);
-	reply = ask_room(l->uuid, file, used, 0, g->limit_ms);
+	reply = ask_room(l->uuid, file, (struct wish){purpose, used, 0}, g->limit_ms);
 	usual = reply->rc == HV_OK && reply->threshold_bytes ? reply->bytes - reply->threshold_bytes
 							     : 0;
-	for (unsigned times = g->ahead; usual && times; times /= 2) {
+	if (usual && g->ahead) {
+		const struct wish spare = {LUN_PURPOSE(SPARE), used, usual * g->ahead};
+
 		message_freep(&reply);
-		reply = ask_room(l->uuid, file, used, usual * times, g->limit_ms);
-		if (reply->rc != HV_NO_CAPACITY)
-			break;
+		reply = ask_room(l->uuid, file, spare, g->limit_ms);
 	}
 	used = MAX(used, reply->used_bytes);
 	g->volumes++;
@@ -113,7 +119,7 @@ static void grow_merged_bases(struct look *l, xmlNodePtr disk)
 	    job.type != VIR_DOMAIN_BLOCK_JOB_TYPE_COMMIT)
 		return;
 	LAYERS_EACH (base, bases)
-		grow_layer(l, base);
+		grow_layer(l, base, LUN_PURPOSE(GUEST));
 }
 
 void lun_grow(virDomainPtr d, struct growth *g)
@@ -131,10 +137,13 @@ void lun_grow(virDomainPtr d, struct growth *g)
 		if (disk_use(disk) == KEPT_READ_ONLY ||
 		    (g->disk && strcmp(device_key(disk), g->disk) != 0))
 			continue;
-		grow_layer(&l, disk);
+		grow_layer(&l, disk, LUN_PURPOSE(GUEST));
 		if (g->disk)
 			break;
-		grow_layer(&l, tree_child(disk, "mirror"));
+		/* The mirror of a merge is its base. */
+		grow_layer(&l, tree_child(disk, "mirror"),
+			   tree_is(disk, "mirror", "job", "copy") ? LUN_PURPOSE(COMMAND)
+								  : LUN_PURPOSE(GUEST));
 		grow_merged_bases(&l, disk);
 	}
 	json_decref(l.stats);

@@ -42,6 +42,7 @@ bool lun_prepare_writes(struct job *j, const struct coming_writes *w)
 	call.verb = LUN_CALL(ROOM);
 	call.path = (char *)w->path;
 	call.qcow2 = strcmp(w->format, "qcow2") == 0;
+	call.purpose = w->disk_bytes ? LUN_PURPOSE(COMMAND) : LUN_PURPOSE(MERGE);
 	call.disk_bytes = w->disk_bytes;
 	if (w->from && !call.disk_bytes)
 		file_call(FILE_DISK_BYTES, lun_layer_file(w->from), &call.disk_bytes);

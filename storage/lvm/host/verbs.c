@@ -2,6 +2,7 @@
 /* The verbs of a shared LUN in hypervisord. */
 #include "storage/lvm/host/lun_host.h"
 #include "storage/lvm/host/path_watch.h"
+#include "storage/lvm/host/server_watch.h"
 
 static const struct guest_verbs guests = {
     .listen = lun_listen,
@@ -15,5 +16,11 @@ static const struct guest_verbs guests = {
     .departure_obstacle = lun_departure_obstacle,
 };
 
+static void configure(const Hv__HvStorages *storages)
+{
+	path_watch_configure(storages);
+	server_watch_configure(storages);
+}
+
 const struct host_verbs lun_host_verbs = {
-    .configure = path_watch_configure, .guests = &guests, .open_disks = lun_open_disks};
+    .configure = configure, .guests = &guests, .open_disks = lun_open_disks};

@@ -27,6 +27,7 @@ bool admin_status(Hv__LunReply *reply)
 	}
 	reply->size_bytes = table_bytes(c->t);
 	reply->free_bytes = table_free_bytes(c->t);
+	reply->trash_bytes = table_space(c->t).trash_bytes;
 	if (damage)
 		message_set(&reply->damage, damage);
 	reply->volumes = (uint32_t)c->t->n_volumes;

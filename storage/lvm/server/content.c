@@ -95,15 +95,24 @@ static void resize_small(struct file *f, uint64_t bytes)
 	set_length(f, (struct length){.bytes = bytes});
 }
 
+static bool has_magic(const struct file *f, const char *magic, size_t at)
+{
+	return f->small_bytes >= at + strlen(magic) &&
+	       memcmp(f->small + at, magic, strlen(magic)) == 0;
+}
+
 /* Nobody removes the new volume while this host has the lock, so filling it needs no hold. */
 static bool move_to_volume(struct file *f)
 {
 	const uint64_t len = roundup(f->small_bytes, LUN_BLOCK);
 	_cleanup_free_ void *blocks = memcpy(blocks_new(len), f->small, f->small_bytes);
+	/* A failover may need a seed or an NVRAM, but never a new disk or overlay. */
+	const struct need need = {
+	    .least = SMALL_MAX, .purpose = has_magic(f, QCOW2_MAGIC, 0) ? FOR_COMMAND : FOR_WRITER};
 	_cleanup_change_ struct change c = {0};
 	Hv__LunEntry *e;
 
-	if (!lvm_allocate(&c, FOR_WORK, f->number, SMALL_MAX, 0))
+	if (!lvm_allocate(&c, FOR_WORK, f->number, need))
 		return false;
 	e = table_entry(c.t, f->number);
 	if (e->on_volume) /* by another host */
@@ -163,18 +172,26 @@ static bool show_base_as_file(struct look *l, char *data, size_t len, uint64_t a
 	return true;
 }
 
+/* Reads again if the extents may have gone to another volume meanwhile. */
 bool content_read(struct file *f, void *data, size_t *len, uint64_t at)
 {
 	_cleanup_look_ struct look l = {0};
 
 	if (!file_look(f, &l) || (!l.volume && !read_small(f, &l, data, len, at)))
 		return false;
-	if (!l.volume)
-		return true;
-	*len = at < l.length.bytes ? MIN(*len, l.length.bytes - at) : 0;
-	/* The extents may have gone to another volume meanwhile. */
-	return volume_read(&l, data, *len, at) && show_base_as_file(&l, data, *len, at) &&
-	       file_look(f, &l);
+	while (l.volume) {
+		_cleanup_look_ struct look then = l;
+
+		l = (struct look){0};
+		*len = at < then.length.bytes ? MIN(*len, then.length.bytes - at) : 0;
+		if (!volume_read(&then, data, *len, at) ||
+		    !show_base_as_file(&then, data, *len, at) || !file_look(f, &l))
+			return false;
+		if (l.volume &&
+		    table_volume_keeps(l.volume, then.volume, MIN(at + *len, then.length.valid)))
+			break;
+	}
+	return true;
 }
 
 bool content_measure(const struct look *l, struct image_use *ret)
@@ -220,15 +237,19 @@ static bool begin_writing(struct file *f, struct look *l)
 static bool make_room_until(struct file *f, struct look *l, uint64_t end)
 {
 	const uint64_t ahead = growth_ahead(table_bytes(l->catalog->t));
-	uint64_t wanted = end + MAX(MIN(end / STEP_PART, ahead), STEP_MIN);
+	const uint64_t capacity = table_capacity(l->volume);
+	/* A hole takes room that its writer has not counted. */
+	struct need need = {end, end + MAX(MIN(end / STEP_PART, ahead), STEP_MIN),
+			    end > capacity + STEP_MIN ? FOR_COMMAND : FOR_WRITER};
 
-	if (end <= table_capacity(l->volume))
+	if (end <= capacity)
 		return true;
+	if (l->length.fills_volume) /* the new extents must read as zeros */
+		l->length = (struct length){.bytes = capacity, .valid = capacity};
 	if (end <= l->length.bytes)
-		wanted = MIN(wanted, l->length.bytes);
-	l->length.fills_volume = false; /* the new extents must read as zeros */
+		need.wanted = MIN(need.wanted, l->length.bytes);
 	set_length(f, l->length);
-	return volume_grow(f, l, end, wanted, FOR_WORK);
+	return volume_grow(f, l, need, FOR_WORK);
 }
 
 bool content_write(struct file *f, const void *data, size_t len, uint64_t at)
@@ -293,6 +314,7 @@ static bool store_entry(struct file *f)
 	e->bytes = f->length.bytes;
 	e->valid_bytes = f->length.valid;
 	e->fills_volume = f->length.fills_volume;
+	e->is_guessed &= e->fills_volume;
 	if (!change_commit(&c))
 		return false;
 	note_sum(f, e->blob);
@@ -312,13 +334,8 @@ static bool give_full_size(struct file *f, struct look *l)
 	if (!content_measure(l, &g.image))
 		return false;
 	return !g.image.disk_bytes || growth_least(&g) == g.capacity ||
-	       volume_grow(f, l, growth_least(&g), growth_wanted(&g), FOR_WORK);
-}
-
-static bool has_magic(const struct file *f, const char *magic, size_t at)
-{
-	return f->small_bytes >= at + strlen(magic) &&
-	       memcmp(f->small + at, magic, strlen(magic)) == 0;
+	       volume_grow(f, l, (struct need){growth_least(&g), growth_wanted(&g), FOR_COMMAND},
+			   FOR_WORK);
 }
 
 /* A seed is replaced while its guest runs, and the next start may be a failover. */
@@ -361,7 +378,7 @@ bool content_seal(struct file *f, struct look *l, bool fills_volume)
 	if (is_sealed(l, fills_volume))
 		return true;
 	end = fills_volume ? roundup(MAX(l->length.bytes, 1), CLUSTER_MAX) : l->length.bytes;
-	if (!volume_grow(f, l, end, 0, FOR_WORK))
+	if (!volume_grow(f, l, (struct need){.least = end, .purpose = FOR_COMMAND}, FOR_WORK))
 		return false;
 	done = volume_zero_until(l, end);
 	outcome = request;
@@ -382,7 +399,8 @@ bool content_extend(struct file *f, struct look *l, uint64_t bytes)
 {
 	uint64_t from;
 
-	if (!file_look(f, l) || !volume_grow(f, l, bytes, 0, FOR_WORK))
+	if (!file_look(f, l) ||
+	    !volume_grow(f, l, (struct need){.least = bytes, .purpose = FOR_COMMAND}, FOR_WORK))
 		return false;
 	if (bytes <= l->length.bytes)
 		return true;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/lvm/server/files.h"
 
+#include "proto/trash_kind.h"
+
 #define HELD_MS 5000 /* the other host returns its hold a moment after the last use */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -122,7 +124,7 @@ static bool take_look(struct file *f, struct catalog *c, struct look *l)
 	l->length =
 	    f->is_dirty ? f->length : (struct length){e->bytes, e->valid_bytes, e->fills_volume};
 	if (l->length.fills_volume)
-		l->length.bytes = l->length.valid = capacity;
+		l->length = (struct length){MAX(l->length.bytes, capacity), capacity, true};
 	return true;
 }
 
@@ -147,6 +149,14 @@ bool file_look_in(struct file *f, struct catalog *c, struct look *l)
 	return take_look(f, c, l) || (request.error == EAGAIN && file_look(f, l));
 }
 
+/* The trash's own figures are from before its volumes shrank (storage/room.c). */
+static uint64_t allocated_bytes(const struct look *l)
+{
+	if (S_ISDIR(l->entry->mode) && strcmp(l->entry->name, TRASH_FOLDER) == 0)
+		return table_bytes_in(l->catalog->t, l->entry->number);
+	return l->volume ? table_capacity(l->volume) : l->length.bytes;
+}
+
 bool file_stat(struct catalog *c, uint64_t number, struct stat *ret)
 {
 	_cleanup_file_ struct file *f = file_ref(number);
@@ -163,8 +173,7 @@ bool file_stat(struct catalog *c, uint64_t number, struct stat *ret)
 	    .st_gid = l.entry->gid,
 	    .st_size = (off_t)l.length.bytes,
 	    .st_blksize = HV_MIB,
-	    .st_blocks =
-		(blkcnt_t)howmany(l.volume ? table_capacity(l.volume) : l.length.bytes, S_BLKSIZE),
+	    .st_blocks = (blkcnt_t)howmany(allocated_bytes(&l), S_BLKSIZE),
 	    .st_mtim = {(time_t)(ns / HV_NS_PER_S), (long)(ns % HV_NS_PER_S)},
 	};
 	ret->st_atim = ret->st_ctim = ret->st_mtim;
@@ -198,6 +207,7 @@ static bool refuse_hold(const struct look *l, const Hv__LunAnswer *a)
 	return refuse(EDQUOT, "the cluster has as many volumes on LUNs as it can keep");
 }
 
+/* Only a sole holder shrinks a volume, so a size counts if it was read beside a hold that no writer shared. */
 bool file_hold(struct file *f, struct look *l, Hv__LunMode mode, const char *arriving_vm,
 	       uint64_t *ret_bytes)
 {
@@ -205,18 +215,21 @@ bool file_hold(struct file *f, struct look *l, Hv__LunMode mode, const char *arr
 
 	mode = MAX(mode, f->held);
 	f->asked = MAX(mode, f->asked);
-	for (;;) {
+	for (bool is_settled = false;;) {
 		const uint64_t capacity = table_capacity(l->volume);
-		_cleanup_message_ Hv__LunAnswer *a =
-		    log_ask(LOG_REQUEST(HOLD, .volume = f->number, .mode = mode, .bytes = capacity,
-					.arriving_vm = (char *)arriving_vm));
+		const bool may_be_old = !is_settled;
+		_cleanup_message_ Hv__LunAnswer *a = log_ask(
+		    LOG_REQUEST(HOLD, .volume = f->number, .mode = mode, .bytes = capacity,
+				.may_be_old = may_be_old, .arriving_vm = (char *)arriving_vm));
 
 		if (!a || !file_look(f, l))
 			return false;
 		/* Without its name the volume may be on its way out already. */
 		if (!f->held && !table_entry(l->catalog->t, f->number))
 			return refuse_plainly(ESTALE);
-		if (table_capacity(l->volume) != capacity)
+		is_settled |= a->result == RESULT(GRANTED) && a->others != MODE(WRITE);
+		if (table_capacity(l->volume) != capacity ||
+		    (ret_bytes && may_be_old && is_settled && a->bytes < capacity))
 			continue;
 		if (a->result == RESULT(GRANTED)) {
 			f->held = mode;
@@ -244,8 +257,8 @@ void file_release(struct file *f)
 	if (f->asked <= needed)
 		return;
 	f->held = MIN(needed, f->held);
-	answer =
-	    log_try(LOG_REQUEST(HOLD, .volume = f->number, .mode = needed, .bytes = f->capacity));
+	answer = log_try(LOG_REQUEST(HOLD, .volume = f->number, .mode = needed,
+				     .bytes = f->capacity, .may_be_old = true));
 	if (answer)
 		f->asked = needed;
 	/* A hold that came after the volume's removal has made a new record. */

@@ -3,7 +3,6 @@
 #ifndef HV_STORAGE_LVM_SERVER_FILES_H
 #define HV_STORAGE_LVM_SERVER_FILES_H
 
-#include "storage/lvm/server/growth.h"
 #include "storage/lvm/server/server.h"
 
 /* QEMU takes shared locks on single bytes. */
@@ -41,6 +40,8 @@ struct file {
 	uint64_t device_writes;
 	struct pin *pins;
 	size_t n_pins;
+	uint64_t due_bytes, due_for; /* growth_due(), and the capacity that it was for */
+	bool is_copy;		     /* QEMU writes to it for a command, and not for its guest */
 
 	pthread_mutex_t busy; /* for changing anything below, and the data */
 	uint8_t *small;	      /* the data of a file without a volume; NULL: not read yet */
@@ -123,9 +124,8 @@ bool volume_read(void *look, void *data, uint64_t len, uint64_t at);
 /* Both raise l->length.valid, also by a part. A write begins at most in the block after the valid ones. */
 bool volume_write(struct look *l, const void *data, size_t len, uint64_t at);
 bool volume_zero_until(struct look *l, uint64_t end);
-/* As lvm_allocate(), and looks again. Takes no lock if there is nothing to get. */
-bool volume_grow(struct file *f, struct look *l, uint64_t least, uint64_t wanted,
-		 enum urgency urgency);
+/* As lvm_allocate(), and looks again. Takes no lock if there is nothing to get. A command waits for the trash to give way. */
+bool volume_grow(struct file *f, struct look *l, struct need need, enum urgency urgency);
 
 /* ---- device.c; with `busy` where there is a file */
 
@@ -171,15 +171,22 @@ struct attributes {
 };
 bool name_set(uint64_t number, struct attributes a);
 
-/* ---- guest.c: the calls of the same names */
+/* ---- guest.c and guest_room.c: the calls of the same names */
 
 bool guest_use(const Hv__LunCall *call, Hv__LunReply *reply);
 bool guest_stop_writing(const Hv__LunCall *call);
 void guest_unpin(const Hv__LunCall *call);
 bool guest_room(const Hv__LunCall *call, Hv__LunReply *reply);
 
+/* ---- shrink.c */
+
+/* Gives back the room that nothing can write to. Never returns. */
+void *shrink_keeper(void *unused);
+
 /* ---- folder.c */
 
+/* With a file's number, a name of it in the top folder. It is not listed, only root's, and no rename changes it. */
+#define BY_NUMBER ".hvcluster-volume-"
 /* Serves in threads of its own. */
 bool folder_mount(void);
 /* Nothing is open, and nothing was changed for a while. */

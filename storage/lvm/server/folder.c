@@ -51,6 +51,17 @@ static bool describe(uint64_t number, struct stat *ret)
 	return c && file_stat(c, number, ret);
 }
 
+static const Hv__LunEntry *find(const Hv__LunCatalog *t, fuse_req_t req, struct name n)
+{
+	const char *digits = n.parent == TOP_FOLDER ? text_after(n.name, BY_NUMBER) : NULL;
+	int64_t number;
+
+	if (digits && fuse_req_ctx(req)->uid == 0 &&
+	    hv_parse_number(digits, 1, INT64_MAX, &number) && table_volume(t, (uint64_t)number))
+		return table_entry(t, (uint64_t)number);
+	return table_child(t, n.parent, n.name);
+}
+
 static void on_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	_cleanup_catalog_ struct catalog *c = NULL;
@@ -59,7 +70,7 @@ static void on_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 	begin(req, false);
 	c = catalog_get();
-	e = c ? table_child(c->t, parent, name) : NULL;
+	e = c ? find(c->t, req, (struct name){parent, name}) : NULL;
 	found.ino = e ? e->number : 0;
 	if (c && (e ? file_stat(c, e->number, &found.attr) : refuse_plainly(ENOENT)))
 		fuse_reply_entry(req, &found);

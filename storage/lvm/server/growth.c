@@ -3,6 +3,7 @@
 #include "storage/lvm/server/growth.h"
 
 #include "base/size.h"
+#include "storage/lvm/label.h"
 
 #include <endian.h>
 #include <string.h>
@@ -18,6 +19,8 @@
 /* Bitmaps and freed clusters let an image outgrow its disk. */
 #define SLACK_PART 32
 #define SLACK_MIN (4 * HV_MIB)
+#define DUE_PART 4		   /* of its room, as with AHEAD_MAX */
+#define RESERVE_STEP (16 * HV_MIB) /* an urgent writer must not wait for LVM at each extent */
 
 #define DISK_MAX (1ULL << 60)
 #define REFCOUNT_TABLE_MAX (8 * HV_MIB) /* QEMU's own limit */
@@ -123,4 +126,40 @@ uint64_t growth_wanted(const struct growth *g)
 	if (now < growth_threshold(g) && growth_least(g) == g->capacity)
 		return g->capacity;
 	return MAX(g->capacity, g->full_size ? most : MIN(now + ahead + step, most));
+}
+
+static uint64_t room_of(const struct growth *g)
+{
+	return g->capacity - MIN(g->image.used_bytes, g->capacity);
+}
+
+uint64_t growth_due(const struct growth *g)
+{
+	if (g->image.used_bytes < growth_threshold(g))
+		return growth_threshold(g);
+	return g->capacity - room_of(g) + howmany(room_of(g), DUE_PART);
+}
+
+bool growth_is_short(const struct growth *g)
+{
+	return growth_wanted(g) - g->capacity > (DUE_PART - 1) * room_of(g);
+}
+
+/* What is only wanted gets half of what is left, so that the last room is shared. */
+uint64_t growth_grant(struct space s, uint64_t capacity, struct need n)
+{
+	const uint64_t least = MAX(roundup(n.least, LUN_EXTENT_BYTES), capacity);
+	const uint64_t wanted = MAX(roundup(n.wanted, LUN_EXTENT_BYTES), least);
+	const uint64_t lacks = least - capacity;
+	uint64_t room, more;
+
+	s.trash_bytes = 0;
+	room = n.purpose == FOR_GROWTH ? s.free_bytes : room_left(s);
+	if (lacks <= room)
+		more = (room - lacks) / 2;
+	else if (n.purpose == FOR_WRITER && lacks <= s.free_bytes)
+		more = MIN((s.free_bytes - lacks) / 2, RESERVE_STEP);
+	else
+		return capacity;
+	return MIN(wanted, least + more - more % LUN_EXTENT_BYTES);
 }

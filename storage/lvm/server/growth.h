@@ -3,7 +3,7 @@
 #ifndef HV_STORAGE_LVM_SERVER_GROWTH_H
 #define HV_STORAGE_LVM_SERVER_GROWTH_H
 
-#include "base/base.h"
+#include "storage/room.h"
 
 #define QCOW2_MAGIC "QFI\xfb"
 
@@ -31,5 +31,22 @@ uint64_t growth_threshold(const struct growth *g);
 /* The capacity without which the caller cannot go on, and the one to ask for. */
 uint64_t growth_least(const struct growth *g);
 uint64_t growth_wanted(const struct growth *g);
+/* As growth_threshold(), but beyond what is used: a guest that has little room gets more only when it writes. */
+uint64_t growth_due(const struct growth *g);
+/* Has it so little room that a guest should not begin with that? */
+bool growth_is_short(const struct growth *g);
+
+enum purpose {
+	FOR_COMMAND, /* never takes the reserve */
+	FOR_WRITER,  /* bytes whose writer asks storage/room.h itself, and may be urgent */
+	FOR_GROWTH,  /* a running guest has used its room */
+};
+/* Capacities of one volume. */
+struct need {
+	uint64_t least, wanted;
+	enum purpose purpose;
+};
+/* The one rule for the room of a LUN: the capacity that a volume gets, in whole extents. Less than `least`: it does not fit. */
+uint64_t growth_grant(struct space s, uint64_t capacity, struct need n);
 
 #endif

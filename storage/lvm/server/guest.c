@@ -1,27 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What hypervisord asks for its guests (proto/luncall.proto). */
-#include "storage/lvm/server/files.h"
+#include "storage/lvm/server/guest.h"
 
 #include "hypervisor/storage/image.h"
 
 #define PROGRAM_MS 3000 /* for a program that has just ended */
-#define DEFAULT_CLUSTER_BYTES (64 << 10)
 
 /* With its leading slash. NULL: the path lies elsewhere. */
-static const char *within(const Hv__LunCall *call)
+static const char *within_of(const char *path)
 {
-	const char *rest = text_after(call->path, server.place);
+	const char *rest = text_after(path, server.place);
 
 	return rest && *rest == '/' ? rest : NULL;
 }
 
 /* A guest's device counts before the name, which may have changed since. */
-static struct file *find(const Hv__LunCall *call, struct look *l)
+struct file *guest_find(const Hv__LunCall *call, struct look *l)
 {
 	_cleanup_catalog_ struct catalog *c = catalog_get();
-	const Hv__LunEntry *e = c && within(call) ? table_resolve(c->t, within(call)) : NULL;
-	uint64_t number =
-	    c && within(call) && call->verb != LUN_CALL(USE) ? device_at(within(call)) : 0;
+	const char *within = c ? within_of(call->path) : NULL;
+	const Hv__LunEntry *e = within ? table_resolve(c->t, within) : NULL;
+	uint64_t number = within && call->verb != LUN_CALL(USE) ? device_at(within) : 0;
 	_cleanup_file_ struct file *f = NULL;
 
 	if (!number && e && S_ISREG(e->mode))
@@ -32,34 +31,8 @@ static struct file *find(const Hv__LunCall *call, struct look *l)
 	return f && file_look_in(f, c, l) ? steal_ptr(f) : NULL;
 }
 
-/* libvirt formats some images itself, so one may have no header yet. */
-static bool measure(const Hv__LunCall *call, const struct look *l, struct growth *ret)
-{
-	*ret = (struct growth){.capacity = table_capacity(l->volume),
-			       .more_bytes = call->more_bytes,
-			       .storage_bytes = table_bytes(l->catalog->t),
-			       .full_size = log_facts().full_size};
-	if (!content_measure(l, &ret->image))
-		return false;
-	if (!ret->image.cluster_bytes)
-		ret->image.cluster_bytes = DEFAULT_CLUSTER_BYTES;
-	ret->image.disk_bytes = MAX(ret->image.disk_bytes, call->disk_bytes);
-	if (ret->image.used_bytes > ret->capacity + growth_ahead(ret->storage_bytes))
-		ret->image.used_bytes = 0; /* damaged refcounts must not take the whole storage */
-	ret->image.used_bytes = MAX(ret->image.used_bytes, MIN(call->used_bytes, ret->capacity));
-	return true;
-}
-
-static void describe(const struct file *f, struct growth g, Hv__LunReply *reply)
-{
-	reply->bytes = g.capacity = f->device_bytes;
-	reply->used_bytes = g.image.used_bytes;
-	reply->threshold_bytes =
-	    g.image.cluster_bytes && f->mapped == MODE(WRITE) ? growth_threshold(&g) : 0;
-}
-
-/* With `busy`. Beyond the end of a file that does not fill its volume lies a former volume's data. */
-static bool hold_and_map(struct file *f, struct look *l, Hv__LunMode mode, const char *arriving_vm)
+/* Beyond the end of a file that does not fill its volume lies a former volume's data. */
+bool guest_map(struct file *f, struct look *l, Hv__LunMode mode, const char *arriving_vm)
 {
 	uint64_t logged, bytes;
 
@@ -68,7 +41,7 @@ static bool hold_and_map(struct file *f, struct look *l, Hv__LunMode mode, const
 	bytes = l->length.fills_volume ? logged : roundup(l->length.bytes, members_sector_bytes());
 	if (!bytes)
 		return refuse(EINVAL, "%s is empty", l->entry->name);
-	if (bytes > logged || l->length.valid < l->length.bytes)
+	if (bytes > logged || (!l->length.fills_volume && l->length.valid < l->length.bytes))
 		return refuse(EBUSY, "%s has just been changed on another host", l->entry->name);
 	return device_map(f, l, mode, bytes);
 }
@@ -87,6 +60,15 @@ static bool await_programs(struct file *f, const Hv__LunCall *call)
 	return true;
 }
 
+/* A device has whole sectors. The file gets them too, or a copy would lack what the guest writes to the last one. */
+static bool fill_last_sector(struct file *f, struct look *l)
+{
+	const uint64_t bytes = roundup(l->length.bytes, members_sector_bytes());
+
+	return members_sector_bytes() == S_BLKSIZE || bytes == l->length.bytes ||
+	       (file_hold(f, l, MODE(WRITE), "", NULL) && content_extend(f, l, bytes));
+}
+
 /* Only an image's first use waits for the storage's lock. */
 static bool prepare(struct file *f, struct look *l, const Hv__LunCall *call)
 {
@@ -97,13 +79,16 @@ static bool prepare(struct file *f, struct look *l, const Hv__LunCall *call)
 		return false;
 	if (l->length.fills_volume && !call->qcow2)
 		return refuse(EINVAL, "%s is a qcow2 image: give the disk that format", call->path);
-	if (l->length.fills_volume || !call->qcow2 || !call->writes)
+	if (l->length.fills_volume || !call->writes)
 		return true;
-	if (!content_measure(l, &image) || !measure(call, l, &g))
+	if (!call->qcow2)
+		return call->arrives || fill_last_sector(f, l);
+	if (!content_measure(l, &image) || !guest_growth(call, l, &g))
 		return false;
 	if (l->length.bytes && !image.cluster_bytes)
 		return refuse(EINVAL, "%s is no qcow2 image, or its header is damaged", call->path);
-	return volume_grow(f, l, growth_least(&g), growth_wanted(&g), FOR_WORK) &&
+	return volume_grow(f, l, (struct need){growth_least(&g), growth_wanted(&g), FOR_COMMAND},
+			   FOR_WORK) &&
 	       content_seal(f, l, true);
 }
 
@@ -127,9 +112,9 @@ static bool activate(struct file *f, struct look *l, const Hv__LunCall *call)
 	if (!await_programs(f, call) || !prepare(f, l, call) || !request_goes_on())
 		return false;
 	if (!is_usable_without_log(f, mode, call) &&
-	    !hold_and_map(f, l, MAX(mode, f->mapped), call->arrives ? call->vm : ""))
+	    !guest_map(f, l, MAX(mode, f->mapped), call->arrives ? call->vm : ""))
 		return false;
-	if (!device_link(f, l, within(call)))
+	if (!device_link(f, l, within_of(call->path)))
 		return false;
 	device_pin(f, call->vm, MAX(call->pin_s, 1));
 	file_release(f);
@@ -157,7 +142,7 @@ static bool read_backing(struct look *l, uint64_t cluster_bytes, Hv__LunReply *r
 bool guest_use(const Hv__LunCall *call, Hv__LunReply *reply)
 {
 	_cleanup_look_ struct look l = {0};
-	_cleanup_file_ struct file *f = find(call, &l);
+	_cleanup_file_ struct file *f = guest_find(call, &l);
 	struct growth g = {0};
 
 	if (!f || !activate(f, &l, call))
@@ -166,10 +151,12 @@ bool guest_use(const Hv__LunCall *call, Hv__LunReply *reply)
 		date_watch(f);
 		date_set(f, wall_ns());
 	}
-	if (!date_store(f) || (call->qcow2 && !(measure(call, &l, &g) &&
+	if (!date_store(f) || (call->qcow2 && !(guest_growth(call, &l, &g) &&
 						read_backing(&l, g.image.cluster_bytes, reply))))
 		return false;
-	describe(f, g, reply);
+	if (call->qcow2 && call->writes)
+		guest_begins(f, &l, call, g);
+	guest_describe(f, g, reply);
 	return true;
 }
 
@@ -190,7 +177,7 @@ static bool make_read_only(struct file *f, const struct look *l)
 bool guest_stop_writing(const Hv__LunCall *call)
 {
 	_cleanup_look_ struct look l = {0};
-	_cleanup_file_ struct file *f = find(call, &l);
+	_cleanup_file_ struct file *f = guest_find(call, &l);
 
 	return f && make_read_only(f, &l) && date_store(f);
 }
@@ -204,69 +191,4 @@ void guest_unpin(const Hv__LunCall *call)
 {
 	files_each(unpin, call->vm);
 	devices_sweep();
-}
-
-/* ---- room */
-
-static bool refuse_while_shared(const Hv__LunCall *call)
-{
-	return refuse(EBUSY, "%s cannot grow while another host has it open", call->path);
-}
-
-static bool resize_raw(struct file *f, struct look *l, const Hv__LunCall *call)
-{
-	_cleanup_message_ Hv__LunAnswer *a = log_ask(LOG_REQUEST(LOOK, .volume = f->number));
-	GUARD(&f->busy);
-
-	if (!a || f->mapped != MODE(WRITE))
-		return a != NULL;
-	if (a->others)
-		return refuse_while_shared(call);
-	return content_extend(f, l, call->disk_bytes) && hold_and_map(f, l, MODE(WRITE), "");
-}
-
-static bool enlarge_device(struct file *f, struct look *l, const Hv__LunCall *call)
-{
-	GUARD(&f->busy);
-
-	if (f->mapped != MODE(WRITE))
-		return true;
-	return hold_and_map(f, l, MODE(WRITE), "") &&
-	       (f->device_bytes == table_capacity(l->volume) || refuse_while_shared(call));
-}
-
-/* Waits for the lock without `busy`, so that the guest may end and start elsewhere meanwhile. */
-static bool grow_image(struct file *f, struct look *l, const Hv__LunCall *call,
-		       const struct growth *g)
-{
-	const uint64_t wanted = growth_wanted(g);
-	struct growth thin = *g;
-
-	/* A disk from before the choice of full size may not fit as a whole, and must still grow. */
-	thin.full_size &= call->disk_bytes != 0;
-	if (wanted > g->capacity &&
-	    !volume_grow(f, l, MAX(growth_least(&thin), g->capacity + 1), wanted, FOR_GUEST) &&
-	    !(request.error == ENOSPC && f->device_bytes < g->capacity &&
-	      growth_least(&thin) == g->capacity))
-		return false;
-	return f->device_bytes == table_capacity(l->volume) || enlarge_device(f, l, call);
-}
-
-bool guest_room(const Hv__LunCall *call, Hv__LunReply *reply)
-{
-	_cleanup_look_ struct look l = {0};
-	_cleanup_file_ struct file *f = find(call, &l);
-	struct growth g = {0};
-	bool ok = true;
-
-	if (!f || !f->mapped)
-		return f != NULL;
-	if ((l.length.fills_volume || call->qcow2) && !measure(call, &l, &g))
-		return false;
-	if (f->mapped == MODE(WRITE) && l.length.fills_volume)
-		ok = grow_image(f, &l, call, &g);
-	else if (f->mapped == MODE(WRITE) && call->disk_bytes > f->device_bytes)
-		ok = resize_raw(f, &l, call);
-	describe(f, g, reply);
-	return ok;
 }

@@ -229,13 +229,32 @@ bool lvm_collect(const struct catalog *before)
 	return true;
 }
 
+/* From 2.03.17 on LVM looks for a file system first, and refuses an inactive volume. Before that it lacks the option. */
+bool lvm_reduce(struct change *c, uint64_t number)
+{
+	const uint64_t extents = table_capacity(table_volume(c->t, number)) / LUN_EXTENT_BYTES;
+	_cleanup_free_ char *size = hv_xasprintf("--extents=%" PRIu64, extents);
+	_cleanup_free_ char *name = name_of(c, number);
+	const bool reduced = LVM(c, "lvreduce", "--force", "--fs=ignore", size, name) ||
+			     LVM(c, "lvreduce", "--force", size, name);
+	const struct request outcome = request;
+
+	return lvm_commit(c) && (reduced || refuse(outcome.error, "%s", outcome.text));
+}
+
 /* ---- making and growing */
 
-bool lvm_refuse_as_full(uint64_t bytes, uint64_t free_bytes)
+bool lvm_refuse_as_full(struct space s, uint64_t bytes)
 {
+	_cleanup_free_ char *lack = NULL;
+
+	bytes = roundup(bytes, LUN_EXTENT_BYTES);
+	s.trash_bytes = 0;
+	lack = bytes <= s.free_bytes ? room_lack(server.place, s, bytes, ROOM_ORDINARY) : NULL;
+	if (lack)
+		return refuse(ENOSPC, "%s", lack);
 	return refuse(ENOSPC, "storage %s is full: %s more are needed, and %s are free",
-		      server.name, HV_SIZE_TEXT(roundup(bytes, LUN_EXTENT_BYTES)),
-		      HV_SIZE_TEXT(free_bytes));
+		      server.name, HV_SIZE_TEXT(bytes), HV_SIZE_TEXT(s.free_bytes));
 }
 
 /* Removes one volume for each turn of the lock: a host that keeps it for long is fenced. */
@@ -278,7 +297,7 @@ static bool resize(struct change *c, uint64_t number, uint64_t extents)
 					     "--wipesignatures=n", c->t->group, NULL});
 }
 
-static bool allocate(struct change *c, uint64_t number, uint64_t least, uint64_t wanted)
+static bool allocate(struct change *c, uint64_t number, struct need need)
 {
 	struct request outcome = {0};
 
@@ -287,25 +306,26 @@ static bool allocate(struct change *c, uint64_t number, uint64_t least, uint64_t
 	/* The first try fails if LVM has a change that a crash has kept from the catalog. */
 	for (int tries = 0; tries < 2; tries++) {
 		const bool is_new = !table_volume(c->t, number);
-		const uint64_t has = table_capacity(table_volume(c->t, number)) / LUN_EXTENT_BYTES;
-		const uint64_t lacks = MAX(howmany(least, LUN_EXTENT_BYTES), has) - has;
-		uint64_t more = MAX(howmany(wanted, LUN_EXTENT_BYTES), has + lacks) - has;
+		const uint64_t has = table_capacity(table_volume(c->t, number));
+		const uint64_t lacks = MAX(need.least, has) - has;
+		const uint64_t free_now = c->t->free_extents * LUN_EXTENT_BYTES;
+		struct space space = table_space(c->t);
+		const uint64_t bytes = MIN(growth_grant(space, has, need), has + free_now);
 		bool resized;
 
-		if (!make_room(c, lacks, is_new))
+		if (!make_room(c, howmany(lacks, LUN_EXTENT_BYTES), is_new))
 			return false;
-		if (lacks > c->t->free_extents)
-			return lvm_refuse_as_full(lacks * LUN_EXTENT_BYTES,
-						  c->t->free_extents * LUN_EXTENT_BYTES);
-		/* The last room is shared among the guests. */
-		more = MIN(more, lacks + (c->t->free_extents - lacks) / 2);
-		if (!more)
+		if (lacks > free_now) /* deleted volumes are still held */
+			space.free_bytes = free_now;
+		if (bytes < need.least)
+			return lvm_refuse_as_full(space, lacks);
+		if (bytes == has)
 			return true;
 		if (is_new)
 			table_add_volume(c->t, number);
 		if (is_new && !change_commit(c))
 			return false;
-		resized = resize(c, number, has + more);
+		resized = resize(c, number, bytes / LUN_EXTENT_BYTES);
 		outcome = request;
 		if (!lvm_commit(c))
 			return false;
@@ -315,10 +335,9 @@ static bool allocate(struct change *c, uint64_t number, uint64_t least, uint64_t
 	return refuse(outcome.error, "%s", outcome.text);
 }
 
-bool lvm_allocate(struct change *c, enum urgency urgency, uint64_t number, uint64_t least,
-		  uint64_t wanted)
+bool lvm_allocate(struct change *c, enum urgency urgency, uint64_t number, struct need need)
 {
-	while (!change_begin(c, urgency) || !allocate(c, number, least, wanted)) {
+	while (!change_begin(c, urgency) || !allocate(c, number, need)) {
 		change_end(c);
 		if (request.error != EAGAIN)
 			return false;

@@ -243,7 +243,8 @@ static bool start(int *ret_listener)
 	    !listen_on(ret_listener))
 		return false;
 	return (thread_start(lock_keeper, NULL) && thread_start(sweep, NULL) &&
-		thread_start(keep_records, NULL) && thread_start(tidy, NULL)) ||
+		thread_start(keep_records, NULL) && thread_start(tidy, NULL) &&
+		thread_start(shrink_keeper, NULL)) ||
 	       refuse_plainly(EAGAIN);
 }
 

@@ -111,7 +111,8 @@ static bool distrust(Hv__LunCatalog *t)
 		}
 		if (!volume_transfer(t, v, READS, head, LUN_BLOCK, 0))
 			return false;
-		e->fills_volume |= memcmp(head, QCOW2_MAGIC, strlen(QCOW2_MAGIC)) == 0;
+		if (!e->fills_volume && memcmp(head, QCOW2_MAGIC, strlen(QCOW2_MAGIC)) == 0)
+			e->fills_volume = e->is_guessed = true;
 		e->valid_bytes = MIN(e->bytes, table_capacity(v));
 	}
 	return true;

@@ -59,6 +59,8 @@ bool request_goes_on(void)
 
 	if ((request.caller && is_killed(request.caller)) || (peer.fd && poll(&peer, 1, 0) > 0))
 		return refuse_plainly(EINTR);
+	if (request.patience_ms && mono_ms() >= request.advanced_ms + request.patience_ms)
+		return refuse_plainly(ETIMEDOUT);
 	return true;
 }
 
@@ -73,6 +75,7 @@ void request_advanced(void)
 	Hv__LunReply reply = HV__LUN_REPLY__INIT;
 
 	reply.working = true;
+	request.advanced_ms = mono_ms();
 	if (request.connection)
 		frame_send(request.connection, &reply.base, FRAME_SEND_MS);
 }

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "proto/lun.pb-c.h"
 #include "storage/lvm/call.h"
+#include "storage/lvm/server/growth.h"
 #include "storage/lvm/server/table.h"
 
 #include <inttypes.h>
@@ -47,6 +48,8 @@ static inline uint64_t wall_ns(void)
 extern _Thread_local struct request {
 	pid_t caller;	/* through the folder; or 0 */
 	int connection; /* of a call; or 0 */
+	uint64_t patience_ms,
+	    advanced_ms; /* it gives up so long after its last progress; 0: never */
 	int error;
 	char text[HV_TEXT_MAX];
 } request;
@@ -57,7 +60,7 @@ void request_note(int error, const char *fmt, ...) _printf_(2, 3);
 #define refuse_plainly(error) refuse(error, "%s", strerror(error))
 /* Logs the request's error, unless it is an everyday one or has just been logged. */
 void request_log(void);
-/* False: the caller was killed or has left. */
+/* False: the caller was killed or has left, or the patience is over. */
 bool request_goes_on(void);
 bool request_pause(void);
 void request_advanced(void);
@@ -183,10 +186,11 @@ bool lvm_adopt(Hv__LunCatalog **t);
 bool lvm_scrub(const struct catalog *now);
 /* What was last found; malloc'ed, or NULL. */
 char *lvm_damage(void);
-/* Begins the change. Makes the volume, or lets it grow: to `wanted` bytes if there is ample room, and at least to `least`. */
-bool lvm_allocate(struct change *c, enum urgency urgency, uint64_t number, uint64_t least,
-		  uint64_t wanted);
-bool lvm_refuse_as_full(uint64_t bytes, uint64_t free_bytes);
+/* Begins the change. Makes the volume, or lets it grow, as growth_grant() says. */
+bool lvm_allocate(struct change *c, enum urgency urgency, uint64_t number, struct need need);
+bool lvm_refuse_as_full(struct space s, uint64_t bytes);
+/* Frees the extents that the catalog has taken from a volume. */
+bool lvm_reduce(struct change *c, uint64_t number);
 /* Removes unused volumes that no host holds. */
 bool lvm_collect(const struct catalog *before);
 

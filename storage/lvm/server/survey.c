@@ -72,20 +72,6 @@ static bool take_row(Hv__LunCatalog *t, const struct row *r)
 	return true;
 }
 
-static bool begins_with(const Hv__LunVolume *now, const Hv__LunVolume *then)
-{
-	if (now->n_segments < then->n_segments)
-		return false;
-	for (size_t i = 0; i < then->n_segments; i++) {
-		const Hv__LunSegment *a = now->segments[i], *b = then->segments[i];
-
-		if (a->lun != b->lun || a->first != b->first || a->extents < b->extents ||
-		    (a->extents > b->extents && i + 1 < then->n_segments))
-			return false;
-	}
-	return true;
-}
-
 char *survey_merge(Hv__LunCatalog *t, char *report)
 {
 	_cleanup_message_ Hv__LunCatalog *then = message_copy(&t->base);
@@ -104,7 +90,8 @@ char *survey_merge(Hv__LunCatalog *t, char *report)
 			return hv_xstrdup("it has a LUN or a layout that the cluster has not made");
 	}
 	for (size_t i = 0; i < t->n_volumes; i++)
-		if (!begins_with(t->volumes[i], then->volumes[i]))
+		if (!table_volume_keeps(t->volumes[i], then->volumes[i],
+					table_capacity(then->volumes[i])))
 			return hv_xasprintf("volume v%" PRIu64 " is missing, smaller or elsewhere",
 					    t->volumes[i]->number);
 	fault = table_fault(t);

@@ -4,6 +4,7 @@
 #include "base/sha256.h"
 #include "base/sorted.h"
 #include "base/text.h"
+#include "proto/trash_kind.h"
 
 #include <sys/stat.h>
 
@@ -113,6 +114,41 @@ uint64_t table_free_bytes(const Hv__LunCatalog *t)
 		if (table_is_unused(t, t->volumes[i]))
 			bytes += table_capacity(t->volumes[i]);
 	return bytes;
+}
+
+uint64_t table_bytes_in(const Hv__LunCatalog *t, uint64_t folder)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < t->n_volumes; i++)
+		if (!table_is_unused(t, t->volumes[i]) &&
+		    table_lies_in(t, t->volumes[i]->number, folder))
+			bytes += table_capacity(t->volumes[i]);
+	return bytes;
+}
+
+struct space table_space(const Hv__LunCatalog *t)
+{
+	const Hv__LunEntry *trash = table_child(t, TOP_FOLDER, TRASH_FOLDER);
+
+	return (struct space){.bytes = table_bytes(t),
+			      .free_bytes = table_free_bytes(t),
+			      .trash_bytes = trash ? table_bytes_in(t, trash->number) : 0};
+}
+
+bool table_volume_keeps(const Hv__LunVolume *now, const Hv__LunVolume *then, uint64_t bytes)
+{
+	uint64_t left = howmany(bytes, LUN_EXTENT_BYTES);
+
+	for (size_t i = 0; left && i < MIN(now->n_segments, then->n_segments); i++) {
+		const Hv__LunSegment *a = now->segments[i], *b = then->segments[i];
+
+		if (a->lun != b->lun || a->first != b->first ||
+		    MIN(a->extents, left) != MIN(b->extents, left))
+			return false;
+		left -= MIN(a->extents, left);
+	}
+	return !left;
 }
 
 /* ---- ranges of extents, or of the blobs' bytes */
@@ -302,6 +338,24 @@ void table_drop_volume(Hv__LunCatalog *t, uint64_t number)
 	hv_assert(table_volume(t, number));
 	message_freep(&t->volumes[i]);
 	memmove(t->volumes + i, t->volumes + i + 1, (--t->n_volumes - i) * sizeof(void *));
+}
+
+void table_cut_file(Hv__LunCatalog *t, uint64_t number, uint64_t bytes)
+{
+	Hv__LunEntry *e = table_entry(t, number);
+	Hv__LunVolume *v = table_volume(t, number);
+	uint64_t left = howmany(bytes, LUN_EXTENT_BYTES);
+	size_t kept = 0;
+
+	if (e->fills_volume)
+		e->bytes = MAX(e->bytes, table_capacity(v));
+	for (; left && kept < v->n_segments; kept++) {
+		v->segments[kept]->extents = (uint32_t)MIN(v->segments[kept]->extents, left);
+		left -= v->segments[kept]->extents;
+	}
+	while (v->n_segments > kept)
+		message_freep(&v->segments[--v->n_segments]);
+	e->valid_bytes = MIN(e->valid_bytes, table_capacity(v));
 }
 
 void table_clear_volume(Hv__LunVolume *v)

@@ -8,6 +8,7 @@
 #include "proto/lun_place.h"
 #include "proto/message.h"
 #include "storage/lvm/label.h"
+#include "storage/room.h"
 
 #include <sys/param.h>
 
@@ -48,6 +49,9 @@ uint64_t table_capacity(const Hv__LunVolume *v);
 uint64_t table_bytes(const Hv__LunCatalog *t);
 /* With unused volumes, which are removed before a lack of room counts. */
 uint64_t table_free_bytes(const Hv__LunCatalog *t);
+/* Of the volumes below a folder. */
+uint64_t table_bytes_in(const Hv__LunCatalog *t, uint64_t folder);
+struct space table_space(const Hv__LunCatalog *t);
 
 Hv__LunEntry *table_add_entry(Hv__LunCatalog *t, uint64_t parent, const char *name);
 void table_drop_entry(Hv__LunCatalog *t, uint64_t number);
@@ -56,12 +60,16 @@ void table_add_volume(Hv__LunCatalog *t, uint64_t number);
 void table_drop_volume(Hv__LunCatalog *t, uint64_t number);
 /* Takes its extents away. */
 void table_clear_volume(Hv__LunVolume *v);
+/* Leaves a file the first `bytes` of its volume, in whole extents. Its length stays, by which others know that it is unchanged. */
+void table_cut_file(Hv__LunCatalog *t, uint64_t number, uint64_t bytes);
+/* Does `now` have the first `bytes` of `then`, in the same extents? */
+bool table_volume_keeps(const Hv__LunVolume *now, const Hv__LunVolume *then, uint64_t bytes);
 /* A place that no blob of `t` uses, and that leaves `spare` bytes at the end. 0: there is none. */
 uint64_t table_blob_place(const Hv__LunCatalog *t, uint64_t bytes, uint64_t spare);
 
 /*
  * survey.c: takes over what LVM has allocated, from the lines of SURVEY_FIELDS, which it changes. A volume may
- * only have grown. Returns how LVM contradicts the table (malloc'ed), which is then unusable; or NULL.
+ * only be larger there. Returns how LVM contradicts the table (malloc'ed), which is then unusable; or NULL.
  */
 #define SURVEY_FIELDS "pv_uuid,pv_pe_count,pvseg_start,pvseg_size,seg_start_pe,lv_name"
 char *survey_merge(Hv__LunCatalog *t, char *report);

@@ -3,6 +3,7 @@
 #include "storage/lvm/server/files.h"
 
 #define ZERO_BYTES (64 * HV_MIB) /* between two signs of progress */
+#define TRASH_MS 20000
 
 bool volume_transfer(const Hv__LunCatalog *t, const Hv__LunVolume *v, enum transfer how,
 		     void *blocks, uint64_t len, uint64_t at)
@@ -77,16 +78,53 @@ bool volume_zero_until(struct look *l, uint64_t end)
 	return true;
 }
 
-bool volume_grow(struct file *f, struct look *l, uint64_t least, uint64_t wanted,
-		 enum urgency urgency)
+/* hypervisord empties the trash when the free room gets near the reserve. */
+static bool await_trash(struct file *f, struct look *l)
 {
-	const uint64_t capacity = table_capacity(l->volume);
-	const uint64_t free_bytes = table_free_bytes(l->catalog->t);
+	const uint64_t until_ms = mono_ms() + TRASH_MS;
+
+	while (room_left((struct space){.bytes = table_bytes(l->catalog->t),
+					.free_bytes = table_free_bytes(l->catalog->t)}) <
+	       LUN_EXTENT_BYTES) {
+		if (mono_ms() >= until_ms)
+			return refuse(ENOSPC,
+				      "storage %s is full, and its trash does not give way: "
+				      "see 'hvcluster trash'",
+				      server.name);
+		if (!request_pause() || !file_look(f, l))
+			return false;
+	}
+	request_advanced();
+	return true;
+}
+
+static bool allocate(struct file *f, struct look *l, struct need need, enum urgency urgency)
+{
 	_cleanup_change_ struct change c = {0};
 
-	if (least > capacity + free_bytes)
-		return lvm_refuse_as_full(least - capacity, free_bytes);
-	if (MAX(least, wanted) <= capacity || !free_bytes)
-		return true;
-	return lvm_allocate(&c, urgency, f->number, least, wanted) && file_look(f, l);
+	return lvm_allocate(&c, urgency, f->number, need) && file_look(f, l);
+}
+
+bool volume_grow(struct file *f, struct look *l, struct need need, enum urgency urgency)
+{
+	for (;;) {
+		const uint64_t capacity = table_capacity(l->volume);
+		struct space space = table_space(l->catalog->t);
+		const uint64_t granted = growth_grant(space, capacity, need);
+		struct need part = {.purpose = FOR_COMMAND};
+
+		if (granted >= need.least)
+			return granted == capacity || allocate(f, l, need, urgency);
+		if (need.purpose != FOR_COMMAND || !space.trash_bytes ||
+		    !room_fits(space, roundup(need.least, LUN_EXTENT_BYTES) - capacity,
+			       ROOM_ORDINARY))
+			return lvm_refuse_as_full(space, need.least - capacity);
+		space.trash_bytes = 0;
+		part.least = capacity + room_left(space) / LUN_EXTENT_BYTES * LUN_EXTENT_BYTES;
+		if (part.least > capacity && !allocate(f, l, part, urgency) &&
+		    request.error != ENOSPC)
+			return false;
+		if (!request_pause() || !file_look(f, l) || !await_trash(f, l))
+			return false;
+	}
 }
