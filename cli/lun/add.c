@@ -191,6 +191,8 @@ enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add)
 	add->place = lun_place_of(add->name);
 	if (rc == HV_OK)
 		rc = keep_stored(&c, add);
+	if (rc == HV_OK && c.stored && add->full_size && !c.stored->full_size)
+		rc = lun_check_full_size(cli, add);
 	if (rc == HV_OK && cli->options.no_format)
 		return record_only(&c, add);
 	if (rc == HV_OK)

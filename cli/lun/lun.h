@@ -14,6 +14,8 @@ char *lun_place_of(const char *storage);
 enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add);
 /* Says what thin volumes depend on, or what full-size ones cost. */
 void lun_tell_of_volumes(struct cli *cli, const Hv__StorageAdd *add);
+/* Before a storage gets full-size volumes: says what its disks will take, and refuses that if it does not fit. */
+enum hv_rc lun_check_full_size(struct cli *cli, const Hv__StorageAdd *add);
 /* Says how a storage that was only recorded gets its LUN. */
 void lun_tell_of_untouched(struct cli *cli, const Hv__StorageAdd *add);
 

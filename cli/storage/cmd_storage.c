@@ -152,6 +152,12 @@ static enum hv_rc change_source(struct cli *cli, Hv__StorageAdd *add)
 	if (o->full_size && o->thin)
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
 				OPT("--full-size") " and " OPT("--thin") " exclude each other");
+	if (o->full_size && !add->full_size) {
+		enum hv_rc rc = lun_check_full_size(cli, add);
+
+		if (rc != HV_OK)
+			return rc;
+	}
 	if (o->full_size || o->thin)
 		add->full_size = o->full_size;
 	if (o->nfs)

@@ -67,8 +67,11 @@ json_t *usage_storages_json(const Hv__StorageListResponse *list, const struct us
 
 static void show_sums(const struct out *o, const Hv__StorageUsage *s)
 {
-	out_printf(o, PLAIN, "\nFiles of VMs take %s. Their disks have a size of %s",
-		   HV_SIZE_TEXT(s->used_bytes), HV_SIZE_TEXT(s->provisioned_bytes));
+	out_printf(o, PLAIN, "\nFiles of VMs take %s", HV_SIZE_TEXT(s->used_bytes));
+	if (s->spare_bytes)
+		out_printf(o, PLAIN, ", of which %s are written",
+			   HV_SIZE_TEXT(s->used_bytes - s->spare_bytes));
+	out_printf(o, PLAIN, ". Their disks have a size of %s", HV_SIZE_TEXT(s->provisioned_bytes));
 	if (s->overcommit_bytes)
 		out_printf(o, YELLOW, ": if the guests fill them, %s are lacking",
 			   HV_SIZE_TEXT(s->overcommit_bytes));
@@ -89,15 +92,20 @@ static void show_disks(const struct out *o, const Hv__Usage *figures)
 	_cleanup_free_ Hv__DiskUsage **disks =
 	    hv_xmemdup(figures->disks, figures->n_disks * sizeof(void *));
 	_cleanup_(table_done) struct table t = {0};
+	const bool has_spare = usage_has_spare(figures);
 
 	qsort(disks, figures->n_disks, sizeof(void *), most_used_first);
 	out_printf(o, BOLD, "\nDisks\n");
-	table_init(&t, 2, "VM|DISK|>SIZE|>USED|>LAYERS");
+	table_init(&t, 2,
+		   has_spare ? "VM|DISK|>SIZE|>USED|>WRITTEN|>LAYERS"
+			     : "VM|DISK|>SIZE|>USED|>LAYERS");
 	for (size_t i = 0; i < figures->n_disks && i < DISKS_SHOWN; i++) {
 		table_cell(&t, BOLD, "%s", disks[i]->vm);
 		table_cell(&t, PLAIN, "%s", disks[i]->target);
 		usage_cell(&t, PLAIN, disks[i]->size_bytes);
 		usage_cell(&t, PLAIN, disks[i]->used_bytes);
+		if (has_spare)
+			usage_cell(&t, PLAIN, usage_written(disks[i]));
 		table_cell(&t, PLAIN, "%u", disks[i]->layers);
 	}
 	table_print(&t, o);

@@ -101,16 +101,33 @@ static bool names_seed(const Hv__VmShowResponse *r, const char *target)
 	return false;
 }
 
+bool usage_has_spare(const Hv__Usage *figures)
+{
+	for (size_t i = 0; figures && i < figures->n_disks; i++)
+		if (figures->disks[i]->spare_bytes)
+			return true;
+	return false;
+}
+
+uint64_t usage_written(const Hv__DiskUsage *d)
+{
+	return d->used_bytes - d->spare_bytes;
+}
+
 void usage_show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 {
 	_cleanup_(table_done) struct table t = {0};
 	_cleanup_usage_ struct usage u = {0};
+	bool has_spare;
 
 	usage_ask(cli, r->vm->name, NULL, &u);
 	if (u.figures && !u.figures->n_disks)
 		return;
 	out_printf(&cli->out, BOLD, "\nDisks\n");
-	table_init(&t, 2, "DISK|>SIZE|>USED|>LAYERS|STORAGE");
+	has_spare = usage_has_spare(u.figures);
+	table_init(&t, 2,
+		   has_spare ? "DISK|>SIZE|>USED|>WRITTEN|>LAYERS|STORAGE"
+			     : "DISK|>SIZE|>USED|>LAYERS|STORAGE");
 	for (size_t i = 0; u.figures && i < u.figures->n_disks; i++) {
 		const Hv__DiskUsage *d = u.figures->disks[i];
 
@@ -118,6 +135,8 @@ void usage_show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 			   names_seed(r, d->target) ? " (cloud-init)" : "");
 		usage_cell(&t, PLAIN, d->size_bytes);
 		usage_cell(&t, PLAIN, d->used_bytes);
+		if (has_spare)
+			usage_cell(&t, PLAIN, usage_written(d));
 		table_cell(&t, PLAIN, "%u", d->layers);
 		table_cell(&t, PLAIN, "%s", d->storage);
 	}

@@ -22,6 +22,10 @@ void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usag
 /* Adds a cell with a size, which is empty if that is not known. */
 void usage_cell(struct table *t, enum colour colour, uint64_t bytes);
 
+/* Does a disk have room that is allocated and not written? The lists then show both. `figures` may be NULL. */
+bool usage_has_spare(const Hv__Usage *figures);
+uint64_t usage_written(const Hv__DiskUsage *d);
+
 /* "disk", "cdrom" and so on, or "cloud-init". */
 const char *disk_kind_shown(const Hv__DiskInfo *disk);
 

@@ -23,12 +23,15 @@ const HOST_COLUMNS = [
     { title: "Why", cell: (host) => prose(host.text) },
 ];
 
+/** @param {{used_bytes: number | null, spare_bytes: number}} usage */
+const written = ({ used_bytes: used, spare_bytes: spare }) => spare > 0 && h("div.muted", {}, `${bytes((used ?? 0) - spare)} written`);
+
 /** @type {import("../lib/table.js").Column<import("./types.js").DiskUsage>[]} */
 const DISK_COLUMNS = [
     { title: "VM", width: "35%", sort: (disk) => disk.vm, cell: (disk) => vmLink(disk.vm) },
     { title: "Disk", cell: (disk) => disk.target },
     { title: "Size", class: "number", sort: (disk) => disk.size_bytes ?? 0, cell: (disk) => bytes(disk.size_bytes) },
-    { title: "Used", class: "number", sort: (disk) => disk.used_bytes ?? 0, cell: (disk) => bytes(disk.used_bytes) },
+    { title: "Used", class: "number", sort: (disk) => disk.used_bytes ?? 0, cell: (disk) => [bytes(disk.used_bytes), written(disk)] },
     { title: "Layers", class: "number wide-only", sort: (disk) => disk.layers, cell: (disk) => disk.layers },
 ];
 

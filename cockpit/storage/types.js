@@ -3,13 +3,18 @@
 
 /**
  * @typedef {{
- *   vm: string, target: string, storage: string, size_bytes: number | null, used_bytes: number | null, layers: number, error: string
+ *   vm: string, target: string, storage: string, size_bytes: number | null, used_bytes: number | null, layers: number, error: string,
+ *   spare_bytes: number
  * }} DiskUsage
  */
 
 /** @typedef {{path: string, kind: string, used_bytes: number, modified_wall_ms: number, backing_file: string}} UnneededFile */
 /** @typedef {{files: UnneededFile[], count: number, used_bytes: number, doubt: string}} UnneededFiles */
-/** @typedef {{used_bytes: number, provisioned_bytes: number, overcommit_bytes: number, unneeded: UnneededFiles | null}} StorageUsage */
+/**
+ * @typedef {{
+ *   used_bytes: number, spare_bytes: number, provisioned_bytes: number, overcommit_bytes: number, unneeded: UnneededFiles | null
+ * }} StorageUsage
+ */
 /** @typedef {{node: string, usable: boolean, state: string, text: string}} StorageHost */
 
 /**

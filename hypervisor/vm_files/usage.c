@@ -5,10 +5,13 @@
  */
 #include "hypervisor/vm_files/usage.h"
 
+#include "base/file.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/ids.h"
 #include "proto/storage_kind.h"
+#include "storage/guest_path.h"
+#include "storage/lvm/server/growth.h"
 #include "storage/room.h"
 #include "storage/volume.h"
 
@@ -139,22 +142,44 @@ static uint64_t size_of(struct survey *s, const char *path, const struct stat *s
 	return bytes;
 }
 
-/* Returns what the file takes. Its storage counts it only the first time. */
-static uint64_t count_file(struct survey *s, const char *path, const struct stat *st)
+static bool read_image(void *fd, void *data, uint64_t len, uint64_t at)
 {
+	memset(data, 0, len);
+	return pread(*(int *)fd, data, len, (off_t)at) >= 0;
+}
+
+/* An image that QEMU gets as a device has room ahead of its data. */
+static uint64_t spare_of(const char *path, const struct stat *st)
+{
+	_cleanup_close_ int fd = guest_path_differs(path) ? image_open(path, st) : -1;
+	struct image_use use;
+
+	if (fd < 0 || !growth_measure(read_image, &fd, &use) || !use.cluster_bytes)
+		return 0;
+	return allocated_bytes(st) > use.used_bytes ? allocated_bytes(st) - use.used_bytes : 0;
+}
+
+/* Adds what the file takes to the disk. Its storage counts it only the first time. */
+static void count_file(struct survey *s, const char *path, const struct stat *st, bool raw,
+		       Hv__DiskUsage *disk)
+{
+	const uint64_t spare = raw ? 0 : spare_of(path, st);
 	uint64_t bytes = S_ISBLK(st->st_mode) ? size_of(s, path, st, true) : allocated_bytes(st);
 	struct place *place = walk_is_new(&s->walk, st) ? place_of_file(s, path) : NULL;
 
 	if (bytes == UNKNOWN)
-		return 0;
-	if (place)
+		return;
+	add_bytes(&disk->used_bytes, bytes);
+	add_bytes(&disk->spare_bytes, spare);
+	if (place) {
 		add_bytes(&place->used_bytes, bytes);
+		add_bytes(&place->spare_bytes, spare);
+	}
 	if (*s->question->only) {
 		_cleanup_free_ char *real = realpath(path, NULL);
 
 		unneeded_spare_folder(s, real ? real : path);
 	}
-	return bytes;
 }
 
 static void count_chain(struct survey *s, const char *path, const struct stat *st, bool raw,
@@ -164,7 +189,7 @@ static void count_chain(struct survey *s, const char *path, const struct stat *s
 
 	disk->used_bytes = 0;
 	do {
-		add_bytes(&disk->used_bytes, count_file(s, c.path, &c.st));
+		count_file(s, c.path, &c.st, raw, disk);
 		disk->layers++;
 	} while (!raw && chain_next(&s->walk, &c));
 	if (!raw && c.path && !s->error)
@@ -184,7 +209,7 @@ static void count_rounds(struct survey *s, const char *path, const char *target,
 		return;
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		if (lstat(found.gl_pathv[i], &st) == 0 && S_ISREG(st.st_mode))
-			add_bytes(&disk->used_bytes, count_file(s, found.gl_pathv[i], &st));
+			count_file(s, found.gl_pathv[i], &st, false, disk);
 	globfree(&found);
 }
 
@@ -285,6 +310,8 @@ static void add_storage(struct survey *s, const char *name, const struct place *
 	message_set(&item->name, name);
 	item->used_bytes = place->used_bytes;
 	item->provisioned_bytes = place->provisioned_bytes;
+	item->spare_bytes = place->spare_bytes;
+	item->growth_bytes = place->growth_bytes;
 	item->overcommit_bytes = overcommit_of(s, place);
 	if (*s->question->only)
 		item->unneeded = unneeded_list(s, place);

@@ -12,7 +12,7 @@ struct place {
 	const char *name;
 	dev_t file_system;
 	uint64_t free_bytes; /* all ones: a device */
-	uint64_t used_bytes, provisioned_bytes, growth_bytes;
+	uint64_t used_bytes, spare_bytes, provisioned_bytes, growth_bytes;
 };
 
 struct survey {
