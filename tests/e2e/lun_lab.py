@@ -3,16 +3,25 @@
 
 import contextlib
 import os
+import subprocess
 from pathlib import Path
 
 import pytest
 
 from drills.phases import processes
+from labkit import PATIENCE, wait_until
 
 LUN_MIB = 2048
 PLACE = "/var/lib/hvcluster-lun/san"
 DEVICES = "/run/hvcluster-lun/dev/san"
 with_lun = pytest.mark.luns(1, mib=LUN_MIB)
+# Stops before or after the verb that /run/stop-lvm names, for as long as that file exists.
+STOPPING_LVM = """#!/bin/sh
+stop() { while grep -qsx "$1" /run/stop-lvm; do touch /run/lvm-stopped; sleep 0.1; done; }
+stop "before $1"
+/usr/sbin/lvm "$@" || exit
+stop "after $1"
+"""
 
 
 def wwid(number=1):
@@ -36,7 +45,7 @@ def lvm(lab, verb, *words, host="host1", devices=""):
 
 def volumes(lab, host="host1", devices=""):
     """{name: bytes}. A file's volume is "v" and its inode number."""
-    lines = lvm(lab, "lvs", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host, devices=devices).splitlines()
+    lines = lvm(lab, "lvs", "--readonly", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host, devices=devices).splitlines()
     return {name: int(size) for name, size in map(str.split, lines) if name != "catalog"}
 
 
@@ -58,6 +67,14 @@ def open_in_guests(lab, folder):
             with contextlib.suppress(FileNotFoundError):
                 found.add(os.readlink(descriptor))
     return {path for path in found if path.startswith(folder)}
+
+
+def stop_in_lvm(lab, host, moment, script):
+    lab.exec(host, "sh", "-ec", f"cat >/run/lab/bin/lvm; chmod +x /run/lab/bin/lvm; rm -f /run/lvm-stopped; echo {moment} >/run/stop-lvm",
+             stdin=STOPPING_LVM)
+    running = lab.start(host, "sh", "-c", f"cd {PLACE}; {script}", stderr=subprocess.DEVNULL)
+    wait_until(lambda: not lab.exec(host, "test", "-e", "/run/lvm-stopped", check=False).returncode, PATIENCE, f"lvm stops {moment}")
+    return running
 
 
 def kill_server(lab, host):

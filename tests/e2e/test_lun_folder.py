@@ -12,7 +12,7 @@ import pytest
 
 from backups import write
 from labkit import PATIENCE, Cluster, wait_until
-from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, volumes, with_lun, wwid
+from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, stop_in_lvm, volumes, with_lun, wwid
 from new_vms import KEY
 
 pytestmark = with_lun
@@ -22,13 +22,6 @@ TABLES = 136 * MIB, 144 * MIB
 HEARTBEAT = 132 * MIB + 1000 * 4096
 FIRST_VOLUME = 192 * MIB
 FORMER = b"a former tenant\n"
-# Stops before or after the verb that /run/stop-lvm names, for as long as that file exists.
-STOPPING_LVM = """#!/bin/sh
-stop() { while grep -qsx "$1" /run/stop-lvm; do touch /run/lvm-stopped; sleep 0.1; done; }
-stop "before $1"
-/usr/sbin/lvm "$@" || exit
-stop "after $1"
-"""
 
 
 def sh(lab, host, script, **options):
@@ -55,14 +48,6 @@ def storage_on_a_used_lun(cluster):
 
 def wait_attached(lab, host):
     wait_until(lambda: not sh(lab, host, "ls", check=False).returncode, PATIENCE, f"{host} has the storage")
-
-
-def stop_in_lvm(lab, host, moment, script):
-    lab.exec(host, "sh", "-ec", f"cat >/run/lab/bin/lvm; chmod +x /run/lab/bin/lvm; rm -f /run/lvm-stopped; echo {moment} >/run/stop-lvm",
-             stdin=STOPPING_LVM)
-    running = lab.start(host, "sh", "-c", f"cd {PLACE}; {script}", stderr=subprocess.DEVNULL)
-    wait_until(lambda: not lab.exec(host, "test", "-e", "/run/lvm-stopped", check=False).returncode, PATIENCE, f"lvm stops {moment}")
-    return running
 
 
 def put(lab, host, name, mib=3):

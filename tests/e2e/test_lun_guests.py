@@ -185,13 +185,13 @@ def test_merges_grow_their_base_and_leave_files_in_the_headers(storages):
     assert vm.sum_of(vm.disk) == whole and active(lab, "host2") == {"db.qcow2"}
 
 
-def test_a_merge_that_fits_into_its_base_frees_a_full_group(storages):
+def test_a_merge_of_overwritten_data_frees_a_full_group(storages):
     cluster, lab = storages.cluster, storages.lab
     vms = {}
-    for name, choice, mib in ("whole", "--full-size", 80), ("large", "--thin", 100), ("small", "--thin", 20):
-        cluster.run("storage", "set", "san", choice)
+    for name, mib in ("large", 100), ("small", 20):
         vms[name] = vm = Layered(cluster, name, folder=PLACE)
         vm.do("start", "host1")
+        vm.guest_does("host1", "write -P 8 24M 20M")
         vm.do("snapshot-create", "one")
         for at in range(0, mib, 20):
             wait_until(lambda: device_mib(lab, "host1", vm.disk) > at + 24, PATIENCE, "the overlay has room")
@@ -200,9 +200,7 @@ def test_a_merge_that_fits_into_its_base_frees_a_full_group(storages):
     fill_group(lab)
     try:
         refused(cluster, "make room", "vm", "snapshot-delete", "large", "one", "--wait")
-        for name in "small", "whole":
-            vms[name].do("snapshot-delete", "one")
-            lab.exec("host2", "sh", "-c", f"! cat /dev/zero >>{PLACE}/ballast")
+        vms["small"].do("snapshot-delete", "one")
     finally:
         lab.exec("host2", "rm", f"{PLACE}/ballast")
     assert sums == {name: vm.sum_of(vm.disk) for name, vm in vms.items()}

@@ -1,0 +1,272 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The room of a shared LUN: who may take its reserve, and what comes back. LVM and qemu-img are the witnesses."""
+
+import contextlib
+import json
+import random
+import time
+
+import pytest
+
+from backups import write
+from labkit import PATIENCE, wait_until
+from local_disks import refused
+from lun_lab import PLACE, active, add_storage, lvm, mounted_on, stop_in_lvm, volumes
+from moved_disks import sources
+from test_administrator import STEPS, seeds
+
+MIB, GIB = 1 << 20, 1 << 30
+IDLE_S = 10     # after so long without a writer a volume shrinks
+pytestmark = [pytest.mark.luns(1, mib=200 << 10), pytest.mark.hosts(2)]
+
+
+def group(lab):
+    """Its size without the catalog, and what is free."""
+    free = int(lvm(lab, "vgs", "--readonly", "--noheadings", "--units", "b", "--nosuffix", "-o", "free"))
+    return free + sum(volumes(lab).values()), free
+
+
+def reserve(lab):
+    return group(lab)[0] // 50
+
+
+def leave_free(lab, free):
+    mib = (group(lab)[1] - free) // MIB
+    lab.exec("host1", "sh", "-ec", f"cd {PLACE}; truncate -s {mib}M ballast; dd if=/dev/zero of=ballast bs=1M count=1 seek={mib - 1}")
+
+
+def create(cluster, name, size="40G", host=None):
+    cluster.run("vm", "create", name, "--storage", "san", "--disk", size, "--memory", "32M", "--stopped", "--wait")
+    if host:
+        cluster.run("vm", "start", name, host, "--wait")
+    return sources(cluster, name)["vda"]
+
+
+def room_of(lab, file):
+    return volumes(lab)[f"v{mounted_on(lab, 'host1', file).stat().st_ino}"]
+
+
+def wait_shrunk(lab, file):
+    wait_until(lambda: room_of(lab, file) < 32 * MIB, PATIENCE, f"{file} shrinks", step=1)
+
+
+def holds(lab, file, cells):
+    lab.exec("host2", "qemu-io", "-rU", *(f"-cread -P {cells.get(cell, 0)} {cell}G 256k" for cell in range(8)), file)
+
+
+def spare_of_layers(lab):
+    top, sizes = mounted_on(lab, "host1"), volumes(lab)
+    for file in top.rglob("*"):
+        if file.is_file() and file.open("rb").read(4) == b"QFI\xfb":
+            alone = {"driver": "qcow2", "backing": None, "file": {"filename": f"{PLACE}/{file.relative_to(top)}"}}
+            found = json.loads(lab.exec("host1", "qemu-img", "check", "-U", "--output=json", f"json:{json.dumps(alone)}", check=False).stdout)
+            assert not found.get("corruptions")
+            yield sizes[f"v{file.stat().st_ino}"] - found["image-end-offset"]
+
+
+class Walk:
+    """Random commands on a storage that has room ahead for few guests. Any of them may be refused."""
+
+    def __init__(self, cluster, seed):
+        self.cluster, self.lab, self.random = cluster, cluster.lab, random.Random(seed)
+        self.disks, self.snapshots, self.trash, self.done = {}, {}, set(), []
+
+    def attempt(self, *words):
+        done = self.cluster.run(*words, check=False)
+        print(*words, done.returncode, done.stderr.strip(), flush=True)
+        self.done += [] if done.returncode else [words]
+        return not done.returncode
+
+    def command(self, new):
+        """True: it is urgent."""
+        pick = self.random.choice
+        vm = pick(sorted(self.disks)) if self.disks else None
+        verb = pick(["create", "start", "start", "start", "stop", "snapshot", "snapshot", "snapshot", "delete", "revert", "clone",
+                     "migrate", "remove", "restore", "resize", "choose"]) if len(self.disks) > 1 else "create"
+        snapshot = pick([name for name, (owner, _) in self.snapshots.items() if owner == vm] or ["none"])
+        if verb == "create" and self.attempt("vm", "create", new, "--storage", "san", "--disk", "8G", "--memory", "32M", "--wait"):
+            self.disks[new] = {}
+        elif verb in ("start", "stop", "migrate"):
+            self.attempt("vm", verb, vm, *["--force"] * (verb == "stop"), "--wait")
+        elif verb == "snapshot" and self.attempt("vm", "snapshot", "create", vm, new, "--wait"):
+            self.snapshots[new] = vm, dict(self.disks[vm])
+        elif verb == "delete" and self.attempt("vm", "snapshot", "delete", vm, snapshot, "--yes", "--wait"):
+            del self.snapshots[snapshot]
+        elif verb == "revert" and self.attempt("vm", "snapshot", "revert", vm, snapshot, "--yes", "--wait"):
+            self.disks[vm] = dict(self.snapshots[snapshot][1])
+        elif verb == "clone" and self.attempt("vm", "clone", vm, new, "--stopped", "--wait"):
+            self.disks[new] = dict(self.disks[vm])
+        elif verb == "remove" and self.attempt("vm", "stop", vm, "--force", "--wait"):
+            if self.attempt("vm", "remove", vm, "--delete-disks", "--delete-snapshots", "--yes", "--wait"):
+                self.trash.add((vm, tuple(self.disks.pop(vm).items())))
+        elif verb == "restore" and self.trash:
+            vm, cells = pick(sorted(self.trash))
+            if self.attempt("trash", "restore", vm, "--wait"):
+                self.trash.remove((vm, cells))
+                self.disks[vm] = dict(cells)
+        elif verb == "resize":
+            self.attempt("disk", "resize", vm, "vda", "+1G")
+        elif verb == "choose":
+            self.attempt("storage", "set", "san", pick(["--thin", "--full-size"]))
+        return verb == "delete"
+
+    def guests_write(self):
+        for vm in self.lab.guests():
+            cell, byte = self.random.randrange(8), self.random.randrange(1, 256)
+            write(self.lab, vm, byte, cell << 20, length="256k")
+            self.disks[vm][cell] = byte
+
+    def step(self, number):
+        least = min(group(self.lab)[1], reserve(self.lab))
+        urgent = self.command(f"n{number}")
+        self.cluster.wait_settled()
+        time.sleep(1.5)     # hypervisord looks at a guest a second after its job
+        wait_until(lambda: urgent or group(self.lab)[1] >= least, 10, "the reserve is whole")
+        for vm, cells in self.disks.items():
+            holds(self.lab, sources(self.cluster, vm)["vda"], cells)
+        if self.random.random() < 0.4:
+            self.guests_write()
+            time.sleep(1)
+
+
+@pytest.mark.parametrize("seed", seeds(1, 2, 3, 4, 5, 6))
+def test_no_command_takes_the_reserve_and_all_room_comes_back(lab, cluster, seed):
+    cluster.run("set", "trash_days", 3)
+    add_storage(cluster)
+    leave_free(lab, (5, 16, 40)[seed % 3] * GIB)
+    walk = Walk(cluster, seed)
+    for number in range(STEPS):
+        walk.step(number)
+    assert len(walk.done) > STEPS / 3
+    cluster.run("storage", "set", "san", "--thin")
+    for vm in walk.disks:
+        cluster.run("vm", "stop", vm, "--force", "--wait")
+    wait_until(lambda: max(spare_of_layers(lab)) < 32 * MIB, 2 * PATIENCE, "each layer has shrunk", step=3)
+    for vm, cells in walk.disks.items():
+        holds(lab, sources(cluster, vm)["vda"], cells)
+    for name, (vm, cells) in walk.snapshots.items():
+        if vm in walk.disks:
+            cluster.run("vm", "snapshot", "revert", vm, name, "--yes", "--wait")
+            holds(lab, sources(cluster, vm)["vda"], cells)
+
+
+def test_a_frozen_layer_shrinks_under_its_guest_and_grows_for_a_merge(lab, cluster):
+    add_storage(cluster)
+    base = create(cluster, "db", host="host2")
+    write(lab, "db", 1, 0, length="256k")
+    cluster.run("vm", "snapshot", "create", "db", "one", "--wait")
+    assert "WRITTEN" in cluster.run("storage", "show", "san").stdout
+    time.sleep(1)
+    before = mounted_on(lab, "host1", base).stat()
+    wait_shrunk(lab, base)
+    after = mounted_on(lab, "host1", base).stat()
+    assert (after.st_size, after.st_mtime_ns) == (before.st_size, before.st_mtime_ns), "it would count as changed"
+    write(lab, "db", 2, 1 << 20, length="40M")
+    cluster.run("vm", "migrate", "db", "host1", "--wait")
+    cluster.run("vm", "snapshot", "delete", "db", "one", "--yes", "--wait")
+    holds(lab, base, {0: 1, 1: 2})
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    wait_until(lambda: room_of(lab, base) < 64 * MIB, PATIENCE, "the merged base shrinks", step=1)
+    cluster.run("vm", "start", "db", "host2", "--wait")
+    write(lab, "db", 3, 2 << 20, length="40M")
+    holds(lab, base, {0: 1, 1: 2, 2: 3})
+
+
+def test_a_damaged_image_and_a_raw_disk_that_looks_like_one_keep_their_room(lab, cluster):
+    add_storage(cluster)
+    raw = f"{PLACE}/data.raw"
+    lab.exec("host1", "sh", "-ec", f"qemu-img create -f qcow2 /tmp/a 1G; truncate -s 64M /tmp/a; cp --sparse=never /tmp/a {raw}")
+    damaged, sound = create(cluster, "damaged", host="host1"), create(cluster, "sound")
+    cluster.run("disk", "attach", "sound", raw, "format=raw", "--skip-host-check")
+    cluster.run("vm", "start", "sound", "--wait")
+    write(lab, "damaged", 1, 0, length="4M")
+    cluster.run("vm", "stop", "damaged", "--force", "--wait")
+    lab.exec("host1", "dd", "if=/dev/zero", f"of={damaged}", "bs=1", "seek=131088", "count=200", "conv=notrunc")    # refcounts
+    cluster.run("vm", "stop", "sound", "--force", "--wait")
+    wait_shrunk(lab, sound)
+    time.sleep(3)
+    assert room_of(lab, damaged) > GIB and room_of(lab, raw) >= 64 * MIB
+
+
+def test_a_host_that_dies_within_a_shrink_leaves_only_waste(lab, cluster):
+    add_storage(cluster)
+    disk = create(cluster, "db", host="host2")
+    write(lab, "db", 1, 0, length="256k")
+    with stop_in_lvm(lab, "host2", "before lvreduce", "hvcluster vm snapshot create db one --wait"):
+        cluster.run("vm", "migrate", "db", "host1", "--wait")
+        lab.off("host2")
+    lab.on("host2")
+    cluster.wait_node("host2", "online")
+    other = create(cluster, "other", host="host1")
+    write(lab, "other", 2, 0, length="40M")
+    wait_shrunk(lab, disk)
+    cluster.run("vm", "snapshot", "delete", "db", "one", "--yes", "--wait")
+    holds(lab, disk, {0: 1})
+    holds(lab, other, {0: 2})
+
+
+def test_the_disk_of_a_dead_host_keeps_its_room_for_the_failover(lab, cluster):
+    add_storage(cluster)
+    disk = create(cluster, "db", host="host2")
+    cluster.run("host", "drain", "host1", "--wait")
+    lab.off("host2")
+    cluster.wait_node("host2", "offline")
+    time.sleep(IDLE_S + 5)
+    assert room_of(lab, disk) > GIB
+
+
+def test_full_size_tells_its_cost_gets_the_room_of_the_trash_and_is_undone(lab, cluster):
+    cluster.run("set", "trash_days", 3)
+    add_storage(cluster)
+    old = create(cluster, "old", "120G", "host1")
+    create(cluster, "large", "120G")
+    refused(cluster, "do not fit at full size", "storage", "set", "san", "--full-size")
+    cluster.run("vm", "remove", "large", "--delete-disks", "--purge", "--yes", "--wait")
+    wait_until(lambda: "GiB more" in cluster.run("storage", "set", "san", "--full-size", check=False).stderr, PATIENCE, "the cost", step=2)
+    wait_until(lambda: room_of(lab, old) > 120 * GIB, 2 * PATIENCE, "the running disk has its full size", step=2)
+    cluster.run("vm", "stop", "old", "--force", "--wait")
+    cluster.run("vm", "remove", "old", "--delete-disks", "--yes", "--wait")
+    new = create(cluster, "new", "120G")
+    assert room_of(lab, new) > 120 * GIB and group(lab)[1] >= reserve(lab)
+    cluster.run("storage", "set", "san", "--thin")
+    wait_shrunk(lab, new)
+
+
+def test_a_guest_that_writes_gets_the_reserve(lab, cluster):
+    add_storage(cluster)
+    disk = create(cluster, "db")
+    leave_free(lab, reserve(lab) + 8 * MIB)
+    cluster.run("vm", "start", "db", "--wait")
+    time.sleep(2)
+    assert group(lab)[1] >= reserve(lab)
+    write(lab, "db", 1, 0, length="3M")
+    wait_until(lambda: room_of(lab, disk) > GIB, PATIENCE, "the volume grows")
+    refused(cluster, "room", "vm", "snapshot", "create", "db", "one", "--wait")
+
+
+def test_a_hung_server_is_named_and_replaced_and_a_drain_waits_for_that(lab, cluster):
+    add_storage(cluster)
+    create(cluster, "db", host="host2")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    with lab.start("host2", "sh", "-c", f"exec 3<>{sources(cluster, 'db')['vda']}; touch /run/open; sleep 8"):
+        wait_until(mounted_on(lab, "host2", "/run/open").exists, PATIENCE, "a program holds the volume")
+        lab.signal("host2", "lun-server", "STOP")
+        cluster.run("host", "drain", "host2")
+        time.sleep(3)
+        assert cluster.nodes()["host2"]["admin"] == "draining"
+        wait_until(lambda: cluster.nodes()["host2"]["admin"] != "draining", PATIENCE, "a new server gives the hold back", step=1)
+    wait_until(lambda: "lun-server-hung" in str(cluster.status()["conditions"]), PATIENCE, "the condition")
+    assert not active(lab, "host2")
+    cluster.run("vm", "start", "db", "--wait")
+
+
+def test_a_server_that_waits_for_its_lun_stays(lab, cluster):
+    add_storage(cluster)
+    server = lab.exec("host2", "pgrep", "-x", "lun-server").stdout
+    with contextlib.ExitStack() as stack:
+        lab.exec("host2", "sh", "-ec", "mv /dev/lun1 /dev/away; mkfifo /dev/lun1")
+        stack.callback(lab.exec, "host2", "mv", "/dev/away", "/dev/lun1")
+        lab.signal("host2", "lun-server", "STOP")
+        stack.callback(lab.signal, "host2", "lun-server", "CONT")
+        time.sleep(35)
+    assert lab.exec("host2", "pgrep", "-x", "lun-server").stdout == server
