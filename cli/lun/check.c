@@ -25,6 +25,22 @@ static void judge_queueing(const char *node, const Hv__SeenLun *lun, Hv__CheckRe
 			    node);
 }
 
+static void judge_nvme(const char *node, const Hv__SeenLun *lun, Hv__CheckReport *r)
+{
+	size_t i = 0;
+
+	while (i < lun->n_paths && !lun->paths[i]->gives_up_s)
+		i++;
+	if (i < lun->n_paths)
+		finding_fix(
+		    report_add(r, CHECK_LUN_QUEUEING, node,
+			       "NVMe gives up a path to LUN %s for good after an outage of %u s",
+			       lun->wwid, lun->paths[i]->gives_up_s),
+		    "on %s: add --ctrl-loss-tmo=-1 to each line of /etc/nvme/discovery.conf; "
+		    "echo -1 | tee /sys/class/nvme/*/ctrl_loss_tmo",
+		    node);
+}
+
 void lun_judge_paths(const char *node, const Hv__SeenLun *lun, Hv__CheckReport *r)
 {
 	if (lun->n_paths == 1)
@@ -35,6 +51,7 @@ void lun_judge_paths(const char *node, const Hv__SeenLun *lun, Hv__CheckReport *
 		    node);
 	if (lun->multipath)
 		judge_queueing(node, lun, r);
+	judge_nvme(node, lun, r);
 	for (size_t i = 0; i < lun->n_paths; i++) {
 		const char *target = lun->paths[i]->manual_target;
 

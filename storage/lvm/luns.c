@@ -7,6 +7,9 @@
 #include "storage/lvm/sysfs.h"
 #include "storage/lvm/wwid.h"
 
+#include <ctype.h>
+#include <sys/param.h>
+
 static const char *transport_of(const char *name)
 {
 	static const char *const signs[][2] = {{"/session", "iscsi"},
@@ -32,11 +35,16 @@ static char *model_of(const char *name)
 static void add_path(Hv__SeenLun *lun, const char *name)
 {
 	_cleanup_free_ char *state = sysfs_attribute(name, "device/state");
+	_cleanup_free_ char *access = sysfs_attribute(name, "ana_state");
+	_cleanup_free_ char *patience = sysfs_attribute(name, "device/ctrl_loss_tmo");
 	Hv__LunPath *path = MESSAGE_NEW(lun_path);
 
 	path->name = hv_xstrdup(name);
 	path->bytes = sysfs_bytes(name);
 	path->works = !*state || strcmp(state, "running") == 0 || strcmp(state, "live") == 0;
+	path->works &= !*access || text_ends(access, "optimized"); /* also "non-optimized" */
+	if (isdigit((unsigned char)*patience))			   /* else "off" */
+		path->gives_up_s = (uint32_t)MAX(strtoul(patience, NULL, 10), 1);
 	if (!lun->n_paths) {
 		lun->model = model_of(name);
 		lun->transport = hv_xstrdup(transport_of(name));

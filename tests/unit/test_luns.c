@@ -135,6 +135,25 @@ Test(luns, nvme_has_its_own_paths)
 	cr_expect_eq(lun_working_paths(all->luns[0]), 1);
 }
 
+Test(luns, nvme_paths_are_judged_by_ana_and_by_their_patience)
+{
+	_cleanup_message_ Hv__CheckReport *r = MESSAGE_NEW(check_report);
+	_cleanup_message_ Hv__HostLuns *all = NULL, *mended = NULL;
+
+	shell("cd sys/block; for n in 0n1 0c0n1 0c1n1; do put nvme$n/wwid eui." NAA "; done\n"
+	      "put nvme0n1/size 8; for n in 0c0n1 0c1n1; do put nvme$n/hidden 1; done\n"
+	      "put nvme0c0n1/ana_state non-optimized; put nvme0c1n1/ana_state inaccessible\n"
+	      "put nvme0c0n1/device/ctrl_loss_tmo off; put nvme0c1n1/device/ctrl_loss_tmo 600");
+	all = luns_list();
+	cr_expect_eq(lun_working_paths(all->luns[0]), 1);
+	lun_judge_paths("host1", all->luns[0], r);
+	cr_assert(r->n_findings == 1 && strstr(r->findings[0]->text, "600 s"));
+	shell("put sys/block/nvme0c1n1/device/ctrl_loss_tmo off");
+	mended = luns_list();
+	lun_judge_paths("host1", mended->luns[0], r);
+	cr_expect_eq(r->n_findings, 1);
+}
+
 /* `part` NULL: no finding. */
 static void expect_finding(const char *script, const char *part)
 {

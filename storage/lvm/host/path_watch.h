@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* path_watch.h - raises the conditions of storages on LUNs: a lost path, and what their servers report. */
+/* path_watch.h - raises the condition of a lost path to a storage's LUN. */
 #ifndef HV_STORAGE_LVM_HOST_PATH_WATCH_H
 #define HV_STORAGE_LVM_HOST_PATH_WATCH_H
 
