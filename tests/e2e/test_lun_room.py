@@ -270,3 +270,16 @@ def test_a_server_that_waits_for_its_lun_stays(lab, cluster):
         stack.callback(lab.signal, "host2", "lun-server", "CONT")
         time.sleep(35)
     assert lab.exec("host2", "pgrep", "-x", "lun-server").stdout == server
+
+
+def test_a_raw_disk_gets_whole_sectors_of_4_kib(lab, cluster):
+    for host in lab.hosts:
+        lab.exec(host, "losetup", "--sector-size", "4096", "/dev/lun1")
+    add_storage(cluster)
+    raw = f"{PLACE}/data.raw"
+    lab.exec("host1", "truncate", "-s", str(8 * MIB + 512), raw)
+    create(cluster, "db")
+    cluster.run("disk", "attach", "db", raw, "format=raw")
+    cluster.run("vm", "start", "db", "--wait")
+    write(lab, "db", 7, 8 << 10, disk=1)
+    lab.exec("host2", "qemu-io", "-rU", "-f", "raw", "-c", "read -P 7 8M 4k", raw)

@@ -169,9 +169,22 @@ static void store_table(const char *from, const char *to)
 	chmod(to, read_only ? 0400 : 0600);
 }
 
+static unsigned sector_of_lun(void)
+{
+	struct fuse_file_info unused;
+	unsigned bytes = SECTOR;
+
+	if (load_table(NULL, &unused) == 0 && segments)
+		ioctl(table[0].fd, BLKSSZGET, &bytes);
+	while (segments)
+		close(table[--segments].fd);
+	return bytes;
+}
+
 static void attach(void)
 {
-	const struct loop_config config = {.fd = open_data(), .info.lo_flags = LO_FLAGS_AUTOCLEAR};
+	const struct loop_config config = {
+	    .fd = open_data(), .block_size = sector_of_lun(), .info.lo_flags = LO_FLAGS_AUTOCLEAR};
 	char text[16];
 	int control, loop = -1;
 	pid_t holder;
