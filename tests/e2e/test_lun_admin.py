@@ -4,6 +4,7 @@
 import os
 import struct
 import subprocess
+import time
 
 import pytest
 
@@ -173,6 +174,7 @@ def test_growth_and_a_lost_path(lab, cluster):
 
     report = cluster.run("check", check=False).stdout
     assert report.count("lun-single-path") == 4 and PLACE not in report and "storage-missing" not in report, report
+    time.sleep(5)       # a host counts its paths every 5 s
     lab.exec("host2", "rm", f"/dev/disk/by-id/scsi-{wwid()}")
     wait_until(lambda: all(f"{code}: host2" in cluster.run("check", check=False).stdout for code in ("lun-path-lost", "storage-missing")),
                PATIENCE, "the findings")
