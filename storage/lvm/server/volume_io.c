@@ -4,6 +4,7 @@
 
 #define ZERO_BYTES (64 * HV_MIB) /* between two signs of progress */
 #define TRASH_MS 20000
+#define REFUSALS_MAX 100
 
 bool volume_transfer(const Hv__LunCatalog *t, const Hv__LunVolume *v, enum transfer how,
 		     void *blocks, uint64_t len, uint64_t at)
@@ -107,7 +108,7 @@ static bool allocate(struct file *f, struct look *l, struct need need, enum urge
 
 bool volume_grow(struct file *f, struct look *l, struct need need, enum urgency urgency)
 {
-	for (;;) {
+	for (unsigned refusals = 0;;) {
 		const uint64_t capacity = table_capacity(l->volume);
 		struct space space = table_space(l->catalog->t);
 		const uint64_t granted = growth_grant(space, capacity, need);
@@ -121,8 +122,9 @@ bool volume_grow(struct file *f, struct look *l, struct need need, enum urgency 
 			return lvm_refuse_as_full(space, need.least - capacity);
 		space.trash_bytes = 0;
 		part.least = capacity + room_left(space) / LUN_EXTENT_BYTES * LUN_EXTENT_BYTES;
+		/* What was just deleted may still be in use for a moment. */
 		if (part.least > capacity && !allocate(f, l, part, urgency) &&
-		    request.error != ENOSPC)
+		    (request.error != ENOSPC || ++refusals == REFUSALS_MAX))
 			return false;
 		if (!request_pause() || !file_look(f, l) || !await_trash(f, l))
 			return false;
