@@ -12,7 +12,7 @@ import pytest
 
 from backups import write
 from labkit import PATIENCE, Cluster, wait_until
-from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, stop_in_lvm, volumes, with_lun, wwid
+from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, mounted_on, stop_in_lvm, volumes, with_lun, wwid
 from new_vms import KEY
 
 pytestmark = with_lun
@@ -227,6 +227,21 @@ def test_a_damaged_copy_of_the_catalog_loses_nothing_and_an_old_one_is_refused(s
         overwrite(lab, at, old)
     wait_until(lambda: "rolled back" in san.run("storage", "list", "--json", check=False).stdout, PATIENCE, "the storage is refused")
     assert sh(lab, "host1", "touch more", check=False).returncode
+
+
+@pytest.mark.hosts(2)
+def test_a_tag_follows_its_file_and_a_repair_restores_small_files(san):
+    lab, state = san.lab, b"the state of a TPM"
+    sums = put(lab, "host2", "first")
+    sh(lab, "host2", f"mkdir d; mv first d/second; printf '{state.decode()}' >small; echo gone >former; sleep 2; rm former")
+    wait_until(lambda: lvm(lab, "lvs", "--readonly", "--noheadings", "-o", "tags").split() == ["file=d/second"], PATIENCE, "the tag", step=1)
+    copies = mounted_on(lab, "host1", "/var/lib/hvcluster/luns/san.small")
+    wait_until(lambda: {state, b"gone\n"} & {copy.read_bytes() for copy in copies.glob("?" * 64)} == {state}, PATIENCE, "the copies")
+    overwrite(lab, TABLES[1] + peek(lab, TABLES[1], 16 * MIB).index(state), b"x")
+    assert sh(lab, "host1", "cat small", check=False).returncode
+    assert "1 are restored" in san.run("storage", "repair", "san", "--yes").stderr
+    assert sh(lab, "host1", "cat small").stdout.encode() == state
+    assert_intact(lab, "host1", sums.replace("first", "d/second"))
 
 
 @pytest.mark.hosts(2)

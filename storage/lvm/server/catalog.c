@@ -8,7 +8,6 @@
 
 #include "base/sha256.h"
 
-#define COPIES "/var/lib/hvcluster/luns"
 #define READ_TRIES 5 /* a writer may pass both copies during one read */
 #define SPARE_PART 4 /* of the catalog's volume is left to LVM's metadata */
 
@@ -167,7 +166,7 @@ bool catalog_load_blob(const Hv__LunBlob *blob, void *data)
 void catalog_keep_copy(const struct catalog *c)
 {
 	static char kept[SUMMED_HEAD_MAX];
-	_cleanup_free_ char *path = path_join(COPIES, server.name);
+	_cleanup_free_ char *path = path_join(HOST_COPIES, server.name);
 	Hv__LunCatalogCopy copy = HV__LUN_CATALOG_COPY__INIT;
 	const Hv__LunBlob *blob = c->t->lvm_metadata;
 	_cleanup_free_ uint8_t *text = NULL, *packed = NULL;
@@ -181,8 +180,11 @@ void catalog_keep_copy(const struct catalog *c)
 	copy.catalog = c->t;
 	copy.lvm_metadata = (ProtobufCBinaryData){blob->bytes, text};
 	packed = summed_pack(&table_copy_kind, &copy.base, &len);
-	mkdir(COPIES, 0700);
+	mkdir(HOST_COPIES, 0700);
+	if (!small_copies_add(c->t))
+		request_log();
 	if (file_replace(path, packed, len, NULL)) {
+		small_copies_prune(c->t);
 		memcpy(kept, c->head, sizeof(kept));
 		return;
 	}
@@ -192,7 +194,7 @@ void catalog_keep_copy(const struct catalog *c)
 
 Hv__LunCatalogCopy *catalog_load_copy(void)
 {
-	_cleanup_free_ char *path = path_join(COPIES, server.name);
+	_cleanup_free_ char *path = path_join(HOST_COPIES, server.name);
 	size_t len = 0;
 	_cleanup_free_ void *data = file_load(path, TABLE_BYTES + LVM_METADATA_MAX, &len);
 	_cleanup_message_ Hv__LunCatalogCopy *copy = summed_unpack(

@@ -36,6 +36,7 @@ static void learn(const Hv__LunAnswer *answer)
 		snprintf(facts.cluster, sizeof(facts.cluster), "%s", answer->cluster);
 	facts.serial = answer->serial;
 	facts.full_size = answer->full_size;
+	facts.is_caretaker = answer->is_caretaker;
 }
 
 static bool gives_back(const Hv__LunRequest *r)

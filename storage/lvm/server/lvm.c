@@ -7,8 +7,6 @@
  */
 #include "storage/lvm/server/files.h"
 
-#include <ctype.h>
-
 #define WORDS_MAX 32
 
 /* With the system ID, a host's own LVM takes the group for another machine's, and leaves it alone. */
@@ -29,7 +27,7 @@ bool lvm_prepare(void)
 	       refuse(EIO, "cannot write %s: %m", path);
 }
 
-static char *output_of(const Hv__LunCatalog *t, bool with_room, const char *const *words)
+char *lvm_output(const Hv__LunCatalog *t, bool with_room, const char *const *words)
 {
 	const char *argv[WORDS_MAX + MAX_LUNS] = {"lvm", words[0], "--driverloaded=n", "--devices"};
 	_cleanup_buffer_ struct buffer devices = {0}, ranges = {0};
@@ -64,7 +62,7 @@ bool lvm_run(const struct change *c, bool with_room, const char *const *words)
 
 	hv_assert(c->locked);
 	unlink(backup);
-	output = output_of(c->t, with_room, words);
+	output = lvm_output(c->t, with_room, words);
 	request_advanced();
 	return output != NULL;
 }
@@ -100,7 +98,7 @@ static bool survey(Hv__LunCatalog *t)
 				     SURVEY_FIELDS,
 				     own,
 				     NULL};
-	_cleanup_free_ char *report = output_of(t, false, words);
+	_cleanup_free_ char *report = lvm_output(t, false, words);
 	_cleanup_free_ char *fault = report ? survey_merge(t, report) : NULL;
 
 	return fault ? refuse(EIO, "%s", fault) : report != NULL;
@@ -272,22 +270,10 @@ static bool make_room(struct change *c, uint64_t extents, bool is_new)
 		      server.name, LUN_MAX_VOLUMES);
 }
 
-/* For people who have only LVM's tools. A later rename does not change it. */
-static char *tag_of(const Hv__LunCatalog *t, uint64_t number)
-{
-	const Hv__LunEntry *e = table_entry(t, number);
-	char *tag = hv_xasprintf("file=%s/%s", table_entry(t, e->parent)->name, e->name);
-
-	for (char *at = tag; *at; at++)
-		if (!isalnum((unsigned char)*at) && !strchr("=/._-", *at))
-			*at = '_';
-	return tag;
-}
-
 static bool resize(struct change *c, uint64_t number, uint64_t extents)
 {
 	_cleanup_free_ char *size = hv_xasprintf("--extents=%" PRIu64, extents);
-	_cleanup_free_ char *name = name_of(c, number), *tag = tag_of(c->t, number);
+	_cleanup_free_ char *name = name_of(c, number), *tag = lvm_tag(c->t, number);
 
 	if (table_volume(c->t, number)->n_segments)
 		return lvm_run(c, true, (const char *const[]){"lvextend", size, name, NULL});

@@ -191,7 +191,7 @@ static void *tidy(void *unused)
 				request_log();
 			scrubbed_ms = mono_ms();
 		}
-		if (c && !damage && mono_ms() >= retry_ms && !lvm_collect(c)) {
+		if (c && !damage && mono_ms() >= retry_ms && !(lvm_collect(c) && lvm_retag(c))) {
 			request_log();
 			retry_ms = mono_ms() + RETRY_MS;
 		}

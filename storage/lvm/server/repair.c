@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `storage repair`. It writes labels, LVM's metadata and the catalog, and never a volume. */
+/* `storage repair`. It writes labels, LVM's metadata, the catalog and small files, and never a volume. */
 #include "storage/lvm/server/admin.h"
 
 #include "proto/storage_kind.h"
@@ -118,6 +118,33 @@ static bool distrust(Hv__LunCatalog *t)
 	return true;
 }
 
+static bool mend_small_files(const struct change *c, Hv__LunReply *reply)
+{
+	_cleanup_free_ void *data = blocks_new(SMALL_MAX);
+	_cleanup_free_ char *text = NULL;
+	unsigned restored = 0, lost = 0;
+
+	for (size_t i = 0; i < c->t->n_entries; i++) {
+		const Hv__LunBlob *blob = c->t->entries[i]->blob;
+
+		if (!blob || catalog_load_blob(blob, data))
+			continue;
+		if (request.error == EUCLEAN && small_copy_restore(c, blob))
+			restored++;
+		else if (request.error == ENOENT)
+			lost++;
+		else
+			return false;
+		request_advanced();
+	}
+	text = hv_xasprintf(
+	    "%s%sof its damaged small files %u are restored, and %u are not on this host",
+	    reply->text, *reply->text ? "; " : "", restored, lost);
+	if (restored || lost)
+		message_set(&reply->text, text);
+	return true;
+}
+
 /* Hosts refuse a storage whose marker cannot be read, and write an empty one anew. */
 static bool mend_marker(struct change *c)
 {
@@ -140,7 +167,7 @@ static bool repair_from_copy(struct change *c, Hv__LunCatalogCopy *copy, bool fo
 	c->t = steal_ptr(copy->catalog);
 	message_set(
 	    &reply->text,
-	    current ? "the catalog is restored; small files that were overwritten stay unreadable"
+	    current ? "the catalog is restored"
 		    : "the catalog is restored from a copy that may lack the latest changes: check "
 		      "each VM");
 	if (current)
@@ -166,7 +193,8 @@ bool admin_repair(bool from_copy, bool force, Hv__LunReply *reply)
 		return false;
 	present = catalog_read();
 	if (!present && request.error == EUCLEAN)
-		return copy ? repair_from_copy(&c, copy, force, reply) && mend_marker(&c)
+		return copy ? repair_from_copy(&c, copy, force, reply) &&
+				  mend_small_files(&c, reply) && mend_marker(&c)
 			    : refuse(EUCLEAN, "the catalog is damaged, too: repeat the command "
 					      "with --from-copy");
 	if (!present)
@@ -185,5 +213,5 @@ bool admin_repair(bool from_copy, bool force, Hv__LunReply *reply)
 		text = (ProtobufCBinaryData){c.t->lvm_metadata->bytes, blob};
 	else if (copy && copy->catalog->serial == present->t->serial)
 		text = copy->lvm_metadata;
-	return mend_lvm(&c, text, reply) && mend_marker(&c);
+	return mend_lvm(&c, text, reply) && mend_small_files(&c, reply) && mend_marker(&c);
 }

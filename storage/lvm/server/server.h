@@ -101,7 +101,7 @@ void members_await(void);
 struct log_facts {
 	char cluster[HV_TEXT_MAX]; /* "": there was none yet */
 	uint64_t serial;
-	bool full_size;
+	bool full_size, is_caretaker;
 };
 struct log_facts log_facts(void);
 /* Before the first request: a device that a former server has left. */
@@ -151,6 +151,7 @@ bool catalog_load_blob(const Hv__LunBlob *blob, void *data);
 /* Writes a damaged copy of the table anew. */
 bool catalog_scrub(void);
 /* This host's copy. */
+#define HOST_COPIES "/var/lib/hvcluster/luns"
 void catalog_keep_copy(const struct catalog *c);
 Hv__LunCatalogCopy *catalog_load_copy(void);
 
@@ -170,9 +171,19 @@ bool change_commit(struct change *c);
 void change_end(struct change *c);
 #define _cleanup_change_ _cleanup_(change_end)
 
+/* ---- small_copies.c */
+
+/* Before this host keeps a table, and after that. */
+bool small_copies_add(const Hv__LunCatalog *t);
+void small_copies_prune(const Hv__LunCatalog *t);
+/* Writes a damaged small file anew. ENOENT: this host has no copy. */
+bool small_copy_restore(const struct change *c, const Hv__LunBlob *blob);
+
 /* ---- lvm.c */
 
 bool lvm_prepare(void);
+/* Of a command that only reads, and needs no lock. Malloc'ed. */
+char *lvm_output(const Hv__LunCatalog *t, bool with_room, const char *const *words);
 /* `with_room`: ends with the extents that volumes may get. */
 bool lvm_run(const struct change *c, bool with_room, const char *const *words);
 #define LVM(c, ...) lvm_run(c, false, (const char *const[]){__VA_ARGS__, NULL})
@@ -193,6 +204,13 @@ bool lvm_refuse_as_full(struct space s, uint64_t bytes);
 bool lvm_reduce(struct change *c, uint64_t number);
 /* Removes unused volumes that no host holds. */
 bool lvm_collect(const struct catalog *before);
+
+/* ---- lvm_tags.c */
+
+/* Of a volume that a file has. Malloc'ed. */
+char *lvm_tag(const Hv__LunCatalog *t, uint64_t number);
+/* Gives each volume the tag of its file's present name, a while after names have changed. */
+bool lvm_retag(const struct catalog *now);
 
 /* ---- admin.c and repair.c: the calls of the same names */
 
