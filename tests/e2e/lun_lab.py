@@ -45,7 +45,8 @@ def lvm(lab, verb, *words, host="host1", devices=""):
 
 def volumes(lab, host="host1", devices=""):
     """{name: bytes}. A file's volume is "v" and its inode number."""
-    lines = lvm(lab, "lvs", "--readonly", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host, devices=devices).splitlines()
+    lines = lvm(lab, "lvs", "--readonly", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host,
+                devices=devices).splitlines()
     return {name: int(size) for name, size in map(str.split, lines) if name != "catalog"}
 
 

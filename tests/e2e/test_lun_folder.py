@@ -234,7 +234,8 @@ def test_a_tag_follows_its_file_and_a_repair_restores_small_files(san):
     lab, state = san.lab, b"the state of a TPM"
     sums = put(lab, "host2", "first")
     sh(lab, "host2", f"mkdir d; mv first d/second; printf '{state.decode()}' >small; echo gone >former; sleep 2; rm former")
-    wait_until(lambda: lvm(lab, "lvs", "--readonly", "--noheadings", "-o", "tags").split() == ["file=d/second"], PATIENCE, "the tag", step=1)
+    wait_until(lambda: lvm(lab, "lvs", "--readonly", "--noheadings", "-o", "tags").split() == ["file=d/second"],
+               PATIENCE, "the tag", step=1)
     copies = mounted_on(lab, "host1", "/var/lib/hvcluster/luns/san.small")
     wait_until(lambda: {state, b"gone\n"} & {copy.read_bytes() for copy in copies.glob("?" * 64)} == {state}, PATIENCE, "the copies")
     overwrite(lab, TABLES[1] + peek(lab, TABLES[1], 16 * MIB).index(state), b"x")

@@ -59,7 +59,8 @@ def spare_of_layers(lab):
     for file in top.rglob("*"):
         if file.is_file() and file.open("rb").read(4) == b"QFI\xfb":
             alone = {"driver": "qcow2", "backing": None, "file": {"filename": f"{PLACE}/{file.relative_to(top)}"}}
-            found = json.loads(lab.exec("host1", "qemu-img", "check", "-U", "--output=json", f"json:{json.dumps(alone)}", check=False).stdout)
+            done = lab.exec("host1", "qemu-img", "check", "-U", "--output=json", f"json:{json.dumps(alone)}", check=False)
+            found = json.loads(done.stdout)
             assert not found.get("corruptions")
             yield sizes[f"v{file.stat().st_ino}"] - found["image-end-offset"]
 
@@ -94,7 +95,7 @@ class Walk:
             del self.snapshots[snapshot]
         elif verb == "revert" and self.attempt("vm", "snapshot", "revert", vm, snapshot, "--yes", "--wait"):
             self.disks[vm] = dict(self.snapshots[snapshot][1])
-        elif verb == "clone" and self.attempt("vm", "clone", vm, new, "--stopped", "--wait"):
+        elif verb == "clone" and self.attempt("vm", "clone", vm, new, "--wait"):
             self.disks[new] = dict(self.disks[vm])
         elif verb == "remove" and self.attempt("vm", "stop", vm, "--force", "--wait"):
             if self.attempt("vm", "remove", vm, "--delete-disks", "--delete-snapshots", "--yes", "--wait"):

@@ -246,7 +246,8 @@ def test_local_disks_count_where_their_record_is(lab: Lab, cluster: Cluster) -> 
 @pytest.mark.hosts(1)
 def test_the_plan_tries_an_export_and_leaves_nothing_mounted(lab: Lab, cluster: Cluster) -> None:
     def server(mode: str) -> None:
-        lab.exec("host1", "sh", "-ec", f"echo {mode} >/run/nas; mount -t tmpfs none /usr/local/sbin; install /srv/vms/mount /usr/local/sbin")
+        lab.exec("host1", "sh", "-ec",
+                 f"echo {mode} >/run/nas; mount -t tmpfs none /usr/local/sbin; install /srv/vms/mount /usr/local/sbin")
     prepare(lab, cluster)
     (lab.shared / "export").mkdir()
     (lab.shared / "mount").write_text(MOUNT)

@@ -161,7 +161,9 @@ class Points(Case):
             self.assertTrue(contents(image) == self.vm.restic_disk(point, name) == contents(self.vm.disks[name]), name)
         plan = self.vm.plan(name="")
         self.assertEqual((plan["plan"]["uuid"], plan["skipped_disks"]), (UUID, ["vdd"]))
-        self.assertEqual(plan["plan"]["files"]["backup"]["attribute_values"], ["7"])
+        point = plan["plan"]["files"]["backup"]
+        self.assertEqual([value for key, value in zip(point["attribute_keys"], point["attribute_values"]) if not key.startswith("written_")],
+                         ["7"])
 
     def test_only_changes_are_stored(self) -> None:
         data = noise(1, 300)

@@ -27,6 +27,7 @@ static struct sockaddr_un address;
 static int sockets[256]; /* the listener and its connections */
 static size_t n_sockets;
 static int attached = -1;
+static bool is_drain;
 
 /* ---------------------------------------------------------------- libqb's loop, without its
  * argument */
@@ -143,7 +144,9 @@ static size_t serve(const uint8_t *frame, size_t size, uint8_t ret_answer[HV_IPC
 	cr_assert(request);
 	cr_assert_eq(request->version, HV_IPC_VERSION);
 	response.node = (char *)"host1";
-	if (!script->checks_files && is_check_of_files(request))
+	/* Nor is there a trash, which a drain would first ask for. */
+	if ((!script->checks_files && is_check_of_files(request)) ||
+	    (is_drain && request->body_case == HV__CONTROL_REQUEST__BODY_SETTINGS))
 		response.rc = HV_NOT_FOUND;
 	act = response.rc ? SERVER_ANSWER : script->answer(request, ++run.requests, &response);
 	if (act == SERVER_DIE)
@@ -342,6 +345,7 @@ static struct run *run_child(const struct server *server, const char *line,
 
 	memset(&run, 0, sizeof(run));
 	script = server;
+	is_drain = line && (strstr(line, " host drain ") || strstr(line, " node drain "));
 	snprintf(name, sizeof(name), "/tmp/hvcluster-test-%d-%llu", (int)getpid(),
 		 (unsigned long long)began);
 	address = ipc_address(name, geteuid() == 0 ? IPC_ROOT : IPC_USERS);
