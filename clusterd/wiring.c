@@ -328,6 +328,18 @@ static uint64_t reconcile_trash(struct clusterd *d, const struct cluster *c, hv_
 			      mono_us());
 }
 
+static void send_host_setup(struct clusterd *d, const struct cluster *c, bool current)
+{
+	if (current) {
+		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
+		watchlist_send_networks(d->watchlist, c, &d->list);
+		watchlist_send_devices(d->watchlist, c, driver_self(d->driver));
+		firewall_mirror_send(&d->firewall, c, kept_cache_main(), to_hypervisord, d);
+	}
+	watchlist_send_rbd_hosts(d->watchlist, c, current);
+	watchlist_send_paths(d->watchlist, c, driver_self(d->driver));
+}
+
 /* Keeps hypervisord's lists of VMs up to date. Returns when to look again. */
 static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c, hv_node_id self)
 {
@@ -453,14 +465,8 @@ static void on_settled(void *user)
 		intake_definitions(d->intake, c, mono_us());
 		note_luns(c);
 	}
-	if (current && hv_client_up(d->hv)) { /* first: a start needs memory and bridges */
-		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
-		watchlist_send_networks(d->watchlist, c, &d->list);
-		watchlist_send_devices(d->watchlist, c, driver_self(d->driver));
-		firewall_mirror_send(&d->firewall, c, kept_cache_main(), to_hypervisord, d);
-	}
-	if (hv_client_up(d->hv))
-		watchlist_send_rbd_hosts(d->watchlist, c, current);
+	if (hv_client_up(d->hv)) /* first: a start needs memory and bridges */
+		send_host_setup(d, c, current);
 	at_us = reconcile_replicas(d, current); /* before jobs: a sender gives way to them */
 	at_us = deadline_sooner(at_us, clusterd_own_guests_look(d));
 	at_us = deadline_sooner(

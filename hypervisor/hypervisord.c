@@ -505,10 +505,16 @@ static void take_guests(struct hypervisord *h, const Hv__HvGuests *guests)
 	guest_health_facts(h->guest_health, h->facts, false);
 }
 
-static void take_storages(struct hypervisord *h, const Hv__HvStorages *storages)
+static void take_storages(struct hypervisord *h, const Hv__HvRequest *r)
 {
-	storage_watch(h->storage, storages);
-	firmware_watch_pools();
+	if (r->body_case == HV__HV_REQUEST__BODY_PATHS) {
+		host_set_paths(r->paths);
+	} else if (r->body_case == HV__HV_REQUEST__BODY_RBD_HOSTS) {
+		storage_watch_hosts(h->storage, r->rbd_hosts);
+	} else {
+		storage_watch(h->storage, r->storages);
+		firmware_watch_pools();
+	}
 }
 
 static void take_firewall(struct hypervisord *h, const Hv__HvFirewall *wanted)
@@ -542,10 +548,9 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		steering_configure(r->memory);
 		break;
 	case HV__HV_REQUEST__BODY_STORAGES:
-		take_storages(h, r->storages);
-		break;
+	case HV__HV_REQUEST__BODY_PATHS:
 	case HV__HV_REQUEST__BODY_RBD_HOSTS:
-		storage_watch_hosts(h->storage, r->rbd_hosts);
+		take_storages(h, r);
 		break;
 	case HV__HV_REQUEST__BODY_NETWORKS:
 		networks_want(r->networks);

@@ -260,7 +260,10 @@
 	  "look for the cause in 'journalctl -k' and on the storage's server, then make it writable again") \
 	X(LUN_PATH, "lun-path-lost", warning, none, \
 	  "a path to a LUN is lost, and the host loses the storage with the last one", \
-	  "see 'multipath -ll' on the host, and check that path's cable, switch and port of the array") \
+	  "see 'multipath -ll' on the host, and check that path's cable, switch and port of the array; if it is gone for good, run 'hvcluster storage recount STORAGE'") \
+	X(PORTAL, "array-login-failed", warning, none, \
+	  "the host is not logged in at a portal of an array, and so lacks a path to its LUNs", \
+	  "see 'hvcluster array list', and remove the cause; the host tries again by itself") \
 	X(LUN_DAMAGED, "lun-metadata-damaged", error, none, \
 	  "LVM's metadata of a storage is damaged, so no disk there can be made or grow", \
 	  "find what else writes to the LUN, then run 'hvcluster storage repair STORAGE'") \

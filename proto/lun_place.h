@@ -9,6 +9,8 @@
 /* Replaces LUN_PLACES in the path of a file's device. libvirt would give QEMU its own copy of a node in /dev. */
 #define LUN_DEVICES LUN_RUN "dev/"
 
+/* With the storage's name, where one process sees an array's snapshot of it. */
+#define LUN_COPY LUN_RUN "copy/"
 /* Of one storage. LVM's time for a change grows faster than their number. */
 #define LUN_MAX_VOLUMES 1000
 

@@ -16,6 +16,7 @@
 
 #include "base/base.h"
 #include "proto/archive.pb-c.h"
+#include "proto/arrays.pb-c.h"
 #include "proto/compat.pb-c.h"
 #include "proto/facts.pb-c.h"
 #include "proto/filter.pb-c.h"
@@ -103,6 +104,7 @@ enum query_flag {
 	X(3303, TRASH_PUT_BACK, trash_put_back, TrashQuery, trash_query, TrashDisk, trash_disk, ADMIN, 120, QUERY_AUDITED) \
 	X(1500, RBD_CHECK, rbd_check, StorageAdd, storage_add, NoArguments, no_arguments, ADMIN, 40, QUERY_READS) \
 	X(3700, LUNS, luns, LunQuery, lun_query, HostLuns, host_luns, ADMIN, 60, QUERY_READS) \
+	X(4500, PORTALS, portals, PortalQuery, portal_query, HostPortals, host_portals, ADMIN, 150, QUERY_READS) \
 	X(3701, LUN_RESCAN, lun_rescan, LunQuery, lun_query, HostLuns, host_luns, ADMIN, 180, 0) \
 	X(3702, LUN_CHANGE, lun_change, LunChange, lun_change, LunStorage, lun_storage, ADMIN, 3600, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_READS | QUERY_MAIN_LOOP) \

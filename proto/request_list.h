@@ -49,6 +49,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(FIREWALL_TRY,    firewall_try,    FirewallSet,      ANY_NODE,    ADMIN) \
 	ANSWER(NAMED_DEVICES,   named_devices,   NamedDeviceRequest, ANY_NODE,  VIEWER) \
 	ANSWER(CHECK,           check,           CheckRequest,     ANY_NODE,    ADMIN) \
+	ANSWER(ARRAY_LIST,      array_list,      ArrayListRequest,  ANY_NODE,   VIEWER) \
 	ANSWER(SECURE_BOOT,     secure_boot,     SecureBootRequest, ANY_NODE,   VIEWER) \
 	ANSWER(QUORUM,          quorum,          QuorumRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    VIEWER) \

@@ -69,3 +69,12 @@ char *guest_xml_to_files(char *xml)
 	}
 	return xml;
 }
+
+char *path_in_lun_copy(const char *storage, const char *original)
+{
+	_cleanup_free_ char *file = guest_paths_to_files(hv_xstrdup(original));
+	_cleanup_free_ char *place = hv_xasprintf(LUN_PLACES "%s/", storage);
+	const char *rest = text_after(file, place);
+
+	return rest ? hv_xasprintf(LUN_COPY "%s/%s", storage, rest) : NULL;
+}

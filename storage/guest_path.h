@@ -14,6 +14,9 @@ unsigned guest_date_lag_s(const char *file);
 char *guest_paths_to_files(char *text);
 /* The same for XML that libvirt has written, whose sources also get type='file'. */
 char *guest_xml_to_files(char *xml);
+/* A file or device of the storage, as it lies in its copy (LUN_COPY). Malloc'ed. NULL: it is not of that storage. */
+char *path_in_lun_copy(const char *storage, const char *original);
+
 /* Does a write beside this file wait for a lock of the cluster, which a failover must not do? */
 bool guest_folder_has_lock(const char *file);
 /* Calls `work` with the file: in a thread of its own if it would wait for that lock, else at once. */

@@ -23,6 +23,7 @@ static const struct noun nouns[] = {
 	{"tag", .path = "tags", "tag", "tags", "name"},
 	{"host", .path = "hosts", "host", "nodes", "name"},
 	{"storage", .path = "storages", "storage", "storages", "name", "storages"},
+	{"array", .path = "arrays", "array", "arrays", "name"},
 	{"network", .path = "networks", "network", "networks", "name", "networks"},
 	{"firewall", .path = "firewall-groups", "firewall_group", "groups", "name", "firewall_groups"},
 	{"device", .path = "devices", "named_device", "devices", "name", "devices"},

@@ -46,7 +46,7 @@ struct kind {
 	enum hv_rc (*plan)(struct plan *plan, json_t *section);
 };
 
-extern const struct kind kind_settings, kind_fence_devices, kind_zones, kind_storages,
+extern const struct kind kind_settings, kind_fence_devices, kind_zones, kind_arrays, kind_storages,
     kind_networks, kind_devices, kind_alerts, kind_vms, kind_rules, kind_backup_targets,
     kind_backup_jobs, kind_replicas, kind_projects, kind_grants, kind_boot_certificates,
     kind_firewall_groups;

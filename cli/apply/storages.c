@@ -30,6 +30,7 @@ static const struct config_field fields[] = {
 	{"luns", OPT_LUN, SHAPE_LIST, FIELD_COMMAS | FIELD_FIXED,
 	 .help = "lun: the WWIDs, in the storage's order; they are neither formatted nor taken over"},
 	{"full_size", OPT_FULL_SIZE, .off = OPT_THIN},
+	{"unmap", OPT_UNMAP, .off = OPT_NO_UNMAP},
 	{"zone", OPT_ZONE, .none = "none"},
 	{0},
 };
@@ -57,9 +58,9 @@ static json_t *storage_object(const Hv__StorageItem *s)
 
 	json_object_set_new(object, "zone", json_text(s->zone));
 	if (lun_is_kind(s->kind))
-		json_object_update_new(object,
-				       json_pack("{ss so sb}", "path", ON_LUN, "luns",
-						 comma_list(s->source), "full_size", s->full_size));
+		json_object_update_new(object, json_pack("{ss so sb sb}", "path", ON_LUN, "luns",
+							 comma_list(s->source), "full_size",
+							 s->full_size, "unmap", s->unmap));
 	if (kind == STORAGE_KIND_NFS)
 		json_object_set_new(object, "nfs", json_text(s->source));
 	if (!storage_kind_has(kind, NEEDS_KEY) || !rbd_source_valid(s->source))

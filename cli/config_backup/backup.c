@@ -13,6 +13,7 @@
 #include "resource/state/cluster_id.h"
 #include "resource/state/device.h"
 #include "resource/state/boot_certificate.h"
+#include "resource/state/disk_array.h"
 #include "resource/state/firewall.h"
 #include "resource/state/login_directory.h"
 #include "resource/state/login_user.h"
@@ -108,6 +109,15 @@ Hv__Command *backup_receiver(const struct cluster *c, const char *name)
 	cmd = message_of_type(&hv__command__descriptor);
 	cmd->body_case = HV__COMMAND__BODY_ALERT_ADD;
 	cmd->alert_add = alert_receiver_command(name, r);
+	return cmd;
+}
+
+Hv__Command *backup_array(const struct disk_array *a)
+{
+	Hv__Command *cmd = message_of_type(&hv__command__descriptor);
+
+	cmd->body_case = HV__COMMAND__BODY_ARRAY_ADD;
+	cmd->array_add = disk_array_command(a);
 	return cmd;
 }
 
@@ -536,6 +546,15 @@ static void add_omitted(Hv__Backup *b, const struct cluster *c)
 	}
 }
 
+static void add_storages(Hv__Backup *b, const struct cluster *c)
+{
+	for (size_t i = 0; i < cluster_array_count(c); i++)
+		APPEND(b, commands, backup_array(cluster_array_at(c, i)));
+	for (size_t i = 0; i < cluster_storage_count(c); i++)
+		if (!cluster_storage_at(c, i)->automatic) /* those come back with their VMs */
+			APPEND(b, commands, backup_storage(cluster_storage_at(c, i)));
+}
+
 Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_t now_wall_ms)
 {
 	Hv__Backup *b = message_of_type(&hv__backup__descriptor);
@@ -552,9 +571,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		if (cluster_node_at(c, i)->configured)
 			add_node(b, cluster_node_at(c, i));
-	for (size_t i = 0; i < cluster_storage_count(c); i++)
-		if (!cluster_storage_at(c, i)->automatic) /* those come back with their VMs */
-			APPEND(b, commands, backup_storage(cluster_storage_at(c, i)));
+	add_storages(b, c);
 	add_boot_certificates(b, c);
 	add_networks(b, c, false);
 	for (size_t i = 0; i < cluster_device_count(c); i++)

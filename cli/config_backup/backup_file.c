@@ -11,6 +11,7 @@
 #include "resource/state/alert.h"
 #include "resource/state/device.h"
 #include "resource/state/boot_certificate.h"
+#include "resource/state/disk_array.h"
 #include "resource/state/login_directory.h"
 #include "resource/state/login_user.h"
 #include "resource/state/network.h"
@@ -129,6 +130,7 @@ bool backup_command_is_valid(Hv__Command *cmd)
 		cmd->boot_certificate_add->n_certificates == 1 &&
 		boot_certificate_add_is_valid(cmd->boot_certificate_add)) ||
 	       (kind == HV__COMMAND__BODY_ALERT_ADD && !alert_add_fault(cmd->alert_add)) ||
+	       (kind == HV__COMMAND__BODY_ARRAY_ADD && !array_add_fault(cmd->array_add)) ||
 	       (kind == HV__COMMAND__BODY_NETWORK_ADD && !network_add_fault(cmd->network_add)) ||
 	       (kind == HV__COMMAND__BODY_FIREWALL_SET && is_new_group(cmd->firewall_set)) ||
 	       (kind == HV__COMMAND__BODY_DEVICE_ADD && !named_device_fault(cmd->device_add)) ||

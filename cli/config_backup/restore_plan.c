@@ -7,6 +7,7 @@
 #include "resource/state/alert.h"
 #include "resource/state/device.h"
 #include "resource/state/boot_certificate.h"
+#include "resource/state/disk_array.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
 #include "resource/state/migration_link.h"
@@ -138,6 +139,28 @@ static void plan_survive(struct planner *p)
 }
 
 /* ---- storages */
+
+static void plan_array(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__ArrayAdd *add = cmd->array_add;
+	const struct disk_array *named = cluster_array(p->c, add->name);
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("array %s", add->name));
+	_cleanup_free_ char *portals = names_joined(add->portals, add->n_portals);
+
+	for (size_t i = 0; !named && i < cluster_array_count(p->c); i++) {
+		const struct disk_array *other = cluster_array_at(p->c, i);
+
+		for (size_t k = 0; k < add->n_portals; k++)
+			if (texts_have(other->portals, other->n_portals, add->portals[k])) {
+				decide(step, RESTORE_KEEP, "is called %s now", other->name);
+				return;
+			}
+	}
+	if (named)
+		compare(step, backup_array(named));
+	else
+		decide(step, RESTORE_ADD, "iSCSI at %s", portals);
+}
 
 /* A host that is missing is left out, since the others need the storage for their VMs. */
 static void plan_storage(struct planner *p, Hv__Command *cmd)
@@ -356,6 +379,15 @@ static void plan_job(struct planner *p, Hv__Command *cmd)
 
 /* ---- the plan */
 
+static void planner_done(struct planner *p)
+{
+	json_decref(p->restored);
+	json_decref(p->refilled);
+	json_decref(p->lacks_rule);
+	json_decref(p->targets);
+	json_decref(p->doubts);
+}
+
 void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct cluster *c,
 		       const struct restore_options *options)
 {
@@ -385,6 +417,8 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_level(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_FENCE_ADD && all)
 			plan_device(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_ARRAY_ADD && all)
+			plan_array(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_STORAGE_ADD && all)
 			plan_storage(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_NETWORK_ADD && all)
@@ -419,11 +453,7 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 	}
 	if (all)
 		plan_survive(&p);
-	json_decref(p.restored);
-	json_decref(p.refilled);
-	json_decref(p.lacks_rule);
-	json_decref(p.targets);
-	json_decref(p.doubts);
+	planner_done(&p);
 }
 
 void restore_plan_done(struct restore_plan *plan)

@@ -21,6 +21,17 @@ char *lun_place_of(const char *storage)
 	return hv_xasprintf(LUN_PLACES "%s", storage);
 }
 
+Hv__StorageAdd *lun_storage_on(const char *name, const char *wwids)
+{
+	Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
+
+	message_set(&add->name, name);
+	message_set(&add->kind, storage_kind_name(STORAGE_KIND_LVM));
+	add->place = lun_place_of(name);
+	message_set(&add->source, wwids);
+	return add;
+}
+
 void lun_tell_of_volumes(struct cli *cli, const Hv__StorageAdd *add)
 {
 	if (add->full_size)
@@ -56,6 +67,7 @@ static enum hv_rc keep_stored(const struct lun_change *c, Hv__StorageAdd *add)
 	if (old && !c->cli->options.zone)
 		message_set(&add->zone, old->zone);
 	add->full_size = c->cli->options.full_size || (old && old->full_size);
+	add->unmaps = c->cli->options.unmap || (old && old->unmaps);
 	return check_hosts(c, add);
 }
 
@@ -197,6 +209,8 @@ enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add)
 		return record_only(&c, add);
 	if (rc == HV_OK)
 		rc = lun_survey_agreed(cli, &s);
+	if (rc == HV_OK && s.list->luns[0]->copy)
+		rc = lun_check_free(cli, s.list->luns[0]);
 	if (rc == HV_OK)
 		rc = set_source(&c, add, s.list->luns[0]->wwid);
 	if (rc == HV_OK)

@@ -10,6 +10,8 @@
 bool lun_is_kind(const char *kind);
 /* The folder in which hosts show the storage of that name. Malloc'ed. */
 char *lun_place_of(const char *storage);
+/* The storage of that name on these LUNs, for all hosts. The caller frees. */
+Hv__StorageAdd *lun_storage_on(const char *name, const char *wwids);
 /* `storage add --lun`. `add` has the name, hosts and zone of the command line. */
 enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add);
 /* Says what thin volumes depend on, or what full-size ones cost. */

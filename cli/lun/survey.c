@@ -95,12 +95,20 @@ static void find_users(const struct lun_survey *s, Hv__ListedLun *lun)
 
 static void judge(const struct lun_survey *s, Hv__ListedLun *lun)
 {
+	const struct storage *namesake = cluster_storage_by_name(s->c, lun->storage);
+
 	compare_hosts(lun);
 	find_users(s, lun);
 	if (lun->hosts[0]->unfinished)
 		verdict(lun,
 			s->storage && strcmp(s->storage->name, lun->storage) == 0 ? "free" : "used",
 			"its formatting for storage %s was interrupted", lun->storage);
+	lun->copy = !*lun->state && namesake && lun_is_kind(storage_kind_name(namesake->kind));
+	if (lun->copy)
+		verdict(lun, "foreign",
+			"it is a snapshot or other copy of storage %s, or has another cluster's of "
+			"that name",
+			lun->storage);
 	if (*lun->storage)
 		verdict(lun, "foreign",
 			"it has storage %s, which was removed or is another cluster's",
@@ -298,7 +306,9 @@ enum hv_rc lun_survey_agreed(struct cli *cli, struct lun_survey *s)
 enum hv_rc lun_check_free(struct cli *cli, const Hv__ListedLun *lun)
 {
 	_cleanup_free_ char *take =
-	    hv_xasprintf("hvcluster storage add %s --lun %s --take-over", lun->storage, lun->wwid);
+	    lun->copy ? hv_xasprintf("hvcluster storage browse %s", lun->wwid)
+		      : hv_xasprintf("hvcluster storage add %s --lun %s --take-over", lun->storage,
+				     lun->wwid);
 
 	if (lun_is(lun, "free"))
 		return HV_OK;

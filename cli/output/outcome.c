@@ -24,7 +24,7 @@ static const struct object_kind rules = {
     "kind|hard|mandatory|VMs=vms|hosts=nodes|tags|waits for the agent=agent|delay_s|limit_s"};
 static const struct object_kind storages = {
     HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "place",
-    "name|kind|source|blocklist|full size=full_size|zone|" ONLY_HOSTS "=only_hosts"};
+    "name|kind|source|blocklist|full size=full_size|unmap|zone|" ONLY_HOSTS "=only_hosts"};
 static const struct object_kind networks = {
     HV__CONTROL_REQUEST__BODY_NETWORK_LIST, "networks", "name",
     "bridge|VLAN=vlan|uplink|uplinks of hosts=host_uplinks|" ONLY_HOSTS "=only_hosts"};

@@ -160,6 +160,15 @@ enum option_id {
 	OPT_FURTHER_LUN,
 	OPT_FULL_SIZE,
 	OPT_THIN,
+	OPT_UNMAP,
+	OPT_NO_UNMAP,
+	OPT_PORTALS,
+	OPT_FORMER_PORTALS,
+	OPT_ISCSI_TARGETS,
+	OPT_CHAP_USER,
+	OPT_CHAP_SECRET,
+	OPT_ARRAY_FORCE,
+	OPT_COMPACT_FORCE,
 	OPT_TAKE_OVER,
 	OPT_NO_FORMAT,
 	OPT_FROM_COPY,
@@ -501,7 +510,8 @@ struct options {
 	const char *drill_by;
 	bool trust_wiring;
 	bool purge, delete_file, keep_old, skip_host_check, ignore_images, blocklist;
-	bool hard, no_agent, no_blocklist, full_size, thin, take_over, no_format, from_copy;
+	bool hard, no_agent, no_blocklist, full_size, thin, unmap, no_unmap, take_over, no_format,
+	    from_copy;
 	const char *description, *reason;
 	bool with_memory, without_memory;
 	const char *snapshot;
@@ -516,7 +526,7 @@ struct options {
 	bool if_lost, start_found;
 	const char *html, *output;
 	const char *nfs, *only_hosts, *zone, *lun;
-	const char *monitors, *pool, *key_file, *new_storage;
+	const char *portals, *monitors, *pool, *key_file, *new_storage;
 	const char *bridge;
 	uint32_t vlan, mtu;
 	bool is_private;

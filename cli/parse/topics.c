@@ -8,7 +8,7 @@ const struct topic command_topics[] = {
     {"cluster", "init, token, join, host, settings, export, apply, config, pki"},
     {"vms", "vm, template, tag, secure-boot"},
     {"devices", "disk, nic, media"},
-    {"resources", "storage, network, firewall, device, image, trash, cpu"},
+    {"resources", "storage, array, network, firewall, device, image, trash, cpu"},
     {"recovery", "backups, recover, replica, site"},
     {"placement", "rule, what-if, balance"},
     {"fencing", "fence, quorum, drill"},

@@ -33,7 +33,7 @@ COMMAND("storage", "add", "NAME [PATH]", "name a folder, a device or a Ceph pool
 	"  hvcluster storage add nas /srv/nas --nfs nas1:/export/vms\n"
 	"  hvcluster storage add fast /srv/fast --hosts host1,host2",
 	1, 2, OPTIONS(SHOWS, OPT_NFS, OPT_LOCAL_STORAGE, OPT_ONLY_HOSTS, OPT_ZONE,
-		OPT_LUN, OPT_FULL_SIZE, OPT_TAKE_OVER, OPT_NO_FORMAT, OPT_LUN_DRY_RUN, OPT_YES,
+		OPT_LUN, OPT_FULL_SIZE, OPT_UNMAP, OPT_TAKE_OVER, OPT_NO_FORMAT, OPT_LUN_DRY_RUN, OPT_YES,
 		OPT_RBD_MONITORS, OPT_RBD_POOL, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST, OPT_RBD_SKIP_HOSTS),
 	SENDS_COMMAND(STORAGE_ADD), cmd_storage_add, ANSWER(json_accepted_or_tried))
 COMMAND("storage", "set", "STORAGE", "change a storage's hosts, zone, export, provisioning or access to Ceph, and keep the rest",
@@ -41,7 +41,7 @@ COMMAND("storage", "set", "STORAGE", "change a storage's hosts, zone, export, pr
 	"the pool cannot change.\n\n"
 	"  hvcluster storage set ceph --monitors mon2,mon3,mon4",
 	1, 1, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS, OPT_RBD_MONITORS, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST,
-		OPT_RBD_NO_BLOCKLIST, OPT_RBD_SKIP_HOSTS, OPT_ZONE, OPT_FULL_SIZE, OPT_THIN),
+		OPT_RBD_NO_BLOCKLIST, OPT_RBD_SKIP_HOSTS, OPT_ZONE, OPT_FULL_SIZE, OPT_THIN, OPT_UNMAP, OPT_NO_UNMAP),
 	SENDS_COMMAND(STORAGE_ADD), cmd_storage_set, ANSWER(json_accepted))
 COMMAND("storage", "luns", "", "the shared LUNs: size, each host's paths, and what uses them",
 	"PATHS has the working and the known paths. A LUN that is 'free' can become a storage, and a 'foreign' one can be\n"
@@ -54,6 +54,19 @@ COMMAND("storage", "repair", "STORAGE", "restore the damaged metadata of a stora
 	"Restores LVM's metadata from the copy in the storage's catalog. It also accepts a LUN that the array has rolled\n"
 	"back to a snapshot. The contents of disks are not changed.",
 	1, 1, OPTIONS(SHOWS, OPT_FROM_COPY, OPT_REPAIR_FORCE, OPT_YES), SENDS_COMMAND(STORAGE_ADD), cmd_storage_repair, ANSWER(lun_storage))
+COMMAND("storage", "recount", "STORAGE", "take the paths that the hosts have to a storage's LUNs now as those that they should have",
+	"For a path that you have removed for good. 'array remove' does this by itself.",
+	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(PATHS_RECOUNT), cmd_storage_recount, ANSWER(json_accepted))
+COMMAND("storage", "browse", "WWID,...", "the VMs on an array's snapshot or clone of a storage",
+	"Map the copy to at least one host, under a WWID of its own. Of a storage with several LUNs, name the copy of each.\n"
+	"Nothing is written to it.",
+	1, 1, OPTIONS(SHOWS), SENDS_QUERY(VM_RECORDS), cmd_storage_browse, ANSWER(copied_vms))
+COMMAND("storage", "fetch", "WWID,... VM NAME", "copy a VM from an array's snapshot or clone of a storage to a new, stopped one",
+	"VM is its name at that time, or its UUID. The new VM has new MAC addresses, and no snapshots. Its disks are as\n"
+	"after a power cut if it was running. Disks on other storages are left out.\n\n"
+	"  hvcluster storage fetch 3600a098038304437415d4b6a59684a77 db db-monday --wait",
+	3, 3, OPTIONS(ACTS, LABELS, OPT_FOLDER, OPT_NEW_STORAGE, OPT_NETS, OPT_TRUST, OPT_NEW_FORCE, OPT_DRY_RUN),
+	SENDS_COMMAND(VM_TASK), cmd_storage_fetch, ANSWER(json_new_vm))
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove, ANSWER(json_accepted))
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",
@@ -62,6 +75,20 @@ COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a stora
 	"  hvcluster storage drain old --to new --dry-run",
 	1, 1, OPTIONS(ACTS, OPT_TO_STORAGE, OPT_DRY_RUN, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(STORAGE_DRAIN), cmd_storage_drain,
 	.waits_by_default = true, ANSWER(json_storage_drain))
+
+COMMAND("array", "list", "", "the iSCSI arrays: each host's login at each portal, and its initiator's name",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_QUERY(PORTALS), cmd_array_list, ANSWER(array_list))
+COMMAND("array", "add", "NAME", "let all hosts log in to an iSCSI array, now and after each outage",
+	"The hosts find the targets by themselves, also hosts that join later. Logins that were made by hand at these\n"
+	"portals are taken over. A new portal at which no host can log in is not kept.\n"
+	"For an array that exists, this adds portals or targets, or changes the secret. It always looks for new LUNs.\n\n"
+	"  hvcluster array add big --portals 10.1.0.10,10.2.0.10 --chap-user hv --chap-secret-file -",
+	1, 1, OPTIONS(SHOWS, OPT_PORTALS, OPT_ISCSI_TARGETS, OPT_CHAP_USER, OPT_CHAP_SECRET, OPT_ARRAY_FORCE),
+	SENDS_COMMAND(ARRAY_ADD), cmd_array_add, ANSWER(json_accepted))
+COMMAND("array", "remove", "ARRAY", "let the hosts log out of an array, or of some of its portals",
+	"It is refused if a host would lose its last path to a LUN that is in use. Afterwards the hosts are no longer\n"
+	"expected to have these paths.",
+	1, 1, OPTIONS(SHOWS, OPT_FORMER_PORTALS), SENDS_COMMAND(ARRAY_REMOVE), cmd_array_remove, ANSWER(json_accepted))
 
 COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks), .by_grant = true)

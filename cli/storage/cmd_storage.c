@@ -86,6 +86,8 @@ static const char *misfit(const struct cli *cli)
 
 	if (!o->lun && !cli->args[1])
 		return "'storage add' needs a PATH, or " OPT("--lun");
+	if (!o->lun && o->unmap)
+		return OPT("--unmap") " needs " OPT("--lun");
 	if (!o->lun)
 		return o->full_size || o->take_over || o->no_format
 			   ? OPT("--full-size") ", " OPT("--take-over") " and " OPT(
@@ -144,7 +146,7 @@ static enum hv_rc change_source(struct cli *cli, Hv__StorageAdd *add)
 	bool for_ceph = o->monitors || o->user || o->key_file || o->blocklist || o->no_blocklist;
 
 	if ((o->nfs && kind != STORAGE_KIND_NFS) ||
-	    ((o->full_size || o->thin) && !lun_is_kind(add->kind)) ||
+	    ((o->full_size || o->thin || o->unmap || o->no_unmap) && !lun_is_kind(add->kind)) ||
 	    (for_ceph && !storage_kind_has(kind, NEEDS_KEY)))
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
 				"storage %s is of kind %s, and an option is for another kind",
@@ -152,6 +154,11 @@ static enum hv_rc change_source(struct cli *cli, Hv__StorageAdd *add)
 	if (o->full_size && o->thin)
 		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
 				OPT("--full-size") " and " OPT("--thin") " exclude each other");
+	if (o->unmap && o->no_unmap)
+		return cli_fail(cli, HV_USAGE, "hvcluster help storage set",
+				OPT("--unmap") " and " OPT("--no-unmap") " exclude each other");
+	if (o->unmap || o->no_unmap)
+		add->unmaps = o->unmap;
 	if (o->full_size && !add->full_size) {
 		enum hv_rc rc = lun_check_full_size(cli, add);
 
@@ -299,8 +306,9 @@ static void show_details(struct cli *cli, const Hv__StorageItem *s)
 		out_printf(&cli->out, PLAIN, "\nZone: %s\n", s->zone);
 	if (lun_is_kind(s->kind))
 		out_printf(&cli->out, PLAIN,
-			   "\nNew volumes are %s. The paths: hvcluster storage luns\n",
-			   s->full_size ? "of full size" : "thin");
+			   "\nNew volumes are %s%s. The paths: hvcluster storage luns\n",
+			   s->full_size ? "of full size" : "thin",
+			   s->unmap ? ", and freed room is unmapped" : "");
 	if (s->blocklist)
 		out_printf(&cli->out, PLAIN, "\nFenced hosts are put on Ceph's blocklist.\n");
 	if (s->n_names)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `disk move`. */
+/* `disk move` and `disk compact`. */
 #include "cli/vm/disk_move.h"
 
 #include "cli/parse/path_word.h"
@@ -27,13 +27,15 @@ enum hv_rc disk_move_read_options(struct cli *cli, const char *to, Hv__DiskMove 
 
 static enum hv_rc send_move(struct cli *cli, const char *vm, const Hv__DiskMove *move)
 {
-	_cleanup_free_ char *summary = hv_xasprintf("disk move %s %s", cli->args[1], move->to);
+	_cleanup_free_ char *summary =
+	    move->compacts ? hv_xasprintf("disk compact %s", cli->args[1])
+			   : hv_xasprintf("disk move %s %s", cli->args[1], move->to);
 	Hv__VmTask task = HV__VM_TASK__INIT;
 
 	task.name = (char *)vm;
 	task.kind = (char *)"move";
 	task.summary = summary;
-	return cli_task(cli, &task, &move->base, "moved");
+	return cli_task(cli, &task, &move->base, move->compacts ? "compacted" : "moved");
 }
 
 /* Each host has a local storage's path, and a stopped VM is listed without a host. */
@@ -73,4 +75,19 @@ enum hv_rc cmd_disk_move(struct cli *cli)
 	if (rc == HV_OK && cli->options.wait && !cli->options.json)
 		name_disk_host(cli);
 	return rc;
+}
+
+enum hv_rc cmd_disk_compact(struct cli *cli)
+{
+	_cleanup_message_ Hv__DiskMove *move = MESSAGE_NEW(disk_move);
+	enum hv_rc rc = cli_check_name(cli, "disk", cli->args[1]);
+
+	message_set(&move->device, cli->args[1]);
+	move->compacts = true;
+	if (rc == HV_OK)
+		rc = disk_move_read_options(cli, "", move);
+	if (rc != HV_OK)
+		return rc;
+	trash_warn_of_base(cli, cli->args[0], move->device, "when its disk is compacted");
+	return send_move(cli, cli->args[0], move);
 }

@@ -6,6 +6,7 @@
 #include "resource/controller/storage/storage_loss.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
+#include "resource/state/lun.h"
 
 #include <string.h>
 
@@ -37,6 +38,8 @@ static Hv__StorageSight *copy_sight(const Hv__StorageSight *said)
 	sight->empty = said->empty;
 	sight->redundancy =
 	    said->redundancy < REDUNDANCY_DEGRADED ? said->redundancy : REDUNDANCY_DEGRADED;
+	sight->paths = said->paths;
+	sight->paths_epoch = said->paths_epoch;
 	sight->nfs_state = said->nfs_state;
 	sight->nfs_lease_s = said->nfs_lease_s;
 	sight->nfs_server = hv_xstrdup(nfs_word_valid(said->nfs_server) ? said->nfs_server : "");
@@ -145,6 +148,8 @@ static bool is_news(const struct cluster *c, const struct storage *s, const stru
 	if (known->works && *seen->address && gate_open(c, GATE_BLOCKLIST) &&
 	    (!known->address || strcmp(known->address, seen->address) != 0 ||
 	     !known->text != !*seen->text))
+		return true;
+	if (seen->paths && lun_paths_are_news(c, cluster_lun(c, s->name), n->id, seen))
 		return true;
 	if (known->works && known->redundancy != seen->redundancy && gate_open(c, GATE_ROLL_CEPH))
 		return true;

@@ -7,7 +7,9 @@
 #include "proto/message.h"
 #include "resource/placement/readiness.h"
 #include "resource/state/device.h"
+#include "resource/state/disk_array.h"
 #include "resource/state/level.h"
+#include "resource/state/lun.h"
 #include "resource/state/network.h"
 #include "resource/state/record.h"
 
@@ -43,7 +45,8 @@ struct watchlist {
 	uint64_t renew_us;
 	struct underlay_memory underlay;
 	uint64_t networks_hash, devices_hash; /* of those that were sent; 0: none were */
-	ProtobufCBinaryData rbd_hosts;	      /* as sent */
+	ProtobufCBinaryData rbd_hosts, paths; /* as sent */
+	uint64_t paths_index;
 };
 
 static void uuids_add(struct uuids *l, const char *uuid)
@@ -95,6 +98,7 @@ void watchlist_free(struct watchlist *w)
 	message_freep(&w->storages);
 	free(w->guests);
 	free(w->rbd_hosts.data);
+	free(w->paths.data);
 	free(w);
 }
 
@@ -102,7 +106,8 @@ void watchlist_forget(struct watchlist *w)
 {
 	w->sent = w->storages_wait = false;
 	w->networks_hash = w->devices_hash = 0;
-	w->rbd_hosts.len = 0;
+	w->rbd_hosts.len = w->paths.len = 0;
+	w->paths_index = 0;
 }
 
 #define FETCH_AHEAD 16
@@ -401,16 +406,68 @@ void watchlist_send_devices(struct watchlist *w, const struct cluster *c, hv_nod
 	w->ops.request(w->user, &req);
 }
 
+/* Also notes it as sent. */
+static bool is_news(ProtobufCBinaryData *sent, const ProtobufCMessage *body)
+{
+	_cleanup_free_ uint8_t *before = sent->data;
+	const size_t len = sent->len;
+
+	*sent = message_pack(body);
+	return len != sent->len || (len && memcmp(before, sent->data, len) != 0);
+}
+
+static Hv__HvPaths *paths_of(const struct cluster *c, const struct node *self)
+{
+	Hv__HvPaths *body = MESSAGE_NEW(hv_paths);
+
+	body->index = cluster_arrays_index(c);
+	for (size_t i = 0; i < cluster_array_count(c); i++) {
+		Hv__HvArray *item = MESSAGE_NEW(hv_array);
+
+		item->array = disk_array_command(cluster_array_at(c, i));
+		item->index = cluster_array_at(c, i)->index;
+		MESSAGE_APPEND(body, arrays, item);
+	}
+	for (size_t i = 0; i < cluster_lun_count(c); i++) {
+		const struct lun *l = cluster_lun_at(c, i);
+		const struct storage *s = cluster_storage_by_name(c, l->storage);
+		Hv__HvPathCount *count;
+
+		if (self && !storage_is_for(s, self->name))
+			continue;
+		count = MESSAGE_NEW(hv_path_count);
+		message_set(&count->place, s->place);
+		message_set(&count->source, s->source);
+		count->paths = self ? lun_path_count(l, self->id) : 0;
+		count->epoch = l->paths_epoch;
+		MESSAGE_APPEND(body, counts, count);
+	}
+	return body;
+}
+
+void watchlist_send_paths(struct watchlist *w, const struct cluster *c, hv_node_id self)
+{
+	_cleanup_message_ Hv__HvPaths *body = NULL;
+	Hv__HvRequest req = HV__HV_REQUEST__INIT;
+
+	if (w->paths_index == cluster_index(c))
+		return;
+	w->paths_index = cluster_index(c);
+	body = paths_of(c, cluster_node(c, self));
+	if (!is_news(&w->paths, &body->base))
+		return;
+	req.body_case = HV__HV_REQUEST__BODY_PATHS;
+	req.paths = body;
+	w->ops.request(w->user, &req);
+}
+
 void watchlist_send_rbd_hosts(struct watchlist *w, const struct cluster *c, bool current)
 {
 	_cleanup_message_ Hv__RbdHostsList *body =
 	    current ? rbd_hosts_of(c) : MESSAGE_NEW(rbd_hosts_list);
-	_cleanup_free_ uint8_t *before = w->rbd_hosts.data;
 	Hv__HvRequest req = HV__HV_REQUEST__INIT;
-	size_t len = w->rbd_hosts.len;
 
-	w->rbd_hosts = message_pack(&body->base);
-	if (len == w->rbd_hosts.len && (!len || memcmp(before, w->rbd_hosts.data, len) == 0))
+	if (!is_news(&w->rbd_hosts, &body->base))
 		return;
 	req.body_case = HV__HV_REQUEST__BODY_RBD_HOSTS;
 	req.rbd_hosts = body;

@@ -40,5 +40,7 @@ void watchlist_send_rbd_hosts(struct watchlist *w, const struct cluster *c, bool
  */
 uint64_t watchlist_reconcile(struct watchlist *w, const struct cluster *c, hv_node_id self,
 			     uint64_t now_us);
+/* Also from a state without quorum: the disk witness may lie behind these paths. */
+void watchlist_send_paths(struct watchlist *w, const struct cluster *c, hv_node_id self);
 
 #endif

@@ -92,6 +92,8 @@ static enum gate gate_of(const Hv__Command *cmd)
 	    (IS(PROJECT_SET) &&
 	     texts_have(cmd->project_set->given, cmd->project_set->n_given, "max_networks")))
 		return GATE_PRIVATE_NETWORKS;
+	if (IS(STORAGE_ADD) && cmd->storage_add->unmaps)
+		return GATE_LUN_UNMAP;
 	if (IS(BACKUP_JOB_REMOVE) && cmd->backup_job_remove->expires)
 		return GATE_JOB_EXPIRY;
 	if (IS(VM_BACKUP) && cmd->vm_backup->full)

@@ -563,6 +563,42 @@ static void claim(Hv__VmTask *task, const char *volume)
 	MESSAGE_APPEND(task, claims, volume_name_of_stored(volume));
 }
 
+/* Makes it a move within the disk's storage, which no host loses by that. */
+static enum hv_rc plan_compaction(const struct cluster *c, const struct vm *vm, Hv__DiskMove *move,
+				  struct command_plan *plan)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	const struct planner p = {.c = c};
+	_cleanup_doc_ xmlDocPtr doc = NULL;
+	_cleanup_free_ char *xml = NULL;
+	const struct storage *s = NULL;
+	size_t len;
+
+	if (!vm_xml(vm, &xml, &len, &plan->text))
+		return HV_BAD_XML;
+	doc = tree_read(xml);
+	kept_read_doc(doc, &kept);
+	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++)
+		if (k->kind == KEPT_DISK && strcasecmp(k->target, move->device) == 0 && !is_lun(k))
+			s = storage_of(&p, k);
+	if (!s || !storage_at_has(s->place, CAN_FOLDERS)) {
+		command_plan_text(plan,
+				  "VM " SUBJECT " has no disk " SUBJECT_CUT(64) " that is a file",
+				  vm->name, move->device);
+		command_plan_hint(plan, "hvcluster disk list %s", vm->name);
+		return HV_NOT_FOUND;
+	}
+	if (!move->force && bases_next(device_find(doc, move->device), NULL))
+		return refuse(
+		    plan, HV_REFUSED, ADD_OPT("--force") " to accept that",
+		    hv_xasprintf("the disk of thin clone '%s' would take in its template's "
+				 "data, and may get larger",
+				 vm->name));
+	message_set(&move->to, s->name);
+	move->force = true;
+	return HV_OK;
+}
+
 static enum hv_rc check_moved(const struct cluster *c, const struct vm *vm,
 			      const Hv__DiskMove *move, struct command_plan *plan)
 {
@@ -594,7 +630,9 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 		return refuse(plan, HV_BAD_INPUT, NULL, hv_xstrdup("the request is malformed"));
 	if (!vm)
 		return HV_OK; /* the brain refuses */
-	rc = disk_move_find_place(c, move, plan);
+	rc = move->compacts ? plan_compaction(c, vm, move, plan) : HV_OK;
+	if (rc == HV_OK)
+		rc = disk_move_find_place(c, move, plan);
 	if (rc == HV_OK)
 		rc = disk_move_plan(c, vm, move, words, plan);
 	if (rc == HV_OK && move->n_volumes)

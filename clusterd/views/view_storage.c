@@ -235,6 +235,7 @@ static Hv__StorageItem *list_item(const struct cluster *c, const struct storage 
 	item->automatic = s->automatic;
 	item->blocklist = s->blocklist;
 	item->full_size = s->full_size;
+	item->unmap = s->unmaps;
 	item->zone = view_str(s->zone);
 	item->nearly_full = s->nearly_full;
 	item->backup_target = view_str(storage_backup_target(c, s));

@@ -8,6 +8,7 @@ import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { button, card, loaded } from "../lib/widgets.js";
 import { addCephPool, addStorage, storageMenu } from "./actions.js";
+import { arraysCard, connectArray } from "./arrays.js";
 import { imagesCard } from "./images.js";
 import { addLun } from "./luns.js";
 import { spaceMeter, storageBadges, usageError } from "./parts.js";
@@ -56,10 +57,12 @@ export function storagesPage({ path: [, name] }) {
         card("Storage", loaded(query({ verb: "storage list" }, { everyMs: EVERY_MS }), storageTable),
             may("storage add") && [
                 button("If the hosts were lost", () => showIfLost()),
+                button("Connect iSCSI array", () => connectArray()),
                 button("Add LUN", () => addLun()),
                 button("Add Ceph pool", () => addCephPool()),
                 button("Add storage", () => addStorage(), "primary"),
             ]),
+        arraysCard(),
         imagesCard(),
     ];
 }

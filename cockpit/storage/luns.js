@@ -3,7 +3,7 @@
 import { act } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { checkField, selectField, textField } from "../lib/form.js";
+import { checkField, picked, pickField, selectField, textField } from "../lib/form.js";
 import { bytes } from "../lib/format.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
@@ -41,7 +41,7 @@ function lunTable(shown) {
 
 /** @param {string[]} states */
 function choices(...states) {
-    return (lunList().data?.luns ?? []).filter(({ state, hosts }) => states.includes(state) && !hosts[0].index)
+    return (lunList().data?.luns ?? []).filter(({ state, copy, hosts }) => states.includes(state) && !copy && !hosts[0].index)
         .map((lun) => [lun.wwid, `${lun.wwid} (${bytes(lun.bytes)}${lun.storage && `, has storage ${lun.storage}`})`]);
 }
 
@@ -103,6 +103,29 @@ function repair(name) {
     });
 }
 
+/** @param {string} wwids @returns {import("../lib/store.js").Answer<{vms: {name: string, uuid: string, text: string}[]}>} */
+const copiedVms = (wwids) => query({ verb: "storage browse", args: [wwids] }, { everyMs: 60000, onEvents: false });
+
+/** @param {string} name */
+function fetchVm(name) {
+    const copies = () => (lunList().data?.luns ?? []).filter(({ copy, storage }) => copy && storage === name).map(({ wwid }) => wwid);
+    const wwids = (/** @type {Values} */ values) => picked(values, "luns").join();
+    openDialog({
+        title: `Fetch a VM from a snapshot of ${name}`,
+        label: "Fetch",
+        body: (values) => [
+            h("p", {}, "Map the array's snapshot or clone to a host first. It is only read, and the VM arrives as a new, stopped one."),
+            pickField("luns", "The snapshot's LUNs", copies(), values),
+            wwids(values) && loaded(copiedVms(wwids(values)), ({ vms }) => selectField("vm", "VM",
+                [["", "Choose…"], ...vms.map((vm) => [vm.uuid, `${vm.name}${vm.text && ` (${vm.text})`}`])], { required: true })),
+            textField("name", "New name", { required: true }),
+        ],
+        ready: (values) => Boolean(wwids(values) && values.vm),
+        command: (values) => Boolean(wwids(values) && values.vm) &&
+            { verb: "storage fetch", args: [wwids(values), values.vm, values.name.trim()], options: { storage: name } },
+    });
+}
+
 /** @param {Storage} storage */
 export const isOnLun = ({ kind }) => kind === "lvm";
 
@@ -112,9 +135,13 @@ export function lunMenuItems(storage) {
     const { name, hosts } = storage;
     const other = storage.full_size ? "thin" : "full-size";
     const label = `Use ${other} volumes`;
+    const [unmap, unmapLabel] = storage.unmap ? ["no-unmap", "Do not unmap freed room"] : ["unmap", "Unmap freed room"];
     return [
         { label: "Grow", run: () => grow(name) },
         { label, run: () => act(label, { verb: "storage set", args: [name], options: { [other]: true } }, `New volumes are ${other}`) },
+        { label: unmapLabel, run: () => act(unmapLabel, { verb: "storage set", args: [name], options: { [unmap]: true } }, "Changed") },
+        { label: "Recount paths", run: () => act("Recount paths", { verb: "storage recount", args: [name] }, "The paths are counted anew") },
+        { label: "Fetch VM from array snapshot", run: () => fetchVm(name) },
         !hosts.some(({ usable }) => usable) && { label: "Format or take over", run: () => addLun(storage) },
         { label: "Repair", run: () => repair(name) },
     ];

@@ -21,7 +21,7 @@
  * @typedef {{
  *   name: string, kind: string, place: string, source: string, automatic: boolean, only_hosts: string[], vms: number,
  *   backup_target: string,
- *   zone: string, full_size: boolean,
+ *   zone: string, full_size: boolean, unmap: boolean,
  *   size_bytes: number, free_bytes: number, used_percent: number, nearly_full: boolean, hosts: StorageHost[], usage: StorageUsage | null
  * }} Storage
  */
@@ -29,7 +29,8 @@
 /** @typedef {{node: string, index: number, unfinished: boolean, paths: {name: string, works: boolean}[]}} SeenLun */
 /**
  * @typedef {{
- *   wwid: string, bytes: number, model: string, state: string, text: string, storage: string, hosts: SeenLun[], missing_on: string[]
+ *   wwid: string, bytes: number, model: string, state: string, text: string, storage: string, copy: boolean, hosts: SeenLun[],
+ *   missing_on: string[]
  * }} Lun
  */
 

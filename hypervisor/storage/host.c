@@ -64,6 +64,20 @@ void host_configure(const Hv__HvStorages *storages)
 			verbs[i]->configure(storages);
 }
 
+void host_set_paths(const Hv__HvPaths *wanted)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->set_paths)
+			verbs[i]->set_paths(wanted);
+}
+
+struct path_count host_count_paths(enum storage_kind kind, const char *place)
+{
+	const struct host_verbs *own = host_verbs_of(kind);
+
+	return own->count_paths ? own->count_paths(place) : (struct path_count){0};
+}
+
 void host_set_hosts(const Hv__RbdHostsList *hosts)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)

@@ -10,6 +10,8 @@
 void host_storage_init(const char *run_dir);
 /* Main loop: the cluster's storages with their keys, and its hosts as the storages see them. */
 void host_configure(const Hv__HvStorages *storages);
+void host_set_paths(const Hv__HvPaths *wanted);
+struct path_count host_count_paths(enum storage_kind kind, const char *place);
 void host_set_hosts(const Hv__RbdHostsList *hosts);
 /* As storage_keeps_files(), by a whole name. Any thread. */
 bool host_keeps_files(const char *name);

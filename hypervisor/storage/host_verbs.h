@@ -133,11 +133,19 @@ struct guest_verbs {
 	char *(*departure_obstacle)(const char *uuid);
 };
 
+/* The most paths that this host has had to a storage, as in HvPathCount. */
+struct path_count {
+	uint32_t paths;
+	uint64_t epoch;
+};
+
 /* The members without a comment are described in host.h. */
 struct host_verbs {
 	void (*init)(const char *run_dir);
 	void (*configure)(const Hv__HvStorages *storages);
 	void (*set_hosts)(const Hv__RbdHostsList *hosts);
+	void (*set_paths)(const Hv__HvPaths *wanted);
+	struct path_count (*count_paths)(const char *place);
 	const struct probe_verbs *probe;
 	const struct call_verbs *calls;
 	const struct disk_verbs *disks;

@@ -48,6 +48,7 @@ struct place {
 	bool looked;
 	bool read_only, was_writable;
 	struct sight sight; /* all 0: the look has failed */
+	struct path_count paths;
 	struct nfs_watch nfs;
 };
 
@@ -87,6 +88,11 @@ static void tell_soon(struct storage_watch *s)
 
 static void see(struct place *p, struct sight sight)
 {
+	const struct path_count paths = host_count_paths(p->kind, p->path);
+
+	if (paths.paths != p->paths.paths || paths.epoch != p->paths.epoch)
+		tell_soon(p->owner);
+	p->paths = paths;
 	if (!p->looked || p->sight.marker != sight.marker || p->sight.empty != sight.empty ||
 	    p->sight.used_percent != sight.used_percent ||
 	    p->sight.redundancy != sight.redundancy || strcmp(p->sight.address, sight.address) != 0)
@@ -460,6 +466,8 @@ Hv__HvStorage *storage_report(const struct storage_watch *s)
 			sight->remote = p->sight.remote;
 			sight->empty = p->sight.empty;
 			sight->redundancy = p->sight.redundancy;
+			sight->paths = p->paths.paths;
+			sight->paths_epoch = p->paths.epoch;
 			sight->nfs_state = p->nfs.sight.state;
 			sight->nfs_lease_s = p->nfs.sight.lease_s;
 			sight->nfs_server = hv_xstrdup(p->nfs.sight.server);

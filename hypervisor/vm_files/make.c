@@ -4,6 +4,7 @@
 #include "hypervisor/vm_files/enrol.h"
 #include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/disk_copy.h"
+#include "hypervisor/vm_files/lun_copy.h"
 #include "hypervisor/vm_files/original.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/volumes.h"
@@ -136,7 +137,9 @@ void make_files(const Hv__VmPlan *plan)
 	if (!files->n_files)
 		return;
 	make_begin(plan);
-	if (*files->archive && !foreign_has_bundle(files))
+	if (files->lun_copy)
+		lun_copy_fetch(plan);
+	else if (*files->archive && !foreign_has_bundle(files))
 		import_files(plan);
 	else
 		make_each(plan);

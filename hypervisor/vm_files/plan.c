@@ -9,6 +9,7 @@
 #include "hypervisor/definition/identity.h"
 #include "hypervisor/definition/origin.h"
 #include "hypervisor/vm_files/disk_copy.h"
+#include "hypervisor/vm_files/lun_copy.h"
 #include "hypervisor/vm_files/original.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/network_name.h"
@@ -255,8 +256,9 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 Hv__VmPlan *plan_make(const Hv__VmSpec *spec)
 {
 	Hv__VmPlan *plan = plan_new(spec);
-	_cleanup_doc_ xmlDocPtr doc =
-	    spec->foreign ? foreign_definition(spec, plan) : portable_of(spec, plan->files);
+	_cleanup_doc_ xmlDocPtr doc = spec->lun_copy  ? lun_copy_definition(spec, plan)
+				      : spec->foreign ? foreign_definition(spec, plan)
+						      : portable_of(spec, plan->files);
 
 	if (*spec->archive && !spec->foreign)
 		import_labels(spec->archive, plan);

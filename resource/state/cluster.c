@@ -6,6 +6,7 @@
 #include "fence/fence_plan.h"
 #include "resource/state/device.h"
 #include "resource/state/firewall.h"
+#include "resource/state/disk_array.h"
 #include "resource/state/lun.h"
 #include "resource/state/network.h"
 #include "resource/state/snapshot_vms.h"
@@ -157,6 +158,7 @@ void cluster_free(struct cluster *c)
 	storages_done(c);
 	boot_certificates_done(c);
 	networks_done(c);
+	disk_arrays_done(c);
 	named_devices_done(c);
 	backups_done(&c->backups);
 	peer_sites_done(&c->sites);

@@ -121,6 +121,9 @@ struct cluster {
 	uint64_t identity; /* (cluster_id.h); 0: it has none yet */
 	struct lun *luns;  /* (lun.h), oldest first */
 	size_t n_luns;
+	struct disk_array *arrays; /* (disk_array.h), ascending name */
+	size_t n_arrays;
+	uint64_t arrays_index;
 
 	/* derived */
 	struct tuning tuning;

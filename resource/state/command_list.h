@@ -44,6 +44,9 @@
 	X(RULE_REMOVE,    rule_remove,    RuleRemove,    any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
 	X(STORAGE_ADD,    storage_add,    StorageAdd,    any_valid,          prepare_storage_add,   GATE_STORAGES,       false, false, NO_VM) \
 	X(STORAGE_REMOVE, storage_remove, StorageRemove, any_valid,          prepare_nothing,       GATE_STORAGES,       false, false, NO_VM) \
+	X(ARRAY_ADD,      array_add,      ArrayAdd,      any_valid,          prepare_nothing,       GATE_ARRAYS,         false, false, NO_VM) \
+	X(ARRAY_REMOVE,   array_remove,   ArrayRemove,   any_valid,          prepare_nothing,       GATE_ARRAYS,         false, false, NO_VM) \
+	X(PATHS_RECOUNT,  paths_recount,  PathsRecount,  any_valid,          prepare_nothing,       GATE_ARRAYS,         false, false, NO_VM) \
 	X(STORAGE_DRAIN,  storage_drain,  StorageDrain,  storage_drain_valid, prepare_storage_drain, GATE_STORAGE_DRAIN, true,  false, PER_VM) \
 	X(STORAGE_DRAIN_STEP, storage_drain_step, StorageDrainStep, storage_drain_step_valid, prepare_refused, GATE_STORAGE_DRAIN, true, false, PER_VM) \
 	X(TRASH_NOTE,     trash_note,     TrashNote,     trash_note_valid,   prepare_nothing,       GATE_TRASH,          false, false, NO_VM) \

@@ -214,6 +214,8 @@
 	X(PLAIN_WORDS, 19, "reasons use the usual terms, and shorten long lists of hosts")         \
 	X(LUN, 19, "storages on shared LUNs")                                                      \
 	X(LUN_SHRINK, 20, "volumes on a shared LUN shrink")                                        \
+	X(LUN_UNMAP, 20, "a storage tells its array of freed room")                                \
+	X(ARRAYS, 20, "the cluster logs in to arrays, and counts each host's paths")               \
 	X(DRAIN_CLAIMS, 20, "a drain waits until the host holds nothing on a shared LUN")          \
 	X(RECOVERY_DEADLINE, 20, "a recovery whose list never arrives ends")                       \
 	X(TRASH, 19, "the trash")                                                                  \

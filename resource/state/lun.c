@@ -105,6 +105,7 @@ Hv__LunAnswer *lun_describe(const struct cluster *c, const struct lun *l, hv_nod
 
 	a->cluster = cluster_id_text(c);
 	a->full_size = cluster_storage_by_name(c, l->storage)->full_size;
+	a->unmaps = cluster_storage_by_name(c, l->storage)->unmaps;
 	a->serial = l->serial;
 	a->has_lock = host && l->holder == node && strcmp(host->boot_id, boot_id) == 0;
 	if (l->holder)
@@ -215,12 +216,60 @@ void luns_node_off(struct cluster *c, struct node *n)
 		lun_free_claims(c, &c->luns[i], n);
 }
 
+/* ---- paths */
+
+static struct lun_paths *paths_of(const struct lun *l, hv_node_id node)
+{
+	for (size_t i = 0; i < l->n_paths; i++)
+		if (l->paths[i].node == node)
+			return &l->paths[i];
+	return NULL;
+}
+
+uint32_t lun_path_count(const struct lun *l, hv_node_id node)
+{
+	const struct lun_paths *known = paths_of(l, node);
+
+	return known ? known->count : 0;
+}
+
+bool lun_paths_are_news(const struct cluster *c, const struct lun *l, hv_node_id node,
+			const Hv__StorageSight *seen)
+{
+	return l && gate_open(c, GATE_ARRAYS) && seen->paths_epoch == l->paths_epoch &&
+	       seen->paths > lun_path_count(l, node);
+}
+
+void lun_paths_seen(struct cluster *c, struct lun *l, hv_node_id node, const Hv__StorageSight *seen)
+{
+	struct lun_paths *known;
+
+	if (!lun_paths_are_news(c, l, node, seen))
+		return;
+	known = paths_of(l, node);
+	if (!known)
+		known = record_list_insert(&l->paths, &l->n_paths, sizeof(*known), l->n_paths);
+	*known = (struct lun_paths){node, seen->paths};
+	lun_touch(l);
+}
+
+void lun_recount_paths(const struct cluster *c, struct lun *l)
+{
+	while (l->n_paths)
+		record_list_remove(l->paths, &l->n_paths, &record_lun_paths, l->paths);
+	l->paths_epoch = c->index;
+	lun_touch(l);
+}
+
 void luns_forget_node(struct cluster *c, hv_node_id node)
 {
 	for (size_t i = 0; i < c->n_luns; i++) {
 		struct lun *l = &c->luns[i];
 		struct lun_host *host = lun_host(l, node);
+		struct lun_paths *paths = paths_of(l, node);
 
+		if (paths)
+			record_list_remove(l->paths, &l->n_paths, &record_lun_paths, paths);
 		if (host)
 			record_list_remove(l->hosts, &l->n_hosts, &record_lun_host, host);
 		lun_touch(l);

@@ -36,6 +36,12 @@ struct lun_host {
 	bool for_growth;
 };
 
+/* The most paths that a host has had, to all the storage's LUNs together. */
+struct lun_paths {
+	hv_node_id node;
+	uint32_t count;
+};
+
 struct lun {
 	char *storage;
 	uint64_t serial;
@@ -48,6 +54,9 @@ struct lun {
 	size_t n_hosts;
 	struct lun_volume *volumes; /* ascending number */
 	size_t n_volumes;
+	struct lun_paths *paths;
+	size_t n_paths;
+	uint64_t paths_epoch; /* the entry that has dropped those; a count from before it is void */
 	/* derived: */
 	uint64_t hash; /* 0: it has changed */
 };
@@ -60,6 +69,11 @@ struct lun_host *lun_host(const struct lun *l, hv_node_id node);
 struct lun_volume *lun_volume(const struct lun *l, uint64_t number);
 Hv__LunMode lun_mode(const struct lun_volume *v, hv_node_id node);
 uint32_t lun_count_holds(const struct lun *l, hv_node_id node);
+/* 0: it is not known. */
+uint32_t lun_path_count(const struct lun *l, hv_node_id node);
+/* Does the host have more paths than the log knows of? `l` may be NULL. */
+bool lun_paths_are_news(const struct cluster *c, const struct lun *l, hv_node_id node,
+			const Hv__StorageSight *seen);
 /* The state as this boot of the node is told it, with the result GRANTED. The caller frees it. */
 Hv__LunAnswer *lun_describe(const struct cluster *c, const struct lun *l, hv_node_id node,
 			    const char *boot_id, uint64_t volume);
@@ -71,6 +85,9 @@ static inline void lun_touch(struct lun *l)
 }
 void lun_set_holder(struct cluster *c, struct lun *l, hv_node_id node, uint64_t now_us);
 void lun_set_mode(struct lun *l, struct lun_volume *v, struct node *n, Hv__LunMode mode);
+void lun_paths_seen(struct cluster *c, struct lun *l, hv_node_id node,
+		    const Hv__StorageSight *seen);
+void lun_recount_paths(const struct cluster *c, struct lun *l);
 /* NULL: there are too many. */
 struct lun_volume *lun_volume_make(struct lun *l, uint64_t number);
 /* Both do nothing for a storage that needs no holds. */

@@ -36,6 +36,14 @@ static const struct field lun_host_fields[] = {
 TABLE(lun_host, "a host of a LUN is damaged");
 #undef OF
 
+#define OF struct lun_paths
+static const struct field lun_paths_fields[] = {
+	NUMBER(1, node),
+	NUMBER(2, count),
+};
+TABLE(lun_paths, "a host's number of paths is damaged");
+#undef OF
+
 #define OF struct lun
 static const struct field lun_fields[] = {
 	NAME(1, storage),
@@ -46,6 +54,8 @@ static const struct field lun_fields[] = {
 	OWNED(6, hosts, lun_host, HV_MAX_NODES),
 	OWNED(7, volumes, lun_volume, LUN_MAX_RECORDS),
 	NUMBER(8, holder_resets),
+	OWNED(9, paths, lun_paths, HV_MAX_NODES),
+	NUMBER(10, paths_epoch),
 };
 TABLE(lun, "the lock of a LUN is damaged");
 #undef OF

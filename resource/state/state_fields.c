@@ -4,6 +4,7 @@
 #include "resource/state/boot_certificate.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/device.h"
+#include "resource/state/disk_array.h"
 #include "resource/state/field_rows.h"
 #include "resource/state/lun.h"
 #include "resource/state/prune_list.h"
@@ -410,6 +411,8 @@ static const struct field cluster_fields[] = {
 	OWNED(3601, luns, lun, HV_MAX_STORAGE, .flags = FIELD_HASHED),
 	SIZED(4001, firewall, RECORD, .record = &record_firewall, .flags = FIELD_HASHED),
 	SIZED(4400, former_ties, RECORD, .record = &record_former_ties, .flags = FIELD_HASHED),
+	OWNED(4500, arrays, disk_array, ARRAYS_MAX),
+	NUMBER(4501, arrays_index),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

@@ -47,6 +47,8 @@
 	X(lun)                                                                                     \
 	X(lun_host)                                                                                \
 	X(lun_volume)                                                                              \
+	X(lun_paths) \
+	X(disk_array) \
 	X(lun_hold)                                                                                \
 	X(network)                                                                                 \
 	X(host_uplink)                                                                             \

@@ -60,6 +60,7 @@ struct storage {
 	bool automatic;
 	bool blocklist;	  /* fenced hosts are put on that of Ceph */
 	bool full_size;	  /* its volumes are not thin */
+	bool unmaps;	  /* its array is told of the room that becomes free */
 	bool nearly_full; /* a host that has it says so */
 	uint64_t marker;  /* 0: no host has shown that it is shared */
 	uint64_t look_us; /* it is new, and gets no VMs before all hosts have looked, or then */

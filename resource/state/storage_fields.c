@@ -45,6 +45,7 @@ static const struct field storage_fields[] = {
 	TEXTS(2040, former_sources, STORAGE_FORMER_MAX),
 	TEXT(3200, zone),
 	NUMBER(3600, full_size),
+	NUMBER(4500, unmaps),
 };
 TABLE(storage, "a storage is damaged");
 #undef OF

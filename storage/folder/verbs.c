@@ -27,12 +27,25 @@ static struct space space_at(const char *path)
 	return space(folder);
 }
 
+/* qemu-img info opens no base, and so refuses a chain whose layers are named. */
+static char *top_of(const char *name)
+{
+	const char *text = text_after(name, "json:");
+	json_auto_t *chain = text ? json_loads(text, 0, NULL) : NULL;
+	_cleanup_free_ char *top = NULL;
+
+	if (json_object_del(chain, "backing") != 0)
+		return hv_xstrdup(name);
+	top = json_dumps(chain, JSON_COMPACT);
+	return hv_xasprintf("json:%s", top);
+}
+
 static uint64_t bytes_of(struct volume v)
 {
-	_cleanup_free_ char *why = NULL;
+	_cleanup_free_ char *top = top_of(v.name), *why = NULL;
 	struct disk_image image;
 
-	if (qemu_img_info(v.name, v.format, &image, &why) != HV_OK)
+	if (qemu_img_info(top, v.format, &image, &why) != HV_OK)
 		fail(HV_IO, "%s", why);
 	return image.virtual_bytes;
 }

@@ -151,3 +151,17 @@ size_t lun_working_paths(const Hv__SeenLun *lun)
 		count += lun->paths[i]->works;
 	return count;
 }
+
+bool lun_needs_portals(const Hv__SeenLun *lun, char *const *portals, size_t count)
+{
+	bool uses = false;
+
+	for (size_t i = 0; i < lun->n_paths; i++) {
+		const bool is_among = texts_have(portals, count, lun->paths[i]->portal);
+
+		if (!is_among && lun->paths[i]->works)
+			return false;
+		uses |= is_among;
+	}
+	return uses;
+}

@@ -12,6 +12,8 @@ Hv__HostLuns *luns_list(void);
 Hv__SeenLun *luns_find(const Hv__HostLuns *all, const char *name);
 size_t lun_working_paths(const Hv__SeenLun *lun);
 
+/* Has it a path through these portals, and no other that works? Its paths must have their portals. */
+bool lun_needs_portals(const Hv__SeenLun *lun, char *const *portals, size_t count);
 /* The device to use, which is multipath's if there is one. Malloc'ed. NULL: *ret_why (malloc'ed). Reads no LUN. */
 char *lun_device(const char *wwid, char **ret_why);
 /* Why this device must not be formatted: a signature, or a use by this host. Malloc'ed, or NULL. May hang with the LUN. */

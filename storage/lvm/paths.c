@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "proto/message.h"
+#include "storage/lvm/iscsi.h"
 #include "storage/lvm/sysfs.h"
 
 #define ASK_MS 5000
@@ -75,6 +76,7 @@ static void read_login(Hv__LunPath *path, unsigned long session)
 	_cleanup_free_ char *records =
 	    hv_xasprintf("{/etc,/var/lib}/iscsi/nodes/%s/%s,*{,/*}", target, portal);
 
+	path->portal = iscsi_portal_of(session);
 	/* A session without a record is the firmware's. */
 	if (sysfs_grep("node.startup = manual", records) &&
 	    !sysfs_grep("startup = automatic", records))

@@ -9,6 +9,7 @@ from labkit import PATIENCE, Lab, wait_until
 
 PORTALS = "10.77.1.211", "10.77.1.212"
 WWID = "360000000000000000e00000000010001"      # tgt derives it from the numbers of target and LUN
+CHAP_SECRET = "a.secret-0f-the=array"
 LUN = "--mode logicalunit --tid 1 --lun 1"
 
 
@@ -31,6 +32,7 @@ class Array:
         wait_until(lambda: self.sh("tgtadm --op new --mode target --tid 1 -T iqn.2000-01.test:array", check=False), PATIENCE, "tgtd")
         self.sh("nft 'add table ip array; add chain ip array cut { type filter hook input priority 0; }'")
         self.add_lun(mib)
+        self.sh(f"tgtadm --op new --mode account --user hv --password {CHAP_SECRET}; tgtadm --op bind --mode account --tid 1 --user hv")
         self.sh("tgtadm --op bind --mode target --tid 1 -I ALL")
 
     def add_lun(self, mib: int) -> None:

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 import numberer
-from iscsi_array import PORTALS, WWID, Array
+from iscsi_array import CHAP_SECRET, PORTALS, WWID, Array
 from labkit import wait_until
 from lun_lab import DEVICES, LUN_MIB, PLACE, active, volumes
 from machines import Reader
@@ -23,6 +23,7 @@ pytestmark = [pytest.mark.emulated, pytest.mark.plain]
 LUN = f"/dev/disk/by-id/dm-uuid-mpath-{WWID}"
 SECTOR = 512
 OUTAGE_S = 100
+LATE_S = 180
 
 
 def wait(condition, what):
@@ -37,11 +38,13 @@ class San(Site):
         self.guest = numberer.Numberer(lab, VM, SLOW)
         self.guide = Reader(lab, "doc/guide/san.md", {"10.1.0.10": PORTALS[0], "10.2.0.10": PORTALS[1]})
 
-    def connect(self):
+    def prepare(self):
         self.array.start(LUN_MIB)
         self.guide.write("/etc/multipath.conf", *self.lab.hosts)
         self.on_each(lambda host: self.sh(host, f"echo InitiatorName=iqn.2000-01.test:{host} >/etc/iscsi/initiatorname.iscsi; "
-                                                "multipathd reconfigure"))
+                                                f"multipathd reconfigure; umask 077; echo {CHAP_SECRET} >/root/chap"))
+
+    def connect(self):
         self.guide.type("login", SLOW)
         self.wait_paths()
 
@@ -85,8 +88,8 @@ class San(Site):
     def boot(self, host):
         return self.sh(host, "cat /proc/sys/kernel/random/boot_id")
 
-    def lost_paths(self):
-        return [condition for condition in self.cluster.status()["conditions"] if condition["code"] == "lun-path-lost"]
+    def lost_paths(self, code="lun-path-lost"):
+        return [condition for condition in self.cluster.status()["conditions"] if condition["code"] == code]
 
     def segments(self):
         """[(length, place on the LUN)] of the guest's disk, in bytes, by the kernel's word."""
@@ -119,8 +122,9 @@ class San(Site):
 @pytest.fixture(name="san")
 def hosts_with_the_storage(lab):
     san = San(lab)
-    san.connect()
+    san.prepare()
     set_up(san)
+    san.connect()
     san.add_storage()
     return san
 
@@ -200,11 +204,13 @@ def lun_findings(san):
 def check_finds_a_bad_setup(san):
     assert not lun_findings(san)
     host = san.other(san.host())
+    san.array.cut(host, PORTALS[1:])
     san.sh(host, "sed -i 's/retry queue/retry 12/' /etc/multipath.conf; multipathd reconfigure; "
-                 f"iscsiadm -m node -o update -n node.startup -v manual; iscsiadm -m node -p {PORTALS[1]} --logout")
-    wait(lambda: lun_findings(san) >= {"lun-single-path", "lun-no-queueing", "lun-manual-login"}, "the findings")
+                 f"iscsiadm -m node -p {PORTALS[1]} --logout")
+    wait(lambda: lun_findings(san) >= {"lun-single-path", "lun-no-queueing"}, "the findings")
     san.guide.write("/etc/multipath.conf", host)
-    san.sh(host, f"multipathd reconfigure; iscsiadm -m node -o update -n node.startup -v automatic; iscsiadm -m node -p {PORTALS[1]} -l")
+    san.sh(host, "multipathd reconfigure")
+    san.array.restore()
     wait(lambda: not lun_findings(san), "no finding")
 
 
@@ -277,6 +283,64 @@ def test_multipathd_udev_and_systemd(san):
     the_server_outlives_clusterd(san)
     a_guest_has_uefi_and_its_own_lvm(san)
     a_host_reboots(san)
+
+
+# ---- logins
+
+def wrong_logins_are_named_and_undone(san):
+    san.sh("host1", "umask 077; echo another.secret.0 >/root/wrong")
+    for portal, secret, reason in (PORTALS[0], "wrong", "authorization failure"), (f"{PORTALS[0]}:3261", "chap", "refused"):
+        done = san.run("array", "add", "big", "--portals", portal, "--chap-user", "hv", "--chap-secret-file", f"/root/{secret}", check=False)
+        assert done.returncode and reason in done.stderr, done.stderr
+        assert not san.cluster.json("array", "list")["arrays"]
+
+
+def the_array_boots_last(san):
+    for host in san.lab.hosts:
+        san.lab.off(host)
+    san.array.cut()
+    began = time.monotonic()
+    san.on_each(san.lab.on)
+    wait(lambda: "array-login-failed" in san.run("status", "--json", check=False).stdout, "the hosts name the array")
+    assert not any(san.sh(host, "systemctl list-jobs --no-legend open-iscsi.service") for host in san.lab.hosts)
+    time.sleep(max(0.0, began + LATE_S - time.monotonic()))
+
+
+def one_portal_is_later_still(san):
+    san.array.restore()
+    san.array.cut("host2", PORTALS[1:])
+    san.cluster.wait_running([VM], SLOW)
+    san.guest.listen(san.host())
+    san.assert_records()
+    wait(lambda: "1 of 2 paths left" in str(san.lost_paths()) and "host1" not in str(san.lost_paths()), "host2 is named")
+    san.array.restore()
+    san.wait_paths()
+    wait(lambda: not san.lost_paths() + san.lost_paths("array-login-failed"), "the conditions end")
+
+
+def a_portal_is_removed(san):
+    assert "last path" in san.run("array", "remove", "big", check=False).stderr
+    san.run("array", "remove", "big", "--portals", PORTALS[1])
+    for host in san.lab.hosts:
+        assert PORTALS[1] not in san.sh(host, "iscsiadm -m session; iscsiadm -m node")
+    san.guest.writes()
+    time.sleep(20)
+    assert not san.lost_paths() + san.lost_paths("array-login-failed")
+
+
+@pytest.mark.hosts(2)
+def test_the_vms_start_when_the_array_comes_late(lab):
+    san = San(lab)
+    san.prepare()
+    set_up(san)
+    wrong_logins_are_named_and_undone(san)
+    san.connect()
+    san.add_storage()
+    san.create_guest()
+    san.guest.writes()
+    the_array_boots_last(san)
+    one_portal_is_later_still(san)
+    a_portal_is_removed(san)
 
 
 # ---- outages

@@ -128,7 +128,9 @@ static void use_volumes(struct san *w, struct san_host *h, int vm)
 		h->m.file = volume;
 		h->m.devices[volume].stage = DEVICE_STALE;
 	} else if (!h->m.change.kind && spare && (!w->faults || prng_chance(&w->prng, 400))) {
-		h->m.change = (struct san_change){CHANGE_REMOVE, .volume = volume};
+		h->m.change = (struct san_change){
+		    w->faults && prng_chance(&w->prng, 500) ? CHANGE_UNMAP : CHANGE_REMOVE,
+		    .volume = volume};
 	} else if (!h->m.change.kind && w->faults && prng_chance(&w->prng, 300)) {
 		san_shrink_begin(w, h, prng_chance(&w->prng, 600) ? w->vms[vm].base : volume);
 	} else if (!h->m.change.kind && w->faults && prng_chance(&w->prng, 35)) {
@@ -390,11 +392,11 @@ int san_run(uint64_t first, uint64_t last, bool trace)
 			return 1;
 		}
 	}
-	printf("all hold: %llu creations, %llu removals, %llu growths, %llu shrinks, %llu merges, "
-	       "%llu "
-	       "migrations, %llu fences (%llu for the lock), %llu outages, %llu late writes, %llu "
+	printf("all hold: %llu creations, %llu removals, %llu growths, %llu shrinks, %llu unmaps, "
+	       "%llu merges, %llu migrations, %llu fences (%llu for the lock), %llu outages, %llu "
+	       "late writes, %llu "
 	       "late requests, %llu stale sizes\n",
-	       n.creates, n.removals, n.growths, n.shrinks, n.merges, n.migrations, n.fences,
-	       n.blockers, n.outages, n.late_writes, n.late_requests, n.stale_sizes);
+	       n.creates, n.removals, n.growths, n.shrinks, n.unmaps, n.merges, n.migrations,
+	       n.fences, n.blockers, n.outages, n.late_writes, n.late_requests, n.stale_sizes);
 	return 0;
 }

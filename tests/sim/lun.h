@@ -57,7 +57,14 @@ struct san_device {
 
 /* Work under the lock. */
 struct san_change {
-	enum { CHANGE_NONE, CHANGE_CREATE, CHANGE_GROW, CHANGE_REMOVE, CHANGE_SHRINK } kind;
+	enum {
+		CHANGE_NONE,
+		CHANGE_CREATE,
+		CHANGE_GROW,
+		CHANGE_REMOVE,
+		CHANGE_SHRINK,
+		CHANGE_UNMAP
+	} kind;
 	enum { AT_LOCK, AT_QUEUE, AT_READ, AT_FIRST, AT_SECOND, AT_THIRD, AT_FOURTH, AT_UNLOCK } at;
 	unsigned volume, size;
 	int vm; /* CREATE: an overlay for this one; -1: a raw file */
@@ -65,6 +72,9 @@ struct san_change {
 	enum { CUT_HOLD, CUT_DEVICE, CUT_LOG, CUT_CATALOG, CUT_LVM } cut;
 	uint64_t write_holds; /* when the image was checked */
 	bool holds;
+	/* UNMAP, from `size` on. It stays at AT_FIRST with the lock, and at AT_FOURTH without: */
+	enum { UNMAP_UNLINK, UNMAP_HOLD, UNMAP_LOOK, UNMAP_DISCARD, UNMAP_END } step;
+	bool is_unmapped;
 };
 
 /* The log's answer. */
@@ -114,7 +124,7 @@ struct san_vm {
 
 struct san_counts {
 	unsigned long long creates, removals, growths, merges, migrations, fences, blockers,
-	    outages, late_writes, late_requests, stale_sizes, shrinks;
+	    outages, late_writes, late_requests, stale_sizes, shrinks, unmaps;
 };
 
 struct san {
@@ -158,6 +168,8 @@ bool san_extend(struct san_group *g, unsigned volume, unsigned size);
 void san_write_group(struct san *w, struct san_host *h);
 void san_map(struct san *w, struct san_host *h, unsigned volume, unsigned size);
 void san_write(struct san *w, struct san_host *h, unsigned volume, unsigned position);
+/* The extents from this position on, as the host has read them. */
+void san_unmap(struct san *w, const struct san_host *h, unsigned volume, unsigned from);
 void san_check_open(struct san *w, const struct san_host *h, unsigned volume);
 
 /* lun_server.c */
@@ -174,6 +186,9 @@ struct san_told san_ask(struct san *w, struct san_host *h, Hv__LunRequest req);
 void san_shrink_begin(struct san *w, struct san_host *h, unsigned volume);
 /* One step under the lock. True: it has something to write. */
 bool san_shrink(struct san *w, struct san_host *h);
+
+/* lun_unmap.c. As san_shrink(). */
+bool san_unmap_step(struct san *w, struct san_host *h);
 
 /* lun_guests.c */
 uint64_t san_wanted(const struct san *w, const struct san_host *h);

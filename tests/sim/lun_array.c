@@ -109,3 +109,20 @@ void san_check_open(struct san *w, const struct san_host *h, unsigned volume)
 			san_fail(w, "S7: volume %u shows data of volume %u", volume, data);
 	}
 }
+
+void san_unmap(struct san *w, const struct san_host *h, unsigned volume, unsigned from)
+{
+	for (int e = 0; e < SAN_EXTENTS; e++) {
+		if (h->m.group.owner[e] != volume || h->m.group.position[e] < from ||
+		    h->m.group.position[e] >= h->m.group.catalog[volume].size)
+			continue;
+		if (w->group.owner[e] != volume)
+			san_fail(w, "S3: host%u unmaps an extent that volume %u has lost", h->id,
+				 volume);
+		if (w->group.catalog[volume].state == ENTRY_NAMED &&
+		    w->group.position[e] < w->used[volume])
+			san_fail(w, "S5: host%u unmaps data of volume %u", h->id, volume);
+		w->data[e] = 0;
+	}
+	w->counts->unmaps++;
+}

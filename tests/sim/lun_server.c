@@ -86,7 +86,8 @@ static void sync_claims(struct san *w, struct san_host *h)
 		list[count++] = &holds[volume];
 	}
 	ASK(w, h, SYNC, .holds = list, .n_holds = count,
-	    .keeps_lock = h->m.change.kind != CHANGE_NONE);
+	    .keeps_lock = h->m.change.kind == CHANGE_UNMAP ? h->m.change.at != AT_FOURTH
+							   : h->m.change.kind != CHANGE_NONE);
 }
 
 /* ---- devices */
@@ -269,6 +270,8 @@ static void change(struct san *w, struct san_host *h)
 		h->m.must_sync |= ch->holds;
 		*ch = (struct san_change){0};
 		ASK(w, h, UNLOCK, .serial = g->serial);
+	} else if (ch->at != AT_READ && ch->kind == CHANGE_UNMAP) {
+		h->m.writes = san_unmap_step(w, h);
 	} else if (ch->at != AT_READ && ch->kind == CHANGE_SHRINK) {
 		h->m.writes = san_shrink(w, h);
 	} else if (ch->at != AT_READ) {
@@ -291,7 +294,7 @@ void san_server_crash(struct san *w, struct san_host *h)
 	h->m.must_sync = true;
 	if (h->m.writes)
 		h->m.change.at = AT_UNLOCK;
-	else
+	else if (h->m.change.step != UNMAP_DISCARD) /* it cannot end before that */
 		h->m.change = (struct san_change){0};
 	for (struct san_device *d = h->m.devices; d < h->m.devices + SAN_VOLUMES; d++) {
 		d->held = !d->size ? MODE(NONE) : d->writable ? MODE(WRITE) : MODE(READ);

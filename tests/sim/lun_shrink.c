@@ -15,6 +15,10 @@ void san_shrink_begin(struct san *w, struct san_host *h, unsigned volume)
 	    size < w->group.catalog[volume].size)
 		h->m.change = (struct san_change){CHANGE_SHRINK, .volume = volume, .size = size,
 						  .write_holds = a->write_holds};
+	if (h->m.change.kind == CHANGE_SHRINK && prng_chance(&w->prng, 400))
+		h->m.change = (struct san_change){
+		    CHANGE_UNMAP,      AT_FOURTH, volume, size, .write_holds = a->write_holds,
+		    .step = UNMAP_HOLD};
 }
 
 static bool hold_alone(struct san *w, struct san_host *h, struct san_change *ch)

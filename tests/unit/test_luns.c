@@ -200,12 +200,20 @@ static void expect_condition(const char *script, const char *part)
 			  "%s", raised->items[0]->text);
 }
 
+static void watch_san(uint32_t paths, uint64_t epoch)
+{
+	Hv__HvPathCount san = HV__HV_PATH_COUNT__INIT;
+
+	san.place = LUN_PLACES "san";
+	san.source = WWID;
+	san.paths = paths;
+	san.epoch = epoch;
+	path_watch_configure(&(Hv__HvPaths){.n_counts = 1, .counts = &(Hv__HvPathCount *){&san}});
+}
+
 Test(luns, a_lost_path_is_a_condition)
 {
-	Hv__StorageAdd san = {.kind = "lvm", .place = LUN_PLACES "san", .source = WWID};
-
-	path_watch_configure(
-	    &(Hv__HvStorages){.n_storages = 1, .storages = &(Hv__StorageAdd *){&san}});
+	watch_san(0, 0);
 	expect_condition("path sdb 1; path sdc 2; map sdb sdc", NULL);
 	expect_condition("put sys/block/sdb/device/state transport-offline", "sdb is down");
 	expect_condition("put sys/block/sdb/device/state running; put said/maps '" WWID " on'\n"
@@ -213,8 +221,21 @@ Test(luns, a_lost_path_is_a_condition)
 			 "1 of 2 paths left, sdc is down");
 	expect_condition("put said/paths 'sdb active\\nsdc active'", NULL);
 	expect_condition("rm sys/block/sdc", "1 of 2 paths left");
-	path_watch_configure(&(Hv__HvStorages){0});
+	path_watch_configure(&(Hv__HvPaths){0});
 	expect_condition("", NULL);
+}
+
+Test(luns, a_path_that_the_log_knows_of_is_missed_from_the_boot_on_until_a_recount)
+{
+	shell("path sdb 1; map sdb");
+	watch_san(2, 0);
+	expect_condition("", "1 of 2 paths left");
+	cr_expect(path_watch_look());
+	watch_san(0, 7);
+	expect_condition("", NULL);
+	cr_expect_not(path_watch_look());
+	cr_expect_eq(path_watch_count(LUN_PLACES "san").paths, 1);
+	cr_expect_eq(path_watch_count(LUN_PLACES "san").epoch, 7);
 }
 
 static void expect_rescan(const char *script, const char *refusal)

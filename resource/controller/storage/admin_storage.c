@@ -51,6 +51,8 @@ static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
 		return answer_no(HV_BAD_INPUT, HELP, "that is no name for a storage");
 	if (kind == STORAGE_KIND_COUNT)
 		return answer_no(HV_BAD_INPUT, HELP, "there is no such kind of storage");
+	if (cmd->unmaps && !gate_open(c, GATE_LUN_UNMAP))
+		return answer_closed(gate_level(GATE_LUN_UNMAP), gate_what(GATE_LUN_UNMAP));
 	if (*cmd->zone && gate_open(c, GATE_ZONES) && !storage_kind_has(kind, CAN_SHARE))
 		return answer_no(
 		    HV_BAD_INPUT, "hvcluster host set HOST zone=ZONE",
@@ -312,10 +314,14 @@ struct answer admin_storage_add(struct cluster *c, const char *actor, const Hv__
 		keep_sights(c, old, s);
 	if (storage_kind_has(s->kind, NEEDS_KEY) && gate_open(c, GATE_FORMER_SOURCES))
 		keep_sources(old, cmd, s);
+	if (old && cluster_lun(c, old->name) && gate_open(c, GATE_ARRAYS) &&
+	    !text_starts(s->source, old->source)) /* a growth was undone */
+		lun_recount_paths(c, cluster_lun(c, old->name));
 	if (old)
 		storage_delete(c, old);
 	lun_storage_added(c, s);
 	s->full_size = cmd->full_size && cluster_lun(c, s->name);
+	s->unmaps = cmd->unmaps && cluster_lun(c, s->name) && gate_open(c, GATE_LUN_UNMAP);
 	hv_assert(storage_index(c, s));
 	storages_renew(c);
 	c->freed = true;

@@ -7,6 +7,7 @@
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
+#include "resource/state/lun.h"
 
 /* ---- the storage's marker */
 
@@ -184,6 +185,7 @@ void storage_shown(struct cluster *c, hv_node_id node, const Hv__StorageShown *e
 		if (!s)
 			continue;
 		take_sight(c, storage_sight_make(s, n->id), ev->sights[i]);
+		lun_paths_seen(c, cluster_lun(c, s->name), n->id, ev->sights[i]);
 		if (ev->sights[i]->marker)
 			nfs_client_seen(c, n, storage_sight_make(s, n->id), ev->sights[i]);
 		judge(c, s);

@@ -53,6 +53,7 @@ Hv__StorageAdd *storage_add_of(const struct storage *s)
 	add->key = hv_xstrdup(s->key ? s->key : "");
 	add->blocklist = s->blocklist;
 	add->full_size = s->full_size;
+	add->unmaps = s->unmaps;
 	message_set(&add->zone, s->zone ? s->zone : "");
 	texts_set(&add->former_sources, &add->n_former_sources, s->former_sources,
 		  s->n_former_sources);

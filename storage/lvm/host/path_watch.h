@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* path_watch.h - raises the condition of a lost path to a storage's LUN. */
+/* path_watch.h - counts the paths to the storages' LUNs, names lost ones, and tries to get them back. */
 #ifndef HV_STORAGE_LVM_HOST_PATH_WATCH_H
 #define HV_STORAGE_LVM_HOST_PATH_WATCH_H
 
-#include "proto/hypervisor.pb-c.h"
+#include "hypervisor/storage/host_verbs.h"
 
-/* Main loop. The first storage on a LUN starts a thread. */
-void path_watch_configure(const Hv__HvStorages *storages);
-/* What that thread does every few seconds. */
-void path_watch_look(void);
+/* Main loop, after portal_watch_configure(). The first storage on a LUN starts a thread. */
+void path_watch_configure(const Hv__HvPaths *wanted);
+/* What that thread does every few seconds. True: the kernel lacks paths that it should have. */
+bool path_watch_look(void);
+struct path_count path_watch_count(const char *place);
 
 #endif

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The host queries behind `storage luns`, `storage add --lun`, `storage grow` and `storage repair`. */
+/* The host queries behind `array list`, `storage luns`, `storage add --lun`, `storage grow` and `storage repair`. */
 #include "base/child.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "hypervisor/query/query.h"
 #include "storage/lvm/call.h"
+#include "storage/lvm/host/portal_watch.h"
 #include "storage/lvm/paths.h"
 
 #include <sys/param.h>
 #include <unistd.h>
 
 #define AT_ONCE 16
+#define LOGINS_MS 120000
+#define LOOK_US 100000
 #define INSPECT_MS 15000
 #define SURVEY_MS 30000	   /* no further LUN is read after this */
 #define PATIENCE_MS 180000 /* long enough for a stuck holder of the lock to be fenced */
@@ -103,6 +106,14 @@ static void inspect_end(Hv__SeenLun *lun, const struct child_result *r)
 	lun->unfinished = found->unfinished;
 }
 
+static void read_logins(const Hv__SeenLun *lun)
+{
+	paths_read_logins(lun);
+	for (size_t i = 0; i < lun->n_paths; i++)
+		if (portal_watch_has(lun->paths[i]->portal))
+			message_set(&lun->paths[i]->manual_target, "");
+}
+
 enum hv_rc query_luns(struct query *q _unused_, const Hv__LunQuery *request, Hv__HostLuns *reply)
 {
 	uint64_t end_ms = mono_ms() + SURVEY_MS;
@@ -117,12 +128,23 @@ enum hv_rc query_luns(struct query *q _unused_, const Hv__LunQuery *request, Hv_
 		for (size_t i = 0; i < count; i++)
 			children[i] = inspect_begin(luns[i], mono_ms() > end_ms);
 		for (size_t i = 0; i < count; i++) {
-			paths_read_logins(luns[i]);
+			read_logins(luns[i]);
 			if (children[i])
 				inspect_end(luns[i], child_wait(children[i], CHILD_FOREVER));
 			child_free(children[i]);
 		}
 	}
+	return HV_OK;
+}
+
+enum hv_rc query_portals(struct query *q, const Hv__PortalQuery *request, Hv__HostPortals *reply)
+{
+	const uint64_t end_ms = mono_ms() + LOGINS_MS;
+
+	while (request->index && !portal_watch_has_tried(request->index) && mono_ms() < end_ms &&
+	       !query_abandoned(q))
+		usleep(LOOK_US);
+	portal_watch_describe(reply);
 	return HV_OK;
 }
 

@@ -2,6 +2,7 @@
 /* The verbs of a shared LUN in hypervisord. */
 #include "storage/lvm/host/lun_host.h"
 #include "storage/lvm/host/path_watch.h"
+#include "storage/lvm/host/portal_watch.h"
 #include "storage/lvm/host/server_watch.h"
 
 static const struct guest_verbs guests = {
@@ -16,11 +17,14 @@ static const struct guest_verbs guests = {
     .departure_obstacle = lun_departure_obstacle,
 };
 
-static void configure(const Hv__HvStorages *storages)
+static void set_paths(const Hv__HvPaths *wanted)
 {
-	path_watch_configure(storages);
-	server_watch_configure(storages);
+	portal_watch_configure(wanted);
+	path_watch_configure(wanted);
 }
 
-const struct host_verbs lun_host_verbs = {
-    .configure = configure, .guests = &guests, .open_disks = lun_open_disks};
+const struct host_verbs lun_host_verbs = {.configure = server_watch_configure,
+					  .set_paths = set_paths,
+					  .count_paths = path_watch_count,
+					  .guests = &guests,
+					  .open_disks = lun_open_disks};

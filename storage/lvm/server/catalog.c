@@ -32,6 +32,15 @@ static struct catalog *from_cache(const void *head)
 	return cached;
 }
 
+struct catalog *catalog_latest(void)
+{
+	GUARD(&mutex);
+
+	if (cached)
+		cached->refs++;
+	return cached;
+}
+
 static void cache(struct catalog *c)
 {
 	GUARD(&mutex);
@@ -130,8 +139,8 @@ struct catalog *catalog_get(void)
 	const struct log_facts log = log_facts(); /* first, so that the catalog cannot be older */
 	_cleanup_catalog_ struct catalog *c = catalog_read();
 
-	if (!c)
-		return NULL;
+	if (!c || server.is_copy)
+		return steal_ptr(c);
 	if (!*log.cluster)
 		request_note(ENOLCK, "clusterd has not answered yet");
 	else if (strcmp(c->t->cluster, log.cluster) != 0)

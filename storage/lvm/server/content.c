@@ -172,23 +172,33 @@ static bool show_base_as_file(struct look *l, char *data, size_t len, uint64_t a
 	return true;
 }
 
-/* Reads again if the extents may have gone to another volume meanwhile. */
+/* Has the file been what `then` says, as far as these bytes go? */
+static bool has_stayed(const struct look *now, const struct look *then, uint64_t end)
+{
+	return now->volume && now->length.fills_volume == then->length.fills_volume &&
+	       MIN(end, now->length.bytes) == MIN(end, then->length.bytes) &&
+	       MIN(end, now->length.valid) == MIN(end, then->length.valid) &&
+	       table_volume_keeps(now->volume, then->volume, MIN(end, then->length.valid));
+}
+
+/* Only the look after a read counts: the extents may have gone to another volume at any time before. */
 bool content_read(struct file *f, void *data, size_t *len, uint64_t at)
 {
 	_cleanup_look_ struct look l = {0};
+	const size_t wanted = *len;
 
-	if (!file_look(f, &l) || (!l.volume && !read_small(f, &l, data, len, at)))
+	if (!file_recall(f, &l) &&
+	    (!file_look(f, &l) || (!l.volume && !read_small(f, &l, data, len, at))))
 		return false;
 	while (l.volume) {
 		_cleanup_look_ struct look then = l;
 
 		l = (struct look){0};
-		*len = at < then.length.bytes ? MIN(*len, then.length.bytes - at) : 0;
+		*len = at < then.length.bytes ? MIN(wanted, then.length.bytes - at) : 0;
 		if (!volume_read(&then, data, *len, at) ||
 		    !show_base_as_file(&then, data, *len, at) || !file_look(f, &l))
 			return false;
-		if (l.volume &&
-		    table_volume_keeps(l.volume, then.volume, MIN(at + *len, then.length.valid)))
+		if (has_stayed(&l, &then, at + wanted))
 			break;
 	}
 	return true;
@@ -257,7 +267,8 @@ bool content_write(struct file *f, const void *data, size_t len, uint64_t at)
 	_cleanup_look_ struct look l = {0};
 	bool extends;
 
-	if (!look_and_load(f, &l))
+	/* While this host alone may write, only this server changes the volume. */
+	if (!(f->held == MODE(WRITE) && !f->small && file_recall(f, &l)) && !look_and_load(f, &l))
 		return false;
 	if (!l.volume && at + len <= SMALL_MAX) {
 		resize_small(f, MAX(f->small_bytes, at + len));

@@ -144,6 +144,13 @@ bool file_look(struct file *f, struct look *l)
 	}
 }
 
+bool file_recall(struct file *f, struct look *l)
+{
+	_cleanup_catalog_ struct catalog *c = catalog_latest();
+
+	return c && take_look(f, c, l) && l->volume;
+}
+
 bool file_look_in(struct file *f, struct catalog *c, struct look *l)
 {
 	return take_look(f, c, l) || (request.error == EAGAIN && file_look(f, l));

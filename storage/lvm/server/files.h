@@ -76,6 +76,8 @@ struct look {
 /* May be repeated with the same `l`, which begins as {0}. */
 bool file_look(struct file *f, struct look *l);
 bool file_look_in(struct file *f, struct catalog *c, struct look *l);
+/* As of the latest look of any thread, without a read. False: that shows no volume. */
+bool file_recall(struct file *f, struct look *l);
 void look_done(struct look *l);
 #define _cleanup_look_ _cleanup_(look_done)
 bool file_stat(struct catalog *c, uint64_t number, struct stat *ret);

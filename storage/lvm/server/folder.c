@@ -304,7 +304,7 @@ static void on_read(fuse_req_t req, fuse_ino_t number, size_t len, off_t at,
 		    struct fuse_file_info *fi)
 {
 	const struct handle *h = pointer_of(fi);
-	_cleanup_free_ char *data = hv_xrealloc(NULL, len + 1, 1);
+	_cleanup_free_ char *data = blocks_raw(len);
 
 	begin(req, false);
 	if (content_read(h->file, data, &len, (uint64_t)at))
@@ -434,6 +434,17 @@ static const struct fuse_lowlevel_ops operations = {
     .setlk = on_setlk,
 };
 
+/* The kernel keeps the locks, and refuses changes. */
+static const struct fuse_lowlevel_ops operations_of_copy = {
+    .lookup = on_lookup,
+    .getattr = on_getattr,
+    .readdir = on_readdir,
+    .statfs = on_statfs,
+    .open = on_open,
+    .release = on_release,
+    .read = on_read,
+};
+
 /* After an unmount the next probe starts a new server, if the storage is still wanted. */
 static void *serve(void *session)
 {
@@ -450,8 +461,8 @@ bool folder_mount(void)
 {
 	const char *words[] = {"lun-server"};
 	struct fuse_args args = FUSE_ARGS_INIT(1, (char **)words);
-	struct fuse_session *session =
-	    fuse_session_new(&args, &operations, sizeof(operations), NULL);
+	struct fuse_session *session = fuse_session_new(
+	    &args, server.is_copy ? &operations_of_copy : &operations, sizeof(operations), NULL);
 	const int fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
 	char options[128], descriptor[32];
 
@@ -462,7 +473,8 @@ bool folder_mount(void)
 	snprintf(descriptor, sizeof(descriptor), "/dev/fd/%d", fd);
 	if (!session || fuse_session_mount(session, descriptor) != 0 ||
 	    mount(server.wwid, server.place, LUN_MOUNT_TYPE,
-		  MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NOATIME, options) != 0 ||
+		  MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NOATIME | (server.is_copy ? MS_RDONLY : 0),
+		  options) != 0 ||
 	    !thread_start(serve, session))
 		return refuse(EIO, "%s cannot be mounted: %m", server.place);
 	return true;

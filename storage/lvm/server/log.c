@@ -36,6 +36,7 @@ static void learn(const Hv__LunAnswer *answer)
 		snprintf(facts.cluster, sizeof(facts.cluster), "%s", answer->cluster);
 	facts.serial = answer->serial;
 	facts.full_size = answer->full_size;
+	facts.unmaps = answer->unmaps;
 	facts.is_caretaker = answer->is_caretaker;
 }
 

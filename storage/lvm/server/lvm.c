@@ -8,6 +8,7 @@
 #include "storage/lvm/server/files.h"
 
 #define WORDS_MAX 32
+#define UNMAP_MS 10000
 
 /* With the system ID, a host's own LVM takes the group for another machine's, and leaves it alone. */
 #define CONFIGURATION                                                                              \
@@ -216,6 +217,10 @@ bool lvm_collect(const struct catalog *before)
 
 		if (!seems_removable(before->t, v, true))
 			continue;
+		if (log_facts().unmaps && !log_facts().is_caretaker)
+			break;
+		if (log_facts().unmaps && !unmap_unused(v))
+			break;
 		if (!change_begin(&c, FOR_WORK))
 			return false;
 		v = table_volume(c.t, v->number);
@@ -323,9 +328,16 @@ static bool allocate(struct change *c, uint64_t number, struct need need)
 
 bool lvm_allocate(struct change *c, enum urgency urgency, uint64_t number, struct need need)
 {
+	const uint64_t until_ms = mono_ms() + UNMAP_MS;
+
 	while (!change_begin(c, urgency) || !allocate(c, number, need)) {
+		/* Between two slices of unmapping, a deleted volume can be taken. */
+		const bool waits = request.error == ENOSPC && c->t && log_facts().unmaps &&
+				   table_free_bytes(c->t) > c->t->free_extents * LUN_EXTENT_BYTES &&
+				   mono_ms() < until_ms;
+
 		change_end(c);
-		if (request.error != EAGAIN)
+		if (waits ? !request_pause() : request.error != EAGAIN)
 			return false;
 	}
 	return true;

@@ -4,6 +4,8 @@
  *
  * It prints why it cannot start, or closes its output when it serves. It may be killed at any time: guests keep their
  * devices, and the next server takes those over.
+ *
+ * lun-server --copy NAME WWID,... - shows a copy of that storage instead (copy.c). vm-files starts it.
  */
 #include "storage/lvm/server/files.h"
 
@@ -248,10 +250,28 @@ static bool start(int *ret_listener)
 	       refuse_plainly(EAGAIN);
 }
 
+static _noreturn_ void end_as_failed(void)
+{
+	dprintf(STDOUT_FILENO, "%s", request.text);
+	_exit(1);
+}
+
+static _noreturn_ void serve_copy(const char *name, char *wwids)
+{
+	server.name = name;
+	if (!copy_start(wwids))
+		end_as_failed();
+	dup2(STDERR_FILENO, STDOUT_FILENO);
+	for (;;)
+		pause();
+}
+
 int main(int argc, char **argv)
 {
 	int listener = -1;
 
+	if (argc == 4 && strcmp(argv[1], "--copy") == 0 && hv_name_valid(argv[2]))
+		serve_copy(argv[2], argv[3]);
 	if (argc != 3 || !hv_name_valid(argv[1])) {
 		fprintf(stderr, "usage: lun-server NAME WWID   (storage-probe starts it)\n");
 		return 2;
@@ -263,10 +283,8 @@ int main(int argc, char **argv)
 	server.wwid = argv[2];
 	server.place = hv_xasprintf(LUN_PLACES "%s", server.name);
 	server.run_dir = hv_xasprintf(LUN_RUN "%s.server", server.name);
-	if (chdir("/") != 0 || !start(&listener)) {
-		dprintf(STDOUT_FILENO, "%s", request.text);
-		_exit(1);
-	}
+	if (chdir("/") != 0 || !start(&listener))
+		end_as_failed();
 	dup2(STDERR_FILENO, STDOUT_FILENO);
 	for (;;) {
 		const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);

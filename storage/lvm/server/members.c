@@ -13,17 +13,23 @@ static struct member {
 	char *device;
 } members[MAX_LUNS];
 
-void *blocks_new(uint64_t bytes)
+void *blocks_raw(uint64_t bytes)
 {
-	size_t len = roundup(MAX(bytes, 1), LUN_BLOCK);
-	void *data = aligned_alloc(LUN_BLOCK, len);
+	void *data = aligned_alloc(LUN_BLOCK, roundup(MAX(bytes, 1), LUN_BLOCK));
 
 	hv_assert(data);
-	return memset(data, 0, len);
+	return data;
+}
+
+void *blocks_new(uint64_t bytes)
+{
+	return memset(blocks_raw(bytes), 0, roundup(MAX(bytes, 1), LUN_BLOCK));
 }
 
 static const char *wwid_of(const Hv__LunCatalog *t, size_t lun)
 {
+	if (server.is_copy)
+		return copy_wwid(lun);
 	return lun ? t->luns[lun]->wwid : server.wwid;
 }
 
@@ -80,7 +86,7 @@ static bool keep(struct member *m, int fd, const char *device)
 	if (m->fd && fstat(fd, &now) == 0 && fstat(m->fd, &kept) == 0 &&
 	    now.st_rdev == kept.st_rdev && now.st_ino == kept.st_ino)
 		return true;
-	writable = open(device, O_RDWR | O_DIRECT | O_CLOEXEC);
+	writable = open(device, (server.is_copy ? O_RDONLY : O_RDWR) | O_DIRECT | O_CLOEXEC);
 	if (writable < 0)
 		return refuse(EIO, "%s cannot be opened for writing: %m", device);
 	copy = m->fd ? dup3(writable, m->fd, O_CLOEXEC) : fcntl(writable, F_DUPFD_CLOEXEC, 1);
@@ -142,6 +148,9 @@ bool member_transfer(const Hv__LunCatalog *t, size_t lun, enum transfer how, voi
 		done = pread(fd, data, len, from) == (ssize_t)len;
 	else if (how == WRITES)
 		done = pwrite(fd, data, len, from) == (ssize_t)len;
+	else if (how == UNMAPS)
+		done = ioctl(fd, BLKDISCARD, (uint64_t[]){(uint64_t)from, len}) == 0 ||
+		       errno == EOPNOTSUPP;
 	else /* A block device punches a hole only if that reads as zeros. */
 		done = fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, from,
 				 (off_t)len) == 0 ||

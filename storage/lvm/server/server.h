@@ -23,6 +23,7 @@
 extern struct server {
 	const char *name, *wwid; /* of the storage, and of its first LUN */
 	char *place, *run_dir;
+	bool is_copy; /* copy.c */
 	int alive; /* has a flock, which programs inherit: no other server starts while one of them lives */
 } server;
 
@@ -71,6 +72,8 @@ char *request_run(const char *const *argv);
 
 /* Aligned for direct I/O, in whole blocks, and zeroed. */
 void *blocks_new(uint64_t bytes);
+/* Not zeroed. */
+void *blocks_raw(uint64_t bytes);
 /* Opens it for direct I/O, whatever is on it. `ret_device` may be NULL. -1: it is refused. */
 int member_open(const char *wwid, char **ret_device);
 /* Finds each LUN again, and compares its label and size with the table. Without one: only the first LUN. */
@@ -78,7 +81,7 @@ bool members_check(const Hv__LunCatalog *t);
 /* Malloc'ed. */
 char *member_device(const Hv__LunCatalog *t, size_t lun);
 unsigned members_sector_bytes(void);
-enum transfer { READS, WRITES, ZEROES };
+enum transfer { READS, WRITES, ZEROES, UNMAPS };
 /* Whole blocks; `at` counts from the first extent. `t` may be NULL for the first LUN. */
 bool member_transfer(const Hv__LunCatalog *t, size_t lun, enum transfer how, void *data,
 		     uint64_t len, uint64_t at);
@@ -101,7 +104,7 @@ void members_await(void);
 struct log_facts {
 	char cluster[HV_TEXT_MAX]; /* "": there was none yet */
 	uint64_t serial;
-	bool full_size, is_caretaker;
+	bool full_size, unmaps, is_caretaker;
 };
 struct log_facts log_facts(void);
 /* Before the first request: a device that a former server has left. */
@@ -144,6 +147,8 @@ struct catalog {
 struct catalog *catalog_read(void);
 /* The same if it is this cluster's, and not older than the log says. */
 struct catalog *catalog_get(void);
+/* The one that was read last, without a look at the LUN; or NULL. */
+struct catalog *catalog_latest(void);
 void catalog_unrefp(struct catalog *const *c);
 #define _cleanup_catalog_ _cleanup_(catalog_unrefp)
 /* Into `data`, which has whole blocks. EUCLEAN: it is damaged, or a later change has replaced it. */
@@ -204,6 +209,20 @@ bool lvm_refuse_as_full(struct space s, uint64_t bytes);
 bool lvm_reduce(struct change *c, uint64_t number);
 /* Removes unused volumes that no host holds. */
 bool lvm_collect(const struct catalog *before);
+
+/* ---- unmap.c */
+
+/* With a hold for writing. Goes on from *at for about a second. */
+bool unmap_slice(const Hv__LunCatalog *t, const Hv__LunVolume *v, uint64_t *at);
+void unmap_rest(void);
+/* One slice of a volume that has no file. True: it may be removed. */
+bool unmap_unused(const Hv__LunVolume *v);
+
+/* ---- copy.c */
+
+/* Serves in threads of its own. Changes `wwids`, and keeps it. */
+bool copy_start(char *wwids);
+const char *copy_wwid(size_t lun);
 
 /* ---- lvm_tags.c */
 

@@ -97,17 +97,56 @@ static bool hold_alone(struct file *f, const struct idle *was)
 }
 
 /* With `busy`. The estimate is repeated, since a repair makes the log count anew. */
+static bool hold_unchanged(struct file *f, struct look *l, const struct idle *was, uint64_t bytes)
+{
+	uint64_t least;
+
+	if (!hold_alone(f, was) || !file_look(f, l) || !estimate(l, &least))
+		return false;
+	return (table_entry(l->catalog->t, f->number) &&
+		table_capacity(l->volume) == was->capacity && least && least <= bytes) ||
+	       refuse_plainly(EBUSY);
+}
+
+static void let_go(struct file *f)
+{
+	const struct request outcome = request;
+
+	file_release(f);
+	pthread_mutex_unlock(&f->busy);
+	request = outcome;
+}
+
+/* Each slice has a hold of its own, so a start gets in between, and ends the work. */
+static bool unmap_end(struct file *f, struct idle *was, uint64_t bytes)
+{
+	for (uint64_t at = bytes; at < was->capacity; was->write_holds++) {
+		_cleanup_look_ struct look l = {0};
+		bool holds;
+
+		if (at > bytes)
+			unmap_rest();
+		if (pthread_mutex_trylock(&f->busy) != 0)
+			return refuse_plainly(EBUSY);
+		holds = hold_unchanged(f, &l, was, bytes);
+		if (holds && !unmap_slice(l.catalog->t, l.volume, &at)) {
+			request_log();
+			at = was->capacity;
+		}
+		let_go(f);
+		if (!holds)
+			return false;
+	}
+	return true;
+}
+
 static bool cut(struct file *f, struct change *c, const struct idle *was, uint64_t bytes)
 {
 	_cleanup_message_ Hv__LunAnswer *a = NULL;
 	_cleanup_look_ struct look l = {0};
-	uint64_t least;
 
-	if (!hold_alone(f, was) || !file_look(f, &l) || !estimate(&l, &least))
+	if (!hold_unchanged(f, &l, was, bytes))
 		return false;
-	if (!table_entry(c->t, f->number) || table_capacity(l.volume) != was->capacity || !least ||
-	    least > bytes)
-		return refuse_plainly(EBUSY);
 	if (f->mapped && f->device_bytes > bytes && !device_map(f, &l, MODE(READ), bytes))
 		return false;
 	a = log_try(LOG_REQUEST(SHRINK, .volume = f->number, .bytes = bytes));
@@ -118,12 +157,11 @@ static bool cut(struct file *f, struct change *c, const struct idle *was, uint64
 }
 
 /* A start waits for neither the check nor the lock nor LVM: the volume is held only in between. */
-static bool shrink(const struct idle *was)
+static bool shrink(struct idle *was)
 {
 	_cleanup_file_ struct file *f = file_ref(was->number);
 	_cleanup_change_ struct change c = {0};
 	_cleanup_look_ struct look l = {0};
-	struct request outcome;
 	uint64_t bytes;
 	bool is_cut;
 
@@ -131,15 +169,12 @@ static bool shrink(const struct idle *was)
 		return false;
 	if (!bytes)
 		return true;
-	if (!change_begin(&c, FOR_WORK))
+	if ((log_facts().unmaps && !unmap_end(f, was, bytes)) || !change_begin(&c, FOR_WORK))
 		return false;
 	if (pthread_mutex_trylock(&f->busy) != 0)
 		return refuse_plainly(EBUSY);
 	is_cut = cut(f, &c, was, bytes);
-	outcome = request;
-	file_release(f);
-	pthread_mutex_unlock(&f->busy);
-	request = outcome;
+	let_go(f);
 	return is_cut && lvm_reduce(&c, f->number);
 }
 

@@ -20,8 +20,8 @@ bool volume_transfer(const Hv__LunCatalog *t, const Hv__LunVolume *v, enum trans
 
 		if (from < to &&
 		    !member_transfer(t, s->lun, how,
-				     how == ZEROES ? NULL : (uint8_t *)blocks + (from - at),
-				     to - from, s->first * LUN_EXTENT_BYTES + from - start))
+				     !blocks ? NULL : (uint8_t *)blocks + (from - at), to - from,
+				     s->first * LUN_EXTENT_BYTES + from - start))
 			return false;
 		start = end;
 	}
@@ -38,7 +38,9 @@ bool volume_read(void *look, void *data, uint64_t len, uint64_t at)
 	memset((uint8_t *)data + valid, 0, len - valid);
 	if (!valid)
 		return true;
-	blocks = blocks_new(skip + valid);
+	if (!skip && !(valid % LUN_BLOCK) && !((uintptr_t)data % LUN_BLOCK))
+		return volume_transfer(l->catalog->t, l->volume, READS, data, valid, at);
+	blocks = blocks_raw(skip + valid);
 	if (!volume_transfer(l->catalog->t, l->volume, READS, blocks,
 			     roundup(skip + valid, LUN_BLOCK), at - skip))
 		return false;
@@ -49,7 +51,7 @@ bool volume_read(void *look, void *data, uint64_t len, uint64_t at)
 bool volume_write(struct look *l, const void *data, size_t len, uint64_t at)
 {
 	const uint64_t skip = at % LUN_BLOCK, all = roundup(skip + len, LUN_BLOCK);
-	_cleanup_free_ uint8_t *blocks = blocks_new(all);
+	_cleanup_free_ uint8_t *blocks = blocks_raw(all);
 
 	hv_assert(at - skip <= l->length.valid);
 	memcpy(blocks + skip, data, len);
