@@ -289,9 +289,8 @@ void iscsi_forget_targets(const char *portal)
 
 /* ---- logging in */
 
-/* Each line is "PORTAL,GROUP TARGET". */
-static bool take_targets(char *lines, const Hv__ArrayAdd *array, const char *portal,
-			 Hv__ArrayAdd *found, struct iscsi_failure *f)
+bool iscsi_read_targets(char *lines, const Hv__ArrayAdd *array, const char *portal,
+			Hv__ArrayAdd *found, struct iscsi_failure *f)
 {
 	_cleanup_buffer_ struct buffer elsewhere = {0};
 
@@ -328,7 +327,7 @@ bool iscsi_discover(const Hv__ArrayAdd *array, const char *portal, Hv__ArrayAdd 
 				"-v", "1"),
 		      "discovery.sendtargets", array, f) &&
 	       run(DISCOVERY(portal, "--discover", "-o", "nonpersistent"), NONE_FOUND, &lines, f) &&
-	       take_targets(lines, array, portal, found, f);
+	       iscsi_read_targets(lines, array, portal, found, f);
 }
 
 bool iscsi_login(const char *portal, const char *target, struct iscsi_failure *f)

@@ -35,6 +35,9 @@ bool iscsi_fail(struct iscsi_failure *f, const char *state, const char *fmt, ...
 /* Replaces the `targets` of `found` with those of the array that this portal serves. */
 bool iscsi_discover(const Hv__ArrayAdd *array, const char *portal, Hv__ArrayAdd *found,
 		    struct iscsi_failure *f);
+/* Its second half. Changes `lines`, each of which is "PORTAL,GROUP TARGET". */
+bool iscsi_read_targets(char *lines, const Hv__ArrayAdd *array, const char *portal,
+			Hv__ArrayAdd *found, struct iscsi_failure *f);
 /* Makes or changes open-iscsi's record. It is not for the boot, which would wait for the portal. */
 bool iscsi_record(const Hv__ArrayAdd *array, const char *portal, const char *target,
 		  struct iscsi_failure *f);

@@ -265,3 +265,24 @@ def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):
     done = cluster.run(*recover, check=False)
     assert sums(cluster) == newer and not lab.guests(), done.stdout + done.stderr
     do(cluster, "vm start db --wait")
+
+
+def test_an_array_is_saved_applied_and_keeps_its_secret(lab, cluster):
+    """No array answers at these portals. test_lun_kernel.py has one."""
+    def portals():
+        return [array["portals"] for array in cluster.json("array", "list")["arrays"]]
+    secret = "a.secret-0f-the=array"
+    lab.exec("host1", "sh", "-ec", f"umask 077; echo {secret} >/run/chap")
+    add = "array", "add", "big", "--portals", "127.0.0.1:1,[::1]:2", "--chap-user", "hv", "--chap-secret-file", "/run/chap"
+    cluster.run(*add, "--dry-run")
+    assert cluster.run(*add, check=False).returncode and not portals()
+    cluster.run(*add, "--force")
+    wait_until(lambda: cluster.run("status", "--json", check=False).stdout.count("array-login-failed") == 2, PATIENCE, "the condition")
+    lab.exec("host1", "sh", "-ec", "cd /run; hvcluster export >all.yaml; hvcluster config save saved; hvcluster debug bundle bundle.tgz")
+    assert secret not in lab.exec("host1", "sh", "-ec", "cat /run/all.yaml; tar -xOf /run/bundle.tgz | tr -cd '[:print:]'").stdout
+    lab.exec("host1", "sh", "-ec", "grep -q chap_user /run/all.yaml; sed -i 's/127.0.0.1:1/127.0.0.1:7/' /run/all.yaml")
+    assert "127.0.0.1:7" in cluster.run("apply", "/run/all.yaml", "--dry-run", check=False).stdout
+    cluster.run("array", "remove", "big")
+    wait_until(lambda: "array-login-failed" not in cluster.run("status", "--json", check=False).stdout, PATIENCE, "its end")
+    cluster.run("config", "restore", "/run/saved", "--yes")
+    assert portals() == [["127.0.0.1:1", "[::1]:2"]]
