@@ -5,6 +5,8 @@
 #include "proto/message.h"
 #include "tests/fuzz/fuzz.h"
 
+#include <string.h>
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	_cleanup_free_ char *lines = hv_xstrndup(size ? (const char *)data : "", size);
