@@ -34,8 +34,8 @@ static enum hv_rc read_chosen(struct cli *cli, struct trash_view *view)
 
 		for (size_t k = 0; k < view->list->n_entries; k++)
 			found |= trash_entry_matches(view->list->entries[k], cli->args[i]);
-		if (!found)
-			rc = trash_fail_missing(cli, view, cli->args[i]);
+		rc = found ? trash_need_one_vm(cli, view, cli->args[i])
+			   : trash_fail_missing(cli, view, cli->args[i]);
 	}
 	return rc;
 }

@@ -40,7 +40,7 @@ def test_a_name_of_several_vms_chooses_none(lab, cluster):
 
     cluster.run("vm", "rename", "old", "web", "--wait")
     cluster.run("vm", "remove", "web", "--delete-disks", "--yes", "--wait")
-    for line in "trash restore web", "backups prune web":
+    for line in "trash restore web", "trash empty web --yes", "backups prune web":
         assert lists(cluster, uuids, line), line
     cluster.run("trash", "empty", uuids[0], "--yes")
     cluster.run("trash", "restore", "web", "--wait")
