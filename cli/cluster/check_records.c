@@ -76,13 +76,16 @@ static void judge_faulty(struct judge *j, const Hv__FoundRecord *f)
 static void judge_twins(struct judge *j, const struct inventory_vm *vm,
 			const struct found_state *own)
 {
-	for (const struct found_state *s = own + 1; s < vm->states + vm->n_states; s++) {
+	for (const struct found_state *s = vm->states; s < vm->states + vm->n_states; s++) {
 		if (s->kind != STATE_DISKS || !s->host || !own->host ||
 		    strcmp(s->host, own->host) == 0)
 			continue;
 		add(j, CHECK_RECORD_TWICE,
-		    "see with 'hvcluster vm show' which host has the VM's disks, and delete the "
-		    "other's folder once it is not needed",
+		    strcmp(s->cluster_id, own->cluster_id) == 0
+			? "see with 'hvcluster vm show' which host has the VM's disks, and delete "
+			  "the other's folder once it is not needed"
+			: "keep both: the second is of a former cluster and may be newer; "
+			  "'hvcluster recover --dry-run' has the way to it",
 		    "VM %s has a record and disks on %s and on %s, in %s", own->name, own->host,
 		    s->host, s->found->place);
 		return;

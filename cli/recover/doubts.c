@@ -166,6 +166,73 @@ static void doubt_by_record(struct recovery *r, struct recovered_vm *vm)
 		buffer_join(&vm->remark, "; ", "its task '%s' was interrupted", record->task);
 }
 
+/* A host or a LUN that has survived, and whose records nobody has read. NULL: there is none. */
+static const char *unsearched_survivor(const struct recovery *r, bool only_hosts)
+{
+	const struct found_records *all = &r->found.records;
+	const char *place;
+	json_t *has_survived;
+
+	for (size_t i = 0; i < all->n_silent; i++) {
+		const struct node *n = all->silent[i].host
+					   ? cluster_node_by_name(r->now.c, all->silent[i].host)
+					   : NULL;
+
+		if (n && n->state != NODE_ONLINE)
+			return n->name;
+	}
+	json_object_foreach(r->absent, place, has_survived)
+	{
+		if (!only_hosts && json_is_true(has_survived))
+			return place;
+	}
+	return NULL;
+}
+
+/* Without a record it may have moved there. With one, only its replica can lie elsewhere. */
+static void doubt_by_search(struct recovery *r, struct recovered_vm *vm)
+{
+	const Hv__VmRecord *record = vm->record ? vm->record->found->record : NULL;
+	const char *where = unsearched_survivor(r, record);
+
+	if (!where || vm->is_in_doubt || !has_disks_of_point(vm) || recovery_goes_back(r) ||
+	    r->cli->options.if_lost)
+		return;
+	if (!record || (vm->action == RECOVER_RESTORE && *record->ties->replica_host))
+		recovered_distrust(
+		    r, vm, "bring that back, hvcluster vm remove @, then " AGAIN OR_OLDER,
+		    "%s was not searched, and may have newer disks than its restore point", where);
+}
+
+/* An earlier run has restored it while these disks were out of reach. */
+static bool has_passed_by(const struct recovered_vm *vm)
+{
+	const struct found_state *s = vm->record;
+
+	if (vm->action != RECOVER_PRESENT || !s || s->is_taken || s->is_in_use ||
+	    s->found->n_missing || !s->found->record->n_beside)
+		return false;
+	if (s->host && vm->host && strcmp(s->host, vm->host) != 0)
+		return true;
+	for (size_t i = 0; i < s->found->record->n_beside; i++)
+		if (remains_disk(&vm->remains, s->found->record->beside[i]))
+			return false;
+	return vm->is_outdated;
+}
+
+void recovered_name_passed(struct recovery *r, struct recovered_vm *vm)
+{
+	_cleanup_free_ char *words = has_passed_by(vm) ? state_words(vm->record) : NULL;
+
+	if (!words)
+		return;
+	recovered_loses(r, vm, "hvcluster vm stop @, hvcluster vm remove @, then " AGAIN,
+			"%shas other disks than the lost cluster used last: %s",
+			recovered_starts(vm) ? "is not started: it " : "", words);
+	vm->held = vm->is_in_doubt = true;
+	MESSAGE_APPEND(vm, newer, vm->record);
+}
+
 void recovered_doubt(struct recovery *r, struct recovered_vm *vm)
 {
 	const bool is_picked = vm->record && recovery_is_picked(r, vm->record);
@@ -177,6 +244,8 @@ void recovered_doubt(struct recovery *r, struct recovered_vm *vm)
 			doubt_by_fault(r, vm, r->found.faulty[i]);
 	if (vm->record)
 		doubt_by_record(r, vm);
+	if (!is_picked)
+		doubt_by_search(r, vm);
 }
 
 /* ---- newer states */

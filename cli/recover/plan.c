@@ -69,6 +69,7 @@ static void look_at_vms(struct recovery *r)
 			recovered_read(r, vm);
 		if (vm->action == RECOVER_RESTORE)
 			recovered_find_disks(r, vm);
+		recovered_name_passed(r, vm);
 		/* What has kept an earlier run from starting it keeps this one, too. */
 		if (vm->action <= RECOVER_KEEP || recovered_starts(vm))
 			recovered_doubt(r, vm);
@@ -151,6 +152,23 @@ static void name_doubts(struct recovery *r)
 	}
 }
 
+/* A new VM may run there already (resource/controller/vm/whereabouts.h). */
+static void name_absent_hosts(struct recovery *r)
+{
+	for (size_t i = 0; r->n_vms && i < cluster_node_count(r->now.c); i++) {
+		const struct node *n = cluster_node_at(r->now.c, i);
+		_cleanup_free_ char *object = hv_xasprintf("host %s", n->name);
+		_cleanup_free_ char *command = hv_xasprintf(
+		    "bring it back, or if it is off: hvcluster fence confirm %s", n->name);
+
+		if (n->configured && n->state != NODE_ONLINE)
+			recovery_loses(
+			    r, object, command,
+			    "is not online: unless it is proven off, restores and starts "
+			    "wait for it");
+	}
+}
+
 static enum hv_rc plan_once(struct recovery *r)
 {
 	bool if_lost = r->cli->options.if_lost;
@@ -183,6 +201,7 @@ static enum hv_rc plan_once(struct recovery *r)
 	plan_configuration(r);
 	recovery_place(r);
 	name_doubts(r);
+	name_absent_hosts(r);
 	for (size_t i = 0; i < r->n_vms; i++)
 		recovered_list_newer(r, &r->vms[i]);
 	return HV_OK;

@@ -229,6 +229,8 @@ const char *recovered_template_id(const struct recovered_vm *vm);
 
 /* ---- doubts.c */
 void recovered_doubt(struct recovery *r, struct recovered_vm *vm);
+/* For a VM that the cluster has back already: names the lost cluster's disks that it does not use. */
+void recovered_name_passed(struct recovery *r, struct recovered_vm *vm);
 /* When its action is final. */
 void recovered_list_newer(const struct recovery *r, struct recovered_vm *vm);
 

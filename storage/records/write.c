@@ -50,7 +50,10 @@ static char *other_cluster(const Hv__RecordJob *job, const Hv__FoundRecord *foun
 	return hv_xasprintf("cluster %.63s with the id %s", r->cluster, r->cluster_id);
 }
 
-/* A task changes the disks. But a record that names another one may be the only way to newer data. */
+/*
+ * A task changes the disks. But a record that names another one may be the only way to newer data, and
+ * so may that of the disks that a restore in place leaves.
+ */
 static bool may_replace(const Hv__RecordOrder *o, const Hv__FoundRecord *theirs)
 {
 	for (size_t i = 0; !o->takes_over && theirs->record && i < theirs->record->n_beside; i++) {
@@ -60,7 +63,8 @@ static bool may_replace(const Hv__RecordOrder *o, const Hv__FoundRecord *theirs)
 		    !texts_have(theirs->missing, theirs->n_missing, disk))
 			return false;
 	}
-	return o->takes_over || (theirs->record && *o->record->task);
+	return o->takes_over ||
+	       (theirs->record && *o->record->task && strcmp(o->record->task, "replace") != 0);
 }
 
 /* NULL: no other cluster's record was replaced there. */

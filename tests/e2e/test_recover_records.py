@@ -332,6 +332,71 @@ def test_a_lun_is_taken_over_or_replaced(lab: Lab, cluster: Cluster) -> None:
 
 
 @pytest.mark.hosts(1)
+@pytest.mark.luns(1, mib=1024)
+def test_a_restore_point_is_not_started_while_a_surviving_lun_is_unsearched(lab: Lab, cluster: Cluster) -> None:
+    prepare(lab, cluster)
+    add_storage(cluster)
+    for name in "db", "hasty":
+        add(cluster, name)
+    do(cluster, "vm start db hasty --wait", "backups job run nightly --wait", "vm stop db hasty --force --wait")
+    for name in "db", "hasty":
+        do(cluster, f"disk move {name} vda san --wait")
+        write(cluster, name, 7)
+    do(cluster, "vm start db hasty --wait")
+    data = sums(cluster)
+
+    lose_hosts(lab, cluster)
+    assert "was not searched" in losses(recover(cluster, *TARGET, "--off", lab.name, status=4), "vm db") and not lab.guests()
+    do(cluster, "vm start hasty --wait")
+    add_storage(cluster, "--take-over", "--yes")
+    plan = recover(cluster, *TARGET, "--off", lab.name, status=4)
+    assert all(vm_of(plan, name)["newer"] and PLACE in losses(plan, f"vm {name}") for name in ("db", "hasty"))
+    assert set(lab.guests()) == {"hasty"}
+    do(cluster, "vm stop hasty --force --wait", "vm remove db --wait", "vm remove hasty --wait")
+    recover(cluster, *TARGET, "--off", lab.name)
+    assert sums(cluster) == data and set(lab.guests()) == {"db", "hasty"}
+
+
+@pytest.mark.hosts(3)
+def test_a_restore_point_is_not_started_while_a_host_with_local_disks_is_off(lab: Lab, cluster: Cluster) -> None:
+    prepare(lab, cluster)
+    add(cluster, "db", host="host3")
+    do(cluster, "vm start db --wait", "backups job run nightly --wait")
+    if lab.guests() != {"db": ["host3"]}:
+        do(cluster, "vm migrate db host3 --wait")
+    do(cluster, "disk move db vda own --force --wait")
+    cluster.wait_settled()
+    lose_hosts(lab, cluster)
+    do(cluster, f"storage add own {OWN} --local")
+    lab.off("host3")
+    wait_until(lambda: cluster.nodes()["host3"]["state"] != "online", PATIENCE, "host3 is missed")
+    assert "fence confirm host3" in losses(recover(cluster, *TARGET), "host host3")
+    do(cluster, "fence confirm host3 --yes")
+    assert "host3 was not searched" in losses(recover(cluster, *TARGET, "--off", lab.name, status=4), "vm db") and not lab.guests()
+    lab.on("host3")
+    cluster.wait_settled()
+    plan = recover(cluster, *TARGET, "--off", lab.name, status=4)
+    assert OWN in losses(plan, "vm db") and vm_of(plan, "db")["newer"] and not lab.guests()
+
+
+@pytest.mark.hosts(1)
+def test_going_back_to_a_date_keeps_the_record_of_the_newer_disks(lab: Lab, cluster: Cluster) -> None:
+    prepare(lab, cluster)
+    with_two_folders(lab, cluster)
+    create(cluster, "db", "fast")
+    do(cluster, "project add shop", "vm start db --wait", "backups job run nightly --wait", "project assign shop db")
+    date = datetime.now(timezone.utc) + timedelta(minutes=2)
+    disk = files(cluster, "db")["vda"]
+    lose_hosts(lab, cluster)
+    lab.exec("host1", "touch", "-d", "+1 hour", disk)
+    [record] = lab.shared.glob("fast/db-*/.hvcluster-*")
+    before = record.read_bytes()
+    assert actions(recover(cluster, *TARGET, "--off", lab.name, "--at", date.astimezone().strftime("%Y-%m-%dT%H:%M"))) == {"db": "restore"}
+    wait_until(lambda: not cluster.status()["records_pending"], PATIENCE, "the records are written")
+    assert record.read_bytes() == before
+
+
+@pytest.mark.hosts(1)
 def test_images_on_ceph_come_back_with_and_without_a_target(lab: Lab, cluster: Cluster, ceph: Ceph) -> None:
     def contents() -> dict:
         return {name: ceph.disks(name) for name in cluster.vms()}
