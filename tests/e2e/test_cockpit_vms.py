@@ -264,6 +264,11 @@ def test_a_disk_moves_and_its_storage_is_drained(cluster, page):
     page.go("/storage")
     page.do("Drain", {"To storage": "fast"}, "Actions for slow")
     wait_in("fast")
+    before = sources(cluster, "db")["vda"]
+    page.go("/vms/db/hardware")
+    page.do("Compact", {}, "Actions for vda")
+    wait_until(lambda: sources(cluster, "db")["vda"] != before, PATIENCE, "the compacted copy")
+    wait_in("fast")
 
 
 def test_hardware_and_policy(lab, cluster, page):

@@ -185,6 +185,17 @@ export const moveDisk = {
 };
 
 /** @type {Action} */
+export const compactDisk = {
+    command: "disk compact", label: "Compact",
+    text: "Frees the room of deleted data on a shared LUN. Run fstrim in the guest first. The VM may run while its disk is copied.",
+    fields: [
+        DISK,
+        { arg: "--bandwidth", label: "Bandwidth", help: "Bytes a second, such as 100M.", advanced: true },
+        { arg: "--force", label: "Also a thin clone's disk, which then takes in its template's data", type: "checkbox", advanced: true },
+    ],
+};
+
+/** @type {Action} */
 export const growDisk = {
     command: "disk resize", label: "Grow", text: "A disk cannot shrink again. Afterwards grow the file system in the guest.",
     fields: [DISK, { arg: "SIZE", label: "Size", required: true, help: "To 60G, or by +20G." }],

@@ -108,7 +108,7 @@ function diskMenu(vm, disk) {
     const present = { read: { verb: "disk list", args: [vm.name] }, find };
     const eject = { ...actions.ejectMedia, when: () => Boolean(source), why: "The drive is empty" };
     const ofKind = device === "cdrom" ? [actions.insertMedia, eject, actions.detachDrive]
-        : [actions.growDisk, actions.moveDisk, actions.limitDisk, actions.changeBus, actions.detachDisk];
+        : [actions.growDisk, actions.moveDisk, actions.compactDisk, actions.limitDisk, actions.changeBus, actions.detachDisk];
     return menu(`Actions for ${target}`, ofKind.map((action) => actionItem(editing(action, present), vm, diskValues(disk))));
 }
 
