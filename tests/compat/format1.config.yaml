@@ -30,6 +30,11 @@ fence_devices:
 zones:
   a:
     hosts: [host1]
+arrays:
+  big:
+    chap_secret: null
+    chap_user: hv
+    portals: ["192.0.2.10:3260", "192.0.2.11:3260"]
 storages:
   own:
     local: true
