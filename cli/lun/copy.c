@@ -308,5 +308,5 @@ enum hv_rc cmd_storage_fetch(struct cli *cli)
 		rc = find_copy(cli, &c);
 	if (rc == HV_OK)
 		rc = choose(cli, &c, &found);
-	return rc == HV_OK ? fetch(cli, &c, found->record) : rc;
+	return rc == HV_OK && found ? fetch(cli, &c, found->record) : rc;
 }

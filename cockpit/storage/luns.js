@@ -140,7 +140,7 @@ export function lunMenuItems(storage) {
         { label: "Grow", run: () => grow(name) },
         { label, run: () => act(label, { verb: "storage set", args: [name], options: { [other]: true } }, `New volumes are ${other}`) },
         { label: unmapLabel, run: () => act(unmapLabel, { verb: "storage set", args: [name], options: { [unmap]: true } }, "Changed") },
-        { label: "Recount paths", run: () => act("Recount paths", { verb: "storage recount", args: [name] }, "The paths are counted anew") },
+        { label: "Recount paths", run: () => act("Recount paths", { verb: "storage recount", args: [name] }, "The paths are recounted") },
         { label: "Fetch VM from array snapshot", run: () => fetchVm(name) },
         !hosts.some(({ usable }) => usable) && { label: "Format or take over", run: () => addLun(storage) },
         { label: "Repair", run: () => repair(name) },

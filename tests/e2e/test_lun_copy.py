@@ -107,7 +107,8 @@ def test_a_disk_comes_out_as_the_reference_says(lab, cluster):
     wait_shrunk(lab, sources(cluster, "db")["vda"])
     take_snapshot(lab, 1, 2)
     script = "\n".join(marked("doc/reference/san.md", "by hand")).replace("/dev/mapper/mpatha", "/dev/lun2")
-    script = script.replace("v12", "TOP").replace("v7", f"v{top.with_name('vda.qcow2').stat().st_ino}").replace("TOP", f"v{top.stat().st_ino}")
+    script = script.replace("v12", "TOP").replace("v7", f"v{top.with_name('vda.qcow2').stat().st_ino}")
+    script = script.replace("TOP", f"v{top.stat().st_ino}")
     said = lab.exec("host2", "sh", "-ec", f"cd /tmp\n{script}").stdout
     assert f"file={top.parent.name}/{top.name}" in said and f"{top.parent.name}/vda.qcow2" in said
     holds(lab, "/tmp/disk.qcow2", {0: 1, 1: 2})

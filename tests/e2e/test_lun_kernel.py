@@ -290,7 +290,8 @@ def test_multipathd_udev_and_systemd(san):
 def wrong_logins_are_named_and_undone(san):
     san.sh("host1", "umask 077; echo another.secret.0 >/root/wrong")
     for portal, secret, reason in (PORTALS[0], "wrong", "authorization failure"), (f"{PORTALS[0]}:3261", "chap", "refused"):
-        done = san.run("array", "add", "big", "--portals", portal, "--chap-user", "hv", "--chap-secret-file", f"/root/{secret}", check=False)
+        done = san.run("array", "add", "big", "--portals", portal, "--chap-user", "hv", "--chap-secret-file", f"/root/{secret}",
+                       check=False)
         assert done.returncode and reason in done.stderr, done.stderr
         assert not san.cluster.json("array", "list")["arrays"]
 

@@ -162,8 +162,8 @@ class Points(Case):
         plan = self.vm.plan(name="")
         self.assertEqual((plan["plan"]["uuid"], plan["skipped_disks"]), (UUID, ["vdd"]))
         point = plan["plan"]["files"]["backup"]
-        self.assertEqual([value for key, value in zip(point["attribute_keys"], point["attribute_values"]) if not key.startswith("written_")],
-                         ["7"])
+        attributes = zip(point["attribute_keys"], point["attribute_values"])
+        self.assertEqual([value for key, value in attributes if not key.startswith("written_")], ["7"])
 
     def test_only_changes_are_stored(self) -> None:
         data = noise(1, 300)
