@@ -284,3 +284,16 @@ def test_a_raw_disk_gets_whole_sectors_of_4_kib(lab, cluster):
     cluster.run("vm", "start", "db", "--wait")
     write(lab, "db", 7, 8 << 10, disk=1)
     lab.exec("host2", "qemu-io", "-rU", "-f", "raw", "-c", "read -P 7 8M 4k", raw)
+
+
+def test_a_copy_grows_in_few_steps_unless_its_spare_room_would_be_missed(lab, cluster):
+    def copy(name):
+        lab.exec("host1", "sh", "-ec", f": >/run/lvm-verbs; dd if=/dev/zero of={PLACE}/{name} bs=1M count=300")
+        return lab.exec("host1", "cat", "/run/lvm-verbs").stdout.count("lvextend"), room_of(lab, f"{PLACE}/{name}")
+    add_storage(cluster)
+    lab.exec("host1", "sh", "-ec", "cat >/run/lab/bin/lvm; chmod +x /run/lab/bin/lvm",
+             stdin='#!/bin/sh\necho "$1" >>/run/lvm-verbs\nexec /usr/sbin/lvm "$@"\n')
+    assert 0 < copy("quick")[0] <= 4
+    wait_until(lambda: room_of(lab, f"{PLACE}/quick") == 300 * MIB, PATIENCE, "the spare room comes back", step=1)
+    leave_free(lab, reserve(lab) + GIB)
+    assert copy("tight")[1] <= 350 * MIB

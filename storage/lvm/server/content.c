@@ -14,6 +14,8 @@
 #define ISO_MAGIC_AT 32769
 #define STEP_MIN (16 * HV_MIB)
 #define STEP_PART 8
+#define STEP_TIMES 15
+#define SPARE_PART 64 /* of the room that is left */
 #define CLUSTER_MAX (2 * HV_MIB)
 #define DEVICE_MS 2000 /* for a guest that has just ended */
 
@@ -244,16 +246,25 @@ static bool begin_writing(struct file *f, struct look *l)
 	return !date_is_due(f) || date_store(f);
 }
 
+/* A growth takes as long as writing 100 MiB. Steps are long where the rest comes back by a shrink, and no other copy will miss it. */
+static uint64_t step_after(const Hv__LunCatalog *t, uint64_t end)
+{
+	const uint64_t spare = log_facts().full_size ? 0 : room_left(table_space(t)) / SPARE_PART;
+	const uint64_t step = MAX(end / STEP_PART, MIN(end, spare / STEP_TIMES) * STEP_TIMES);
+
+	return MAX(MIN(step, growth_ahead(table_bytes(t))), STEP_MIN);
+}
+
 static bool make_room_until(struct file *f, struct look *l, uint64_t end)
 {
-	const uint64_t ahead = growth_ahead(table_bytes(l->catalog->t));
 	const uint64_t capacity = table_capacity(l->volume);
 	/* A hole takes room that its writer has not counted. */
-	struct need need = {end, end + MAX(MIN(end / STEP_PART, ahead), STEP_MIN),
-			    end > capacity + STEP_MIN ? FOR_COMMAND : FOR_WRITER};
+	struct need need = {.least = end,
+			    .purpose = end > capacity + STEP_MIN ? FOR_COMMAND : FOR_WRITER};
 
 	if (end <= capacity)
 		return true;
+	need.wanted = end + step_after(l->catalog->t, end);
 	if (l->length.fills_volume) /* the new extents must read as zeros */
 		l->length = (struct length){.bytes = capacity, .valid = capacity};
 	if (end <= l->length.bytes)
