@@ -15,6 +15,8 @@ static void hold_end(struct san *w, struct san_host *h, struct san_change *ch)
 	const struct san_device *d = &h->m.devices[ch->volume];
 	struct san_told t;
 
+	if (!prng_chance(&w->prng, 20)) /* a check takes long enough for a guest to come and go */
+		return;
 	ch->step = UNMAP_END;
 	if (d->held == MODE(WRITE) || d->stage == DEVICE_LOOKED || d->stage == DEVICE_HELD)
 		return;
