@@ -217,7 +217,7 @@ static bool put_secret_in(const char *folder, const char *path, const char *mark
 	return false;
 }
 
-/* iscsiadm takes values only as arguments, which every user can see. So it has got a mark. */
+/* iscsiadm takes values only as arguments, which every user can see. So it gets a random mark, which is replaced here. */
 static bool put_secret(const char *mark, const char *secret, struct iscsi_failure *f)
 {
 	_cleanup_(globfree) glob_t folders = sysfs_glob(RECORD_FOLDERS);
@@ -282,9 +282,9 @@ void iscsi_forget_discovery(const char *portal)
 	status_of(DISCOVERY(portal, "-o", "new"), PATIENCE_MS);
 }
 
-void iscsi_forget_targets(const char *portal)
+void iscsi_forget_target(const char *portal, const char *target)
 {
-	status_of(ISCSIADM("-m", "node", "-p", portal, "-o", "delete"), PATIENCE_MS);
+	status_of(ISCSIADM("-m", "node", "-T", target, "-p", portal, "-o", "delete"), PATIENCE_MS);
 }
 
 /* ---- logging in */

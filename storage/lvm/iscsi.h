@@ -35,7 +35,7 @@ bool iscsi_fail(struct iscsi_failure *f, const char *state, const char *fmt, ...
 /* Replaces the `targets` of `found` with those of the array that this portal serves. */
 bool iscsi_discover(const Hv__ArrayAdd *array, const char *portal, Hv__ArrayAdd *found,
 		    struct iscsi_failure *f);
-/* Its second half. Changes `lines`, each of which is "PORTAL,GROUP TARGET". */
+/* The parser of iscsi_discover(). Changes `lines`, each of which is "PORTAL,GROUP TARGET". */
 bool iscsi_read_targets(char *lines, const Hv__ArrayAdd *array, const char *portal,
 			Hv__ArrayAdd *found, struct iscsi_failure *f);
 /* Makes or changes open-iscsi's record. It is not for the boot, which would wait for the portal. */
@@ -47,7 +47,7 @@ bool iscsi_logout(const struct iscsi_session *s, struct iscsi_failure *f);
 void iscsi_rescan(const struct iscsi_session *s);
 /* Both take the secret out of the portal's records. */
 void iscsi_forget_discovery(const char *portal);
-void iscsi_forget_targets(const char *portal);
+void iscsi_forget_target(const char *portal, const char *target);
 /* Repeats the logins of the boot, which open-iscsi gives up after two minutes. May take that long. */
 void iscsi_repeat_boot(void);
 

@@ -9,11 +9,13 @@
 #include "proto/lun_place.h"
 #include "setup/check/report.h"
 #include "storage/lvm/host/path_watch.h"
+#include "storage/lvm/host/portal_watch.h"
 #include "storage/lvm/paths.h"
 #include "storage/lvm/sysfs.h"
 #include "storage/lvm/wwid.h"
 
 #include <criterion/criterion.h>
+#include <unistd.h>
 
 #define NAA "600a098038304437415d4b6a59684a52"
 #define WWID "3" NAA
@@ -236,6 +238,42 @@ Test(luns, a_path_that_the_log_knows_of_is_missed_from_the_boot_on_until_a_recou
 	cr_expect_not(path_watch_look());
 	cr_expect_eq(path_watch_count(LUN_PLACES "san").paths, 1);
 	cr_expect_eq(path_watch_count(LUN_PLACES "san").epoch, 7);
+}
+
+static void want_portals(uint64_t index, size_t n_portals)
+{
+	Hv__ArrayAdd add = HV__ARRAY_ADD__INIT;
+	Hv__HvArray array = HV__HV_ARRAY__INIT, *arrays = &array;
+	Hv__HvPaths wanted = HV__HV_PATHS__INIT;
+
+	add.portals = (char *[]){"192.0.2.1:3260"};
+	add.n_portals = n_portals;
+	add.targets = (char *[]){TARGET};
+	add.n_targets = 1;
+	array.array = &add;
+	array.index = wanted.index = index;
+	wanted.arrays = &arrays;
+	wanted.n_arrays = 1;
+	portal_watch_configure(&wanted);
+	while (!portal_watch_has_tried(index))
+		usleep(10000);
+}
+
+Test(luns, a_removed_portal_leaves_the_targets_alone_that_were_not_the_clusters, .timeout = 60)
+{
+	shell("for n in 1 2; do c=sys/class/iscsi_connection/connection$n:0\n"
+	      "  put $c/persistent_address 192.0.2.1; put $c/persistent_port 3260\n"
+	      "  put sys/class/iscsi_session/session$n/state LOGGED_IN; done\n"
+	      "put sys/class/iscsi_session/session1/targetname " TARGET "\n"
+	      "put sys/class/iscsi_session/session2/targetname iqn.other\n"
+	      "put said/offered '192.0.2.1:3260,1 " TARGET "\\n192.0.2.1:3260,1 iqn.other'\n"
+	      "put bin/iscsiadm \"#!/bin/sh\\ncd $PWD; echo \\$* >>ran; cat said/offered\"\n"
+	      "chmod +x bin/iscsiadm");
+	want_portals(1, 1);
+	want_portals(2, 0);
+	shell("test \"$(grep -e --logout ran)\" = '-m session -r 1 --logout'");
+	shell("test \"$(grep delete ran)\" = '-m node -T " TARGET " -p 192.0.2.1:3260 -o delete'");
+	shell("test -z \"$(ls var/lib/hvcluster/portals)\"");
 }
 
 static void expect_rescan(const char *script, const char *refusal)

@@ -18,7 +18,7 @@
 #define ROUND_S 10
 /* A session that stays down so long while its portal answers has been given up, or has a former secret. */
 #define GIVEN_UP_MS 60000
-/* Has an empty file for each portal that has answered, so that a host that was away still leaves a removed one. */
+/* An empty file PORTAL/TARGET marks each login as the cluster's. A host that was away leaves a removed portal by these. */
 #define NOTES "/var/lib/hvcluster/portals"
 
 static struct portal {
@@ -32,16 +32,25 @@ static Hv__HvPaths *known;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 
-/* What a portal's thread remembers. */
+/* A portal's thread keeps this between its rounds. */
 struct memory {
 	Hv__ArrayAdd *found; /* only its targets */
 	uint64_t index;	     /* for which they have their records */
 	uint64_t down_ms;    /* since when a session is down although the portal answers */
 };
 
-static char *note_of(const char *address)
+static char *notes_of(const char *address)
 {
 	return hv_xasprintf("%s" NOTES "/%s", sysfs_root, address);
+}
+
+static void note_target(const char *address, const char *target)
+{
+	_cleanup_free_ char *folder = notes_of(address), *note = path_join(folder, target);
+
+	folders_make(folder);
+	if (access(note, F_OK) != 0)
+		file_replace(note, "", 0, NULL);
 }
 
 /* ---- logging in */
@@ -80,6 +89,7 @@ static bool join_target(const char *address, const Hv__HvArray *wanted, const ch
 
 	if (s && s->is_up && m->index == wanted->index)
 		return true;
+	note_target(address, target);
 	if (!iscsi_record(wanted->array, address, target, f))
 		return true;
 	if (s && s->is_up) {
@@ -96,7 +106,6 @@ static bool join_target(const char *address, const Hv__HvArray *wanted, const ch
 static void join(const char *address, const Hv__HvArray *wanted, struct memory *m, bool has_failed,
 		 struct iscsi_failure *f)
 {
-	_cleanup_free_ char *note = note_of(address), *folder = path_parent(note);
 	bool is_down = false;
 
 	if (!has_failed && m->index == wanted->index && has_all(address, m->found))
@@ -105,9 +114,6 @@ static void join(const char *address, const Hv__HvArray *wanted, struct memory *
 		m->down_ms = 0;
 		return;
 	}
-	folders_make(folder);
-	if (access(note, F_OK) != 0)
-		file_replace(note, "", 0, NULL);
 	for (size_t i = 0; i < m->found->n_targets; i++)
 		is_down |= !join_target(address, wanted, m->found->targets[i], m, f);
 	if (!is_down || !m->down_ms)
@@ -152,25 +158,36 @@ static bool may_leave(const char *address, struct iscsi_failure *f)
 	return true;
 }
 
-/* One portal at a time, or each would count on the other's path. */
+static bool leave_target(const char *address, const char *target, struct iscsi_failure *f)
+{
+	_cleanup_sessions_ struct iscsi_sessions all = iscsi_sessions();
+
+	for (const struct iscsi_session *s = all.at; s < all.at + all.count; s++)
+		if (strcmp(s->portal, address) == 0 && strcmp(s->target, target) == 0 &&
+		    (!may_leave(address, f) || !iscsi_logout(s, f)))
+			return false;
+	iscsi_forget_target(address, target);
+	return true;
+}
+
+/* Portals are left one at a time, or each would count on the other's path. Logins without a note are not the cluster's. */
 static void leave(const char *address, struct iscsi_failure *f)
 {
 	static pthread_mutex_t turn = PTHREAD_MUTEX_INITIALIZER;
-	_cleanup_sessions_ struct iscsi_sessions all = iscsi_sessions();
-	_cleanup_free_ char *note = note_of(address);
+	_cleanup_(globfree) glob_t notes = sysfs_glob(NOTES "/*/*");
+	_cleanup_free_ char *folder = notes_of(address);
 
 	iscsi_forget_discovery(address);
-	if (access(note, F_OK) != 0) /* any logins there were made by hand */
-		return;
 	pthread_mutex_lock(&turn);
-	for (size_t i = 0; i < all.count && !f->state; i++)
-		if (strcmp(all.at[i].portal, address) == 0 && may_leave(address, f))
-			iscsi_logout(&all.at[i], f);
+	for (size_t i = 0; i < notes.gl_pathc && !f->state; i++) {
+		_cleanup_free_ char *parent = path_parent(notes.gl_pathv[i]);
+
+		if (strcmp(parent, folder) == 0 &&
+		    leave_target(address, path_base(notes.gl_pathv[i]), f))
+			unlink(notes.gl_pathv[i]);
+	}
 	pthread_mutex_unlock(&turn);
-	if (f->state)
-		return;
-	iscsi_forget_targets(address);
-	unlink(note);
+	rmdir(folder);
 }
 
 /* ---- the threads; with the mutex unless said */
