@@ -12,7 +12,9 @@ enum hv_rc array_states(struct cli *cli, bool waits, Hv__ControlResponse **ret);
 /* NULL: there is none. */
 Hv__ArrayItem *array_item(const Hv__ArrayList *list, const char *name);
 bool portal_is(const Hv__PortalState *state, const char *word);
-/* What makes a host's list of arrays untrue is a warning. */
+/* A refusal at one of the former portals where no host is connected now; or NULL. Sessions prove nothing: they keep the former secret. */
+const Hv__PortalState *array_refusal(const Hv__ArrayItem *item, const Hv__ArrayAdd *former);
+/* Warns of hosts with the same initiator name. */
 void array_warn_of_initiators(struct cli *cli, const Hv__ArrayList *list);
 
 #endif

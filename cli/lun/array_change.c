@@ -153,8 +153,47 @@ static const Hv__PortalState *failure_of_all(const Hv__ArrayItem *item, const ch
 	return first;
 }
 
+const Hv__PortalState *array_refusal(const Hv__ArrayItem *item, const Hv__ArrayAdd *former)
+{
+	for (size_t i = 0; i < former->n_portals; i++) {
+		const Hv__PortalState *refusal = NULL;
+		bool is_connected = false;
+
+		for (size_t k = 0; k < item->n_states; k++) {
+			const Hv__PortalState *s = item->states[k];
+
+			if (strcmp(s->portal, former->portals[i]) != 0)
+				continue;
+			is_connected |= portal_is(s, "connected");
+			if (!refusal && portal_is(s, "refused"))
+				refusal = s;
+		}
+		if (refusal && !is_connected)
+			return refusal;
+	}
+	return NULL;
+}
+
+/* With a wrong secret the hosts would lose the array at their next boot. */
+static enum hv_rc undo_refused(struct cli *cli, const Hv__ArrayAdd *add, Hv__ArrayAdd *old,
+			       const Hv__ArrayItem *item)
+{
+	const Hv__PortalState *s =
+	    old && (*add->user || add->n_targets) ? array_refusal(item, old) : NULL;
+	enum hv_rc rc;
+
+	if (!s)
+		return HV_OK;
+	old->replaces = true;
+	rc = send_add(cli, old, NULL);
+	if (rc != HV_OK)
+		return rc;
+	return cli_fail(cli, HV_REFUSED, "correct that" COMMA_OR ADD_OPT("--force") " to keep it",
+			"the change is undone, because %s refuses it: %s", s->portal, s->text);
+}
+
 /* Only what has failed everywhere is undone: the other portals may carry logins that were made by hand. */
-static enum hv_rc undo_failures(struct cli *cli, const Hv__ArrayAdd *add, Hv__ArrayAdd *old,
+static enum hv_rc undo_failures(struct cli *cli, const Hv__ArrayAdd *add, const Hv__ArrayAdd *old,
 				const Hv__ArrayItem *item)
 {
 	_cleanup_message_ Hv__ArrayRemove *remove = MESSAGE_NEW(array_remove);
@@ -166,16 +205,6 @@ static enum hv_rc undo_failures(struct cli *cli, const Hv__ArrayAdd *add, Hv__Ar
 		const bool is_new =
 		    !old || !texts_have(old->portals, old->n_portals, item->portals[i]);
 
-		if (s && !is_new && (*add->user || add->n_targets) && portal_is(s, "refused") &&
-		    !add->n_portals) {
-			old->replaces = true;
-			rc = send_add(cli, old, NULL);
-			return rc != HV_OK
-				   ? rc
-				   : cli_fail(cli, HV_REFUSED, "hvcluster help array add",
-					      "the change is undone, because %s refuses it: %s",
-					      s->portal, s->text);
-		}
 		if (s && is_new)
 			MESSAGE_APPEND(remove, portals, hv_xstrdup(s->portal));
 		failure = s && is_new && !failure ? s : failure;
@@ -231,7 +260,10 @@ static enum hv_rc connect_array(struct cli *cli, Hv__ArrayAdd *add, Hv__ArrayAdd
 	if (!item)
 		return rc;
 	array_warn_of_initiators(cli, r->array_list);
-	rc = cli->options.force ? HV_OK : undo_failures(cli, add, old, item);
+	if (!cli->options.force)
+		rc = undo_refused(cli, add, old, item);
+	if (!cli->options.force && rc == HV_OK)
+		rc = undo_failures(cli, add, old, item);
 	if (rc == HV_OK)
 		tell_logins(cli, item);
 	return rc;

@@ -124,6 +124,22 @@ Test(array, only_the_removal_of_a_portal_lowers_the_number_of_paths)
 	cr_assert_eq(tell_paths(1, cluster_lun(w->c, "san")->paths_epoch), 1);
 }
 
+Test(array, sessions_with_the_former_secret_do_not_hide_the_refusal_of_a_new_one)
+{
+	Hv__PortalState first = {
+	    .portal = A, .state = "unreachable", .targets = (char *[]){"iqn.x"}, .n_targets = 1};
+	Hv__PortalState second = first;
+	const Hv__ArrayItem item = {.states = (Hv__PortalState *[]){&first, &second},
+				    .n_states = 2};
+	const Hv__ArrayAdd former = {.portals = (char *[]){B, A}, .n_portals = 2};
+
+	cr_expect_null(array_refusal(&item, &former));
+	second.state = "refused";
+	cr_expect_eq(array_refusal(&item, &former), &second);
+	first.state = "connected";
+	cr_expect_null(array_refusal(&item, &former));
+}
+
 Test(array, portals_are_spelled_as_the_kernel_does)
 {
 	static const char *const rows[][2] = {{"10.1.0.10", A},
