@@ -13,5 +13,6 @@
 #define LUN_COPY LUN_RUN "copy/"
 /* Of one storage. LVM's time for a change grows faster than their number. */
 #define LUN_MAX_VOLUMES 1000
+#define MAX_LUNS 8
 
 #endif

@@ -30,7 +30,7 @@ bool iscsi_target_valid(const char *target)
 	       strspn(target, LETTERS DIGITS ".:-_") == len;
 }
 
-/* It is a line's value in open-iscsi's records. */
+/* CHAP's user and secret must each fit one line of open-iscsi's records. */
 static bool chap_valid(const char *text)
 {
 	const size_t len = strlen(text);

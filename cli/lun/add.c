@@ -21,13 +21,18 @@ char *lun_place_of(const char *storage)
 	return hv_xasprintf(LUN_PLACES "%s", storage);
 }
 
+static void set_kind_and_place(Hv__StorageAdd *add)
+{
+	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_LVM));
+	add->place = lun_place_of(add->name);
+}
+
 Hv__StorageAdd *lun_storage_on(const char *name, const char *wwids)
 {
 	Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
 
 	message_set(&add->name, name);
-	message_set(&add->kind, storage_kind_name(STORAGE_KIND_LVM));
-	add->place = lun_place_of(name);
+	set_kind_and_place(add);
 	message_set(&add->source, wwids);
 	return add;
 }
@@ -199,8 +204,7 @@ enum hv_rc lun_storage_add(struct cli *cli, Hv__StorageAdd *add)
 	enum hv_rc rc = lun_change_begin(&c, false);
 	_cleanup_survey_ struct lun_survey s = {c.now.c, add, .names = cli->options.lun};
 
-	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_LVM));
-	add->place = lun_place_of(add->name);
+	set_kind_and_place(add);
 	if (rc == HV_OK)
 		rc = keep_stored(&c, add);
 	if (rc == HV_OK && c.stored && add->full_size && !c.stored->full_size)

@@ -6,10 +6,9 @@
 #include "cli/lun/survey.h"
 #include "cli/output/notice.h"
 #include "cli/vm/new_vm.h"
+#include "proto/lun_place.h"
 #include "proto/message.h"
 #include "proto/record_kind.h"
-
-#define LUNS_MAX 8
 
 struct copy {
 	struct snapshot now;
@@ -58,7 +57,7 @@ static const char *host_with_all(const struct lun_survey *s)
 static enum hv_rc put_in_order(struct cli *cli, struct copy *c)
 {
 	const Hv__LunList *list = c->survey.list;
-	const Hv__SeenLun *first = seen_on(list->luns[0], c->host), *ordered[LUNS_MAX] = {0};
+	const Hv__SeenLun *first = seen_on(list->luns[0], c->host), *ordered[MAX_LUNS] = {0};
 
 	for (size_t i = 0; i < list->n_luns; i++) {
 		const Hv__ListedLun *lun = list->luns[i];
@@ -68,7 +67,7 @@ static enum hv_rc put_in_order(struct cli *cli, struct copy *c)
 			return cli_fail(cli, HV_REFUSED, ALL_LUNS,
 					"LUN %s is no copy of a storage: %s", lun->wwid, lun->text);
 		if (strcmp(seen->group, first->group) != 0 || seen->index >= list->n_luns ||
-		    seen->index >= LUNS_MAX || ordered[seen->index])
+		    seen->index >= MAX_LUNS || ordered[seen->index])
 			return cli_fail(
 			    cli, HV_BAD_INPUT, ALL_LUNS,
 			    "name one copy of each LUN of storage %s, all from the same "

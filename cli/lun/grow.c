@@ -3,10 +3,9 @@
 #include "base/text.h"
 #include "cli/lun/change.h"
 #include "cli/storage/storages.h"
+#include "proto/lun_place.h"
 #include "proto/message.h"
 #include "storage/lvm/wwid.h"
-
-#define LUNS_MAX 8
 
 /* Appends the LUN to the source, unless an interrupted command has done so. */
 static enum hv_rc add_further(struct cli *cli, Hv__StorageAdd *add, const Hv__ListedLun *lun)
@@ -18,7 +17,7 @@ static enum hv_rc add_further(struct cli *cli, Hv__StorageAdd *add, const Hv__Li
 		return lun_is(lun, "storage") ? HV_OK : lun_check_free(cli, lun);
 	for (const char *at = source; (at = strchr(at, ',')); at++)
 		count++;
-	if (count > LUNS_MAX || strlen(source) > HV_PATH_MAX)
+	if (count > MAX_LUNS || strlen(source) > HV_PATH_MAX)
 		return cli_fail(
 		    cli, HV_LIMIT, "enlarge one of its LUNs on the array, or add another storage",
 		    "storage %s cannot have more than its %zu LUNs", add->name, count - 1);

@@ -6,6 +6,7 @@
 #include "base/condition.h"
 #include "base/text.h"
 #include "base/thread.h"
+#include "proto/lun_place.h"
 #include "proto/message.h"
 #include "storage/lvm/host/portal_watch.h"
 #include "storage/lvm/iscsi.h"
@@ -19,13 +20,12 @@
 #define EVERY_S 5
 #define RETRY_S 15
 #define NVME_MS 120000
-#define LUNS_MAX 8
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct watched {
 	Hv__HvPathCount *logged;
 	/* Since the epoch began. The kernel deletes a Fibre Channel path that stays away. */
-	size_t most_paths[LUNS_MAX];
+	size_t most_paths[MAX_LUNS];
 } *storages;
 static size_t n_storages;
 static uint64_t turn; /* of configuring */
@@ -51,7 +51,7 @@ static size_t most_of(const struct watched *w)
 {
 	size_t sum = 0;
 
-	for (size_t i = 0; i < LUNS_MAX; i++)
+	for (size_t i = 0; i < MAX_LUNS; i++)
 		sum += w->most_paths[i];
 	return sum;
 }
@@ -60,12 +60,12 @@ static size_t most_of(const struct watched *w)
 static bool judge(struct watched *w, const Hv__HostLuns *all, bool counts)
 {
 	_cleanup_free_ char *source = hv_xstrdup(w->logged->source);
-	const Hv__SeenLun *luns[LUNS_MAX];
-	const char *wwids[LUNS_MAX];
-	size_t expected[LUNS_MAX], n = 0;
+	const Hv__SeenLun *luns[MAX_LUNS];
+	const char *wwids[MAX_LUNS];
+	size_t expected[MAX_LUNS], n = 0;
 	bool lacks = false;
 
-	for (char *rest = source; rest && n < LUNS_MAX; n++) {
+	for (char *rest = source; rest && n < MAX_LUNS; n++) {
 		wwids[n] = strsep(&rest, ",");
 		luns[n] = luns_find(all, wwids[n]);
 		if (counts && luns[n])
@@ -129,7 +129,7 @@ struct path_count path_watch_count(const char *place)
 
 static atomic_bool retries;
 
-/* What the host does once at its boot. An array may also accept a login before it has its LUNs. */
+/* Repeats the boot's logins. Sessions are rescanned, since an array may accept a login before it has its LUNs. */
 static void *retry(void *unused _unused_)
 {
 	_cleanup_(globfree) glob_t nvme = sysfs_glob("/sys/class/nvme-fabrics");

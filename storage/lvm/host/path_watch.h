@@ -7,7 +7,7 @@
 
 /* Main loop, after portal_watch_configure(). The first storage on a LUN starts a thread. */
 void path_watch_configure(const Hv__HvPaths *wanted);
-/* What that thread does every few seconds. True: the kernel lacks paths that it should have. */
+/* Counts and judges the paths, as that thread does every few seconds. True: the kernel lacks paths that it should have. */
 bool path_watch_look(void);
 struct path_count path_watch_count(const char *place);
 

@@ -246,7 +246,7 @@ static bool begin_writing(struct file *f, struct look *l)
 	return !date_is_due(f) || date_store(f);
 }
 
-/* A growth takes as long as writing 100 MiB. Steps are long where the rest comes back by a shrink, and no other copy will miss it. */
+/* lvextend is slow, so a volume grows in long steps if the storage has room to spare and will shrink it later. */
 static uint64_t step_after(const Hv__LunCatalog *t, uint64_t end)
 {
 	const uint64_t spare = log_facts().full_size ? 0 : room_left(table_space(t)) / SPARE_PART;

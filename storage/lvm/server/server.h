@@ -215,7 +215,7 @@ bool lvm_collect(const struct catalog *before);
 /* With a hold for writing. Goes on from *at for about a second. */
 bool unmap_slice(const Hv__LunCatalog *t, const Hv__LunVolume *v, uint64_t *at);
 void unmap_rest(void);
-/* One slice of a volume that has no file. True: it may be removed. */
+/* Unmaps the next slice of a volume that has no file. True: the volume may be removed. */
 bool unmap_unused(const Hv__LunVolume *v);
 
 /* ---- copy.c */

@@ -23,7 +23,6 @@
 #define SMALL_MAX (2 * HV_MIB)
 #define LVM_METADATA_MAX (64 * HV_MIB)
 #define MAX_ENTRIES 20000
-#define MAX_LUNS 8
 #define TOP_FOLDER 1
 #define GROUP_LEN 30 /* "hv" and hexadecimal digits */
 
