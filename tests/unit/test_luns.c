@@ -245,7 +245,11 @@ static void want_portals(uint64_t index, size_t n_portals)
 	Hv__ArrayAdd add = HV__ARRAY_ADD__INIT;
 	Hv__HvArray array = HV__HV_ARRAY__INIT, *arrays = &array;
 	Hv__HvPaths wanted = HV__HV_PATHS__INIT;
+	Hv__HvPathCount count = HV__HV_PATH_COUNT__INIT, *counts = &count;
 
+	count.source = WWID;
+	wanted.counts = &counts;
+	wanted.n_counts = 1;
 	add.portals = (char *[]){"192.0.2.1:3260"};
 	add.n_portals = n_portals;
 	add.targets = (char *[]){TARGET};
@@ -259,7 +263,7 @@ static void want_portals(uint64_t index, size_t n_portals)
 		usleep(10000);
 }
 
-Test(luns, a_removed_portal_leaves_the_targets_alone_that_were_not_the_clusters, .timeout = 60)
+static void make_sessions(void)
 {
 	shell("for n in 1 2; do c=sys/class/iscsi_connection/connection$n:0\n"
 	      "  put $c/persistent_address 192.0.2.1; put $c/persistent_port 3260\n"
@@ -269,6 +273,23 @@ Test(luns, a_removed_portal_leaves_the_targets_alone_that_were_not_the_clusters,
 	      "put said/offered '192.0.2.1:3260,1 " TARGET "\\n192.0.2.1:3260,1 iqn.other'\n"
 	      "put bin/iscsiadm \"#!/bin/sh\\ncd $PWD; echo \\$* >>ran; cat said/offered\"\n"
 	      "chmod +x bin/iscsiadm");
+}
+
+Test(luns, a_session_that_stays_down_is_made_anew_only_below_multipath, .timeout = 60)
+{
+	make_sessions();
+	shell("path sdb 1; put sys/block/sdb/device/state transport-offline\n"
+	      "put sys/class/iscsi_session/session1/state FREE");
+	for (uint64_t round = 1; round < 10; round++)
+		want_portals(round, 1);
+	shell("test -z \"$(grep -e --logout ran)\"; map sdb");
+	want_portals(10, 1);
+	shell("grep -qx -e '-m session -r 1 --logout' ran; grep -q -e --login ran");
+}
+
+Test(luns, a_removed_portal_leaves_the_targets_alone_that_were_not_the_clusters, .timeout = 60)
+{
+	make_sessions();
 	want_portals(1, 1);
 	want_portals(2, 0);
 	shell("test \"$(grep -e --logout ran)\" = '-m session -r 1 --logout'");

@@ -17,7 +17,7 @@
 
 #define ROUND_S 10
 /* A session that stays down so long while its portal answers has been given up, or has a former secret. */
-#define GIVEN_UP_MS 60000
+#define GIVEN_UP_ROUNDS 6
 /* An empty file PORTAL/TARGET marks each login as the cluster's. A host that was away leaves a removed portal by these. */
 #define NOTES "/var/lib/hvcluster/portals"
 
@@ -34,9 +34,9 @@ static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 
 /* A portal's thread keeps this between its rounds. */
 struct memory {
-	Hv__ArrayAdd *found; /* only its targets */
-	uint64_t index;	     /* for which they have their records */
-	uint64_t down_ms;    /* since when a session is down although the portal answers */
+	Hv__ArrayAdd *found;  /* only its targets */
+	uint64_t index;	      /* for which they have their records */
+	unsigned down_rounds; /* in a row, with a session down although the portal answers */
 };
 
 static char *notes_of(const char *address)
@@ -51,6 +51,34 @@ static void note_target(const char *address, const char *target)
 	folders_make(folder);
 	if (access(note, F_OK) != 0)
 		file_replace(note, "", 0, NULL);
+}
+
+static bool is_of_storage(const char *wwid)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&mutex);
+	for (size_t i = 0; i < known->n_counts; i++)
+		found |= wwid_listed(known->counts[i]->source, wwid);
+	pthread_mutex_unlock(&mutex);
+	return found;
+}
+
+static bool is_in_use(const Hv__SeenLun *lun)
+{
+	_cleanup_close_ int fd = open(lun->device, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+
+	return (fd < 0 && errno == EBUSY) || is_of_storage(lun->wwid);
+}
+
+static Hv__HostLuns *luns_with_portals(void)
+{
+	Hv__HostLuns *all = luns_list();
+
+	paths_ask_multipathd(all);
+	for (size_t i = 0; i < all->n_luns; i++)
+		paths_read_logins(all->luns[i]);
+	return all;
 }
 
 /* ---- logging in */
@@ -80,6 +108,27 @@ static bool has_all(const char *address, const Hv__ArrayAdd *found)
 	return true;
 }
 
+/* A logout deletes the session's devices. Without multipath, guests would keep the dead ones after the next login. */
+static bool may_renew(const struct iscsi_session *s, const Hv__ArrayAdd *array,
+		      struct iscsi_failure *f)
+{
+	_cleanup_message_ Hv__HostLuns *all = luns_with_portals();
+
+	/* With a former secret the session never returns. */
+	if (iscsi_has_other_secret(s, array))
+		return true;
+	for (size_t i = 0; i < all->n_luns; i++) {
+		const Hv__SeenLun *lun = all->luns[i];
+
+		if (!lun->multipath && lun_needs_portals(lun, &s->portal, 1) && is_in_use(lun))
+			return iscsi_fail(f, "unreachable",
+					  "the session with %s is down, and is not made anew since "
+					  "LUN %s is in use without multipath",
+					  s->target, lun->wwid);
+	}
+	return true;
+}
+
 /* False: its session is down. */
 static bool join_target(const char *address, const Hv__HvArray *wanted, const char *target,
 			const struct memory *m, struct iscsi_failure *f)
@@ -96,8 +145,10 @@ static bool join_target(const char *address, const Hv__HvArray *wanted, const ch
 		iscsi_rescan(s);
 		return true;
 	}
-	if (s && (!m->down_ms || mono_ms() < m->down_ms + GIVEN_UP_MS))
+	if (s && m->down_rounds < GIVEN_UP_ROUNDS)
 		return iscsi_fail(f, "unreachable", "the session with %s is down", target);
+	if (s && !may_renew(s, wanted->array, f))
+		return false;
 	if (!s || iscsi_logout(s, f))
 		iscsi_login(address, target, f);
 	return true;
@@ -111,43 +162,22 @@ static void join(const char *address, const Hv__HvArray *wanted, struct memory *
 	if (!has_failed && m->index == wanted->index && has_all(address, m->found))
 		return;
 	if (!iscsi_discover(wanted->array, address, m->found, f)) {
-		m->down_ms = 0;
+		m->down_rounds = 0;
 		return;
 	}
 	for (size_t i = 0; i < m->found->n_targets; i++)
 		is_down |= !join_target(address, wanted, m->found->targets[i], m, f);
-	if (!is_down || !m->down_ms)
-		m->down_ms = is_down ? mono_ms() : 0;
+	m->down_rounds = is_down ? m->down_rounds + 1 : 0;
 	m->index = f->state ? 0 : wanted->index;
 }
 
 /* ---- leaving */
 
-static bool is_of_storage(const char *wwid)
-{
-	bool found = false;
-
-	pthread_mutex_lock(&mutex);
-	for (size_t i = 0; i < known->n_counts; i++)
-		found |= wwid_listed(known->counts[i]->source, wwid);
-	pthread_mutex_unlock(&mutex);
-	return found;
-}
-
-static bool is_in_use(const Hv__SeenLun *lun)
-{
-	_cleanup_close_ int fd = open(lun->device, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
-
-	return (fd < 0 && errno == EBUSY) || is_of_storage(lun->wwid);
-}
-
 static bool may_leave(const char *address, struct iscsi_failure *f)
 {
-	_cleanup_message_ Hv__HostLuns *all = luns_list();
+	_cleanup_message_ Hv__HostLuns *all = luns_with_portals();
 
-	paths_ask_multipathd(all);
 	for (size_t i = 0; i < all->n_luns; i++) {
-		paths_read_logins(all->luns[i]);
 		if (lun_needs_portals(all->luns[i], (char *const *)&address, 1) &&
 		    is_in_use(all->luns[i]))
 			return iscsi_fail(f, "leaving",
