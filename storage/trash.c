@@ -4,6 +4,7 @@
 #include "base/fail.h"
 #include "base/text.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 #include "storage/small_file.h"
 #include "storage/verbs.h"
 
@@ -98,6 +99,22 @@ static int oldest_first(const void *a, const void *b)
 	return strcmp(x->entry->id, y->entry->id);
 }
 
+/* A volume on a LUN shrinks in the trash, and its deletion then frees less than its part has noted. */
+static void measure_anew(Hv__TrashPart *part)
+{
+	part->bytes = 0;
+	for (size_t i = 0; i < part->n_items; i++) {
+		const bool counts =
+		    part->items[i]->wanted && strcmp(part->items[i]->place, part->place) == 0;
+		_cleanup_free_ char *name = counts ? trash_name(part, i) : NULL;
+		Hv__TrashItem now = HV__TRASH_ITEM__INIT;
+
+		now.name = name;
+		if (name && trash_describe(&now))
+			part->bytes += now.used_bytes;
+	}
+}
+
 static Hv__TrashParts *list(const char *place, const char *id)
 {
 	Hv__TrashParts *all = at(place)->list(place, id);
@@ -105,6 +122,9 @@ static Hv__TrashParts *list(const char *place, const char *id)
 	for (size_t i = 0; i < all->n_parts; i++) {
 		message_set(&all->parts[i]->place, place);
 		mark_if_unreadable(all->parts[i]);
+		if (storage_at_has(place, NEEDS_HOLDS) && all->parts[i]->n_items &&
+		    all->parts[i]->state == TRASH_STATE(KEPT))
+			measure_anew(all->parts[i]);
 	}
 	if (all->n_parts)
 		qsort(all->parts, all->n_parts, sizeof(void *), oldest_first);

@@ -2,6 +2,7 @@
 """A storage on the lab's LUNs, with real LVM. tests/lab/labmapper stands in for the device mapper."""
 
 import contextlib
+import json
 import os
 import subprocess
 from pathlib import Path
@@ -48,6 +49,33 @@ def volumes(lab, host="host1", devices=""):
     lines = lvm(lab, "lvs", "--readonly", "--noheadings", "--units", "b", "--nosuffix", "-o", "name,size", host=host,
                 devices=devices).splitlines()
     return {name: int(size) for name, size in map(str.split, lines) if name != "catalog"}
+
+
+def group(lab):
+    """Its size without the catalog, and what is free."""
+    free = int(lvm(lab, "vgs", "--readonly", "--noheadings", "--units", "b", "--nosuffix", "-o", "free"))
+    return free + sum(volumes(lab).values()), free
+
+
+def reserve(lab):
+    size = group(lab)[0]
+    return max(size // 50, min(size // 16, 1 << 30))
+
+
+def leave_free(lab, free):
+    mib = (group(lab)[1] - free) >> 20
+    lab.exec("host1", "sh", "-ec", f"cd {PLACE}; truncate -s {mib}M ballast; dd if=/dev/zero of=ballast bs=1M count=1 seek={mib - 1}")
+
+
+def spare_of_layers(lab):
+    top, sizes = mounted_on(lab, "host1"), volumes(lab)
+    for file in top.rglob("*"):
+        if file.is_file() and file.open("rb").read(4) == b"QFI\xfb":
+            alone = {"driver": "qcow2", "backing": None, "file": {"filename": f"{PLACE}/{file.relative_to(top)}"}}
+            done = lab.exec("host1", "qemu-img", "check", "-U", "--output=json", f"json:{json.dumps(alone)}", check=False)
+            found = json.loads(done.stdout)
+            assert not found.get("corruptions")
+            yield sizes[f"v{file.stat().st_ino}"] - found["image-end-offset"]
 
 
 def active(lab, host):

@@ -2,7 +2,6 @@
 """The room of a shared LUN: who may take its reserve, and what comes back. LVM and qemu-img are the witnesses."""
 
 import contextlib
-import json
 import random
 import time
 
@@ -11,28 +10,13 @@ import pytest
 from backups import write
 from labkit import PATIENCE, wait_until
 from local_disks import refused
-from lun_lab import PLACE, active, add_storage, lvm, mounted_on, stop_in_lvm, volumes
+from lun_lab import PLACE, active, add_storage, group, leave_free, mounted_on, reserve, spare_of_layers, stop_in_lvm, volumes
 from moved_disks import sources
 from test_administrator import STEPS, seeds
 
 MIB, GIB = 1 << 20, 1 << 30
 IDLE_S = 10     # after so long without a writer a volume shrinks
 pytestmark = [pytest.mark.luns(1, mib=200 << 10), pytest.mark.hosts(2)]
-
-
-def group(lab):
-    """Its size without the catalog, and what is free."""
-    free = int(lvm(lab, "vgs", "--readonly", "--noheadings", "--units", "b", "--nosuffix", "-o", "free"))
-    return free + sum(volumes(lab).values()), free
-
-
-def reserve(lab):
-    return group(lab)[0] // 50
-
-
-def leave_free(lab, free):
-    mib = (group(lab)[1] - free) // MIB
-    lab.exec("host1", "sh", "-ec", f"cd {PLACE}; truncate -s {mib}M ballast; dd if=/dev/zero of=ballast bs=1M count=1 seek={mib - 1}")
 
 
 def create(cluster, name, size="40G", host=None):
@@ -52,17 +36,6 @@ def wait_shrunk(lab, file):
 
 def holds(lab, file, cells):
     lab.exec("host2", "qemu-io", "-rU", *(f"-cread -P {cells.get(cell, 0)} {cell}G 256k" for cell in range(8)), file)
-
-
-def spare_of_layers(lab):
-    top, sizes = mounted_on(lab, "host1"), volumes(lab)
-    for file in top.rglob("*"):
-        if file.is_file() and file.open("rb").read(4) == b"QFI\xfb":
-            alone = {"driver": "qcow2", "backing": None, "file": {"filename": f"{PLACE}/{file.relative_to(top)}"}}
-            done = lab.exec("host1", "qemu-img", "check", "-U", "--output=json", f"json:{json.dumps(alone)}", check=False)
-            found = json.loads(done.stdout)
-            assert not found.get("corruptions")
-            yield sizes[f"v{file.stat().st_ino}"] - found["image-end-offset"]
 
 
 class Walk:
@@ -231,6 +204,18 @@ def test_full_size_tells_its_cost_gets_the_room_of_the_trash_and_is_undone(lab, 
     assert room_of(lab, new) > 120 * GIB and group(lab)[1] >= reserve(lab)
     cluster.run("storage", "set", "san", "--thin")
     wait_shrunk(lab, new)
+
+
+def test_the_trash_counts_what_its_disks_take_now(lab, cluster):
+    def listed():
+        return int(cluster.json("trash", "list")["entries"][0]["bytes"])
+    cluster.run("set", "trash_days", 3)
+    add_storage(cluster)
+    create(cluster, "db", host="host1")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    cluster.run("vm", "remove", "db", "--delete-disks", "--yes", "--wait")
+    wait_until(lambda: sum(volumes(lab).values()) < 32 * MIB, PATIENCE, "the disk shrinks", step=1)
+    assert 0 < listed() < 32 * MIB
 
 
 def test_a_guest_that_writes_gets_the_reserve(lab, cluster):
