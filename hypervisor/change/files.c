@@ -199,6 +199,15 @@ enum job_step resize_measure(struct step *s)
 	return step_done(s);
 }
 
+/* False: the job has failed. */
+static bool prepare_growth(struct step *s, xmlNodePtr disk, uint64_t bytes)
+{
+	return host_prepare_writes(s->job, &(struct coming_writes){.path = device_source(disk),
+								   .format = format_of(disk),
+								   .disk_bytes = bytes,
+								   .is_stopped = !s->domain});
+}
+
 enum job_step resize_grow(struct step *s)
 {
 	const Hv__DiskResize *resize = step_data(s, &hv__disk_resize__descriptor);
@@ -209,6 +218,8 @@ enum job_step resize_grow(struct step *s)
 
 	if (!resize->bytes)
 		return step_unchanged(s);
+	if (!s->domain && !prepare_growth(s, disk, resize->bytes))
+		return JOB_DONE;
 	if (is_idle_image(s, disk)) {
 		enum job_step step = volume_step(s, VOLUME_GROW, disk, resize->bytes);
 
@@ -220,10 +231,7 @@ enum job_step resize_grow(struct step *s)
 	}
 	if (bytes < resize->bytes && strcmp(format_of(disk), "qcow2") == 0)
 		bitmaps_remove_broken(s->domain, device_source(disk));
-	if (bytes < resize->bytes && s->domain &&
-	    !host_prepare_writes(s->job, &(struct coming_writes){.path = device_source(disk),
-								 .format = format_of(disk),
-								 .disk_bytes = resize->bytes}))
+	if (bytes < resize->bytes && s->domain && !prepare_growth(s, disk, resize->bytes))
 		return JOB_DONE;
 	if (bytes < resize->bytes && s->domain &&
 	    virDomainBlockResize(s->domain, device_key(disk), resize->bytes,

@@ -45,6 +45,15 @@ static bool read_header(enum file_call call, const char *path, uint64_t *ret)
 	return true;
 }
 
+/* NFS before 4.2 tells of no holes, so QEMU copies them as data. */
+static bool hides_holes(const char *path, const struct stat *st)
+{
+	_cleanup_close_ int fd =
+	    S_ISREG(st->st_mode) ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+
+	return fd >= 0 && lseek(fd, 0, SEEK_HOLE) == st->st_size;
+}
+
 /* False: errno. */
 static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 {
@@ -67,9 +76,12 @@ static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 		*ret = space.free_bytes + space.trash_bytes;
 		return true;
 	case FILE_USED_BYTES:
+	case FILE_COPIED_BYTES:
 		if (stat(path, &st) != 0)
 			return false;
-		*ret = (uint64_t)st.st_blocks * 512;
+		*ret = call == FILE_COPIED_BYTES && hides_holes(path, &st)
+			   ? (uint64_t)st.st_size
+			   : (uint64_t)st.st_blocks * 512;
 		return true;
 	case FILE_DISK_BYTES:
 	case FILE_SUBCLUSTERS:

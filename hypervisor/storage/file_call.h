@@ -13,14 +13,15 @@
 
 /* NAME, word, seconds that it may take (DELETE: without progress), and what it does or returns */
 #define FILE_CALLS(X)                                                                              \
-	X(LINK_MODE, "link-mode", 20)	  /* st_mode; a link is not followed */                    \
-	X(MODE, "mode", 20)		  /* st_mode */                                            \
-	X(LOCKED, "locked", 20)		  /* 1 if a process has locked a part of the file */       \
-	X(FREE_BYTES, "free", 20)	  /* only for a hypervisord of 0.17.0 */                   \
-	X(DISK_BYTES, "disk-bytes", 5)	  /* the guest's, of a regular qcow2 file; else 0 */       \
-	X(SUBCLUSTERS, "subclusters", 20) /* 1 for such a file with subclusters */                 \
-	X(USED_BYTES, "used-bytes", 20)	  /* on its storage */                                     \
-	X(UNCACHE, "uncache", 300)	  /* see uncache_path() */                                 \
+	X(LINK_MODE, "link-mode", 20)	    /* st_mode; a link is not followed */                  \
+	X(MODE, "mode", 20)		    /* st_mode */                                          \
+	X(LOCKED, "locked", 20)		    /* 1 if a process has locked a part of the file */     \
+	X(FREE_BYTES, "free", 20)	    /* only for a hypervisord of 0.17.0 */                 \
+	X(DISK_BYTES, "disk-bytes", 5)	    /* the guest's, of a regular qcow2 file; else 0 */     \
+	X(SUBCLUSTERS, "subclusters", 20)   /* 1 for such a file with subclusters */               \
+	X(USED_BYTES, "used-bytes", 20)	    /* on its storage */                                   \
+	X(COPIED_BYTES, "copied-bytes", 20) /* with the holes, if its storage hides them */        \
+	X(UNCACHE, "uncache", 300)	    /* see uncache_path() */                               \
 	X(DELETE, "delete", 300) /* and syncs its folder; only a missing folder gives ENOENT */    \
 	X(SYNC, "sync", 300)	 /* the file and its folder */
 

@@ -218,6 +218,33 @@ def test_the_trash_counts_what_its_disks_take_now(lab, cluster):
     assert 0 < listed() < 32 * MIB
 
 
+def test_a_stopped_disk_grows_only_if_it_can_then_start(lab, cluster):
+    add_storage(cluster)
+    create(cluster, "db", "1G")
+    lab.exec("host1", "truncate", "-s", "8M", f"{PLACE}/data.raw")
+    cluster.run("disk", "attach", "db", f"{PLACE}/data.raw", "format=raw")
+    refused(cluster, "is full", "disk", "resize", "db", "vdb", "300G")
+    cluster.run("storage", "set", "san", "--full-size")
+    wait_until(lambda: room_of(lab, create(cluster, f"n{time.time_ns()}", "100M")) > 100 * MIB, PATIENCE, "the hosts know the choice")
+    refused(cluster, "is full", "disk", "resize", "db", "vda", "300G")
+    cluster.run("disk", "resize", "db", "vda", "2G")
+    cluster.run("disk", "resize", "db", "vdb", "16M")
+    cluster.run("vm", "start", "db", "--wait")
+
+
+def test_a_running_disk_whose_storage_hides_holes_gets_room_for_all_of_them(lab, cluster):
+    add_storage(cluster)
+    create(cluster, "db", "1G", "host1")
+    lab.exec("host1", "sh", "-ec", "truncate -s 1G /srv/vms/data.raw; qemu-io -f raw -c 'write -P 5 900M 1M' /srv/vms/data.raw")
+    cluster.run("disk", "attach", "db", "/srv/vms/data.raw", "format=raw")
+    leave_free(lab, reserve(lab) + 500 * MIB)
+    refused(cluster, "is full", "disk", "move", "db", "vdb", "san", "--wait")
+    lab.exec("host1", "rm", f"{PLACE}/ballast")
+    wait_until(lambda: group(lab)[1] > 100 * GIB, PATIENCE, "the ballast's room is free")
+    cluster.run("disk", "move", "db", "vdb", "san", "--wait")
+    lab.exec("host2", "qemu-io", "-rU", "-c", "read -P 5 900M 1M", sources(cluster, "db")["vdb"])
+
+
 def test_a_guest_that_writes_gets_the_reserve(lab, cluster):
     add_storage(cluster)
     disk = create(cluster, "db")

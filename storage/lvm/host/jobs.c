@@ -27,7 +27,7 @@ static uint64_t data_bytes(const struct opening *o, xmlNodePtr layer)
 	if (guest_path_differs(file) && lun_layer_is_qcow2(layer))
 		reply = lun_use(o, file, true, false);
 	else if (*file)
-		file_call(FILE_USED_BYTES, file, &bytes);
+		file_call(FILE_COPIED_BYTES, file, &bytes);
 	return reply ? reply->used_bytes : bytes;
 }
 
@@ -49,8 +49,8 @@ bool lun_prepare_writes(struct job *j, const struct coming_writes *w)
 	LAYERS_EACH (layer, w->from)
 		if (call.qcow2 && (layer == w->from || w->with_bases))
 			call.more_bytes += data_bytes(o, layer);
-	reply = lun_use(o, w->path, call.qcow2, true);
-	if (reply->rc == HV_OK && (call.disk_bytes || call.more_bytes)) {
+	reply = w->is_stopped ? lun_call_for(o, &call) : lun_use(o, w->path, call.qcow2, true);
+	if (reply->rc == HV_OK && !w->is_stopped && (call.disk_bytes || call.more_bytes)) {
 		message_freep(&reply);
 		reply = lun_call_for(o, &call);
 		/* A merge of overwritten data needs no room, and is how a full storage is freed. */

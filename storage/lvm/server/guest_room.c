@@ -148,6 +148,23 @@ void guest_begins(struct file *f, struct look *l, const Hv__LunCall *call, struc
 	request.patience_ms = 0;
 }
 
+/* Of a stopped VM's disk. It cannot be made smaller again, and would not start without its room. */
+static bool check_resize(const struct look *l, const Hv__LunCall *call)
+{
+	const struct space space = table_space(l->catalog->t);
+	const uint64_t capacity = table_capacity(l->volume);
+	uint64_t least;
+	struct growth g;
+
+	if (call->qcow2 && (!l->volume || !log_facts().full_size))
+		return true;
+	if (call->qcow2 && !guest_growth(call, l, &g))
+		return false;
+	least = roundup(call->qcow2 ? growth_least(&g) : call->disk_bytes, LUN_EXTENT_BYTES);
+	return least <= capacity || room_fits(space, least - capacity, ROOM_ORDINARY) ||
+	       lvm_refuse_as_full(space, least - capacity);
+}
+
 bool guest_room(const Hv__LunCall *call, Hv__LunReply *reply)
 {
 	_cleanup_look_ struct look l = {0};
@@ -158,7 +175,7 @@ bool guest_room(const Hv__LunCall *call, Hv__LunReply *reply)
 	bool ok = true;
 
 	if (!f || !f->mapped)
-		return f != NULL;
+		return f && (!call->disk_bytes || check_resize(&l, call));
 	if ((l.length.fills_volume || call->qcow2) && !guest_growth(call, &l, &g))
 		return false;
 	if (!call->qcow2 && call->disk_bytes % members_sector_bytes())
