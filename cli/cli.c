@@ -84,7 +84,8 @@ enum hv_rc cli_check_name(struct cli *cli, const char *what, const char *name)
 	return cli_fail(cli, HV_BAD_INPUT,
 			"letters a-z and A-Z, digits, '.', '_' and '-', the first a letter or "
 			"digit, 63 at most",
-			SUBJECT_CUT(80) " is not the name of a %s", name, what);
+			SUBJECT_CUT(80) " is not the name of %s %s", name,
+			strchr("aeio", *what) ? "an" : "a", what);
 }
 
 enum hv_rc cli_node(struct cli *cli, size_t i, const char *option, const char **ret)

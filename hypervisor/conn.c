@@ -359,3 +359,11 @@ uint64_t conn_pending_us(struct conn *c)
 
 	return since && now > since ? now - since : 0;
 }
+
+bool conn_is_paused_by_disk(virDomainPtr d)
+{
+	int state, reason;
+
+	return virDomainGetState(d, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+	       reason == VIR_DOMAIN_PAUSED_IOERROR;
+}

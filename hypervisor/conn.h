@@ -95,5 +95,6 @@ const char *conn_error(void);
  * be the remains of a former copy, which libvirt removes some time after its QEMU has ended.
  */
 bool conn_domain_exists(const virError *e, const char *name);
+bool conn_is_paused_by_disk(virDomainPtr d);
 
 #endif

@@ -134,10 +134,8 @@ static bool waits_for_point(const struct step *s, const Hv__Fill *fill)
 {
 	virDomainDiskError errors[DISK_ERRORS_MAX];
 	bool waits = false;
-	int state, reason;
 
-	if (virDomainGetState(s->domain, &state, &reason, 0) != 0 || state != VIR_DOMAIN_PAUSED ||
-	    reason != VIR_DOMAIN_PAUSED_IOERROR)
+	if (!conn_is_paused_by_disk(s->domain))
 		return false;
 	for (int i = virDomainGetDiskErrors(s->domain, errors, DISK_ERRORS_MAX, 0); i-- > 0;) {
 		for (size_t k = 0; k < fill->n_disks; k++)

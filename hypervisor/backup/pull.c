@@ -2,6 +2,7 @@
 #include "hypervisor/backup/pull.h"
 
 #include "hypervisor/backup/mirror.h"
+#include "hypervisor/conn.h"
 #include "hypervisor/running/job_lock.h"
 
 #include <fcntl.h>
@@ -84,10 +85,8 @@ static bool is_paused_for_room(virDomainPtr d)
 {
 	virDomainDiskError errors[DISK_ERRORS_MAX];
 	bool no_room = false;
-	int state, reason;
 
-	if (virDomainGetState(d, &state, &reason, 0) != 0 || state != VIR_DOMAIN_PAUSED ||
-	    reason != VIR_DOMAIN_PAUSED_IOERROR)
+	if (!conn_is_paused_by_disk(d))
 		return false;
 	for (int i = virDomainGetDiskErrors(d, errors, DISK_ERRORS_MAX, 0); i-- > 0;) {
 		no_room |= errors[i].error == VIR_DOMAIN_DISK_ERROR_NO_SPACE;

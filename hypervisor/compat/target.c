@@ -351,6 +351,10 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 	    *info.fixed)
 		return query_fail(q, HV_OBSTACLE, NULL,
 				  "libvirt neither migrates nor saves a VM with %s", info.fixed);
+	if (!restarts && strcmp(request->method, "save") != 0 && conn_is_paused_by_disk(q->domain))
+		return query_fail(q, HV_OBSTACLE, NULL,
+				  "libvirt does not migrate a guest that is paused by an I/O "
+				  "error: repair its storage, or make room there");
 	why = restarts ? NULL
 		       : originals_migration_obstacle(q->head->xml, strlen(q->head->xml), NULL);
 	if (why)

@@ -106,14 +106,6 @@ void guest_query_agent(virConnectPtr v, const char *uuid, struct guest_heard *re
 
 /* ---- its disks */
 
-static bool paused_by_disk(virDomainPtr d)
-{
-	int state, reason;
-
-	return virDomainGetState(d, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
-	       reason == VIR_DOMAIN_PAUSED_IOERROR;
-}
-
 /*
  * The file or device of a disk ("vda"), malloc'ed; NULL: the disk is on the network, or not known.
  */
@@ -183,7 +175,7 @@ void guest_query_disks(virConnectPtr v, const char *uuid, const char *probe,
 	int n;
 
 	memset(ret, 0, sizeof(*ret));
-	if (!d || !paused_by_disk(d))
+	if (!d || !conn_is_paused_by_disk(d))
 		return;
 	n = virDomainGetDiskErrors(d, errors, DISKS_MAX, 0);
 	if (n < 0)

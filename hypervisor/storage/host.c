@@ -303,10 +303,9 @@ char *host_departure_obstacle(const char *uuid)
 void host_resume_grown(virDomainPtr d)
 {
 	virDomainDiskError errors[DISK_ERRORS_MAX];
-	int state, reason, count, grown = 0;
+	int count, grown = 0;
 
-	if (virDomainGetState(d, &state, &reason, 0) != 0 || state != VIR_DOMAIN_PAUSED ||
-	    reason != VIR_DOMAIN_PAUSED_IOERROR)
+	if (!conn_is_paused_by_disk(d))
 		return;
 	count = virDomainGetDiskErrors(d, errors, DISK_ERRORS_MAX, 0);
 	for (int i = 0; i < count; i++) {

@@ -238,6 +238,22 @@ static char *path_of_kept(const Hv__KeptFile *kept)
 	return *kept->path == '/' ? hv_xstrdup(kept->path) : NULL;
 }
 
+/* The VM is being created, or its storage was rolled back to a time when the disk had another name. */
+static void note_missing(struct survey *s, const Hv__KeptFile *kept, const char *path,
+			 Hv__DiskUsage *disk)
+{
+	const struct place *place =
+	    kept->written && *kept->target ? survey_place_of(s, path) : NULL;
+
+	message_set(&disk->error, "its file does not exist");
+	message_set(&disk->storage, place ? place->name : "");
+	if (*s->question->only)
+		unneeded_spare_folder(s, path);
+	if (place && !s->doubt && strcmp(place->name, s->question->only) == 0)
+		s->doubt =
+		    hv_xasprintf("VM %s lacks the file of its disk %s", kept->vm, kept->target);
+}
+
 static Hv__DiskUsage *measure(struct survey *s, const Hv__KeptFile *kept)
 {
 	_cleanup_free_ char *path = path_of_kept(kept);
@@ -255,9 +271,7 @@ static Hv__DiskUsage *measure(struct survey *s, const Hv__KeptFile *kept)
 			count_disk(s, kept, path, &st, disk);
 		}
 	} else if (!s->error) {
-		message_set(&disk->error, "its file does not exist");
-		if (*s->question->only)
-			unneeded_spare_folder(s, path); /* the VM is being created */
+		note_missing(s, kept, path, disk);
 	}
 	if (s->error)
 		message_set(&disk->error, s->error);

@@ -226,6 +226,7 @@ def test_repair_after_damage(lab, cluster):
     data, before = write_data(lab), volumes(lab).keys()
     overwrite(lab, 0, b"x" * (2 * MIB))
     refused(cluster, "storage repair", "storage", "grow", "san")
+    assert cluster.json("storage", "repair", "san", "--dry-run")["would_change"]
     cluster.json("storage", "repair", "san")
     assert volumes(lab).keys() == before and checksum(lab) == data
 
@@ -246,6 +247,21 @@ def test_repair_after_damage(lab, cluster):
         assert file.read(132 * MIB).count(b"x") == 132 * MIB
     cluster.run("storage", "repair", "san", "--from-copy", "--force", "--yes")
     assert volumes(lab).keys() == before and checksum(lab) == data
+
+
+def test_a_rollback_names_the_vms_whose_files_are_newer(lab, cluster, tmp_path):
+    add_storage(cluster)
+    for name in "db", "web":
+        cluster.run("vm", "create", name, "--storage", "san", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
+    cluster.run("vm", "snapshot", "create", "db", "old", "--wait")
+    subprocess.run(["cp", "--sparse=always", lun_file(lab), tmp_path / "then"], check=True)
+    cluster.run("vm", "snapshot", "create", "db", "new", "--wait")
+    subprocess.run(["dd", f"if={tmp_path}/then", f"of={lun_file(lab)}", "bs=4M", "conv=notrunc,fsync"], check=True)
+    wait_until(lambda: "rolled back" in cluster.run("storage", "list", "--json", check=False).stdout, PATIENCE, "the storage is refused")
+    said = cluster.run("storage", "repair", "san", "--yes").stderr
+    assert "VM db cannot start" in said and "VM web" not in said
+    assert "VM db lacks the file" in cluster.run("storage", "show", "san").stdout
+    cluster.run("vm", "start", "web", "--wait")
 
 
 def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):

@@ -122,6 +122,9 @@ def test_a_full_group_pauses_the_guest_until_there_is_room(storages):
     db.begin(db.size() + 100)
     wait_until(lambda: "no space left" in cluster.run("status").stdout and cannot_grow(cluster), 2 * PATIENCE, "the pause, and its cause")
     assert db.file in str(cannot_grow(cluster)) and DEVICES not in str(cluster.status())
+    for words in ("vm", "migrate", "db"), ("host", "drain", "host1"):
+        plan = cluster.run(*words, "--dry-run", check=False)
+        assert plan.returncode and "paused by an I/O error" in " ".join(plan.stdout.split())
     lab.exec("host2", "rm", f"{PLACE}/ballast")
     cluster.wait_running(["db"])
     db.finish()
