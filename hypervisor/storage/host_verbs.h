@@ -116,7 +116,7 @@ struct coming_writes {
 	uint64_t disk_bytes; /* the size that the file's disk gets; 0: its own, or that of `from` */
 	xmlNodePtr from;     /* the layer whose data is copied, or NULL */
 	bool with_bases;
-	bool is_stopped; /* a program writes in QEMU's place, and only the room is checked */
+	bool is_stopped; /* a program writes in QEMU's place, so the file gets no device */
 };
 
 enum disk_room { DISK_ROOM_UNTOLD, DISK_IS_FULL, DISK_HAS_ROOM };

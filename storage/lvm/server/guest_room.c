@@ -149,20 +149,22 @@ void guest_begins(struct file *f, struct look *l, const Hv__LunCall *call, struc
 }
 
 /* Of a stopped VM's disk. It cannot be made smaller again, and would not start without its room. */
-static bool check_resize(const struct look *l, const Hv__LunCall *call)
+static bool prepare_resize(struct file *f, struct look *l, const Hv__LunCall *call)
 {
 	const struct space space = table_space(l->catalog->t);
-	const uint64_t capacity = table_capacity(l->volume);
-	uint64_t least;
+	struct need need = {.least = call->disk_bytes, .purpose = FOR_COMMAND};
 	struct growth g;
 
 	if (call->qcow2 && (!l->volume || !log_facts().full_size))
 		return true;
+	if (!l->volume)
+		return room_fits(space, need.least, ROOM_ORDINARY) ||
+		       lvm_refuse_as_full(space, need.least);
 	if (call->qcow2 && !guest_growth(call, l, &g))
 		return false;
-	least = roundup(call->qcow2 ? growth_least(&g) : call->disk_bytes, LUN_EXTENT_BYTES);
-	return least <= capacity || room_fits(space, least - capacity, ROOM_ORDINARY) ||
-	       lvm_refuse_as_full(space, least - capacity);
+	if (call->qcow2)
+		need = need_ahead(call, g);
+	return volume_grow(f, l, need, FOR_WORK);
 }
 
 bool guest_room(const Hv__LunCall *call, Hv__LunReply *reply)
@@ -175,7 +177,7 @@ bool guest_room(const Hv__LunCall *call, Hv__LunReply *reply)
 	bool ok = true;
 
 	if (!f || !f->mapped)
-		return f && (!call->disk_bytes || check_resize(&l, call));
+		return f && (!call->disk_bytes || prepare_resize(f, &l, call));
 	if ((l.length.fills_volume || call->qcow2) && !guest_growth(call, &l, &g))
 		return false;
 	if (!call->qcow2 && call->disk_bytes % members_sector_bytes())
