@@ -246,6 +246,16 @@ def test_a_running_disk_whose_storage_hides_holes_gets_room_for_all_of_them(lab,
     lab.exec("host2", "qemu-io", "-rU", "-c", "read -P 5 900M 1M", sources(cluster, "db")["vdb"])
 
 
+def test_a_disk_from_before_full_size_starts_also_if_it_no_longer_fits(lab, cluster):
+    add_storage(cluster)
+    disk = create(cluster, "old", "120G")
+    cluster.run("storage", "set", "san", "--full-size")
+    create(cluster, "new", "120G")
+    cluster.run("vm", "start", "old", "--wait")
+    write(lab, "old", 1, 0, length="256k")
+    holds(lab, disk, {0: 1})
+
+
 def test_a_guest_that_writes_gets_the_reserve(lab, cluster):
     add_storage(cluster)
     disk = create(cluster, "db")

@@ -87,6 +87,9 @@ static bool prepare(struct file *f, struct look *l, const Hv__LunCall *call)
 		return false;
 	if (l->length.bytes && !image.cluster_bytes)
 		return refuse(EINVAL, "%s is no qcow2 image, or its header is damaged", call->path);
+	/* A disk from before the choice of full size may not fit as a whole, and must still start. */
+	g.full_size &=
+	    room_fits(table_space(l->catalog->t), growth_least(&g) - g.capacity, ROOM_ORDINARY);
 	return volume_grow(f, l, (struct need){growth_least(&g), growth_wanted(&g), FOR_COMMAND},
 			   FOR_WORK) &&
 	       content_seal(f, l, true);
