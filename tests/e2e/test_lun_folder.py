@@ -100,6 +100,29 @@ def test_random_changes_on_any_host_read_back_on_the_other(san):
     wait_until(lambda: not volumes(lab), PATIENCE, "all volumes are removed", step=1)
 
 
+@pytest.mark.hosts(1)
+def test_a_large_write_is_seen_at_once_and_its_failure_fails_the_sync(san):
+    file = os.open(mounted_on(san.lab, "host1") / "bulk", os.O_RDWR | os.O_CREAT)
+    try:
+        for number in range(12):
+            data = bytes([number]) * MIB
+            os.pwrite(file, data, number * MIB)
+            assert os.pread(file, MIB, number * MIB) == data and os.fstat(file).st_size == (number + 1) * MIB
+        os.fsync(file)
+        sh(san.lab, "host1", "blockdev --setro /dev/lun1")
+        try:
+            os.pwrite(file, data, 0)
+            os.fstat(file)
+        finally:
+            sh(san.lab, "host1", "blockdev --setrw /dev/lun1")
+        with pytest.raises(OSError):
+            os.fsync(file)
+    finally:
+        with pytest.raises(OSError):
+            os.close(file)
+    assert_intact(san.lab, "host1", put(san.lab, "host1", "bulk"))
+
+
 def test_45_creates_from_three_hosts_give_45_volumes(san):
     lab = san.lab
     with ThreadPoolExecutor(45) as pool:

@@ -273,11 +273,44 @@ static bool make_room_until(struct file *f, struct look *l, uint64_t end)
 	return volume_grow(f, l, need, FOR_WORK);
 }
 
-bool content_write(struct file *f, const void *data, size_t len, uint64_t at)
+static bool write_in_room(struct file *f, struct look *l, const void *data, size_t len, uint64_t at)
+{
+	const bool extends = at + len > l->length.valid;
+
+	if (!volume_write(l, data, len, at))
+		return false;
+	l->length.bytes = MAX(l->length.bytes, at + len);
+	if (extends)
+		set_length(f, l->length);
+	return true;
+}
+
+static bool write_after_answer(struct file *f, struct look *l, const void *data, size_t len,
+			       uint64_t at, struct early_answer *early)
+{
+	GUARD(&f->landing);
+
+	early->give(early->user, len);
+	early->is_given = true;
+	if (!write_in_room(f, l, data, len, at))
+		f->late_error = request.error;
+	return !f->late_error;
+}
+
+static bool has_lost_nothing(const struct file *f)
+{
+	return !f->late_error ||
+	       refuse(f->late_error, "an earlier write to volume v%" PRIu64 " has failed",
+		      f->number);
+}
+
+bool content_write(struct file *f, const void *data, size_t len, uint64_t at,
+		   struct early_answer *early)
 {
 	_cleanup_look_ struct look l = {0};
-	bool extends;
 
+	if (!has_lost_nothing(f))
+		return false;
 	/* While this host alone may write, only this server changes the volume. */
 	if (!(f->held == MODE(WRITE) && !f->small && file_recall(f, &l)) && !look_and_load(f, &l))
 		return false;
@@ -286,15 +319,11 @@ bool content_write(struct file *f, const void *data, size_t len, uint64_t at)
 		memcpy(f->small + at, data, len);
 		return true;
 	}
-	if (!begin_writing(f, &l) || !make_room_until(f, &l, at + len))
+	if (!begin_writing(f, &l) || !make_room_until(f, &l, at + len) ||
+	    !volume_zero_until(&l, at))
 		return false;
-	extends = at + len > l.length.valid;
-	if (!volume_zero_until(&l, at) || !volume_write(&l, data, len, at))
-		return false;
-	l.length.bytes = MAX(l.length.bytes, at + len);
-	if (extends)
-		set_length(f, l.length);
-	return true;
+	return early ? write_after_answer(f, &l, data, len, at, early)
+		     : write_in_room(f, &l, data, len, at);
 }
 
 bool content_truncate(struct file *f, uint64_t bytes)
@@ -370,7 +399,7 @@ bool content_sync(struct file *f)
 {
 	_cleanup_look_ struct look l = {0};
 
-	if (!look_and_load(f, &l))
+	if (!has_lost_nothing(f) || !look_and_load(f, &l))
 		return false;
 	if (!l.volume && (!f->is_dirty || (!is_image(f) && store_entry(f))))
 		return true;

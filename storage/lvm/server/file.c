@@ -26,6 +26,7 @@ struct file *file_ref(uint64_t number)
 		f = hv_xcalloc(1, sizeof(*f));
 		f->number = number;
 		pthread_mutex_init(&f->view, NULL);
+		pthread_mutex_init(&f->landing, NULL);
 		pthread_mutex_init(&f->busy, NULL);
 		f->next = *at;
 		*at = f;
@@ -96,11 +97,18 @@ void look_done(struct look *l)
 	*l = (struct look){0};
 }
 
+static void await_landing(struct file *f)
+{
+	GUARD(&f->landing);
+}
+
 /* EAGAIN: this host has changed the file since that catalog. */
 static bool take_look(struct file *f, struct catalog *c, struct look *l)
 {
 	const Hv__LunEntry *e = table_entry(c->t, f->number);
 	uint64_t capacity;
+
+	await_landing(f);
 	GUARD(&f->view);
 
 	if (c->t->serial < f->serial)

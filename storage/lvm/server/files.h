@@ -43,6 +43,9 @@ struct file {
 	uint64_t due_bytes, due_for; /* growth_due(), and the capacity that it was for */
 	bool is_copy;		     /* QEMU writes to it for a command, and not for its guest */
 
+	pthread_mutex_t
+	    landing; /* held while a write that was answered early is on its way; each look waits for it */
+
 	pthread_mutex_t busy; /* for changing anything below, and the data */
 	uint8_t *small;	      /* the data of a file without a volume; NULL: not read yet */
 	uint64_t small_bytes;
@@ -53,6 +56,7 @@ struct file {
 	_Atomic Hv__LunMode mapped; /* of the device */
 	_Atomic dev_t device;
 	_Atomic uint64_t device_bytes;
+	int late_error;	  /* of such a write; until the last writer has closed the file */
 	bool is_doubtful; /* the last change of the device has failed */
 };
 
@@ -107,7 +111,15 @@ bool content_read(struct file *f, void *data, size_t *len, uint64_t at);
 /* Of a volume. */
 bool content_measure(const struct look *l, struct image_use *ret);
 bool content_open(struct file *f, bool writes);
-bool content_write(struct file *f, const void *data, size_t len, uint64_t at);
+/* Tells the writer of success once its data has room, so that the LUN works while the next data comes. */
+struct early_answer {
+	void (*give)(void *user, size_t len);
+	void *user;
+	bool is_given;
+};
+/* `early` may be NULL. After an early answer, a failure also fails each later write and sync. */
+bool content_write(struct file *f, const void *data, size_t len, uint64_t at,
+		   struct early_answer *early);
 bool content_truncate(struct file *f, uint64_t bytes);
 bool content_sync(struct file *f);
 /* Drops what a failed sync has left. */

@@ -13,9 +13,11 @@
 #define THREADS_MAX 1024 /* each caller that waits for the array or the lock has one */
 #define THREADS_IDLE 8
 #define QUIET_MS 60000
+#define BULK_BYTES (256 << 10) /* a write of so much is answered early */
 
 static atomic_uint open_files;
 static _Atomic uint64_t changed_ms;
+static pthread_key_t blocks_key;
 
 struct handle {
 	struct file *file;
@@ -40,6 +42,19 @@ static void finish(fuse_req_t req, bool ok)
 	if (!ok)
 		request_log();
 	fuse_reply_err(req, ok ? 0 : request.error);
+}
+
+/* Each thread keeps its own, since the kernel would clear fresh pages for each request. */
+static void *thread_blocks(size_t len)
+{
+	static _Thread_local size_t kept;
+
+	if (len >= kept) {
+		free(pthread_getspecific(blocks_key));
+		kept = len + 1;
+		pthread_setspecific(blocks_key, blocks_raw(len));
+	}
+	return pthread_getspecific(blocks_key);
 }
 
 /* ---- names */
@@ -204,8 +219,10 @@ static void end_writing(struct file *f)
 {
 	GUARD(&f->busy);
 
-	if (--f->writers == 0)
+	if (--f->writers == 0) {
 		content_forget(f);
+		f->late_error = 0;
+	}
 	file_release(f);
 }
 
@@ -304,7 +321,7 @@ static void on_read(fuse_req_t req, fuse_ino_t number, size_t len, off_t at,
 		    struct fuse_file_info *fi)
 {
 	const struct handle *h = pointer_of(fi);
-	_cleanup_free_ char *data = blocks_raw(len);
+	char *data = thread_blocks(len);
 
 	begin(req, false);
 	if (content_read(h->file, data, &len, (uint64_t)at))
@@ -317,7 +334,28 @@ static bool write_file(struct file *f, const char *data, size_t len, off_t at, b
 {
 	GUARD(&f->busy);
 
-	return content_write(f, data, len, (uint64_t)at) && (!syncs || content_sync(f));
+	return content_write(f, data, len, (uint64_t)at, NULL) && (!syncs || content_sync(f));
+}
+
+static void reply_written(void *req, size_t len)
+{
+	fuse_reply_write(req, len);
+}
+
+/* The data is aligned before `busy` is taken, while the LUN still works on the last write. */
+static void write_bulk(fuse_req_t req, struct file *f, const char *data, size_t len, off_t at)
+{
+	struct early_answer early = {.give = reply_written, .user = req};
+	const void *blocks = memcpy(thread_blocks(len), data, len);
+	GUARD(&f->busy);
+	const bool ok = content_write(f, blocks, len, (uint64_t)at, &early);
+
+	if (early.is_given && !ok)
+		request_log();
+	else if (!ok)
+		finish(req, false);
+	else if (!early.is_given)
+		fuse_reply_write(req, len);
 }
 
 static void on_write(fuse_req_t req, fuse_ino_t number, const char *data, size_t len, off_t at,
@@ -326,7 +364,9 @@ static void on_write(fuse_req_t req, fuse_ino_t number, const char *data, size_t
 	const struct handle *h = pointer_of(fi);
 
 	begin(req, true);
-	if (write_file(h->file, data, len, at, fi->flags & O_DSYNC))
+	if (len >= BULK_BYTES && !(fi->flags & (O_DSYNC | O_DIRECT)))
+		write_bulk(req, h->file, data, len, at);
+	else if (write_file(h->file, data, len, at, fi->flags & O_DSYNC))
 		fuse_reply_write(req, len);
 	else
 		finish(req, false);
@@ -466,6 +506,7 @@ bool folder_mount(void)
 	const int fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
 	char options[128], descriptor[32];
 
+	pthread_key_create(&blocks_key, free);
 	if (fd < 0)
 		return refuse(ENOPKG, "/dev/fuse cannot be opened (%m): load the module fuse");
 	snprintf(options, sizeof(options),

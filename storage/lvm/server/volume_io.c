@@ -48,16 +48,24 @@ bool volume_read(void *look, void *data, uint64_t len, uint64_t at)
 	return true;
 }
 
-bool volume_write(struct look *l, const void *data, size_t len, uint64_t at)
+static bool write_padded(struct look *l, const void *data, size_t len, uint64_t at)
 {
 	const uint64_t skip = at % LUN_BLOCK, all = roundup(skip + len, LUN_BLOCK);
 	_cleanup_free_ uint8_t *blocks = blocks_raw(all);
 
-	hv_assert(at - skip <= l->length.valid);
 	memcpy(blocks + skip, data, len);
-	if (!volume_read(l, blocks, skip, at - skip) ||
-	    !volume_read(l, blocks + skip + len, all - skip - len, at + len) ||
-	    !volume_transfer(l->catalog->t, l->volume, WRITES, blocks, all, at - skip))
+	return volume_read(l, blocks, skip, at - skip) &&
+	       volume_read(l, blocks + skip + len, all - skip - len, at + len) &&
+	       volume_transfer(l->catalog->t, l->volume, WRITES, blocks, all, at - skip);
+}
+
+bool volume_write(struct look *l, const void *data, size_t len, uint64_t at)
+{
+	const bool is_aligned = !((at | len | (uintptr_t)data) % LUN_BLOCK);
+
+	hv_assert(at - at % LUN_BLOCK <= l->length.valid);
+	if (is_aligned ? !volume_transfer(l->catalog->t, l->volume, WRITES, (void *)data, len, at)
+		       : !write_padded(l, data, len, at))
 		return false;
 	l->length.valid = MAX(l->length.valid, at + len);
 	return true;
