@@ -4,7 +4,7 @@
 #include "base/fail.h"
 #include "base/text.h"
 #include "proto/message.h"
-#include "proto/storage_kind.h"
+#include "storage/guest_path.h"
 #include "storage/small_file.h"
 #include "storage/verbs.h"
 
@@ -122,7 +122,7 @@ static Hv__TrashParts *list(const char *place, const char *id)
 	for (size_t i = 0; i < all->n_parts; i++) {
 		message_set(&all->parts[i]->place, place);
 		mark_if_unreadable(all->parts[i]);
-		if (storage_at_has(place, NEEDS_HOLDS) && all->parts[i]->n_items &&
+		if (guest_path_differs(place) && all->parts[i]->n_items &&
 		    all->parts[i]->state == TRASH_STATE(KEPT))
 			measure_anew(all->parts[i]);
 	}

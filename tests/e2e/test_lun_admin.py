@@ -253,9 +253,8 @@ def test_a_rollback_names_the_vms_whose_files_are_newer(lab, cluster, tmp_path):
     add_storage(cluster)
     for name in "db", "web":
         cluster.run("vm", "create", name, "--storage", "san", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
-    cluster.run("vm", "snapshot", "create", "db", "old", "--wait")
     subprocess.run(["cp", "--sparse=always", lun_file(lab), tmp_path / "then"], check=True)
-    cluster.run("vm", "snapshot", "create", "db", "new", "--wait")
+    cluster.run("disk", "compact", "db", "vda", "--wait")
     subprocess.run(["dd", f"if={tmp_path}/then", f"of={lun_file(lab)}", "bs=4M", "conv=notrunc,fsync"], check=True)
     wait_until(lambda: "rolled back" in cluster.run("storage", "list", "--json", check=False).stdout, PATIENCE, "the storage is refused")
     said = cluster.run("storage", "repair", "san", "--yes").stderr

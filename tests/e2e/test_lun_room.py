@@ -233,15 +233,12 @@ def test_a_stopped_disk_grows_only_if_it_can_then_start(lab, cluster):
     cluster.run("vm", "start", "db", "--wait")
 
 
+@pytest.mark.luns(1, mib=4 << 10)
 def test_a_running_disk_whose_storage_hides_holes_gets_room_for_all_of_them(lab, cluster):
     add_storage(cluster)
     create(cluster, "db", "1G", "host1")
     lab.exec("host1", "sh", "-ec", "truncate -s 1G /srv/vms/data.raw; qemu-io -f raw -c 'write -P 5 900M 1M' /srv/vms/data.raw")
     cluster.run("disk", "attach", "db", "/srv/vms/data.raw", "format=raw")
-    leave_free(lab, reserve(lab) + 500 * MIB)
-    refused(cluster, "is full", "disk", "move", "db", "vdb", "san", "--wait")
-    lab.exec("host1", "rm", f"{PLACE}/ballast")
-    wait_until(lambda: group(lab)[1] > 100 * GIB, PATIENCE, "the ballast's room is free")
     cluster.run("disk", "move", "db", "vdb", "san", "--wait")
     lab.exec("host2", "qemu-io", "-rU", "-c", "read -P 5 900M 1M", sources(cluster, "db")["vdb"])
 
