@@ -63,7 +63,7 @@ def reserve(lab):
 
 
 def leave_free(lab, free):
-    mib = (group(lab)[1] - free) >> 20
+    mib = (group(lab)[1] - free) // (4 << 20) * 4
     lab.exec("host1", "sh", "-ec", f"cd {PLACE}; truncate -s {mib}M ballast; dd if=/dev/zero of=ballast bs=1M count=1 seek={mib - 1}")
 
 

@@ -163,6 +163,17 @@ def test_disks_on_a_shared_lun_lose_and_leave_nothing(cluster, seed):
     assert sum(count for (_, outcome), count in outcomes.items() if outcome == "done") > STEPS / 3
 
 
+@with_lun
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("seed", seeds(1, 2, 3, 4, 5, 6))
+def test_a_full_lun_keeps_its_reserve_and_gets_room_back(cluster, seed):
+    admin = on_lun.OnFullLun(cluster, seed)
+    outcomes = admin.work(STEPS, on_lun.FIRST_ACTIONS, on_lun.ACTIONS)
+    print(sorted(outcomes.items()))
+    assert admin.squeezed > STEPS / 5
+    admin.stop_all()
+
+
 @pytest.mark.site_hosts(2, 1)
 @pytest.mark.parametrize("seed", seeds(1, 2))
 def test_each_copy_has_what_the_disks_hold(sites, seed):
