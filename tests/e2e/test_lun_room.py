@@ -146,6 +146,21 @@ def test_a_frozen_layer_shrinks_under_its_guest_and_grows_for_a_merge(lab, clust
     holds(lab, base, {0: 1, 1: 2, 2: 3})
 
 
+def test_a_raw_base_stays_raw_after_a_merge_in_the_middle(lab, cluster):
+    add_storage(cluster)
+    lab.exec("host1", "truncate", "-s", "8M", f"{PLACE}/data.raw")
+    create(cluster, "db", "8M")
+    cluster.run("disk", "attach", "db", f"{PLACE}/data.raw", "format=raw")
+    cluster.run("vm", "start", "db", "--wait")
+    for byte, name in enumerate(("one", "two"), 1):
+        cluster.run("vm", "snapshot", "create", "db", name, "--wait")
+        write(lab, "db", byte, byte << 10, disk=1)
+    cluster.run("vm", "snapshot", "delete", "db", "one", "--yes", "--wait")
+    for words in ("stop", "--force"), ("start",):
+        cluster.run("vm", words[0], "db", *words[1:], "--wait")
+        lab.exec("host2", "qemu-io", "-rU", "-c", "read -P 1 1M 4k", "-c", "read -P 2 2M 4k", sources(cluster, "db")["vdb"])
+
+
 def test_a_damaged_image_and_a_raw_disk_that_looks_like_one_keep_their_room(lab, cluster):
     add_storage(cluster)
     raw = f"{PLACE}/data.raw"

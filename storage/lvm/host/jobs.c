@@ -77,7 +77,9 @@ bool lun_name_bases(virDomainPtr d, const char *disk)
 		_cleanup_free_ char *root = lun_layer_node(top, "format"),
 				    *node = lun_layer_node(layer, "format");
 
-		if (!guest_path_differs(base))
+		/* QEMU would record the overlay's own format as that of a raw base. */
+		if (!guest_path_differs(base) ||
+		    !lun_layer_is_qcow2(tree_child(layer, "backingStore")))
 			continue;
 		nodes = nodes ? nodes : bitmap_nodes(d);
 		named = json_string_value(
