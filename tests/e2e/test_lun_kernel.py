@@ -236,7 +236,7 @@ def the_server_outlives_clusterd(san):
 
 def assert_untouched_by_the_host(san, host):
     san.sh(host, "udevadm trigger --settle --action=add --subsystem-match=block; vgchange --activate y")
-    assert not san.sh(host, "vgs --config devices/scan_lvs=1")
+    assert not san.sh(host, "pvs --config devices/scan_lvs=1")
     names = san.sh(host, "dmsetup info --columns --noheadings --options name").split()
     names.remove(WWID)
     for name in names:
@@ -245,8 +245,11 @@ def assert_untouched_by_the_host(san, host):
 
 def a_guest_has_uefi_and_its_own_lvm(san):
     host = san.host()
-    san.sh(host, "truncate -s 16M /root/own; loop=$(losetup --find --show /root/own); vgcreate own $loop; lvcreate -an -Zn -l 1 own; "
-                 f"losetup --detach $loop; install -m 600 /root/own {PLACE}/own.raw")
+    # A late udev would activate the new group, which then keeps the loop device.
+    san.sh(host, "truncate -s 16M /root/own; loop=$(losetup --find --show /root/own); udevadm settle; "
+                 "vgcreate own $loop; lvcreate -an -Zn -l 1 own; udevadm settle; vgchange -an own; losetup --detach $loop; "
+                 f"install -m 600 /root/own {PLACE}/own.raw")
+    wait(lambda: not san.sh(host, "losetup --associated /root/own"), "the loop device is gone")
     san.run("vm", "create", "own", "--memory", "128M", "--disk", "8M", "--uefi", "--stopped", "--host", host, "--wait")
     san.run("disk", "attach", "own", f"{PLACE}/own.raw", "format=raw")
     san.run("vm", "start", "own", host, "--wait")
