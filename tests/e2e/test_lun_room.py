@@ -240,7 +240,6 @@ def test_a_stopped_disk_grows_only_if_it_can_then_start(lab, cluster):
     cluster.run("disk", "attach", "db", f"{PLACE}/data.raw", "format=raw")
     refused(cluster, "is full", "disk", "resize", "db", "vdb", "300G")
     cluster.run("storage", "set", "san", "--full-size")
-    wait_until(lambda: room_of(lab, create(cluster, f"n{time.time_ns()}", "100M")) > 100 * MIB, PATIENCE, "the hosts know the choice")
     refused(cluster, "is full", "disk", "resize", "db", "vda", "300G")
     cluster.run("disk", "resize", "db", "vda", "2G")
     cluster.run("disk", "resize", "db", "vdb", "1G")

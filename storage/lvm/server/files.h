@@ -43,8 +43,8 @@ struct file {
 	uint64_t due_bytes, due_for; /* growth_due(), and the capacity that it was for */
 	bool is_copy;		     /* QEMU writes to it for a command, and not for its guest */
 
-	pthread_mutex_t
-	    landing; /* held while a write that was answered early is on its way; each look waits for it */
+	/* Held while a write that was answered early is on its way. Each look waits for it. */
+	pthread_mutex_t landing;
 
 	pthread_mutex_t busy; /* for changing anything below, and the data */
 	uint8_t *small;	      /* the data of a file without a volume; NULL: not read yet */
@@ -56,7 +56,7 @@ struct file {
 	_Atomic Hv__LunMode mapped; /* of the device */
 	_Atomic dev_t device;
 	_Atomic uint64_t device_bytes;
-	int late_error;	  /* of such a write; until the last writer has closed the file */
+	int late_error;	  /* of a write that was answered early; until the last writer closes */
 	bool is_doubtful; /* the last change of the device has failed */
 };
 
