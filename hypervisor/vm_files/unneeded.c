@@ -189,5 +189,7 @@ Hv__UnneededFiles *unneeded_list(struct survey *s, const struct place *place)
 		message_freep(&list->files[--list->n_files]);
 	if (s->doubt)
 		message_set(&list->doubt, s->doubt);
+	else if (s->lack && list->count)
+		message_set(&list->doubt, s->lack);
 	return list;
 }

@@ -249,8 +249,8 @@ static void note_missing(struct survey *s, const Hv__KeptFile *kept, const char 
 	message_set(&disk->storage, place ? place->name : "");
 	if (*s->question->only)
 		unneeded_spare_folder(s, path);
-	if (place && !s->doubt && strcmp(place->name, s->question->only) == 0)
-		s->doubt =
+	if (place && !s->lack && strcmp(place->name, s->question->only) == 0)
+		s->lack =
 		    hv_xasprintf("VM %s lacks the file of its disk %s", kept->vm, kept->target);
 }
 
@@ -358,6 +358,7 @@ static void survey_done(struct survey *s)
 	free(s->places);
 	free(s->error);
 	free(s->doubt);
+	free(s->lack);
 	walk_done(&s->walk);
 	walk_done(&s->written);
 	walk_done(&s->used_folders);

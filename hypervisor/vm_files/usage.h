@@ -26,6 +26,7 @@ struct survey {
 	size_t n_places;
 	char *error; /* of the disk that is being measured */
 	char *doubt; /* about the first file that was unreadable */
+	char *lack;  /* about the first disk that is missing, and may be among the unneeded files */
 };
 
 static inline uint64_t allocated_bytes(const struct stat *st)
