@@ -246,11 +246,16 @@ static bool begin_writing(struct file *f, struct look *l)
 	return !date_is_due(f) || date_store(f);
 }
 
-/* lvextend is slow, so a volume grows in long steps if the storage has room to spare and will shrink it later. */
-static uint64_t step_after(const Hv__LunCatalog *t, uint64_t end)
+/*
+ * lvextend is slow, so a volume grows in long steps if the storage has room to spare and will shrink it later.
+ * A file whose length was set beforehand is expected to be filled.
+ */
+static uint64_t step_after(const struct look *l, uint64_t end)
 {
+	const Hv__LunCatalog *t = l->catalog->t;
 	const uint64_t spare = log_facts().full_size ? 0 : room_left(table_space(t)) / SPARE_PART;
-	const uint64_t step = MAX(end / STEP_PART, MIN(end, spare / STEP_TIMES) * STEP_TIMES);
+	const uint64_t expected = end <= l->length.bytes ? spare : MIN(end, spare) * STEP_TIMES;
+	const uint64_t step = MAX(end / STEP_PART, MIN(expected, spare));
 
 	return MAX(MIN(step, growth_ahead(table_bytes(t))), STEP_MIN);
 }
@@ -264,9 +269,9 @@ static bool make_room_until(struct file *f, struct look *l, uint64_t end)
 
 	if (end <= capacity)
 		return true;
-	need.wanted = end + step_after(l->catalog->t, end);
 	if (l->length.fills_volume) /* the new extents must read as zeros */
 		l->length = (struct length){.bytes = capacity, .valid = capacity};
+	need.wanted = end + step_after(l, end);
 	if (end <= l->length.bytes)
 		need.wanted = MIN(need.wanted, l->length.bytes);
 	set_length(f, l->length);

@@ -129,6 +129,19 @@ bool content_seal(struct file *f, struct look *l, bool fills_volume);
 /* Of a sealed file that a guest has. */
 bool content_extend(struct file *f, struct look *l, uint64_t bytes);
 
+/* ---- bulk.c */
+
+#define BULK_BYTES (256 << 10) /* a write of so much is answered early */
+
+/* Aligned for the LUN. */
+struct bulk {
+	void *data;
+	bool is_huge;
+};
+struct bulk bulk_take(size_t len);
+void bulk_done(struct bulk *b);
+#define _cleanup_bulk_ _cleanup_(bulk_done)
+
 /* ---- volume_io.c */
 
 bool volume_transfer(const Hv__LunCatalog *t, const Hv__LunVolume *v, enum transfer how,

@@ -11,13 +11,11 @@
 #include <sys/mount.h>
 
 #define THREADS_MAX 1024 /* each caller that waits for the array or the lock has one */
-#define THREADS_IDLE 8
+#define THREADS_IDLE 16
 #define QUIET_MS 60000
-#define BULK_BYTES (256 << 10) /* a write of so much is answered early */
 
 static atomic_uint open_files;
 static _Atomic uint64_t changed_ms;
-static pthread_key_t blocks_key;
 
 struct handle {
 	struct file *file;
@@ -42,19 +40,6 @@ static void finish(fuse_req_t req, bool ok)
 	if (!ok)
 		request_log();
 	fuse_reply_err(req, ok ? 0 : request.error);
-}
-
-/* Each thread keeps its own, since the kernel would clear fresh pages for each request. */
-static void *thread_blocks(size_t len)
-{
-	static _Thread_local size_t kept;
-
-	if (len >= kept) {
-		free(pthread_getspecific(blocks_key));
-		kept = len + 1;
-		pthread_setspecific(blocks_key, blocks_raw(len));
-	}
-	return pthread_getspecific(blocks_key);
 }
 
 /* ---- names */
@@ -321,11 +306,11 @@ static void on_read(fuse_req_t req, fuse_ino_t number, size_t len, off_t at,
 		    struct fuse_file_info *fi)
 {
 	const struct handle *h = pointer_of(fi);
-	char *data = thread_blocks(len);
+	_cleanup_bulk_ struct bulk b = bulk_take(len);
 
 	begin(req, false);
-	if (content_read(h->file, data, &len, (uint64_t)at))
-		fuse_reply_buf(req, data, len);
+	if (content_read(h->file, b.data, &len, (uint64_t)at))
+		fuse_reply_buf(req, b.data, len);
 	else
 		finish(req, false);
 }
@@ -346,7 +331,8 @@ static void reply_written(void *req, size_t len)
 static void write_bulk(fuse_req_t req, struct file *f, const char *data, size_t len, off_t at)
 {
 	struct early_answer early = {.give = reply_written, .user = req};
-	const void *blocks = memcpy(thread_blocks(len), data, len);
+	_cleanup_bulk_ struct bulk b = bulk_take(len);
+	const void *blocks = memcpy(b.data, data, len);
 	GUARD(&f->busy);
 	const bool ok = content_write(f, blocks, len, (uint64_t)at, &early);
 
@@ -506,7 +492,6 @@ bool folder_mount(void)
 	const int fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
 	char options[128], descriptor[32];
 
-	pthread_key_create(&blocks_key, free);
 	if (fd < 0)
 		return refuse(ENOPKG, "/dev/fuse cannot be opened (%m): load the module fuse");
 	snprintf(options, sizeof(options),
