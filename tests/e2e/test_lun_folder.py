@@ -2,6 +2,7 @@
 """lun-server with real LVM: the folder against a model, and hosts that die or hang within a change."""
 
 import hashlib
+import mmap
 import os
 import random
 import subprocess
@@ -98,6 +99,24 @@ def test_random_changes_on_any_host_read_back_on_the_other(san):
         assert set(found) == {f"{hashlib.sha256(data).hexdigest()}  {name}" for name, data in files.items()}, script
     sh(lab, "host2", "rm -r *")
     wait_until(lambda: not volumes(lab), PATIENCE, "all volumes are removed", step=1)
+
+
+@pytest.mark.hosts(1)
+def test_runs_of_large_writes_at_any_sector_show_no_former_data(san):
+    chance, model = random.Random(1), bytearray()
+    file = os.open(mounted_on(san.lab, "host1") / "runs", os.O_RDWR | os.O_CREAT)
+    for _ in range(40):
+        at = chance.randrange(len(model) + MIB) // 512 * 512
+        for _ in range(chance.randrange(1, 9)):
+            data = mmap.mmap(-1, chance.choice([MIB // 4, MIB - 512, 2 * MIB]))  # FUSE splits unaligned memory within a sector
+            data.write(chance.randbytes(len(data)))
+            model.extend(bytes(max(at - len(model), 0)))
+            model[at:at + len(data)] = data
+            at += os.pwrite(file, data, at)
+        at = max(at - chance.randrange(3 * MIB), 0) // 512 * 512
+        assert os.pread(file, 4 * MIB, at) == model[at:at + 4 * MIB]
+    os.close(file)
+    assert_intact(san.lab, "host1", f"{hashlib.sha256(model).hexdigest()}  runs\n")
 
 
 @pytest.mark.hosts(1)

@@ -7,8 +7,7 @@
 
 #include <sys/mman.h>
 
-#define HUGE_PAGE_BYTES (2 * HV_MIB)
-#define KEPT_MAX 8 /* qemu-img has so many requests under way */
+#define KEPT_MAX 10 /* qemu-img has eight reads under way */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static void *kept[KEPT_MAX];
@@ -33,13 +32,13 @@ static bool keep(void *data)
 
 struct bulk bulk_take(size_t len)
 {
-	struct bulk b = {.is_huge = len >= BULK_BYTES && len <= HUGE_PAGE_BYTES};
+	struct bulk b = {.is_huge = len >= BULK_BYTES && len <= BULK_MAX};
 
 	b.data = b.is_huge ? take_kept() : blocks_raw(len);
 	if (!b.data) {
-		b.data = aligned_alloc(HUGE_PAGE_BYTES, HUGE_PAGE_BYTES);
+		b.data = aligned_alloc(BULK_MAX, BULK_MAX);
 		hv_assert(b.data);
-		madvise(b.data, HUGE_PAGE_BYTES, MADV_HUGEPAGE);
+		madvise(b.data, BULK_MAX, MADV_HUGEPAGE);
 	}
 	return b;
 }
@@ -48,4 +47,5 @@ void bulk_done(struct bulk *b)
 {
 	if (!b->is_huge || !keep(b->data))
 		free(b->data);
+	*b = (struct bulk){0};
 }

@@ -278,30 +278,6 @@ static bool make_room_until(struct file *f, struct look *l, uint64_t end)
 	return volume_grow(f, l, need, FOR_WORK);
 }
 
-static bool write_in_room(struct file *f, struct look *l, const void *data, size_t len, uint64_t at)
-{
-	const bool extends = at + len > l->length.valid;
-
-	if (!volume_write(l, data, len, at))
-		return false;
-	l->length.bytes = MAX(l->length.bytes, at + len);
-	if (extends)
-		set_length(f, l->length);
-	return true;
-}
-
-static bool write_after_answer(struct file *f, struct look *l, const void *data, size_t len,
-			       uint64_t at, struct early_answer *early)
-{
-	GUARD(&f->landing);
-
-	early->give(early->user, len);
-	early->is_given = true;
-	if (!write_in_room(f, l, data, len, at))
-		f->late_error = request.error;
-	return !f->late_error;
-}
-
 static bool has_lost_nothing(const struct file *f)
 {
 	return !f->late_error ||
@@ -309,26 +285,100 @@ static bool has_lost_nothing(const struct file *f)
 		      f->number);
 }
 
-bool content_write(struct file *f, const void *data, size_t len, uint64_t at,
-		   struct early_answer *early)
+static bool look_for_writing(struct file *f, struct look *l)
 {
-	_cleanup_look_ struct look l = {0};
-
-	if (!has_lost_nothing(f))
-		return false;
 	/* While this host alone may write, only this server changes the volume. */
-	if (!(f->held == MODE(WRITE) && !f->small && file_recall(f, &l)) && !look_and_load(f, &l))
-		return false;
-	if (!l.volume && at + len <= SMALL_MAX) {
+	return ((f->held == MODE(WRITE) && !f->small && file_recall(f, l)) ||
+		look_and_load(f, l)) &&
+	       has_lost_nothing(f);
+}
+
+static bool prepare_write(struct file *f, struct look *l, size_t len, uint64_t at)
+{
+	return begin_writing(f, l) && make_room_until(f, l, at + len) && volume_zero_until(l, at);
+}
+
+static void note_written(struct file *f, struct length length, uint64_t end)
+{
+	length.bytes = MAX(length.bytes, end);
+	length.valid = MAX(length.valid, end);
+	set_length(f, length);
+}
+
+static bool write_with_look(struct file *f, struct look *l, const void *data, size_t len,
+			    uint64_t at)
+{
+	bool extends;
+
+	if (!l->volume && at + len <= SMALL_MAX) {
 		resize_small(f, MAX(f->small_bytes, at + len));
 		memcpy(f->small + at, data, len);
 		return true;
 	}
-	if (!begin_writing(f, &l) || !make_room_until(f, &l, at + len) ||
-	    !volume_zero_until(&l, at))
+	if (!prepare_write(f, l, len, at))
 		return false;
-	return early ? write_after_answer(f, &l, data, len, at, early)
-		     : write_in_room(f, &l, data, len, at);
+	extends = at + len > l->length.valid;
+	if (!volume_write(l, data, len, at))
+		return false;
+	if (extends)
+		note_written(f, l->length, at + len);
+	return true;
+}
+
+bool content_write(struct file *f, const void *data, size_t len, uint64_t at)
+{
+	_cleanup_look_ struct look l = {0};
+
+	return look_for_writing(f, &l) && write_with_look(f, &l, data, len, at);
+}
+
+/* Only a write that continues the one before it goes beside that one, so no two of them overlap. */
+static bool may_go_beside(struct file *f, struct look *l, size_t len, uint64_t at)
+{
+	return landing_goes_on_at(&f->landing, at) && !f->late_error && file_recall_at_once(f, l) &&
+	       at + len <= table_capacity(l->volume);
+}
+
+/* A small file is written at once, and its look keeps no volume. */
+static bool begin_behind(struct file *f, struct look *l, const void *blocks, size_t len,
+			 uint64_t at, uint64_t *ret_turn)
+{
+	GUARD(&f->busy);
+	const bool goes_beside = may_go_beside(f, l, len, at);
+
+	if (!goes_beside && !look_for_writing(f, l))
+		return false;
+	if (!l->volume && at + len <= SMALL_MAX)
+		return write_with_look(f, l, blocks, len, at);
+	if (!(goes_beside ? begin_writing(f, l) : prepare_write(f, l, len, at)))
+		return false;
+	*ret_turn = landing_begin(&f->landing, at + len);
+	return true;
+}
+
+bool content_write_behind(struct file *f, const void *blocks, size_t len, uint64_t at,
+			  void (*answer)(void *user, size_t len), void *user)
+{
+	_cleanup_look_ struct look l = {0};
+	uint64_t turn = 0;
+	bool has_landed;
+
+	if (!begin_behind(f, &l, blocks, len, at, &turn))
+		return false;
+	answer(user, len);
+	if (!l.volume)
+		return true;
+	has_landed = volume_transfer(l.catalog->t, l.volume, WRITES, (void *)blocks, len, at);
+	landing_await_turn(&f->landing, turn);
+	if (!has_landed) {
+		f->late_error = request.error;
+		request_log();
+	}
+	/* Behind a lost write lies a former volume's data, which must not become valid (S7). */
+	if (!f->late_error && at + len > l.length.valid)
+		note_written(f, l.length, at + len);
+	landing_end(&f->landing);
+	return true;
 }
 
 bool content_truncate(struct file *f, uint64_t bytes)
@@ -404,7 +454,7 @@ bool content_sync(struct file *f)
 {
 	_cleanup_look_ struct look l = {0};
 
-	if (!has_lost_nothing(f) || !look_and_load(f, &l))
+	if (!look_and_load(f, &l) || !has_lost_nothing(f))
 		return false;
 	if (!l.volume && (!f->is_dirty || (!is_image(f) && store_entry(f))))
 		return true;

@@ -26,7 +26,8 @@ struct file *file_ref(uint64_t number)
 		f = hv_xcalloc(1, sizeof(*f));
 		f->number = number;
 		pthread_mutex_init(&f->view, NULL);
-		pthread_mutex_init(&f->landing, NULL);
+		pthread_mutex_init(&f->landing.mutex, NULL);
+		pthread_cond_init(&f->landing.changed, NULL);
 		pthread_mutex_init(&f->busy, NULL);
 		f->next = *at;
 		*at = f;
@@ -97,18 +98,11 @@ void look_done(struct look *l)
 	*l = (struct look){0};
 }
 
-static void await_landing(struct file *f)
-{
-	GUARD(&f->landing);
-}
-
 /* EAGAIN: this host has changed the file since that catalog. */
-static bool take_look(struct file *f, struct catalog *c, struct look *l)
+static bool take_look_at_once(struct file *f, struct catalog *c, struct look *l)
 {
 	const Hv__LunEntry *e = table_entry(c->t, f->number);
 	uint64_t capacity;
-
-	await_landing(f);
 	GUARD(&f->view);
 
 	if (c->t->serial < f->serial)
@@ -136,6 +130,12 @@ static bool take_look(struct file *f, struct catalog *c, struct look *l)
 	return true;
 }
 
+static bool take_look(struct file *f, struct catalog *c, struct look *l)
+{
+	landing_await(&f->landing);
+	return take_look_at_once(f, c, l);
+}
+
 bool file_look(struct file *f, struct look *l)
 {
 	for (uint64_t former = 0;;) {
@@ -152,11 +152,17 @@ bool file_look(struct file *f, struct look *l)
 	}
 }
 
-bool file_recall(struct file *f, struct look *l)
+bool file_recall_at_once(struct file *f, struct look *l)
 {
 	_cleanup_catalog_ struct catalog *c = catalog_latest();
 
-	return c && take_look(f, c, l) && l->volume;
+	return c && take_look_at_once(f, c, l) && l->volume;
+}
+
+bool file_recall(struct file *f, struct look *l)
+{
+	landing_await(&f->landing);
+	return file_recall_at_once(f, l);
 }
 
 bool file_look_in(struct file *f, struct catalog *c, struct look *l)

@@ -21,6 +21,13 @@ struct pin {
 	uint64_t until_ms;
 };
 
+struct landing {
+	pthread_mutex_t mutex;
+	pthread_cond_t changed;
+	uint64_t begun, ended; /* counts of writes */
+	uint64_t end;	       /* of the latest one, in the file */
+};
+
 /* Lives while it is open, held, or has a date to store. */
 struct file {
 	uint64_t number;
@@ -43,8 +50,7 @@ struct file {
 	uint64_t due_bytes, due_for; /* growth_due(), and the capacity that it was for */
 	bool is_copy;		     /* QEMU writes to it for a command, and not for its guest */
 
-	/* Held while a write that was answered early is on its way. Each look waits for it. */
-	pthread_mutex_t landing;
+	struct landing landing; /* each look waits for it */
 
 	pthread_mutex_t busy; /* for changing anything below, and the data */
 	uint8_t *small;	      /* the data of a file without a volume; NULL: not read yet */
@@ -56,7 +62,8 @@ struct file {
 	_Atomic Hv__LunMode mapped; /* of the device */
 	_Atomic dev_t device;
 	_Atomic uint64_t device_bytes;
-	int late_error;	  /* of a write that was answered early; until the last writer closes */
+	atomic_int
+	    late_error;	  /* of a write that was answered early; until the last writer closes */
 	bool is_doubtful; /* the last change of the device has failed */
 };
 
@@ -82,6 +89,8 @@ bool file_look(struct file *f, struct look *l);
 bool file_look_in(struct file *f, struct catalog *c, struct look *l);
 /* As of the latest look of any thread, without a read. False: that shows no volume. */
 bool file_recall(struct file *f, struct look *l);
+/* The same without waiting for writes that are on their way. Its length may lack them. */
+bool file_recall_at_once(struct file *f, struct look *l);
 void look_done(struct look *l);
 #define _cleanup_look_ _cleanup_(look_done)
 bool file_stat(struct catalog *c, uint64_t number, struct stat *ret);
@@ -104,22 +113,31 @@ bool date_is_due(struct file *f);
 void heartbeat_write(void);
 bool heartbeat_check_silent(void);
 
-/* ---- content.c; all but the first two with `busy` */
+/* ---- landing.c */
 
+/* For the writes that have begun so far. */
+void landing_await(struct landing *g);
+/* With `busy`. Is a write on its way that ends here? Then nobody has changed the file since it began. */
+bool landing_goes_on_at(struct landing *g, uint64_t at);
+/* With `busy`. Returns the write's turn. */
+uint64_t landing_begin(struct landing *g, uint64_t end);
+void landing_await_turn(struct landing *g, uint64_t turn);
+void landing_end(struct landing *g);
+
+/* ---- content.c; all but the first three with `busy` */
+
+/*
+ * Writes whole sectors, and calls `answer` once they have room, so that the LUN works while the next ones come.
+ * False: it has not answered. A failure after the answer fails each later write and sync.
+ */
+bool content_write_behind(struct file *f, const void *blocks, size_t len, uint64_t at,
+			  void (*answer)(void *user, size_t len), void *user);
 /* Shortens *len at the end of the file. */
 bool content_read(struct file *f, void *data, size_t *len, uint64_t at);
 /* Of a volume. */
 bool content_measure(const struct look *l, struct image_use *ret);
 bool content_open(struct file *f, bool writes);
-/* Tells the writer of success once its data has room, so that the LUN works while the next data comes. */
-struct early_answer {
-	void (*give)(void *user, size_t len);
-	void *user;
-	bool is_given;
-};
-/* `early` may be NULL. After an early answer, a failure also fails each later write and sync. */
-bool content_write(struct file *f, const void *data, size_t len, uint64_t at,
-		   struct early_answer *early);
+bool content_write(struct file *f, const void *data, size_t len, uint64_t at);
 bool content_truncate(struct file *f, uint64_t bytes);
 bool content_sync(struct file *f);
 /* Drops what a failed sync has left. */
@@ -132,6 +150,7 @@ bool content_extend(struct file *f, struct look *l, uint64_t bytes);
 /* ---- bulk.c */
 
 #define BULK_BYTES (256 << 10) /* a write of so much is answered early */
+#define BULK_MAX (2 * HV_MIB)  /* a huge page */
 
 /* Aligned for the LUN. */
 struct bulk {
@@ -146,6 +165,8 @@ void bulk_done(struct bulk *b);
 
 bool volume_transfer(const Hv__LunCatalog *t, const Hv__LunVolume *v, enum transfer how,
 		     void *blocks, uint64_t len, uint64_t at);
+/* Are these whole sectors, in aligned memory? */
+bool volume_takes_directly(const void *data, uint64_t len, uint64_t at);
 /* Any bytes; what is not valid reads as zeros. An image_reader of a look. */
 bool volume_read(void *look, void *data, uint64_t len, uint64_t at);
 /* Both raise l->length.valid, also by a part. A write begins at most in the block after the valid ones. */
@@ -209,6 +230,11 @@ bool guest_room(const Hv__LunCall *call, Hv__LunReply *reply);
 
 /* Gives back the room that nothing can write to. Never returns. */
 void *shrink_keeper(void *unused);
+
+/* ---- serve.c */
+
+/* The first thread of a struct fuse_session. */
+void *serve_requests(void *session);
 
 /* ---- folder.c */
 

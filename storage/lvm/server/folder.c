@@ -10,8 +10,6 @@
 #include <fuse_lowlevel.h>
 #include <sys/mount.h>
 
-#define THREADS_MAX 1024 /* each caller that waits for the array or the lock has one */
-#define THREADS_IDLE 16
 #define QUIET_MS 60000
 
 static atomic_uint open_files;
@@ -204,6 +202,7 @@ static void end_writing(struct file *f)
 {
 	GUARD(&f->busy);
 
+	landing_await(&f->landing);
 	if (--f->writers == 0) {
 		content_forget(f);
 		f->late_error = 0;
@@ -319,7 +318,7 @@ static bool write_file(struct file *f, const char *data, size_t len, off_t at, b
 {
 	GUARD(&f->busy);
 
-	return content_write(f, data, len, (uint64_t)at, NULL) && (!syncs || content_sync(f));
+	return content_write(f, data, len, (uint64_t)at) && (!syncs || content_sync(f));
 }
 
 static void reply_written(void *req, size_t len)
@@ -327,21 +326,10 @@ static void reply_written(void *req, size_t len)
 	fuse_reply_write(req, len);
 }
 
-/* The data is aligned before `busy` is taken, while the LUN still works on the last write. */
 static void write_bulk(fuse_req_t req, struct file *f, const char *data, size_t len, off_t at)
 {
-	struct early_answer early = {.give = reply_written, .user = req};
-	_cleanup_bulk_ struct bulk b = bulk_take(len);
-	const void *blocks = memcpy(b.data, data, len);
-	GUARD(&f->busy);
-	const bool ok = content_write(f, blocks, len, (uint64_t)at, &early);
-
-	if (early.is_given && !ok)
-		request_log();
-	else if (!ok)
+	if (!content_write_behind(f, data, len, (uint64_t)at, reply_written, req))
 		finish(req, false);
-	else if (!early.is_given)
-		fuse_reply_write(req, len);
 }
 
 static void on_write(fuse_req_t req, fuse_ino_t number, const char *data, size_t len, off_t at,
@@ -350,7 +338,8 @@ static void on_write(fuse_req_t req, fuse_ino_t number, const char *data, size_t
 	const struct handle *h = pointer_of(fi);
 
 	begin(req, true);
-	if (len >= BULK_BYTES && !(fi->flags & (O_DSYNC | O_DIRECT)))
+	if (len >= BULK_BYTES && volume_takes_directly(data, len, (uint64_t)at) &&
+	    !(fi->flags & (O_DSYNC | O_DIRECT)))
 		write_bulk(req, h->file, data, len, at);
 	else if (write_file(h->file, data, len, at, fi->flags & O_DSYNC))
 		fuse_reply_write(req, len);
@@ -439,7 +428,14 @@ static void on_setlk(fuse_req_t req, fuse_ino_t number, struct fuse_file_info *f
 
 /* ---- the mount */
 
+/* A request must fit into a buffer of serve.c. */
+static void on_init(void *user, struct fuse_conn_info *connection)
+{
+	connection->max_write = MIN(connection->max_write, BULK_MAX / 2);
+}
+
 static const struct fuse_lowlevel_ops operations = {
+    .init = on_init,
     .lookup = on_lookup,
     .getattr = on_getattr,
     .setattr = on_setattr,
@@ -462,6 +458,7 @@ static const struct fuse_lowlevel_ops operations = {
 
 /* The kernel keeps the locks, and refuses changes. */
 static const struct fuse_lowlevel_ops operations_of_copy = {
+    .init = on_init,
     .lookup = on_lookup,
     .getattr = on_getattr,
     .readdir = on_readdir,
@@ -470,17 +467,6 @@ static const struct fuse_lowlevel_ops operations_of_copy = {
     .release = on_release,
     .read = on_read,
 };
-
-/* After an unmount the next probe starts a new server, if the storage is still wanted. */
-static void *serve(void *session)
-{
-	struct fuse_loop_config *config = fuse_loop_cfg_create();
-
-	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
-	fuse_loop_cfg_set_idle_threads(config, THREADS_IDLE);
-	fuse_session_loop_mt(session, config);
-	_exit(0);
-}
 
 /* A dead server's mount stays below: without it, files would seem to be missing for a moment. */
 bool folder_mount(void)
@@ -501,7 +487,7 @@ bool folder_mount(void)
 	    mount(server.wwid, server.place, LUN_MOUNT_TYPE,
 		  MS_NOSUID | MS_NODEV | MS_NOEXEC | MS_NOATIME | (server.is_copy ? MS_RDONLY : 0),
 		  options) != 0 ||
-	    !thread_start(serve, session))
+	    !thread_start(serve_requests, session))
 		return refuse(EIO, "%s cannot be mounted: %m", server.place);
 	return true;
 }

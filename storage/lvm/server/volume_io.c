@@ -28,6 +28,13 @@ bool volume_transfer(const Hv__LunCatalog *t, const Hv__LunVolume *v, enum trans
 	return true;
 }
 
+/* After 2 GiB of a raw image, qemu-img goes on one sector before a block's end. */
+bool volume_takes_directly(const void *data, uint64_t len, uint64_t at)
+{
+	return !((uintptr_t)data % LUN_BLOCK) &&
+	       (!((at | len) % LUN_BLOCK) || !((at | len) % members_sector_bytes()));
+}
+
 bool volume_read(void *look, void *data, uint64_t len, uint64_t at)
 {
 	const struct look *l = look;
@@ -38,7 +45,7 @@ bool volume_read(void *look, void *data, uint64_t len, uint64_t at)
 	memset((uint8_t *)data + valid, 0, len - valid);
 	if (!valid)
 		return true;
-	if (!skip && !(valid % LUN_BLOCK) && !((uintptr_t)data % LUN_BLOCK))
+	if (volume_takes_directly(data, valid, at))
 		return volume_transfer(l->catalog->t, l->volume, READS, data, valid, at);
 	blocks = blocks_raw(skip + valid);
 	if (!volume_transfer(l->catalog->t, l->volume, READS, blocks,
@@ -61,7 +68,8 @@ static bool write_padded(struct look *l, const void *data, size_t len, uint64_t 
 
 bool volume_write(struct look *l, const void *data, size_t len, uint64_t at)
 {
-	const bool is_aligned = !((at | len | (uintptr_t)data) % LUN_BLOCK);
+	/* A write of no bytes zeroes the rest of its block. */
+	const bool is_aligned = len && volume_takes_directly(data, len, at);
 
 	hv_assert(at - at % LUN_BLOCK <= l->length.valid);
 	if (is_aligned ? !volume_transfer(l->catalog->t, l->volume, WRITES, (void *)data, len, at)
