@@ -31,11 +31,11 @@ static bool is_kind(const struct host_link *link, const char *kind)
 	return link && strcmp(link->kind, kind) == 0;
 }
 
-/* Docker, Podman, LXC, systemd-nspawn and libvirt give these names. */
+/* Docker, Podman, LXC, systemd-nspawn and libvirt give these names. Our own veth leads to a DHCP server. */
 static bool leads_to_container(const struct host_link *link)
 {
 	return is_kind(link, "veth") && !*link->parent &&
-	       (text_starts(link->name, "veth") || text_starts(link->name, "vb-") ||
+	       (link->own || text_starts(link->name, "veth") || text_starts(link->name, "vb-") ||
 		text_starts(link->name, "vnet"));
 }
 

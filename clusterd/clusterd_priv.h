@@ -37,6 +37,7 @@
 #include "clusterd/members/list_keeper.h"
 #include "clusterd/mirrors/load_mirror.h"
 #include "clusterd/mirrors/memory_budget.h"
+#include "clusterd/network/dhcp_mirror.h"
 #include "clusterd/process/notify.h"
 #include "clusterd/background/protection_alarm.h"
 #include "clusterd/background/protection_keeper.h"
@@ -77,6 +78,7 @@ struct clusterd {
 	struct executor *executor;
 	struct firmware_list firmware;
 	struct firewall_mirror firewall;
+	struct dhcp_mirror dhcp;
 	struct alert_service *alerts;
 	struct protection_keeper *protection;
 	struct protection_alarm protection_alarm;

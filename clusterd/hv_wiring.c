@@ -19,6 +19,7 @@ static void on_hv_up(void *user)
 		executor_hypervisor_up(d->executor);
 	watchlist_forget(d->watchlist);
 	d->firewall = (struct firewall_mirror){0};
+	d->dhcp = (struct dhcp_mirror){0};
 	fitness_mirror_forget(d->fitness);
 	replica_service_forget(d->replicas);
 	firmware_list_done(&d->firmware);

@@ -335,6 +335,8 @@ static void send_host_setup(struct clusterd *d, const struct cluster *c, bool cu
 		watchlist_send_networks(d->watchlist, c, &d->list);
 		watchlist_send_devices(d->watchlist, c, driver_self(d->driver));
 		firewall_mirror_send(&d->firewall, c, kept_cache_main(), to_hypervisord, d);
+		dhcp_mirror_send(&d->dhcp, c, kept_cache_main(), driver_self(d->driver),
+				 to_hypervisord, d);
 	}
 	watchlist_send_rbd_hosts(d->watchlist, c, current);
 	watchlist_send_paths(d->watchlist, c, driver_self(d->driver));
@@ -499,7 +501,8 @@ static void on_settled(void *user)
 	at_us = deadline_sooner(at_us, clusterd_archive_look(d));
 	if (current &&
 	    (!kept_cache_fill(kept_cache_main(), c) ||
-	     (hv_client_up(d->hv) && firewall_mirror_lags(&d->firewall, kept_cache_main()))))
+	     (hv_client_up(d->hv) && (firewall_mirror_lags(&d->firewall, kept_cache_main()) ||
+				      dhcp_mirror_lags(&d->dhcp, c, kept_cache_main())))))
 		at_us = deadline_sooner(at_us, mono_us() + INDEX_PAUSE_US);
 	arm_due(d, at_us);
 	control_set_current(d->control, current);

@@ -36,6 +36,7 @@
 #include "hypervisor/migration/carry.h"
 #include "hypervisor/migration/migrate.h"
 #include "hypervisor/migration/via_copy.h"
+#include "hypervisor/network/dhcp.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/options.h"
 #include "hypervisor/query/server.h"
@@ -524,6 +525,14 @@ static void take_firewall(struct hypervisord *h, const Hv__HvFirewall *wanted)
 	fitness_watch_firewall_changed(h->fitness);
 }
 
+static void take_networks(const Hv__HvRequest *r)
+{
+	if (r->body_case == HV__HV_REQUEST__BODY_DHCP)
+		dhcp_want(r->dhcp);
+	else
+		networks_want(r->networks);
+}
+
 static void on_request(const Hv__HvRequest *r, void *user)
 {
 	struct hypervisord *h = user;
@@ -553,7 +562,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		take_storages(h, r);
 		break;
 	case HV__HV_REQUEST__BODY_NETWORKS:
-		networks_want(r->networks);
+	case HV__HV_REQUEST__BODY_DHCP:
+		take_networks(r);
 		break;
 	case HV__HV_REQUEST__BODY_NAMED_DEVICES:
 		stock_watch_devices(h->conn, h->opt.state_dir, r->named_devices);
@@ -703,8 +713,10 @@ static const char *compose(struct hypervisord *h)
 
 static int remove_firewall(const char *run_dir)
 {
-	_cleanup_free_ char *why = firewall_remove(run_dir);
+	_cleanup_free_ char *why = NULL;
 
+	dhcp_stop_all(); /* without the tables they would answer the whole network */
+	why = firewall_remove(run_dir);
 	if (why)
 		fprintf(stderr, "hypervisord: the firewall's tables stay until the next boot: %s\n",
 			why);

@@ -246,6 +246,12 @@
 	X(FIREWALL_SAVED, "firewall-saved", warning, none, \
 	  "the host's saved nftables rules name the cluster's tables, so they no longer load", \
 	  "delete the tables hvcluster and hvcluster_owned from the file") \
+	X(FIREWALL_FLOWS, "firewall-flows-full", warning, none, \
+	  "a VM has more UDP flows than the firewall remembers, so late answers to it are dropped", \
+	  "allow those answers by a rule, or spread the load over more VMs") \
+	X(DHCP_DOWN, "dhcp-down", error, none, \
+	  "a network's DHCP and name server does not run, so this host's guests get no addresses or names", \
+	  "remove the cause, or drain the host; it tries again by itself") \
 	X(UNFILTERED, "nic-unfiltered", error, guests, \
 	  "a VM runs with a NIC that its firewall groups and guards do not filter", \
 	  "remove the NIC or put it on a Linux bridge, then stop and start the VM") \

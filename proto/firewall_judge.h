@@ -3,12 +3,11 @@
 #ifndef HV_PROTO_FIREWALL_JUDGE_H
 #define HV_PROTO_FIREWALL_JUDGE_H
 
-#include "proto/filter.pb-c.h"
-#include "proto/firewall_rule.h"
+#include "proto/firewall_policy.h"
 
-#define FIREWALL_CLIENT_PORT 50000 /* Linux and Windows both choose ports around it */
-#define FIREWALL_STEPS_MAX 10
-#define FIREWALL_BRIDGE_PEER "bridge:"
+#define FIREWALL_CLIENT_PORT 50000	 /* Linux and Windows both choose ports around it */
+#define FIREWALL_CLIENT_PORTS_FROM 32768 /* the lowest that they choose */
+#define FIREWALL_STEPS_MAX 20
 
 struct firewall_end {
 	const Hv__FilterPort *port; /* NULL: it is not filtered */
@@ -21,15 +20,22 @@ struct firewall_question {
 	int family;
 	unsigned protocol; /* a number of IP, or PROTOCOL_PING */
 	uint16_t port;
+	uint16_t client_port; /* 0: FIREWALL_CLIENT_PORT */
+	struct ip_address
+	    multicast; /* to which the client sends, and nobody answers; family 0: none */
 };
 
-/* From FIREWALL_DENIED on the packet is dropped. */
+/* Only after FIREWALL_ALLOWED and FIREWALL_EXCEPTED the packet goes on. */
 enum firewall_cause {
 	FIREWALL_ALLOWED,
 	FIREWALL_DENIED,
 	FIREWALL_NO_RULE,
 	FIREWALL_CLOSED,
 	FIREWALL_FOREIGN_ADDRESS,
+	FIREWALL_BLOCKED,
+	FIREWALL_GUARDED,
+	FIREWALL_EXCEPTED,
+	FIREWALL_CAUSES,
 };
 
 struct firewall_step {
@@ -50,9 +56,5 @@ struct firewall_verdict {
 /* Follows the first packet of a connection, and its answer. */
 struct firewall_verdict firewall_judge(const Hv__FilterPolicy *policy,
 				       const struct firewall_question *q);
-/* NULL: the policy lacks it. */
-const Hv__FilterPeer *firewall_peer(const Hv__FilterPolicy *policy, const char *name);
-/* The port of one of the VM's NICs, without a tap. `vm` may be NULL. The caller frees. */
-Hv__FilterPort *firewall_port_of(const Hv__FilterVm *vm, const char *mac, const char *bridge);
 
 #endif

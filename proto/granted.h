@@ -46,7 +46,7 @@ static inline bool granted_key(const char *key)
 	    "devices,firewall,notes,tags,tags+,tags-,freeze,freeze_timeout_s,guest_panic,guest_"
 	    "shutdown,"
 	    "guest_watchdog,heartbeat_s,heartbeat_idle_s,heartbeat_uptime_s,io_error,"
-	    "reset_limit,reset_window_s,storage,target,bus,network,bridge,model,link",
+	    "reset_limit,reset_window_s,storage,target,bus,network,bridge,model,link,ip,serves",
 	    key);
 }
 

@@ -56,6 +56,9 @@ static inline char *network_own_bridge(const char *name)
 #define TUNNEL_PROBE_PORT "hvx-probe"
 #define TUNNEL_PROBE_VNI 0xffffff /* the highest */
 
+/* The port of a network's DHCP and name server is this prefix and 12 digits. */
+#define SERVER_PORT_PREFIX "hvd"
+
 static inline bool network_bridge_is_private(const char *bridge)
 {
 	const char *digits = text_after(bridge, PRIVATE_BRIDGE_PREFIX);

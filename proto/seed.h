@@ -8,6 +8,9 @@
 #include "proto/text_digest.h"
 
 #define SEED_VERB "vm cloud-init set" /* of a VmChange */
+/* Types of a subnet in the network configuration, which vm-files replaces with the NIC's addresses. */
+#define SEED_AUTO "auto"
+#define SEED_GATEWAY "gateway"
 
 /* Malloc'ed. */
 static inline char *seed_sum(const Hv__Seed *seed)

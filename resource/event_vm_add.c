@@ -5,6 +5,7 @@
 #include "proto/tags.h"
 #include "resource/controller/vm/tagging.h"
 #include "resource/state/firewall.h"
+#include "resource/state/nic_addresses.h"
 #include "resource/state/storage_list.h"
 
 bool attributes_valid(Hv__KeyValue *const *pairs, size_t n, const char **ret_why)
@@ -15,6 +16,9 @@ bool attributes_valid(Hv__KeyValue *const *pairs, size_t n, const char **ret_why
 
 		if (strcmp(key, "notes") == 0)
 			TRY(notes_valid(value), "notes are text in UTF-8, of up to 8192 bytes");
+		else if (strcmp(key, NIC_ADDRESSES_KEY) == 0)
+			TRY(text_clean(value, NIC_ADDRESSES_TEXT_MAX),
+			    "attributes: too long or not printable");
 		else if (attribute_is_firewall(key))
 			TRY(text_clean(value, FIREWALL_TEXT_MAX),
 			    "attributes: too long or not printable");

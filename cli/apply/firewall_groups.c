@@ -8,7 +8,7 @@
 
 #include <ctype.h>
 
-#define RULES "allow,deny"
+#define RULES "allow,deny,block,except"
 #define SELECTORS "tags,projects"
 
 static json_t *read_rule(const char *text, char **ret_why)
@@ -35,6 +35,12 @@ static const struct config_field fields[] = {
 	 .help = "it applies to the VMs of these projects"},
 	{"allow", OPT_FIREWALL_ALLOW, SHAPE_LIST, .read = read_rule, .help = "what passes, such as tcp/22,from=10.0.5.0/24"},
 	{"deny", OPT_FIREWALL_DENY, SHAPE_LIST, .read = read_rule, .help = "what is dropped, whatever any group allows"},
+	{"block", OPT_FIREWALL_BLOCK, SHAPE_LIST, .read = read_rule, .help = "forbidden connections; answers are spared"},
+	{"except", OPT_FIREWALL_EXCEPT, SHAPE_LIST, .read = read_rule, .help = "what this group's `block` spares"},
+	{"networks", OPT_FIREWALL_NETWORKS, SHAPE_LIST, FIELD_COMMAS | FIELD_SET, .names = "networks",
+	 .help = "it applies only to the NICs on these networks"},
+	{"incoming", .option = OPT_FIREWALL_INCOMING},
+	{"outgoing", .option = OPT_FIREWALL_OUTGOING},
 	{0},
 };
 /* clang-format on */
@@ -51,9 +57,16 @@ static json_t *rules_of(char *const *rules, size_t count)
 
 static json_t *group_object(const Hv__FirewallGroupInfo *g)
 {
-	return json_pack("{so so so so so so sI sb}", "description", json_text(g->description),
-			 "tags", value_of_names(g->tags, g->n_tags), "projects",
-			 value_of_names(g->projects, g->n_projects), "allow",
+	const bool has_incoming = strcmp(g->incoming, "deny") != 0,
+		   has_outgoing = strcmp(g->outgoing, "auto") != 0;
+
+	return json_pack("{so so so so so so so so so so so sI sb}", "block",
+			 rules_of(g->block, g->n_block), "except", rules_of(g->except, g->n_except),
+			 "networks", value_of_names(g->networks, g->n_networks), "incoming",
+			 json_text(has_incoming ? g->incoming : ""), "outgoing",
+			 json_text(has_outgoing ? g->outgoing : ""), "description",
+			 json_text(g->description), "tags", value_of_names(g->tags, g->n_tags),
+			 "projects", value_of_names(g->projects, g->n_projects), "allow",
 			 rules_of(g->allow, g->n_allow), "deny", rules_of(g->deny, g->n_deny),
 			 ".vms", value_of_names(g->names, g->n_names), ".count", (json_int_t)g->vms,
 			 ".readonly", !g->editable);
@@ -97,6 +110,10 @@ static enum hv_rc tidy_group(struct plan *plan, json_t *want, const json_t *have
 
 	if (project)
 		references_add(plan, kind_projects.name, project, have != NULL);
+	if (strcmp(text_at(want, "incoming"), "deny") == 0)
+		json_object_set_new(want, "incoming", json_string(""));
+	if (strcmp(text_at(want, "outgoing"), "auto") == 0)
+		json_object_set_new(want, "outgoing", json_string(""));
 	EACH_TAG (key, RULES) {
 		const json_t *given = json_object_get(want, key);
 

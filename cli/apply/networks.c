@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The section `networks`. */
 #include "cli/apply/kind.h"
+#include "proto/tags.h"
 
 /* clang-format off */
 static const struct config_field fields[] = {
@@ -12,10 +13,40 @@ static const struct config_field fields[] = {
 	{"private", OPT_PRIVATE, .flags = FIELD_FIXED},
 	{"project", OPT_NETWORK_PROJECT, .flags = FIELD_FIXED, .names = "projects"},
 	{"mtu", OPT_MTU, .flags = FIELD_NO_DEFAULT},
+	{"subnets", OPT_SUBNETS, SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET},
+	{"gateways", OPT_SUBNET_GATEWAYS, SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET},
+	{"ranges", OPT_SUBNET_RANGES, SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET},
+	{"dns", OPT_SUBNET_DNS, SHAPE_LIST, .flags = FIELD_COMMAS},
+	{"domain", OPT_SUBNET_DOMAIN, .flags = FIELD_LOWER_CASE},
+	{"dhcp", OPT_DHCP, .flags = FIELD_NO_DEFAULT | FIELD_ALWAYS},
+	{"dhcp_addresses", OPT_DHCP_ADDRESSES, SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET | FIELD_NO_DEFAULT},
+	{"forward_dns", OPT_FORWARD_DNS, .flags = FIELD_NO_DEFAULT | FIELD_ALWAYS},
 	{0},
 };
 /* clang-format on */
 FIELDS_FUNCTION(network_fields, fields)
+
+static json_t *with_subnets(json_t *object, const Hv__Subnets *s)
+{
+	static const Hv__Subnets none = HV__SUBNETS__INIT;
+	json_t *servers = json_array();
+
+	s = s ? s : &none;
+	for (size_t i = 0; i < s->n_dns; i++)
+		json_array_append_new(servers, json_text(s->dns[i]));
+	json_object_update_new(object,
+			       json_pack("{so so so so so so}", "subnets",
+					 value_of_names(s->subnets, s->n_subnets), "gateways",
+					 value_of_names(s->gateways, s->n_gateways), "ranges",
+					 value_of_names(s->ranges, s->n_ranges), "dns", servers,
+					 "domain", json_text(s->domain), "dhcp_addresses",
+					 value_of_names(s->dhcp_addresses, s->n_dhcp_addresses)));
+	if (s->n_subnets)
+		json_object_update_new(object,
+				       json_pack("{sb sb}", "dhcp", strcmp(s->dhcp, "on") == 0,
+						 "forward_dns", strcmp(s->forward_dns, "on") == 0));
+	return object;
+}
 
 static json_t *network_object(const Hv__NetworkItem *net)
 {
@@ -46,7 +77,8 @@ static enum hv_rc fetch_networks(struct present *p, const char *name, json_t *in
 		  : PRESENT_ASK(p, NETWORK_LIST, &query, &r);
 	for (size_t i = 0; rc == HV_OK && r && i < r->network_list->n_networks; i++)
 		json_object_set_new(into, r->network_list->networks[i]->name,
-				    network_object(r->network_list->networks[i]));
+				    with_subnets(network_object(r->network_list->networks[i]),
+						 r->network_list->networks[i]->subnets));
 	return rc;
 }
 
@@ -71,7 +103,22 @@ static void add_network(struct plan *plan, json_t *want)
 static enum hv_rc change_network(struct plan *plan, json_t *changed, json_t *whole,
 				 const json_t *have)
 {
-	step_options(step_add(plan, ACTION_CHANGE, "network add", plan->name), fields, whole, true);
+	struct step *step = step_add(plan, ACTION_CHANGE, "network add", plan->name);
+	const bool has_subnet = json_array_size(json_object_get(whole, "subnets"));
+
+	/* A family that an option lacks would stay, so `none` goes with each changed one. */
+	EACH_TAG (key, "subnets,gateways,ranges,dns") {
+		if (json_object_get(changed, key) && (has_subnet || *key == 's'))
+			step_option(step, field_find(fields, key)->option, "none");
+	}
+	if (json_object_get(changed, "domain") && has_subnet && !*text_at(whole, "domain"))
+		step_option(step, OPT_SUBNET_DOMAIN, "none");
+	if (json_object_get(changed, "subnets") && !json_object_get(changed, "dhcp_addresses"))
+		json_object_del(whole, "dhcp_addresses");
+	EACH_TAG (key,
+		  has_subnet ? "" : "gateways,ranges,dns,domain,dhcp,dhcp_addresses,forward_dns")
+		json_object_del(whole, key);
+	step_options(step, fields, whole, true);
 	return HV_OK;
 }
 

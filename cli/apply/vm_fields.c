@@ -113,6 +113,8 @@ const struct config_field *vm_fields(void)
 		hv_assert(i < KEYS_MAX);
 		if (strcmp(keys[i].name, "nic_guards") == 0) /* the entries of `nics` have these */
 			continue;
+		if (strcmp(keys[i].name, "nic_addresses") == 0) /* the log gives these */
+			continue;
 		f = f ? f : &fields[count++];
 		f->name = keys[i].name;
 		f->form = keys[i].form;

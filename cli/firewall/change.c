@@ -29,10 +29,16 @@ static Hv__FirewallParts *parts_of(const struct options *o, bool removed)
 {
 	const struct option_list *allow = removed ? &o->removed_allow : &o->allow;
 	const struct option_list *deny = removed ? &o->removed_deny : &o->deny;
+	const struct option_list *block = removed ? &o->removed_block : &o->block;
+	const struct option_list *except = removed ? &o->removed_except : &o->except;
 	Hv__FirewallParts *p = MESSAGE_NEW(firewall_parts);
 
 	texts_set(&p->allow, &p->n_allow, (char *const *)allow->items, allow->count);
 	texts_set(&p->deny, &p->n_deny, (char *const *)deny->items, deny->count);
+	texts_set(&p->block, &p->n_block, (char *const *)block->items, block->count);
+	texts_set(&p->except, &p->n_except, (char *const *)except->items, except->count);
+	read_names(removed ? &o->removed_networks : &o->only_networks, false, &p->networks,
+		   &p->n_networks);
 	read_names(removed ? &o->excluded_tags : &o->tags, true, &p->tags, &p->n_tags);
 	read_names(removed ? &o->removed_projects : &o->projects, false, &p->projects,
 		   &p->n_projects);
@@ -77,12 +83,14 @@ static enum hv_rc send_group(struct cli *cli, bool adds)
 
 	message_set(&set->name, cli->args[0]);
 	message_set(&set->description, o->description ? o->description : "");
+	message_set(&set->incoming, o->incoming ? o->incoming : "");
+	message_set(&set->outgoing, o->outgoing ? o->outgoing : "");
 	set->adds = adds;
 	set->replaces = o->replace;
 	set->describes = o->description != NULL;
 	set->added = parts_of(o, false);
 	set->removed = parts_of(o, true);
-	if (!adds && !set->replaces && !set->describes &&
+	if (!adds && !set->replaces && !set->describes && !o->incoming && !o->outgoing &&
 	    !hv__firewall_parts__get_packed_size(set->added) &&
 	    !hv__firewall_parts__get_packed_size(set->removed))
 		return cli_fail(cli, HV_USAGE, "hvcluster help firewall set",

@@ -15,11 +15,17 @@ static void show_path(const struct out *o, const Hv__FirewallPath *path)
 	out_printf(o, PLAIN, "\n%s", path->family);
 	show_end(o, "from", path->client_mac, path->client_address);
 	show_end(o, "to", path->server_mac, path->server_address);
+	if (*path->multicast)
+		out_printf(o, PLAIN, " by multicast to %s", path->multicast);
 	out_printf(o, path->reaches ? GREEN : RED, ": %s\n", path->reaches ? "passes" : "dropped");
 	for (size_t i = 0; i < path->n_steps; i++)
 		out_wrapped(o, 2, path->steps[i]->text);
 	if (!path->n_steps)
 		out_wrapped(o, 2, "no group restricts it");
+	if (*path->lost_client_ports)
+		out_printf(o, YELLOW,
+			   "  a deny drops the answers to the client's ports %s, and only those\n",
+			   path->lost_client_ports);
 	if (path->depends_on_address)
 		out_wrapped(
 		    o, 2,
@@ -29,15 +35,17 @@ static void show_path(const struct out *o, const Hv__FirewallPath *path)
 
 static void show_verdict(const struct out *o, const Hv__FirewallExplainResponse *e)
 {
-	bool partly = false, unsure = false;
+	bool partly = false, unsure = false, by_port = false;
 
 	for (size_t i = 0; i < e->n_paths; i++) {
 		partly |= e->reaches && !e->paths[i]->reaches;
+		by_port |= *e->paths[i]->lost_client_ports != '\0';
 		unsure |= e->paths[i]->depends_on_address;
 	}
-	out_printf(o, BOLD, "%s %s %s with %s%s%s.\n", e->client,
+	out_printf(o, BOLD, "%s %s %s with %s%s%s%s.\n", e->client,
 		   e->reaches ? "reaches" : "does not reach", e->server, e->service,
 		   partly ? ", but not on every path" : "",
+		   by_port ? ", depending on the client's port" : "",
 		   unsure ? ", as far as the addresses are known" : "");
 	for (size_t i = 0; i < e->n_notes; i++)
 		out_wrapped(o, 0, e->notes[i]);
@@ -59,6 +67,8 @@ enum hv_rc cmd_firewall_explain(struct cli *cli)
 	query.service = (char *)cli->args[1];
 	query.other = (char *)(o->to ? o->to : o->from);
 	query.outgoing = o->to != NULL;
+	query.client_port = o->client_port;
+	query.multicast = (char *)(o->multicast ? o->multicast : "");
 	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_FIREWALL_EXPLAIN, &query.base, &r);
 	if (rc != HV_OK)
 		return rc;

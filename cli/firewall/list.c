@@ -4,6 +4,7 @@
 #include "cli/output/notice.h"
 #include "cli/query.h"
 #include "proto/filter.pb-c.h"
+#include "proto/firewall_rule.h"
 #include "proto/message.h"
 
 #include <inttypes.h>
@@ -44,7 +45,7 @@ static void add_rule_counts(Hv__FirewallGroupInfo *g, const Hv__FilterCounts *ho
 {
 	for (size_t i = 0; host && i < host->n_rules; i++) {
 		const Hv__FilterRuleCount *seen = host->rules[i];
-		const char *action = seen->deny ? "deny" : "allow";
+		const char *action = *seen->action ? seen->action : seen->deny ? "deny" : "allow";
 		Hv__FirewallRuleCount *sum;
 
 		if (strcmp(seen->group, g->name) != 0)
@@ -109,8 +110,10 @@ static void show_groups(const struct out *o, const Hv__FirewallListResponse *lis
 			buffer_join(&selects, ", ", "tag %s", g->tags[k]);
 		for (size_t k = 0; k < g->n_projects; k++)
 			buffer_join(&selects, ", ", "project %s", g->projects[k]);
+		for (size_t k = 0; k < g->n_networks; k++)
+			buffer_join(&selects, ", ", "only on %s", g->networks[k]);
 		table_cell(&t, BOLD, "%s", g->name);
-		table_cell(&t, PLAIN, "%zu", g->n_allow + g->n_deny);
+		table_cell(&t, PLAIN, "%zu", RULE_COUNT(g));
 		table_cell(&t, PLAIN, "%u", g->vms);
 		table_cell(&t, PLAIN, "%s", selects.len ? selects.data : "-");
 		table_cell(&t, PLAIN, "%s", g->description);
@@ -141,29 +144,44 @@ static void show_nics(const struct out *o, const Hv__FirewallListResponse *list)
 	table_print(&t, o);
 }
 
+static void add_rule_rows(struct table *t, const Hv__FirewallGroupInfo *g,
+			  enum firewall_action kind)
+{
+	const char *action = firewall_action_word(kind);
+
+	for (size_t i = 0; i < RULES_OF(g, kind).count; i++) {
+		const char *rule = RULES_OF(g, kind).at[i];
+		const Hv__FirewallRuleCount *count = count_of(g, action, rule);
+
+		table_cell(t, kind == RULE_DENY || kind == RULE_BLOCK ? RED : GREEN, "%s", action);
+		if (count)
+			table_cell(t, PLAIN, "%" PRIu64, count->packets);
+		else
+			table_cell(t, PLAIN, "-");
+		table_cell(t, PLAIN, "%s", rule);
+	}
+}
+
 static void show_group(const struct out *o, const Hv__FirewallGroupInfo *g)
 {
 	_cleanup_(table_done) struct table t = {0};
 	_cleanup_free_ char *names = names_joined(g->names, g->n_names);
 	_cleanup_free_ char *line = hv_xasprintf("VMs: %s%s", g->vms ? names : "none",
 						 g->vms > g->n_names ? ", and more" : "");
+	const bool is_open = strcmp(g->incoming, "allow") == 0;
 
 	table_init(&t, 0, "ACTION|>PACKETS|RULE");
-	for (size_t i = 0; i < g->n_deny + g->n_allow; i++) {
-		const char *action = i < g->n_deny ? "deny" : "allow";
-		const char *rule = i < g->n_deny ? g->deny[i] : g->allow[i - g->n_deny];
-		const Hv__FirewallRuleCount *count = count_of(g, action, rule);
-
-		table_cell(&t, i < g->n_deny ? RED : GREEN, "%s", action);
-		if (count)
-			table_cell(&t, PLAIN, "%" PRIu64, count->packets);
-		else
-			table_cell(&t, PLAIN, "-");
-		table_cell(&t, PLAIN, "%s", rule);
-	}
+	for (enum firewall_action kind = RULE_DENY; kind <= RULE_ACTIONS; kind++)
+		add_rule_rows(&t, g, kind % RULE_ACTIONS);
 	fputc('\n', o->file);
 	table_print(&t, o);
-	fputs(table_rows(&t) ? "\n" : "It has no rules, and so lets no connection in.\n", o->file);
+	fputs(table_rows(&t) ? "\n"
+	      : is_open	     ? "It has no rules.\n"
+			     : "It has no rules, and so lets no connection in.\n",
+	      o->file);
+	if (is_open || (*g->outgoing && strcmp(g->outgoing, "auto") != 0))
+		out_printf(o, PLAIN, "Without a rule: incoming %s, outgoing %s\n", g->incoming,
+			   g->outgoing);
 	out_wrapped(o, 0, line);
 }
 

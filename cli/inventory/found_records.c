@@ -238,7 +238,8 @@ static void take_answer(struct asking *a, const struct question *q, struct visit
 static bool ask_round(struct asking *a)
 {
 	_cleanup_free_ struct question *questions = hv_xcalloc(HV_MAX_NODES, sizeof(*questions));
-	struct question *end = questions + plan_round(a, questions);
+	const size_t count = plan_round(a, questions);
+	struct question *end = questions + count;
 
 	for (struct question *q = questions; q < end; q++) {
 		const struct host_query query = {.kind = HV_QUERY_VM_RECORDS,
@@ -262,7 +263,7 @@ static bool ask_round(struct asking *a)
 		host_replies_done(&q->replies);
 		message_freep(&q->request);
 	}
-	return end > questions;
+	return count > 0;
 }
 
 /* ---- the result */

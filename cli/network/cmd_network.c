@@ -3,6 +3,7 @@
 #include "cli/network/networks.h"
 
 #include "base/text.h"
+#include "cli/network/subnets.h"
 #include "cli/output/notice.h"
 #include "cli/pause.h"
 #include "cli/access/projects.h"
@@ -89,6 +90,7 @@ static enum hv_rc read_request(struct cli *cli, Hv__NetworkAdd *add)
 	add->is_private = o->is_private;
 	add->project = project_of(cli);
 	add->mtu = o->mtu;
+	add->subnets = subnets_of_options(o);
 	for (char *rest = hosts; rest;)
 		MESSAGE_APPEND(add, hosts, hv_xstrdup(strsep(&rest, ",")));
 	return read_uplinks(cli, add, false);
@@ -232,20 +234,46 @@ enum hv_rc cmd_network_add(struct cli *cli)
 	rc = network_send(cli, &command, "added");
 	if (rc == HV_OK && cli->options.mtu && !mtu_if_new)
 		cli_notice(cli, NOTICE_COMMAND_WARNING, FORMER_MTU);
+	if (rc == HV_OK && mtu_if_new && !add->subnets && *add->project)
+		cli_notice(
+		    cli, NOTICE_UNDERSTOOD,
+		    "its guests get addresses by DHCP once it has a --subnet; a guest that is to "
+		    "be the DHCP server needs serves=dhcp in 'hvcluster nic set'");
 	if (rc == HV_OK)
 		warn_of_hosts(cli, add->name);
 	return rc;
 }
 
+/* The brain merges these, so an owner needs no copy of the state. */
+static enum hv_rc set_only_subnets(struct cli *cli, Hv__Subnets *subnets)
+{
+	Hv__NetworkAdd add = HV__NETWORK_ADD__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+
+	add.name = (char *)cli->args[0];
+	add.subnets = subnets;
+	add.only_subnets = true;
+	command.body_case = HV__COMMAND__BODY_NETWORK_ADD;
+	command.network_add = &add;
+	return network_send(cli, &command, "changed");
+}
+
 enum hv_rc cmd_network_set(struct cli *cli)
 {
+	const struct options *o = &cli->options;
+	_cleanup_message_ Hv__Subnets *subnets = subnets_of_options(o);
 	_cleanup_message_ Hv__Command *command = NULL;
-	enum hv_rc rc = stored_fetch(cli, &command);
 	Hv__NetworkAdd *add;
+	enum hv_rc rc;
 
+	if (subnets && !o->mtu && !o->uplinks.count && !o->only_hosts)
+		return set_only_subnets(cli, subnets);
+	rc = stored_fetch(cli, &command);
 	if (rc != HV_OK)
 		return rc;
 	add = command->network_add;
+	message_freep(&add->subnets);
+	add->subnets = steal_ptr(subnets);
 	add->mtu = cli->options.mtu ? cli->options.mtu : add->mtu;
 	rc = stored_set_hosts(cli, &add->hosts, &add->n_hosts);
 	if (rc == HV_OK)
@@ -334,6 +362,8 @@ static void show_remarks(struct cli *cli, const Hv__NetworkItem *net)
 		out_printf(&cli->out, PLAIN, "\nPrivate%s%s, MTU %u%s%s\n",
 			   *net->project ? " to project " : "", net->project, net->mtu,
 			   *net->underlay ? ", over " : "", net->underlay);
+	if (cli->args[0])
+		subnets_show(&cli->out, net);
 	if (cli->args[0] && *names)
 		out_printf(&cli->out, PLAIN, "\nUsed by %s%s\n", names,
 			   net->vms > net->n_names ? " and more" : "");

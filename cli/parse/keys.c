@@ -35,6 +35,7 @@ static const struct {
 	{"devices", "TEXT"},
 	{"firewall", "FIREWALL_GROUP,...|none"},
 	{"guard", "GUARDS"},
+	{"nic_addresses", "TEXT"},
 	{"nic_guards", "TEXT"},
 	{"vcpus,max_vcpus,drives", "N"},
 	{"cpu_weight,io_weight", "N|default"},
@@ -64,6 +65,8 @@ static const struct key device_keys[] = {
 	{"outbound", "the most bytes a second from the guest, or unlimited", "RATE|unlimited"},
 	{"guard", "this interface's guards: " GUARDS_FORM "; vm: those of the VM", "GUARDS"},
 	{"addresses", "the guest's IP addresses or networks, with commas, or none", "TEXT"},
+	{"ip", "its address from the network's subnet: an address, auto, gateway or none", "TEXT"},
+	{"serves", "lifts those guards while it is on this network: dhcp, router, both with a comma, or none", "TEXT"},
 };
 
 static const struct {

@@ -191,6 +191,15 @@ enum option_id {
 	OPT_UPLINKS,
 	OPT_PRIVATE,
 	OPT_MTU,
+	OPT_SUBNETS,
+	OPT_SUBNET_GATEWAYS,
+	OPT_SUBNET_RANGES,
+	OPT_SUBNET_DNS,
+	OPT_SUBNET_DOMAIN,
+	OPT_DHCP,
+	OPT_DHCP_ADDRESSES,
+	OPT_FORWARD_DNS,
+	OPT_SUBNET_FORCE,
 	OPT_NETWORK_PROJECT,
 	OPT_MAX_NETWORKS,
 	OPT_TEST_NETS,
@@ -212,6 +221,16 @@ enum option_id {
 	OPT_FIREWALL_OF_VM,
 	OPT_FIREWALL_FROM,
 	OPT_FIREWALL_TO,
+	OPT_FIREWALL_BLOCK,
+	OPT_FIREWALL_EXCEPT,
+	OPT_FIREWALL_NETWORKS,
+	OPT_FIREWALL_NO_BLOCK,
+	OPT_FIREWALL_NO_EXCEPT,
+	OPT_FIREWALL_NO_NETWORKS,
+	OPT_FIREWALL_INCOMING,
+	OPT_FIREWALL_OUTGOING,
+	OPT_FIREWALL_CLIENT_PORT,
+	OPT_FIREWALL_MULTICAST,
 	OPT_DEVICE_MODEL,
 	OPT_DEVICE_SKIP_HOSTS,
 	OPT_DEVICE_ALL,
@@ -533,6 +552,12 @@ struct options {
 	const char *max_networks;
 	struct option_list uplinks;
 	struct option_list allow, deny, projects, removed_allow, removed_deny, removed_projects;
+	struct option_list block, except, only_networks, removed_block, removed_except,
+	    removed_networks;
+	const char *incoming, *outgoing, *multicast;
+	uint32_t client_port;
+	struct option_list subnets, ranges, dhcp_addresses;
+	const char *dns_domain, *dhcp, *forward_dns;
 	const char *device_model;
 	bool all_devices;
 	struct option_list project_devices;

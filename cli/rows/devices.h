@@ -48,19 +48,20 @@ DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept"
 
 LIST("nic", "list", "VM", "a VM's network interfaces",
 	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|NETWORK=network|MODEL=model|SLOT=-address|LINK=link|LIMITS=limits"
-	"|GUARD=guard|ADDRESSES=addresses",
+	"|IP=ips|GUARD=guard|ADDRESSES=addresses",
 	"The VM has no network interface.", ANSWER(nic_list_response), .by_grant = true)
 COMMAND("nic", "add", "VM NETWORK|BRIDGE [SETTING=VALUE]...", "add a network interface",
 	"It is on a named network ('network list'), a bridge of the hosts, or libvirt's network:NAME. Settings: mac=ADDRESS;\n"
 	"model=virtio, e1000e, e1000, rtl8139 or vmxnet3 (default: by the VM's os); the others as in 'nic set'.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add,
-	.keys = "mac,model,link,inbound,outbound,guard,addresses", .waits = true, ANSWER(json_nic_added), .by_grant = true)
-COMMAND("nic", "set", "VM NIC SETTING=VALUE...", "change an interface's bridge, link, limits or guards",
+	.keys = "mac,model,link,inbound,outbound,guard,addresses,ip,serves", .waits = true, ANSWER(json_nic_added), .by_grant = true)
+COMMAND("nic", "set", "VM NIC SETTING=VALUE...", "change an interface's bridge, link, limits, address or guards",
 	"NIC is a MAC address, or a number of 'nic list'. Settings: network=NETWORK, or a bridge; link=up or down;\n"
 	"inbound=10M and outbound=10M in bytes a second, or unlimited; model=MODEL, of a stopped VM;\n"
-	"guard=on, which keeps the guest from posing as another machine; addresses=10.0.7.4, the only ones that it may use.",
+	"guard=on, which keeps the guest from posing as another machine; addresses=10.0.7.4, the only ones that it may use;\n"
+	"ip=auto or ip=10.0.7.4, an address of the network's subnet; ip=gateway, for the network's router; serves=dhcp.",
 	3, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_nic_set,
-	.keys = "network,bridge,model,link,inbound,outbound,guard,addresses", .waits = true, ANSWER(json_accepted), .by_grant = true)
+	.keys = "network,bridge,model,link,inbound,outbound,guard,addresses,ip,serves", .waits = true, ANSWER(json_accepted), .by_grant = true)
 COMMAND("nic", "remove", "VM NIC", "remove a network interface",
 	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change, .waits = true, ANSWER(json_accepted), .by_grant = true)
 

@@ -92,25 +92,31 @@ COMMAND("array", "remove", "ARRAY", "let the hosts log out of an array, or of so
 
 COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks), .by_grant = true)
-COMMAND("network", "show", "NETWORK", "one network: its hosts and its VMs",
+COMMAND("network", "show", "NETWORK", "one network: its hosts, its VMs and their addresses",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list, ANSWER(json_networks), .by_grant = true)
 COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make one for a VLAN or a private network",
 	"VMs join the network with '--net NAME' or 'nic add'. The hosts' own addresses are never changed, and the hosts\n"
 	"get none on a VLAN. Adding the same NAME with the same bridge or VLAN again replaces its uplinks and hosts.\n"
 	"A project's owners may add private networks that are called PROJECT.NAME.\n\n"
 	"  hvcluster network add lan --bridge br0\n"
-	"  hvcluster network add backend --private\n"
+	"  hvcluster network add backend --private --subnet 10.0.7.0/24\n"
 	"  hvcluster network add dmz --vlan 20 --uplink eno1\n"
 	"  hvcluster network add lab --vlan 30 --uplink bond0 --uplink host3=enp5s0",
 	1, 1, OPTIONS(SHOWS, OPT_NETWORK_BRIDGE, OPT_VLAN, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS, OPT_PRIVATE,
-		      OPT_NETWORK_PROJECT, OPT_MTU),
+		      OPT_NETWORK_PROJECT, OPT_MTU,
+		      OPT_SUBNETS, OPT_SUBNET_GATEWAYS, OPT_SUBNET_RANGES, OPT_SUBNET_DNS, OPT_SUBNET_DOMAIN, OPT_DHCP,
+		      OPT_DHCP_ADDRESSES, OPT_FORWARD_DNS, OPT_SUBNET_FORCE),
 	SENDS_COMMAND(NETWORK_ADD), cmd_network_add, ANSWER(json_accepted), .by_grant = true)
-COMMAND("network", "set", "NETWORK", "change a network's uplinks, hosts or MTU, and keep the rest",
+COMMAND("network", "set", "NETWORK", "change a network's uplinks, hosts, MTU or subnets, and keep the rest",
 	"'--uplink HOST=' gives that host the common uplink again, and '--hosts all' ends a limit to some hosts.\n"
-	"The bridge and the VLAN cannot change, because VMs' definitions have them.\n\n"
-	"  hvcluster network set dmz --uplink host3=enp5s0",
-	1, 1, OPTIONS(SHOWS, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS, OPT_MTU), SENDS_COMMAND(NETWORK_ADD), cmd_network_set,
-	ANSWER(json_accepted))
+	"The bridge and the VLAN cannot change, because VMs' definitions have them. Owners may change the\n"
+	"subnets of their projects' own networks.\n\n"
+	"  hvcluster network set dmz --uplink host3=enp5s0\n"
+	"  hvcluster network set backend --subnet 10.0.7.0/24 --gateway 10.0.7.1",
+	1, 1, OPTIONS(SHOWS, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS, OPT_MTU,
+		      OPT_SUBNETS, OPT_SUBNET_GATEWAYS, OPT_SUBNET_RANGES, OPT_SUBNET_DNS, OPT_SUBNET_DOMAIN, OPT_DHCP,
+		      OPT_DHCP_ADDRESSES, OPT_FORWARD_DNS, OPT_SUBNET_FORCE),
+	SENDS_COMMAND(NETWORK_ADD), cmd_network_set, ANSWER(json_accepted), .by_grant = true)
 COMMAND("network", "remove", "NETWORK", "forget a network that no VM uses; the hosts remove the interfaces that they made for it",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove,
 	.gentle = true, ANSWER(json_accepted), .by_grant = true)

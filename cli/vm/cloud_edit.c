@@ -212,6 +212,15 @@ static bool has_fixed_address(const struct option_list *ips, bool v6)
 	return false;
 }
 
+/* The network's name servers then replace the former ones. */
+static bool asks_network(const struct option_list *ips)
+{
+	for (size_t i = 0; i < ips->count; i++)
+		if (strstr(ips->items[i], SEED_AUTO) || strstr(ips->items[i], SEED_GATEWAY))
+			return true;
+	return false;
+}
+
 static bool is_none(const struct option_list *list)
 {
 	return list->count == 1 && (!*list->items[0] || strcmp(list->items[0], "none") == 0);
@@ -275,8 +284,10 @@ static enum hv_rc read_network(struct cli *cli, struct edit *e, Hv__VmSpec *spec
 			   "--ip replaces the whole file that --network-config has given the VM");
 	rc = keep_addresses(cli, e);
 	keep_gateways(cli, e);
-	keep_list(e, "dns", &o->dns);
-	keep_list(e, "dns_search", &o->dns_search);
+	if (!asks_network(&o->ips)) {
+		keep_list(e, "dns", &o->dns);
+		keep_list(e, "dns_search", &o->dns_search);
+	}
 	return rc == HV_OK ? cloud_network_read(cli, spec) : rc;
 }
 

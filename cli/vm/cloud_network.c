@@ -4,6 +4,7 @@
 
 #include "base/subnet.h"
 #include "cli/output/notice.h"
+#include "proto/seed.h"
 
 #include <arpa/inet.h>
 #include <jansson.h>
@@ -74,11 +75,14 @@ static bool is_loopback(const struct address *a)
 	return a->ip.family == AF_INET ? a->ip.bytes[0] == 127 : strcmp(a->text, "::1") == 0;
 }
 
-/* cloud-init's type of a subnet whose address the guest finds by itself; else NULL. */
+/* cloud-init's type of a subnet whose address the guest finds by itself, or the log gives; else NULL. */
 static const char *automatic_type(const char *word)
 {
-	static const char *const types[][2] = {
-	    {"dhcp", "dhcp"}, {"dhcp6", "dhcp6"}, {"slaac", "ipv6_slaac"}};
+	static const char *const types[][2] = {{"dhcp", "dhcp"},
+					       {"dhcp6", "dhcp6"},
+					       {"slaac", "ipv6_slaac"},
+					       {"auto", SEED_AUTO},
+					       {"gateway", SEED_GATEWAY}};
 
 	for (size_t i = 0; i < ARRAY_SIZE(types); i++)
 		if (strcasecmp(word, types[i][0]) == 0)
@@ -97,8 +101,9 @@ static enum hv_rc add_subnet(struct network *n, const char *word, json_t *subnet
 		return HV_OK;
 	}
 	if (!read_address(host, &a) || is_loopback(&a))
-		return refuse(n, "--ip", word,
-			      "is neither an address of a machine nor dhcp, dhcp6 or slaac");
+		return refuse(
+		    n, "--ip", word,
+		    "is neither an address of a machine nor dhcp, dhcp6, slaac, auto or gateway");
 	a.prefix = prefix ? ip_read_prefix(prefix + 1, &a.ip) : 0;
 	if (!a.prefix)
 		return refuse(n, "--ip", word,
@@ -159,9 +164,9 @@ static bool reaches(const struct address *own, const struct address *gateway)
 		gateway->ip.bytes[0] == 0xfe && gateway->ip.bytes[1] >> 6 == 2);
 }
 
-static enum hv_rc add_gateway(struct network *n, const char *word)
+static enum hv_rc add_gateway(struct network *n, const char *word, Hv__VmSpec *spec)
 {
-	json_t *subnet = NULL;
+	const struct address *by = NULL;
 	struct address a;
 
 	if (!read_address(word, &a))
@@ -171,13 +176,14 @@ static enum hv_rc add_gateway(struct network *n, const char *word)
 	for (const struct address *own = n->own; own < n->own + n->n_own; own++) {
 		if (own->ip.family == a.ip.family && json_object_get(own->subnet, "gateway"))
 			return refuse(n, "--gateway", word, "is a second one of its kind");
-		if (!subnet && reaches(own, &a))
-			subnet = own->subnet;
+		if (!by && reaches(own, &a))
+			by = own;
 	}
-	if (!subnet)
+	if (!by)
 		return refuse(n, "--gateway", word,
 			      "is in no subnet of --ip; other routes need --network-config");
-	json_object_set_new(subnet, "gateway", json_string(a.text));
+	json_object_set_new(by->subnet, "gateway", json_string(a.text));
+	message_set(&spec->addresses[by - n->own]->gateway, a.text);
 	return HV_OK;
 }
 
@@ -226,7 +232,7 @@ static enum hv_rc add_all(struct network *n, Hv__VmSpec *spec)
 	for (size_t i = 0; rc == HV_OK && (i < o->ips.count || i < o->nets.count); i++)
 		rc = add_interface(n, i < o->ips.count ? o->ips.items[i] : "dhcp", spec);
 	WORDS_EACH (word, gateways)
-		rc = rc == HV_OK ? add_gateway(n, word) : rc;
+		rc = rc == HV_OK ? add_gateway(n, word, spec) : rc;
 	return rc == HV_OK ? add_dns(n) : rc;
 }
 
@@ -255,7 +261,7 @@ enum hv_rc cloud_network_read(struct cli *cli, Hv__VmSpec *spec)
 	message_set(&spec->network_config, text);
 	if (o->gateways.count && !o->dns.count && !strstr(text, "\"dhcp\""))
 		cli_notice(cli, NOTICE_CLOUD_INIT, "without --dns the guest has no name server");
-	if (!n.n_own && (o->dns.count || o->dns_search.count))
+	if (!n.n_own && !strstr(text, "\"" SEED_AUTO "\"") && (o->dns.count || o->dns_search.count))
 		cli_notice(cli, NOTICE_CLOUD_INIT,
 			   "without a fixed address a guest with netplan may ignore "
 			   "--dns and --dns-search; --network-config can set them");

@@ -94,12 +94,13 @@ static void compare_for_peers(const struct firewall_look *look, const struct vm_
 static bool allows_only_some(const struct cluster *c, const char *group)
 {
 	_cleanup_vm_rules_ struct vm_rules alone =
-	    vm_rules_of(c, &(struct vm){.firewall.groups = (char *)group});
+	    vm_rules_of(c, &(struct vm){.firewall.groups = (char *)group}, NULL);
 	struct traffic reach;
 
 	reach_of(&alone, false, &(struct peers){0}, &reach);
 	for (size_t i = 0; i < alone.count; i++)
-		if (!alone.at[i].denies && !alone.at[i].rule.outgoing)
+		if (alone.at[i].action == RULE_ALLOW &&
+		    alone.closes[alone.at[i].of_project][false] && !alone.at[i].rule.outgoing)
 			return !traffic_is_wide(&reach);
 	return false;
 }
@@ -134,6 +135,34 @@ static int shared_cmp(const void *a, const void *b)
 		      ((const struct shared_changes *)b)->key);
 }
 
+static void add_networks(const struct cluster *c, const struct name_list *groups,
+			 struct name_list *to)
+{
+	for (size_t i = 0; i < groups->count; i++) {
+		const struct firewall_group *g = cluster_firewall_group(c, groups->at[i]);
+
+		for (size_t k = 0; g && k < g->n_networks; k++)
+			name_list_add(to, g->networks[k]);
+	}
+}
+
+/* `network` NULL: those that no group of the VM names. `place` may be NULL. */
+static void compare_on(const struct firewall_look *look, const struct vm *was, const struct vm *is,
+		       const char *network, const char *place, struct port_changes *changes)
+{
+	_cleanup_vm_rules_ struct vm_rules old = vm_rules_of(look->cmp->before, was, network);
+	_cleanup_vm_rules_ struct vm_rules new = vm_rules_of(look->cmp->after, is, network);
+	const size_t first = changes->count;
+
+	ports_compare(&old, &new, changes);
+	compare_for_peers(look, &new, changes);
+	for (size_t i = first; place && i < changes->count; i++) {
+		_cleanup_free_ char *detail = changes->at[i].detail;
+
+		changes->at[i].detail = hv_xasprintf("%s, on %s", detail, place);
+	}
+}
+
 /* `was` is NULL for a new VM, which had no ports. */
 static const struct port_changes *changes_of(struct firewall_look *look, const struct vm *was,
 					     const struct vm *is, const struct name_list *before,
@@ -149,19 +178,22 @@ static const struct port_changes *changes_of(struct firewall_look *look, const s
 						is->project ? is->project : "");
 	struct shared_changes *shared =
 	    set_find(&look->shared, &(struct shared_changes){.key = key});
-	_cleanup_vm_rules_ struct vm_rules old = {0}, new = {0};
+	_cleanup_name_list_ struct name_list networks = {0};
+	_cleanup_vm_rules_ struct vm_rules new = {0};
 
 	if (shared)
 		return &shared->changes;
 	shared = hv_xcalloc(1, sizeof(*shared));
 	shared->key = steal_ptr(key);
 	set_add(&look->shared, shared);
-	new = vm_rules_of(cmp->after, is);
-	if (was) {
-		old = vm_rules_of(cmp->before, was);
-		ports_compare(&old, &new, &shared->changes);
-		compare_for_peers(look, &new, &shared->changes);
-	}
+	add_networks(cmp->before, before, &networks);
+	add_networks(cmp->after, after, &networks);
+	for (size_t i = 0; was && i < networks.count; i++)
+		compare_on(look, was, is, networks.at[i], networks.at[i], &shared->changes);
+	if (was)
+		compare_on(look, was, is, NULL, networks.count ? "other networks" : NULL,
+			   &shared->changes);
+	new = vm_rules_of(cmp->after, is, NULL);
 	add_if_voided(cmp, before, after, &new, &shared->changes);
 	return &shared->changes;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/effects/ports.h"
 
-#include <arpa/inet.h>
 #include <string.h>
 
 /* For one class of peers, in one direction. */
@@ -42,16 +41,9 @@ static void add_both(struct port_changes *changes, const struct difference *d, b
 /* "10.0.0.0/8", "tag:app". NULL: the rule is for everybody. The caller frees. */
 static char *peers_of_rule(const struct vm_rule *r)
 {
-	char address[INET6_ADDRSTRLEN];
-
 	if (r->peer)
 		return hv_xstrdup(r->peer);
-	if (r->rule.peer == PEER_ANY)
-		return NULL;
-	inet_ntop(r->rule.subnet.family, r->rule.subnet.bytes, address, sizeof(address));
-	if (r->rule.prefix == ip_bits(&r->rule.subnet))
-		return hv_xstrdup(address);
-	return hv_xasprintf("%s/%u", address, r->rule.prefix);
+	return r->rule.peer == PEER_ANY ? NULL : firewall_rule_addresses(&r->rule);
 }
 
 struct direction {
@@ -63,17 +55,57 @@ struct direction {
 	bool lets_any_through;
 };
 
+/* Does a change for a network spare some of it for these addresses within? */
+static bool is_spared(const struct direction *way, const struct vm_rule *narrow,
+		      const struct difference *of_wide)
+{
+	const struct peers peers = {.network = &narrow->rule};
+	struct traffic before, opens = of_wide->opens, closes = of_wide->closes;
+	struct difference d;
+
+	reach_of(way->before, way->outgoing, &peers, &before);
+	reach_of(way->after, way->outgoing, &peers, &d.after);
+	find_difference(&before, &d);
+	traffic_subtract(&opens, &d.opens);
+	traffic_subtract(&closes, &d.closes);
+	return !traffic_is_empty(&opens) || !traffic_is_empty(&closes);
+}
+
+/* "10.0.0.0/8 but 10.0.5.7". What changes for the latter has a line of its own. The caller frees. */
+static char *without_spared(const struct direction *way, const struct vm_rule *wide,
+			    const char *name, const struct difference *d)
+{
+	const struct vm_rules *both[] = {way->before, way->after};
+	_cleanup_name_list_ struct name_list spared = {0};
+	_cleanup_free_ char *list = NULL;
+
+	for (size_t k = 0; k < ARRAY_SIZE(both); k++) {
+		for (const struct vm_rule *r = both[k]->at; r < both[k]->at + both[k]->count; r++) {
+			_cleanup_free_ char *narrow = NULL;
+
+			if (r->rule.peer != PEER_ADDRESSES || !vm_rule_concerns(r, way->outgoing) ||
+			    !rule_has_addresses_of(&wide->rule, &r->rule) ||
+			    rule_has_addresses_of(&r->rule, &wide->rule) || !is_spared(way, r, d))
+				continue;
+			narrow = firewall_rule_addresses(&r->rule);
+			name_list_add(&spared, narrow);
+		}
+	}
+	list = name_list_text(&spared);
+	return list ? hv_xasprintf("%s but %s", name, list) : hv_xstrdup(name);
+}
+
 /* Only the changes that everybody does not get as well. */
 static void compare_named(struct direction *way, const struct vm_rule *r,
 			  struct port_changes *changes)
 {
-	_cleanup_free_ char *name = peers_of_rule(r);
+	_cleanup_free_ char *name = peers_of_rule(r), *who = NULL;
 	const struct peers peers = {.network = r->peer ? NULL : &r->rule,
 				    .names = {r->peer ? &name : NULL, r->peer != NULL}};
 	struct traffic before, excepted;
 	struct difference d;
 
-	if (!name || r->rule.outgoing != way->outgoing || name_list_has(&way->seen, name))
+	if (!name || !vm_rule_concerns(r, way->outgoing) || name_list_has(&way->seen, name))
 		return;
 	name_list_add(&way->seen, name);
 	reach_of(way->before, way->outgoing, &peers, &before);
@@ -86,8 +118,12 @@ static void compare_named(struct direction *way, const struct vm_rule *r,
 	traffic_subtract(&d.opens, &way->of_all.opens);
 	traffic_subtract(&d.closes, &way->of_all.closes);
 	/* A project's own groups name "team/tag:app". */
-	add_both(changes, &d, way->outgoing,
-		 r->peer && strchr(name, '/') ? strchr(name, '/') + 1 : name);
+	if (r->peer)
+		who = hv_xstrdup(strchr(name, '/') ? strchr(name, '/') + 1 : name);
+	else if (!traffic_is_empty(&d.opens) || !traffic_is_empty(&d.closes))
+		who = without_spared(way, r, name, &d);
+	if (who)
+		add_both(changes, &d, way->outgoing, who);
 }
 
 static void compare_direction(struct direction *way, struct port_changes *changes)

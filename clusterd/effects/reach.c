@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/effects/reach.h"
 
+#include "proto/firewall_judge.h"
+
 #include <netinet/in.h>
 #include <string.h>
 
@@ -30,19 +32,28 @@ static void add_range(struct traffic *t, size_t first, size_t last)
 	}
 }
 
+static void add_ports(struct traffic *t, const struct firewall_rule *r, unsigned protocol,
+		      size_t at)
+{
+	if (!firewall_rule_has_protocol(r, protocol))
+		return;
+	for (size_t i = 0; i < r->n_ports; i++)
+		add_range(t, at + r->ports[i].first, at + r->ports[i].last);
+	if (!r->n_ports)
+		add_range(t, at, at + PORTS - 1);
+}
+
 static void add_rule(struct traffic *t, const struct firewall_rule *r)
 {
-	const size_t at = r->protocol == IPPROTO_TCP ? TCP_AT : UDP_AT;
 	const bool icmp = r->protocol == PROTOCOL_ICMP || r->protocol == IPPROTO_ICMP ||
 			  r->protocol == IPPROTO_ICMPV6;
 
 	if (r->protocol == PROTOCOL_ANY) {
 		add_range(t, 0, TRAFFIC_BITS - 1);
-	} else if (r->protocol == IPPROTO_TCP || r->protocol == IPPROTO_UDP) {
-		for (size_t i = 0; i < r->n_ports; i++)
-			add_range(t, at + r->ports[i].first, at + r->ports[i].last);
-		if (!r->n_ports)
-			add_range(t, at, at + PORTS - 1);
+	} else if (firewall_rule_has_protocol(r, IPPROTO_TCP) ||
+		   firewall_rule_has_protocol(r, IPPROTO_UDP)) {
+		add_ports(t, r, IPPROTO_TCP, TCP_AT);
+		add_ports(t, r, IPPROTO_UDP, UDP_AT);
 	} else if (r->protocol != PROTOCOL_PING) {
 		const size_t number = icmp ? IPPROTO_ICMP : r->protocol;
 
@@ -147,35 +158,48 @@ char *traffic_text(const struct traffic *t)
 static void add_rules(struct vm_rules *rules, const struct firewall_group *g)
 {
 	const bool of_project = !firewall_belongs_to(g->name, NULL);
+	bool allows_outgoing = false;
 
-	rules->has_groups[of_project] = true;
-	rules->at =
-	    hv_xrealloc(rules->at, rules->count + g->n_allow + g->n_deny + 1, sizeof(*rules->at));
-	for (size_t i = 0; i < g->n_allow + g->n_deny; i++) {
-		struct vm_rule *r = &rules->at[rules->count];
-		_cleanup_free_ char *fault = firewall_rule_read(
-		    i < g->n_allow ? g->allow[i] : g->deny[i - g->n_allow], &r->rule);
+	rules->at = hv_xrealloc(rules->at, rules->count + RULE_COUNT(g) + 1, sizeof(*rules->at));
+	for (enum firewall_action k = 0; k < RULE_ACTIONS; k++) {
+		for (size_t i = 0; i < RULES_OF(g, k).count; i++) {
+			struct vm_rule r = {.action = k, .group = g, .of_project = of_project};
+			_cleanup_free_ char *fault =
+			    firewall_rule_read(RULES_OF(g, k).at[i], &r.rule);
 
-		if (fault)
-			continue;
-		r->peer = firewall_peer_name(g->name, &r->rule);
-		r->denies = i >= g->n_allow;
-		r->of_project = of_project;
-		rules->count++;
+			if (fault)
+				continue;
+			r.peer = firewall_peer_name(g->name, &r.rule);
+			allows_outgoing |= k == RULE_ALLOW && r.rule.outgoing;
+			rules->at[rules->count++] = r;
+		}
 	}
+	rules->closes[of_project][false] |= firewall_default_closes(g->incoming, false, false);
+	rules->closes[of_project][true] |=
+	    firewall_default_closes(g->outgoing, true, allows_outgoing);
 }
 
-struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm)
+struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm, const char *network)
 {
 	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
 	struct vm_rules rules = {0};
 
-	for (size_t i = 0; i < groups.count; i++)
+	for (size_t i = 0; i < groups.count; i++) {
+		const struct firewall_group *g = cluster_firewall_group(c, groups.at[i]);
+
 		if (firewall_lacks(c, vm, groups.at[i]))
 			rules.closed = true;
-		else
-			add_rules(&rules, cluster_firewall_group(c, groups.at[i]));
+		else if (firewall_is_for_network(c, g, network))
+			add_rules(&rules, g);
+	}
 	return rules;
+}
+
+bool vm_rule_concerns(const struct vm_rule *r, bool outgoing)
+{
+	return r->rule.outgoing == outgoing ||
+	       (r->action == RULE_DENY && r->rule.protocol != PROTOCOL_PING &&
+		firewall_rule_has_port(&r->rule, FIREWALL_CLIENT_PORT));
 }
 
 void vm_rules_done(struct vm_rules *rules)
@@ -185,10 +209,10 @@ void vm_rules_done(struct vm_rules *rules)
 	free(rules->at);
 }
 
-static bool network_has(const struct firewall_rule *wide, const struct firewall_rule *narrow)
+bool rule_has_addresses_of(const struct firewall_rule *wide, const struct firewall_rule *narrow)
 {
-	return wide->subnet.family == narrow->subnet.family && wide->prefix <= narrow->prefix &&
-	       (!wide->prefix || ip_same_prefix(&wide->subnet, &narrow->subnet, wide->prefix));
+	return ip_is_within(&narrow->first, &wide->first, &wide->last) &&
+	       ip_is_within(&narrow->last, &wide->first, &wide->last);
 }
 
 enum match { FOR_NONE, FOR_SOME, FOR_THESE, FOR_ALL };
@@ -199,7 +223,7 @@ static enum match match_of(const struct vm_rule *r, const struct peers *peers)
 	if (r->rule.peer == PEER_ANY)
 		return FOR_ALL;
 	if (r->peer ? name_list_has(&peers->names, r->peer)
-		    : peers->network && network_has(&r->rule, peers->network))
+		    : peers->network && rule_has_addresses_of(&r->rule, peers->network))
 		return FOR_THESE;
 	return !r->peer && peers->network ? FOR_NONE : FOR_SOME;
 }
@@ -212,15 +236,13 @@ struct side {
 static void read_side(const struct vm_rules *rules, bool outgoing, const struct peers *peers,
 		      bool of_project, struct side *ret)
 {
-	bool needs_rule = !outgoing && rules->has_groups[of_project];
-
 	memset(ret, 0, sizeof(*ret));
 	for (const struct vm_rule *r = rules->at; r < rules->at + rules->count; r++) {
 		const enum match match = match_of(r, peers);
 
-		if (r->denies || r->of_project != of_project || r->rule.outgoing != outgoing)
+		if (r->action != RULE_ALLOW || r->of_project != of_project ||
+		    r->rule.outgoing != outgoing)
 			continue;
-		needs_rule = true;
 		if (match >= FOR_SOME)
 			add_rule(&ret->possible, &r->rule);
 		if (match >= FOR_THESE)
@@ -228,10 +250,29 @@ static void read_side(const struct vm_rules *rules, bool outgoing, const struct 
 		if (match == FOR_THESE)
 			add_rule(&ret->named, &r->rule);
 	}
-	if (needs_rule)
+	if (rules->closes[of_project][outgoing])
 		return;
+	memset(ret, 0, sizeof(*ret));
 	traffic_invert(&ret->sure);
 	traffic_invert(&ret->possible);
+}
+
+static void add_ban(const struct vm_rules *rules, const struct vm_rule *ban, bool outgoing,
+		    const struct peers *peers, struct traffic *denied)
+{
+	struct firewall_rule whole = ban->rule;
+	struct traffic banned = {0}, excepted = {0};
+
+	if (ban->rule.outgoing != outgoing) /* no answer to any port arrives */
+		whole.n_ports = 0;
+	add_rule(&banned, &whole);
+	for (const struct vm_rule *r = rules->at; r < rules->at + rules->count; r++)
+		if (ban->action == RULE_BLOCK && r->action == RULE_EXCEPT &&
+		    r->group == ban->group && r->rule.outgoing == outgoing &&
+		    match_of(r, peers) >= FOR_THESE)
+			add_rule(&excepted, &r->rule);
+	for (size_t i = 0; i < ARRAY_SIZE(denied->bits); i++)
+		denied->bits[i] |= banned.bits[i] & ~excepted.bits[i];
 }
 
 /* A connection must pass both sides. Where they name different peers, some peer may be both. */
@@ -249,8 +290,9 @@ void reach_of(const struct vm_rules *rules, bool outgoing, const struct peers *p
 			       (a->named.bits[i] & b->possible.bits[i]) |
 			       (a->possible.bits[i] & b->named.bits[i]);
 	for (const struct vm_rule *r = rules->at; r < rules->at + rules->count; r++)
-		if (r->denies && r->rule.outgoing == outgoing && match_of(r, peers) >= FOR_THESE)
-			add_rule(&denied, &r->rule);
+		if ((r->action == RULE_DENY || r->action == RULE_BLOCK) &&
+		    vm_rule_concerns(r, outgoing) && match_of(r, peers) >= FOR_THESE)
+			add_ban(rules, r, outgoing, peers, &denied);
 	if (rules->closed)
 		add_range(&denied, 0, TRAFFIC_BITS - 1);
 	traffic_subtract(ret, &denied);

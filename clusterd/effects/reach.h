@@ -3,7 +3,7 @@
  * reach.h - the new connections that a VM's groups let through, for a whole class of peers at once.
  *
  * firewall_judge() answers for one connection; tests/unit/test_effects_firewall.c compares the two. A
- * --deny of the other direction also drops answers, which is not counted here.
+ * --deny of the other direction counts if it drops the answers to FIREWALL_CLIENT_PORT.
  */
 #ifndef HV_CLUSTERD_EFFECTS_REACH_H
 #define HV_CLUSTERD_EFFECTS_REACH_H
@@ -29,13 +29,20 @@ struct vm_rules {
 	struct vm_rule {
 		struct firewall_rule rule;
 		char *peer; /* as firewall_peer_name() makes it; NULL: none */
-		bool denies, of_project;
+		enum firewall_action action;
+		const struct firewall_group *group;
+		bool of_project;
 	} *at;
 	size_t count;
-	bool has_groups[2]; /* of the administrators, of its project */
-	bool closed;	    /* it lacks a group */
+	bool closes[2][2]; /* by side (the administrators, its project) and direction (in, out) */
+	bool closed;	   /* it lacks a group */
 };
-struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm);
+/* For its NICs on this network; NULL: on one that no group names. */
+struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm, const char *network);
+/* Does it concern the connections of this direction? */
+bool vm_rule_concerns(const struct vm_rule *r, bool outgoing);
+/* Both rules name addresses. */
+bool rule_has_addresses_of(const struct firewall_rule *wide, const struct firewall_rule *narrow);
 void vm_rules_done(struct vm_rules *rules);
 #define _cleanup_vm_rules_ _cleanup_(vm_rules_done)
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes HvFirewall from the state. */
 #include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/peers.h"
 #include "proto/firewall_judge.h"
 #include "proto/message.h"
 #include "resource/state/firewall.h"
@@ -12,60 +13,16 @@ bool firewall_needs_nics(const struct cluster *c)
 	for (size_t i = 0; i < uses->count; i++)
 		if (((const struct firewall_use *)uses->items[i])->how != FIREWALL_SELECTS)
 			return true;
-	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		if (cluster_vm_at(c, i)->firewall.nics)
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		if (vm->firewall.nics || vm->firewall.guard || vm->nic_addresses)
 			return true;
+	}
 	return false;
 }
 
-/* ---- peers */
-
-static int by_name(const void *a, const void *b)
-{
-	return strcmp(((const Hv__FilterPeer *)a)->name, ((const Hv__FilterPeer *)b)->name);
-}
-
-/* `mac` may be empty. */
-static void add_to_peer(struct set *peers, char *name, const char *mac,
-			const struct name_list *addresses)
-{
-	Hv__FilterPeer *peer = set_find(peers, &(Hv__FilterPeer){.name = name});
-
-	if (!*mac && !addresses->count)
-		return;
-	if (!peer) {
-		peer = MESSAGE_NEW(filter_peer);
-		peer->name = hv_xstrdup(name);
-		set_add(peers, peer);
-	}
-	if (*mac)
-		MESSAGE_APPEND(peer, macs, hv_xstrdup(mac));
-	for (size_t i = 0; i < addresses->count; i++)
-		MESSAGE_APPEND(peer, addresses, hv_xstrdup(addresses->at[i]));
-}
-
-/*
- * The addresses that a NIC without an entry may use are other NICs'. They stand for it only where a
- * rule denies, or an owner would escape that rule by replacing the NIC (F5).
- */
-static void add_nic(const struct cluster *c, struct set *peers, const struct name_list *keys,
-		    const struct vm_nic *nic, const struct nic_guards *guards)
-{
-	const struct nic_guard *entry = nic_guards_get(guards, nic->mac);
-	const struct name_list addresses = *entry->mac ? entry->addresses : (struct name_list){0};
-	_cleanup_free_ char *bridge =
-	    addresses.count ? hv_xasprintf(FIREWALL_BRIDGE_PEER "%s", nic->bridge) : NULL;
-
-	if (bridge)
-		add_to_peer(peers, bridge, "", &addresses);
-	for (size_t i = 0; i < keys->count; i++)
-		if (firewall_user_of(c, keys->at[i], FIREWALL_DENIES))
-			add_to_peer(peers, keys->at[i], nic->mac, &entry->addresses);
-		else if (firewall_user_of(c, keys->at[i], FIREWALL_ALLOWS))
-			add_to_peer(peers, keys->at[i], nic->mac, &addresses);
-}
-
-/* ---- VMs */
+/* ---- NICs */
 
 static Hv__FilterNic *nic_of(const struct nic_guard *entry)
 {
@@ -77,43 +34,107 @@ static Hv__FilterNic *nic_of(const struct nic_guard *entry)
 	return nic;
 }
 
-static Hv__FilterVm *filter_of(const struct cluster *c, const struct vm *vm,
-			       const struct name_list *groups, const struct nic_guards *guards)
+static void bar(Hv__FilterNic *nic, const char *address)
 {
+	struct ip_address barred, own;
+
+	if (!address || !ip_read(address, &barred))
+		return;
+	for (size_t i = 0; i < nic->n_addresses; i++)
+		if (ip_read(nic->addresses[i], &own) && ip_compare(&own, &barred) == 0)
+			return;
+	MESSAGE_APPEND(nic, barred, hv_xstrdup(address));
+}
+
+/* A subnet of one family takes nothing of the other from a guest. */
+static void add_given(Hv__FilterNic *nic, const struct nic_facts *n)
+{
+	nic->free_ipv4 = nic->free_ipv6 = n->given.count && !nic->n_addresses;
+	for (size_t i = 0; i < n->given.count; i++) {
+		MESSAGE_APPEND(nic, addresses, hv_xstrdup(n->given.at[i]));
+		*(strchr(n->given.at[i], ':') ? &nic->free_ipv6 : &nic->free_ipv4) = false;
+	}
+	if (n->serves & GUARD_ROUTER)
+		nic->free_ipv4 = nic->free_ipv6 = true;
+}
+
+/* Adds what holds for a NIC only on this bridge, so that a change of its network takes nothing along (F5). */
+static void add_placed_nic(Hv__FilterVm *f, const struct vm_facts *facts, const char *mac,
+			   const char *bridge)
+{
+	_cleanup_nic_facts_ struct nic_facts n = nic_facts_of(facts, mac, bridge);
+	const struct vm_nic *defined = vm_nics_find(facts->nics, mac);
+	_cleanup_message_ Hv__FilterNic *nic = nic_of(n.listed);
+
+	message_set(&nic->mac, mac);
+	message_set(&nic->bridge, bridge);
+	nic->guards = n.guards;
+	add_given(nic, &n);
+	for (size_t i = 0; n.net && i < n.net->subnets.n_of; i++) {
+		bar(nic, n.net->subnets.of[i].gateway);
+		bar(nic, n.net->subnets.of[i].server);
+	}
+	for (size_t i = 0; defined && i < defined->gateways.count; i++)
+		bar(nic, defined->gateways.at[i]);
+	if (nic->n_barred || n.given.count || n.serves)
+		MESSAGE_APPEND(f, nics, steal_ptr(nic));
+}
+
+static void add_placed_nics(Hv__FilterVm *f, const struct vm_facts *facts)
+{
+	for (size_t i = 0; i < facts->addresses.count; i++) {
+		const struct network *net =
+		    cluster_network(facts->c, facts->addresses.at[i].network);
+
+		if (net)
+			add_placed_nic(f, facts, facts->addresses.at[i].mac, net->bridge);
+	}
+	for (const struct vm_nic *nic = facts->nics->at; nic < facts->nics->at + facts->nics->count;
+	     nic++)
+		if (*nic->mac && !nic_addresses_find(&facts->addresses, nic->mac,
+						     cluster_network_on(facts->c, nic->bridge)))
+			add_placed_nic(f, facts, nic->mac, nic->bridge);
+}
+
+/* ---- VMs */
+
+static Hv__FilterVm *filter_of(const struct vm *vm, const struct name_list *groups,
+			       const struct vm_facts *facts)
+{
+	const struct nic_guards *guards = &facts->guards;
 	Hv__FilterVm *f = MESSAGE_NEW(filter_vm);
 
 	f->uuid = hv_xstrdup(vm->uuid);
+	f->name = hv_xstrdup(vm->name);
 	f->groups = hv_xcalloc(groups->count + 1, sizeof(*f->groups));
 	for (size_t i = 0; i < groups->count; i++)
-		if (firewall_lacks(c, vm, groups->at[i]))
+		if (firewall_lacks(facts->c, vm, groups->at[i]))
 			f->closed = true;
 		else
 			f->groups[f->n_groups++] =
-			    (uint32_t)(cluster_firewall_group(c, groups->at[i]) -
-				       cluster_firewall(c)->groups);
+			    (uint32_t)(cluster_firewall_group(facts->c, groups->at[i]) -
+				       cluster_firewall(facts->c)->groups);
 	for (size_t i = 0; i < guards->count; i++)
 		MESSAGE_APPEND(f, nics, nic_of(&guards->at[i]));
-	f->other_nics = guards->other.guards ? nic_of(&guards->other) : NULL;
+	if (guards->other.guards) {
+		f->other_nics = nic_of(&guards->other);
+		add_placed_nics(f, facts);
+	}
 	return f;
 }
 
 static void add_vm(const struct cluster *c, const struct kept_cache *kept, const struct vm *vm,
 		   Hv__HvFirewall *m, struct set *peers)
 {
-	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
-	_cleanup_name_list_ struct name_list keys = {0};
-	_cleanup_nic_guards_ struct nic_guards guards = {0};
-	const struct vm_nics *nics = kept ? kept_cache_nics(kept, vm) : NULL;
+	_cleanup_name_list_ struct name_list groups =
+	    vm->firewall_hash ? firewall_groups_of(c, vm) : (struct name_list){0};
+	_cleanup_vm_facts_ struct vm_facts facts;
 
-	if (!nic_guards_read(&vm->firewall, &guards))
+	if (!vm_facts_read(c, kept, vm, &facts))
 		name_list_add(&groups, FIREWALL_UNKNOWN);
-	if (groups.count || guards.other.guards)
-		m->vms[m->n_vms++] = filter_of(c, vm, &groups, &guards);
-	if (!nics)
-		return;
-	keys = firewall_keys_of(vm, &groups);
-	for (size_t i = 0; i < nics->count; i++)
-		add_nic(c, peers, &keys, &nics->at[i], &guards);
+	if (groups.count || facts.guards.other.guards)
+		m->vms[m->n_vms++] = filter_of(vm, &groups, &facts);
+	peers_add_vm(peers, vm, &facts, &groups);
 }
 
 static int by_uuid(const void *a, const void *b)
@@ -121,13 +142,19 @@ static int by_uuid(const void *a, const void *b)
 	return strcmp((*(Hv__FilterVm *const *)a)->uuid, (*(Hv__FilterVm *const *)b)->uuid);
 }
 
-static Hv__FilterGroup *group_of(const struct firewall_group *g)
+static Hv__FilterGroup *group_of(const struct cluster *c, const struct firewall_group *g)
 {
 	Hv__FilterGroup *group = MESSAGE_NEW(filter_group);
 
 	group->name = hv_xstrdup(g->name);
 	texts_set(&group->allow, &group->n_allow, g->allow, g->n_allow);
 	texts_set(&group->deny, &group->n_deny, g->deny, g->n_deny);
+	texts_set(&group->block, &group->n_block, g->block, g->n_block);
+	texts_set(&group->except, &group->n_except, g->except, g->n_except);
+	group->incoming = g->incoming;
+	group->outgoing = g->outgoing;
+	for (size_t i = 0; i < g->n_networks && !firewall_is_for_network(c, g, NULL); i++)
+		MESSAGE_APPEND(group, bridges, hv_xstrdup(network_resolve(c, g->networks[i])));
 	return group;
 }
 
@@ -138,17 +165,15 @@ Hv__HvFirewall *firewall_message(const struct cluster *c, const struct kept_cach
 	Hv__HvFirewall *m = MESSAGE_NEW(hv_firewall);
 	struct set peers;
 
-	set_init(&peers, by_name);
+	peers_begin(&peers);
 	m->policy = MESSAGE_NEW(filter_policy);
 	for (size_t i = 0; i < all->n_groups; i++)
-		MESSAGE_APPEND(m->policy, groups, group_of(&all->groups[i]));
+		MESSAGE_APPEND(m->policy, groups, group_of(c, &all->groups[i]));
 	m->vms = hv_xcalloc(cluster_vm_count(c) + 1, sizeof(*m->vms));
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		if (cluster_vm_at(c, i)->firewall_hash)
+		if (needs_nics || cluster_vm_at(c, i)->firewall_hash)
 			add_vm(c, needs_nics ? kept : NULL, cluster_vm_at(c, i), m, &peers);
 	qsort(m->vms, m->n_vms, sizeof(*m->vms), by_uuid);
-	for (size_t i = 0; i < peers.count; i++)
-		MESSAGE_APPEND(m->policy, peers, peers.items[i]);
-	set_done(&peers);
+	peers_finish(&peers, c, m->policy);
 	return m;
 }

@@ -4,6 +4,7 @@
 #include "base/condition.h"
 #include "proto/message.h"
 #include "resource/state/firewall.h"
+#include "resource/state/network.h"
 #include "resource/state/record.h"
 
 static uint64_t hash_of(const Hv__HvFirewall *message)
@@ -24,7 +25,8 @@ void firewall_mirror_send(struct firewall_mirror *m, const struct cluster *c,
 			  struct kept_cache *kept,
 			  void (*request)(void *user, const Hv__HvRequest *req), void *user)
 {
-	const uint64_t stamp = cluster_firewall(c)->hash + cluster_firewall(c)->vms_hash;
+	const uint64_t stamp = cluster_firewall(c)->hash + cluster_firewall(c)->vms_hash +
+			       cluster_networks_hash(c) + cluster_feature(c);
 	const struct firewall_mirror before = *m;
 	const bool changed = !m->sent || stamp != m->stamp;
 	_cleanup_message_ Hv__HvFirewall *message = NULL;

@@ -26,7 +26,7 @@ bool firewall_mirror_lags(const struct firewall_mirror *m, const struct kept_cac
 /* ---- message.c */
 /* The peers have the NICs that the cache has read. The caller frees. */
 Hv__HvFirewall *firewall_message(const struct cluster *c, const struct kept_cache *kept);
-/* Does a rule name a peer, or a NIC have addresses? */
+/* Does a rule name a peer, or a NIC have guards or addresses? */
 bool firewall_needs_nics(const struct cluster *c);
 
 /* ---- message_fit.c */

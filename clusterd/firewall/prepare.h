@@ -6,10 +6,16 @@
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/kept_cache.h"
 #include "proto/change.pb-c.h"
+#include "resource/state/firewall.h"
 
 /* ---- prepare_group.c */
 enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *set,
 				struct command_plan *plan);
+
+/* ---- rule_traps.c */
+/* Refuses or warns of new rules that do something else than they seem to. `g` is the planned group. */
+enum hv_rc check_rule_traps(const struct cluster *c, const struct firewall_group *g,
+			    const Hv__FirewallSet *set, struct command_plan *plan);
 
 /* ---- prepare_guard.c */
 enum hv_rc prepare_nic_guard(const struct cluster *c, Hv__NicGuard *guard,
@@ -19,6 +25,12 @@ void nic_guard_take_settings(const struct vm *vm, Hv__VmChange *change, Hv__VmTa
 /* Completes task->nic_guard, if there is one, from the planned definition. */
 enum hv_rc prepare_task_guard(const struct cluster *c, Hv__VmTask *task, const char *xml,
 			      struct command_plan *plan);
+
+/* ---- upgrade.c */
+/* The connections that level 20 will close; NULL: none, or the cache is not filled yet. The caller frees. */
+char *firewall_upgrade_warning(const struct cluster *c, struct kept_cache *kept);
+enum hv_rc prepare_upgrade_finish(const struct cluster *c, const Hv__UpgradeFinish *finish,
+				  struct command_plan *plan);
 
 /* ---- prepare_vm.c */
 /* For any prepared command, if it adds or exports a VM, or changes its groups or guards. */

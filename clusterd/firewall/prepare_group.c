@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Refuses a group for a VM that cannot be filtered, and warns of peers that match no VM. */
 #include "clusterd/firewall/prepare.h"
+#include "clusterd/network/nic_facts.h"
 #include "proto/tags.h"
 #include "resource/controller/firewall/firewall.h"
 
@@ -53,6 +54,8 @@ static bool is_peer(const struct peer_look *l, const struct firewall_rule *r, co
 {
 	if (!firewall_belongs_to(l->g->name, NULL) && !firewall_belongs_to(l->g->name, vm->project))
 		return false;
+	if (r->peer == PEER_VM)
+		return strlen(vm->name) == strcspn(r->name, "@") && text_starts(r->name, vm->name);
 	if (r->peer == PEER_TAG)
 		return tags_have(vm->tags, r->name);
 	if (r->peer == PEER_PROJECT)
@@ -69,60 +72,94 @@ static bool is_hidden_by_router(const struct peer_look *l, const struct vm *vm)
 	for (size_t i = 0; i < nics->count; i++)
 		if (name_list_has(&l->bridges, nics->at[i].bridge))
 			return false;
-	return nics->count && l->bridges.count &&
+	return nics->count && l->bridges.count && !vm->nic_addresses &&
 	       !(vm->firewall.nics && strstr(vm->firewall.nics, "addresses="));
 }
 
-static void warn_of_peer(struct peer_look *l, const char *text, struct command_plan *plan)
+enum doubt { NO_DOUBT, BEHIND_ROUTER, IS_ROUTER, LENDS, DOUBTS };
+
+static enum doubt doubt_of(const struct peer_look *l, const struct vm *vm, bool allows)
+{
+	_cleanup_vm_facts_ struct vm_facts facts = {0};
+	enum doubt doubt = NO_DOUBT;
+
+	if (is_hidden_by_router(l, vm))
+		return BEHIND_ROUTER;
+	vm_facts_read(l->c, kept_cache_main(), vm, &facts);
+	for (const struct vm_nic *nic = facts.nics->at;
+	     allows && nic < facts.nics->at + facts.nics->count; nic++) {
+		_cleanup_nic_facts_ struct nic_facts n =
+		    nic_facts_of(&facts, nic->mac, nic->bridge);
+
+		if (n.addresses.count || !name_list_has(&l->bridges, nic->bridge) ||
+		    !gate_open(l->c, GATE_PEER_PLACES))
+			continue;
+		if (n.may_route)
+			doubt = IS_ROUTER;
+		else if (facts.has_several_networks && !n.guards && !doubt)
+			doubt = LENDS;
+	}
+	return doubt;
+}
+
+static void warn_of_peer(struct peer_look *l, const char *text, bool allows,
+			 struct command_plan *plan)
 {
 	static const char *const lacks[] = {[PEER_TAG] = "has the tag",
 					    [PEER_PROJECT] = "is in project",
-					    [PEER_GROUP] = "is in group"};
+					    [PEER_GROUP] = "is in group",
+					    [PEER_VM] = "is called"};
+	static const char *const effects[DOUBTS] = {
+	    [BEHIND_ROUTER] = "does not match VMs behind a router",
+	    [IS_ROUTER] = "does not match VMs that may be routers",
+	    [LENDS] = "also matches what these unguarded VMs pass on if they are routers"};
 	struct firewall_rule r;
 	_cleanup_free_ char *fault = firewall_rule_read(text, &r);
 	_cleanup_free_ char *name = fault ? NULL : firewall_peer_name("", &r);
-	_cleanup_buffer_ struct buffer hidden = {0};
-	size_t n_hidden = 0;
-	bool any = false;
+	struct buffer names[DOUBTS] = {0};
+	size_t counts[DOUBTS] = {0}, all = 0;
 
 	if (!name || name_list_has(&l->seen, name) || l->told == PEERS_TOLD)
 		return;
 	name_list_add(&l->seen, name);
 	for (size_t i = 0; i < cluster_vm_count(l->c); i++) {
 		const struct vm *vm = cluster_vm_at(l->c, i);
+		const enum doubt doubt = is_peer(l, &r, vm) ? doubt_of(l, vm, allows) : DOUBTS;
 
-		if (!is_peer(l, &r, vm))
-			continue;
-		any = true;
-		if (is_hidden_by_router(l, vm) && n_hidden++ < NAMES_TOLD)
-			buffer_join(&hidden, ", ", "%s", vm->name);
+		all += doubt != DOUBTS;
+		if (doubt != DOUBTS && counts[doubt]++ < NAMES_TOLD && doubt)
+			buffer_join(&names[doubt], ", ", "%s", vm->name);
 	}
-	l->told += !any || n_hidden;
-	if (!any)
+	l->told += !all || counts[NO_DOUBT] < all;
+	if (!all)
 		command_plan_warn(
 		    plan,
 		    hv_xasprintf("no VM%s %s %s yet",
 				 firewall_belongs_to(l->g->name, NULL) ? "" : " of the project",
 				 lacks[r.peer], r.name));
-	if (n_hidden > NAMES_TOLD)
-		buffer_printf(&hidden, " and %zu more", n_hidden - NAMES_TOLD);
-	if (n_hidden)
-		command_plan_warn(plan, hv_xasprintf("%s does not match VMs behind a router, until "
-						     "'nic set' gives them addresses=: %s",
-						     name, hidden.data));
+	for (enum doubt doubt = BEHIND_ROUTER; doubt < DOUBTS; doubt++) {
+		if (counts[doubt] > NAMES_TOLD)
+			buffer_printf(&names[doubt], " and %zu more", counts[doubt] - NAMES_TOLD);
+		if (counts[doubt])
+			command_plan_warn(plan,
+					  hv_xasprintf("%s %s, until 'nic set' gives them "
+						       "addresses=: %s",
+						       name, effects[doubt], names[doubt].data));
+		buffer_done(&names[doubt]);
+	}
 }
 
 static void warn_of_peers(struct peer_look *l, const Hv__FirewallParts *added,
 			  struct command_plan *plan)
 {
-	for (size_t i = 0; i < added->n_allow; i++)
-		warn_of_peer(l, added->allow[i], plan);
-	for (size_t i = 0; i < added->n_deny; i++)
-		warn_of_peer(l, added->deny[i], plan);
+	for (enum firewall_action k = 0; k < RULE_ACTIONS; k++)
+		for (size_t i = 0; i < RULES_OF(added, k).count; i++)
+			warn_of_peer(l, RULES_OF(added, k).at[i],
+				     k == RULE_ALLOW || k == RULE_EXCEPT, plan);
 	for (size_t i = 0; i < added->n_tags; i++) {
 		_cleanup_free_ char *rule = hv_xasprintf("any,from=tag:%s", added->tags[i]);
 
-		warn_of_peer(l, rule, plan);
+		warn_of_peer(l, rule, false, plan);
 	}
 }
 
@@ -139,7 +176,9 @@ enum hv_rc prepare_firewall_set(const struct cluster *c, const Hv__FirewallSet *
 		plan->wording = a.wording;
 		return a.rc;
 	}
-	a.rc = check_members(c, &g, set, &look.bridges, plan);
+	a.rc = check_rule_traps(c, &g, set, plan);
+	if (a.rc == HV_OK)
+		a.rc = check_members(c, &g, set, &look.bridges, plan);
 	if (set->added)
 		warn_of_peers(&look, set->added, plan);
 	name_list_done(&look.bridges);

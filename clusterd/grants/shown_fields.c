@@ -142,7 +142,19 @@ static bool of_project(const void *user, void *item)
 	return rights_know_project(v->rights, cluster_project(v->c, text_of(item, "name")));
 }
 
-/* An administrators' rule may name another project. */
+static void hide_vm(const struct view *v, char **text)
+{
+	const char *at = strstr(*text, "=vm:") ? strstr(*text, "=vm:") : strstr(*text, " vm:");
+	const char *name = at ? at + strlen("=vm:") : "";
+	_cleanup_free_ char *vm = hv_xstrndup(name, strcspn(name, ", @")), *shown = NULL;
+
+	if (!at || rights_know_vm(v->rights, cluster_vm_by_name(v->c, vm)))
+		return;
+	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
+	message_set(text, shown);
+}
+
+/* An administrators' rule may name another project, or one of its VMs. */
 static void hide_project(const struct view *v, char **text)
 {
 	const char *at =
@@ -150,8 +162,10 @@ static void hide_project(const struct view *v, char **text)
 	const char *name = at ? at + strlen("=project:") : "";
 	_cleanup_free_ char *project = hv_xstrndup(name, strcspn(name, ", ")), *shown = NULL;
 
-	if (!at || rights_know_project(v->rights, cluster_project(v->c, project)))
+	if (!at || rights_know_project(v->rights, cluster_project(v->c, project))) {
+		hide_vm(v, text);
 		return;
+	}
 	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
 	message_set(text, shown);
 }
@@ -171,10 +185,12 @@ static bool of_firewall_group(const void *user, void *item)
 		else
 			free(info->projects[i]);
 	info->n_projects = kept;
-	for (size_t i = 0; i < info->n_allow; i++)
-		hide_project(v, &info->allow[i]);
-	for (size_t i = 0; i < info->n_deny; i++)
-		hide_project(v, &info->deny[i]);
+	for (enum firewall_action k = 0; k < RULE_ACTIONS; k++)
+		for (size_t i = 0; i < RULES_OF(info, k).count; i++)
+			hide_project(v, &RULES_OF(info, k).at[i]);
+	for (size_t i = 0; i < info->n_networks; i++)
+		if (!sight_has_network(v, info->networks[i]))
+			text_set(&info->networks[i], "...");
 	return g && (info->n_names || sight_has_firewall_group(v, g));
 }
 
@@ -302,10 +318,12 @@ static const struct sieve_row rows[] = {
 	ROW(storage_item, "name,kind,place,automatic,shared,only_hosts,hosts,nearly_full,vms,running", of_storage),
 	ROW(storage_host, "node,usable,state", NULL),
 	ROW(network_list_response, "networks,more", NULL),
-	ROW(network_item, "name,kind,bridge,vlan,only_hosts,hosts,vms,project,mtu", of_network),
+	ROW(network_item, "name,kind,bridge,vlan,only_hosts,hosts,vms,project,mtu,subnets,addresses", of_network),
+	ROW(subnets, "*", NULL),
+	ROW(network_address, "*", NULL),
 	ROW(network_host, "node,usable,state", NULL),
 	ROW(firewall_list_response, "groups,more,upgrading", NULL),
-	ROW(firewall_group_info, "name,project,description,allow,deny,tags,projects,vms,names,named,editable", of_firewall_group),
+	ROW(firewall_group_info, "name,project,description,allow,deny,block,except,tags,projects,networks,incoming,outgoing,vms,names,named,editable", of_firewall_group),
 	ROW(firewall_tried, "~warning", NULL),
 	ROW(firewall_explain_response, "*", NULL),
 	ROW(firewall_path, "*", NULL),

@@ -2,6 +2,7 @@
 #include "clusterd/requests/command.h"
 
 #include "clusterd/firewall/prepare.h"
+#include "clusterd/network/prepare.h"
 #include "clusterd/requests/backup_gates.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
@@ -432,7 +433,7 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 	enum gate closed = command_closed(c, (int)cmd->body_case);
 	enum hv_rc rc;
 
-	*ret = (struct command_plan){.type = RL_COMMAND};
+	*ret = (struct command_plan){.type = RL_COMMAND, .by_owner = cmd->grantee && *cmd->grantee};
 	if (closed == GATE_NONE)
 		closed = backup_option_closed(c, cmd);
 	if (closed == GATE_NONE && !gate_open(c, GATE_TAGS) && command_has_labels(cmd))
@@ -442,6 +443,8 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 	rc = prepare_body(c, cmd, ret);
 	if (rc == HV_OK)
 		rc = prepare_firewall_of_vms(c, cmd, ret);
+	if (rc == HV_OK)
+		rc = prepare_addresses_of_vm(c, cmd, ret);
 	if (rc == HV_OK) {
 		command_plan_warn(ret, quota_devices_warning(c, cmd));
 		command_plan_warn(ret, zone_case_warning(c, cmd));

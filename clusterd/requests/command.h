@@ -23,6 +23,7 @@ struct command_plan {
 	const char *hint;     /* may be worded (proto/wording.h) */
 	Hv__Wording *wording; /* see command_plan_text(); may be NULL */
 	char *own_hint;	      /* see command_plan_hint() */
+	bool by_owner;	      /* the command has only grants behind it */
 };
 /*
  * Completes `cmd` in place (its strings are malloc'ed, as protobuf-c unpacked them). HV_OK: propose

@@ -9,6 +9,7 @@
 #include "hypervisor/definition/given_addresses.h"
 #include "proto/message.h"
 #include "proto/volume_name.h"
+#include "resource/state/nic_guards.h"
 #include "resource/state/vm_news.h"
 
 #include <ctype.h>
@@ -23,12 +24,14 @@ struct kept_vm {
 	size_t n_defined; /* the rest of `held` is of its task and its snapshots */
 	struct xpath_values bridges, macs, addresses;
 	struct vm_nics nics;
+	char *nic_guards;	       /* the attribute, when it was read */
+	struct name_list address_keys; /* of `--ip` and `addresses=` */
 	struct use **uses;
 	size_t n_uses;
 	ProtobufCBinaryData record;
 };
 
-enum use_kind { USE_ANY, USE_OWN, USE_MAC };
+enum use_kind { USE_ANY, USE_OWN, USE_MAC, USE_ADDRESS };
 
 struct use {
 	enum use_kind kind;
@@ -87,6 +90,40 @@ static void add_use(struct kept_cache *cache, struct kept_vm *e, enum use_kind k
 		MESSAGE_APPEND(e, uses, steal_ptr(use));
 }
 
+static char *address_key(const char *bridge, const struct ip_address *ip, unsigned prefix)
+{
+	const struct ip_address first = ip_with_host_bits(*ip, prefix, false);
+
+	return hv_xasprintf("%s %s/%u", bridge, ip_text(&first).text, prefix);
+}
+
+static void add_address_keys(struct kept_vm *e, const char *bridge, const struct name_list *texts)
+{
+	for (size_t i = 0; i < texts->count; i++) {
+		struct ip_address ip;
+		const unsigned prefix = subnet_or_address_read(texts->at[i], &ip);
+		_cleanup_free_ char *key = prefix ? address_key(bridge, &ip, prefix) : NULL;
+
+		if (key)
+			name_list_add(&e->address_keys, key);
+	}
+}
+
+static void read_addresses(struct kept_vm *e, const struct vm *vm)
+{
+	_cleanup_nic_guards_ struct nic_guards guards = {0};
+
+	text_set_optional(&e->nic_guards, vm->firewall.nics);
+	name_list_done(&e->address_keys);
+	nic_guards_read(&vm->firewall, &guards);
+	for (const struct vm_nic *nic = e->nics.at; nic < e->nics.at + e->nics.count; nic++) {
+		add_address_keys(e, nic->bridge, &nic->given);
+		if (*nic_guards_get(&guards, nic->mac)->mac)
+			add_address_keys(e, nic->bridge,
+					 &nic_guards_get(&guards, nic->mac)->addresses);
+	}
+}
+
 static void add_uses(struct kept_cache *cache, struct kept_vm *e)
 {
 	for (size_t i = 0; i < e->held.count; i++) {
@@ -96,6 +133,8 @@ static void add_uses(struct kept_cache *cache, struct kept_vm *e)
 	}
 	for (size_t i = 0; i < e->macs.count; i++)
 		add_use(cache, e, USE_MAC, e->macs.at[i]);
+	for (size_t i = 0; i < e->address_keys.count; i++)
+		add_use(cache, e, USE_ADDRESS, e->address_keys.at[i]);
 }
 
 static void drop_uses(struct kept_cache *cache, struct kept_vm *e)
@@ -125,6 +164,14 @@ const char *kept_cache_rival(const struct kept_cache *cache, const struct kept *
 const char *kept_cache_mac_user(const struct kept_cache *cache, const char *mac, size_t n)
 {
 	return user_at(cache, (struct use){USE_MAC, mac, NULL}, n);
+}
+
+const char *kept_cache_address_user(const struct kept_cache *cache, const char *bridge,
+				    const struct ip_address *ip, unsigned prefix, size_t n)
+{
+	_cleanup_free_ char *key = address_key(bridge, ip, prefix);
+
+	return user_at(cache, (struct use){USE_ADDRESS, key, NULL}, n);
 }
 
 /* ---- reading one VM */
@@ -232,13 +279,16 @@ static bool read_vm(struct kept_cache *cache, const struct vm *vm)
 	memcpy(e->names, names, sizeof(names));
 	e->hash = vm->hash;
 	/* Most changes, such as those of a failover, leave the index as it is. */
-	if (parses || vm->task || vm->snapshots.n_files || e->held.count > e->n_defined) {
+	if (parses || vm->task || vm->snapshots.n_files || e->held.count > e->n_defined ||
+	    strcmp(e->nic_guards ? e->nic_guards : "",
+		   vm->firewall.nics ? vm->firewall.nics : "") != 0) {
 		drop_uses(cache, e);
+		cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid, e->name);
 		text_set(&e->name, vm->name);
-		cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid);
 		if (parses)
 			read_definition(e, vm);
-		cache->nics_stamp += vm_nics_hash(&e->nics, e->uuid);
+		cache->nics_stamp += vm_nics_hash(&e->nics, e->uuid, e->name);
+		read_addresses(e, vm);
 		kept_list_cut(&e->held, e->n_defined);
 		read_undefined(vm, &e->held);
 		add_uses(cache, e);
@@ -255,7 +305,9 @@ static void forget_vm(struct kept_cache *cache, struct kept_vm *e)
 		renew_record(cache, e, NULL);
 	drop_uses(cache, e);
 	set_remove(&cache->vms, e);
-	cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid);
+	cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid, e->name);
+	name_list_done(&e->address_keys);
+	free(e->nic_guards);
 	forget_definition(e);
 	free(e->record.data);
 	free(e->name);

@@ -8,6 +8,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_KEPT_CACHE_H
 #define HV_CLUSTERD_REQUESTS_KEPT_CACHE_H
 
+#include "base/subnet.h"
 #include "clusterd/firewall/vm_nics.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/xml/xpath.h"
@@ -46,6 +47,9 @@ const struct kept_list *kept_cache_held(const struct kept_cache *cache, const ch
 /* The UUID of the n-th VM, by name, whose files may clash with `k`. NULL: there are no more. */
 const char *kept_cache_rival(const struct kept_cache *cache, const struct kept *k, size_t n);
 const char *kept_cache_mac_user(const struct kept_cache *cache, const char *mac, size_t n);
+/* Likewise for the VMs whose `--ip` or `addresses=` has just this network of that address. */
+const char *kept_cache_address_user(const struct kept_cache *cache, const char *bridge,
+				    const struct ip_address *ip, unsigned prefix, size_t n);
 /* A file whose first *ret_bytes are all VMs' KeptRecords, for a child. Malloc'ed; NULL: errno. */
 char *kept_cache_records(struct kept_cache *cache, uint64_t *ret_bytes);
 

@@ -2,6 +2,7 @@
 /* Plans the task "change", and checks the new definition against the other VMs. */
 #include "base/text.h"
 #include "clusterd/firewall/prepare.h"
+#include "clusterd/network/prepare.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
@@ -142,6 +143,18 @@ static enum hv_rc check_possible(const struct cluster *c, const struct vm *vm,
 	return HV_OK;
 }
 
+static void warn_of_change(const struct cluster *c, const struct vm *vm, const Hv__VmChange *change,
+			   const char *xml, struct command_plan *plan)
+{
+	if (!text_starts(change->verb, "media "))
+		command_plan_warn(
+		    plan, project_limits_warning(c, cluster_project(c, vm->project), change->xml));
+	command_plan_warn(plan, pages_warning(c, vm, change));
+	command_plan_warn(plan, change_firmware_warning(xml, change->xml));
+	if (strcmp(change->verb, "disk remove") == 0)
+		command_plan_warn(plan, detached_overlay(vm, xml, change->xml));
+}
+
 /* The brain refuses a VM that does not exist, and malformed data. */
 enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
@@ -149,6 +162,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	_cleanup_message_ Hv__VmChange *change =
 	    message_unpack(&hv__vm_change__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	_cleanup_(nic_settings_done) struct nic_settings settings = {0};
 	_cleanup_free_ char *xml = NULL;
 	enum hv_rc rc;
 	size_t len;
@@ -175,6 +189,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	}
 	network_resolve_change(c, change);
 	nic_guard_take_settings(vm, change, task);
+	settings = nic_settings_take(change);
 	resolve_folder(c, vm, change);
 	rc = rbd_resolve_change(c, change, xml, plan);
 	if (rc != HV_OK)
@@ -194,16 +209,12 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 				      plan);
 	if (rc == HV_OK)
 		rc = prepare_task_guard(c, task, change->xml, plan);
+	if (rc == HV_OK)
+		rc = prepare_addresses_of_change(c, task, change, &settings, plan);
 	if (rc != HV_OK)
 		return rc;
 	claim_disks(c, task, xml, change);
-	if (!text_starts(change->verb, "media "))
-		command_plan_warn(
-		    plan, project_limits_warning(c, cluster_project(c, vm->project), change->xml));
-	command_plan_warn(plan, pages_warning(c, vm, change));
-	command_plan_warn(plan, change_firmware_warning(xml, change->xml));
-	if (strcmp(change->verb, "disk remove") == 0)
-		command_plan_warn(plan, detached_overlay(vm, xml, change->xml));
+	warn_of_change(c, vm, change, xml, plan);
 	free(task->data.data);
 	task->data = message_pack(&change->base);
 	return HV_OK;

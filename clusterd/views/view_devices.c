@@ -97,7 +97,7 @@ static Hv__NicInfo *nic_info(const struct cluster *c, const struct vm *vm, xmlNo
 	nic->outbound = strtoull(tree_get(bandwidth, "outbound", "average"), NULL, 10) * 1024;
 	add_limit(&nic->limits, "inbound", nic->inbound, true);
 	add_limit(&nic->limits, "outbound", nic->outbound, true);
-	view_nic_guard(vm, nic);
+	view_nic_guard(c, vm, nic);
 	return nic;
 }
 
@@ -204,6 +204,7 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 	xmlNodePtr os = tree_section(doc, "os"), devices = tree_section(doc, "devices");
 	const struct hardware hardware = hardware_of(doc);
 	_cleanup_values_ struct xpath_values given = given_addresses_of(doc);
+	_cleanup_vm_nics_ struct vm_nics nics = vm_nics_of(doc);
 	_cleanup_kept_ struct kept_list kept = {0};
 	_cleanup_free_ char *origin = origin_of(doc);
 	_cleanup_free_ char *loss = cpu_loss_of(v->c, vm, doc);
@@ -220,8 +221,8 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 	show->firmware = view_str(hardware.uefi ? "uefi" : "bios");
 	show->secure_boot = hardware.secure_boot;
 	add_boot_order(os, devices, show);
-	for (size_t i = 0; i < given.count; i++)
-		MESSAGE_APPEND(show, given_addresses, view_str(given.at[i]));
+	view_given_addresses(v->c, vm, &nics, &given, &show->given_addresses,
+			     &show->n_given_addresses);
 	kept_read_doc(doc, &kept);
 	TREE_NAMED (n, devices, "disk")
 		view_add(b, &show->drives, &show->n_drives, disk_info(v->c, n, &kept));

@@ -4,6 +4,7 @@
 
 #include "clusterd/firewall/prepare.h"
 #include "clusterd/grants/sight.h"
+#include "clusterd/network/nic_facts.h"
 #include "proto/message.h"
 #include "resource/controller/firewall/firewall.h"
 
@@ -55,6 +56,8 @@ static Hv__FirewallGroupInfo *info_of(const struct view *v, const struct firewal
 #define X(list) texts_set(&info->list, &info->n_##list, g->list, g->n_##list);
 	FIREWALL_LISTS(X)
 #undef X
+	info->incoming = view_str(firewall_default_word(g->incoming, false));
+	info->outgoing = view_str(firewall_default_word(g->outgoing, true));
 	info->editable = v->role == ADMIN ||
 			 (project && v->rights && rights_on_project(v->rights, project) >= OWNER);
 	info->vms = m->count;
@@ -143,21 +146,59 @@ void view_vm_firewall(const struct view *v, const struct vm *vm, struct view_bud
 	b->left -= bytes < b->left ? bytes : b->left;
 }
 
-void view_nic_guard(const struct vm *vm, Hv__NicInfo *nic)
+void view_nic_guard(const struct cluster *c, const struct vm *vm, Hv__NicInfo *nic)
 {
-	_cleanup_nic_guards_ struct nic_guards guards = {0};
-	const struct nic_guard *entry;
+	_cleanup_vm_facts_ struct vm_facts facts;
+	_cleanup_nic_facts_ struct nic_facts n = {0};
 
-	nic_guards_read(&vm->firewall, &guards);
-	entry = nic_guards_get(&guards, nic->mac);
-	nic->guard = firewall_guards_text(entry->guards);
-	texts_set(&nic->addresses, &nic->n_addresses, entry->addresses.at, entry->addresses.count);
+	vm_facts_read(c, NULL, vm, &facts);
+	n = nic_facts_of(&facts, nic->mac, nic->source);
+	nic->guard = firewall_guards_text(n.guards);
+	texts_set(&nic->addresses, &nic->n_addresses, n.listed->addresses.at,
+		  n.listed->addresses.count);
+	texts_set(&nic->ips, &nic->n_ips, n.given.at, n.given.count);
+	nic->gateway = n.is_gateway;
+	if (n.serves & GUARD_DHCP)
+		MESSAGE_APPEND(nic, serves, view_str("dhcp"));
+	if (n.serves & GUARD_ROUTER)
+		MESSAGE_APPEND(nic, serves, view_str("router"));
+}
+
+/* A NIC's address from the log replaces what `--ip` has noted in that family. */
+void view_given_addresses(const struct cluster *c, const struct vm *vm, const struct vm_nics *nics,
+			  const struct xpath_values *noted, char ***list, size_t *count)
+{
+	_cleanup_message_ Hv__VmDetails *found = MESSAGE_NEW(vm_details);
+	_cleanup_name_list_ struct name_list replaced = {0};
+	struct nic_addresses all;
+
+	nic_addresses_read(vm->nic_addresses, &all);
+	for (const struct vm_nic *nic = nics->at; all.count && nic < nics->at + nics->count;
+	     nic++) {
+		const struct nic_address *e =
+		    nic_addresses_find(&all, nic->mac, cluster_network_on(c, nic->bridge));
+
+		for (size_t i = 0; e && i < ARRAY_SIZE(e->ip); i++)
+			if (e->ip[i].family)
+				MESSAGE_APPEND(found, given_addresses,
+					       view_str(ip_text(&e->ip[i]).text));
+		for (size_t i = 0; e && i < nic->given.count; i++)
+			if (e->ip[strchr(nic->given.at[i], ':') != NULL].family)
+				name_list_add(&replaced, nic->given.at[i]);
+	}
+	for (size_t i = 0; i < noted->count; i++)
+		if (!name_list_has(&replaced, noted->at[i]))
+			MESSAGE_APPEND(found, given_addresses, view_str(noted->at[i]));
+	texts_set(list, count, found->given_addresses, found->n_given_addresses);
 }
 
 void view_firewall_warnings(const struct view *v, Hv__StatusResponse *s)
 {
+	char *closing = firewall_upgrade_warning(v->c, v->kept);
 	size_t count = 0;
 
+	if (closing)
+		MESSAGE_APPEND(s, warnings, closing);
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
 		_cleanup_free_ char *problem =

@@ -2,6 +2,7 @@
 /* firewall explain: judges each pair of NICs and addresses by the message that the hosts get. */
 #include "clusterd/firewall/mirror.h"
 #include "clusterd/firewall/prepare.h"
+#include "clusterd/network/nic_facts.h"
 #include "clusterd/views/view_items.h"
 #include "proto/firewall_judge.h"
 #include "proto/message.h"
@@ -12,6 +13,7 @@
 
 #define HELP "hvcluster help firewall explain"
 #define PATHS_MAX 64
+#define PORTS 65536
 
 /* A VM, or a machine outside, which counts as one NIC without a bridge. */
 struct party {
@@ -34,6 +36,7 @@ struct inquiry {
 	struct party client, server;
 	struct firewall_question q;
 	struct view_budget budget;
+	struct ip_address multicast; /* that the request names */
 	bool cut;
 	Hv__FirewallExplainResponse *out;
 };
@@ -49,13 +52,12 @@ static void add_addresses(struct end *e, int family, char *const *texts, size_t 
 			name_list_add(&e->addresses, texts[i]);
 }
 
-/* The addresses of cloud-init count if no others are known, and the VM has one NIC. */
+/* The addresses of cloud-init count if no others are known. */
 static struct end end_of(const struct inquiry *in, const struct party *p, size_t nic)
 {
-	_cleanup_nic_guards_ struct nic_guards guards = {0};
+	_cleanup_vm_facts_ struct vm_facts facts = {0};
+	_cleanup_nic_facts_ struct nic_facts n = {0};
 	struct end e = {.party = p, .nic = &p->nics->at[nic]};
-	const struct xpath_values *given;
-	const struct name_list *listed;
 
 	if (!p->vm) {
 		add_addresses(&e, in->q.family, (char *const *)&p->name, 1);
@@ -63,13 +65,14 @@ static struct end end_of(const struct inquiry *in, const struct party *p, size_t
 	}
 	for (size_t i = 0; !e.port && i < in->firewall->n_vms; i++)
 		if (strcmp(in->firewall->vms[i]->uuid, p->vm->uuid) == 0)
-			e.port = firewall_port_of(in->firewall->vms[i], e.nic->mac, e.nic->bridge);
-	nic_guards_read(&p->vm->firewall, &guards);
-	listed = &nic_guards_get(&guards, e.nic->mac)->addresses;
-	given = kept_cache_addresses(kept_cache_main(), p->vm);
-	add_addresses(&e, in->q.family, listed->at, listed->count);
-	if (!e.addresses.count && p->nics->count == 1)
-		add_addresses(&e, in->q.family, given->at, given->count);
+			e.port = firewall_port_of(in->firewall->policy, in->firewall->vms[i],
+						  e.nic->mac, e.nic->bridge);
+	vm_facts_read(in->c, NULL, p->vm, &facts);
+	n = nic_facts_of(&facts, e.nic->mac, e.nic->bridge);
+	add_addresses(&e, in->q.family, n.given.at, n.given.count);
+	add_addresses(&e, in->q.family, n.listed->addresses.at, n.listed->addresses.count);
+	if (!e.addresses.count)
+		add_addresses(&e, in->q.family, e.nic->given.at, e.nic->given.count);
 	if (!e.addresses.count)
 		name_list_add(&e.addresses, "");
 	return e;
@@ -101,7 +104,18 @@ static char *step_text(const struct firewall_step *s, const char *vm)
 				    s->of_project ? "the project's" : "the administrators'");
 	case FIREWALL_CLOSED:
 		return hv_xasprintf("%s passes no packet, because it lacks one of its groups", vm);
+	case FIREWALL_BLOCKED:
+		return hv_xasprintf("%s does not let %s %s: group %s blocks %s", vm, packet, way,
+				    s->group, s->rule);
+	case FIREWALL_EXCEPTED:
+		return hv_xasprintf("%s does not block %s on its way %s: group %s excepts %s", vm,
+				    packet, way, s->group, s->rule);
+	case FIREWALL_GUARDED:
+		return hv_xasprintf(
+		    "%s does not let %s out: its guard dhcp drops a DHCP server's packets", vm,
+		    packet);
 	case FIREWALL_FOREIGN_ADDRESS:
+	case FIREWALL_CAUSES:
 		break;
 	}
 	return hv_xasprintf("%s does not let %s out: its guard allows no such address", vm, packet);
@@ -148,15 +162,64 @@ static struct firewall_end judged_end(const struct end *e, const char *address, 
 	return end;
 }
 
+/* A deny of the other direction may have only some of the ports that clients choose. */
+static void add_port_bounds(const Hv__FilterPolicy *policy, const Hv__FilterPort *port,
+			    bool *begins)
+{
+	for (size_t i = 0; port && i < port->n_groups; i++) {
+		const Hv__FilterGroup *g = policy->groups[port->groups[i]];
+
+		for (size_t k = 0; k < g->n_deny; k++) {
+			struct firewall_rule r;
+			_cleanup_free_ char *fault = firewall_rule_read(g->deny[k], &r);
+
+			for (size_t n = 0; n < r.n_ports; n++)
+				begins[r.ports[n].first] = begins[r.ports[n].last + 1] = true;
+		}
+	}
+}
+
+/* "": all of them fare alike. The caller frees. */
+static char *lost_client_ports(const struct inquiry *in)
+{
+	_cleanup_free_ bool *begins = hv_xcalloc(PORTS + 1, sizeof(*begins));
+	_cleanup_buffer_ struct buffer lost = {0};
+	struct firewall_question q = in->q;
+	unsigned from = 0;
+	bool any_passes = false;
+
+	add_port_bounds(in->firewall->policy, q.client.port, begins);
+	add_port_bounds(in->firewall->policy, q.server.port, begins);
+	begins[FIREWALL_CLIENT_PORTS_FROM] = begins[PORTS] = true;
+	for (unsigned port = FIREWALL_CLIENT_PORTS_FROM; port <= PORTS; port++) {
+		bool passes;
+
+		if (!begins[port])
+			continue;
+		q.client_port = (uint16_t)port;
+		passes = port == PORTS || firewall_judge(in->firewall->policy, &q).reaches;
+		any_passes |= passes && port < PORTS;
+		if (passes && from && lost.len < FIREWALL_RULE_MAX)
+			buffer_join(&lost, ",", "%u-%u", from, port - 1);
+		from = passes ? 0 : from ? from : port;
+	}
+	return hv_xstrdup(any_passes && lost.len ? lost.data : "");
+}
+
 static void judge(struct inquiry *in, const struct end *client, const struct end *server,
 		  Hv__FirewallPath *path)
 {
-	static const char *const causes[] = {"allowed", "denied", "no-rule", "closed",
-					     "foreign-address"};
+	static const char *const causes[] = {"allowed",		"denied",  "no-rule", "closed",
+					     "foreign-address", "blocked", "guarded", "excepted"};
 	struct firewall_verdict verdict;
 
 	in->q.client = judged_end(client, path->client_address, path->routed);
 	in->q.server = judged_end(server, path->server_address, path->routed);
+	in->q.multicast = (struct ip_address){0};
+	if (*path->multicast)
+		ip_read(path->multicast, &in->q.multicast);
+	if (!in->q.client_port && in->q.port)
+		path->lost_client_ports = lost_client_ports(in);
 	verdict = firewall_judge(in->firewall->policy, &in->q);
 	path->reaches = verdict.reaches;
 	path->depends_on_address = verdict.depends_on_address;
@@ -168,7 +231,9 @@ static void judge(struct inquiry *in, const struct end *client, const struct end
 
 /* ---- all paths */
 
-static void add_paths(struct inquiry *in, size_t client_nic, size_t server_nic, bool routed)
+/* `multicast` may be NULL. */
+static void add_paths(struct inquiry *in, size_t client_nic, size_t server_nic, bool routed,
+		      const char *multicast)
 {
 	_cleanup_(end_done) struct end client = end_of(in, &in->client, client_nic);
 	_cleanup_(end_done) struct end server = end_of(in, &in->server, server_nic);
@@ -186,6 +251,7 @@ static void add_paths(struct inquiry *in, size_t client_nic, size_t server_nic, 
 		path->client_address = view_str(client.addresses.at[i / server.addresses.count]);
 		path->server_address = view_str(server.addresses.at[i % server.addresses.count]);
 		path->routed = routed;
+		path->multicast = view_str(multicast);
 		if (alone)
 			add_step(
 			    path, &(struct firewall_step){.at_server = alone == &server},
@@ -201,6 +267,21 @@ static void add_paths(struct inquiry *in, size_t client_nic, size_t server_nic, 
 	}
 }
 
+/* VRRP and OSPF usually go by multicast, so they get a second path. */
+static void add_family(struct inquiry *in, size_t client_nic, size_t server_nic, bool routed,
+		       int family)
+{
+	const char *usual = routed ? NULL : firewall_multicast_of(in->q.protocol, family);
+
+	in->q.family = family;
+	if (in->multicast.family == family)
+		add_paths(in, client_nic, server_nic, routed, ip_text(&in->multicast).text);
+	if (!in->multicast.family)
+		add_paths(in, client_nic, server_nic, routed, NULL);
+	if (!in->multicast.family && usual)
+		add_paths(in, client_nic, server_nic, routed, usual);
+}
+
 static void add_pairs(struct inquiry *in, bool routed)
 {
 	const struct vm_nics *from = in->client.nics, *to = in->server.nics;
@@ -211,10 +292,8 @@ static void add_pairs(struct inquiry *in, bool routed)
 		if (routed != (in->client.vm && in->server.vm &&
 			       strcmp(from->at[a].bridge, to->at[b].bridge) != 0))
 			continue;
-		in->q.family = AF_INET;
-		add_paths(in, a, b, routed);
-		in->q.family = AF_INET6;
-		add_paths(in, a, b, routed);
+		add_family(in, a, b, routed, AF_INET);
+		add_family(in, a, b, routed, AF_INET6);
 	}
 }
 
@@ -223,10 +302,11 @@ static void note_exceptions(const struct inquiry *in)
 {
 	const unsigned port = in->q.protocol == IPPROTO_UDP ? in->q.port : 0;
 
-	if (port == 67 || port == 68 || port == 546 || port == 547)
-		MESSAGE_APPEND(in->out, notes,
-			       view_str("A DHCP client's own packets need no rule. This judges "
-					"those of another program."));
+	if (!in->q.client_port && (port == 67 || port == 68 || port == 546 || port == 547))
+		MESSAGE_APPEND(
+		    in->out, notes,
+		    view_str("A DHCP client's own packets need no rule. This judges "
+			     "those of another program, unless --client-port is given."));
 	if ((!in->client.vm || !in->server.vm) && firewall_needs_nics(in->c))
 		MESSAGE_APPEND(in->out, notes,
 			       view_str("If the address is a VM's, ask with its name: tag:, "
@@ -251,7 +331,7 @@ static void explain(struct inquiry *in)
 		MESSAGE_APPEND(out, notes,
 			       view_str("The VMs share no network, so they need a router, which is "
 					"not judged here. Behind it, tag:, project: and group: "
-					"match only NICs that have addresses=."));
+					"match only NICs whose addresses are known."));
 	if (!out->reaches)
 		note_exceptions(in);
 	if (in->cut)
@@ -267,8 +347,11 @@ static char *read_service(const char *text, struct firewall_question *q)
 
 	if (fault)
 		return fault;
-	if (strchr(text, ',') || r.protocol == PROTOCOL_ANY || r.n_ports != has_ports ||
-	    r.ports[0].first != r.ports[0].last)
+	if (r.protocol == PROTOCOL_TCP_AND_UDP && r.n_ports)
+		return hv_xasprintf("'%s' has two protocols: ask for tcp/%u or udp/%u", text,
+				    r.ports[0].first, r.ports[0].first);
+	if (strchr(text, ',') || r.protocol == PROTOCOL_ANY || r.protocol == PROTOCOL_TCP_AND_UDP ||
+	    r.n_ports != has_ports || r.ports[0].first != r.ports[0].last)
 		return hv_xasprintf("'%s' is not one service, such as tcp/5432, udp/53 or ping",
 				    text);
 	q->protocol = r.protocol == PROTOCOL_ICMP || r.protocol == IPPROTO_ICMP ||
@@ -279,9 +362,23 @@ static char *read_service(const char *text, struct firewall_question *q)
 	return NULL;
 }
 
+/* A multicast address may also stand for the server, which is then not judged. */
+static char *read_more(const Hv__FirewallExplainRequest *req, struct inquiry *in)
+{
+	const char *group = *req->multicast ? req->multicast : in->server.vm ? "" : in->server.name;
+
+	if (req->client_port > UINT16_MAX || (req->client_port && !in->q.port))
+		return hv_xstrdup("only tcp and udp have a client's port, from 1 to 65535");
+	in->q.client_port = (uint16_t)req->client_port;
+	if (ip_read(group, &in->multicast) && ip_is_multicast(&in->multicast))
+		return NULL;
+	in->multicast = (struct ip_address){0};
+	return *req->multicast ? hv_xasprintf("'%.64s' is no multicast address", group) : NULL;
+}
+
 static struct party party_of(const struct cluster *c, const char *word, bool may_be_address)
 {
-	static struct vm_nic nowhere = {"", ""};
+	static struct vm_nic nowhere = {.mac = "", .bridge = ""};
 	static const struct vm_nics outside = {.at = &nowhere, .count = 1};
 	const struct vm *vm = cluster_vm_by_name(c, word);
 	struct ip_address address;
@@ -307,6 +404,7 @@ enum hv_rc view_firewall_explain(const struct view *v, const Hv__FirewallExplain
 		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list",
 				 "there is no VM " SUBJECT_CUT(64),
 				 own.nics ? other.name : own.name);
+	fault = fault ? fault : read_more(req, &in);
 	if (fault || own.vm == other.vm)
 		return view_fail(r, HV_BAD_INPUT, HELP, "%s",
 				 fault ? fault : "a guest's packets to itself meet no firewall");

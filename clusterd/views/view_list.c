@@ -3,6 +3,7 @@
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/kept_cache.h"
 #include "clusterd/views/view_disk_witness.h"
+#include "clusterd/views/view_firewall.h"
 #include "clusterd/views/view_items.h"
 #include "clusterd/views/view_protection.h"
 
@@ -11,7 +12,8 @@
 
 #include <string.h>
 
-static Hv__VmDetails *details_of(const struct kept_cache *cache, const struct vm *vm)
+static Hv__VmDetails *details_of(const struct cluster *c, const struct kept_cache *cache,
+				 const struct vm *vm)
 {
 	const struct xpath_values *macs = kept_cache_macs(cache, vm);
 	const struct xpath_values *addresses = kept_cache_addresses(cache, vm);
@@ -19,8 +21,8 @@ static Hv__VmDetails *details_of(const struct kept_cache *cache, const struct vm
 
 	for (size_t i = 0; i < macs->count; i++)
 		MESSAGE_APPEND(details, macs, view_str(macs->at[i]));
-	for (size_t i = 0; i < addresses->count; i++)
-		MESSAGE_APPEND(details, given_addresses, view_str(addresses->at[i]));
+	view_given_addresses(c, vm, kept_cache_nics(cache, vm), addresses,
+			     &details->given_addresses, &details->n_given_addresses);
 	details->notes = view_str(vm->notes);
 	return details;
 }
@@ -57,7 +59,7 @@ enum hv_rc view_vm_list(const struct view *v, const Hv__VmListRequest *req, Hv__
 			continue;
 		info = list->n_vms < limit ? view_judged_vm(&basis, vm) : NULL;
 		if (info && details)
-			info->details = details_of(v->kept, vm);
+			info->details = details_of(v->c, v->kept, vm);
 		if (!info || !view_add(&budget, &list->vms, &list->n_vms, info)) {
 			list->more = true;
 			break;

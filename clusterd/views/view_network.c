@@ -2,7 +2,10 @@
 /* The named networks and their VMs. The client asks the hosts whether they have them. */
 #include "clusterd/views/view_items.h"
 
+#include "base/sorted.h"
 #include "clusterd/grants/sight.h"
+#include "clusterd/network/dhcp_message.h"
+#include "clusterd/network/free_address.h"
 #include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/underlay.h"
 #include "proto/message.h"
@@ -11,6 +14,7 @@
 #include "resource/state/network.h"
 
 #define NETWORK_PAGE 32
+#define ADDRESSES_SHOWN 1000
 #define NETWORK_NAMES 20 /* VMs that are named with each */
 
 static Hv__NetworkItem *list_item(const struct view *v, const struct network *net)
@@ -30,6 +34,8 @@ static Hv__NetworkItem *list_item(const struct view *v, const struct network *ne
 		item->underlay = underlay_name(c, v->list);
 		item->shares_corosync_link = underlay_is_only_link(c, v->list);
 	}
+	item->subnets = net->subnets.n_of ? subnets_message(&net->subnets, NULL) : NULL;
+	item->given = (uint32_t)given_address_count(c, net->name);
 	texts_set(&item->only_hosts, &item->n_only_hosts, net->hosts, net->n_hosts);
 	for (size_t i = 0; i < add->n_host_uplinks; i++)
 		MESSAGE_APPEND(item, host_uplinks, add->host_uplinks[i]);
@@ -46,6 +52,51 @@ static Hv__NetworkItem *list_item(const struct view *v, const struct network *ne
 		MESSAGE_APPEND(item, hosts, host);
 	}
 	return item;
+}
+
+static int by_mac(const void *a, const void *b)
+{
+	return strcmp((*(Hv__DhcpLease *const *)a)->mac, (*(Hv__DhcpLease *const *)b)->mac);
+}
+
+/* The leases are in the order of their MAC addresses. */
+static char *host_name_of(const Hv__DhcpNetwork *dhcp, const char *mac)
+{
+	const size_t at = LOWER_BOUND(i, dhcp->n_leases, strcmp(dhcp->leases[i]->mac, mac) < 0);
+
+	return at < dhcp->n_leases && *dhcp->leases[at]->host_name
+		   ? hv_xasprintf("%s.%s", dhcp->leases[at]->host_name, dhcp->domain)
+		   : view_str("");
+}
+
+static void add_addresses(const struct view *v, const struct network *net, Hv__NetworkItem *item)
+{
+	_cleanup_message_ Hv__DhcpNetwork *dhcp =
+	    net->subnets.dhcp ? dhcp_network_of(v->c, v->kept, net) : MESSAGE_NEW(dhcp_network);
+	struct view_budget budget = {.left = VIEW_BYTES / 2};
+	const struct given_address *g;
+	struct subnet_facts f;
+
+	if (dhcp->n_leases)
+		qsort(dhcp->leases, dhcp->n_leases, sizeof(*dhcp->leases), by_mac);
+	for (size_t i = 0;
+	     item->n_addresses < ADDRESSES_SHOWN && (g = given_address_at(v->c, net->name, i));
+	     i++) {
+		Hv__NetworkAddress *a;
+
+		if (!sight_has_vm(v, g->vm))
+			continue;
+		a = MESSAGE_NEW(network_address);
+		a->address = view_str(ip_text(&g->ip).text);
+		a->vm = view_str(g->vm->name);
+		a->mac = view_str(g->mac);
+		a->host_name = host_name_of(dhcp, g->mac);
+		a->gateway = subnet_facts(&net->subnets, g->ip.family, &f) &&
+			     ip_compare(&g->ip, &f.gateway) == 0;
+		a->unused = !given_address_is_used(v->c, v->kept, g);
+		if (!view_add(&budget, &item->addresses, &item->n_addresses, a))
+			return;
+	}
 }
 
 static void count_vm(const struct vm *vm, const struct xpath_values *bridges, Hv__NetworkItem *item)
@@ -87,6 +138,8 @@ enum hv_rc view_network_list(const struct view *v, const Hv__NetworkListRequest 
 		for (size_t k = 0; k < n && sight_has_vm(v, vm); k++)
 			count_vm(vm, bridges, page[k]);
 	}
+	if (n && *req->network && v->kept)
+		add_addresses(v, cluster_network(v->c, req->network), page[0]);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_NETWORK_LIST;
 	r->network_list = list = MESSAGE_NEW(network_list_response);
 	list->upgrading = !gate_open(v->c, GATE_NETWORKS);

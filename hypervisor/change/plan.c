@@ -41,7 +41,8 @@ static bool plan_seed(struct plan *p)
 	if (s->sets_addresses)
 		given_addresses_forget(p->doc);
 	for (size_t i = 0; s->sets_addresses && i < s->n_addresses; i++)
-		given_addresses_add(p->doc, s->addresses[i]->mac, s->addresses[i]->ip);
+		given_addresses_add(p->doc, s->addresses[i]->mac, s->addresses[i]->ip,
+				    s->addresses[i]->gateway);
 	plan_note(p, "cloud-init applies this at the VM's next start");
 	return true;
 }

@@ -12,7 +12,21 @@ struct xpath_values given_addresses_of(xmlDocPtr doc)
 			      "/@ip[string-length() <= 45])[position() <= 64]");
 }
 
-void given_addresses_add(xmlDocPtr doc, const char *mac, const char *ip)
+struct xpath_values given_addresses_of_nic(xmlDocPtr doc, const char *mac, const char *attribute)
+{
+	_cleanup_free_ char *path = hv_xasprintf(NOTE "/address[position() <= 64][@mac='%s']"
+						      "/@%s[string-length() <= 45]",
+						 mac, attribute);
+
+	return xpath_all(doc, path);
+}
+
+bool given_addresses_exist(xmlDocPtr doc)
+{
+	return xpath_node(doc, NOTE);
+}
+
+void given_addresses_add(xmlDocPtr doc, const char *mac, const char *ip, const char *gateway)
 {
 	xmlNodePtr note = xpath_node(doc, NOTE), address;
 
@@ -23,6 +37,8 @@ void given_addresses_add(xmlDocPtr doc, const char *mac, const char *ip)
 	address = xmlAddChild(note, xmlNewDocNode(doc, NULL, BAD_CAST "address", NULL));
 	tree_set(address, NULL, "mac", mac);
 	tree_set(address, NULL, "ip", ip);
+	if (*gateway)
+		tree_set(address, NULL, "gateway", gateway);
 }
 
 void given_addresses_forget(xmlDocPtr doc)

@@ -35,12 +35,13 @@ static struct {
 	/* A keeper has rules whose record is lost. They stay until clusterd and libvirt have told all. */
 	bool lacks_record, surveyed;
 	/* Each change of the plan gets the next version. */
-	uint64_t version, tunnel_version, tried_version, loaded_version;
+	uint64_t version, tunnel_version, servers_version, tried_version, loaded_version;
 	char *failure; /* of the latest round */
 } fw = {.lock = PTHREAD_MUTEX_INITIALIZER,
 	.round_ended = PTHREAD_COND_INITIALIZER,
 	.version = 1,
-	.tunnel_version = 1};
+	.tunnel_version = 1,
+	.servers_version = 1};
 
 static Hv__FilterRecord *lock(void)
 {
@@ -60,7 +61,7 @@ static void unlock(Hv__FilterRecord *const *record _unused_)
 
 static bool needs_tables(const Hv__FilterRecord *r)
 {
-	return filter_record_is_on(r) || r->n_tunnel_hosts;
+	return filter_record_is_on(r) || r->n_tunnel_hosts || r->guards_servers;
 }
 
 /* Taps are remembered without tables, too: the next group would close those that have kept their names. */
@@ -139,7 +140,7 @@ static char *send_plan(struct keeper *k, Hv__FilterPlan *plan)
 	reply = keeper_call(k, &call, &why);
 	if (reply && *reply->error)
 		return hv_xstrdup(reply->error);
-	if (!plan->filters && !plan->n_tunnel_hosts)
+	if (!plan->filters && !plan->n_tunnel_hosts && !plan->guards_servers)
 		keeper_forget(k);
 	return why;
 }
@@ -164,6 +165,28 @@ static void end_round(struct round *round)
 	pthread_cond_broadcast(&fw.round_ended);
 }
 
+static bool is_stamped_earlier(const char *vm _unused_, uint64_t stamp, const void *now_us)
+{
+	return stamp < *(const uint64_t *)now_us;
+}
+
+static void tell_of_crowding(const Hv__FilterReply *seen)
+{
+	const uint64_t now_us = mono_us();
+	LOCKED(r);
+
+	for (size_t i = 0; seen && i < seen->n_crowded_taps; i++) {
+		const Hv__FilterTap *tap = filter_record_tap(r, seen->crowded_taps[i]);
+		const Hv__FilterVm *vm = tap ? filter_record_vm(r, tap->uuid) : NULL;
+
+		if (!vm)
+			continue;
+		condition_set(CONDITION_FIREWALL_FLOWS, vm->name, "");
+		condition_stamp(CONDITION_FIREWALL_FLOWS, vm->name, now_us);
+	}
+	condition_clear_if(CONDITION_FIREWALL_FLOWS, is_stamped_earlier, &now_us);
+}
+
 /* False: it has failed. */
 static bool run_round(struct keeper *k)
 {
@@ -175,6 +198,7 @@ static bool run_round(struct keeper *k)
 		return false;
 	if (round.needs_tables || round.had_tables)
 		seen = keeper_provide(k, &why);
+	tell_of_crowding(seen);
 	make_plan(&round, seen);
 	if (round.plan && !why)
 		why = send_plan(k, round.plan);
@@ -335,6 +359,20 @@ char *firewall_guard_tunnel(char *const *addresses, size_t count)
 	return !count || fw.loaded_version >= fw.tunnel_version
 		   ? NULL
 		   : await_version(fw.tunnel_version, false);
+}
+
+char *firewall_guard_servers(bool any)
+{
+	LOCKED(r);
+
+	if (r->guards_servers != any) {
+		r->guards_servers = any;
+		changed(r);
+		fw.servers_version = fw.version;
+	}
+	return !any || fw.loaded_version >= fw.servers_version
+		   ? NULL
+		   : await_version(fw.servers_version, false);
 }
 
 char *firewall_remove(const char *run_dir)

@@ -36,6 +36,8 @@ bool firewall_has_admitted(const char *uuid);
 char *firewall_await(void);
 /* Lets VXLAN pass only between these addresses; none: ends that. Quick if nothing changes. */
 char *firewall_guard_tunnel(char *const *addresses, size_t count);
+/* Likewise: keeps the frames of networks' DHCP servers among this host's taps. */
+char *firewall_guard_servers(bool any);
 /* Removes keeper, tables and record, on a host where no hypervisord runs. */
 char *firewall_remove(const char *run_dir);
 

@@ -42,8 +42,15 @@ static void keep_peer(Hv__FilterPolicy *p, const Hv__FilterPeer *former)
 	if (firewall_peer(p, former->name)) {
 		Hv__FilterPeer *peer = p->peers[at];
 
-		unite(&peer->macs, &peer->n_macs, former->macs, former->n_macs);
-		unite(&peer->addresses, &peer->n_addresses, former->addresses, former->n_addresses);
+#define UNITE(list) unite(&peer->list, &peer->n_##list, former->list, former->n_##list)
+		UNITE(macs);
+		UNITE(addresses);
+		UNITE(banned_macs);
+		UNITE(banned_addresses);
+		UNITE(placed);
+		UNITE(routed);
+#undef UNITE
+		firewall_peer_sort(peer);
 		return;
 	}
 	MESSAGE_APPEND(p, peers, NULL);
@@ -171,14 +178,15 @@ Hv__FilterPlan *filter_record_plan(const Hv__FilterRecord *r)
 	Hv__FilterPlan *plan = MESSAGE_NEW(filter_plan);
 
 	texts_set(&plan->tunnel_hosts, &plan->n_tunnel_hosts, r->tunnel_hosts, r->n_tunnel_hosts);
+	plan->guards_servers = r->guards_servers;
 	plan->filters = filter_record_is_on(r);
 	if (!plan->filters)
 		return plan;
 	plan->policy = message_copy(&r->wanted->policy->base);
 	for (size_t i = 0; i < r->n_taps; i++) {
 		const Hv__FilterTap *tap = r->taps[i];
-		Hv__FilterPort *port =
-		    firewall_port_of(filter_record_vm(r, tap->uuid), tap->mac, tap->bridge);
+		Hv__FilterPort *port = firewall_port_of(
+		    plan->policy, filter_record_vm(r, tap->uuid), tap->mac, tap->bridge);
 
 		message_set(&port->tap, tap->name);
 		MESSAGE_APPEND(plan, ports, port);

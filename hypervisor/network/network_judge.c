@@ -119,7 +119,7 @@ static void judge_uplink(const struct host_links *links, const struct host_link 
 static bool leads_to_guest(const struct host_link *port)
 {
 	return strcmp(port->kind, "tun") == 0 || text_starts(port->name, "veth") ||
-	       text_starts(port->name, "fwpr");
+	       text_starts(port->name, "fwpr") || text_starts(port->name, SERVER_PORT_PREFIX);
 }
 
 static void judge_aware_bridge(const struct host_links *links, const struct host_link *bridge,

@@ -85,7 +85,8 @@ void plan_give_identity(xmlDocPtr doc, const Hv__VmSpec *spec)
 	if (!spec->isolated)
 		given_addresses_forget(doc);
 	for (size_t i = 0; i < spec->n_addresses; i++)
-		given_addresses_add(doc, spec->addresses[i]->mac, spec->addresses[i]->ip);
+		given_addresses_add(doc, spec->addresses[i]->mac, spec->addresses[i]->ip,
+				    spec->addresses[i]->gateway);
 	origin_set(doc, spec->origin);
 }
 

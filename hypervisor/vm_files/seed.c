@@ -2,6 +2,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/vm_files/pack.h"
+#include "hypervisor/vm_files/seed_network.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/seed.h"
 #include "storage/copy.h"
@@ -66,13 +67,15 @@ void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data)
 {
 	_cleanup_free_ char *meta_data =
 	    hv_xasprintf("instance-id: %s\nlocal-hostname: \"%s\"\n", plan->uuid, plan->name);
+	_cleanup_free_ char *network = seed_network_complete(
+	    plan->files->network_config, plan->files->nic_setups, plan->files->n_nic_setups);
 	Hv__Seed seed = HV__SEED__INIT;
 
 	for (char *c; (c = strchr(meta_data, '_'));) /* valid in a VM's name, not in a host name */
 		*c = '-';
 	seed.meta_data = meta_data;
 	seed.user_data = (char *)user_data;
-	seed.network_config = plan->files->network_config;
+	seed.network_config = network;
 	write_files(path, VOLUME_ID, &seed);
 }
 
@@ -166,9 +169,19 @@ static void replace_image(const char *name, const char *scratch)
 		fail(HV_IO, "%s has not kept the new settings", name);
 }
 
+static Hv__Seed *completed(const Hv__SeedChange *change)
+{
+	Hv__Seed *seed = message_copy(&change->seed->base);
+	_cleanup_free_ char *network =
+	    seed_network_complete(seed->network_config, change->nic_setups, change->n_nic_setups);
+
+	message_set(&seed->network_config, network);
+	return seed;
+}
+
 void seed_replace(const Hv__SeedJob *job)
 {
-	const Hv__Seed *seed = job->change->seed;
+	_cleanup_message_ Hv__Seed *seed = completed(job->change);
 	_cleanup_free_ char *name = own_seed(job), *scratch = scratch_file(job);
 	_cleanup_message_ Hv__Seed *present = read_volume(job, name);
 	_cleanup_free_ char *sum = present ? seed_sum(present) : NULL, *new_sum = seed_sum(seed);

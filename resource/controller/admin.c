@@ -8,6 +8,7 @@
 #include "resource/controller/conflicts.h"
 #include "resource/controller/firewall/firewall.h"
 #include "resource/controller/access/grant_check.h"
+#include "resource/controller/network/network.h"
 #include "resource/controller/no_change.h"
 #include "resource/controller/access/quota.h"
 #include "resource/controller/task/task.h"
@@ -133,7 +134,8 @@ static struct answer own_check(struct cluster *c, const Hv__Command *cmd)
 	return answer_ok(0);
 }
 
-static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
+static struct answer dispatch(struct cluster *c, const Hv__Command *cmd,
+			      struct nic_addresses *ret_addresses)
 {
 	const char *actor = actor_of(cmd);
 	struct answer refusal = grant_check(c, cmd);
@@ -146,6 +148,8 @@ static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 		refusal = conflicts_check(c, cmd, CONFLICTS_LATE);
 	if (refusal.rc == HV_OK)
 		refusal = quota_check(c, cmd);
+	if (refusal.rc == HV_OK)
+		refusal = nic_wishes_plan(c, cmd, ret_addresses);
 	if (refusal.rc != HV_OK)
 		return refusal;
 	switch (cmd->body_case) {
@@ -167,13 +171,15 @@ struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd)
 	_cleanup_draft_ struct vm draft = {0};
 	/* The draft comes first, because the command ends the record of a former VM. */
 	bool adds_vm = gate_open(c, GATE_FIREWALL) && firewall_draft_new(c, cmd, &draft);
-	struct answer a = dispatch(c, cmd);
+	struct nic_addresses addresses;
+	struct answer a = dispatch(c, cmd, &addresses);
 
 	if (a.rc == HV_OK && adds_vm)
 		firewall_arrive(c, &draft);
 	if (a.rc == HV_OK && guard_of_task(c, cmd))
 		admin_nic_guard(c, actor_of(cmd), guard_of_task(c, cmd));
 	if (a.rc == HV_OK) {
+		nic_wishes_fulfil(c, actor_of(cmd), cmd, &addresses);
 		quota_reserve(c, cmd);
 		grant_settle(c, cmd);
 		vm_devices_settle(c, cmd);

@@ -7,11 +7,19 @@
 
 #include "proto/message.h"
 #include "proto/network_name.h"
+#include "resource/controller/network/network.h"
+#include "resource/state/firewall.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
 
 #define ALL_NETWORKS "hvcluster network list"
+
+static struct answer answer_no_network(const char *name)
+{
+	return answer_no(HV_NOT_FOUND, ALL_NETWORKS, "there is no network " SUBJECT,
+			 hv_name_valid(name) ? name : "?");
+}
 
 static char *description(const struct network *net)
 {
@@ -68,6 +76,8 @@ static struct answer check_add(const struct cluster *c, const Hv__NetworkAdd *cm
 	_cleanup_free_ char *is = old ? description(old) : NULL;
 	struct answer a = answer_ok(0);
 
+	if (cmd->only_subnets)
+		return old ? a : answer_no_network(cmd->name);
 	if (cmd->is_private && !gate_open(c, GATE_PRIVATE_NETWORKS))
 		return answer_no(HV_BAD_INPUT, "hvcluster upgrade finish",
 				 "the cluster's level has no private networks");
@@ -95,11 +105,17 @@ struct answer admin_network_add(struct cluster *c, const char *actor, const Hv__
 	    fault ? answer_no(HV_BAD_INPUT, "hvcluster help network add", AS_WORDED, fault)
 		  : check_add(c, cmd);
 	bool exists = cluster_network(c, cmd->name);
+	_cleanup_subnets_ struct subnets subnets = {0};
 	_cleanup_free_ char *is = NULL;
 
+	if (a.rc == HV_OK && cmd->subnets)
+		a = subnets_check(c, cmd, &subnets);
 	if (a.rc != HV_OK)
 		return a;
-	network_put(c, cmd);
+	if (!cmd->only_subnets)
+		network_put(c, cmd);
+	if (cmd->subnets)
+		subnets_put(c, actor, cmd->name, &subnets);
 	is = description(cluster_network(c, cmd->name));
 	journal_why(c, SEV_NOTICE, "network", cmd->name, exists ? is : "new", is,
 		    WHY(ADMIN, .subject = actor));
@@ -110,15 +126,20 @@ struct answer admin_network_remove(struct cluster *c, const char *actor,
 				   const Hv__NetworkRemove *cmd)
 {
 	const struct network *net = cluster_network(c, cmd->name);
+	const struct firewall_group *user = firewall_naming_network(c, cmd->name);
 	_cleanup_free_ char *was = NULL;
 
 	if (!net)
-		return answer_no(HV_NOT_FOUND, ALL_NETWORKS, "there is no network " SUBJECT,
-				 hv_name_valid(cmd->name) ? cmd->name : "?");
+		return answer_no_network(cmd->name);
+	if (user)
+		return answer_no(HV_REFUSED,
+				 "change that first: " CMD("hvcluster help firewall set"),
+				 "firewall group %s names network " SUBJECT, user->name, net->name);
 	was = description(net);
 	journal_why(c, SEV_NOTICE, "network", net->name, was, "removed",
 		    WHY(ADMIN, .subject = actor));
 	projects_forget_network(c, net->name);
 	network_delete(c, net);
+	subnets_put(c, actor, cmd->name, NULL);
 	return answer_ok(0);
 }

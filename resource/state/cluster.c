@@ -6,6 +6,7 @@
 #include "fence/fence_plan.h"
 #include "resource/state/device.h"
 #include "resource/state/firewall.h"
+#include "resource/state/nic_addresses.h"
 #include "resource/state/disk_array.h"
 #include "resource/state/lun.h"
 #include "resource/state/network.h"
@@ -66,6 +67,7 @@ struct cluster *cluster_new(void)
 	c->written = written_new();
 	set_init(&c->vms, vm_cmp_name);
 	set_init(&c->by_uuid, uuid_cmp);
+	given_addresses_init(c);
 	set_init(&c->ready, vm_cmp_rank);
 	set_init(&c->blocked, vm_cmp_rank);
 	set_init(&c->movers, vm_cmp_rank);
@@ -154,6 +156,7 @@ void cluster_free(struct cluster *c)
 	record_clear(&record_projects, &c->projects);
 	record_clear(&record_former_ties, &c->former_ties);
 	firewall_done(c);
+	given_addresses_done(c);
 	free(c->groups);
 	storages_done(c);
 	boot_certificates_done(c);

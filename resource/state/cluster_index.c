@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* VMs and operations in the books: one setter for every member that an index depends on. */
+#include "resource/state/nic_addresses.h"
 #include "resource/state/cluster_priv.h"
 
 #include "resource/state/guest_facts.h"
@@ -187,6 +188,7 @@ bool vm_index(struct cluster *c, struct vm *vm)
 	if (vm->backup.copy_due)
 		set_add(&c->backups.copies, vm);
 	replica_index(c, vm, true);
+	given_addresses_index(c, vm, true);
 	guest_index(c, vm);
 	vm_queue(c, vm);
 	vm_count_node(c, vm, true);
@@ -215,6 +217,7 @@ void vm_delete(struct cluster *c, struct vm *vm)
 	set_remove(&c->backups.queue, vm);
 	set_remove(&c->backups.copies, vm);
 	replica_index(c, vm, false);
+	given_addresses_index(c, vm, false);
 	vm->gone = true;
 	guest_index(c, vm);
 	vm_queue(c, vm);

@@ -51,7 +51,7 @@
 	X(STORAGE_DRAIN_STEP, storage_drain_step, StorageDrainStep, storage_drain_step_valid, prepare_refused, GATE_STORAGE_DRAIN, true, false, PER_VM) \
 	X(TRASH_NOTE,     trash_note,     TrashNote,     trash_note_valid,   prepare_nothing,       GATE_TRASH,          false, false, NO_VM) \
 	X(IMAGE_CHANGE,   image_change,   ImageChange,   image_change_valid, prepare_nothing,       GATE_IMAGES,         false, false, NO_VM) \
-	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_nothing,       GATE_NETWORKS,       false, false, NO_VM) \
+	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_network_add,   GATE_NETWORKS,       false, false, NO_VM) \
 	X(NETWORK_REMOVE, network_remove, NetworkRemove, any_valid,          prepare_network_remove, GATE_NETWORKS,      false, false, NO_VM) \
 	X(DEVICE_ADD,     device_add,     DeviceAdd,     any_valid,          prepare_device_add,    GATE_STOCK,          false, false, NO_VM) \
 	X(DEVICE_REMOVE,  device_remove,  DeviceRemove,  any_valid,          prepare_nothing,       GATE_STOCK,          false, false, NO_VM) \
@@ -122,7 +122,7 @@
 	X(ARM,            arm,            Arm,           any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
 	X(SITE_SHUTDOWN,  site_shutdown,  SiteShutdown,  any_valid,          prepare_site_shutdown, GATE_SITE,           false, false, PER_VM) \
 	X(SITE_STARTUP,   site_startup,   SiteStartup,   any_valid,          prepare_site_startup,  GATE_SITE,           false, false, PER_VM) \
-	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_nothing,       GATE_UPGRADE_FINISH, false, false, NO_VM) \
+	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_upgrade_finish, GATE_UPGRADE_FINISH, false, false, NO_VM) \
 	X(QUORUM_FORCE,   quorum_force,   QuorumForce,   quorum_force_valid, prepare_refused,       GATE_NONE,           false, true, NO_VM) \
 	X(QUORUM_DEVICE,  quorum_device,  QuorumDevice,  quorum_device_valid, prepare_quorum_device, GATE_NODE_LIST,     false, false, NO_VM) \
 	X(QUORUM_TUNE,    quorum_tune,    QuorumTune,    quorum_tune_valid,  prepare_quorum_tune,   GATE_TIMERS,         false, false, NO_VM) \

@@ -5,6 +5,7 @@
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/network.h"
 #include "resource/state/state_fields.h"
 
 const struct firewall *cluster_firewall(const struct cluster *c)
@@ -33,6 +34,10 @@ Hv__FirewallSet *firewall_command(const struct firewall_group *g)
 	message_set(&set->name, g->name);
 	message_set(&set->description, g->description);
 	set->adds = set->replaces = set->describes = true;
+	if (g->incoming)
+		message_set(&set->incoming, firewall_default_word(g->incoming, false));
+	if (g->outgoing)
+		message_set(&set->outgoing, firewall_default_word(g->outgoing, true));
 	set->added = MESSAGE_NEW(firewall_parts);
 #define X(list) texts_set(&set->added->list, &set->added->n_##list, g->list, g->n_##list);
 	FIREWALL_LISTS(X)
@@ -107,6 +112,10 @@ void firewall_changed(struct cluster *c)
 			add_use(f, g, peer_of(g, g->allow[k]), FIREWALL_ALLOWS);
 		for (size_t k = 0; k < g->n_deny; k++)
 			add_use(f, g, peer_of(g, g->deny[k]), FIREWALL_DENIES);
+		for (size_t k = 0; k < g->n_block; k++)
+			add_use(f, g, peer_of(g, g->block[k]), FIREWALL_DENIES);
+		for (size_t k = 0; k < g->n_except; k++)
+			add_use(f, g, peer_of(g, g->except[k]), FIREWALL_ALLOWS);
 	}
 	set_sort(&f->uses); /* equal items do no harm */
 	f->touched = true;
@@ -175,7 +184,53 @@ struct name_list firewall_keys_of(const struct vm *vm, const struct name_list *g
 	for (size_t i = 0; i < groups->count; i++)
 		if (may_apply(groups->at[i], vm))
 			add_keys(&keys, vm, "group", groups->at[i]);
+	if (vm->name)
+		add_keys(&keys, vm, "vm", vm->name);
 	return keys;
+}
+
+struct name_list firewall_keys_of_nic(const struct vm *vm, const char *network)
+{
+	_cleanup_free_ char *name = hv_xasprintf("%s@%s", vm->name, network);
+	struct name_list keys = {0};
+
+	add_keys(&keys, vm, "vm", name);
+	return keys;
+}
+
+const struct firewall_group *firewall_naming_vm(const struct cluster *c, const char *project,
+						const char *vm)
+{
+	_cleanup_free_ char *key = key_new(project, "vm", vm);
+	const struct set *uses = &c->firewall.uses;
+
+	for (size_t at = LOWER_BOUND(i, uses->count, order_of(uses->items[i], key, 0) < 0);
+	     at < uses->count; at++) {
+		const struct firewall_use *use = uses->items[at];
+		const char *rest = text_after(use->key, key);
+
+		if (!rest || !*rest || *rest == '@')
+			return rest ? use->group : NULL;
+	}
+	return NULL;
+}
+
+const struct firewall_group *firewall_naming_network(const struct cluster *c, const char *network)
+{
+	for (size_t i = 0; i < c->firewall.n_groups; i++)
+		if (texts_have(c->firewall.groups[i].networks, c->firewall.groups[i].n_networks,
+			       network))
+			return &c->firewall.groups[i];
+	return NULL;
+}
+
+bool firewall_is_for_network(const struct cluster *c, const struct firewall_group *g,
+			     const char *network)
+{
+	for (size_t i = 0; i < g->n_networks; i++)
+		if (!cluster_network(c, g->networks[i]))
+			return true;
+	return !g->n_networks || (network && texts_have(g->networks, g->n_networks, network));
 }
 
 struct name_list firewall_groups_of(const struct cluster *c, const struct vm *vm)
@@ -259,8 +314,8 @@ char *firewall_carried(const struct cluster *c, const struct vm *vm)
 
 uint64_t firewall_vm_hash(const struct vm *vm)
 {
-	const char *const texts[] = {vm->tags, vm->project, vm->firewall.groups, vm->firewall.guard,
-				     vm->firewall.nics};
+	const char *const texts[] = {vm->tags,		 vm->project,	    vm->firewall.groups,
+				     vm->firewall.guard, vm->firewall.nics, vm->nic_addresses};
 	uint64_t h = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)

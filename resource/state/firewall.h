@@ -5,7 +5,8 @@
  * A VM *names* groups in its attribute firewall, and a group *selects* VMs by tag or project. A VM
  * *lacks* a group that it names if that does not exist, or belongs to another project.
  *
- * Of a `struct vm` these functions read only `tags`, `project` and `firewall`, so it may be a planned one.
+ * Of a `struct vm` these functions read only `name`, `tags`, `project` and `firewall`,
+ * so it may be a planned one.
  */
 #ifndef HV_RESOURCE_STATE_FIREWALL_H
 #define HV_RESOURCE_STATE_FIREWALL_H
@@ -25,14 +26,16 @@
 #define FIREWALL_UNKNOWN "unknown-groups"
 
 /* The members that a group shares with FirewallParts. */
-#define FIREWALL_LISTS(X) X(allow) X(deny) X(tags) X(projects)
+#define FIREWALL_LISTS(X) X(allow) X(deny) X(block) X(except) X(tags) X(projects) X(networks)
 
 struct firewall_group {
 	char *name, *description;
-	char **allow, **deny, **tags, **projects;
-	size_t n_allow, n_deny, n_tags, n_projects;
+	char **allow, **deny, **block, **except, **tags, **projects, **networks;
+	size_t n_allow, n_deny, n_block, n_except, n_tags, n_projects, n_networks;
+	uint32_t incoming, outgoing; /* enum firewall_default */
 };
 
+/* A block counts as denying, and an exception as allowing. */
 enum { FIREWALL_SELECTS = 1, FIREWALL_ALLOWS = 2, FIREWALL_DENIES = 4, FIREWALL_ANY_USE = 7 };
 struct firewall_use {
 	char *key; /* as firewall_peer_name() makes it */
@@ -50,6 +53,14 @@ const struct firewall_group *firewall_user_of(const struct cluster *c, const cha
 /* The same for a tag, among the administrators' groups. */
 const struct firewall_group *firewall_tag_user(const struct cluster *c, const char *tag,
 					       unsigned how);
+/* A group of this project, or of the administrators, whose rule has vm:NAME; NULL: none. */
+const struct firewall_group *firewall_naming_vm(const struct cluster *c, const char *project,
+						const char *vm);
+/* A group that has this among its networks; NULL: none. */
+const struct firewall_group *firewall_naming_network(const struct cluster *c, const char *network);
+/* `network` NULL: a bridge without a name. A group that lacks one of its networks is for all. */
+bool firewall_is_for_network(const struct cluster *c, const struct firewall_group *g,
+			     const char *network);
 /* The command that makes the group again, without the VMs that name it. The caller frees. */
 Hv__FirewallSet *firewall_command(const struct firewall_group *g);
 void firewall_group_done(struct firewall_group *g);
@@ -59,6 +70,8 @@ void firewall_group_done(struct firewall_group *g);
 struct name_list firewall_groups_of(const struct cluster *c, const struct vm *vm);
 /* The names of peers that stand for it, if it has these groups. */
 struct name_list firewall_keys_of(const struct vm *vm, const struct name_list *groups);
+/* Those that stand only for its NICs on this network. */
+struct name_list firewall_keys_of_nic(const struct vm *vm, const char *network);
 /* `g` may be NULL, or a planned one. */
 bool firewall_selects(const struct firewall_group *g, const struct vm *vm);
 bool firewall_is_named(const char *group, const struct vm *vm);

@@ -22,6 +22,11 @@ static const struct field firewall_group_fields[] = {
 	TEXTS(4, deny, FIREWALL_GROUP_RULES_MAX),
 	TEXTS(5, tags, FIREWALL_SELECTORS_MAX),
 	TEXTS(6, projects, FIREWALL_SELECTORS_MAX),
+	TEXTS(7, block, FIREWALL_GROUP_RULES_MAX),
+	TEXTS(8, except, FIREWALL_GROUP_RULES_MAX),
+	TEXTS(9, networks, FIREWALL_SELECTORS_MAX),
+	UPTO(10, incoming, DEFAULT_ALLOW),
+	UPTO(11, outgoing, DEFAULT_ALLOW),
 };
 TABLE(firewall_group, "a firewall group is damaged");
 #undef OF

@@ -28,6 +28,9 @@ static const struct field network_fields[] = {
 	UPTO(4200, vni, TUNNEL_PROBE_VNI - 1),
 	UPTO(4201, mtu, PRIVATE_MTU_MAX),
 	TEXT(4202, project),
+	RECORD(4600, subnets, subnets),
+	TEXT(4601, last_given),
+	TEXT(4602, last_given_6),
 };
 TABLE(network, "a network is damaged");
 #undef OF
@@ -63,8 +66,12 @@ uint64_t cluster_networks_hash(const struct cluster *c)
 {
 	uint64_t hash = 0;
 
-	for (size_t i = 0; i < c->n_networks; i++)
-		hash = record_hash(hash, &record_network, &c->networks[i]);
+	for (size_t i = 0; i < c->n_networks; i++) {
+		struct network net = c->networks[i];
+
+		net.last_given = net.last_given_6 = NULL;
+		hash = record_hash(hash, &record_network, &net);
+	}
 	return hash;
 }
 
@@ -150,6 +157,8 @@ const char *network_add_fault(const Hv__NetworkAdd *add)
 	if (strcmp(add->name, "none") == 0)
 		return ABOUT("NAME") "a network cannot be called none, because '--net none' means "
 				     "no network";
+	if (add->only_subnets)
+		return add->subnets ? NULL : "no option says what to change";
 	if (add->is_private)
 		return private_fault(add);
 	if (*add->project || add->mtu)
@@ -191,6 +200,7 @@ Hv__NetworkAdd *network_command(const struct network *net)
 		MESSAGE_APPEND(add, host_uplinks, own);
 	}
 	texts_set(&add->hosts, &add->n_hosts, net->hosts, net->n_hosts);
+	add->subnets = net->subnets.n_of ? subnets_message(&net->subnets, "none") : NULL;
 	return add;
 }
 
@@ -234,19 +244,25 @@ static void make_private(const struct cluster *c, struct network *net, const Hv_
 
 void network_put(struct cluster *c, const Hv__NetworkAdd *add)
 {
-	const struct network *old = cluster_network(c, add->name);
-	struct network *net;
+	struct network *old = (struct network *)cluster_network(c, add->name), *net;
+	struct network kept = {0};
 	size_t at = 0;
 
 	if (old && old->vni) {
-		c->networks[old - c->networks].mtu = add->mtu ? add->mtu : old->mtu;
+		old->mtu = add->mtu ? add->mtu : old->mtu;
 		return;
 	}
-	if (old)
+	if (old) {
+		kept = (struct network){.subnets = old->subnets,
+					.last_given = steal_ptr(old->last_given),
+					.last_given_6 = steal_ptr(old->last_given_6)};
+		old->subnets = (struct subnets){0};
 		network_delete(c, old);
+	}
 	while (at < c->n_networks && strcmp(c->networks[at].name, add->name) < 0)
 		at++;
 	net = record_list_insert(&c->networks, &c->n_networks, sizeof(*net), at);
+	*net = kept;
 	net->name = hv_xstrdup(add->name);
 	net->bridge = network_bridge_of(add);
 	net->vlan = add->vlan;

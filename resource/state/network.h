@@ -12,6 +12,7 @@
 
 #include "base/base.h"
 #include "proto/network.pb-c.h"
+#include "resource/state/subnets.h"
 
 #define NETWORKS_MAX 256 /* each step hashes them all */
 #define VLAN_ID_MAX 4094
@@ -31,6 +32,8 @@ struct network {
 	uint32_t vni; /* its id in VXLAN; 0: it is not private */
 	uint32_t mtu;
 	char *project; /* whose own it is; NULL: the administrators' */
+	struct subnets subnets;
+	char *last_given, *last_given_6; /* the next address follows it, so none is reused soon */
 };
 
 struct cluster;
@@ -38,6 +41,7 @@ size_t cluster_network_count(const struct cluster *c);
 const struct network *cluster_network_at(const struct cluster *c, size_t i); /* ascending name */
 const struct network *cluster_network(const struct cluster *c, const char *name);
 const struct network *cluster_network_on(const struct cluster *c, const char *bridge);
+/* Of all but the addresses that were given last. */
 uint64_t cluster_networks_hash(const struct cluster *c);
 /* The bridge of the network with this name; else `word` itself. */
 const char *network_resolve(const struct cluster *c, const char *word);
@@ -53,7 +57,7 @@ const char *network_add_fault(const Hv__NetworkAdd *add);
 Hv__NetworkAdd *network_command(const struct network *net);
 
 /* ---- for the brain */
-/* Adds the network, or replaces the one of its name. */
+/* Adds the network, or replaces the one of its name. Its subnets stay. */
 void network_put(struct cluster *c, const Hv__NetworkAdd *add);
 void network_delete(struct cluster *c, const struct network *net);
 void networks_replace_host(struct cluster *c, const char *from, const char *to);

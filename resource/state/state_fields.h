@@ -105,6 +105,8 @@
 	X(trashed_vm)                                                                              \
 	X(former_rule)                                                                             \
 	X(former_ties)                                                                             \
+	X(subnet)                                                                                  \
+	X(subnets)                                                                                 \
 	X(vm_firewall)                                                                             \
 	X(firewall_group)                                                                          \
 	X(firewall)                                                                                \

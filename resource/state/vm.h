@@ -167,6 +167,7 @@ struct vm {
 	bool disks_measured; /* `disk_mib` has all of them */
 	bool had_backups;    /* when it was a project's former VM */
 	struct vm_firewall firewall;
+	char *nic_addresses; /* nic_addresses.h; NULL: none */
 	struct reason reason;
 	/* derived, rebuilt on decode, never encoded: */
 	hv_op_id request;   /* the VM_REQUEST in progress, 0 none */

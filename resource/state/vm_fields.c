@@ -203,6 +203,7 @@ static const struct field vm_fields[] = {
 	NUMBER(3560, template_id),
 	RECORD(4001, firewall, vm_firewall),
 	NUMBER(4050, overlays_named),
+	TEXT(4600, nic_addresses),
 };
 static bool vm_valid(const void *item)
 {

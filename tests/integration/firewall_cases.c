@@ -195,7 +195,8 @@ static void try_flows(void)
 		hv_assert(LEAVES(SENT(AF_INET, IPPROTO_UDP, 1000 + i / 1000, 1000 + i % 1000, 0)));
 	hv_assert(ENTERS(answer) && only_80_is_open() && !LEAVES(WITH(arp(0), 11, 0x77)));
 	counts = tables_count();
-	hv_assert(counts->ports[0]->unremembered >= 66001 - 65535);
+	hv_assert(counts->ports[0]->crowded >= 66001 - 65535 && !counts->ports[0]->unremembered);
+	hv_assert(tables_count_crowded() && ENTERS(RECEIVED(AF_INET, IPPROTO_UDP, 1999, 1065, 0)));
 	hv_assert(counts->ports[0]->dropped_in && counts->ports[0]->dropped_by_guard);
 }
 

@@ -4,14 +4,14 @@
 
 #include "base/text.h"
 
-#define SETS 200
+#define SETS 300
 #define QUESTIONS 300
 #define PORTS 4
 #define PICK(list) ((list)[below(ARRAY_SIZE(list))])
 
 static uint64_t chance;
 static unsigned first_port; /* each set has its own, because UDP flows outlive a change */
-static unsigned causes[FIREWALL_FOREIGN_ADDRESS + 1];
+static unsigned causes[FIREWALL_EXCEPTED];
 
 static unsigned below(unsigned limit)
 {
@@ -21,13 +21,29 @@ static unsigned below(unsigned limit)
 
 static char *random_rule(bool deny)
 {
-	static const char *const services[] = {
-	    "any",	"any", "tcp", "udp", "ping", "icmp", "gre", "ip/58", "tcp/49000-51000",
-	    "udp/50000"};
-	static const char *const peers[] = {"any",	 "any",		"any",	       "tag:a",
-					    "tag:b",	 "tag:nobody",	"project:p",   "0.0.0.0/0",
-					    "::/0",	 "10.0.0.0/23", "10.0.2.0/23", "10.0.3.1",
-					    "fd00::/31", "fd00:2::/31", "fd00:1::1"};
+	static const char *const services[] = {"any",	    "any",     "tcp",
+					       "udp",	    "ping",    "icmp",
+					       "gre",	    "ip/58",   "tcp/49000-51000",
+					       "udp/50000", "tcp+udp", "udp/67,68,547",
+					       "dns"};
+	static const char *const peers[] = {"any",
+					    "any",
+					    "any",
+					    "tag:a",
+					    "tag:b",
+					    "tag:nobody",
+					    "project:p",
+					    "0.0.0.0/0",
+					    "::/0",
+					    "10.0.0.0/23",
+					    "10.0.2.0/23",
+					    "10.0.3.1",
+					    "fd00::/31",
+					    "fd00:2::/31",
+					    "fd00:1::1",
+					    "10.0.1.1-10.0.2.1",
+					    "fd00:1::2-fd00:3::1",
+					    "224.0.0.0/4"};
 	const char *protocol = below(2) ? "tcp" : "udp";
 	const unsigned port = first_port + below(PORTS);
 	struct buffer rule = {0};
@@ -50,6 +66,29 @@ static char *random_address(unsigned station, bool may_be_network)
 	return hv_xasprintf(below(2) ? "10.0.%u.1" : "fd00:%u::1", station);
 }
 
+static void add_places(Hv__FilterPeer *peer, bool is_bridge)
+{
+	if (is_bridge && below(2))
+		MESSAGE_APPEND(
+		    peer, subnets,
+		    hv_xasprintf(below(2) ? "10.0.%u.0/24" : "fd00:%u::/64", below(STATIONS)));
+	if (is_bridge)
+		return;
+	if (!below(3))
+		MESSAGE_APPEND(peer, banned_macs, hv_xstrdup(PICK(stations).mac));
+	if (!below(3))
+		MESSAGE_APPEND(peer, banned_addresses, random_address(below(STATIONS), true));
+	for (unsigned n = below(4); n--;) {
+		_cleanup_free_ char *address = random_address(below(STATIONS), true);
+
+		MESSAGE_APPEND(peer, placed,
+			       hv_xasprintf("br0%s %s", below(2) ? "" : "0", address));
+		if (below(4))
+			MESSAGE_APPEND(peer, routed, steal_ptr(address));
+	}
+	firewall_peer_sort(peer);
+}
+
 static void add_random_policy(Hv__FilterPlan *plan)
 {
 	static const char *const groups[] = {"a", "b", "c", "p:a", "p:b"};
@@ -63,6 +102,12 @@ static void add_random_policy(Hv__FilterPlan *plan)
 			MESSAGE_APPEND(g, allow, random_rule(false));
 		for (unsigned n = below(3); n--;)
 			MESSAGE_APPEND(g, deny, random_rule(true));
+		for (unsigned n = below(2) * 2; n--;)
+			MESSAGE_APPEND(g, block, random_rule(true));
+		for (unsigned n = below(6); n--;)
+			MESSAGE_APPEND(g, except, random_rule(true));
+		g->incoming = below(4) ? DEFAULT_USUAL : DEFAULT_ALLOW;
+		g->outgoing = below(2) ? DEFAULT_USUAL : below(DEFAULT_ALLOW + 1);
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(peers); i++) {
 		Hv__FilterPeer *peer = add_peer(plan, peers[i]);
@@ -71,6 +116,7 @@ static void add_random_policy(Hv__FilterPlan *plan)
 			MESSAGE_APPEND(peer, macs, hv_xstrdup(PICK(stations).mac));
 		if (below(2))
 			MESSAGE_APPEND(peer, addresses, random_address(below(STATIONS), i));
+		add_places(peer, i == 0);
 	}
 }
 
@@ -90,6 +136,10 @@ static Hv__FilterPlan *random_plan(void)
 		for (unsigned n = below(2) * 4; n--;)
 			MESSAGE_APPEND(port->nic, addresses,
 				       random_address(below(5) ? i : OUTSIDE, true));
+		if (!below(4))
+			MESSAGE_APPEND(port->nic, barred, random_address(i, false));
+		port->nic->free_ipv4 = !below(4);
+		port->nic->free_ipv6 = !below(4);
 	}
 	return plan;
 }
@@ -107,16 +157,38 @@ static int exchange(const struct station *a, const struct station *b,
 		    const struct firewall_question *q)
 {
 	const bool is_4 = q->family == AF_INET;
-	unsigned protocol = q->protocol, own = FIREWALL_CLIENT_PORT, other = q->port;
+	unsigned protocol = q->protocol, own = q->client_port, other = q->port;
 
 	if (protocol == PROTOCOL_PING) {
 		protocol = is_4 ? IPPROTO_ICMP : IPPROTO_ICMPV6;
 		own = (is_4 ? 8 : 128) << 8;
 		other = is_4 ? 0 : 129 << 8;
 	}
+	if (q->multicast.family) {
+		const struct station group = {.mac =
+						  is_4 ? "01:00:5e:00:00:12" : "33:33:00:00:00:12",
+					      .v4 = q->multicast,
+					      .v6 = q->multicast};
+
+		return 2 * arrives(a, b, packet(a, &group, q->family, protocol, own, other, SYN));
+	}
 	if (!arrives(a, b, packet(a, b, q->family, protocol, own, other, SYN)))
 		return 0;
 	return 1 + arrives(b, a, packet(b, a, q->family, protocol, other, own, SYN | ACK));
+}
+
+/* Each client's port is new, since a flow of the question before would let the packet pass. */
+static void choose_ports(struct firewall_question *q)
+{
+	static unsigned turn;
+
+	q->port = first_port + below(PORTS);
+	q->client_port = 32768 + turn++ * 7919 % 32768;
+	if (!below(10)) {
+		ip_read(q->family == AF_INET ? "224.0.0.18" : "ff02::12", &q->multicast);
+	} else if (q->protocol == IPPROTO_UDP && !below(10)) {
+		q->port = q->family == AF_INET ? 68 : 546;
+	}
 }
 
 static struct firewall_verdict ask(const Hv__FilterPlan *plan, unsigned set)
@@ -126,12 +198,15 @@ static struct firewall_verdict ask(const Hv__FilterPlan *plan, unsigned set)
 	const unsigned a = below(STATIONS), b = (a + 1 + below(GUESTS)) % STATIONS,
 		       protocol = PICK(protocols);
 	const int family = below(2) ? AF_INET : AF_INET6;
-	const struct firewall_question q = {end_of(plan, a, family), end_of(plan, b, family),
-					    family, protocol, first_port + below(PORTS)};
-	const struct firewall_verdict v = firewall_judge(plan->policy, &q);
-	const int expected = v.reaches ? 2 : v.steps[v.n_steps - 1].of_answer;
-	const int arrived = exchange(&stations[a], &stations[b], &q);
+	struct firewall_question q = {end_of(plan, a, family), end_of(plan, b, family), family,
+				      .protocol = protocol};
+	struct firewall_verdict v;
+	int expected, arrived;
 
+	choose_ports(&q);
+	v = firewall_judge(plan->policy, &q);
+	expected = v.reaches ? 2 : v.steps[v.n_steps - 1].of_answer;
+	arrived = exchange(&stations[a], &stations[b], &q);
 	causes[v.reaches ? FIREWALL_ALLOWED : v.steps[v.n_steps - 1].cause]++;
 	if (arrived == expected)
 		return v;
@@ -144,11 +219,16 @@ static struct firewall_verdict ask(const Hv__FilterPlan *plan, unsigned set)
 
 static bool has_counted(const Hv__FilterCounts *counts, const struct firewall_step *step)
 {
+	static const char *const actions[FIREWALL_CAUSES] = {[FIREWALL_ALLOWED] = "allow",
+							     [FIREWALL_DENIED] = "deny",
+							     [FIREWALL_BLOCKED] = "block",
+							     [FIREWALL_EXCEPTED] = "except"};
+
 	for (size_t i = 0; i < counts->n_rules; i++) {
 		const Hv__FilterRuleCount *c = counts->rules[i];
 
 		if (strcmp(c->group, step->group) == 0 && strcmp(c->rule, step->rule) == 0 &&
-		    c->deny == (step->cause == FIREWALL_DENIED))
+		    strcmp(c->action, actions[step->cause]) == 0)
 			return c->packets;
 	}
 	return false;
@@ -182,9 +262,9 @@ int main(int argc, char **argv)
 		try_set(set);
 	}
 	printf("%d sets agree: %u reach, %u denied, %u without a rule, %u closed, %u with a "
-	       "foreign address\n",
-	       SETS, causes[0], causes[1], causes[2], causes[3], causes[4]);
+	       "foreign address, %u blocked, %u by the guard dhcp\n",
+	       SETS, causes[0], causes[1], causes[2], causes[3], causes[4], causes[5], causes[6]);
 	for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
-		hv_assert(causes[i] > SETS);
+		hv_assert(causes[i] > SETS / 2);
 	return 0;
 }

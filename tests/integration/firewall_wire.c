@@ -109,7 +109,7 @@ Hv__FilterPlan *new_plan(void)
 
 Hv__FilterPort *add_port(Hv__FilterPlan *plan, const char *tap, const char *mac, uint32_t guards)
 {
-	Hv__FilterPort *port = firewall_port_of(NULL, mac, "br0");
+	Hv__FilterPort *port = firewall_port_of(NULL, NULL, mac, "br0");
 
 	message_set(&port->tap, tap);
 	port->nic->guards = guards;

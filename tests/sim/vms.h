@@ -296,6 +296,11 @@ void vms_quota_measure(const struct vm *vm, Hv__StepResult *result);
 struct quota_uses vms_quota_before(const struct mind *m);
 void vms_quota_after(struct mind *m, const Hv__Event *ev, const struct quota_uses *before);
 
+/* ---- vms_addresses.c */
+void vms_addresses_check(struct sim *s, const struct cluster *c);
+/* For a command that adds a VM; may be NULL. The caller frees. */
+Hv__NicWishes *vms_addresses_wish(struct sim *s, const struct cluster *c);
+
 /* ---- vms_firewall.c */
 void vms_firewall_ask(struct sim *s);
 /* A hash of what the event must not change, if it is an owner's command; else 0. `ev` may be NULL. */

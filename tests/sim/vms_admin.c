@@ -51,7 +51,7 @@ static uint64_t request_new(struct vms_world *w, int added_vm)
 	return w->n_requests;
 }
 
-bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confirmed)
+static bool ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confirmed)
 {
 	struct vms_world *w = vms_of(s);
 	Hv__Event ev = HV__EVENT__INIT, probe;
@@ -87,6 +87,23 @@ bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confi
 		return false;
 	mind_wake(h->proc.mind);
 	return true;
+}
+
+bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confirmed)
+{
+	Hv__NicWishes **field =
+	    cmd->body_case == HV__COMMAND__BODY_VM_ADD ? &cmd->vm_add->nic_wishes
+	    : cmd->body_case == HV__COMMAND__BODY_VM_TASK && cmd->vm_task->create
+		? &cmd->vm_task->nic_wishes
+		: NULL;
+	bool is_asked;
+
+	if (field)
+		*field = vms_addresses_wish(s, h->proc.mind->c);
+	is_asked = ask(s, h, cmd, confirmed);
+	if (field && *field)
+		hv__nic_wishes__free_unpacked(steal_ptr(*field), NULL);
+	return is_asked;
 }
 
 void admin_command_at(struct sim *s, struct host *h, Hv__Command *cmd)

@@ -53,7 +53,8 @@ static void wish_group(struct wish *q)
 			  "udp/53,from=project:red");
 	char *tag = PICK(q->r, "db", "web"), *project = PICK(q->r, "red", "blue");
 
-	parts.allow = parts.deny = &rule;
+	parts.allow = parts.deny = parts.block = parts.except = &rule;
+	parts.networks = (char *[]){"red.team"};
 	parts.tags = &tag;
 	parts.projects = &project;
 	parts.vms = &q->vm;
@@ -61,6 +62,7 @@ static void wish_group(struct wish *q)
 	FIREWALL_LISTS(X)
 	X(vms)
 #undef X
+	parts.n_networks &= prng_chance(q->r, 200);
 	set.name = q->by_owner ? PICK(q->r, GROUPS) : PICK(q->r, GROUPS, "db", "web");
 	set.adds = !cluster_firewall_group(q->h->proc.mind->c, set.name);
 	set.replaces = prng_chance(q->r, 150);
@@ -82,8 +84,10 @@ static void wish_attribute(const struct wish *q)
 	Hv__KeyValue pair = HV__KEY_VALUE__INIT, *pairs = &pair;
 	Hv__VmSet set = HV__VM_SET__INIT;
 
-	pair.key = PICK(q->r, "firewall", "guard", "tags");
-	pair.value = *pair.key == 'f'	? PICK(q->r, GROUPS, "db,red:web", "none")
+	pair.key = PICK(q->r, "firewall", "guard", "tags", "nic_addresses");
+	pair.value = *pair.key == 'n'	? PICK(q->r, "52:54:00:00:00:01 on=lan ip=10.0.0.2",
+					       "52:54:00:00:00:02 on=lan ip=10.0.0.9", "none")
+		     : *pair.key == 'f' ? PICK(q->r, GROUPS, "db,red:web", "none")
 		     : *pair.key == 'g' ? PICK(q->r, "on", "off", "on,-dhcp")
 					: PICK(q->r, "db", "web", "db,web", "none");
 	set.name = q->vm;
@@ -109,10 +113,17 @@ static void wish_network(const struct wish *q)
 {
 	Hv__NetworkRemove gone = HV__NETWORK_REMOVE__INIT;
 	Hv__NetworkAdd add = HV__NETWORK_ADD__INIT;
+	Hv__Subnets subnets = HV__SUBNETS__INIT;
 
-	add.name = gone.name = PICK(q->r, "lan", "red.team", "red.test");
+	add.name = gone.name = PICK(q->r, "lan", "lan", "red.team", "red.test");
 	add.project = PICK(q->r, "", "red", "blue");
 	add.is_private = true;
+	add.subnets = &subnets;
+	subnets.subnets =
+	    (char *[]){PICK(q->r, "10.0.0.0/28", "10.0.0.0/28", "10.0.0.0/29", "none")};
+	subnets.n_subnets = 1;
+	subnets.force = prng_chance(q->r, 500);
+	add.only_subnets = cluster_network(q->h->proc.mind->c, add.name) != NULL;
 	if (prng_chance(q->r, 700))
 		ASK(q, "network add --private", NETWORK_ADD, &add);
 	else

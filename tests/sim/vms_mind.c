@@ -196,6 +196,8 @@ static void vms_apply(struct mind *m, const struct rl_entry *e)
 	brain_step(m->c, e->index, ev ? ev : &nothing, &m->actions);
 	vms_backup_after(m, e->index);
 	vms_quota_after(m, ev ? ev : &nothing, &uses);
+	if (m->s->options->firewall)
+		vms_addresses_check(m->s, m->c);
 	if (vms_firewall_bonds(m->c, ev) != bonds)
 		sim_fail(m->s, "F5: an owner has changed a VM's guards or administrators' groups");
 	vms_garbage_after(m, e->index, before);

@@ -7,6 +7,7 @@
 #include "resource/placement/backup_host.h"
 #include "resource/state/firewall.h"
 #include "resource/state/level.h"
+#include "resource/state/network.h"
 #include "tests/unit/brain_world.h"
 #include "tests/unit/cli_harness.h"
 
@@ -319,6 +320,67 @@ Test(backup, a_file_with_firewall_groups_is_restored)
 	cr_assert(strstr(vm(fresh, "web1")->firewall.nics, "addresses=10.0.7.4"));
 	cr_assert_str_eq(cluster_firewall_group(fresh->c, "base")->allow[0],
 			 "tcp/22,from=10.0.5.0/24");
+}
+
+/* The cluster of tests/compat/level20.backup. */
+static void save_with_subnets(void)
+{
+	Hv__Subnets subnets = HV__SUBNETS__INIT;
+	Hv__NetworkAdd add = HV__NETWORK_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	struct firewall_group g = {"no-lan",
+				   "",
+				   .block = (char *[]){"any,to=10.0.0.0/8"},
+				   .except = (char *[]){"https,to=vm:web2@lan"},
+				   .networks = (char *[]){"lan"},
+				   .n_block = 1,
+				   .n_except = 1,
+				   .n_networks = 1,
+				   .incoming = DEFAULT_ALLOW};
+	_cleanup_message_ Hv__Command *group = backup_firewall_group(&g);
+
+	subnets.subnets = (char *[]){"10.0.7.0/24"};
+	subnets.gateways = (char *[]){"10.0.7.1"};
+	subnets.n_subnets = subnets.n_gateways = 1;
+	subnets.dhcp = "on";
+	add.name = "lan";
+	add.bridge = "br0";
+	add.subnets = &subnets;
+	cmd.body_case = HV__COMMAND__BODY_NETWORK_ADD;
+	cmd.network_add = &add;
+	command(old, &cmd);
+	cr_assert_eq(old->rc, HV_OK, "%s", old->text);
+	cmd = *group;
+	command(old, &cmd);
+	cr_assert_eq(old->rc, HV_OK, "%s", old->text);
+	vm_set(old, "web1", "nic_addresses", "52:54:00:00:00:01 on=lan ip=10.0.7.4");
+	save(backup_of(old->c, "demo", 1700000000000));
+}
+
+static void assert_subnets(const char *file)
+{
+	const struct firewall_group *g;
+	const struct subnet *subnet;
+
+	restore(fresh, file, everything, SIZE_MAX);
+	g = cluster_firewall_group(fresh->c, "no-lan");
+	subnet = cluster_network_on(fresh->c, "br0")->subnets.of;
+	cr_assert(g->n_block == 1 && g->n_networks == 1 && g->incoming == DEFAULT_ALLOW);
+	cr_assert_str_eq(g->except[0], "https,to=vm:web2@lan");
+	cr_assert_str_eq(subnet->gateway, "10.0.7.1");
+	cr_assert_str_eq(subnet->server, "10.0.7.254");
+	cr_assert_str_eq(vm(fresh, "web1")->nic_addresses, "52:54:00:00:00:01 on=lan ip=10.0.7.4");
+}
+
+Test(backup, subnets_and_addresses_are_saved)
+{
+	save_with_subnets();
+	assert_subnets(path);
+}
+
+Test(backup, a_file_with_subnets_is_restored)
+{
+	assert_subnets(SAMPLES "level20.backup");
 }
 
 Test(backup, a_restore_that_is_interrupted_leaves_no_vm_open)

@@ -597,6 +597,8 @@ Test(owners, he_lifts_no_guard)
 {
 	refused(AS_ANN(put("a", "guard", "off")), HV_NOT_PERMITTED, "guard");
 	refused(AS_ANN(put("a", "nic_guards", MAC("01") " guard=off")), HV_NOT_PERMITTED, "guards");
+	refused(AS_ANN(put("a", "nic_addresses", MAC("01") " on=lan serves=dhcp")),
+		HV_NOT_PERMITTED, "nic_addresses");
 	refused(AS_ANN(guard_nic(MAC("01"), "off", "")), HV_NOT_PERMITTED, "command");
 	refused(AS_ANN(change_nic("link", "up", guard_command(MAC("01"), "off", ""))),
 		HV_NOT_PERMITTED, "guards");

@@ -79,7 +79,8 @@ Test(ports, a_rule_for_all_ports_is_more_than_was_asked)
 			 "VMs db1, db2 become OPEN: tcp/22, ping from everybody\n");
 	must(firewall("set db allow=any deny=any"));
 	cr_expect_str_eq(try_group("set db -deny=any"),
-			 "! VMs db1, db2 become OPEN: all traffic from everybody\n");
+			 "! VMs db1, db2 become OPEN: all traffic from everybody\n"
+			 "! VMs db1, db2 become OPEN: all traffic to everybody\n");
 }
 
 Test(ports, a_change_without_effect_is_none)
@@ -152,7 +153,7 @@ static unsigned judged(void)
 	for (size_t i = 0; i < told->n_vms; i++)
 		if (strcmp(told->vms[i]->uuid, vm(w, "db1")->uuid) == 0)
 			filter = told->vms[i];
-	port = firewall_port_of(filter, MAC("02"), "br0");
+	port = firewall_port_of(told->policy, filter, MAC("02"), "br0");
 	for (size_t i = 0; i < ARRAY_SIZE(strangers) * ARRAY_SIZE(ports); i++) {
 		struct firewall_question q = {.server = {.port = port, .mac = MAC("02")},
 					      .family = AF_INET,

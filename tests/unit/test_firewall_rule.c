@@ -17,9 +17,9 @@ Test(firewall_rule, usual_spellings_are_read)
 	peer = firewall_peer_name("team:db", &r);
 	cr_assert_str_eq(peer, "team/tag:app");
 	cr_assert_null(firewall_rule_read("any,to=10.0.0.0/255.0.0.0", &r));
-	cr_assert(r.outgoing && r.peer == PEER_SUBNET && r.prefix == 8);
+	cr_assert(r.outgoing && r.peer == PEER_ADDRESSES && r.last.bytes[1] == 255);
 	cr_assert_null(firewall_rule_read("ping,from=::/0", &r));
-	cr_assert(r.subnet.family == AF_INET6 && r.prefix == 0);
+	cr_assert(r.first.family == AF_INET6 && r.last.bytes[0] == 255);
 }
 
 Test(firewall_rule, a_fault_quotes_its_part)

@@ -164,7 +164,7 @@ static const char vm_operators[] =
 static const char vm_owners[] =
     ",vm create,vm clone,vm rename,vm remove,vm discard,vm display,vm send-keys,vm exec,vm set,"
     "vm snapshot create,vm snapshot revert,vm snapshot remove,vm snapshot merge,vm restore,tag add,"
-    "network add,network remove,firewall add,firewall set,firewall remove,"
+    "network add,network set,network remove,firewall add,firewall set,firewall remove,"
     "tag remove,disk add,disk set,disk resize,disk remove,nic add,nic set,nic remove,media insert,"
     "media eject,backups files,backups extract,op cancel,apply,trash restore,trash empty,";
 

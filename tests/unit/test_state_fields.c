@@ -201,9 +201,27 @@ static bool set_another_attribute(struct world *w, const struct vm_attribute_inf
 		if (vm_attribute_check(attribute->key, word, &help) == HV_OK &&
 		    vm_attribute_set(w->c, vm_find_name(w->c, "a"), attribute->key, word))
 			return true;
-	return strcmp(attribute->key, "nic_guards") == 0 && /* its values have several words */
-	       vm_attribute_set(w->c, vm_find_name(w->c, "a"), attribute->key,
-				"52:54:00:00:00:01 guard=on");
+	/* These values have several words. */
+	return vm_attribute_set(w->c, vm_find_name(w->c, "a"), attribute->key,
+				strcmp(attribute->key, "nic_guards") == 0
+				    ? "52:54:00:00:00:01 guard=on"
+				    : "52:54:00:00:00:01 on=lan ip=10.0.7.4");
+}
+
+static void add_subnet(struct world *w)
+{
+	Hv__Subnets subnets = HV__SUBNETS__INIT;
+	Hv__NetworkAdd add = HV__NETWORK_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	subnets.subnets = (char *[]){"10.0.7.0/24"};
+	subnets.n_subnets = 1;
+	add.name = "lan";
+	add.bridge = "br0";
+	add.subnets = &subnets;
+	cmd.body_case = HV__COMMAND__BODY_NETWORK_ADD;
+	cmd.network_add = &add;
+	command(w, &cmd);
 }
 
 static char *attributes(const struct cluster *c)
@@ -239,6 +257,7 @@ Test(state_fields, each_attribute_and_setting_comes_back)
 	const char *why = NULL;
 
 	vm_add(w, "a", 100, 0, false);
+	add_subnet(w);
 	for (size_t i = 0; i < vm_attribute_count(); i++)
 		cr_assert(set_another_attribute(w, vm_attribute_at(i)), "%s",
 			  vm_attribute_at(i)->key);

@@ -9,26 +9,42 @@
 /* Returns the name of the sets with the known addresses on the NIC's bridge, or NULL. */
 static const char *taken_addresses(const struct way *w)
 {
-	_cleanup_free_ char *name = hv_xasprintf(FIREWALL_BRIDGE_PEER "%s", w->port->bridge);
-	const Hv__FilterPeer *peer = firewall_peer(w->policy, name);
+	const Hv__FilterPeer *bridge = firewall_bridge_peer(w->policy, w->port->bridge);
 
-	return peer ? render_peer(w, peer) : NULL;
+	return bridge ? ADDRESS_SETS(w, bridge, addresses) : NULL;
+}
+
+/* A NIC's single addresses come first, then the barred ones, then its prefixes. */
+enum { SINGLES, BARRED, PREFIXES, LISTS };
+
+/* False: the list has no more. *ret_verdict NULL: this item is not of that list. */
+static bool address_at(const struct way *w, int list, size_t i, struct subnet_text *ret,
+		       const char **ret_verdict)
+{
+	const Hv__FilterNic *nic = w->port->nic;
+
+	if (i >= (list == BARRED ? nic->n_barred : nic->n_addresses))
+		return false;
+	*ret = render_subnet(w->r, list == BARRED ? nic->barred[i] : nic->addresses[i]);
+	*ret_verdict = list == BARRED			     ? GUARDED
+		       : ret->is_single == (list == SINGLES) ? "return\n"
+							     : NULL;
+	return true;
 }
 
 static const char *advertised_targets(const struct way *w, const char *taken)
 {
-	const Hv__FilterNic *nic = w->port->nic;
 	struct buffer rules = {0};
+	struct subnet_text s;
+	const char *verdict;
 
-	for (size_t i = 0; i < nic->n_addresses; i++) {
-		const struct subnet_text s = render_subnet(w->r, nic->addresses[i]);
-
-		if (s.is_6)
-			buffer_printf(&rules, TARGET "%s return\n", s.raw);
-	}
+	for (int list = 0; list < LISTS; list++)
+		for (size_t i = 0; address_at(w, list, i, &s, &verdict); i++)
+			if (verdict && s.is_6)
+				buffer_printf(&rules, TARGET "%s %s", s.raw, verdict);
 	if (taken)
-		buffer_printf(&rules, TARGET "@%s_raw " GUARDED, taken);
-	if (nic->n_addresses)
+		buffer_printf(&rules, TARGET "@%s " GUARDED, taken);
+	if (!firewall_nic_is_free(w->port->nic, true))
 		buffer_printf(&rules, "@th,64,64 != 0xfe80000000000000 " GUARDED);
 	return ruleset_share(w->table, "targets", &rules);
 }
@@ -46,28 +62,33 @@ static const char *other_sources(const struct way *w, const char *taken)
 		buffer_printf(&rules, ARP "arp saddr ip @%s_4 " GUARDED, taken);
 		buffer_printf(&rules, IP6 "ip6 saddr @%s_6 " GUARDED, taken);
 	}
-	if (w->port->nic->n_addresses)
-		buffer_printf(&rules,
-			      IP4 GUARDED ARP GUARDED IP6 "ip6 saddr != fe80::/64 " GUARDED);
+	if (!firewall_nic_is_free(w->port->nic, false))
+		buffer_printf(&rules, IP4 GUARDED ARP GUARDED);
+	if (!firewall_nic_is_free(w->port->nic, true))
+		buffer_printf(&rules, IP6 "ip6 saddr != fe80::/64 " GUARDED);
 	return ruleset_share(w->table, "others", &rules);
 }
 
+/* IPv4 comes first, because it is the most frequent. */
 static void guard_addresses(const struct way *w, struct buffer *rules)
 {
 	const Hv__FilterNic *nic = w->port->nic;
-	const char *taken = taken_addresses(w);
+	const char *taken = taken_addresses(w), *verdict;
 	_cleanup_buffer_ struct buffer first = {0}, later = {0};
+	struct subnet_text s;
 
-	if (!taken && !nic->n_addresses)
+	if (!taken && !nic->n_addresses && !nic->n_barred)
 		return;
 	buffer_printf(&later, ADVERTISEMENT "jump %s\n", advertised_targets(w, taken));
-	for (size_t i = 0; i < nic->n_addresses; i++) {
-		const struct subnet_text s = render_subnet(w->r, nic->addresses[i]);
-
-		if (!s.is_6)
-			buffer_printf(&first, IP4 "ip saddr %s return\n", s.text);
-		buffer_printf(&later, "%s %s return\n",
-			      s.is_6 ? IP6 "ip6 saddr" : ARP "arp saddr ip", s.text);
+	for (int list = 0; list < LISTS; list++) {
+		for (size_t i = 0; address_at(w, list, i, &s, &verdict); i++) {
+			if (verdict && !s.is_6)
+				buffer_printf(&first, IP4 "ip saddr %s %s", s.text, verdict);
+			if (verdict)
+				buffer_printf(&later, "%s %s %s",
+					      s.is_6 ? IP6 "ip6 saddr" : ARP "arp saddr ip", s.text,
+					      verdict);
+		}
 	}
 	buffer_printf(&first, "%sgoto %s\n", later.data, other_sources(w, taken));
 	buffer_printf(rules, "jump %s\n", ruleset_share(w->table, "sources", &first));

@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/frame_io.h"
 #include "base/unix_listen.h"
+#include "hypervisor/firewall/keeper/crowding.h"
 #include "hypervisor/firewall/keeper/tables.h"
 #include "proto/message.h"
 
@@ -44,6 +45,7 @@ static bool answer(int listener)
 	reply->found_nothing = found_nothing;
 	reply->outdated = is_outdated();
 	reply->counts = call->counts ? tables_count() : NULL;
+	crowding_report(reply);
 	frame_send(fd, &reply->base, CALL_MS);
 	return failure || !(call->ends || (has_plan && tables_are_empty()));
 }

@@ -7,7 +7,10 @@
 #include <net/if.h>
 
 /* A set without a size takes no memory while it is empty, and the kernel limits it to 65,535. */
-#define FLOWS " . inet_service . inet_service; flags dynamic,timeout; timeout 180s"
+#define FLOWS " . inet_service . inet_service; flags dynamic,timeout; timeout "
+#define LASTING "180s"
+#define BRIEF                                                                                      \
+	"8s" /* for the flows beyond: long enough for an answer of DNS, and for 7,000 a second */
 #define JUDGED "0x68766677" /* a packet's mark, on its way from the owned table to the plain one */
 #define EXTENSIONS "0, 43, 44, 60" /* the headers of IPv6 that the kernel looks behind */
 
@@ -87,22 +90,37 @@ static const char *admission_chain(const struct way *w, const struct group_rules
 }
 
 /* Accepts a UDP packet and remembers its flow. A flow is the other end, and the guest's port. */
-static void pass_flows(const struct way *w, const char *nic, bool only_known, struct buffer *rules)
+static void pass_flows(const struct way *w, const char *nic, const char *lifetime, bool only_known,
+		       struct buffer *rules)
 {
 	const char *key =
 	    w->outgoing ? "daddr . udp dport . udp sport" : "saddr . udp sport . udp dport";
 
 	for (int version = 4; version <= 6; version += 2) {
-		_cleanup_free_ char *set = hv_xasprintf("%s_%d", nic, version);
+		_cleanup_free_ char *set = hv_xasprintf("%s_%d_%s", nic, version, lifetime);
+		_cleanup_free_ char *type =
+		    hv_xasprintf("type ipv%d_addr" FLOWS "%s", version, lifetime);
 		const char *ip = version == 4 ? "ip" : "ip6";
 
-		ruleset_add(w->table, OBJECT_SET, set,
-			    version == 4 ? "type ipv4_addr" FLOWS : "type ipv6_addr" FLOWS, "");
+		ruleset_add(w->table, OBJECT_SET, set, type, "");
 		buffer_printf(rules, "meta protocol %s meta l4proto udp ", ip);
 		if (only_known)
 			buffer_printf(rules, "%s %s @%s ", ip, key, set);
 		buffer_printf(rules, "update @%s { %s %s } accept\n", set, ip, key);
 	}
+}
+
+static void remember_flows(const struct way *w, const char *nic, const char *served,
+			   struct buffer *rules)
+{
+	buffer_printf(rules, "meta l4proto != udp accept\n");
+	if (served)
+		buffer_printf(rules, "jump %s\n", served);
+	pass_flows(w, nic, LASTING, false, rules);
+	buffer_printf(rules, "meta l4proto udp counter name %s_crowded counter name " CROWDED "\n",
+		      nic);
+	pass_flows(w, nic, BRIEF, false, rules);
+	buffer_printf(rules, "meta l4proto udp counter name %s_unremembered\n", nic);
 }
 
 static void map_tap(const struct way *w, const char *map, const char *value)
@@ -127,14 +145,14 @@ static void add_way(const struct way *w, const char *nic, const struct group_rul
 		render_frame_guards(w, &rules);
 	if (w->port->n_groups || (w->outgoing && w->port->nic->guards))
 		screen(w, g, &rules);
+	if (g->allow.len || back->served)
+		pass_flows(w, nic, LASTING, true, &rules);
 	if (g->allow.len) {
-		pass_flows(w, nic, true, &rules);
+		pass_flows(w, nic, BRIEF, true, &rules);
 		buffer_printf(&rules, "jump %s\n", admission_chain(w, g));
 	}
-	if (back->allow.len) {
-		pass_flows(w, nic, false, &rules);
-		buffer_printf(&rules, "meta l4proto udp counter name %s_unremembered\n", nic);
-	}
+	if (back->allow.len)
+		remember_flows(w, nic, back->served, &rules);
 	ruleset_add(w->table, OBJECT_CHAIN, chain, "", rules.len ? rules.data : "");
 	map_tap(w, map, verdict);
 }
@@ -168,6 +186,7 @@ static void add_port(struct rendering *r, const Hv__FilterPolicy *policy,
 	add_counter(&in, nic, "dropped_out", &count->dropped_out);
 	add_counter(&in, nic, "guarded", &count->dropped_by_guard);
 	add_counter(&in, nic, "unremembered", &count->unremembered);
+	add_counter(&in, nic, "crowded", &count->crowded);
 	if (port->nic->guards & GUARD_MAC && hv_name_valid(port->bridge) &&
 	    !texts_have(r->guarded_bridges, r->n_guarded_bridges, port->bridge))
 		MESSAGE_APPEND(r, guarded_bridges, hv_xstrdup(port->bridge));
@@ -209,6 +228,7 @@ static void add_filter(struct rendering *r, const Hv__FilterPlan *plan, struct b
 	struct ruleset *table = &r->tables[TABLE_BRIDGE];
 	_cleanup_buffer_ struct buffer to_ports = {0};
 
+	ruleset_add(table, OBJECT_COUNTER, CROWDED, "", "")->packets = r->crowded;
 	add_drop(table, "dropped_in", "oifname");
 	add_drop(table, "dropped_out", "iifname");
 	add_drop(table, "guarded", "iifname");
@@ -230,7 +250,8 @@ static void add_filter(struct rendering *r, const Hv__FilterPlan *plan, struct b
 
 struct rendering render_plan(const Hv__FilterPlan *plan)
 {
-	struct rendering r = {.counts = MESSAGE_NEW(filter_counts)};
+	struct rendering r = {.counts = MESSAGE_NEW(filter_counts),
+			      .crowded = hv_xcalloc(1, sizeof(uint64_t))};
 	const bool filters = plan->filters || plan->n_ports;
 	_cleanup_buffer_ struct buffer from_ports = {0};
 
@@ -240,6 +261,8 @@ struct rendering render_plan(const Hv__FilterPlan *plan)
 		render_tunnel(&r, plan, &from_ports);
 	if (filters)
 		add_filter(&r, plan, &from_ports);
+	if (plan->guards_servers)
+		render_servers(&r);
 	if (!from_ports.len)
 		return r;
 	ruleset_add(&r.tables[TABLE_BRIDGE], OBJECT_CHAIN, "from_port", "prerouting",
@@ -259,6 +282,7 @@ void rendering_done(struct rendering *r)
 	while (r->n_guarded_bridges)
 		free(r->guarded_bridges[--r->n_guarded_bridges]);
 	free(r->guarded_bridges);
+	free(r->crowded);
 	free(r->fault);
 	*r = (struct rendering){0};
 }

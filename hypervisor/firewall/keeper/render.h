@@ -18,7 +18,8 @@ struct rendering {
 	Hv__FilterCounts *counts; /* the counters point into it */
 	char **guarded_bridges;	  /* those with a NIC that has GUARD_MAC */
 	size_t n_guarded_bridges;
-	char *fault; /* the plan's first one; NULL: the rules are whole */
+	uint64_t *crowded; /* the sum of the ports' counts */
+	char *fault;	   /* the plan's first one; NULL: the rules are whole */
 };
 
 struct rendering render_plan(const Hv__FilterPlan *plan);
@@ -29,7 +30,8 @@ void rendering_done(struct rendering *r);
 #define IP4 "meta protocol ip "
 #define IP6 "meta protocol ip6 "
 #define ARP "meta protocol arp "
-#define RARP "0x8035" /* QEMU announces a migration with it */
+#define RARP "0x8035"	  /* QEMU announces a migration with it */
+#define CROWDED "crowded" /* a counter of all ports */
 #define GUARDED "goto guarded\n"
 
 /* One direction of one NIC. */
@@ -60,8 +62,25 @@ struct mac_text {
 struct mac_text render_mac(struct rendering *r, const char *text);
 /* Takes the text, which may be NULL. */
 void render_fault(struct rendering *r, char *fault);
-/* Adds the sets NAME (MAC addresses), NAME_4, NAME_6 and NAME_raw, and returns NAME. */
-const char *render_peer(const struct way *w, const Hv__FilterPeer *peer);
+/* These add the sets for one part of a peer, and return NAME. NULL: that part is empty. */
+const char *render_macs(const struct way *w, const Hv__FilterPeer *peer, const char *part,
+			struct rule_texts macs);
+/* NAME_4 and NAME_6. A text may have a bridge and a space before its address. */
+const char *render_addresses(const struct way *w, const Hv__FilterPeer *peer, const char *part,
+			     struct rule_texts addresses);
+#define MAC_SET(w, peer, list)                                                                     \
+	render_macs(w, peer, #list, (struct rule_texts){(peer)->list, (peer)->n_##list})
+#define ADDRESS_SETS(w, peer, list)                                                                \
+	render_addresses(w, peer, #list, (struct rule_texts){(peer)->list, (peer)->n_##list})
+
+struct match {
+	const char *group;
+	const struct firewall_rule *rule;
+	bool bans;     /* it is a deny or a block */
+	bool reversed; /* it is for the UDP packets to which the rule's would be the answer */
+};
+void render_match(const struct way *w, const struct match *m, const char *verdict,
+		  struct buffer *out);
 
 /* The guards that need no header of TCP, UDP or ICMP, and those that do. */
 void render_frame_guards(const struct way *w, struct buffer *rules);
@@ -71,11 +90,15 @@ void render_service_guards(const struct way *w, struct buffer *rules);
 struct group_rules {
 	struct buffer deny;
 	struct buffer deny_fragments; /* those that can judge a later fragment */
-	struct buffer allow;	      /* empty: the direction is open */
+	struct buffer allow;	      /* with the blocks; empty: the direction is open */
+	const char *
+	    served; /* a chain for the other direction's UDP that need not be remembered; or NULL */
 };
 struct group_rules render_groups(const struct way *w);
 void group_rules_done(struct group_rules *g);
 
+/* Lets the ports of DHCP servers exchange frames only with taps. */
+void render_servers(struct rendering *r);
 /* Guards VXLAN's port. `from_ports` gets the rules for frames that enter a bridge. */
 void render_tunnel(struct rendering *r, const Hv__FilterPlan *plan, struct buffer *from_ports);
 

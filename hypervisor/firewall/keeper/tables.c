@@ -2,6 +2,7 @@
 #include "hypervisor/firewall/keeper/tables.h"
 
 #include "base/file.h"
+#include "hypervisor/firewall/keeper/counters.h"
 #include "hypervisor/firewall/keeper/render.h"
 #include "proto/message.h"
 
@@ -180,21 +181,16 @@ bool tables_are_empty(void)
 
 Hv__FilterCounts *tables_count(void)
 {
-	_cleanup_free_ char *failure = NULL, *list = NULL;
-	const struct object *counter = NULL;
-	const char *previous = "";
-	char *rest;
-
 	if (tables_are_empty())
 		return MESSAGE_NEW(filter_counts);
-	failure = run("list counters table bridge " OWNED);
-	if (failure)
-		return NULL;
-	rest = list = hv_xstrdup(nft_ctx_get_output_buffer(nft));
-	for (const char *word; (word = strsep(&rest, " \t\n")); previous = word)
-		if (strcmp(previous, "counter") == 0)
-			counter = ruleset_find(&loaded.tables[TABLE_BRIDGE], OBJECT_COUNTER, word);
-		else if (strcmp(previous, "packets") == 0 && counter)
-			*counter->packets = strtoull(word, NULL, 10);
-	return message_copy(&loaded.counts->base);
+	return counters_read(OWNED, NULL, &loaded.tables[TABLE_BRIDGE])
+		   ? message_copy(&loaded.counts->base)
+		   : NULL;
+}
+
+uint64_t tables_count_crowded(void)
+{
+	return !tables_are_empty() && counters_read(OWNED, CROWDED, &loaded.tables[TABLE_BRIDGE])
+		   ? *loaded.crowded
+		   : 0;
 }

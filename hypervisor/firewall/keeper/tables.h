@@ -16,5 +16,7 @@ char *tables_mend(void);
 bool tables_are_empty(void);
 /* NULL: they cannot be read. The caller frees. */
 Hv__FilterCounts *tables_count(void);
+/* The sum of all ports' `crowded`, also of former ones. */
+uint64_t tables_count_crowded(void);
 
 #endif

@@ -56,36 +56,58 @@ struct mac_text render_mac(struct rendering *r, const char *text)
 	return m;
 }
 
-static const char *add_set(const struct way *w, const char *peer, const char *suffix,
-			   const char *type)
+/* Returns the set's name, and whether it still needs its elements. */
+static bool add_set(const struct way *w, const char *base, const char *suffix, const char *type,
+		    const char **ret_name)
 {
-	_cleanup_free_ char *name = hv_xasprintf("%s%s", peer, suffix);
+	_cleanup_free_ char *name = hv_xasprintf("%s%s", base, suffix);
+	const bool is_new = !ruleset_find(w->table, OBJECT_SET, name);
 
-	return ruleset_add(w->table, OBJECT_SET, name, type, "")->name;
+	*ret_name = ruleset_add(w->table, OBJECT_SET, name, type, "")->name;
+	return is_new;
 }
 
-const char *render_peer(const struct way *w, const Hv__FilterPeer *peer)
+static char *name_of(const Hv__FilterPeer *peer, const char *part)
 {
-	_cleanup_free_ char *name = object_name("peer", peer->name);
-	const struct object *known = ruleset_find(w->table, OBJECT_SET, name);
-	const char *macs, *v4, *v6, *raw;
+	_cleanup_free_ char *key = hv_xasprintf("%s %s", peer->name, part);
 
-	if (known)
-		return known->name;
-	macs = add_set(w, name, "", "type ether_addr");
-	v4 = add_set(w, name, "_4", "type ipv4_addr");
-	v6 = add_set(w, name, "_6", "type ipv6_addr");
-	raw = add_set(w, name, "_raw", "typeof @th,64,128");
-	for (size_t i = 0; i < peer->n_macs; i++)
-		ruleset_add(w->table, OBJECT_ELEMENT, macs, render_mac(w->r, peer->macs[i]).text,
-			    "");
-	for (size_t i = 0; i < peer->n_addresses; i++) {
-		const struct subnet_text s = render_subnet(w->r, peer->addresses[i]);
+	return object_name("peer", key);
+}
+
+const char *render_macs(const struct way *w, const Hv__FilterPeer *peer, const char *part,
+			struct rule_texts macs)
+{
+	_cleanup_free_ char *name = macs.count ? name_of(peer, part) : NULL;
+	const char *set = NULL;
+
+	if (name && add_set(w, name, "", "type ether_addr", &set))
+		for (size_t i = 0; i < macs.count; i++)
+			ruleset_add(w->table, OBJECT_ELEMENT, set,
+				    render_mac(w->r, macs.at[i]).text, "");
+	return set;
+}
+
+/* The set NAME itself has the raw bits, which only a bridge's addresses need. */
+const char *render_addresses(const struct way *w, const Hv__FilterPeer *peer, const char *part,
+			     struct rule_texts addresses)
+{
+	_cleanup_free_ char *name = addresses.count ? name_of(peer, part) : NULL;
+	const bool is_bridge = text_starts(peer->name, FIREWALL_BRIDGE_PEER);
+	const char *raw = NULL, *v4, *v6;
+
+	if (!name || !add_set(w, name, "", "typeof @th,64,128", &raw))
+		return raw;
+	add_set(w, name, "_4", "type ipv4_addr", &v4);
+	add_set(w, name, "_6", "type ipv6_addr", &v6);
+	for (size_t i = 0; i < addresses.count; i++) {
+		const char *space = strrchr(addresses.at[i], ' ');
+		const struct subnet_text s =
+		    render_subnet(w->r, space ? space + 1 : addresses.at[i]);
 
 		if (s.is_single)
 			ruleset_add(w->table, OBJECT_ELEMENT, s.is_6 ? v6 : v4, s.text, "");
-		if (s.is_single && s.is_6)
+		if (s.is_single && s.is_6 && is_bridge)
 			ruleset_add(w->table, OBJECT_ELEMENT, raw, s.raw, "");
 	}
-	return macs;
+	return raw;
 }

@@ -31,13 +31,34 @@ static struct answer check_name(const Hv__NetworkAdd *add)
 	    hv_name_valid(add->project) ? add->project : "team");
 }
 
+static struct answer answer_not_own(const char *name)
+{
+	return answer_no(HV_NOT_FOUND, "hvcluster network list",
+			 "your projects have no network " SUBJECT " of their own",
+			 hv_name_valid(name) ? name : "?");
+}
+
+static struct answer check_own(const struct rights *r, const char *name)
+{
+	const struct network *net = cluster_network(r->c, name);
+
+	if (!net || !net->project || !rights_know_project(r, cluster_project(r->c, net->project)))
+		return answer_not_own(name);
+	return check_owner(r, net->project);
+}
+
 static struct answer check_add(const struct rights *r, const Hv__NetworkAdd *add)
 {
 	const struct project *p = cluster_project(r->c, add->project);
 	struct answer a;
 
+	if (add->subnets && strcmp(add->subnets->forward_dns, "on") == 0)
+		return answer_not_granted(
+		    "forwarding names through the hosts, because that is a way out of the network");
+	if (add->only_subnets && gate_open(r->c, GATE_SUBNETS))
+		return check_own(r, add->name);
 	if (!add->is_private || add->mtu > ETHERNET_MTU ||
-	    sieve_unlisted(&add->base, "name,is_private,project,mtu"))
+	    sieve_unlisted(&add->base, "name,is_private,project,mtu,subnets"))
 		return answer_not_granted("a network other than a project's private one");
 	a = check_name(add);
 	if (a.rc == HV_OK)
@@ -56,22 +77,11 @@ static struct answer check_add(const struct rights *r, const Hv__NetworkAdd *add
 	return a;
 }
 
-static struct answer check_remove(const struct rights *r, const Hv__NetworkRemove *remove)
-{
-	const struct network *net = cluster_network(r->c, remove->name);
-
-	if (!net || !net->project || !rights_know_project(r, cluster_project(r->c, net->project)))
-		return answer_no(HV_NOT_FOUND, "hvcluster network list",
-				 "your projects have no network " SUBJECT " of their own",
-				 hv_name_valid(remove->name) ? remove->name : "?");
-	return check_owner(r, net->project);
-}
-
 struct answer grant_check_network(const struct rights *r, const Hv__Command *cmd)
 {
 	if (!gate_open(r->c, GATE_PRIVATE_NETWORKS))
 		return answer_not_granted("this command");
 	return cmd->body_case == HV__COMMAND__BODY_NETWORK_ADD
 		   ? check_add(r, cmd->network_add)
-		   : check_remove(r, cmd->network_remove);
+		   : check_own(r, cmd->network_remove->name);
 }

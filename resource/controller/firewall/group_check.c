@@ -4,6 +4,8 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/firewall/firewall.h"
+#include "resource/state/level.h"
+#include "resource/state/network.h"
 
 #define HELP "hvcluster help firewall add"
 #define PARTS_MAX 1024 /* of a command; far above what a group takes */
@@ -15,11 +17,16 @@ static const char *shown(const char *text)
 		   : "...";
 }
 
-static struct answer check_rule(const char *project, const char *option, const char *text)
+static struct answer check_rule(const struct cluster *c, const char *project, const char *option,
+				const char *text)
 {
 	struct firewall_rule rule;
 	_cleanup_free_ char *fault = firewall_rule_read(text, &rule);
 
+	if (!fault && rule.has_new_word && !gate_open(c, GATE_RULE_WORDS))
+		return answer_no(HV_BAD_INPUT, "hvcluster upgrade finish",
+				 OPT("--%s") " %s: the cluster's level lacks this form", option,
+				 text);
 	if (fault)
 		return answer_no(HV_BAD_INPUT, HELP, OPT("--%s") " %s: %s", option, shown(text),
 				 fault);
@@ -56,10 +63,18 @@ static struct answer check_added(const struct cluster *c, const char *project,
 		if (!cluster_project(c, p->projects[i]))
 			return answer_no_project(p->projects[i]);
 	}
-	for (size_t i = 0; a.rc == HV_OK && i < p->n_allow; i++)
-		a = check_rule(project, "allow", p->allow[i]);
-	for (size_t i = 0; a.rc == HV_OK && i < p->n_deny; i++)
-		a = check_rule(project, "deny", p->deny[i]);
+	for (size_t i = 0; i < p->n_networks; i++) {
+		const struct network *net = cluster_network(c, p->networks[i]);
+
+		if (!net || (project && !project_may_use(cluster_project(c, project), net)))
+			return answer_no(HV_NOT_FOUND, "hvcluster network list",
+					 OPT("--network") ": %s has no network " SUBJECT,
+					 project ? "the project" : "the cluster",
+					 shown(p->networks[i]));
+	}
+	for (enum firewall_action k = 0; k < RULE_ACTIONS; k++)
+		for (size_t i = 0; a.rc == HV_OK && i < RULES_OF(p, k).count; i++)
+			a = check_rule(c, project, firewall_action_word(k), RULES_OF(p, k).at[i]);
 	return a;
 }
 
@@ -97,8 +112,15 @@ static bool is_meant(const char *item, const char *typed)
 	       (!*rest || (*rest == ',' && text_starts(rest + strspn(rest, ", "), "comment=")));
 }
 
-static struct answer remove_items(char **list, size_t *count, char *const *typed, size_t n,
-				  const char *option)
+static void remove_item(char **list, size_t *count, size_t at)
+{
+	free(list[at]);
+	memmove(list + at, list + at + 1, (--*count - at) * sizeof(*list));
+}
+
+/* From level 20 on its twins with comments go, too, or they would keep the port open. */
+static struct answer remove_items(const struct cluster *c, char **list, size_t *count,
+				  char *const *typed, size_t n, const char *option)
 {
 	for (size_t i = 0; i < n; i++) {
 		const bool exact = texts_have(list, *count, typed[i]);
@@ -113,9 +135,12 @@ static struct answer remove_items(char **list, size_t *count, char *const *typed
 			    "write it as " QUOTED_CMD("hvcluster firewall show") " does",
 			    OPT("--remove-%s") ": the group has no " SUBJECT, option,
 			    shown(typed[i]));
-		free(list[at]);
-		memmove(list + at, list + at + 1, (--*count - at) * sizeof(*list));
+		remove_item(list, count, at);
 	}
+	for (size_t i = 0; i < n && gate_open(c, GATE_RULE_WORDS); i++)
+		for (size_t at = *count; at-- > 0;)
+			if (is_meant(list[at], typed[i]))
+				remove_item(list, count, at);
 	return answer_ok(0);
 }
 
@@ -132,15 +157,18 @@ static void add_items(char ***list, size_t *count, char *const *typed, size_t n)
 static struct answer remove_parts(const struct cluster *c, struct firewall_group *g,
 				  const Hv__FirewallParts *p)
 {
-	struct answer a = remove_items(g->allow, &g->n_allow, p->allow, p->n_allow, "allow");
+	struct answer a = answer_ok(0);
 
-	if (a.rc == HV_OK)
-		a = remove_items(g->deny, &g->n_deny, p->deny, p->n_deny, "deny");
-	if (a.rc == HV_OK)
-		a = remove_items(g->tags, &g->n_tags, p->tags, p->n_tags, "tag");
-	if (a.rc == HV_OK)
-		a = remove_items(g->projects, &g->n_projects, p->projects, p->n_projects,
-				 "project");
+#define REMOVE(list, option)                                                                       \
+	a = a.rc == HV_OK ? remove_items(c, g->list, &g->n_##list, p->list, p->n_##list, option) : a
+	REMOVE(allow, "allow");
+	REMOVE(deny, "deny");
+	REMOVE(block, "block");
+	REMOVE(except, "except");
+	REMOVE(tags, "tag");
+	REMOVE(projects, "project");
+	REMOVE(networks, "network");
+#undef REMOVE
 	for (size_t i = 0; a.rc == HV_OK && i < p->n_vms; i++)
 		a = check_vm(c, g->name, p->vms[i], false);
 	return a;
@@ -173,11 +201,12 @@ static struct answer check_limits(const struct cluster *c, const char *project,
 	    {"a project", FIREWALL_PROJECT_GROUPS_MAX, FIREWALL_PROJECT_RULES_MAX, 0, 0},
 	};
 
-	if (g->n_allow + g->n_deny > FIREWALL_GROUP_RULES_MAX ||
-	    g->n_tags > FIREWALL_SELECTORS_MAX || g->n_projects > FIREWALL_SELECTORS_MAX)
-		return answer_no(HV_LIMIT, "a second group",
-				 "a group has at most %d rules, %d tags and as many projects",
-				 FIREWALL_GROUP_RULES_MAX, FIREWALL_SELECTORS_MAX);
+	if (RULE_COUNT(g) > FIREWALL_GROUP_RULES_MAX || g->n_tags > FIREWALL_SELECTORS_MAX ||
+	    g->n_projects > FIREWALL_SELECTORS_MAX || g->n_networks > FIREWALL_SELECTORS_MAX)
+		return answer_no(
+		    HV_LIMIT, "a second group",
+		    "a group has at most %d rules, %d tags, and as many projects and networks",
+		    FIREWALL_GROUP_RULES_MAX, FIREWALL_SELECTORS_MAX);
 	for (size_t i = 0; i < c->firewall.n_groups; i++) {
 		const struct firewall_group *other = &c->firewall.groups[i];
 		const bool counts[] = {true, !firewall_belongs_to(other->name, NULL),
@@ -186,15 +215,34 @@ static struct answer check_limits(const struct cluster *c, const char *project,
 		for (size_t k = 0; k < ARRAY_SIZE(shares) && strcmp(other->name, g->name) != 0;
 		     k++) {
 			shares[k].groups += counts[k];
-			shares[k].rules += counts[k] * (other->n_allow + other->n_deny);
+			shares[k].rules += counts[k] * RULE_COUNT(other);
 		}
 	}
 	for (size_t k = 0; k < (project ? ARRAY_SIZE(shares) : 1); k++)
 		if (shares[k].groups >= shares[k].max_groups ||
-		    shares[k].rules + g->n_allow + g->n_deny > shares[k].max_rules)
+		    shares[k].rules + RULE_COUNT(g) > shares[k].max_rules)
 			return answer_no(HV_LIMIT, FIREWALL_LIST_HINT,
 					 "%s can have at most %zu firewall groups with %zu rules",
 					 shares[k].who, shares[k].max_groups, shares[k].max_rules);
+	return answer_ok(0);
+}
+
+static bool has_new_parts(const Hv__FirewallParts *p)
+{
+	return p && (p->n_block || p->n_except || p->n_networks);
+}
+
+static struct answer plan_defaults(const struct cluster *c, const Hv__FirewallSet *cmd,
+				   struct firewall_group *g)
+{
+	if (!gate_open(c, GATE_RULE_WORDS) &&
+	    (*cmd->incoming || *cmd->outgoing || has_new_parts(cmd->added) ||
+	     has_new_parts(cmd->removed)))
+		return answer_closed(gate_level(GATE_RULE_WORDS), gate_what(GATE_RULE_WORDS));
+	if (*cmd->incoming && !firewall_default_read(cmd->incoming, false, &g->incoming))
+		return answer_no(HV_BAD_INPUT, HELP, OPT("--incoming") " is deny or allow");
+	if (*cmd->outgoing && !firewall_default_read(cmd->outgoing, true, &g->outgoing))
+		return answer_no(HV_BAD_INPUT, HELP, OPT("--outgoing") " is auto, deny or allow");
 	return answer_ok(0);
 }
 
@@ -227,9 +275,12 @@ struct answer firewall_set_plan(const struct cluster *c, const Hv__FirewallSet *
 #define X(list) texts_set(&ret->list, &ret->n_##list, old->list, old->n_##list);
 	if (old && !cmd->replaces) {
 		FIREWALL_LISTS(X)
+		ret->incoming = old->incoming;
+		ret->outgoing = old->outgoing;
 	}
 #undef X
-	if (cmd->removed)
+	a = plan_defaults(c, cmd, ret);
+	if (a.rc == HV_OK && cmd->removed)
 		a = remove_parts(c, ret, cmd->removed);
 	if (a.rc == HV_OK && cmd->added)
 		a = add_parts(c, project, ret, cmd->added);

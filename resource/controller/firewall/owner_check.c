@@ -96,6 +96,15 @@ static struct answer check_brought(const struct vm *draft, bool has_source, cons
 		   : answer_ok(0);
 }
 
+/* A rule may still name a VM that is gone, and a new one of that name would get its access. */
+static struct answer check_name(const struct cluster *c, const char *name)
+{
+	return firewall_naming_vm(c, NULL, name)
+		   ? answer_not_granted(
+			 "the name %.64s, because the administrators' firewall uses it", name)
+		   : answer_ok(0);
+}
+
 /* In another project a copy would get the groups of both, and pass more than a VM of either. */
 static struct answer check_new(const struct cluster *c, const Hv__Command *cmd)
 {
@@ -114,7 +123,11 @@ static struct answer check_new(const struct cluster *c, const Hv__Command *cmd)
 	if (strlen(draft.tags) > TAGS_MAX && source.tags)
 		return answer_no(HV_LIMIT, "fewer or shorter tags",
 				 "the VM's tags would have more than %u characters", TAGS_MAX);
-	a = check_brought(&draft, has_source, cmd->vm_task->create->xml);
+	a = has_source && strcmp(source.name, draft.name) == 0 && !cmd->vm_task->new_uuid
+		? answer_ok(0)
+		: check_name(c, draft.name);
+	if (a.rc == HV_OK)
+		a = check_brought(&draft, has_source, cmd->vm_task->create->xml);
 	return a.rc == HV_OK ? check_tags(c, draft.tags, source.tags) : a;
 }
 
@@ -145,8 +158,14 @@ static bool goes_back(const Hv__VmTask *task)
 /* An administrator has lifted a NIC's guards for the network that it is on now. */
 static struct answer check_task(const struct cluster *c, const Hv__VmTask *task)
 {
+	_cleanup_message_ Hv__VmRename *rename =
+	    strcmp(task->kind, "rename") == 0
+		? message_unpack(&hv__vm_rename__descriptor, task->data)
+		: NULL;
 	_cleanup_nic_guards_ struct nic_guards nics = {0};
 
+	if (rename)
+		return check_name(c, rename->name);
 	nic_guards_read(&cluster_vm_by_name(c, task->name)->firewall, &nics);
 	if (nic_guards_differ(&nics) && (changes_network(task) || goes_back(task)))
 		return answer_not_granted(MOVES_NIC);

@@ -8,6 +8,7 @@
 #include "resource/controller/vm/vm_attribute.h"
 #include "resource/state/firewall.h"
 #include "resource/state/level.h"
+#include "resource/state/nic_addresses.h"
 #include "resource/state/record.h"
 
 #define TERM_MAX (UINT64_C(1) << 62)
@@ -68,6 +69,8 @@ static size_t longest_value(const char *key)
 {
 	if (attribute_is_firewall(key))
 		return FIREWALL_TEXT_MAX;
+	if (strcmp(key, NIC_ADDRESSES_KEY) == 0)
+		return NIC_ADDRESSES_TEXT_MAX;
 	return strcmp(key, "notes") == 0  ? NOTES_MAX
 	       : strcmp(key, "tags") == 0 ? TAGS_MAX
 					  : HV_NAME_MAX;

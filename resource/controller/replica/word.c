@@ -11,6 +11,7 @@
 #include "resource/controller/vm/tagging.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/level.h"
+#include "resource/state/nic_addresses.h"
 
 #define PAGE_BYTES 65536      /* of VMs; with hosts and rules a page fits in one frame */
 #define NOTES_BYTES 524288    /* of all VMs: a site reads only so many pages */
@@ -59,6 +60,9 @@ static bool is_said(const struct cluster *c, const char *key, const char *value,
 {
 	if (strcmp(key, "firewall") == 0)
 		return gate_open(c, GATE_FIREWALL);
+	if (strcmp(key, NIC_ADDRESSES_KEY) == 0 &&
+	    strlen(value) > FIREWALL_BYTES / c->sites.vms.count)
+		return false;
 	if (attribute_is_label(key))
 		return gate_open(c, GATE_TAGS) && strlen(value) <= NOTES_BYTES / c->sites.vms.count;
 	return replica_attribute_follows(key) && strcmp(value, usual) != 0;

@@ -11,6 +11,7 @@
 #include "resource/controller/task/restore.h"
 #include "resource/controller/vm/vm_attribute.h"
 #include "resource/state/level.h"
+#include "resource/state/nic_addresses.h"
 
 /* clang-format off */
 #define NEW_VM_STEPS(make, where, ...) { \
@@ -52,8 +53,9 @@ static const char *begin_clone(struct cluster *c, struct vm *vm, const char *nex
 	for (size_t i = 0; i < vm_attribute_count(); i++) {
 		_cleanup_free_ char *value = vm_attribute_text(original, i);
 
-		/* Labels come with the command, which may replace them. */
-		if (!attribute_is_label(vm_attribute_at(i)->key))
+		/* Labels and addresses come with the command. */
+		if (!attribute_is_label(vm_attribute_at(i)->key) &&
+		    strcmp(vm_attribute_at(i)->key, NIC_ADDRESSES_KEY) != 0)
 			vm_attribute_set(c, vm, vm_attribute_at(i)->key, value);
 	}
 	/* The clone may have less memory than its original. */
@@ -89,7 +91,7 @@ static bool is_restored(const struct cluster *c, const Hv__VmFiles *files, const
 
 	return vm_attribute_check(key, value, &help) == HV_OK &&
 	       vm_attribute_level(key) <= c->feature && strcmp(key, "managed") != 0 &&
-	       !attribute_is_label(key) &&
+	       !attribute_is_label(key) && strcmp(key, NIC_ADDRESSES_KEY) != 0 &&
 	       (files->keeps_identity || strcmp(key, "backup_skip") != 0 ||
 		(files->from_trash.len && gate_open(c, GATE_WHOLE_UNDO)));
 }

@@ -2,6 +2,7 @@
 /* `vm rename`: a task without a job, done in the entry that begins it. Files keep their names. */
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/task/task_kind.h"
+#include "resource/state/firewall.h"
 
 static const struct task_step steps[] = {{.name = "rename"}}; /* never entered */
 
@@ -9,10 +10,17 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 			   const void *data)
 {
 	const Hv__VmRename *rename = data;
+	const struct firewall_group *user = firewall_naming_vm(c, NULL, vm->name);
 
+	if (!user && vm->project)
+		user = firewall_naming_vm(c, vm->project, vm->name);
 	if (cluster_vm_by_name(c, rename->name))
 		return answer_no(HV_EXISTS, "hvcluster vm list",
 				 "there is a VM " SUBJECT " already", rename->name);
+	if (user)
+		return answer_no(
+		    HV_REFUSED, "change that rule first: " CMD("hvcluster help firewall set"),
+		    "a rule of firewall group %s names VM " SUBJECT, user->name, vm->name);
 	if (!hv_name_valid(rename->name) || !*rename->xml || strlen(rename->xml) > HV_XML_MAX ||
 	    rename->former_xml_sum.len != CONTENT_NAME_LEN)
 		return answer_no(HV_BAD_INPUT, NULL, "the request to rename a VM is malformed");

@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/admin_check.h"
 #include "resource/controller/firewall/firewall.h"
+#include "resource/controller/network/network.h"
 #include "resource/controller/vm/memory_bounds.h"
 #include "resource/controller/vm/tagging.h"
 #include "resource/controller/vm/vm_attribute.h"
@@ -71,6 +72,8 @@ struct answer admin_vm_set_check(struct cluster *c, const Hv__VmSet *cmd)
 		a = vm_devices_check(c, vm, cmd);
 	if (a.rc == HV_OK)
 		a = tagging_check(c, vm, cmd->attributes, cmd->n_attributes);
+	if (a.rc == HV_OK)
+		a = nic_addresses_check_set(c, vm, cmd);
 	firewall_draft_set(vm, cmd, &draft);
 	return a.rc == HV_OK ? firewall_check_named(c, vm, &draft) : a;
 }

@@ -10,6 +10,7 @@
 #include "resource/state/firewall.h"
 #include "resource/state/guest_facts.h"
 #include "resource/state/level.h"
+#include "resource/state/nic_addresses.h"
 #include "resource/state/value.h"
 
 /* An attribute that is a text in place of a number. */
@@ -212,6 +213,23 @@ FIREWALL(groups, "none");
 FIREWALL(guard, "off");
 FIREWALL(nics, "none");
 
+static bool addresses_valid(const char *value)
+{
+	struct nic_addresses all;
+
+	return *value && nic_addresses_read(value, &all);
+}
+
+static bool set_addresses(struct cluster *c, struct vm *vm, const char *key, const char *value)
+{
+	struct nic_addresses all;
+
+	nic_addresses_read(value, &all);
+	return nic_addresses_store(c, vm, &all);
+}
+
+static const struct text_kind addresses_text = {offsetof(struct vm, nic_addresses), "none",
+						addresses_valid, set_addresses};
 static const struct text_kind disks_text = {offsetof(struct vm, backup.skip), "none", disks_valid,
 					    set_disks};
 static const struct text_kind devices_text = {offsetof(struct vm, devices), "none",
@@ -285,6 +303,10 @@ static const struct attribute table[] = {
     ROW(memory_priority,
 	"for memory_floor: guests of higher priority grow first and shrink last: -100 to 100",
 	.min = -100, .max = 100, .level = 4),
+    {{NIC_ADDRESSES_KEY, "the NICs' addresses from subnets, as 'nic set' changes them: MAC "
+			 "on=NETWORK ip=10.0.7.4; MAC ..., or none"},
+     {.level = 20},
+     .text = &addresses_text},
     {{"nic_guards", "what 'nic set' has stored for single NICs: MAC guard=on addresses=10.0.7.4; "
 		    "MAC ..., or none"},
      {.level = 19},

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds the NICs of a command, and what it asks for them. */
+#include "clusterd/firewall/prepare.h"
+#include "clusterd/network/prepare.h"
+#include "clusterd/network/wishes.h"
+#include "proto/message.h"
+#include "resource/controller/task/trash.h"
+
+struct nic_settings nic_settings_take(Hv__VmChange *change)
+{
+	struct nic_settings taken = {0};
+	size_t kept = 0;
+
+	if (strcmp(change->verb, "nic add") != 0 && strcmp(change->verb, "nic set") != 0)
+		return taken;
+	for (size_t i = 0; i < change->n_settings; i++) {
+		Hv__KeyValue *s = change->settings[i];
+
+		if (strcmp(s->key, "ip") == 0 || strcmp(s->key, "serves") == 0) {
+			text_set(*s->key == 'i' ? &taken.ip : &taken.serves, s->value);
+			message_freep(&s);
+		} else {
+			change->settings[kept++] = s;
+		}
+	}
+	change->n_settings = kept;
+	return taken;
+}
+
+void nic_settings_done(struct nic_settings *s)
+{
+	free(s->ip);
+	free(s->serves);
+}
+
+static struct vm_nics nics_in(const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	return vm_nics_of(doc);
+}
+
+static void begin(struct wishing *w)
+{
+	static const struct vm_nics none;
+
+	while (!kept_cache_fill(kept_cache_main(), w->c))
+		continue;
+	w->present_nics = w->vm ? kept_cache_nics(kept_cache_main(), w->vm) : &none;
+	nic_addresses_read(w->vm ? w->vm->nic_addresses : NULL, &w->present);
+	w->wishes = MESSAGE_NEW(nic_wishes);
+}
+
+/* A NIC that the command removes keeps its entry, since the command may fail. */
+static void keep_present(struct wishing *w, const struct vm_nics *planned)
+{
+	for (const struct vm_nic *nic = w->present_nics->at;
+	     nic < w->present_nics->at + w->present_nics->count; nic++) {
+		const struct vm_nic *later = vm_nics_find(planned, nic->mac);
+
+		if (!later || strcmp(later->bridge, nic->bridge) != 0)
+			wish_for_nic(w, nic, 0, &(struct nic_ask){0});
+	}
+}
+
+/* A command that concerns no address stays as earlier releases know it. */
+static enum hv_rc finish(struct wishing *w, enum hv_rc rc, bool is_needed, Hv__NicWishes **field)
+{
+	_cleanup_message_ Hv__NicWishes *wishes = w->wishes;
+
+	for (size_t i = 0; i < wishes->n_nics; i++)
+		is_needed |= wishes->nics[i]->n_addresses || wishes->nics[i]->sets_serves;
+	message_freep(field);
+	*field = NULL;
+	if (rc != HV_OK || !is_needed)
+		return rc;
+	if (!gate_open(w->c, GATE_SUBNETS))
+		return command_refuse_closed(w->c, GATE_SUBNETS, w->plan);
+	*field = steal_ptr(wishes);
+	return HV_OK;
+}
+
+static bool gives_address(const Hv__NicWish *wish)
+{
+	for (size_t i = 0; i < wish->n_addresses; i++)
+		if (wish->addresses[i]->n_choices)
+			return true;
+	return false;
+}
+
+/* For the latest wish. */
+static void warn_of_untold_guest(struct wishing *w, bool changes_address)
+{
+	const Hv__NicWish *wish = w->wishes->nics[w->wishes->n_nics - 1];
+
+	if (!gives_address(wish) || w->returns)
+		return;
+	if (!cluster_network(w->c, wish->network)->subnets.dhcp)
+		command_plan_warn(w->plan,
+				  hv_xasprintf("network %s has no DHCP server of the cluster, "
+					       "so the guest must be given the address that "
+					       "'hvcluster nic list %s' shows",
+					       wish->network, w->name));
+	else if (changes_address)
+		command_plan_warn(
+		    w->plan, hv_xasprintf("the guest gets the address when it renews its lease; "
+					  "one with a fixed address needs 'hvcluster vm cloud-init "
+					  "set %s --ip auto', or a change by hand",
+					  w->name));
+}
+
+/* Without a name it is the one that only `planned` has. */
+static const struct vm_nic *nic_of_change(const struct wishing *w, const struct vm_nics *planned,
+					  const char *name)
+{
+	for (size_t i = 0; !*name && i < planned->count; i++)
+		if (!vm_nics_find(w->present_nics, planned->at[i].mac))
+			return &planned->at[i];
+	return vm_nics_find(planned, name);
+}
+
+enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task,
+				       const Hv__VmChange *change,
+				       const struct nic_settings *settings,
+				       struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	const bool sets_seed = change->seed && change->seed->seed && change->seed->sets_addresses;
+	struct wishing w = {c, vm, vm->name, vm->project, plan->by_owner, .plan = plan};
+	_cleanup_vm_nics_ struct vm_nics planned = {0};
+	struct nic_ask typed = {0};
+	_cleanup_free_ char *fault = nic_ask_of_settings(settings->ip, settings->serves, &typed);
+	const struct vm_nic *named;
+	enum hv_rc rc = HV_OK;
+
+	if (fault) {
+		command_plan_text(plan, AS_WORDED, fault);
+		plan->hint = "hvcluster help nic set";
+		return HV_BAD_INPUT;
+	}
+	if (!sets_seed && !text_starts(change->verb, "nic ") &&
+	    strcmp(change->verb, "vm edit") != 0)
+		return HV_OK;
+	planned = nics_in(change->xml);
+	begin(&w);
+	named =
+	    settings->ip || settings->serves ? nic_of_change(&w, &planned, change->device) : NULL;
+	for (size_t i = 0; rc == HV_OK && i < planned.count; i++) {
+		const struct vm_nic *nic = &planned.at[i];
+		struct nic_ask ask = nic == named ? typed : (struct nic_ask){0};
+
+		if (sets_seed)
+			nic_ask_of_seed(change->seed->seed->network_config, nic->mac, &ask);
+		rc = wish_for_nic(&w, nic, (uint32_t)i + 1, &ask);
+		if (rc == HV_OK && !ask.is_seeded)
+			warn_of_untold_guest(&w, vm_nics_find(w.present_nics, nic->mac));
+	}
+	keep_present(&w, &planned);
+	return finish(&w, rc, sets_seed && vm->nic_addresses, &task->nic_wishes);
+}
+
+/* ---- a new or restored VM */
+
+static void read_former(const Hv__VmAdd *add, const Hv__VmFiles *files, struct nic_addresses *ret)
+{
+	_cleanup_message_ Hv__TrashReturn *back = files ? untrash_way(files) : NULL;
+	const Hv__BackupSource *point = back	? back->record->attributes
+					: files ? files->backup
+						: NULL;
+
+	for (size_t i = 0; point && i < point->n_attribute_keys && i < point->n_attribute_values;
+	     i++)
+		if (strcmp(point->attribute_keys[i], NIC_ADDRESSES_KEY) == 0)
+			nic_addresses_read(point->attribute_values[i], ret);
+	for (size_t i = 0; add && add->restored && i < add->n_attributes; i++)
+		if (strcmp(add->attributes[i]->key, NIC_ADDRESSES_KEY) == 0)
+			nic_addresses_read(add->attributes[i]->value, ret);
+}
+
+static bool makes_seed(const Hv__VmFiles *files)
+{
+	for (size_t i = 0; files && i < files->n_files; i++)
+		if (files->files[i]->kind == HV__NEW_FILE__KIND__SEED)
+			return true;
+	return false;
+}
+
+enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
+				   struct command_plan *plan)
+{
+	Hv__VmTask *task = cmd->body_case == HV__COMMAND__BODY_VM_TASK ? cmd->vm_task : NULL;
+	Hv__VmAdd *add = cmd->body_case == HV__COMMAND__BODY_VM_ADD ? cmd->vm_add
+			 : task					    ? task->create
+								    : NULL;
+	const struct vm *vm =
+	    task && strcmp(task->kind, "replace") == 0 ? cluster_vm_by_name(c, task->name) : NULL;
+	_cleanup_message_ Hv__VmFiles *files =
+	    task && (add || vm) ? message_unpack(&hv__vm_files__descriptor, task->data) : NULL;
+	struct wishing w = {c, vm, .by_owner = plan->by_owner, .plan = plan};
+	_cleanup_vm_nics_ struct vm_nics planned = {0};
+	enum hv_rc rc = HV_OK;
+
+	if ((!add && !(vm && files && files->replacement)) || (task && task->tests_replica))
+		return HV_OK;
+	w.name = add ? add->name : vm->name;
+	w.project = add ? add->project : vm->project;
+	w.returns = !add || add->restored ||
+		    (files && (files->backup || files->from_trash.len) && !task->new_uuid);
+	planned = nics_in(add ? add->xml : files->replacement->xml);
+	if (!planned.count)
+		return HV_OK;
+	begin(&w);
+	read_former(add, files, &w.former);
+	for (size_t i = 0; rc == HV_OK && i < planned.count; i++) {
+		struct nic_ask ask = {0};
+
+		nic_ask_of_seed(files ? files->network_config : "", planned.at[i].mac, &ask);
+		rc = wish_for_nic(&w, &planned.at[i], (uint32_t)i + 1, &ask);
+		if (rc == HV_OK && !ask.is_seeded && (!makes_seed(files) || *files->network_config))
+			warn_of_untold_guest(&w, false);
+	}
+	keep_present(&w, &planned);
+	return finish(&w, rc, false, task ? &task->nic_wishes : &add->nic_wishes);
+}

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks a network's new subnets against the guests that are on it. */
+#include "clusterd/firewall/prepare.h"
+#include "clusterd/network/free_address.h"
+#include "clusterd/network/nic_facts.h"
+#include "clusterd/network/prepare.h"
+#include "proto/network_name.h"
+#include "resource/controller/network/network.h"
+
+#include <sys/socket.h>
+
+#define NAMES_TOLD 5
+
+struct told {
+	struct buffer names;
+	size_t count;
+};
+
+static void note(struct told *t, const struct vm *vm)
+{
+	if (t->count++ < NAMES_TOLD)
+		buffer_join(&t->names, ", ", "%s", vm->name);
+}
+
+static void warn(struct command_plan *plan, struct told *t, const char *text)
+{
+	if (t->count > NAMES_TOLD)
+		buffer_printf(&t->names, " and %zu more", t->count - NAMES_TOLD);
+	if (t->count)
+		command_plan_warn(plan, hv_xasprintf("%s: %s", text, t->names.data));
+	buffer_done(&t->names);
+}
+
+/* A guarded router that the cluster knows by no address would be cut off. */
+static bool may_be_barred_gateway(const struct vm_facts *facts, const struct vm_nic *nic,
+				  const struct subnet_facts *f)
+{
+	_cleanup_nic_facts_ struct nic_facts n = nic_facts_of(facts, nic->mac, nic->bridge);
+	const struct ip_text gateway = ip_text(&f->gateway);
+
+	return f->gateway.family && (n.guards & GUARD_ADDRESS) && !n.addresses.count &&
+	       (facts->has_several_networks || !(n.guards & GUARD_ROUTER) ||
+		name_list_has(&nic->given, gateway.text));
+}
+
+static void warn_of_guests(const struct address_search *s, bool is_first, bool has_new_gateway,
+			   struct command_plan *plan)
+{
+	struct told without = {0}, routers = {0};
+
+	for (size_t i = 0; i < cluster_vm_count(s->c); i++) {
+		const struct vm *vm = cluster_vm_at(s->c, i);
+		_cleanup_vm_facts_ struct vm_facts facts = {0};
+		const struct vm_nic *nic;
+
+		vm_facts_read(s->c, s->kept, vm, &facts);
+		for (nic = facts.nics->at; nic < facts.nics->at + facts.nics->count; nic++) {
+			if (strcmp(nic->bridge, s->net->bridge) != 0)
+				continue;
+			if (is_first)
+				note(&without, vm);
+			if (has_new_gateway && may_be_barred_gateway(&facts, nic, &s->subnet))
+				note(&routers, vm);
+		}
+	}
+	warn(plan, &without,
+	     "these VMs get no address of the new subnet until 'hvcluster nic set VM NIC ip=auto', "
+	     "and "
+	     "only their --ip and addresses= are known to be taken");
+	warn(plan, &routers,
+	     "no guarded guest can use the gateway's address; if one of these VMs is the gateway, "
+	     "it needs 'hvcluster nic set VM NIC ip=gateway'");
+}
+
+static enum hv_rc check_subnet(struct address_search *s, const struct subnets *old, int family,
+			       struct command_plan *plan)
+{
+	struct subnet_facts was;
+	const bool is_first = !subnet_facts(old, family, &was);
+	const struct given_address *router;
+	bool has_new_gateway;
+
+	if (!subnet_facts(&s->net->subnets, family, &s->subnet))
+		return HV_OK;
+	if (ip_compare(&s->subnet.server, &was.server) != 0 && s->subnet.server.family &&
+	    address_use_of(s, &s->subnet.server).is_taken) {
+		command_plan_text(plan,
+				  "the DHCP server would have the address %s, which is in use",
+				  ip_text(&s->subnet.server).text);
+		command_plan_hint(plan, "another one with " OPT("--dhcp-address"));
+		return HV_EXISTS;
+	}
+	has_new_gateway = ip_compare(&s->subnet.gateway, &was.gateway) != 0;
+	router = given_address_find(s->c, s->net->name, &s->subnet.gateway);
+	if (has_new_gateway && router)
+		command_plan_warn(
+		    plan, hv_xasprintf("VM %s has %s, so it becomes the gateway, and may route",
+				       router->vm->name, ip_text(&router->ip).text));
+	if (!is_first && (has_new_gateway || ip_compare(&s->subnet.server, &was.server) != 0) &&
+	    given_address_count(s->c, s->net->name))
+		command_plan_warn(plan,
+				  hv_xstrdup("guests with fixed addresses keep the former gateway "
+					     "and name server until 'hvcluster vm cloud-init set "
+					     "VM --ip auto'"));
+	if (is_first || has_new_gateway)
+		warn_of_guests(s, is_first, has_new_gateway, plan);
+	return HV_OK;
+}
+
+static void warn_of_others(const struct subnets *old, const struct subnets *next,
+			   struct command_plan *plan)
+{
+	for (size_t i = old->n_of; i < next->n_of; i++)
+		if (!next->of[i].range)
+			command_plan_warn(
+			    plan,
+			    hv_xasprintf("new NICs may get any address of %s, also one that a "
+					 "machine outside the cluster has: give --range",
+					 next->of[i].subnet));
+	if (next->dhcp && !old->dhcp)
+		command_plan_warn(plan,
+				  hv_xstrdup("guests may also hear another DHCP server on this "
+					     "network, and take its offer first"));
+}
+
+enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *add,
+			       struct command_plan *plan)
+{
+	const struct network *old = cluster_network(c, add->name);
+	const struct subnets *before = old ? &old->subnets : &(struct subnets){0};
+	_cleanup_free_ char *bridge = old ? hv_xstrdup(old->bridge) : network_bridge_of(add);
+	struct network net = {add->name, bridge, .vni = old ? old->vni != 0 : add->is_private != 0};
+	struct address_search search = {c, kept_cache_main(), &net, .mac = ""};
+	_cleanup_subnets_ struct subnets next = {0};
+	_cleanup_free_ char *fault = NULL;
+	enum hv_rc rc;
+
+	if (!add->subnets)
+		return HV_OK;
+	if (!gate_open(c, GATE_SUBNETS))
+		return command_refuse_closed(c, GATE_SUBNETS, plan);
+	fault = subnets_plan(before, add->subnets, net.vni, &next);
+	if (fault) /* the brain tells it */
+		return HV_OK;
+	net.subnets = next;
+	while (!kept_cache_fill(kept_cache_main(), c))
+		continue;
+	rc = check_subnet(&search, before, AF_INET, plan);
+	rc = rc == HV_OK ? check_subnet(&search, before, AF_INET6, plan) : rc;
+	if (rc == HV_OK && !net.vni)
+		warn_of_others(before, &next, plan);
+	return rc;
+}

@@ -1,0 +1,243 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Subnets, DHCP, names and routers, and the firewall's rules about them, with real packets."""
+
+import json
+import shlex
+import socket
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from filtered import wire
+from labkit import PATIENCE, wait_until
+from new_vms import KEY
+from stacks import NO_BR_NETFILTER, Guest, machine, shell
+from test_cloud_init import seed
+from test_firewall_groups import NOT_PERMITTED, Owner
+
+TINY = "--memory 32M --vcpus 1 --disk 1M --wait"
+SERVER = "10.0.7.254"
+
+
+class Site:
+    def __init__(self, cluster):
+        self.cluster, self.lab = cluster, cluster.lab
+        wire(self.lab)
+        for host in self.lab.hosts:
+            shell(self.lab.network_of(host), NO_BR_NETFILTER)
+        (self.lab.shared / "new").mkdir()
+        self.run("storage add new /srv/vms/new", "settings set vm_storage=new", "settings set stop_timeout_s=1", "network add lan --bridge br0")
+        cluster.ignore_full_machine()
+
+    def run(self, *lines):
+        """Returns all that the last one has said."""
+        done = [self.cluster.run(*shlex.split(line)) for line in lines][-1]
+        return done.stdout + done.stderr
+
+    def refusal(self, line):
+        done = self.cluster.run(*shlex.split(line), check=False)
+        assert done.returncode, done.stdout
+        return done.stderr
+
+    def guest(self, name, options, host="host1"):
+        self.run(f"vm create {name} {TINY} --stopped {options}", f"vm start {name} {host} --wait")
+        return Guest(self.lab, name)
+
+    def ips(self, vm):
+        return [ip for nic in self.cluster.json("nic", "list", vm)["nics"] for ip in nic["ips"]]
+
+    def servers(self, host):
+        return self.lab.exec(host, "pgrep", "-x", "-r", "R,S,D", "-u", "dnsmasq", "dnsmasq", check=False).stdout.split()
+
+
+@pytest.fixture(name="site")
+def wired_site(monkeypatch, request):
+    monkeypatch.setenv("LAB_NO_KVM", "1")
+    return Site(request.getfixturevalue("cluster"))
+
+
+def soon(condition, what):
+    return wait_until(condition, PATIENCE, what, step=0.3)
+
+
+@pytest.mark.hosts(2)
+def test_guests_get_addresses_and_names_from_their_own_host(site):
+    assert not site.servers("host1")
+    site.run("network add back --private --subnet 10.0.7.0/24,fd00:7::/64 --gateway 10.0.7.1")
+    web, db = site.guest("Web_1", "--net back"), site.guest("db", "--net back", "host2")
+    site.run("vm set db guard=on")
+    assert site.ips("db") == ["10.0.7.3", "fd00:7::3"]
+    assert web.lease() == ["10.0.7.2/24", "10.0.7.1", SERVER, "back.internal", "1450", SERVER]
+    assert db.lease()[0] == "10.0.7.3/24"
+    assert web.resolves(SERVER, "db.back.internal") == "10.0.7.3" and db.resolves(SERVER, "web-1.back.internal") == "10.0.7.2"
+    assert not web.resolves(SERVER, "outside.example")
+    soon(lambda: "fd00:7::/64" in db.sh("ip -6 route"), "the prefix is advertised")
+    assert "default" not in db.sh("ip -6 route")
+    db.serve(80)
+    soon(lambda: web.connects("10.0.7.3", 80), "the guests reach each other")
+
+    [server] = site.servers("host1")
+    site.lab.signal("host1", "hypervisord", "KILL")
+    soon(lambda: not site.cluster.run("vm", "migrate", "db", "host1", "--wait", check=False).returncode, "the new hypervisord takes it")
+    db.plug()
+    assert db.lease()[0] == "10.0.7.3/24" and site.servers("host1") == [server]
+    site.lab.exec("host1", "kill", "-STOP", server)
+    assert not db.lease(tries=2), "the other host's server does not hear it"
+    site.lab.exec("host1", "kill", "-KILL", server)
+    assert db.lease()
+
+    site.run("nic set db 1 ip=10.0.7.50", "nic set Web_1 1 ip=10.0.7.3")
+    soon(lambda: web.lease()[:1] == ["10.0.7.3/24"], "an address that was leased goes to another NIC")
+    assert "'Web_1' has the address" in site.refusal("network set back --subnet none")
+    site.run("network set back --subnet none --force")
+    soon(lambda: not site.servers("host1") and not site.servers("host2"), "the servers end")
+    assert not site.ips("db")
+
+
+@pytest.mark.hosts(1)
+def test_other_names_are_forwarded_only_where_that_is_allowed(site):
+    def answer():
+        while True:
+            question, peer = upstream.recvfrom(512)
+            head = question[:2] + b"\x81\x80\0\1\0\1\0\0\0\0"
+            upstream.sendto(head + question[12:question.index(0, 12) + 5] + b"\xc0\x0c\0\1\0\1\0\0\0\0\0\4\xc0\0\2\x50", peer)
+    upstream = machine(site.lab, "10.9.0.53/24").socket(socket.SOCK_DGRAM)
+    upstream.bind(("", 53))
+    threading.Thread(target=answer, daemon=True).start()
+    site.lab.exec("host1", "sh", "-ec", """ip address add 10.9.0.11/24 dev br0; echo nameserver 10.9.0.53 >/run/resolv.conf
+        mount --bind /run/resolv.conf /etc/resolv.conf""")
+    site.run("network add back --private --subnet 10.0.7.0/24")
+    web = site.guest("web", "--net back")
+    assert web.lease()[1] == "", "the server is no router"
+    assert not web.resolves(SERVER, "www.example")
+    site.run("network set back --forward-dns on")
+    soon(lambda: web.resolves(SERVER, "www.example") == "192.0.2.80", "the host's name server answers")
+    web.sh(f"ip route add default via {SERVER}")
+    assert not web.resolves("10.9.0.53", "www.example")
+
+
+@pytest.mark.hosts(1)
+def test_no_address_is_given_twice(site):
+    site.run(f"vm create old {TINY} --stopped --net lan --ip 10.9.0.11/24", f"vm create listed {TINY} --stopped --net lan",
+             "nic set listed 1 addresses=10.9.0.12/31", "backups target add nas /srv/vms/nas")
+    assert "old" in site.run("network set lan --subnet 10.9.0.0/24 --gateway 10.9.0.1 --range 10.9.0.10-10.9.0.18 --dns 10.9.0.53")
+    assert not site.ips("old") and not site.servers("host1")
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(site.run, [f"vm create vm{number} {TINY} --stopped --net lan --ssh-key '{KEY}'" for number in range(4)]))
+    given = {vm: site.ips(vm)[0] for vm in ("vm0", "vm1", "vm2", "vm3")}
+    assert sorted(given.values()) == ["10.9.0.10", "10.9.0.14", "10.9.0.15", "10.9.0.16"]
+    assert json.loads(seed(site.lab, "vm0", "network-config"))["config"][0]["subnets"] == [
+        {"type": "static", "address": f"{given['vm0']}/24", "gateway": "10.9.0.1", "dns_nameservers": ["10.9.0.53"]}]
+    assert site.cluster.json("vm", "show", "vm0")["given_addresses"] == [given["vm0"]]
+    for ip, cause in (("10.9.0.11/24", "VM old has it"), ("10.9.1.5/24", "no machine's address"), ("10.9.0.30/16", "prefix is /24"),
+                      ("10.9.0.1/24", "gateway's")):
+        assert cause in site.refusal(f"vm create new {TINY} --net lan --ip {ip}")
+
+    site.run("vm clone vm0 copy --wait", "vm backup vm2 --target nas --wait")
+    assert site.ips("copy") == ["10.9.0.17"] and "10.9.0.17/24" in seed(site.lab, "copy", "network-config")
+    site.run("vm remove vm1 --delete-disks --yes --wait", "vm remove vm2 --delete-disks --purge --yes --wait", "trash restore vm1 --wait")
+    assert site.ips("vm1") == [given["vm1"]]
+    site.run(f"nic set vm3 1 ip={given['vm2']}")
+    assert "cannot keep" in site.run("vm restore vm2 --target nas --wait")
+    site.run("nic add vm3 lan")
+    assert "no free address" in site.refusal("nic add vm3 lan")
+    site.run("nic remove vm3 2", "nic add old lan", "nic set old 1 ip=auto", "vm cloud-init set vm3 --ip auto")
+    assert f"{given['vm2']}/24" in seed(site.lab, "vm3", "network-config")
+    everybody = [ip for vm in ("old", "copy", *given) for ip in site.ips(vm)]
+    assert len(set(everybody)) == len(everybody) == 7 and "10.9.0.11" in site.ips("old")
+    (site.lab.shared / "saved.yaml").write_text(site.cluster.run("export").stdout)
+    assert not site.cluster.json("apply", "/srv/vms/saved.yaml", "--exact")["steps"]
+    site.run("network set lan --dhcp on --forward-dns on --dns none", "apply /srv/vms/saved.yaml --exact")
+    assert site.cluster.run("export").stdout == (site.lab.shared / "saved.yaml").read_text()
+
+
+@pytest.mark.telling
+@pytest.mark.hosts(1)
+def test_an_owners_router_lends_nothing(site):
+    stranger = machine(site.lab, "10.9.0.1/24").serve(443)
+    site.run("api enable", "project add red --storage new --network lan --max-networks 1",
+             "network set lan --subnet 10.9.0.0/24 --gateway 10.9.0.1 --range 10.9.0.20-10.9.0.29")
+    owner = Owner(site.cluster)
+    owner.run("network add red.back --private --subnet 10.0.7.0/24")
+    owner.run("network set red.back --gateway 10.0.7.1")
+    for line in "network set red.back --forward-dns on", f"vm create bad {TINY} --net lan --ip gateway", \
+            f"vm create bad {TINY} --net lan --ip 10.9.0.5/24":
+        owner.run(line, NOT_PERMITTED)
+    owner.run(f"vm create router {TINY} --net lan --net red.back --ip auto --ip gateway")
+    owner.run(f"vm create db {TINY} --net red.back")
+    owner.run("nic set router 1 serves=dhcp", NOT_PERMITTED)
+    router, db = Guest(site.lab, "router"), Guest(site.lab, "db").serve(5432)
+    assert router.lease(1)[:2] == ["10.0.7.1/24", ""] and db.lease()[1] == "10.0.7.1"
+    db.sh("ip route add default via 10.0.7.1")
+    router.sh("ip address add 10.9.0.20/24 dev eth0; echo 1 >/proc/sys/net/ipv4/ip_forward")
+    stranger.sh("ip route add 10.0.7.0/24 via 10.9.0.20")
+    assert not db.connects("10.9.0.1", 443), "the router's other NIC keeps its guards"
+    router.sh("nft 'table ip nat { chain out { type nat hook postrouting priority 100; oifname eth0 masquerade; }; "
+              "chain in { type nat hook prerouting priority -100; iifname eth0 tcp dport 5432 dnat to 10.0.7.2; }; }'")
+    soon(lambda: db.connects("10.9.0.1", 443) and stranger.connects("10.9.0.20", 5432), "NAT and a forwarded port")
+
+    site.run("firewall add db --vm db --allow postgresql,from=project:red")
+    soon(lambda: not stranger.connects("10.9.0.20", 5432), "the router's MAC address counts no more")
+    assert router.connects("10.0.7.2", 5432)
+    router.sh("ip address add 10.9.0.1/32 dev eth0; ip address add 10.0.7.2/32 dev lo")
+    desk = machine(site.lab, "10.9.0.5/24")
+    router.sh("busybox arping -U -c 1 -w 1 -I eth0 10.9.0.1", check=False)
+    assert desk.connects("10.9.0.1", 443), "no guarded guest takes the gateway's address"
+
+
+@pytest.mark.hosts(1)
+def test_the_internet_but_not_the_lan_except_one_server(site):
+    others = machine(site.lab, "10.9.0.1/24", "10.9.0.7/24", "192.0.2.80/32").serve(22, 443)
+    web = site.guest("web", "--net lan").serve(22)
+    web.sh("ip address add 10.9.0.2/24 dev eth0; ip route add default via 10.9.0.1")
+    soon(lambda: web.connects("10.9.0.1", 443), "the network works")
+    line = "firewall add no-lan --vm web --incoming allow --block any,to=10.0.0.0/8 --except https,to=10.9.0.5-10.9.0.9"
+    told = site.run(f"{line} --dry-run")
+    assert "all traffic to 10.0.0.0/8 but 10.9.0.5-10.9.0.9" in " ".join(told.split()) and " from " not in told
+    site.run(line)
+    soon(lambda: not web.connects("10.9.0.1", 443), "the LAN is blocked")
+    for address, port, passes in ("192.0.2.80", 22, True), ("10.9.0.7", 443, True), ("10.9.0.7", 22, False):
+        assert web.connects(address, port) == passes
+        assert site.cluster.json("firewall", "explain", "web", "--to", address, f"tcp/{port}")["reaches"] == passes
+    assert others.connects("10.9.0.2", 22), "answers are spared"
+    assert "answers" in site.run("firewall set no-lan --deny tcp/1024-49151")
+    assert "32768-49151" in site.run("firewall explain web --to 192.0.2.80 tcp/22")
+    assert "before comment=" in site.refusal("firewall set no-lan --allow 'tcp/22,comment=x;FROM=10.9.0.1'")
+
+    site.run("network add back --private", "firewall set no-lan --replace --vm web --network back")
+    soon(lambda: web.connects("10.9.0.1", 443) and others.connects("10.9.0.2", 22), "the group is for another NIC")
+    assert "no-lan" in site.refusal("network remove back")
+    site.run("firewall set no-lan --replace --allow ssh --outgoing deny")
+    soon(lambda: not web.connects("192.0.2.80", 22), "nothing goes out")
+    assert others.connects("10.9.0.2", 22)
+
+
+@pytest.mark.hosts(1)
+def test_a_busy_server_goes_on_and_a_full_set_is_a_condition(site):
+    def flood():
+        for number in range(66000):
+            with clients.socket(socket.SOCK_DGRAM) as client:
+                client.bind((f"10.9.0.{100 + number % 6}", 32768 + number // 6))
+                client.sendto(b"question", ("10.9.0.2", 53))
+                service.sendto(*service.recvfrom(99))
+                client.settimeout(5)
+                assert client.recv(99) == b"question"
+
+    def is_full():
+        return any("UDP flows" in line for line in site.cluster.status()["warnings"])
+    clients = machine(site.lab, *(f"10.9.0.{100 + number}/24" for number in range(6))).serve(53)
+    dns = site.guest("dns", "--net lan").serve(22)
+    dns.sh("ip address add 10.9.0.2/24 dev eth0")
+    soon(lambda: clients.connects("10.9.0.2", 22), "the network works")
+    site.run("firewall add dns --vm dns --allow dns")
+    soon(lambda: not clients.connects("10.9.0.2", 22), "the group is in force")
+    service = dns.socket(socket.SOCK_DGRAM)
+    service.bind(("", 53))
+    service.settimeout(5)
+    flood()
+    assert "10.9.0.100 . " not in site.lab.exec("host1", "nft", "list", "table", "bridge", "hvcluster_owned").stdout and not is_full()
+    site.run("firewall set dns --outgoing deny")
+    soon(lambda: not dns.connects("10.9.0.100", 53), "nothing goes out")
+    flood()
+    soon(is_full, "the condition")
