@@ -56,6 +56,15 @@ function vmFields(values, group) {
                 { ticked: group?.projects, arg: "--project --remove-project" })));
 }
 
+/** @param {Group} [group] */
+function defaultFields(group) {
+    const choices = [["deny", "Are refused"], ["allow", "Are left to other groups"]];
+    return h("div.fields", {},
+        selectField("incoming", "Other incoming connections", choices, { value: group?.incoming }),
+        selectField("outgoing", "Other outgoing connections", [["auto", "Are refused once a rule has to="], ...choices],
+            { value: group?.outgoing }));
+}
+
 /** @param {import("./types.js").Action} action @param {string} label @param {string} help @param {Group} [group] */
 function rulesField(action, label, help, group) {
     const rules = group?.[action] ?? [];
@@ -83,6 +92,9 @@ function commandOf(values, group) {
     compare("tag", tagsOf(values.tags), group?.tags);
     compare("project", picked(values, "project"), group?.projects);
     compare("vm", picked(values, "vm"), group?.named);
+    for (const [way, usual] of /** @type {const} */ ([["incoming", "deny"], ["outgoing", "auto"]])) {
+        if (values[way] && values[way] !== (group?.[way] ?? usual)) options[way] = values[way];
+    }
     if (values.description !== (group?.description ?? "")) options.description = values.description?.trim() || EMPTY;
     if (group) return { verb: "firewall set", args: [group.name], options };
     return { verb: "firewall add", args: [[projectOf(values), values.name?.trim()].filter(Boolean).join(":")], options };
@@ -101,6 +113,7 @@ export function groupDialog(shown) {
             !group && nameFields(projectOf(values)),
             textField("description", "Description", { value: group?.description }),
             vmFields(values, group),
+            defaultFields(group),
             rulesField("allow", "Allow", RULE_HELP, group),
             rulesField("deny", "Deny", "These rules drop packets whatever any group allows, also of open connections.", group),
         ],

@@ -10,7 +10,7 @@ import { table } from "../lib/table.js";
 import { badge, button, card, commaList, facts, loaded, pageHeader, vmLink } from "../lib/widgets.js";
 import { explainCard } from "./explain.js";
 import { groupDialog, groupItems, mayAddGroup } from "./group-dialog.js";
-import { COUNTERS, groupLink, groupList, keeperView, selectorsView, vmsView } from "./parts.js";
+import { COUNTERS, groupLink, groupList, keeperView, ruleTexts, selectorsView, vmsView } from "./parts.js";
 import { rulesCard } from "./rules.js";
 
 /** @typedef {import("./types.js").Group} Group */
@@ -20,7 +20,7 @@ const VMS_SHOWN = 5;
 const SEARCH_FROM = 10;
 
 /** @param {Group} group */
-const ruleCount = ({ allow, deny }) => allow.length + deny.length;
+const ruleCount = (group) => ruleTexts(group).length;
 
 /** @type {import("../lib/table.js").Column<Group>[]} */
 const COLUMNS = [
@@ -35,8 +35,7 @@ const COLUMNS = [
 
 /** @param {Groups} answer @param {string} [search] */
 function groupTable({ groups, upgrading }, search) {
-    const rows = groups.filter(({ name, description, tags, allow, deny }) =>
-        matches([name, description, ...tags, ...allow, ...deny].join(" "), search));
+    const rows = groups.filter((group) => matches([group.name, group.description, ...group.tags, ...ruleTexts(group)].join(" "), search));
     const none = upgrading ? "Groups can be added when the upgrade is finished."
         : "No firewall groups. A VM with a group accepts only the connections that a rule allows.";
     const empty = groups.length ? "No group matches." : none;

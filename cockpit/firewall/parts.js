@@ -12,6 +12,14 @@ import { tagChips } from "../vms/labels.js";
 /** Counters raise no event. */
 export const COUNTERS = { everyMs: 10000 };
 
+/** In the order in which they are judged. */
+export const ACTIONS = /** @type {const} */ (["deny", "block", "except", "allow"]);
+
+/** @param {Group} group */
+export function ruleTexts(group) {
+    return ACTIONS.flatMap((action) => group[action]);
+}
+
 /** @returns {import("../lib/store.js").Answer<Groups>} */
 export function groupList() {
     return query({ verb: "firewall list" });
@@ -28,9 +36,10 @@ export function keeperView({ project }) {
 }
 
 /** The tags and projects by which a group takes VMs; false: none. @param {Group} group */
-export function selectorsView({ tags, projects }) {
-    return tags.length + projects.length > 0 && h("div.row", {}, tags.length > 0 && tagChips(tags),
-        projects.map((project) => h("span", { key: project }, "project ", projectLink(project))));
+export function selectorsView({ tags, projects, networks }) {
+    return tags.length + projects.length + networks.length > 0 && h("div.row", {}, tags.length > 0 && tagChips(tags),
+        projects.map((project) => h("span", { key: project }, "project ", projectLink(project))),
+        networks.length > 0 && h("span", {}, `only on ${networks.join(", ")}`));
 }
 
 /** @param {Group} group @param {number} most */

@@ -8,7 +8,7 @@ import { menu } from "../lib/menu.js";
 import { table } from "../lib/table.js";
 import { badge, button, card } from "../lib/widgets.js";
 import { mayChange } from "./group-dialog.js";
-import { packetsView, uncountedView } from "./parts.js";
+import { ACTIONS, packetsView, uncountedView } from "./parts.js";
 
 /** @typedef {import("./types.js").Group} Group */
 /** @typedef {import("../lib/dialog.js").Values} Values */
@@ -21,9 +21,17 @@ import { packetsView, uncountedView } from "./parts.js";
 /** Only cuts a stored rule into its parts (proto/firewall_rule.h). The cluster alone judges what is typed. */
 const PARTS = /^(.*?)(?:, *(from|to)=([^,]*))?(?:, *comment=(.*))?$/s;
 
-/** Those that deny come first, as they are judged. @param {Group} group @returns {Rule[]} */
+/** @type {Record<string, string>} */
+const MEANINGS = {
+    deny: "It drops packets whatever any group allows, also of open connections.",
+    block: "It forbids new connections whatever any group allows, and spares answers.",
+    except: "This group's blocks do not hold for it.",
+};
+const VERBS = { allow: "allows", deny: "denies", block: "blocks", except: "makes an exception for" };
+
+/** @param {Group} group @returns {Rule[]} */
 function rulesOf(group) {
-    return /** @type {const} */ (["deny", "allow"]).flatMap((action) => group[action].map((text) => {
+    return ACTIONS.flatMap((action) => group[action].map((text) => {
         const [, service, way = "from", peer = "", comment = ""] = PARTS.exec(text) ?? [];
         const packets = group.counts.find((count) => count.action === action && count.rule === text)?.packets;
         return { action, text, service, way, peer, comment, packets };
@@ -39,14 +47,14 @@ function textOf({ services = "", way, peer = "", comment = "" }) {
 /** The command takes the rule as one value, so its errors stand below all of the parts. @param {Values} values @param {Rule} [rule] */
 function ruleFields({ way = "from" }, rule) {
     const plain = { autocapitalize: "off" };
-    return h("fieldset.field", { "data-arg": "--allow --deny" }, h("legend", { hidden: true }, "Rule"), h("div.stack", {},
+    return h("fieldset.field", { "data-arg": "--allow --deny --block --except" }, h("legend", { hidden: true }, "Rule"), h("div.stack", {},
         h("div.fields", {},
-            selectField("action", "Action", [["allow", "Allow"], ["deny", "Deny"]], { value: rule?.action }),
+            selectField("action", "Action", [["allow", "Allow"], ["block", "Block"], ["except", "Exception"], ["deny", "Deny"]], { value: rule?.action }),
             selectField("way", "Direction", [["from", "Incoming"], ["to", "Outgoing"]], { value: rule?.way })),
         textField("services", "Protocol and ports", { ...plain, required: true, value: rule?.service,
-            help: "As tcp/22, udp/53,123, tcp/8000-8100, ping, icmp, ip/NUMBER or any." }),
+            help: "As ssh, dns, tcp/22, udp/53,123, tcp/8000-8100, ping, icmp, ip/NUMBER or any." }),
         textField("peer", way === "to" ? "Destination" : "Source", { ...plain, value: rule?.peer, placeholder: "any",
-            help: "An address, a network such as 10.0.5.0/24, tag:TAG, project:PROJECT or group:GROUP." }),
+            help: "An address, a network such as 10.0.5.0/24, a range, vm:VM, tag:TAG, project:PROJECT or group:GROUP." }),
         textField("comment", "Comment", { value: rule?.comment })));
 }
 
@@ -58,7 +66,7 @@ function ruleDialog(group, rule) {
         label: rule ? "Save" : "Add",
         body: (values) => [
             ruleFields(values, rule),
-            values.action === "deny" && h("p", {}, "It drops packets whatever any group allows, also of open connections."),
+            MEANINGS[values.action] && h("p", {}, MEANINGS[values.action]),
         ],
         command: (values) => isChanged(values) && {
             verb: "firewall set",
@@ -70,11 +78,12 @@ function ruleDialog(group, rule) {
 
 /** @param {Group} group @param {Rule} rule */
 function removeRule(group, { action, text, way }) {
-    const isLast = way === "to" && rulesOf(group).filter((rule) => rule.action === "allow" && rule.way === "to").length === 1;
+    const isLast = way === "to" && group.outgoing === "auto" &&
+        rulesOf(group).filter((rule) => rule.action === "allow" && rule.way === "to").length === 1;
     const allowed = isLast ? "Without an outgoing rule, the group lets its VMs connect to anything." : "Open connections go on.";
     confirmAction({
         title: `Remove rule: ${group.name}`,
-        text: [`The group no longer ${action === "allow" ? "allows" : "denies"} `, h("code", {}, text), ". ",
+        text: [`The group no longer ${VERBS[action]} `, h("code", {}, text), ". ",
             action === "allow" && allowed],
         label: "Remove",
         command: { verb: "firewall set", args: [group.name], options: { [`remove-${action}`]: text } },
@@ -88,7 +97,7 @@ function columns(group) {
         { label: "Remove", danger: true, run: () => removeRule(group, rule) },
     ]);
     return [
-        { title: "Action", cell: ({ action }) => badge(action === "allow" ? "ok" : "error", action) },
+        { title: "Action", cell: ({ action }) => badge(["allow", "except"].includes(action) ? "ok" : "error", action) },
         { title: "Service", cell: ({ service }) => h("strong", {}, service) },
         { title: "Peer", cell: ({ way, peer }) => `${way} ${peer || "any"}` },
         { title: "Comment", cell: ({ comment }) => comment },
@@ -101,7 +110,7 @@ function columns(group) {
 export function rulesCard(answer) {
     const [group] = answer.groups;
     const rows = rulesOf(group);
-    const empty = "The group has no rules, and so lets no connection in.";
+    const empty = `The group has no rules${group.incoming === "allow" ? "" : ", and so lets no connection in"}.`;
     return card("Rules", [
         // A member may see two rules as the same text, because the names of other projects are hidden.
         table({ label: "Rules of the group", columns: columns(group), rows, key: (rule) => rows.indexOf(rule), empty }),

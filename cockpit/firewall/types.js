@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The keys of `hvcluster firewall ... --json` that the page reads. proto/firewall.proto explains them.
 
-/** @typedef {"allow" | "deny"} Action */
+/** @typedef {"allow" | "deny" | "block" | "except"} Action */
 /**
  * @typedef {{
  *   name: string, project: string, description: string, allow: string[], deny: string[], tags: string[], projects: string[],
+ *   block: string[], except: string[], networks: string[], incoming: string, outgoing: string,
  *   vms: number, names: string[], named: string[], editable: boolean, counts: {action: Action, rule: string, packets: number}[]
  * }} Group
  */

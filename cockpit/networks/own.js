@@ -14,10 +14,12 @@ function addOwnNetwork(project) {
         title: "Add private network",
         label: "Add",
         body: () => [
-            h("p", {}, "It joins VMs of this project on all hosts. It has no DHCP, and no way out except through a VM."),
+            h("p", {}, "It joins VMs of this project on all hosts. It has no way out except through a VM."),
             textField("name", "Name", { required: true, help: `The network is called ${project}.NAME.` }),
+            textField("subnet", "Subnet", { placeholder: "none", help: "As 10.0.7.0/24. Its guests then get addresses by DHCP." }),
         ],
-        command: ({ name }) => ({ verb: "network add", args: [`${project}.${name.trim()}`], options: { private: true, project } }),
+        command: ({ name, subnet }) =>
+            ({ verb: "network add", args: [`${project}.${name.trim()}`], options: { private: true, project, subnet: subnet?.trim() } }),
     });
 }
 

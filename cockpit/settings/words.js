@@ -133,6 +133,7 @@ export const ATTRIBUTES = {
     "Firewall": {
         firewall: ["Groups that the VM names"],
         guard: ["Guards against posing as another machine", { on: "all", off: "none" }],
+        nic_addresses: ["Addresses from networks' subnets"],
         nic_guards: ["Guards and addresses of single interfaces"],
     },
     "Dynamic memory": {
