@@ -122,11 +122,12 @@ def test_runs_of_large_writes_at_any_sector_show_no_former_data(san):
 @pytest.mark.hosts(1)
 def test_a_large_write_is_seen_at_once_and_its_failure_fails_the_sync(san):
     file = os.open(mounted_on(san.lab, "host1") / "bulk", os.O_RDWR | os.O_CREAT)
+    data = mmap.mmap(-1, MIB)  # aligned, or the kernel would split the write within a sector
     try:
         for number in range(12):
-            data = bytes([number]) * MIB
+            data[:] = bytes([number]) * MIB
             os.pwrite(file, data, number * MIB)
-            assert os.pread(file, MIB, number * MIB) == data and os.fstat(file).st_size == (number + 1) * MIB
+            assert os.pread(file, MIB, number * MIB) == data[:] and os.fstat(file).st_size == (number + 1) * MIB
         os.fsync(file)
         sh(san.lab, "host1", "blockdev --setro /dev/lun1")
         try:
