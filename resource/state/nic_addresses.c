@@ -151,8 +151,8 @@ const struct given_address *given_address_at(const struct cluster *c, const char
 }
 
 /* False: it is taken. */
-static bool index_one(struct cluster *c, struct vm *vm, const struct nic_address *entry,
-		      struct ip_address ip, bool adds)
+bool given_address_index(struct cluster *c, struct vm *vm, const struct nic_address *entry,
+			 struct ip_address ip, bool adds)
 {
 	struct given_address key = key_of(entry->network, ip);
 	struct given_address *found = set_find(&c->given_addresses, &key);
@@ -177,7 +177,7 @@ void given_addresses_index(struct cluster *c, struct vm *vm, bool adds)
 	for (const struct nic_address *e = all.at; e < all.at + all.count; e++)
 		for (size_t i = 0; i < ARRAY_SIZE(e->ip); i++)
 			if (e->ip[i].family)
-				index_one(c, vm, e, e->ip[i], adds);
+				given_address_index(c, vm, e, e->ip[i], adds);
 }
 
 void given_addresses_init(struct cluster *c)
@@ -190,32 +190,4 @@ void given_addresses_done(struct cluster *c)
 	for (size_t i = 0; i < c->given_addresses.count; i++)
 		free(c->given_addresses.items[i]);
 	set_done(&c->given_addresses);
-}
-
-bool nic_addresses_store(struct cluster *c, struct vm *vm, const struct nic_addresses *wanted)
-{
-	_cleanup_free_ char *before = NULL;
-	struct nic_addresses kept = {.count = 0};
-	struct subnet_facts f;
-
-	given_addresses_index(c, vm, false);
-	for (const struct nic_address *w = wanted->at; w < wanted->at + wanted->count; w++) {
-		const struct network *net = cluster_network(c, w->network);
-		struct nic_address *e = &kept.at[kept.count];
-
-		if (!net || nic_addresses_find(&kept, w->mac, net))
-			continue;
-		*e = *w;
-		kept.count++;
-		for (struct ip_address *ip = e->ip; ip < e->ip + ARRAY_SIZE(e->ip); ip++)
-			if (!subnet_facts(&net->subnets, ip->family, &f) ||
-			    !subnet_can_give(&f, ip) || !index_one(c, vm, e, *ip, true))
-				*ip = (struct ip_address){0};
-	}
-	before = vm->nic_addresses;
-	vm->nic_addresses = nic_addresses_text(&kept);
-	if (strcmp(before ? before : "", vm->nic_addresses ? vm->nic_addresses : "") == 0)
-		return false;
-	vm_touch(c, vm);
-	return true;
 }

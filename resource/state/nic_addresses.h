@@ -60,6 +60,9 @@ size_t given_address_count(const struct cluster *c, const char *network);
  * and each entry whose network is missing. Returns whether the attribute has changed.
  */
 bool nic_addresses_store(struct cluster *c, struct vm *vm, const struct nic_addresses *wanted);
+/* False: it is taken already. */
+bool given_address_index(struct cluster *c, struct vm *vm, const struct nic_address *entry,
+			 struct ip_address ip, bool adds);
 void given_addresses_index(struct cluster *c, struct vm *vm, bool adds);
 void given_addresses_init(struct cluster *c);
 void given_addresses_done(struct cluster *c);
