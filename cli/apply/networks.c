@@ -103,9 +103,17 @@ static void add_network(struct plan *plan, json_t *want)
 static enum hv_rc change_network(struct plan *plan, json_t *changed, json_t *whole,
 				 const json_t *have)
 {
-	struct step *step = step_add(plan, ACTION_CHANGE, "network add", plan->name);
+	const bool sets_all = json_object_get(changed, "uplinks") ||
+			      json_object_get(changed, "hosts") || json_object_get(changed, "mtu");
+	struct step *step =
+	    step_add(plan, ACTION_CHANGE, sets_all ? "network add" : "network set", plan->name);
 	const bool has_subnet = json_array_size(json_object_get(whole, "subnets"));
 
+	/* An owner may set only the subnets, and cannot repeat an administrator's forward_dns. */
+	EACH_TAG (key, sets_all ? "" : "bridge,vlan,uplinks,hosts,private,project,mtu")
+		json_object_del(whole, key);
+	if (!json_object_get(changed, "forward_dns"))
+		json_object_del(whole, "forward_dns");
 	/* A family that an option lacks would stay, so `none` goes with each changed one. */
 	EACH_TAG (key, "subnets,gateways,ranges,dns") {
 		if (json_object_get(changed, key) && (has_subnet || *key == 's'))

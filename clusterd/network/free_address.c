@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/network/free_address.h"
 
+#include "clusterd/network/nic_facts.h"
 #include "clusterd/views/view_api.h"
 #include "proto/message.h"
 
@@ -16,6 +17,36 @@ bool given_address_is_used(const struct cluster *c, const struct kept_cache *kep
 	return nic && strcmp(nic->bridge, cluster_network(c, given->network)->bridge) == 0;
 }
 
+bool addresses_hold(const struct name_list *list, const struct ip_address *ip, unsigned beyond)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		struct ip_address one;
+		const unsigned prefix = subnet_or_address_read(list->at[i], &one);
+
+		if (prefix > beyond && ip_same_prefix(&one, ip, prefix))
+			return true;
+	}
+	return false;
+}
+
+static bool is_of_sibling(const struct address_search *s, const struct ip_address *ip)
+{
+	_cleanup_vm_facts_ struct vm_facts facts = {0};
+
+	vm_facts_read(s->c, s->kept, s->vm, &facts);
+	for (const struct vm_nic *nic = facts.nics->at; nic < facts.nics->at + facts.nics->count;
+	     nic++) {
+		_cleanup_nic_facts_ struct nic_facts n =
+		    nic_facts_of(&facts, nic->mac, nic->bridge);
+
+		if (n.net == s->net && strcmp(nic->mac, s->mac) != 0 &&
+		    (addresses_hold(&nic->given, ip, 0) ||
+		     addresses_hold(&n.addresses, ip, s->subnet.prefix)))
+			return true;
+	}
+	return false;
+}
+
 /* A network in `addresses=` counts unless it is the whole subnet, as for IPv6's temporary addresses. */
 static void find_listed(const struct address_search *s, const struct ip_address *ip,
 			struct address_use *use)
@@ -27,7 +58,7 @@ static void find_listed(const struct address_search *s, const struct ip_address 
 		     !use->is_taken &&
 		     (uuid = kept_cache_address_user(s->kept, s->net->bridge, ip, prefix, n));
 		     n++)
-			if (!s->vm || strcmp(uuid, s->vm->uuid) != 0)
+			if (!s->vm || strcmp(uuid, s->vm->uuid) != 0 || is_of_sibling(s, ip))
 				*use = (struct address_use){true, cluster_vm(s->c, uuid), NULL,
 							    ip_with_host_bits(*ip, prefix, true)};
 	}

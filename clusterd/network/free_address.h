@@ -31,6 +31,8 @@ void address_choose(const struct address_search *s, const struct ip_address *ip,
 /* Adds the next free ones of the range, enough for commands that come at the same time. */
 void address_choose_next(const struct address_search *s, Hv__AddressChoice *choice,
 			 Hv__NicWishes *wishes);
+/* Is it in one of these addresses, or networks whose prefix is longer than `beyond`? */
+bool addresses_hold(const struct name_list *list, const struct ip_address *ip, unsigned beyond);
 /* Has the VM's definition still the NIC of this address? */
 bool given_address_is_used(const struct cluster *c, const struct kept_cache *kept,
 			   const struct given_address *given);

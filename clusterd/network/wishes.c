@@ -29,9 +29,22 @@ static char *user_text(const struct wishing *w, const struct address_use *use)
 {
 	if (!use->vm)
 		return hv_xstrdup("a host");
-	return !w->by_owner || (use->vm->project && strcmp(use->vm->project, w->project) == 0)
+	return !w->by_owner ||
+		       (use->vm->project && w->project && strcmp(use->vm->project, w->project) == 0)
 		   ? hv_xasprintf("VM %s", use->vm->name)
 		   : hv_xstrdup("another VM");
+}
+
+/* An administrator's addresses= on a shared network. An owner adds none to them (F5). NULL: there are none. */
+static const struct name_list *pinned_of(const struct wish *x, struct nic_guards *all)
+{
+	const struct name_list *list;
+
+	if (!x->w->vm || !is_bound(x->w, x->search.net) ||
+	    !nic_guards_read(&x->w->vm->firewall, all))
+		return NULL;
+	list = &nic_guards_get(all, x->nic->mac)->addresses;
+	return list->count ? list : NULL;
 }
 
 /* Why the NIC cannot have this address; NULL: it can. The caller frees. */
@@ -41,6 +54,8 @@ static char *obstacle_of(const struct wish *x, const struct ip_address *ip, enum
 	const struct address_use use = address_use_of(s, ip);
 	const struct given_address *given = given_address_find(s->c, s->net->name, ip);
 	_cleanup_free_ char *user = use.is_taken ? user_text(x->w, &use) : NULL;
+	_cleanup_nic_guards_ struct nic_guards guards = {0};
+	const struct name_list *pinned = pinned_of(x, &guards);
 
 	*ret_rc = user ? HV_EXISTS : HV_BAD_INPUT;
 	if (ip_compare(ip, &s->subnet.server) == 0)
@@ -54,6 +69,8 @@ static char *obstacle_of(const struct wish *x, const struct ip_address *ip, enum
 	if (is_bound(x->w, s->net) && (!given || use.stale) &&
 	    !subnet_offers(&s->net->subnets, &s->subnet, ip))
 		return hv_xstrdup("no grant allows an address outside the network's range");
+	if (pinned && (!given || use.stale) && !addresses_hold(pinned, ip, 0))
+		return hv_xstrdup("no grant allows an address outside the NIC's addresses=");
 	return NULL;
 }
 
@@ -115,10 +132,23 @@ static bool noted_address(const struct wish *x, struct ip_address *ret)
 	return false;
 }
 
+static enum hv_rc refuse_owner(const struct wish *x, const char *what)
+{
+	command_plan_text(
+	    x->w->plan, "no grant allows %s on network " SUBJECT ", which is not the project's own",
+	    what, x->search.net->name);
+	x->w->plan->hint = GRANTED_HINT;
+	return HV_NOT_PERMITTED;
+}
+
 static enum hv_rc choose_next(const struct wish *x)
 {
 	const struct network *net = x->search.net;
+	_cleanup_nic_guards_ struct nic_guards guards = {0};
 
+	if (pinned_of(x, &guards))
+		return x->ask->any ? refuse_owner(x, "an address beside the NIC's addresses=")
+				   : HV_OK;
 	address_choose_next(&x->search, x->choice, x->w->wishes);
 	if (x->choice->n_choices)
 		return HV_OK;
@@ -150,6 +180,7 @@ static bool choose(const struct wish *x, enum hv_rc *ret_rc)
 	const struct nic_address *has = nic_addresses_find(&x->w->present, s->mac, s->net),
 				 *had = nic_addresses_find(&x->w->former, s->mac, s->net);
 	const size_t family = x->choice->ipv6;
+	const bool has_one = has && has->ip[family].family, had_one = had && had->ip[family].family;
 	struct ip_address noted;
 
 	for (size_t i = 0; i < ask->count; i++) {
@@ -162,11 +193,17 @@ static bool choose(const struct wish *x, enum hv_rc *ret_rc)
 		*ret_rc = choose_asked(x, &(struct asked_address){.ip = s->subnet.gateway});
 		return true;
 	}
-	if (ask->none || (ask->uses_dhcp && !s->net->subnets.dhcp))
+	if (ask->none || (ask->uses_dhcp && !ask->any && !s->net->subnets.dhcp)) {
+		/* Without its address the NIC's guard would let it use any unknown one. */
+		if (is_bound(x->w, s->net) && (ask->none || has_one))
+			*ret_rc = refuse_owner(x, "a NIC without an address");
 		return true;
-	if (has && has->ip[family].family)
-		return false;
-	if (had && had->ip[family].family) {
+	}
+	/* A guest that is restored in place comes back with its former address. */
+	if (has_one)
+		return had_one && ip_compare(&has->ip[family], &had->ip[family]) != 0 &&
+		       choose_known(x, &had->ip[family], true);
+	if (had_one) {
 		choose_known(x, &had->ip[family], true);
 	} else if (!ask->any && !ask->count && !is_new(x->w, x->nic)) {
 		return false;

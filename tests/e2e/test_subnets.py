@@ -152,6 +152,18 @@ def test_no_address_is_given_twice(site):
     assert site.cluster.run("export").stdout == (site.lab.shared / "saved.yaml").read_text()
 
 
+@pytest.mark.hosts(1)
+def test_an_address_comes_back_with_its_guest(site):
+    site.run(f"vm create old {TINY} --stopped --net lan --ip 10.9.0.2/24", "backups target add nas /srv/vms/nas",
+             "network set lan --subnet 10.9.0.0/24 --gateway 10.9.0.1", "nic add old lan")
+    assert site.ips("old") == ["10.9.0.3"], "its first NIC has the one before"
+    site.run(f"vm create web {TINY} --stopped --net lan --ip auto,dhcp6", "vm backup web --target nas --wait", "nic set web 1 ip=10.9.0.9")
+    site.run("vm restore web --target nas --replace --yes --wait")
+    assert site.ips("web") == ["10.9.0.4"]
+    site.run("vm snapshot create web before --wait", "nic remove web 1", "nic add web lan", "vm snapshot revert web before --yes --wait")
+    assert site.ips("web") == ["10.9.0.4"]
+
+
 @pytest.mark.telling
 @pytest.mark.hosts(1)
 def test_an_owners_router_lends_nothing(site):
@@ -166,7 +178,13 @@ def test_an_owners_router_lends_nothing(site):
         owner.run(line, NOT_PERMITTED)
     owner.run(f"vm create router {TINY} --net lan --net red.back --ip auto --ip gateway")
     owner.run(f"vm create db {TINY} --net red.back")
-    owner.run("nic set router 1 serves=dhcp", NOT_PERMITTED)
+    site.run("nic set router 1 addresses=10.9.0.20")
+    for setting in "serves=dhcp", "ip=none", "ip=10.9.0.25":
+        owner.run(f"nic set router 1 {setting}", NOT_PERMITTED)
+    site.run("nic set router 1 addresses=none", "network set red.back --forward-dns on")
+    (site.lab.shared / "own.yaml").write_text("networks:\n  red.back: {private: true, project: red, domain: red.example}\n")
+    owner.run("apply /srv/vms/own.yaml")
+    assert "db.red.example" in site.run("network show red.back")
     router, db = Guest(site.lab, "router"), Guest(site.lab, "db").serve(5432)
     assert router.lease(1)[:2] == ["10.0.7.1/24", ""] and db.lease()[1] == "10.0.7.1"
     db.sh("ip route add default via 10.0.7.1")

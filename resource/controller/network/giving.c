@@ -121,6 +121,31 @@ static struct answer plan_nic(const struct giving *g, const struct nic_addresses
 	return answer_ok(0);
 }
 
+static bool is_wished(const Hv__NicWishes *wishes, const struct nic_address *e)
+{
+	for (size_t i = 0; i < wishes->n_nics; i++)
+		if (strcmp(wishes->nics[i]->mac, e->mac) == 0 &&
+		    strcmp(wishes->nics[i]->network, e->network) == 0)
+			return true;
+	return false;
+}
+
+/* A revert may bring their NICs back. */
+static void keep_former(const struct giving *g, const struct nic_addresses *present)
+{
+	for (size_t i = 0; i < present->count && g->planned->count < NIC_ENTRIES_MAX; i++) {
+		struct nic_address *e = &g->planned->at[g->planned->count];
+
+		if (is_wished(g->wishes, &present->at[i]))
+			continue;
+		*e = present->at[i];
+		for (size_t k = 0; k < ARRAY_SIZE(e->ip); k++)
+			if (is_planned(g->planned, e, &e->ip[k]))
+				e->ip[k] = (struct ip_address){0};
+		g->planned->count++;
+	}
+}
+
 struct answer nic_wishes_plan(const struct cluster *c, const Hv__Command *cmd,
 			      struct nic_addresses *ret)
 {
@@ -137,6 +162,7 @@ struct answer nic_wishes_plan(const struct cluster *c, const Hv__Command *cmd,
 	nic_addresses_read(g.vm ? g.vm->nic_addresses : NULL, &present);
 	for (size_t i = 0; a.rc == HV_OK && i < g.wishes->n_nics; i++)
 		a = plan_nic(&g, &present, g.wishes->nics[i]);
+	keep_former(&g, &present);
 	return a;
 }
 
