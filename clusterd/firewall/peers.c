@@ -75,8 +75,12 @@ static void add_in_place(Hv__FilterPeer *peer, const struct vm_nic *nic, const s
 		const char *address = n->addresses.at[i];
 
 		MESSAGE_APPEND(peer, placed, hv_xasprintf("%s %s", nic->bridge, address));
-		if (counts_behind_router(peer, n, address))
-			MESSAGE_APPEND(peer, routed, hv_xstrdup(address));
+		if (!counts_behind_router(peer, n, address))
+			continue;
+		MESSAGE_APPEND(peer, routed, hv_xstrdup(address));
+		/* Or an owner would lift the ban by a subnet that has this address. */
+		if (is_denied && !name_list_has(&n->listed->addresses, address))
+			MESSAGE_APPEND(peer, banned_addresses, hv_xstrdup(address));
 	}
 }
 

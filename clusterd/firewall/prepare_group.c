@@ -65,6 +65,21 @@ static bool is_peer(const struct peer_look *l, const struct firewall_rule *r, co
 		   : firewall_has_vm(cluster_firewall_group(l->c, r->name), vm);
 }
 
+/* The addresses of a project's own network count beyond it only for that project's groups (peers.c). */
+static bool has_routed_address(const struct peer_look *l, const struct vm *vm)
+{
+	struct nic_addresses all;
+
+	nic_addresses_read(vm->nic_addresses, &all);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct network *net = cluster_network(l->c, all.at[i].network);
+
+		if (net && (!net->project || strchr(l->g->name, ':')))
+			return true;
+	}
+	return false;
+}
+
 static bool is_hidden_by_router(const struct peer_look *l, const struct vm *vm)
 {
 	const struct vm_nics *nics = firewall_nics_of(l->c, vm);
@@ -72,7 +87,7 @@ static bool is_hidden_by_router(const struct peer_look *l, const struct vm *vm)
 	for (size_t i = 0; i < nics->count; i++)
 		if (name_list_has(&l->bridges, nics->at[i].bridge))
 			return false;
-	return nics->count && l->bridges.count && !vm->nic_addresses &&
+	return nics->count && l->bridges.count && !has_routed_address(l, vm) &&
 	       !(vm->firewall.nics && strstr(vm->firewall.nics, "addresses="));
 }
 

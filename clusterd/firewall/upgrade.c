@@ -13,22 +13,25 @@ struct closing {
 	size_t count;
 };
 
-/* The first allowing rule that names the VM: "RULE of group NAME". NULL: none does. The caller frees. */
+/* The allowing rules that name the VM: "RULE of group NAME". NULL: none does. The caller frees. */
 static char *allowing_rule(const struct cluster *c, const struct vm *vm)
 {
 	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
 	_cleanup_name_list_ struct name_list keys = firewall_keys_of(vm, &groups);
 	_cleanup_buffer_ struct buffer rules = {0};
 
-	for (size_t i = 0; i < keys.count; i++) {
-		const struct firewall_group *g = firewall_user_of(c, keys.at[i], FIREWALL_ALLOWS);
+	for (size_t i = 0; i < cluster_firewall(c)->uses.count; i++) {
+		const struct firewall_use *use = cluster_firewall(c)->uses.items[i];
+		const struct firewall_group *g = use->group;
 
-		for (size_t k = 0; g && k < g->n_allow; k++) {
+		if (use->how != FIREWALL_ALLOWS || !name_list_has(&keys, use->key))
+			continue;
+		for (size_t k = 0; k < g->n_allow; k++) {
 			struct firewall_rule r;
 			_cleanup_free_ char *fault = firewall_rule_read(g->allow[k], &r);
 			_cleanup_free_ char *peer = fault ? NULL : firewall_peer_name(g->name, &r);
 
-			if (peer && strcmp(peer, keys.at[i]) == 0 && rules.len < FIREWALL_RULE_MAX)
+			if (peer && strcmp(peer, use->key) == 0 && rules.len < FIREWALL_RULE_MAX)
 				buffer_join(&rules, ", ", "%s of group %s", g->allow[k], g->name);
 		}
 	}

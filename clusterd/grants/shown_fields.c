@@ -7,6 +7,7 @@
 #include "proto/message.h"
 #include "proto/sieve.h"
 #include "resource/state/firewall.h"
+#include "resource/state/network.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -147,14 +148,19 @@ static void hide_vm(const struct view *v, char **text)
 	const char *at = strstr(*text, "=vm:") ? strstr(*text, "=vm:") : strstr(*text, " vm:");
 	const char *name = at ? at + strlen("=vm:") : "";
 	_cleanup_free_ char *vm = hv_xstrndup(name, strcspn(name, ", @")), *shown = NULL;
+	const char *comment = strstr(*text, "comment="), *rest = name + strlen(vm);
+	_cleanup_free_ char *network =
+	    *rest == '@' ? hv_xstrndup(rest + 1, strcspn(rest + 1, ", ")) : NULL;
 
-	if (!at || rights_know_vm(v->rights, cluster_vm_by_name(v->c, vm)))
+	if (!at || (comment && comment < at) ||
+	    (rights_know_vm(v->rights, cluster_vm_by_name(v->c, vm)) &&
+	     (!network || sight_has_network(v, network))))
 		return;
 	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
 	message_set(text, shown);
 }
 
-/* An administrators' rule may name another project, or one of its VMs. */
+/* An administrators' rule may name another project. */
 static void hide_project(const struct view *v, char **text)
 {
 	const char *at =
@@ -162,10 +168,26 @@ static void hide_project(const struct view *v, char **text)
 	const char *name = at ? at + strlen("=project:") : "";
 	_cleanup_free_ char *project = hv_xstrndup(name, strcspn(name, ", ")), *shown = NULL;
 
-	if (!at || rights_know_project(v->rights, cluster_project(v->c, project))) {
-		hide_vm(v, text);
+	if (!at || rights_know_project(v->rights, cluster_project(v->c, project)))
 		return;
-	}
+	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
+	message_set(text, shown);
+}
+
+static void hide_peer(const struct view *v, char **text)
+{
+	hide_project(v, text);
+	hide_vm(v, text);
+}
+
+/* The effects of a group that is only for some networks end with ", on NETWORK". */
+static void hide_place(const struct view *v, char **text)
+{
+	const char *at = strstr(*text, ", on "), *name = at ? at + strlen(", on ") : "";
+	_cleanup_free_ char *network = hv_xstrndup(name, strcspn(name, ",; ")), *shown = NULL;
+
+	if (!cluster_network(v->c, network) || sight_has_network(v, network))
+		return;
 	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
 	message_set(text, shown);
 }
@@ -187,7 +209,7 @@ static bool of_firewall_group(const void *user, void *item)
 	info->n_projects = kept;
 	for (enum firewall_action k = 0; k < RULE_ACTIONS; k++)
 		for (size_t i = 0; i < RULES_OF(info, k).count; i++)
-			hide_project(v, &RULES_OF(info, k).at[i]);
+			(*info->project ? hide_project : hide_peer)(v, &RULES_OF(info, k).at[i]);
 	for (size_t i = 0; i < info->n_networks; i++)
 		if (!sight_has_network(v, info->networks[i]))
 			text_set(&info->networks[i], "...");
@@ -198,8 +220,8 @@ static bool of_firewall_step(const void *v, void *item)
 {
 	Hv__FirewallStep *step = item;
 
-	hide_project(v, &step->rule);
-	hide_project(v, &step->text);
+	hide_peer(v, &step->rule);
+	hide_peer(v, &step->text);
 	return true;
 }
 
@@ -207,8 +229,10 @@ static bool of_effect(const void *v, void *item)
 {
 	Hv__Effect *effect = item;
 
-	hide_project(v, &effect->detail);
-	hide_project(v, &effect->text);
+	hide_peer(v, &effect->detail);
+	hide_peer(v, &effect->text);
+	hide_place(v, &effect->detail);
+	hide_place(v, &effect->text);
 	return true;
 }
 

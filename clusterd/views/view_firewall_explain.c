@@ -30,6 +30,8 @@ struct end {
 	struct name_list addresses; /* of the question's family; "" if none is known */
 };
 
+#define PORT_LOOKS_MAX 256 /* in one request; each judges all rules */
+
 struct inquiry {
 	const struct cluster *c;
 	const Hv__HvFirewall *firewall;
@@ -38,6 +40,7 @@ struct inquiry {
 	struct view_budget budget;
 	struct ip_address multicast; /* that the request names */
 	bool cut;
+	unsigned port_looks;
 	Hv__FirewallExplainResponse *out;
 };
 
@@ -180,7 +183,7 @@ static void add_port_bounds(const Hv__FilterPolicy *policy, const Hv__FilterPort
 }
 
 /* "": all of them fare alike. The caller frees. */
-static char *lost_client_ports(const struct inquiry *in)
+static char *lost_client_ports(struct inquiry *in)
 {
 	_cleanup_free_ bool *begins = hv_xcalloc(PORTS + 1, sizeof(*begins));
 	_cleanup_buffer_ struct buffer lost = {0};
@@ -196,6 +199,8 @@ static char *lost_client_ports(const struct inquiry *in)
 
 		if (!begins[port])
 			continue;
+		if (++in->port_looks > PORT_LOOKS_MAX)
+			return hv_xstrdup("");
 		q.client_port = (uint16_t)port;
 		passes = port == PORTS || firewall_judge(in->firewall->policy, &q).reaches;
 		any_passes |= passes && port < PORTS;
@@ -334,6 +339,10 @@ static void explain(struct inquiry *in)
 					"match only NICs whose addresses are known."));
 	if (!out->reaches)
 		note_exceptions(in);
+	if (in->port_looks > PORT_LOOKS_MAX)
+		MESSAGE_APPEND(out, notes,
+			       view_str("Rules deny too many ports to judge each that a client may "
+					"choose. Ask for one."));
 	if (in->cut)
 		MESSAGE_APPEND(out, notes,
 			       view_str("There are more paths, which were not judged."));

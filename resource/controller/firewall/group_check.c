@@ -118,7 +118,7 @@ static void remove_item(char **list, size_t *count, size_t at)
 	memmove(list + at, list + at + 1, (--*count - at) * sizeof(*list));
 }
 
-/* From level 20 on its twins with comments go, too, or they would keep the port open. */
+/* From level 20 on the twins of an allowing rule with comments go, too, or they would keep the port open. */
 static struct answer remove_items(const struct cluster *c, char **list, size_t *count,
 				  char *const *typed, size_t n, const char *option)
 {
@@ -137,7 +137,8 @@ static struct answer remove_items(const struct cluster *c, char **list, size_t *
 			    shown(typed[i]));
 		remove_item(list, count, at);
 	}
-	for (size_t i = 0; i < n && gate_open(c, GATE_RULE_WORDS); i++)
+	for (size_t i = 0;
+	     i < n && tags_have("allow,except", option) && gate_open(c, GATE_RULE_WORDS); i++)
 		for (size_t at = *count; at-- > 0;)
 			if (is_meant(list[at], typed[i]))
 				remove_item(list, count, at);
