@@ -49,7 +49,8 @@ function ruleFields({ way = "from" }, rule) {
     const plain = { autocapitalize: "off" };
     return h("fieldset.field", { "data-arg": "--allow --deny --block --except" }, h("legend", { hidden: true }, "Rule"), h("div.stack", {},
         h("div.fields", {},
-            selectField("action", "Action", [["allow", "Allow"], ["block", "Block"], ["except", "Exception"], ["deny", "Deny"]], { value: rule?.action }),
+            selectField("action", "Action", [["allow", "Allow"], ["block", "Block"], ["except", "Exception"], ["deny", "Deny"]],
+                { value: rule?.action }),
             selectField("way", "Direction", [["from", "Incoming"], ["to", "Outgoing"]], { value: rule?.way })),
         textField("services", "Protocol and ports", { ...plain, required: true, value: rule?.service,
             help: "As ssh, dns, tcp/22, udp/53,123, tcp/8000-8100, ping, icmp, ip/NUMBER or any." }),

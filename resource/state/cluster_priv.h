@@ -118,8 +118,8 @@ struct cluster {
 	struct projects projects;
 	struct former_ties former_ties;
 	struct firewall firewall;
-	uint64_t identity;	    /* (cluster_id.h); 0: it has none yet */
-	struct lun *luns;	    /* (lun.h), oldest first */
+	uint64_t identity; /* (cluster_id.h); 0: it has none yet */
+	struct lun *luns;  /* (lun.h), oldest first */
 	size_t n_luns;
 	struct disk_array *arrays; /* (disk_array.h), ascending name */
 	size_t n_arrays;

@@ -372,7 +372,7 @@ Hv__Subnets *subnets_message(const struct subnets *s, const char *none)
 	X(ranges, range)
 	X(dhcp_addresses, server)
 #undef X
-	    texts_set(&m->dns, &m->n_dns, s->dns, s->n_dns);
+	texts_set(&m->dns, &m->n_dns, s->dns, s->n_dns);
 	add_item(&m->dns, &m->n_dns, s->n_dns ? NULL : none);
 	message_set(&m->domain, s->domain ? s->domain : none ? none : "");
 	message_set(&m->dhcp, s->dhcp ? "on" : "off");

@@ -8,7 +8,8 @@
 
 static void check_rule(const struct firewall_rule *r)
 {
-	hv_assert(r->protocol && r->protocol <= PROTOCOL_TCP_AND_UDP && r->n_ports <= FIREWALL_RANGES_MAX);
+	hv_assert(r->protocol && r->protocol <= PROTOCOL_TCP_AND_UDP &&
+		  r->n_ports <= FIREWALL_RANGES_MAX);
 	for (size_t i = 0; i < r->n_ports; i++)
 		hv_assert(r->ports[i].first && r->ports[i].first <= r->ports[i].last);
 	hv_assert(r->peer != PEER_ADDRESSES || ip_compare(&r->first, &r->last) <= 0);
