@@ -196,17 +196,18 @@ enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
 	    task && strcmp(task->kind, "replace") == 0 ? cluster_vm_by_name(c, task->name) : NULL;
 	_cleanup_message_ Hv__VmFiles *files =
 	    task && (add || vm) ? message_unpack(&hv__vm_files__descriptor, task->data) : NULL;
+	const Hv__Replacement *replacement = vm && files ? files->replacement : NULL;
 	struct wishing w = {c, vm, .by_owner = plan->by_owner, .plan = plan};
 	_cleanup_vm_nics_ struct vm_nics planned = {0};
 	enum hv_rc rc = HV_OK;
 
-	if ((!add && !(vm && files && files->replacement)) || (task && task->tests_replica))
+	if ((!add && !replacement) || (task && task->tests_replica))
 		return HV_OK;
 	w.name = add ? add->name : vm->name;
 	w.project = add ? add->project : vm->project;
 	w.returns = !add || add->restored ||
 		    (files && (files->backup || files->from_trash.len) && !task->new_uuid);
-	planned = nics_in(add ? add->xml : files->replacement->xml);
+	planned = nics_in(add ? add->xml : replacement->xml);
 	if (!planned.count)
 		return HV_OK;
 	begin(&w);

@@ -25,13 +25,14 @@ static const char *change(const char *line)
 
 #define X(list)                                                                                    \
 	if (text_starts(#list, key) && strcmp(key, "dhcp") != 0)                                   \
-		MESSAGE_APPEND(cmd, list, hv_xstrdup(value));
-		X(subnets)
-		X(gateways)
-		X(ranges)
-		X(dhcp_addresses) X(dns)
+	MESSAGE_APPEND(cmd, list, hv_xstrdup(value))
+		X(subnets);
+		X(gateways);
+		X(ranges);
+		X(dhcp_addresses);
+		X(dns);
 #undef X
-		    if (strcmp(key, "domain") == 0 || strcmp(key, "dhcp") == 0)
+		if (strcmp(key, "domain") == 0 || strcmp(key, "dhcp") == 0)
 			message_set(key[1] == 'o' ? &cmd->domain : &cmd->dhcp, value);
 	}
 	fault = subnets_plan(&now, cmd, true, &next);
