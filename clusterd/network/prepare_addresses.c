@@ -147,7 +147,7 @@ enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task
 	    settings->ip || settings->serves ? nic_of_change(&w, &planned, change->device) : NULL;
 	for (size_t i = 0; rc == HV_OK && i < planned.count; i++) {
 		const struct vm_nic *nic = &planned.at[i];
-		struct nic_ask ask = nic == named ? typed : (struct nic_ask){0};
+		struct nic_ask ask = named && nic == named ? typed : (struct nic_ask){0};
 
 		if (sets_seed)
 			nic_ask_of_seed(change->seed->seed->network_config, nic->mac, &ask);

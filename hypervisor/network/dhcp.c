@@ -288,7 +288,7 @@ static void *run(void *data _unused_)
 			wanted = news;
 		}
 		host_links_watch_clear(fds[1].fd);
-		all_run = pass(wanted, news || !all_run);
+		all_run = !wanted || pass(wanted, news || !all_run);
 		poll(fds, 1, REST_MS);
 		poll(fds, all_run ? 2 : 1, EVERY_MS);
 	}

@@ -253,9 +253,9 @@ void network_put(struct cluster *c, const Hv__NetworkAdd *add)
 		return;
 	}
 	if (old) {
-		kept = (struct network){.subnets = old->subnets,
-					.last_given = steal_ptr(old->last_given),
-					.last_given_6 = steal_ptr(old->last_given_6)};
+		kept.subnets = old->subnets;
+		kept.last_given = steal_ptr(old->last_given);
+		kept.last_given_6 = steal_ptr(old->last_given_6);
 		old->subnets = (struct subnets){0};
 		network_delete(c, old);
 	}

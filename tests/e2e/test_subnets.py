@@ -27,7 +27,8 @@ class Site:
         for host in self.lab.hosts:
             shell(self.lab.network_of(host), NO_BR_NETFILTER)
         (self.lab.shared / "new").mkdir()
-        self.run("storage add new /srv/vms/new", "settings set vm_storage=new", "settings set stop_timeout_s=1", "network add lan --bridge br0")
+        self.run("storage add new /srv/vms/new", "settings set vm_storage=new", "settings set stop_timeout_s=1",
+                 "network add lan --bridge br0")
         cluster.ignore_full_machine()
 
     def run(self, *lines):
@@ -183,7 +184,7 @@ def test_an_owners_router_lends_nothing(site):
         owner.run(f"nic set router 1 {setting}", NOT_PERMITTED)
     site.run("nic set router 1 addresses=none", "network set red.back --forward-dns on")
     (site.lab.shared / "own.yaml").write_text("networks:\n  red.back: {private: true, project: red, domain: red.example}\n")
-    owner.run("apply /srv/vms/own.yaml")
+    assert "network set red.back" in site.run("apply /srv/vms/own.yaml"), "an owner may not use network add for this"
     assert "db.red.example" in site.run("network show red.back")
     router, db = Guest(site.lab, "router"), Guest(site.lab, "db").serve(5432)
     assert router.lease(1)[:2] == ["10.0.7.1/24", ""] and db.lease()[1] == "10.0.7.1"

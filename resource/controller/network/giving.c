@@ -63,7 +63,7 @@ static bool is_free(const struct giving *g, const struct network *net,
 	const struct given_address *holder = given_address_find(g->c, net->name, ip);
 	struct subnet_facts f;
 
-	if (holder && holder->vm == g->vm && strcmp(holder->mac, entry->mac) == 0)
+	if (holder && g->vm && holder->vm == g->vm && strcmp(holder->mac, entry->mac) == 0)
 		return true;
 	if (!subnet_facts(&net->subnets, ip->family, &f) || !subnet_can_give(&f, ip) ||
 	    is_planned(g->planned, entry, ip) || (holder && !is_stale(g, holder)))
