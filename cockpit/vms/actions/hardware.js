@@ -41,6 +41,12 @@ const GUARDS = [
     { arg: "addresses=", label: "Addresses", help: "The guest's IP addresses or networks, with commas, or none.", advanced: true },
 ];
 
+/** @type {Field[]} */
+const SUBNET = [
+    { arg: "ip=", label: "IP from the subnet", help: "An address, auto, gateway or none.", advanced: true },
+    { arg: "serves=", label: "Serves as", help: "dhcp, router, both with a comma, or none.", advanced: true },
+];
+
 /** @type {Omit<import("./action.js").Field, "arg">} */
 export const CEPH_POOL = { label: "Ceph pool", list: "pools", placeholder: "None", needsChoices: true };
 /** @type {Field} */
@@ -235,6 +241,7 @@ export const addNic = {
         { arg: "mac=", label: "MAC address", placeholder: "Random" },
         ...advanced(LINK),
         ...GUARDS,
+        ...SUBNET,
         SKIP_HOST_CHECK,
     ],
 };
@@ -247,7 +254,7 @@ export const editNic = {
         { arg: "network=", label: "Network", list: "networks" },
         ...LINK,
         { arg: "model=", label: "Model", from: "nic set", placeholder: "Unchanged", help: "Only of a stopped VM.", advanced: true },
-        ...GUARDS.map((field) => ({ ...field, placeholder: "Unchanged" })),
+        ...[...GUARDS, ...SUBNET].map((field) => ({ ...field, placeholder: "Unchanged" })),
         SKIP_HOST_CHECK,
     ],
 };
