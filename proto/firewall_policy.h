@@ -11,7 +11,7 @@
 /* NULL: the policy lacks it. */
 const Hv__FilterPeer *firewall_peer(const Hv__FilterPolicy *policy, const char *name);
 const Hv__FilterPeer *firewall_bridge_peer(const Hv__FilterPolicy *policy, const char *bridge);
-/* Those of `placed` that are on this bridge. */
+/* The addresses in `placed` that are on this bridge. */
 struct rule_texts firewall_peer_placed(const Hv__FilterPeer *peer, const char *bridge);
 void firewall_peer_sort(Hv__FilterPeer *peer);
 

@@ -53,7 +53,7 @@ struct rule_texts {
 #define RULE_COUNT(g) ((g)->n_allow + (g)->n_deny + (g)->n_block + (g)->n_except)
 
 /*
- * What a group does to connections that no rule names. The values are stored. Usually it denies incoming ones, and
+ * A group's default for connections that no rule names. The values are stored. Usually it denies incoming ones, and
  * outgoing ones once it allows any. With DEFAULT_ALLOW it closes nothing, though another group may.
  */
 enum firewall_default { DEFAULT_USUAL, DEFAULT_DENY, DEFAULT_ALLOW };
@@ -65,7 +65,7 @@ bool firewall_default_closes(enum firewall_default value, bool outgoing, bool ha
 char *firewall_rule_read(const char *text, struct firewall_rule *ret);
 /* An address, or a network without bits behind its prefix. */
 char *firewall_subnet_read(const char *text, struct ip_address *ret, unsigned *ret_prefix);
-/* What a new rule's comment must not have, since it would be taken for a peer. */
+/* The fault of a new rule whose only peer stands in its comment, or NULL. */
 char *firewall_comment_fault(const char *text);
 
 /* Has the rule this one of TCP, UDP or another number of IP? */

@@ -4,7 +4,7 @@
 #include "proto/message.h"
 #include "resource/state/nic_addresses.h"
 
-/* One server answers all guests of its network alike, so a project's names need a network without other projects. */
+/* dnsmasq answers all guests of its network alike, so a project's names need a network without other projects. */
 static bool is_shared_by_projects(const struct cluster *c, const struct kept_cache *kept,
 				  const struct network *net)
 {

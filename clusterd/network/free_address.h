@@ -23,7 +23,7 @@ struct address_use {
 	    *stale;		/* the entry of a NIC that is gone, from which it must be taken */
 	struct ip_address last; /* all addresses up to this one are taken likewise */
 };
-/* What the NIC has itself counts as free. */
+/* The NIC's own address counts as free. */
 struct address_use address_use_of(const struct address_search *s, const struct ip_address *ip);
 /* Adds a free address to the choices. */
 void address_choose(const struct address_search *s, const struct ip_address *ip,

@@ -10,7 +10,7 @@
 
 #define SHOW_NETWORK "hvcluster network show %s"
 
-/* One family of one NIC. */
+/* A NIC's wish for an IPv4 or an IPv6 address. */
 struct wish {
 	struct wishing *w;
 	const struct vm_nic *nic;
@@ -100,7 +100,7 @@ static enum hv_rc choose_asked(const struct wish *x, const struct asked_address 
 	return rc;
 }
 
-/* What the guest had or was told before. False: it must have another address. */
+/* Chooses the guest's former address. False: the guest must have another one. */
 static bool choose_known(const struct wish *x, const struct ip_address *ip, bool may_be_gateway)
 {
 	enum hv_rc rc;

@@ -9,7 +9,7 @@
 void view_vm_firewall(const struct view *v, const struct vm *vm, struct view_budget *b,
 		      Hv__VmShowResponse *show);
 void view_nic_guard(const struct cluster *c, const struct vm *vm, Hv__NicInfo *nic);
-/* Those of the log, and those of `--ip`. */
+/* The addresses from the log and from `--ip`. */
 void view_given_addresses(const struct cluster *c, const struct vm *vm, const struct vm_nics *nics,
 			  const struct xpath_values *noted, char ***list, size_t *count);
 /* Adds a line for each of the first VMs that are closed, or would run open at another site. */

@@ -70,7 +70,7 @@ void firewall_group_done(struct firewall_group *g);
 struct name_list firewall_groups_of(const struct cluster *c, const struct vm *vm);
 /* The names of peers that stand for it, if it has these groups. */
 struct name_list firewall_keys_of(const struct vm *vm, const struct name_list *groups);
-/* Those that stand only for its NICs on this network. */
+/* The names of peers that stand only for the VM's NICs on this network. */
 struct name_list firewall_keys_of_nic(const struct vm *vm, const char *network);
 /* `g` may be NULL, or a planned one. */
 bool firewall_selects(const struct firewall_group *g, const struct vm *vm);

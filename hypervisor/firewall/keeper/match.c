@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One rule's service and peer as nftables' matches. */
+/* nftables' matches for a rule's service and peer. */
 #include "hypervisor/firewall/keeper/render.h"
 
 #include <netinet/in.h>
