@@ -24,7 +24,7 @@ const PAGES = {
 const TABS = { disk: "hardware", nic: "hardware", media: "hardware", snapshot: "snapshots", "cloud-init": "hardware" };
 const ONLY_TYPED = ["host replace", "backups extract", "backups configuration", "vm display", "api ca"];
 /** The first argument of these commands is an object that has a page of its own. */
-const NAMES_OBJECT = /^(?:disk|nic|media|vm(?! (?:list|create|add|import|restore|adopt)$)) |^(?:host|storage) show$/;
+const NAMES_OBJECT = /^(?:disk|nic|media|vm(?! (?:list|create|add|import|restore|adopt)$)) |^(?:host|storage|network) show$/;
 const PLACEHOLDER = /^[A-Z][A-Z=.,]+$/;
 
 /**

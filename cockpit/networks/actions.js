@@ -5,10 +5,10 @@ import { h } from "../lib/dom.js";
 import { listed, openEdit } from "../lib/edit.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
-import { menu } from "../lib/menu.js";
-import { may, status } from "../lib/store.js";
-import { projects } from "../projects/list.js";
+import { grantTerms, may, status } from "../lib/store.js";
+import { projectNamed, projects } from "../projects/list.js";
 import { networkList } from "./choices.js";
+import { subnetFields, subnetOptions } from "./subnet-fields.js";
 
 /** @typedef {import("./choices.js").Network} Network */
 /** @typedef {import("./choices.js").HostInterface} HostInterface */
@@ -67,7 +67,7 @@ function privateFields(network) {
 /** @param {Values} values @param {Network} [network] */
 function fields(values, network) {
     const first = !network && [textField("name", "Name", { required: true }), selectField("kind", "Kind", KINDS)];
-    if (isPrivate(values, network)) return [first, privateFields(network)];
+    if (isPrivate(values, network)) return [first, !grantTerms("network set") && privateFields(network)];
     const bridges = interfaceChoices(({ kind, network: name }) => kind === "bridge" && !name, "Choose");
     const isChosen = (/** @type {string} */ host) => !network?.only_hosts.length || network.only_hosts.includes(host);
     const isVlan = (network?.kind ?? values.kind) !== "bridge";
@@ -116,16 +116,16 @@ export function editNetwork(shown) {
         label: shown ? "Save" : "Add",
         of: shown,
         source: listed("network list", "networks", shown?.name),
-        body: fields,
+        body: (values, network) => [fields(values, network), subnetFields(values, isPrivate(values, network), network?.subnets)],
         ready: (values) => isPrivate(values, shown) || chosenHosts(values).length > 0,
         command: (values, network) => (network
-            ? { verb: "network set", args: [network.name], options: changedOptions(values, network) }
-            : { verb: "network add", args: [values.name.trim()], options: newOptions(values) }),
+            ? { verb: "network set", args: [network.name], options: { ...changedOptions(values, network), ...subnetOptions(values, true) } }
+            : { verb: "network add", args: [values.name.trim()], options: { ...newOptions(values), ...subnetOptions(values, false) } }),
     });
 }
 
 /** @param {string} name */
-export function removePrivateNetwork(name) {
+function removePrivateNetwork(name) {
     confirmAction({
         title: `Remove network ${name}`,
         text: "No VM may be on the network. Snapshots and backups that have it will not join a new network of this name.",
@@ -146,11 +146,9 @@ function removeNetwork({ name, vlan, bridge, vms }) {
     });
 }
 
-/** Only administrators may run `network set`; owners have own.js. @param {Network} network */
-export function networkMenu(network) {
+/** An owner may change only a project's own networks. @param {Network} network @returns {import("../lib/menu.js").MenuItem[]} */
+export function networkItems(network) {
     const remove = () => (network.kind === "private" ? removePrivateNetwork(network.name) : removeNetwork(network));
-    return menu(`Actions for ${network.name}`, [
-        may("network set") && { label: "Edit", run: () => editNetwork(network) },
-        may("network set") && { label: "Remove", danger: true, run: remove },
-    ]);
+    if (!may("network set", projectNamed(network.project))) return [];
+    return [{ label: "Edit", run: () => editNetwork(network) }, { label: "Remove", danger: true, run: remove }];
 }

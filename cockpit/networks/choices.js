@@ -4,10 +4,17 @@ import { query } from "../lib/store.js";
 
 /** @typedef {{node: string, usable: boolean, state: "ready" | "lacking" | "excluded" | "unknown", text: string}} NetworkHost */
 /**
+ * @typedef {Record<"subnets" | "gateways" | "ranges" | "dhcp_addresses" | "dns", string[]> & {
+ *   domain: string, dhcp: string, forward_dns: string
+ * }} Subnets
+ */
+/** @typedef {{address: string, vm: string, mac: string, host_name: string, gateway: boolean, unused: boolean}} GivenAddress */
+/**
  * @typedef {{
  *   name: string, kind: "bridge" | "vlan" | "private", bridge: string, vlan: number, uplink: string,
  *   host_uplinks: {node: string, uplink: string}[], project: string, mtu: number, underlay: string, shares_corosync_link: boolean,
- *   only_hosts: string[], vms: number, names: string[], hosts: NetworkHost[], warning: string
+ *   only_hosts: string[], vms: number, names: string[], hosts: NetworkHost[], warning: string, subnets: Subnets | null,
+ *   addresses: GivenAddress[], given: number
  * }} Network
  */
 /** @typedef {{name: string, kind: "bridge" | "bond" | "vlan" | "adapter", nodes: string[], network: string}} HostInterface */

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// #/networks is the list of named networks.
+// #/networks is the list of named networks, and #/networks/NAME one network.
 import { h } from "../lib/dom.js";
+import { itemButton, menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
-import { may } from "../lib/store.js";
+import { grantTerms, may } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { badge, button, card, iconText, loaded } from "../lib/widgets.js";
-import { editNetwork, networkMenu } from "./actions.js";
+import { badge, button, card, facts, iconText, loaded, pageHeader } from "../lib/widgets.js";
+import { editNetwork, networkItems } from "./actions.js";
+import { addressesView, networkDetails } from "./addresses.js";
 import { networkKind, networkList } from "./choices.js";
 
 /** @typedef {import("./choices.js").Network} Network */
@@ -23,6 +25,16 @@ function stateCell({ hosts, only_hosts: only }) {
 }
 
 /** @param {Network} network */
+function stateView(network) {
+    return [stateCell(network), network.warning && h("div", {}, iconText("warning", network.warning))];
+}
+
+/** @param {Network} network */
+function subnetCell({ subnets }) {
+    return subnets ? subnets.subnets.map((subnet) => h("div", {}, subnet)) : h("span.muted", {}, "none");
+}
+
+/** @param {Network} network */
 function uplinkCell({ uplink, host_uplinks: own, underlay, mtu, shares_corosync_link: shares }) {
     if (underlay) return [shares ? badge("warning", "corosync's only link") : underlay, h("div.muted", {}, `MTU ${mtu}`)];
     return [uplink, own.map(({ node, uplink: name }) => h("div.muted", { key: node }, `${node}: ${name}`))];
@@ -36,12 +48,13 @@ function vmsCell({ vms, names }) {
 
 /** @type {import("../lib/table.js").Column<Network>[]} */
 const COLUMNS = [
-    { title: "Network", sort: ({ name }) => name, cell: ({ name }) => h("strong", {}, name) },
+    { title: "Network", sort: ({ name }) => name, cell: ({ name }) => h("strong", {}, h("a", { href: href(["networks", name]) }, name)) },
     { title: "Kind", sort: ({ vlan }) => vlan, cell: networkKind },
+    { title: "Subnets", cell: subnetCell },
     { title: "Uplink", class: "wide-only", cell: uplinkCell },
-    { title: "State", cell: (network) => [stateCell(network), network.warning && h("div", {}, iconText("warning", network.warning))] },
+    { title: "State", cell: stateView },
     { title: "VMs", class: "wide-only", sort: ({ vms }) => vms, cell: vmsCell },
-    { title: "Actions", class: "actions", cell: networkMenu },
+    { title: "Actions", class: "actions", cell: (network) => menu(`Actions for ${network.name}`, networkItems(network)) },
 ];
 
 /** @param {import("./choices.js").Networks} answer */
@@ -51,7 +64,32 @@ function networkTable({ networks, upgrading }) {
     return table({ label: "Networks", columns: COLUMNS, rows: networks, key: ({ name }) => name, empty });
 }
 
-export function networksPage() {
+/** @param {Network} network */
+function networkCards(network) {
+    return [
+        card("Network", facts([
+            ["Kind", networkKind(network)],
+            ["Uplink", network.kind !== "bridge" && uplinkCell(network)],
+            ["State", stateView(network)],
+            ["VMs", vmsCell(network)],
+        ])),
+        card("Addresses", addressesView(network)),
+    ];
+}
+
+/** @param {string} name */
+function networkPage(name) {
+    const answer = networkDetails(name);
+    const network = answer.data?.networks[0];
+    return h("div.stack", { key: `network ${name}` },
+        pageHeader(h("a", { href: href(["networks"]) }, "All networks"), name, null,
+            network && networkItems(network).map((item) => itemButton(item))),
+        loaded(answer, ({ networks }) => networkCards(networks[0])));
+}
+
+/** Owners add networks at their project (own.js). @param {import("../lib/router.js").Route} route */
+export function networksPage({ path: [, name] }) {
+    if (name) return networkPage(name);
     return card("Networks", loaded(networkList(), networkTable),
-        may("network set") && button("Add network", () => editNetwork(), "primary"));
+        may("network set") && !grantTerms("network set") && button("Add network", () => editNetwork(), "primary"));
 }

@@ -32,7 +32,7 @@ const vmResults = memo((/** @type {import("../vms/live.js").LiveVm[]} */ vms, /*
 const LISTS = [
     { kind: "Project", verb: "project list", list: "projects", link: (name) => href(["projects", name]), note: (item) => item.description },
     { kind: "Storage", verb: "storage list", list: "storages", link: (name) => href(["storage", name]), note: (item) => item.place },
-    { kind: "Network", verb: "network list", list: "networks", link: () => href(["networks"]), note: (item) => item.bridge },
+    { kind: "Network", verb: "network list", list: "networks", link: (name) => href(["networks", name]), note: (item) => item.bridge },
     { kind: "Firewall group", verb: "firewall list", list: "groups", link: (name) => href(["firewall", name]),
         note: (item) => item.description, ofMembers: true },
     { kind: "Device", verb: "device list", list: "devices", link: () => href(["devices"]), note: (item) => item.model },

@@ -48,7 +48,7 @@ function nameCell(vm) {
 /** @param {Vm} vm */
 function addressCell({ addresses, given_addresses: given }) {
     if (addresses.length || !given.length) return h("span", { title: addresses.join(", ") }, addresses[0]);
-    return h("span.muted", { title: `Given at its creation: ${given.join(", ")}` }, given[0]);
+    return h("span.muted", { title: `As given to it: ${given.join(", ")}` }, given[0]);
 }
 
 /** @param {Vm} vm */

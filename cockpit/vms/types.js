@@ -48,7 +48,7 @@
 /**
  * @typedef {{
  *   mac: string, type: string, source: string, model: string, link: string, limits: string, inbound: number, outbound: number,
- *   network: string, guard: string, addresses: string[]
+ *   network: string, guard: string, addresses: string[], ips: string[], gateway: boolean
  * }} Nic
  */
 

@@ -2,7 +2,7 @@
 // A VM's firewall groups, the guards of its network interfaces, and what these have dropped.
 import { explainCard } from "../../firewall/explain.js";
 import { editNicGuards, editVmGuards, guardView, mayGuard } from "../../firewall/guards.js";
-import { COUNTERS, groupLink, groupList, keeperView, packetsView, uncountedView } from "../../firewall/parts.js";
+import { COUNTERS, groupLink, groupList, keeperView, packetsView, ruleTexts, uncountedView } from "../../firewall/parts.js";
 import { h } from "../../lib/dom.js";
 import { openEdit } from "../../lib/edit.js";
 import { pickField, picked } from "../../lib/form.js";
@@ -85,7 +85,7 @@ function groupTable(details, groups) {
             { title: "Group", cell: ({ name }) => h("strong", {}, groupLink(name)) },
             { title: "Belongs to", cell: keeperView },
             { title: "Applies by", cell: cause },
-            { title: "Rules", class: "number", cell: ({ allow, deny }) => allow.length + deny.length },
+            { title: "Rules", class: "number", cell: (group) => ruleTexts(group).length },
         ],
     });
 }
@@ -94,6 +94,8 @@ function groupTable(details, groups) {
 function nicTable(details, counts) {
     const { vm, nics } = details;
     const countOf = (/** @type {Nic} */ { mac }) => counts.find((item) => item.mac === mac);
+    const addressesOf = (/** @type {Nic} */ { ips, addresses }) =>
+        [...new Set([...ips, ...addresses])].join(", ") || h("span.muted", {}, "not known");
     const edit = (/** @type {Nic} */ nic) => mayGuard("nic set", vm) &&
         button("Edit", () => editGuards(details, nic), "link", { "aria-label": `Edit guards of ${nic.mac}` });
     return table({
@@ -104,7 +106,7 @@ function nicTable(details, counts) {
         columns: [
             { title: "Interface", cell: (nic) => [h("strong", {}, nic.mac), h("div.muted", {}, nic.network || nic.source)] },
             { title: "Guards", cell: (nic) => [guardView(nic.guard), hasOwnGuards(details, nic) && h("div.muted", {}, "its own")] },
-            { title: "Addresses", cell: ({ addresses }) => addresses.join(", ") || h("span.muted", {}, "not known") },
+            { title: "Addresses", cell: addressesOf },
             { title: "Dropped in", class: "number", cell: (nic) => packetsView(countOf(nic)?.dropped_in) },
             { title: "Dropped out", class: "number", cell: (nic) => packetsView(countOf(nic)?.dropped_out) },
             { title: "By guards", class: "number", cell: (nic) => packetsView(countOf(nic)?.dropped_by_guard) },

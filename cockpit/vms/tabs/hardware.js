@@ -163,6 +163,7 @@ function nicTable(vm, nics) {
         columns: [
             { title: "MAC address", cell: (nic) => h("strong", {}, nic.mac) },
             { title: "Source", cell: (nic) => (nic.network ? `${nic.network} (${nic.source})` : `${nic.type} ${nic.source}`) },
+            { title: "Given addresses", cell: (nic) => [nic.ips.join(", "), nic.gateway && [" ", badge("info", "gateway")]] },
             { title: "Model", cell: (nic) => nic.model },
             { title: "Link", cell: (nic) => badge(nic.link === "up" ? "ok" : "warning", nic.link) },
             { title: "Limits", cell: (nic) => nic.limits },

@@ -29,7 +29,7 @@ function muted(text) {
 /** @param {Details} details */
 function addressView({ vm, addresses, given_addresses: given, nics }) {
     const codes = (addresses.length ? addresses : given).map((address) => h("code", {}, address));
-    if (codes.length) return h("div.row", {}, codes, !addresses.length && muted("given at its creation"));
+    if (codes.length) return h("div.row", {}, codes, !addresses.length && muted("as given to it"));
     if (!nics.length) return muted("None: the VM has no network");
     return muted(vm.node ? "Not known: no guest agent has reported one" : `None while the VM is ${stateWords(vm)}`);
 }
@@ -50,6 +50,11 @@ function drivesView({ drives, disks }) {
             muted(` · ${bytes(usage.used_bytes)} used${usage.storage && ` on ${usage.storage}`}`));
     });
     return lines.length ? lines : muted("None");
+}
+
+/** @param {import("../types.js").Nic} nic */
+function nicView({ network, source, type, mac, ips }) {
+    return h("div", {}, network || source || type, ips.length > 0 && ` · ${ips.join(", ")}`, muted(` · ${mac}`));
 }
 
 /** @param {string[]} names */
@@ -86,7 +91,7 @@ export function overviewCard(details) {
             h("div", {}, `The original ${file}`, muted(` · until ${disk} is moved${to && ` to ${to}`}`)))],
         ["Thin clone of", isMember() ? details.templates.join(", ") : vmLinks(details.templates)],
         ["Thin clones", vmLinks(details.thin_clones, details.more_thin_clones)],
-        ["Network", nics.length > 0 && nics.map((nic) => h("div", {}, nic.network || nic.source || nic.type, muted(` · ${nic.mac}`)))],
+        ["Network", nics.length > 0 && nics.map(nicView)],
         ["Firewall", details.firewall_groups.length > 0 && commaList(details.firewall_groups.map(groupLink))],
         ["Backup", backupView(details)],
         ["Protection", protectionView(details)],
