@@ -5,18 +5,18 @@ import { EMPTY } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { openEdit } from "../lib/edit.js";
-import { checkField, pickField, picked, selectField, textArea, textField } from "../lib/form.js";
+import { checkField, pickField, picked, selectField, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { go, route } from "../lib/router.js";
-import { grantTerms, may, vmList } from "../lib/store.js";
+import { grantTerms, may } from "../lib/store.js";
 import { ownedProjects, projects } from "../projects/list.js";
 import { tagField, tagsOf } from "../vms/labels.js";
+import { NAMES } from "./choices.js";
+import { rowsIn, rulesField } from "./rule-rows.js";
+import { rowsOf, ruleOptions } from "./rule-text.js";
 
 /** @typedef {import("./types.js").Group} Group */
 /** @typedef {import("../lib/dialog.js").Values} Values */
-
-const RULE_HELP = "One rule a line: SERVICE[,from=PEER or ,to=PEER][,comment=TEXT]. A service is tcp/22, udp/53,123, ping or any. " +
-    "A peer is an address, a network, tag:TAG, project:PROJECT or group:GROUP.";
 
 /** For whom the user may add a group, with labels. "" stands for the administrators. */
 function keepers() {
@@ -31,9 +31,6 @@ export function mayAddGroup() {
 /** @param {Values} values @param {Group} [group] */
 const projectOf = (values, group) => group?.project ?? values.keeper ?? keepers()[0]?.[0] ?? "";
 
-/** @param {string} [text] */
-const linesOf = (text = "") => text.split("\n").map((line) => line.trim()).filter(Boolean);
-
 /** @param {string} project */
 function nameFields(project) {
     const help = project && `The group is called ${project}:NAME, and can only narrow what the administrators' groups allow.`;
@@ -45,15 +42,17 @@ function nameFields(project) {
 /** @param {Values} values @param {Group} [group] */
 function vmFields(values, group) {
     const project = projectOf(values, group);
-    const vms = (vmList().data?.vms ?? []).filter((vm) => !project || vm.project === project).map(({ name }) => name);
-    const whole = project ? [project] : projects().map(({ name }) => name);
+    const whole = NAMES.project(project);
+    const networks = NAMES.network(project);
     // With another project the boxes begin anew, because those that were ticked may be gone.
     return h("div.stack", { key: `vms of ${project}` },
-        pickField("vm", "VMs", vms, values, { ticked: group?.named, arg: "--vm --remove-vm" }),
+        pickField("vm", "VMs", NAMES.vm(project), values, { ticked: group?.named, arg: "--vm --remove-vm" }),
         h("div.fields", {},
             tagField("All VMs with these tags", values, { value: group?.tags.join(", "), arg: "--tag --remove-tag" }),
             whole.length > 0 && pickField("project", "All VMs of these projects", whole, values,
-                { ticked: group?.projects, arg: "--project --remove-project" })));
+                { ticked: group?.projects, arg: "--project --remove-project" }),
+            (networks.length > 0 || Boolean(group?.networks.length)) && pickField("network", "Only their NICs on these networks", networks,
+                values, { ticked: group?.networks, arg: "--network --remove-network" })));
 }
 
 /** @param {Group} [group] */
@@ -61,15 +60,8 @@ function defaultFields(group) {
     const choices = [["deny", "Are refused"], ["allow", "Are left to other groups"]];
     return h("div.fields", {},
         selectField("incoming", "Other incoming connections", choices, { value: group?.incoming }),
-        selectField("outgoing", "Other outgoing connections", [["auto", "Are refused once a rule has to="], ...choices],
+        selectField("outgoing", "Other outgoing connections", [["auto", "Are refused once a rule allows some"], ...choices],
             { value: group?.outgoing }));
-}
-
-/** @param {import("./types.js").Action} action @param {string} label @param {string} help @param {Group} [group] */
-function rulesField(action, label, help, group) {
-    const rules = group?.[action] ?? [];
-    const rows = Math.min(8, Math.max(action === "allow" ? 3 : 2, rules.length + 1));
-    return textArea(action, label, { value: rules.join("\n"), rows, help, autocapitalize: "off", arg: `--${action} --remove-${action}` });
 }
 
 /**
@@ -79,18 +71,16 @@ function rulesField(action, label, help, group) {
  */
 function commandOf(values, group) {
     /** @type {Record<string, string | string[]>} */
-    const options = {};
+    const options = ruleOptions(rowsIn(values.rules), group);
     /** @type {(option: string, wanted: string[], present?: string[]) => void} */
     const compare = (option, wanted, present = []) => {
         // An option can be repeated only so often, but takes any number of names between commas.
-        const value = (/** @type {string[]} */ items) => (["allow", "deny"].includes(option) ? items : items.join());
-        options[option] = value(wanted.filter((item) => !present.includes(item)));
-        options[`remove-${option}`] = value(present.filter((item) => !wanted.includes(item)));
+        options[option] = wanted.filter((item) => !present.includes(item)).join();
+        options[`remove-${option}`] = present.filter((item) => !wanted.includes(item)).join();
     };
-    compare("allow", linesOf(values.allow), group?.allow);
-    compare("deny", linesOf(values.deny), group?.deny);
     compare("tag", tagsOf(values.tags), group?.tags);
     compare("project", picked(values, "project"), group?.projects);
+    compare("network", picked(values, "network"), group?.networks);
     compare("vm", picked(values, "vm"), group?.named);
     for (const [way, usual] of /** @type {const} */ ([["incoming", "deny"], ["outgoing", "auto"]])) {
         if (values[way] && values[way] !== (group?.[way] ?? usual)) options[way] = values[way];
@@ -108,14 +98,13 @@ export function groupDialog(shown) {
         wide: true,
         of: shown,
         source: shown && { read: { verb: "firewall show", args: [shown.name] }, find: ({ groups }) => groups[0] },
-        lists: { allow: "\n", deny: "\n", tags: ", " },
+        lists: { rules: "\n", tags: ", " },
         body: (values, group) => [
             !group && nameFields(projectOf(values)),
             textField("description", "Description", { value: group?.description }),
             vmFields(values, group),
+            rulesField(values, group ? rowsOf(group) : [], projectOf(values, group)),
             defaultFields(group),
-            rulesField("allow", "Allow", RULE_HELP, group),
-            rulesField("deny", "Deny", "These rules drop packets whatever any group allows, also of open connections.", group),
         ],
         command: commandOf,
     });

@@ -32,13 +32,13 @@ export function groupLink(name) {
 
 /** @param {Group} group */
 export function keeperView({ project }) {
-    return project ? h("span", {}, "project ", projectLink(project)) : "the administrators";
+    return project ? h("span.note", {}, "project ", projectLink(project)) : "the administrators";
 }
 
 /** The tags and projects by which a group takes VMs; false: none. @param {Group} group */
 export function selectorsView({ tags, projects, networks }) {
     return tags.length + projects.length + networks.length > 0 && h("div.row", {}, tags.length > 0 && tagChips(tags),
-        projects.map((project) => h("span", { key: project }, "project ", projectLink(project))),
+        projects.map((project) => h("span.note", { key: project }, "project ", projectLink(project))),
         networks.length > 0 && h("span", {}, `only on ${networks.join(", ")}`));
 }
 

@@ -29,7 +29,7 @@ function field(tag, name, label, { help, arg, ...props }, children = []) {
 }
 
 /** @param {Choice[]} choices @param {string} [initial] */
-function optionViews(choices, initial) {
+export function optionViews(choices, initial) {
     return choices.map((choice) => {
         const [value, label = value] = [choice].flat();
         return h("option", { key: value, value, defaultSelected: value === initial }, label);
