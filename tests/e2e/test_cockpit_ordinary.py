@@ -18,7 +18,7 @@ SEARCH = "Search the cluster"
 VM_TABS = ("summary", "screen", "snapshots", "backups", "hardware", "firewall", "downtime", "policy", "access")
 ROUTES = ("/", "/vms", "/hosts", "/hosts/host2", "/storage", "/networks", "/backups", "/backups/nas", "/replicas", "/rules", "/events",
           "/failovers", "/check", "/settings", "/tasks", "/projects", "/trash", "/snapshots", "/devices", "/alerts", "/access",
-          "/firewall", "/firewall/web", "/screen/shop", *(f"/vms/shop/{tab}" for tab in VM_TABS))
+          "/firewall", "/firewall/web", "/networks/lan", "/screen/shop", *(f"/vms/shop/{tab}" for tab in VM_TABS))
 OVERLAPS = """
 const box = document.querySelector(".toasts").getBoundingClientRect();
 return [...document.querySelectorAll("main button, header a")].filter((control) => {
