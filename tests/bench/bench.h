@@ -48,6 +48,7 @@ bool bench_forecast(void);
 bool bench_balance(void);
 bool bench_need(void);
 bool bench_add(void);
+bool bench_address(void);
 bool bench_archive(void);
 
 #endif

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* clusterd's processor time for `vm add` and `vm clone`, among VMs that share an ISO and a base. */
+/* clusterd's processor time for `vm add` and `vm clone`, among VMs that share an ISO and a base, or a subnet. */
+#include "clusterd/firewall/mirror.h"
+#include "clusterd/network/dhcp_mirror.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/query_plan.h"
 #include "proto/message.h"
 #include "proto/query_kind.h"
 #include "resource/state/level.h"
+#include "resource/state/nic_addresses.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/rack.h"
 
@@ -154,15 +157,23 @@ static double measure(struct rack *r, unsigned vms, const char *metric,
 	return (double)ns[middle];
 }
 
-bool bench_add(void)
+static const struct rack_size size = {.name = "add", .nodes = 3};
+
+static struct rack *empty_rack(void)
 {
-	static const struct rack_size size = {.name = "add", .nodes = 3};
 	struct rack *r = rack_new(&size);
-	double add, clone;
 
 	r->level = HV_LEVEL;
 	rack_view(r);
 	hv_assert(cluster_feature(r->c) == HV_LEVEL);
+	return r;
+}
+
+bool bench_add(void)
+{
+	struct rack *r = empty_rack();
+	double add, clone;
+
 	add_vm(r);
 	for (hv_node_id node = 1; node <= size.nodes; node++)
 		show_storage(r, node);
@@ -179,4 +190,49 @@ bool bench_add(void)
 		return true;
 	fprintf(stderr, "add: ten times the VMs cost more than %.0f times as much\n", MOST_RATIO);
 	return false;
+}
+
+static void add_subnet(struct rack *r)
+{
+	_cleanup_message_ Hv__Command *cmd = MESSAGE_NEW(command);
+	Hv__NetworkAdd *net = cmd->network_add = MESSAGE_NEW(network_add);
+
+	cmd->body_case = HV__COMMAND__BODY_NETWORK_ADD;
+	message_set(&net->name, "lan");
+	message_set(&net->bridge, "br0");
+	net->subnets = MESSAGE_NEW(subnets);
+	MESSAGE_APPEND(net->subnets, subnets, hv_xstrdup("10.1.0.0/16"));
+	message_set(&net->subnets->dhcp, "on");
+	rack_command(r, cmd);
+	cmd->actor = NULL;
+}
+
+static void pack(void *user _unused_, const Hv__HvRequest *req)
+{
+	free(message_pack(&req->base).data);
+}
+
+/* What each host's clusterd then tells its hypervisord. */
+static void make_messages(struct rack *r)
+{
+	firewall_mirror_send(&(struct firewall_mirror){0}, r->c, kept_cache_main(), pack, NULL);
+	dhcp_mirror_send(&(struct dhcp_mirror){0}, r->c, kept_cache_main(), 1, pack, NULL);
+}
+
+bool bench_address(void)
+{
+	struct rack *r = empty_rack();
+	double add[2], messages[2];
+
+	add_subnet(r);
+	for (size_t i = 0; i < ARRAY_SIZE(add); i++) {
+		add[i] = measure(r, i ? 10000 : 100, "address_cpu", add_vm);
+		messages[i] = measure(r, i ? 10000 : 100, "messages_cpu", make_messages);
+	}
+	hv_assert(given_address_count(r->c, "lan") == cluster_vm_count(r->c));
+	bench_emit("address", "add_10000_to_100", add[1] / add[0], "times", ROUNDS);
+	bench_emit("address", "messages_10000_to_100", messages[1] / messages[0], "times", ROUNDS);
+	kept_cache_done(kept_cache_main());
+	rack_free(r);
+	return true;
 }

@@ -19,6 +19,7 @@ static const struct bench benches[] = {
     {"balance", "reports of load, and a plan for balance, at 100 and 10000 VMs", bench_balance},
     {"need", "who else needs a file, asked among 2000 VMs on one storage", bench_need},
     {"add", "an add and a clone among 300 and 3000 VMs", bench_add},
+    {"address", "a new NIC's address among 100 and 10,000", bench_address},
     {"archive", "a year of load and actions of 100 and 1000 VMs: its size, and one VM's graph",
      bench_archive},
 };
