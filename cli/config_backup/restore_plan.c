@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/config_backup/restore_plan.h"
 
+#include "cli/config_backup/restore_order.h"
 #include "cli/config_backup/restore_planner.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
@@ -400,11 +401,12 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			    .lacks_rule = json_object(),
 			    .targets = json_object(),
 			    .doubts = json_object()};
+	_cleanup_free_ Hv__Command **in_order = restore_order(b);
 	bool all = options->n_vms == 0;
 
 	*ret = (struct restore_plan){.steps = hv_xcalloc(b->n_commands + 1, sizeof(*ret->steps))};
 	for (size_t i = 0; i < b->n_commands; i++) {
-		Hv__Command *cmd = b->commands[i];
+		Hv__Command *cmd = in_order[i];
 		Hv__Command__BodyCase kind = cmd->body_case;
 
 		if (admission_is_setting(cmd))

@@ -84,7 +84,7 @@ void restore_plan_group(struct planner *p, Hv__Command *cmd)
 	const Hv__FirewallSet *set = cmd->firewall_set;
 	const struct firewall_group *present = cluster_firewall_group(p->c, set->name);
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("firewall group %s", set->name));
-	const size_t rules = set->added->n_allow + set->added->n_deny;
+	const size_t rules = RULE_COUNT(set->added);
 
 	if (present)
 		compare(step, backup_firewall_group(present));
