@@ -31,6 +31,10 @@ const struct config_field nic_fields[] = {
 	{"guard", .form = "GUARDS", .preset = "vm", .read = nic_guard_read, .help = "its own guards, or vm for those of the VM"},
 	{"addresses", .shape = SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET, .form = "TEXT", .none = "none", .read = nic_address_read,
 	 .help = "the IP addresses and networks that the guest may use on it"},
+	{"ip", .shape = SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET | FIELD_NO_DEFAULT, .form = "TEXT", .none = "none",
+	 .help = "its addresses in the network's subnets, or auto, or gateway"},
+	{"serves", .shape = SHAPE_LIST, .flags = FIELD_COMMAS | FIELD_SET, .form = "dhcp|router", .none = "none",
+	 .help = "what the guest may serve on this network"},
 	{0},
 };
 

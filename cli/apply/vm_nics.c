@@ -5,10 +5,12 @@
 #include "cli/apply/left_out.h"
 #include "cli/apply/vm.h"
 #include "cli/output/notice.h"
+#include "cli/parse/values.h"
 #include "proto/tags.h"
 
 #define SETTINGS "model,link,inbound,outbound"
 #define GUARDS "guard,addresses"
+#define PLACE "ip,serves"
 #define NONE SIZE_MAX
 
 /* ---- which interface an entry means */
@@ -19,6 +21,9 @@ static json_t *changed_keys(const json_t *nic, const json_t *now)
 
 	if (is_at(now, ".bridge", text_at(changed, "network")))
 		json_object_del(changed, "network");
+	if (json_object_get(now, "ip") &&
+	    value_is(text_in(json_object_get(changed, "ip"), 0), "auto"))
+		json_object_del(changed, "ip");
 	return changed;
 }
 
@@ -133,6 +138,9 @@ static enum hv_rc add_nic(struct plan *plan, const json_t *nic, bool beside_guar
 	EACH_TAG (key, "mac," SETTINGS)
 		if (!field_is_preset(field_find(nic_fields, key), json_object_get(nic, key)))
 			step_pair(step, key, json_object_get(nic, key));
+	EACH_TAG (key, PLACE)
+		if (json_array_size(json_object_get(nic, key)))
+			put_key(step, key, json_object_get(nic, key));
 	EACH_TAG (key, GUARDS)
 		if (!field_is_preset(field_find(nic_fields, key), json_object_get(nic, key)))
 			put_key(step, key, json_object_get(nic, key));
@@ -147,7 +155,7 @@ static enum hv_rc change_nic(struct plan *plan, const json_t *nic, const json_t 
 	json_auto_t *changed = changed_keys(nic, now);
 	struct step *step = NULL;
 
-	EACH_TAG (key, "network," SETTINGS "," GUARDS) {
+	EACH_TAG (key, "network," SETTINGS "," GUARDS "," PLACE) {
 		if (!json_object_get(changed, key))
 			continue;
 		step = step ? step : nic_step(plan, ACTION_CHANGE, "nic set", present, i);

@@ -49,12 +49,20 @@ static json_t *nic_object(const Hv__NicInfo *n)
 			  : value_is(n->type, "network")
 			      ? json_sprintf("network:%s", n->source)
 			      : json_text(value_is(n->type, "bridge") ? n->source : "");
+	json_t *nic =
+	    json_pack("{so so so so so so so}", "network", network, ".bridge", json_text(n->source),
+		      "mac", field_adopt(field_find(nic_fields, "mac"), n->mac), "model",
+		      json_text(n->model), "link", json_text(n->link), "inbound",
+		      rate_of(n->inbound), "outbound", rate_of(n->outbound));
 
-	return json_pack("{so so so so so so so}", "network", network, ".bridge",
-			 json_text(n->source), "mac",
-			 field_adopt(field_find(nic_fields, "mac"), n->mac), "model",
-			 json_text(n->model), "link", json_text(n->link), "inbound",
-			 rate_of(n->inbound), "outbound", rate_of(n->outbound));
+	if (n->n_ips)
+		json_object_set_new(nic, "ip",
+				    n->gateway ? json_pack("[s]", "gateway")
+					       : value_of_names(n->ips, n->n_ips));
+	/* A gateway is a router by itself, which is the last of the list. */
+	json_object_set_new(nic, "serves", value_of_names(n->serves, n->n_serves - n->gateway));
+	value_sort(json_object_get(nic, "ip"));
+	return nic;
 }
 
 static void add_devices(const Hv__VmShowResponse *r, json_t *vm)
